@@ -18,7 +18,7 @@ ports_plain_sources = files(
   'control/refusal.c',
   'control/rights.c',
   'control/server.c',
-  'control/service.c',
+  'control/service_manager.c',
   'control/session.c',
   'control/state.c',
   'credentials/credential_file.c',
@@ -51,7 +51,7 @@ ports_plain_sources = files(
   'text/process_name.c',
   'text/quantity.c',
   'text/standard_files.c',
-  'text/tags.c',
+  'text/tag_list.c',
   'text/typo.c',
 )
 libsl_ports_plain = static_library('sl_ports_plain', ports_plain_sources, include_directories: root_inc,
@@ -96,7 +96,7 @@ net_sources = files(
   'net/neighbour_table.c',
   'net/net_rx.c',
   'net/net_tx.c',
-  'net/usual.c',
+  'net/usual_headers.c',
   'net/next_hop.c',
 )
 libsl_net = static_library('sl_net', net_sources, include_directories: root_inc, c_args: of_packet_path, c_pch: dpdk_pch,

@@ -7,6 +7,8 @@ Files of bench/sim/ have an order, too: each calls only files of its own row and
 
 Also checks that a header declares only functions of its own file: x.h those of x.c and of x_*.c. Only api/ and starling/, which
 are the interfaces of many files, and *_private.h may declare others.
+
+Also checks that no room has or includes two headers of one name, because editors and stack traces show no folders.
 """
 import re
 import sys
@@ -104,8 +106,23 @@ def climbers(folder):
                 yield file, name, defined[name]
 
 
+def namesakes(folder):
+    """Yields (room, header, header) of headers with one name that a room has or includes."""
+    seen = {}
+    for path in sorted((ROOT / folder).glob("*/*.[ch]")):
+        file = path.relative_to(ROOT)
+        headers = [included for _, included, top in includes(path) if top in FOLDERS] + [str(file)] * (path.suffix == ".h")
+        for header in headers:
+            first = seen.setdefault((file.parent, Path(header).name), header)
+            if first != header:
+                yield file.parent, first, header
+
+
 def main():
     bad = 0
+    for room, first, second in sorted({found for folder in ("lib", "ports", "dataplane", "bench") for found in namesakes(folder)}):
+        print(f"{room}/: uses both {first} and {second}: name one of them after what it holds")
+        bad += 1
     for folder in ("lib", "ports", "dataplane"):
         for header, function, source in strangers(folder):
             print(f"{header}: declares {function}() of {source}: it belongs into that file's own header")

@@ -8,8 +8,8 @@
  */
 #include <rte_mbuf.h>
 
+#include "bench/rate/emulated_members.h"
 #include "bench/rate/load.h"
-#include "bench/rate/members.h"
 #include "bench/rate/sealing.h"
 #include "lib/api/limits.h"
 #include "ports/net/net.h"

@@ -8,10 +8,10 @@
 #include "bench/rate/commands.h"
 #include "bench/rate/eal.h"
 #include "bench/rate/emulator.h"
-#include "bench/rate/histogram.h"
 #include "bench/rate/progress.h"
 #include "bench/rate/session.h"
 #include "bench/rate/stats.h"
+#include "bench/rate/time_histogram.h"
 
 #define MEMORY_MB  64
 #define RESOLVE_MS 10000

@@ -2,7 +2,7 @@
 #pragma once
 /* Soft state of the emulated members: one key with a value of 64 bytes each. One thread at a
  * time. */
-#include "bench/rate/members.h"
+#include "bench/rate/emulated_members.h"
 
 struct sl_engine;
 

@@ -4,10 +4,10 @@
  * batches of frames for it. One thread. */
 #include <stdint.h>
 
-#include "bench/rate/members.h"
+#include "bench/rate/emulated_members.h"
 #include "bench/rate/sealing.h"
 #include "lib/api/engine.h"
-#include "lib/embed/node.h"
+#include "lib/embed/embedded.h"
 #include "lib/fast/lane.h"
 #include "lib/starling/pool.h"
 #include "lib/wire/frame.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "bench/rate/neighbours.h"
 
-#include "bench/rate/members.h"
-#include "lib/api/near.h"
+#include "bench/rate/emulated_members.h"
+#include "lib/api/fast_neighbours.h"
 
 #define INTERVAL_NS 10000000ull
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bench/rate/members.h"
+#include "bench/rate/emulated_members.h"
 #include "dataplane/embed/state.h"
 
 #define BURST 32

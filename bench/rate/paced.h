@@ -10,8 +10,8 @@
  * the kernel gave the CPU to another process during a burst, the burst's time is replaced by that
  * of the last undisturbed one and counted as disturbed: other processes must not change the rate.
  */
-#include "bench/rate/node.h"
 #include "bench/rate/responder.h"
+#include "bench/rate/tested_node.h"
 #include "lib/api/histogram.h"
 
 struct bench_paced {

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "bench/rate/commands.h"
-#include "bench/rate/histogram.h"
 #include "bench/rate/session.h"
+#include "bench/rate/time_histogram.h"
 
 #define RESULTS_MAX (BENCH_LIST_MAX * BENCH_LIST_MAX)
 

@@ -5,10 +5,10 @@
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "bench/rate/histogram.h"
 #include "bench/rate/paced.h"
 #include "bench/rate/packet.h"
 #include "bench/rate/progress.h"
+#include "bench/rate/time_histogram.h"
 
 /* Percentiles are medians over slices, which are so short that most have no foreign interrupt. */
 #define LATENCY_SLICES 25 /* each of node and floor in turn */

@@ -2,8 +2,8 @@
 #pragma once
 /* The node under test, reached by UDP on loopback. The thread that has its worker only asks
  * meanwhile. */
-#include "bench/rate/node.h"
 #include "bench/rate/peer.h"
+#include "bench/rate/tested_node.h"
 
 #define BENCH_NODE_PEER_PORT 27949
 

@@ -2,7 +2,7 @@
 #pragma once
 /* The responders that handle frames: the node's own worker, and two floors, the least that any
  * program would do. A responder handles one burst and returns its number of packets. */
-#include "bench/rate/node.h"
+#include "bench/rate/tested_node.h"
 
 typedef unsigned (*bench_responder_fn)(struct bench_worker *worker);
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bench/rate/members.h"
+#include "bench/rate/emulated_members.h"
 
 int bench_sealing_create(struct bench_sealing *s, enum sl_suite suite)
 {

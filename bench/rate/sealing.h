@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Sealed frames: the key that node and members share, and members that seal as real ones do. */
-#include "bench/rate/members.h"
+#include "bench/rate/emulated_members.h"
 #include "lib/seal/seal.h"
 
 struct bench_sealing {

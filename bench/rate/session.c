@@ -7,7 +7,7 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "bench/rate/eal.h"
-#include "bench/rate/node.h"
+#include "bench/rate/tested_node.h"
 
 int bench_session_start(char **argv, const struct bench_load *loads, int count, bool *hugepages)
 {

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "dataplane/cores/packet.h"
+#include "dataplane/cores/packet_pool.h"
 #include "lib/base/assert.h"
 #include "lib/view/published.h"
 #include "ports/net/next_hop.h"

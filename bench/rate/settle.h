@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The node under test from its start until it is ready to be measured. */
-#include "bench/rate/node.h"
+#include "bench/rate/tested_node.h"
 
 /* In the thread of the worker that has the engine: starts it, answers its question for the gateway,
    and gives it the rumours that the load asks for. 0, or -1 after one line on stderr. */

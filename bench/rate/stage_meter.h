@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* A node's work, cut into the stages that a packet passes. */
-#include "bench/rate/node.h"
+#include "bench/rate/tested_node.h"
 
 enum bench_stage {
     BENCH_STAGE_RECEIVE,

@@ -168,7 +168,7 @@ static void finish(const struct bench_node *node, const struct part *parts, uint
         records += node->workers[w].records_filled;
         filled += node->workers[w].frames_filled;
         pings += node->runtime.workers[w]->counters.pings_answered;
-        usual += node->runtime.workers[w]->counters.pings_usual;
+        usual += node->runtime.workers[w]->counters.pings_fastpath;
         sent += node->runtime.workers[w]->counters.tx_frames[SL_CLASS_PROBE];
         sent_bytes += node->runtime.workers[w]->counters.tx_bytes[SL_CLASS_PROBE];
     }

@@ -6,8 +6,8 @@
  * a trial's figure is the median of its samples, so a round in which the kernel ran another process
  * does not move it. Repairing frames is the generator's time and is not counted.
  */
-#include "bench/rate/node.h"
 #include "bench/rate/stats.h"
+#include "bench/rate/tested_node.h"
 
 struct bench_trials {
     uint32_t trial_ms;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The authority that decides hard facts (lib/api/facts.h), and its store, which relays read. The
- * store can be out of reach, and can lose its latest facts, as if it were restored from an old
+ * The authority that decides hard facts (lib/api/hard_facts.h), and its store, which relays read.
+ * The store can be out of reach, and can lose its latest facts, as if it were restored from an old
  * copy. All nodes share the records of facts, as those of soft state (items.h).
  */
 #include <stdbool.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What nodes report of their fast neighbours (lib/api/near.h), against the truth. */
+/* What nodes report of their fast neighbours (lib/api/fast_neighbours.h), against the truth. */
 #include <stdint.h>
 
 #include "bench/sim/times.h"

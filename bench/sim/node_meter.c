@@ -78,7 +78,7 @@ void sim_node_absorb(struct sim_node *node)
                     drops[SL_DROP_NOT_SEALED] + drops[SL_DROP_KEY_UNKNOWN] +
                         drops[SL_DROP_PAIR_UNKNOWN] + drops[SL_DROP_FORGED]);
     sim_world_count(w, SIM_METRIC_replays_refused,
-                    drops[SL_DROP_REPLAYED] + drops[SL_DROP_LIFE_OLD]);
+                    drops[SL_DROP_REPLAYED] + drops[SL_DROP_OLD_BOOT]);
     w->state_bytes += counters->tx_bytes[SL_CLASS_SOFT];
     w->node_ns += w->now_ns - node->born_ns;
 }

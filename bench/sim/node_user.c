@@ -6,7 +6,7 @@
 
 #include "bench/sim/world.h"
 #include "lib/api/aggregate.h"
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "lib/api/user_event.h"
 
 /* Keys that take turns are counted from the action's first time on. */

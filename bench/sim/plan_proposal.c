@@ -94,10 +94,9 @@ uint32_t sim_proposals_make(const struct sim_demand *d, struct sim_proposal *all
 /* Room for what a plan has none of, or that all simulated members share. */
 static bool is_room(const char *key)
 {
-    static const char *const room[] = {
-        "max_members",     "table_load_percent", "max_keys",   "cold_bytes_per_member",
-        "max_member_keys", "state_bytes",        "max_events", "member_state_bytes",
-        "max_facts"};
+    static const char *const room[] = {"max_members",         "table_load_percent", "max_keys",
+                                       "member_record_bytes", "max_member_keys",    "state_bytes",
+                                       "max_events",          "member_state_bytes", "max_facts"};
     for (size_t i = 0; i < sizeof(room) / sizeof(room[0]); i++) {
         if (strcmp(key, room[i]) == 0)
             return true;

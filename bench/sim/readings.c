@@ -7,7 +7,7 @@
 #include "bench/sim/grow.h"
 #include "bench/sim/world.h"
 #include "lib/api/aggregate.h"
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 
 struct truth {
     int64_t *values; /* rising */

@@ -171,7 +171,7 @@ struct sim_shared_name {
     uint32_t line;
 };
 
-/* near WHO MEMBERS every TIME xN: fast neighbours (lib/api/near.h) of these nodes */
+/* near WHO MEMBERS every TIME xN: fast neighbours (lib/api/fast_neighbours.h) of these nodes */
 struct sim_near {
     struct sim_pick who;
     struct sl_near_config config;
@@ -213,7 +213,7 @@ struct sim_scenario {
     bool is_formed;          /* else no node runs at first */
     bool changes_identities; /* addresses, zones or names: views keep cold records of their
                                 own */
-    bool signs_claims;       /* [security] origin = owner */
+    bool signs_claims;       /* [security] signed_claims = yes */
     bool has_authority;      /* which certified the members' keys */
     bool decides_facts;      /* an authority does */
     struct sim_pick seeds;   /* RANGES */

@@ -6,6 +6,7 @@
  * start.
  */
 #include "bench/sim/authority.h"
+#include "bench/sim/bfd.h"
 #include "bench/sim/capture.h"
 #include "bench/sim/directory.h"
 #include "bench/sim/invariants.h"
@@ -22,7 +23,6 @@
 #include "bench/sim/readings.h"
 #include "bench/sim/repairs.h"
 #include "bench/sim/replay.h"
-#include "bench/sim/sessions.h"
 #include "bench/sim/tally.h"
 #include "bench/sim/watch.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "dataplane/cores/bfd_event.h"
-#include "dataplane/cores/bfd_places.h"
+#include "dataplane/cores/bfd_slots.h"
 #include "ports/loop/allocate.h"
 
 /* ---- the table's host ---- */

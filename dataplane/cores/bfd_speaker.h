@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "dataplane/cores/engine_host.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "lib/bfd/board.h"
 #include "lib/bfd/sessions.h"
 #include "ports/net/bfd.h"
@@ -36,7 +36,7 @@ struct sl_bfd_speaker {
     const struct sl_net *net;
     uint32_t *held;     /* the discriminator wanted at each place of the board; 0: none */
     uint32_t *next;     /* for each place that holds one: the next place with the same session */
-    uint32_t *unwanted; /* discriminators of sessions that may end (bfd_places.h) */
+    uint32_t *unwanted; /* discriminators of sessions that may end (bfd_slots.h) */
     uint32_t unwanted_count;
     uint64_t unwanted_ns; /* when the last one was put there */
     uint32_t capacity;

@@ -8,7 +8,7 @@
  * The control thread calls the functions below; it is registered with RCU and offline.
  */
 #include "dataplane/cores/clock.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "lib/api/wake.h"
 #include "ports/device/port.h"
 

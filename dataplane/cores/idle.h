@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "dataplane/cores/clock.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 
 __BEGIN_DECLS
 

@@ -8,14 +8,14 @@
 #include <stdint.h>
 
 #include "dataplane/cores/handoff.h"
-#include "dataplane/cores/packet.h"
+#include "dataplane/cores/packet_pool.h"
 #include "dataplane/cores/transmitter.h"
 #include "lib/api/fast.h"
 #include "lib/fast/act.h"
-#include "lib/fast/usual.h"
+#include "lib/fast/usual_ping.h"
 #include "lib/view/published.h"
 #include "ports/net/neighbour.h"
-#include "ports/net/usual.h"
+#include "ports/net/usual_headers.h"
 
 __BEGIN_DECLS
 

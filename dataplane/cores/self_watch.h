@@ -10,7 +10,7 @@
 
 #include "dataplane/cores/engine_host.h"
 #include "lib/api/engine.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "ports/device/port.h"
 
 __BEGIN_DECLS

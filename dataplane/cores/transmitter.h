@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "dataplane/cores/packet.h"
+#include "dataplane/cores/packet_pool.h"
 #include "lib/api/counters.h"
 
 __BEGIN_DECLS

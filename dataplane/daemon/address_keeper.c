@@ -42,8 +42,8 @@ static int report_rival(struct sl_engine *engine, uint64_t now_ns, const void *a
     return 0;
 }
 
-void sl_address_keeper_run(struct sl_address_keeper *k, struct sl_troubles *troubles,
-                           const struct sl_node_access *node, struct sl_engine_host *host)
+void sl_address_keeper_poll(struct sl_address_keeper *k, struct sl_troubles *troubles,
+                            const struct sl_node_access *node, struct sl_engine_host *host)
 {
     (void)sl_address_lock_refused(&k->whole); /* makes room in its queue */
     for (int i = 0; i < 2; i++) {

@@ -17,7 +17,7 @@ struct sl_address_keeper {
 int sl_address_keeper_open(struct sl_address_keeper *keeper, const struct sl_options *options);
 
 /* Now and then. host: of the engine, through which `node` reports the event. */
-void sl_address_keeper_run(struct sl_address_keeper *keeper, struct sl_troubles *troubles,
-                           const struct sl_node_access *node, struct sl_engine_host *host);
+void sl_address_keeper_poll(struct sl_address_keeper *keeper, struct sl_troubles *troubles,
+                            const struct sl_node_access *node, struct sl_engine_host *host);
 
 void sl_address_keeper_close(struct sl_address_keeper *keeper);

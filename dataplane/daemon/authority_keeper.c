@@ -189,7 +189,7 @@ void sl_authority_keeper_open(struct sl_authority_keeper *k, struct sl_loop *loo
     k->authority_id = sl_authority_id(&k->cluster, store->authority);
 }
 
-void sl_authority_keeper_turn(struct sl_authority_keeper *k)
+void sl_authority_keeper_poll(struct sl_authority_keeper *k)
 {
     struct sl_node_authority now;
     k->turn++;

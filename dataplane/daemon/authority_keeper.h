@@ -8,7 +8,7 @@
 #include <stdbool.h>
 
 #include "dataplane/report/troubles.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "lib/base/hash.h"
 #include "ports/authority/source.h"
 #include "ports/loop/loop.h"
@@ -49,7 +49,7 @@ static inline bool sl_authority_keeper_is_idle(const struct sl_authority_keeper 
 }
 
 /* Once a second: begins or ends to read. */
-void sl_authority_keeper_turn(struct sl_authority_keeper *keeper);
+void sl_authority_keeper_poll(struct sl_authority_keeper *keeper);
 
 /* After the engine has ended. */
 void sl_authority_keeper_close(struct sl_authority_keeper *keeper);

@@ -8,7 +8,7 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "lib/api/service.h"
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
 
 /* A large table is searched so much less often that this takes a hundredth of the time. */

@@ -228,7 +228,7 @@ int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop, int holde
 }
 
 /* With a bfdd, its source takes the changes. */
-void sl_bfd_keeper_run(struct sl_bfd_keeper *k)
+void sl_bfd_keeper_poll(struct sl_bfd_keeper *k)
 {
     uint32_t discriminator;
     if (k->judges.packets == NULL)

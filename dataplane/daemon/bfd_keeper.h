@@ -45,7 +45,7 @@ int sl_bfd_keeper_reload(struct sl_bfd_keeper *k, struct sl_options_bfd *running
 int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop, int holder);
 
 /* Call it for news, and once a second. */
-void sl_bfd_keeper_run(struct sl_bfd_keeper *k);
+void sl_bfd_keeper_poll(struct sl_bfd_keeper *k);
 
 /* Switches the configuration's sessions off, of which their neighbours hear, before the node ends
  * in order. Those of bfdd go on in silence: a node that is back in time resumes them, and else bfdd

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "lib/api/facts.h"
+#include "lib/api/hard_facts.h"
 #include "lib/api/service.h"
 #include "lib/base/mix.h"
 
@@ -101,7 +101,7 @@ static int notify(struct sl_engine *engine, uint64_t now_ns, const void *argumen
     return 0;
 }
 
-void sl_census_turn(struct sl_census *c, struct sl_runtime *runtime)
+void sl_census_poll(struct sl_census *c, struct sl_runtime *runtime)
 {
     const struct sl_engine *engine = runtime->loop.engine;
     const uint64_t now_ns = sl_clock_now(&runtime->clock);

@@ -7,7 +7,7 @@
  * link that is down. Control thread.
  */
 #include "dataplane/runtime/runtime.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 
 __BEGIN_DECLS
 
@@ -31,6 +31,6 @@ enum sl_member_status sl_census_status(const struct sl_engine *engine,
 void sl_census_take(struct sl_census *census, struct sl_runtime *runtime);
 
 /* Counts, and has the engine's core add the event if one is due. */
-void sl_census_turn(struct sl_census *census, struct sl_runtime *runtime);
+void sl_census_poll(struct sl_census *census, struct sl_runtime *runtime);
 
 __END_DECLS

@@ -10,7 +10,7 @@
 
 #include "dataplane/daemon/sandbox.h"
 #include "ports/bfd/holder.h"
-#include "ports/control/service.h"
+#include "ports/control/service_manager.h"
 #include "ports/credentials/credential_file.h"
 #include "ports/device/share.h"
 #include "ports/text/log_event.h"
@@ -207,7 +207,7 @@ static void look_at_revocation(struct sl_daemon *d)
     else if (now_ns > d->revoked_until_ns) {
         sl_log_event_line(
             SL_LOG_ERROR, &event,
-            "the authority has revoked node '%s': it ends (authority.when_revoked); start it "
+            "the authority has revoked node '%s': it ends (authority.on_revoked); start it "
             "again after `starling allow %s`",
             d->options->config.name, d->options->config.name);
         d->status = SL_EXIT_REVOKED;
@@ -217,7 +217,7 @@ static void look_at_revocation(struct sl_daemon *d)
 
 void sl_daemon_look_at_end(struct sl_daemon *d)
 {
-    if (d->options->when_revoked == SL_REVOKED_STOP)
+    if (d->options->on_revoked == SL_REVOKED_STOP)
         look_at_revocation(d);
     bool late = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     if (late)

@@ -52,7 +52,7 @@ struct sl_daemon {
     struct sl_node_context context;
     struct sl_node_access node;
     struct sl_control_server *server;
-    struct sl_node_credentials credentials; /* unless security.origin = off */
+    struct sl_node_credentials credentials; /* unless security.signed_claims = no */
     struct sl_signing_keeper signing;
     struct sl_authority_keeper authority;
     struct sl_fact_saver fact_saver;

@@ -102,7 +102,7 @@ static void save_changes(struct sl_fact_saver *s)
     s->due_ns = sl_loop_now_ns() + REST * (sl_loop_now_ns() - begun_ns);
 }
 
-void sl_fact_saver_turn(struct sl_fact_saver *s)
+void sl_fact_saver_poll(struct sl_fact_saver *s)
 {
     if (sl_loop_now_ns() >= s->due_ns)
         save_changes(s);

@@ -21,7 +21,7 @@ void sl_fact_saver_open(struct sl_fact_saver *saver, const char *path,
                         struct sl_authority_keeper *keeper);
 
 /* Saves the facts if they have changed, and the disk had some rest. */
-void sl_fact_saver_turn(struct sl_fact_saver *saver);
+void sl_fact_saver_poll(struct sl_fact_saver *saver);
 
 /* Saves what is new, while the engine is still there. */
 void sl_fact_saver_close(struct sl_fact_saver *saver);

@@ -117,7 +117,7 @@ void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_event
     unsetenv(SL_FOLLOWER_VARIABLE);
 }
 
-void sl_hook_look(const struct sl_hook *hook, struct sl_troubles *troubles)
+void sl_hook_poll(const struct sl_hook *hook, struct sl_troubles *troubles)
 {
     struct pollfd ended = {.fd = hook->keeper, .events = POLLIN};
     if (hook->program[0] == '\0')

@@ -23,6 +23,6 @@ void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_event
                    const char *control_socket);
 
 /* Once a second: raises a trouble if events reach no program. */
-void sl_hook_look(const struct sl_hook *hook, struct sl_troubles *troubles);
+void sl_hook_poll(const struct sl_hook *hook, struct sl_troubles *troubles);
 
 __END_DECLS

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "lib/api/config.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "ports/loop/loop.h"
 #include "ports/seeds/resolver.h"
 

@@ -10,7 +10,7 @@
 
 #include "dataplane/options/options.h"
 #include "dataplane/runtime/secret_memory.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "lib/rotation/rotation.h"
 #include "lib/seal/recall.h"
 

@@ -103,10 +103,11 @@ static void install(struct sl_key_rotator *r, const struct sl_key_offer *offer)
         SL_LOG(SL_LOG_NOTICE, "keys: has the new key %04x, and uses it once all members have it",
                id);
     else
-        SL_LOG(SL_LOG_WARNING,
-               "keys: the new key %04x that a member offers is not installed: %s; `starling keys` "
-               "shows the ring, `starling keys retire` makes room",
-               id, sl_control_refusal(-error));
+        SL_LOG(
+            SL_LOG_WARNING,
+            "keys: the new key %04x that a member offers is not installed: %s; `starling keyring` "
+            "shows the ring, `starling keyring retire` makes room",
+            id, sl_control_refusal(-error));
 }
 
 static int offer_key(struct sl_key_rotator *r)
@@ -176,7 +177,7 @@ static bool is_busy(const struct sl_key_rotator *r, const struct sl_key_ring *ri
            sl_rotation_is_under_way(&r->rotation, ring);
 }
 
-void sl_key_rotator_turn(struct sl_key_rotator *r, uint64_t now_s)
+void sl_key_rotator_poll(struct sl_key_rotator *r, uint64_t now_s)
 {
     struct sl_rotation_survey survey;
     if (sl_key_keeper_ring(r->keeper) != NULL)
@@ -300,6 +301,6 @@ int sl_key_rotator_begin(struct sl_key_rotator *r, uint64_t now_s)
         return error;
     SL_LOG(SL_LOG_NOTICE, "keys: made key %04x, and offers it to all members", id);
     error = sl_key_rotator_offer(r, id, now_s);
-    sl_key_rotator_turn(r, now_s);
+    sl_key_rotator_poll(r, now_s);
     return error;
 }

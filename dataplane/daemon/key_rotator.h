@@ -51,7 +51,7 @@ void sl_key_rotator_open(struct sl_key_rotator *rotator, struct sl_key_keeper *k
                          struct sl_runtime *runtime, const char *cluster_name);
 
 /* Once a second. now_s: since 1970. */
-void sl_key_rotator_turn(struct sl_key_rotator *rotator, uint64_t now_s);
+void sl_key_rotator_poll(struct sl_key_rotator *rotator, uint64_t now_s);
 
 /* May the operator use or retire this key by hand? 0; -ESRCH: members lack it; -EUSERS: members
  * seal their frames with it. */

@@ -13,7 +13,7 @@ void sl_life_keeper_open(struct sl_life_keeper *k, const char *vm_clock)
     k->generation = sl_vm_clock_generation(k->vm_clock);
 }
 
-void sl_life_keeper_look(struct sl_life_keeper *k, struct sl_seal_node *node, uint64_t zero_us)
+void sl_life_keeper_poll(struct sl_life_keeper *k, struct sl_seal_node *node, uint64_t zero_us)
 {
     const uint64_t generation = sl_vm_clock_generation(k->vm_clock);
     if (generation != k->generation)

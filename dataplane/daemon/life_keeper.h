@@ -16,7 +16,7 @@ struct sl_life_keeper {
 void sl_life_keeper_open(struct sl_life_keeper *keeper, const char *vm_clock);
 
 /* zero_us: as sl_life_note_wall(). Once a second. */
-void sl_life_keeper_look(struct sl_life_keeper *keeper, struct sl_seal_node *node,
+void sl_life_keeper_poll(struct sl_life_keeper *keeper, struct sl_seal_node *node,
                          uint64_t zero_us);
 
 void sl_life_keeper_close(struct sl_life_keeper *keeper);

@@ -10,7 +10,7 @@
 #include "dataplane/report/seed_verdict.h"
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
-#include "lib/detect/detour.h"
+#include "lib/detect/indirect.h"
 #include "lib/stats/metrics.h"
 #include "ports/loop/clocks.h"
 
@@ -81,7 +81,7 @@ static void member_fill(struct sl_node_context *n, struct sl_member_info *m,
     m->flapping = sl_engine_is_flapping(engine, m->id);
     /* If no live member has both families, nobody can find out whether it lives. */
     m->indirect = (is_of_other_family(n, m) && has_bridge(n)) ||
-                  (sl_word_is_live(m->word) && sl_detour_is_needed(engine, m->id));
+                  (sl_word_is_live(m->word) && sl_indirect_is_needed(engine, m->id));
     m->revoked = m->status == SL_STATUS_REVOKED;
     m->service = (uint8_t)sl_service_of(engine, m->id);
     m->refused = sl_engine_refused(engine, m->id);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Implements what ports may ask of a node (lib/api/node.h). Control thread, registered with RCU and
- * online only during a call. */
+/* Implements what ports may ask of a node (lib/api/node_access.h). Control thread, registered with
+ * RCU and online only during a call. */
 #include "dataplane/daemon/authority_keeper.h"
 #include "dataplane/daemon/bfd_keeper.h"
 #include "dataplane/daemon/census.h"
@@ -12,7 +12,7 @@
 #include "dataplane/options/options.h"
 #include "dataplane/report/troubles.h"
 #include "dataplane/runtime/runtime.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 
 __BEGIN_DECLS
 

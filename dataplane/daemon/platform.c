@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "dataplane/cores/packet.h"
+#include "dataplane/cores/packet_pool.h"
 #include "dataplane/daemon/eal.h"
 #include "dataplane/runtime/lcore.h"
 #include "dataplane/runtime/runtime.h"

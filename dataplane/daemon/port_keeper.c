@@ -264,7 +264,7 @@ static int keeper_reopen(struct sl_port_keeper *k)
     return sl_runtime_launch(k->runtime);
 }
 
-int sl_port_keeper_run(struct sl_port_keeper *k)
+int sl_port_keeper_poll(struct sl_port_keeper *k)
 {
     sl_link_watch_run(&k->watch, &k->runtime->port);
     keeper_report_link(k);

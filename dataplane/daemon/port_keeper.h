@@ -37,11 +37,11 @@ void sl_port_keeper_settle(const struct sl_port_keeper *keeper);
 /* Is this node's address its own? If another host uses it, the node waits until it is free. */
 bool sl_port_keeper_has_address(const struct sl_port_keeper *keeper);
 
-/* Readable when sl_port_keeper_run() has something to do; -1: look now and then. */
+/* Readable when sl_port_keeper_poll() has something to do; -1: look now and then. */
 int sl_port_keeper_fd(const struct sl_port_keeper *keeper);
 
 /* While the port cannot be opened again, the workers stand still, and further attempts follow. 0,
  * or -errno after logging one line: the workers cannot go on. */
-int sl_port_keeper_run(struct sl_port_keeper *keeper);
+int sl_port_keeper_poll(struct sl_port_keeper *keeper);
 
 void sl_port_keeper_close(struct sl_port_keeper *keeper);

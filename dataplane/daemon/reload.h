@@ -5,7 +5,7 @@
 #include "dataplane/daemon/joiner.h"
 #include "dataplane/options/options.h"
 #include "dataplane/report/service_report.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 
 #include "dataplane/daemon/bfd_keeper.h"
 

@@ -224,7 +224,7 @@ static bool renew_members(struct sl_self_saver *s)
     return has_changed;
 }
 
-void sl_self_saver_turn(struct sl_self_saver *s)
+void sl_self_saver_poll(struct sl_self_saver *s)
 {
     if (sl_loop_now_ns() >= s->due_ns && (renew_members(s) || s->error != 0))
         save(s);

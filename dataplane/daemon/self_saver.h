@@ -9,7 +9,7 @@
 #include "dataplane/options/options.h"
 #include "dataplane/report/troubles.h"
 #include "lib/api/command.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 
 __BEGIN_DECLS
 
@@ -38,7 +38,7 @@ int sl_self_saver_announce(struct sl_self_saver *saver, const struct sl_service_
 
 /* Once a second: saves members' addresses if better ones are known, and what could not be saved
  * before. */
-void sl_self_saver_turn(struct sl_self_saver *saver);
+void sl_self_saver_poll(struct sl_self_saver *saver);
 
 void sl_self_saver_close(struct sl_self_saver *saver);
 

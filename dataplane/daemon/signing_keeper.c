@@ -40,7 +40,7 @@ static bool survey_some(const struct sl_engine *engine, struct sl_signing_survey
     return count == LOOK_AT_ONCE && *after_id != UINT64_MAX;
 }
 
-void sl_signing_keeper_turn(struct sl_signing_keeper *k, const struct sl_engine *engine,
+void sl_signing_keeper_poll(struct sl_signing_keeper *k, const struct sl_engine *engine,
                             struct sl_troubles *troubles, uint64_t lasts_ns)
 {
     struct sl_signing_survey survey = {.member_count = 0};

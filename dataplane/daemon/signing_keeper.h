@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Follows the change of a cluster to signed claims (security.origin = change). Control thread. */
+/* Follows the change of a cluster to signed claims (security.signed_claims = change). Control
+ * thread. */
 #include "dataplane/report/signing_watch.h"
 
 struct sl_engine;
@@ -11,5 +12,5 @@ struct sl_signing_keeper {
 };
 
 /* Once a second. lasts_ns: as of sl_signing_watch_look(); 0: the cluster does not change. */
-void sl_signing_keeper_turn(struct sl_signing_keeper *keeper, const struct sl_engine *engine,
+void sl_signing_keeper_poll(struct sl_signing_keeper *keeper, const struct sl_engine *engine,
                             struct sl_troubles *troubles, uint64_t lasts_ns);

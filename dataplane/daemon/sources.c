@@ -53,7 +53,7 @@ static void keep_wall(struct sl_daemon *d)
         sl_command_submit(&d->runtime.commands, &command) == 0)
         d->wall_zero_us = zero_us;
     if (sealing != NULL)
-        sl_life_keeper_look(&d->life, sealing, zero_us);
+        sl_life_keeper_poll(&d->life, sealing, zero_us);
 }
 
 static int signals_fd(const struct sl_daemon *d)
@@ -63,7 +63,7 @@ static int signals_fd(const struct sl_daemon *d)
 
 static void count_members(struct sl_daemon *d)
 {
-    sl_census_turn(&d->context.census, &d->runtime);
+    sl_census_poll(&d->context.census, &d->runtime);
 }
 
 static void take_signals(struct sl_daemon *d)
@@ -89,7 +89,7 @@ static int port_fd(const struct sl_daemon *d)
 
 static void keep_port(struct sl_daemon *d)
 {
-    if (sl_port_keeper_run(&d->keeper) != 0 || sl_daemon_join(d) != 0) {
+    if (sl_port_keeper_poll(&d->keeper) != 0 || sl_daemon_join(d) != 0) {
         d->status = SL_EXIT_FAILED;
         d->has_ended = true;
     }
@@ -102,18 +102,18 @@ static void close_port(struct sl_daemon *d)
 
 static void keep_addresses(struct sl_daemon *d)
 {
-    sl_address_keeper_run(&d->addresses, &d->reporter.troubles, &d->node, &d->runtime.host);
+    sl_address_keeper_poll(&d->addresses, &d->reporter.troubles, &d->node, &d->runtime.host);
 }
 
 static void keep_keys(struct sl_daemon *d)
 {
     sl_key_keeper_keep_file(&d->keys);
-    sl_key_rotator_turn(&d->rotator, sl_daemon_realtime_ns() / 1000000000u);
-    sl_key_watch_look(&d->key_watch, &d->reporter.troubles, &d->rotator.shown, d->keys.path,
+    sl_key_rotator_poll(&d->rotator, sl_daemon_realtime_ns() / 1000000000u);
+    sl_key_watch_poll(&d->key_watch, &d->reporter.troubles, &d->rotator.shown, d->keys.path,
                       d->keys.file_error);
     sl_key_watch_clear(&d->reporter.troubles, sl_key_rotator_clear_left(&d->rotator));
-    sl_certificate_watch_look(&d->reporter.troubles, d->options->config.credentials);
-    sl_signing_keeper_turn(&d->signing, d->runtime.loop.engine, &d->reporter.troubles,
+    sl_certificate_watch_poll(&d->reporter.troubles, d->options->config.credentials);
+    sl_signing_keeper_poll(&d->signing, d->runtime.loop.engine, &d->reporter.troubles,
                            d->options->config.unsigned_for_ns);
 }
 
@@ -128,13 +128,13 @@ static int open_authority(struct sl_daemon *d)
 
 static void keep_authority(struct sl_daemon *d)
 {
-    sl_authority_keeper_turn(&d->authority);
-    sl_authority_watch_look(&d->reporter.troubles, &d->node);
+    sl_authority_keeper_poll(&d->authority);
+    sl_authority_watch_poll(&d->reporter.troubles, &d->node);
 }
 
 static void save_facts(struct sl_daemon *d)
 {
-    sl_fact_saver_turn(&d->fact_saver);
+    sl_fact_saver_poll(&d->fact_saver);
 }
 
 static void close_authority(struct sl_daemon *d)
@@ -150,7 +150,7 @@ static int open_self(struct sl_daemon *d)
 
 static void save_self(struct sl_daemon *d)
 {
-    sl_self_saver_turn(&d->self_saver);
+    sl_self_saver_poll(&d->self_saver);
 }
 
 static void close_self(struct sl_daemon *d)
@@ -161,7 +161,7 @@ static void close_self(struct sl_daemon *d)
 static void look_at_hook(struct sl_daemon *d)
 {
     if (d->leave_until_ns == 0) /* a service manager ends the hook together with the node */
-        sl_hook_look(&d->hook, &d->reporter.troubles);
+        sl_hook_poll(&d->hook, &d->reporter.troubles);
 }
 
 static int open_bfd(struct sl_daemon *d)
@@ -171,7 +171,7 @@ static int open_bfd(struct sl_daemon *d)
 
 static void keep_bfd(struct sl_daemon *d)
 {
-    sl_bfd_keeper_run(&d->bfd);
+    sl_bfd_keeper_poll(&d->bfd);
     sl_bfd_refusals_report(&d->bfd.refusals, d->bfd.options, &d->reporter.troubles);
 }
 
@@ -182,12 +182,12 @@ static int open_bfdd(struct sl_daemon *d)
 
 static void report(struct sl_daemon *d)
 {
-    sl_reporter_turn(&d->reporter, sl_loop_now_ns(), sl_daemon_realtime_ns());
+    sl_reporter_poll(&d->reporter, sl_loop_now_ns(), sl_daemon_realtime_ns());
 }
 
 static void inform_service_manager(struct sl_daemon *d)
 {
-    sl_service_report_turn(&d->service, sl_loop_now_ns());
+    sl_service_report_poll(&d->service, sl_loop_now_ns());
 }
 
 static int open_joiner(struct sl_daemon *d)
@@ -200,7 +200,7 @@ static void look_at_seeds(struct sl_daemon *d)
 {
     static struct sl_seed_state states[SL_SEEDS_MAX]; /* larger than a stack should hold */
     uint32_t count = sl_resolver_states(d->joiner.resolver, states);
-    sl_seed_watch_look(&d->seeds, &d->reporter.troubles, sl_node_phase(&d->runtime), states, count,
+    sl_seed_watch_poll(&d->seeds, &d->reporter.troubles, sl_node_phase(&d->runtime), states, count,
                        sl_loop_now_ns());
     sl_joiner_note_alone(&d->joiner, d->reporter.knows_nobody);
 }

@@ -8,7 +8,7 @@
 #include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "dataplane/embed/port.h"
+#include "dataplane/embed/program_port.h"
 #include "dataplane/embed/state.h"
 #include "lib/seal/life.h"
 #include "lib/stats/metrics.h"

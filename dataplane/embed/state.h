@@ -3,7 +3,7 @@
 /* A node on another program's port. */
 #include "dataplane/embed/changes.h"
 #include "dataplane/runtime/runtime.h"
-#include "lib/embed/node.h"
+#include "lib/embed/embedded.h"
 #include "lib/starling/dpdk.h"
 
 struct sl_dpdk {

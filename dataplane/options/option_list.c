@@ -6,7 +6,7 @@
 #include "dataplane/options/option_private.h"
 #include "lib/wire/identity.h"
 #include "ports/text/quantity.h"
-#include "ports/text/tags.h"
+#include "ports/text/tag_list.h"
 
 /* The next word of a list separated by commas or blanks; NULL at the end. */
 static const char *next_word(const char **text, size_t *length)

@@ -77,7 +77,7 @@ const struct sl_option sl_option_table[] = {
     ROW("security", "change_for", DURATION, change_for_ns, 1000000000, UINT64_MAX, NULL, "24h",
         NULL,
         "With mode = change: the node accepts frames in the clear for this time after its start. "
-        "With origin = change: unsigned claims."),
+        "With signed_claims = change: unsigned claims."),
     ROW("security", "keys", STRING, key_file, 1, 255, NULL, SL_KEY_FILE, NULL,
         "Key file that all members share; `starling keygen` makes one. A name without a slash is "
         "that of a systemd credential."),
@@ -136,12 +136,13 @@ const struct sl_option sl_option_table[] = {
         "How a line is written. json and rfc5424 (syslog) have ids of events and fields, for "
         "programs; see LOG in starlingd(8)."),
 
-    ROW("security", "origin", CHOICE, origin_policy, 0, 0, "off|owner|change", "off", NULL,
-        "owner: members sign what they say of themselves, and refuse what others say in their "
-        "names. All members need the same. change: takes a running cluster from off to owner, node "
+    ROW("security", "signed_claims", CHOICE, origin_policy, 0, 0, "no|yes|change", "no", NULL,
+        "yes: members sign what they say of themselves, and refuse what others say in their "
+        "names. All members need the same. change: takes a running cluster from no to yes, node "
         "by node; see CHANGE TO SIGNED CLAIMS in starlingd(8)."),
     ROW("security", "node_key", STRING, node_key, 1, 255, NULL, SL_NODE_KEY_FILE, NULL,
-        "With origin = owner or change: this node's private key; `starling cert key` makes one."),
+        "With signed_claims = yes or change: this node's private key; `starling cert key` makes "
+        "one."),
     ROW("security", "authority", STRING, authority, 0, 255, NULL, "", NULL,
         "The public key of the authority that signs members' certificates, and hard facts such as "
         "revocations. Empty: none; the first key seen for a name is its own."),
@@ -165,22 +166,21 @@ const struct sl_option sl_option_table[] = {
     ROW("authority", "saved", STRING, facts_file, 0, 255, NULL, SL_FACTS_FILE, NULL,
         "File where this node saves the facts that it knows, so that they hold after a restart "
         "while nobody reaches the store. Each node needs its own. Empty: none."),
-    ROW("authority", "when_revoked", CHOICE, when_revoked, 0, 0, "drain|stop", "drain", NULL,
+    ROW("authority", "on_revoked", CHOICE, on_revoked, 0, 0, "drain|stop", "drain", NULL,
         "What this node does when the authority has revoked it: it drains, and waits until it is "
         "allowed again; or it drains and ends after ten seconds (a minute if it has just started), "
         "with exit status 5."),
-    ROW("authority", "when_stale", CHOICE, config.when_stale, 0, 0, "extend|closed|open", "extend",
-        NULL,
+    ROW("authority", "on_stale", CHOICE, config.on_stale, 0, 0, "grace|stop|serve", "grace", NULL,
         "What this node does when nobody has reached the authority's store for the time `stale`: "
         "it "
-        "serves on for the time `extended`, stops at once, or serves on. Revocations are enforced "
+        "serves on for the time `grace`, stops at once, or serves on. Revocations are enforced "
         "in any case."),
     ROW("authority", "fresh", DURATION, config.fresh_ns, 0, UINT64_MAX, NULL, "5s", NULL,
         "For so long after the store was reached, hard facts count as fresh."),
     ROW("authority", "stale", DURATION, config.stale_ns, 0, UINT64_MAX, NULL, "60s", NULL,
         "After so long they are stale."),
-    ROW("authority", "extended", DURATION, config.extended_ns, 0, UINT64_MAX, NULL, "5m", NULL,
-        "With when_stale = extend: the node stops serving after so long."),
+    ROW("authority", "grace", DURATION, config.grace_ns, 0, UINT64_MAX, NULL, "5m", NULL,
+        "With on_stale = grace: the node stops serving after so long."),
 
     ROW("bfd", "bfdd", STRING, bfd.bfdd, 0, 107, NULL, "", NULL,
         "Socket of FRR's bfdd, which is started with `--dplaneaddr unix:SOCKET`: this node has its "
@@ -209,7 +209,7 @@ const struct sl_option sl_option_table[] = {
     KNOB(NUMBER, "table_load_percent", table_load_percent,
          "How full the member table may get: lower is faster and larger. 0: 35, or 65 above 65,536 "
          "members."),
-    KNOB(SIZE, "cold_bytes_per_member", cold_bytes_per_member,
+    KNOB(SIZE, "member_record_bytes", member_record_bytes,
          "Room for names, addresses and zones, on average. 0: 128, or 40 above 65,536 members, "
          "which is a name of 16 bytes, an IPv4 address, and no zone."),
     KNOB(NUMBER, "max_rumours", max_rumours, "Updates being spread at once."),

@@ -12,7 +12,7 @@
 
 #include "dataplane/options/prefixes.h"
 #include "lib/api/config.h"
-#include "lib/api/near.h"
+#include "lib/api/fast_neighbours.h"
 #include "lib/api/node_authority.h"
 #include "lib/api/tags.h"
 #include "ports/device/spec.h"
@@ -53,7 +53,7 @@ enum sl_hook_events {
     SL_HOOK_TRAFFIC, /* only when traffic may go to other members than before */
 };
 
-enum sl_when_revoked {
+enum sl_on_revoked {
     SL_REVOKED_DRAIN,
     SL_REVOKED_STOP,
 };
@@ -125,7 +125,7 @@ struct sl_options {
     char node_key[256], authority[256], certificate[256]; /* paths */
     struct sl_authority_store store; /* the strings of [authority]; the daemon sets the rest */
     char facts_file[256];            /* empty: none */
-    uint32_t when_revoked;           /* enum sl_when_revoked */
+    uint32_t on_revoked;             /* enum sl_on_revoked */
     struct sl_options_bfd bfd;
     bool lacks_name;    /* node.name is empty, and the machine has no name of its own yet */
     bool finds_address; /* no address is configured: the machine's is the node's */

@@ -38,7 +38,7 @@ static void watch_freshness(struct sl_troubles *t, const struct sl_node_authorit
         sl_troubles_clear(t, SL_TROUBLE_STALE, NULL);
 }
 
-void sl_authority_watch_look(struct sl_troubles *t, const struct sl_node_access *node)
+void sl_authority_watch_poll(struct sl_troubles *t, const struct sl_node_access *node)
 {
     static struct sl_node_authority now;
     if (node->authority(node->context, &now) != 0)

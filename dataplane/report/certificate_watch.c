@@ -3,7 +3,7 @@
 
 #define DAY_S 86400
 
-void sl_certificate_watch_look(struct sl_troubles *t, const struct sl_credentials *credentials)
+void sl_certificate_watch_poll(struct sl_troubles *t, const struct sl_credentials *credentials)
 {
     static const char advice[] =
         "sign another with `starling cert sign` (`starling cert show` shows what this one says), "

@@ -11,7 +11,7 @@ __BEGIN_DECLS
 #define SL_CERTIFICATE_WARNING_S (30u * 86400)
 
 /* Once a second. credentials: NULL: members do not sign. */
-void sl_certificate_watch_look(struct sl_troubles *troubles,
+void sl_certificate_watch_poll(struct sl_troubles *troubles,
                                const struct sl_credentials *credentials);
 
 __END_DECLS

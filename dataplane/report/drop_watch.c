@@ -26,7 +26,7 @@ static enum sl_log_level level_of(enum sl_drop reason, uint64_t count)
     case SL_DROP_IP_NOT_MINE:
     case SL_DROP_FROM_SELF:
         return SL_LOG_DEBUG;
-    case SL_DROP_FROM_TWIN: /* a trouble if it lasts */
+    case SL_DROP_DUPLICATE_NODE: /* a trouble if it lasts */
     case SL_DROP_ANSWER_NO_ROOM:
     case SL_DROP_PERHAPS_RECORDED:
     case SL_DROP_NEIGHBOUR_UNRESOLVED:
@@ -35,7 +35,7 @@ static enum sl_log_level level_of(enum sl_drop reason, uint64_t count)
     case SL_DROP_BFD_ADMIN_DOWN:
     case SL_DROP_BFD_ECHO_OLD: /* a kernel on the neighbour's port may return it as well */
         return SL_LOG_INFO;
-    case SL_DROP_UNASKED:        /* an answer that came late */
+    case SL_DROP_UNSOLICITED:    /* an answer that came late */
     case SL_DROP_BFD_NO_SESSION: /* the neighbour began first, or goes on a little longer */
     case SL_DROP_MEMBER_UNKNOWN: /* its claim is still under way, as after a join */
         return count < MANY ? SL_LOG_INFO : SL_LOG_NOTICE;
@@ -64,33 +64,37 @@ static const struct rule rules[SL_DROP_COUNT] = {
                             "frames in the clear come in and are refused",
                             "the node there has security.mode = off: set it to sealed, copy a "
                             "member's key file to it, and restart it"},
-    [SL_DROP_KEY_UNKNOWN] = {SL_TROUBLE_KEY_UNKNOWN, false, "",
-                             "frames come in under a key that this node does not have",
-                             "compare `starling keys` of both nodes; the one outside the cluster "
-                             "needs a member's key file, and a restart"},
+    [SL_DROP_KEY_UNKNOWN] =
+        {SL_TROUBLE_KEY_UNKNOWN, false, "",
+         "frames come in under a key that this node does not have",
+         "compare `starling keyring` of both nodes; the one outside the cluster "
+         "needs a member's key file, and a restart"},
     /* A bit may change on any link. */
     [SL_DROP_FORGED] = {SL_TROUBLE_FORGED, true, "",
                         "frames come in that no member sealed, or that were damaged on the way",
                         "see which program sends them there (`ss -uapn`), and end it; if none "
                         "does, a device on the way damages packets, or another host uses that "
                         "address"},
-    [SL_DROP_UNPROVEN_CLAIM] = {SL_TROUBLE_NOT_SIGNED, false, "others",
-                                "the members that answer do not sign what they say, so this node "
-                                "refuses it, and stays alone",
-                                "set security.origin = change on this node and restart it, and "
-                                "then on each of the others"},
+    [SL_DROP_UNPROVEN_CLAIM] =
+        {SL_TROUBLE_NOT_SIGNED, false, "others",
+         "the members that answer do not sign what they say, so this node "
+         "refuses it, and stays alone",
+         "set security.signed_claims = change on this node and restart it, and "
+         "then on each of the others"},
     [SL_DROP_IP_MERGED] = {SL_TROUBLE_MERGED, false, "way",
                            "a kernel on the way merges UDP frames, and merged ones are lost",
                            "on the host whose card receives the frames for this machine, run "
                            "`ethtool -K CARD rx-udp-gro-forwarding off rx-gro-list off`"},
     /* A frame that this node sent before its restart may arrive late. */
-    [SL_DROP_FROM_TWIN] = {SL_TROUBLE_ADDRESS_CONFLICT, true, "twin",
-                           "another node with this node's name sends from this node's own address",
-                           "a cloned machine? give one of the two an address, a MAC address and a "
-                           "node.name of its own"},
+    [SL_DROP_DUPLICATE_NODE] =
+        {SL_TROUBLE_ADDRESS_CONFLICT, true, "twin",
+         "another node with this node's name sends from this node's own address",
+         "a cloned machine? give one of the two an address, a MAC address and a "
+         "node.name of its own"},
     [SL_DROP_MEMBERS_FULL] = {SL_TROUBLE_TABLE_FULL, false, "", TABLE_FULL_TEXT, TABLE_FULL_ADVICE},
     /* A cold record may be free a moment later. */
-    [SL_DROP_COLD_FULL] = {SL_TROUBLE_TABLE_FULL, true, "", TABLE_FULL_TEXT, TABLE_FULL_ADVICE},
+    [SL_DROP_MEMBER_RECORDS_FULL] = {SL_TROUBLE_TABLE_FULL, true, "", TABLE_FULL_TEXT,
+                                     TABLE_FULL_ADVICE},
     [SL_DROP_BYTE_CAP] = {SL_TROUBLE_BYTE_CAP, false, "",
                           "frames are held back, because the byte cap is reached",
                           "see which class fills it (`starling stats`; news of soft state gets a "

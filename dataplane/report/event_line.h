@@ -3,7 +3,7 @@
 /* Turns an event of the engine into a log line, and into the start or the end of a trouble. Control
  * thread. */
 #include "dataplane/report/troubles.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "ports/text/endpoint_text.h"
 
 struct sl_event_line {

@@ -30,7 +30,7 @@ static void watch_rotation(struct sl_key_watch *w, struct sl_troubles *t,
                  first->name);
     else
         snprintf(advice, sizeof(advice),
-                 "see its log; `starling keys` shows all that it waits for");
+                 "see its log; `starling keyring` shows all that it waits for");
     sl_troubles_raise(t, SL_TROUBLE_ROTATION, "", 0, advice,
                       "the change to key %04x waits for %s%s", keys->target, first->name,
                       keys->behind_count > 1 ? " and others" : "");
@@ -51,7 +51,8 @@ static void watch_file(struct sl_troubles *t, const char *file, int error)
         sl_troubles_raise(
             t, SL_TROUBLE_KEY_FILE, "", 0,
             "copy another member's key file over it before this node starts again. If all got the "
-            "same new one, run `starling keys install FILE` on each, then `starling keys use ID "
+            "same new one, run `starling keyring install FILE` on each, then `starling keyring use "
+            "ID "
             "--force` on each",
             "the key file %s does not have the present keys: another file was put in its place",
             file);
@@ -63,7 +64,7 @@ static void watch_file(struct sl_troubles *t, const char *file, int error)
             "the key file %s does not have the present keys: %s", file, strerror(error));
 }
 
-void sl_key_watch_look(struct sl_key_watch *w, struct sl_troubles *t,
+void sl_key_watch_poll(struct sl_key_watch *w, struct sl_troubles *t,
                        const struct sl_node_keys *keys, const char *file, int file_error)
 {
     watch_rotation(w, t, keys);
@@ -76,10 +77,11 @@ void sl_key_watch_clear(struct sl_troubles *t, uint64_t left_ns)
     char advice[200];
     if (left_ns == 0)
         return;
-    snprintf(advice, sizeof(advice),
-             "once all members have the key (`starling keys`), set security.mode = sealed on each, "
-             "and restart it; this ends by itself in %" PRIu64 " min",
-             left_min);
+    snprintf(
+        advice, sizeof(advice),
+        "once all members have the key (`starling keyring`), set security.mode = sealed on each, "
+        "and restart it; this ends by itself in %" PRIu64 " min",
+        left_min);
     sl_troubles_raise(
         t, SL_TROUBLE_NOT_SEALED, "", 2000000000ull, advice,
         "frames in the clear are accepted, so whoever reaches the port can change the "

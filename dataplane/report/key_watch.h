@@ -20,7 +20,7 @@ struct sl_key_watch {
 void sl_key_watch_clear(struct sl_troubles *troubles, uint64_t left_ns);
 
 /* Once a second. file: the key file's path; file_error: why it could not be written, or 0. */
-void sl_key_watch_look(struct sl_key_watch *watch, struct sl_troubles *troubles,
+void sl_key_watch_poll(struct sl_key_watch *watch, struct sl_troubles *troubles,
                        const struct sl_node_keys *keys, const char *file, int file_error);
 
 __END_DECLS

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "dataplane/report/troubles.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 
 __BEGIN_DECLS
 

@@ -203,7 +203,7 @@ static void watch_clock(struct sl_reporter *r, uint64_t time_ns)
                           "events");
 }
 
-void sl_reporter_turn(struct sl_reporter *r, uint64_t now_ns, uint64_t time_ns)
+void sl_reporter_poll(struct sl_reporter *r, uint64_t now_ns, uint64_t time_ns)
 {
     sl_troubles_turn(&r->troubles, now_ns, time_ns);
     watch_clock(r, time_ns);
@@ -219,7 +219,7 @@ void sl_reporter_turn(struct sl_reporter *r, uint64_t now_ns, uint64_t time_ns)
 void sl_reporter_finish(struct sl_reporter *r, uint64_t now_ns, uint64_t time_ns)
 {
     r->counters_due_ns = now_ns;
-    sl_reporter_turn(r, now_ns, time_ns);
+    sl_reporter_poll(r, now_ns, time_ns);
     report_all_held(r);
     sl_log_rate_finish(&r->missed);
     sl_troubles_finish(&r->troubles);

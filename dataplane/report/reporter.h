@@ -11,7 +11,7 @@
 #include "dataplane/report/reach_watch.h"
 #include "dataplane/report/troubles.h"
 #include "lib/api/config.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "ports/text/log_rate.h"
 
 __BEGIN_DECLS
@@ -43,7 +43,7 @@ void sl_reporter_open(struct sl_reporter *reporter, const struct sl_node_access 
                       const struct sl_config *config, uint64_t now_ns, uint64_t time_ns);
 
 /* Reports what has happened since the last turn. time_ns: CLOCK_REALTIME. */
-void sl_reporter_turn(struct sl_reporter *reporter, uint64_t now_ns, uint64_t time_ns);
+void sl_reporter_poll(struct sl_reporter *reporter, uint64_t now_ns, uint64_t time_ns);
 
 /* Reports everything that is left at once, before the program ends. */
 void sl_reporter_finish(struct sl_reporter *reporter, uint64_t now_ns, uint64_t time_ns);

@@ -3,7 +3,7 @@
 /* Decides whether this node can use a seed, with the reason if not. `starling join` and the node's
  * troubles show the same reason. */
 #include "dataplane/options/options.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "ports/seeds/resolver.h"
 
 __BEGIN_DECLS

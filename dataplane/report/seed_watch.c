@@ -77,7 +77,7 @@ static bool has_waited(struct sl_seed_watch *w, const struct sl_troubles *t, enu
     return now_ns - w->joining_since_ns >= SL_SEED_WATCH_PATIENCE_NS;
 }
 
-void sl_seed_watch_look(struct sl_seed_watch *w, struct sl_troubles *t, enum sl_phase phase,
+void sl_seed_watch_poll(struct sl_seed_watch *w, struct sl_troubles *t, enum sl_phase phase,
                         const struct sl_seed_state *states, uint32_t count, uint64_t now_ns)
 {
     bool waits = has_waited(w, t, phase, count, now_ns);

@@ -18,7 +18,7 @@ struct sl_seed_watch {
 };
 
 /* Once a second. states: of all seeds now. */
-void sl_seed_watch_look(struct sl_seed_watch *watch, struct sl_troubles *troubles,
+void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_troubles *troubles,
                         enum sl_phase phase, const struct sl_seed_state *states, uint32_t count,
                         uint64_t now_ns);
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "lib/starling/word.h"
-#include "ports/control/service.h"
+#include "ports/control/service_manager.h"
 #include "ports/text/character.h"
 #include "ports/text/log_event.h"
 
@@ -92,7 +92,7 @@ static bool do_cores_run(struct sl_service_report *r)
     return run;
 }
 
-void sl_service_report_turn(struct sl_service_report *r, uint64_t now_ns)
+void sl_service_report_poll(struct sl_service_report *r, uint64_t now_ns)
 {
     if (!r->is_managed)
         return;

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Informs the service manager (ports/control/service.h) whether this node has joined, how it is,
- * and that its packet cores run. If one of them stands still, the manager hears nothing more, and
- * starts the node anew. Control thread.
+ * Informs the service manager (ports/control/service_manager.h) whether this node has joined, how
+ * it is, and that its packet cores run. If one of them stands still, the manager hears nothing
+ * more, and starts the node anew. Control thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 
 __BEGIN_DECLS
 
@@ -35,7 +35,7 @@ void sl_service_report_open(struct sl_service_report *report, const struct sl_no
                             uint64_t now_ns);
 
 /* Sends what is due. Call it often. */
-void sl_service_report_turn(struct sl_service_report *report, uint64_t now_ns);
+void sl_service_report_poll(struct sl_service_report *report, uint64_t now_ns);
 
 /* Before and after the configuration is read again. */
 void sl_service_report_reload(struct sl_service_report *report, bool begins);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Says what is left to do while a cluster changes to signed claims (security.origin = change).
- * Control thread. */
+/* Says what is left to do while a cluster changes to signed claims (security.signed_claims =
+ * change). Control thread. */
 #include "dataplane/report/troubles.h"
 
 __BEGIN_DECLS

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "ports/text/log_rate.h"
 
 __BEGIN_DECLS

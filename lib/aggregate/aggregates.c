@@ -4,7 +4,7 @@
 #include "lib/aggregate/estimate.h"
 #include "lib/aggregate/published.h"
 #include "lib/aggregate/record.h"
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "lib/core/core.h"
 #include "lib/owned/rounds.h"
 #include "lib/soft/interest.h"

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * What a numeric key of soft state (soft.h) is like over all live members, or over those of one
- * zone. Members exchange samples of a key only while one of them asks for it, and at most so many
- * bytes a second, however many they are. So results are estimates, with their expected error; those
- * of all members are better than those of a zone, because nodes improve them together. They
+ * What a numeric key of soft state (soft_state.h) is like over all live members, or over those of
+ * one zone. Members exchange samples of a key only while one of them asks for it, and at most so
+ * many bytes a second, however many they are. So results are estimates, with their expected error;
+ * those of all members are better than those of a zone, because nodes improve them together. They
  * are exact where a node has a sample of every member, as in clusters below SL_SAMPLES_MAX members
  * after a few seconds.
  */

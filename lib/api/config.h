@@ -8,7 +8,7 @@
 #include "lib/api/limits.h"
 #include "lib/starling/endpoint.h"
 
-struct sl_near_config; /* near.h */
+struct sl_near_config; /* fast_neighbours.h */
 
 /* What a gossip round does (Demers et al. 1987, section 1.4). */
 enum sl_gossip_mode {
@@ -18,10 +18,10 @@ enum sl_gossip_mode {
 };
 
 /* What a node does while its hard facts are stale. It enforces those that it has in any case. */
-enum sl_when_stale {
-    SL_STALE_EXTEND, /* serves on for a limited time */
-    SL_STALE_CLOSED, /* stops serving at once */
-    SL_STALE_OPEN,   /* serves on */
+enum sl_on_stale {
+    SL_STALE_GRACE, /* serves on for a limited time */
+    SL_STALE_STOP,  /* stops serving at once */
+    SL_STALE_SERVE, /* serves on */
 };
 
 struct sl_config {
@@ -43,27 +43,26 @@ struct sl_config {
 
     /* Memory. */
     uint32_t max_members;
-    uint32_t table_load_percent;    /* 0: by max_members */
-    uint32_t cold_bytes_per_member; /* 0: by max_members */
-    uint32_t max_rumours;           /* updates being spread at once */
-    uint32_t max_suspicions;        /* members under suspicion at once */
-    uint32_t frame_bytes;           /* UDP payload limit of frames sent */
+    uint32_t table_load_percent;  /* 0: by max_members */
+    uint32_t member_record_bytes; /* 0: by max_members */
+    uint32_t max_rumours;         /* updates being spread at once */
+    uint32_t max_suspicions;      /* members under suspicion at once */
+    uint32_t frame_bytes;         /* UDP payload limit of frames sent */
 
-    /* Soft state (soft.h). All members should have the same limits. */
+    /* Soft state (soft_state.h). All members should have the same limits. */
     uint32_t max_keys;           /* of all members together; 0: this node keeps no soft state */
     uint32_t max_member_keys;    /* of one member */
     uint32_t state_bytes;        /* keys and values of all members, with 32 bytes for each key */
     uint32_t member_state_bytes; /* keys and values of one member */
 
-    /* Hard facts (facts.h). */
+    /* Hard facts (hard_facts.h). */
     const uint8_t *authority_key; /* SL_PUBLIC_KEY_BYTES; constant, and outlives the engine. NULL:
                                      this node knows no authority, and keeps no facts */
     uint32_t max_facts;
-    uint64_t fresh_ns;   /* facts are fresh for so long after the authority's store was reached */
-    uint64_t stale_ns;   /* and stale after so long */
-    uint32_t when_stale; /* enum sl_when_stale */
-    uint64_t
-        extended_ns; /* SL_STALE_EXTEND: how long after the last proof this node still serves */
+    uint64_t fresh_ns; /* facts are fresh for so long after the authority's store was reached */
+    uint64_t stale_ns; /* and stale after so long */
+    uint32_t on_stale; /* enum sl_on_stale */
+    uint64_t grace_ns; /* SL_STALE_GRACE: how long after the last proof this node still serves */
 
     uint32_t max_events; /* user events of the last minutes (user_event.h); 0: this node has none */
 
@@ -83,7 +82,7 @@ struct sl_config {
     uint64_t zone_patience_ns; /* members of an unreachable zone are not declared dead for so long:
                                   the longest partition tolerated, and a margin */
 
-    /* Fast neighbours (near.h). Constant, and outlives the engine; NULL: none. */
+    /* Fast neighbours (fast_neighbours.h). Constant, and outlives the engine; NULL: none. */
     const struct sl_near_config *near;
 
     /* Dissemination. */

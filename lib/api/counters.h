@@ -36,7 +36,7 @@
     X(ENGINE_RING_FULL, "hand-off ring to the engine full")                      \
     X(ENGINE_INPUT_EMPTY, "no hand-off buffer free")                             \
     X(MEMBERS_FULL, "member refused: max_members reached")                       \
-    X(COLD_FULL, "member refused: no cold record free")                          \
+    X(MEMBER_RECORDS_FULL, "member refused: no cold record free")                \
     X(RUMOURS_FULL, "rumour refused: queue full")                                \
     X(SUSPICIONS_FULL, "suspicion refused: too many at once")                    \
     X(BYTE_CAP, "not sent: byte cap of this second reached")                     \
@@ -44,11 +44,11 @@
     X(TX_FULL, "TX queue full")                                                  \
     X(RX_MISSED, "missed by the port (ring overflow)")                           \
     X(STRANGER_CAP, "not sent: the strangers' share is used up")                 \
-    X(UNASKED, "answer without an open request")                                 \
+    X(UNSOLICITED, "answer without an open request")                             \
     X(MEMBER_UNKNOWN, "record of a member that is not known")                    \
     X(WORD_AHEAD, "record or frame of a life far in the future")                 \
-    X(HEARSAY_FULL, "member refused: too many are known only second-hand")       \
-    X(FROM_TWIN, "from this name and address, but not by this process")          \
+    X(UNVERIFIED_FULL, "member refused: too many are known only second-hand")    \
+    X(DUPLICATE_NODE, "from this name and address, but not by this process")     \
     X(PARCEL_REFUSED, "record to pass on refused: no room, or of a stranger")    \
     X(STATE_FULL, "state of another member refused: it, or the table, is full")  \
     X(STATE_REFUSED, "state asked for by a stranger, or without room to answer") \
@@ -56,10 +56,10 @@
     X(KEY_UNKNOWN, "sealed with a key that this node does not have")             \
     X(KEY_FORMER, "sealed with a key that a rotation has ended")                 \
     X(PAIR_UNKNOWN, "sealed for a pair whose key this node does not have")       \
-    X(ANYBODYS, "answer that whoever has the group key could have sent")         \
+    X(UNPAIRED_ANSWER, "answer that whoever has the group key could have sent")  \
     X(FORGED, "sealed frame forged or damaged")                                  \
     X(REPLAYED, "sealed frame replayed, or far too late")                        \
-    X(LIFE_OLD, "sealed frame of an earlier life of its sender")                 \
+    X(OLD_BOOT, "sealed frame of an earlier life of its sender")                 \
     X(UNPROVEN_CLAIM, "claim not signed by the member that it is about")         \
     X(KEY_OTHER, "claim signed with another key than its name has here")         \
     X(CHECKS_FULL, "claims not checked: too many wait for it")                   \

@@ -8,7 +8,7 @@
 
 #include "lib/api/counters.h"
 #include "lib/api/credentials.h"
-#include "lib/api/event.h"
+#include "lib/api/engine_event.h"
 #include "lib/starling/endpoint.h"
 #include "lib/starling/retire.h"
 

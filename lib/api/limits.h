@@ -14,7 +14,7 @@
 #define SL_HELPERS_MAX        16    /* helpers asked by one probe */
 #define SL_TRIES_MAX          16    /* tries of one probe: four bits of its number */
 #define SL_PROBES_MAX         64    /* probes under way at once */
-#define SL_NEAR_MAX           256   /* fast neighbours (near.h) */
+#define SL_NEAR_MAX           256   /* fast neighbours (fast_neighbours.h) */
 #define SL_NEAR_TAG_BYTES_MAX 127   /* of the tag that makes members neighbours */
 #define SL_FLAPS_MAX          128   /* members whose deaths are counted: those with the most */
 #define SL_ACCUSERS_MAX       8     /* distinct accusers remembered per suspicion */
@@ -37,12 +37,12 @@
 #define SL_WORKERS_MAX        32
 #define SL_RUMOUR_BLOCK_BYTES 1024 /* records that answers may carry, published at once */
 
-/* Soft state (soft.h). */
+/* Soft state (soft_state.h). */
 #define SL_KEYS_MAX           (1u << 24) /* of all members */
 /* User events (user_event.h). */
 #define SL_USER_EVENT_KEPT_NS (300ull * 1000000000) /* the longest cut that is tolerated */
 
-#define SL_FACTS_MAX 16384 /* hard facts (facts.h), which a step may look through */
+#define SL_FACTS_MAX 16384 /* hard facts (hard_facts.h), which a step may look through */
 
 /* Aggregates of soft state (aggregate.h). */
 #define SL_AGGREGATES_MAX          4  /* keys that members ask for at once */

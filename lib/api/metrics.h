@@ -72,18 +72,19 @@
     X(held, "keys.held", GAUGE, "", "keys under which frames are accepted")
 
 /* Of workers and the engine alike: struct sl_counters. */
-#define SL_TRAFFIC_METRICS(X)                                                                      \
-    X(records_stale, "records.stale", COUNTER, "", "received and already known")                   \
-    X(records_novel, "records.novel", COUNTER, "", "received and news to the engine")              \
-    X(pings_answered, "records.pings_answered", COUNTER, "", "probes of others answered")          \
-    X(pings_usual, "records.pings_usual", COUNTER, "", "of these: by the short way, without news") \
-    X(relays, "records.relays", COUNTER, "", "probes passed on for others")                        \
-    X(syncs_answered, "records.syncs_answered", COUNTER, "", "comparisons answered")               \
-    X(settled_frames, "view.settled_frames", COUNTER, "", "received while neither side had news")  \
-    X(settled_unequal, "view.settled_unequal", COUNTER, "", "of these: from another view")         \
-    X(charged_bytes, "budget.charged_bytes", COUNTER, "bytes", "that the byte cap counts")         \
-    X(stranger_bytes, "budget.stranger_bytes", COUNTER, "bytes", "of strangers, beside the cap")   \
-    X(served_bytes, "budget.served_bytes", COUNTER, "bytes", "of these: answers and questions")    \
+#define SL_TRAFFIC_METRICS(X)                                                                     \
+    X(records_stale, "records.stale", COUNTER, "", "received and already known")                  \
+    X(records_novel, "records.novel", COUNTER, "", "received and news to the engine")             \
+    X(pings_answered, "records.pings_answered", COUNTER, "", "probes of others answered")         \
+    X(pings_fastpath, "records.pings_fastpath", COUNTER, "",                                      \
+      "of these: by the short way, without news")                                                 \
+    X(relays, "records.relays", COUNTER, "", "probes passed on for others")                       \
+    X(syncs_answered, "records.syncs_answered", COUNTER, "", "comparisons answered")              \
+    X(settled_frames, "view.settled_frames", COUNTER, "", "received while neither side had news") \
+    X(settled_unequal, "view.settled_unequal", COUNTER, "", "of these: from another view")        \
+    X(charged_bytes, "budget.charged_bytes", COUNTER, "bytes", "that the byte cap counts")        \
+    X(stranger_bytes, "budget.stranger_bytes", COUNTER, "bytes", "of strangers, beside the cap")  \
+    X(served_bytes, "budget.served_bytes", COUNTER, "bytes", "of these: answers and questions")   \
     X(gossip_stale, "records.gossip_stale", COUNTER, "", "gossip frames without any news")
 
 /* For each class of frames: arrays in struct sl_counters. Bytes of UDP payload. */

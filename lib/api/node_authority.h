@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* A node's authority, as the node reports it: where its facts are kept, and what the node knows of
- * them (facts.h). */
+ * them (hard_facts.h). */
 #include <stdint.h>
 
 #include "lib/api/credentials.h"
-#include "lib/api/facts.h"
+#include "lib/api/hard_facts.h"
 #include "lib/api/limits.h"
 
 #define SL_STORE_PLACE_BYTES  512 /* with the terminating zero, as below */

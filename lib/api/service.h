@@ -2,8 +2,8 @@
 #pragma once
 /*
  * What a member says of its own service, because a member that can be reached need not be ready for
- * work. It is soft state (soft.h) under a key of its own. While a member announces maintenance,
- * nobody accuses it of silence; therefore maintenance always has an end.
+ * work. It is soft state (soft_state.h) under a key of its own. While a member announces
+ * maintenance, nobody accuses it of silence; therefore maintenance always has an end.
  */
 #include <stdint.h>
 

@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Tags: a few words with which operators describe a member, such as role=cache. Each is a key of
- * the member's soft state (soft.h): the value of tag/role is `cache`. Texts have a line key=value
- * for each tag.
+ * the member's soft state (soft_state.h): the value of tag/role is `cache`. Texts have a line
+ * key=value for each tag.
  */
 #include <stdbool.h>
 #include <stdint.h>

@@ -2,9 +2,10 @@
 #pragma once
 /*
  * User events: a name and some bytes that one member sends and all members report once, as an event
- * of type USER (event.h). Each has a Lamport time: greater than that of every event that its sender
- * had seen (Lamport 1978). Members remember an event for SL_USER_EVENT_KEPT_NS, so one that was out
- * of reach for less gets it afterwards. A member that joins does not report events from before.
+ * of type USER (engine_event.h). Each has a Lamport time: greater than that of every event that its
+ * sender had seen (Lamport 1978). Members remember an event for SL_USER_EVENT_KEPT_NS, so one that
+ * was out of reach for less gets it afterwards. A member that joins does not report events from
+ * before.
  */
 #include <stdint.h>
 

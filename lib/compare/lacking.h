@@ -5,7 +5,7 @@
 #include <stdbool.h>
 
 #include "lib/store/store.h"
-#include "lib/wire/notes.h"
+#include "lib/wire/notes_record.h"
 
 __BEGIN_DECLS
 

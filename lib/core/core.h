@@ -40,7 +40,7 @@ struct sl_proof {
     uint64_t revision; /* greatest in the store */
 };
 
-/* The head of an engine, which all rooms use. Each room's own state is in that room's state.h. */
+/* The head of an engine, which all rooms use. Each room's own state is in its *_state.h. */
 struct sl_engine {
     struct sl_config config;
     struct sl_host host;
@@ -69,7 +69,7 @@ struct sl_engine {
     uint32_t learned[SL_STORE_KINDS]; /* changes of each by syncs, ever; its merge counts them */
     uint32_t
         refused[SL_STORE_KINDS]; /* records that its merge refused since the last row of syncs */
-    uint8_t *services; /* by member slot, as lib/soft/service.h says; NULL: no soft state. Load
+    uint8_t *services; /* by member slot, as lib/soft/services.h says; NULL: no soft state. Load
                           relaxed */
     struct sl_timer service_timer;    /* of maintenance that has ended */
     struct sl_watches watches;        /* of soft state */

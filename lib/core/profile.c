@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/near.h"
+#include "lib/api/fast_neighbours.h"
 #include "lib/wire/frame.h"
 
 #define MS 1000000ull
@@ -23,7 +23,7 @@ static void load_common(struct sl_config *c)
     c->max_facts = 4096;
     c->fresh_ns = 5 * S;
     c->stale_ns = 60 * S;
-    c->extended_ns = 300 * S;
+    c->grace_ns = 300 * S;
     c->max_keys = 32768; /* two of each member, or a few busy members' */
     c->max_member_keys = 16384;
     c->state_bytes = 4 << 20;
@@ -189,7 +189,7 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
     const struct bound bounds[] = {
         {"max_members", c->max_members, 2, SL_MEMBERS_MAX, COUNT, NULL},
         {"table_load_percent", c->table_load_percent, 0, 95, COUNT, NULL},
-        {"cold_bytes_per_member", c->cold_bytes_per_member, 0, 1024, COUNT, NULL},
+        {"member_record_bytes", c->member_record_bytes, 0, 1024, COUNT, NULL},
         {"max_rumours", c->max_rumours, 16, 1u << 20, COUNT, NULL},
         {"max_suspicions", c->max_suspicions, 4, 1u << 20, COUNT, NULL},
         {"frame_bytes", c->frame_bytes, SL_FRAME_BYTES_MIN, SL_FRAME_BYTES_MAX, COUNT, NULL},
@@ -243,7 +243,7 @@ static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
          "at least gossip_interval"},
         {"fresh", c->fresh_ns, 1 * S, day, TIME, NULL},
         {"stale", c->stale_ns, c->fresh_ns, day, TIME, "at least fresh"},
-        {"extended", c->extended_ns, c->stale_ns, 365 * day, TIME, "at least stale"},
+        {"grace", c->grace_ns, c->stale_ns, 365 * day, TIME, "at least stale"},
         {"join_grace", c->join_grace_ns, 0, day, TIME, NULL},
         {"join_retry_min", c->join_retry_min_ns, 1 * MS, day, TIME, NULL},
         {"join_retry_max", c->join_retry_max_ns, c->join_retry_min_ns, day, TIME,

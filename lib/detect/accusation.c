@@ -6,7 +6,7 @@
  * failed (sl_suspicion_final), another node says so and the rules below let that count, or the
  * member's whole zone was silent for zone_patience_ns (zone_rule.c). README.md shows the whole way.
  */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 /* What this node knows when it receives a DEAD; a bit each. */
 enum {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/detect/answers.h"
 
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 #define HAS_ANSWERED 0x80000000u
 #define NEW_S        60
@@ -77,7 +77,7 @@ bool sl_answers_count(struct sl_engine *e, uint32_t slot, const struct sl_input 
     if (lives == NULL || slot == SL_SLOT_NONE || from == SL_SLOT_NONE)
         return true;
     if (!counts(e, slot, input)) {
-        sl_engine_drop(e, SL_DROP_ANYBODYS);
+        sl_engine_drop(e, SL_DROP_UNPAIRED_ANSWER);
         return false;
     }
     if ((input->header.lane & SL_LANE_PAIR) != 0)

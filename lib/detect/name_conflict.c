@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Name conflicts: decides which of two nodes keeps their name, and notifies users. */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
  * carries the word that the prober holds of its target, so that an accused member learns of it from
  * the probe itself (Lifeguard's buddy system).
  */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 #include <string.h>
 

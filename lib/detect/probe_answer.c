@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Handling answers to probes, and helpers' receipts. */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 static void note_agreement(struct sl_engine *e, const struct sl_header *header)
 {
@@ -80,7 +80,7 @@ void sl_probe_answered(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_probe *p = sl_probe_by_number(e, sl_answers_asked(e, input));
     if (p == NULL || input->body.probe.target_id != p->target_id) {
-        sl_engine_drop(e, SL_DROP_UNASKED);
+        sl_engine_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
     sl_budget_answered(e, input);
@@ -116,7 +116,7 @@ void sl_probe_answered(struct sl_engine *e, const struct sl_input *input)
     if (same_member) {
         if (!input->is_by_group || sl_word_is_live(sl_view_slot_word(e->view, answered.slot)))
             sl_zone_rule_answered(e, answered.slot);
-        sl_detour_note(e, &answered, direct);
+        sl_indirect_note(e, &answered, direct);
     }
     if (answered.purpose == SL_PROBE_WITNESS)
         sl_zone_rule_probe_ended(e, answered.zone);
@@ -134,7 +134,7 @@ void sl_probe_helper_heard(struct sl_engine *e, const struct sl_input *input)
                          ? SL_HELPERS_MAX
                          : sl_probe_helper_of(e, p, input);
     if (place == SL_HELPERS_MAX) {
-        sl_engine_drop(e, SL_DROP_UNASKED);
+        sl_engine_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);

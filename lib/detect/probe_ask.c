@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The frames of a probe: PINGs to its target, PING_REQs to helpers, and whose answers count. */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 /* The word that the PING shows its target: the greater of the probe's word and the current one. */
 static uint64_t shown_word(const struct sl_engine *e, const struct sl_probe *p)

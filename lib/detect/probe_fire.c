@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The steps of a probe: its tries, then helpers, then what follows if nobody has answered. */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 /* If helpers in this node's own zone were asked, only they count, because the others may be silent
  * because of the path. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The choice of members to probe in a period. */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 /* Most members considered in a period until one gets a whole probe. Those in silent zones get a
  * cheap one, and those that their accusers probe get none. If two thirds of a cluster are cut off,
@@ -30,7 +30,7 @@ void sl_probe_period_fire(struct sl_engine *e)
     bool waits_for_name = e->phase == SL_PHASE_JOINING && !e->name_is_free;
     if (waits_for_name || e->phase >= SL_PHASE_LEAVING)
         return;
-    sl_detour_turn(e);
+    sl_indirect_turn(e);
     uint32_t wanted = sl_health_probes_per_period(&e->health);
     for (uint32_t turn = 0; turn < CHEAP_TURNS_MAX && wanted > 0; turn++) {
         uint32_t slot = sl_answers_next(e);

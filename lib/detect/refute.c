@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Refutation: answers to accusations of this node. */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 /* A later answer would be refused, and others' true accusations could not be refuted then. An
  * accusation of this very life needs an answer in any case, which is hardly later. Where nobody

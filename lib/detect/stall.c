@@ -5,7 +5,7 @@
  * health. Lifeguard's health alone only makes a cut-off node slower in declaring all others dead;
  * DAOS calls this glitch detection.
  */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 /* Longest time by which stalls put off probes and accusations: as long as Lifeguard lets the least
  * healthy node wait. Without this limit, a last survivor would never notice that it is alone. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Is this node cut off? Then the silence of the others is no evidence against them. */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 /* Time for which a node that hears no member accuses none: as long as a stall may put accusations
  * off (stall.c), and a longest suspicion time, because none can confirm or refute the first one. */

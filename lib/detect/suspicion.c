@@ -14,7 +14,7 @@
  * An operator's removal does not show that a member is dead. For a member that is live here it
  * becomes a suspicion like any other, and the member is removed only if this ends in its death.
  */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 static void set_timer(struct sl_engine *e, struct sl_suspicion *s, uint64_t at_ns)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* How long a suspicion lasts. */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirmations,
                               uint32_t wanted)

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 /* So many of all members probe one that others declare dead. */
 #define SEEKERS 8

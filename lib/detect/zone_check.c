@@ -5,7 +5,7 @@
  * because the way there may be cut. If a member is silent but its zone has answered, it may be
  * accused at once. Otherwise a few other members of the zone are probed first.
  */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 /* Witnesses probed by one check. With a loss of a fifth each way, three live ones fail to answer
  * all their tries and helpers less than once in 10^6 checks. */

@@ -3,7 +3,7 @@
  * Zone reports on the wire. Each node lists its silent zones in frames that it sends anyway, as
  * long as they are silent. Reports are not relayed, so they need no age.
  */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 _Static_assert(SL_HEADER_BYTES + SL_PROBE_BODY_BYTES +
                        SL_ZONE_REPORTS_MAX * SL_RECORD_ZONE_REPORT_BYTES <=

@@ -4,7 +4,7 @@
  * declared dead. The rule only limits this node's own accusations; received records are merged as
  * usual.
  */
-#include "lib/detect/state.h"
+#include "lib/detect/detect_state.h"
 
 /* Slots searched in one step for members to declare dead, in all zones together: a byte each, 64
  * cache lines. Each death takes up to 0.7 us if the table exceeds the caches. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <string.h>
 
-#include "lib/embed/node.h"
+#include "lib/embed/embedded.h"
 #include "lib/stats/metrics.h"
 
 struct listing {

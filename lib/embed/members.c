@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "lib/api/facts.h"
-#include "lib/embed/node.h"
+#include "lib/api/hard_facts.h"
+#include "lib/embed/embedded.h"
 #include "lib/view/view.h"
 
 uint64_t sl_node_member_id(const struct sl_node *node, const char *name)

@@ -7,8 +7,8 @@
 #include "lib/api/tags.h"
 #include "lib/base/assert.h"
 #include "lib/base/mix.h"
-#include "lib/embed/node.h"
-#include "lib/embed/places.h"
+#include "lib/embed/embedded.h"
+#include "lib/embed/maglev.h"
 #include "lib/starling/members.h"
 #include "lib/starling/state.h"
 
@@ -17,7 +17,7 @@
 /* What readers see at one time. Does not change once it is published. */
 struct pool_view {
     uint32_t count;
-    uint16_t places[SL_PLACES]; /* numbers of members */
+    uint16_t places[SL_MAGLEV]; /* numbers of members */
     uint16_t buckets[BUCKETS];  /* by address: a member's number and 1; 0: none. Open addressing */
     struct sl_pool_member members[SL_POOL_MEMBERS_MAX]; /* in the order of ids */
 };
@@ -186,7 +186,7 @@ static void arrange(struct sl_pool *pool, struct pool_view *view)
         pool->ids[i] = view->members[i].id;
     }
     if (view->count > 0)
-        sl_places_fill(view->places, pool->ids, pool->orders, view->count);
+        sl_maglev_fill(view->places, pool->ids, pool->orders, view->count);
 }
 
 int sl_pool_refresh(struct sl_pool *pool)
@@ -210,7 +210,7 @@ static const struct sl_pool_member *pick(const struct pool_view *view, uint64_t 
     const uint64_t mixed = sl_mix(key, 0);
     if (view->count == 0)
         return NULL;
-    return &view->members[view->places[(uint32_t)(((mixed >> 32) * SL_PLACES) >> 32)]];
+    return &view->members[view->places[(uint32_t)(((mixed >> 32) * SL_MAGLEV) >> 32)]];
 }
 
 const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t key)

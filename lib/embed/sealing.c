@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/embed/node.h"
+#include "lib/embed/embedded.h"
 #include "lib/rotation/key_text.h"
 #include "lib/seal/life.h"
 

@@ -2,7 +2,7 @@
 #pragma once
 /* What opens and seals the frames of an embedder's node. Set-up. */
 #include "lib/api/config.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "lib/seal/seal.h"
 #include "lib/starling/node.h"
 

@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <string.h>
 
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "lib/api/user_event.h"
-#include "lib/embed/node.h"
+#include "lib/embed/embedded.h"
 
 /* Embedders give NULL with no bytes, which memcpy() forbids. */
 static void copy(void *to, const void *from, size_t bytes)

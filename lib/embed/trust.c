@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "lib/embed/node.h"
+#include "lib/embed/embedded.h"
 #include "lib/facts/fact.h"
 
 static int read_one(const char *text, const char *option, enum sl_credential_kind kind,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/engine/engine_state.h"
 #include "lib/engine/leave.h"
 #include "lib/engine/records.h"
-#include "lib/engine/state.h"
 
 static void (*const take_by_type[SL_FRAME_TYPE_END])(struct sl_engine *e,
                                                      const struct sl_input *input) = {

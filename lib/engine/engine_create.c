@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Creating an engine: its memory, its timers, its first word. */
 #include "lib/base/mix.h"
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 
 #define NS_PER_S 1000000000ull
 
@@ -21,12 +21,12 @@ static uint32_t load_percent(const struct sl_config *c)
 
 /* Room for any name and an IPv6 address; with many members, for a name of 16 bytes and an IPv4
  * address. What members sign comes on top. */
-static uint32_t cold_bytes_per_member(const struct sl_engine *e)
+static uint32_t member_record_bytes(const struct sl_engine *e)
 {
     const struct sl_config *c = &e->config;
     uint32_t signed_bytes = e->evidence.keeps_signatures ? SL_COLD_SIGNED_BYTES : 0;
-    if (c->cold_bytes_per_member != 0)
-        return c->cold_bytes_per_member + signed_bytes;
+    if (c->member_record_bytes != 0)
+        return c->member_record_bytes + signed_bytes;
     return (c->max_members > SL_MEMBERS_MANY ? 40 : 128) + signed_bytes;
 }
 
@@ -41,7 +41,7 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
         .cluster = e->cluster,
         .max_members = c->max_members,
         .load_percent = load_percent(c),
-        .cold_bytes_per_member = cold_bytes_per_member(e),
+        .member_record_bytes = member_record_bytes(e),
         .keeps_signatures = e->evidence.keeps_signatures,
         .compacting = layout->compacting,
         .retire = e->host.retire,
@@ -73,7 +73,7 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
     e->detect->probe_rtt = sl_histogram_create(arrays, &latency_histogram);
     e->detect->convergence = sl_histogram_create(arrays, &latency_histogram);
     sl_admission_create(&e->member->admission, arrays, c->max_members,
-                        (uint64_t)c->max_members * view.cold_bytes_per_member);
+                        (uint64_t)c->max_members * view.member_record_bytes);
     (void)sl_ages_create(&e->member->ages, arrays, c->max_members);
     sl_parcels_create(&e->spread->parcels, arrays);
     bool whole = sl_soft_create(e, arena, layout->shared_items);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 
 static void prefetch(const void *from, size_t bytes)
 {

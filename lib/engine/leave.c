@@ -3,8 +3,8 @@
 #include <errno.h>
 
 #include "lib/api/command.h"
+#include "lib/engine/engine_state.h"
 #include "lib/engine/leave.h"
-#include "lib/engine/state.h"
 
 /* Spreading LEFT may take this long at most before the node stops anyway. */
 #define LEAVE_NS_MAX 1000000000ull

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The one answer to "may this member get traffic?", from all that the engine knows of it. */
-#include "lib/api/near.h"
+#include "lib/api/fast_neighbours.h"
 #include "lib/api/service.h"
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 
 static bool is_in_reachable_zone(const struct sl_engine *e, const struct sl_cold *cold)
 {
@@ -31,7 +31,7 @@ static bool shares_family(const struct sl_engine *e, const struct sl_cold *cold)
 static bool is_on_good_path(const struct sl_engine *e, uint64_t id)
 {
     enum sl_near_state state = sl_near_state(e, id);
-    return state == SL_NEAR_NONE ? !sl_detour_is_needed(e, id) : state != SL_NEAR_DOWN;
+    return state == SL_NEAR_NONE ? !sl_indirect_is_needed(e, id) : state != SL_NEAR_DOWN;
 }
 
 /* Does no member flap, and are all zones and all paths good? Then nothing more is looked up. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/engine/preload.h"
 
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 
 static void settle(struct sl_engine *e)
 {

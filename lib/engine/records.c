@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Merging a frame's records, one by one. */
 #include "lib/engine/records.h"
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 #include "lib/wire/record_prefix.h"
 
 static bool is_my_identity(const struct sl_engine *e, const struct sl_record *r)
@@ -109,7 +109,7 @@ static bool merge(struct sl_engine *e, const struct sl_member_source *source,
     else
         merge_by_type[record.type](e, source, &record);
     if (e->member->admission.wants_room)
-        sl_room_make(e);
+        sl_evict_silent(e);
     return true;
 }
 

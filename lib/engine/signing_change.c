@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/engine/signing_change.h"
 
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 
 /* Slots searched in one step, and the pauses until the next step, after a question, and at least
  * between two searches. */

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 
 /* An event's key is its Lamport time and the low bytes of its version, because a member that starts
  * anew may use a Lamport time again. Its value is the length of its name (1 byte), name and

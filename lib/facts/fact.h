@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A hard fact (lib/api/facts.h) as a record that its authority signs. See WIRE.md, "Facts". Pure
- * functions, any thread. */
+/* A hard fact (lib/api/hard_facts.h) as a record that its authority signs. See WIRE.md, "Facts".
+ * Pure functions, any thread. */
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/facts.h"
+#include "lib/api/hard_facts.h"
 #include "lib/base/hash.h"
 #include "lib/origin/ed25519.h"
 #include "lib/wire/state_record.h"
@@ -17,7 +17,7 @@ __BEGIN_DECLS
 uint64_t sl_authority_id(const struct sl_cluster *cluster, const uint8_t key[SL_PUBLIC_KEY_BYTES]);
 
 /* The revision is in the version's bits from the 16th up, because notes name versions by these
- * (lib/wire/notes.h). */
+ * (lib/wire/notes_record.h). */
 #define SL_REVISION_SHIFT (16 + SL_ITEM_STATUS_BITS)
 
 static inline uint64_t sl_fact_word(uint64_t revision)

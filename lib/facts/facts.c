@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "lib/facts/state.h"
+#include "lib/facts/facts_state.h"
 
 /* Room for a key and a short value or reason, and for some long ones. */
 #define BYTES_MEAN 128

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Hard facts as a kind of owned items (lib/owned/owned.h), all of which belong to the authority.
- * What programs use is in lib/api/facts.h. The engine's thread. */
+ * What programs use is in lib/api/hard_facts.h. The engine's thread. */
 #include <stdbool.h>
 
 #include "lib/api/arena.h"

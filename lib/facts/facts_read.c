@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Reads of hard facts from any thread: no lock, nothing written. */
-#include "lib/facts/state.h"
+#include "lib/facts/facts_state.h"
 
 static uint64_t greatest(uint64_t a, uint64_t b)
 {

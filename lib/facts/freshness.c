@@ -2,7 +2,7 @@
 #include "lib/facts/freshness.h"
 
 #include "lib/api/service.h"
-#include "lib/facts/state.h"
+#include "lib/facts/facts_state.h"
 #include "lib/soft/proofs.h"
 
 /* Thousands of members may lose the store at the same time: so many a second say so. */
@@ -33,9 +33,9 @@ static uint64_t missed_ns(const struct sl_engine *e, uint64_t now_ns)
 
 bool sl_freshness_is_closed(const struct sl_engine *e, uint64_t now_ns)
 {
-    if (e->config.when_stale == SL_STALE_CLOSED)
+    if (e->config.on_stale == SL_STALE_STOP)
         return sl_freshness_age_ns(e, now_ns) > e->config.stale_ns;
-    return e->config.when_stale == SL_STALE_EXTEND && missed_ns(e, now_ns) > e->config.extended_ns;
+    return e->config.on_stale == SL_STALE_GRACE && missed_ns(e, now_ns) > e->config.grace_ns;
 }
 
 /* ---- proofs ---- */

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/facts.h"
+#include "lib/api/hard_facts.h"
 
 __BEGIN_DECLS
 

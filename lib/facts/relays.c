@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/facts/relays.h"
 
-#include "lib/facts/state.h"
-#include "lib/sync/state.h"
+#include "lib/facts/facts_state.h"
+#include "lib/sync/sync_state.h"
 
 /* Members that are looked at in one go. With few zones the search ends after a dozen. */
 #define LOOKED_AT_MAX 256

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/facts/revocations.h"
 
-#include "lib/facts/state.h"
+#include "lib/facts/facts_state.h"
 
 #define DENIED_MIN 4u
 

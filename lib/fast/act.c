@@ -223,7 +223,7 @@ static inline enum sl_drop accept(struct sl_pass *pass)
         if (header->boot_salt == sl_lane_boot_salt(pass->lane, pass->fast))
             return SL_DROP_FROM_SELF;
         if (is_own_address(pass->fast, &pass->io->from) && !is_of_conflict(pass, type))
-            return SL_DROP_FROM_TWIN;
+            return SL_DROP_DUPLICATE_NODE;
     }
     return pass->received_bytes == pass->records_at || sl_pass_filter(pass)
                ? SL_DROP_COUNT

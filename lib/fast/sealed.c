@@ -178,7 +178,7 @@ static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_
         const enum sl_drop refused = sealed[i].refused;
         if (__builtin_expect(refused != SL_DROP_COUNT, 0)) {
             sl_frame_refuse(lane, whose[i], refused);
-            if (refused == SL_DROP_LIFE_OLD || refused == SL_DROP_REPLAYED)
+            if (refused == SL_DROP_OLD_BOOT || refused == SL_DROP_REPLAYED)
                 answer_old_counter(fast, lane, now_ns, whose[i], sealed[i].newest);
             else if (refused == SL_DROP_KEY_FORMER)
                 answer_former_key(fast, lane, now_ns, whose[i]);

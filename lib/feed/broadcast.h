@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "lib/api/wake.h"
 
 __BEGIN_DECLS

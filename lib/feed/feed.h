@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/event.h"
-#include "lib/api/node.h"
+#include "lib/api/engine_event.h"
+#include "lib/api/node_access.h"
 #include "lib/feed/broadcast.h"
 
 __BEGIN_DECLS

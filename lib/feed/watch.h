@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "lib/api/watches.h"
 #include "lib/feed/broadcast.h"
 

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "lib/base/mix.h"
-#include "lib/member/state.h"
+#include "lib/member/member_state.h"
 
 void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_t max_members,
                          uint64_t cold_bytes)
@@ -124,7 +124,7 @@ void sl_admission_mark_secondhand(struct sl_engine *e, uint32_t slot)
 void sl_admission_refused(struct sl_engine *e, int error)
 {
     if (error == -ENOBUFS) {
-        sl_engine_drop(e, SL_DROP_COLD_FULL);
+        sl_engine_drop(e, SL_DROP_MEMBER_RECORDS_FULL);
         return;
     }
     sl_engine_drop(e, SL_DROP_MEMBERS_FULL);
@@ -156,7 +156,7 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
         return false;
     }
     if (standing != FIRST_HAND && !has_share(e, standing, sl_cold_bytes(&r->identity))) {
-        sl_engine_drop(e, SL_DROP_HEARSAY_FULL);
+        sl_engine_drop(e, SL_DROP_UNVERIFIED_FULL);
         return false;
     }
     if (standing != FIRST_HAND && is_too_soon(e)) {

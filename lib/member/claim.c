@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Records of what this view holds of a member, and requests for such records. */
-#include "lib/member/state.h"
+#include "lib/member/member_state.h"
 #include "lib/view/cold_claim.h"
 
 uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t slot,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/member/state.h"
+#include "lib/member/member_state.h"
 
 /* Three deaths within a half-life always exceed the limit, two never do. Events resume after one
  * quiet half-life at least, and after two from the maximum. */

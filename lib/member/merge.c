@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Merges records into the view. The greater word wins; everything else depends on whether the word
  * changed. */
-#include "lib/member/state.h"
+#include "lib/member/member_state.h"
 #include "lib/view/cold_claim.h"
 
 static bool is_gone(uint64_t word)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Prefetching for merges. Merging a record waits for memory some ten times in a row; these waits
  * overlap if all records of an input load at once: cells, then data per slot, then cold records. */
-#include "lib/member/state.h"
+#include "lib/member/member_state.h"
 #include "lib/wire/record_prefix.h"
 
 void sl_merge_ahead(const struct sl_engine *e, const struct sl_record_prefix *records,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Sends events about members to the host. */
-#include "lib/member/state.h"
+#include "lib/member/member_state.h"
 
 /* Events that are damped while a member is flapping. */
 static bool is_change_of_status(enum sl_event_type type)

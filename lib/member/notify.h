@@ -3,7 +3,7 @@
 /* Sends events about members to the host. One thread. */
 #include <stdint.h>
 
-#include "lib/api/event.h"
+#include "lib/api/engine_event.h"
 
 __BEGIN_DECLS
 

@@ -15,7 +15,7 @@ struct sl_engine;
 typedef void (*sl_member_observer_fn)(struct sl_engine *e, uint32_t slot, uint64_t word,
                                       uint64_t previous);
 
-/* Defined in engine/tables.c, in the order of the calls; ends with NULL. */
+/* Defined in engine/upcalls.c, in the order of the calls; ends with NULL. */
 extern const sl_member_observer_fn sl_member_observers[];
 /* Those that need only hear when a member dies, leaves, comes back or is forgotten; most changes
  * are none of these. */

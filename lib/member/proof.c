@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Proven members: those that have answered this node at their address. */
-#include "lib/member/state.h"
+#include "lib/member/member_state.h"
 
 static bool is_at(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *from)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Removal of a dead, left or revoked member by an operator. */
-#include "lib/member/state.h"
+#include "lib/member/member_state.h"
 
 #include <errno.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Retention: dead and left members are kept until no rumour of their life can be under way, and are
  * then forgotten. */
-#include "lib/member/state.h"
+#include "lib/member/member_state.h"
 
 #define SWEEP_NS        100000000ull
 #define SLOTS_PER_SWEEP 64

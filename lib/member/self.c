@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* This node's own word: no other node may raise its incarnation. */
-#include "lib/member/state.h"
+#include "lib/member/member_state.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/member/state.h"
+#include "lib/member/member_state.h"
 
 void sl_settle_fire(struct sl_engine *e)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/member/signing.h"
 
-#include "lib/member/state.h"
+#include "lib/member/member_state.h"
 #include "lib/origin/signature.h"
 
 /* ---- this node's own claim ---- */

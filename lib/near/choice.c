@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "lib/api/tags.h"
-#include "lib/near/state.h"
-#include "lib/owned/state.h"
+#include "lib/near/near_state.h"
+#include "lib/owned/owned_state.h"
 
 #define SEEK_NS    10000000ull
 #define SEEK_SLOTS 64

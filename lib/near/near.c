@@ -10,7 +10,7 @@
  */
 #include "lib/near/near.h"
 
-#include "lib/near/state.h"
+#include "lib/near/near_state.h"
 
 #define NUMBERS (SL_NEAR_MAX * SL_QUALITY_PINGS) /* on the wire: index, then the PING's place */
 #define HURRY   10

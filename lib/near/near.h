@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* PINGs to fast neighbours (lib/api/near.h), and their answers. One thread. */
+/* PINGs to fast neighbours (lib/api/fast_neighbours.h), and their answers. One thread. */
 #include <stdint.h>
 
 #include "lib/api/arena.h"

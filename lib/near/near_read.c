@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* What any thread may read of fast neighbours. */
-#include "lib/near/state.h"
+#include "lib/near/near_state.h"
 
 const char *sl_near_state_name(enum sl_near_state state)
 {

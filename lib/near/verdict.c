@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-#include "lib/near/state.h"
+#include "lib/near/near_state.h"
 
 #define ANSWERS_WANTED 3
 #define HOLD_NS_MAX    10000000000ull

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/near.h"
+#include "lib/api/fast_neighbours.h"
 
 __BEGIN_DECLS
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/owned/eviction.h"
 
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 
 /* A search that found nobody is not worth repeating at once. */
 #define PAUSE_NS 1000000000ull

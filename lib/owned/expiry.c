@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/owned/expiry.h"
 
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 
 #define SECOND_NS 1000000000ull
 #define LAST      UINT32_MAX /* in next_to_expire */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/owned/floor.h"
 
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 
 static void begin(struct sl_engine *e, struct sl_owned *o)
 {

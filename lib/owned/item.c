@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 
 void sl_owned_fill(struct sl_owned_cold *cold, const struct sl_state_record *r, uint64_t now_ns)
 {

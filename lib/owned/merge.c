@@ -3,7 +3,7 @@
 
 #include "lib/origin/check.h"
 #include "lib/owned/notes.h"
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 
 /* Records that are looked up at once; a frame has a dozen with short values. */
 #define AHEAD 16

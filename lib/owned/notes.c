@@ -2,7 +2,7 @@
 #include "lib/owned/notes.h"
 
 #include "lib/compare/lacking.h"
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 
 /* ---- asking ---- */
 

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/wire/notes.h"
+#include "lib/wire/notes_record.h"
 
 __BEGIN_DECLS
 

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "lib/origin/signature.h"
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 
 uint64_t sl_own_version(const struct sl_engine *e, struct sl_owned *o)
 {

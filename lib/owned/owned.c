@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/owned/owned.h"
 
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 
 /* Others have their turn between two steps of a sweep. */
 #define SWEEP_PAUSE_NS 50000ull

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/owned/owners.h"
 
-#include "lib/api/soft.h"
-#include "lib/owned/state.h"
+#include "lib/api/soft_state.h"
+#include "lib/owned/owned_state.h"
 
 void sl_owners_refuse(struct sl_owned *o, uint32_t owner_slot)
 {

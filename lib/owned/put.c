@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/owned/put.h"
 
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 
 /* An owner's floor makes room, and must never lack it. */
 static bool is_urgent(const struct sl_owned *o, const struct sl_state_record *r)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/owned/rounds.h"
 
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 
 /* Of all members a share of e^-sends misses an item that each node sends so often: 5 %. Later sends
  * only name the item (notes.h), and leave 0.2 %, which a comparison finds. So neither number grows

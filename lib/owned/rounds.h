@@ -26,7 +26,7 @@ struct sl_owned_rider {
     bool (*is_due)(const struct sl_engine *e);
 };
 
-/* Defined in engine/tables.c. */
+/* Defined in engine/upcalls.c. */
 extern const struct sl_owned_rider sl_soft_rider;
 
 /* Starts to spread what this node holds of a known item. is_old: most members may have it, so it is

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/owned/sweep.h"
 
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 
 /* At up to 0.8 us each. */
 #define ITEMS_PER_STEP 32

@@ -95,7 +95,7 @@ static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
     if (!sl_associations_allow(c->heard, a, header))
         return SL_DROP_WORD_AHEAD;
     if (is_old && s->old_lives_left == 0)
-        return SL_DROP_LIFE_OLD;
+        return SL_DROP_OLD_BOOT;
     s->old_lives_left -= is_old;
     const struct sl_aead_key *key = first_key(s, c, &slot);
     if (key == NULL)
@@ -104,7 +104,7 @@ static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
         return SL_DROP_FORGED;
     if (is_old) {
         c->frame->newest = newest;
-        return SL_DROP_LIFE_OLD;
+        return SL_DROP_OLD_BOOT;
     }
     if (a == NULL)
         a = sl_associations_add(c->heard, header);

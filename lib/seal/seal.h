@@ -90,7 +90,7 @@ struct sl_sealed {
      * is to be used. Opening sets it if the frame is not refused. */
     const struct sl_aead_key *pair;
     uint64_t pair_id; /* sealing: that member */
-    uint64_t newest;  /* SL_DROP_LIFE_OLD, SL_DROP_REPLAYED: the counter that this sender would have
+    uint64_t newest;  /* SL_DROP_OLD_BOOT, SL_DROP_REPLAYED: the counter that this sender would have
                          to exceed; 0: the frame was not opened, and may be anybody's */
 };
 

@@ -5,11 +5,11 @@
 
 #include "lib/api/tags.h"
 #include "lib/feed/watch.h"
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 #include "lib/soft/interest.h"
-#include "lib/soft/key_notes.h"
+#include "lib/soft/key_note_changes.h"
 #include "lib/soft/proofs.h"
-#include "lib/soft/service.h"
+#include "lib/soft/services.h"
 
 void sl_soft_describe(const struct sl_owned_cold *cold, uint64_t word, uint64_t now_ns,
                       struct sl_soft_item *out)

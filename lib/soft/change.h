@@ -2,7 +2,7 @@
 #pragma once
 /* What follows when soft state changes: watches get the change, and a member's announced service is
  * noted. The engine's thread, except where it says otherwise. */
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "lib/owned/owned.h"
 
 __BEGIN_DECLS
@@ -11,7 +11,7 @@ __BEGIN_DECLS
 void sl_soft_describe(const struct sl_owned_cold *cold, uint64_t word, uint64_t now_ns,
                       struct sl_soft_item *out);
 
-/* Called when a tag (lib/api/tags.h) of a member has changed. Defined in engine/tables.c. */
+/* Called when a tag (lib/api/tags.h) of a member has changed. Defined in engine/upcalls.c. */
 typedef void (*sl_tag_observer_fn)(struct sl_engine *e, uint64_t owner_id);
 extern const sl_tag_observer_fn sl_tag_observer;
 

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "lib/api/aggregate.h"
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 #include "lib/soft/soft.h"
 
 static const char prefix[] = "starling/want/";

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/soft/proofs.h"
 
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 #include "lib/soft/soft.h"
 
 bool sl_proofs_is_key(const char *key, uint32_t key_bytes)

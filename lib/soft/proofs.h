@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * What members say of the authority's store (lib/api/facts.h): that they have just reached it, in a
- * key whose value is the store's greatest revision, and in another how fresh their facts are. A
- * proof expires, and what is left of its time tells its age, whatever members' clocks show. The
+ * What members say of the authority's store (lib/api/hard_facts.h): that they have just reached it,
+ * in a key whose value is the store's greatest revision, and in another how fresh their facts are.
+ * A proof expires, and what is left of its time tells its age, whatever members' clocks show. The
  * engine's thread.
  */
 #include <stdbool.h>

@@ -4,12 +4,12 @@
 
 #include <errno.h>
 
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 #include "lib/soft/change.h"
 #include "lib/soft/interest.h"
-#include "lib/soft/key_notes.h"
+#include "lib/soft/key_note_changes.h"
 #include "lib/soft/proofs.h"
-#include "lib/soft/service.h"
+#include "lib/soft/services.h"
 
 /* Some thousand records, which a million updates a second replace within milliseconds. */
 #define SPARE_BYTES (1u << 20)

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Soft state as a kind of owned items (lib/owned/owned.h). What programs use is in lib/api/soft.h.
+/* Soft state as a kind of owned items (lib/owned/owned.h). What programs use is in
+ * lib/api/soft_state.h.
  */
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/api/arena.h"
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "lib/owned/owned.h"
 
 __BEGIN_DECLS

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Reads of soft state from any thread: no lock, nothing written. */
 #include "lib/feed/watch.h"
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 #include "lib/soft/change.h"
 #include "lib/soft/soft.h"
 

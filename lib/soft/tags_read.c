@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
 
 #define ITEMS_AT_ONCE  8

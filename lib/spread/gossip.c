@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Dissemination: gossip rounds to random peers while there are rumours (Demers et al. 1987; SWIM,
  * section 4.1). */
-#include "lib/spread/state.h"
+#include "lib/spread/spread_state.h"
 
 /* Sends per rumour: multiplier * ceil(log10(n + 1)), memberlist's retransmit limit, but at least
  * two rounds, because in a small cluster one round may miss its only peers. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Packs rumours into frames, the most urgent first. */
-#include "lib/spread/state.h"
+#include "lib/spread/spread_state.h"
 
 /* A frame is full after this many records that did not fit. */
 #define MISFITS_MAX 8

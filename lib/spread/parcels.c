@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "lib/spread/state.h"
+#include "lib/spread/spread_state.h"
 #include "lib/wire/record_prefix.h"
 
 /* A word is sent for SENT_PATIENCES times repair_patience, and remembered for KNOWN_PATIENCES

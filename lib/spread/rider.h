@@ -16,7 +16,7 @@ struct sl_rider {
     bool (*is_news)(const struct sl_engine *e);
 };
 
-/* Defined in engine/tables.c. The last one's `write` is NULL. */
+/* Defined in engine/upcalls.c. The last one's `write` is NULL. */
 extern const struct sl_rider sl_riders[];
 
 __END_DECLS

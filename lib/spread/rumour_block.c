@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The rumour block: workers copy the published one into answers, which are sent anyway. */
-#include "lib/spread/state.h"
+#include "lib/spread/spread_state.h"
 
 static void withdraw_block(struct sl_engine *e)
 {

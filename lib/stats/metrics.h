@@ -2,7 +2,7 @@
 #pragma once
 /* A node's figures one after the other, as lib/api/metrics.h lists them: for whatever shows them
  * all and needs to know none of them. */
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 
 __BEGIN_DECLS
 

@@ -2,7 +2,7 @@
 /* Reads a node's figures while others write them. */
 #include <string.h>
 
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "lib/stats/metrics.h"
 
 void sl_metrics_add(void *sum, const void *counters, size_t bytes)

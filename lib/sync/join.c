@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Joining. A node first asks seeds for the member with its own name, and then for the view. It gets
  * most of the view from the members in the first answers, so seeds send only a little. */
-#include "lib/sync/state.h"
+#include "lib/sync/sync_state.h"
 
 #include <errno.h>
 

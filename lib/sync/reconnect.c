@@ -5,7 +5,7 @@
  * from a random place, and so slowly that all nodes together send a dead member a few PINGs a
  * second.
  */
-#include "lib/sync/state.h"
+#include "lib/sync/sync_state.h"
 
 /* PINGs a second that a dead member, or a lost seed, gets from all nodes together. */
 #define RECONNECTS_PER_SECOND 8

@@ -146,7 +146,7 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
 {
     const struct sl_sync_body *body = &input->body.sync;
     if (body->kind >= SL_STORE_KINDS) {
-        sl_engine_drop(e, SL_DROP_UNASKED);
+        sl_engine_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
     struct sl_sync *sync = sl_sync_row(e, (enum sl_store_kind)body->kind);
@@ -161,7 +161,7 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
         if (body->kind != SL_STORE_MEMBERS)
             sl_sync_note_repaired(sync);
         if (input->header.probe != 0) /* 0: a request that waits for no answer */
-            sl_engine_drop(e, SL_DROP_UNASKED);
+            sl_engine_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
     if (sl_ip_equal(&input->from, &pull->to))

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The functions that sync*.c share. Not for other rooms. */
-#include "lib/sync/state.h"
+#include "lib/sync/sync_state.h"
 
 __BEGIN_DECLS
 

@@ -32,7 +32,7 @@ struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_conf
         .cluster = config->cluster,
         .max_items = config->max_members,
         .load_percent = config->load_percent,
-        .cold_bytes_mean = config->shared_cold == NULL ? config->cold_bytes_per_member : 0,
+        .cold_bytes_mean = config->shared_cold == NULL ? config->member_record_bytes : 0,
         .cold_bytes_most = config->keeps_signatures ? SL_COLD_BYTES_MAX + SL_COLD_SIGNED_BYTES : 0,
         .compacting = config->compacting,
         .retire = config->retire,

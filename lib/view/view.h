@@ -28,13 +28,13 @@ struct sl_view_config {
     uint32_t max_members;  /* slots; live, dead and left members together */
     uint32_t load_percent; /* 5..95: cells = max_members * 100 / load_percent; on the wire 35, or
                               65 past SL_MEMBERS_MANY; denser in a simulator */
-    uint32_t cold_bytes_per_member; /* mean room for cold records, in bytes; not 0 */
-    bool keeps_signatures;          /* its cold records may be longer by SL_COLD_SIGNED_BYTES */
-    bool compacting;                /* has a second table; without it, tombstones stay for good */
+    uint32_t member_record_bytes; /* mean room for cold records, in bytes; not 0 */
+    bool keeps_signatures;        /* its cold records may be longer by SL_COLD_SIGNED_BYTES */
+    bool compacting;              /* has a second table; without it, tombstones stay for good */
     sl_retire_fn retire;
     void *retire_host;
     sl_cold_find_fn shared_cold; /* NULL: the view keeps its own records. Else it calls this,
-                                    ignores cold_bytes_per_member and the identities given to it,
+                                    ignores member_record_bytes and the identities given to it,
                                     and only the engine's thread may read cold records and ranges */
     void *shared_cold_host;
     struct sl_arena *array_arena; /* for the arrays; NULL: the same as for the rest */

@@ -11,7 +11,7 @@
 #include <jansson.h>
 #include <stddef.h>
 
-#include "lib/api/facts.h"
+#include "lib/api/hard_facts.h"
 
 __BEGIN_DECLS
 

@@ -4,7 +4,7 @@
  * Follows an authority's store and reports its facts, soon after they are written. Stores differ in
  * how they are reached: a file, or etcd. All calls, in both directions, are on the loop's thread.
  */
-#include "lib/api/facts.h"
+#include "lib/api/hard_facts.h"
 #include "ports/authority/store.h"
 #include "ports/loop/loop.h"
 

@@ -7,7 +7,7 @@
  *   PREFIX/CLUSTER/facts/KEY     the latest fact of each key, as JSON (fact_json.h)
  *
  * A file has the same in one object: {"revision": 1798000007, "facts": [...]}, the latest fact
- * last. Revisions grow with the time (lib/api/facts.h). Pure functions.
+ * last. Revisions grow with the time (lib/api/hard_facts.h). Pure functions.
  */
 #include <stdbool.h>
 

@@ -33,8 +33,8 @@ struct sl_writer {
  * key. With a signed fact: writes it unless the store has a newer one. 0 or -errno, with `why`. */
 int sl_writer_put(struct sl_writer *writer, struct sl_fact *fact);
 
-/* The revision of a new fact (lib/api/facts.h). last: the greatest that is known; now_s: seconds
- * since 1970. 0: no clock that is set shows such a time. */
+/* The revision of a new fact (lib/api/hard_facts.h). last: the greatest that is known; now_s:
+ * seconds since 1970. 0: no clock that is set shows such a time. */
 uint64_t sl_revision_next(uint64_t last, uint64_t now_s);
 
 __END_DECLS

@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "lib/api/limits.h"
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/item.h"
@@ -87,7 +87,7 @@ static int gather(struct sl_cli *cli, const struct wishes *wishes, struct sl_agg
  */
 static int explain_none(struct sl_cli *cli, const char *key)
 {
-    const struct sl_control_key wanted = sl_item_select(cli, NULL, key);
+    const struct sl_control_state_key wanted = sl_item_select(cli, NULL, key);
     const struct sl_soft_item *text = NULL;
     struct sl_items items = {0};
     char value[SL_ITEM_VALUE_BYTES], owner[SL_ITEM_OWNER_BYTES];

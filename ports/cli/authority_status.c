@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/facts.h"
+#include "lib/api/hard_facts.h"
 #include "ports/cli/authority.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"

@@ -217,7 +217,7 @@ const struct sl_cli_command sl_cli_capture = {
             "  --decrypt[=FILE]\n"
             "                 opens sealed frames with the cluster's keys in FILE, which only\n"
             "                 its owner can (" SL_KEY_FILE "); probes between two\n"
-            "                 members that sign (security.origin) stay sealed\n"
+            "                 members that sign (security.signed_claims) stay sealed\n"
             "  Wireshark needs scripts/starling.lua to read frames, and has no scripts for root:\n"
             "  sudo starling capture --decrypt | tshark -X lua_script:starling.lua -r -\n",
     .refusal = refusal,

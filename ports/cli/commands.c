@@ -19,7 +19,7 @@ const struct sl_cli_command *const sl_cli_commands[] = {
     &sl_cli_health,
     &sl_cli_aggregate,
     &sl_cli_keygen,
-    &sl_cli_keys,
+    &sl_cli_keyring,
     &sl_cli_cert,
     &sl_cli_revoke,
     &sl_cli_allow,

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/event.h"
+#include "lib/api/engine_event.h"
 #include "lib/starling/word.h"
 #include "ports/cli/payload.h"
 #include "ports/cli/text.h"

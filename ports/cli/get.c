@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/item.h"
@@ -81,7 +81,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     if (argc - optind > 2)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 2]);
     sl_item_check_key(cli, argv[argc - 1]);
-    struct sl_control_key key =
+    struct sl_control_state_key key =
         sl_item_select(cli, argc - optind == 2 ? argv[optind] : NULL, argv[argc - 1]);
     int code = sl_cli_ask(cli, SL_CONTROL_GET, &key, sizeof(key), &item, sizeof(item));
     if (code != SL_CLI_OK)

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "lib/wire/identity.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/payload.h"
@@ -22,9 +22,10 @@ void sl_item_check_key(const struct sl_cli *cli, const char *key)
                      key, SL_KEY_BYTES_MAX);
 }
 
-struct sl_control_key sl_item_select(const struct sl_cli *cli, const char *owner, const char *key)
+struct sl_control_state_key sl_item_select(const struct sl_cli *cli, const char *owner,
+                                           const char *key)
 {
-    struct sl_control_key out = {0};
+    struct sl_control_state_key out = {0};
     if (key[0] != '\0')
         sl_item_check_key(cli, key);
     if (owner != NULL && !sl_name_is_valid(owner, strlen(owner)))

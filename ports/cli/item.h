@@ -14,7 +14,8 @@
 /* Both end the process as wrong usage if a word can be no key, beginning of keys or member's name.
  * owner: NULL is none. */
 void sl_item_check_key(const struct sl_cli *cli, const char *key);
-struct sl_control_key sl_item_select(const struct sl_cli *cli, const char *owner, const char *key);
+struct sl_control_state_key sl_item_select(const struct sl_cli *cli, const char *owner,
+                                           const char *key);
 
 /* Whether nodes write keys like this one, or that begin so, for each other. */
 bool sl_item_is_internal(const char *key);

@@ -43,7 +43,8 @@ static int fetch_page(struct sl_cli *cli, struct sl_control_state *request, stru
     return code;
 }
 
-int sl_items_fetch(struct sl_cli *cli, const struct sl_control_key *key, struct sl_items *items)
+int sl_items_fetch(struct sl_cli *cli, const struct sl_control_state_key *key,
+                   struct sl_items *items)
 {
     struct sl_control_state request = {.page.most = SL_CONTROL_PAGE_ITEMS, .key = *key};
     int code = sl_cli_open(cli);

@@ -12,7 +12,8 @@ struct sl_items {
 
 /* Opens the socket, reads the keys and closes. `items` is empty before. SL_CLI_OK, or an exit code
  * after printing why. */
-int sl_items_fetch(struct sl_cli *cli, const struct sl_control_key *key, struct sl_items *items);
+int sl_items_fetch(struct sl_cli *cli, const struct sl_control_state_key *key,
+                   struct sl_items *items);
 
 /* Leaves out the keys that nodes write for each other (sl_item_is_internal()). */
 void sl_items_hide_internal(struct sl_items *items);

@@ -25,7 +25,7 @@ static int fail(const struct sl_cli *cli, const char *path, int error)
     if (error == -EEXIST)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "%s: there is a file, which is left as it is; to change the keys of a "
-                           "running cluster, see `starling help keys`",
+                           "running cluster, see `starling help keyring`",
                            path);
     if (error == -ENOENT)
         return sl_cli_fail(cli, SL_CLI_REFUSED,

@@ -50,7 +50,7 @@ static void keep_marked(struct sl_member_list *members, const char *wanted, cons
 /* wanted: "key" or "key=pattern". */
 static int check(struct sl_cli *cli, const char *wanted, struct sl_member_list *members)
 {
-    struct sl_control_key key = {0};
+    struct sl_control_state_key key = {0};
     struct sl_items items = {0};
     size_t key_bytes = strcspn(wanted, "=");
     const char *pattern = wanted[key_bytes] == '=' ? wanted + key_bytes + 1 : "*";

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* All fast neighbours of a node, sorted by name. */
-#include "lib/api/near.h"
+#include "lib/api/fast_neighbours.h"
 #include "ports/cli/cli.h"
 
 struct sl_neighbour_list {

@@ -66,7 +66,8 @@ static const struct option options[] = {{"owner", required_argument, NULL, 'o'},
                                         {"all", no_argument, NULL, 'a'},
                                         SL_CLI_OPTIONS};
 
-static struct sl_control_key take_arguments(struct sl_cli *cli, int argc, char **argv, bool *all)
+static struct sl_control_state_key take_arguments(struct sl_cli *cli, int argc, char **argv,
+                                                  bool *all)
 {
     const char *owner = NULL, *prefix = NULL;
     int letter;
@@ -87,7 +88,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 {
     struct sl_items items = {0};
     bool all = false;
-    struct sl_control_key key = take_arguments(cli, argc, argv, &all);
+    struct sl_control_state_key key = take_arguments(cli, argc, argv, &all);
     int code = sl_items_fetch(cli, &key, &items);
     if (!all && !sl_item_is_internal(key.key))
         sl_items_hide_internal(&items);

@@ -97,7 +97,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     }
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
-    struct sl_control_key key = sl_item_select(cli, owner, optind < argc ? argv[optind] : "");
+    struct sl_control_state_key key = sl_item_select(cli, owner, optind < argc ? argv[optind] : "");
     setvbuf(stdout, NULL, _IOLBF, 0); /* so that the reader of a pipe gets each change at once */
     int code = sl_cli_open(cli);
     if (code != SL_CLI_OK)

@@ -169,13 +169,13 @@ static const struct {
     [SL_CONTROL_ASK] = {"aggregate", 1, SL_AGGREGATE_KEY_BYTES_MAX, check_name,
                         .run = sl_aggregate_ask, .is_routine = true,
                         .run_for_reader = sl_aggregate_ask_as_reader},
-    [SL_CONTROL_KEY_INSTALL] = {"keys install", sizeof(struct sl_node_new_key),
+    [SL_CONTROL_KEY_INSTALL] = {"keyring install", sizeof(struct sl_node_new_key),
                                 sizeof(struct sl_node_new_key), .run_here = install_key},
-    [SL_CONTROL_KEY_USE] = {"keys use", sizeof(struct sl_control_key_id),
+    [SL_CONTROL_KEY_USE] = {"keyring use", sizeof(struct sl_control_key_id),
                             sizeof(struct sl_control_key_id), .run_here = use_key},
-    [SL_CONTROL_KEY_RETIRE] = {"keys retire", sizeof(struct sl_control_key_id),
+    [SL_CONTROL_KEY_RETIRE] = {"keyring retire", sizeof(struct sl_control_key_id),
                                sizeof(struct sl_control_key_id), .run_here = retire_key},
-    [SL_CONTROL_KEY_ROTATE] = {"keys rotate", .run_here = rotate_keys},
+    [SL_CONTROL_KEY_ROTATE] = {"keyring rotate", .run_here = rotate_keys},
     [SL_CONTROL_RELOAD] = {"reload", .begin = reload},
 };
 

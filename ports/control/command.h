@@ -2,7 +2,7 @@
 #pragma once
 /* Requests that change the node. Most run on the engine's thread: the client waits for the result,
  * the control thread does not. Each is logged with the client that sent it. Control thread. */
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "ports/control/protocol.h"
 
 struct sl_control_session;

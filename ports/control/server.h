@@ -4,7 +4,7 @@
  * never blocks on a client or on the engine. */
 #include <stdint.h>
 
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "ports/control/listen.h"
 #include "ports/loop/loop.h"
 

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "ports/control/protocol.h"
 
 __BEGIN_DECLS

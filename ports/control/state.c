@@ -36,7 +36,7 @@ static int find_owner(const struct sl_node_access *node, const char *name, uint6
 }
 
 /* Both strings must end within their arrays, and a key must be one. */
-static int check_key(const struct sl_control_key *key, bool is_whole)
+static int check_key(const struct sl_control_state_key *key, bool is_whole)
 {
     size_t bytes = strnlen(key->key, sizeof(key->key));
     if (strnlen(key->owner, sizeof(key->owner)) == sizeof(key->owner) || bytes == sizeof(key->key))
@@ -44,7 +44,7 @@ static int check_key(const struct sl_control_key *key, bool is_whole)
     return (!is_whole && bytes == 0) || sl_name_is_valid(key->key, bytes) ? 0 : -EILSEQ;
 }
 
-static int make_query(const struct sl_node_access *node, const struct sl_control_key *key,
+static int make_query(const struct sl_node_access *node, const struct sl_control_state_key *key,
                       struct sl_soft_query *query)
 {
     int error = check_key(key, false);
@@ -68,7 +68,7 @@ static void name_owner(const struct sl_node_access *node, struct sl_soft_item *i
 void sl_control_answer_get(struct sl_control_session *s, const struct sl_node_access *node,
                            uint32_t id, const void *payload)
 {
-    struct sl_control_key key;
+    struct sl_control_state_key key;
     struct sl_soft_item item = {0};
     struct sl_member_info owner = {0};
     uint64_t owner_id = 0;
@@ -144,7 +144,7 @@ static int begin_watch(struct sl_control_session *s, const struct sl_node_access
 void sl_control_answer_watch(struct sl_control_session *s, const struct sl_node_access *node,
                              uint32_t id, const void *payload)
 {
-    struct sl_control_key key;
+    struct sl_control_state_key key;
     memcpy(&key, payload, sizeof(key));
     int error = make_query(node, &key, &s->watch.query);
     if (error == 0)

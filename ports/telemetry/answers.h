@@ -4,7 +4,7 @@
  * a list, and names of letters, digits, '_' and '/'. Control thread. */
 #include <rte_telemetry.h>
 
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 
 /* As many fit with the longest names, even if each of their characters has to be escaped. */
 #define SL_TELEMETRY_PAGE_MEMBERS 40

@@ -5,7 +5,7 @@
  * /starling/info, /starling/members and /starling/stats. These threads wait for the control thread,
  * because only that may ask the node. One node in a process, as DPDK's commands have no context.
  */
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "ports/loop/loop.h"
 
 __BEGIN_DECLS

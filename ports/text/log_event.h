@@ -15,8 +15,9 @@
 __BEGIN_DECLS
 
 /* Name, number, and the name that users see. From 101 on they are events of the engine
- * (lib/api/event.h), from 201 on troubles (dataplane/report/troubles.h). New rows get new numbers;
- * a number or name that was once released is never changed, nor used again for something else. */
+ * (lib/api/engine_event.h), from 201 on troubles (dataplane/report/troubles.h). New rows get new
+ * numbers; a number or name that was once released is never changed, nor used again for something
+ * else. */
 #define SL_LOG_EVENTS(X)                                                                    \
     X(MESSAGE, 1, "message")             /* all lines that have no id of their own */       \
     X(UP, 2, "up")                       /* the node runs */                                \

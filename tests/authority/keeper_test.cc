@@ -54,7 +54,7 @@ class Keeper : public testing::Test
     void open()
     {
         sl_authority_keeper_open(&keeper, &loop, &node, &troubles, &owner.store);
-        sl_authority_keeper_turn(&keeper);
+        sl_authority_keeper_poll(&keeper);
     }
     /* Runs all commands that come until the store has proved itself. Returns how many facts the
      * engine took. */
@@ -133,11 +133,11 @@ TEST_F(Keeper, AFactThatFoundNoRoomIsBroughtAgainAndTheTroubleEnds)
     owner.revoke("n1");
     open();
     EXPECT_EQ(run(-ENOSPC), 0);
-    sl_authority_keeper_turn(&keeper);
+    sl_authority_keeper_poll(&keeper);
     EXPECT_EQ(run(), 0);
     EXPECT_TRUE(sl_troubles_has(&troubles, SL_TROUBLE_FACTS_REFUSED));
     keeper.again_ns = 0;
-    sl_authority_keeper_turn(&keeper);
+    sl_authority_keeper_poll(&keeper);
     EXPECT_EQ(run(), 1);
     EXPECT_FALSE(sl_troubles_has(&troubles, SL_TROUBLE_FACTS_REFUSED));
 }
@@ -152,7 +152,7 @@ TEST_F(Keeper, AFactThatMustWaitIsTriedAgain)
     commands.pop_front();
     command.done(command.context, command.token, -EAGAIN);
     EXPECT_TRUE(commands.empty());
-    sl_authority_keeper_turn(&keeper);
+    sl_authority_keeper_poll(&keeper);
     EXPECT_EQ(run(), 1);
     EXPECT_TRUE(proof.is_complete);
 }
@@ -171,7 +171,7 @@ TEST_F(Keeper, FactsThatWereSavedComeBackAtTheNextStart)
         sl_fact_saver_open(&saver, path.c_str(), &keeper);
         if (start > 0)
             held.clear();
-        sl_fact_saver_turn(&saver);
+        sl_fact_saver_poll(&saver);
         EXPECT_GT(std::filesystem::file_size(path), 0u) << "the engine has none yet";
         for (int i = 0; start > 0 && i < count; i++) {
             ASSERT_FALSE(commands.empty());
@@ -196,7 +196,7 @@ TEST_F(Keeper, AFileThatCannotBeWrittenIsATrouble)
     open();
     sl_fact_saver_open(&saver, (folder.path + "/none/saved").c_str(), &keeper);
     EXPECT_TRUE(sl_troubles_has(&troubles, SL_TROUBLE_FACTS_UNSAVED));
-    sl_fact_saver_turn(&saver);
+    sl_fact_saver_poll(&saver);
     sl_fact_saver_close(&saver);
 }
 
@@ -212,7 +212,7 @@ TEST_F(Keeper, AFactThatWaitsForEverDoesNotHoldUpTheProof)
         struct sl_command command = commands.front();
         commands.pop_front();
         command.done(command.context, command.token, -EAGAIN);
-        sl_authority_keeper_turn(&keeper);
+        sl_authority_keeper_poll(&keeper);
         ASSERT_LT(++tries, 100);
         ASSERT_FALSE(commands.empty());
     }
@@ -225,12 +225,12 @@ TEST_F(Keeper, ReadsAnEtcdOnlyWhileItIsARelay)
     open();
     EXPECT_EQ(keeper.source, nullptr);
     is_relay = true;
-    sl_authority_keeper_turn(&keeper);
+    sl_authority_keeper_poll(&keeper);
     EXPECT_NE(keeper.source, nullptr);
     while (!sl_troubles_has(&troubles, SL_TROUBLE_AUTHORITY))
         sl_loop_turn(&loop, 1000);
     is_relay = false;
-    sl_authority_keeper_turn(&keeper);
+    sl_authority_keeper_poll(&keeper);
     EXPECT_EQ(keeper.source, nullptr);
     EXPECT_FALSE(sl_troubles_has(&troubles, SL_TROUBLE_AUTHORITY));
 }

@@ -77,7 +77,7 @@ class BfdKeeper : public testing::Test
     {
         sl_node_bfd all[4];
         uint64_t after = 0;
-        sl_bfd_keeper_run(&keeper);
+        sl_bfd_keeper_poll(&keeper);
         uint32_t count = sl_bfd_keeper_list(&keeper, &after, all, 4);
         for (uint32_t i = 0; i < count; i++) {
             if (all[i].remote.ip[15] == host)
@@ -210,7 +210,7 @@ TEST_F(BfdKeeper, ASessionThatBfddNoLongerWantsGoesDownFirst)
     EXPECT_EQ(session(10).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m10 10 ");
     keeper.judge.remove(keeper.judge.context, 77);
-    sl_bfd_keeper_run(&keeper);
+    sl_bfd_keeper_poll(&keeper);
     EXPECT_EQ(event(), "bfd-down m10 10 admin-down");
 }
 

@@ -31,7 +31,7 @@ class Checker : public testing::Test
         sl_view_config of_view = {};
         of_view.max_members = 16;
         of_view.load_percent = 35;
-        of_view.cold_bytes_per_member = 128;
+        of_view.member_record_bytes = 128;
         of_view.retire = [](void *, sl_retire_ticket *ticket) { sl_retire_done(ticket); };
         sl_arena dry = sl_arena_dry();
         sl_view_create(&dry, &of_view);

@@ -46,11 +46,11 @@ TEST_F(DaemonRemedy, ACertificateThatEndsSoonIsReplacedByANewOne)
         return ask("cert sign " + folder + "/" + file + " --authority " + authority +
                    " --cluster test --name self --days " + days + " --key " + public_key);
     };
-    std::vector<std::string> flags = {"--security.origin",      "owner",
-                                      "--security.node_key",    own,
-                                      "--security.authority",   authority + ".pub",
-                                      "--authority.saved",      "",
-                                      "--security.certificate", folder + "/node.cert"};
+    std::vector<std::string> flags = {"--security.signed_claims", "yes",
+                                      "--security.node_key",      own,
+                                      "--security.authority",     authority + ".pub",
+                                      "--authority.saved",        "",
+                                      "--security.certificate",   folder + "/node.cert"};
     sign("node.cert", "1");
     start(flags);
     EXPECT_TRUE(says("certificate: this node's certificate ends within 1 day")) << said;

@@ -32,7 +32,7 @@ class Hook : public CapturedLog
 
     std::string trouble()
     {
-        sl_hook_look(&hook, troubles.get());
+        sl_hook_poll(&hook, troubles.get());
         return troubles->count == 1 ? troubles->list[0].shown.text : "";
     }
 

@@ -223,7 +223,7 @@ class Traffic : public Node
     {
         for (int i = 0; i < 2; i++) {
             context.census.due_ns = context.census.event_ns = 0;
-            sl_census_turn(&context.census, &node->runtime);
+            sl_census_poll(&context.census, &node->runtime);
         }
         return events();
     }
@@ -298,12 +298,12 @@ TEST_F(Node, SendsInTheClearUntilAllMembersSayThatTheyHaveTheKey)
     for (int turn = 0; turn < 2; turn++) {
         rotator.clear.all_ns = 1; // for longer than it must last
         rotator.clear.heard_ns = sl_clock_now(&node->runtime.clock);
-        sl_key_rotator_turn(&rotator, 1700000000);
+        sl_key_rotator_poll(&rotator, 1700000000);
         EXPECT_FALSE(rotator.clear.is_over);
         EXPECT_EQ(keeper.node.clear, SL_CLEAR_TAKEN | SL_CLEAR_SENT);
     }
     keeper.clear_for_ns = 1; // whoever still sends in the clear
-    sl_key_rotator_turn(&rotator, 1700000000);
+    sl_key_rotator_poll(&rotator, 1700000000);
     EXPECT_EQ(keeper.node.clear, 0u);
 }
 
@@ -324,7 +324,7 @@ struct SentKey : Node {
     }
     void turn()
     {
-        sl_key_rotator_turn(&rotator, 1700000000);
+        sl_key_rotator_poll(&rotator, 1700000000);
     }
     uint64_t ago(uint64_t seconds) const
     {
@@ -473,14 +473,14 @@ TEST_F(Node, SealsUnderNewKeysWhenTheHypervisorSaysThatTheMachineWasPutBack)
     sl_life_keeper life;
     std::ofstream(path, std::ios::binary).write(page, sizeof(page));
     sl_life_keeper_open(&life, path.c_str());
-    sl_life_keeper_look(&life, &sealing, 1);
+    sl_life_keeper_poll(&life, &sealing, 1);
     EXPECT_EQ(sl_life_load(&sealing).salt, 0u);
     page[16]++;
     std::ofstream(path, std::ios::binary).write(page, sizeof(page));
-    sl_life_keeper_look(&life, &sealing, 1);
+    sl_life_keeper_poll(&life, &sealing, 1);
     const uint32_t salt = sl_life_load(&sealing).salt;
     EXPECT_NE(salt, 0u);
-    sl_life_keeper_look(&life, &sealing, 1);
+    sl_life_keeper_poll(&life, &sealing, 1);
     EXPECT_EQ(sl_life_load(&sealing).salt, salt);
     sl_life_keeper_close(&life);
 }

@@ -11,7 +11,7 @@
 #include <memory>
 #include <thread>
 
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/test_node.h"

@@ -234,7 +234,7 @@ class Usual : public FastTest
             EXPECT_EQ(usual.bytes(), other.bytes());
             EXPECT_EQ(usual.m.ol_flags, other.m.ol_flags);
             EXPECT_EQ(memcmp(&lane, &other_lane, sizeof(lane)), 0);
-            EXPECT_EQ(counters.pings_usual, ++other_counters.pings_usual);
+            EXPECT_EQ(counters.pings_fastpath, ++other_counters.pings_fastpath);
             EXPECT_EQ(memcmp(&counters, &other_counters, sizeof(counters)), 0);
         } else {
             EXPECT_EQ(usual.bytes(), packet.bytes());
@@ -300,7 +300,7 @@ class Usual : public FastTest
             EXPECT_EQ(usual[at].bytes(), other[at].bytes());
         }
         other_lane.counters = &counters;
-        other_counters.pings_usual += transmitter.count;
+        other_counters.pings_fastpath += transmitter.count;
         EXPECT_EQ(memcmp(&lane, &other_lane, sizeof(lane)), 0);
         EXPECT_EQ(memcmp(&counters, &other_counters, sizeof(counters)), 0);
         return transmitter.count;

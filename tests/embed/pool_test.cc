@@ -7,7 +7,7 @@
 #include <map>
 
 #include "lib/api/service.h"
-#include "lib/embed/node.h"
+#include "lib/embed/embedded.h"
 #include "lib/view/view.h"
 #include "tests/embed/network.h"
 

@@ -2,8 +2,8 @@
 /* Clusters whose members sign, and whose authority revokes members. */
 #include <gtest/gtest.h>
 
-#include "lib/api/facts.h"
-#include "lib/embed/node.h"
+#include "lib/api/hard_facts.h"
+#include "lib/embed/embedded.h"
 #include "lib/facts/fact.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"

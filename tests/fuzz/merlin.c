@@ -46,7 +46,7 @@ static struct sl_view *create_view(const struct sl_cluster *cluster)
     config.cluster = *cluster;
     config.max_members = 2 * MEMBERS;
     config.load_percent = 35;
-    config.cold_bytes_per_member = 128;
+    config.member_record_bytes = 128;
     config.retire = retire_at_once;
     struct sl_arena arena = sl_arena_dry();
     sl_view_create(&arena, &config);

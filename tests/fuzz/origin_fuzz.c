@@ -32,7 +32,7 @@ static struct sl_view *make_view(void)
     const uint8_t ip[] = {10, 0, 0, 1};
     const struct sl_view_config config = {.max_members = 16,
                                           .load_percent = 35,
-                                          .cold_bytes_per_member = 512,
+                                          .member_record_bytes = 512,
                                           .keeps_signatures = true,
                                           .retire = retire};
     struct sl_arena arena = {(uint8_t *)memory, sizeof(memory), 0};

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/wire/notes.h"
+#include "lib/wire/notes_record.h"
 #include "lib/wire/record.h"
 #include "lib/wire/sample_record.h"
 #include "lib/wire/state_record.h"

@@ -104,7 +104,7 @@ static void go_through_all_stages(struct merlin *node, const struct sl_net *net,
         out->is_answered = !io.to_engine;
     }
     free(input);
-    node->counters.pings_usual++;
+    node->counters.pings_fastpath++;
     out->lane = node->lane;
     out->counters = node->counters;
 }

@@ -4,7 +4,7 @@
 #include <filesystem>
 
 #include "tests/lab/node.h"
-#include "tests/lab/places.h"
+#include "tests/lab/test_paths.h"
 
 namespace lab
 {
@@ -191,7 +191,7 @@ TEST_F(Facts, HoldAfterAllNodesHaveStartedAnewWithoutTheStore)
         cluster.push_back(std::make_unique<Node>(net(), i));
         Flags all = flags(i == 2 ? "file:" + path : "");
         if (i == 3)
-            all.push_back("--authority.when_revoked=stop");
+            all.push_back("--authority.on_revoked=stop");
         cluster.back()->start(all);
     }
     EXPECT_TRUE(formed(cluster));

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "tests/lab/node.h"
-#include "tests/lab/places.h"
+#include "tests/lab/test_paths.h"
 
 namespace lab
 {

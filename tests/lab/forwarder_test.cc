@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "tests/lab/node.h"
-#include "tests/lab/places.h"
+#include "tests/lab/test_paths.h"
 
 namespace lab
 {

@@ -47,7 +47,7 @@ class Keys : public LabTest
     }
     static bool has_alone(const Node &node, const std::string &key)
     {
-        std::string keys = say(node, {"keys", "--json"});
+        std::string keys = say(node, {"keyring", "--json"});
         return keys.find("\"id\": \"" + key + "\"") != std::string::npos &&
                keys.find("\"id\"") == keys.rfind("\"id\"");
     }
@@ -87,7 +87,7 @@ TEST_F(Keys, ARotationUnderTrafficLosesNoFrameAndEndsTheOldKey)
     Cluster cluster = start(4, 5);
     std::string old = key_of(*cluster[0]);
     EXPECT_TRUE(await("it has joined", [&] {
-        return say(*cluster[1], {"keys", "rotate"}).find("change to a new key") !=
+        return say(*cluster[1], {"keyring", "rotate"}).find("change to a new key") !=
                std::string::npos;
     }));
     int value = 0;
@@ -122,7 +122,7 @@ TEST_P(Away, MembersThatLeftBeforeARotationReturnByThemselves)
         EXPECT_TRUE(
             await("it has left", [&] { return stays.status_of(cluster[i]->name) == "left"; }));
     }
-    EXPECT_NE(say(stays, {"keys", "rotate"}).find(cluster[away[0]]->name), std::string::npos);
+    EXPECT_NE(say(stays, {"keyring", "rotate"}).find(cluster[away[0]]->name), std::string::npos);
     EXPECT_TRUE(await("the old key is gone",
                       [&] { return key_of(stays) != old && has_alone(stays, key_of(stays)); }));
     for (size_t i : away)
@@ -142,7 +142,7 @@ TEST_F(Keys, AMemberThatWasAwayDuringAChangeByHandStaysOutsideUntilItGetsAMember
     std::string old = key_of(*cluster[0]), fresh = folder() + "/fresh.keys";
     std::string key = say(*cluster[0], {"keygen", fresh}).substr(4, 4);
     for (const Process::Command &step : std::vector<Process::Command>{
-             {"keys", "install", fresh}, {"keys", "use", key}, {"keys", "retire", old}})
+             {"keyring", "install", fresh}, {"keyring", "use", key}, {"keyring", "retire", old}})
         EXPECT_EQ(cluster[0]->ask(step)->ends(), 0);
     Node late(net(), 2);
     late.start(PATIENT);
@@ -161,7 +161,7 @@ TEST_F(Keys, AnOldOrForeignKeyFileIsATroubleUntilAMembersIsCopiedOverIt)
 {
     Cluster cluster = start(2, 2);
     const std::string old = key_of(*cluster[0]), file = contents(cluster[0]->keys);
-    say(*cluster[0], {"keys", "rotate"});
+    say(*cluster[0], {"keyring", "rotate"});
     EXPECT_TRUE(changed(cluster, old));
     std::ofstream(cluster[0]->keys) << file;
     EXPECT_TRUE(cluster[0]->says({"info"}, "put an old key into the key file"));
@@ -183,14 +183,14 @@ TEST_F(Keys, ANewKeyInAllFilesIsChangedToAsTheTroubleSays)
     for (const auto &node : cluster)
         std::ofstream(node->keys) << contents(fresh);
     for (const auto &node : cluster)
-        EXPECT_TRUE(node->says({"info"}, "run `starling keys install FILE` on each"));
+        EXPECT_TRUE(node->says({"info"}, "run `starling keyring install FILE` on each"));
     for (const auto &node : cluster)
-        EXPECT_EQ(node->ask({"keys", "install", fresh})->ends(), 0);
+        EXPECT_EQ(node->ask({"keyring", "install", fresh})->ends(), 0);
     for (const auto &node : cluster)
-        EXPECT_EQ(node->ask({"keys", "use", key, "--force"})->ends(), 0);
+        EXPECT_EQ(node->ask({"keyring", "use", key, "--force"})->ends(), 0);
     for (const auto &node : cluster)
         EXPECT_TRUE(await("the old key can be retired", [&] {
-            return node->ask({"keys", "retire", old})->ends() == 0;
+            return node->ask({"keyring", "retire", old})->ends() == 0;
         }));
     EXPECT_TRUE(changed(cluster, old));
     EXPECT_EQ(say(*cluster[0], {"info"}).find("key-file"), std::string::npos);
@@ -203,8 +203,8 @@ TEST_F(Keys, ARotationWaitsForADeadMemberAndEndsWhenItIsBack)
     std::string old = key_of(*cluster[0]);
     cluster[3]->crash();
     EXPECT_TRUE(await("n4 is dead", [&] { return cluster[0]->status_of("n4") == "dead"; }));
-    say(*cluster[0], {"keys", "rotate"});
-    EXPECT_TRUE(cluster[1]->says({"keys"}, "waits for 1 of 4 members: n4 (dead)."));
+    say(*cluster[0], {"keyring", "rotate"});
+    EXPECT_TRUE(cluster[1]->says({"keyring"}, "waits for 1 of 4 members: n4 (dead)."));
     EXPECT_EQ(key_of(*cluster[1]), old);
     cluster[3]->start(PATIENT);
     EXPECT_TRUE(changed(cluster, old));
@@ -217,8 +217,8 @@ TEST_F(Keys, ARotationGoesOnAfterAllMembersHaveFailed)
     std::string old = key_of(*cluster[0]);
     cluster[2]->crash();
     EXPECT_TRUE(await("n3 is dead", [&] { return cluster[0]->status_of("n3") == "dead"; }));
-    say(*cluster[0], {"keys", "rotate"});
-    EXPECT_TRUE(cluster[1]->says({"keys"}, "waits for 1 of 3 members: n3 (dead)."));
+    say(*cluster[0], {"keyring", "rotate"});
+    EXPECT_TRUE(cluster[1]->says({"keyring"}, "waits for 1 of 3 members: n3 (dead)."));
     cluster[0]->crash();
     cluster[1]->crash();
     for (const auto &node : cluster)
@@ -234,7 +234,7 @@ TEST_F(Keys, AreChangedByHandStepByStep)
     std::string made = say(*cluster[0], {"keygen", fresh});
     std::string key = made.substr(4, 4); /* "Key 52e2 (...) is in ..." */
     for (const Process::Command &step : std::vector<Process::Command>{
-             {"keys", "install", fresh}, {"keys", "use", key}, {"keys", "retire", old}}) {
+             {"keyring", "install", fresh}, {"keyring", "use", key}, {"keyring", "retire", old}}) {
         for (const auto &node : cluster) /* news of the step before takes a second */
             EXPECT_TRUE(await(step[1], [&] { return node->ask(step)->ends() == 0; }));
     }
@@ -281,7 +281,7 @@ TEST_F(Keys, ANodeInTheClearAndTheSealedOnesSayWhyTheyDoNotMeet)
     clear.start(flags);
     EXPECT_TRUE(cluster[0]->says({"info"}, "not-sealed"));
     EXPECT_EQ(clear.info("security"), "off");
-    EXPECT_NE(say(clear, {"keys", "rotate"}).find("security.mode = sealed"), std::string::npos);
+    EXPECT_NE(say(clear, {"keyring", "rotate"}).find("security.mode = sealed"), std::string::npos);
 }
 } // namespace
 } // namespace lab

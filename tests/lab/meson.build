@@ -34,7 +34,7 @@ lab_sources = files(
 # The example of a DPDK program in which a node lives.
 forwarder = executable('forwarder', '../../scripts/examples/embed/forwarder.c',
   dependencies: [dep_libstarling_dpdk, dep_dpdk], build_by_default: false)
-configure_file(output: 'places.h', configuration: configuration_data({
+configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_DAEMON_PROGRAM': '"@0@"'.format(starlingd.full_path()),
     'SL_LATER_PROGRAM': '"@0@"'.format(starlingd_later.full_path()),
     'SL_WEB_PROGRAM': '"@0@"'.format(starling_web.full_path()),

@@ -3,7 +3,7 @@
 #include <signal.h>
 
 #include "tests/lab/node.h"
-#include "tests/lab/places.h"
+#include "tests/lab/test_paths.h"
 
 namespace lab
 {

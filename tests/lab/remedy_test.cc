@@ -7,7 +7,7 @@
 #include "lib/base/hash.h"
 #include "lib/wire/frame.h"
 #include "tests/lab/node.h"
-#include "tests/lab/places.h"
+#include "tests/lab/test_paths.h"
 
 namespace lab
 {

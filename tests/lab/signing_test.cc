@@ -26,11 +26,11 @@ class Signing : public LabTest
     {
         return folder() + "/" + name + ".node.key";
     }
-    static Flags with(const std::string &origin, const std::string &name)
+    static Flags with(const std::string &signing, const std::string &name)
     {
         Flags flags = {"--cluster.profile=lan", "--protocol.max_pause=500ms",
-                       "--security.origin=" + origin};
-        if (origin != "off")
+                       "--security.signed_claims=" + signing};
+        if (signing != "no")
             flags.push_back("--security.node_key=" + key_of(name));
         return flags;
     }
@@ -61,18 +61,18 @@ class Signing : public LabTest
                 << node.name << " took " << name << " for dead";
         }
     }
-    static void start(Node &node, const std::string &origin)
+    static void start(Node &node, const std::string &signing)
     {
-        node.start(with(origin, node.name));
+        node.start(with(signing, node.name));
         EXPECT_TRUE(await(node.name + " has its state", [&] {
             return node.ask({"set", "name", node.name})->ends() == 0;
         }));
     }
-    static void crash_and_return(const Cluster &cluster, Node &victim, const std::string &origin)
+    static void crash_and_return(const Cluster &cluster, Node &victim, const std::string &signing)
     {
         victim.crash();
         EXPECT_TRUE(all_see(cluster, victim.name, "dead"));
-        start(victim, origin);
+        start(victim, signing);
         EXPECT_TRUE(formed(cluster));
     }
 };
@@ -80,30 +80,30 @@ class Signing : public LabTest
 TEST_F(Signing, AClusterChangesNodeByNodeAndFindsCrashesMeanwhile)
 {
     build(MEMBERS);
-    Cluster cluster = start_cluster(net(), MEMBERS, with("off", ""));
+    Cluster cluster = start_cluster(net(), MEMBERS, with("no", ""));
     ASSERT_TRUE(formed(cluster));
     for (const auto &node : cluster) {
         ASSERT_EQ(node->ask({"cert", "key", key_of(node->name)})->ends(), 0);
         ASSERT_EQ(node->ask({"set", "name", node->name})->ends(), 0);
     }
     Node &victim = *cluster.back();
-    std::string before = "off";
-    for (const std::string origin : {"change", "owner"}) {
+    std::string before = "no";
+    for (const std::string signing : {"change", "yes"}) {
         for (const auto &node : cluster) {
             if (node == cluster[2])
                 crash_and_return(cluster, victim, before);
             expect_no_death_seen(*node, victim.name);
             node->process().signal(SIGTERM);
             node->expect_clean_end();
-            start(*node, origin);
-            ASSERT_TRUE(formed(cluster)) << origin << " " << node->name;
+            start(*node, signing);
+            ASSERT_TRUE(formed(cluster)) << signing << " " << node->name;
             for (const auto &owner : cluster)
-                EXPECT_TRUE(all_read(cluster, owner->name)) << origin << " " << node->name;
+                EXPECT_TRUE(all_read(cluster, owner->name)) << signing << " " << node->name;
         }
-        before = origin;
-        if (origin == "change")
+        before = signing;
+        if (signing == "change")
             EXPECT_TRUE(await("n1 advises the next step", [&] {
-                return cluster[0]->ask({"info"})->out().find("security.origin = owner") !=
+                return cluster[0]->ask({"info"})->out().find("security.signed_claims = yes") !=
                        std::string::npos;
             }));
     }
@@ -116,13 +116,13 @@ TEST_F(Signing, AClusterChangesNodeByNodeAndFindsCrashesMeanwhile)
 TEST_F(Signing, ANodeThatRefusesWhatOthersDoNotSignSaysSoAndJoinsOnceItTakesThat)
 {
     build(2);
-    Cluster cluster = start_cluster(net(), 1, with("off", ""));
+    Cluster cluster = start_cluster(net(), 1, with("no", ""));
     ASSERT_TRUE(formed(cluster));
     ASSERT_EQ(cluster[0]->ask({"cert", "key", key_of("n2")})->ends(), 0);
     cluster.push_back(std::make_unique<Node>(net(), 2));
-    cluster[1]->start(with("owner", "n2"));
+    cluster[1]->start(with("yes", "n2"));
     EXPECT_TRUE(await("n2 says what to do", [&] {
-        return cluster[1]->ask({"info"})->out().find("security.origin = change") !=
+        return cluster[1]->ask({"info"})->out().find("security.signed_claims = change") !=
                std::string::npos;
     }));
     cluster[1]->process().signal(SIGTERM);

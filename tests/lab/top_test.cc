@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "tests/lab/node.h"
-#include "tests/lab/places.h"
+#include "tests/lab/test_paths.h"
 
 namespace lab
 {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A later version of the library: this one and three record types more, one for each thing that a
- * node may do with a type that it does not know. Takes the place of lib/engine/tables.c.
+ * node may do with a type that it does not know. Takes the place of lib/engine/upcalls.c.
  */
 #define sl_riders riders_of_this_version
-#include "lib/engine/tables.c"
+#include "lib/engine/upcalls.c"
 #undef sl_riders
 
 #define HINT_TYPE  190 /* older nodes skip it */

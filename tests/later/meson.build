@@ -14,7 +14,7 @@ starling_later = shared_module('starling-later-module', link_whole: libstarling_
 starlingd_later = executable('starlingd-later', starlingd_sources, link_whole: libstarling_later,
   dependencies: dep_dataplane)
 
-configure_file(output: 'places.h', configuration: configuration_data({
+configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_LATER_LIBRARY': '"@0@"'.format(starling_later.full_path())}))
 test('versions', executable('versions-tests', files('versions_test.cc', '../unit/cluster.cc'),
     include_directories: include_directories('../unit'), dependencies: [dep_starling, gtest], kwargs: test_program),

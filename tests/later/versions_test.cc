@@ -3,7 +3,7 @@
 #include <dlfcn.h>
 
 #include "cluster.h"
-#include "tests/later/places.h"
+#include "tests/later/test_paths.h"
 
 namespace
 {

@@ -11,7 +11,7 @@
 #include <fstream>
 #include <string>
 
-#include "tests/sim/places.h"
+#include "tests/sim/test_paths.h"
 
 namespace
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "bench/sim/scenario.h"
-#include "tests/sim/places.h"
+#include "tests/sim/test_paths.h"
 
 #include <gtest/gtest.h>
 

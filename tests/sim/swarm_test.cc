@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/places.h"
+#include "tests/sim/test_paths.h"
 
 namespace
 {

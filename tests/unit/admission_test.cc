@@ -20,7 +20,7 @@ class Admission : public ::testing::Test
     {
         cluster.configure = [this](sl_config &c) {
             c.max_members = max_members;
-            c.cold_bytes_per_member = cold_bytes_per_member;
+            c.member_record_bytes = member_record_bytes;
             c.suspicion_min_ns = c.suspicion_max_ns = 600 * kS; // nobody is declared dead
         };
     }
@@ -55,10 +55,10 @@ class Admission : public ::testing::Test
 
     uint64_t refused()
     {
-        return sl_engine_counters(node->engine)->drops[SL_DROP_HEARSAY_FULL];
+        return sl_engine_counters(node->engine)->drops[SL_DROP_UNVERIFIED_FULL];
     }
 
-    uint32_t max_members = kMembers, cold_bytes_per_member = 0;
+    uint32_t max_members = kMembers, member_record_bytes = 0;
     Cluster cluster;
     ClusterNode *node = nullptr;
     Puppet stranger{cluster, 9, "stranger"};
@@ -109,7 +109,7 @@ TEST_F(Admission, OfASmallTableSecondHandMembersMayFillAFewPlaces)
 
 TEST_F(Admission, AStrangerFillsAShareOfTheColdRecordsAtMost)
 {
-    cold_bytes_per_member = 64;
+    member_record_bytes = 64;
     start();
     std::string zone(SL_ZONE_BYTES_MAX, 'x');
     report(stranger, 0, 80, zone);
@@ -180,7 +180,7 @@ TEST_F(Admission, AnOlderMemberComesInOnceItHasAnswered)
 
 TEST_F(Admission, AnotherZoneIsCountedAnew)
 {
-    cold_bytes_per_member = 64;
+    member_record_bytes = 64;
     start();
     std::string zone(SL_ZONE_BYTES_MAX, 'x');
     report(stranger, 0, 3, zone);
@@ -243,7 +243,7 @@ TEST(AdmissionBySync, WhatWasAskedForMayFillTheTable)
     sl_sync_start(e, &pair.cluster.node(2).endpoint, SL_SLOT_NONE, false);
     ASSERT_TRUE(pair.cluster.run_until(
         [&] { return pair.cluster.node(1).live_count() == kAll + 2; }, 20 * kS));
-    EXPECT_EQ(sl_engine_counters(e)->drops[SL_DROP_HEARSAY_FULL], 0u);
+    EXPECT_EQ(sl_engine_counters(e)->drops[SL_DROP_UNVERIFIED_FULL], 0u);
 }
 
 TEST(AdmissionOfMany, AmongThousandsOfMadeUpMembersAJoinerIsKnownToAllInSeconds)

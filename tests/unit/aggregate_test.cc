@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "lib/wire/record.h"
 #include "tests/unit/cluster.h"
 

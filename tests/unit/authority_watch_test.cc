@@ -23,7 +23,7 @@ class AuthorityWatch : public CapturedLog
     {
         now_ns_ += S;
         sl_troubles_turn(&t_, now_ns_, now_ns_);
-        sl_authority_watch_look(&t_, node_.node());
+        sl_authority_watch_poll(&t_, node_.node());
         return sl_troubles_has(&t_, kind);
     }
 

@@ -19,7 +19,7 @@ class CertificateWatch : public CapturedLog
     std::string trouble_at(uint64_t now_s)
     {
         sl_troubles_turn(&t_, now_ns_ += S, now_s * S);
-        sl_certificate_watch_look(&t_, &own_);
+        sl_certificate_watch_poll(&t_, &own_);
         return t_.count == 0 ? "" : t_.list[0].shown.text;
     }
 
@@ -41,7 +41,7 @@ TEST_F(CertificateWatch, SaysNothingWithoutAnAuthority)
 {
     own_.has_authority = false;
     EXPECT_EQ(trouble_at(UNTIL_S + 1), "");
-    sl_certificate_watch_look(&t_, nullptr);
+    sl_certificate_watch_poll(&t_, nullptr);
     EXPECT_EQ(t_.count, 0u);
 }
 

@@ -15,8 +15,8 @@
 #include "tests/unit/temp_dir.h"
 
 // Written by the build; a check of this header alone has none.
-#if __has_include("tests/unit/places.h")
-#include "tests/unit/places.h"
+#if __has_include("tests/unit/test_paths.h")
+#include "tests/unit/test_paths.h"
 #else
 #define SL_CLI_PROGRAM "starling"
 #endif

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `starling keygen` and `starling keys`.
+// `starling keygen` and `starling keyring`.
 #include <sys/stat.h>
 
 #include <cerrno>
@@ -44,11 +44,11 @@ class CliKeys : public Cli
 
 TEST_F(CliKeys, ListSaysWhatIsInUseAndHowManyMembersHaveIt)
 {
-    ASSERT_EQ(run({"keys"}), 0) << err_;
+    ASSERT_EQ(run({"keyring"}), 0) << err_;
     EXPECT_EQ(out_, "KEY   USED  MEMBERS  SUITE        LIBRARY\n"
                     "52e2  yes    3 of 3  AES-128-GCM  nettle\n"
                     "00a1         1 of 3  AES-256-GCM  nettle\n");
-    ASSERT_EQ(run({"keys", "list", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"keyring", "list", "--json"}), 0) << err_;
     Json keys = parse(out_);
     json_t *second = json_array_get(json_object_get(keys.get(), "keys"), 1);
     EXPECT_EQ(text_of(second, "id"), "00a1");
@@ -60,12 +60,12 @@ TEST_F(CliKeys, ListSaysWhatIsInUseAndHowManyMembersHaveIt)
 TEST_F(CliKeys, ListSaysWhomARotationWaitsForAndWhatToDo)
 {
     rotation({{"east", SL_ALIVE}, {"west", SL_DEAD}});
-    ASSERT_EQ(run({"keys"}), 0) << err_;
+    ASSERT_EQ(run({"keyring"}), 0) << err_;
     EXPECT_NE(out_.find("waits for 2 of 3 members: east (alive), west (dead).\n"),
               std::string::npos)
         << out_;
     EXPECT_NE(out_.find("starling remove"), std::string::npos) << out_;
-    ASSERT_EQ(run({"keys", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"keyring", "--json"}), 0) << err_;
     Json keys = parse(out_);
     json_t *way = json_object_get(keys.get(), "rotation");
     EXPECT_EQ(text_of(way, "to"), "00a1");
@@ -76,14 +76,14 @@ TEST_F(CliKeys, ListSaysWhomARotationWaitsForAndWhatToDo)
 TEST_F(CliKeys, ListAdvisesNothingWhileAllLive)
 {
     rotation({{"east", SL_ALIVE}});
-    ASSERT_EQ(run({"keys"}), 0) << err_;
+    ASSERT_EQ(run({"keyring"}), 0) << err_;
     EXPECT_EQ(out_.find("starling remove"), std::string::npos) << out_;
 }
 
 TEST_F(CliKeys, InstallSendsTheKeysOfAFile)
 {
     std::string path = dir_.file("keys"), id = generate(path);
-    ASSERT_EQ(run({"keys", "install", path}), 0) << err_;
+    ASSERT_EQ(run({"keyring", "install", path}), 0) << err_;
     EXPECT_EQ(out_, "The node accepts frames under key " + id + ".\n");
     ASSERT_EQ(fake_.key_changes.size(), 1u);
     EXPECT_EQ(fake_.key_changes[0].rfind("install 1 ", 0), 0u) << fake_.key_changes[0];
@@ -94,7 +94,7 @@ TEST_F(CliKeys, InstallRefusesAFileThatOthersMayRead)
     std::string path = dir_.file("keys");
     generate(path);
     ASSERT_EQ(chmod(path.c_str(), 0644), 0);
-    EXPECT_EQ(run({"keys", "install", path}), 1);
+    EXPECT_EQ(run({"keyring", "install", path}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("chmod 600"), std::string::npos) << err_;
     EXPECT_TRUE(fake_.key_changes.empty());
@@ -102,13 +102,13 @@ TEST_F(CliKeys, InstallRefusesAFileThatOthersMayRead)
 
 TEST_F(CliKeys, UseAndRetireNameAKey)
 {
-    ASSERT_EQ(run({"keys", "use", "00a1"}), 0) << err_;
-    ASSERT_EQ(run({"keys", "retire", "52e2", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"keyring", "use", "00a1"}), 0) << err_;
+    ASSERT_EQ(run({"keyring", "retire", "52e2", "--json"}), 0) << err_;
     EXPECT_EQ(text_of(parse(out_).get(), "retired"), "52e2");
-    ASSERT_EQ(run({"keys", "rotate"}), 0) << err_;
+    ASSERT_EQ(run({"keyring", "rotate"}), 0) << err_;
     EXPECT_EQ(fake_.key_changes, (std::vector<std::string>{"use 161", "retire 21218", "rotate"}));
     for (const char *wrong : {"", "52e", "052e2", "0x52", "+52e", "0000", "52eg"}) {
-        EXPECT_EQ(run({"keys", "use", wrong}), 2) << wrong;
+        EXPECT_EQ(run({"keyring", "use", wrong}), 2) << wrong;
         expect_one_line_of_error();
     }
 }
@@ -117,7 +117,7 @@ TEST_F(CliKeys, RotateFirstNamesThoseThatAreAway)
 {
     fake_.add_member("north", SL_LEFT);
     fake_.add_member("south", SL_DEAD);
-    ASSERT_EQ(run({"keys", "rotate"}), 0) << err_;
+    ASSERT_EQ(run({"keyring", "rotate"}), 0) << err_;
     EXPECT_EQ(out_.rfind("north left: each gets the new key when it returns, for 30 days.\n"
                          "south dead: the change waits; start each again, or run `starling remove "
                          "NAME`.\n",
@@ -129,15 +129,19 @@ TEST_F(CliKeys, RotateFirstNamesThoseThatAreAway)
 TEST_F(CliKeys, SaysWhatToDoIfTheNodeRefuses)
 {
     const std::pair<int, const char *> refusals[] = {
-        {ENOKEY, "security.mode = sealed"},     {ENOENT, "`starling keys` lists"},
-        {EBUSY, "`starling keys use ID`"},      {EEXIST, "`starling keygen`"},
-        {ENOBUFS, "`starling keys retire"},     {ENOPKG, "--suite"},
-        {EINPROGRESS, "`starling keys` shows"}, {EOPNOTSUPP, "protocol.max_keys"},
+        {ENOKEY, "security.mode = sealed"},
+        {ENOENT, "`starling keyring` lists"},
+        {EBUSY, "`starling keyring use ID`"},
+        {EEXIST, "`starling keygen`"},
+        {ENOBUFS, "`starling keyring retire"},
+        {ENOPKG, "--suite"},
+        {EINPROGRESS, "`starling keyring` shows"},
+        {EOPNOTSUPP, "protocol.max_keys"},
         {ENOTCONN, "`starling info`"},
     };
     for (const auto &[error, advice] : refusals) {
         fake_.key_status = -error;
-        EXPECT_EQ(run({"keys", "rotate"}), 1);
+        EXPECT_EQ(run({"keyring", "rotate"}), 1);
         expect_one_line_of_error();
         EXPECT_NE(err_.find(advice), std::string::npos) << err_;
     }
@@ -146,11 +150,11 @@ TEST_F(CliKeys, SaysWhatToDoIfTheNodeRefuses)
 TEST_F(CliKeys, RefusesOtherWords)
 {
     for (const std::vector<std::string> &wrong :
-         std::vector<std::vector<std::string>>{{"keys", "show"},
-                                               {"keys", "install"},
-                                               {"keys", "use"},
-                                               {"keys", "rotate", "now"},
-                                               {"keys", "use", "52e2", "00a1"}}) {
+         std::vector<std::vector<std::string>>{{"keyring", "show"},
+                                               {"keyring", "install"},
+                                               {"keyring", "use"},
+                                               {"keyring", "rotate", "now"},
+                                               {"keyring", "use", "52e2", "00a1"}}) {
         EXPECT_EQ(run(wrong), 2);
         expect_one_line_of_error();
     }
@@ -159,7 +163,7 @@ TEST_F(CliKeys, RefusesOtherWords)
 TEST_F(CliKeys, ListSaysThatFramesAreInTheClear)
 {
     fake_.keys = {};
-    ASSERT_EQ(run({"keys"}), 0) << err_;
+    ASSERT_EQ(run({"keyring"}), 0) << err_;
     EXPECT_NE(out_.find("security.mode = off"), std::string::npos) << out_;
 }
 

@@ -80,7 +80,7 @@ TEST_F(Cli, StatsKeepEveryKeyInItsPlace)
 
 TEST_F(Cli, StatsHaveAnObjectForEachClassDropAndWorker)
 {
-    fake_.next_stats.counters.drops[SL_DROP_FROM_TWIN] = 12;
+    fake_.next_stats.counters.drops[SL_DROP_DUPLICATE_NODE] = 12;
     serve();
     ASSERT_EQ(run({"stats", "--json", "--interval", "0.001"}), 0) << err_;
     Json shown = parse(out_);
@@ -90,9 +90,9 @@ TEST_F(Cli, StatsHaveAnObjectForEachClassDropAndWorker)
     EXPECT_EQ(text_of(soft, "class"), "soft");
     EXPECT_EQ(number_at(soft, "tx_bytes"), 10000);
     EXPECT_EQ(json_real_value(json_object_get(soft, "tx_bytes_per_second")), 5000);
-    json_t *twin = json_array_get(json_object_get(shown.get(), "drops"), SL_DROP_FROM_TWIN);
-    EXPECT_EQ(text_of(twin, "reason"), "FROM_TWIN");
-    EXPECT_EQ(text_of(twin, "text"), sl_drop_text(SL_DROP_FROM_TWIN));
+    json_t *twin = json_array_get(json_object_get(shown.get(), "drops"), SL_DROP_DUPLICATE_NODE);
+    EXPECT_EQ(text_of(twin, "reason"), "DUPLICATE_NODE");
+    EXPECT_EQ(text_of(twin, "text"), sl_drop_text(SL_DROP_DUPLICATE_NODE));
     EXPECT_EQ(number_at(twin, "count"), 12);
     EXPECT_EQ(json_real_value(json_object_get(twin, "per_second")), 0);
     json_t *workers = json_object_get(shown.get(), "workers");

@@ -9,9 +9,9 @@ namespace
 
 using namespace control_test;
 
-struct sl_control_key key_of(const char *owner, const char *key)
+struct sl_control_state_key key_of(const char *owner, const char *key)
 {
-    struct sl_control_key out = {};
+    struct sl_control_state_key out = {};
     snprintf(out.owner, sizeof(out.owner), "%s", owner);
     snprintf(out.key, sizeof(out.key), "%s", key);
     return out;
@@ -26,7 +26,7 @@ class ControlState : public Control
         fake_.add_owner("me");
         fake_.add_owner("other", SL_DEAD);
     }
-    Answer get(int fd, const struct sl_control_key &key)
+    Answer get(int fd, const struct sl_control_state_key &key)
     {
         ask(fd, SL_CONTROL_GET, &key, sizeof(key));
         return answer(fd);
@@ -39,7 +39,7 @@ class ControlState : public Control
         ask(fd, type, &write, (uint32_t)(offsetof(struct sl_soft_write, bytes) + bytes.size()));
         return answer(fd).head.status;
     }
-    int watching(const struct sl_control_key &key)
+    int watching(const struct sl_control_state_key &key)
     {
         int fd = greeted();
         ask(fd, SL_CONTROL_WATCH, &key, sizeof(key));
@@ -89,7 +89,7 @@ TEST_F(ControlState, AQuestionThatNamesNoKeyIsRefused)
     EXPECT_EQ(get(fd, key_of("stranger", "load")).head.status, ENXIO);
     EXPECT_EQ(get(fd, key_of("", "")).head.status, EILSEQ);
     EXPECT_EQ(get(fd, key_of("", "a\nb")).head.status, EILSEQ);
-    struct sl_control_key endless = key_of("me", "load");
+    struct sl_control_state_key endless = key_of("me", "load");
     memset(endless.key, 'x', sizeof(endless.key));
     EXPECT_EQ(get(fd, endless).head.status, EBADMSG);
     endless = key_of("me", "load");
@@ -240,14 +240,14 @@ TEST_F(ControlState, AWatchThatTheNodeRefusesLeavesTheClientFree)
     fake_.soft.watches_most = 0;
     int fd = watching(key_of("", ""));
     EXPECT_EQ(answer(fd).head.status, EMFILE);
-    struct sl_control_key stranger = key_of("stranger", "");
+    struct sl_control_state_key stranger = key_of("stranger", "");
     ask(fd, SL_CONTROL_WATCH, &stranger, sizeof(stranger));
     EXPECT_EQ(answer(fd).head.status, ENXIO);
     ask(fd, SL_CONTROL_INFO);
     EXPECT_EQ(answer(fd).head.status, 0);
     fake_.soft.watches_most = 1;
     fake_.soft.status = -EIO;
-    struct sl_control_key all = key_of("", "");
+    struct sl_control_state_key all = key_of("", "");
     ask(fd, SL_CONTROL_WATCH, &all, sizeof(all));
     EXPECT_EQ(answer(fd).head.status, EIO);
     EXPECT_EQ(fake_.soft.watches(), 0u);

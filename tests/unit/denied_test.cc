@@ -2,7 +2,7 @@
 /* Members whose frames are refused before anybody looks into them. */
 #include <set>
 
-#include "lib/fast/usual.h"
+#include "lib/fast/usual_ping.h"
 #include "tests/unit/fast_fixture.h"
 
 namespace

@@ -10,7 +10,7 @@
 
 #include "lib/aead/aead.h"
 #include "lib/wire/record.h"
-#include "tests/unit/places.h"
+#include "tests/unit/test_paths.h"
 
 namespace
 {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "lib/facts/fact.h"
-#include "lib/facts/state.h"
+#include "lib/facts/facts_state.h"
 #include "lib/wire/input.h"
 #include "tests/unit/soft_fixture.h"
 

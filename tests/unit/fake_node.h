@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "lib/api/engine.h"
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
 #include "lib/api/user_event.h"

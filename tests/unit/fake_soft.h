@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/api/node.h"
+#include "lib/api/node_access.h"
 #include "lib/base/hash.h"
 
 class FakeSoft

@@ -49,7 +49,7 @@ struct FastTest : ::testing::Test {
         config.cluster = cluster;
         config.max_members = max_members;
         config.load_percent = load_percent;
-        config.cold_bytes_per_member = 128;
+        config.member_record_bytes = 128;
         config.retire = retire_never;
         view = sl_view_create(&arena, &config);
         ASSERT_NE(view, nullptr);

@@ -116,7 +116,7 @@ TEST_F(SealedFast, SaysFromWhenToCountToAPeerWhoseClockWentBack)
     const Bytes refused = ping_of_back();
     ASSERT_EQ(run(refused), SL_VERDICT_ANSWER);
     EXPECT_LE(io.length_bytes, refused.size());
-    EXPECT_EQ(counters.drops[SL_DROP_LIFE_OLD], 1u);
+    EXPECT_EQ(counters.drops[SL_DROP_OLD_BOOT], 1u);
     EXPECT_FALSE(io.to_engine);
 
     /* There it has the same effect as in this node. */
@@ -162,7 +162,7 @@ TEST_F(SealedFast, OpensFewFramesOfOldLivesAtOnce)
     for (uint32_t i = 0; i < 100; i++)
         EXPECT_EQ(run(frame), SL_VERDICT_DROP);
     EXPECT_EQ(self.seal.old_lives_left, 0u);
-    EXPECT_EQ(counters.drops[SL_DROP_LIFE_OLD], 100u);
+    EXPECT_EQ(counters.drops[SL_DROP_OLD_BOOT], 100u);
     frame.back() ^= 1;
     EXPECT_EQ(run(frame), SL_VERDICT_DROP);
     EXPECT_EQ(counters.drops[SL_DROP_FORGED], 0u) << "it was opened";
@@ -192,7 +192,7 @@ TEST_F(SealedFast, SaysNothingToAnOldLifesGossip)
     Bytes frame = gossip();
     sl_be32_store(&frame[SL_HEADER_SALT_AT], back.salt);
     EXPECT_EQ(run(sealed_by(back, frame)), SL_VERDICT_DROP);
-    EXPECT_EQ(counters.drops[SL_DROP_LIFE_OLD], 1u);
+    EXPECT_EQ(counters.drops[SL_DROP_OLD_BOOT], 1u);
 }
 
 TEST_F(SealedFast, CountsOnFromWhereANackOfItselfSays)

@@ -66,7 +66,7 @@ TEST_F(FastTest, OwnFrameThatCameBackIsDropped)
 TEST_F(FastTest, AFrameFromOnesOwnAddressByAnotherStartIsATwins)
 {
     from = fast.self_v4;
-    expect_drop(gossip(SELF) + accuse(A, word(1, SL_DEAD), B), SL_DROP_FROM_TWIN);
+    expect_drop(gossip(SELF) + accuse(A, word(1, SL_DEAD), B), SL_DROP_DUPLICATE_NODE);
     EXPECT_FALSE(io.to_engine);
 }
 

@@ -10,11 +10,11 @@ namespace
 class Freshness : public FactsCluster
 {
   protected:
-    void configure(uint32_t when_stale)
+    void configure(uint32_t on_stale)
     {
         cluster.configure = [=](sl_config &c) {
             c.authority_key = public_key();
-            c.when_stale = when_stale;
+            c.on_stale = on_stale;
         };
     }
     // These read the store every second.
@@ -173,7 +173,7 @@ TEST_F(Freshness, OnlyRelaysTellTheOthersOfTheStore)
 
 TEST_F(Freshness, AMemberServesOnForALimitedTime)
 {
-    configure(SL_STALE_EXTEND);
+    configure(SL_STALE_GRACE);
     form(cluster, 3);
     run_with({1}, 5);
     cluster.run(250 * kS);
@@ -188,7 +188,7 @@ TEST_F(Freshness, AMemberServesOnForALimitedTime)
 
 TEST_F(Freshness, AMemberThatAnOperatorDrainedStaysSo)
 {
-    configure(SL_STALE_EXTEND);
+    configure(SL_STALE_GRACE);
     form(cluster, 2);
     run_with({1}, 5);
     const sl_service_command command = {0, SL_SERVICE_DRAINING, 0};
@@ -203,7 +203,7 @@ TEST_F(Freshness, AMemberThatAnOperatorDrainedStaysSo)
 
 TEST_F(Freshness, AMemberWithoutRoomSaysLaterThatItIsClosed)
 {
-    configure(SL_STALE_EXTEND);
+    configure(SL_STALE_GRACE);
     form(cluster, 2);
     run_with({1}, 5);
     cluster.run(290 * kS);
@@ -222,14 +222,14 @@ TEST_F(Freshness, AMemberWithoutRoomSaysLaterThatItIsClosed)
 
 TEST_F(Freshness, AClosedMemberStopsAtOnceAndAnOpenOneNever)
 {
-    configure(SL_STALE_CLOSED);
+    configure(SL_STALE_STOP);
     form(cluster, 2);
     EXPECT_TRUE(status(2).is_closed) << "before the first proof";
     run_with({1}, 5);
     EXPECT_FALSE(status(2).is_closed);
     cluster.run(62 * kS);
     EXPECT_TRUE(status(2).is_closed);
-    configure(SL_STALE_OPEN);
+    configure(SL_STALE_SERVE);
     cluster.start(3, {1});
     cluster.run(400 * kS);
     EXPECT_FALSE(status(3).is_closed);

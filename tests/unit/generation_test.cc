@@ -2,7 +2,7 @@
 // The count by which programs notice that others are up now than before.
 #include <set>
 
-#include "lib/api/near.h"
+#include "lib/api/fast_neighbours.h"
 #include "lib/api/service.h"
 #include "lib/detect/zone.h"
 #include "tests/unit/facts_fixture.h"

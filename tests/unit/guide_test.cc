@@ -10,8 +10,8 @@
 #include "dataplane/doctor/doctor.h"
 #include "dataplane/options/option_table.h"
 #include "dataplane/report/troubles.h"
-#include "lib/api/event.h"
-#include "tests/unit/places.h"
+#include "lib/api/engine_event.h"
+#include "tests/unit/test_paths.h"
 
 namespace
 {

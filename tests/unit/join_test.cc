@@ -9,7 +9,7 @@
 #include "tests/unit/speaker.h"
 
 extern "C" {
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 #include "lib/sync/sync_private.h"
 }
 

@@ -31,7 +31,7 @@ class KeyWatch : public CapturedLog
     {
         now_ns_ += S;
         sl_troubles_turn(&t_, now_ns_, TODAY + now_ns_);
-        sl_key_watch_look(&w_, &t_, &keys_, "/keys", file_error);
+        sl_key_watch_poll(&w_, &t_, &keys_, "/keys", file_error);
     }
     std::string advice() const
     {

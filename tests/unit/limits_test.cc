@@ -6,7 +6,7 @@
 #include <set>
 
 #include "lib/api/service.h"
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
 #include "lib/api/user_event.h"
 #include "lib/feed/watch.h"
@@ -15,7 +15,7 @@
 
 extern "C" {
 #include "lib/wire/identity.h"
-#include "tests/unit/places.h"
+#include "tests/unit/test_paths.h"
 }
 
 namespace

@@ -13,7 +13,7 @@
 #include "tests/unit/quiet_host.h"
 
 extern "C" {
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 #include "lib/wire/input.h"
 }
 
@@ -36,7 +36,7 @@ class Maintenance : public ::testing::Test
         config_.max_members = kMembers + 1;
         config_.zone_patience_ns = 1 * kS;
         config_.dead_retention_ns = config_.left_retention_ns = 10 * kS;
-        config_.cold_bytes_per_member = 128;
+        config_.member_record_bytes = 128;
         memory_ = std::make_unique<ArenaMemory>(sl_engine_arena_bytes(&config_, nullptr));
         sl_host host = quiet_host();
         host.context = this;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Where many members have died at once: who is asked, who is told, and what is believed.
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 #include "tests/unit/speaker.h"
 
 #include <algorithm>

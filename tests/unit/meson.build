@@ -25,7 +25,7 @@ unit_sources = files(
   'buckets_test.cc',
   'compare_test.cc',
   'denied_test.cc',
-  'detour_test.cc',
+  'indirect_test.cc',
   'digest_test.cc',
   'dissector_test.cc',
   'engine_test.cc',
@@ -121,7 +121,7 @@ unit_sources = files(
   'zones_test.cc',
 )
 # A path in a header that few files include, and not on every command line: a compiler cache then serves all checkouts.
-configure_file(output: 'places.h', configuration: configuration_data({
+configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_SOURCE_ROOT': '"@0@"'.format(meson.project_source_root()),
     'SL_CLI_PROGRAM': '"@0@"'.format(starling_cli.full_path()),
     'SL_COMPLETION_FOLDER': '"@0@"'.format(fs.parent(bash_completion.full_path())),

@@ -4,8 +4,8 @@
 #include <set>
 
 extern "C" {
-#include "lib/api/near.h"
-#include "lib/api/soft.h"
+#include "lib/api/fast_neighbours.h"
+#include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
 }
 

@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 
 TEST(WireNumber, IsNeverZeroAndItsLowBitsAreItsIndex)
 {

@@ -15,8 +15,8 @@
 
 #include "dataplane/options/option_value.h"
 #include "ports/text/log.h"
-#include "tests/unit/places.h"
 #include "tests/unit/temp_dir.h"
+#include "tests/unit/test_paths.h"
 
 namespace options_test
 {

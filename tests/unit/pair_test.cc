@@ -119,7 +119,7 @@ TEST_F(PairTest, ALaterLifeHasTheSameKeyAndAnEarlierOneIsOver)
     PairNode other(B);
     other.share(A, 1);
     ASSERT_EQ(other.receive(to(reborn, B)), SL_DROP_COUNT);
-    EXPECT_EQ(other.receive(unheard), SL_DROP_LIFE_OLD);
+    EXPECT_EQ(other.receive(unheard), SL_DROP_OLD_BOOT);
 }
 
 TEST_F(PairTest, ANewGroupKeyChangesTheKeysOfPairs)

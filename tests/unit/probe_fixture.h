@@ -5,7 +5,7 @@
 #include "puppet.h"
 
 extern "C" {
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 }
 
 class ProbeFixture : public ::testing::Test

@@ -21,7 +21,7 @@ class Proof : public ::testing::Test
 
     uint64_t unasked() const
     {
-        return sl_engine_counters(node.engine)->drops[SL_DROP_UNASKED];
+        return sl_engine_counters(node.engine)->drops[SL_DROP_UNSOLICITED];
     }
 
     Cluster cluster;

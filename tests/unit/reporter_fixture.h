@@ -36,7 +36,7 @@ class Reporter : public CapturedLog
     }
     Lines turn(uint64_t ns)
     {
-        sl_reporter_turn(&r_, ns, TODAY + ns);
+        sl_reporter_poll(&r_, ns, TODAY + ns);
         return lines();
     }
 

@@ -296,14 +296,14 @@ TEST_F(Reporter, AFewRecordsOfJoinersWhoseClaimIsOnTheWayAreNoNotice)
 
 TEST_F(Reporter, AFewLateAnswersAreNoNoticeManyAre)
 {
-    uint64_t *unasked = &fake_.next_stats.counters.drops[SL_DROP_UNASKED];
+    uint64_t *unasked = &fake_.next_stats.counters.drops[SL_DROP_UNSOLICITED];
     *unasked = 99;
     EXPECT_TRUE(turn(11 * S).empty());
     *unasked += 99;
     EXPECT_TRUE(turn(72 * S).empty());
     *unasked += 100;
     EXPECT_EQ(turn(133 * S),
-              Lines{"notice starlingd: frames dropped: UNASKED, 100 more, 298 in all"});
+              Lines{"notice starlingd: frames dropped: UNSOLICITED, 100 more, 298 in all"});
 }
 
 TEST_F(Reporter, WhatBecameWrongAtTheEndIsSaidToo)
@@ -319,12 +319,12 @@ TEST_F(Reporter, WhatBecameWrongAtTheEndIsSaidToo)
 TEST_F(Reporter, ATwinThatGoesOnSendingIsATroubleALateFrameOfAnEarlierStartIsNot)
 {
     uint64_t *drops = fake_.next_stats.counters.drops;
-    drops[SL_DROP_FROM_TWIN] = 1;
+    drops[SL_DROP_DUPLICATE_NODE] = 1;
     EXPECT_TRUE(turn(11 * S).empty());
     EXPECT_TRUE(turn(12 * S).empty());
-    drops[SL_DROP_FROM_TWIN] = 2;
+    drops[SL_DROP_DUPLICATE_NODE] = 2;
     EXPECT_TRUE(turn(13 * S).empty());
-    drops[SL_DROP_FROM_TWIN] = 3;
+    drops[SL_DROP_DUPLICATE_NODE] = 3;
     EXPECT_EQ(turn(14 * S),
               Lines{"error starlingd: address-conflict: another node with this node's name sends "
                     "from this node's own address; a cloned machine? give one of the two an "
@@ -336,10 +336,10 @@ TEST_F(Reporter, ATwinThatGoesOnSendingIsATroubleALateFrameOfAnEarlierStartIsNot
 TEST_F(Reporter, RecordThatIsFreeAMomentLaterIsNoTrouble)
 {
     uint64_t *drops = fake_.next_stats.counters.drops;
-    drops[SL_DROP_COLD_FULL] = 2;
+    drops[SL_DROP_MEMBER_RECORDS_FULL] = 2;
     turn(11 * S);
     EXPECT_FALSE(sl_troubles_has(&r_.troubles, SL_TROUBLE_TABLE_FULL));
-    drops[SL_DROP_COLD_FULL] = 3;
+    drops[SL_DROP_MEMBER_RECORDS_FULL] = 3;
     turn(12 * S);
     EXPECT_TRUE(sl_troubles_has(&r_.troubles, SL_TROUBLE_TABLE_FULL));
 }
@@ -348,9 +348,9 @@ TEST_F(Reporter, ClockThatIsDecadesOffIsATroubleUntilItIsSet)
 {
     for (uint64_t now_s : {(uint64_t)0, (uint64_t)SL_GENERATION_EPOCH_S - 1,
                            (uint64_t)SL_GENERATION_START_MAX + 1}) {
-        sl_reporter_turn(&r_, 11 * S, now_s * S);
+        sl_reporter_poll(&r_, 11 * S, now_s * S);
         EXPECT_TRUE(sl_troubles_has(&r_.troubles, SL_TROUBLE_CLOCK)) << now_s;
-        sl_reporter_turn(&r_, 11 * S, TODAY);
+        sl_reporter_poll(&r_, 11 * S, TODAY);
         EXPECT_FALSE(sl_troubles_has(&r_.troubles, SL_TROUBLE_CLOCK)) << now_s;
     }
 }

@@ -202,8 +202,8 @@ TEST(Seal, KeepsNothingOfAnEarlierLifeUseful)
     ASSERT_EQ(b.receive(after.send()), SL_DROP_COUNT);
     EXPECT_EQ(b.receive(heard), SL_DROP_REPLAYED);
     ASSERT_EQ(b.receive(next.send()), SL_DROP_COUNT);
-    EXPECT_EQ(b.receive(heard), SL_DROP_LIFE_OLD);
-    EXPECT_EQ(b.receive(unheard), SL_DROP_LIFE_OLD);
+    EXPECT_EQ(b.receive(heard), SL_DROP_OLD_BOOT);
+    EXPECT_EQ(b.receive(unheard), SL_DROP_OLD_BOOT);
 }
 
 /* By mistake: whose name it is, the engines find out, which must hear each other. */
@@ -221,7 +221,7 @@ TEST(Seal, SaysFromWhenASenderMustCountWhoseClockWentBack)
     Node before(10), after(10, BORN - 1000000, 2), b(11);
     ASSERT_EQ(b.receive(before.send()), SL_DROP_COUNT);
     uint64_t newest = 0;
-    ASSERT_EQ(b.receive(after.send(), nullptr, &newest), SL_DROP_LIFE_OLD);
+    ASSERT_EQ(b.receive(after.send(), nullptr, &newest), SL_DROP_OLD_BOOT);
     EXPECT_EQ(newest, before.seal.counter);
     after.shared.life.count_from = sl_key_number(newest) + 1;
     EXPECT_EQ(b.receive(after.send()), SL_DROP_COUNT);

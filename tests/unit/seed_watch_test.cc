@@ -37,7 +37,7 @@ class SeedWatch : public CapturedLog
     void look(enum sl_phase phase, uint64_t now_ns, uint32_t count = 1)
     {
         sl_troubles_turn(&troubles_, now_ns, now_ns);
-        sl_seed_watch_look(&watch_, &troubles_, phase, &seed_, count, now_ns);
+        sl_seed_watch_poll(&watch_, &troubles_, phase, &seed_, count, now_ns);
     }
     // The trouble reported for the seed once the patience is over.
     std::string reason()

@@ -2,7 +2,7 @@
 // What the service manager hears of a node's state.
 #include "dataplane/report/service_report.h"
 
-#include "ports/control/service.h"
+#include "ports/control/service_manager.h"
 #include "tests/unit/captured_log.h"
 #include "tests/unit/fake_node.h"
 #include "tests/unit/service_manager.h"
@@ -30,7 +30,7 @@ class ServiceReport : public CapturedLog
     }
     std::string turn(uint64_t ns)
     {
-        sl_service_report_turn(&r_, ns);
+        sl_service_report_poll(&r_, ns);
         return manager_.heard();
     }
     // Both packet cores have polled since the last sign.
@@ -133,7 +133,7 @@ TEST_F(ServiceReport, WhatDoesNotFitTheManagersQueueIsSaidLater)
             continue;
     };
     fill();
-    sl_service_report_turn(&r_, 100 * S);
+    sl_service_report_poll(&r_, 100 * S);
     EXPECT_EQ(later(100 * S + 1).substr(0, 15), "READY=1\nSTATUS=");
     fill();
     sl_service_report_reload(&r_, true);

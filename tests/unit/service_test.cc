@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What the service manager hears.
-#include "ports/control/service.h"
+#include "ports/control/service_manager.h"
 
 #include <ctime>
 

@@ -3,7 +3,7 @@
 #include "tests/unit/signed_fixture.h"
 
 extern "C" {
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 }
 
 namespace

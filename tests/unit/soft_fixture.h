@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
 // A small cluster whose members set and read soft state.
-#include "lib/api/soft.h"
-#include "lib/owned/state.h"
+#include "lib/api/soft_state.h"
+#include "lib/owned/owned_state.h"
 #include "tests/unit/cluster.h"
 
 class SoftCluster : public ::testing::Test

@@ -10,7 +10,7 @@
 #include <vector>
 
 extern "C" {
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 }
 #include "lib/api/profile.h"
 #include "lib/engine/preload.h"

@@ -6,7 +6,7 @@
 #include "cluster.h"
 
 extern "C" {
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 #include "lib/view/view_private.h"
 }
 

@@ -6,7 +6,7 @@
 
 #include "lib/engine/preload.h"
 extern "C" {
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 }
 
 struct Pair {

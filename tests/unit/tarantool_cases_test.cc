@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Behaviour that Tarantool's SWIM promises by its suite (test/unit/swim.c), asked of this engine.
 // tests/CASES.md has the whole list.
-#include "lib/api/soft.h"
+#include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 #include "puppet.h"
 
 namespace

@@ -3,7 +3,7 @@
 #include <cerrno>
 
 #include "lib/api/user_event.h"
-#include "lib/owned/state.h"
+#include "lib/owned/owned_state.h"
 #include "tests/unit/cluster.h"
 
 namespace

@@ -64,7 +64,7 @@ inline sl_view_config config_of(Host *host, uint32_t max_members, uint32_t load_
     config.cluster = sl_cluster_from_name("view-test");
     config.max_members = max_members;
     config.load_percent = load_percent;
-    config.cold_bytes_per_member = 128;
+    config.member_record_bytes = 128;
     config.compacting = true;
     config.retire = retire;
     config.retire_host = host;

@@ -94,7 +94,7 @@ TEST(View, DryPoolTakesFromWhatNobodyReadsAnyMore)
 {
     Host host;
     sl_view_config config = config_of(&host, 200);
-    config.cold_bytes_per_member = 32;
+    config.member_record_bytes = 32;
     View view(config);
     std::string zone(SL_ZONE_BYTES_MAX, 'z');
     uint32_t slot, replaced = 0;
@@ -137,7 +137,7 @@ TEST(View, NoColdRecordFreeIsRefusedAndTheOldOneStays)
 {
     Host host;
     sl_view_config config = config_of(&host, 200);
-    config.cold_bytes_per_member = 32;
+    config.member_record_bytes = 32;
     View view(config);
     const std::string long_zone(SL_ZONE_BYTES_MAX, 'z');
     uint32_t slot;

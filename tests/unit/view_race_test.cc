@@ -76,7 +76,7 @@ struct Race {
         config.cluster = sl_cluster_from_name("race");
         config.max_members = 400;
         config.load_percent = 60;
-        config.cold_bytes_per_member = 400;
+        config.member_record_bytes = 400;
         config.compacting = true;
         config.retire = rcu_race::retire;
         sl_arena arena = sl_arena_dry();

@@ -252,7 +252,7 @@ TEST(View, MillionMembersWithOwnColdRecordsFitIn104BytesEach)
 {
     Host host;
     sl_view_config config = config_of(&host, 1000000, 75);
-    config.cold_bytes_per_member = 40; /* IPv4, a name of 12 bytes */
+    config.member_record_bytes = 40; /* IPv4, a name of 12 bytes */
     View view(config);
     EXPECT_LE(view.bytes_per_member(), 104.0);
     RecordProperty("bytes_per_member", std::to_string(view.bytes_per_member()));

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/unit/places.h"
+#include "tests/unit/test_paths.h"
 
 inline std::string wire_page()
 {

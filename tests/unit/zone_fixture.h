@@ -9,7 +9,7 @@
 #include "puppet.h"
 
 extern "C" {
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 }
 
 namespace zone_test

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The zone rule where zones or nodes do not agree on who is cut off.
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 #include "tests/unit/zone_fixture.h"
 
 namespace

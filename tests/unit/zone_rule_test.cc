@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The zone rule: cuts, heals, and zones that really die.
-#include "lib/engine/state.h"
+#include "lib/engine/engine_state.h"
 #include "tests/unit/zone_fixture.h"
 
 namespace

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * The node under test: the daemon's own runtime with a full table, on a wire, its clock stopped so
+ * that no timer fires while packets are counted. Each of its workers has frames of its own.
+ */
+#include "bench/rate/emulated_members.h"
+#include "bench/rate/frames.h"
+#include "bench/rate/load.h"
+#include "bench/rate/sealing.h"
+#include "bench/rate/sums.h"
+#include "bench/rate/wire.h"
+#include "dataplane/runtime/runtime.h"
+
+struct bench_node;
+
+/* A worker and its generator. Owner: the worker's thread. */
+struct bench_worker {
+    struct bench_node *node;
+    struct sl_worker *core;   /* the daemon's */
+    struct rte_mempool *pool; /* of the frames */
+    struct bench_frames frames;
+    struct bench_senders senders; /* if frames are sealed */
+    struct sl_prng random;
+    uint64_t records_filled; /* in the frames put onto the wire so far */
+    uint64_t frames_filled;
+    uint64_t answered; /* PINGs of the node */
+    uint64_t drops;    /* frames that a responder did not handle as it should have */
+};
+
+struct bench_node {
+    struct bench_load load;
+    struct bench_members members;
+    struct sl_config config;
+    struct sl_net net;
+    struct bench_sealing sealing; /* if frames are sealed */
+    struct rte_mempool *packets;  /* what the engine sends */
+    struct bench_wire wire;
+    struct bench_sums sums; /* of the vectorised floor */
+    struct sl_runtime runtime;
+    struct bench_worker workers[SL_WORKERS_MAX];
+    uint32_t bytes_per_member; /* the engine's whole memory divided by the members that it has room
+                                  for */
+    bool has_runtime;
+};
+
+/* MB of DPDK memory that a node for this load takes. */
+uint32_t bench_node_memory_mb(const struct bench_load *load);
+
+/* EAL must run. 0, or -1 after one line on stderr; destroy it in both cases. */
+int bench_node_create(struct bench_node *node, const struct bench_load *load);
+void bench_node_destroy(struct bench_node *node);
+
+/* Prepares the worker's thread: RCU, spare input; the first also starts the engine. The thread must
+   be the lcore that will run the worker. 0, or -1 after one line on stderr. */
+int bench_worker_take(struct bench_worker *worker);
+void bench_worker_leave(struct bench_worker *worker);
+
+/* Puts frames onto the wire until it carries `count`. Frames are drawn anew if asked for, or if the
+   node may see a frame only once. Returns how many it put. */
+uint32_t bench_worker_fill(struct bench_worker *worker, uint32_t count, bool redraw);
+
+/* Removes what the node sent. Returns how many packets. */
+uint32_t bench_worker_drain(struct bench_worker *worker);
+
+/* If the node's clock is to run, moves it by the length of the engine's turn that began at
+   start_tsc. What happens between turns takes no time, because the node would have a core of its
+   own. */
+void bench_worker_pass_time(struct bench_worker *worker, uint64_t start_tsc);
+
+/* Packets that the node dropped or could not handle so far, for all reasons. */
+uint64_t bench_node_drops(const struct bench_node *node);

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * BFD sessions between nodes: each side is a session of lib/bfd/, or what gossip says of the other
+ * node in its place. bfd_truth.c compares their verdicts with what happened.
+ */
+#include "bench/sim/packet.h"
+#include "bench/sim/scenario.h"
+#include "bench/sim/times.h"
+#include "lib/bfd/sessions.h"
+
+__BEGIN_DECLS
+
+struct sim_node;
+struct sim_world;
+
+/* So small a part of an interval makes no difference to a session: jitter leaves a tenth. */
+#define SIM_MOMENTS 32
+
+/* What one node has of a session. Times are the world's. */
+struct sim_side {
+    const struct sim_bfd *asked;
+    uint32_t node, other;
+    uint32_t next; /* side of the same node; SIM_SIDE_NONE */
+    bool is_up;
+    uint64_t changed_ns;   /* when it came up or went down last; 0: never */
+    uint64_t heard_ns;     /* last packet that it took */
+    uint64_t detection_ns; /* how long it may hear nothing after that (RFC 5880, 6.8.4) */
+    uint64_t lost_ns;      /* last packet to it that was lost, */
+    uint64_t late_ns;      /* and that took longer than usual, came out of order, or was refused */
+    uint64_t newest_ns;    /* when the newest packet that has come to it was sent */
+    uint64_t delay_ns;     /* of the way to it, at the last packet */
+};
+
+/* A node's sessions. */
+struct sim_speaker {
+    struct sl_bfd_sessions *table; /* NULL: it has none with packets, or does not run */
+    void *memory;
+    struct sim_link wake;
+    uint32_t first; /* of its sides; SIM_SIDE_NONE */
+};
+
+struct sim_sessions {
+    struct sim_side *sides;       /* 2 i and 2 i + 1 are the two of one session */
+    uint32_t count;               /* of sides */
+    struct sim_speaker *speakers; /* by node; NULL: there are no sessions */
+    struct sim_times down;        /* from a fault until a side was down */
+    struct sim_times up;          /* from the end of all faults until it was up again */
+};
+
+static inline bool sim_side_is_by_gossip(const struct sim_side *side)
+{
+    return side->asked->interval_ns == 0;
+}
+
+/* false: no memory */
+bool sim_sessions_create(struct sim_world *world);
+void sim_sessions_destroy(struct sim_world *world);
+
+/* A life of the node begins, is interrupted, or ends. false: no memory */
+bool sim_sessions_start(struct sim_node *node);
+void sim_sessions_pause(struct sim_node *node);
+void sim_sessions_stop(struct sim_node *node);
+
+/* Does what is due; after packets, and when the wheel says so. */
+void sim_sessions_turn(struct sim_node *node);
+void sim_sessions_receive(struct sim_node *node, const struct sim_packet *packet);
+/* A packet found no room at its receiver. */
+void sim_sessions_lost(struct sim_world *world, const struct sim_packet *packet);
+/* Asks the engine anew about all sessions that gossip decides: for news, and for all nodes once a
+ * second, as starlingd does. */
+void sim_sessions_judge(struct sim_node *node);
+void sim_sessions_judge_all(struct sim_world *world);
+
+/* bfd_truth.c. A side is up, or is not any more; is_silence: it says that it heard nothing. */
+void sim_sessions_changed(struct sim_world *world, struct sim_side *side, bool is_up,
+                          bool is_silence);
+/* Checks what must hold at any time. */
+void sim_sessions_check(struct sim_world *world);
+/* Sets the metrics, at the end of a run. */
+void sim_sessions_finish(struct sim_world *world);
+
+__END_DECLS

@@ -1,0 +1,324 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Functions of a running node for ports (control socket, metrics, authority). main() provides the
+ * implementation, so that ports know no cores. All calls come from the control thread; results are
+ * copies that the caller owns. No call delays a packet core by more than one of its loops.
+ */
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/api/aggregate.h"
+#include "lib/api/command.h"
+#include "lib/api/counters.h"
+#include "lib/api/engine.h"
+#include "lib/api/engine_event.h"
+#include "lib/api/fast_neighbours.h"
+#include "lib/api/limits.h"
+#include "lib/api/metrics.h"
+#include "lib/api/node_authority.h"
+#include "lib/api/node_bfd.h"
+#include "lib/api/node_keys.h"
+#include "lib/api/service.h"
+#include "lib/api/soft_state.h"
+#include "lib/starling/endpoint.h"
+#include "lib/starling/word.h"
+
+/*
+ * What a node reports has one struct each, from the node to whoever shows it: the control socket
+ * sends them as they are (ports/control/protocol.h). So their fields have fixed widths, nothing
+ * hides between them, and reserved fields are zero.
+ */
+
+/* What may be true of a member: a field of struct sl_member_info, and a boolean in JSON. A new one
+ * takes a reserved byte, is set in dataplane/daemon/node.c, and shown by all that show members. */
+#define SL_MEMBER_FLAGS(X)                                                                 \
+    X(up, "traffic may go to it; if not, its status says why")                             \
+    X(tags_are_cut, "it has more tags: STATE has them all, under tag/")                    \
+    X(self, "the node that answers")                                                       \
+    X(flapping, "it dies and comes back, so its changes are no events until it is stable") \
+    X(indirect, "it lives, but only other members reach it from the node that answers")
+
+#define SL_MEMBER_FLAG_FIELD(name, help) uint8_t name;
+
+/* What a member is, in the one word that everybody shows. Traffic may go to members that are alive
+ * or suspect; any other word says why it may not. The first numbers are those of enum sl_status. */
+#define SL_MEMBER_STATUSES(X)                                                        \
+    X(ALIVE, "alive")                                                                \
+    X(SUSPECT, "suspect")                                                            \
+    X(DEAD, "dead")                                                                  \
+    X(LEFT, "left")                                                                  \
+    X(REMOVED, "removed")         /* it has left, because an operator removed it */  \
+    X(REVOKED, "revoked")         /* by the authority: all members refuse it */      \
+    X(UNREACHABLE, "unreachable") /* it may live, but this node does not reach it */ \
+    X(FLAPPING, "flapping")       /* it lives, but dies again and again */           \
+    X(MAINTENANCE, "maintenance") /* as it announced */                              \
+    X(DRAINING, "draining")       /* the same */
+
+enum sl_member_status {
+#define SL_MEMBER_STATUS_ENUM(name, text) SL_STATUS_##name,
+    SL_MEMBER_STATUSES(SL_MEMBER_STATUS_ENUM)
+#undef SL_MEMBER_STATUS_ENUM
+        SL_STATUS_COUNT
+};
+#define SL_NODE_STATUSES 10 /* SL_STATUS_COUNT */
+
+static inline const char *sl_member_status_name(uint32_t status)
+{
+    static const char *const names[] = {
+#define SL_MEMBER_STATUS_NAME(name, text) text,
+        SL_MEMBER_STATUSES(SL_MEMBER_STATUS_NAME)
+#undef SL_MEMBER_STATUS_NAME
+    };
+    return status < SL_STATUS_COUNT ? names[status] : "unknown";
+}
+
+struct sl_member_info {
+    uint64_t id;
+    uint64_t word;       /* generation << 24 | refutations << 2 | status (lib/starling/word.h) */
+    uint64_t accuser_id; /* of a suspect or dead member, while its event is remembered; of a removed
+                            one, the operator's node; 0 = none */
+    struct sl_endpoint v4, v6;
+    uint32_t refused; /* records of its state and events that found no room at this node */
+    uint8_t status;   /* enum sl_member_status */
+    uint8_t service;  /* enum sl_service: what it announces */
+    uint8_t revoked;  /* by the authority: no member accepts anything from it */
+    SL_MEMBER_FLAGS(SL_MEMBER_FLAG_FIELD)
+    uint8_t reserved[11];
+    char name[SL_NAME_BYTES_MAX + 1];
+    char zone[SL_ZONE_BYTES_MAX + 1];    /* never empty: "default" */
+    char accuser[SL_NAME_BYTES_MAX + 1]; /* empty: none, or its name was not known */
+    char tags[SL_TAGS_BYTES_MAX + 1];    /* lines key=value */
+};
+
+#define SL_NODE_TROUBLES_MAX 24
+#define SL_NODE_REASON_BYTES 240
+
+/* A problem that the node has now. */
+struct sl_trouble {
+    uint64_t since_ns; /* CLOCK_REALTIME */
+    char kind[24];
+    char subject[64]; /* which of a kind: a seed, a zone; empty if there can be only one */
+    char text[240];   /* what is wrong, and where */
+    char advice[240]; /* what to do */
+};
+
+struct sl_node_info {
+    struct sl_member_info self;
+    uint64_t uptime_ns;
+    uint64_t view_hash;
+    uint64_t revocation; /* if self.revoked: the fact's revision; 0: the node no longer has it */
+    uint32_t phase;      /* enum sl_phase */
+    uint32_t members_by_status[SL_NODE_STATUSES]; /* this node included */
+    uint32_t max_members;
+    uint32_t workers;
+    uint32_t trouble_count;
+    char cluster[SL_NAME_BYTES_MAX + 1];
+    char profile[8];
+    char port[64]; /* the port's spec as configured */
+    char version[16];
+    char link[8];      /* of the port: "up", "down", "gone" */
+    char security[80]; /* how frames are sealed: suite and library, id of the key; or "off" */
+    char revocation_reason[SL_NODE_REASON_BYTES];     /* its beginning; may be empty */
+    struct sl_trouble troubles[SL_NODE_TROUBLES_MAX]; /* oldest first */
+};
+
+/* Members that traffic may go to. */
+static inline uint32_t sl_node_up_count(const struct sl_node_info *info)
+{
+    return info->members_by_status[SL_STATUS_ALIVE] + info->members_by_status[SL_STATUS_SUSPECT];
+}
+
+/* Members that are in the cluster, whether traffic may go to them or not. */
+static inline uint32_t sl_node_live_count(const struct sl_node_info *info)
+{
+    uint32_t count = sl_node_up_count(info);
+    for (uint32_t i = SL_STATUS_UNREACHABLE; i < SL_NODE_STATUSES; i++)
+        count += info->members_by_status[i];
+    return count;
+}
+
+/* Such as "joining". */
+static inline const char *sl_phase_name(uint32_t phase)
+{
+    static const char *const names[] = {"alone", "joining", "member", "leaving", "left"};
+    return phase <= SL_PHASE_LEFT ? names[phase] : "?";
+}
+
+struct sl_percentiles {
+    SL_PERCENTILE_METRICS(SL_METRIC_FIELD)
+};
+
+/* How many times were no longer than each of SL_BUCKET_BOUNDS. */
+struct sl_buckets {
+    uint64_t up_to[SL_BUCKETS];
+};
+
+/* Written by the worker; other threads may load single fields relaxed. */
+struct sl_worker_load {
+    SL_WORKER_METRICS(SL_METRIC_FIELD)
+};
+
+/* Written by the control thread. */
+struct sl_key_stats {
+    SL_KEY_METRICS(SL_METRIC_FIELD)
+};
+
+struct sl_node_stats {
+    uint64_t time_ns; /* monotonic, when this was read: rates are differences of two reads */
+    struct sl_counters counters; /* engine and workers added up */
+    struct sl_engine_stats engine;
+    struct sl_key_stats keys;
+    struct sl_percentiles probe_rtt, convergence, state_age;
+    struct sl_buckets probe_rtt_buckets, convergence_buckets, state_age_buckets;
+    uint32_t worker_count;
+    struct sl_worker_load workers[SL_WORKERS_MAX];
+};
+
+/* A subscriber's position among the events. All zero: starts with the oldest event that is
+ * remembered; with `sequence` set: after that event. */
+struct sl_event_cursor {
+    uint64_t sequence; /* of the last event that was read */
+    uint64_t position; /* where the next one is kept, or 0 */
+    uint64_t lost; /* events between the last two reads that were forgotten before they were read */
+};
+
+enum sl_node_seed_state {
+    SL_NODE_SEED_LOOKING_UP, /* its name */
+    SL_NODE_SEED_ASKED,      /* often while joining, now and then as a member */
+    SL_NODE_SEED_LEFT_OUT,   /* `why` has the reason */
+};
+
+struct sl_node_seed {
+    char text[264];     /* as the operator wrote it */
+    uint32_t state;     /* enum sl_node_seed_state */
+    uint32_t addresses; /* addresses in use */
+    char why[128];      /* reason and advice; empty unless left out */
+};
+
+enum sl_node_change_type {
+    SL_NODE_CHANGE_PRESENT, /* no change: `item` was there when the watch began */
+    SL_NODE_CHANGE_SET,     /* `item` is the new value */
+    SL_NODE_CHANGE_DELETED, /* by its owner; `item` has no value */
+    SL_NODE_CHANGE_EXPIRED,
+    SL_NODE_CHANGE_FORGOTTEN, /* with its owner, or because its owner started anew */
+};
+
+/* A change of soft state. */
+struct sl_node_change {
+    uint64_t lost;    /* changes before this one that found no room in the watch's ring */
+    uint64_t time_ns; /* CLOCK_REALTIME; PRESENT: when the owner set it */
+    uint32_t type;    /* enum sl_node_change_type */
+    uint32_t reserved;
+    struct sl_soft_item item;
+};
+
+struct sl_node_watch; /* opaque: one subscriber's ring of changes */
+
+struct sl_node_neighbour {
+    struct sl_near_figures figures;
+    uint64_t interval_ns;
+    char name[SL_NAME_BYTES_MAX + 1]; /* empty: the member is no longer known */
+};
+
+/* An Ethernet header with a VLAN, IPv6, UDP and the longest frame. */
+#define SL_PACKET_BYTES_MAX (18u + 40 + 8 + SL_FRAME_BYTES_MAX)
+
+/* A packet as the port received or sent it, from its Ethernet header on. */
+struct sl_node_packet {
+    uint64_t time_ns;     /* CLOCK_REALTIME */
+    uint32_t lost;        /* packets of this worker before it that were not copied */
+    uint16_t whole_bytes; /* its length */
+    uint16_t bytes;       /* that are here, SL_PACKET_BYTES_MAX at most */
+    uint8_t worker;
+    uint8_t is_sent; /* else it was received */
+    uint8_t data[];
+};
+
+struct sl_capture; /* opaque: copies of packets that wait for their reader */
+
+#define SL_NODE_KEYS_TEXT_BYTES 1024
+
+/* What became of a configuration that was read again. Keys are written as "section.key, ...". */
+struct sl_node_reloaded {
+    char taken[SL_NODE_KEYS_TEXT_BYTES];   /* that the node has taken over; empty: none */
+    char waiting[SL_NODE_KEYS_TEXT_BYTES]; /* that have changed, but need a restart; empty: none */
+    char error[512];                       /* what went wrong, and what to do; empty: nothing did */
+};
+
+typedef void (*sl_node_reloaded_fn)(void *context, const struct sl_node_reloaded *reloaded);
+
+/* Each function returns 0 or a count, or -errno. */
+struct sl_node_access {
+    void *context;
+    int (*info)(void *context, struct sl_node_info *info);
+    int (*stats)(void *context, struct sl_node_stats *stats);
+    /* Copies the sender of a frame that was refused for this reason since the last call. Returns 1,
+     * or 0: none was, or its sender is not known. For one caller. */
+    int (*refused)(void *context, enum sl_drop reason, struct sl_endpoint *from);
+    /* Copies up to `count` known members, this node included, with id > after_id in the order of
+       ids; returns how many (fewer than `count`: the last page). A member that stays known is on
+       exactly one page. */
+    int (*members)(void *context, uint64_t after_id, struct sl_member_info *out, uint32_t count);
+    /* Copies the event after the cursor and moves the cursor; returns 1, or 0: there is none yet.
+     */
+    int (*event)(void *context, struct sl_event_cursor *cursor, struct sl_node_event *out);
+    /* Seeds as text (address or DNS name, optional :port), resolved off the packet path. -EINVAL:
+     * one is malformed, or too many. */
+    int (*join)(void *context, const char *const *seeds, uint32_t count);
+    /* Copies the state of these seeds, SL_SEEDS_MAX at most; returns how many. */
+    int (*seeds)(void *context, struct sl_node_seed *out);
+    /* Has the engine's thread run a command. 0: its `done` is called later; -EAGAIN: too many wait.
+     */
+    int (*submit)(void *context, const struct sl_command *command);
+    /* Announces a service, and keeps it for the node's next start. `done` gets the result. If it
+     * cannot be kept, `info` has a trouble from then on. -EAGAIN: too many commands wait. */
+    int (*announce)(void *context, const struct sl_service_command *service,
+                    sl_command_done_fn done, void *done_context);
+    /* As sl_soft_get() and sl_soft_list(). owner_id 0 in `get`: this node. -ENOENT: no such value;
+     * -EOPNOTSUPP: this node keeps no soft state. */
+    int (*get)(void *context, uint64_t owner_id, const char *key, struct sl_soft_item *out);
+    int (*state)(void *context, const struct sl_soft_query *query, struct sl_soft_item *out,
+                 uint32_t count);
+    /* As sl_aggregate_read(). zone: its name; empty: all members. With sample_count 0 instead of
+       false. */
+    int (*aggregate)(void *context, const char *key, const char *zone, struct sl_aggregate *out);
+    /* Starts to watch the items of a query, whose after_id is ignored. Changes from now on are kept
+     * for this watch, a bounded number of them, until they are read. -EMFILE: too many watches. */
+    int (*watch)(void *context, const struct sl_soft_query *query, struct sl_node_watch **out);
+    /* Copies the next change; returns 1, or 0: there is none yet. If changes were lost, read the
+     * state again with `state`. */
+    int (*watched)(void *context, struct sl_node_watch *watch, struct sl_node_change *out);
+    void (*unwatch)(void *context, struct sl_node_watch *watch);
+    /* The key ring (lib/seal/key_ring.h). All but the first fail with -ENOKEY if frames are in the
+     * clear. What is so already is no error. */
+    int (*keys)(void *context, struct sl_node_keys *out);
+    /* -EEXIST: another key has the same id; -ENOBUFS: the ring is full; -ENOPKG: no library can do
+     * the key's suite on this machine. */
+    int (*key_install)(void *context, const struct sl_node_new_key *key);
+    /* -ENOENT: there is no such key. */
+    int (*key_use)(void *context, uint16_t id, bool is_forced);
+    /* -ENOENT; -EBUSY: it is in use. */
+    int (*key_retire)(void *context, uint16_t id, bool is_forced);
+    /* Makes a new key and has all members change to it (lib/rotation/rotation.h). -EINPROGRESS: a
+     * rotation is under way; -ENOBUFS; -ENOTCONN: it has not joined yet; -EOPNOTSUPP: it keeps no
+     * soft state. */
+    int (*keys_rotate)(void *context);
+    /* Hard facts, as sl_facts_list(). -EOPNOTSUPP: this node knows no authority; as below. */
+    int (*facts)(void *context, uint64_t *after, struct sl_fact *out, uint32_t count);
+    int (*authority)(void *context, struct sl_node_authority *out);
+    /* Copies up to `count` BFD sessions; *after: 0, and then what the last call left there. Returns
+     * how many. -EOPNOTSUPP: this node has no BFD. */
+    int (*bfd)(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count);
+    /* Fast neighbours, and how many. -EOPNOTSUPP: the configuration has none. */
+    int (*neighbours)(void *context, struct sl_node_neighbour out[SL_NEAR_MAX]);
+    /* Starts to copy all packets that the node receives and sends, for one reader at a time. A
+     * bounded number waits for it. -EBUSY: there is a reader. */
+    int (*capture)(void *context, struct sl_capture **out);
+    /* The next packet, which is good until the next call; NULL: there is none yet. */
+    const struct sl_node_packet *(*captured)(void *context, struct sl_capture *capture);
+    void (*capture_end)(void *context, struct sl_capture *capture);
+    /* Reads the configuration again, as SIGHUP does. 0: `done` is called, maybe before this
+     * returns. -EINPROGRESS: that happens already. */
+    int (*reload)(void *context, sl_node_reloaded_fn done, void *done_context);
+};

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The state of detect/ in an engine, and the includes of all its files. */
+#include <stdint.h>
+
+#include "lib/api/histogram.h"
+#include "lib/core/round_trip.h"
+#include "lib/detect/accusation.h"
+#include "lib/detect/answers.h"
+#include "lib/detect/evict.h"
+#include "lib/detect/indirect.h"
+#include "lib/detect/name_conflict.h"
+#include "lib/detect/probe.h"
+#include "lib/detect/refute.h"
+#include "lib/detect/stall.h"
+#include "lib/detect/suspicion.h"
+#include "lib/detect/witnesses.h"
+#include "lib/detect/zone.h"
+#include "lib/member/member_state.h"
+
+struct sl_detect_state {
+    struct sl_timer probe_timer;
+    uint64_t probes_used; /* one bit each */
+    struct sl_probe probes[SL_PROBES_MAX];
+    struct sl_round_trip paths[SL_ZONES_MAX]; /* to each zone, by its index */
+    struct sl_indirect detours[SL_DETOURS_MAX];
+    uint64_t proving_ns; /* of the last sl_probe_prove() */
+    struct sl_slot_map suspicion_map;
+    struct sl_suspicion *suspicions;
+    /* Only of a node that keeps signatures. */
+    struct sl_signatures *signatures; /* of the accusers of each suspicion */
+    struct sl_witnesses *witnesses;   /* by slot % SL_WITNESSED_MAX */
+    struct sl_answers answers;
+
+    uint64_t step_deadline_ns; /* deadline that the last step returned */
+    uint64_t heard_ns;         /* when another node was last heard */
+    uint64_t others_down_ns;   /* sl_engine_note_others_down() */
+    uint64_t stalled_ns;       /* when an own stall was last noted */
+
+    struct sl_timer zone_timer;
+    struct sl_zone_watch *zone_watches; /* by a zone's index */
+    uint32_t reported_zone;
+    uint32_t death_cursor; /* next slot to search for a member to declare dead */
+
+    struct sl_endpoint silent_holder; /* a holder of this node's name that did not answer */
+    uint64_t silent_since_ns;
+    struct sl_name_rival name_rival;
+    struct sl_name_check name_check;
+    struct sl_twin twin;
+    uint64_t later_life_ns; /* when an unsigned word last had this node raise its generation */
+    uint64_t name_conflict_notified_ns;
+
+    struct sl_histogram *probe_rtt, *convergence;
+};

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/starling/node.h"
+
+#include <errno.h>
+
+#include "lib/api/fast.h"
+#include "lib/base/assert.h"
+#include "lib/embed/embedded.h"
+#include "lib/seal/life.h"
+
+/* The node calls `send` and others while it works. If one of these called the node, or handed a
+ * frame to another node that answers at once, its tables would change under its hands. */
+static void check_idle(const struct sl_node_own *own)
+{
+    SL_ASSERT(!own->is_working && "functions of the options may not call the node (node.h)");
+}
+
+static void enter(struct sl_node_own *own, uint64_t now_ns)
+{
+    check_idle(own);
+    own->is_working = true;
+    if (now_ns > own->now_ns)
+        __atomic_store_n(&own->now_ns, now_ns, __ATOMIC_RELAXED);
+}
+
+/* Returns the deadline. The node may be gone afterwards. */
+static uint64_t leave(struct sl_node *node)
+{
+    struct sl_node_own *own = node->own;
+    own->is_working = false;
+    if (own->is_reporting) /* `event` has called the node */
+        return own->step.next_deadline_ns;
+    sl_node_report(node);
+    if (!own->must_end)
+        return own->step.next_deadline_ns;
+    sl_node_end(node);
+    return UINT64_MAX;
+}
+
+uint64_t sl_node_now_ns(const struct sl_node *node)
+{
+    return node->own != NULL ? __atomic_load_n(&node->own->now_ns, __ATOMIC_RELAXED)
+                             : node->read_clock(node);
+}
+
+static void step(struct sl_node *node, const struct sl_input *input)
+{
+    struct sl_node_own *own = node->own;
+    own->step = sl_engine_step(node->engine, own->now_ns, input);
+    if (own->trust != NULL && !own->trust->waits)
+        (void)sl_pairing_work(&own->trust->pairing, true);
+    while (own->trust != NULL &&
+           (input = sl_node_trust_next(own->trust, own->zero_ns + own->now_ns)) != NULL)
+        own->step = sl_engine_step(node->engine, own->now_ns, input);
+    while (own->step.more)
+        own->step = sl_engine_step(node->engine, own->now_ns, NULL);
+}
+
+int sl_node_run(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
+                uint32_t bytes)
+{
+    if (node->own == NULL)
+        return node->run(node, run, arguments, bytes);
+    enter(node->own, now_ns);
+    int rc = run(node->engine, node->own->now_ns, arguments, bytes);
+    step(node, NULL);
+    (void)leave(node);
+    return rc;
+}
+
+static int join(struct sl_engine *engine, uint64_t now_ns, const void *seeds, uint32_t bytes)
+{
+    return sl_engine_join(engine, now_ns, seeds, bytes / (uint32_t)sizeof(struct sl_endpoint));
+}
+
+int sl_node_join(struct sl_node *node, uint64_t now_ns, const struct sl_endpoint *seeds,
+                 unsigned count)
+{
+    if (count > SL_SEEDS_MAX)
+        return -EINVAL;
+    for (unsigned i = 0; i < count; i++) {
+        if (!sl_endpoint_is_set(&seeds[i]))
+            return -EINVAL;
+    }
+    return sl_node_run(node, now_ns, join, seeds, count * (uint32_t)sizeof(*seeds));
+}
+
+int sl_node_leave(struct sl_node *node, uint64_t now_ns)
+{
+    return sl_node_run(node, now_ns, sl_command_leave, NULL, 0);
+}
+
+int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYTES])
+{
+    struct sl_node_sealing *sealing = node->sealing;
+    if (sealing == NULL)
+        return sl_node_refuse(why, "the node was created without keys, so it never has any");
+    if (sl_retire_is_pending(&sealing->ticket))
+        return -EAGAIN;
+    int rc = sl_node_sealing_set(sealing, keys, why);
+    if (rc != 0)
+        return rc;
+    sealing->ticket.pending = 1;
+    sl_node_retire(node, &sealing->ticket);
+    return 0;
+}
+
+int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_time_ns)
+{
+    const uint64_t at_ns = node->own != NULL ? now_ns : node->read_clock(node);
+    const uint64_t zero_us = sl_node_zero_us(at_ns, unix_time_ns);
+    if (node->own != NULL)
+        node->own->zero_ns = unix_time_ns - now_ns;
+    if (node->sealing != NULL)
+        sl_life_note_wall(&node->sealing->node, zero_us);
+    return sl_node_run(node, now_ns, sl_engine_set_wall, &zero_us, sizeof(zero_us));
+}
+
+/* The engine of a DPDK program's node runs elsewhere, so some functions are not for it. */
+static struct sl_node_own *own_of(const struct sl_node *node)
+{
+    SL_ASSERT(node->own != NULL && "not for the node of a DPDK program (dpdk.h)");
+    return node->own;
+}
+
+void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t frame_bytes,
+                     size_t room_bytes, const struct sl_endpoint *from)
+{
+    const struct sl_node_options *o = &node->options;
+    struct sl_node_own *own = own_of(node);
+    struct sl_frame_io io = {
+        .bytes = frame,
+        .length_bytes = (uint32_t)frame_bytes,
+        .room_bytes = (uint32_t)room_bytes,
+        .from = *from,
+    };
+    const uint64_t charged_bytes = own->counters.charged_bytes;
+    const uint64_t served_bytes = own->counters.served_bytes;
+    enter(own, now_ns);
+    enum sl_verdict verdict =
+        sl_fast_frame(sl_engine_fast(node->engine), &own->lane, own->now_ns, &io, own->input);
+    sl_engine_note_traffic(node->engine, own->now_ns, own->counters.charged_bytes - charged_bytes,
+                           own->counters.served_bytes - served_bytes);
+    if (verdict == SL_VERDICT_ANSWER)
+        o->send(o->context, io.bytes, io.length_bytes, &io.from);
+    else if (verdict == SL_VERDICT_RELAY)
+        o->send(o->context, io.bytes, io.length_bytes, &io.to);
+    own->is_working = io.to_engine;
+    if (!io.to_engine)
+        return;
+    step(node, own->input);
+    (void)leave(node);
+}
+
+uint64_t sl_node_poll(struct sl_node *node, uint64_t now_ns)
+{
+    enter(own_of(node), now_ns);
+    step(node, NULL);
+    return leave(node);
+}
+
+uint64_t sl_node_deadline(const struct sl_node *node)
+{
+    return own_of(node)->step.next_deadline_ns;
+}
+
+static bool has_open_ticket(const struct sl_node *node)
+{
+    const struct sl_retire_ticket *const *tickets = node->own->tickets;
+    uint32_t i = 0;
+    while (i < SL_EMBED_TICKETS && tickets[i] != NULL && !sl_retire_is_pending(tickets[i]))
+        i++;
+    return (i < SL_EMBED_TICKETS && tickets[i] != NULL) ||
+           (node->sealing != NULL && sl_retire_is_pending(&node->sealing->ticket));
+}
+
+void sl_node_destroy(struct sl_node *node)
+{
+    if (node == NULL)
+        return;
+    struct sl_node_own *own = own_of(node);
+    check_idle(own);
+    SL_ASSERT(!has_open_ticket(node) && "wait for sl_retire_done() first");
+    own->must_end = true;
+    if (!own->is_reporting) /* else leave() ends it */
+        sl_node_end(node);
+}

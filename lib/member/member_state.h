@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The state of member/ in an engine, and the includes of all its files. */
+#include <stdint.h>
+
+#include "lib/member/admission.h"
+#include "lib/member/claim.h"
+#include "lib/member/flaps.h"
+#include "lib/member/merge.h"
+#include "lib/member/notify.h"
+#include "lib/member/observer.h"
+#include "lib/member/proof.h"
+#include "lib/member/retention.h"
+#include "lib/member/self.h"
+#include "lib/member/settle.h"
+#include "lib/member/signing.h"
+#include "lib/spread/spread_state.h"
+#include "lib/store/ages.h"
+
+struct sl_member_state {
+    struct sl_identity identity; /* this node's own */
+    uint64_t wall_s;             /* the clock's time at the start, or the epoch */
+    struct sl_settle settle;
+    struct sl_admission admission;
+    struct sl_flaps flaps;
+    struct sl_ages ages; /* by the time since the engine's start */
+    uint32_t gone_count; /* DEAD and LEFT members in the view */
+    struct sl_timer retention_timer;
+    uint32_t room_cursor;
+    uint64_t full_notified_ns;
+    struct sl_signing signing;
+};

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The state of near/, and the includes of all its files. */
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/api/fast_neighbours.h"
+#include "lib/base/slot_map.h"
+#include "lib/core/round_trip.h"
+#include "lib/detect/detect_state.h"
+#include "lib/near/choice.h"
+#include "lib/near/near.h"
+#include "lib/near/quality.h"
+#include "lib/near/verdict.h"
+
+struct sl_near_ping {
+    uint64_t sent_ns;
+    uint32_t number; /* on the wire; 0: answered, or never sent */
+    bool is_hurried; /* many such wait for an answer at once, so their times would count too much */
+};
+
+struct sl_near_peer {
+    struct sl_timer timer;
+    uint64_t id;
+    uint32_t slot;
+    struct sl_endpoint endpoint; /* where the latest PING went */
+    uint64_t next_ns;            /* of the next PING */
+    struct sl_near_ping pings[SL_QUALITY_PINGS];
+    struct sl_quality quality;
+    struct sl_round_trip round_trip;
+    bool is_hurried; /* gets more PINGs than usual */
+    uint32_t extra;  /* PINGs that it may get beyond the usual ones */
+    bool is_dead;    /* keeps its place, with its history, until another member needs it */
+
+    uint64_t heard_ns; /* its silence counts from then on: an answer, or the end of a stall */
+    uint64_t stood_ns; /* struct sl_near's at that time */
+    uint32_t excuses;  /* stalls since the last answer */
+
+    uint32_t answers; /* in a row, while it is not up */
+    uint64_t up_ns;   /* when it came up, or back-off last fell */
+    uint64_t hold_ns; /* it is not up before then */
+    uint32_t backoff; /* doublings */
+};
+
+struct sl_near {
+    const struct sl_near_config *config;
+    uint64_t listed[SL_NEAR_MAX]; /* ids of the names in the configuration */
+    uint32_t room;                /* neighbours that the byte cap allows */
+    uint32_t hurried;             /* neighbours that get more PINGs than usual */
+    uint32_t dead;                /* neighbours that are dead */
+    struct sl_slot_map map;
+    struct sl_near_peer peers[SL_NEAR_MAX];
+    uint64_t looked_ns; /* step in which a stall was last looked for */
+    uint64_t stood_ns;  /* time that this node stood still, ever */
+
+    struct sl_timer seek_timer;
+    uint32_t cursor;   /* next slot to look at */
+    uint32_t left_out; /* found so far */
+    bool seeks_again;  /* something changed behind the cursor */
+
+    struct sl_near_figures figures[SL_NEAR_MAX]; /* of each peer; id 0: none */
+};
+
+/* The index of a neighbour is that of its figures and of its timer. */
+static inline struct sl_near_figures *sl_near_figures_of(struct sl_near *near,
+                                                         const struct sl_near_peer *p)
+{
+    return &near->figures[p - near->peers];
+}
+
+static inline enum sl_near_state sl_near_state_of(const struct sl_near *near,
+                                                  const struct sl_near_peer *p)
+{
+    return (enum sl_near_state)near->figures[p - near->peers].state;
+}
+
+static inline bool sl_near_is_up(const struct sl_near *near, const struct sl_near_peer *p)
+{
+    enum sl_near_state state = sl_near_state_of(near, p);
+    return state == SL_NEAR_UP || state == SL_NEAR_DEGRADED;
+}

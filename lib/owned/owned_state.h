@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The includes of all files of owned/. Its state is found by sl_owned_of(). No file calls one that
+ * comes later in this row: owned, record, item, owners, eviction, expiry, put, rounds, own, floor,
+ * notes, merge, sweep. */
+#include "lib/owned/eviction.h"
+#include "lib/owned/expiry.h"
+#include "lib/owned/floor.h"
+#include "lib/owned/item.h"
+#include "lib/owned/merge.h"
+#include "lib/owned/own.h"
+#include "lib/owned/owned.h"
+#include "lib/owned/owners.h"
+#include "lib/owned/put.h"
+#include "lib/owned/record.h"
+#include "lib/owned/rounds.h"
+#include "lib/owned/sweep.h"
+#include "lib/spread/spread_state.h"
