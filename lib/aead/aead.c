@@ -25,7 +25,7 @@
 struct suite {
     const char *name;
     uint32_t key_bytes;
-    uint8_t tag[SL_AEAD_TAG_BYTES];                         /* of the text above; from OpenSSL */
+    uint8_t tag[SL_AEAD_TAG_BYTES]; /* the expected tag of that text; from OpenSSL */
     const struct sl_aead_library *libraries[LIBRARIES_MAX]; /* the quickest first */
 };
 
@@ -90,7 +90,7 @@ static bool passes_test(const struct sl_aead *aead, const struct suite *suite)
     return !one.is_good;
 }
 
-/* ---- the seam ---- */
+/* ---- the interface ---- */
 
 const char *sl_suite_name(enum sl_suite suite)
 {

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Authenticated encryption with associated data (AEAD, RFC 5116) of frames: one seam before the
+ * Authenticated encryption with associated data (AEAD, RFC 5116) of frames: one interface to the
  * libraries that do it. intel-ipsec-mb is the quickest on x86, nettle works everywhere. A library
- * is used only if it passes a test against known vectors at start. Peers have no say in it.
+ * is used only if it passes a test against known vectors at start. The choice does not depend on
+ * peers.
  *
  * Threads: one calls sl_aead_init() and sl_aead_close(); between these any number may seal and
  * open.
@@ -17,10 +18,10 @@ __BEGIN_DECLS
 #define SL_AEAD_NONCE_BYTES   12
 #define SL_AEAD_TAG_BYTES     16
 
-/* Of a struct sl_aead_key, whatever the library. */
+/* The size of a struct sl_aead_key with any library. */
 #define SL_AEAD_PREPARED_BYTES_MAX 4608
 
-/* On the wire. All members of a cluster use the same. */
+/* These numbers are on the wire. All members of a cluster use the same suite. */
 enum sl_suite {
     SL_SUITE_NONE,
     SL_SUITE_AES_128_GCM,
@@ -41,7 +42,7 @@ struct sl_aead_text {
     uint8_t *text;
     uint8_t *tag; /* SL_AEAD_TAG_BYTES */
     uint32_t head_bytes, text_bytes;
-    bool is_good; /* set by opening. If not, the text is garbage */
+    bool is_good; /* set by opening. If false, the text is garbage */
 };
 
 struct sl_aead;
@@ -49,7 +50,7 @@ struct sl_aead;
 /* What a library does for one suite. */
 struct sl_aead_library {
     const char *name;
-    uint32_t prepared_bytes; /* of a struct sl_aead_key */
+    uint32_t prepared_bytes; /* size of a struct sl_aead_key */
     /* false: it does not work on this machine. */
     bool (*init)(struct sl_aead *aead);
     void (*key_set)(const struct sl_aead *aead, struct sl_aead_key *key, const uint8_t *raw);
@@ -64,7 +65,7 @@ struct sl_aead {
     uint32_t manager_bytes;
 };
 
-/* Such as "AES-128-GCM". */
+/* Returns a name such as "AES-128-GCM". */
 const char *sl_suite_name(enum sl_suite suite);
 
 /* Bytes of a suite's key before it is prepared. */
@@ -78,7 +79,7 @@ uint32_t sl_aead_memory_bytes(void);
 int sl_aead_init(struct sl_aead *aead, enum sl_suite suite, void *memory);
 void sl_aead_close(struct sl_aead *aead);
 
-/* Of the library that was chosen. */
+/* The name of the library that was chosen. */
 static inline const char *sl_aead_name(const struct sl_aead *aead)
 {
     return aead->library->name;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The libraries behind the seam, a suite each. */
+/* The libraries behind aead.h, with one struct per suite. */
 #include "lib/aead/aead.h"
 
 __BEGIN_DECLS
