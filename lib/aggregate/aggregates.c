@@ -10,10 +10,10 @@
 #include "lib/soft/interest.h"
 #include "lib/wire/state_record.h"
 
-/* All copies of the samples that a node usually sends in a turn. Five turns a second make 1,900
- * bytes; after a longer one the next comes later. */
+/* Bytes of all copies of the samples that a node usually sends in a turn. Five turns a second make
+ * 1,900 bytes; a longer turn delays the next. */
 #define TURN_BYTES    380
-/* Rounds do not come just when a turn is due, so one that comes late may be made up for. */
+/* Rounds do not come just when a turn is due, so a late turn lets the next one come earlier. */
 #define TURN_EARLY_NS SL_RIDER_INTERVAL_NS
 
 struct sl_aggregates {

@@ -10,7 +10,7 @@
 #include <math.h>
 #include <string.h>
 
-/* 99 % of a normal distribution are nearer to its mean than so many standard deviations. */
+/* 99 % of a normal distribution lie within this many standard deviations of its mean. */
 #define DEVIATIONS 2.576
 
 struct weighted {
@@ -47,7 +47,7 @@ static uint32_t weigh(const struct sl_samples *s, uint32_t zone, struct weighted
 }
 
 /* If all of n samples are alike, then with 99 % certainty at most 4.6 / n of the members are not:
- * (1 - 4.6 / n)^n = 1 %. Returns how many of those without a sample that may be. */
+ * (1 - 4.6 / n)^n = 1 %. Returns how many members without a sample may differ. */
 static double count_of_others(uint32_t samples, uint32_t member_count)
 {
     return samples < member_count ? (member_count - samples) * fmin(1, 4.6 / samples) : 0;
@@ -81,8 +81,8 @@ static uint32_t digit(const struct weighted *one, uint32_t shift)
     return ((uint64_t)one->value ^ 1ull << 63) >> shift & 0xff;
 }
 
-/* By value, byte for byte from the lowest one (radix sort), because the engine sorts in a step.
- * Bytes that all values share cost little. */
+/* Sorts by value, byte for byte from the lowest one (radix sort), because the engine sorts in a
+ * step. Bytes that all values share cost little. */
 static void sort(struct weighted *all, uint32_t count)
 {
     struct weighted other[SL_SAMPLES_MAX], *from = all, *to = other;

@@ -8,10 +8,10 @@ __BEGIN_DECLS
 
 #define SL_ZONE_ALL UINT32_MAX
 
-/* From the samples alone. zone: an index, or SL_ZONE_ALL. false: there is no sample, or no member.
- */
+/* Estimates from the samples alone. zone: an index, or SL_ZONE_ALL. false: there is no sample, or
+ * no member. */
 bool sl_estimate_own(const struct sl_samples *samples, uint32_t zone, struct sl_aggregate *out);
-/* With the outline, which has all members. */
+/* Estimates with the outline too, which covers all members. */
 bool sl_estimate(const struct sl_samples *samples, uint32_t zone, struct sl_aggregate *out);
 
 __END_DECLS

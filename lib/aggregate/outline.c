@@ -3,16 +3,16 @@
 
 #include <math.h>
 
-/* How far a node that has as many samples as it keeps corrects its outline, each time. Less is more
- * precise and follows changes later. */
+/* How far a node with SL_SAMPLES_MAX samples corrects its outline, each time. A smaller value is
+ * more precise, but follows changes later. */
 #define CORRECTION 0.2
 
-/* Below so many samples a node has no outline of its own, because percentiles of few samples are
- * wrong in the same direction at all nodes. */
+/* With fewer than this many samples a node has no outline of its own, because percentiles of few
+ * samples are wrong in the same direction at all nodes. */
 #define SAMPLES_MIN 128
 
-/* Errors of improved estimates in parts of those from the node's own samples; measured with 10,000
- * members. */
+/* Errors of improved estimates as a fraction of those from the node's own samples; measured with
+ * 10,000 members. */
 #define PRECISION 0.5
 
 static const int marks[SL_OUTLINE_MARK_COUNT] = {10, 25, 50, 75, 90};

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * An outline: what a node believes that a key is like over all members, in a few numbers. Each node
- * takes the mean of its own outline and of those that it hears, and corrects it a little towards
- * its own samples. So all nodes' samples count at each of them. Lost and repeated frames do no
- * harm, because nothing is added up. No outline leaves the range that the node's own samples allow,
- * so liars cannot move it further.
+ * An outline: a node's estimate of a key over all members, in a few numbers. Each node takes the
+ * mean of its own outline and of those that it receives, and corrects it a little towards its own
+ * samples. So all nodes' samples count at each of them. Lost and repeated frames do no harm,
+ * because nothing is added up. No outline leaves the range that the node's own samples allow, so
+ * liars cannot move it further.
  *
  * With floating point, because nothing is decided by it. Pure functions.
  */
@@ -17,7 +17,7 @@
 __BEGIN_DECLS
 
 enum sl_outline_part {
-    SL_OUTLINE_SHARE, /* of the members that have the key */
+    SL_OUTLINE_SHARE, /* share of the members that have the key */
     SL_OUTLINE_MEAN,
     SL_OUTLINE_MARKS /* percentiles: the first of them */
 };
@@ -32,9 +32,9 @@ struct sl_outline {
 
 /* `sum` becomes the mean of both. */
 void sl_outline_add(struct sl_outline *sum, const struct sl_outline *heard);
-/* Corrects it by an estimate from the node's own samples. */
+/* Corrects the outline by an estimate from the node's own samples. */
 void sl_outline_correct(struct sl_outline *outline, const struct sl_aggregate *own);
-/* Improves an estimate from the node's own samples. */
+/* Uses the outline to improve an estimate from the node's own samples. */
 void sl_outline_apply(const struct sl_outline *outline, struct sl_aggregate *own);
 
 __END_DECLS

@@ -12,8 +12,8 @@
 #define SAMPLES_SENT_MAX 64
 #define NUMBER_MAX       0x1p62 /* greater ones are cut in outlines */
 
-/* Whoever receives samples of a key learns that members ask for it, for less time than the sender
- * knows: a question that nodes remind each other of must end. */
+/* A node that receives samples of a key learns that members ask for it, for less time than the
+ * sender knows: otherwise nodes would keep a question alive among themselves. */
 #define LESS_S 2
 
 _Static_assert(SL_OUTLINE_PARTS == SL_WIRE_OUTLINE_PARTS, "all parts are sent");
@@ -112,7 +112,7 @@ uint32_t sl_samples_write_record(const struct sl_engine *e, const struct sl_inte
 
 /* ---- taking ---- */
 
-/* The live member whose id begins so; SL_SLOT_NONE if there is none. */
+/* The live member whose id has this upper half; SL_SLOT_NONE if there is none. */
 static uint32_t find_member(const struct sl_engine *e, uint32_t upper_half)
 {
     struct sl_view_range range;

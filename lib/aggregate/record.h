@@ -16,7 +16,7 @@ struct sl_engine;
 #define SL_SAMPLES_RECORD_BYTES_MIN \
     (SL_SAMPLES_HEAD_BYTES + SL_AGGREGATE_KEY_BYTES_MAX + 3 * SL_SAMPLE_BYTES_MAX)
 
-/* number: of the key's record, because they take turns in what they have besides samples. Returns
+/* number: counts the key's records, which take turns in what they carry besides samples. Returns
  * the record's length. */
 uint32_t sl_samples_write_record(const struct sl_engine *e, const struct sl_interest *interest,
                                  const struct sl_samples *samples, uint32_t number, uint8_t *out,

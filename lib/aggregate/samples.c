@@ -40,7 +40,7 @@ static uint32_t secondhand_most(const struct sl_samples *s)
 }
 
 /* Where a sample of a member without one may go: a free place, or that of the oldest one. If its
- * sender has brought its share, only that one's samples count. */
+ * sender has used up its share, only that sender's samples may be replaced. */
 static struct sl_sample *place_for(struct sl_samples *s, const struct sl_sample *sample)
 {
     struct sl_sample *oldest = NULL, *oldest_alike = NULL;

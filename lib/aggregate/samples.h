@@ -50,9 +50,9 @@ struct sl_samples {
     uint8_t unused[6];
 };
 
-/* Keeps a sample unless there is a younger one of its member. A second-hand one must also leave a
- * recent one from its member itself in place, and replaces another one by its sender if that has
- * brought its share. */
+/* Keeps a sample unless there is a younger one of its member. A second-hand sample does not replace
+ * a recent direct one. If its sender has used up its share, it replaces another sample of that
+ * sender. */
 void sl_samples_put(struct sl_samples *s, const struct sl_sample *sample);
 /* Keeps it among the extremes if it is one. */
 void sl_samples_put_extreme(struct sl_samples *s, const struct sl_sample *sample);
