@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * What a numeric key of soft state (soft_state.h) is like over all live members, or over those of
- * one zone. Members exchange samples of a key only while one of them asks for it, and at most so
- * many bytes a second, however many they are. So results are estimates, with their expected error;
+ * Statistics of a numeric key of soft state (soft_state.h) over all live members, or over those of
+ * one zone. Members exchange samples of a key only while one of them asks for it, and at a byte
+ * rate that does not grow with the cluster. So results are estimates, with their expected error;
  * those of all members are better than those of a zone, because nodes improve them together. They
  * are exact where a node has a sample of every member, as in clusters below SL_SAMPLES_MAX members
  * after a few seconds.
@@ -18,14 +18,14 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-/* Asks all members for samples of a key, for SL_AGGREGATE_ASKED_NS. Ask again before that to go on.
- * As sl_command_run_fn, with the key without a zero. 0, -EINVAL: no key, or one of more than
- * SL_AGGREGATE_KEY_BYTES_MAX, -EBUSY: members ask for SL_AGGREGATES_MAX other keys already, or an
- * error of sl_soft_set(). */
+/* Asks all members for samples of a key, for SL_AGGREGATE_ASKED_NS. Ask again within that time to
+ * continue. A command (command.h) whose argument is the key, not terminated. 0, -EINVAL: the key is
+ * empty or longer than SL_AGGREGATE_KEY_BYTES_MAX, -EBUSY: members ask for SL_AGGREGATES_MAX other
+ * keys already, or an error of sl_soft_set(). */
 int sl_aggregate_ask(struct sl_engine *engine, uint64_t now_ns, const void *key, uint32_t bytes);
 
-/* Asks for somebody who may not change the node, and leaves the last of SL_AGGREGATES_MAX places to
- * those who may. Without that, any reader could keep all members from asking for a key. */
+/* Like sl_aggregate_ask(), for a caller that may not change the node. It leaves the last of the
+ * SL_AGGREGATES_MAX places free, so that readers cannot keep all members from asking for a key. */
 int sl_aggregate_ask_as_reader(struct sl_engine *engine, uint64_t now_ns, const void *key,
                                uint32_t bytes);
 
@@ -34,11 +34,11 @@ struct sl_aggregate {
     uint32_t sample_count; /* members that the estimates are made from */
     double count;          /* members that have the key */
     double sum, mean;
-    /* In 99 of 100 cases the true value is nearer than this. Too small if few members hold most of
-     * the sum, because a sample may have none of them, or if much has changed in the last seconds,
-     * because samples take some to arrive. 0: exact. */
+    /* In 99 of 100 cases the true value differs by less than these errors. They are too small if
+     * few members hold most of the sum, because a sample may have none of them, or if much has
+     * changed in the last seconds, because samples take time to arrive. 0: exact. */
     double count_error, sum_error, mean_error;
-    double rank_error; /* of percentiles, in points */
+    double rank_error; /* error of the percentiles, in points of rank */
     /* [p]: p % of the values are not greater; [0] is the least and [100] the greatest. All 0 if no
      * sample has a value. */
     int64_t percentiles[101];

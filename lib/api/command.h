@@ -15,11 +15,13 @@ struct sl_engine;
 
 #define SL_COMMAND_BYTES_MAX (SL_SEEDS_MAX * sizeof(struct sl_endpoint))
 
-/* The engine's thread, between two steps. The arguments are aligned to 8. Returns 0 or -errno. */
+/* Runs in the engine's thread, between two steps. The arguments are aligned to 8. Returns 0 or
+ * -errno. */
 typedef int (*sl_command_run_fn)(struct sl_engine *engine, uint64_t now_ns, const void *arguments,
                                  uint32_t bytes);
 
-/* The submitter's thread, later. result: what `run` returned; -ESHUTDOWN: the engine has ended. */
+/* Runs in the submitter's thread, later. result: what `run` returned; -ESHUTDOWN: the engine has
+ * ended. */
 typedef void (*sl_command_done_fn)(void *context, uint64_t token, int result);
 
 /* sl_engine_leave() as a command, without arguments. */

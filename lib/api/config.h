@@ -37,8 +37,8 @@ struct sl_config {
     /* Not NULL: this node signs what it says, and refuses what other members have not signed.
      * Constant, and outlives the engine. */
     const struct sl_credentials *credentials;
-    /* With credentials: the time after its start in which this node also takes unsigned claims,
-     * because its cluster changes to signed ones, node by node. */
+    /* With credentials: how long after its start this node also accepts unsigned claims, while its
+     * cluster changes to signed ones, node by node. */
     uint64_t unsigned_for_ns;
 
     /* Memory. */
@@ -50,17 +50,17 @@ struct sl_config {
     uint32_t frame_bytes;         /* UDP payload limit of frames sent */
 
     /* Soft state (soft_state.h). All members should have the same limits. */
-    uint32_t max_keys;           /* of all members together; 0: this node keeps no soft state */
-    uint32_t max_member_keys;    /* of one member */
-    uint32_t state_bytes;        /* keys and values of all members, with 32 bytes for each key */
+    uint32_t max_keys;        /* keys of all members together; 0: this node keeps no soft state */
+    uint32_t max_member_keys; /* keys of one member */
+    uint32_t state_bytes;     /* keys and values of all members, with 32 bytes for each key */
     uint32_t member_state_bytes; /* keys and values of one member */
 
     /* Hard facts (hard_facts.h). */
     const uint8_t *authority_key; /* SL_PUBLIC_KEY_BYTES; constant, and outlives the engine. NULL:
                                      this node knows no authority, and keeps no facts */
     uint32_t max_facts;
-    uint64_t fresh_ns; /* facts are fresh for so long after the authority's store was reached */
-    uint64_t stale_ns; /* and stale after so long */
+    uint64_t fresh_ns; /* how long facts stay fresh after the authority's store was reached */
+    uint64_t stale_ns; /* how long after that store was reached facts become stale */
     uint32_t on_stale; /* enum sl_on_stale */
     uint64_t grace_ns; /* SL_STALE_GRACE: how long after the last proof this node still serves */
 
@@ -79,8 +79,8 @@ struct sl_config {
     uint64_t suspicion_max_ns; /* suspicion time of a lone accuser */
     uint32_t suspicion_confirmations; /* distinct further accusers that shorten max to min */
 
-    uint64_t zone_patience_ns; /* members of an unreachable zone are not declared dead for so long:
-                                  the longest partition tolerated, and a margin */
+    uint64_t zone_patience_ns; /* how long members of an unreachable zone are not declared dead: the
+                                  longest partition tolerated, plus a margin */
 
     /* Fast neighbours (fast_neighbours.h). Constant, and outlives the engine; NULL: none. */
     const struct sl_near_config *near;
@@ -88,20 +88,22 @@ struct sl_config {
     /* Dissemination. */
     uint32_t gossip_mode;             /* enum sl_gossip_mode */
     uint64_t gossip_interval_ns;      /* between rounds with news */
-    uint64_t gossip_idle_interval_ns; /* between rounds without; not used in modes that pull */
+    uint64_t gossip_idle_interval_ns; /* between rounds without news; not used in modes that pull */
     uint32_t gossip_fanout;           /* peers per round */
-    uint32_t gossip_near_percent;     /* of these peers are from the own zone, if it has a name; the
-                                         others from anywhere */
+    uint32_t gossip_near_percent; /* share of these peers from this node's zone, if it has a name;
+                                     the others are from any zone */
     uint32_t transmit_multiplier; /* sends per rumour and node: multiplier * ceil(log10(n + 1)) */
-    uint32_t byte_cap; /* tx + rx, any 1 s; core/budget.c says what waits from which share on */
-    uint32_t byte_cap_joining; /* the same while joining, and for join_grace_ns after */
+    uint32_t byte_cap; /* bytes sent and received in any 1 s; core/budget.c says which traffic waits
+                          at which load */
+    uint32_t byte_cap_joining; /* the byte cap while joining, and for join_grace_ns after */
     uint64_t join_grace_ns;
-    uint32_t byte_cap_seed; /* the same for a seed, because joiners need its answers */
+    uint32_t byte_cap_seed; /* the byte cap of a seed, because joiners need its answers */
 
     /* Joining, retention, repair. */
     uint64_t join_retry_min_ns; /* first wait for a seed's answer; doubles up to the maximum */
     uint64_t join_retry_max_ns;
-    uint64_t dead_retention_ns; /* longer than a partition that must heal without ghosts */
+    uint64_t dead_retention_ns; /* longer than a partition that must heal without reviving dead
+                                   members */
     uint64_t left_retention_ns;
     uint64_t reconnect_interval_ns; /* between attempts to reach dead members and seeds, so that a
                                        healed partition merges */

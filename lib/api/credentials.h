@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* With what a node proves that its claims are its own, and judges those of others. Private keys are
- * the host's alone (host.h). */
+/* The keys with which a node proves that its claims are its own, and checks those of others. Only
+ * the host has private keys (host.h). */
 #include <stdbool.h>
 #include <stdint.h>
 
 #define SL_PUBLIC_KEY_BYTES 32 /* Ed25519 */
 #define SL_SIGNATURE_BYTES  64
 
-/* An authority's word that a key belongs to a name and a zone of a cluster. */
+/* An authority's statement that a key belongs to a name and a zone of a cluster. */
 struct sl_certificate {
     uint32_t from_s, until_s; /* seconds since 1970 */
     uint16_t roles;           /* a bit for each; none has a meaning yet */

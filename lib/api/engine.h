@@ -52,8 +52,9 @@ struct sl_engine_layout {
     const struct sl_cold *(*shared_cold)(void *host, uint64_t id);
     void *shared_cold_host;
     bool compacting;
-    struct sl_arena *array_arena; /* for arrays without pointers; NULL: no extra arena */
-    const struct sl_owned_shared *shared_items; /* of soft state and user events; NULL: own ones */
+    struct sl_arena *array_arena; /* holds the arrays without pointers; NULL: no extra arena */
+    const struct sl_owned_shared
+        *shared_items; /* shared soft state and user events; NULL: own ones */
 };
 
 /* Carves an engine out of the arena and emits nothing yet. Returns NULL if the arena is dry or too
@@ -71,15 +72,16 @@ size_t sl_engine_arena_bytes(const struct sl_config *config, const struct sl_eng
 struct sl_step sl_engine_step(struct sl_engine *engine, uint64_t now_ns,
                               const struct sl_input *input);
 
-/* Prefetch what the next step and the fast path read first, for a host with so many engines that
-   none stays in the cache. The first prefetches the engine itself; the second, a little later, the
-   memory that it points to. */
+/* Prefetch what the next step and the fast path read first, for a host whose engines do not all fit
+ * the cache. The first prefetches the engine itself; the second, a little later, the memory that it
+ * points to. */
 void sl_engine_prefetch(const struct sl_engine *engine);
 void sl_engine_prefetch_deep(const struct sl_engine *engine);
 
-/* Names addresses of members that this node knew in its last life. Call it before sl_engine_join():
- * a node joins by them, too, so that it finds its cluster again even if it has no seeds. As
- * sl_command_run_fn, with an array of struct sl_endpoint, SL_FORMER_MAX at most. 0 or -EINVAL. */
+/* Passes addresses of members that this node knew in its last life. Call it before
+ * sl_engine_join(): a node joins by them, too, so that it finds its cluster again even if it has no
+ * seeds. A command (command.h) with an array of struct sl_endpoint, SL_FORMER_MAX at most. 0 or
+ * -EINVAL. */
 int sl_engine_recall(struct sl_engine *engine, uint64_t now_ns, const void *endpoints,
                      uint32_t bytes);
 
@@ -102,20 +104,20 @@ struct sl_engine_place {
     struct sl_endpoint v4, v6, bound_v4, bound_v6;
 };
 
-/* This node has other addresses now, which it claims in a new incarnation. As sl_command_run_fn,
-   with a struct sl_engine_place, while no worker runs. 0; -EINVAL: no address; errors of
-   sl_engine_announce(). */
+/* Gives this node other addresses, which it claims in a new incarnation. A command (command.h) with
+ * a struct sl_engine_place; no worker may run meanwhile. 0; -EINVAL: no address; errors of
+ * sl_engine_announce(). */
 int sl_engine_move(struct sl_engine *engine, uint64_t now_ns, const void *place, uint32_t bytes);
 
-/* An operator says that the member of this name, which is dead or left here, is gone for good:
-   nodes no longer reconnect to it, and forget it like one that left. A member that lives refutes
-   this. A repeated call spreads it again. 0; -EINVAL: this node itself; -ENOENT: not known; -EBUSY:
-   alive or suspect here; -ESHUTDOWN: leaving or left. */
+/* Removes the member of this name, which is dead or left here, for an operator: nodes no longer
+ * reconnect to it, and forget it like one that left. A member that lives refutes this. A repeated
+ * call spreads it again. 0; -EINVAL: this node itself; -ENOENT: not known; -EBUSY: alive or suspect
+ * here; -ESHUTDOWN: leaving or left. */
 int sl_engine_remove(struct sl_engine *engine, uint64_t now_ns, const char *name,
                      uint32_t name_bytes);
 
-/* Sets the wall clock that versions of members' state come from; until then it has whole seconds.
-   As sl_command_run_fn, with a uint64_t: microseconds since 1970 when the engine's clock was 0. */
+/* Sets the wall clock that versions of members' state come from; until then it has whole seconds. A
+ * command (command.h) with a uint64_t: microseconds since 1970 when the engine's clock was 0. */
 int sl_engine_set_wall(struct sl_engine *engine, uint64_t now_ns, const void *zero_us,
                        uint32_t bytes);
 
@@ -127,10 +129,10 @@ enum sl_stall {
     SL_STALL_LINK_DOWN,
 };
 
-/* This node may have missed frames for the last `lasted_ns`. So its probes under way and its
-   accusations get that much more time, or start over, and its health falls. There is an upper
-   limit, except for a link that is down. Step the engine afterwards, because its deadline may have
-   changed. */
+/* Reports that this node may have missed frames for the last `lasted_ns`. Its probes under way and
+ * its accusations get that much more time, or start over, and its health falls. There is an upper
+ * limit, except for a link that is down. Step the engine afterwards, because its deadline may have
+ * changed. */
 void sl_engine_note_stall(struct sl_engine *engine, uint64_t now_ns, enum sl_stall evidence,
                           uint64_t lasted_ns);
 
@@ -139,8 +141,9 @@ void sl_engine_note_stall(struct sl_engine *engine, uint64_t now_ns, enum sl_sta
 bool sl_engine_hears_nobody(const struct sl_engine *engine);
 /* Addresses of some live members, chosen at random. Returns how many; at most `count`. */
 uint32_t sl_engine_pick_members(struct sl_engine *engine, struct sl_endpoint *out, uint32_t count);
-/* This node is not cut off: a host that is no member answers it, and the silent members' machines
- * do not. So their silence counts, until a member is heard, or for suspicion_max_ns. */
+/* Reports that this node is not cut off: a host that is no member answers it, and the silent
+ * members' machines do not. So their silence counts, until a member answers, or for
+ * suspicion_max_ns. */
 void sl_engine_note_others_down(struct sl_engine *engine, uint64_t now_ns);
 
 /* Adds the growth of the workers' counters charged_bytes and served_bytes since the last call. Both

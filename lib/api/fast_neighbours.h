@@ -16,12 +16,12 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-/* A member is a neighbour if its name, its zone or its tag says so. */
+/* A member is a neighbour if its name, its zone or a tag matches. */
 struct sl_near_config {
-    uint64_t interval_ns;                /* between PINGs to one neighbour */
-    uint32_t lanes;                      /* workers of this node; 0 is 1 */
-    uint32_t multiplier;                 /* so many intervals without an answer: it is down */
-    uint32_t own_zone;                   /* 1: all members of this node's zone */
+    uint64_t interval_ns; /* between PINGs to one neighbour */
+    uint32_t lanes;       /* workers of this node; 0 is 1 */
+    uint32_t multiplier;  /* intervals without an answer after which a neighbour is down */
+    uint32_t own_zone;    /* 1: all members of this node's zone */
     char tag[SL_NEAR_TAG_BYTES_MAX + 1]; /* all members with this tag, key=value; empty: none */
     uint32_t name_count;
     char names[SL_NEAR_MAX][SL_NAME_BYTES_MAX + 1];
@@ -41,7 +41,7 @@ struct sl_near_figures {
     uint64_t id;
     uint64_t state;         /* enum sl_near_state */
     uint64_t round_trip_ns; /* median of the latest 32; 0: not known yet */
-    uint64_t usual_ns;      /* what it usually is */
+    uint64_t usual_ns;      /* the usual round trip */
     uint64_t lost_ppm;      /* share of PINGs lost one by one */
     uint64_t flaps;         /* times that it was down */
 };
@@ -52,10 +52,10 @@ enum sl_near_state sl_near_state(const struct sl_engine *engine, uint64_t id);
 /* Writes the figures of all neighbours, and returns how many. Any thread. */
 uint32_t sl_near_list(const struct sl_engine *engine, struct sl_near_figures out[SL_NEAR_MAX]);
 
-/* "up" */
+/* Returns a name such as "up". */
 const char *sl_near_state_name(enum sl_near_state state);
 
-/* The least byte cap with which a node may have so many neighbours. Their PINGs and answers, in
+/* The least byte cap with which a node may have `count` neighbours. Their PINGs and answers, in
  * both directions because neighbours probe each other, take a quarter of it at most, and half of a
  * worker's equal part if they all come to one. */
 uint64_t sl_near_cap_bytes(const struct sl_near_config *config, uint32_t count);

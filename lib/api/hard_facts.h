@@ -30,18 +30,19 @@ enum sl_fact_operation {
  */
 #define SL_REVISION_MAX (1ull << 34)
 
-/* until_s of a SET that takes the key's value away, because it has always been over. */
+/* until_s of a SET that takes the key's value away, because that time is always past. */
 #define SL_FACT_UNSET_S 1u
 
-#define SL_FACT_HEAD_BYTES      12 /* of its value on the wire */
+#define SL_FACT_HEAD_BYTES      12 /* the head of a fact's value on the wire */
 #define SL_FACT_VALUE_BYTES_MAX (SL_VALUE_BYTES_MAX - SL_FACT_HEAD_BYTES)
 
 struct sl_fact {
     uint64_t revision;    /* 1..SL_REVISION_MAX; chosen and signed by the one who writes the fact */
     uint8_t operation;    /* enum sl_fact_operation */
-    uint8_t key_bytes;    /* of `key`, without its terminating zero */
+    uint8_t key_bytes;    /* without the key's terminating zero */
     uint16_t value_bytes; /* REVOKE, ALLOW: of a reason for people, which may be empty */
-    uint32_t from_s, until_s;       /* in force, in seconds since 1970; 0: at once; for good */
+    uint32_t from_s,
+        until_s; /* in force, in seconds since 1970; from_s 0: at once; until_s 0: no end */
     char key[SL_KEY_BYTES_MAX + 1]; /* "member/NAME" or "set/KEY" (lib/facts/fact.h) */
     uint8_t value[SL_FACT_VALUE_BYTES_MAX];
     uint8_t signature[SL_SIGNATURE_BYTES]; /* the authority's */
@@ -49,7 +50,7 @@ struct sl_fact {
 
 /* ---- commands, from a program that reads the authority's store ---- */
 
-/* A fact that the store has. As sl_command_run_fn, with a record of sl_fact_write(), whose
+/* Adds a fact from the store. A command (command.h) with a record of sl_fact_write(), whose
  * signature the caller has checked. A fact that is not newer than the one held changes nothing. 0;
  * -EINVAL: malformed, or of another authority or cluster; -EMSGSIZE: longer than a frame of this
  * node; -ENOSPC: this node holds as many facts as it may; -EAGAIN: no room before a grace period
@@ -62,14 +63,14 @@ struct sl_authority_proof {
     uint8_t is_complete; /* every fact in the store was put, even if one found no room */
 };
 
-/* This node tells the others that it heard from the store, so that they know how old their facts
- * may be. As sl_command_run_fn, with a struct sl_authority_proof. 0; -EINVAL; -EOPNOTSUPP;
- * -ESHUTDOWN: as above. */
+/* Announces that this node has reached the store, so that the others know how old their facts may
+ * be. A command (command.h) with a struct sl_authority_proof. 0; -EINVAL, -EOPNOTSUPP, -ESHUTDOWN:
+ * see sl_facts_put(). */
 int sl_facts_prove(struct sl_engine *engine, uint64_t now_ns, const void *proof, uint32_t bytes);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 
-/* How old the last proof is that the authority's store was reached, by this node or another. */
+/* The age of the last proof that the authority's store was reached, by this node or another. */
 enum sl_freshness {
     SL_FRESH,    /* at most 5 s */
     SL_DEGRADED, /* at most 60 s */
@@ -79,13 +80,13 @@ enum sl_freshness {
 struct sl_authority_status {
     uint64_t revision;       /* greatest of the facts held */
     uint64_t heard_revision; /* greatest that any member says exists */
-    uint64_t store_revision; /* of the last proof. Less than `revision`: the store lost facts, for
-                                example because it was restored from an old copy */
+    uint64_t store_revision; /* the revision in the last proof. Less than `revision`: the store lost
+                                facts, for example because it was restored from an old copy */
     uint64_t proof_age_ns;   /* UINT64_MAX: there was none */
-    uint64_t digest;         /* of all facts held: another one when any of them has changed */
+    uint64_t digest;         /* hash of all facts held; changes when any of them does */
     uint32_t freshness;      /* enum sl_freshness */
     uint32_t facts, revoked; /* facts held; members that are revoked now */
-    uint32_t bytes_max;      /* of a fact's record: a longer one fits no frame of this node */
+    uint32_t bytes_max;      /* longest record of a fact that fits a frame of this node */
     uint8_t is_relay;        /* this node should read the store: sl_facts_is_relay() */
     uint8_t is_closed;       /* this node must not serve, because its facts are stale */
     uint8_t reserved[6];

@@ -33,7 +33,7 @@ struct sl_histogram_config {
 
 struct sl_histogram {
     uint64_t mask;    /* bits of a value that the first bucket resolves */
-    uint64_t clamped; /* values above `highest`; writer and readers as of counts */
+    uint64_t clamped; /* values above `highest`; written and read like `counts` */
     uint32_t slots;
     uint32_t bucket_base; /* bucket of a value = bucket_base - its leading zeros */
     uint32_t unit_shift;  /* log2 of `lowest`, rounded down */
@@ -99,8 +99,7 @@ void sl_histogram_reset(struct sl_histogram *h);
 
 uint64_t
 sl_histogram_total(const struct sl_histogram *h); /* values recorded, clamped ones included */
-uint64_t
-sl_histogram_clamped(const struct sl_histogram *h); /* of these, how many were above `highest` */
+uint64_t sl_histogram_clamped(const struct sl_histogram *h); /* values that were above `highest` */
 
 /* Largest value that the last count may stand for; 0 if empty. */
 uint64_t sl_histogram_max(const struct sl_histogram *h);
@@ -115,8 +114,8 @@ uint64_t sl_histogram_sum(const struct sl_histogram *h);
  */
 uint64_t sl_histogram_percentile(const struct sl_histogram *h, double percentile);
 
-/* Into up_to[i]: how many values are bounds[i] or less. Bounds rise. A slot that a bound divides
- * counts as above it. */
+/* Writes to up_to[i] how many values are bounds[i] or less. Bounds rise. A slot that a bound
+ * divides counts as above it. */
 void sl_histogram_count_up_to(const struct sl_histogram *h, const uint64_t *bounds, uint32_t count,
                               uint64_t *up_to);
 

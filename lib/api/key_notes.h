@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * What members say to each other of the keys that they seal frames with, while these change: one
- * value of soft state for each member, which users can read, but not write. The host makes and
- * reads it (lib/rotation/note.h).
+ * Key notes say which keys a member seals frames with, while the keys change: one value of soft
+ * state for each member, which users can read, but not write. The host writes and reads them
+ * (lib/rotation/note.h).
  */
 #include <stdint.h>
 
@@ -13,7 +13,7 @@ struct sl_engine;
 
 #define SL_KEY_NOTES_KEY "starling/keys"
 
-/* As sl_soft_set(), for this key alone. */
+/* Like sl_soft_set(), but only for SL_KEY_NOTES_KEY. */
 int sl_key_notes_set(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
 
 /* Grows with each change of such a value, of any member. Any thread. */

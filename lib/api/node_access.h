@@ -25,12 +25,12 @@
 #include "lib/starling/word.h"
 
 /*
- * What a node reports has one struct each, from the node to whoever shows it: the control socket
- * sends them as they are (ports/control/protocol.h). So their fields have fixed widths, nothing
- * hides between them, and reserved fields are zero.
+ * Each report of a node is one struct, which the control socket sends as it is
+ * (ports/control/protocol.h). So its fields have fixed widths, there is no padding, and reserved
+ * fields are zero.
  */
 
-/* What may be true of a member: a field of struct sl_member_info, and a boolean in JSON. A new one
+/* A member's flags. Each is a field of struct sl_member_info, and a boolean in JSON. A new one
  * takes a reserved byte, is set in dataplane/daemon/node.c, and shown by all that show members. */
 #define SL_MEMBER_FLAGS(X)                                                                 \
     X(up, "traffic may go to it; if not, its status says why")                             \
@@ -41,8 +41,8 @@
 
 #define SL_MEMBER_FLAG_FIELD(name, help) uint8_t name;
 
-/* What a member is, in the one word that everybody shows. Traffic may go to members that are alive
- * or suspect; any other word says why it may not. The first numbers are those of enum sl_status. */
+/* A member's status, as all programs show it. Traffic may go to members that are alive or suspect;
+ * any other status says why it may not. The first numbers are those of enum sl_status. */
 #define SL_MEMBER_STATUSES(X)                                                        \
     X(ALIVE, "alive")                                                                \
     X(SUSPECT, "suspect")                                                            \
@@ -52,8 +52,8 @@
     X(REVOKED, "revoked")         /* by the authority: all members refuse it */      \
     X(UNREACHABLE, "unreachable") /* it may live, but this node does not reach it */ \
     X(FLAPPING, "flapping")       /* it lives, but dies again and again */           \
-    X(MAINTENANCE, "maintenance") /* as it announced */                              \
-    X(DRAINING, "draining")       /* the same */
+    X(MAINTENANCE, "maintenance") /* announced by the member */                      \
+    X(DRAINING, "draining")       /* announced by the member */
 
 enum sl_member_status {
 #define SL_MEMBER_STATUS_ENUM(name, text) SL_STATUS_##name,
@@ -76,8 +76,8 @@ static inline const char *sl_member_status_name(uint32_t status)
 struct sl_member_info {
     uint64_t id;
     uint64_t word;       /* generation << 24 | refutations << 2 | status (lib/starling/word.h) */
-    uint64_t accuser_id; /* of a suspect or dead member, while its event is remembered; of a removed
-                            one, the operator's node; 0 = none */
+    uint64_t accuser_id; /* the accuser of a suspect or dead member, while its event is remembered;
+                            the operator's node for a removed one; 0 = none */
     struct sl_endpoint v4, v6;
     uint32_t refused; /* records of its state and events that found no room at this node */
     uint8_t status;   /* enum sl_member_status */
@@ -98,7 +98,7 @@ struct sl_member_info {
 struct sl_trouble {
     uint64_t since_ns; /* CLOCK_REALTIME */
     char kind[24];
-    char subject[64]; /* which of a kind: a seed, a zone; empty if there can be only one */
+    char subject[64]; /* which one of this kind: a seed, a zone; empty if there can be only one */
     char text[240];   /* what is wrong, and where */
     char advice[240]; /* what to do */
 };
@@ -117,13 +117,13 @@ struct sl_node_info {
     char profile[8];
     char port[64]; /* the port's spec as configured */
     char version[16];
-    char link[8];      /* of the port: "up", "down", "gone" */
+    char link[8];      /* the port's link: "up", "down", "gone" */
     char security[80]; /* how frames are sealed: suite and library, id of the key; or "off" */
     char revocation_reason[SL_NODE_REASON_BYTES];     /* its beginning; may be empty */
     struct sl_trouble troubles[SL_NODE_TROUBLES_MAX]; /* oldest first */
 };
 
-/* Members that traffic may go to. */
+/* Counts the members that traffic may go to. */
 static inline uint32_t sl_node_up_count(const struct sl_node_info *info)
 {
     return info->members_by_status[SL_STATUS_ALIVE] + info->members_by_status[SL_STATUS_SUSPECT];
@@ -138,7 +138,7 @@ static inline uint32_t sl_node_live_count(const struct sl_node_info *info)
     return count;
 }
 
-/* Such as "joining". */
+/* Returns a name such as "joining". */
 static inline const char *sl_phase_name(uint32_t phase)
 {
     static const char *const names[] = {"alone", "joining", "member", "leaving", "left"};
@@ -149,7 +149,7 @@ struct sl_percentiles {
     SL_PERCENTILE_METRICS(SL_METRIC_FIELD)
 };
 
-/* How many times were no longer than each of SL_BUCKET_BOUNDS. */
+/* How many measured times were at most each of SL_BUCKET_BOUNDS. */
 struct sl_buckets {
     uint64_t up_to[SL_BUCKETS];
 };
@@ -178,19 +178,19 @@ struct sl_node_stats {
 /* A subscriber's position among the events. All zero: starts with the oldest event that is
  * remembered; with `sequence` set: after that event. */
 struct sl_event_cursor {
-    uint64_t sequence; /* of the last event that was read */
+    uint64_t sequence; /* number of the last event that was read */
     uint64_t position; /* where the next one is kept, or 0 */
     uint64_t lost; /* events between the last two reads that were forgotten before they were read */
 };
 
 enum sl_node_seed_state {
-    SL_NODE_SEED_LOOKING_UP, /* its name */
+    SL_NODE_SEED_LOOKING_UP, /* its name is being resolved */
     SL_NODE_SEED_ASKED,      /* often while joining, now and then as a member */
     SL_NODE_SEED_LEFT_OUT,   /* `why` has the reason */
 };
 
 struct sl_node_seed {
-    char text[264];     /* as the operator wrote it */
+    char text[264];     /* the seed as the operator wrote it */
     uint32_t state;     /* enum sl_node_seed_state */
     uint32_t addresses; /* addresses in use */
     char why[128];      /* reason and advice; empty unless left out */
@@ -229,7 +229,7 @@ struct sl_node_packet {
     uint64_t time_ns;     /* CLOCK_REALTIME */
     uint32_t lost;        /* packets of this worker before it that were not copied */
     uint16_t whole_bytes; /* its length */
-    uint16_t bytes;       /* that are here, SL_PACKET_BYTES_MAX at most */
+    uint16_t bytes;       /* bytes in `data`, SL_PACKET_BYTES_MAX at most */
     uint8_t worker;
     uint8_t is_sent; /* else it was received */
     uint8_t data[];
@@ -241,8 +241,8 @@ struct sl_capture; /* opaque: copies of packets that wait for their reader */
 
 /* What became of a configuration that was read again. Keys are written as "section.key, ...". */
 struct sl_node_reloaded {
-    char taken[SL_NODE_KEYS_TEXT_BYTES];   /* that the node has taken over; empty: none */
-    char waiting[SL_NODE_KEYS_TEXT_BYTES]; /* that have changed, but need a restart; empty: none */
+    char taken[SL_NODE_KEYS_TEXT_BYTES];   /* keys that the node has applied; empty: none */
+    char waiting[SL_NODE_KEYS_TEXT_BYTES]; /* keys that changed but need a restart; empty: none */
     char error[512];                       /* what went wrong, and what to do; empty: nothing did */
 };
 
@@ -254,7 +254,7 @@ struct sl_node_access {
     int (*info)(void *context, struct sl_node_info *info);
     int (*stats)(void *context, struct sl_node_stats *stats);
     /* Copies the sender of a frame that was refused for this reason since the last call. Returns 1,
-     * or 0: none was, or its sender is not known. For one caller. */
+     * or 0: none was, or its sender is not known. Only one caller may use it. */
     int (*refused)(void *context, enum sl_drop reason, struct sl_endpoint *from);
     /* Copies up to `count` known members, this node included, with id > after_id in the order of
        ids; returns how many (fewer than `count`: the last page). A member that stays known is on
@@ -275,13 +275,13 @@ struct sl_node_access {
      * cannot be kept, `info` has a trouble from then on. -EAGAIN: too many commands wait. */
     int (*announce)(void *context, const struct sl_service_command *service,
                     sl_command_done_fn done, void *done_context);
-    /* As sl_soft_get() and sl_soft_list(). owner_id 0 in `get`: this node. -ENOENT: no such value;
-     * -EOPNOTSUPP: this node keeps no soft state. */
+    /* Like sl_soft_get() and sl_soft_list(). owner_id 0 in `get`: this node. -ENOENT: no such
+     * value; -EOPNOTSUPP: this node keeps no soft state. */
     int (*get)(void *context, uint64_t owner_id, const char *key, struct sl_soft_item *out);
     int (*state)(void *context, const struct sl_soft_query *query, struct sl_soft_item *out,
                  uint32_t count);
-    /* As sl_aggregate_read(). zone: its name; empty: all members. With sample_count 0 instead of
-       false. */
+    /* Like sl_aggregate_read(). zone: its name; empty: all members. Where that returns false,
+     * sample_count is 0. */
     int (*aggregate)(void *context, const char *key, const char *zone, struct sl_aggregate *out);
     /* Starts to watch the items of a query, whose after_id is ignored. Changes from now on are kept
      * for this watch, a bounded number of them, until they are read. -EMFILE: too many watches. */
@@ -291,7 +291,7 @@ struct sl_node_access {
     int (*watched)(void *context, struct sl_node_watch *watch, struct sl_node_change *out);
     void (*unwatch)(void *context, struct sl_node_watch *watch);
     /* The key ring (lib/seal/key_ring.h). All but the first fail with -ENOKEY if frames are in the
-     * clear. What is so already is no error. */
+     * clear. A change that is already in effect is no error. */
     int (*keys)(void *context, struct sl_node_keys *out);
     /* -EEXIST: another key has the same id; -ENOBUFS: the ring is full; -ENOPKG: no library can do
      * the key's suite on this machine. */
@@ -304,7 +304,8 @@ struct sl_node_access {
      * rotation is under way; -ENOBUFS; -ENOTCONN: it has not joined yet; -EOPNOTSUPP: it keeps no
      * soft state. */
     int (*keys_rotate)(void *context);
-    /* Hard facts, as sl_facts_list(). -EOPNOTSUPP: this node knows no authority; as below. */
+    /* Copies hard facts, like sl_facts_list(). -EOPNOTSUPP, also from `authority`: this node knows
+     * no authority. */
     int (*facts)(void *context, uint64_t *after, struct sl_fact *out, uint32_t count);
     int (*authority)(void *context, struct sl_node_authority *out);
     /* Copies up to `count` BFD sessions; *after: 0, and then what the last call left there. Returns
@@ -313,12 +314,12 @@ struct sl_node_access {
     /* Fast neighbours, and how many. -EOPNOTSUPP: the configuration has none. */
     int (*neighbours)(void *context, struct sl_node_neighbour out[SL_NEAR_MAX]);
     /* Starts to copy all packets that the node receives and sends, for one reader at a time. A
-     * bounded number waits for it. -EBUSY: there is a reader. */
+     * bounded number of packets waits for the reader. -EBUSY: there is a reader. */
     int (*capture)(void *context, struct sl_capture **out);
     /* The next packet, which is good until the next call; NULL: there is none yet. */
     const struct sl_node_packet *(*captured)(void *context, struct sl_capture *capture);
     void (*capture_end)(void *context, struct sl_capture *capture);
     /* Reads the configuration again, as SIGHUP does. 0: `done` is called, maybe before this
-     * returns. -EINPROGRESS: that happens already. */
+     * returns. -EINPROGRESS: a reload is under way. */
     int (*reload)(void *context, sl_node_reloaded_fn done, void *done_context);
 };

@@ -8,7 +8,7 @@
 #include "lib/api/hard_facts.h"
 #include "lib/api/limits.h"
 
-#define SL_STORE_PLACE_BYTES  512 /* with the terminating zero, as below */
+#define SL_STORE_PLACE_BYTES  512 /* these sizes include the terminating zero */
 #define SL_STORE_PREFIX_BYTES 64
 #define SL_STORE_PATH_BYTES   256
 #define SL_STORE_USER_BYTES   64
@@ -17,9 +17,9 @@ struct sl_authority_store {
     /* "file:/PATH"; or "http://HOST:PORT" or "https://HOST:PORT" of etcd's servers, separated by
      * commas. Empty: none; gossip brings the facts. */
     char place[SL_STORE_PLACE_BYTES];
-    char prefix[SL_STORE_PREFIX_BYTES]; /* of all keys in etcd */
+    char prefix[SL_STORE_PREFIX_BYTES]; /* prefix of all keys in etcd */
     char cluster[SL_NAME_BYTES_MAX + 1];
-    /* Of etcd; empty: none. Paths, except for the user's name. */
+    /* Credentials for etcd; empty: none. All are paths, except the user's name. */
     char ca[SL_STORE_PATH_BYTES], certificate[SL_STORE_PATH_BYTES], key[SL_STORE_PATH_BYTES];
     char user[SL_STORE_USER_BYTES], password_file[SL_STORE_PATH_BYTES];
     uint8_t authority[SL_PUBLIC_KEY_BYTES]; /* the key that signs its facts */
@@ -28,6 +28,6 @@ struct sl_authority_store {
 struct sl_node_authority {
     struct sl_authority_store store;
     struct sl_authority_status status;
-    uint8_t is_reading; /* the store, now */
+    uint8_t is_reading; /* this node reads the store now */
     uint8_t reserved[7];
 };

@@ -8,12 +8,13 @@
 struct sl_node_bfd {
     struct sl_endpoint remote; /* with the port that BFD has there */
     uint32_t discriminator, remote_discriminator;
-    uint8_t state;             /* by the numbers of RFC 5880, 4.1, as the next two */
-    uint8_t diagnostic;        /* why it came to this state */
-    uint8_t remote_diagnostic; /* what the neighbour says; as all of `remote_`, 0 while silent */
-    uint8_t by_gossip;         /* judged by the neighbour's membership, without packets */
-    uint8_t has_no_member;     /* by gossip: none is known at this address, so it is down */
-    uint8_t is_bfdd;           /* wanted by FRR's bfdd; else by this node's configuration */
+    uint8_t state;      /* numbered as in RFC 5880, 4.1, like the diagnostics */
+    uint8_t diagnostic; /* why it came to this state */
+    uint8_t
+        remote_diagnostic; /* from the neighbour; all `remote_` fields are 0 while it is silent */
+    uint8_t by_gossip;     /* judged by the neighbour's membership, without packets */
+    uint8_t has_no_member; /* by gossip: none is known at this address, so it is down */
+    uint8_t is_bfdd;       /* wanted by FRR's bfdd; else by this node's configuration */
     uint8_t multiplier, remote_multiplier;
     uint32_t min_tx_us, min_rx_us, remote_min_tx_us, remote_min_rx_us;
     uint32_t echo_us;  /* between two echo packets, which decide on the session; 0: none do */

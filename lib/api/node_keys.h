@@ -13,9 +13,9 @@ struct sl_node_key {
     uint16_t id;
     uint8_t used; /* by this node, for what it sends */
     uint8_t reserved;
-    uint32_t member_count; /* that have it, as far as they say */
+    uint32_t member_count; /* members that report having it */
     char suite[24];        /* "AES-128-GCM" */
-    char library[24];      /* that does it here */
+    char library[24];      /* the library that implements the suite here */
 };
 
 /* A member that a rotation waits for. */
@@ -30,7 +30,7 @@ struct sl_node_keys {
     uint32_t member_count; /* neither left nor removed; with this node */
     uint16_t target;       /* id of the key that a rotation leads to; 0: none is under way */
     uint16_t reserved;
-    uint32_t behind_count; /* members that do not have that key, or once all have it, not use it */
+    uint32_t behind_count; /* members that lack that key or, once all have it, do not use it */
     struct sl_node_key_behind behind[SL_NODE_KEYS_BEHIND_MAX]; /* the first of these */
 };
 

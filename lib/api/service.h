@@ -36,13 +36,13 @@ static inline const char *sl_service_name(enum sl_service service)
 }
 
 struct sl_service_command {
-    uint64_t for_ns; /* then it is SERVING again; 0: no end, which MAINTENANCE may not have. At most
-                        SL_MAINTENANCE_NS_MAX */
+    uint64_t for_ns;  /* duration, after which the node is SERVING again; 0: no end, which
+                         MAINTENANCE may not have. At most SL_MAINTENANCE_NS_MAX */
     uint32_t service; /* enum sl_service */
     uint32_t reserved;
 };
 
-/* Announces this node's service. As sl_command_run_fn, with a struct sl_service_command. 0 or an
+/* Announces this node's service. A command (command.h) with a struct sl_service_command. 0 or an
  * error of sl_soft_set(). */
 int sl_service_announce(struct sl_engine *engine, uint64_t now_ns, const void *command,
                         uint32_t bytes);

@@ -40,23 +40,22 @@ struct sl_soft_write {
     char bytes[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
 };
 
-/* Set a key of this node, or delete it. As sl_command_run_fn, with a struct sl_soft_write, which
- * may be cut off after its value. 0; -EINVAL: malformed; -ENOENT: there is no such key to delete;
- * -EPERM: the key is not
- * the user's (service.h, aggregate.h); -EDQUOT: this node has as many keys or bytes as one member
- * may have; -ENOSPC: the table is full; -EMSGSIZE: longer than a frame of this node; -EAGAIN: no
- * room before a grace period ends; -EOPNOTSUPP: this node keeps no soft state; -ESHUTDOWN: leaving
- * or left. */
+/* Set a key of this node, or delete it. Commands (command.h) with a struct sl_soft_write, which may
+ * be cut off after its value. 0; -EINVAL: malformed; -ENOENT: there is no such key to delete;
+ * -EPERM: the key is not the user's (service.h, aggregate.h); -EDQUOT: this node has as many keys
+ * or bytes as one member may have; -ENOSPC: the table is full; -EMSGSIZE: longer than a frame of
+ * this node; -EAGAIN: no room before a grace period ends; -EOPNOTSUPP: this node keeps no soft
+ * state; -ESHUTDOWN: leaving or left. */
 int sl_soft_set(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
 int sl_soft_delete(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
-/* Whether the two would take it from any node: 0, -EINVAL or -EPERM. Pure. */
+/* Checks what the two commands refuse on any node. 0, -EINVAL or -EPERM. Pure. */
 int sl_soft_check(const struct sl_soft_write *write, uint32_t bytes);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 
 /* A copy of one key and its value. */
 struct sl_soft_item {
-    uint64_t id;       /* of the item; grows within a list */
+    uint64_t id;       /* the item's id; grows within a list */
     uint64_t owner_id; /* member */
     uint64_t version;  /* when the owner set it, by its clock: microseconds since 1970 */
     uint64_t left_ns;  /* until the value expires; 0: it does not */
@@ -79,29 +78,29 @@ const struct sl_soft *sl_engine_soft(const struct sl_engine *engine);
  * is no soft state. */
 const struct sl_histogram *sl_engine_state_age(const struct sl_engine *engine);
 
-/* For lib/feed/watch.h. */
+/* Returns what lib/feed/watch.h needs. */
 struct sl_watches *sl_engine_watches(struct sl_engine *engine);
 
 /* Copies the value of an owner's key. now_ns: on the engine's clock. false: there is none. */
 bool sl_soft_get(const struct sl_soft *soft, uint64_t owner_id, const char *key, size_t key_bytes,
                  uint64_t now_ns, struct sl_soft_item *out);
 
-/* The same for a program that reads a key often: its id does not change, and its hash takes a third
- * of the time of a read. key_bytes: 1..SL_KEY_BYTES_MAX. */
+/* Like sl_soft_get(), for a program that reads a key often. The key's id does not change, and
+ * computing it takes a third of the time of a read. key_bytes: 1..SL_KEY_BYTES_MAX. */
 uint64_t sl_soft_id(const struct sl_soft *soft, uint64_t owner_id, const char *key,
                     size_t key_bytes);
 bool sl_soft_get_by_id(const struct sl_soft *soft, uint64_t id, uint64_t now_ns,
                        struct sl_soft_item *out);
 
-/* Records of a member's state and events that found no room at this node, since it knows the
- * member. Each comes again with the next repair, and counts again. */
+/* Counts the records of a member's state and events that found no room at this node, since it
+ * learned of the member. Each comes again with the next repair, and counts again. */
 uint32_t sl_engine_refused(const struct sl_engine *engine, uint64_t owner_id);
 
 /* Which items a list has. All zero: all of them. */
 struct sl_soft_query {
     uint64_t owner_id;    /* 0: any owner */
     uint64_t after_id;    /* only items with a greater id: the last one of the page before */
-    uint8_t prefix_bytes; /* of their keys */
+    uint8_t prefix_bytes; /* only keys that begin with `prefix` */
     char prefix[SL_KEY_BYTES_MAX];
 };
 

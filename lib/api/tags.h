@@ -19,9 +19,10 @@ struct sl_soft;
 #define SL_TAG_PREFIX_BYTES  4
 #define SL_TAG_KEY_BYTES_MAX (SL_KEY_BYTES_MAX - SL_TAG_PREFIX_BYTES)
 
-/* Gives this node the tags of a text, and no others. As sl_command_run_fn. 0; -EINVAL: a line is no
- * tag; or an error of sl_soft_set(). After an error nothing has changed, except that after -EAGAIN
- * a part may have: the same call does the rest. Takes time for each key that this node has. */
+/* Gives this node the tags of a text, and no others. A command (command.h). 0; -EINVAL: a line is
+ * no tag; or an error of sl_soft_set(). After an error nothing has changed, except that after
+ * -EAGAIN a part may have: the same call does the rest. Takes time for each key that this node
+ * has. */
 int sl_tags_replace(struct sl_engine *engine, uint64_t now_ns, const void *text, uint32_t bytes);
 
 /* Writes a member's tags in the order of their keys. Line breaks and zeroes in values become '?'.

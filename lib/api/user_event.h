@@ -3,9 +3,9 @@
 /*
  * User events: a name and some bytes that one member sends and all members report once, as an event
  * of type USER (engine_event.h). Each has a Lamport time: greater than that of every event that its
- * sender had seen (Lamport 1978). Members remember an event for SL_USER_EVENT_KEPT_NS, so one that
- * was out of reach for less gets it afterwards. A member that joins does not report events from
- * before.
+ * sender had seen (Lamport 1978). Members remember an event for SL_USER_EVENT_KEPT_NS, so a member
+ * that was out of reach for a shorter time gets it afterwards. A member that joins does not report
+ * events from before.
  */
 #include <stdint.h>
 
@@ -22,13 +22,14 @@ struct sl_user_event {
     char bytes[SL_NAME_BYTES_MAX + SL_USER_EVENT_BYTES_MAX];
 };
 
-/* As sl_command_run_fn, with a struct sl_user_event, which may be cut off after its payload. 0;
- * -EINVAL: malformed; -EDQUOT: this node has sent as many events lately as one member may; -ENOSPC:
- * all members have; -EMSGSIZE: longer than a frame of this node; -EAGAIN: no room before a grace
- * period ends; -EOPNOTSUPP: this node takes no part in events; -ESHUTDOWN: leaving or left. */
+/* Sends an event. A command (command.h) with a struct sl_user_event, which may be cut off after its
+ * payload. 0; -EINVAL: malformed; -EDQUOT: this node has sent as many events lately as one member
+ * may; -ENOSPC: all members together have reached their limit; -EMSGSIZE: longer than a frame of
+ * this node; -EAGAIN: no room before a grace period ends; -EOPNOTSUPP: this node takes no part in
+ * events; -ESHUTDOWN: leaving or left. */
 int sl_user_event_send(struct sl_engine *engine, uint64_t now_ns, const void *event,
                        uint32_t bytes);
-/* Whether any node would send it: 0 or -EINVAL. Pure. */
+/* Checks that the event is well formed: 0 or -EINVAL. Pure. */
 int sl_user_event_check(const struct sl_user_event *event, uint32_t bytes);
 
 __END_DECLS

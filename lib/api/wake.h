@@ -15,14 +15,14 @@ struct sl_wake {
     void *context;
 };
 
-/* For the thread that will sleep. Inputs published before a call that did not wake are visible
- * afterwards. */
+/* Called by the thread that will sleep. Inputs published before a call that did not wake are
+ * visible afterwards. */
 static inline void sl_wake_arm(struct sl_wake *w)
 {
     __atomic_exchange_n(&w->armed, 1, __ATOMIC_ACQ_REL);
 }
 
-/* For the other thread, after publishing. NULL: no thread sleeps. */
+/* Called by the other thread, after publishing. NULL: no thread sleeps. */
 static inline void sl_wake_call(struct sl_wake *w)
 {
     if (w != NULL && __atomic_exchange_n(&w->armed, 0, __ATOMIC_ACQ_REL) != 0)

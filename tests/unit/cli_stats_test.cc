@@ -113,7 +113,7 @@ TEST_F(Cli, StatsAsTextShowFiguresThatAreNotZeroWithTheirMeaning)
              " 7         0.0  suspicions.raised ",
              "1.50 ms              path.round_trip_ns ",
              " 2.0 %              path.lost_permille ",
-             " 2              health                of this node: 0 well, 7 worst\n",
+             " 2              health                this node's health: 0 best, 7 worst\n",
          })
         EXPECT_NE(out_.find(row), std::string::npos) << row << "\n" << out_;
     EXPECT_EQ(out_.find("suspicions.heard"), std::string::npos) << out_;
