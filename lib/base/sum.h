@@ -111,8 +111,8 @@ static inline uint64_t sl_sum_add(uint64_t sum, uint64_t word)
     return both + carry;
 }
 
-/* The same for bytes that were just written, by words of eight bytes from the first on. There are
- * two sums, because each addition waits for the one before it. */
+/* Like sl_sum(), for bytes that were just written, by words of eight bytes from the first on. There
+ * are two sums, because each addition waits for the one before it. */
 static inline uint64_t sl_sum_fresh(const void *from, uint32_t bytes)
 {
     if (bytes > SL_SUM_FRESH_BYTES)

@@ -12,8 +12,8 @@ __BEGIN_DECLS
 struct sl_timer {
     uint64_t deadline_ns;
     uint32_t place; /* 1 + position in the heap; 0 = not set */
-    uint16_t kind;  /* the owner's: what to do */
-    uint32_t index; /* the owner's: to which item */
+    uint16_t kind;  /* chosen by the owner: what to do */
+    uint32_t index; /* chosen by the owner: which item */
 };
 
 /* The deadline stands beside the timer, because timers are far apart in memory. */
