@@ -11,7 +11,7 @@
 #define NUMBER_AT 4
 #define HASH_AT   8
 
-/* Numbers may skip as many packets as can be lost before the session goes down, times this. */
+/* Numbers may skip this many times the packets that can be lost before the session goes down. */
 #define WINDOW_MULTIPLIERS 3
 
 /* The hash is made over the packet with the key in its place. */

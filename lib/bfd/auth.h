@@ -25,7 +25,7 @@ struct sl_bfd_auth {
 
 /* What a session remembers of packets' numbers. */
 struct sl_bfd_auth_window {
-    uint32_t sent; /* of the last one; at first a random number */
+    uint32_t sent; /* number of the last packet; random at first */
     uint32_t received;
     bool received_known;
 };

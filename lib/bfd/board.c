@@ -79,7 +79,7 @@ static void queue_add(struct queue *q, uint32_t place)
     __atomic_store_n(&q->added, q->added + 1, __ATOMIC_RELEASE);
 }
 
-/* What is written from now on makes the place wait again. */
+/* A later write queues the place again. */
 static bool queue_take(struct queue *q, uint32_t *place)
 {
     if (q->taken == __atomic_load_n(&q->added, __ATOMIC_ACQUIRE))

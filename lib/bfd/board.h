@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Sessions that one thread wants and another one has; neither waits for the other. Each session has
- * a place here: the first thread writes its configuration there, the second one what has become of
- * it. A change that comes before the last one was read replaces that.
+ * Sessions that one thread requests and another thread runs; neither waits for the other. Each
+ * session has a place here: the first thread writes its configuration there, the second one its
+ * status. A change that comes before the last one was read replaces that.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -29,7 +29,7 @@ struct sl_bfd_board *sl_bfd_board_create(struct sl_arena *arena, uint32_t capaci
 
 /* ---- the thread that wants sessions ---- */
 
-/* As sl_bfd_set(), later; the place is chosen here. 0, -EINVAL or -ENOSPC. */
+/* Requests sl_bfd_set() from the other thread; the place is chosen here. 0, -EINVAL or -ENOSPC. */
 int sl_bfd_board_set(struct sl_bfd_board *board, const struct sl_bfd_config *config);
 
 /* Nothing happens if there is no such session. */
@@ -47,18 +47,18 @@ bool sl_bfd_board_next(const struct sl_bfd_board *board, uint32_t place, struct 
 
 /* ---- the thread that has them ---- */
 
-/* Takes the next place whose session is to be another; discriminator 0: there is to be none. false:
+/* Takes the next place whose session is to change; discriminator 0: there is to be none. false:
  * nothing has changed. */
 bool sl_bfd_board_next_wish(struct sl_bfd_board *board, struct sl_bfd_config *out);
 
-/* What has become of a session, at its place. is_news: the other thread hears of it. */
+/* Writes a session's status to its place. is_news: the other thread is notified. */
 void sl_bfd_board_write(struct sl_bfd_board *board, const struct sl_bfd_status *status,
                         uint64_t now_ns, bool is_news);
 
 /* The place has no session any more. */
 void sl_bfd_board_clear(struct sl_bfd_board *board, uint32_t place);
 
-/* Another place has the same session now: it begins with what has become of that. */
+/* Another place has the same session now: it begins with a copy of the report. */
 void sl_bfd_board_copy(struct sl_bfd_board *board, uint32_t from, uint32_t to);
 
 __END_DECLS

@@ -3,7 +3,7 @@
 
 #include "lib/base/bytes.h"
 
-#define BITS_PER_SESSION 32 /* of which it sets two: so 1 in 16 of the others passes */
+#define BITS_PER_SESSION 32 /* a session sets two, so 1 in 16 of other packets passes */
 #define YOUR_AT          8  /* where a packet has the receiver's discriminator */
 
 void sl_bfd_filter_create(struct sl_bfd_filter *f, struct sl_arena *arena, uint32_t sessions)

@@ -2,7 +2,7 @@
 #pragma once
 /*
  * Which packets may be for a session. Threads that receive packets discard the others, so that a
- * flood of them costs a look each, and takes no room on the way to the sessions. A few of the
+ * flood of them costs one look-up each, and takes no room on the way to the sessions. A few of the
  * others pass. A packet that names a session of this node is from somebody who has seen its
  * packets; one that names none may come from anybody who knows a neighbour's address.
  */
@@ -21,13 +21,13 @@ enum sl_bfd_sender {
 };
 
 struct sl_bfd_filter {
-    struct sl_hash_key key; /* constant, as `mask` */
+    struct sl_hash_key key; /* constant, like `mask` */
     uint32_t mask;
     uint64_t *bits;  /* writer: the thread that has the sessions; others load relaxed */
     uint8_t *counts; /* that thread's alone: sessions behind each bit; UINT8_MAX: for ever */
 };
 
-/* Takes memory for so many sessions, which may not be there yet (arena.h). */
+/* Takes memory for `sessions` sessions. The arena may be dry (arena.h). */
 void sl_bfd_filter_create(struct sl_bfd_filter *filter, struct sl_arena *arena, uint32_t sessions);
 
 void sl_bfd_filter_add(struct sl_bfd_filter *filter, const uint8_t remote[16],
@@ -39,8 +39,8 @@ void sl_bfd_filter_remove(struct sl_bfd_filter *filter, const uint8_t remote[16]
 enum sl_bfd_sender sl_bfd_filter_look(const struct sl_bfd_filter *filter, const uint8_t remote[16],
                                       const uint8_t *bytes);
 
-/* The same for an echo packet, of four bytes at least. One of this node's own names its session; a
- * neighbour's has that one's address at an end. */
+/* Like sl_bfd_filter_look(), for an echo packet of at least four bytes. This node's own packets
+ * name their session; a neighbour's have its address as source or destination. */
 enum sl_bfd_sender sl_bfd_filter_look_echo(const struct sl_bfd_filter *filter,
                                            const uint8_t from[16], const uint8_t to[16],
                                            const uint8_t *bytes);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What decides whether a neighbour is up, as routing daemons see it: the sessions of sessions.h in
- * another thread, or what the cluster knows of a member. All calls come from one thread. */
+/* A judge decides whether a neighbour is up, as routing daemons see it: by the sessions of
+ * sessions.h in another thread, or by what the cluster knows of a member. All calls come from one
+ * thread. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -9,8 +10,8 @@
 
 struct sl_bfd_judge {
     void *context;
-    /* As sl_bfd_set(). Also -ENODEV and -EAFNOSUPPORT, of which the judge informs people itself: it
-     * cannot reach such a neighbour. */
+    /* Like sl_bfd_set(). It may also return -ENODEV or -EAFNOSUPPORT if it cannot reach the
+     * neighbour; the judge reports these to people itself. */
     int (*set)(void *context, const struct sl_bfd_config *config);
     /* Nothing happens if there is no such session. */
     void (*remove)(void *context, uint32_t discriminator);

@@ -30,7 +30,7 @@ const char *sl_bfd_diagnostic_name(uint8_t number)
     return number < sizeof(names) / sizeof(names[0]) ? names[number] : "?";
 }
 
-/* Lengths must add up to the byte, although 6.8.6 only bounds them. */
+/* Lengths must match exactly, although 6.8.6 only bounds them. */
 static bool lengths_match(const uint8_t *bytes, uint32_t length_bytes)
 {
     uint32_t own_bytes = bytes[3];

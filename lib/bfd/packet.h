@@ -8,13 +8,13 @@ __BEGIN_DECLS
 
 #define SL_BFD_VERSION          1
 #define SL_BFD_PACKET_BYTES     24 /* without an authentication section */
-#define SL_BFD_AUTH_BYTES_MAX   28 /* of those that this library writes: lib/bfd/auth.h */
+#define SL_BFD_AUTH_BYTES_MAX   28 /* the longest section that auth.h writes */
 #define SL_BFD_PACKET_BYTES_MAX (SL_BFD_PACKET_BYTES + SL_BFD_AUTH_BYTES_MAX)
 
 enum sl_bfd_state {
     SL_BFD_ADMIN_DOWN = 0,
     SL_BFD_DOWN = 1,
-    SL_BFD_INIT = 2, /* hears the other side, which does not hear this one yet */
+    SL_BFD_INIT = 2, /* receives the other side's packets, but not yet the reverse */
     SL_BFD_UP = 3,
 };
 
@@ -22,12 +22,12 @@ enum sl_bfd_state {
 enum sl_bfd_diagnostic {
     SL_BFD_DIAGNOSTIC_NONE = 0,
     SL_BFD_DIAGNOSTIC_EXPIRED = 1,       /* nothing came for a detection time */
-    SL_BFD_DIAGNOSTIC_ECHO_FAILED = 2,   /* the same, of echo packets */
-    SL_BFD_DIAGNOSTIC_NEIGHBOR_DOWN = 3, /* the other side said so */
+    SL_BFD_DIAGNOSTIC_ECHO_FAILED = 2,   /* no echo packet came back for a detection time */
+    SL_BFD_DIAGNOSTIC_NEIGHBOR_DOWN = 3, /* the other side reported that it is down */
     SL_BFD_DIAGNOSTIC_ADMIN_DOWN = 7,
 };
 
-/* As RFC 9127 calls it; "?": another number. */
+/* The diagnostic's name in RFC 9127; "?": another number. */
 const char *sl_bfd_diagnostic_name(uint8_t number);
 
 /* Reasons to discard a packet: each is a counter. */
@@ -40,7 +40,7 @@ enum sl_bfd_drop {
     SL_BFD_DROP_NO_SESSION, /* unknown discriminator or address */
     SL_BFD_DROP_AUTH,       /* missing, unexpected, wrong, or replayed */
     SL_BFD_DROP_ADMIN_DOWN, /* the session is switched off here */
-    SL_BFD_DROP_ECHO_OFF,   /* an echo packet, of which this side wants none */
+    SL_BFD_DROP_ECHO_OFF,   /* an echo packet, though this side allows none */
     SL_BFD_DROP_ECHO_FAST,  /* echo packets come faster than this side allows */
     SL_BFD_DROP_ECHO_OLD,   /* one of this side's that came back late, or twice */
     SL_BFD_DROP_COUNT,
@@ -55,7 +55,7 @@ struct sl_bfd_packet {
     uint8_t state;                    /* enum sl_bfd_state */
     uint8_t diagnostic;               /* enum sl_bfd_diagnostic, or another number up to 31 */
     uint8_t detect_multiplier;        /* never 0 */
-    uint8_t auth_bytes;               /* of the authentication section that follows; 0: none */
+    uint8_t auth_bytes; /* length of the authentication section that follows; 0: none */
     bool poll, final, demand;
     bool control_plane_independent; /* the sender survives a restart of its control plane */
 };

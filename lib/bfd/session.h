@@ -13,12 +13,13 @@ __BEGIN_DECLS
 
 #define SL_BFD_PORT          3784 /* UDP, of a neighbour (RFC 5881, 4) */
 #define SL_BFD_PORT_MULTIHOP 4784 /* over several hops (RFC 5883, 5) */
-#define SL_BFD_PORT_ECHO     3785 /* of packets that the neighbour returns (RFC 5881, 4) */
-#define SL_BFD_TTL_DIRECT    255  /* of a neighbour's packets: no router has touched them */
+#define SL_BFD_PORT_ECHO     3785 /* packets that the neighbour returns (RFC 5881, 4) */
+#define SL_BFD_TTL_DIRECT    255  /* a neighbour's packets have passed no router */
 
 /* Where a session's packets go. Addresses are as in struct sl_endpoint. */
 struct sl_bfd_path {
-    uint8_t local[16]; /* all zeros: any of this host; packets go out from the one that is heard */
+    uint8_t local[16]; /* all zeros: any of this host; packets go out from the address that the
+                          neighbour sends to */
     uint8_t remote[16];
     uint32_t interface; /* index; 0: any */
     bool is_multihop;   /* SL_BFD_PORT_MULTIHOP instead of SL_BFD_PORT */
@@ -35,13 +36,14 @@ struct sl_bfd_config {
     uint32_t discriminator; /* unique on this host, and not 0 */
     uint32_t place;         /* the host's own number, which comes back in struct sl_bfd_status */
     uint32_t min_tx_us;     /* not 0 */
-    uint32_t min_rx_us;     /* 0: the other side is to send nothing periodically */
-    /* Between two echo packets (RFC 5880, 6.4), over one hop only: of this side, 0: none; and of
-     * the other one, 0: none of them is returned. */
+    uint32_t min_rx_us;     /* not 0 */
+    /* Least intervals of echo packets (RFC 5880, 6.4), over one hop only. echo_tx_us: of this
+     * side's; 0: it sends none. min_echo_rx_us: of the other side's; 0: none are returned. */
     uint32_t echo_tx_us, min_echo_rx_us;
-    uint8_t detect_multiplier; /* the other side expects a packet in so many intervals; not 0 */
-    uint8_t min_ttl;           /* of received packets; for a neighbour SL_BFD_TTL_DIRECT */
-    bool is_passive;           /* says nothing before the other side does */
+    uint8_t detect_multiplier; /* intervals without a packet after which the other side times out;
+                                  not 0 */
+    uint8_t min_ttl; /* least TTL of received packets; SL_BFD_TTL_DIRECT for a neighbour */
+    bool is_passive; /* sends nothing before the other side does */
     bool is_admin_down;
     bool control_plane_independent;
     struct sl_bfd_auth auth;
@@ -54,7 +56,7 @@ static inline bool sl_bfd_config_is_valid(const struct sl_bfd_config *config)
            config->detect_multiplier != 0;
 }
 
-/* What the other side said last; all zeros while it is silent. */
+/* The values in the other side's last packet; all zeros while it is silent. */
 struct sl_bfd_remote {
     uint32_t discriminator;
     uint32_t min_tx_us;
@@ -72,7 +74,7 @@ struct sl_bfd_traffic {
 
 struct sl_bfd_status {
     uint32_t discriminator;
-    uint32_t place;     /* as in struct sl_bfd_config */
+    uint32_t place;     /* see struct sl_bfd_config */
     uint8_t state;      /* enum sl_bfd_state */
     uint8_t diagnostic; /* enum sl_bfd_diagnostic: why it changed */
     struct sl_bfd_remote remote;
@@ -93,7 +95,7 @@ struct sl_bfd_turn {
     struct sl_endpoint remote; /* with the port that BFD has there */
     bool is_up;
     uint8_t diagnostic;
-    bool is_off_there;  /* as in struct sl_bfd_status */
+    bool is_off_there;  /* see struct sl_bfd_status */
     uint64_t lasted_ns; /* how long it was down before, or up */
 };
 

@@ -6,11 +6,11 @@
 #include "lib/base/mix.h"
 #include "lib/bfd/sessions_private.h"
 
-#define FIRST_PORT 49152 /* of those that a sender may use (RFC 5881, 4) */
+#define FIRST_PORT 49152 /* lowest source port that a sender may use (RFC 5881, 4) */
 /* Many sessions may begin at once, but their first packets are spread over this time. */
 #define FIRST_NS   250000000u
-/* Before that a session listens for so many intervals, because the other side may still hold it up
- * (sl_bfd_receive()), and would go down if it heard that this side begins anew. */
+/* Before that a session listens for LISTENS intervals, because the other side may still hold it up
+ * (sl_bfd_receive()), and would go down if it received a packet in state Down. */
 #define LISTENS    2
 
 struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t capacity,
@@ -61,7 +61,7 @@ static bool is_on(const struct sl_bfd_path *own, const struct sl_bfd_path *path)
            sl_bfd_is_local(own, path->local);
 }
 
-/* Who names no local address means the session that there is: the neighbour has only one. */
+/* A path without a local address matches the neighbour's only session. */
 static bool is_same(const struct sl_bfd_path *a, const struct sl_bfd_path *b)
 {
     return a->is_multihop == b->is_multihop && a->interface == b->interface &&
@@ -155,7 +155,7 @@ static struct sl_bfd_session *add(struct sl_bfd_sessions *t, const struct sl_bfd
     return s;
 }
 
-/* The map gives out first what it got back last, so the session stays in its place. */
+/* The map reuses the entry freed last, so the session keeps its index. */
 static void renumber(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint32_t discriminator)
 {
     uint32_t place = (uint32_t)(s - t->all);
@@ -190,7 +190,7 @@ static void forget(struct sl_bfd_sessions *t, struct sl_bfd_session *s)
     sl_slot_map_remove(&t->by_discriminator, place);
 }
 
-/* 6.8.16. Returns whether the state is another one. */
+/* 6.8.16. Returns whether the state has changed. */
 static bool set_admin_down(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     bool is_down = s->config.is_admin_down;
@@ -201,7 +201,7 @@ static bool set_admin_down(struct sl_bfd_sessions *t, struct sl_bfd_session *s, 
     return true;
 }
 
-/* Without a word, the other side would take it for a fault, a Detection Time later. */
+/* Without an AdminDown packet, the other side would detect a fault a Detection Time later. */
 void sl_bfd_remove(struct sl_bfd_sessions *t, uint32_t discriminator, uint64_t now_ns)
 {
     struct sl_bfd_session *s = find(t, discriminator);
@@ -229,7 +229,7 @@ static void change(struct sl_bfd_session *s, const struct sl_bfd_config *config)
 {
     const struct sl_bfd_path before = s->config.path;
     s->config = *config;
-    if (sl_bfd_is_local(&config->path, before.local)) /* the same address, or any */
+    if (sl_bfd_is_local(&config->path, before.local)) /* an equal address, or any */
         s->config.path = before;
 }
 

@@ -6,16 +6,16 @@
  * back.
  *
  * The host first hands over the packets that wait, with sl_bfd_receive(), then calls sl_bfd_fire()
- * when the deadline has come: a packet that waits in a queue has not been heard. If the host comes
- * late, this node stood still, and may have lost packets: that time does not count as silence of
- * others.
+ * when the deadline has come: a packet that waits in a queue does not count as received. If the
+ * host comes late, this node stood still, and may have lost packets: that time does not count as
+ * silence of others.
  *
  * A neighbour that asks for demand mode gets it (6.6); this side never asks for it.
  *
  * Echo packets (6.4) are addressed to their own sender, whose neighbour returns them as a router
- * does, without its BFD. This side's decide on a session as soon as one has come back, because a
- * neighbour that allows them may still not forward them. From then on control packets of the other
- * side are needed once a second only (6.8.3).
+ * does, without its BFD. This side's echo packets decide on a session as soon as one has come back,
+ * because a neighbour that allows them may still not forward them. From then on control packets of
+ * the other side are needed once a second only (6.8.3).
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -30,7 +30,7 @@ __BEGIN_DECLS
 #define SL_BFD_SESSIONS_MAX 16384   /* each has a source port of its own (RFC 5881, 4) */
 #define SL_BFD_SLOW_US      1000000 /* least interval of a session that is not up (6.8.3) */
 #define SL_BFD_FIRE_MAX     64      /* timers that one call fires */
-#define SL_BFD_LATE_NS      1000000 /* the host may be so late without having stood still */
+#define SL_BFD_LATE_NS      1000000 /* the host may be this late without a stall being assumed */
 #define SL_BFD_RETRY_NS     1000000
 
 struct sl_bfd_sessions; /* opaque, in the arena */
@@ -44,13 +44,13 @@ struct sl_bfd_host {
     /* Sends a packet with TTL 255 and takes the buffer back. */
     void (*send)(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                  const struct sl_bfd_path *path, uint16_t source_port);
-    /* The same for an echo packet, which goes to the neighbour at `remote` whatever its own address
-     * says. NULL: there are no echo packets. */
+    /* Sends an echo packet, which goes to the neighbour at `remote` whatever its own address says.
+     * NULL: there are no echo packets. */
     void (*send_echo)(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                       const uint8_t remote[16], const struct sl_bfd_echo_head *head);
-    /* The session's state is another one, or the other side has said something new. */
+    /* The session's state has changed, or the other side has sent new values. */
     void (*changed)(void *context, const struct sl_bfd_status *status);
-    /* It came up or went down, if only because it ends here. NULL: not needed. */
+    /* The session came up or went down, also if it is removed here. NULL: not needed. */
     void (*turned)(void *context, const struct sl_bfd_turn *turn);
 };
 
@@ -70,8 +70,8 @@ int sl_bfd_set(struct sl_bfd_sessions *sessions, const struct sl_bfd_config *con
 void sl_bfd_renumber(struct sl_bfd_sessions *sessions, uint32_t discriminator, uint32_t other,
                      uint32_t place, uint64_t now_ns);
 
-/* Switches the session off, of which both sides hear, and forgets it. Nothing happens if there is
- * none. */
+/* Switches the session off, notifies the host and the other side, and forgets it. Nothing happens
+ * if there is none. */
 void sl_bfd_remove(struct sl_bfd_sessions *sessions, uint32_t discriminator, uint64_t now_ns);
 
 /* NULL: there is none. Valid until the next call. */
@@ -84,26 +84,26 @@ uint32_t sl_bfd_find(const struct sl_bfd_sessions *sessions, const struct sl_bfd
 /* path: the packet's addresses, interface and port. ttl: with which it came.
  *
  * If the other side is up under the discriminator of a session that has sent nothing yet, the
- * session is up, too: this host had it before a restart. The other side has heard that within its
- * Detection Time, and will soon say if it hears nothing any more. */
+ * session is up, too: this host had it before a restart. The other side has received that session's
+ * packets within its Detection Time, and will soon report it if they stop. */
 enum sl_bfd_drop sl_bfd_receive(struct sl_bfd_sessions *sessions, const uint8_t *bytes,
                                 uint32_t length_bytes, const struct sl_bfd_path *path, uint8_t ttl,
                                 uint64_t now_ns);
 
-/* The same for what came to SL_BFD_PORT_ECHO: one of this side's own, or one that a neighbour gets
- * back if it is up to SL_BFD_PACKET_BYTES_MAX long. */
+/* Like sl_bfd_receive(), for a packet to SL_BFD_PORT_ECHO: one of this side's own, or a
+ * neighbour's, which is returned if it is at most SL_BFD_PACKET_BYTES_MAX long. */
 enum sl_bfd_drop sl_bfd_receive_echo(struct sl_bfd_sessions *sessions, const uint8_t *bytes,
                                      uint32_t length_bytes, const struct sl_bfd_echo_head *head,
                                      uint64_t now_ns);
 
-/* This node has lost so much time in another way than by late calls, such as a queue that nobody
- * read: it does not count as silence of others. */
+/* Reports a stall of `lost_ns` that had another cause than late calls, such as a queue that nobody
+ * read. That time does not count as silence of others. */
 void sl_bfd_excuse(struct sl_bfd_sessions *sessions, uint64_t lost_ns);
 
-/* The host is there, but has reasons to fire later: then its delay is no pause of this node. */
+/* The host is running but fires later on purpose, so its delay does not count as a stall. */
 void sl_bfd_note_time(struct sl_bfd_sessions *sessions, uint64_t now_ns);
 
-/* Which packets may be for one of them: for the threads that receive packets. Constant address. */
+/* The filter for the threads that receive packets. Its address is constant. */
 const struct sl_bfd_filter *sl_bfd_filter(const struct sl_bfd_sessions *sessions);
 
 /* When sl_bfd_fire() is to be called next; UINT64_MAX: never. */

@@ -3,20 +3,22 @@
 #include "lib/base/bytes.h"
 #include "lib/bfd/sessions_private.h"
 
-/* Ours: the session's discriminator, a number, and a hash of both that nobody else can make. */
+/* This side's packets: the session's discriminator, a number, and a hash of both that nobody else
+ * can make. */
 #define NUMBER_AT  4
 #define TAG_AT     8
 #define ECHO_BYTES 16
 
-/* A router has returned them, or something that changes nothing. */
+/* Echo packets come back through one router, or through a device that leaves the TTL unchanged. */
 #define TTL_BACK_MIN (SL_BFD_TTL_DIRECT - 1)
 
-/* So many of the other side's may come at once, after a delay on the way. */
+/* This many of the other side's echo packets may come at once, after a delay on the path. */
 #define THEIRS_AT_ONCE 8
 
 /* ---- ours ---- */
 
-/* They must go to this host and pass the neighbour, which forwards no link-local addresses. */
+/* Echo packets must go to this host and pass the neighbour, which forwards no link-local
+ * addresses. */
 static uint32_t allowed_us(const struct sl_bfd_sessions *t, const struct sl_bfd_session *s)
 {
     const struct sl_bfd_path path = sl_bfd_path_out(s);
@@ -27,7 +29,7 @@ static uint32_t allowed_us(const struct sl_bfd_sessions *t, const struct sl_bfd_
     return own_us > other_us ? own_us : other_us;
 }
 
-/* Until one has come back, they only ask whether any does. */
+/* Until an echo packet has come back, they are sent slowly, only to find out whether any does. */
 bool sl_bfd_plan_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     uint32_t allowed = allowed_us(t, s), interval = allowed;
@@ -37,7 +39,7 @@ bool sl_bfd_plan_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint6
         interval = SL_BFD_SLOW_US;
     if (interval != s->echo.interval_us) {
         s->echo.interval_us = interval;
-        s->echo.due_ns = now_ns; /* one more between two others is allowed */
+        s->echo.due_ns = now_ns; /* one extra packet is allowed at a change */
         if (interval == 0)
             sl_timer_cancel(&t->timers, &s->echo.timer);
         else
@@ -59,7 +61,7 @@ static void send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t n
     struct sl_buffer buffer;
     if (!t->host.lend(t->host.context, &buffer)) {
         s->echo.due_ns = now_ns + SL_BFD_RETRY_NS;
-        s->echo.heard_ns += SL_BFD_RETRY_NS; /* it is not the neighbour that is silent */
+        s->echo.heard_ns += SL_BFD_RETRY_NS; /* the neighbour is not to blame for this gap */
         return;
     }
     s->echo.due_ns = now_ns + sl_bfd_jittered_ns(t, s->echo.interval_us);
@@ -71,7 +73,8 @@ static void send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t n
     t->host.send_echo(t->host.context, &buffer, ECHO_BYTES, path.remote, &head);
 }
 
-/* When too many are missing; UINT64_MAX: that would mean nothing. */
+/* The time at which too many echo packets are missing; UINT64_MAX: they do not decide on the
+ * session. */
 static uint64_t silent_ns(const struct sl_bfd_sessions *t, const struct sl_bfd_session *s)
 {
     const struct sl_bfd_echo *e = &s->echo;
@@ -124,7 +127,7 @@ static enum sl_bfd_drop take_own(struct sl_bfd_sessions *t, struct sl_bfd_sessio
 
 /* ---- the other side's ---- */
 
-/* They may come a quarter faster than this side says (6.8.9). */
+/* The other side's packets may come a quarter faster than this side allows (6.8.9). */
 static bool has_share(struct sl_bfd_session *s, uint64_t now_ns)
 {
     uint64_t each_ns = 750ull * s->config.min_echo_rx_us, *used_ns = &s->echo.theirs_ns;
@@ -136,8 +139,8 @@ static bool has_share(struct sl_bfd_session *s, uint64_t now_ns)
     return true;
 }
 
-/* Most are addressed to their sender, and go on to it. Those of FRR over IPv6 are addressed to this
- * host, which is to answer. */
+/* Most echo packets are addressed to their sender, and go on to it. Those of FRR over IPv6 are
+ * addressed to this host, which is to answer. */
 static struct sl_bfd_session *find_sender(const struct sl_bfd_sessions *t,
                                           struct sl_bfd_echo_head *head)
 {
@@ -171,7 +174,7 @@ static enum sl_bfd_drop give_back(struct sl_bfd_sessions *t, const uint8_t *byte
         return SL_BFD_DROP_ECHO_FAST;
     if (!t->host.lend(t->host.context, &buffer))
         return SL_BFD_TAKEN; /* the host has counted that */
-    head.ttl--;              /* by which FRR knows those that come back */
+    head.ttl--;              /* FRR recognises returned packets by their TTL */
     memcpy(buffer.bytes, bytes, length_bytes);
     t->host.send_echo(t->host.context, &buffer, length_bytes, s->config.path.remote, &head);
     return SL_BFD_TAKEN;

@@ -2,7 +2,7 @@
 /* What happens when time passes. */
 #include "lib/bfd/sessions_private.h"
 
-/* What has passed since the last call and since the next timer was due is a pause. */
+/* The time since both the last call and the next timer's deadline counts as a stall. */
 void sl_bfd_note_time(struct sl_bfd_sessions *t, uint64_t now_ns)
 {
     uint64_t due_ns = sl_timers_next_ns(&t->timers);
@@ -17,7 +17,8 @@ void sl_bfd_excuse(struct sl_bfd_sessions *t, uint64_t lost_ns)
     t->stood_still_ns += lost_ns;
 }
 
-/* 6.8.4. A forgotten side gets packets at this one's own rate again (6.8.18). */
+/* 6.8.4. Once the other side is forgotten, packets go out at this side's own rate again
+ * (6.8.18). */
 static void check_silence(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     uint64_t end_ns = s->heard_ns + s->detection_ns + t->stood_still_ns - s->stood_still_ns;

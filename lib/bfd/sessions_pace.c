@@ -9,7 +9,7 @@ static uint32_t greater(uint32_t a, uint32_t b)
 
 /* ---- Poll Sequences (6.5) ---- */
 
-/* As long as the other side is unknown, nobody could answer. */
+/* While the other side is unknown, nobody could answer a Poll. */
 static void poll_begin(struct sl_bfd_session *s)
 {
     if (s->status.remote.discriminator == 0)

@@ -22,10 +22,10 @@ struct sl_bfd_poll {
 struct sl_bfd_echo {
     uint32_t interval_us;    /* between two of ours, before jitter; 0: none are due */
     uint32_t sent, heard;    /* number of the last one; of the last one that came back */
-    uint64_t due_ns;         /* when the next one is */
+    uint64_t due_ns;         /* when the next one is due */
     uint64_t heard_ns;       /* when one came back last */
     uint64_t stood_still_ns; /* the table's, at heard_ns */
-    uint64_t theirs_ns;      /* until then the other side has used what it may send */
+    uint64_t theirs_ns;      /* the other side has used up its rate until then */
     struct sl_timer timer;
 };
 
@@ -34,9 +34,9 @@ struct sl_bfd_session {
     struct sl_bfd_config config;
     uint8_t remote_state;        /* enum sl_bfd_state */
     uint8_t heard_at[16];        /* the address to which the other side sends; zeros: not known */
-    uint32_t desired_min_tx_us;  /* bfd.DesiredMinTxInterval, as we say it */
-    uint32_t required_min_rx_us; /* bfd.RequiredMinRxInterval, as we say it */
-    uint32_t tx_us, rx_us;       /* the same as they apply: some changes wait for a Final */
+    uint32_t desired_min_tx_us;  /* bfd.DesiredMinTxInterval, as sent in packets */
+    uint32_t required_min_rx_us; /* bfd.RequiredMinRxInterval, as sent in packets */
+    uint32_t tx_us, rx_us;       /* the two intervals in force: some changes wait for a Final */
     uint32_t interval_us;        /* between two of our packets, before jitter; 0: none are due */
     uint64_t turned_ns;          /* when it came up or went down last, or began */
     uint64_t sent_ns;            /* the last packet that was no answer */
@@ -85,8 +85,8 @@ struct sl_bfd_session *sl_bfd_find_path(const struct sl_bfd_sessions *t,
 struct sl_bfd_session *sl_bfd_find_neighbour(const struct sl_bfd_sessions *t,
                                              const uint8_t remote[16]);
 
-/* Moves to a state, with the intervals that belong to it, and says so to the host. The caller sends
- * a packet. */
+/* Moves to a state, with the intervals that belong to it, and notifies the host. The caller sends a
+ * packet. */
 void sl_bfd_enter(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_bfd_state state,
                   enum sl_bfd_diagnostic diagnostic, uint64_t now_ns);
 

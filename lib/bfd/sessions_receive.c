@@ -19,9 +19,9 @@ static struct sl_bfd_session *select(const struct sl_bfd_sessions *t,
     return is_ours ? &t->all[place] : NULL;
 }
 
-/* Over several hops anybody can send in a neighbour's name (RFC 5883, 6). Who knows our
- * discriminator has seen our packets. A neighbour that restarted is silent for a Detection Time,
- * then it is heard. */
+/* Over several hops anybody can send in a neighbour's name (RFC 5883, 6). A sender that knows our
+ * discriminator has seen our packets. A neighbour that restarted is ignored for a Detection Time,
+ * then accepted. */
 static bool is_blind(const struct sl_bfd_session *s, const struct sl_bfd_packet *packet)
 {
     return s->config.path.is_multihop && s->status.state == SL_BFD_UP &&
@@ -48,7 +48,7 @@ static void resume(struct sl_bfd_session *s, const struct sl_bfd_packet *packet)
         s->status.state = SL_BFD_INIT;
 }
 
-/* Returns whether the other side says something new of itself. Its state alone is no news. */
+/* Returns whether the other side has sent new values. Its state alone is no news. */
 static bool learn(struct sl_bfd_session *s, const struct sl_bfd_packet *packet)
 {
     const struct sl_bfd_remote remote = {
@@ -70,7 +70,7 @@ static bool learn(struct sl_bfd_session *s, const struct sl_bfd_packet *packet)
     return is_new;
 }
 
-/* The state machine (6.2). Returns whether the state is another one. */
+/* The state machine (6.2). Returns whether the state has changed. */
 static bool advance(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     uint8_t own = s->status.state, other = s->remote_state;
