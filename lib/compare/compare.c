@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-/* Buckets with at most so many items on average are listed as ITEMS: 4 hashes instead of the 16
-   of a finer level. */
+/* Buckets with at most this many items on average are listed as ITEMS: 4 hashes instead of the 16
+ * of a finer level. */
 #define ITEMS_LISTED 4
 #define FINER_BITS   4
 

@@ -23,18 +23,18 @@ __BEGIN_DECLS
 
 /* Items that one turn may hash: about 25 us; less for a stranger. */
 #define SL_COMPARE_WORK          1024
-/* For other state than members, whose stores are larger: most of it goes to sums, which are charged
-   for twice the items that they read on average. */
+/* The limit for other state, whose stores are larger. Most of it goes to sums, which are charged
+ * for twice the items that they read on average. */
 #define SL_COMPARE_WORK_STATE    2048
 #define SL_COMPARE_WORK_STRANGER 256
 
 struct sl_compare {
-    /* the caller's */
+    /* set by the caller */
     const struct sl_store *store;
     uint64_t self_id;
     uint64_t salt;
     uint64_t first_id, last_id; /* ITEMS and WANT concern ids in here only */
-    uint32_t live_count;        /* of the larger of the two stores */
+    uint32_t live_count;        /* live items in the larger of the two stores */
     uint32_t work;              /* items that may still be hashed */
     uint32_t skip;              /* records that an earlier frame of this turn carried */
     uint8_t *out;
@@ -42,7 +42,7 @@ struct sl_compare {
 
     /* results */
     uint32_t length_bytes; /* written to out */
-    uint32_t asks_bytes;   /* of these, in records that expect an answer */
+    uint32_t asks_bytes;   /* the part of them in records that expect an answer */
     uint32_t written;      /* items' records written */
     bool left_out;         /* something found no room */
     uint64_t covered_id;   /* ITEMS were compared up to here: last_id, or less if out of room */
@@ -51,8 +51,8 @@ struct sl_compare {
 /* Answers all comparison records among these. Other records are skipped. */
 void sl_compare_turn(struct sl_compare *c, const uint8_t *records, uint32_t bytes);
 
-/* The same for other state than members: records of SL_RECORD_BUCKETS (WIRE.md, "Comparison of
-   state"). Sets live_count. */
+/* Like sl_compare_turn(), for other state: records of SL_RECORD_BUCKETS (WIRE.md, "Comparison of
+ * state"). Sets live_count. */
 void sl_compare_buckets_turn(struct sl_compare *c, const uint8_t *records, uint32_t bytes);
 /* Begins the comparison of first_id..last_id, with buckets of this depth or, if a large share of
    the items differs, with lists of all. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Comparison of stores with a great many small items. Everything goes in the order of ids, and a
- * turn that has no room left says how far it came: so nothing is left out, however much differs.
+ * turn that has no room left says how far it came. So nothing is left out, however much differs.
  * Items are listed with their words. So only the newer one of two records is sent.
  */
 #include "lib/compare/compare_private.h"
@@ -10,11 +10,11 @@
 
 #include "lib/wire/buckets.h"
 
-/* Buckets with at most so many items on average are listed; others are summed in finer parts. */
+/* Buckets with at most this many items on average are listed; others are summed in finer parts. */
 #define LISTED_MEAN       3
-/* The same where many items differ. */
+/* That limit where many items differ. */
 #define LISTED_MEAN_DENSE 12
-/* A bucket with more is summed all the same. */
+/* A bucket with more items than this is always summed. */
 #define LISTED_MOST       32
 #define FINER_BITS        4
 
@@ -41,7 +41,7 @@ static bool stop(struct turn *t, uint64_t id)
     return false;
 }
 
-/* What others may know of an item's word. */
+/* An item's word without the bits that are local to this node. */
 static uint64_t word_of(const struct turn *t, const struct sl_item *item)
 {
     return item->word & ~t->c->store->config.kind->local_bits;
@@ -88,7 +88,7 @@ static bool add_sums(struct turn *t, struct sl_bucket *bucket)
     return at != NULL;
 }
 
-/* Says what this store has in a bucket. false: no room. */
+/* Writes what this store has in a bucket. false: no room. */
 static bool describe(struct turn *t, uint32_t depth, uint32_t number)
 {
     uint8_t items[LISTED_MOST * SL_BUCKET_ITEM_BYTES];
@@ -129,7 +129,7 @@ static bool answer_sums(struct turn *t, const struct sl_bucket *b)
     return true;
 }
 
-/* Writes an item's record, and keeps so many bytes free. One that fits no frame is passed over. */
+/* Writes an item's record, and keeps kept_bytes free. A record that fits no frame is skipped. */
 static bool write_record(struct turn *t, const struct sl_item *item, uint32_t kept_bytes)
 {
     struct sl_compare *c = t->c;

@@ -12,7 +12,7 @@ bool sl_lacking_find(const struct sl_store *store, struct sl_note note, struct s
     return count > 0;
 }
 
-/* Revisions of facts lie hours or years apart, so each other one may be later. */
+/* Revisions of facts lie hours or years apart, so any different one may be later. */
 static bool may_be_later(const struct sl_notes *notes, uint32_t i, uint64_t word)
 {
     int16_t ahead = sl_note_ahead(notes->all[i], word);

@@ -9,11 +9,11 @@
 
 __BEGIN_DECLS
 
-/* Finds the item that a note names; false: there is none. Two items with one upper half of the id
- * are rare, and a comparison finds what is missed. */
+/* Finds the item that a note names; false: there is none. Two items whose ids have the same upper
+ * half are rare, and a comparison finds what is missed. */
 bool sl_lacking_find(const struct sl_store *store, struct sl_note note, struct sl_table_item *out);
 
-/* Keeps of these notes those of items that the store lacks, or holds in an earlier version. */
+/* Keeps only the notes of items that the store lacks, or holds in an earlier version. */
 void sl_lacking_filter(const struct sl_store *store, struct sl_notes *notes);
 
 __END_DECLS
