@@ -8,9 +8,9 @@ enum traffic {
     MEMBERS,      /* requests that make views of the members equal */
     STATE,        /* requests that make all other state equal */
     SOFT,         /* rounds of soft state and users' events */
-    SOFT_ANSWERS, /* items of these that another node lacks */
+    SOFT_ANSWERS, /* such items that another node lacks */
     HARD,         /* rounds of hard facts */
-    SAMPLES,      /* for aggregates, which can wait */
+    SAMPLES,      /* samples for aggregates, which can wait */
     PINGS,
     HELPERS, /* requests to probe a member from elsewhere */
 };
@@ -24,17 +24,17 @@ enum traffic {
 static const struct rule {
     uint8_t share;       /* most that this kind sends; 0: only `load` limits it */
     uint8_t load;        /* it stops while all traffic, sent and received, is above this */
-    uint8_t always;      /* that much of its share it sends under any load */
+    uint8_t always;      /* part of its share that it sends under any load */
     bool displaces_soft; /* soft state's share does not count towards `load` */
     uint8_t rounds;      /* one gossip round may send the share of this many rounds */
 } rules[] = {
-    /* News and repairs of members must not wait for soft state, and a refutation for nothing that
-       others send: they would take its member for dead. */
+    /* News and repairs of members must not wait for soft state. A refutation must not wait for any
+     * traffic of others, or they would declare its member dead. */
     [RUMOURS] = {.share = 4, .load = 8, .always = 2, .displaces_soft = true, .rounds = 1},
     [MEMBERS] = {.load = 8, .displaces_soft = true},
     [STATE] = {.load = 8},
-    /* Changes of state come in bursts, and the latest go first: one that finds no room in its round
-       may wait for long. */
+    /* Changes of state come in bursts, and the latest go first: a change that finds no room in its
+     * round may wait a long time. */
     [SOFT] = {.share = 4, .load = 9, .rounds = 2},
     [SOFT_ANSWERS] = {.load = 9},
     /* Hard facts are few, and are sent also while soft state has used all that it may. */
@@ -73,7 +73,7 @@ void sl_budget_publish(struct sl_engine *e)
 
 /* Bytes that this kind may take before all traffic reaches its load. Strangers' traffic counts only
  * up to their share, so a flood of it cannot use up the cap. All members send soft state alike, so
- * as much comes in as goes out. */
+ * about as many bytes come in as go out. */
 static uint64_t room_under(struct sl_engine *e, enum traffic kind, uint64_t cap)
 {
     uint64_t limit = sixteenths(cap, rules[kind].load), most = sl_budget_cap(e) / SL_SERVED_SHARE;
@@ -117,7 +117,7 @@ void sl_budget_answered(struct sl_engine *e, const struct sl_input *input)
 
 /* Bytes that a gossip round of this kind may take, in all copies together; `used`: by earlier
  * rounds in the last second. Shares are of the usual cap, even for a joiner, because the receivers
- * have the usual one. A round may always carry any claim, and least_bytes. */
+ * have the usual cap. A round always has room for any claim, and for least_bytes. */
 static uint32_t round_of(struct sl_engine *e, enum traffic kind, uint64_t used,
                          uint64_t least_bytes)
 {

@@ -15,7 +15,7 @@ uint32_t sl_budget_cap(const struct sl_engine *e);
 void sl_budget_publish(struct sl_engine *e);
 /* May a sync request be sent now, if the whole exchange takes this many bytes? */
 bool sl_engine_has_room(struct sl_engine *e, uint64_t bytes);
-/* The same for a request about other state than members, which takes no room from these. */
+/* May a request for state other than members be sent now? It takes no room from members. */
 bool sl_budget_state(struct sl_engine *e, uint64_t bytes);
 /* Counts a frame that answers this node's request, even from a stranger. */
 void sl_budget_answered(struct sl_engine *e, const struct sl_input *input);
@@ -23,9 +23,9 @@ void sl_budget_answered(struct sl_engine *e, const struct sl_input *input);
 uint32_t sl_budget_rumours(struct sl_engine *e, bool refutes);
 /* Bytes that a round of soft state may take now, in all copies together. */
 uint32_t sl_budget_soft(struct sl_engine *e);
-/* The same for hard facts, which must not wait for soft state. */
+/* Bytes that a round of hard facts may take now. They must not wait for soft state. */
 uint32_t sl_budget_hard(struct sl_engine *e);
-/* May this node send items that another lacks? Nobody else may offer them again. */
+/* May this node send items that another node lacks? They might not be offered again. */
 bool sl_budget_soft_answer(struct sl_engine *e);
 /* A frame of a comparison of members' state was sent. */
 void sl_budget_repair_sent(struct sl_engine *e, uint64_t bytes);

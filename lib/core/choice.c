@@ -13,9 +13,9 @@
 /* If few members are outside of two zones, all nodes would choose these few. With this many draws,
  * each of them gets at most this many times its share. */
 #define DRAWS_FOR_FEW 8
-/* Few: less than one in so many. */
+/* Members are few if they are less than 1/FEW_SHARE of all. */
 #define FEW_SHARE     8
-/* One in so many picks may be a member of a silent zone. */
+/* One pick in SILENT_SHARE may be a member of a silent zone. */
 #define SILENT_SHARE  8
 
 struct wish {
@@ -182,9 +182,9 @@ static uint32_t choose_helpers(struct sl_engine *e, uint32_t target, uint32_t *o
     const struct wish inside = {its, ANY_ZONE, ANY_ZONE};
     const struct wish third = {ANY_ZONE, own, its};
     const struct wish near = {own, ANY_ZONE, ANY_ZONE};
-    /* Of five helpers, two are in the target's zone (their receipts prove that it is alive), two in
-     * a third zone (they may have a way around a cut), and one in this node's zone (its receipt is
-     * evidence of this node's health). */
+    /* With five helpers, two are in the target's zone (their receipts prove that it is alive), two
+     * in a third zone (they may have a way around a cut), and one in this node's zone (its receipt
+     * is evidence of this node's health). */
     uint32_t share = count / 2;
     uint32_t picked = 0;
     for (uint32_t i = 0; i < share && its != SL_ZONE_NONE; i++)

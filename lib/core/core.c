@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* A revoked node that missed that it is allowed again learns it by comparing facts, for which it
- * must know that the other's address is right. Whoever still denies it drops these frames. */
+ * must prove the peer's address by a PING. Nodes that still deny it drop these frames. */
 static bool may_send(const struct sl_engine *e, enum sl_frame_type type)
 {
     return !sl_engine_is_mute(e) || type == SL_FRAME_STATE_REQUEST || type == SL_FRAME_PING;

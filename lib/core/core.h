@@ -36,7 +36,7 @@ __BEGIN_DECLS
  * may load the fields relaxed. */
 struct sl_proof {
     uint64_t at_ns;    /* on the engine's clock; 0: there was none */
-    uint64_t told_ns;  /* the same of the latest that all members were told of */
+    uint64_t told_ns;  /* time of the latest proof that was spread to all members */
     uint64_t revision; /* greatest in the store */
 };
 
@@ -66,23 +66,24 @@ struct sl_engine {
     const struct sl_store
         *stores[SL_STORE_KINDS];      /* the view's, then of items that belong to members
                                          (lib/owned/); NULL: none of this kind */
-    uint32_t learned[SL_STORE_KINDS]; /* changes of each by syncs, ever; its merge counts them */
-    uint32_t
-        refused[SL_STORE_KINDS]; /* records that its merge refused since the last row of syncs */
-    uint8_t *services; /* by member slot, as lib/soft/services.h says; NULL: no soft state. Load
-                          relaxed */
-    struct sl_timer service_timer;    /* of maintenance that has ended */
-    struct sl_watches watches;        /* of soft state */
+    uint32_t learned[SL_STORE_KINDS]; /* per store: changes by syncs since the start; its merge
+                                         counts them */
+    uint32_t refused[SL_STORE_KINDS]; /* per store: records refused since the last row of sync
+                                         sessions */
+    uint8_t
+        *services; /* by member slot, see lib/soft/services.h; NULL: no soft state. Load relaxed */
+    struct sl_timer service_timer;    /* fires when a maintenance ends */
+    struct sl_watches watches;        /* subscribers of soft state */
     struct sl_interests *interests;   /* lib/soft/interest.h; NULL: no soft state */
-    struct sl_aggregates *aggregates; /* lib/aggregate/; the same */
+    struct sl_aggregates *aggregates; /* lib/aggregate/; NULL: no soft state */
     struct sl_proof proof;            /* lib/soft/proofs.h */
     struct sl_facts *facts;           /* lib/facts/; NULL: this node knows no authority */
     struct sl_near *near;             /* lib/near/; NULL: no fast neighbours */
-    bool is_revoked;                  /* this node is, so it listens, and asks only for facts */
-    bool is_drained;                  /* it announced DRAINING because its facts were too old */
-    uint64_t wall_us;                 /* microseconds since 1970 when the engine's clock was 0 */
-    bool has_changed;                 /* `generation` is to rise */
-    uint64_t generation;              /* sl_engine_generation(); others load it */
+    bool is_revoked;     /* this node is revoked, so it only receives, and asks for facts */
+    bool is_drained;     /* it announced DRAINING because its facts were too old */
+    uint64_t wall_us;    /* microseconds since 1970 when the engine's clock was 0 */
+    bool has_changed;    /* `generation` is to rise */
+    uint64_t generation; /* sl_engine_generation(); others load it */
     struct sl_fast fast;
 
     struct sl_timers timers;
@@ -92,9 +93,9 @@ struct sl_engine {
     struct sl_path path[SL_ZONES_MAX]; /* to each zone, by its index */
     struct sl_responders responders;
     struct sl_silent_addresses silent;
-    struct sl_timer join_timer;    /* asks the seeds */
-    uint64_t resumed_ns, stood_ns; /* when this node last went on after it stood still, and for how
-                                      long it had */
+    struct sl_timer join_timer; /* asks the seeds */
+    uint64_t resumed_ns,
+        stood_ns;       /* when this node last resumed after a stall, and how long that stall was */
     uint64_t proven_ns; /* from then on, all members have probed this node and proven its address */
 
     struct sl_meter meter;          /* all sent and received, workers' traffic included */
@@ -125,19 +126,19 @@ static inline uint32_t sl_next_number(struct sl_prng *numbers, uint32_t entries,
 /* Adds one to a statistic, which other threads may load. */
 #define SL_STAT(engine, name) sl_count(&(engine)->stats.name, 1)
 
-/* Another member may be up now, or one less, or at another address or with another tag. */
+/* Notes that a member may have gone up or down, or has another address or tag. */
 static inline void sl_engine_note_change(struct sl_engine *e)
 {
     e->has_changed = true;
 }
 
 /* Lends a buffer and writes the header of a frame. *length_bytes: where its records begin. false:
- * no buffer, or this node is revoked and the frame serves others than itself. */
+ * no buffer, or this node is revoked and may not send this type. */
 bool sl_engine_begin(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
                      struct sl_buffer *buffer, uint32_t *length_bytes);
 void sl_engine_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                     enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count);
-/* Sends a frame to one member. to_id: as struct sl_host has it. */
+/* Sends a frame to one member. to_id: see struct sl_host. */
 void sl_engine_send_for(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                         enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id);
 void sl_engine_drop(struct sl_engine *e, enum sl_drop reason);
@@ -159,8 +160,8 @@ static inline uint64_t sl_engine_wall_us(const struct sl_engine *e)
 {
     return e->wall_us + e->now_ns / 1000;
 }
-/* A revoked node asks only for facts. Only while it joins, it asks as others do: it may have missed
- * that it is allowed again, and knows nobody whom it could ask for facts. */
+/* A revoked node asks only for facts. While it joins, it asks like any node: it may have missed
+ * that it is allowed again, and knows no member to ask for facts. */
 static inline bool sl_engine_is_mute(const struct sl_engine *e)
 {
     return e->is_revoked && e->phase != SL_PHASE_JOINING;

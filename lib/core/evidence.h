@@ -18,7 +18,7 @@ struct sl_evidence {
     bool is_certified; /* an authority has named all members that sign, so none is invented */
     bool is_of_two_zones;  /* a death needs witnesses of two zones, if two are in reach */
     uint8_t witnesses;     /* distinct accusers that a death needs; 0: one is enough */
-    uint8_t accusers_kept; /* of one suspicion */
+    uint8_t accusers_kept; /* per suspicion */
 };
 
 /* credentials: NULL if members do not sign. takes_unsigned: while the cluster changes to signed

@@ -23,7 +23,7 @@ struct sl_health {
      * it, or it stood still. Falls with every answered probe, as the score does. */
     uint32_t contradicted;
     uint32_t silence;    /* share of recent probes without an answer, in 1/65536 */
-    bool had_mass_death; /* that share was above 1/4 and has not yet fallen below 1/64 */
+    bool had_mass_death; /* `silence` was above 1/4 and has not yet fallen below 1/64 */
 };
 
 /* Adds to the score, within 0..SL_HEALTH_MAX. */
@@ -41,8 +41,8 @@ void sl_health_note_probe(struct sl_health *health, bool answered);
 /* More than a quarter of the members is silent, and nothing contradicts this node. */
 bool sl_health_is_mass_death(const struct sl_health *health);
 
-/* The same, or it ended less than about twenty answers ago, so that some members may not know of
- * all deaths yet. */
+/* A mass death is under way, or ended less than about twenty answers ago, so that some members may
+ * not know of all deaths yet. */
 bool sl_health_had_mass_death(const struct sl_health *health);
 
 /* A random choice: true with the probability that a member is silent, if more than a quarter is. */

@@ -54,7 +54,7 @@ uint32_t sl_path_least_bytes(const struct sl_engine *e)
     return e->fast.path_bytes_least;
 }
 
-/* What is much shorter says nothing about the longest frames. */
+/* A much shorter frame says nothing about the longest frames. */
 void sl_path_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 {
     struct sl_path *path = &e->path[zone];

@@ -4,10 +4,10 @@
  * The longest frame that the path to each zone carries, because a path may drop longer ones
  * silently. If long exchanges with a zone fail and short ones succeed, this node sends only short
  * frames to that zone, and requests only short ones from it. Each sign that long frames are lost
- * makes the next PING to that zone as long as they may be. While the zone gets short frames, a
- * padded PING from time to time tests a length halfway between the longest that passed and the
- * shortest that did not (after RFC 8899). A frame for several zones fits all of their paths. One
- * thread.
+ * makes the next PING to that zone as long as the longest allowed frame. While the zone gets short
+ * frames, a padded PING from time to time tests a length halfway between the longest that passed
+ * and the shortest that did not (after RFC 8899). A frame for several zones fits all of their
+ * paths. One thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -35,7 +35,7 @@ uint32_t sl_path_least_bytes(const struct sl_engine *e);
 void sl_path_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes);
 /* A long exchange got no answer, but a short one that replaced it did. */
 void sl_path_long_lost(struct sl_engine *e, uint32_t zone);
-/* That may have happened, or something else: the next PING will show it. */
+/* Long frames may be lost on this path; the next PING tests it. */
 void sl_path_doubt(struct sl_engine *e, uint32_t zone);
 /* Length of a PING that tests whether longer frames pass; 0: no test is due. */
 uint32_t sl_path_test_bytes(struct sl_engine *e, uint32_t zone);

@@ -44,10 +44,10 @@ static inline void sl_peers_prefetch(const struct sl_peers *peers, uint32_t slot
 }
 
 void sl_peers_create(struct sl_peers *peers, struct sl_arena *arena, uint32_t max_members);
-/* For set-up: takes the state of another one, whose arrays were copied before. */
+/* Set-up: takes the state of `from`, whose arrays were copied before. */
 void sl_peers_adopt(struct sl_peers *peers, const struct sl_peers *from);
-/* Adds it at a random place, perhaps among those already probed in this pass. No effect if it is
- * there already. */
+/* Adds a peer at a random place, perhaps among those already probed in this pass. No effect if it
+ * is there already. */
 void sl_peers_add(struct sl_peers *peers, uint32_t slot, struct sl_prng *prng);
 void sl_peers_remove(struct sl_peers *peers, uint32_t slot); /* no effect if not there */
 

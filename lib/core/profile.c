@@ -24,7 +24,7 @@ static void load_common(struct sl_config *c)
     c->fresh_ns = 5 * S;
     c->stale_ns = 60 * S;
     c->grace_ns = 300 * S;
-    c->max_keys = 32768; /* two of each member, or a few busy members' */
+    c->max_keys = 32768; /* two per member, or many for a few busy members */
     c->max_member_keys = 16384;
     c->state_bytes = 4 << 20;
     c->member_state_bytes = 2 << 20;
@@ -36,7 +36,8 @@ static void load_common(struct sl_config *c)
     c->gossip_fanout = 3;
     c->gossip_near_percent = 50;
     c->gossip_idle_interval_ns = 1 * S;
-    /* Half of memberlist's, because the share of e^-sends that pushing misses pulls the rumour. */
+    /* Half of memberlist's, because the members that pushing misses (a share of e^-sends) pull the
+     * rumour. */
     c->transmit_multiplier = 2;
     c->join_grace_ns = 60 * S;
     c->byte_cap_seed = 5000000; /* three seeds serve 2,000 joiners in a few seconds */
@@ -137,7 +138,7 @@ int sl_profile_load(struct sl_config *c, const char *profile)
 enum unit { COUNT, TIME };
 
 struct bound {
-    const char *key; /* as in [protocol] of a configuration file */
+    const char *key; /* its name in [protocol] of a configuration file */
     uint64_t value, least, most;
     enum unit unit;
     const char *why; /* reason of a bound that depends on other settings; else NULL */
@@ -226,8 +227,8 @@ static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
 {
     const uint64_t day = 86400 * S;
     const uint64_t longest_cut_ns = c->zone_patience_ns + c->suspicion_max_ns;
-    static const char outlives[] = "at least zone_patience + suspicion_max, so that the notice of "
-                                   "who died or left outlives the longest cut";
+    static const char outlives[] = "at least zone_patience + suspicion_max, so that dead and left "
+                                   "members are kept beyond the longest cut";
     const struct bound bounds[] = {
         {"probe_period", c->probe_period_ns, 1 * MS, day, TIME, NULL},
         {"probe_try_interval", c->probe_try_interval_ns, MS / 10, day, TIME, NULL},
@@ -262,7 +263,7 @@ static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
 /* Above a quarter of the cap answers are counted one by one, and above half of it gossip waits. */
 #define NEAR_CAP_SHARE 4
 
-/* The port chooses a worker by addresses and ports, so all neighbours may come to one. */
+/* The port chooses a worker by addresses and ports, so all neighbours may arrive at one worker. */
 static uint32_t near_share(const struct sl_near_config *near)
 {
     return near->lanes * 2 > NEAR_CAP_SHARE ? near->lanes * 2 : NEAR_CAP_SHARE;

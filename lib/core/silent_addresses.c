@@ -8,7 +8,7 @@
     1000000000ull /* between the first two probes; then four times as long, and so on */
 #define GROWTH_MAX 2
 
-/* Two addresses may share a place. Then each begins anew when it has its turn. */
+/* Two addresses may share a place. Then each replaces the other's entry. */
 static struct sl_silent_address *find(struct sl_silent_addresses *s, const struct sl_endpoint *at)
 {
     const uint64_t ip_hash = sl_mix(sl_be64_load(at->ip), sl_be64_load(at->ip + 8));

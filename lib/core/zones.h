@@ -18,7 +18,7 @@ __BEGIN_DECLS
 #define SL_ZONE_WITNESSES 8  /* members remembered of a zone: enough to probe two sets of three */
 
 struct sl_zone {
-    uint64_t id;                           /* of its name, by the cluster's hash */
+    uint64_t id;                           /* the cluster's hash of its name */
     uint32_t live_count;                   /* members in it that are ALIVE or SUSPECT here */
     uint32_t next_witness;                 /* the place before it is the latest */
     uint32_t witnesses[SL_ZONE_WITNESSES]; /* slots of live members, the latest that answered if any
@@ -35,13 +35,13 @@ struct sl_zones {
 
 void sl_zones_create(struct sl_zones *zones, struct sl_arena *arena, uint32_t max_members);
 
-/* Set-up: takes over the state of another, whose array has been copied already. */
+/* Set-up: takes over the state of `from`, whose array has been copied already. */
 void sl_zones_adopt(struct sl_zones *zones, const struct sl_zones *from);
 
 /* The index of the zone with this id, which is added if it is new. id 0: "default". */
 uint32_t sl_zones_enter(struct sl_zones *zones, uint64_t id);
 
-/* The same, but SL_ZONE_NONE if it is not known. */
+/* The index of the zone with this id; SL_ZONE_NONE if it is not known. */
 uint32_t sl_zones_find(const struct sl_zones *zones, uint64_t id);
 
 /* Sets the zone of a live member, which may have been in another before. */
