@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Merges what others say of a member's end: that it has left, or is suspected, dead or removed.
+ * Merges what others report about a member: that it has left, or is suspected, dead or removed.
  *
  * Each node decides for itself that a member is dead, on one of three grounds: its own final probe
  * failed (sl_suspicion_final), another node says so and the rules below let that count, or the
@@ -23,16 +23,16 @@ enum verdict {
     IGNORE,
     /* A few nodes probe the member, which learns of its death from their PINGs and refutes it. */
     PROBE,
-    /* It is a suspicion first. Unless the member refutes it, the member is dead after spread_ns, or
-     * after suspicion_min_ns if there is only one accuser. Where members sign, that also needs this
-     * node's own failed probe, or signed accusations by SL_WITNESSES members, of two zones if two
-     * can be reached. */
+    /* The DEAD becomes a suspicion first. Unless the member refutes it, the member is dead after
+     * spread_ns, or after suspicion_min_ns if there is only one accuser. Where members sign, that
+     * also needs this node's own failed probe, or signed accusations by SL_WITNESSES members, of
+     * two zones if two can be reached. */
     SUSPECT,
     DEAD,
     DEAD_QUIETLY, /* without a rumour */
 };
 
-/* The first row counts whose `when` is all true and whose `unless` is all false. */
+/* The verdict is that of the first row whose `when` is all true and whose `unless` is all false. */
 static const struct {
     int when, unless;
     enum verdict then;
@@ -45,11 +45,12 @@ static const struct {
      * need it, because it compares live members. */
     {.when = PROVEN, .unless = LIVE | BY_SYNC, .then = DEAD},
     {.unless = LIVE, .then = IGNORE},
-    /* Anybody can accuse in another's name, so this is a reason to probe, if a probe can tell. */
+    /* Anybody can accuse in another's name, so this is only a reason to probe, if the zone
+     * answers. */
     {.when = OPEN, .unless = PROVEN, .then = PROBE},
     {.unless = PROVEN, .then = IGNORE},
     /* After a cut, each side has declared the other's live members dead. After a mass death there
-     * is no time for so many probes. */
+     * is no time for a probe of each. */
     {.when = BY_SYNC | OPEN, .unless = MASS_DEATH, .then = PROBE},
     /* A probe would fail. The accuser is in the zone, or has waited for it for zone_patience_ns.
      * Where members sign, it is only one witness of several. */
@@ -119,7 +120,7 @@ static uint32_t checkers(const struct sl_engine *e, const struct sl_member_sourc
 /* Bytes for checking a death: PING, ACK with piggyback, request for the claim, claim. */
 #define CHECK_BYTES (SL_RUMOUR_BLOCK_BYTES + 2 * SL_FRAME_BYTES_MIN)
 
-/* true: the answer may still come. Later the member is probably dead, and only helpers cost
+/* true: the answer may still come. After that the member is probably dead, and only helpers cost
  * bytes. */
 static bool is_fresh_check(const struct sl_engine *e, const struct sl_probe *p)
 {
@@ -151,8 +152,8 @@ static void check_death(struct sl_engine *e, const struct sl_member_source *sour
         sl_engine_drop(e, SL_DROP_BYTE_CAP);
 }
 
-/* How many members probe after a second-hand report of a death, if they had not heard the member
- * suspected. */
+/* How many members probe after a second-hand report of a death, if they did not suspect the member
+ * before. */
 #define ASKED_AT_SECOND_HAND 8
 
 static bool is_asked_by_me(struct sl_engine *e, bool first_hand)
@@ -160,8 +161,8 @@ static bool is_asked_by_me(struct sl_engine *e, bool first_hand)
     return first_hand || sl_prng_below(&e->prng, e->peers.count) < ASKED_AT_SECOND_HAND;
 }
 
-/* The suspicion may have lasted for long enough, or there is no room for one: then the member is
- * dead at once. */
+/* Holds a DEAD back as a suspicion. If that has lasted long enough, or there is no room for it, the
+ * member is dead at once. */
 static void hold_death(struct sl_engine *e, const struct sl_member_source *source, uint32_t slot,
                        uint64_t word, struct sl_accuser accuser)
 {

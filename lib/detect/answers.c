@@ -27,7 +27,8 @@ void sl_answers_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
         lives[slot] = age_s(e);
 }
 
-/* One that is gone may have forgotten this node, and so its key. Only a signed claim revives it. */
+/* A gone member may have forgotten this node, and with it the pair's key. Only a signed claim
+ * revives it. */
 static bool is_new(const struct sl_engine *e, uint32_t slot)
 {
     const uint32_t since_s = e->detect->answers.lives[slot] & ~HAS_ANSWERED;
@@ -61,8 +62,8 @@ uint32_t sl_answers_way(const struct sl_engine *e, uint32_t slot)
     return is_new(e, slot) && !has_answered(e, slot) ? SL_PROBE_EITHER : 0;
 }
 
-/* A question under the group key may have been asked by somebody else in this node's name, to
- * collect answers by the pair's key. So those count only as long as such questions are asked. */
+/* A question under the group key may have been asked by an attacker in this node's name, to collect
+ * answers by the pair's key. So such answers count only while the member is new. */
 static bool counts(struct sl_engine *e, uint32_t slot, const struct sl_input *input)
 {
     if (!input->is_by_group)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Whose answers count. Where members sign, each two share a key, and only a frame under that key
- * shows who has sent it (lib/seal/pairs.h). A member that has just started, or just been met, may
- * not have the key yet. So until it has answered by that key, and for a minute at most, it is asked
- * under the group key. An answer under the group key keeps it from being accused for so long,
- * though whoever has the group key could send it. One thread.
+ * Decides which answers count. Where members sign, each pair of them shares a key, and only a frame
+ * under that key shows who has sent it (lib/seal/pairs.h). A member that has just started, or is
+ * newly known, may not have the key yet. So until it has answered by that key, and for a minute at
+ * most, it is asked under the group key. An answer under the group key keeps it from being accused
+ * during that time, though any holder of the group key could send it. One thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,11 +18,11 @@ struct sl_engine;
 struct sl_input;
 
 struct sl_answers {
-    /* By slot: second in which the member's life was met, and whether the member has answered by
-     * the pair's key since. NULL: members do not sign. */
+    /* By slot: second in which the member's life became known, and whether the member has answered
+     * by the pair's key since. NULL: members do not sign. */
     uint32_t *lives;
     uint32_t cursor; /* next slot to look at */
-    bool is_turn;    /* of a member that has answered by the pair's key */
+    bool is_turn;    /* this turn goes to a member that has answered by the pair's key */
 };
 
 void sl_answers_create(struct sl_engine *e, struct sl_arena *arena);
@@ -30,7 +30,7 @@ void sl_answers_create(struct sl_engine *e, struct sl_arena *arena);
 /* A member observer (lib/member/observer.h). */
 void sl_answers_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
-/* As sl_next_number(). Where members sign, SL_PROBE_EITHER is left to the frame. */
+/* Like sl_next_number(). Where members sign, the bit SL_PROBE_EITHER stays clear. */
 uint32_t sl_answers_number(struct sl_engine *e, uint32_t entries, uint32_t index);
 /* The number of the question that this frame answers. */
 uint32_t sl_answers_asked(const struct sl_engine *e, const struct sl_input *input);
@@ -38,9 +38,9 @@ uint32_t sl_answers_asked(const struct sl_engine *e, const struct sl_input *inpu
 /* How is this member to be asked? 0: by the pair's key; SL_PROBE_EITHER: under the group key. */
 uint32_t sl_answers_way(const struct sl_engine *e, uint32_t slot);
 
-/* Without an authority, anybody who has the group key can make up thousands of members, and the
- * true ones would be probed once in an hour. So every other turn goes to one that has answered by
- * the pair's key. SL_SLOT_NONE: the turn is anybody's. */
+/* Without an authority, anybody who has the group key can invent thousands of members, and the real
+ * ones would be probed once in an hour. So every other turn goes to a member that has answered by
+ * the pair's key. SL_SLOT_NONE: any member may have this turn. */
 uint32_t sl_answers_next(struct sl_engine *e);
 
 /* May this answer to a question about the member in `slot` count, whoever has sent it? If not, it

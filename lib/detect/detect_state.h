@@ -24,17 +24,17 @@ struct sl_detect_state {
     struct sl_probe probes[SL_PROBES_MAX];
     struct sl_round_trip paths[SL_ZONES_MAX]; /* to each zone, by its index */
     struct sl_indirect detours[SL_DETOURS_MAX];
-    uint64_t proving_ns; /* of the last sl_probe_prove() */
+    uint64_t proving_ns; /* time of the last sl_probe_prove() */
     struct sl_slot_map suspicion_map;
     struct sl_suspicion *suspicions;
-    /* Only of a node that keeps signatures. */
-    struct sl_signatures *signatures; /* of the accusers of each suspicion */
+    /* The next two exist only in a node that keeps signatures. */
+    struct sl_signatures *signatures; /* the accusers' signatures, per suspicion */
     struct sl_witnesses *witnesses;   /* by slot % SL_WITNESSED_MAX */
     struct sl_answers answers;
 
     uint64_t step_deadline_ns; /* deadline that the last step returned */
-    uint64_t heard_ns;         /* when another node was last heard */
-    uint64_t others_down_ns;   /* sl_engine_note_others_down() */
+    uint64_t heard_ns;         /* when the last frame of another node arrived */
+    uint64_t others_down_ns;   /* time of the last sl_engine_note_others_down() */
     uint64_t stalled_ns;       /* when an own stall was last noted */
 
     struct sl_timer zone_timer;
@@ -47,7 +47,7 @@ struct sl_detect_state {
     struct sl_name_rival name_rival;
     struct sl_name_check name_check;
     struct sl_twin twin;
-    uint64_t later_life_ns; /* when an unsigned word last had this node raise its generation */
+    uint64_t later_life_ns; /* when an unsigned word last made this node raise its generation */
     uint64_t name_conflict_notified_ns;
 
     struct sl_histogram *probe_rtt, *convergence;

@@ -6,8 +6,8 @@
 /* With 5 % of the frames lost, three tries and their answers fail once in a thousand probes. */
 #define PROBES_WANTED 2
 
-/* Perhaps only helpers reach a member from anywhere. All nodes together then probe it so many times
- * as often as others. */
+/* A member may be reachable only through helpers from everywhere. All nodes together then probe it
+ * SHARE times as often as other members. */
 #define SHARE        4
 #define AGAIN_NS_MIN 1000000000ull /* between two probes of a member out of its turn */
 

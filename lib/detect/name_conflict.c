@@ -63,8 +63,9 @@ bool sl_name_conflict_is_twin(struct sl_engine *e, uint64_t word)
     return true;
 }
 
-/* An earlier life stays overtaken. A node that lives where no path leads from here outbids this one
- * each time; sl_refute_claim() counts only those of later generations. */
+/* An earlier life stays overtaken. A node with this name that cannot be reached from here would
+ * outbid this node again and again, so this is limited. sl_refute_claim() counts only words of
+ * later generations. */
 static void overtake_silent(struct sl_engine *e, uint64_t word)
 {
     bool is_counted = sl_word_generation(word) > sl_word_generation(e->self_word);
@@ -85,7 +86,8 @@ void sl_name_conflict_silence(struct sl_engine *e, const struct sl_endpoint *end
 {
     struct sl_name_rival *rival = &e->detect->name_rival;
     if (rival->answers >= RIVAL_ANSWERS && sl_endpoint_equal(&rival->endpoint, endpoint)) {
-        /* Seeds say who has the name now: it may have left, or only this one answer was lost. */
+        /* Ask the seeds who has the name now: the rival may have left, or only this one answer was
+         * lost. */
         rival->answers = 0;
     } else {
         e->detect->silent_holder = *endpoint;
@@ -129,7 +131,7 @@ static bool is_later(const struct sl_engine *e, uint64_t other_birth,
     return order != 0 ? order > 0 : me->port > other->port;
 }
 
-/* Often at first, then ever more rarely, up to this interval. */
+/* Checks are frequent at first, then rarer, up to CHECK_EVERY_MAX_NS apart. */
 #define CHECKS_PER_AGE     4
 #define CHECK_EVERY_MAX_NS 60000000000ull
 
@@ -151,7 +153,7 @@ void sl_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *membe
         check->asked_ns = e->now_ns;
 }
 
-/* Until then, members may hold another node's key for this name. */
+/* Members may hold another node's key for this name until this long after a join. */
 #define NEW_FOR_NS 30000000000ull
 
 bool sl_name_conflict_is_new(const struct sl_engine *e)

@@ -24,7 +24,7 @@ struct sl_name_rival {
  * reveal it. */
 struct sl_twin {
     uint32_t overtaken; /* how many of its later lives this node has overtaken recently */
-    uint64_t since_ns;  /* of the last of them */
+    uint64_t since_ns;  /* when it overtook the last one */
 };
 
 /* Two nodes that start at once may claim their name with one word. Members then keep the claim that
@@ -39,7 +39,7 @@ void sl_name_conflict_joined(struct sl_engine *e);
 /* A member has answered a probe: asks it for the claim that it holds of this node, if it is time.
  */
 void sl_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *member);
-/* Has this node been a member for so short a time that another may have the right to its name? */
+/* Is this node so new that another node may have the right to its name? */
 bool sl_name_conflict_is_new(const struct sl_engine *e);
 /* A claim with this node's name has another address. */
 void sl_name_conflict_claimed(struct sl_engine *e, const struct sl_record *claim);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Probes: PINGs to a member, then PING_REQs to helpers (SWIM, section 3.1). Probes may overlap, and
- * tries need not wait for a round trip: a late ACK of any try ends the probe well. Every PING
- * carries the word that the prober holds of its target, so that an accused member learns of it from
- * the probe itself (Lifeguard's buddy system).
+ * tries need not wait for a round trip: a late ACK of any try ends the probe with success. Every
+ * PING carries the word that the prober holds of its target, so that an accused member learns of it
+ * from the probe itself (Lifeguard's buddy system).
  */
 #include "lib/detect/detect_state.h"
 
@@ -94,7 +94,7 @@ uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone)
 }
 
 /* A cheap probe, which expects no answer, sends one try and waits as long as for all of them. So
- * does one to an address that has been silent. A probe of a whole zone asks helpers once. */
+ * does a probe to an address that has been silent. A probe of a whole zone asks helpers once. */
 static void limit_plan(struct sl_engine *e, struct sl_probe *p)
 {
     if (p->purpose == SL_PROBE_WITNESS) {

@@ -32,22 +32,23 @@ struct sl_probe {
     uint32_t number; /* the first try's, on the wire; its low bits are the try and the index */
     uint32_t slot;   /* CONFLICT: SL_SLOT_NONE */
     uint64_t target_id;
-    uint64_t word; /* of the target when the probe began, which accuses only this incarnation */
+    uint64_t
+        word; /* the target's word when the probe began; the probe accuses only this incarnation */
     struct sl_endpoint endpoint;
     struct sl_probe_plan plan;
     uint64_t started_ns;
     uint64_t first_try_ns;
     uint32_t sent_us[SL_TRIES_MAX]; /* when each try was sent, after the first */
-    uint32_t zone;                  /* of the target when the probe began */
-    uint32_t first_bytes;           /* of the first try's frame */
+    uint32_t zone;                  /* the target's zone when the probe began */
+    uint32_t first_bytes;           /* length of the first try's frame */
     enum sl_asking asking;
     bool cheap; /* to a dead member or a silent zone: it has one try, and accuses nobody */
     uint32_t tries;
     uint32_t helper_rounds;
     uint32_t helper_count;
-    uint16_t near_helpers;               /* one bit each: is in this node's own zone */
-    uint16_t receipts;                   /* one bit each: has sent a NACK */
-    uint64_t helper_ids[SL_HELPERS_MAX]; /* of all rounds; only these may relay an ACK */
+    uint16_t near_helpers;               /* one bit per helper: it is in this node's own zone */
+    uint16_t receipts;                   /* one bit per helper: it has sent a NACK */
+    uint64_t helper_ids[SL_HELPERS_MAX]; /* helpers of all rounds; only these may relay an ACK */
 };
 
 /* ---- probe.c and probe_answer.c ---- */
@@ -104,7 +105,7 @@ bool sl_probe_is_from_target(const struct sl_probe *p, const struct sl_input *in
  * from another address. */
 uint32_t sl_probe_helper_of(const struct sl_engine *e, const struct sl_probe *p,
                             const struct sl_input *input);
-/* As a helper: sends the prober a receipt. */
+/* Called in a helper: sends the prober a receipt. */
 void sl_probe_receipt(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

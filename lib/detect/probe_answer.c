@@ -94,7 +94,7 @@ void sl_probe_answered(struct sl_engine *e, const struct sl_input *input)
     if (direct)
         sl_proof_note(e, input->header.sender_id, &p->endpoint);
     else
-        sl_silent_addresses_heard(&e->silent, &p->endpoint); /* the way there may be cut */
+        sl_silent_addresses_heard(&e->silent, &p->endpoint); /* the direct path may be cut */
     note_agreement(e, &input->header);
     struct sl_probe answered = *p;
     sl_probe_release(e, p);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The frames of a probe: PINGs to its target, PING_REQs to helpers, and whose answers count. */
+/* The frames of a probe: PINGs to its target, PING_REQs to helpers, and checks of who has
+ * answered. */
 #include "lib/detect/detect_state.h"
 
 /* The word that the PING shows its target: the greater of the probe's word and the current one. */
@@ -35,7 +36,8 @@ static bool send_ping(struct sl_engine *e, struct sl_probe *p)
     struct sl_buffer buffer;
     uint32_t length;
     uint32_t number = (p->number + p->tries) | sl_answers_way(e, p->slot);
-    bool is_mute = e->is_revoked && !p->cheap; /* silence would accuse those who deny it */
+    bool is_mute =
+        e->is_revoked && !p->cheap; /* members that deny it would be accused for their silence */
     if (is_mute || !sl_budget_ping(e) ||
         !sl_engine_begin(e, SL_FRAME_PING, number, &buffer, &length))
         return false;

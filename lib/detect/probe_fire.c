@@ -27,9 +27,10 @@ static bool still_accuses(const struct sl_engine *e, const struct sl_probe *p)
     return is_meant && sl_endpoint_equal(&endpoint, &p->endpoint);
 }
 
-/* Does the silence speak against the target? Not if this node expected no answer, if the target has
- * a new incarnation or address, if perhaps nobody in its zone answers, or if this node heard no
- * member meanwhile. For the final probe, sl_suspicion_final() checks the last. */
+/* Is the silence evidence against the target? Not if this node expected no answer, if the target
+ * has a new incarnation or address, if perhaps nobody in its zone answers, or if this node received
+ * nothing from any member meanwhile. For the final probe, sl_suspicion_final() checks that last
+ * condition. */
 static bool is_evidence(struct sl_engine *e, const struct sl_probe *p)
 {
     bool final = p->purpose == SL_PROBE_FINAL;

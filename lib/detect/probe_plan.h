@@ -18,7 +18,7 @@ __BEGIN_DECLS
 
 struct sl_probe_plan {
     uint32_t tries;
-    uint32_t helpers; /* of all rounds */
+    uint32_t helpers; /* in all rounds together */
     uint32_t helper_rounds;
     uint64_t try_interval_ns; /* from try to try */
     uint64_t last_wait_ns;    /* after the last try */

@@ -2,13 +2,13 @@
 /* The choice of members to probe in a period. */
 #include "lib/detect/detect_state.h"
 
-/* Most members considered in a period until one gets a whole probe. Those in silent zones get a
+/* Most members considered in a period until one gets a full probe. Those in silent zones get a
  * cheap one, and those that their accusers probe get none. If two thirds of a cluster are cut off,
  * 4 % of the periods find none. */
 #define CHEAP_TURNS_MAX 8
 
 /* In a mass death members without an accuser are probed first. Two accusers are enough; a member
- * with one is probed in one of so many turns. */
+ * with one is probed in one of ASKED_BESIDE_ONE turns. */
 #define ASKED_BESIDE_ONE 4
 
 static bool is_left_to_accusers(struct sl_engine *e, uint32_t slot)

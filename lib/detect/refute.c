@@ -2,10 +2,11 @@
 /* Refutation: answers to accusations of this node. */
 #include "lib/detect/detect_state.h"
 
-/* A later answer would be refused, and others' true accusations could not be refuted then. An
- * accusation of this very life needs an answer in any case, which is hardly later. Where nobody
- * signs, anybody could claim the latest word for an earlier life, so that all others hold that one
- * for dead. A node that joins then has nothing to lose by its answer. */
+/* The greatest word that this node refutes. Others would refuse the answer to a greater one, and
+ * true accusations could then not be refuted. An accusation of this very life is always answered,
+ * because the answer is hardly greater. Where nobody signs, anybody could claim the greatest word
+ * for an earlier life, so that all others hold that life dead. A joining node then has nothing to
+ * lose by answering. */
 static uint64_t most_answered(const struct sl_engine *e, uint64_t word)
 {
     bool is_own = sl_word_status(word) == SL_ALIVE ||
@@ -54,9 +55,9 @@ void sl_refute_claim(struct sl_engine *e, uint64_t word)
         rise_above(e, word);
 }
 
-/* Others take a later generation for a restart, and several within a half-life of flaps.c for
- * flapping, which keeps the next death from their users. One is as much as an earlier life with a
- * faster clock needs. */
+/* Others take a later generation for a restart. Several within a half-life of flaps.c count as
+ * flapping, which hides the next death from users. One per half-life is enough to overtake an
+ * earlier life with a faster clock. */
 #define LATER_LIFE_EVERY_NS 600000000000ull
 
 bool sl_refute_heeds(struct sl_engine *e, uint64_t word)
@@ -73,13 +74,13 @@ bool sl_refute_heeds(struct sl_engine *e, uint64_t word)
 
 void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
 {
-    /* Whoever has the group key may have sent it. */
+    /* Any holder of the group key may have sent this word. */
     uint64_t accused = input->is_by_group ? 0 : input->body.probe.target_word;
     uint64_t held = 0;
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, &held);
     bool am_accused = input->body.probe.target_id == e->self_id && accused >= e->self_word &&
                       sl_word_status(accused) != SL_ALIVE;
-    /* Nobody signs it. */
+    /* The word in a PING is not signed. */
     if (e->evidence.is_signed && accused > sl_self_word_answered(e))
         return;
     if (!sl_refute_heeds(e, accused))

@@ -15,8 +15,8 @@ void sl_refute(struct sl_engine *e, uint64_t word);
  * includes an equal word, because two lives may begin within one second, and members would keep the
  * other identity. */
 void sl_refute_claim(struct sl_engine *e, uint64_t word);
-/* Does this node answer a word for itself that nobody has signed? Where members sign, whoever has
- * the cluster's key could else have it begin new lives as often as he likes. */
+/* Does this node answer an unsigned word about itself? Where members sign, this is limited:
+ * otherwise any holder of the cluster's key could make it begin new lives without end. */
 bool sl_refute_heeds(struct sl_engine *e, uint64_t word);
 /* A PING contains its sender's word for this node. If that is an accusation, or the sender is dead
  * or left in this view, this node sends it the records of both. */

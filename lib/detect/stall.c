@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Stalls of this node. A node that stood still, lost received frames, or hears no member must not
+ * Stalls of this node. A node that stood still, lost received frames, or receives nothing must not
  * blame the others for their silence. So it puts off its probes and accusations, and lowers its
  * health. Lifeguard's health alone only makes a cut-off node slower in declaring all others dead;
  * DAOS calls this glitch detection.
@@ -69,9 +69,9 @@ void sl_engine_note_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall ev
     sl_zone_rule_put_off_all(e, lasted_ns);
 }
 
-/* While others did not hear this node, it may not have heard them either. So its suspicions start
- * over, and it stops spreading the deaths that it declared. Syncs still spread them, but their
- * receivers probe first. */
+/* While this node's frames did not arrive, those of others may not have arrived either. So its
+ * suspicions start over, and it stops spreading the deaths that it declared. Syncs still spread
+ * them, but their receivers probe first. */
 void sl_stall_held_dead(struct sl_engine *e)
 {
     SL_STAT(e, stalls);

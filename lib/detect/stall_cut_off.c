@@ -2,14 +2,15 @@
 /* Is this node cut off? Then the silence of the others is no evidence against them. */
 #include "lib/detect/detect_state.h"
 
-/* Time for which a node that hears no member accuses none: as long as a stall may put accusations
- * off (stall.c), and a longest suspicion time, because none can confirm or refute the first one. */
+/* Time for which a node that receives nothing accuses no member: the longest time by which a stall
+ * puts accusations off (stall.c), plus the longest suspicion time, because no member can confirm or
+ * refute the first accusation. */
 static uint64_t patience_ns(const struct sl_engine *e)
 {
     return (SL_HEALTH_MAX + 2) * e->config.suspicion_max_ns;
 }
 
-/* In a probe period one member answers at least. */
+/* Usually at least one member answers in each probe period. */
 #define QUIET_PERIODS 2
 
 bool sl_engine_hears_nobody(const struct sl_engine *e)

@@ -97,7 +97,7 @@ bool sl_suspicion_holds_death(struct sl_engine *e, uint32_t slot, uint64_t word,
     *news = suspected > sl_view_slot_word(e->view, slot);
     struct sl_suspicion *s = accuse(e, slot, suspected, accuser);
     if (s == NULL)
-        return e->evidence.witnesses != 0; /* without room there can be none */
+        return e->evidence.witnesses != 0; /* without room, no witnesses can be collected */
     if (s->death_accuser_id == 0)
         sl_witnesses_seek(e, s, slot, first_hand);
     s->death_accuser_id = accuser.id;
@@ -124,12 +124,12 @@ bool sl_suspicion_holds_removal(struct sl_engine *e, uint32_t slot, uint64_t wor
     return news;
 }
 
-/* More than one suspect in this many peers counts as many. */
+/* Suspects are many if they exceed 1/MANY_SUSPECTS_SHARE of the peers. */
 #define MANY_SUSPECTS_SHARE 4
 
 /* All accusers probe their suspect a last time at the same moment, and too many would overload it.
- * As many as shorten the suspicion time are enough. The others wait for their verdict, unless there
- * are so many suspects that the accusers may be among them. */
+ * The accusers that shorten the suspicion time are enough. Other nodes wait for their verdict,
+ * unless suspects are many, because the accusers may then be among them. */
 static bool is_left_to_accusers(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_suspicion *s = sl_suspicion_of(e, slot);
@@ -226,8 +226,8 @@ static void begin_again(struct sl_engine *e, struct sl_suspicion *s, uint32_t sl
     arm(e, s, slot);
 }
 
-/* Where a death needs witnesses, one DEAD makes others probe at once, and whoever sent it may know
- * that the member is pausing. So a failure that early is only this node's own accusation. */
+/* Where a death needs witnesses, one DEAD makes others probe at once, and its sender may know that
+ * the member is pausing. So a failure that early is only this node's own accusation. */
 static bool is_early(const struct sl_engine *e, const struct sl_suspicion *s)
 {
     return e->evidence.witnesses != 0 && e->now_ns - s->started_ns < e->config.suspicion_min_ns;

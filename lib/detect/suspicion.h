@@ -13,7 +13,7 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_input;
 
-/* Who accuses a member. */
+/* An accuser of a member. */
 struct sl_accuser {
     uint64_t id;
     const uint8_t *signature; /* checked; NULL: there is none to pass on */
@@ -36,8 +36,8 @@ struct sl_suspicion {
 
 /* The suspicion of a member; NULL: there is none. */
 struct sl_suspicion *sl_suspicion_of(const struct sl_engine *e, uint32_t slot);
-/* This node has suspected this life of the member for twice the longest suspicion time. Twice,
- * because among many false accusations some refutations take longer than once that time. */
+/* This node has suspected this life of the member for twice the longest suspicion time. Once is not
+ * enough, because some refutations take longer if there are many false accusations. */
 bool sl_suspicion_is_long(const struct sl_engine *e, uint32_t slot, uint64_t word);
 
 /* This node's own probe of the member failed. asked: the word that the probe was about; LEFT if the
@@ -59,11 +59,11 @@ bool sl_suspicion_holds_removal(struct sl_engine *e, uint32_t slot, uint64_t wor
  * was held back. */
 void sl_merge_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
                    enum sl_merge_rumour rumour);
-/* As sl_member_observer_fn: a change of its member's word ends a suspicion. */
+/* A member observer: a change of a member's word ends its suspicion. */
 void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 void sl_suspicion_fire(struct sl_engine *e, uint32_t entry);
 /* The final probe, which began at `began_ns`, is over. A failure does not count if this node has
- * heard no member since then. */
+ * received nothing from any member since then. */
 void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t began_ns, bool answered);
 /* Gives more time to the members that this node accuses, and to those whose deaths are held back,
  * unless they have been suspected for `patience_ns`. */
@@ -77,9 +77,9 @@ void sl_suspicion_restart(struct sl_engine *e, uint32_t zone);
 /* Suspicion time after `confirmations` of `wanted` (Lifeguard, section IV.B), in ns. */
 uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirmations,
                               uint32_t wanted);
-/* Number of further accusers that shorten it most. 0 in a small cluster, which has too few members
- * to confirm (memberlist, state.go), and in a mass death, where confirmations would fill all
- * rounds. */
+/* Number of further accusers that shorten a suspicion to its minimum. 0 in a small cluster, which
+ * has too few members to confirm (memberlist, state.go), and in a mass death, where confirmations
+ * would fill all rounds. */
 uint32_t sl_suspicion_confirmations(const struct sl_engine *e);
 /* When a death that is held back takes effect; UINT64_MAX: only after this node's own probe. */
 uint64_t sl_suspicion_death_ns(const struct sl_engine *e, const struct sl_suspicion *s);

@@ -26,12 +26,12 @@ uint32_t sl_suspicion_confirmations(const struct sl_engine *e)
     return others < wanted ? 0 : wanted;
 }
 
-/* PINGs a second that a suspect gets from all nodes that only heard of the suspicion. A live
+/* PINGs a second that a suspect gets from all nodes that do not accuse it themselves. A live
  * suspect refutes to the first few; if it is dead, their verdict spreads. All at once would
  * overload it. */
 #define ASKED_BY_OTHERS        20
-/* So many times more if a DEAD lacks witnesses, because their signatures come slowly where many
- * die. */
+/* This many times more nodes probe if a DEAD lacks witnesses, because signatures spread slowly when
+ * many members die. */
 #define MORE_WITHOUT_WITNESSES 4
 
 /* A lone accuser may be wrong about a paused member. If two agree, or others have accepted the
@@ -57,7 +57,7 @@ static uint64_t others_limit_ns(const struct sl_engine *e, const struct sl_suspi
 }
 
 /* An accuser that is dead here was probably cut off, and its accusations are wrong: a node that
- * sends but does not receive accuses all others, and there may be no room for so many refutations.
+ * sends but does not receive accuses all others, and there may be no room for all the refutations.
  * An accuser that has come back since was cut off, too. */
 static bool was_accuser_cut_off(const struct sl_engine *e, const struct sl_suspicion *s)
 {

@@ -5,7 +5,7 @@
 
 #include "lib/detect/detect_state.h"
 
-/* So many of all members probe one that others declare dead. */
+/* About this many members probe a member that others have declared dead. */
 #define SEEKERS 8
 
 /* A member that answers nobody is accused within one longest suspicion time. */
@@ -18,7 +18,7 @@ uint32_t sl_witnesses_wanted(const struct sl_engine *e)
 
 /* ---- zones ---- */
 
-/* Sets of zones have a bit for each. */
+/* A set of zones has one bit per zone. */
 static bool has_two(uint64_t zones)
 {
     return (zones & (zones - 1)) != 0;
@@ -42,7 +42,7 @@ static uint64_t zone_of(const struct sl_engine *e, uint64_t id)
     return zone == SL_ZONE_NONE ? 0 : 1ull << zone;
 }
 
-/* Of all accusers but the one in this place. */
+/* The zones of all accusers except the one at `place`. */
 static uint64_t zones_without(const struct sl_engine *e, const struct sl_suspicion *s,
                               uint32_t place)
 {
@@ -59,7 +59,7 @@ static uint64_t zones_of(const struct sl_engine *e, const struct sl_suspicion *s
 
 /* ---- accusers ---- */
 
-/* Has nobody accused this member for so long that it must have answered probes? */
+/* Has this member been unaccused long enough that it must have answered probes? */
 static bool is_settled(const struct sl_engine *e, uint32_t slot)
 {
     uint64_t since_s = e->member->ages.since_s[slot];
@@ -85,8 +85,8 @@ static bool is_witness(const struct sl_engine *e, const struct sl_accuser *accus
     return slot != SL_SLOT_NONE && sl_word_is_live(word) && sl_witnesses_is_real(e, slot);
 }
 
-/* Zeroes stand for none: of this node, because it has not signed yet; of others, because they have
- * said it in answer to this node only. */
+/* Zeroes mean no signature: this node has not signed yet, or another accuser sent its accusation
+ * only in an answer to this node. */
 static const uint8_t no_signature[SL_SIGNATURE_BYTES];
 
 static void put(struct sl_engine *e, struct sl_suspicion *s, uint32_t place,
@@ -98,8 +98,8 @@ static void put(struct sl_engine *e, struct sl_suspicion *s, uint32_t place,
                accuser->signature == NULL ? no_signature : accuser->signature, SL_SIGNATURE_BYTES);
 }
 
-/* In a full list an accuser replaces another if that makes it one of two zones, or the first of
- * any. Returns the length of the list if it does not. */
+/* In a full list, an accuser replaces another if the list then has its first or its second zone.
+ * Returns the length of the list if it replaces none. */
 static uint32_t place_for(const struct sl_engine *e, const struct sl_suspicion *s, uint64_t id)
 {
     uint32_t place = s->accuser_count;
@@ -109,7 +109,7 @@ static uint32_t place_for(const struct sl_engine *e, const struct sl_suspicion *
     if (has_two(zones) || (zone_of(e, id) & ~zones) == 0)
         return place;
     do
-        place--; /* one of them brings no zone of its own, because they are more than their zones */
+        place--; /* there are more accusers than zones, so one of them adds no zone */
     while (zones_without(e, s, place) != zones);
     return place;
 }
@@ -141,8 +141,8 @@ bool sl_witnesses_suffice(const struct sl_engine *e, const struct sl_suspicion *
     return e->evidence.witnesses == 0 || s->mine || sl_witnesses_are_enough(e, s);
 }
 
-/* Among how many members this node is one of the SEEKERS: all, or those that are not in the only
- * zone that has a witness. */
+/* The number of members from which the SEEKERS are drawn: all, or those outside the only zone that
+ * has a witness. */
 static uint32_t seek_among(const struct sl_engine *e, const struct sl_suspicion *s)
 {
     uint64_t zones = zones_of(e, s), own = zone_of(e, e->self_id);
@@ -208,7 +208,7 @@ static bool sign_own(struct sl_engine *e, const struct known *k, uint64_t id, ui
 
 #define NO_PLACE SL_WITNESSES
 
-/* The first accuser with a signature, in a circle that begins at a place. */
+/* The first accuser with a signature, searching in a circle from `from`. */
 static uint32_t find_signed(const struct known *k, uint32_t from, uint32_t except)
 {
     for (uint32_t i = 0; i < k->count; i++) {
@@ -241,13 +241,13 @@ uint32_t sl_witnesses_write(struct sl_engine *e, uint8_t *out, uint32_t room_byt
     while (first < k.count && k.accusers[first] != accuser_id)
         first++;
     uint32_t place = find_signed(&k, first, NO_PLACE);
-    /* Unsigned it is a reason to probe the member, no more; or else it counts, and distinct
-     * accusers shorten the suspicion. */
+    /* Where members sign, an unsigned accusation is only a reason to probe. Elsewhere it counts,
+     * and distinct accusers shorten the suspicion. */
     bool is_only_unsigned = first < k.count && !is_signed(&k, first) && !e->evidence.is_signed;
     if (place == NO_PLACE || is_only_unsigned)
         return sl_claim_write(e, out, room_bytes, slot, record_type, accuser_id);
-    /* A DEAD brings one more witness, each time another, because receivers hear it several times.
-     * With all of them, few deaths would fit into a frame. */
+    /* A DEAD brings one more witness, each time another, because receivers get it several times.
+     * With all witnesses, few deaths would fit into a frame. */
     if (record_type == SL_RECORD_DEAD)
         other = find_signed(&k, sl_prng_below(&e->prng, k.count), place);
     if (room_bytes < (other == NO_PLACE ? 1 : 2) * SL_RECORD_SIGNED_ACCUSATION_BYTES)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Witnesses of a death. Where members sign, one that was taken over can still accuse in its own
- * name. So another node's DEAD takes effect only if this node's own probe failed too, or enough
+ * Witnesses of a death. Where members sign, a member that was taken over can still accuse in its
+ * own name. So another node's DEAD takes effect only if this node's own probe failed too, or enough
  * distinct members have signed that they accuse the member. For that, rumours pass on the
- * signatures of all accusers that a node knows, and a few nodes that hear of a death probe the
+ * signatures of all accusers that a node knows, and a few nodes that learn of a death probe the
  * member at once. One thread.
  */
 #include <stdbool.h>
@@ -25,7 +25,7 @@ struct sl_signatures {
     uint8_t bytes[SL_WITNESSES][SL_SIGNATURE_BYTES];
 };
 
-/* Accusers of a member that is dead here, for nodes that do not believe it yet. */
+/* Accusers of a member that is dead here, for nodes that have not accepted the death yet. */
 struct sl_witnesses {
     uint64_t id, word; /* with status SUSPECT */
     uint64_t accusers[SL_WITNESSES];
@@ -33,24 +33,24 @@ struct sl_witnesses {
     uint32_t count;
 };
 
-/* Accusers that are enough for a death. So many accusations are spread. */
+/* The number of accusers that is enough for a death. This many accusations are spread. */
 uint32_t sl_witnesses_wanted(const struct sl_engine *e);
-/* Where members sign without an authority, anybody who has the cluster's key can invent some.
- * false: this member may be such a one, because it is known only by rumours. So its word does not
- * count, and its silence is no sign of a mass death. */
+/* Where members sign without an authority, anybody who has the cluster's key can invent members.
+ * false: this member may be invented, because it is known only by rumours. So its accusations do
+ * not count, and its silence is no sign of a mass death. */
 bool sl_witnesses_is_real(const struct sl_engine *e, uint32_t slot);
 /* Adds an accuser. false: it is in the list already, the list is full, or it does not count. */
 bool sl_witnesses_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_accuser accuser);
-/* Are there so many, and of two zones if there are two? */
+/* Does the suspicion have sl_witnesses_wanted() accusers, of two zones if that is required? */
 bool sl_witnesses_are_enough(const struct sl_engine *e, const struct sl_suspicion *s);
-/* The same, or this suspicion needs no others. */
+/* Are the witnesses enough, or does this suspicion need none? */
 bool sl_witnesses_suffice(const struct sl_engine *e, const struct sl_suspicion *s);
-/* The first DEAD of this suspicion was heard. This node may have to look for itself. */
+/* The first DEAD of this suspicion has arrived. This node may have to probe the member itself. */
 void sl_witnesses_seek(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
                        bool first_hand);
 /* The suspicion ends in the member's death. */
 void sl_witnesses_keep(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot);
-/* As sl_item_write_fn, of a member. */
+/* The sl_item_write_fn of members, which adds the signatures of accusers. */
 uint32_t sl_witnesses_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t slot,
                             uint8_t record_type, uint64_t accuser_id);
 

@@ -45,7 +45,7 @@ struct sl_zone_held {
 };
 
 struct sl_zone_watch {
-    uint64_t zone_id;       /* of the zone that is watched; 0 = none yet */
+    uint64_t zone_id;       /* the zone that is watched; 0 = none yet */
     uint64_t answered_ns;   /* last round trip between this node and a member; 0 = none yet */
     uint64_t checked_ns;    /* start of the latest check */
     uint64_t silent_ns;     /* unless OPEN: since when */

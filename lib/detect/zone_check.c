@@ -2,8 +2,8 @@
 /*
  * Checks whether a zone answers. Only a round trip with one of its members proves that: an ACK to
  * this node's probe, direct or through a helper, or a helper's receipt. Received frames do not,
- * because the way there may be cut. If a member is silent but its zone has answered, it may be
- * accused at once. Otherwise a few other members of the zone are probed first.
+ * because the path to the zone may be cut. If a member is silent but its zone has answered, it may
+ * be accused at once. Otherwise a few other members of the zone are probed first.
  */
 #include "lib/detect/detect_state.h"
 
@@ -11,15 +11,15 @@
  * all their tries and helpers less than once in 10^6 checks. */
 #define WITNESSES_PROBED 3
 
-/* As many suffice if two other nodes report the zone's silence: both would have to be wrong, too.
- */
+/* Two witnesses suffice if two other nodes report the zone's silence: both of these would have to
+ * be wrong, too. */
 #define WITNESSES_REPORTED 2
 
 /* All checks of a zone together may take a quarter of its members' byte cap. Otherwise they would
  * overload a small zone that is hard to reach. */
 #define CHECK_SHARE 4
-/* Checks that would take this time by that share take half of the cap if they come in one second,
- * because they ask fewer witnesses. */
+/* If the checks would take this time at that share, they take half of the cap when all come in one
+ * second, because they ask fewer witnesses. */
 #define SOON_NS     3000000000ull
 /* A PING and its ACK. */
 #define PING_BYTES  (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
@@ -109,9 +109,9 @@ void sl_zone_check(struct sl_engine *e, uint32_t zone, uint32_t except)
 }
 
 /* All nodes get a report within a few rounds. So each draws a random time, and checks at the first
- * report after that time. A time long ago belongs to an earlier report. Nodes send traffic to a
- * dead zone until they have checked. So they check soon after a second node's report, if the zone's
- * members can take all these checks within a second. */
+ * report after that time. A time far in the past belongs to an earlier report. Nodes send traffic
+ * to a dead zone until they have checked. So they check soon after a second node's report, if the
+ * zone's members can take all these checks within a second. */
 void sl_zone_check_in_turn(struct sl_engine *e, uint32_t zone)
 {
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);

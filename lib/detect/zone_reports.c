@@ -40,7 +40,7 @@ void sl_zone_reports_heard(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     uint64_t zone_id, word;
-    /* A report names nobody but the frame's sender. */
+    /* Only the frame's sender vouches for a report, so the group key is not enough. */
     if (input->is_by_group || !sl_record_next_zone_report(&cursor, &zone_id))
         return;
     uint32_t from = sl_view_find(e->view, input->header.sender_id, &word);

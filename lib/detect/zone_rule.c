@@ -132,7 +132,7 @@ void sl_zone_rule_reported(struct sl_engine *e, uint32_t zone, uint64_t reporter
 
 /* ---- while a zone is silent ---- */
 
-/* The patience is over. Every node to which the zones are still unreachable declares the same
+/* zone_patience has passed. Every node to which the zones are still unreachable declares the same
  * deaths, so they need no rumours. `dying`: a bit for each zone. */
 static void declare_deaths(struct sl_engine *e, uint64_t dying)
 {
