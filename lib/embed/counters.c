@@ -9,7 +9,7 @@ struct listing {
     unsigned room, count;
 };
 
-/* Bounds of histograms are texts that do not last. */
+/* Skips the buckets of histograms, because their `item` texts do not outlast the call. */
 static void take(void *context, const struct sl_metric *metric)
 {
     struct listing *to = context;

@@ -9,7 +9,8 @@
 #include "lib/seal/life.h"
 
 /* The node calls `send` and others while it works. If one of these called the node, or handed a
- * frame to another node that answers at once, its tables would change under its hands. */
+ * frame to another node that answers at once, its tables would change in the middle of an
+ * operation. */
 static void check_idle(const struct sl_node_own *own)
 {
     SL_ASSERT(!own->is_working && "functions of the options may not call the node (node.h)");

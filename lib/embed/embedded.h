@@ -19,22 +19,22 @@
 /* The stores of an engine have one each, and so have its rumour blocks. */
 #define SL_EMBED_TICKETS (SL_STORE_KINDS + SL_BLOCKS)
 
-/* What only a node has whose engine runs in the caller's thread. */
+/* The parts that a node has only if its engine runs in the caller's thread. */
 struct sl_node_own {
-    void *memory;        /* as it was allocated: the node lies in it */
+    void *memory;        /* the allocation that the node lies in */
     struct sl_step step; /* what the last one left to do */
     uint64_t now_ns;     /* never goes back; others load it relaxed */
     uint64_t zero_ns;    /* CLOCK_REALTIME when the node's clock was 0 */
     uint32_t frame_bytes;
-    bool is_working;             /* a function changes the node, and may call the options' */
-    bool is_reporting;           /* events are being given to the embedder */
-    bool must_end;               /* destroyed by the embedder's `event` */
+    bool is_working;   /* a function is changing the node, and may call the options' functions */
+    bool is_reporting; /* events are being given to the embedder */
+    bool must_end;     /* destroyed by the embedder's `event` */
     struct sl_input *input;      /* spare, for the fast path */
-    uint8_t *frame;              /* that is being written; NULL: the embedder lends */
+    uint8_t *frame;              /* the frame being written; NULL: the embedder lends */
     struct sl_node_trust *trust; /* NULL: nobody signs anything */
     struct sl_counters counters;
     struct sl_lane lane;
-    const struct sl_retire_ticket *tickets[SL_EMBED_TICKETS]; /* that the embedder got, ever */
+    const struct sl_retire_ticket *tickets[SL_EMBED_TICKETS]; /* all that the embedder ever got */
 };
 
 struct sl_node {
@@ -46,9 +46,10 @@ struct sl_node {
     struct sl_node_event event;      /* returned last */
     struct sl_node_sealing *sealing; /* NULL: frames are in the clear */
     struct sl_node_own *own;         /* NULL: the engine runs in another thread */
-    /* Set then; else NULL. */
+    /* These are set if the engine runs in another thread; else NULL. */
     uint64_t (*read_clock)(const struct sl_node *node);
-    void (*add_counters)(const struct sl_node *node, struct sl_counters *sum); /* of its workers */
+    void (*add_counters)(const struct sl_node *node,
+                         struct sl_counters *sum); /* adds those of its workers */
     int (*run)(struct sl_node *node, sl_command_run_fn run, const void *arguments, uint32_t bytes);
     void (*settle)(void); /* waits until the host is done with all tickets of `retire` */
 };
@@ -65,18 +66,18 @@ uint64_t sl_node_now_ns(const struct sl_node *node);
 /* The functions that the engine calls. */
 struct sl_host sl_node_host(struct sl_node *node);
 
-/* As the embedder wants it: zero, and aligned for any type. */
+/* Allocates by the embedder's function, if any: zeroed, and aligned for any type. */
 void *sl_node_allocate(const struct sl_node_options *options, size_t bytes);
 void sl_node_release(const struct sl_node_options *options, void *memory);
 
-/* As the engine's host. */
+/* Begins a grace period, as the engine's host. */
 void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket);
 
 /* Runs a command of the engine and what follows from it. */
 int sl_node_run(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
                 uint32_t bytes);
 
-/* Gives events to the embedder that wants them by a function, until it destroys the node. */
+/* Passes events to the embedder's `event`, if there is one, until that destroys the node. */
 void sl_node_report(struct sl_node *node);
 
 /* Gives all memory back. */

@@ -10,7 +10,7 @@
 
 #define SL_MAGLEV 65537 /* a prime, so that each member's steps reach all places */
 
-/* What a member has left to choose. */
+/* A member's position in its order of places. */
 struct sl_place_order {
     uint32_t next, step;
 };

@@ -29,7 +29,7 @@ static bool take_text(char *out, size_t out_bytes, const char *text)
     return text != NULL && (size_t)snprintf(out, out_bytes, "%s", text) < out_bytes;
 }
 
-/* Others would refuse it, and never say so. */
+/* Other members would refuse an invalid identity silently. */
 static int check_identity(const struct sl_config *c, char *why)
 {
     const struct sl_identity identity = {.v4 = c->v4,

@@ -18,7 +18,7 @@
 struct pool_view {
     uint32_t count;
     uint16_t places[SL_MAGLEV]; /* numbers of members */
-    uint16_t buckets[BUCKETS];  /* by address: a member's number and 1; 0: none. Open addressing */
+    uint16_t buckets[BUCKETS];  /* by address: a member's number plus 1; 0: none. Open addressing */
     struct sl_pool_member members[SL_POOL_MEMBERS_MAX]; /* in the order of ids */
 };
 
@@ -29,13 +29,13 @@ struct sl_pool {
     char tag_key[SL_KEY_BYTES_MAX + 1]; /* empty: any member */
     char tag_value[SL_VALUE_BYTES_MAX + 1];
     const struct pool_view *now;    /* one of `views`; the refreshing thread stores, readers load */
-    struct sl_retire_ticket ticket; /* of the other one */
+    struct sl_retire_ticket ticket; /* retires the other view */
     struct pool_view views[2];
     uint64_t ids[SL_POOL_MEMBERS_MAX];
     struct sl_place_order orders[SL_POOL_MEMBERS_MAX];
 };
 
-/* ---- who is in it ---- */
+/* ---- membership ---- */
 
 static int take_zone(struct sl_pool *pool, const char *zone)
 {

@@ -9,11 +9,11 @@
 struct sl_node_sealing {
     struct sl_aead aeads[SL_SUITE_COUNT];
     struct sl_key_ring rings[2];    /* one is `node`'s */
-    struct sl_retire_ticket ticket; /* of the other */
+    struct sl_retire_ticket ticket; /* retires the other ring */
     struct sl_seal_node node;
     struct sl_pairs pairs;
     struct sl_seal seal;
-    void *libraries, *memory; /* of the AEADs and of `seal`, as they were allocated */
+    void *libraries, *memory; /* the allocations of the AEADs and of `seal` */
 };
 
 /* *out: NULL without keys in the options. 0; -EINVAL, and a sentence in `why`, which may be NULL;
@@ -23,7 +23,7 @@ int sl_node_sealing_create(const struct sl_node_options *options, struct sl_node
 /* Makes `seal`, for a node with one lane, and `pairs` if members sign. 0 or -ENOMEM. */
 int sl_node_sealing_open(const struct sl_node_options *options, struct sl_node_sealing *sealing,
                          const struct sl_config *config);
-/* Reads the text of another ring, and has the lanes use it. 0; -EINVAL, and a sentence in `why`,
+/* Reads the text of another ring, and makes the lanes use it. 0; -EINVAL, and a sentence in `why`,
  * which may be NULL: nothing has changed. No ticket may be open. */
 int sl_node_sealing_set(struct sl_node_sealing *sealing, const char *keys, char *why);
 /* Any thread that reads the node. */

@@ -8,7 +8,7 @@
 #include "lib/api/user_event.h"
 #include "lib/embed/embedded.h"
 
-/* Embedders give NULL with no bytes, which memcpy() forbids. */
+/* Embedders may pass NULL with 0 bytes, which memcpy() forbids. */
 static void copy(void *to, const void *from, size_t bytes)
 {
     if (bytes > 0)
@@ -26,7 +26,7 @@ static int take_key(struct sl_soft_write *write, const char *key)
     return 0;
 }
 
-/* What is wrong with the arguments is found here, where the caller still waits for the answer. */
+/* The arguments are checked here, where the caller still waits for the answer. */
 static int run(struct sl_node *node, uint64_t now_ns, sl_command_run_fn command,
                const struct sl_soft_write *write)
 {

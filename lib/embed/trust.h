@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What an embedder's node signs with, and whom it believes. Made at set-up; then its thread's. */
+/* The credentials of an embedder's node, and its checks of signatures. Made at set-up; then used by
+ * the node's thread. */
 #include "lib/origin/certified.h"
 #include "lib/origin/check.h"
 #include "lib/origin/pairing.h"
@@ -22,13 +23,15 @@ int sl_node_trust_create(const struct sl_node_options *options, struct sl_config
                          struct sl_node_trust **out, char *why);
 void sl_node_trust_destroy(const struct sl_node_options *options, struct sl_node_trust *trust);
 
-/* For a node whose thread also checks. view: its engine's. Errors as above. */
+/* Prepares the checks of signatures in the node's own thread. Errors are those of
+ * sl_node_trust_create(). */
 int sl_node_trust_open(const struct sl_node_options *options, struct sl_node_trust *trust,
                        const struct sl_config *config, char *why);
 
-/* The engine runs. pairs: NULL: there are none. */
+/* Call it once the engine exists. pairs: NULL: there are none. */
 void sl_node_trust_begin(struct sl_node_trust *trust, const struct sl_view *view,
                          struct sl_pairs *pairs);
 
-/* What was to be checked, without what was not good; NULL: there is nothing. unix_ns: the time. */
+/* Checks the waiting input and returns it without its refused records; NULL: none waits. unix_ns:
+ * the time. */
 const struct sl_input *sl_node_trust_next(struct sl_node_trust *trust, uint64_t unix_ns);
