@@ -27,7 +27,7 @@ struct sl_command_place {
 };
 
 struct sl_command_ring {
-    struct sl_wake *wake; /* called when a result is there; NULL: the submitter looks by itself */
+    struct sl_wake *wake; /* called when a result is there; NULL: the submitter polls */
     uint64_t submitted;   /* writer: the submitter */
     uint64_t delivered;   /* the submitter's alone */
     uint64_t finished __attribute__((aligned(SL_CACHE_LINE))); /* writer: the engine's thread */

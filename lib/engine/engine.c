@@ -10,7 +10,7 @@ static void (*const take_by_type[SL_FRAME_TYPE_END])(struct sl_engine *e,
 #undef TAKE
 };
 
-/* Frames of state say what their sender holds. */
+/* Frames of state carry a summary of their sender's store. */
 static void compare_summary(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_summary summary;
@@ -23,14 +23,14 @@ static void compare_summary(struct sl_engine *e, const struct sl_input *input)
                            summary.unsettled + (uint32_t)sl_meter_sum(&o->changes, e->now_ns));
 }
 
-/* Do records come whose signatures must be checked? */
+/* Does this node receive records whose signatures must be checked? */
 static bool has_signed_records(const struct sl_engine *e)
 {
     return e->evidence.keeps_signatures || e->stores[SL_STORE_FACTS] != NULL;
 }
 
-/* The host checks signatures. Meanwhile the rest of most frames is handled. true: so is all that is
- * left of this one. */
+/* The host checks signatures. Meanwhile the rest of most frames is handled. true: nothing more is
+ * to be done with this input. */
 static bool is_checked_apart(struct sl_engine *e, const struct sl_input *input)
 {
     bool is_held = sl_origin_holds_frame(input->header.type);
@@ -62,7 +62,7 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
     if (input->has_parcels)
         sl_records_take_others(e, input);
     sl_zone_reports_heard(e, input);
-    /* What concerns other state stands before all records of members. */
+    /* Records about other state stand before all records of members. */
     bool is_of_state = input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE;
     if (is_of_state)
         sl_aggregates_heard(e, input);

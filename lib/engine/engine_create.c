@@ -5,7 +5,8 @@
 
 #define NS_PER_S 1000000000ull
 
-/* Probe round trips: 1 us to 100 s; convergence: the same. Two digits keep each at a few KiB. */
+/* Probe round trips and convergence times: 1 us to 100 s. Two digits keep each histogram at a few
+ * KiB. */
 static const struct sl_histogram_config latency_histogram = {
     .lowest = 1000, .highest = 100 * NS_PER_S, .decimal_digits = 2};
 
@@ -20,7 +21,7 @@ static uint32_t load_percent(const struct sl_config *c)
 }
 
 /* Room for any name and an IPv6 address; with many members, for a name of 16 bytes and an IPv4
- * address. What members sign comes on top. */
+ * address. Signatures come on top. */
 static uint32_t member_record_bytes(const struct sl_engine *e)
 {
     const struct sl_config *c = &e->config;
@@ -77,7 +78,7 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
     (void)sl_ages_create(&e->member->ages, arrays, c->max_members);
     sl_parcels_create(&e->spread->parcels, arrays);
     bool whole = sl_soft_create(e, arena, layout->shared_items);
-    whole &= sl_events_create(e, arena, layout->shared_items); /* also if it is only sized */
+    whole &= sl_events_create(e, arena, layout->shared_items); /* also in a dry run */
     whole &= sl_facts_create(e, arena, layout->shared_items);
     sl_aggregates_create(e, arena);
     sl_near_create(e, arena);

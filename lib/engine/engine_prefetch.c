@@ -7,7 +7,7 @@ static void prefetch(const void *from, size_t bytes)
         __builtin_prefetch((const uint8_t *)from + at);
 }
 
-/* By place, because a pointer in the head would first have to be loaded itself. */
+/* Finds the parts by their offsets, because a pointer in the head would have to be loaded first. */
 static const struct sl_whole_engine *parts(const struct sl_engine *e)
 {
     return (const struct sl_whole_engine *)(const void *)e;

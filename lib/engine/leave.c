@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Leaving: a node spreads LEFT, for a bounded time, and finds out whether others hear it. */
+/* Leaving: a node spreads LEFT, for a bounded time, and finds out whether others receive it. */
 #include <errno.h>
 
 #include "lib/api/command.h"
@@ -9,8 +9,8 @@
 /* Spreading LEFT may take this long at most before the node stops anyway. */
 #define LEAVE_NS_MAX 1000000000ull
 
-/* A LEFT gets no answer, but the PING at its start does. A node in reach hears others at least as
- * often as it probes. */
+/* A LEFT gets no answer, but the PING at the start of a leave does. A node in reach receives frames
+ * at least as often as it probes. */
 #define HEARD_PERIODS 2
 
 static uint64_t leave_told(const struct sl_engine *e)

@@ -27,7 +27,7 @@ static bool shares_family(const struct sl_engine *e, const struct sl_cold *cold)
     return sl_endpoint_is_set(&endpoint);
 }
 
-/* A fast neighbour's own PINGs know the path best. */
+/* The PINGs to a fast neighbour are the best test of its path. */
 static bool is_on_good_path(const struct sl_engine *e, uint64_t id)
 {
     enum sl_near_state state = sl_near_state(e, id);

@@ -27,7 +27,8 @@ int sl_engine_preload(struct sl_engine *e, const struct sl_preload_member *membe
     return 0;
 }
 
-/* Draws random witnesses, as in a cluster that has long run: else all nodes probe the same. */
+/* Draws random witnesses, as in a cluster that has long run: else all nodes probe the same
+ * members. */
 static void draw_witnesses(struct sl_engine *e)
 {
     for (uint32_t zone = 1; zone < e->zones.count; zone++) {

@@ -19,10 +19,10 @@ struct sl_preload_member {
 int sl_engine_preload(struct sl_engine *engine, const struct sl_preload_member *members,
                       uint32_t count);
 
-/* The same in one go: takes over the members of another fresh engine, itself included. That one was
- * preloaded, holds this engine's own word, has the same configuration and shares its cold records.
- * Both have array arenas, and the host has replaced this engine's by a copy of the other's: all are
- * alike at first, so a host may keep one until they differ. */
+/* Like sl_engine_preload(), in one copy: takes over the members of another fresh engine, itself
+ * included. That one was preloaded, holds this engine's own word, has the same configuration and
+ * shares its cold records. Both have array arenas, and the host has replaced this engine's by a
+ * copy of the other's: all are alike at first, so a host may keep one until they differ. */
 void sl_engine_preload_like(struct sl_engine *engine, const struct sl_engine *other);
 
 /* Sets the seeds, and the ids of the members that answered there. At most SL_SEEDS_MAX. */

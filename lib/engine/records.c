@@ -23,7 +23,7 @@ static void merge_about_self(struct sl_engine *e, const struct sl_member_source 
         sl_engine_drop(e, SL_DROP_FRAME_FIELD);
         return;
     }
-    /* A new node may be the one that has no right to the name, and finds that out. */
+    /* A new node may be the one that has no right to the name, and must find that out. */
     if (r->type == SL_RECORD_ALIVE && !sl_name_conflict_is_new(e) &&
         !sl_signing_admits(e, e->self_slot, r))
         return;
@@ -63,22 +63,22 @@ static uint32_t walk(const struct sl_input *input, struct sl_record_prefix *reco
     return count;
 }
 
-/* The host checks its signature, and brings it again. But a member refutes whatever others say of
- * it. */
+/* The host checks the record's signature and passes it in again. An accusation of this node does
+ * not wait, because it is refuted in any case. */
 static bool must_wait(const struct sl_engine *e, const struct sl_record_prefix *r)
 {
     return sl_origin_must_check(r->at, e->evidence.keeps_signatures) &&
            (!sl_record_is_accusation(r->type) || r->id != e->self_id);
 }
 
-/* Does somebody perhaps speak in another's name? */
+/* Is this an unsigned claim where claims must be signed? It may be forged. */
 static bool is_unproven_claim(const struct sl_engine *e, const struct sl_record_prefix *r)
 {
     return e->evidence.is_signed && !sl_record_is_accusation(r->type) &&
            !sl_record_is_signed(r->at);
 }
 
-/* Only who keeps a signature has had it checked. */
+/* Only a node that keeps signatures has them checked, so other nodes drop them. */
 static void strip(struct sl_record *r)
 {
     r->signature = NULL;

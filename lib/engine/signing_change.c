@@ -10,8 +10,8 @@
 #define ASKED_NS       100000000ull
 #define SEARCHED_NS    5000000000ull
 
-/* Questions a second that a member which does not sign gets from all nodes together. So many of
- * them write their state in one second, too. */
+/* Questions a second that a member which does not sign gets from all nodes together. This many
+ * nodes also rewrite their state per second. */
 #define ASKED_PER_SECOND 8
 
 /* Only the member itself surely has its signature. */
@@ -57,7 +57,7 @@ static uint64_t pause_ns(const struct sl_engine *e)
     return turns_ns > SEARCHED_NS ? turns_ns : SEARCHED_NS;
 }
 
-/* From now on only signed claims count. What was accused under the other rules begins again. */
+/* From now on only signed claims count. Suspicions that began under the old rules restart. */
 static void end_change(struct sl_engine *e)
 {
     sl_evidence_set(&e->evidence, e->config.credentials, false);

@@ -62,9 +62,9 @@ static void seek_near(struct sl_engine *e, uint32_t index)
 static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
     [PROBE] = sl_probe_fire, [SESSION] = sl_sync_session_fire,
     [PULL] = sl_sync_fire,   [SUSPICION] = sl_suspicion_fire,
-    [ROUND] = fire_round,                             /* by kind of store, as the next */
-    [SWEEP] = fire_sweep,    [FACTS] = fire_facts,    /* one */
-    [NEAR] = sl_near_fire,   [NEAR_SEEK] = seek_near, /* one */
+    [ROUND] = fire_round,                             /* indexed by kind of store, like SWEEP */
+    [SWEEP] = fire_sweep,    [FACTS] = fire_facts,    /* a single timer */
+    [NEAR] = sl_near_fire,   [NEAR_SEEK] = seek_near, /* a single timer */
 };
 
 uint32_t sl_engine_timer_count(const struct sl_engine *e)

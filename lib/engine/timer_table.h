@@ -8,7 +8,7 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_timer;
 
-/* Returns how many there can be; reads the configuration alone. */
+/* Returns how many timers there can be; reads only the configuration. */
 uint32_t sl_engine_timer_count(const struct sl_engine *e);
 /* Call this once, before any timer is set. */
 void sl_engine_name_timers(struct sl_engine *e);

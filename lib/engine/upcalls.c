@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Functions of higher rooms that lower ones call, against the arrows, in calling order. */
+/* Functions of higher rooms that lower ones call, against the direction of includes, in calling
+ * order. */
 #include "lib/engine/engine_state.h"
 
 sl_item_write_fn *const sl_item_writers[SL_ITEM_KIND_COUNT] = {
