@@ -50,8 +50,8 @@ static bool is_well_formed(const struct sl_owned_cold *cold)
            sl_name_is_valid((const char *)value + 1, value[0]);
 }
 
-/* Events from before this life are old news to whoever reads its events. Their age is what their
- * holders took off their time to live, because clocks of members may differ by any amount. */
+/* Events from before this life are not reported. Their age is what their holders subtracted from
+ * their time to live, because clocks of members may differ by any amount. */
 static bool is_of_this_life(const struct sl_engine *e, const struct sl_owned_cold *cold)
 {
     uint64_t age_ns = SL_USER_EVENT_KEPT_NS - sl_owned_left_ms(cold, e->now_ns) * 1000000ull;
@@ -59,14 +59,14 @@ static bool is_of_this_life(const struct sl_engine *e, const struct sl_owned_col
 }
 
 /* The greatest Lamport time that an event could have `less_s` seconds ago. It grows faster than any
- * cluster sends events, and nodes learn only what was possible some minutes ago. So whoever claims
- * the greatest leaves room above it, also for members whose clocks are behind. */
+ * cluster sends events, and nodes learn only what was possible some minutes ago. So a member that
+ * claims the greatest time still leaves room above it, also for members whose clocks are behind. */
 static uint64_t time_most(const struct sl_engine *e, uint64_t less_s)
 {
     return (sl_word_generation(e->fast.word_most) - less_s) << 20;
 }
 
-/* As sl_owned_changed_fn. */
+/* The sl_owned_changed_fn of events. */
 static void changed(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_change *change)
 {
     if (!change->is_new || !is_well_formed(change->cold))
