@@ -6,7 +6,7 @@
 #include "lib/view/denied.h"
 #include "lib/wire/identity.h"
 
-/* Of a fact's value on the wire. */
+/* Offsets in a fact's value on the wire. */
 #define AT_OPERATION 0
 #define AT_FROM      4
 #define AT_UNTIL     8
@@ -39,7 +39,7 @@ bool sl_fact_names_member(const char *key, uint32_t key_bytes)
     return begins_with(key, key_bytes, OF_MEMBER) || begins_with(key, key_bytes, OF_ID);
 }
 
-/* What follows the prefix in a key; NULL: it does not begin so. */
+/* What follows the prefix in a key; NULL: the key has another prefix. */
 static const char *behind(const struct sl_fact *fact, const char *prefix, size_t *left_bytes)
 {
     size_t bytes = strlen(prefix);

@@ -50,7 +50,7 @@ uint32_t sl_fact_write(uint8_t *out, uint32_t room_bytes, const struct sl_cluste
                        uint64_t authority_id, const struct sl_fact *fact);
 /* false: malformed. Checks neither the signature nor that the record's id is that of its key. */
 bool sl_fact_read(const uint8_t *record, uint32_t length_bytes, struct sl_fact *out);
-/* The same for a record that was read. */
+/* Like sl_fact_read(), for a state record that was read already. */
 bool sl_fact_of_record(const struct sl_state_record *record, struct sl_fact *out);
 
 /* Signs it with the authority's key. false: the fact is malformed. */

@@ -13,10 +13,10 @@
 #define SPARE_BYTES (1u << 16)
 
 #define LOOK_NS 1000000000ull /* between looks at the time */
-#define SOON_NS 50000ull      /* when one look could not do it all */
+#define SOON_NS 50000ull      /* the pause if one look could not finish */
 
-/* As sl_owned_changed_fn. A fact that this version does not understand leaves in force what the
- * former one said. */
+/* The sl_owned_changed_fn of facts. A fact that this version does not understand leaves in force
+ * what the former one said. */
 static void changed(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_change *change)
 {
     uint64_t revision = sl_fact_revision(change->word);

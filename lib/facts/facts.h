@@ -14,7 +14,7 @@ struct sl_engine;
 /* Takes memory if this node knows an authority. Returns false if the arena is dry or too small. */
 bool sl_facts_create(struct sl_engine *e, struct sl_arena *arena,
                      const struct sl_owned_shared *shared);
-/* Once a second: what changes with time alone. */
+/* Runs once a second, for what changes with time alone. */
 void sl_facts_fire(struct sl_engine *e);
 
 __END_DECLS

@@ -18,7 +18,7 @@ struct sl_facts {
     struct sl_revocations revocations;
     struct sl_relays relays;
     struct sl_freshness_state freshness;
-    uint64_t digest; /* of all facts */
+    uint64_t digest; /* hash of all facts */
 };
 
 /* The greatest revision held. */

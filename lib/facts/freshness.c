@@ -5,7 +5,7 @@
 #include "lib/facts/facts_state.h"
 #include "lib/soft/proofs.h"
 
-/* Thousands of members may lose the store at the same time: so many a second say so. */
+/* Thousands of members may lose the store at the same time: this many per second announce it. */
 #define TOLD_PER_SECOND 200
 
 uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns)
@@ -23,8 +23,8 @@ enum sl_freshness sl_freshness_of(const struct sl_engine *e, uint64_t age_ns)
     return age_ns <= e->config.stale_ns ? SL_DEGRADED : SL_STALE;
 }
 
-/* A node that has just started may serve for as long as if it had a proof from then, except if it
- * must not serve without one. */
+/* A node that has just started counts as if it had a proof from its start, unless it must not serve
+ * without a proof. */
 static uint64_t missed_ns(const struct sl_engine *e, uint64_t now_ns)
 {
     uint64_t age_ns = sl_freshness_age_ns(e, now_ns);
@@ -66,7 +66,7 @@ static void report(struct sl_engine *e, bool is_stale)
     e->host.event(e->host.context, &event);
 }
 
-/* What an operator announced stays. false: there is no room to say it now. */
+/* A service that an operator announced stays. false: there is no room for the announcement now. */
 static bool announce_service(struct sl_engine *e, bool is_closed)
 {
     const struct sl_service_command command = {.service = is_closed ? SL_SERVICE_DRAINING
@@ -80,7 +80,7 @@ static bool announce_service(struct sl_engine *e, bool is_closed)
     return true;
 }
 
-/* What finds no room is told later. */
+/* An announcement that finds no room is repeated later. */
 static void tell(struct sl_engine *e, struct sl_freshness_state *f)
 {
     if (f->told_stale != f->is_stale && sl_freshness_write(e, f->is_stale ? "stale" : "fresh"))

@@ -11,15 +11,15 @@
 
 __BEGIN_DECLS
 
-/* A relay tells the others when none has for so long; any other node that reads the store, when
- * none has for longer. */
+/* A relay announces a proof when no member has done so for SL_PROOF_SILENCE_NS. Any other node that
+ * reads the store waits for SL_PROOF_MISSED_NS. */
 #define SL_PROOF_SILENCE_NS 1000000000ull
 #define SL_PROOF_MISSED_NS  4000000000ull
 
 struct sl_freshness_state {
-    uint64_t announce_ns;         /* when it tells them of the next two; 0: they know */
-    bool is_stale, is_closed;     /* as of the last look; a revoked node is closed, too */
-    bool told_stale, told_closed; /* as the others know it */
+    uint64_t announce_ns;     /* when this node announces the next two fields; 0: it has done so */
+    bool is_stale, is_closed; /* at the last look; a revoked node is closed, too */
+    bool told_stale, told_closed; /* the values that were announced last */
 };
 
 /* ---- any thread ---- */

@@ -4,7 +4,7 @@
 #include "lib/facts/facts_state.h"
 #include "lib/sync/sync_state.h"
 
-/* Members that are looked at in one go. With few zones the search ends after a dozen. */
+/* Members that are looked at in one call. With few zones the search ends after a dozen. */
 #define LOOKED_AT_MAX 256
 
 /* A turn is long enough to connect to the store and to read it. */
@@ -50,7 +50,7 @@ static uint32_t members_of_zone(const struct sl_engine *e)
     return e->peers.count + 1 > others ? e->peers.count + 1 - others : 1;
 }
 
-/* So that one member of a zone has its turn at a time, on average. */
+/* On average, one member of a zone has its turn at a time. */
 static void draw_turn(struct sl_engine *e, struct sl_relays *r)
 {
     bool is_missed = sl_freshness_age_ns(e, e->now_ns) > e->config.fresh_ns;
@@ -82,7 +82,8 @@ void sl_relays_look(struct sl_engine *e)
 
 /* ---- revisions that others hold ---- */
 
-/* The store was read after this node had heard of the revision, and did not have it: a lie. */
+/* Was the store read after the revision was reported, and did not have it? Then the report was
+ * false. */
 static bool is_disproven(const struct sl_engine *e, const struct sl_relays *r)
 {
     return r->unseen > e->proof.revision && r->unseen_since_ns < e->proof.at_ns;
@@ -101,7 +102,7 @@ void sl_relays_heard(struct sl_engine *e, const struct sl_input *input)
         r->unseen_since_ns = e->now_ns;
     if (revision > r->unseen)
         __atomic_store_n(&r->unseen, revision, __ATOMIC_RELAXED);
-    /* Its store has another hash than this node's. */
+    /* The sender's store has another hash than this node's. */
     sl_sync_note_state(e, SL_STORE_FACTS, input->header.sender_id, &input->from,
                        ~e->stores[SL_STORE_FACTS]->totals.hash, 0);
 }

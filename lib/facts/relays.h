@@ -2,7 +2,7 @@
 #pragma once
 /*
  * Which members read the authority's store. In each zone these are the live members with the least
- * ids, which are hashes of their names: all members agree on them without a word (Thaler,
+ * ids, which are hashes of their names: all members agree on them without any message (Thaler,
  * Ravishankar 1998). Others take turns, one at a time, while no relay reaches the store. The
  * engine's thread.
  */
@@ -18,11 +18,11 @@ struct sl_input;
 
 struct sl_relays {
     uint64_t next_id; /* where the search for members with lesser ids goes on */
-    uint32_t found;   /* of these in the own zone */
+    uint32_t found;   /* such members in this node's zone */
     bool is_elected;
-    uint64_t patience_ns; /* a node that joins reads the store only after so long; 0: not drawn */
+    uint64_t patience_ns; /* a node that joins reads the store only after this time; 0: not drawn */
     uint64_t until_ns;    /* this node takes its turn until then */
-    bool is_relay;        /* either of the two; any thread loads it relaxed */
+    bool is_relay;        /* elected, or in its turn; any thread loads it relaxed */
     uint64_t unseen;      /* revision that a member holds and this node does not; 0: none */
     uint64_t unseen_since_ns;
 };

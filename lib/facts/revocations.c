@@ -56,7 +56,7 @@ static void enforce(struct sl_engine *e, uint64_t id, bool is_revoked)
     uint64_t word;
     uint32_t slot = sl_view_find(e->view, id, &word);
     bool has_room = sl_denied_set(&e->facts->revocations.denied, id, is_revoked);
-    SL_ASSERT(has_room); /* there is as much as for facts */
+    SL_ASSERT(has_room); /* there is a place for each fact */
     __atomic_store_n(&e->fast.denied, &e->facts->revocations.denied, __ATOMIC_RELEASE);
     uint64_t revoked = e->facts->revocations.denied.count;
     __atomic_store_n(&e->stats.facts_revoked, revoked, __ATOMIC_RELAXED);
@@ -158,7 +158,7 @@ bool sl_revocations_look(struct sl_engine *e)
     return false;
 }
 
-/* ---- telling the member ---- */
+/* ---- notifying the member ---- */
 
 void sl_revocations_tell(struct sl_engine *e, uint64_t member_id, const void *record,
                          uint32_t bytes)

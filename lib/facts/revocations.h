@@ -3,8 +3,8 @@
 /*
  * Which members are revoked now. Workers refuse their frames (lib/view/denied.h), and they are
  * neither probed nor asked for help nor sent gossip. So nobody notices whether they live, and their
- * words stay as they are. A node that is revoked itself listens, and asks only
- * for facts. The engine's thread.
+ * words stay as they are. A node that is revoked itself only receives, and asks only for facts. The
+ * engine's thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,29 +20,30 @@ struct sl_fact;
 /* What a fact says of a member. */
 struct sl_revocation {
     uint64_t member_id;       /* 0: the fact is about none */
-    uint32_t from_s, until_s; /* as in the fact; both 0: it allows the member */
+    uint32_t from_s, until_s; /* copied from the fact; both 0: it allows the member */
     bool is_revocation;
     bool is_in_force;
 };
 
 struct sl_revocations {
     struct sl_revocation *all; /* by the fact's slot in its store */
-    uint64_t next_change_s;    /* since 1970: when one begins or ends; UINT64_MAX: none will */
-    uint64_t latest_s;         /* since 1970: the latest time that any was judged by */
-    uint32_t next_slot;        /* where a look goes on that was not finished; 0: none was */
-    struct sl_denied denied;   /* workers see it once somebody has been revoked */
+    uint64_t next_change_s;  /* since 1970: when a revocation next begins or ends; UINT64_MAX: none
+                                will */
+    uint64_t latest_s;       /* since 1970: the latest time that any was judged by */
+    uint32_t next_slot;      /* where a look goes on that was not finished; 0: none was */
+    struct sl_denied denied; /* workers see it once somebody has been revoked */
 };
 
-/* Room for so many facts about members is left when others have taken all that is for both. */
+/* Room that is reserved for facts about members, when other facts have filled the store. */
 static inline uint32_t sl_revocations_reserve(uint32_t max_facts)
 {
     return max_facts / 4 + 4;
 }
 
 bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena);
-/* The fact in this slot is new, or another than before. */
+/* The fact in this slot is new, or has changed. */
 void sl_revocations_note(struct sl_engine *e, uint32_t slot, const struct sl_fact *fact);
-/* Puts those in force whose time has come, and ends others. true: there is more to do. */
+/* Begins and ends revocations whose time has come. true: there is more to do. */
 bool sl_revocations_look(struct sl_engine *e);
 /* Sends the member the fact about it, because nobody gossips to a revoked one. */
 void sl_revocations_tell(struct sl_engine *e, uint64_t member_id, const void *record,
