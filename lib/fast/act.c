@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The third stage: one frame that can be read. */
+/* The third stage: acts on one opened frame. */
 #include "lib/fast/pass_private.h"
 #include "lib/fast/sealed_private.h"
 #include "lib/wire/frame_take.h"
@@ -198,7 +198,7 @@ static inline bool read_body(struct sl_pass *pass, uint8_t type)
     return sl_sync_body_is_good(sync, type);
 }
 
-/* A node that looks for another one of its name behind this address, and that one's answer. */
+/* Is this a PING that looks for another node of this name at this address, or the answer to one? */
 static bool is_of_conflict(const struct sl_pass *pass, uint8_t type)
 {
     const struct sl_probe_body *body = &pass->body.probe;
@@ -206,8 +206,8 @@ static bool is_of_conflict(const struct sl_pass *pass, uint8_t type)
            body->origin_id == pass->fast->self_id && body->target_id == pass->fast->self_id;
 }
 
-/* What may still refuse a frame, now that its body and records can be read, before it has any
- * effect. */
+/* The last checks that may refuse a frame, once its body and records can be read and before it has
+ * any effect. */
 static inline enum sl_drop accept(struct sl_pass *pass)
 {
     const struct sl_header *header = &pass->frame->header;
@@ -219,7 +219,7 @@ static inline enum sl_drop accept(struct sl_pass *pass)
     sl_count(&counters->rx_frames[class_of_type[type]], 1);
     sl_count(&counters->rx_bytes[class_of_type[type]], pass->received_bytes);
     if (__builtin_expect(header->sender_id == pass->fast->self_id, 0)) {
-        /* Whoever sends a node's frames back to it may do so from any address. */
+        /* An attacker can replay this node's own frames from any address. */
         if (header->boot_salt == sl_lane_boot_salt(pass->lane, pass->fast))
             return SL_DROP_FROM_SELF;
         if (is_own_address(pass->fast, &pass->io->from) && !is_of_conflict(pass, type))

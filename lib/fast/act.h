@@ -13,7 +13,7 @@ enum sl_standing {
     SL_STANDING_OPEN, /* not looked up yet */
     SL_STANDING_STRANGER,
     SL_STANDING_KNOWN, /* a member, and the frame came from its address, which may be second-hand */
-    SL_STANDING_PROVEN, /* the same, and it has answered this node from there */
+    SL_STANDING_PROVEN, /* a known member that has answered this node from that address */
 };
 
 /* What this node holds of a frame's sender. Looked up once, by the first stage that needs it: most
@@ -27,9 +27,9 @@ struct sl_sender {
 /* One frame on its way. */
 struct sl_frame {
     struct sl_frame_io *io;  /* set by the caller before admit */
-    struct sl_header header; /* as received, because the answer overwrites the buffer */
+    struct sl_header header; /* a copy, because the answer overwrites the buffer */
     struct sl_sender sender;
-    const struct sl_aead_key *pair; /* of a sealed frame: struct sl_sealed's */
+    const struct sl_aead_key *pair; /* a sealed frame's pair key, from struct sl_sealed */
     uint64_t relay_id;              /* RELAY only: the member that the frame goes to */
     enum sl_verdict verdict;        /* DONE until act, unless an earlier stage decides */
 };

@@ -29,7 +29,7 @@ static bool is_news_of_self(struct sl_pass *pass, const struct sl_record_prefix 
     return is_above || is_predecessor;
 }
 
-/* Has this lane not handed over what the key stands for? Remembers it. */
+/* Is the key new to this lane? Remembers it as handed to the engine. */
 static bool is_first(struct sl_pass *pass, uint64_t key)
 {
     if (pass->lane->confirmed[key >> 56] == key)
@@ -43,7 +43,7 @@ static bool is_first(struct sl_pass *pass, uint64_t key)
 static bool is_new_confirmation(struct sl_pass *pass, const struct sl_record_prefix *record)
 {
     uint64_t key = sl_mix(sl_mix(sl_record_accuser_id(record), record->id), record->word);
-    /* A false signature must not keep the true one out. */
+    /* A forged signature must not hide the real one. */
     for (uint32_t at = SL_RECORD_ACCUSATION_BYTES; at < record->length_bytes; at += 8)
         key = sl_mix(key, sl_be64_load(record->at + at));
     return is_first(pass, key);
@@ -150,8 +150,7 @@ static __attribute__((noinline)) void take_zone_reports(struct sl_pass *pass,
     }
 }
 
-/* Only members that have answered may have parcels passed on, so a stranger's one frame never
- * becomes many. */
+/* Parcels are passed on only for proven members, so a stranger's one frame never becomes many. */
 static void take_parcel(struct sl_pass *pass, const uint8_t *at, uint32_t length)
 {
     if (length > SL_PARCEL_BYTES_MAX || pass->novel_bytes + length > pass->fast->frame_bytes ||
@@ -173,8 +172,8 @@ static uint32_t take_other(struct sl_pass *pass, const uint8_t *at, size_t left)
     return length;
 }
 
-/* Of a frame's hundred records, about nine are of members outside their home line if the table is
-   two thirds full. */
+/* About nine of a frame's hundred records are about members outside their home line if the table is
+ * two thirds full. */
 #define LATE_MAX 24
 
 /* Stale = not greater than the held word, except an equal word of some types. One comparison,
@@ -244,7 +243,7 @@ filter(struct sl_pass *pass, struct sl_record_cursor *cursor, bool is_far)
 }
 
 /* Takes signed records up to the first other record, and moves the cursor there. They are compared
- * as others; signatures are checked only if there is news. false: malformed. */
+ * like other records; signatures are checked only if there is news. false: malformed. */
 static __attribute__((noinline)) bool filter_signed(struct sl_pass *pass,
                                                     struct sl_record_cursor *cursor)
 {

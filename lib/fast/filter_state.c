@@ -22,8 +22,8 @@ static void take_summary(struct sl_pass *pass, struct sl_record_cursor cursor)
     pass->to_engine |= sl_pass_keep(pass, cursor.at, SL_SUMMARY_BYTES);
 }
 
-/* So that merging samples takes less than a hundredth of the engine's time. Losing some does no
- * harm. */
+/* This interval keeps the merging of samples at less than a hundredth of the engine's time. Losing
+ * some does no harm. */
 #define SAMPLES_INTERVAL_NS 2000000ull
 
 /* Samples follow the summary. */
@@ -65,7 +65,7 @@ void sl_pass_take_state_head(struct sl_pass *pass, struct sl_record_cursor curso
     take_notes(pass, cursor);
 }
 
-/* An item that is news. Taken only from members at their addresses, so that no stranger's frame
+/* Takes an item that is news, but only from members at their addresses, so that no stranger's frame
  * becomes many. */
 static __attribute__((noinline)) void take_state(struct sl_pass *pass, const uint8_t *at,
                                                  uint32_t length)

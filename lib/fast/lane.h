@@ -25,14 +25,15 @@
  * cannot use up the rest. */
 #define SL_LOW_LOAD_SIXTEENTHS 4
 
-/* Rumours are piggybacked up to this share of it. */
+/* Rumours are piggybacked up to this share of the byte cap. */
 #define SL_BLOCKS_SIXTEENTHS 8
 
 /* A worker's private memory of the fast path. Owner: one thread. */
 struct sl_lane {
     struct sl_counters *counters;
-    struct sl_seal *seal;  /* NULL: frames leave and are accepted in the clear */
-    uint64_t counter;      /* frames stamped so far on this TX queue; sealed ones have another */
+    struct sl_seal *seal; /* NULL: frames leave and are accepted in the clear */
+    uint64_t
+        counter; /* frames stamped so far on this TX queue; sealed frames have their own counter */
     struct sl_meter meter; /* bytes received and answered that count towards the cap */
     struct sl_meter acks;  /* to members, while the load is not low */
     struct sl_meter
@@ -40,16 +41,17 @@ struct sl_lane {
     struct sl_meter stranger_syncs;
     struct sl_meter piggybacked; /* rumours in its answers */
     uint8_t id;
-    uint8_t lane_count;            /* of the node: each lane has an equal share of every limit */
+    uint8_t lane_count;            /* lanes of the node: each has an equal share of every limit */
     uint64_t mismatch_reported_ns; /* last time a settled mismatch was handed to the engine */
-    uint64_t summary_reported_ns[SL_STORE_KINDS]; /* last time one of state was handed to it */
-    uint64_t samples_reported_ns;                 /* last time samples were handed to it */
-    uint64_t old_life_told_ns; /* last time a sender was told from when to count */
+    uint64_t summary_reported_ns[SL_STORE_KINDS]; /* last time a summary of each kind was handed to
+                                                     the engine */
+    uint64_t samples_reported_ns;                 /* last time samples were handed to the engine */
+    uint64_t old_life_told_ns; /* last time this lane answered an old counter or key */
     uint64_t old_lives_refilled_ns;
-    uint64_t blocks_sent[SL_LANE_BLOCKS];     /* peer id mixed with block number */
-    uint64_t confirmed[SL_LANE_CONFIRMED];    /* accuser, member and word mixed */
-    uint64_t acked[SL_LANE_ACKED];            /* origin and probe number mixed | ACKs sent */
-    struct sl_shares shares;                  /* of members, once a quarter of the cap is used up */
+    uint64_t blocks_sent[SL_LANE_BLOCKS];  /* peer id mixed with block number */
+    uint64_t confirmed[SL_LANE_CONFIRMED]; /* accuser, member and word mixed */
+    uint64_t acked[SL_LANE_ACKED];         /* origin and probe number mixed | ACKs sent */
+    struct sl_shares shares; /* bytes per member, once a quarter of the cap is used up */
     struct sl_refused refused[SL_DROP_COUNT]; /* senders, by reason of refusal */
 };
 
@@ -69,7 +71,7 @@ static inline uint32_t sl_lane_boot_salt(const struct sl_lane *lane, const struc
     return fast->boot_salt ^ (lane->seal != NULL ? sl_life_load(lane->seal->node).salt : 0);
 }
 
-/* For `blocks_sent`. The key contains the peer's address, so that another node cannot take its
+/* The key for `blocks_sent`. It contains the peer's address, so that another node cannot take its
  * turn. */
 static inline uint64_t sl_lane_block_key(uint64_t peer_id, const struct sl_endpoint *from,
                                          uint64_t block_number)

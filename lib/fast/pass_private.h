@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What it takes to act on one frame, shared by this room's files. Not for other rooms. */
+/* The context for acting on one frame, shared by this room's files. Not for other rooms. */
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
@@ -31,14 +31,14 @@ struct sl_pass {
     uint32_t received_bytes;
     uint32_t records_at; /* first byte behind the body */
     bool is_load_low;    /* so low that the sender's standing does not matter */
-    /* Zero at first, from here to confirmed_count; side by side, so that few stores do it. */
+    /* Zero at first, from here to confirmed_count; side by side, so that few stores clear them. */
     bool to_engine;
     bool urgent;
     bool has_parcels;     /* among the novel records */
     bool has_prefetched;  /* the cells of the records that follow */
     uint16_t novel_count; /* records copied to input->records */
     uint16_t novel_bytes;
-    uint16_t digest_bytes; /* of comparison records behind them, for the engine */
+    uint16_t digest_bytes; /* comparison records behind the novel ones, for the engine */
     uint32_t sent_bytes;
     uint32_t stale_count;
     uint32_t over_count;
@@ -70,16 +70,16 @@ static inline bool sl_pass_sender_is_proven(struct sl_pass *pass)
    malformed, and nothing outside the pass was changed. */
 bool sl_pass_filter(struct sl_pass *pass);
 
-/* filter_state.c: the same for records of members' state, from `at` up to the first other one.
- * Returns where that begins. */
+/* filter_state.c: sorts records of members' state in the same way, from `at` up to the first other
+ * record. Returns where that begins. */
 const uint8_t *sl_pass_filter_state(struct sl_pass *pass, const uint8_t *at, const uint8_t *end);
-/* What stands before them: hands the summary to the engine, now and then, and notes of items that
- * this node lacks or is asked for. */
+/* Handles the records before state records: hands the summary to the engine, now and then, and
+ * notes of items that this node lacks or is asked for. */
 void sl_pass_take_state_head(struct sl_pass *pass, struct sl_record_cursor cursor);
 
-/* relay.c: another's probe, with a header of this node's, to that member. */
+/* relay.c: relays another node's probe to the member to_id, with this node's header. */
 enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id);
-/* A PING_REQ for another. */
+/* Handles a PING_REQ whose target is another member. */
 enum sl_verdict sl_pass_help(struct sl_pass *pass);
 
 /* answer.c */
@@ -87,18 +87,18 @@ enum sl_verdict sl_pass_answer_pull(struct sl_pass *pass);
 /* Appends rumours to an answer of length_bytes. Returns its new length. */
 uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *block,
                            uint32_t length_bytes);
-/* For PINGs that come when the load is not low. */
+/* May a PING be answered although the load is not low? */
 bool sl_pass_may_ack_under_load(struct sl_pass *pass);
 /* Longest frame that reaches the sender. */
 uint32_t sl_pass_path_bytes(struct sl_pass *pass);
-/* May an unproven sender be sent this much? Once a quarter of the byte cap is used up, traffic with
-   such senders no longer counts towards it, and a share of its own limits their ACKs. Another share
-   always limits their SYNCs. */
+/* May an unproven sender be sent `bytes` bytes? Once a quarter of the byte cap is used up, traffic
+ * with such senders no longer counts towards it, and a share of its own limits their ACKs. Another
+ * share always limits their SYNCs. */
 bool sl_pass_may_serve(struct sl_pass *pass, uint32_t bytes, enum sl_class traffic);
 
 /* sync.c */
 enum sl_verdict sl_pass_answer_sync(struct sl_pass *pass);
-/* The same for a STATE_REQUEST. Only proven members get an answer. */
+/* Answers a STATE_REQUEST, but only from a proven member. */
 enum sl_verdict sl_pass_answer_state(struct sl_pass *pass);
 /* Prefetches what the answer to this SYNC_REQUEST, which may be malformed, begins with. */
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The sender of a refused frame, so that somebody can find the node that is set up wrongly. The
- * lane's thread leaves a note, and another thread takes it. While a note waits, the lane leaves no
+/* The sender of a refused frame, so that an operator can find a misconfigured node. The lane's
+ * thread leaves a note, and another thread takes it. While a note waits, the lane leaves no
  * other. */
 #include <stdbool.h>
 

@@ -12,7 +12,8 @@
 /* ---- members whose counters went back ---- */
 
 #define TELL_INTERVAL_NS 10000000ull
-/* Of those, so many are opened in this time, because not every one has room for an answer. */
+/* Frames of old lives that are opened per TELL_INTERVAL_NS: several, because not every frame has
+ * room for an answer. */
 #define OLD_LIVES_OPENED 8
 
 static inline void refresh_seal(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns)
@@ -26,10 +27,10 @@ static inline void refresh_seal(const struct sl_fast *fast, struct sl_lane *lane
         SL_GENERATION_AHEAD_S;
 }
 
-/* The frame is genuine, but this lane has heard greater counters of its sender, because the
- * sender's clock or memory went back, or because another node had its name meanwhile. A NACK of the
- * sender itself says which counter was heard, and from when to count on. It is no longer than the
- * frame. Anybody can repeat a recorded frame from any address, so there are few such answers. */
+/* The frame is genuine, but this lane has seen greater counters from its sender, because the
+ * sender's clock or memory went back, or because another node had its name meanwhile. A NACK about
+ * the sender itself says which counter was seen, and from when to count on. It is no longer than
+ * the frame. Anybody can replay a frame from any address, so there are few such answers. */
 static void answer_old_counter(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                                struct sl_frame *frame, uint64_t newest)
 {
@@ -84,10 +85,10 @@ static void answer_former_key(const struct sl_fast *fast, struct sl_lane *lane, 
     frame->verdict = SL_VERDICT_ANSWER;
 }
 
-/* Others speak under a key that this node lacks: they may have changed theirs while it was away,
- * and its seeds may name nobody but it, or members that were away, too. A question for the view has
- * them send the new key. The question is shorter than what it answers, so that two such nodes do
- * not answer each other for ever. */
+/* Others seal with a key that this node lacks: they may have changed theirs while it was away, and
+ * its seeds may name only this node, or members that were away, too. A request for the view makes
+ * them send the new key. The request is shorter than the frame that it answers, so that two such
+ * nodes do not answer each other for ever. */
 static void ask_for_key(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                         struct sl_frame *frame)
 {
@@ -109,12 +110,12 @@ static void ask_for_key(const struct sl_fast *fast, struct sl_lane *lane, uint64
     frame->verdict = SL_VERDICT_ANSWER;
 }
 
-/* Members' clocks differ by less, as a rule. */
+/* Members' clocks usually differ by less than this. */
 #define CLOCKS_DIFFER_S 60
 
-/* Obeys a NACK of either kind; false: the frame is another. Whoever has the cluster's key can send
- * one, so this node counts on only from where all others accept it, even if their clocks are
- * behind. */
+/* Handles a NACK about an old counter or key; false: the frame is something else. Any holder of the
+ * cluster's key can send one, so this node moves its counter only to values that all others accept,
+ * even if their clocks are behind. */
 static bool takes_nack_of_self(const struct sl_fast *fast, const struct sl_lane *lane,
                                const struct sl_frame *frame)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The stage seal of a lane that has keys. What is made from a frame goes by the key of a pair if
- * that frame came so. */
+/* The stage "seal" of a lane that has keys. An answer or relay is sealed with a pair's key if the
+ * received frame was. */
 #include "lib/fast/sealed_private.h"
 
 static inline bool is_of_pair(const struct sl_header *header)
@@ -13,9 +13,9 @@ static bool asks_either_way(const struct sl_header *header)
     return (header->probe & SL_PROBE_EITHER) != 0;
 }
 
-/* May the frame that is made from one under the group key go by the key of a pair? Somebody else
- * may have asked in the sender's name, to collect genuine answers. So an ACK says that it was asked
- * for so. A SYNC says nothing of who lives. */
+/* May the reply to a frame under the group key be sealed with a pair's key? An attacker may have
+ * asked in the sender's name, to collect genuine answers. So such an ACK is marked with
+ * SL_PROBE_EITHER. A SYNC is no evidence that a member lives. */
 static bool may_be_paired(const struct sl_lane *lane, const struct sl_frame *frame)
 {
     const struct sl_header *from = &frame->header;
@@ -25,7 +25,7 @@ static bool may_be_paired(const struct sl_lane *lane, const struct sl_frame *fra
            (from->type == SL_FRAME_PING_REQ && frame->verdict == SL_VERDICT_RELAY);
 }
 
-/* Does the frame need another key than that which has opened the one before it? */
+/* Does the reply need another key than the one that opened the received frame? */
 static inline bool needs_key(const struct sl_lane *lane, uint16_t used_id,
                              const struct sl_frame *frame)
 {
@@ -35,7 +35,7 @@ static inline bool needs_key(const struct sl_lane *lane, uint16_t used_id,
            frame->header.key_id != used_id || lane->seal->pair_keys.has_replaced;
 }
 
-/* A PING for another member asks as that one wants, as in lib/detect/answers.h. */
+/* A relayed PING uses the key that its origin asked for; see lib/detect/answers.h. */
 static bool is_for_all(const struct sl_frame *frame, bool has_key)
 {
     uint8_t *bytes = frame->io->bytes;
@@ -47,7 +47,7 @@ static bool is_for_all(const struct sl_frame *frame, bool has_key)
     return true;
 }
 
-/* One by one, because each key that is prepared may take another one's place. */
+/* Seals the frames one by one, because each key that is prepared may take another one's place. */
 static __attribute__((noinline)) void close_anew(struct sl_lane *lane, struct sl_frame **frames,
                                                  uint32_t count)
 {

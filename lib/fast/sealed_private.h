@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The stages open and seal of a lane that has keys. */
+/* The stages "open" and "seal" of a lane that has keys. */
 #include "lib/fast/act.h"
 #include "lib/fast/lane.h"
 
-/* Counts a refused frame, and notes its sender; later stages pass over it. */
+/* Counts a refused frame, and notes its sender; later stages skip it. */
 static inline void sl_frame_refuse(struct sl_lane *lane, struct sl_frame *frame,
                                    enum sl_drop reason)
 {
@@ -23,7 +23,7 @@ void sl_sealed_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t n
                     struct sl_frame *frames, uint32_t count);
 void sl_sealed_close(struct sl_lane *lane, struct sl_frame *frames, uint32_t count);
 
-/* Tells the engine whether the group key alone has opened the frame, though members share keys in
- * pairs. While frames in the clear are accepted, all count alike, because no sender can be
+/* Notes in the input whether the group key alone has opened the frame, though members share keys in
+ * pairs. While frames in the clear are accepted, all frames count alike, because no sender can be
  * proven. */
 void sl_sealed_note_key(const struct sl_seal *seal, struct sl_input *input);

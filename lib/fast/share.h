@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * How much single members have sent to this worker in the running second. An honest member stays
- * far below the byte cap, because its own cap limits all that it sends. What one sends beyond its
- * share is refused, so that a member that went mad costs the others neither bytes nor time. Probes
- * do not count and are not refused: their answers have limits of their own.
+ * The bytes that single members have sent to this worker in the running second. An honest member
+ * stays far below the byte cap, because its own cap limits all that it sends. What a member sends
+ * beyond its share is refused, so that a faulty member costs the others neither bytes nor time.
+ * Probes do not count and are not refused: their answers have limits of their own.
  *
- * A place remembers the member that sends most of those that share it (Misra, Gries 1982). One
+ * A place remembers the member that sends most among those that hash to it (Misra, Gries 1982). One
  * thread.
  */
 #include <stdbool.h>
@@ -15,17 +15,17 @@
 __BEGIN_DECLS
 
 #define SL_SHARE_PLACES     512
-#define SL_SHARE_SIXTEENTHS 12 /* of the byte cap, for one member */
+#define SL_SHARE_SIXTEENTHS 12 /* one member's share of the byte cap */
 
 struct sl_share {
     uint64_t id;
-    uint32_t second; /* of 2^30 ns */
+    uint32_t second; /* in units of 2^30 ns */
     uint32_t bytes;
 };
 
 struct sl_shares {
     struct sl_share places[SL_SHARE_PLACES];
-    uint32_t over_second; /* the last one in which a member went beyond its share */
+    uint32_t over_second; /* the last second in which a member went beyond its share */
 };
 
 static inline uint32_t sl_share_second(uint64_t now_ns)

@@ -2,9 +2,9 @@
 #pragma once
 /*
  * The fast path in four stages over a group of frames: admit -> open -> act -> seal. For hosts that
- * receive bursts; sl_fast_frame() (api/fast.h) takes one frame through all of them. A stage passes
- * over frames that an earlier one refused, so one bad frame does not disturb the others. Threads as
- * in fast.h.
+ * receive bursts; sl_fast_frame() (api/fast.h) takes one frame through all of them. A stage skips
+ * frames that an earlier one refused, so one bad frame does not disturb the others. Threads as in
+ * fast.h.
  */
 #include <stdint.h>
 

@@ -7,14 +7,14 @@
 
 /* A lane answers only while its traffic is below this share of the byte cap. Repair waits until a
  * storm is over, because rumours may still bring the changes; the asker tries elsewhere. The rest
- * of the cap is for a node that returns from a cut: others repair from it, all answer its probes at
- * length, and it cannot refuse what they send. */
+ * of the cap is for a node that returns from a cut: others repair from it, all send long answers to
+ * its probes, and it cannot refuse what they send. */
 #define SL_SYNC_SIXTEENTHS          6
 /* Lower for strangers: thousands of joiners may send padded requests to the few members that they
  * know, up to 35 KB too much before they notice (1,000 joining 1,000). */
 #define SL_SYNC_SIXTEENTHS_STRANGER 5
-/* Other state is asked for by all at once after a cut, and engines leave its bytes out of account
- * when members need room. The list of keys in one answer may bring six frames of records. */
+/* All nodes ask for other state at once after a cut, and engines do not count its bytes when
+ * members need room. The list of keys in one answer may bring six frames of records. */
 #define SL_STATE_SIXTEENTHS         6
 
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
@@ -161,7 +161,8 @@ enum sl_verdict sl_pass_answer_state(struct sl_pass *pass)
     const struct sl_store *store = kind < SL_STORE_KINDS ? pass->fast->stores[kind] : NULL;
     const enum sl_standing standing = sl_pass_sender(pass)->standing;
     if (store != NULL && standing == SL_STANDING_KNOWN) {
-        pass->to_engine = true; /* which asks the member to prove itself: it will try again */
+        pass->to_engine =
+            true; /* the engine probes the member to prove it; the member asks again */
         return SL_VERDICT_DONE;
     }
     if (store == NULL || standing != SL_STANDING_PROVEN)

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The usual frame: a PING to this node in which nothing is new. Most frames are such, so they have
- * a way of their own: one comparison with a template instead of a branch per field, and an ACK that
- * is a template too. A frame that is unusual in any way stays as it was, for the stages (stages.h),
- * which decide the same about usual ones.
+ * Fast path for the usual frame: a PING to this node without news. It uses one comparison with a
+ * template instead of a branch per field, and an ACK that is a template too. Any other frame is
+ * left unchanged for the stages (stages.h). Both paths must decide alike about usual frames.
  *
  * These functions work on plain bytes, as act does between open and seal. For each burst:
  * sl_usual_begin(); for each frame sl_usual_matches(), sl_usual_are_stale(), sl_usual_answer() and
@@ -19,7 +18,7 @@ __BEGIN_DECLS
 /* Header and body of a PING, and of an ACK. */
 #define SL_USUAL_BYTES (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES)
 
-/* Compared at once. */
+/* The bytes that are compared at once. */
 typedef uint64_t sl_usual_chunk __attribute__((vector_size(16)));
 
 /* Owner: one worker. */
@@ -28,31 +27,33 @@ struct sl_usual {
     uint8_t match[SL_USUAL_BYTES]; /* a usual frame's bytes where `mask` has ones */
     uint8_t mask[SL_USUAL_BYTES];
     uint8_t ack[SL_USUAL_BYTES]; /* zeros where it repeats the PING's bytes */
-    uint64_t ack_sum;            /* of its words of 32 bits, in memory's order */
-    uint16_t start;              /* of a usual frame: version and type, in memory's order */
+    uint64_t ack_sum;            /* sum of its 32-bit words, in memory's order */
+    uint16_t start;              /* a usual frame's version and type, in memory's order */
     uint64_t view_hash, authority_revision, self_word;
     uint32_t unsettled;
     bool is_made;
 
     /* The block of rumours last seen. */
     uint64_t block_number; /* 0: none yet */
-    uint64_t block_sum;    /* as ack_sum */
+    uint64_t block_sum;    /* the block's sum, like ack_sum */
 
-    /* Of the burst. */
+    /* State of the current burst. */
     const struct sl_fast *fast;
     struct sl_lane *lane;
     const struct sl_rumour_block *block; /* NULL: nothing to say */
-    const struct sl_denied *denied;      /* NULL: nobody, or it was looked at before */
+    const struct sl_denied *denied;      /* NULL: nobody is denied, or that was checked before */
     uint64_t now_ns;
-    uint64_t room_bytes; /* may still be received and sent while the load counts as low */
-    /* If there is a block: may be received and sent in all while blocks are, and sent in blocks. */
+    uint64_t
+        room_bytes; /* bytes that may still be received and sent while the load counts as low */
+    /* If there is a block: bytes of all traffic up to which blocks are still sent, and bytes that
+     * blocks may still take. */
     uint64_t blocks_load_bytes, blocks_room_bytes;
 
     /* Counted during the burst. */
     uint64_t frames, received_bytes, sent_bytes, stale_count, settled_count;
 };
 
-/* What is left of a matching frame's fields when the ACK takes its place. */
+/* The fields of a matching frame that are needed after the ACK has overwritten it. */
 struct sl_usual_ping {
     uint64_t sender_id;
     uint64_t origin_id;
@@ -60,16 +61,16 @@ struct sl_usual_ping {
     bool is_settled;
 };
 
-/* What an ACK's checksum needs, so that nobody reads it again. */
+/* What an ACK's checksum needs, so that the ACK need not be read again. */
 struct sl_usual_ack {
     uint32_t length_bytes;
-    uint64_t sum; /* of its words of 32 bits, in memory's order; carries not folded */
+    uint64_t sum; /* sum of its 32-bit words, in memory's order; carries not folded */
 };
 
 void sl_usual_begin(struct sl_usual *u, const struct sl_fast *fast, struct sl_lane *lane,
                     uint64_t now_ns);
 
-/* Adds up what the burst did in the lane. */
+/* Adds the burst's counts to the lane. */
 void sl_usual_end(struct sl_usual *u);
 
 /* Does the load still count as low with this frame and its ACK? */
@@ -108,11 +109,11 @@ static inline __attribute__((always_inline)) bool sl_usual_matches(const struct 
 /* Members outside their home line: about one in eleven if the table is two thirds full. */
 #define SL_USUAL_LATE 6
 
-/* What a frame's records say. */
+/* The result of filtering a frame's records. */
 struct sl_usual_records {
     uint64_t count;
     uint32_t late_count;
-    /* Their look-ups wait for memory. `word` as below. */
+    /* Records whose look-ups wait for memory. `word` is raised by 1 if an equal word is news. */
     struct {
         uint64_t id, word;
     } late[SL_USUAL_LATE];
@@ -134,7 +135,7 @@ sl_usual_are_stale(const struct sl_usual *u, const uint8_t *at, const uint8_t *e
         length = sl_record_prefix_read(at, (size_t)(end - at), &type, &id, &word);
         if (__builtin_expect(length == 0, 0))
             return false;
-        /* Stale is a word below the held one, or for most types the same one. */
+        /* A record is stale if its word is below the held one or, for most types, equal to it. */
         word += SL_RECORDS_NEWS_IF_EQUAL >> type & 1;
         if (__builtin_expect(id == self_id, 0))
             return false;
@@ -163,8 +164,8 @@ static inline bool sl_usual_late_are_stale(const struct sl_usual *u,
     return !news;
 }
 
-/* Does this peer have the block of rumours already, or is there none for it? *key: of the peer and
- * the block. */
+/* Does this peer have the block of rumours already, or is there none for it? *key is set to the key
+ * of the peer and the block. */
 static inline bool sl_usual_has_block(const struct sl_usual *u, const struct sl_usual_ping *ping,
                                       const struct sl_endpoint *from, uint64_t *key)
 {
@@ -180,8 +181,8 @@ static inline bool sl_usual_has_block(const struct sl_usual *u, const struct sl_
 /* Loads what sl_usual_take_block() reads of these senders. */
 void sl_usual_prefetch_senders(const struct sl_usual *u, const uint64_t *ids, uint32_t count);
 
-/* May this peer be sent the whole block? If so, it counts as sent. false: only the stages can say
- * how much of it may be sent. key: of sl_usual_has_block(). */
+/* May this peer be sent the whole block? If so, it counts as sent. false: only the stages can
+ * decide how much of it may be sent. key: from sl_usual_has_block(). */
 bool sl_usual_take_block(struct sl_usual *u, uint64_t sender_id, const struct sl_frame_io *io,
                          uint64_t key);
 
