@@ -42,7 +42,7 @@ static void make_room(struct sl_broadcast *ring, uint64_t words)
     __atomic_store_n(&ring->oldest, oldest, __ATOMIC_RELAXED);
 }
 
-/* Fewer than eight bytes, and zeroes behind them. */
+/* Loads fewer than eight bytes, padded with zeroes. */
 static uint64_t word_of(const uint8_t *from, uint32_t bytes)
 {
     uint64_t word = 0;

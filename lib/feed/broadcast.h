@@ -22,9 +22,9 @@ __BEGIN_DECLS
 struct sl_broadcast {
     uint64_t next;     /* position after the newest message; writer: the owner */
     uint64_t oldest;   /* position of the oldest message that is whole; writer: the owner */
-    uint64_t sequence; /* of the newest message, from 1; the owner's alone */
+    uint64_t sequence; /* number of the newest message, from 1; the owner's alone */
     uint64_t mask;
-    struct sl_wake *wake; /* called after each message; NULL: readers look by themselves */
+    struct sl_wake *wake; /* called after each message; NULL: readers poll */
     uint64_t words[];     /* a message: sequence << 16 | bytes, then its bytes */
 };
 

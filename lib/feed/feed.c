@@ -18,7 +18,7 @@ struct packed {
                                                                    event its name and payload */
 };
 
-/* Its least remembered number is promised to users. */
+/* Users are promised that the feed remembers at least 4,096 events. */
 _Static_assert((8 + sizeof(struct packed)) * 4096 <= 8ull << SL_FEED_BITS, "raise SL_FEED_BITS");
 _Static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX, "it fits a message");
 

@@ -13,7 +13,7 @@
 
 __BEGIN_DECLS
 
-/* For sl_broadcast_init(): 4 MB, which remembers at least 4,096 events. */
+/* The size for sl_broadcast_init(): 4 MB, which remembers at least 4,096 events. */
 #define SL_FEED_BITS 19
 
 /* The engine's thread. time_ns: CLOCK_REALTIME, stamped once, so that an event's time never moves.

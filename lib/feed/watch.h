@@ -17,7 +17,7 @@
 
 __BEGIN_DECLS
 
-/* For sl_broadcast_init(): 256 KB, or some thousand changes of short values. */
+/* The size for sl_broadcast_init(): 256 KB, or a few thousand changes of short values. */
 #define SL_WATCH_BITS 15
 
 struct sl_watch {
@@ -26,7 +26,7 @@ struct sl_watch {
     struct sl_broadcast *ring;
 };
 
-/* Has the engine add matching changes from now on. false: SL_WATCHES_MAX are open. */
+/* Makes the engine add matching changes from now on. false: SL_WATCHES_MAX are open. */
 bool sl_watch_open(struct sl_watches *watches, struct sl_watch *watch);
 /* The engine may still use the watch until a grace period has passed. */
 void sl_watch_close(struct sl_watches *watches, const struct sl_watch *watch);
