@@ -35,10 +35,10 @@ static enum standing standing_of(const struct sl_engine *e, const struct sl_memb
     return sl_proof_has(e, source->input) ? MEMBER : STRANGER;
 }
 
-/* After a restart a node has forgotten which frames it has had, and who has gone. So whoever
- * recorded frames before that could bring gone members back. A claim is new if its life began after
- * this node's, or if its sender has answered this node, whose older frames are refused since then.
- */
+/* After a restart a node has forgotten which frames it received and which members are gone, so a
+ * replay of older frames could bring gone members back. A claim is new if its life began after this
+ * node's, or if its sender has answered this node, because that sender's older frames are refused
+ * from then on. */
 static bool is_new(const struct sl_engine *e, const struct sl_member_source *source,
                    const struct sl_record *r)
 {
@@ -53,11 +53,11 @@ uint32_t sl_admission_question(const struct sl_engine *e, uint64_t id, const str
     return (uint32_t)sl_mix(sl_mix(e->member->admission.secret, id), ip) | 1;
 }
 
-/* Whoever repeats recorded frames can have questions sent to any address, so they are few. */
+/* A replay of recorded frames can direct questions to any address, so their rate is limited. */
 #define QUESTION_EVERY_NS 10000000ull
 
 /* Asks the frame's sender for its own claim. Its answer is new, and what it sends after that is
- * believed. */
+ * accepted. */
 static void ask_sender(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_admission *a = &e->member->admission;
@@ -168,9 +168,9 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
         sl_admission_refused(e, error);
         return false;
     }
-    /* Where members sign, marked ones are no witnesses at first (detect/witnesses.h). An address is
-     * easily forged, so a claim that came from its own address does not show that the member
-     * exists. */
+    /* Where members sign, second-hand members do not count as witnesses at first
+     * (detect/witnesses.h). An address is easily forged, so a claim that came from its own address
+     * does not show that the member exists. */
     bool is_known = standing == FIRST_HAND && (!e->evidence.is_signed || source->asked_for);
     if (!is_known)
         sl_admission_mark_secondhand(e, *slot);

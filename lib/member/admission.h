@@ -4,11 +4,11 @@
  * Admission of members to the view. A claim comes first-hand, from the member itself or in answer
  * to a request (sync), or second-hand, unasked from another node. Any node can invent members. So
  * second-hand members, until they have answered this node, may fill only a part of the table, and
- * half as large a part of the memory for cold records, because real ones are short. One second
- * brings at most a quarter of the table of them. Sync requests
- * refused members again, so views still become equal. In a full table, dead and left members are
- * replaced first, then second-hand ones. Then members that never answered are probed, and forgotten
- * if they stay silent. One thread.
+ * half as large a part of the memory for cold records, because real ones are short. Within one
+ * second they may fill at most a quarter of the table. A later sync brings refused members again,
+ * so views still become equal. In a full table, dead and left members are replaced first, then
+ * second-hand ones. Then members that never answered are probed, and forgotten if they stay silent.
+ * One thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -24,15 +24,15 @@ struct sl_record;
 
 struct sl_admission {
     uint64_t *secondhand; /* a bit per slot: known only second-hand and not proven */
-    uint32_t count;       /* of these bits */
-    uint64_t cold_bytes;  /* of their cold records */
+    uint32_t count;       /* second-hand members */
+    uint64_t cold_bytes;  /* bytes of their cold records */
     uint64_t cold_bytes_max;
     uint64_t asked_ns;      /* when a member was last probed to make room; 0: never */
     uint64_t refused_ns;    /* when the last claim found no room; 0: never */
-    uint64_t second;        /* of 2^30 ns, in which the newcomers came */
+    uint64_t second;        /* the current second (2^30 ns), for `newcomers` */
     uint32_t newcomers;     /* second-hand members added in it */
     bool wants_room;        /* a first-hand claim has found no room */
-    uint64_t secret;        /* of the questions' numbers; random */
+    uint64_t secret;        /* random key of the questions' numbers */
     uint64_t questioned_ns; /* when a sender was last asked for its own claim; 0: never */
 };
 
@@ -41,7 +41,7 @@ void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_
 /* Adds the member of a claim. false: refused and counted, with an event if the table is full. */
 bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source,
                       const struct sl_record *r, uint32_t *slot);
-/* Number of the request for a sender's own claim. Only who gets the request can know it. */
+/* Number of the request for a sender's own claim. Only the request's receiver can know it. */
 uint32_t sl_admission_question(const struct sl_engine *e, uint64_t id,
                                const struct sl_endpoint *at);
 /* A claim was refused because there is no room. */

@@ -12,7 +12,7 @@ struct sl_buffer;
 struct sl_engine;
 struct sl_sync_body;
 
-/* As sl_item_write_fn, for the member of a slot. */
+/* The sl_item_write_fn of members; the item's number is the slot. */
 uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t slot,
                         uint8_t record_type, uint64_t accuser_id);
 

@@ -8,7 +8,7 @@
 #define PENALTY_REUSE     1000u
 #define PENALTY_MAX       4000u
 #define HALF_LIFE_NS      (600 * 1000000000ull)
-/* How often decay is looked at: 1/64 of a half-life. */
+/* How often decay is checked: 1/64 of a half-life. */
 #define LOOK_NS           (HALF_LIFE_NS / 64)
 
 uint32_t sl_flaps_decayed(uint32_t penalty, uint64_t elapsed_ns)
@@ -92,7 +92,7 @@ static void arm(struct sl_engine *e, uint64_t at_ns)
 
 bool sl_flaps_died(struct sl_engine *e, uint32_t slot)
 {
-    /* To a node that is cut off all others seem to die, and that says nothing of them. */
+    /* To a node that is cut off, all others seem to die; these deaths do not count. */
     struct sl_flap *f = e->stats.cut_off != 0 ? NULL : find_or_add(e, slot);
     if (f == NULL)
         return false;

@@ -32,11 +32,11 @@ struct sl_flaps {
     struct sl_timer timer;
     struct sl_slot_map map;
     struct sl_flap all[SL_FLAPS_MAX];
-    uint64_t ids[SL_FLAPS_MAX]; /* of flapping members; 0 = none. Engine writes, any thread reads,
+    uint64_t ids[SL_FLAPS_MAX]; /* flapping members; 0 = none. Engine writes, any thread reads,
                                    relaxed */
 };
 
-/* The rest of a penalty after this time. */
+/* What remains of a penalty after elapsed_ns. */
 uint32_t sl_flaps_decayed(uint32_t penalty, uint64_t elapsed_ns);
 /* A life of the member has ended, by death or restart. true: it is flapping from now on. */
 bool sl_flaps_died(struct sl_engine *e, uint32_t slot);

@@ -9,7 +9,7 @@ static bool is_gone(uint64_t word)
     return word != 0 && !sl_word_is_live(word);
 }
 
-/* Changes in the last spread time with which SL_RUMOUR_IF_FEW still means a rumour. */
+/* Up to this number of changes in the last spread time, SL_RUMOUR_IF_FEW means a rumour. */
 #define FEW_CHANGES 32
 
 static void spread(struct sl_engine *e, uint32_t slot, uint8_t record_type, enum sl_class traffic,
@@ -24,7 +24,7 @@ static void spread(struct sl_engine *e, uint32_t slot, uint8_t record_type, enum
 }
 
 /* A member that was there all the time learns of its death and refutes it within seconds. One that
- * comes back later was away: paused for long, or cut off. */
+ * comes back later was away: in a long pause, or cut off. */
 #define FALSE_DEATH_S 10
 
 static bool is_false_death(const struct sl_engine *e, uint32_t slot, uint64_t word,
@@ -175,7 +175,7 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
     uint32_t slot = claim->type == SL_RECORD_ALIVE ? find(e, source->seen_slot, claim->id, &held)
                                                    : SL_SLOT_NONE;
     const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot);
-    /* A signature is good for one word, so it goes with the claim that an unsigned one replaces. */
+    /* A signature is valid for one word only, so an unsigned claim must replace a signed record. */
     if (cold == NULL || cold->tail_bytes != 0)
         return false;
     struct sl_packed_identity identity = sl_cold_packed(cold);

@@ -12,12 +12,12 @@ struct sl_input;
 struct sl_record;
 struct sl_record_prefix;
 
-/* Says where a record about a member comes from. */
+/* Where a record about a member comes from. */
 struct sl_member_source {
     const struct sl_input *input; /* the frame */
     bool by_sync;                 /* it belongs to a sync, in either direction */
     bool asked_for;               /* it answers this node's request */
-    bool by_asked_member;         /* and its sender is the member that was asked */
+    bool by_asked_member;         /* the sender is the member that was asked */
     uint32_t seen_slot; /* where sl_merge_ahead() saw the record's member, or SL_SLOT_NONE */
 };
 
@@ -25,7 +25,7 @@ struct sl_member_source {
 enum sl_merge_rumour {
     SL_RUMOUR,        /* yes */
     SL_RUMOUR_IF_FEW, /* only if few members changed lately: others may know what a sync brought */
-    SL_RUMOUR_NONE,   /* no: others find it out as this node did */
+    SL_RUMOUR_NONE,   /* no: others detect it in the same way as this node */
 };
 
 static inline enum sl_merge_rumour sl_merge_rumour_of(const struct sl_member_source *source)
@@ -40,7 +40,7 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
 /* Merges any other claim. */
 void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
                     const struct sl_record *r);
-/* Replaces what is known of a member. 0 or -ENOBUFS. */
+/* Replaces a member's cold record. 0 or -ENOBUFS. */
 int sl_merge_describe(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity);
 /* Does the claim's id belong to its name? Ids are hashes of names, so any other claim is forged.
  * slot: the id's, or SL_SLOT_NONE. */

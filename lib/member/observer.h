@@ -17,8 +17,8 @@ typedef void (*sl_member_observer_fn)(struct sl_engine *e, uint32_t slot, uint64
 
 /* Defined in engine/upcalls.c, in the order of the calls; ends with NULL. */
 extern const sl_member_observer_fn sl_member_observers[];
-/* Those that need only hear when a member dies, leaves, comes back or is forgotten; most changes
- * are none of these. */
+/* Observers that are called only when a member dies, leaves, comes back or is forgotten; most
+ * changes are none of these. */
 extern const sl_member_observer_fn sl_member_life_observers[];
 
 static inline void sl_member_observe(struct sl_engine *e, uint32_t slot, uint64_t word,

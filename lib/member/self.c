@@ -39,7 +39,7 @@ uint64_t sl_self_word_most(const struct sl_engine *e)
     return sl_word_most(e->member->wall_s + (e->now_ns - e->started_ns) / 1000000000ull);
 }
 
-/* Members' clocks differ by less, as a rule. */
+/* Members' clocks usually differ by less than this. */
 #define CLOCKS_DIFFER_S 60
 
 static uint64_t most_less(const struct sl_engine *e, uint64_t seconds)
@@ -124,7 +124,7 @@ void sl_self_heard_dead(struct sl_engine *e, uint64_t word)
         inherit(e, word);
 }
 
-/* If a refutation is still spreading, the new claim is as urgent. */
+/* If a refutation is still spreading, the new claim keeps its class. */
 static void spread_update(struct sl_engine *e)
 {
     enum sl_class traffic = SL_CLASS_MEMBERSHIP;

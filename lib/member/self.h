@@ -19,7 +19,7 @@ uint64_t sl_self_word_answered(const struct sl_engine *e);
 uint64_t sl_self_word_accused(const struct sl_engine *e);
 /* The greatest word that this node accepts now. */
 uint64_t sl_self_word_most(const struct sl_engine *e);
-/* Publishes it for the workers. */
+/* Publishes sl_self_word_most() for the workers. */
 void sl_self_publish_most(struct sl_engine *e);
 /* Another node declared an earlier life of this node dead. */
 void sl_self_heard_dead(struct sl_engine *e, uint64_t word);

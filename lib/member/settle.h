@@ -19,8 +19,8 @@ struct sl_settle {
     uint32_t sum;
     uint32_t changes; /* since the engine was created */
     uint64_t part_number;
-    uint64_t changed_ns;     /* of the last change */
-    bool awaiting_agreement; /* since the last change, no member with an equal hash was heard */
+    uint64_t changed_ns;     /* time of the last change */
+    bool awaiting_agreement; /* no member with an equal hash has answered since the last change */
     uint64_t agreed_ns;      /* last answer by a member with an equal view */
     uint64_t differed_ns;    /* last answer by a member with another view */
 };

@@ -41,7 +41,7 @@ void sl_signing_renew(struct sl_engine *e)
         s->word = e->self_word;
 }
 
-/* ---- its accusations ---- */
+/* ---- this node's accusations ---- */
 
 void sl_signing_begin_step(struct sl_engine *e)
 {
@@ -64,9 +64,9 @@ bool sl_signing_accuse(struct sl_engine *e, uint64_t id, uint64_t word,
     return true;
 }
 
-/* ---- others' ---- */
+/* ---- others' claims ---- */
 
-/* An operator reads of it once; a second node with the name goes on claiming it. */
+/* Events are rate-limited, because a second node with the name keeps claiming it. */
 #define NOTIFY_INTERVAL_NS 60000000000ull
 
 static void report(struct sl_engine *e, uint32_t slot, const struct sl_record *claim)

@@ -13,13 +13,13 @@ struct sl_engine;
 struct sl_record;
 
 struct sl_signing {
-    uint64_t word; /* of this node's latest signed claim */
+    uint64_t word; /* the word of this node's latest signed claim */
     uint8_t tail[SL_TAIL_BYTES_MAX];
     uint64_t notified_ns;  /* when a foreign key was last reported; 0: never */
     uint32_t signed_count; /* accusations that this step has signed */
 };
 
-/* So many accusations one step may sign: 20 us each. */
+/* Accusations that one step may sign; each takes 20 us. */
 #define SL_STEP_SIGNATURES_MAX 8
 
 /* Writes the key, and with an authority the certificate, which precede the signature of a claim.
@@ -30,22 +30,23 @@ uint8_t sl_signing_write_tail(uint8_t *tail, const struct sl_credentials *creden
  * may raise the word often, but signs only when the claim is needed and at its end. */
 void sl_signing_renew(struct sl_engine *e);
 
-/* With credentials: the same, and allows this step to sign accusations. */
+/* With credentials: calls sl_signing_renew(), and allows this step to sign accusations. */
 void sl_signing_begin_step(struct sl_engine *e);
 
 /* Signs this node's accusation of a member. false: this step has signed enough. */
 bool sl_signing_accuse(struct sl_engine *e, uint64_t id, uint64_t word,
                        uint8_t signature[SL_SIGNATURE_BYTES]);
 
-/* May this claim, whose signature is good if it has one, speak for the member in this slot? Without
- * an authority, only the first key that was seen for a name may. Else the claim is counted and
+/* Is this claim, whose signature was checked if it has one, accepted for the member in this slot?
+ * Without an authority, only the first key seen for a name is. A refused claim is counted and
  * reported. */
 bool sl_signing_admits(struct sl_engine *e, uint32_t slot, const struct sl_record *claim);
 
-/* Is the member known here only by a claim without a signature, though this node keeps them? */
+/* Is the member known here only by a claim without a signature, though this node keeps
+ * signatures? */
 bool sl_signing_is_missing(const struct sl_engine *e, uint32_t slot);
 
-/* Keeps the signature of a LEFT, with which others can be told of it. false: no room now. */
+/* Keeps the signature of a LEFT, so that this node can pass the LEFT on. false: no room now. */
 bool sl_signing_keep_left(struct sl_engine *e, uint32_t slot, const struct sl_record *left);
 
 /* Does an accusation concern an incarnation that no claim has shown yet? It is either early or a
