@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which members are fast neighbours: those whose name, zone or tag the configuration says. */
+/* Which members are fast neighbours: those whose name, zone or tag the configuration names. */
 #include "lib/near/choice.h"
 
 #include <string.h>
@@ -107,7 +107,7 @@ static void release(struct sl_engine *e, struct sl_near_peer *p)
     sl_slot_map_remove(&e->near->map, (uint32_t)(p - e->near->peers));
 }
 
-/* Of the neighbour that has been silent for longest. */
+/* Releases the place of the dead neighbour that has been silent longest. */
 static void take_place_of_dead(struct sl_engine *e)
 {
     struct sl_near *near = e->near;

@@ -9,9 +9,9 @@ struct sl_engine;
 
 /* Reads the configuration, before the first member is known. */
 void sl_near_choose(struct sl_engine *e);
-/* As sl_member_observer_fn. */
+/* A member observer (lib/member/observer.h). */
 void sl_near_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
-/* As sl_tag_observer_fn: a tag of the member with this id has changed. */
+/* The sl_tag_observer_fn: a tag of the member with this id has changed. */
 void sl_near_observe_tag(struct sl_engine *e, uint64_t id);
 /* Looks through the table for members without an entry, a part at a time. */
 void sl_near_seek(struct sl_engine *e);

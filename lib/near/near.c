@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * PINGs to fast neighbours. Intervals are shortened by up to a quarter at random (RFC 5880, section
- * 6.8.7). PINGs leave at MOMENTS moments of an interval: of 256 neighbours nine have theirs in one
- * turn of the engine, each time others, which costs less than a turn for each. A neighbour that
- * misses an answer, or whose path has lost a frame, gets ten times as many PINGs for a while: so
- * frames lost by chance bring nobody down, and a loss of 1 % is confirmed soon. In any second these
- * are up to EXTRA times the usual ones: a neighbour that often pauses is in doubt at all who probe
- * it, and the least byte cap (sl_near_cap_bytes) has it answer no more of them in full.
+ * 6.8.7). PINGs leave at MOMENTS fixed moments of an interval. With 256 neighbours, one step of the
+ * engine then sends about nine, which costs less than a step for each.
+ *
+ * A neighbour that misses an answer, or whose path has lost a frame, gets ten times as many PINGs
+ * for a while. So a random loss does not bring it down, and a loss of 1 % is confirmed soon. The
+ * extra PINGs of a second are at most EXTRA times the usual ones: a neighbour that often pauses
+ * gets them from all its probers, and the least byte cap (sl_near_cap_bytes) lets it answer no
+ * more.
  */
 #include "lib/near/near.h"
 
@@ -19,15 +21,15 @@
 
 _Static_assert((NUMBERS & (NUMBERS - 1)) == 0, "the low bits of a number say which PING it is");
 
-/* At most so many neighbours are hurried at once: together they get no more than all usually do. A
- * far one is not, because its answers would come after their PINGs were forgotten. */
+/* About one neighbour in HURRY is hurried at most, so these get no more PINGs than all usually do.
+ * A far one is never hurried, because its answers would come after their PINGs were forgotten. */
 static bool may_hurry(const struct sl_near *near, const struct sl_near_peer *p)
 {
     bool is_far = p->round_trip.smoothed_ns > 3 * near->config->interval_ns;
     return !is_far && p->extra > 0 && (p->is_hurried || near->hurried <= near->map.count / HURRY);
 }
 
-/* Each usual PING allows some more later, up to those of a second. */
+/* Each usual PING allows EXTRA more later; the credit is limited to one second. */
 static void count_extra(const struct sl_near *near, struct sl_near_peer *p)
 {
     if (p->is_hurried)
@@ -50,7 +52,7 @@ void sl_near_create(struct sl_engine *e, struct sl_arena *arena)
     struct sl_near *near = sl_arena_take(arena, 1, sizeof(*near));
     struct sl_slot_map map;
     sl_slot_map_create(&map, arena, SL_NEAR_MAX);
-    if (near == NULL) /* it is only sized */
+    if (near == NULL) /* a dry run */
         return;
     e->near = near;
     near->config = c;
@@ -115,12 +117,12 @@ void sl_near_fire(struct sl_engine *e, uint32_t index)
     if (e->phase >= SL_PHASE_LEAVING)
         return;
     sl_near_look(e, p);
-    if (p->id == 0) /* its accusation had the member looked at anew, and it is no neighbour */
+    if (p->id == 0) /* its accusation caused a new check, and it is no longer a neighbour */
         return;
     if (e->now_ns >= p->next_ns) {
         if (!send_ping(e, p))
             sl_near_excuse(e, p, e->now_ns);
-        /* What a stall has prevented is not made up for. */
+        /* PINGs that a stall has prevented are not sent later. */
         p->next_ns = next_ns(e, p, p->next_ns);
         if (p->next_ns <= e->now_ns)
             p->next_ns = next_ns(e, p, e->now_ns);

@@ -13,7 +13,7 @@ struct sl_near_peer;
 
 /* Takes no memory if the configuration has no neighbours. */
 void sl_near_create(struct sl_engine *e, struct sl_arena *arena);
-/* As sl_engine_fire(): a neighbour's timer. */
+/* Handles a neighbour's timer. */
 void sl_near_fire(struct sl_engine *e, uint32_t index);
 /* Takes an ACK. Those that answer no PING of this room are for detect/. */
 void sl_near_answered(struct sl_engine *e, const struct sl_input *input);

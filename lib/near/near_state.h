@@ -16,7 +16,7 @@
 struct sl_near_ping {
     uint64_t sent_ns;
     uint32_t number; /* on the wire; 0: answered, or never sent */
-    bool is_hurried; /* many such wait for an answer at once, so their times would count too much */
+    bool is_hurried; /* many hurried PINGs are open at once, so their times would count too much */
 };
 
 struct sl_near_peer {
@@ -24,7 +24,7 @@ struct sl_near_peer {
     uint64_t id;
     uint32_t slot;
     struct sl_endpoint endpoint; /* where the latest PING went */
-    uint64_t next_ns;            /* of the next PING */
+    uint64_t next_ns;            /* when the next PING is due */
     struct sl_near_ping pings[SL_QUALITY_PINGS];
     struct sl_quality quality;
     struct sl_round_trip round_trip;
@@ -33,7 +33,7 @@ struct sl_near_peer {
     bool is_dead;    /* keeps its place, with its history, until another member needs it */
 
     uint64_t heard_ns; /* its silence counts from then on: an answer, or the end of a stall */
-    uint64_t stood_ns; /* struct sl_near's at that time */
+    uint64_t stood_ns; /* the stood_ns of struct sl_near at that time */
     uint32_t excuses;  /* stalls since the last answer */
 
     uint32_t answers; /* in a row, while it is not up */
@@ -58,7 +58,7 @@ struct sl_near {
     uint32_t left_out; /* found so far */
     bool seeks_again;  /* something changed behind the cursor */
 
-    struct sl_near_figures figures[SL_NEAR_MAX]; /* of each peer; id 0: none */
+    struct sl_near_figures figures[SL_NEAR_MAX]; /* per peer; id 0: none */
 };
 
 /* The index of a neighbour is that of its figures and of its timer. */

@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-/* A second loss within this time confirms the first. With 300 PINGs meanwhile, 95 % do at a loss of
- * 1 %, and less than one a day at a loss of 1 in 50,000. */
+/* A second loss within this time confirms the first. With 300 PINGs meanwhile, 95 % of losses are
+ * confirmed at a loss of 1 %, and less than one a day at a loss of 1 in 50,000. */
 #define CONFIRM_NS 300000000ull
-/* At a loss of 1 % and 100 PINGs a second, this much time without a loss never passes. */
+/* At a loss of 1 % and 100 PINGs a second, this time practically never passes without a loss. */
 #define CLEAN_NS   30000000000ull
 
 /* The share of losses follows the latest 512 PINGs or so. */

@@ -41,7 +41,7 @@ bool sl_quality_is_in_doubt(const struct sl_quality *q, uint64_t now_ns);
 /* A lossy path is good again after some time without losses. */
 void sl_quality_look(struct sl_quality *q, uint64_t now_ns);
 
-/* What was sent so far tells nothing, because this node or the neighbour stood still. */
+/* Discards the PINGs sent so far, because this node or the neighbour stood still. */
 void sl_quality_skip(struct sl_quality *q);
 
 __END_DECLS

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A neighbour is down after so many intervals without an answer. Time in which this node stood
+ * A neighbour is down after `multiplier` intervals without an answer. Time in which this node stood
  * still does not count, and if it lost frames, all counts begin anew. So a pause of the neighbour
  * that is an interval shorter than that never brings it down. It is up again after three answers in
- * a row, but each further flap doubles the time that this takes at least. One that has never
+ * a row, but each further flap doubles the least time that this takes. A neighbour that has never
  * answered is down after a second.
  */
 #include "lib/near/verdict.h"
@@ -14,10 +14,11 @@
 
 #define ANSWERS_WANTED 3
 #define HOLD_NS_MAX    10000000000ull
-#define CALM_NS        60000000000ull /* up for so long: one doubling less */
-/* Losses of its own frames excuse others so often in a row; then its path is down in any case. */
+#define CALM_NS        60000000000ull /* each such time up removes one doubling */
+/* This node's own stalls excuse a neighbour at most this many times in a row; then its path counts
+ * as down. */
 #define EXCUSES_MAX    16
-/* A neighbour may be far away, which only its first answer tells. */
+/* A neighbour may be far away, which only its first answer shows. */
 #define FIRST_NS       1000000000ull
 /* A step that is late by this part of an interval is a stall. Shorter delays are usual. */
 #define LATE_SHARE     8
@@ -88,15 +89,16 @@ static void notify(struct sl_engine *e, const struct sl_near_peer *p, enum sl_ev
     e->host.event(e->host.context, &event);
 }
 
-/* This node has first-hand evidence, so the suspicion begins at once. It ends as any other: with a
- * final probe, after the time that a healthy member may pause. If no member was heard meanwhile,
- * this node may be at fault, so a probe with helpers comes first. */
+/* This node has first-hand evidence, so the suspicion begins at once. It ends like any other: with
+ * a final probe, after the time that a healthy member may pause. If no member has sent anything
+ * meanwhile, this node may be at fault, so a probe with helpers comes first. */
 static void accuse(struct sl_engine *e, const struct sl_near_peer *p)
 {
     uint64_t word = sl_view_slot_word(e->view, p->slot);
     if (sl_word_status(word) != SL_ALIVE)
         return;
-    /* Others were heard a moment later than this one, also if all fell silent together. */
+    /* Frames of others may have arrived a moment later than this neighbour's, even if all fell
+     * silent together. */
     const struct sl_near_config *c = e->near->config;
     if (sl_engine_is_cut_off(e, e->now_ns - (c->multiplier - 1) * c->interval_ns))
         (void)sl_probe_start(e, p->slot, SL_PROBE_ROUND, word);
@@ -145,9 +147,9 @@ static void compare_quality(struct sl_engine *e, struct sl_near_peer *p)
         notify(e, p, SL_EVENT_NEIGHBOUR_OK, NULL);
 }
 
-/* ---- what is heard, and what is not ---- */
+/* ---- answers and silence ---- */
 
-/* Time by which this step is late is time in which this node neither asked nor heard. */
+/* While this step was late, this node neither sent nor received. */
 static void note_late_step(struct sl_engine *e)
 {
     struct sl_near *near = e->near;
@@ -188,7 +190,7 @@ void sl_near_look(struct sl_engine *e, struct sl_near_peer *p)
         go_down(e, p);
         accuse(e, p);
     } else if (sl_near_state_of(e->near, p) == SL_NEAR_STARTING && silence_ns >= FIRST_NS) {
-        go_down(e, p); /* others may know it well, so it is not accused */
+        go_down(e, p); /* others may reach it, so it is not accused */
     }
 }
 
@@ -207,7 +209,7 @@ void sl_near_heard(struct sl_engine *e, struct sl_near_peer *p, uint64_t took_ns
     p->excuses = 0;
     publish_quality(e, p);
     if (!sl_near_is_up(e->near, p)) {
-        /* After a pause, all PINGs are answered at once. A longer way than before is no pause. */
+        /* After a pause, all PINGs are answered at once. A longer path than before is no pause. */
         p->answers += took_ns < window_ns(e, p) + p->round_trip.smoothed_ns;
         if (p->answers >= ANSWERS_WANTED && e->now_ns >= p->hold_ns)
             go_up(e, p);
