@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What a node signs with and whom it trusts, and whether that fits together. Set-up, any thread. */
+/* A node's own key, its authority and its certificate, and the check that they fit together.
+ * Set-up, any thread. */
 #include "lib/api/config.h"
 #include "lib/origin/credential.h"
 
 __BEGIN_DECLS
 
 struct sl_node_credentials {
-    struct sl_credentials known;    /* to all */
+    struct sl_credentials known;    /* the public part */
     struct sl_private_key node_key; /* zeroise it at the end */
 };
 
-/* Where each comes from, for messages. */
+/* The source of each credential, for messages. */
 struct sl_credential_names {
     const char *node_key, *authority, *certificate;
 };
@@ -19,7 +20,7 @@ struct sl_credential_names {
 struct sl_credential_set {
     struct sl_credential_names names;
     struct sl_credential node_key;
-    /* Without an authority, the first key seen for a name is its own. */
+    /* Without an authority, the first key seen for a name belongs to that name. */
     bool has_authority;
     struct sl_credential authority, certificate;
 };

@@ -142,8 +142,8 @@ static bool is_good_item(struct sl_origin_check *c, uint64_t wall_us, uint8_t *r
     return sl_state_record_bound(record, &r, wall_us);
 }
 
-/* Facts are neither deleted nor over, and the authority has no floor: each of these would take a
- * revocation back. */
+/* Facts are never deleted and never expire, and the authority has no floor: each of these would
+ * take a revocation back. */
 static bool is_good_fact(struct sl_origin_check *c, const uint8_t *record, uint32_t length)
 {
     struct sl_state_record r;
@@ -170,7 +170,7 @@ static bool is_good(struct sl_origin_check *c, uint64_t wall_us, uint8_t *record
            is_signed_with(c, r.identity.signed_last.tail, record, length);
 }
 
-/* Returns how much of the record is good. 0: nothing. */
+/* Returns the bytes of the record to keep; 0: it is refused. */
 static uint32_t check(struct sl_origin_check *c, uint64_t wall_us, uint8_t *record, uint32_t length)
 {
     uint32_t stripped = strip(c, record, length);

@@ -2,7 +2,7 @@
 #pragma once
 /*
  * Keys and certificates as text: a first line with its kind and version, then a line for each
- * field, which is a word and its value. Lines that begin with # say nothing:
+ * field, which is a word and its value. Lines that begin with # are comments:
  *
  *   starling certificate 1
  *   cluster murmuration
@@ -26,16 +26,16 @@ __BEGIN_DECLS
 enum sl_credential_kind {
     SL_CREDENTIAL_NODE_KEY,      /* private */
     SL_CREDENTIAL_AUTHORITY_KEY, /* private: signs certificates */
-    SL_CREDENTIAL_AUTHORITY,     /* its public key, which all members have */
+    SL_CREDENTIAL_AUTHORITY,     /* the authority's public key, which all members have */
     SL_CREDENTIAL_CERTIFICATE,
     SL_CREDENTIAL_KINDS
 };
 
 struct sl_credential {
     enum sl_credential_kind kind;
-    uint8_t seed[SL_PRIVATE_KEY_BYTES]; /* of private keys */
-    uint8_t key[SL_PUBLIC_KEY_BYTES];   /* of the others */
-    /* Of certificates. */
+    uint8_t seed[SL_PRIVATE_KEY_BYTES]; /* the two kinds of private keys have this */
+    uint8_t key[SL_PUBLIC_KEY_BYTES];   /* authorities and certificates have this public key */
+    /* Only certificates have the fields below. */
     char cluster[SL_NAME_BYTES_MAX + 1];
     char name[SL_NAME_BYTES_MAX + 1];
     char zone[SL_ZONE_BYTES_MAX + 1];
@@ -53,7 +53,7 @@ static inline bool sl_credential_is_private(enum sl_credential_kind kind)
 {
     return kind <= SL_CREDENTIAL_AUTHORITY_KEY;
 }
-/* "node key", ... */
+/* Returns a name such as "node key". */
 const char *sl_credential_kind_name(enum sl_credential_kind kind);
 
 /* Signs a certificate, whose other fields are set. */

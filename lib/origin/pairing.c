@@ -10,7 +10,7 @@
  * so every millisecond. */
 #define SLOTS 4
 
-/* The names and keys of the two, in an order on which they agree. */
+/* Binds the secret to both members' ids and keys, in an order on which they agree. */
 static void bind(const struct sl_pairing *p, uint64_t id, const uint8_t *key,
                  const uint8_t shared[SL_SECRET_BYTES], uint8_t secret[SL_SECRET_BYTES])
 {

@@ -15,8 +15,8 @@ __BEGIN_DECLS
 
 struct sl_view;
 
-/* What the owners of two keys have in common, and nobody else. own: this node's private key. false:
- * the other key is none. Simulators put a cheap stand-in in the place of sl_ed25519_agree(). */
+/* Computes the secret that only the owners of two keys share. own: this node's private key. false:
+ * the other key is invalid. Simulators put a cheap stand-in in the place of sl_ed25519_agree(). */
 typedef bool (*sl_agree_fn)(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES],
                             uint8_t shared[SL_SECRET_BYTES]);
 
@@ -25,7 +25,7 @@ struct sl_pairing {
     const struct sl_view *view;
     sl_agree_fn agree;
     const void *own;           /* private key */
-    const uint8_t *public_key; /* its other half */
+    const uint8_t *public_key; /* this node's public key */
     uint32_t next_slot;
 };
 

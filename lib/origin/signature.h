@@ -14,8 +14,8 @@
 
 __BEGIN_DECLS
 
-/* Is it the signature of whoever has this key's other half? Simulators put a cheap stand-in in the
- * place of sl_ed25519_verify(). */
+/* Was the signature made with the private key that belongs to `key`? Simulators put a cheap
+ * stand-in in the place of sl_ed25519_verify(). */
 typedef bool (*sl_verify_fn)(const uint8_t key[SL_PUBLIC_KEY_BYTES], const uint8_t *message,
                              size_t bytes, const uint8_t signature[SL_SIGNATURE_BYTES]);
 
@@ -27,8 +27,8 @@ struct sl_message {
     uint8_t text[SL_SIGNED_BYTES_MAX];
 };
 
-/* What the member signs of a claim or item: the whole record before its signature, except the
- * fields that those who pass it on change. record_bytes: with room for the signature. */
+/* The signed message of a claim or item: the whole record before its signature, except the fields
+ * that change as it is passed on. record_bytes: with room for the signature. */
 void sl_message_of_record(struct sl_message *out, const struct sl_cluster *cluster,
                           const uint8_t *record, uint32_t record_bytes);
 
