@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* An item's cold record (lib/store/cold_pool.h): all of it but the word. Immutable once published.
- */
+/* An item's cold record (lib/store/cold_pool.h): everything except its word. Immutable once
+ * published. */
 #include <stddef.h>
 #include <stdint.h>
 
@@ -28,14 +28,14 @@ struct sl_owned_cold {
 #define SL_OWNED_COLD_BYTES_MAX \
     (sizeof(struct sl_owned_cold) + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX)
 
-/* Of the cold record that a record of this item needs. */
+/* Bytes of the cold record for this record. */
 static inline size_t sl_owned_cold_bytes(const struct sl_state_record *r)
 {
     return sizeof(struct sl_owned_cold) + r->key_bytes + r->value_bytes +
            (r->tail != NULL ? SL_STATE_TAIL_BYTES : 0);
 }
 
-/* Of a written one. */
+/* Bytes of a written cold record. */
 static inline size_t sl_owned_cold_record_bytes(const struct sl_owned_cold *cold)
 {
     return sizeof(struct sl_owned_cold) + cold->key_bytes + cold->value_bytes +

@@ -6,13 +6,14 @@
 /* A search that found nobody is not worth repeating at once. */
 #define PAUSE_NS 1000000000ull
 
-/* A search ends once it has freed this part of the store. */
+/* A search ends once it has freed 1/FREED_SHARE of the store. */
 #define FREED_SHARE 16
 
 /* Owners that are looked at in the time of one item. */
 #define OWNERS_PER_ITEM 16
 
-/* Items' time that a search may take at once: small clusters then know whether to try again. */
+/* The work, in items, that a search may do at once, so that small clusters know at once whether to
+ * try again. */
 #define AT_ONCE 16
 
 void sl_eviction_begin(struct sl_engine *e, struct sl_owned *o)

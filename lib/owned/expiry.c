@@ -14,7 +14,7 @@ void sl_expiry_set_sweep(struct sl_engine *e, struct sl_owned *o)
         sl_timer_set(&e->timers, &o->sweep_timer, next_ns);
 }
 
-/* The second after the one in which the item's time is over, or the latest that has a list. */
+/* Lists the item for the second after it expires, or for the latest second that has a list. */
 void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_t left_ms)
 {
     if (o->next_to_expire[slot] != 0) /* the search will notice its new time */

@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Items that expire. Each is in one of 64 lists, by the second in which it is looked at next: when
- * its time is over, or after a minute if that is later. Readers compare times themselves, so nobody
- * sees an expired value in between. One thread.
+ * it expires, but after a minute at the latest. Readers compare times themselves, so nobody sees an
+ * expired value in between. One thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -14,7 +14,8 @@ struct sl_engine;
 struct sl_owned;
 
 void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_t left_ms);
-/* Looks at items that are due, at most *items of them, and takes these off. true: more are due. */
+/* Looks at items that are due, at most *items of them, and subtracts them from *items. true: more
+ * are due. */
 bool sl_expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items);
 /* Sets the sweep's timer (sweep.h) to the time at which the next items are due. */
 void sl_expiry_set_sweep(struct sl_engine *e, struct sl_owned *o);

@@ -2,14 +2,14 @@
 #pragma once
 /*
  * An owner's floor is an item without key and value, whose id is the owner's own. It makes every
- * older item of the owner void. So a deleted key need not be remembered for as long as a partition
- * may last, which nobody knows: a node that comes back with the key learns of the floor first, or
- * finds the key refused.
+ * older item of the owner void. So a deleted key need not be remembered for the unknown time that a
+ * partition may last: a node that comes back with the key learns of the floor first, or finds the
+ * key refused.
  *
- * An owner raises its floor when more of its items are gone than live. Before, it writes the live
+ * An owner raises its floor when more of its items are gone than live. First it writes the live
  * ones again, because the floor would make them void, too: so a deletion costs at most one such
- * write on average. It also raises it when it hears items of an earlier life of its own, which it
- * does not know. One thread.
+ * write on average. It also raises the floor when it receives unknown items of its own earlier
+ * life. One thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -29,8 +29,8 @@ void sl_floor_check(struct sl_engine *e, struct sl_owned *o);
 void sl_floor_renew(struct sl_engine *e, struct sl_owned *o);
 /* Another node has an item of this node's that this node does not hold. */
 void sl_floor_heard(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r);
-/* Writes live items again, at most *items of them, and takes these off, then the floor. true: more
- * is to be done. */
+/* Writes at most *items live items again and subtracts them from *items; then writes the floor.
+ * true: more is to be done. */
 bool sl_floor_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items);
 
 __END_DECLS

@@ -37,7 +37,7 @@ static void changed(struct sl_engine *e, struct sl_owned *o, enum sl_owned_chang
         o->config.changed(e, o, &change);
 }
 
-/* Tells a simulator what this node holds now. */
+/* Reports to a simulator what this node holds now. */
 static void tell(const struct sl_owned *o, uint64_t id, uint64_t before, uint64_t word)
 {
     const struct sl_owned_shared *shared = o->config.shared;
@@ -45,7 +45,8 @@ static void tell(const struct sl_owned *o, uint64_t id, uint64_t before, uint64_
         shared->held(shared->host, id, before, word);
 }
 
-/* This node's own items: it raises its floor when most of them are gone. Word 0: not known. */
+/* Counts this node's own items, because it raises its floor when most of them are gone. Word 0: not
+ * known. */
 static void count_own(const struct sl_engine *e, struct sl_owned *o, uint64_t owner_id,
                       uint64_t before, uint64_t after)
 {
@@ -101,7 +102,7 @@ static enum sl_owned_result replace(struct sl_engine *e, struct sl_owned *o,
     return SL_OWNED_TAKEN;
 }
 
-/* Tells the kind. before: the record held until now, or NULL. */
+/* Reports the change to the kind. before: the record held until now, or NULL. */
 static void note_put(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *at,
                      const struct sl_state_record *r, const struct sl_owned_cold *before)
 {
@@ -165,7 +166,7 @@ void sl_owned_expire(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
     count_own(e, o, cold->owner_id, word, word | SL_ITEM_DELETED);
     sl_rumours_remove(&o->rumours, slot);
     changed(e, o, SL_OWNED_EXPIRED, cold, word, false);
-    /* In this order, so that no reader takes the bare record for a live item's. */
+    /* In this order, so that no reader mistakes the bare record for that of a live item. */
     sl_store_mark(&o->store, slot, word | SL_ITEM_DELETED);
     tell(o, id, word, word | SL_ITEM_DELETED);
     strip(e, o, slot, word);

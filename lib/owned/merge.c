@@ -36,8 +36,8 @@ static enum sl_drop drop_of(enum sl_owned_result result)
     return result == SL_OWNED_FOREIGN ? SL_DROP_RECORD_MALFORMED : SL_DROP_STATE_FULL;
 }
 
-/* Clocks that do not agree show in values from the future. Hops tell how far values travel in any
- * case. */
+/* Values from the future reveal clocks that disagree. Hops measure the distance without any
+ * clock. */
 static void note_age(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r)
 {
     uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(r->word);
@@ -52,7 +52,7 @@ static void note_age(struct sl_engine *e, struct sl_owned *o, const struct sl_st
 }
 
 /* What a repair or an answer brings is known to most members, unless it was written just now. A
- * fact does not say when it was, so only those that this node gets as it joins are old. */
+ * fact has no time of writing, so only facts that arrive while this node joins count as old. */
 static bool is_old(const struct sl_engine *e, const struct sl_owned *o,
                    const struct sl_state_record *r, bool is_repair)
 {
@@ -111,7 +111,7 @@ static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
 
 /* ---- reading ahead ---- */
 
-/* After a node stood still, it takes its full queues within this time. */
+/* After a node stood still, it empties its queues within this time. */
 #define QUEUES_NS 1000000000ull
 
 /* A record may have waited for as long as this node stood still. false: it has expired since. */
@@ -125,20 +125,20 @@ static bool shorten(const struct sl_engine *e, struct sl_state_record *r)
 }
 
 /* The greatest version that is accepted now. A node without a clock would refuse what all others
- * write, and its own earlier versions, which it must outdo; so it counts from the epoch, as it does
- * for generations. */
+ * write, and its own earlier versions, which it must exceed; so it counts from the epoch, as it
+ * does for generations. */
 static uint64_t version_most(const struct sl_engine *e)
 {
     const uint64_t epoch_us = SL_GENERATION_EPOCH_S * 1000000, now_us = sl_engine_wall_us(e);
     return (now_us > epoch_us ? now_us : epoch_us) + SL_ITEM_AHEAD_US;
 }
 
-/* false: the record is no news here, whatever it says. */
+/* false: the record is no news here, whatever its contents. */
 static bool read(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes, bool is_checked,
                  struct incoming *in)
 {
     in->o = sl_owned_of(e, kind_of(*record));
-    /* The host checks signatures, and brings the record again. */
+    /* The host checks signatures, and passes the record in again. */
     if (in->o == NULL ||
         (!is_checked && sl_origin_must_check(record, e->evidence.keeps_signatures)))
         return false;

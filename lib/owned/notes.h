@@ -19,7 +19,7 @@ struct sl_state_record;
 
 #define SL_ASKED_MAX 256 /* items asked for lately */
 
-/* What this node asked for, so that it asks only one of those that have it. */
+/* What this node asked for, so that it asks only one of the members that have it. */
 struct sl_asked {
     uint64_t at_ns;
     struct sl_note note;

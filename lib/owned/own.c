@@ -13,7 +13,7 @@ uint64_t sl_own_version(const struct sl_engine *e, struct sl_owned *o)
     return o->version;
 }
 
-/* The owner's signature. tail: SL_STATE_TAIL_BYTES, which the record keeps. */
+/* Signs the record as its owner. tail: SL_STATE_TAIL_BYTES, which the record keeps. */
 static void sign(const struct sl_engine *e, const struct sl_owned *o, struct sl_state_record *r,
                  uint8_t *tail)
 {

@@ -3,7 +3,7 @@
 
 #include "lib/owned/owned_state.h"
 
-/* Others have their turn between two steps of a sweep. */
+/* Other work has its turn between two steps of a sweep. */
 #define SWEEP_PAUSE_NS 50000ull
 
 /* ---- the kind of store ---- */
@@ -31,7 +31,7 @@ static uint32_t most_items(const struct sl_owned_config *config)
     return config->max_items + config->urgent_items + more;
 }
 
-/* A simulator saves memory. */
+/* A simulator may choose a denser table, to save memory. */
 static uint32_t load_percent(const struct sl_config *c, const struct sl_owned_config *config)
 {
     return config->shared != NULL && c->table_load_percent != 0 ? c->table_load_percent : 60;

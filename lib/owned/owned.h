@@ -9,7 +9,7 @@
  * They are linked by their slots instead. Items leave the store only when their owner's floor
  * passes them (floor.h) or when the owner is forgotten.
  *
- * Threads: the engine writes; any number of readers of the functions in read.h.
+ * Threads: the engine writes; any number of readers of the functions in record.h.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -30,7 +30,7 @@ struct sl_engine;
  * version says what is in it. */
 struct sl_owned_shared {
     void *host;
-    /* The owner is about to write this: keeps a copy for good. */
+    /* Keeps a permanent copy of a record that its owner is about to write. */
     void (*keep)(void *host, enum sl_store_kind kind, uint64_t word,
                  const struct sl_owned_cold *cold);
     /* NULL: no such item was ever written. The word's status may be any. */
@@ -60,21 +60,21 @@ struct sl_owned_change {
 typedef void (*sl_owned_changed_fn)(struct sl_engine *e, struct sl_owned *o,
                                     const struct sl_owned_change *change);
 
-/* When a store is full, members that have no more than this in it may use a part of its size more.
- */
+/* When a store is full, members that have no more than this in it may exceed its size by
+ * 1/SL_OWNED_LITTLE_SHARE. */
 #define SL_OWNED_LITTLE_ITEMS 4
 #define SL_OWNED_LITTLE_BYTES 2048
 #define SL_OWNED_LITTLE_SHARE 8
 
 struct sl_owned_config {
     enum sl_store_kind kind;
-    uint8_t record_type;    /* of its records on the wire */
+    uint8_t record_type;    /* type of its records on the wire */
     uint64_t sole_owner_id; /* owns all items and signs them in any cluster; 0: members own them */
     uint32_t max_items;
-    uint32_t max_items_each; /* of one owner, deleted ones not counted */
-    uint32_t urgent_items;   /* room for so many urgent ones more, of one owner and of all */
-    uint32_t bytes;          /* of all keys and values, with 32 bytes of each item */
-    uint32_t bytes_each;     /* of one owner's */
+    uint32_t max_items_each; /* per owner, deleted items not counted */
+    uint32_t urgent_items;   /* extra room for urgent items, both per owner and in all */
+    uint32_t bytes;          /* limit of all keys and values, plus 32 bytes per item */
+    uint32_t bytes_each;     /* limit of one owner's keys and values */
     uint32_t spare_bytes;    /* room for what is replaced within a grace period */
     uint32_t max_rumours;
     uint32_t kept_ms; /* how long expired items are remembered; 0: until their owner's floor
@@ -91,34 +91,34 @@ struct sl_owner {
     uint32_t first, last; /* its items: slot + 1; 0 = none. Any thread reads `first` */
     uint32_t item_count;  /* deleted ones included, until a floor passes them */
     uint32_t live_count;
-    uint32_t bytes;           /* of keys and values */
+    uint32_t bytes;           /* bytes of keys and values */
     uint32_t refused;         /* records that found no room; any thread reads it */
-    bool is_evicted;          /* unless it lives again: all of its items go (eviction.h) */
+    bool is_evicted;          /* all of its items are dropped, unless it lives again (eviction.h) */
     uint16_t second, changes; /* rumours about its items in that second */
 };
 
-/* How far the search for items of dead members has come, which must make room for others'. */
+/* Progress of the search for dead members, whose items must make room. */
 struct sl_eviction {
-    uint32_t next_slot; /* of owners */
+    uint32_t next_slot; /* next owner to look at */
     uint32_t left;      /* owners to look at; 0: the search is over */
-    uint32_t freed;     /* items of those found */
+    uint32_t freed;     /* items of the owners found */
     uint64_t begun_ns;
 };
 
 /* How far the search through owners' items has come. */
 struct sl_owners_walk {
-    uint32_t next_word;  /* of due_owners: where the search for a due owner goes on */
+    uint32_t next_word;  /* index in due_owners where the search for a due owner goes on */
     uint32_t owner_slot; /* whose items are looked through; SL_SLOT_NONE: nobody's */
     uint32_t previous;   /* slot + 1 of the last item that was looked at and stayed; 0: none */
 };
 
-#define SL_EXPIRY_PARTS 64 /* of a second each */
+#define SL_EXPIRY_PARTS 64 /* lists, one per second */
 
 struct sl_owned {
     struct sl_store store; /* first, so that a pointer to it is one to this struct */
     struct sl_owned_config config;
     const struct sl_store *members; /* whose slots the owners have; constant */
-    bool keeps_signatures;          /* of the owners; constant */
+    bool keeps_signatures;          /* the owners' signatures are kept; constant */
 
     uint32_t *next_of_owner; /* by item slot: slot + 1 of the owner's next item; 0 = the last. Read
                                 by any thread */
@@ -138,24 +138,23 @@ struct sl_owned {
     uint64_t expired_s; /* seconds before this one are done */
 
     /* This node's own items. */
-    uint64_t version; /* the latest that this node used or heard of itself */
+    uint64_t version; /* the latest version of this node's items that it wrote or received */
     uint32_t own_live, own_gone;
     uint64_t floor;      /* version of the floor that is being prepared; 0: none is */
     uint32_t floor_next; /* own item to write again, as sl_owner.first */
 
-    uint64_t lamport_time; /* of events: the greatest seen */
+    uint64_t lamport_time; /* the greatest seen in any event */
 
     struct sl_rumours rumours;
     uint32_t misfit; /* item slot + 1: was too long for the last round, so it begins the next; 0:
                         none was */
     struct sl_asked asked[SL_ASKED_MAX];
-    uint64_t text_bytes;         /* of all keys and values */
-    struct sl_histogram *age_ns; /* of values that rumours bring, from their writing on; NULL: not
-                                    measured */
+    uint64_t text_bytes;         /* bytes of all keys and values */
+    struct sl_histogram *age_ns; /* age of values when rumours bring them; NULL: not measured */
     struct sl_meter changes;     /* changes, not bytes */
     uint64_t last_round_ns;
     struct sl_timer round_timer, sweep_timer;
-    uint64_t clock_ns; /* of the last round or change, for workers that write; load relaxed */
+    uint64_t clock_ns; /* time of the last round or change, for workers that write; load relaxed */
 };
 
 /* Creates the kind's store from the arena and makes it the engine's, unless max_items is 0. Returns
@@ -179,7 +178,7 @@ void sl_owned_hasten_sweep(struct sl_engine *e, struct sl_owned *o);
 /* NULL: this node keeps no such items. */
 struct sl_owned *sl_owned_of(const struct sl_engine *e, enum sl_store_kind kind);
 
-/* As sl_store_maintain(), after each step. */
+/* Runs sl_store_maintain() on the kind's store, after each step. */
 bool sl_owned_maintain(const struct sl_engine *e, enum sl_store_kind kind);
 /* Has a kind's store anything to maintain? */
 static inline bool sl_owned_has_work(const struct sl_store *store)
@@ -204,7 +203,7 @@ static inline uint32_t sl_owned_left_ms(const struct sl_owned_cold *cold, uint64
     return left > 0 ? (uint32_t)left : 0;
 }
 
-/* Has the item been expired for so long that nobody can have it any more? */
+/* Did the item expire at least kept_ms ago, so that no node can still have it? */
 static inline bool sl_owned_is_over(const struct sl_owned *o, const struct sl_owned_cold *cold,
                                     uint64_t word, uint64_t now_ns)
 {
@@ -241,8 +240,9 @@ static inline uint64_t sl_owned_floor(const struct sl_owned *o, uint64_t owner_i
 
 /* ---- items ---- */
 
-/* The word with which this node holds an item. Those of gone owners are hidden, because each node
- * forgets them with their owner, at another time. Items that all expire soon are not. */
+/* The word with which this node holds an item. Items of gone owners are hidden, because each node
+ * forgets them with their owner, at another time. Kinds whose items all expire soon are not
+ * hidden. */
 static inline uint64_t sl_owned_word_here(const struct sl_owned *o, uint64_t word,
                                           bool is_owner_live)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The includes of all files of owned/. Its state is found by sl_owned_of(). No file calls one that
- * comes later in this row: owned, record, item, owners, eviction, expiry, put, rounds, own, floor,
+ * comes later in this list: owned, record, item, owners, eviction, expiry, put, rounds, own, floor,
  * notes, merge, sweep. */
 #include "lib/owned/eviction.h"
 #include "lib/owned/expiry.h"

@@ -19,11 +19,12 @@ void sl_owners_refuse(struct sl_owned *o, uint32_t owner_slot);
 void sl_owners_note(struct sl_engine *e, struct sl_owned *o, uint32_t owner_slot);
 /* Are any owner's items to be looked through or forgotten? That may make room. */
 bool sl_owners_are_due(const struct sl_owned *o);
-/* Are this owner's to be looked through, or being so? */
+/* Are this owner's items waiting to be looked through, or being looked through? */
 bool sl_owners_is_due(const struct sl_owned *o, uint32_t owner_slot);
-/* As sl_member_life_observers, for all kinds of owned items. */
+/* One of sl_member_life_observers, for all kinds of owned items. */
 void sl_owners_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
-/* Looks through items, at most *items of them, and takes these off. true: some owners are left. */
+/* Looks through items, at most *items of them, and subtracts them from *items. true: some owners
+ * are left. */
 bool sl_owners_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items);
 
 __END_DECLS

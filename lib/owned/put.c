@@ -3,7 +3,7 @@
 
 #include "lib/owned/owned_state.h"
 
-/* An owner's floor makes room, and must never lack it. */
+/* An owner's floor makes room, so it must never be refused. */
 static bool is_urgent(const struct sl_owned *o, const struct sl_state_record *r)
 {
     return r->id == r->owner_id ||
@@ -11,7 +11,7 @@ static bool is_urgent(const struct sl_owned *o, const struct sl_state_record *r)
 }
 
 /* Deleted items get as much room again, because the owner raises its floor once there are more of
- * them than live ones. Those that are forgotten after a time have to share the room. */
+ * them than live ones. Kinds whose items are forgotten after kept_ms get no extra room. */
 static uint32_t deleted_most(const struct sl_owned *o)
 {
     return o->config.kept_ms == 0 ? o->config.max_items_each + SL_FLOOR_GONE_MIN : 0;
@@ -32,8 +32,8 @@ static bool owner_has_room(const struct sl_owned *o, const struct sl_owner *owne
            (held != 0 || owner->item_count < most + deleted_most(o));
 }
 
-/* A few members, perhaps made-up ones, can fill a store. So there is some room above for those that
- * have next to nothing in it. */
+/* A few members, perhaps invented ones, can fill a store. So there is extra room for members that
+ * have very little in it. */
 static bool has_little(const struct sl_owned *o, const struct sl_owner *owner,
                        const struct sl_state_record *r, uint64_t held, uint32_t before_bytes)
 {

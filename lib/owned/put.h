@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Whether an item finds room: its owner has so much, and the store. One thread. */
+/* Checks the limits of an item's owner and of the store before a write. One thread. */
 #include "lib/owned/item.h"
 
 __BEGIN_DECLS

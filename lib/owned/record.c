@@ -7,7 +7,7 @@ struct sl_state_record sl_owned_record(const struct sl_owned_cold *cold, uint64_
                                        uint64_t now_ns)
 {
     bool is_deleted = (word & SL_ITEM_DELETED) != 0;
-    bool is_expired = is_deleted && cold->key_bytes != 0; /* nobody signed that */
+    bool is_expired = is_deleted && cold->key_bytes != 0; /* the owner did not sign the expiry */
     return (struct sl_state_record){
         .id = cold->id,
         .word = word & ~(uint64_t)SL_ITEM_HIDDEN,

@@ -16,7 +16,7 @@ const struct sl_owned_cold *sl_owned_read(const struct sl_owned *o, uint64_t id,
 /* Writes the record of a known item. Returns its bytes; 0: no room. The engine's thread. */
 uint32_t sl_owned_write_slot(const struct sl_engine *e, const struct sl_owned *o, uint32_t slot,
                              uint8_t *out, uint32_t room_bytes);
-/* As struct sl_kind.write. */
+/* The `write` of struct sl_kind. */
 uint32_t sl_owned_write_item(const struct sl_store *store, const struct sl_item *item,
                              uint64_t self_id, uint8_t *out, uint32_t room_bytes);
 

@@ -3,9 +3,9 @@
 
 #include "lib/owned/owned_state.h"
 
-/* Of all members a share of e^-sends misses an item that each node sends so often: 5 %. Later sends
- * only name the item (notes.h), and leave 0.2 %, which a comparison finds. So neither number grows
- * with the cluster. */
+/* If each node sends an item SENDS_WHOLE times, a share of e^-sends of all members misses it: 5 %.
+ * Later sends only name the item (notes.h), and leave 0.2 %, which a comparison finds. So neither
+ * number grows with the cluster. */
 #define SENDS_WHOLE 3
 #define SENDS_NAMED 3
 
@@ -18,8 +18,8 @@
 /* Part of a frame for busy owners, even if others could fill it. */
 #define BUSY_SHARE 4
 
-/* An owner that changes thousands of values a second must not delay the one value of another. What
- * members write for each other goes first. */
+/* An owner that changes thousands of values a second must not delay the one value of another.
+ * Starling's own keys go first. */
 static enum sl_class urgency(const struct sl_engine *e, const struct sl_owned *o,
                              const struct sl_owned_place *place)
 {

@@ -19,7 +19,8 @@ struct sl_owned_place;
 /* A record of a higher room that rides in frames of soft state, behind their summary. It has a byte
  * budget of its own. */
 struct sl_owned_rider {
-    /* Writes it for so many copies of the frame. Returns the frame's new length. */
+    /* Writes the record into a frame that is sent `copies` times. Returns the frame's new
+     * length. */
     uint32_t (*write)(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                       uint32_t limit_bytes, uint32_t copies);
     /* Does it need a round every SL_RIDER_INTERVAL_NS even if there is no news? */

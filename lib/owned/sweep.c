@@ -3,7 +3,7 @@
 
 #include "lib/owned/owned_state.h"
 
-/* At up to 0.8 us each. */
+/* Each item takes up to 0.8 us. */
 #define ITEMS_PER_STEP 32
 
 void sl_sweep_fire(struct sl_engine *e, struct sl_owned *o)
