@@ -108,7 +108,7 @@ static const char *take_rotation(const char *line, size_t bytes, struct sl_key_r
                    sl_key_target_is_good(ring->rotation_target) &&
                    sl_key_target_is_good(ring->rotation_done)
                ? NULL
-               : "behind `rotation` there are not two hexadecimal numbers; remove the line";
+               : "expected two hexadecimal numbers after `rotation`; remove the line";
 }
 
 /* Returns what is wrong with the line, or NULL. */
@@ -133,10 +133,10 @@ static const char *take_line(const char *line, size_t bytes, struct sl_key_ring 
     while (digits_bytes < left_bytes && !isblank((unsigned char)digits[digits_bytes]))
         digits_bytes++;
     if (!take_secret(digits, digits_bytes, secret))
-        return "behind the suite there are not 64 hexadecimal digits";
+        return "expected 64 hexadecimal digits after the suite";
     struct sl_group_key key = sl_group_key_make(suite, secret);
     if (!take_standing(digits + digits_bytes, left_bytes - digits_bytes, &key))
-        return "behind the secret there is an unknown word; remove it";
+        return "unknown word after the secret; remove it";
     int error = add_key(ring, &key);
     explicit_bzero(&key, sizeof(key));
     explicit_bzero(secret, sizeof(secret));

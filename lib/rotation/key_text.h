@@ -11,7 +11,7 @@
 
 __BEGIN_DECLS
 
-/* Begins a line with what the node knew of a change of keys: two numbers in hexadecimal. */
+/* Begins a line with the state of a rotation: two numbers in hexadecimal. */
 #define SL_KEY_TEXT_ROTATION "rotation "
 
 /* The word behind a key (enum sl_key_standing); "" for one that came by hand. */

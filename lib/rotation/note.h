@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * What a member says of its keys while they change: the value of its soft state `starling/keys`
- * (lib/api/key_notes.h). A member that says nothing has one key. Pure, any thread.
+ * A note says which keys a member has while they change: the value of its soft state
+ * `starling/keys` (lib/api/key_notes.h). A member without a note has one key. Pure, any thread.
  *
  * Bytes, in network order: target 8, number of keys 1, which of them is in use 1, flags 1, names of
  * the keys 16 each, then the offer if there is one: id of the key that opens it 2, suite of the new
@@ -35,15 +35,14 @@ static inline uint16_t sl_key_target_id(uint64_t target)
     return (uint16_t)target;
 }
 
-/* Any time that a member can name. */
+/* Is the target's time one that a member can name? */
 static inline bool sl_key_target_is_good(uint64_t target)
 {
     return target >> 16 <= SL_GENERATION_MAX;
 }
 
-/* Whether a rotation's number that another member names may be true. The bound moves with time,
- * like the bound for words, so the next rotation can always name a greater one. now_s: since 1970.
- */
+/* Is the target that another member names acceptable? The bound moves with time, like the bound for
+ * words, so the next rotation can always name a greater one. now_s: since 1970. */
 static inline bool sl_key_target_is_believed(uint64_t target, uint64_t now_s)
 {
     return target >> 16 <= sl_word_generation(sl_word_most(now_s));
@@ -52,14 +51,14 @@ static inline bool sl_key_target_is_believed(uint64_t target, uint64_t now_s)
 struct sl_key_note {
     uint64_t target;     /* 0: the keys are changed by hand */
     uint8_t count, used; /* used: index */
-    bool has_offer;      /* of the target's key */
+    bool has_offer;      /* the note offers the target's key */
     bool takes_clear;    /* the member also accepts frames in the clear */
-    bool is_recalled;    /* the target's key is that of members which this one cannot reach */
+    bool is_recalled;    /* the target's key is that of members that this member cannot reach */
     uint8_t names[SL_RING_KEYS_MAX][SL_KEY_NAME_BYTES];
     struct sl_key_offer offer;
 };
 
-/* Without an offer. */
+/* The note of a ring, without an offer. */
 struct sl_key_note sl_key_note_of(const struct sl_key_ring *ring, uint64_t target);
 
 static inline bool sl_key_note_has(const struct sl_key_note *note, const struct sl_group_key *key)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A new key of the group, sealed under one that all members have. So whoever had the older key can
- * read the new one: a rotation by offers ends the use of a key, but not that of a thief. Pure, any
- * thread.
+ * A new key of the group, sealed under one that all members have. So any holder of the older key
+ * can read the new one: a rotation by offers ends the use of a key, but does not lock out a thief.
+ * Pure, any thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,7 +17,7 @@ __BEGIN_DECLS
 
 struct sl_key_offer {
     uint16_t under; /* id of the older key */
-    uint8_t suite;  /* of the new key */
+    uint8_t suite;  /* the new key's suite */
     uint8_t salt[SL_OFFER_SALT_BYTES];
     uint8_t secret[SL_SECRET_BYTES]; /* sealed */
     uint8_t tag[SL_AEAD_TAG_BYTES];

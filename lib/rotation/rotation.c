@@ -36,8 +36,8 @@ static void count_keys(struct sl_rotation_survey *s, const struct sl_key_note *n
     }
 }
 
-/* A member that says nothing has one key, the usual one; or it has started anew while keys change,
- * and will say more. */
+/* A member without a note has one key, the usual one; or it has started anew while keys change, and
+ * will publish a note. */
 static bool count_silent(struct sl_rotation_survey *s, uint16_t wanted)
 {
     bool is_behind = s->target != 0 && !sl_rotation_is_over(s->ring, s->target);
@@ -49,8 +49,8 @@ static bool count_silent(struct sl_rotation_survey *s, uint16_t wanted)
     return is_behind;
 }
 
-/* A member that is changing to the only key of this node must hear that this node has finished,
- * which may have been silent for long. */
+/* A member that is changing to this node's only key must learn that this node has finished,
+ * although this node may have withdrawn its note. */
 static bool must_hear(const struct sl_key_ring *ring, const struct sl_key_note *note)
 {
     return ring->count == 1 && sl_key_target_id(note->target) == ring->keys[0].id &&
@@ -83,7 +83,7 @@ bool sl_rotation_survey_add(struct sl_rotation_survey *s, uint64_t id, bool is_l
     return has && wanted == &s->ring->keys[s->ring->used] ? !sl_key_note_uses(note, wanted) : !has;
 }
 
-/* The step whose condition is met, if that lasts. */
+/* The step whose condition is met, if the condition lasts. */
 static enum sl_rotation_step find_step(const struct sl_rotation_survey *s)
 {
     const struct sl_key_ring *ring = s->ring;
@@ -130,8 +130,8 @@ enum sl_rotation_step sl_rotation_next(struct sl_rotation *r, const struct sl_ro
     const bool has_key = sl_key_ring_find(s->ring, sl_key_target_id(r->target)) != NULL;
     if (is_over && r->target > r->done)
         r->done = r->target;
-    /* Once it is over here, or never came this far, and nobody speaks of it any more, it is
-     * forgotten. */
+    /* A rotation is forgotten once it is over here, or never arrived, and no note names it any
+     * more. */
     if ((s->newest > r->target && s->newest > r->done) ||
         (s->newest < r->target && (is_over || !has_key))) {
         turn_to(r, s->newest > r->done ? s->newest : 0);
