@@ -6,16 +6,16 @@
 #include "lib/seal/envelope.h"
 #include "lib/starling/word.h"
 
-/* Larger clusters are heard through a table of this many. */
+/* Larger clusters share a table of this size. */
 #define ASSOCIATIONS_MAX 131072u
 #define ASSOCIATIONS_MIN 64u
 
-/* A sender whose clock is ahead counts on by at most this many keys between two frames that this
- * node hears. That is a day of 800,000 frames a second. */
+/* A sender whose clock is ahead advances by at most this many keys between two frames that this
+ * node receives. That is a day of 800,000 frames a second. */
 #define LIFE_GROWS_KEYS (1u << 12)
-/* A member begins a new life just above the latest one that was heard, also if that was made up and
- * began at the bound of the far future. So the bound gives way to steps of at most STEP_S, until
- * they add up to STEPS_S. */
+/* A member begins a new life just above the latest one that others accepted, even if that was
+ * forged and began at the bound of the far future. So the bound may be exceeded in steps of at most
+ * STEP_S, until they add up to STEPS_S. */
 #define STEP_S          16
 #define STEPS_S         (1u << 14)
 
@@ -90,8 +90,8 @@ uint64_t sl_associations_newest(const struct sl_associations *table, const struc
     return newest_of(table, header, is_far(table, header));
 }
 
-/* Seconds pass faster than a sender counts keys. So a life that was heard stays within the bound
- * for the beginning of such lives, and nobody can lead it beyond by many small steps. */
+/* Seconds pass faster than a sender counts keys. So a known life stays within the bound at which
+ * such lives may begin, and an attacker cannot move it beyond that in many small steps. */
 bool sl_associations_allow(const struct sl_associations *table, const struct sl_association *a,
                            const struct sl_header *header)
 {
@@ -111,9 +111,9 @@ static struct sl_association *older(struct sl_association *a, struct sl_associat
     return a == NULL || b->newest < a->newest ? b : a;
 }
 
-/* Counters begin at a start's time, so honest members that have run for long have the least.
- * Whoever makes up many members must not take their places for good, so it counts first who is
- * still heard (the clock algorithm of page replacement). */
+/* Counters begin at the start time, so the oldest honest members have the lowest. Invented members
+ * must not take their places for good, so recent use counts first (the clock algorithm of page
+ * replacement). */
 static struct sl_association *idler(struct sl_association *a, struct sl_association *b)
 {
     if (a == NULL || a->is_recent == b->is_recent)
@@ -140,7 +140,7 @@ static struct sl_association *place_for(const struct sl_associations *table,
     }
     if (own >= 2)
         return alike_oldest != NULL ? alike_oldest : own_oldest;
-    if (idlest->is_recent) { /* all are */
+    if (idlest->is_recent) { /* all of them are recent */
         for (uint32_t i = 0; i < count; i++)
             places[i]->is_recent = false;
     }

@@ -2,14 +2,14 @@
 #pragma once
 /*
  * Security associations (the term of RFC 4301): what one worker knows of each sender's lane that it
- * has heard, namely the key that its frames are sealed with and which of them have been accepted.
- * A lane and its life (a start of the sender) have an association of their own, because two nodes
- * may have one name by mistake. One is made only for a frame that has proven genuine, so strangers
- * cannot fill the table.
+ * has received frames from: the key that its frames are sealed with and which of them have been
+ * accepted. A lane and its life (a start of the sender) have their own association, because two
+ * nodes may have one name by mistake. An association is made only for a frame that has proven
+ * genuine, so strangers cannot fill the table.
  *
- * A counter that no honest sender can have reached is refused. Whoever has the cluster's key can
- * seal frames in any member's name, and the greatest counter would make a replay of all that the
- * member sends from then on.
+ * A counter that no honest sender can have reached is refused. Any holder of the cluster's key can
+ * seal frames in any member's name, and the greatest counter would make all later frames of the
+ * member look like replays.
  *
  * The table is divided into buckets of four, two cache lines, and a lane's associations lie in one
  * of two buckets. Owner: one thread.
@@ -27,24 +27,24 @@ __BEGIN_DECLS
 
 #define SL_BUCKET_PLACES 4
 
-/* Lives that begin later than this after now are from the far future: their sender has a wrong
- * clock, or somebody made them up. */
+/* Lives that begin more than this many seconds from now are from the far future: their sender has a
+ * wrong clock, or they are forged. */
 #define SL_LIFE_AHEAD_S (1u << 20)
 
 struct sl_association {
     uint64_t sender_id; /* 0: free */
     uint64_t newest;    /* greatest counter accepted */
     uint32_t boot_salt;
-    uint32_t key_number; /* of the prepared key: sl_key_number() */
-    uint16_t key_id;     /* of the group key that it comes from */
+    uint32_t key_number; /* sl_key_number() of the prepared key */
+    uint16_t key_id;     /* the group key that it comes from */
     uint8_t lane;
     bool is_ahead : 1;  /* it began in the far future */
-    bool is_recent : 1; /* heard since this bucket last had to make room */
+    bool is_recent : 1; /* used since this bucket last had to make room */
     uint32_t slot;      /* in `replays` and `keys` */
 };
 
-/* The larger parts of an association lie apart, one behind the other in the order in which senders
- * were heard first, so that they take as few pages as possible. */
+/* The larger parts of an association lie apart, in the order of the senders' first frames, so that
+ * they take as few pages as possible. */
 struct sl_associations {
     struct sl_association *each;
     struct sl_replay *replays;
@@ -55,8 +55,8 @@ struct sl_associations {
     uint64_t now_s; /* since 1970, by this node's clock; the owner refreshes it */
 };
 
-/* Room for all members with two associations each. `prepared_bytes`: of a key. The memory stays
- * untouched until senders are heard. false: the arena is dry or too small. */
+/* Room for all members with two associations each. prepared_bytes: the size of a prepared key. The
+ * memory stays untouched until frames arrive. false: the arena is dry or too small. */
 bool sl_associations_create(struct sl_associations *table, struct sl_arena *arena,
                             uint32_t max_members, uint32_t prepared_bytes);
 
@@ -87,7 +87,7 @@ static inline void sl_associations_prefetch(const struct sl_associations *table,
     __builtin_prefetch(&table->each[first]);
 }
 
-/* NULL: this lane of this life has not been heard. */
+/* NULL: no frame of this lane and life has been accepted. */
 static inline struct sl_association *sl_associations_find(const struct sl_associations *table,
                                                           const struct sl_header *header)
 {
@@ -103,18 +103,19 @@ static inline struct sl_association *sl_associations_find(const struct sl_associ
     return NULL;
 }
 
-/* The greatest counter that was accepted from this lane; 0: never heard. If the header's life is
- * from the far future, only such lives count, and else only others: so a made-up life keeps no real
- * one out. */
+/* The greatest counter that was accepted from this lane; 0: none. If the header's life is from the
+ * far future, only such lives count, else only the other lives. So a forged life does not block a
+ * real one. */
 uint64_t sl_associations_newest(const struct sl_associations *table,
                                 const struct sl_header *header);
 
-/* Can an honest sender have counted so far? `a`: of the header's life; NULL: not heard yet. */
+/* Can an honest sender have reached this counter? `a`: the association of the header's life; NULL:
+ * there is none yet. */
 bool sl_associations_allow(const struct sl_associations *table, const struct sl_association *a,
                            const struct sl_header *header);
 
-/* Makes an association for the sender of this frame. If there is no room, one that was not heard
- * lately makes room; of several, the one that began first. Its key is to be set by the caller. */
+/* Makes an association for the sender of this frame. If there is no room, it replaces one that was
+ * not used lately, preferring the oldest. The caller sets its key. */
 struct sl_association *sl_associations_add(struct sl_associations *table,
                                            const struct sl_header *header);
 

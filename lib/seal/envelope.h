@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What makes a plain frame a sealed one (WIRE.md, Sealed frames): fields of its header, and the key
- * that only its sender uses. For struct sl_seal, and for programs that play many senders. */
+/* The envelope of a sealed frame (WIRE.md, Sealed frames): fields of its header, and the key that
+ * only its sender uses. Used by struct sl_seal, and by programs that emulate many senders. */
 #include <stdint.h>
 
 #include "lib/aead/aead.h"
@@ -17,7 +17,7 @@ __BEGIN_DECLS
 
 /* A key seals this many frames at most, then the next is derived from the counter's higher bits.
  * Counters begin at the time of the node's start in seconds, in these bits: so no later life uses a
- * counter again, and a receiver can tell which life is the later one. */
+ * counter again, and a receiver sees which life is the later one. */
 #define SL_KEY_FRAMES_BITS 24
 
 static inline uint32_t sl_key_number(uint64_t counter)

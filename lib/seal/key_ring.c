@@ -42,7 +42,7 @@ const struct sl_group_key *sl_key_ring_find_former(const struct sl_key_ring *rin
     return NULL;
 }
 
-/* The places behind it move up. */
+/* Removes a key; those behind it move up. */
 static void cut(struct sl_key_ring *ring, uint32_t index)
 {
     uint32_t last = ring->count + ring->former_count - 1;

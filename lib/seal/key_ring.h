@@ -22,16 +22,17 @@ __BEGIN_DECLS
 /* How a key came into the ring, and what a rotation (lib/rotation/rotation.h) has made of it. */
 enum sl_key_standing {
     SL_KEY_BY_HAND,  /* a person or a file gave it; it is never sent to anybody */
-    SL_KEY_ROTATED,  /* a rotation made it, so members send it to those who lack it */
-    SL_KEY_RECALLED, /* members sent it after a rotation; no other member was reached by it yet */
+    SL_KEY_ROTATED,  /* a rotation made it, so members send it to members that lack it */
+    SL_KEY_RECALLED, /* received from members after a rotation; no other member was reached with it
+                        yet */
     SL_KEY_REPLACED, /* a rotation has put another key into its place; still accepted */
     SL_KEY_FORMER,   /* no longer accepted; see former_count */
 };
 
 struct sl_group_key {
     uint8_t secret[SL_SECRET_BYTES]; /* random */
-    uint64_t check[2];               /* derived from it, as the id; see sl_envelope_check() */
-    uint16_t id;                     /* in each frame; never 0. Many keys have the same */
+    uint64_t check[2]; /* derived from the secret, like the id; see sl_envelope_check() */
+    uint16_t id;       /* in each frame; never 0. Different keys may have the same id */
     uint8_t name[SL_KEY_NAME_BYTES]; /* nobody can find two keys with one name */
     uint8_t suite;                   /* enum sl_suite */
     uint8_t standing;                /* enum sl_key_standing */
@@ -41,10 +42,10 @@ struct sl_key_ring {
     uint64_t number; /* grows with each change, so that lanes notice it; never 0 */
     uint32_t count;  /* keys that are accepted; they stand first */
     uint32_t used;   /* index of the key in use */
-    /* Behind those, the latest first: keys that rotations have ended. A member that was away
-     * meanwhile has no other, and is sent the key in use under it (recall.h). */
+    /* Keys that rotations have ended; they follow the accepted ones, the latest first. A member
+     * that was away has only such a key, and is sent the key in use under it (recall.h). */
     uint32_t former_count;
-    /* Of struct sl_rotation, so that a node which starts again goes on with a rotation. */
+    /* Copied from struct sl_rotation, so that a node which starts again goes on with a rotation. */
     uint64_t rotation_target, rotation_done;
     struct sl_group_key keys[SL_RING_KEYS_MAX];
 };
@@ -73,15 +74,16 @@ int sl_key_ring_use(struct sl_key_ring *ring, uint16_t id);
 /* Forgets a key, also a former one. 0; -EBUSY: it is in use; -ENOENT. */
 int sl_key_ring_retire(struct sl_key_ring *ring, uint16_t id);
 
-/* What a rotation does instead of these two, so that members that are away can return: the key in
- * use so far becomes a replaced one, and a replaced key becomes a former one. */
+/* A rotation uses these instead of sl_key_ring_use() and sl_key_ring_retire(), so that members that
+ * are away can return: the key in use so far becomes a replaced one, and a replaced key becomes a
+ * former one. */
 int sl_key_ring_replace(struct sl_key_ring *ring, uint16_t id);
 int sl_key_ring_end(struct sl_key_ring *ring, uint16_t id);
-/* A recalled key has proven to be that of the others. */
+/* A recalled key has proven to be the key of the other members. */
 int sl_key_ring_approve(struct sl_key_ring *ring, uint16_t id);
 
-/* Forgets the former keys, and that others were replaced. A change by hand calls it, because
- * whoever has an old key may be a thief. */
+/* Forgets the former keys, and that others were replaced. A change by hand calls it, because an old
+ * key may have been stolen. */
 void sl_key_ring_forget(struct sl_key_ring *ring);
 
 __END_DECLS

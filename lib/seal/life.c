@@ -20,7 +20,7 @@ void sl_life_renew(struct sl_seal_node *node, uint32_t count_from, uint64_t sign
     begin(node, now, count_from > now.count_from ? count_from : now.count_from, sign);
 }
 
-/* Has the lane not counted so far in this life? */
+/* Is this counter beyond what the lane has reached in this life? */
 static bool is_ahead_of_lane(const struct sl_seal_node *node, uint64_t lane_counter)
 {
     const uint64_t heard = lane_counter & SL_COUNTER_MAX;
@@ -46,7 +46,7 @@ void sl_life_note_too_late(struct sl_seal_node *node, uint64_t lane_counter, uin
         begin(node, now, sl_life_at(now_s).count_from, sign);
 }
 
-/* Time daemons turn the clock more slowly than this between two looks. */
+/* Time daemons slew the clock by less than this between two calls. */
 #define WALL_JUMPS_US 100000
 
 void sl_life_note_wall(struct sl_seal_node *node, uint64_t zero_us)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a header shows first, then all texts together, and the replay window last. */
+/* Checks the headers first, then decrypts all texts together, and updates the replay windows
+ * last. */
 #include "lib/seal/open.h"
 
 #include <string.h>
@@ -10,8 +11,8 @@
 struct candidate {
     struct sl_sealed *frame;
     const struct sl_group_key *group;
-    struct sl_associations *heard;      /* of the frame's kind of lane */
-    struct sl_association *association; /* NULL: this life has not been heard */
+    struct sl_associations *heard;      /* the table for the frame's kind of lane */
+    struct sl_association *association; /* NULL: this life is not known */
 };
 
 /* Frames that are opened together: those of known senders, under one suite. */
@@ -20,7 +21,7 @@ struct batch {
     struct candidate *candidates[SL_SEAL_GROUP];
     uint32_t count;
     uint8_t suite;
-    bool has_changed; /* the table of associations has, since they were looked up */
+    bool has_changed; /* the table of associations changed since they were looked up */
 };
 
 static inline bool is_of_pair(const struct sl_sealed *f)
@@ -37,7 +38,7 @@ static inline enum sl_drop note(const struct candidate *c, struct sl_association
         a->is_recent = true;
         return SL_DROP_COUNT;
     }
-    f->newest = 0; /* it came twice in one burst: the network did that */
+    f->newest = 0; /* the network duplicated it within one burst */
     return SL_DROP_REPLAYED;
 }
 
@@ -50,8 +51,9 @@ static bool opens(const struct sl_aead *aead, const struct sl_aead_key *key,
     return text.is_good;
 }
 
-/* The key of a frame of a life that this lane has not heard. A pair's is prepared already, unless
- * the lane has not met that member. *slot: a pair's. NULL: its secret is not there. */
+/* The key for a frame of a life that is new to this lane. A pair's key is prepared already, unless
+ * the member is new to the lane. *slot is set for a pair's key. NULL: the pair's secret is not
+ * there. */
 static const struct sl_aead_key *first_key(struct sl_seal *s, const struct candidate *c,
                                            uint32_t *slot)
 {
@@ -81,7 +83,7 @@ static void keep_key(struct sl_seal *s, const struct candidate *c, struct sl_ass
     memcpy(sl_association_key(&s->heard, a), s->unproven, s->heard.key_bytes);
 }
 
-/* A frame of a life that this lane has not heard, or under a key that is not prepared. Nothing is
+/* Opens a frame of a life that is new to this lane, or under a key that is not prepared. Nothing is
  * changed before it has proven genuine. */
 static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
                                                          const struct candidate *c)
@@ -112,8 +114,8 @@ static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
     return note(c, a);
 }
 
-/* A frame whose counter was accepted before. It may still be a new one, of a sender that was put
- * back to a snapshot; if it proves genuine, that sender learns where it had counted to. */
+/* A frame whose counter was accepted before. It may still be a new one, of a sender that was
+ * restored from a snapshot; if it proves genuine, that sender learns where it had counted to. */
 static __attribute__((noinline)) enum sl_drop open_replayed(struct sl_seal *s,
                                                             const struct candidate *c)
 {
@@ -128,7 +130,7 @@ static __attribute__((noinline)) enum sl_drop open_replayed(struct sl_seal *s,
     return SL_DROP_REPLAYED;
 }
 
-/* Of the two members of a pair, only the greater sends with that bit. So neither gets its own
+/* Only the greater of a pair's two members sets SL_LANE_FROM_MORE. So neither accepts its own
  * frames back, and the two never use one nonce. */
 static inline bool is_for_pair(const struct sl_seal *s, const struct sl_header *header)
 {
@@ -138,7 +140,7 @@ static inline bool is_for_pair(const struct sl_seal *s, const struct sl_header *
            is_from_more == (header->sender_id > pairs->self_id);
 }
 
-/* What the header shows by itself. */
+/* The checks that need only the header. */
 static inline enum sl_drop judge(const struct sl_seal *s, const struct sl_key_ring *ring,
                                  const struct sl_sealed *f, const struct sl_group_key **group)
 {
@@ -157,8 +159,8 @@ static inline enum sl_drop judge(const struct sl_seal *s, const struct sl_key_ri
                                                                             : SL_DROP_FORGED;
 }
 
-/* A member that was away during a rotation, if the frame proves genuine: others may have old keys
- * as well, but only such a frame gets an answer. */
+/* Opens a frame under a former key. If it is genuine, its sender was away during a rotation. Others
+ * may have old keys as well, but only a genuine frame gets an answer. */
 static __attribute__((noinline)) enum sl_drop
 open_former(struct sl_seal *s, const struct sl_key_ring *ring, const struct sl_sealed *f)
 {
@@ -214,7 +216,7 @@ static inline void open_candidate(struct sl_seal *s, struct candidate *c, struct
     const struct sl_aead_key *key = prepared_key(s, c);
     bool is_first = key == NULL;
     if (__builtin_expect(is_first || b->suite != c->group->suite, 0))
-        open_batch(s, b); /* it may use an association that this one changes */
+        open_batch(s, b); /* the batch may use an association that this frame changes */
     if (__builtin_expect(is_first, 0)) {
         b->has_changed = true;
         c->frame->refused = open_first(s, c);

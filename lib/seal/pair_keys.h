@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * What a lane has made of the secrets of pairs (pairs.h): keys that are prepared for use, one for
- * each member, whichever lanes and lives it is heard from. Owner: one thread.
+ * A lane's prepared keys, derived from the secrets of pairs (pairs.h): one per member, for all of
+ * its lanes and lives. Owner: one thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,8 +16,8 @@ __BEGIN_DECLS
 
 struct sl_pair_key {
     uint64_t peer_id;
-    uint32_t boot_salt; /* of the latest life of the member that has used the key */
-    uint16_t group_id;  /* of the group key that is a part of it; 0: to be prepared anew */
+    uint32_t boot_salt; /* the member's latest life that has used the key */
+    uint16_t group_id;  /* the group key that it is derived from; 0: to be prepared anew */
     bool is_recent;     /* used since its bucket last had to make room */
 };
 
@@ -28,12 +28,12 @@ struct sl_pair_keys {
     uint32_t slots_used;
     uint32_t key_bytes;
     uint32_t bucket_mask;
-    uint64_t ring_number; /* as of the last sl_pair_keys_refresh() */
+    uint64_t ring_number; /* at the last sl_pair_keys_refresh() */
     uint32_t changes;
-    bool has_replaced; /* a key that was in use; the caller resets it */
+    bool has_replaced; /* a key in use was replaced; the caller resets this */
 };
 
-/* As sl_associations_create(). */
+/* Parameters and result are those of sl_associations_create(). */
 bool sl_pair_keys_create(struct sl_pair_keys *keys, struct sl_arena *arena, uint32_t max_members,
                          uint32_t prepared_bytes);
 
@@ -64,7 +64,7 @@ uint32_t sl_pair_keys_find(struct sl_pair_keys *keys, struct sl_pairs *pairs,
 void sl_pair_key_prepare(struct sl_aead_key *key, const struct sl_aead *aead,
                          const uint8_t secret[SL_SECRET_BYTES], const struct sl_group_key *group);
 
-/* Has keys prepared anew if the ring or a secret has changed. */
+/* Marks all keys to be prepared anew if the ring or a secret has changed. */
 void sl_pair_keys_refresh(struct sl_pair_keys *keys, const struct sl_pairs *pairs,
                           const struct sl_key_ring *ring);
 

@@ -81,7 +81,7 @@ bool sl_pairs_lack(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start
     return p != NULL ? p->key_start != key_start : is_wanted || find(pairs, id, 0) != NULL;
 }
 
-/* The member's own place, or a free one, or another one's. */
+/* The member's own place, or a free one, or that of another member. */
 static struct sl_pair *place_for(struct sl_pairs *pairs, uint64_t id)
 {
     struct sl_pair *p = find(pairs, id, id), *free[2] = {NULL, NULL};

@@ -4,7 +4,7 @@
  * Secrets of pairs: 32 bytes that this node shares with one other member alone, made from the keys
  * with which the two sign (WIRE.md, Frames between two members). They belong to a node, not to one
  * of its lives. One thread makes them (lib/origin/pairing.h); any number of lanes read them, and
- * say whose they lack.
+ * request those that they lack.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,8 +17,8 @@ __BEGIN_DECLS
 #define SL_PAIRS_WANTED 64
 
 struct sl_pair {
-    uint64_t id;        /* of the other member; 0: free */
-    uint64_t key_start; /* of its public key; for the maker */
+    uint64_t id;        /* the other member; 0: free */
+    uint64_t key_start; /* first bytes of its public key; for the maker */
     uint64_t secret[SL_SECRET_BYTES / 8];
     uint32_t writes; /* odd while the maker writes */
 } __attribute__((aligned(SL_CACHE_LINE)));
@@ -28,9 +28,9 @@ struct sl_pairs {
     struct sl_pair *each;
     uint32_t bucket_mask;
     uint32_t next_victim;
-    uint32_t changes; /* secrets that others have replaced; lanes load it relaxed */
-    /* Members whose secret a lane lacks: any lane writes, the maker takes. Of two that have one
-     * place the later stays; the other one asks again. */
+    uint32_t changes; /* counts replaced secrets; lanes load it relaxed */
+    /* Members whose secret a lane lacks: any lane writes, the maker takes. If two ids share a
+     * place, the later one stays, and the other is requested again. */
     uint64_t wanted[SL_PAIRS_WANTED];
 };
 

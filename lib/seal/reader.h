@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Opens captured frames of any sender. Unlike a lane (seal.h), it remembers nobody and takes a
- * frame as often as it comes. One thread. */
+/* Opens captured frames of any sender. Unlike a lane (seal.h), it keeps no state per sender and
+ * accepts replays. One thread. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -13,7 +13,7 @@ struct sl_seal_reader {
     struct sl_key_ring ring;              /* to be set by the owner, and changed at will */
     struct sl_aead aeads[SL_SUITE_COUNT]; /* by suite; library NULL: not on this machine */
     void *memory;
-    struct sl_aead_key *key; /* of the frame that is being opened */
+    struct sl_aead_key *key; /* the key of the frame that is being opened */
 };
 
 /* Bytes of memory, aligned to 64, that the reader needs. */
@@ -22,7 +22,7 @@ void sl_seal_reader_init(struct sl_seal_reader *reader, void *memory);
 /* Wipes all keys. */
 void sl_seal_reader_close(struct sl_seal_reader *reader);
 
-/* Does the frame say that it is sealed? Anything may be in it. */
+/* Does the frame say that it is sealed? The frame may be malformed. */
 bool sl_seal_reader_wants(const uint8_t *frame, uint32_t length_bytes);
 
 /* Opens such a frame in place. Its header stays, so that it shows how the frame was sealed; but the

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A member that was away while a rotation changed the key has the former one alone. Those that
- * ended it answer its question for the view by the key in use, sealed under the former one. While
- * it is alone, it also asks whoever speaks under a key that it lacks. A key that came by hand is
- * never sent, and a change by hand ends this for all keys before it, because whoever has one of
- * those may be a thief (key_ring.h, standing).
+ * A member that was away while a rotation changed the key has only the former key. Members that
+ * ended this key answer its request for the view with the key in use, sealed under the former one.
+ * While it is alone, it also asks any node that seals with a key that it lacks. A key that came by
+ * hand is never sent, and a change by hand ends this for all keys before it, because those may have
+ * been stolen (key_ring.h, standing).
  *
  * The answer is a NACK whose target and origin are the asker, with 0 as the target's word. Suite (1
- * byte) and secret of the key follow. Any thread, if not said otherwise.
+ * byte) and secret of the key follow. Any thread, unless noted.
  */
 #include "lib/seal/seal.h"
 
@@ -16,9 +16,9 @@ __BEGIN_DECLS
 
 #define SL_RECALL_BYTES (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES + 1 + SL_SECRET_BYTES)
 
-/* The latest key that a worker received so, until the host takes it. */
+/* The latest key that a worker received in this way, until the host takes it. */
 struct sl_recall {
-    uint32_t state; /* who may touch the rest; see recall.c */
+    uint32_t state; /* which thread may touch the other fields; see recall.c */
     uint8_t suite;
     uint8_t secret[SL_SECRET_BYTES];
 };
@@ -27,7 +27,8 @@ struct sl_recall {
  * critical section. */
 bool sl_recall_write(const struct sl_seal_node *node, uint8_t *frame);
 
-/* Keeps the key of an opened frame for the host, if that wants any, and wipes it from the frame. */
+/* Keeps the key of an opened frame for the host, if the host accepts keys, and wipes it from the
+ * frame. */
 void sl_recall_note(const struct sl_seal_node *node, uint8_t *frame, uint32_t length_bytes);
 
 /* false: no key has come since the last call. The host's thread. */

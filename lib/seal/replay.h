@@ -10,7 +10,8 @@
 #include <stdint.h>
 
 #define SL_REPLAY_WORDS  24
-/* Frames that may arrive this much late. The word that the newest one is in may be new as well. */
+/* A frame may arrive this many frames late. One word is subtracted, because that of the newest
+ * frame may be partly unused. */
 #define SL_REPLAY_FRAMES ((SL_REPLAY_WORDS - 1) * 64)
 
 struct sl_replay {

@@ -40,7 +40,7 @@ void sl_seal_wipe(struct sl_seal *s)
         explicit_bzero(s->pair_keys.keys, (size_t)s->pair_keys.slots_used * s->pair_keys.key_bytes);
 }
 
-/* Finds out which key seals the next `count` frames, and prepares it if it is another. Returns the
+/* Finds out which key seals the next `count` frames, and prepares it if it has changed. Returns the
  * counter before the first of them. */
 static uint64_t ready_to_close(struct sl_seal *s, const struct sl_key_ring *ring, uint8_t *frame,
                                uint32_t count)
