@@ -7,7 +7,8 @@
 
 __BEGIN_DECLS
 
-/* All but the value, which stands behind the key in the cold record. Any thread. */
+/* Copies everything except the value, which stands behind the key in the cold record. Any
+ * thread. */
 void sl_soft_describe(const struct sl_owned_cold *cold, uint64_t word, uint64_t now_ns,
                       struct sl_soft_item *out);
 
@@ -15,7 +16,7 @@ void sl_soft_describe(const struct sl_owned_cold *cold, uint64_t word, uint64_t 
 typedef void (*sl_tag_observer_fn)(struct sl_engine *e, uint64_t owner_id);
 extern const sl_tag_observer_fn sl_tag_observer;
 
-/* As sl_owned_changed_fn. */
+/* The sl_owned_changed_fn of soft state. */
 void sl_soft_changed(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_change *change);
 
 __END_DECLS

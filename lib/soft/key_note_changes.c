@@ -13,7 +13,7 @@ bool sl_key_notes_is_key(const char *key, uint32_t key_bytes)
            memcmp(key, SL_KEY_NOTES_KEY, key_bytes) == 0;
 }
 
-/* Who sees the count also sees the value. */
+/* A thread that sees the count also sees the value. */
 void sl_key_notes_count(struct sl_engine *e)
 {
     __atomic_store_n(&e->stats.key_notes, e->stats.key_notes + 1, __ATOMIC_RELEASE);

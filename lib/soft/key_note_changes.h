@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Counts changes of what members say of their keys (lib/api/key_notes.h), so that the host need not
- * watch all soft state. The engine's thread. */
+/* Counts changes of members' key notes (lib/api/key_notes.h), so that the host need not watch all
+ * soft state. The engine's thread. */
 #include <stdbool.h>
 #include <stdint.h>
 

@@ -43,7 +43,7 @@ void sl_proofs_write(struct sl_engine *e, uint64_t revision)
         .key_bytes = sizeof(SL_PROOF_KEY) - 1,
     };
     memcpy(write.bytes, SL_PROOF_KEY, write.key_bytes);
-    (void)sl_soft_write(e, e->now_ns, &write); /* without room the next one tries again */
+    (void)sl_soft_write(e, e->now_ns, &write); /* without room the next proof tries again */
 }
 
 bool sl_freshness_write(struct sl_engine *e, const char *level)

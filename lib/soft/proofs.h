@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * What members say of the authority's store (lib/api/hard_facts.h): that they have just reached it,
- * in a key whose value is the store's greatest revision, and in another how fresh their facts are.
- * A proof expires, and what is left of its time tells its age, whatever members' clocks show. The
- * engine's thread.
+ * Two keys about the authority's store (lib/api/hard_facts.h). A proof says that a member has just
+ * reached the store; its value is the store's greatest revision. The other key says how fresh the
+ * member's facts are. A proof expires, and its remaining time gives its age, whatever members'
+ * clocks show. The engine's thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -24,9 +24,9 @@ bool sl_freshness_is_key(const char *key, uint32_t key_bytes);
 /* The value of a proof's key has changed. */
 void sl_proofs_note(struct sl_engine *e, const struct sl_owned_change *change);
 
-/* Says that this node has just reached the store. */
+/* Announces that this node has just reached the store. */
 void sl_proofs_write(struct sl_engine *e, uint64_t revision);
-/* Says how fresh this node's facts are: the name of a level. false: there is no room now. */
+/* Announces how fresh this node's facts are: the name of a level. false: there is no room now. */
 bool sl_freshness_write(struct sl_engine *e, const char *level);
 
 __END_DECLS

@@ -19,7 +19,7 @@ static enum sl_service read(const struct sl_owned_cold *cold)
         if (strlen(name) == cold->value_bytes && memcmp(name, value, cold->value_bytes) == 0)
             return (enum sl_service)s;
     }
-    return SL_SERVICE_SERVING; /* of a later version */
+    return SL_SERVICE_SERVING; /* a service of a later version */
 }
 
 static void change(struct sl_engine *e, uint32_t slot, enum sl_service service)
@@ -40,7 +40,7 @@ static void change(struct sl_engine *e, uint32_t slot, enum sl_service service)
 /* ---- maintenance that has ended ---- */
 
 #define LOOKS                4
-/* One member probes another one in each period, and chance may leave it out in some. */
+/* On average each member is probed once per period, but chance may leave it out in some. */
 #define PERIODS_UNTIL_PROBED 4
 
 static uint64_t look_ns(const struct sl_engine *e)
@@ -118,7 +118,7 @@ int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *argume
     memcpy(write.bytes + write.key_bytes, name, write.value_bytes);
     int error = sl_soft_write(e, now_ns, &write);
     if (error == 0)
-        e->is_drained = false; /* whoever announces it, ends it */
+        e->is_drained = false; /* a new announcement ends the automatic draining */
     return error;
 }
 

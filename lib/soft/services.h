@@ -10,9 +10,10 @@
 __BEGIN_DECLS
 
 /*
- * An entry of `services` in the engine is an enum sl_service, and above it the number of looks for
- * which maintenance lasts beyond its time. Nobody accused the member until then, so it may have
- * been dead for long, and traffic must wait until it would have been found dead.
+ * An entry of `services` in the engine is an enum sl_service, and above it the number of timer
+ * periods (looks) for which maintenance lasts beyond its time. Nobody accused the member until
+ * then, so it may have been dead for a long time, and traffic must wait until it would have been
+ * found dead.
  */
 #define SL_SERVICE_LOOKS_SHIFT 4
 
@@ -27,7 +28,7 @@ void sl_service_note(struct sl_engine *e, const struct sl_owned_change *change);
 /* Looks at maintenance that has ended. */
 void sl_service_fire(struct sl_engine *e);
 
-/* As sl_member_life_observers. */
+/* One of sl_member_life_observers. */
 void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
 __END_DECLS

@@ -11,12 +11,12 @@
 #include "lib/soft/proofs.h"
 #include "lib/soft/services.h"
 
-/* Some thousand records, which a million updates a second replace within milliseconds. */
+/* Room for a few thousand records, which a million updates a second replace within milliseconds. */
 #define SPARE_BYTES (1u << 20)
 
 /* Room for keys that members write for each other, when users' keys take all other room. */
 #define URGENT_ITEMS 16
-#define URGENT_SHARE 32 /* of max_keys */
+#define URGENT_SHARE 32 /* 1/32 of max_keys */
 
 /* 1 ms to an hour; one digit keeps it small. */
 static const struct sl_histogram_config age_histogram = {

@@ -71,8 +71,8 @@ static uint32_t keep_smallest(struct sl_soft_item *out, uint32_t found, uint32_t
     return found < count ? found + 1 : found;
 }
 
-/* Goes through the owner's links. If it meanwhile loses its items, they lead to those of other
- * forgotten members, and end there. */
+/* Goes through the owner's links. If the owner is forgotten meanwhile, the links lead to those of
+ * other forgotten members, and end there. */
 static uint32_t choose_of_owner(const struct sl_owned *o, const struct sl_soft_query *query,
                                 uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
 {
