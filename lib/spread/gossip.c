@@ -111,8 +111,8 @@ void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uin
 
 /* ---- rounds ---- */
 
-/* A member that has not answered this node may not be where it claims to be, so it gets PINGs
- * alone. One that answered lately has its turn. Returns how many are left. */
+/* A member that has not answered this node may have claimed a false address, so it gets only PINGs.
+ * A member that answered lately replaces it. Returns how many peers are left. */
 static uint32_t choose_proven(struct sl_engine *e, uint32_t *slots, uint32_t count)
 {
     uint32_t kept = 0;

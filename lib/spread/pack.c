@@ -30,7 +30,7 @@ struct load {
     uint32_t limit_bytes;
     struct sl_payload *payload;
     uint32_t first;        /* entry that was loaded before all others */
-    uint32_t parcels_most; /* no further parcel once they take so many bytes */
+    uint32_t parcels_most; /* no further parcel once they take this many bytes */
 };
 
 /* false: it does not fit. */

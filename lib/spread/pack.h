@@ -14,7 +14,7 @@ struct sl_engine;
 struct sl_payload {
     uint32_t entries[SL_STEP_RECORDS_MAX];
     uint32_t count;
-    uint32_t parcel_bytes; /* of these, parcels */
+    uint32_t parcel_bytes; /* bytes of the parcels among them */
 };
 
 /* Appends rumours to a frame of length_bytes, up to limit_bytes; each returns the new length. */

@@ -36,7 +36,7 @@ void sl_parcels_put(struct sl_engine *e, const uint8_t *record, uint32_t length_
 void sl_parcels_expire(struct sl_engine *e);
 /* Bytes of parcels that a frame may carry now. The last parcel may exceed them. */
 uint32_t sl_parcels_budget(struct sl_engine *e);
-/* As sl_item_write_fn. */
+/* The sl_item_write_fn of parcels. */
 uint32_t sl_parcels_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t number,
                           uint8_t record_type, uint64_t accuser_id);
 

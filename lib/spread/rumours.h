@@ -40,8 +40,8 @@ struct sl_rumours {
     struct sl_slot_map map;
     struct sl_rumour *all;
     struct sl_rumour_list lists[SL_CLASS_COUNT][SL_SENDS_MAX];
-    uint64_t used_lists[SL_CLASS_COUNT]; /* for each class: a bit per number of sends whose list is
-                                            not empty */
+    uint64_t used_lists[SL_CLASS_COUNT]; /* per class: a bit per number of sends whose list is not
+                                            empty */
     struct sl_rumour_list pull_only;     /* latest first */
     uint32_t pushed_count;
     uint64_t version; /* grows with every addition or removal, and when pushing ends */
@@ -81,10 +81,10 @@ static inline uint32_t sl_rumour_item(const struct sl_rumours *rumours, uint32_t
 /* Steps through the pushed rumours of one class, least sent first. Start with entry =
  * SL_ENTRY_NONE; returns SL_ENTRY_NONE at the end. */
 uint32_t sl_rumours_walk(const struct sl_rumours *rumours, enum sl_class traffic, uint32_t entry);
-/* The first of them that was sent at least so often. */
+/* The first pushed rumour of a class that was sent at least `sends` times. */
 uint32_t sl_rumours_walk_from(const struct sl_rumours *rumours, enum sl_class traffic,
                               uint32_t sends);
-/* The same for pull-only rumours, latest first. */
+/* Steps through the pull-only rumours, latest first, like sl_rumours_walk(). */
 uint32_t sl_rumours_walk_pull_only(const struct sl_rumours *rumours, uint32_t entry);
 
 /* Adds `sends` to a rumour's number of sends. At `limit` it becomes pull-only until

@@ -18,7 +18,7 @@ struct sl_spread_state {
     uint32_t own_item; /* this node itself, whose rumour goes first */
     struct sl_timer gossip_timer;
     uint64_t last_round_ns;
-    uint64_t leave_sends; /* of `own_item`, while leaving */
+    uint64_t leave_sends; /* sends of `own_item`, while leaving */
     struct sl_block_slot blocks[SL_BLOCKS];
     uint32_t published_block; /* index; SL_BLOCKS = none */
     uint64_t block_number, block_version;
