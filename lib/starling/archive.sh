@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
 # archive.sh LD OBJCOPY AR OUT MAP PUBLIC... -- OTHERS...: makes one static library of the archives PUBLIC and what they need of
-# OTHERS. Only the functions of MAP can be seen in it, so that the names inside ours meet nobody else's. The first three are the
+# OTHERS. Only the functions of MAP can be seen in it, so that its inner names clash with no others. The first three are the
 # programs for the processor that the library is for.
 set -eu
 ld=$1 objcopy=$2 ar=$3 out=$4 map=$5

@@ -2,7 +2,7 @@
 #pragma once
 /*
  * A member of a cluster inside a DPDK program that owns its port. The program receives as always
- * and passes each burst to sl_dpdk_rx(), which takes what is the node's and leaves the rest.
+ * and passes each burst to sl_dpdk_rx(), which takes the node's packets and leaves the rest.
  *
  * Either the node has IP addresses of its own on that port, and answers for them (ARP, neighbour
  * discovery, ping); or it shares those of a program that has a network stack: then only gossip is
@@ -23,14 +23,14 @@
  *
  * Readers: each worker that has begun may call the functions that read members, state and pools.
  * Other threads that do so register with liburcu (urcu_qsbr_register_thread()). The node reuses
- * what it has replaced when all these threads have said that they hold nothing, workers by
+ * what it has replaced when all these threads have reported a quiescent state, workers by
  * sl_dpdk_poll(): one that neither does so nor pauses or ends holds up news and refreshed pools.
  * sl_pool_refresh() never waits, but computes for up to 3 ms; sl_pool_destroy() may wait for them.
  *
- * UDP ports: the one of the node's address and, with several workers, up to 8 for each from there
+ * UDP ports: that of the node's address and, with several workers, up to 8 per worker from there
  * on. Firewalls must let them through.
  *
- * It is in the library libstarling-dpdk (pkg-config starling-dpdk), which also has all functions of
+ * This is in libstarling-dpdk (pkg-config starling-dpdk), which also has all functions of
  * the other headers: do not link libstarling as well. The program starts EAL and the port.
  */
 #include <stdbool.h>
@@ -53,7 +53,7 @@ struct sl_dpdk; /* opaque */
 /* The node's addresses of one family. */
 struct sl_dpdk_route {
     uint8_t gateway[16]; /* network order, IPv4 in the first 4 bytes; all zero: none */
-    uint8_t prefix_bits; /* of the network that the port is in; not used with `resolve` */
+    uint8_t prefix_bits; /* prefix length of the port's network; not used with `resolve` */
     uint8_t reserved[7];
 };
 
@@ -61,8 +61,8 @@ struct sl_dpdk_route {
 struct sl_dpdk_options {
     size_t size_bytes; /* sizeof(struct sl_dpdk_options) */
 
-    /* As for sl_node_create(), but `send`, `lend`, `take_back`, `event`, `retire`, `allocate` and
-     * `release` are not used. The ports of v4 and v6 are the same. */
+    /* The options of sl_node_create(), except that `send`, `lend`, `take_back`, `event`, `retire`,
+     * `allocate` and `release` are not used. v4 and v6 must have the same port. */
     const struct sl_node_options *node;
     struct sl_dpdk_route v4, v6;
 
@@ -79,16 +79,16 @@ struct sl_dpdk_options {
     /* Sends packets instead of rte_eth_tx_burst(), and returns how many it took; called by
      * sl_dpdk_rx(), sl_dpdk_poll() and sl_dpdk_end(). NULL: the queue is the node's to use. */
     uint16_t (*transmit)(void *context, uint16_t worker, struct rte_mbuf **packets, uint16_t count);
-    void *context; /* of `transmit` and `resolve`, which must not change the node */
+    void *context; /* passed to `transmit` and `resolve`, which must not change the node */
 
     /* Set if v4 and v6 of the node are the program's own addresses: writes the MAC address to which
-     * packets for this one go now. ip: as in struct sl_endpoint. false: not known yet; the packet
-     * is dropped, and others will follow. Called by workers. The node then takes all packets for
-     * its UDP ports from the program. */
+     * packets for `ip` go now. ip: as in struct sl_endpoint. false: not known yet; the packet is
+     * dropped, and the next packet asks again. Called by workers. The node then takes all packets
+     * for its UDP ports from the program. */
     bool (*resolve)(void *context, const uint8_t ip[16], uint8_t mac[6]);
 
-    bool has_rcu; /* the program's threads are registered with liburcu-qsbr already, and say
-                     themselves when they are quiescent. The same for all nodes of a thread */
+    bool has_rcu; /* the program's threads are registered with liburcu-qsbr already, and report
+                     their quiescent states themselves. Must be equal for all nodes of a thread */
     uint8_t reserved[7];
 };
 
@@ -97,8 +97,8 @@ struct sl_dpdk_options {
 int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **dpdk,
                    char why[SL_WHY_BYTES]);
 
-/* After all workers have ended. Call it before rte_eal_cleanup(), which takes the node's memory
- * away; later it does nothing. NULL: nothing. */
+/* Destroys the node, after all workers have ended. Call it before rte_eal_cleanup(), which frees
+ * the node's memory; afterwards it does nothing. NULL is ignored. */
 void sl_dpdk_detach(struct sl_dpdk *dpdk);
 
 /* The node, for the functions of the other headers, which ignore now_ns.
@@ -118,13 +118,13 @@ struct sl_node *sl_dpdk_node(struct sl_dpdk *dpdk);
 int sl_dpdk_begin(struct sl_dpdk *dpdk, uint16_t worker);
 void sl_dpdk_end(struct sl_dpdk *dpdk, uint16_t worker);
 
-/* Before a worker sleeps, and after: nobody waits for it meanwhile. In between it calls nothing of
- * any node, and what it had read is no longer valid. */
+/* Call these before a worker sleeps and after it wakes, so that no thread waits for it. In between
+ * the worker calls no function of any node, and what it had read is no longer valid. */
 void sl_dpdk_pause(struct sl_dpdk *dpdk, uint16_t worker);
 void sl_dpdk_resume(struct sl_dpdk *dpdk);
 
 /* Takes the node's packets out of a burst, moves the others to its beginning in their order, and
- * returns how many these are. The node writes answers over packets that it takes, and uses their
+ * returns how many remain. The node writes answers over packets that it takes, and uses their
  * private area, so nobody else may hold them. Each must lie in one segment. */
 uint16_t sl_dpdk_rx(struct sl_dpdk *dpdk, uint16_t worker, struct rte_mbuf **packets,
                     uint16_t count);
@@ -135,7 +135,7 @@ uint16_t sl_dpdk_rx(struct sl_dpdk *dpdk, uint16_t worker, struct rte_mbuf **pac
 bool sl_dpdk_poll(struct sl_dpdk *dpdk, uint16_t worker);
 
 /* The MAC address to which packets for this address go now: the host's own, or a gateway's. false:
- * it is not known. It is known of members, since the node talks to them. Any worker. */
+ * it is not known. It is known for members, because the node sends to them. Any worker. */
 bool sl_dpdk_mac(const struct sl_dpdk *dpdk, const struct sl_endpoint *to, uint8_t mac[6]);
 
 #ifdef __cplusplus

@@ -9,45 +9,45 @@
 
 #define SL_EVENTS(X)                                                                               \
     X(MEMBER_ALIVE,                                                                                \
-      "alive") /* first heard of, back with a higher incarnation, or suspicion refuted */          \
+      "alive") /* newly known, back with a higher incarnation, or suspicion refuted */             \
     X(MEMBER_SUSPECT, "suspect")                                                                   \
     X(MEMBER_DEAD, "dead")                                                                         \
     X(MEMBER_LEFT, "left")                                                                         \
-    X(MEMBER_UPDATED, "updated")        /* alive before and after, in a new incarnation */         \
-    X(MEMBER_FORGOTTEN, "forgotten")    /* dead or left for longer than the retention */           \
-    X(SELF_ACCUSED, "accused")          /* of being suspect or dead; refuted at once */            \
-    X(SELF_JOINED, "joined")            /* the view was pulled from a seed */                      \
-    X(SELF_LEFT, "self-left")           /* this node's leave was spread */                         \
-    X(CONFLICT, "conflict")             /* another node, at `endpoint`, has this node's name */    \
-    X(CONFLICT_YIELD, "conflict-yield") /* and had it first: this node waits for the name */       \
-    X(MEMBERS_FULL, "members-full")     /* a member was refused; at most once a second */          \
+    X(MEMBER_UPDATED, "updated")     /* alive before and after, in a new incarnation */            \
+    X(MEMBER_FORGOTTEN, "forgotten") /* dead or left for longer than the retention */              \
+    X(SELF_ACCUSED, "accused") /* this node was called suspect or dead; it refutes at once */      \
+    X(SELF_JOINED, "joined")   /* the view was pulled from a seed */                               \
+    X(SELF_LEFT, "self-left")  /* this node's leave was spread */                                  \
+    X(CONFLICT, "conflict")    /* another node, at `endpoint`, has this node's name */             \
+    X(CONFLICT_YIELD, "conflict-yield")     /* this node waits: the other had the name first */    \
+    X(MEMBERS_FULL, "members-full")         /* a member was refused; at most once a second */      \
     X(ZONE_UNREACHABLE, "zone-unreachable") /* nobody in the zone `name` answers */                \
-    X(ZONE_REACHABLE, "zone-reachable")     /* after that, somebody in it does */                  \
-    X(LINK_DOWN, "link-down")               /* this node's own; it accuses nobody meanwhile */     \
+    X(ZONE_REACHABLE, "zone-reachable")     /* a member of that zone answers again */              \
+    X(LINK_DOWN, "link-down")               /* this node's link; it accuses nobody meanwhile */    \
     X(LINK_UP, "link-up")                                                                          \
     X(ADDRESS_CONFLICT, "address-conflict") /* the MAC address `name` has `endpoint`, too: an      \
                                                address of this node or of a neighbour */           \
-    X(MEMBER_FLAPPING, "flapping") /* dead once more; no more events until it is stable */         \
+    X(MEMBER_FLAPPING, "flapping") /* a member died once more; no events until it is stable */     \
     X(PATH_SHORT, "path-short") /* long frames to that zone are lost: short ones are sent there */ \
     X(PATH_LONG, "path-long")   /* long frames to that zone arrive again */                        \
     X(MEMBER_REMOVED, "removed")          /* dead or left, and removed by an operator */           \
     X(SERVICE, "service")                 /* a member is `detail` now, such as "draining" */       \
     X(USER, "user")                       /* sl_node_announce() of the member `name` */            \
     X(KEY_REFUSED, "key-refused")         /* `endpoint` speaks for a member, with another key */   \
-    X(REVOKED, "revoked")                 /* by the authority; it may be this node */              \
+    X(REVOKED, "revoked")                 /* the authority revoked a member, maybe this node */    \
     X(ALLOWED, "allowed")                 /* no longer revoked */                                  \
-    X(AUTHORITY_STALE, "authority-stale") /* nobody has reached its store for long */              \
-    X(AUTHORITY_FRESH, "authority-fresh") /* after that, somebody has */                           \
+    X(AUTHORITY_STALE, "authority-stale") /* no node has reached the authority's store lately */   \
+    X(AUTHORITY_FRESH, "authority-fresh") /* a node has reached that store again */                \
     X(NEIGHBOUR_DOWN, "neighbour-down")   /* a fast neighbour does not answer */                   \
-    X(NEIGHBOUR_UP, "neighbour-up")       /* it answers */                                         \
+    X(NEIGHBOUR_UP, "neighbour-up")       /* a fast neighbour answers */                           \
     X(NEIGHBOUR_DEGRADED,                                                                          \
       "neighbour-degraded")         /* its path is bad: `detail` is "loss" or "round trip" */      \
     X(NEIGHBOUR_OK, "neighbour-ok") /* the path is good again */                                   \
     X(BFD_DOWN, "bfd-down") /* the session with the neighbour at `endpoint`: `detail` says why */  \
     X(BFD_UP, "bfd-up")                                                                            \
     X(CUT_OFF, "cut-off")   /* no other member answers this node; it accuses nobody at first */    \
-    X(IN_REACH, "in-reach") /* after that, one has */                                              \
-    X(TRAFFIC, "traffic")   /* it may go to other members, or to other addresses, than before */
+    X(IN_REACH, "in-reach") /* a member answers this node again */                                 \
+    X(TRAFFIC, "traffic")   /* traffic may now go to other members or addresses */
 
 enum sl_event_type {
 #define SL_EVENT_ENUM(name, text) SL_EVENT_##name,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Who is there, as one node sees it. Results are copies. Functions take no lock, and may be called
- * by any thread whose reading `retire` waits for (node.h).
+ * The members, as one node sees them. Results are copies. Functions take no lock. Any thread that
+ * `retire` waits for may call them (node.h).
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -25,18 +25,16 @@ struct sl_member {
     bool is_up;     /* sl_node_is_up() */
     bool is_denied; /* sl_node_is_denied() */
     bool is_self;
-    uint8_t reserved[61]; /* for later versions */
+    uint8_t reserved[61]; /* room for later versions */
 };
 
 /* The id of the member with this name, whether there is one or not. Programs keep it, because a
  * look-up by id takes a few nanoseconds. */
 uint64_t sl_node_member_id(const struct sl_node *node, const char *name);
 
-/* May traffic go to this member? It may if the member is alive, or was only suspected so far, if it
- * was not revoked, does not flap, and can be reached from here, and if it announces neither that it
- * drains nor maintenance. `starling members --up` and starlingd's BFD sessions give the same
- * answer.
- */
+/* May traffic go to this member? Yes, if the member is alive or only suspected, is not revoked,
+ * does not flap, can be reached from here, and announces neither draining nor maintenance.
+ * `starling members --up` and starlingd's BFD sessions give the same answer. */
 bool sl_node_is_up(const struct sl_node *node, uint64_t id);
 
 /* Did the cluster's authority revoke this member? */

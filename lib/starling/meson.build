@@ -22,7 +22,7 @@ libstarling_static = custom_target('libstarling.a', input: [exported, libsl_embe
   command: [make_archive, '@OUTPUT@', '@INPUT0@', '@INPUT1@', '--', '@INPUT2@'], build_by_default: true, install: true,
   install_dir: get_option('libdir'), install_tag: 'library')
 dep_libstarling = declare_dependency(link_with: libstarling, include_directories: include_directories('..'))
-# For projects that have this one in their subprojects/.
+# The dependency for projects that have this one in their subprojects/.
 meson.override_dependency('starling', dep_libstarling)
 import('pkgconfig').generate(name: 'starling', description: 'Cluster membership and failure detection inside a program',
   libraries: '-L${libdir} -lstarling', requires_private: ['libsodium', 'nettle'],

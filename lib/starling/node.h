@@ -10,8 +10,9 @@
  *
  * Time is in nanoseconds, by a clock that never goes back, such as CLOCK_MONOTONIC.
  *
- * Threads: one at a time, the node's thread, calls the functions here. If `retire` is set, others
- * may read meanwhile: by members.h, pool.h, the reading functions of state.h, sl_node_counters().
+ * Threads: one at a time, the node's thread, calls the functions here. If `retire` is set, other
+ * threads may read meanwhile, through members.h, pool.h, the reading functions of state.h,
+ * sl_node_counters().
  *
  * Errors are -errno.
  */
@@ -35,7 +36,7 @@ struct sl_node; /* opaque */
 struct sl_node_options {
     size_t size_bytes; /* sizeof(struct sl_node_options): a later version may have more fields */
 
-    const char *cluster; /* all its members have the same */
+    const char *cluster; /* the cluster's name, equal at all members */
     const char *name;    /* unique in the cluster */
     const char *zone;    /* failure domain; NULL: "default" */
     /* Where others reach this node; port 0: none. Set v4, v6 or both. */
@@ -44,14 +45,15 @@ struct sl_node_options {
     const char *keys;    /* text of the cluster's key file (starling(1), keygen); NULL: frames are
                             neither encrypted nor authenticated */
     /* Texts of files that `starling cert` makes; NULL: there is none. */
-    const char *node_key;    /* the cluster's members sign what they say; this is the node's own */
-    const char *authority;   /* whose certificates and revocations this node believes */
-    const char *certificate; /* the authority's, for this node's key and name */
-    uint64_t max_pause_ns;   /* longest pause that a healthy member survives, the same at all of
-                                them, because each judges the others by its own; 0: the profile's */
-    uint32_t max_members;  /* most that this node can know, with memory from the start; 0: 16,384 */
-    uint32_t frame_bytes;  /* longest UDP payload, the same at all members, because one with less
-                              does not get the longer values of others; 0: 1,232 */
+    const char *node_key;  /* this node's private key, if the cluster's members sign their claims */
+    const char *authority; /* the authority whose certificates and revocations this node accepts */
+    const char *certificate; /* the authority's certificate for this node's key and name */
+    uint64_t max_pause_ns;   /* longest pause that a healthy member survives, equal at all members,
+                                because each judges the others by its own value; 0: the profile's */
+    uint32_t max_members;  /* most members that this node can know; their memory is allocated at the
+                              start; 0: 16,384 */
+    uint32_t frame_bytes;  /* longest UDP payload, equal at all members, because a member with less
+                              does not receive the longer values of others; 0: 1,232 */
     uint64_t unix_time_ns; /* CLOCK_REALTIME now; 0: sl_node_create() reads it */
     uint64_t random;       /* a number that nobody can guess; 0: sl_node_create() draws one */
 
@@ -60,13 +62,13 @@ struct sl_node_options {
 
     /* Sends a frame to one member as the payload of a UDP datagram. It is yours during the call
      * only. What cannot be sent is dropped: the protocol expects losses. Do not give it to another
-     * node of this program at once, because that may answer: queue it. */
+     * node of this program at once, because that node may answer: queue it. */
     void (*send)(void *context, const void *frame, size_t frame_bytes,
                  const struct sl_endpoint *to);
 
-    /* Both or none: where frames are written. `lend` returns room for frame_bytes, or NULL: there
-     * is none now. `send` then gets each frame in that memory, once or more often, and `take_back`
-     * gets it last. Without them the node has a buffer of its own. */
+    /* Set both or neither: they provide the memory for frames. `lend` returns room for frame_bytes,
+     * or NULL: there is none now. `send` then gets each frame in that memory, one or more times,
+     * and `take_back` gets it last. Without them the node has a buffer of its own. */
     void *(*lend)(void *context);
     void (*take_back)(void *context, void *frame);
 
@@ -74,20 +76,21 @@ struct sl_node_options {
      * the node. NULL: read events by sl_node_next_event(). */
     void (*event)(void *context, const struct sl_node_event *event);
 
-    /* Needed if other threads read. They may still hold what the node or a pool has replaced: call
-     * sl_retire_done(ticket) when each of them has let go of all that it had read before, for
-     * example by call_rcu() of liburcu. Called by the node's thread, and by those that refresh its
+    /* Needed if other threads read. These may still hold what the node or a pool has replaced: call
+     * sl_retire_done(ticket) when each of them holds nothing that it had read before, for example
+     * by call_rcu() of liburcu. Called by the node's thread, and by the threads that refresh its
      * pools. NULL: only the node's thread reads. */
     void (*retire)(void *context, struct sl_retire_ticket *ticket);
 
-    /* Both or none: memory of zeroes, aligned for any type, and its end. Called when a node or pool
-     * is created and destroyed. Without them: calloc() and free(). */
+    /* Set both or neither. `allocate` returns zeroed memory, aligned for any type; `release` frees
+     * it. Called when a node or pool is created and destroyed. Without them: calloc() and
+     * free(). */
     void *(*allocate)(void *context, size_t bytes);
     void (*release)(void *context, void *memory);
 
-    uint64_t unsigned_for_ns; /* with node_key: the time after its start in which the node also
-                                 takes what members have not signed, because a running cluster
-                                 changes to signed claims, node by node; 0: it does not */
+    uint64_t unsigned_for_ns; /* with node_key: how long after its start the node also accepts
+                                 unsigned claims, while a running cluster changes to signed claims
+                                 node by node; 0: never */
 };
 
 /* Makes a node that is alone. 0; -EINVAL: an option is wrong; -ENOMEM. After an error *node is
@@ -95,10 +98,10 @@ struct sl_node_options {
 int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struct sl_node **node,
                    char why[SL_WHY_BYTES]);
 
-/* Ends the node without telling the others, who will find it dead. NULL: nothing. By then its pools
- * are destroyed, no other thread reads it, and no `retire` is open: with liburcu, call
- * rcu_barrier() first. If `event` calls this, the node ends when the function that led to the event
- * returns. */
+/* Destroys the node without a leave, so the others will declare it dead. NULL is ignored. Its pools
+ * must be destroyed, no other thread may read it, and no `retire` may be pending: with liburcu,
+ * call rcu_barrier() first. If `event` calls this, the node ends when the function that led to the
+ * event returns. */
 void sl_node_destroy(struct sl_node *node);
 
 /* Asks these addresses until the node has joined. One that answers is enough. 0; -EINVAL: more than
@@ -106,8 +109,8 @@ void sl_node_destroy(struct sl_node *node);
 int sl_node_join(struct sl_node *node, uint64_t now_ns, const struct sl_endpoint *seeds,
                  unsigned count);
 
-/* Takes a frame that has arrived. The answer is written over it: `room_bytes`, frame_bytes of the
- * options at least, is the memory that may be changed. */
+/* Takes a frame that has arrived. The answer is written over it: `room_bytes` bytes may be changed,
+ * which must be at least frame_bytes of the options. */
 void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t frame_bytes,
                      size_t room_bytes, const struct sl_endpoint *from);
 
@@ -118,18 +121,20 @@ uint64_t sl_node_poll(struct sl_node *node, uint64_t now_ns);
 /* When to call sl_node_poll() at the latest; each function here may change it. */
 uint64_t sl_node_deadline(const struct sl_node *node);
 
-/* Says what CLOCK_REALTIME shows, after somebody has set it, or now and then. While it shows 1970,
- * the node does not take the keys and values of others. A jump may mean that a virtual machine was
- * put back to a snapshot, so frames are sealed under new keys from then on. 0. */
+/* Passes the time of CLOCK_REALTIME to the node. Call it after the clock was set, or now and then.
+ * While it shows 1970, the node does not accept the keys and values of others. A jump may mean that
+ * a virtual machine was restored from a snapshot, so frames are sealed under new keys from then on.
+ * Returns 0. */
 int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_time_ns);
 
 /* Replaces the cluster's keys by those of another text, as in the options: frames are accepted
  * under all of them, and sent under the first. To change a key, first add the new one behind the
  * old one at all members, then put it first, then remove the old one. 0; -EINVAL, and a sentence in
- * `why`, which may be NULL: the keys stay; -EAGAIN: `retire` is open since the last call. */
+ * `why`, which may be NULL: the keys stay; -EAGAIN: the last call's `retire` is still pending. */
 int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYTES]);
 
-/* Tells all members that this one leaves, and then reports the event SELF_LEFT. 0; -EALREADY. */
+/* Announces to all members that this node leaves, and then reports the event SELF_LEFT. 0;
+ * -EALREADY. */
 int sl_node_leave(struct sl_node *node, uint64_t now_ns);
 
 /* One of the node's counters and current values, as `starling stats` (starling(1)) shows them. */
@@ -144,7 +149,8 @@ struct sl_counter {
 unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, unsigned count);
 
 /* The event after the last one that this function returned; NULL: there is none. Valid until the
- * next call. If more than some hundred wait, the oldest are lost. Not with `event`. */
+ * next call. If more than a few hundred events wait, the oldest are lost. Not for a node with the
+ * option `event`. */
 const struct sl_node_event *sl_node_next_event(struct sl_node *node);
 
 #ifdef __cplusplus

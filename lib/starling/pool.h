@@ -6,8 +6,8 @@
  * member goes or comes, nearly all keys stay where they are (Maglev hashing: Eisenbud et al., NSDI
  * 2016).
  *
- * Threads: one at a time refreshes a pool, which reads the node. Any may pick; the pointer is valid
- * until that thread's next quiescent state. `retire` waits for all of them (node.h).
+ * Threads: one at a time refreshes a pool, which reads the node. Any thread may pick; the pointer
+ * is valid until that thread's next quiescent state. `retire` waits for all of them (node.h).
  */
 #include <stdint.h>
 
@@ -36,17 +36,17 @@ struct sl_pool_member {
 int sl_pool_create(const struct sl_node *node, const char *zone, const char *tag,
                    struct sl_pool **pool);
 
-/* From the next refresh on, this node may be in the pool, too, if it is up, and zone and tag are
- * its own: for members that share work among themselves. */
+/* From the next refresh on, this node may be in the pool, too, if it is up, and has the pool's zone
+ * and tag. This is for members that share work among themselves. */
 void sl_pool_include_self(struct sl_pool *pool);
 
-/* Before the node is destroyed. NULL: nothing. No thread picks any more, and no `retire` is open:
- * with liburcu, call rcu_barrier() first. */
+/* Call it before the node is destroyed. NULL is ignored. No thread may pick any more, and no
+ * `retire` may be pending: with liburcu, call rcu_barrier() first. */
 void sl_pool_destroy(struct sl_pool *pool);
 
-/* Takes over what has changed since the last call, which takes up to 3 ms. 1: the pool has other
- * members now; 0: it has not; -EAGAIN: `retire` is open since an earlier call; -E2BIG: there are
- * more members than SL_POOL_MEMBERS_MAX, and some were left out. */
+/* Applies the changes since the last call, in up to 3 ms. 1: the pool changed; 0: it did not;
+ * -EAGAIN: an earlier call's `retire` is still pending; -E2BIG: there are more members than
+ * SL_POOL_MEMBERS_MAX, and some were left out. */
 int sl_pool_refresh(struct sl_pool *pool);
 
 /* The member for a key, which should be a good hash; a random key gives a random member. NULL: the
@@ -54,7 +54,8 @@ int sl_pool_refresh(struct sl_pool *pool);
 const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t key);
 
 /* Up to `count` different members for a key, such as those that keep copies. Returns how many. The
- * first is sl_pool_pick()'s. When one goes, the others stay. Looks at each member of the pool. */
+ * first is sl_pool_pick()'s. When one of them goes, the others stay. Looks at each member of the
+ * pool. */
 unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t key,
                            const struct sl_pool_member **out, unsigned count);
 

@@ -11,7 +11,7 @@
 
 struct sl_retire_ticket {
     uint64_t host_private[4]; /* the program's until sl_retire_done(): room for a struct rcu_head */
-    uint32_t pending;         /* 1: open. Written by the node (1) and sl_retire_done() (0) */
+    uint32_t pending;         /* 1: pending. Written by the node (1) and sl_retire_done() (0) */
 };
 
 typedef void (*sl_retire_fn)(void *host, struct sl_retire_ticket *ticket);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Endpoints for programs with sockets of the kernel. One socket of AF_INET6 serves both families,
- * if its option IPV6_V6ONLY is 0, as it is by default: there IPv4 addresses have the form that
- * endpoints have, too. */
+ * if its option IPV6_V6ONLY is 0, as it is by default: it maps IPv4 addresses in the same way as
+ * endpoints do. */
 #include <netinet/in.h>
 #include <string.h>
 

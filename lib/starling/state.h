@@ -3,9 +3,9 @@
 /*
  * Soft state: keys and values that each member sets for itself, and that all members read. The
  * latest value wins; a member's keys are forgotten with the member. Keys are UTF-8, up to
- * SL_KEY_BYTES_MAX bytes long. A key tag/NAME is a tag, by which operators tell members apart.
+ * SL_KEY_BYTES_MAX bytes long. A key tag/NAME is a tag, by which operators describe a member.
  *
- * Functions that take a const node only read, and may be called as those of members.h.
+ * Functions that take a const node only read, and may be called like those of members.h.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -16,30 +16,31 @@
 extern "C" {
 #endif
 
-/* Set a key of this node. ttl_ns: the value is forgotten after so long, at most 24 days; 0: it
+/* Set a key of this node. ttl_ns: the value is forgotten after this time, at most 24 days; 0: it
  * stays. 0; -EINVAL: the key is malformed, or the value or time too long; -EPERM: such keys are
- * Starling's own; -EDQUOT, -ENOSPC: this node, or all members, have as many keys as there may be;
- * -EMSGSIZE: longer than a frame; -EAGAIN: there is no room just now; -ESHUTDOWN: leaving. */
+ * reserved for Starling; -EDQUOT, -ENOSPC: this node, or all members, have reached the limit of
+ * keys; -EMSGSIZE: longer than a frame; -EAGAIN: there is no room just now; -ESHUTDOWN: leaving. */
 int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const void *value,
                 size_t value_bytes, uint64_t ttl_ns);
 int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, int64_t value,
                        uint64_t ttl_ns);
 
-/* 0; -ENOENT: there is no such key; or as above. */
+/* Deletes a key of this node. 0; -ENOENT: there is no such key; or an error of sl_node_set(). */
 int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key);
 
-/* Copies the value of a member's key, its first room_bytes bytes. Returns its whole length;
+/* Copies the first room_bytes bytes of the value of a member's key. Returns its whole length;
  * -ENOENT: there is no value, or it is a number. */
 int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key, void *value,
                 size_t room_bytes);
 
-/* 0; -ENOENT: there is no value, or it is no number. */
+/* Reads the number that a member's key has. 0; -ENOENT: there is no value, or it is not a
+ * number. */
 int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const char *key,
                        int64_t *value);
 
 /* Sends an event with a name and some bytes, which every member reports once (event.h, USER). 0;
  * -EINVAL: the name is malformed, or the payload longer than SL_USER_EVENT_BYTES_MAX; -EDQUOT,
- * -ENOSPC: this node, or all members, have sent too many lately; else as sl_node_set(). */
+ * -ENOSPC: this node, or all members, have sent too many lately; or an error of sl_node_set(). */
 int sl_node_announce(struct sl_node *node, uint64_t now_ns, const char *name, const void *payload,
                      size_t payload_bytes);
 

@@ -42,7 +42,7 @@ static inline enum sl_status sl_word_status(uint64_t word)
     return (enum sl_status)(word & 3);
 }
 
-/* The word without its status: what only the member itself may raise. */
+/* The word without its status. Only the member itself may raise it. */
 static inline uint64_t sl_word_incarnation(uint64_t word)
 {
     return word >> 2;
@@ -86,9 +86,9 @@ static inline bool sl_word_is_acceptable(uint64_t word)
 }
 
 /* Generations are start times, so none is much later than now. The bound is far off, because clocks
- * are wrong by decades. It moves on with time, so that a member can answer every accepted word, a
- * second later at most. No right clock shows less than the epoch, so a node without a clock uses
- * that. */
+ * are wrong by decades. It moves on with time, so that a member can refute every accepted word
+ * within a second. No correct clock shows less than the epoch, so a node without a clock uses the
+ * epoch. */
 #define SL_GENERATION_EPOCH_S 1767225600ull /* 2026-01-01 */
 #define SL_GENERATION_AHEAD_S (1ull << 30)  /* 34 years */
 
