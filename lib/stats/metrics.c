@@ -99,11 +99,12 @@ void sl_metrics_show(const struct sl_node_stats *stats, sl_metric_fn show, void 
     SHOW(&to, probe_rtt_lines, &stats->probe_rtt);
     SHOW(&to, convergence_lines, &stats->convergence);
     SHOW(&to, state_age_lines, &stats->state_age);
-    show_buckets(&to, "probe_rtt_buckets.count", "from a PING to its answer",
+    show_buckets(&to, "probe_rtt_buckets.count", "time from a PING to its answer",
                  &stats->probe_rtt_buckets);
-    show_buckets(&to, "convergence_lag_buckets.count", "until another has the same view",
+    show_buckets(&to, "convergence_lag_buckets.count",
+                 "time from a change until another member has the same view",
                  &stats->convergence_buckets);
-    show_buckets(&to, "state_age_buckets.count", "since a value was set, when it came",
+    show_buckets(&to, "state_age_buckets.count", "age of a value of soft state when it arrived",
                  &stats->state_age_buckets);
     show_drops(&to, &stats->counters);
     to.label = "class";

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A node's figures one after the other, as lib/api/metrics.h lists them: for whatever shows them
- * all and needs to know none of them. */
+/* A node's figures one after the other, as lib/api/metrics.h lists them: for code that shows them
+ * all without knowing any of them. */
 #include "lib/api/node_access.h"
 
 __BEGIN_DECLS
 
 enum sl_metric_kind {
     SL_METRIC_COUNTER, /* only grows from the node's start on */
-    SL_METRIC_GAUGE,   /* a value of now */
+    SL_METRIC_GAUGE,   /* a current value */
 };
 
-/* All texts are constants, but for an `item` that is a number, which ends with the
- * call that shows it. */
+/* All texts are constants, except an `item` that is a number, which is valid only during the call
+ * that shows it. */
 struct sl_metric {
     const char *name, *unit, *help;
     enum sl_metric_kind kind;
@@ -25,7 +25,7 @@ struct sl_metric {
 /* Reads the engine's figures, and leaves those that its host knows at 0. Any thread. */
 void sl_metrics_read(const struct sl_engine *engine, struct sl_node_stats *stats);
 
-/* Adds counters that another thread writes to a sum. Both are structs of nothing else. */
+/* Adds counters that another thread writes to a sum. Both are structs with only uint64_t fields. */
 void sl_metrics_add(void *sum, const void *counters, size_t bytes);
 
 typedef void (*sl_metric_fn)(void *context, const struct sl_metric *metric);
