@@ -5,7 +5,7 @@
 
 #include "lib/base/assert.h"
 
-/* Shorter records take as much, so that any hole can hold one. */
+/* Shorter records also take this many units, so that any hole can hold a record. */
 #define UNITS_MIN 4
 
 _Static_assert(SL_COLD_UNITS_MAX + UNITS_MIN < SL_COLD_SIZE_WORDS * 64, "each list has a bit");

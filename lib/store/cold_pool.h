@@ -21,7 +21,7 @@ __BEGIN_DECLS
 
 #define SL_COLD_UNIT_BYTES  8
 #define SL_COLD_SIZE_WORDS  3
-#define SL_COLD_UNITS_MAX   (SL_COLD_SIZE_WORDS * 64 - 5) /* of the longest record of any pool */
+#define SL_COLD_UNITS_MAX   (SL_COLD_SIZE_WORDS * 64 - 5) /* the longest record of any pool */
 #define SL_COLD_BEHIND_HOLE 0x80000000u /* in a link: the units before this record are a hole */
 
 /* A reference is an offset in units, below 2^31; 0 = none. */
@@ -29,22 +29,22 @@ struct sl_cold_pool {
     uint64_t *region;
     uint32_t unit_count;
     uint32_t unused_from; /* units from here on are in no record and no hole */
-    uint32_t large;       /* from a hole of so many units any record can be cut, and the rest can
-                             still hold a record */
+    uint32_t large;  /* size in units of a hole from which any record can be cut, so that the rest
+                        still holds a record */
     uint32_t *holes; /* first hole of each size in units; the last list, `large`, has all larger
                         ones, too */
     uint64_t sizes[SL_COLD_SIZE_WORDS]; /* one bit per list of holes: 1 = has some */
 };
 
-/* Room for so many bytes of records, each of at most bytes_most. Returns false if the arena is dry
-   or too small. */
+/* Creates a pool with room for `bytes` bytes of records, each of at most bytes_most. Returns false
+ * if the arena is dry or too small. */
 bool sl_cold_pool_create(struct sl_cold_pool *pool, struct sl_arena *arena, uint64_t bytes,
                          uint32_t bytes_most);
 
 /* Returns a reference to unwritten memory for `bytes`, at most bytes_most; 0 if none is free. */
 uint32_t sl_cold_pool_take(struct sl_cold_pool *pool, size_t bytes);
 
-/* Takes back a written record of so many bytes that no reader holds. */
+/* Takes back a written record of `bytes` bytes that no reader holds. */
 void sl_cold_pool_give(struct sl_cold_pool *pool, uint32_t reference, size_t bytes);
 
 static inline void *sl_cold_at(const struct sl_cold_pool *pool, uint32_t reference)

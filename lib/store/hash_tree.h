@@ -21,7 +21,7 @@ __BEGIN_DECLS
 #define SL_HASH_TREE_LEVELS      5
 
 struct sl_hash_tree {
-    uint32_t depth;                        /* of the deepest stored level */
+    uint32_t depth;                        /* the deepest stored level */
     uint64_t *levels[SL_HASH_TREE_LEVELS]; /* at depth, depth - 4, ...; NULL from depth 0 on */
 };
 

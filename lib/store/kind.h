@@ -6,7 +6,7 @@
  *
  * A word is a version above a few bits of status, and the greater word wins. Some bits of the
  * status say that the item is gone. Sums count the versions of the items that are not: so
- * forgetting a gone item changes no sum, and neither does a status that others only presume.
+ * forgetting a gone item changes no sum, and neither does a suspicion.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -32,9 +32,9 @@ struct sl_item {
 };
 
 struct sl_kind {
-    uint64_t gone_bits;   /* of a word: with any of them the item is gone */
+    uint64_t gone_bits;   /* with any of these bits in its word, an item is gone */
     uint32_t status_bits; /* the lowest ones of a word */
-    uint64_t local_bits;  /* of these, the ones that only this node holds of an item */
+    uint64_t local_bits;  /* status bits that only this node holds, never on the wire */
 
     /* Bytes of a written cold record. NULL: the kind has none. */
     size_t (*cold_bytes)(const void *cold);

@@ -38,7 +38,7 @@ __BEGIN_DECLS
 
 #define SL_SLOT_NONE UINT32_MAX
 
-#define SL_STORE_COLD_BYTES_MOST 216 /* of the longest cold record, if a store names no other */
+#define SL_STORE_COLD_BYTES_MOST 216 /* the default of cold_bytes_most */
 
 struct sl_store_config {
     const struct sl_kind *kind;
@@ -46,17 +46,17 @@ struct sl_store_config {
     uint32_t max_items;        /* slots; live and gone items together */
     uint32_t load_percent;     /* 5..95: cells = max_items * 100 / load_percent */
     uint32_t cold_bytes_mean;  /* room for cold records, per item; 0: the store keeps none */
-    uint32_t cold_bytes_most;  /* of the longest one; 0: SL_STORE_COLD_BYTES_MOST */
-    uint32_t cold_bytes_spare; /* room for replaced ones that readers may still hold; 0: for what
-                                  one step replaces */
+    uint32_t cold_bytes_most;  /* the longest cold record; 0: SL_STORE_COLD_BYTES_MOST */
+    uint32_t cold_bytes_spare; /* room for replaced ones that readers may still hold; 0: enough for
+                                  one step */
     bool compacting;           /* has a second table, into which it compacts the first */
-    bool recycling;            /* instead: other items use forgotten ones' cells. With neither,
-                                  tombstones stay for good */
+    bool recycling; /* instead of compacting: other items reuse forgotten items' cells. With
+                       neither, tombstones stay for good */
     sl_retire_fn retire;
     void *retire_host;
 };
 
-/* The writer's; others may load live_count, relaxed. */
+/* Written by the store's writer; other threads may load live_count, relaxed. */
 struct sl_store_totals {
     uint64_t hash; /* sum of item hashes of live items */
     uint32_t live_count;
@@ -73,7 +73,7 @@ struct sl_store {
     struct sl_hash_tree tree;
     struct sl_store_config config; /* constant */
 
-    /* the engine's */
+    /* used by the engine only */
     struct sl_store_totals totals __attribute__((aligned(SL_CACHE_LINE)));
     uint32_t used_slots; /* slots from here on were never in use */
     struct sl_retired retired;
@@ -197,11 +197,11 @@ struct sl_store_place {
     uint32_t cold; /* reference; 0 = none */
 };
 
-/* Finds places for an item not yet known (or forgotten), whose cold record takes so many bytes.
-   Returns 0; -ENOSPC past max_items, -ENOBUFS if no slot or cold record is free (until a grace
-   period ends and maintenance follows, or items are forgotten), -EXFULL if the cells near the id's
-   home are taken (until a compaction; if recycling, until a grace period ends). The caller writes
-   the record, then calls sl_store_add(). */
+/* Finds places for an item not yet known (or forgotten), whose cold record takes cold_bytes.
+ * Returns 0; -ENOSPC past max_items, -ENOBUFS if no slot or cold record is free (until a grace
+ * period ends and maintenance follows, or items are forgotten), -EXFULL if the cells near the id's
+ * home are taken (until a compaction; if recycling, until a grace period ends). The caller writes
+ * the record, then calls sl_store_add(). */
 int sl_store_reserve(struct sl_store *store, uint64_t id, size_t cold_bytes,
                      struct sl_store_place *place);
 void sl_store_add(struct sl_store *store, const struct sl_store_place *place, uint64_t id,
@@ -210,12 +210,12 @@ void sl_store_add(struct sl_store *store, const struct sl_store_place *place, ui
 /* Sets a known item's word; it must be greater than the one held. */
 void sl_store_raise(struct sl_store *store, uint32_t slot, uint64_t word);
 
-/* Gives a known item's word another status, also a lower one: what only this node holds of the
-   item. The word's version must be the one held. */
+/* Gives a known item's word another status, which may be lower and is local to this node. The
+ * word's version must be the one held. */
 void sl_store_mark(struct sl_store *store, uint32_t slot, uint64_t word);
 
-/* A cold record not yet published; 0: no room. The caller writes it, then makes it a known item's:
-   the one before is retired. */
+/* Takes an unpublished cold record; 0: no room. The caller writes it, then gives it to a known
+ * item, whose old record is retired. */
 uint32_t sl_store_cold_take(struct sl_store *store, size_t bytes);
 void sl_store_cold_put(struct sl_store *store, uint32_t slot, uint32_t reference);
 
@@ -233,7 +233,7 @@ static inline bool sl_store_slot_is_of(const struct sl_store *store, uint32_t sl
     return *word != 0;
 }
 
-/* Of a slot below max_items; 0 if it is not in use. */
+/* The word or id of a slot below max_items; 0 if it is not in use. */
 static inline uint64_t sl_store_slot_word(const struct sl_store *store, uint32_t slot)
 {
     const struct sl_cell *cell = sl_table_cell(&store->table, slot);

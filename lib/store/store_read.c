@@ -16,7 +16,7 @@ void sl_store_range_begin(struct sl_store_range *range, const struct sl_store *s
     range->at = range->count = 0;
 }
 
-/* Their cells lie side by side, but their cold records anywhere. */
+/* A batch's cells lie side by side, but its cold records are scattered. */
 static void prefetch_batch(const struct sl_store_range *range)
 {
     const struct sl_store *store = range->store;

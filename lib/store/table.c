@@ -21,7 +21,7 @@ static uint32_t probe_limit(uint32_t load_percent)
     return SL_CELL_PROBE_MAX * 10000 / (free_percent * free_percent);
 }
 
-/* The same without tombstones, but a line's reach counts at most 255 others. */
+/* The probe limit without tombstones. A line's reach is at most 255 lines. */
 static uint32_t probe_limit_recycled(uint32_t load_percent)
 {
     uint32_t free_percent = 100 - load_percent;
@@ -95,8 +95,8 @@ uint32_t sl_table_claim(const struct sl_table *table, uint64_t id)
 {
     if (table->reach != NULL)
         return sl_table_recycled_claim(table, id);
-    /* The id's own tombstone may lie anywhere up to the full limit. It is reused, because of two
-     * cells with one id the first would hide the other. */
+    /* The id's own tombstone may lie anywhere up to the full limit. It is reused, because a second
+     * cell with this id would be hidden by the first. */
     const struct sl_cell *tombstone = sl_table_seek(table, table->now, id);
     return tombstone != NULL ? (uint32_t)(tombstone - table->cells)
                              : claim(table, id, table->probe_limit / 2);
@@ -190,8 +190,8 @@ static void copy_begin(struct sl_table *table)
     __atomic_store_n(&table->now, now, __ATOMIC_RELEASE);
 }
 
-/* Copies until the end of the old table, of the budget, or until the new table has no room for a
-   item. In that case later calls try again, and the copy ends once that item is forgotten. */
+/* Copies until the end of the old table, of the budget, or until the new table has no room for an
+ * item. In that case later calls try again, and the copy ends once that item is forgotten. */
 static bool copy_some(struct sl_table *table, uint32_t max_cells)
 {
     for (; table->cursor < table->cell_count; table->cursor++) {

@@ -4,21 +4,21 @@
  * The hot half of a store: the word and the slot of each id. See store.h for the whole.
  *
  * Open addressing, linear, without wrapping. Home is the first cell of the cache line that the high
- * half of id * lines names: nine in ten items lie in that one line when the table is 65 % full,
- * all but one in a hundred at 35 %. SL_CELL_PROBE_MAX spare cells stand behind the last home and
- * the very last cell stays empty, so a lookup needs no bounds check. A cell's id is written once
- * per table life, after its word and slot, so a reader that sees the id sees these as well.
+ * half of id * lines names: nine in ten items lie in that one line when the table is 65 % full, all
+ * but one in a hundred at 35 %. SL_CELL_PROBE_MAX spare cells stand behind the last home and the
+ * very last cell stays empty, so a lookup needs no bounds check. A cell's id is written once per
+ * table life, after its word and slot, so a reader that sees the id sees these as well.
  *
- * Compaction: two equal tables lie side by side. Every write goes to `now`. The writer copies
- * items from `old` and leaves the originals there, so a reader that searches `now`, then `old`,
- * misses no item.
+ * Compaction: two equal tables lie side by side. Every write goes to `now`. The writer copies items
+ * from `old` and leaves the originals there, so a reader that searches `now`, then `old`, misses no
+ * item.
  *
  * Recycling, in a table without a second one: forgetting writes word 0, then an id that no item
  * has. A grace period that begins later must end before the cell serves another item. So a reader
  * that found an id in a cell may load word and slot until its critical section ends: they are this
  * item's, or the word is 0. A reader that comes later does not find the id. With time no cell is
- * empty, so each home line has a `reach`: its items lie in so many lines behind it. The writer
- * raises it before it puts an item there, and lowers it after it erased the last one.
+ * empty, so each home line has a `reach`: the number of lines behind it in which its items may lie.
+ * The writer raises it before it puts an item there, and lowers it after it erased the last one.
  *
  * Threads: one writer; any number of readers of the functions marked "reader".
  */
@@ -37,8 +37,8 @@ __BEGIN_DECLS
     0x80000000u /* set in place[slot] while the slot belongs to a known item \
                  */
 
-/* Ids from here on are no item's: they mark cells to be recycled, by the turn of grace periods in
-   which these were forgotten. */
+/* Ids from here on belong to no item. They mark a cell to be recycled, with the turn (number of the
+ * grace period) in which it was forgotten. */
 #define SL_ID_VACANT (UINT64_MAX - 15)
 
 struct sl_cell {
@@ -66,17 +66,17 @@ struct sl_table {
     /* read by all; now and old are stored by the writer when a compaction starts and ends */
     struct sl_cell *now;
     struct sl_cell *old;   /* NULL unless copying */
-    uint64_t line_count;   /* of homes */
+    uint64_t line_count;   /* home lines */
     uint32_t probe_limit;  /* cells a lookup reads at most, per table */
     uint32_t cell_count;   /* cells of one table, whole lines */
     struct sl_cell *cells; /* both tables */
     uint32_t *slots;       /* slot of each cell */
-    uint32_t *place; /* the writer's, of each slot: SL_PLACE_IN_USE | index into cells; of a free
-                        slot: the link of a list (retired.h) */
-    uint8_t *reach;  /* of each home line; NULL: the table does not recycle */
-    struct sl_occupancy occupancy[2]; /* of each table: blocks with known items */
+    uint32_t *place; /* writer only, per slot: SL_PLACE_IN_USE | index into cells; of a free slot:
+                        the link of a list (retired.h) */
+    uint8_t *reach;  /* per home line; NULL: the table does not recycle */
+    struct sl_occupancy occupancy[2]; /* per table: blocks with known items */
 
-    /* the writer's */
+    /* used by the writer only */
     uint32_t tombstones __attribute__((aligned(SL_CACHE_LINE))); /* in now */
     uint32_t cursor; /* next cell of the old table to copy or to clear */
     enum sl_table_phase phase;
@@ -206,7 +206,7 @@ bool sl_table_work(struct sl_table *table, uint32_t max_cells);
 /* Writer. No reader holds the old table any more. */
 void sl_table_reclaim(struct sl_table *table);
 
-/* Writer. A grace period begins for the cells forgotten so far; it has ended. One at a time. */
+/* Writer. Begin and end a grace period for the cells forgotten so far. One at a time. */
 static inline void sl_table_turn_begin(struct sl_table *table)
 {
     table->turn++;

@@ -44,7 +44,7 @@ static inline const struct sl_cell *sl_table_seek(const struct sl_table *table,
     return NULL;
 }
 
-/* What table.c and table_ranges.c do, in a table that recycles. */
+/* The variants of table.c and table_ranges.c for a table that recycles. */
 uint32_t sl_table_recycled_claim(const struct sl_table *table, uint64_t id);
 void sl_table_recycled_extend(struct sl_table *table, uint32_t cell, uint64_t id);
 void sl_table_recycled_vacate(struct sl_table *table, struct sl_cell *cell);

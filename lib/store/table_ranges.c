@@ -67,10 +67,11 @@ static bool read_one(const struct sl_table *table, uint64_t first_id, uint64_t l
     return false;
 }
 
-/* So many items are read at least if there are more. Room for the rest of a run is left. */
+/* A read returns at least this many items, if they exist. The remaining room is for the rest of a
+ * run. */
 #define ENOUGH (SL_TABLE_READ_MOST * 2 / 3)
 
-/* By insertion, because cells are nearly in the order of ids. */
+/* Insertion sort, because cells are nearly in the order of ids. */
 static void sort(struct sl_table_item *items, uint32_t count)
 {
     for (uint32_t i = 1; i < count; i++) {
@@ -85,9 +86,9 @@ static void sort(struct sl_table_item *items, uint32_t count)
 }
 
 /* Reads runs of cells. An item lies at or behind its home, and no empty cell is between: so once a
- * line's last cell is empty, all items at home up to there have been read. *read: how many have.
- * false: the first run has no room in `items`. Whether a cell counts is a matter of chance, so each
- * is written, and counts or not: a branch would be mispredicted. */
+ * line's last cell is empty, all items at home up to there have been read. *read: the number of
+ * items read. false: the first run has no room in `items`. Each cell is copied and then counted or
+ * not, because a branch would be mispredicted. */
 static bool read_runs(const struct sl_table *table, const struct sl_cell *cells, uint64_t first_id,
                       uint64_t last_id, struct sl_table_item *items, uint32_t *read)
 {
@@ -137,7 +138,7 @@ void sl_table_prefetch_range(const struct sl_table *table, uint64_t first_id, ui
     const struct sl_cell *cells = __atomic_load_n(&table->now, __ATOMIC_RELAXED);
     const uint32_t *slots = &table->slots[cells - table->cells];
     uint64_t at = sl_table_home(table, first_id), last = sl_table_home(table, last_id);
-    /* ENOUGH items lie in so many cells of a table that is a third full. */
+    /* ENOUGH items lie in 3 * ENOUGH cells of a table that is a third full. */
     for (uint32_t i = 0; i < 3 * ENOUGH && at <= last; i += SL_LINE_CELLS, at += SL_LINE_CELLS) {
         __builtin_prefetch(&cells[at]);
         __builtin_prefetch(&slots[at]);

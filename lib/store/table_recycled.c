@@ -5,7 +5,7 @@
 #include "lib/base/assert.h"
 
 #define REACH_MAX 255
-#define TURNS     16 /* that a vacant cell's id tells apart */
+#define TURNS     16 /* turns that a vacant cell's id distinguishes */
 
 _Static_assert(SL_ID_VACANT + TURNS == 0, "all ids from there on are turns");
 
@@ -21,8 +21,8 @@ static uint64_t line_end(const struct sl_table *table, uint64_t line)
 
 /* ---- the writer ---- */
 
-/* Empty, or forgotten and out of every reader's sight. After 16 turns a cell's turn seems to be the
-   present one again; so it rests for two more. */
+/* Is the cell empty, or forgotten and held by no reader? After 16 turns a cell's turn looks like
+ * the current one again, so it is unused for two more turns. */
 static bool is_free(const struct sl_table *table, uint64_t id)
 {
     if (id < SL_ID_VACANT)
@@ -129,7 +129,8 @@ uint32_t sl_table_recycled_read(const struct sl_table *table, uint64_t first_id,
             break;
         if (line * SL_LINE_CELLS % SL_BLOCK_CELLS != 0)
             continue;
-        /* No item lies in the lines up to the next one, so only homes near that have any. */
+        /* No item lies in the lines before the next occupied block, so only homes near that block
+         * have items. */
         line = sl_occupancy_next(&table->occupancy[0], line * SL_LINE_CELLS) / SL_LINE_CELLS;
         if (line > home + 1 + REACH_MAX)
             home = line - 1 - REACH_MAX;
