@@ -16,9 +16,9 @@ static bool may_begin(const struct sl_engine *e)
     return e->is_seed || e->sync->join.seed_count == 0;
 }
 
-/* How long a node looks for a member that has joined, in the shortest wait for a seed's answer. All
- * others may start at the same time: then they answer, but have not joined either. If nobody
- * answers a node that knew members in its last life, its network may start late. */
+/* How long a node looks for a member that has joined, in units of join_retry_min_ns. All others may
+ * start at the same time: then they answer, but have not joined either. If nobody answers a node
+ * that knew members in its last life, its network may start late. */
 #define PATIENCE_NEW    5
 #define PATIENCE        25
 #define PATIENCE_SILENT 150
@@ -72,7 +72,7 @@ void sl_join_state_ended(struct sl_engine *e)
         sl_join_done(e);
 }
 
-/* The view is complete. */
+/* Called when the view is complete. */
 static void ask_for_state(struct sl_engine *e)
 {
     e->sync->join.has_view = true;
@@ -218,8 +218,8 @@ static bool conflict_is_open(const struct sl_engine *e)
     return false;
 }
 
-/* Does nobody else answer? A node without anybody to ask is here only because it had to give up its
- * name. */
+/* Is this node the first of its cluster, because nobody else answers? A node without anybody to ask
+ * gets here only because it had to give up its name. */
 static bool is_first(const struct sl_engine *e)
 {
     const struct sl_join *join = &e->sync->join;
@@ -227,7 +227,7 @@ static bool is_first(const struct sl_engine *e)
     return may_begin(e) && (!has_others || e->now_ns >= alone_from_ns(e)) && !conflict_is_open(e);
 }
 
-/* The next try, or the end of the node's patience if that comes first. */
+/* Sets the timer to the next try, or to the time when the node begins alone if that is earlier. */
 static void set_next(struct sl_engine *e)
 {
     uint64_t next_ns = e->now_ns + sl_engine_jitter(e, e->sync->join.wait_ns);

@@ -29,23 +29,25 @@ struct sl_join {
     uint32_t former_count;
     uint32_t former_seen; /* a bit for each that was live since this node's start */
     uint32_t next_former;
-    uint64_t began_ns; /* the join */
+    uint64_t began_ns; /* when the join began */
     bool has_view;     /* only other state is missing */
 };
 
-/* Is a view complete that this node shares with joiners only? Either it has looked for others for
- * long enough, or all members of its last life are there: then the whole cluster starts at once. */
+/* May the join end with a view that has only joiners? It may if this node has looked for other
+ * members long enough, or if all members of its last life are there: then the whole cluster starts
+ * at once. */
 bool sl_join_may_end(const struct sl_engine *e);
 
 void sl_join_fire(struct sl_engine *e);
 /* Handles a SYNC. One that is not about the join is passed to the sync session. */
 void sl_join_answer(struct sl_engine *e, const struct sl_input *input);
-/* As sl_sync_subject's `ended`, for members. A joiner has joined, or soon asks the next seed. */
+/* The `ended` of struct sl_sync_subject for members. A joiner has joined, or soon asks the next
+ * seed. */
 void sl_join_session_ended(struct sl_engine *e, struct sl_sync *sync, bool is_done);
 void sl_join_done(struct sl_engine *e);
 /* A session about other state than members has ended. */
 void sl_join_state_ended(struct sl_engine *e);
-/* As sl_member_observer_fn: notes which member has a seed's address. */
+/* A member observer: notes which member has a seed's address. */
 void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
 __END_DECLS

@@ -8,8 +8,8 @@
  */
 #include "lib/sync/sync_private.h"
 
-/* Members per range: the least fill about a frame with records; the most, if few are missing, half
- * a frame with hashes. */
+/* Members per range: the minimum fills about a frame with records; the maximum, used if few are
+ * missing, fills half a frame with hashes. */
 #define MEMBERS_MIN 16
 #define MEMBERS_MAX 128
 

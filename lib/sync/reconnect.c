@@ -31,14 +31,14 @@ static uint32_t slots_per_turn(struct sl_engine *e)
 
 /* Asks any other member what it holds of a dead one. It may know that the member has left or was
  * removed while this node was cut off: such news is spread once, and views that differ only in dead
- * members are not repaired. The answer is merged like every other record, so it cannot end a member
- * that lives, and brings back none that this node has forgotten. */
+ * members are not repaired. The answer is merged like every other record, so it cannot remove a
+ * live member, and brings back no member that this node has forgotten. */
 static void ask_how_it_ended(struct sl_engine *e, uint64_t dead_id)
 {
-    /* Members that have proven this node answer at length. */
+    /* Members that have proven this node send long answers without padding. */
     const uint32_t pad_bytes = e->now_ns < e->proven_ns ? SL_CLAIM_QUESTION_BYTES : 0;
     uint32_t slot;
-    /* While changes spread, a rumour may still say it. */
+    /* While changes spread, a rumour may still bring the news. */
     if (sl_view_summary(e->view)->unsettled > 0 ||
         !sl_engine_has_room(e, 2 * SL_CLAIM_QUESTION_BYTES) ||
         sl_peers_pick(&e->peers, &e->prng, SL_SLOT_NONE, &slot, 1) == 0)
@@ -74,7 +74,7 @@ static bool seed_is_live(const struct sl_engine *e, uint32_t index)
            sl_word_is_live(sl_view_word(e->view, e->sync->join.seed_ids[index]));
 }
 
-/* As with dead members, only a few of all nodes try a seed in one interval. */
+/* Only a few of all nodes try a seed in one interval, as with dead members. */
 static bool try_seed(struct sl_engine *e)
 {
     struct sl_join *join = &e->sync->join;

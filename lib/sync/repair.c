@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What rows of sessions are about, and when they start: once this node's hash and others' have been
- * unequal for longer than rumours take. */
+/* A row of sessions starts once this node's hash and others' have been unequal for longer than
+ * rumours take. */
 #include "lib/sync/sync_private.h"
 
-/* The wait for the next row grows at most to 2^5 times the patience of repair. */
+/* The wait for the next row grows at most to 2^5 times its usual length. */
 #define FUTILE_MAX 5
 
 /* A store may have no room for the items of the others: asking for them again and again brings
@@ -35,8 +35,8 @@ void sl_sync_create(struct sl_engine *e)
         e->sync->rows[i].subject = &subjects[i];
 }
 
-/* Notes a member whose hash is another than this node's. settled: no rumours are under way. true:
- * that has lasted longer than `patience`. */
+/* Notes a member whose hash differs from this node's. settled: no rumours are under way. true: that
+ * has lasted longer than `patience`. */
 static bool note_mismatch(struct sl_engine *e, struct sl_mismatch *m, uint64_t peer_id,
                           bool settled, uint64_t patience)
 {
@@ -84,7 +84,7 @@ void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input)
 
 /* A comparison costs little if little differs, so it need not wait for longer than rumours take. If
  * neither side had changes in the last second, there are no rumours to wait for. A revocation must
- * not wait until others have settled. */
+ * not wait until other changes have settled. */
 static bool lasts(struct sl_engine *e, struct sl_sync *sync, uint64_t peer_id, bool settled)
 {
     bool is_hard = sync->subject->kind == SL_STORE_FACTS;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What rows of sync sessions are about, and when they start. One thread. */
+/* Starts rows (series) of sync sessions, for each kind of state. One thread. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -17,8 +17,8 @@ void sl_sync_create(struct sl_engine *e);
 
 /* ---- members ---- */
 
-/* Starts a row of sessions. origin: the first one's other side; slot: its member, or SL_SLOT_NONE
- * if it is not known. */
+/* Starts a row of sessions. origin: the peer of the first session; slot: its member, or
+ * SL_SLOT_NONE if it is not known. */
 void sl_sync_start(struct sl_engine *e, const struct sl_endpoint *origin, uint32_t slot,
                    bool joining);
 void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input);

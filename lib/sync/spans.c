@@ -7,16 +7,16 @@
 #include "lib/sync/sync_private.h"
 #include "lib/wire/buckets.h"
 
-/* The whole store begins with 2^4 buckets, a span with 2 to 4: more is known of it. */
+/* The whole store begins with 2^4 buckets, a span with 2 to 4: more is known about a span. */
 #define BUCKETS_BITS      4
 #define BUCKETS_BITS_SPAN 2
-/* Lists are shorter than sums if at least one in so many items differs. */
+/* Lists are shorter than sums if at least one in LARGE_SHARE items differs. */
 #define LARGE_SHARE       6
 /* Parts of the store that exchanges go through at the same time, one after the other. */
 #define REGIONS           32
-/* Exchanges for one at least, because the last one has little to do. */
+/* A region takes at least this many exchanges, because its last one has little to do. */
 #define REGION_SPANS      4
-/* More such exchanges end the session: the other side may do this on purpose. */
+/* More fruitless exchanges end the session: the other side may do this on purpose. */
 #define FRUITLESS_MAX     8
 /* Turns of one exchange: down to 2^-32 of all ids, items, records. */
 #define TURNS_MAX         12
@@ -72,7 +72,7 @@ void sl_spans_ask(const struct sl_sync *sync, struct sl_pull *pull, struct sl_co
 }
 
 /* The first exchange leaves the ids from here on to others. They begin anywhere: so members that
- * repair from each other do not all learn the same first. */
+ * repair from each other do not all learn the same items first. */
 static void divide(struct sl_engine *e, struct sl_sync *sync, uint64_t first_id)
 {
     struct sl_spans *s = &sync->spans;
@@ -88,7 +88,7 @@ static void divide(struct sl_engine *e, struct sl_sync *sync, uint64_t first_id)
         s->region = s->width < left / REGION_SPANS ? REGION_SPANS * s->width : left;
 }
 
-/* Learns from an exchange how much fits one, and what share of the items differs. */
+/* Learns from an exchange how many ids fit into one, and what share of the items differs. */
 static void adapt(struct sl_engine *e, struct sl_sync *sync, const struct sl_pull *pull)
 {
     struct sl_spans *s = &sync->spans;

@@ -14,18 +14,18 @@ struct sl_sync;
 
 /* What an exchange compares: a part of a region, which it goes through step by step. */
 struct sl_span {
-    uint64_t first_id, last_id; /* of the exchange, when it began */
+    uint64_t first_id, last_id; /* the exchange's range when it began */
     uint64_t region_last_id;
     uint32_t found; /* records sent and received */
 };
 
 struct sl_spans {
     bool active;               /* ids are left that no exchange goes through */
-    uint64_t next_id, last_id; /* these; */
-    uint64_t then_id;          /* and from here to just before begin_id; 0: none */
+    uint64_t next_id, last_id; /* the ids that come next */
+    uint64_t then_id;          /* after those, the ids from here to just before begin_id; 0: none */
     uint64_t begin_id;
     uint64_t region;     /* width of a region */
-    uint64_t width;      /* of a span whose differences fit one exchange */
+    uint64_t width;      /* width of a span whose differences fit one exchange */
     bool is_share_large; /* a large share of the items differs */
     uint32_t fruitless;  /* exchanges in a row that stopped early and brought nothing */
     bool is_behind;      /* this node lacks most items, as after a join */

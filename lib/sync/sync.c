@@ -4,7 +4,7 @@
  * whole store. Parts that differ are compared in ever smaller parts, turn by turn (compare.h), in a
  * few exchanges at once. If more than half of the parts differ, or the store is too small to be
  * worth digests, a range walk takes their place (range_walk.c). Stores of other state than members
- * have a way of their own (spans.c).
+ * use another method (spans.c).
  *
  * One session is seldom enough. After a session with many changes, another one follows with another
  * member, until a session brings few. A joiner becomes a member after two sessions in a row with
@@ -14,13 +14,13 @@
 
 /* Stores up to this size are compared by item: the hashes are shorter than digests. */
 #define SMALL_STORE            64
-/* Stores agree, apart from churn, if a session changed at most one in so many items. */
+/* Stores agree, apart from churn, if a session changed at most one in AGREEMENT_SHARE items. */
 #define AGREEMENT_SHARE        1024
-/* The same for a joiner while most members are silent, because they die by the hundred or were
+/* The share for a joiner while most members are silent, because they die by the hundred or were
  * invented, and such churn continues. */
 #define AGREEMENT_SHARE_SILENT 4
-/* The same for other state than members: a session costs little if little differs, and some values
- * always change meanwhile. */
+/* Changed items with which stores of other state still agree: a session costs little if little
+ * differs, and some values always change meanwhile. */
 #define FEW_ITEMS              2
 /* Sessions in a row that must agree: for a joiner, and for a member that repairs. */
 #define AGREEMENTS_JOINING     2
@@ -30,7 +30,7 @@
 #define SESSIONS_MAX_REPAIRING 8
 /* Retries of one request, each with another member if possible. */
 #define FAILURES_MAX           5
-/* The same for a joiner that knows only seeds, because this seed may be dead and another one
+/* Retries for a joiner that knows only seeds, because this seed may be dead and another one
  * alive. */
 #define FAILURES_MAX_ALONE     1
 /* Longest wait before a retry. A missing answer may be a loss or a refusal, and a member that
@@ -143,7 +143,7 @@ static void close_session(struct sl_engine *e, struct sl_sync *sync)
                      e->now_ns + sl_engine_jitter(e, e->config.gossip_interval_ns));
 }
 
-/* Waits an exchange for the byte cap? Others would only wait with it. */
+/* Does an exchange wait for the byte cap? Further ones would only wait, too. */
 static bool lacks_room(const struct sl_sync *sync)
 {
     for (uint32_t i = 0; i < SL_PULLS_MAX; i++) {
@@ -227,7 +227,8 @@ void sl_sync_fire(struct sl_engine *e, uint32_t index)
         return;
     }
     sync->window = (sync->window + 1) / 2;
-    /* A member that has no room for state just now is likelier than such a path. */
+    /* A missing answer about state is more likely a refusal for lack of room than a path that drops
+     * long frames. */
     if (pull->kind != SL_PULL_SPAN || pull->failures > 0)
         pull->lost_long |= pull->most_bytes > SL_FRAME_BYTES_MIN;
     /* An exchange that broke off in the middle is not repeated: the next session finds the rest.

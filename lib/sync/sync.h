@@ -27,7 +27,7 @@ enum sl_pull_kind {
     SL_PULL_FOLLOW,  /* digests of parts that differ */
     SL_PULL_WALK_OPENING,
     SL_PULL_WALK, /* the members of a range */
-    SL_PULL_SPAN, /* of other state: all that differs in a span of ids */
+    SL_PULL_SPAN, /* other state: all that differs in a span of ids */
 };
 
 /* One exchange of a session: a request, its answer, and the turns that follow. */
@@ -38,14 +38,15 @@ struct sl_pull {
     uint64_t first_id, last_id;
     struct sl_span span;
     struct sl_endpoint to;
-    uint32_t zone;        /* of `to` (path.h) */
-    uint32_t asked_bytes; /* of the last request's frame */
+    uint32_t zone;        /* the zone of `to` (path.h) */
+    uint32_t asked_bytes; /* length of the last request's frame */
     uint32_t most_bytes;  /* longest frame of this exchange, either way */
     bool lost_long;       /* a request that allowed long frames got no answer */
     uint64_t asked_ns;
     uint32_t failures;
     uint32_t turns;
-    bool waits_to_ask; /* for the byte cap, or after a missing answer; nothing is under way */
+    bool waits_to_ask; /* it waits for the byte cap, or after a missing answer; nothing is under way
+                        */
 };
 
 struct sl_walk {
@@ -60,7 +61,7 @@ struct sl_walk {
 /* What a row of sessions is about. Constant. */
 struct sl_sync_subject {
     enum sl_store_kind kind;
-    enum sl_frame_type answer; /* that asks for nothing more */
+    enum sl_frame_type answer; /* the type of a frame that asks for nothing more */
     /* The row is over. is_done: the stores agree, apart from churn; false: nobody answered. */
     void (*ended)(struct sl_engine *e, struct sl_sync *sync, bool is_done);
 };
@@ -73,7 +74,7 @@ struct sl_mismatch {
     uint32_t futile; /* latest rows that brought nothing: each doubles the wait; 0 for members */
 };
 
-/* Another side of exchanges. */
+/* The peer of an exchange. */
 struct sl_sync_peer {
     struct sl_endpoint endpoint; /* port 0: none */
     uint32_t zone;               /* path.h */
@@ -84,24 +85,24 @@ struct sl_sync_peer {
 /* Sessions in a row, each with one other member. */
 struct sl_sync {
     const struct sl_sync_subject *subject;
-    struct sl_mismatch mismatch; /* what the next row starts for */
-    /* Of other state than members: those heard last, during this row, whose hash was another. They
-       know something, or lack it. */
+    struct sl_mismatch mismatch; /* the difference that starts the next row */
+    /* Only for other state than members: the latest peers in this row whose hash differed. They
+     * have items that this node lacks, or the reverse. */
     struct sl_sync_peer unequal[SL_SYNC_UNEQUAL];
-    uint32_t unequal_count; /* ever */
+    uint32_t unequal_count; /* all that were noted, also overwritten ones */
     struct sl_timer timer;  /* begins the next session */
     bool active;
     bool joining;
     bool failed;      /* an answer is missing, or records did not fit */
     bool has_settled; /* joining: one of these sessions was with a member that has joined itself */
     bool is_known;    /* the last answer showed that this node is proven to its sender */
-    uint32_t lost_long;  /* exchanges that broke off, perhaps because of long frames; as many of the
-                            next ones use short frames */
-    uint32_t window;     /* exchanges at once; see sl_sync_assign() */
-    uint64_t slowest_ns; /* time of the slowest answer so far */
-    uint32_t sessions;   /* so far */
-    uint32_t agreed;     /* number of the latest sessions in a row that brought few changes */
-    uint32_t learned_first;  /* the same as learned_before, before this row */
+    uint32_t lost_long; /* exchanges that broke off, perhaps because of long frames; the same number
+                           of later ones use short frames */
+    uint32_t window;    /* exchanges at once; see sl_sync_assign() */
+    uint64_t slowest_ns;     /* time of the slowest answer so far */
+    uint32_t sessions;       /* so far */
+    uint32_t agreed;         /* number of the latest sessions in a row that brought few changes */
+    uint32_t learned_first;  /* changes of the store by syncs, before this row */
     uint32_t learned_before; /* changes of the store by syncs, before this session */
     uint32_t records_sent;   /* in this session */
     uint32_t their_count;    /* live items in the other store */
@@ -109,7 +110,7 @@ struct sl_sync {
     struct sl_endpoint origin; /* the other side of this session */
     uint32_t origin_zone;
     uint8_t differs[(1 << SL_DIGEST_BITS_MAX) / 8]; /* parts that no exchange compares yet */
-    uint32_t part_bits, next_part;                  /* of 2^part_bits; 0: no such parts */
+    uint32_t part_bits, next_part;                  /* there are 2^part_bits parts; 0: none */
     struct sl_walk walk;
     struct sl_spans spans;
     struct sl_pull pulls[SL_PULLS_MAX];
@@ -119,8 +120,8 @@ struct sl_sync {
 
 /* Does this SYNC (of members) answer an open request of this node? */
 bool sl_sync_is_asked(const struct sl_engine *e, const struct sl_input *input);
-/* Does it come from the very member that was asked? No other can say so, because only that one
- * knows the request, and whoever lies under its own address is one witness. */
+/* Does it come from the very member that was asked? No other node can forge it, because only that
+ * member knows the request. A member that lies from its own address is only one witness. */
 bool sl_sync_is_by_asked(const struct sl_engine *e, const struct sl_input *input);
 /* Handles a SYNC or a STATE. */
 void sl_sync_answer(struct sl_engine *e, const struct sl_input *input);

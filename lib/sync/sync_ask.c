@@ -12,7 +12,8 @@ uint64_t sl_sync_patience_ns(const struct sl_engine *e, const struct sl_sync *sy
     const struct sl_config *c = &e->config;
     uint64_t most_ns = c->probe_tries * c->probe_try_interval_ns + c->probe_helper_wait_ns;
     uint64_t answers = 4;
-    /* Members refuse such requests by silence when they have no room, and any other will do. */
+    /* Members refuse such requests silently when they have no room, and any other member will
+     * do. */
     if (!sl_sync_is_of_members(sync)) {
         most_ns = 2 * c->probe_try_interval_ns;
         answers = 2;
@@ -24,7 +25,7 @@ uint64_t sl_sync_patience_ns(const struct sl_engine *e, const struct sl_sync *sy
     return sync->slowest_ns != 0 && enough_ns < most_ns ? enough_ns : most_ns;
 }
 
-/* ---- what requests say ---- */
+/* ---- contents of requests ---- */
 
 struct sl_compare sl_sync_comparison(const struct sl_engine *e, const struct sl_sync *sync,
                                      const struct sl_pull *pull, uint8_t *frame,
@@ -100,7 +101,7 @@ static bool needs_claim(const struct sl_sync *sync, const struct sl_pull *pull)
 
 /* An exchange is a request, an answer, and then the records of both sides. Those under way have
  * most of that still to send. Requests about other state than members also leave room to answer
- * those of others: a node that asks as much as it may would refuse them all. */
+ * those of others: a node that asks up to its limit would refuse them all. */
 static bool has_room(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull)
 {
     bool is_of_members = sl_sync_is_of_members(sync);
@@ -115,7 +116,7 @@ static bool has_room(struct sl_engine *e, const struct sl_sync *sync, const stru
 }
 
 /* Sessions about members go first. Those about other state use what is left of the byte cap, so
- * their waiting says nothing of it. */
+ * their waiting is not counted as a drop. */
 static bool may_ask(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull)
 {
     if (!sl_sync_is_of_members(sync) && sl_sync_row(e, SL_STORE_MEMBERS)->active)
@@ -267,8 +268,8 @@ void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pul
     pull->last_id = last_id;
     pull->to = sync->origin;
     pull->zone = sync->origin_zone;
-    /* A joiner's range walk goes through many views at once: together they give it the whole. One
-     * member could not send a whole store of other state soon. */
+    /* A joiner's range walk goes through many views at once: together they give it the whole view.
+     * One member alone would be too slow to send a whole store of other state. */
     if ((kind == SL_PULL_WALK && sync->joining) || (kind == SL_PULL_SPAN && sync->spans.is_behind))
         (void)sl_sync_pick_peer(e, sync, 0, &pull->to, &pull->zone);
     sl_sync_ask_now(e, sync, pull);

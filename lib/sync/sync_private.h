@@ -26,7 +26,7 @@ struct sl_compare sl_sync_comparison(const struct sl_engine *e, const struct sl_
 uint32_t sl_sync_begin_request(struct sl_engine *e, const struct sl_sync *sync,
                                const struct sl_pull *pull, struct sl_buffer *buffer,
                                bool with_claim);
-/* Makes this an answer: the frame only brings items, and nobody says whether it arrives. */
+/* Makes this an answer: the frame only brings items, and is not acknowledged. */
 void sl_sync_end_turn(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull,
                       uint8_t *frame, uint32_t length_bytes);
 /* Finds the next part that differs and that no exchange compares yet. false: there is none. */
