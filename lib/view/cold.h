@@ -21,14 +21,14 @@ struct sl_cold {
     uint8_t name_bytes;
     uint8_t zone_bytes;
     uint8_t fields_bytes;
-    uint8_t tail_bytes; /* of what the member signed last; 0: nothing */
+    uint8_t tail_bytes; /* length of the last signed claim's tail; 0: unsigned */
     char text[]; /* name, zone and fields, no zero between; then 16 bytes of address if v6_port;
                     then, if tail_bytes, the word that the member signed (8 bytes), and the tail */
 };
 
 #define SL_COLD_BYTES_MAX \
     (sizeof(struct sl_cold) + SL_NAME_BYTES_MAX + SL_ZONE_BYTES_MAX + SL_FIELDS_BYTES_MAX + 16)
-/* A signed claim's record takes so much more at most. */
+/* A signed claim's record is longer by at most this many bytes. */
 #define SL_COLD_SIGNED_BYTES (8 + SL_TAIL_BYTES_MAX)
 
 /* Bytes that the record of this identity takes. */
@@ -51,7 +51,7 @@ static inline size_t sl_cold_text_bytes(const struct sl_cold *cold)
 /* The public key in a record; NULL: it has none. */
 const uint8_t *sl_cold_key(const struct sl_cold *cold);
 
-/* Writes the claim that the member signed last, of a record that has one. As
+/* Writes the claim that the member signed last, from a record that has one. Returns like
  * sl_record_write_signed(). */
 uint32_t sl_cold_write_signed(const struct sl_cold *cold, uint8_t *out, uint32_t room_bytes);
 

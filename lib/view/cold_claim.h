@@ -18,7 +18,7 @@ static inline struct sl_packed_identity sl_cold_packed(const struct sl_cold *col
     };
 }
 
-/* As sl_record_write_left(). */
+/* Like sl_record_write_left(), but signed if the cold record is. */
 static inline uint32_t sl_cold_write_left(const struct sl_cold *cold, uint8_t *out,
                                           uint32_t room_bytes, uint64_t id, uint64_t word)
 {
@@ -26,7 +26,7 @@ static inline uint32_t sl_cold_write_left(const struct sl_cold *cold, uint8_t *o
                                                  : sl_record_write_left(out, room_bytes, id, word);
 }
 
-/* As sl_record_write_alive(). */
+/* Like sl_record_write_alive(), but signed if the cold record is. */
 static inline uint32_t sl_cold_write_claim(const struct sl_cold *cold, uint8_t *out,
                                            uint32_t room_bytes, uint64_t id, uint64_t word)
 {

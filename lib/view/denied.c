@@ -20,7 +20,8 @@ bool sl_denied_create(struct sl_denied *denied, struct sl_arena *arena, uint32_t
     return denied->ids != NULL;
 }
 
-/* In the order of the bits, so that all ids of a word of the bitmap are close together. */
+/* Homes are in the order of the bits, so that all ids of a word of the bitmap are close
+ * together. */
 static uint32_t home_of(const struct sl_denied *denied, uint64_t id)
 {
     return ((uint32_t)id & denied->bit_mask) / BITS_PER_HOME;

@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Members whose frames workers refuse before they open them. A small bitmap, which stays in the
- * near cache, says of nearly every other sender that it is not one of them. Its bits and the list
- * behind it change in place, a word at a time, so readers need no grace period.
+ * core's cache, rules out nearly every other sender. Its bits and the list behind it change in
+ * place, a word at a time, so readers need no grace period.
  *
  * Threads: one writer (the engine), any number of readers.
  */
@@ -16,8 +16,8 @@
 __BEGIN_DECLS
 
 struct sl_denied {
-    uint64_t *bits; /* 16 for each id that has room; ids are hashes already */
-    uint64_t *ids;  /* twice as many places as ids have room; 0: free */
+    uint64_t *bits; /* 16 bits per id of max_ids; ids are hashes already */
+    uint64_t *ids;  /* two places per id of max_ids; 0: free */
     uint32_t bit_mask, place_mask;
     uint32_t count; /* the writer's */
 };
@@ -27,7 +27,7 @@ struct sl_denied {
 /* Room for max_ids, a power of two from 4 up. false: the arena is dry or too small. */
 bool sl_denied_create(struct sl_denied *denied, struct sl_arena *arena, uint32_t max_ids);
 
-/* Denies an id, or no longer. false: no room, and the id is not denied. */
+/* Denies an id, or allows it again. false: no room, and the id is not denied. */
 bool sl_denied_set(struct sl_denied *denied, uint64_t id, bool is_denied);
 
 /* Looks at the list itself. */

@@ -18,13 +18,14 @@ struct sl_rumour_block {
     uint8_t records[SL_RUMOUR_BLOCK_BYTES]; /* most urgent first */
 };
 
-/* The fast path's knowledge of its node. Written by the engine; all but `block`, `denied`,
- * `birth_word`, `path_bytes`, `path_bytes_least`, `byte_cap`, `word_most` and `unreachable_zones`
- * is fixed after creation. */
+/* The fast path's knowledge of its node. Written by the engine; everything except `block`,
+ * `denied`, `birth_word`, `path_bytes`, `path_bytes_least`, `byte_cap`, `word_most` and
+ * `unreachable_zones` is fixed after creation. */
 struct sl_fast {
     const struct sl_view *view;
-    const struct sl_store *stores[SL_STORE_KINDS]; /* the view's, ...; NULL: none of this kind */
-    const struct sl_view_summary *own;             /* the view's */
+    const struct sl_store
+        *stores[SL_STORE_KINDS];       /* by kind, the view's first; NULL: none of this kind */
+    const struct sl_view_summary *own; /* the view's */
     const struct sl_rumour_block
         *block;                     /* RCU-published; load with acquire; NULL = nothing to say */
     const struct sl_denied *denied; /* load with acquire; NULL = nobody has been denied so far */
@@ -32,7 +33,7 @@ struct sl_fast {
     uint64_t birth_word; /* this life's first word, or one generation below the name's last holder
                             if that was dead at the join; load relaxed */
     struct sl_endpoint self_v4, self_v6;   /* claimed */
-    struct sl_endpoint bound_v4, bound_v6; /* as struct sl_config */
+    struct sl_endpoint bound_v4, bound_v6; /* the local addresses, see struct sl_config */
     uint32_t signed_news_if_equal; /* a bit for each type of signed records that may be news even if
                                       its word is held already */
     uint32_t cluster_id;
@@ -40,10 +41,10 @@ struct sl_fast {
     uint32_t frame_bytes;
     uint32_t path_bytes_least; /* longest frame to be sent to any zone; at most frame_bytes; load
                                   relaxed */
-    uint32_t byte_cap;         /* in force, of tx + rx in any 1 s; load relaxed */
-    uint64_t word_most;        /* greatest that is accepted now; load relaxed */
-    uint32_t piggyback_bytes_per_second;      /* of rumours that all lanes' answers may carry */
+    uint32_t byte_cap;  /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
+    uint64_t word_most; /* greatest word that is accepted now; load relaxed */
+    uint32_t piggyback_bytes_per_second;      /* rumours that all lanes' answers may carry */
     uint64_t unreachable_zones[SL_ZONES_MAX]; /* ids; 0 = none here. Relaxed loads and stores */
-    uint16_t path_bytes[SL_ZONES_MAX]; /* longest frame to each, by its index; load relaxed */
+    uint16_t path_bytes[SL_ZONES_MAX]; /* longest frame to each zone, by its index; load relaxed */
     const uint8_t *zone_of_slot;       /* load relaxed */
 };

@@ -104,7 +104,7 @@ static void raise_word(struct sl_view *view, uint32_t slot, uint64_t held, uint6
     publish(view);
 }
 
-/* Before readers can see the member. */
+/* Call it before readers can see the member. */
 static void note_families(struct sl_view *view, const struct sl_identity *identity)
 {
     if (!sl_endpoint_is_set(&identity->v4))
@@ -123,7 +123,7 @@ int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
         return error;
     if (!is_shared)
         sl_cold_write(sl_cold_at(&view->store.pool, place.cold), id, identity);
-    if (identity != NULL) /* of a shared record */
+    if (identity != NULL) /* NULL is possible with shared records */
         note_families(view, identity);
     sl_store_add(&view->store, &place, id, word);
     count_status(view, word, 1);

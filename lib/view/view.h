@@ -19,8 +19,8 @@
 
 __BEGIN_DECLS
 
-/* Finds a member's cold record in a store that many views share (a simulator saves memory so). The
-   store must know an id for as long as any view holds it. */
+/* Finds a member's cold record in a store that many views share (a simulator does this to save
+ * memory). The store must know an id for as long as any view holds it. */
 typedef const struct sl_cold *(*sl_cold_find_fn)(void *host, uint64_t id);
 
 struct sl_view_config {
@@ -37,7 +37,7 @@ struct sl_view_config {
                                     ignores member_record_bytes and the identities given to it,
                                     and only the engine's thread may read cold records and ranges */
     void *shared_cold_host;
-    struct sl_arena *array_arena; /* for the arrays; NULL: the same as for the rest */
+    struct sl_arena *array_arena; /* holds the arrays; NULL: the main arena */
 };
 
 /* What the engine publishes for the fast path besides members: single fields, each written by the
@@ -48,11 +48,12 @@ struct sl_view_summary {
     uint64_t authority_revision; /* greatest of the hard facts held; 0: there are none */
     uint64_t self_word;
     uint32_t unsettled;
-    uint32_t live_count;             /* ALIVE and SUSPECT members, this node included */
-    uint32_t member_count;           /* slots in use */
-    uint32_t count_by_status[4];     /* of these, by enum sl_status */
-    uint32_t removed_count;          /* of those that are LEFT */
-    bool some_lack_v4, some_lack_v6; /* an address: any member so far, or its earlier life */
+    uint32_t live_count;         /* ALIVE and SUSPECT members, this node included */
+    uint32_t member_count;       /* slots in use */
+    uint32_t count_by_status[4]; /* slots in use, by enum sl_status */
+    uint32_t removed_count;      /* removed members, among those that are LEFT */
+    bool some_lack_v4,
+        some_lack_v6; /* some member, now or earlier, had no address of that family */
 };
 
 struct sl_view; /* opaque, in the arena */
@@ -123,7 +124,7 @@ struct sl_view_item {
     const struct sl_cold *cold; /* never NULL */
 };
 
-/* As struct sl_store_range. */
+/* An iterator like struct sl_store_range. */
 struct sl_view_range {
     struct sl_store_range items;
 };
@@ -168,8 +169,8 @@ int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
    live_count. */
 void sl_view_raise(struct sl_view *view, uint32_t slot, uint64_t word);
 
-/* The same for a member that an operator removed. The word has status LEFT and may equal the one
-   that the member itself set. */
+/* Like sl_view_raise(), for a member that an operator removed. The word has status LEFT and may
+ * equal the one that the member itself set. */
 void sl_view_remove(struct sl_view *view, uint32_t slot, uint64_t word);
 
 /* Replaces a known member's cold record (retiring the old one) unless it is equal. 0 or -ENOBUFS.
@@ -195,7 +196,7 @@ static inline bool sl_view_slot_is_of(const struct sl_view *view, uint32_t slot,
     return sl_store_slot_is_of(sl_view_store(view), slot, id, word);
 }
 
-/* Of a slot below max_members; 0 if it is not in use. */
+/* The word or id of a slot below max_members; 0 if it is not in use. */
 static inline uint64_t sl_view_slot_word(const struct sl_view *view, uint32_t slot)
 {
     return sl_store_slot_word(sl_view_store(view), slot);
@@ -205,7 +206,7 @@ static inline uint64_t sl_view_slot_id(const struct sl_view *view, uint32_t slot
     return sl_store_slot_id(sl_view_store(view), slot);
 }
 
-/* As sl_store_maintain(). */
+/* Runs sl_store_maintain() on the view's store. */
 bool sl_view_maintain(struct sl_view *view, uint32_t max_records, uint32_t max_cells);
 
 /* Maintenance so far, in units whose cost is bounded. */
