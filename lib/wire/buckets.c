@@ -11,7 +11,7 @@ enum {
     AT_FIRST = 8,
 };
 
-#define COUNT_BITS 6 /* of the byte that has the form above them */
+#define COUNT_BITS 6 /* low bits of the byte; the form is above them */
 
 static uint32_t contents_bytes(uint8_t form, uint8_t count)
 {

@@ -3,9 +3,8 @@
 /*
  * The record by which two members find out how their stores of soft state or events differ
  * (WIRE.md, "Comparison of state"): many buckets of ids (hash_tree.h) of one depth, in rising
- * order, and of each either the sums of its parts, the items in it, or which of its items are
- * wanted. What is said of a bucket is short, because a store may differ in thousands. Pure
- * functions, any thread.
+ * order, and for each bucket the sums of its parts, its items, or the items wanted. A bucket's
+ * entry is short, because stores may differ in thousands of buckets. Pure functions, any thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,8 +15,8 @@
 __BEGIN_DECLS
 
 #define SL_BUCKETS_HEAD_BYTES 12
-#define SL_BUCKET_HEAD_BYTES  3  /* of each bucket */
-#define SL_BUCKET_COUNT_MAX   63 /* of items or marks in one */
+#define SL_BUCKET_HEAD_BYTES  3  /* the head of each bucket */
+#define SL_BUCKET_COUNT_MAX   63 /* items or marks in one bucket */
 #define SL_BUCKETS_DEPTH_MAX  32
 #define SL_BUCKET_BITS_MAX    8
 #define SL_BUCKET_ITEM_BYTES  10
@@ -42,8 +41,8 @@ struct sl_buckets {
     uint32_t record_bytes;
 };
 
-/* What goes on the wire of a sum or an item's id. It depends on the session's salt, so that two
-   that collide differ in the next session. */
+/* The 16 bits of a sum or an item's id that go on the wire. They depend on the session's salt, so
+ * that two values that collide differ in the next session. */
 static inline uint16_t sl_bucket_mark(uint64_t hash, uint64_t salt)
 {
     return (uint16_t)(hash * (salt | 1) >> 48);
@@ -54,11 +53,11 @@ bool sl_buckets_next_record(struct sl_record_cursor *cursor, struct sl_buckets *
 /* Reads its next bucket. false at the end, or if the rest breaks a rule. */
 bool sl_buckets_next(struct sl_buckets *buckets, struct sl_bucket *out);
 
-/* Writes records of buckets, one for each depth. Zeroed but for `out`. */
+/* Writes records of buckets, one for each depth. Zero all fields except `out` first. */
 struct sl_buckets_writer {
     uint8_t *out;
     uint32_t length_bytes;
-    uint32_t head_at; /* of the last record */
+    uint32_t head_at; /* offset of the last record */
     uint32_t depth, next;
 };
 

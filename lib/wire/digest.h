@@ -13,18 +13,18 @@
 
 __BEGIN_DECLS
 
-#define SL_DIGEST_HEAD_BYTES 12  /* of each of these records, before the hashes */
+#define SL_DIGEST_HEAD_BYTES 12  /* the head of each record, before the hashes */
 #define SL_DIGEST_BITS_MAX   8   /* parts of one bucket: 2^8 */
-#define SL_DIGEST_DEPTH_MAX  32  /* of the parts: their numbers fit 32 bits */
+#define SL_DIGEST_DEPTH_MAX  32  /* the parts' numbers fit 32 bits */
 #define SL_DIGEST_HASHES_MAX 256 /* in one record: bounds the work for one answer */
 #define SL_DIFFERS_BYTES_MAX (SL_DIGEST_HEAD_BYTES + (1 << SL_DIGEST_BITS_MAX) / 8)
 
 struct sl_digest {
     uint8_t type;        /* SL_RECORD_DIGESTS .. SL_RECORD_DIFFERS */
-    uint8_t depth;       /* of the bucket */
+    uint8_t depth;       /* the bucket's depth */
     uint8_t bits;        /* DIGESTS, DIFFERS: its parts are 2^bits buckets of depth + bits */
-    uint16_t live_count; /* ITEMS: the first so many hashes are of live members, the others of gone
-                            ones */
+    uint16_t live_count; /* ITEMS: this number of hashes are of live members; those of gone members
+                            follow */
     uint32_t bucket;
     uint32_t count;       /* hashes; DIFFERS: parts */
     const uint8_t *bytes; /* count hashes of 4 bytes; DIFFERS: a bit per part, the first highest */

@@ -43,7 +43,7 @@ enum sl_frame_type {
 
 /* Header flags. Unknown flags make a frame unreadable: they may change what follows. */
 #define SL_FRAME_SEALED 0x0001 /* AEAD-protected: refused until it can be opened; else tag = 0 */
-#define SL_FRAME_SUITE  0x0300 /* of a sealed frame: its enum sl_suite (aead.h) */
+#define SL_FRAME_SUITE  0x0300 /* a sealed frame's enum sl_suite (aead.h) */
 
 /* Offsets of the fields that an answer rewrites in place; the others are in frame_take.h. */
 #define SL_HEADER_TYPE_AT      1
@@ -58,11 +58,12 @@ enum sl_frame_type {
 #define SL_COUNTER_MAX         ((1ull << 56) - 1)
 
 /* Bits of the lane in a frame that is sealed for one member, by the key that only the two have. The
- * greater one sends with the second bit, so that the two never use one nonce. */
+ * greater of the two sends with the second bit, so that the two never use one nonce. */
 #define SL_LANE_PAIR      0x80
 #define SL_LANE_FROM_MORE 0x40
 /* In `probe` of a PING under the group key, and so of its answer: the sender also has the key of
- * the pair, so the answer may go by that. In a PING_REQ: the helper is to ask so. */
+ * the pair, so the answer may use that key. In a PING_REQ: the helper is to set this bit in its
+ * PING. */
 #define SL_PROBE_EITHER   0x80000000u
 
 /* In `unsettled`: the sender has not joined yet, so it may know a part of the members only. */
@@ -73,8 +74,8 @@ struct sl_header {
     uint16_t flags;
     uint32_t cluster_id;
     uint64_t sender_id;
-    uint32_t boot_salt; /* random per life of the sender, so that replay windows can tell its lives
-                           apart; sealing combines it with the salt of lib/seal/life.h */
+    uint32_t boot_salt; /* random per life of the sender, so that replay windows can distinguish its
+                           lives; sealing combines it with the salt of lib/seal/life.h */
     uint16_t key_id;    /* 0 = not sealed */
     uint8_t lane;       /* the sender's TX queue, and SL_LANE_... */
     uint64_t counter;   /* 56 bits, per lane, from 1 */
@@ -98,14 +99,14 @@ struct sl_probe_body {
 /* Body of SYNC_REQUEST and SYNC, which are about members, and of STATE_REQUEST and STATE, which are
    about another kind of state. Ranges are inclusive at both ends. */
 struct sl_sync_body {
-    uint64_t first_id;   /* SYNC: as asked */
-    uint64_t last_id;    /* SYNC: the last id covered; less than asked if the frame was full */
-    uint64_t salt;       /* of the hashes in a comparison (digest.h); 0: no comparison, a
-                            SYNC_REQUEST pulls all records of the range */
+    uint64_t first_id; /* SYNC: as asked */
+    uint64_t last_id;  /* SYNC: the last id covered; less than asked if the frame was full */
+    uint64_t salt; /* salts the hashes in a comparison (digest.h); 0: no comparison, a SYNC_REQUEST
+                      pulls all records of the range */
     uint32_t live_count; /* live items in the sender's whole store */
     uint32_t most_bytes; /* longest frame that may answer this one; 0: any, less than
                             SL_FRAME_BYTES_MIN counts as that */
-    uint8_t kind;        /* of store: STATE_REQUEST, STATE: not 0; else 0, the view */
+    uint8_t kind;        /* the store: not 0 in STATE_REQUEST and STATE; else 0, the view */
 };
 
 /* Why a frame or record was refused; each is a drop counter (see counters.h). */
@@ -181,7 +182,7 @@ static inline bool sl_frame_is_state(uint8_t type)
     return type == SL_FRAME_STATE_REQUEST || type == SL_FRAME_STATE;
 }
 
-/* Of a body that was read. */
+/* Checks a body that was read. */
 static inline bool sl_sync_body_is_good(const struct sl_sync_body *body, uint8_t type)
 {
     bool is_whole = !sl_frame_is_state(type) ||

@@ -44,7 +44,7 @@ static inline bool sl_probe_body_is_good(const struct sl_probe_body *body, uint8
 }
 
 /* The checks of sl_header_read() that a frame passes before it is opened, as inline code, because
- * every frame passes here: a sealed one is good, and nothing behind the header is read. */
+ * every frame passes here: a sealed frame is accepted, and nothing behind the header is read. */
 static inline enum sl_wire_error sl_header_take(const uint8_t *frame, uint32_t length_bytes,
                                                 struct sl_header *out)
 {

@@ -19,12 +19,12 @@ __BEGIN_DECLS
 /* What a member signed last. */
 struct sl_signed {
     uint64_t word;       /* ALIVE or LEFT */
-    const uint8_t *tail; /* of a LEFT's tail only the signature is on the wire */
+    const uint8_t *tail; /* a LEFT has only the tail's signature on the wire */
     uint8_t tail_bytes;  /* 0: nothing is signed */
 };
 
-/* What later versions say of a member: fields of a type (1 byte), a length (1) and so many bytes.
- * A node keeps and passes on what it does not know. */
+/* Fields that later versions may add to a claim: a type (1 byte), a length (1 byte) and `length`
+ * bytes. A node keeps and passes on fields that it does not know. */
 #define SL_FIELDS_BYTES_MAX 48
 
 struct sl_identity {

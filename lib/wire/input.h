@@ -28,8 +28,8 @@ struct sl_input {
                          floods cannot fill */
     bool has_parcels; /* among its records */
     bool is_checked;  /* the signatures of its claims are good (lib/origin/check.h) */
-    bool is_by_group; /* sealed by the group key alone, though members share keys in pairs: whoever
-                         has the group key can have sent it in its sender's name */
+    bool is_by_group; /* sealed by the group key alone, though members share keys in pairs: any
+                         holder of the group key could have sent it in its sender's name */
     uint16_t refused_count; /* claims that the check took out */
     uint16_t record_count;  /* at most SL_STEP_RECORDS_MAX */
     uint16_t records_bytes; /* at most the frame limit */

@@ -19,7 +19,7 @@ __BEGIN_DECLS
 
 struct sl_note {
     uint32_t id_high; /* the upper half of the item's id */
-    uint16_t time;    /* of its version, in units of 65 ms, modulo 2^16: 71 minutes */
+    uint16_t time;    /* its version, in units of 65 ms, modulo 2^16: 71 minutes */
 };
 
 struct sl_notes {
@@ -34,8 +34,8 @@ static inline struct sl_note sl_note_of(uint64_t id, uint64_t word)
     return (struct sl_note){(uint32_t)(id >> 32), (uint16_t)(sl_item_version(word) >> 16)};
 }
 
-/* By how much the note's version is later than this one; negative: it is earlier. Both must lie
- * less than 36 minutes apart. */
+/* How far the note's version is ahead of that of `word`, in units of 65 ms; negative: behind. The
+ * two must lie less than 36 minutes apart. */
 static inline int16_t sl_note_ahead(struct sl_note note, uint64_t word)
 {
     return (int16_t)(note.time - sl_note_of(0, word).time);

@@ -41,7 +41,7 @@ struct sl_record {
     uint16_t length_bytes;
     uint64_t id;
     uint64_t word;
-    uint64_t accuser_id;         /* of an accusation; else 0 */
+    uint64_t accuser_id;         /* 0 unless the record is an accusation */
     const uint8_t *signature;    /* SL_SIGNATURE_BYTES in the frame; NULL: not signed */
     struct sl_identity identity; /* ALIVE; its strings point into the frame */
 };
@@ -73,7 +73,7 @@ uint32_t sl_record_write_signed(uint8_t *out, uint32_t room_bytes, uint64_t id,
 /* word's status selects the type: SUSPECT, DEAD, or REMOVED for LEFT. */
 uint32_t sl_record_write_accusation(uint8_t *out, uint32_t room_bytes, uint64_t id, uint64_t word,
                                     uint64_t accuser_id);
-/* The same of a SUSPECT or DEAD with its accuser's signature. */
+/* Writes a SUSPECT or DEAD with its accuser's signature. */
 uint32_t sl_record_write_signed_accusation(uint8_t *out, uint32_t room_bytes, uint64_t id,
                                            uint64_t word, uint64_t accuser_id,
                                            const uint8_t signature[SL_SIGNATURE_BYTES]);
@@ -81,7 +81,7 @@ uint32_t sl_record_write_signed_accusation(uint8_t *out, uint32_t room_bytes, ui
 void sl_record_write_pad(uint8_t *out, uint32_t length_bytes);
 
 /* Moves past the next parcel (a record of a type from 192 up; parcels.h), after any other records.
- * Returns its length; 0: there is none. Of good records only: the filter has refused others. */
+ * Returns its length; 0: there is none. The records must be valid, as they are after the filter. */
 uint32_t sl_record_next_parcel(struct sl_record_cursor *cursor);
 
 /* Usual class of a rumour that spreads this type. */

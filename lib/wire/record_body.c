@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/wire/record_body.h"
 
-/* The pieces as the claim says them; they may be longer than the claim. */
+/* The pieces with the lengths that the claim states, which may exceed the claim. */
 static inline struct sl_packed_identity packed(const struct sl_record_prefix *claim)
 {
     uint32_t ports = sl_be32_load(claim->at + SL_RECORD_AT_PORTS);

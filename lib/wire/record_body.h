@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * What follows the prefix of a record about a member. It is read only if the record is news, and
- * compared as it lies there: a claim and a cold record hold an identity in the same pieces. Inside
- * lib/ only; others use record.h. Pure functions, any thread.
+ * The body of a record about a member, behind its prefix. It is read only if the record is news,
+ * and compared in place: a claim and a cold record hold an identity in the same pieces. Inside lib/
+ * only; others use record.h. Pure functions, any thread.
  */
 #include "lib/wire/identity.h"
 #include "lib/wire/record_prefix.h"
 
 __BEGIN_DECLS
 
-/* Is the body good? The same that sl_record_next() demands. */
+/* Is the body valid, by the rules of sl_record_next()? */
 bool sl_record_body_is_good(const struct sl_record_prefix *record);
 
-/* Does this claim describe its member so? If the description is good, then so is the claim. */
+/* Does this claim contain exactly this identity? If the identity is valid, then the claim is valid,
+ * too. */
 bool sl_record_body_describes(const struct sl_record_prefix *claim,
                               const struct sl_packed_identity *identity);
 
-/* Of a claim whose body is good. The strings point into it. */
+/* The identity in a claim whose body is valid. The strings point into the claim. */
 struct sl_identity sl_record_body_identity(const struct sl_record_prefix *claim);
 
 /* The claim's length, and its fields at SL_RECORD_AT_PORTS and SL_RECORD_AT_LENGTHS. */

@@ -22,7 +22,7 @@ static inline void sl_record_alive_head_write(uint8_t *out, uint32_t length_byte
     sl_be32_store(out + SL_RECORD_AT_LENGTHS, lengths);
 }
 
-/* As sl_record_write_alive(), from parts that are packed already. */
+/* Like sl_record_write_alive(), from parts that are packed already. */
 static inline uint32_t sl_record_write_packed(uint8_t *out, uint32_t room_bytes, uint64_t id,
                                               uint64_t word, const struct sl_packed_identity *p)
 {

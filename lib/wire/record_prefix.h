@@ -12,11 +12,11 @@
 /* Offsets in a record, as WIRE.md has them. */
 #define SL_RECORD_AT_ID       4
 #define SL_RECORD_AT_WORD     12
-#define SL_RECORD_AT_ACCUSER  20 /* of an accusation */
-#define SL_RECORD_AT_PORTS    20 /* of an ALIVE: IPv4, IPv6 */
-#define SL_RECORD_AT_LENGTHS  24 /* of an ALIVE: name, zone, fields, and the reserved byte */
+#define SL_RECORD_AT_ACCUSER  20 /* in an accusation */
+#define SL_RECORD_AT_PORTS    20 /* in an ALIVE: IPv4, IPv6 */
+#define SL_RECORD_AT_LENGTHS  24 /* in an ALIVE: name, zone, fields, and the reserved byte */
 #define SL_RECORD_AT_RESERVED 27
-#define SL_RECORD_AT_VARIABLE 28 /* of an ALIVE: addresses, strings and fields */
+#define SL_RECORD_AT_VARIABLE 28 /* in an ALIVE: addresses, strings and fields */
 
 /* The fields that every skippable record has: type, flags, length. */
 #define SL_RECORD_HEAD_BYTES 4
@@ -41,7 +41,7 @@ struct sl_record_rule {
 static const struct sl_record_rule SL_RECORD_RULES[8] = {{0, 0, 0, 0},
                                                          SL_MEMBER_RECORDS(SL_RECORD_RULE)};
 
-/* Do others write it than the member itself? */
+/* Is this type written by others than the member itself? */
 static inline bool sl_record_is_accusation(uint8_t type)
 {
     enum { OWNER, OTHER };
@@ -99,7 +99,7 @@ static inline bool sl_record_is_signed(const uint8_t *record)
     return record[1] == SL_RECORD_SIGNED;
 }
 
-/* The same of a signed claim or accusation. */
+/* Like sl_record_prefix_read(), for a signed claim or accusation. */
 static inline uint32_t sl_record_signed_read(const uint8_t *at, size_t left, uint8_t *type,
                                              uint64_t *id, uint64_t *word)
 {

@@ -12,14 +12,14 @@ __BEGIN_DECLS
 
 #define SL_WIRE_OUTLINE_PARTS 7
 
-/* What the sender believes of all members: numbers, whose meaning WIRE.md has. */
+/* The sender's estimate over all members, as numbers that WIRE.md explains. */
 struct sl_wire_outline {
     int64_t parts[SL_WIRE_OUTLINE_PARTS];
 };
 
 struct sl_wire_sample {
     uint32_t member; /* upper half of its id */
-    uint32_t age_ms; /* rounded to 32 */
+    uint32_t age_ms; /* rounded to 32 ms */
     int64_t value;   /* meaningless unless has_value */
     bool has_value;  /* false: the member does not have the key */
 };
@@ -27,8 +27,8 @@ struct sl_wire_sample {
 /* What comes before the samples. */
 struct sl_samples_head {
     uint32_t key_hash;
-    uint8_t extreme_count; /* so many of the first samples are there for their extreme values */
-    uint8_t left_s;        /* members ask for the key for so many seconds more */
+    uint8_t extreme_count; /* samples at the start that are sent for their extreme values */
+    uint8_t left_s;        /* seconds for which members still ask for the key */
     uint8_t key_bytes;     /* 0: the key is not named */
     uint8_t outline_bytes; /* 0: there is none */
     const char *key;       /* in the record */

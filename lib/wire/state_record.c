@@ -96,7 +96,7 @@ void sl_state_record_blank(uint8_t *record)
         sl_be32_store(record + AT_LEFT, 0);
 }
 
-/* By how much clocks may differ at least, if items live only for a short time. */
+/* The least clock difference that is tolerated, even for items that live only for a short time. */
 #define CLOCKS_MS 60000
 
 bool sl_state_record_bound(uint8_t *record, const struct sl_state_record *read, uint64_t wall_us)

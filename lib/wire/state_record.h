@@ -16,16 +16,16 @@ __BEGIN_DECLS
 /* The lowest bits of an item's word. Any of them means that the item is gone. */
 #define SL_ITEM_STATUS_BITS 2
 #define SL_ITEM_HIDDEN      1u /* its owner is gone in this node's view; never on the wire */
-#define SL_ITEM_DELETED     2u /* by its owner, or its time was over */
+#define SL_ITEM_DELETED     2u /* by its owner, or it expired */
 #define SL_ITEM_STATUS      3u
 
 #define SL_ITEM_VERSION_MAX ((1ull << 60) - 1) /* 36,000 years of microseconds */
 
-/* Versions may be so far ahead of a receiver's clock, as generations may (word.h). */
+/* How far a version may be ahead of the receiver's clock: as far as a generation (word.h). */
 #define SL_ITEM_AHEAD_US (1000000ull << 30)
 
 #define SL_STATE_HEAD_BYTES 30
-/* Of a signed record: the whole time to live (ms), and the owner's signature. */
+/* The end of a signed record: the whole time to live (ms), and the owner's signature. */
 #define SL_STATE_TAIL_BYTES (4 + SL_SIGNATURE_BYTES)
 #define SL_STATE_BYTES_MAX \
     (SL_STATE_HEAD_BYTES + 4 + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX + SL_STATE_TAIL_BYTES)
@@ -68,11 +68,11 @@ bool sl_state_record_read(const uint8_t *record, uint32_t length_bytes,
 uint32_t sl_state_record_write(uint8_t *out, uint32_t room_bytes, uint8_t type,
                                const struct sl_state_record *record);
 
-/* Sets the fields that nodes change as they pass a record on to 0, because nobody signs them. */
+/* Zeroes the fields that nodes change as they pass a record on, because these are not signed. */
 void sl_state_record_blank(uint8_t *record);
-/* Of a signed record that was read: sets its time to live to what its owner and this wall clock
- * allow. Whoever passed it on can at most double or halve what is left. false: it is so old that
- * only somebody who replays it can still have it, when others have forgotten it. */
+/* Limits the time to live of a signed record that was read to what its owner and this wall clock
+ * allow. A node that passed it on can at most double or halve what is left. false: the record
+ * expired so far back that it must be a replay. */
 bool sl_state_record_bound(uint8_t *record, const struct sl_state_record *read, uint64_t wall_us);
 
 /* Numbers as values: two's complement in network byte order, without needless bytes; 0 has none. */
