@@ -1,4 +1,4 @@
-# Where the engine's rooms meet: tests put another in its place.
+# Where the engine's rooms meet: tests replace this file.
 lib_tables = files('engine/upcalls.c')
 lib_sources = lib_tables + files(
   'aead/aead.c',
@@ -194,7 +194,7 @@ lib_sources = lib_tables + files(
   'wire/state_record.c',
 )
 dep_libm = cc.find_library('m')
-# Much quicker than nettle, but made for x86 alone.
+# Much quicker than nettle, but made for x86 only.
 dep_ipsec_mb = cc.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h', required: false)
 if dep_ipsec_mb.found()
   lib_sources += files('aead/ipsec_mb.c')
@@ -218,7 +218,7 @@ libsl_protocol = static_library('sl_protocol', other_sources, include_directorie
   objects: libsl_packet.extract_all_objects(recursive: false), dependencies: dep_lib)
 dep_starling = declare_dependency(link_with: libsl_protocol, include_directories: root_inc, dependencies: dep_lib)
 
-# For other programs.
+# The library for other programs.
 embed_sources = files(
   'embed/counters.c',
   'embed/members.c',
