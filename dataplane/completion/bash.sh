@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
 
-# Calls the function of the program that is completed, and keeps what begins as the last word does.
+# Calls the completion function of the program, and keeps the candidates that begin with the last word.
 _starling() {
     local name=${1##*/} word=${COMP_WORDS[COMP_CWORD]} candidate
     [[ $word != = ]] || word=

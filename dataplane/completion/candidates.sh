@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# What may stand at the last of some words, each on a line: for bash and zsh. Nothing: a file, or anything.
+# Prints the candidates for the last word, one per line, for bash and zsh. No output means a file name or free text.
 
-# __starling_names PROGRAM SOCKET STATUS...: of members, as the daemon knows them.
+# __starling_names PROGRAM SOCKET STATUS...: prints the names of the members that the daemon knows.
 __starling_names() {
     local program=$1 socket=$2 wanted # zsh has a variable "status" of its own
     shift 2

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Writes functions for shells that know the options of `starling` and `starlingd`, for
- * candidates.sh. Runs at build. Options that need a value end in "=". */
+/* Runs at build time and writes shell functions for candidates.sh that list the options of
+ * `starling` and `starlingd`. Options that need a value end in "=". */
 #include <stdio.h>
 #include <string.h>
 
@@ -36,7 +36,7 @@ static void print_words(const struct sl_cli_command *command)
     puts("' ;;");
 }
 
-/* Of an option of `members`. */
+/* Prints the values that an option of `starling members` accepts. */
 static void print_values(const char *option, const char *(*word)(size_t index))
 {
     printf("    %s) echo '", option);

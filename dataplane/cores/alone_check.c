@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/cores/alone_check.h"
 
-/* The members and the gateway are asked again after this many times the wait for an answer. */
+/* The members and the gateway are asked again after WAITS_A_ROUND times `wait_ns`. */
 #define WAITS_A_ROUND 3
 
 /* Returns whether all live members were considered. */
@@ -41,7 +41,7 @@ static void begin(struct sl_alone_check *c, uint64_t now_ns)
 {
     c->asked_ns = now_ns;
     choose_hosts(c, choose_members(c));
-    c->is_judged = c->member_count == 0 || c->host_count == 0; /* nobody can tell */
+    c->is_judged = c->member_count == 0 || c->host_count == 0; /* no verdict is possible */
     for (uint32_t i = 0; !c->is_judged && i < c->host_count; i++)
         c->way->ask(c, &c->hosts[i], now_ns);
     for (uint32_t i = 0; !c->is_judged && i < c->member_count; i++)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * When no member answers this node any more, either it is cut off, or all the others are down.
- * Hosts on this link that are no members tell which, above all the gateway: this asks them and some
- * silent members whether they are there. If a host answers and no member does, the others are down.
- * Owner: the engine's core.
+ * When no member answers this node any more, either it is cut off, or all the others are down. To
+ * find out which, this check queries some silent members and some hosts on the link that are not
+ * members, above all the gateway. If a host answers and no member does, the others are down. Owner:
+ * the engine's core.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -23,37 +23,37 @@ struct sl_alone_check;
 
 /* How hosts of the link are asked. */
 struct sl_alone_way {
-    /* Finds hosts that may be no members, and returns how many. are_members_known: all members are
-     * asked, so any other host is none. */
+    /* Finds hosts that are probably not members, and returns their number. are_members_known: the
+     * check covers all members, so no other host can be a member. */
     uint32_t (*find_hosts)(struct sl_alone_check *check, bool are_members_known,
                            struct sl_endpoint out[SL_ALONE_HOSTS_MAX]);
-    /* Is it on this link? Others cannot be asked. */
+    /* Whether the host is on this link. Only such hosts can be asked. */
     bool (*is_near)(const struct sl_alone_check *check, const struct sl_endpoint *who);
     void (*ask)(struct sl_alone_check *check, const struct sl_endpoint *who, uint64_t now_ns);
-    /* Has it answered since it was asked? A machine that says that the node's process is gone
-     * counts as silent. */
+    /* Whether the host has answered since it was asked. A machine that reports that the node's
+     * process is gone counts as silent. */
     bool (*has_answered)(struct sl_alone_check *check, const struct sl_endpoint *who);
 };
 
 struct sl_alone_check {
     struct sl_engine *engine; /* NULL: nobody is asked */
     const struct sl_alone_way *way;
-    struct sl_neighbours *neighbours; /* of sl_alone_by_neighbours */
-    const struct sl_net *net;         /* of the same */
-    struct sl_ping *ping;             /* of sl_alone_by_ping */
-    const struct sl_port *port;       /* of the same */
-    uint64_t wait_ns;                 /* for answers */
+    struct sl_neighbours *neighbours; /* used by sl_alone_by_neighbours */
+    const struct sl_net *net;         /* used by sl_alone_by_neighbours */
+    struct sl_ping *ping;             /* used by sl_alone_by_ping */
+    const struct sl_port *port;       /* used by sl_alone_by_ping */
+    uint64_t wait_ns;                 /* time to wait for answers */
     /* Internal. */
     uint64_t asked_ns; /* 0: nobody was asked */
-    bool is_judged;    /* the answers to that */
+    bool is_judged;    /* the answers of this round were evaluated */
     uint32_t member_count, host_count;
     struct sl_endpoint members[SL_ALONE_MEMBERS_MAX];
-    struct sl_endpoint hosts[SL_ALONE_HOSTS_MAX]; /* that are no members */
+    struct sl_endpoint hosts[SL_ALONE_HOSTS_MAX]; /* hosts that are not members */
 };
 
-/* By ARP and neighbour discovery, where the node has an address of its own. */
+/* Asks by ARP and neighbour discovery, for a node with an address of its own. */
 extern const struct sl_alone_way sl_alone_by_neighbours;
-/* By ICMP, where it has the machine's. */
+/* Asks by ICMP, for a node that uses the machine's address. */
 extern const struct sl_alone_way sl_alone_by_ping;
 
 /* To be called every few milliseconds. True: the engine got a report and must be stepped. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The two ways in which a node that hears no member asks hosts of its link. */
+/* The two ways to query hosts of the link when no member answers. */
 #include <string.h>
 
 #include "dataplane/cores/alone_check.h"
@@ -12,7 +12,7 @@ static uint32_t find_neighbours(struct sl_alone_check *c, bool are_members_known
 {
     uint8_t all[SL_ALONE_HOSTS_MAX][16];
     uint32_t count = sl_net_gateways(c->net, all);
-    if (are_members_known) /* else any host that spoke on the link may be one */
+    if (are_members_known) /* else any host seen on the link may be a member */
         count += sl_neighbours_strangers(c->neighbours, &all[count]);
     for (uint32_t i = 0; i < count; i++)
         out[i] = sl_endpoint_v6(all[i], 0);
@@ -43,7 +43,7 @@ const struct sl_alone_way sl_alone_by_neighbours = {find_neighbours, has_mac, as
 
 /* ---- by ICMP ---- */
 
-/* Only a gateway on the members' network shows that this node is not cut off from that. */
+/* Only a gateway on the members' network shows that this node still reaches that network. */
 static uint32_t find_gateways(struct sl_alone_check *c, bool are_members_known,
                               struct sl_endpoint out[SL_ALONE_HOSTS_MAX])
 {

@@ -5,7 +5,7 @@
 
 #include "lib/base/mix.h"
 
-/* By its id the log keeps a neighbour's lines in order. */
+/* Derives an event id from the address. The log uses it to keep a neighbour's lines in order. */
 static uint64_t address_id(const struct sl_endpoint *remote)
 {
     uint64_t high, low;

@@ -3,8 +3,8 @@
 
 #include <errno.h>
 
-/* A session has the discriminator and the place of one who wants it; the other places are behind
- * that in a ring. */
+/* A session carries the discriminator and the place of one client that wants it. The places of its
+ * other clients are linked to that place in a ring. */
 static bool is_wanted(const struct sl_bfd_speaker *s, const struct sl_bfd_status *status)
 {
     return s->held[status->place] == status->discriminator;
@@ -37,7 +37,8 @@ static bool end_unwanted(struct sl_bfd_speaker *s)
     return false;
 }
 
-/* If a session still has this discriminator when it is looked at, and nobody wants it, it ends. */
+/* Queues a session for removal. It ends later, if it still has this discriminator and nobody wants
+ * it. */
 static void put_aside(struct sl_bfd_speaker *s, uint32_t discriminator)
 {
     s->unwanted_ns = s->now_ns;
@@ -62,7 +63,7 @@ static void leave(struct sl_bfd_speaker *s, uint32_t place)
     put_aside(s, discriminator);
 }
 
-/* The place is free. */
+/* Adds a free place to the ring of the session's places. */
 static void join(struct sl_bfd_speaker *s, uint32_t place, const struct sl_bfd_status *status)
 {
     s->next[place] = place;
@@ -96,7 +97,7 @@ static void fulfil(struct sl_bfd_speaker *s, const struct sl_bfd_config *wish)
     uint32_t place = wish->place;
     const struct sl_bfd_status *same = sl_bfd_status(s->sessions, wish->discriminator);
     if (same != NULL && same->place != place && is_wanted(s, same))
-        leave(s, same->place); /* the wish that this place is to be free waits */
+        leave(s, same->place); /* the request to free that place is still queued */
     const struct sl_bfd_status *known =
         sl_bfd_status(s->sessions, sl_bfd_find(s->sessions, &wish->path));
     if (s->held[place] != 0 && (wish->discriminator == 0 || !has(s, place, known)))

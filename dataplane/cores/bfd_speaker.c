@@ -11,7 +11,8 @@
 
 /* ---- the table's host ---- */
 
-/* Also behind a full TX queue, where gossip waits: three packets that are missing end a session. */
+/* Lends a buffer even while the TX queue is full and gossip waits, because three missing packets
+ * end a session. */
 static bool lend(void *context, struct sl_buffer *buffer)
 {
     const struct sl_bfd_speaker *s = context;
@@ -28,8 +29,8 @@ static bool lend(void *context, struct sl_buffer *buffer)
     return true;
 }
 
-/* Nothing is held back for a next hop that is unknown yet: the next packet says the same. Returns
- * the packet without headers; NULL: it is gone. */
+/* Returns the packet without headers, or NULL if it was dropped. A packet for an unresolved next
+ * hop is not held back, because the next packet has the same contents. */
 static struct rte_mbuf *begin_packet(struct sl_bfd_speaker *s, const struct sl_buffer *buffer,
                                      uint32_t length_bytes, const struct sl_bfd_path *path,
                                      struct rte_ether_addr *mac)
@@ -131,7 +132,7 @@ void sl_bfd_speaker_destroy(struct sl_bfd_speaker *s)
     s->memory = NULL;
 }
 
-/* The time of one table never goes back, whoever brings it. */
+/* The session table's time never goes back, whichever caller supplies it. */
 static void note_time(struct sl_bfd_speaker *s, uint64_t now_ns)
 {
     if (now_ns > s->now_ns)
@@ -162,8 +163,8 @@ static bool has_stood(struct sl_bfd_source *source)
     return is_same;
 }
 
-/* Packets may have come that the sessions have not heard: they wait in the queue of a worker that
- * stands still, or found no room on the way to this core. */
+/* Extends the sessions' timeouts if their packets may have arrived but were not processed: they
+ * wait in the queue of a stalled worker, or the ring to this core was full. */
 static void look_at_sources(struct sl_bfd_speaker *s)
 {
     uint64_t lasted_ns = s->now_ns - s->looked_ns;

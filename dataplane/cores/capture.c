@@ -76,7 +76,7 @@ static uint16_t on_received(uint16_t port, uint16_t queue, struct rte_mbuf **pac
     uint64_t time_ns = count > 0 ? time_of(capture) : 0;
     (void)port, (void)queue, (void)most;
     for (uint16_t i = 0; i < count; i++) {
-        packets[i]->ol_flags &= ~capture->offered; /* a ring hands over the sender's own */
+        packets[i]->ol_flags &= ~capture->offered; /* a ring port passes on the sender's mbuf */
         copy(lane, packets[i], time_ns, false);
     }
     if (count > 0)

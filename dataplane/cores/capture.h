@@ -22,11 +22,12 @@ struct sl_capture; /* opaque */
 int sl_capture_open(struct sl_capture **out, const struct sl_port *port,
                     const struct sl_clock *clock, uint64_t zero_ns, struct sl_wake *wake);
 
-/* The next packet, which is good until the next call; NULL: there is none yet. Packets of one
- * worker come in order, and those of several nearly so. */
+/* Returns the next packet, which is valid until the next call; NULL: there is none yet. Packets of
+ * one worker come in order, those of several workers nearly in order. */
 const struct sl_node_packet *sl_capture_next(struct sl_capture *capture);
 
-/* Before the port is closed, and after it was opened anew with as many queues. 0 or -errno. */
+/* Detach before the port is closed; attach after it was reopened with the same number of queues. 0
+ * or -errno. */
 void sl_capture_detach(struct sl_capture *capture);
 int sl_capture_attach(struct sl_capture *capture, const struct sl_port *port);
 

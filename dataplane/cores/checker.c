@@ -20,8 +20,8 @@ static void sleep_offline(void)
     urcu_qsbr_thread_online();
 }
 
-/* Without room the checked input waits. So the queue before this thread fills up, and the engine's
- * core counts what it cannot add. */
+/* Waits while the ring to the engine is full. The queue before this thread then fills up, and the
+ * engine's core counts the inputs that it has to drop. */
 static void give_back(struct sl_checker *c, struct sl_input *input)
 {
     while (!sl_handoff_give_checked(c->handoff, input)) {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A thread that checks the signatures of claims (lib/origin/check.h), and makes the secrets that
- * members share in pairs (lib/origin/pairing.h), which takes too long for a packet core. Its inputs
- * come from the engine's core, and go back there as others do. When too many wait, further ones are
- * dropped and counted, and repair brings their claims again.
+ * A thread for work that takes too long for a packet core: it checks the signatures of claims
+ * (lib/origin/check.h) and derives the secrets that pairs of members share (lib/origin/pairing.h).
+ * Its inputs come from the engine's core and return there through the usual rings. When its queue
+ * is full, further inputs are dropped and counted, and repair fetches their claims again.
  */
 #include <pthread.h>
 #include <stdbool.h>
@@ -15,7 +15,7 @@
 
 __BEGIN_DECLS
 
-#define SL_CHECKER_SLEEP_NS 1000000 /* between looks while nothing comes */
+#define SL_CHECKER_SLEEP_NS 1000000 /* between two polls while the queue is empty */
 
 struct sl_checker {
     struct sl_origin_check check;
@@ -28,7 +28,7 @@ struct sl_checker {
 
 /* Control thread. `check` is complete. 0, or -errno: there is no thread. */
 int sl_checker_start(struct sl_checker *checker);
-/* Waits for its end. Inputs that still wait stay in the hand-off. */
+/* Waits until the thread has ended. Queued inputs stay in the hand-off. */
 void sl_checker_stop(struct sl_checker *checker);
 
 __END_DECLS

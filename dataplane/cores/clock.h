@@ -24,7 +24,7 @@ struct sl_clock {
 #define SL_CLOCK_MEASURE_NS (20l * 1000 * 1000)
 struct sl_clock sl_clock_start(void);
 
-/* Control thread, as often as it likes: corrects the clock when that is due. */
+/* Corrects the clock if that is due. The control thread may call it at any rate. */
 void sl_clock_keep(struct sl_clock *c);
 
 /* Stops the clock at its start time. To be called before other threads read it. */

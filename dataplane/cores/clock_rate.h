@@ -36,8 +36,8 @@ static inline uint64_t sl_clock_line_at(const struct sl_clock_line *line, uint64
     return (uint64_t)(sl_clock_line_fine(line, tsc) >> 32);
 }
 
-/* The same line up to bend_tsc, which is later than the line's own bend, and `rate` from there on.
- * */
+/* Returns a line that equals `line` up to bend_tsc and has `rate` from there on. bend_tsc must be
+ * later than the line's own bend. */
 struct sl_clock_line sl_clock_line_bend(const struct sl_clock_line *line, uint64_t bend_tsc,
                                         uint64_t rate);
 

@@ -110,7 +110,7 @@ static uint64_t host_date(struct sl_engine_host *h)
 void sl_engine_host_notify(struct sl_engine_host *h, const struct sl_event *event)
 {
     if (event->damped)
-        sl_wake_call(h->feed->wake); /* for those who look at the view themselves */
+        sl_wake_call(h->feed->wake); /* wakes those who read the view themselves */
     else
         sl_feed_add(h->feed, event, host_date(h));
 }

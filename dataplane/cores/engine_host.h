@@ -19,16 +19,16 @@
 
 __BEGIN_DECLS
 
-/* From this size on, a fan-out shares one payload behind header mbufs. Measured with three
- * destinations: if buffers come out of the second cache, as behind a NIC's queue, sharing saves 11
- * of 144 cycles a packet at 146 bytes, 40 of 190 at 512 and 80 of 320 at 1518, without the driver's
- * freeing; if buffers come back at once, it costs 13 of 127 at 512 and pays from 1024 on, freeing
- * included. */
+/* From this payload size on, the packets of a fan-out share one payload behind header mbufs.
+ * Measured with three destinations and buffers in the L2 cache, as behind a NIC's queue: sharing
+ * saves 11 of 144 cycles a packet at 146 bytes, 40 of 190 at 512 and 80 of 320 at 1518, not
+ * counting the driver's freeing. If buffers are reused at once, sharing costs 13 of 127 cycles at
+ * 512 bytes and pays from 1024 on, freeing included. */
 #define SL_SHARE_PAYLOAD_BYTES 512
 
 struct sl_engine_host {
     uint64_t now_ns;  /* of the running step */
-    uint64_t date_ns; /* the same moment by CLOCK_REALTIME; 0: no event has needed it yet */
+    uint64_t date_ns; /* now_ns by CLOCK_REALTIME; 0: no event has needed it yet */
     uint64_t sent;    /* packets sent so far */
     struct rte_mempool *pool;
     struct sl_neighbours *neighbours;
@@ -42,7 +42,7 @@ struct sl_engine_host {
     struct sl_handoff *handoff;
     struct sl_reclaim *reclaim;
     const struct sl_private_key *node_key; /* NULL: this node signs nothing */
-    /* As struct sl_neighbour_host; NULL: the node resolves next hops */
+    /* See struct sl_neighbour_host. NULL: the node resolves next hops itself. */
     bool (*resolve)(void *context, const uint8_t next_hop[16], uint8_t mac[6]);
     void *resolve_context;
     bool share_payloads; /* the port sends chained mbufs and fills in UDP checksums */
@@ -53,8 +53,8 @@ struct sl_host sl_engine_host(struct sl_engine_host *host);
 /* Adds an event to the feed, as the engine does. */
 void sl_engine_host_notify(struct sl_engine_host *host, const struct sl_event *event);
 
-/* Adds the event that another process of this host, which has no MAC address of its own, wanted
- * this node's address. */
+/* Adds an address conflict event for another process of this host that wanted this node's address.
+ * `rival` names the process, because it has no MAC address of its own. */
 void sl_engine_host_notify_rival(struct sl_engine_host *host, const struct sl_endpoint *address,
                                  const char *rival);
 

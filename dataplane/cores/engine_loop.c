@@ -22,8 +22,7 @@ static bool loop_waits_for_link(const struct sl_engine_loop *l)
     return port->trusts_kernel && sl_port_link(port) != SL_LINK_UP;
 }
 
-/* Waits until the link is up, because nobody hears the question whether an address is free before.
- * */
+/* Waits until the link is up, because a probe for duplicate addresses reaches nobody before. */
 static void loop_check_link(struct sl_engine_loop *l)
 {
     l->waits_for_link = loop_waits_for_link(l);
@@ -81,7 +80,7 @@ static bool loop_packets(struct sl_engine_loop *l)
     return n > 0;
 }
 
-/* Silence is judged only when all packets that wait have been heard. */
+/* Sessions time out only after all queued packets have been processed. */
 static bool loop_bfd(struct sl_engine_loop *l)
 {
     struct sl_net_bfd_rx packets[SL_BURST];
@@ -96,7 +95,8 @@ static bool loop_bfd(struct sl_engine_loop *l)
     return sl_bfd_speaker_turn(l->bfd, is_behind, l->host->now_ns) || done > 0;
 }
 
-/* Not each change of who gets traffic is an event, but the control thread must know of all. */
+/* Wakes the control thread for each new generation, because some changes of who may get traffic
+ * cause no event. */
 static void loop_step(struct sl_engine_loop *l, const struct sl_input *input)
 {
     l->step = sl_engine_step(l->engine, l->host->now_ns, input);

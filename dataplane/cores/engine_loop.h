@@ -18,7 +18,7 @@
 __BEGIN_DECLS
 
 #define SL_TURN_INPUTS_MAX  32  /* inputs stepped per turn; a step takes up to 50 us */
-#define SL_TURN_INPUTS_ONCE 8   /* inputs per take; then urgent ones and the clock again */
+#define SL_TURN_INPUTS_ONCE 8   /* inputs per dequeue; urgent ones come first in each */
 #define SL_TURN_BFD_MAX     256 /* BFD packets per turn: some 30 us */
 
 struct sl_engine_loop {
@@ -35,11 +35,11 @@ struct sl_engine_loop {
     uint64_t served_bytes;
     uint64_t traffic_due_ns; /* when to add up again */
     uint64_t neighbour_due_ns;
-    bool waits_for_link; /* our addresses were not made known to it yet */
+    bool waits_for_link; /* our addresses are not announced on the link yet */
     struct sl_self_watch watch;
     struct sl_alone_check alone_check;
-    struct sl_step step; /* result of the last one */
-    uint64_t generation; /* sl_engine_generation() after it */
+    struct sl_step step; /* result of the last step */
+    uint64_t generation; /* sl_engine_generation() after the last step */
 };
 
 /* Before the first turn: begins to make our own address known to the link, as soon as it is up. */
@@ -48,7 +48,8 @@ void sl_engine_loop_start(struct sl_engine_loop *loop, uint64_t now_ns);
 /* Returns whether it found anything to do. */
 bool sl_engine_loop_turn(struct sl_engine_loop *loop, uint64_t now_ns);
 
-/* Parts of a turn, for the thread that has the engine: all commands that wait; one of its own. */
+/* Parts of a turn, for the thread that owns the engine: the first runs all queued commands, the
+ * second runs the given command. */
 void sl_engine_loop_commands(struct sl_engine_loop *loop, uint64_t now_ns);
 int sl_engine_loop_run(struct sl_engine_loop *loop, sl_command_run_fn run, const void *arguments,
                        uint32_t bytes);

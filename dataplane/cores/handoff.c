@@ -8,7 +8,7 @@
 
 #define INPUT_CACHE 32
 
-/* Of elements of so many bytes. */
+/* Creates a ring of `size` elements that have `bytes` bytes each. */
 static struct rte_ring *handoff_ring_of(const char *prefix, const char *what, unsigned bytes,
                                         unsigned size)
 {

@@ -19,19 +19,19 @@
 
 __BEGIN_DECLS
 
-#define SL_UNCHECKED_PARTS 64 /* of all senders, by id */
+#define SL_UNCHECKED_PARTS 64 /* senders are divided into parts by their id */
 
 struct sl_handoff {
-    struct rte_mempool *inputs; /* as many as both rings hold, and one spare per worker */
+    struct rte_mempool *inputs; /* enough for both rings, and a spare per worker */
     struct rte_ring *urgent;
     struct rte_ring *ordinary;
     struct rte_ring *packets;
     struct rte_ring *bfd; /* each a struct sl_net_bfd_rx; NULL: this node takes none */
     const struct sl_bfd_filter *bfd_filter; /* constant while workers run */
     uint64_t bfd_lost;          /* packets of sessions that found no room; all workers write it */
-    struct rte_ring *unchecked; /* inputs on their way to the checker (checker.h); NULL: none is */
-    /* Engine's core: inputs of each part of the senders that are with the checker, and the most
-     * that may be. So a member whose signatures are bad cannot keep out what others say. */
+    struct rte_ring *unchecked; /* inputs for the checker (checker.h); NULL: no checker */
+    /* Engine's core: how many inputs of each part of the senders the checker has, and the limit for
+     * a part. The limit keeps a member with bad signatures from crowding out the others. */
     uint32_t unchecked_of[SL_UNCHECKED_PARTS], unchecked_share;
 };
 
@@ -40,14 +40,14 @@ struct sl_handoff_config {
     uint32_t frame_bytes;
     unsigned workers;
     unsigned urgent_inputs, ordinary_inputs, packets; /* ring sizes, powers of two */
-    unsigned unchecked_inputs;                        /* the same; 0: there is no checker */
-    unsigned bfd_packets;                             /* the same; 0: there is no BFD */
+    unsigned unchecked_inputs;                        /* ring size; 0: there is no checker */
+    unsigned bfd_packets;                             /* ring size; 0: there is no BFD */
 };
 
 /* 0 or -errno (nothing is left). Control thread. */
 int sl_handoff_create(struct sl_handoff *h, const struct sl_handoff_config *config);
 
-/* Frees the packets that wait. On the engine's core, or while that stands still. */
+/* Frees the queued packets. Call it on the engine's core, or while that core is stopped. */
 void sl_handoff_drop_packets(struct sl_handoff *h);
 
 /* Frees what is still in the rings, then the rings. All workers must have returned their spares. */
@@ -65,8 +65,8 @@ struct sl_input *sl_handoff_give(struct sl_handoff *h, struct sl_input *filled,
 /* Hands over an mbuf (see struct sl_packet_note); frees and counts it if the ring is full. */
 void sl_handoff_give_packet(struct sl_handoff *h, struct rte_mbuf *m, struct sl_counters *counters);
 
-/* Hands over a copy, if it may be for a session. Packets that name none get half of the ring,
- * because anybody can send them. Others are counted. */
+/* Hands over a copy of a packet that may belong to a session; other packets are counted as drops.
+ * Packets that name no session may fill only half of the ring, because anybody can send them. */
 void sl_handoff_give_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx,
                          struct sl_counters *counters);
 
@@ -80,10 +80,10 @@ unsigned sl_handoff_take_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *packets
  * counted. */
 void sl_handoff_give_unchecked(struct sl_handoff *h, const struct sl_input *input,
                                struct sl_counters *counters);
-/* Checker: the next one; NULL: there is none. */
+/* Checker: returns the next input; NULL: there is none. */
 struct sl_input *sl_handoff_take_unchecked(struct sl_handoff *h);
-/* Checker: back to the engine's core. false: there is no room, and the input stays the checker's.
- */
+/* Checker: returns an input to the engine's core. false: the ring is full, and the checker keeps
+ * the input. */
 bool sl_handoff_give_checked(struct sl_handoff *h, struct sl_input *input);
 
 __END_DECLS

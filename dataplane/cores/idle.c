@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include <urcu/urcu-qsbr.h>
 
-/* The kernel may delay a wake-up by this much to join several; its default of 50 us would double
+/* The kernel may delay a wake-up by this time to combine several. Its default of 50 us would double
  * the shortest sleep. */
 #define TIMER_SLACK_NS 5000ul
 

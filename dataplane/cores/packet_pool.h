@@ -46,7 +46,7 @@ static inline void sl_packet_note_relay(struct rte_mbuf *m, const struct sl_endp
     sl_packet_note(m)->to = *to;
 }
 
-/* Memory of one packet, all included. */
+/* Returns the bytes that one packet takes in a pool, with all overhead. */
 unsigned sl_packet_bytes(unsigned payload_bytes_max);
 
 /* A pool whose threads may share CPUs: a preempted thread must not stop the others. socket: the

@@ -31,9 +31,9 @@ static void receiver_free(struct sl_receiver *r, struct rte_mbuf *m)
     r->freed[r->freed_count++] = m;
 }
 
-/* Packets that go through the stages together. Of more, each stage finds less in the first cache:
+/* Packets that go through the stages together. Larger groups miss the L1 cache more often:
  * `starling-bench stages --records 0` shows 1 cycle a packet more with 16, and 3 with 32. Sealed
- * ones wait for their keys, and the more do so together, the less each costs. */
+ * packets wait for their keys to load, so for them a larger group is cheaper. */
 #define GROUP        8
 #define GROUP_SEALED SL_BURST
 
@@ -67,7 +67,7 @@ static void receiver_relay(struct sl_receiver *r, struct rte_mbuf *m, const stru
     sl_transmitter_add(r->transmitter, m);
 }
 
-/* What is no gossip frame ends here. */
+/* Handles a packet that is not a gossip frame. */
 static void receiver_other(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net_kind kind,
                            const struct sl_net_rx *rx)
 {
@@ -157,8 +157,8 @@ static void receiver_group(struct sl_receiver *r, struct rte_mbuf **packets, uns
     receiver_send(r, &g);
 }
 
-/* Another host has this node's address, so packets to it are that host's. Only what says whose the
- * address is goes on. */
+/* Another host has this node's address, so packets to it are dropped. Only ARP and neighbour
+ * discovery go on, because they show when the address is free. */
 static void receiver_wait(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {

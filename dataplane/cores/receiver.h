@@ -47,8 +47,8 @@ static inline void sl_receiver_frame(struct sl_frame_io *io, const struct rte_mb
     io->from = rx->from;
 }
 
-/* Loads the whole frame, because its checksum reads all of it. Most frames have at least this many
- * lines: to load one too many is cheaper than a mispredicted jump. */
+/* Cache lines that are always prefetched. The checksum reads the whole frame, most frames have at
+ * least three lines, and one prefetch too many is cheaper than a mispredicted jump. */
 #define SL_RECEIVER_LINES 3
 
 static inline void sl_receiver_prefetch(const struct rte_mbuf *m)
@@ -60,7 +60,7 @@ static inline void sl_receiver_prefetch(const struct rte_mbuf *m)
         rte_prefetch0(at);
 }
 
-/* So many frames are loaded ahead of the one that is parsed. */
+/* Number of frames that are prefetched ahead of the frame being parsed. */
 #define SL_RECEIVER_AHEAD 4
 
 /* Takes the spare input. 0, or -ENOBUFS: the pool was sized wrong. */
@@ -71,7 +71,7 @@ void sl_receiver_stop(struct sl_receiver *r);
  * packets. */
 unsigned sl_receiver_poll(struct sl_receiver *r, uint64_t now_ns);
 
-/* The same for packets that were received already, SL_BURST at most. Their order may change. */
+/* Handles up to SL_BURST packets that the caller has received. Their order may change. */
 void sl_receiver_take(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
                       uint64_t now_ns);
 
@@ -80,8 +80,8 @@ void sl_receiver_take(struct sl_receiver *r, struct rte_mbuf **packets, unsigned
 unsigned sl_receiver_usual(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
                            uint64_t now_ns);
 
-/* The same for one frame that was sealed and is open now, between sl_usual_begin() and
- * sl_usual_end(). false: it is not usual. */
+/* Answers one decrypted frame if it is a usual PING, and returns whether it was. Call it between
+ * sl_usual_begin() and sl_usual_end(). */
 bool sl_receiver_usual_opened(struct sl_receiver *r, struct sl_frame *frame);
 
 __END_DECLS

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The usual way of a packet: a PING that says nothing new, answered in one go. */
+/* Fast path for usual PINGs, which carry no news: parses and answers each in one pass. */
 #include "dataplane/cores/receiver.h"
 
 /* One packet that may still be usual. */
@@ -94,7 +94,7 @@ static void prefetch_records(const struct sl_receiver *r, const struct candidate
     sl_fast_prefetch(r->fast, sl_net_usual_payload(&c->rx), frame_bytes(c));
 }
 
-/* Of packets whose answers may carry rumours, which depends on the sender. */
+/* Prefetches the senders' entries, which decide whether an answer may carry rumours. */
 static void prefetch_senders(const struct sl_receiver *r, const struct candidate *found,
                              unsigned count)
 {
@@ -126,7 +126,7 @@ static inline unsigned take_group(struct sl_receiver *r, struct rte_mbuf **packe
     for (unsigned i = 0; i < count; i++)
         found[i].is_stale = judge(r, &found[i], true);
     for (unsigned i = 0; i < count; i++) {
-        /* The others may have taken the room since. */
+        /* Earlier answers of this group may have used up the room. */
         if (!sl_usual_has_room(&r->usual, frame_bytes(&found[i])) || !found[i].is_stale ||
             !sl_usual_late_are_stale(&r->usual, &found[i].records) || !answer(r, &found[i]))
             rest[left++] = found[i].packet;
@@ -134,7 +134,8 @@ static inline unsigned take_group(struct sl_receiver *r, struct rte_mbuf **packe
     return left;
 }
 
-/* Look-ups wait for memory together: if the table exceeds the caches, or senders are looked up. */
+/* Handles packets in groups, so that their cache misses overlap. That pays if the table exceeds the
+ * caches, or if senders are looked up. */
 static unsigned take_groups(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n)
 {
     unsigned left = 0;

@@ -21,12 +21,12 @@ int sl_reclaim_start(struct sl_reclaim *r);
 /* Control thread, after the workers ended: waits for every retired ticket, ends the helper. */
 void sl_reclaim_stop(struct sl_reclaim *r);
 
-/* Any thread, which does not wait. If it belongs to a program that uses liburcu too, its own
- * call_rcu helper stays. */
+/* Any thread may call it; it does not block. A program that uses liburcu itself keeps its own
+ * call_rcu helper. */
 void sl_reclaim_retire(struct sl_reclaim *r, struct sl_retire_ticket *ticket);
 
-/* Makes the helper thread run `done` after a grace period, to free anything that is no ticket. Any
- * thread, which does not wait. */
+/* Makes the helper thread run `done` after a grace period, to free memory that has no ticket. Any
+ * thread may call it; it does not block. */
 void sl_reclaim_call(struct sl_reclaim *r, struct rcu_head *head,
                      void (*done)(struct rcu_head *head));
 

@@ -3,14 +3,14 @@
 
 #define LOOK_NS_MIN 10000000ull
 
-/* The port counts as deaf if it missed more than one in this many of the frames between two looks.
-   Smaller losses are harmless, because a verdict needs several answers lost in several looks; and a
-   node that always doubts itself never finds a death. */
+/* The port counts as deaf if it missed more than one in DEAF_SHARE frames between two checks.
+ * Smaller losses are harmless, because a verdict needs several lost answers over several checks.
+ * And a node that blames itself for every loss never detects a death. */
 #define DEAF_SHARE 8
 
 uint64_t sl_self_watch_interval_ns(const struct sl_config *config)
 {
-    /* Fast neighbours are down after a few of these. */
+    /* A fast neighbour times out after a few times LOOK_NS_MIN. */
     if (config->near != NULL)
         return LOOK_NS_MIN;
     return config->probe_try_interval_ns > LOOK_NS_MIN ? config->probe_try_interval_ns

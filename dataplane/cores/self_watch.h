@@ -33,8 +33,9 @@ struct sl_self_watch {
     uint32_t link_ups;  /* how often the link came back; others load it relaxed */
 };
 
-/* As often as a probe is retried, so that evidence is as fresh as the silence that it explains; but
- * not more often than every 10 ms, because asking the device costs system calls. */
+/* Returns the time between two checks. It is the retry interval of probes, so that the evidence is
+ * as fresh as the silence that it explains, but at least 10 ms, because querying the device costs
+ * system calls. */
 uint64_t sl_self_watch_interval_ns(const struct sl_config *config);
 
 /* Looks if that is due. True: the engine got a report and must be stepped. */

@@ -16,7 +16,7 @@ __BEGIN_DECLS
 
 struct sl_transmitter {
     struct sl_counters *counters;
-    /* Sends packets as rte_eth_tx_burst() does; NULL: that does. */
+    /* Replaces rte_eth_tx_burst(); may be NULL. */
     uint16_t (*transmit)(void *context, uint16_t queue, struct rte_mbuf **packets, uint16_t count);
     void *context;
     uint16_t ethdev_id;
@@ -37,7 +37,7 @@ void sl_transmitter_flush(struct sl_transmitter *t);
 /* The last flush: what the queue refuses is freed and counted (TX_FULL). */
 void sl_transmitter_stop(struct sl_transmitter *t);
 
-/* Frees and counts (TX_FULL). */
+/* Frees the packet and counts it as TX_FULL. */
 void sl_transmitter_refuse(struct sl_transmitter *t, struct rte_mbuf *m);
 
 /* Takes the mbuf; drops it if a whole burst already waits behind a full queue. */
@@ -52,7 +52,7 @@ static inline void sl_transmitter_add(struct sl_transmitter *t, struct rte_mbuf 
         sl_transmitter_flush(t);
 }
 
-/* Whether a packet that must not wait for others' overload still finds room. */
+/* Whether there is room for an urgent packet, which must get out even under overload. */
 static inline bool sl_transmitter_has_urgent_room(const struct sl_transmitter *t)
 {
     return t->count < SL_TX_ROOM;

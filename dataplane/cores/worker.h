@@ -26,7 +26,7 @@ struct sl_worker {
     const struct sl_clock *clock __attribute__((aligned(SL_CACHE_LINE)));
     struct sl_engine_loop *loop; /* NULL except in the worker that runs the engine */
     bool busy;                   /* idle policy: never sleeps */
-    /* Of a program that has a loop of its own. */
+    /* The next two are used only inside a program that runs its own loop. */
     unsigned received; /* since the last turn */
     bool is_inside;    /* in a function of the library, and not in the program's own code */
     int doorbell_fd;   /* descriptor to wait on when idle (struct sl_port); 0: none */
@@ -38,11 +38,11 @@ struct sl_worker {
 /* The lcore's function (rte_eal_remote_launch): runs until sl_worker_stop(). 0 or -errno. */
 int sl_worker_main(void *worker);
 
-/* The parts of that function, for a program that has a loop of its own. The thread is registered
- * with RCU, and says itself when it is quiescent. */
+/* The parts of sl_worker_main(), for a program that runs its own loop. The thread is registered
+ * with RCU and reports its quiescent states itself. */
 int sl_worker_begin(struct sl_worker *worker);
-/* What follows the receiving of so many packets: the engine's turn, and sending. Returns whether
- * there was anything to do. */
+/* Runs the engine's turn and transmits, after a poll that brought `received` packets. Returns
+ * whether there was anything to do. */
 bool sl_worker_turn(struct sl_worker *worker, unsigned received, uint64_t now_ns);
 void sl_worker_end(struct sl_worker *worker);
 

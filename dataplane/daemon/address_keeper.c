@@ -50,7 +50,8 @@ void sl_address_keeper_poll(struct sl_address_keeper *k, struct sl_troubles *tro
         pid_t refused = sl_address_lock_refused(&k->locks[i]);
         if (refused == 0)
             continue;
-        /* A service manager starts the other one again and again: that is one trouble. */
+        /* A service manager restarts the refused process again and again: that counts as one
+         * trouble. */
         bool is_known = sl_troubles_has(troubles, SL_TROUBLE_ADDRESS_CONFLICT);
         if (!is_known || k->refused == 0)
             k->refused = refused;

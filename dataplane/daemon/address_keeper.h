@@ -16,7 +16,7 @@ struct sl_address_keeper {
 /* Before the port is opened. 0, or -errno after logging one line: -EADDRINUSE. */
 int sl_address_keeper_open(struct sl_address_keeper *keeper, const struct sl_options *options);
 
-/* Now and then. host: of the engine, through which `node` reports the event. */
+/* Call it periodically. host: the engine's host, through which `node` reports the event. */
 void sl_address_keeper_poll(struct sl_address_keeper *keeper, struct sl_troubles *troubles,
                             const struct sl_node_access *node, struct sl_engine_host *host);
 

@@ -9,18 +9,20 @@
 #include "ports/authority/store.h"
 #include "ports/text/log.h"
 
-/* The others' commands need places as well. */
+/* Leaves room in the command ring for other submitters. */
 #define UNDER_WAY_MAX 16
 
-/* A grace period ends much sooner: then there is no room at all. */
+/* A fact is retried for this many turns. A grace period ends much sooner, so after that the table
+ * is really full. */
 #define PATIENCE_TURNS 10
 
-/* Room may be found later: newer facts are shorter, or take the place of old ones. */
+/* Time until refused facts are read again. They may fit then, because newer facts can be shorter or
+ * replace old ones. */
 #define AGAIN_NS 60000000000ull
 
 struct sl_waiting_fact {
     struct sl_waiting_fact *next;
-    uint32_t turn; /* in which it came */
+    uint32_t turn; /* when the fact arrived */
     uint32_t bytes;
     uint8_t record[];
 };
@@ -51,7 +53,7 @@ static void refuse(struct sl_authority_keeper *k, int error)
 
 static void pump(struct sl_authority_keeper *k);
 
-/* Without room before a grace period ends, the fact waits for the next turn. */
+/* A fact that finds room only after a grace period is retried in the next turn. */
 static void finish(void *context, uint64_t token, int result)
 {
     struct sl_authority_keeper *k = context;
@@ -89,8 +91,8 @@ static bool submit_first(struct sl_authority_keeper *k)
     return true;
 }
 
-/* A proof says that the facts before it were handed over. It is as good if one of them found no
- * room: else a single fact too many would stop the whole cluster after a while. */
+/* Submits the queued facts, then the proof that they were handed over. The proof is submitted even
+ * if a fact was refused: otherwise a single fact too many would in time stop the whole cluster. */
 static void pump(struct sl_authority_keeper *k)
 {
     while (k->first != NULL && k->under_way < UNDER_WAY_MAX && submit_first(k))

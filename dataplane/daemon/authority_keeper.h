@@ -28,14 +28,14 @@ struct sl_authority_keeper {
     /* Facts on their way to the engine, oldest first. */
     struct sl_waiting_fact *first, **end;
     uint32_t under_way;
-    uint32_t turn;     /* counts them */
-    bool is_refused;   /* one for which there was no room, since the source was opened */
-    uint64_t again_ns; /* when all are then read anew */
-    bool has_proof;    /* that waits behind them */
+    uint32_t turn;                   /* counts the polls */
+    bool is_refused;                 /* a fact found no room since the source was opened */
+    uint64_t again_ns;               /* when all facts are read again after a refusal */
+    bool has_proof;                  /* a proof waits behind the queued facts */
     struct sl_authority_proof proof; /* the latest */
 };
 
-/* What it is given must outlive it. With an empty place there is nothing to read. */
+/* All arguments must outlive the keeper. If the store's `place` is empty, nothing is read. */
 void sl_authority_keeper_open(struct sl_authority_keeper *keeper, struct sl_loop *loop,
                               const struct sl_node_access *node, struct sl_troubles *troubles,
                               const struct sl_authority_store *store);
@@ -48,7 +48,7 @@ static inline bool sl_authority_keeper_is_idle(const struct sl_authority_keeper 
     return keeper->first == NULL && keeper->under_way == 0;
 }
 
-/* Once a second: begins or ends to read. */
+/* Call it once a second: starts or stops reading the store. */
 void sl_authority_keeper_poll(struct sl_authority_keeper *keeper);
 
 /* After the engine has ended. */

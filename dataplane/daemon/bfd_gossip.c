@@ -11,7 +11,8 @@
 #include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
 
-/* A large table is searched so much less often that this takes a hundredth of the time. */
+/* The pause after a search grows by SEARCH_SHARE times its duration, so that searching a large
+ * table takes 1 % of the time at most. */
 #define SEARCH_SHARE 100
 #define TAGS_ONCE    16
 
@@ -33,7 +34,7 @@ void sl_bfd_gossip_close(struct sl_bfd_gossip *g)
 
 /* ---- events ---- */
 
-/* If there is no room for it now, the next turn tries again. */
+/* Queues the event for a change of state. If the queue is full, the next turn tries again. */
 static void notify(struct sl_bfd_gossip *g, struct sl_bfd_follow *f,
                    const struct sl_bfd_status *status, uint64_t now_ns)
 {
@@ -123,8 +124,9 @@ static uint32_t first_with(const struct sl_bfd_gossip *g, const uint8_t ip[16])
     return low;
 }
 
-/* Only a tag says that the address is the member's, and that may be wrong. So who names it first
- * keeps it, also after its death: else a member that lies could hold up a dead router's session. */
+/* Only a tag links the address to the member, and a tag may be wrong. So the first member that
+ * names an address keeps it, even after its death: otherwise a lying member could keep a dead
+ * router's session up. */
 static bool may_claim(const struct sl_bfd_gossip *g, const struct sl_bfd_follow *f, uint64_t id)
 {
     const struct sl_view *view = sl_engine_view(g->runtime->loop.engine);
@@ -133,7 +135,8 @@ static bool may_claim(const struct sl_bfd_gossip *g, const struct sl_bfd_follow 
            sl_view_is_removed(view, slot);
 }
 
-/* is_claim: by a tag. A live member that gossips at the address goes before those. */
+/* is_claim: the address comes from a tag. A live member that gossips at the address has priority
+ * over such claims. */
 static void follow(struct sl_bfd_gossip *g, const uint8_t ip[16], uint64_t member_id, bool is_claim)
 {
     for (uint32_t i = first_with(g, ip); i < g->count; i++) {
@@ -197,8 +200,9 @@ static void follow_tags(struct sl_bfd_gossip *g, const struct sl_soft *soft, uin
     }
 }
 
-/* After a restart a member's tags come a little later than it does. A dead one is followed on until
- * it is removed or forgotten, or a live one gossips at the address. */
+/* Unlinks sessions from live members that no longer name the address. It waits SL_BFD_UNCLAIMED_NS,
+ * because after a restart a member's tags arrive later than the member. A dead member stays linked
+ * until it is removed or forgotten, or a live member gossips at the address. */
 static void forget_unclaimed(struct sl_bfd_gossip *g, const struct sl_view *view)
 {
     for (uint32_t i = 0; i < g->count; i++) {
@@ -225,8 +229,8 @@ static void search(struct sl_bfd_gossip *g, uint64_t now_ns)
 
 /* ---- the verdict ---- */
 
-/* It has left the cluster in order, or says that it takes no traffic: the router itself may go on.
- */
+/* Whether the member has left in order, or announces that it takes no traffic. The router itself
+ * may still run. */
 static bool is_off_there(const struct sl_engine *engine, uint64_t member_id)
 {
     uint64_t word;

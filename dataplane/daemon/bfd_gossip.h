@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The other judge of BFD sessions: a neighbour is up while it is a live member. No packets are sent
- * for that, and n members need no n^2 sessions. A member has the address at which it gossips, and
- * those that it names in its tag `bfd`, because on a router the kernel has the address that others
- * know. Control thread, which is both threads of the board.
+ * Decides BFD sessions by gossip instead of packets: a neighbour is up while it is a live member,
+ * so n members need no n^2 sessions. A member's addresses are the one at which it gossips and those
+ * in its tag `bfd`. The tag is needed because other routers know a router by its kernel's address.
+ * The control thread is both the reader and the writer of the board.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,18 +19,18 @@ __BEGIN_DECLS
 #define SL_BFD_SEARCH_NS 1000000000ull /* between two searches for members that are not known */
 
 #define SL_BFD_UNCLAIMED_NS \
-    5000000000ull /* a live member is followed on after it gave up an address */
+    5000000000ull /* a session follows a live member this long after it gave up the address */
 
 struct sl_bfd_follow {
     uint32_t discriminator; /* 0: there is no session at this place */
     uint8_t remote[16];
-    uint16_t port;       /* that BFD has there */
+    uint16_t port;       /* the neighbour's BFD port */
     uint64_t member_id;  /* 0: no live member with that address is known */
     uint64_t claimed_ns; /* when that member was last seen to have the address */
     uint8_t state;       /* enum sl_bfd_state; as written to the board */
     bool is_admin_down;
     bool was_up;        /* as the latest event said */
-    uint64_t turned_ns; /* when that was; at first when the session began */
+    uint64_t turned_ns; /* time of the latest event, or of the session's start */
 };
 
 struct sl_bfd_gossip {
@@ -49,7 +49,7 @@ int sl_bfd_gossip_open(struct sl_bfd_gossip *g, struct sl_bfd_board *board, uint
                        struct sl_runtime *runtime);
 void sl_bfd_gossip_close(struct sl_bfd_gossip *g);
 
-/* Takes what is wanted, and judges all sessions anew. Call it for news, and once a second. */
+/* Takes over requested changes and evaluates all sessions. Call it for news, and once a second. */
 void sl_bfd_gossip_turn(struct sl_bfd_gossip *g);
 
 /* Whether the session at this place follows a member. */

@@ -53,7 +53,8 @@ bool sl_bfd_judges_by_gossip(const struct sl_bfd_judges *j, const uint8_t remote
     return sl_prefixes_have(j->by_gossip, remote);
 }
 
-/* A session whose neighbour is another one now may have another judge. */
+/* Removes the session from the other judge, because a new neighbour address may change the
+ * judge. */
 int sl_bfd_judges_set(struct sl_bfd_judges *j, const struct sl_bfd_config *config)
 {
     bool by_gossip = sl_bfd_judges_by_gossip(j, config->path.remote);
@@ -76,7 +77,7 @@ bool sl_bfd_judges_read(const struct sl_bfd_judges *j, uint32_t discriminator,
            sl_bfd_board_read(j->members, discriminator, out);
 }
 
-/* Many sessions may have been wanted at once, so gossip looks at them together. */
+/* Many sessions may be requested at once, so gossip evaluates them together here. */
 bool sl_bfd_judges_next_changed(struct sl_bfd_judges *j, uint32_t *discriminator)
 {
     if (j->is_due)

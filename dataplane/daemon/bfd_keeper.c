@@ -132,7 +132,7 @@ static void change_peers(struct sl_bfd_keeper *k, const struct sl_prefixes *fres
     memcpy(k->own, own, fresh->count * sizeof(own[0]));
 }
 
-/* Returns 0 or -errno, and then the former one stays. */
+/* Returns 0, or -errno; after an error the former password stays. */
 static int change_password(struct sl_bfd_keeper *k, struct sl_options_bfd *running,
                            const struct sl_options_bfd *fresh)
 {
@@ -223,11 +223,11 @@ int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop, int holde
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "bfdd at %s: %s", path, strerror(-error));
     else
-        k->dialled = -1; /* it has another owner */
+        k->dialled = -1; /* k->bfdd owns the connection now */
     return error;
 }
 
-/* With a bfdd, its source takes the changes. */
+/* With a bfdd, the loop source of bfdd consumes the changes; without, they are discarded here. */
 void sl_bfd_keeper_poll(struct sl_bfd_keeper *k)
 {
     uint32_t discriminator;

@@ -20,7 +20,7 @@ struct sl_bfd_keeper {
     struct sl_bfd_judges judges;
     struct sl_bfd_judge judge; /* for bfdd */
     struct sl_bfdd *bfdd;
-    struct sl_bfd_refusals refusals; /* bfdd's that the port cannot have */
+    struct sl_bfd_refusals refusals; /* sessions of bfdd that the port cannot serve */
     int dialled;                     /* connection to bfdd until `bfdd` is there; negative: none */
     struct sl_bfd_auth auth;         /* of the configuration's neighbours */
     uint32_t own[SL_PREFIXES_MAX];   /* discriminators of the configuration's neighbours */
@@ -36,20 +36,22 @@ void sl_bfd_keeper_close(struct sl_bfd_keeper *k);
 /* Begins the sessions of the configuration. 0, or -errno after logging one line. */
 int sl_bfd_keeper_start(struct sl_bfd_keeper *k, struct sl_runtime *runtime);
 
-/* Takes over all but bfdd's socket of another configuration. running: what `options` has. Only if
- * `judges.packets` is there. 0, or -errno after logging one line: the former password stays. */
+/* Takes over a new configuration, except for bfdd's socket. running: the [bfd] part of `options`.
+ * Call it only if `judges.packets` is set. 0, or -errno after logging one line: the former password
+ * stays. */
 int sl_bfd_keeper_reload(struct sl_bfd_keeper *k, struct sl_options_bfd *running,
                          const struct sl_options_bfd *fresh);
 
-/* Connects to bfdd, if the configuration names one. holder: see sl_bfdd_open(). The same result. */
+/* Connects to bfdd, if the configuration names one. holder: see sl_bfdd_open(). 0, or -errno after
+ * logging one line. */
 int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop, int holder);
 
 /* Call it for news, and once a second. */
 void sl_bfd_keeper_poll(struct sl_bfd_keeper *k);
 
-/* Switches the configuration's sessions off, of which their neighbours hear, before the node ends
- * in order. Those of bfdd go on in silence: a node that is back in time resumes them, and else bfdd
- * has them. */
+/* Sets the configured sessions to AdminDown before an orderly end, which notifies their neighbours.
+ * Sessions of bfdd get no notice: a node that restarts in time resumes them, and otherwise bfdd
+ * takes them over. */
 void sl_bfd_keeper_leave(struct sl_bfd_keeper *k);
 
 /* Copies up to `count` sessions; *after: 0, and then what the last call left there. Returns how

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Turns of sessions that gossip judges, on their way to the engine's core, which alone adds events.
- * Control thread. */
+/* State changes of the sessions that gossip decides, queued for the engine's core, because only
+ * that core adds events. Control thread. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -27,7 +27,8 @@ struct sl_bfd_notices {
 bool sl_bfd_notices_add(struct sl_bfd_notices *notices, struct sl_command_ring *commands,
                         const struct sl_bfd_notice *notice);
 
-/* Has the engine's core add the events. What finds no room waits for the next call. */
+/* Asks the engine's core to add the events. If the command ring is full, they wait for the next
+ * call. */
 void sl_bfd_notices_send(struct sl_bfd_notices *notices, struct sl_command_ring *commands);
 
 __END_DECLS

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The key by which the configuration's BFD neighbours know this node, and it them. Control thread.
- */
+/* The key that authenticates BFD packets between this node and its configured neighbours. Control
+ * thread. */
 #include "dataplane/options/options.h"
 #include "lib/bfd/auth.h"
 

@@ -60,7 +60,7 @@ static bool find_above(const char *device, uint32_t index, char name[IF_NAMESIZE
     return access(path, F_OK) == 0;
 }
 
-/* who: the neighbour's address, and how many more there are. */
+/* `who` is the neighbour's address, with the number of further refused neighbours. */
 static void report_place(const struct sl_options *options, uint32_t interface, const char *who,
                          struct sl_troubles *troubles)
 {

@@ -12,7 +12,7 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_REFUSALS_MAX 64 /* that are counted */
+#define SL_BFD_REFUSALS_MAX 64 /* further refusals are not counted */
 
 struct sl_bfd_refusals {
     uint32_t count;
@@ -24,7 +24,7 @@ struct sl_bfd_refusals {
 int sl_bfd_refusals_check(struct sl_bfd_refusals *refusals, const struct sl_options *options,
                           const struct sl_bfd_config *wanted);
 
-/* bfdd no longer wants it. */
+/* Call it when bfdd removes the session. */
 void sl_bfd_refusals_remove(struct sl_bfd_refusals *refusals, uint32_t discriminator);
 
 /* Raises or clears the trouble. Call it once a second, because an interface may have a new index.

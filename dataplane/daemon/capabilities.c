@@ -50,7 +50,7 @@ static void take_signal(int number)
     errno = before;
 }
 
-/* One that nobody uses; drivers look for theirs from the other end. */
+/* Finds an unused real-time signal. It searches downwards, because drivers search upwards. */
 static int free_signal(void)
 {
     struct sigaction used;
@@ -61,7 +61,8 @@ static int free_signal(void)
     return -EBUSY;
 }
 
-/* Since liburcu 0.14 its thread blocks all signals. What it runs itself can let ours through. */
+/* Since liburcu 0.14 its helper thread blocks all signals. This callback runs on that thread and
+ * unblocks ours. */
 static void admit_signal(struct rcu_head *head)
 {
     sigset_t ours;

@@ -11,7 +11,7 @@
 
 _Static_assert(SL_STATUS_COUNT == SL_NODE_STATUSES, "a count for each status");
 
-/* The pause after a count of the members is this many times as long as the count took. */
+/* The pause after a count of the members is COUNT_SHARE times as long as the count took. */
 #define COUNT_SHARE 100
 
 /* ---- one member ---- */

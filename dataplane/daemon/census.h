@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Counts members by the word that everybody shows, and adds an event whenever traffic may go to
- * other members than before. However many members change at once, that is one event. One also
- * follows when this node's link is back, because the kernel forgets next hops and routes over a
- * link that is down. Control thread.
+ * Counts members by the status that users see, and adds an event whenever the set of members that
+ * may get traffic changes. Changes of many members at once make one event. An event also follows
+ * when this node's link is back, because the kernel forgets next hops and routes over a link that
+ * is down. Control thread.
  */
 #include "dataplane/runtime/runtime.h"
 #include "lib/api/node_access.h"
@@ -23,7 +23,7 @@ struct sl_census {
     uint64_t event_ns; /* the next event is not before this time */
 };
 
-/* The member's word. The thread must be RCU-online. */
+/* Returns the member's status as users see it. The thread must be RCU-online. */
 enum sl_member_status sl_census_status(const struct sl_engine *engine,
                                        const struct sl_view_item *member);
 

@@ -24,8 +24,8 @@ uint64_t sl_daemon_realtime_ns(void)
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-/* Whose facts this node believes, also if members do not sign. 0, or -errno after logging one line.
- */
+/* Loads the authority's public key, which is needed for facts even if members do not sign. 0, or
+ * -errno after logging one line. */
 static int daemon_authority(struct sl_daemon *d)
 {
     struct sl_options *o = d->options;
@@ -163,7 +163,8 @@ static int daemon_serve(struct sl_daemon *d)
         rc = daemon_tags(d);
     if (rc == 0)
         sl_port_keeper_settle(&d->keeper);
-    /* Threads that look up seeds' names take no signals, and by one all threads give up rights. */
+    /* The sandbox comes before the join: all threads give up their rights on a signal, and the
+     * threads that resolve seeds' names block signals. */
     if (rc == 0)
         sl_sandbox_enter(d->options, &d->runtime.reclaim);
     if (rc == 0)
@@ -186,8 +187,9 @@ void sl_daemon_leave(struct sl_daemon *d)
     d->node.submit(d->node.context, &leave);
 }
 
-/* Programs that follow a revoked node need some time to see it. One that knows by its saved facts
- * that it is revoked may need more to reach others, and hear that it is allowed again. */
+/* A revoked node ends after REVOKED_NS, so that programs which follow it can see the revocation. A
+ * node that has not joined yet waits STARTED_NS: it knows of the revocation from its saved facts,
+ * and needs time to learn from others whether it is allowed again. */
 #define REVOKED_NS 10000000000ull
 #define STARTED_NS 60000000000ull
 
@@ -221,7 +223,7 @@ void sl_daemon_look_at_end(struct sl_daemon *d)
         look_at_revocation(d);
     bool late = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     if (late)
-        SL_LOG(SL_LOG_WARNING, "leaving took too long: others will find out by themselves");
+        SL_LOG(SL_LOG_WARNING, "leave timed out: the others will declare this node dead");
     d->has_ended |= sl_node_phase(&d->runtime) == SL_PHASE_LEFT || d->signals_seen > 1 || late;
 }
 

@@ -33,8 +33,8 @@ struct sl_daemon {
     bool has_ended;
     bool has_seeds; /* the engine joins, because the node's address is its own */
     int signals;
-    unsigned signals_seen;     /* to end */
-    uint64_t wall_zero_us;     /* the wall clock that the engine has: when its own clock was 0 */
+    unsigned signals_seen;     /* SIGTERM and SIGINT */
+    uint64_t wall_zero_us;     /* wall clock at the engine's time 0, as the engine has it */
     uint64_t leave_until_ns;   /* 0: not leaving by signal */
     uint64_t revoked_until_ns; /* when a revoked node ends; 0: it is not revoked */
     struct sl_reload reload;
@@ -64,7 +64,7 @@ struct sl_daemon {
     struct sl_hook hook;
 };
 
-/* Since 1970, 0 before. */
+/* Returns nanoseconds since 1970; 0 if the clock shows an earlier time. */
 uint64_t sl_daemon_realtime_ns(void);
 
 /* Joins once the node has its address. 0, or -errno after logging one line. */
@@ -73,7 +73,7 @@ int sl_daemon_join(struct sl_daemon *d);
 /* Leaves the cluster; the loop ends when others know, or after SL_DAEMON_LEAVE_MS. */
 void sl_daemon_leave(struct sl_daemon *d);
 
-/* Looks whether the node has ended, by itself or because it was told to. */
+/* Checks whether the node has ended, by itself or on request. */
 void sl_daemon_look_at_end(struct sl_daemon *d);
 
 /* Adds all sources to the loop. 0, or -errno after logging one line. */

@@ -106,7 +106,7 @@ static int check_memory(const struct sl_eal_config *config)
     return -ENOMEM;
 }
 
-/* In the environment after DPDK found fewer huge pages than this process had seen. */
+/* Set in the environment if DPDK found fewer huge pages than this process had seen. */
 #define HUGE_WERE_TAKEN "STARLINGD_HUGE_PAGES_WERE_TAKEN"
 
 /* 1 with huge pages, 0 without, or -errno after logging. */
@@ -216,7 +216,8 @@ int sl_eal_start(const struct sl_eal_config *config)
     size_t lines_bytes = 0;
     FILE *capture = open_memstream(&lines, &lines_bytes);
     SL_ASSERT(a != NULL && capture != NULL);
-    /* After DPDK's own function, which removes its sockets and is registered later. */
+    /* atexit() runs this after DPDK's own handler, which is registered later and removes the
+     * sockets. */
     if (config->telemetry)
         atexit(remove_runtime_directory);
     bool huge = false;

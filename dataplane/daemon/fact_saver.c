@@ -13,7 +13,7 @@
 #include "ports/text/log.h"
 
 #define PAGE_FACTS 16
-#define REST       10 /* times as long as saving took */
+#define REST       10 /* the pause after a save is REST times as long as the save took */
 
 /* ---- start ---- */
 
@@ -86,7 +86,8 @@ static int save(const struct sl_fact_saver *s)
     return error;
 }
 
-/* Facts on their way to the engine are in the file, and would be lost from it. */
+/* Saves only while the keeper is idle: facts that are still queued for the engine would be lost
+ * from the file. */
 static void save_changes(struct sl_fact_saver *s)
 {
     struct sl_node_authority now;

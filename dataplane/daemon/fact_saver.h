@@ -12,15 +12,15 @@ struct sl_fact_saver {
     const char *path;
     int fd;          /* or -errno */
     uint64_t digest; /* sl_authority_status, of the facts in the file */
-    uint64_t due_ns; /* not before then, or a slow disk would hold up this thread */
+    uint64_t due_ns; /* earliest next save; a slow disk must not hold up this thread */
 };
 
-/* Hands the saved facts to the keeper. What it is given must outlive it. path: empty if nothing is
- * to be saved. */
+/* Hands the saved facts to the keeper. All arguments must outlive the saver. path: empty if nothing
+ * is to be saved. */
 void sl_fact_saver_open(struct sl_fact_saver *saver, const char *path,
                         struct sl_authority_keeper *keeper);
 
-/* Saves the facts if they have changed, and the disk had some rest. */
+/* Saves the facts if they have changed and the pause after the last save is over. */
 void sl_fact_saver_poll(struct sl_fact_saver *saver);
 
 /* Saves what is new, while the engine is still there. */

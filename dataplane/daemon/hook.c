@@ -20,7 +20,7 @@
 
 static const char COMMAND[] = "starling";
 
-/* The one that was built or installed with this program, or else the first in the search path. */
+/* Finds `starling`: beside this program, or else in the search path. */
 static void find_command(char path[PATH_MAX])
 {
     char own[PATH_MAX] = "";
@@ -55,7 +55,8 @@ static void become_follower(const struct sl_hook *hook, const char *control_sock
     _exit(127);
 }
 
-/* The program of a follower that was killed would go on beside that of the next one. */
+/* Kills the program of a follower that has ended, so that it does not run beside the next
+ * follower's program. */
 static void end_program(struct sl_follower *follower)
 {
     pid_t group = __atomic_exchange_n(&follower->group, 0, __ATOMIC_RELAXED);

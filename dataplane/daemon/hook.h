@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A program of the operator that runs for each event (hook.program). The node itself may start no
- * program once it is in its sandbox. So at its start it starts a keeper, and that starts
- * `starling events --follow --exec`, again if it ends. Both end with the node. Control thread.
+ * Runs the operator's program for each event (hook.program). The sandboxed node may not start
+ * programs. So it forks a keeper process at its start, which runs `starling events --follow --exec`
+ * and restarts that command if it ends. Both processes end with the node. Control thread.
  */
 #include "dataplane/options/options.h"
 #include "dataplane/report/troubles.h"
@@ -18,7 +18,7 @@ struct sl_hook {
     struct sl_follower *follower;
 };
 
-/* Before the process has threads or secrets. What it is given must outlive it. */
+/* Call it before the process has threads or secrets. All arguments must outlive the hook. */
 void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_events events,
                    const char *control_socket);
 

@@ -40,7 +40,8 @@ static int joiner_pass(struct sl_joiner *j, const struct sl_endpoint *seeds, uin
     return rc;
 }
 
-/* In any order, because name servers change it. Each endpoint is there once. */
+/* Whether the engine already has these seeds, in any order, because name servers change the order.
+ * No endpoint occurs twice. */
 static bool joiner_has_passed(const struct sl_joiner *j, const struct sl_endpoint *seeds,
                               uint32_t count)
 {
@@ -52,7 +53,8 @@ static bool joiner_has_passed(const struct sl_joiner *j, const struct sl_endpoin
     return same == count && same == j->passed_count;
 }
 
-/* Looks up names that were found after a while again, the others soon. */
+/* Resolves the names again: every SL_JOINER_EVERY_NS, or sooner if one has no address or the node
+ * is alone. */
 static void joiner_refresh(struct sl_joiner *j, uint64_t now_ns)
 {
     bool wanted = j->alone || sl_resolver_lacks_names(j->resolver);

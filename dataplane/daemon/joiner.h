@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Turns seeds from text into endpoints and passes these to the engine as they become known. Names
- * are looked up again every SL_JOINER_EVERY_NS, because their addresses change; those without an
- * address more often (join_retry_min to join_retry_max), and so are all names while this node knows
- * no living member, because the seeds may have moved or may not be known yet. A source of the
- * control thread's loop.
+ * Resolves the seeds and passes their endpoints to the engine as they become known. Names are
+ * resolved again every SL_JOINER_EVERY_NS, because their addresses change. Retries come sooner
+ * (join_retry_min to join_retry_max) while a name has no address, and while this node knows no live
+ * member, because the seeds may have moved. A source of the control thread's loop.
  */
 #include <stdbool.h>
 #include <stdint.h>

@@ -169,7 +169,7 @@ static bool is_unchanged(const struct stat *a, const struct stat *b)
            a->st_mtim.tv_sec == b->st_mtim.tv_sec && a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
 }
 
-/* Not if somebody has put another file in its place, or has written to it. */
+/* Writes the key file, unless somebody else has replaced or changed it. */
 static void save(struct sl_key_keeper *k, const struct sl_key_ring *ring)
 {
     struct stat ours, there;
@@ -197,7 +197,8 @@ static void publish(struct sl_key_keeper *k, struct sl_key_ring *next)
     save(k, next);
 }
 
-/* Would the node speak with the others after a start with this file? 0, or why not. */
+/* Checks whether the node could talk to the others after a restart with this file. Returns 0, or
+ * the reason as an errno. */
 static int judge_file(const struct sl_key_keeper *k, struct sl_key_ring *there)
 {
     const struct sl_key_ring *ring = k->node.ring;
@@ -210,8 +211,8 @@ static int judge_file(const struct sl_key_keeper *k, struct sl_key_ring *there)
     return error;
 }
 
-/* Somebody wrote the key in use into the file, but the ring may have others, without which a change
- * of keys cannot go on. */
+/* Somebody wrote the key in use into the file. This adds the ring's other keys, without which a
+ * rotation cannot go on. */
 static void complete_file(struct sl_key_keeper *k, const struct stat *there)
 {
     struct stat ours;

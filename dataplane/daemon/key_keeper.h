@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The node's key ring: loads it, publishes each change to the workers, and keeps the key file as
- * the ring is. Control thread, registered with RCU and offline.
+ * The node's key ring: loads it, publishes each change to the workers, and keeps the key file equal
+ * to the ring. Control thread, registered with RCU and offline.
  */
 #include <limits.h>
 #include <stdint.h>
@@ -18,13 +18,13 @@ __BEGIN_DECLS
 
 struct sl_key_keeper {
     char path[PATH_MAX]; /* empty: frames are in the clear */
-    int file; /* opened at the start, because a running node may open none to write; or -errno */
+    int file;            /* or -errno; opened at the start, because the sandbox forbids it later */
     struct sl_seal_node node;
     struct sl_aead aeads[SL_SUITE_COUNT];
     struct sl_key_ring *rings; /* two: the one that workers read, and the next */
     struct sl_secret_memory memory;
     uint64_t clear_for_ns;    /* after the start, frames in the clear are accepted; 0: none are */
-    int file_error;           /* why the file is not as the ring is; 0: it is */
+    int file_error;           /* why the file differs from the ring; 0: it does not */
     struct stat file_seen;    /* the file as this node last read or wrote it */
     struct sl_key_note saved; /* the keys in the file, which the node has after its next start */
 };
@@ -52,14 +52,14 @@ void sl_key_keeper_describe(const struct sl_key_keeper *keeper, char *out, size_
 
 struct sl_key_stats sl_key_keeper_stats(const struct sl_key_keeper *keeper);
 
-/* Once a second: looks whether somebody has changed the file, and writes it again if that failed.
- * `file_error` is then ESTALE: another file is there; EKEYEXPIRED: it has an old key, which members
- * answer by the present one. */
+/* Call it once a second: checks whether somebody has changed the file, and retries a failed write.
+ * Sets `file_error` to ESTALE if another file is in its place, and to EKEYEXPIRED if the file has
+ * an old key, to which members reply with the present key. */
 void sl_key_keeper_keep_file(struct sl_key_keeper *keeper);
 
-/* As the functions of key_ring.h; the change is in force, and the old key forgotten, when they
- * return. They also save the file; if that fails, the change stays in force and `file_error` is
- * set. -ENOKEY: frames are in the clear; -ENOPKG: this machine cannot do the key's suite;
+/* These wrap the functions of key_ring.h. The change is in force, and the old key forgotten, when
+ * they return. They also save the file; if that fails, the change stays in force and `file_error`
+ * is set. -ENOKEY: frames are in the clear; -ENOPKG: this machine cannot do the key's suite;
  * -ENOBUFS: the ring is full. */
 int sl_key_keeper_install(struct sl_key_keeper *keeper, const struct sl_group_key *key);
 int sl_key_keeper_change(struct sl_key_keeper *keeper,

@@ -11,7 +11,7 @@
 #include "ports/control/refusal.h"
 #include "ports/text/log.h"
 
-/* A node that has finished says so for this long, for members that were away. */
+/* How long a node keeps its note of a finished rotation, for members that were away. */
 #define FINISHED_NS (3600ull * 1000000000)
 
 void sl_key_rotator_open(struct sl_key_rotator *r, struct sl_key_keeper *keeper,
@@ -74,7 +74,7 @@ static void tell(struct sl_key_rotator *r, const struct sl_rotation_survey *surv
 
 /* ---- steps ---- */
 
-/* Whoever begins many rotations that never end cannot prevent the next one. */
+/* Retires an unused key, so that many unfinished rotations cannot block the next one. */
 static void make_room(struct sl_key_rotator *r, const struct sl_rotation_survey *survey)
 {
     const uint16_t spare = sl_rotation_spare(survey);
@@ -164,7 +164,7 @@ static void take_step(struct sl_key_rotator *r, enum sl_rotation_step step,
     }
 }
 
-/* Before it has joined, a node does not know for whom it must wait. */
+/* A node that has not joined does not know which members it must wait for. */
 static bool has_joined(const struct sl_key_rotator *r)
 {
     enum sl_phase phase = sl_node_phase(r->runtime);
@@ -245,7 +245,7 @@ void sl_key_rotator_yield(struct sl_key_rotator *r)
 
 /* ---- a new rotation ---- */
 
-/* Its id is that of no other key in the ring. */
+/* Makes and installs a key whose id differs from all others in the ring. */
 static int make_key(struct sl_key_rotator *r, uint16_t *id)
 {
     const struct sl_key_ring *ring = sl_key_keeper_ring(r->keeper);
@@ -287,7 +287,7 @@ int sl_key_rotator_begin(struct sl_key_rotator *r, uint64_t now_s)
         return -EOPNOTSUPP;
     if (!has_joined(r))
         return -ENOTCONN;
-    /* One whose key never came may be a lie, and a later one outdoes it. */
+    /* A rotation whose key never arrived may be forged, so a new rotation may replace it. */
     if (sl_rotation_is_under_way(&r->rotation, ring) &&
         sl_key_ring_find(ring, sl_key_target_id(r->rotation.target)) != NULL)
         return -EINPROGRESS;

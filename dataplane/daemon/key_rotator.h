@@ -14,17 +14,16 @@
 
 __BEGIN_DECLS
 
-/* So long after a rotation, a member that was away meanwhile is sent the new key under the old one.
- */
+/* How long after a rotation a member that missed it is still sent the new key under the old key. */
 #define SL_KEY_FORMER_S (30ull * 86400)
 
 /* The change from frames in the clear to sealed ones (key_rotator_clear.c). */
 struct sl_clear_change {
     uint64_t started_ns;
     uint64_t frames;   /* accepted in the clear, until the last look */
-    uint64_t heard_ns; /* when these were fewer */
+    uint64_t heard_ns; /* when `frames` last grew */
     uint64_t all_ns;   /* since when all members have had the key; 0: some lack it */
-    bool is_over;      /* this node seals its frames, whatever comes */
+    bool is_over;      /* from now on this node always seals its frames */
 };
 
 struct sl_key_rotator {
@@ -34,14 +33,14 @@ struct sl_key_rotator {
     struct sl_rotation rotation;
     struct sl_key_offer offer; /* of this node, for offered_target */
     uint64_t offered_target;
-    uint64_t refused_target, refused_ring; /* whose key did not fit which ring (its number) */
+    uint64_t refused_target, refused_ring; /* a key that did not fit, and the ring's number */
     uint64_t trial_since_ns; /* of a recalled key (key_rotator_recall.c); 0: none is tried */
     uint64_t alone_since_ns; /* 0: the node has reached another member */
     uint64_t own_key_ns;     /* the time that a node is alone before it tries a recalled key */
     struct sl_clear_change clear;
-    uint64_t notes_seen;       /* until the last look */
+    uint64_t notes_seen;       /* count at the last poll */
     struct sl_node_keys shown; /* as of the last look */
-    /* What others have been sent. */
+    /* The note that was last published. */
     uint32_t told_bytes; /* 0: nothing */
     bool told_lasts;     /* until it is replaced; else it expires */
     uint8_t told[SL_KEY_NOTE_BYTES_MAX];
@@ -65,10 +64,10 @@ void sl_key_rotator_yield(struct sl_key_rotator *rotator);
  * 0: it accepts none. */
 uint64_t sl_key_rotator_clear_left(const struct sl_key_rotator *rotator);
 
-/* As keys_rotate of struct sl_node_access. now_s: since 1970. */
+/* Implements `keys_rotate` of struct sl_node_access. now_s: seconds since 1970. */
 int sl_key_rotator_begin(struct sl_key_rotator *rotator, uint64_t now_s);
 
-/* As `keys` of struct sl_node_access. */
+/* Implements `keys` of struct sl_node_access. */
 void sl_key_rotator_show(const struct sl_key_rotator *rotator, struct sl_node_keys *out);
 
 __END_DECLS

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* How a running cluster changes from frames in the clear to sealed ones, node by node
  * (security.mode = change). A node accepts both kinds for a limited time. It sends in the clear as
- * long as it hears such frames, and seals its own once all members say that they have the key. */
+ * long as it receives such frames, and seals its own once all members say that they have the key.
+ */
 #include "dataplane/daemon/key_rotator_private.h"
 #include "ports/text/log.h"
 
@@ -16,7 +17,7 @@ static uint64_t count_frames(const struct sl_seal_node *node)
     return frames;
 }
 
-/* A member without keys says nothing, as one that has this key alone. */
+/* A member without a note may have no keys at all, so every member must have published one. */
 static bool all_have_key(struct sl_clear_change *c, const struct sl_rotation_survey *survey,
                          uint64_t now_ns)
 {
@@ -28,7 +29,7 @@ static bool all_have_key(struct sl_clear_change *c, const struct sl_rotation_sur
     return c->all_ns != 0 && now_ns - c->all_ns >= SETTLE_NS;
 }
 
-/* Before it has heard anybody, a node tries both kinds in turn. */
+/* Until it has joined or received a frame in the clear, a node alternates between both kinds. */
 static bool sends_clear(const struct sl_clear_change *c, bool has_joined, uint64_t now_ns)
 {
     if (c->is_over)

@@ -10,7 +10,7 @@
 /* What this node says of its keys. */
 struct sl_key_note sl_key_rotator_note(const struct sl_key_rotator *rotator);
 
-/* When the latest rotation began that this node knows, in seconds since 1970. */
+/* Returns the start of the latest rotation that this node knows, in seconds since 1970. */
 static inline uint64_t sl_key_rotator_latest_s(const struct sl_key_rotator *rotator)
 {
     const struct sl_rotation *r = &rotator->rotation;

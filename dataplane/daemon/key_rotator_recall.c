@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A node that was away during a rotation gets the present key from a member (lib/seal/recall.h).
- * Whoever has the former key can send a false one. So a node first tries to join by its own key,
- * and keeps that until all members say that they use the new one (lib/rotation/rotation.h), or for
+ * Anybody with the former key can send a false key. So a node first tries to join with its own key,
+ * and keeps it until all members report that they use the new key (lib/rotation/rotation.h), or for
  * an hour. Members that were away together meet under their own key. They change to the recalled
- * one by a rotation, so that they do not lose each other. */
+ * key by a rotation, so that they do not lose each other. */
 #include <errno.h>
 
 #include "dataplane/daemon/key_rotator_private.h"
@@ -92,7 +92,7 @@ static bool may_try(struct sl_key_rotator *r, bool alone, uint64_t now_ns)
     return alone && now_ns - r->alone_since_ns >= r->own_key_ns;
 }
 
-/* A false key can cause no more rotations than this. */
+/* Least time between two rotations that recalled keys start, because such a key may be false. */
 #define ROTATIONS_APART_S 60
 
 static void rotate_to(struct sl_key_rotator *r, struct sl_group_key *key, uint64_t now_s)
@@ -114,7 +114,8 @@ static void rotate_to(struct sl_key_rotator *r, struct sl_group_key *key, uint64
     r->rotation.is_recalled = true;
 }
 
-/* Members that are away for longer need a copy of another one's key file. */
+/* Forgets former keys after SL_KEY_FORMER_S. A member that was away for longer needs a copy of
+ * another member's key file. */
 static void forget_former(struct sl_key_rotator *r, uint64_t now_s)
 {
     if (sl_key_keeper_ring(r->keeper)->former_count > 0 &&

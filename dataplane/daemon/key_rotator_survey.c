@@ -9,11 +9,11 @@
 #include "lib/api/key_notes.h"
 #include "lib/starling/word.h"
 
-/* Members between two pauses in which others may free memory. */
+/* Members read in one RCU critical section; between two sections, memory can be freed. */
 #define LOOK_AT_ONCE 512
 
-/* The others must wait until this node's file has a key, because else it would come back without
- * it. */
+/* The note lists only the keys in this node's file. The others must wait until a key is saved,
+ * because a restart would lose it. */
 struct sl_key_note sl_key_rotator_note(const struct sl_key_rotator *r)
 {
     const struct sl_key_ring *ring = sl_key_keeper_ring(r->keeper);
@@ -27,8 +27,7 @@ struct sl_key_note sl_key_rotator_note(const struct sl_key_rotator *r)
     return note;
 }
 
-/* A change of keys that begins far in the future is not followed, because no later one could outdo
- * it. */
+/* Ignores a rotation that begins far in the future, because no later rotation could replace it. */
 static bool read_note(const struct sl_key_rotator *r, uint64_t id, struct sl_key_note *note)
 {
     const struct sl_engine *engine = r->runtime->loop.engine;

@@ -9,13 +9,13 @@ __BEGIN_DECLS
 struct sl_life_keeper {
     int vm_clock;        /* host/vm_clock.h; or -errno */
     uint64_t generation; /* of the virtual machine, at the last look */
-    uint32_t salt;       /* of the life that the log knows */
+    uint32_t salt;       /* the boot salt at the last poll */
 };
 
 /* vm_clock: SL_VM_CLOCK_PATH, or a test's file. */
 void sl_life_keeper_open(struct sl_life_keeper *keeper, const char *vm_clock);
 
-/* zero_us: as sl_life_note_wall(). Once a second. */
+/* Call it once a second. zero_us: see sl_life_note_wall(). */
 void sl_life_keeper_poll(struct sl_life_keeper *keeper, struct sl_seal_node *node,
                          uint64_t zero_us);
 

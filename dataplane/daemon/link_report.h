@@ -7,7 +7,7 @@
 
 __BEGIN_DECLS
 
-/* After the link has changed to this state. */
+/* Call it when the link's state has changed to `link`. */
 void sl_link_report(struct sl_troubles *troubles, const struct sl_options *options,
                     const struct sl_port *port, enum sl_link link);
 

@@ -35,8 +35,8 @@ static bool await_machine(const struct sl_options *options, int signals)
     return poll(&wanted, 1, LOOK_EVERY_MS) == 0 || sl_signals_take(signals).ends == 0;
 }
 
-/* Loads the configuration, again and again until the machine has a name and an address. Returns as
- * sl_options_load(), and SL_OPTIONS_ANSWERED also if a signal ends the node meanwhile. */
+/* Loads the configuration, again and again until the machine has a name and an address. Returns the
+ * result of sl_options_load(), or SL_OPTIONS_ANSWERED if a signal ends the node meanwhile. */
 static int load(struct sl_options *options, int signals, int argc, char *argv[], char *why)
 {
     for (;;) {

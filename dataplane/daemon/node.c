@@ -29,8 +29,8 @@ static bool has_both(const struct sl_identity *identity)
     return sl_endpoint_is_set(&identity->v4) && sl_endpoint_is_set(&identity->v6);
 }
 
-/* Searches for the first such member; at most once a second, because a large table may have
- * none. */
+/* Whether a live member has addresses of both families. Searches at most once a second, because it
+ * may have to read all of a large table. */
 static bool has_bridge(struct sl_node_context *n)
 {
     struct sl_view_range range;
@@ -79,7 +79,7 @@ static void member_fill(struct sl_node_context *n, struct sl_member_info *m,
     m->status = (uint8_t)sl_census_status(engine, item);
     m->up = m->status <= SL_STATUS_SUSPECT;
     m->flapping = sl_engine_is_flapping(engine, m->id);
-    /* If no live member has both families, nobody can find out whether it lives. */
+    /* A member of the other family can be probed only through a member that has both families. */
     m->indirect = (is_of_other_family(n, m) && has_bridge(n)) ||
                   (sl_word_is_live(m->word) && sl_indirect_is_needed(engine, m->id));
     m->revoked = m->status == SL_STATUS_REVOKED;

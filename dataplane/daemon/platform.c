@@ -43,7 +43,8 @@ static int platform_check_memory(const struct sl_platform *s, const struct sl_op
     return -ENOMEM;
 }
 
-/* The operator who starts the node may be logged in by this address. */
+/* Refuses to take the interface from the kernel, because the operator may be logged in by its
+ * address. */
 static int platform_refuse_interface(const struct sl_options *o, const char *address)
 {
     char where[SL_OPTIONS_WHY];
@@ -142,7 +143,8 @@ static void platform_free_pools(struct sl_platform *s)
             rte_mempool_free(s->packets[i]);
 }
 
-/* One for all workers on a NUMA node, because one worker may free what another received. */
+/* Creates one pool for all workers on a NUMA node, because one worker may free what another
+ * received. */
 static int platform_pool(struct sl_platform *s, const struct sl_options *o, const int *sockets,
                          unsigned worker)
 {

@@ -31,7 +31,8 @@
  * that time. */
 #define REDIAL_NS    200000000ull
 
-/* The kernel reports other addresses, but not that packets leave from another one now. */
+/* The machine's address is also polled, because the kernel does not report when it chooses another
+ * source address. */
 #define ADDRESS_NS 5000000000ull
 
 int sl_port_keeper_open(struct sl_port_keeper *k, struct sl_options *options,
@@ -73,7 +74,7 @@ static void keeper_report_rival(struct sl_port_keeper *k)
     char text[SL_MAC_TEXT_BYTES];
     if (sl_neighbours_rival(k->runtime->neighbours, &mac))
         rival = sl_mac_pack(&mac);
-    /* It asks again now and then, and has no answer yet. */
+    /* The node probes its address now and then; until that succeeds, it waits. */
     bool waits = !sl_port_keeper_has_address(k);
     if (rival == k->reported_rival && waits == k->reported_taken)
         return;
@@ -220,7 +221,7 @@ static void keeper_try_later(struct sl_port_keeper *k, int error, uint64_t misse
                       strerror(-error));
 }
 
-/* The workers still stand. */
+/* Moves the node to the machine's new address, and starts the stopped workers again. */
 static int keeper_move(struct sl_port_keeper *k)
 {
     const struct sl_config *c = &k->options->config;
@@ -229,7 +230,7 @@ static int keeper_move(struct sl_port_keeper *k)
     SL_LOG(SL_LOG_NOTICE, "port %s: the node is at this machine's address %s now%s",
            k->options->port.text,
            sl_endpoint_text(sl_endpoint_is_set(&c->v4) ? &c->v4 : &c->v6).text,
-           error == 0 ? "" : ", but cannot tell the others yet");
+           error == 0 ? "" : ", but cannot announce it yet");
     return sl_runtime_launch(k->runtime);
 }
 

@@ -17,9 +17,9 @@ struct sl_port_keeper {
     struct sl_troubles *troubles;
     struct sl_link_watch watch;
     uint64_t address_ns; /* udp: when to look next whether the machine has another address */
-    unsigned interface;  /* udp:IF: its index. Sockets do not follow to one made anew */
+    unsigned interface;  /* udp:IF: its index; sockets do not follow a recreated interface */
     enum sl_link reported_link;
-    uint64_t reopen_ns;      /* not before, because the last attempt failed */
+    uint64_t reopen_ns;      /* earliest retry after a failed attempt */
     uint64_t reopen_wait_ns; /* between that attempt and the next; 0: none has failed */
     uint64_t redial_ns;      /* memif: when to look next for the server */
     uint64_t reported_rival; /* MAC */

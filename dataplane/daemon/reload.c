@@ -30,14 +30,15 @@ static void add_name(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section, c
              key);
 }
 
-/* Addresses that nobody has configured: the node follows the machine's by itself. */
+/* Whether the key is an address that nobody has configured. The node then follows the machine's
+ * address by itself. */
 static bool is_found(const struct sl_reload *r, const struct sl_option *o)
 {
     return (o->type == SL_OPTION_PREFIX4 || o->type == SL_OPTION_PREFIX6) &&
            r->options->finds_address && r->fresh->finds_address;
 }
 
-/* Keys whose values differ and that a running node cannot take over. */
+/* Lists the keys that have changed and that a running node cannot take over. */
 static void find_waiting(const struct sl_reload *r, char waiting[SL_NODE_KEYS_TEXT_BYTES])
 {
     for (uint32_t i = 0; i < sl_option_count; i++) {

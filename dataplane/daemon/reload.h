@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Reads the configuration again and takes over what a running node can change: the log's level, the
- * seeds and the tags. The service manager hears of begin and end. Control thread. */
+ * seeds, the tags and most of [bfd]. Notifies the service manager of the reload's start and end.
+ * Control thread. */
 #include "dataplane/daemon/joiner.h"
 #include "dataplane/options/options.h"
 #include "dataplane/report/service_report.h"
@@ -19,11 +20,10 @@ struct sl_reload {
     const struct sl_node_access *node;
     struct sl_bfd_keeper *bfd;
     struct sl_service_report *service;
-    struct sl_options
-        *fresh; /* those that are taken over, until the engine has the tags; or NULL */
-    bool again; /* asked for meanwhile */
+    struct sl_options *fresh; /* the new options, until the engine has their tags; or NULL */
+    bool again;               /* another reload was requested meanwhile */
     struct sl_node_reloaded result;
-    sl_node_reloaded_fn done; /* who gets it besides the log; or NULL */
+    sl_node_reloaded_fn done; /* receives the result; or NULL */
     void *done_context;
 };
 
@@ -31,7 +31,8 @@ struct sl_reload {
  * nothing. */
 void sl_reload(struct sl_reload *reload);
 
-/* The same; `done` gets the result, maybe at once. 0; -EINPROGRESS: the last one is not over. */
+/* Calls sl_reload() and passes the result to `done`, maybe at once. 0; -EINPROGRESS: the previous
+ * reload is still running. */
 int sl_reload_for(struct sl_reload *reload, sl_node_reloaded_fn done, void *done_context);
 
 __END_DECLS

@@ -52,7 +52,7 @@ static void find_path(struct sl_self_saver *s, const struct sl_options *o)
 
 /* ---- the file's text ---- */
 
-/* Says what a restart would do to the present announcement. */
+/* Raises a trouble if a restart would change the present announcement. */
 static void look_at_error(const struct sl_self_saver *s)
 {
     const struct sl_service_command now = sl_self_text_service(&s->kept, now_s());
@@ -84,7 +84,7 @@ static void save(struct sl_self_saver *s)
 
 static void read_file(struct sl_self_saver *s)
 {
-    /* A crash leaves an old and a new text, and the end is the new one. */
+    /* A crash may leave both the old and the new text; the new text comes last. */
     char text[2 * SL_SELF_TEXT_BYTES + 2];
     ssize_t bytes = s->fd < 0 ? -1 : pread(s->fd, text, sizeof(text), 0);
     s->kept = s->saved = sl_self_text_read(text, bytes > 0 ? (size_t)bytes : 0);
@@ -92,7 +92,7 @@ static void read_file(struct sl_self_saver *s)
 
 /* ---- service ---- */
 
-/* One under way. */
+/* An announcement that waits for the engine's result. */
 struct announcement {
     struct sl_self_saver *saver;
     struct sl_service_command service;
@@ -183,7 +183,7 @@ static bool is_kept(const struct sl_self_saver *s, uint64_t id)
     return found;
 }
 
-/* The place of an address that may go: a free one, or that of a member that is not live. */
+/* Finds the place for an address: its own, a free place, or that of a member that is not live. */
 static uint32_t find_place(const struct sl_self_saver *s, const struct sl_endpoint *endpoint)
 {
     uint32_t place = s->kept.member_count;
@@ -196,11 +196,11 @@ static uint32_t find_place(const struct sl_self_saver *s, const struct sl_endpoi
     return place;
 }
 
-/* Addresses stay until there are better ones: a node that is cut off knows nobody who lives. Each
- * node begins at itself in the order of ids, so not all of them keep the same members. */
+/* Saved addresses stay until there are better ones, because a node that is cut off knows no live
+ * member. Each node starts at its own id, so that not all nodes save the same members. */
 static bool renew_members(struct sl_self_saver *s)
 {
-    static struct sl_member_info page[2 * SL_FORMER_MAX]; /* the same */
+    static struct sl_member_info page[2 * SL_FORMER_MAX]; /* too large for the stack */
     static struct sl_node_info info;
     bool has_changed = false;
     s->node->info(s->node->context, &info);

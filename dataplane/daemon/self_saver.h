@@ -25,8 +25,8 @@ struct sl_self_saver {
     uint64_t due_ns;                    /* nothing but an announcement is saved before then */
 };
 
-/* Reads the file, and has the engine announce what is still in force. What it is given must outlive
- * it. 0 or -errno: the engine takes no commands. */
+/* Reads the file, and has the engine announce what is still in force. All arguments must outlive
+ * the saver. 0, or -errno if the engine takes no commands. */
 int sl_self_saver_open(struct sl_self_saver *saver, const struct sl_options *options,
                        const struct sl_node_access *node, struct sl_troubles *troubles);
 

@@ -8,7 +8,7 @@
 #include "lib/view/view.h"
 #include "ports/text/log.h"
 
-/* Members between two pauses in which others may free memory. */
+/* Members read in one RCU critical section; between two sections, memory can be freed. */
 #define LOOK_AT_ONCE 512
 
 static void add(struct sl_signing_survey *s, const struct sl_view_item *member)

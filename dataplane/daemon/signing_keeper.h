@@ -11,6 +11,6 @@ struct sl_signing_keeper {
     bool is_over; /* this node takes signed claims alone */
 };
 
-/* Once a second. lasts_ns: as of sl_signing_watch_look(); 0: the cluster does not change. */
+/* Call it once a second. lasts_ns: see sl_signing_watch_look(); 0: no change is configured. */
 void sl_signing_keeper_poll(struct sl_signing_keeper *keeper, const struct sl_engine *engine,
                             struct sl_troubles *troubles, uint64_t lasts_ns);

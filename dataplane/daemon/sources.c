@@ -12,8 +12,8 @@ struct row {
     int (*open)(struct sl_daemon *d); /* 0, or -errno after logging one line; may add sources of its
                                          own; NULL: nothing is to be opened */
     int (*fd)(const struct sl_daemon *d); /* readable when there is something to do; or NULL */
-    uint32_t every_ms;                    /* runs at least so often; 0: need not */
-    bool wants_news;                      /* runs when the engine's thread has said something */
+    uint32_t every_ms;                    /* longest time between two runs; 0: no timer */
+    bool wants_news;                      /* runs when the engine's thread wakes the loop */
     void (*run)(struct sl_daemon *d);     /* NULL: `open` has added what runs */
     void (*close)(struct sl_daemon *d);   /* after the workers have stopped; or NULL */
 };
@@ -39,8 +39,8 @@ static void close_life(struct sl_daemon *d)
     sl_life_keeper_close(&d->life);
 }
 
-/* Both clocks run at one rate, but somebody may set the wall clock. Smaller differences come from
- * reading one after the other. */
+/* Both clocks run at one rate, but somebody may set the wall clock. Differences below this limit
+ * come from reading one clock after the other. */
 #define WALL_DIFFERS_US 1000
 
 static void keep_wall(struct sl_daemon *d)
@@ -219,7 +219,7 @@ static int open_telemetry(struct sl_daemon *d)
     return d->options->telemetry != 0 ? sl_telemetry_open(&d->loop, &d->node) : 0;
 }
 
-/* In this order they run; they close in reverse. To add one, write its file and a row. */
+/* Sources run in this order, and close in reverse. To add a source, write its file and a row. */
 static const struct row rows[] = {
     {.wants_news = true, .run = deliver_results},
     {.every_ms = SL_DAEMON_TICK_MS, .run = keep_clock},

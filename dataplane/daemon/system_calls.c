@@ -93,7 +93,7 @@ static const struct row {
     {ANY, "lchown", 1, NUMBER, NO_OWNER}, /* its group */
     {ANY, "fchownat", 2, NUMBER, NO_OWNER},
 
-    /* Who and where the process is. */
+    /* The process's identity, and facts about the system. */
     {ANY, "getpid gettid getppid getuid geteuid getgid getegid getresuid getresgid uname sysinfo",
      ALWAYS},
     {ANY, "prlimit64", 2, NUMBER, 0}, /* reads limits */
@@ -157,8 +157,8 @@ static int load(scmp_filter_ctx filter, int rc)
 {
     if (rc == 0)
         rc = seccomp_attr_set(filter, SCMP_FLTATR_CTL_TSYNC, 1);
-    /* Kernels before 5.16 slow down the stores of a filtered process unless it says no. It runs no
-     * foreign code that could read its memory by them. */
+    /* Kernels before 5.16 disable speculative store bypass for a filtered process unless it opts
+     * out. The node runs no foreign code that could exploit the bypass. */
     if (rc == 0)
         rc = seccomp_attr_set(filter, SCMP_FLTATR_CTL_SSB, 1);
     if (rc == 0)
@@ -167,9 +167,9 @@ static int load(scmp_filter_ctx filter, int rc)
     return rc;
 }
 
-/* The filter cannot see what clone3() is to make. Told that there is none, the C library calls
- * clone(). This is a filter of its own, because it happens for each thread and is not to be
- * logged. */
+/* A filter cannot inspect the flags of clone3(). If that call fails with ENOSYS, the C library
+ * falls back to clone(). This is a separate filter, because the refusal happens for each new thread
+ * and must not be logged. */
 static int hide_clone3(void)
 {
     scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The CPUs that workers.cpus gives to the node. Without it, the kernel chooses, and nothing is
- * checked. */
+/* Checks the CPUs that workers.cpus gives to the node. If that key is not set, the kernel chooses,
+ * and nothing is checked. */
 #include <dirent.h>
 #include <limits.h>
 #include <sched.h>
@@ -155,7 +155,7 @@ static void note_process(const struct sl_doctor *d, unsigned long pid, struct co
         closedir(threads);
 }
 
-/* Threads that want to run now where the node does. */
+/* Finds threads of other programs that are runnable on the node's CPUs now. */
 void sl_check_company(const struct sl_doctor *d, struct sl_findings *f)
 {
     char path[PATH_MAX];

@@ -46,7 +46,7 @@ void sl_check_credentials(const struct sl_doctor *d, struct sl_findings *f)
     explicit_bzero(&credentials, sizeof(credentials));
 }
 
-/* What the socket has now, or will have. */
+/* Checks the socket's present mode, or the configured mode if there is no socket yet. */
 void sl_check_control_socket(const struct sl_doctor *d, struct sl_findings *f)
 {
     const char *path = d->options.control_socket;

@@ -84,7 +84,8 @@ static void check_free_pages(const struct sl_doctor *d, struct sl_findings *f)
                        d->options.memory_mb, needed, page_kb, free, total + needed - free);
 }
 
-/* Where the kernel copies each packet, huge pages gain little, so only a wish for them counts. */
+/* Huge pages gain little where the kernel copies each packet. So they are checked only for a PCI
+ * port, or with eal.huge = yes. */
 void sl_check_huge_pages(const struct sl_doctor *d, struct sl_findings *f)
 {
     bool is_wanted = d->options.huge == SL_HUGE_YES ||

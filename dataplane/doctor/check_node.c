@@ -8,7 +8,7 @@
 #include "lib/starling/word.h"
 #include "ports/seeds/lookup.h"
 
-/* One packet in so many may be lost before it is a finding. */
+/* A loss of more than one in MANY packets is a finding. */
 #define MANY 10000
 
 /* A node that runs reports its seeds itself. */

@@ -12,7 +12,7 @@
 #include "dataplane/options/machine_address.h"
 #include "ports/device/kernel_address.h"
 
-/* One packet in so many may be lost before it is a finding. */
+/* A loss of more than one in MANY packets is a finding. */
 #define MANY 10000
 
 void sl_check_port(const struct sl_doctor *d, struct sl_findings *f)
@@ -28,7 +28,7 @@ void sl_check_port(const struct sl_doctor *d, struct sl_findings *f)
                    d->options.port.text, why);
 }
 
-/* vfio-pci needs an IOMMU, or leave to do without; uio_pci_generic never has one. */
+/* vfio-pci needs an IOMMU, or its unsafe no-IOMMU mode; uio_pci_generic never uses an IOMMU. */
 void sl_check_iommu(const struct sl_doctor *d, struct sl_findings *f)
 {
     char path[PATH_MAX], driver[PATH_MAX], unsafe[8] = "";
@@ -116,8 +116,8 @@ void sl_check_address(const struct sl_doctor *d, struct sl_findings *f)
                        address, o->port.device, o->port.device);
 }
 
-/* The lines of softnet_stat are CPUs; their first columns what each took and what it dropped since
- * the machine's start, as hexadecimal numbers. */
+/* softnet_stat has a line for each CPU. The first two columns count the packets processed and
+ * dropped since boot, in hexadecimal. */
 void sl_check_kernel_drops(const struct sl_doctor *d, struct sl_findings *f)
 {
     static char text[65536];

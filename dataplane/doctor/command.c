@@ -26,7 +26,8 @@ struct arguments {
     char text[65536];
 };
 
-/* Those of the node that runs, so that its flags count, too. Files in them start where it did. */
+/* Takes the arguments of the running node, so that its flags count, too. Changes to its working
+ * directory, because paths in them may be relative. */
 static void take_its_arguments(const struct sl_doctor *d, struct arguments *a)
 {
     char path[64];
@@ -42,7 +43,7 @@ static void take_its_arguments(const struct sl_doctor *d, struct arguments *a)
     (void)!chdir(path);
 }
 
-/* file: NULL for what the node that runs has, or the usual one. */
+/* file: NULL means the running node's configuration, or else the default file. */
 static void load_options(struct sl_doctor *d, const char *file)
 {
     static struct arguments a;
@@ -66,7 +67,7 @@ static uint64_t sum_frames(const struct sl_stats_read *stats)
     return sum;
 }
 
-/* Names as many as there is room for. */
+/* Lists the members that are reached only indirectly, until the buffer is full. */
 static int ask_for_indirect(struct sl_doctor *d, struct sl_cli *cli)
 {
     const struct sl_query any = {.tag_count = 0};
@@ -87,7 +88,7 @@ static int ask_for_indirect(struct sl_doctor *d, struct sl_cli *cli)
     return code;
 }
 
-/* Most nodes have none, and refuse. */
+/* A node without fast neighbours refuses this request, which is no error. */
 static int ask_for_neighbours(struct sl_doctor *d, struct sl_cli *cli)
 {
     int status = 0;
@@ -116,8 +117,8 @@ static int ask_for_figures(struct sl_doctor *d, struct sl_cli *cli)
     return code;
 }
 
-/* SL_CLI_OK also if there is no node. Others are printed, and the checks go on without its
- * answers. */
+/* Returns SL_CLI_OK also if no node runs. Other errors are printed, and the checks go on without
+ * the node's answers. */
 static int ask_node(struct sl_doctor *d, struct sl_cli *cli)
 {
     bool more;
@@ -189,8 +190,8 @@ static int collect(struct sl_doctor *d, struct sl_cli *cli, const char *file)
     return code;
 }
 
-/* Checks that did not run, although they would matter: only for a node that runs or has stopped are
- * those of the other kind of no use. */
+/* Whether a check did not run although it matters. Checks for a stopped node do not matter while a
+ * node runs, and vice versa. */
 static bool is_left_out(const struct sl_doctor *d, const struct sl_doctor_check *check)
 {
     uint32_t lacking = check->needs & ~d->has;

@@ -21,7 +21,7 @@ __BEGIN_DECLS
 enum sl_doctor_has {
     SL_HAS_OPTIONS = 1 << 0, /* the configuration could be read */
     SL_HAS_NODE = 1 << 1,    /* a node runs and has answered */
-    SL_HAS_NO_NODE = 1 << 2, /* none runs, so what it will need must be free */
+    SL_HAS_NO_NODE = 1 << 2, /* no node runs, so its resources must be free */
     SL_HAS_ITS_USER = 1 << 3 /* this process has the rights of the node's user */
 };
 
@@ -32,7 +32,7 @@ struct sl_doctor {
     char refusal[SL_OPTIONS_WHY]; /* without SL_HAS_OPTIONS: why they cannot be read */
     uint32_t pid;                 /* of the node */
     struct sl_node_info info;     /* its answer, sanitized */
-    uint64_t indirect;            /* live members that only other ones reach from here */
+    uint64_t indirect;            /* live members reached only through others */
     char indirect_names[256];     /* some of them, with their addresses; empty: not known */
     uint32_t neighbour_count;
     struct sl_node_neighbour neighbours[SL_NEAR_MAX]; /* the fast ones, sanitized */

@@ -100,7 +100,7 @@ static int check(const struct sl_dpdk_options *o, char *why)
 
 /* ---- the node ---- */
 
-/* For pools. */
+/* Frees the old tables of member pools after a grace period. */
 static void retire(void *context, struct sl_retire_ticket *ticket)
 {
     struct sl_dpdk *d = context;

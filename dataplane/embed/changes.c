@@ -6,8 +6,8 @@
 
 #include "lib/base/assert.h"
 
-#define WAIT_NS       1000000000 /* for worker 0 */
-#define LOOK_EVERY_NS 20000      /* whether it has done it */
+#define WAIT_NS       1000000000 /* longest wait for worker 0 */
+#define LOOK_EVERY_NS 20000      /* between two checks for the result */
 
 static uintptr_t this_thread(void)
 {
@@ -92,7 +92,7 @@ static int ask(struct sl_changes *c, struct sl_command *command)
 {
     struct sl_change change = {.result = -ETIMEDOUT};
     pthread_mutex_lock(&c->lock);
-    collect_results(c); /* also of those that were given up: this makes room */
+    collect_results(c); /* also those of commands that timed out: this makes room */
     change.number = command->token = ++c->asked;
     int rc = sl_command_submit(c->first->loop->commands, command);
     if (rc == 0) {

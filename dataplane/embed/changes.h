@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Changes that a program makes to its node: commands for the engine, whose results the program
- * gets at once. The thread of worker 0 runs its own. Others wait until that thread has run theirs;
- * while there is none, they run them themselves.
+ * Changes that a program makes to its node: commands for the engine, whose results the program gets
+ * at once. The thread of worker 0 runs its own commands. Other threads wait until worker 0 has run
+ * theirs; while there is no worker 0, they run them themselves.
  */
 #include <pthread.h>
 #include <stdint.h>
@@ -17,14 +17,14 @@ struct sl_changes {
     const struct sl_worker *first;
     uintptr_t thread;     /* of worker 0, which stores it; others load it. 0: there is none */
     pthread_mutex_t lock; /* of threads that ask, and of one that becomes worker 0 */
-    /* Guarded by it. */
-    uint64_t asked; /* number of the latest */
+    /* Guarded by `lock`. */
+    uint64_t asked; /* number of the latest command */
     LIST_HEAD(, sl_change) waiting;
 };
 
 void sl_changes_init(struct sl_changes *c, const struct sl_worker *first);
 
-/* The calling thread becomes worker 0, of which there is one at a time; or ends being it. */
+/* The calling thread becomes worker 0, or stops being it. Only one thread at a time is worker 0. */
 void sl_changes_begin(struct sl_changes *c);
 void sl_changes_end(struct sl_changes *c);
 

@@ -14,7 +14,8 @@ struct sl_node *sl_dpdk_node(struct sl_dpdk *d)
     return &d->node;
 }
 
-/* Nodes that this thread works for, without those that leave liburcu to the program. */
+/* Number of nodes that this thread works for, not counting nodes that leave liburcu to the
+ * program. */
 static __thread unsigned nodes_of_thread;
 
 static void begin_reading(const struct sl_dpdk *d)
@@ -44,7 +45,7 @@ int sl_dpdk_begin(struct sl_dpdk *d, uint16_t worker)
     return rc;
 }
 
-/* As before it began: else the engine takes it for one that stands still. */
+/* Resets the poll count, so that the engine does not take this worker for a stalled one. */
 static void forget_polls(struct sl_worker *w)
 {
     __atomic_store_n(&w->load.polls, 0, __ATOMIC_RELAXED);
@@ -75,8 +76,8 @@ void sl_dpdk_end(struct sl_dpdk *d, uint16_t worker)
     end_reading(d);
 }
 
-/* Puts tags that the port has taken off back to where they were on the wire. A packet for which
- * that fails will not be taken for one of my VLAN. */
+/* Reinserts VLAN tags that the port has stripped. If that fails for a packet, it does not match the
+ * node's VLAN. */
 static void put_tags_back(struct rte_mbuf **packets, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {

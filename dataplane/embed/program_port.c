@@ -5,7 +5,8 @@
 
 #include "lib/embed/options.h"
 
-/* What a driver does not tell counts as not offered: then the node computes checksums itself. */
+/* An offload that the driver does not report counts as absent: the node then computes checksums
+ * itself. */
 static void read_offloads(struct sl_port *port, bool sends)
 {
     const uint64_t checksums = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM;
@@ -18,13 +19,13 @@ static void read_offloads(struct sl_port *port, bool sends)
         return;
     port->tx_checksum_ipv4 = (tx.conf.offloads & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) != 0;
     port->tx_checksum_udp = (tx.conf.offloads & RTE_ETH_TX_OFFLOAD_UDP_CKSUM) != 0;
-    /* Segments that packets share are not for drivers that free fast. */
+    /* MBUF_FAST_FREE does not allow segments that several packets share. */
     port->multi_segment =
         (tx.conf.offloads & (RTE_ETH_TX_OFFLOAD_MULTI_SEGS | RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE)) ==
         RTE_ETH_TX_OFFLOAD_MULTI_SEGS;
 }
 
-/* Drivers that free packets fast give all of a queue to one pool. */
+/* With MBUF_FAST_FREE a driver returns all packets of a queue to one pool. */
 static bool mixes_pools(const struct sl_dpdk_options *o, uint16_t queue)
 {
     struct rte_eth_rxq_info rx;

@@ -12,5 +12,5 @@ struct sl_dpdk {
     struct sl_node_sealing *sealing; /* NULL: frames are in the clear */
     struct sl_node_trust *trust;     /* NULL: nobody signs anything */
     struct sl_changes changes;       /* of the node, by the program */
-    bool has_rcu;                    /* as the option */
+    bool has_rcu;                    /* see struct sl_dpdk_options */
 };

@@ -11,7 +11,8 @@ __BEGIN_DECLS
 /* A descriptor, or -errno: this machine has no such device, or does not let the node read it. */
 int sl_vm_clock_open(const char *path);
 
-/* A number that changes each time that this happens; 0: it cannot be read. */
+/* Returns a number that changes each time the machine is restored or moved; 0: it cannot be
+ * read. */
 uint64_t sl_vm_clock_generation(int fd);
 
 __END_DECLS

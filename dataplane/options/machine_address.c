@@ -7,9 +7,9 @@
 
 #include "ports/device/own_address.h"
 
-/* The first seed with a route counts. If no seed has an address of that family, and none is a name,
- * others may have no way to such an address, and would try it first: then the node has none.
- * `has_seed`: is there one with an address? */
+/* Finds the machine's address of one family, by the route to the first seed that has a route. If
+ * all seeds are addresses of the other family, the node takes no address of this family: others
+ * might try it first and have no route to it. Sets `*has_seed` if a seed is an address. */
 static struct sl_own_address find(const struct sl_options *o, bool is_v6, bool *has_seed)
 {
     char why[256];
@@ -38,8 +38,8 @@ static enum sl_own_state state_of(const struct sl_options *o, bool is_v6)
     return sl_own_address_state(o->port.device, is_v6, f->address);
 }
 
-/* A guess must do while nothing tells more. Later it would lead astray: a machine that lost its
- * address still has that of a bridge for containers. */
+/* A guessed address is accepted only while no route has shown a better one. Later a guess would
+ * mislead: a machine that lost its address still has the address of a container bridge. */
 static void judge_guess(const struct sl_options *o, bool is_v6, struct sl_own_address *found,
                         const struct sl_own_address *other, bool has_seed)
 {
@@ -86,8 +86,7 @@ static bool lacks_configured(const struct sl_options *o)
            (o->v6.set && state_of(o, true) == SL_OWN_MISSING);
 }
 
-/* Packets for an address that is configured may come by another interface than the one which has
- * it, unless the port names that. */
+/* Packets for a configured address may arrive on any interface, unless the port names one. */
 bool sl_machine_address_has_link(const struct sl_options *o)
 {
     bool has_ways = !o->finds_address && o->port.device[0] == '\0';

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Where a node is whose port is the machine's own (port.spec = udp). */
+/* The address of a node that uses the machine's own network stack (port.spec = udp). */
 #include "dataplane/options/options.h"
 
 __BEGIN_DECLS
 
 /* If no address is configured, takes those that the machine has now, towards the first seed, and
- * sets the endpoints that the node claims. Returns whether they are others than before. If the
+ * sets the endpoints that the node claims. Returns whether they have changed. If the
  * machine lacks the configured ones, or has none now, that sets options->lacks_address. */
 bool sl_machine_address_take(struct sl_options *options);
 

@@ -25,8 +25,8 @@ static const char *wrong_v6(const uint8_t *address)
     return NULL;
 }
 
-/* The first and the last address of an IPv4 network are no host's (RFC 919), except in networks of
- * one or two addresses (RFC 3021). */
+/* The first and the last address of an IPv4 network belong to no host (RFC 919), except in networks
+ * of one or two addresses (RFC 3021). */
 static const char *wrong_v4(const uint8_t *address, uint64_t bits)
 {
     uint32_t host, mask = bits < 31 ? UINT32_MAX >> bits : 0;

@@ -34,7 +34,8 @@ refuse(const struct check *c, const char *section, const char *key, const char *
     return -EINVAL;
 }
 
-/* What machines are called before they get a name, which may be after their services start. */
+/* Whether this is a placeholder host name. A machine may get its real name after its services have
+ * started. */
 static bool is_nobodys_name(const char *host)
 {
     return strcmp(host, "localhost") == 0 || strncmp(host, "localhost.", 10) == 0 ||
@@ -103,7 +104,7 @@ static int claim(const struct check *c, bool set, const struct sl_endpoint *adve
     return 0;
 }
 
-/* Two names that differ in such a blank look like one. */
+/* Refuses blanks at the start or end, because names that differ only in them look equal. */
 static int check_blanks(const struct check *c, const char *section, const char *key,
                         const char *text)
 {
@@ -114,7 +115,7 @@ static int check_blanks(const struct check *c, const char *section, const char *
                   "'%s' begins or ends with a blank, which nobody sees; leave it out", text);
 }
 
-/* By the rule of the nodes that will read it. */
+/* Checks name and zone by the rules that other nodes will apply. */
 static int check_identity(const struct check *c)
 {
     const struct sl_config *config = &c->options->config;
@@ -206,7 +207,8 @@ static int check_port(const struct check *c)
     return 0;
 }
 
-/* Not an error of a default, because the lower limit of all members then holds for each. */
+/* The default of max_member_keys may exceed max_keys: the lower limit then holds for each
+ * member. */
 static int check_state(const struct check *c)
 {
     const struct sl_config *config = &c->options->config;
@@ -362,7 +364,7 @@ int sl_options_check(struct sl_options *options, char *why, size_t why_bytes)
     if (error == 0)
         error = check_addresses(&c);
     if (options->lacks_address &&
-        options->finds_address) /* the rest is checked all the same, and again when there is one */
+        options->finds_address) /* a stand-in, so that the rest can be checked now */
         options->config.v4 = sl_endpoint_v4(some, (uint16_t)options->udp_port);
     if (error == 0)
         error = check_identity(&c);

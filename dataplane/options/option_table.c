@@ -24,98 +24,99 @@
 
 const struct sl_option sl_option_table[] = {
     ROW("cluster", "name", STRING, config.cluster_name, 1, SL_NAME_BYTES_MAX, NULL, NULL, "example",
-        "Nodes of the same name form a cluster; frames of other clusters are dropped."),
+        "Name of the cluster. Nodes with the same cluster name form a cluster; frames of other "
+        "clusters are dropped."),
     ROW("cluster", "profile", WORD, profile, 0, 7, "lan|wan|edge|metered", "lan", NULL,
-        "Starting values of [protocol]: one data centre, several, a handful of quick nodes, or "
-        "links "
-        "that are paid by the byte."),
+        "Defaults of [protocol]: lan for one data centre, wan for several, edge for a handful of "
+        "quick nodes, metered for links that are paid by the byte."),
     ROW("node", "name", STRING, config.name, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
         "This node's name, unique in the cluster. Empty: the machine's host name."),
     ROW("node", "zone", STRING, config.zone, 1, SL_ZONE_BYTES_MAX, NULL, "default", NULL,
-        "Failure domain: what tends to become unreachable together. With 8 members or more, these "
-        "then count as unreachable, not as dead."),
+        "This node's failure domain, such as a rack or a site. If a whole zone of 8 or more "
+        "members stops answering, they count as unreachable, not as dead."),
     ROW("node", "tags", TAGS, tags, 0, SL_TAGS_BYTES_MAX, NULL, "", NULL,
-        "key=value pairs, separated by commas, that all members see, as keys tag/... of soft "
-        "state."),
+        "This node's tags: key=value pairs, separated by commas. All members see them as soft "
+        "state under tag/."),
     ROW("port", "spec", PORT, port, 0, 0, NULL, "udp", NULL,
-        "udp: the machine's own address, and no special rights; udp:IF: that of one interface. For "
-        "cores that poll: pci:0000:3b:00.0, af_packet:IF, af_xdp:IF[,shared], tap:IF, "
-        "memif:SOCKET[,role=server] or ring."),
+        "How the node sends and receives. udp: kernel sockets on the machine's address, without "
+        "special rights; udp:IF: on the address of one interface. Polled ports: pci:0000:3b:00.0, "
+        "af_packet:IF, af_xdp:IF[,shared], tap:IF, memif:SOCKET[,role=server] or ring."),
     ROW("port", "address", PREFIX4, v4, 0, 0, NULL, "", NULL,
-        "IPv4 address and prefix length. With udp one of the machine's; empty: the one from which "
-        "it reaches the first seed. Any other port needs an address of its own, here or in "
-        "address6."),
+        "IPv4 address and prefix length. With udp it must be an address of the machine; empty: the "
+        "address from which the machine reaches the first seed. Any other port needs an address of "
+        "its own, here or in address6."),
     ROW("port", "address6", PREFIX6, v6, 0, 0, NULL, "", NULL,
         "IPv6 address and prefix length of the port."),
     ROW("port", "gateway", GATEWAY4, v4, 0, 0, NULL, "", NULL,
-        "Next hop of IPv4 packets that leave the link. It also tells a node that hears no member "
-        "whether "
-        "it is cut off. Empty: none."),
+        "Next hop of IPv4 packets that leave the link. A node that no member answers also probes "
+        "the gateway, to find out whether it is cut off. Empty: none."),
     ROW("port", "gateway6", GATEWAY6, v6, 0, 0, NULL, "", NULL,
         "Next hop of IPv6 packets that leave the link. Empty: none."),
     ROW("port", "advertise", ADVERTISE4, advertise_v4, 0, 0, NULL, "", NULL,
-        "Where others reach this node if a router translates its address, such as "
-        "203.0.113.7:7947. Empty: at address."),
+        "IPv4 address and port at which others reach this node behind NAT, such as "
+        "203.0.113.7:7947. Empty: the node's own address."),
     ROW("port", "advertise6", ADVERTISE6, advertise_v6, 0, 0, NULL, "", NULL,
-        "The same for address6, such as [2001:db8::7]:7947."),
+        "IPv6 address and port at which others reach this node behind NAT, such as "
+        "[2001:db8::7]:7947. Empty: the node's own address6."),
     ROW("port", "mtu", NUMBER, mtu, 0, 9600, NULL, "0", NULL,
-        "Bytes of an IP packet on the link. 0: what the device says."),
+        "Size of the largest IP packet on the link, in bytes. 0: the device's MTU."),
     ROW("port", "vlan", NUMBER, vlan, 0, 4094, NULL, "0", NULL,
         "802.1Q VLAN id of every frame. 0: untagged."),
     ROW("port", "dscp", NUMBER, dscp, 0, 63, NULL, "48", NULL,
         "DSCP of every packet sent. 48: CS6, network control."),
     ROW("port", "udp_port", NUMBER, udp_port, 1, 65535, NULL, "7947", NULL,
-        "First UDP port of gossip. Each worker has one; 8 are used if the NIC says how it fills "
-        "queues."),
+        "First UDP port of gossip. The node uses one port for each worker, or up to 8 for each if "
+        "the NIC reports how it spreads flows over its queues."),
     ROW("join", "seeds", SEEDS, seeds, 0, SL_SEEDS_MAX, NULL, "", NULL,
-        "Members to join by, separated by commas: address, [IPv6]:port, DNS name, name:port. Give "
-        "all nodes the same ones: a node leaves itself out."),
+        "Members through which this node joins, separated by commas: address, [IPv6]:port, DNS "
+        "name, name:port. Give all nodes the same list: a node skips itself."),
     ROW("security", "mode", CHOICE, security, 0, 0, "sealed|off|change", "sealed", NULL,
-        "off: frames are in the clear, and whoever reaches the port can change the cluster. All "
-        "members need the same. change: takes a running cluster from off to sealed, node by node; "
-        "see CHANGE TO SEALED FRAMES in starlingd(8)."),
+        "sealed: frames are encrypted and authenticated. off: frames are in the clear, and whoever "
+        "reaches the port can change the cluster. All members need the same mode. change: takes a "
+        "running cluster from off to sealed, node by node; see CHANGE TO SEALED FRAMES in "
+        "starlingd(8)."),
     ROW("security", "change_for", DURATION, change_for_ns, 1000000000, UINT64_MAX, NULL, "24h",
         NULL,
-        "With mode = change: the node accepts frames in the clear for this time after its start. "
-        "With signed_claims = change: unsigned claims."),
+        "How long after its start the node accepts frames in the clear (with mode = change), or "
+        "unsigned claims (with signed_claims = change)."),
     ROW("security", "keys", STRING, key_file, 1, 255, NULL, SL_KEY_FILE, NULL,
         "Key file that all members share; `starling keygen` makes one. A name without a slash is "
         "that of a systemd credential."),
     ROW("security", "sandbox", CHOICE, sandbox, 0, 0, "no|yes", "yes", NULL,
-        "Once the node is up, it keeps only the rights that it needs. no: for a debugger, core "
-        "dumps, "
-        "or a resolver module that needs more."),
+        "yes: once the node is up, it keeps only the rights that it needs. no: for a debugger, "
+        "core dumps, or a resolver module that needs more rights."),
     ROW("control", "socket", STRING, control_socket, 1, 107, NULL, "/run/starling/starling.sock",
         NULL, "UNIX socket for `starling`."),
     ROW("control", "group", STRING, control_group, 0, 63, NULL, "", NULL,
-        "Group that the socket belongs to, by name or number. Empty: that of the process."),
+        "Group that owns the control socket, by name or number. Empty: the group of the process."),
     ROW("control", "mode", MODE, control_mode, 0, 0777, NULL, "0660", NULL,
-        "Who may use the socket: read, and with admin_group also change something."),
+        "Permissions of the control socket. Users who may connect can read the node's state; "
+        "changes also need admin_group."),
     ROW("control", "admin_group", STRING, control_admin_group, 0, 63, NULL, "", NULL,
-        "Group that may change something: join, leave, remove members, set keys and tags, send "
-        "events. So may root and the daemon's user. Empty: the socket's group. group and mode "
-        "must let its members use the socket."),
+        "Group that may make changes: join, leave, remove members, set keys and tags, send events. "
+        "Root and the daemon's user may, too. Empty: the socket's group. `group` and `mode` must "
+        "let this group's members connect."),
     ROW("neighbours", "members", NAMES, near, 0, SL_NEAR_MAX, NULL, "", NULL,
-        "Fast neighbours: members that this node probes every few milliseconds, so that it knows "
-        "within some tens of milliseconds that one does not answer. Names, separated by commas."),
+        "Names of fast neighbours, separated by commas. This node probes them every few "
+        "milliseconds, and knows within tens of milliseconds when one stops answering."),
     ROW("neighbours", "own_zone", CHOICE, near.own_zone, 0, 0, "no|yes", "no", NULL,
         "yes: all members of this node's zone are fast neighbours, too."),
     ROW("neighbours", "tag", STRING, near.tag, 0, SL_NEAR_TAG_BYTES_MAX, NULL, "", NULL,
-        "So are all members with this tag, such as role=router. Empty: none."),
+        "Members with this tag, such as role=router, are fast neighbours, too. Empty: none."),
     ROW("neighbours", "interval", DURATION, near.interval_ns, 0, UINT64_MAX, NULL, "10ms", NULL,
-        "Between the PINGs to one neighbour, 3ms to 50ms. byte_cap and byte_cap_joining must have "
-        "room for them, here and at the neighbours."),
+        "Time between two PINGs to a fast neighbour, 3ms to 50ms. byte_cap and byte_cap_joining "
+        "must have room for the PINGs, here and at the neighbours."),
     ROW("neighbours", "multiplier", NUMBER, near.multiplier, 2, 50, NULL, "3", NULL,
-        "A neighbour is down after so many intervals without an answer. It may pause for one "
-        "less."),
+        "Number of intervals without an answer after which a fast neighbour is down. A pause of "
+        "one interval less is harmless."),
     ROW("hook", "program", STRING, hook_program, 0, 255, NULL, "", NULL,
-        "Program that runs for each event, such as a member's death, as `starling events --exec` "
-        "says. It has the rights that the node has at its start. Empty: none."),
+        "Program that runs for each event, such as a member's death; see `starling events --exec`. "
+        "It has the rights that the node has at its start. Empty: none."),
     ROW("hook", "events", CHOICE, hook_events, 0, 0, "members|users|all|traffic", "members", NULL,
-        "For which it runs: members' and the node's own; those that members' users send (`starling "
-        "event`); all; or only 'traffic', which says that traffic may go to other members than "
-        "before. With traffic, a thousand deaths at once are one run. With all, many events of "
-        "users delay a member's death."),
+        "Events that start the program. members: those of members and this node. users: those sent "
+        "by `starling event`. all: both; many events of users then delay the run for a death. "
+        "traffic: only the event 'traffic', which says that the members that may get traffic have "
+        "changed; a thousand deaths at once are then one run."),
 
     ROW("eal", "huge", CHOICE, huge, 0, 0, "auto|yes|no", "auto", NULL,
         "Whether packet memory is in huge pages; auto: if there are free ones."),
@@ -124,169 +125,186 @@ const struct sl_option sl_option_table[] = {
     ROW("eal", "telemetry", CHOICE, telemetry, 0, 0, "no|yes", "no", NULL,
         "yes: dpdk-telemetry.py shows this node, its port and its members (/starling/...)."),
     ROW("workers", "count", NUMBER, workers, 0, SL_WORKERS_MAX - 1, NULL, "0", NULL,
-        "Cores that do packets only. 0: one core does packets and decisions."),
+        "Number of cores that only handle packets. 0: one core handles packets and runs the "
+        "engine."),
     ROW("workers", "cpus", CPUS, cpus, 0, 0, NULL, "", NULL,
         "CPUs, such as 2,4-7: the first for the engine, then one per worker. Empty: any."),
     ROW("workers", "idle", CHOICE, idle, 0, 0, "adaptive|busy", "adaptive", NULL,
-        "What a core does without packets: short sleeps (adaptive) or polling on (busy)."),
+        "What a core does when there are no packets: it sleeps briefly (adaptive), or keeps "
+        "polling (busy)."),
     ROW("log", "level", CHOICE, log_level, 0, 0, "error|warning|notice|info|debug", "notice", NULL,
-        "The least urgent lines of log. error: not done; warning: deaths, troubles; notice: joins, "
-        "leaves, commands; info: suspicions."),
+        "Least urgent level that is logged. error: failures; warning: deaths, troubles; notice: "
+        "joins, leaves, commands; info: suspicions."),
     ROW("log", "format", CHOICE, log_form, 0, 0, "text|json|rfc5424", "text", NULL,
-        "How a line is written. json and rfc5424 (syslog) have ids of events and fields, for "
-        "programs; see LOG in starlingd(8)."),
+        "Format of log lines. json and rfc5424 (syslog) have event ids and fields, for programs; "
+        "see LOG in starlingd(8)."),
 
     ROW("security", "signed_claims", CHOICE, origin_policy, 0, 0, "no|yes|change", "no", NULL,
-        "yes: members sign what they say of themselves, and refuse what others say in their "
-        "names. All members need the same. change: takes a running cluster from no to yes, node "
-        "by node; see CHANGE TO SIGNED CLAIMS in starlingd(8)."),
+        "yes: members sign their claims about themselves, and refuse claims that others make in a "
+        "member's name. All members need the same setting. change: takes a running cluster from no "
+        "to yes, node by node; see CHANGE TO SIGNED CLAIMS in starlingd(8)."),
     ROW("security", "node_key", STRING, node_key, 1, 255, NULL, SL_NODE_KEY_FILE, NULL,
         "With signed_claims = yes or change: this node's private key; `starling cert key` makes "
         "one."),
     ROW("security", "authority", STRING, authority, 0, 255, NULL, "", NULL,
-        "The public key of the authority that signs members' certificates, and hard facts such as "
-        "revocations. Empty: none; the first key seen for a name is its own."),
+        "File with the public key of the authority, which signs members' certificates and hard "
+        "facts such as revocations. Empty: no authority; a name then belongs to the first key seen "
+        "for it."),
     ROW("security", "certificate", STRING, certificate, 0, 255, NULL, "", NULL,
         "With an authority: this node's certificate; `starling cert sign` makes one."),
 
     STORE("store", place, "",
-          "Where the authority (security.authority) keeps its facts: https://HOST:PORT[,...] of "
-          "etcd, or file:/PATH, on a disk of this machine. Three members of each zone read an "
-          "etcd, and gossip does the rest. "
-          "Empty: other members read it."),
+          "Where the authority (security.authority) keeps its facts: an etcd at "
+          "https://HOST:PORT[,...], or file:/PATH on a disk of this machine. Three members of each "
+          "zone read an etcd, and gossip brings the facts to the others. Empty: this node leaves "
+          "the reading to other members."),
     STORE("prefix", prefix, SL_ETCD_PREFIX,
-          "Beginning of its keys in etcd; the cluster's name follows."),
+          "Prefix of the authority's keys in etcd; the cluster's name follows it."),
     STORE("ca", ca, "",
-          "With https: certificates that the servers' may come from. Empty: the system's."),
+          "With https: file of the CA certificates that verify the etcd servers. Empty: the "
+          "system's."),
     STORE("certificate", certificate, "",
-          "With https: this node's certificate, if the servers want one."),
-    STORE("key", key, "", "The private key of that certificate."),
+          "With https: this node's client certificate, if the etcd servers require one."),
+    STORE("key", key, "", "With https: the private key of this node's client certificate."),
     STORE("user", user, "", "Name of this node's user in etcd. Empty: it has none."),
-    STORE("password_file", password_file, "", "File with that user's password."),
+    STORE("password_file", password_file, "",
+          "File with the password of this node's user in etcd."),
     ROW("authority", "saved", STRING, facts_file, 0, 255, NULL, SL_FACTS_FILE, NULL,
         "File where this node saves the facts that it knows, so that they hold after a restart "
         "while nobody reaches the store. Each node needs its own. Empty: none."),
     ROW("authority", "on_revoked", CHOICE, on_revoked, 0, 0, "drain|stop", "drain", NULL,
-        "What this node does when the authority has revoked it: it drains, and waits until it is "
-        "allowed again; or it drains and ends after ten seconds (a minute if it has just started), "
-        "with exit status 5."),
+        "What this node does when the authority has revoked it. drain: it drains, and waits until "
+        "it is allowed again. stop: it drains, and exits with status 5 after ten seconds (after a "
+        "minute if it has just started)."),
     ROW("authority", "on_stale", CHOICE, config.on_stale, 0, 0, "grace|stop|serve", "grace", NULL,
-        "What this node does when nobody has reached the authority's store for the time `stale`: "
-        "it "
-        "serves on for the time `grace`, stops at once, or serves on. Revocations are enforced "
-        "in any case."),
+        "What this node does when no member has reached the authority's store for the time "
+        "`stale`. grace: it keeps serving until the time `grace` is over. stop: it stops serving "
+        "at once. serve: it keeps serving. Known revocations are enforced in any case."),
     ROW("authority", "fresh", DURATION, config.fresh_ns, 0, UINT64_MAX, NULL, "5s", NULL,
-        "For so long after the store was reached, hard facts count as fresh."),
+        "How long hard facts count as fresh after the store was last reached."),
     ROW("authority", "stale", DURATION, config.stale_ns, 0, UINT64_MAX, NULL, "60s", NULL,
-        "After so long they are stale."),
+        "How long after the store was last reached hard facts become stale."),
     ROW("authority", "grace", DURATION, config.grace_ns, 0, UINT64_MAX, NULL, "5m", NULL,
-        "With on_stale = grace: the node stops serving after so long."),
+        "With on_stale = grace: how long the node keeps serving after the store was last reached."),
 
     ROW("bfd", "bfdd", STRING, bfd.bfdd, 0, 107, NULL, "", NULL,
-        "Socket of FRR's bfdd, which is started with `--dplaneaddr unix:SOCKET`: this node has its "
-        "BFD sessions. Empty: none."),
+        "Socket of FRR's bfdd, which is started with `--dplaneaddr unix:SOCKET`. This node then "
+        "runs bfdd's sessions. Empty: none."),
     ROW("bfd", "peers", PREFIXES, bfd.peers, 0, 0, NULL, "", NULL,
         "Addresses of neighbours with which this node speaks BFD without bfdd."),
     ROW("bfd", "interval", DURATION, bfd.interval_ns, 0, UINT64_MAX, NULL, "300ms", NULL,
-        "Between two packets of a session with `peers`, in each direction."),
+        "Time between two BFD packets of a session with `peers`, in each direction."),
     ROW("bfd", "multiplier", NUMBER, bfd.multiplier, 1, 255, NULL, "3", NULL,
-        "A neighbour is down after so many intervals without a packet."),
+        "Number of intervals without a BFD packet after which a session is down."),
     ROW("bfd", "echo_interval", DURATION, bfd.echo_interval_ns, 0, UINT64_MAX, NULL, "0", NULL,
-        "Between two echo packets, which `peers` return without their BFD: see BFD in "
-        "starlingd(8). 0: none."),
+        "Time between two echo packets, which `peers` return by plain forwarding; see BFD in "
+        "starlingd(8). 0: none are sent."),
     ROW("bfd", "auth", CHOICE, bfd.auth, 0, 0, "none|sha1|meticulous_sha1", "none", NULL,
         "How the packets of sessions with `peers` are authenticated (RFC 5880, 6.7.4). With "
         "meticulous_sha1 nobody can repeat a recorded packet."),
     ROW("bfd", "key_id", NUMBER, bfd.key_id, 0, 255, NULL, "1", NULL,
-        "Number that both sides give the password. A new password needs a new number."),
+        "Id of the password, which must be equal on both sides. A new password needs a new id."),
     ROW("bfd", "password_file", STRING, bfd.password_file, 0, 255, NULL, "", NULL,
         "With auth: file whose first line is the password, of 1 to 20 bytes."),
     ROW("bfd", "by_gossip", PREFIXES, bfd.by_gossip, 0, 0, NULL, "", NULL,
-        "Addresses and networks of neighbours that are up while traffic may go to them as members, "
-        "without BFD packets: see BFD in starlingd(8)."),
+        "Addresses and networks of neighbours whose sessions need no BFD packets: such a session "
+        "is up while the neighbour is a member that may get traffic. See BFD in starlingd(8)."),
 
-    KNOB(NUMBER, "max_members", max_members, "Room of the member table, fixed at start."),
+    KNOB(NUMBER, "max_members", max_members,
+         "Number of members that the member table can hold; fixed at start."),
     KNOB(NUMBER, "table_load_percent", table_load_percent,
-         "How full the member table may get: lower is faster and larger. 0: 35, or 65 above 65,536 "
-         "members."),
+         "How full the member table may get, in percent: a lower value makes it faster and larger. "
+         "0: 35, or 65 above 65,536 members."),
     KNOB(SIZE, "member_record_bytes", member_record_bytes,
-         "Room for names, addresses and zones, on average. 0: 128, or 40 above 65,536 members, "
-         "which is a name of 16 bytes, an IPv4 address, and no zone."),
-    KNOB(NUMBER, "max_rumours", max_rumours, "Updates being spread at once."),
-    KNOB(NUMBER, "max_suspicions", max_suspicions, "Members under suspicion at once."),
+         "Average room for a member's name, addresses and zone. 0: 128 bytes, or 40 above 65,536 "
+         "members, which holds a name of 16 bytes, an IPv4 address, and no zone."),
+    KNOB(NUMBER, "max_rumours", max_rumours, "Most updates that this node spreads at once."),
+    KNOB(NUMBER, "max_suspicions", max_suspicions,
+         "Most members that can be under suspicion at once."),
     KNOB(SIZE, "frame_bytes", frame_bytes,
-         "UDP payload of frames sent. Set the same at all nodes: one with less cannot pass on the "
-         "longest values of the others."),
+         "Largest UDP payload that this node sends. Set the same value at all nodes: a node with a "
+         "lower value cannot pass on the longest values of the others."),
     KNOB(NUMBER, "max_keys", max_keys,
-         "Keys of soft state that all members may have together. 0: this node keeps none. All "
+         "Most keys of soft state of all members together. 0: this node keeps no soft state. All "
          "members should have the same limits."),
     KNOB(NUMBER, "max_member_keys", max_member_keys,
-         "Keys that one member may have; not above max_keys."),
+         "Most keys of soft state of one member; not above max_keys."),
     KNOB(SIZE, "state_bytes", state_bytes,
          "Room for the keys and values of all members; each key takes 32 bytes more. At least 64 "
          "bytes for each of max_keys."),
     KNOB(SIZE, "member_state_bytes", member_state_bytes,
-         "Keys and values of one member. At least 64 bytes for each of max_member_keys."),
+         "Room for the keys and values of one member. At least 64 bytes for each of "
+         "max_member_keys."),
     KNOB(NUMBER, "max_events", max_events,
-         "Events of users, of all members, that this node has room for. Each takes it for ten "
-         "minutes; a quarter is for those of one member. 0: this node neither sends nor reports "
-         "any."),
+         "Most user events that this node holds, of all members together. It holds each for ten "
+         "minutes; one member may use a quarter of the room. 0: this node neither sends nor "
+         "reports user events."),
     KNOB(NUMBER, "max_facts", max_facts,
-         "Hard facts of the authority, such as revocations, that this node has room for."),
-    KNOB(DURATION, "probe_period", probe_period_ns, "One member is probed per period."),
-    KNOB(NUMBER, "probe_tries", probe_tries, "PINGs of one probe."),
+         "Most hard facts of the authority, such as revocations, that this node holds."),
+    KNOB(DURATION, "probe_period", probe_period_ns,
+         "Time between two probes. Each probe checks one member."),
+    KNOB(NUMBER, "probe_tries", probe_tries, "Number of direct PINGs in one probe."),
     KNOB(DURATION, "probe_try_interval", probe_try_interval_ns,
-         "Between the PINGs of one probe; need not cover a round trip."),
-    KNOB(NUMBER, "probe_helpers", probe_helpers, "Helpers asked in one go."),
-    KNOB(NUMBER, "probe_helper_rounds", probe_helper_rounds, "How often fresh helpers are asked."),
+         "Time between the PINGs of one probe; it may be shorter than a round trip."),
+    KNOB(NUMBER, "probe_helpers", probe_helpers,
+         "Number of members that are asked in one round to probe a silent member indirectly."),
+    KNOB(NUMBER, "probe_helper_rounds", probe_helper_rounds,
+         "Number of rounds of indirect probes, each with new helpers."),
     KNOB(DURATION, "probe_helper_wait", probe_helper_wait_ns,
-         "Time given to one round of helpers."),
+         "How long the node waits for the answers to one round of indirect probes."),
     KNOB(DURATION, "max_pause", max_pause_ns,
-         "A healthy member may pause this long without being declared dead."),
+         "How long a healthy member may pause without being declared dead."),
     KNOB(DURATION, "spread", spread_ns, "Time in which an update reaches nearly all members."),
     KNOB(DURATION, "suspicion_min", suspicion_min_ns,
          "Suspicion time once enough accusers agree; unless set, max_pause + spread."),
     KNOB(DURATION, "suspicion_max", suspicion_max_ns,
-         "Suspicion time of a lone accuser; unless set, follows from max_pause and spread."),
+         "Suspicion time with a single accuser; unless set, it follows from max_pause and spread."),
     KNOB(NUMBER, "suspicion_confirmations", suspicion_confirmations,
-         "Further accusers that bring the suspicion time down to its minimum."),
+         "Number of further accusers that bring the suspicion time down to suspicion_min."),
     KNOB(DURATION, "zone_patience", zone_patience_ns,
-         "Members of an unreachable zone count as dead after this; unless set, five minutes and a "
-         "margin."),
+         "Time after which the members of an unreachable zone count as dead; unless set, five "
+         "minutes and a margin."),
     CHOICE_KNOB("gossip_mode", gossip_mode, "push|pull|push-pull",
-                "A round sends news (push), asks for news (pull), or asks only if it has none "
-                "(push-pull)."),
+                "What a gossip round does: it sends news (push), asks for news (pull), or sends "
+                "news and asks only if it has none (push-pull)."),
     KNOB(DURATION, "gossip_interval", gossip_interval_ns,
-         "Between gossip rounds when there is something to say."),
+         "Time between gossip rounds while the node has news."),
     KNOB(DURATION, "gossip_idle_interval", gossip_idle_interval_ns,
-         "Between gossip rounds when there is not."),
-    KNOB(NUMBER, "gossip_fanout", gossip_fanout, "Peers per gossip round."),
+         "Time between gossip rounds while the node has no news."),
+    KNOB(NUMBER, "gossip_fanout", gossip_fanout, "Number of peers in one gossip round."),
     KNOB(NUMBER, "gossip_near_percent", gossip_near_percent,
-         "Percent of gossip picks that stay in the own zone; the others go anywhere."),
+         "Percent of gossip peers that are chosen from this node's zone; the rest are chosen from "
+         "all zones."),
     KNOB(NUMBER, "transmit_multiplier", transmit_multiplier,
-         "A node sends an update this many times ceil(log10(members + 1))."),
+         "A node sends each update transmit_multiplier * ceil(log10(members + 1)) times."),
     KNOB(SIZE, "byte_cap", byte_cap,
-         "Sent and received in any second, but for rare peaks of 6 %; from half of it on gossip "
-         "waits. News of soft state and "
-         "events gets a quarter of it."),
+         "Most bytes that this node sends and receives in any second; rare peaks may be 6 % "
+         "higher. Gossip waits once half of the cap is used. News of soft state and events gets a "
+         "quarter of the cap."),
     KNOB(SIZE, "byte_cap_joining", byte_cap_joining,
-         "The same until joined and during join_grace."),
+         "Cap in bytes a second that replaces byte_cap until the node has joined, and during "
+         "join_grace."),
     KNOB(SIZE, "byte_cap_seed", byte_cap_seed,
-         "The same of a node whose own address is among its seeds."),
-    KNOB(DURATION, "join_grace", join_grace_ns, "Counts from the start of the node."),
+         "Cap in bytes a second for a node whose own address is among its seeds, if it is higher "
+         "than the other caps."),
+    KNOB(DURATION, "join_grace", join_grace_ns,
+         "How long after the node's start byte_cap_joining applies, even if the node has joined."),
     KNOB(DURATION, "join_retry_min", join_retry_min_ns,
          "First wait between tries to reach a seed; doubles up to join_retry_max."),
-    KNOB(DURATION, "join_retry_max", join_retry_max_ns, "Longest wait between these tries."),
+    KNOB(DURATION, "join_retry_max", join_retry_max_ns,
+         "Longest wait between tries to reach a seed."),
     KNOB(DURATION, "dead_retention", dead_retention_ns,
-         "The dead are remembered this long; must be longer than any partition that is to heal."),
+         "How long dead members are remembered. It must be longer than any partition that is to "
+         "heal."),
     KNOB(DURATION, "left_retention", left_retention_ns,
-         "The same for members that left or were removed; for both at least zone_patience + "
-         "suspicion_max."),
+         "How long members that left or were removed are remembered. This and dead_retention must "
+         "be at least zone_patience + suspicion_max."),
     KNOB(DURATION, "reconnect_interval", reconnect_interval_ns,
-         "A node tries this often to reach a dead member or a seed, so that a healed split "
-         "rejoins."),
-    KNOB(DURATION, "repair_patience", repair_patience_ns,
-         "A view may differ this long before it is repaired; at least spread."),
+         "Time between tries to reach a dead member or a seed, so that the cluster merges again "
+         "after a partition."),
+    KNOB(
+        DURATION, "repair_patience", repair_patience_ns,
+        "How long this node's view may differ from others before it is repaired; at least spread."),
 };
 
 const uint32_t sl_option_count = sizeof(sl_option_table) / sizeof(sl_option_table[0]);

@@ -50,7 +50,8 @@ int sl_option_find(const char *section, const char *key);
 
 /* Writes what follows an unknown section or key: "; did you mean 'x'?" or where to look. */
 void sl_option_suggest(const char *section, const char *key, char *out, size_t out_bytes);
-/* The same for a flag. section: NULL if it names none. */
+/* Writes what follows an unknown flag, like sl_option_suggest(). section: NULL if the flag names
+ * none. */
 void sl_option_suggest_flag(const char *section, const char *key, char *out, size_t out_bytes);
 
 __END_DECLS

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What somebody may have meant who mistyped a section or a key. */
+/* Suggestions for a mistyped section or key. */
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -29,7 +29,7 @@ static const char *nearest_section(const char *section)
     return found;
 }
 
-/* Of those that contain it: "fanout" is gossip_fanout's. section: NULL is any. */
+/* Finds a key that contains `key`, as gossip_fanout contains "fanout". section: NULL means any. */
 static const struct sl_option *longer_key(const char *section, const char *key)
 {
     for (uint32_t i = 0; i < sl_option_count && strlen(key) >= 4; i++) {
@@ -40,8 +40,8 @@ static const struct sl_option *longer_key(const char *section, const char *key)
     return NULL;
 }
 
-/* In another section only a key of the same name, and only if this one has none. section: NULL is
- * any. */
+/* Finds the most similar key. A key of another section counts only if its name is equal and
+ * `section` has no such key. section: NULL means any. */
 static const struct sl_option *nearest_key(const char *section, const char *key)
 {
     uint32_t best = 2 * sl_typo_tolerance(key) + 2;

@@ -30,20 +30,20 @@ enum sl_huge {
     SL_HUGE_NO,
 };
 
-/* If no others are named. */
+/* Default paths. */
 #define SL_NODE_KEY_FILE "/var/lib/starling/node.key"
 #define SL_FACTS_FILE    "/var/lib/starling/facts.saved"
 
 enum sl_security {
     SL_SECURITY_SEALED,
     SL_SECURITY_OFF,    /* frames are in the clear */
-    SL_SECURITY_CHANGE, /* from that to sealed ones, node by node */
+    SL_SECURITY_CHANGE, /* changes from off to sealed, node by node */
 };
 
 enum sl_origin_policy {
     SL_ORIGIN_POLICY_OFF,
     SL_ORIGIN_POLICY_OWNER,  /* members sign their claims */
-    SL_ORIGIN_POLICY_CHANGE, /* from off to that, node by node */
+    SL_ORIGIN_POLICY_CHANGE, /* changes from off to signed, node by node */
 };
 
 enum sl_hook_events {
@@ -78,7 +78,7 @@ struct sl_options_bfd {
     struct sl_prefixes peers; /* hosts on the port's link with which the node itself has sessions */
     uint64_t interval_ns;     /* between packets with these, in both directions */
     uint32_t multiplier;
-    uint64_t echo_interval_ns; /* the same for echo packets; 0: none */
+    uint64_t echo_interval_ns; /* between echo packets; 0: none are sent */
     uint32_t auth;             /* of sessions with `peers`; 0: none, 1: SHA1, 2: meticulous */
     uint32_t key_id;
     char password_file[256];
@@ -129,8 +129,8 @@ struct sl_options {
     struct sl_options_bfd bfd;
     bool lacks_name;    /* node.name is empty, and the machine has no name of its own yet */
     bool finds_address; /* no address is configured: the machine's is the node's */
-    bool lacks_address; /* and the machine has none now */
-    bool had_route;     /* a route has told the machine's address */
+    bool lacks_address; /* the machine lacks the node's address now */
+    bool had_route;     /* a route has shown the machine's address */
 
     /* The place where each key was set, for messages about errors that show up only later. */
     char file[PATH_MAX];

@@ -136,6 +136,7 @@ void sl_options_print_help(FILE *out)
         fputc('\n', out);
     }
     fputs("\nExit codes: 0 stopped as asked, 1 could not start or had to stop, 2 bad flag or "
-          "configuration,\n4 another node was first to use this node's name.\n",
+          "configuration,\n4 another process of this machine has the address or the port, 5 "
+          "revoked by the authority.\n",
           out);
 }

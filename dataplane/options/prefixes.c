@@ -10,7 +10,7 @@
 
 #define V4_BITS 32
 
-/* Bits of byte `at` that a prefix of so many bits has. */
+/* Returns the mask for byte `at` of a prefix that is `bits` bits long. */
 static uint8_t mask(uint32_t bits, uint32_t at)
 {
     if (bits >= 8 * at + 8)

@@ -30,7 +30,7 @@ static void watch_freshness(struct sl_troubles *t, const struct sl_node_authorit
     const char *place = now->store.place[0] != '\0' ? now->store.place : "the authority's store";
     if (now->status.is_closed)
         sl_troubles_raise(t, SL_TROUBLE_STALE, "", 0, advice,
-                          "no member reaches %s, and this node does not serve without", place);
+                          "no member reaches %s, so this node does not serve", place);
     else if (now->status.freshness == SL_STALE && now->status.proof_age_ns != UINT64_MAX)
         sl_troubles_raise(t, SL_TROUBLE_STALE, "", 0, advice,
                           "no member reaches %s: revocations may be missing here", place);

@@ -9,13 +9,13 @@
 /* Frames that the node itself lost or held back are a trouble for this long. */
 #define LOSS_NS 10000000000ull
 
-/* A refused node asks again after join_retry_max at the latest. A trouble is over after this
- * multiple of join_retry_max without a refused frame. */
+/* A refused node asks again after join_retry_max at the latest. A trouble is over after
+ * REFUSED_TIMES times join_retry_max without a refused frame. */
 #define REFUSED_TIMES 6
 
 #define SENDER_BYTES (SL_ENDPOINT_BYTES + 8)
 
-/* A healthy network causes fewer within a minute. */
+/* A healthy network causes fewer drops than this in a minute. */
 #define MANY 100
 
 /* The first two groups occur on any link; the third is a notice only in large numbers. */

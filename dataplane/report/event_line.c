@@ -108,7 +108,7 @@ static void put_degraded(struct sl_event_line *line, const struct sl_node_event 
         e->name, is_lossy ? "loses frames" : "has become slow");
 }
 
-/* The name is there only if the neighbour's membership decides. */
+/* The event has a name only if gossip decides the session. */
 static const char *explain_bfd(const struct sl_node_event *e)
 {
     if (strcmp(e->detail, "admin-down") == 0)
@@ -120,7 +120,7 @@ static const char *explain_bfd(const struct sl_node_event *e)
     if (strcmp(e->detail, "echo-failed") == 0)
         return "it no longer returns this node's echo packets";
     return strcmp(e->detail, "control-expiry") == 0 ? "nothing came from it for the detection time"
-                                                    : "it does not hear this node";
+                                                    : "it does not receive this node's packets";
 }
 
 static void put_bfd(struct sl_event_line *line, const struct sl_node_event *e)

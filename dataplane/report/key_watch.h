@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Says when a rotation of keys waits for a member, and when the key file is not as the ring is.
+/* Reports when a rotation of keys waits for a member, and when the key file differs from the ring.
  * Control thread. */
 #include "dataplane/report/troubles.h"
 #include "lib/api/node_keys.h"

@@ -44,8 +44,8 @@ static void report_all_held(struct sl_reporter *r)
         sl_log_rate_finish(&r->events[type]);
 }
 
-/* Each death is named, however many there are. A member that is back while its death waits among
- * others has all lines written first, because their order tells how it is now. */
+/* The log names every death, however many there are. If a member returns while the line about its
+ * death is held back, all held lines are written first, because their order shows its state. */
 static void name_deaths(struct sl_reporter *r, const struct sl_node_event *event)
 {
     struct sl_log_rate *deaths = &r->events[SL_EVENT_MEMBER_DEAD];
@@ -132,10 +132,9 @@ static void report_left(struct sl_reporter *r, const struct sl_node_event *event
                           "has left the cluster: %" PRIu64 " of %u other members were informed",
                           informed, others);
     else if (others > 0)
-        sl_log_event_line(
-            SL_LOG_WARNING, &about,
-            "has left the cluster, but no other member hears this node: they will find out "
-            "by probes, and declare it dead");
+        sl_log_event_line(SL_LOG_WARNING, &about,
+                          "has left the cluster, but no other member was informed: their probes "
+                          "will fail, and they will declare this node dead");
     else
         sl_log_event_line(SL_LOG_NOTICE, &about, "has left the cluster: there is no other member");
 }
@@ -152,9 +151,9 @@ static void report_events(struct sl_reporter *r, uint64_t now_ns)
     }
 }
 
-/* Alone are a node that no member answers any more, long before it may declare them dead, and one
- * whose others have died. The latter stays so until another member lives: the dead are forgotten,
- * but it is still alone. */
+/* A node is alone if no member answers it any more, which is long before it may declare them dead,
+ * or if all other members have died. In the second case it stays alone until another member lives,
+ * even after the dead are forgotten. */
 static void watch_alone(struct sl_reporter *r, const struct sl_node_info *info, bool is_cut_off)
 {
     bool lost = info->members_by_status[SL_DEAD] > 0 || r->alone;

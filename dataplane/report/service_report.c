@@ -11,7 +11,7 @@
 
 #define STATUS_EVERY_NS 1000000000ull
 
-/* In one interval, a late sign or a lost one is no reason to end the node. */
+/* Keep-alives per watchdog interval: with several, a late or lost one does not end the node. */
 #define SIGNS_PER_INTERVAL 4
 
 void sl_service_report_open(struct sl_service_report *r, const struct sl_node_access *node,

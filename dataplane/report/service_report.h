@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Informs the service manager (ports/control/service_manager.h) whether this node has joined, how
- * it is, and that its packet cores run. If one of them stands still, the manager hears nothing
- * more, and starts the node anew. Control thread.
+ * Reports to the service manager (ports/control/service_manager.h) whether this node has joined,
+ * its status, and that its packet cores run. If a core stalls, the keep-alives stop, and the
+ * manager restarts the node. Control thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -23,11 +23,11 @@ struct sl_service_report {
     bool is_managed;
     bool is_ready; /* the manager knows */
     bool is_reloading;
-    bool owes_reloading, owes_ready; /* what the manager must still hear, in this order */
+    bool owes_reloading, owes_ready; /* messages still to be sent, in this order */
     uint64_t sign_every_ns;          /* 0: the manager wants no signs of life */
     uint64_t sign_due_ns;
     uint64_t polls[SL_WORKERS_MAX]; /* of each packet core, at the last sign */
-    bool has_stood;                 /* one of them, since then */
+    bool has_stood;                 /* a core has stalled since the last sign */
     char status[512];               /* as last sent */
 };
 

@@ -6,10 +6,10 @@
 
 __BEGIN_DECLS
 
-/* Whose claims this node has. */
+/* Counts the members whose claims this node has. */
 struct sl_signing_survey {
     uint32_t member_count;
-    uint32_t unsigned_count;                   /* of them whose claim nobody has signed */
+    uint32_t unsigned_count;                   /* members whose claim is not signed */
     char unsigned_name[SL_NAME_BYTES_MAX + 1]; /* of one of these */
 };
 

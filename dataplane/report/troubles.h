@@ -50,7 +50,7 @@ __BEGIN_DECLS
     X(HOOK, "hook", WARNING)                     /* events reach no program */                   \
     X(BFD, "bfd-refused", WARNING)               /* a neighbour of bfdd's can have no session */ \
     X(STALE, "stale-facts", WARNING)             /* nobody reaches the store */                  \
-    X(REVOKED, "revoked", ERROR)                 /* this node is */
+    X(REVOKED, "revoked", ERROR)                 /* the authority has revoked this node */
 
 enum sl_trouble_kind {
 #define SL_TROUBLE_ENUM(name, text, level) SL_TROUBLE_##name,
@@ -69,12 +69,12 @@ struct sl_troubles {
     uint64_t now_ns, time_ns; /* of this turn: a clock that never goes back, and CLOCK_REALTIME */
     uint32_t count;
     struct sl_trouble_now list[SL_NODE_TROUBLES_MAX]; /* oldest first */
-    struct sl_log_rate lines[SL_TROUBLE_KINDS];       /* about begin and end */
+    struct sl_log_rate lines[SL_TROUBLE_KINDS];       /* limit the log lines of each kind */
 };
 
 const char *sl_trouble_name(enum sl_trouble_kind kind);
 
-/* By the name of its kind; WARNING for one that this version does not know. */
+/* Returns the level of the kind with this name; WARNING if this version does not know it. */
 enum sl_log_level sl_trouble_level(const char *kind);
 
 /* Call it first in each turn: it sets the time, ends troubles that were not raised again, and

@@ -32,11 +32,11 @@ struct sl_runtime_config {
     const struct sl_private_key *node_key; /* with config->credentials; outlives the runtime */
     struct sl_bfd_board *bfd; /* with room for bfd_sessions; outlives the runtime. NULL: no BFD */
     uint32_t bfd_sessions;
-    /* Of a program whose IP address this node shares (struct sl_neighbour_host); NULL: the address
-     * is the node's own */
+    /* Resolves next hops if this node shares a program's IP address (struct sl_neighbour_host).
+     * NULL: the address is the node's own. */
     bool (*resolve)(void *context, const uint8_t next_hop[16], uint8_t mac[6]);
     void *resolve_context;
-    struct sl_ping *ping; /* with the machine's address: to ask other machines; NULL: nobody is */
+    struct sl_ping *ping; /* pings other hosts if the node uses the machine's address; or NULL */
     struct sl_wake *wake; /* called for events and results of commands; NULL: nobody sleeps */
 };
 
@@ -71,8 +71,8 @@ int sl_runtime_open(struct sl_runtime *r, const struct sl_runtime_config *config
  * close). */
 int sl_runtime_launch(struct sl_runtime *r);
 
-/* A part of that, for a program that runs the workers itself: the thread that checks signatures, if
- * there are any. 0 or -errno. */
+/* Starts only the thread that checks signatures, if it is needed, for a program that runs the
+ * workers itself. 0 or -errno. */
 int sl_runtime_start_checker(struct sl_runtime *r);
 
 /* Ends the workers and waits for them: at most one loop each. Commands that wait stay. */
@@ -89,8 +89,8 @@ void sl_runtime_use_port(struct sl_runtime *r, const struct sl_port *port,
  * handed over return to the pool. */
 void sl_runtime_close(struct sl_runtime *r);
 
-/* MB of DPDK memory that a node of this configuration takes, with so many packets for payloads of
- * up to payload_bytes. */
+/* Returns the MB of DPDK memory that a node of this configuration takes, with `packets` packets for
+ * payloads of up to `payload_bytes`. */
 uint32_t sl_runtime_memory_mb(const struct sl_config *config, unsigned workers, unsigned packets,
                               unsigned payload_bytes);
 

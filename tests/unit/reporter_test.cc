@@ -226,7 +226,7 @@ TEST_F(Reporter, BfdSessionThatGoesDownSaysWhy)
     const std::pair<std::string, std::string> causes[] = {
         {"control-expiry", "nothing came from it for the detection time"},
         {"echo-failed", "it no longer returns this node's echo packets"},
-        {"neighbor-down", "it does not hear this node"},
+        {"neighbor-down", "it does not receive this node's packets"},
         {"neighbor-admin-down", "it has switched its session off"},
         {"admin-down", "it is switched off here"},
     };
@@ -440,9 +440,9 @@ TEST_F(Reporter, LeavingSaysHowManyWereTold)
     event(SL_EVENT_SELF_LEFT, "me");
     Lines said = turn(13 * S);
     ASSERT_EQ(said.size(), 1u);
-    EXPECT_EQ(said[0].find("warning starlingd: has left the cluster, but no other member hears "
-                           "this node"),
-              0u)
+    EXPECT_EQ(
+        said[0].find("warning starlingd: has left the cluster, but no other member was informed"),
+        0u)
         << said[0];
 }
 
