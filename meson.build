@@ -23,7 +23,7 @@ if meson.is_subproject()
 endif
 
 # What makes a mistake in memory harder to exploit. Branches are not tracked, because Linux does that for no program yet.
-# Tests, which are in C++, do without.
+# The tests, which are in C++, are not hardened.
 add_project_arguments(cc.get_supported_arguments('-fstack-protector-strong', '-fcf-protection=return'), language: 'c')
 add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'c')
 # The C library checks sizes only in optimized code, and sanitizers check more.

@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # An authority for a cluster in a lab: a real etcd in the switch's namespace, which the nodes reach by a network of their
 # own. Source it after cluster.sh, and call authority_prepare between cluster_prepare and cluster_start.
-# shellcheck disable=SC2034,SC2154  # cluster.sh and node.sh read and set the others
+# shellcheck disable=SC2034,SC2154  # cluster.sh and node.sh read or set these variables
 
 ETCD_URL=http://10.78.0.254:2379
 DECIDED=

@@ -4,11 +4,11 @@
 
 FRESH= # the folder
 
-# What this machine runs: packages that were made here need the same libraries.
+# Prints this machine's Debian release: packages that were built here need its libraries.
 own_release() { (. /etc/os-release && echo "$VERSION_CODENAME"); }
 
-# fresh_make FOLDER [RELEASE [PACKAGE]]: with what every Debian has, and perhaps one more package; the same release as here if none
-# is named. Mirrors may be weeks behind the unstable release, which then passes for expired.
+# fresh_make FOLDER [RELEASE [PACKAGE]]: installs Debian's base packages, and PACKAGE if given. RELEASE defaults to this
+# machine's. Mirrors of the unstable release may be weeks behind, so its expiry date is not checked.
 fresh_make() {
     local release=${2:-$(own_release)} stale=()
     FRESH=$1
@@ -17,13 +17,13 @@ fresh_make() {
     [[ $release != sid ]] || stale=(--aptopt='Acquire::Check-Valid-Until "false"')
     interruptibly mmdebstrap -q --variant=important --include="ca-certificates${3:+,$3}" "${stale[@]}" "$release" "$FRESH" >"$FRESH.log" 2>&1 ||
         die "mmdebstrap failed: $(tail -n 1 "$FRESH.log")"
-    # A proxy, for example, and whom this machine trusts to be one.
+    # Copies this machine's apt settings, such as a proxy, with its name servers and trusted certificates.
     cp -r /etc/apt/apt.conf.d "$FRESH/etc/apt/"
     cp /etc/resolv.conf "$FRESH/etc/"
     cp /etc/ssl/certs/ca-certificates.crt "$FRESH/etc/ssl/certs/"
 }
 
-# fresh_run COMMAND...: in there. Its processes, mounts and network namespaces end with it.
+# fresh_run COMMAND...: runs it in the fresh Debian. Its processes, mounts and network namespaces end with it.
 # shellcheck disable=SC2016  # that shell expands it
 fresh_run() {
     unshare --mount --pid --fork --kill-child sh -c 'root=$1 && shift

@@ -82,7 +82,7 @@ lab_manage() {
 
 lab_ports() { ip -n "${LAB}sw" -o link show master br0 type veth | sed -E 's/^[0-9]+: p([0-9]+)@.*/\1/'; }
 
-# Of all labs and of others. `ip netns list` would complain about one that is being removed.
+# Lists all network namespaces of the machine. `ip netns list` would complain about one that is being removed.
 namespaces() { [[ ! -d /run/netns ]] || ls /run/netns; }
 
 # lab_adopt PREFIX: work on a lab that another process made.
@@ -121,7 +121,7 @@ lab_heal() {
     lab_quietly "${LAB}sw" bridge link set dev "p$1" state forwarding
 }
 
-# lab_chain NAME: of this lab's rules about what the bridge forwards.
+# lab_chain NAME: creates a chain for this lab's rules about what the bridge forwards.
 lab_chain() {
     command -v nft >/dev/null || die "this needs nft; install it with: apt-get install nftables"
     lab_quietly "${LAB}sw" nft add table bridge lab

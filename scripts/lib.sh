@@ -18,7 +18,7 @@ need_root() {
     [[ $(id -u) -eq 0 ]] || die "$1 needs root; run it with sudo"
 }
 
-# Before a compiler's name: a cache of what it has compiled, where one is installed.
+# The prefix for a compiler's name: ccache, where it is installed.
 CACHED=
 ! command -v ccache >/dev/null || CACHED='ccache '
 
@@ -37,12 +37,12 @@ configure() {
     CC=$CACHED$cc CXX=$CACHED$cxx meson setup "$dir" "$ROOT" "$@"
 }
 
-# Of the build with sanitizers, which has the fuzz targets.
+# Meson options of the build with sanitizers, which has the fuzz targets.
 # shellcheck disable=SC2034  # used by some of the scripts
 FUZZ_OPTIONS=(-Doptimization=1 -Ddebug=true -Dc_args=-g1 -Dcpp_args=-g1 -Dfuzz=true
     "-Db_sanitize=address,undefined" -Db_lundef=false)
 
-# compile DIR [TARGET...]: all, when none is named. Gives way to what runs beside it.
+# compile DIR [TARGET...]: builds the targets, or all if none is named, at a low priority.
 compile() { nice ninja -C "$ROOT/$1" -j "$(nproc)" "${@:2}"; }
 
 # Runs a long command so that a trap can interrupt it at once; that trap must call stop_child. The command gets a

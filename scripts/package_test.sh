@@ -5,7 +5,7 @@
 
 apt_in_there() { interruptibly fresh_run apt-get -q -y --no-install-recommends "$@" >"$FRESH.log" 2>&1 || die "apt-get $*: $(grep '^E:' "$FRESH.log")"; }
 
-# As if systemd ran there, and all services with it. Sets `asked` to what it was then told to do with ours.
+# Runs apt as if systemd and all services were running there. Sets `asked` to the systemctl commands for our units.
 apt_beside_services() {
     mkdir -p "$FRESH/root/bin"
     printf '%s\n' '#!/bin/sh' 'echo "$*" >>/root/asked' >"$FRESH/root/bin/systemctl"
@@ -16,7 +16,7 @@ apt_beside_services() {
     asked=$(grep -E '\b(start|restart|stop) .*starling' "$FRESH/root/asked" || true)
 }
 
-# All files, but for what apt, dpkg and systemd's helpers remember.
+# Lists all files, except for the records of apt, dpkg and systemd's helpers.
 files_in_there() {
     find "$FRESH" -regextype egrep -regex "$FRESH/(proc|sys|dev|run|tmp|root|var/(cache|log|lib/(apt|dpkg|systemd))|etc/ld.so.cache)" -prune -o -printf '/%P\n' | sort
 }
@@ -59,7 +59,7 @@ servers_in_there() {
         for one in "${servers[@]}"; do wait $one; done' >"$FRESH.log" 2>&1 || die "two servers do not see each other: $(tail -n 3 "$FRESH.log")"
 }
 
-# With all that apt recommends.
+# Limits how many packages an installation brings, with all that apt recommends.
 check_count() {
     local count
     count=$(fresh_run apt-get install -s "$1" | grep -c '^Inst')
@@ -67,7 +67,7 @@ check_count() {
     say "installing starling brings $count packages"
 }
 
-# older_package PACKAGE FILE: the same with a lower version.
+# older_package PACKAGE FILE: writes a copy of PACKAGE with a lower version to FILE.
 older_package() {
     dpkg-deb -R "$1" "$FRESH.older"
     sed -i 's/^Version: .*/Version: 0.0.1/' "$FRESH.older/DEBIAN/control"

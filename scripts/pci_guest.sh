@@ -6,14 +6,14 @@ set -uo pipefail
 stty -F /dev/ttyS1 raw
 exec >/dev/ttyS1 2>/run/errors
 
-# Nothing takes that long, even in a machine without KVM.
+# Nothing takes 300 seconds, even in a machine without KVM.
 bounded() { timeout 300 "$@"; }
 await() { bounded bash -c "until $1; do sleep 0.5; done"; }
 
 interface_of() { grep -lx "$1" /sys/class/net/*/address | cut -d/ -f5; }
 card_of() { realpath "/sys/class/net/$1/device" | grep -oE '[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-9]' | tail -n 1; }
 
-# configure PORT: what differs from the defaults is a must, but for the profile: an emulated machine pauses for long.
+# configure PORT: sets only the required keys, and the profile wan, because an emulated machine has long pauses.
 configure() {
     printf '%s\n' '[cluster]' 'name = cards' 'profile = wan' '[node]' 'name = card' '[port]' "spec = $1" 'address = 192.0.2.1/24' \
         '[join]' 'seeds = 192.0.2.9' >/etc/starling/starlingd.conf

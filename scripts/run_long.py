@@ -103,7 +103,7 @@ class Runner:
         return [self.program, "run", work.scenario.path, "--seed", str(work.seed), "--json"]
 
     def play(self, work):
-        """Returns the result, which also says what went wrong; None if told to stop."""
+        """Returns the result, which also says what went wrong; None after stop()."""
         with self.lock:
             if self.stopping:
                 return None

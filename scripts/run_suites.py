@@ -36,7 +36,7 @@ starting = threading.Lock()  # held until a new one is in there
 
 
 def end_all(number, _frame):
-    """They have sessions of their own, so nobody else ends them."""
+    """Kills all running processes. They have sessions of their own, so nobody else ends them."""
     starting.acquire()
     for process in list(processes):
         with contextlib.suppress(ProcessLookupError):
@@ -105,7 +105,7 @@ def introspect(build, what):
 
 
 def tests_of(build, suites, without):
-    """Those that take longest come first."""
+    """Yields the chosen tests, the longest first."""
     for test in sorted(introspect(build, "--tests"), key=lambda test: (-test["priority"], -test["timeout"])):
         own = {suite.split(":")[-1] for suite in test["suite"]}
         if (not suites or own & suites) and not own & without:
@@ -115,13 +115,13 @@ def tests_of(build, suites, without):
 
 
 def targets_of(build, tests):
-    """What ninja must build for them."""
+    """Returns the targets that ninja must build for these tests."""
     files = {target["id"]: target["filename"] for target in introspect(build, "--targets")}
     return sorted({os.path.relpath(file, build) for test in tests for target in test["depends"] for file in files[target]})
 
 
 def compile_targets(build, targets, progress):
-    """All, if none are named. Gives way to the tests that run meanwhile. Returns what the compiler said if it failed."""
+    """Builds the targets, or all if none is named, at a low priority. Returns the compiler's output if it failed."""
     output = collections.deque(maxlen=200)
     with running(["nice", "ninja", "-C", build, f"-j{PROCESSORS}", *targets], text=True, errors="replace") as process:
         for line in process.stdout:
@@ -146,7 +146,7 @@ def run(test, arguments=(), variables=None):
 
 
 def await_end(process, seconds):
-    """Returns whether it ended in time. Its number then still belongs to it, so its session can be ended by that."""
+    """Returns whether it ended in time. The process is not reaped, so its id can still be used to end its session."""
     end = os.pidfd_open(process.pid)
     try:
         return bool(select.select([end], [], [], seconds)[0])

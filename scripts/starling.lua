@@ -471,7 +471,7 @@ local RECORDS = {
     [225] = { "EVENT", event },
 }
 
--- What a node does that does not know the type (WIRE.md, Records).
+-- Handles a record of an unknown type as a node would (WIRE.md, Records).
 local function later(type)
     if type < 128 then
         error("no record has this type")

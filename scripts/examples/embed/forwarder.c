@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A load balancer in a DPDK loop: packets for one address go to a live member with the tag
- * role=backend, which answers its client directly. forwarder [EAL's arguments] -- NAME IPV4 SEED
- * SERVICE [KEYS]
+ * role=backend, which answers its client directly.
+ *
+ *     forwarder [EAL's arguments] -- NAME IPV4 SEED SERVICE [KEYS]
  *
  * A flow keeps its backend while that lives. The network of all addresses has 24 bits. */
 #include <arpa/inet.h>
@@ -60,7 +61,7 @@ static bool steer(const struct sl_dpdk *dpdk, const struct sl_pool *backends, in
     return backend != NULL && sl_dpdk_mac(dpdk, &backend->v4, ether->dst_addr.addr_bytes);
 }
 
-/* Takes over who lives, at most every 10 ms, because that takes up to 3 ms. */
+/* Updates the pool of live backends, at most every 10 ms, because that takes up to 3 ms. */
 static void refresh(struct sl_dpdk *dpdk, struct sl_pool *backends)
 {
     static uint64_t seen, due;

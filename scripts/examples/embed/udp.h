@@ -34,7 +34,7 @@ static inline int udp_open(const struct sl_endpoint *own)
     return -1;
 }
 
-/* For the node's options, whose context points to the socket. */
+/* The `send` function for the node's options; their context points to the socket. */
 static inline void udp_send(void *fd, const void *frame, size_t bytes, const struct sl_endpoint *to)
 {
     struct sockaddr_in6 address = sl_endpoint_to_socket(to);

@@ -17,7 +17,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # Nobody. The group may read the key, and use the control socket.
+      # The user "nobody". The group may read the key, and use the control socket.
       securityContext:
         runAsUser: 65534
         runAsGroup: 65534

@@ -29,7 +29,7 @@ patches:
     - op: add
       path: /spec/template/spec/containers/0/env/-
       value: {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-    # As wide as the network of all pods.
+    # The prefix length must be that of the pods' network.
     - op: add
       path: /spec/template/spec/containers/0/args/-
       value: --port.address=$(POD_IP)/16
@@ -41,7 +41,7 @@ patches:
           cpu: "1"
           memory: 512Mi
         limits: *node
-    # Multus names a pod's second interface so.
+    # net1 is Multus' name for a pod's second interface.
     - op: add
       path: /spec/template/spec/containers/0/args/-
       value: --port.spec=af_packet:net1
