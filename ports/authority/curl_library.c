@@ -8,7 +8,7 @@
 struct sl_curl sl_curl;
 static bool is_loaded;
 
-/* Which of the two a system has depends on its TLS library. */
+/* The library's name depends on the TLS library that it was built with. */
 static void *open_library(void)
 {
     void *library = dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);

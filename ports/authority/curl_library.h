@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * libcurl, loaded when it is first needed. It brings thirty other libraries along, and takes twice
- * as long to load as a command of `starling` takes to run: what reaches no etcd does without.
- */
+/* libcurl, loaded on first use. It pulls in thirty other libraries, and loading them takes twice as
+ * long as a `starling` command takes to run. Commands that do not use etcd avoid that cost. */
 #include <curl/curl.h>
 #include <stdbool.h>
 
@@ -32,8 +30,8 @@ struct sl_curl {
 #undef SL_CURL_FIELD
 };
 
-/* For those who have called sl_curl_load(). */
+/* Valid after sl_curl_load() has succeeded. */
 extern struct sl_curl sl_curl;
 
-/* false: it is not installed. Any thread. */
+/* Returns false if libcurl is not installed. Any thread may call it. */
 bool sl_curl_load(void);

@@ -8,8 +8,8 @@
 
 #define BEAT_NS      1000000000ull
 #define PATIENCE_NS  3000000000ull
-#define LASTING_NS   5000000000ull /* a session that was worth its list */
-#define RETRY_NS     100000000ull  /* doubles up to the next */
+#define LASTING_NS   5000000000ull /* a session this long resets the count of failures */
+#define RETRY_NS     100000000ull  /* doubles up to RETRY_MAX_NS */
 #define RETRY_MAX_NS 3200000000ull
 
 /* ---- answers ---- */
@@ -155,8 +155,8 @@ static void cancel_all(struct sl_etcd *e)
     sl_etcd_call_cancel(&e->beat);
 }
 
-/* Waits longer after each round of all servers, and each node another time, so that a server that
- * is back is not asked by all at once. */
+/* The pause grows after each round of all servers. It is random, so that the nodes do not all
+ * connect at once to a server that has come back. */
 static uint64_t pause_ns(struct sl_etcd *e)
 {
     uint32_t rounds = e->failures / e->server_count;
@@ -164,8 +164,8 @@ static uint64_t pause_ns(struct sl_etcd *e)
     return sl_etcd_about(e, most_ns * 3 / 4);
 }
 
-/* A store that has never answered is named once all servers have failed; another one only after a
- * while, because servers come and go. */
+/* A store that has never answered is reported once all servers have failed. Any other is reported
+ * only after PATIENCE_NS, because servers come and go. */
 static bool is_worth_a_word(const struct sl_etcd *e, uint64_t now_ns)
 {
     return e->good_ns == 0 ? e->failures >= e->server_count : now_ns - e->good_ns > PATIENCE_NS;
@@ -192,7 +192,7 @@ static void run(struct sl_source *source, short ready)
     (void)ready;
     if (now_ns >= e->retry_ns)
         begin_session(e);
-    /* Servers that differ have their turns, because each may have facts that the others lack. */
+    /* Servers of different clusters are read in turn: each may have facts that the others lack. */
     if (now_ns >= e->list_ns && e->are_apart)
         sl_etcd_fail(e, "another server has its turn");
     else if (now_ns >= e->list_ns)

@@ -32,10 +32,10 @@ static bool take_line(struct sl_etcd_call *call)
     json_error_t wrong;
     json_t *whole = json_loadb(call->line, call->line_bytes, 0, &wrong);
     const char *error = error_of(whole);
-    const json_t *result = json_object_get(whole, "result"); /* of streams */
+    const json_t *result = json_object_get(whole, "result"); /* only streams have it */
     call->line_bytes = 0;
     if (whole == NULL)
-        snprintf(call->error, sizeof(call->error), "the answer is no JSON: %.200s", wrong.text);
+        snprintf(call->error, sizeof(call->error), "the answer is not JSON: %.200s", wrong.text);
     else if (error != NULL)
         snprintf(call->error, sizeof(call->error), "%.300s", error);
     bool is_good =
@@ -88,8 +88,7 @@ static void forget_line(struct sl_etcd_call *call)
     call->line_bytes = call->line_room = 0;
 }
 
-/* The last object has no newline behind it: that of a call, and a server's last words when it
- * stops. */
+/* No newline follows the last object: a call's answer, or a stopping server's last message. */
 static void end_call(void *context, long status, const char *why)
 {
     struct sl_etcd_call *call = context;

@@ -14,32 +14,32 @@ __BEGIN_DECLS
 
 struct sl_etcd_call {
     void *context;
-    /* One object, as long as the call is good. false: that was enough, or it is of no use; the call
-     * ends, and has failed. */
+    /* Receives each object of the answer. Returning false ends the call as failed. */
     bool (*answer)(void *context, const json_t *answer);
-    /* why: NULL, or what failed. It may begin calls, this one too. */
+    /* why: NULL, or what failed. The function may begin calls, including this one. */
     void (*end)(void *context, const char *why);
     long timeout_ms; /* for a whole call; 0: 3 s. Streams may last for ever */
 
-    /* The room's own. */
+    /* Private to etcd_call.c. */
     struct sl_http_request request;
-    char *line; /* what has come of the next object */
+    char *line; /* the received part of the next object */
     size_t line_bytes, line_room;
-    char error[SL_HTTP_WHY]; /* what the server said is wrong */
+    char error[SL_HTTP_WHY]; /* the error that the server reported */
 };
 
 /* `method` is such as "/v3/kv/range"; takes the body. 0 or -errno; then `end` is not called. */
 int sl_etcd_call_begin(struct sl_etcd_call *call, struct sl_http *http, const char *endpoint,
                        const char *method, const char *token, json_t *body);
 
-/* The same for a stream, which lasts until one side ends it. sl_etcd_call_send() adds to it. */
+/* Like sl_etcd_call_begin(), but begins a stream, which lasts until one side ends it.
+ * sl_etcd_call_send() adds to it. */
 int sl_etcd_stream_begin(struct sl_etcd_call *call, struct sl_http *http, const char *endpoint,
                          const char *method, const char *token, json_t *body);
 
-/* false: the last text still waits. */
+/* Returns false if the previous text has not been sent yet. */
 bool sl_etcd_call_send(struct sl_etcd_call *call, const char *text);
 
-/* Not from within `answer`. Nothing happens if it is not under way. */
+/* Must not be called from within `answer`. Does nothing if the call is not under way. */
 void sl_etcd_call_cancel(struct sl_etcd_call *call);
 
 static inline bool sl_etcd_call_is_busy(const struct sl_etcd_call *call)
@@ -49,10 +49,10 @@ static inline bool sl_etcd_call_is_busy(const struct sl_etcd_call *call)
 
 /* ---- values ---- */
 
-/* A string of bytes, as etcd has keys and values. */
+/* Encodes bytes as etcd encodes keys and values: in base64. */
 json_t *sl_etcd_bytes(const char *bytes, size_t count);
 
-/* Decodes one. The caller frees it; a zero follows it. NULL: malformed, or no memory. */
+/* Decodes a key or value and appends a zero. The caller frees it. NULL: malformed, or no memory. */
 char *sl_etcd_text(const json_t *encoded, size_t *count);
 
 /* A number of 64 bits; 0: it is absent or malformed. */

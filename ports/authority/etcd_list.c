@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* All facts of an etcd, in pages that show one moment. */
+/* Lists all facts in etcd, in pages of one snapshot. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +21,7 @@ json_t *sl_etcd_range(const struct sl_etcd *e, const char *from)
                      sl_etcd_bytes(last, strlen(last)));
 }
 
-/* Its first page is a linearizable read, and so a proof that the store is up to date. */
+/* The first page is a linearizable read, which proves that the store is up to date. */
 static void ask_page(struct sl_etcd *e)
 {
     json_t *body = sl_etcd_range(e, e->list_from[0] != '\0' ? e->list_from : NULL);
@@ -33,9 +33,9 @@ static void ask_page(struct sl_etcd *e)
         sl_etcd_plan(e, &e->list_ns, sl_loop_now_ns() + EVERY_NS);
 }
 
-/* The next page begins with the least key that is greater: the last one and a character. A key
- * without room is no fact's, nor is any that begins like it, so the page begins behind them all.
- * false: the list does not go on. */
+/* The next page begins at the next greater key: the last key plus one character. A key too long for
+ * the buffer cannot be a fact's, so the page skips all keys with that prefix. Returns false if the
+ * list makes no progress. */
 static bool note_last(struct sl_etcd *e, const json_t *pair)
 {
     char next[SL_ETCD_KEY_BYTES];

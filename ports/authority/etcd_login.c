@@ -7,7 +7,7 @@
 
 #define PASSWORD_BYTES 256
 
-/* Its first line. */
+/* Reads the file's first line. */
 static int read_password(const char *path, char out[PASSWORD_BYTES])
 {
     FILE *file = fopen(path, "re");

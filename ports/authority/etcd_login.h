@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* How a user of etcd gets a token, which goes with each call after that. */
+/* An etcd user's login, which yields the token for all later calls. */
 #include "ports/authority/etcd_call.h"
 #include "ports/authority/store.h"
 
 #define SL_ETCD_TOKEN_BYTES 512
 
-/* Begins the call, with the password that the store's file has. 0; -errno of the file. */
+/* Begins the login with the password in the store's password file. Returns 0, or -errno if the file
+ * cannot be read. */
 int sl_etcd_login_begin(struct sl_etcd_call *call, struct sl_http *http, const char *server,
                         const struct sl_authority_store *store);
 

@@ -5,7 +5,7 @@
 
 #include "ports/authority/etcd_private.h"
 
-#define SILENCE_NS 5000000000ull /* each second it is asked to say something */
+#define SILENCE_NS 5000000000ull /* a progress report is requested each second */
 
 static void take_events(struct sl_etcd *e, const json_t *events)
 {
@@ -21,7 +21,7 @@ static void take_events(struct sl_etcd *e, const json_t *events)
         uint64_t at = sl_etcd_number(pair, "mod_revision");
         if (at >= e->watch_next)
             e->watch_next = at + 1;
-        /* A fact that is deleted there stays in force. */
+        /* A fact that is deleted in the store stays in force. */
         if (type != NULL && strcmp(type, "DELETE") == 0)
             has_deleted = true;
         else
@@ -37,9 +37,9 @@ static void take_events(struct sl_etcd *e, const json_t *events)
         e->taken = last;
 }
 
-/* A watch that is cancelled, for example because its revision was compacted away, ends with such an
- * answer, while the stream stays open and silent. Revisions of answers without events may be older
- * than those of events before, so they are not looked at. */
+/* When etcd cancels a watch, for example because its revision was compacted, it sends "canceled"
+ * and leaves the stream open. Revisions of answers without events are ignored, because they may be
+ * older than those of earlier events. */
 static bool take_answer(void *context, const json_t *answer)
 {
     struct sl_etcd *e = context;

@@ -15,7 +15,7 @@ struct session {
     struct sl_http *http;
     char servers[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES];
     int server_count, server;
-    uint64_t end_ns; /* when it gives up */
+    uint64_t end_ns; /* the deadline of the whole write */
     char token[SL_ETCD_TOKEN_BYTES];
     struct sl_etcd_call call;
     json_t *answer;
@@ -40,7 +40,7 @@ static void end(void *context, const char *why)
     s->has_ended = true;
 }
 
-/* Returns whether the call, which has begun with `error`, is answered. */
+/* Waits for the call and returns whether it was answered. error: the result of beginning it. */
 static bool wait_for(struct session *s, int error)
 {
     if (error != 0)

@@ -23,7 +23,7 @@ json_t *sl_fact_file_read(const char *path, int *error, char *why, size_t why_by
     json_t *whole = json_loadfd(fd, 0, &wrong);
     close(fd);
     if (whole == NULL) {
-        snprintf(why, why_bytes, "it is no JSON: %.200s, line %d", wrong.text, wrong.line);
+        snprintf(why, why_bytes, "it is not JSON: %.200s, line %d", wrong.text, wrong.line);
         return NULL;
     }
     if (json_is_array(json_object_get(whole, "facts")) &&
@@ -49,7 +49,7 @@ int sl_fact_file_write(const char *path, const json_t *whole)
     char fresh[PATH_MAX];
     if (snprintf(fresh, sizeof(fresh), "%s.new", path) >= (int)sizeof(fresh))
         return -ENAMETOOLONG;
-    unlink(fresh); /* of a writer that was killed */
+    unlink(fresh); /* left by a writer that was killed */
     int fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
         return -errno;

@@ -7,11 +7,11 @@
 #include <jansson.h>
 #include <stddef.h>
 
-#define SL_FACT_FILE_WHY 400 /* bytes for the longest sentence */
+#define SL_FACT_FILE_WHY 400 /* bytes for the longest error message */
 
-/* Reads a file; an object with an array "facts" is certain. NULL, and in `why` what is wrong.
- * *error: -errno. */
+/* Reads the file and returns an object that has an array "facts". On failure, returns NULL, with
+ * the reason in `why` and -errno in *error. */
 json_t *sl_fact_file_read(const char *path, int *error, char *why, size_t why_bytes);
 
-/* Replaces it, or makes it. One writer at a time. 0 or -errno. */
+/* Replaces or creates the file. Allows one writer at a time. Returns 0 or -errno. */
 int sl_fact_file_write(const char *path, const json_t *whole);

@@ -24,7 +24,7 @@ static json_t *to_base64(const uint8_t *bytes, size_t count)
     return json_stringn(text, sl_base64_length(count));
 }
 
-/* Only text can be a JSON string, and readers of C stop at a zero. */
+/* Only text can be a JSON string, and C programs stop reading at a zero byte. */
 static json_t *to_text(const struct sl_fact *fact)
 {
     bool has_zero = memchr(fact->value, '\0', fact->value_bytes) != NULL;
@@ -104,19 +104,18 @@ int sl_fact_from_json(const json_t *json, struct sl_fact *out, char *why, size_t
     uint64_t from_s, until_s;
     memset(out, 0, sizeof(*out));
     if (!json_is_object(json))
-        return sl_refuse(EBADMSG, why, why_bytes, "it is no JSON object");
+        return sl_refuse(EBADMSG, why, why_bytes, "it is not a JSON object");
     if (!take_key(json, out))
         return sl_refuse(EBADMSG, why, why_bytes, "it has no \"key\" of at most %d bytes",
                          SL_KEY_BYTES_MAX);
     if (!take_operation(json, out))
-        return sl_refuse(EBADMSG, why, why_bytes,
-                         "its \"operation\" is none of set, revoke, allow");
+        return sl_refuse(EBADMSG, why, why_bytes, "its \"operation\" is not set, revoke or allow");
     if (!take_number(json, "revision", SL_REVISION_MAX, &out->revision) || out->revision == 0)
-        return sl_refuse(EBADMSG, why, why_bytes, "its \"revision\" is no number from 1");
+        return sl_refuse(EBADMSG, why, why_bytes, "its \"revision\" is not a number of at least 1");
     if (!take_number(json, "from", UINT32_MAX, &from_s) ||
         !take_number(json, "until", UINT32_MAX, &until_s))
         return sl_refuse(EBADMSG, why, why_bytes,
-                         "\"from\" or \"until\" are no seconds since 1970");
+                         "\"from\" or \"until\" is not a time in seconds since 1970");
     if (!take_value(json, out))
         return sl_refuse(EBADMSG, why, why_bytes, "its value is malformed, or longer than %d bytes",
                          SL_FACT_VALUE_BYTES_MAX);

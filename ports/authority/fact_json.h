@@ -6,7 +6,7 @@
  *   {"key": "member/n2", "operation": "revoke", "revision": 7, "from": 0, "until": 0,
  *    "value": "stolen", "signature": "<base64>"}
  *
- * A value that is no text is in "value_base64" instead. Pure functions.
+ * A value that is not text is in "value_base64" instead. Pure functions.
  */
 #include <jansson.h>
 #include <stddef.h>
@@ -15,7 +15,7 @@
 
 __BEGIN_DECLS
 
-#define SL_FACT_WHY 160 /* bytes for the longest sentence */
+#define SL_FACT_WHY 160 /* bytes for the longest error message */
 
 /* NULL: no memory. */
 json_t *sl_fact_to_json(const struct sl_fact *fact);

@@ -85,7 +85,7 @@ static int open_file(struct sl_writer *writer, void **context)
     return error;
 }
 
-/* The fact's index, or how many there are. */
+/* Returns the index of the fact with this key, or the number of facts if there is none. */
 static size_t find(const json_t *facts, const char *key)
 {
     size_t i = 0;

@@ -22,7 +22,7 @@ struct sl_http {
 
 /* ---- between libcurl and the loop ---- */
 
-/* libcurl's own text is more precise, but has times in it where nobody answers. */
+/* libcurl's detailed text is more precise, but it contains varying times if no server answers. */
 static const char *reason(const struct sl_http_request *request, CURLcode result)
 {
     bool is_silent = result == CURLE_COULDNT_CONNECT || result == CURLE_OPERATION_TIMEDOUT;
@@ -94,7 +94,7 @@ static struct sl_source *add_socket(struct sl_http *http, curl_socket_t fd)
     return source;
 }
 
-/* libcurl names a socket, and what it waits for there. */
+/* libcurl calls this with a socket and the events that it waits for. */
 static int watch_socket(CURL *handle, curl_socket_t fd, int what, void *context, void *assigned)
 {
     struct sl_http *http = context;
@@ -174,8 +174,7 @@ static const char *unless_empty(const char *text)
     return text != NULL && text[0] != '\0' ? text : NULL;
 }
 
-/* A server of HTTP/1.1 answers before the request has ended only if it was asked whether the
- * request may go on. */
+/* An HTTP/1.1 server answers before the request has ended only after "Expect: 100-continue". */
 static int set_headers(struct sl_http_request *request, const struct sl_http_post *post)
 {
     char token[600];

@@ -10,7 +10,7 @@
 
 __BEGIN_DECLS
 
-#define SL_HTTP_WHY 320 /* bytes for the longest sentence */
+#define SL_HTTP_WHY 320 /* bytes for the longest error message */
 
 struct sl_http; /* opaque: connections, and the requests on them */
 
@@ -22,13 +22,13 @@ struct sl_http_identity {
 /* The caller sets the functions and keeps the struct until `end`, or until it cancels. */
 struct sl_http_request {
     void *context;
-    /* Some bytes of the answer. false: ends the request, which has failed. */
+    /* Receives a part of the answer. Returning false ends the request as failed. */
     bool (*data)(void *context, const char *bytes, size_t count);
-    /* status: of HTTP; 0: there was no answer. why: NULL, or what failed on the way. It may begin
-     * requests, this one too. */
+    /* status: the HTTP status, or 0 without an answer. why: NULL, or the transport's error. The
+     * function may begin requests, including this one. */
     void (*end)(void *context, long status, const char *why);
 
-    /* The room's own. */
+    /* Private to http.c. */
     struct sl_http *http;
     void *handle; /* NULL: not under way */
     void *headers;
@@ -41,7 +41,7 @@ struct sl_http_request {
 /* 0; -ELIBACC: libcurl is not installed; or another -errno. */
 int sl_http_open(struct sl_http **out, struct sl_loop *loop, const struct sl_http_identity *by);
 
-/* After all requests have ended or were cancelled. NULL: does nothing. */
+/* All requests must have ended or been cancelled. Does nothing for NULL. */
 void sl_http_close(struct sl_http *http);
 
 struct sl_http_post {
@@ -56,10 +56,10 @@ struct sl_http_post {
 int sl_http_begin(struct sl_http *http, struct sl_http_request *request,
                   const struct sl_http_post *post);
 
-/* false: what was sent before still waits. */
+/* Returns false if the previous text has not been sent yet. */
 bool sl_http_send(struct sl_http_request *request, const char *text);
 
-/* Not from within `data`. Nothing happens if it is not under way. */
+/* Must not be called from within `data`. Does nothing if the request is not under way. */
 void sl_http_cancel(struct sl_http_request *request);
 
 __END_DECLS

@@ -12,7 +12,7 @@
 #include "ports/authority/fact_json.h"
 
 #define SEEN_LEAST 256u
-#define SEEN_MOST  (1u << 20) /* then all are checked anew */
+#define SEEN_MOST  (1u << 20) /* at this size the cache is cleared */
 
 int sl_intake_open(struct sl_intake *in, const struct sl_authority_store *store,
                    const struct sl_authority_news *news)
@@ -87,7 +87,7 @@ static void refuse_fact(struct sl_intake *in, const char *where, const char *why
 
 /* ---- facts that were checked before ---- */
 
-/* The fact's place, or the free one where it belongs. */
+/* Returns the fact's slot, or the free slot where it belongs. */
 static struct sl_intake_seen *find_seen(struct sl_intake_seen *seen, uint32_t room, uint64_t digest)
 {
     uint32_t at = (uint32_t)digest & (room - 1);
@@ -140,7 +140,7 @@ static bool check(struct sl_intake *in, const char *where, const char *text, siz
 uint64_t sl_intake_take(struct sl_intake *in, const char *where, const char *text, size_t bytes)
 {
     struct sl_fact fact;
-    uint64_t digest = sl_hash(&in->secret, text, bytes) | 1; /* 0 is a free place */
+    uint64_t digest = sl_hash(&in->secret, text, bytes) | 1; /* 0 marks a free slot */
     struct sl_intake_seen *seen =
         reserve_seen(in) ? find_seen(in->seen, in->seen_room, digest) : NULL;
     if (seen != NULL && seen->digest == digest)
@@ -164,9 +164,9 @@ void sl_intake_begin_list(struct sl_intake *in)
     in->list_fewest = in->most;
 }
 
-/* Facts that the store has forgotten are in force all the same, because nothing but a newer fact
- * takes one back. Nor does a store that lacks some count as silent: else anybody who can write to
- * it could stop the cluster, with one key and without the authority's. */
+/* Facts that the store has lost stay in force, because only a newer fact replaces a fact. Such a
+ * store does not count as unreachable either: otherwise anybody who can write to it could stop the
+ * cluster by deleting one key, without the authority's private key. */
 void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
 {
     char text[400];

@@ -36,7 +36,7 @@ int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *l
     return 0;
 }
 
-/* A file is one machine's copy, and may be older than what others have. */
+/* A file is one machine's copy, and may be older than the facts of other members. */
 void sl_authority_source_know(struct sl_authority_source *source, uint64_t revision, uint32_t count)
 {
     struct sl_intake *in = &source->intake;

@@ -10,18 +10,18 @@
 
 __BEGIN_DECLS
 
-/* What can be wrong. Each lasts until it is reported to be over. */
+/* Troubles with the store. Each lasts until its end is reported. */
 enum sl_authority_trouble {
     SL_AUTHORITY_UNREACHABLE, /* nothing can be read: facts may be missing */
     SL_AUTHORITY_BAD_FACT,    /* the store has something that its authority did not sign */
-    SL_AUTHORITY_LOST,        /* the store lacks facts that there were */
+    SL_AUTHORITY_LOST,        /* the store has lost facts */
     SL_AUTHORITY_APART,       /* the store's servers do not belong together */
     SL_AUTHORITY_TROUBLES
 };
 
 struct sl_authority_news {
     void *context;
-    /* A fact that the authority has signed, once for each. */
+    /* Called once for each fact that the authority has signed. */
     void (*fact)(void *context, const struct sl_fact *fact);
     /* The store has answered just now. */
     void (*proof)(void *context, const struct sl_authority_proof *proof);
@@ -37,12 +37,12 @@ int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *l
                              const struct sl_authority_store *store,
                              const struct sl_authority_news *news);
 
-/* The greatest revision of the facts that others have brought, and how many facts there are: the
- * store must have them as well. */
+/* Passes on the greatest revision and the number of the facts that came from other members. The
+ * store must have these facts, too. */
 void sl_authority_source_know(struct sl_authority_source *source, uint64_t revision,
                               uint32_t count);
 
-/* NULL: does nothing. Not from within `news`. */
+/* Does nothing for NULL. Must not be called from within `news`. */
 void sl_authority_source_close(struct sl_authority_source *source);
 
 __END_DECLS

@@ -24,7 +24,7 @@ __BEGIN_DECLS
 
 bool sl_store_is_valid(const char *place);
 
-/* What follows "file:"; NULL: it is another kind of store. */
+/* Returns the path after "file:", or NULL for another kind of store. */
 const char *sl_store_path(const char *place);
 
 /* Returns how many servers; -EINVAL: one is malformed, or there are too many. */

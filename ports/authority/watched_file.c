@@ -12,7 +12,7 @@
 
 #include "ports/authority/fact_file.h"
 
-/* The kernel reports changes at once, except on file systems of other machines. */
+/* How often the file is polled, because inotify misses changes on network file systems. */
 #define LOOK_NS 1000000000ull
 
 struct sl_watched_file {
@@ -20,7 +20,7 @@ struct sl_watched_file {
     struct sl_loop *loop;
     const char *path;
     struct sl_source source;
-    int watch; /* of its folder; -1: there is none */
+    int watch; /* inotify watch on the file's folder; -1: none */
     struct stat seen;
     bool is_good;
     uint64_t revision;
@@ -96,7 +96,7 @@ static const char *advice_of(int error)
     return "let this node read it";
 }
 
-/* What was there stays known if the new file is bad. */
+/* The known facts stay in force if the new file is bad. */
 static void read_file(struct sl_watched_file *f)
 {
     char why[SL_FACT_FILE_WHY];
@@ -118,7 +118,7 @@ static void run(struct sl_source *source, short ready)
     if (ready != 0 && drain_events(f))
         f->watch = -1;
     watch_folder(f);
-    /* What kept it from being read may end without a change of the file. */
+    /* A read error may go away without a change of the file. */
     if (has_changed(f) || !f->is_good)
         read_file(f);
     if (f->is_good)

@@ -10,8 +10,8 @@
 
 #define TRIES 20 /* each fails only if another writer has succeeded */
 
-/* The counter is ahead of what is known by the facts that others wrote. Revisions end: one that
- * somebody else set to a great number must not use them up. */
+/* The store's counter may be ahead of the known revision, by the facts that others wrote. The lead
+ * is limited, so that a forged counter cannot use up all revisions. */
 #define AHEAD_MAX (1u << 20)
 
 /* In seconds since 1970: 2024, and the end of the times that a fact can have. */
@@ -62,8 +62,8 @@ static bool is_same(const struct sl_held *held, const struct sl_fact *fact)
            memcmp(held->fact.signature, fact->signature, sizeof(fact->signature)) == 0;
 }
 
-/* Whose facts would these be? Members refuse those of another authority, so the good ones that it
- * wrote over would be lost. */
+/* Refuses a key that signed none of the store's facts. Members would reject the new fact, and the
+ * valid fact that it replaced would be lost. */
 static int check_key(struct sl_writer *writer, const struct sl_held *held)
 {
     if (writer->is_right_key || held->good > 0 || held->bad == 0)
@@ -106,13 +106,12 @@ static int sign_next(struct sl_writer *writer, const struct sl_held *held,
         fact->revision = held->counter + 1;
     if (sl_fact_sign(fact, &cluster, writer->authority))
         return 0;
-    return sl_writer_refuse(writer, EINVAL,
-                            "this can be no fact: its key, its times or its revision, %llu, are "
-                            "wrong",
-                            (unsigned long long)fact->revision);
+    return sl_writer_refuse(
+        writer, EINVAL, "the fact is invalid: its key, its times or its revision, %llu, are wrong",
+        (unsigned long long)fact->revision);
 }
 
-/* As `commit`. */
+/* Returns the same values as `commit` in struct sl_writer_kind. */
 static int try_to_put(struct sl_writer *writer, const struct sl_writer_kind *kind, void *context,
                       struct sl_fact *fact)
 {
@@ -121,7 +120,7 @@ static int try_to_put(struct sl_writer *writer, const struct sl_writer_kind *kin
     int error = kind->read(writer, context, fact->key, &held);
     if (error != 0)
         return error;
-    /* An answer that was lost may have said that the fact was written. */
+    /* An earlier try may have written the fact, although its answer was lost. */
     if (is_same(&held, fact))
         return 0;
     if (writer->authority == NULL && held.has_fact && held.fact.revision >= fact->revision)

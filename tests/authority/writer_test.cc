@@ -257,7 +257,7 @@ TEST(WriterErrors, SayWhereAndWhy)
     for (const auto &[place, why] : std::vector<std::pair<std::string, std::string>>{
              {"http://127.0.0.1:" + std::to_string(free_ports(1)[0]), "connect to server"},
              {"file:/nowhere/facts.json", "/nowhere: No such file"},
-             {"file:" + path, "is damaged: it is no JSON"}}) {
+             {"file:" + path, "is damaged: it is not JSON"}}) {
         Authority owner(place);
         struct sl_fact fact = owner.sign("member/n1", SL_FACT_REVOKE, 1);
         owner.writer.store = &owner.store;
