@@ -1,36 +1,34 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * FRR's bfdd with this node as its data plane ("distributed BFD"). bfdd keeps the configuration and
- * tells BGP, OSPF and others; this node's judge says which neighbours are up. bfdd must run with
- * `--dplaneaddr unix:PATH`. Then it listens there, and this node connects, again and again if need
- * be; sessions go on meanwhile. A source of the control thread's loop.
- */
+/* Makes this node the data plane of FRR's bfdd ("distributed BFD"). bfdd keeps the configuration
+ * and notifies BGP, OSPF and other clients; this node's judge decides which neighbours are up. bfdd
+ * must run with `--dplaneaddr unix:PATH`. This node connects there and reconnects when needed;
+ * sessions continue meanwhile. A source of the control thread's loop. */
 #include "lib/bfd/judge.h"
 #include "ports/loop/loop.h"
 
 __BEGIN_DECLS
 
 #define SL_BFDD_RETRY_NS   1000000000ull  /* between two attempts to connect */
-#define SL_BFDD_BURST_NS   10000000ull    /* in which bfdd hands over what fits on a link */
-#define SL_BFDD_QUIET_NS   5000000000ull  /* after which the log says that it hands over nothing */
-#define SL_BFDD_START_NS   60000000000ull /* in which it reads its configuration; sessions wait */
-#define SL_BFDD_ROUND_NS   5000000000ull  /* after which bfdd begins to be told all states again, */
-#define SL_BFDD_TOLD_AGAIN 100            /* so many a second */
+#define SL_BFDD_BURST_NS   10000000ull    /* time for bfdd to fill a link with sessions */
+#define SL_BFDD_QUIET_NS   5000000000ull  /* a bfdd that is silent this long is logged */
+#define SL_BFDD_START_NS   60000000000ull /* sessions wait this long for bfdd to start */
+#define SL_BFDD_ROUND_NS   5000000000ull  /* pause between rounds that resend all states */
+#define SL_BFDD_TOLD_AGAIN 100            /* states per second in such a round */
 #define SL_BFDD_LINKS_MAX  200
-#define SL_BFDD_DESCRIPTOR 1000 /* of the first link; others have lesser ones */
+#define SL_BFDD_DESCRIPTOR 1000 /* the first link's; later links count down */
 #define SL_BFDD_LINK_FILL  58   /* sessions that FRR hands over on one link: its buffer has 8 KB */
 
 struct sl_bfdd; /* opaque */
 
-/* Connects early, while the node still starts. From then on bfdd's own software is silent; else it
- * would tell the neighbours, a second after the last node ended, that they are down. Returns the
- * descriptor or -errno. */
+/* Connects early, while the node still starts. This keeps bfdd's own BFD implementation off, which
+ * would send Down to the neighbours a second after the previous node ended. Returns the descriptor
+ * or -errno. */
 int sl_bfdd_dial(const char *path);
 
-/* `loop`, `path` and `judge` must outlive it. dialled: a connection that it takes over, or
- * negative. holder: from sl_bfdd_holder_start(), or negative; the same. The loop's news are that
- * sessions have changed. 0 or -errno; then both descriptors stay the caller's. */
+/* `loop`, `path` and `judge` must outlive it. It takes over `dialled` (a connection) and `holder`
+ * (from sl_bfdd_holder_start()); either may be negative. The loop's news mean that sessions have
+ * changed. Returns 0, or -errno, in which case both descriptors stay the caller's. */
 int sl_bfdd_open(struct sl_bfdd **bfdd, struct sl_loop *loop, const char *path, int dialled,
                  int holder, const struct sl_bfd_judge *judge);
 

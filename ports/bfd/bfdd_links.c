@@ -41,8 +41,8 @@ void sl_bfdd_drop_link(struct sl_bfdd *b, uint32_t place)
     free(link);
 }
 
-/* bfdd hands its sessions over again at once, on the link that is left, or else on a new one. If
- * there is none for a second, its own software tells the neighbours that they are down. */
+/* bfdd hands its sessions over again at once, on a remaining link or on a new one. After a second
+ * without a link, bfdd's own BFD implementation sends Down to the neighbours. */
 static void end_link(struct sl_bfdd *b, struct sl_bfdd_link *link, int error)
 {
     uint64_t now_ns = sl_loop_now_ns();
@@ -53,7 +53,7 @@ static void end_link(struct sl_bfdd *b, struct sl_bfdd_link *link, int error)
     shutdown(link->source.fd, SHUT_RDWR); /* the holder may have it, too */
     sl_bfdd_drop_link(b, place);
     sl_bfd_wanted_owe_all(&b->wanted, now_ns);
-    bool is_new = now_ns - b->added_ns < SL_BFDD_RETRY_NS; /* nor connect in a circle */
+    bool is_new = now_ns - b->added_ns < SL_BFDD_RETRY_NS; /* avoids reconnecting in a tight loop */
     look_again(b, is_new ? b->added_ns + SL_BFDD_RETRY_NS : now_ns);
     if (b->count == 0 || error == -EPROTO)
         SL_LOG(SL_LOG_WARNING, "bfdd: the connection at %s has ended: %s; sessions go on for %u s",
@@ -81,7 +81,7 @@ static void run_link(struct sl_source *source, short ready)
 static int put_below_older(const struct sl_bfdd *b, int fd)
 {
     int moved = fcntl(fd, F_DUPFD_CLOEXEC, SL_BFDD_DESCRIPTOR - (int)b->count);
-    if (moved < 0) /* so many are not allowed */
+    if (moved < 0) /* above the limit of open files */
         return fd;
     close(fd);
     return moved;
@@ -117,7 +117,7 @@ static int add_link(struct sl_bfdd *b)
     link->refusals = &b->refusals;
     b->links[b->count++] = link;
     b->added_ns = sl_loop_now_ns();
-    b->told_ns = b->added_ns + SL_BFDD_ROUND_NS; /* it hears what it hands over */
+    b->told_ns = b->added_ns + SL_BFDD_ROUND_NS; /* a handover is answered with the state */
     return 0;
 }
 
@@ -132,8 +132,8 @@ static void log_attempt(struct sl_bfdd *b, int error)
     b->is_missed = error != 0;
 }
 
-/* bfdd serves nobody before it has read its configuration. That takes it a time that grows with the
- * square of the number of neighbours. */
+/* bfdd serves no link until it has read its configuration. That time grows with the square of the
+ * number of neighbours. */
 static void look_whether_quiet(struct sl_bfdd *b, uint64_t now_ns)
 {
     uint64_t quiet_ns = b->added_ns + SL_BFDD_QUIET_NS;
@@ -151,7 +151,7 @@ static void look_whether_quiet(struct sl_bfdd *b, uint64_t now_ns)
 }
 
 /* When a link begins, bfdd hands over its sessions, but only as many as fit into 8 KB; the others
- * wait for another link. So there is always one more than those that have brought some. */
+ * wait for another link. So one unused link is always kept open. */
 void sl_bfdd_look_at_links(struct sl_bfdd *b, uint64_t now_ns)
 {
     b->source.due_ns = UINT64_MAX;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What bfdd is told of its sessions, and when. */
+/* Which session states are sent to bfdd, and when. */
 #include "ports/bfd/bfdd_private.h"
 
 struct sl_bfdd_link *sl_bfdd_speaking_link(const struct sl_bfdd *b)
@@ -11,8 +11,8 @@ struct sl_bfdd_link *sl_bfdd_speaking_link(const struct sl_bfdd *b)
     return NULL;
 }
 
-/* Without a link bfdd needs no news: it hears each session's state when it hands it over again.
- * While it does not read, changes wait where they are. */
+/* Without a link, changes are dropped: bfdd receives each session's state at the next handover.
+ * While bfdd does not read, changes stay queued in the judge. */
 void sl_bfdd_tell_changes(struct sl_bfdd *b)
 {
     struct sl_bfdd_link *link = sl_bfdd_speaking_link(b);
@@ -25,7 +25,7 @@ void sl_bfdd_tell_changes(struct sl_bfdd *b)
     }
 }
 
-/* The same for states that bfdd is owed. */
+/* Sends the states that bfdd is owed, while the link has room. */
 static void tell_owed(struct sl_bfdd *b, uint64_t now_ns)
 {
     struct sl_bfdd_link *link = sl_bfdd_speaking_link(b);
@@ -39,8 +39,8 @@ static void tell_owed(struct sl_bfdd *b, uint64_t now_ns)
     }
 }
 
-/* When many sessions change at once, bfdd's buffer is too small for what it says of them, and it
- * may take one for down that goes on. So it is told all states again, a part at a time. */
+/* When many sessions change at once, bfdd's buffer overflows, and it may consider a running session
+ * down. So all states are resent periodically, a part at a time. */
 static void tell_again(struct sl_bfdd *b, uint64_t now_ns)
 {
     struct sl_bfdd_link *link = sl_bfdd_speaking_link(b);

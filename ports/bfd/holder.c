@@ -59,8 +59,8 @@ static bool take(int from, int *held)
     return true;
 }
 
-/* Signals to end are for the node, which blocks them; so are they here. What else the node had open
- * would seem to be in use. */
+/* Signals that end the node stay blocked here. The node's other descriptors are closed, because
+ * they would otherwise seem to be in use. */
 static _Noreturn void hold(int from)
 {
     int held = -1;

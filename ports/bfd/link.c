@@ -82,8 +82,8 @@ static void log_refused(struct sl_bfdd_link *link, const struct sl_bfd_config *c
                      explain(error));
 }
 
-/* bfdd takes a session that it hands over for down until it is told otherwise. One that cannot be
- * changed goes on as it was. */
+/* bfdd considers a session that it hands over down until it receives another state. A session that
+ * cannot be changed continues as it was. */
 static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *config)
 {
     const struct sl_bfd_judge *judge = link->judge;
@@ -98,7 +98,7 @@ static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *c
     sl_bfd_wanted_owe(link->wanted, config->discriminator, sl_loop_now_ns() + SL_BFD_DOWN_HELD_NS);
     link->handed_over++;
     error = judge->set(judge->context, config);
-    if (replaced != 0) /* not before: one with the same path goes on as this one */
+    if (replaced != 0) /* only now: the new session continues one with the same path */
         judge->remove(judge->context, replaced);
     if (error != 0 && error != -ENODEV && error != -EAFNOSUPPORT) /* judge.h */
         log_refused(link, config, error);
@@ -106,8 +106,8 @@ static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *c
         sl_bfdd_link_tell(link, &status);
 }
 
-/* bfdd frees room in its buffer only when it reads three messages at once. Without it the buffer
- * would be full after a hundred answers, and bfdd would close the link. */
+/* bfdd frees room in its buffer only when it reads three messages at once. Without fillers the
+ * buffer would be full after a hundred answers, and bfdd would close the link. */
 static void write_fillers(struct sl_bfdd_link *link, uint8_t version)
 {
     const struct sl_bfdd_message nobody_asked = {.version = version};
@@ -116,7 +116,7 @@ static void write_fillers(struct sl_bfdd_link *link, uint8_t version)
             sl_bfdd_echo_write(answer_at(link), &nobody_asked, sl_time_ns(CLOCK_REALTIME) / 1000);
 }
 
-/* bfdd does nothing else until the answer is there, so there is one for unknown sessions too. */
+/* bfdd blocks until the answer arrives, so unknown sessions get an answer, too. */
 static void answer_counters(struct sl_bfdd_link *link, const struct sl_bfdd_message *message)
 {
     uint32_t discriminator = sl_bfdd_counters_request_read(message);
@@ -160,13 +160,13 @@ static int act(struct sl_bfdd_link *link, const struct sl_bfdd_message *message)
         link->out_end +=
             sl_bfdd_echo_write(answer_at(link), message, sl_time_ns(CLOCK_REALTIME) / 1000);
         break;
-    default: /* of a later version */
+    default: /* a type of a later version */
         break;
     }
     return error == -EPROTO ? error : 0;
 }
 
-/* Stops while answers wait for room: then bfdd does not read, and is not read either. */
+/* Stops while the output buffer is full: this node does not read while bfdd does not. */
 static int act_on_all(struct sl_bfdd_link *link)
 {
     struct sl_bfdd_message message;
@@ -185,7 +185,8 @@ static int act_on_all(struct sl_bfdd_link *link)
     return length < 0 ? length : error;
 }
 
-/* Once answers are written there is room for more, and nothing else may come to wake this link. */
+/* Repeats when writing has made room for more answers, because no event may wake this link
+ * again. */
 static int act_and_write(struct sl_bfdd_link *link)
 {
     int result;
@@ -199,7 +200,7 @@ static int act_and_write(struct sl_bfdd_link *link)
     return result;
 }
 
-/* Returns how much came; 0: nothing more now. */
+/* Returns the number of bytes read, 0 if none are waiting, or -errno. */
 static int read_in(struct sl_bfdd_link *link)
 {
     size_t room = sizeof(link->in) - link->in_bytes;

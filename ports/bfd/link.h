@@ -12,14 +12,14 @@
 #include "ports/text/log_rate.h"
 
 #define SL_BFDD_OUT_BYTES 16384 /* answers that wait until bfdd reads them */
-#define SL_BFDD_FILLERS   2     /* messages that say nothing, before each answer with counters */
+#define SL_BFDD_FILLERS   2     /* empty messages before each answer with counters */
 
 struct sl_bfdd_link {
     struct sl_source source;
     const struct sl_bfd_judge *judge;
     struct sl_bfd_wanted *wanted;
-    struct sl_log_rate *refusals; /* lines about sessions that cannot be */
-    uint8_t version;              /* bfdd's; 0: it has said nothing yet */
+    struct sl_log_rate *refusals; /* limits log lines about refused sessions */
+    uint8_t version;              /* bfdd's; 0: nothing received yet */
     uint32_t handed_over;         /* sessions that came over this link */
     uint32_t in_bytes;            /* waiting in `in` */
     uint32_t out_at, out_end;     /* waiting in `out` */
@@ -31,9 +31,9 @@ struct sl_bfdd_link {
  * -EPROTO: bfdd's messages make no sense. */
 int sl_bfdd_link_serve(struct sl_bfdd_link *link);
 
-/* For one more state or answer. */
+/* Returns whether one more state or answer fits into `out`. */
 bool sl_bfdd_link_has_room(const struct sl_bfdd_link *link);
 
-/* Tells bfdd a session's state, unless it is down and that is held back. There must be room, and
+/* Sends a session's state to bfdd, unless it is a Down that is held back. There must be room, and
  * bfdd's version must be known. */
 void sl_bfdd_link_tell(struct sl_bfdd_link *link, const struct sl_bfd_status *status);

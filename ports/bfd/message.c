@@ -44,7 +44,7 @@ enum {
     REMOTE_DEMAND = 0x02,
 };
 
-/* ---- what bfdd says ---- */
+/* ---- messages from bfdd ---- */
 
 int sl_bfdd_message_read(const uint8_t *bytes, size_t length_bytes, struct sl_bfdd_message *out)
 {
@@ -109,7 +109,7 @@ uint32_t sl_bfdd_counters_request_read(const struct sl_bfdd_message *message)
     return message->body_bytes >= 4 ? sl_be32_load(message->body) : 0;
 }
 
-/* ---- what it is told ---- */
+/* ---- messages to bfdd ---- */
 
 /* Returns where the body begins, which is all zeros. */
 static uint8_t *write_head(uint8_t *out, uint8_t version, enum sl_bfdd_type type, uint16_t id,
@@ -134,7 +134,7 @@ uint32_t sl_bfdd_state_write(uint8_t *out, uint8_t version, const struct sl_bfd_
     sl_be32_store(body + 12, remote->min_tx_us);
     sl_be32_store(body + 16, remote->min_rx_us);
     sl_be32_store(body + 20, remote->min_echo_rx_us);
-    /* So bfdd's clients keep their routes. */
+    /* Reporting AdminDown lets bfdd's clients keep their routes. */
     body[24] =
         status->is_off_there && status->state != SL_BFD_UP ? SL_BFD_ADMIN_DOWN : status->state;
     body[25] = remote->diagnostic;
@@ -163,7 +163,7 @@ uint32_t sl_bfdd_echo_write(uint8_t *out, const struct sl_bfdd_message *request,
 {
     uint8_t *body = write_head(out, request->version, SL_BFDD_ECHO_REPLY, request->id, ECHO_BYTES);
     if (request->body_bytes >= ECHO_BYTES)
-        memcpy(body + 8, request->body + 8, 8); /* its own time */
+        memcpy(body + 8, request->body + 8, 8); /* bfdd's timestamp */
     sl_be64_store(body, wall_us);
     return HEAD_BYTES + ECHO_BYTES;
 }

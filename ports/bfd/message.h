@@ -29,12 +29,12 @@ enum sl_bfdd_type {
 struct sl_bfdd_message {
     uint8_t version; /* bfdd refuses answers with another one */
     uint16_t type;   /* enum sl_bfdd_type, or one that is not known yet */
-    uint16_t id;     /* of a request; its answer repeats it */
+    uint16_t id;     /* a request's id, which its answer repeats */
     const uint8_t *body;
     uint32_t body_bytes;
 };
 
-/* Returns the first message's length; 0: it is not complete yet; -EPROTO: that is none. */
+/* Returns the first message's length; 0: it is not complete yet; -EPROTO: it is malformed. */
 int sl_bfdd_message_read(const uint8_t *bytes, size_t length_bytes, struct sl_bfdd_message *out);
 
 /* The session that SESSION_SET or SESSION_REMOVE names. 0; -EPROTO: too short; -ENOTSUP: of a kind
