@@ -15,10 +15,10 @@
 #include "ports/text/quantity.h"
 
 #define WAIT_NS  (5ull * 1000000000)
-#define AGAIN_NS (100ull * 1000000) /* from one look at the samples to the next */
+#define AGAIN_NS (100ull * 1000000) /* between two polls of the samples */
 
 _Static_assert(SL_AGGREGATES_MAX == 4 && SL_AGGREGATE_KEY_BYTES_MAX == 49,
-               "as the texts below say");
+               "the texts below name these limits");
 
 struct wishes {
     struct sl_control_sampled sampled;
@@ -31,13 +31,13 @@ static void take_option(const struct sl_cli *cli, int letter, struct wishes *wis
         if (!sl_quantity_parse(optarg, sl_time_units, &wishes->wait_ns) || wishes->wait_ns == 0 ||
             wishes->wait_ns > SL_AGGREGATE_ASKED_NS)
             sl_cli_usage(cli,
-                         "--wait '%s' is no time up to %llus; write a whole number and its unit, "
-                         "such as 10s",
+                         "--wait '%s' is not a time of up to %llus; write a whole number and its "
+                         "unit, such as 10s",
                          optarg, SL_AGGREGATE_ASKED_NS / 1000000000);
         return;
     }
     if (optarg[0] == '\0' || strlen(optarg) >= sizeof(wishes->sampled.zone))
-        sl_cli_usage(cli, "--zone '%.80s' is no zone's name", optarg);
+        sl_cli_usage(cli, "--zone '%.80s' is not a valid zone name", optarg);
     strcpy(wishes->sampled.zone, optarg);
 }
 
@@ -106,8 +106,8 @@ static int explain_none(struct sl_cli *cli, const char *key)
         sl_item_value(value, text);
         sl_item_owner(owner, text);
         code = sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "'%s' is no whole number, but '%.40s' at %s; set whole numbers, such as "
-                           "percent or per mille",
+                           "'%s' is not a whole number, but '%.40s' at %s; set whole numbers, such "
+                           "as percent or per mille",
                            key, value, owner);
     }
     sl_items_free(&items);
@@ -167,8 +167,8 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 static const char *refusal(int error)
 {
-    return error == EBUSY ? "members already exchange samples of 4 other keys (3 if you may "
-                            "only read), and of no more at a time; try again in a minute"
+    return error == EBUSY ? "members already exchange samples of 4 other keys (3 if you may only "
+                            "read), which is the limit; try again in a minute"
                           : sl_item_refusal(error);
 }
 
@@ -176,14 +176,15 @@ const struct sl_cli_command sl_cli_aggregate = {
     .name = "aggregate",
     .arguments = "KEY",
     .summary = "Sums up a numeric key over all live members.",
-    .help = "  --zone NAME    only the members of a zone\n"
-            "  --wait TIME    for samples; up to 60s (5s)\n"
-            "  Members exchange samples of the key for a minute. With samples of all members the\n"
-            "  figures are exact, else they have their errors (99 of 100 true values are nearer).\n"
-            "  The whole cluster does this for 4 keys at a time, of up to 49 bytes each, and for\n"
-            "  3 if only users ask who may not change the node.\n"
-            "  Only whole numbers count: see `starling set --help`.\n"
-            "  --json has all percentiles, from the 0th to the 100th.\n",
+    .help =
+        "  --zone NAME    only the members of a zone\n"
+        "  --wait TIME    how long to wait for samples; up to 60s (5s)\n"
+        "  Members exchange samples of the key for a minute. With samples of all members the\n"
+        "  figures are exact; otherwise each has an error bound that holds in 99 of 100 cases.\n"
+        "  A cluster samples up to 4 keys at a time, of up to 49 bytes each. Users who may\n"
+        "  only read can start 3 of these.\n"
+        "  Only whole numbers count: see `starling set --help`.\n"
+        "  --json has all percentiles, from the 0th to the 100th.\n",
     .refusal = refusal,
     .options = options,
     .run = run,

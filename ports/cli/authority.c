@@ -39,7 +39,7 @@ bool sl_authority_take_option(const struct sl_cli *cli, int letter, struct sl_au
         if (letter != fields[i].letter)
             continue;
         if (optarg[0] == '\0' || strlen(optarg) >= fields[i].bytes)
-            sl_cli_usage(cli, "'%.80s' has not 1 to %zu bytes", optarg, fields[i].bytes - 1);
+            sl_cli_usage(cli, "'%.80s' must have 1 to %zu bytes", optarg, fields[i].bytes - 1);
         strcpy(fields[i].field, optarg);
         return true;
     }
@@ -54,7 +54,7 @@ static void complete(char *field, const char *known)
         strcpy(field, known);
 }
 
-/* How to get into another store than the node's is not known. */
+/* The node's credentials are used only for the node's own store. */
 static void complete_store(struct sl_authority_store *store, const struct sl_authority_store *known)
 {
     complete(store->cluster, known->cluster);
@@ -81,7 +81,7 @@ const char *sl_authority_refusal(int error)
                : NULL;
 }
 
-/* Without a node, the options must say all. */
+/* Without a node, the options must name the store and the cluster. */
 static int ask_node(struct sl_cli *cli, const struct sl_authority_wish *wish,
                     struct sl_cli_writer *w)
 {
@@ -173,7 +173,7 @@ int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_au
     w->writer = (struct sl_writer){
         .store = store,
         .authority = signs ? &w->key : NULL,
-        .known = w->node.status.revision, /* of signed facts; what members only say may be a lie */
+        .known = w->node.status.revision, /* signed; members' reports may be false */
         .timeout_ms = cli->timeout_ms,
         .is_right_key = sl_cli_writer_uses_node(w),
     };
@@ -185,7 +185,7 @@ void sl_cli_writer_close(struct sl_cli_writer *w)
     explicit_bzero(&w->key, sizeof(w->key));
 }
 
-/* Members refuse a fact that no frame holds, and it is signed for good. */
+/* Members refuse a fact that does not fit into a frame, and a signature cannot be taken back. */
 static bool is_too_long(const struct sl_cli_writer *w, const struct sl_fact *fact)
 {
     size_t bytes = SL_STATE_HEAD_BYTES + SL_FACT_HEAD_BYTES + SL_STATE_TAIL_BYTES +

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Who writes facts, and where: what the options of a command say, and the node for the rest. */
+/* The key and the store for writing facts. Options name them; the node supplies the defaults. */
 #include "ports/authority/writer.h"
 #include "ports/cli/cli.h"
 
@@ -16,29 +16,29 @@
 #define SL_AUTHORITY_HELP                                                                \
     "  --authority FILE  the authority's private key, which `starling cert authority`\n" \
     "                 makes; needed to write\n"                                          \
-    "  The node knows the rest, unless it is given:\n"                                   \
+    "  These options default to the node's configuration:\n"                             \
     "  --store PLACE  file:/PATH, or https://HOST:PORT[,...] of etcd's servers\n"        \
-    "  --cluster NAME, --prefix PREFIX  under which etcd has the facts\n"                \
+    "  --cluster NAME, --prefix PREFIX  where the facts are in etcd\n"                   \
     "  --ca FILE, --certificate FILE, --key FILE  for https\n"                           \
-    "  --user NAME, --password-file FILE  as whom to write to etcd\n"
+    "  --user NAME, --password-file FILE  the login for etcd\n"
 
 struct sl_authority_wish {
     const char *authority; /* the private key's file */
     struct sl_authority_store store;
 };
 
-/* Takes an option of those above. false: it is another one. */
+/* Takes one of SL_AUTHORITY_OPTIONS. Returns false for any other option. */
 bool sl_authority_take_option(const struct sl_cli *cli, int letter, struct sl_authority_wish *wish);
 
 /* Why a node that knows no authority refuses: for sl_cli_command.refusal. */
 const char *sl_authority_refusal(int error);
 
-/* Completes the wish, and writes facts with it. */
+/* Fills in the options that were not given, and writes facts. */
 struct sl_cli_writer {
     struct sl_authority_wish *wish;
     struct sl_private_key key;
     struct sl_writer writer;
-    bool has_node; /* a node has answered; it is not needed if the options say all */
+    bool has_node; /* a node answered; none is needed with complete options */
     struct sl_node_authority node;
 };
 
@@ -47,12 +47,12 @@ int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *writer,
                        struct sl_authority_wish *wish, bool signs);
 void sl_cli_writer_close(struct sl_cli_writer *writer);
 
-/* Is the store the one that the node reads, for the node's own cluster? */
+/* Returns whether the store is the one that the node reads, for the node's own cluster. */
 bool sl_cli_writer_uses_node(const struct sl_cli_writer *writer);
 
-/* Can there be such a store, and can its files be read? Returns as above; wrong words end the
- * process as wrong usage. */
+/* Checks that the store's options are complete and its files readable. Returns SL_CLI_OK or an exit
+ * code; inconsistent options end the process as wrong usage. */
 int sl_authority_check_store(const struct sl_cli *cli, const struct sl_authority_store *store);
 
-/* Writes the fact. Returns as above. */
+/* Writes the fact. Returns SL_CLI_OK, or an exit code after printing an error. */
 int sl_cli_writer_put(const struct sl_cli *cli, struct sl_cli_writer *writer, struct sl_fact *fact);

@@ -95,7 +95,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 const struct sl_cli_command sl_cli_authority = {
     .name = "authority",
     .arguments = "[status]",
-    .summary = "Shows how old the node's knowledge of its authority's facts may be.",
+    .summary = "Shows how fresh the node's copy of its authority's facts is.",
     .help = "",
     .refusal = sl_authority_refusal,
     .run = run,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whether a store can be as it was named, before anything is asked there. */
+/* Checks a store's options before the store is contacted. */
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>

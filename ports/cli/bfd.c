@@ -18,7 +18,8 @@ static const char *explain(int error)
                                : NULL;
 }
 
-/* RFC 5880, 6.8.4; 0: the neighbour has said nothing yet. Missing echo packets are seen first. */
+/* The detection time (RFC 5880, 6.8.4); 0: nothing was received yet. With echo, missing echo
+ * packets are noticed first. */
 static uint64_t detection_us(const struct sl_node_bfd *b)
 {
     if (b->echo_us != 0)
@@ -32,7 +33,7 @@ static const char *judge_of(const struct sl_node_bfd *b)
     return b->by_gossip ? "gossip" : "packets";
 }
 
-/* Why it is in its state. */
+/* Returns why the session is in its state. */
 static const char *reason_of(const struct sl_node_bfd *b)
 {
     return b->has_no_member ? "no member has this address" : sl_bfd_diagnostic_name(b->diagnostic);

@@ -14,5 +14,5 @@ struct sl_bfd_list {
  * the node speaks no BFD; or another -errno with which it refuses. */
 int sl_bfd_list_fetch(struct sl_cli *cli, struct sl_bfd_list *sessions, int *status);
 
-/* Such as "up". */
+/* Returns a state's name, such as "up". */
 const char *sl_bfd_state_text(uint8_t state);

@@ -26,11 +26,11 @@ struct capture {
     uint64_t for_ns;                 /* 0: until it is interrupted */
     uint64_t end_ns;                 /* CLOCK_MONOTONIC */
     const char *key_file;            /* NULL: sealed frames stay as they are */
-    struct sl_packet_opener *opener; /* the same */
+    struct sl_packet_opener *opener; /* NULL without a key file */
     uint64_t packets, lost, closed;
 };
 
-/* Has room for the longest. */
+/* A buffer for the longest packet. */
 union packet {
     struct sl_node_packet head;
     uint8_t bytes[sizeof(struct sl_node_packet) + SL_PACKET_BYTES_MAX];
@@ -41,8 +41,8 @@ static bool is_piped(const struct capture *c)
     return strcmp(c->path, "-") == 0;
 }
 
-/* Waits for a packet. false: it is over, because of the time, a signal, a full disk, or the reader
- * that has gone. */
+/* Waits for a packet. Returns false when the capture ends: by time, a signal, a full disk or a
+ * closed pipe. */
 static bool await_packet(struct capture *c)
 {
     struct pollfd ends[] = {{.fd = c->cli->client.fd, .events = POLLIN},
@@ -88,8 +88,8 @@ static int receive_all(struct capture *c)
     return code == SL_CLI_OK && (fflush(c->out) != 0 || ferror(c->out)) ? fail_write(c) : code;
 }
 
-/* Only once the node sends packets, so that an older file stays if it does not. Others may not read
- * what the cluster keeps secret. */
+/* Called only once the node has accepted the capture, so that an older file survives a refusal. The
+ * file is private, because it may hold the cluster's secrets. */
 static int open_file(struct capture *c)
 {
     int fd = is_piped(c) ? dup(STDOUT_FILENO)
@@ -170,7 +170,7 @@ static int capture_open(struct capture *c)
 static void take_time(struct capture *c, const char *text)
 {
     if (!sl_quantity_parse(text, sl_time_units, &c->for_ns) || c->for_ns == 0)
-        sl_cli_usage(c->cli, "--for '%.80s' is no time such as 10s or 5m", text);
+        sl_cli_usage(c->cli, "--for '%.80s' is not a time such as 10s or 5m", text);
 }
 
 static const struct option options[] = {{"out", required_argument, NULL, 'o'},
@@ -205,7 +205,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 static const char *refusal(int error)
 {
-    return error == EBUSY ? "another client captures already; only one can" : NULL;
+    return error == EBUSY ? "another client is already capturing; only one can at a time" : NULL;
 }
 
 const struct sl_cli_command sl_cli_capture = {
@@ -215,10 +215,10 @@ const struct sl_cli_command sl_cli_capture = {
     .help = "  --out FILE     a pcapng file; - is standard output, for a pipe (default)\n"
             "  --for TIME     ends after this time, such as 10s; else Ctrl-C ends it\n"
             "  --decrypt[=FILE]\n"
-            "                 opens sealed frames with the cluster's keys in FILE, which only\n"
-            "                 its owner can (" SL_KEY_FILE "); probes between two\n"
+            "                 decrypts sealed frames with the cluster's keys in FILE, which only\n"
+            "                 its owner can read (" SL_KEY_FILE "); probes between two\n"
             "                 members that sign (security.signed_claims) stay sealed\n"
-            "  Wireshark needs scripts/starling.lua to read frames, and has no scripts for root:\n"
+            "  Wireshark needs scripts/starling.lua to read frames, and runs no scripts as root:\n"
             "  sudo starling capture --decrypt | tshark -X lua_script:starling.lua -r -\n",
     .refusal = refusal,
     .options = options,

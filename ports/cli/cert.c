@@ -46,7 +46,7 @@ static int load(const struct sl_cli *cli, const char *path, enum sl_credential_k
     return error == 0 ? SL_CLI_OK : sl_cli_fail(cli, SL_CLI_REFUSED, "%s", why);
 }
 
-/* What a command did, with the public key that others need. */
+/* Prints the file's name and kind, and its public key. */
 static int report(const struct sl_cli *cli, const char *path, enum sl_credential_kind kind,
                   const uint8_t *key)
 {
@@ -112,9 +112,10 @@ static void take_name(const struct sl_cli *cli, char out[SL_NAME_BYTES_MAX + 1],
                       const char *option)
 {
     if (!sl_name_is_valid(text, strlen(text)))
-        sl_cli_usage(cli,
-                     "%s '%.80s' is no name: 1 to %d bytes of UTF-8 without control characters",
-                     option, text, SL_NAME_BYTES_MAX);
+        sl_cli_usage(
+            cli,
+            "%s '%.80s' is not a valid name: 1 to %d bytes of UTF-8 without control characters",
+            option, text, SL_NAME_BYTES_MAX);
     strcpy(out, text);
 }
 
@@ -217,7 +218,7 @@ static uint32_t take_days(const struct sl_cli *cli, const char *text)
     char *end;
     unsigned long days = strtoul(text, &end, 10);
     if (end == text || *end != '\0' || days == 0 || days > DAYS_MOST)
-        sl_cli_usage(cli, "--days '%.80s' is not within 1 and %d", text, DAYS_MOST);
+        sl_cli_usage(cli, "--days '%.80s' is not between 1 and %d", text, DAYS_MOST);
     return (uint32_t)days;
 }
 
@@ -279,7 +280,7 @@ const struct sl_cli_command sl_cli_cert = {
             "    --zone NAME       its zone (default)\n"
             "    --key HEX         its public key, which `cert key` and `cert show` print\n"
             "    --days N          how long it is valid (365)\n"
-            "  show           what a file has, without private keys\n\n",
+            "  show           shows what a file contains, except private keys\n\n",
     .options = options,
     .word = word,
     .run = run,

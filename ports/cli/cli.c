@@ -25,7 +25,7 @@ static void take_timeout(struct sl_cli *cli, const char *text)
     char *end;
     double seconds = strtod(text, &end);
     if (end == text || *end != '\0' || !(seconds >= 0.001 && seconds <= 86400))
-        sl_cli_usage(cli, "--timeout '%s' is not within 0.001 and 86400 seconds", text);
+        sl_cli_usage(cli, "--timeout '%s' is not between 0.001 and 86400 seconds", text);
     cli->timeout_ms = (uint32_t)(seconds * 1000);
 }
 

@@ -14,7 +14,7 @@
 #define SL_CLI_TIMEOUT_MS    5000
 #define SL_CLI_FAILURE_BYTES 1024
 
-/* The environment's name of the socket, for a program that runs for events. --socket wins. */
+/* The environment variable that names the socket, for event programs. --socket overrides it. */
 #define SL_CLI_SOCKET_VARIABLE "STARLING_SOCKET"
 
 #define SL_CLI_COMMON_HELP                                                                 \
@@ -37,18 +37,20 @@ struct sl_cli {
     const char *socket;
     bool json;
     uint32_t timeout_ms;
-    char *failure; /* gets why a request failed, in SL_CLI_FAILURE_BYTES; NULL: it is printed */
+    char *failure; /* SL_CLI_FAILURE_BYTES for the error message; NULL: print it */
     struct sl_control_client client;
 };
 
 struct sl_cli_command {
     const char *name, *arguments, *summary;
-    const char *help;                  /* lines about its own options; may be empty */
-    const char *(*refusal)(int error); /* why the node refuses this command, and what to do; NULL,
-                                          or returns NULL: as for others */
-    const struct option *options;      /* its own, then SL_CLI_OPTIONS; NULL: only these */
-    /* What shells offer as its argument: the words that stand first, NULL at their end; and names
-     * of members with one of these statuses, such as "dead left", or "any". Both may be NULL. */
+    const char *help; /* lines about its own options; may be empty */
+    /* Returns why the node refuses this command, and what to do. If the function or its result is
+     * NULL, the general text is used. */
+    const char *(*refusal)(int error);
+    const struct option *options; /* its own, then SL_CLI_OPTIONS; NULL: only these */
+    /* Shell completion of the argument. `word` returns the possible first words, then NULL.
+     * `members` offers names of members with these statuses, such as "dead left", or "any". Both
+     * may be NULL. */
     const char *(*word)(size_t number);
     const char *members;
     int (*run)(struct sl_cli *cli, int argc, char **argv); /* returns an sl_cli_exit */
@@ -75,17 +77,17 @@ extern const struct sl_cli_command sl_cli_doctor;
    process as wrong usage. Before the command is known, the caller handles --help. */
 int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv);
 
-/* All options of a command, with those that each has; NULL: those before a command. */
+/* Returns a command's options, including the common ones; for NULL, those before the command. */
 const struct option *sl_cli_options(const struct sl_cli_command *command);
 
-/* For commands that have neither own options nor arguments; others end the process as wrong
-   usage. */
+/* Parses the command line of a command without own options or arguments. Anything else ends the
+ * process as wrong usage. */
 void sl_cli_no_arguments(struct sl_cli *cli, int argc, char **argv);
 
 void sl_cli_print_help(const struct sl_cli_command *command);
 
-/* Writes what was printed. SL_CLI_OK, or an exit code after printing why it cannot. Endless answers
- * need it at each line, because they else go on for nobody. */
+/* Flushes standard output. Returns SL_CLI_OK, or an exit code after printing an error. Endless
+ * answers call it after each line, so that they stop when the reader has gone. */
 int sl_cli_flush(const struct sl_cli *cli);
 
 /* The exit code for main(): `code`, or a failure if writing to standard output failed. */
@@ -100,8 +102,8 @@ int sl_cli_send(struct sl_cli *cli, enum sl_control_type type, const void *paylo
 /* Reads one response. SL_CLI_OK, or an exit code after printing why it failed or was refused. */
 int sl_cli_receive(struct sl_cli *cli, void *payload, uint32_t bytes, bool *more);
 
-/* For endless answers: waits until one can be read. Ends the process, as a write would do, if the
- * reader of its output has gone. false: nothing came in time; timeout_ms: -1 is for ever. */
+/* Waits for the next response of an endless answer. Raises SIGPIPE if the reader of standard output
+ * has gone. Returns false after `timeout_ms`; -1 waits for ever. */
 bool sl_cli_await(const struct sl_cli *cli, int timeout_ms);
 
 /* Opens the socket, sends one request, reads its answer and closes. */
@@ -111,5 +113,5 @@ int sl_cli_ask(struct sl_cli *cli, enum sl_control_type type, const void *reques
 /* Prints an object with the schema's version first, and frees it. */
 int sl_cli_print_json(const struct sl_cli *cli, json_t *value, size_t flags);
 
-/* The same without the version, as others' formats want it. */
+/* Prints an object without the schema's version, for formats that others define, and frees it. */
 int sl_cli_print_bare_json(const struct sl_cli *cli, json_t *value, size_t flags);

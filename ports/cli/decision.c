@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Also says what may show that the command was a mistake. */
+/* The output includes hints that the command may have been a mistake. */
 #include "ports/cli/decision.h"
 
 #include <stdio.h>
@@ -11,7 +11,7 @@ static int print_json(const struct sl_cli *cli, const struct sl_writer *writer,
                       const struct sl_fact *fact, const struct sl_member_match *member)
 {
     bool has_replaced = writer->replaced < SL_FACT_OPERATIONS;
-    /* Events of nodes have such a time, too: the difference is how long the fact was on its way. */
+    /* Nodes' events have a time_ns, too; the difference is how long the fact took to arrive. */
     json_t *object = json_pack(
         "{s:o, s:I, s:b, s:o}", "fact", sl_fact_to_json(fact), "time_ns",
         (json_int_t)writer->sent_ns, "is_first", writer->is_first, "replaced",

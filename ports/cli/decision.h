@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What a command says after it has written a fact. */
+/* A command's output after it has written a fact. */
 #include "ports/cli/authority.h"
 #include "ports/cli/member_match.h"
 
-/* Prints a fact that was written. `done`: what it does, for people; member: the one that it is
- * about, as the node knows it; NULL: it is about none, or no node was asked. */
+/* Prints a fact that was written. `done` describes its effect. `member` is the member that the fact
+ * is about; NULL if there is none, or no node was asked. */
 int sl_cli_print_decision(const struct sl_cli *cli, const struct sl_cli_writer *writer,
                           const struct sl_fact *fact, const char *done,
                           const struct sl_member_match *member);

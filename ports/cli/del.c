@@ -37,7 +37,7 @@ const struct sl_cli_command sl_cli_del = {
     .name = "del",
     .arguments = "KEY",
     .summary = "Deletes a key of this node.",
-    .help = "  Other members' keys are theirs to delete.\n",
+    .help = "  A member can delete only its own keys.\n",
     .refusal = sl_item_refusal,
     .run = run,
 };

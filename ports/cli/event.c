@@ -15,8 +15,8 @@ static const char *refusal(int error)
 {
     switch (error) {
     case EDQUOT:
-        return "it has sent as many events as members remember of one, each for ten minutes; try "
-               "again later, or raise protocol.max_events of all nodes";
+        return "it has sent the most events that one member may send in ten minutes; try again "
+               "later, or raise protocol.max_events of all nodes";
     case ENOSPC:
         return "all members together have sent as many events as it remembers, each for ten "
                "minutes; try again later, or raise its protocol.max_events";
@@ -46,7 +46,7 @@ static const char *take_arguments(struct sl_cli *cli, int argc, char **argv,
     const char *name = argv[optind++];
     if (!sl_name_is_valid(name, strlen(name)))
         sl_cli_usage(
-            cli, "'%.80s' is no event's name, which has 1 to %d bytes and no control characters",
+            cli, "'%.80s' is not an event name, which has 1 to %d bytes and no control characters",
             name, SL_NAME_BYTES_MAX);
     if (payload->word == NULL && optind < argc)
         payload->word = argv[optind++];

@@ -25,7 +25,7 @@ static struct sl_follower own_follower, *follower = &own_follower;
 
 static const int end_signals[] = {SIGTERM, SIGINT, SIGHUP};
 
-/* A file in memory with the event, from its beginning; or -errno. */
+/* Returns a file in memory that holds the event and is positioned at its start; or -errno. */
 static int write_input(const struct sl_cli *cli, const struct sl_node_event *event)
 {
     int fd = memfd_create("event", MFD_CLOEXEC);
@@ -46,7 +46,7 @@ static int write_input(const struct sl_cli *cli, const struct sl_node_event *eve
     return -ENOMEM;
 }
 
-/* The memory that the node's hook shares with this process, if that has started it. */
+/* Maps the memory that the node's hook shares with this process, if the hook started it. */
 static void find_shared(void)
 {
     const char *descriptor = getenv(SL_FOLLOWER_VARIABLE);
@@ -109,14 +109,14 @@ struct sl_follower *sl_event_exec_prepare(const struct sl_cli *cli)
     for (size_t i = 0; i < sizeof(end_signals) / sizeof(end_signals[0]); i++) {
         struct sigaction before;
         sigaction(end_signals[i], NULL, &before);
-        if (before.sa_handler != SIG_IGN) /* as nohup wants it */
+        if (before.sa_handler != SIG_IGN) /* respects nohup */
             sigaction(end_signals[i], &action, NULL);
     }
     return follower;
 }
 
-/* In a process group of its own, so that the processes that it starts can be ended with it. 0 or an
- * error number. */
+/* Starts the program in its own process group, so that its children can be killed with it. Returns
+ * 0 or an error number. */
 static int start(const char *program, int input, pid_t *pid)
 {
     sigset_t before;
@@ -127,7 +127,7 @@ static int start(const char *program, int input, pid_t *pid)
     posix_spawnattr_init(&how);
     posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
     posix_spawnattr_setflags(&how, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
-    block_ends(&before); /* until it is known which process group they are to end */
+    block_ends(&before); /* until the handler knows which process group to kill */
     posix_spawnattr_setsigmask(&how, &before);
     int error = posix_spawnp(pid, program, &files, &how, arguments, environ);
     __atomic_store_n(&follower->group, error == 0 ? *pid : 0, __ATOMIC_RELAXED);

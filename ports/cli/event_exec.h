@@ -11,10 +11,10 @@
 #include "ports/cli/cli.h"
 #include "ports/control/follower.h"
 
-#define SL_EVENT_EXEC_SECONDS 10 /* after so long the program is killed */
+#define SL_EVENT_EXEC_SECONDS 10 /* the program is killed after this time */
 
-/* Before the first event: a signal that ends this process then ends the program with it, and all
- * that the program started. Returns where the follower before this one ended, if there was one. */
+/* Call it before the first event. A signal that ends this process then also kills the program and
+ * its children. Returns the position that the previous follower reached, if there was one. */
 struct sl_follower *sl_event_exec_prepare(const struct sl_cli *cli);
 
 /* Waits until the program has ended. The event must be sanitized. A program that fails is reported.
@@ -22,7 +22,7 @@ struct sl_follower *sl_event_exec_prepare(const struct sl_cli *cli);
 int sl_event_exec(const struct sl_cli *cli, const char *program, const struct sl_node_event *event,
                   uint64_t missed);
 
-/* Runs the program for the event "compare", which is not of the node: what the program keeps for
- * members may differ from what the node knows. Does nothing while the node has not joined. Over a
- * connection of its own; as above. */
+/* Runs the program for the synthetic event "compare", which means that the program's list of
+ * members may differ from the node's. Does nothing until the node has joined. Uses its own
+ * connection, and returns like sl_event_exec(). */
 int sl_event_exec_compare(const struct sl_cli *cli, const char *program);

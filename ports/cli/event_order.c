@@ -10,7 +10,7 @@ struct sl_held_event {
     struct sl_node_event event;
 };
 
-/* Senders' ids decide between events that know nothing of each other. */
+/* The senders' ids order events with equal Lamport times. */
 static bool is_before(const struct sl_node_event *a, const struct sl_node_event *b)
 {
     return a->lamport_time != b->lamport_time ? a->lamport_time < b->lamport_time : a->id < b->id;
@@ -45,7 +45,7 @@ bool sl_event_order_add(struct sl_event_order *o, const struct sl_node_event *ev
     return true;
 }
 
-/* The first `gone` places are free. */
+/* Closes the gap that the first `gone` events left, and updates the deadline. */
 static void note_rest(struct sl_event_order *o, size_t gone)
 {
     o->due_ns = UINT64_MAX;

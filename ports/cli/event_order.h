@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * Users' events in the order of their Lamport times. They come in any order, so each is held for a
- * time, in which earlier ones may still come. One that comes later than that is shown out of order.
- */
+/* Sorts users' events by Lamport time. They arrive in any order, so each is held for a while in
+ * case earlier ones follow. An event that arrives later than that is shown out of order. */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -13,7 +11,7 @@
 struct sl_event_order {
     struct sl_held_event **held; /* sorted */
     size_t count, room;
-    uint64_t due_ns; /* of the first that is due */
+    uint64_t due_ns; /* the earliest deadline of a held event */
 };
 
 /* false: no memory. */

@@ -6,25 +6,27 @@
 
 #include "ports/cli/cli.h"
 
-/* No event of a node: a program that follows members is to compare what it knows of them. */
+/* A synthetic event, which asks a program that follows members to compare its list with the
+ * node's. */
 #define SL_EVENT_COMPARE UINT32_MAX
 
-/* Such as "dead". */
+/* Returns the event's type as text, such as "dead". */
 const char *sl_event_text(const struct sl_node_event *event);
 
-/* What became of the member, as in struct sl_member_info. */
+/* Returns the member's new status, as in struct sl_member_info. */
 uint8_t sl_event_status(const struct sl_node_event *event);
 
-/* Sent by a member's user. */
+/* Returns whether a member's user sent the event. */
 bool sl_event_is_of_user(const struct sl_node_event *event);
 
-/* This node has joined, so it knows all members. */
+/* Returns whether the event reports that this node has joined, and so knows all members. */
 bool sl_event_is_of_joining(const struct sl_node_event *event);
 
-/* cli: from whose node it is. The event must be sanitized, as below. NULL: no memory. */
+/* cli: the connection that the event came from. The event must be sanitized, here and in the
+ * functions below. Returns NULL without memory. */
 json_t *sl_event_to_json(const struct sl_cli *cli, const struct sl_node_event *event);
 
-/* What happened, without the time and the line's end. Writes safe text. */
+/* Writes the event as text that is safe for a terminal, without the time and a newline. */
 void sl_event_write(FILE *out, const struct sl_node_event *event);
 
 /* SL_CLI_OK, or an exit code after printing why. */

@@ -21,21 +21,21 @@
 
 struct events {
     struct sl_cli *cli;
-    const char *program;          /* that gets them; NULL: they are shown */
+    const char *program;          /* runs for each event; NULL: events are printed */
     struct sl_follower *follower; /* with a program */
     bool is_followed, only_users, no_users, only_traffic;
-    bool has_traffic; /* `traffic` is an event that the program has not had */
-    bool may_differ;  /* what the program knows of members from what the node knows */
+    bool has_traffic; /* `traffic` has not been passed to the program yet */
+    bool may_differ;  /* the program's list of members may be outdated */
     uint64_t wait_ns; /* 0: each is shown when it comes */
-    uint64_t last;    /* sequence */
+    uint64_t last;    /* sequence number of the last event received */
     uint64_t missed;  /* since the last event that was taken */
     uint64_t done_ns; /* when the last event that is held is due */
     struct sl_event_order order;
     struct sl_node_event traffic;
 };
 
-/* Holds the event for what is left of the time since the node got it: what could come before an old
- * one has come. */
+/* Holds the event until wait_ns after the node received it. An older event need not wait: its
+ * predecessors have arrived. */
 static bool hold(struct events *e, const struct sl_node_event *event)
 {
     uint64_t wall_ns = sl_time_ns(CLOCK_REALTIME);
@@ -55,16 +55,16 @@ static int run_program(struct events *e, const struct sl_node_event *event)
     return e->is_followed ? SL_CLI_OK : code;
 }
 
-/* Has a program that follows members compare what it knows of them. A node that has not joined
- * knows too few; it reports when it has. */
+/* Runs the program for the event "compare" if it may have missed something. A node that has not
+ * joined knows too few members; its joining triggers the comparison. */
 static void settle(struct events *e)
 {
     if (e->program != NULL && e->may_differ && !e->only_users)
         e->may_differ = sl_event_exec_compare(e->cli, e->program) != SL_CLI_OK;
 }
 
-/* Events of this type say only that something has changed, so of those that wait one after the
- * other the program gets the last one. */
+/* Traffic events only report that something has changed, so the program gets only the last of
+ * several consecutive ones. */
 static int run_for_traffic(struct events *e)
 {
     const bool is_due = e->has_traffic;
@@ -117,8 +117,8 @@ static bool has_come(const struct events *e)
     return sl_cli_await(e->cli, timeout_ms);
 }
 
-/* Takes all events that the node remembers, or also those that come. Only the latter are shown
- * meanwhile, because remembered ones are not sent in order. */
+/* Receives the events that the node remembers and, with `follow`, new ones. Held events are shown
+ * meanwhile only with `follow`, because remembered ones are not sent in order. */
 static int receive(struct events *e, bool follow)
 {
     struct sl_control_events request = {.after = e->last, .follow = follow};
@@ -165,8 +165,8 @@ static int receive_all(struct events *e)
     return code != SL_CLI_OK ? code : shown;
 }
 
-/* A program that follows events is to go on after the node was restarted. Events of the new process
- * are counted anew. */
+/* Reconnects, so that a program keeps following events after the node restarts. The new process
+ * numbers its events from the start. */
 static int receive_for_ever(struct events *e)
 {
     struct sl_control_client *client = &e->cli->client;
@@ -195,10 +195,10 @@ static uint64_t parse_wait(const struct sl_cli *cli, const char *text)
 {
     uint64_t wait_ns;
     if (!sl_quantity_parse(text, sl_time_units, &wait_ns) || wait_ns == 0 || wait_ns > WAIT_NS_MAX)
-        sl_cli_usage(cli,
-                     "--wait '%s' is no time up to 1h; write a whole number and its unit, such as "
-                     "2s",
-                     text);
+        sl_cli_usage(
+            cli,
+            "--wait '%s' is not a time of up to 1h; write a whole number and its unit, such as 2s",
+            text);
     return wait_ns;
 }
 
@@ -225,8 +225,8 @@ static int run(struct sl_cli *cli, int argc, char **argv)
             events.program = optarg;
     }
     if (events.only_users + events.no_users + events.only_traffic > 1)
-        sl_cli_usage(cli, "--members, --traffic, and --user or --wait leave each other's events "
-                          "out; choose one");
+        sl_cli_usage(cli,
+                     "--members, --traffic, and --user or --wait exclude each other; choose one");
     if (events.program != NULL && events.wait_ns != 0)
         sl_cli_usage(cli, "--exec takes events as they come; leave out --wait");
     if (optind < argc)
@@ -254,18 +254,18 @@ const struct sl_cli_command sl_cli_events = {
     .help =
         "  --follow       then show new events as they come\n"
         "  --user         only events that members' users sent (`starling event`)\n"
-        "  --members      all but these\n"
-        "  --traffic      only those which say that traffic may go to other members than before;\n"
-        "                 `starling members --up` lists them\n"
-        "  --wait TIME    these in the order of their Lamport times: shows each TIME, such as 2s,\n"
-        "                 after it came, because earlier ones may come until then\n"
+        "  --members      all events except users' events\n"
+        "  --traffic      only changes of the set of members that traffic may go to;\n"
+        "                 `starling members --up` lists that set\n"
+        "  --wait TIME    only users' events, sorted by Lamport time; holds each event for TIME,\n"
+        "                 such as 2s, because earlier ones may still arrive\n"
         "  --exec PROGRAM runs the program for each event, one after the other, instead of "
         "showing\n"
         "                 it. The event is on its standard input, as --json shows it, and in\n"
         "                 STARLING_EVENT, STARLING_NAME, STARLING_STATUS and STARLING_ADDRESS.\n"
         "                 With --follow, the event 'compare' says that the program may have\n"
-        "                 missed something: `starling members` has what is true now\n"
-        "Changes of tags are not among them: `starling watch tag/` shows these.\n",
+        "                 missed something: `starling members` shows the current state\n"
+        "Changes of tags are not events: `starling watch tag/` shows them.\n",
     .options = options,
     .run = run,
 };

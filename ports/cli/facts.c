@@ -141,11 +141,11 @@ static void take_key(const struct sl_cli *cli, const char *key, struct sl_fact *
 {
     int bytes = snprintf(fact->key, sizeof(fact->key), "%s%s", OF_SET, key);
     if (key[0] == '\0' || bytes >= (int)sizeof(fact->key))
-        sl_cli_usage(cli, "the key has not 1 to %zu bytes", SL_KEY_BYTES_MAX - strlen(OF_SET));
+        sl_cli_usage(cli, "the key must have 1 to %zu bytes", SL_KEY_BYTES_MAX - strlen(OF_SET));
     fact->key_bytes = (uint8_t)bytes;
 }
 
-/* `is`: what the key is now. */
+/* `is`: the key's new state for the message, "set" or "unset". */
 static int write_value(struct sl_cli *cli, struct sl_authority_wish *wish, struct sl_fact *fact,
                        const char *is)
 {
@@ -183,7 +183,7 @@ static int unset(struct sl_cli *cli, struct sl_authority_wish *wish, char **word
 
 /* ---- restore ---- */
 
-/* The facts are signed, so nobody's key is needed. The store keeps what is newer there. */
+/* The facts are already signed, so no private key is needed. Newer facts in the store are kept. */
 static int write_back(const struct sl_cli *cli, struct sl_writer *writer, const struct facts *facts)
 {
     for (size_t i = 0; i < facts->count; i++) {
@@ -236,7 +236,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     while (i < WORDS && strcmp(argv[optind], words[i].name) != 0)
         i++;
     if (i == WORDS)
-        sl_cli_usage(cli, "'%.80s' is none of list, set, unset, restore", argv[optind]);
+        sl_cli_usage(cli, "'%.80s' is not one of list, set, unset, restore", argv[optind]);
     if (argc - optind - 1 != words[i].arguments)
         sl_cli_usage(cli, "`facts %s` takes %s", words[i].name, takes[words[i].arguments]);
     return words[i].run(cli, &wish, argv + optind + 1);

@@ -182,8 +182,8 @@ int sl_cli_fail_refused(const struct sl_cli *cli, int status)
         reason = "it serves as many watches as it can; end another `starling watch`";
         break;
     case EUSERS:
-        reason = "its last free places are for short requests; end a client that follows events or "
-                 "watches keys";
+        reason = "its last free connections are reserved for short requests; end a client that "
+                 "follows events or watches keys";
         break;
     case EOPNOTSUPP:
         reason = "it keeps no soft state; set protocol.max_keys, and restart it";

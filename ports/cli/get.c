@@ -60,12 +60,12 @@ static int print(const struct sl_cli *cli, const struct sl_soft_item *item)
     return SL_CLI_OK;
 }
 
-/* On stderr, because the value alone goes to stdout. */
+/* Warns on stderr, because only the value goes to stdout. */
 static void warn_of_orphan(const struct sl_soft_item *item)
 {
     char clean[SL_TEXT_CLEAN_BYTES];
     sl_text_sanitize(clean, sizeof(clean), item->owner_name);
-    fprintf(stderr, "starling get: %s is dead or has left; this is what it said last\n", clean);
+    fprintf(stderr, "starling get: %s is dead or has left; this is its last known value\n", clean);
 }
 
 static const struct option options[] = {{"file", required_argument, NULL, 'f'}, SL_CLI_OPTIONS};

@@ -20,8 +20,8 @@ static uint64_t parse_time(const struct sl_cli *cli, const char *text)
     if (!sl_quantity_parse(text, sl_time_units, &for_ns) || for_ns == 0 ||
         for_ns > SL_MAINTENANCE_NS_MAX)
         sl_cli_usage(cli,
-                     "--for '%s' is no time up to %lluh; write a whole number and its unit, such "
-                     "as 30m",
+                     "--for '%s' is not a time of up to %lluh; write a whole number and its unit, "
+                     "such as 30m",
                      text, SL_MAINTENANCE_NS_MAX / 3600000000000);
     return for_ns;
 }
@@ -33,7 +33,7 @@ static uint32_t parse_service(const struct sl_cli *cli, const char *word)
            strcmp(word, sl_service_name((enum sl_service)service)) != 0)
         service++;
     if (service == SL_SERVICE_COUNT)
-        sl_cli_usage(cli, "'%s' is none of serving, draining, maintenance", word);
+        sl_cli_usage(cli, "'%s' is not one of serving, draining, maintenance", word);
     return service;
 }
 
@@ -52,7 +52,7 @@ static struct sl_service_command take_arguments(struct sl_cli *cli, int argc, ch
             out.for_ns = parse_time(cli, optarg);
     }
     if (*check && (optind < argc || out.for_ns != 0))
-        sl_cli_usage(cli, "--check announces nothing; leave out the rest");
+        sl_cli_usage(cli, "--check announces nothing; leave out the other arguments");
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
     if (optind == argc && out.for_ns != 0)
@@ -61,13 +61,13 @@ static struct sl_service_command take_arguments(struct sl_cli *cli, int argc, ch
         return (struct sl_service_command){.service = SL_SERVICE_COUNT};
     out.service = parse_service(cli, argv[optind]);
     if (out.service == SL_SERVICE_SERVING && out.for_ns != 0)
-        sl_cli_usage(cli, "--for is not for serving, which has no end");
+        sl_cli_usage(cli, "--for does not apply to serving, which has no end");
     if (out.service == SL_SERVICE_MAINTENANCE && out.for_ns == 0)
         out.for_ns = MAINTENANCE_NS;
     return out;
 }
 
-/* Nobody hears what a revoked node announces. */
+/* Fails for a revoked node, because members ignore its announcements. */
 static int check_revocation(struct sl_cli *cli, struct sl_node_info *info)
 {
     char text[SL_REVOCATION_TEXT_BYTES];
@@ -103,7 +103,7 @@ static int print_service(const struct sl_cli *cli, const char *name, uint64_t fo
     return SL_CLI_OK;
 }
 
-/* The announcement works now, so this is no failure. */
+/* Only warns, because the announcement is in effect until the node restarts. */
 static void warn_if_unsaved(struct sl_cli *cli)
 {
     struct sl_node_info info;
@@ -117,14 +117,14 @@ static void warn_if_unsaved(struct sl_cli *cli)
     }
 }
 
-/* For probes, which only see the exit code. */
+/* Implements --check, for probes that only see the exit code. */
 static int check_readiness(struct sl_cli *cli, const struct sl_node_info *info)
 {
     if (info->phase != SL_PHASE_MEMBER)
-        return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "this node is no member of its cluster now, but %s; `starling info` "
-                           "says why",
-                           sl_phase_name(info->phase));
+        return sl_cli_fail(
+            cli, SL_CLI_REFUSED,
+            "this node is not a member of its cluster now, but %s; `starling info` says why",
+            sl_phase_name(info->phase));
     if (info->self.service != SL_SERVICE_SERVING)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "this node announces: %s",
                            sl_service_name((enum sl_service)info->self.service));
@@ -167,9 +167,9 @@ const struct sl_cli_command sl_cli_health = {
         "    serving      ready, as a new node is\n"
         "    draining     reachable, but takes no new work\n"
         "    maintenance  may be silent: no member accuses it until the time is over\n"
-        "  --for TIME     then it is serving again; at most 24h. Without it, maintenance lasts\n"
-        "                 30m, and draining until another SERVICE is announced.\n"
-        "  It holds after a restart of the node, too, for the time that is left.\n"
+        "  --for TIME     returns to serving after TIME; at most 24h. By default maintenance\n"
+        "                 lasts 30m, and draining lasts until another SERVICE is announced.\n"
+        "  An announcement survives a restart of the node, for the time that is left.\n"
         "  --check        announces nothing, and fails unless the node is a member and serving,\n"
         "                 for a load balancer or a probe\n"
         "  `starling members` shows what others announce.\n",

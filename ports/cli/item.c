@@ -18,7 +18,7 @@
 void sl_item_check_key(const struct sl_cli *cli, const char *key)
 {
     if (!sl_name_is_valid(key, strlen(key)))
-        sl_cli_usage(cli, "'%.80s' is no key, which has 1 to %d bytes and no control characters",
+        sl_cli_usage(cli, "'%.80s' is not a key, which has 1 to %d bytes and no control characters",
                      key, SL_KEY_BYTES_MAX);
 }
 
@@ -29,7 +29,7 @@ struct sl_control_state_key sl_item_select(const struct sl_cli *cli, const char 
     if (key[0] != '\0')
         sl_item_check_key(cli, key);
     if (owner != NULL && !sl_name_is_valid(owner, strlen(owner)))
-        sl_cli_usage(cli, "'%.80s' is no member's name, which has 1 to %d bytes", owner,
+        sl_cli_usage(cli, "'%.80s' is not a member name, which has 1 to %d bytes", owner,
                      SL_NAME_BYTES_MAX);
     snprintf(out.owner, sizeof(out.owner), "%s", owner != NULL ? owner : "");
     snprintf(out.key, sizeof(out.key), "%s", key);

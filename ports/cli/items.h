@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* All keys of soft state that the node holds and that are asked for. */
+/* The node's keys of soft state that match a request. */
 #include <stddef.h>
 
 #include "ports/cli/cli.h"

@@ -134,7 +134,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 const struct sl_cli_command sl_cli_join = {
     .name = "join",
     .arguments = "SEED...",
-    .summary = "Gives the node seeds to join by: address, [IPv6]:port, DNS name, name:port.",
+    .summary = "Gives the node seeds to join through: address, [IPv6]:port, DNS name, name:port.",
     .help = "",
     .run = run,
 };

@@ -16,7 +16,7 @@ static enum sl_suite parse_suite(const struct sl_cli *cli, const char *text)
         if (strcasecmp(text, sl_suite_name((enum sl_suite)suite)) == 0)
             return (enum sl_suite)suite;
     }
-    sl_cli_usage(cli, "--suite '%.80s' is none of AES-128-GCM, AES-256-GCM, ChaCha20-Poly1305",
+    sl_cli_usage(cli, "--suite '%.80s' is not one of AES-128-GCM, AES-256-GCM, ChaCha20-Poly1305",
                  text);
 }
 
@@ -24,7 +24,7 @@ static int fail(const struct sl_cli *cli, const char *path, int error)
 {
     if (error == -EEXIST)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "%s: there is a file, which is left as it is; to change the keys of a "
+                           "%s: the file exists, and is left as it is; to change the keys of a "
                            "running cluster, see `starling help keyring`",
                            path);
     if (error == -ENOENT)
@@ -45,7 +45,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 1]);
     const char *path = optind < argc ? argv[optind] : SL_KEY_FILE;
-    if (optind == argc) /* as systemd does for the daemon */
+    if (optind == argc) /* systemd creates the same folder for the daemon */
         (void)mkdir(SL_KEY_FOLDER, 0700);
     int error = sl_key_file_create(path, suite, &key);
     snprintf(id, sizeof(id), "%04x", key.id);
@@ -57,7 +57,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
                                  json_pack("{s:o, s:s}", "file", sl_text_json(path), "key", id), 0);
     sl_text_sanitize(clean, sizeof(clean), path);
     printf("Key %s (%s) is in %s, which only you can read.\n"
-           "Copy the file to every member of the cluster, over a safe way.\n",
+           "Copy the file to every member of the cluster, over a secure channel.\n",
            id, sl_suite_name(suite), clean);
     return SL_CLI_OK;
 }

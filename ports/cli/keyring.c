@@ -20,20 +20,20 @@ static const char *explain(int error)
     case EBUSY:
         return "it uses this key; run `starling keyring use ID` with another one first";
     case ESRCH:
-        return "not all members have this key, and those would not hear it any more; `starling "
-               "keyring` counts them (news takes a second); --force does it nevertheless";
+        return "not all members have this key, and the others could no longer read this node's "
+               "frames; `starling keyring` counts them (news takes a second); --force overrides "
+               "this check";
     case EUSERS:
-        return "other members still seal their frames with this key; `starling keyring use ID` "
-               "with "
-               "another one there, or --force does it nevertheless";
+        return "other members still seal their frames with this key; run `starling keyring use ID` "
+               "there with another key, or override this check with --force";
     case EEXIST:
-        return "it has another key with the same number; make a new one with `starling keygen`";
+        return "it has another key with the same id; make a new one with `starling keygen`";
     case ENOBUFS:
         return "it has as many keys as it can; run `starling keyring retire ID` for one that no "
                "member uses";
     case ENOPKG:
-        return "no library can do this key's suite on its machine; make one of another suite with "
-               "`starling keygen --suite`";
+        return "no library on its machine supports this key's suite; make one of another suite "
+               "with `starling keygen --suite`";
     case EINPROGRESS:
         return "a rotation is under way; `starling keyring` shows what it waits for";
     case ENOTCONN:
@@ -86,14 +86,15 @@ static int install(struct sl_cli *cli, const char *path)
     return code;
 }
 
-/* Has the node do something with one key; `done` says so, in JSON with this name. */
+/* Sends a request about the key id in `word`. The result is reported with `done` in text, and under
+ * `name` in JSON. */
 static int change(struct sl_cli *cli, enum sl_control_type type, const char *word, const char *name,
                   const char *done)
 {
     char id[8];
     unsigned long number = strtoul(word, NULL, 16);
     if (strlen(word) != 4 || strspn(word, "0123456789abcdefABCDEF") != 4 || number == 0)
-        sl_cli_usage(cli, "'%.80s' is no key's number, such as 52e2", word);
+        sl_cli_usage(cli, "'%.80s' is not a key id; expected four hex digits, such as 52e2", word);
     const struct sl_control_key_id key = {.id = (uint16_t)number, .is_forced = is_forced};
     int code = sl_cli_ask(cli, type, &key, sizeof(key), NULL, 0);
     if (code != SL_CLI_OK)
@@ -135,7 +136,7 @@ static int rotate(struct sl_cli *cli, const char *none)
 
 static const struct {
     const char *name;
-    const char *question; /* if its argument is missing; NULL: it has none */
+    const char *question; /* shown if the argument is missing; NULL: takes none */
     int (*run)(struct sl_cli *cli, const char *argument);
 } words[] = {
     {"list", NULL, list},
@@ -158,7 +159,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     while (i < WORDS && strcmp(argv[optind], words[i].name) != 0)
         i++;
     if (i == WORDS)
-        sl_cli_usage(cli, "'%.80s' is none of list, rotate, install, use, retire", argv[optind]);
+        sl_cli_usage(cli, "'%.80s' is not one of list, rotate, install, use, retire", argv[optind]);
     int wanted = words[i].question != NULL, given = argc - optind - 1;
     if (given < wanted)
         sl_cli_usage(cli, "%s", words[i].question);
@@ -176,20 +177,20 @@ const struct sl_cli_command sl_cli_keyring = {
     .name = "keyring",
     .arguments = "[ACTION]",
     .summary = "Shows the keys that frames are sealed with, or changes them.",
-    .help = "  ACTION is one of\n"
-            "    list          the keys that the node accepts: numbers, never secrets (default)\n"
-            "    rotate        makes a new key, and has all members change to it without losing a\n"
-            "                  frame. It waits for the dead. Members that have left get the new "
-            "key\n"
-            "                  when they return within 30 days.\n"
-            "                  Whoever had the old key can read the new one: after a theft, change "
-            "the\n"
-            "                  key by hand instead.\n"
-            "  By hand, each on all members before the next:\n"
-            "    install FILE  accepts the keys of a file that `starling keygen FILE` made\n"
-            "    use ID        seals frames with this key\n"
-            "    retire ID     forgets this key, and refuses frames under it\n"
-            "  --force        use or retire: even if members will not hear this node after that\n",
+    .help =
+        "  ACTION is one of\n"
+        "    list          the keys that the node accepts: ids, never secrets (default)\n"
+        "    rotate        makes a new key, and has all members change to it without losing a\n"
+        "                  frame. It waits for dead members. Members that have left get the new\n"
+        "                  key if they return within 30 days.\n"
+        "                  Whoever had the old key can read the new one: after a theft, change "
+        "the\n"
+        "                  key by hand instead.\n"
+        "  By hand, run each step on all members before the next step:\n"
+        "    install FILE  accepts the keys of a file that `starling keygen FILE` made\n"
+        "    use ID        seals frames with this key\n"
+        "    retire ID     forgets this key, and refuses frames under it\n"
+        "  --force        use or retire: even if that cuts this node off from some members\n",
     .refusal = explain,
     .options = options,
     .word = word,

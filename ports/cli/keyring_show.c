@@ -66,7 +66,8 @@ static void print_behind(const struct sl_node_keys *keys)
     }
     puts(keys->behind_count > shown ? ", ..." : ".");
     if (is_any_dead)
-        puts("Start the dead again, or run `starling remove NAME` for those that are gone.");
+        puts(
+            "Start the dead members again, or run `starling remove NAME` for those that are gone.");
 }
 
 static void print_rotation(const struct sl_node_keys *keys)

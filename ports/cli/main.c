@@ -59,7 +59,7 @@ static int take_options(struct sl_cli *cli, int argc, char **argv)
     return letter == -1 ? -1 : SL_CLI_OK;
 }
 
-/* Behind the word "help", whose own help is the general one. */
+/* Handles `starling help`. `help --help` prints the general help. */
 static int help(struct sl_cli *cli, int argc, char **argv)
 {
     optind++;

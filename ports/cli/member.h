@@ -6,15 +6,14 @@
 #include "ports/cli/text.h"
 #include "ports/control/protocol.h"
 
-/* Its status as text. */
+/* Returns the member's status as text. */
 const char *sl_member_status(const struct sl_member_info *member);
 
-/* Green: traffic may go to it. Yellow: it may fail. Red: it has failed. Faint: as somebody wants
- * it.
- */
+/* Green: traffic may go to it. Yellow: it may fail. Red: it has failed. Faint: it is out of service
+ * on purpose. */
 enum sl_text_colour sl_member_colour(const struct sl_member_info *member);
 
-/* Such as "7 alive, 2 unreachable, 1 dead": all members, without statuses that nobody has. */
+/* Counts members by status, such as "7 alive, 2 unreachable, 1 dead". Omits counts of zero. */
 #define SL_MEMBER_COUNTS_BYTES 256
 void sl_member_counts_text(char out[SL_MEMBER_COUNTS_BYTES], const struct sl_node_info *info);
 

@@ -5,8 +5,8 @@
 
 struct sl_member_match {
     bool is_known, is_self;
-    char closest[SL_NAME_BYTES_MAX + 1]; /* if it is not known: a name so similar that a typing
-                                            error explains it; empty: none is */
+    /* The most similar name, if a typing error may explain it; or empty. */
+    char closest[SL_NAME_BYTES_MAX + 1];
 };
 
 /* Asks the node. SL_CLI_OK, or an exit code after printing why. */

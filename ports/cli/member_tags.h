@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Members come with the beginning of their tags. The node's soft state has them all. */
+/* Filters members by tag. A member's record may hold only its first tags; soft state has all. */
 #include "ports/cli/member_list.h"
 
-/* Opens the socket and closes it, unless the members say enough. Removes those that do not have
- * all tags of the query. `members` are in the order of their ids. SL_CLI_OK, or an exit code after
+/* Removes the members that lack a tag of the query. Opens and closes the socket if the records'
+ * tags do not suffice. `members` must be sorted by id. Returns SL_CLI_OK, or an exit code after
  * printing why. */
 int sl_member_tags_check(struct sl_cli *cli, const struct sl_query *query,
                          struct sl_member_list *members);

@@ -28,8 +28,8 @@ static int print_json(const struct sl_member_list *members)
     return SL_CLI_OK;
 }
 
-/* For shells and other programs, which need names unchanged: one that could harm a terminal is left
- * out. */
+/* Prints names unchanged, for shells and other programs. Omits a name that could harm a
+ * terminal. */
 static int print_names(const struct sl_member_list *members)
 {
     for (size_t i = 0; i < members->count; i++) {
@@ -51,7 +51,7 @@ static void join_tags(char out[JOINED_BYTES], const struct sl_member_info *m)
         *end = ',';
 }
 
-/* Columns that are shown only if they say something. */
+/* Columns that are shown only if they have content. */
 struct rare {
     bool accusers, refusals, tags;
 };
@@ -116,8 +116,8 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
     case 'S':
         if (!sl_query_is_status(optarg))
             sl_cli_usage(cli,
-                         "--status '%s' is none of alive, suspect, dead, left, removed, revoked, "
-                         "unreachable, flapping, maintenance, draining",
+                         "--status '%s' is not one of alive, suspect, dead, left, removed, "
+                         "revoked, unreachable, flapping, maintenance, draining",
                          optarg);
         query->status = optarg;
         break;
@@ -138,7 +138,7 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
     case 'o':
         wishes->order = sl_query_order_of(optarg);
         if (wishes->order == NULL)
-            sl_cli_usage(cli, "--sort '%s' is none of name, status, zone, address, incarnation",
+            sl_cli_usage(cli, "--sort '%s' is not one of name, status, zone, address, incarnation",
                          optarg);
         break;
     case 'N':

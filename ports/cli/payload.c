@@ -10,7 +10,7 @@
 #include "ports/cli/fail.h"
 #include "ports/text/character.h"
 
-/* Is each character valid and good? */
+/* Returns whether all characters are valid UTF-8 and pass `is_good`. */
 static bool has_only(const char *bytes, size_t count, bool (*is_good)(uint32_t code))
 {
     uint32_t code;

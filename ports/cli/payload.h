@@ -7,10 +7,10 @@
 
 #include "ports/cli/cli.h"
 
-/* Whether people can read them: UTF-8 whose only control characters are tabs and ends of lines. */
+/* Returns whether the bytes are UTF-8 without control characters, except tabs and line ends. */
 bool sl_payload_is_text(const void *bytes, size_t count);
 
-/* Whether a terminal shows them as they are. */
+/* Returns whether a terminal shows the bytes as they are. */
 bool sl_payload_is_visible(const void *bytes, size_t count);
 
 /* Text, or else null. */
@@ -26,11 +26,11 @@ struct sl_payload_source {
     size_t most; /* bytes */
 };
 
-/* Copies the payload to `out`, which has room for one byte more than the most. Two sources or too
- * many bytes end the process as wrong usage. SL_CLI_OK, or an exit code after printing why. */
+/* Copies the payload to `out`, which has room for from->most + 1 bytes. Two sources or too many
+ * bytes end the process as wrong usage. SL_CLI_OK, or an exit code after printing why. */
 int sl_payload_take(const struct sl_cli *cli, const struct sl_payload_source *from, char *out,
                     size_t *count);
 
-/* No option begins with a digit, so "-5" is an argument. Takes it out of the others, where getopt()
- * would refuse it. NULL: there is none. */
+/* Removes an argument such as "-5" from argv, because getopt() would refuse it, and returns it; or
+ * NULL. No option begins with a digit. */
 const char *sl_payload_take_negative(int *argc, char **argv);

@@ -17,7 +17,7 @@ enum {
     PACKET_QUEUE = 6,
 };
 
-/* One that is being put together; its numbers are in the machine's byte order. */
+/* A block under construction. Its numbers are in the machine's byte order. */
 struct block {
     uint32_t bytes;
     uint8_t data[SL_PACKET_BYTES_MAX + 1024];

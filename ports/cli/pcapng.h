@@ -7,6 +7,7 @@
 
 #include "ports/control/protocol.h"
 
-/* The file's beginning, with the port as its one interface. false: see errno, as below. */
+/* Writes the file's header, with the port as its only interface. Both functions return false and
+ * set errno on failure. */
 bool sl_pcapng_begin(FILE *out, const char *port, const char *node);
 bool sl_pcapng_add(FILE *out, const struct sl_node_packet *packet);

@@ -18,16 +18,17 @@ struct sl_query {
 
 typedef int (*sl_query_order)(const void *a, const void *b);
 
-/* Also true if the member may have the tags: sl_member_tags_check() finds out (member_tags.h). */
+/* Also returns true if the member's tags are cut short; sl_member_tags_check() then decides
+ * (member_tags.h). */
 bool sl_query_matches(const struct sl_query *query, const struct sl_member_info *member);
 
-/* Is this tag among those that came with the member? wanted: "key" or "key=pattern". */
+/* Returns whether the member's record has this tag. wanted: "key" or "key=pattern". */
 bool sl_query_has_tag(const struct sl_member_info *member, const char *wanted);
 
-/* One of SL_MEMBER_STATUSES, such as "alive"? */
+/* Returns whether the word is one of SL_MEMBER_STATUSES, such as "alive". */
 bool sl_query_is_status(const char *word);
 
-/* The words that it takes, and those of sl_query_order_of(); NULL after the last. */
+/* These list the valid words for a status and for an order; NULL after the last. */
 const char *sl_query_status_word(size_t index);
 const char *sl_query_order_word(size_t index);
 

@@ -48,16 +48,15 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 static const char *refusal(int error)
 {
-    return error == EINPROGRESS ? "it is reading its configuration already; try again" : NULL;
+    return error == EINPROGRESS ? "it is already reading its configuration; try again" : NULL;
 }
 
 const struct sl_cli_command sl_cli_reload = {
     .name = "reload",
     .arguments = "",
     .summary = "Makes the node read its configuration again.",
-    .help =
-        "It takes over the log's level, seeds, tags and BFD's neighbours, and names what needs\n"
-        "a restart. A file with a mistake changes nothing.\n",
+    .help = "The log level, seeds, tags and BFD neighbours change at once; settings that need a\n"
+            "restart are listed. A file with an error changes nothing.\n",
     .refusal = refusal,
     .run = run,
 };

@@ -16,18 +16,17 @@ static int fail(const struct sl_cli *cli, const char *name, int status)
                            "the node knows no member '%s'; `starling members` lists those it knows",
                            name);
     case EBUSY:
-        return sl_cli_fail(
-            cli, SL_CLI_REFUSED,
-            "member '%s' lives, as far as the node knows; end it, and try again when "
-            "`starling members` shows it dead or left",
-            name);
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "member '%s' is alive, as far as the node knows; end it, and try again "
+                           "when `starling members` shows it dead or left",
+                           name);
     case EINVAL:
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "'%s' is the node itself; `starling leave` makes it leave", name);
     case EILSEQ:
-        return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "'%s' can be no member's name; `starling members` lists those it knows",
-                           name);
+        return sl_cli_fail(
+            cli, SL_CLI_REFUSED,
+            "'%s' is not a valid member name; `starling members` lists those it knows", name);
     default:
         return sl_cli_fail_refused(cli, status);
     }
@@ -73,7 +72,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         sl_cli_usage(cli, "which member? Its name is missing");
     for (int i = optind; i < argc; i++) {
         if (argv[i][0] == '\0' || strlen(argv[i]) > SL_NAME_BYTES_MAX)
-            sl_cli_usage(cli, "'%.80s' is no member's name, which has 1 to %d bytes", argv[i],
+            sl_cli_usage(cli, "'%.80s' is not a member name, which has 1 to %d bytes", argv[i],
                          SL_NAME_BYTES_MAX);
     }
     json_t *removed = json_array();
@@ -89,8 +88,8 @@ const struct sl_cli_command sl_cli_remove = {
     .name = "remove",
     .arguments = "NAME...",
     .summary = "Removes members that are dead or have left.",
-    .help = "  No member tries to reach them any more, or lists them. One that is still\n"
-            "  alive refutes this and stays; one that is started again joins as usual.\n",
+    .help = "  No member tries to reach them any more, or lists them. A member that is\n"
+            "  still alive refutes this and stays; a restarted one joins as usual.\n",
     .members = "dead left revoked",
     .run = run,
 };

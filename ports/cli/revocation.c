@@ -12,6 +12,6 @@ void sl_revocation_text(char out[SL_REVOCATION_TEXT_BYTES], const struct sl_node
                  (unsigned long long)info->revocation, reason[0] != '\0' ? ": " : "", reason);
     snprintf(
         out, SL_REVOCATION_TEXT_BYTES,
-        "by the authority%s, so no member hears this node; `starling allow '%s'` takes it back",
+        "by the authority%s, so all members ignore this node; `starling allow '%s'` takes it back",
         since, info->self.name);
 }

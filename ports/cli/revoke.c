@@ -30,7 +30,7 @@ static uint32_t take_time(const struct sl_cli *cli, const char *text)
             at = mktime(&local);
     }
     if (at <= now || at > (time_t)UINT32_MAX)
-        sl_cli_usage(cli, "--until '%.80s' is no time to come, such as 2h or '2026-12-24 18:00'",
+        sl_cli_usage(cli, "--until '%.80s' is not a future time, such as 2h or '2026-12-24 18:00'",
                      text);
     return (uint32_t)at;
 }
@@ -73,18 +73,18 @@ static bool has_blank_end(const char *name)
     return name[0] == ' ' || name[strlen(name) - 1] == ' ';
 }
 
-/* Members refuse what a revoked one says, its file's facts too, and so those that would take the
- * revocation back. */
+/* Members refuse everything from a revoked node, including the facts from its file, so they would
+ * never receive the fact that allows it again. */
 static int refuse_reader(const struct sl_cli *cli, const struct sl_cli_writer *w, const char *name)
 {
     return sl_cli_fail(cli, SL_CLI_REFUSED,
-                       "only this node brings the facts of %s, and nobody would hear it any more, "
-                       "so '%s' could never be allowed again; run this at another member that has "
-                       "a copy of the file (authority.store), or name another store with --store",
+                       "only this node brings the facts of %s, and all members would ignore it, so "
+                       "'%s' could never be allowed again; run this at another member that has a "
+                       "copy of the file (authority.store), or name another store with --store",
                        w->wish->store.place, name);
 }
 
-/* *member: NULL if no node can say whether it knows this member. */
+/* Sets *member to NULL if there is no node of this cluster to ask. */
 static int check_member(struct sl_cli *cli, const struct sl_cli_writer *w, const char *name,
                         uint8_t operation, struct sl_member_match **member)
 {
@@ -97,7 +97,8 @@ static int check_member(struct sl_cli *cli, const struct sl_cli_writer *w, const
     if (code != SL_CLI_OK)
         return code;
     if (has_blank_end(name) && (*member == NULL || !(*member)->is_known))
-        sl_cli_usage(cli, "'%.80s' has a blank at an end, and no known member is called so", name);
+        sl_cli_usage(cli, "'%.80s' begins or ends with a blank, and no known member has this name",
+                     name);
     if (operation == SL_FACT_REVOKE && is_file && *member != NULL && (*member)->is_self &&
         sl_cli_writer_uses_node(w))
         return refuse_reader(cli, w, name);
@@ -111,7 +112,7 @@ static int write_decision(struct sl_cli *cli, struct sl_cli_writer *w, const cha
     struct sl_member_match match, *member = &match;
     char clean[SL_TEXT_CLEAN_BYTES], done[SL_TEXT_CLEAN_BYTES + 40];
     if (!sl_fact_name_member(fact, &cluster, name, strlen(name)))
-        sl_cli_usage(cli, "'%.80s' can be no member's name", name);
+        sl_cli_usage(cli, "'%.80s' is not a valid member name", name);
     int code = check_member(cli, w, name, fact->operation, &member);
     if (code == SL_CLI_OK)
         code = sl_cli_writer_put(cli, w, fact);
@@ -129,7 +130,7 @@ static int decide(struct sl_cli *cli, int argc, char **argv, enum sl_fact_operat
     struct sl_cli_writer writer;
     const char *name = take_words(cli, argc, argv, &wish);
     if (operation == SL_FACT_ALLOW && wish.fact.until_s != 0)
-        sl_cli_usage(cli, "--until: who is allowed again stays so until the next `revoke`");
+        sl_cli_usage(cli, "--until does not apply: a member stays allowed until the next `revoke`");
     wish.fact.operation = (uint8_t)operation;
     int code = sl_cli_writer_open(cli, &writer, &wish.authority, true);
     if (code == SL_CLI_OK)
@@ -148,15 +149,16 @@ static int run_allow(struct sl_cli *cli, int argc, char **argv)
     return decide(cli, argc, argv, SL_FACT_ALLOW);
 }
 
-#define REASON_HELP "  --reason TEXT  for people, who see it in `starling facts`\n"
+#define REASON_HELP "  --reason TEXT  a note that `starling facts` shows\n"
 
 const struct sl_cli_command sl_cli_revoke = {
     .name = "revoke",
     .arguments = "NAME",
-    .summary = "Has all members refuse one, until it is allowed again.",
-    .help = "  The authority decides it, in its own store; all members hear of it from there.\n"
-            "  They drop what the revoked one sends, also if it is not a member now.\n"
-            "  --until TIME   ends then: 2h from now, or a time such as '2026-12-24 "
+    .summary = "Makes all members refuse a member until it is allowed again.",
+    .help = "  The revocation is written to the authority's store, and reaches all members from "
+            "there.\n"
+            "  They drop all frames from the revoked node, even if it is not a member now.\n"
+            "  --until TIME   when the revocation ends: 2h from now, or '2026-12-24 "
             "18:00'\n" REASON_HELP SL_AUTHORITY_HELP,
     .refusal = sl_authority_refusal,
     .options = options,

@@ -16,7 +16,7 @@
 
 struct wishes {
     const char *key, *value;
-    const char *path; /* has the value, if `value` is NULL */
+    const char *path; /* the file with the value, if `value` is NULL */
     uint64_t ttl_ns;
     bool is_text;
 };
@@ -33,7 +33,8 @@ static bool is_number(const char *text, int64_t *number)
     return is_same;
 }
 
-/* "0.75" or "007": someone may want to sum these up, which needs whole numbers. */
+/* Detects text such as "0.75" or "007", so that the user can be warned that it cannot be summed
+ * up. */
 static bool looks_like_number(const char *text)
 {
     char *end;
@@ -48,8 +49,8 @@ static uint64_t parse_ttl(const struct sl_cli *cli, const char *text)
     if (!sl_quantity_parse(text, sl_time_units, &ttl_ns) || ttl_ns == 0 ||
         ttl_ns > SL_SOFT_TTL_NS_MAX)
         sl_cli_usage(cli,
-                     "--ttl '%s' is no time up to %lluh; write a whole number and its unit (ns, "
-                     "us, ms, s, m, h), such as 30s",
+                     "--ttl '%s' is not a time of up to %lluh; write a whole number and its unit "
+                     "(ns, us, ms, s, m, h), such as 30s",
                      text, SL_SOFT_TTL_NS_MAX / 3600000000000);
     return ttl_ns;
 }
@@ -135,10 +136,10 @@ const struct sl_cli_command sl_cli_set = {
         "  --text         keeps a whole number as text\n"
         "  --file PATH    takes the value from a file, as it is; - is standard input\n"
         "  A VALUE such as 42 or -7 is kept as a number, which `starling aggregate` can sum up.\n"
-        "  Anything else is text, also 0.75, +1, 007, 42 with a blank or an end of line, and all\n"
-        "  that comes from a file. Write shares as percent or per mille.\n"
+        "  Anything else is text, also 0.75, +1, 007, 42 with a blank or a newline, and\n"
+        "  anything from a file. Write shares as percent or per mille.\n"
         "  Keys have up to 63 bytes, values up to 1,024. A new value replaces the old one and its\n"
-        "  time. After a restart the node has no keys.\n",
+        "  TTL. After a restart the node has no keys.\n",
     .refusal = sl_item_refusal,
     .options = options,
     .run = run,

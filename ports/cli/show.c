@@ -157,7 +157,7 @@ static int fetch(struct sl_cli *cli, struct shown *s)
         code = sl_stats_fetch(cli, &s->stats);
     if (code == SL_CLI_OK)
         code = sl_member_list_fetch(cli, &all, &s->members);
-    if (code == SL_CLI_OK) /* a node that refuses has none */
+    if (code == SL_CLI_OK) /* a refusal means no sessions */
         code = sl_bfd_list_fetch(cli, &s->sessions, &status);
     sl_control_client_close(&cli->client);
     sl_control_sanitize_info(&s->info);
@@ -187,7 +187,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 const struct sl_cli_command sl_cli_show = {
     .name = "show",
     .arguments = "--yang",
-    .summary = "Shows all that the node knows, for gateways of NETCONF or gNMI.",
+    .summary = "Shows everything that the node knows, for NETCONF or gNMI gateways.",
     .help = "  --yang         as JSON of the YANG module starling (RFC 7951)\n",
     .options = options,
     .run = run,

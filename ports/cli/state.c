@@ -8,10 +8,10 @@
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
 
-/* Columns of a value, so that a long one does not tear the table apart. */
+/* A value's greatest width in columns, so that a long one does not tear the table apart. */
 #define VALUE_COLUMNS 64
 
-/* A line per key, as `starling members` has one per member. */
+/* Prints one line per key, like `starling members` per member. */
 static int print_json(const struct sl_items *items)
 {
     printf("{\"schema\": %d, \"state\": [", SL_CLI_SCHEMA);
@@ -103,12 +103,12 @@ const struct sl_cli_command sl_cli_state = {
     .name = "state",
     .arguments = "[PREFIX]",
     .summary = "Lists the keys that members have set, and their values.",
-    .help = "  PREFIX         only keys that begin so; --prefix PREFIX does the same\n"
+    .help = "  PREFIX         only keys that begin with PREFIX; --prefix PREFIX does the same\n"
             "  --owner NAME   only keys of this member\n"
             "  --all          also the keys that nodes write for each other, which begin with\n"
-            "                 starling/ (what `health` and `aggregate` say)\n"
+            "                 starling/ (for `health` and `aggregate`)\n"
             "  An owner that is dead or has left is marked as gone. Long values are cut short;\n"
-            "  `starling get` and --json have all of them.\n",
+            "  `starling get` and --json show them whole.\n",
     .options = options,
     .run = run,
 };

@@ -113,7 +113,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     while (sl_cli_next_option(cli, argc, argv) != -1) {
         interval_s = strtod(optarg, &end);
         if (end == optarg || *end != '\0' || !(interval_s >= 0.001 && interval_s <= 86400))
-            sl_cli_usage(cli, "--interval '%s' is not within 0.001 and 86400 seconds", optarg);
+            sl_cli_usage(cli, "--interval '%s' is not between 0.001 and 86400 seconds", optarg);
     }
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);

@@ -42,8 +42,8 @@ double sl_stats_unequal(const struct sl_stats_read *from, const struct sl_stats_
 json_t *sl_stats_json(const struct sl_stats_view *view);
 void sl_stats_print(const struct sl_stats_view *view);
 
-/* Of the state that the node holds: how much, and how old values were when they came. The last
- * returns false if none has come. */
+/* These describe the node's soft state: its size, and the age of values when they arrived.
+ * sl_stats_ages_text() returns false if no value has arrived. */
 json_t *sl_stats_state_json(const struct sl_stats_read *read);
 void sl_stats_state_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read);
 bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read);

@@ -29,7 +29,7 @@ static json_t *item_json(const char *item)
     return *end == '\0' ? json_integer(number) : sl_text_json(item);
 }
 
-/* The array's last object, if it is of the same item; else a new one behind it. */
+/* Returns the array's last object if it belongs to the metric's item; otherwise appends one. */
 static json_t *item_of(json_t *array, const struct sl_control_metric *metric)
 {
     json_t *item = item_json(metric->item);

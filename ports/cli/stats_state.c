@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a node's figures say of the state that it holds. */
+/* The figures about a node's soft state. */
 #include <inttypes.h>
 #include <stdio.h>
 

@@ -15,7 +15,7 @@ static const char *const in_tables[] = {
     "drops.count",       "workers.cpu",         "workers.lcore",     "workers.polls",
     "workers.busy_ns",   "workers.empty_polls", "workers.asleep_ns"};
 
-/* Buckets say in many lines what percentiles say in few. */
+/* Histogram buckets are left out of the text, because percentiles are shorter. */
 static bool is_bucket(const struct sl_control_metric *m)
 {
     return strcmp(m->label, "up_to_ns") == 0;
@@ -42,7 +42,7 @@ static const struct sl_control_metric *next(const struct sl_stats_read *read, co
     return NULL;
 }
 
-/* Without memory for a table it is left out, because the rest is still worth reading. */
+/* A table is left out if there is no memory for it, because the rest is still worth reading. */
 static void print_classes(const struct sl_stats_view *v)
 {
     static const char *const headings[] = {"CLASS",       "RX FRAMES/S", "RX BYTES/S",

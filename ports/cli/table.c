@@ -10,7 +10,7 @@
 #include "ports/cli/text.h"
 
 #define TEXT_BYTES 1088 /* the longest value of soft state, and more */
-#define CELL_BYTES 8192 /* of a sanitized text, even if all of it is escaped */
+#define CELL_BYTES 8192 /* a sanitized text, even if all of it is escaped */
 #define GAP        2
 
 struct cell {

@@ -15,7 +15,7 @@ struct sl_table *sl_table_create(const char *const *headings, uint32_t right);
 void sl_table_add(struct sl_table *table, const char *colour, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Cuts a column's cells to this width. After the last row. */
+/* Cuts a column's cells to `width`. Call it after the last row. */
 void sl_table_limit(struct sl_table *table, uint32_t column, uint32_t width);
 
 /* Prints the table to stdout and destroys it. The widest columns are cut until lines fit the

@@ -37,7 +37,7 @@ json_t *sl_text_json_bytes(const char *text, size_t bytes);
 int sl_text_json_write(const json_t *value, size_t flags, FILE *out);
 json_t *sl_text_json_id(uint64_t id); /* 16 hexadecimal digits */
 
-/* Both empty: there is none. */
+/* Both write an empty string if the endpoint is not set. */
 void sl_text_address(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *endpoint);
 void sl_text_endpoint(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *endpoint);
 void sl_text_incarnation(char out[SL_INCARNATION_TEXT_BYTES], uint64_t word);

@@ -62,7 +62,7 @@ static int print(const struct sl_cli *cli, const struct sl_node_change *change)
     if (change->lost == 0)
         return print_text(cli, change);
     fputs("starling watch: changes are missing here, because they came faster than they were read; "
-          "all that is present follows\n",
+          "all present keys follow\n",
           stderr);
     return SL_CLI_OK;
 }
@@ -117,7 +117,7 @@ const struct sl_cli_command sl_cli_watch = {
     .summary = "Shows the keys that begin with PREFIX, then each change as it comes.",
     .help = "  --owner NAME   only keys of this member\n"
             "  --all          also the keys that nodes write for each other, which begin with\n"
-            "                 starling/ (what `health` and `aggregate` say)\n"
+            "                 starling/ (for `health` and `aggregate`)\n"
             "  It goes on until it is interrupted. If changes come faster than they are read, it\n"
             "  says so, and shows all keys again.\n",
     .options = options,

@@ -81,7 +81,7 @@ TEST_F(CliAggregate, OfNoMemberSaysWhetherTheKeyIsNoNumberOrATypo)
     serve();
     EXPECT_EQ(run({"aggregate", "load"}), 1);
     expect_one_line_of_error();
-    EXPECT_NE(err_.find("'load' is no whole number, but '0.75' at me; set whole numbers"),
+    EXPECT_NE(err_.find("'load' is not a whole number, but '0.75' at me; set whole numbers"),
               std::string::npos)
         << err_;
     for (const char *key : {"loads", "depth"}) {
@@ -103,8 +103,8 @@ TEST_F(CliAggregate, AWrongRequestIsNamedAndNotSent)
         {{"aggregate", "a", "b"}, "unexpected argument 'b'"},
         {{"aggregate", std::string(SL_AGGREGATE_KEY_BYTES_MAX + 1, 'k')},
          "longer than the 49 bytes"},
-        {{"aggregate", "a", "--zone", ""}, "is no zone's name"},
-        {{"aggregate", "a", "--wait", "2m"}, "is no time up to 60s"},
+        {{"aggregate", "a", "--zone", ""}, "is not a valid zone name"},
+        {{"aggregate", "a", "--wait", "2m"}, "is not a time of up to 60s"},
     };
     for (const auto &[arguments, complaint] : wrong) {
         EXPECT_EQ(run(arguments), 2);

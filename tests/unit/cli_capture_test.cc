@@ -184,7 +184,7 @@ TEST_F(CliCapture, ARefusalLeavesAnOlderFileAsItIs)
     serve();
     EXPECT_EQ(run({"capture", "--out", older}), 1);
     expect_one_line_of_error();
-    EXPECT_NE(err_.find("another client captures already"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("another client is already capturing"), std::string::npos) << err_;
     EXPECT_EQ(read_file(older), "older");
 }
 

@@ -56,16 +56,16 @@ TEST_F(CliEvent, AWrongOneIsNamedAndNotSent)
     serve();
     const std::pair<std::vector<std::string>, std::string> wrong[] = {
         {{"event"}, "which event?"},
-        {{"event", "a\nb"}, "is no event's name"},
+        {{"event", "a\nb"}, "is not an event name"},
         {{"event", "a", "b", "c"}, "unexpected argument 'c'"},
         {{"event", "a", "b", "--file", "/dev/null"}, "'b' and --file both give a payload"},
         {{"event", "a", std::string(SL_USER_EVENT_BYTES_MAX + 1, 'p')}, "more than 512 bytes"},
-        {{"events", "--wait", "2"}, "--wait '2' is no time up to 1h"},
+        {{"events", "--wait", "2"}, "--wait '2' is not a time of up to 1h"},
         {{"health", "--for", "1m"}, "draining or maintenance?"},
         {{"health", "--check", "serving"}, "--check announces nothing"},
-        {{"health", "well"}, "'well' is none of serving, draining, maintenance"},
+        {{"health", "well"}, "'well' is not one of serving, draining, maintenance"},
         {{"health", "serving", "--for", "1m"}, "serving, which has no end"},
-        {{"health", "draining", "--for", "25h"}, "--for '25h' is no time up to 24h"},
+        {{"health", "draining", "--for", "25h"}, "--for '25h' is not a time of up to 24h"},
     };
     for (const auto &[arguments, complaint] : wrong) {
         EXPECT_EQ(run(arguments), 2);
@@ -79,7 +79,7 @@ TEST_F(CliEvent, AWrongOneIsNamedAndNotSent)
 TEST_F(CliEvent, ARefusalIsAboutEventsAndNotAboutKeys)
 {
     const std::pair<int, std::string> refusals[] = {
-        {-EDQUOT, "as many events as members remember of one"},
+        {-EDQUOT, "the most events that one member may send"},
         {-ENOSPC, "as many events as it remembers"},
         {-EMSGSIZE, "send a shorter payload"},
         {-EOPNOTSUPP, "set protocol.max_events"},
@@ -169,7 +169,7 @@ TEST_F(CliEvent, HealthSaysToAProbeWhetherTheNodeTakesWork)
     fake_.phase = SL_PHASE_JOINING;
     serve();
     EXPECT_EQ(run({"health", "--check"}), 1);
-    EXPECT_NE(err_.find("no member of its cluster now, but joining"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("not a member of its cluster now, but joining"), std::string::npos) << err_;
     server_.reset();
     fake_.phase = SL_PHASE_MEMBER;
     serve();

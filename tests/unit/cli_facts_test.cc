@@ -151,7 +151,7 @@ TEST_F(CliFacts, ABlankAtTheEndOfANameIsATypingErrorUnlessAMemberHasIt)
     fake_.add_member("east ", SL_ALIVE);
     serve();
     EXPECT_EQ(decide({"revoke", "me "}), 2);
-    EXPECT_NE(err_.find("has a blank at an end"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("begins or ends with a blank"), std::string::npos) << err_;
     EXPECT_EQ(decide({"revoke", "east "}), 0) << err_;
 }
 
@@ -362,8 +362,8 @@ TEST_F(CliFacts, RevokedMembersAreNotCountedAsAlive)
 
 TEST_F(CliFacts, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
 {
-    const std::string why = "by the authority (since revision 1798000007: stolen), so no member "
-                            "hears this node; `starling allow 'me'` takes it back\n";
+    const std::string why = "by the authority (since revision 1798000007: stolen), so all members "
+                            "ignore this node; `starling allow 'me'` takes it back\n";
     fake_.add_member("me", SL_ALIVE);
     fake_.members[0].revoked = true;
     fake_.revocation = 1798000007;

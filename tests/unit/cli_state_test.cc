@@ -60,7 +60,7 @@ TEST_F(CliState, AValueOfADeadOwnerIsMarked)
     serve();
     ASSERT_EQ(run({"get", "other", "load"}), 0) << err_;
     EXPECT_EQ(out_, "7\n");
-    EXPECT_EQ(err_, "starling get: other is dead or has left; this is what it said last\n");
+    EXPECT_EQ(err_, "starling get: other is dead or has left; this is its last known value\n");
     ASSERT_EQ(run({"get", "other", "load", "--json"}), 0) << err_;
     EXPECT_EQ(err_, "") << "the object says it";
 }
@@ -91,7 +91,7 @@ TEST_F(CliState, GetSaysWhatIsMissing)
     EXPECT_EQ(run({"get", "a", "b", "c"}), 2);
     EXPECT_EQ(run({"get", ""}), 2);
     EXPECT_EQ(run({"get", std::string(SL_KEY_BYTES_MAX + 1, 'k')}), 2);
-    EXPECT_NE(err_.find("is no key, which has 1 to 63 bytes"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("is not a key, which has 1 to 63 bytes"), std::string::npos) << err_;
 }
 
 TEST_F(CliState, ATerminalGetsOnlyWhatItCanShow)
@@ -191,10 +191,10 @@ TEST_F(CliState, AWrongSetIsNamedAndNotSent)
         {{"k", "--file", "/no/such"}, "cannot read '/no/such': No such file"},
         {{"k", "--file", "/dev/zero"}, "the value has more than 1024 bytes"},
         {{"k", std::string(SL_VALUE_BYTES_MAX + 1, 'v')}, "the value has more than 1024 bytes"},
-        {{"a\nb", "v"}, "is no key"},
-        {{"k", "v", "--ttl", "30"}, "--ttl '30' is no time up to 576h"},
-        {{"k", "v", "--ttl", "0"}, "--ttl '0' is no time up to 576h"},
-        {{"k", "v", "--ttl", "577h"}, "--ttl '577h' is no time up to 576h"},
+        {{"a\nb", "v"}, "is not a key"},
+        {{"k", "v", "--ttl", "30"}, "--ttl '30' is not a time of up to 576h"},
+        {{"k", "v", "--ttl", "0"}, "--ttl '0' is not a time of up to 576h"},
+        {{"k", "v", "--ttl", "577h"}, "--ttl '577h' is not a time of up to 576h"},
     };
     for (const auto &[words, complaint] : wrong) {
         std::vector<std::string> arguments = {"set"};
