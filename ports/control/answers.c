@@ -7,7 +7,7 @@
 
 _Static_assert(SL_METRICS_MAX <= SL_CONTROL_METRICS, "raise SL_CONTROL_METRICS and the version");
 
-/* The node writes into structs that are all zero, so clients get no memory that it left alone. */
+/* Callers pass zeroed structs to the node, so that clients never get uninitialized memory. */
 
 static void answer_one(struct sl_control_session *s, uint32_t id, int error, const void *answer,
                        size_t bytes)
@@ -26,7 +26,7 @@ static void put_items(struct sl_control_session *s, uint32_t id, const void *ite
                                bytes);
 }
 
-/* count: of items, or -errno. */
+/* count: the number of items, or -errno. */
 static void answer_all(struct sl_control_session *s, uint32_t id, const void *items, size_t bytes,
                        int count)
 {

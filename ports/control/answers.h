@@ -7,7 +7,7 @@
 
 __BEGIN_DECLS
 
-/* payload: the request's, of the size that session.c says. */
+/* payload: the request's payload, whose size session.c has checked. */
 typedef void sl_control_answer(struct sl_control_session *session,
                                const struct sl_node_access *node, uint32_t id, const void *payload);
 

@@ -9,5 +9,5 @@ void sl_control_answer_capture(struct sl_control_session *session,
 /* Adds packets to the output as long as they fit. */
 void sl_control_capture_pump(struct sl_control_session *session, const struct sl_node_access *node);
 
-/* Nothing happens if the client captures none. */
+/* Does nothing if the client is not capturing. */
 void sl_control_capture_end(struct sl_control_session *session, const struct sl_node_access *node);

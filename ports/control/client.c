@@ -42,7 +42,7 @@ static int receive_all(int fd, void *data, size_t bytes)
     return 0;
 }
 
-/* ms 0: for ever. */
+/* Sets the socket's timeouts to `ms` milliseconds; 0 waits for ever. */
 static int set_patience(struct sl_control_client *client, uint32_t ms)
 {
     struct timeval patience = {.tv_sec = ms / 1000, .tv_usec = ms % 1000 * 1000};
@@ -100,7 +100,7 @@ static int greet(struct sl_control_client *client)
     int status;
     bool more;
     int error = sl_control_send(client, SL_CONTROL_HELLO, &mine, sizeof(mine));
-    /* A server with too many clients says so and closes, perhaps before it reads the hello. */
+    /* A server with too many clients sends EUSERS and closes, perhaps before it reads the hello. */
     if (error == 0 || error == -ECONNRESET) {
         int received =
             sl_control_receive(client, &client->server, sizeof(client->server), &status, &more);

@@ -15,9 +15,9 @@ struct sl_control_client {
     struct sl_control_hello server;
 };
 
-/* Connects and exchanges hellos, in three fifths of timeout_ms at most, because the node does no
-   work for them. 0 or -errno: -EPROTONOSUPPORT: the daemon has another version (see
-   client->server); -EUSERS: it has too many clients; -ETIMEDOUT: it does not answer. */
+/* Connects and exchanges hellos. Each step waits at most `timeout_ms`. Returns 0 or -errno.
+ * -EPROTONOSUPPORT: the daemon has another version (see client->server); -EUSERS: it has too many
+ * clients; -ETIMEDOUT: it does not answer. */
 int sl_control_client_open(struct sl_control_client *client, const char *path, uint32_t timeout_ms);
 void sl_control_client_close(struct sl_control_client *client);
 

@@ -8,7 +8,7 @@
 
 #define TURNS_AT_ONCE 64 /* requests of one client, before others have their turn */
 
-/* What a client's turn leaves to do. */
+/* The outcome of a client's turn. */
 enum turn {
     TURN_AGAIN,
     TURN_READ,  /* wait for more input */
@@ -55,7 +55,7 @@ static bool answer_first(struct sl_control_connection *client, const struct sl_n
     size_t taken = sl_control_session_take(&client->session, node, client->in, client->in_bytes);
     client->in_bytes -= taken;
     memmove(client->in, client->in + taken, client->in_bytes);
-    explicit_bzero(client->in + client->in_bytes, taken); /* it may have had a key */
+    explicit_bzero(client->in + client->in_bytes, taken); /* it may have held a secret key */
     return taken > 0;
 }
 

@@ -11,7 +11,7 @@
 #include "ports/loop/loop.h"
 
 struct sl_control_connection {
-    struct sl_source source; /* due when the client's time is over */
+    struct sl_source source; /* due at the client's deadline */
     size_t in_bytes;
     uint8_t in[sizeof(struct sl_control_request) + SL_CONTROL_REQUEST_BYTES_MAX];
     struct sl_control_session session;

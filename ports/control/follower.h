@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * What the node's hook and the process that follows events for it share in memory
- * (dataplane/daemon/hook.h, ports/cli/events.c). It outlives the follower, so the next one goes on
- * where that ended. What the hook and the node read meanwhile has __atomic builtins.
- */
+/* Memory that the node's hook shares with the process that follows events for it
+ * (dataplane/daemon/hook.h, ports/cli/events.c). It outlives a follower, so that the next one
+ * continues where the last one ended. Fields that are read concurrently use __atomic builtins. */
 #include <stdint.h>
 
-#define SL_FOLLOWER_VARIABLE "STARLING_FOLLOWER" /* the environment's name of its descriptor */
+#define SL_FOLLOWER_VARIABLE "STARLING_FOLLOWER" /* environment variable with its descriptor */
 
 struct sl_follower {
-    /* Followers, one after the other: */
-    uint64_t last; /* sequence of the last event that the program has had */
-    uint32_t life; /* of the node that counted it (struct sl_control_hello); 0: none */
+    /* Each follower passes these on to the next: */
+    uint64_t last; /* sequence number of the last event that the program got */
+    uint32_t life; /* the life of the node that numbered it (struct sl_control_hello); 0: none */
     /* The follower writes these, the hook and the node read them: */
     int32_t group;    /* process group of the program; 0: none runs; the hook clears it, too */
     int32_t error;    /* why the program could not be started: an errno value */

@@ -71,7 +71,7 @@ def read_constants():
 
 
 def read_structs():
-    """Those that protocol.h names, in its order, each behind the structs that it contains."""
+    """The structs that protocol.h names, in its order, each after the structs that it contains."""
     sources = {name: (about, body) for about, name, body in
                re.findall(rf"(?:{COMMENT}\n)?struct sl_(\w+) \{{\n(.*?)\n\}};", ALL, re.S)}
     structs = {}
@@ -93,7 +93,7 @@ def table(*rows):
 
 
 def show_constants():
-    """Those that are no array's length, because the layouts have these, and what the server bears."""
+    """The protocol's constants and the server's limits. Array lengths are left out, because the layouts have them."""
     rows = [(name.removeprefix("SL_CONTROL_"), value, comment) for name, (value, comment) in read_constants().items()
             if f"[{name}]" not in HEADER]
     rows.append(("CLIENTS_MAX", re.search(r"CLIENTS_MAX (\d+)", SERVER)[1], "connections at a time"))

@@ -119,9 +119,9 @@ static int make_directory(struct sl_control_listener *l)
     return 0;
 }
 
-/* Otherwise, of two nodes that start at once, one could remove the other's socket, which is bound
- * but does not listen yet. Returns the lock, or -errno; -EPERM: this is a running node, which may
- * create no file but its socket, and makes that again without a lock. */
+/* The lock keeps two nodes that start at once from removing each other's socket, which may be bound
+ * but not yet listening. Returns the lock, or -errno. -EPERM means that this is a running node,
+ * which may create only its socket; it then makes the socket again without a lock. */
 static int lock_socket(const struct sl_control_listener *l, char name[LOCK_BYTES])
 {
     snprintf(name, LOCK_BYTES, "%s.lock", l->path);

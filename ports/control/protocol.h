@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The messages of the control socket. What the node reports is sent as the node writes it: these
- * structs are in lib/api/ and lib/starling/. PROTOCOL.md says how both sides speak, and has all of
- * this as tables for other languages: run layouts.py after a change, which writes them.
+ * The messages of the control socket. The node's reports are sent unchanged; their structs are in
+ * lib/api/ and lib/starling/. PROTOCOL.md describes the exchange, and has the layouts as tables for
+ * other languages. Run layouts.py after a change to update these tables.
  *
  * Raise SL_CONTROL_VERSION with every change to a struct that is sent. Only request, response and
  * hello never change. Two things need no new version: a field that takes reserved bytes, because
@@ -40,20 +40,19 @@ enum sl_control_type {
     SL_CONTROL_REMOVE = 10, /* name, without a zero, of a dead or left member */
     SL_CONTROL_GET = 11,    /* struct sl_control_state_key -> struct sl_soft_item */
     SL_CONTROL_SET = 12,    /* struct sl_soft_write, which ends after the value */
-    SL_CONTROL_DELETE = 13, /* the same with nothing but a key */
+    SL_CONTROL_DELETE = 13, /* struct sl_soft_write with only a key */
     SL_CONTROL_STATE = 14,  /* struct sl_control_state -> stream of struct sl_soft_item, at the
                                end a struct sl_control_page as for MEMBERS */
     SL_CONTROL_WATCH =
         15, /* struct sl_control_state_key -> endless stream of struct sl_node_change */
     SL_CONTROL_SEND = 16,    /* struct sl_user_event, which ends after the payload */
     SL_CONTROL_SERVICE = 17, /* struct sl_service_command */
-    SL_CONTROL_ASK = 18,     /* a key, without a zero, of which members then exchange samples for a
-                                minute */
+    SL_CONTROL_ASK = 18, /* a key, without a zero; members then exchange its samples for a minute */
     SL_CONTROL_AGGREGATE = 19,   /* struct sl_control_sampled -> struct sl_aggregate */
     SL_CONTROL_KEY_LIST = 20,    /* -> struct sl_node_keys */
     SL_CONTROL_KEY_INSTALL = 21, /* struct sl_node_new_key */
     SL_CONTROL_KEY_USE = 22,     /* struct sl_control_key_id */
-    SL_CONTROL_KEY_RETIRE = 23,  /* the same */
+    SL_CONTROL_KEY_RETIRE = 23,  /* struct sl_control_key_id */
     SL_CONTROL_KEY_ROTATE = 24,
     SL_CONTROL_FACTS = 25,      /* struct sl_control_page -> stream of struct sl_fact, at the
                                    end a struct sl_control_page as for MEMBERS */
@@ -89,9 +88,8 @@ struct sl_control_response {
 struct sl_control_hello {
     uint32_t magic;
     uint32_t version;
-    uint32_t pid; /* the server's; a client's is 0 */
-    uint32_t
-        life; /* the same: a number that each process draws anew, and counts its events from 1 */
+    uint32_t pid;  /* the server's; a client's is 0 */
+    uint32_t life; /* the server's: random for each process, whose events count from 1 */
 };
 
 /* Members in the order of ids. A member that stays known is on exactly one page of a walk. */
@@ -108,7 +106,7 @@ struct sl_control_metric {
     char unit[12];     /* "ns", "bytes", "permille"; empty: a plain number */
     char name[40];     /* printable ASCII without blanks, such as "probes.started" */
     char label[12];    /* such as "class", if several share `name`, which then has a dot */
-    char item[28];     /* such as "probe": the one that this figure is of; else empty */
+    char item[28];     /* which of them this is, such as "probe"; or empty */
     char help[72];
 };
 
@@ -122,10 +120,10 @@ struct sl_control_events {
     uint32_t reserved;
 };
 
-/* Which soft state is asked for. Status ENXIO: the node knows no such member. */
+/* Selects soft state. Status ENXIO means that the node knows no such member. */
 struct sl_control_state_key {
     char owner[SL_NAME_BYTES_MAX + 1]; /* a member's name; empty: this node for GET, else any */
-    char key[SL_KEY_BYTES_MAX + 1];    /* STATE, WATCH: the beginning of all keys that are wanted */
+    char key[SL_KEY_BYTES_MAX + 1];    /* STATE, WATCH: the prefix of the keys */
 };
 
 struct sl_control_state {
@@ -140,7 +138,7 @@ struct sl_control_sampled {
 
 struct sl_control_key_id {
     uint16_t id;
-    uint8_t is_forced; /* even if members cannot hear this node after that */
+    uint8_t is_forced; /* even if that cuts this node off from some members */
     uint8_t reserved;
 };
 

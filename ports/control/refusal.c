@@ -10,20 +10,20 @@ const char *sl_control_refusal(int error)
         int error;
         const char *text;
     } refusals[] = {
-        {EACCES, "this user may only read; [control] admin_group says whose members may do more"},
+        {EACCES, "this user may only read; [control] admin_group names the group that may do more"},
         {EAGAIN, "the node is busy or has no room now"},
         {EALREADY, "the node is leaving already"},
-        {EBUSY, "not while it is in use"},
+        {EBUSY, "it is still in use"},
         {EDQUOT, "this node has as much state as one member may have ([protocol] max_member_keys, "
                  "member_state_bytes, max_events)"},
-        {EEXIST, "another one has the same number"},
-        {EILSEQ, "it is no name, which is UTF-8 without control characters"},
-        {EINPROGRESS, "the change before it is not over"},
+        {EEXIST, "another key has the same id"},
+        {EILSEQ, "it is not a valid name: UTF-8 without control characters"},
+        {EINPROGRESS, "the previous change is still running"},
         {EMSGSIZE, "it does not fit a frame"},
         {ENOBUFS, "the key ring is full"},
-        {ENOENT, "there is nothing of this name"},
+        {ENOENT, "nothing has this name"},
         {ENOKEY, "frames are in the clear ([security] mode = off)"},
-        {ENOPKG, "no library can do this on this machine"},
+        {ENOPKG, "no library on this machine supports it"},
         {ENOSPC, "this node's room for the state of all members is full ([protocol] max_keys, "
                  "max_events)"},
         {ENOTCONN, "the node has not joined yet"},

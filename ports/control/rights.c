@@ -13,12 +13,12 @@ bool sl_control_rights_allow(const struct sl_control_rights *rights, uid_t user,
     return user == 0 || user == rights->owner || is_admin;
 }
 
-/* The groups besides the process's own one. Whoever has none, or so many that there is no memory,
- * counts as in none. */
+/* Checks the peer's supplementary groups. If they cannot be read, the peer counts as having
+ * none. */
 static bool allows_further_groups(const struct sl_control_rights *rights, uid_t user, int fd)
 {
     socklen_t bytes = 0;
-    getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &bytes); /* fails, and says how many */
+    getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &bytes); /* fails, but returns the size */
     gid_t *groups = malloc(bytes + sizeof(*groups));
     bool has = groups != NULL && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &bytes) == 0;
     bool allowed = sl_control_rights_allow(rights, user, groups, has ? bytes / sizeof(*groups) : 0);

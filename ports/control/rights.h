@@ -13,11 +13,11 @@ struct sl_control_rights {
     gid_t admins; /* a group */
 };
 
-/* Whether a user who is in these groups may: root, the owner, or an admin. */
+/* Returns whether a user in these groups may change the node: root, the owner, or an admin. */
 bool sl_control_rights_allow(const struct sl_control_rights *rights, uid_t user,
                              const gid_t *groups, size_t count);
 
-/* The same for the process at the other end of a connected socket, as it was when it connected. */
+/* Returns whether the socket's peer may change the node, by its credentials when it connected. */
 bool sl_control_rights_of_peer(const struct sl_control_rights *rights, int fd);
 
 __END_DECLS

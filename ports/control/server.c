@@ -11,7 +11,7 @@
 #include "ports/control/listen.h"
 #include "ports/text/log.h"
 
-#define LOOK_NS 1000000000ull /* between two looks whether the socket's file exists */
+#define LOOK_NS 1000000000ull /* between two checks that the socket's file exists */
 
 struct sl_control_server {
     struct sl_source source; /* the listening socket */
@@ -42,7 +42,7 @@ static void close_client(struct sl_control_server *server, struct sl_control_con
     sl_loop_remove(server->loop, &client->source);
     close(client->source.fd);
     sl_control_session_close(&client->session, server->node);
-    explicit_bzero(client->in, client->in_bytes); /* a part of a key */
+    explicit_bzero(client->in, client->in_bytes); /* it may hold a part of a secret key */
     free(client);
 }
 
@@ -70,7 +70,8 @@ static void refuse_client(struct sl_control_server *server, int fd)
     close(fd);
 }
 
-/* A free one of the first `places`; if there is none, that of the oldest client without a hello. */
+/* Returns a free slot among the first `places`. If there is none, disconnects the oldest client
+ * that has sent no hello, and returns its slot. */
 static uint32_t find_place(struct sl_control_server *server, uint32_t places)
 {
     uint32_t oldest = SL_CONTROL_CLIENTS_MAX;

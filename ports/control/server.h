@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The control socket (protocol.h), a source of the control thread's loop, as is each client. It
+/* The control socket (protocol.h). It and each client are sources of the control thread's loop. It
  * never blocks on a client or on the engine. */
 #include <stdint.h>
 
@@ -12,16 +12,16 @@ __BEGIN_DECLS
 
 #define SL_CONTROL_CLIENTS_MAX 32
 
-/* Of these places: only for clients that may change the node, and not for endless streams. */
+/* This many slots are reserved for clients that may change the node, and allow no endless
+ * streams. */
 #define SL_CONTROL_CLIENTS_RESERVED 4
 
 struct sl_control_server; /* opaque */
 
 /* Time limits for clients, so that an idle one does not keep its place. */
 struct sl_control_patience {
-    uint32_t hello_ms;  /* until its hello must have come; if the server is full, the oldest client
-                           without one is disconnected at once */
-    uint32_t unread_ms; /* an answer may stay unread; followed events may for ever */
+    uint32_t hello_ms;  /* time to send the hello, unless the server is full */
+    uint32_t unread_ms; /* time to read an answer; streams have no limit */
 };
 #define SL_CONTROL_PATIENCE ((struct sl_control_patience){.hello_ms = 2000, .unread_ms = 30000})
 

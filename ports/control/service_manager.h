@@ -14,8 +14,8 @@ __BEGIN_DECLS
 /* Whether there is a service manager. */
 bool sl_service_is_managed(void);
 
-/* How often the manager wants to hear SL_SERVICE_ALIVE (WatchdogSec= of the unit), because it else
- * ends this process; 0: it does not. */
+/* Returns how often the manager must receive SL_SERVICE_ALIVE (the unit's WatchdogSec=), or it
+ * kills this process. Returns 0 if there is no watchdog. */
 uint64_t sl_service_watchdog_ns(void);
 
 /* Sends lines VARIABLE=VALUE. Returns false if they are to be sent again later, such as while the
@@ -23,7 +23,8 @@ uint64_t sl_service_watchdog_ns(void);
  * manager. */
 bool sl_service_notify(const char *state);
 
-/* The same. SL_SERVICE_READY must follow. */
+/* Reports that a reload has begun; returns like sl_service_notify(). SL_SERVICE_READY must
+ * follow. */
 bool sl_service_notify_reloading(void);
 
 __END_DECLS

@@ -61,8 +61,8 @@ void sl_control_session_put(struct sl_control_session *s, uint32_t for_id, uint3
     put(s, for_id, 0, flags, payload, payload_bytes);
 }
 
-/* Neither its pid nor the time tells a process from the one before: a container starts with the
- * same pid, and a clock may be set back. */
+/* A random number identifies this process, because neither its pid nor the time can: a container
+ * starts with the same pid, and a clock may be set back. */
 static uint32_t own_life(void)
 {
     static uint32_t life;

@@ -30,14 +30,14 @@ struct sl_control_pending;
 /* Soft state that the client watches. */
 struct sl_control_watch {
     struct sl_node_watch *changes; /* NULL: none */
-    bool is_listing;               /* what is present is sent before changes */
-    struct sl_soft_query query;    /* what is wanted, and how far the list has come */
+    bool is_listing;               /* present keys are still being sent */
+    struct sl_soft_query query;    /* the selection, and the list's position */
 };
 
 struct sl_control_session {
-    uint32_t uid, pid; /* of the client, as the kernel says */
-    bool may_change;   /* the node; else it may only read */
-    bool is_reserved;  /* its place is kept for short requests */
+    uint32_t uid, pid; /* the client's, from the kernel */
+    bool may_change;   /* may change the node; otherwise it may only read */
+    bool is_reserved;  /* its slot is reserved for short requests */
     struct sl_control_output output;
     enum sl_control_end end;
     bool greeted;
@@ -62,7 +62,7 @@ void sl_control_session_pump(struct sl_control_session *session, const struct sl
 /* A response without payload; status: 0 or -errno. */
 void sl_control_session_respond(struct sl_control_session *session, uint32_t for_id, int status);
 
-/* A response with one; flags: SL_CONTROL_MORE or 0. */
+/* A response with a payload; flags: SL_CONTROL_MORE or 0. */
 void sl_control_session_put(struct sl_control_session *session, uint32_t for_id, uint32_t flags,
                             const void *payload, size_t payload_bytes);
 

@@ -35,7 +35,7 @@ static int find_owner(const struct sl_node_access *node, const char *name, uint6
     return find_member(node, *id, &member) ? 0 : -ENXIO;
 }
 
-/* Both strings must end within their arrays, and a key must be one. */
+/* Both strings must end within their arrays, and the key must be valid. */
 static int check_key(const struct sl_control_state_key *key, bool is_whole)
 {
     size_t bytes = strnlen(key->key, sizeof(key->key));
@@ -56,7 +56,7 @@ static int make_query(const struct sl_node_access *node, const struct sl_control
     return find_owner(node, key->owner, &query->owner_id);
 }
 
-/* last: the owner that was looked up last, because lists of one owner's items are usual. */
+/* last: caches the previous owner, because consecutive items often have the same owner. */
 static void name_owner(const struct sl_node_access *node, struct sl_soft_item *item,
                        struct sl_member_info *last)
 {
@@ -174,7 +174,7 @@ static int put_change(struct sl_control_session *s, const struct sl_node_access 
     if (found <= 0)
         return found;
     bool has_lost = change.lost > 0;
-    if (has_lost) /* all that is present follows */
+    if (has_lost) /* all present keys follow */
         change = (struct sl_node_change){.lost = change.lost, .time_ns = change.time_ns};
     else
         name_owner(node, &change.item, &owner);
