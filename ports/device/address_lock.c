@@ -15,7 +15,7 @@
 #include "ports/text/log.h"
 #include "ports/text/process_name.h"
 
-#define BACKLOG 128 /* starts that a node may refuse while it hangs */
+#define BACKLOG 128 /* other nodes' starts that are refused while this one hangs */
 #define TRIES   5
 #define TRY_NS  20000000
 
@@ -49,8 +49,8 @@ __attribute__((format(printf, 1, 2))) static struct name name_from(const char *f
     return name;
 }
 
-/* Whether root or this node's user listens under the name; `who` is any process that does. The one
- * that listens notices the connection, too, and reports it. */
+/* Returns whether a process of root or of this node's user listens under the name. `who` is set to
+ * the listener, whatever its user. The listener notices the connection and reports it. */
 static bool has_holder(const struct name *name, struct sl_process_name *who)
 {
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -102,8 +102,8 @@ static int bind_name(struct sl_address_lock *lock, const struct sl_port_spec *po
     return -error;
 }
 
-/* Any user can bind the name, but may hold no node up. A node listens as soon as it has the name.
- * Returns as bind_name(); -EADDRINUSE: `holder` is a node. */
+/* Any user can bind the name, but that must not keep a node from starting. A node listens as soon
+ * as it has the name. Returns like bind_name(); with -EADDRINUSE, `holder` is a node. */
 static int take(struct sl_address_lock *lock, const struct sl_port_spec *port,
                 const struct name *name, struct sl_process_name *holder)
 {
@@ -115,7 +115,7 @@ static int take(struct sl_address_lock *lock, const struct sl_port_spec *port,
         nanosleep(&pause, NULL);
     }
     SL_LOG(SL_LOG_WARNING,
-           "port %s: %s, which is no node, has taken the name of this node's lock: starts "
+           "port %s: %s, which is not a node, has taken the name of this node's lock: starts "
            "without the lock; end that process (`ss -xap | grep starlingd`)",
            port->text, holder->text);
     return 0;

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * Lets only one process of a host serve an address on a kernel interface: two would both get all
- * its frames, under one MAC address, so that no question on the wire tells them apart. The lock is
- * an abstract Unix socket: it belongs to the network namespace, and the kernel frees it however its
- * holder ends. Control thread.
- */
+/* Lets only one process of a host serve an address on a kernel interface: two would both get all
+ * its frames, under one MAC address, so no probe on the wire could distinguish them. The lock is an
+ * abstract Unix socket: it belongs to the network namespace, and the kernel frees it however its
+ * holder ends. Control thread. */
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -19,14 +17,15 @@ struct sl_address_lock {
     int fd; /* -1: none is needed, as on devices that only one process can open */
 };
 
-/* 0; or -errno after logging one line, which names the process that has the lock: -EADDRINUSE. A
-   process of a user without rights only keeps the lock from the node, which starts. */
+/* Returns 0, or -errno after logging one line. -EADDRINUSE: another node holds the lock, and the
+ * line names it. If an unprivileged process holds the name, the node starts without the lock. */
 int sl_address_lock_take(struct sl_address_lock *lock, const struct sl_port_spec *port,
                          uint32_t vlan, const struct sl_endpoint *address);
 
 /* Locks the device itself, before any address: a process on AF_XDP or on a PCI card takes all
-   frames, and a second one that only tries to open the device cuts the first off. AF_PACKET
-   processes do not exclude each other, but are refused beside AF_XDP. Returns as above. */
+ * frames, and a second one that only tries to open the device cuts the first off. AF_PACKET
+ * processes do not exclude each other, but are refused beside AF_XDP. Returns like
+ * sl_address_lock_take(). */
 int sl_address_lock_take_whole(struct sl_address_lock *lock, const struct sl_port_spec *port);
 
 /* A process that was refused since the last call, 0: none. Ignores processes of users other than

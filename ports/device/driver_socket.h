@@ -6,6 +6,6 @@
  */
 #include "ports/device/spec.h"
 
-/* Of a started device; they stay the driver's. Returns how many it found, at most `most`. 0 for a
-   kind of port that has none. */
+/* Finds up to `most` sockets of a started device, and returns how many; 0 for a kind of port that
+ * has none. The driver keeps the sockets. */
 unsigned sl_driver_sockets_find(const struct sl_port_spec *spec, int *fds, unsigned most);

@@ -4,12 +4,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* 0 if the kernel does not say. */
+/* Returns 0 if the kernel does not report an MTU. */
 uint16_t sl_interface_mtu(const char *name);
 /* 0 or -errno. */
 int sl_interface_set_mtu(const char *name, uint16_t mtu);
-/* Whether its frames have MAC addresses, unlike those of loopback, tun and WireGuard. true if the
- * kernel does not say. */
+/* Whether its frames have MAC addresses, unlike those of loopback, tun and WireGuard. Returns true
+ * if the kernel does not report it. */
 bool sl_interface_has_ethernet(const char *name);
 uint32_t sl_interface_receive_queues(const char *name);
 /* Makes the kernel hand over UDP datagrams singly, which it would merge for a host that forwards

@@ -9,7 +9,7 @@
 
 struct wanted {
     const uint8_t *v4, *v6; /* NULL: none of that family */
-    bool is_any;            /* by which others reach this machine */
+    bool is_any;            /* any address by which other machines can reach this one */
 };
 
 static bool is_wanted(const struct sockaddr *address, const struct wanted *w,

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * Whether the kernel has the address of a node whose port polls the kernel's interface. There it
- * must not have it, because it would answer for the node, and refuse its packets. Control thread.
- */
+/* Checks whether the kernel has the address of a node that polls the kernel's interface. It must
+ * not, because it would answer for the node and refuse its packets. Control thread. */
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,8 +10,8 @@
 
 __BEGIN_DECLS
 
-/* What to do about it. Never to take the address away: somebody may be logged in by it, or the
- * machine's default route may need it. */
+/* The advice for that case. It never suggests removing the address: somebody may be logged in
+ * through it, or the default route may need it. */
 #define SL_OWN_ADDRESS                                                                   \
     "set port.spec = udp, with which a node lives on the machine's address, or give it " \
     "another free one of that network"

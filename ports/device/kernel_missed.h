@@ -16,16 +16,16 @@ __BEGIN_DECLS
 struct sl_kernel_missed {
     enum sl_port_kind kind;
     unsigned count;
-    int fd[SL_WORKERS_MAX]; /* the driver's sockets; of a tap a file of its own */
-    uint64_t before;        /* a tap: what had been dropped when the port was opened */
-    uint64_t taken; /* af_packet: a read sets the kernel's number back to 0; the thread that read
-                       adds it here, atomically */
+    int fd[SL_WORKERS_MAX]; /* the driver's sockets, or a tap's file in /sys */
+    uint64_t before;        /* tap: the count when the port was opened */
+    /* af_packet: the atomic sum of all reads, because each read resets the kernel's count. */
+    uint64_t taken;
 };
 
-/* Of a started device. For other kinds of port it counts nothing. */
+/* Starts counting on a started device. Counts nothing for other kinds of port. */
 void sl_kernel_missed_start(struct sl_kernel_missed *missed, const struct sl_port_spec *spec);
 
-/* Frames since then. */
+/* Returns the frames missed since sl_kernel_missed_start(). */
 uint64_t sl_kernel_missed_read(struct sl_kernel_missed *missed);
 
 void sl_kernel_missed_stop(struct sl_kernel_missed *missed);

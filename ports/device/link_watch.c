@@ -211,7 +211,7 @@ void sl_link_watch_run(struct sl_link_watch *w, struct sl_port *port)
             note_addresses(w, h);
             if (!is_of_interface(h))
                 continue;
-            w->addresses_changed |= w->is_machines; /* one without a link is of no use */
+            w->addresses_changed |= w->is_machines; /* an address without a link is useless */
             if (w->is_machines)
                 continue;
             struct link_state state = read_message(h);

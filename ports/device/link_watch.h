@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * Follows what the kernel says about the port's interface (rtnetlink): carrier lost, interface
+/* Follows the kernel's reports about the port's interface (rtnetlink): carrier lost, interface
  * deleted, another one made under its name. DPDK's drivers on kernel interfaces report none of it.
- * Control thread.
- */
+ * Control thread. */
 #include <net/if.h>
 #include <stdbool.h>
 
@@ -14,20 +12,20 @@ struct sl_link_watch {
     int fd;                      /* netlink socket; -1: the port's driver reports by itself */
     char interface[IF_NAMESIZE]; /* its name in the port's specification */
     char name[IF_NAMESIZE];      /* its name now: udev and people rename interfaces */
-    unsigned index;              /* of the interface that the port was opened on */
+    unsigned index;              /* the interface that the port was opened on */
     unsigned packet_bytes;       /* longest IP packet of the port */
-    bool is_short;               /* the interface takes only shorter ones */
+    bool is_short;               /* the interface's MTU is below packet_bytes */
     struct rte_ether_addr mac;
     bool is_machines;       /* udp: all interfaces' addresses matter, and no link */
-    bool mac_is_ours;       /* the port receives under the interface's; a tap has one beside it */
-    bool gone;              /* that one was deleted, or moved to another network namespace */
-    bool addresses_changed; /* since the flag was cleared: those that the kernel has there */
-    bool features_changed;  /* since the flag was cleared: perhaps, with the link's other news */
+    bool mac_is_ours;       /* the port uses the interface's MAC; a tap has its own */
+    bool gone;              /* the interface was deleted, or moved to another network namespace */
+    bool addresses_changed; /* the kernel's addresses changed since this was cleared */
+    bool features_changed;  /* the features may have changed since this was cleared */
     bool replaced; /* another interface has the name and is up, or this one has another MAC */
 };
 
-/* Before the port opens, so that no change is missed. 0, or -errno after logging one line. `fd`
-   stays -1 for a kind of port without a kernel interface. */
+/* Call it before the port opens, so that no change is missed. 0, or -errno after logging one line.
+ * `fd` stays -1 for a kind of port without a kernel interface. */
 int sl_link_watch_open(struct sl_link_watch *watch, const struct sl_port_spec *spec);
 
 /* After the port was opened, or opened anew: watches the interface that it is on now. */

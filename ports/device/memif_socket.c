@@ -30,7 +30,8 @@ bool sl_memif_is_server(const struct sl_port_spec *spec)
                                            strstr(spec->options, "role=master") != NULL);
 }
 
-/* A server whose greeting cannot be sent frees what it still uses, so this waits for it. */
+/* Waits for the greeting, because a server that fails to send it frees memory that it still
+ * uses. */
 bool sl_memif_is_served(const struct sl_port_spec *spec)
 {
     struct pollfd greeting = {.fd = dial(spec), .events = POLLIN};

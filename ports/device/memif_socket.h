@@ -11,5 +11,5 @@
 /* Whether this end listens, and the other one connects. */
 bool sl_memif_is_server(const struct sl_port_spec *spec);
 
-/* Whether a server greets who connects now. Waits for the greeting, at most 100 ms. */
+/* Returns whether a server greets a new connection. Waits at most 100 ms. */
 bool sl_memif_is_served(const struct sl_port_spec *spec);

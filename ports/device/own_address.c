@@ -9,9 +9,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <linux/in6.h> /* behind the C library's, which it completes */
+#include <linux/in6.h> /* must follow the C library's headers */
 
-/* Of networks for documentation (RFC 5737, RFC 3849): only the default route leads there. */
+/* Documentation addresses (RFC 5737, RFC 3849), to which only the default route leads. */
 static const uint8_t far_v4[4] = {192, 0, 2, 1};
 static const uint8_t far_v6[16] = {0x20, 0x01, 0x0d, 0xb8, [15] = 1};
 
@@ -35,7 +35,8 @@ static bool is_useful(const struct sl_own_address *a, bool is_v6)
            !sl_ip_is_link_local(a->ip);
 }
 
-/* A socket that speaks only by this interface; empty: any. Returns the descriptor, or -1. */
+/* Opens a socket that is bound to `interface`, unless that is empty. Returns the descriptor, or
+ * -1. */
 static int open_socket(const char *interface, bool is_v6)
 {
     int fd = socket(is_v6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -64,7 +65,7 @@ static socklen_t fill(union any_address *out, bool is_v6, const uint8_t *ip, uin
     return is_v6 ? sizeof(out->v6) : sizeof(out->v4);
 }
 
-/* The kernel lets nobody use an IPv6 address while it still looks whether another host has it. */
+/* The kernel refuses to bind an IPv6 address during duplicate address detection. */
 static bool can_bind(const char *interface, bool is_v6, const uint8_t *ip)
 {
     union any_address own;
@@ -80,7 +81,7 @@ static bool can_bind(const char *interface, bool is_v6, const uint8_t *ip)
 static struct sl_own_address source_towards(const char *interface, bool is_v6, const uint8_t *ip)
 {
     struct sl_own_address found = {.set = false};
-    const int stable = IPV6_PREFER_SRC_PUBLIC; /* others expire within days (RFC 8981) */
+    const int stable = IPV6_PREFER_SRC_PUBLIC; /* temporary ones expire within days (RFC 8981) */
     union any_address to, own;
     socklen_t to_bytes = fill(&to, is_v6, ip, 9), bytes = sizeof(own);
     int fd = open_socket(interface, is_v6);

@@ -11,17 +11,17 @@ __BEGIN_DECLS
 struct sl_own_address {
     uint8_t ip[16]; /* IPv4 in the first 4 bytes, network order */
     bool set;
-    bool is_guess; /* no route told it: it may lead to this machine's containers alone */
+    bool is_guess; /* not found by a route: it may reach only local containers */
 };
 
-/* Finds the machine's address of that family: the one from which its packets to `towards` come, or
- * else to the default route; without either, the first that is no loopback or link-local one.
- * interface: only its addresses; empty: any. towards: port 0: nobody. `set` is false if there is
- * none (yet). Any thread; sends nothing. */
+/* Finds the machine's address of that family: the source of its packets to `towards` (unless its
+ * port is 0), or else to the default route, or else the first address that is neither loopback nor
+ * link-local. A non-empty `interface` limits the search. `set` is false if there is no address
+ * (yet). Any thread; sends nothing. */
 struct sl_own_address sl_own_address_find(const char *interface, bool is_v6,
                                           const struct sl_endpoint *towards);
 
-/* The first of that family on the interface which has the other family's address. */
+/* Returns the first address of that family on the interface that has the address `other`. */
 struct sl_own_address sl_own_address_beside(const struct sl_own_address *other, bool is_v6);
 
 enum sl_own_state {
@@ -30,7 +30,7 @@ enum sl_own_state {
     SL_OWN_USABLE,
 };
 
-/* Of an address of this machine; interface as above. */
+/* Returns the state of an address of this machine. A non-empty `interface` limits the search. */
 enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const uint8_t *ip);
 
 __END_DECLS

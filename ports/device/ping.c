@@ -14,7 +14,7 @@
 
 /* ---- sockets ---- */
 
-/* Each process may open the first kind if net.ipv4.ping_group_range has its group. */
+/* A process may open a datagram ICMP socket if net.ipv4.ping_group_range includes its group. */
 static int open_socket(int family, int protocol, bool *is_raw)
 {
     const int flags = SOCK_CLOEXEC | SOCK_NONBLOCK;
@@ -29,7 +29,7 @@ void sl_ping_open(struct sl_ping *p)
     *p = (struct sl_ping){.v4_fd = open_socket(AF_INET, IPPROTO_ICMP, &is_raw)};
     p->v4_is_raw = is_raw;
     p->v6_fd = open_socket(AF_INET6, IPPROTO_ICMPV6, &is_raw);
-    /* No other process of the machine may have the same. */
+    /* The token must differ from those of other processes on the machine. */
     if (getrandom(&p->token, sizeof(p->token), 0) != (ssize_t)sizeof(p->token))
         p->token = (uint64_t)getpid() << 32;
 }
@@ -108,7 +108,7 @@ static struct sl_ping_host *find(struct sl_ping *p, const struct sl_endpoint *at
 
 /* ---- answers ---- */
 
-/* Late answers to earlier questions, and those to other programs, say nothing of now. */
+/* Ignores late answers to earlier requests, and answers to other programs. */
 static void note(struct sl_ping *p, const struct sl_endpoint *from, const struct echo *answer,
                  uint64_t now_ns)
 {
@@ -117,7 +117,7 @@ static void note(struct sl_ping *p, const struct sl_endpoint *from, const struct
         host->answered_ns = now_ns;
 }
 
-/* Reads what has come since the last look. */
+/* Reads all waiting answers. */
 static void receive_v4(struct sl_ping *p, uint64_t now_ns)
 {
     uint8_t packet[128];
@@ -160,7 +160,7 @@ static void receive(struct sl_ping *p, uint64_t now_ns)
     receive_v6(p, now_ns);
 }
 
-/* ---- what others call ---- */
+/* ---- interface ---- */
 
 void sl_ping_ask(struct sl_ping *p, const struct sl_endpoint *at, uint64_t now_ns)
 {
@@ -182,7 +182,7 @@ bool sl_ping_has_answered(struct sl_ping *p, const struct sl_endpoint *at, uint6
     return host != NULL && host->answered_ns != 0;
 }
 
-/* ---- whom to ask ---- */
+/* ---- gateways and links ---- */
 
 #define ROUTE_IS_UP       1u
 #define ROUTE_HAS_GATEWAY 2u

@@ -114,16 +114,15 @@ static uint16_t first_set(uint16_t wanted, uint16_t preferred)
     return preferred ? preferred : DESCRIPTORS_DEFAULT;
 }
 
-/* An XDP program gets each packet within one page, and drivers refuse it where longer ones may
- * come. DPDK's driver passes on no reason. */
+/* An XDP program needs each packet within one page, so drivers refuse it if the MTU allows longer
+ * packets. DPDK's driver does not pass on the reason. */
 static const char *receive_queue_hint(const struct sl_port_config *config, int error)
 {
     if (error == -EBUSY)
         return "another process holds it";
     return config->spec.kind == SL_PORT_AF_XDP
-               ? "where the MTU is above 3300, set that of the interface to 1500 (with a veth, "
-                 "also "
-                 "at its other end), or use af_packet; else try fewer workers"
+               ? "if the MTU is above 3300, set the interface's MTU to 1500 (with a veth, also at "
+                 "its other end), or use af_packet; else try fewer workers"
                : "try fewer workers";
 }
 
@@ -177,7 +176,7 @@ static int configure(struct sl_port *port, const struct sl_port_config *config)
     struct rte_eth_conf conf;
     memset(&conf, 0, sizeof(conf));
     conf.rxmode.mtu = on_interface(config) ? 0 : config->mtu;
-    conf.intr_conf.rxq = config->spec.kind == SL_PORT_TAP; /* or it hides its descriptor */
+    conf.intr_conf.rxq = config->spec.kind == SL_PORT_TAP; /* otherwise it hides its descriptor */
     choose_offloads(port, config, &info, &conf);
     sl_steer_configure(&conf, &info, port->queues);
     error = rte_eth_dev_configure(port->ethdev_id, port->queues, port->queues, &conf);

@@ -52,9 +52,9 @@ struct sl_port {
                          the pool is then not whole */
     int doorbell_fd;  /* readable when a frame has come; 0: unknown, or more queues than one */
     bool is_lost;     /* closed, because it could not be opened anew; until that succeeds */
-    uint64_t missed_earlier; /* by the devices that this port was opened on before */
+    uint64_t missed_earlier; /* missed on the devices that this port was opened on before */
     struct sl_kernel_missed kernel_missed;
-    bool trusts_kernel;   /* `kernel_link` counts, not what the driver says */
+    bool trusts_kernel;   /* `kernel_link` overrides the driver's link state */
     uint32_t kernel_link; /* enum sl_link; the control thread writes (link_watch.h), any reads */
     char driver[32];
     struct rte_ring *ring[SL_WORKERS_MAX]; /* ring kind: what queue i sends it also receives */
@@ -70,14 +70,14 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config);
  * keeps_mbufs. Does nothing to a port that is not open. */
 void sl_port_close(struct sl_port *port);
 
-/* Of a closed port: removes the virtual device and has its driver make it anew, on the interface
-   that has the name now. Then open it. 0, or -errno after logging one line. */
+/* Removes a closed port's virtual device, and has its driver recreate it on the interface that has
+ * the name now. Open the port afterwards. Returns 0, or -errno after logging one line. */
 int sl_port_replug(const struct sl_port_config *config);
 
 /* udp: the errno if this machine sends none of the node's frames; else 0. Any thread. */
 int sl_port_refusal(const struct sl_port *port);
 
-/* From the kernel's news of the interface, else from the driver. Any thread. */
+/* Returns the link's state, from the kernel's reports or else from the driver. Any thread. */
 enum sl_link sl_port_link(const struct sl_port *port);
 
 struct sl_port_counts {

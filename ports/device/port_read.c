@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a port says while it runs. Apart from port.c, because nodes on other programs' ports need no
- * drivers of ours. */
+/* Reads a running port's state. This is separate from port.c, because nodes on other programs'
+ * ports must not link our drivers. */
 #include <rte_ethdev.h>
 #include <string.h>
 

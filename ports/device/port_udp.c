@@ -57,7 +57,7 @@ int sl_port_udp_create(struct sl_port *port, const struct sl_port_config *config
     if (error)
         return error;
     sl_port_ring_mac(port);
-    port->trusts_kernel = true; /* the control thread says whether the machine has an address */
+    port->trusts_kernel = true; /* the control thread reports whether the machine has an address */
     error = open_sockets(port, config);
     if (error)
         sl_port_udp_destroy(port);
@@ -105,7 +105,7 @@ int sl_port_udp_attach(struct sl_port *port)
     return 0;
 }
 
-/* The next device with this number would have them, too. */
+/* Removes the callbacks, which the next device with this number would otherwise inherit. */
 static void detach(struct sl_port *port)
 {
     for (uint16_t q = 0; q < port->queues; q++) {

@@ -35,7 +35,7 @@ static bool parse_kind(const char *text, size_t bytes, enum sl_port_kind *kind)
     return false;
 }
 
-/* As the kernel's dev_valid_name(). */
+/* Follows the rules of the kernel's dev_valid_name(). */
 static bool is_interface(const char *name)
 {
     if (strlen(name) >= IFNAMSIZ || strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
@@ -73,17 +73,17 @@ static const char *check_device(struct sl_port_spec *spec)
     case SL_PORT_UDP:
         return spec->device[0] == '\0' || is_interface(spec->device)
                    ? NULL
-                   : "no interface name (1 to 15 characters)";
+                   : "not an interface name (1 to 15 characters)";
     case SL_PORT_PCI:
-        return complete_pci(spec) ? NULL : "no PCI address like 0000:3b:00.0";
+        return complete_pci(spec) ? NULL : "not a PCI address like 0000:3b:00.0";
     case SL_PORT_AF_PACKET:
     case SL_PORT_AF_XDP:
     case SL_PORT_TAP:
-        return is_interface(spec->device) ? NULL : "no interface name (1 to 15 characters)";
+        return is_interface(spec->device) ? NULL : "not an interface name (1 to 15 characters)";
     case SL_PORT_MEMIF:
-        return spec->device[0] == '/' ? NULL : "no absolute socket path";
+        return spec->device[0] == '/' ? NULL : "not an absolute socket path";
     case SL_PORT_RING:
-        return spec->device[0] == '\0' ? NULL : "a ring has no device";
+        return spec->device[0] == '\0' ? NULL : "not allowed: a ring has no device";
     }
     return "unknown kind";
 }

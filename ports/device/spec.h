@@ -7,7 +7,7 @@
 
 __BEGIN_DECLS
 
-#define SL_PORT_RING_FRAMES 1024 /* in a ring of af_packet, unless the options say framecnt */
+#define SL_PORT_RING_FRAMES 1024 /* per af_packet ring, unless framecnt is given */
 
 enum sl_port_kind {
     SL_PORT_UDP,       /* udp, udp:eth0 or eth0: sockets of the kernel's */

@@ -40,7 +40,7 @@ static __attribute__((format(printf, 2, 3))) void append(struct argument *a, con
     a->used += length < 0 ? a->bytes : (size_t)length;
 }
 
-/* NULL: the operator did not give it. */
+/* Returns NULL if the operator did not give the option. */
 static const char *option_value(const struct sl_port_spec *spec, const char *key)
 {
     size_t bytes = strlen(key);
@@ -80,7 +80,7 @@ static void append_default(struct argument *a, const struct sl_port_spec *spec, 
 #define RING_HEADER_BYTES    96
 #define RING_FRAME_BYTES     2048
 #define RING_BLOCK_BYTES     4096 /* blocks are whole pages, and hold whole frames */
-#define XDP_HEADROOM         256  /* what the kernel keeps before a frame (XDP_PACKET_HEADROOM) */
+#define XDP_HEADROOM         256  /* reserved by the kernel (XDP_PACKET_HEADROOM) */
 
 static unsigned packet_bytes(const struct sl_port_spec *spec)
 {

@@ -60,8 +60,8 @@ static int check_interface(const struct answer *a)
     return 0;
 }
 
-/* When the driver closes a port, it takes off whatever XDP program is there, even if it could not
- * open the port because of that. */
+/* When the driver closes a port, it removes any XDP program from the interface, even a foreign one
+ * that kept the port from opening. */
 static int check_xdp(const struct answer *a)
 {
     const char *name = a->spec->device,
@@ -128,8 +128,7 @@ static int check_memif(const struct answer *a)
         folder, strerror(errno));
 }
 
-/* Drivers that DPDK can poll while they stay bound to the kernel's (mlx), or that pass a device to
- * us. */
+/* Kernel drivers that DPDK can share a device with (mlx), or that pass a device to user space. */
 static int is_usable_driver(const char *driver)
 {
     static const char *const usable[] = {"vfio-pci",  "uio_pci_generic", "igb_uio",

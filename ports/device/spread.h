@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * How a device spreads frames over its queues by the Toeplitz hash of addresses and ports (RSS), if
- * it says so. A worker can then pick the source port by which an answer comes back to its own
- * queue, and no other core has to hand it over. Read by the control thread; then read-only.
- */
+/* How a device spreads frames over its queues by the Toeplitz hash of addresses and ports (RSS), if
+ * the driver reports it. A worker can then pick the source port by which an answer comes back to
+ * its own queue, and no other core has to hand it over. Read by the control thread; then
+ * read-only. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -31,8 +30,8 @@ struct sl_spread {
     uint8_t queue_of[SL_SPREAD_TABLE_MAX];
 };
 
-/* Asks a started device with more than one queue. Leaves `known` false if it spreads by other
-   means or does not tell. */
+/* Asks a started device with more than one queue. Leaves `known` false if it spreads by other means
+ * or does not report how. */
 void sl_spread_read(struct sl_spread *spread, uint16_t ethdev_id, uint16_t queues,
                     uint16_t first_port);
 

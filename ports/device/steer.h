@@ -12,10 +12,10 @@ __BEGIN_DECLS
 void sl_steer_configure(struct rte_eth_conf *conf, const struct rte_eth_dev_info *info,
                         uint16_t queues);
 
-/* After start, if the device does not say how it spreads (struct sl_spread): rules that send UDP
-   ports first_port .. first_port + queues - 1, IPv4 and IPv6, to the queues. The hash of addresses
-   and ports keeps a sender's lane on one queue. If the device cannot do that, returns false, leaves
-   no rule behind and logs one line with `name`. */
+/* After start, if the device does not report how it spreads (struct sl_spread): rules that send UDP
+ * ports first_port .. first_port + queues - 1, IPv4 and IPv6, to the queues. The hash of addresses
+ * and ports keeps a sender's lane on one queue. If the device cannot do that, returns false, leaves
+ * no rule behind and logs one line with `name`. */
 bool sl_steer_start(uint16_t ethdev_id, const char *name, uint16_t first_port, uint16_t queues);
 
 __END_DECLS

@@ -7,12 +7,12 @@
 #include <sys/socket.h>
 #include <time.h>
 
-#include <linux/errqueue.h> /* behind the C library's time.h, which it completes */
+#include <linux/errqueue.h> /* must follow the C library's time.h */
 
 #include "lib/starling/endpoint.h"
 
 #define LATELY_NS 5000000000ull
-#define LONG_NS   1000000000ull /* a rule or route for one member alone lets others' frames out */
+#define LONG_NS   1000000000ull /* a shorter refusal may concern only one member */
 
 static uint64_t now_ns(void)
 {

@@ -12,7 +12,7 @@
 
 #include "ports/device/udp_socket_private.h"
 
-/* Bursts that come while the worker does something else; the kernel may allow less. */
+/* Room for bursts that arrive while the worker is busy; the kernel may allow less. */
 #define BUFFER_BYTES (4 << 20)
 
 static int set_options(int fd, const struct sl_udp_config *c, bool is_v6)

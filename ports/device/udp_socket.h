@@ -32,14 +32,14 @@ struct sl_udp_socket; /* opaque */
 int sl_udp_socket_open(struct sl_udp_socket **s, const struct sl_udp_config *config);
 void sl_udp_socket_close(struct sl_udp_socket *s);
 
-/* As rte_eth_rx_burst(). */
+/* Receives up to `room` packets, like rte_eth_rx_burst(). */
 uint16_t sl_udp_socket_receive(struct sl_udp_socket *s, struct rte_mbuf **packets, uint16_t room);
 
-/* Sends packets, which stay the caller's. Returns how many are done with: fewer if the kernel has
- * no room. What it refuses to send is counted. */
+/* Sends packets, which stay the caller's. Returns how many were consumed: fewer than `count` if the
+ * kernel has no room. Packets that the kernel refuses are counted. */
 uint16_t sl_udp_socket_send(struct sl_udp_socket *s, struct rte_mbuf **packets, uint16_t count);
 
-/* Did this machine (as in struct sl_endpoint) lately say that nobody has the port of its member? */
+/* Returns whether `ip` (in the form of struct sl_endpoint) lately answered "port unreachable". */
 bool sl_udp_socket_is_refused(const struct sl_udp_socket *s, const uint8_t ip[16]);
 
 /* The errno with which this machine has refused to send anything for a second; else 0. Any thread.

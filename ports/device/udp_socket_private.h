@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What the files udp_socket*.c share. */
+/* Declarations that the files udp_socket*.c share. */
 #include <netinet/in.h>
 #include <rte_mbuf.h>
 #include <sys/socket.h>
@@ -8,7 +8,7 @@
 #include "ports/device/udp_refusals.h"
 #include "ports/device/udp_socket.h"
 
-/* What recvmmsg() fills. */
+/* The buffers that recvmmsg() fills. */
 struct intake {
     struct mmsghdr messages[SL_UDP_BURST];
     struct iovec parts[SL_UDP_BURST];

@@ -7,7 +7,7 @@
 
 #include "ports/device/udp_socket_private.h"
 
-/* Returns for how many datagrams there are packets. */
+/* Allocates packets for up to `wanted` datagrams. Returns how many are ready. */
 static unsigned provide(struct intake *in, struct rte_mempool *pool, unsigned wanted)
 {
     for (unsigned i = 0; i < wanted; i++) {

@@ -8,8 +8,8 @@
 #include "lib/base/assert.h"
 #include "ports/device/udp_socket_private.h"
 
-/* A packet's destination and payload. Returns the socket for it; -1: it is no datagram, such as a
- * question for a MAC address, which the kernel asks itself. */
+/* Finds a packet's destination and payload, and returns the socket for it. Returns -1 if it is not
+ * UDP, such as an ARP request, which the kernel sends itself. */
 static int read_packet(const struct sl_udp_socket *s, const struct rte_mbuf *m,
                        struct sockaddr_in6 *to, struct msghdr *message, struct iovec *payload)
 {
@@ -52,7 +52,7 @@ static bool is_dropped(void)
     return errno == ENOBUFS;
 }
 
-/* Sends the packets of one family that come first. Returns how many are done with. */
+/* Sends the leading packets that have the same address family. Returns how many were consumed. */
 static uint16_t send_run(struct sl_udp_socket *s, struct rte_mbuf **packets, uint16_t count)
 {
     struct mmsghdr messages[SL_UDP_BURST];
@@ -66,8 +66,8 @@ static uint16_t send_run(struct sl_udp_socket *s, struct rte_mbuf **packets, uin
            read_packet(s, packets[run], &to[run], &messages[run].msg_hdr, &payloads[run]) == fd)
         run++;
     int sent = sendmmsg(fd, messages, run, MSG_DONTWAIT);
-    /* Perhaps a report about an earlier datagram, which hides the error of a later one, too. Until
-     * the report is read, the bell rings. */
+    /* A short send may come from a queued ICMP error about an earlier datagram, which also hides a
+     * later datagram's error. The doorbell stays readable until the error queue is read. */
     s->has_reports |= sent < (int)run;
     if (sent < 0 && !is_full() && !is_dropped())
         sent = sendmmsg(fd, messages, run, MSG_DONTWAIT);

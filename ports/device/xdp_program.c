@@ -34,7 +34,7 @@ static bool ask_kernel(const struct nlmsghdr *request, struct nlmsghdr *answer, 
     return got > 0 && NLMSG_OK(answer, (size_t)got);
 }
 
-/* By XDP_ATTACHED_... */
+/* Indexed by XDP_ATTACHED_... */
 static const struct mode {
     const char *word;
     uint32_t flag;

@@ -46,7 +46,7 @@ TEST_F(Port, AnMtuTooLongForXdpIsNamedAndLoweredAtTheOtherEnd)
     Node node(net(), 1, "af_xdp");
     node.start();
     EXPECT_EQ(node.process().ends(), 1);
-    EXPECT_NE(node.process().err().find("where the MTU is above 3300"), std::string::npos);
+    EXPECT_NE(node.process().err().find("if the MTU is above 3300"), std::string::npos);
     net().bash("ip -n ${LAB}sw link set p1 mtu 1500");
     node.start();
     EXPECT_TRUE(await("n1 is up", [&] { return node.phase() != ""; }));
