@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * Answers, each a file in memory that one reader (reader.h) writes and any number of clients get.
- * Who asks within a second, or while the reader is at work, shares one. So the daemon's load does
- * not depend on the number of clients, and a client that reads slowly costs no more than its place.
- */
+/* Answers, each a file in memory that one reader (reader.h) writes for any number of clients.
+ * Clients that ask within a second, or while the reader runs, share one answer. So the daemon's
+ * load does not depend on the number of clients, and a slow client costs only its connection. */
 #include <stdint.h>
 
 #include "ports/http/reader.h"
@@ -12,17 +10,17 @@
 
 #define SL_HTTP_FRESH_NS     1000000000ull
 #define SL_HTTP_ANSWER_NS    30000000000ull /* a reader that takes longer is ended */
-#define SL_HTTP_ANSWER_BYTES (64u << 20)    /* of all; beyond it, the oldest are given up */
+#define SL_HTTP_ANSWER_BYTES (64u << 20)    /* total size; beyond it, the oldest are dropped */
 
 struct sl_http_answers;
 
 struct sl_http_answer {
-    struct sl_source source; /* its reader, then its age */
+    struct sl_source source; /* waits for the reader, then for expiry */
     struct sl_http_answers *owner;
     struct sl_http_answer *older;
     const struct sl_http_resource *resource;
     struct sl_http_reader reader;
-    int status; /* of HTTP; 0: it is not complete */
+    int status; /* the HTTP status; 0: not complete */
     int fd;
     uint64_t bytes;
     uint64_t fresh_until_ns;
@@ -33,7 +31,7 @@ struct sl_http_answers {
     struct sl_loop *loop;
     const struct sl_cli *cli;
     struct sl_http_answer *newest;
-    /* An answer is complete, or is given up: status 0. */
+    /* Called when an answer is complete, or is dropped (status 0). */
     void (*changed)(void *context, struct sl_http_answer *answer);
     void *context;
 };

@@ -12,7 +12,7 @@
 #include "ports/http/host.h"
 
 #define ERROR_TYPE "application/json"
-#define RETRY      "retry: 1000\n\n" /* a browser that lost the events comes back after so many ms */
+#define RETRY      "retry: 1000\n\n" /* a browser reconnects after 1,000 ms */
 
 static void enter(struct sl_http_connection *c, enum sl_http_state state, short events,
                   uint64_t patience_ns)
@@ -154,7 +154,7 @@ static bool take_answer(struct sl_http_connection *c)
     return begin_sending(c);
 }
 
-/* The daemon cannot be followed. */
+/* Sends the reader's error, which says why the daemon's events cannot be followed. */
 static bool take_reason(struct sl_http_connection *c, int status, int error_fd)
 {
     char reason[SL_HTTP_OUT_BYTES / 2];
@@ -239,15 +239,15 @@ static bool receive(struct sl_http_connection *c)
     return true;
 }
 
-/* What still comes is read, because the kernel otherwise resets the connection, and the client may
- * lose its answer (RFC 9112, 9.6). */
+/* Drains the input, because the kernel otherwise resets the connection, and the client may lose its
+ * answer (RFC 9112, 9.6). */
 static bool end(struct sl_http_connection *c)
 {
     ssize_t got = recv(c->source.fd, c->in, sizeof(c->in), 0);
     return got > 0 || (got < 0 && (errno == EAGAIN || errno == EINTR));
 }
 
-/* A follower has nothing more to say. */
+/* Input from a client that follows events is discarded. */
 static bool follow(struct sl_http_connection *c)
 {
     ssize_t got = recv(c->source.fd, c->in, sizeof(c->in), 0);

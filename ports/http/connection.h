@@ -9,14 +9,14 @@
 #include "ports/http/follow.h"
 #include "ports/http/request.h"
 
-#define SL_HTTP_HEAD_NS   10000000000ull /* a request must have come, from its first byte on */
+#define SL_HTTP_HEAD_NS   10000000000ull /* time to send a request, from its first byte */
 #define SL_HTTP_IDLE_NS   90000000000ull /* between two requests, and before the first */
-#define SL_HTTP_UNREAD_NS 60000000000ull /* an answer must have been read */
-#define SL_HTTP_ENDING_NS 2000000000ull  /* the rest of a refused request is read */
-#define SL_HTTP_BEAT_NS   15000000000ull /* followers get a comment, so that the gone are noticed */
+#define SL_HTTP_UNREAD_NS 60000000000ull /* time to read an answer */
+#define SL_HTTP_ENDING_NS 2000000000ull  /* time to drain a refused request */
+#define SL_HTTP_BEAT_NS   15000000000ull /* between heartbeats, which detect lost clients */
 #define SL_HTTP_OUT_BYTES 4096u
 
-/* What all connections share. */
+/* The state that all connections share. */
 struct sl_http_site {
     struct sl_http_answers answers;
     struct sl_http_follow follow;
@@ -25,7 +25,7 @@ struct sl_http_site {
 
 enum sl_http_state {
     SL_HTTP_READING, /* a request */
-    SL_HTTP_WAITING, /* for an answer, or for the first word of the daemon */
+    SL_HTTP_WAITING, /* for an answer, or for the daemon's first response */
     SL_HTTP_SENDING,
     SL_HTTP_FOLLOWING, /* events */
     SL_HTTP_ENDING,    /* the last answer is sent */
@@ -41,7 +41,7 @@ struct sl_http_connection {
     uint64_t answer_at;
     bool is_follower;
     struct sl_http_cursor cursor;
-    size_t event_at; /* of the event at the cursor: bytes that were sent */
+    size_t event_at; /* bytes already sent of the event at the cursor */
     size_t out_at, out_bytes, in_bytes;
     char out[SL_HTTP_OUT_BYTES];
     char in[SL_HTTP_REQUEST_BYTES];
@@ -50,8 +50,8 @@ struct sl_http_connection {
 /* All return false if the connection is to be closed. */
 bool sl_http_connection_serve(struct sl_http_connection *client, short ready);
 bool sl_http_connection_answered(struct sl_http_connection *client); /* its answer has changed */
-/* As struct sl_http_follow's `changed`. */
+/* The arguments are those of `changed` in struct sl_http_follow. */
 bool sl_http_connection_news(struct sl_http_connection *client, int status, int error_fd);
 
-/* Before it is closed: gives back what it shares. */
+/* Releases the connection's shared answer or stream. Call it before closing. */
 void sl_http_connection_end(struct sl_http_connection *client);

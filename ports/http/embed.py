@@ -16,14 +16,14 @@ POLICY += "base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
 
 def policy_of(page: bytes) -> str:
-    """A script's hash is that of all between its tags (CSP level 2)."""
+    """A script's hash covers everything between its tags (CSP level 2)."""
     scripts = re.findall(rb"<script(?:\s[^>]*)?>(.*?)</script>", page, re.DOTALL | re.IGNORECASE)
     hashes = [base64.b64encode(hashlib.sha256(script).digest()).decode() for script in scripts]
     return POLICY.format(scripts=" ".join(f"'sha256-{h}'" for h in hashes) or "'none'")
 
 
 def array_of(name: str, content: bytes) -> str:
-    """Numbers, because compilers limit the length of a string."""
+    """Writes the bytes as numbers, because compilers limit the length of a string."""
     lines = [",".join(str(byte) for byte in content[at:at + 32]) for at in range(0, len(content), 32)]
     return f"static const unsigned char {name}[] = {{\n" + ",\n".join(lines) + "};\n"
 

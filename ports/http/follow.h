@@ -15,15 +15,15 @@
 #define SL_HTTP_EVENT_LINE_BYTES 16384u
 
 struct sl_http_event {
-    uint64_t life, sequence; /* together its id: each process of the node counts anew */
-    char *text;              /* as clients get it */
+    uint64_t life, sequence; /* the event's id; each node process counts anew */
+    char *text;              /* in the format that clients get */
     size_t bytes;
 };
 
 /* A client's place among the events. */
 struct sl_http_cursor {
-    uint64_t number;         /* of the event that it gets next */
-    uint64_t life, sequence; /* the event that it had when it came */
+    uint64_t number;         /* the event that the client gets next */
+    uint64_t life, sequence; /* the last event that it had when it connected */
 };
 
 struct sl_http_follow {
@@ -37,8 +37,9 @@ struct sl_http_follow {
     struct sl_http_event events[SL_HTTP_EVENTS_MAX];
     size_t line_bytes;
     char line[SL_HTTP_EVENT_LINE_BYTES];
-    /* There are events, or the daemon has answered. error_fd: -1, or the reader has ended, and all
-     * clients must leave; the file has the reason. status: HTTP's for it. */
+    /* Called when events arrive or the daemon has answered. error_fd is -1, unless the reader has
+     * ended: then the file has the reason, `status` is its HTTP status, and all clients must
+     * leave. */
     void (*changed)(void *context, int status, int error_fd);
     void *context;
 };
@@ -47,10 +48,11 @@ struct sl_http_follow {
 int sl_http_follow_join(struct sl_http_follow *follow, const struct sl_http_resource *resource);
 void sl_http_follow_leave(struct sl_http_follow *follow);
 
-/* From the header Last-Event-ID; empty: all that the node remembers is to come. */
+/* Returns the cursor for `id`, the header Last-Event-ID. An empty id selects all remembered
+ * events. */
 struct sl_http_cursor sl_http_follow_from(const struct sl_http_follow *follow, const char *id);
 
-/* The event at the cursor, behind all that the client has. NULL: it has not come yet, or *is_lost
- * because the client was too slow. */
+/* Returns the next event that the client lacks. Returns NULL if it has not arrived yet, or, with
+ * *is_lost set, if the client was too slow. */
 const struct sl_http_event *sl_http_follow_event(const struct sl_http_follow *follow,
                                                  struct sl_http_cursor *cursor, bool *is_lost);

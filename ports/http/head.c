@@ -10,15 +10,15 @@
 
 static const struct {
     int status;
-    const char *reason, *advice; /* advice: of an error that the server finds by itself */
+    const char *reason, *advice; /* advice: for errors that the server itself detects */
 } statuses[] = {
     {200, "OK", ""},
-    {400, "Bad Request", "this is no request of HTTP/1.1"},
+    {400, "Bad Request", "this is not an HTTP/1.1 request"},
     {403, "Forbidden",
      "this server is not known by the name in Host; use its address, or allow the name with "
      "--name"},
-    {404, "Not Found", "there is no such path; /v1/openapi.json has all"},
-    {405, "Method Not Allowed", "this server can only be read, with GET"},
+    {404, "Not Found", "there is no such path; /v1/openapi.json lists all paths"},
+    {405, "Method Not Allowed", "this server is read-only; use GET"},
     {413, "Content Too Large", "requests have no body here; leave it out"},
     {431, "Request Header Fields Too Large", "send fewer or shorter header fields"},
     {500, "Internal Server Error", "the command for this answer has crashed; try again"},

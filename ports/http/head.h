@@ -7,14 +7,14 @@
 
 #define SL_HTTP_ENDLESS UINT64_MAX /* the answer ends with the connection */
 
-/* A text that a browser must neither show as a page nor let another one read. */
+/* The policy for data, which a browser must neither run as a page nor show in a frame. */
 #define SL_HTTP_POLICY "default-src 'none'; frame-ancestors 'none'"
 
 struct sl_http_head {
     int status;
     const char *type;   /* a media type */
     const char *policy; /* Content-Security-Policy */
-    uint64_t bytes;     /* of what follows, or SL_HTTP_ENDLESS */
+    uint64_t bytes;     /* the body's length, or SL_HTTP_ENDLESS */
     bool keeps_open;
 };
 

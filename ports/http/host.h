@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * Which names a browser may know this server by. A page of a stranger can give its own name the
- * address of this machine (DNS rebinding), and would then read answers as if they were its own. It
- * cannot do so with an address or a name that the operator knows.
- */
+/* The host names by which a browser may reach this server. A stranger's page can point its own name
+ * at this machine (DNS rebinding), and would then read the answers as same-origin data. That is
+ * impossible with an address, or with a name that the operator allows. */
 #include <stdbool.h>
 #include <sys/cdefs.h>
 

@@ -10,8 +10,8 @@ __BEGIN_DECLS
 
 #define SL_HTTP_LISTEN "127.0.0.1:7980"
 
-/* Returns a descriptor that does not block, or -errno with the reason in `why`; -EINVAL: this is no
- * such place. *is_local: a UNIX socket. */
+/* Returns a descriptor that does not block, or -errno with the reason in `why`; -EINVAL: `place` is
+ * malformed. *is_local: a UNIX socket. */
 int sl_http_listen(const char *place, bool *is_local, char why[SL_SOCKET_FILE_WHY]);
 
 __END_DECLS

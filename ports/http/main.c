@@ -16,8 +16,8 @@ static const char help[] =
     "Shows a starlingd on this machine over HTTP, read-only: /metrics for Prometheus, /v1/... as\n"
     "JSON, and a page for browsers at /.\n\n"
     "  --listen PLACE  where it listens: 127.0.0.1:7980, [::1]:7980, or the path of a UNIX socket\n"
-    "                  (" SL_HTTP_LISTEN "). There is no password and no encryption: whoever\n"
-    "                  reaches another address than a loopback one can read everything\n"
+    "                  (" SL_HTTP_LISTEN "). There is no password and no encryption: on an\n"
+    "                  address other than loopback, anybody who reaches it can read everything\n"
     "  --name NAME     a host name by which browsers and Prometheus may call it, besides its\n"
     "                  addresses and localhost; may be repeated\n"
     "  --socket PATH   the daemon's control socket (" SL_CONTROL_SOCKET ")\n"
@@ -60,7 +60,7 @@ static int take_options(struct wishes *w, int argc, char **argv)
         if (letter == 'l')
             w->listen = optarg;
         else if (letter == 'n' && !add_name(w, optarg))
-            return refuse("there is no room for another name than the first 8:", optarg);
+            return refuse("at most 8 names are allowed; cannot add", optarg);
         else if (letter == 's')
             w->cli.socket = optarg;
         else if (letter == 'V')
@@ -68,7 +68,7 @@ static int take_options(struct wishes *w, int argc, char **argv)
         else if (letter == 'h')
             return fputs(help, stdout) < 0;
         else if (letter == ':')
-            return refuse("a value is missing behind", argv[optind - 1]);
+            return refuse("a value is missing after", argv[optind - 1]);
         else if (letter == '?')
             return refuse("unexpected option", argv[optind - 1]);
     }

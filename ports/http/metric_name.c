@@ -6,7 +6,7 @@
 #include <string.h>
 
 static const struct {
-    const char *unit, *suffix; /* the node's: of a figure, and of its name */
+    const char *unit, *suffix; /* the node's unit, and the suffix of the figure's name */
     const char *base;
     double factor;
 } units[] = {
@@ -24,7 +24,7 @@ static void cut_suffix(char *name, const char *suffix)
         name[bytes - cut] = '\0';
 }
 
-/* Names of figures that belong to items have the item's kind instead of the group. */
+/* A figure with items is named after its label instead of its group. */
 static void put_words(char *out, size_t out_bytes, const struct sl_control_metric *m)
 {
     const char *dot = strchr(m->name, '.');

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A figure of the node (lib/api/metrics.h) as Prometheus' conventions have it: base units, and
- * these in the name. So a new figure needs no line here.
+ * Names a figure of the node (lib/api/metrics.h) by Prometheus' conventions: base units, which are
+ * part of the name. A new figure needs no change here.
  *
  *   probes.started                -> starling_probes_started_total
  *   path.round_trip_ns            -> starling_path_round_trip_seconds

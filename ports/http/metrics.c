@@ -15,7 +15,7 @@
 
 struct output {
     bool is_openmetrics;
-    char family[SL_METRIC_NAME_BYTES]; /* whose head was written */
+    char family[SL_METRIC_NAME_BYTES]; /* the family whose head was written last */
 };
 
 static void put_text(const char *text, const char *escaped)
@@ -64,7 +64,7 @@ static void put_value(uint64_t value, double factor)
         printf(" %" PRIu64 "\n", value);
 }
 
-/* Items that are only counted each have a text of their own. */
+/* Each item of a ".count" figure has its own help text, so the family gets a generic one. */
 static void put_figure_head(struct output *out, const struct sl_control_metric *m,
                             const struct sl_metric_name *name)
 {
@@ -88,8 +88,7 @@ static void put_figure(struct output *out, const struct sl_control_metric *m)
     put_value(m->value, name.factor);
 }
 
-/* All figures of one name. They must follow each other here, but the node has those of one item
- * together. */
+/* Writes all figures with one name. Prometheus needs them together, but the node groups by item. */
 static void put_family(struct output *out, const struct sl_stats_read *stats, uint32_t first)
 {
     for (uint32_t i = first; i < stats->count; i++) {
@@ -100,8 +99,8 @@ static void put_family(struct output *out, const struct sl_stats_read *stats, ui
 
 /* ---- histograms ---- */
 
-/* The node has one as "probe_rtt_buckets.count", and what it derives from it as "probe_rtt_ns.p50"
- * and others, of which only count and sum are wanted here. */
+/* The node reports a histogram as "probe_rtt_buckets.count", and derived figures such as
+ * "probe_rtt_ns.p50". Only count and sum of the derived figures are used here. */
 #define OF_BUCKETS "_buckets.count"
 #define OF_TIMES   "_ns."
 
@@ -121,7 +120,7 @@ static void put_histogram(struct output *out, const struct sl_stats_read *stats,
                strtod(stats->metrics[i].item, NULL) / 1e9, count);
     }
     snprintf(total, sizeof(total), "%.*s" OF_TIMES "count", bytes, m->name);
-    /* Read earlier, while times were added. */
+    /* The buckets and the total are read at different moments, so the greater count is used. */
     if (sl_stats_value(stats, total, "") > count)
         count = sl_stats_value(stats, total, "");
     snprintf(total, sizeof(total), "%.*s" OF_TIMES "sum", bytes, m->name);
@@ -188,7 +187,8 @@ static void put_trouble(struct output *out, const char *kind, uint32_t count)
     printf("} %" PRIu32 "\n", count);
 }
 
-/* All kinds, also those without a trouble. A newer node may have others. */
+/* Writes all kinds, even those with a count of zero. Unknown kinds of a newer node count as
+ * "other". */
 static void put_troubles(struct output *out, const struct sl_node_info *info)
 {
     static const char mark[] = "trouble-";
@@ -220,7 +220,7 @@ static void put_node(struct output *out, const struct sl_node_info *info)
     put_label(",", "profile", info->profile);
     put_label(",", "version", info->version);
     puts("} 1");
-    put_gauge(out, "starling_uptime_seconds", "seconds", "since this node's start",
+    put_gauge(out, "starling_uptime_seconds", "seconds", "time since this node started",
               info->uptime_ns / 1000000000);
     put_troubles(out, info);
     put_members(out, info);

@@ -10,8 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* The daemon first, so that who follows events learns at once that it is there: by an empty line.
- */
+/* An endless resource first connects to the daemon and writes an empty line, so that the server can
+ * answer its clients at once. */
 static int run(struct sl_cli *cli, const struct sl_http_resource *resource)
 {
     char *argv[SL_HTTP_ARGUMENTS_MAX + 2] = {(char *)(uintptr_t)cli->command->name};
@@ -25,7 +25,7 @@ static int run(struct sl_cli *cli, const struct sl_http_resource *resource)
         if (code != SL_CLI_OK)
             return code;
         sl_control_client_close(&cli->client);
-        /* Not by stdio, whose buffer the command still has to choose. */
+        /* Avoids stdio, because the command still has to choose its buffering. */
         if (write(STDOUT_FILENO, "\n", 1) != 1)
             return SL_CLI_REFUSED;
     }
@@ -65,7 +65,7 @@ int sl_http_reader_start(struct sl_http_reader *reader, const struct sl_cli *cli
     return error;
 }
 
-/* Of an enum sl_cli_exit; -1: it came to none. */
+/* Maps an enum sl_cli_exit to an HTTP status. `code` is -1 if the reader was killed. */
 static int status_of(int code)
 {
     switch (code) {
@@ -83,7 +83,7 @@ static int status_of(int code)
 int sl_http_reader_finish(struct sl_http_reader *reader, int *error_fd)
 {
     int status = 0;
-    kill(reader->pid, SIGKILL); /* without effect after its end */
+    kill(reader->pid, SIGKILL); /* has no effect if it has exited */
     while (waitpid(reader->pid, &status, 0) < 0 && errno == EINTR)
         continue;
     if (reader->end_fd >= 0)

@@ -23,7 +23,6 @@ struct sl_http_reader {
 int sl_http_reader_start(struct sl_http_reader *reader, const struct sl_cli *cli,
                          const struct sl_http_resource *resource, int out_fd);
 
-/* After its end, or to end it: returns HTTP's status for what came of it. The caller gets
- * *error_fd.
- */
+/* Reaps the reader, killing it if it still runs, and returns the HTTP status for its result. The
+ * caller owns *error_fd. */
 int sl_http_reader_finish(struct sl_http_reader *reader, int *error_fd);

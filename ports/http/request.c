@@ -24,7 +24,7 @@ static bool copy(char *out, size_t out_bytes, struct span s)
     return true;
 }
 
-/* Cuts off what stands before the separator. Without one, that is all. */
+/* Cuts off and returns the part before the separator; everything if there is none. */
 static struct span cut(struct span *rest, char separator)
 {
     const char *end = memchr(rest->at, separator, rest->bytes);
@@ -54,7 +54,7 @@ static bool lists(struct span list, const char *word)
     return false;
 }
 
-/* Of 0.75 */
+/* Converts a number such as "0.75" to thousandths. */
 static int thousandths_of(struct span number)
 {
     int sum = 0, unit = 1000;
@@ -143,7 +143,7 @@ static int take_field(struct sl_http_request *r, struct span line)
     return 0;
 }
 
-/* Bytes that no head has: they would end a C string, or split a line for one reader alone. */
+/* Detects control characters, which could end a C string, or split a line for only some parsers. */
 static bool has_control(struct span text, const char *except)
 {
     for (size_t i = 0; i < text.bytes; i++) {
@@ -160,7 +160,7 @@ int sl_http_request_parse(struct sl_http_request *r, const char *bytes, size_t c
     size_t room = count < SL_HTTP_REQUEST_BYTES ? count : SL_HTTP_REQUEST_BYTES;
     const char *end = memmem(bytes, room, end_of_head, 4);
     *r = (struct sl_http_request){.is_head = false};
-    /* A client that speaks TLS would wait for an answer to it. */
+    /* Refuses a TLS handshake at once, because its client would otherwise wait for an answer. */
     if (end == NULL && has_control((struct span){bytes, room}, "\t\r\n"))
         return -400;
     if (end == NULL)

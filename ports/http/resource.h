@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What can be asked for. Each resource is the output of a command, as `starling` has them. To add
- * one, add a row to the table in resource.c. */
+/* The resources that clients can request. Each is the output of a command like those of `starling`.
+ * To add one, add a row to the table in resource.c. */
 #include "ports/cli/cli.h"
 #include "ports/http/request.h"
 
@@ -10,11 +10,11 @@
 struct sl_http_resource {
     const char *path;
     const struct sl_cli_command *command;
-    const char *arguments[SL_HTTP_ARGUMENTS_MAX]; /* of the command, ended by NULL */
-    const char *type;                             /* of its output: a media type */
+    const char *arguments[SL_HTTP_ARGUMENTS_MAX]; /* the command's, ended by NULL */
+    const char *type;                             /* the output's media type */
     const char *policy;  /* what a browser may do with it: Content-Security-Policy */
     bool is_endless;     /* a line for each event, as it comes */
-    bool is_openmetrics; /* only for those who ask for this format */
+    bool is_openmetrics; /* only for clients that accept this format */
 };
 
 /* NULL: there is none. */

@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* New clients wait in the kernel's queue for so long, if all others wait for an answer. */
+/* How long accepting pauses if all clients are waiting for answers. */
 #define FULL_NS 5000000ull
 
 static void close_client(struct sl_http_server *server, uint32_t place)
@@ -20,8 +20,8 @@ static void close_client(struct sl_http_server *server, uint32_t place)
     free(client);
 }
 
-/* While little happens, nobody can see whether a follower still reads. The one that came first
- * makes room, because it misses nothing if it comes back with the id of its last event. */
+/* Without traffic, a follower that has gone cannot be detected. So the oldest follower is dropped;
+ * it misses nothing if it reconnects with the id of its last event. */
 static void end_first_follower(struct sl_http_server *server)
 {
     uint32_t first = SL_HTTP_CLIENTS_MAX;
@@ -67,8 +67,8 @@ static void tell_of_events(void *context, int status, int error_fd)
     }
 }
 
-/* A free place. If there is none, that of the client who has taken the longest to ask or to read:
- * an honest one needs milliseconds. */
+/* Returns a free slot. If there is none, disconnects the client that has taken longest to send or
+ * to read, because an honest client needs only milliseconds. */
 static uint32_t find_place(struct sl_http_server *server)
 {
     uint32_t slowest = SL_HTTP_CLIENTS_MAX;

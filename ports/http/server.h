@@ -4,7 +4,7 @@
 #include "ports/http/connection.h"
 
 #define SL_HTTP_CLIENTS_MAX   96
-#define SL_HTTP_FOLLOWERS_MAX 64 /* of events; others keep the remaining places */
+#define SL_HTTP_FOLLOWERS_MAX 64 /* clients of events; other requests keep the rest */
 
 struct sl_http_server {
     struct sl_source source;

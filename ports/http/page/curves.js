@@ -13,13 +13,13 @@ const clock = "{HH}:{mm}:{ss}";
 
 const PANELS = [
   {
-    title: "Packets a second",
+    title: "Packets per second",
     labels: ["received", "sent", "dropped"],
     value: figure,
     data: (f) => f.columns("received", "sent", "dropped"),
   },
   {
-    title: "Bytes a second",
+    title: "Bytes per second",
     labels: ["received", "sent"],
     value: bytes,
     data: (f) => f.columns("received_bytes", "sent_bytes"),
@@ -59,7 +59,7 @@ function colour(name) {
   return getComputedStyle(document.body).getPropertyValue(`--${name}`).trim();
 }
 
-/** Of logarithms, only the powers of ten get a line. */
+/** On a logarithmic axis, only the powers of ten get a line. */
 const isPower = (number) => Math.abs(Math.log10(number) % 1) < 1e-9;
 const powers = (_, ticks) => ticks.map((tick) => (isPower(tick) ? tick : null));
 
@@ -84,7 +84,7 @@ const series = (label, i, value) => ({
   points: { show: false },
 });
 
-/** What goes from left to right: the time of the day, or for a spread how long something took. */
+/** The horizontal axis: the time of day, or a duration for a spread. */
 function across({ isSpread }) {
   if (isSpread) {
     return {
@@ -125,12 +125,12 @@ export class Curves {
 
   /** detections: how long suspicions took that ended with a death, in ms. */
   draw(figures, detections) {
-    if (figures.times.length < 2) return; // of one point, uPlot makes a day
+    if (figures.times.length < 2) return; // uPlot stretches a single point over a day
     if (this.#plots.length === 0) this.#begin(figures, detections);
     PANELS.forEach((panel, i) => {
       const data = panel.data(figures, detections);
       this.#plots[i].setData(data);
-      // Without a pointer, the newest values stand there.
+      // Without a pointer, the legend shows the newest values.
       if (this.#plots[i].cursor.idx == null) this.#plots[i].setLegend({ idx: data[0].length - 1 });
     });
   }

@@ -39,7 +39,7 @@ function eventLine(event) {
 
 const valueOf = (item) => (item.value === null ? `${item.base64} (base64)` : visible(item.value));
 
-/** What the member has set; nothing if the node does not answer. */
+/** The member's keys and values; nothing if the node does not answer. */
 async function stateOf(member) {
   const { state } = await read("state").catch(() => ({ state: [] }));
   const rows = state.filter((item) => item.owner_id === member.id).map((item) => [visible(item.key), valueOf(item)]);
@@ -64,7 +64,7 @@ export class Details {
     if (this.#id === member.id) this.state.replaceChildren(...parts);
   }
 
-  /** Shows what is new while it is open. events: of all members, oldest first. */
+  /** Updates the dialog while it is open. events: of all members, oldest first. */
   draw(member, events) {
     const own = events
       .filter((event) => event.id === member.id)

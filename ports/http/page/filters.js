@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Which members the reader wants to see, in the table and in the map.
+// The reader's choice of members, for the table and the map.
 
 import { STATUSES, drawnStatus, textOf } from "./status.js";
 import { element, fill, visible } from "./text.js";
@@ -22,7 +22,7 @@ export class Filters {
     return this.fields.status.value;
   }
 
-  /** Shows members of this status alone, or all if that is so already. */
+  /** Shows members of this status alone, or all members if it is already selected. */
   toggleStatus(status) {
     this.fields.status.value = this.status === status ? "" : status;
     this.changed();
@@ -39,7 +39,7 @@ export class Filters {
       (tag === "" || tagsOf(member).some((one) => one.toLowerCase().includes(tag)));
   }
 
-  /** Offers the zones that there are. */
+  /** Offers the existing zones. */
   offer(zones) {
     const field = this.fields.zone;
     const chosen = field.value;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// When what is drawn. What people watch is drawn in each frame after a change; what they read, twice a second.
+// Schedules drawing. The map and the verdict are drawn in each frame after a change; text parts twice a second.
 
 const CALM_MS = 500;
 
@@ -20,13 +20,13 @@ export class Frames {
     this.#wake();
   }
 
-  /** The reader has changed something, and waits for nothing. */
+  /** The reader has changed something, so all parts are drawn without delay. */
   askNow() {
     for (const part of this.parts) part.drawnAt = 0;
     this.ask();
   }
 
-  /** Hidden pages get no frames, not even one that was asked for before, but their title goes on. */
+  /** Hidden pages get no frames, not even one that was asked for before, so a timer keeps their title current. */
   #wake() {
     if (this.#isAsked) return;
     this.#isAsked = true;
@@ -42,7 +42,7 @@ export class Frames {
     if (!document.hidden) requestAnimationFrame(frame);
   }
 
-  /** One in each frame, so that none takes long. */
+  /** Draws one part per frame, so that no frame takes long. */
   #drawPart() {
     const late = this.parts.filter((part) => part.seen < this.#changes);
     if (late.length === 0) return;

@@ -15,7 +15,7 @@ OTHER = re.compile(r"^(?:import|export)\b.*", re.MULTILINE)
 
 
 def add_module(path, done):
-    """Puts the module behind those that it imports; done: text by path, None while its imports are being added."""
+    """Puts the module after the modules that it imports; done: text by path, None while its imports are being added."""
     if path in done:
         if done[path] is None:
             sys.exit(f"{path}: modules import each other in a circle")
@@ -28,7 +28,7 @@ def add_module(path, done):
     text = EXPORT.sub(r"\1", IMPORT.sub(r"const \1 = \2_module;", text))
     if other := OTHER.search(text):
         sys.exit(f'{path}: write this line as import {{ a }} from "./b.js", or export function: {other[0]}')
-    del done[path]  # behind its imports
+    del done[path]  # moves it after its imports
     done[path] = f"const {path.stem}_module = (() => {{\n{text}return {{ {exported} }};\n}})();\n"
 
 

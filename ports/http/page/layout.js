@@ -16,7 +16,7 @@ function squares(pitch) {
   return { width: pitch - gap, height: pitch - gap, gap, isNamed: false };
 }
 
-/** Puts each zone into a block of at most so many rows, if the width allows it. */
+/** Puts each zone into a block of at most `rowsMax` rows, if the width allows it. */
 function place(zones, width, cell, rowsMax) {
   const [stepX, stepY] = [cell.width + cell.gap, cell.height + cell.gap];
   const columnsMax = Math.max(1, Math.floor((width + cell.gap) / stepX));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The page: what the node says goes into a few stores, and once a frame what changed is drawn.
+// The page: the node's answers go into a few stores, and changes are drawn once per frame.
 
 import { Curves } from "./curves.js";
 import { Details } from "./details.js";

@@ -7,7 +7,7 @@ import { Painter } from "./paint.js";
 import { TROUBLED, drawnStatus } from "./status.js";
 import { visible } from "./text.js";
 
-const RINGS_MAX = 12; // of one status; with more of them, the cells alone say it
+const RINGS_MAX = 12; // per status; with more members, the coloured cells suffice
 const HEIGHT_SHARE = 0.56; // of the window
 const HEIGHT_MIN = 260;
 
@@ -32,7 +32,7 @@ export class MemberMap {
     this.#version = -1;
   }
 
-  /** isShown(member): false for those that a filter leaves out. */
+  /** isShown(member): false for members that a filter leaves out. */
   draw(members, isShown) {
     this.members = members;
     if (this.#version !== members.version) this.#drawAll(isShown);

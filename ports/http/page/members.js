@@ -6,13 +6,13 @@ import { drawnStatus } from "./status.js";
 const RANK = { alive: 0, suspect: 1, dead: 2, left: 3 };
 const CHANGES = new Set(["alive", "updated", "suspect", "dead", "left"]);
 const ENDS = new Set(["removed", "forgotten"]);
-// A member's incarnation does not tell what these changed.
+// A member's incarnation does not show what these events changed.
 const NEEDS_LIST = new Set(["zone-unreachable", "zone-reachable", "revoked", "allowed", "flapping", "service"]);
 
 const ORDER = new Intl.Collator("en", { numeric: true });
 const byName = (a, b) => ORDER.compare(a.name, b.name);
 
-/** Greater than 0 if the event is newer. As for nodes, the greater state of a member holds (lib/starling/word.h). */
+/** Greater than 0 if the event is newer. A member's greater state wins, as in the nodes (lib/starling/word.h). */
 function compare(event, member) {
   return (
     event.generation - member.generation ||
@@ -41,7 +41,7 @@ export class Members {
     this.#isSettled = false;
   }
 
-  /** Returns false if only a new list can tell what has changed. */
+  /** Returns false if only a new list can show what has changed. */
   apply(event) {
     const member = this.byId.get(event.id);
     if (NEEDS_LIST.has(event.type)) return false;
@@ -69,7 +69,7 @@ export class Members {
     this.zones = [...zones].map(([name, members]) => ({ name, members: members.sort(byName) })).sort(byName);
     this.sorted = this.zones.flatMap((zone) => zone.members);
     this.sorted.forEach((member, place) => (member.place = place));
-    // In order, the next sort is quick.
+    // Keeping the map sorted makes the next sort quick.
     this.byId = new Map(this.sorted.map((member) => [member.id, member]));
     this.version++;
   }
@@ -90,7 +90,7 @@ export class Members {
 
   #take(member, event) {
     const { generation, refutations, incarnation, status, accuser, accuser_name } = event;
-    // The event says that it lives, the list said why it gets no traffic.
+    // The event only reports "alive"; the list's status also explains why the member gets no traffic.
     const isKept = member.status === "revoked" || (status === "alive" && drawnStatus(member) === "idle");
     this.#update(member, {
       ...{ generation, refutations, incarnation, accuser, accuser_name },

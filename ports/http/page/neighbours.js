@@ -19,7 +19,7 @@ function row(one) {
   );
 }
 
-/** Asks for them only if there are some. stats: the answer to `starling stats`. */
+/** Requests the neighbours only if there are any. stats: the answer to `starling stats`. */
 export async function showNeighbours({ section, body }, { neighbours: { up, degraded, down } }) {
   section.hidden = up + degraded + down === 0;
   if (section.hidden) return;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The node that is asked: who it is, and whether it answers.
+// The node that is asked: its identity, and whether it answers.
 
 import { now_ms } from "./source.js";
 import { duration, element, name, time, visible } from "./text.js";
@@ -32,7 +32,7 @@ export class Node {
     this.facts.replaceChildren(...Object.entries(said).map(pair));
   }
 
-  /** What is shown stays, with the time from which it is. */
+  /** Keeps the old data on the page, and shows its time. */
   lose(error) {
     const why = error.isFromNode ? visible(error.message) : "starling-web does not answer";
     const old = this.info === null ? "" : ` What you see is from ${this.seen.textContent}.`;

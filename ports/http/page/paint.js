@@ -5,7 +5,7 @@ import { LABEL } from "./layout.js";
 import { STATUSES, drawnStatus } from "./status.js";
 import { count, visible } from "./text.js";
 
-const SOFT = 0.22; // how strong the others are beside those that a filter shows
+const SOFT = 0.22; // opacity of members that a filter leaves out
 const PATHS = Object.fromEntries(Object.entries(STATUSES).map(([status, { shape }]) => [status, new Path2D(shape)]));
 
 export class Painter {

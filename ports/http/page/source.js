@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Reads the node through starling-web: what is asked again and again.
+// Polls the node through starling-web.
 
 const PATIENCE_MS = 15_000;
 const PAUSE_MS = 1000;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a member can be, the gravest first. Each status has a colour (page.css) and a shape, because colours alone do
+// Members' statuses, the gravest first. Each status has a colour (page.css) and a shape, because colours alone do
 // not reach everybody. Shapes are paths on 10 x 10, filled by the even-odd rule, for the canvas and for SVG alike.
 
 const SQUARE = "M0 0H10V10H0Z";
@@ -16,12 +16,12 @@ export const STATUSES = {
 
 export const textOf = (status) => STATUSES[status].text ?? status;
 
-/** Those that need somebody to look. */
+/** Statuses that need an operator's attention. */
 export const TROUBLED = ["dead", "unreachable", "suspect"];
 
 const IDLE = new Set(["flapping", "maintenance", "draining"]);
 
-/** A member that lives, but gets no traffic for a reason of its own, is drawn as idle. */
+/** A member that is alive, but gets no traffic for a reason of its own, is drawn as idle. */
 export const drawnStatus = (member) => (IDLE.has(member.status) ? "idle" : member.status);
 
 export const gravity = Object.fromEntries(Object.keys(STATUSES).map((status, i) => [status, i]));

@@ -6,7 +6,7 @@ import { drawnStatus, gravity, mark } from "./status.js";
 import { count, element, fill, name, visible } from "./text.js";
 
 const ROWS = 50;
-const MORE = 4; // times as many
+const MORE = 4; // "Show more" multiplies the rows by this
 
 const WORDS = new Intl.Collator("en", { numeric: true });
 const ORDERS = {
@@ -38,7 +38,7 @@ export class Table {
     }
   }
 
-  /** isShown(member): false for those that a filter leaves out. */
+  /** isShown(member): false for members that a filter leaves out. */
   draw(members, isShown) {
     const found = this.#inOrder(members).filter(isShown);
     if (this.#isReversed) found.reverse();
@@ -49,7 +49,7 @@ export class Table {
     fill(this.table.tBodies[0], rows);
   }
 
-  /** To compare the names of thousands takes long, so that is done only when members come or go. */
+  /** Sorting thousands of names is slow, so it is done only when members come or go. */
   #inOrder(members) {
     const as = `${this.#order} ${members.version}`;
     if (as !== this.#sortedAs || this.#order === "status") {

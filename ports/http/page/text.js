@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What the page writes. Names, tags and values come from strangers, so all text becomes text nodes, never HTML.
+// Text for the page. Names, tags and values come from strangers, so all text becomes text nodes, never HTML.
 
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Co}\p{Cn}\p{Cs}]/gu;
 const NUMBER = new Intl.NumberFormat("en");
@@ -54,7 +54,7 @@ export function counted(number, noun) {
   return `${count(number)} ${noun}${number === 1 ? "" : "s"}`;
 }
 
-/** A rate or share, with as many digits as say something. */
+/** A rate or share, with only its significant digits. */
 export function figure(number) {
   if (number === null || number === undefined) return "–";
   if (number !== 0 && Math.abs(number) < 10) return String(Number(number.toFixed(Math.abs(number) < 0.1 ? 3 : 1)));

@@ -13,7 +13,7 @@ const ENDS = {
   forgotten: "then it was forgotten",
 };
 
-/** Who accused it, why, and how it ended: children of an element. */
+/** Describes a story's accuser, cause and end, as children of an element. */
 function tell(story) {
   if (story.isZone) {
     return story.endedAt
@@ -44,7 +44,7 @@ function outcome(story) {
   return story.diedAt ? "dead" : "suspect";
 }
 
-/** Several of a zone, as one. */
+/** Summarizes several stories of one zone. */
 function summary({ zone, stories }) {
   const of = (status) => stories.filter((story) => outcome(story) === status).length;
   const accusers = new Set(stories.map((story) => story.accuser).filter(Boolean));

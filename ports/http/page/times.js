@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How long things take, from the node's histograms and from what became of suspicions. All in ms.
 
-const SHORTEST_MS = 0.001; // logarithms know no 0
+const SHORTEST_MS = 0.001; // a logarithmic axis has no 0
 const ms = (ns) => ns / 1e6;
 
 /**
- * What this share of the last second's times was no longer than; null if there were none. buckets: how many a second
- * took up to so long, those of the buckets before included.
+ * Returns the percentile `share` of the last second's times; null if there were none. buckets: cumulative rates of
+ * times up to each `up_to_ns`.
  */
 export function percentileNow(buckets, share) {
   const wanted = share * buckets.at(-1).per_second;
@@ -32,12 +32,12 @@ export function timesTaken(stats, detections) {
   const found = { count: sorted.length, half: at(0.5), p90: at(0.9), p99: at(0.99), longest: sorted.at(-1) };
   return [
     of("Round trip of a probe", stats.probe_rtt_ns),
-    of("From a change until another has the same view", stats.convergence_lag_ns),
+    of("From a change until another node has the same view", stats.convergence_lag_ns),
     { text: "From an accusation until a death", ...found },
   ];
 }
 
-/** Which share was over after how long: columns of times, and of percentages of detections and of convergence. */
+/** Cumulative distributions: columns of times, and of percentages of detections and of convergence. */
 export function spread(stats, detections) {
   const { convergence_lag_buckets: buckets, convergence_lag_ns: all } = stats;
   const sorted = detections.map((taken) => Math.max(SHORTEST_MS, taken)).sort((a, b) => a - b);

@@ -24,7 +24,7 @@ function sentence(members, one, many) {
 
 function advice(dead, story) {
   if (dead.length > NAMED_MAX) {
-    return ["So many at once rarely fail one by one. Look at what they share: power, a switch, a link."];
+    return ["Many failures at once usually have one cause. Look at what they share: power, a switch, a link."];
   }
   const names = dead.map((member) => member.name);
   const isPlain = names.every((name) => /^\w[\w.-]*$/.test(name));
@@ -64,7 +64,7 @@ function deaths(dead, storyOf) {
   });
 }
 
-/** Others of their zones answer this node. */
+/** Unreachable members in zones where other members answer this node. */
 function withoutPath(lost) {
   if (lost.length === 0) return [];
   const advice = ["Compare routes and firewalls between them and this machine: ", { code: "starling doctor" }];
@@ -73,7 +73,7 @@ function withoutPath(lost) {
 
 const sentenceCase = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** What the node itself found wrong. */
+/** A trouble that the node itself reports. */
 function reported({ kind, text, advice, since_ns }) {
   return {
     status: kind === ZONE ? "unreachable" : "trouble",
@@ -83,7 +83,7 @@ function reported({ kind, text, advice, since_ns }) {
   };
 }
 
-/** What such a node says of the others is old, so its own trouble comes first. */
+/** An isolated node's view of the others is outdated, so its own trouble comes first. */
 const isAlone = (info) => info.troubles.some((trouble) => trouble.kind === ALONE);
 
 function headline(groups, cut, info, up) {

@@ -8,7 +8,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} gives no figures"
+          summary: "{{ $labels.instance }} cannot be scraped"
           advice: "starlingd or starling-web does not run there: systemctl status starlingd starling-web"
       - alert: StarlingTrouble
         expr: starling_troubles > 0
@@ -23,7 +23,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is cut off from its cluster, or not in it"
-          advice: "starling doctor, on that machine, says why; what the node says of others is old"
+          advice: "starling doctor, on that machine, says why; the node's view of other members is outdated"
       - alert: StarlingDead
         expr: max by (cluster) ((starling_members{status="dead"} unless on (job, instance) starling_troubles{kind="alone"} > 0) * on (job, instance) group_left (cluster) starling_node_info) > 0
         for: 1m
@@ -42,21 +42,21 @@ groups:
         expr: increase(starling_deaths_refuted_total[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} saw members declared dead that still lived"
+          summary: "{{ $labels.instance }} saw members declared dead that were still alive"
           advice: "starling events names them; they pause for longer than protocol.max_pause, or their path loses frames"
       - alert: StarlingUnwell
         expr: starling_health > 3
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} doubts itself, and is slow to accuse others"
+          summary: "{{ $labels.instance }} has poor local health, and is slow to accuse others"
           advice: "it gets too little CPU time or loses frames: starling stats"
       - alert: StarlingViewsDiffer
         expr: rate(starling_view_settled_unequal_total[5m]) / rate(starling_view_settled_frames_total[5m]) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} and other members do not agree on who is there"
+          summary: "{{ $labels.instance }} and other members do not agree on the membership"
           advice: "compare starling info of several members; syncs_failed in starling stats says whether repair fails"
       - alert: StarlingWorkerSaturated
         expr: rate(starling_worker_busy_seconds_total[5m]) > 0.9
@@ -64,7 +64,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "worker {{ $labels.worker }} of {{ $labels.instance }} is busy {{ $value | humanizePercentage }} of its time"
-          advice: "give the node more workers ([workers] count), or find out who sends so much: starling stats"
+          advice: "give the node more workers ([workers] count), or find out where the traffic comes from: starling stats"
       - alert: StarlingFactsStale
         expr: starling_facts_freshness > 1
         for: 1m
@@ -76,5 +76,5 @@ groups:
         expr: sum without (status) (starling_members) / starling_members_limit > 0.9
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has room for few more members"
+          summary: "{{ $labels.instance }} has filled more than 90 % of its member table"
           advice: "raise protocol.max_members of all nodes, and restart them one by one"

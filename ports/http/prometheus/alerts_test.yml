@@ -50,7 +50,7 @@ tests:
               summary: "n1 has the trouble byte-cap"
               advice: "starling doctor, on that machine, says what is wrong and what to do"
   - interval: 1m
-    name: a death is one alert for each cluster, however many nodes are scraped and whatever one that is cut off believes
+    name: a death is one alert for each cluster, however many nodes are scraped and whatever a cut-off node reports
     input_series:
       - {series: 'starling_members{instance="n1", status="dead"}', values: '2x30'}
       - {series: 'starling_members{instance="n2", status="dead"}', values: '2x30'}
@@ -78,4 +78,4 @@ tests:
           - exp_labels: {severity: critical, instance: n3}
             exp_annotations:
               summary: "n3 is cut off from its cluster, or not in it"
-              advice: "starling doctor, on that machine, says why; what the node says of others is old"
+              advice: "starling doctor, on that machine, says why; the node's view of other members is outdated"
