@@ -40,7 +40,8 @@ static void begin_to_ask(struct sl_neighbours *n, uint64_t now_ns)
     set_state(n, SL_ADDRESS_ASKING);
 }
 
-/* The other host may be gone soon, or a switch may have answered for one that it remembers. */
+/* Tries again later: the other host may soon be gone, or a switch may have answered from its
+ * cache. */
 static void give_way(struct sl_neighbours *n, uint64_t now_ns)
 {
     n->guard.next_ns = now_ns + SL_ADDRESS_WAIT_NS;
@@ -126,9 +127,10 @@ static bool gives_way(const struct sl_neighbours *n, const struct sl_neighbour_c
     return asking || (claim->answers_probe && is_new);
 }
 
-/* Under this node's own MAC address. Mostly that is its own frame that came back, but it claims
- * nothing before it has the address, and asks nobody once it has it. Who answers one host alone may
- * be a switch in this node's name, and the link-local address is the kernel's on this interface. */
+/* Returns whether a claim under this node's own MAC address comes from a clone. Usually it is the
+ * node's own frame coming back, but the node sends no claims before it holds the address, and no
+ * probes after that. A unicast answer may come from a switch that speaks for this node, and the
+ * link-local address is also the kernel's on this interface. */
 static bool is_clones(const struct sl_neighbours *n, const struct sl_neighbour_claim *claim,
                       uint64_t now_ns)
 {

@@ -13,17 +13,17 @@
 
 __BEGIN_DECLS
 
-/* RFC 5227 asks three times within seven seconds, because a bridge may take that long to forward.
-   On a working link a holder answers within a millisecond, and an edge cluster notices a death
-   within 110. So three questions in 150 ms delay the start, and the newcomer still gives way to an
-   answer that comes within SL_ADDRESS_NEW_NS. */
+/* RFC 5227 probes three times within seven seconds, because a bridge may take that long to forward.
+ * On a working link a holder answers within a millisecond, and an edge cluster detects a death
+ * within 110 ms. So the start waits for only three probes in 150 ms, and the new node still gives
+ * way to an answer that comes within SL_ADDRESS_NEW_NS. */
 #define SL_ADDRESS_PROBES    3
 #define SL_ADDRESS_PROBE_NS  50000000ull
 #define SL_ADDRESS_NEW_NS    5000000000ull
 #define SL_ADDRESS_WAIT_NS   5000000000ull /* until an address that was in use is asked for again */
-#define SL_ADDRESS_ECHO_NS   500000000ull  /* by then a frame of its own is back, if ever */
+#define SL_ADDRESS_ECHO_NS   500000000ull  /* an own frame that loops is back by then */
 #define SL_ADDRESS_DEFEND_NS 10000000000ull /* RFC 5227's DEFEND_INTERVAL */
-#define SL_ADDRESS_RIVAL_NS  60000000000ull /* a rival that was not heard for so long is gone */
+#define SL_ADDRESS_RIVAL_NS  60000000000ull /* a rival that is silent this long is gone */
 #define SL_ADDRESS_REPORT_NS 1000000000ull  /* between two reports of a rival */
 
 struct sl_address_guard {
@@ -32,7 +32,7 @@ struct sl_address_guard {
     uint64_t rival; /* its MAC, 0 = none; owner writes, any thread reads */
     uint64_t rival_ns, reported_ns;
     uint64_t started_ns; /* when it began to ask, 0 = not yet */
-    uint64_t next_ns;    /* of the next question, or of the end of asking; not while HELD */
+    uint64_t next_ns;    /* when the next probe is sent, or probing ends; unused while HELD */
     uint64_t defended_ns;
 };
 
@@ -48,7 +48,7 @@ void sl_address_guard_note(struct sl_neighbours *n, const struct sl_neighbour_cl
 /* Any thread. */
 enum sl_address_state sl_neighbours_address(const struct sl_neighbours *n);
 
-/* Any thread: does another MAC address claim an address of ours, or want it? */
+/* Any thread: returns whether another MAC address claims or probes an address of ours. */
 bool sl_neighbours_rival(const struct sl_neighbours *n, struct rte_ether_addr *mac);
 
 __END_DECLS

@@ -43,7 +43,7 @@ void sl_arp_probe(const struct sl_net *net, struct rte_mbuf *m)
 }
 
 /* RFC 5227, 1.1: a probe goes to everybody and names the host that sends it. Switches that track
- * hosts ask one host alone, or in another's name: they want no address. */
+ * hosts send unicast, or in another host's name; they do not claim the address. */
 static bool is_probe(const struct rte_ether_hdr *ether, const struct rte_arp_hdr *arp)
 {
     return arp->arp_data.arp_sip == 0 && rte_is_broadcast_ether_addr(&ether->dst_addr) &&

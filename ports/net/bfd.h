@@ -14,7 +14,7 @@ __BEGIN_DECLS
 /* All that a session needs of a packet, so that its buffer is free again. */
 struct sl_net_bfd_rx {
     struct sl_bfd_path path; /* interface 0: there is only one */
-    uint16_t echo_port;      /* the sender's, of an echo packet; 0: it is a control packet */
+    uint16_t echo_port;      /* an echo packet's source port; 0: a control packet */
     uint8_t ttl;
     uint8_t payload_bytes;
     uint8_t payload[SL_BFD_PACKET_BYTES_MAX]; /* the rest of a longer one is of no use */
@@ -28,11 +28,11 @@ void sl_net_bfd_read(const struct rte_mbuf *m, const struct sl_net_l3 *l3,
 bool sl_net_bfd_next_hop(const struct sl_net *net, const struct sl_bfd_path *path,
                          uint8_t next_hop[16]);
 
-/* As sl_net_wrap(), with the path's addresses and TTL 255. */
+/* Works like sl_net_wrap(), with the path's addresses and TTL 255. */
 void sl_net_bfd_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_bfd_path *path,
                      const struct rte_ether_addr *next_hop, uint16_t source_port);
 
-/* The same for an echo packet. */
+/* Puts the headers in `head` before an echo packet. */
 void sl_net_bfd_wrap_echo(const struct sl_net *net, struct rte_mbuf *m,
                           const struct sl_bfd_echo_head *head,
                           const struct rte_ether_addr *next_hop);

@@ -39,7 +39,7 @@ static inline void sl_link_put(const struct sl_net *net, uint8_t *frame,
     ether->ether_type = rte_cpu_to_be_16(RTE_ETHER_TYPE_VLAN);
 }
 
-/* All but the addresses. */
+/* Writes all fields except the addresses. */
 static inline void sl_link_put_v6(const struct sl_net *net, struct rte_ipv6_hdr *ip, uint8_t proto,
                                   uint16_t payload_bytes, uint8_t hop_limit)
 {
@@ -49,8 +49,8 @@ static inline void sl_link_put_v6(const struct sl_net *net, struct rte_ipv6_hdr 
     ip->hop_limits = hop_limit;
 }
 
-/* Asks for no offload: a received mbuf carries the receive flags. Where its buffer comes from
- * stays, because some drivers attach one of their own and want it back. */
+/* Clears the offload flags, because a received mbuf carries the receive flags. The flags about the
+ * buffer's origin stay, because some drivers attach their own buffer and need it back. */
 static inline void sl_link_clear_offloads(struct rte_mbuf *m)
 {
     m->ol_flags &= RTE_MBUF_F_EXTERNAL | RTE_MBUF_F_INDIRECT;

@@ -20,7 +20,7 @@ static inline void sl_mac_unpack(uint64_t packed, struct rte_ether_addr *mac)
     memcpy(mac, &packed, sizeof(*mac));
 }
 
-/* As `ip link` writes it. */
+/* Formats the address like `ip link`. */
 static inline void sl_mac_text(char text[SL_MAC_TEXT_BYTES], const struct rte_ether_addr *mac)
 {
     const uint8_t *b = mac->addr_bytes;

@@ -17,8 +17,7 @@ __BEGIN_DECLS
 #define SL_NEIGHBOURS_MAX 4096 /* on-link next hops; a further one replaces the longest unused */
 #define SL_NEIGHBOUR_HOLD 2    /* packets held per unresolved next hop */
 
-#define SL_STRANGERS_MAX \
-    4 /* hosts on the link that are remembered, although nothing is sent there */
+#define SL_STRANGERS_MAX 4 /* remembered hosts that nothing is sent to */
 
 struct sl_neighbours; /* opaque */
 
@@ -36,22 +35,24 @@ struct sl_neighbour_host {
     struct rte_mbuf *(*allocate)(void *context);
     void (*transmit)(void *context, struct rte_mbuf *m);
     void (*rival)(void *context, const struct sl_rival *rival);
-    /* Of a program that shares its address with this node, and resolves next hops itself; any
-     * thread. false: not known now. NULL: this table resolves them, and answers for the address. */
+    /* Set by a program that shares its address with this node and resolves next hops itself; any
+     * thread may call it. It returns false if the MAC is not known now. If NULL, this table
+     * resolves next hops and answers for the address. */
     bool (*resolve)(void *context, const uint8_t next_hop[16], struct rte_ether_addr *mac);
 };
 
 enum sl_address_state {
     SL_ADDRESS_HELD,
-    SL_ADDRESS_ASKING, /* is it free? this node does not answer for it yet */
-    SL_ADDRESS_TAKEN,  /* another has it: this node sends nothing, and asks again */
+    SL_ADDRESS_ASKING, /* probing; this node does not answer for it yet */
+    SL_ADDRESS_TAKEN,  /* another host has it: this node only probes again */
 };
 
 struct sl_neighbours *sl_neighbours_create(const struct sl_net *net,
                                            const struct sl_neighbour_host *host);
 void sl_neighbours_destroy(struct sl_neighbours *n); /* frees held packets */
 
-/* Owner, or while it stands still: frees held packets; known MACs and open questions stay. */
+/* Owner, or any thread while the owner is stopped: frees held packets. Known MACs and pending
+ * requests stay. */
 void sl_neighbours_drop_held(struct sl_neighbours *n);
 
 /* Any thread: the MAC of a next hop, if resolved. */
@@ -71,7 +72,8 @@ void sl_neighbour_resolve(struct sl_neighbours *n, const uint8_t next_hop[16], u
  * if it does not answer, everybody is. */
 void sl_neighbour_doubt(struct sl_neighbours *n, const uint8_t next_hop[16], uint64_t now_ns);
 
-/* Owner: hosts that lately spoke on the link, and to which nothing is sent. Returns how many. */
+/* Owner: lists hosts that were lately seen on the link, and to which nothing is sent. Returns how
+ * many. */
 uint32_t sl_neighbours_strangers(const struct sl_neighbours *n, uint8_t out[SL_STRANGERS_MAX][16]);
 
 /* Owner: when the next hop last answered a question for its MAC; 0: never, or it is not known. */
@@ -89,8 +91,8 @@ uint64_t sl_neighbour_tick(struct sl_neighbours *n, uint64_t now_ns);
 /* Any thread: held packets freed so far because their next hop did not answer. */
 uint64_t sl_neighbours_unanswered(const struct sl_neighbours *n);
 
-/* Owner, before the first turn: asks whether our own addresses are free, then announces them.
- * Again, on a port that was opened again: announces them at once. */
+/* Owner, before the first turn: probes whether our addresses are free, then announces them. On a
+ * reopened port it announces them at once. */
 void sl_neighbour_start(struct sl_neighbours *n, uint64_t now_ns);
 
 /* Owner: announces our own address to the link (gratuitous ARP, unsolicited neighbour

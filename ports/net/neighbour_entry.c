@@ -6,8 +6,8 @@
 #include "ports/net/arp.h"
 #include "ports/net/nd.h"
 
-/* Asks more often than the hosts of RFC 1122 (one a second), but for no longer, because a lost
-   question must not cost an edge cluster its detection time. */
+/* Retries faster than RFC 1122's once a second, but not for longer, because a lost request must not
+ * cost an edge cluster its detection time. */
 #define RETRY_NS 250000000ull
 
 static struct sl_neighbour_queue *queue_of(struct sl_neighbours *n,

@@ -11,7 +11,7 @@
 __BEGIN_DECLS
 
 #define SL_NEIGHBOUR_TRIES   4 /* questions before a next hop is given up */
-#define SL_NEIGHBOUR_UNICAST 2 /* of these to the known MAC alone, before everybody is asked */
+#define SL_NEIGHBOUR_UNICAST 2 /* this many go to the known MAC; the rest are broadcast */
 
 enum sl_neighbour_state {
     SL_NEIGHBOUR_FREE,
@@ -42,7 +42,8 @@ struct sl_neighbour_entry {
     struct sl_neighbour_held held[SL_NEIGHBOUR_HOLD];
 };
 
-/* In the order of retry_ns, which is the order of asking, because all in it wait equally long. */
+/* Sorted by retry_ns. That is also the order of insertion, because all entries wait equally
+ * long. */
 TAILQ_HEAD(sl_neighbour_queue, sl_neighbour_entry);
 
 struct sl_neighbours {
@@ -54,7 +55,7 @@ struct sl_neighbours {
     struct sl_neighbour_queue asking, contested;
     uint32_t known; /* entries not SL_NEIGHBOUR_FREE */
     uint8_t strangers[SL_STRANGERS_MAX][16];
-    uint32_t stranger_count; /* ever; the next one takes the oldest one's place */
+    uint32_t stranger_count; /* total so far; the next replaces the oldest */
     uint32_t sweep_at;
     uint64_t sweep_ns;
     uint64_t unanswered; /* owner writes, any thread reads */
@@ -68,9 +69,9 @@ struct sl_neighbour_entry *sl_neighbour_entry_add(struct sl_neighbours *n, const
 
 void sl_neighbour_entry_forget(struct sl_neighbours *n, struct sl_neighbour_entry *e);
 
-/* Puts one question on the wire and the entry at the end of those that wait. */
+/* Sends one request, and appends the entry to its retry queue. */
 void sl_neighbour_entry_ask(struct sl_neighbours *n, struct sl_neighbour_entry *e, uint64_t now_ns);
-/* Takes it out of those that wait; while its state is still the one in which it was asked. */
+/* Removes the entry from its retry queue. Call it before changing the entry's state. */
 void sl_neighbour_entry_stop_asking(struct sl_neighbours *n, struct sl_neighbour_entry *e);
 void sl_neighbour_entry_start_asking(struct sl_neighbours *n, struct sl_neighbour_entry *e,
                                      enum sl_neighbour_state state, uint64_t now_ns);

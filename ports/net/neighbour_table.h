@@ -21,7 +21,7 @@ __BEGIN_DECLS
 struct sl_neighbour_slot {
     uint64_t ip[2]; /* the owner writes, with `mac` invalid */
     uint64_t mac;   /* VALID | replacements of this slot (15 bits) | MAC (48 bits); owner writes */
-    uint32_t used;  /* any thread sets, at most once between two looks of the owner, who clears */
+    uint32_t used;  /* any thread sets it if it is clear; the owner clears it */
     uint32_t pad;
 };
 
@@ -50,7 +50,7 @@ bool sl_neighbour_table_mac(const struct sl_neighbour_table *t, uint32_t slot,
                             struct rte_ether_addr *mac);
 void sl_neighbour_table_ip(const struct sl_neighbour_table *t, uint32_t slot, uint8_t ip[16]);
 
-/* Owner. Was it used since the last call? */
+/* Owner. Returns whether the slot was used since the last call. */
 bool sl_neighbour_table_take_used(struct sl_neighbour_table *t, uint32_t slot);
 
 __END_DECLS

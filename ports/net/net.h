@@ -39,15 +39,15 @@ struct sl_net {
     uint16_t udp_port;  /* frames to udp_port .. udp_port + udp_ports - 1 are gossip; lane i sends
                            from udp_port + i, or as `spread` says */
     uint16_t udp_ports; /* at least one a lane */
-    const struct sl_spread *spread; /* NULL: nobody knows to which queue answers come */
+    const struct sl_spread *spread; /* NULL: the receive queue of answers is unknown */
     uint16_t mtu;
-    bool is_sealed; /* every frame is, so UDP checksums of received ones need no look: their tags
-                       prove more. Sent ones have checksums, because routers that translate
-                       addresses and hosts on the way want them */
-    bool shares_address; /* another program has the same IP addresses, and all packets for them that
-                            are no gossip (mine.h) */
+    /* All frames are sealed, so received UDP checksums are not checked: the tags prove more. Sent
+     * frames still have checksums, because NAT routers and hosts on the way need them. */
+    bool is_sealed;
+    /* Another program has the same IP addresses, and gets all packets except gossip (mine.h). */
+    bool shares_address;
     bool takes_bfd; /* BFD packets to my MAC, whatever their IP address: the kernel may have it */
-    bool rx_checksum, tx_checksum_ipv4, tx_checksum_udp; /* as struct sl_port */
+    bool rx_checksum, tx_checksum_ipv4, tx_checksum_udp; /* copied from struct sl_port */
 };
 
 enum sl_net_kind {

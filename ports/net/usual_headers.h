@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * The headers of usual packets: gossip for this node over IPv4 or IPv6 without options. One
- * comparison with a template checks all constant fields, and the reply's headers are a template
- * whose checksums are known but for what differs between peers. What does not match stays as it
- * was, for sl_net_classify(), which takes every packet that these functions take.
- */
+/* The headers of usual packets: gossip for this node over IPv4 or IPv6 without options. One
+ * comparison with a template checks all constant fields. The reply's headers are a template, too,
+ * with checksums precomputed except for the peer's fields. A packet that does not match is left
+ * unchanged for sl_net_classify(), which accepts every packet that these functions accept. */
 #include <rte_branch_prediction.h>
 #include <rte_udp.h>
 
@@ -21,13 +19,13 @@ __BEGIN_DECLS
 /* All headers before UDP's, with 802.1Q. */
 #define SL_NET_USUAL_BYTES (14 + 4 + 40)
 
-/* Of one family. Constant once made. */
+/* The templates of one address family. Constant once made. */
 struct sl_net_head {
     uint8_t match[SL_NET_USUAL_BYTES]; /* a usual packet's bytes where `mask` has ones */
     uint8_t mask[SL_NET_USUAL_BYTES];
     uint8_t reply[SL_NET_USUAL_BYTES]; /* zeros where lengths, checksums and the peer come */
-    uint64_t ip_sum;                   /* of the reply's IPv4 header */
-    uint64_t udp_sum;                  /* of its pseudo header */
+    uint64_t ip_sum;                   /* the sum of the reply's IPv4 header */
+    uint64_t udp_sum;                  /* the sum of the reply's pseudo header */
     uint16_t l3_at;
     bool is_set;
 };
@@ -39,7 +37,7 @@ struct sl_net_usual {
 
 void sl_net_usual_init(struct sl_net_usual *u, const struct sl_net *net);
 
-/* What is known of a packet whose headers match. */
+/* The result of parsing a packet whose headers match. */
 struct sl_net_usual_rx {
     uint8_t *udp;
     uint32_t udp_bytes;
@@ -51,7 +49,7 @@ static inline uint8_t *sl_net_usual_payload(const struct sl_net_usual_rx *rx)
     return rx->udp + sizeof(struct rte_udp_hdr);
 }
 
-/* Both ports in memory's order, each in the other's place. */
+/* Returns both ports in network order, swapped. */
 static inline uint32_t sl_net_swapped_ports(const uint8_t *udp)
 {
     uint32_t ports;
@@ -59,7 +57,7 @@ static inline uint32_t sl_net_swapped_ports(const uint8_t *udp)
     return ports << 16 | ports >> 16;
 }
 
-/* Bytes up to UDP's header: whole words of 16, and the last 16 once more or for the first time. */
+/* Compares the bytes before the UDP header in words of 16 bytes; the last word may overlap. */
 static inline __attribute__((always_inline)) bool
 sl_net_head_matches(const struct sl_net_head *head, const uint8_t *packet, uint32_t l4_at,
                     bool is_v6)
@@ -74,7 +72,7 @@ sl_net_head_matches(const struct sl_net_head *head, const uint8_t *packet, uint3
     return (wrong[0] | wrong[1]) == 0;
 }
 
-/* Lengths and ports of UDP, and the source's port. */
+/* Checks UDP's length, ports and non-zero checksum field, and the payload's first two bytes. */
 static inline bool sl_net_usual_udp(const struct sl_net *net, const uint8_t *udp, uint32_t bytes,
                                     uint16_t start)
 {
@@ -119,7 +117,7 @@ sl_net_usual_take_v6(const struct sl_net *net, const struct sl_net_head *head,
            sl_net_usual_udp(net, rx->udp, rx->udp_bytes, start);
 }
 
-/* Is this an IPv6 packet? Anything but IPv4 passes for one; sl_net_usual_take() looks closer. */
+/* Treats anything other than IPv4 as IPv6; sl_net_usual_take() checks exactly. */
 static inline bool sl_net_usual_is_v6(const struct sl_net_usual *u, const struct rte_mbuf *m)
 {
     uint16_t type;
@@ -127,9 +125,9 @@ static inline bool sl_net_usual_is_v6(const struct sl_net_usual *u, const struct
     return unlikely(type != rte_cpu_to_be_16(RTE_ETHER_TYPE_IPV4));
 }
 
-/* Do the headers match, before at least `least_bytes` of payload, of which the first two are
- * `start`? (Checksums read the whole packet, so packets of other kinds are refused here.) is_v6
- * should be a constant, here and below: then the compiler makes a way for each family. */
+/* Returns whether the headers match and are followed by at least `least_bytes` of payload that
+ * begins with `start`. This refuses other kinds of packets before the checksum reads them whole.
+ * `is_v6` should be a constant, here and below, so that the compiler specializes each family. */
 static inline __attribute__((always_inline)) bool
 sl_net_usual_take(const struct sl_net *net, const struct sl_net_usual *u, const struct rte_mbuf *m,
                   uint32_t least_bytes, uint16_t start, bool is_v6, struct sl_net_usual_rx *rx)
@@ -153,7 +151,7 @@ static inline bool sl_net_usual_is_verified(const struct sl_net *net, const stru
                                    (ip_good | RTE_MBUF_F_RX_L4_CKSUM_GOOD);
 }
 
-/* Are the checksums right? Asked last, because it reads the whole packet. */
+/* Verifies the checksums. Call it last, because it reads the whole packet. */
 static inline __attribute__((always_inline)) bool
 sl_net_usual_is_sound(const struct sl_net *net, const struct rte_mbuf *m,
                       const struct sl_net_usual_rx *rx)
@@ -168,7 +166,7 @@ sl_net_usual_is_sound(const struct sl_net *net, const struct rte_mbuf *m,
     return header & sl_sum_v4_is_sound(ip, rx->udp, rx->udp_bytes);
 }
 
-/* The sender, as sl_net_classify() tells it. */
+/* Returns the same sender as sl_net_classify(). */
 static inline struct sl_endpoint sl_net_usual_from(const struct sl_net_usual_rx *rx)
 {
     uint16_t port = sl_be16_load(rx->udp);
@@ -202,8 +200,8 @@ static inline void sl_net_usual_reply_v6(const struct sl_net_head *head, struct 
     sl_link_set_length(m, (uint16_t)(l4_at + udp_bytes));
 }
 
-/* Writes the headers of the way back. payload_sum: of the payload's words of 32 bits, which makes
- * the checksum complete: the device need not fill it in. */
+/* Writes the reply's headers. payload_sum: the sum of the payload's 32-bit words. It completes the
+ * checksum, so the device need not fill it in. */
 static inline __attribute__((always_inline)) void
 sl_net_usual_reply(const struct sl_net_usual *u, struct rte_mbuf *m,
                    const struct sl_net_usual_rx *rx, uint32_t payload_bytes, uint64_t payload_sum)
