@@ -1,4 +1,4 @@
-# Without DPDK: for the command line too, which starts at once.
+# These sources link no DPDK, so that the command line, which uses them too, starts at once.
 ports_plain_sources = files(
   'authority/store.c',
   'bfd/bfdd.c',

@@ -10,7 +10,7 @@
 #include "ports/credentials/credential_file.h"
 #include "ports/text/folder.h"
 
-/* Nobody else may read a private key, or change whom this node trusts. */
+/* Nobody else may read a private key, or write a file that decides which keys this node trusts. */
 static int check_file(const char *path, enum sl_credential_kind kind, int fd, char *why,
                       size_t why_bytes)
 {
@@ -21,8 +21,9 @@ static int check_file(const char *path, enum sl_credential_kind kind, int fd, ch
     if (S_ISDIR(file.st_mode))
         return sl_refuse(EISDIR, why, why_bytes, "%s: " SL_IS_A_FOLDER, path);
     if (!S_ISREG(file.st_mode) || file.st_size > SL_CREDENTIAL_BYTES)
-        return sl_refuse(EINVAL, why, why_bytes, "%s: this is no %s; `starling cert` makes one",
-                         path, sl_credential_kind_name(kind));
+        return sl_refuse(EINVAL, why, why_bytes,
+                         "%s: this is not a valid %s; `starling cert` makes one", path,
+                         sl_credential_kind_name(kind));
     if ((file.st_mode & (is_private ? 077 : 022)) != 0)
         return sl_refuse(EPERM, why, why_bytes,
                          "%s: others may %s it (mode %04o); run `chmod %s %s`%s", path,

@@ -5,8 +5,8 @@
 
 __BEGIN_DECLS
 
-/* As sl_node_credentials_take(). authority "": there is none. 0, or -errno and one line in `why`.
- */
+/* Reads the files and calls sl_node_credentials_take(). paths->authority is "" if there is none.
+ * Returns 0, or -errno and one line in `why`. */
 int sl_node_credentials_load(const struct sl_credential_names *paths,
                              const struct sl_config *config, uint64_t wall_s,
                              struct sl_node_credentials *out, char *why, size_t why_bytes);

@@ -23,7 +23,8 @@ static int check_file(const char *path, int fd, char *why, size_t why_bytes)
     if (!S_ISREG(file.st_mode) || file.st_size > SL_KEY_FILE_BYTES)
         return sl_refuse(
             EINVAL, why, why_bytes,
-            "key file %s: this is no key file; put that of another member in its place", path);
+            "key file %s: this is not a key file; replace it with a copy from another member",
+            path);
     if (file.st_uid != geteuid() && file.st_uid != 0)
         return sl_refuse(
             EPERM, why, why_bytes,
@@ -97,8 +98,8 @@ int sl_key_file_write(int fd, const struct sl_key_ring *ring)
     char text[SL_KEY_FILE_BYTES];
     size_t length = sizeof(about) - 1;
     struct stat old;
-    /* Nothing of a longer file stays if the power fails before it is cut; a shorter one grows
-     * before. */
+    /* The new text covers all of a longer file, so that nothing old remains if the power fails
+     * before the truncation. A shorter file is extended first. */
     if (fstat(fd, &old) != 0 ||
         (old.st_size < SAVED_BYTES && (ftruncate(fd, SAVED_BYTES) != 0 || fsync(fd) != 0)))
         return -errno;
@@ -115,7 +116,7 @@ int sl_key_file_write(int fd, const struct sl_key_ring *ring)
         length += (size_t)snprintf(text + length, sizeof(text) - length,
                                    SL_KEY_TEXT_ROTATION "%" PRIx64 " %" PRIx64 "\n",
                                    ring->rotation_target, ring->rotation_done);
-    text[length] = '\n'; /* not the end of a string */
+    text[length] = '\n'; /* replaces the terminating zero */
     bool is_written = pwrite(fd, text, bytes, 0) == (ssize_t)bytes &&
                       ftruncate(fd, SAVED_BYTES) == 0 && fsync(fd) == 0;
     int error = errno;

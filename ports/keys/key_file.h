@@ -10,7 +10,7 @@ __BEGIN_DECLS
 
 #define SL_KEY_FOLDER     "/var/lib/starling"
 #define SL_KEY_FILE       SL_KEY_FOLDER "/keys" /* if no other is named */
-#define SL_KEY_FILE_WHY   512                   /* bytes for the longest sentence */
+#define SL_KEY_FILE_WHY   512                   /* bytes for the longest error message */
 #define SL_KEY_FILE_BYTES 4096                  /* longest file */
 
 /* Reads a file. 0, or -errno and one line in `why` that says what is wrong and what to do. */

@@ -13,7 +13,7 @@
 #include "lib/base/sum.h"
 #include "ports/keys/key_file.h"
 
-/* A node that changes keys writes the file anew. */
+/* How often the key file may be read again, because a rotation rewrites it. */
 #define READ_AGAIN_NS 1000000000ull
 
 #define MACS_BYTES 12
@@ -29,7 +29,7 @@ struct datagram {
     uint32_t bytes; /* with the UDP header */
 };
 
-/* false: there is no whole one. */
+/* Returns false if the packet has no complete UDP datagram. */
 static bool find_datagram(uint8_t *packet, uint32_t bytes, struct datagram *out)
 {
     const uint8_t *end = packet + bytes;

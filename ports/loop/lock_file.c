@@ -11,7 +11,7 @@
 
 #define TRY_MS 20
 
-/* Somebody else's file would be his lock. */
+/* Refuses another user's file, because that user could hold the lock. */
 static int open_own(const char *path)
 {
     struct stat file;
@@ -27,7 +27,7 @@ static int open_own(const char *path)
     return -error;
 }
 
-/* The one before may have removed the file that this process has opened. */
+/* The previous holder may have removed the file after this process opened it. */
 static bool is_there(const char *path, int fd)
 {
     struct stat ours, there;
@@ -35,7 +35,7 @@ static bool is_there(const char *path, int fd)
            ours.st_dev == there.st_dev;
 }
 
-/* The file names its holder, because the kernel knows no process of another container. */
+/* The file names its holder, because the kernel does not identify processes of other containers. */
 static void write_holder(int fd)
 {
     const struct sl_process_name self = sl_process_name(getpid());

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * A lock between processes of one user and root, for moments in which one of them replaces files in
- * a folder. Others may not open the lock's file, so they cannot hold anybody up; a lock on the
- * folder itself is open to all who may read it. Any thread.
- */
+/* A lock between processes of one user and root, held while one of them replaces files in a folder.
+ * Other users cannot open the lock file, so they cannot block anybody, as they could with a lock on
+ * the folder itself. Any thread. */
 #include <sys/cdefs.h>
 
 #include "ports/text/process_name.h"

@@ -14,7 +14,7 @@ uint64_t sl_loop_now_ns(void)
     return sl_time_ns(CLOCK_MONOTONIC);
 }
 
-/* Fails only if 2^64 - 2 calls wait: readable all the same. */
+/* The write fails only if 2^64 - 2 calls are pending, and the descriptor is readable then, too. */
 static void wake(void *context)
 {
     const struct sl_loop *loop = context;
@@ -48,8 +48,7 @@ void sl_loop_remove(struct sl_loop *loop, struct sl_source *source)
     }
 }
 
-/* Places stay where they are during a turn, so that no source gets what was reported for another.
- */
+/* Slots do not move during a turn, so that no source gets another's poll result. */
 static void close_gaps(struct sl_loop *loop)
 {
     uint32_t kept = 0;
@@ -82,8 +81,8 @@ static void wait_until(struct pollfd *fds, uint32_t count, uint64_t deadline_ns)
     }
 }
 
-/* After a call other threads need not call again for a while: the loop looks by itself then, and
- * waits for a call only after that. */
+/* After a wake-up, other threads need not wake the loop again for SL_LOOP_NEWS_NS. The loop then
+ * checks for news by itself, and arms the wake-up again. */
 static bool take_news(struct sl_loop *loop, bool called, uint64_t now_ns)
 {
     uint64_t calls;

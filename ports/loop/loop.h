@@ -14,8 +14,8 @@
 __BEGIN_DECLS
 
 #define SL_LOOP_SOURCES_MAX 320
-/* A thread that has much to say, such as the engine's, makes at most one system call in this time.
- */
+/* A busy thread, such as the engine's, makes at most one system call in this time to wake the
+ * loop. */
 #define SL_LOOP_NEWS_NS     1000000ull
 
 struct sl_source {
@@ -46,7 +46,7 @@ int sl_loop_open(struct sl_loop *loop);
 /* The source stays the caller's. 0; -EMFILE: there are too many. */
 int sl_loop_add(struct sl_loop *loop, struct sl_source *source);
 
-/* Nothing happens if it is not there. */
+/* Does nothing if the source is not in the loop. */
 void sl_loop_remove(struct sl_loop *loop, struct sl_source *source);
 
 /* Waits until a source has something to do, at most timeout_ms (-1: as long as it takes), and runs

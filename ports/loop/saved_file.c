@@ -10,7 +10,7 @@
 int sl_saved_file_open(const char *path)
 {
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (fd < 0 && errno == EROFS) /* what it keeps still holds */
+    if (fd < 0 && errno == EROFS) /* its contents are still valid */
         fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return -errno;
@@ -35,7 +35,8 @@ static int write_at(int fd, const char *text, size_t bytes, off_t at)
     return fsync(fd) == 0 ? 0 : -errno;
 }
 
-/* First behind the old text, on a line of its own, then over it, which needs no more room. */
+/* Writes the text twice: first after the old text, on a new line, then over it. The second write
+ * needs no more disk space. */
 int sl_saved_file_write(int fd, const char *text, size_t bytes)
 {
     struct stat old;
@@ -45,7 +46,7 @@ int sl_saved_file_write(int fd, const char *text, size_t bytes)
     int error = write_at(fd, "\n", 1, behind);
     if (error == 0)
         error = write_at(fd, text, bytes, behind + 1);
-    if (error != 0) { /* on a full disk, what was written stays in nobody's way */
+    if (error != 0) { /* a full disk: removes the partial text */
         (void)!ftruncate(fd, old.st_size);
         return error;
     }

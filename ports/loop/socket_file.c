@@ -39,7 +39,7 @@ int sl_socket_file_clear(const char *path, char why[SL_SOCKET_FILE_WHY])
     if (error == -ENOENT)
         return 0;
     if (error == 0 && !S_ISSOCK(file.st_mode)) { /* connect() refuses it like a dead socket */
-        snprintf(why, SL_SOCKET_FILE_WHY, "a file that is no socket is there");
+        snprintf(why, SL_SOCKET_FILE_WHY, "a file that is not a socket is there");
         return -EADDRINUSE;
     }
     if (error == 0)

@@ -17,7 +17,7 @@
 
 struct target {
     struct sl_seed seed;
-    int error; /* of the last lookup, an EAI_ code; 0 = found, or not looked up yet */
+    int error; /* the last lookup's EAI_ code; 0 = found, or not looked up yet */
     bool looked_up;
     bool busy; /* a lookup is under way */
     uint32_t count;
@@ -32,7 +32,7 @@ struct sl_resolver {
     int event_fd;
     pthread_mutex_t mutex;
     uint32_t users;
-    uint64_t version; /* of `targets`; results for older ones are ignored */
+    uint64_t version; /* counts changes of `targets`; older results are ignored */
     uint32_t count;
     struct target targets[SL_SEEDS_MAX];
 };

@@ -15,7 +15,7 @@
 
 __BEGIN_DECLS
 
-#define SL_SEED_ADDRESSES 4 /* of one seed in sl_seed_state */
+#define SL_SEED_ADDRESSES 4 /* addresses per seed in sl_seed_state */
 
 struct sl_resolver; /* opaque */
 
@@ -53,9 +53,9 @@ uint32_t sl_resolver_take(struct sl_resolver *resolver, struct sl_endpoint out[S
 struct sl_seed_state {
     char text[SL_SEED_BYTES_MAX + 1];
     bool looking_up; /* its first lookup is under way */
-    int error;       /* of the last lookup, an EAI_ code; 0 = found */
+    int error;       /* the last lookup's EAI_ code; 0 = found */
     uint32_t v4, v6; /* endpoints known of each family */
-    uint32_t count;  /* of `found`, which holds the first of them */
+    uint32_t count;  /* entries in `found`, which holds the first endpoints */
     struct sl_endpoint found[SL_SEED_ADDRESSES];
 };
 

@@ -68,7 +68,8 @@ static bool split(const char *text, char *host, const char **port)
     return true;
 }
 
-/* "2001:db8::3:7947" is an address, but hardly the one that was meant. */
+/* Detects text such as "2001:db8::3:7947", a valid address whose end was probably meant as a
+ * port. */
 static bool ends_in_port(const char *text, uint16_t port)
 {
     char end[8];

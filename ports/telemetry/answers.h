@@ -6,7 +6,7 @@
 
 #include "lib/api/node_access.h"
 
-/* As many fit with the longest names, even if each of their characters has to be escaped. */
+/* A page fits even with the longest names, and with every character escaped. */
 #define SL_TELEMETRY_PAGE_MEMBERS 40
 #define SL_TELEMETRY_PAGE_FIGURES 200
 

@@ -26,9 +26,9 @@ struct question {
 static struct {
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    struct question *question; /* that waits for the control thread; NULL: none */
+    struct question *question; /* waits for the control thread; NULL: none */
     const struct sl_node_access *node;
-    struct sl_source source; /* the control thread's; its descriptor is also written to */
+    struct sl_source source; /* the control thread's; EAL's threads write to its descriptor */
     bool is_open;
 } desk = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 
@@ -58,7 +58,7 @@ static void close_desk(struct sl_source *source)
     pthread_mutex_unlock(&desk.lock);
 }
 
-/* A thread of EAL's. Questions of several clients wait for each other. */
+/* Runs on one of EAL's threads. Requests of several clients are served one at a time. */
 static int ask(sl_telemetry_answer_fn function, const char *page, struct rte_tel_data *out)
 {
     struct question q = {.answer = function,

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * What this node says over DPDK's telemetry socket, which EAL serves with threads of its own:
- * /starling/info, /starling/members and /starling/stats. These threads wait for the control thread,
- * because only that may ask the node. One node in a process, as DPDK's commands have no context.
- */
+/* This node's commands on DPDK's telemetry socket: /starling/info, /starling/members and
+ * /starling/stats. EAL's threads serve the socket and wait for the control thread, which alone may
+ * query the node. A process has one such node, because DPDK's commands have no context. */
 #include "lib/api/node_access.h"
 #include "ports/loop/loop.h"
 

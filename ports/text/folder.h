@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 
-/* Whoever finds a folder where a file should be did not make it, as a rule. */
-#define SL_IS_A_FOLDER                                                                           \
-    "this is a folder, as containers make one for a file that is missing on their host; remove " \
+/* The advice for a folder in a file's place, which the user has rarely made on purpose. */
+#define SL_IS_A_FOLDER                                                                            \
+    "this is a folder, which containers create for a file that is missing on their host; remove " \
     "it there, and put the file in its place"

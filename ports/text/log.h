@@ -28,10 +28,10 @@ enum sl_log_level {
 enum sl_log_form {
     SL_LOG_TEXT,
     SL_LOG_JSON,    /* an object */
-    SL_LOG_RFC5424, /* of syslog, with the fields as structured data */
+    SL_LOG_RFC5424, /* syslog's format, with the fields as structured data */
 };
 
-/* Control thread, before there are others. */
+/* Call it on the control thread, before other threads start. */
 void sl_log_set_form(enum sl_log_form form);
 
 #define SL_LOG_LINE_BYTES_MAX 1024 /* longer lines are cut */
@@ -64,7 +64,7 @@ void sl_log_line(enum sl_log_level level, const char *format, ...)
 
 #define SL_LOG(level, ...) sl_log_line(level, __VA_ARGS__)
 
-/* The same, with what programs want to know of it (log_event.h). */
+/* Writes a line with an event id and fields, for programs that read the log (log_event.h). */
 struct sl_log_event;
 void sl_log_event_line(enum sl_log_level level, const struct sl_log_event *event,
                        const char *format, ...) __attribute__((format(printf, 3, 4)));

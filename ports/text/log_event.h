@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * What a line of log is about, for programs that read the log: an id that stays the same in all
+ * Describes a log line for programs that read the log: an id that stays the same in all
  * versions, and fields such as the member's name. Lines of form SL_LOG_TEXT show neither.
  *
  *   struct sl_log_event event = {.id = SL_LOG_ID_MEMBER_LEFT};
@@ -24,12 +24,12 @@ __BEGIN_DECLS
     X(ENDING, 3, "ending")               /* a signal asked it to leave and end */           \
     X(REVOKED_END, 4, "revoked-end")     /* it ends because the authority has revoked it */ \
     X(RELOAD, 5, "reload")               /* the configuration was read again */             \
-    X(RELOAD_FAILED, 6, "reload-failed") /* and has a mistake */                            \
-    X(COMMAND, 7, "command")             /* of a client of the control socket */            \
+    X(RELOAD_FAILED, 6, "reload-failed") /* the new configuration has an error */           \
+    X(COMMAND, 7, "command")             /* a client of the control socket sent it */       \
     X(DROPS, 8, "drops")                 /* frames that were dropped for one reason */      \
     X(CORE_STANDS, 9, "core-stands")     /* a packet core does not run */                   \
     X(LINES_LOST, 10, "lines-lost")      /* stderr did not take lines before this one */    \
-    X(EVENTS_LOST, 11, "events-lost")    /* they came too fast to be logged */              \
+    X(EVENTS_LOST, 11, "events-lost")    /* events came too fast to be logged */            \
     X(MEMBER_ALIVE, 101, "alive")                                                           \
     X(MEMBER_SUSPECT, 102, "suspect")                                                       \
     X(MEMBER_DEAD, 103, "dead")                                                             \
@@ -113,7 +113,7 @@ enum sl_log_id {
 
 struct sl_log_event {
     enum sl_log_id id;
-    uint32_t bytes;                   /* of `fields` that are in use */
+    uint32_t bytes;                   /* bytes of `fields` that are in use */
     char fields[SL_LOG_FIELDS_BYTES]; /* "name\0value\0" each; a number's name begins with '#' */
 };
 

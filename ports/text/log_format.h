@@ -5,13 +5,13 @@
 
 __BEGIN_DECLS
 
-/* Every line fits, with its newline; a pipe takes so many bytes at once (PIPE_BUF). */
+/* Every line fits, with its newline. A pipe writes 4,096 bytes atomically (PIPE_BUF). */
 #define SL_LOG_LINE_ROOM 4096
 
 struct sl_log_entry {
     enum sl_log_form form;
     enum sl_log_level level;
-    bool is_for_journal; /* which wants a priority before the line, and has a clock of its own */
+    bool is_for_journal; /* the journal needs a priority before the line, and no time */
     struct timespec when;
     const struct sl_log_event *event;
     const char *host; /* a name without blanks */

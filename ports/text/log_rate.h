@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * Writes log lines of one kind at most once a second: the first at once, then the latest of those
- * that were held back, with the number of the others, and their names if each matters. One thread.
- */
+/* Limits log lines of one kind to one per second. The first is written at once. Later, the latest
+ * held-back line is written with the number of the others and, optionally, their names. One
+ * thread. */
 #include <stdint.h>
 
 #include "ports/text/log_event.h"
@@ -12,7 +11,7 @@ __BEGIN_DECLS
 
 #define SL_LOG_RATE_NS          1000000000ull
 #define SL_LOG_RATE_TEXT_BYTES  640 /* longer lines are cut */
-/* Names in one line, which also has room for a line about a member. */
+/* Room for the names, which must fit into one line beside a message about a member. */
 #define SL_LOG_RATE_NAMES_BYTES 768
 
 struct sl_log_rate {
@@ -20,8 +19,8 @@ struct sl_log_rate {
     uint64_t held;    /* lines held back until then */
     enum sl_log_level level;
     struct sl_log_event event;
-    char text[SL_LOG_RATE_TEXT_BYTES];   /* the latest of them */
-    char names[SL_LOG_RATE_NAMES_BYTES]; /* of the others, or empty: "a, b" */
+    char text[SL_LOG_RATE_TEXT_BYTES];   /* the latest held line */
+    char names[SL_LOG_RATE_NAMES_BYTES]; /* names from the other held lines: "a, b"; or empty */
 };
 
 /* now_ns: any clock that never goes back. */
@@ -29,8 +28,8 @@ void sl_log_rate_line(struct sl_log_rate *rate, uint64_t now_ns, enum sl_log_lev
                       const struct sl_log_event *event, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
 
-/* Notes whom the line that is held back is about, before the next one takes its place. If there is
- * no room for another name, the line is written at once, so that none is missing. */
+/* Records the name in the held line, before the next line replaces it. If there is no room for the
+ * name, the held line is written at once, so that no name is lost. */
 void sl_log_rate_name(struct sl_log_rate *rate, const char *name);
 
 /* Writes the line that was held back, if it is due. Call it often. */

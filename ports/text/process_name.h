@@ -9,8 +9,7 @@ struct sl_process_name {
     char text[48];
 };
 
-/* pid 0: "another process", because the kernel gives no id, as of a process outside this container.
- */
+/* Pid 0 yields "another process": the kernel gives no id for a process in another container. */
 struct sl_process_name sl_process_name(pid_t pid);
 
 __END_DECLS

@@ -27,8 +27,8 @@ static int check_word(const char *tags, const char *word, size_t bytes, char *wh
     const char *equals = memchr(word, '=', bytes);
     if (equals == NULL || equals == word)
         return sl_refuse(EINVAL, why, why_bytes,
-                         "'%.*s' is no tag; write key=value pairs, separated by commas", (int)bytes,
-                         word);
+                         "'%.*s' is not a tag; write key=value pairs, separated by commas",
+                         (int)bytes, word);
     for (size_t i = 0; i < bytes; i++) {
         if (iscntrl((unsigned char)word[i]))
             return sl_refuse(EINVAL, why, why_bytes,

@@ -132,7 +132,7 @@ static void draw_member(int row, const struct sl_top_row *r, const int widths[SL
     }
 }
 
-/* Keeps the choice at its member, and within what is shown. */
+/* Keeps the selection on its member, and scrolls it into view. */
 static void choose(struct sl_top_view *view, const struct sl_top_row *rows, size_t count,
                    size_t page)
 {
@@ -231,7 +231,7 @@ static void draw_footer(const struct sl_top_view *view, int row)
 static void draw_keys(void)
 {
     static const char *const lines[] = {
-        "up, down, page up, page down   choose a member; the line below them says more of it",
+        "up, down, page up, page down   choose a member; the line below the list shows its details",
         "home                           the first member",
         "left, right                    sort by another column; v marks it",
         "/                              show only members with this text in name, zone, status,",

@@ -45,8 +45,8 @@ static void write_traffic(FILE *out, const struct sl_top_node *node, const struc
     write_rate(out, rate_of_all(v, "classes.tx_bytes"), "B");
 }
 
-/* Of the reasons for which frames are dropped now, the next in order of their rates; last: NULL for
- * the first. NULL: there is none. */
+/* Returns the drop reason with the next lower rate after `last`, or the highest if `last` is NULL.
+ * Returns NULL if none is left. */
 static const struct sl_control_metric *next_drop(const struct sl_stats_view *v,
                                                  const struct sl_control_metric *last)
 {
@@ -106,7 +106,7 @@ static void write_latency(FILE *out, const struct sl_top_node *node, const struc
     }
 }
 
-/* Those that are not up stand first. */
+/* Neighbours that are not up come first. */
 static void write_neighbours(FILE *out, const struct sl_top_node *node,
                              const struct sl_stats_view *v)
 {

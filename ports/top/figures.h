@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What a node does now, in lines of text. No terminal. */
+/* The node's current figures as lines of text. No terminal. */
 #include <stddef.h>
 
 #include "ports/top/reader.h"

@@ -12,17 +12,17 @@
 #include "ports/control/sanitize.h"
 #include "ports/loop/clocks.h"
 
-/* Members are many, so they are read when something happened, and else after so many reads, because
- * tags and flapping cause no events. */
+/* Members are many, so they are read only after an event, and otherwise every MEMBERS_EVERY reads,
+ * because tags and flapping cause no events. */
 #define MEMBERS_EVERY 10
 
-/* Of the reader's thread alone. */
+/* State that only the reader's thread uses. */
 struct work {
     struct sl_top_reader *reader;
     struct sl_cli cli;
     char failure[SL_CLI_FAILURE_BYTES];
-    uint32_t pid;           /* of the daemon that was read last */
-    uint64_t last_event;    /* sequence */
+    uint32_t pid;           /* the daemon that was read last */
+    uint64_t last_event;    /* its sequence number */
     uint32_t members_after; /* reads until members are read again; 0: now */
     uint64_t view_hash;     /* when members were read */
     struct sl_node_info info;
@@ -112,7 +112,7 @@ static int ask(struct work *w)
     return code == SL_CLI_OK ? ask_neighbours(w) : code;
 }
 
-/* Makes the new roster before the lock, because that takes long with many members. */
+/* Builds the new roster before taking the lock, because building is slow with many members. */
 static int publish(struct work *w, bool is_same_process)
 {
     struct sl_top_node *node = &w->reader->node;

@@ -9,12 +9,12 @@
 #include "ports/cli/stats.h"
 #include "ports/top/roster.h"
 
-/* What the node said last. The reader writes it; others read it under the reader's lock. */
+/* The node's latest answers. The reader writes them; others read them under the reader's lock. */
 struct sl_top_node {
     char failure[SL_CLI_FAILURE_BYTES]; /* why it does not answer now; empty: it does */
     uint64_t read_ns;                   /* when it answered last; CLOCK_REALTIME; 0: never */
     struct sl_node_info info;
-    struct sl_stats_read before, after; /* no figures before: there are no rates yet */
+    struct sl_stats_read before, after; /* `before` is empty until there are rates */
     struct sl_top_roster roster;
     struct sl_top_events events;
     struct sl_neighbour_list neighbours;

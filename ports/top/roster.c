@@ -22,7 +22,7 @@ const struct sl_node_event *sl_top_events_back(const struct sl_top_events *event
     return &events->latest[(events->count - 1 - back) % SL_TOP_EVENTS];
 }
 
-/* When the member came to its status, as the events say, later than after_ns; else 0. */
+/* Returns when the member got its status, if an event after `after_ns` shows it; otherwise 0. */
 static uint64_t changed_ns(const struct sl_top_events *events, const struct sl_member_info *m,
                            uint64_t after_ns)
 {

@@ -26,7 +26,7 @@ const struct sl_node_event *sl_top_events_back(const struct sl_top_events *event
 
 struct sl_top_roster {
     struct sl_member_list members; /* in the order of ids */
-    uint64_t *since_ns;            /* of each; CLOCK_REALTIME; 0: it is not known */
+    uint64_t *since_ns;            /* one per member; CLOCK_REALTIME; 0: unknown */
 };
 
 /* Takes over `members`. Times come from events, from `before`, and from what differs from it. 0 or
@@ -37,10 +37,10 @@ int sl_top_roster_make(struct sl_top_roster *roster, struct sl_member_list *memb
 void sl_top_roster_free(struct sl_top_roster *roster);
 
 enum sl_top_column {
-    SL_TOP_STATUS, /* first who needs attention, then who changed last */
+    SL_TOP_STATUS, /* most urgent first, then latest change first */
     SL_TOP_NAME,
     SL_TOP_ZONE,
-    SL_TOP_SINCE, /* first who changed last */
+    SL_TOP_SINCE, /* latest change first */
     SL_TOP_ADDRESS,
     SL_TOP_COLUMNS
 };

@@ -7,12 +7,12 @@
 
 #include "ports/top/roster.h"
 
-/* Each can be told apart from plain text without colours, except what words say as well. */
+/* Without colours, a look either stays distinct from plain text, or only repeats what words say. */
 enum sl_look {
     SL_LOOK_PLAIN,
     SL_LOOK_STRONG,
     SL_LOOK_BAR,  /* headings, and the member that is chosen */
-    SL_LOOK_GOOD, /* the next three only have colours */
+    SL_LOOK_GOOD, /* this and the next two are only colours */
     SL_LOOK_DOUBT,
     SL_LOOK_BAD,
     SL_LOOKS
@@ -33,7 +33,7 @@ void sl_screen_show(void); /* sends what changed */
  * lies outside the screen is left out. */
 void sl_screen_put(int row, int column, int width, enum sl_look look, const char *text);
 
-/* The same for text that is safe already. */
+/* Works like sl_screen_put(), for text that is already sanitized. */
 void sl_screen_put_safe(int row, int column, int width, enum sl_look look, const char *text);
 
 /* Writes a paragraph in up to `rows` lines, broken at blanks. Returns the lines that it took. */

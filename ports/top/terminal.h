@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What kind of terminal this is. */
+/* The terminal's capabilities. */
 #include <stdbool.h>
 
-/* Can the cursor be moved? Not with TERM=dumb, nor with a type that is unknown. Ask before
- * newterm(), which leaves memory behind when it fails. */
+/* Returns whether the cursor can be moved: not with TERM=dumb or an unknown type. Call it before
+ * newterm(), which leaks memory when it fails. */
 bool sl_terminal_has_cursor(void);

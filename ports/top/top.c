@@ -20,7 +20,7 @@ static void watch(struct sl_top_reader *reader)
     for (;;) {
         eventfd_t news;
         int key;
-        /* A changed size interrupts it; ncurses then has a key for that. */
+        /* A resize interrupts poll(); ncurses then reports it as a key. */
         if (poll(sources, 2, -1) < 0 && errno != EINTR)
             return;
         if ((sources[0].revents & (POLLHUP | POLLERR | POLLNVAL)) != 0)
@@ -41,7 +41,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     static struct sl_top_reader reader; /* its thread lasts until the process ends */
     sl_cli_no_arguments(cli, argc, argv);
     if (cli->json)
-        sl_cli_usage(cli, "a screen has no JSON; `starling --json info` and others have");
+        sl_cli_usage(cli, "a screen has no JSON; use `starling --json info` or another command");
     /* A mistyped socket is an error at once; later the daemon may go and come back. */
     int code = sl_cli_open(cli);
     sl_control_client_close(&cli->client);
@@ -49,7 +49,8 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         return code;
     int error = sl_screen_open();
     if (error == -ENOTTY)
-        return sl_cli_fail(cli, SL_CLI_USAGE, "this is no terminal; use `starling info` there");
+        return sl_cli_fail(cli, SL_CLI_USAGE,
+                           "this is not a terminal; use `starling info` instead");
     if (error != 0)
         return sl_cli_fail(cli, SL_CLI_USAGE,
                            "the type of this terminal is not known; try "

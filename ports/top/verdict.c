@@ -18,7 +18,7 @@ static void add_failure(struct sl_top_problem *out, const struct sl_top_node *no
     if (node->read_ns == 0)
         snprintf(out->text, sizeof(out->text), "%s", node->failure);
     else
-        snprintf(out->text, sizeof(out->text), "%s. Below is what it said at %s.", node->failure,
+        snprintf(out->text, sizeof(out->text), "%s. The data below are from %s.", node->failure,
                  when);
 }
 
@@ -52,15 +52,16 @@ static size_t add_members(struct sl_top_problem *out, const struct sl_member_lis
         snprintf(out[added++].text, sizeof(out->text),
                  count == 1 ? "%s is dead; look at the machine, or `starling remove` it if it will "
                               "not come back"
-                            : "%s are dead; look at the machines, and at what they share",
+                            : "%s are dead; look at the machines, and at what they have in common",
                  names);
     out[0].is_grave = count > 0;
     count = name_members(names, members, "suspect");
     if (count > 0) {
         out[added].is_grave = false;
         snprintf(out[added++].text, sizeof(out->text),
-                 count == 1 ? "%s does not answer; soon it is known whether it is dead"
-                            : "%s do not answer; soon it is known whether they are dead",
+                 count == 1
+                     ? "%s does not answer; it will be declared dead unless it answers soon"
+                     : "%s do not answer; they will be declared dead unless they answer soon",
                  names);
     }
     return added;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What is wrong now, and what to do. No terminal. */
+/* Lists the current problems, with advice. No terminal. */
 #include <stddef.h>
 
 #include "ports/top/reader.h"
@@ -15,8 +15,8 @@ struct sl_top_problem {
     char text[SL_TOP_PROBLEM_BYTES]; /* not safe yet */
 };
 
-/* Writes them, the gravest first: that the node does not answer or is alone, its other troubles,
- * the latest first, then members that are dead, and those that do not answer. Returns how many. */
+/* Writes the problems, gravest first: the node does not answer or is alone; its other troubles,
+ * latest first; dead members; suspect members. Returns how many. */
 size_t sl_top_problems(const struct sl_top_node *node, struct sl_top_problem out[SL_TOP_PROBLEMS]);
 
 __END_DECLS

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What the user chose to see, and the keys for that. */
+/* The user's choice of what to show, and the keys that change it. */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -15,7 +15,7 @@ struct sl_top_view {
     bool is_typing;  /* keys change the filter */
     bool shows_keys; /* a text about keys hides the rest */
     size_t chosen;   /* row of a member */
-    uint64_t id;     /* of that member; the choice follows it, except in the first row */
+    uint64_t id;     /* the chosen member; the choice follows it, except in the first row */
     size_t first;    /* row that is shown first */
     size_t page;     /* rows that are shown */
 };

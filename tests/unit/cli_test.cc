@@ -103,9 +103,9 @@ TEST_F(Cli, WrongTagsAreNamedAndNotSent)
     const std::vector<std::pair<std::vector<std::string>, std::string>> wrong = {
         {{"get"}, "unexpected argument 'get'; only 'set' may follow"},
         {{"set"}, "which tags? An empty word, '', removes all"},
-        {{"set", "a=1", "edge"}, "'edge' is no tag; write key=value pairs, separated by commas"},
+        {{"set", "a=1", "edge"}, "'edge' is not a tag; write key=value pairs, separated by commas"},
         {{"set", ","}, "no tag is among the words; '' alone removes all"},
-        {{"set", "=1"}, "'=1' is no tag; write key=value pairs, separated by commas"},
+        {{"set", "=1"}, "'=1' is not a tag; write key=value pairs, separated by commas"},
         {{"set", "a=1", "b=1,a=2"}, "the tag 'a' is there twice; keep one"},
         {{"set", "a=1\n2"}, "the tag 'a' has a control character; leave it out"},
         {{"set", "a=1", "k=" + std::string(SL_TAGS_BYTES_MAX - 5, 'v')},
@@ -162,10 +162,10 @@ TEST_F(Cli, ARefusalToRemoveSaysWhatToDoAndTheNextNameIsTried)
     serve();
     const std::pair<int, std::string> refusals[] = {
         {-ENOENT, "the node knows no member 'a'; `starling members` lists those it knows"},
-        {-EBUSY, "member 'a' lives, as far as the node knows; end it, and try again when "
+        {-EBUSY, "member 'a' is alive, as far as the node knows; end it, and try again when "
                  "`starling members` shows it dead or left"},
         {-EINVAL, "'a' is the node itself; `starling leave` makes it leave"},
-        {-EILSEQ, "'a' can be no member's name; `starling members` lists those it knows"},
+        {-EILSEQ, "'a' is not a valid member name; `starling members` lists those it knows"},
         {-ESHUTDOWN, "the node refused: it is leaving the cluster"},
         {-EAGAIN, "the node refused: it is still busy with earlier commands; try again"},
     };

@@ -36,7 +36,7 @@ TEST_F(CliTop, SaysAtOnceWhatItLacks)
     fake_.add_member("self", SL_ALIVE);
     serve();
     EXPECT_EQ(run({"top"}), 2);
-    EXPECT_NE(err_.find("this is no terminal"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("this is not a terminal"), std::string::npos) << err_;
     EXPECT_EQ(run({"top", "--json"}), 2);
     for (const char *type : {"dumb", "none-such"}) {
         Terminal terminal(command(), {{"TERM", type}});

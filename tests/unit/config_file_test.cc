@@ -89,7 +89,7 @@ TEST_F(ConfigFile, AMissingFileAndADirectoryAreErrors)
     EXPECT_EQ(why(), "/nonexistent/x: cannot open: No such file or directory; name the file with "
                      "--config, or start one with `starlingd --print-config`");
     EXPECT_EQ(sl_config_file_read("/tmp", take, this, why_, sizeof(why_)), -EISDIR);
-    EXPECT_NE(why().find("this is a folder, as containers make one"), std::string::npos) << why();
+    EXPECT_NE(why().find("this is a folder, which containers create"), std::string::npos) << why();
 }
 
 } // namespace

@@ -70,7 +70,7 @@ TEST_F(Control, AFileInTheSocketsPlaceIsLeftAloneAndToldOnceInAWhile)
     look_at_file();
     std::string said = testing::internal::GetCapturedStderr();
     EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1) << said;
-    EXPECT_NE(said.find("no socket is there"), std::string::npos) << said;
+    EXPECT_NE(said.find("not a socket is there"), std::string::npos) << said;
     EXPECT_EQ(access(path_.c_str(), F_OK), 0);
 }
 
@@ -154,7 +154,7 @@ TEST(ControlSocket, AFileThatIsNoSocketIsLeftAlone)
     testing::internal::CaptureStderr();
     EXPECT_EQ(create(&server, path, fake), -EADDRINUSE);
     EXPECT_NE(testing::internal::GetCapturedStderr().find(
-                  "no socket is there; clear the path, or choose another"),
+                  "not a socket is there; clear the path, or choose another"),
               std::string::npos);
     EXPECT_EQ(access(path.c_str(), F_OK), 0);
 }

@@ -186,9 +186,9 @@ TEST_F(Options, TagsBecomeLines)
     EXPECT_STREQ(o_->tags, "role=edge\nrack=12");
     EXPECT_EQ(complaint("[node]\ntags = a=1, b=2 a=3\n"),
               "FILE:9: [node] tags = a=1, b=2 a=3: the tag 'a' is there twice; keep one");
-    EXPECT_EQ(
-        complaint("[node]\ntags = role\n"),
-        "FILE:9: [node] tags = role: 'role' is no tag; write key=value pairs, separated by commas");
+    EXPECT_EQ(complaint("[node]\ntags = role\n"),
+              "FILE:9: [node] tags = role: 'role' is not a tag; write key=value pairs, separated "
+              "by commas");
 }
 
 TEST_F(Options, TagsNeedSoftState)

@@ -74,7 +74,7 @@ TEST_F(SocketFile, AnythingElseStays)
 {
     dir_.write("it", "precious");
     EXPECT_EQ(clear(), -EADDRINUSE);
-    EXPECT_STREQ(why_, "a file that is no socket is there");
+    EXPECT_STREQ(why_, "a file that is not a socket is there");
     std::filesystem::rename(path_, dir_.file("other"));
     std::filesystem::create_symlink("other", path_);
     EXPECT_EQ(clear(), -EADDRINUSE);

@@ -202,7 +202,7 @@ TEST_F(Top, ANodeThatNoLongerAnswersIsShownWithTheTimeOfItsLastAnswer)
     node_->read_ns = 5000 * SECOND;
     sl_top_moment(when, node_->read_ns, node_->read_ns);
     EXPECT_EQ(problems()[0],
-              "its daemon is gone. Below is what it said at " + std::string(when) + ".");
+              "its daemon is gone. The data below are from " + std::string(when) + ".");
 }
 
 TEST_F(Top, ThreeDeadMembersAreNamedAndFourAreCounted)
