@@ -26,25 +26,25 @@
 #define SL_CONTROL_METRICS           1024u       /* most figures in one answer to STATS */
 
 enum sl_control_type {
-    SL_CONTROL_HELLO = 1,   /* struct sl_control_hello, both ways */
-    SL_CONTROL_INFO = 2,    /* -> struct sl_node_info */
-    SL_CONTROL_STATS = 3,   /* -> stream of struct sl_control_metric, at the end a struct
-                               sl_control_moment */
-    SL_CONTROL_MEMBERS = 4, /* struct sl_control_page -> stream of struct sl_member_info, at the
-                               end a struct sl_control_page: the next to request; `most` 0: none */
-    SL_CONTROL_EVENTS = 5,  /* struct sl_control_events -> stream of struct sl_node_event */
-    SL_CONTROL_JOIN = 6,    /* seeds, each terminated by a zero */
-    SL_CONTROL_LEAVE = 7,   /* answered at once; then the node leaves, and the daemon ends */
-    SL_CONTROL_UPDATE = 8,  /* the node's own tags, all of them: lines key=value, without a zero */
-    SL_CONTROL_SEEDS = 9,   /* -> stream of struct sl_node_seed */
-    SL_CONTROL_REMOVE = 10, /* name, without a zero, of a dead or left member */
-    SL_CONTROL_GET = 11,    /* struct sl_control_state_key -> struct sl_soft_item */
-    SL_CONTROL_SET = 12,    /* struct sl_soft_write, which ends after the value */
-    SL_CONTROL_DELETE = 13, /* struct sl_soft_write with only a key */
-    SL_CONTROL_STATE = 14,  /* struct sl_control_state -> stream of struct sl_soft_item, at the
-                               end a struct sl_control_page as for MEMBERS */
-    SL_CONTROL_WATCH =
-        15, /* struct sl_control_state_key -> endless stream of struct sl_node_change */
+    SL_CONTROL_HELLO = 1,    /* struct sl_control_hello, both ways */
+    SL_CONTROL_INFO = 2,     /* -> struct sl_node_info */
+    SL_CONTROL_STATS = 3,    /* -> stream of struct sl_control_metric, at the end a struct
+                                sl_control_moment */
+    SL_CONTROL_MEMBERS = 4,  /* struct sl_control_page -> stream of struct sl_member_info, at the
+                                end a struct sl_control_page: the next to request; `most` 0: none */
+    SL_CONTROL_EVENTS = 5,   /* struct sl_control_events -> stream of struct sl_node_event */
+    SL_CONTROL_JOIN = 6,     /* seeds, each terminated by a zero */
+    SL_CONTROL_LEAVE = 7,    /* answered at once; then the node leaves, and the daemon ends */
+    SL_CONTROL_UPDATE = 8,   /* the node's own tags, all of them: lines key=value, without a zero */
+    SL_CONTROL_SEEDS = 9,    /* -> stream of struct sl_node_seed */
+    SL_CONTROL_REMOVE = 10,  /* name, without a zero, of a dead or left member */
+    SL_CONTROL_GET = 11,     /* struct sl_control_state_key -> struct sl_soft_item */
+    SL_CONTROL_SET = 12,     /* struct sl_soft_write, which ends after the value */
+    SL_CONTROL_DELETE = 13,  /* struct sl_soft_write with only a key */
+    SL_CONTROL_STATE = 14,   /* struct sl_control_state -> stream of struct sl_soft_item, at the
+                                end a struct sl_control_page as for MEMBERS */
+    SL_CONTROL_WATCH = 15,   /* struct sl_control_state_key -> endless stream of
+                                struct sl_node_change */
     SL_CONTROL_SEND = 16,    /* struct sl_user_event, which ends after the payload */
     SL_CONTROL_SERVICE = 17, /* struct sl_service_command */
     SL_CONTROL_ASK = 18, /* a key, without a zero; members then exchange its samples for a minute */
