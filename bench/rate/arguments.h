@@ -15,7 +15,7 @@ enum bench_option_kind {
     BENCH_OPTION_FLAG,   /* bool; takes no value */
     BENCH_OPTION_NUMBER, /* uint32_t, min..max */
     BENCH_OPTION_LIST,   /* struct bench_list: numbers min..max with commas between */
-    BENCH_OPTION_WORD,   /* uint32_t: place in `words` */
+    BENCH_OPTION_WORD,   /* uint32_t: index into `words` */
     BENCH_OPTION_TEXT,   /* const char * into argv */
 };
 
@@ -28,8 +28,8 @@ struct bench_option {
     const char *help;
 };
 
-/* Reads argv from argv[2] on. `options` ends with a nameless entry. Returns 0; -1 after saying on
-   stderr what was given and what was expected. */
+/* Reads argv from argv[2] on. `options` ends with a nameless entry. Returns 0, or -1 after printing
+ * to stderr what was given and what was expected. */
 int bench_arguments_read(int argc, char **argv, const struct bench_option *options);
 
 /* One line per option, its range and words included. */

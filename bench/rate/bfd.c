@@ -18,7 +18,7 @@
 
 #define TURN_NS       1000000ull
 #define SECOND_NS     1000000000ull
-/* In which sessions come up, and Poll Sequences end. */
+/* Time for sessions to come up and Poll Sequences to end; not measured. */
 #define START_SECONDS 3
 
 static struct {
@@ -28,11 +28,10 @@ static struct {
 
 static const struct bench_option known[] = {
     {"sessions", BENCH_OPTION_NUMBER, &options.sessions, 1, SL_BFD_SESSIONS_MAX, NULL,
-     "with as many neighbours"},
+     "sessions, each with its own neighbour"},
     {"interval-ms", BENCH_OPTION_NUMBER, &options.interval_ms, 3, 10000, NULL,
-     "between packets, in both directions; the multiplier is 3"},
-    {"seconds", BENCH_OPTION_NUMBER, &options.seconds, 1, BENCH_TRIALS_MAX, NULL,
-     "of the sessions' time"},
+     "time between packets, in both directions; the multiplier is 3"},
+    {"seconds", BENCH_OPTION_NUMBER, &options.seconds, 1, BENCH_TRIALS_MAX, NULL, "simulated time"},
     {"json", BENCH_OPTION_FLAG, &options.json, 0, 0, NULL, "one JSON object"},
     {NULL, BENCH_OPTION_FLAG, NULL, 0, 0, NULL, NULL},
 };
@@ -46,7 +45,7 @@ struct packet {
 struct side {
     struct sl_bfd_sessions *table;
     void *memory;
-    struct packet *out; /* that the other side receives next */
+    struct packet *out; /* packets that the other side receives next */
     uint32_t out_count;
     uint64_t received, sent, downs;
 };
@@ -79,7 +78,7 @@ static void changed(void *context, const struct sl_bfd_status *status)
     side->downs += status->state == SL_BFD_DOWN;
 }
 
-/* Neighbour N is on a link of its own, so one address does for both ends. */
+/* Each neighbour is on a link of its own, so both ends can use one address. */
 static struct sl_bfd_path path_to(uint32_t neighbour)
 {
     struct sl_bfd_path path = {.interface = 1};
@@ -125,7 +124,7 @@ static void turn(struct side *side, const struct packet *in, uint32_t count, uin
         sl_bfd_fire(side->table, now_ns);
 }
 
-/* Returns the CPU time that the first side took, of a second. */
+/* Simulates one second. Returns the CPU time of the first side, in ns. */
 static uint64_t run_second(struct side *sides, uint64_t begin_ns)
 {
     uint64_t spent_ns = 0;

@@ -7,8 +7,9 @@ struct bench_command {
     const char *name, *about;
     const struct bench_option *options; /* ends with a nameless entry */
 
-    /* Runs once the options are read. argv is the program's, whose EAL may have to start it anew.
-       Returns the exit code: 0; 1 if it could not run or found a fault; 2 for wrong usage. */
+    /* Runs once the options are read. argv is the program's, because EAL may have to restart it.
+     *        Returns the exit code: 0; 1 if it could not run or found a fault; 2 for wrong usage.
+     */
     int (*run)(char **argv);
 };
 

@@ -22,7 +22,7 @@ static const char *const texts[SYSTEMS] = {
     "the same worker over a kernel socket (port.spec = udp)",
     "one socket, recvmmsg and sendmmsg of 32, a ready answer",
     "HashiCorp memberlist, its defaults",
-    "the same without compression"};
+    "memberlist without compression"};
 
 struct row {
     double acks_per_s[BENCH_TRIALS_MAX], cpu_ns[BENCH_TRIALS_MAX];
@@ -45,13 +45,13 @@ static struct {
 
 static const struct bench_option known[] = {
     {"members", BENCH_OPTION_NUMBER, &options.members, BENCH_MEMBERS_MIN, BENCH_MEMBERS_MAX, NULL,
-     "known to Starling"},
+     "members known to Starling"},
     {"records", BENCH_OPTION_NUMBER, &options.records, 0, 24, NULL, "known records in each PING"},
     {"sealed", BENCH_OPTION_FLAG, &options.sealed, 0, 0, NULL,
      "Starling and memberlist encrypt with AES-128-GCM"},
     {"trial-ms", BENCH_OPTION_NUMBER, &options.trial_ms, 20, 60000, NULL, "a trial's time"},
     {"repetitions", BENCH_OPTION_NUMBER, &options.repetitions, 1, BENCH_TRIALS_MAX, NULL,
-     "trials of each"},
+     "trials of each responder"},
     {"json", BENCH_OPTION_FLAG, &options.json, 0, 0, NULL, "one JSON object"},
     {"no-huge", BENCH_OPTION_FLAG, &options.no_huge, 0, 0, NULL, "use no hugepages"},
     {NULL, BENCH_OPTION_FLAG, NULL, 0, 0, NULL, NULL},
@@ -63,7 +63,7 @@ static void note(struct row *row, double acks_per_s, double cpu_ns)
     row->cpu_ns[row->trials++] = cpu_ns;
 }
 
-/* A polling core uses all of its time, so a packet's share of that is its CPU time. */
+/* A polling core is always busy, so a packet's CPU time is the inverse of the rate. */
 static int run_node(struct comparison *c)
 {
     struct bench_trials trials = {2 * options.trial_ms, 1};
@@ -85,7 +85,7 @@ static int run_once(struct comparison *c)
     if (run_node(c) != 0)
         return -1;
     bench_places_go_to_ask(&c->places);
-    /* A node takes a sealed frame only once, and these are all alike. */
+    /* A node accepts a sealed frame only once, and these PINGs are all identical. */
     if (!options.sealed) {
         bench_progress("compare: %s", names[STARLING_UDP]);
         if (bench_node_peer_run(c->node, &c->ping, c->places.cpu, options.trial_ms, &figure) != 0)
@@ -159,9 +159,9 @@ static void print(const struct comparison *c)
     printf(
         "PING answered%s, %u members, %u known records each; median [least .. most] of %u trials "
         "of %u ms\n\n  %-24s %11s  %26s  %8s\n",
-        options.sealed ? ", sealed with AES-128-GCM but for the kernel's socket" : "",
-        options.members, options.records, options.repetitions, options.trial_ms, "", "acks/s",
-        "CPU ns per ack", "ratio");
+        options.sealed ? ", sealed with AES-128-GCM (except kernel_udp)" : "", options.members,
+        options.records, options.repetitions, options.trial_ms, "", "acks/s", "CPU ns per ack",
+        "ratio");
     for (int i = 0; i < SYSTEMS; i++) {
         const struct row *row = &c->rows[i];
         struct bench_spread cpu = bench_spread_of(row->cpu_ns, row->trials);

@@ -20,7 +20,7 @@ struct bench_members {
     bool v6;
     uint64_t *ids;
     uint64_t *words;    /* the newest that any frame claims, for each member */
-    uint64_t *versions; /* the same of its soft state (items.h) */
+    uint64_t *versions; /* the newest version of each member's soft state (items.h) */
 };
 
 /* Members begin their life at this time, and have refuted once, so that old accusations exist. */
@@ -33,7 +33,7 @@ void bench_members_destroy(struct bench_members *m);
 struct sl_endpoint bench_member_v4(uint32_t number);
 struct sl_endpoint bench_member_v6(uint32_t number);
 
-/* The identity points into `name`. It has an IPv6 address only if the cluster has. */
+/* The identity points into `name`. It has an IPv6 address only if the cluster uses IPv6. */
 struct sl_identity bench_member_identity(const struct bench_members *m, uint32_t number,
                                          char name[BENCH_NAME_BYTES]);
 

@@ -32,7 +32,7 @@ static int draw_frames(struct bench_emulator *e, const struct bench_emulator_con
         .target_id = sl_member_id(&e->members.cluster, c->target_name, strlen(c->target_name)),
         .count = BENCH_EMULATOR_FRAMES,
         .step = 1,
-        .unsettled = 1, /* nobody can agree with a view that does not exist */
+        .unsettled = 1, /* the emulator has no view that the node could compare */
     };
     if (all == NULL || bench_frames_create(&e->frames, &config) != 0 ||
         rte_pktmbuf_alloc_bulk(e->sent_pool, all, BENCH_EMULATOR_FRAMES) != 0) {
@@ -80,7 +80,7 @@ void bench_emulator_close(struct bench_emulator *e)
     bench_members_destroy(&e->members);
 }
 
-/* ---- answering what the node asks ---- */
+/* ---- answering the node's requests ---- */
 
 static void send_one(struct bench_emulator *e, struct rte_mbuf *m)
 {
@@ -177,7 +177,7 @@ void bench_emulator_receive(struct bench_emulator *e)
         take_packet(e, burst[i], now_tsc);
 }
 
-/* ---- speaking first ---- */
+/* ---- address resolution ---- */
 
 static void ask_for_mac(struct bench_emulator *e)
 {

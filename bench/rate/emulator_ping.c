@@ -15,7 +15,8 @@ static void receive_for(struct bench_emulator *e, uint64_t us)
         bench_emulator_receive(e);
 }
 
-/* due_tsc of the first; the others are due `interval` after each other. Returns how many left. */
+/* The first PING is due at `due_tsc`, the next ones `interval` ticks apart. Returns how many were
+ * sent. */
 static uint32_t send_pings(struct bench_emulator *e, uint32_t count, double due_tsc,
                            double interval)
 {
@@ -73,7 +74,7 @@ static void ping_in_window(struct bench_emulator *e, uint32_t window, uint64_t e
     }
 }
 
-/* At irregular times, so that PINGs meet every part of the node's sleep. */
+/* Pings at irregular times, so that PINGs meet every phase of the node's sleep. */
 static void ping_seldom(struct bench_emulator *e, uint32_t pause_ms, uint64_t end)
 {
     uint32_t pause_us = pause_ms * 1000;

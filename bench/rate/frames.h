@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * The frames that come to the node: drawn once each, then repaired after an answer has overwritten
- * their start. A frame belongs to one mbuf for good. So an mbuf that was freed and comes back needs
- * no new records, and the generator does not push the measured data out of the cache. One thread
- * per set.
- */
+/* The frames that come to the node: drawn once each, then repaired after an answer has overwritten
+ * their start. A frame belongs to one mbuf permanently. So an mbuf that was freed and comes back
+ * needs no new records, and the generator does not push the measured data out of the cache. One
+ * thread per set. */
 #include <rte_mbuf.h>
 
 #include "bench/rate/emulated_members.h"
@@ -14,8 +12,9 @@
 #include "lib/api/limits.h"
 #include "ports/net/net.h"
 
-#define BENCH_PROBE_AT    32 /* in a payload, as in lib/wire/WIRE.md */
-#define BENCH_NUMBER_BITS 13 /* of a probe number: 1 + the frame's number; the other bits count */
+#define BENCH_PROBE_AT    32 /* offset in a payload (lib/wire/WIRE.md) */
+/* A probe number's low bits are 1 + the frame's number; the other bits are a counter. */
+#define BENCH_NUMBER_BITS 13
 
 #define BENCH_START_BYTES_MAX (BENCH_ETHER_BYTES + 48 + SL_HEADER_BYTES + SL_SYNC_BODY_BYTES)
 
@@ -35,16 +34,16 @@ struct bench_frame {
 struct bench_frames {
     const struct bench_load *load;
     struct bench_members *members;
-    struct bench_senders *senders; /* who seal the frames; NULL: frames are in the clear */
+    struct bench_senders *senders; /* seal the frames; NULL: frames are in the clear */
     struct sl_prng random;
     struct bench_frame *frames; /* by the number in the mbuf */
     uint32_t count;
     uint32_t first, step; /* novel claims are about members first, first + step, ... */
-    uint64_t turn;        /* of the senders */
+    uint64_t turn;        /* selects the next sender */
     uint64_t range_ids;   /* ids that a sync request asks for */
     uint8_t starts[SL_FRAME_TYPE_END][BENCH_START_BYTES_MAX];
     uint8_t (*overwritten)[SL_RUMOUR_BLOCK_BYTES]; /* records, by the frame's number; or NULL */
-    uint16_t rumour_bytes;                         /* that the floor's ACKs carry */
+    uint16_t rumour_bytes;                         /* length of the rumours in the floor's ACKs */
     uint8_t rumours[SL_RUMOUR_BLOCK_BYTES];
 };
 
@@ -53,8 +52,8 @@ struct bench_frames_config {
     const struct bench_load *load;
     struct bench_members *members;
     struct bench_senders *senders;  /* NULL: frames are in the clear */
-    const struct sl_net *net;       /* of the node */
-    struct rte_ether_addr peer_mac; /* of the sender */
+    const struct sl_net *net;       /* the node's */
+    struct rte_ether_addr peer_mac; /* the sender's */
     uint64_t target_id;             /* the target that PINGs name */
     uint32_t unsettled;             /* 0: views are to be compared */
     uint64_t self_word, view_hash;

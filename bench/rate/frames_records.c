@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the frames say: their types and records. */
+/* The frames' contents: their types and records. */
 #include "bench/rate/frames_private.h"
 #include "bench/rate/items.h"
 #include "lib/wire/record.h"

@@ -8,7 +8,7 @@ struct sl_engine;
 
 #define BENCH_ITEM_KEY "load"
 
-/* All bytes of a version's value. */
+/* The letter that fills the value of `version`. */
 static inline uint8_t bench_item_letter(uint64_t version)
 {
     return (uint8_t)('a' + version % 26);
@@ -20,5 +20,5 @@ uint32_t bench_item_put_stale(const struct bench_members *m, uint32_t number, ui
                               uint32_t room_bytes);
 uint32_t bench_item_put_novel(struct bench_members *m, uint32_t number, uint8_t *at,
                               uint32_t room_bytes);
-/* Makes an engine that does not run yet hold all values. */
+/* Loads all values into an engine that does not run yet. */
 void bench_items_preload(const struct bench_members *m, struct sl_engine *engine);

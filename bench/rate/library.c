@@ -15,7 +15,7 @@
 
 #define SAMPLES_MAX  20000
 #define TRIALS       5
-#define CALL_BATCHES 20 /* that callgrind counts */
+#define CALL_BATCHES 20 /* batches that callgrind counts */
 
 static struct {
     uint32_t members, trial_ms, only;
@@ -24,9 +24,9 @@ static struct {
 
 static const struct bench_option known[] = {
     {"members", BENCH_OPTION_NUMBER, &options.members, 100, BENCH_MEMBERS_MAX, NULL,
-     "known to the engine"},
+     "members known to the engine"},
     {"trial-ms", BENCH_OPTION_NUMBER, &options.trial_ms, 20, 60000, NULL,
-     "a trial's time, of 5 for each operation"},
+     "a trial's time; each operation has 5 trials"},
     {"instructions", BENCH_OPTION_FLAG, &options.instructions, 0, 0, NULL,
      "count instructions too, by valgrind's callgrind"},
     {"count-only", BENCH_OPTION_WORD, &options.only, 0, 0, bench_part_names,

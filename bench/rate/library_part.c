@@ -20,12 +20,12 @@ const char *const bench_part_names[] = {"ping",   "ping-records", "decode", "loo
                                         "encode", "stranger",     NULL};
 const char *const bench_part_texts[] = {
     "a PING answered in place (sl_fast_frame), no records",
-    "the same with 4 known records",
+    "a PING with 4 known records answered in place",
     "a PING with 4 records read and checked (sl_header_read, sl_record_next)",
     "one member's word found (sl_view_word)",
     "whether a member is up, by its id (sl_node_is_up)",
     "a member chosen by a key (sl_pool_pick)",
-    "a packet that is another program's left to it (sl_dpdk_rx)",
+    "another program's packet passed on (sl_dpdk_rx)",
     "one new claim merged (sl_engine_step)",
     "a PING with 4 claims written (sl_header_write, sl_record_write_alive)",
     "a forged sealed PING refused, before anything is decrypted (sl_fast_frame)",
@@ -207,7 +207,7 @@ static void prepare_frames(struct bench_library *l, uint32_t records)
     memcpy(l->frames, l->masters, sizeof(l->frames));
 }
 
-/* Of members' names, as a stranger may know them, under the right key's id. */
+/* Forges PINGs with members' ids and the right key id, both of which a stranger may know. */
 static void prepare_forged(struct bench_library *l)
 {
     prepare_frames(l, 0);

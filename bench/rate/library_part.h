@@ -15,16 +15,16 @@
 #define BENCH_LIBRARY_NOW_NS 1000000000ull /* time stands still: no timer fires */
 
 #define BENCH_BATCH         1024 /* operations between two readings of the clock */
-#define BENCH_BATCH_RECORDS 4    /* in a frame that has some */
+#define BENCH_BATCH_RECORDS 4    /* records in a frame that has any */
 
 enum bench_part {
     BENCH_PART_PING,         /* a PING answered: the whole fast path, without records */
-    BENCH_PART_PING_RECORDS, /* with known records */
+    BENCH_PART_PING_RECORDS, /* a PING with known records answered */
     BENCH_PART_DECODE,       /* a frame's header, body and records read and checked */
     BENCH_PART_LOOK_UP,      /* look-up of one member's word */
-    BENCH_PART_UP,           /* is a member up, as an embedder asks */
-    BENCH_PART_PICK,         /* a member chosen by a key, the same */
-    BENCH_PART_PASS,         /* another program's packet left to it */
+    BENCH_PART_UP,           /* sl_node_is_up(), as an embedder calls it */
+    BENCH_PART_PICK,         /* a member chosen by a key, as by an embedder */
+    BENCH_PART_PASS,         /* another program's packet passed on */
     BENCH_PART_MERGE,        /* one novel record through an engine step */
     BENCH_PART_ENCODE,       /* a frame written: header, body and records */
     BENCH_PART_STRANGER,     /* a frame of a host without the cluster's key refused */
@@ -43,9 +43,9 @@ struct bench_batch_frame {
 struct bench_library {
     struct bench_members members;
     struct sl_prng random;
-    uint32_t probe; /* number of the last */
+    uint32_t probe; /* number of the last probe */
     struct sl_engine *engine;
-    struct sl_node node; /* an embedder's, of that engine */
+    struct sl_node node; /* an embedder's handle for `engine` */
     struct sl_pool *pool;
     struct bench_others *others; /* others.h */
     struct sl_reclaim *reclaim;  /* NULL: nobody else reads, so memory is free at once */
@@ -57,12 +57,12 @@ struct bench_library {
     struct sl_counters counters;
     struct sl_input *inputs[BENCH_BATCH];
     struct sl_input *spare;
-    struct bench_batch_frame masters[BENCH_BATCH]; /* as drawn */
-    struct bench_batch_frame frames[BENCH_BATCH];  /* worked on */
-    uint64_t ids[BENCH_BATCH], words[BENCH_BATCH]; /* of members drawn */
+    struct bench_batch_frame masters[BENCH_BATCH]; /* the frames as drawn */
+    struct bench_batch_frame frames[BENCH_BATCH];  /* copies that a batch modifies */
+    uint64_t ids[BENCH_BATCH], words[BENCH_BATCH]; /* of the members drawn */
     struct sl_identity identities[BENCH_BATCH];
     char names[BENCH_BATCH][BENCH_NAME_BYTES];
-    uint64_t sum; /* of results, so that the compiler leaves no work out */
+    uint64_t sum; /* sum of results, so that the compiler omits no work */
     uint8_t buffer[SL_FRAME_BYTES];
 };
 

@@ -19,7 +19,7 @@ enum bench_case {
     BENCH_NOVEL_UPDATES, /* gossip frames of new incarnations, handed over and merged */
     BENCH_SYNC,          /* requests for ranges, answered with members */
     BENCH_STATE_STALE,   /* gossip frames of members' state that is known */
-    BENCH_STATE_NOVEL,   /* the same of new versions, handed over and merged */
+    BENCH_STATE_NOVEL,   /* gossip frames of new versions of state, handed over and merged */
     BENCH_MIXED,         /* of 16: 8 PINGs, 6 known gossip, 1 novel gossip, 1 sync request */
     BENCH_CASE_COUNT,
 };
@@ -27,16 +27,16 @@ enum bench_case {
 struct bench_load {
     enum bench_case what;
     uint32_t members;     /* in the table, with the node itself */
-    uint32_t records;     /* per frame; BENCH_RECORDS_FILL */
-    uint32_t frame_bytes; /* of Ethernet with its check sequence; 0: as the records make it */
+    uint32_t records;     /* per frame, or BENCH_RECORDS_FILL */
+    uint32_t frame_bytes; /* Ethernet frame with check sequence; 0: no padding */
     uint32_t in_flight;   /* frames waiting at once, per worker: the receive ring's size */
     uint32_t workers;
-    uint32_t rumours;    /* records that the node has to say to whoever asks; ping-ack */
+    uint32_t rumours;    /* records that the node adds to each ACK; ping-ack */
     uint32_t churn;      /* percent of the PINGs that bring one record of news */
     uint32_t strangers;  /* percent of the PINGs that come from outside the cluster */
     uint32_t neighbours; /* members that the node probes every 10 ms; 0, or with real_clock */
     bool unsettled;      /* the PINGs' senders see changes that are still being spread */
-    bool real_clock;     /* the node reads the clock, and its engine has its turn in each poll */
+    bool real_clock;     /* the node's clock runs, and its engine runs in each poll */
     bool v6;
     bool offload;   /* as if a NIC verified and filled in the checksums */
     uint32_t suite; /* enum sl_suite that frames are sealed with; 0: they are in the clear */
@@ -74,7 +74,7 @@ static inline bool bench_load_has_rumours(const struct bench_load *load)
     return load->rumours > 0 || load->churn > 0;
 }
 
-/* Whether time passes for the node, so that it asks others. */
+/* Whether time passes for the node, so that it probes others. */
 static inline bool bench_load_has_time(const struct bench_load *load)
 {
     return load->real_clock;
@@ -89,6 +89,6 @@ static inline uint32_t bench_payload_max(const struct bench_load *load)
 
 #define BENCH_RUMOURS_MAX 16 /* claims that surely fit a block */
 
-/* Fills in a case's default records and frame size where none was asked for; size 0: as long as the
-   records make it. Returns 0; -1 after one line on stderr about what does not fit together. */
+/* Fills in a case's default records and frame size where none was given; size 0 means no padding.
+ * Returns 0, or -1 after one line on stderr about options that conflict. */
 int bench_load_complete(struct bench_load *load, bool records_asked);

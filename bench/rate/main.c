@@ -27,7 +27,7 @@ static bool is_help(const char *argument)
     return strcmp(argument, "--help") == 0 || strcmp(argument, "-h") == 0;
 }
 
-/* Also behind other options, where people add it. */
+/* Accepts --help after other options too, because people append it. */
 static bool asks_help(int argc, char **argv)
 {
     for (int i = 2; i < argc; i++)

@@ -9,7 +9,7 @@
 const struct sl_near_config *bench_neighbours_config(uint32_t count)
 {
     static struct sl_near_config near;
-    static const struct bench_members unnamed; /* a name says only the member's number */
+    static const struct bench_members unnamed; /* a name depends only on the member's number */
     near =
         (struct sl_near_config){.interval_ns = INTERVAL_NS, .multiplier = 3, .name_count = count};
     for (uint32_t i = 0; i < count; i++)

@@ -19,8 +19,8 @@ struct pace {
     struct bench_worker *worker;
     bench_responder_fn respond;
     double interval, now, next_due; /* cycles of the responder's clock */
-    double last_cost;               /* of a burst that was not disturbed */
-    uint64_t read_cost;             /* of reading the TSC twice */
+    double last_cost;               /* cycles of the last undisturbed burst */
+    uint64_t read_cost;             /* cycles of reading the TSC twice */
     long switches;
     struct queue queue;
     struct bench_paced result;

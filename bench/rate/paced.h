@@ -20,7 +20,7 @@ struct bench_paced {
     uint64_t disturbed; /* bursts */
 };
 
-/* Offers `pps` for `ms` of the responder's time. latency_ns may be NULL. Calling thread as for
- * bench_trial_run(); the case must be one that receives. */
+/* Offers `pps` for `ms` of the responder's time. latency_ns may be NULL. The calling thread must
+ * meet the conditions of bench_trial_run(), and the case must be one that receives. */
 struct bench_paced bench_paced_run(struct bench_worker *worker, bench_responder_fn respond,
                                    double pps, uint32_t ms, struct sl_histogram *latency_ns);

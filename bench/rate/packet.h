@@ -13,11 +13,12 @@ struct bench_packet_result {
     const struct bench_load *load;
     const struct bench_trials *trials;
     struct bench_closed closed;
-    double latency_pps; /* offered to a worker while latency was taken: half of the node's rate, and
-                           to the floor half of the floor's; 0: not taken */
-    double p50_ns, p99_ns, floor_p50_ns, floor_p99_ns;  /* medians over slices of that */
+    /* Rate offered to a worker while latency was measured: half of the node's rate (the floor gets
+     * half of its own). 0: not measured. */
+    double latency_pps;
+    double p50_ns, p99_ns, floor_p50_ns, floor_p99_ns;  /* medians over the slices */
     struct sl_histogram *latency_ns, *floor_latency_ns; /* from due to answered, of all slices */
-    uint64_t disturbed;                                 /* bursts of these trials */
+    uint64_t disturbed;                                 /* disturbed bursts in the latency trials */
     double ndr_pps, pdr_pps, floor_ndr_pps;             /* 0: not searched */
     uint32_t bytes_per_member;
     bool hugepages;

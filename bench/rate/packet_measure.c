@@ -10,8 +10,8 @@
 #include "bench/rate/progress.h"
 #include "bench/rate/time_histogram.h"
 
-/* Percentiles are medians over slices, which are so short that most have no foreign interrupt. */
-#define LATENCY_SLICES 25 /* each of node and floor in turn */
+/* Percentiles are medians over slices. A slice is short, so most contain no foreign interrupt. */
+#define LATENCY_SLICES 25 /* slices each for node and floor, in turn */
 #define LATENCY_MS     10 /* a slice, in the responder's time */
 
 #define SEARCH_MS 50 /* one trial of a search: 500,000 frames at 10 Mpps */
@@ -38,7 +38,7 @@ static void take_slice(struct bench_worker *worker, struct side *side, int slice
 static void take_latency(struct bench_worker *worker, struct bench_packet_result *r)
 {
     struct sl_histogram *slice = bench_histogram_create();
-    double half_share = 0.5 / r->load->workers; /* worker 0's */
+    double half_share = 0.5 / r->load->workers; /* half of one worker's share */
     r->latency_pps = half_share * bench_spread_of(r->closed.pps, r->closed.trials).median;
     struct side sides[] = {
         {.respond = bench_responder_bare(r->load),
@@ -93,7 +93,7 @@ static int measure_on(struct bench_node *node, const struct bench_packet_plan *p
     if (bench_worker_take(&node->workers[0]) != 0)
         return -1;
     int rc = bench_trial_run(node, &plan->trials, &r->closed);
-    bool paced = r->load->neighbours == 0; /* whose answers cannot be told from PINGs */
+    bool paced = r->load->neighbours == 0; /* neighbours' answers would count as PINGs */
     if (rc == 0 && paced)
         take_latency(&node->workers[0], r);
     if (rc == 0 && paced && plan->search)

@@ -109,7 +109,7 @@ json_t *bench_packet_json(const struct bench_packet_result *r)
     return object;
 }
 
-/* ratios: starling's rate over this one; NULL: it is starling's. */
+/* `ratios` are starling's rates divided by this row's; NULL in starling's own row. */
 static void print_row(const char *what, const double *pps, const double *ratios, uint32_t count,
                       double hz)
 {
@@ -185,7 +185,7 @@ void bench_packet_print(const struct bench_packet_result *r)
         printf("  records: %.2f M/s\n",
                c->records_per_frame * bench_spread_of(c->pps, c->trials).median / 1e6);
     if (c->usual > 0)
-        printf("  answered by the short way: %.1f %% of the PINGs; an ACK has %.0f bytes\n",
+        printf("  answered by the fast path: %.1f %% of the PINGs; an ACK has %.0f bytes\n",
                100 * c->usual, c->answer_bytes);
     if (r->latency_pps > 0) {
         printf("  from due to answered, each at half of its rate, ns: p50, p99, p99.9, p99.99\n");

@@ -12,7 +12,7 @@
 
 struct bench_peer_figure {
     double acks_per_s;
-    double cpu_ns_per_ack; /* of the responder */
+    double cpu_ns_per_ack; /* the responder's CPU time */
 };
 
 /* ---- asking: a closed loop with a window of pings, all alike ---- */
@@ -28,11 +28,11 @@ int bench_asker_open(struct bench_asker *asker, uint16_t port, const uint8_t *pi
                      uint32_t ping_bytes);
 void bench_asker_close(struct bench_asker *asker);
 
-/* Asks for `ms`. Returns the answers; *elapsed_ns the time it took. */
+/* Sends pings for `ms`. Returns the number of answers, and the time taken in *elapsed_ns. */
 uint64_t bench_asker_run(struct bench_asker *asker, uint32_t ms, uint64_t *elapsed_ns);
 
-/* The last CPU answers, the others ask; if there is only one, it does both. Called before the
-   process pins itself. */
+/* The last CPU answers and the others send; a single CPU does both. Find the CPUs before the
+ * process pins itself. */
 struct bench_places {
     int cpu;
     cpu_set_t others;
@@ -57,7 +57,7 @@ void bench_kernel_peer_stop(struct bench_kernel_peer *peer);
 
 struct bench_memberlist_peer;
 
-/* NULL after one line on stderr that says what is missing. is_sealed: with AES-128-GCM. */
+/* Returns NULL after one line on stderr about what is missing. is_sealed: use AES-128-GCM. */
 struct bench_memberlist_peer *bench_memberlist_peer_start(int cpu, bool compress, bool is_sealed);
 int bench_memberlist_peer_run(struct bench_memberlist_peer *peer, uint32_t ms,
                               struct bench_peer_figure *out);

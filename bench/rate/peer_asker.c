@@ -13,7 +13,7 @@
 #define WINDOW       256 /* more than a batch of 32, less than the socket's buffer holds */
 #define ONCE         32
 #define ANSWER_BYTES 256
-#define PATIENCE_US  20000 /* without an answer for so long, pings under way count as lost */
+#define PATIENCE_US  20000 /* pings in flight count as lost after this silence */
 
 struct bench_places bench_places_find(void)
 {

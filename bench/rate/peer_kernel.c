@@ -18,7 +18,7 @@
 struct bench_kernel_peer {
     struct bench_asker asker;
     pthread_t thread;
-    clockid_t clock; /* of the server's CPU time */
+    clockid_t clock; /* measures the server's CPU time */
     int fd;
     uint32_t answer_bytes;
     bool stop; /* written by the asking thread, read by the server */

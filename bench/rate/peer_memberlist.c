@@ -17,7 +17,7 @@
 
 struct bench_memberlist_peer {
     struct bench_asker asker;
-    uint8_t sealed[64]; /* the ping, if it is to be */
+    uint8_t sealed[64]; /* the sealed ping, if sealing is on */
     pid_t pid;
     FILE *to, *from;
 };
@@ -30,7 +30,7 @@ static const uint8_t ping[] = {0, 0x82, 0xa5, 'S', 'e', 'q', 'N',  'o', 0xce, 0,
 #define SECRET "0123456789abcdef"
 
 /* Version 1, nonce, text, tag (memberlist, security.go: encryptPayload). Returns the length; 0: no
- * library does it. */
+ * library has the cipher. */
 static uint32_t seal_ping(uint8_t *out)
 {
     _Alignas(64) uint8_t key[SL_AEAD_PREPARED_BYTES_MAX];

@@ -21,11 +21,11 @@ struct bench_node_peer {
     struct bench_asker asker;
     struct bench_node *node;
     struct sl_udp_socket *socket;
-    struct sl_endpoint member; /* who seems to ask */
-    rte_be32_t asker_ip;       /* the loopback address, from which a node takes no frames */
+    struct sl_endpoint member; /* the apparent sender */
+    rte_be32_t asker_ip;       /* the loopback address, which a node refuses as a source */
     rte_be16_t asker_port;
     pthread_t thread;
-    clockid_t clock; /* of the server's CPU time */
+    clockid_t clock; /* measures the server's CPU time */
     bool stop;       /* written by the asking thread, read by the server */
 };
 
@@ -34,7 +34,7 @@ static struct rte_ipv4_hdr *ip_of(struct rte_mbuf *m)
     return rte_pktmbuf_mtod_offset(m, struct rte_ipv4_hdr *, sizeof(struct rte_ether_hdr));
 }
 
-/* The node takes this frame as one that the member has sent over a link. */
+/* Rewrites the headers, so that the frame seems to come from the member over a link. */
 static void disguise(struct bench_node_peer *p, struct rte_mbuf *m)
 {
     struct rte_ipv4_hdr *ip = ip_of(m);
@@ -47,7 +47,7 @@ static void disguise(struct bench_node_peer *p, struct rte_mbuf *m)
     udp->dst_port = rte_cpu_to_be_16(p->node->net.udp_port);
     udp->dgram_cksum = 0; /* none */
     ip->hdr_checksum = 0;
-    ip->hdr_checksum = rte_ipv4_cksum(ip); /* the node's other wire has no checksums of a device */
+    ip->hdr_checksum = rte_ipv4_cksum(ip); /* the node's ring port has no checksum offload */
 }
 
 static uint16_t transmit(void *context, uint16_t queue, struct rte_mbuf **packets, uint16_t count)
@@ -69,7 +69,7 @@ static void *serve(void *argument)
     struct bench_node_peer *p = argument;
     struct sl_worker *w = p->node->workers[0].core;
     struct pollfd bell = {.fd = sl_udp_socket_bell(p->socket), .events = POLLIN};
-    rte_thread_register(); /* with a cache of packets */
+    rte_thread_register(); /* gives the thread a packet cache */
     urcu_qsbr_register_thread();
     while (!__atomic_load_n(&p->stop, __ATOMIC_RELAXED)) {
         struct rte_mbuf *packets[SL_BURST];

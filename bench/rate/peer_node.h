@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The node under test, reached by UDP on loopback. The thread that has its worker only asks
+/* The node under test, reached by UDP on loopback. The thread that owns its worker only sends pings
  * meanwhile. */
 #include "bench/rate/peer.h"
 #include "bench/rate/tested_node.h"
@@ -10,7 +10,7 @@
 struct bench_node_ping {
     uint8_t frame[BENCH_FRAME_MAX];
     uint32_t bytes;
-    struct sl_endpoint from; /* the member that asks */
+    struct sl_endpoint from; /* the member that pings */
 };
 
 /* 0, or -1 after one line on stderr. */

@@ -4,4 +4,4 @@
  * terminal. */
 
 void bench_progress(const char *format, ...) __attribute__((format(printf, 1, 2)));
-void bench_progress_end(void); /* wipes it */
+void bench_progress_end(void); /* erases the line */

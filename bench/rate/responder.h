@@ -6,7 +6,8 @@
 
 typedef unsigned (*bench_responder_fn)(struct bench_worker *worker);
 
-/* One turn of the worker as the daemon runs it; with the engine's part only if a case needs it. */
+/* Returns one turn of the worker as the daemon runs it, with the engine only if the case needs
+ * it. */
 bench_responder_fn bench_responder_node(const struct bench_load *load);
 
 /* The floor. It verifies the checksums, frees frames that ask nothing, and answers the rest by

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The floor of sealed frames: what the library takes to open them and to seal their answers, for a
- * program that knows each frame's key without looking it up. */
+/* The floor of sealed frames: the cipher library's cost of opening them and sealing their answers,
+ * in a program that knows each frame's key without a look-up. */
 #include "bench/rate/responder_private.h"
 
 #define AHEAD 8 /* keys that are loaded before they are needed */

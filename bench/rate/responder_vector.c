@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The floor once more, with vectorised checksums: of a whole burst at a time. */
+/* The floor with vectorised checksums, computed for a whole burst at a time. */
 #include "bench/rate/responder_private.h"
 #include "bench/rate/sums.h"
 
@@ -15,7 +15,7 @@ static __rte_always_inline struct bench_span span_of(const struct view *v, uint3
     return (struct bench_span){(const uint8_t *)v->udp - address_bytes, address_bytes + udp_bytes};
 }
 
-/* Of IPv4's header, which is too short for vectors. */
+/* Sums the IPv4 header, which is too short for vectors. */
 static __rte_always_inline uint16_t header_sum(const struct view *v)
 {
     uint32_t words[sizeof(struct rte_ipv4_hdr) / 4];

@@ -15,18 +15,19 @@ struct bench_sealing {
 
 /* 0, or -1 after one line on stderr. The struct may not move. */
 int bench_sealing_create(struct bench_sealing *sealing, enum sl_suite suite);
-/* Before the node is created: has it share a secret with each member. 0, or -1 after one line on
- * stderr. */
+/* Gives the node a shared secret with each member. Call before the node is created. Returns 0, or
+ * -1 after one line on stderr. */
 int bench_sealing_pair(struct bench_sealing *sealing, const struct bench_members *members);
 void bench_sealing_destroy(struct bench_sealing *sealing);
 
 /* All members, as they send to one worker. Owner: one thread. */
 struct bench_senders {
     const struct bench_sealing *sealing;
-    uint8_t *keys;      /* prepared when a member sends first */
-    uint8_t *far_keys;  /* the same for the floor, which must not find them in the cache because
-                           the members have just used them */
-    uint64_t *counters; /* of the last frame; 0: none yet */
+    uint8_t *keys; /* prepared when a member sends first */
+    /* Copies of the keys for the floor, which must not find them cached just because the members
+     * have used them. */
+    uint8_t *far_keys;
+    uint64_t *counters; /* each member's last counter; 0: none yet */
     uint32_t key_bytes;
 };
 

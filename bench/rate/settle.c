@@ -55,7 +55,7 @@ static void take_turn(struct bench_worker *worker, uint64_t now_ns)
     urcu_qsbr_quiescent_state();
 }
 
-/* Somebody brings news of so many members, which the node then has to say to others. */
+/* Delivers news of `load.rumours` members, which the node then spreads as rumours. */
 static int bring_rumours(struct bench_worker *worker, uint64_t now_ns)
 {
     struct bench_node *node = worker->node;

@@ -3,9 +3,9 @@
 /* The node under test from its start until it is ready to be measured. */
 #include "bench/rate/tested_node.h"
 
-/* In the thread of the worker that has the engine: starts it, answers its question for the gateway,
-   and gives it the rumours that the load asks for. 0, or -1 after one line on stderr. */
+/* Starts the engine, answers its ARP request for the gateway, and gives it the load's rumours. Call
+ * in the thread of the engine's worker. Returns 0, or -1 after one line on stderr. */
 int bench_worker_settle(struct bench_worker *worker);
 
-/* Answers the node's question for the gateway's address. */
+/* Answers the node's ARP request for the gateway. */
 void bench_worker_answer_for_gateway(struct bench_worker *worker);

@@ -22,14 +22,14 @@ struct burst {
     struct sl_frame_io io[BENCH_BURST];
     struct sl_frame frames[BENCH_BURST];
     struct rte_mbuf *freed[BENCH_BURST];
-    uint16_t received, count; /* count: left by the short way */
+    uint16_t received, count; /* count: packets that the fast path left */
     uint16_t freed_count;
     uint64_t start, mark;
 };
 
 struct meter {
     struct bench_worker *worker;
-    double sums[BENCH_STAGE_COUNT]; /* of a round */
+    double sums[BENCH_STAGE_COUNT]; /* cycles in this round */
     float samples[BENCH_STAGE_COUNT][ROUNDS_MAX];
     uint32_t counts[BENCH_STAGE_COUNT];
     uint64_t received, usual; /* packets, in all rounds */

@@ -22,12 +22,13 @@ enum bench_stage {
 /* Cycles per packet, of all packets. */
 struct bench_stage_costs {
     double cycles[BENCH_STAGE_COUNT];
-    double usual; /* share of the packets that ended in the short way */
+    double usual; /* share of the packets that the fast path answered */
     double sum;
-    double whole; /* the same load in the worker's own order, not metered */
+    double whole; /* cycles without the meter, in the worker's own order */
     double read;  /* cost of reading the TSC, per stage; already subtracted */
 };
 
-/* In the worker's thread, after bench_worker_take(). 0, or -1 after one line on stderr. */
+/* Call in the worker's thread, after bench_worker_take(). Returns 0, or -1 after one line on
+ * stderr. */
 int bench_stage_meter(struct bench_worker *worker, uint32_t trial_ms,
                       struct bench_stage_costs *out);

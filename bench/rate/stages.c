@@ -14,7 +14,7 @@ static const char *const stage_names[BENCH_STAGE_COUNT] = {"receive", "usual",  
 
 static const char *const stage_texts[BENCH_STAGE_COUNT] = {
     "the driver hands over the burst",
-    "the short way: usual PINGs answered in one go (sl_receiver_usual)",
+    "the fast path: usual PINGs answered in one go (sl_receiver_usual)",
     "prefetch; Ethernet, IP and UDP headers, checksums (sl_net_classify)",
     "the frames' headers (sl_fast_admit)",
     "sealed frames are opened (sl_fast_open)",
@@ -35,26 +35,27 @@ static struct {
 static const struct bench_option known[] = {
     {"case", BENCH_OPTION_WORD, &options.what, 0, 0, bench_case_names, "the frames that come in"},
     {"members", BENCH_OPTION_NUMBER, &options.members, BENCH_MEMBERS_MIN, BENCH_MEMBERS_MAX, NULL,
-     "known to the node"},
-    {"records", BENCH_OPTION_NUMBER, &options.records, 0, 200, NULL, "per frame"},
+     "members known to the node"},
+    {"records", BENCH_OPTION_NUMBER, &options.records, 0, 200, NULL, "records per frame"},
     {"fill", BENCH_OPTION_FLAG, &options.fill, 0, 0, NULL,
      "as many records as a frame holds, instead of --records"},
     {"frame-bytes", BENCH_OPTION_NUMBER, &options.frame_bytes, BENCH_FRAME_MIN, BENCH_FRAME_MAX,
      NULL, "Ethernet frame with check sequence, padded"},
     {"rumours", BENCH_OPTION_NUMBER, &options.rumours, 0, BENCH_RUMOURS_MAX, NULL,
-     "claims that the node has to say, new to each member that asks; ping-ack"},
+     "claims that the node adds to each ACK; ping-ack"},
     {"churn", BENCH_OPTION_NUMBER, &options.churn, 0, 100, NULL,
      "percent of the PINGs that bring news of a member; the engine takes its turns; ping-ack"},
     {"unsettled", BENCH_OPTION_FLAG, &options.unsettled, 0, 0, NULL,
-     "the PINGs come from members that still hear of changes; ping-ack"},
+     "the PINGs come from members whose views are still changing; ping-ack"},
     {"real-clock", BENCH_OPTION_FLAG, &options.real_clock, 0, 0, NULL,
      "the node's clock runs, and its engine takes its turns; ping-ack"},
     {"in-flight", BENCH_OPTION_NUMBER, &options.in_flight, 2 * BENCH_BURST, 4096, NULL,
      "frames waiting"},
-    {"ipv6", BENCH_OPTION_FLAG, &options.v6, 0, 0, NULL, "instead of IPv4"},
+    {"ipv6", BENCH_OPTION_FLAG, &options.v6, 0, 0, NULL, "use IPv6 instead of IPv4"},
     {"offload", BENCH_OPTION_FLAG, &options.offload, 0, 0, NULL, "as if a NIC did the checksums"},
     {"suite", BENCH_OPTION_WORD, &options.suite, 0, 0, bench_suite_names, "frames are sealed"},
-    {"trial-ms", BENCH_OPTION_NUMBER, &options.trial_ms, 20, 3600000, NULL, "how long"},
+    {"trial-ms", BENCH_OPTION_NUMBER, &options.trial_ms, 20, 3600000, NULL,
+     "time of the measurement"},
     {"json", BENCH_OPTION_FLAG, &options.json, 0, 0, NULL, "one JSON object"},
     {"no-huge", BENCH_OPTION_FLAG, &options.no_huge, 0, 0, NULL, "use no hugepages"},
     {NULL, BENCH_OPTION_FLAG, NULL, 0, 0, NULL, NULL},
@@ -83,7 +84,7 @@ static void print(const struct bench_load *load, const struct bench_stage_costs 
         "  %-9s %8.1f\n\n  Without meter and in the worker's own order %.1f. A reading of the TSC "
         "costs %.1f a packet and stage and was taken off.\n",
         "sum", o->sum, o->whole, o->read);
-    printf("  The short way answered %.1f %% of the packets; the stages from parse to reply are "
+    printf("  The fast path answered %.1f %% of the packets; the stages from parse to reply are "
            "for the "
            "others.\n",
            100 * o->usual);

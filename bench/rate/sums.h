@@ -6,7 +6,8 @@
 
 __BEGIN_DECLS
 
-/* Bytes of a packet. The 32 bytes before them can be read too, as its headers and its headroom. */
+/* Bytes of a packet. The 32 bytes before them must be readable too: they are its headers and
+ * headroom. */
 struct bench_span {
     const uint8_t *at;
     uint32_t bytes;
@@ -17,12 +18,12 @@ typedef void (*bench_sums_fn)(const struct bench_span *spans, uint32_t count, ui
 
 struct bench_sums {
     bench_sums_fn add;
-    const char *name; /* of the instructions, for people */
+    const char *name; /* of the instruction set, for reports */
 };
 
 struct bench_sums bench_sums_best(void);
 
-/* Needs AVX2; on other architectures the same as the next. */
+/* Needs AVX2. On other architectures it equals bench_sums_plain(). */
 void bench_sums_avx2(const struct bench_span *spans, uint32_t count, uint64_t *sums);
 void bench_sums_plain(const struct bench_span *spans, uint32_t count, uint64_t *sums);
 

@@ -30,7 +30,7 @@ static void create_config(struct sl_config *config, const struct bench_load *loa
     config->v4 = bench_member_v4(0);
     if (load->v6)
         config->v6 = bench_member_v6(0);
-    /* the greatest, because the measurement is about the path, not about the cap on it */
+    /* the highest cap, because the path is measured, not the cap */
     config->byte_cap = config->byte_cap_joining = config->byte_cap_seed = 1u << 31;
     if (load->members > config->max_members)
         config->max_members = load->members;

@@ -18,13 +18,13 @@ struct bench_node;
 struct bench_worker {
     struct bench_node *node;
     struct sl_worker *core;   /* the daemon's */
-    struct rte_mempool *pool; /* of the frames */
+    struct rte_mempool *pool; /* holds the frames */
     struct bench_frames frames;
     struct bench_senders senders; /* if frames are sealed */
     struct sl_prng random;
-    uint64_t records_filled; /* in the frames put onto the wire so far */
+    uint64_t records_filled; /* records in the frames put onto the wire so far */
     uint64_t frames_filled;
-    uint64_t answered; /* PINGs of the node */
+    uint64_t answered; /* PINGs from the node that were answered */
     uint64_t drops;    /* frames that a responder did not handle as it should have */
 };
 
@@ -36,7 +36,7 @@ struct bench_node {
     struct bench_sealing sealing; /* if frames are sealed */
     struct rte_mempool *packets;  /* what the engine sends */
     struct bench_wire wire;
-    struct bench_sums sums; /* of the vectorised floor */
+    struct bench_sums sums; /* used by the vectorised floor */
     struct sl_runtime runtime;
     struct bench_worker workers[SL_WORKERS_MAX];
     uint32_t bytes_per_member; /* the engine's whole memory divided by the members that it has room

@@ -61,7 +61,7 @@ static double run_round(struct part *part, enum side side, bool redraw)
     return done <= waiting ? 0 : (double)cycles / (done - waiting);
 }
 
-/* Answers to the node's PINGs are not the floor's to take. */
+/* Lets the node receive the answers to its own PINGs, so that the floor does not get them. */
 static void take_answers(struct part *part)
 {
     struct bench_worker *worker = part->worker;
@@ -141,7 +141,7 @@ static void sum_up(const struct bench_node *node, struct part *parts, struct ben
     for (unsigned w = 0; w < node->load.workers; w++) {
         for (int side = NODE; side < SIDES; side++) {
             struct samples *s = &parts[w].samples[side];
-            /* What a node does on its own falls into a few rounds, so a median would lack it. */
+            /* The node's timer work falls into a few rounds, so a median would miss it. */
             double cycles = node->load.real_clock ? bench_mean_undisturbed(s->cycles, s->count)
                                                   : bench_median(s->cycles, s->count);
             pps[side] += cycles > 0 ? hz / cycles : 0;

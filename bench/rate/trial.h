@@ -14,8 +14,8 @@ struct bench_trials {
     uint32_t repetitions; /* 1 to BENCH_TRIALS_MAX */
 };
 
-/* All workers together; of each trial, then of all trials. Ratio: the node's rate over the floor's.
- */
+/* Rates of all workers together, for each trial; then totals of all trials. A ratio is the node's
+ * rate divided by the floor's. */
 struct bench_closed {
     double pps[BENCH_TRIALS_MAX], floor_pps[BENCH_TRIALS_MAX], ratio[BENCH_TRIALS_MAX];
     double vector_pps[BENCH_TRIALS_MAX]; /* the floor with vectorised checksums; 0: not measured */
@@ -28,9 +28,9 @@ struct bench_closed {
     uint64_t refused;                /* frames from outside the cluster */
     uint64_t reasons[SL_DROP_COUNT]; /* the node's drops, refused frames among them */
     uint64_t frames;                 /* frames that node and floor handled */
-    uint64_t suspicions;             /* that the node raised; only with a running clock */
+    uint64_t suspicions;             /* raised by the node; only with a running clock */
     uint64_t neighbour_pings;        /* from the node to its fast neighbours */
-    double usual; /* share of the PINGs that the node answered by the short way; 0: no PINGs */
+    double usual; /* share of the PINGs that the fast path answered; 0: no PINGs */
 };
 
 /* Worker 0 is the calling thread, which must be the main lcore, registered with RCU and online. 0,

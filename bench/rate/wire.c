@@ -30,7 +30,7 @@ static void free_ring(struct rte_ring *ring)
     rte_ring_free(ring);
 }
 
-/* A device that receives from one ring a queue and sends to another. */
+/* Opens a device whose queues each receive from one ring and send to another. */
 static int open_end(struct sl_port *port, const char *name, struct rte_ring **in,
                     struct rte_ring **out, const struct bench_wire_config *config)
 {

@@ -24,7 +24,7 @@ struct bench_wire {
 /* 0, or -1 after one line on stderr; close it in both cases. */
 int bench_wire_open(struct bench_wire *wire, const struct bench_wire_config *config);
 
-/* Frees what is still on it. */
+/* Also frees the packets that are still on the wire. */
 void bench_wire_close(struct bench_wire *wire);
 
 /* Sends a burst to the node; takes a burst from it. One thread per queue. Returns how many; frames

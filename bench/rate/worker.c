@@ -77,8 +77,8 @@ static bool is_for_once(const struct bench_worker *worker, const struct bench_fr
     return frame->has_news || worker->node->load.members > REPLAY_MEMBERS;
 }
 
-/* Resets the byte count: with the clock stopped all bytes fall into one second, and no cap is so
- * high that a node at this load would not obey it. No peer has had the node's rumours yet. */
+/* Resets the byte count, because with the clock stopped all bytes fall into one second, and this
+ * load would exceed any cap. Also forgets which peers have had the node's rumours. */
 static void forget_traffic(struct bench_worker *worker)
 {
     struct sl_lane *lane = &worker->core->lane;
@@ -118,7 +118,7 @@ uint32_t bench_worker_fill(struct bench_worker *worker, uint32_t count, bool red
     return put;
 }
 
-/* With a running clock the node asks members and the gateway, which must seem alive. Returns
+/* With a running clock the node probes members and the gateway, which must seem alive. Returns
  * whether the packet went back as an answer. */
 static bool answer(struct bench_worker *worker, struct rte_mbuf *m)
 {
