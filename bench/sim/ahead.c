@@ -5,8 +5,8 @@
 #include "lib/fast/lane.h"
 #include "lib/wire/frame.h"
 
-/* Ticks that a load is ahead of its use; the second load uses what the first has brought. A tick of
-   a busy cluster takes some microseconds, a load from memory a tenth of one. */
+/* How many ticks ahead data is prefetched; the second prefetch uses what the first has loaded. A
+ * tick of a busy cluster takes some microseconds, a load from memory a tenth of a microsecond. */
 #define NODES_AHEAD 8 /* the packet, the node, its engine and its lane */
 #define DEEP_AHEAD  4 /* what these point to */
 

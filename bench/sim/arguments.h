@@ -3,7 +3,7 @@
 /* Shared by the commands' argument lists. */
 #include <stdint.h>
 
-/* The flag's value; ends the program with 2 if it is none. text may be NULL. */
+/* Returns the flag's value, or exits with 2 if `text` is NULL or no whole number. */
 uint64_t sim_argument_number(const char *flag, const char *text);
 
 /* Prints the usage and ends the program with 0 if --help is among the arguments. */
@@ -13,8 +13,8 @@ void sim_argument_help(int argc, char **argv, const char *usage);
 void sim_argument_refuse(const char *command, const char *format, ...)
     __attribute__((format(printf, 2, 3), noreturn));
 
-/* Ends the program with 2 unless files can be made in there. */
+/* Exits with 2 unless `folder` is writable. */
 void sim_argument_check_folder(const char *folder);
 
-/* Real time, from some fixed point on. */
+/* Returns real time in ms, from an arbitrary origin. */
 uint64_t sim_wall_ms(void);

@@ -11,16 +11,16 @@
 #include "lib/owned/item.h"
 
 #define POLL_NS 10000000ull
-#define LOOK_NS 1000000000ull /* between looks at who is a relay */
+#define LOOK_NS 1000000000ull /* between searches for relays */
 
-/* The store says so often that it is there. */
+/* Interval at which the store proves that it is reachable. */
 #define PROVE_NS 1000000000ull
 
-/* From a commit until a reader has the fact: the servers of the store agree, and it answers. */
+/* Time from a commit until a reader has the fact: the store's servers agree, then it answers. */
 #define COMMIT_NS 50000000ull
 
-/* A reader connects and gets all facts. After an outage it may have to wait for its next attempt.
- */
+/* Time for a reader to connect and get all facts. After an outage it may have to wait for its next
+ * attempt. */
 #define CONNECT_NS   200000000ull
 #define RECONNECT_NS 2000000000ull
 
@@ -60,7 +60,7 @@ static uint64_t greatest_stored(const struct sim_authority *a)
     return greatest;
 }
 
-/* One more than what the store has and what the operator's node holds. */
+/* Returns one more than the greatest revision in the store and on the operator's node. */
 static uint64_t next_revision(const struct sim_world *w, uint32_t member)
 {
     uint64_t greatest = greatest_stored(&w->authority);
@@ -110,7 +110,7 @@ static void write(struct sim_world *w, struct sim_fact *f, const struct sl_fact 
     f->word = r.word;
 }
 
-/* Nobody tells a revoked node of later decisions, nor of earlier ones that it has not heard yet. */
+/* A revoked node receives no later decisions, nor earlier ones that it still lacks. */
 static void note_news(struct sim_world *w, uint32_t member)
 {
     struct sim_news_list *list = &w->watch.news[SIM_NEWS_REVOCATION];
@@ -167,7 +167,7 @@ void sim_authority_restore(struct sim_world *w, uint64_t back_ns)
             a->facts[i].is_stored = false;
     }
     for (uint32_t i = 0; i < a->reader_count; i++)
-        a->readers[i].seen = 0; /* the store's own revisions went back, so they read all again */
+        a->readers[i].seen = 0; /* the store's revisions went back, so readers start again */
 }
 
 /* ---- readers ---- */
@@ -177,7 +177,7 @@ static bool reads(const struct sim_world *w, uint32_t node)
     return w->nodes[node].state == SIM_NODE_UP && sl_facts_is_relay(w->nodes[node].engine);
 }
 
-/* Drops those that are no relays now, and adds those that have become relays. */
+/* Drops readers that are no longer relays, and adds nodes that have become relays. */
 static void find_readers(struct sim_world *w)
 {
     struct sim_authority *a = &w->authority;

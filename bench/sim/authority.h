@@ -18,12 +18,12 @@ struct sim_node;
 
 #define SIM_READERS_MAX 1024
 
-/* What the authority has committed at some time. */
+/* One fact that the authority has committed. */
 struct sim_fact {
     uint64_t id, word, at_ns; /* at: since the start */
     uint32_t member;
     bool is_revocation;
-    bool is_stored; /* the store has it; else it lost it */
+    bool is_stored; /* false: the store has lost it */
     uint16_t bytes;
     uint8_t record[SL_STATE_HEAD_BYTES + SL_KEY_BYTES_MAX + 12 + SL_STATE_TAIL_BYTES];
     struct sl_owned_cold *cold;
@@ -33,14 +33,14 @@ struct sim_fact {
 struct sim_reader {
     uint32_t node, life;
     uint64_t ready_ns; /* when it is connected */
-    uint64_t prove_ns; /* when the store next says that it is there */
+    uint64_t prove_ns; /* when the store next proves that it is reachable */
     uint32_t seen;     /* facts that it has read, from the first on */
 };
 
 struct sim_authority {
     struct sim_fact *facts; /* in the order of time */
     uint32_t count, capacity;
-    uint64_t hash;              /* that of a node which holds all that was committed */
+    uint64_t hash;              /* the hash of a node that holds all committed facts */
     uint64_t *lost_until_ns;    /* per node: it cannot reach the store until then */
     uint64_t *refused_until_ns; /* per node: since its revocation others may refuse its frames;
                                    SIM_ENDLESS: it is still revoked */
@@ -56,27 +56,27 @@ extern const uint8_t sim_authority_key[SL_PUBLIC_KEY_BYTES];
 void sim_authority_create(struct sim_world *world);
 void sim_authority_destroy(struct sim_authority *authority);
 
-/* Commits that this member is revoked, or allowed again, unless it is so already. */
+/* Commits that `member` is revoked or allowed again, unless that is already its state. */
 void sim_authority_decide(struct sim_world *world, uint32_t member, bool is_revoked);
-/* This node cannot reach the store until then. */
+/* Keeps `node` from reaching the store until `until_ns`. */
 void sim_authority_lose(struct sim_world *world, uint32_t node, uint64_t until_ns);
-/* The store is what it was some time ago. */
+/* Rolls the store back by `back_ns`. */
 void sim_authority_restore(struct sim_world *world, uint64_t back_ns);
-/* Lets the readers read. */
+/* Lets the relays read new facts from the store. */
 void sim_authority_run(struct sim_world *world);
 
 /* authority_held.c */
-/* Did the authority revoke it last? Then nobody tells it anything. */
+/* Whether the last decision revoked `member`. A revoked member receives no news. */
 bool sim_authority_revokes(const struct sim_world *world, uint32_t member);
-/* The same, or has it been allowed again so lately that not all have heard of it? */
+/* Whether `member` is revoked, or was allowed again too recently for all nodes to know. */
 bool sim_authority_lets_refuse(const struct sim_world *world, uint32_t member);
-/* Has the authority ever allowed it again? */
+/* Whether the authority has ever allowed `member` again. */
 bool sim_authority_allowed(const struct sim_world *world, uint32_t member);
 /* These are struct sl_owned_shared's `find` and `held`. */
 const struct sl_owned_cold *sim_fact_find(const struct sim_world *world, uint64_t id,
                                           uint64_t word);
 void sim_fact_held(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word);
-/* Nodes that hold all facts; of_all: how many should. */
+/* Returns how many nodes hold all facts, and in *of_all how many should. */
 uint32_t sim_facts_equal(const struct sim_world *world, uint32_t *of_all);
 
 __END_DECLS

@@ -48,7 +48,7 @@ void sim_fact_held(struct sim_node *node, uint64_t id, uint64_t before, uint64_t
     sim_world_count(node->world, SIM_METRIC_unrevoked, word < before);
 }
 
-/* A revoked node is told nothing any more. */
+/* Revoked nodes do not count, because they receive no facts. */
 uint32_t sim_facts_equal(const struct sim_world *w, uint32_t *of_all)
 {
     uint32_t equal = 0;

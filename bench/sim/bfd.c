@@ -9,7 +9,7 @@
 #include "lib/base/assert.h"
 #include "ports/loop/allocate.h"
 
-/* A discriminator says which side it is, and which life of its node. */
+/* A discriminator encodes the side and the life of its node. */
 #define LIFE_SHIFT 20
 
 /* ---- which sessions there are ---- */
@@ -110,7 +110,7 @@ static void note_passage(const struct sim_world *w, struct sim_side *to,
     to->delay_ns = usual_ns;
 }
 
-/* The interface says which side sends; the receiver's is the other one of the session. */
+/* The interface number identifies the sending side; the receiver is the session's other side. */
 static void send_packet(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                         const struct sl_bfd_path *path, uint16_t source_port)
 {
@@ -223,8 +223,8 @@ static void set_wake(struct sim_node *node, struct sim_speaker *speaker)
         sim_wheel_set(&node->world->wheel, &speaker->wake, tick);
 }
 
-/* As the engine's core does it (dataplane/cores/bfd_speaker.h): silence is judged when no packets
- * wait, or a moment later. */
+/* Like dataplane/cores/bfd_speaker.h, this times a session out only when no packets wait, or
+ * SL_BFD_LATE_NS after the deadline. */
 void sim_sessions_turn(struct sim_node *node)
 {
     struct sim_speaker *speaker = speaker_of(node);
@@ -241,7 +241,7 @@ void sim_sessions_turn(struct sim_node *node)
     set_wake(node, speaker);
 }
 
-/* What the packet says of its sender's pace and state. */
+/* Records the packet's arrival and the detection time that it implies. */
 static void note_heard(struct sim_side *side, const struct sl_bfd_packet *packet, uint64_t now_ns)
 {
     uint64_t desired_ns = 1000ull * packet->desired_min_tx_us, own_ns = side->asked->interval_ns;
@@ -249,7 +249,8 @@ static void note_heard(struct sim_side *side, const struct sl_bfd_packet *packet
     side->detection_ns = packet->detect_multiplier * (desired_ns > own_ns ? desired_ns : own_ns);
 }
 
-/* An overtaken packet says what its sender's pace was, which may be faster than it is now. */
+/* An overtaken packet carries its sender's earlier interval, which may be shorter than the present
+ * one. */
 static void note_order(struct sim_side *side, const struct sim_packet *packet, uint64_t now_ns)
 {
     if (packet->sent_ns < side->newest_ns)

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * BFD sessions between nodes: each side is a session of lib/bfd/, or what gossip says of the other
- * node in its place. bfd_truth.c compares their verdicts with what happened.
- */
+/* BFD sessions between nodes. Each side is a session of lib/bfd/, or follows the other node's
+ * status in gossip. bfd_truth.c compares their verdicts with what happened. */
 #include "bench/sim/packet.h"
 #include "bench/sim/scenario.h"
 #include "bench/sim/times.h"
@@ -14,22 +12,22 @@ __BEGIN_DECLS
 struct sim_node;
 struct sim_world;
 
-/* So small a part of an interval makes no difference to a session: jitter leaves a tenth. */
+/* A delay of 1/SIM_MOMENTS of an interval does not affect a session: jitter leaves a tenth. */
 #define SIM_MOMENTS 32
 
-/* What one node has of a session. Times are the world's. */
+/* One node's side of a session. Times are the world's. */
 struct sim_side {
     const struct sim_bfd *asked;
     uint32_t node, other;
-    uint32_t next; /* side of the same node; SIM_SIDE_NONE */
+    uint32_t next; /* next side of this node, or SIM_SIDE_NONE */
     bool is_up;
     uint64_t changed_ns;   /* when it came up or went down last; 0: never */
-    uint64_t heard_ns;     /* last packet that it took */
-    uint64_t detection_ns; /* how long it may hear nothing after that (RFC 5880, 6.8.4) */
-    uint64_t lost_ns;      /* last packet to it that was lost, */
-    uint64_t late_ns;      /* and that took longer than usual, came out of order, or was refused */
+    uint64_t heard_ns;     /* when it last accepted a packet */
+    uint64_t detection_ns; /* silence after which it times out (RFC 5880, 6.8.4) */
+    uint64_t lost_ns;      /* when a packet to it was last lost */
+    uint64_t late_ns;      /* when a packet to it was last late, reordered or refused */
     uint64_t newest_ns;    /* when the newest packet that has come to it was sent */
-    uint64_t delay_ns;     /* of the way to it, at the last packet */
+    uint64_t delay_ns;     /* path delay towards it, at the last packet */
 };
 
 /* A node's sessions. */
@@ -37,7 +35,7 @@ struct sim_speaker {
     struct sl_bfd_sessions *table; /* NULL: it has none with packets, or does not run */
     void *memory;
     struct sim_link wake;
-    uint32_t first; /* of its sides; SIM_SIDE_NONE */
+    uint32_t first; /* its first side, or SIM_SIDE_NONE */
 };
 
 struct sim_sessions {
@@ -62,17 +60,17 @@ bool sim_sessions_start(struct sim_node *node);
 void sim_sessions_pause(struct sim_node *node);
 void sim_sessions_stop(struct sim_node *node);
 
-/* Does what is due; after packets, and when the wheel says so. */
+/* Runs the timers that are due. Called after packets and by the wheel. */
 void sim_sessions_turn(struct sim_node *node);
 void sim_sessions_receive(struct sim_node *node, const struct sim_packet *packet);
 /* A packet found no room at its receiver. */
 void sim_sessions_lost(struct sim_world *world, const struct sim_packet *packet);
-/* Asks the engine anew about all sessions that gossip decides: for news, and for all nodes once a
- * second, as starlingd does. */
+/* Queries the engine again for the sessions that gossip decides: at a node with news, and at all
+ * nodes once a second, as starlingd does. */
 void sim_sessions_judge(struct sim_node *node);
 void sim_sessions_judge_all(struct sim_world *world);
 
-/* bfd_truth.c. A side is up, or is not any more; is_silence: it says that it heard nothing. */
+/* bfd_truth.c. Records that a side went up or down; is_silence: it timed out. */
 void sim_sessions_changed(struct sim_world *world, struct sim_side *side, bool is_up,
                           bool is_silence);
 /* Checks what must hold at any time. */

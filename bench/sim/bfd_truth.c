@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Verdicts of BFD sessions against what happened to their nodes and to the ways between them. */
+/* Compares the verdicts of BFD sessions with what happened to their nodes and paths. */
 #include "bench/sim/bfd.h"
 #include "bench/sim/settings.h"
 #include "bench/sim/world.h"
 
-/* Ticks, and hosts that are a little late. */
+/* Allowance for ticks and for hosts that are a little late. */
 #define SLACK_NS    2000000u
 /* Clocks drift by less than a hundredth. */
 #define DRIFT_SHARE 100
-/* While this node cannot send, a fast neighbour's silence begins anew so many times
- * (lib/near/verdict.c), */
+/* How often a fast neighbour's timeout restarts while this node cannot send
+ * (lib/near/verdict.c). */
 #define EXCUSES     16
-/* and its first answer may take so long. */
+/* The time that a fast neighbour's first answer may take. */
 #define FIRST_NS    1000000000u
 #define NS_OF_SLOW  (1000ull * SL_BFD_SLOW_US)
 
@@ -35,8 +35,8 @@ static const struct sim_way *way_to(const struct sim_world *w, const struct sim_
     return sim_places_between(&w->network.places, side->other, side->node);
 }
 
-/* A pause of the other node that a session must bear: the packets of all intervals but one may be
- * missing. Ticks make each pause a little longer. */
+/* Returns the other node's longest pause that a session must survive: all but one of its intervals
+ * may lack a packet. Ticks make each pause a little longer. */
 static uint64_t promised_ns(const struct sim_side *side)
 {
     uint64_t interval_ns = side->asked->interval_ns;
@@ -53,7 +53,7 @@ static uint64_t clogged_since_ns(const struct sim_world *w, const struct sim_nod
     return is_clogged ? node->clog_from_ns : SIM_NEVER;
 }
 
-/* Since when nothing can come to this side; SIM_NEVER: something can. */
+/* Returns since when no packet can reach this side; SIM_NEVER: packets can. */
 static uint64_t deaf_since_ns(const struct sim_world *w, const struct sim_side *side)
 {
     const struct sim_node *other = &w->nodes[side->other];
@@ -69,7 +69,7 @@ static uint64_t deaf_since_ns(const struct sim_world *w, const struct sim_side *
     return since_ns;
 }
 
-/* When the node was whole again after its last fault. */
+/* Returns when the node recovered from its last fault. */
 static uint64_t whole_since_ns(const struct sim_node *node, uint64_t promise_ns)
 {
     bool was_long = node->resumed_ns > node->paused_ns + promise_ns;
@@ -98,7 +98,7 @@ static struct sim_lasting lasting(const struct sim_world *w, const struct sim_si
     return (struct sim_lasting){sim_world_ns(w), side->node, side->other, lasted_ns, bound_ns};
 }
 
-/* How long the side has heard nothing, without the time that its own node stood still. */
+/* Returns how long the side has received nothing, without the time that its own node was paused. */
 static uint64_t silent_ns(const struct sim_world *w, const struct sim_side *side)
 {
     const struct sim_node *node = &w->nodes[side->node];
@@ -110,7 +110,7 @@ static uint64_t silent_ns(const struct sim_world *w, const struct sim_side *side
     return silent_ns - stood_ns + least(stood_ns, side->asked->interval_ns);
 }
 
-/* A side that heard nothing though its path was good. */
+/* Counts a false alarm if the side timed out although its path was good. */
 static void blame(struct sim_world *w, const struct sim_side *side)
 {
     bool by_gossip = sim_side_is_by_gossip(side);
@@ -153,7 +153,8 @@ void sim_sessions_changed(struct sim_world *w, struct sim_side *side, bool is_up
 
 /* ---- what must hold at any time ---- */
 
-/* How long a side may stay up that hears nothing; SIM_NEVER: gossip may know better. */
+/* Returns how long a side may stay up without receiving; SIM_NEVER: gossip decides, with no
+ * bound. */
 static uint64_t bearable_ns(const struct sim_world *w, const struct sim_side *side)
 {
     const struct sl_near_config *near = sim_settings_near(w->scenario, side->node);
@@ -179,9 +180,9 @@ static void check_up(struct sim_world *w, const struct sim_side *side)
     sim_check_heard(&w->invariants, &deafness);
 }
 
-/* Packets of sessions that are down come once a second: three are needed, and a side that has heard
- * some may wait for more until it forgets them. Where they are signed, a node that restarts is
- * refused for up to two detection times (RFC 5880, 6.8.1, bfd.AuthSeqKnown). */
+/* Packets of sessions that are down come once a second: three are needed, and a side that has
+ * received some may wait for more until it times out. Where they are signed, a node that restarts
+ * is refused for up to two detection times (RFC 5880, 6.8.1, bfd.AuthSeqKnown). */
 static uint64_t return_ns(const struct sim_world *w, const struct sim_side *side)
 {
     uint64_t slow_ns = most(NS_OF_SLOW, side->asked->interval_ns);

@@ -10,7 +10,7 @@
 
 #define PCAP_MAGIC_NS 0xa1b23c4du
 #define PCAP_RAW_IP   101
-#define HEADERS_BYTES 28 /* IPv4's and UDP's */
+#define HEADERS_BYTES 28 /* IPv4 and UDP headers */
 
 struct pcap_header {
     uint32_t magic;

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * All that one node receives in its first life, as a pcap file of IPv4 packets whose checksums are
- * left out. Wireshark and tcpdump read it.
- */
+/* Writes everything that one node receives in its first life to a pcap file, as IPv4 packets
+ * without checksums. Wireshark and tcpdump read it. */
 #include <stdint.h>
 #include <stdio.h>
 
@@ -23,7 +21,7 @@ void sim_capture_begin(struct sim_capture *capture, const char *path, struct sim
                        uint32_t node);
 void sim_capture_end(struct sim_capture *capture, const char *path);
 
-/* A node has received this frame. */
+/* Records a frame that node `to` has received, if that is the captured node. */
 void sim_capture_frame(struct sim_capture *capture, const struct sim_world *world, uint32_t to,
                        const struct sl_endpoint *from, const uint8_t *bytes, uint32_t length_bytes);
 

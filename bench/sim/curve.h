@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A finished run as curves: the share of the expected viewers that knew, over the time since. */
+/* A finished run as curves: the share of the expected viewers that knew of an event, against the
+ * time since that event. */
 #include <stdio.h>
 
 #include "bench/sim/world.h"
@@ -24,16 +25,16 @@ struct sim_point {
 
 struct sim_curve {
     uint64_t events; /* crashes, updates, starts; VIEWS: 1 */
-    uint64_t total;  /* of events and viewers of each */
+    uint64_t total;  /* pairs of an event and a viewer */
     uint32_t count;
     struct sim_point points[SIM_CURVE_POINTS];
 };
 
-/* How long after events of one kind viewers knew, in one run or in several. */
+/* Latencies from events of one kind until viewers knew of them, in one run or in several. */
 struct sim_curve_pool {
     uint64_t *after_ns;
     uint64_t count, capacity;
-    uint64_t total, events; /* as in a curve */
+    uint64_t total, events; /* see struct sim_curve */
 };
 
 const char *sim_curve_name(enum sim_curve_kind kind);
@@ -41,18 +42,18 @@ const char *sim_curve_name(enum sim_curve_kind kind);
 /* Adds a finished run; not for SIM_CURVE_VIEWS. */
 void sim_curve_collect(const struct sim_world *world, enum sim_curve_kind kind,
                        struct sim_curve_pool *pool);
-/* Sorts. Returns false if the pool is empty. */
+/* Sorts the pool and makes a curve of it. Returns false if the pool is empty. */
 bool sim_curve_draw(const struct sim_curve_pool *pool, struct sim_curve *curve);
 void sim_curve_pool_destroy(struct sim_curve_pool *pool);
 
 /* Returns false if the run had nothing of this kind. */
 bool sim_curve_make(const struct sim_world *world, enum sim_curve_kind kind,
                     struct sim_curve *curve);
-/* The share reached by some time. */
+/* Returns the share, in millionths, that is reached by `after_ns`. */
 uint32_t sim_curve_at(const struct sim_curve *curve, uint64_t after_ns);
 
-/* For each crash, when a share of its viewers knew of it, sorted. Crashes that never reached that
-   share are left out. The caller frees. */
+/* Returns, sorted, the time from each crash until `millionths` of its viewers knew of it. Crashes
+ * that never reached that share are left out. The caller frees. */
 uint64_t *sim_detections(const struct sim_world *world, uint32_t millionths, uint32_t *count);
 
 /* curve_text.c: the first curve that the run has, in ten lines. */

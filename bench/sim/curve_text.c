@@ -6,7 +6,7 @@
 #define ROWS 9
 #define WIDE 50
 
-/* 12,345 */
+/* Writes a number with commas, such as 12,345. */
 static void write_thousands(uint64_t value, char *out, size_t out_bytes)
 {
     if (value < 1000)

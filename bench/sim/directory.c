@@ -45,7 +45,7 @@ static bool allocate(struct sim_directory *d)
     return d->entries != NULL && d->index != NULL && d->by_id != NULL && d->colds != NULL;
 }
 
-/* named: whose name it has */
+/* `named` is the node whose name this node has. */
 static void enter(struct sim_directory *d, uint32_t node, uint32_t named, const char *zone,
                   uint8_t **at)
 {
@@ -68,7 +68,7 @@ static void enter(struct sim_directory *d, uint32_t node, uint32_t named, const 
     d->index[cell] = (struct sim_index_cell){entry->id, node + 1};
 }
 
-/* Whose name the node has. */
+/* Links the node with its namesake. Returns the node whose name it has. */
 static uint32_t link_namesakes(struct sim_directory *d, const struct sim_scenario *s, uint32_t node)
 {
     d->entries[node].namesake = SIM_NODE_NONE;

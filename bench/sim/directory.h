@@ -12,7 +12,7 @@ struct sim_entry {
     uint64_t id;
     struct sl_cold *cold;
     uint32_t zone;
-    uint32_t namesake; /* the other node of its name; SIM_NODE_NONE */
+    uint32_t namesake; /* the other node with this name, or SIM_NODE_NONE */
 };
 
 /* The index has ids and nodes side by side, so that a look-up is one load. */
@@ -37,11 +37,12 @@ struct sim_directory {
 bool sim_directory_create(struct sim_directory *directory, const struct sim_scenario *scenario);
 void sim_directory_destroy(struct sim_directory *directory);
 
-/* Of two nodes of one name the first. */
+/* Returns the node with this id, or the first of two that share a name; SIM_NODE_NONE if
+ * unknown. */
 uint32_t sim_directory_find(const struct sim_directory *directory, uint64_t id);
 const struct sl_cold *sim_directory_cold(void *directory, uint64_t id); /* a sl_cold_find_fn */
 
-/* A node's address after this many moves. */
+/* Returns a node's address after `moves` moves. */
 struct sl_endpoint sim_endpoint_of(uint32_t node, uint8_t moves);
 /* SIM_NODE_NONE if no node can have the address; *moves: after how many moves the node has it. */
 uint32_t sim_node_at(const struct sl_endpoint *endpoint, uint8_t *moves);

@@ -22,7 +22,7 @@ uint32_t sim_mark_viewers(const struct sim_world *w, const struct sim_news *n, u
     return total;
 }
 
-/* For a zone, `node` is the zone's number. */
+/* In news about a zone, `node` is the zone's number. */
 static bool names(const struct sim_world *w, enum sim_news_kind kind, const struct sim_pick *who,
                   uint32_t node)
 {

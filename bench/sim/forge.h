@@ -5,8 +5,8 @@
 
 struct sim_world;
 
-/* Sends it about each member of the action's set to each running one of its receivers. */
+/* Sends a forged record about each member of the action's set to each of its running receivers. */
 void sim_forge(struct sim_world *world, const struct sim_action *action);
 
-/* Writes the header of a gossip frame by this sender; returns where its records begin. */
+/* Writes the header of a gossip frame from `sender_id`. Returns the offset of its records. */
 uint32_t sim_gossip_begin(struct sim_world *world, uint64_t sender_id, uint32_t boot_salt);

@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-/* Makes room for one more; ends the program if there is none. */
+/* Makes room for one more element; ends the program if out of memory. */
 static inline void *sim_grow(void *array, uint32_t count, uint32_t *capacity, size_t each)
 {
     if (count < *capacity)

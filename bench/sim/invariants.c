@@ -47,8 +47,8 @@ bool sim_check_believed(struct sim_invariants *v, const struct sim_change *c)
     if (!sl_word_is_live(c->word) || c->gone_ns <= c->grace_ns)
         return true;
     return broken(v, SIM_RULE_RESURRECTION, c->at_ns,
-                  "n%u believes n%u alive (word %016" PRIx64
-                  ") and could have heard otherwise for %" PRIu64 " ms",
+                  "n%u holds n%u alive (word %016" PRIx64
+                  ") and could have known better for %" PRIu64 " ms",
                   c->viewer + 1, c->member + 1, c->word, c->gone_ns / 1000000);
 }
 
@@ -76,7 +76,7 @@ bool sim_check_refuted(struct sim_invariants *v, uint64_t at_ns, uint32_t node, 
     if (!sl_word_is_live(now) || now > accused) /* a node that leaves does not answer */
         return true;
     return broken(v, SIM_RULE_REFUTES, at_ns,
-                  "n%u heard the accusation %016" PRIx64 " and is still %016" PRIx64, node + 1,
+                  "n%u received the accusation %016" PRIx64 " and is still %016" PRIx64, node + 1,
                   accused, now);
 }
 
@@ -104,7 +104,7 @@ bool sim_check_queue(struct sim_invariants *v, uint64_t at_ns, uint32_t node, ui
 }
 
 /* A node cannot refuse what others send, and their number varies from second to second. */
-#define PEAK_SHARE 16 /* of the cap */
+#define PEAK_SHARE 16 /* a peak may exceed the cap by 1/PEAK_SHARE */
 
 bool sim_check_bytes(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t bytes,
                      uint64_t cap_bytes)
@@ -170,7 +170,7 @@ static bool may_return(struct sim_invariants *v, const struct sim_holding *h)
         return true;
     return broken(v, SIM_RULE_STATE_RETURNS, h->at_ns,
                   "n%u takes word %016" PRIx64 " of a key of n%u: its floor there is %016" PRIx64
-                  ", and all could have heard of its end for %" PRIu64 " ms",
+                  ", and all could have known of its end for %" PRIu64 " ms",
                   h->viewer + 1, h->word, h->owner + 1, h->floor, h->gone_ns / 1000000);
 }
 
@@ -205,7 +205,7 @@ static bool has_lasted(struct sim_invariants *v, enum sim_rule rule, const struc
 bool sim_check_heard(struct sim_invariants *v, const struct sim_lasting *deafness)
 {
     return deafness->lasted_ns <= deafness->bound_ns ||
-           has_lasted(v, SIM_RULE_SESSION_DEAF, deafness, "is up, but hears nothing of");
+           has_lasted(v, SIM_RULE_SESSION_DEAF, deafness, "is up, but receives nothing from");
 }
 
 bool sim_check_silence(struct sim_invariants *v, const struct sim_lasting *silence)

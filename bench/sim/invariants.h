@@ -1,36 +1,36 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Rules that must always hold (reliability rules of the design). Checkers see plain facts, so that
-   a test can show each of them a violation. "Nothing is allocated after the start" needs no
-   checker: an engine's arena is complete when sl_engine_create() has returned (node.c), and lib/
-   calls no allocator, which a test asks the linker about. */
+ *    a test can show each of them a violation. "Nothing is allocated after the start" needs no
+ *    checker: an engine's arena is complete when sl_engine_create() has returned (node.c), and lib/
+ *    calls no allocator, which a test checks with the linker. */
 #include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS
 
 /* name, rule */
-#define SIM_RULES(X)                                                                  \
-    X(MONOTONE, "a word that a viewer holds never falls")                             \
-    X(INCARNATION, "only a member raises its own incarnation")                        \
-    X(RESURRECTION, "nobody long gone is believed alive")                             \
-    X(REFUTES, "a node that runs and hears an accusation answers it at once")         \
-    X(WORK, "a step does a bounded amount of work")                                   \
-    X(QUEUES, "no queue grows beyond its room")                                       \
-    X(BYTE_CAP, "no node sends and takes more than its cap in any 1 s")               \
-    X(DOWN_CAP, "no node that is down gets more than its cap in any 1 s")             \
-    X(REPAIR_ENDS, "a session that repairs ends")                                     \
-    X(REPAIR_SHRINKS, "a session that repairs leaves less that differs")              \
-    X(DIGEST, "equal view hashes mean equal views, and the hash is that of the view") \
-    X(STATE_FALLS, "the version of a key that a viewer holds never falls")            \
-    X(STATE_WRITTEN, "nobody holds a version that its owner never wrote")             \
-    X(STATE_RETURNS, "a deleted key never returns")                                   \
-    X(EVENT_TWICE, "a node reports a user's event once at most")                      \
-    X(SESSION_DEAF, "no BFD session is up that has been deaf for its detection time") \
-    X(SESSION_HASTY, "no BFD session is down before a detection time of silence")     \
-    X(SESSION_PAUSE, "no BFD session is down by a pause that it promises to bear")    \
-    X(SESSION_SPLIT, "a BFD session goes down if, and only if, its other side is")    \
-    X(SESSION_RETURNS, "a BFD session is up soon after its last fault")               \
+#define SIM_RULES(X)                                                                     \
+    X(MONOTONE, "a word that a viewer holds never falls")                                \
+    X(INCARNATION, "only a member raises its own incarnation")                           \
+    X(RESURRECTION, "nobody long gone is held alive")                                    \
+    X(REFUTES, "a running node answers an accusation at once")                           \
+    X(WORK, "a step does a bounded amount of work")                                      \
+    X(QUEUES, "no queue grows beyond its room")                                          \
+    X(BYTE_CAP, "no node sends and takes more than its cap in any 1 s")                  \
+    X(DOWN_CAP, "no node that is down gets more than its cap in any 1 s")                \
+    X(REPAIR_ENDS, "a session that repairs ends")                                        \
+    X(REPAIR_SHRINKS, "a session that repairs leaves less that differs")                 \
+    X(DIGEST, "equal view hashes mean equal views, and the hash is that of the view")    \
+    X(STATE_FALLS, "the version of a key that a viewer holds never falls")               \
+    X(STATE_WRITTEN, "nobody holds a version that its owner never wrote")                \
+    X(STATE_RETURNS, "a deleted key never returns")                                      \
+    X(EVENT_TWICE, "a node reports a user's event once at most")                         \
+    X(SESSION_DEAF, "no BFD session is up that received nothing for its detection time") \
+    X(SESSION_HASTY, "no BFD session is down before a detection time of silence")        \
+    X(SESSION_PAUSE, "no BFD session is down by a pause that it promises to bear")       \
+    X(SESSION_SPLIT, "a BFD session goes down if, and only if, its other side is")       \
+    X(SESSION_RETURNS, "a BFD session is up soon after its last fault")                  \
     X(BACK_OFF, "each flap of a fast neighbour lasts longer than the one before")
 
 enum sim_rule {
@@ -52,11 +52,12 @@ struct sim_change {
     uint64_t at_ns; /* since the start */
     uint32_t viewer, member;
     uint64_t word, previous;
-    uint64_t issued;   /* the highest word that the member itself has had */
-    uint64_t gone_ns;  /* time in which the viewer could have heard that the life of this word has
-                          ended; 0: it has not ended */
-    uint64_t grace_ns; /* time that news of that life may be under way, and that its end may take to
-                          be found out */
+    uint64_t issued; /* the highest word that the member itself has had */
+    /* time in which the viewer could have learned that the life of this word has ended; 0: it has
+     * not ended */
+    uint64_t gone_ns;
+    /* time for which news of that life may be in flight, and its end may take to be detected */
+    uint64_t grace_ns;
 };
 
 /* A viewer holds another word of an owner's item than before. */
@@ -65,10 +66,11 @@ struct sim_holding {
     uint32_t viewer, owner;
     uint64_t word, before; /* before: 0 = it did not know the item */
     bool is_written;       /* by the owner, in any of its lives */
-    /* If it now holds the item live, and did not before; else 0. */
-    uint64_t floor;    /* word of the owner's floor that the viewer holds */
-    uint64_t gone_ns;  /* time in which all nodes could have heard that the item is deleted or void;
-                          0: it is neither */
+    /* The next two fields are 0 unless the item has just become live at the viewer. */
+    uint64_t floor; /* word of the owner's floor that the viewer holds */
+    /* time in which all nodes could have learned that the item is deleted or void; 0: it is
+     * neither */
+    uint64_t gone_ns;
     uint64_t grace_ns; /* time in which a node that missed it may still spread the item */
 };
 
@@ -81,19 +83,18 @@ bool sim_check_change(struct sim_invariants *invariants, const struct sim_change
 bool sim_check_held(struct sim_invariants *invariants, uint64_t at_ns, uint32_t viewer,
                     uint32_t member, uint64_t before, uint64_t now);
 /* Checks a word that is held or taken over. Its life (a generation of the member's words) ended
-   when the member stopped, left, or went on under a higher generation. gone_ns begins then, or when
-   the viewer had joined, if that was later. It leaves out all time in which some node could not
-   hear of that end and so still spreads the life afterwards: the member's zone was cut from
-   another; a node was paused for longer than max_pause, starved or clogged; or no node ran in the
-   member's zone, which looks like a cut until the patience with unreachable zones ends. */
+ *    when the member stopped, left, or went on under a higher generation. gone_ns begins then, or
+ * when the viewer had joined, if that was later. It leaves out all time in which some node could
+ * not learn of that end and so still spreads the life afterwards: the member's zone was cut from
+ *    another; a node was paused for longer than max_pause, starved or clogged; or no node ran in
+ * the member's zone, which looks like a cut until the patience with unreachable zones ends. */
 bool sim_check_believed(struct sim_invariants *invariants, const struct sim_change *change);
 bool sim_check_bytes(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                      uint64_t bytes, uint64_t cap_bytes);
-/* bytes: received at the address of a node that is down. For a node that runs, the rule above
-   counts them. */
+/* bytes: received at the address of a node that is down. sim_check_bytes() covers running nodes. */
 bool sim_check_bytes_down(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                           uint64_t bytes, uint64_t cap_bytes);
-/* accused: the word that was heard; now: the node's own word afterwards. */
+/* accused: the word that the node received; now: its own word afterwards. */
 bool sim_check_refuted(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                        uint64_t accused, uint64_t now);
 /* steps: in a row without new input; sent: copies of frames in all of them. */
@@ -120,19 +121,20 @@ struct sim_lasting {
     uint64_t lasted_ns, bound_ns;
 };
 
-/* BFD sessions. The node's side is up, and has heard nothing for so long. */
+/* BFD sessions. The node's side is up, and has received nothing for `lasted_ns`. */
 bool sim_check_heard(struct sim_invariants *invariants, const struct sim_lasting *deafness);
-/* It says that it heard nothing. */
+/* The node's side has timed out after a silence of `lasted_ns`. */
 bool sim_check_silence(struct sim_invariants *invariants, const struct sim_lasting *silence);
-/* It does so though no packet was lost, and the other node paused for no longer than promised. */
+/* The node's side has timed out, although no packet was lost and the other node paused for no
+ * longer than promised. */
 bool sim_check_pause(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                      uint32_t other);
-/* agrees: it has gone down if, and only if, the other side said that it is down. */
+/* agrees: the side has gone down if, and only if, the other side reported that it is down. */
 bool sim_check_agreement(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                          uint32_t other, bool agrees);
-/* It is down, and all has been good for so long. */
+/* The node's side is down, although there has been no fault for `lasted_ns`. */
 bool sim_check_return(struct sim_invariants *invariants, const struct sim_lasting *wait);
-/* A fast neighbour is up again after so long. */
+/* A fast neighbour is up again after it was down for `lasted_ns`. */
 bool sim_check_back_off(struct sim_invariants *invariants, const struct sim_lasting *absence);
 
 uint64_t sim_invariants_broken(const struct sim_invariants *invariants);

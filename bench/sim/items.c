@@ -183,7 +183,7 @@ void sim_items_keep(void *host, enum sl_store_kind kind, uint64_t word,
 {
     struct sim_world *w = ((struct sim_node *)host)->world;
     struct sim_items *items = &w->items;
-    if (kind == SL_STORE_FACTS) /* the authority has it */
+    if (kind == SL_STORE_FACTS) /* the authority keeps facts itself */
         return;
     struct sim_item *item = take_item(w, cold, kind == SL_STORE_EVENTS);
     uint32_t number = items->version_count;

@@ -18,7 +18,7 @@ struct sim_pick;
 struct sl_event;
 
 #define SIM_VERSION_NONE UINT32_MAX
-#define SIM_USUAL_SHARE  990000u /* of the nodes, for the metrics */
+#define SIM_USUAL_SHARE  990000u /* share of the nodes that the metrics use, in millionths */
 
 struct sim_version {
     uint64_t word;  /* as its owner wrote it */
@@ -37,7 +37,7 @@ struct sim_item {
     uint32_t owner;     /* node */
     uint32_t live;      /* running nodes that hold it, not deleted */
     bool is_event;      /* of a user */
-    uint64_t *reported; /* an event's: a bit per node whose life now has reported it */
+    uint64_t *reported; /* for an event: a bit per node that has reported it in its present life */
 };
 
 struct sim_items {
@@ -46,7 +46,8 @@ struct sim_items {
     uint64_t *reached_ns;         /* per version and share: when it was reached; SIM_NEVER */
     uint32_t *index;              /* open addressing by id: item + 1; 0 = none */
     uint32_t count, capacity, version_count, version_capacity, reached_capacity, index_cells;
-    uint32_t *shares; /* in millionths of the running nodes, rising: those that are asked about */
+    /* the shares of the running nodes that expectations use, in millionths, ascending */
+    uint32_t *shares;
     uint32_t share_count;
     uint32_t first_open;    /* versions before it are closed */
     uint32_t seen_up;       /* nodes that ran when open versions were last looked at */
@@ -72,16 +73,16 @@ bool sim_item_is_floor(const struct sim_world *world, const struct sim_item *ite
 /* The version that made the item void: its own deletion, or its owner's floor; NULL: none has. */
 const struct sim_version *sim_item_end(const struct sim_world *world, const struct sim_item *item);
 
-/* items_held.c: how a node's engine finds its items' records and says which it holds. */
+/* items_held.c: the callbacks by which a node's engine finds records and reports which it holds. */
 struct sl_owned_shared sim_items_shared(struct sim_node *node);
-/* The node stops: it holds nothing any more. */
+/* Forgets what a stopping node holds. */
 void sim_items_stop(struct sim_node *node);
-/* Versions reach a larger share when nodes stop. */
+/* Updates the shares that versions have reached, which grow when nodes stop. */
 void sim_items_sample(struct sim_world *world);
 /* An engine has reported a user's event. */
 void sim_items_event(struct sim_node *viewer, const struct sl_event *event);
-/* How many running nodes' soft stores are equal, if these are more than half of them. of_all: of so
-   many; revoked ones do not count. */
+/* Returns how many running nodes have equal soft stores, if these are a majority. *of_all: the
+ * number of running nodes, without revoked ones. */
 uint32_t sim_states_equal(const struct sim_world *world, uint32_t *of_all);
 
 /* items_end.c: figures of a finished run. Time from each write of these owners until the share of

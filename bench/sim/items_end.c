@@ -45,14 +45,14 @@ uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *
 
 /* ---- what is missing ---- */
 
-/* Spreading, and repair of what it has missed. */
+/* Time for spreading, and for the repair of what spreading has missed. */
 static uint64_t patience_ns(const struct sim_world *w)
 {
     const struct sl_config *c = &w->scenario->options.config;
     return 3 * (c->repair_patience_ns + c->spread_ns);
 }
 
-/* Could this node have heard what the owner said then? */
+/* Whether the node has had time to receive what `owner` wrote at `at_ns`. */
 static bool had_time(const struct sim_world *w, const struct sim_node *node, uint32_t owner,
                      uint64_t at_ns)
 {

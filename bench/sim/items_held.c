@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Who holds which version, and since when most do. */
+/* Tracks which nodes hold which version, and when most of them did. */
 
 #include "bench/sim/world.h"
 
@@ -55,8 +55,8 @@ static void count_down(struct sim_items *items, const struct sim_item *item, uin
     }
 }
 
-/* Time in which all nodes could have heard that the item is void; 0: it is not. Not counted is the
- * time that all changes took which had to be passed on since then. */
+/* Returns the time in which all nodes could have learned that the item is void; 0: it is not void.
+ * The time needed to pass on all later changes does not count. */
 static uint64_t gone_ns(const struct sim_world *w, const struct sim_item *item)
 {
     const struct sim_version *end = sim_item_end(w, item);

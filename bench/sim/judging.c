@@ -48,7 +48,7 @@ bool sim_expect_wants_much(const struct sim_expect *x)
            (x->kind == SIM_EXPECT_EQUAL && x->has_moment);
 }
 
-/* Measures from the first viewer's sight on, instead of from the crash. */
+/* Measures from the first viewer's report on, instead of from the crash. */
 static void leave_out_first(const struct sim_world *w, const struct sim_expect *x, uint64_t *values,
                             uint32_t count)
 {

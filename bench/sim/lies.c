@@ -36,7 +36,7 @@ static uint32_t draw_accuser(struct sim_world *w, const struct sim_liar *liar)
         struct sim_node *node = &w->nodes[(first + i) % count];
         if (liar->lying == SIM_INVENTING ? node->issued != 0 : node->state != SIM_NODE_UP)
             continue;
-        node->has_lied = true; /* as far as anybody can see */
+        node->has_lied = true; /* because others see it as the accuser */
         return node->number;
     }
     return SIM_NODE_NONE;
@@ -100,7 +100,7 @@ static uint32_t write_lie(struct sim_world *w, const struct sim_liar *liar, uint
         return forge_any(w, liar->node, number, word, out, room_bytes);
     }
     uint64_t word = sl_word_with_status(victim->word, kind & 2 ? SL_DEAD : SL_SUSPECT);
-    /* It made the keys of those that it invented. Of others it has none. */
+    /* The liar has the keys of the members that it invented, but no others. */
     uint32_t signer = liar->lying == SIM_INVENTING ? accuser : liar->node;
     if (liar->lying == SIM_NAMING && (kind & 4) != 0)
         signer = SIM_NODE_NONE;

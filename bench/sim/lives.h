@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * Records when lives ended, and for how long all nodes could have heard of that: not while there
- * was a cut, and not while some node received nothing.
- */
+/* Records when lives ended, and for how long all nodes could have learned of that: not during a
+ * cut, and not while some node received nothing. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -20,7 +18,7 @@ struct sim_life {
     uint32_t earlier;  /* number of the same node's previous life; SIM_LIFE_NONE */
 };
 
-/* After a silence, nodes that heard nothing still spread what they knew before. */
+/* After a silence, nodes that received nothing still spread what they knew before. */
 enum sim_silence_kind {
     SIM_SILENCE_CUT,   /* between zones a and b, in one direction at least */
     SIM_SILENCE_EMPTY, /* no node runs in zone a (and b), which may look like a cut */
@@ -38,7 +36,7 @@ struct sim_lives {
     uint32_t *latest;             /* per node: number in `all`; SIM_LIFE_NONE */
     struct sim_silence *silences; /* in the order in which they began */
     uint32_t count, capacity, silence_count, silence_capacity, node_count;
-    uint32_t ended; /* number of silences that have ended */
+    uint32_t ended; /* number of lives that have ended */
 };
 
 /* false: out of memory. Later growth ends the program if there is no memory. */
@@ -48,7 +46,7 @@ void sim_lives_destroy(struct sim_lives *lives);
 /* From now on a node's words are of this generation (or still are): its other lives have ended. */
 void sim_lives_begin(struct sim_lives *lives, uint32_t node, uint64_t generation, uint64_t at_ns);
 void sim_lives_end(struct sim_lives *lives, uint32_t node, uint64_t at_ns);
-/* SIM_ENDLESS: it goes on; 0: the node has had none. */
+/* Returns when that life ended. SIM_ENDLESS: it goes on; 0: the node has had no such life. */
 uint64_t sim_lives_ended_ns(const struct sim_lives *lives, uint32_t node, uint64_t generation);
 /* Did the node have two lives of this generation, because both began in one second? */
 bool sim_lives_are_two(const struct sim_lives *lives, uint32_t node, uint64_t generation);
@@ -56,7 +54,7 @@ bool sim_lives_are_two(const struct sim_lives *lives, uint32_t node, uint64_t ge
 void sim_silence_begin(struct sim_lives *lives, const struct sim_silence *silence);
 void sim_silence_end(struct sim_lives *lives, enum sim_silence_kind kind, uint32_t a, uint32_t b,
                      uint64_t at_ns);
-/* The part of this time in which all nodes could hear of this zone's members. */
+/* Returns the part of this period in which news of the zone's members could reach all nodes. */
 uint64_t sim_lives_heard_ns(const struct sim_lives *lives, uint32_t zone, uint64_t from_ns,
                             uint64_t until_ns);
 

@@ -23,7 +23,7 @@ static const char usage[] =
     "  run        runs the scenario; exits with 0 if every expectation and invariant held, 1 if\n"
     "             one did not, 2 for a bad scenario or wrong usage\n"
     "\n"
-    "  --seed N   instead of the scenario's: same seed, same run\n"
+    "  --seed N   replaces the scenario's seed: same seed, same run\n"
     "  --json     one JSON object\n"
     "  --capture  writes what the last node receives, as pcap, for Wireshark\n";
 

@@ -48,7 +48,7 @@ void sim_memory_destroy(struct sim_memory *m)
     memset(m, 0, sizeof(*m));
 }
 
-/* Without the empty pages at the end, which need no image. */
+/* Returns the size without the empty pages at the end, which need no image. */
 static size_t bytes_in_use(const uint8_t *arrays, size_t bytes)
 {
     static const uint8_t zeroes[PAGE_BYTES];

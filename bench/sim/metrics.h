@@ -13,96 +13,97 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
 #define SIM_METRICS(X)                                                                         \
     X(events, COUNT, "frames delivered and deadlines kept")                                    \
     X(frames_sent, COUNT, "copies put on the network")                                         \
-    X(frames_lost, COUNT, "by loss, cuts, corruption, and nodes that are down")                \
-    X(overflows, COUNT, "of these: found the ring of a paused or starved node full")           \
+    X(frames_lost, COUNT, "frames lost to loss, cuts, corruption, and nodes that are down")    \
+    X(overflows, COUNT, "lost frames that found a paused or starved node's ring full")         \
     X(replayed, COUNT, "old packets that came once more")                                      \
     X(resurrection_chances, COUNT, "crashes, starts, old packets: any may revive the dead")    \
     X(dead_seen, COUNT, "times that a viewer saw a member dead")                               \
-    X(false_dead, COUNT, "of these: running, reachable, not paused beyond max_pause")          \
-    X(false_declared, COUNT, "of these: declared by the viewer itself")                        \
+    X(false_dead, COUNT, "deaths seen of reachable members within max_pause")                  \
+    X(false_declared, COUNT, "false deaths that the viewer declared itself")                   \
     X(cut_dead, COUNT, "times that a viewer saw a running member dead, by or through a cut")   \
     X(lied_dead, COUNT, "times that a viewer saw a running member dead by a liar's word")      \
     X(removed_seen, COUNT, "times that a viewer saw a member removed")                         \
-    X(removed_living, COUNT, "times that a viewer which held a running member alive did")      \
+    X(removed_living, COUNT, "removals seen of running members that were held alive")          \
     X(forged_held, COUNT, "times that a viewer took over a forged claim")                      \
     X(unreachable_seen, COUNT, "times that a viewer saw a zone unreachable")                   \
-    X(reachable_seen, COUNT, "times that a viewer saw it reachable again")                     \
-    X(suspicions, COUNT, "raised by nodes' own probes")                                        \
-    X(refutations, COUNT, "of accusations against oneself")                                    \
-    X(probes, COUNT, "started")                                                                \
-    X(stalls, COUNT, "times that a node had reason to distrust itself")                        \
-    X(probes_failed, COUNT, "all tries and helpers")                                           \
+    X(reachable_seen, COUNT, "times that a viewer saw a zone reachable again")                 \
+    X(suspicions, COUNT, "suspicions raised by nodes' own probes")                             \
+    X(refutations, COUNT, "accusations that the accused refuted")                              \
+    X(probes, COUNT, "probes started")                                                         \
+    X(stalls, COUNT, "times that a node detected a stall of its own")                          \
+    X(probes_failed, COUNT, "probes that failed in all tries and with helpers")                \
     X(rumours_sent, COUNT, "records in rounds and behind PINGs")                               \
     X(syncs, COUNT, "views pulled, to join or to repair")                                      \
-    X(syncs_failed, COUNT, "of these: something was not answered, or left out")                \
-    X(sync_learned, COUNT, "changes of views by their answers")                                \
-    X(repairs_judged, COUNT, "of these, in a quiet cluster: checked whether they repaired")    \
-    X(sync_bytes, BYTES, "sent to pull and to answer pulls")                                   \
+    X(syncs_failed, COUNT, "syncs in which something was not answered, or left out")           \
+    X(sync_learned, COUNT, "changes of views by answers to syncs")                             \
+    X(repairs_judged, COUNT, "syncs in a quiet cluster whose effect was checked")              \
+    X(sync_bytes, BYTES, "bytes sent to pull and to answer pulls")                             \
     X(refused, COUNT, "rumours and suspicions that found no room")                             \
     X(seal_refused, COUNT, "frames in the clear, under unknown keys, or forged")               \
     X(replays_refused, COUNT, "sealed frames that came again, or from an earlier life")        \
     X(bytes_per_node_1s, BYTES, "most that a node sent and received in any 1 s")               \
     X(bytes_to_down_1s, BYTES, "most that the address of a node that is down got in any 1 s")  \
     X(bytes_per_node_mean, BYTES, "sent and received per second, mean over nodes and the run") \
-    X(packets_per_node_mean, COUNT, "the same in frames")                                      \
+    X(packets_per_node_mean, COUNT, "frames sent and received per node and second, mean")      \
     X(detect_p50, NS, "crash to DEAD at 99% of the viewers")                                   \
-    X(detect_p99, NS, "the same")                                                              \
-    X(detect_max, NS, "the same")                                                              \
+    X(detect_p99, NS, "crash to DEAD at 99% of the viewers")                                   \
+    X(detect_max, NS, "crash to DEAD at 99% of the viewers")                                   \
     X(detect_first_p50, NS, "crash to DEAD at the first viewer")                               \
     X(spread_p50, NS, "an update until 99% of the viewers hold it")                            \
-    X(spread_p99, NS, "the same")                                                              \
-    X(spread_max, NS, "the same")                                                              \
+    X(spread_p99, NS, "an update until 99% of the viewers hold it")                            \
+    X(spread_max, NS, "an update until 99% of the viewers hold it")                            \
     X(spread_all_p50, NS, "an update until all viewers hold it")                               \
-    X(spread_all_p99, NS, "the same")                                                          \
-    X(spread_all_max, NS, "the same")                                                          \
+    X(spread_all_p99, NS, "an update until all viewers hold it")                               \
+    X(spread_all_max, NS, "an update until all viewers hold it")                               \
     X(join_p50, NS, "start to a pulled view")                                                  \
-    X(join_max, NS, "the same")                                                                \
+    X(join_max, NS, "start to a pulled view")                                                  \
     X(state_written, COUNT, "times that nodes set or deleted keys of soft state")              \
-    X(state_refused, COUNT, "of these and of what others sent: there was no room")             \
+    X(state_refused, COUNT, "own and received writes that found no room")                      \
     X(state_lost, COUNT, "keys of which some node lacked the latest version at the end")       \
-    X(state_age_p50, NS, "a write until 99% of the running nodes hold it or a later one")      \
-    X(state_age_p99, NS, "the same")                                                           \
-    X(state_age_max, NS, "the same")                                                           \
+    X(state_age_p50, NS, "a write until 99% of the nodes hold it or a later one")              \
+    X(state_age_p99, NS, "a write until 99% of the nodes hold it or a later one")              \
+    X(state_age_max, NS, "a write until 99% of the nodes hold it or a later one")              \
     X(state_sent, COUNT, "frames of soft state and users' events")                             \
-    X(state_bytes_mean, BYTES, "the same in bytes per node and second")                        \
+    X(state_bytes_mean, BYTES, "bytes of soft state and events per node and second")           \
     X(aggregates_read, COUNT, "times that a node read what a key is like in the cluster")      \
-    X(count_error_p50, SHARE, "how far it was off, of the true count")                         \
-    X(count_error_p99, SHARE, "the same")                                                      \
-    X(sum_error_p50, SHARE, "of the true sum")                                                 \
-    X(sum_error_p99, SHARE, "the same")                                                        \
-    X(mean_error_p50, SHARE, "of the true mean")                                               \
-    X(mean_error_p99, SHARE, "the same")                                                       \
-    X(rank_error_p50, SHARE, "of all values: the worst of its median, 90th, 99th percentile")  \
-    X(rank_error_p99, SHARE, "the same")                                                       \
+    X(count_error_p50, SHARE, "error of an aggregate, as a share of the true count")           \
+    X(count_error_p99, SHARE, "error of an aggregate, as a share of the true count")           \
+    X(sum_error_p50, SHARE, "error of an aggregate, as a share of the true sum")               \
+    X(sum_error_p99, SHARE, "error of an aggregate, as a share of the true sum")               \
+    X(mean_error_p50, SHARE, "error of an aggregate, as a share of the true mean")             \
+    X(mean_error_p99, SHARE, "error of an aggregate, as a share of the true mean")             \
+    X(rank_error_p50, SHARE, "worst rank error of an aggregate's p50, p90 and p99")            \
+    X(rank_error_p99, SHARE, "worst rank error of an aggregate's p50, p90 and p99")            \
     X(sample_bytes_mean, BYTES, "for aggregates, sent and received per node and second")       \
-    X(facts_committed, COUNT, "by the authority")                                              \
-    X(facts_refused, COUNT, "times that a node found no room for one")                         \
+    X(facts_committed, COUNT, "facts that the authority committed")                            \
+    X(facts_refused, COUNT, "times that a node found no room for a fact")                      \
     X(facts_readers, COUNT, "most nodes that read the authority's store at once")              \
-    X(facts_stale, COUNT, "times that a node had not heard from the store for too long")       \
-    X(unrevoked, COUNT, "times that a node took back what the authority had not")              \
+    X(facts_stale, COUNT, "times that a node's facts became stale")                            \
+    X(unrevoked, COUNT, "revocations that a node lifted without the authority")                \
     X(neighbour_down_p50, NS, "crash of a fast neighbour until it is known")                   \
-    X(neighbour_down_p99, NS, "the same")                                                      \
-    X(neighbour_down_max, NS, "the same")                                                      \
-    X(neighbours_false_down, COUNT, "running ones, which paused for no longer than promised")  \
-    X(neighbours_degraded, COUNT, "times that a path to one was reported as lossy or slow")    \
-    X(neighbour_degraded_p50, NS, "last action until such a report")                           \
-    X(neighbour_degraded_p99, NS, "the same")                                                  \
+    X(neighbour_down_p99, NS, "crash of a fast neighbour until it is known")                   \
+    X(neighbour_down_max, NS, "crash of a fast neighbour until it is known")                   \
+    X(neighbours_false_down, COUNT, "times that a healthy fast neighbour was reported down")   \
+    X(neighbours_degraded, COUNT, "times that a neighbour's path was reported degraded")       \
+    X(neighbour_degraded_p50, NS, "last action until a path is reported degraded")             \
+    X(neighbour_degraded_p99, NS, "last action until a path is reported degraded")             \
     X(sessions_up, COUNT, "at the end: sides of BFD sessions that are up")                     \
-    X(sessions_false_down, COUNT, "times that one was down and nothing was wrong")             \
+    X(sessions_false_down, COUNT, "times that a BFD session went down without a fault")        \
     X(session_down_p50, NS, "a fault of path or node until a side is down")                    \
-    X(session_down_p99, NS, "the same")                                                        \
-    X(session_down_max, NS, "the same")                                                        \
+    X(session_down_p99, NS, "a fault of path or node until a side is down")                    \
+    X(session_down_max, NS, "a fault of path or node until a side is down")                    \
     X(session_up_p50, NS, "end of the fault until the side is up again")                       \
-    X(session_up_max, NS, "the same")                                                          \
-    X(events_sent, COUNT, "by users")                                                          \
-    X(events_missed, COUNT, "times that a node reported none though it ran and was reachable") \
-    X(events_twice, COUNT, "times that a node reported one again")                             \
-    X(views_wrong, COUNT, "at the end: not those of the nodes that run")                       \
-    X(misdirected, COUNT, "at the end: nodes to which one that does not run is up")            \
-    X(nodes_up, COUNT, "at the end")                                                           \
-    X(violations, COUNT, "of invariants")
+    X(session_up_max, NS, "end of the fault until the side is up again")                       \
+    X(events_sent, COUNT, "events that users sent")                                            \
+    X(events_missed, COUNT, "times that a running, reachable node missed an event")            \
+    X(events_twice, COUNT, "times that a node reported an event again")                        \
+    X(views_wrong, COUNT, "at the end: views that differ from the running nodes")              \
+    X(misdirected, COUNT, "at the end: nodes that hold a stopped node as up")                  \
+    X(nodes_up, COUNT, "at the end: nodes that run")                                           \
+    X(violations, COUNT, "violations of invariants")
 
-/* For several runs judged as one, these are added up; for the others the worst run counts. */
+/* When several runs are judged as one, these metrics are added up; otherwise the worst run
+ * counts. */
 #define SIM_METRICS_ADDED(X) \
     X(events)                \
     X(frames_sent)           \

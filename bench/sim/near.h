@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What nodes report of their fast neighbours (lib/api/fast_neighbours.h), against the truth. */
+/* Compares nodes' reports about their fast neighbours (lib/api/fast_neighbours.h) with the
+ * truth. */
 #include <stdint.h>
 
 #include "bench/sim/times.h"
@@ -13,18 +14,18 @@ struct sim_node;
 struct sim_world;
 struct sl_event;
 
-/* What a viewer has said of a neighbour that flaps, and the back-off that follows from it. */
+/* A viewer's reports about a flapping neighbour, and the back-off that follows from them. */
 struct sim_flaps {
-    uint32_t life; /* of the viewer */
+    uint32_t life; /* the viewer's */
     uint32_t doublings;
-    uint64_t up_ns, down_ns; /* when it said so last; 0: never */
-    uint64_t held_ns;        /* the neighbour is down for so long at least */
+    uint64_t up_ns, down_ns; /* time of the last such report; 0: never */
+    uint64_t held_ns;        /* least time for which the neighbour stays down */
 };
 
 struct sim_near_sights {
-    struct sim_times down;     /* from a crash until a node said that its neighbour is down */
-    struct sim_times degraded; /* from the last action until one said that a path is bad */
-    struct sim_flaps **flaps;  /* by viewer and neighbour; NULL: that viewer has said nothing */
+    struct sim_times down;     /* from a crash until a node reported its neighbour down */
+    struct sim_times degraded; /* from the last action until a node reported a degraded path */
+    struct sim_flaps **flaps;  /* by viewer and neighbour; NULL: that viewer has reported nothing */
 };
 
 void sim_near_event(struct sim_world *world, const struct sim_node *viewer,

@@ -53,7 +53,7 @@ static uint64_t draw_delay(struct sim_network *n, const struct sim_way *way)
 
 static uint64_t chance_of(uint64_t salt, uint64_t what)
 {
-    struct sl_prng prng = {salt + what * 0xd1342543de82ef95ull}; /* odd: no two meet */
+    struct sl_prng prng = {salt + what * 0xd1342543de82ef95ull}; /* odd, so no two values collide */
     return sl_prng_next(&prng);
 }
 

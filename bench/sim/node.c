@@ -12,7 +12,8 @@
 #include "lib/view/view.h"
 #include "lib/wire/frame.h"
 
-/* Time until a whole second has passed without answers to what the node asked as a joiner. */
+/* Time until a whole second has passed without answers to the requests that the node sent as a
+ * joiner. */
 #define LAST_ANSWERS_NS 2000000000u
 
 /* The true hash covers the nodes that run. */
@@ -46,8 +47,7 @@ const struct sl_engine *sim_node_engine_at(const struct sim_world *w, uint32_t n
     return sl_arena_take(&own, 0, 0);
 }
 
-/* A zone without running nodes looks like one that is cut off, until the patience with that is
- * over. */
+/* A zone without running nodes looks like one that is cut off, until zone_patience has passed. */
 static void note_zone(const struct sim_node *node, int more)
 {
     struct sim_world *w = node->world;

@@ -20,7 +20,7 @@ struct sim_world;
 #define SIM_POLL_NS    1000000ull /* between the polls of a busy node; a starved one's are rarer */
 #define SIM_POLL_BURST 32         /* packets that a starved node takes in one poll */
 
-#define SIM_SEED_CAP_BYTES 5000000u /* of a seed in any 1 s (the design's table) */
+#define SIM_SEED_CAP_BYTES 5000000u /* a seed's byte cap in any 1 s */
 
 enum sim_node_state { SIM_NODE_DOWN, SIM_NODE_UP, SIM_NODE_PAUSED };
 
@@ -35,14 +35,14 @@ struct sim_node {
     struct sim_world *world;
     enum sim_node_state state;
     uint32_t number;
-    uint64_t word; /* own, as of the last step */
+    uint64_t word; /* its own word after the last step */
     uint64_t born_ns;
     uint64_t young_until_ns; /* end of a joiner's cap; SIM_NEVER until it has joined */
     struct sim_second meter; /* tx + rx; while it is down, bytes that its address gets */
     bool has_left;           /* its engine reported that it left or gave its name up: stop it after
                                 the step */
     bool is_starved;
-    bool has_news; /* for the sessions that gossip decides */
+    bool has_news; /* sessions that gossip decides must be judged again */
     bool is_seed;
     uint32_t sent; /* frames in the running step */
 
@@ -62,21 +62,21 @@ struct sim_node {
     uint64_t excused_until_ns; /* until then its deaths are not false, because it was paused for
                                   longer than is tolerated */
     uint64_t issued;           /* the highest word of all lives */
-    uint64_t cut_word;         /* the highest that a cut has declared dead: such news travels on */
-    uint32_t crash;            /* number of its last crash in the watch; SIM_NEWS_NONE */
-    uint32_t update;           /* of its last update */
-    uint32_t removal;          /* of its last removal */
-    uint32_t revocation;       /* of its last revocation */
-    uint32_t start;            /* number of its last start there */
-    uint64_t forged;           /* the highest word that a liar claimed in its name */
+    uint64_t cut_word;   /* the highest word declared dead because of a cut; such news travels on */
+    uint32_t crash;      /* number of its last crash in the watch; SIM_NEWS_NONE */
+    uint32_t update;     /* number of its last update in the watch */
+    uint32_t removal;    /* number of its last removal in the watch */
+    uint32_t revocation; /* number of its last revocation in the watch */
+    uint32_t start;      /* number of its last start in the watch */
+    uint64_t forged;     /* the highest word that a liar claimed in its name */
     bool has_lied;
     bool was_full;                       /* its table had no room for some member, in this life */
     uint64_t sync_number, sync_began_ns; /* the session begun last; began: 0 once it has ended */
     uint8_t moves;                       /* how often its address has changed */
-    bool moves_next;                     /* at its next start; then next_zone is its zone */
+    bool moves_next;                     /* it moves at its next start, into next_zone */
     uint32_t next_zone;
-    int64_t clock_s;                     /* error */
-    int32_t drift_ppm;                   /* its time runs this much faster */
+    int64_t clock_s;                     /* error of its wall clock */
+    int32_t drift_ppm;                   /* how much faster its clock runs */
     struct sl_owned_shared items;        /* how its engine finds records of soft state */
     uint64_t drift_from_ns, drift_at_ns; /* the world's time and its own when the drift began */
     struct sim_sealing sealing;
@@ -110,17 +110,17 @@ struct sl_endpoint sim_node_endpoint(const struct sim_node *node);
 uint32_t sim_node_name(const struct sim_node *node, char *name);
 /* The other node of its name; NULL: there is none. */
 struct sim_node *sim_node_namesake(const struct sim_node *node);
-/* Whether another node runs under its name. */
+/* Whether another node runs under this node's name. */
 bool sim_node_is_doubled(const struct sim_node *node);
 /* Sets the identity with which a life begins or the node is formed. */
 void sim_node_describe(const struct sim_node *node, struct sl_config *config);
 
-/* Updates the true hash: its word is this from now on. */
+/* Records the node's new word, and updates the true hash. */
 void sim_node_set_word(struct sim_node *node, uint64_t word);
 
 /* node_meter.c */
 void sim_node_has_joined(struct sim_node *node);
-/* Until then it has a joiner's byte cap. */
+/* Gives the node a joiner's byte cap until `until_ns`. */
 void sim_node_is_young_until(struct sim_node *node, uint64_t until_ns);
 /* Counts bytes sent or received now; is_refused: frames that it did not accept. */
 void sim_node_meter(struct sim_node *node, uint32_t bytes, bool is_refused);
@@ -135,9 +135,9 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input);
 void sim_node_receive(struct sim_node *node, struct sim_packet *packet);
 void sim_node_pause(struct sim_node *node);
 void sim_node_resume(struct sim_node *node);
-/* It polls less often by this factor, until that time. */
+/* Lets the node poll at `millionths` of its usual rate until `until_ns`. */
 void sim_node_starve(struct sim_node *node, uint32_t millionths, uint64_t until_ns);
-/* Its deadline or its poll is due. */
+/* Runs the node when its deadline or its poll is due. */
 void sim_node_wake(struct sim_node *node);
 /* From now on its time runs faster than the world's by ppm, or slower. */
 void sim_node_drift(struct sim_node *node, int32_t ppm);

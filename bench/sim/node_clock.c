@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Clocks that run faster or slower than the world's. Integers only, so every compiler gives the
- * same. */
+ * same result. */
 #include "bench/sim/node.h"
 #include "bench/sim/world.h"
 

@@ -13,7 +13,8 @@ static bool lend(void *context, struct sl_buffer *buffer)
     return true;
 }
 
-/* Bytes of a frame that are there for aggregates: its samples, or all if it has nothing else. */
+/* Returns the bytes of a frame that serve aggregates: its samples, or the whole frame if it carries
+ * nothing else. */
 static uint32_t sample_bytes(const uint8_t *frame, uint32_t length_bytes)
 {
     const uint8_t *at = frame + SL_HEADER_BYTES, *end = frame + length_bytes;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a node's users do: they make it leave, claim its identity anew or remove a member, write its
- * soft state, and send events. */
+/* Actions of a node's users: leave, claim the identity anew, remove a member, write soft state, and
+ * send events. */
 #include <stdio.h>
 #include <string.h>
 
@@ -83,7 +83,7 @@ void sim_node_leave(struct sim_node *node)
         sim_node_step(node, NULL);
 }
 
-/* Viewers that know already have nothing to learn. */
+/* Viewers that already hold the removal have nothing to learn. */
 static void exclude_informed(const struct sim_world *w, uint64_t id, struct sim_news *news)
 {
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {

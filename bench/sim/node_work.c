@@ -130,7 +130,7 @@ static void process_backlog(struct sim_node *node, uint32_t most)
         process_packet(node, packet);
 }
 
-/* A late step tells the engine the time, but not that packets were lost. */
+/* A late step gives the engine the time, but lost packets must be reported separately. */
 static void step_late(struct sim_node *node)
 {
     sim_node_step(node, NULL);
@@ -177,7 +177,8 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
         return;
     }
     if (node->state == SIM_NODE_PAUSED || node->is_starved) {
-        /* A starved node soon says whether it refuses the packet. */
+        /* A starved node's packet is metered at its next poll, when it is known whether the node
+         * refuses it. */
         packet->is_metered = node->state == SIM_NODE_PAUSED;
         if (packet->is_metered && packet->side == SIM_SIDE_NONE)
             sim_node_meter(node, packet->length_bytes, false);
@@ -241,7 +242,7 @@ void sim_node_wake(struct sim_node *node)
 {
     struct sim_world *w = node->world;
     if (due_ns(node) > w->now_ns && !(node->is_starved && node->next_poll_ns <= w->now_ns)) {
-        set_wake(node); /* it was given another address meanwhile */
+        set_wake(node); /* the deadline has moved meanwhile */
         return;
     }
     sim_world_count(w, SIM_METRIC_events, 1);

@@ -36,7 +36,7 @@ static bool verify(const uint8_t *key, const uint8_t *message, size_t bytes,
 
 /* ---- checks ---- */
 
-/* The authority's word that this key is the node's. */
+/* Gives the node the authority's certificate for its key. */
 static void certify(struct sim_world *w, uint32_t node)
 {
     static const struct sl_credentials authority = {.key = "authority"};

@@ -17,7 +17,7 @@ struct sim_world;
 struct sim_origin {
     struct sl_credentials *credentials; /* by node; NULL: nobody signs */
     struct sl_origin_check *check;      /* for all nodes */
-    struct sl_input *input;             /* that is to be checked after the running step */
+    struct sl_input *input;             /* to be checked after the running step */
     bool waits;
 };
 
@@ -33,17 +33,17 @@ void sim_sign(const struct sl_credentials *credentials, const uint8_t *message, 
 /* The checked input of the node's last step; NULL: there is none. */
 const struct sl_input *sim_origin_next(struct sim_node *node);
 
-/* Gives the identity of a node what it signs with this word. tail: SL_TAIL_BYTES_MAX. */
+/* Adds the node's signature of `word` to `identity`. `tail` needs SL_TAIL_BYTES_MAX bytes. */
 void sim_origin_claim(const struct sim_world *world, uint32_t node, uint64_t word,
                       struct sl_identity *identity, uint8_t *tail);
 
-/* Writes an ALIVE or LEFT that `liar` sends in another node's name, without its key: unsigned, or
- * signed by the liar, as if its key or the other's were right. As sl_record_write_alive(). */
+/* Writes an ALIVE or LEFT that `liar` sends in the victim's name: unsigned, or signed by the liar
+ * and showing either node's key. Returns its bytes, like sl_record_write_alive(). */
 uint32_t sim_origin_forge(struct sim_world *world, uint32_t liar, uint32_t victim, uint64_t word,
                           uint8_t *out, uint32_t room_bytes);
 
-/* Writes an accusation with the signer's signature, whoever it names as the accuser, if members
- * sign; else, and if the signer is SIM_NODE_NONE, without one. */
+/* Writes an accusation that names `accuser_id`, signed by `signer`. It is unsigned if members do
+ * not sign or `signer` is SIM_NODE_NONE. */
 uint32_t sim_origin_accuse(const struct sim_world *world, uint32_t signer, uint64_t id,
                            uint64_t word, uint64_t accuser_id, uint8_t *out, uint32_t room_bytes);
 

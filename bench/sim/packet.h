@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Datagrams under way, from a pool that grows when needed and never shrinks. */
+/* Datagrams in flight, from a pool that grows when needed and never shrinks. */
 #include <stdbool.h>
 
 #include "bench/sim/wheel.h"
@@ -15,9 +15,9 @@ struct sim_packet {
     uint64_t sent_ns;        /* by the world's time */
     uint32_t from;           /* node */
     uint32_t length_bytes;
-    uint32_t side;   /* of a BFD session that it goes to; SIM_SIDE_NONE: it goes to the engine */
-    bool is_metered; /* by the node that it goes to */
-    uint8_t bytes[]; /* the pool's frame limit of room */
+    uint32_t side;   /* the BFD side that receives it; SIM_SIDE_NONE: the engine does */
+    bool is_metered; /* the receiver has counted its bytes */
+    uint8_t bytes[]; /* pool->room_bytes of them */
 };
 
 /* First in, first out. */

@@ -6,12 +6,12 @@
 
 __BEGIN_DECLS
 
-#define SIM_RANGES_MAX 8 /* of one list */
+#define SIM_RANGES_MAX 8 /* ranges in one list */
 #define SIM_NAMES_MAX  32
 #define SIM_NAME_BYTES 32
 
 enum sim_pick_kind {
-    SIM_PICK_ALL,     /* of an expectation: all that had the event */
+    SIM_PICK_ALL,     /* in an expectation: all nodes that had the event */
     SIM_PICK_RANGES,  /* n7, n3-n10, n1,n5-n9, zone east: running or not */
     SIM_PICK_SHARE,   /* 5%: of the suitable nodes, at random, at least one */
     SIM_PICK_COUNT,   /* 3 nodes: of the suitable nodes, at random */
@@ -27,7 +27,7 @@ struct sim_range {
 struct sim_pick {
     enum sim_pick_kind kind;
     bool but;        /* all except these, which are CRASHED, LEAVERS or NAMED */
-    uint32_t number; /* COUNT: nodes; SHARE: in millionths; NAMED: of the name */
+    uint32_t number; /* COUNT: nodes; SHARE: millionths; NAMED: the name's index */
     uint32_t count;  /* RANGES */
     struct sim_range ranges[SIM_RANGES_MAX + 1]; /* "all but" a list has one more part */
 };
@@ -38,7 +38,7 @@ static inline struct sim_pick sim_pick_range(uint32_t first, uint32_t last)
     return pick;
 }
 
-/* For RANGES and ALL. */
+/* Works only for SIM_PICK_RANGES and SIM_PICK_ALL. */
 static inline bool sim_pick_has(const struct sim_pick *pick, uint32_t node)
 {
     for (uint32_t i = 0; i < pick->count; i++) {

@@ -99,7 +99,7 @@ void sim_places_split(struct sim_places *p, const uint8_t *set)
 
 /* ---- joining ---- */
 
-/* A cut that has ended makes no difference. */
+/* A cut that has ended does not make two ways differ. */
 static bool is_alike(const struct sim_way *a, const struct sim_way *b)
 {
     return a->delay_ns == b->delay_ns && a->jitter_ns == b->jitter_ns && a->loss == b->loss &&
@@ -122,7 +122,7 @@ static bool are_alike(const struct sim_places *p, uint32_t a, uint32_t b)
     return true;
 }
 
-/* The place `gone` is empty; the last place gets its number. */
+/* Merges the place `gone` into `into`; the last place takes over its number. */
 static void drop(struct sim_places *p, uint32_t gone, uint32_t into)
 {
     uint32_t last = --p->count;

@@ -32,8 +32,8 @@ bool sim_places_create(struct sim_places *places, const uint32_t *zone_of_node, 
                        uint32_t zone_count);
 void sim_places_destroy(struct sim_places *places);
 
-/* From now on no place has both nodes of this set (one byte per node, not 0) and others. Ends the
-   program if more than SIM_PLACES_MAX places differ, or if out of memory. */
+/* Splits places so that none has nodes both inside and outside `set` (one byte per node, not 0).
+ * Ends the program if more than SIM_PLACES_MAX places differ, or if out of memory. */
 void sim_places_split(struct sim_places *places, const uint8_t *set);
 /* Joins places of one zone if all their ways are equal. */
 void sim_places_join(struct sim_places *places);

@@ -34,8 +34,8 @@ static bool is_better(const struct sim_proposal *a, const struct sim_proposal *b
                    : a->trial.detect_p99_ns < b->trial.detect_p99_ns;
 }
 
-/* Among those with no other failures: if a wish for quick detection is met, the cheapest; else the
-   budget buys the quickest. */
+/* Chooses among the proposals whose only failures are `forgiven`: the cheapest if a detection time
+ * is demanded and met, else the quickest. */
 static const struct sim_proposal *find_best(const struct sim_plan *plan, uint32_t forgiven)
 {
     const struct sim_proposal *best = NULL;
@@ -51,7 +51,7 @@ static const struct sim_proposal *find_best(const struct sim_plan *plan, uint32_
 
 /* ---- if nothing meets the demand ---- */
 
-/* The first proposal for another demand that meets it, from the cheapest on. */
+/* Finds the cheapest proposal that meets the changed demand `d`. */
 static bool would_do(const struct sim_demand *d, struct sim_proposal *rest)
 {
     struct sim_proposal all[SIM_PROPOSALS_MAX];
@@ -75,7 +75,7 @@ static bool is_detection(struct sim_plan *plan)
     return true;
 }
 
-/* What the profiles are made for. */
+/* The conditions that the profiles are designed for. */
 #define USUAL_BUDGET_BYTES    100000
 #define USUAL_LOSS_MILLIONTHS (SIM_MILLION / 100)
 
@@ -148,7 +148,7 @@ static void answer(const struct sim_plan *plan)
         sim_plot_say(svg);
 }
 
-/* A node's own configuration is compared with others only if it does not do. */
+/* A node's own configuration is compared with others only if it fails the demand. */
 static void try_config(struct sim_plan *plan, const struct sl_options *config)
 {
     sim_proposal_of_config(&plan->demand, config, &plan->all[0]);

@@ -14,13 +14,13 @@
 
 struct sim_demand {
     uint32_t members, zones;
-    uint64_t rtt_ns;          /* between zones; within the only one, if there is one */
+    uint64_t rtt_ns;          /* between zones, or within the only zone */
     uint32_t loss_millionths; /* of all frames */
-    uint64_t pause_ns;        /* for so long a healthy member may stand still */
-    uint32_t budget_bytes;    /* of a member, sent and received, in any second */
-    uint64_t detect_ns;       /* p99 from a crash until members know; 0: no wish */
+    uint64_t pause_ns;        /* longest pause of a healthy member */
+    uint32_t budget_bytes;    /* per member, sent and received, in any second */
+    uint64_t detect_ns;       /* p99 from a crash until members know; 0: no demand */
     const char *config;       /* file of a node's own configuration; NULL: none */
-    const char *folder;       /* of the plot */
+    const char *folder;       /* for the plot */
     bool json;
 };
 
@@ -31,16 +31,16 @@ void sim_demand_read(struct sim_demand *demand, int argc, char **argv, struct sl
 /* ---- plan_trial.c ---- */
 
 struct sim_trial {
-    uint32_t members;       /* that were simulated */
-    uint32_t events_of;     /* members that have as many pauses and crashes */
+    uint32_t members;       /* simulated members */
+    uint32_t events_of;     /* size of a real cluster with the same pauses and crashes */
     uint32_t deaths;        /* in all runs */
     uint64_t detect_p50_ns; /* from a crash until 99 % of the others know; SIM_NEVER */
     uint64_t detect_p99_ns;
     uint64_t all_know_ns;   /* until the last of the others knows, of the slowest death */
-    uint64_t false_deaths;  /* declared of members that ran */
-    uint64_t quiet_bytes;   /* of a member in a second in which nothing happens, on average */
+    uint64_t false_deaths;  /* running members that were declared dead */
+    uint64_t quiet_bytes;   /* mean per member and second while nothing happens */
     uint64_t busiest_bytes; /* most of any member in any second */
-    struct sim_curve curve; /* who knows of a death */
+    struct sim_curve curve; /* share of the members that know of a death */
 };
 
 /* ---- plan_proposal.c ---- */
@@ -71,7 +71,7 @@ struct sim_proposal {
     uint32_t failures; /* enum sim_failure */
 };
 
-/* Those for the demand, from the quickest to detect a death on; returns how many. */
+/* Writes the proposals for the demand, quickest to detect a death first. Returns how many. */
 #define SIM_PROPOSALS_MAX 4
 uint32_t sim_proposals_make(const struct sim_demand *demand, struct sim_proposal *all);
 /* The node's own configuration. */
@@ -88,7 +88,8 @@ struct sim_plan {
     struct sim_proposal all[SIM_PROPOSALS_MAX];
     uint32_t count;
     const struct sim_proposal *best; /* among them; NULL: none meets the demand */
-    /* The option that is in the way, and what would do instead; NULL: no single one is. */
+    /* The option that cannot be met, and the change that would help; NULL: no single option is at
+     * fault. */
     const char *obstacle, *instead;
     struct sim_proposal rest;
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What an operator asks of `starling-sim plan`. */
+/* Reads the operator's demand for `starling-sim plan`. */
 #include <err.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,19 +13,19 @@
 static const char usage[] =
     "usage: starling-sim plan --members N [--zones N] [--rtt TIME] [--loss SHARE] [--pause TIME]\n"
     "                         [--budget BYTES/s] [--detect TIME] [--out DIR] [--json]\n"
-    "       starling-sim plan --from-config FILE [the same]\n"
+    "       starling-sim plan --from-config FILE [OPTION...]\n"
     "\n"
     "  Says which profile and which knobs suit a cluster, with figures of simulated members, and\n"
     "  draws starling-plan.svg into DIR (the working folder; needs gnuplot). Exits with 0 if\n"
     "  something meets the demands, 1 if nothing does, 2 for wrong usage.\n"
     "\n"
-    "  --members N         in all zones together\n"
+    "  --members N         members in all zones together\n"
     "  --zones N           failure domains (1)\n"
     "  --rtt TIME          round trip between two zones, or within the only one (1ms)\n"
-    "  --loss SHARE        of all packets (1%)\n"
+    "  --loss SHARE        share of all packets that is lost (1%)\n"
     "  --pause TIME        longest time for which a healthy member stands still (500ms)\n"
-    "  --budget BYTES/s    that a member may send and receive in any second (100KB/s)\n"
-    "  --detect TIME       wanted from a crash until the others know, 99 times in 100\n"
+    "  --budget BYTES/s    most that a member may send and receive in any second (100KB/s)\n"
+    "  --detect TIME       wanted time from a crash until the others know, 99 times in 100\n"
     "  --from-config FILE  whether a node's own configuration meets them; members, pause and\n"
     "                      budget are by default what it is made for\n"
     "  --json              one JSON object; draws only with --out\n";
@@ -37,7 +37,7 @@ static const char usage[] =
 #define RTT_MOST_NS   (1 * S)
 #define PAUSE_MOST_NS (60 * S)
 #define LOSS_MOST     (SIM_MILLION / 2)
-/* What sl_config_check() accepts as a byte cap. */
+/* The range of byte caps that sl_config_check() accepts. */
 #define BUDGET_LEAST  (4 * SL_FRAME_BYTES_MIN)
 #define BUDGET_MOST   (1u << 31)
 
@@ -148,7 +148,7 @@ static void take(struct sim_demand *d, const char *name, const char *value)
                         name);
 }
 
-/* What the configuration is made for. */
+/* Takes members, pause and budget from the configuration, unless options gave them. */
 static void ask_config(struct sim_demand *d, struct sl_options *config)
 {
     char why[SL_OPTIONS_WHY];

@@ -34,7 +34,7 @@ static uint64_t longer(uint64_t a_ns, uint64_t b_ns)
     return a_ns > b_ns ? a_ns : b_ns;
 }
 
-/* The dead keep their places for an hour. */
+/* Adds a quarter, because dead members keep their slots for an hour. */
 static uint32_t room_for(uint32_t members)
 {
     uint64_t room = members + (uint64_t)members / 4;
@@ -43,7 +43,7 @@ static uint32_t room_for(uint32_t members)
 
 static void set_knobs(struct sim_proposal *p, const struct sim_demand *d, const struct sl_config *c)
 {
-    /* An accused member hears of it and answers. */
+    /* An accusation must reach the member, and its refutation must return. */
     uint64_t spread_ns = longer(c->spread_ns, 2 * d->rtt_ns);
     want_time(p, "max_pause", c->max_pause_ns, d->pause_ns);
     want_time(p, "spread", c->spread_ns, spread_ns);
@@ -57,8 +57,8 @@ static void set_knobs(struct sim_proposal *p, const struct sim_demand *d, const 
                  room_for(d->members));
 }
 
-/* What needs no simulation: probes that cannot wait for an answer, or whose PINGs do not fit the
- * quarter of the cap that lib/core/budget.c gives them. */
+/* Finds failures that need no simulation: probes that cannot wait for an answer, or whose PINGs
+ * exceed the quarter of the cap that lib/core/budget.c gives them. */
 static void find_unfit(struct sim_proposal *p, const struct sim_demand *d,
                        const struct sl_config *c)
 {
@@ -91,7 +91,7 @@ uint32_t sim_proposals_make(const struct sim_demand *d, struct sim_proposal *all
     return count;
 }
 
-/* Room for what a plan has none of, or that all simulated members share. */
+/* Whether the key sizes something that a plan does not use, or that all simulated members share. */
 static bool is_room(const char *key)
 {
     static const char *const room[] = {"max_members",         "table_load_percent", "max_keys",
@@ -104,7 +104,7 @@ static bool is_room(const char *key)
     return false;
 }
 
-/* They follow from max_pause, which a trial sets to the demand's pause. */
+/* These keys follow from max_pause, which a trial sets to the demand's pause. */
 static bool follows_pause(const char *key)
 {
     return strcmp(key, "suspicion_min") == 0 || strcmp(key, "suspicion_max") == 0 ||

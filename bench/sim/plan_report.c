@@ -48,7 +48,7 @@ static void explain(const struct sim_proposal *p, char *out, size_t out_bytes)
         snprintf(out, out_bytes, "meets it");
 }
 
-/* ---- for people ---- */
+/* ---- text output ---- */
 
 static void write_figures(const struct sim_proposal *p, FILE *out)
 {
@@ -100,7 +100,7 @@ static void write_settings(const struct sim_proposal *p, FILE *out)
         fprintf(out, "%s = %s\n", p->knobs[i].key, p->knobs[i].value);
 }
 
-/* A path's last part, which is enough where the answer has all of it. */
+/* Returns the last part of a path; the answer's first line has the whole path. */
 static const char *short_name(const struct sim_proposal *p)
 {
     const char *slash = strrchr(p->name, '/');
@@ -150,7 +150,7 @@ void sim_plan_text(const struct sim_plan *plan, FILE *out)
                 p->trial.members, p->trial.events_of);
 }
 
-/* ---- for programs ---- */
+/* ---- JSON output ---- */
 
 static json_t *json_settings(const struct sim_proposal *p)
 {

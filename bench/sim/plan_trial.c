@@ -14,8 +14,8 @@
 #define MS ((uint64_t)1000000)
 #define S  ((uint64_t)1000000000)
 
-/* More take minutes. A larger cluster has as many pauses and crashes in its trial as it would have,
-   because these decide what each member must hear; only the way of the news is longer. */
+/* More members take minutes. The trial of a larger cluster has that cluster's number of pauses and
+ * crashes, because these decide what each member receives; only the news takes longer to spread. */
 #define MEMBERS_MOST 1000
 #define PAUSED_MOST  100 /* at once */
 
@@ -23,12 +23,12 @@
 #define QUIET_NS       (3 * S)
 #define PAUSES         3   /* times that members stand still */
 #define CRASHES        100 /* in all runs, so that a 99th percentile is one of them */
-#define RUNS_MOST      30  /* of a tiny cluster, whose percentile is then the slowest */
+#define RUNS_MOST      30  /* for a tiny cluster, whose 99th percentile is then its slowest death */
 #define CRASH_EVERY_NS (200 * MS)
-/* After the last crash. The run ends as soon as all know of all. */
+/* Time after the last crash. The run ends sooner when all members know of all crashes. */
 #define TAIL_NS        (60 * S)
 
-/* When what happens in a run. */
+/* The schedule of a run. */
 struct phases {
     uint64_t pauses_ns, pause_every_ns; /* every 0: none */
     uint64_t crashes_ns, end_ns;
@@ -68,7 +68,7 @@ static void write_cluster(const struct sim_demand *d, uint32_t members, FILE *ou
             d->loss_millionths % 10000);
 }
 
-/* max_pause only says which deaths are false ones; times that follow from it are knobs, too. */
+/* max_pause only decides which deaths are false; times that follow from it are knobs, too. */
 static void write_knobs(const struct sim_demand *d, const struct sim_proposal *p, FILE *out)
 {
     fprintf(out, "profile %s\nset table_load_percent 85\nset max_pause %" PRIu64 "us\n", p->profile,
@@ -179,8 +179,8 @@ static void play(const struct sim_scenario *s, const struct phases *at, uint32_t
     sim_world_destroy(&w);
 }
 
-/* In a larger cluster the last of the news is later by about a gossip round for each doubling of
-   the members; half of it by less. */
+/* In a larger cluster the last members learn news about one gossip round later for each doubling;
+ * the median is delayed by less. */
 static uint64_t carried_over(const struct sim_demand *d, const struct sim_scenario *s,
                              uint64_t took_ns)
 {

@@ -9,7 +9,7 @@
 
 #define SECOND 1e9
 
-/* Colours that people with most kinds of colour blindness can tell apart, also in print. */
+/* Colours that people with most kinds of colour blindness can distinguish, also in print. */
 static const char *const colours[] = {"#1f5f8b", "#c8553d", "#7d5ba6", "#588157"};
 
 static FILE *open_in(const char *folder, const char *name)

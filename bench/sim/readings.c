@@ -51,7 +51,7 @@ static uint64_t error_of(double read, double true_value)
     return share < 1 ? (uint64_t)(share * SIM_MILLION) : SIM_MILLION;
 }
 
-/* How many values are less than this one. */
+/* Returns how many values are less than `value`, or also equal to it. */
 static uint32_t count_below(const struct truth *t, int64_t value, bool or_equal)
 {
     uint32_t first = 0, last = t->count;
@@ -65,7 +65,7 @@ static uint32_t count_below(const struct truth *t, int64_t value, bool or_equal)
     return first;
 }
 
-/* Equal values have all of their ranks. */
+/* A value that occurs several times is right at any of its ranks. */
 static uint64_t rank_error(const struct truth *t, const struct sl_aggregate *read,
                            uint32_t percentile)
 {

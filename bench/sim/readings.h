@@ -9,11 +9,11 @@ __BEGIN_DECLS
 struct sim_world;
 struct sim_action;
 
-/* In millionths: of the true count, sum or mean; of all values, by which the rank of a percentile
- * is wrong. */
+/* Errors are in millionths of the true count, sum or mean. A rank error is in millionths of all
+ * values. */
 enum sim_reading { SIM_COUNT_ERROR, SIM_SUM_ERROR, SIM_MEAN_ERROR, SIM_RANK_ERROR, SIM_READINGS };
 
-/* What the nodes of one action read at one moment. */
+/* The errors of one `read` action at one moment. */
 struct sim_moment {
     uint64_t at_ns; /* since the start */
     uint32_t line;  /* of the action */
@@ -29,9 +29,9 @@ struct sim_readings {
     uint32_t moment_count, moment_capacity;
 };
 
-/* The action's nodes read. One that cannot yet is wrong by all of it. */
+/* Lets the action's nodes read the aggregate. A node that has none yet counts as 100 % wrong. */
 void sim_readings_take(struct sim_world *world, const struct sim_action *action);
-/* Sorts. 0: nobody has read. */
+/* Sorts the errors. Returns 0 if no node has read. */
 uint64_t sim_readings_percentile(struct sim_readings *readings, enum sim_reading which,
                                  uint32_t percentile);
 void sim_readings_destroy(struct sim_readings *readings);

@@ -3,7 +3,7 @@
 
 #include "bench/sim/world.h"
 
-/* Tries of one question, and the fewest members that one question of a range sync asks for
+/* Tries of one request, and the fewest members that one request of a range sync asks for
  * (lib/sync/). */
 #define TRIES         6
 #define TURNS         12
@@ -135,7 +135,7 @@ static bool loses_long_frames(const struct sim_world *w, uint32_t from, uint32_t
     return mtu != 0 && mtu < w->scenario->options.config.frame_bytes;
 }
 
-/* A node that still joins has only a part of its table for members that others name unasked. */
+/* A node that still joins has only a part of its table for members that others name unsolicited. */
 static bool refuses_members(const struct sim_node *node)
 {
     return node->was_full || node->joined_ns == SIM_NEVER;

@@ -55,7 +55,7 @@ static void text_metrics(const struct sim_world *w, FILE *out)
     }
 }
 
-/* How the errors of aggregates changed in a run. */
+/* Names of the errors of aggregates, for reports. */
 static const char *const reading_names[SIM_READINGS] = {
     [SIM_COUNT_ERROR] = "count",
     [SIM_SUM_ERROR] = "sum",

@@ -20,13 +20,13 @@ __BEGIN_DECLS
 #define SIM_SHARED_MAX   16    /* names of two nodes each */
 #define SIM_NEAR_MAX     8     /* lines that choose fast neighbours */
 #define SIM_BFD_MAX      8     /* lines that make BFD sessions */
-#define SIM_SESSIONS_MAX 16384 /* that one line makes */
-#define SIM_TEXT_MAX     160   /* of one line */
+#define SIM_SESSIONS_MAX 16384 /* sessions that one line makes */
+#define SIM_TEXT_MAX     160   /* bytes of one line */
 #define SIM_RING_MAX     1024  /* packets that wait for a node at most */
 #define SIM_MILLION      1000000u
 #define SIM_LATENCIES    4
 #define SIM_WHY_BYTES    512
-#define SIM_TEXT_BYTES   64 /* of one action's text, with its end */
+#define SIM_TEXT_BYTES   64 /* bytes of an action's text, with the terminator */
 
 struct sim_zone {
     char name[SL_ZONE_BYTES_MAX + 1];
@@ -80,10 +80,10 @@ enum sim_verb {
 #define SIM_SAME_ZONE     UINT32_MAX
 #define SIM_ALL_ZONES     UINT32_MAX
 
-/* What an action sets: bytes, or numbers that are drawn from a distribution. */
+/* The values that an action sets: bytes, or numbers that are drawn from a distribution. */
 enum sim_values { SIM_VALUES_BYTES, SIM_VALUES_UNIFORM, SIM_VALUES_SKEWED };
 
-/* What a liar does besides accusing running members. */
+/* A liar's behaviour besides accusing running members. */
 enum sim_lying {
     SIM_ACCUSING,
     SIM_FORGING,   /* claims in others' names, too */
@@ -106,15 +106,16 @@ struct sim_action {
                              SIM_SAME_ZONE; read: the zone, or SIM_ALL_ZONES; key: its number */
     enum sim_key_change change; /* key */
     enum sim_values values;     /* set */
-    uint32_t from;              /* forge, remove: the node that says it; SIM_FROM_STRANGER */
+    uint32_t from;              /* forge, remove: the sending node, or SIM_FROM_STRANGER */
     enum sl_status status;      /* forge */
     enum sim_lying lying;       /* lie */
     bool back;                  /* clock: into the past; drift: slower */
     uint32_t millionths;
     bool one_way;              /* from a to b */
     char text[SIM_TEXT_BYTES]; /* set, delete, ask, read: the key; event: its name */
-    uint32_t keys;             /* set, delete: so many take turns; 0: one, whose name is the text */
-    uint32_t times;            /* set, delete: keys each time */
+    /* set, delete: number of keys that take turns; 0: one key, whose name is `text` */
+    uint32_t keys;
+    uint32_t times; /* set, delete: keys each time */
     uint32_t line;
 };
 
@@ -124,7 +125,7 @@ enum sim_expect_kind {
     SIM_EXPECT_REVOKED,     /* every revocation of a named member is enforced */
     SIM_EXPECT_SPREAD,      /* every named node's update is held */
     SIM_EXPECT_UNREACHABLE, /* every loss of the whole zone is reported outside it */
-    SIM_EXPECT_REACHABLE,   /* and its end is */
+    SIM_EXPECT_REACHABLE,   /* the end of every such loss is reported */
     SIM_EXPECT_JOINED,      /* every named start has its view */
     SIM_EXPECT_STATE,       /* every write of the named owners is held */
     SIM_EXPECT_STATES,      /* soft states agree after the last action */
@@ -134,7 +135,7 @@ enum sim_expect_kind {
     SIM_EXPECT_COUNT,   /* deaths of named members that named viewers saw */
     SIM_EXPECT_FLAPS,   /* how often one of these members came back for one of these viewers */
     SIM_EXPECT_CHANGES, /* how often one of these viewers reported one of these members */
-    SIM_EXPECT_REVIVED, /* how long each took to come back */
+    SIM_EXPECT_REVIVED, /* how long each member took to come back */
 };
 
 enum sim_compare { SIM_LESS_EQUAL, SIM_LESS, SIM_EQUAL, SIM_GREATER_EQUAL };
@@ -146,10 +147,10 @@ struct sim_expect {
     bool has_moment;     /* EQUAL, METRIC: at_ns */
     bool after_first;    /* DEAD: measured from the first viewer's sight on */
     uint64_t at_ns;
-    uint32_t millionths; /* of the viewers */
+    uint32_t millionths; /* share of the viewers */
     uint32_t percentile; /* of the latencies: 1..100, 100 = the worst */
     uint64_t within_ns;
-    uint64_t within_rounds; /* if not 0: within_ns is as many gossip intervals */
+    uint64_t within_rounds; /* if not 0: within_ns is this number of gossip intervals */
     uint32_t metric;        /* enum sim_metric */
     enum sim_compare compare;
     uint64_t value;
@@ -167,7 +168,7 @@ struct sim_setting {
 
 /* name NODE as NODE */
 struct sim_shared_name {
-    uint32_t node, first; /* whose name it is */
+    uint32_t node, first; /* `node` has the name of `first` */
     uint32_t line;
 };
 
@@ -181,7 +182,7 @@ struct sim_near {
 /* bfd WHO WHOM every TIME xN, or by gossip: BFD sessions between each two of these nodes */
 struct sim_bfd {
     struct sim_pick who, whom;
-    uint64_t interval_ns; /* between packets; 0: what gossip knows decides */
+    uint64_t interval_ns; /* between packets; 0: gossip decides */
     uint32_t multiplier;
 };
 
@@ -209,13 +210,13 @@ struct sim_scenario {
     uint32_t bfd_count;
     struct sim_bfd bfd[SIM_BFD_MAX];
     struct sim_pick formed;  /* RANGES */
-    bool is_sealed;          /* frames are */
+    bool is_sealed;          /* frames are sealed */
     bool is_formed;          /* else no node runs at first */
     bool changes_identities; /* addresses, zones or names: views keep cold records of their
                                 own */
     bool signs_claims;       /* [security] signed_claims = yes */
-    bool has_authority;      /* which certified the members' keys */
-    bool decides_facts;      /* an authority does */
+    bool has_authority;      /* an authority certified the members' keys */
+    bool decides_facts;      /* an authority decides hard facts */
     struct sim_pick seeds;   /* RANGES */
     uint64_t run_ns;
     uint64_t seed;
@@ -224,7 +225,7 @@ struct sim_scenario {
     struct sim_expect expects[SIM_EXPECTS_MAX];
 };
 
-/* Whether it happens to the nodes one after the other, over the action's duration. */
+/* Whether the verb applies to its nodes one after the other, over the action's duration. */
 bool sim_verb_takes_turns(enum sim_verb verb);
 /* NULL: no such verb. */
 const char *sim_verb_name(uint32_t verb);
@@ -232,7 +233,7 @@ const char *sim_verb_name(uint32_t verb);
 /* 0, or -errno and in `why` one line: "file:line: what, expected ...". */
 int sim_scenario_read(struct sim_scenario *scenario, const char *path, char *why, size_t why_bytes);
 
-/* The same from text; `path` is only its name. */
+/* Like sim_scenario_read(), but from `text`; `path` is used only as its name. */
 int sim_scenario_parse(struct sim_scenario *scenario, const char *path, const char *text, char *why,
                        size_t why_bytes);
 

@@ -116,7 +116,7 @@ static bool rewind_counter(struct sim_words *w, struct sim_scenario *s, struct s
            sim_take_keyword(w, "frames");
 }
 
-/* N install|use|retire WHO */
+/* Parses `N install|use|retire WHO`. */
 static bool key(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     static const char *const changes[] = {"install", "use", "retire"}; /* enum sim_key_change */

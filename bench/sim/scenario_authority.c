@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the authority decides, and what happens to its store. */
+/* Parses the authority's decisions, and the faults of its store. */
 #include "bench/sim/scenario_lines.h"
 
 static bool is_there(struct sim_words *w, const struct sim_scenario *s)
@@ -13,7 +13,7 @@ bool sim_parse_decision(struct sim_words *w, struct sim_scenario *s, struct sim_
     return is_there(w, s) && sim_take_who(w, s, &a->who);
 }
 
-/* WHO for TIME */
+/* Parses `WHO for TIME`. */
 bool sim_parse_outage(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     return is_there(w, s) && sim_take_who(w, s, &a->who) && sim_take_keyword(w, "for") &&

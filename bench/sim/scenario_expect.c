@@ -111,7 +111,7 @@ static bool take_moment(struct sim_words *w, struct sim_expect *x)
     return x->has_moment && sim_take_duration(w, &x->at_ns);
 }
 
-/* "of MEMBERS [by VIEWERS]" */
+/* Parses `of MEMBERS [by VIEWERS]`. */
 static bool take_seen(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
 {
     x->by.kind = SIM_PICK_ALL;
@@ -189,12 +189,12 @@ static bool take_comparison(struct sim_words *w, struct sim_expect *x)
     return sign != NULL && sim_refuse(w, "'%s', expected '<=', '<', '==' or '>='", sign);
 }
 
-/* The most that one viewer had of one member. */
+/* Parses a bound on the highest count of any one viewer and member. */
 static bool worst(struct sim_words *w, const struct sim_scenario *s, enum sim_expect_kind kind,
                   struct sim_expect *x)
 {
     x->kind = kind;
-    x->metric = SIM_METRIC_dead_seen; /* of which it is a count as well */
+    x->metric = SIM_METRIC_dead_seen; /* gives the value its unit, a count */
     return sim_take_keyword(w, "of") && take_seen(w, s, x) && take_comparison(w, x);
 }
 

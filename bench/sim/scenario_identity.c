@@ -2,7 +2,7 @@
 /* Names, and actions that change a member's identity. */
 #include "bench/sim/scenario_lines.h"
 
-/* Of three with one name nobody could say which two have met. */
+/* At most two nodes share a name: with three it would be unclear which two have met. */
 static bool is_shared(const struct sim_scenario *s, uint32_t node)
 {
     for (uint32_t i = 0; i < s->shared_count; i++) {

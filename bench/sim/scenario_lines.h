@@ -13,18 +13,18 @@ bool sim_parse_burst(struct sim_words *w, struct sim_scenario *s, struct sim_act
 bool sim_parse_mtu(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 bool sim_parse_rtt(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 bool sim_parse_delay(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
-/* scenario_said.c: the same. */
+/* scenario_said.c: actions that send records. */
 bool sim_parse_lie(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 bool sim_parse_forge(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 bool sim_parse_remove(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
-/* scenario_state.c: the same. */
+/* scenario_state.c: actions on soft state, and users' events. */
 bool sim_parse_state(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 bool sim_parse_event(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 bool sim_parse_ask(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 bool sim_parse_read(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 /* Room that the scenario's soft state takes, in keys of all members. */
 uint32_t sim_state_keys(const struct sim_scenario *s);
-/* scenario_authority.c: the same. */
+/* scenario_authority.c: decisions, and faults of the store. */
 bool sim_parse_decision(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 bool sim_parse_outage(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 bool sim_parse_restore(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
@@ -34,9 +34,9 @@ bool sim_parse_expect(struct sim_words *words, struct sim_scenario *scenario, co
 
 /* scenario_near.c: a line of the topology. */
 bool sim_parse_near(struct sim_words *words, struct sim_scenario *scenario);
-/* x3: so many intervals. */
+/* Takes a number of intervals, such as x3. */
 bool sim_take_multiplier(struct sim_words *words, uint32_t most, uint32_t *multiplier);
-/* scenario_bfd.c: another one. */
+/* scenario_bfd.c: a line of the topology. */
 bool sim_parse_bfd(struct sim_words *words, struct sim_scenario *scenario);
 
 /* scenario_identity.c. The first is a line of the topology. */

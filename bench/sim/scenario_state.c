@@ -29,7 +29,7 @@ static bool take_key(struct sim_words *w, struct sim_action *a)
     return true;
 }
 
-/* "of 8 bytes", or "to uniform 1000"; neither: VALUE_BYTES. */
+/* Parses `of 8 bytes` or `to uniform 1000`; the default is VALUE_BYTES bytes. */
 static bool take_values(struct sim_words *w, struct sim_action *a)
 {
     if (sim_accept(w, "of"))
@@ -46,7 +46,7 @@ static bool take_values(struct sim_words *w, struct sim_action *a)
     return sim_take_u32(w, "the greatest number", INT32_MAX, &a->number);
 }
 
-/* [of N bytes|to uniform|skewed N] [for TIME] [N times] */
+/* Parses `WHO KEY [of N bytes|to uniform|skewed N] [for TIME] [N times]`. */
 bool sim_parse_state(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     a->number = VALUE_BYTES;
@@ -90,7 +90,7 @@ bool sim_parse_ask(struct sim_words *w, struct sim_scenario *s, struct sim_actio
     return take_aggregated(w, s, a);
 }
 
-/* WHO KEY [of zone Z] */
+/* Parses `WHO KEY [of zone Z]`. */
 bool sim_parse_read(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     a->number = SIM_ALL_ZONES;
@@ -98,7 +98,7 @@ bool sim_parse_read(struct sim_words *w, struct sim_scenario *s, struct sim_acti
                                                                  sim_take_zone(w, s, &a->number)));
 }
 
-/* Nodes that are drawn may be any in time. */
+/* Over time, a random draw may choose any node. */
 static uint32_t count_owners(const struct sim_scenario *s, const struct sim_pick *who)
 {
     uint32_t count = 0;
@@ -120,10 +120,12 @@ static bool is_again(const struct sim_scenario *s, uint32_t action)
     return false;
 }
 
-/* Relays say when they read the authority's store, and nodes that it is out of reach. */
+/* Keys in which relays report that they read the authority's store, and nodes that it is out of
+ * reach. */
 #define RELAYS_KEYS 256
 
-/* Each owner may also have a floor (lib/owned/floor.h). Who asks for an aggregate sets a key. */
+/* Each owner may also have a floor (lib/owned/floor.h). A node that asks for an aggregate sets a
+ * key, too. */
 uint32_t sim_state_keys(const struct sim_scenario *s)
 {
     uint64_t keys = 0;

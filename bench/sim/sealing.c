@@ -137,7 +137,7 @@ void sim_sealing_stop(struct sim_node *node)
     node->sealing.memory = NULL;
 }
 
-/* A real one takes 70 us, and steps are some milliseconds apart. */
+/* A real secret takes 70 us to compute, and steps are some milliseconds apart. */
 #define SECRETS_A_STEP 64
 
 void sim_sealing_work(struct sim_node *node, bool is_idle)

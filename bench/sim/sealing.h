@@ -13,7 +13,7 @@ struct sim_node;
 
 enum sim_key_change { SIM_KEY_INSTALL, SIM_KEY_USE, SIM_KEY_RETIRE };
 
-/* A node's keys, which outlive its lives, and what its present life has heard. */
+/* A node's keys, which outlast its lives, and the replay state of its present life. */
 struct sim_sealing {
     struct sl_key_ring ring;
     struct sl_seal_node node;
@@ -28,14 +28,14 @@ struct sim_sealing {
 int sim_sealing_start(struct sim_node *node, uint64_t wall_s);
 void sim_sealing_stop(struct sim_node *node);
 
-/* Makes what the thread that checks signatures would have made by now of the secrets that the node
- * shares with others. is_idle: since the last step. */
+/* Computes the pair secrets that the signature-checking thread would have made by now. is_idle:
+ * that thread was idle since the last step. */
 void sim_sealing_work(struct sim_node *node, bool is_idle);
 
-/* What its operator does with this key; what cannot be done is left. */
+/* Installs, uses or retires a key as the node's operator would; errors are ignored. */
 void sim_sealing_change(struct sim_node *node, enum sim_key_change change, uint32_t key);
 
-/* Its counter goes back by this many frames, as after the return to a snapshot. */
+/* Sets the node's counter back by `frames`, as after the return to a snapshot. */
 void sim_sealing_rewind(struct sim_node *node, uint32_t frames);
 
 __END_DECLS

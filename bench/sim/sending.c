@@ -4,7 +4,7 @@
 
 #include "bench/sim/world.h"
 
-/* The frame is under way for delay_ns. */
+/* The frame arrives after delay_ns. */
 static struct sim_packet *deliver(struct sim_world *w, uint32_t from, uint32_t to,
                                   const uint8_t *bytes, uint32_t length_bytes, uint64_t delay_ns)
 {
@@ -74,7 +74,7 @@ void sim_world_send_false(struct sim_world *w, uint32_t from, const struct sl_en
     sim_replay_add(&w->replay, &old, bytes);
 }
 
-/* An old packet does not come once more: nothing would protect a session without keys. */
+/* BFD packets are never replayed, because nothing would protect a session without keys. */
 struct sim_fate sim_world_send_session(struct sim_world *w, uint32_t from, uint32_t side,
                                        const uint8_t *bytes, uint32_t length_bytes)
 {

@@ -21,7 +21,7 @@ static bool is_twice(struct sim_words *w, const struct sim_scenario *s, const ch
     return false;
 }
 
-/* Room is the same for all nodes, and the judges of a run know only one set of byte caps. */
+/* Table sizes are equal on all nodes, and the checks of a run know only one set of byte caps. */
 static bool may_differ(const char *key)
 {
     static const char *const same[] = {
@@ -103,7 +103,7 @@ static void apply(const struct sim_scenario *s, uint32_t node, uint32_t but, boo
 
 #define NO_NODE UINT32_MAX
 
-/* Room that takes 30 KB of each node. */
+/* Room for this number of facts takes 30 KB per node. */
 #define FACTS 256
 
 static bool sends_events(const struct sim_scenario *s)
@@ -228,8 +228,8 @@ uint64_t sim_settle_ns(const struct sim_scenario *s)
                           c->probe_helper_rounds * c->probe_helper_wait_ns;
     /* Or its accuser has crashed too: then the backstop of the others decides. */
     uint64_t decided_ns = 2 * c->suspicion_max_ns + c->spread_ns;
-    /* Both sides of a cut believe the other dead. Each tries to reconnect within one interval, and
-       again if the answer still finds it under suspicion. */
+    /* Both sides of a cut hold the other dead. Each tries to reconnect within one interval, and
+     *        again if the answer still finds it under suspicion. */
     uint64_t met_ns = 2 * c->reconnect_interval_ns;
     /* A joiner may have just begun its longest wait. */
     uint64_t joined_ns = c->join_retry_max_ns;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Compares what engines report with what is true. */
+/* Compares what engines report with the truth. */
 
 #include "bench/sim/trace.h"
 #include "bench/sim/world.h"
@@ -30,7 +30,7 @@ static bool is_excused(const struct sim_node *member)
     return paused || w->now_ns < member->excused_until_ns;
 }
 
-/* After that an old packet may bring such a life back, until it is found dead anew. */
+/* After the retention time an old packet may bring a life back, until it is found dead again. */
 static bool is_forgotten(const struct sim_world *w, uint64_t ended_ns)
 {
     const struct sl_config *c = &w->scenario->options.config;
@@ -39,8 +39,8 @@ static bool is_forgotten(const struct sim_world *w, uint64_t ended_ns)
     return w->now_ns - ended_ns > kept_ns;
 }
 
-/* When the life of this word did; SIM_ENDLESS: it goes on, or nobody has had it. Two nodes of one
-   name that started in the same second share a generation. */
+/* Returns when the life of this word ended; SIM_ENDLESS: it goes on, or never existed. Two nodes of
+ * one name that started in the same second share a generation. */
 static uint64_t find_end(const struct sim_world *w, uint32_t member, uint64_t word)
 {
     uint64_t generation = sl_word_generation(word);
@@ -70,7 +70,7 @@ uint64_t sim_world_gone_ns(const struct sim_world *w, uint32_t viewer, uint32_t 
 {
     uint64_t ended_ns = find_end(w, member, word);
     uint64_t joined_ns = w->nodes[viewer].joined_ns;
-    /* Nobody tells a revoked node, and nobody asks whether one lives. */
+    /* A revoked node receives no news, and no node probes it. */
     if (sim_authority_revokes(w, viewer) || sim_authority_revokes(w, member))
         return 0;
     if (ended_ns == SIM_ENDLESS || joined_ns == SIM_NEVER || is_forgotten(w, ended_ns))
@@ -78,7 +78,7 @@ uint64_t sim_world_gone_ns(const struct sim_world *w, uint32_t viewer, uint32_t 
     uint64_t from_ns = ended_ns > joined_ns ? ended_ns : joined_ns;
     if (w->now_ns - from_ns <= sim_world_grace_ns(w))
         return w->now_ns - from_ns;
-    /* An old packet is believed until others object, or until the member is found dead anew. */
+    /* An old packet is accepted until others object, or until the member is found dead anew. */
     if (w->replayed_ns > from_ns && (joined_ns > ended_ns || !is_known_gone(w, member, word)))
         return w->now_ns - w->replayed_ns;
     return sim_lives_heard_ns(&w->lives, w->directory.entries[member].zone, from_ns, w->now_ns);
@@ -172,7 +172,7 @@ static void saw_decision(struct sim_world *w, const struct sim_node *viewer,
         sim_world_count(w, SIM_METRIC_unrevoked, 1);
 }
 
-/* The highest word that there can be of it. */
+/* Returns the highest word of the member that can exist. */
 static uint64_t find_issued(const struct sim_node *member)
 {
     const struct sim_node *other = sim_node_namesake(member);
@@ -227,7 +227,7 @@ static void saw_zone(struct sim_world *w, const struct sim_node *viewer,
     }
 }
 
-/* Of two nodes of one name the one that runs, or that did so last. */
+/* If two nodes share the name, returns the one that runs or ran last. */
 static struct sim_node *find_member(const struct sim_world *w, uint64_t id)
 {
     struct sim_node *first = &w->nodes[sim_directory_find(&w->directory, id)];

@@ -32,7 +32,7 @@ struct sim_draft {
     uint64_t run_seed; /* the run uses it */
     const char *profile;
     bool is_sealed;
-    bool decides_facts; /* an authority does */
+    bool decides_facts; /* an authority decides hard facts */
     uint32_t zone_count, zone_nodes[SIM_DRAFT_ZONES_MAX];
     uint32_t joiners; /* number of the last nodes, which join later */
     uint64_t join_at_ms, join_over_ms;

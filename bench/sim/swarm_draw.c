@@ -127,7 +127,7 @@ static void draw_snapshots(struct sim_drawing *d)
 }
 
 /* An authority revokes a member, and its store fails. At last the member is allowed again, because
- * nobody tells a revoked one what the others know. */
+ * a revoked member receives no news. */
 static void draw_decisions(struct sim_drawing *d)
 {
     if (!sim_draw_chance(d, 20))

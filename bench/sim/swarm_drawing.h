@@ -6,14 +6,14 @@
 /* The limits that a profile is made for: outside of them it promises nothing. */
 struct sim_terrain {
     const char *profile;
-    uint32_t weight;         /* of 10 */
+    uint32_t weight;         /* in tenths */
     uint32_t nodes_max;      /* fewer on edge, because edge nodes send ten times as much */
     uint32_t near_rtt_us;    /* most, within a zone */
     uint32_t far_rtt_ms;     /* most, between zones */
     uint32_t pause_ms;       /* longest that a healthy member may take: max_pause */
     uint32_t faults_s;       /* least; up to three times as long */
     uint32_t loss_percent;   /* highest without false deaths, if no node is paused */
-    uint32_t paused_percent; /* the same with pauses */
+    uint32_t paused_percent; /* highest with paused nodes */
 };
 
 struct sim_drawing {
@@ -52,7 +52,7 @@ void sim_draw_some(struct sim_drawing *drawing, const struct sim_draw_kind *kind
 
 /* swarm_nodes.c: faults of some nodes' own network, and records in their names. */
 void sim_draw_node_faults(struct sim_drawing *drawing);
-/* swarm_state.c: what nodes' users do. */
+/* swarm_state.c: actions of nodes' users. */
 void sim_draw_state(struct sim_drawing *drawing);
 /* swarm_faults.c: the timeline of a draft that has its topology. */
 void sim_draw_faults(struct sim_drawing *drawing);

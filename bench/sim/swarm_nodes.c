@@ -14,7 +14,7 @@ static void draw_node_loss(struct sim_drawing *d)
                   whose[sim_draw_between(d, 0, 5)]);
 }
 
-/* The same nodes have several faults, one after the other. */
+/* One set of nodes has several faults, one after the other. */
 static void draw_bad_nodes(struct sim_drawing *d)
 {
     uint64_t most = d->draft->promises ? d->terrain->loss_percent / 2 : 90;

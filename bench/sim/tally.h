@@ -44,7 +44,7 @@ void sim_tallies_event(struct sim_world *world, const struct sim_node *viewer,
                        const struct sim_node *member, const struct sl_event *event);
 /* How many views are those of the nodes that run. */
 uint32_t sim_views_right(const struct sim_world *world);
-/* Running nodes by whose answer traffic may go to a node that does not run. */
+/* Returns how many running nodes hold a stopped node as up, and so might send it traffic. */
 uint32_t sim_nodes_misdirected(const struct sim_world *world);
 /* Takes the values that are due. */
 void sim_tallies_sample(struct sim_world *world);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Actions on the network, and their consequences for the judges of a run. */
+/* Actions on the network, and their consequences for the checks of a run. */
 #include <stdlib.h>
 
 #include "bench/sim/world.h"
@@ -39,7 +39,7 @@ static void report_zones(struct sim_world *w, const struct sim_action *a, const 
     }
 }
 
-/* With this much loss between two nodes, one may long spread what the other knows better. */
+/* With this loss between two nodes, one may spread outdated news for a long time. */
 #define DEAF_MILLIONTHS 500000u
 
 static void find_cuts(const struct sim_world *w, bool cuts[SIM_ZONES_MAX][SIM_ZONES_MAX])
@@ -56,7 +56,7 @@ static void find_cuts(const struct sim_world *w, bool cuts[SIM_ZONES_MAX][SIM_ZO
     }
 }
 
-/* Notes that zones which are cut from each other do not hear each other's news. */
+/* Notes that zones which are cut from each other do not receive each other's news. */
 static void note_cuts(struct sim_world *w)
 {
     bool cuts[SIM_ZONES_MAX][SIM_ZONES_MAX] = {{false}};
@@ -73,7 +73,7 @@ static void note_cuts(struct sim_world *w)
     }
 }
 
-/* For a cut between some nodes and all: removes these nodes from `all`. */
+/* In a cut between some nodes and all, removes these nodes from `all`. */
 static void leave_out(uint8_t *all, const uint8_t *others, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)

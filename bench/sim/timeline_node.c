@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What each action does to one node. */
+/* The effect of each action on one node. */
 #include "bench/sim/world.h"
 
 static void later(struct sim_node *node, enum sim_chore chore, uint64_t in_ns)
@@ -9,8 +9,8 @@ static void later(struct sim_node *node, enum sim_chore chore, uint64_t in_ns)
     sim_wheel_set(&w->wheel, &node->chore_link, sim_tick_at(w->now_ns + in_ns));
 }
 
-/* Some viewers hold it dead already, or have never heard of it; or another node goes on under its
- * name. */
+/* Excludes viewers that hold the node dead already or never knew it; all of them if another node
+ * goes on under its name. */
 static void note_blind(const struct sim_node *crashed, struct sim_news *news)
 {
     const struct sim_world *w = crashed->world;
@@ -35,7 +35,7 @@ static void crash(struct sim_node *node, const struct sim_action *a, struct sim_
     sim_world_count(w, SIM_METRIC_resurrection_chances, 1);
 }
 
-/* Notes a silence. A tolerated pause is none, because the node soon catches up. */
+/* Records a silence, unless it is within max_pause: then the node soon catches up. */
 static void hears_nothing(struct sim_node *node, uint64_t from_ns, uint64_t until_ns)
 {
     if (until_ns - from_ns <= node->world->scenario->options.config.max_pause_ns)

@@ -11,7 +11,7 @@ struct sim_times {
 };
 
 void sim_times_add(struct sim_times *times, uint64_t took_ns);
-/* Sorts; 0: there are none. */
+/* Sorts the times. Returns 0 if there are none. */
 uint64_t sim_times_percentile(struct sim_times *times, uint32_t percentile);
 void sim_times_destroy(struct sim_times *times);
 

@@ -20,8 +20,8 @@ enum sim_news_kind {
     SIM_NEWS_UPDATE,
     SIM_NEWS_REMOVAL,
     SIM_NEWS_REVOCATION,
-    SIM_NEWS_UNREACHABLE, /* of a zone: cut off from all others, or all crashed at once */
-    SIM_NEWS_REACHABLE,   /* its healing */
+    SIM_NEWS_UNREACHABLE, /* a zone is cut off from all others, or crashed as a whole */
+    SIM_NEWS_REACHABLE,   /* the zone's cut has healed */
     SIM_NEWS_KINDS
 };
 
@@ -31,7 +31,7 @@ struct sim_news {
     uint64_t word; /* UPDATE, REMOVAL: a viewer that holds this or a greater one knows */
     uint32_t node; /* the subject; of a zone: its number */
     bool of_zone;
-    uint32_t earlier;         /* the same node's previous news; SIM_NEWS_NONE */
+    uint32_t earlier;         /* that node's previous news, or SIM_NEWS_NONE */
     struct sim_sight *sights; /* in the order of time */
     uint32_t count, capacity;
     uint32_t *blind; /* viewers with nothing to learn. CRASH: they did not know it alive; REMOVAL:
@@ -64,7 +64,7 @@ struct sim_watch {
     struct sim_start *starts;
     uint32_t start_count, start_capacity;
     struct sim_samples views;  /* right: the hash is that of the nodes that run */
-    struct sim_samples states; /* right: soft state is that of most others */
+    struct sim_samples states; /* right: its soft state equals that of most others */
     struct sim_samples facts;  /* right: it holds all hard facts */
     uint64_t last_action_ns;   /* since the start */
 };

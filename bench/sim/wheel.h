@@ -84,8 +84,8 @@ struct sim_link *sim_wheel_take(struct sim_wheel *wheel);
 /* Continues with the next tick, when this one has no more links. */
 void sim_wheel_advance(struct sim_wheel *wheel);
 
-/* Links that may be due in this many ticks, fewer than SIM_WHEEL_SLOTS; NULL: none. To read
-   only. */
+/* Returns the links that may be due in `ticks` ticks (fewer than SIM_WHEEL_SLOTS), or NULL. Read
+ * only. */
 static inline const struct sim_chunk *sim_wheel_ahead(const struct sim_wheel *wheel, uint32_t ticks)
 {
     return wheel->slots[(wheel->tick + ticks) % SIM_WHEEL_SLOTS].first;

@@ -80,7 +80,7 @@ bool sim_take_keyword(struct sim_words *w, const char *word)
     return sim_refuse(w, "'%s', expected '%s'", w->words[w->next], word);
 }
 
-/* strtoull() alone takes signs and blanks. */
+/* Needed because strtoull() alone accepts signs and blanks. */
 bool sim_word_digits(const char *word, uint64_t *value, const char **rest)
 {
     char *end;

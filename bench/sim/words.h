@@ -51,14 +51,14 @@ bool sim_take_end(struct sim_words *w);
 bool sim_word_is_nodes(const char *word);
 /* Each takes nodes, or refuses. */
 bool sim_take_zone(struct sim_words *w, const struct sim_scenario *s, uint32_t *zone);
-/* Fixed ones only: n7, n3-n10, n1,n5-n9, zone east, all, all but n3 */
+/* Takes fixed nodes only: n7, n3-n10, n1,n5-n9, zone east, all, all but n3. */
 bool sim_take_range(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *who);
 /* One node; `expected` says which. */
 bool sim_take_node(struct sim_words *w, const struct sim_scenario *s, const char *expected,
                    uint32_t *node);
-/* Also a pick's name: its nodes stay the same */
+/* Takes a range or a pick's name: nodes that stay the same. */
 bool sim_take_set(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *who);
-/* Also 1%, 5 nodes, crashed, leavers */
+/* Takes a range, a pick's name, 1%, 5 nodes, crashed or leavers. */
 bool sim_take_who(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *who);
 /* Reads the two sides: "", A (and all others), A B, A -> B; a zone may stand without 'zone'. Stops
    before a duration. */

@@ -78,7 +78,7 @@ struct sim_world {
     uint64_t trace;
     uint64_t true_hash; /* of the nodes that run */
     uint32_t up_count;
-    uint64_t node_ns;        /* time up of all nodes that stopped, added up */
+    uint64_t node_ns;        /* total uptime of all nodes that stopped */
     uint64_t bytes, packets; /* sent and received */
     uint64_t state_bytes;    /* of these: sent in rounds of soft state and users' events */
     uint64_t sample_bytes;   /* sent for aggregates */
@@ -134,9 +134,9 @@ uint64_t *sim_news_latencies(const struct sim_world *world, enum sim_news_kind k
 uint64_t *sim_join_latencies(const struct sim_world *world, const struct sim_pick *who,
                              uint32_t *count);
 
-/* Viewers of news are the other nodes that ran when it happened and still do, in the same life. For
-   a crash only those count that held the crashed node alive, because the others know or never knew.
-   Marks viewers with 1, the rest with 0; returns how many there are. */
+/* Viewers of news are the other nodes that ran when it happened and still do, in the same life. A
+ * crash counts only viewers that held the node alive, because the others know or never knew. Marks
+ * viewers with 1, the rest with 0; returns how many there are. */
 uint32_t sim_mark_viewers(const struct sim_world *world, const struct sim_news *news,
                           uint8_t *counts);
 
@@ -164,11 +164,11 @@ struct sl_endpoint sim_world_endpoint(const struct sim_world *world, uint32_t no
 /* Copies bytes onto the network. */
 void sim_world_send(struct sim_world *world, uint32_t from, const struct sl_endpoint *to,
                     const uint8_t *bytes, uint32_t length_bytes);
-/* The same for what liars and forgers write. It is not charged to the node, because no engine's
- * budget bounds them. */
+/* Like sim_world_send(), for liars and forgers. The bytes are not charged to the node, because no
+ * engine's budget bounds them. */
 void sim_world_send_false(struct sim_world *world, uint32_t from, const struct sl_endpoint *to,
                           const uint8_t *bytes, uint32_t length_bytes);
-/* The same for a packet to a side of a BFD session. Nodes keep their addresses there. */
+/* Sends a packet to a side of a BFD session. Nodes keep their addresses in sessions. */
 struct sim_fate sim_world_send_session(struct sim_world *world, uint32_t from, uint32_t side,
                                        const uint8_t *bytes, uint32_t length_bytes);
 /* Sends from an address without a node; the network's faults do not apply. */
@@ -181,11 +181,12 @@ void sim_world_replay(struct sim_world *world);
 void sim_world_event(struct sim_world *world, struct sim_node *viewer,
                      const struct sl_event *event);
 
-/* Time in which the viewer could have heard that the life of this word has ended; 0: it has not
-   ended. Up to the grace time this is only an upper bound. */
+/* Time in which the viewer could have learned that the life of this word has ended; 0: it has not
+ *    ended. Up to the grace time this is only an upper bound. */
 uint64_t sim_world_gone_ns(const struct sim_world *world, uint32_t viewer, uint32_t member,
                            uint64_t word);
-/* How long news of a life may be under way, and how long its end may take to be found out. */
+/* Returns how long news of a life may be in flight, plus how long its end may take to be
+ * detected. */
 static inline uint64_t sim_world_grace_ns(const struct sim_world *world)
 {
     return 60000000000ull + 4 * world->scenario->options.config.suspicion_max_ns;
@@ -210,7 +211,7 @@ bool sim_node_fits(const struct sim_node *node, enum sim_verb verb);
    order of the draw. */
 uint32_t sim_world_pick(struct sim_world *world, const struct sim_pick *who, enum sim_verb verb,
                         uint32_t *chosen);
-/* The same as a set, one byte per node; the caller frees. */
+/* Like sim_world_pick(), but returns a set with one byte per node. The caller frees. */
 uint8_t *sim_world_pick_set(struct sim_world *world, const struct sim_pick *who,
                             enum sim_verb verb);
 
