@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// An etcd that lets in only whom it knows: by certificate, or by name and password.
+// An etcd that admits only known clients: by certificate, or by name and password.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -67,7 +67,7 @@ TEST_F(EtcdAccess, ByCertificateOverHttp2)
     set(stranger.store.certificate, foreign + ".pem");
     set(stranger.store.key, foreign + ".key");
     Follower refused(stranger.store);
-    EXPECT_TRUE(refused.suffers(SL_AUTHORITY_UNREACHABLE, "alert")); /* of TLS */
+    EXPECT_TRUE(refused.suffers(SL_AUTHORITY_UNREACHABLE, "alert")); /* a TLS alert */
     set(stranger.store.ca, foreign + ".pem");
     Follower suspicious(stranger.store);
     EXPECT_TRUE(suspicious.suffers(SL_AUTHORITY_UNREACHABLE, "certificate"));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A watch that loses, repeats or delays what a real etcd says, or that ends without a word.
+// A watch that loses, repeats or delays a real etcd's messages, or that ends silently.
 #include <gtest/gtest.h>
 
 #include "tests/authority/etcd_server.h"
@@ -37,8 +37,8 @@ class EtcdFaults : public testing::Test
     std::unique_ptr<Follower> reader;
 };
 
-/* Else each relay would read all facts whenever one is written. A proof that overtakes the watch
- * makes it do so, too, now and then. */
+/* Otherwise each relay would read all facts whenever one is written. That happens only now and
+ * then, when a proof overtakes the watch. */
 TEST_F(EtcdFaults, NewFactsNeedNoLists)
 {
     const int asked = proxy->times_asked("\"limit\"");
@@ -104,7 +104,7 @@ TEST_F(EtcdFaults, ASilentWatchIsMadeAnewAlsoAfterACompaction)
     EXPECT_TRUE(reader->is_complete(owner.revision(4)));
 }
 
-/* A deletion makes it list all facts. */
+/* A deletion makes the reader list all facts. */
 TEST_F(EtcdFaults, ASlowListIsWaitedForWithoutHaste)
 {
     int turns = 0;

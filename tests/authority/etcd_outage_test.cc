@@ -65,7 +65,7 @@ TEST_F(EtcdOutage, AServerThatHangsIsNoticed)
     EXPECT_TRUE(reader.hears(owner.revoke("n2")));
 }
 
-/* Without a majority, a server still answers what needs none. */
+/* Without a majority, a server still answers requests that need no quorum. */
 TEST_F(EtcdOutage, AClusterServesWithoutItsLeaderButNotWithoutItsMajority)
 {
     Etcd etcd(3);
@@ -149,7 +149,7 @@ TEST_F(EtcdOutage, ServersOfDifferentClustersAreATroubleUntilThoseOfOneAreNamed)
     }
     Authority both(etcds[0].place() + "," + etcds[1].place());
     Follower reader(both.store);
-    EXPECT_TRUE(reader.until("hears one of them", [&] { return !reader.facts.empty(); }));
+    EXPECT_TRUE(reader.until("receives one of them", [&] { return !reader.facts.empty(); }));
     ASSERT_EQ(reader.facts.size(), 1u);
     size_t first =
         etcds[1].place().find(reader.facts[0].key + sizeof("member/n") - 1) != std::string::npos;

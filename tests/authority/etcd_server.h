@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Real etcd servers on ports of the loopback interface that were free, in a folder that goes with
- * them. */
+/* Real etcd servers on free loopback ports, in a folder that is removed with them. */
 #include <gtest/gtest.h>
 #include <jansson.h>
 
@@ -20,10 +19,10 @@ using lab::Process;
 /* false: no etcd is installed, so that tests are skipped. */
 bool has_etcd();
 
-/* Loopback ports that nobody listened at. */
+/* Returns loopback ports that were free. */
 std::vector<int> free_ports(int count);
 
-/* Goes with its contents. */
+/* A temporary folder, removed with its contents. */
 class Folder
 {
   public:
@@ -37,12 +36,12 @@ class Folder
 class EtcdServer
 {
   public:
-    /* `flags` win; `scheme` is http or https. */
+    /* `flags` override the defaults; `scheme` is http or https. */
     EtcdServer(std::string name, std::string data, int client_port, int peer_port,
                std::string cluster, Process::Command flags = {}, std::string scheme = "http");
 
     void start();
-    /* As a crash. */
+    /* Ends the server like a crash. */
     void kill();
     void signal(int number)
     {
@@ -75,7 +74,7 @@ class Etcd
 
     /* Starts all, and waits until they serve. */
     void start();
-    /* All, as an operator names them. */
+    /* The addresses of all servers, as an operator writes them. */
     std::string place() const;
     EtcdServer &server(size_t i = 0)
     {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Stands between a reader and an etcd, disturbs what its watches say, and can hold its lists back.
- * The rest passes unchanged. */
+/* A proxy between a reader and an etcd. It disturbs the messages of watches and can hold lists
+ * back. The rest passes unchanged. */
 #include <condition_variable>
 #include <functional>
 #include <list>
@@ -16,7 +16,7 @@ namespace authority
 class FaultProxy
 {
   public:
-    /* What is to be passed on in the place of one line. */
+    /* Returns the lines to pass on instead of `line`. */
     using Fault = std::function<std::vector<std::string>(const std::string &line)>;
 
     explicit FaultProxy(int server_port);
@@ -28,15 +28,15 @@ class FaultProxy
     void set(Fault fault);
     /* Cuts all connections. */
     void cut();
-    /* Has the server said this on a watch? */
+    /* Whether the server has sent `text` on a watch. */
     bool heard(const std::string &text)
     {
         return times_heard(text) > 0;
     }
     int times_heard(const std::string &text);
-    /* How often clients said this, in a request's head or body. */
+    /* How often clients sent `text` in a request's head or body. */
     int times_asked(const std::string &text);
-    /* Keeps answers with lists until it is told to let them go. */
+    /* Holds back answers with lists while `is_on`. */
     void hold_lists(bool is_on);
     bool has_held_list();
 
@@ -45,7 +45,7 @@ class FaultProxy
         int client = -1, server = -1;
         std::thread up, down;
         std::string request; /* the latest; one connection may have several */
-        std::string left;    /* of the answer, not passed on yet */
+        std::string left;    /* the part of the answer that is not passed on yet */
         bool has_body = false;
     };
 
@@ -59,7 +59,7 @@ class FaultProxy
     const int server_port;
     int listener = -1, port = 0;
     std::thread acceptor;
-    std::mutex mutex; /* of what follows, and of requests */
+    std::mutex mutex; /* guards the fields below, and requests */
     std::list<Connection> connections;
     Fault fault;
     std::string said, asked;

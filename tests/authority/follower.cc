@@ -98,7 +98,7 @@ testing::AssertionResult Follower::until(const std::string &what,
 
 testing::AssertionResult Follower::hears(uint64_t revision)
 {
-    return until("hears of revision " + std::to_string(revision), [&] {
+    return until("receives revision " + std::to_string(revision), [&] {
         return std::any_of(facts.begin(), facts.end(),
                            [&](const auto &fact) { return fact.revision == revision; });
     });

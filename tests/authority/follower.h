@@ -15,7 +15,7 @@
 
 namespace authority
 {
-/* Only a test that fails waits for so long. */
+/* Only a failing test waits until this limit. */
 constexpr int AWAIT_SECONDS = 30;
 
 struct Authority {
@@ -27,12 +27,12 @@ struct Authority {
     {
         return write("member/" + name, SL_FACT_REVOKE);
     }
-    /* Of the n-th fact that it wrote, from 1. */
+    /* The revision of the n-th fact that it wrote, from 1. */
     uint64_t revision(size_t n) const
     {
         return given.at(n - 1);
     }
-    /* A fact that it signs, but does not write; `cluster`: for which it is. */
+    /* Signs a fact for `cluster`, but does not write it. */
     struct sl_fact sign(const std::string &key, uint8_t operation, uint64_t revision,
                         const std::string &cluster = "murmuration") const;
 
@@ -52,10 +52,10 @@ class Follower
     Follower(const Follower &) = delete;
     Follower &operator=(const Follower &) = delete;
 
-    /* Goes on until this is so. */
+    /* Runs until `is_so` returns true. */
     testing::AssertionResult until(const std::string &what, const std::function<bool()> &is_so);
     testing::AssertionResult hears(uint64_t revision);
-    /* Others have brought it facts up to this revision. */
+    /* Pretends that other members have delivered the facts up to `revision`. */
     void knows(uint64_t revision, uint32_t count = 0)
     {
         sl_authority_source_know(source, revision, count);

@@ -15,13 +15,13 @@ namespace
 {
 const char *const HANGING = "hanging.invalid";
 
-/* Of the resolver's thread, which may outlive the test. */
+/* Shared with the resolver's thread, which may outlive the test. */
 std::mutex mutex;
 std::condition_variable changed;
 bool is_asked, is_released, has_given_up;
 } // namespace
 
-/* In the place of the C library's: only a test that fails waits until it gives up. */
+/* Replaces the C library's function. Only a failing test waits until it times out. */
 extern "C" int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
                            struct addrinfo **out)
 {

@@ -91,7 +91,7 @@ class Keeper : public testing::Test
 
 TEST_F(Keeper, HandsAllFactsOverBeforeItSaysThatTheyAreComplete)
 {
-    const int count = 50; /* more than may be under way */
+    const int count = 50; /* more than may be in flight */
     for (int i = 0; i < count; i++)
         owner.write("set/" + std::to_string(i), SL_FACT_SET);
     open();
@@ -157,11 +157,11 @@ TEST_F(Keeper, AFactThatMustWaitIsTriedAgain)
     EXPECT_TRUE(proof.is_complete);
 }
 
-/* A node that starts anew has the facts of its file on their way when it looks first. */
+/* When a restarted node first reads the store, the facts from its file are still in flight. */
 TEST_F(Keeper, FactsThatWereSavedComeBackAtTheNextStart)
 {
     const std::string path = folder.path + "/saved";
-    const int count = 40; /* more than may be under way, and than a page holds */
+    const int count = 40; /* more than may be in flight, and than a page holds */
     for (int i = 1; i <= count; i++)
         held.push_back(owner.sign("member/n" + std::to_string(i), SL_FACT_REVOKE, (uint64_t)i));
     owner.store.place[0] = '\0';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Who writes facts, to a file and to a real etcd.
+// Writing facts to a file and to a real etcd.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -54,7 +54,7 @@ class Writer : public testing::TestWithParam<Kind>
         for (const char *key : {"revision", "facts/member/n1", "facts/member/n2"})
             etcd->remove("/starling/murmuration/" + std::string(key));
     }
-    /* A fact of another key among those of the store. */
+    /* Puts a fact that another key signed into the store. */
     void forge(uint64_t revision)
     {
         Authority stranger(place, 2);
@@ -231,7 +231,7 @@ TEST(Revision, IsNotMadeFromAClockThatIsNotSet)
     EXPECT_NE(sl_revision_next(7, UINT32_MAX), 0u);
 }
 
-/* Once more, because the answer of a write that succeeded may be lost. */
+/* The writer retries, because the answer to a successful write may be lost. */
 TEST(WriterErrors, AWriteThatTheServerRefusesIsTriedOnceMore)
 {
     if (!has_etcd())

@@ -34,5 +34,5 @@ def security(objects, name):
 
 
 def expand(words, variables):
-    """As the kubelet does with $(NAME) in a command."""
+    """Expands $(NAME) in a command, as the kubelet does."""
     return [re.sub(r"\$\((\w+)\)", lambda name: variables[name[1]], word) for word in words]

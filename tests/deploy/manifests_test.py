@@ -40,7 +40,7 @@ class Manifests(unittest.TestCase):
         with tempfile.TemporaryDirectory(dir=HERE / "node_modules") as folder:
             files = []
             for variant in manifests.VARIANTS:
-                # What Multus defines is in no type of Kubernetes'.
+                # Kubernetes has no type for the objects that Multus defines.
                 objects = [one for one in manifests.read(variant) if one["kind"] != "NetworkAttachmentDefinition"]
                 files.append(pathlib.Path(folder, f"{variant}.ts"))
                 files[-1].write_text(typed(objects), encoding="utf-8")
@@ -62,7 +62,7 @@ class Manifests(unittest.TestCase):
             self.assertIn("there is none; copy it from another member", run.stderr)
 
     def test_the_nodes_get_cpus_of_their_own(self):
-        """For the kubelet's static CPU manager: all requests equal limits, and the node's CPUs are whole."""
+        """The kubelet's static CPU manager needs requests that equal limits, and whole CPUs for the node."""
         for variant in manifests.POLLING:
             objects = manifests.read(variant)
             for one in manifests.only(objects, "DaemonSet")["spec"]["template"]["spec"]["containers"]:
@@ -71,7 +71,7 @@ class Manifests(unittest.TestCase):
             self.assertRegex(manifests.container(objects, "starlingd")["resources"]["limits"]["cpu"], r"^\d+$")
 
     def test_nodes_on_the_pods_network_are_allowed_in_a_restricted_namespace(self):
-        """As the level `restricted` of Kubernetes' pod security standards demands."""
+        """The level `restricted` of Kubernetes' pod security standards demands this."""
         objects = manifests.read("base")
         self.assertEqual(manifests.only(objects, "Namespace")["metadata"]["labels"]["pod-security.kubernetes.io/enforce"], "restricted")
         for name in ("starlingd", "starling-web"):

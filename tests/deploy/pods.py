@@ -16,7 +16,7 @@ import time
 import manifests
 
 PATIENCE_S = 60
-# What buildah gives without being asked. It would forget additions after "all".
+# The capabilities that buildah grants by default. It would forget additions after "all".
 USUAL_RIGHTS = "CHOWN DAC_OVERRIDE FOWNER FSETID KILL NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID SYS_CHROOT"
 LAB, *BUILDAH = sys.argv[1:]
 KINDS = ("base", "plain")
@@ -37,7 +37,8 @@ class Pod:
         (self.folder / "etc").mkdir()
 
     def plug(self):
-        """What the cluster's network does, and with `plain` Multus: the node's interface has no address, the usual one has the pod's."""
+        """Sets up the network as the cluster would. With `plain`, as Multus would: the node's interface has no address,
+        the usual one has the pod's."""
         inside = ["ip", "netns", "exec", self.namespace]
         if not any(one["kind"] == "NetworkAttachmentDefinition" for one in self.objects):
             run(*inside, "ip", "address", "add", f"{self.address}/16", "dev", "eth0")
@@ -57,7 +58,7 @@ class Pod:
         configuration = manifests.only(self.objects, "ConfigMap")["data"]["starlingd.conf"]
         (self.folder / "etc/starlingd.conf").write_text(configuration, encoding="utf-8")
         (self.folder / "etc/keys").write_bytes(keys)
-        # For `fsGroup` the kubelet gives the group the file, and the folder that the pod writes to.
+        # With `fsGroup`, the kubelet gives that group the file and the folder that the pod writes to.
         group = manifests.security(self.objects, "starlingd")["fsGroup"]
         os.chown(self.folder / "etc/keys", 0, group)
         (self.folder / "etc/keys").chmod(0o440)
@@ -66,7 +67,7 @@ class Pod:
         (self.folder / "hosts").write_text(hosts, encoding="utf-8")
 
     def command(self, name, words):
-        """In the container of that name."""
+        """The command line that runs a command in the container `name`."""
         security = manifests.security(self.objects, name)
         assert security["capabilities"]["drop"] == ["ALL"]
         rights = [f"--cap-drop=CAP_{right}" for right in USUAL_RIGHTS.split()]

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a node that hears nobody concludes from who answers on its link. */
+/* How a node that receives from no member judges its state by which hosts answer on its link. */
 #include "dataplane/cores/alone_check.h"
 
 #include <gtest/gtest.h>
@@ -32,7 +32,7 @@ bool has(const std::vector<int> &all, const sl_endpoint *who)
 }
 } // namespace
 
-/* The engine, as far as the check asks it. */
+/* A stub of the engine functions that the check calls. */
 extern "C" {
 bool sl_engine_hears_nobody(const struct sl_engine *)
 {
@@ -75,11 +75,11 @@ class AloneCheck : public testing::Test
     AloneCheck()
     {
         link_now = &link;
-        check.engine = reinterpret_cast<sl_engine *>(this); /* never looked into */
+        check.engine = reinterpret_cast<sl_engine *>(this); /* never dereferenced */
         check.way = &WAY;
         check.wait_ns = WAIT_NS;
     }
-    /* Asks, and judges when the answers are due. */
+    /* Sends the probes, and judges when the answers are due. */
     bool finds_others_down()
     {
         EXPECT_FALSE(sl_alone_check_look(&check, now_ns));

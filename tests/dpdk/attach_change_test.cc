@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Changes that a program makes to its node, and what it hears of them. */
+/* Changes that a program makes to its node, and the results that it gets. */
 #include <starling/state.h>
 
 #include <atomic>
@@ -32,7 +32,7 @@ class AttachChange : public Attach
                value == 42;
     }
 
-    /* However long worker 0 was without a CPU. */
+    /* Retries the change, however long worker 0 was without a CPU. */
     static int patiently(const std::function<int()> &change)
     {
         int rc;
@@ -83,7 +83,7 @@ TEST_F(AttachChange, BeforeAWorkerBeginsIsMadeByTheCaller)
     EXPECT_TRUE(until([&] { return sees(0, "b") && sees(1, "a"); }));
 }
 
-/* What it would send is dropped, and no packet is lost (~MbufPool). */
+/* Packets that the node would send are dropped, and none leaks (~MbufPool). */
 TEST_F(AttachChange, AfterTheWorkersEndedIsMadeByTheCaller)
 {
     meet();
@@ -139,7 +139,8 @@ TEST_F(AttachChange, ThatTheFirstWorkerDoesNotAnswerMayBeMadeLater)
     EXPECT_EQ(elsewhere([&] { return sl_node_unset(a(), 0, "none"); }), -ENOENT) << "not the old 0";
 }
 
-/* It runs while the node sends, and an assertion ends a program that does so all the same. */
+/* That function runs while the node sends; an assertion ends a program that makes a change
+ * there. */
 TEST_F(AttachChange, IsNotForTheFunctionThatTransmits)
 {
     static unsigned calls;

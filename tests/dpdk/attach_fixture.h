@@ -18,7 +18,7 @@ using namespace frames;
 
 constexpr auto PATIENCE = std::chrono::seconds(60);
 
-/* To a node, from its peer. */
+/* An IP header from a node's peer to the node. */
 inline Ip from_peer(const std::string &to, unsigned proto = 17)
 {
     Ip out;
@@ -143,7 +143,7 @@ class Attach : public testing::Test
         ASSERT_EQ(sl_node_join(sl_dpdk_node(dpdk[1]), 0, &endpoint[0], 1), 0);
     }
 
-    MbufPool pool; /* of the program: without a private area */
+    MbufPool pool; /* the program's, without a private area */
     CrossedPorts ports;
     sl_endpoint endpoint[2];
     sl_node_options node[2] = {};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a program says of its port, and what the port itself says. */
+/* A port's properties: as the program declares them, and as the driver reports them. */
 #include <rte_malloc.h>
 
 #include "dataplane/embed/state.h"
@@ -7,7 +7,7 @@
 
 using namespace attach_test;
 
-/* What a driver says of its queues; DPDK's ring ports say nothing. */
+/* The queue information that a driver reports; DPDK's ring ports report none. */
 static struct {
     bool is_known;
     uint64_t rx_offloads, tx_offloads;
@@ -76,7 +76,7 @@ TEST_F(AttachPort, ThatFreesFastGetsNoSharedSegments)
     EXPECT_FALSE(read().multi_segment);
 }
 
-/* What that function does with offloads is not known. */
+/* The node cannot know what the program's transmit function does with offloads. */
 TEST_F(AttachPort, OfAProgramThatSendsItselfGetsWholePackets)
 {
     queue.tx_offloads = SUMS_TX | RTE_ETH_TX_OFFLOAD_MULTI_SEGS;

@@ -12,7 +12,7 @@ using namespace attach_test;
 
 namespace
 {
-/* Registered with liburcu, and never quiescent until it is told to be. */
+/* A thread that is registered with liburcu and not quiescent until the test releases it. */
 class SlowReader
 {
   public:

@@ -9,7 +9,7 @@
 
 using namespace attach_test;
 
-/* Takes the place of DPDK's: its ring ports all have the same address. */
+/* Replaces DPDK's function, because its ring ports all have the same address. */
 extern "C" int rte_eth_macaddr_get(uint16_t port_id, rte_ether_addr *mac)
 {
     *mac = {{2, 0, 0, 0, 1, (uint8_t)port_id}};

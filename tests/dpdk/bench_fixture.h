@@ -42,7 +42,7 @@ inline bool has(const Outcome &run, const std::string &text)
     return run.output.find(text) != std::string::npos;
 }
 
-/* Of the first result; NaN if it has no such field. */
+/* Returns a field of the first result; NaN if it is missing. */
 inline double number(const Outcome &run, const std::string &field)
 {
     size_t at = run.output.find("\"" + field + "\":");

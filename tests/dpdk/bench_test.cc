@@ -109,12 +109,13 @@ TEST(Bench, PingsOfUnsettledMembersAndARunningClockAreMeasured)
         Outcome run = bench("packet --repetitions 1 --" + option + QUICK);
         EXPECT_EQ(run.code, 0) << run.output;
         EXPECT_TRUE(has(run, std::string("\"") + field + "\":true")) << run.output;
-        /* On a busy machine a trial has as few as four rounds, and the first takes the long way. */
+        /* On a busy machine a trial has as few as four rounds, and the first takes the slow
+         * path. */
         EXPECT_GT(number(run, "usual_share"), 0.5) << run.output;
     }
 }
 
-/* Their answers would else fill the wire, and after some rounds nothing came through. */
+/* Otherwise their answers would fill the wire, and after some rounds nothing would pass. */
 TEST(Bench, FastNeighboursAnswerBesideThePings)
 {
     Outcome run = bench("packet --repetitions 3 --neighbours 32" + QUICK + "--trial-ms 300");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the control thread does with BFD sessions: whose they are, and who judges them. The lab has
- * the same with real neighbours (tests/lab/bfd_node_test.cc). */
+/* How the control thread handles BFD sessions: whose they are, and what judges them. The lab tests
+ * this with real neighbours (tests/lab/bfd_node_test.cc). */
 #include "dataplane/daemon/bfd_keeper.h"
 
 #include <net/if.h>
@@ -72,7 +72,7 @@ class BfdKeeper : public testing::Test
         sl_view_raise(view, slot, sl_word(1700000000, 1, status));
     }
 
-    /* Of the session with that neighbour, as everybody is shown it. */
+    /* The session with that neighbour, as clients see it. */
     sl_node_bfd session(uint8_t host)
     {
         sl_node_bfd all[4];
@@ -102,7 +102,7 @@ class BfdKeeper : public testing::Test
         return "";
     }
 
-    /* As bfdd asks for one. */
+    /* Requests a session as bfdd does. */
     int want(uint8_t host, uint32_t discriminator, uint32_t interface = 0)
     {
         const uint8_t address[4] = {10, 0, 0, host};
@@ -115,7 +115,7 @@ class BfdKeeper : public testing::Test
         return keeper.judge.set(keeper.judge.context, &config);
     }
 
-    /* The control thread's loop is woken, so that bfdd hears of changes. */
+    /* The control thread's loop is woken, so that bfdd learns of changes. */
     sl_wake wake = {1, [](void *count) { ++*static_cast<int *>(count); }, &woken};
     int woken = 0;
     PacketPool pool;

@@ -12,7 +12,7 @@ namespace
 {
 constexpr uint64_t MS = 1000000;
 constexpr uint32_t SESSIONS = 4;
-constexpr uint64_t UNWANTED_MS = SL_BFD_UNWANTED_NS / MS + 2; /* until the other side hears */
+constexpr uint64_t UNWANTED_MS = SL_BFD_UNWANTED_NS / MS + 2; /* until the other side is notified */
 
 /* A node at 10.0.0.HOST. */
 class Side
@@ -31,7 +31,7 @@ class Side
         sl_receiver_stop(&worker->receiver);
     }
 
-    /* With a neighbour; 3 x 50 ms, and the same of echo packets if their interval is not 0. */
+    /* Requests a session at 3 x 50 ms, with echo packets unless `echo_us` is 0. */
     void want(uint32_t discriminator, uint8_t own, uint8_t other, uint32_t echo_us = 0)
     {
         sl_bfd_config config = Board::config(discriminator);
@@ -120,7 +120,7 @@ TEST_F(BfdSpeaker, TwoNodesAgreeAndOneNoticesTheOthersSilence)
     EXPECT_EQ(a.report(7).downs, 1u);
 }
 
-/* Each returns the other's. */
+/* Each side returns the other's echo packets. */
 TEST_F(BfdSpeaker, EchoPacketsComeBackAndNoticeSilenceFirst)
 {
     a.want(7, 1, 2, 10000);
@@ -162,7 +162,7 @@ TEST_F(BfdSpeaker, ASessionGoesOnUnderANewDiscriminator)
     EXPECT_EQ(b.report(8).downs, 0u);
 }
 
-/* Such as BGP and a static route. */
+/* Several users may want one session, such as BGP and a static route. */
 TEST_F(BfdSpeaker, AllWhoWantASessionHearOfItsEnd)
 {
     come_up();
@@ -217,7 +217,7 @@ TEST_F(BfdSpeaker, ASessionThatIsWantedAgainAMomentLaterGoesOn)
     EXPECT_EQ(b.report(8).downs, 0u);
 }
 
-/* The engine's core reads the new place before it hears that the old one is free. */
+/* The engine's core reads the new place before it learns that the old one is free. */
 TEST_F(BfdSpeaker, ASessionGoesOnInAnotherPlace)
 {
     come_up();
@@ -258,7 +258,7 @@ TEST_F(BfdSpeaker, ASessionThatEndsSaysSo)
     EXPECT_GT(a.dropped(SL_DROP_BFD_NO_SESSION), 0u);
 }
 
-/* The first packet only begins the question for its MAC address. */
+/* The first packet only starts the resolution of the next hop's MAC address. */
 TEST_F(BfdSpeaker, ANextHopThatIsUnknownIsAskedFor)
 {
     a.want(7, 1, 3);
@@ -267,8 +267,7 @@ TEST_F(BfdSpeaker, ANextHopThatIsUnknownIsAskedFor)
     come_up();
 }
 
-/* As when a network card was replaced. Without that, the old MAC would be used for half a minute.
- */
+/* A replaced network card causes this. Otherwise the old MAC would be used for half a minute. */
 TEST_F(BfdSpeaker, ANeighbourWithANewMacIsFoundWhenItsSessionGoesDown)
 {
     come_up();
@@ -376,7 +375,7 @@ TEST_F(BfdSpeaker, ADownComesInTimeAlsoIfPacketsAlwaysWait)
     EXPECT_EQ(status->state, SL_BFD_DOWN);
 }
 
-/* What waits in a queue has not been heard, so silence is judged a little later. */
+/* Packets that wait in a queue are not received yet, so the timeout is decided a little later. */
 TEST_F(BfdSpeaker, SilenceIsNotJudgedWhilePacketsWait)
 {
     come_up();

@@ -32,7 +32,7 @@ class Capture : public Worker
             sl_capture_close(capture);
         capture = nullptr;
     }
-    /* How many of those that wait were received, and sent. */
+    /* Counts the waiting copies of received and of sent packets. */
     std::pair<unsigned, unsigned> count()
     {
         std::pair<unsigned, unsigned> found;

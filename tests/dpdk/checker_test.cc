@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The thread that checks signatures: what reaches it, and what comes back. */
+/* The thread that checks signatures: its input and its results. */
 #include "dataplane/cores/checker.h"
 
 #include <urcu/urcu-qsbr.h>

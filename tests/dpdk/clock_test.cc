@@ -30,7 +30,7 @@ void make_due(sl_clock &c)
 TEST(Clock, ReadersNeverSeeHalfALineNorTimeGoBack)
 {
     constexpr int READERS = 2, BENDS = 4000;
-    /* A mix of two lines would be wrong by about as much. */
+    /* A mix of two lines would be wrong by about APART_NS. */
     constexpr int64_t APART_NS = 50000;
     constexpr int64_t STRAY_NS = 1000000;
     sl_clock clock = sl_clock_start();

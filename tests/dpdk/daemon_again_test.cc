@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a node still knows of itself when it starts again. */
+/* The state that a node keeps across a restart. */
 #include <sys/resource.h>
 
 #include "tests/dpdk/daemon_fixture.h"
@@ -71,7 +71,7 @@ TEST_F(DaemonAgain, WhoCannotKeepItSaysSoToTheOperatorUntilItCan)
     unsetenv("STATE_DIRECTORY");
 }
 
-/* As on a full disk, the file cannot grow. */
+/* The file cannot grow, as on a full disk. */
 TEST_F(DaemonAgain, AFullDiskKeepsTheOldAnnouncementAndGetsTheNewOneOnceItHasRoom)
 {
     const rlimit full = {1, RLIM_INFINITY}, room = {RLIM_INFINITY, RLIM_INFINITY};

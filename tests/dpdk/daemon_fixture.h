@@ -64,7 +64,7 @@ class Daemon : public testing::Test
         out = pipe_fds[0];
     }
 
-    /* Reads what the daemon says until `text` shows up or it ends. */
+    /* Reads the daemon's output until `text` appears or the daemon ends. */
     bool says(const std::string &text)
     {
         char bytes[512];
@@ -77,7 +77,7 @@ class Daemon : public testing::Test
         return true;
     }
 
-    /* What `starling` says to these arguments, with errors. */
+    /* Runs `starling` with these arguments; returns its output and errors. */
     std::string ask(const std::string &arguments) const
     {
         std::string command = std::filesystem::path(SL_DAEMON_PROGRAM).parent_path().string() +
@@ -124,7 +124,7 @@ class Daemon : public testing::Test
                std::filesystem::exists("/tmp/dpdk/" + name);
     }
 
-    /* A program for hook.program. What it writes is read like what the daemon says. */
+    /* Writes a program for hook.program. Its output is read together with the daemon's. */
     std::string hook(const std::string &lines) const
     {
         std::ofstream(folder + "/hook") << "#!/bin/sh\n" << lines << "\n";
@@ -132,7 +132,7 @@ class Daemon : public testing::Test
         return folder + "/hook";
     }
 
-    /* The number that `words` precede in what it says. */
+    /* Returns the number that follows `words` in the daemon's output. */
     pid_t says_pid(const std::string &words)
     {
         bool is_there = says(words) && says("\n");

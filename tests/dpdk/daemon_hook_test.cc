@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a daemon's events start. */
+/* Hooks that a daemon's events start. */
 #include "tests/dpdk/daemon_fixture.h"
 
 TEST_F(Daemon, AHookThatCannotBeRunIsRefusedAtTheStart)

@@ -60,7 +60,7 @@ TEST_F(DaemonRemedy, ACertificateThatEndsSoonIsReplacedByANewOne)
     EXPECT_EQ(troubles_after_restart(flags), "");
 }
 
-/* A pipe that is full stands for a journal whose disk is. */
+/* A full pipe stands for a journal on a full disk. */
 TEST_F(DaemonRemedy, TheLogGoesOnAndSaysWhatIsMissingOnceItsReaderReads)
 {
     start();

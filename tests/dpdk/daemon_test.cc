@@ -57,7 +57,7 @@ TEST_F(Daemon, TheServiceManagerHearsWhenItIsUpReloadsAndLeaves)
         ssize_t n = poll(&ready, 1, 60000) > 0 ? recv(manager, text, sizeof(text), 0) : 0;
         return std::string(text, n > 0 ? (size_t)n : 0);
     };
-    /* There are others between: the node's status, and ten signs of life a second. */
+    /* Other messages come between: the node's status, and ten signs of life a second. */
     auto hears = [&](const std::string &message) {
         std::string text = heard();
         for (int others = 0; !text.empty() && text.rfind(message, 0) != 0; others++)
@@ -225,7 +225,7 @@ TEST_F(Daemon, KeepsNoRightThatItsPortDoesNotNeed)
     EXPECT_EQ(ends(), 0) << said;
 }
 
-/* As those of a container are given. */
+/* The daemon gets a restricted set of CPUs, as in a container. */
 TEST_F(Daemon, AllItsThreadsStayOnTheCpusThatItMayUse)
 {
     cpu_set_t all, last;
@@ -251,7 +251,7 @@ TEST_F(Daemon, AllItsThreadsStayOnTheCpusThatItMayUse)
     EXPECT_EQ(ends(), 0) << said;
 }
 
-/* As dpdk-telemetry.py does it. */
+/* The test reads the socket as dpdk-telemetry.py does. */
 TEST_F(Daemon, DpdksTelemetrySocketShowsTheNodeUntilItEnds)
 {
     start({"--eal.telemetry", "yes"});

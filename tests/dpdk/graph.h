@@ -16,7 +16,7 @@ struct test_stream {
 
 /* 0 or -errno. */
 int test_graph_open(struct sl_dpdk *dpdk);
-/* Returns what the program's own node got. */
+/* Returns the packets that the program's own node got. */
 struct test_stream *test_graph_walk(const struct test_stream *packets);
 void test_graph_close(void);
 

@@ -167,7 +167,7 @@ TEST_F(Handoff, AFloodOfBfdPacketsTakesNoRoomFromOthers)
     EXPECT_EQ(counters.drops[SL_DROP_BFD_RING_FULL], 3u);
     EXPECT_EQ(handoff.bfd_lost, 3u);
     sl_handoff_give_packet(&handoff, pool.allocate(), &counters);
-    EXPECT_EQ(counters.drops[SL_DROP_ENGINE_RING_FULL], 0u) << "which makes a node doubt itself";
+    EXPECT_EQ(counters.drops[SL_DROP_ENGINE_RING_FULL], 0u) << "which would count as a stall";
     ASSERT_EQ(sl_handoff_take_bfd(&handoff, taken, BFD + 1), BFD);
     for (unsigned i = 0; i < BFD; i++)
         EXPECT_EQ(taken[i].ttl, i);

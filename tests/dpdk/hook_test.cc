@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a node says of its hook. daemon_test.cc has hooks that run.
+// A node's reports about its hook. daemon_hook_test.cc has hooks that run.
 #include "dataplane/daemon/hook.h"
 
 #include <sys/wait.h>

@@ -47,7 +47,7 @@ TEST_F(Net, EveryLanesPortIsGossipAndNoOther)
     expect_drop(datagram(v6(), PEER_PORT, PORT + 2, PAYLOAD), SL_DROP_NOT_GOSSIP);
 }
 
-/* As a neighbour sends it. */
+/* Sets the TTL with which a neighbour sends. */
 Ip direct(Ip ip)
 {
     ip.hop_limit = 255;
@@ -66,7 +66,7 @@ TEST_F(Net, BfdIsTakenOnlyIfItIsWanted)
     }
 }
 
-/* Who is a router away cannot send with TTL 255 (RFC 5881, 5). */
+/* A sender behind a router cannot arrive with TTL 255 (RFC 5881, 5). */
 TEST_F(Net, ANeighboursBfdFromFurtherAwayEndsAtTheWorker)
 {
     net.takes_bfd = true;

@@ -25,7 +25,7 @@ class Reply : public Net
         return out;
     }
 
-    /* What a node sends: CS6, hop limit 64, no fragments. */
+    /* The IP header that a node sends: CS6, hop limit 64, no fragments. */
     static Ip answer_ip(const std::string &to)
     {
         Ip ip;

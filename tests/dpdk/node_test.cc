@@ -205,7 +205,7 @@ TEST_F(Node, MembersOfTheOtherFamilyAreOutOfReachAndSomebodyMayReachBoth)
     EXPECT_EQ(unreachable(), (std::pair<Names, Names>{{"b"}, {"b"}}));
 }
 
-// Events that say that traffic may go to other members than before.
+// Events that report a change in the members that traffic may go to.
 class Traffic : public Node
 {
   protected:
@@ -307,7 +307,8 @@ TEST_F(Node, SendsInTheClearUntilAllMembersSayThatTheyHaveTheKey)
     EXPECT_EQ(keeper.node.clear, 0u);
 }
 
-/* Members do so for one that was away during a rotation; whoever has the cluster's key can lie. */
+/* Members send their key to one that was away during a rotation; anyone with the cluster's key can
+ * forge that. */
 struct SentKey : Node {
     TempDir dir;
     uint16_t own = 0, sent = 0;
@@ -350,7 +351,7 @@ TEST_F(SentKey, IsTriedOnceNobodyAnswersUnderTheOwnOne)
     try_it();
 }
 
-/* Otherwise those would no longer hear it. */
+/* Otherwise those members could no longer open its frames. */
 TEST_F(SentKey, IsOfferedToTheMembersThatANodeHasReachedBeforeItIsUsed)
 {
     sl_node_keys keys;
@@ -379,7 +380,7 @@ TEST_F(SentKey, CausesOneRotationAMinute)
     EXPECT_EQ(keeper.node.ring->count, 1u);
 }
 
-/* Who sent it can also answer under it, with what members have signed. */
+/* The key's sender can also answer under it, with records that members have signed. */
 TEST_F(SentKey, EndsTheOwnOneOnlyAfterLong)
 {
     try_it();
@@ -453,7 +454,7 @@ TEST_F(Node, ARotationAndItsEndAreStillKnownAfterTheNextStart)
     EXPECT_EQ(rotator.rotation.done, target);
 }
 
-// Others would refuse all later starts, and this node what they say of that.
+// Others would refuse all its later starts, and this node would refuse their reports of that.
 TEST_F(Node, DoesNotCountFromATimeThatNobodyBelieves)
 {
     TempDir dir;

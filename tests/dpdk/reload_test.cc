@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What of a changed file a running node takes over.
+// The settings of a changed file that a running node applies.
 #include "dataplane/daemon/reload.h"
 
 #include <functional>

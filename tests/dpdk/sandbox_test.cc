@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a process may still do behind the daemon's own limits. Each test tries it in a child,
- * because they are for good. */
+/* What a process may still do behind the daemon's own limits. Each test runs in a child, because
+ * the limits cannot be lifted. */
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <linux/capability.h>
@@ -31,7 +31,7 @@ namespace
 {
 constexpr int NOT_LIMITED = 255;
 
-/* What `attempt` returns in a child with these limits. */
+/* Returns the result of `attempt` in a child with these limits. */
 int limited(const std::function<int()> &attempt, enum sl_port_kind port = SL_PORT_AF_PACKET)
 {
     pid_t child = fork();

@@ -9,7 +9,7 @@
 
 namespace
 {
-constexpr uint16_t PORT = 27947; /* nobody's */
+constexpr uint16_t PORT = 27947; /* an unused port */
 
 /* Two nodes of this machine, at one port each. */
 class UdpSocket : public testing::TestWithParam<bool>

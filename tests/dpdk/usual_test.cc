@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The usual way of a packet and the way through all stages must do the same, to the bit. Packets
- * are drawn, some are damaged, and each goes both ways. SL_PACKETS=100000000 draws more of them. */
+/* The fast path for usual packets and the path through all stages must give the same result, to the
+ * bit. Packets are drawn, some are damaged, and each goes both ways. SL_PACKETS=100000000 draws
+ * more of them. */
 #include <rte_ip.h>
 #include <rte_udp.h>
 
@@ -137,7 +138,7 @@ class Usual : public FastTest
         return frame;
     }
 
-    /* From a peer that has this address. */
+    /* Wraps the frame in a packet from `peer`. */
     void wrap(const Bytes &frame, const sl_endpoint &peer, Packet *packet)
     {
         sl_net there = net;
@@ -198,8 +199,8 @@ class Usual : public FastTest
             mend_checksums(packet);
     }
 
-    /* Through all stages, with this lane. Returns whether the packet was answered and nothing else
-     * is left to do. */
+    /* Runs the packet through all stages, with this lane. Returns whether the packet was answered
+     * and nothing else is left to do. */
     bool go_the_long_way(Packet *packet, sl_lane *own_lane)
     {
         sl_net_rx rx = {};
@@ -214,7 +215,8 @@ class Usual : public FastTest
         return !frame.to_engine;
     }
 
-    /* Both ways; the long one's memory goes on. Returns whether the packet was usual. */
+    /* Runs the packet through both paths and keeps the slow path's state. Returns whether the
+     * packet was usual. */
     bool compare(const Packet &packet)
     {
         Packet usual = packet, other = packet;
@@ -254,7 +256,8 @@ class Usual : public FastTest
         return is_v4 ? sl_endpoint_v4(four, PORT) : sl_endpoint_v6(draw(2) ? group : self, PORT);
     }
 
-    /* Sometimes so small that a frame and its answer just fit, or just do not. */
+    /* Draws a cap that is sometimes so small that a frame and its answer just fit, or just do
+     * not. */
     void draw_byte_cap()
     {
         bool is_small = draw(20) == 0;
@@ -274,8 +277,8 @@ class Usual : public FastTest
             (uint16_t)one_of({FRAME_LIMIT, FRAME_LIMIT, (uint32_t)SL_FRAME_BYTES_MIN});
     }
 
-    /* A burst the usual way, and those that it answers through all stages, one by one. Returns how
-     * many these are. */
+    /* Runs a burst through the fast path, then the packets that it answered through all stages, one
+     * by one. Returns their number. */
     unsigned compare_burst(const std::vector<Packet> &burst)
     {
         std::vector<Packet> usual = burst, other = burst;
@@ -335,7 +338,7 @@ class Usual : public FastTest
         return usual;
     }
 
-    /* Some are so large, or the limits so small, that these are reached within a burst. */
+    /* Some bursts are so large, or the limits so small, that a limit is reached within a burst. */
     void compare_bursts(uint64_t count)
     {
         uint64_t usual = 0;

@@ -7,7 +7,7 @@
 
 #include "tests/embed/network.h"
 
-/* As programs do after CONFLICT_YIELD. The events come from a frame, a timer and a change. */
+/* Programs do this after CONFLICT_YIELD. The events come from a frame, a timer and a change. */
 TEST(EmbeddedCalls, CanBeDestroyedByAnEvent)
 {
     static uint32_t last;

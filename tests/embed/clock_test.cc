@@ -20,7 +20,7 @@ TEST(EmbeddedClock, GivesEventsTheirDate)
     EXPECT_EQ(zero_ns + network.now_ns, a.events.back().time_ns);
 }
 
-/* As when both are CLOCK_REALTIME, and the date was read first. */
+/* This happens when both are CLOCK_REALTIME, and the date was read first. */
 TEST(EmbeddedClock, MayBeAheadOfTheDate)
 {
     Network network;

@@ -49,6 +49,6 @@ struct Credentials {
         return std::string(text, sl_credential_print(&credential, text, sizeof(text)));
     }
 
-    sl_private_key authority_key; /* the same for all */
+    sl_private_key authority_key; /* shared by all members */
     std::string texts[3];
 };

@@ -43,7 +43,7 @@ TEST(EmbeddedKeys, StayIfTheNewOnesAreWrong)
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && b.Sees(a); }));
     EXPECT_EQ(-EINVAL, sl_node_set_keys(a.node, NEW_KEY "secret", why));
     EXPECT_EQ(0, strncmp("keys: line 2", why, 12)) << why;
-    EXPECT_EQ(-EINVAL, sl_node_set_keys(clear.node, OLD_KEY, why)) << "others would not hear it";
+    EXPECT_EQ(-EINVAL, sl_node_set_keys(clear.node, OLD_KEY, why)) << "others could not read it";
     network.Run(2000);
     EXPECT_TRUE(a.Sees(b) && b.Sees(a));
 }
@@ -63,7 +63,7 @@ TEST(EmbeddedKeys, AreNotChangedAgainWhileReadersMayHoldThoseBefore)
     EXPECT_EQ(0, sl_node_set_keys(a.node, OLD_KEY, nullptr));
 }
 
-/* What must not be in memory that a node gives back, and how often it was. */
+/* Secrets that must not be in memory that a node frees, and how often they were found there. */
 static std::vector<std::vector<uint8_t>> secrets;
 static unsigned found;
 

@@ -1,5 +1,5 @@
-# As other programs do: against the shared library. Three files look behind it: trust_test.cc plays the authority, pool_test.cc fills a
-# table, keys_test.cc looks for keys.
+# Linked against the shared library, as other programs are. Three files look behind it: trust_test.cc plays the
+# authority, pool_test.cc fills a table, keys_test.cc looks for keys.
 embed_tests = executable('embed-tests', files('calls_test.cc', 'clock_test.cc', 'counters_test.cc', 'event_test.cc',
     'keys_test.cc', 'members_test.cc', 'network.cc', 'node_test.cc', 'options_test.cc', 'pool_test.cc', 'replicas_test.cc',
     'snapshot_test.cc', 'state_test.cc', 'trust_test.cc', 'unix_time_test.cc'),

@@ -21,7 +21,7 @@ struct Seen {
     uint64_t time_ns;
 };
 
-/* One embedder: what it does for its node, and what it was told. */
+/* One embedder: its services for its node, and the events that it received. */
 class Host
 {
   public:
@@ -31,9 +31,9 @@ class Host
 
     /* Creates the node, by `options`, which a test may change before. */
     void Start(const std::vector<Host *> &seeds = {});
-    /* The process is gone: it says nothing more. */
+    /* Ends the process like a crash: it sends nothing more. */
     void Kill();
-    /* Before Start(): readers hold what the node replaces until they are said to have let go. */
+    /* Before Start(): readers hold what the node replaces until LetGo(). */
     void HoldMemory();
     void LetGo();
     bool Sees(const Host &other) const;
@@ -58,7 +58,7 @@ class Host
 class Network
 {
   public:
-    /* Lets time pass until it is so; false: it was not so for so long. */
+    /* Lets time pass until `is_so` holds; false if it did not within `most_ms`. */
     bool Until(const std::function<bool()> &is_so, uint64_t most_ms = 20000);
     void Run(uint64_t ms);
     uint64_t now_ns = 1000000000;

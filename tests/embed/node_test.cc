@@ -252,7 +252,7 @@ TEST(EmbeddedNode, KeepsEventsForAnEmbedderThatReadsThem)
     EXPECT_EQ((std::vector<std::string>{"joined ", "alive b"}), names);
 }
 
-/* What changes who is there still changes the generation. */
+/* A change of membership still changes the generation. */
 TEST(EmbeddedNode, TellsOfAMemberThatDiesAgainAndAgainOnlyThatItDoes)
 {
     Network network;

@@ -6,7 +6,7 @@
 
 #include "tests/embed/network.h"
 
-/* By one byte. */
+/* One byte too long. */
 #define TOO_LONG "0123456789012345678901234567890123456789012345678901234567890123"
 
 struct Wrong {
@@ -93,7 +93,7 @@ struct Recorder : Host {
     }
 };
 
-/* What a node says to one that has just died, by its options. */
+/* The last frames that a node with these options sends to a member that has just died. */
 static std::string LastWords(void (*change)(struct sl_node_options *options))
 {
     Network network;

@@ -247,7 +247,7 @@ TEST(Pool, FindsNobodyAtTheUnspecifiedAddress)
     EXPECT_EQ(nullptr, sl_pool_find(pool.pool, &unspecified));
 }
 
-/* As if members with the numbers from `first` to `last` had joined. */
+/* Adds members with the numbers from `first` to `last`, as if they had joined. */
 static void Fill(const Host &host, unsigned first, unsigned last)
 {
     auto *view = const_cast<struct sl_view *>(sl_engine_view(host.node->engine));

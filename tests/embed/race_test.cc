@@ -20,7 +20,7 @@ struct Readers {
     };
     std::vector<Waiting> waiting;
 
-    /* What was retired in a round may still be held in it. */
+    /* Memory that was retired in a round may still be held in that round. */
     void Free()
     {
         const uint64_t now = rounds.load(std::memory_order_acquire);

@@ -67,7 +67,7 @@ class Machine : public Host
     std::map<Bytes, Bytes> sent_;
 };
 
-/* Two others hear it. */
+/* A node whose frames two others receive. */
 struct Snapshot : ::testing::Test {
     Network network;
     Host a{network, "a", 1}, b{network, "b", 2};

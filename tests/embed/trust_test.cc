@@ -66,7 +66,7 @@ TEST(EmbeddedTrust, ARevokedMemberIsDeniedEverywhere)
         record, sizeof(record), &cluster,
         sl_authority_id(&cluster, sl_ed25519_public(&a.credentials.authority_key)), &fact);
     EXPECT_FALSE(sl_node_is_denied(b.node, id));
-    /* As a starlingd does that reads the authority's store. */
+    /* A starlingd that reads the authority's store does this. */
     ASSERT_EQ(0, sl_facts_put(a.node->engine, network.now_ns, record, bytes));
     ASSERT_TRUE(network.Until([&] { return sl_node_is_denied(b.node, id); }));
     EXPECT_FALSE(b.Sees(c));

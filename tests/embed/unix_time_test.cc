@@ -5,7 +5,7 @@
 
 #include "tests/embed/network.h"
 
-/* As on a machine that learns the time from the network. */
+/* This happens on a machine that learns the time from the network. */
 TEST(EmbeddedClock, IsSetLater)
 {
     Network network;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Any packets, at any times, to a table of two BFD sessions, of which one has a key. The input is a
- * sequence of: time in ms (2 bytes), TTL, length, so many bytes. A low TTL means another kind. */
+ * sequence of: time in ms (2 bytes), TTL, length, `length` bytes. A low TTL means another kind. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -71,7 +71,7 @@ static struct sl_bfd_config config_of(uint8_t number)
     return config;
 }
 
-/* What was accepted is written to the same bytes. */
+/* An accepted packet must encode to the same bytes. */
 static void check_packet(const uint8_t *bytes, uint32_t length_bytes)
 {
     struct sl_bfd_packet packet;
@@ -82,7 +82,7 @@ static void check_packet(const uint8_t *bytes, uint32_t length_bytes)
     SL_ASSERT(memcmp(again, bytes, sizeof(again)) == 0);
 }
 
-/* A neighbour's, or the latest of the table's own as a router returns it. */
+/* Delivers a neighbour's echo packet, or the table's own latest as a router returns it. */
 static void hear_echo(struct sl_bfd_sessions *table, uint8_t kind, const uint8_t *bytes,
                       uint32_t length_bytes, uint64_t now_ns)
 {

@@ -37,7 +37,7 @@ static bool next_changed(void *context, uint32_t *discriminator)
     return false;
 }
 
-/* What comes back are whole messages. */
+/* The answers must be whole messages. */
 static void check_answers(int fd)
 {
     static uint8_t answers[65536];

@@ -8,7 +8,7 @@
 #include "ports/keys/packet_opener.h"
 #include "tests/fuzz/fuzz.h"
 
-/* Of an Ethernet header with a VLAN, IPv6 and UDP. */
+/* The size of an Ethernet header with a VLAN, IPv6 and UDP. */
 #define HEADERS_BYTES 66
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

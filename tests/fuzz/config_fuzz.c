@@ -24,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     SL_ASSERT(out != NULL);
     why[0] = '\0';
     int error = sl_options_load(&options, 3, argv, out, why, sizeof(why));
-    /* One line, that says something. */
+    /* The error must be one line, and not empty. */
     SL_ASSERT(error >= 0 || why[0] != '\0');
     SL_ASSERT(strchr(why, '\n') == NULL);
     fclose(out);

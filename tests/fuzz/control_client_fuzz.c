@@ -12,7 +12,7 @@
 
 #define BYTES_MAX 32768 /* less than a socket holds */
 
-/* A figure that is taken has texts that end, and a name. */
+/* An accepted figure has terminated texts, and a name. */
 static void check_metric(void *payload)
 {
     struct sl_control_metric *metric = payload;
@@ -32,7 +32,7 @@ static void check_change(void *payload)
     SL_ASSERT(change->item.value[change->item.value_bytes] == '\0');
 }
 
-/* The same of an event's payload. */
+/* The payload lies within the event, and a zero follows it. */
 static void check_event(void *payload)
 {
     struct sl_node_event *event = payload;
@@ -71,7 +71,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     SL_ASSERT(write(ends[1], data + 1, size - 1) == (ssize_t)(size - 1));
     close(ends[1]);
     struct sl_control_client client = {.fd = ends[0], .last_id = 1};
-    /* Of the exact size, so that AddressSanitizer sees a byte written past it. */
+    /* The block has the exact size, so that AddressSanitizer sees a byte written past it. */
     uint8_t *payload = malloc(bytes + (bytes == 0));
     SL_ASSERT(payload != NULL);
     while (sl_control_receive(&client, payload, bytes, &status, &more) == 0) {

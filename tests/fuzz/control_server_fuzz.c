@@ -317,8 +317,8 @@ static void begin(void)
     atexit(end);
 }
 
-/* As much as there is room for; a server that reads no more has closed, or waits for its answers to
- * be read. */
+/* Sends as much as fits. A server that reads no more has closed, or waits for its answers to be
+ * read. */
 static void serve(int fd, const uint8_t *data, size_t size)
 {
     static uint8_t answers[65536];

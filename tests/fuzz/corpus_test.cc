@@ -14,7 +14,7 @@
 
 namespace
 {
-// Of the shorter ones every truncation, of the longer ones about so many.
+// Short inputs are truncated at every length, longer ones at about this number of lengths.
 const size_t kTruncations = 150;
 
 std::string folder()
@@ -29,7 +29,7 @@ std::string folder()
 
 void play(const std::vector<char> &bytes, size_t length)
 {
-    // Of the exact size, so that AddressSanitizer sees every byte read past the end.
+    // The block has the exact size, so that AddressSanitizer sees every byte read past the end.
     std::unique_ptr<uint8_t[]> exact(new uint8_t[length]);
     if (length != 0)
         memcpy(exact.get(), bytes.data(), length);

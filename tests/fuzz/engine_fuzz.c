@@ -42,7 +42,7 @@ static bool lend(void *context, struct sl_buffer *buffer)
     return true;
 }
 
-/* What is sent must be what any node would take. */
+/* Every frame that is sent must be one that any node would accept. */
 static void sent(void *context, struct sl_buffer *buffer, uint32_t length, enum sl_class traffic,
                  const struct sl_endpoint *to, uint32_t count, uint64_t to_id)
 {
@@ -129,7 +129,7 @@ static bool is_admitted(const struct sl_input *input)
     return sl_header_read(frame, sl_frame_records_at(header.type), &header) == SL_WIRE_OK;
 }
 
-/* Of the exact size, so that AddressSanitizer sees every byte read past its end. */
+/* The input has the exact size, so that AddressSanitizer sees every byte read past its end. */
 static void hear(struct run *r)
 {
     size_t bytes = sl_input_bytes(r->config.frame_bytes);

@@ -47,7 +47,7 @@ static void check_handed_over(const struct sl_input *input)
 
 static void run(struct merlin *node, uint8_t from, const uint8_t *data, uint32_t size)
 {
-    /* Of the exact sizes, so that AddressSanitizer sees every byte past an end. */
+    /* The blocks have exact sizes, so that AddressSanitizer sees every byte past an end. */
     uint32_t room = size > ROOM_BYTES ? size : ROOM_BYTES;
     struct sl_input *input = malloc(sl_input_bytes(SL_MERLIN_FRAME_BYTES));
     struct sl_frame_io io;

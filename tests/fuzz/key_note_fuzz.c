@@ -43,7 +43,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     (void)sl_rotation_survey_add(&survey, 2, true, &note);
     enum sl_rotation_step step = sl_rotation_next(&rotation, &survey, 1);
     SL_ASSERT(step != SL_ROTATION_INSTALL || survey.offer.under == older.id);
-    note.offer.under = older.id; /* so that opening begins */
+    note.offer.under = older.id; /* so that the offer is opened */
     if (sl_key_offer_open(&note.offer, aead(), 7, &older, sl_key_target_id(note.target), &key))
         SL_ASSERT(key.id == sl_key_target_id(note.target));
     return 0;

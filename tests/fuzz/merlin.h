@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A small node for fuzz targets: merlin, the target of the corpus frames, which has rumours to tell
- * and knows a member of each status. */
+/* A small node for fuzz targets: merlin, the target of the corpus frames, which has rumours to
+ * spread and knows a member of each status. */
 #include <stdint.h>
 
 #include "lib/api/fast.h"
@@ -27,7 +27,7 @@ struct merlin {
 
 struct merlin *merlin_create(void);
 
-/* As if just started, so that each input meets the same node. */
+/* Resets the node to its start, so that each input meets the same node. */
 void merlin_reset(struct merlin *node);
 
 struct sl_endpoint merlin_address_of(uint8_t number);

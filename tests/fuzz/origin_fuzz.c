@@ -10,7 +10,7 @@
 #include "lib/wire/record.h"
 #include "tests/fuzz/fuzz.h"
 
-/* So that half of all signatures are good. */
+/* Accepts half of all signatures. */
 static bool verify(const uint8_t *key, const uint8_t *message, size_t bytes,
                    const uint8_t *signature)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as a frame that a small node with keys receives. As they are, they come from a host
- * without the key and have no effect; sealed by a member, they are as any frame of its. */
+/* Any bytes as a frame that a small node with keys receives. Unchanged, they come from a host
+ * without the key and have no effect; sealed by a member, they count as that member's frame. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as the payload of a packet. The usual way must do what all stages do, to the bit, or
+/* Any bytes as the payload of a packet. The fast path must do what all stages do, to the bit, or
  * leave everything as it was. */
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +18,7 @@ struct packet {
     uint8_t memory[PACKET_BYTES];
 };
 
-/* What a way changes. */
+/* Everything that a path can change. */
 struct outcome {
     struct packet packet;
     struct sl_lane lane;

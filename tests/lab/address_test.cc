@@ -38,18 +38,18 @@ TEST_F(Address, ANodeWhoseAddressIsInUseWaitsAndBothNameTheOther)
         Node thief(net(), 3);
         thief.start(flags.empty() ? Flags{"--port.address=10.77.0.2/24"} : flags);
         EXPECT_TRUE(await("n3 names n2", [&] { return said(thief, "02:53:4c:00:00:02"); }));
-        EXPECT_TRUE(await("n2 tells of it", [&] {
+        EXPECT_TRUE(await("n2 reports it", [&] {
             return cluster[1]->reported("address-conflict", "02:53:4c:00:00:03");
         }));
         EXPECT_TRUE(await("n2 logs it", [&] { return said(*cluster[1], "02:53:4c:00:00:03"); }));
-        EXPECT_TRUE(formed(cluster)) << "and nobody has heard of the third";
+        EXPECT_TRUE(formed(cluster)) << "and nobody knows of the third";
         cluster[1]->process().signal(SIGTERM);
         EXPECT_TRUE(await("n3 has the address, and joins",
                           [&] { return cluster[0]->status_of("n3") == "alive"; }));
         EXPECT_TRUE(said(thief, "over (address-conflict)"));
     }
 }
-/* The service started by hand beside the one that runs: both get all frames, under one MAC. */
+/* A daemon started by hand beside the running service: both get all frames, under one MAC. */
 TEST_F(Address, ASecondProcessForAnAddressOfTheSameHostEndsAndTheFirstTellsOfIt)
 {
     Cluster cluster = start_cluster(net(), 2);
@@ -66,10 +66,10 @@ TEST_F(Address, ASecondProcessForAnAddressOfTheSameHostEndsAndTheFirstTellsOfIt)
     EXPECT_NE(cluster[1]->ask({"events", "--json"})->out().find("address-conflict"),
               std::string::npos);
     EXPECT_TRUE(formed(cluster));
-    EXPECT_EQ(cluster[0]->events_about("n2"), changes) << "nobody else hears of it";
+    EXPECT_EQ(cluster[0]->events_about("n2"), changes) << "nobody else learns of it";
 }
 
-/* A cloned machine, which no switch can tell from the first. */
+/* A cloned machine, which no switch can distinguish from the first. */
 TEST_F(Address, OfTwoHostsWithOneMacAddressTheFirstGoesOnAndBothSayWhy)
 {
     net().bash("ip -n ${LAB}3 link set eth0 address $(lab_mac 0 2)");
@@ -85,7 +85,7 @@ TEST_F(Address, OfTwoHostsWithOneMacAddressTheFirstGoesOnAndBothSayWhy)
     auto told = cluster[1]->events_about("02:53:4c:00:00:02");
     EXPECT_EQ(told, std::vector<std::string>{"address-conflict"});
     EXPECT_TRUE(formed(cluster));
-    EXPECT_EQ(cluster[0]->events_about("n2"), changes) << "nobody else hears of it";
+    EXPECT_EQ(cluster[0]->events_about("n2"), changes) << "nobody else learns of it";
 }
 
 /* A router that gives n2 another port outside, both ways. */

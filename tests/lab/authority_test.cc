@@ -44,7 +44,7 @@ class Facts : public LabTest
     {
         return std::system("command -v etcd openssl >/dev/null") == 0;
     }
-    /* It signs itself, and is for everybody. */
+    /* Makes a self-signed certificate that server and clients share. */
     void make_certificate(const std::string &address) const
     {
         run({"openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
@@ -115,7 +115,7 @@ TEST_F(Facts, OfAStoreThatHasLostAllCountAllTheSame)
     auto etcd = start_etcd("sw", url, {});
     Cluster cluster = start_cluster(net(), 4, flags(url));
     EXPECT_TRUE(formed(cluster));
-    /* Through no node. */
+    /* The writer goes through no node. */
     auto revokes = [&](const std::string &name) {
         Process writer(net().inside("sw", {SL_CLI_PROGRAM, "--socket", "/nowhere", "revoke", name,
                                            "--authority", key, "--store", url, "--cluster",

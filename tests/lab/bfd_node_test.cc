@@ -245,7 +245,7 @@ TEST_F(BfdRouter, ACutTakesTheRouteOutOfTheKernel)
     has_routes();
 }
 
-/* But bgpd takes back the route for a moment, as it does without us. */
+/* But bgpd withdraws the route for a moment, as it does without Starling. */
 TEST_F(BfdRouter, TheNeighboursBfdDoesNotNoticeARestartOfBfdd)
 {
     first->restart_bfdd();
@@ -256,7 +256,7 @@ TEST_F(BfdRouter, TheNeighboursBfdDoesNotNoticeARestartOfBfdd)
     has_routes();
 }
 
-/* Neither router's bfdd tells BGP that the other is down. */
+/* Neither router's bfdd reports to BGP that the other is down. */
 TEST_F(BfdRouter, ARestartOfTheNodeWithinTheDetectionTimeLosesNoRoute)
 {
     first->change_session("detect-multiplier 200");

@@ -29,7 +29,7 @@ class BfdSpeaker
     BfdSpeaker(const BfdSpeaker &) = delete;
     BfdSpeaker &operator=(const BfdSpeaker &) = delete;
 
-    /* A neighbour at this address, BFD_MULTIPLIER x 50 ms. */
+    /* The configuration for a neighbour at this address, BFD_MULTIPLIER x 50 ms. */
     static sl_bfd_config neighbour(const std::string &address, uint32_t discriminator = 1);
 
     void set(const sl_bfd_config &config);
@@ -42,7 +42,7 @@ class BfdSpeaker
     size_t up();
     size_t downs();
 
-    /* Serves a bfdd that listens there, and says how many sessions it has handed over. */
+    /* Serves a bfdd that listens there, and counts how many sessions it has handed over. */
     void serve(const std::string &path);
     size_t handed_over();
 
@@ -63,7 +63,7 @@ class BfdSpeaker
         return sl_loop_now_ns();
     }
 
-    std::mutex mutex; /* of all that follows */
+    std::mutex mutex; /* guards the fields below */
     struct sl_loop loop = {};
     Socket sockets[2] = {};
     int senders[2] = {};

@@ -28,7 +28,7 @@ class DataPlane : public RouterTest<Bfdd>
         ours->serve(bfdd->data_plane());
     }
 
-    /* Of both families. */
+    /* Waits for this status in both address families. */
     void says(const std::string &status)
     {
         ASSERT_TRUE(await("bfdd says that both are " + status, [&] {
@@ -103,7 +103,7 @@ TEST_F(DataPlane, NeighboursDoNotNoticeARestartOfBfdd)
     EXPECT_EQ(neighbour->downs(), 0u);
 }
 
-/* It loses those that do not fit into its buffer. */
+/* bfdd loses the messages that do not fit into its buffer. */
 TEST_F(DataPlane, EverySessionOfALongConfigurationIsHandedOver)
 {
     std::string peers = PEERS;

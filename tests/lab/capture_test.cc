@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What `starling capture` writes at a running node, as tshark decodes it. */
+/* The output of `starling capture` at a running node, as tshark decodes it. */
 #include <signal.h>
 
 #include <algorithm>
@@ -26,7 +26,7 @@ class Capture : public LabTest
         unlink(file.c_str());
     }
 
-    /* Begins one at this node. */
+    /* Starts a capture at this node. */
     std::unique_ptr<Process> begin(const Node &node)
     {
         auto capture = node.begin({"capture", "--out", file, "--decrypt=" + node.keys});

@@ -21,7 +21,7 @@ VERSION = starling_client.VERSION
 
 
 class Nodes(Cluster):
-    """Two, of which the second one has joined by the client."""
+    """Forms a cluster of two nodes; the client makes the second join."""
     def form(self):
         run(self.programs["starling"], "keygen", self.path / "keys")
         for number in (1, 2):

@@ -73,7 +73,7 @@ TEST_F(Forwarder, SendsNothingToADeadBackendAndAllToTheOthers)
     EXPECT_TRUE(gets_more(2));
     backends[1]->crash();
     EXPECT_TRUE(await("n2 is dead", [&] { return backends[0]->status_of("n2") == "dead"; }));
-    /* The forwarder hears of it a little later than n1. */
+    /* The forwarder learns of it a little later than n1. */
     EXPECT_TRUE(await("no packet goes to n2 any more", [&] {
         const long last = received(2);
         return gets_more(1, 20) && received(2) == last;

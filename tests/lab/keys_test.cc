@@ -13,7 +13,7 @@ namespace lab
 {
 namespace
 {
-/* Room for what a loaded machine does to a process. */
+/* Allows for the delays of a loaded machine. */
 const Flags PATIENT = {"--cluster.profile=lan", "--protocol.max_pause=500ms",
                        "--protocol.join_retry_max=500ms"};
 
@@ -51,7 +51,7 @@ class Keys : public LabTest
         return keys.find("\"id\": \"" + key + "\"") != std::string::npos &&
                keys.find("\"id\"") == keys.rfind("\"id\"");
     }
-    /* All have one key, another than `old`, also in their files. */
+    /* Waits until all use one key other than `old`, also in their files. */
     static testing::AssertionResult changed(const Cluster &cluster, const std::string &old)
     {
         return await("all have a new key alone", [&] {
@@ -174,7 +174,7 @@ TEST_F(Keys, AnOldOrForeignKeyFileIsATroubleUntilAMembersIsCopiedOverIt)
     EXPECT_TRUE(cluster[0]->recovers("key-file"));
 }
 
-/* A configuration management does that, and no member's file is right any more. */
+/* Configuration management replaces all files, and then no member's file matches its key. */
 TEST_F(Keys, ANewKeyInAllFilesIsChangedToAsTheTroubleSays)
 {
     Cluster cluster = start(2, 2);

@@ -17,7 +17,7 @@ namespace lab
 {
 /* Generous, because these tests do not check speed and the machine may be loaded. */
 constexpr int AWAIT_SECONDS = 60;
-constexpr int AWAIT_POLL_MS = 100; /* each look starts a program */
+constexpr int AWAIT_POLL_MS = 100; /* each poll starts a program */
 
 /* Polls for a state that has no event. */
 template <typename Condition>
@@ -70,7 +70,7 @@ class LabTest : public testing::Test
 {
   protected:
     void SetUp() override;
-    /* What a fixture does before each test. Runs only where labs can be made. */
+    /* A fixture's set-up before each test. Runs only where labs can be made. */
     virtual void prepare()
     {
     }

@@ -178,8 +178,8 @@ TEST_F(Link, ACableThatIsPulledAtTheOtherEndIsToldToo)
     EXPECT_TRUE(formed(cluster));
 }
 
-/* So often that a driver which kept the packets each time would run out, but too rarely to count as
- * flapping. */
+/* The interface is deleted often enough that a driver which leaked packets each time would run out,
+ * but too rarely to count as flapping. */
 TEST_F(Link, AnInterfaceThatIsDeletedAndMadeAgainIsOpenedAgainOverAfPacket)
 {
     Cluster cluster = start_cluster(net(), NODES);
@@ -268,7 +268,7 @@ TEST_F(Link, UdpFramesAreNotMergedWhileTheNodeRuns)
     EXPECT_NE(node.process().err().find("merged UDP frames"), std::string::npos);
 }
 
-/* As beside VPP. The client needs its server's socket to start, but not to go on. */
+/* This happens beside VPP. The client needs its server's socket to start, but not to go on. */
 TEST_F(Link, EitherEndOfAMemifMayEndOrCrashAndStartAgain)
 {
     const std::string port = "--port.spec=memif:" + folder() + "/memif.sock";

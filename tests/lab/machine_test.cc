@@ -116,7 +116,7 @@ TEST_F(Machine, LacksTheInterfaceAndItsNodeNamesIt)
     EXPECT_TRUE(node.logs("does not have an interface 'upd'"));
 }
 
-/* What holds on to the old interface hears nobody. */
+/* A socket that stays bound to the old interface receives nothing. */
 TEST_F(Machine, GetsItsInterfaceAnewAndItsNodeGoesOn)
 {
     Node first(net(), 1, "udp"), bound(net(), 2, "udp");
@@ -135,7 +135,7 @@ TEST_F(Machine, GetsItsInterfaceAnewAndItsNodeGoesOn)
     EXPECT_EQ(first.incarnation_of("n2").first, before.first) << "it started again";
 }
 
-/* The kernel still looks whether another host has it, or has found one. */
+/* The kernel is still checking whether another host has the address, or has found one. */
 TEST_F(Machine, MayNotUseAnIpv6AddressYetAndItsNodeTakesTheOther)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
@@ -240,7 +240,7 @@ TEST_F(Machine, SendsNothingAndItsNodeSaysWhy)
     EXPECT_TRUE(formed(cluster));
 }
 
-/* Such a rule of nftables, a policy of containers or a full queue tells the sender of each loss. */
+/* Such an nftables rule, a container policy or a full queue reports each loss to the sender. */
 TEST_F(Machine, DropsFramesToOneMemberAndTheOthersGetTheirs)
 {
     Cluster cluster = start_cluster(net(), NODES, {}, "udp");

@@ -12,7 +12,7 @@ namespace lab
 {
 namespace
 {
-/* Room for what a loaded machine does to a process; deaths still take less than two seconds. */
+/* Allows for the delays of a loaded machine; deaths still take less than two seconds. */
 const Flags PATIENT = {"--protocol.max_pause=500ms"};
 
 class Membership : public LabTest
@@ -224,7 +224,7 @@ TEST_F(Membership, WhoLosesItsClusterSaysSoAndFindsItsSeedsUnderTheirNameAtNewAd
 {
     build(3);
     auto seeds_are_at = [](const std::string &address) {
-        std::ofstream(folder() + "/hosts") << address << " seeds.lab\n"; /* the same file */
+        std::ofstream(folder() + "/hosts") << address << " seeds.lab\n"; /* rewritten in place */
     };
     seeds_are_at("10.77.0.1");
     Node before(net(), 1), node(net(), 2), after(net(), 3);

@@ -46,7 +46,7 @@ test('lab', executable('lab-tests', lab_sources, include_directories: root_inc,
   depends: [forwarder, starlingd, starlingd_later, starling_cli, starling_web], protocol: 'gtest', suite: 'lab', timeout: 600,
   is_parallel: false, priority: 1)
 
-# Routers of others, as neighbours.
+# Third-party routers as neighbours.
 test('bfd', executable('bfd-lab-tests', files('bfd_node_test.cc', 'bfd_speaker.cc', 'bfd_test.cc', 'bfdd_test.cc', 'environment.cc', 'lab.cc', 'node.cc', 'process.cc', 'router.cc'),
     include_directories: root_inc, dependencies: [dep_ports_plain, dep_jansson, gtest], kwargs: test_program),
   depends: [starlingd, starling_cli], protocol: 'gtest', suite: 'lab', timeout: 600, is_parallel: false, priority: 1)
@@ -55,7 +55,7 @@ test('bfd', executable('bfd-lab-tests', files('bfd_node_test.cc', 'bfd_speaker.c
 test('python-client', find_program('python3'), args: [files('client_test.py'), starlingd, starling_cli], suite: 'lab', timeout: 300,
   is_parallel: false, priority: 1)
 
-# What reads a node over HTTP.
+# Programs that read a node over HTTP.
 test('web-answers', find_program('python3'), args: [files('web_test.py'), starlingd, starling_cli, starling_web],
   suite: 'lab', timeout: 300, is_parallel: false, priority: 1)
 test('prometheus', find_program('python3'), args: [files('prometheus_test.py'), starlingd, starling_cli, starling_web,

@@ -29,8 +29,8 @@ Node::Node(const Lab &lab, int number, const std::string &port)
       socket(folder() + "/" + name + ".sock"), keys(folder() + "/" + name + ".keys"),
       program(SL_DAEMON_PROGRAM), lab(lab), number(std::to_string(number))
 {
-    /* In ordinary pages, because the clusters of all tests together want more huge ones than there
-     * are. */
+    /* Nodes use ordinary pages, because the clusters of all tests together want more huge ones than
+     * there are. */
     lab.bash("node_config " + this->number + " " + port + " no >" + config);
 }
 

@@ -28,7 +28,7 @@ class Node
     Node(const Lab &lab, int number, const std::string &port = "af_packet");
     ~Node();
 
-    /* Flags win over the configuration; `wrapper` is a command that runs the one behind it. Does
+    /* Flags override the configuration; `wrapper` is a command that runs the one behind it. Does
      * not wait. */
     void start(const Flags &flags = {}, const Process::Command &wrapper = {});
     Process &process()
@@ -42,7 +42,7 @@ class Node
     std::unique_ptr<Process> begin(const Process::Command &command) const;
     std::unique_ptr<Process> ask(const Process::Command &command) const;
 
-    /* By name; none if the node does not answer. */
+    /* The node's members by name; none if it does not answer. */
     std::map<std::string, Member> members() const;
     std::string status_of(const std::string &member) const;
     Incarnation incarnation_of(const std::string &member) const;
@@ -67,7 +67,7 @@ class Node
     std::vector<std::string> events_about(const std::string &member) const;
     bool reported(const std::string &type, const std::string &member) const;
 
-    /* It exits with 0 in a generous time and takes its files along. */
+    /* Expects that the node exits with 0 in a generous time and removes its files. */
     void expect_clean_end();
     /* No file of the process is left, however it ended. */
     void expect_nothing_left() const;
@@ -89,7 +89,7 @@ using Cluster = std::vector<std::unique_ptr<Node>>;
 Cluster start_cluster(const Lab &lab, int count, const Flags &flags = {},
                       const std::string &port = "af_packet");
 
-/* All see all of them alive, and nobody else. */
+/* Waits until every node sees all of them alive, and nobody else. */
 testing::AssertionResult formed(const Cluster &cluster);
 
 /* All know that all of them live, also those that they reach only through others. */

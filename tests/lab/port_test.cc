@@ -234,7 +234,7 @@ TEST_F(Port, EveryFrameThatAStandingNodeHasNoRoomForIsCounted)
     }
 }
 
-/* Another program wants the node's CPU. That it gets it for long enough is played by SIGSTOP. */
+/* Another program wants the node's CPU. SIGSTOP simulates that it holds the CPU long enough. */
 TEST_F(Port, ANodeThatLosesFramesIsWellOnceWhoeverSharesItsCpuIsMoved)
 {
     Node node(net(), 1);
@@ -270,7 +270,7 @@ TEST_F(Port, TwoNodesFormWithoutHugePages)
     EXPECT_TRUE(formed(start_cluster(net(), 2, {"--eal.huge=no"})));
 }
 
-/* Another process may take the last huge pages between the node's look and DPDK's, which reads
+/* Another process may take the last huge pages between the node's check and DPDK's, which reads
  * their number from files. Here these show none, as the files beside them do. */
 TEST_F(Port, ANodeTakesOrdinaryPagesIfDpdkFindsNoHugeOnes)
 {

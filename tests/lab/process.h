@@ -30,7 +30,7 @@ class Process
      * than this. */
     int ends(int seconds = 30);
 
-    /* What it wrote so far. */
+    /* The process's output so far. */
     std::string out() const;
     std::string err() const;
 

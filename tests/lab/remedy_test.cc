@@ -49,8 +49,8 @@ class Remedy : public LabTest
         return await("n1 sees " + name, [&] { return first->status_of(name) == "alive"; });
     }
 
-    /* A refused node asks again at the latest after this time; six times it, and its trouble is
-     * over. */
+    /* A refused node asks again at the latest after this time; its trouble ends after six times
+     * this time. */
     const std::string SOON = "--protocol.join_retry_max=500ms";
 
     /* Runs the command that the last message has between back quotes. */
@@ -104,7 +104,7 @@ TEST_F(Remedy, ANodeThatIsGivenTheMachinesAddressLivesThereByPortUdpOrTakesAnoth
     EXPECT_EQ(node->process().err().find("kernel-address"), std::string::npos);
 }
 
-/* One after the other is set up wrongly, as its trouble at the first node says. */
+/* One setting after the other is wrong, and the first node's trouble names it. */
 TEST_F(Remedy, ARefusedNodeIsNamedAndJoinsOnceItsNameModeAndKeyAreThoseOfTheOthers)
 {
     const std::string other_keys = folder() + "/other.keys";

@@ -10,11 +10,11 @@
 
 namespace lab
 {
-/* 10.9.0.N and fd09::N for each node: here the kernels speak, unlike in other labs. */
+/* Gives each node 10.9.0.N and fd09::N: here the kernels have addresses, unlike in other labs. */
 void give_addresses(const Lab &lab);
 
-/* Two nodes whose kernels speak, if the package with such a daemon is installed. A fixture on top
- * of it goes on only if the test is not skipped. */
+/* Two nodes whose kernels have addresses, if the package with such a daemon is installed. A fixture
+ * on top of it goes on only if the test is not skipped. */
 template <typename Daemon> class RouterTest : public LabTest
 {
   protected:
@@ -38,10 +38,11 @@ class Bfdd
 
     void restart();
     void stop();
-    /* A command below `bfd`, and one of vtysh. */
+    /* Runs a command below `bfd`, or a command of vtysh. */
     void configure(const std::string &neighbour, const std::string &command);
     std::string show(const std::string &command) const;
-    /* What `show bfd peers` says of its only neighbour behind a name, such as "Status". */
+    /* The value of a field, such as "Status", that `show bfd peers` prints for the only
+     * neighbour. */
     std::string field(const std::string &name) const;
     std::string data_plane() const
     {
@@ -67,7 +68,7 @@ class Frr
     ~Frr();
 
     void restart_bfdd();
-    /* Changes what its session is like, by a command of bfdd's profiles. */
+    /* Changes the session's settings by a command of bfdd's profiles. */
     void change_session(const std::string &command);
     std::string show(const std::string &command) const;
     std::string data_plane() const
@@ -76,7 +77,7 @@ class Frr
     }
     /* Whether the kernel has the neighbour's route. */
     bool has_route() const;
-    /* What bfdd counts of its session, such as "Session down events"; -1: nothing. */
+    /* A counter of bfdd's session, such as "Session down events"; -1: there is none. */
     int counted(const std::string &name) const;
     int downs() const
     {

@@ -52,7 +52,7 @@ class Signing : public LabTest
             });
         });
     }
-    /* It says nothing of its earlier lives. */
+    /* A node's events do not cover its earlier lives. */
     static void expect_no_death_seen(const Node &node, const std::string &except)
     {
         for (int i = 1; i <= MEMBERS; i++) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What nodes say of themselves, on its way from one command line to another. */
+/* Soft state on its way from one node's command line to another's. */
 #include <signal.h>
 #include <time.h>
 
@@ -11,7 +11,7 @@ namespace lab
 {
 namespace
 {
-/* Room for what a loaded machine does to a process. */
+/* Allows for the delays of a loaded machine. */
 const Flags PATIENT = {"--protocol.max_pause=500ms"};
 
 class State : public LabTest
@@ -24,7 +24,7 @@ class State : public LabTest
         EXPECT_TRUE(formed(cluster));
         return cluster;
     }
-    /* What a command prints; its error if it fails. */
+    /* Returns a command's output, or its error if it fails. */
     static std::string say(const Node &node, const Process::Command &command)
     {
         auto asked = node.ask(command);

@@ -26,7 +26,7 @@ using Bytes = std::vector<uint8_t>;
 class Stranger : public LabTest
 {
   protected:
-    /* Sealed nodes refuse all that a stranger says. */
+    /* Sealed nodes refuse all frames of a stranger. */
     const Flags in_the_clear = {"--security.mode=off"};
 
     /* n1 and n2, and the kernel of the third namespace as the stranger, at 10.77.0.3. */
@@ -92,7 +92,7 @@ class Stranger : public LabTest
 TEST_F(Stranger, TheGreatestWordThatIsAcceptedLocksNobodyOut)
 {
     Bytes frame_left = frame(SL_FRAME_GOSSIP, "stranger"), record(SL_RECORD_LEFT_BYTES);
-    /* What others say of a member is accepted up to two minutes below the greatest word. */
+    /* Others' records about a member are accepted up to two minutes below the greatest word. */
     uint64_t word = sl_word_with_status(sl_word_most((uint64_t)time(nullptr) - 180), SL_LEFT);
     sl_record_write_left(record.data(), SL_RECORD_LEFT_BYTES, id_of("n2"), word);
     frame_left.insert(frame_left.end(), record.begin(), record.end());

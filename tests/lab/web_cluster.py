@@ -19,7 +19,7 @@ libc = ctypes.CDLL(None, use_errno=True)
 
 
 def skip(reason):
-    """As meson has it."""
+    """77 is meson's code for a skipped test."""
     print(reason)
     sys.exit(77)
 

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * A later version of the library: this one and three record types more, one for each thing that a
- * node may do with a type that it does not know. Takes the place of lib/engine/upcalls.c.
- */
+/* A later version of the library: this one and three record types more, one for each thing that a
+ * node may do with a type that it does not know. Replaces lib/engine/upcalls.c. */
 #define sl_riders riders_of_this_version
 #include "lib/engine/upcalls.c"
 #undef sl_riders
@@ -11,7 +9,7 @@
 #define HINT_BYTES 12
 
 /* Every member spreads one note. Its word grows every two seconds, so that members that come later
- * hear of it too. */
+ * learn of it too. */
 static void spread_note(struct sl_engine *e)
 {
     uint8_t note[SL_RECORD_PREFIX_BYTES + 4] = {SL_RECORD_NOTE, 0, 0, sizeof(note)};

@@ -20,7 +20,7 @@ export async function launch() {
   return puppeteer.launch({ executablePath: CHROMIUM, pipe: true, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
 }
 
-/** A page at this address; page.errors and page.requests say what went wrong, and whom it asked. */
+/** A page at this address; page.errors and page.requests record its errors and its requests. */
 export async function open(browser, address) {
   const page = await browser.newPage();
   page.errors = [];

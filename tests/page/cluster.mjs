@@ -29,7 +29,7 @@ function member(i, zones) {
   };
 }
 
-/** All take less than 25 times so long; those that took less come with the next bucket. */
+/** All samples are less than 25 times `ns`; each bucket includes those before it. */
 const buckets = (ns) =>
   [1, 2.5, 5, 10, 25].map((times, i) => ({ up_to_ns: times * ns, count: i * 25, per_second: i * 12.5 }));
 
@@ -74,7 +74,7 @@ export class Cluster {
     return new Promise((done) => this.server.close(done));
   }
 
-  /** Waits until so many streams of events are open. */
+  /** Waits until `count` streams of events are open. */
   async hasStreams(count) {
     while (this.#followers.size !== count) await once(this.#streams, "change");
   }

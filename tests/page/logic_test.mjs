@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What the page makes of lists and events, without a browser.
+// How the page processes lists and events, without a browser.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 

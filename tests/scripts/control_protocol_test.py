@@ -18,7 +18,7 @@ STATUSES = [text for _, text in layouts.LISTS["SL_MEMBER_STATUSES"]]
 
 
 def fill(name):
-    """A struct whose fields all differ, as bytes, and what the client makes of it."""
+    """A struct whose fields all differ, as bytes, and how the client decodes it."""
     struct, data, found = STRUCTS[name], bytearray(STRUCTS[name].size), {}
     for at, kind, field, count in struct.fields:
         if kind in STRUCTS:
@@ -58,7 +58,7 @@ class ControlProtocol(unittest.TestCase):
         self.assertGreater(len(checks), 200)
 
     def test_no_struct_hides_bytes_between_its_fields(self):
-        """Nobody would set them, so that clients could get what the node's memory had there."""
+        """Padding bytes are never set, so they could leak the node's memory to clients."""
         for name, struct in STRUCTS.items():
             size = sum(count * (STRUCTS[kind].size if kind in STRUCTS else layouts.SIZES[kind]) for _, kind, _, count in struct.fields)
             if name not in ("node_packet", "soft_write"):  # which end after their last used byte

@@ -83,7 +83,8 @@ class Dissector(unittest.TestCase):
         self.assertIn([["1"]], opened)
 
     def test_each_frame_that_is_cut_short_is_malformed(self):
-        """Wherever a frame ends but between two records, that is reported, and is no error of the script."""
+        """A frame that is cut anywhere except between two records is reported as such, and causes no error in the
+        script."""
         whole = GOLDEN[0].read_bytes()
         with tempfile.TemporaryDirectory() as folder:
             for less in (1, 3):

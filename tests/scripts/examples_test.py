@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What the examples for hooks ask of the routers' own commands. tests/lab runs next-hops with the kernel."""
+"""The routers' commands that the example hooks run. tests/lab runs next-hops with the kernel."""
 import json
 import os
 import pathlib
@@ -19,7 +19,7 @@ KERNEL = "id 7 via 192.0.2.7 dev eth1 scope link\nid 1002 via 192.0.2.2 dev eth1
 
 
 def member(number, **more):
-    """As `starling --json members --up` writes one; the name tries to look like an address."""
+    """A member as `starling --json members --up` writes it; the name tries to look like an address."""
     return dict({"name": f'n{number}", "address4": "192.0.2.66:1", "address6', "status": "alive", "address4": f"192.0.2.{number}:7947",
                  "address6": None, "tags": {}, "self": False}, **more)
 

@@ -10,7 +10,7 @@ HOOK = Path(__file__).resolve().parent.parent.parent / "scripts" / "hooks" / "co
 
 
 def complaint(message):
-    """What the hook says about a message; empty if it accepts it."""
+    """Returns the hook's complaint about a message; empty if it accepts it."""
     with tempfile.NamedTemporaryFile("w", encoding="utf-8") as file:
         file.write(message)
         file.flush()

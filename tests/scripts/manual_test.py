@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What the programs' help names, their manual pages name too: commands, options, exit codes."""
+"""The manual pages name everything that the programs' help names: commands, options, exit codes."""
 import pathlib
 import re
 import subprocess

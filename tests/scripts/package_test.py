@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What scripts/package gives to Debian's tools, which are made up here."""
+"""The files that scripts/package gives to Debian's tools, which are fakes here."""
 import os
 import pathlib
 import shutil

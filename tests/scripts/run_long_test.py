@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/run_long.py with a program that only says it has played."""
+"""scripts/run_long.py with a program that only pretends to run scenarios."""
 import subprocess
 import sys
 import tempfile

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Has this project among another one's subprojects/, and compiles a member of that one's against it."""
+"""Puts this project among another one's subprojects/, and compiles a member of that one's against it."""
 import json
 import pathlib
 import subprocess

@@ -69,7 +69,8 @@ TEST(Authority, WhatTheStoreHasLostCanBeDecidedAgain)
     EXPECT_EQ(played.metric(SIM_METRIC_facts_committed), 3u);
 }
 
-// A restored store gives revisions that nodes have seen already, unless the writer knows better.
+// A restored store gives revisions that nodes have seen already, unless the writer continues from a
+// higher one.
 TEST(Authority, ARestoredStoreTakesNothingBack)
 {
     Played played(std::string(kThree) + "run 40s\nat 3s revoke n5,n6,n7\nat 10s restore 1m\n"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Every fault bites, ends, and leaves views that agree.
+// Every fault has an effect, ends, and leaves views that agree.
 #include <gtest/gtest.h>
 
 #include "bench/sim/settings.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Members that change what they say of themselves: addresses, zones; two that say the same.
+// Members that change their address or zone, and two nodes that claim the same name.
 #include <gtest/gtest.h>
 
 #include "tests/sim/played.h"
@@ -51,7 +51,7 @@ TEST(SimIdentity, AMemberMovesIntoAnotherZoneOnlyByARestart)
 
 const char *const kOneName = "nodes 20\nname n20 as n3\n";
 
-// Where everybody believes the member of this name to be.
+// Expects that all views hold the member at the address of `node`.
 void expect_found_at(const Played &run, uint32_t member, uint32_t node)
 {
     sl_endpoint there = sim_node_endpoint(&run.world.nodes[node]);
@@ -120,7 +120,7 @@ TEST(SimIdentity, OfTwoNodesOfOneNameThatStartAtOnceOneGoesOn)
     EXPECT_TRUE(run.holds());
 }
 
-// Loss makes it last. Each session that looks for the difference finds the other claim.
+// Loss prolongs the conflict. Each session that looks for the difference finds the other claim.
 TEST(SimIdentity, NoRepairCanEndAConflictOfNames)
 {
     Played run("zone a 30\nzone b 30\nname n60 as n3\nname n59 as n4\nname n58 as n5\n"

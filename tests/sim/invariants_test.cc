@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Every checker bites when it is shown a lie, and lets the truth pass.
+// Every checker reports a violation, and lets correct facts pass.
 #include "bench/sim/invariants.h"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Who is gone for how long, not counting the time in which somebody could not hear of it.
+// How long a life has been gone, without the time in which some node could not learn of it.
 #include "bench/sim/lives.h"
 
 #include "tests/sim/played.h"

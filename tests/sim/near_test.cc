@@ -43,8 +43,8 @@ TEST(SimNear, ALossOfOnePercentIsReportedAndBringsNobodyDown)
     EXPECT_EQ(p.metric(SIM_METRIC_false_dead), 0u);
 }
 
-/* Its pauses make them all doubt it at the same moment. Above 10/16 of its byte cap it would answer
- * some only once a second. */
+/* Its pauses make them all suspect it at the same moment. Above 10/16 of its byte cap it would
+ * answer some only once a second. */
 TEST(SimNear, ANeighbourThatHundredsProbeIsNotDrownedInTheirDoubts)
 {
     Played p("nodes 257\nprofile edge\nset byte_cap 46MB\nset byte_cap_joining 46MB\nstart formed\n"

@@ -32,7 +32,7 @@ class Plan : public ::testing::Test
         unlink((folder + "/starling-plan.svg").c_str());
         EXPECT_EQ(rmdir(folder.c_str()), 0) << "something else was written to " << folder;
     }
-    // Returns the exit code; what the program says is in `output`.
+    // Returns the exit code; the program's text is in `output`.
     int ask(const std::string &demands)
     {
         output.clear();

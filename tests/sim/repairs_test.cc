@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Repair is watched: that it ends, and that less differs behind it.
+// Repair sessions must end, and leave fewer differences.
 #include "tests/sim/played.h"
 
 namespace

@@ -161,7 +161,7 @@ TEST(SimRun, RemovalsAreSeenToSpread)
     EXPECT_GT(measured, 0u);
     EXPECT_FALSE(sim_world_judge(&run.world, &run.scenario->expects[1], &measured));
     EXPECT_FALSE(sim_world_judge(&run.world, &run.scenario->expects[2], &measured))
-        << "it lives: there was nothing to hear";
+        << "it lives: there was nothing to learn";
     EXPECT_EQ(run.world.watch.news[SIM_NEWS_REMOVAL].count, 3u);
     EXPECT_EQ(run.metric(SIM_METRIC_removed_seen), 2u * 58);
     EXPECT_EQ(run.metric(SIM_METRIC_removed_living), 0u);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What expectations see of some members by some viewers, and of a moment.
+// Expectations about some members as some viewers see them, and about one moment.
 #include "bench/sim/tally.h"
 
 #include <gtest/gtest.h>
@@ -14,7 +14,8 @@ bool judge(Played &run, uint32_t expect, uint64_t *measured)
     return sim_world_judge(&run.world, &run.scenario->expects[expect], measured);
 }
 
-// Half of the nodes do not hear n7, so it survives by the others' help; or no node hears it.
+// Half of the nodes receive nothing from n7, so it survives by the others' help; or no node
+// receives from it.
 TEST(SimTally, DeathsAreCountedByWhoDiedAndWhoSawIt)
 {
     Played run(
@@ -42,7 +43,7 @@ TEST(SimTally, DeathsAreCountedByWhoDiedAndWhoSawIt)
     EXPECT_FALSE(judge(run, 9, &measured));
 }
 
-// Four deaths of n7; users hear of two, and then once that it flaps.
+// Four deaths of n7; two are reported, and then one event says that it flaps.
 TEST(SimTally, FlapsAreThoseThatUsersAreToldOf)
 {
     Played run("nodes 30\nprofile lan\nstart formed\nrun 50s\n"

@@ -19,7 +19,8 @@ class AddressLock : public CapturedLog
   protected:
     AddressLock()
     {
-        // Of a device that no test machine has: the lock outlives no test, but others may run.
+        // The device exists on no test machine, and has the pid in its name because other tests may
+        // run.
         device_ = "no" + std::to_string(getpid());
     }
     ~AddressLock() override

@@ -46,7 +46,7 @@ const std::vector<Library> libraries = {
     {SL_SUITE_CHACHA20_POLY1305, &sl_nettle_chacha20_poly1305, EVP_chacha20_poly1305},
 };
 
-/* What sealing must give: the sealed text with the tag behind it. */
+/* The expected result of sealing: the sealed text, followed by the tag. */
 Bytes oracle_seal(const Library &l, const Bytes &key, const Bytes &nonce, const Bytes &head,
                   const Bytes &text)
 {

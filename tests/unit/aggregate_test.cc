@@ -138,7 +138,7 @@ TEST_F(Aggregate, NobodySendsSamplesUnlessAMemberAsks)
     EXPECT_EQ(read(1).sample_count, 0u);
 }
 
-// Of users' values, the latest go first.
+// The latest of users' values go first.
 TEST_F(Aggregate, AQuestionReachesAllWhileUsersWriteMoreThanTheBudgetCarries)
 {
     form(cluster, 16);
@@ -165,7 +165,7 @@ TEST_F(Aggregate, AQuestionReachesAllWhileUsersWriteMoreThanTheBudgetCarries)
         EXPECT_EQ(read(number).member_count, 16u) << number;
 }
 
-// Under a storm of updates the item that says so may come late.
+// Under a storm of updates the item that announces the request may come late.
 TEST_F(Aggregate, SamplesTellAMemberThatAnotherAsks)
 {
     form(cluster, 5);

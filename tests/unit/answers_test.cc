@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Members that share keys in pairs: what an answer under the group key is good for, which whoever
-// has that key could send in any member's name.
+// Members that share keys in pairs: what an answer under the group key counts for, since anyone
+// with that key could send it in any member's name.
 #include "lib/origin/pairing.h"
 #include "tests/unit/signed_fixture.h"
 
@@ -14,7 +14,7 @@ namespace
 class Answers : public SignedCluster
 {
   protected:
-    // Does n1 take an ACK of this member for one? lane, probe: as in its header.
+    // Whether n1 counts an ACK of this member as an answer. `lane` and `probe` go into its header.
     bool count(const std::string &name, bool is_by_group, uint8_t lane = 0, uint32_t probe = 0)
     {
         sl_input input = {};

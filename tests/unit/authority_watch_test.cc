@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a node says when its facts are stale, or when it is revoked itself.
+// A node's reports when its facts are stale, or when it is revoked itself.
 #include "dataplane/report/authority_watch.h"
 
 #include <cerrno>

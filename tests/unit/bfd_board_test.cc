@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What two threads say to each other about BFD sessions, here in turns; bfd_race_test.cc has both.
+// The messages between two threads about BFD sessions, here in turns; bfd_race_test.cc runs both at
+// once.
 #include <cerrno>
 
 #include "tests/unit/bfd_board.h"

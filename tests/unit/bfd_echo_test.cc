@@ -60,7 +60,7 @@ class BfdEchoes : public BfdSession
     const std::vector<uint8_t> PAYLOAD = {1, 24, 0, 0, 0, 0, 0, 99};
 };
 
-// ---- the neighbour's
+// ---- the neighbour's echo packets
 
 TEST_F(BfdEchoes, ANeighboursComeBackToItAsFromARouter)
 {
@@ -76,7 +76,7 @@ TEST_F(BfdEchoes, ANeighboursComeBackToItAsFromARouter)
     EXPECT_EQ(echoes[0].head.ttl, 254);
 }
 
-// FRR's are so over IPv6.
+// FRR addresses its echo packets like this over IPv6.
 TEST_F(BfdEchoes, ThoseAddressedToThisHostAreAnswered)
 {
     allow();
@@ -135,7 +135,7 @@ TEST_F(BfdEchoes, ANeighbourGetsNoMoreBackThanItMaySend)
         << "a quarter faster is allowed (6.8.9)";
 }
 
-// ---- this side's
+// ---- this side's echo packets
 
 TEST_F(BfdEchoes, AreAddressedToTheirSenderAndNoFasterThanTheNeighbourAllows) // 6.8.9
 {

@@ -174,7 +174,7 @@ class BfdSession : public testing::Test, public BfdHost
         return receive(bytes, from_neighbour, ttl);
     }
 
-    // The other side goes on as it is, for so long.
+    // The other side keeps sending its present state for `for_ns`.
     void keep(uint64_t for_ns, uint64_t every_ns = 40 * BFD_MS)
     {
         for (uint64_t end_ns = now_ns + for_ns; now_ns < end_ns;) {

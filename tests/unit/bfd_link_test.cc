@@ -156,7 +156,8 @@ TEST(BfdLink, NobodyIsUpAfterADetectionTimeOfSilence)
             link.sides[0].is_cut = (which & 1) != 0;
             link.sides[1].is_cut = (which & 2) != 0;
             link.run(DELAY_MAX, check); // what was on its way
-            // The side that hears nothing goes down, and then the other hears that, or nothing.
+            // The side that receives nothing goes down; the other side then receives that state, or
+            // times out.
             for (int side = 0; side < 2; side++) {
                 uint64_t end_ns = std::max(link.sides[0].silent_ns, link.sides[1].silent_ns);
                 link.run(end_ns > link.now_ns ? end_ns - link.now_ns : 0, check);
@@ -204,7 +205,7 @@ TEST(BfdLink, IntervalsChangeWithoutAFlapUnderLoss)
     }
 }
 
-// Each side returns the other's, so both need both directions.
+// Each side returns the other's echo packets, so both need both directions.
 TEST(BfdLink, EchoPacketsNoticeEveryCutSoonerThanControlPackets)
 {
     for (uint64_t seed = 1; seed <= 200; seed++) {

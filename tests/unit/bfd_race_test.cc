@@ -10,7 +10,7 @@ namespace
 
 constexpr uint32_t PLACES = 8, ROUNDS = 100000;
 
-// Says of each session what its configuration was: `sent` has the interval twice.
+// Reports each session's configuration in its status: `sent` has the interval twice.
 void have_sessions(sl_bfd_board *board, const std::atomic<bool> &is_over)
 {
     uint32_t held[PLACES] = {};

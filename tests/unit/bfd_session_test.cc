@@ -9,11 +9,12 @@
 TEST_F(BfdSession, MovesThroughTheStatesAsInTheRfc)
 {
     const uint8_t A = SL_BFD_ADMIN_DOWN, D = SL_BFD_DOWN, I = SL_BFD_INIT, U = SL_BFD_UP;
-    const uint8_t expected[][4] = {{D, I, U, D}, {D, I, U, U}, {D, D, U, U}}; // by what is heard
+    // by the received state
+    const uint8_t expected[][4] = {{D, I, U, D}, {D, I, U, U}, {D, D, U, U}};
     for (uint8_t own : {D, I, U}) {
         for (uint8_t heard : {A, D, I, U}) {
             BfdHost::set(bfd_config(1, 2, 1));
-            run(BFD_SECOND); // it has spoken
+            run(BFD_SECOND); // it has sent a packet
             other.your_discriminator = 1;
             if (own != D)
                 hear(own == I ? D : I);
@@ -198,7 +199,7 @@ TEST_F(BfdSession, KeepsItsStateUnderANewDiscriminator) // 6.3
     EXPECT_EQ(sl_bfd_status(table, 1), nullptr);
     EXPECT_EQ(status(1000).state, SL_BFD_UP);
     EXPECT_EQ(sent.back().packet.my_discriminator, 1000u);
-    EXPECT_EQ(hear(SL_BFD_UP), SL_BFD_DROP_NO_SESSION) << "it has not heard of it yet";
+    EXPECT_EQ(hear(SL_BFD_UP), SL_BFD_DROP_NO_SESSION) << "the neighbour does not know it yet";
     other.your_discriminator = 1000;
     EXPECT_EQ(hear(SL_BFD_UP), SL_BFD_TAKEN);
 }

@@ -49,7 +49,7 @@ TEST(BfddMessage, HasFlagsAndAddressesOfBothFamilies)
     EXPECT_EQ(config.path.local[10], 0) << "any address";
 }
 
-// bfdd always says how often; the flag says whether.
+// bfdd always sends the interval; the flag decides whether echo is on.
 TEST(BfddMessage, AsksForEchoPackets)
 {
     auto body = session(9);

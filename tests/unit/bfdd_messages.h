@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// What FRR's bfdd says.
+// Messages that FRR's bfdd sends.
 #include <cstring>
 #include <vector>
 
@@ -22,7 +22,7 @@ inline Bytes message(uint8_t version, uint16_t type, uint16_t id, Bytes body)
     return out;
 }
 
-// As bfdd 8.4.4 says it of a neighbour over IPv4; newer ones have 348 bytes.
+// The session message of bfdd 8.4.4 for a neighbour over IPv4; newer versions send 348 bytes.
 inline Bytes session(uint32_t discriminator, uint8_t neighbour = 1, size_t bytes = 132)
 {
     Bytes body(bytes);

@@ -107,7 +107,7 @@ class Bfdd : public CapturedLog
         return fd;
     }
 
-    // Nobody has dialled.
+    // Whether the node has not connected yet.
     bool bfdd_waits() const
     {
         pollfd dialled = {listener, POLLIN, 0};
@@ -261,7 +261,7 @@ TEST_F(Bfdd, IsLeftIfItMakesNoSenseAndFoundAgain)
     EXPECT_EQ(hear(fd)[32], SL_BFD_UP);
 }
 
-// It moves its sessions from a link that ends to another one, and tells BGP nothing of that.
+// bfdd moves its sessions from a link that ends to another one, and does not notify BGP.
 TEST_F(Bfdd, HasALinkLeftWhenTheNodeHasEnded)
 {
     int first = link();
@@ -275,7 +275,7 @@ TEST_F(Bfdd, HasALinkLeftWhenTheNodeHasEnded)
     EXPECT_EQ(hear(newest), Bytes()) << "its own software needs the sessions now";
 }
 
-// Such as one that refuses data planes.
+// A bfdd that refuses data planes does this.
 TEST_F(Bfdd, ThatEndsEachLinkIsDialledOnceASecond)
 {
     link();
@@ -366,7 +366,7 @@ TEST_F(Bfdd, ThatHandsOverNothingIsSaidOnce)
     EXPECT_EQ(log().find(said), log().rfind(said));
 }
 
-// Else its own software would take over, and tell the neighbours that they are down.
+// Otherwise bfdd's own software would take over, and report the sessions as down to the neighbours.
 TEST_F(Bfdd, HandsSessionsOverAgainOnTheSpareLinkWhenTheirsEnds)
 {
     int first = link();
@@ -414,7 +414,7 @@ TEST_F(Bfdd, HearsOfAllOtherSessionsAgainWhenALinkEnds) // what was on its way m
     EXPECT_EQ(told[32], SL_BFD_DOWN);
 }
 
-// It loses messages when many sessions change, and then takes some for down.
+// bfdd loses messages when many sessions change, and then takes some for down.
 TEST_F(Bfdd, HearsAllStatesAgainNowAndThen)
 {
     int fd = link();

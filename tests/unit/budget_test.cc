@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a node says of its own accord stays within its share of the byte cap.
+// The frames that a node sends unrequested stay within its share of the byte cap.
 #include <algorithm>
 
 #include "tests/unit/speaker.h"
@@ -123,7 +123,7 @@ TEST_F(Speaker, ManyLastQuestionsTakeAQuarterOfTheCapAndAreAllAsked)
               kAsked * config.probe_tries);
 }
 
-// All whom a node probed while it was cut off may answer at once, and at length.
+// All members that a node probed while it was cut off may answer at once, with long frames.
 TEST_F(Speaker, NearTheCapAnEighthOfItIsLeftForQuestions)
 {
     start();

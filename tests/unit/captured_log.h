@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// What is written to stderr while the test runs, as lines.
+// Captures stderr while the test runs, as lines.
 #include <gtest/gtest.h>
 
 #include <sstream>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What goes first into a frame, whatever flood is waiting.
+// The records that go first into a frame, whatever flood is waiting.
 #include "tests/unit/speaker.h"
 
 namespace
@@ -91,7 +91,7 @@ TEST_F(Speaker, ADeathGoesBeforeAFloodOfSuspicions)
     config.max_suspicions = 2048;
     start();
     hear({dead(1900)});
-    run(config.spread_ns + 10 * kMs); /* it has been accepted and told once */
+    run(config.spread_ns + 10 * kMs); /* it has been accepted and sent once */
     hear_suspicions(1, 1500);
     const Sent *round = next_round();
     ASSERT_NE(round, nullptr);

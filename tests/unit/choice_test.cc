@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Whom an engine turns to, by zone: on the parts of an engine that the choice looks at.
+// How an engine chooses peers by zone, tested on the parts of an engine that the choice reads.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -27,7 +27,7 @@ class CliEvent : public Cli
         snprintf(e.name, sizeof(e.name), "sender");
         fake_.add_event(e);
     }
-    // What the lines say behind the sender.
+    // The text of the lines after the sender.
     std::string said()
     {
         std::string all;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `starling revoke`, `allow`, `facts` and `authority`: who writes to an authority's store, and what
-// the node knows of it.
+// `starling revoke`, `allow`, `facts` and `authority`: writing to an authority's store, and reading
+// the node's facts.
 #include <cerrno>
 #include <fstream>
 #include <iterator>
@@ -41,7 +41,7 @@ class CliFacts : public Cli
     {
         snprintf(field, N, "%s", text.c_str());
     }
-    // With the authority's key.
+    // Runs a command with the authority's key.
     int decide(std::vector<std::string> arguments)
     {
         arguments.insert(arguments.end(), {"--authority", key_});
@@ -56,7 +56,7 @@ class CliFacts : public Cli
     {
         return std::regex_replace(out_, std::regex("revision [0-9]{10}"), "revision NOW");
     }
-    // What the store has, the latest last: "KEY OPERATION REVISION".
+    // The store's facts, the latest last: "KEY OPERATION REVISION".
     std::vector<std::string> stored()
     {
         std::ifstream file(store_.substr(5));

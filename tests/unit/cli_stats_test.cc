@@ -119,7 +119,7 @@ TEST_F(Cli, StatsAsTextShowFiguresThatAreNotZeroWithTheirMeaning)
     EXPECT_EQ(out_.find("suspicions.heard"), std::string::npos) << out_;
 }
 
-// A daemon that says what it likes: all its answers lie ready.
+// A daemon that sends arbitrary answers, all prepared in advance.
 class OtherDaemon : public Cli
 {
   protected:

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a person tells the node by `starling`, and how the command line says no.
+// Commands that a person gives the node by `starling`, and how the command line refuses.
 #include <algorithm>
 #include <sys/socket.h>
 #include <sys/un.h>

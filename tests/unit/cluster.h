@@ -36,13 +36,13 @@ struct ClusterPacket {
 
 class ClusterNode;
 
-// What decides in a node: this version of the library, or another.
+// The protocol code that a node runs: this version of the library, or another.
 struct ClusterVersion {
     decltype(&sl_engine_step) step = sl_engine_step;
     decltype(&sl_fast_frame) frame = sl_fast_frame;
 };
 
-// What a node signs with.
+// A node's signing keys.
 struct ClusterKeys {
     sl_private_key key;
     sl_credentials credentials;
@@ -151,7 +151,7 @@ class ClusterNode
     {
         return *sl_engine_stats(engine);
     }
-    // Of its fast path.
+    // The counters of its fast path.
     const sl_counters &counters() const
     {
         return counters_;

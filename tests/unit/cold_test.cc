@@ -42,7 +42,7 @@ TEST(Cold, RecordGivesBackEveryPartOfAnIdentity)
     }
 }
 
-/* Any kind's record: of any length, and it knows which. */
+/* A record of any kind: it has any length, and stores that length. */
 struct Record {
     uint64_t id;
     uint32_t pool;

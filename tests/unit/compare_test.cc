@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What two views tell each other of the members that one of them lacks.
+// The records that two views exchange about the members that one of them lacks.
 extern "C" {
 #include "lib/compare/compare_private.h"
 }

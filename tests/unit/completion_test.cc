@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What real shells complete for `starling`, at a terminal, with a fake node.
+// Completions for `starling` in real shells, at a terminal, with a fake node.
 #include "tests/unit/cli_fixture.h"
 #include "tests/unit/terminal.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What clients ask for: figures, members in pages, events.
+// Clients' queries: figures, members in pages, events.
 #include "ports/control/session.h"
 #include "tests/unit/control_fixture.h"
 

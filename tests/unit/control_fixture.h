@@ -43,7 +43,7 @@ class Control : public ::testing::Test
         struct sl_control_place place = {path_.c_str(), "", 0660, ""};
         return sl_control_server_create(server, &loop_, &place, patience_, fake_.node());
     }
-    // For tests in which time runs out.
+    // Serves with these timeouts, for tests in which time runs out.
     void serve_with(struct sl_control_patience patience)
     {
         sl_control_server_destroy(server_);
@@ -62,7 +62,7 @@ class Control : public ::testing::Test
     {
         sl_loop_turn(&loop_, timeout_ms);
     }
-    // As once a second.
+    // Lets the server check its socket file, as it does once a second.
     void look_at_file()
     {
         loop_.sources[1]->due_ns = 0; // the server's, behind the node's

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a client makes of an answer.
+// How a client sanitizes an answer.
 #include "ports/control/sanitize.h"
 
 #include <gtest/gtest.h>

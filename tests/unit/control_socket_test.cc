@@ -173,7 +173,7 @@ TEST(ControlSocket, ADirectoryMadeForItGoesWithIt)
 
 constexpr gid_t ADMINS = 54321, OTHERS = 12345;
 
-// What a process of this user and these groups hears when it asks the node to leave.
+// The status that a process of this user and these groups gets when it asks the node to leave.
 int status_of_leave(const std::string &path, uid_t user, gid_t group,
                     const std::vector<gid_t> &more)
 {

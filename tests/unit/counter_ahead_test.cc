@@ -22,7 +22,7 @@ struct CounterAhead : ::testing::Test {
         ASSERT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     }
 
-    /* A frame of a life with this salt that has counted so far. */
+    /* Sends a frame of the life with this salt, under this counter. */
     sl_drop claim(uint32_t salt, uint64_t counter)
     {
         Node liar(10, sl_key_number(counter), salt);
@@ -101,7 +101,7 @@ TEST_F(CounterAhead, OfTheNearFutureMutesTheMemberUntilItHearsOfIt)
     }
 }
 
-/* Somebody wrote the member a NACK, too. */
+/* The attacker has also sent the member a NACK. */
 TEST_F(CounterAhead, MutesNoMemberThatWasToldToCountFromTheFarFuture)
 {
     sl_life_note_heard(&member.shared, last_of(LATEST - 101), LATEST - 100, 1);
@@ -141,7 +141,7 @@ TEST_F(CounterAhead, InSmallStepsMutesTheMemberForSecondsOnly)
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT) << "under the next key";
 }
 
-/* Else others could repeat what members that run for long have sent. */
+/* Otherwise others could replay what long-running members have sent. */
 TEST_F(CounterAhead, OfManyMadeUpMembersTakesNoRealOnesRoomForGood)
 {
     for (uint64_t id = 1000; id < 1600; id++) {

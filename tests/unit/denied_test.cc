@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Members whose frames are refused before anybody looks into them. */
+/* Members whose frames are refused before they are parsed. */
 #include <set>
 
 #include "lib/fast/usual_ping.h"

@@ -42,7 +42,7 @@ class Doctor : public options_test::Options
         d_->options = *o_;
         d_->has = SL_HAS_OPTIONS | node;
     }
-    // What one check finds: "level: text", line by line.
+    // The findings of one check: "level: text", line by line.
     std::string findings(const std::string &check)
     {
         *f_ = {};
@@ -298,7 +298,7 @@ TEST_F(Doctor, OtherAddressesOfTheKernelsAreNoFinding)
     EXPECT_EQ(findings("address"), "");
 }
 
-// What `nft -j list ruleset` prints of a chain "input" with this policy and these rules.
+// The output of `nft -j list ruleset` for a chain "input" with this policy and these rules.
 static std::string firewall(const std::string &policy, const std::vector<std::string> &rules)
 {
     std::string all = R"({"nftables": [{"chain": {"family": "inet", "table": "filter", )"

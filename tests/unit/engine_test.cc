@@ -238,7 +238,8 @@ TEST(Engine, LeaveOfANodeThatNobodyHearsToldNobody)
         cluster.run(5 * kS);
         cluster.reachable = [](int a, int b) { return a != 3 && b != 3; };
         cluster.run(3 * cluster.node(3).config.probe_period_ns);
-        ASSERT_GT(cluster.node(3).live_count(), 1u) << "it waits in doubt, or has no members";
+        ASSERT_GT(cluster.node(3).live_count(), 1u)
+            << "it still withholds its verdicts, or has no members";
         ASSERT_EQ(sl_engine_leave(cluster.node(3).engine, cluster.now()), 0);
         cluster.node(3).step(nullptr);
         ASSERT_TRUE(cluster.run_until(
@@ -286,7 +287,7 @@ TEST(Engine, LinkCutBetweenTwoNodesIsBridgedByHelpers)
         EXPECT_EQ(n->count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-// 2099, and what is left of a time before 1970.
+// The clocks show 2099, and a time before 1970 that has wrapped around.
 TEST(Engine, NodeWhoseClockIsFarAheadIsTakenByTheOthersAndComesBackWithARightOne)
 {
     for (uint64_t wrong_s : {(uint64_t)4095889900, UINT64_MAX - 1000}) {

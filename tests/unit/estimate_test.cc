@@ -9,7 +9,7 @@
 namespace
 {
 
-// `samples` members of so many have the same value.
+// Estimates from `samples` equal values among `members` members.
 sl_aggregate estimate(uint32_t samples, uint32_t members)
 {
     auto all = std::make_unique<sl_samples>();

@@ -137,7 +137,7 @@ class FakeNode
         source_.run = [](struct sl_source *source, short) { self(source->context)->deliver(); };
     }
 
-    // Makes this node's events and results news of a loop, as an engine's thread does.
+    // Delivers this node's events and results to a loop, as an engine's thread does.
     void attach(struct sl_loop *loop)
     {
         if (sl_loop_add(loop, &source_) != 0)
@@ -221,7 +221,7 @@ class FakeNode
         add_member(name, status, FakeSoft::owner_id(name));
     }
 
-    // Set before a server runs or, as what it writes, read after it.
+    // Set these before a server runs; read the ones that it writes after it has ended.
     FakeSoft soft;
     std::string accuser = "witness"; // of events
     std::vector<struct sl_member_info> members;
@@ -348,7 +348,8 @@ class FakeNode
         return static_cast<FakeNode *>(context);
     }
 
-    // As a node has it: who is revoked has that status, and `up` follows from the status.
+    // Completes a member as a node does: a revoked one has that status, and `up` follows from the
+    // status.
     static struct sl_member_info shown(struct sl_member_info m)
     {
         if (m.revoked)
@@ -411,7 +412,7 @@ class FakeNode
         return 0;
     }
 
-    // In the order of ids, whatever the order of adding was.
+    // Pages are in the order of ids, whatever the order of adding was.
     int page(uint64_t after, struct sl_member_info *out, uint32_t count)
     {
         std::map<uint64_t, const struct sl_member_info *> by_id;

@@ -18,7 +18,7 @@
 class FakeSoft
 {
   public:
-    // Of a member of the fake node's cluster.
+    // The id of a member of the fake node's cluster.
     static uint64_t owner_id(const std::string &name)
     {
         struct sl_cluster cluster = sl_cluster_from_name("test");
@@ -47,7 +47,7 @@ class FakeSoft
         return numbered;
     }
 
-    // The item as it is from now on; with another type of change, it is gone.
+    // Sets the item; with another `type` of change, removes it.
     void change(const struct sl_soft_item &item, uint32_t type = SL_NODE_CHANGE_SET)
     {
         std::lock_guard<std::mutex> lock(mutex_);
@@ -123,7 +123,7 @@ class FakeSoft
         return watches_.size();
     }
 
-    // Set before a server runs or, as what it writes, read after it.
+    // Set these before a server runs; read the ones that it writes after it has ended.
     int status = 0;       // of reads
     int write_status = 0; // of the commands
     size_t watch_room = 64, watches_most = 16;

@@ -65,8 +65,8 @@ TEST_F(FastTest, AProvenPeerIsGivenEachBlockOnce)
     EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 1u);
 }
 
-// A path that loses long frames must not make it dead; and its rumours may be of deaths that it
-// declared while it was isolated.
+// A path that loses long frames must not make this node seem dead; and its rumours may be of deaths
+// that it declared while it was isolated.
 TEST_F(FastTest, ASenderThatDoesNotHoldThisNodeAliveGetsAShortAnswerWithoutRumours)
 {
     publish({accuse(B, word(2, SL_DEAD), SELF)});

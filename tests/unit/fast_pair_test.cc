@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a worker answers by the key that it shares with one member, and what under the group key. */
+/* Which answers a worker seals with the key that it shares with one member, and which with the
+ * group key. */
 #include "tests/unit/fast_fixture.h"
 #include "tests/unit/seal_fixture.h"
 
@@ -39,7 +40,7 @@ struct PairFast : FastTest {
         return (io.bytes[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0;
     }
 
-    /* What the node has sent, as this member reads it. */
+    /* The frame that the node has sent, as this member opens it. */
     Bytes opened_by(seal_test::Node &node) const
     {
         Bytes opened;

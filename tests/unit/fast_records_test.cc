@@ -249,7 +249,7 @@ TEST_F(FastTest, OfManyZoneReportsOnlySomeAreHandedOver)
     EXPECT_EQ(input->records_bytes, SL_ZONE_REPORTS_MAX * SL_RECORD_ZONE_REPORT_BYTES);
 }
 
-// So many members that the cells exceed the caches and many lie outside their home line.
+// The table's cells exceed the caches, and many members lie outside their home line.
 struct FarTable : FastTest {
     FarTable()
     {

@@ -31,7 +31,7 @@ struct SealedFast : FastTest {
         return Bytes(io.bytes, io.bytes + io.length_bytes);
     }
 
-    /* What A reads of the answer. */
+    /* The answer as A opens it. */
     Bytes answer_to_peer()
     {
         Bytes opened;
@@ -119,7 +119,7 @@ TEST_F(SealedFast, SaysFromWhenToCountToAPeerWhoseClockWentBack)
     EXPECT_EQ(counters.drops[SL_DROP_OLD_BOOT], 1u);
     EXPECT_FALSE(io.to_engine);
 
-    /* There it has the same effect as in this node. */
+    /* At the peer the NACK has the same effect as in this node. */
     Bytes nack;
     ASSERT_EQ(back.receive(sent(), &nack), SL_DROP_COUNT);
     sl_probe_body body;
@@ -184,7 +184,7 @@ TEST_F(SealedFast, RefusesWhatAMemberSendsBeyondItsShareWithoutOpeningIt)
     EXPECT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER) << "its probes are answered";
 }
 
-/* The answer would be longer than what came. */
+/* The answer would be longer than the request. */
 TEST_F(SealedFast, SaysNothingToAnOldLifesGossip)
 {
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
@@ -230,7 +230,7 @@ TEST_F(SealedFast, ComesBackFromTheFarFutureWhenOthersHeardALaterLife)
     EXPECT_EQ(sl_key_number(self.seal.counter), now_s);
 }
 
-/* Others say so, too, when somebody repeats this node's frames to them. */
+/* Others send such a NACK, too, when somebody replays this node's frames to them. */
 TEST_F(SealedFast, GoesOnAsBeforeIfOthersHeardNoMoreThanItHasSent)
 {
     for (int i = 0; i < 3; i++)
@@ -258,7 +258,7 @@ TEST_F(SealedFast, KnowsItsOwnFramesInEachLife)
     EXPECT_EQ(counters.drops[SL_DROP_FROM_SELF], 2u);
 }
 
-/* A helper has heard this node's question about B. */
+/* A helper has received this node's request about B. */
 TEST_F(SealedFast, TakesANackOfAnotherMemberAsUsual)
 {
     Bytes frame = probe(SL_FRAME_NACK, A, B, SELF, sl_word(GENERATION + 500, 0, SL_ALIVE));
@@ -290,7 +290,8 @@ TEST_F(SealedFast, AnswersABurstInWhichSomeFramesAreRefused)
         sl_fast_act(&fast, &lane, now, &frame, input);
     sl_fast_seal(&lane, frames.data(), count);
     const sl_verdict expected[] = {SL_VERDICT_ANSWER, SL_VERDICT_DROP, SL_VERDICT_ANSWER,
-                                   SL_VERDICT_ANSWER /* what was heard */, SL_VERDICT_DROP};
+                                   SL_VERDICT_ANSWER /* the counter that was received */,
+                                   SL_VERDICT_DROP};
     for (size_t i = 0; i < frames.size(); i++) {
         EXPECT_EQ(frames[i].verdict, expected[i]) << i;
         if (expected[i] == SL_VERDICT_ANSWER) {

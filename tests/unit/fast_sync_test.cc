@@ -120,7 +120,7 @@ TEST_F(FastTest, ComparisonIsAnsweredFromTheRequestInPlace)
     EXPECT_EQ(sl_digest_at(&want, 0), 0xdeadbeefu);
 }
 
-// Whoever is asked for records sends them at once, and such frames cannot be refused.
+// A peer that is asked for records sends them at once, and such frames cannot be refused.
 TEST_F(FastTest, AStrangerIsChargedForTheRecordsThatItIsAskedForBeforeTheyCome)
 {
     constexpr uint32_t kListed = 100;

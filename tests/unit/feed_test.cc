@@ -54,7 +54,7 @@ TEST(Broadcast, ASlowReaderGoesOnWithTheOldestAndKnowsHowManyItLost)
     EXPECT_EQ(cursor.sequence, 2 + cursor.lost);
     EXPECT_EQ(next, message(cursor.lost));
     while (!read(memory.ring, &cursor).empty())
-        EXPECT_EQ(cursor.lost, 0u) << "told once";
+        EXPECT_EQ(cursor.lost, 0u) << "reported once";
     EXPECT_EQ(cursor.sequence, 101u);
 }
 

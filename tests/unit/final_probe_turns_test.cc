@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Nodes that only heard of a suspicion probe the suspect in the end: they take turns.
+// Nodes that only received a suspicion send the suspect a final probe, and take turns.
 #include <algorithm>
 
 #include "speaker.h"
@@ -42,7 +42,7 @@ TEST_F(FinalProbeTurns, AThousandViewersAskASuspectOneAfterAnother)
     }
     EXPECT_LE(most_in_a_second, 40u) << "20 on average";
     EXPECT_LE(turns.front(), 2 * config.suspicion_max_ns + config.spread_ns + kS)
-        << "of so many, one begins soon";
+        << "among many nodes, one begins soon";
 }
 
 } // namespace

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Members that die and come back: told once, spread at a growing interval, and forgiven.
+// Members that die and come back: reported once, spread at a growing interval, and forgiven.
 #include "probe_fixture.h"
 
 namespace

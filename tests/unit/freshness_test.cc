@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// How old a member's facts may be, who reads the authority's store, and what follows if nobody can.
+// How old a member's facts may be, which nodes read the authority's store, and what follows if
+// nobody can.
 #include "lib/api/service.h"
 #include "lib/soft/proofs.h"
 #include "tests/unit/facts_fixture.h"
@@ -236,7 +237,7 @@ TEST_F(Freshness, AClosedMemberStopsAtOnceAndAnOpenOneNever)
     EXPECT_GT(cluster.node(3).stats().facts_stale_s, 300u);
 }
 
-// What it said before it was revoked stays known for a while.
+// A member's proofs from before its revocation stay known for a while.
 TEST_F(Freshness, ARevokedMembersProofCountsForNothing)
 {
     form(cluster, 4);

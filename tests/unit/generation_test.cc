@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The count by which programs notice that others are up now than before.
+// The generation count, by which programs notice that the set of members that are up has changed.
 #include <set>
 
 #include "lib/api/fast_neighbours.h"

@@ -20,7 +20,7 @@ TEST_F(Speaker, ASuspicionIsPushedForOneRound)
     EXPECT_LE(sl_engine_stats(e)->rumours_sent, config.gossip_fanout + 1u);
 }
 
-/* Of a later version, which says more of itself. */
+/* The claim is from a later version, and has more fields. */
 TEST_F(Speaker, AClaimIsPassedOnWithFieldsThatThisNodeDoesNotKnow)
 {
     start();

@@ -17,7 +17,7 @@ namespace
 {
 
 struct Paragraph {
-    std::string level; // what stands in brackets behind the name
+    std::string level; // the text in brackets after the name
     std::string text;
 };
 

@@ -18,7 +18,7 @@ TEST(Detours, AMemberWhosePathIsCutOneWayIsKnownHereAndAccusedNowhere)
     cluster.reachable = [](int from, int to) { return !(from == 2 && to == 1); };
     EXPECT_TRUE(cluster.run_until([&] { return NeedsDetour(cluster, 1, "n2"); }, 2 * kS));
     EXPECT_TRUE(cluster.run_until([&] { return NeedsDetour(cluster, 2, "n1"); }, 2 * kS))
-        << "n1 hears its PINGs, but no answer comes back by itself";
+        << "n1 receives its PINGs, but no answer comes back by itself";
     cluster.run(5 * kS);
     EXPECT_TRUE(NeedsDetour(cluster, 1, "n2"));
     EXPECT_FALSE(NeedsDetour(cluster, 1, "n3"));

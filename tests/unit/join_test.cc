@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Whom a joiner asks: thousands may start at once, and all know the same few.
+// Which seeds a joiner asks: thousands may start at once, and all know the same few.
 #include <set>
 
 #include "lib/api/service.h"
@@ -85,8 +85,8 @@ TEST(Join, TheWaitForSeedsDoesNotGrowDuringASession)
     EXPECT_EQ(joiner->sync->join.wait_ns, wait_ns);
 }
 
-/* Whoever starts again is a member only once it knows the cluster: programs that follow members
- * would else take the traffic away from all whom it does not know yet. */
+/* A restarted node becomes a member only once it knows the cluster. Otherwise programs that follow
+ * members would take the traffic away from all that it does not know yet. */
 class JoinAgain : public ::testing::Test
 {
   protected:

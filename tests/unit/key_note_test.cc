@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What members say of their keys, and the new key that one of them offers.
+// Members' notes about their keys, and the new key that one of them offers.
 #include "lib/rotation/note.h"
 
 #include "tests/unit/rotation_fixture.h"

@@ -16,7 +16,8 @@ class LateWord : public SignedCluster, public ::testing::WithParamInterface<bool
         form(cluster, 5);
     }
 
-    // For ten seconds, with each second's greatest word. Calls `look` in between.
+    // Sends accusations for ten seconds, each with that second's greatest word. Calls `look` in
+    // between.
     void accuse(const std::vector<int> &hearers, sl_status status,
                 const std::function<void()> &look)
     {
@@ -62,7 +63,7 @@ TEST_P(LateWord, KeepsNobodyFromRefutingAccusationsOfItsOwnLife)
     EXPECT_GT(cluster.node(2).word(), risen);
 }
 
-// There anybody can claim such a word in the member's name.
+// Where nobody signs, anybody can claim such a word in the member's name.
 TEST_P(LateWord, IsBelievedInAPingOnlyWhereNobodySigns)
 {
     Puppet liar(cluster, 9, "liar");
@@ -107,7 +108,7 @@ TEST_P(LateWord, KeepsTheNextLifeOutForLessThanFiveSeconds)
 TEST_P(LateWord, ThatNobodySignedBeginsFewNewLivesWhereMembersSign)
 {
     if (!GetParam())
-        return; // whoever has the cluster's key can claim new lives himself
+        return; // whoever has the cluster's key can claim new lives anyway
     Puppet liar(cluster, 9, "liar");
     const uint64_t born = sl_word_generation(cluster.node(2).word());
     for (uint32_t i = 0; i < 10; i++) {

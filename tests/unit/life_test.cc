@@ -25,7 +25,8 @@ uint64_t sign_of(const Bytes &frame)
     return sl_be64_load(&frame[SL_HEADER_BYTES - SL_AEAD_TAG_BYTES]);
 }
 
-/* What `member` has heard of `a`, as its answer to a replayed frame says it. */
+/* Gives `a` the counter that `member` has received from it, as the answer to a replayed frame
+ * does. */
 void tell(Node &a, Node &member, uint64_t heard)
 {
     sl_life_note_heard(&a.shared, heard, sl_key_number(heard) + 1, sign_of(member.send()));
@@ -52,7 +53,7 @@ TEST(Life, BeginsWhenOthersAcceptItWhateverTheClockShows)
     }
 }
 
-/* Its first new life is over; the member has heard that as well. */
+/* Its first new life is over; the member has received frames of that life as well. */
 TEST(Life, IsHeardAgainAfterASecondReturnToTheSameSnapshot)
 {
     Node first(10), second(10), third(10), b(11);
@@ -100,7 +101,7 @@ TEST(Life, BeginsAnewWhenTheWallClockJumps)
         EXPECT_EQ(std::count(salts.begin(), salts.end(), salt_of(frame)), 0);
         salts.push_back(salt_of(frame));
     }
-    EXPECT_EQ(sl_key_number(a.seal.counter), BORN) << "the next start would not be heard";
+    EXPECT_EQ(sl_key_number(a.seal.counter), BORN) << "the next start would be refused";
 }
 
 uint64_t frames()

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Every bound of lib/api/limits.h: as much as it says is taken, and what is more is refused and
+// Every bound of lib/api/limits.h: the bound itself is accepted; anything more is refused and
 // changes nothing.
 #include <fstream>
 #include <regex>
@@ -47,7 +47,7 @@ Outcome offer_text(uint64_t bytes, uint8_t sl_identity::*length, uint64_t most)
     return {fits ? bytes : most, !fits};
 }
 
-// A text of tags with so many bytes.
+// Offers a text of tags with `bytes` bytes.
 Outcome offer_tags(uint64_t bytes)
 {
     Cluster cluster;
@@ -396,11 +396,11 @@ const std::set<std::string> elsewhere = {
     "SL_WORKERS_MAX",        // Options.OneWorkerMoreThanThereMayBeIsRefused
     "SL_FLAPS_MAX",          // Flaps.OfMoreThanFitTheWorstAreRemembered
     "SL_NEAR_MAX",           // Options.AListOfNeighboursIsBounded
-    "SL_NEAR_TAG_BYTES_MAX", // the same
+    "SL_NEAR_TAG_BYTES_MAX", // Options.AListOfNeighboursIsBounded
     "SL_STRANGERS_SHARE",    // Admission.AStrangerFillsAShareOfTheTableAtMost
     "SL_SECONDHAND_SHARE",   // Admission.AMemberThatAnsweredMayTellOfMoreButNotOfAll
     "SL_NEWCOMERS_FEW",      // Admission.ASecondBringsAQuarterOfTheTableAtMost
-    "SL_NEWCOMERS_SHARE",    // the same
+    "SL_NEWCOMERS_SHARE",    // Admission.ASecondBringsAQuarterOfTheTableAtMost
     "SL_SECONDHAND_FEW",     // Admission.OfASmallTableSecondHandMembersMayFillAFewPlaces
     "SL_PARCEL_SHARE",       // Parcels.TheyTakeABoundedPartOfTheByteCap
     "SL_RUMOUR_BLOCK_BYTES", // Speaker.ABlockHoldsWhatFitsOfManyRumours

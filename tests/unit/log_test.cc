@@ -92,7 +92,7 @@ class LogPipe : public ::testing::Test
         EXPECT_EQ(pipe(ends_), 0);
         stderr_ = dup(STDERR_FILENO);
         dup2(ends_[1], STDERR_FILENO);
-        /* The first line tells what an earlier test has lost. */
+        /* The first line reports the lines that an earlier test has lost. */
         SL_LOG(SL_LOG_ERROR, "a new reader");
         read_some();
         lost_ = sl_log_lost();
@@ -127,7 +127,7 @@ TEST_F(LogPipe, ReaderThatIsGoneLosesLinesAndNothingElse)
 {
     close(ends_[0]);
     ends_[0] = -1;
-    SL_LOG(SL_LOG_ERROR, "nobody hears this");
+    SL_LOG(SL_LOG_ERROR, "nobody reads this");
     EXPECT_EQ(lost(), 1u);
 }
 

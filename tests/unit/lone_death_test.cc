@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A death that its accuser alone tells is a suspicion first, for a bounded time.
+// A death that only its accuser reports is a suspicion first, for a bounded time.
 #include <algorithm>
 #include <random>
 
@@ -76,7 +76,7 @@ TEST_F(LoneDeath, IsToldToTheMemberAtOnce)
     auto asked = pings();
     Accuse(helpers[0], SL_DEAD);
     cluster.run(kMs);
-    EXPECT_EQ(pings(), asked) << "and not again for a word that was heard before";
+    EXPECT_EQ(pings(), asked) << "and not again for a word that was received before";
 }
 
 TEST_F(LoneDeath, ASecondAccuserShortensTheWaitToTheSpreadTime)

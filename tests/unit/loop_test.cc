@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What runs when, in a loop over descriptors, deadlines and news.
+// The order in which a loop handles descriptors, deadlines and news.
 #include "ports/loop/loop.h"
 
 #include <gtest/gtest.h>

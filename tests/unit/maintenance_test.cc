@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What one engine step may do for the table's sake, however much is due: counted, not timed.
+// The table maintenance of one engine step is bounded, however much is due: counted, not timed.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Where many members have died at once: who is asked, who is told, and what is believed.
+// When many members have died at once: which are probed, which get the news, and what is accepted.
 #include "lib/engine/engine_state.h"
 #include "tests/unit/speaker.h"
 

@@ -80,7 +80,7 @@ TEST_F(MemberUpByService, AMemberInMaintenanceIsNotUntilItsTimeIsOver)
     EXPECT_TRUE(cluster.run_until([&] { return n3_is_up(1) && n3_is_up(3); }, 10 * kS));
 }
 
-/* As starlingd does, a node that drained announces that again at its next start. */
+/* A node that drained announces that again at its next start, as starlingd does. */
 TEST_F(MemberUpByService, AMemberThatStillDrainsAfterARestartIsNotForAMoment)
 {
     for (bool is_crash : {true, false}) {

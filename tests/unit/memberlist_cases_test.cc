@@ -110,7 +110,7 @@ TEST_F(MemberlistState, AliveNodeRefuteKeepsTheAccusationOfAnOldIncarnationOut)
 TEST_F(MemberlistState, AliveNodeConflictKeepsTheAddress)
 {
     m.introduce(node());
-    // The same incarnation from another address is no news.
+    // An equal incarnation from another address is no news.
     other.gossip(node(), {m.alive("m", m.word, 52)});
     const sl_view *view = sl_engine_view(node().engine);
     uint32_t slot = sl_view_find(view, m.id_of("m"), nullptr);
@@ -277,7 +277,7 @@ TEST(MemberlistInteg, SixteenNodesConverge)
 
 TEST(SerfIntents, LeavesOutOfOrderDieDown)
 {
-    // serf's avoidInfiniteLeaveRebroadcast: two leaves, the older heard last.
+    // serf's avoidInfiniteLeaveRebroadcast: two leaves, the older received last.
     Cluster cluster("lan");
     form(cluster, 3);
     Puppet m(cluster, 50, "m");

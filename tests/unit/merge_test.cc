@@ -120,7 +120,8 @@ TEST(Merge, AnyOrderAndRepetitionOfTheSameRecordsGivesTheSameView)
                 mine.push_back(history[random() % history.size()]);
             std::shuffle(mine.begin(), mine.end(), random);
             feed(node, mine, random);
-            // Deaths may wait for so long, and removals until a node that hears nobody accuses.
+            // Wait for pending deaths, and for removals, which wait until a node that receives
+            // nothing accuses.
             cluster.run(15 * node.config.suspicion_max_ns);
             for (int member = 0; member < kMembers; member++) {
                 words[side].push_back(node.word_of(name_of(member)));

@@ -140,7 +140,7 @@ foreach name : ['view', 'store', 'engine', 'feed', 'soft', 'bfd']
     dependencies: [dep_starling, dep_urcu, dep_threads, gtest], kwargs: test_program), protocol: 'gtest', suite: 'race')
 endforeach
 
-# What stands around the protocol: configuration, control socket, command line.
+# The code around the protocol: configuration, control socket, command line.
 control_tests = executable('control-tests',
   files('address_lock_test.cc', 'authority_watch_test.cc', 'cli_aggregate_test.cc', 'cli_bfd_test.cc', 'cli_capture_test.cc', 'cli_cert_test.cc', 'cli_event_test.cc', 'cli_exec_test.cc', 'cli_facts_test.cc', 'cli_keys_test.cc', 'cli_members_test.cc', 'cli_neighbours_test.cc', 'cli_reload_test.cc', 'clock_rate_test.cc', 'cli_show_test.cc', 'cli_state_test.cc', 'cli_stats_test.cc', 'cli_test.cc', 'cli_top_test.cc', 'completion_test.cc',
     'config_file_test.cc', 'credential_test.cc', 'control_socket_test.cc',

@@ -103,8 +103,8 @@ TEST(NamesakeRace, ARestartInTheSameSecondIsNoConflict)
     }
 }
 
-// None can ask the other when it started, so both go on. But users get to know, and the two do not
-// outbid each other without end.
+// Neither can ask the other when it started, so both go on. But users are notified, and the two do
+// not outbid each other without end.
 TEST(NamesakeRace, TwoWithoutAPathBetweenThemAreReported)
 {
     Cluster cluster;

@@ -155,8 +155,7 @@ TEST_F(Near, ANeighbourThatHasNeverAnsweredIsDownAndAccusedByNobody)
     EXPECT_LE(Until("n2", SL_NEAR_UP), 100 * kMs);
 }
 
-// As after a failure on the way, when another one is taken.
-// A routing daemon hears of a cut path, though others still reach the member.
+// A routing daemon must learn of a cut path, though others still reach the member.
 TEST_F(Near, AMemberIsUpWhileItLivesAndIfItIsANeighbourWhileItAnswers)
 {
     auto is_up = [this](const std::string &name) {

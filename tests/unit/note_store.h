@@ -20,7 +20,7 @@ struct Note {
     uint64_t id;
     uint32_t pool;
     uint32_t bytes;
-    uint64_t versions[]; /* the same one throughout */
+    uint64_t versions[]; /* one version, repeated */
 };
 
 inline uint32_t bytes_for(uint64_t id, uint64_t version)

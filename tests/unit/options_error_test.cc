@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What is said of a configuration that is wrong.
+// The messages about a wrong configuration.
 #include "tests/unit/options_fixture.h"
 
 namespace

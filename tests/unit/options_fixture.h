@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Loads configurations, as a file and as flags, and keeps what is said of wrong ones. */
+/* Loads configurations, as a file and as flags, and keeps the messages about wrong ones. */
 #include "dataplane/options/options.h"
 
 #include <gtest/gtest.h>

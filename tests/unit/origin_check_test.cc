@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What the checker leaves of an input, and what it costs.
+// The records of an input that pass the checker, and the cost of checking.
 #include <functional>
 
 #include "lib/wire/input.h"
@@ -38,7 +38,7 @@ class OriginCheck : public SignedCluster
         return Bytes(input_->records, input_->records + input_->records_bytes);
     }
 
-    // Of some member, in an accuser's name, signed with the key of a number.
+    // An accusation of some member in the name of `accuser`, signed with the key of `signer`.
     Bytes accusation(uint64_t word, const std::string &accuser, int signer)
     {
         const uint8_t blank[SL_SIGNATURE_BYTES] = {};

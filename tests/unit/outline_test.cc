@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What nodes believe of a key together.
+// Outlines: nodes' joint estimate of a key.
 #include "lib/aggregate/outline.h"
 
 #include <gtest/gtest.h>
@@ -14,7 +14,7 @@
 namespace
 {
 
-// 0..999 at 10,000 members, as a node with so many samples sees them.
+// 0..999 at 10,000 members, as a node with `samples` samples sees them.
 sl_aggregate own_estimate(sl_prng *prng, uint32_t samples)
 {
     auto all = std::make_unique<sl_samples>();

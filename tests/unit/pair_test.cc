@@ -28,7 +28,7 @@ struct PairTest : ::testing::Test {
         return from.send(Bytes(24, 0xab), id);
     }
 
-    /* What somebody sends in the name of A who has the group key and knows A's header. */
+    /* A frame forged in A's name by somebody who has the group key and knows A's header. */
     static Bytes forged(uint8_t lane, uint64_t counter)
     {
         Node liar(A);

@@ -16,7 +16,7 @@ Bytes parcel(uint8_t type, uint64_t id, uint64_t word, uint8_t contents_bytes = 
 {
     Bytes out(20u + contents_bytes, 0x5a);
     out[0] = type;
-    out[1] = SL_RECORD_SIGNED; // flags are no matter of who passes it on
+    out[1] = SL_RECORD_SIGNED; // flags do not matter to a node that passes it on
     sl_be16_store(&out[2], (uint16_t)out.size());
     sl_be64_store(&out[4], id);
     sl_be64_store(&out[12], word);
@@ -80,7 +80,7 @@ TEST_F(Parcels, OnlyAGreaterWordIsNews)
         EXPECT_TRUE(parcels_of(s.bytes).empty());
     Bytes later = parcel(kHard, 7, 6), other = parcel(kSoft, 7, 1);
     hear_parcel(later);
-    hear_parcel(other); // the same id, but another type
+    hear_parcel(other); // equal id, but another type
     const Sent *round = next_round();
     ASSERT_NE(round, nullptr);
     EXPECT_EQ(parcels_of(round->bytes), (std::vector<Bytes>{later, other}));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Paths that swallow long frames: noticed, told, and given short ones, each zone by itself.
+// Paths that drop long frames: detected, reported, and given short frames, for each zone
+// separately.
 #include <algorithm>
 
 #include "probe_fixture.h"
@@ -223,7 +224,7 @@ TEST(PathCluster, OnlyTheZoneBehindAShortPathGetsShortFrames)
         }
     }
     EXPECT_GE(told, 10u) << "of 20 nodes";
-    // What a busy member refuses four times in a row looks like a path that is short.
+    // Four refusals in a row by a busy member look like a short path.
     EXPECT_LE(mistaken, 1u);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Who may answer a probe and when, after the cases of al8n/memberlist's endpoint tests.
+// Which answers to a probe count, and when; after the cases of al8n/memberlist's endpoint tests.
 #include "probe_fixture.h"
 
 using Al8nProbe = ProbeFixture;
@@ -63,7 +63,7 @@ TEST_F(Al8nProbe, UnsolicitedOrLateNackIsIgnored)
             h.probe_frame(node(), SL_FRAME_NACK, NumberOfPing(), Body());
     }
     cluster.run_until([&] { return engine().detect->probes_used == 0; }, 2 * kS);
-    EXPECT_EQ(engine().health.score, 1u) << "of the one asked nothing was heard";
+    EXPECT_EQ(engine().health.score, 1u) << "the helper sent nothing";
     for (Puppet &h : helpers)
         h.probe_frame(node(), SL_FRAME_NACK, NumberOfPing(), Body());
     EXPECT_EQ(engine().health.score, 1u);

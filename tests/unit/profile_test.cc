@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a configuration is refused for.
+// The reasons for which a configuration is refused.
 #include "lib/api/profile.h"
 
 #include <gtest/gtest.h>

@@ -27,15 +27,15 @@ class Puppet
 
     // Delivers a GOSSIP frame with these records to the node at once.
     void gossip(ClusterNode &to, const std::vector<std::vector<uint8_t>> &records);
-    // The same as a SYNC frame, the answer to a question of that number.
+    // Delivers the records in a SYNC frame that answers request number `probe`.
     void sync(ClusterNode &to, uint32_t probe, const std::vector<std::vector<uint8_t>> &records);
     void probe_frame(ClusterNode &to, sl_frame_type type, uint32_t number,
                      const sl_probe_body &body);
     // Makes itself known to the node.
     void introduce(ClusterNode &to);
 
-    bool answers = false;  // PINGs that reach it, with ACKs
-    bool receipts = false; // PING_REQs that reach it, with NACKs
+    bool answers = false;  // answers PINGs with ACKs
+    bool receipts = false; // answers PING_REQs with NACKs
     uint64_t word = sl_word(1000, 0, SL_ALIVE);
     std::vector<sl_header> received; // headers of what reached it
     std::string name;

@@ -132,7 +132,7 @@ TEST_F(Recall, SendsNoKeyAfterAChangeByHandOrInTheClear)
     }
 }
 
-/* Its seeds may name nobody else, but others look for it. */
+/* Its seeds may name nobody else, but other members try to reconnect to it. */
 TEST_F(Recall, ANodeAsksWhoeverSpeaksUnderAKeyThatItLacks)
 {
     sl_group_key key;

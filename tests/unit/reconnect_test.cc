@@ -100,8 +100,8 @@ TEST(ReconnectAlone, AFewNodesReconnectWithinAnInterval)
     EXPECT_TRUE(cluster.run_until([&] { return tried; }, 6 * kS));
 }
 
-// One node is cut off while a member's end becomes known to the others. They say it only while it
-// is news, and have no reason to say it again when the node is back.
+// One node is cut off while a member's end becomes known to the others. They spread it only while
+// it is news, and have no reason to spread it again when the node is back.
 class EndWhileAway : public ::testing::Test
 {
   protected:
@@ -113,7 +113,7 @@ class EndWhileAway : public ::testing::Test
         };
         is_cut = true;
     }
-    // Until no rumour is left, and the node that is away holds all others dead.
+    // Runs until no rumour is left, and the node that is away holds all others dead.
     void settle()
     {
         cluster.run(60 * kS);

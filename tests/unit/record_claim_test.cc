@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What an ALIVE record says of its member: names, texts and addresses.
+// The identity in an ALIVE record: names, texts and addresses.
 #include "lib/api/limits.h"
 #include "lib/view/cold_claim.h"
 #include "lib/wire/record_body.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// An operator's word that a dead or left member is gone: what it does where the member is gone,
-// where it lives, and to those who only hear of it.
+// An operator's removal of a dead or left member: its effect where the member is gone, where it
+// lives, and on nodes that only receive the record.
 #include <cerrno>
 
 #include "probe_fixture.h"
@@ -113,7 +113,7 @@ TEST(Remove, NobodyReconnectsToARemovedMemberAndItIsForgottenAsOneThatLeft)
     ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_DEAD); }, 20 * kS));
     ASSERT_EQ(remove(cluster.node(1), "n3"), 0);
     ASSERT_TRUE(cluster.run_until([&] { return all_have_it_removed(cluster, "n3"); }, 5 * kS));
-    cluster.run(kS); // reconnects under way
+    cluster.run(kS); // reconnects in flight
     size_t reconnects = 0;
     cluster.tap = [&](const ClusterPacket &packet) {
         reconnects += packet.to.ip[15] == cluster.address_of(3).ip[15];

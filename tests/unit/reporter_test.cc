@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a node says of itself.
+// A node's reports about itself.
 #include "tests/unit/reporter_fixture.h"
 
 namespace

@@ -88,7 +88,7 @@ class Resolver : public ::testing::Test
             ;
     }
 
-    // Waits for the end of the seeds' lookups under way.
+    // Waits for the end of the seeds' lookups in progress.
     std::vector<sl_seed_state> settled()
     {
         std::vector<sl_seed_state> states(SL_SEEDS_MAX);

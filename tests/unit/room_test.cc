@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A full table: the gone give way to the living.
+// A full table: members that are gone are evicted for live ones.
 #include "puppet.h"
 
 namespace

@@ -166,7 +166,7 @@ struct Cluster {
         return step;
     }
 
-    /* Everybody can read everybody who lives. */
+    /* Expects that every member can open the frames of every live member. */
     void expect_all_hear_each_other() const
     {
         for (const auto &[a, from] : members) {

@@ -233,7 +233,7 @@ TEST(Rotation, ALiarThatGivesTwoKeysWithOneNumberSplitsNobody)
         m.rotation.target = sl_key_target(T, first.id);
         c.say(id);
     }
-    c.seconds(20); // expects that all hear each other
+    c.seconds(20); // expects that all can open each other's frames
     EXPECT_EQ(c.members[1].used(), OLD);
     uint16_t next = c.rotate(2, 3, T + 1);
     c.seconds(20);
@@ -267,7 +267,7 @@ TEST(Rotation, ForgetsAChangeOfWhichNobodySpeaksAnyMore)
     EXPECT_FALSE(sl_rotation_is_under_way(&c.members[1].rotation, &c.members[1].ring));
 }
 
-/* Whoever claims the greatest time that others believe is outdone a second later. */
+/* A member that claims the greatest time that others accept is outdone a second later. */
 TEST(Rotation, LeavesRoomAboveTheGreatestTimeThatIsBelieved)
 {
     for (uint64_t now_s : {uint64_t(0), T, uint64_t(SL_GENERATION_START_MAX) * 2}) {
@@ -413,7 +413,7 @@ TEST(Rotation, LeavesKeysAloneThatAreChangedByHand)
     EXPECT_EQ(c.look(1).have[1], 3u);
 }
 
-/* As after a theft of the key that the rotation made. */
+/* An operator does this after a theft of the key that the rotation made. */
 TEST(Rotation, LeavesALaterChangeByHandAlone)
 {
     for (int rested : {0, 30}) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What is kept of a key's samples, and what follows from them.
+// The samples that are kept of a key, and the estimates from them.
 #include "lib/aggregate/samples.h"
 
 #include <gtest/gtest.h>

@@ -30,7 +30,7 @@ struct SealReader : ::testing::Test {
         EXPECT_TRUE(sl_seal_reader_wants(frame.data(), (uint32_t)frame.size()));
         return sl_seal_reader_open(&reader, frame.data(), (uint32_t)frame.size());
     }
-    /* What is left of the header's tag, and the text behind the header. */
+    /* Returns the header's tag, and the text after the header. */
     static Bytes tag_and_text(const Bytes &frame)
     {
         return Bytes(frame.begin() + 56, frame.end());

@@ -134,7 +134,7 @@ TEST(Seal, AcceptsLateFramesWithinTheWindow)
         ASSERT_EQ(b.receive(sent[i]), SL_DROP_REPLAYED) << i;
 }
 
-/* Against a window that forgets nothing. */
+/* Compared with a window that forgets nothing. */
 TEST(Replay, AcceptsWhatIsNewAndNotTooOld)
 {
     std::mt19937_64 random(5);
@@ -206,7 +206,8 @@ TEST(Seal, KeepsNothingOfAnEarlierLifeUseful)
     EXPECT_EQ(b.receive(unheard), SL_DROP_OLD_BOOT);
 }
 
-/* By mistake: whose name it is, the engines find out, which must hear each other. */
+/* Two nodes may share a name by mistake. Their engines resolve that, so each must receive the
+ * other's frames. */
 TEST(Seal, HearsTwoNodesOfOneName)
 {
     Node first(10), second(10, BORN + 60, 2), b(11);

@@ -53,7 +53,7 @@ uint64_t number(const Bytes &bytes, size_t at)
     return sl_be64_load(bytes.data() + at);
 }
 
-/* What kestrel shares with merlin. */
+/* The secret that kestrel shares with merlin. */
 Bytes pair_secret()
 {
     Bytes bytes = secret();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// The place of a service manager: hears what this process says to it.
+// Stands in for a service manager: receives what this process sends to it.
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 #include <sys/un.h>

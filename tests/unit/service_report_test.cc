@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What the service manager hears of a node's state.
+// The messages that the service manager receives about a node's state.
 #include "dataplane/report/service_report.h"
 
 #include "ports/control/service_manager.h"
@@ -121,7 +121,7 @@ TEST_F(ServiceReport, AManagerThatWantsNoSignsGetsNone)
 
 TEST_F(ServiceReport, WhatDoesNotFitTheManagersQueueIsSaidLater)
 {
-    // What comes once the queue is read again.
+    // Returns the messages that come once the queue is read again.
     auto later = [&](uint64_t ns) {
         std::string said;
         while ((said = manager_.heard()) == "FILLER")

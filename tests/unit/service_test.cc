@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What the service manager hears.
+// The messages that the service manager receives.
 #include "ports/control/service_manager.h"
 
 #include <ctime>

@@ -21,7 +21,7 @@ class SignedCluster : public SoftCluster
         cluster.keys = [this](int number) { return &keys_of(number); };
     }
 
-    // Made on first use: each number always has the same.
+    // Made on first use; a number always has the same keys.
     ClusterKeys &keys_of(int number)
     {
         auto found = keys_.find(number);
@@ -64,7 +64,7 @@ class SignedCluster : public SoftCluster
         return sl_member_id(&hash_, name.data(), name.size());
     }
 
-    // Of the engine, which counts what the check refused.
+    // The engine's count of records that the check refused.
     uint64_t drops(int number, sl_drop reason)
     {
         return sl_engine_counters(cluster.node(number).engine)->drops[reason];

@@ -23,7 +23,7 @@ class ChangingCluster : public SignedCluster
         };
     }
 
-    // As run_until(), for conditions that take long to find out.
+    // Like run_until(), for conditions that are slow to evaluate.
     bool await(const std::function<bool()> &condition, uint64_t limit_ns)
     {
         const uint64_t end_ns = cluster.now() + limit_ns;
@@ -46,7 +46,7 @@ class ChangingCluster : public SignedCluster
         cluster.run(500 * kMs);
         crash(number);
     }
-    // With what an operator has set meanwhile.
+    // Starts the node with the setting that an operator has made meanwhile.
     void start(int number, Origin how)
     {
         cluster.wall_s = cluster.now() / kS - 500;
@@ -150,7 +150,8 @@ TEST_F(SigningRules, UnsignedClaimsEndAfterTheTimeThatWasSet)
     EXPECT_EQ(drops(1, SL_DROP_UNPROVEN_CLAIM), 1u);
 }
 
-// What a member said while others did not sign yet has come through these without its signature.
+// Records that a member sent while others did not sign yet came through these without their
+// signatures.
 TEST_F(SigningRules, OnceAllMembersSignEachHasTheSignaturesOfAll)
 {
     constexpr int MEMBERS = 6;

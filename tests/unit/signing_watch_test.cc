@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What is left to do while a cluster changes to signed claims.
+// The advice that a node gives while a cluster changes to signed claims.
 #include "dataplane/report/signing_watch.h"
 
 #include <cstring>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What an address gets that has never answered: it may be anybody's.
+// The traffic to an address that has never answered is limited, because it may be anybody's.
 #include "lib/core/silent_addresses.h"
 
 #include <gtest/gtest.h>

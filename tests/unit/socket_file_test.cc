@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What is in the way of a new UNIX socket, and may be removed. */
+/* Files that are in the way of a new UNIX socket, and may be removed. */
 #include "ports/loop/socket_file.h"
 
 #include <gtest/gtest.h>
@@ -29,7 +29,7 @@ class SocketFile : public testing::Test
         return fd;
     }
 
-    /* What the function answers; `why_` has the reason. */
+    /* Returns the function's result; `why_` has the reason. */
     int clear()
     {
         return sl_socket_file_clear(path_.c_str(), why_);

@@ -21,8 +21,8 @@ namespace
 const uint32_t READERS = 2, KEYS = 40, ROUNDS = 30000;
 const uint64_t MS = 1000000;
 
-/* A value shows when its parts are of different writes: one character, as often as the key and the
- * character say. */
+/* A value is one character, repeated to a length that follows from the key and that character, so a
+ * torn read shows. */
 size_t length_of(uint32_t key, uint8_t c)
 {
     return 1 + (key * 31 + c * 7u) % 200;

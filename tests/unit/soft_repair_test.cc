@@ -31,7 +31,7 @@ TEST_F(SoftRepair, AJoinerGetsAll)
         [&] { return get(6, 1 + 299 % 5, "key299") == "value" && stores_are_equal(); }, 20 * kS));
 }
 
-/* What is sent unasked for gets no answer, so only PINGs show that long frames vanish. */
+/* Unsolicited frames get no answer, so only PINGs show that long frames vanish. */
 TEST_F(SoftRepair, AllValuesArriveWhereOnlyShortFramesPass)
 {
     cluster.mtu = [](int, int) { return 1472u; };
@@ -76,7 +76,7 @@ TEST_F(SoftRepair, AKeyDeletedDuringALongCutStaysGone)
     cut(7, 8);
     cluster.run(5 * kS);
     del(3, "gone");
-    /* So many more that the owner forgets what it deleted. */
+    /* Enough further keys that the owner forgets what it deleted. */
     for (int i = 0; i < 200; i++) {
         set(3, "session" + std::to_string(i), "x");
         cluster.run(10 * kMs);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Who gets room, in stores and in frames, when there is too little for all.
+// How room in stores and in frames is shared when there is too little for all.
 #include <cerrno>
 
 #include "lib/api/service.h"
@@ -27,7 +27,7 @@ class SoftRoom : public SoftCluster
             taken += set(number, "key" + std::to_string(i), "x") == 0;
         return taken;
     }
-    // Has the reader so many of the keys?
+    // Whether `reader` has `keys` of the owner's keys.
     bool has(int reader, int owner, int keys)
     {
         int found = 0;
@@ -58,7 +58,7 @@ TEST_F(SoftRoom, DeadMembersStateMakesRoomForLivingOnes)
     EXPECT_TRUE(cluster.run_until([&] { return get(2, 1, "key49") == "x"; }, 20 * kS));
 }
 
-// Its state may still be going when the member is heard of again.
+// Its state may still be being evicted when the member returns.
 TEST_F(SoftRoom, AMemberThatReturnsWhileItsStateMakesRoomIsCountedRight)
 {
     start(4, 200, 100);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A node that was deaf itself accuses nobody for it.
+// A node that could not receive accuses nobody for that silence.
 #include <algorithm>
 
 #include "probe_fixture.h"
@@ -49,7 +49,7 @@ TEST_F(Stall, NodeThatOverflowsAllTheTimeAccusesNobodyForABoundedTime)
     uint64_t from = cluster.now();
     while (!Suspected() && cluster.now() < from + 60 * kS) {
         cluster.run(50 * kMs);
-        helpers[0].introduce(node()); // heard now and then
+        helpers[0].introduce(node()); // sends now and then
         sl_engine_note_stall(&engine(), cluster.now(), SL_STALL_RX_OVERFLOW, 50 * kMs);
         node().step(nullptr);
     }
@@ -171,7 +171,7 @@ TEST_F(Stall, FinalProbeDuringWhichNobodyWasHeardIsNoVerdict)
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 5 * kS));
     cluster.run(100 * kMs);
-    // Somebody was heard since the suspicion began.
+    // A frame has arrived since the suspicion began.
     helpers[0].gossip(node(), {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "h1")});
     for (Puppet &h : helpers)
         h.receipts = h.answers = false;
@@ -244,7 +244,7 @@ TEST(CutOff, NodeWhoseClusterMostlyDiesIsNotCutOff)
         EXPECT_EQ(cluster.node(i).count_events(SL_EVENT_CUT_OFF), 0u) << i;
 }
 
-// What a host does that finds only machines silent that belong to members.
+// Acts as a host that finds that only members' machines are silent.
 static void run_with_host(Cluster &cluster, ClusterNode &alone, uint64_t duration_ns)
 {
     for (uint64_t end_ns = cluster.now() + duration_ns; cluster.now() < end_ns;) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What it costs to make two stores equal: bytes in proportion to what differs.
+// The cost of making two stores equal: bytes in proportion to what differs.
 #include "state_sync_fixture.h"
 
 namespace

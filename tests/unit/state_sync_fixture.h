@@ -75,7 +75,7 @@ class Items
 
 inline std::map<const sl_engine *, Items *> held_by;
 
-// Merges the items of a frame, as the room of their kind would, and then takes the engine's step.
+// Merges the items of a frame, as the module of their kind would, and then takes the engine's step.
 inline sl_step merge_and_step(sl_engine *e, uint64_t now_ns, const sl_input *input)
 {
     if (input != nullptr && input->has_parcels) {
@@ -137,7 +137,7 @@ class StateSync : public testing::Test
         return items[number - 1]->store.totals.hash;
     }
 
-    // Node `at` hears another's hash as often as gossip would bring it.
+    // Node `at` receives another's hash as often as gossip would bring it.
     void hear(int at, int from, uint64_t duration_ns, uint32_t unsettled = 0)
     {
         for (uint64_t i = 0; i < duration_ns / (100 * kMs); i++) {

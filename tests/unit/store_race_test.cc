@@ -40,7 +40,7 @@ struct Race {
             ids.push_back(id_of(n));
     }
 
-    /* A version leaves the remainder n, by which a word tells its item. */
+    /* A word's version leaves the remainder n, which identifies its item. */
     void check(uint32_t n, uint64_t word, uint32_t slot, uint64_t *seen, Findings *found) const
     {
         uint64_t version = word >> note_store::kStatusBits;

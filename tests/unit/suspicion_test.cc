@@ -35,7 +35,7 @@ class Dogpile : public ProbeFixture
 {
   protected:
     // The cluster has n nodes: this one, m, and n - 2 that answer and send NACKs. Returns the time
-    // from SUSPECT to DEAD with so many confirmations, each given twice.
+    // from SUSPECT to DEAD with `confirmations` confirmations, each given twice.
     uint64_t Run(int n, int confirmations)
     {
         cluster.configure = [this](sl_config &c) {
@@ -85,7 +85,7 @@ TEST_F(Dogpile, EventsOfASuspicionAndADeathNameTheAccuser)
     EXPECT_EQ(told, 2u);
 }
 
-// So many nodes accuse the member before this node's own probe fails.
+// The parameter is the number of nodes that accuse the member before this node's own probe fails.
 class Accusers : public ProbeFixture, public ::testing::WithParamInterface<int>
 {
 };

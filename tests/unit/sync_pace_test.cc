@@ -94,7 +94,7 @@ TEST(SyncPace, TheLastRangeOfAWalkIsAskedForSoonAgain)
     ASSERT_TRUE(walk.cluster.run_until(
         [&] { return sl_sync_row(e, SL_STORE_MEMBERS)->window == SL_PULLS_MAX; }, 1 * kS));
     walk.cluster.reachable = [](int, int) { return false; };
-    walk.cluster.run(10 * kMs); // what was under way has come
+    walk.cluster.run(10 * kMs); // frames in flight have arrived
     sl_sync_row(e, SL_STORE_MEMBERS)->walk.active = false;
     sl_pull *last = &sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0];
     for (sl_pull &pull : sl_sync_row(e, SL_STORE_MEMBERS)->pulls) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What it costs to make two views equal, and that they then are.
+// The cost of making two views equal, and that they then are.
 #include "sync_pair.h"
 
 namespace

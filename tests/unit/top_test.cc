@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What `starling top` makes of a node's answers, without a terminal.
+// How `starling top` shows a node's answers, without a terminal.
 #include <gtest/gtest.h>
 
 #include <cstdlib>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a node says that others cannot reach.
+// The reports of a node that others cannot reach.
 #include "tests/unit/reporter_fixture.h"
 
 namespace

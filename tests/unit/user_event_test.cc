@@ -207,7 +207,7 @@ TEST_F(UserEvents, AWorkersAnswerDoesNotSayThatOneLivesForLongerThanItsOwnerSaid
     EXPECT_EQ(count, 2u);
 }
 
-// What waited in its queues says how long it had to live when it was sent.
+// Events that waited in its queues carry the lifetime that they had when they were sent.
 TEST_F(UserEvents, AMemberThatStoodStillForLongBringsNoneBack)
 {
     form(cluster, 5);

@@ -115,7 +115,7 @@ struct Race {
         while (sl_view_range_next(&range, &item)) {
             found->strangers += item.id <= before || item.cold->id != item.id;
             before = item.id;
-            uint32_t n = item.cold->name_bytes - 1u; /* the remainder tells the candidates */
+            uint32_t n = item.cold->name_bytes - 1u; /* the remainder gives the candidates */
             for (; n < KNOWN && id_of(n) != item.id; n += SL_NAME_BYTES_MAX)
                 ;
             if (n < KNOWN) {

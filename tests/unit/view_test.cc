@@ -165,8 +165,7 @@ TEST(View, CellsBehindTheLastHomeTakeItsOverflowUpToTheSentinel)
     EXPECT_EQ(sl_view_word(view.v, id + 1), alive(5));
 }
 
-/* Before a compaction a home may be as crowded as new members may make it, and after it twice so.
- */
+/* A compaction may make a home twice as crowded as new members alone may make it. */
 TEST(View, RangesReachTheLastOfACrowdThatACompactionJoined)
 {
     Host host;

@@ -26,7 +26,7 @@ Identity identity_of(uint32_t name_bytes, uint32_t zone_bytes, bool has_v4, bool
     return identity;
 }
 
-/* What the view writes of this id, into exactly `room` bytes. */
+/* The record that the view writes for this id, into exactly `room` bytes. */
 std::vector<uint8_t> written(const View &view, uint64_t id, uint32_t room, uint64_t *last_id)
 {
     std::vector<uint8_t> out(room);
