@@ -73,7 +73,7 @@ static bool nodes_line(struct sim_words *w, struct sim_scenario *s)
 static bool profile_line(struct sim_words *w, struct sim_scenario *s)
 {
     struct sl_config config;
-    const char *expected = "'lan', 'wan' or 'edge'";
+    const char *expected = "'lan', 'wan', 'edge' or 'metered'";
     const char *name = sim_take(w, expected);
     if (name == NULL)
         return false;

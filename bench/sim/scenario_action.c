@@ -9,7 +9,7 @@
     "at, crash, restart, pause, leave, remove, join, update, move, clock, drift, clog, " \
     "starve, ring, lie, set, delete, event, ask, read, revoke, allow, outage, restore, " \
     "forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, reorder, replay, " \
-    "corrupt, expect or a topology line"
+    "corrupt, key, rewind, expect or a topology line"
 
 typedef bool (*parse_fn)(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 

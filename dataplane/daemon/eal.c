@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "dataplane/daemon/drivers.h"
 #include "dataplane/host/huge_pages.h"
 #include "dataplane/host/kernel_file.h"
 #include "lib/base/assert.h"
@@ -223,7 +224,9 @@ int sl_eal_start(const struct sl_eal_config *config)
     bool huge = false;
     int rc = prepare(a, config, &huge);
     if (rc == 0) {
+        sl_drivers_limit(config->spec);
         rc = initialise(a, capture);
+        sl_drivers_limit(NULL);
         fflush(capture);
         remove_runtime_directory();
         if (rc != 0 && huge && config->huge == SL_HUGE_AUTO)

@@ -132,14 +132,17 @@ static const char *take_line(const char *line, size_t bytes, struct sl_key_ring 
     size_t left_bytes = without_blanks(&digits, bytes - suite_bytes), digits_bytes = 0;
     while (digits_bytes < left_bytes && !isblank((unsigned char)digits[digits_bytes]))
         digits_bytes++;
-    if (!take_secret(digits, digits_bytes, secret))
+    if (!take_secret(digits, digits_bytes, secret)) {
+        explicit_bzero(secret, sizeof(secret));
         return "expected 64 hexadecimal digits after the suite";
+    }
     struct sl_group_key key = sl_group_key_make(suite, secret);
-    if (!take_standing(digits + digits_bytes, left_bytes - digits_bytes, &key))
-        return "unknown word after the secret; remove it";
-    int error = add_key(ring, &key);
+    bool is_known = take_standing(digits + digits_bytes, left_bytes - digits_bytes, &key);
+    int error = is_known ? add_key(ring, &key) : 0;
     explicit_bzero(&key, sizeof(key));
     explicit_bzero(secret, sizeof(secret));
+    if (!is_known)
+        return "unknown word after the secret; remove it";
     if (error == -EALREADY)
         return "an earlier line has the same key; remove one of them";
     if (error == -EEXIST)

@@ -40,6 +40,9 @@ int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *why, s
    sentence in `why` that says what to do. Opens and closes sockets; changes nothing. */
 int sl_port_spec_check(const struct sl_port_spec *spec, char *why, size_t why_bytes);
 
+/* The driver of a virtual device that EAL makes, such as "net_tap"; NULL for udp, pci and ring. */
+const char *sl_port_spec_driver(const struct sl_port_spec *spec);
+
 /* The name under which ethdev knows the device; empty for ring, whose name is chosen at open. */
 void sl_port_spec_device_name(const struct sl_port_spec *spec, char *out, size_t out_bytes);
 

@@ -9,18 +9,24 @@
 
 #include "ports/device/spec.h"
 
-void sl_port_spec_device_name(const struct sl_port_spec *spec, char *out, size_t out_bytes)
+const char *sl_port_spec_driver(const struct sl_port_spec *spec)
 {
-    static const char *const drivers[] = {
+    static const char *const drivers[SL_PORT_RING + 1] = {
         [SL_PORT_AF_PACKET] = "net_af_packet",
         [SL_PORT_AF_XDP] = "net_af_xdp",
         [SL_PORT_TAP] = "net_tap",
         [SL_PORT_MEMIF] = "net_memif",
     };
-    if (spec->kind == SL_PORT_UDP || spec->kind == SL_PORT_PCI || spec->kind == SL_PORT_RING)
+    return drivers[spec->kind];
+}
+
+void sl_port_spec_device_name(const struct sl_port_spec *spec, char *out, size_t out_bytes)
+{
+    const char *driver = sl_port_spec_driver(spec);
+    if (driver == NULL)
         snprintf(out, out_bytes, "%s", spec->device);
     else
-        snprintf(out, out_bytes, "%s%u", drivers[spec->kind], spec->number);
+        snprintf(out, out_bytes, "%s%u", driver, spec->number);
 }
 
 struct argument {

@@ -21,7 +21,7 @@ struct work {
     struct sl_top_reader *reader;
     struct sl_cli cli;
     char failure[SL_CLI_FAILURE_BYTES];
-    uint32_t pid;           /* the daemon that was read last */
+    uint32_t life;          /* identifies the daemon that was read last */
     uint64_t last_event;    /* its sequence number */
     uint32_t members_after; /* reads until members are read again; 0: now */
     uint64_t view_hash;     /* when members were read */
@@ -85,9 +85,9 @@ static int ask_neighbours(struct work *w)
 /* A new process counts events and figures anew. */
 static void greet(struct work *w)
 {
-    if (w->pid == w->cli.client.server.pid)
+    if (w->life == w->cli.client.server.life)
         return;
-    w->pid = w->cli.client.server.pid;
+    w->life = w->cli.client.server.life;
     w->last_event = 0;
     w->members_after = 0;
 }
@@ -146,10 +146,10 @@ static int publish(struct work *w, bool is_same_process)
 
 static void read_once(struct work *w)
 {
-    uint32_t pid = w->pid;
+    uint32_t life = w->life;
     int code = ask(w);
     if (code == SL_CLI_OK)
-        code = publish(w, pid == w->pid);
+        code = publish(w, life == w->life);
     if (code != SL_CLI_OK) {
         sl_control_client_close(&w->cli.client);
         free(w->members.all);

@@ -136,7 +136,8 @@ TEST(SystemCalls, ThoseOfOnePortAreNotThoseOfAnother)
     auto program = [] { return error_of(syscall(SYS_bpf, -1, 0, 0)); };
     EXPECT_EQ(limited(packets, SL_PORT_RING), EPERM);
     EXPECT_EQ(limited(program, SL_PORT_TAP), EPERM);
-    EXPECT_EQ(limited(program, SL_PORT_AF_XDP), EINVAL);
+    /* Kernels answer this call with EINVAL or with E2BIG. */
+    EXPECT_EQ(limited(program, SL_PORT_AF_XDP), program());
 }
 
 /* A thread's line in its status, such as "CapEff". */

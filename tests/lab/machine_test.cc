@@ -48,6 +48,20 @@ TEST_F(Machine, KeepsItsAddressAndItsNodesKnowOfACrash)
     EXPECT_TRUE(formed(cluster));
 }
 
+TEST_F(Machine, HasAllOfDpdksDriversAndItsNodesLoadOnlyThoseOfTheirPorts)
+{
+    Node plain(net(), 1, "udp"), polling(net(), 2);
+    plain.start();
+    polling.start();
+    ASSERT_TRUE(is_at(plain, "n2", "10.77.0.2"));
+    auto drivers_of = [&](Node &node) {
+        return net().bash("grep -o 'librte_net_[a-z0-9_]*' /proc/" +
+                          std::to_string(node.process().pid()) + "/maps | sort -u | xargs");
+    };
+    EXPECT_EQ(drivers_of(plain), "librte_net_ring\n");
+    EXPECT_EQ(drivers_of(polling), "librte_net_af_packet librte_net_ring\n");
+}
+
 TEST_F(Machine, RunsANodeOfAnOrdinaryUserWithoutAnyRight)
 {
     Node first(net(), 1, "udp"), ordinary(net(), 2, "udp");

@@ -96,6 +96,24 @@ TEST_F(Top, GoesOnWhenTheDaemonComesBack)
     EXPECT_TRUE(shows("Nothing is wrong."));
 }
 
+TEST_F(Top, ShowsTheEventsOfADaemonThatCameBackWithTheSameProcessNumber)
+{
+    const Process::Command container = {"unshare", "--pid", "--kill-child"};
+    Node node(net(), 1), before(net(), 2), after(net(), 3);
+    node.start({}, container);
+    before.start();
+    ASSERT_TRUE(await("two members", [&] { return node.alive({"n1", "n2"}); }));
+    open(node);
+    before.crash();
+    ASSERT_TRUE(shows("  dead              n2  "));
+    node.crash();
+    ASSERT_TRUE(shows("its daemon is gone"));
+    node.start({}, container);
+    after.start();
+    EXPECT_TRUE(shows("  joined            n3  "));
+    node.crash();
+}
+
 TEST_F(Top, KeysWorkWhileTheDaemonStandsStill)
 {
     Cluster cluster = start_cluster(net(), 3);

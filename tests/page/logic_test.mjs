@@ -137,7 +137,7 @@ test("the headline counts members that get traffic, and names the others", () =>
   assert.equal(titleOf(a, b, member("c", { status: "unreachable" })), "c cannot be reached from here.");
 });
 
-test("a node that is cut off says so before what it believes of the others", () => {
+test("a node that is cut off says so before its view of the others", () => {
   const alone = { kind: "alone", text: "no other member answers this node", advice: "see its switch", since_ns: 0 };
   const list = [member("a"), member("b", { status: "dead" }), member("c")];
   const { level, title, items } = judge(list, { name: "a", troubles: [alone] }, () => undefined);

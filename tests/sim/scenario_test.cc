@@ -242,7 +242,8 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
     EXPECT_EQ(refusal("nodes 3\nrun 60"),
               "f:2: '60', expected a whole number and its unit (us, ms, s, m, h), such as 200ms");
     EXPECT_EQ(refusal("nodes 3\nrun 6s 7s"), "f:2: '7s', expected the end of the line");
-    EXPECT_EQ(refusal("nodes 3\nprofile moon"), "f:2: 'moon', expected 'lan', 'wan' or 'edge'");
+    EXPECT_EQ(refusal("nodes 3\nprofile moon"),
+              "f:2: 'moon', expected 'lan', 'wan', 'edge' or 'metered'");
     EXPECT_EQ(refusal("nodes 3\nset probe_periot 1s"),
               "f:2: no knob 'probe_periot', expected a key of starlingd's [protocol]; did you mean "
               "'probe_period'?");
@@ -262,7 +263,7 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
         "f:2: 'explode', expected at, crash, restart, pause, leave, remove, join, update, "
         "move, clock, drift, clog, starve, ring, lie, set, delete, event, ask, read, revoke, "
         "allow, outage, restore, forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, "
-        "reorder, replay, corrupt, expect or a topology line");
+        "reorder, replay, corrupt, key, rewind, expect or a topology line");
     EXPECT_EQ(refusal("nodes 3\ncut mars"),
               "f:2: 'mars', expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, 1%, 5 nodes, "
               "crashed, leavers, all, all but n7, or a pick's name");
