@@ -8,10 +8,9 @@
 _Static_assert(sizeof(struct rcu_head) <= sizeof(((struct sl_retire_ticket *)0)->host_private),
                "a ticket has room for the rcu_head");
 
-int sl_reclaim_start(struct sl_reclaim *r)
+int sl_reclaim_start(struct sl_reclaim *r, bool polls)
 {
-    /* RT: the packet core that retires makes no system call to wake the helper. */
-    r->helper = urcu_qsbr_create_call_rcu_data(URCU_CALL_RCU_RT, -1);
+    r->helper = urcu_qsbr_create_call_rcu_data(polls ? URCU_CALL_RCU_RT : 0, -1);
     return r->helper != NULL ? 0 : -ENOMEM;
 }
 

@@ -5,6 +5,8 @@
  * on the control thread's CPUs (the default one would inherit the CPU of whichever packet core
  * first retired something).
  */
+#include <stdbool.h>
+
 #include "lib/starling/retire.h"
 
 __BEGIN_DECLS
@@ -15,8 +17,9 @@ struct sl_reclaim {
     void *helper; /* struct call_rcu_data */
 };
 
-/* Control thread, before workers start. 0 or -ENOMEM. */
-int sl_reclaim_start(struct sl_reclaim *r);
+/* Control thread, before workers start. With `polls` the helper looks for work every 10 ms, so that
+ * a packet core makes no system call to wake it; otherwise it sleeps. Returns 0 or -ENOMEM. */
+int sl_reclaim_start(struct sl_reclaim *r, bool polls);
 
 /* Control thread, after the workers ended: waits for every retired ticket, ends the helper. */
 void sl_reclaim_stop(struct sl_reclaim *r);

@@ -236,7 +236,7 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
     }
     int rc = sl_handoff_create(&r->handoff, &handoff);
     if (rc == 0)
-        rc = sl_reclaim_start(&r->reclaim);
+        rc = sl_reclaim_start(&r->reclaim, c->busy);
     if (rc == 0)
         rc = runtime_engine(r, c);
     if (rc == 0)

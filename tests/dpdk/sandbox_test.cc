@@ -165,7 +165,8 @@ TEST(Capabilities, AreGivenUpByThreadsThatWereThereBefore)
             while (true)
                 pause();
         }).detach();
-        if (sl_reclaim_start(&reclaim) != 0 || sl_capabilities_keep(1ull << CAP_NET_RAW, &reclaim))
+        if (sl_reclaim_start(&reclaim, false) != 0 ||
+            sl_capabilities_keep(1ull << CAP_NET_RAW, &reclaim))
             _exit(100);
         int threads = 0;
         for (const auto &thread : std::filesystem::directory_iterator("/proc/self/task")) {
