@@ -11,12 +11,17 @@
  * the shortest sleep. */
 #define TIMER_SLACK_NS 5000ul
 
+static uint64_t first_sleep_ns(const struct sl_idler *idler)
+{
+    return idler->doorbell_fd != 0 ? SL_IDLE_WAIT_MIN_NS : SL_IDLE_SLEEP_MIN_NS;
+}
+
 void sl_idler_init(struct sl_idler *idler, bool busy, int doorbell_fd, struct sl_worker_load *load)
 {
     idler->busy = busy;
     idler->doorbell_fd = doorbell_fd;
     idler->empty_polls = 0;
-    idler->sleep_ns = SL_IDLE_SLEEP_MIN_NS;
+    idler->sleep_ns = first_sleep_ns(idler);
     idler->slept_ns = 0;
     idler->load = load;
     prctl(PR_SET_TIMERSLACK, TIMER_SLACK_NS, 0, 0, 0);
@@ -27,17 +32,16 @@ uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns
 {
     if (found) {
         idler->empty_polls = 0;
-        idler->sleep_ns = SL_IDLE_SLEEP_MIN_NS;
+        idler->sleep_ns = first_sleep_ns(idler);
         return 0;
     }
     if (idler->busy || ++idler->empty_polls <= SL_IDLE_PAUSE_POLLS) {
         rte_pause();
         return 0;
     }
-    uint64_t sleep_ns = idler->doorbell_fd != 0 ? SL_IDLE_WAIT_MAX_NS : idler->sleep_ns;
-    idler->sleep_ns *= 2;
-    if (idler->sleep_ns > SL_IDLE_SLEEP_MAX_NS)
-        idler->sleep_ns = SL_IDLE_SLEEP_MAX_NS;
+    uint64_t sleep_ns = idler->sleep_ns;
+    uint64_t longest_ns = idler->doorbell_fd != 0 ? SL_IDLE_WAIT_MAX_NS : SL_IDLE_SLEEP_MAX_NS;
+    idler->sleep_ns = 2 * sleep_ns < longest_ns ? 2 * sleep_ns : longest_ns;
     if (deadline_ns <= now_ns)
         return 0;
     return sleep_ns < deadline_ns - now_ns ? sleep_ns : deadline_ns - now_ns;

@@ -16,9 +16,13 @@
 __BEGIN_DECLS
 
 #define SL_IDLE_PAUSE_POLLS  64      /* empty polls before the first sleep */
-#define SL_IDLE_WAIT_MAX_NS  5000000 /* commands and requests to stop do not ring the doorbell */
 #define SL_IDLE_SLEEP_MIN_NS 50000   /* a shorter one costs more in switching than it saves */
 #define SL_IDLE_SLEEP_MAX_NS 1000000 /* bounds the latency added to the first packet */
+
+/* A wait for the doorbell ends by itself, because commands and requests to stop do not ring it. It
+ * doubles from the first time to the second: in a virtual machine each wake-up costs some 50 us. */
+#define SL_IDLE_WAIT_MIN_NS 5000000
+#define SL_IDLE_WAIT_MAX_NS 20000000
 
 /* Owner: one thread. `load` may be read by others, relaxed. */
 struct sl_idler {

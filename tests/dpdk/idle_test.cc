@@ -90,6 +90,8 @@ TEST_F(Idle, WithADoorbellItWaitsLongAtOnceButNotPastTheDeadline)
 {
     start(false, 1);
     tire();
+    EXPECT_EQ(empty(), (uint64_t)SL_IDLE_WAIT_MIN_NS);
+    EXPECT_EQ(empty(), (uint64_t)SL_IDLE_WAIT_MIN_NS * 2);
     EXPECT_EQ(empty(), (uint64_t)SL_IDLE_WAIT_MAX_NS);
     EXPECT_EQ(empty(), (uint64_t)SL_IDLE_WAIT_MAX_NS);
     EXPECT_EQ(empty(NOW + 7), 7u);
