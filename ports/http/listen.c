@@ -44,13 +44,16 @@ static socklen_t parse(const char *place, union address *out)
         return 0;
     memcpy(host, place, bytes);
     host[bytes] = '\0';
-    if (inet_pton(AF_INET, host, &out->v4.sin_addr) == 1) {
+    /* IPv4 may have brackets, too, so that one template serves both families. */
+    bool has_brackets = bytes >= 2 && host[0] == '[' && host[bytes - 1] == ']';
+    if (has_brackets)
+        host[bytes - 1] = '\0';
+    if (inet_pton(AF_INET, host + has_brackets, &out->v4.sin_addr) == 1) {
         out->v4.sin_family = AF_INET;
         return parse_port(colon + 1, &out->v4.sin_port) ? sizeof(out->v4) : 0;
     }
-    if (bytes < 2 || host[0] != '[' || host[bytes - 1] != ']')
+    if (!has_brackets)
         return 0;
-    host[bytes - 1] = '\0';
     out->v6.sin6_family = AF_INET6;
     return inet_pton(AF_INET6, host + 1, &out->v6.sin6_addr) == 1 &&
                    parse_port(colon + 1, &out->v6.sin6_port)

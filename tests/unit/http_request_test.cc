@@ -144,6 +144,16 @@ TEST(HttpListen, RefusesWhatIsNoPlace)
         EXPECT_EQ(sl_http_listen(place, &is_local, why), -EINVAL) << place;
 }
 
+// A manifest writes "[$(POD_IP)]:7980" without knowing the family.
+TEST(HttpListen, TakesAnIpv4AddressInBrackets)
+{
+    char why[SL_SOCKET_FILE_WHY];
+    bool is_local;
+    int fd = sl_http_listen("[127.0.0.1]:0", &is_local, why);
+    EXPECT_GE(fd, 0) << why;
+    close(fd);
+}
+
 TEST(HttpListen, TakesTheSocketOfAServerThatCrashedButNotOfOneThatRuns)
 {
     TempDir dir;

@@ -78,7 +78,7 @@ spec:
           mountPath: /var/lib/starling
       - name: starling-web
         image: localhost/starling:0.1.0
-        command: [starling-web, "--listen=$(POD_IP):7980"]
+        command: [starling-web, "--listen=[$(POD_IP)]:7980"]
         env:
         - name: POD_IP
           valueFrom:
