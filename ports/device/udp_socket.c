@@ -12,7 +12,8 @@
 
 #include "ports/device/udp_socket_private.h"
 
-/* Room for bursts that arrive while the worker is busy; the kernel may allow less. */
+/* Room for bursts that arrive while the worker is busy, and for frames that wait for ARP: those to
+ * two silent hosts can fill a send buffer of the default size. The kernel may allow less. */
 #define BUFFER_BYTES (4 << 20)
 
 static int set_options(int fd, const struct sl_udp_config *c, bool is_v6)
@@ -22,6 +23,7 @@ static int set_options(int fd, const struct sl_udp_config *c, bool is_v6)
      * notices, and sends shorter ones. */
     const int discover = is_v6 ? IPV6_PMTUDISC_PROBE : IP_PMTUDISC_PROBE, one = 1;
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof(bytes));
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
     if (setsockopt(fd, is_v6 ? IPPROTO_IPV6 : IPPROTO_IP,
                    is_v6 ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER, &discover, sizeof(discover)) != 0 ||
         setsockopt(fd, is_v6 ? IPPROTO_IPV6 : IPPROTO_IP, is_v6 ? IPV6_TCLASS : IP_TOS,

@@ -3,6 +3,9 @@
 
 #include <arpa/inet.h>
 #include <poll.h>
+#include <sched.h>
+
+#include <thread>
 
 #include "ports/net/net.h"
 #include "tests/dpdk/eal_environment.h"
@@ -157,6 +160,49 @@ TEST_P(UdpSocket, IsQuietAfterAMachineRefusedADatagram)
 INSTANTIATE_TEST_SUITE_P(Families, UdpSocket, testing::Bool(), [](const auto &family) {
     return std::string(family.param ? "V6" : "V4");
 });
+
+/* Sends frames to two hosts that do not answer ARP requests, in the caller's network namespace.
+ * Returns how many of them the socket has taken. */
+unsigned send_to_silent_hosts(MbufPool &pool, unsigned count)
+{
+    sl_net net = {};
+    sl_udp_config config = {};
+    sl_udp_socket *socket = nullptr;
+    unsigned taken = 0;
+    net.v4.set = config.v4.set = true;
+    net.udp_ports = 1;
+    config.pool = pool.get();
+    if (system("ip link add v0 type veth peer name v1 && ip link set v0 up && "
+               "ip link set v1 up && "
+               "ip address add 10.77.0.1/24 dev v0") != 0 ||
+        sl_udp_socket_open(&socket, &config) != 0)
+        return 0;
+    for (unsigned i = 0; i < count; i++) {
+        const uint8_t silent[4] = {10, 77, 0, (uint8_t)(2 + i % 2)};
+        const sl_endpoint to = sl_endpoint_v4(silent, PORT);
+        rte_mbuf *m = pool.allocate(std::vector<uint8_t>(1200, 7));
+        sl_net_wrap(&net, m, &to, &net.mac, 0);
+        taken += sl_udp_socket_send(socket, &m, 1);
+        rte_pktmbuf_free(m);
+    }
+    sl_udp_socket_close(socket);
+    return taken;
+}
+
+/* Frames that wait for ARP count as the socket's. A full socket sends nothing to live members. */
+TEST(UdpSockets, AreNotFilledByFramesToHostsWithoutPower)
+{
+    MbufPool pool;
+    bool has_network = false;
+    unsigned taken = 0;
+    std::thread([&] {
+        has_network = unshare(CLONE_NEWNET) == 0;
+        taken = has_network ? send_to_silent_hosts(pool, 150) : 0;
+    }).join();
+    if (!has_network)
+        GTEST_SKIP() << "needs the right to make a network namespace";
+    EXPECT_EQ(taken, 150u);
+}
 
 TEST(UdpSockets, AreOneProcessesAlone)
 {
