@@ -36,7 +36,7 @@ test('neighbour-race', executable('neighbour-race', 'neighbour_race_test.cc', de
 test('clock', executable('clock-tests', 'clock_test.cc', dependencies: [dep_dataplane, dep_threads, gtest],
   kwargs: dpdk_test_program), protocol: 'gtest', suite: ['dpdk', 'race'])
 
-test('joiner', executable('joiner-tests', 'hook_test.cc', 'joiner_test.cc', 'reload_test.cc', dependencies: [dep_dataplane, dep_threads, gtest],
+test('joiner', executable('joiner-tests', 'hook_test.cc', 'joiner_test.cc', 'reload_test.cc', 'self_saver_test.cc', dependencies: [dep_dataplane, dep_threads, gtest],
   kwargs: dpdk_test_program), protocol: 'gtest', suite: 'dpdk')
 
 test('telemetry', executable('telemetry-tests', 'telemetry_test.cc', dependencies: [dep_ports, dep_jansson, dep_threads, gtest],

@@ -69,6 +69,21 @@ TEST_F(Answers, ByThePairsKeyThatOthersMayHaveCollectedCountForAMinuteOnly)
     EXPECT_TRUE(count("n2", false, SL_LANE_PAIR));
 }
 
+// Such as a seed, or a member that was forgotten while a question was open.
+TEST_F(Answers, OfANodeOutsideTheViewCountUnderTheGroupKey)
+{
+    form(cluster, 3);
+    sl_input input = {};
+    input.header.type = SL_FRAME_ACK;
+    input.header.sender_id = id_of("stranger");
+    input.header.lane = SL_LANE_PAIR;
+    EXPECT_EQ(sl_answers_way(engine(), SL_SLOT_NONE), 0u);
+    EXPECT_TRUE(count("stranger", true));
+    EXPECT_TRUE(sl_answers_count(engine(), slot_of("n2"), &input));
+    input.header.sender_id = id_of("n2");
+    EXPECT_TRUE(sl_answers_count(engine(), SL_SLOT_NONE, &input));
+}
+
 TEST_F(Answers, AMemberThatStartedAnewHasAnotherMinute)
 {
     form(cluster, 3);

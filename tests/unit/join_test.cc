@@ -168,6 +168,16 @@ TEST_F(JoinAgain, ANodeWhoseClusterIsGoneKnowsThatAfterThirtySeconds)
     EXPECT_EQ(known_at_join(1, 200 * kMs), 1u);
 }
 
+TEST_F(JoinAgain, ANodeWhoseClusterIsGoneAsksLessAndLessOften)
+{
+    for (int number = 1; number <= 6; number++)
+        cluster.kill(number);
+    cluster.run(kS); // the last packets
+    const sl_engine *joiner = cluster.start(1, {2}).engine;
+    cluster.run(5 * kS);
+    EXPECT_GT(joiner->sync->join.wait_ns, 4 * joiner->config.join_retry_min_ns);
+}
+
 /* After a power cut. If one of them stays away, the others look for it for some seconds. */
 TEST_F(JoinAgain, AWholeClusterThatStartsAtOnceIsInWithinASecondAndWithoutOneAfterFive)
 {

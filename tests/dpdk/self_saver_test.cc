@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The members by which a node finds its cluster at the next start. */
+#include "dataplane/daemon/self_saver.h"
+
+#include <gtest/gtest.h>
+
+#include <memory>
+
+#include "tests/unit/fake_node.h"
+#include "tests/unit/temp_dir.h"
+
+namespace
+{
+TEST(SelfSaver, ReplacesTheAddressOfAMemberThatDiedWithThatOfALiveOne)
+{
+    TempDir dir;
+    FakeNode node;
+    sl_self_saver saver;
+    auto options = std::make_unique<sl_options>();
+    auto troubles = std::make_unique<sl_troubles>();
+    snprintf(options->key_file, sizeof(options->key_file), "%s", dir.file("keys").c_str());
+    dir.file("..saved");
+    for (int i = 0; i <= SL_FORMER_MAX; i++)
+        node.add_member("n", SL_ALIVE);
+    ASSERT_EQ(sl_self_saver_open(&saver, options.get(), node.node(), troubles.get()), 0);
+    sl_self_saver_poll(&saver);
+    ASSERT_EQ(saver.saved.member_count, (uint32_t)SL_FORMER_MAX);
+    ASSERT_TRUE(sl_endpoint_equal(&saver.saved.members[4], &node.members[5].v4));
+
+    node.members[5].word = sl_word_with_status(node.members[5].word, SL_DEAD);
+    node.add_member("new", SL_ALIVE, 1);
+    saver.due_ns = 0;
+    sl_self_saver_poll(&saver);
+    EXPECT_TRUE(sl_endpoint_equal(&saver.saved.members[4], &node.members.back().v4));
+    sl_self_saver_close(&saver);
+}
+} // namespace
