@@ -77,6 +77,7 @@ static void joiner_run(struct sl_source *source, short ready)
         joiner_refresh(j, now_ns);
     if (ready == 0 && !j->refused)
         return;
+    j->results++;
     uint32_t count = sl_resolver_take(j->resolver, seeds);
     /* An empty list would begin a new cluster: names that do not resolve are no reason for that. */
     j->refused =
@@ -123,6 +124,15 @@ int sl_joiner_set(struct sl_joiner *j, const char *const *seeds, uint32_t count)
     j->refreshed_ns = sl_loop_now_ns();
     j->source.due_ns = count > 0 ? j->refreshed_ns + j->retry_ns : UINT64_MAX;
     return count > 0 ? 0 : joiner_pass(j, NULL, 0);
+}
+
+void sl_joiner_note_move(struct sl_joiner *j)
+{
+    if (j->source.due_ns == UINT64_MAX)
+        return;
+    j->passed_count = 0;
+    j->refused = true;
+    j->source.due_ns = sl_loop_now_ns();
 }
 
 void sl_joiner_note_alone(struct sl_joiner *j, bool alone)

@@ -24,6 +24,7 @@ struct sl_joiner {
     struct sl_resolver *resolver;
     const struct sl_config *config;
     bool alone;
+    uint64_t results;  /* grows whenever the resolver has something new */
     bool refused;      /* the engine has not got the endpoints that are known */
     uint64_t retry_ns; /* until a name without an address is looked up again */
     uint64_t refreshed_ns;
@@ -40,6 +41,10 @@ void sl_joiner_close(struct sl_joiner *j);
 /* Replaces the seeds and begins to resolve them; without any, this node begins the cluster. 0,
  * -EINVAL after logging one line, or the node's refusal. */
 int sl_joiner_set(struct sl_joiner *j, const char *const *seeds, uint32_t count);
+
+/* Passes the seeds to the engine again, because the node has another address: it may be one of them
+ * now, or reach those that did not answer. */
+void sl_joiner_note_move(struct sl_joiner *j);
 
 /* Whether this node knows no other living member. */
 void sl_joiner_note_alone(struct sl_joiner *j, bool alone);

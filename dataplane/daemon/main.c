@@ -7,11 +7,13 @@
 #include "dataplane/daemon/daemon.h"
 #include "dataplane/daemon/signals.h"
 #include "dataplane/options/machine_address.h"
+#include "ports/control/service_manager.h"
 #include "ports/text/character.h"
 #include "ports/text/log_event.h"
 #include "ports/text/standard_files.h"
 
 #define LOOK_EVERY_MS 250
+#define MORE_TIME     "EXTEND_TIMEOUT_USEC=90000000"
 
 /* Says what the machine lacks, once, and waits a moment for it. false: a signal ends the node. */
 static bool await_machine(const struct sl_options *options, int signals)
@@ -30,6 +32,9 @@ static bool await_machine(const struct sl_options *options, int signals)
                "port %s: this machine does not have %s yet: the node waits until it does",
                options->port.text, lack);
     }
+    /* systemd would end a node that is not ready after 90 s. */
+    sl_service_notify(options->lacks_address ? "STATUS=waits for an address\n" MORE_TIME
+                                             : "STATUS=waits for a host name\n" MORE_TIME);
     is_name_said |= options->lacks_name;
     is_address_said |= options->lacks_address;
     return poll(&wanted, 1, LOOK_EVERY_MS) == 0 || sl_signals_take(signals).ends == 0;

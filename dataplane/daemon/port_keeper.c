@@ -9,7 +9,6 @@
 
 #include "dataplane/cores/capture.h"
 #include "dataplane/daemon/link_report.h"
-#include "dataplane/options/machine_address.h"
 #include "ports/device/interface.h"
 #include "ports/device/kernel_address.h"
 #include "ports/device/memif_socket.h"
@@ -32,8 +31,11 @@
 #define REDIAL_NS    200000000ull
 
 /* The machine's address is also polled, because the kernel does not report when it chooses another
- * source address. */
-#define ADDRESS_NS 5000000000ull
+ * source address. Looks are frequent after a change and without an address, because DHCP clients
+ * and tunnels set their routes after the address. */
+#define ADDRESS_NS_MIN     25000000ull
+#define ADDRESS_NS_LACKING 250000000ull
+#define ADDRESS_NS_MAX     5000000000ull
 
 int sl_port_keeper_open(struct sl_port_keeper *k, struct sl_options *options,
                         struct sl_platform *platform, struct sl_runtime *runtime,
@@ -45,6 +47,7 @@ int sl_port_keeper_open(struct sl_port_keeper *k, struct sl_options *options,
                                  .troubles = troubles,
                                  .redial_ns = sl_loop_now_ns() + HANDSHAKE_NS,
                                  .reported_link = SL_LINK_UP,
+                                 .address_wait_ns = ADDRESS_NS_MIN,
                                  .interface = if_nametoindex(options->port.device)};
     int rc = sl_link_watch_open(&k->watch, &options->port);
     if (rc == 0)
@@ -174,6 +177,27 @@ static bool keeper_can_redial(struct sl_port_keeper *k)
     return is_served;
 }
 
+static void keeper_note_seeds(struct sl_port_keeper *k, const struct sl_joiner *joiner)
+{
+    static struct sl_seed_state states[SL_SEEDS_MAX]; /* larger than a stack should hold */
+    if (!k->options->finds_address || k->seed_results == joiner->results)
+        return;
+    k->seed_results = joiner->results;
+    sl_machine_address_note_seeds(&k->seeds, k->options, states,
+                                  sl_resolver_states(joiner->resolver, states));
+    k->address_ns = 0;
+}
+
+/* Short frames still pass, so nothing else shows why a node cannot join. */
+static void keeper_report_mtu(struct sl_port_keeper *k)
+{
+    char why[SL_OPTIONS_WHY];
+    bool is_short = !sl_machine_address_fits_frames(k->options, why, sizeof(why));
+    if (is_short && !k->reported_short)
+        SL_LOG(SL_LOG_WARNING, "port %s: %s", k->options->port.text, why);
+    k->reported_short = is_short;
+}
+
 /* A node on the machine's own address goes where that goes (DHCP, a moved virtual machine), unless
  * one is configured. */
 static bool keeper_has_moved(struct sl_port_keeper *k)
@@ -184,9 +208,15 @@ static bool keeper_has_moved(struct sl_port_keeper *k)
     if (o->port.kind != SL_PORT_UDP ||
         (!is_lost && !k->watch.addresses_changed && now_ns < k->address_ns))
         return false;
+    bool has_moved =
+        sl_machine_address_take(o, &k->seeds) || if_nametoindex(o->port.device) != k->interface;
+    k->address_wait_ns = k->watch.addresses_changed
+                             ? ADDRESS_NS_MIN
+                             : RTE_MIN(2 * k->address_wait_ns,
+                                       o->lacks_address ? ADDRESS_NS_LACKING : ADDRESS_NS_MAX);
+    k->address_ns = now_ns + k->address_wait_ns;
+    keeper_report_mtu(k);
     k->watch.addresses_changed = false;
-    k->address_ns = now_ns + ADDRESS_NS;
-    bool has_moved = sl_machine_address_take(o) || if_nametoindex(o->port.device) != k->interface;
     __atomic_store_n(&k->runtime->port.kernel_link,
                      sl_machine_address_has_link(o) ? SL_LINK_UP : SL_LINK_DOWN, __ATOMIC_RELAXED);
     return (has_moved || is_lost) && !o->lacks_address;
@@ -222,7 +252,7 @@ static void keeper_try_later(struct sl_port_keeper *k, int error, uint64_t misse
 }
 
 /* Moves the node to the machine's new address, and starts the stopped workers again. */
-static int keeper_move(struct sl_port_keeper *k)
+static int keeper_move(struct sl_port_keeper *k, struct sl_joiner *joiner)
 {
     const struct sl_config *c = &k->options->config;
     const struct sl_engine_place place = {c->v4, c->v6, c->bound_v4, c->bound_v6};
@@ -231,10 +261,11 @@ static int keeper_move(struct sl_port_keeper *k)
            k->options->port.text,
            sl_endpoint_text(sl_endpoint_is_set(&c->v4) ? &c->v4 : &c->v6).text,
            error == 0 ? "" : ", but cannot announce it yet");
+    sl_joiner_note_move(joiner);
     return sl_runtime_launch(k->runtime);
 }
 
-static int keeper_reopen(struct sl_port_keeper *k)
+static int keeper_reopen(struct sl_port_keeper *k, struct sl_joiner *joiner)
 {
     sl_runtime_stop(k->runtime);
     sl_runtime_drop_packets(k->runtime);
@@ -255,7 +286,7 @@ static int keeper_reopen(struct sl_port_keeper *k)
                k->options->port.text);
     sl_link_watch_start(&k->watch, &k->runtime->port);
     if (k->options->port.kind == SL_PORT_UDP)
-        return keeper_move(k);
+        return keeper_move(k, joiner);
     if (k->options->port.kind == SL_PORT_MEMIF)
         SL_LOG(SL_LOG_NOTICE, "port %s: opened again, because there is a server at its socket",
                k->options->port.text);
@@ -265,14 +296,15 @@ static int keeper_reopen(struct sl_port_keeper *k)
     return sl_runtime_launch(k->runtime);
 }
 
-int sl_port_keeper_poll(struct sl_port_keeper *k)
+int sl_port_keeper_poll(struct sl_port_keeper *k, struct sl_joiner *joiner)
 {
     sl_link_watch_run(&k->watch, &k->runtime->port);
     keeper_report_link(k);
     keeper_report_rival(k);
     keeper_report_addresses(k);
     keeper_stop_merging(k);
-    return keeper_can_reopen(k) ? keeper_reopen(k) : 0;
+    keeper_note_seeds(k, joiner);
+    return keeper_can_reopen(k) ? keeper_reopen(k, joiner) : 0;
 }
 
 void sl_port_keeper_close(struct sl_port_keeper *k)

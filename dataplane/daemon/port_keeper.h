@@ -5,7 +5,9 @@
  * host claims its address; opens it anew when the kernel's interface was deleted and made again, or
  * when the server at the other end of a memif is back. Control thread.
  */
+#include "dataplane/daemon/joiner.h"
 #include "dataplane/daemon/platform.h"
+#include "dataplane/options/machine_address.h"
 #include "dataplane/report/troubles.h"
 #include "dataplane/runtime/runtime.h"
 #include "ports/device/link_watch.h"
@@ -16,13 +18,17 @@ struct sl_port_keeper {
     struct sl_runtime *runtime;
     struct sl_troubles *troubles;
     struct sl_link_watch watch;
-    uint64_t address_ns; /* udp: when to look next whether the machine has another address */
-    unsigned interface;  /* udp:IF: its index; sockets do not follow a recreated interface */
+    uint64_t address_ns;      /* udp: when to look next whether the machine has another address */
+    uint64_t address_wait_ns; /* between the last look and the next */
+    struct sl_seed_places seeds;
+    uint64_t seed_results; /* the joiner's count when `seeds` were noted */
+    unsigned interface;    /* udp:IF: its index; sockets do not follow a recreated interface */
     enum sl_link reported_link;
     uint64_t reopen_ns;      /* earliest retry after a failed attempt */
     uint64_t reopen_wait_ns; /* between that attempt and the next; 0: none has failed */
     uint64_t redial_ns;      /* memif: when to look next for the server */
     uint64_t reported_rival; /* MAC */
+    bool reported_short;     /* udp: the interface's MTU is too small */
     bool reported_taken;     /* that host has the address, and this node waits */
 };
 
@@ -41,7 +47,8 @@ bool sl_port_keeper_has_address(const struct sl_port_keeper *keeper);
 int sl_port_keeper_fd(const struct sl_port_keeper *keeper);
 
 /* While the port cannot be opened again, the workers stand still, and further attempts follow. 0,
- * or -errno after logging one line: the workers cannot go on. */
-int sl_port_keeper_poll(struct sl_port_keeper *keeper);
+ * or -errno after logging one line: the workers cannot go on. joiner: knows the seeds' addresses,
+ * by which a node on the machine's address chooses its own. */
+int sl_port_keeper_poll(struct sl_port_keeper *keeper, struct sl_joiner *joiner);
 
 void sl_port_keeper_close(struct sl_port_keeper *keeper);

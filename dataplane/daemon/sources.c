@@ -89,7 +89,7 @@ static int port_fd(const struct sl_daemon *d)
 
 static void keep_port(struct sl_daemon *d)
 {
-    if (sl_port_keeper_poll(&d->keeper) != 0 || sl_daemon_join(d) != 0) {
+    if (sl_port_keeper_poll(&d->keeper, &d->joiner) != 0 || sl_daemon_join(d) != 0) {
         d->status = SL_EXIT_FAILED;
         d->has_ended = true;
     }

@@ -1,32 +1,85 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/options/machine_address.h"
 
+#include <ifaddrs.h>
 #include <net/if.h>
+#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
 
 #include "ports/device/own_address.h"
 
-/* Finds the machine's address of one family, by the route to the first seed that has a route. If
- * all seeds are addresses of the other family, the node takes no address of this family: others
- * might try it first and have no route to it. Sets `*has_seed` if a seed is an address. */
-static struct sl_own_address find(const struct sl_options *o, bool is_v6, bool *has_seed)
+/* Debian resolves a machine's own name to 127.0.1.1, which shows no way to other hosts. */
+static bool is_loopback(const struct sl_endpoint *e)
+{
+    static const uint8_t one[16] = {[15] = 1};
+    return sl_endpoint_is_v4(e) ? e->ip[12] == 127 : memcmp(e->ip, one, sizeof(one)) == 0;
+}
+
+/* Takes the lowest address, because name servers change the order. */
+static struct sl_seed_place place_of_name(const struct sl_seed_state *state, bool is_v6)
+{
+    struct sl_seed_place place = {.exists = false};
+    uint32_t others = is_v6 ? state->v6 : state->v4;
+    for (uint32_t i = 0; i < state->count; i++) {
+        const struct sl_endpoint *e = &state->found[i];
+        if (sl_endpoint_is_v4(e) == is_v6)
+            continue;
+        if (is_loopback(e))
+            others--;
+        else if (place.at.port == 0 || memcmp(e->ip, place.at.ip, sizeof(e->ip)) < 0)
+            place.at = *e;
+    }
+    place.exists = others > 0;
+    return place;
+}
+
+void sl_machine_address_note_seeds(struct sl_seed_places *places, const struct sl_options *o,
+                                   const struct sl_seed_state *states, uint32_t count)
+{
+    for (uint32_t i = 0; i < count && i < o->seed_count; i++) {
+        if (states[i].count == 0 || strcmp(states[i].text, o->seeds[i]) != 0)
+            continue;
+        places->of[i][0] = place_of_name(&states[i], false);
+        places->of[i][1] = place_of_name(&states[i], true);
+    }
+}
+
+/* A name that shows no way to another host may stand for an address of either family. Sets
+ * `*has_seed` if the seed is an address. */
+static struct sl_seed_place place_of(const struct sl_options *o,
+                                     const struct sl_seed_places *places, uint32_t index,
+                                     bool is_v6, bool *has_seed)
 {
     char why[256];
+    struct sl_seed seed = {.numeric = false};
+    (void)sl_seed_parse(o->seeds[index], (uint16_t)o->udp_port, &seed, why, sizeof(why));
+    *has_seed |= seed.numeric;
+    if (seed.numeric)
+        return (struct sl_seed_place){sl_endpoint_is_v4(&seed.endpoint) != is_v6, seed.endpoint};
+    if (places != NULL && (places->of[index][0].exists || places->of[index][1].exists))
+        return places->of[index][is_v6];
+    return (struct sl_seed_place){.exists = true};
+}
+
+/* Finds the machine's address of one family, by the route to the first seed that has a route. If
+ * all seeds have only addresses of the other family, the node takes no address of this family:
+ * others might try it first and have no route to it. */
+static struct sl_own_address find(const struct sl_options *o, const struct sl_seed_places *places,
+                                  bool is_v6, bool *has_seed)
+{
     const struct sl_endpoint nobody = {.port = 0};
     const struct sl_own_address none = {.set = false};
     struct sl_own_address found = sl_own_address_find(o->port.device, is_v6, &nobody);
     bool is_told = false, is_of_use = o->seed_count == 0;
     for (uint32_t i = 0; i < o->seed_count && !is_told; i++) {
-        struct sl_seed seed = {.numeric = false};
-        (void)sl_seed_parse(o->seeds[i], (uint16_t)o->udp_port, &seed, why, sizeof(why));
-        *has_seed |= seed.numeric;
-        if (seed.numeric && sl_endpoint_is_v4(&seed.endpoint) == is_v6)
+        struct sl_seed_place place = place_of(o, places, i, is_v6, has_seed);
+        is_of_use |= place.exists;
+        if (!place.exists || place.at.port == 0)
             continue;
-        is_of_use = true;
-        if (!seed.numeric)
-            continue;
-        found = sl_own_address_find(o->port.device, is_v6, &seed.endpoint);
+        found = sl_own_address_find(o->port.device, is_v6, &place.at);
         is_told = found.set && !found.is_guess;
     }
     return is_of_use ? found : none;
@@ -94,6 +147,49 @@ bool sl_machine_address_has_link(const struct sl_options *o)
                                  (o->v6.set && state_of(o, true) == SL_OWN_USABLE));
 }
 
+/* Reads the name and MTU of the interface that has the address `ip`. */
+static bool read_mtu(bool is_v6, const uint8_t *ip, struct ifreq *interface)
+{
+    const size_t at =
+        is_v6 ? offsetof(struct sockaddr_in6, sin6_addr) : offsetof(struct sockaddr_in, sin_addr);
+    struct ifaddrs *all = NULL;
+    memset(interface, 0, sizeof(*interface));
+    if (getifaddrs(&all) != 0)
+        return false;
+    for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
+        if (one->ifa_addr != NULL && one->ifa_addr->sa_family == (is_v6 ? AF_INET6 : AF_INET) &&
+            memcmp((const uint8_t *)one->ifa_addr + at, ip, is_v6 ? 16 : 4) == 0)
+            snprintf(interface->ifr_name, sizeof(interface->ifr_name), "%s", one->ifa_name);
+    }
+    freeifaddrs(all);
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool is_read = fd >= 0 && ioctl(fd, SIOCGIFMTU, interface) == 0;
+    if (fd >= 0)
+        close(fd);
+    return is_read;
+}
+
+#define HEADERS_V4_BYTES 28 /* IP and UDP */
+#define HEADERS_V6_BYTES 48
+
+bool sl_machine_address_fits_frames(const struct sl_options *o, char *why, size_t bytes)
+{
+    for (int is_v6 = 0; is_v6 < 2; is_v6++) {
+        const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
+        uint32_t needed = o->config.frame_bytes + (is_v6 ? HEADERS_V6_BYTES : HEADERS_V4_BYTES);
+        struct ifreq interface;
+        if (!f->set || !read_mtu(is_v6, f->address, &interface) ||
+            (uint32_t)interface.ifr_mtu >= needed)
+            continue;
+        snprintf(why, bytes,
+                 "interface %s has MTU %d, and frames of frame_bytes = %u need %u: longer ones "
+                 "are lost; lower protocol.frame_bytes on all nodes",
+                 interface.ifr_name, interface.ifr_mtu, o->config.frame_bytes, needed);
+        return false;
+    }
+    return true;
+}
+
 void sl_machine_address_say_lack(const struct sl_options *o, char *out, size_t bytes)
 {
     const char *interface = o->port.device;
@@ -106,19 +202,31 @@ void sl_machine_address_say_lack(const struct sl_options *o, char *out, size_t b
                      : "the address of port.address (see `ip address`)");
 }
 
-bool sl_machine_address_take(struct sl_options *o)
+/* Finds the addresses of both families. Returns whether there is one. */
+static bool find_both(struct sl_options *o, const struct sl_seed_places *places,
+                      struct sl_own_address *v4, struct sl_own_address *v6)
+{
+    bool has_seed = false;
+    *v4 = find(o, places, false, &has_seed);
+    *v6 = find(o, places, true, &has_seed);
+    const struct sl_own_address found4 = *v4;
+    o->had_route |= (v4->set && !v4->is_guess) || (v6->set && !v6->is_guess);
+    judge_guess(o, false, v4, v6, has_seed);
+    judge_guess(o, true, v6, &found4, has_seed);
+    return v4->set || v6->set;
+}
+
+bool sl_machine_address_take(struct sl_options *o, const struct sl_seed_places *places)
 {
     if (!o->finds_address) {
         o->lacks_address = lacks_configured(o);
         return false;
     }
-    bool has_seed = false;
-    struct sl_own_address v4 = find(o, false, &has_seed), v6 = find(o, true, &has_seed);
+    struct sl_own_address v4, v6;
     struct sl_endpoint own4 = {.port = 0}, own6 = own4;
-    const struct sl_own_address found4 = v4;
-    o->had_route |= (v4.set && !v4.is_guess) || (v6.set && !v6.is_guess);
-    judge_guess(o, false, &v4, &v6, has_seed);
-    judge_guess(o, true, &v6, &found4, has_seed);
+    /* A name server's answer must not take a working node's last address away. */
+    if (!find_both(o, places, &v4, &v6) && places != NULL)
+        find_both(o, NULL, &v4, &v6);
     o->lacks_address = !v4.set && !v6.set;
     if (o->lacks_address || (is_same(&o->v4, &v4) && is_same(&o->v6, &v6)))
         return false;

@@ -152,7 +152,7 @@ static int check_machine(const struct check *c)
                       "in port.spec",
                       o->port.text, o->vlan);
     o->finds_address = !o->v4.set && !o->v6.set;
-    (void)sl_machine_address_take(o);
+    (void)sl_machine_address_take(o, NULL);
     return 0;
 }
 

@@ -21,7 +21,7 @@ static bool is_loopback(const struct sl_endpoint *e)
     return sl_endpoint_is_v4(e) ? e->ip[12] == 127 : memcmp(e->ip, one, sizeof(one)) == 0;
 }
 
-/* On the port's link, or behind a gateway. */
+/* On the port's link, or behind a gateway. With port udp the kernel knows the way. */
 static bool has_way(const struct sl_options *o, const struct sl_endpoint *to)
 {
     bool is_v4 = sl_endpoint_is_v4(to);
@@ -31,7 +31,8 @@ static bool has_way(const struct sl_options *o, const struct sl_endpoint *to)
     struct sl_prefix link = {.bits = (uint8_t)(f->prefix_bits + (is_v4 ? 96 : 0))};
     bool is_link_local = to->ip[0] == 0xfe && (to->ip[1] & 0xc0) == 0x80;
     memcpy(link.ip, own.ip, sizeof(link.ip));
-    return f->has_gateway || is_link_local || sl_prefix_has(&link, to->ip);
+    return o->port.kind == SL_PORT_UDP || f->has_gateway || is_link_local ||
+           sl_prefix_has(&link, to->ip);
 }
 
 static void sort_one(struct uses *uses, const struct sl_options *o, const struct sl_endpoint *e)

@@ -96,6 +96,16 @@ static struct sl_own_address source_towards(const char *interface, bool is_v6, c
     return found;
 }
 
+/* The first IPv6 address of an interface is its newest, which may be a temporary one. The kernel
+ * knows a stable one, as the source towards a host next to it. */
+static struct sl_own_address stable_beside(const char *interface, struct sl_own_address first)
+{
+    struct sl_own_address neighbour = first;
+    neighbour.ip[15] ^= 1;
+    struct sl_own_address stable = source_towards(interface, true, neighbour.ip);
+    return stable.set ? stable : first;
+}
+
 static struct sl_own_address first_of(const char *interface, bool is_v6)
 {
     struct sl_own_address found = {.set = false};
@@ -111,6 +121,8 @@ static struct sl_own_address first_of(const char *interface, bool is_v6)
         found.set = is_useful(&found, is_v6) && can_bind(interface, is_v6, found.ip);
     }
     freeifaddrs(all);
+    if (is_v6 && found.set)
+        found = stable_beside(interface, found);
     found.is_guess = true;
     return found;
 }

@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include "tests/lab/node.h"
+#include "tests/unit/service_manager.h"
 
 namespace lab
 {
@@ -24,6 +25,35 @@ class Machine : public LabTest
     void address(int machine, const std::string &what)
     {
         net().bash("ip -n \"${LAB}" + std::to_string(machine) + "\" address " + what + " dev eth0");
+    }
+
+    /* Returns a wrapper under which the name "seed" has that address. */
+    Process::Command with_seed_at(const std::string &address)
+    {
+        const std::string hosts = folder() + "/hosts";
+        net().bash("echo '" + address + " seed' >" + hosts);
+        return {"sh", "-c", "mount --bind " + hosts + " /etc/hosts && exec \"$@\"", "sh"};
+    }
+
+    void TearDown() override
+    {
+        unlink((folder() + "/hosts").c_str());
+        LabTest::TearDown();
+    }
+
+    /* Adds a card with the default route and an address that only this machine can use. */
+    void add_way_out(int machine, const std::string &address, const std::string &router)
+    {
+        net().bash(
+            "in=\"ip netns exec ${LAB}" + std::to_string(machine) + "\"\n" +
+            "$in ip link add out type veth peer name host\n"
+            "$in sysctl -qw net.ipv6.conf.out.disable_ipv6=0 net.ipv6.conf.out.accept_dad=0\n"
+            "$in ip link set host up; $in ip link set out up\n"
+            "$in ip address add " +
+            address +
+            " dev out\n"
+            "$in ip route add default via " +
+            router);
     }
 
     static testing::AssertionResult is_at(const Node &seer, const std::string &name,
@@ -115,10 +145,15 @@ TEST_F(Machine, GetsTheConfiguredAddressLateAndItsNodeWaits)
     Node first(net(), 1, "udp"), late(net(), 2, "udp");
     address(2, "delete 10.77.0.2/24");
     first.start();
-    late.start();
-    EXPECT_TRUE(await("it says that it waits", [&] {
-        return late.process().err().find("the address of port.address") != std::string::npos;
-    }));
+    {
+        const ServiceManager manager(folder() + "/notify");
+        late.start();
+        EXPECT_TRUE(late.logs("the address of port.address"));
+        EXPECT_TRUE(await("it asks for more time", [&] {
+            return manager.heard().find("EXTEND_TIMEOUT_USEC=") != std::string::npos;
+        }));
+        unlink((folder() + "/notify").c_str());
+    }
     address(2, "add 10.77.0.2/24");
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
 }
@@ -178,6 +213,53 @@ TEST_F(Machine, ReachesOthersByOneFamilyAloneAndItsNodeTakesThat)
     EXPECT_TRUE(is_at(first, "n2", "[fd77::2]"));
 }
 
+/* Virtual machines on a desktop all have this address on their first card. */
+TEST_F(Machine, HasItsDefaultRouteElsewhereAndItsNodeTakesTheWayToANamedSeed)
+{
+    Node first(net(), 1, "udp"), second(net(), 2, "udp");
+    const Flags named = {"--port.address=", "--port.spec=udp", "--join.seeds=seed"};
+    for (int machine : {1, 2})
+        add_way_out(machine, "10.0.2.15/24", "10.0.2.2");
+    const Process::Command wrapper = with_seed_at("10.77.0.1");
+    first.start(named, wrapper);
+    second.start(named, wrapper);
+    EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
+    EXPECT_TRUE(first.logs("begins cluster")) << "it does not know that it is the seed";
+}
+
+/* Some clouds give each pod such an address, for connections to the internet. */
+TEST_F(Machine, HasADefaultRouteOfTheOtherFamilyAndItsNodeTakesThatOfANamedSeed)
+{
+    Node first(net(), 1, "udp"), second(net(), 2, "udp");
+    add_way_out(2, "fd00::ac:2/118 nodad", "fd00::ac:1");
+    first.start();
+    second.start({"--port.address=", "--port.spec=udp", "--join.seeds=seed"},
+                 with_seed_at("10.77.0.1"));
+    EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
+}
+
+TEST_F(Machine, LacksTheFamilyOfANamedSeedAndItsNodeKeepsItsAddress)
+{
+    Node node(net(), 1, "udp");
+    node.start({"--port.address=", "--join.seeds=seed"}, with_seed_at("fd77::9"));
+    EXPECT_TRUE(node.logs("has only IPv6, and this node has none"));
+    EXPECT_EQ(node.trouble("link"), "");
+}
+
+TEST_F(Machine, HasATemporaryIpv6AddressAndItsNodeTakesTheStableOne)
+{
+    Node node(net(), 1, "udp");
+    address(1, "flush");
+    net().bash("ip netns exec \"${LAB}1\" sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0 "
+               "net.ipv6.conf.eth0.accept_dad=0 net.ipv6.conf.eth0.use_tempaddr=2\n"
+               "ip -n \"${LAB}1\" address add fd77::1/64 dev eth0 mngtmpaddr");
+    ASSERT_TRUE(await("it has both", [&] {
+        return net().bash("ip -n \"${LAB}1\" -6 address show temporary -tentative") != "";
+    }));
+    node.start({"--port.address=", "--join.seeds="});
+    EXPECT_TRUE(is_at(node, "n1", "[fd77::1]"));
+}
+
 /* A bridge for containers has the same address on each machine. */
 TEST_F(Machine, LosesItsAddressAndItsNodeDoesNotTakeOneOfContainers)
 {
@@ -195,6 +277,16 @@ TEST_F(Machine, LosesItsAddressAndItsNodeDoesNotTakeOneOfContainers)
     EXPECT_TRUE(second.suffers("link"));
 }
 
+TEST_F(Machine, HasOnlyAnAddressOfContainersAtFirstAndItsNodeWaits)
+{
+    Node node(net(), 2, "udp");
+    address(2, "flush");
+    net().bash("ip -n \"${LAB}2\" link add docker0 up type bridge\n"
+               "ip -n \"${LAB}2\" address add 172.17.0.1/16 dev docker0");
+    node.start({"--port.address=", "--port.spec=udp"});
+    EXPECT_TRUE(node.logs("does not have an address"));
+}
+
 /* On its link everybody still reaches it. */
 TEST_F(Machine, LosesItsDefaultRouteAndItsNodeStays)
 {
@@ -209,6 +301,16 @@ TEST_F(Machine, LosesItsDefaultRouteAndItsNodeStays)
     second.start(ANY_ADDRESS);
     EXPECT_TRUE(is_at(second, "n1", "10.77.0.1"));
     EXPECT_EQ(first.trouble("link"), "");
+}
+
+TEST_F(Machine, GetsATooSmallMtuAndItsNodeSaysSo)
+{
+    Node node(net(), 1, "udp");
+    node.start();
+    ASSERT_TRUE(is_at(node, "n1", "10.77.0.1"));
+    EXPECT_EQ(node.process().err().find("MTU"), std::string::npos);
+    net().bash("ip -n \"${LAB}1\" link set eth0 mtu 1000");
+    EXPECT_TRUE(node.logs("interface eth0 has MTU 1000"));
 }
 
 TEST_F(Machine, LosesItsCarrierAndItsNodeSaysSo)

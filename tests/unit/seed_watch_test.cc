@@ -132,8 +132,16 @@ TEST_F(SeedWatch, SeedOfAFamilyThatThePortLacksIsNamed)
     EXPECT_EQ(reason(), "'s' has only IPv6, and this node has none");
 }
 
+TEST_F(SeedWatch, SeedInAnotherNetworkNeedsNoGatewayIfTheKernelRoutes)
+{
+    options_->port.kind = SL_PORT_UDP;
+    found(v4(10, 0, 9, 9));
+    EXPECT_EQ(reason(), "'s' does not answer at 10.0.9.9:7947");
+}
+
 TEST_F(SeedWatch, SeedInAnotherNetworkNeedsAGateway)
 {
+    options_->port.kind = SL_PORT_AF_PACKET;
     found(v4(10, 0, 9, 9));
     EXPECT_EQ(reason(), "'s' is in another network (10.0.9.9:7947); no gateway is set");
     options_->v4.has_gateway = true;
