@@ -305,6 +305,7 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
     sl_hook_start(&d.hook, options->hook_program, (enum sl_hook_events)options->hook_events,
                   options->control_socket);
     d.bfd_holder = options->bfd.bfdd[0] != '\0' ? sl_bfdd_holder_start() : -1;
+    sl_firewall_report_start(&d.firewall, options);
     if (daemon_credentials(&d) != 0 || daemon_authority(&d) != 0)
         return SL_EXIT_FAILED;
     int rc = sl_loop_open(&d.loop);

@@ -6,6 +6,7 @@
 #include "dataplane/daemon/bfd_keeper.h"
 #include "dataplane/daemon/daemon.h"
 #include "dataplane/daemon/fact_saver.h"
+#include "dataplane/daemon/firewall_report.h"
 #include "dataplane/daemon/hook.h"
 #include "dataplane/daemon/joiner.h"
 #include "dataplane/daemon/key_keeper.h"
@@ -62,6 +63,7 @@ struct sl_daemon {
     struct sl_reporter reporter;
     struct sl_service_report service;
     struct sl_hook hook;
+    struct sl_firewall_report firewall;
 };
 
 /* Returns nanoseconds since 1970; 0 if the clock shows an earlier time. */

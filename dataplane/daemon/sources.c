@@ -164,6 +164,11 @@ static void look_at_hook(struct sl_daemon *d)
         sl_hook_poll(&d->hook, &d->reporter.troubles);
 }
 
+static void look_at_firewall(struct sl_daemon *d)
+{
+    sl_firewall_report_poll(&d->firewall, &d->reporter);
+}
+
 static int open_bfd(struct sl_daemon *d)
 {
     return sl_bfd_keeper_start(&d->bfd, &d->runtime);
@@ -240,6 +245,7 @@ static const struct row rows[] = {
     {.every_ms = 1000, .run = look_at_hook},
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = report},
     {.every_ms = SL_DAEMON_TICK_MS, .run = inform_service_manager},
+    {.every_ms = 1000, .run = look_at_firewall},
     {.open = open_joiner},
     {.every_ms = 1000, .run = look_at_seeds},
     {.open = open_control},

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "dataplane/doctor/checks_private.h"
+#include "dataplane/host/firewall.h"
 #include "dataplane/host/kernel_file.h"
 #include "dataplane/options/machine_address.h"
 #include "ports/device/kernel_address.h"
@@ -86,7 +87,9 @@ void sl_check_link(const struct sl_doctor *d, struct sl_findings *f)
 void sl_check_mtu(const struct sl_doctor *d, struct sl_findings *f)
 {
     const struct sl_options *o = &d->options;
-    char text[32];
+    char text[32], why[SL_OPTIONS_WHY];
+    if (o->port.kind == SL_PORT_UDP && !sl_machine_address_fits_frames(o, why, sizeof(why)))
+        sl_finding_add(f, SL_LOG_ERROR, "%s", why);
     if (o->mtu != 0 || !read_interface(d, "mtu", text, sizeof(text)))
         return;
     unsigned long mtu = strtoul(text, NULL, 10);
@@ -114,6 +117,48 @@ void sl_check_address(const struct sl_doctor *d, struct sl_findings *f)
                        "the kernel has %s on %s, and would get no frames any more; write "
                        "af_xdp:%s,shared in port.spec",
                        address, o->port.device, o->port.device);
+}
+
+/* Ports that poll an interface get their frames before the kernel filters any. */
+void sl_check_firewall(const struct sl_doctor *d, struct sl_findings *f)
+{
+    const struct sl_options *o = &d->options;
+    const struct sl_firewall_ports ports = {o->udp_port, o->udp_port + o->workers, o->v4.set,
+                                            o->v6.set};
+    struct sl_firewall_drop drop;
+    if (o->port.kind == SL_PORT_UDP && sl_firewall_drops(d->firewall, &ports, &drop))
+        sl_finding_add(f, SL_LOG_ERROR, "nftables drops other members' frames to %s; %s", drop.what,
+                       drop.advice);
+}
+
+/* The file has a line of headings and a line for each CPU. Column 13 counts in hexadecimal how
+ * often the table was full. */
+static uint64_t count_overflows(const struct sl_doctor *d, const char *path)
+{
+    static char text[65536];
+    uint64_t overflows = 0;
+    if (!sl_kernel_file_read(d->root, path, text, sizeof(text)))
+        return 0;
+    for (const char *line = strchr(text, '\n'); line != NULL; line = strchr(line + 1, '\n')) {
+        unsigned long one;
+        if (sscanf(line, "%*x %*x %*x %*x %*x %*x %*x %*x %*x %*x %*x %*x %lx", &one) == 1)
+            overflows += one;
+    }
+    return overflows;
+}
+
+/* The kernel needs an entry for each member on the same link, and has 1,024 by default. */
+void sl_check_arp_table(const struct sl_doctor *d, struct sl_findings *f)
+{
+    const struct sl_options *o = &d->options;
+    bool is_v4 = o->v4.set && count_overflows(d, "/proc/net/stat/arp_cache") > 0;
+    bool is_v6 = o->v6.set && count_overflows(d, "/proc/net/stat/ndisc_cache") > 0;
+    if (o->port.kind == SL_PORT_UDP && (is_v4 || is_v6))
+        sl_finding_add(f, SL_LOG_WARNING,
+                       "the kernel's table of neighbours has been full, and then frames to other "
+                       "members are lost; raise net.%s.neigh.default.gc_thresh2 and gc_thresh3 "
+                       "(sysctl) above the number of hosts on this machine's links",
+                       is_v4 ? "ipv4" : "ipv6");
 }
 
 /* softnet_stat has a line for each CPU. The first two columns count the packets processed and

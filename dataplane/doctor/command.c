@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "dataplane/doctor/doctor.h"
+#include "dataplane/host/firewall.h"
 #include "dataplane/host/kernel_file.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
@@ -156,22 +157,6 @@ static bool has_its_user(const struct sl_doctor *d)
     return user == geteuid();
 }
 
-/* Only root may read the rules. */
-static char *read_firewall(void)
-{
-    char *rules = NULL;
-    size_t bytes = 0;
-    FILE *nft = geteuid() == 0 ? popen("nft -j list ruleset 2>/dev/null", "re") : NULL;
-    if (nft == NULL)
-        return NULL;
-    if (getdelim(&rules, &bytes, '\0', nft) < 0) {
-        free(rules);
-        rules = NULL;
-    }
-    pclose(nft);
-    return rules;
-}
-
 static int collect(struct sl_doctor *d, struct sl_cli *cli, const char *file)
 {
     struct timex clock = {.modes = 0};
@@ -185,7 +170,7 @@ static int collect(struct sl_doctor *d, struct sl_cli *cli, const char *file)
         load_options(d, NULL);
     if (has_its_user(d))
         d->has |= SL_HAS_ITS_USER;
-    d->firewall = read_firewall();
+    d->firewall = sl_firewall_read();
     d->clock_is_alone = adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) != 0;
     return code;
 }

@@ -24,6 +24,7 @@ __BEGIN_DECLS
     X(KERNEL_ADDRESS, "kernel-address", ERROR) /* the kernel answers on the port's interface */  \
     X(ADDRESS_CONFLICT, "address-conflict", ERROR) /* another host claims this node's address */ \
     X(UNREACHED, "unreached", ERROR)               /* nobody can open a flow to this node */     \
+    X(FIREWALL, "port-closed", WARNING)            /* a rule of this machine drops its frames */ \
     X(ZONE, "zone-unreachable", ERROR)             /* nobody in a zone answers */                \
     X(PATH, "path-short", WARNING)                 /* long frames to a zone vanish */            \
     X(OTHER_CLUSTER, "other-cluster", WARNING)     /* frames of another cluster come in */       \

@@ -260,6 +260,24 @@ TEST_F(Machine, HasATemporaryIpv6AddressAndItsNodeTakesTheStableOne)
     EXPECT_TRUE(is_at(node, "n1", "[fd77::1]"));
 }
 
+TEST_F(Machine, DropsTheNodesPortAndItsNodeNamesTheRule)
+{
+    Node first(net(), 1, "udp"), closed(net(), 2, "udp");
+    net().bash("ip netns exec \"${LAB}2\" nft -f - <<END\n"
+               "table inet x { chain i { type filter hook input priority 0;\n"
+               "udp dport > 1023 drop; }; }\nEND");
+    first.start();
+    closed.start();
+    ASSERT_TRUE(closed.suffers("port-closed"));
+    const std::string said = closed.trouble("port-closed");
+    EXPECT_NE(said.find("chain i of table inet x, by the rule with handle 2"), std::string::npos)
+        << said;
+    const size_t command = said.find('`') + 1;
+    net().bash("ip netns exec \"${LAB}2\" " + said.substr(command, said.rfind('`') - command));
+    EXPECT_TRUE(closed.recovers("port-closed"));
+    EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
+}
+
 /* A bridge for containers has the same address on each machine. */
 TEST_F(Machine, LosesItsAddressAndItsNodeDoesNotTakeOneOfContainers)
 {

@@ -311,9 +311,10 @@ static std::string firewall(const std::string &policy, const std::vector<std::st
     return all + "]}";
 }
 
-static std::string match(const std::string &left, const std::string &right)
+static std::string match(const std::string &left, const std::string &right,
+                         const std::string &op = "==")
 {
-    return R"({"match": {"op": "==", "left": )" + left + ", \"right\": " + right + "}}";
+    return R"({"match": {"op": ")" + op + R"(", "left": )" + left + ", \"right\": " + right + "}}";
 }
 
 TEST_F(Doctor, AFirewallThatDropsTheNodesFramesIsNamed)
@@ -322,6 +323,11 @@ TEST_F(Doctor, AFirewallThatDropsTheNodesFramesIsNamed)
     const std::string state = R"({"ct": {"key": "state"}})",
                       from = R"({"meta": {"key": "iifname"}})";
     const std::string accept = R"(, {"accept": null})", drop = R"(, {"drop": null})";
+    const std::string tcp = R"({"payload": {"protocol": "tcp", "field": "dport"}})";
+    auto map = [](const std::string &key, const std::string &value) {
+        return R"({"vmap": {"key": )" + key + R"(, "data": {"set": [[)" + value +
+               R"(, {"accept": null}]]}}})";
+    };
     const struct {
         std::string policy;
         std::vector<std::string> rules;
@@ -337,6 +343,17 @@ TEST_F(Doctor, AFirewallThatDropsTheNodesFramesIsNamed)
         {"drop", {match(from, "\"eth0\"") + accept}, nullptr}, // perhaps they come by it
         {"accept", {match(port, "53") + drop, match(port, "7947") + drop}, "handle 6"},
         {"accept", {match(port, "7947") + accept, match(port, "7947") + drop}, nullptr},
+        {"accept", {match(tcp, "22", "!=") + drop}, nullptr},
+        {"accept", {match(port, "53", "!=") + drop}, "handle 5"},
+        {"accept", {match(from, "\"lo\"", "!=") + drop}, "handle 5"},
+        {"drop", {match(port, "1023", ">") + accept}, nullptr},
+        {"drop", {match(port, "7947", ">") + accept}, "by its policy"},
+        {"drop", {match(port, "1024", "<") + accept}, "by its policy"},
+        {"accept", {match(port, "7947", "<=") + drop}, "handle 5"},
+        {"accept", {R"({"return": null})", R"({"drop": null})"}, nullptr},
+        {"drop", {R"({"return": null})", R"({"accept": null})"}, "by its policy"},
+        {"drop", {map(from, "\"eth0\"")}, nullptr},
+        {"drop", {map(state, "\"established\"")}, "by its policy"},
     };
     configure("udp", "", SL_HAS_NODE);
     for (const auto &c : cases) {
@@ -348,6 +365,48 @@ TEST_F(Doctor, AFirewallThatDropsTheNodesFramesIsNamed)
             EXPECT_NE(found.find(c.found), std::string::npos) << found;
     }
     d_->firewall = nullptr;
+}
+
+TEST_F(Doctor, AFirewallCountsWhereTheNodesFramesPass)
+{
+    auto finds = [&](const std::string &old, const std::string &replacement) {
+        std::string rules = firewall("drop", {});
+        rules.replace(rules.find(old), old.size(), replacement);
+        d_->firewall = rules.data();
+        bool is_found = findings("firewall") != "";
+        d_->firewall = nullptr;
+        return is_found;
+    };
+    configure("udp", "", SL_HAS_NODE);
+    EXPECT_TRUE(finds("inet", "ip"));
+    EXPECT_FALSE(finds("inet", "ip6")) << "the node has no address of that family";
+    EXPECT_TRUE(finds(R"("hook": "input")", R"("hook": "prerouting")"));
+    EXPECT_FALSE(finds(R"("hook": "input")", R"("hook": "forward")"));
+    EXPECT_FALSE(
+        finds("[", R"([{"table": {"family": "inet", "name": "filter", "flags": ["dormant"]}}, )"));
+}
+
+TEST_F(Doctor, AFirewallMustLetThePortOfEachWorkerIn)
+{
+    const std::string port = R"({"payload": {"protocol": "udp", "field": "dport"}})";
+    std::string rules = firewall("drop", {match(port, "7947") + R"(, {"accept": null})"});
+    configure("udp", "[workers]\ncount = 1\n", SL_HAS_NODE);
+    d_->firewall = rules.data();
+    expect("firewall", "udp dport 7947-7948 accept");
+    d_->firewall = nullptr;
+}
+
+TEST_F(Doctor, ATableOfNeighboursThatWasFullIsAFinding)
+{
+    const std::string start = "entries allocs\n00000400 1 2 3 4 5 6 7 8 9 a b 00000000\n"
+                              "00000400 1 2 3 4 5 6 7 8 9 a b ";
+    configure("udp", "", SL_HAS_NODE);
+    machine_says("/proc/net/stat/arp_cache", start + "00000000\n");
+    EXPECT_EQ(findings("arp-table"), "");
+    machine_says("/proc/net/stat/arp_cache", start + "0000000a\n");
+    expect("arp-table", "raise net.ipv4.neigh.default.gc_thresh2");
+    configure("af_packet:eth1", "", SL_HAS_NODE);
+    EXPECT_EQ(findings("arp-table"), "") << "that port has its own table";
 }
 
 TEST_F(Doctor, ASeedWithoutAnAddressIsNamed)
