@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <urcu/urcu-qsbr.h>
@@ -86,6 +87,11 @@ int sl_key_keeper_open(struct sl_key_keeper *k, const struct sl_options *options
     if (options->security == SL_SECURITY_OFF)
         return 0;
     k->node.life = sl_life_at(wall_s);
+    if (getrandom(&k->node.secret, sizeof(k->node.secret), 0) != (ssize_t)sizeof(k->node.secret)) {
+        const int error = errno;
+        SL_LOG(SL_LOG_ERROR, "getrandom: %s; is the system call filtered?", strerror(error));
+        return -error;
+    }
     if (options->security == SL_SECURITY_CHANGE) {
         k->clear_for_ns = options->change_for_ns;
         k->node.clear = SL_CLEAR_TAKEN | SL_CLEAR_SENT;

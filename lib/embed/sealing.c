@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/random.h>
 
 #include "lib/base/assert.h"
 #include "lib/embed/embedded.h"
@@ -82,6 +83,9 @@ int sl_node_sealing_open(const struct sl_node_options *o, struct sl_node_sealing
                          const struct sl_config *config)
 {
     struct sl_arena arena = sl_arena_dry();
+    if (config->credentials != NULL &&
+        getrandom(&s->node.secret, sizeof(s->node.secret), 0) != sizeof(s->node.secret))
+        return -errno;
     (void)create(s, &arena, config);
     s->memory = sl_node_allocate(o, arena.used_bytes + SL_CACHE_LINE);
     if (s->memory == NULL)

@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/seal/life.h"
 
-#include "lib/base/mix.h"
+/* Two members keep their key over all their lives, so only the salt keeps the nonces of two lives
+ * apart that count alike. Whoever has the cluster's key chooses the sign and the counters. */
+static uint32_t salt_after(const struct sl_seal_node *node, struct sl_life now, uint64_t sign)
+{
+    const uint64_t text[] = {(uint64_t)now.count_from << 32 | now.salt, sign};
+    return (uint32_t)sl_hash(&node->secret, text, sizeof(text));
+}
 
 static void begin(struct sl_seal_node *node, struct sl_life now, uint32_t count_from, uint64_t sign)
 {
     struct sl_life next = {
         .count_from = count_from,
-        .salt = (uint32_t)sl_mix((uint64_t)now.count_from << 32 | now.salt, sign),
+        .salt = salt_after(node, now, sign),
     };
     /* If another thread was first, its life is as new. */
     (void)__atomic_compare_exchange(&node->life, &now, &next, false, __ATOMIC_RELAXED,
@@ -38,11 +44,23 @@ void sl_life_note_heard(struct sl_seal_node *node, uint64_t lane_counter, uint32
         sl_life_renew(node, count_from, sign);
 }
 
+/* After a return the same counters can be used again, and among 2^16 such lives two have one salt.
+ * So each return waits twice as long as the one before. */
+static bool take_return(struct sl_seal_node *node, uint64_t now_s)
+{
+    if (now_s < __atomic_load_n(&node->return_due_s, __ATOMIC_RELAXED))
+        return false;
+    const uint64_t returns = __atomic_fetch_add(&node->returns, 1, __ATOMIC_RELAXED);
+    __atomic_store_n(&node->return_due_s, now_s + (1ull << returns % 64), __ATOMIC_RELAXED);
+    return true;
+}
+
 void sl_life_note_too_late(struct sl_seal_node *node, uint64_t lane_counter, uint64_t now_s,
                            uint64_t sign)
 {
     const struct sl_life now = sl_life_load(node);
-    if (now.count_from > now_s + SL_LIFE_AHEAD_S && is_ahead_of_lane(node, lane_counter))
+    if (now.count_from > now_s + SL_LIFE_AHEAD_S && is_ahead_of_lane(node, lane_counter) &&
+        (node->pairs == NULL || take_return(node, now_s)))
         begin(node, now, sl_life_at(now_s).count_from, sign);
 }
 

@@ -10,6 +10,7 @@
 
 #include "lib/api/arena.h"
 #include "lib/api/counters.h"
+#include "lib/base/hash.h"
 #include "lib/seal/associations.h"
 #include "lib/seal/envelope.h"
 #include "lib/seal/key_ring.h"
@@ -44,8 +45,11 @@ struct sl_seal_node {
     uint64_t wall_zero_us; /* life.c: the wall clock when the monotonic one was 0; 0: not known */
     struct sl_seal *lanes; /* all; fixed once they run */
     uint32_t clear;        /* enum sl_clear, added up; the host writes it, relaxed */
-    struct sl_recall *recall; /* NULL: the host takes no keys from members; fixed */
-    struct sl_pairs *pairs;   /* NULL: members do not sign; fixed before the lanes are created */
+    struct sl_recall *recall;  /* NULL: the host takes no keys from members; fixed */
+    struct sl_pairs *pairs;    /* NULL: members do not sign; fixed before the lanes are created */
+    struct sl_hash_key secret; /* random, so that nobody can choose a life's salt; fixed */
+    uint64_t returns;          /* from the far future; life.c writes it, relaxed */
+    uint64_t return_due_s;     /* the next one waits until then; the same */
 };
 
 static inline struct sl_life sl_life_load(const struct sl_seal_node *node)

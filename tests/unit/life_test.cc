@@ -76,6 +76,29 @@ TEST(Life, GoesOnIfAMemberHeardNoMoreThanWasSent)
     EXPECT_EQ(salt_of(a.send()), salt);
 }
 
+/* Who could choose the salt would have two lives use one nonce under the key of a pair. */
+TEST(Life, HasASaltThatTheSenderOfTheSignCannotKnow)
+{
+    Node a(10), guessed(10);
+    a.shared.secret = {1, 2};
+    for (Node *n : {&a, &guessed})
+        sl_life_renew(&n->shared, BORN + 1, 7);
+    EXPECT_NE(salt_of(a.send()), salt_of(guessed.send()));
+}
+
+/* Each return lets lives use counters again, and two of many such lives have one salt. */
+TEST(Life, OfAMemberWithPairsReturnsFromTheFarFutureEverMoreRarely)
+{
+    PairNode a(10);
+    uint32_t returns = 0;
+    for (uint64_t now_s = BORN; now_s < BORN + 1000; now_s++) {
+        sl_life_renew(&a.shared, BORN + 2 * SL_LIFE_AHEAD_S, 1);
+        sl_life_note_too_late(&a.shared, SL_COUNTER_MAX, now_s, 2);
+        returns += a.shared.life.count_from == now_s;
+    }
+    EXPECT_EQ(returns, 10u);
+}
+
 TEST(Life, GoesOnWhileTheWallClockIsTurnedSlowly)
 {
     Node a(10);
