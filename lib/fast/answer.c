@@ -100,25 +100,41 @@ uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *b
  * refutation will reach it. */
 #define ACK_SIXTEENTHS 3
 
+/* A member is modest up to a 32nd of the cap, so three liars leave half of the ACKs' share. */
+#define MODEST_PARTS 32
+
+static enum sl_ping_rank rank_ping(struct sl_pass *pass, uint32_t bytes, uint64_t cap)
+{
+    const struct sl_header *header = &pass->frame->header;
+    if ((header->lane & SL_LANE_PAIR) == 0)
+        return SL_PING_ANY;
+    const bool is_over = sl_share_take(&pass->lane->ping_shares, header->sender_id, pass->now_ns,
+                                       bytes * pass->lane->lane_count,
+                                       cap * 16 / (SL_SHARE_SIXTEENTHS * MODEST_PARTS));
+    return is_over ? SL_PING_PAIRED : SL_PING_MODEST;
+}
+
 static __attribute__((noinline)) bool is_first_ack(struct sl_pass *pass)
 {
     const uint32_t bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
     const struct sl_probe_body *body = &pass->body.probe;
     struct sl_lane *lane = pass->lane;
     uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
-    uint64_t acks_bytes = sl_meter_sum(&lane->acks, pass->now_ns) + bytes;
+    const enum sl_ping_rank rank = rank_ping(pass, bytes, cap);
+    uint64_t acks_bytes = sl_meter_sum(&lane->acks[rank], pass->now_ns) + bytes;
     bool scarce = acks_bytes * lane->lane_count * 16 > cap * ACK_SIXTEENTHS;
     if (scarce && sl_word_status(body->target_word) == SL_DEAD)
         return false;
     bool direct = !scarce && pass->frame->header.sender_id == body->origin_id;
     uint64_t occasion = scarce ? pass->now_ns >> 30 : pass->frame->header.probe;
-    uint64_t key = sl_mix(sl_mix(body->origin_id, occasion), direct) & ~255ull;
+    uint64_t key = sl_mix(sl_mix(body->origin_id, occasion), 2 * rank + direct) & ~255ull;
     uint64_t *place = &lane->acked[key >> 56];
     uint64_t acks = (*place & ~255ull) == key ? *place & 255 : 0;
     if (acks >= (direct || scarce ? ACKS_DIRECT : ACKS_RELAYED))
         return false;
     *place = key | (acks + 1);
-    sl_meter_add(&lane->acks, pass->now_ns, bytes);
+    for (uint32_t i = 0; i <= rank; i++)
+        sl_meter_add(&lane->acks[i], pass->now_ns, bytes);
     return true;
 }
 

@@ -28,13 +28,22 @@
 /* Rumours are piggybacked up to this share of it. */
 #define SL_BLOCKS_SIXTEENTHS 8
 
+/* How sure it is that a PING comes from an honest member. ACKs count towards the share of their
+ * rank and of the lower ones, so that a flood of PINGs leaves the higher ranks their answers. */
+enum sl_ping_rank {
+    SL_PING_ANY,
+    SL_PING_PAIRED, /* by the key of a pair */
+    SL_PING_MODEST, /* the same, and its sender has sent few in this second */
+    SL_PING_RANKS
+};
+
 /* A worker's private memory of the fast path. Owner: one thread. */
 struct sl_lane {
     struct sl_counters *counters;
     struct sl_seal *seal;  /* NULL: frames leave and are accepted in the clear */
     uint64_t counter;      /* frames stamped so far on this TX queue; sealed ones have another */
     struct sl_meter meter; /* bytes received and answered that count towards the cap */
-    struct sl_meter acks;  /* to members, while the load is not low */
+    struct sl_meter acks[SL_PING_RANKS]; /* to members, while the load is not low */
     struct sl_meter
         stranger_acks; /* ACKs to unproven senders, once `meter` no longer counts them */
     struct sl_meter stranger_syncs;
@@ -50,6 +59,7 @@ struct sl_lane {
     uint64_t confirmed[SL_LANE_CONFIRMED];    /* accuser, member and word mixed */
     uint64_t acked[SL_LANE_ACKED];            /* origin and probe number mixed | ACKs sent */
     struct sl_shares shares;                  /* of members, once a quarter of the cap is used up */
+    struct sl_shares ping_shares;             /* the same for PINGs by the key of a pair */
     struct sl_refused refused[SL_DROP_COUNT]; /* senders, by reason of refusal */
 };
 

@@ -21,7 +21,7 @@ static inline void refresh_seal(const struct sl_fast *fast, struct sl_lane *lane
         return;
     lane->old_lives_refilled_ns = now_ns;
     lane->seal->old_lives_left = OLD_LIVES_OPENED;
-    lane->seal->heard.now_s =
+    lane->seal->heard.now_s = lane->seal->pair_heard.now_s =
         sl_word_generation(__atomic_load_n(&fast->word_most, __ATOMIC_RELAXED)) -
         SL_GENERATION_AHEAD_S;
 }

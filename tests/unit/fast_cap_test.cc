@@ -145,7 +145,7 @@ TEST_F(FastTest, OnceAcksUsedUpTheirBytesEachMemberGetsOneInASecondAndWhoHoldsTh
     sl_meter_add(&lane.meter, now, 12000);
     from = v4(2);
     EXPECT_EQ(run(reconnect), SL_VERDICT_ANSWER) << "there is room";
-    sl_meter_add(&lane.acks, now, 20000 * 3 / 16 - PROBE_BYTES);
+    sl_meter_add(&lane.acks[SL_PING_ANY], now, 20000 * 3 / 16 - PROBE_BYTES);
     from = v4(1);
     EXPECT_EQ(run(of_a), SL_VERDICT_ANSWER);
     of_a[35] ^= 1;
@@ -156,7 +156,7 @@ TEST_F(FastTest, OnceAcksUsedUpTheirBytesEachMemberGetsOneInASecondAndWhoHoldsTh
     EXPECT_TRUE(io.to_engine && input->urgent) << "but the accusation must be refuted";
     now += 2 * SECOND;
     sl_meter_add(&lane.meter, now, 13000);
-    sl_meter_add(&lane.acks, now, 20000 * 3 / 16);
+    sl_meter_add(&lane.acks[SL_PING_ANY], now, 20000 * 3 / 16);
     from = v4(1);
     EXPECT_EQ(run(of_a), SL_VERDICT_ANSWER);
 }

@@ -124,6 +124,36 @@ TEST_F(PairFast, SaysWhatItHeardToAMemberWhoseCounterWentBack)
     EXPECT_EQ(sl_be64_load(&nack[SL_HEADER_VIEW_HASH_AT]), heard) << "lane 0 and its counter";
 }
 
+/* Somebody floods the node with PINGs for made-up origins and for A: by the group key in A's name,
+ * or as the member B. */
+TEST_F(PairFast, AFloodOfPingsLeavesOtherMembersTheirAnswers)
+{
+    fast.byte_cap = 20000;
+    for (bool is_member : {false, true}) {
+        now += 2 * SECOND;
+        from = v4(is_member ? 2 : 1);
+        for (uint64_t i = 0; i < 200; i++) {
+            const Bytes f = probe(SL_FRAME_PING, is_member ? B : A, SELF, i < 199 ? 1000 + i : A);
+            run(is_member ? sealed(b, f, SELF) : sealed(a, f, 0));
+        }
+        from = v4(1);
+        Bytes question = ping();
+        for (uint8_t i = 0; i < (is_member ? 5 : 20); i++) {
+            question[35] = (uint8_t)(i + 100 * is_member); /* the low byte of the probe number */
+            ASSERT_EQ(run(sealed(a, question, SELF)), SL_VERDICT_ANSWER) << is_member << (int)i;
+        }
+    }
+}
+
+/* Whoever has the group key can have A count from there. */
+TEST_F(PairFast, HearsAMemberThatCountsFromTheLatestTimeThatItWouldObey)
+{
+    const uint64_t now_s = SL_GENERATION_EPOCH_S + 1000;
+    fast.word_most = sl_word_most(now_s);
+    a.shared.life.count_from = (uint32_t)(now_s + SL_GENERATION_AHEAD_S - 60);
+    EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
+}
+
 TEST_F(PairFast, TheEngineLearnsWhichKeyOpenedAFrame)
 {
     const Bytes ack = probe(SL_FRAME_ACK, A, A, SELF);
