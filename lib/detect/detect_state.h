@@ -36,6 +36,8 @@ struct sl_detect_state {
     uint64_t heard_ns;         /* when another node was last heard */
     uint64_t others_down_ns;   /* sl_engine_note_others_down() */
     uint64_t stalled_ns;       /* when an own stall was last noted */
+    uint64_t accused_ns;       /* when an accusation last lowered this node's health */
+    uint64_t held_dead_ns;     /* when sl_stall_held_dead() last had an effect */
 
     struct sl_timer zone_timer;
     struct sl_zone_watch *zone_watches; /* by a zone's index */
@@ -47,7 +49,7 @@ struct sl_detect_state {
     struct sl_name_rival name_rival;
     struct sl_name_check name_check;
     struct sl_twin twin;
-    uint64_t later_life_ns; /* when an unsigned word last had this node raise its generation */
+    uint64_t later_life_ns; /* when others' word for this node last had it raise its generation */
     uint64_t name_conflict_notified_ns;
 
     struct sl_histogram *probe_rtt, *convergence;

@@ -191,12 +191,20 @@ static void wait_for_name(struct sl_engine *e)
     sl_budget_publish(e);
 }
 
+/* Where members sign, anybody can repeat a claim that this node made at an earlier address, and
+ * answer from there. A true holder of the name has seen this node's claim in the PING, and signs a
+ * greater one. */
+static bool may_be_recorded(const struct sl_engine *e, const struct sl_probe *probe)
+{
+    return e->evidence.is_signed && !sl_name_conflict_is_new(e) && probe->word < e->self_word;
+}
+
 void sl_name_conflict_answer(struct sl_engine *e, const struct sl_probe *probe,
                              const struct sl_input *input)
 {
     uint64_t other_birth = input->body.probe.target_word;
     uint32_t answers = 0;
-    if (is_later(e, other_birth, &probe->endpoint)) {
+    if (is_later(e, other_birth, &probe->endpoint) && !may_be_recorded(e, probe)) {
         answers = count_answer(e, &probe->endpoint);
         if (answers >= RIVAL_ANSWERS)
             wait_for_name(e);

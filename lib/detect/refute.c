@@ -14,6 +14,27 @@ static uint64_t most_answered(const struct sl_engine *e, uint64_t word)
     return is_own || is_claimed ? sl_self_word_most(e) : sl_self_word_answered(e);
 }
 
+/* Does the word lie so far ahead that this node must leave its generation? So many refutations
+ * would leave too little room for the answers to true accusations. */
+static bool is_leap(const struct sl_engine *e, uint64_t word)
+{
+    return e->evidence.keeps_signatures && e->phase == SL_PHASE_MEMBER &&
+           sl_word_incarnation(word) > sl_word_incarnation(e->self_word) &&
+           (sl_word_generation(word) > sl_word_generation(e->self_word) ||
+            sl_word_refutations(word) > SL_REFUTATION_MAX / 2);
+}
+
+/* This node was slow to answer (memberlist, state.go: refute). Where members sign, a liar must not
+ * slow down its probes by many accusations: answers mend its health faster than this. */
+static void note_accused(struct sl_engine *e)
+{
+    const uint64_t last_ns = e->detect->accused_ns;
+    if (e->evidence.is_signed && last_ns != 0 && e->now_ns - last_ns < e->config.suspicion_max_ns)
+        return;
+    e->detect->accused_ns = e->now_ns;
+    sl_engine_contradicted(e);
+}
+
 static void rise_above(struct sl_engine *e, uint64_t word)
 {
     if (e->phase >= SL_PHASE_LEAVING)
@@ -25,16 +46,19 @@ static void rise_above(struct sl_engine *e, uint64_t word)
     uint64_t previous = e->self_word;
     /* A later generation than this node's: an earlier life of it had a faster clock. */
     uint64_t generation = sl_word_generation(word);
-    bool later_life = generation > sl_word_generation(previous) && generation < SL_GENERATION_MAX;
+    bool leaps = is_leap(e, word);
+    bool later_life =
+        (leaps || generation > sl_word_generation(previous)) && generation < SL_GENERATION_MAX;
     if (later_life && sl_name_conflict_is_twin(e, word))
         return;
-    uint64_t raised = later_life ? sl_word(generation + 1, 0, SL_ALIVE) : sl_word_refute(word);
+    /* A leap counts as a refutation, so that others do not take it for a restart. */
+    uint64_t raised = later_life ? sl_word(generation + 1, leaps, SL_ALIVE) : sl_word_refute(word);
     sl_self_publish_word(e, raised);
     sl_view_raise(e->view, e->self_slot, raised);
     sl_settle_note(e);
     SL_STAT(e, refutations);
     if (!later_life && sl_word_status(word) != SL_ALIVE)
-        sl_engine_contradicted(e); /* this node was slow to answer (memberlist, state.go: refute) */
+        note_accused(e);
     sl_member_notify(e, SL_EVENT_SELF_ACCUSED, SL_SLOT_NONE, raised, word, 0);
     if (e->phase == SL_PHASE_MEMBER || e->name_is_free)
         sl_self_spread(e);
@@ -54,16 +78,14 @@ void sl_refute_claim(struct sl_engine *e, uint64_t word)
         rise_above(e, word);
 }
 
-/* Others take a later generation for a restart, and several within a half-life of flaps.c for
- * flapping, which keeps the next death from their users. One is as much as an earlier life with a
- * faster clock needs. */
+/* Others ask a later generation under the group key again (answers.h), and tell their users of it.
+ * One is as much as an earlier life with a faster clock needs. */
 #define LATER_LIFE_EVERY_NS 600000000000ull
 
 bool sl_refute_heeds(struct sl_engine *e, uint64_t word)
 {
     struct sl_detect_state *d = e->detect;
-    if (!e->evidence.keeps_signatures || e->phase != SL_PHASE_MEMBER || word <= e->self_word ||
-        sl_word_generation(sl_word_refute(word)) <= sl_word_generation(e->self_word))
+    if (!is_leap(e, word))
         return true;
     if (d->later_life_ns != 0 && e->now_ns - d->later_life_ns < LATER_LIFE_EVERY_NS)
         return false;

@@ -15,8 +15,8 @@ void sl_refute(struct sl_engine *e, uint64_t word);
  * includes an equal word, because two lives may begin within one second, and members would keep the
  * other identity. */
 void sl_refute_claim(struct sl_engine *e, uint64_t word);
-/* Does this node answer a word for itself that nobody has signed? Where members sign, whoever has
- * the cluster's key could else have it begin new lives as often as he likes. */
+/* Does this node answer another's word for it? Where members sign, a liar could else have it begin
+ * new lives as often as he likes. A word of its present incarnation is always answered. */
 bool sl_refute_heeds(struct sl_engine *e, uint64_t word);
 /* A PING contains its sender's word for this node. If that is an accusation, or the sender is dead
  * or left in this view, this node sends it the records of both. */

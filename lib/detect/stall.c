@@ -71,9 +71,14 @@ void sl_engine_note_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall ev
 
 /* While others did not hear this node, it may not have heard them either. So its suspicions start
  * over, and it stops spreading the deaths that it declared. Syncs still spread them, but their
- * receivers probe first. */
+ * receivers probe first. Where members sign, anybody who has the cluster's key can still say that
+ * this node is dead, and by repeating that would keep all suspicions from their end. */
 void sl_stall_held_dead(struct sl_engine *e)
 {
+    const uint64_t last_ns = e->detect->held_dead_ns;
+    if (e->evidence.is_signed && last_ns != 0 && e->now_ns - last_ns < patience_ns(e))
+        return;
+    e->detect->held_dead_ns = e->now_ns;
     SL_STAT(e, stalls);
     e->detect->stalled_ns = e->now_ns;
     sl_probe_put_off_all(e, 0, true, patience_ns(e));

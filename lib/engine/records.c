@@ -10,12 +10,9 @@ static bool is_my_identity(const struct sl_engine *e, const struct sl_record *r)
     return mine == NULL || sl_cold_equal(mine, &r->identity);
 }
 
-static void merge_about_self(struct sl_engine *e, const struct sl_member_source *source,
-                             const struct sl_record *r)
+static void merge_about_self(struct sl_engine *e, const struct sl_record *r)
 {
-    /* A signed accusation comes again once it is checked. */
-    if (sl_record_is_accusation(r->type) && !(source->input->is_checked && r->signature != NULL) &&
-        !sl_refute_heeds(e, r->word))
+    if (sl_record_is_accusation(r->type) && !sl_refute_heeds(e, r->word))
         return;
     bool mine = r->type != SL_RECORD_ALIVE || sl_self_has_endpoint(e, &r->identity.v4) ||
                 sl_self_has_endpoint(e, &r->identity.v6);
@@ -105,7 +102,7 @@ static bool merge(struct sl_engine *e, const struct sl_member_source *source,
     if (!e->evidence.keeps_signatures)
         strip(&record);
     if (record.id == e->self_id)
-        merge_about_self(e, source, &record);
+        merge_about_self(e, &record);
     else
         merge_by_type[record.type](e, source, &record);
     if (e->member->admission.wants_room)

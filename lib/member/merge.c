@@ -46,8 +46,10 @@ static void became_alive(struct sl_engine *e, uint32_t slot, uint64_t word, uint
     sl_engine_member_lives(e, slot);
     spread(e, slot, SL_RECORD_ALIVE,
            was_accused ? SL_CLASS_REFUTATION : sl_record_class(SL_RECORD_ALIVE), 0, rumour);
-    /* The member has started again before its death was noticed. */
-    bool unseen_end = !same_life && previous != 0 && sl_word_is_live(previous);
+    /* The member has started again before its death was noticed, unless it has only answered an
+     * accusation of a later generation, which anybody can make up. */
+    bool is_answer = e->evidence.keeps_signatures && sl_word_refutations(word) != 0;
+    bool unseen_end = !same_life && !is_answer && previous != 0 && sl_word_is_live(previous);
     bool begins_to_flap = unseen_end && sl_flaps_died(e, slot);
     bool news = !same_life || was_accused;
     sl_member_notify(e, news ? SL_EVENT_MEMBER_ALIVE : SL_EVENT_MEMBER_UPDATED, slot, word,

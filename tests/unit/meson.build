@@ -35,6 +35,7 @@ unit_sources = files(
   'generation_test.cc',
   'freshness_test.cc',
   'revocations_test.cc',
+  'false_words_test.cc',
   'fast_answer_test.cc',
   'fast_cap_test.cc',
   'fast_records_test.cc',
