@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "dataplane/daemon/drivers.h"
 #include "dataplane/host/huge_pages.h"
 #include "dataplane/host/kernel_file.h"
 #include "lib/base/assert.h"
@@ -106,7 +107,7 @@ static int check_memory(const struct sl_eal_config *config)
     return -ENOMEM;
 }
 
-/* In the environment after DPDK found fewer huge pages than this process had seen. */
+/* Set in the environment if DPDK found fewer huge pages than this process had seen. */
 #define HUGE_WERE_TAKEN "STARLINGD_HUGE_PAGES_WERE_TAKEN"
 
 /* 1 with huge pages, 0 without, or -errno after logging. */
@@ -216,13 +217,16 @@ int sl_eal_start(const struct sl_eal_config *config)
     size_t lines_bytes = 0;
     FILE *capture = open_memstream(&lines, &lines_bytes);
     SL_ASSERT(a != NULL && capture != NULL);
-    /* After DPDK's own function, which removes its sockets and is registered later. */
+    /* atexit() runs this after DPDK's own handler, which is registered later and removes the
+     * sockets. */
     if (config->telemetry)
         atexit(remove_runtime_directory);
     bool huge = false;
     int rc = prepare(a, config, &huge);
     if (rc == 0) {
+        sl_drivers_limit(config->spec);
         rc = initialise(a, capture);
+        sl_drivers_limit(NULL);
         fflush(capture);
         remove_runtime_directory();
         if (rc != 0 && huge && config->huge == SL_HUGE_AUTO)

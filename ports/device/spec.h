@@ -7,7 +7,7 @@
 
 __BEGIN_DECLS
 
-#define SL_PORT_RING_FRAMES 1024 /* in a ring of af_packet, unless the options say framecnt */
+#define SL_PORT_RING_FRAMES 1024 /* per af_packet ring, unless framecnt is given */
 
 enum sl_port_kind {
     SL_PORT_UDP,       /* udp, udp:eth0 or eth0: sockets of the kernel's */
@@ -39,6 +39,9 @@ int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *why, s
    this process open it, does this kind of port carry packets that long? Returns 0, or -errno and a
    sentence in `why` that says what to do. Opens and closes sockets; changes nothing. */
 int sl_port_spec_check(const struct sl_port_spec *spec, char *why, size_t why_bytes);
+
+/* The driver of a virtual device that EAL makes, such as "net_tap"; NULL for udp, pci and ring. */
+const char *sl_port_spec_driver(const struct sl_port_spec *spec);
 
 /* The name under which ethdev knows the device; empty for ring, whose name is chosen at open. */
 void sl_port_spec_device_name(const struct sl_port_spec *spec, char *out, size_t out_bytes);

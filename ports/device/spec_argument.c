@@ -9,18 +9,24 @@
 
 #include "ports/device/spec.h"
 
-void sl_port_spec_device_name(const struct sl_port_spec *spec, char *out, size_t out_bytes)
+const char *sl_port_spec_driver(const struct sl_port_spec *spec)
 {
-    static const char *const drivers[] = {
+    static const char *const drivers[SL_PORT_RING + 1] = {
         [SL_PORT_AF_PACKET] = "net_af_packet",
         [SL_PORT_AF_XDP] = "net_af_xdp",
         [SL_PORT_TAP] = "net_tap",
         [SL_PORT_MEMIF] = "net_memif",
     };
-    if (spec->kind == SL_PORT_UDP || spec->kind == SL_PORT_PCI || spec->kind == SL_PORT_RING)
+    return drivers[spec->kind];
+}
+
+void sl_port_spec_device_name(const struct sl_port_spec *spec, char *out, size_t out_bytes)
+{
+    const char *driver = sl_port_spec_driver(spec);
+    if (driver == NULL)
         snprintf(out, out_bytes, "%s", spec->device);
     else
-        snprintf(out, out_bytes, "%s%u", drivers[spec->kind], spec->number);
+        snprintf(out, out_bytes, "%s%u", driver, spec->number);
 }
 
 struct argument {
@@ -40,7 +46,7 @@ static __attribute__((format(printf, 2, 3))) void append(struct argument *a, con
     a->used += length < 0 ? a->bytes : (size_t)length;
 }
 
-/* NULL: the operator did not give it. */
+/* Returns NULL if the operator did not give the option. */
 static const char *option_value(const struct sl_port_spec *spec, const char *key)
 {
     size_t bytes = strlen(key);
@@ -80,7 +86,7 @@ static void append_default(struct argument *a, const struct sl_port_spec *spec, 
 #define RING_HEADER_BYTES    96
 #define RING_FRAME_BYTES     2048
 #define RING_BLOCK_BYTES     4096 /* blocks are whole pages, and hold whole frames */
-#define XDP_HEADROOM         256  /* what the kernel keeps before a frame (XDP_PACKET_HEADROOM) */
+#define XDP_HEADROOM         256  /* reserved by the kernel (XDP_PACKET_HEADROOM) */
 
 static unsigned packet_bytes(const struct sl_port_spec *spec)
 {

@@ -242,7 +242,8 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
     EXPECT_EQ(refusal("nodes 3\nrun 60"),
               "f:2: '60', expected a whole number and its unit (us, ms, s, m, h), such as 200ms");
     EXPECT_EQ(refusal("nodes 3\nrun 6s 7s"), "f:2: '7s', expected the end of the line");
-    EXPECT_EQ(refusal("nodes 3\nprofile moon"), "f:2: 'moon', expected 'lan', 'wan' or 'edge'");
+    EXPECT_EQ(refusal("nodes 3\nprofile moon"),
+              "f:2: 'moon', expected 'lan', 'wan', 'edge' or 'metered'");
     EXPECT_EQ(refusal("nodes 3\nset probe_periot 1s"),
               "f:2: no knob 'probe_periot', expected a key of starlingd's [protocol]; did you mean "
               "'probe_period'?");
@@ -262,7 +263,7 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
         "f:2: 'explode', expected at, crash, restart, pause, leave, remove, join, update, "
         "move, clock, drift, clog, starve, ring, lie, set, delete, event, ask, read, revoke, "
         "allow, outage, restore, forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, "
-        "reorder, replay, corrupt, expect or a topology line");
+        "reorder, replay, corrupt, key, rewind, expect or a topology line");
     EXPECT_EQ(refusal("nodes 3\ncut mars"),
               "f:2: 'mars', expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, 1%, 5 nodes, "
               "crashed, leavers, all, all but n7, or a pick's name");
@@ -313,12 +314,11 @@ TEST_F(Scenario, AKnobOutOfBoundsIsRefusedInItsOwnLine)
 {
     EXPECT_EQ(refusal("nodes 3\nset frame_bytes 100\nstart formed\n\n"),
               "f:2: set frame_bytes 100: frame_bytes is 100, must be within 576 and 8952");
-    EXPECT_EQ(
-        refusal("nodes 3\nstart formed\nset probe_tries 2\nset dead_retention 10000ms\n"
-                "set spread 1s\n"),
-        "f:4: set dead_retention 10000ms: dead_retention is 10s, must be within 307s and "
-        "8760h: at least zone_patience + suspicion_max, so that the notice of who died or left "
-        "outlives the longest cut");
+    EXPECT_EQ(refusal("nodes 3\nstart formed\nset probe_tries 2\nset dead_retention 10000ms\n"
+                      "set spread 1s\n"),
+              "f:4: set dead_retention 10000ms: dead_retention is 10s, must be within 307s and "
+              "8760h: at least zone_patience + suspicion_max, so that dead and left members are "
+              "kept beyond the longest cut");
     EXPECT_EQ(refusal("nodes 3\nset gossip_fanout 99\nstart formed\nset probe_tries 2\n"),
               "f:2: set gossip_fanout 99: gossip_fanout is 99, must be within 1 and 16");
     EXPECT_EQ(refusal("nodes 3\nset fanout 5"),

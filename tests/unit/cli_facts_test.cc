@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `starling revoke`, `allow`, `facts` and `authority`: who writes to an authority's store, and what
-// the node knows of it.
+// `starling revoke`, `allow`, `facts` and `authority`: writing to an authority's store, and reading
+// the node's facts.
 #include <cerrno>
 #include <fstream>
 #include <iterator>
@@ -41,7 +41,7 @@ class CliFacts : public Cli
     {
         snprintf(field, N, "%s", text.c_str());
     }
-    // With the authority's key.
+    // Runs a command with the authority's key.
     int decide(std::vector<std::string> arguments)
     {
         arguments.insert(arguments.end(), {"--authority", key_});
@@ -56,7 +56,7 @@ class CliFacts : public Cli
     {
         return std::regex_replace(out_, std::regex("revision [0-9]{10}"), "revision NOW");
     }
-    // What the store has, the latest last: "KEY OPERATION REVISION".
+    // The store's facts, the latest last: "KEY OPERATION REVISION".
     std::vector<std::string> stored()
     {
         std::ifstream file(store_.substr(5));
@@ -151,7 +151,7 @@ TEST_F(CliFacts, ABlankAtTheEndOfANameIsATypingErrorUnlessAMemberHasIt)
     fake_.add_member("east ", SL_ALIVE);
     serve();
     EXPECT_EQ(decide({"revoke", "me "}), 2);
-    EXPECT_NE(err_.find("has a blank at an end"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("begins or ends with a blank"), std::string::npos) << err_;
     EXPECT_EQ(decide({"revoke", "east "}), 0) << err_;
 }
 
@@ -362,8 +362,8 @@ TEST_F(CliFacts, RevokedMembersAreNotCountedAsAlive)
 
 TEST_F(CliFacts, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
 {
-    const std::string why = "by the authority (since revision 1798000007: stolen), so no member "
-                            "hears this node; `starling allow 'me'` takes it back\n";
+    const std::string why = "by the authority (since revision 1798000007: stolen), so all members "
+                            "ignore this node; `starling allow 'me'` takes it back\n";
     fake_.add_member("me", SL_ALIVE);
     fake_.members[0].revoked = true;
     fake_.revocation = 1798000007;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What is in the way of a new UNIX socket, and may be removed. */
+/* Files that are in the way of a new UNIX socket, and may be removed. */
 #include "ports/loop/socket_file.h"
 
 #include <gtest/gtest.h>
@@ -29,7 +29,7 @@ class SocketFile : public testing::Test
         return fd;
     }
 
-    /* What the function answers; `why_` has the reason. */
+    /* Returns the function's result; `why_` has the reason. */
     int clear()
     {
         return sl_socket_file_clear(path_.c_str(), why_);
@@ -74,7 +74,7 @@ TEST_F(SocketFile, AnythingElseStays)
 {
     dir_.write("it", "precious");
     EXPECT_EQ(clear(), -EADDRINUSE);
-    EXPECT_STREQ(why_, "a file that is no socket is there");
+    EXPECT_STREQ(why_, "a file that is not a socket is there");
     std::filesystem::rename(path_, dir_.file("other"));
     std::filesystem::create_symlink("other", path_);
     EXPECT_EQ(clear(), -EADDRINUSE);
