@@ -1,2 +1,2 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A precompiled header belongs to a program: this one does nothing else. */
+/* meson precompiles a header only for a target, and a target needs a source file. */
