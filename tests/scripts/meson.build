@@ -6,6 +6,7 @@ test('package', find_program('python3'), args: files('package_test.py'), suite: 
 test('sim-compare', find_program('python3'), args: files('sim_compare_test.py'), suite: 'scripts')
 test('bench-figures', find_program('python3'), args: files('bench_figures_test.py'), suite: 'scripts')
 test('hooks', find_program('python3'), args: files('hooks_test.py'), suite: 'scripts')
+test('pages', find_program('python3'), args: files('pages_test.py'), suite: 'scripts')
 test('mutate', find_program('python3'), args: files('mutate_test.py'), suite: 'scripts', timeout: 120)
 test('cases', find_program('python3'),
   args: [files('cases_test.py'), unit_tests, control_tests, sim_tests], suite: 'scripts')
