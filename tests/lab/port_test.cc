@@ -46,7 +46,7 @@ TEST_F(Port, AnMtuTooLongForXdpIsNamedAndLoweredAtTheOtherEnd)
     Node node(net(), 1, "af_xdp");
     node.start();
     EXPECT_EQ(node.process().ends(), 1);
-    EXPECT_NE(node.process().err().find("where the MTU is above 3300"), std::string::npos);
+    EXPECT_NE(node.process().err().find("if the MTU is above 3300"), std::string::npos);
     net().bash("ip -n ${LAB}sw link set p1 mtu 1500");
     node.start();
     EXPECT_TRUE(await("n1 is up", [&] { return node.phase() != ""; }));
@@ -234,7 +234,7 @@ TEST_F(Port, EveryFrameThatAStandingNodeHasNoRoomForIsCounted)
     }
 }
 
-/* Another program wants the node's CPU. That it gets it for long enough is played by SIGSTOP. */
+/* Another program wants the node's CPU. SIGSTOP simulates that it holds the CPU long enough. */
 TEST_F(Port, ANodeThatLosesFramesIsWellOnceWhoeverSharesItsCpuIsMoved)
 {
     Node node(net(), 1);
@@ -270,7 +270,7 @@ TEST_F(Port, TwoNodesFormWithoutHugePages)
     EXPECT_TRUE(formed(start_cluster(net(), 2, {"--eal.huge=no"})));
 }
 
-/* Another process may take the last huge pages between the node's look and DPDK's, which reads
+/* Another process may take the last huge pages between the node's check and DPDK's, which reads
  * their number from files. Here these show none, as the files beside them do. */
 TEST_F(Port, ANodeTakesOrdinaryPagesIfDpdkFindsNoHugeOnes)
 {

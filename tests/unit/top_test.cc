@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What `starling top` makes of a node's answers, without a terminal.
+// How `starling top` shows a node's answers, without a terminal.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -202,7 +202,7 @@ TEST_F(Top, ANodeThatNoLongerAnswersIsShownWithTheTimeOfItsLastAnswer)
     node_->read_ns = 5000 * SECOND;
     sl_top_moment(when, node_->read_ns, node_->read_ns);
     EXPECT_EQ(problems()[0],
-              "its daemon is gone. Below is what it said at " + std::string(when) + ".");
+              "its daemon is gone. The data below are from " + std::string(when) + ".");
 }
 
 TEST_F(Top, ThreeDeadMembersAreNamedAndFourAreCounted)
