@@ -136,7 +136,8 @@ TEST(SystemCalls, ThoseOfOnePortAreNotThoseOfAnother)
     auto program = [] { return error_of(syscall(SYS_bpf, -1, 0, 0)); };
     EXPECT_EQ(limited(packets, SL_PORT_RING), EPERM);
     EXPECT_EQ(limited(program, SL_PORT_TAP), EPERM);
-    EXPECT_EQ(limited(program, SL_PORT_AF_XDP), EINVAL);
+    /* Kernels answer this call with EINVAL or with E2BIG. */
+    EXPECT_EQ(limited(program, SL_PORT_AF_XDP), program());
 }
 
 /* A thread's line in its status, such as "CapEff". */
@@ -164,7 +165,8 @@ TEST(Capabilities, AreGivenUpByThreadsThatWereThereBefore)
             while (true)
                 pause();
         }).detach();
-        if (sl_reclaim_start(&reclaim) != 0 || sl_capabilities_keep(1ull << CAP_NET_RAW, &reclaim))
+        if (sl_reclaim_start(&reclaim, false) != 0 ||
+            sl_capabilities_keep(1ull << CAP_NET_RAW, &reclaim))
             _exit(100);
         int threads = 0;
         for (const auto &thread : std::filesystem::directory_iterator("/proc/self/task")) {
