@@ -209,7 +209,7 @@ class Runner:
         self.build, self.path = build, path
         self.label = os.path.basename(os.path.normpath(build))
         self.progress = Progress(self.label)
-        self.busy = ThreadPoolExecutor(PROCESSORS + 1)  # one more, because some cases wait
+        self.busy = ThreadPoolExecutor(PROCESSORS + 2)  # two more, because some cases wait
         self.waiting = ThreadPoolExecutor(PROCESSORS * WAITING_PER_PROCESSOR)
         self.reporting = threading.Lock()
 
