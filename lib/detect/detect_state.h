@@ -36,6 +36,8 @@ struct sl_detect_state {
     uint64_t heard_ns;         /* when the last frame of another node arrived */
     uint64_t others_down_ns;   /* time of the last sl_engine_note_others_down() */
     uint64_t stalled_ns;       /* when an own stall was last noted */
+    uint64_t accused_ns;       /* when an accusation last lowered this node's health */
+    uint64_t held_dead_ns;     /* when sl_stall_held_dead() last had an effect */
 
     struct sl_timer zone_timer;
     struct sl_zone_watch *zone_watches; /* by a zone's index */
@@ -47,7 +49,7 @@ struct sl_detect_state {
     struct sl_name_rival name_rival;
     struct sl_name_check name_check;
     struct sl_twin twin;
-    uint64_t later_life_ns; /* when an unsigned word last made this node raise its generation */
+    uint64_t later_life_ns; /* when another's word last made this node raise its generation */
     uint64_t name_conflict_notified_ns;
 
     struct sl_histogram *probe_rtt, *convergence;
