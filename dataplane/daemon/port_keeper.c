@@ -188,7 +188,7 @@ static void keeper_note_seeds(struct sl_port_keeper *k, const struct sl_joiner *
     k->address_ns = 0;
 }
 
-/* Short frames still pass, so nothing else shows why a node cannot join. */
+/* The engine notices that long frames are lost, but not where. */
 static void keeper_report_mtu(struct sl_port_keeper *k)
 {
     char why[SL_OPTIONS_WHY];

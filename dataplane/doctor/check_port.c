@@ -89,7 +89,7 @@ void sl_check_mtu(const struct sl_doctor *d, struct sl_findings *f)
     const struct sl_options *o = &d->options;
     char text[32], why[SL_OPTIONS_WHY];
     if (o->port.kind == SL_PORT_UDP && !sl_machine_address_fits_frames(o, why, sizeof(why)))
-        sl_finding_add(f, SL_LOG_ERROR, "%s", why);
+        sl_finding_add(f, SL_LOG_WARNING, "%s", why);
     if (o->mtu != 0 || !read_interface(d, "mtu", text, sizeof(text)))
         return;
     unsigned long mtu = strtoul(text, NULL, 10);
