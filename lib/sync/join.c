@@ -200,11 +200,25 @@ static uint32_t ask(struct sl_engine *e, const struct sl_endpoint *list, uint32_
     return count;
 }
 
+/* Members that knew this node's last life contact it, and so it may know members although all of
+ * its seeds are dead. */
+static void ask_a_member(struct sl_engine *e)
+{
+    uint32_t slot, next = 0;
+    if (sl_peers_pick(&e->peers, &e->prng, SL_SLOT_NONE, &slot, 1) == 0)
+        return;
+    const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
+    if (sl_endpoint_is_set(&endpoint))
+        (void)ask(e, &endpoint, 1, &next, 1);
+}
+
 static void ask_seeds(struct sl_engine *e)
 {
     struct sl_join *join = &e->sync->join;
     uint32_t most = join->asked < ONE_BY_ONE_TRIES ? 1 : ASKED_AT_ONCE;
     join->ask_number = sl_next_number(&e->numbers, SL_PULLS_MAX, 0);
+    if (join->asked >= join->seed_count + join->former_count)
+        ask_a_member(e);
     join->asked += ask(e, join->seeds, join->seed_count, &join->next_seed, most);
     join->asked += ask(e, join->former, join->former_count, &join->next_former, most);
 }

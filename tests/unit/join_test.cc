@@ -120,6 +120,18 @@ TEST_F(JoinAgain, ANodeWithoutSeedsFindsTheClusterOfItsLastLife)
     EXPECT_EQ(known_at_join(1), 6u);
 }
 
+/* A new disk, or a program with libstarling, has no addresses of the last life. */
+TEST_F(JoinAgain, ANodeWhoseSeedsAreDeadJoinsByTheMembersThatContactIt)
+{
+    cluster.former = [](int) { return std::vector<int>(); };
+    cluster.kill(1);
+    cluster.kill(6);
+    cluster.run(5 * kS);
+    cluster.wall_s += 10;
+    cluster.start(6, {1});
+    EXPECT_EQ(known_at_join(6, 30 * kS), 5u) << cluster.node(6).live_count();
+}
+
 /* Else programs that follow members would send such a member traffic for a moment. */
 TEST_F(JoinAgain, ANodeThatJoinsKnowsWhoDrains)
 {
