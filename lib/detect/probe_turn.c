@@ -20,6 +20,18 @@ static bool is_left_to_accusers(struct sl_engine *e, uint32_t slot)
     return accusers > 1 || (accusers == 1 && sl_prng_below(&e->prng, ASKED_BESIDE_ONE) != 0);
 }
 
+/* In a mass death, a node with at most FEW_PEERS peers probes PROBES_AMONG_FEW of them in a period.
+ * It would have probed all of them before its health shows that most are silent. */
+#define FEW_PEERS        16
+#define PROBES_AMONG_FEW 4
+
+static uint32_t probes_wanted(const struct sl_engine *e)
+{
+    return e->peers.count <= FEW_PEERS && sl_health_is_mass_death(&e->health)
+               ? PROBES_AMONG_FEW
+               : sl_health_probes_per_period(&e->health);
+}
+
 void sl_probe_period_fire(struct sl_engine *e)
 {
     uint64_t period_ns = sl_health_scale(&e->health, e->config.probe_period_ns);
@@ -31,7 +43,7 @@ void sl_probe_period_fire(struct sl_engine *e)
     if (waits_for_name || e->phase >= SL_PHASE_LEAVING)
         return;
     sl_indirect_turn(e);
-    uint32_t wanted = sl_health_probes_per_period(&e->health);
+    uint32_t wanted = probes_wanted(e);
     for (uint32_t turn = 0; turn < CHEAP_TURNS_MAX && wanted > 0; turn++) {
         uint32_t slot = sl_answers_next(e);
         if (slot == SL_SLOT_NONE)
