@@ -5,6 +5,7 @@
 #include <time.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "dataplane/daemon/census.h"
 #include "dataplane/daemon/key_rotator_private.h"
 #include "lib/api/key_notes.h"
 #include "lib/starling/word.h"
@@ -47,13 +48,14 @@ static bool read_note(const struct sl_key_rotator *r, uint64_t id, struct sl_key
     return true;
 }
 
-static void show_behind(struct sl_node_keys *shown, const struct sl_view_item *member)
+static void show_behind(struct sl_node_keys *shown, const struct sl_engine *engine,
+                        const struct sl_view_item *member)
 {
     struct sl_identity identity = sl_cold_identity(member->cold);
     if (shown->behind_count < SL_NODE_KEYS_BEHIND_MAX) {
         struct sl_node_key_behind *behind = &shown->behind[shown->behind_count];
         snprintf(behind->name, sizeof(behind->name), "%.*s", identity.name_bytes, identity.name);
-        behind->status = (uint8_t)sl_word_status(member->word);
+        behind->status = (uint8_t)sl_census_status(engine, member);
     }
     shown->behind_count++;
 }
@@ -75,7 +77,7 @@ static bool survey_some(const struct sl_key_rotator *r, struct sl_rotation_surve
         bool says = read_note(r, item.id, &note);
         if (sl_rotation_survey_add(survey, item.id, sl_word_is_live(item.word),
                                    says ? &note : NULL))
-            show_behind(shown, &item);
+            show_behind(shown, r->runtime->loop.engine, &item);
     }
     urcu_qsbr_thread_offline();
     return count == LOOK_AT_ONCE && *after_id != UINT64_MAX;

@@ -25,7 +25,7 @@ static void watch_rotation(struct sl_key_watch *w, struct sl_troubles *t,
     }
     if (t->now_ns - w->since_ns < SL_KEY_WATCH_PATIENCE_NS)
         return;
-    if (first->status == SL_DEAD)
+    if (first->status == SL_STATUS_DEAD || first->status == SL_STATUS_MAINTENANCE)
         snprintf(advice, sizeof(advice), "start it, or run `starling remove %s` if it is gone",
                  first->name);
     else

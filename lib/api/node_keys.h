@@ -21,7 +21,7 @@ struct sl_node_key {
 /* A member that a rotation waits for. */
 struct sl_node_key_behind {
     char name[SL_NAME_BYTES_MAX + 1];
-    uint8_t status; /* enum sl_status */
+    uint8_t status; /* enum sl_member_status */
 };
 
 struct sl_node_keys {

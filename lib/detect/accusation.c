@@ -173,8 +173,8 @@ static void hold_death(struct sl_engine *e, const struct sl_member_source *sourc
         check_death(e, source, slot, word);
 }
 
-/* A member that is gone or revoked here is removed at once. A live one is probed, as if it were
- * reported dead, so that it learns of the removal and refutes it. */
+/* A member that is gone, revoked or in maintenance here is removed at once. Any other one is
+ * probed, as if it were reported dead, so that it learns of the removal and refutes it. */
 void sl_accusation_removed(struct sl_engine *e, const struct sl_member_source *source,
                            const struct sl_record *r)
 {
@@ -184,7 +184,7 @@ void sl_accusation_removed(struct sl_engine *e, const struct sl_member_source *s
         (r->word == held && sl_view_is_removed(e->view, slot)))
         return;
     bool open = sl_zones_is_open(&e->zones, slot);
-    if (!sl_word_is_live(held) || sl_engine_denies_slot(e, slot))
+    if (!sl_word_is_live(held) || sl_engine_is_excused(e, slot))
         sl_merge_gone(e, slot, r->word, r->accuser_id, sl_merge_rumour_of(source));
     else if (source->by_sync && open)
         check_death(e, source, slot, r->word);

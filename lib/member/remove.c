@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Removal of a dead, left or revoked member by an operator. */
+/* Removal of a member by an operator. A member that is revoked or in maintenance may be removed
+ * while it counts as live, because no node would ever declare it dead. */
 #include "lib/member/member_state.h"
 
 #include <errno.h>
@@ -14,7 +15,7 @@ int sl_engine_remove(struct sl_engine *e, uint64_t now_ns, const char *name, uin
         return -EINVAL;
     if (slot == SL_SLOT_NONE)
         return -ENOENT;
-    if (sl_word_is_live(held) && !sl_engine_denies_slot(e, slot))
+    if (sl_word_is_live(held) && !sl_engine_is_excused(e, slot))
         return -EBUSY;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;

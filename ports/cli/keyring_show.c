@@ -56,16 +56,17 @@ static void print_behind(const struct sl_node_keys *keys)
 {
     char clean[SL_TEXT_CLEAN_BYTES];
     uint32_t shown = shown_behind(keys);
-    bool is_any_dead = false;
+    bool is_any_away = false;
     printf("waits for %u of %u members:", keys->behind_count, keys->member_count);
     for (uint32_t i = 0; i < shown; i++) {
         sl_text_sanitize(clean, sizeof(clean), keys->behind[i].name);
         printf("%s %s (%s)", i > 0 ? "," : "", clean,
                sl_member_status_name(keys->behind[i].status));
-        is_any_dead |= keys->behind[i].status == SL_DEAD;
+        is_any_away |= keys->behind[i].status == SL_STATUS_DEAD ||
+                       keys->behind[i].status == SL_STATUS_MAINTENANCE;
     }
     puts(keys->behind_count > shown ? ", ..." : ".");
-    if (is_any_dead)
+    if (is_any_away)
         puts(
             "Start the dead members again, or run `starling remove NAME` for those that are gone.");
 }

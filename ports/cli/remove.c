@@ -87,9 +87,9 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 const struct sl_cli_command sl_cli_remove = {
     .name = "remove",
     .arguments = "NAME...",
-    .summary = "Removes members that are dead or have left.",
+    .summary = "Removes members that are dead, have left, or are in maintenance.",
     .help = "  No member tries to reach them any more, or lists them. A member that is\n"
             "  still alive refutes this and stays; a restarted one joins as usual.\n",
-    .members = "dead left revoked",
+    .members = "dead left revoked maintenance",
     .run = run,
 };

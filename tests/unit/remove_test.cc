@@ -3,6 +3,7 @@
 // lives, and on nodes that only receive the record.
 #include <cerrno>
 
+#include "lib/api/service.h"
 #include "probe_fixture.h"
 
 namespace
@@ -47,6 +48,23 @@ TEST(Remove, OfADeadMemberIsHeardByAllAndSaysWho)
                 EXPECT_EQ(event.accuser, "n1");
             }
     }
+}
+
+/* No node declares it dead, so it would hold up each change of keys for up to a day. */
+TEST(Remove, OfAMemberInMaintenanceHoldsUnlessItStillRuns)
+{
+    const sl_service_command maintenance = {3600 * kS, SL_SERVICE_MAINTENANCE, 0};
+    Cluster cluster;
+    form(cluster, 4);
+    ASSERT_EQ(0, sl_service_announce(cluster.node(4).engine, cluster.now(), &maintenance,
+                                     sizeof(maintenance)));
+    cluster.run(2 * kS);
+    ASSERT_EQ(remove(cluster.node(1), "n4"), 0);
+    cluster.run(5 * kS);
+    EXPECT_TRUE(all_say(cluster, "n4", SL_ALIVE));
+    cluster.kill(4);
+    ASSERT_EQ(remove(cluster.node(1), "n4"), 0);
+    EXPECT_TRUE(cluster.run_until([&] { return all_have_it_removed(cluster, "n4"); }, 2 * kS));
 }
 
 TEST(Remove, SaysWhyItCannot)
