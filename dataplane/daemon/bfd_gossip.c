@@ -240,6 +240,13 @@ static bool is_off_there(const struct sl_engine *engine, uint64_t member_id)
             (sl_word_is_live(word) && sl_service_of(engine, member_id) != SL_SERVICE_SERVING));
 }
 
+/* Members contact a restarted node even before it asks its seeds, so it knows some of them early.
+ */
+static bool has_joined(const struct sl_engine *engine)
+{
+    return __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED) >= SL_PHASE_MEMBER;
+}
+
 static void judge(struct sl_bfd_gossip *g, uint32_t place, bool has_link, uint64_t now_ns)
 {
     struct sl_bfd_follow *f = &g->all[place];
@@ -247,7 +254,8 @@ static void judge(struct sl_bfd_gossip *g, uint32_t place, bool has_link, uint64
     if (f->is_admin_down) {
         status.state = SL_BFD_ADMIN_DOWN;
         status.diagnostic = SL_BFD_DIAGNOSTIC_ADMIN_DOWN;
-    } else if (has_link && sl_engine_member_is_up(g->runtime->loop.engine, f->member_id)) {
+    } else if (has_link && has_joined(g->runtime->loop.engine) &&
+               sl_engine_member_is_up(g->runtime->loop.engine, f->member_id)) {
         status.state = SL_BFD_UP;
     } else {
         status.state = SL_BFD_DOWN;

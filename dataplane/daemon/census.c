@@ -16,6 +16,11 @@ _Static_assert(SL_STATUS_COUNT == SL_NODE_STATUSES, "a count for each status");
 
 /* ---- one member ---- */
 
+static bool is_joining(const struct sl_engine *engine)
+{
+    return __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED) == SL_PHASE_JOINING;
+}
+
 enum sl_member_status sl_census_status(const struct sl_engine *engine,
                                        const struct sl_view_item *member)
 {
@@ -32,8 +37,9 @@ enum sl_member_status sl_census_status(const struct sl_engine *engine,
         return SL_STATUS_MAINTENANCE;
     case SL_SERVICE_DRAINING:
         return SL_STATUS_DRAINING;
-    default:
-        return SL_STATUS_UNREACHABLE;
+    default: /* while this node joins, no member is up, but that says nothing about the member */
+        return is_joining(engine) ? (enum sl_member_status)sl_word_status(member->word)
+                                  : SL_STATUS_UNREACHABLE;
     }
 }
 
@@ -90,7 +96,8 @@ static int notify(struct sl_engine *engine, uint64_t now_ns, const void *argumen
 {
     const struct notice *notice = arguments;
     char text[SL_NAME_BYTES_MAX];
-    const int text_bytes = snprintf(text, sizeof(text), "%u members are up", notice->up_count);
+    const int text_bytes = snprintf(text, sizeof(text), "%u %s up", notice->up_count,
+                                    notice->up_count == 1 ? "member is" : "members are");
     const struct sl_event event = {.type = SL_EVENT_TRAFFIC,
                                    .id = notice->self_id,
                                    .user = {.name = text, .name_bytes = (uint8_t)text_bytes}};

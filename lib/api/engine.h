@@ -109,10 +109,10 @@ struct sl_engine_place {
  * sl_engine_announce(). */
 int sl_engine_move(struct sl_engine *engine, uint64_t now_ns, const void *place, uint32_t bytes);
 
-/* Removes the member of this name, which is dead or left here, for an operator: nodes no longer
- * reconnect to it, and forget it like one that left. A member that lives refutes this. A repeated
- * call spreads it again. 0; -EINVAL: this node itself; -ENOENT: not known; -EBUSY: alive or suspect
- * here; -ESHUTDOWN: leaving or left. */
+/* Removes the member of this name, which is dead, left or in maintenance here, for an operator:
+ * nodes no longer reconnect to it, and forget it like one that left. A member that lives refutes
+ * this. A repeated call spreads it again. 0; -EINVAL: this node itself; -ENOENT: not known; -EBUSY:
+ * alive or suspect here; -ESHUTDOWN: leaving or left. */
 int sl_engine_remove(struct sl_engine *engine, uint64_t now_ns, const char *name,
                      uint32_t name_bytes);
 
@@ -168,6 +168,7 @@ bool sl_engine_is_flapping(const struct sl_engine *engine, uint64_t id);
  * - it announces that it serves, not that it drains or is in maintenance;
  * - the authority has not revoked it;
  * - it does not flap;
+ * - this node is not still joining, or is the member itself;
  * - this node reaches it: somebody in its zone answers, it has an address of this node's families,
  *   it does not answer through helpers alone, and as a fast neighbour it answers.
  * Any thread that may read the view.

@@ -72,6 +72,7 @@ void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase)
 {
     uint32_t changes = sl_view_summary(e->view)->unsettled & ~SL_UNSETTLED_JOINING;
     e->phase = phase;
+    sl_engine_note_change(e); /* no member is up while this node joins */
     sl_engine_set_unsettled(e, changes);
     __atomic_store_n(&e->stats.phase, (uint64_t)phase, __ATOMIC_RELAXED);
 }

@@ -59,10 +59,18 @@ static bool is_serving(const struct sl_engine *e, uint32_t slot)
            __atomic_load_n(&e->services[slot], __ATOMIC_RELAXED) == SL_SERVICE_SERVING;
 }
 
+/* A joining node learns of members before it learns which of them drain. */
+static bool knows_enough(const struct sl_engine *e, uint32_t slot)
+{
+    return __atomic_load_n(&e->stats.phase, __ATOMIC_RELAXED) != SL_PHASE_JOINING ||
+           slot == e->self_slot;
+}
+
 bool sl_engine_member_is_up(const struct sl_engine *e, uint64_t id)
 {
     uint64_t word;
     const uint32_t slot = sl_view_find(e->view, id, &word);
     return slot != SL_SLOT_NONE && sl_word_is_live(word) && is_serving(e, slot) &&
-           !sl_engine_denies(e, id) && (is_all_well(e) || is_well(e, id, slot));
+           knows_enough(e, slot) && !sl_engine_denies(e, id) &&
+           (is_all_well(e) || is_well(e, id, slot));
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/facts/freshness.h"
 
-#include "lib/api/service.h"
 #include "lib/facts/facts_state.h"
 #include "lib/soft/proofs.h"
+#include "lib/soft/services.h"
 
 /* Thousands of members may lose the store at the same time: this many per second announce it. */
 #define TOLD_PER_SECOND 200
@@ -74,7 +74,7 @@ static bool announce_service(struct sl_engine *e, bool is_closed)
     bool is_due = is_closed ? sl_service_of(e, e->self_id) == SL_SERVICE_SERVING : e->is_drained;
     if (!is_due)
         return true;
-    if (sl_service_announce(e, e->now_ns, &command, sizeof(command)) != 0)
+    if (sl_service_write(e, e->now_ns, &command) != 0)
         return false;
     e->is_drained = is_closed;
     return true;

@@ -23,8 +23,10 @@ static void describe_self(struct sl_engine *e)
         .v6 = c->v6,
         .name = c->name,
         .zone = c->zone,
+        .fields = e->member->identity.fields,
         .name_bytes = (uint8_t)strlen(c->name),
         .zone_bytes = (uint8_t)strlen(c->zone),
+        .fields_bytes = e->member->identity.fields_bytes,
     };
 }
 
@@ -148,6 +150,19 @@ int sl_engine_announce(struct sl_engine *e, uint64_t now_ns)
     if (e->phase == SL_PHASE_MEMBER || e->name_is_free)
         spread_update(e);
     return 0;
+}
+
+void sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving)
+{
+    static const char field[] = {SL_FIELD_NOT_SERVING, 0};
+    struct sl_identity changed = e->member->identity;
+    changed.fields = field;
+    changed.fields_bytes = is_not_serving ? sizeof(field) : 0;
+    if (changed.fields_bytes == e->member->identity.fields_bytes || e->phase >= SL_PHASE_LEAVING ||
+        sl_view_describe(e->view, e->self_slot, &changed) != 0)
+        return;
+    e->member->identity = changed;
+    (void)sl_engine_announce(e, e->now_ns);
 }
 
 int sl_engine_move(struct sl_engine *e, uint64_t now_ns, const void *place, uint32_t bytes)

@@ -25,6 +25,8 @@ void sl_self_publish_most(struct sl_engine *e);
 void sl_self_heard_dead(struct sl_engine *e, uint64_t word);
 /* Sets this node's word, and publishes it for the workers. */
 void sl_self_publish_word(struct sl_engine *e, uint64_t word);
+/* Adds SL_FIELD_NOT_SERVING to this node's claim or takes it out, in a new incarnation. */
+void sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving);
 void sl_self_spread(struct sl_engine *e);
 bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *endpoint);
 

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "lib/member/self.h"
 #include "lib/owned/owned_state.h"
 #include "lib/soft/soft.h"
 
@@ -22,8 +23,24 @@ static enum sl_service read(const struct sl_owned_cold *cold)
     return SL_SERVICE_SERVING; /* a service of a later version */
 }
 
+static bool claims_not_serving(const struct sl_engine *e, uint32_t slot)
+{
+    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    if (cold == NULL || cold->fields_bytes == 0)
+        return false;
+    const struct sl_identity identity = sl_cold_identity(cold);
+    return sl_identity_has_field(&identity, SL_FIELD_NOT_SERVING);
+}
+
 static void change(struct sl_engine *e, uint32_t slot, enum sl_service service)
 {
+    if (service == SL_SERVICE_SERVING && slot == e->self_slot) {
+        sl_self_claim_not_serving(e, false);
+    } else if (service == SL_SERVICE_SERVING && claims_not_serving(e, slot)) {
+        __atomic_store_n(&e->services[slot], SL_SERVICE_BY_CLAIM, __ATOMIC_RELAXED);
+        sl_engine_note_change(e);
+        return;
+    }
     __atomic_store_n(&e->services[slot], (uint8_t)service, __ATOMIC_RELAXED);
     sl_engine_note_change(e);
     const struct sl_event event = {
@@ -94,6 +111,16 @@ void sl_service_note(struct sl_engine *e, const struct sl_owned_change *news)
         change(e, slot, service);
 }
 
+void sl_service_observe_claim(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+{
+    (void)previous;
+    if (e->services == NULL || word == 0 || sl_word_status(word) != SL_ALIVE)
+        return;
+    const uint8_t held = e->services[slot];
+    if (held == SL_SERVICE_BY_CLAIM || (held == SL_SERVICE_SERVING && claims_not_serving(e, slot)))
+        change(e, slot, SL_SERVICE_SERVING);
+}
+
 void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
@@ -101,13 +128,8 @@ void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
         __atomic_store_n(&e->services[slot], SL_SERVICE_SERVING, __ATOMIC_RELAXED);
 }
 
-int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
+int sl_service_write(struct sl_engine *e, uint64_t now_ns, const struct sl_service_command *command)
 {
-    const struct sl_service_command *command = arguments;
-    if (bytes != sizeof(*command) || command->service >= SL_SERVICE_COUNT ||
-        command->for_ns > SL_MAINTENANCE_NS_MAX ||
-        (command->service == SL_SERVICE_MAINTENANCE && command->for_ns == 0))
-        return -EINVAL;
     const char *name = sl_service_name((enum sl_service)command->service);
     struct sl_soft_write write = {
         .ttl_ns = command->for_ns,
@@ -122,11 +144,25 @@ int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *argume
     return error;
 }
 
+int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
+{
+    const struct sl_service_command *command = arguments;
+    if (bytes != sizeof(*command) || command->service >= SL_SERVICE_COUNT ||
+        command->for_ns > SL_MAINTENANCE_NS_MAX ||
+        (command->service == SL_SERVICE_MAINTENANCE && command->for_ns == 0))
+        return -EINVAL;
+    int error = sl_service_write(e, now_ns, command);
+    const bool is_serving = command->service == SL_SERVICE_SERVING;
+    if (error == 0 && (is_serving || e->phase < SL_PHASE_MEMBER))
+        sl_self_claim_not_serving(e, !is_serving);
+    return error;
+}
+
 enum sl_service sl_service_of(const struct sl_engine *e, uint64_t id)
 {
     uint32_t slot = e->services == NULL ? SL_SLOT_NONE : sl_view_find(e->view, id, NULL);
     return slot == SL_SLOT_NONE
                ? SL_SERVICE_SERVING
                : (enum sl_service)(__atomic_load_n(&e->services[slot], __ATOMIC_RELAXED) &
-                                   ((1 << SL_SERVICE_LOOKS_SHIFT) - 1));
+                                   (SL_SERVICE_BY_CLAIM_BIT - 1));
 }

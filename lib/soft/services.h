@@ -17,6 +17,14 @@ __BEGIN_DECLS
  */
 #define SL_SERVICE_LOOKS_SHIFT 4
 
+/*
+ * The entry of a member whose claim has SL_FIELD_NOT_SERVING, while no key says what it does
+ * instead. A claim spreads ahead of its member's keys, so without that field a member that starts
+ * draining would get traffic for a moment.
+ */
+#define SL_SERVICE_BY_CLAIM_BIT 0x08
+#define SL_SERVICE_BY_CLAIM     (SL_SERVICE_BY_CLAIM_BIT | SL_SERVICE_DRAINING)
+
 /* Users cannot set this key themselves. */
 #define SL_SERVICE_KEY "starling/service"
 
@@ -25,9 +33,15 @@ bool sl_service_is_key(const char *key, uint32_t key_bytes);
 /* The value of that key has changed. */
 void sl_service_note(struct sl_engine *e, const struct sl_owned_change *change);
 
+/* Like sl_service_announce(), but only sets the key. The command must be valid. */
+int sl_service_write(struct sl_engine *e, uint64_t now_ns,
+                     const struct sl_service_command *command);
+
 /* Looks at maintenance that has ended. */
 void sl_service_fire(struct sl_engine *e);
 
+/* One of sl_member_observers. */
+void sl_service_observe_claim(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 /* One of sl_member_life_observers. */
 void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 

@@ -92,6 +92,16 @@ static bool fields_are_whole(const char *fields, uint32_t fields_bytes)
     return at == fields_bytes;
 }
 
+bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type)
+{
+    const uint8_t *fields = (const uint8_t *)identity->fields;
+    for (uint32_t at = 0; at < identity->fields_bytes; at += 2u + fields[at + 1]) {
+        if (fields[at] == type)
+            return true;
+    }
+    return false;
+}
+
 bool sl_identity_fits(const struct sl_identity *identity)
 {
     return (sl_endpoint_is_set(&identity->v4) || sl_endpoint_is_set(&identity->v6)) &&

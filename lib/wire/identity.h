@@ -25,7 +25,9 @@ struct sl_signed {
 
 /* Fields that later versions may add to a claim: a type (1 byte), a length (1 byte) and `length`
  * bytes. A node keeps and passes on fields that it does not know. */
-#define SL_FIELDS_BYTES_MAX 48
+#define SL_FIELDS_BYTES_MAX  48
+/* A field without bytes: the member has not served since its start. */
+#define SL_FIELD_NOT_SERVING 3
 
 struct sl_identity {
     struct sl_endpoint v4; /* port 0 = has no IPv4 endpoint */
@@ -46,6 +48,9 @@ struct sl_packed_identity {
     uint8_t name_bytes, zone_bytes, fields_bytes;
     const char *text; /* name, zone, fields */
 };
+
+/* Whether a valid identity has a field of this type. */
+bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type);
 
 /* At least one endpoint, and lengths within their limits: what a writer of records needs. */
 bool sl_identity_fits(const struct sl_identity *identity);

@@ -170,11 +170,25 @@ static struct wishes take_options(struct sl_cli *cli, int argc, char **argv)
     return wishes;
 }
 
+/* A program would take a part of the list for all of it, and drop the other members. */
+static int check_joined(struct sl_cli *cli)
+{
+    struct sl_node_info info;
+    int code = sl_cli_ask(cli, SL_CONTROL_INFO, NULL, 0, &info, sizeof(info));
+    if (code != SL_CLI_OK || info.phase >= SL_PHASE_MEMBER)
+        return code;
+    return sl_cli_fail(cli, SL_CLI_REFUSED,
+                       "this node has not joined yet, so it does not know which members are up; "
+                       "`starling info` says why");
+}
+
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
     struct sl_member_list members = {0};
     struct wishes wishes = take_options(cli, argc, argv);
-    int code = sl_cli_open(cli);
+    int code = wishes.query.is_up ? check_joined(cli) : SL_CLI_OK;
+    if (code == SL_CLI_OK)
+        code = sl_cli_open(cli);
     if (code == SL_CLI_OK)
         code = sl_member_list_fetch(cli, &wishes.query, &members);
     sl_control_client_close(&cli->client);
@@ -195,7 +209,8 @@ const struct sl_cli_command sl_cli_members = {
     .arguments = "",
     .summary = "Lists the members that the node knows; * marks the node itself.",
     .help =
-        "  --up           only members that traffic may go to: they are alive or suspect\n"
+        "  --up           only members that traffic may go to: they are alive or suspect;\n"
+        "                 fails until the node has joined\n"
         "  --status WORD  only members with this status: alive, suspect, dead, left, removed,\n"
         "                 revoked, unreachable, flapping, maintenance or draining; removed ones\n"
         "                 are shown in no other way\n"

@@ -190,6 +190,16 @@ TEST_F(BfdKeeper, AMemberThatGossipsAtAnAddressGoesBeforeOneThatOnlyClaimsIt)
     EXPECT_EQ(event(), "bfd-up keeper 9 ");
 }
 
+TEST_F(BfdKeeper, GossipBringsNoSessionUpBeforeTheNodeHasJoined)
+{
+    const uint64_t now_ns = sl_clock_now(&node->runtime.clock);
+    ASSERT_EQ(sl_tags_replace(node->runtime.loop.engine, now_ns, "bfd=10.0.0.9", 12), 0);
+    keeper.judges.gossip.search_ns = 0;
+    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
+    know(10, SL_ALIVE); /* this also makes the node a member */
+    EXPECT_EQ(session(9).state, SL_BFD_UP);
+}
+
 TEST_F(BfdKeeper, WhatGossipSaysIsAnEvent)
 {
     know(9, SL_ALIVE);

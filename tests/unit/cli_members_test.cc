@@ -340,6 +340,17 @@ TEST_F(Cli, OnlyMembersThatTrafficMayGoToAreUp)
         << out_;
 }
 
+TEST_F(Cli, MembersThatAreUpAreNotListedByANodeThatStillJoins)
+{
+    fake_.add_member("well", SL_ALIVE);
+    fake_.phase = SL_PHASE_JOINING;
+    serve();
+    EXPECT_EQ(run({"members", "--up"}), 1);
+    expect_one_line_of_error();
+    EXPECT_EQ(run({"members", "--names"}), 0);
+    EXPECT_EQ(out_, "well\n");
+}
+
 TEST_F(Cli, MembersOfAnUnreachableZoneAreShownAsThat)
 {
     fake_.add_member("far", SL_ALIVE);

@@ -100,6 +100,48 @@ TEST_F(MemberUpByService, AMemberThatStillDrainsAfterARestartIsNotForAMoment)
     }
 }
 
+/* The others have no key of its last life: they have forgotten it, or have restarted themselves. */
+TEST_F(MemberUpByService, AMemberThatStartsDrainingIsNotUntilItServes)
+{
+    auto is_up = [&](int at) {
+        return sl_engine_member_is_up(cluster.node(at).engine, cluster.node(at).id_of("n4"));
+    };
+    cluster.start(4, {1});
+    announce(cluster, 4, SL_SERVICE_DRAINING, 0);
+    EXPECT_FALSE(cluster.run_until([&] { return is_up(1) || is_up(2) || is_up(3); }, 5 * kS));
+    EXPECT_EQ(cluster.node(2).status_of("n4"), SL_ALIVE);
+    announce(cluster, 4, SL_SERVICE_SERVING, 0);
+    EXPECT_TRUE(cluster.run_until([&] { return is_up(1) && is_up(2) && is_up(3); }, 2 * kS));
+}
+
+TEST_F(MemberUpByService, AMemberThatStartedInMaintenanceIsAtNodesThatJoinAfterItsEnd)
+{
+    cluster.start(4, {1});
+    announce(cluster, 4, SL_SERVICE_MAINTENANCE, 2 * kS);
+    cluster.run(5 * kS);
+    ClusterNode &late = cluster.start(5, {1});
+    ASSERT_TRUE(cluster.run_until([&] { return late.stats().phase == SL_PHASE_MEMBER; }, 5 * kS));
+    EXPECT_TRUE(sl_engine_member_is_up(late.engine, late.id_of("n4")));
+}
+
+TEST_F(MemberUpByService, AMemberThatDrainsIsNotAtANodeThatIsStillJoining)
+{
+    announce(cluster, 3, SL_SERVICE_DRAINING, 0);
+    cluster.run(2 * kS);
+    ClusterNode &node = cluster.start(4, {1});
+    uint64_t generation = 0;
+    EXPECT_TRUE(cluster.run_until(
+        [&] {
+            EXPECT_FALSE(n3_is_up(4));
+            const bool has_joined = node.stats().phase == SL_PHASE_MEMBER;
+            generation = has_joined ? generation : sl_engine_generation(node.engine);
+            return has_joined;
+        },
+        5 * kS));
+    EXPECT_TRUE(sl_engine_member_is_up(node.engine, node.id_of("n2")));
+    EXPECT_GT(sl_engine_generation(node.engine), generation);
+}
+
 TEST_F(MemberUpByService, AMemberThatIsSilentWhenItsMaintenanceEndsIsNot)
 {
     announce(cluster, 3, SL_SERVICE_MAINTENANCE, 20 * kS);
