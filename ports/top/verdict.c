@@ -67,6 +67,24 @@ static size_t add_members(struct sl_top_problem *out, const struct sl_member_lis
     return added;
 }
 
+/* Live members that get no traffic. A member in maintenance may even be without power. */
+static size_t add_idle_members(struct sl_top_problem *out, const struct sl_member_list *members)
+{
+    static const char *const statuses[SL_TOP_IDLE_STATUSES] = {"unreachable", "flapping",
+                                                               "maintenance", "draining"};
+    char names[256];
+    size_t added = 0;
+    for (size_t i = 0; i < SL_TOP_IDLE_STATUSES; i++) {
+        const size_t count = name_members(names, members, statuses[i]);
+        if (count == 0)
+            continue;
+        out[added].is_grave = false;
+        snprintf(out[added++].text, sizeof(out->text), "%s %s no traffic: %s", names,
+                 count == 1 ? "gets" : "get", statuses[i]);
+    }
+    return added;
+}
+
 /* A node that is cut off does not know what has become of the others. */
 static bool is_alone(const struct sl_trouble *t)
 {
@@ -91,5 +109,6 @@ size_t sl_top_problems(const struct sl_top_node *node, struct sl_top_problem out
         add_failure(&out[count++], node);
     count += add_troubles(&out[count], &node->info, true);
     count += add_troubles(&out[count], &node->info, false);
-    return count + add_members(&out[count], &node->roster.members);
+    count += add_members(&out[count], &node->roster.members);
+    return count + add_idle_members(&out[count], &node->roster.members);
 }

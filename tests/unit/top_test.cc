@@ -185,6 +185,18 @@ TEST_F(Top, ProblemsAreNamedTheGravestFirst)
     EXPECT_EQ(problems()[0].find("cannot reach the daemon"), 0u);
 }
 
+TEST_F(Top, ALiveMemberThatGetsNoTrafficIsAProblem)
+{
+    for (uint8_t status :
+         {SL_STATUS_UNREACHABLE, SL_STATUS_FLAPPING, SL_STATUS_MAINTENANCE, SL_STATUS_DRAINING}) {
+        sl_member_info idle = member(2, "n2", SL_ALIVE);
+        idle.status = status;
+        read({member(1, "n1", SL_ALIVE), idle}, SECOND);
+        EXPECT_EQ(problems(), std::vector<std::string>{std::string("n2 gets no traffic: ") +
+                                                       sl_member_status_name(status)});
+    }
+}
+
 TEST_F(Top, NodeThatIsAloneSaysSoBeforeItsLaterTroubles)
 {
     node_->info.trouble_count = 2;
