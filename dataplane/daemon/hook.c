@@ -16,7 +16,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#define WAIT_S_MAX 60
+#define WAIT_S_MAX        60
+/* The program runs again after a failure; this many in a row take about a second. */
+#define FAILURES_REPORTED 4
 
 static const char COMMAND[] = "starling";
 
@@ -137,6 +139,12 @@ void sl_hook_poll(const struct sl_hook *hook, struct sl_troubles *troubles)
                           "`starling events --follow`, which runs it, has ended and is started "
                           "again; if this lasts, see whether `starling` is installed",
                           "events do not reach the program %s (hook.program)", hook->program);
+    else if (__atomic_load_n(&hook->follower->failures, __ATOMIC_RELAXED) >= FAILURES_REPORTED)
+        sl_troubles_raise(troubles, SL_TROUBLE_HOOK, "", 0,
+                          "see its messages in this node's log; it is run again until it succeeds",
+                          "the program %s (hook.program) fails, so traffic may go to members that "
+                          "are not up",
+                          hook->program);
     else
         sl_troubles_clear(troubles, SL_TROUBLE_HOOK, "");
 }

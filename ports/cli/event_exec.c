@@ -19,6 +19,7 @@
 #include "ports/cli/event_show.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
+#include "ports/control/sanitize.h"
 #include "ports/loop/clocks.h"
 
 static struct sl_follower own_follower, *follower = &own_follower;
@@ -71,7 +72,21 @@ static void set_command(const struct sl_cli *cli)
         setenv("PATH", both, 1);
 }
 
-static void set_environment(const struct sl_node_event *event, uint64_t missed)
+/* Asks the node, because an event cannot say it: a member that is alive may drain, for example. */
+static const char *up_text(const struct sl_cli *cli, const struct sl_node_event *event)
+{
+    const struct sl_control_page page = {.after = event->id - 1, .most = 1};
+    struct sl_member_info member = {0};
+    struct sl_cli other = *cli;
+    if (event->word == 0 || sl_cli_ask(&other, SL_CONTROL_MEMBERS, &page, sizeof(page), &member,
+                                       sizeof(member)) != SL_CLI_OK)
+        return "";
+    sl_control_sanitize_member(&member);
+    return member.id == event->id && member.up ? "yes" : "no";
+}
+
+static void set_environment(const struct sl_cli *cli, const struct sl_node_event *event,
+                            uint64_t missed)
 {
     char address[SL_ENDPOINT_TEXT_BYTES], count[24];
     sl_text_address(address, &event->endpoint);
@@ -80,6 +95,7 @@ static void set_environment(const struct sl_node_event *event, uint64_t missed)
     setenv("STARLING_NAME", event->name, 1);
     setenv("STARLING_STATUS", event->word != 0 ? sl_member_status_name(sl_event_status(event)) : "",
            1);
+    setenv("STARLING_UP", up_text(cli, event), 1);
     setenv("STARLING_ADDRESS", address, 1);
     setenv("STARLING_MISSED", count, 1);
 }
@@ -167,13 +183,13 @@ static void report(const char *program, const struct sl_node_event *event, bool 
 }
 
 int sl_event_exec(const struct sl_cli *cli, const char *program, const struct sl_node_event *event,
-                  uint64_t missed)
+                  uint64_t missed, bool *has_failed)
 {
     pid_t pid;
     int status, input = write_input(cli, event);
     if (input < 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for an event");
-    set_environment(event, missed);
+    set_environment(cli, event, missed);
     int error = start(program, input, &pid);
     close(input);
     if (error != 0)
@@ -183,10 +199,11 @@ int sl_event_exec(const struct sl_cli *cli, const char *program, const struct sl
                            program, strerror(error));
     bool is_late = !await_end(pid, &status);
     report(program, event, is_late, status);
+    *has_failed = status != 0;
     return SL_CLI_OK;
 }
 
-int sl_event_exec_compare(const struct sl_cli *cli, const char *program)
+int sl_event_exec_compare(const struct sl_cli *cli, const char *program, bool *has_failed)
 {
     struct sl_cli other = *cli;
     struct sl_node_info info;
@@ -195,5 +212,5 @@ int sl_event_exec_compare(const struct sl_cli *cli, const char *program)
     if (code != SL_CLI_OK || info.phase != SL_PHASE_MEMBER)
         return code;
     event.time_ns = sl_time_ns(CLOCK_REALTIME);
-    return sl_event_exec(cli, program, &event, 0);
+    return sl_event_exec(cli, program, &event, 0, has_failed);
 }

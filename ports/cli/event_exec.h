@@ -4,9 +4,9 @@
  * Runs a program for an event: `starling events --exec PROGRAM`. The program reads the event as a
  * line of JSON on its standard input, as `starling --json events` shows it. Its environment has the
  * parts that scripts need: STARLING_EVENT (the type), STARLING_NAME, STARLING_STATUS,
- * STARLING_ADDRESS, and STARLING_MISSED, how many events before this one were lost. What does not
- * apply is empty.
- * A `starling` that it calls asks the same node.
+ * STARLING_ADDRESS, STARLING_UP (yes or no: may traffic go to the member now), and STARLING_MISSED,
+ * how many events before this one were lost. What does not apply is empty. A `starling` that it
+ * calls asks the same node.
  */
 #include "ports/cli/cli.h"
 #include "ports/control/follower.h"
@@ -18,11 +18,12 @@
 struct sl_follower *sl_event_exec_prepare(const struct sl_cli *cli);
 
 /* Waits until the program has ended. The event must be sanitized. A program that fails is reported.
- * SL_CLI_OK, or an exit code after printing why the program cannot be started. */
+ * Sets *has_failed if the program ran. SL_CLI_OK, or an exit code after printing why the program
+ * cannot be started. */
 int sl_event_exec(const struct sl_cli *cli, const char *program, const struct sl_node_event *event,
-                  uint64_t missed);
+                  uint64_t missed, bool *has_failed);
 
 /* Runs the program for the synthetic event "compare", which means that the program's list of
  * members may differ from the node's. Does nothing until the node has joined. Uses its own
  * connection, and returns like sl_event_exec(). */
-int sl_event_exec_compare(const struct sl_cli *cli, const char *program);
+int sl_event_exec_compare(const struct sl_cli *cli, const char *program, bool *has_failed);

@@ -19,17 +19,23 @@
 #define RETRY_S         1
 #define RETRIES_NO_WORD 5 /* then the reason is printed */
 
+/* With --traffic, a program that failed runs again after this time, which doubles with each
+ * failure. */
+#define RERUN_FIRST_NS      125000000ull
+#define RERUN_DOUBLINGS_MAX 5
+
 struct events {
     struct sl_cli *cli;
     const char *program;          /* runs for each event; NULL: events are printed */
     struct sl_follower *follower; /* with a program */
     bool is_followed, only_users, no_users, only_traffic;
-    bool has_traffic; /* `traffic` has not been passed to the program yet */
-    bool may_differ;  /* the program's list of members may be outdated */
-    uint64_t wait_ns; /* 0: each is shown when it comes */
-    uint64_t last;    /* sequence number of the last event received */
-    uint64_t missed;  /* since the last event that was taken */
-    uint64_t done_ns; /* when the last event that is held is due */
+    bool has_traffic;  /* `traffic` has not been passed to the program yet */
+    bool may_differ;   /* the program's list of members may be outdated */
+    uint64_t wait_ns;  /* 0: each is shown when it comes */
+    uint64_t last;     /* sequence number of the last event received */
+    uint64_t missed;   /* since the last event that was taken */
+    uint64_t done_ns;  /* when the last event that is held is due */
+    uint64_t rerun_ns; /* when the program runs again because it failed; 0: it did not */
     struct sl_event_order order;
     struct sl_node_event traffic;
 };
@@ -45,10 +51,24 @@ static bool hold(struct events *e, const struct sl_node_event *event)
     return sl_event_order_add(&e->order, event, due_ns);
 }
 
+/* The next traffic event may be days away, and until then a dead member would keep its traffic. A
+ * program that gets other events may end with any status for those that it does not want. */
+static void note_result(struct events *e, bool has_failed)
+{
+    if (!e->only_traffic || !e->is_followed)
+        return;
+    const uint32_t before = __atomic_load_n(&e->follower->failures, __ATOMIC_RELAXED);
+    const uint32_t doublings = before < RERUN_DOUBLINGS_MAX ? before : RERUN_DOUBLINGS_MAX;
+    e->rerun_ns = has_failed ? sl_time_ns(CLOCK_MONOTONIC) + (RERUN_FIRST_NS << doublings) : 0;
+    __atomic_store_n(&e->follower->failures, has_failed ? before + 1 : 0, __ATOMIC_RELAXED);
+}
+
 /* A program that cannot be started may be there again at the next event. */
 static int run_program(struct events *e, const struct sl_node_event *event)
 {
-    int code = sl_event_exec(e->cli, e->program, event, e->missed);
+    bool has_failed = true;
+    int code = sl_event_exec(e->cli, e->program, event, e->missed, &has_failed);
+    note_result(e, has_failed);
     e->follower->last = e->last;
     e->missed = code == SL_CLI_OK ? 0 : e->missed + 1;
     e->may_differ |= code != SL_CLI_OK;
@@ -59,8 +79,12 @@ static int run_program(struct events *e, const struct sl_node_event *event)
  * joined knows too few members; its joining triggers the comparison. */
 static void settle(struct events *e)
 {
-    if (e->program != NULL && e->may_differ && !e->only_users)
-        e->may_differ = sl_event_exec_compare(e->cli, e->program) != SL_CLI_OK;
+    const bool is_rerun = e->rerun_ns != 0 && sl_time_ns(CLOCK_MONOTONIC) >= e->rerun_ns;
+    bool has_failed = false;
+    if (e->program == NULL || !(e->may_differ || is_rerun) || e->only_users)
+        return;
+    e->may_differ = sl_event_exec_compare(e->cli, e->program, &has_failed) != SL_CLI_OK;
+    note_result(e, has_failed || e->may_differ);
 }
 
 /* Traffic events only report that something has changed, so the program gets only the last of
@@ -107,11 +131,13 @@ static int take(struct events *e, const struct sl_node_event *event)
                : sl_cli_fail(e->cli, SL_CLI_REFUSED, "no memory for %zu events", e->order.count);
 }
 
-/* Waits until an answer comes or an event that is held is due. */
+/* Waits until an answer comes, or a held event or another run of the program is due. */
 static bool has_come(const struct events *e)
 {
     uint64_t due_ns = sl_event_order_due_ns(&e->order), at_ns = sl_time_ns(CLOCK_MONOTONIC);
     int timeout_ms = -1;
+    if (e->rerun_ns != 0 && e->rerun_ns < due_ns)
+        due_ns = e->rerun_ns;
     if (due_ns != UINT64_MAX)
         timeout_ms = due_ns > at_ns ? (int)((due_ns - at_ns) / 1000000) + 1 : 0;
     return sl_cli_await(e->cli, timeout_ms);
@@ -128,8 +154,12 @@ static int receive(struct events *e, bool follow)
         struct sl_node_event event;
         if (follow)
             code = sl_event_order_show(&e->order, e->cli, sl_time_ns(CLOCK_MONOTONIC));
-        if (code != SL_CLI_OK || (follow && !has_come(e)))
+        if (code != SL_CLI_OK)
+            break;
+        if (follow && !has_come(e)) {
+            settle(e);
             continue;
+        }
         code = sl_cli_receive(e->cli, &event, sizeof(event), &more);
         sl_control_sanitize_event(&event);
         if (code == SL_CLI_OK && more)
@@ -263,8 +293,10 @@ const struct sl_cli_command sl_cli_events = {
         "showing\n"
         "                 it. The event is on its standard input, as --json shows it, and in\n"
         "                 STARLING_EVENT, STARLING_NAME, STARLING_STATUS and STARLING_ADDRESS.\n"
+        "                 STARLING_UP is yes if traffic may go to that member now, else no.\n"
         "                 With --follow, the event 'compare' says that the program may have\n"
-        "                 missed something: `starling members` shows the current state\n"
+        "                 missed something: `starling members` shows the current state.\n"
+        "                 With --traffic, it also follows each run of the program that failed\n"
         "Changes of tags are not events: `starling watch tag/` shows them.\n",
     .options = options,
     .run = run,

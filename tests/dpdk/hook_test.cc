@@ -53,6 +53,16 @@ TEST_F(Hook, IsATroubleWhileItsProgramGetsNoEvents)
     EXPECT_EQ(trouble(), "");
 }
 
+TEST_F(Hook, IsATroubleWhileItsProgramKeepsFailing)
+{
+    follower.failures = 1;
+    EXPECT_EQ(trouble(), "");
+    follower.failures = 4;
+    EXPECT_NE(trouble().find("prog (hook.program) fails"), std::string::npos);
+    follower.failures = 0;
+    EXPECT_EQ(trouble(), "");
+}
+
 TEST_F(Hook, WhoseKeeperHasEndedGetsNoMore)
 {
     follower.error = ENOENT; // no longer of interest

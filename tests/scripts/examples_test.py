@@ -75,6 +75,12 @@ esac
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):
             self.assertEqual(self.asked(example, "traffic", [member(1, self=True)]), [])
 
+    def test_a_node_that_does_not_answer_is_a_failure_so_that_the_program_runs_again(self):
+        (self.folder / "starling").write_text("#!/bin/sh\nexit 3\n")
+        for example in ("next-hops", "vpp-paths", "grout-next-hops"):
+            with self.assertRaises(subprocess.CalledProcessError):
+                self.asked(example, "traffic")
+
     def test_other_events_change_nothing(self):
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):
             self.assertEqual(self.asked(example, "dead"), [])

@@ -48,6 +48,24 @@ TEST_F(CliExec, GetsEachEventInItsEnvironmentAndOnItsInput)
     EXPECT_EQ(err_, "");
 }
 
+TEST_F(CliExec, LearnsWhetherTrafficMayGoToTheMember)
+{
+    fake_.add_member("well", SL_ALIVE, 1);
+    fake_.add_member("busy", SL_ALIVE, 2);
+    fake_.members.back().status = SL_STATUS_DRAINING;
+    fake_.add_member("next", SL_ALIVE, 4);
+    for (uint64_t id : {1, 2, 3, 5}) { // the node has forgotten 3 and 5
+        sl_node_event event = {};
+        event.type = SL_EVENT_MEMBER_ALIVE;
+        event.id = id;
+        event.word = sl_word(1700000000, 0, SL_ALIVE);
+        fake_.add_event(event);
+    }
+    serve();
+    ASSERT_EQ(run({"events", "--exec", program("echo $STARLING_UP")}), 0) << err_;
+    EXPECT_EQ(out_, "yes\nno\nno\nno\n");
+}
+
 TEST_F(CliExec, OneThatFailsIsReportedAndTheNextEventComes)
 {
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
@@ -119,6 +137,21 @@ TEST_F(CliExec, ManyEventsAboutTrafficThatWaitAreOneRun)
     ASSERT_EQ(run({"events", "--traffic", "--exec", hook}), 0) << err_;
     EXPECT_EQ(out_, "traffic 0\n");
     EXPECT_EQ(run({"events", "--traffic", "--members"}), 2);
+}
+
+TEST_F(CliExec, AProgramForTrafficThatFailsRunsAgainUntilItSucceeds)
+{
+    const std::string log = dir_.file("log"); // the second and third run fail
+    const std::string hook =
+        program("echo $STARLING_EVENT >>" + log + "; ! wc -l <" + log + " | grep -qx '[23]'");
+    fake_.add_member("n1", SL_ALIVE);
+    serve();
+    start({"--socket", path_, "events", "--follow", "--traffic", "--exec", hook});
+    await_lines(log, "compare\n");
+    fake_.add_event(SL_EVENT_TRAFFIC, "n1");
+    await_lines(log, "compare\ntraffic\ncompare\ncompare\n");
+    kill(pid_, SIGTERM);
+    finish();
 }
 
 TEST_F(CliExec, ManyEventsOfUsersDoNotDelayAProgramThatWantsNone)
