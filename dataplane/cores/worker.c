@@ -65,6 +65,9 @@ int sl_worker_main(void *argument)
     urcu_qsbr_register_thread();
     int rc = sl_worker_begin(w);
     if (rc == 0) {
+        /* Frames may wait already, and their answers must say whether this node starts draining. */
+        if (w->loop != NULL)
+            sl_engine_loop_commands(w->loop, sl_clock_now(w->clock));
         worker_run(w);
         sl_worker_end(w);
     }

@@ -158,11 +158,14 @@ void sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving)
     struct sl_identity changed = e->member->identity;
     changed.fields = field;
     changed.fields_bytes = is_not_serving ? sizeof(field) : 0;
-    if (changed.fields_bytes == e->member->identity.fields_bytes || e->phase >= SL_PHASE_LEAVING ||
-        sl_view_describe(e->view, e->self_slot, &changed) != 0)
+    if (changed.fields_bytes == e->member->identity.fields_bytes || e->phase >= SL_PHASE_LEAVING)
+        return;
+    /* Workers may send the record at any time, so a signed one changes with its signature. */
+    if (!e->evidence.keeps_signatures && sl_view_describe(e->view, e->self_slot, &changed) != 0)
         return;
     e->member->identity = changed;
-    (void)sl_engine_announce(e, e->now_ns);
+    if (sl_engine_announce(e, e->now_ns) == 0 && e->evidence.keeps_signatures)
+        sl_signing_renew(e);
 }
 
 int sl_engine_move(struct sl_engine *e, uint64_t now_ns, const void *place, uint32_t bytes)

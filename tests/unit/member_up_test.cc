@@ -2,6 +2,7 @@
 // Which members traffic may go to.
 #include "lib/api/service.h"
 #include "puppet.h"
+#include "tests/unit/signed_fixture.h"
 
 namespace
 {
@@ -148,6 +149,20 @@ TEST_F(MemberUpByService, AMemberThatIsSilentWhenItsMaintenanceEndsIsNot)
     ASSERT_TRUE(cluster.run_until([&] { return !n3_is_up(1) && !n3_is_up(2); }, 2 * kS));
     cluster.kill(3);
     EXPECT_FALSE(cluster.run_until([&] { return n3_is_up(1) || n3_is_up(2); }, 40 * kS));
+}
+
+using MemberUpSigned = SignedCluster;
+
+TEST_F(MemberUpSigned, AMemberThatStartsDrainingIsNotUntilItServes)
+{
+    form(cluster, 2);
+    auto is_up = [&] { return sl_engine_member_is_up(cluster.node(2).engine, id_of("n3")); };
+    cluster.start(3, {1});
+    announce(cluster, 3, SL_SERVICE_DRAINING, 0);
+    EXPECT_FALSE(cluster.run_until(is_up, 2 * kS));
+    EXPECT_EQ(cluster.node(2).status_of("n3"), SL_ALIVE);
+    announce(cluster, 3, SL_SERVICE_SERVING, 0);
+    EXPECT_TRUE(cluster.run_until(is_up, 2 * kS));
 }
 
 TEST(MemberUp, AMemberThatDiesAgainAndAgainIsNot)
