@@ -17,7 +17,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 FOLDERS = {"lib": set(), "ports": {"lib"}, "dataplane": {"lib", "ports"},
            "bench": {"lib", "ports", "dataplane"}, "tests": {"lib", "ports", "dataplane", "bench"}}
-DEFINITION = r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\)\s*\n\{"  # of a function that other files may call
+DEFINITION = r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\)\s*\n\{"  # defines a function that other files may call
 EVERYWHERE = {"lib": {"api", "starling"}}  # rooms that every other room of the folder may include
 
 

@@ -142,7 +142,7 @@ lab_cut() {
     lab_quietly "${LAB}sw" nft "add rule bridge lab cut iifname != { $ports } oifname { $ports } drop"
 }
 
-# lab_loss FROM TO PERCENT: of frames in that direction only; 0 ends it.
+# lab_loss FROM TO PERCENT: drops PERCENT of the frames in that direction only; 0 ends it.
 lab_loss() {
     local from=$1 to=$2 percent=$3 switch=${LAB}sw handle
     lab_need_node "$from"

@@ -20,11 +20,11 @@ HINTS = re.compile(r"\b(?:likely|unlikely)\s*(?=\()|__builtin_expect\s*(?=\()")
 @dataclass(frozen=True)
 class Mutation:
     path: str
-    start: int  # of the text that is replaced
+    start: int  # offset of the text that is replaced
     end: int
     new: str
     operator: str
-    name: str = ""  # of one that was given as data
+    name: str = ""  # set if the mutation was given as data
     old: str = ""
 
     def apply(self, text):

@@ -6,11 +6,11 @@ STARLINGD=$ROOT/build/starlingd
 STARLING=$ROOT/build/starling
 NODE_MEMORY_MB=64
 NODE_STOP_SECONDS=5     # how long a node may take to end after SIGTERM
-NODE_START_SECONDS=15   # and to open its control socket
+NODE_START_SECONDS=15   # how long a node may take to open its control socket
 
 RUN=            # folder of configurations, sockets, logs and event files; the caller makes and removes it
 declare -A NODE_PID=() FOLLOWER_PID=()
-NODE_OPTIONS=() # of all nodes
+NODE_OPTIONS=() # options of all nodes
 
 node_socket() { echo "$RUN/n$1.sock"; }
 

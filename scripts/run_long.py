@@ -137,7 +137,7 @@ class Runner:
 class Progress:
     def __init__(self, works, jobs):
         self.left, self.all, self.jobs = list(works), len(works), jobs
-        self.seconds, self.size = 0.0, 0.0  # of what was timed
+        self.seconds, self.size = 0.0, 0.0  # totals of the runs that were timed
         self.own = {}  # scenario: (seconds, runs)
 
     def note(self, work, seconds, was_played):

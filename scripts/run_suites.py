@@ -25,14 +25,14 @@ import time
 import xml.etree.ElementTree as xml
 from concurrent.futures import ThreadPoolExecutor
 
-SHOWN_BYTES = 20_000  # of a failed command's output: its end
+SHOWN_BYTES = 20_000  # the end of a failed command's output that is shown
 TIME_SCALE = 5  # a test's limit is for an idle machine; here it runs beside others, perhaps with a sanitizer
 PROCESSORS = len(os.sched_getaffinity(0))
 WAITING_PER_PROCESSOR = 4  # parts of tests that mostly wait
 NEWS_SECONDS = 20  # between two lines of progress
 
 processes = set()  # those that run now
-starting = threading.Lock()  # held until a new one is in there
+starting = threading.Lock()  # held until a new process is in `processes`
 
 
 def end_all(number, _frame):

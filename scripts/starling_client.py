@@ -37,9 +37,9 @@ def read(layout, data):
         if name.endswith("_ip"):
             found[name] = socket.inet_ntop(socket.AF_INET6, value).removeprefix("::ffff:")
         elif isinstance(value, bytes):
-            used = found.get(f"{name}_bytes")  # only what is no text has this
+            used = found.get(f"{name}_bytes")  # only fields that are not text have this
             found[name] = value[:used] if used is not None else value.partition(b"\0")[0].decode(errors="replace")
-    if "word" in found:  # a member's
+    if "word" in found:  # the struct describes a member
         found |= {"generation": found["word"] >> 24, "refutations": found["word"] >> 2 & 0x3FFFFF}
     return found
 
@@ -133,7 +133,7 @@ if __name__ == "__main__":
         found = getattr(Client(given.socket), given.request)(*given.words)
         for one in [found] if isinstance(found, dict) else found or ():
             print(json.dumps(one, default=lambda data: data.decode(errors="replace")), flush=True)
-    except KeyboardInterrupt:  # how events end
+    except KeyboardInterrupt:  # the user ends `events` this way
         pass
     except (OSError, TypeError, struct.error) as error:
         raise SystemExit(f"{given.socket}: {getattr(error, 'strerror', None) or error}") from None

@@ -12,14 +12,14 @@
 
 #define BENCH_MEMBERS_MIN 1000
 #define BENCH_MEMBERS_MAX 1000000
-#define BENCH_NAME_BYTES  16 /* "node-0000000" and a zero */
+#define BENCH_NAME_BYTES  16 /* room for "node-0000000" and a zero */
 
 struct bench_members {
     struct sl_cluster cluster;
     uint32_t count;
     bool v6;
     uint64_t *ids;
-    uint64_t *words;    /* the newest that any frame claims, for each member */
+    uint64_t *words;    /* for each member, the newest word that any frame claims */
     uint64_t *versions; /* the newest version of each member's soft state (items.h) */
 };
 

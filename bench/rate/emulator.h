@@ -46,7 +46,7 @@ void bench_emulator_close(struct bench_emulator *e);
  * line on stderr. */
 int bench_emulator_resolve(struct bench_emulator *e, uint32_t ms);
 
-/* When PINGs are sent; the first of these that is not 0 counts. */
+/* When PINGs are sent; the first field that is not 0 counts. */
 struct bench_pace {
     double pps;        /* PINGs per second */
     uint32_t pause_ms; /* one at a time, after a silence of half to one and a half times this */

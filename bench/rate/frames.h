@@ -52,8 +52,8 @@ struct bench_frames_config {
     const struct bench_load *load;
     struct bench_members *members;
     struct bench_senders *senders;  /* NULL: frames are in the clear */
-    const struct sl_net *net;       /* the node's */
-    struct rte_ether_addr peer_mac; /* the sender's */
+    const struct sl_net *net;       /* the node's addresses */
+    struct rte_ether_addr peer_mac; /* the sender's MAC address */
     uint64_t target_id;             /* the target that PINGs name */
     uint32_t unsettled;             /* 0: views are to be compared */
     uint64_t self_word, view_hash;

@@ -59,7 +59,7 @@ struct bench_library {
     struct sl_input *spare;
     struct bench_batch_frame masters[BENCH_BATCH]; /* the frames as drawn */
     struct bench_batch_frame frames[BENCH_BATCH];  /* copies that a batch modifies */
-    uint64_t ids[BENCH_BATCH], words[BENCH_BATCH]; /* of the members drawn */
+    uint64_t ids[BENCH_BATCH], words[BENCH_BATCH]; /* ids and words of the members drawn */
     struct sl_identity identities[BENCH_BATCH];
     char names[BENCH_BATCH][BENCH_NAME_BYTES];
     uint64_t sum; /* sum of results, so that the compiler omits no work */

@@ -6,7 +6,7 @@
 
 #include "lib/wire/frame.h"
 
-#define BENCH_BURST        32 /* frames per receive, as a worker's */
+#define BENCH_BURST        32 /* frames per receive, as in a worker */
 #define BENCH_ETHER_BYTES  14
 #define BENCH_FCS_BYTES    4 /* RFC 2544 counts it in a frame's size; no software port carries it */
 #define BENCH_FRAME_MIN    64
@@ -87,7 +87,7 @@ static inline uint32_t bench_payload_max(const struct bench_load *load)
     return frame - BENCH_FCS_BYTES - bench_header_bytes(load->v6);
 }
 
-#define BENCH_RUMOURS_MAX 16 /* claims that surely fit a block */
+#define BENCH_RUMOURS_MAX 16 /* claims that always fit a block */
 
 /* Fills in a case's default records and frame size where none was given; size 0 means no padding.
  * Returns 0, or -1 after one line on stderr about options that conflict. */

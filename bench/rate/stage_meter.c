@@ -22,7 +22,7 @@ struct burst {
     struct sl_frame_io io[BENCH_BURST];
     struct sl_frame frames[BENCH_BURST];
     struct rte_mbuf *freed[BENCH_BURST];
-    uint16_t received, count; /* count: packets that the fast path left */
+    uint16_t received, count; /* count: packets that the fast path did not answer */
     uint16_t freed_count;
     uint64_t start, mark;
 };

@@ -18,7 +18,7 @@ typedef void (*bench_sums_fn)(const struct bench_span *spans, uint32_t count, ui
 
 struct bench_sums {
     bench_sums_fn add;
-    const char *name; /* of the instruction set, for reports */
+    const char *name; /* name of the instruction set, for reports */
 };
 
 struct bench_sums bench_sums_best(void);

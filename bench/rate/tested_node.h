@@ -17,7 +17,7 @@ struct bench_node;
 /* A worker and its generator. Owner: the worker's thread. */
 struct bench_worker {
     struct bench_node *node;
-    struct sl_worker *core;   /* the daemon's */
+    struct sl_worker *core;   /* the daemon's worker */
     struct rte_mempool *pool; /* holds the frames */
     struct bench_frames frames;
     struct bench_senders senders; /* if frames are sealed */

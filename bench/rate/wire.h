@@ -9,14 +9,14 @@
 #include "ports/device/port.h"
 
 struct bench_wire_config {
-    uint16_t queues;          /* of each end */
+    uint16_t queues;          /* queues at each end */
     uint32_t frames;          /* carried at once each way, per queue */
     struct rte_mempool *pool; /* the driver asks for one */
 };
 
 struct bench_wire {
     struct sl_port port;     /* the node's end, started */
-    struct sl_port far_port; /* the generator's */
+    struct sl_port far_port; /* the generator's end */
     struct rte_ring *to_node[SL_WORKERS_MAX];
     struct rte_ring *from_node[SL_WORKERS_MAX];
 };

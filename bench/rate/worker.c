@@ -57,7 +57,8 @@ void bench_worker_leave(struct bench_worker *worker)
     sl_receiver_stop(&w->receiver);
 }
 
-#define TURN_NS_MAX 20000 /* longer than one with a full burst, unless the kernel took the CPU */
+#define TURN_NS_MAX 20000 /* longer than a turn with a full burst, unless the kernel took the CPU \
+                           */
 
 void bench_worker_pass_time(struct bench_worker *worker, uint64_t start_tsc)
 {

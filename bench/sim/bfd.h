@@ -40,7 +40,7 @@ struct sim_speaker {
 
 struct sim_sessions {
     struct sim_side *sides;       /* 2 i and 2 i + 1 are the two of one session */
-    uint32_t count;               /* of sides */
+    uint32_t count;               /* number of sides */
     struct sim_speaker *speakers; /* by node; NULL: there are no sessions */
     struct sim_times down;        /* from a fault until a side was down */
     struct sim_times up;          /* from the end of all faults until it was up again */

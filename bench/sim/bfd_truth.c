@@ -105,7 +105,7 @@ static uint64_t silent_ns(const struct sim_world *w, const struct sim_side *side
     uint64_t silent_ns = w->now_ns - side->heard_ns;
     if (node->resumed_ns <= side->heard_ns)
         return silent_ns;
-    /* Only what comes after the next timer shows as a pause. */
+    /* Only the time after the next timer's deadline counts as a pause. */
     uint64_t stood_ns = node->resumed_ns - most(node->paused_ns, side->heard_ns);
     return silent_ns - stood_ns + least(stood_ns, side->asked->interval_ns);
 }
@@ -181,8 +181,8 @@ static void check_up(struct sim_world *w, const struct sim_side *side)
 }
 
 /* Packets of sessions that are down come once a second: three are needed, and a side that has
- * received some may wait for more until it times out. Where they are signed, a node that restarts
- * is refused for up to two detection times (RFC 5880, 6.8.1, bfd.AuthSeqKnown). */
+ * received some may wait for more until it times out. If packets are authenticated, a node that
+ * restarts is refused for up to two detection times (RFC 5880, 6.8.1, bfd.AuthSeqKnown). */
 static uint64_t return_ns(const struct sim_world *w, const struct sim_side *side)
 {
     uint64_t slow_ns = most(NS_OF_SLOW, side->asked->interval_ns);
@@ -191,7 +191,8 @@ static uint64_t return_ns(const struct sim_world *w, const struct sim_side *side
     return (3 + detections * side->asked->multiplier) * slow_ns + 3 * way_ns;
 }
 
-/* Gossip needs all views to agree, and a fast neighbour the end of its longest back-off. */
+/* A session by gossip needs time for all views to agree. A fast neighbour needs time for its
+ * longest back-off to end. */
 static void check_unknown(struct sim_world *w, const struct sim_side *side)
 {
     uint64_t calm_ns = sim_world_ns(w) - least(w->watch.last_action_ns, sim_world_ns(w));

@@ -65,7 +65,7 @@ struct sim_holding {
     uint64_t at_ns; /* since the start */
     uint32_t viewer, owner;
     uint64_t word, before; /* before: 0 = it did not know the item */
-    bool is_written;       /* by the owner, in any of its lives */
+    bool is_written;       /* the owner wrote it, in any of its lives */
     /* The next two fields are 0 unless the item has just become live at the viewer. */
     uint64_t floor; /* word of the owner's floor that the viewer holds */
     /* time in which all nodes could have learned that the item is deleted or void; 0: it is
@@ -85,9 +85,10 @@ bool sim_check_held(struct sim_invariants *invariants, uint64_t at_ns, uint32_t 
 /* Checks a word that is held or taken over. Its life (a generation of the member's words) ended
  *    when the member stopped, left, or went on under a higher generation. gone_ns begins then, or
  * when the viewer had joined, if that was later. It leaves out all time in which some node could
- * not learn of that end and so still spreads the life afterwards: the member's zone was cut from
- *    another; a node was paused for longer than max_pause, starved or clogged; or no node ran in
- * the member's zone, which looks like a cut until the patience with unreachable zones ends. */
+ * not learn of that end, and so still spreads the life afterwards. The cases are: the member's zone
+ * was cut from another; a node was paused for longer than max_pause, starved or clogged; or no node
+ * ran in the member's zone, which looks like a cut until the patience with unreachable zones ends.
+ */
 bool sim_check_believed(struct sim_invariants *invariants, const struct sim_change *change);
 bool sim_check_bytes(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                      uint64_t bytes, uint64_t cap_bytes);

@@ -25,18 +25,19 @@ struct sim_version {
     uint64_t at_ns; /* since the start */
     struct sl_owned_cold *cold;
     uint32_t item;
-    uint32_t earlier;    /* the item's version before this one; SIM_VERSION_NONE */
-    uint32_t held;       /* running nodes that hold it or, while it is open, a later one */
-    uint32_t reached;    /* shares of the nodes that it has reached; open: not all yet */
+    uint32_t earlier; /* the item's version before this one; SIM_VERSION_NONE */
+    uint32_t held;    /* running nodes that hold this version or, while it is open, a later one */
+    /* Number of shares that it has reached; it is open until it has reached all. */
+    uint32_t reached;
     uint64_t carried_ns; /* sim_items.carrying_ns, without what still waited when it was written */
 };
 
 struct sim_item {
     uint64_t id;
-    uint32_t latest;    /* version */
-    uint32_t owner;     /* node */
+    uint32_t latest;    /* its latest version */
+    uint32_t owner;     /* the node that owns it */
     uint32_t live;      /* running nodes that hold it, not deleted */
-    bool is_event;      /* of a user */
+    bool is_event;      /* it is a user's event */
     uint64_t *reported; /* for an event: a bit per node that has reported it in its present life */
 };
 

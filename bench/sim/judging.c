@@ -121,7 +121,8 @@ bool sim_world_judge(struct sim_world *w, const struct sim_expect *x, uint64_t *
         return compare_holds(x->compare, *measured, x->value);
     default:
         values = sim_world_latencies(w, x, &count);
-        /* No revival at all is good; no crash or no join at all is not. */
+        /* It passes if there was no revival at all, but fails if there was no crash or no join at
+         * all. */
         *measured = x->kind == SIM_EXPECT_REVIVED && count == 0
                         ? 0
                         : sim_percentile(values, count, x->percentile);

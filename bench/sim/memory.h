@@ -12,7 +12,7 @@
 __BEGIN_DECLS
 
 struct sim_memory {
-    uint8_t *own, *arrays; /* of all nodes, in their order */
+    uint8_t *own, *arrays; /* these parts of all nodes, in the nodes' order */
     size_t own_bytes, array_bytes;
     uint32_t count;
     int image; /* file with one node's arrays, without the zeroes at their end; -1: none */

@@ -16,7 +16,7 @@ struct sl_event;
 
 /* A viewer's reports about a flapping neighbour, and the back-off that follows from them. */
 struct sim_flaps {
-    uint32_t life; /* the viewer's */
+    uint32_t life; /* the viewer's life */
     uint32_t doublings;
     uint64_t up_ns, down_ns; /* time of the last such report; 0: never */
     uint64_t held_ns;        /* least time for which the neighbour stays down */

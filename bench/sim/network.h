@@ -15,7 +15,7 @@ struct sim_network {
     struct sl_prng prng;
 };
 
-#define SIM_COPIES_MAX 2 /* itself and a duplicate */
+#define SIM_COPIES_MAX 2 /* a packet and its duplicate */
 
 struct sim_fate {
     uint32_t copies; /* 0: lost */

@@ -53,27 +53,28 @@ struct sim_node {
     struct sim_second refused; /* part of `meter`: frames that it refused on arrival */
     struct sim_packet_queue backlog;
     uint32_t ring;       /* packets that may wait; more are lost */
-    uint32_t overflowed; /* since its last poll */
+    uint32_t overflowed; /* packets lost since its last poll */
     uint64_t poll_every_ns, next_poll_ns, starved_until_ns;
     uint64_t clog_from_ns, clog_until_ns; /* in this time nothing goes in or out */
     uint32_t life;                        /* number of starts */
-    uint64_t joined_ns;                   /* in this life; SIM_NEVER until it has */
+    uint64_t joined_ns;                   /* when it joined in this life; SIM_NEVER until it has */
     uint64_t down_ns, paused_ns, resumed_ns;
     uint64_t excused_until_ns; /* until then its deaths are not false, because it was paused for
                                   longer than is tolerated */
     uint64_t issued;           /* the highest word of all lives */
     uint64_t cut_word;   /* the highest word declared dead because of a cut; such news travels on */
-    uint32_t crash;      /* number of its last crash in the watch; SIM_NEWS_NONE */
+    uint32_t crash;      /* number of its last crash in the watch; SIM_NEWS_NONE: none */
     uint32_t update;     /* number of its last update in the watch */
     uint32_t removal;    /* number of its last removal in the watch */
     uint32_t revocation; /* number of its last revocation in the watch */
     uint32_t start;      /* number of its last start in the watch */
     uint64_t forged;     /* the highest word that a liar claimed in its name */
     bool has_lied;
-    bool was_full;                       /* its table had no room for some member, in this life */
-    uint64_t sync_number, sync_began_ns; /* the session begun last; began: 0 once it has ended */
-    uint8_t moves;                       /* how often its address has changed */
-    bool moves_next;                     /* it moves at its next start, into next_zone */
+    bool was_full; /* its table had no room for some member, in this life */
+    /* The session begun last; sync_began_ns is 0 once it has ended. */
+    uint64_t sync_number, sync_began_ns;
+    uint8_t moves;   /* how often its address has changed */
+    bool moves_next; /* it moves at its next start, into next_zone */
     uint32_t next_zone;
     int64_t clock_s;                     /* error of its wall clock */
     int32_t drift_ppm;                   /* how much faster its clock runs */

@@ -13,7 +13,7 @@ struct sim_packet {
     struct sim_link link;    /* first; its owner is the node that the packet goes to */
     struct sim_packet *next; /* in a queue */
     uint64_t sent_ns;        /* by the world's time */
-    uint32_t from;           /* node */
+    uint32_t from;           /* the sending node */
     uint32_t length_bytes;
     uint32_t side;   /* the BFD side that receives it; SIM_SIDE_NONE: the engine does */
     bool is_metered; /* the receiver has counted its bytes */
@@ -31,7 +31,7 @@ struct sim_packet_pool {
     void **slabs;
     uint32_t slab_count;
     uint32_t room_bytes;
-    uint64_t taken; /* out of the pool now */
+    uint64_t taken; /* packets that are out of the pool now */
 };
 
 void sim_packet_pool_create(struct sim_packet_pool *pool, uint32_t room_bytes);

@@ -14,9 +14,9 @@ __BEGIN_DECLS
 struct sim_way {
     uint64_t delay_ns, jitter_ns; /* jitter: added, uniform in 0..jitter */
     uint64_t burst_ns;            /* length of a burst */
-    uint64_t cut_ns, healed_ns;   /* begin and end of its last cut; 0: there was none */
+    uint64_t cut_ns, healed_ns;   /* start and end of its last cut; 0: there was none */
     uint32_t loss, burst;         /* in millionths: of packets, of the time */
-    uint32_t mtu_bytes;           /* longer ones are lost; 0: none is */
+    uint32_t mtu_bytes;           /* longer packets are lost; 0: no limit */
     bool cut;
 };
 

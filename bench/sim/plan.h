@@ -36,7 +36,7 @@ struct sim_trial {
     uint32_t deaths;        /* in all runs */
     uint64_t detect_p50_ns; /* from a crash until 99 % of the others know; SIM_NEVER */
     uint64_t detect_p99_ns;
-    uint64_t all_know_ns;   /* until the last of the others knows, of the slowest death */
+    uint64_t all_know_ns;   /* for the slowest death, the time until the last of the others knows */
     uint64_t false_deaths;  /* running members that were declared dead */
     uint64_t quiet_bytes;   /* mean per member and second while nothing happens */
     uint64_t busiest_bytes; /* most of any member in any second */
@@ -56,7 +56,7 @@ struct sim_knob {
 /* Demands that a proposal fails. */
 enum sim_failure {
     SIM_FAILS_RTT = 1,     /* its probes cannot wait for answers */
-    SIM_FAILS_BUDGET = 2,  /* members need more */
+    SIM_FAILS_BUDGET = 2,  /* members need more bytes than the budget */
     SIM_FAILS_HEALTHY = 4, /* healthy members are declared dead */
     SIM_FAILS_DETECT = 8,  /* deaths are known too late, or never */
 };
@@ -87,7 +87,7 @@ struct sim_plan {
     struct sim_demand demand;
     struct sim_proposal all[SIM_PROPOSALS_MAX];
     uint32_t count;
-    const struct sim_proposal *best; /* among them; NULL: none meets the demand */
+    const struct sim_proposal *best; /* the best of the proposals; NULL: none meets the demand */
     /* The option that cannot be met, and the change that would help; NULL: no single option is at
      * fault. */
     const char *obstacle, *instead;

@@ -17,12 +17,12 @@
 /* More members take minutes. The trial of a larger cluster has that cluster's number of pauses and
  * crashes, because these decide what each member receives; only the news takes longer to spread. */
 #define MEMBERS_MOST 1000
-#define PAUSED_MOST  100 /* at once */
+#define PAUSED_MOST  100 /* most members that are paused at once */
 
 #define QUIET_FROM_NS  (1 * S)
 #define QUIET_NS       (3 * S)
 #define PAUSES         3   /* times that members stand still */
-#define CRASHES        100 /* in all runs, so that a 99th percentile is one of them */
+#define CRASHES        100 /* crashes in all runs, so that a 99th percentile is one of them */
 #define RUNS_MOST      30  /* for a tiny cluster, whose 99th percentile is then its slowest death */
 #define CRASH_EVERY_NS (200 * MS)
 /* Time after the last crash. The run ends sooner when all members know of all crashes. */
@@ -30,7 +30,7 @@
 
 /* The schedule of a run. */
 struct phases {
-    uint64_t pauses_ns, pause_every_ns; /* every 0: none */
+    uint64_t pauses_ns, pause_every_ns; /* pause_every_ns 0: no pauses */
     uint64_t crashes_ns, end_ns;
     uint32_t crashes, paused;
 };

@@ -24,7 +24,7 @@ struct sim_replay {
 void sim_replay_add(struct sim_replay *replay, const struct sim_old *head, const uint8_t *bytes);
 /* The first, if it is due; NULL if not. */
 const struct sim_old *sim_replay_due(const struct sim_replay *replay, uint64_t now_ns);
-void sim_replay_drop(struct sim_replay *replay); /* the first */
+void sim_replay_drop(struct sim_replay *replay); /* drops the first copy */
 void sim_replay_destroy(struct sim_replay *replay);
 
 __END_DECLS

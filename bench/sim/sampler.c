@@ -6,7 +6,7 @@
 
 #include "bench/sim/world.h"
 
-#define CHECK_EVERY 10 /* samples */
+#define CHECK_EVERY 10 /* samples between two checks */
 
 static const struct sl_view *view_of(const struct sim_world *w, uint32_t node)
 {

@@ -17,7 +17,7 @@ __BEGIN_DECLS
 #define SIM_EXPECTS_MAX  256
 #define SIM_SETTINGS_MAX 64
 #define SIM_PATHS_MAX    256   /* round trips and delays of the topology */
-#define SIM_SHARED_MAX   16    /* names of two nodes each */
+#define SIM_SHARED_MAX   16    /* most names that two nodes share */
 #define SIM_NEAR_MAX     8     /* lines that choose fast neighbours */
 #define SIM_BFD_MAX      8     /* lines that make BFD sessions */
 #define SIM_SESSIONS_MAX 16384 /* sessions that one line makes */

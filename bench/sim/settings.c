@@ -226,10 +226,10 @@ uint64_t sim_settle_ns(const struct sim_scenario *s)
        e^-20. */
     uint64_t accused_ns = 20 * c->probe_period_ns + c->probe_tries * c->probe_try_interval_ns +
                           c->probe_helper_rounds * c->probe_helper_wait_ns;
-    /* Or its accuser has crashed too: then the backstop of the others decides. */
+    /* If its accuser has crashed too, the other nodes' later probes decide. */
     uint64_t decided_ns = 2 * c->suspicion_max_ns + c->spread_ns;
     /* Both sides of a cut hold the other dead. Each tries to reconnect within one interval, and
-     *        again if the answer still finds it under suspicion. */
+     * again if the answer still finds it under suspicion. */
     uint64_t met_ns = 2 * c->reconnect_interval_ns;
     /* A joiner may have just begun its longest wait. */
     uint64_t joined_ns = c->join_retry_max_ns;

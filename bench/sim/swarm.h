@@ -75,12 +75,12 @@ void sim_swarm_play(const char *text, struct sim_verdict *verdict);
 void sim_swarm_shrink(struct sim_draft *draft, struct sim_verdict *verdict, uint64_t limit_ms);
 
 /* swarm_report.c: findings of a swarm so far. */
-#define SIM_KINDS_MAX 32 /* of failures; cases of further kinds are only counted */
+#define SIM_KINDS_MAX 32 /* kinds of failures; cases of further kinds are only counted */
 
 struct sim_failure_kind {
-    struct sim_verdict verdict; /* of the small case */
-    uint64_t seed, failures;    /* the first; how many */
-    char file[PATH_MAX];        /* the small case */
+    struct sim_verdict verdict; /* the verdict of the shrunk case */
+    uint64_t seed, failures;    /* the first failing seed, and the number of failures */
+    char file[PATH_MAX];        /* the file of the shrunk case */
 };
 
 struct sim_swarm {

@@ -8,10 +8,10 @@ struct sim_terrain {
     const char *profile;
     uint32_t weight;         /* in tenths */
     uint32_t nodes_max;      /* fewer on edge, because edge nodes send ten times as much */
-    uint32_t near_rtt_us;    /* most, within a zone */
-    uint32_t far_rtt_ms;     /* most, between zones */
-    uint32_t pause_ms;       /* longest that a healthy member may take: max_pause */
-    uint32_t faults_s;       /* least; up to three times as long */
+    uint32_t near_rtt_us;    /* greatest round trip within a zone */
+    uint32_t far_rtt_ms;     /* greatest round trip between zones */
+    uint32_t pause_ms;       /* longest pause of a healthy member: max_pause */
+    uint32_t faults_s;       /* least duration of the faults; the most is three times that */
     uint32_t loss_percent;   /* highest without false deaths, if no node is paused */
     uint32_t paused_percent; /* highest with paused nodes */
 };

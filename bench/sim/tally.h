@@ -22,7 +22,7 @@ struct sim_tally {
     bool taken;      /* AT: the value has been taken */
     uint16_t *pairs; /* FLAPS, CHANGES: viewer * nodes + member */
     struct sim_fall *now; /* REVIVED: deaths that still last */
-    uint64_t *lasted_ns;  /* how long those lasted that are over */
+    uint64_t *lasted_ns;  /* durations of the deaths that are over */
     uint32_t now_count, now_capacity, lasted_count, lasted_capacity;
 };
 

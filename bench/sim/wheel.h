@@ -14,18 +14,18 @@ __BEGIN_DECLS
 
 #define SIM_TICK_SHIFT    15 /* a tick is 32,768 ns: below the jitter of any real path */
 #define SIM_WHEEL_SLOTS   65536u
-#define SIM_CHUNK_ENTRIES 3 /* fill a cache line */
+#define SIM_CHUNK_ENTRIES 3 /* this many entries fill a cache line */
 
 /* Embedded in everything that is timed. All zero except kind and owner at first. */
 struct sim_link {
     uint64_t tick; /* 0: not set */
-    uint32_t kind; /* the owner's: what to do */
+    uint32_t kind; /* chosen by the owner: what to do */
     uint32_t owner;
 };
 
 struct sim_due {
     struct sim_link *link;
-    uint32_t kind, owner; /* the link's */
+    uint32_t kind, owner; /* copied from the link */
 };
 
 struct sim_chunk {
@@ -44,7 +44,7 @@ struct sim_wheel {
     struct sim_chunk *unused;
     void **slabs;
     uint32_t slab_count;
-    uint32_t taken; /* entries of the running tick's first chunk */
+    uint32_t taken; /* entries taken from the running tick's first chunk */
     uint64_t tick;  /* now */
 };
 

@@ -68,7 +68,7 @@ struct sim_world {
     uint64_t healed_ns;                        /* end of the last cut; 0: there was none */
     bool is_cut[SIM_ZONES_MAX][SIM_ZONES_MAX]; /* in one direction at least, between some nodes */
     uint32_t zone_up[SIM_ZONES_MAX];           /* nodes that run there */
-    struct sl_prng prng;                       /* the timeline's, and nodes' seeds */
+    struct sl_prng prng;                       /* for the timeline, and for nodes' seeds */
     uint64_t *action_due_ns;                   /* SIM_NEVER: done */
     struct sim_turn *turns;                    /* in the order of time */
     uint32_t turn_count, turn_capacity;
@@ -76,11 +76,11 @@ struct sim_world {
     uint8_t *named[SIM_NAMES_MAX]; /* one byte per node; NULL: not picked yet */
 
     uint64_t trace;
-    uint64_t true_hash; /* of the nodes that run */
+    uint64_t true_hash; /* the view hash of the nodes that run */
     uint32_t up_count;
     uint64_t node_ns;        /* total uptime of all nodes that stopped */
     uint64_t bytes, packets; /* sent and received */
-    uint64_t state_bytes;    /* of these: sent in rounds of soft state and users' events */
+    uint64_t state_bytes;    /* part of `bytes`: sent in rounds of soft state and users' events */
     uint64_t sample_bytes;   /* sent for aggregates */
     struct sim_readings readings;
     struct sim_near_sights near;
@@ -123,8 +123,8 @@ bool sim_expect_wants_much(const struct sim_expect *expect);
 
 const char *sim_compare_text(enum sim_compare compare);
 
-/* The latencies of an expectation with a percentile, SIM_NEVER among them, so that those of many
-   runs can be pooled; NULL if it measures none. The caller frees. */
+/* The latencies of an expectation with a percentile, SIM_NEVER included, so that those of many runs
+ * can be pooled; NULL if it measures none. The caller frees. */
 uint64_t *sim_world_latencies(const struct sim_world *world, const struct sim_expect *expect,
                               uint32_t *count);
 
@@ -174,7 +174,7 @@ struct sim_fate sim_world_send_session(struct sim_world *world, uint32_t from, u
 /* Sends from an address without a node; the network's faults do not apply. */
 void sim_world_send_strange(struct sim_world *world, uint32_t to, const uint8_t *bytes,
                             uint32_t length_bytes);
-/* Sends old packets once more that are due. */
+/* Sends again the old packets that are due. */
 void sim_world_replay(struct sim_world *world);
 
 /* sights.c: an engine has reported an event. */

@@ -64,7 +64,7 @@ static void ping(struct sl_alone_check *c, const struct sl_endpoint *who, uint64
     sl_ping_ask(c->ping, who, now_ns);
 }
 
-/* A machine whose process is gone is as good as down. */
+/* A machine on which the node's process is gone counts as down. */
 static bool has_pinged_answered(struct sl_alone_check *c, const struct sl_endpoint *who)
 {
     return sl_ping_has_answered(c->ping, who, c->asked_ns) &&

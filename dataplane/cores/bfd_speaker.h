@@ -17,7 +17,7 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_TURN_WISHES  64         /* sessions that begin, change or end in one turn */
+#define SL_BFD_TURN_WISHES  64         /* most sessions that begin, change or end in one turn */
 #define SL_BFD_UNWANTED_NS  200000000u /* how long unwanted sessions live on */
 #define SL_BFD_TURN_REPORTS 256        /* places whose counters are written in one turn */
 #define SL_BFD_STOOD_NS     2000000u   /* a worker without a poll in this time has stalled */

@@ -28,9 +28,9 @@ struct sl_capture {
     struct sl_wake *wake;
     uint64_t zero_ns;
     uint64_t offered; /* flag of a packet that was copied and may be offered to the queue again */
-    uint32_t packet_bytes; /* of a place in a ring */
+    uint32_t packet_bytes; /* size of a place in a ring */
     uint16_t ethdev_id, lane_count;
-    struct lane *reading; /* whose oldest packet the reader has; NULL: none */
+    struct lane *reading; /* the lane whose oldest packet the reader has; NULL: none */
     struct lane lanes[];
 };
 
@@ -146,7 +146,7 @@ void sl_capture_detach(struct sl_capture *capture)
         if (lane->sending != NULL)
             rte_eth_remove_tx_callback(capture->ethdev_id, i, lane->sending);
     }
-    urcu_qsbr_synchronize_rcu(); /* workers may be inside */
+    urcu_qsbr_synchronize_rcu(); /* workers may still be in the callbacks */
     for (uint16_t i = 0; i < capture->lane_count; i++) {
         struct lane *lane = &capture->lanes[i];
         rte_free((void *)(uintptr_t)lane->receiving);

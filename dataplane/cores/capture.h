@@ -14,7 +14,7 @@
 
 __BEGIN_DECLS
 
-#define SL_CAPTURE_PACKETS 1024 /* that each worker's ring holds */
+#define SL_CAPTURE_PACKETS 1024 /* packets that each worker's ring holds */
 
 struct sl_capture; /* opaque */
 

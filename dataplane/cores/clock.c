@@ -86,7 +86,8 @@ void sl_clock_keep(struct sl_clock *c)
     uint64_t rate = sl_clock_rate_next(d, &pair, sl_clock_line_at(line, pair.tsc));
     uint64_t bend_tsc = pair.tsc + clock_ticks(AHEAD_NS, d->rate);
     struct sl_clock_line next = sl_clock_line_bend(line, bend_tsc, rate);
-    if (rte_rdtsc() < bend_tsc) /* else the thread was held up: the next turn does it */
+    /* Otherwise this thread was delayed, and the next turn bends the line. */
+    if (rte_rdtsc() < bend_tsc)
         clock_publish(c, &next);
 }
 

@@ -15,7 +15,8 @@ __BEGIN_DECLS
 struct sl_clock_line {
     uint64_t bend_tsc;
     uint64_t bend_ns;
-    uint64_t bend_fraction; /* of a nanosecond, 32 bits: without it every bend loses some */
+    /* Fraction of a nanosecond, 32 bits; without it every bend would lose some time. */
+    uint64_t bend_fraction;
     uint64_t rate_before;
     uint64_t rate_after;
 };
@@ -49,7 +50,7 @@ struct sl_clock_pair {
 
 struct sl_clock_rate {
     struct sl_clock_pair last;
-    uint64_t rate;     /* the TSC's own, smoothed */
+    uint64_t rate;     /* the TSC's measured rate, smoothed */
     int64_t offset_ns; /* difference that jumps of one clock left between the two */
 };
 

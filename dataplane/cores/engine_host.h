@@ -27,7 +27,7 @@ __BEGIN_DECLS
 #define SL_SHARE_PAYLOAD_BYTES 512
 
 struct sl_engine_host {
-    uint64_t now_ns;  /* of the running step */
+    uint64_t now_ns;  /* time of the running step */
     uint64_t date_ns; /* now_ns by CLOCK_REALTIME; 0: no event has needed it yet */
     uint64_t sent;    /* packets sent so far */
     struct rte_mempool *pool;
@@ -58,7 +58,7 @@ void sl_engine_host_notify(struct sl_engine_host *host, const struct sl_event *e
 void sl_engine_host_notify_rival(struct sl_engine_host *host, const struct sl_endpoint *address,
                                  const char *rival);
 
-/* The neighbour table's functions to send, over the same pool and queue. */
+/* Returns the send functions for the neighbour table; they use the same pool and queue. */
 struct sl_neighbour_host sl_engine_host_neighbours(struct sl_engine_host *host);
 
 __END_DECLS

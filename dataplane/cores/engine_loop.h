@@ -31,7 +31,7 @@ struct sl_engine_loop {
     bool rx_is_behind;          /* this core's RX queue may have more packets than were taken */
     const struct sl_counters *workers[SL_WORKERS_MAX]; /* their received bytes are summed */
     unsigned worker_count;
-    uint64_t charged_bytes; /* of all workers, as last reported to the engine */
+    uint64_t charged_bytes; /* sum over all workers, as last reported to the engine */
     uint64_t served_bytes;
     uint64_t traffic_due_ns; /* when to add up again */
     uint64_t neighbour_due_ns;

@@ -20,16 +20,17 @@ __BEGIN_DECLS
 #define SL_IDLE_SLEEP_MAX_NS 1000000 /* bounds the latency added to the first packet */
 
 /* A wait for the doorbell ends by itself, because commands and requests to stop do not ring it. It
- * doubles from the first time to the second: in a virtual machine each wake-up costs some 50 us. */
+ * doubles from SL_IDLE_WAIT_MIN_NS up to SL_IDLE_WAIT_MAX_NS, because in a virtual machine each
+ * wake-up costs some 50 us. */
 #define SL_IDLE_WAIT_MIN_NS 5000000
 #define SL_IDLE_WAIT_MAX_NS 20000000
 
 /* Owner: one thread. `load` may be read by others, relaxed. */
 struct sl_idler {
-    bool busy;            /* the policy */
+    bool busy;            /* the idle policy: true never sleeps */
     int doorbell_fd;      /* 0: none */
     uint32_t empty_polls; /* in a row */
-    uint64_t sleep_ns;    /* of the next sleep */
+    uint64_t sleep_ns;    /* length of the next sleep */
     uint64_t slept_ns;    /* since the last sl_idler_account() */
     struct sl_worker_load *load;
 };

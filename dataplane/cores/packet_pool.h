@@ -21,7 +21,7 @@ enum sl_packet_reason {
 struct sl_packet_note {
     enum sl_packet_reason reason;
     union {
-        struct sl_net_l3 l3;   /* of a frame, as the worker classified it */
+        struct sl_net_l3 l3;   /* the frame's network layer, as the worker classified it */
         struct sl_endpoint to; /* where the payload goes */
     };
 };

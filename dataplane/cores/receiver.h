@@ -33,7 +33,7 @@ struct sl_receiver {
     struct sl_usual usual;
     struct sl_net_usual net_usual;
     bool was_usual;       /* the last burst had usual packets */
-    uint16_t freed_count; /* packets of this burst that are done with */
+    uint16_t freed_count; /* finished packets of this burst */
     struct rte_mbuf *freed[SL_BURST];
 };
 

@@ -43,7 +43,7 @@ static bool watch_lost(struct sl_self_watch *w)
 }
 
 /* A worker that has not polled since the last look did not get its CPU, because sleeps are shorter
-   than that. Worker 0 is the engine's core and needs no look. */
+ * than that. Worker 0 is the engine's core and needs no check. */
 static bool watch_polls(struct sl_self_watch *w)
 {
     bool stood = false;

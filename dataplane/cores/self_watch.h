@@ -29,7 +29,7 @@ struct sl_self_watch {
     struct sl_port_counts port_counts;
     uint64_t polls[SL_WORKERS_MAX];
     bool link_was_up;
-    bool notified_down; /* the last event of the link */
+    bool notified_down; /* the last event about the link reported it as down */
     uint32_t link_ups;  /* how often the link came back; others load it relaxed */
 };
 

@@ -32,7 +32,7 @@ struct sl_authority_keeper {
     bool is_refused;                 /* a fact found no room since the source was opened */
     uint64_t again_ns;               /* when all facts are read again after a refusal */
     bool has_proof;                  /* a proof waits behind the queued facts */
-    struct sl_authority_proof proof; /* the latest */
+    struct sl_authority_proof proof; /* the latest proof */
 };
 
 /* All arguments must outlive the keeper. If the store's `place` is empty, nothing is read. */

@@ -227,7 +227,7 @@ int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop, int holde
     return error;
 }
 
-/* With a bfdd, the loop source of bfdd consumes the changes; without, they are discarded here. */
+/* If there is a bfdd, its loop source consumes the changes. Otherwise they are discarded here. */
 void sl_bfd_keeper_poll(struct sl_bfd_keeper *k)
 {
     uint32_t discriminator;

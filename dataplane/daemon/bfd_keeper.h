@@ -18,11 +18,11 @@ struct sl_bfd_keeper {
     const struct sl_options *options;
     struct sl_runtime *runtime;
     struct sl_bfd_judges judges;
-    struct sl_bfd_judge judge; /* for bfdd */
+    struct sl_bfd_judge judge; /* the judge that bfdd uses */
     struct sl_bfdd *bfdd;
     struct sl_bfd_refusals refusals; /* sessions of bfdd that the port cannot serve */
     int dialled;                     /* connection to bfdd until `bfdd` is there; negative: none */
-    struct sl_bfd_auth auth;         /* of the configuration's neighbours */
+    struct sl_bfd_auth auth;         /* authentication with the configuration's neighbours */
     uint32_t own[SL_PREFIXES_MAX];   /* discriminators of the configuration's neighbours */
 };
 

@@ -10,11 +10,11 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_NOTICES_MAX 24 /* that one command carries */
+#define SL_BFD_NOTICES_MAX 24 /* most notices that one command carries */
 
 struct sl_bfd_notice {
     struct sl_bfd_turn turn;
-    uint64_t member_id; /* which the session follows */
+    uint64_t member_id; /* the member that the session follows */
 };
 
 struct sl_bfd_notices {

@@ -13,7 +13,8 @@ static const uint8_t types[] = {SL_BFD_AUTH_NONE, SL_BFD_AUTH_SHA1, SL_BFD_AUTH_
 /* Copies the first line. */
 static int read_line(const char *path, uint8_t key[SL_BFD_KEY_BYTES_MAX])
 {
-    char line[SL_BFD_KEY_BYTES_MAX + 3] = ""; /* with a newline, and a byte too many */
+    /* Has room for a newline, and for one byte too many. */
+    char line[SL_BFD_KEY_BYTES_MAX + 3] = "";
     FILE *file = fopen(path, "re");
     if (file == NULL)
         return -errno;

@@ -15,12 +15,12 @@ __BEGIN_DECLS
 
 struct sl_census {
     uint64_t generation; /* sl_engine_generation() before the members were counted */
-    uint64_t due_ns;     /* they are not counted again before this time; 0: never counted */
+    uint64_t due_ns;     /* earliest time of the next count; 0: never counted */
     uint32_t by_status[SL_NODE_STATUSES];
-    uint64_t up;       /* a sum over the members that traffic may go to, and their addresses */
+    uint64_t up;       /* a sum over the members that traffic may go to, and over their addresses */
     uint64_t told;     /* `up` at the last event */
-    uint32_t link_ups; /* how often this node's link had come back then */
-    uint64_t event_ns; /* the next event is not before this time */
+    uint32_t link_ups; /* how often this node's link had come back at the last event */
+    uint64_t event_ns; /* earliest time of the next event */
 };
 
 /* Returns the member's status as users see it. The thread must be RCU-online. */

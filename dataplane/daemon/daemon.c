@@ -65,7 +65,7 @@ static int daemon_credentials(struct sl_daemon *d)
     return error;
 }
 
-/* The kernel finds the way to each address itself. */
+/* The kernel resolves each address itself. */
 static bool resolve_nothing(void *context, const uint8_t next_hop[16], uint8_t mac[6])
 {
     (void)context;

@@ -44,7 +44,7 @@ struct sl_daemon {
     struct sl_key_watch key_watch;
     struct sl_life_keeper life;
     struct sl_platform platform;
-    struct sl_ping ping; /* port udp */
+    struct sl_ping ping; /* used with port.spec = udp */
     struct sl_runtime runtime;
     struct sl_joiner joiner;
     struct sl_address_keeper addresses;

@@ -11,7 +11,7 @@ struct sl_fact_saver {
     struct sl_authority_keeper *keeper; /* NULL: nothing is saved */
     const char *path;
     int fd;          /* or -errno */
-    uint64_t digest; /* sl_authority_status, of the facts in the file */
+    uint64_t digest; /* sl_authority_status.digest of the facts in the file */
     uint64_t due_ns; /* earliest next save; a slow disk must not hold up this thread */
 };
 

@@ -65,7 +65,8 @@ static void end_program(struct sl_follower *follower)
     __atomic_store_n(&follower->is_gone, 1, __ATOMIC_RELAXED);
 }
 
-/* Starts a follower, and another one whenever it ends: after a second at first, later each time. */
+/* Starts a follower, and another one whenever it ends: after a second at first, then after longer
+ * and longer pauses. */
 static void keep_follower(const struct sl_hook *hook, const char *control_socket, pid_t node)
 {
     pid_t keeper = getpid(), follower;

@@ -27,7 +27,8 @@ struct sl_joiner {
     bool refused;      /* the engine has not got the endpoints that are known */
     uint64_t retry_ns; /* until a name without an address is looked up again */
     uint64_t refreshed_ns;
-    /* What the engine has. Given the same seeds again, it would start to join anew. */
+    /* The seeds that the engine has. If it got the same seeds again, it would start to join
+     * anew. */
     uint32_t passed_count;
     struct sl_endpoint passed[SL_SEEDS_MAX];
 };

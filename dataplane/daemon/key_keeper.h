@@ -23,9 +23,9 @@ struct sl_key_keeper {
     struct sl_aead aeads[SL_SUITE_COUNT];
     struct sl_key_ring *rings; /* two: the one that workers read, and the next */
     struct sl_secret_memory memory;
-    uint64_t clear_for_ns;    /* after the start, frames in the clear are accepted; 0: none are */
-    int file_error;           /* why the file differs from the ring; 0: it does not */
-    struct stat file_seen;    /* the file as this node last read or wrote it */
+    uint64_t clear_for_ns; /* how long after the start frames in the clear are accepted; 0: never */
+    int file_error;        /* why the file differs from the ring; 0: it does not */
+    struct stat file_seen; /* the file as this node last read or wrote it */
     struct sl_key_note saved; /* the keys in the file, which the node has after its next start */
 };
 

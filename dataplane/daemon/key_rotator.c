@@ -29,7 +29,7 @@ void sl_key_rotator_open(struct sl_key_rotator *r, struct sl_key_keeper *keeper,
     }
 }
 
-/* ---- what this node says ---- */
+/* ---- this node's note ---- */
 
 static void finish_telling(void *context, uint64_t token, int result)
 {
@@ -151,7 +151,7 @@ static void take_step(struct sl_key_rotator *r, enum sl_rotation_step step,
         install(r, &survey->offer);
         break;
     case SL_ROTATION_OFFER:
-        (void)offer_key(r); /* else at the next turn */
+        (void)offer_key(r); /* if it fails, the next turn tries again */
         break;
     case SL_ROTATION_USE:
         use(r, id);
@@ -204,7 +204,8 @@ void sl_key_rotator_poll(struct sl_key_rotator *r, uint64_t now_s)
 
 /* ---- changes by hand ---- */
 
-/* Members that have, or use, this key, in the whole cluster; *all: how many there are. */
+/* Counts the members of the whole cluster that have, or use, this key. *all: the number of all
+ * members. */
 static uint32_t count_users(const struct sl_key_rotator *r, uint16_t id, bool have, uint32_t *all)
 {
     struct sl_rotation_survey survey;

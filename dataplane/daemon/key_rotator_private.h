@@ -7,7 +7,7 @@
  * answer sooner. */
 #define SL_OWN_KEY_NS 3000000000ull
 
-/* What this node says of its keys. */
+/* Returns this node's key note. */
 struct sl_key_note sl_key_rotator_note(const struct sl_key_rotator *rotator);
 
 /* Returns the start of the latest rotation that this node knows, in seconds since 1970. */
@@ -29,6 +29,6 @@ void sl_key_rotator_recall(struct sl_key_rotator *rotator, uint64_t now_s);
  * joined yet. */
 void sl_key_rotator_clear(struct sl_key_rotator *rotator, const struct sl_rotation_survey *survey);
 
-/* Reads what all members say, and sums it up for the next step and for people. */
+/* Reads all members' key notes, and sums them up for the next step and for people. */
 void sl_key_rotator_survey(const struct sl_key_rotator *rotator, struct sl_rotation_survey *survey,
                            struct sl_node_keys *shown);

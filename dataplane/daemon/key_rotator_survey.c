@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What members say of their keys. */
+/* Reads the members' key notes. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

@@ -8,7 +8,7 @@ __BEGIN_DECLS
 
 struct sl_life_keeper {
     int vm_clock;        /* host/vm_clock.h; or -errno */
-    uint64_t generation; /* of the virtual machine, at the last look */
+    uint64_t generation; /* the virtual machine's generation at the last check */
     uint32_t salt;       /* the boot salt at the last poll */
 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The authority and its hard facts for ports. */
+/* Gives ports access to the authority and its hard facts. */
 #include <errno.h>
 #include <string.h>
 #include <urcu/urcu-qsbr.h>

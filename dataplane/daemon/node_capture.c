@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The node's packets for ports. */
+/* Gives ports access to the node's packets. */
 #include <errno.h>
 
 #include "dataplane/cores/capture.h"

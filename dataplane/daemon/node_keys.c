@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The key ring for ports. */
+/* Gives ports access to the key ring. */
 #include <errno.h>
 #include <string.h>
 #include <time.h>
@@ -14,7 +14,7 @@ int sl_node_keys(void *context, struct sl_node_keys *out)
     return 0;
 }
 
-/* Logs what was done by hand. What is so already is no error. */
+/* Logs what was done by hand. A change that is already in effect is no error. */
 static int settle(const struct sl_node_context *n, int error, uint16_t id, const char *done)
 {
     if (error == 0) {

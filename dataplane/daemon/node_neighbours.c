@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Fast neighbours for ports. */
+/* Gives ports access to the fast neighbours. */
 #include <errno.h>
 #include <string.h>
 #include <urcu/urcu-qsbr.h>

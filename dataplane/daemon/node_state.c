@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Soft state for ports. */
+/* Gives ports access to soft state. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

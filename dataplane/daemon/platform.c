@@ -236,7 +236,7 @@ static void platform_net(struct sl_platform *s, const struct sl_options *o)
         memcpy(s->net.link_local, s->net.v6.address, sizeof(s->net.link_local));
     else
         sl_nd_link_local(s->net.link_local, &s->port.mac);
-    if (o->port.kind == SL_PORT_UDP) { /* the kernel finds the way, and has the checksums */
+    if (o->port.kind == SL_PORT_UDP) { /* the kernel routes packets and computes checksums */
         s->net.shares_address = true;
         s->net.v4.prefix_bits = s->net.v6.prefix_bits = 0;
         s->net.rx_checksum = s->net.tx_checksum_ipv4 = s->net.tx_checksum_udp = true;

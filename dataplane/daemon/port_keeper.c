@@ -27,8 +27,8 @@
 
 /* The time that a memif has for its handshake. */
 #define HANDSHAKE_NS 1000000000ull
-/* Between two tries to reach a memif's server. A server that hangs stops this thread for half of
- * that time. */
+/* Time between two tries to reach a memif's server. A server that hangs stops this thread for half
+ * of that time. */
 #define REDIAL_NS    200000000ull
 
 /* The machine's address is also polled, because the kernel does not report when it chooses another
@@ -174,8 +174,8 @@ static bool keeper_can_redial(struct sl_port_keeper *k)
     return is_served;
 }
 
-/* A node on the machine's own address goes where that goes (DHCP, a moved virtual machine), unless
- * one is configured. */
+/* A node on the machine's own address follows changes of that address (DHCP, a moved virtual
+ * machine), unless an address is configured. */
 static bool keeper_has_moved(struct sl_port_keeper *k)
 {
     struct sl_options *o = k->options;

@@ -22,7 +22,7 @@ struct sl_port_keeper {
     uint64_t reopen_ns;      /* earliest retry after a failed attempt */
     uint64_t reopen_wait_ns; /* between that attempt and the next; 0: none has failed */
     uint64_t redial_ns;      /* memif: when to look next for the server */
-    uint64_t reported_rival; /* MAC */
+    uint64_t reported_rival; /* MAC address of the host that was reported */
     bool reported_taken;     /* that host has the address, and this node waits */
 };
 

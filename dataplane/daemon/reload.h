@@ -13,7 +13,7 @@
 __BEGIN_DECLS
 
 struct sl_reload {
-    int argc; /* of the program: flags win over the file again */
+    int argc; /* the program's arguments: flags win over the file again */
     char *const *argv;
     struct sl_options *options; /* those that the node runs with */
     struct sl_joiner *joiner;

@@ -21,7 +21,7 @@ static uint64_t needed_by_port(const struct sl_options *o)
 {
     const uint64_t link = CAN(NET_RAW) | CAN(NET_ADMIN);
     switch (o->port.kind) {
-    case SL_PORT_UDP: /* its sockets are opened again when the machine's address is another */
+    case SL_PORT_UDP: /* its sockets are opened again when the machine's address changes */
         return o->udp_port < IPPORT_RESERVED ? CAN(NET_BIND_SERVICE) : 0;
     case SL_PORT_AF_PACKET:
         return link | CAN(IPC_LOCK);
@@ -36,8 +36,8 @@ static uint64_t needed_by_port(const struct sl_options *o)
 
 static uint64_t needed(const struct sl_options *o)
 {
-    /* A control socket that was removed is made again, and given to its group. bfdd's socket is its
-     * user's alone. */
+    /* A control socket that was removed is made again, and given to its group. Only bfdd's user may
+     * open bfdd's socket. */
     return needed_by_port(o) | (o->control_group[0] != '\0' ? CAN(CHOWN) : 0) |
            (o->bfd.bfdd[0] != '\0' ? CAN(DAC_OVERRIDE) : 0);
 }

@@ -18,11 +18,11 @@ struct sl_self_saver {
     struct sl_troubles *troubles;
     char path[PATH_MAX];
     int fd;                             /* or -errno */
-    int error;                          /* of the last write */
+    int error;                          /* error of the last write */
     struct sl_self_kept kept, saved;    /* what is to be in the file, and what is in it */
     bool has_v4, has_v6;                /* this node's addresses */
     uint64_t member_ids[SL_FORMER_MAX]; /* 0: known from the last life only */
-    uint64_t due_ns;                    /* nothing but an announcement is saved before then */
+    uint64_t due_ns;                    /* before this time, only announcements are saved */
 };
 
 /* Reads the file, and has the engine announce what is still in force. All arguments must outlive
@@ -36,8 +36,8 @@ int sl_self_saver_open(struct sl_self_saver *saver, const struct sl_options *opt
 int sl_self_saver_announce(struct sl_self_saver *saver, const struct sl_service_command *command,
                            sl_command_done_fn done, void *context);
 
-/* Once a second: saves members' addresses if better ones are known, and what could not be saved
- * before. */
+/* Call it once a second. It saves members' addresses if better ones are known, and what could not
+ * be saved before. */
 void sl_self_saver_poll(struct sl_self_saver *saver);
 
 void sl_self_saver_close(struct sl_self_saver *saver);

@@ -27,8 +27,8 @@ struct sl_self_kept {
 
 #define SL_SELF_TEXT_BYTES (64 + SL_FORMER_MAX * 64)
 
-/* Reads a text, and skips lines that it does not know. The last of several services counts, and a
- * line without its end does not, because a crash may have left parts of an older text. */
+/* Reads a text, and skips lines that it does not know. The last of several services counts, and an
+ * unterminated line is ignored, because a crash may have left parts of an older text. */
 struct sl_self_kept sl_self_text_read(const char *text, size_t bytes);
 /* Returns the length. */
 size_t sl_self_text_write(const struct sl_self_kept *kept, char out[SL_SELF_TEXT_BYTES]);

@@ -3,7 +3,8 @@
 /* SIGTERM, SIGINT and SIGHUP as something to read: blocked in every thread, so that nothing is
  * interrupted half-way. SIGPIPE is ignored. */
 
-/* Before any thread is made. Returns a descriptor that is readable while a signal waits; -errno. */
+/* Call it before any thread is made. Returns a descriptor that is readable while a signal waits;
+ * -errno. */
 int sl_signals_open(void);
 
 struct sl_signals {
@@ -11,5 +12,5 @@ struct sl_signals {
     unsigned reloads; /* SIGHUP */
 };
 
-/* How many came since the last call, usually none. Never blocks. */
+/* Returns how many signals came since the last call, usually none. Never blocks. */
 struct sl_signals sl_signals_take(int fd);

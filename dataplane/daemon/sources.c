@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the control thread serves besides the packet cores' needs: one row each. */
+/* The sources that the control thread serves, one row each. */
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/daemon/signals.h"
 #include "dataplane/host/vm_clock.h"
@@ -236,7 +236,7 @@ static const struct row rows[] = {
     {.open = open_bfdd},
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = count_members},
     {.open = open_authority, .every_ms = 1000, .run = keep_authority, .close = close_authority},
-    {.every_ms = 1000, .wants_news = true, .run = save_facts}, /* a revocation at once */
+    {.every_ms = 1000, .wants_news = true, .run = save_facts}, /* a revocation is saved at once */
     {.every_ms = 1000, .run = look_at_hook},
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = report},
     {.every_ms = SL_DAEMON_TICK_MS, .run = inform_service_manager},

@@ -20,12 +20,13 @@
 #define ALWAYS     0, 0, 0
 #define PORT(kind) (1u << SL_PORT_##kind)
 
-#define NUMBER   0xffffffffu /* all that the kernel reads of an int */
+#define NUMBER   0xffffffffu /* the kernel reads only these bits of an int */
 #define NO_OWNER 0xffffffffu
 #define WRITING  (O_ACCMODE | O_CREAT | O_TRUNC)
 #define SPACES \
     (CLONE_NEWNS | CLONE_NEWUSER | CLONE_NEWNET | CLONE_NEWPID | CLONE_NEWIPC | CLONE_NEWUTS)
-/* Types of requests to ioctl(). A terminal's are of the type of a tap's, with lower numbers. */
+/* Types of requests to ioctl(). A terminal's requests have the same type as a tap's, but lower
+ * numbers. */
 #define OF_TYPE       0xff00u
 #define OF_INTERFACES 0x8900u
 #define OF_VFIO       0x3b00u
@@ -90,7 +91,7 @@ static const struct row {
      ALWAYS},
     {ANY, "fsync ftruncate", ALWAYS}, /* the key file, which is open */
     {ANY, "umask mkdir mkdirat rmdir unlink unlinkat", ALWAYS},
-    {ANY, "lchown", 1, NUMBER, NO_OWNER}, /* its group */
+    {ANY, "lchown", 1, NUMBER, NO_OWNER}, /* sets the control socket's group */
     {ANY, "fchownat", 2, NUMBER, NO_OWNER},
 
     /* The process's identity, and facts about the system. */
@@ -100,7 +101,7 @@ static const struct row {
 
     /* The port: its state, and all that opens it again on an interface that was made anew. */
     {ANY, "ioctl", 1, OF_TYPE, OF_INTERFACES},
-    {ANY, "ioctl", 1, NUMBER, FIONREAD}, /* the resolver's */
+    {ANY, "ioctl", 1, NUMBER, FIONREAD}, /* used by the resolver */
     {PORT(AF_PACKET) | PORT(TAP), "socket", 0, NUMBER, AF_PACKET},
     {PORT(AF_XDP), "socket", 0, NUMBER, AF_XDP},
     {PORT(AF_XDP), "bpf", ALWAYS},
@@ -141,12 +142,12 @@ static int allow_all(scmp_filter_ctx filter, const struct sl_system_calls *calls
         if ((rows[i].ports & 1u << calls->port) != 0)
             rc = allow_row(filter, &rows[i]);
     }
-    /* No other mode, or a file of root's could be opened to everybody. */
+    /* No other mode is allowed, because a file of root's could then be opened to everybody. */
     if (rc == 0)
         rc = allow(filter, "chmod", 1, NUMBER, calls->socket_mode);
     if (rc == 0)
         rc = allow(filter, "fchmodat", 2, NUMBER, calls->socket_mode);
-    /* abort() */
+    /* Allows the call that abort() makes. */
     if (rc == 0)
         rc = allow(filter, "tgkill", 0, NUMBER, (uint64_t)getpid());
     return rc;

@@ -9,7 +9,7 @@ __BEGIN_DECLS
 
 struct sl_system_calls {
     enum sl_port_kind port;
-    mode_t socket_mode; /* of the control socket, whose file may have to be made again */
+    mode_t socket_mode; /* mode of the control socket, whose file may have to be made again */
 };
 
 /* Limits all threads for good. Any other call fails with EPERM, and the kernel logs it (audit type

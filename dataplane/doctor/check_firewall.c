@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Does this machine's nftables drop the node's frames? Rules whose conditions cannot be judged
- * here, such as on the sender's address, may let them in, and then nothing is said. */
+/* Does this machine's nftables drop the node's frames? Some conditions, such as those on the
+ * sender's address, cannot be judged here. If such a rule may let the frames in, there is no
+ * finding. */
 #include <jansson.h>
 #include <string.h>
 
 #include "dataplane/doctor/checks_private.h"
 
-#define DEPTH_MAX 16 /* of chains that call each other */
+#define DEPTH_MAX 16 /* greatest depth of chains that call each other */
 
 /* Whether a rule's conditions hold for the first frame of another member. */
 enum holds { NO, MAYBE, YES };
@@ -165,7 +166,7 @@ static enum fate pass(struct search *s, const json_t *chain, int depth)
 
 static void report(const struct sl_doctor *d, const struct search *s, struct sl_findings *f)
 {
-    const json_t *chain = json_object_get(s->culprit, "chain"); /* a rule's */
+    const json_t *chain = json_object_get(s->culprit, "chain"); /* only a rule has this field */
     const char *family = text_of(s->culprit, "family"), *table = text_of(s->culprit, "table");
     const char *name = text_of(s->culprit, chain != NULL ? "chain" : "name");
     char what[64] = "by its policy", ports[16];

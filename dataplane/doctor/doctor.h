@@ -27,15 +27,15 @@ enum sl_doctor_has {
 
 struct sl_doctor {
     const char *root; /* a folder with proc/ and sys/ in it; "" is this machine's */
-    uint32_t has;     /* of enum sl_doctor_has */
+    uint32_t has;     /* bits of enum sl_doctor_has */
     struct sl_options options;
     char refusal[SL_OPTIONS_WHY]; /* without SL_HAS_OPTIONS: why they cannot be read */
-    uint32_t pid;                 /* of the node */
+    uint32_t pid;                 /* the node's process */
     struct sl_node_info info;     /* its answer, sanitized */
     uint64_t indirect;            /* live members reached only through others */
     char indirect_names[256];     /* some of them, with their addresses; empty: not known */
     uint32_t neighbour_count;
-    struct sl_node_neighbour neighbours[SL_NEAR_MAX]; /* the fast ones, sanitized */
+    struct sl_node_neighbour neighbours[SL_NEAR_MAX]; /* the fast neighbours, sanitized */
     uint64_t received, missed; /* frames since its start, and packets that its port lost */
     char *firewall;            /* `nft -j list ruleset`; NULL: not known */
     bool clock_is_alone;       /* nothing synchronises the kernel's clock */
@@ -55,7 +55,7 @@ struct sl_findings {
 
 struct sl_doctor_check {
     const char *name;
-    uint32_t needs; /* of enum sl_doctor_has */
+    uint32_t needs; /* bits of enum sl_doctor_has */
     void (*run)(const struct sl_doctor *doctor, struct sl_findings *findings);
 };
 

@@ -13,7 +13,7 @@
 #include "lib/seal/life.h"
 #include "lib/stats/metrics.h"
 
-#define IPV4_HEADERS_BYTES 28 /* with UDP's */
+#define IPV4_HEADERS_BYTES 28 /* including the UDP header */
 #define IPV6_HEADERS_BYTES 48
 #define VLAN_ID_MAX        4094
 
@@ -52,7 +52,7 @@ static int place(struct sl_net *net, const struct sl_port *port, const struct sl
         .tx_checksum_ipv4 = port->tx_checksum_ipv4,
         .tx_checksum_udp = port->tx_checksum_udp,
     };
-    if (o->resolve != NULL) /* the program knows the ways to all addresses */
+    if (o->resolve != NULL) /* the program knows the routes to all addresses */
         net->v4.prefix_bits = net->v6.prefix_bits = 0;
     /* The link-local address of this MAC is the program's. */
     memcpy(net->link_local, net->v6.address, sizeof(net->link_local));
@@ -61,7 +61,7 @@ static int place(struct sl_net *net, const struct sl_port *port, const struct sl
     return 0;
 }
 
-/* With `resolve` the program knows the ways. */
+/* With `resolve`, the program knows the routes. */
 static bool has_prefix(const struct sl_dpdk_options *o, const struct sl_endpoint *address,
                        const struct sl_dpdk_route *route, unsigned bits_max)
 {

@@ -15,8 +15,9 @@ __BEGIN_DECLS
 
 struct sl_changes {
     const struct sl_worker *first;
-    uintptr_t thread;     /* of worker 0, which stores it; others load it. 0: there is none */
-    pthread_mutex_t lock; /* of threads that ask, and of one that becomes worker 0 */
+    uintptr_t thread; /* worker 0's thread, which stores it; others load it. 0: there is none */
+    /* Taken by threads that submit commands, and by one that becomes worker 0. */
+    pthread_mutex_t lock;
     /* Guarded by `lock`. */
     uint64_t asked; /* number of the latest command */
     LIST_HEAD(, sl_change) waiting;

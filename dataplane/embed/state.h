@@ -11,6 +11,6 @@ struct sl_dpdk {
     struct sl_runtime runtime;
     struct sl_node_sealing *sealing; /* NULL: frames are in the clear */
     struct sl_node_trust *trust;     /* NULL: nobody signs anything */
-    struct sl_changes changes;       /* of the node, by the program */
+    struct sl_changes changes;       /* changes that the program makes to the node */
     bool has_rcu;                    /* see struct sl_dpdk_options */
 };

@@ -46,7 +46,8 @@ static void judge_guess(const struct sl_options *o, bool is_v6, struct sl_own_ad
     const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
     if (!found->is_guess)
         return;
-    if (o->had_route && now->set && state_of(o, is_v6) != SL_OWN_MISSING) /* only the route went */
+    /* Only the route is gone. */
+    if (o->had_route && now->set && state_of(o, is_v6) != SL_OWN_MISSING)
         memcpy(found->ip, now->address, sizeof(found->ip));
     else if (other->set && !other->is_guess)
         *found = sl_own_address_beside(other, is_v6);

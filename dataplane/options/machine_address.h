@@ -10,7 +10,7 @@ __BEGIN_DECLS
  * machine lacks the configured ones, or has none now, that sets options->lacks_address. */
 bool sl_machine_address_take(struct sl_options *options);
 
-/* Has an interface with the node's address a carrier, or may packets take another way? */
+/* Does an interface with the node's address have a carrier, or can packets take another route? */
 bool sl_machine_address_has_link(const struct sl_options *options);
 
 /* With lacks_address: what the machine does not have, and where to look. */

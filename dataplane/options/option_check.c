@@ -139,7 +139,7 @@ static int check_identity(const struct check *c)
     return error ? error : check_blanks(c, "cluster", "name", config->cluster_name);
 }
 
-/* The kernel finds the way, so prefix lengths and gateways mean nothing there. */
+/* The kernel does the routing, so prefix lengths and gateways mean nothing there. */
 static int check_machine(const struct check *c)
 {
     struct sl_options *o = c->options;

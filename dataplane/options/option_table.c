@@ -12,7 +12,8 @@
             fallback, example, help                                                               \
     }
 /* Knobs of the protocol take their defaults from the profile and their bounds from
- * sl_config_check(). Order matters once: suspicion times follow what they are derived from. */
+ * sl_config_check(). The order matters in one place: suspicion times must come after the knobs that
+ * they are derived from. */
 #define KNOB(type, key, field, help) \
     ROW("protocol", key, type, config.field, 0, UINT64_MAX, NULL, NULL, NULL, help)
 #define CHOICE_KNOB(key, field, choices, help) \

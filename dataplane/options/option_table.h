@@ -24,7 +24,7 @@ enum sl_option_type {
     SL_OPTION_SIZE,     /* uint32_t bytes */
     SL_OPTION_DURATION, /* uint64_t nanoseconds */
     SL_OPTION_SEEDS,
-    SL_OPTION_NAMES, /* of fast neighbours */
+    SL_OPTION_NAMES, /* names of fast neighbours */
     SL_OPTION_CPUS,
     SL_OPTION_PREFIXES,
     SL_OPTION_MODE, /* uint32_t of permission bits, written in octal */
@@ -33,7 +33,7 @@ enum sl_option_type {
 struct sl_option {
     const char *section, *key;
     enum sl_option_type type;
-    size_t offset; /* of its field in struct sl_options */
+    size_t offset; /* offset of its field in struct sl_options */
     uint64_t least, most;
     const char *choices;  /* "one|two" */
     const char *fallback; /* default as text; NULL: the profile's value, or required */

@@ -47,7 +47,7 @@ enum sl_origin_policy {
 };
 
 enum sl_hook_events {
-    SL_HOOK_MEMBERS, /* all but users' */
+    SL_HOOK_MEMBERS, /* all events except users' events */
     SL_HOOK_USERS,
     SL_HOOK_ALL,
     SL_HOOK_TRAFFIC, /* only when traffic may go to other members than before */
@@ -76,10 +76,10 @@ struct sl_options_family {
 struct sl_options_bfd {
     char bfdd[108];           /* socket of FRR's bfdd; empty: none */
     struct sl_prefixes peers; /* hosts on the port's link with which the node itself has sessions */
-    uint64_t interval_ns;     /* between packets with these, in both directions */
+    uint64_t interval_ns;     /* time between packets to and from `peers` */
     uint32_t multiplier;
     uint64_t echo_interval_ns; /* between echo packets; 0: none are sent */
-    uint32_t auth;             /* of sessions with `peers`; 0: none, 1: SHA1, 2: meticulous */
+    uint32_t auth; /* authentication of sessions with `peers`; 0: none, 1: SHA1, 2: meticulous */
     uint32_t key_id;
     char password_file[256];
     struct sl_prefixes by_gossip; /* neighbours that are up while they are live members */
@@ -105,15 +105,15 @@ struct sl_options {
                                in which the node accepts frames in the clear, or unsigned claims */
     char key_file[256];     /* an absolute path */
     char control_socket[108];
-    char control_group[64]; /* empty: that of the process */
+    char control_group[64]; /* empty: the group of the process */
     uint32_t control_mode;
-    char control_admin_group[64]; /* empty: the socket's */
+    char control_admin_group[64]; /* empty: the socket's group */
     char hook_program[256];       /* empty: none */
     uint32_t hook_events;         /* enum sl_hook_events */
     uint32_t huge;                /* enum sl_huge */
     uint32_t memory_mb;
     uint32_t workers;   /* 0 = one core for engine and packets */
-    uint32_t cpu_count; /* 0 = not said; else one for the engine and one per worker */
+    uint32_t cpu_count; /* 0 = not set; else one for the engine and one per worker */
     uint16_t cpus[SL_WORKERS_MAX + 1];
     uint32_t idle;              /* enum sl_idle */
     struct sl_near_config near; /* config points to it if there are fast neighbours */

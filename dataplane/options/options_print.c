@@ -61,7 +61,8 @@ static void print_form(const struct sl_option *o, FILE *out)
     }
 }
 
-/* The example shows the value of lan, and those of the other profiles where they differ. */
+/* The example shows the value of the profile lan, and those of the other profiles where they
+ * differ. */
 static void print_profiles(const struct sl_option *o, FILE *out)
 {
     char lan[64], wan[64], edge[64], metered[64];

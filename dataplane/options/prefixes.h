@@ -7,11 +7,11 @@
 
 __BEGIN_DECLS
 
-#define SL_PREFIXES_MAX 256 /* in a list */
+#define SL_PREFIXES_MAX 256 /* most entries in a list */
 
 struct sl_prefix {
     uint8_t ip[16]; /* as in struct sl_endpoint; zeros behind the prefix */
-    uint8_t bits;   /* of 128, also for IPv4; 128: a host */
+    uint8_t bits;   /* prefix length out of 128, also for IPv4; 128: a host */
 };
 
 struct sl_prefixes {

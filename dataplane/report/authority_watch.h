@@ -6,7 +6,7 @@
 
 __BEGIN_DECLS
 
-/* Once a second. */
+/* Call it once a second. */
 void sl_authority_watch_poll(struct sl_troubles *troubles, const struct sl_node_access *node);
 
 __END_DECLS

@@ -15,7 +15,7 @@ __BEGIN_DECLS
 
 struct sl_drop_sender {
     struct sl_endpoint from;
-    uint64_t until_ns; /* before that, no other is named in its place */
+    uint64_t until_ns; /* before this time, no other sender is named in its place */
 };
 
 struct sl_drop_watch {
@@ -30,7 +30,7 @@ struct sl_drop_watch {
     struct sl_drop_sender senders[SL_DROP_COUNT];
 };
 
-/* join_retry_max_ns: of the configuration. */
+/* join_retry_max_ns: the value in the configuration. */
 void sl_drop_watch_open(struct sl_drop_watch *watch, const struct sl_node_access *node,
                         uint64_t join_retry_max_ns);
 

@@ -19,7 +19,8 @@ struct sl_key_watch {
  * accepts none. */
 void sl_key_watch_clear(struct sl_troubles *troubles, uint64_t left_ns);
 
-/* Once a second. file: the key file's path; file_error: why it could not be written, or 0. */
+/* Call it once a second. file: the key file's path; file_error: why it could not be written, or
+ * 0. */
 void sl_key_watch_poll(struct sl_key_watch *watch, struct sl_troubles *troubles,
                        const struct sl_node_keys *keys, const char *file, int file_error);
 

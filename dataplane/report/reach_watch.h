@@ -22,7 +22,7 @@ struct sl_reach_watch {
     uint64_t answers, accusations; /* when `pings` grew last */
 };
 
-/* Once a second. self: this node's record. */
+/* Call it once a second. self: this node's record. */
 void sl_reach_watch_look(struct sl_reach_watch *watch, struct sl_troubles *troubles,
                          const struct sl_node_stats *stats, const struct sl_member_info *self);
 

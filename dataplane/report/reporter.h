@@ -26,7 +26,7 @@ struct sl_reporter {
     uint64_t started_ns;
     struct sl_event_cursor cursor; /* after the last event that was reported */
     uint64_t counters_due_ns;
-    uint64_t log_lost; /* lines, until the last look */
+    uint64_t log_lost; /* lost lines, as of the last check */
     struct sl_drop_watch drops;
     struct sl_reach_watch reach;
     bool alone;        /* all other members are dead in this node's view */
@@ -34,7 +34,7 @@ struct sl_reporter {
     struct sl_log_rate events[SL_EVENT_COUNT];
     uint64_t held_ids[SL_EVENT_COUNT]; /* the member that a held-back line is about */
     uint64_t held_sequences[SL_EVENT_COUNT];
-    char last_dead[SL_NAME_BYTES_MAX + 1]; /* whom the latest line about a death is about */
+    char last_dead[SL_NAME_BYTES_MAX + 1]; /* the member in the latest line about a death */
     struct sl_log_rate missed;
 };
 

@@ -11,7 +11,7 @@
 /* Counts a seed's addresses by their use. */
 struct uses {
     uint32_t mine, loopback;
-    uint32_t wasted; /* mine or loopback, of a family that this node has */
+    uint32_t wasted; /* this node's own or loopback addresses, of a family that this node has */
     struct sl_endpoint asked, at_loopback, beyond; /* beyond: no gateway leads there */
 };
 
@@ -21,7 +21,7 @@ static bool is_loopback(const struct sl_endpoint *e)
     return sl_endpoint_is_v4(e) ? e->ip[12] == 127 : memcmp(e->ip, one, sizeof(one)) == 0;
 }
 
-/* On the port's link, or behind a gateway. */
+/* Is the address on the port's link, or behind a gateway? */
 static bool has_way(const struct sl_options *o, const struct sl_endpoint *to)
 {
     bool is_v4 = sl_endpoint_is_v4(to);

@@ -10,7 +10,7 @@ __BEGIN_DECLS
 
 struct sl_seed_verdict {
     enum sl_node_seed_state state;
-    uint32_t addresses;       /* that this node asks to join */
+    uint32_t addresses;       /* addresses that this node asks in order to join */
     struct sl_endpoint asked; /* one of them */
     char what[96];            /* what is wrong; empty if nothing is known to be */
     const char *advice;       /* what to do about it */

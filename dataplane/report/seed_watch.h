@@ -17,7 +17,7 @@ struct sl_seed_watch {
     uint64_t joining_since_ns; /* 0: not joining */
 };
 
-/* Once a second. states: of all seeds now. */
+/* Call it once a second. states: the present state of each seed. */
 void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_troubles *troubles,
                         enum sl_phase phase, const struct sl_seed_state *states, uint32_t count,
                         uint64_t now_ns);

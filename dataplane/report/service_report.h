@@ -21,12 +21,12 @@ struct sl_service_report {
     uint64_t began_ns;
     uint64_t status_due_ns;
     bool is_managed;
-    bool is_ready; /* the manager knows */
+    bool is_ready; /* the manager was notified */
     bool is_reloading;
     bool owes_reloading, owes_ready; /* messages still to be sent, in this order */
     uint64_t sign_every_ns;          /* 0: the manager wants no signs of life */
     uint64_t sign_due_ns;
-    uint64_t polls[SL_WORKERS_MAX]; /* of each packet core, at the last sign */
+    uint64_t polls[SL_WORKERS_MAX]; /* each packet core's polls at the last sign of life */
     bool has_stood;                 /* a core has stalled since the last sign */
     char status[512];               /* as last sent */
 };
@@ -37,7 +37,7 @@ void sl_service_report_open(struct sl_service_report *report, const struct sl_no
 /* Sends what is due. Call it often. */
 void sl_service_report_poll(struct sl_service_report *report, uint64_t now_ns);
 
-/* Before and after the configuration is read again. */
+/* Call it before and after the configuration is read again. */
 void sl_service_report_reload(struct sl_service_report *report, bool begins);
 
 __END_DECLS

@@ -14,13 +14,14 @@
 #include "ports/text/log.h"
 
 /* Urgent inputs are few: one per answered probe or accusation. The ordinary ring holds what the
- * engine processes in a few milliseconds; more would only be older. */
+ * engine processes in a few milliseconds; in a larger ring, inputs would only wait longer. */
 #define URGENT_INPUTS    256
 #define ORDINARY_INPUTS  1024
 #define PACKETS          256
-/* What ten thousand sessions of 50 ms send while the engine's core stands still for 20 ms. */
+/* Room for what ten thousand sessions of 50 ms send while the engine's core stands still for 20
+ * ms. */
 #define BFD_PACKETS      4095
-/* Claims of some ten thousand members, which take the checker about a second. */
+/* Room for the claims of some ten thousand members, which take the checker about a second. */
 #define UNCHECKED_INPUTS 2048
 
 #define OTHER_MB 12 /* rings, caches, ethdev, events, malloc's own */
@@ -108,7 +109,8 @@ static void runtime_watch(struct sl_runtime *r, const struct sl_runtime_config *
         w->counters[i] = &r->workers[i]->counters;
         w->loads[i] = &r->workers[i]->load;
     }
-    /* Where another program asks for MAC addresses, this node cannot. */
+    /* If another program resolves MAC addresses, this node cannot query hosts by ARP or neighbour
+     * discovery. */
     if (r->host.resolve != NULL && c->ping == NULL)
         return;
     r->loop.alone_check = (struct sl_alone_check){.engine = r->loop.engine,

@@ -22,12 +22,12 @@ struct sl_runtime_config {
     const struct sl_net *net;
     const struct sl_port *port; /* open, with one queue pair per worker */
     struct rte_mempool *packets;
-    unsigned workers;                      /* 1..SL_WORKERS_MAX; the first also runs the engine */
-    unsigned first_lcore;                  /* of worker 0; the others follow. LCORE_ID_ANY: the
-                                              caller runs the workers */
-    bool busy;                             /* idle policy */
-    uint64_t seed;                         /* of all the engine's random numbers */
-    uint64_t wall_s;                       /* seconds since 1970, for the generation */
+    unsigned workers;     /* 1..SL_WORKERS_MAX; the first also runs the engine */
+    unsigned first_lcore; /* lcore of worker 0; the others follow. LCORE_ID_ANY: the caller runs the
+                             workers */
+    bool busy;            /* idle policy */
+    uint64_t seed;        /* seed of all the engine's random numbers */
+    uint64_t wall_s;      /* seconds since 1970, for the generation */
     struct sl_seal_node *sealing;          /* NULL: frames are in the clear */
     const struct sl_private_key *node_key; /* with config->credentials; outlives the runtime */
     struct sl_bfd_board *bfd; /* with room for bfd_sessions; outlives the runtime. NULL: no BFD */
@@ -54,7 +54,7 @@ struct sl_runtime {
     struct sl_engine_loop loop; /* loop.engine: the engine */
     struct sl_bfd_speaker bfd;  /* loop.bfd: NULL if there is no BFD */
     struct sl_checker checker;  /* runs if members sign their claims */
-    struct sl_capture *capture; /* of this port's packets; NULL: nobody wants them */
+    struct sl_capture *capture; /* capture of this port's packets; NULL: nobody wants them */
     unsigned first_lcore;
     unsigned worker_count;
     unsigned launched;
@@ -78,14 +78,15 @@ int sl_runtime_start_checker(struct sl_runtime *r);
 /* Ends the workers and waits for them: at most one loop each. Commands that wait stay. */
 void sl_runtime_stop(struct sl_runtime *r);
 
-/* Stopped: gives back all packets that are held or handed over. */
+/* Call it while the workers are stopped. It gives back all packets that are held or handed over. */
 void sl_runtime_drop_packets(struct sl_runtime *r);
 
-/* Stopped: continues with a port that was opened anew, with the same queues and pools. */
+/* Call it while the workers are stopped. It continues with a port that was opened anew, with the
+ * same queues and pools. */
 void sl_runtime_use_port(struct sl_runtime *r, const struct sl_port *port,
                          const struct sl_net *net);
 
-/* Waits for retired memory, frees everything but port and packet pool. Packets that were held or
+/* Waits for retired memory, frees everything except port and packet pool. Packets that were held or
  * handed over return to the pool. */
 void sl_runtime_close(struct sl_runtime *r);
 

@@ -13,7 +13,7 @@ int sl_secret_memory_take(struct sl_secret_memory *memory, size_t bytes)
         return -ENOMEM;
     *memory = (struct sl_secret_memory){at, bytes};
     madvise(at, bytes, MADV_DONTDUMP);
-    /* An unprivileged process may lock only little, and runs without. */
+    /* An unprivileged process may lock only little memory, so a failure is ignored. */
     (void)mlock2(at, bytes, MLOCK_ONFAULT);
     return 0;
 }

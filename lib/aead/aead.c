@@ -14,7 +14,7 @@
 
 /* ---- known answers ---- */
 
-/* Key, head, text and nonce of the tests below: bytes that count up from these. */
+/* Key, head, text and nonce of the tests below: bytes that count up from these values. */
 #define KEY_FROM   0x80
 #define HEAD_FROM  0x20
 #define TEXT_FROM  0x40

@@ -61,7 +61,7 @@ struct sl_aead_library {
 struct sl_aead {
     const struct sl_aead_library *library;
     enum sl_suite suite;
-    void *manager; /* the library's, in the caller's memory; NULL: it needs none */
+    void *manager; /* the library's state, in the caller's memory; NULL: it needs none */
     uint32_t manager_bytes;
 };
 

@@ -19,7 +19,7 @@
 struct sl_aggregates {
     uint64_t next_turn_ns;
     uint32_t turn;                                /* the key that was last sent */
-    uint32_t records[SL_AGGREGATES_MAX];          /* written of each key */
+    uint32_t records[SL_AGGREGATES_MAX];          /* number of records written for each key */
     struct sl_samples samples[SL_AGGREGATES_MAX]; /* by the index of the interest */
     struct sl_published_samples published[SL_AGGREGATES_MAX];
 };
@@ -100,7 +100,7 @@ static void count_members(const struct sl_engine *e, struct sl_samples *s)
     s->zone_members[SL_ZONE_NONE] = e->peers.count + 1 - others;
 }
 
-/* Removes what readers see of keys that nobody asks for any more. */
+/* Removes the published samples of keys that nobody asks for any more. */
 static void end_old(struct sl_engine *e)
 {
     for (uint32_t i = 0; i < SL_AGGREGATES_MAX; i++) {

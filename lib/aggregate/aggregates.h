@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Sends and takes samples of the keys that members ask for (lib/soft/interest.h). They ride in the
- * rounds of soft state, and while nobody asks, there are none. Each node sends the youngest samples
- * that it has, its own first, so that a sample's copies double several times within a second, and
- * it then gives way to others. The engine's thread.
+ * Sends and receives samples of the keys that members ask for (lib/soft/interest.h). They ride in
+ * the rounds of soft state, and while nobody asks, there are none. Each node sends the youngest
+ * samples that it has, its own first, so that the copies of a sample double several times within a
+ * second. Then younger samples replace it. The engine's thread.
  */
 #include <stdbool.h>
 #include <stdint.h>

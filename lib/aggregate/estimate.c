@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Gossip prefers peers of the own zone, so a node has more samples of its zone than of others.
- * Therefore a sample stands for as many members as its zone has for each of its samples: its
- * weight. Errors follow from the weights (Horvitz and Thompson, 1952): the part of a sample of
- * weight w in the variance is w (w - 1) times its squared distance from the mean.
+ * Therefore a sample stands for several members. Their number is its weight: the zone's members
+ * divided by the zone's samples. Errors follow from the weights (Horvitz and Thompson, 1952): the
+ * part of a sample of weight w in the variance is w (w - 1) times its squared distance from the
+ * mean.
  */
 #include "lib/aggregate/estimate.h"
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Estimates from samples. Pure, and with floating point, because nothing is decided by them. */
+/* Estimates from samples. The functions are pure. They use floating point, because no decision
+ * depends on them. */
 #include "lib/aggregate/samples.h"
 #include "lib/api/aggregate.h"
 

@@ -3,11 +3,11 @@
 /*
  * An outline: a node's estimate of a key over all members, in a few numbers. Each node takes the
  * mean of its own outline and of those that it receives, and corrects it a little towards its own
- * samples. So all nodes' samples count at each of them. Lost and repeated frames do no harm,
- * because nothing is added up. No outline leaves the range that the node's own samples allow, so
- * liars cannot move it further.
+ * samples. So the samples of all nodes count in every node's outline. Lost and repeated frames do
+ * no harm, because nothing is added up. No outline leaves the range that the node's own samples
+ * allow, so liars cannot move it further.
  *
- * With floating point, because nothing is decided by it. Pure functions.
+ * It uses floating point, because no decision depends on it. Pure functions.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -27,7 +27,7 @@ enum sl_outline_part {
 
 struct sl_outline {
     double parts[SL_OUTLINE_PARTS];
-    double weight; /* outlines that it is the mean of; 0: there is none */
+    double weight; /* number of outlines whose mean this is; 0: there is no outline */
 };
 
 /* `sum` becomes the mean of both. */

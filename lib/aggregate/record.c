@@ -5,15 +5,15 @@
 
 #include "lib/core/core.h"
 
-/* Added to a sample's age for its way to the next node. Without it, an extreme that all nodes pass
- * on at once would hardly age, and outlive its member's value by far. */
+/* This time is added to a sample's age at each hop. Without it, an extreme that all nodes pass on
+ * at once would hardly age, and outlive its member's value by far. */
 #define HOP_MS 64
 
 #define SAMPLES_SENT_MAX 64
-#define NUMBER_MAX       0x1p62 /* greater ones are cut in outlines */
+#define NUMBER_MAX       0x1p62 /* greater numbers are clamped in outlines */
 
-/* A node that receives samples of a key learns that members ask for it, for less time than the
- * sender knows: otherwise nodes would keep a question alive among themselves. */
+/* A node that receives samples of a key learns that members ask for it, for LESS_S seconds less
+ * than the sender. Otherwise nodes would keep a question alive among themselves. */
 #define LESS_S 2
 
 _Static_assert(SL_OUTLINE_PARTS == SL_WIRE_OUTLINE_PARTS, "all parts are sent");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Records of samples (WIRE.md, "Samples"): written from what this node has, and taken over. The
+/* Writes this node's samples as records, and merges received ones (WIRE.md, "Samples"). The
  * engine's thread. */
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,7 +11,7 @@
 
 struct sl_engine;
 
-/* However small a record is, it has room for a key, an extreme at either end and this node's own
+/* Even the smallest record has room for a key, an extreme at either end and this node's own
  * sample. */
 #define SL_SAMPLES_RECORD_BYTES_MIN \
     (SL_SAMPLES_HEAD_BYTES + SL_AGGREGATE_KEY_BYTES_MAX + 3 * SL_SAMPLE_BYTES_MAX)

@@ -14,7 +14,7 @@ static bool is_younger(const struct sl_sample *a, const struct sl_sample *b)
 /* A member of a small cluster sends samples to each other one several times in this time. */
 #define DIRECT_MS 5000
 
-/* One member's second-hand samples are at most a 16th of all that there could be. */
+/* Second-hand samples from one member fill at most a 16th of all places. */
 #define SECONDHAND_SHARE 16
 
 static bool is_direct(const struct sl_sample *sample)

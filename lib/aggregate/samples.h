@@ -6,9 +6,9 @@
  * oldest sample gives way to a younger one. Which samples arrive does not depend on their values.
  *
  * A sample comes from its member itself, or second-hand from another one, which may lie. So only
- * the former are passed on, and one member's second-hand samples are few beside all others.
+ * first-hand samples are passed on, and one member may supply only a few second-hand ones.
  *
- * Extremes are passed on by all nodes and so do depend on their values. Therefore they are kept
+ * All nodes pass on extremes, so their arrival does depend on their values. Therefore they are kept
  * apart. Their members renew them; those that are not renewed expire.
  *
  * A plain structure without pointers: it is copied for readers. One thread.
@@ -54,9 +54,9 @@ struct sl_samples {
  * a recent direct one. If its sender has used up its share, it replaces another sample of that
  * sender. */
 void sl_samples_put(struct sl_samples *s, const struct sl_sample *sample);
-/* Keeps it among the extremes if it is one. */
+/* Keeps a sample among the extremes, if it is an extreme. */
 void sl_samples_put_extreme(struct sl_samples *s, const struct sl_sample *sample);
-/* The member is gone. */
+/* Removes the samples of a member that is gone. */
 void sl_samples_remove(struct sl_samples *s, uint32_t slot);
 /* Removes extremes that their members have not renewed. */
 void sl_samples_expire(struct sl_samples *s, uint32_t now_ms);

@@ -4,9 +4,9 @@
  * Statistics of a numeric key of soft state (soft_state.h) over all live members, or over those of
  * one zone. Members exchange samples of a key only while one of them asks for it, and at a byte
  * rate that does not grow with the cluster. So results are estimates, with their expected error;
- * those of all members are better than those of a zone, because nodes improve them together. They
- * are exact where a node has a sample of every member, as in clusters below SL_SAMPLES_MAX members
- * after a few seconds.
+ * estimates over all members are better than those over a zone, because nodes improve them
+ * together. They are exact where a node has a sample of every member, as in clusters below
+ * SL_SAMPLES_MAX members after a few seconds.
  */
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,9 +4,9 @@
  * All of a node's memory, allocated once at start. Parts are taken and never freed one by one.
  *
  * A dry arena (base NULL) only counts. To size an arena, run the same constructor with a dry one:
- * used_bytes then says how much it takes, so no other code has to know. Every constructor must
- * therefore run to its end without memory. It works on a struct on its stack (`dry`) where it got
- * none, writes through no pointer that it took, and returns NULL at last.
+ * used_bytes then says how much it takes, so no other code has to compute the size. Every
+ * constructor must therefore run to its end without memory. It works on a struct on its stack
+ * (`dry`) where it got none, writes through no pointer that it took, and returns NULL at the end.
  */
 #include <stddef.h>
 #include <stdint.h>

@@ -38,7 +38,7 @@ struct sl_config {
      * Constant, and outlives the engine. */
     const struct sl_credentials *credentials;
     /* With credentials: how long after its start this node also accepts unsigned claims, while its
-     * cluster changes to signed ones, node by node. */
+     * cluster changes to signed claims node by node. */
     uint64_t unsigned_for_ns;
 
     /* Memory. */

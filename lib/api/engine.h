@@ -27,7 +27,7 @@ struct sl_owned_shared; /* lib/owned/owned.h */
 struct sl_view;         /* lib/view/view.h */
 
 struct sl_step {
-    uint64_t next_deadline_ns; /* when to step again at the latest, input or not */
+    uint64_t next_deadline_ns; /* latest time of the next step, with or without input */
     bool more;                 /* work is left: step again at once */
 };
 
@@ -73,8 +73,8 @@ struct sl_step sl_engine_step(struct sl_engine *engine, uint64_t now_ns,
                               const struct sl_input *input);
 
 /* Prefetch what the next step and the fast path read first, for a host whose engines do not all fit
- * the cache. The first prefetches the engine itself; the second, a little later, the memory that it
- * points to. */
+ * the cache. The first function prefetches the engine itself. The second, called a little later,
+ * prefetches the memory that it points to. */
 void sl_engine_prefetch(const struct sl_engine *engine);
 void sl_engine_prefetch_deep(const struct sl_engine *engine);
 
@@ -109,10 +109,10 @@ struct sl_engine_place {
  * sl_engine_announce(). */
 int sl_engine_move(struct sl_engine *engine, uint64_t now_ns, const void *place, uint32_t bytes);
 
-/* Removes the member of this name, which is dead or left here, for an operator: nodes no longer
- * reconnect to it, and forget it like one that left. A member that lives refutes this. A repeated
- * call spreads it again. 0; -EINVAL: this node itself; -ENOENT: not known; -EBUSY: alive or suspect
- * here; -ESHUTDOWN: leaving or left. */
+/* Removes the member of this name at an operator's request. It must be dead or have left in this
+ * view. Nodes no longer reconnect to it, and forget it like one that left. A member that lives
+ * refutes this. A repeated call spreads it again. 0; -EINVAL: this node itself; -ENOENT: not known;
+ * -EBUSY: alive or suspect here; -ESHUTDOWN: leaving or left. */
 int sl_engine_remove(struct sl_engine *engine, uint64_t now_ns, const char *name,
                      uint32_t name_bytes);
 
@@ -136,8 +136,8 @@ enum sl_stall {
 void sl_engine_note_stall(struct sl_engine *engine, uint64_t now_ns, enum sl_stall evidence,
                           uint64_t lasted_ns);
 
-/* Has no member answered for longer than usual, although there are some? Then the host may find
- * out whether this node is cut off, or all the others are down. */
+/* Have all other members been silent for longer than usual? Then the host may find out whether this
+ * node is cut off, or all the others are down. */
 bool sl_engine_hears_nobody(const struct sl_engine *engine);
 /* Addresses of some live members, chosen at random. Returns how many; at most `count`. */
 uint32_t sl_engine_pick_members(struct sl_engine *engine, struct sl_endpoint *out, uint32_t count);

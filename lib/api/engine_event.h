@@ -10,7 +10,7 @@
 
 struct sl_cold; /* lib/view/cold.h */
 
-/* What a member's user says. Valid during the call only. */
+/* A user event that a member sent. Valid during the call only. */
 struct sl_event_of_user {
     uint64_t event_id; /* equal at all members */
     uint64_t lamport_time;
@@ -22,19 +22,19 @@ struct sl_event_of_user {
 
 struct sl_event {
     enum sl_event_type type;
-    uint64_t id;                 /* zone events: the hash of the zone's name; BFD events: that of
-                                    the neighbour's address, unless it is a member */
-    uint64_t word;               /* after the change; zone events: 0 */
-    uint64_t previous_word;      /* before it; 0 = was not known */
-    uint64_t accuser_id;         /* SUSPECT and DEAD; REMOVED: the operator's node */
+    uint64_t id;            /* zone events: the hash of the zone's name; BFD events: the hash of the
+                               neighbour's address, unless it is a member */
+    uint64_t word;          /* after the change; zone events: 0 */
+    uint64_t previous_word; /* before it; 0 = was not known */
+    uint64_t accuser_id;    /* SUSPECT and DEAD; REMOVED: the operator's node */
     struct sl_endpoint endpoint; /* CONFLICT: the other node; SELF_JOINED: the seed that answered,
                                     unset without seeds; else unset */
     const struct sl_cold *cold;  /* name and more; zone events: of a member of that zone; NULL for
                                     this node; valid during the call only */
     const char *text; /* a name without a cold record, or NULL; valid as long as `cold` */
     const struct sl_cold
-        *accuser;       /* the accuser's; NULL if it is not known; valid as long as `cold` */
-    uint64_t lasted_ns; /* BFD events: how long the session was down before, or up */
+        *accuser; /* the accuser's cold record; NULL if it is not known; valid as long as `cold` */
+    uint64_t lasted_ns; /* BFD events: how long the session was down or up before this change */
     struct sl_event_of_user user; /* USER; `id` and `cold` are the sender's */
     bool damped;                  /* the member is flapping: users need not see this */
 };

@@ -55,9 +55,9 @@ uint32_t sl_near_list(const struct sl_engine *engine, struct sl_near_figures out
 /* Returns a name such as "up". */
 const char *sl_near_state_name(enum sl_near_state state);
 
-/* The least byte cap with which a node may have `count` neighbours. Their PINGs and answers, in
- * both directions because neighbours probe each other, take a quarter of it at most, and half of a
- * worker's equal part if they all come to one. */
+/* The least byte cap with which a node may have `count` neighbours. Neighbours probe each other, so
+ * PINGs and answers count in both directions. They take at most a quarter of the cap. If they all
+ * arrive at one worker, they take at most half of that worker's part. */
 uint64_t sl_near_cap_bytes(const struct sl_near_config *config, uint32_t count);
 
 __END_DECLS

@@ -40,7 +40,7 @@ struct sl_fact {
     uint64_t revision;    /* 1..SL_REVISION_MAX; chosen and signed by the one who writes the fact */
     uint8_t operation;    /* enum sl_fact_operation */
     uint8_t key_bytes;    /* without the key's terminating zero */
-    uint16_t value_bytes; /* REVOKE, ALLOW: of a reason for people, which may be empty */
+    uint16_t value_bytes; /* REVOKE, ALLOW: length of a reason for people, which may be empty */
     uint32_t from_s,
         until_s; /* in force, in seconds since 1970; from_s 0: at once; until_s 0: no end */
     char key[SL_KEY_BYTES_MAX + 1]; /* "member/NAME" or "set/KEY" (lib/facts/fact.h) */
@@ -59,7 +59,7 @@ int sl_facts_put(struct sl_engine *engine, uint64_t now_ns, const void *record, 
 
 /* The store has just answered. */
 struct sl_authority_proof {
-    uint64_t revision;   /* greatest in the store */
+    uint64_t revision;   /* greatest revision in the store */
     uint8_t is_complete; /* every fact in the store was put, even if one found no room */
 };
 
@@ -78,8 +78,8 @@ enum sl_freshness {
 };
 
 struct sl_authority_status {
-    uint64_t revision;       /* greatest of the facts held */
-    uint64_t heard_revision; /* greatest that any member says exists */
+    uint64_t revision;       /* greatest revision of the facts held */
+    uint64_t heard_revision; /* greatest revision that any member has reported */
     uint64_t store_revision; /* the revision in the last proof. Less than `revision`: the store lost
                                 facts, for example because it was restored from an old copy */
     uint64_t proof_age_ns;   /* UINT64_MAX: there was none */

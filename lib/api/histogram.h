@@ -104,7 +104,7 @@ uint64_t sl_histogram_clamped(const struct sl_histogram *h); /* values that were
 /* Largest value that the last count may stand for; 0 if empty. */
 uint64_t sl_histogram_max(const struct sl_histogram *h);
 
-/* From the middle of each slot's range. */
+/* Estimates the sum of all values from the middle of each slot's range. */
 uint64_t sl_histogram_sum(const struct sl_histogram *h);
 
 /*

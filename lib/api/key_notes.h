@@ -16,7 +16,7 @@ struct sl_engine;
 /* Like sl_soft_set(), but only for SL_KEY_NOTES_KEY. */
 int sl_key_notes_set(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
 
-/* Grows with each change of such a value, of any member. Any thread. */
+/* Returns a count that grows whenever any member's key note changes. Any thread. */
 uint64_t sl_key_notes_seen(const struct sl_engine *engine);
 
 __END_DECLS

@@ -30,8 +30,9 @@
  * fields are zero.
  */
 
-/* A member's flags. Each is a field of struct sl_member_info, and a boolean in JSON. A new one
- * takes a reserved byte, is set in dataplane/daemon/node.c, and shown by all that show members. */
+/* A member's flags. Each is a field of struct sl_member_info, and a boolean in JSON. A new flag
+ * takes a reserved byte and is set in dataplane/daemon/node.c. All programs that show members then
+ * show it. */
 #define SL_MEMBER_FLAGS(X)                                                                 \
     X(up, "traffic may go to it; if not, its status says why")                             \
     X(tags_are_cut, "it has more tags: STATE has them all, under tag/")                    \
@@ -98,7 +99,7 @@ struct sl_member_info {
 struct sl_trouble {
     uint64_t since_ns; /* CLOCK_REALTIME */
     char kind[24];
-    char subject[64]; /* which one of this kind: a seed, a zone; empty if there can be only one */
+    char subject[64]; /* what it is about, such as a seed; empty if its kind has only one */
     char text[240];   /* what is wrong, and where */
     char advice[240]; /* what to do */
 };
@@ -185,7 +186,7 @@ struct sl_event_cursor {
 
 enum sl_node_seed_state {
     SL_NODE_SEED_LOOKING_UP, /* its name is being resolved */
-    SL_NODE_SEED_ASKED,      /* often while joining, now and then as a member */
+    SL_NODE_SEED_ASKED,      /* asked often while joining, now and then afterwards */
     SL_NODE_SEED_LEFT_OUT,   /* `why` has the reason */
 };
 
@@ -239,7 +240,7 @@ struct sl_capture; /* opaque: copies of packets that wait for their reader */
 
 #define SL_NODE_KEYS_TEXT_BYTES 1024
 
-/* What became of a configuration that was read again. Keys are written as "section.key, ...". */
+/* The result of reading the configuration again. Keys are written as "section.key, ...". */
 struct sl_node_reloaded {
     char taken[SL_NODE_KEYS_TEXT_BYTES];   /* keys that the node has applied; empty: none */
     char waiting[SL_NODE_KEYS_TEXT_BYTES]; /* keys that changed but need a restart; empty: none */
@@ -290,8 +291,8 @@ struct sl_node_access {
      * state again with `state`. */
     int (*watched)(void *context, struct sl_node_watch *watch, struct sl_node_change *out);
     void (*unwatch)(void *context, struct sl_node_watch *watch);
-    /* The key ring (lib/seal/key_ring.h). All but the first fail with -ENOKEY if frames are in the
-     * clear. A change that is already in effect is no error. */
+    /* The key ring (lib/seal/key_ring.h). All functions except `keys` fail with -ENOKEY if frames
+     * are in the clear. A change that is already in effect is no error. */
     int (*keys)(void *context, struct sl_node_keys *out);
     /* -EEXIST: another key has the same id; -ENOBUFS: the ring is full; -ENOPKG: no library can do
      * the key's suite on this machine. */
@@ -311,12 +312,12 @@ struct sl_node_access {
     /* Copies up to `count` BFD sessions; *after: 0, and then what the last call left there. Returns
      * how many. -EOPNOTSUPP: this node has no BFD. */
     int (*bfd)(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count);
-    /* Fast neighbours, and how many. -EOPNOTSUPP: the configuration has none. */
+    /* Copies the fast neighbours, and returns how many. -EOPNOTSUPP: the configuration has none. */
     int (*neighbours)(void *context, struct sl_node_neighbour out[SL_NEAR_MAX]);
     /* Starts to copy all packets that the node receives and sends, for one reader at a time. A
      * bounded number of packets waits for the reader. -EBUSY: there is a reader. */
     int (*capture)(void *context, struct sl_capture **out);
-    /* The next packet, which is good until the next call; NULL: there is none yet. */
+    /* The next packet, which is valid until the next call; NULL: there is none yet. */
     const struct sl_node_packet *(*captured)(void *context, struct sl_capture *capture);
     void (*capture_end)(void *context, struct sl_capture *capture);
     /* Reads the configuration again, as SIGHUP does. 0: `done` is called, maybe before this

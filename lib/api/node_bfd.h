@@ -13,11 +13,11 @@ struct sl_node_bfd {
     uint8_t
         remote_diagnostic; /* from the neighbour; all `remote_` fields are 0 while it is silent */
     uint8_t by_gossip;     /* judged by the neighbour's membership, without packets */
-    uint8_t has_no_member; /* by gossip: none is known at this address, so it is down */
+    uint8_t has_no_member; /* by gossip: no member has this address, so the session is down */
     uint8_t is_bfdd;       /* wanted by FRR's bfdd; else by this node's configuration */
     uint8_t multiplier, remote_multiplier;
     uint32_t min_tx_us, min_rx_us, remote_min_tx_us, remote_min_rx_us;
-    uint32_t echo_us;  /* between two echo packets, which decide on the session; 0: none do */
+    uint32_t echo_us;  /* between two echo packets, if these decide the session's state; else 0 */
     uint64_t state_ns; /* how long it has been in this state */
     uint64_t ups, downs;
     uint64_t received, sent; /* packets */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * What a member says of its own service, because a member that can be reached need not be ready for
- * work. It is soft state (soft_state.h) under a key of its own. While a member announces
+ * The state of its service that a member announces. A member that can be reached is not always
+ * ready for work. It is soft state (soft_state.h) under a key of its own. While a member announces
  * maintenance, nobody accuses it of silence; therefore maintenance always has an end.
  */
 #include <stdint.h>

@@ -48,7 +48,8 @@ struct sl_soft_write {
  * state; -ESHUTDOWN: leaving or left. */
 int sl_soft_set(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
 int sl_soft_delete(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
-/* Checks what the two commands refuse on any node. 0, -EINVAL or -EPERM. Pure. */
+/* Checks for arguments that sl_soft_set() and sl_soft_delete() refuse on any node. 0, -EINVAL or
+ * -EPERM. Pure. */
 int sl_soft_check(const struct sl_soft_write *write, uint32_t bytes);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
@@ -74,8 +75,8 @@ struct sl_soft_item {
 /* NULL: this node keeps no soft state. */
 const struct sl_soft *sl_engine_soft(const struct sl_engine *engine);
 
-/* Ages of others' values when rumours bring them, in ns, by the clocks of both nodes; NULL: there
- * is no soft state. */
+/* Returns a histogram of how old other members' values are when rumours bring them, in ns. It
+ * depends on the clocks of both nodes. NULL: there is no soft state. */
 const struct sl_histogram *sl_engine_state_age(const struct sl_engine *engine);
 
 /* Returns what lib/feed/watch.h needs. */

@@ -21,8 +21,8 @@ struct sl_soft;
 
 /* Gives this node the tags of a text, and no others. A command (command.h). 0; -EINVAL: a line is
  * no tag; or an error of sl_soft_set(). After an error nothing has changed, except that after
- * -EAGAIN a part may have: the same call does the rest. Takes time for each key that this node
- * has. */
+ * -EAGAIN some tags may have changed: repeat the call to do the rest. Its time grows with the
+ * number of this node's keys. */
 int sl_tags_replace(struct sl_engine *engine, uint64_t now_ns, const void *text, uint32_t bytes);
 
 /* Writes a member's tags in the order of their keys. Line breaks and zeroes in values become '?'.

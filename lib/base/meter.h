@@ -13,10 +13,10 @@
 
 struct sl_meter {
     uint64_t parts[SL_METER_PARTS]; /* completed ones */
-    uint64_t ended;                 /* their sum; the running part is the rest of `sum` */
+    uint64_t ended; /* sum of the completed parts; the running part is the rest of `sum` */
     uint64_t sum;
     uint64_t part_number; /* time / SL_METER_PART_NS of the running part */
-    uint64_t end_ns;      /* when it ends */
+    uint64_t end_ns;      /* when the running part ends */
 };
 
 static inline void sl_meter_turn(struct sl_meter *meter, uint64_t now_ns)

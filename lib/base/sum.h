@@ -13,7 +13,7 @@ __BEGIN_DECLS
 
 typedef uint64_t sl_sum_lanes __attribute__((vector_size(16)));
 
-/* Per lane, the sum of the words as they are, without carries, and that of their upper halves: the
+/* Two sums per lane: one of the whole words, without carries, and one of their upper halves. Their
  * difference is the sum of the lower halves. */
 struct sl_sum_pair {
     sl_sum_lanes whole, upper;
@@ -57,7 +57,7 @@ static inline uint64_t sl_sum_rest(const uint8_t *end, uint32_t rest)
     return sl_sum_of_pair(&pair) << 8 * (rest & 1);
 }
 
-/* The words of less than a chunk; zero pads the last. */
+/* Sums less than a chunk; the last word is padded with zeroes. */
 static inline uint64_t sl_sum_short(const uint8_t *at, uint32_t bytes)
 {
     uint64_t sum = 0;
@@ -75,7 +75,7 @@ static inline uint64_t sl_sum_short(const uint8_t *at, uint32_t bytes)
     return bytes & 1 ? sum + le16toh(*at) : sum;
 }
 
-/* Not folded yet, so that more can be added. */
+/* Returns a sum that is not folded yet, so that more can be added. */
 static inline uint64_t sl_sum(const void *from, uint32_t bytes)
 {
     const uint8_t *at = (const uint8_t *)from;

@@ -31,7 +31,7 @@ struct sl_timers {
 /* capacity: timers that may be set at once; setting more aborts. */
 void sl_timers_create(struct sl_timers *timers, struct sl_arena *arena, uint32_t capacity);
 
-/* Sets or moves. */
+/* Sets a timer, or moves it if it is set. */
 void sl_timer_set(struct sl_timers *timers, struct sl_timer *timer, uint64_t deadline_ns);
 void sl_timer_cancel(struct sl_timers *timers, struct sl_timer *timer);
 
@@ -40,7 +40,7 @@ static inline bool sl_timer_is_set(const struct sl_timer *timer)
     return timer->place != 0;
 }
 
-/* UINT64_MAX if none is set. */
+/* Returns the earliest deadline; UINT64_MAX if no timer is set. */
 static inline uint64_t sl_timers_next_ns(const struct sl_timers *timers)
 {
     return timers->count ? timers->heap[0].deadline_ns : UINT64_MAX;

@@ -11,7 +11,8 @@
 #define NUMBER_AT 4
 #define HASH_AT   8
 
-/* Numbers may skip this many times the packets that can be lost before the session goes down. */
+/* A packet's number may skip this many times the number of lost packets that brings the session
+ * down. */
 #define WINDOW_MULTIPLIERS 3
 
 /* The hash is made over the packet with the key in its place. */
@@ -37,7 +38,7 @@ void sl_bfd_auth_sign(const struct sl_bfd_auth *auth, struct sl_bfd_auth_window 
     hash(auth, packet, section + HASH_AT);
 }
 
-/* Numbers are compared in a circle. */
+/* Numbers are compared modulo 2^32. */
 static bool is_expected(const struct sl_bfd_auth *auth, const struct sl_bfd_auth_window *window,
                         uint32_t number, uint8_t detect_multiplier)
 {

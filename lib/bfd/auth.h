@@ -34,7 +34,8 @@ struct sl_bfd_auth_window {
 void sl_bfd_auth_sign(const struct sl_bfd_auth *auth, struct sl_bfd_auth_window *window,
                       uint8_t packet[SL_BFD_PACKET_BYTES_MAX]);
 
-/* read: the same packet. false: it must be discarded; the window is as before. */
+/* Checks a packet's authentication section. read: the packet's fields. false: it must be discarded,
+ * and the window is unchanged. */
 bool sl_bfd_auth_check(const struct sl_bfd_auth *auth, struct sl_bfd_auth_window *window,
                        const uint8_t *packet, const struct sl_bfd_packet *read);
 

@@ -44,9 +44,9 @@ union report {
 };
 
 struct place {
-    uint64_t wish_version; /* both: writer is the thread that wants sessions */
+    uint64_t wish_version; /* writer of this and the wish: the thread that wants sessions */
     union wish wish;
-    uint64_t report_version; /* both: writer is the one that has them */
+    uint64_t report_version; /* writer of this and the report: the thread that runs sessions */
     union report report;
 };
 
@@ -58,7 +58,7 @@ struct queue {
     uint32_t mask;
     bool *waits;                                            /* by place; both threads write */
     uint32_t added __attribute__((aligned(SL_CACHE_LINE))); /* writer: the thread that adds */
-    uint32_t taken __attribute__((aligned(SL_CACHE_LINE))); /* the other's alone */
+    uint32_t taken __attribute__((aligned(SL_CACHE_LINE))); /* used only by the thread that takes */
 };
 
 static void queue_create(struct queue *q, struct sl_arena *arena, uint32_t capacity)
@@ -91,7 +91,8 @@ static bool queue_take(struct queue *q, uint32_t *place)
 
 struct sl_bfd_board {
     struct sl_wake *wake;
-    struct sl_slot_map map; /* from discriminators to places; of the thread that wants sessions */
+    /* From discriminators to places; used by the thread that wants sessions. */
+    struct sl_slot_map map;
     struct place *places;
     struct queue wishes, changes;
 };
@@ -176,9 +177,9 @@ bool sl_bfd_board_next(const struct sl_bfd_board *b, uint32_t place, struct sl_b
     return true;
 }
 
-/* ---- the thread that has them ---- */
+/* ---- the thread that runs sessions ---- */
 
-/* A configuration that is being written makes its place wait again when it is whole. */
+/* If a configuration is being written, its place is queued again when the write is complete. */
 bool sl_bfd_board_next_wish(struct sl_bfd_board *b, struct sl_bfd_config *out)
 {
     uint32_t place;

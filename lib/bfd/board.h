@@ -3,7 +3,7 @@
 /*
  * Sessions that one thread requests and another thread runs; neither waits for the other. Each
  * session has a place here: the first thread writes its configuration there, the second one its
- * status. A change that comes before the last one was read replaces that.
+ * status. A new change replaces one that was not read yet.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -22,8 +22,8 @@ struct sl_bfd_report {
 
 struct sl_bfd_board; /* opaque, in the arena */
 
-/* wake: of the thread that wants sessions; called for changes. Returns NULL if the arena is dry or
- * too small. */
+/* wake: wakes the thread that wants sessions when one has changed. Returns NULL if the arena is dry
+ * or too small. */
 struct sl_bfd_board *sl_bfd_board_create(struct sl_arena *arena, uint32_t capacity,
                                          struct sl_wake *wake);
 
@@ -45,7 +45,7 @@ bool sl_bfd_board_next_changed(struct sl_bfd_board *board, uint32_t *discriminat
 /* Copies the configuration of the first session from that place on; false: there is none. */
 bool sl_bfd_board_next(const struct sl_bfd_board *board, uint32_t place, struct sl_bfd_config *out);
 
-/* ---- the thread that has them ---- */
+/* ---- the thread that runs sessions ---- */
 
 /* Takes the next place whose session is to change; discriminator 0: there is to be none. false:
  * nothing has changed. */

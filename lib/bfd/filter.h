@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Which packets may be for a session. Threads that receive packets discard the others, so that a
- * flood of them costs one look-up each, and takes no room on the way to the sessions. A few of the
- * others pass. A packet that names a session of this node is from somebody who has seen its
- * packets; one that names none may come from anybody who knows a neighbour's address.
+ * A filter that finds the packets that may belong to a session. Threads that receive packets
+ * discard the others, so that a flood of them costs one look-up each, and takes no room on the way
+ * to the sessions. A few of the others pass. A packet that names a session of this node is from
+ * somebody who has seen its packets; one that names none may come from anybody who knows a
+ * neighbour's address.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -23,8 +24,9 @@ enum sl_bfd_sender {
 struct sl_bfd_filter {
     struct sl_hash_key key; /* constant, like `mask` */
     uint32_t mask;
-    uint64_t *bits;  /* writer: the thread that has the sessions; others load relaxed */
-    uint8_t *counts; /* that thread's alone: sessions behind each bit; UINT8_MAX: for ever */
+    uint64_t *bits; /* writer: the thread that has the sessions; others load relaxed */
+    /* Sessions behind each bit, used only by the writer of `bits`; UINT8_MAX: the bit stays set. */
+    uint8_t *counts;
 };
 
 /* Takes memory for `sessions` sessions. The arena may be dry (arena.h). */

@@ -42,7 +42,7 @@ static bool lengths_match(const uint8_t *bytes, uint32_t length_bytes)
            own_bytes - SL_BFD_PACKET_BYTES == bytes[SL_BFD_PACKET_BYTES + 1];
 }
 
-/* 6.8.6; that P and F exclude each other is 6.5. */
+/* Checks the fields as in 6.8.6. P and F exclude each other (6.5). */
 static bool fields_are_allowed(const struct sl_bfd_packet *p, uint8_t flags)
 {
     return p->detect_multiplier != 0 && p->my_discriminator != 0 &&

@@ -37,8 +37,9 @@ struct sl_bfd_config {
     uint32_t place;         /* the host's own number, which comes back in struct sl_bfd_status */
     uint32_t min_tx_us;     /* not 0 */
     uint32_t min_rx_us;     /* not 0 */
-    /* Least intervals of echo packets (RFC 5880, 6.4), over one hop only. echo_tx_us: of this
-     * side's; 0: it sends none. min_echo_rx_us: of the other side's; 0: none are returned. */
+    /* Least intervals of echo packets (RFC 5880, 6.4), over one hop only. echo_tx_us: for this
+     * side's packets; 0: it sends none. min_echo_rx_us: for the other side's packets; 0: none are
+     * returned. */
     uint32_t echo_tx_us, min_echo_rx_us;
     uint8_t detect_multiplier; /* intervals without a packet after which the other side times out;
                                   not 0 */
@@ -49,7 +50,7 @@ struct sl_bfd_config {
     struct sl_bfd_auth auth;
 };
 
-/* Whether sl_bfd_set() takes it. */
+/* Would sl_bfd_set() accept this configuration? */
 static inline bool sl_bfd_config_is_valid(const struct sl_bfd_config *config)
 {
     return config->discriminator != 0 && config->min_tx_us != 0 && config->min_rx_us != 0 &&
@@ -81,7 +82,7 @@ struct sl_bfd_status {
     bool is_off_there; /* the other side has switched it off, which is no failure (RFC 5882, 4.2) */
     uint32_t echo_us;  /* between two of this side's echo packets; 0: none have come back yet */
     struct sl_bfd_traffic received, sent;
-    struct sl_bfd_traffic echo_received, echo_sent; /* this side's */
+    struct sl_bfd_traffic echo_received, echo_sent; /* this side's echo packets */
 };
 
 /* Addresses and TTL of an echo packet. */
@@ -96,7 +97,7 @@ struct sl_bfd_turn {
     bool is_up;
     uint8_t diagnostic;
     bool is_off_there;  /* see struct sl_bfd_status */
-    uint64_t lasted_ns; /* how long it was down before, or up */
+    uint64_t lasted_ns; /* how long it was down or up before this change */
 };
 
 __END_DECLS

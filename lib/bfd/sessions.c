@@ -9,8 +9,8 @@
 #define FIRST_PORT 49152 /* lowest source port that a sender may use (RFC 5881, 4) */
 /* Many sessions may begin at once, but their first packets are spread over this time. */
 #define FIRST_NS   250000000u
-/* Before that a session listens for LISTENS intervals, because the other side may still hold it up
- * (sl_bfd_receive()), and would go down if it received a packet in state Down. */
+/* Before its first packet, a session listens for LISTENS intervals. The other side may still regard
+ * it as up (sl_bfd_receive()), and would go down if it received a packet in state Down. */
 #define LISTENS    2
 
 struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t capacity,
@@ -190,7 +190,7 @@ static void forget(struct sl_bfd_sessions *t, struct sl_bfd_session *s)
     sl_slot_map_remove(&t->by_discriminator, place);
 }
 
-/* 6.8.16. Returns whether the state has changed. */
+/* Switches the session off or on (6.8.16). Returns whether the state has changed. */
 static bool set_admin_down(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     bool is_down = s->config.is_admin_down;

@@ -13,9 +13,9 @@
  * A neighbour that asks for demand mode gets it (6.6); this side never asks for it.
  *
  * Echo packets (6.4) are addressed to their own sender, whose neighbour returns them as a router
- * does, without its BFD. This side's echo packets decide on a session as soon as one has come back,
- * because a neighbour that allows them may still not forward them. From then on control packets of
- * the other side are needed once a second only (6.8.3).
+ * does, without its BFD. This side's echo packets decide a session's state only once one has come
+ * back, because a neighbour that allows them may still not forward them. From then on control
+ * packets of the other side are needed once a second only (6.8.3).
  */
 #include <stdbool.h>
 #include <stdint.h>

@@ -15,7 +15,7 @@
 /* This many of the other side's echo packets may come at once, after a delay on the path. */
 #define THEIRS_AT_ONCE 8
 
-/* ---- ours ---- */
+/* ---- this side's echo packets ---- */
 
 /* Echo packets must go to this host and pass the neighbour, which forwards no link-local
  * addresses. */
@@ -73,8 +73,8 @@ static void send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t n
     t->host.send_echo(t->host.context, &buffer, ECHO_BYTES, path.remote, &head);
 }
 
-/* The time at which too many echo packets are missing; UINT64_MAX: they do not decide on the
- * session. */
+/* The time at which too many echo packets are missing; UINT64_MAX: they do not decide the session's
+ * state. */
 static uint64_t silent_ns(const struct sl_bfd_sessions *t, const struct sl_bfd_session *s)
 {
     const struct sl_bfd_echo *e = &s->echo;
@@ -109,7 +109,7 @@ static enum sl_bfd_drop take_own(struct sl_bfd_sessions *t, struct sl_bfd_sessio
                                  uint32_t number, uint64_t now_ns)
 {
     struct sl_bfd_echo *e = &s->echo;
-    uint32_t ahead = number - e->heard; /* in a circle */
+    uint32_t ahead = number - e->heard; /* modulo 2^32 */
     if (e->interval_us == 0 || ahead == 0 || ahead > e->sent - e->heard)
         return SL_BFD_DROP_ECHO_OLD;
     sl_bfd_note_time(t, now_ns);
@@ -125,7 +125,7 @@ static enum sl_bfd_drop take_own(struct sl_bfd_sessions *t, struct sl_bfd_sessio
     return SL_BFD_TAKEN;
 }
 
-/* ---- the other side's ---- */
+/* ---- the other side's echo packets ---- */
 
 /* The other side's packets may come a quarter faster than this side allows (6.8.9). */
 static bool has_share(struct sl_bfd_session *s, uint64_t now_ns)

@@ -17,8 +17,8 @@ void sl_bfd_excuse(struct sl_bfd_sessions *t, uint64_t lost_ns)
     t->stood_still_ns += lost_ns;
 }
 
-/* 6.8.4. Once the other side is forgotten, packets go out at this side's own rate again
- * (6.8.18). */
+/* Checks the Detection Time (6.8.4). Once the other side is forgotten, packets go out at this
+ * side's own rate again (6.8.18). */
 static void check_silence(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     uint64_t end_ns = s->heard_ns + s->detection_ns + t->stood_still_ns - s->stood_still_ns;

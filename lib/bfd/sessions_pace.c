@@ -39,7 +39,7 @@ void sl_bfd_poll_heard(struct sl_bfd_session *s, bool is_final)
 
 /* ---- intervals ---- */
 
-/* 6.8.7; 0: no periodic packets. */
+/* The interval of periodic packets (6.8.7); 0: none are sent. */
 static uint32_t interval_us(const struct sl_bfd_session *s)
 {
     const struct sl_bfd_remote *remote = &s->status.remote;
@@ -76,8 +76,8 @@ void sl_bfd_pace(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t n
         sl_timer_set(&t->timers, &s->detect_timer, later(now_ns, silent_ns));
 }
 
-/* 6.8.3: while up, a longer interval of ours, and a shorter one of theirs, wait for the other side
- * to know it. */
+/* While the session is up, a longer send interval or a shorter receive interval takes effect only
+ * once the other side knows it (6.8.3). */
 void sl_bfd_set_intervals(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     bool is_up = s->status.state == SL_BFD_UP;

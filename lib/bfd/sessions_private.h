@@ -16,15 +16,15 @@ enum sl_bfd_timer { SL_BFD_TIMER_SEND, SL_BFD_TIMER_DETECT, SL_BFD_TIMER_ECHO };
 struct sl_bfd_poll {
     bool running;      /* our periodic packets ask for a Final */
     bool wanted;       /* another one is to follow */
-    bool ended_lately; /* no packet without Final came since */
+    bool ended_lately; /* no packet without Final came since the last sequence ended */
 };
 
 struct sl_bfd_echo {
-    uint32_t interval_us;    /* between two of ours, before jitter; 0: none are due */
-    uint32_t sent, heard;    /* number of the last one; of the last one that came back */
-    uint64_t due_ns;         /* when the next one is due */
-    uint64_t heard_ns;       /* when one came back last */
-    uint64_t stood_still_ns; /* the table's, at heard_ns */
+    uint32_t interval_us; /* between two echo packets, before jitter; 0: none are due */
+    uint32_t sent, heard; /* numbers of the last echo packet sent, and of the last that came back */
+    uint64_t due_ns;      /* when the next one is due */
+    uint64_t heard_ns;    /* when one came back last */
+    uint64_t stood_still_ns; /* the table's stood_still_ns at heard_ns */
     uint64_t theirs_ns;      /* the other side has used up its rate until then */
     struct sl_timer timer;
 };
@@ -42,14 +42,14 @@ struct sl_bfd_session {
     uint64_t sent_ns;            /* the last packet that was no answer */
     uint64_t heard_ns;           /* the last packet that was not discarded */
     uint64_t detection_ns;       /* the Detection Time (6.8.4) */
-    uint64_t stood_still_ns;     /* the table's, at heard_ns */
+    uint64_t stood_still_ns;     /* the table's stood_still_ns at heard_ns */
     struct sl_bfd_poll poll;
     struct sl_bfd_auth_window auth;
     struct sl_bfd_echo echo;
     struct sl_timer send_timer;
     struct sl_timer detect_timer; /* may fire early: packets do not move it */
     uint16_t source_port;
-    uint32_t next; /* with the same hash of the remote address */
+    uint32_t next; /* next session with the same hash of the remote address */
 };
 
 struct sl_bfd_sessions {
@@ -99,17 +99,17 @@ void sl_bfd_pace(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t n
 /* A packet came, with or without the Final bit. */
 void sl_bfd_poll_heard(struct sl_bfd_session *s, bool is_final);
 
-/* A packet in answer to a Poll; it leaves the periodic ones as they are. */
+/* Sends the answer to a Poll; it does not change the times of periodic packets. */
 void sl_bfd_send_final(struct sl_bfd_sessions *t, struct sl_bfd_session *s);
 
-/* A periodic packet, now instead of later. */
+/* Sends a periodic packet now instead of later. */
 void sl_bfd_send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
 
 /* Where the session's packets come from and go to. */
 struct sl_bfd_path sl_bfd_path_out(const struct sl_bfd_session *s);
 
-/* Decides anew whether echo packets are due, and how often. Returns whether they decide on the
- * session. */
+/* Decides anew whether echo packets are due, and how often. Returns whether they decide the
+ * session's state. */
 bool sl_bfd_plan_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
 
 /* Sends the next echo packet, or finds out that too many are missing. */

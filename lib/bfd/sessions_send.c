@@ -9,8 +9,8 @@ uint64_t sl_bfd_jittered_ns(struct sl_bfd_sessions *t, uint32_t interval_us)
     return (uint64_t)interval_us * (750 + sl_prng_below(&t->random, 151));
 }
 
-/* Without a local address, the one by which the other side knows this host: it would refuse packets
- * from another. */
+/* A path without a local address uses the one by which the other side knows this host, because that
+ * side would refuse packets from another. */
 struct sl_bfd_path sl_bfd_path_out(const struct sl_bfd_session *s)
 {
     struct sl_bfd_path path = s->config.path;

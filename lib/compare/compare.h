@@ -23,8 +23,8 @@ __BEGIN_DECLS
 
 /* Items that one turn may hash: about 25 us; less for a stranger. */
 #define SL_COMPARE_WORK          1024
-/* The limit for other state, whose stores are larger. Most of it goes to sums, which are charged
- * for twice the items that they read on average. */
+/* The work limit for state other than members, whose stores are larger. Most of it goes to sums,
+ * which are charged for twice the items that they read on average. */
 #define SL_COMPARE_WORK_STATE    2048
 #define SL_COMPARE_WORK_STRANGER 256
 
@@ -42,7 +42,7 @@ struct sl_compare {
 
     /* results */
     uint32_t length_bytes; /* written to out */
-    uint32_t asks_bytes;   /* the part of them in records that expect an answer */
+    uint32_t asks_bytes;   /* bytes of the written records that expect an answer */
     uint32_t written;      /* items' records written */
     bool left_out;         /* something found no room */
     uint64_t covered_id;   /* ITEMS were compared up to here: last_id, or less if out of room */

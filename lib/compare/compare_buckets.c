@@ -12,7 +12,7 @@
 
 /* Buckets with at most this many items on average are listed; others are summed in finer parts. */
 #define LISTED_MEAN       3
-/* That limit where many items differ. */
+/* This replaces LISTED_MEAN where many items differ. */
 #define LISTED_MEAN_DENSE 12
 /* A bucket with more items than this is always summed. */
 #define LISTED_MOST       32
@@ -31,7 +31,7 @@ static uint32_t room(const struct turn *t)
     return t->c->room_bytes - t->c->length_bytes;
 }
 
-/* The rest, from this id on, is for another exchange. */
+/* Ends the turn; the ids from this one on are left for another exchange. */
 static bool stop(struct turn *t, uint64_t id)
 {
     t->is_over = true;
@@ -66,7 +66,7 @@ static bool list(struct turn *t, uint32_t depth, uint32_t number, uint8_t *items
     return true;
 }
 
-/* Parts with about one item each, but no finer than sums are stored if they are. */
+/* Chooses parts with about one item each. If sums are stored, the parts are no finer than these. */
 static uint8_t finer_bits(const struct sl_compare *c, uint32_t depth, uint64_t mean)
 {
     uint32_t stored = c->store->tree.depth, bits = 1;
@@ -201,7 +201,7 @@ static bool answer_items(struct turn *t, const struct sl_bucket *b)
     return !t->is_over;
 }
 
-/* Items whose cold records are on their way from memory. */
+/* Items whose cold records are being prefetched. */
 struct coming {
     struct sl_item all[8];
     uint32_t count;

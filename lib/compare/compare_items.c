@@ -2,8 +2,8 @@
 /* Comparison of a bucket with few items, hash by hash: ITEMS and WANT. */
 #include "lib/compare/compare_private.h"
 
-/* Gone items sent at once to a side that lists an unknown live hash: it may be an earlier
-   incarnation of one of them. */
+/* Most gone items that are sent at once to a side that lists an unknown live hash. That hash may be
+ * an earlier incarnation of one of them. */
 #define GONE_WRITTEN_MAX 4
 
 /* Appends the hashes of the live or of the gone items; false: not all of them. */

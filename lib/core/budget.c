@@ -8,7 +8,7 @@ enum traffic {
     MEMBERS,      /* requests that make views of the members equal */
     STATE,        /* requests that make all other state equal */
     SOFT,         /* rounds of soft state and users' events */
-    SOFT_ANSWERS, /* such items that another node lacks */
+    SOFT_ANSWERS, /* items of SOFT that another node lacks */
     HARD,         /* rounds of hard facts */
     SAMPLES,      /* samples for aggregates, which can wait */
     PINGS,
@@ -18,8 +18,8 @@ enum traffic {
 /*
  * What a node may send on its own in any second, in sixteenths of the byte cap. It cannot refuse
  * received frames, and their number varies: when all members gossip at once, one of thousands
- * receives more than three times the mean within a second (Poisson; mean 15 frames, 49 once in
- * 10^11 seconds). So half of the cap is for probes, their answers and such peaks.
+ * receives more than three times the mean within a second (Poisson: with a mean of 15 frames, 49
+ * come once in 10^11 seconds). So half of the cap is for probes, their answers and such peaks.
  */
 static const struct rule {
     uint8_t share;       /* most that this kind sends; 0: only `load` limits it */

@@ -11,7 +11,7 @@
  * many draws take less than a microsecond. */
 #define DRAWS_MAX     32
 /* If few members are outside of two zones, all nodes would choose these few. With this many draws,
- * each of them gets at most this many times its share. */
+ * each of them gets at most DRAWS_FOR_FEW times its share. */
 #define DRAWS_FOR_FEW 8
 /* Members are few if they are less than 1/FEW_SHARE of all. */
 #define FEW_SHARE     8
@@ -78,7 +78,8 @@ static uint32_t draws_for(const struct sl_engine *e, const struct wish *wish)
     return excluded > 0 && others < e->peers.count / FEW_SHARE ? DRAWS_FOR_FEW : DRAWS_MAX;
 }
 
-/* One peer that is not taken: one that fits the wish, else one in reach, else any. */
+/* Draws a peer that is not taken yet: one that fits the wish if possible, else one in reach, else
+ * any. */
 static uint32_t draw(struct sl_engine *e, const struct wish *wish, uint32_t except,
                      const uint32_t *taken, uint32_t count)
 {

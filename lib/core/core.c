@@ -4,8 +4,9 @@
 
 #include <string.h>
 
-/* A revoked node that missed that it is allowed again learns it by comparing facts, for which it
- * must prove the peer's address by a PING. Nodes that still deny it drop these frames. */
+/* A revoked node may have missed the fact that allows it again. It gets that fact by comparing
+ * facts with a peer, and must first prove the peer's address by a PING. Nodes that still deny it
+ * drop these frames. */
 static bool may_send(const struct sl_engine *e, enum sl_frame_type type)
 {
     return !sl_engine_is_mute(e) || type == SL_FRAME_STATE_REQUEST || type == SL_FRAME_PING;

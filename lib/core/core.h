@@ -37,7 +37,7 @@ __BEGIN_DECLS
 struct sl_proof {
     uint64_t at_ns;    /* on the engine's clock; 0: there was none */
     uint64_t told_ns;  /* time of the latest proof that was spread to all members */
-    uint64_t revision; /* greatest in the store */
+    uint64_t revision; /* greatest revision in the store */
 };
 
 /* The head of an engine, which all rooms use. Each room's own state is in its *_state.h. */
@@ -64,8 +64,8 @@ struct sl_engine {
     uint32_t self_slot;
     struct sl_view *view;
     const struct sl_store
-        *stores[SL_STORE_KINDS];      /* the view's, then of items that belong to members
-                                         (lib/owned/); NULL: none of this kind */
+        *stores[SL_STORE_KINDS]; /* the view's store, then those of items that belong to members
+                                    (lib/owned/); NULL: none of this kind */
     uint32_t learned[SL_STORE_KINDS]; /* per store: changes by syncs since the start; its merge
                                          counts them */
     uint32_t refused[SL_STORE_KINDS]; /* per store: records refused since the last row of sync
@@ -95,8 +95,9 @@ struct sl_engine {
     struct sl_silent_addresses silent;
     struct sl_timer join_timer; /* asks the seeds */
     uint64_t resumed_ns,
-        stood_ns;       /* when this node last resumed after a stall, and how long that stall was */
-    uint64_t proven_ns; /* from then on, all members have probed this node and proven its address */
+        stood_ns; /* when this node last resumed after a stall, and how long that stall was */
+    /* From this time on, all members have probed this node and proven its address. */
+    uint64_t proven_ns;
 
     struct sl_meter meter;          /* all sent and received, workers' traffic included */
     struct sl_meter stranger_meter; /* sent to strangers by workers; not in `meter` */
@@ -149,7 +150,7 @@ void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes);
 struct sl_endpoint sl_engine_endpoint(const struct sl_engine *e, uint32_t slot);
 /* The id of a zone's name; 0: "default". Any thread. */
 uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t zone_bytes);
-/* The member is live now, or it still is but may be in another zone. */
+/* Notes that the member has become live, or is still live but may have changed its zone. */
 void sl_engine_member_lives(struct sl_engine *e, uint32_t slot);
 /* The member is no longer live. */
 void sl_engine_member_gone(struct sl_engine *e, uint32_t slot);
@@ -160,8 +161,8 @@ static inline uint64_t sl_engine_wall_us(const struct sl_engine *e)
 {
     return e->wall_us + e->now_ns / 1000;
 }
-/* A revoked node asks only for facts. While it joins, it asks like any node: it may have missed
- * that it is allowed again, and knows no member to ask for facts. */
+/* A revoked node asks only for facts. While it joins, it asks like any node: it may have missed the
+ * fact that allows it again, and knows no member to ask for facts. */
 static inline bool sl_engine_is_mute(const struct sl_engine *e)
 {
     return e->is_revoked && e->phase != SL_PHASE_JOINING;
@@ -177,14 +178,13 @@ static inline bool sl_engine_denies_slot(const struct sl_engine *e, uint32_t slo
 {
     return e->fast.denied != NULL && sl_engine_denies(e, sl_view_slot_id(e->view, slot));
 }
-/* Is the member's silence no reason to accuse it, because it announced maintenance, or is revoked?
- */
+/* Is the member excused for its silence, because it announced maintenance or is revoked? */
 static inline bool sl_engine_is_excused(const struct sl_engine *e, uint32_t slot)
 {
     bool is_maintained = e->services != NULL && e->services[slot] == SL_SERVICE_MAINTENANCE;
     return is_maintained || sl_engine_denies_slot(e, slot);
 }
-/* duration +- 1/8, so that nodes do not act at the same time */
+/* Returns the duration plus or minus up to 1/8, so that nodes do not act at the same time. */
 uint64_t sl_engine_jitter(struct sl_engine *e, uint64_t duration_ns);
 
 __END_DECLS

@@ -10,12 +10,13 @@
 #include "lib/api/credentials.h"
 #include "lib/api/limits.h"
 
-#define SL_WITNESSES 4 /* enough for a death: three members that were taken over are too few */
+/* Accusers that a death needs: three members that were taken over are too few. */
+#define SL_WITNESSES 4
 
 struct sl_evidence {
     bool keeps_signatures; /* this node signs, checks others' signatures and passes them on */
     bool is_signed;    /* claims, state and accusations count only with their author's signature */
-    bool is_certified; /* an authority has named all members that sign, so none is invented */
+    bool is_certified; /* an authority has certified all members that sign, so none is invented */
     bool is_of_two_zones;  /* a death needs witnesses of two zones, if two are in reach */
     uint8_t witnesses;     /* distinct accusers that a death needs; 0: one is enough */
     uint8_t accusers_kept; /* per suspicion */

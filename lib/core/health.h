@@ -54,7 +54,7 @@ bool sl_health_is_mostly_silent(const struct sl_health *health);
 /* Number of members to probe in one period. */
 uint32_t sl_health_probes_per_period(const struct sl_health *health);
 
-/* duration * (1 + the lesser of score and contradictions) */
+/* Returns duration * (1 + the lesser of score and contradictions). */
 uint64_t sl_health_scale(const struct sl_health *health, uint64_t duration_ns);
 
 __END_DECLS

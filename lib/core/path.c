@@ -69,7 +69,8 @@ void sl_path_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 void sl_path_doubt(struct sl_engine *e, uint32_t zone)
 {
     struct sl_path *path = &e->path[zone];
-    path->is_doubted = path->bytes == e->config.frame_bytes; /* else there are tests already */
+    /* Otherwise tests are already running. */
+    path->is_doubted = path->bytes == e->config.frame_bytes;
 }
 
 void sl_path_long_lost(struct sl_engine *e, uint32_t zone)
@@ -118,7 +119,7 @@ void sl_path_tested(struct sl_engine *e, uint32_t zone, uint32_t bytes, bool ans
         return;
     }
     set_bytes(e, zone, bytes);
-    path->test_ns = e->now_ns; /* after a repair all pass, so the next test need not wait */
+    path->test_ns = e->now_ns; /* after a repair all tests pass, so the next one need not wait */
     if (path->most_bytes < bytes)
         path->most_bytes = e->config.frame_bytes;
     if (bytes < e->config.frame_bytes)

@@ -21,12 +21,13 @@ struct sl_path {
     uint32_t most_bytes; /* while limited: shortest length that was lost */
     uint32_t long_lost;  /* long exchanges that failed where a short one did not, in a row */
     bool is_doubted;     /* the next PING is to show whether the longest frames pass */
-    uint64_t test_ns;    /* no padded PING before */
+    uint64_t test_ns;    /* earliest time of the next padded PING */
     uint64_t wait_ns;    /* from the end of a search to the next one */
 };
 
 void sl_path_create(struct sl_engine *e);
-/* Index of a member's zone; for SL_SLOT_NONE, an unknown member, that of this node's own zone. */
+/* Index of a member's zone; for an unknown member (SL_SLOT_NONE), the index of this node's own
+ * zone. */
 uint32_t sl_path_zone(const struct sl_engine *e, uint32_t slot);
 /* Longest frame that a zone gets; longest frame that reaches all zones. */
 uint32_t sl_path_bytes(const struct sl_engine *e, uint32_t zone);

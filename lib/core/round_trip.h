@@ -26,9 +26,9 @@ void sl_round_trip_note_tries(struct sl_round_trip *path, uint32_t lost, uint32_
 /* Time after which an answer is late: smoothed + 4 deviations; 0: not known. */
 uint64_t sl_round_trip_timeout_ns(const struct sl_round_trip *path);
 
-/* The number of tries, within `least` and `most`, with which fewer than one probe in 4,096 of a
- * running member needs helpers; and the number of helpers with which fewer than one in 256 of these
- * probes fails. At a loss of 1 % three of each suffice. */
+/* The first function returns a number of tries, from `least` to `most`. With it, fewer than one
+ * probe in 4,096 of a running member needs helpers. The second returns a number of helpers. With
+ * it, fewer than one in 256 of these probes fails. At a loss of 1 % three of each suffice. */
 uint32_t sl_round_trip_tries(const struct sl_round_trip *path, uint32_t least, uint32_t most);
 uint32_t sl_round_trip_helpers(const struct sl_round_trip *path, uint32_t least, uint32_t most);
 

@@ -20,9 +20,9 @@ __BEGIN_DECLS
 struct sl_zone {
     uint64_t id;                           /* the cluster's hash of its name */
     uint32_t live_count;                   /* members in it that are ALIVE or SUSPECT here */
-    uint32_t next_witness;                 /* the place before it is the latest */
-    uint32_t witnesses[SL_ZONE_WITNESSES]; /* slots of live members, the latest that answered if any
-                                              did; SL_SLOT_NONE = none */
+    uint32_t next_witness;                 /* index after that of the latest witness */
+    uint32_t witnesses[SL_ZONE_WITNESSES]; /* slots of live members, preferably the latest that
+                                              answered; SL_SLOT_NONE = none */
 };
 
 struct sl_zones {

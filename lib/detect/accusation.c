@@ -21,7 +21,8 @@ enum {
 
 enum verdict {
     IGNORE,
-    /* A few nodes probe the member, which learns of its death from their PINGs and refutes it. */
+    /* A few nodes probe the member, which learns from their PINGs that it was declared dead, and
+     * refutes that. */
     PROBE,
     /* The DEAD becomes a suspicion first. Unless the member refutes it, the member is dead after
      * spread_ns, or after suspicion_min_ns if there is only one accuser. Where members sign, that
@@ -103,10 +104,10 @@ void sl_accusation_left(struct sl_engine *e, const struct sl_member_source *sour
  * spreads. */
 #define CHECKERS 8u
 
-/* How many of all members should probe. Many get the same death at once only if many members have
- * this node's view, and many have another one. If no member agrees with this node, it may be the
- * only one that missed the death. If all agree, the sender may be the only one that knows of it.
- * The longer either state lasts, the more likely this node probes. */
+/* How many of all members should probe. Many nodes get the same death at once only if many members
+ * have this node's view, and many have another one. If no member agrees with this node, it may be
+ * the only one that missed the death. If all agree, the sender may be the only one that knows of
+ * it. The longer either state lasts, the more likely this node probes. */
 static uint32_t checkers(const struct sl_engine *e, const struct sl_member_source *source)
 {
     const struct sl_settle *s = &e->member->settle;
@@ -120,8 +121,8 @@ static uint32_t checkers(const struct sl_engine *e, const struct sl_member_sourc
 /* Bytes for checking a death: PING, ACK with piggyback, request for the claim, claim. */
 #define CHECK_BYTES (SL_RUMOUR_BLOCK_BYTES + 2 * SL_FRAME_BYTES_MIN)
 
-/* true: the answer may still come. After that the member is probably dead, and only helpers cost
- * bytes. */
+/* Is this a check whose answer may still come? After that the member is probably dead, and only
+ * helpers cost bytes. */
 static bool is_fresh_check(const struct sl_engine *e, const struct sl_probe *p)
 {
     return p->purpose == SL_PROBE_CHECK &&

@@ -63,7 +63,7 @@ uint32_t sl_answers_way(const struct sl_engine *e, uint32_t slot)
 }
 
 /* A question under the group key may have been asked by an attacker in this node's name, to collect
- * answers by the pair's key. So such answers count only while the member is new. */
+ * answers by the pair's key. So answers to such questions count only while the member is new. */
 static bool counts(struct sl_engine *e, uint32_t slot, const struct sl_input *input)
 {
     if (!input->is_by_group)

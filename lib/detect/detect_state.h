@@ -29,7 +29,7 @@ struct sl_detect_state {
     struct sl_suspicion *suspicions;
     /* The next two exist only in a node that keeps signatures. */
     struct sl_signatures *signatures; /* the accusers' signatures, per suspicion */
-    struct sl_witnesses *witnesses;   /* by slot % SL_WITNESSED_MAX */
+    struct sl_witnesses *witnesses;   /* indexed by slot % SL_WITNESSED_MAX */
     struct sl_answers answers;
 
     uint64_t step_deadline_ns; /* deadline that the last step returned */

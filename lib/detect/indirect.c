@@ -48,7 +48,7 @@ void sl_indirect_note(struct sl_engine *e, const struct sl_probe *p, bool direct
     if (d == NULL)
         return;
     if (d->id == 0)
-        d->asked_ns = 0; /* in the next period */
+        d->asked_ns = 0; /* so that it is probed again in the next period */
     d->slot = p->slot;
     set(e, d, p->target_id, d->probes + 1);
 }

@@ -37,8 +37,8 @@ static bool was_silent(const struct sl_engine *e, const struct sl_endpoint *ther
            e->now_ns - e->detect->silent_since_ns < e->config.join_retry_max_ns;
 }
 
-/* The other node, as far as it is known: a silent holder that goes on claiming the name, or one at
- * this very address. */
+/* The other node's address, as far as it is known. It is that of a silent holder that keeps
+ * claiming the name, or else this node's own. */
 static const struct sl_endpoint *twin_endpoint(const struct sl_engine *e)
 {
     const struct sl_endpoint *holder = &e->detect->silent_holder;
@@ -63,9 +63,9 @@ bool sl_name_conflict_is_twin(struct sl_engine *e, uint64_t word)
     return true;
 }
 
-/* An earlier life stays overtaken. A node with this name that cannot be reached from here would
- * outbid this node again and again, so this is limited. sl_refute_claim() counts only words of
- * later generations. */
+/* Overtakes the word of a silent holder of the name. Once is enough for an earlier life. But a live
+ * node that cannot be reached from here would answer with a greater word each time, so the number
+ * of times is limited. sl_refute_claim() counts only words of later generations. */
 static void overtake_silent(struct sl_engine *e, uint64_t word)
 {
     bool is_counted = sl_word_generation(word) > sl_word_generation(e->self_word);

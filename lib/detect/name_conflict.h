@@ -16,7 +16,7 @@ struct sl_record;
 /* A node that had this node's name first. It keeps the name after several answers. */
 struct sl_name_rival {
     struct sl_endpoint endpoint;
-    uint32_t answers; /* in a row */
+    uint32_t answers; /* its answers in a row */
     uint64_t answered_ns;
 };
 

@@ -23,8 +23,8 @@ static uint32_t load_first(struct sl_engine *e, const struct sl_probe *p, uint8_
     return test_bytes;
 }
 
-/* Members that hold another node's claim of this name with the same word, or its key, do not pass
- * this node's claim on. So that node learns of it here. */
+/* Members do not pass this node's claim on if they hold another node's claim of this name with the
+ * same word, or that node's key. So the PING itself shows the claim to that node. */
 static bool shows_claim(const struct sl_engine *e, const struct sl_probe *p)
 {
     return p->purpose == SL_PROBE_CONFLICT && e->phase == SL_PHASE_MEMBER &&
@@ -36,8 +36,7 @@ static bool send_ping(struct sl_engine *e, struct sl_probe *p)
     struct sl_buffer buffer;
     uint32_t length;
     uint32_t number = (p->number + p->tries) | sl_answers_way(e, p->slot);
-    bool is_mute =
-        e->is_revoked && !p->cheap; /* members that deny it would be accused for their silence */
+    bool is_mute = e->is_revoked && !p->cheap; /* else it would accuse the members that refuse it */
     if (is_mute || !sl_budget_ping(e) ||
         !sl_engine_begin(e, SL_FRAME_PING, number, &buffer, &length))
         return false;

@@ -36,7 +36,7 @@ struct sl_probe_plan sl_probe_plan_make(const struct sl_config *config,
 uint64_t sl_probe_plan_helper_wait(const struct sl_config *config, const struct sl_probe_plan *plan,
                                    uint64_t helper_timeout_ns, uint64_t target_timeout_ns);
 
-/* From the first try to the verdict, if nobody answers. */
+/* Time from the first try to the verdict, if nobody answers. */
 uint64_t sl_probe_plan_window_ns(const struct sl_probe_plan *plan);
 
 __END_DECLS

@@ -104,7 +104,8 @@ void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
         sl_claim_write(e, buffer.bytes + length, limit - length, e->self_slot, SL_RECORD_ALIVE, 0);
     if (gone) {
         bool left = sl_word_status(held) == SL_LEFT && !sl_view_is_removed(e->view, slot);
-        uint8_t type = left ? SL_RECORD_LEFT : SL_RECORD_DEAD; /* or REMOVED: by its word */
+        /* A DEAD with a LEFT word is written as REMOVED. */
+        uint8_t type = left ? SL_RECORD_LEFT : SL_RECORD_DEAD;
         length += sl_claim_write(e, buffer.bytes + length, limit - length, slot, type, e->self_id);
     }
     sl_engine_send(e, &buffer, length, SL_CLASS_REFUTATION, &input->from, 1);

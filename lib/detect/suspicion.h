@@ -24,7 +24,7 @@ struct sl_suspicion {
     struct sl_timer timer;
     uint64_t word; /* with status SUSPECT */
     uint64_t raised_ns;
-    uint64_t started_ns;                /* later if this node stood still meanwhile */
+    uint64_t started_ns;                /* moved later if this node stood still meanwhile */
     uint64_t accusers[SL_ACCUSERS_MAX]; /* distinct; the first is the originator */
     uint32_t accuser_count;
     uint64_t death_accuser_id;         /* accuser of a DEAD that is held back here; 0: none */

@@ -22,7 +22,7 @@ uint32_t sl_suspicion_confirmations(const struct sl_engine *e)
     uint32_t others = e->peers.count > 1 ? e->peers.count - 1 : 0;
     uint32_t wanted = e->config.suspicion_confirmations;
     if (wanted >= e->evidence.accusers_kept)
-        wanted = e->evidence.accusers_kept - 1u; /* beside the first */
+        wanted = e->evidence.accusers_kept - 1u; /* not counting the first accuser */
     return others < wanted ? 0 : wanted;
 }
 

@@ -59,7 +59,7 @@ static uint64_t zones_of(const struct sl_engine *e, const struct sl_suspicion *s
 
 /* ---- accusers ---- */
 
-/* Has this member been unaccused long enough that it must have answered probes? */
+/* Has this member been free of accusations for a time in which it must have answered probes? */
 static bool is_settled(const struct sl_engine *e, uint32_t slot)
 {
     uint64_t since_s = e->member->ages.since_s[slot];
@@ -98,7 +98,7 @@ static void put(struct sl_engine *e, struct sl_suspicion *s, uint32_t place,
                accuser->signature == NULL ? no_signature : accuser->signature, SL_SIGNATURE_BYTES);
 }
 
-/* In a full list, an accuser replaces another if the list then has its first or its second zone.
+/* In a full list, an accuser replaces another if that adds a first or a second zone to the list.
  * Returns the length of the list if it replaces none. */
 static uint32_t place_for(const struct sl_engine *e, const struct sl_suspicion *s, uint64_t id)
 {
@@ -208,7 +208,7 @@ static bool sign_own(struct sl_engine *e, const struct known *k, uint64_t id, ui
 
 #define NO_PLACE SL_WITNESSES
 
-/* The first accuser with a signature, searching in a circle from `from`. */
+/* The first accuser with a signature, searching from `from` and wrapping around. */
 static uint32_t find_signed(const struct known *k, uint32_t from, uint32_t except)
 {
     for (uint32_t i = 0; i < k->count; i++) {
@@ -246,8 +246,8 @@ uint32_t sl_witnesses_write(struct sl_engine *e, uint8_t *out, uint32_t room_byt
     bool is_only_unsigned = first < k.count && !is_signed(&k, first) && !e->evidence.is_signed;
     if (place == NO_PLACE || is_only_unsigned)
         return sl_claim_write(e, out, room_bytes, slot, record_type, accuser_id);
-    /* A DEAD brings one more witness, each time another, because receivers get it several times.
-     * With all witnesses, few deaths would fit into a frame. */
+    /* A DEAD carries one more witness, a different one each time, because receivers get it several
+     * times. With all witnesses, few deaths would fit into a frame. */
     if (record_type == SL_RECORD_DEAD)
         other = find_signed(&k, sl_prng_below(&e->prng, k.count), place);
     if (room_bytes < (other == NO_PLACE ? 1 : 2) * SL_RECORD_SIGNED_ACCUSATION_BYTES)

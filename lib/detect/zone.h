@@ -17,9 +17,10 @@ struct sl_engine;
 struct sl_input;
 
 #define SL_ZONE_RULE_MEMBERS_MIN 8 /* in smaller zones, all members may have crashed */
-#define SL_ZONE_REPORTS_WANTED   2 /* by other nodes */
+#define SL_ZONE_REPORTS_WANTED   2 /* reports by other nodes that make a zone unreachable */
 /* A report counts for this many idle intervals. If two thirds of a cluster are cut off, a node gets
- * one idle frame per interval: two reports within eight intervals at 99.7 %. */
+ * one idle frame per interval: it then has two reports within eight intervals in 99.7 % of the
+ * cases. */
 #define SL_ZONE_REPORT_INTERVALS 8
 #define SL_ZONE_HELD_MAX         4 /* failed probes that wait for one check: a node starts 1 or 2 */
 /* Helpers that probe a silent zone for this node: one in a third zone, and another in case the

@@ -18,8 +18,8 @@
 /* All checks of a zone together may take a quarter of its members' byte cap. Otherwise they would
  * overload a small zone that is hard to reach. */
 #define CHECK_SHARE 4
-/* If the checks would take this time at that share, they take half of the cap when all come in one
- * second, because they ask fewer witnesses. */
+/* Checks that would take SOON_NS at CHECK_SHARE may all come in one second. They then take half of
+ * the cap, because they ask fewer witnesses. */
 #define SOON_NS     3000000000ull
 /* A PING and its ACK. */
 #define PING_BYTES  (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))

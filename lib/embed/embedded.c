@@ -117,7 +117,8 @@ int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_t
     return sl_node_run(node, now_ns, sl_engine_set_wall, &zero_us, sizeof(zero_us));
 }
 
-/* The engine of a DPDK program's node runs elsewhere, so some functions are not for it. */
+/* The engine of a DPDK program's node runs elsewhere, so some functions do not apply to that
+ * node. */
 static struct sl_node_own *own_of(const struct sl_node *node)
 {
     SL_ASSERT(node->own != NULL && "not for the node of a DPDK program (dpdk.h)");

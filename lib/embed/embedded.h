@@ -16,13 +16,13 @@
 /* 256 KB, which remembers at least 256 events. */
 #define SL_EMBED_FEED_BITS 15
 
-/* The stores of an engine have one each, and so have its rumour blocks. */
+/* Each store of an engine has one ticket, and so have its rumour blocks. */
 #define SL_EMBED_TICKETS (SL_STORE_KINDS + SL_BLOCKS)
 
 /* The parts that a node has only if its engine runs in the caller's thread. */
 struct sl_node_own {
     void *memory;        /* the allocation that the node lies in */
-    struct sl_step step; /* what the last one left to do */
+    struct sl_step step; /* what the last step left to do */
     uint64_t now_ns;     /* never goes back; others load it relaxed */
     uint64_t zero_ns;    /* CLOCK_REALTIME when the node's clock was 0 */
     uint32_t frame_bytes;
@@ -43,13 +43,13 @@ struct sl_node {
     struct sl_cluster cluster;
     struct sl_broadcast *feed;
     struct sl_event_cursor cursor;
-    struct sl_node_event event;      /* returned last */
+    struct sl_node_event event;      /* the event that was returned last */
     struct sl_node_sealing *sealing; /* NULL: frames are in the clear */
     struct sl_node_own *own;         /* NULL: the engine runs in another thread */
     /* These are set if the engine runs in another thread; else NULL. */
     uint64_t (*read_clock)(const struct sl_node *node);
     void (*add_counters)(const struct sl_node *node,
-                         struct sl_counters *sum); /* adds those of its workers */
+                         struct sl_counters *sum); /* adds the workers' counters */
     int (*run)(struct sl_node *node, sl_command_run_fn run, const void *arguments, uint32_t bytes);
     void (*settle)(void); /* waits until the host is done with all tickets of `retire` */
 };

@@ -50,7 +50,7 @@ static struct sl_node *carve(struct sl_arena *arena, const struct sl_config *c, 
     return node;
 }
 
-/* The engine, in what is left of the arena. 0 or -errno. */
+/* Creates the engine in what is left of the arena. 0 or -errno. */
 static int begin(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c,
                  uint64_t now_ns)
 {

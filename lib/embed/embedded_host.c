@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the engine asks of its host, by the functions of the embedder. */
+/* The host functions of the engine, implemented with the embedder's functions. */
 #include <string.h>
 
 #include "lib/base/assert.h"

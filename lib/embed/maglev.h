@@ -3,8 +3,8 @@
 /*
  * Maglev hashing (Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer",
  * NSDI 2016, section 3.4): members take turns in choosing places of a table, each by an order of
- * its own. All get as many places, give or take one, and when one goes, nearly all other places
- * keep their member. Pure.
+ * its own. All get the same number of places, give or take one. When a member goes, nearly all
+ * other places keep their member. Pure.
  */
 #include <stdint.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* An embedder's options, made a configuration. Set-up. */
+/* Turns an embedder's options into a configuration. Set-up. */
 #include "lib/api/config.h"
 #include "lib/starling/node.h"
 

@@ -218,8 +218,9 @@ const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t k
     return pick(__atomic_load_n(&pool->now, __ATOMIC_ACQUIRE), key);
 }
 
-/* The others are those with the greatest hashes of key and member (Thaler, Ravishankar, "Using
- * Name-Based Mappings to Increase Hit Rates", 1998), which do not depend on who else is there. */
+/* The members after the first are those with the greatest hashes of key and member (Thaler,
+ * Ravishankar, "Using Name-Based Mappings to Increase Hit Rates", 1998), which do not depend on who
+ * else is there. */
 unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t key,
                            const struct sl_pool_member **out, unsigned count)
 {

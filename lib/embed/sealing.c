@@ -29,7 +29,7 @@ static int open_libraries(const struct sl_node_options *o, struct sl_node_sealin
     return 0;
 }
 
-/* name: of the text, for people. */
+/* name: what messages call the text. */
 static int read_keys(const struct sl_node_sealing *s, const char *name, const char *keys,
                      struct sl_key_ring *ring, char *why)
 {

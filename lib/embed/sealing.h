@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What opens and seals the frames of an embedder's node. Set-up. */
+/* The keys and state that open and seal the frames of an embedder's node. Set-up. */
 #include "lib/api/config.h"
 #include "lib/api/node_access.h"
 #include "lib/seal/seal.h"
@@ -8,7 +8,7 @@
 
 struct sl_node_sealing {
     struct sl_aead aeads[SL_SUITE_COUNT];
-    struct sl_key_ring rings[2];    /* one is `node`'s */
+    struct sl_key_ring rings[2];    /* `node` uses one of them */
     struct sl_retire_ticket ticket; /* retires the other ring */
     struct sl_seal_node node;
     struct sl_pairs pairs;

@@ -12,7 +12,7 @@ struct sl_node_trust {
     uint8_t authority_key[SL_PUBLIC_KEY_BYTES];
     struct sl_origin_check check;
     struct sl_pairing pairing;
-    struct sl_input *unchecked; /* what the last step wants checked */
+    struct sl_input *unchecked; /* the input that the last step wants checked */
     bool waits;                 /* `unchecked` holds something */
 };
 

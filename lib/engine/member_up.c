@@ -10,7 +10,7 @@ static bool is_in_reachable_zone(const struct sl_engine *e, const struct sl_cold
     return !sl_engine_zone_is_unreachable(e, identity.zone, identity.zone_bytes);
 }
 
-/* Has every member an address of a family that this node has, too? */
+/* Does every member have an address of a family that this node has, too? */
 static bool is_one_family(const struct sl_engine *e)
 {
     const struct sl_view_summary *all = sl_view_summary(e->view);

@@ -20,9 +20,10 @@ int sl_engine_preload(struct sl_engine *engine, const struct sl_preload_member *
                       uint32_t count);
 
 /* Like sl_engine_preload(), in one copy: takes over the members of another fresh engine, itself
- * included. That one was preloaded, holds this engine's own word, has the same configuration and
- * shares its cold records. Both have array arenas, and the host has replaced this engine's by a
- * copy of the other's: all are alike at first, so a host may keep one until they differ. */
+ * included. That engine must be preloaded, hold this engine's own word, have the same configuration
+ * and share its cold records. Both have array arenas, and the host has replaced this engine's by a
+ * copy of the other's. All array arenas are alike at first, so a host may share one until they
+ * differ. */
 void sl_engine_preload_like(struct sl_engine *engine, const struct sl_engine *other);
 
 /* Sets the seeds, and the ids of the members that answered there. At most SL_SEEDS_MAX. */

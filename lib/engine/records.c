@@ -44,7 +44,8 @@ static void (*const merge_by_type[])(struct sl_engine *e, const struct sl_member
 #undef MERGE
 };
 
-/* Reads the prefixes up to a bad record; one past SL_STEP_RECORDS_MAX is bad. Returns how many. */
+/* Reads the prefixes up to a bad record; a record beyond SL_STEP_RECORDS_MAX counts as bad. Returns
+ * how many. */
 static uint32_t walk(const struct sl_input *input, struct sl_record_prefix *records,
                      enum sl_wire_error *error)
 {

@@ -3,8 +3,8 @@
 
 #include "lib/engine/engine_state.h"
 
-/* Slots searched in one step, and the pauses until the next step, after a question, and at least
- * between two searches. */
+/* Slots searched in one step. Then three pauses: until the next step, after a question, and the
+ * least one between two searches. */
 #define SLOTS_PER_STEP 256
 #define STEP_NS        1000000ull
 #define ASKED_NS       100000000ull

@@ -20,7 +20,7 @@ struct sl_signing_change {
     struct sl_timer timer;
     uint32_t next_slot;     /* where the search for an unsigned claim goes on */
     bool has_found;         /* an unsigned claim was found in this search */
-    bool has_written_state; /* since all members sign */
+    bool has_written_state; /* this node has written its state again since all members sign */
 };
 
 /* Called when the engine is created. */

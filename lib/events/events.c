@@ -12,15 +12,15 @@
 #define VERSION_BYTES 4
 #define KEY_BYTES     (TIME_BYTES + VERSION_BYTES)
 
-/* Room for a name and a short payload each. */
+/* Room per event for a name and a short payload. */
 #define BYTES_MEAN 128
 
-/* Events that expire within a grace period. */
+/* Room for events that expire within a grace period. */
 #define SPARE_BYTES (1u << 17)
 
 #define CLOCKS_DIFFER_S 600
 
-/* One member may have this part of all events. */
+/* One member may own at most 1/MEMBER_SHARE of all events. */
 #define MEMBER_SHARE 4
 
 static void report(struct sl_engine *e, const struct sl_owned_cold *cold)

@@ -75,7 +75,7 @@ bool sl_fact_name_member(struct sl_fact *fact, const struct sl_cluster *cluster,
     return true;
 }
 
-/* A list of denied ids has no place for this one, which hardly any name has. */
+/* A list of denied ids cannot hold one special id; hardly any name hashes to it. */
 static uint64_t deniable(uint64_t id)
 {
     return id == SL_DENIED_GONE ? 0 : id;

@@ -12,8 +12,8 @@
 
 __BEGIN_DECLS
 
-/* The owner of all facts of this authority in this cluster, in the place of a member; never 0. So a
- * fact of another authority or cluster has an owner that nobody knows. */
+/* The id that owns all facts of this authority in this cluster, as a member owns its items; never
+ * 0. So a fact of another authority or cluster has an owner that nobody knows. */
 uint64_t sl_authority_id(const struct sl_cluster *cluster, const uint8_t key[SL_PUBLIC_KEY_BYTES]);
 
 /* The revision is in the version's bits from the 16th up, because notes name versions by these

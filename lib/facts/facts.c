@@ -9,14 +9,14 @@
 #define BYTES_MEAN 128
 #define LONG_BYTES (1u << 15)
 
-/* Facts that others replace within a grace period. */
+/* Room for facts that are replaced within a grace period. */
 #define SPARE_BYTES (1u << 16)
 
-#define LOOK_NS 1000000000ull /* between looks at the time */
+#define LOOK_NS 1000000000ull /* between two checks of what changes with time */
 #define SOON_NS 50000ull      /* the pause if one look could not finish */
 
-/* The sl_owned_changed_fn of facts. A fact that this version does not understand leaves in force
- * what the former one said. */
+/* The sl_owned_changed_fn of facts. A fact that this version does not understand leaves the former
+ * fact in force. */
 static void changed(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_change *change)
 {
     uint64_t revision = sl_fact_revision(change->word);

@@ -42,7 +42,7 @@ bool sl_is_denied(const struct sl_engine *e, uint64_t id)
     return sl_engine_denies(e, id);
 }
 
-/* false: it is gone, or of a later version. */
+/* false: the fact is gone, or needs a later version of this program. */
 static bool copy(const struct sl_owned *o, uint64_t id, struct sl_fact *out)
 {
     uint64_t word;

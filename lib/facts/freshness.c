@@ -23,8 +23,7 @@ enum sl_freshness sl_freshness_of(const struct sl_engine *e, uint64_t age_ns)
     return age_ns <= e->config.stale_ns ? SL_DEGRADED : SL_STALE;
 }
 
-/* A node that has just started counts as if it had a proof from its start, unless it must not serve
- * without a proof. */
+/* A node's start counts as a proof, unless the node needs a real proof to serve. */
 static uint64_t missed_ns(const struct sl_engine *e, uint64_t now_ns)
 {
     uint64_t age_ns = sl_freshness_age_ns(e, now_ns);

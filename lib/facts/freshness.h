@@ -18,7 +18,7 @@ __BEGIN_DECLS
 
 struct sl_freshness_state {
     uint64_t announce_ns;     /* when this node announces the next two fields; 0: it has done so */
-    bool is_stale, is_closed; /* at the last look; a revoked node is closed, too */
+    bool is_stale, is_closed; /* at the last check; a revoked node is closed, too */
     bool told_stale, told_closed; /* the values that were announced last */
 };
 
@@ -34,7 +34,7 @@ bool sl_freshness_is_closed(const struct sl_engine *e, uint64_t now_ns);
 
 /* This node has just reached the store, whose greatest revision this is. */
 void sl_freshness_prove(struct sl_engine *e, uint64_t revision);
-/* Once a second. */
+/* Call it once a second. */
 void sl_freshness_look(struct sl_engine *e);
 
 __END_DECLS

@@ -82,7 +82,7 @@ void sl_relays_look(struct sl_engine *e)
 
 /* ---- revisions that others hold ---- */
 
-/* Was the store read after the revision was reported, and did not have it? Then the report was
+/* Did a read of the store after the report show that it lacks the revision? Then the report was
  * false. */
 static bool is_disproven(const struct sl_engine *e, const struct sl_relays *r)
 {

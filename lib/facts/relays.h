@@ -27,7 +27,7 @@ struct sl_relays {
     uint64_t unseen_since_ns;
 };
 
-/* Once a second. */
+/* Call it once a second. */
 void sl_relays_look(struct sl_engine *e);
 /* A frame's header says which revision its sender, a member, holds. If this node does not get that
  * revision, it compares its facts with the sender's. */

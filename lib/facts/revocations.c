@@ -5,7 +5,7 @@
 
 #define DENIED_MIN 4u
 
-/* Changes in one look, which may read all revocations for each. */
+/* Most changes in one check, because each change may read all revocations. */
 #define CHANGES_MAX 8
 
 /* Slots of facts. */

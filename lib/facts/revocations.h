@@ -19,7 +19,7 @@ struct sl_fact;
 
 /* What a fact says of a member. */
 struct sl_revocation {
-    uint64_t member_id;       /* 0: the fact is about none */
+    uint64_t member_id;       /* 0: the fact is about no member */
     uint32_t from_s, until_s; /* copied from the fact; both 0: it allows the member */
     bool is_revocation;
     bool is_in_force;
@@ -27,10 +27,10 @@ struct sl_revocation {
 
 struct sl_revocations {
     struct sl_revocation *all; /* by the fact's slot in its store */
-    uint64_t next_change_s;  /* since 1970: when a revocation next begins or ends; UINT64_MAX: none
-                                will */
-    uint64_t latest_s;       /* since 1970: the latest time that any was judged by */
-    uint32_t next_slot;      /* where a look goes on that was not finished; 0: none was */
+    uint64_t next_change_s; /* since 1970: when a revocation next begins or ends; UINT64_MAX: none
+                               will */
+    uint64_t latest_s;      /* since 1970: the latest time against which a revocation was checked */
+    uint32_t next_slot;     /* where an unfinished check goes on; 0: none is unfinished */
     struct sl_denied denied; /* workers see it once somebody has been revoked */
 };
 

@@ -94,10 +94,10 @@ uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *b
  * helpers. */
 #define ACKS_DIRECT    1
 #define ACKS_RELAYED   2
-/* These ACKs have a share of the cap of their own, whatever the load, because others would declare
- * a silent node dead. After a long pause the queue holds probes of all members. Once they have used
- * up that share, answer each origin once a second, and none that holds this node dead, because the
- * refutation will reach it. */
+/* ACKs to members have a share of the cap of their own, whatever the load, because others would
+ * declare a silent node dead. After a long pause the queue holds probes of all members. Once they
+ * have used up that share, answer each origin once a second, and none that holds this node dead,
+ * because the refutation will reach it. */
 #define ACK_SIXTEENTHS 3
 
 static __attribute__((noinline)) bool is_first_ack(struct sl_pass *pass)

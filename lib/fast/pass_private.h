@@ -19,7 +19,7 @@ struct sl_pass {
     const struct sl_fast *fast;
     struct sl_lane *lane;
     struct sl_frame *frame;
-    struct sl_frame_io *io; /* the frame's */
+    struct sl_frame_io *io; /* the frame's buffer */
     struct sl_input *input;
     const struct sl_view_summary *own;
     uint64_t now_ns;
@@ -35,7 +35,7 @@ struct sl_pass {
     bool to_engine;
     bool urgent;
     bool has_parcels;     /* among the novel records */
-    bool has_prefetched;  /* the cells of the records that follow */
+    bool has_prefetched;  /* the cells of the following records were prefetched */
     uint16_t novel_count; /* records copied to input->records */
     uint16_t novel_bytes;
     uint16_t digest_bytes; /* comparison records behind the novel ones, for the engine */
@@ -105,8 +105,8 @@ void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame);
 /* Copies the frame's comparison records behind the novel ones in the input. Returns their bytes. */
 uint32_t sl_pass_keep_digests(struct sl_pass *pass);
 
-/* Copies a record behind those that the engine gets. false: no room. A frame that is longer than
- * this node's own frames may bring more than there is room for. */
+/* Copies a record behind those that the engine gets. false: no room. That can happen with a frame
+ * that is longer than this node's own frames. */
 static inline bool sl_pass_keep(struct sl_pass *pass, const uint8_t *record, uint32_t length_bytes)
 {
     if (pass->novel_bytes + length_bytes > pass->fast->frame_bytes)

@@ -10,8 +10,9 @@
  * of the cap is for a node that returns from a cut: others repair from it, all send long answers to
  * its probes, and it cannot refuse what they send. */
 #define SL_SYNC_SIXTEENTHS          6
-/* Lower for strangers: thousands of joiners may send padded requests to the few members that they
- * know, up to 35 KB too much before they notice (1,000 joining 1,000). */
+/* The share for strangers is lower, because thousands of joiners may send padded requests to the
+ * few members that they know. When 1,000 join 1,000, they send up to 35 KB too much before they
+ * notice. */
 #define SL_SYNC_SIXTEENTHS_STRANGER 5
 /* All nodes ask for other state at once after a cut, and engines do not count its bytes when
  * members need room. The list of keys in one answer may bring six frames of records. */
@@ -97,8 +98,9 @@ static uint32_t write_comparison(struct sl_pass *pass, const struct sl_store *st
     else
         sl_compare_buckets_turn(&compare, records, kept);
     body->last_id = compare.covered_id;
-    /* What this answer asks for comes in frames that cannot be refused, so a stranger is charged
-     * for it now. On average, records take twice the bytes of the lists that bring them. */
+    /* The records that this answer requests come in frames that cannot be refused, so a stranger is
+     * charged for them now. On average, records take twice the bytes of the lists that bring
+     * them. */
     if (!proven)
         sl_meter_add(&pass->lane->stranger_syncs, pass->now_ns, 2ull * compare.asks_bytes);
     return compare.length_bytes;

@@ -40,7 +40,7 @@ struct sl_usual {
     /* State of the current burst. */
     const struct sl_fast *fast;
     struct sl_lane *lane;
-    const struct sl_rumour_block *block; /* NULL: nothing to say */
+    const struct sl_rumour_block *block; /* NULL: there are no rumours */
     const struct sl_denied *denied;      /* NULL: nobody is denied, or that was checked before */
     uint64_t now_ns;
     uint64_t
@@ -57,7 +57,7 @@ struct sl_usual {
 struct sl_usual_ping {
     uint64_t sender_id;
     uint64_t origin_id;
-    uint32_t probe; /* in memory's order, as it is only copied */
+    uint32_t probe; /* in memory's order, because it is only copied */
     bool is_settled;
 };
 

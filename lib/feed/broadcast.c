@@ -56,7 +56,7 @@ uint64_t sl_broadcast_add(struct sl_broadcast *ring, const void *message, uint32
     SL_ASSERT(bytes > 0 && bytes <= SL_BROADCAST_MESSAGE_BYTES_MAX);
     const uint64_t head = ++ring->sequence << 16 | bytes;
     const uint8_t *from = message, *last = from + bytes / 8 * 8;
-    /* Copies, because a compiler would load them again after each store. */
+    /* Local copies, because the compiler would load the fields again after each store. */
     uint64_t at = ring->next, mask = ring->mask, *words = ring->words, word;
     make_room(ring, words_of(head));
     __atomic_store_n(&words[at++ & mask], head, __ATOMIC_RELEASE);

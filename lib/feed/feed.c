@@ -14,8 +14,9 @@ struct packed {
     struct sl_endpoint endpoint;
     uint16_t type, payload_bytes;
     uint8_t name_bytes, accuser_bytes, user_bytes;
-    char text[3 * SL_NAME_BYTES_MAX + SL_USER_EVENT_BYTES_MAX]; /* name, accuser's name; of a user's
-                                                                   event its name and payload */
+    char text[3 * SL_NAME_BYTES_MAX +
+              SL_USER_EVENT_BYTES_MAX]; /* the names of member and accuser; for a user event, its
+                                           name and payload */
 };
 
 /* Users are promised that the feed remembers at least 4,096 events. */

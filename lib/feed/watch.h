@@ -39,7 +39,7 @@ bool sl_soft_query_wants(const struct sl_soft_query *query, uint64_t owner_id, c
 
 /* ---- the engine's thread ---- */
 
-/* value: of item->value_bytes, or the number's; item->value is not read. */
+/* value: item->value_bytes bytes, or the number's bytes; item->value is not read. */
 void sl_watch_add(const struct sl_watches *watches, enum sl_node_change_type type, uint64_t time_ns,
                   const struct sl_soft_item *item, const void *value);
 

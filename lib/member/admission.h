@@ -4,11 +4,11 @@
  * Admission of members to the view. A claim comes first-hand, from the member itself or in answer
  * to a request (sync), or second-hand, unasked from another node. Any node can invent members. So
  * second-hand members, until they have answered this node, may fill only a part of the table, and
- * half as large a part of the memory for cold records, because real ones are short. Within one
- * second they may fill at most a quarter of the table. A later sync brings refused members again,
- * so views still become equal. In a full table, dead and left members are replaced first, then
- * second-hand ones. Then members that never answered are probed, and forgotten if they stay silent.
- * One thread.
+ * half of that share of the memory for cold records, because real members' records are short.
+ * Within one second they may fill at most a quarter of the table. A later sync brings refused
+ * members again, so views still become equal. In a full table, dead and left members are replaced
+ * first, then second-hand ones. Then members that never answered are probed, and forgotten if they
+ * stay silent. One thread.
  */
 #include <stdbool.h>
 #include <stdint.h>

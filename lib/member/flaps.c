@@ -144,7 +144,7 @@ static bool hold(struct sl_engine *e, uint32_t slot, uint8_t record_type, enum s
     }
     f->held_type = record_type;
     f->held_accuser_id = accuser_id;
-    sl_rumours_remove(&e->spread->rumours, slot); /* about an earlier word */
+    sl_rumours_remove(&e->spread->rumours, slot); /* that rumour is about an earlier word */
     arm(e, f->next_spread_ns);
     return true;
 }

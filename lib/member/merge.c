@@ -9,7 +9,7 @@ static bool is_gone(uint64_t word)
     return word != 0 && !sl_word_is_live(word);
 }
 
-/* Up to this number of changes in the last spread time, SL_RUMOUR_IF_FEW means a rumour. */
+/* SL_RUMOUR_IF_FEW makes a rumour if the last spread time had at most this many changes. */
 #define FEW_CHANGES 32
 
 static void spread(struct sl_engine *e, uint32_t slot, uint8_t record_type, enum sl_class traffic,
@@ -20,11 +20,11 @@ static void spread(struct sl_engine *e, uint32_t slot, uint8_t record_type, enum
         (rumour == SL_RUMOUR_IF_FEW && (are_few || traffic == SL_CLASS_REFUTATION)))
         sl_flaps_spread(e, slot, record_type, traffic, accuser_id);
     else
-        sl_rumours_remove(&e->spread->rumours, slot); /* about an earlier word */
+        sl_rumours_remove(&e->spread->rumours, slot); /* that rumour is about an earlier word */
 }
 
-/* A member that was there all the time learns of its death and refutes it within seconds. One that
- * comes back later was away: in a long pause, or cut off. */
+/* A member that was there all the time learns that it was declared dead, and refutes that within
+ * seconds. One that comes back later was away: in a long pause, or cut off. */
 #define FALSE_DEATH_S 10
 
 static bool is_false_death(const struct sl_engine *e, uint32_t slot, uint64_t word,

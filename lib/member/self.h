@@ -14,8 +14,8 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s);
 /* The greatest accusation of this node that it answers: even members whose clocks are a minute
  * behind accept the answer at once. */
 uint64_t sl_self_word_answered(const struct sl_engine *e);
-/* The greatest accusation that this node accepts of a member that has claimed no such incarnation.
- * The member answers it, even if its clock is a minute behind. */
+/* The greatest accusation that this node accepts against a member that has not claimed the accused
+ * incarnation. The member answers it, even if its clock is a minute behind. */
 uint64_t sl_self_word_accused(const struct sl_engine *e);
 /* The greatest word that this node accepts now. */
 uint64_t sl_self_word_most(const struct sl_engine *e);

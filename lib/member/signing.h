@@ -37,9 +37,9 @@ void sl_signing_begin_step(struct sl_engine *e);
 bool sl_signing_accuse(struct sl_engine *e, uint64_t id, uint64_t word,
                        uint8_t signature[SL_SIGNATURE_BYTES]);
 
-/* Is this claim, whose signature was checked if it has one, accepted for the member in this slot?
- * Without an authority, only the first key seen for a name is. A refused claim is counted and
- * reported. */
+/* Is this claim accepted for the member in this slot? Its signature, if any, was checked before.
+ * Without an authority, only the first key seen for a name is accepted. A refused claim is counted
+ * and reported. */
 bool sl_signing_admits(struct sl_engine *e, uint32_t slot, const struct sl_record *claim);
 
 /* Is the member known here only by a claim without a signature, though this node keeps

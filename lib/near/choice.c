@@ -66,7 +66,7 @@ static bool has_tag(const struct sl_engine *e, uint64_t id)
     if (slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
         return false;
     const struct sl_owned_cold *cold = sl_owned_cold(o, slot, item_id, word);
-    if (cold->has_ttl && sl_owned_left_ms(cold, e->now_ns) == 0) /* it is just being taken away */
+    if (cold->has_ttl && sl_owned_left_ms(cold, e->now_ns) == 0) /* the tag is just being deleted */
         return false;
     return cold->value_bytes == strlen(equals + 1) &&
            memcmp(cold->text + cold->key_bytes, equals + 1, cold->value_bytes) == 0;
@@ -193,7 +193,7 @@ void sl_near_observe_tag(struct sl_engine *e, uint64_t id)
         compare(e, slot);
 }
 
-/* Gives the member a place if it should have one. Returns whether there is none. */
+/* Gives the member a place if it should have one. Returns true if no place is free. */
 static bool lacks_place(struct sl_engine *e, uint32_t slot)
 {
     return sl_word_is_live(sl_view_slot_word(e->view, slot)) && slot != e->self_slot &&

@@ -21,8 +21,9 @@
 
 _Static_assert((NUMBERS & (NUMBERS - 1)) == 0, "the low bits of a number say which PING it is");
 
-/* About one neighbour in HURRY is hurried at most, so these get no more PINGs than all usually do.
- * A far one is never hurried, because its answers would come after their PINGs were forgotten. */
+/* At most about one neighbour in HURRY is hurried, so the hurried ones get no more PINGs than all
+ * neighbours usually do. A far neighbour is never hurried, because its answers would come after
+ * their PINGs were forgotten. */
 static bool may_hurry(const struct sl_near *near, const struct sl_near_peer *p)
 {
     bool is_far = p->round_trip.smoothed_ns > 3 * near->config->interval_ns;
@@ -131,7 +132,7 @@ void sl_near_fire(struct sl_engine *e, uint32_t index)
     sl_timer_set(&e->timers, &p->timer, down_ns < p->next_ns ? down_ns : p->next_ns);
 }
 
-/* The PING that the frame answers; NULL: it is none of this room. */
+/* The PING that the frame answers; NULL: this room did not send it. */
 static struct sl_near_ping *asked(struct sl_engine *e, const struct sl_input *input,
                                   struct sl_near_peer **whose)
 {

@@ -32,14 +32,14 @@ struct sl_near_peer {
     uint32_t extra;  /* PINGs that it may get beyond the usual ones */
     bool is_dead;    /* keeps its place, with its history, until another member needs it */
 
-    uint64_t heard_ns; /* its silence counts from then on: an answer, or the end of a stall */
+    uint64_t heard_ns; /* its silence counts from this time: an answer, or the end of a stall */
     uint64_t stood_ns; /* the stood_ns of struct sl_near at that time */
     uint32_t excuses;  /* stalls since the last answer */
 
     uint32_t answers; /* in a row, while it is not up */
     uint64_t up_ns;   /* when it came up, or back-off last fell */
-    uint64_t hold_ns; /* it is not up before then */
-    uint32_t backoff; /* doublings */
+    uint64_t hold_ns; /* earliest time at which it may be up */
+    uint32_t backoff; /* doublings of the time that it takes to be up again */
 };
 
 struct sl_near {
@@ -51,11 +51,11 @@ struct sl_near {
     struct sl_slot_map map;
     struct sl_near_peer peers[SL_NEAR_MAX];
     uint64_t looked_ns; /* step in which a stall was last looked for */
-    uint64_t stood_ns;  /* time that this node stood still, ever */
+    uint64_t stood_ns;  /* total time that this node stood still */
 
     struct sl_timer seek_timer;
     uint32_t cursor;   /* next slot to look at */
-    uint32_t left_out; /* found so far */
+    uint32_t left_out; /* members without a place, found so far */
     bool seeks_again;  /* something changed behind the cursor */
 
     struct sl_near_figures figures[SL_NEAR_MAX]; /* per peer; id 0: none */

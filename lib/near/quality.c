@@ -13,7 +13,7 @@
 #define LOST_SHIFT 9
 #define LOST_ONE   (1u << 24)
 
-#define SLOWER_NS 200000u /* above twice the usual value */
+#define SLOWER_NS 200000u /* a slow path exceeds twice the usual round trip by this much */
 
 void sl_quality_sent(struct sl_quality *q)
 {

@@ -10,7 +10,7 @@
 
 __BEGIN_DECLS
 
-#define SL_QUALITY_PINGS       64 /* the latest, whose answers still count */
+#define SL_QUALITY_PINGS       64 /* the latest PINGs, whose answers still count */
 #define SL_QUALITY_ROUND_TRIPS 32
 
 struct sl_quality {

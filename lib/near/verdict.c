@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A neighbour is down after `multiplier` intervals without an answer. Time in which this node stood
- * still does not count, and if it lost frames, all counts begin anew. So a pause of the neighbour
- * that is an interval shorter than that never brings it down. It is up again after three answers in
- * a row, but each further flap doubles the least time that this takes. A neighbour that has never
+ * still does not count, and if it lost frames, all counts begin anew. So a neighbour that pauses
+ * for at most `multiplier` - 1 intervals never goes down. It is up again after three answers in a
+ * row, but each further flap doubles the least time that this takes. A neighbour that has never
  * answered is down after a second.
  */
 #include "lib/near/verdict.h"
@@ -14,13 +14,13 @@
 
 #define ANSWERS_WANTED 3
 #define HOLD_NS_MAX    10000000000ull
-#define CALM_NS        60000000000ull /* each such time up removes one doubling */
+#define CALM_NS        60000000000ull /* each CALM_NS that a neighbour is up removes one doubling */
 /* This node's own stalls excuse a neighbour at most this many times in a row; then its path counts
  * as down. */
 #define EXCUSES_MAX    16
 /* A neighbour may be far away, which only its first answer shows. */
 #define FIRST_NS       1000000000ull
-/* A step that is late by this part of an interval is a stall. Shorter delays are usual. */
+/* A step that is late by 1/LATE_SHARE of an interval is a stall. Shorter delays are usual. */
 #define LATE_SHARE     8
 
 static uint64_t window_ns(const struct sl_engine *e, const struct sl_near_peer *p)
@@ -75,7 +75,7 @@ void sl_near_set_state(struct sl_engine *e, struct sl_near_peer *p, enum sl_near
     sl_engine_note_change(e);
 }
 
-/* why: of a degraded path; else NULL. */
+/* why: the reason if the path is degraded; else NULL. */
 static void notify(struct sl_engine *e, const struct sl_near_peer *p, enum sl_event_type type,
                    const char *why)
 {

@@ -107,8 +107,8 @@ static uint64_t author_of(const uint8_t *record, uint32_t length)
 }
 
 /* While the cluster changes to signed claims, members that do not sign pass on an author's claim
- * without its key. Returns the record's length without the signature that nobody can check here; 0:
- * it has to be checked. */
+ * without its key. This node then cannot check the author's signatures. Returns the record's length
+ * without its signature; 0: the signature has to be checked. */
 static uint32_t strip(const struct sl_origin_check *c, uint8_t *record, uint32_t length)
 {
     uint32_t tail_bytes = sl_record_is_state(*record) ? SL_STATE_TAIL_BYTES : SL_SIGNATURE_BYTES;

@@ -37,7 +37,7 @@ enum form { HEX, TEXT, NUMBER, SHORT_NUMBER };
 static const struct field {
     const char *word;
     enum form form;
-    uint32_t kinds; /* a bit for each kind that has it */
+    uint32_t kinds; /* a bit for each kind of credential that has this field */
     size_t at, bytes;
 } fields[] = {
     FIELD("private", HEX, PRIVATE, seed),

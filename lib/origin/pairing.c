@@ -6,8 +6,8 @@
 #include "lib/base/bytes.h"
 #include "lib/view/view.h"
 
-/* Members looked at in one call while no lane waits: all of 10,000 in 2.5 s, by a thread that does
- * so every millisecond. */
+/* Members looked at in one call while no lane waits: a thread that calls every millisecond covers
+ * 10,000 members in 2.5 s. */
 #define SLOTS 4
 
 /* Binds the secret to both members' ids and keys, in an order on which they agree. */

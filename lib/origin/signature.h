@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * What members and authorities sign, and with what. A signed message begins with its purpose and
- * the cluster's key, so that no signature is good for another purpose or cluster. See WIRE.md,
+ * The messages that members and authorities sign. A signed message begins with its purpose and the
+ * cluster's key, so that no signature is good for another purpose or cluster. See WIRE.md,
  * "Origin". Pure functions, any thread.
  */
 #include <stdbool.h>

@@ -11,9 +11,9 @@ __BEGIN_DECLS
 
 struct sl_owned_cold {
     uint64_t id;
-    uint32_t link;        /* the pool's */
-    uint32_t version_low; /* lowest bits of the version that this record belongs to: readers see
-                             word and record change one after the other */
+    uint32_t link;        /* used by the pool */
+    uint32_t version_low; /* lowest bits of this record's version, because readers see word and
+                             record change one after the other */
     uint64_t owner_id;
     uint32_t expires_ms; /* on the engine's clock, modulo 2^32; meaningless unless has_ttl */
     uint8_t hops;

@@ -9,11 +9,11 @@
 /* A search ends once it has freed 1/FREED_SHARE of the store. */
 #define FREED_SHARE 16
 
-/* Owners that are looked at in the time of one item. */
+/* Checking this many owners costs as much as one item. */
 #define OWNERS_PER_ITEM 16
 
-/* The work, in items, that a search may do at once, so that small clusters know at once whether to
- * try again. */
+/* The work, in items, that a search may do at once, so that a node of a small cluster knows without
+ * delay whether to try again. */
 #define AT_ONCE 16
 
 void sl_eviction_begin(struct sl_engine *e, struct sl_owned *o)

@@ -4,7 +4,7 @@
 #include "lib/owned/owned_state.h"
 
 #define SECOND_NS 1000000000ull
-#define LAST      UINT32_MAX /* in next_to_expire */
+#define LAST      UINT32_MAX /* ends a list in next_to_expire */
 
 void sl_expiry_set_sweep(struct sl_engine *e, struct sl_owned *o)
 {

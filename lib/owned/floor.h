@@ -27,7 +27,7 @@ struct sl_state_record;
 void sl_floor_check(struct sl_engine *e, struct sl_owned *o);
 /* Writes all of this node's items again, because others may lack their signatures. */
 void sl_floor_renew(struct sl_engine *e, struct sl_owned *o);
-/* Another node has an item of this node's that this node does not hold. */
+/* Handles a received item that this node owns but does not hold. */
 void sl_floor_heard(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r);
 /* Writes at most *items live items again and subtracts them from *items; then writes the floor.
  * true: more is to be done. */

@@ -57,7 +57,7 @@ static void count_own(const struct sl_engine *e, struct sl_owned *o, uint64_t ow
     o->own_gone -= (uint32_t)((before & SL_ITEM_DELETED) != 0);
 }
 
-/* Adds a new item to its owner's. */
+/* Adds a new item to its owner's list. */
 static void add_to_owner(struct sl_owned *o, struct sl_owner *owner, uint32_t slot)
 {
     __atomic_store_n(&o->next_of_owner[slot], owner->first, __ATOMIC_RELAXED);

@@ -11,7 +11,7 @@ enum sl_owned_result {
     SL_OWNED_TAKEN,
     SL_OWNED_OWNER_FULL, /* its owner has as many items or bytes as one may have */
     SL_OWNED_FULL,
-    SL_OWNED_NO_ROOM, /* until a grace period ends */
+    SL_OWNED_NO_ROOM, /* there is no room until a grace period ends */
     SL_OWNED_FOREIGN, /* the id is another item's */
 };
 
@@ -21,7 +21,7 @@ static inline uint32_t sl_owned_is_kept(uint64_t word)
     return word != 0 && !(word & SL_ITEM_DELETED);
 }
 
-/* Keys and values count until they are deleted. */
+/* Bytes of an item's key and value; a deleted item counts as 0. */
 static inline uint32_t sl_owned_text_bytes(const struct sl_owned_cold *cold, uint64_t word)
 {
     return sl_owned_is_kept(word) ? (uint32_t)cold->key_bytes + cold->value_bytes : 0;

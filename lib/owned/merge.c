@@ -125,7 +125,7 @@ static bool shorten(const struct sl_engine *e, struct sl_state_record *r)
 }
 
 /* The greatest version that is accepted now. A node without a clock would refuse what all others
- * write, and its own earlier versions, which it must exceed; so it counts from the epoch, as it
+ * write, and its own earlier versions, which it must exceed. So it counts from the epoch, as it
  * does for generations. */
 static uint64_t version_most(const struct sl_engine *e)
 {
@@ -160,8 +160,8 @@ static bool read(struct sl_engine *e, const uint8_t *record, uint32_t length_byt
     return shorten(e, &in->record);
 }
 
-/* Each record concerns its own place in memory, and one look-up after the other would wait for all
- * of them. */
+/* Prefetches for all records at once. Each concerns another place in memory, so look-ups in
+ * sequence would wait once for each. */
 static void look_ahead(const struct sl_engine *e, struct incoming *in, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {

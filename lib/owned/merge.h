@@ -14,7 +14,7 @@ struct sl_merge_source {
     bool is_repair;  /* from a comparison of two stores */
 };
 
-/* Merges all records among these whose types are of SL_STATE_RECORDS; skips others. */
+/* Merges all records among these whose types are in SL_STATE_RECORDS; skips others. */
 void sl_owned_merge(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
                     struct sl_merge_source source);
 

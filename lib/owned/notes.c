@@ -6,7 +6,7 @@
 
 /* ---- asking ---- */
 
-/* How long the answer to a question may take until another member is asked. */
+/* How long this node waits for an answer before it asks another member. */
 static uint64_t patience_ns(const struct sl_engine *e)
 {
     return e->config.probe_try_interval_ns + e->config.gossip_interval_ns;

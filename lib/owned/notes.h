@@ -17,7 +17,7 @@ struct sl_input;
 struct sl_owned;
 struct sl_state_record;
 
-#define SL_ASKED_MAX 256 /* items asked for lately */
+#define SL_ASKED_MAX 256 /* number of recent requests for items that are remembered */
 
 /* What this node asked for, so that it asks only one of the members that have it. */
 struct sl_asked {
@@ -27,7 +27,8 @@ struct sl_asked {
 
 /* Did this node ask for this record lately? */
 bool sl_notes_has_asked(const struct sl_owned *o, const struct sl_state_record *r);
-/* Asks the sender for what it names, or sends what it asks for. */
+/* Handles a frame's notes: requests the items that the sender names, or sends those that it
+ * requests. */
 void sl_notes_heard(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

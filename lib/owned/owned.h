@@ -35,8 +35,8 @@ struct sl_owned_shared {
                  const struct sl_owned_cold *cold);
     /* NULL: no such item was ever written. The word's status may be any. */
     const struct sl_owned_cold *(*find)(void *host, uint64_t id, uint64_t word);
-    /* The node holds another version than before, or another status. 0: it does not know the item.
-     */
+    /* Called when the node holds another version or status of an item. 0: it does not know the
+     * item. */
     void (*held)(void *host, uint64_t id, uint64_t before, uint64_t word);
 };
 
@@ -60,8 +60,8 @@ struct sl_owned_change {
 typedef void (*sl_owned_changed_fn)(struct sl_engine *e, struct sl_owned *o,
                                     const struct sl_owned_change *change);
 
-/* When a store is full, members that have no more than this in it may exceed its size by
- * 1/SL_OWNED_LITTLE_SHARE. */
+/* Members that have at most SL_OWNED_LITTLE_ITEMS items and SL_OWNED_LITTLE_BYTES bytes in a full
+ * store may exceed its size by 1/SL_OWNED_LITTLE_SHARE. */
 #define SL_OWNED_LITTLE_ITEMS 4
 #define SL_OWNED_LITTLE_BYTES 2048
 #define SL_OWNED_LITTLE_SHARE 8
@@ -108,7 +108,7 @@ struct sl_eviction {
 /* How far the search through owners' items has come. */
 struct sl_owners_walk {
     uint32_t next_word;  /* index in due_owners where the search for a due owner goes on */
-    uint32_t owner_slot; /* whose items are looked through; SL_SLOT_NONE: nobody's */
+    uint32_t owner_slot; /* the owner whose items are being looked through; SL_SLOT_NONE: none */
     uint32_t previous;   /* slot + 1 of the last item that was looked at and stayed; 0: none */
 };
 
@@ -117,7 +117,7 @@ struct sl_owners_walk {
 struct sl_owned {
     struct sl_store store; /* first, so that a pointer to it is one to this struct */
     struct sl_owned_config config;
-    const struct sl_store *members; /* whose slots the owners have; constant */
+    const struct sl_store *members; /* the store in which the owners have their slots; constant */
     bool keeps_signatures;          /* the owners' signatures are kept; constant */
 
     uint32_t *next_of_owner; /* by item slot: slot + 1 of the owner's next item; 0 = the last. Read
@@ -146,12 +146,12 @@ struct sl_owned {
     uint64_t lamport_time; /* the greatest seen in any event */
 
     struct sl_rumours rumours;
-    uint32_t misfit; /* item slot + 1: was too long for the last round, so it begins the next; 0:
-                        none was */
+    uint32_t misfit; /* slot + 1 of an item that was too long for the last round, and so begins the
+                        next; 0: none */
     struct sl_asked asked[SL_ASKED_MAX];
     uint64_t text_bytes;         /* bytes of all keys and values */
     struct sl_histogram *age_ns; /* age of values when rumours bring them; NULL: not measured */
-    struct sl_meter changes;     /* changes, not bytes */
+    struct sl_meter changes;     /* counts changes, not bytes */
     uint64_t last_round_ns;
     struct sl_timer round_timer, sweep_timer;
     uint64_t clock_ns; /* time of the last round or change, for workers that write; load relaxed */

@@ -4,18 +4,18 @@
 #include "lib/owned/owned_state.h"
 
 /* If each node sends an item SENDS_WHOLE times, a share of e^-sends of all members misses it: 5 %.
- * Later sends only name the item (notes.h), and leave 0.2 %, which a comparison finds. So neither
- * number grows with the cluster. */
+ * Later sends only name the item (notes.h), and reduce that share to 0.2 %; a comparison finds
+ * these. So neither number grows with the cluster. */
 #define SENDS_WHOLE 3
 #define SENDS_NAMED 3
 
 /* A frame is full after this many records that did not fit. */
 #define MISFITS_MAX 4
 
-/* Changes of one owner in a second that go before those of busier owners. */
+/* An owner's first BUSY_CHANGES changes in a second go before those of busier owners. */
 #define BUSY_CHANGES 32
 
-/* Part of a frame for busy owners, even if others could fill it. */
+/* Busy owners get 1/BUSY_SHARE of a frame, even if others could fill it. */
 #define BUSY_SHARE 4
 
 /* An owner that changes thousands of values a second must not delay the one value of another.
@@ -67,7 +67,7 @@ static uint32_t write_summary(struct sl_engine *e, struct sl_owned *o, uint8_t *
 struct load {
     uint8_t *frame;
     uint32_t length_bytes;
-    uint32_t first; /* entry that began it out of turn */
+    uint32_t first; /* the entry that began the frame out of turn */
     struct sl_payload payload;
     struct sl_notes notes;
 };
@@ -85,7 +85,8 @@ static bool load_entry(struct sl_engine *e, struct sl_owned *o, struct load *loa
 }
 
 /* Long items would find each frame already filled by shorter ones that are newer. So the first that
- * did not fit begins the next frame. false: the budget is still too small for it, and is saved. */
+ * did not fit begins the next frame. false: the budget is still too small for that item, so the
+ * budget is saved up. */
 static bool load_misfit(struct sl_engine *e, struct sl_owned *o, struct load *load,
                         uint32_t limit_bytes, bool is_whole_frame)
 {
@@ -152,7 +153,7 @@ static void write_notes(struct sl_owned *o, struct load *load, uint32_t limit_by
 static void pack(struct sl_engine *e, struct sl_owned *o, struct load *load, uint32_t limit_bytes,
                  bool is_whole_frame)
 {
-    if (o->misfit == 0) /* else it needs all of the frame */
+    if (o->misfit == 0) /* otherwise that item needs the whole frame */
         write_notes(o, load, limit_bytes);
     load->first = SL_ENTRY_NONE;
     load_items(e, o, load, SL_CLASS_HARD, SL_ENTRY_NONE, limit_bytes);

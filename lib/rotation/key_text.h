@@ -2,8 +2,8 @@
 #pragma once
 /*
  * A cluster's keys as text: one line per key, with its suite, its secret in hexadecimal, and a word
- * if it did not come by hand; and lines that begin with #. The first key is in use. Pure, any
- * thread.
+ * if it did not come by hand. Lines that begin with # are not keys. The first key is in use. Pure,
+ * any thread.
  */
 #include <stddef.h>
 

@@ -36,7 +36,7 @@ static void count_keys(struct sl_rotation_survey *s, const struct sl_key_note *n
     }
 }
 
-/* A member without a note has one key, the usual one; or it has started anew while keys change, and
+/* A member without a note has only the usual key. Or it has restarted during a change of keys, and
  * will publish a note. */
 static bool count_silent(struct sl_rotation_survey *s, uint16_t wanted)
 {

@@ -28,10 +28,10 @@ __BEGIN_DECLS
 
 enum sl_rotation_step {
     SL_ROTATION_WAIT,
-    SL_ROTATION_INSTALL, /* the key that survey.offer has */
-    SL_ROTATION_OFFER,   /* the target's key, under the one in use */
-    SL_ROTATION_USE,     /* the target's key */
-    SL_ROTATION_RETIRE,  /* all others */
+    SL_ROTATION_INSTALL, /* install the key in survey.offer */
+    SL_ROTATION_OFFER,   /* offer the target's key under the key in use */
+    SL_ROTATION_USE,     /* use the target's key */
+    SL_ROTATION_RETIRE,  /* retire all other keys */
 };
 
 /* What a node remembers between two surveys. All zero at start. */
@@ -55,12 +55,13 @@ struct sl_rotation_survey {
     uint16_t usual;
     uint64_t newest;                     /* target that others announce */
     uint32_t member_count, silent_count; /* silent: members without a note */
-    uint32_t have[SL_RING_KEYS_MAX];     /* members, for each key of the ring */
+    /* Numbers of members that have, and that use, each key of the ring. */
+    uint32_t have[SL_RING_KEYS_MAX];
     uint32_t use[SL_RING_KEYS_MAX];
     uint32_t unfinished; /* members that change to this node's only key, and have not finished */
     uint64_t least_holder_id; /* least id of the live members that have the target's key; 0: none */
-    bool is_offered;          /* by a live member */
-    bool has_offer;           /* one that this node may be able to open */
+    bool is_offered;          /* a live member offers the target's key */
+    bool has_offer;           /* there is an offer that this node may be able to open */
     struct sl_key_offer offer;
 };
 
@@ -87,8 +88,8 @@ enum sl_rotation_step sl_rotation_next(struct sl_rotation *rotation,
 bool sl_rotation_is_over(const struct sl_key_ring *ring, uint64_t target);
 
 /* A full ring has no room for the next rotation's key. Returns the id of the oldest key that a
- * rotation brought, and that no member uses because a later rotation came: it makes room. 0: there
- * is room, or no such key. */
+ * rotation brought, and that no member uses because a later rotation came. Retiring that key makes
+ * room. 0: there is room, or no such key. */
 uint16_t sl_rotation_spare(const struct sl_rotation_survey *survey);
 
 /* Must others still know which keys this node has? */

@@ -41,7 +41,7 @@ bool sl_associations_create(struct sl_associations *table, struct sl_arena *aren
     return table->keys != NULL;
 }
 
-/* The places in which a lane's associations may lie; returns how many. */
+/* Finds the places in which a lane's associations may lie; returns how many. */
 static uint32_t places_of(const struct sl_associations *table, uint64_t sender_id, uint8_t lane,
                           struct sl_association *places[2 * SL_BUCKET_PLACES])
 {

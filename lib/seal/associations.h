@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Security associations (the term of RFC 4301): what one worker knows of each sender's lane that it
- * has received frames from: the key that its frames are sealed with and which of them have been
- * accepted. A lane and its life (a start of the sender) have their own association, because two
- * nodes may have one name by mistake. An association is made only for a frame that has proven
- * genuine, so strangers cannot fill the table.
+ * Security associations (the term of RFC 4301): what one worker knows of each lane that it has
+ * received frames from. That is the key of the lane's frames, and which frames have been accepted.
+ * A lane and its life (a start of the sender) have their own association, because two nodes may
+ * have one name by mistake. An association is made only for a frame that has proven genuine, so
+ * strangers cannot fill the table.
  *
  * A counter that no honest sender can have reached is refused. Any holder of the cluster's key can
  * seal frames in any member's name, and the greatest counter would make all later frames of the
@@ -48,7 +48,7 @@ struct sl_association {
 struct sl_associations {
     struct sl_association *each;
     struct sl_replay *replays;
-    uint8_t *keys; /* prepared; a struct sl_aead_key each key_bytes */
+    uint8_t *keys; /* prepared keys: a struct sl_aead_key every key_bytes bytes */
     uint32_t slots_used;
     uint32_t key_bytes;
     uint32_t bucket_mask;

@@ -25,8 +25,9 @@ static inline uint32_t sl_key_number(uint64_t counter)
     return (uint32_t)(counter >> SL_KEY_FRAMES_BITS);
 }
 
-/* A stranger who has seen no frame of the cluster guesses this once in 65,536 times, so that nearly
- * all of a flood is refused before anything is decrypted. It proves nothing beyond that. */
+/* A stranger who has seen no frame of the cluster guesses this check value once in 65,536 times, so
+ * that nearly all of a flood is refused before anything is decrypted. It proves nothing beyond
+ * that. */
 static inline uint16_t sl_envelope_check(const struct sl_group_key *group, uint64_t sender_id,
                                          uint64_t lane_counter)
 {

@@ -33,7 +33,7 @@ struct sl_group_key {
     uint8_t secret[SL_SECRET_BYTES]; /* random */
     uint64_t check[2]; /* derived from the secret, like the id; see sl_envelope_check() */
     uint16_t id;       /* in each frame; never 0. Different keys may have the same id */
-    uint8_t name[SL_KEY_NAME_BYTES]; /* nobody can find two keys with one name */
+    uint8_t name[SL_KEY_NAME_BYTES]; /* a hash; nobody can find two keys with the same name */
     uint8_t suite;                   /* enum sl_suite */
     uint8_t standing;                /* enum sl_key_standing */
 };
@@ -52,7 +52,7 @@ struct sl_key_ring {
 
 struct sl_group_key sl_group_key_make(enum sl_suite suite, const uint8_t secret[SL_SECRET_BYTES]);
 
-/* NULL: it is not accepted. */
+/* Finds a key by its id. NULL: no accepted key has it. */
 static inline const struct sl_group_key *sl_key_ring_find(const struct sl_key_ring *ring,
                                                           uint16_t id)
 {
@@ -63,7 +63,7 @@ static inline const struct sl_group_key *sl_key_ring_find(const struct sl_key_ri
     return NULL;
 }
 
-/* NULL: no rotation has ended it, or that is forgotten. */
+/* Finds a former key by its id. NULL: no rotation has ended such a key, or it is forgotten. */
 const struct sl_group_key *sl_key_ring_find_former(const struct sl_key_ring *ring, uint16_t id);
 
 /* The first key is used at once. Former keys make room. 0; -EALREADY: it is there; -EEXIST: another

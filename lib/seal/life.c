@@ -9,7 +9,7 @@ static void begin(struct sl_seal_node *node, struct sl_life now, uint32_t count_
         .count_from = count_from,
         .salt = (uint32_t)sl_mix((uint64_t)now.count_from << 32 | now.salt, sign),
     };
-    /* If another thread was first, its life is as new. */
+    /* If another thread was first, its life is just as new. */
     (void)__atomic_compare_exchange(&node->life, &now, &next, false, __ATOMIC_RELAXED,
                                     __ATOMIC_RELAXED);
 }
@@ -55,7 +55,7 @@ void sl_life_note_wall(struct sl_seal_node *node, uint64_t zero_us)
     node->wall_zero_us = zero_us;
     if (before_us == 0 || zero_us - before_us + WALL_JUMPS_US <= 2 * WALL_JUMPS_US)
         return;
-    /* The clock may be wrong, so the counters stay: if they went back, members say from where to
-     * count. */
+    /* The clock may be wrong, so the counters stay: if they went back, members send the value from
+     * which to count. */
     sl_life_renew(node, 0, zero_us);
 }

@@ -10,17 +10,17 @@
 
 __BEGIN_DECLS
 
-/* The life of a node that starts at this time, in seconds since 1970. Others accept no much later
- * start, as with words (lib/starling/word.h). */
+/* The life of a node that starts at this time, in seconds since 1970. Others refuse a start that is
+ * much later than their own time, as with words (lib/starling/word.h). */
 static inline struct sl_life sl_life_at(uint64_t wall_s)
 {
     const uint64_t from = wall_s < SL_GENERATION_START_MAX ? wall_s : SL_GENERATION_START_MAX;
     return (struct sl_life){.count_from = (uint32_t)from, .salt = 0};
 }
 
-/* Begins a new life. Its counters begin at `count_from` seconds, unless they are further. `sign`: a
- * number that came with the sign. A node that is restored from one snapshot twice gets two
- * different numbers, so it also has two different salts. */
+/* Begins a new life. Its counters begin at `count_from` seconds, unless they are higher already.
+ * `sign`: a number that came with the sign. A node that is restored from one snapshot twice gets
+ * two different numbers, so it also has two different salts. */
 void sl_life_renew(struct sl_seal_node *node, uint32_t count_from, uint64_t sign);
 
 /* A member has accepted `lane_counter` (lane and counter, as in a header), and wants this node to

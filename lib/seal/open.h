@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The other half of seal.h: received frames. */
+/* Opens received frames; seal.h seals those that are sent. */
 #include "lib/seal/seal.h"
 
 __BEGIN_DECLS

@@ -23,7 +23,7 @@ struct sl_pair_key {
 
 struct sl_pair_keys {
     struct sl_pair_key *each; /* by slot, in the order in which members were first met */
-    uint8_t *keys;            /* by slot; a struct sl_aead_key each key_bytes */
+    uint8_t *keys;            /* by slot: a struct sl_aead_key every key_bytes bytes */
     uint32_t *slots;          /* buckets of slots + 1; 0: free */
     uint32_t slots_used;
     uint32_t key_bytes;

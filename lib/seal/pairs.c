@@ -32,7 +32,8 @@ static struct sl_pair *place(const struct sl_pairs *pairs, uint64_t id, uint32_t
     return &pairs->each[(half & pairs->bucket_mask) * PLACES + index % PLACES];
 }
 
-/* Which of the places for `id` holds the secret of `held_id`? 0: which is free? */
+/* Finds the place, among those for `id`, that holds the secret of `held_id`. With held_id 0 it
+ * finds a free place. */
 static struct sl_pair *find(const struct sl_pairs *pairs, uint64_t id, uint64_t held_id)
 {
     for (uint32_t i = 0; i < 2 * PLACES; i++) {

@@ -32,7 +32,7 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
 
 void sl_seal_wipe(struct sl_seal *s)
 {
-    /* Each has room for key_bytes. The other keys were never touched. */
+    /* Each key has key_bytes bytes. The other keys were never touched. */
     explicit_bzero(s->own, s->heard.key_bytes);
     explicit_bzero(s->unproven, s->heard.key_bytes);
     explicit_bzero(s->heard.keys, (size_t)s->heard.slots_used * s->heard.key_bytes);

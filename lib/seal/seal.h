@@ -43,8 +43,8 @@ struct sl_seal_node {
     const struct sl_key_ring *ring; /* RCU-published by the host; load with acquire */
     struct sl_life life; /* writers: the host before the start, then life.c, relaxed, as a whole */
     uint64_t wall_zero_us; /* life.c: the wall clock when the monotonic one was 0; 0: not known */
-    struct sl_seal *lanes; /* all; fixed once they run */
-    uint32_t clear;        /* enum sl_clear, added up; the host writes it, relaxed */
+    struct sl_seal *lanes; /* all lanes; fixed once they run */
+    uint32_t clear;        /* bits of enum sl_clear; the host writes it, relaxed */
     struct sl_recall *recall; /* NULL: the host takes no keys from members; fixed */
     struct sl_pairs *pairs;   /* NULL: members do not sign; fixed before the lanes are created */
 };
@@ -58,7 +58,7 @@ static inline struct sl_life sl_life_load(const struct sl_seal_node *node)
 
 struct sl_seal {
     struct sl_seal_node *node;
-    struct sl_seal *next; /* lane of the node */
+    struct sl_seal *next; /* the node's next lane */
     uint64_t counter;     /* the last frame's counter; other lanes load it relaxed */
     uint8_t lane;
 
@@ -85,8 +85,9 @@ struct sl_seal {
 struct sl_sealed {
     uint8_t *frame;
     uint32_t length_bytes;
-    enum sl_drop refused;           /* opening; SL_DROP_COUNT: it is open, and the frame is plain */
-    const struct sl_header *header; /* opening: as admitted */
+    /* Set by opening: why the frame was refused; SL_DROP_COUNT: it is open and readable. */
+    enum sl_drop refused;
+    const struct sl_header *header; /* for opening: the header as it was admitted */
     /* The key that only this node and one other member have; NULL: that of the group was used, or
      * is to be used. Opening sets it if the frame is not refused. */
     const struct sl_aead_key *pair;
@@ -122,7 +123,7 @@ void sl_seal_close(struct sl_seal *seal, struct sl_sealed *frames, uint32_t coun
 void sl_seal_close_one(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes);
 
 /* The key that this node shares with a member alone, made with the group key in use. NULL: there is
- * none, or not yet. It is good until the lane seals or opens another frame. */
+ * none, or not yet. It is valid until the lane seals or opens another frame. */
 const struct sl_aead_key *sl_seal_pair(struct sl_seal *seal, uint64_t member_id);
 
 /* Has this life of a member sent this lane frames under the pair's key? Then it can open such

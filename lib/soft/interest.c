@@ -18,7 +18,7 @@ bool sl_interest_is_key(const char *key, uint32_t key_bytes)
     return key_bytes > PREFIX_BYTES && memcmp(key, prefix, PREFIX_BYTES) == 0;
 }
 
-/* The entry of a key, or else one that is free; NULL: none is. */
+/* The entry of a key, or else a free one; NULL: none is free. */
 static struct sl_interest *find(const struct sl_engine *e, const char *key, uint32_t key_bytes)
 {
     struct sl_interest *available = NULL;

@@ -40,7 +40,7 @@ static void change(struct sl_engine *e, uint32_t slot, enum sl_service service)
 /* ---- maintenance that has ended ---- */
 
 #define LOOKS                4
-/* On average each member is probed once per period, but chance may leave it out in some. */
+/* On average each member is probed once per period, but chance may leave it out in some periods. */
 #define PERIODS_UNTIL_PROBED 4
 
 static uint64_t look_ns(const struct sl_engine *e)

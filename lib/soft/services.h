@@ -10,10 +10,10 @@
 __BEGIN_DECLS
 
 /*
- * An entry of `services` in the engine is an enum sl_service, and above it the number of timer
- * periods (looks) for which maintenance lasts beyond its time. Nobody accused the member until
- * then, so it may have been dead for a long time, and traffic must wait until it would have been
- * found dead.
+ * An entry of `services` in the engine has an enum sl_service in its low bits. The higher bits
+ * count the timer periods (looks) for which maintenance is extended after its end. Nobody accused
+ * the member until then, so it may have been dead for a long time, and traffic must wait until it
+ * would have been found dead.
  */
 #define SL_SERVICE_LOOKS_SHIFT 4
 

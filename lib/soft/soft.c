@@ -35,8 +35,8 @@ static bool is_urgent(const char *key, uint32_t key_bytes)
            sl_key_notes_is_key(key, key_bytes) || sl_proofs_is_key(key, key_bytes);
 }
 
-/* Users do not write these. Thousands of members may lose the authority's store at once, so how
- * fresh their facts are is not urgent. */
+/* Users cannot write these keys. Thousands of members may lose the authority's store at once, so
+ * how fresh their facts are is not urgent. */
 static bool is_reserved(const char *key, uint32_t key_bytes)
 {
     return is_urgent(key, key_bytes) || sl_freshness_is_key(key, key_bytes);
@@ -56,7 +56,7 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
         .spare_bytes = SPARE_BYTES,
         .max_rumours = c->max_rumours,
         .changed = sl_soft_changed,
-        .is_urgent = is_urgent, /* else these would starve while users write without end */
+        .is_urgent = is_urgent, /* else users' endless writes could crowd such keys out */
         .urgent_items = URGENT_ITEMS + c->max_keys / URGENT_SHARE,
         .shared = shared,
     };

@@ -95,7 +95,7 @@ static uint32_t list_of_owner(const struct sl_soft *soft, const struct sl_soft_q
                               uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
 {
     uint32_t found, copied;
-    do { /* again if one of them goes meanwhile, because a short page says that it is the last */
+    do { /* repeats if an item goes meanwhile, because a short page would mean the last page */
         found = choose_of_owner(owned_of(soft), query, now_ns, out, count);
         for (copied = 0; copied < found; copied++) {
             if (!sl_soft_get_by_id(soft, out[copied].id, now_ns, &out[copied]))

@@ -46,7 +46,7 @@ static bool is_set(const struct sl_engine *e, const struct sl_owned *o,
            memcmp(cold->text, tag->bytes, (size_t)tag->key_bytes + tag->value_bytes) == 0;
 }
 
-/* Is the text good, and is there room for its tags beside those that they replace? */
+/* Is the text valid, and is there room for its tags beside those that they replace? */
 static int check(const struct sl_engine *e, const struct sl_owned *o, struct lines text)
 {
     const struct sl_owner *owner = &o->owners[e->self_slot];

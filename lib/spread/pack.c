@@ -6,8 +6,8 @@
 #define MISFITS_MAX 8
 
 /* Guaranteed shares of a frame's room. The most urgent class takes the rest, so no flood of a class
- * delays a more urgent one. The shares of members' classes add up to SHARES_OF_MEMBERS; those of
- * the others come on top while there is news in them. */
+ * delays a more urgent one. The shares of members' classes add up to SHARES_OF_MEMBERS; the shares
+ * of other classes are added while these have news. */
 #define SHARES_OF_MEMBERS 8
 static const uint32_t shares[SL_CLASS_COUNT] = {[SL_CLASS_REFUTATION] = 3,
                                                 [SL_CLASS_SUSPICION] = 3,

@@ -26,7 +26,7 @@ struct sl_parcels {
     uint64_t *ids; /* 0: the place is free */
     struct sl_parcel *all;
     uint32_t count;
-    struct sl_meter meter; /* in rounds and PINGs */
+    struct sl_meter meter; /* bytes of parcels in rounds and PINGs */
 };
 
 void sl_parcels_create(struct sl_parcels *parcels, struct sl_arena *arena);

@@ -57,8 +57,9 @@ static void remove_entry(struct sl_rumours *r, uint32_t entry)
     r->version++;
 }
 
-/* The most sent rumour of the least urgent class. News of members never replace each other. Other
- * kinds do, because one member could otherwise fill the table with them. */
+/* The most sent rumour of the least urgent class. News of members never replaces other such news.
+ * Other kinds may replace their own, because one member could otherwise fill the table with
+ * them. */
 static uint32_t find_lesser(const struct sl_rumours *r, enum sl_class traffic, uint32_t sends)
 {
     for (int c = SL_CLASS_COUNT - 1; c >= (int)traffic; c--) {

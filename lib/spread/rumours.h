@@ -51,8 +51,8 @@ void sl_rumours_create(struct sl_rumours *rumours, struct sl_arena *arena, uint3
 
 /* Adds or replaces the rumour about an item. It starts with `sends` sends, so that one that need
  * not reach all members is sent less often. If the table is full, it replaces a pull-only rumour,
- * or else the most sent one of a less urgent class, or of its own class if
- * that is not news of members and was sent more often. false: there is none. */
+ * or else the most sent one of a less urgent class. Unless it is news of members, it may also
+ * replace one of its own class that was sent more often. false: it can replace none. */
 bool sl_rumours_add(struct sl_rumours *rumours, uint32_t item, uint8_t record_type,
                     enum sl_class traffic, uint64_t accuser_id, uint32_t sends);
 void sl_rumours_remove(struct sl_rumours *rumours, uint32_t item);

@@ -66,14 +66,14 @@ struct sl_dpdk_options {
     const struct sl_node_options *node;
     struct sl_dpdk_route v4, v6;
 
-    struct rte_mempool *packets; /* where the node takes packets from, each with room for
-                                    frame_bytes of the node's options and 128 bytes of headroom.
-                                    The RX queues' own pool if the port has
-                                    RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE, because packets that are
-                                    answered leave through the same queue */
-    uint16_t port_id;            /* started */
-    uint16_t workers;            /* 1..SL_DPDK_WORKERS_MAX; worker i sends through TX queue i */
-    uint16_t vlan_id;            /* 0: untagged. The port may take tags off received packets */
+    struct rte_mempool
+        *packets; /* the pool for the node's packets. Each needs room for frame_bytes of the node's
+                     options and 128 bytes of headroom. It must be the RX queues' own pool if the
+                     port has RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE, because packets that are answered
+                     leave through the same queue */
+    uint16_t port_id; /* the port, which must be started */
+    uint16_t workers; /* 1..SL_DPDK_WORKERS_MAX; worker i sends through TX queue i */
+    uint16_t vlan_id; /* 0: untagged. The port may take tags off received packets */
     uint16_t unused;
 
     /* Sends packets instead of rte_eth_tx_burst(), and returns how many it took; called by
@@ -81,10 +81,10 @@ struct sl_dpdk_options {
     uint16_t (*transmit)(void *context, uint16_t worker, struct rte_mbuf **packets, uint16_t count);
     void *context; /* passed to `transmit` and `resolve`, which must not change the node */
 
-    /* Set if v4 and v6 of the node are the program's own addresses: writes the MAC address to which
-     * packets for `ip` go now. ip: as in struct sl_endpoint. false: not known yet; the packet is
-     * dropped, and the next packet asks again. Called by workers. The node then takes all packets
-     * for its UDP ports from the program. */
+    /* Set it if v4 and v6 of the node are the program's own addresses. It writes the MAC address to
+     * which packets for `ip` go now. ip: as in struct sl_endpoint. false: not known yet; the packet
+     * is dropped, and the next packet asks again. Called by workers. The node then takes all
+     * packets for its UDP ports from the program. */
     bool (*resolve)(void *context, const uint8_t ip[16], uint8_t mac[6]);
 
     bool has_rcu; /* the program's threads are registered with liburcu-qsbr already, and report
@@ -109,7 +109,7 @@ void sl_dpdk_detach(struct sl_dpdk *dpdk);
  * for a second, and may still do it. sl_node_set_keys() is for one thread at a time.
  *
  * One thread reads events by sl_node_next_event(). sl_node_receive(), sl_node_poll(),
- * sl_node_deadline() and sl_node_destroy() are not for this node. */
+ * sl_node_deadline() and sl_node_destroy() must not be called for this node. */
 struct sl_node *sl_dpdk_node(struct sl_dpdk *dpdk);
 
 /* ---- workers: each function by the worker's own thread ---- */

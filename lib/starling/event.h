@@ -27,13 +27,13 @@
     X(LINK_UP, "link-up")                                                                          \
     X(ADDRESS_CONFLICT, "address-conflict") /* the MAC address `name` has `endpoint`, too: an      \
                                                address of this node or of a neighbour */           \
-    X(MEMBER_FLAPPING, "flapping") /* a member died once more; no events until it is stable */     \
+    X(MEMBER_FLAPPING, "flapping") /* a member keeps dying; no events until it is stable */        \
     X(PATH_SHORT, "path-short") /* long frames to that zone are lost: short ones are sent there */ \
     X(PATH_LONG, "path-long")   /* long frames to that zone arrive again */                        \
     X(MEMBER_REMOVED, "removed")          /* dead or left, and removed by an operator */           \
     X(SERVICE, "service")                 /* a member is `detail` now, such as "draining" */       \
-    X(USER, "user")                       /* sl_node_announce() of the member `name` */            \
-    X(KEY_REFUSED, "key-refused")         /* `endpoint` speaks for a member, with another key */   \
+    X(USER, "user")                       /* the member `name` called sl_node_announce() */        \
+    X(KEY_REFUSED, "key-refused")         /* `endpoint` claims a member's name with another key */ \
     X(REVOKED, "revoked")                 /* the authority revoked a member, maybe this node */    \
     X(ALLOWED, "allowed")                 /* no longer revoked */                                  \
     X(AUTHORITY_STALE, "authority-stale") /* no node has reached the authority's store lately */   \
@@ -43,7 +43,7 @@
     X(NEIGHBOUR_DEGRADED,                                                                          \
       "neighbour-degraded")         /* its path is bad: `detail` is "loss" or "round trip" */      \
     X(NEIGHBOUR_OK, "neighbour-ok") /* the path is good again */                                   \
-    X(BFD_DOWN, "bfd-down") /* the session with the neighbour at `endpoint`: `detail` says why */  \
+    X(BFD_DOWN, "bfd-down")         /* the session with `endpoint` is down; `detail` says why */   \
     X(BFD_UP, "bfd-up")                                                                            \
     X(CUT_OFF, "cut-off")   /* no other member answers this node; it accuses nobody at first */    \
     X(IN_REACH, "in-reach") /* a member answers this node again */                                 \
@@ -67,7 +67,7 @@ struct sl_node_event {
     char name[SL_NAME_BYTES_MAX + 1];    /* empty: this node */
     char accuser[SL_NAME_BYTES_MAX + 1]; /* empty: none, or its name was not known */
     uint32_t reserved2;
-    uint64_t lasted_ns;    /* BFD: how long the session was down before, or up */
+    uint64_t lasted_ns;    /* BFD: how long the session was down or up before this change */
     uint64_t lamport_time; /* USER: greater than those of events that its sender had seen */
     char detail[SL_NAME_BYTES_MAX + 1];           /* USER: the event's name */
     uint16_t payload_bytes;                       /* USER */

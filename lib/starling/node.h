@@ -149,8 +149,8 @@ struct sl_counter {
 unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, unsigned count);
 
 /* The event after the last one that this function returned; NULL: there is none. Valid until the
- * next call. If more than a few hundred events wait, the oldest are lost. Not for a node with the
- * option `event`. */
+ * next call. If more than a few hundred events wait, the oldest are lost. Do not use it if the
+ * option `event` is set. */
 const struct sl_node_event *sl_node_next_event(struct sl_node *node);
 
 #ifdef __cplusplus

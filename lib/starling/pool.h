@@ -63,7 +63,7 @@ unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t key,
 const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
                                           const struct sl_endpoint *address);
 
-/* The members, and how many. */
+/* Returns the members and their number. */
 const struct sl_pool_member *sl_pool_members(const struct sl_pool *pool, unsigned *count);
 
 #ifdef __cplusplus

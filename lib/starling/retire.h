@@ -10,13 +10,14 @@
 #include <stdint.h>
 
 struct sl_retire_ticket {
-    uint64_t host_private[4]; /* the program's until sl_retire_done(): room for a struct rcu_head */
-    uint32_t pending;         /* 1: pending. Written by the node (1) and sl_retire_done() (0) */
+    /* The program may use it until sl_retire_done(): room for a struct rcu_head. */
+    uint64_t host_private[4];
+    uint32_t pending; /* 1: pending. Written by the node (1) and sl_retire_done() (0) */
 };
 
 typedef void (*sl_retire_fn)(void *host, struct sl_retire_ticket *ticket);
 
-/* Once for each ticket, by any thread. Not after the node or pool was destroyed. */
+/* Call it once for each ticket, in any thread, but not after the node or pool was destroyed. */
 static inline void sl_retire_done(struct sl_retire_ticket *ticket)
 {
     __atomic_store_n(&ticket->pending, 0, __ATOMIC_RELEASE);

@@ -26,8 +26,8 @@ enum sl_status {
 #define SL_REFUTATION_BITS 22
 #define SL_REFUTATION_MAX  ((1u << SL_REFUTATION_BITS) - 1)
 #define SL_GENERATION_BITS 40
-/* Higher generations are refused on the wire: room for a member to climb above any word it meets.
- */
+/* Higher generations are refused on the wire, so that a member can always exceed any word that it
+ * receives. */
 #define SL_GENERATION_MAX  ((1ull << SL_GENERATION_BITS) - (1ull << 20))
 
 /* generation: start time in seconds since 1970, or one more than an earlier life's if the clock
@@ -93,7 +93,7 @@ static inline bool sl_word_is_acceptable(uint64_t word)
 #define SL_GENERATION_AHEAD_S (1ull << 30)  /* 34 years */
 
 /* The greatest generation to start with: all members accept it, whatever their clocks show, and it
- * leaves room for later lives. A later time means a wrong clock, or that 34 years have passed: then
+ * leaves room for later lives. A later time means a wrong clock, or that 34 years have passed. Then
  * each life's generation is one above the last. */
 #define SL_GENERATION_START_MAX (SL_GENERATION_EPOCH_S + SL_GENERATION_AHEAD_S - (1ull << 20))
 

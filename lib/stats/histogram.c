@@ -132,7 +132,7 @@ uint64_t sl_histogram_max(const struct sl_histogram *h)
     return 0;
 }
 
-/* In integers, so that it never falls while values are added. */
+/* Computes in integers, so that the sum never falls while values are added. */
 uint64_t sl_histogram_sum(const struct sl_histogram *h)
 {
     uint64_t sum = 0;

@@ -30,7 +30,7 @@ void sl_metrics_add(void *sum, const void *counters, size_t bytes);
 
 typedef void (*sl_metric_fn)(void *context, const struct sl_metric *metric);
 
-/* The most that sl_metrics_show() shows. */
+/* The greatest number of figures that sl_metrics_show() shows. */
 #define SL_METRIC_ONE(...) +1
 #define SL_METRICS_MAX                                                      \
     (0 SL_ENGINE_METRICS(SL_METRIC_ONE) SL_KEY_METRICS(SL_METRIC_ONE)       \

@@ -14,7 +14,8 @@ _Static_assert(SL_COLD_UNITS_MAX + UNITS_MIN < SL_COLD_SIZE_WORDS * 64, "each li
 struct hole {
     uint64_t no_id; /* 0, where a record has its item's id */
     uint32_t next, previous;
-    uint32_t size; /* in units; once more in the hole's last unit, for the record behind it */
+    /* In units; repeated in the hole's last unit, where the record behind it can read it. */
+    uint32_t size;
     uint32_t unused;
 };
 

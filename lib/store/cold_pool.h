@@ -5,8 +5,8 @@
  * one region in 8-byte units, with a list of holes per size. Adjacent holes merge, so records may
  * change for years without fragmenting the region.
  *
- * A record begins with its item's id, never 0, and four bytes that are the pool's, written as 0.
- * The rest belongs to the kind of item. A record is immutable (except for the pool's bytes) from
+ * A record begins with its item's id, never 0, and four bytes that belong to the pool, written as
+ * 0. The rest belongs to the kind of item. A record is immutable (except for the pool's bytes) from
  * its publication until its grace period has ended.
  *
  * Threads: records are read by any thread; the pool is the writer's.

@@ -17,7 +17,7 @@ __BEGIN_DECLS
 
 #define SL_HASH_TREE_FANOUT_BITS 4  /* a sum between two stored levels adds at most 8 of them */
 #define SL_HASH_TREE_DEPTH_MIN   8  /* a comparison opens with at most 2^8 parts */
-#define SL_HASH_TREE_DEPTH_MAX   18 /* one per 64 of SL_MEMBERS_MAX */
+#define SL_HASH_TREE_DEPTH_MAX   18 /* one bucket per 64 of SL_MEMBERS_MAX members */
 #define SL_HASH_TREE_LEVELS      5
 
 struct sl_hash_tree {

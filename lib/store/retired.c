@@ -91,7 +91,8 @@ uint32_t sl_retired_return_colds(struct sl_retired *r, uint32_t most)
     for (; returned < most && r->idle_colds.first != 0; returned++) {
         uint32_t reference = r->idle_colds.first;
         r->idle_colds.first = *sl_cold_link(r->pool, reference) & ~SL_COLD_BEHIND_HOLE;
-        __builtin_prefetch(sl_cold_at(r->pool, r->idle_colds.first)); /* long out of the caches */
+        /* The record has long left the caches. */
+        __builtin_prefetch(sl_cold_at(r->pool, r->idle_colds.first));
         size_t bytes = r->kind->cold_bytes(sl_cold_at(r->pool, reference));
         sl_cold_pool_give(r->pool, reference, bytes);
     }

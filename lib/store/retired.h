@@ -35,7 +35,7 @@ struct sl_retired {
     struct sl_retired_batch gathering, waiting;
     bool is_waiting;
     bool has_work;                     /* something gathers, waits or is idle */
-    struct sl_retire_ticket ticket;    /* waiting's */
+    struct sl_retire_ticket ticket;    /* the ticket of the batch that waits */
     struct sl_retired_list free_slots; /* `last` is unused */
     struct sl_retired_list idle_colds; /* free, not yet returned to the pool */
     uint64_t returned_count;           /* records returned so far */

@@ -47,8 +47,8 @@ struct sl_store_config {
     uint32_t load_percent;     /* 5..95: cells = max_items * 100 / load_percent */
     uint32_t cold_bytes_mean;  /* room for cold records, per item; 0: the store keeps none */
     uint32_t cold_bytes_most;  /* the longest cold record; 0: SL_STORE_COLD_BYTES_MOST */
-    uint32_t cold_bytes_spare; /* room for replaced ones that readers may still hold; 0: enough for
-                                  one step */
+    uint32_t cold_bytes_spare; /* room for replaced records that readers may still hold; 0: enough
+                                  for one step */
     bool compacting;           /* has a second table, into which it compacts the first */
     bool recycling; /* instead of compacting: other items reuse forgotten items' cells. With
                        neither, tombstones stay for good */
@@ -144,9 +144,9 @@ static inline uint32_t sl_store_find(const struct sl_store *store, uint64_t id, 
    id. Fields are private. */
 struct sl_store_range {
     const struct sl_store *store;
-    uint64_t next_id, last_id; /* not read yet */
+    uint64_t next_id, last_id; /* the ids that are not read yet */
     bool is_read;
-    uint8_t at, count; /* in the batch */
+    uint8_t at, count; /* position in the batch, and its length */
     struct sl_table_item batch[SL_TABLE_READ_MOST];
 };
 

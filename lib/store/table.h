@@ -55,10 +55,10 @@ enum sl_table_phase {
     SL_TABLE_CLEARING, /* the old one is wiped for its next life */
 };
 
-/* What becomes of forgotten items' cells. */
+/* What happens to forgotten items' cells. */
 enum sl_table_renewal {
     SL_TABLE_KEEPS,    /* tombstones stay for good */
-    SL_TABLE_COMPACTS, /* into a second table */
+    SL_TABLE_COMPACTS, /* the other items are copied into a second table */
     SL_TABLE_RECYCLES, /* other items use them */
 };
 
@@ -77,7 +77,7 @@ struct sl_table {
     struct sl_occupancy occupancy[2]; /* per table: blocks with known items */
 
     /* used by the writer only */
-    uint32_t tombstones __attribute__((aligned(SL_CACHE_LINE))); /* in now */
+    uint32_t tombstones __attribute__((aligned(SL_CACHE_LINE))); /* counted in the table `now` */
     uint32_t cursor; /* next cell of the old table to copy or to clear */
     enum sl_table_phase phase;
     uint64_t worked; /* cells copied and wiped so far */
@@ -167,8 +167,8 @@ struct sl_table_item {
 };
 
 /* Reader. Reads the next known items of first_id..last_id (first_id is not 0), in the order of ids,
- * into an array of this length, which is about what a frame holds. Returns how many; 0: there are
- * no more. */
+ * into an array of SL_TABLE_READ_MOST items, about what a frame holds. Returns how many; 0: there
+ * are no more. */
 #define SL_TABLE_READ_MOST 48
 uint32_t sl_table_read(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
                        struct sl_table_item *items);
@@ -195,7 +195,7 @@ void sl_table_put(struct sl_table *table, uint32_t cell, uint64_t id, uint64_t w
  * old one. */
 void sl_table_set(struct sl_table *table, uint32_t slot, uint64_t word);
 
-/* Writer. Leaves a tombstone. The slot's place is the caller's again. */
+/* Writer. Leaves a tombstone. The caller may use the slot's place again. */
 void sl_table_erase(struct sl_table *table, uint32_t slot);
 
 /* Writer. Compacts: starts a copy, copies or clears, at most max_cells. Returns true if more is due

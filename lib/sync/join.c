@@ -6,7 +6,7 @@
 #include <errno.h>
 
 /* Thousands of nodes may start at once, and a seed can answer some 2,000 a second. So each asks one
- * seed after another, and several at once only after these tries failed. */
+ * seed after another, and several at once only after ONE_BY_ONE_TRIES tries have failed. */
 #define ASKED_AT_ONCE    3
 #define ONE_BY_ONE_TRIES 3
 
@@ -17,8 +17,8 @@ static bool may_begin(const struct sl_engine *e)
 }
 
 /* How long a node looks for a member that has joined, in units of join_retry_min_ns. All others may
- * start at the same time: then they answer, but have not joined either. If nobody answers a node
- * that knew members in its last life, its network may start late. */
+ * start at the same time: then they answer, but have not joined either. A node that knew members in
+ * its last life waits longer if nobody answers, because its network may start late. */
 #define PATIENCE_NEW    5
 #define PATIENCE        25
 #define PATIENCE_SILENT 150
@@ -187,7 +187,7 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     return 0;
 }
 
-/* Asks the next ones of a list, `most` at most. Returns how many. */
+/* Asks the next addresses of a list, at most `most`. Returns how many. */
 static uint32_t ask(struct sl_engine *e, const struct sl_endpoint *list, uint32_t list_count,
                     uint32_t *next, uint32_t most)
 {

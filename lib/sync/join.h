@@ -22,7 +22,7 @@ struct sl_join {
     uint64_t seed_ids[SL_SEEDS_MAX]; /* id of the node that answered there last; 0 = none yet */
     uint32_t seed_count;
     uint32_t next_seed;
-    uint32_t asked; /* seeds, since the join or the last session began; one may count twice */
+    uint32_t asked; /* seeds asked since the join or the last session began; one may count twice */
     uint64_t wait_ns;
     uint32_t ask_number; /* number of the request for the member with this node's name */
     struct sl_endpoint former[SL_FORMER_MAX]; /* members of this node's last life */

@@ -10,7 +10,8 @@
 /* PINGs a second that a dead member, or a lost seed, gets from all nodes together. */
 #define RECONNECTS_PER_SECOND 8
 
-/* Slots searched in one step, a cell each, and the pause until the next step of the same turn. */
+/* Slots searched in one step (each reads one cell), and the pause until the next step of the same
+ * turn. */
 #define SLOTS_PER_STEP 256
 #define STEP_NS        1000000ull
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A row of sessions starts once this node's hash and others' have been unequal for longer than
- * rumours take. */
+/* A row of sessions starts once this node's hash has differed from other members' hashes for longer
+ * than rumours take. */
 #include "lib/sync/sync_private.h"
 
 /* The wait for the next row grows at most to 2^5 times its usual length. */

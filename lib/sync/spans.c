@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The first exchange compares the whole store. If more differs than fits its frames, it ends up
- * with the first part of the ids. The others follow in spans of such a width, a few at once: so a
+ * The first exchange compares the whole store. If more differs than fits its frames, it covers only
+ * the first part of the ids. The other ids follow in spans of that width, a few at once. So a
  * session costs what differs, and leaves nothing out.
  */
 #include "lib/sync/sync_private.h"
@@ -71,8 +71,8 @@ void sl_spans_ask(const struct sl_sync *sync, struct sl_pull *pull, struct sl_co
     pull->last_id = compare->covered_id;
 }
 
-/* The first exchange leaves the ids from here on to others. They begin anywhere: so members that
- * repair from each other do not all learn the same items first. */
+/* The first exchange leaves the ids from here on to other exchanges. These begin at random places,
+ * so that members that repair from each other do not all learn the same items first. */
 static void divide(struct sl_engine *e, struct sl_sync *sync, uint64_t first_id)
 {
     struct sl_spans *s = &sync->spans;

@@ -20,7 +20,7 @@ struct sl_span {
 };
 
 struct sl_spans {
-    bool active;               /* ids are left that no exchange goes through */
+    bool active;               /* some ids are left that no exchange covers yet */
     uint64_t next_id, last_id; /* the ids that come next */
     uint64_t then_id;          /* after those, the ids from here to just before begin_id; 0: none */
     uint64_t begin_id;

@@ -16,11 +16,11 @@
 #define SMALL_STORE            64
 /* Stores agree, apart from churn, if a session changed at most one in AGREEMENT_SHARE items. */
 #define AGREEMENT_SHARE        1024
-/* The share for a joiner while most members are silent, because they die by the hundred or were
- * invented, and such churn continues. */
+/* A joiner uses this share while most members are silent. They die by the hundred or were invented,
+ * and such churn continues. */
 #define AGREEMENT_SHARE_SILENT 4
-/* Changed items with which stores of other state still agree: a session costs little if little
- * differs, and some values always change meanwhile. */
+/* Stores of other state still agree if at most this many items changed. A session costs little if
+ * little differs, and some values always change meanwhile. */
 #define FEW_ITEMS              2
 /* Sessions in a row that must agree: for a joiner, and for a member that repairs. */
 #define AGREEMENTS_JOINING     2
@@ -138,7 +138,7 @@ static void close_session(struct sl_engine *e, struct sl_sync *sync)
         end(e, sync, true);
     else if (sync->agreed > 0 && sync->agreed < wanted)
         sl_timer_set(&e->timers, &sync->timer, e->now_ns);
-    else /* after a pause, in which other members learn as well */
+    else /* the next session begins after a pause, in which other members learn as well */
         sl_timer_set(&e->timers, &sync->timer,
                      e->now_ns + sl_engine_jitter(e, e->config.gossip_interval_ns));
 }

@@ -71,13 +71,14 @@ struct sl_mismatch {
     uint64_t since_ns;
     uint64_t wait_ns; /* jittered, so that nodes do not all repair at once */
     uint64_t seen_ns;
-    uint32_t futile; /* latest rows that brought nothing: each doubles the wait; 0 for members */
+    /* Number of latest rows that brought nothing; each doubles the wait. Always 0 for members. */
+    uint32_t futile;
 };
 
 /* The peer of an exchange. */
 struct sl_sync_peer {
     struct sl_endpoint endpoint; /* port 0: none */
-    uint32_t zone;               /* path.h */
+    uint32_t zone;               /* index of its zone (path.h) */
 };
 
 #define SL_SYNC_UNEQUAL 4 /* a power of two */
@@ -100,7 +101,7 @@ struct sl_sync {
                            of later ones use short frames */
     uint32_t window;    /* exchanges at once; see sl_sync_assign() */
     uint64_t slowest_ns;     /* time of the slowest answer so far */
-    uint32_t sessions;       /* so far */
+    uint32_t sessions;       /* sessions in this row so far */
     uint32_t agreed;         /* number of the latest sessions in a row that brought few changes */
     uint32_t learned_first;  /* changes of the store by syncs, before this row */
     uint32_t learned_before; /* changes of the store by syncs, before this session */

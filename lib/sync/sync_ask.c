@@ -3,7 +3,7 @@
 #include "lib/sync/sync_private.h"
 
 /* Requests to members that may not have proven this node are padded to this length, so that any
- * claim fits the answer. Longer ones are no cheaper per record, and need more room. */
+ * claim fits the answer. Longer requests are no cheaper per record, and need more room. */
 #define PADDED_BYTES    SL_FRAME_BYTES_MIN
 #define NO_ROOM_WAIT_NS 50000000ull
 
@@ -85,7 +85,7 @@ static void write_question(struct sl_sync *sync, struct sl_pull *pull, struct sl
 }
 
 /* A member that has not proven this node answers with no more bytes than it got, and a joiner asks
- * many such members. About other state than members, it does not answer at all. */
+ * many such members. It does not answer requests about other state at all. */
 static bool may_be_unproven(const struct sl_sync *sync, const struct sl_pull *pull)
 {
     return sl_sync_is_of_members(sync) && (pull->failures > 0 || sync->joining || !sync->is_known);
@@ -182,7 +182,7 @@ static bool is_seed(const struct sl_engine *e, uint64_t id)
 }
 
 /* A joiner that knows few members prefers seeds, because thousands that start at once know the same
- * few, and seeds can bear more. A silent seed may be out of reach for this node alone. */
+ * few, and seeds have a higher byte cap. A silent seed may be out of reach for this node alone. */
 #define FEW_MEMBERS    64
 #define SILENCES_BORNE 1
 
@@ -213,7 +213,7 @@ static bool pick_unequal(struct sl_engine *e, const struct sl_sync *sync, struct
                          uint32_t *zone)
 {
     uint32_t count = sync->unequal_count;
-    if (count == 0 || sync->spans.is_behind) /* then all others know more */
+    if (count == 0 || sync->spans.is_behind) /* then any other member has more items */
         return false;
     const struct sl_sync_peer *peer =
         &sync->unequal[sl_prng_below(&e->prng, count < SL_SYNC_UNEQUAL ? count : SL_SYNC_UNEQUAL)];

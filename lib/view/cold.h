@@ -14,7 +14,7 @@ __BEGIN_DECLS
 /* Use sl_cold_identity() and sl_cold_endpoint(): absent fields take no space in a record. */
 struct sl_cold {
     uint64_t id;
-    uint32_t link;    /* the pool's */
+    uint32_t link;    /* used by the pool */
     uint8_t v4_ip[4]; /* network byte order */
     uint16_t v4_port; /* 0 = has no IPv4 endpoint */
     uint16_t v6_port; /* 0 = has no IPv6 endpoint */

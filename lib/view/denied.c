@@ -90,7 +90,7 @@ bool sl_denied_set(struct sl_denied *denied, uint64_t id, bool is_denied)
 {
     SL_ASSERT(id != 0 && id != SL_DENIED_GONE);
     uint64_t *place = place_for(denied, id);
-    SL_ASSERT(place != NULL); /* at most half of them are in use */
+    SL_ASSERT(place != NULL); /* at most half of the places are in use */
     if ((*place == id) == is_denied)
         return true;
     if (is_denied && denied->count > denied->place_mask / PLACES_EACH)

@@ -19,7 +19,7 @@ struct sl_denied {
     uint64_t *bits; /* 16 bits per id of max_ids; ids are hashes already */
     uint64_t *ids;  /* two places per id of max_ids; 0: free */
     uint32_t bit_mask, place_mask;
-    uint32_t count; /* the writer's */
+    uint32_t count; /* used only by the writer */
 };
 
 #define SL_DENIED_GONE UINT64_MAX /* the place was used, so searches go on behind it */

@@ -24,15 +24,14 @@ struct sl_rumour_block {
 struct sl_fast {
     const struct sl_view *view;
     const struct sl_store
-        *stores[SL_STORE_KINDS];       /* by kind, the view's first; NULL: none of this kind */
-    const struct sl_view_summary *own; /* the view's */
-    const struct sl_rumour_block
-        *block;                     /* RCU-published; load with acquire; NULL = nothing to say */
+        *stores[SL_STORE_KINDS];         /* by kind, the view's first; NULL: none of this kind */
+    const struct sl_view_summary *own;   /* the view's summary */
+    const struct sl_rumour_block *block; /* RCU-published; load with acquire; NULL = no rumours */
     const struct sl_denied *denied; /* load with acquire; NULL = nobody has been denied so far */
     uint64_t self_id;
     uint64_t birth_word; /* this life's first word, or one generation below the name's last holder
                             if that was dead at the join; load relaxed */
-    struct sl_endpoint self_v4, self_v6;   /* claimed */
+    struct sl_endpoint self_v4, self_v6;   /* the addresses that this node claims */
     struct sl_endpoint bound_v4, bound_v6; /* the local addresses, see struct sl_config */
     uint32_t signed_news_if_equal; /* a bit for each type of signed records that may be news even if
                                       its word is held already */

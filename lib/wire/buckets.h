@@ -36,7 +36,7 @@ struct sl_bucket {
 
 /* One record that is being read. */
 struct sl_buckets {
-    uint32_t depth, next; /* the least number that may follow */
+    uint32_t depth, next; /* `next` is the least bucket number that may follow */
     const uint8_t *at, *end;
     uint32_t record_bytes;
 };

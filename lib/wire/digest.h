@@ -23,8 +23,8 @@ struct sl_digest {
     uint8_t type;        /* SL_RECORD_DIGESTS .. SL_RECORD_DIFFERS */
     uint8_t depth;       /* the bucket's depth */
     uint8_t bits;        /* DIGESTS, DIFFERS: its parts are 2^bits buckets of depth + bits */
-    uint16_t live_count; /* ITEMS: this number of hashes are of live members; those of gone members
-                            follow */
+    uint16_t live_count; /* ITEMS: the first live_count hashes are of live members; those of gone
+                            members follow */
     uint32_t bucket;
     uint32_t count;       /* hashes; DIFFERS: parts */
     const uint8_t *bytes; /* count hashes of 4 bytes; DIFFERS: a bit per part, the first highest */

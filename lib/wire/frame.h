@@ -14,25 +14,25 @@ __BEGIN_DECLS
 
 #define SL_WIRE_VERSION          1
 #define SL_HEADER_BYTES          72
-/* Length of a PING_REQ by an asker that may not be proven to the helper: as long as both
- * answers. */
+/* Length of a PING_REQ whose asker may not be proven to the helper. It equals the length of both
+ * answers together. */
 #define SL_PING_REQ_PADDED_BYTES (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 #define SL_PROBE_BODY_BYTES      24
 #define SL_SYNC_BODY_BYTES       32
 
 /* The one list of frame types: number, name, body, class of its traffic, what the engine does with
  * it once its records are merged. An older node refuses a frame of a later type. */
-#define SL_FRAME_TYPES(X)                                                                        \
-    X(1, PING, PROBE, PROBE, sl_refute_ping)        /* are you there? */                         \
-    X(2, ACK, PROBE, PROBE, sl_near_answered)       /* I am */                                   \
-    X(3, NACK, PROBE, PROBE, sl_probe_helper_heard) /* a helper: I asked the target */           \
-    X(4, PING_REQ, PROBE, PROBE, sl_probe_receipt)  /* ask that member for me */                 \
-    X(5, GOSSIP, NONE, MEMBERSHIP, NULL)            /* records */                                \
-    X(6, SYNC_REQUEST, SYNC, BULK, NULL)            /* what do you hold in this range of ids? */ \
-    X(7, SYNC, SYNC, BULK, sl_join_answer)          /* the answer */                             \
-    X(8, PULL, NONE, MEMBERSHIP, NULL)              /* records, and: what is new? */             \
-    X(9, STATE_REQUEST, SYNC, BULK, sl_sync_state_asked) /* SYNC_REQUEST, of other state */      \
-    X(10, STATE, SYNC, BULK, sl_sync_answer)             /* the answer */
+#define SL_FRAME_TYPES(X)                                                                       \
+    X(1, PING, PROBE, PROBE, sl_refute_ping)        /* asks whether the target is alive */      \
+    X(2, ACK, PROBE, PROBE, sl_near_answered)       /* the target's answer */                   \
+    X(3, NACK, PROBE, PROBE, sl_probe_helper_heard) /* a helper's receipt for a PING_REQ */     \
+    X(4, PING_REQ, PROBE, PROBE, sl_probe_receipt)  /* asks a helper to probe the target */     \
+    X(5, GOSSIP, NONE, MEMBERSHIP, NULL)            /* records */                               \
+    X(6, SYNC_REQUEST, SYNC, BULK, NULL)   /* asks what the receiver holds in a range of ids */ \
+    X(7, SYNC, SYNC, BULK, sl_join_answer) /* the answer to a SYNC_REQUEST */                   \
+    X(8, PULL, NONE, MEMBERSHIP, NULL)     /* records, and a request for news */                \
+    X(9, STATE_REQUEST, SYNC, BULK, sl_sync_state_asked) /* a SYNC_REQUEST for other state */   \
+    X(10, STATE, SYNC, BULK, sl_sync_answer)             /* the answer to a STATE_REQUEST */
 
 enum sl_frame_type {
 #define SL_FRAME_ENUM(number, name, ...) SL_FRAME_##name = number,
@@ -91,9 +91,9 @@ struct sl_probe_body {
     uint64_t target_id;   /* the probed member */
     uint64_t origin_id;   /* the member that started the probe */
     uint64_t target_word; /* PING, PING_REQ, NACK: the target's word as the origin holds it, so that
-                             an accused member learns it at once; ACK: the target's own word, or, if
-                             origin and target are one (two nodes of one name), the word with which
-                             its life began */
+                             an accused member learns it at once. ACK: the target's own word. If
+                             origin and target are equal (two nodes of one name), it is the word
+                             with which the target's life began */
 };
 
 /* Body of SYNC_REQUEST and SYNC, which are about members, and of STATE_REQUEST and STATE, which are
@@ -104,8 +104,8 @@ struct sl_sync_body {
     uint64_t salt; /* salts the hashes in a comparison (digest.h); 0: no comparison, a SYNC_REQUEST
                       pulls all records of the range */
     uint32_t live_count; /* live items in the sender's whole store */
-    uint32_t most_bytes; /* longest frame that may answer this one; 0: any, less than
-                            SL_FRAME_BYTES_MIN counts as that */
+    uint32_t most_bytes; /* longest frame that may answer this one; 0: any. Smaller values than
+                            SL_FRAME_BYTES_MIN count as that minimum */
     uint8_t kind;        /* the store: not 0 in STATE_REQUEST and STATE; else 0, the view */
 };
 

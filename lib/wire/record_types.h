@@ -23,7 +23,7 @@
  * not know the type skips the record. Columns: number, name */
 #define SL_RECORD_SKIPPABLE 128
 #define SL_FRAME_RECORDS(X)                                                          \
-    X(128, PAD)         /* nothing */                                                \
+    X(128, PAD)         /* has no contents */                                        \
     X(129, ZONE_REPORT) /* no member of this zone answers the sender */              \
     X(130, DIGESTS)     /* comparison (digest.h): hashes of a bucket's parts */      \
     X(131, ITEMS)       /* hashes of a bucket's members, all of them */              \
@@ -31,9 +31,9 @@
     X(133, DIFFERS)     /* which of a bucket's parts differ */                       \
     X(134, SUMMARY)     /* sums up the sender's items of one kind: state_record.h */ \
     X(135, HAVE)        /* names items that the sender could send: notes_record.h */ \
-    X(136, WANT_ITEMS)  /* asks for some of them */                                  \
+    X(136, WANT_ITEMS)  /* asks for some of the items that a HAVE named */           \
     X(137, SAMPLES)     /* values of one key at some members: sample_record.h */     \
-    X(138, BUCKETS)     /* comparison of such items: buckets.h */
+    X(138, BUCKETS)     /* comparison of state items: buckets.h */
 
 /* Parcels (lib/spread/parcels.h). A node that does not know the type passes the record on. Columns:
  * number, name, what the engine does with a new one */

@@ -16,7 +16,7 @@ __BEGIN_DECLS
 /* The lowest bits of an item's word. Any of them means that the item is gone. */
 #define SL_ITEM_STATUS_BITS 2
 #define SL_ITEM_HIDDEN      1u /* its owner is gone in this node's view; never on the wire */
-#define SL_ITEM_DELETED     2u /* by its owner, or it expired */
+#define SL_ITEM_DELETED     2u /* deleted by its owner, or expired */
 #define SL_ITEM_STATUS      3u
 
 #define SL_ITEM_VERSION_MAX ((1ull << 60) - 1) /* 36,000 years of microseconds */
@@ -35,7 +35,7 @@ struct sl_state_record {
     uint64_t id, word;
     uint64_t owner_id; /* equal to id: the owner's floor (lib/owned/floor.h) */
     uint32_t left_ms;  /* until the item expires; meaningless unless has_ttl */
-    uint8_t hops;      /* nodes that passed it on since its owner */
+    uint8_t hops;      /* nodes that passed it on after its owner sent it */
     uint8_t key_bytes; /* 0: deleted, or a floor */
     uint16_t value_bytes;
     bool has_ttl, is_number;

@@ -27,7 +27,8 @@ struct sl_etcd_call {
     char error[SL_HTTP_WHY]; /* the error that the server reported */
 };
 
-/* `method` is such as "/v3/kv/range"; takes the body. 0 or -errno; then `end` is not called. */
+/* Begins a call and takes over the body. `method` is a path such as "/v3/kv/range". 0 or -errno;
+ * then `end` is not called. */
 int sl_etcd_call_begin(struct sl_etcd_call *call, struct sl_http *http, const char *endpoint,
                        const char *method, const char *token, json_t *body);
 

@@ -38,7 +38,7 @@ struct sl_etcd {
     /* The session. */
     uint64_t begun_ns;
     uint64_t retry_ns, list_ns, beat_ns; /* deadlines, or SL_ETCD_NEVER */
-    uint64_t read_revision;              /* etcd's own, at the last linearizable read */
+    uint64_t read_revision;              /* etcd's own revision at the last linearizable read */
     struct sl_etcd_counter taken;        /* all facts up to this counter were taken */
     const char *reason;                  /* why the session ends, if an answer showed it */
     struct sl_etcd_call login, list, watch, beat;

@@ -20,7 +20,7 @@ struct session {
     struct sl_etcd_call call;
     json_t *answer;
     bool has_ended;
-    char why[SL_HTTP_WHY]; /* empty: it was answered */
+    char why[SL_HTTP_WHY]; /* why the call failed; empty: it was answered */
 };
 
 /* ---- one call, waited for ---- */

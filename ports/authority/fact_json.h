@@ -20,10 +20,10 @@ __BEGIN_DECLS
 /* NULL: no memory. */
 json_t *sl_fact_to_json(const struct sl_fact *fact);
 
-/* 0; -EBADMSG, and in `why` what is wrong. Does not check the signature. */
+/* Reads a fact. 0; -EBADMSG, and in `why` what is wrong. Does not check the signature. */
 int sl_fact_from_json(const json_t *json, struct sl_fact *out, char *why, size_t why_bytes);
 
-/* "set", "revoke", "allow". */
+/* Returns "set", "revoke" or "allow". */
 const char *sl_fact_operation_name(uint8_t operation);
 
 __END_DECLS

@@ -11,7 +11,7 @@
 struct sl_authority_source {
     struct sl_authority_store store;
     struct sl_intake intake;
-    struct sl_etcd *etcd; /* one of the two */
+    struct sl_etcd *etcd; /* only this or `file` is set */
     struct sl_watched_file *file;
 };
 

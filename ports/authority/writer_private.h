@@ -12,7 +12,7 @@
 struct sl_held {
     uint64_t counter; /* the greatest revision that the store gave out; not signed */
     uint64_t as_of;   /* etcd's revision at which the counter was written */
-    bool has_fact;    /* with the key that was asked for */
+    bool has_fact;    /* the store has a fact with the key that was asked for */
     struct sl_fact fact;
     /* These cover all facts that were read. */
     uint32_t good, bad; /* signed by the authority, or not */

@@ -16,7 +16,7 @@ __BEGIN_DECLS
 #define SL_BFDD_ROUND_NS   5000000000ull  /* pause between rounds that resend all states */
 #define SL_BFDD_TOLD_AGAIN 100            /* states per second in such a round */
 #define SL_BFDD_LINKS_MAX  200
-#define SL_BFDD_DESCRIPTOR 1000 /* the first link's; later links count down */
+#define SL_BFDD_DESCRIPTOR 1000 /* descriptor of the first link; later links count down */
 #define SL_BFDD_LINK_FILL  58   /* sessions that FRR hands over on one link: its buffer has 8 KB */
 
 struct sl_bfdd; /* opaque */
@@ -28,11 +28,11 @@ int sl_bfdd_dial(const char *path);
 
 /* `loop`, `path` and `judge` must outlive it. It takes over `dialled` (a connection) and `holder`
  * (from sl_bfdd_holder_start()); either may be negative. The loop's news mean that sessions have
- * changed. Returns 0, or -errno, in which case both descriptors stay the caller's. */
+ * changed. Returns 0, or -errno, in which case the caller keeps both descriptors. */
 int sl_bfdd_open(struct sl_bfdd **bfdd, struct sl_loop *loop, const char *path, int dialled,
                  int holder, const struct sl_bfd_judge *judge);
 
-/* The sessions stay the judge's. NULL is allowed. */
+/* The judge keeps the sessions. NULL is allowed. */
 void sl_bfdd_close(struct sl_bfdd *bfdd);
 
 __END_DECLS

@@ -19,7 +19,7 @@ bool sl_bfdd_is_silent(const struct sl_bfdd *b)
     return b->count == 1 && b->links[0]->version == 0;
 }
 
-/* All links but the last have brought sessions. */
+/* All links except the last have brought sessions. */
 static bool is_last_unused(const struct sl_bfdd *b)
 {
     return b->count > 0 && b->links[b->count - 1]->handed_over == 0;

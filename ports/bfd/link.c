@@ -9,7 +9,7 @@
 #include "ports/text/endpoint_text.h"
 #include "ports/text/log.h"
 
-#define READS_AT_ONCE 16 /* before other sources of the loop have their turn */
+#define READS_AT_ONCE 16 /* most reads before other sources of the loop have their turn */
 
 /* ---- answers ---- */
 
@@ -100,7 +100,7 @@ static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *c
     error = judge->set(judge->context, config);
     if (replaced != 0) /* only now: the new session continues one with the same path */
         judge->remove(judge->context, replaced);
-    if (error != 0 && error != -ENODEV && error != -EAFNOSUPPORT) /* judge.h */
+    if (error != 0 && error != -ENODEV && error != -EAFNOSUPPORT) /* see judge.h */
         log_refused(link, config, error);
     if (judge->status(judge->context, config->discriminator, &status))
         sl_bfdd_link_tell(link, &status);

@@ -19,7 +19,7 @@ struct sl_bfdd_link {
     const struct sl_bfd_judge *judge;
     struct sl_bfd_wanted *wanted;
     struct sl_log_rate *refusals; /* limits log lines about refused sessions */
-    uint8_t version;              /* bfdd's; 0: nothing received yet */
+    uint8_t version;              /* bfdd's protocol version; 0: nothing received yet */
     uint32_t handed_over;         /* sessions that came over this link */
     uint32_t in_bytes;            /* waiting in `in` */
     uint32_t out_at, out_end;     /* waiting in `out` */

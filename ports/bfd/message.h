@@ -14,7 +14,7 @@
 __BEGIN_DECLS
 
 #define SL_BFDD_MESSAGE_BYTES_MAX 8192 /* bfdd has no room for longer ones */
-#define SL_BFDD_ANSWER_BYTES_MAX  80   /* the longest that this library writes */
+#define SL_BFDD_ANSWER_BYTES_MAX  80   /* the longest answer that this library writes */
 
 enum sl_bfdd_type {
     SL_BFDD_ECHO_REQUEST = 0,

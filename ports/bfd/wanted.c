@@ -133,7 +133,7 @@ void sl_bfd_wanted_owe(struct sl_bfd_wanted *w, uint32_t discriminator, uint64_t
         owe(w, &w->wants[place], at_ns);
 }
 
-/* A down that is held back for a while stays so. */
+/* A Down that is being held back keeps its time. */
 void sl_bfd_wanted_owe_all(struct sl_bfd_wanted *w, uint64_t at_ns)
 {
     for (uint32_t i = 0; i < SL_BFD_WANTED_MAX; i++) {

@@ -25,7 +25,7 @@ __BEGIN_DECLS
 struct sl_bfd_want {
     bool is_taken;
     const void *link;     /* NULL: it ended */
-    uint64_t unlinked_ns; /* when that was */
+    uint64_t unlinked_ns; /* when the link ended */
     struct sl_bfd_path path;
     uint64_t owed_ns; /* when its state is due to bfdd; 0: none is owed */
 };

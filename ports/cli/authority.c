@@ -173,7 +173,7 @@ int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_au
     w->writer = (struct sl_writer){
         .store = store,
         .authority = signs ? &w->key : NULL,
-        .known = w->node.status.revision, /* signed; members' reports may be false */
+        .known = w->node.status.revision, /* it is signed; members' reports may be false */
         .timeout_ms = cli->timeout_ms,
         .is_right_key = sl_cli_writer_uses_node(w),
     };

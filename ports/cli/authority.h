@@ -30,7 +30,7 @@ struct sl_authority_wish {
 /* Takes one of SL_AUTHORITY_OPTIONS. Returns false for any other option. */
 bool sl_authority_take_option(const struct sl_cli *cli, int letter, struct sl_authority_wish *wish);
 
-/* Why a node that knows no authority refuses: for sl_cli_command.refusal. */
+/* A `refusal` function for struct sl_cli_command: explains that the node knows no authority. */
 const char *sl_authority_refusal(int error);
 
 /* Fills in the options that were not given, and writes facts. */

@@ -10,8 +10,8 @@ struct sl_bfd_list {
     size_t count, room;
 };
 
-/* Over an open connection. SL_CLI_OK, or an exit code after printing why. *status: 0; -EOPNOTSUPP:
- * the node speaks no BFD; or another -errno with which it refuses. */
+/* Reads all sessions over an open connection. SL_CLI_OK, or an exit code after printing why.
+ * *status: 0; -EOPNOTSUPP: the node speaks no BFD; or another -errno with which it refuses. */
 int sl_bfd_list_fetch(struct sl_cli *cli, struct sl_bfd_list *sessions, int *status);
 
 /* Returns a state's name, such as "up". */

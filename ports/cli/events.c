@@ -17,18 +17,18 @@
 
 /* A node that has ended may be back after a while. */
 #define RETRY_S         1
-#define RETRIES_NO_WORD 5 /* then the reason is printed */
+#define RETRIES_NO_WORD 5 /* after this many retries the reason is printed */
 
 struct events {
     struct sl_cli *cli;
     const char *program;          /* runs for each event; NULL: events are printed */
-    struct sl_follower *follower; /* with a program */
+    struct sl_follower *follower; /* set only if there is a program */
     bool is_followed, only_users, no_users, only_traffic;
     bool has_traffic; /* `traffic` has not been passed to the program yet */
     bool may_differ;  /* the program's list of members may be outdated */
     uint64_t wait_ns; /* 0: each is shown when it comes */
     uint64_t last;    /* sequence number of the last event received */
-    uint64_t missed;  /* since the last event that was taken */
+    uint64_t missed;  /* events lost since the last event that was taken */
     uint64_t done_ns; /* when the last event that is held is due */
     struct sl_event_order order;
     struct sl_node_event traffic;

@@ -85,7 +85,7 @@ static void add_until(struct sl_table *table, const struct sl_fact *fact)
     char text[SL_TIME_TEXT_BYTES] = "";
     if (fact->until_s != 0)
         sl_text_time(text, (uint64_t)fact->until_s * 1000000000u);
-    /* to the minute */
+    /* Shows the time to the minute. */
     sl_table_add(table, NULL, "%.16s%s", text, is_over(fact) ? ", expired" : "");
 }
 

@@ -18,5 +18,5 @@ int sl_items_fetch(struct sl_cli *cli, const struct sl_control_state_key *key,
 /* Leaves out the keys that nodes write for each other (sl_item_is_internal()). */
 void sl_items_hide_internal(struct sl_items *items);
 
-void sl_items_sort(struct sl_items *items); /* by owner, then by key */
+void sl_items_sort(struct sl_items *items); /* sorts by owner, then by key */
 void sl_items_free(struct sl_items *items);

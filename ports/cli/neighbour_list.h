@@ -9,6 +9,7 @@ struct sl_neighbour_list {
     struct sl_node_neighbour all[SL_NEAR_MAX];
 };
 
-/* Over an open connection. SL_CLI_OK, or an exit code after printing why. *status: 0; -EOPNOTSUPP:
- * the node has no fast neighbours; or another -errno with which it refuses. */
+/* Reads all fast neighbours over an open connection. SL_CLI_OK, or an exit code after printing why.
+ * *status: 0; -EOPNOTSUPP: the node has no fast neighbours; or another -errno with which it
+ * refuses. */
 int sl_neighbour_list_fetch(struct sl_cli *cli, struct sl_neighbour_list *neighbours, int *status);

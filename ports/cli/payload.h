@@ -13,9 +13,9 @@ bool sl_payload_is_text(const void *bytes, size_t count);
 /* Returns whether a terminal shows the bytes as they are. */
 bool sl_payload_is_visible(const void *bytes, size_t count);
 
-/* Text, or else null. */
+/* Returns the payload as a JSON string if it is text; else null. */
 json_t *sl_payload_text_json(const void *bytes, size_t count);
-/* Null for text, or else base64. Up to SL_VALUE_BYTES_MAX. */
+/* Returns the payload in base64 if it is not text; else null. Up to SL_VALUE_BYTES_MAX. */
 json_t *sl_payload_base64_json(const void *bytes, size_t count);
 
 /* Where a payload comes from. */
@@ -23,7 +23,7 @@ struct sl_payload_source {
     const char *what; /* "value" or the like, for messages */
     const char *word,
         *path;   /* an argument, or else a file, "-" being stdin; both NULL: it is empty */
-    size_t most; /* bytes */
+    size_t most; /* greatest length, in bytes */
 };
 
 /* Copies the payload to `out`, which has room for from->most + 1 bytes. Two sources or too many

@@ -40,7 +40,8 @@ double sl_stats_load(const struct sl_stats_view *view, const char *worker)
 {
     uint64_t polls = growth(view->before, view->after, "workers.polls", worker);
     uint64_t empty = growth(view->before, view->after, "workers.empty_polls", worker);
-    /* The two counters are read one after the other: empty may run ahead by a poll. */
+    /* The two counters are read one after the other, so the count of empty polls may be ahead by
+     * one. */
     return share(polls > empty ? polls - empty : 0, polls);
 }
 

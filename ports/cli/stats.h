@@ -16,7 +16,7 @@ struct sl_stats_read {
 
 struct sl_stats_view {
     const struct sl_stats_read *before, *after;
-    double seconds; /* between them; > 0 */
+    double seconds; /* time between the two reads; > 0 */
 };
 
 /* Asks the node on an open connection. SL_CLI_OK, or an exit code after printing why. */

@@ -9,7 +9,7 @@
 
 #include "ports/cli/text.h"
 
-#define TEXT_BYTES 1088 /* the longest value of soft state, and more */
+#define TEXT_BYTES 1088 /* room for the longest value of soft state, and more */
 #define CELL_BYTES 8192 /* a sanitized text, even if all of it is escaped */
 #define GAP        2
 

@@ -141,13 +141,14 @@ static int announce(const struct sl_node_access *node, struct sl_control_pending
 static const struct {
     const char *name;                                  /* in the log */
     uint32_t least_bytes, most_bytes;                  /* the payload's size */
-    int (*check)(const void *payload, uint32_t bytes); /* 0 or -errno; NULL: all are good */
-    sl_command_run_fn run; /* on the engine's thread; NULL: one of the next two */
+    int (*check)(const void *payload, uint32_t bytes); /* 0 or -errno; NULL: any is valid */
+    /* Runs on the engine's thread; NULL: one of the next two functions is used. */
+    sl_command_run_fn run;
     int (*run_here)(const struct sl_node_access *node, const void *payload, uint32_t bytes);
     /* Calls conclude() later, unless it returns an error. */
     int (*begin)(const struct sl_node_access *node, struct sl_control_pending *pending,
                  const void *payload);
-    bool names_member; /* in the payload, for the log */
+    bool names_member; /* the payload names a member, for the log */
     bool is_routine;   /* frequent, so it is logged only at level debug */
     /* Runs instead of `run` if the client may only read; NULL: then the command is refused. */
     sl_command_run_fn run_for_reader;

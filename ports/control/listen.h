@@ -14,7 +14,7 @@ struct sl_control_place {
     const char *path;
     const char *group;       /* a name or a number; "": that of this process */
     uint32_t mode;           /* permission bits, 0660 as a rule */
-    const char *admin_group; /* whose members may change the node; "": the file's */
+    const char *admin_group; /* the group whose members may change the node; "": the file's group */
 };
 
 struct sl_control_listener {
@@ -23,7 +23,7 @@ struct sl_control_listener {
     dev_t device;
     ino_t inode; /* with `device`: the file that this process made */
     char path[108];
-    bool made_directory; /* so it is removed at the end */
+    bool made_directory; /* this process made the directory, and removes it at the end */
 };
 
 /* Listens at place->path; makes its directory if it is missing; replaces the file of a dead

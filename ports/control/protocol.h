@@ -88,8 +88,8 @@ struct sl_control_response {
 struct sl_control_hello {
     uint32_t magic;
     uint32_t version;
-    uint32_t pid;  /* the server's; a client's is 0 */
-    uint32_t life; /* the server's: random for each process, whose events count from 1 */
+    uint32_t pid;  /* the server's process id; a client sends 0 */
+    uint32_t life; /* set by the server: random for each process, whose events count from 1 */
 };
 
 /* Members in the order of ids. A member that stays known is on exactly one page of a walk. */

@@ -10,7 +10,7 @@ __BEGIN_DECLS
 
 struct sl_control_rights {
     uid_t owner;  /* the daemon's user */
-    gid_t admins; /* a group */
+    gid_t admins; /* members of this group may change the node */
 };
 
 /* Returns whether a user in these groups may change the node: root, the owner, or an admin. */

@@ -27,9 +27,9 @@ struct sl_control_patience {
 
 struct sl_control_server_counts {
     uint64_t accepted;
-    uint64_t refused;        /* because the server was full */
-    uint64_t ended_idle;     /* longer than sl_control_patience allows */
-    uint64_t ended_protocol; /* broke the rules of the protocol */
+    uint64_t refused;        /* clients refused because the server was full */
+    uint64_t ended_idle;     /* clients that were idle for longer than sl_control_patience allows */
+    uint64_t ended_protocol; /* clients that broke the rules of the protocol */
     uint64_t ended_slow;     /* did not read events before the node had to forget them */
 };
 

@@ -47,7 +47,7 @@ struct sl_control_session {
     uint32_t stream_id;
     struct sl_event_cursor cursor;
     struct sl_control_watch watch;
-    struct sl_capture *capture;         /* whose packets it gets; NULL: none */
+    struct sl_capture *capture;         /* the capture whose packets the client gets; NULL: none */
     struct sl_control_pending *pending; /* command under way; further requests wait for it */
 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Files with keys and certificates (lib/origin/credential.h). Private keys are only in files that
- * nobody but their owner may read. Control thread. */
+ * only their owner may read. Control thread. */
 #include "lib/origin/credential.h"
 
 __BEGIN_DECLS

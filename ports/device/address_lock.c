@@ -15,7 +15,7 @@
 #include "ports/text/log.h"
 #include "ports/text/process_name.h"
 
-#define BACKLOG 128 /* other nodes' starts that are refused while this one hangs */
+#define BACKLOG 128 /* most other nodes whose start can be refused while this one hangs */
 #define TRIES   5
 #define TRY_NS  20000000
 

@@ -56,7 +56,8 @@ union any_address {
 
 static socklen_t fill(union any_address *out, bool is_v6, const uint8_t *ip, uint16_t port)
 {
-    *out = (union any_address){.v6 = {.sin6_port = htons(port)}}; /* at the same place in both */
+    /* The port is at the same offset in both families. */
+    *out = (union any_address){.v6 = {.sin6_port = htons(port)}};
     out->any.sa_family = is_v6 ? AF_INET6 : AF_INET;
     if (is_v6)
         memcpy(&out->v6.sin6_addr, ip, sizeof(out->v6.sin6_addr));

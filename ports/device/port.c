@@ -129,7 +129,8 @@ static const char *receive_queue_hint(const struct sl_port_config *config, int e
 static int set_up_queues(const struct sl_port *port, const struct sl_port_config *config,
                          const struct rte_eth_dev_info *info)
 {
-    unsigned socket = (unsigned)rte_eth_dev_socket_id(port->ethdev_id); /* descriptors near it */
+    /* Keeps descriptors near the device. */
+    unsigned socket = (unsigned)rte_eth_dev_socket_id(port->ethdev_id);
     uint16_t rx = first_set(config->rx_descriptors, info->default_rxportconf.ring_size);
     uint16_t tx = first_set(config->tx_descriptors, info->default_txportconf.ring_size);
     int error = rte_eth_dev_adjust_nb_rx_tx_desc(port->ethdev_id, &rx, &tx);

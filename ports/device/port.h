@@ -27,7 +27,7 @@ struct sl_port_config {
     uint16_t udp_port;                        /* first gossip port (struct sl_net) */
     struct rte_mempool *pool[SL_WORKERS_MAX]; /* per queue, on the worker's NUMA node */
     struct sl_own_address v4, v6;             /* udp: where the sockets are */
-    uint8_t dscp;                             /* udp: the kernel writes it */
+    uint8_t dscp;                             /* udp: the DSCP that the kernel writes */
 };
 
 enum sl_link {
@@ -51,7 +51,7 @@ struct sl_port {
     bool keeps_mbufs; /* the driver does not give its buffers back on close (af_xdp's fill ring), so
                          the pool is then not whole */
     int doorbell_fd;  /* readable when a frame has come; 0: unknown, or more queues than one */
-    bool is_lost;     /* closed, because it could not be opened anew; until that succeeds */
+    bool is_lost;     /* closed, because reopening it has failed so far */
     uint64_t missed_earlier; /* missed on the devices that this port was opened on before */
     struct sl_kernel_missed kernel_missed;
     bool trusts_kernel;   /* `kernel_link` overrides the driver's link state */

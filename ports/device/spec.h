@@ -10,7 +10,7 @@ __BEGIN_DECLS
 #define SL_PORT_RING_FRAMES 1024 /* per af_packet ring, unless framecnt is given */
 
 enum sl_port_kind {
-    SL_PORT_UDP,       /* udp, udp:eth0 or eth0: sockets of the kernel's */
+    SL_PORT_UDP,       /* udp, udp:eth0 or eth0: the kernel's sockets */
     SL_PORT_PCI,       /* pci:0000:3b:00.0 */
     SL_PORT_AF_PACKET, /* af_packet:eth1 */
     SL_PORT_AF_XDP,    /* af_xdp:eth1[,shared] */

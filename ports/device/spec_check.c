@@ -162,7 +162,7 @@ static int check_pci(const struct answer *a)
 
 /* A frame, the kernel's headroom and DPDK's heads of a buffer share a page of 4,096 bytes. */
 #define XDP_PACKET_BYTES_MAX 3300
-#define TAP_PACKET_BYTES_MAX 1500 /* the driver's */
+#define TAP_PACKET_BYTES_MAX 1500 /* the driver's limit */
 
 static int check_longest(const struct answer *a, unsigned most)
 {

@@ -18,7 +18,7 @@ __BEGIN_DECLS
 #define SL_UDP_BURST 32 /* datagrams that one system call takes or gives */
 
 struct sl_udp_config {
-    struct sl_own_address v4, v6; /* the machine's */
+    struct sl_own_address v4, v6; /* the machine's addresses */
     uint16_t port;
     uint8_t dscp;
     char interface[16]; /* packets come and go only there; empty: as the kernel's routes say */
@@ -35,7 +35,7 @@ void sl_udp_socket_close(struct sl_udp_socket *s);
 /* Receives up to `room` packets, like rte_eth_rx_burst(). */
 uint16_t sl_udp_socket_receive(struct sl_udp_socket *s, struct rte_mbuf **packets, uint16_t room);
 
-/* Sends packets, which stay the caller's. Returns how many were consumed: fewer than `count` if the
+/* Sends packets, which the caller keeps. Returns how many were consumed: fewer than `count` if the
  * kernel has no room. Packets that the kernel refuses are counted. */
 uint16_t sl_udp_socket_send(struct sl_udp_socket *s, struct rte_mbuf **packets, uint16_t count);
 
@@ -51,8 +51,8 @@ int sl_udp_socket_bell(const struct sl_udp_socket *s);
 
 struct sl_udp_counts {
     uint64_t received;
-    uint64_t missed;  /* the kernel had no room for them */
-    uint64_t refused; /* packets that it did not send: no route, a firewall */
+    uint64_t missed;  /* datagrams for which the kernel had no room */
+    uint64_t refused; /* packets that the kernel did not send: no route, a firewall */
 };
 
 /* Any thread. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Datagrams become packets. */
+/* Turns received datagrams into packets. */
 #include <errno.h>
 #include <rte_ip.h>
 #include <rte_udp.h>

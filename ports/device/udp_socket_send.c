@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Packets become datagrams. */
+/* Sends packets as datagrams. */
 #include <errno.h>
 #include <rte_ip.h>
 #include <rte_udp.h>

@@ -24,10 +24,10 @@ struct sl_http_site {
 };
 
 enum sl_http_state {
-    SL_HTTP_READING, /* a request */
-    SL_HTTP_WAITING, /* for an answer, or for the daemon's first response */
+    SL_HTTP_READING, /* reading a request */
+    SL_HTTP_WAITING, /* waiting for an answer, or for the daemon's first response */
     SL_HTTP_SENDING,
-    SL_HTTP_FOLLOWING, /* events */
+    SL_HTTP_FOLLOWING, /* following events */
     SL_HTTP_ENDING,    /* the last answer is sent */
 };
 
@@ -35,9 +35,10 @@ struct sl_http_connection {
     struct sl_source source;
     struct sl_http_site *site;
     enum sl_http_state state;
-    uint64_t since_ns; /* in this state */
+    uint64_t since_ns; /* when it entered this state */
     struct sl_http_request request;
-    struct sl_http_answer *answer; /* NULL: it is all in `out`, or follows events */
+    /* NULL: the whole answer is in `out`, or the client follows events. */
+    struct sl_http_answer *answer;
     uint64_t answer_at;
     bool is_follower;
     struct sl_http_cursor cursor;

@@ -17,7 +17,7 @@ __BEGIN_DECLS
 
 struct sl_metric_name {
     char family[SL_METRIC_NAME_BYTES]; /* without _total */
-    const char *unit;                  /* with which `family` ends; empty: none */
+    const char *unit;                  /* the unit with which `family` ends; empty: none */
     double factor;                     /* from the node's unit to the base unit */
 };
 

@@ -18,7 +18,7 @@ struct sl_http_reader {
     int error_fd; /* a file: a line of JSON, if it fails */
 };
 
-/* The reader's output goes to out_fd, which stays the caller's. cli: where the daemon is. 0 or
+/* The reader's output goes to out_fd, which the caller keeps. cli: where the daemon is. 0 or
  * -errno. */
 int sl_http_reader_start(struct sl_http_reader *reader, const struct sl_cli *cli,
                          const struct sl_http_resource *resource, int out_fd);

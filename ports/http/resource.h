@@ -10,7 +10,7 @@
 struct sl_http_resource {
     const char *path;
     const struct sl_cli_command *command;
-    const char *arguments[SL_HTTP_ARGUMENTS_MAX]; /* the command's, ended by NULL */
+    const char *arguments[SL_HTTP_ARGUMENTS_MAX]; /* the command's arguments, ended by NULL */
     const char *type;                             /* the output's media type */
     const char *policy;  /* what a browser may do with it: Content-Security-Policy */
     bool is_endless;     /* a line for each event, as it comes */

@@ -13,7 +13,7 @@ struct sl_http_server {
     struct sl_http_connection *clients[SL_HTTP_CLIENTS_MAX]; /* NULL: free */
 };
 
-/* listen_fd becomes the server's. cli: where the daemon is; it and the names (host.h) must outlive
+/* The server takes over listen_fd. cli: where the daemon is; it and the names (host.h) must outlive
  * the server. 0 or -errno. */
 int sl_http_server_open(struct sl_http_server *server, struct sl_loop *loop, int listen_fd,
                         const struct sl_cli *cli, const char *const *names);

@@ -9,7 +9,7 @@
 __BEGIN_DECLS
 
 #define SL_KEY_FOLDER     "/var/lib/starling"
-#define SL_KEY_FILE       SL_KEY_FOLDER "/keys" /* if no other is named */
+#define SL_KEY_FILE       SL_KEY_FOLDER "/keys" /* the default key file */
 #define SL_KEY_FILE_WHY   512                   /* bytes for the longest error message */
 #define SL_KEY_FILE_BYTES 4096                  /* longest file */
 

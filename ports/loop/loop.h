@@ -25,7 +25,8 @@ struct sl_source {
     uint64_t due_ns; /* runs at this time of sl_loop_now_ns(); UINT64_MAX: never */
     /* ready: what poll() has reported; 0: it is due, or there is news. */
     void (*run)(struct sl_source *source, short ready);
-    void (*close)(struct sl_source *source); /* by sl_loop_close(); NULL: nothing is to be done */
+    /* Called by sl_loop_close(); NULL: nothing is to be done. */
+    void (*close)(struct sl_source *source);
     void *context;
 };
 
@@ -37,13 +38,13 @@ struct sl_loop {
     struct sl_source *sources[SL_LOOP_SOURCES_MAX]; /* NULL: removed in this turn */
 };
 
-/* CLOCK_MONOTONIC. */
+/* Returns the time of CLOCK_MONOTONIC. */
 uint64_t sl_loop_now_ns(void);
 
 /* 0 or -errno. */
 int sl_loop_open(struct sl_loop *loop);
 
-/* The source stays the caller's. 0; -EMFILE: there are too many. */
+/* The caller keeps the source. 0; -EMFILE: there are too many. */
 int sl_loop_add(struct sl_loop *loop, struct sl_source *source);
 
 /* Does nothing if the source is not in the loop. */

@@ -29,7 +29,7 @@ __BEGIN_DECLS
 struct sl_address_guard {
     uint32_t state; /* enum sl_address_state; owner writes, any thread reads */
     uint8_t probes;
-    uint64_t rival; /* its MAC, 0 = none; owner writes, any thread reads */
+    uint64_t rival; /* the rival's MAC, 0 = none; owner writes, any thread reads */
     uint64_t rival_ns, reported_ns;
     uint64_t started_ns; /* when it began to ask, 0 = not yet */
     uint64_t next_ns;    /* when the next probe is sent, or probing ends; unused while HELD */

@@ -17,7 +17,7 @@ struct sl_net_bfd_rx {
     uint16_t echo_port;      /* an echo packet's source port; 0: a control packet */
     uint8_t ttl;
     uint8_t payload_bytes;
-    uint8_t payload[SL_BFD_PACKET_BYTES_MAX]; /* the rest of a longer one is of no use */
+    uint8_t payload[SL_BFD_PACKET_BYTES_MAX]; /* the rest of a longer packet is not needed */
 };
 
 /* A packet that sl_net_classify() took for BFD. */

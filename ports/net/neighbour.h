@@ -17,7 +17,7 @@ __BEGIN_DECLS
 #define SL_NEIGHBOURS_MAX 4096 /* on-link next hops; a further one replaces the longest unused */
 #define SL_NEIGHBOUR_HOLD 2    /* packets held per unresolved next hop */
 
-#define SL_STRANGERS_MAX 4 /* remembered hosts that nothing is sent to */
+#define SL_STRANGERS_MAX 4 /* most hosts that are remembered although nothing is sent to them */
 
 struct sl_neighbours; /* opaque */
 

@@ -30,7 +30,7 @@ void sl_neighbour_entry_ask(struct sl_neighbours *n, struct sl_neighbour_entry *
         to = &mac;
 
     struct rte_mbuf *m = n->host.allocate(n->host.context);
-    if (m) { /* else the next try may find one */
+    if (m) { /* without a buffer, the next try may find one */
         uint8_t ip[16];
         sl_neighbour_table_ip(&n->table, sl_neighbour_entry_slot(n, e), ip);
         if (is_v4(ip))

@@ -11,7 +11,8 @@
 __BEGIN_DECLS
 
 #define SL_NEIGHBOUR_TRIES   4 /* questions before a next hop is given up */
-#define SL_NEIGHBOUR_UNICAST 2 /* this many go to the known MAC; the rest are broadcast */
+#define SL_NEIGHBOUR_UNICAST 2 /* this many questions go to the known MAC; the rest are broadcast \
+                                */
 
 enum sl_neighbour_state {
     SL_NEIGHBOUR_FREE,
@@ -37,7 +38,7 @@ struct sl_neighbour_entry {
     uint64_t confirmed_ns;
     uint64_t last_used_ns;
     uint64_t contested_ns;       /* when a claim of another MAC last made us ask */
-    struct rte_ether_addr rival; /* that MAC; zero: none since the known one was found gone */
+    struct rte_ether_addr rival; /* the other MAC; zero: none since the known one was found gone */
     uint64_t rival_reported_ns;
     struct sl_neighbour_held held[SL_NEIGHBOUR_HOLD];
 };

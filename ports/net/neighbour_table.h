@@ -43,7 +43,7 @@ uint32_t sl_neighbour_table_lookup(const struct sl_neighbour_table *t, const uin
 /* Owner. Gives the slot to another address, without a MAC yet; all zero frees it. */
 void sl_neighbour_table_assign(struct sl_neighbour_table *t, uint32_t slot, const uint8_t ip[16]);
 
-/* Owner. */
+/* Owner. Sets the slot's MAC address. */
 void sl_neighbour_table_set_mac(struct sl_neighbour_table *t, uint32_t slot,
                                 const struct rte_ether_addr *mac);
 bool sl_neighbour_table_mac(const struct sl_neighbour_table *t, uint32_t slot,

@@ -38,7 +38,7 @@ struct sl_net {
     uint8_t hop_limit;
     uint16_t udp_port;  /* frames to udp_port .. udp_port + udp_ports - 1 are gossip; lane i sends
                            from udp_port + i, or as `spread` says */
-    uint16_t udp_ports; /* at least one a lane */
+    uint16_t udp_ports; /* at least one per lane */
     const struct sl_spread *spread; /* NULL: the receive queue of answers is unknown */
     uint16_t mtu;
     /* All frames are sealed, so received UDP checksums are not checked: the tags prove more. Sent

@@ -45,7 +45,7 @@ struct lookup {
     struct sl_seed seed;
 };
 
-/* One user less. The caller holds the mutex; this unlocks it. */
+/* Drops one reference. The caller holds the mutex; this unlocks it. */
 static void release(struct sl_resolver *r)
 {
     bool last = --r->users == 0;

@@ -32,7 +32,7 @@ static struct {
     bool is_open;
 } desk = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 
-/* Control thread. */
+/* Runs on the control thread. */
 static void answer(struct sl_source *source, short ready)
 {
     eventfd_t count;

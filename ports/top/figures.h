@@ -10,8 +10,8 @@ __BEGIN_DECLS
 #define SL_TOP_LINE_BYTES 512
 #define SL_TOP_FIGURES    6
 
-/* The label of a line, such as "drops", and its text, which is not safe yet. NULL: the node has no
- * such figures. number < SL_TOP_FIGURES. */
+/* The label of a line, such as "drops", and its text, which is not sanitized yet. NULL: the node
+ * has no such figures. number < SL_TOP_FIGURES. */
 const char *sl_top_figure(const struct sl_top_node *node, size_t number,
                           char text[SL_TOP_LINE_BYTES]);
 

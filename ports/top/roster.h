@@ -29,8 +29,8 @@ struct sl_top_roster {
     uint64_t *since_ns;            /* one per member; CLOCK_REALTIME; 0: unknown */
 };
 
-/* Takes over `members`. Times come from events, from `before`, and from what differs from it. 0 or
- * -ENOMEM, then `members` are freed. */
+/* Takes over `members`. Times come from events, from `before`, and from changes since `before`.
+ * Returns 0, or -ENOMEM after freeing `members`. */
 int sl_top_roster_make(struct sl_top_roster *roster, struct sl_member_list *members,
                        const struct sl_top_roster *before, const struct sl_top_events *events,
                        uint64_t now_ns);

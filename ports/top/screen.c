@@ -98,7 +98,7 @@ void sl_screen_put(int row, int column, int width, enum sl_look look, const char
     sl_screen_put_safe(row, column, width, look, safe);
 }
 
-/* Bytes of the text that make a line. */
+/* Returns how many bytes of the text fit into one line. */
 static size_t line_bytes(const char *text, int columns)
 {
     uint32_t width;

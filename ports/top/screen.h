@@ -7,7 +7,8 @@
 
 #include "ports/top/roster.h"
 
-/* Without colours, a look either stays distinct from plain text, or only repeats what words say. */
+/* On a terminal without colours, each look either still differs from plain text, or only repeats
+ * what the words say. */
 enum sl_look {
     SL_LOOK_PLAIN,
     SL_LOOK_STRONG,

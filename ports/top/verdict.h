@@ -12,7 +12,7 @@ __BEGIN_DECLS
 
 struct sl_top_problem {
     bool is_grave;                   /* else it may end by itself */
-    char text[SL_TOP_PROBLEM_BYTES]; /* not safe yet */
+    char text[SL_TOP_PROBLEM_BYTES]; /* not sanitized yet */
 };
 
 /* Writes the problems, gravest first: the node does not answer or is alone; its other troubles,

@@ -18,7 +18,7 @@ static void type(struct sl_top_view *view, int key)
         view->filter[0] = '\0';
         view->is_typing = key != ESCAPE;
     } else if (key == KEY_BACKSPACE || key == BACKSPACE || key == CONTROL_H) {
-        /* All bytes of a character of UTF-8. */
+        /* Removes all bytes of the last UTF-8 character. */
         while (length > 0 && (view->filter[--length] & 0xc0) == 0x80)
             continue;
         view->filter[length] = '\0';

@@ -6,7 +6,7 @@ import { bytes, duration, element, figure } from "./text.js";
 import { spread } from "./times.js";
 
 const HEIGHT = 132;
-const SPAN_S = 120; // at least, so that a new page does not stretch a few points
+const SPAN_S = 120; // the least span, so that a new page does not stretch a few points
 
 const percent = (value) => `${Number(value.toFixed(1))} %`;
 const clock = "{HH}:{mm}:{ss}";

@@ -8,7 +8,7 @@ import { TROUBLED, drawnStatus } from "./status.js";
 import { visible } from "./text.js";
 
 const RINGS_MAX = 12; // per status; with more members, the coloured cells suffice
-const HEIGHT_SHARE = 0.56; // of the window
+const HEIGHT_SHARE = 0.56; // share of the window's height
 const HEIGHT_MIN = 260;
 
 export class MemberMap {

@@ -9,7 +9,7 @@ const LIST_AGE_MS = 60_000;
 
 let behind_ms = 0;
 
-/** The time on the node's machine, by which its events are dated. */
+/* The time on the node's machine, which dates its events. */
 export const now_ms = () => Date.now() + behind_ms;
 
 function setClock(date) {
@@ -28,7 +28,7 @@ export async function read(what) {
   return body;
 }
 
-/** Calls take(answer) in a turn of its own, so that an error in it is shown as one, and ends nothing else. */
+/* Calls take(answer) in a turn of its own, so that an error in it is reported and stops nothing else. */
 const hand = (take, answer) => setTimeout(take, 0, answer);
 
 const pause = (ms) => new Promise((done) => setTimeout(done, ms));
@@ -45,7 +45,7 @@ export async function repeat(what, take, lost = () => {}) {
   }
 }
 
-/** The list of members, read again when asked for, but never all the time. */
+/* The list of members, read again on request, with pauses in between. */
 export class List {
   #isWanted = true;
 

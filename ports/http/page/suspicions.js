@@ -60,7 +60,7 @@ export class Suspicions {
     if (this.stories.length > STORIES_MAX) this.stories.shift();
   }
 
-  /** A fast neighbour is probed by this node alone, beside what members find out together. */
+  /* A fast neighbour is probed by this node alone, in addition to the cluster's own detection. */
   #neighbour(event, at, state) {
     const story = this.open.get(event.id);
     if (state === "down") this.#begin(event, at, { isNear: true });

@@ -34,7 +34,7 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: spec.nodeName
-        # What the node knows at its next start: whether it drains, and members.
+        # The node saves here, for its next start, whether it drains and some members' addresses.
         - name: STATE_DIRECTORY
           value: /var/lib/starling
         # No limit for the CPU: while a node is throttled, others take it for dead.
