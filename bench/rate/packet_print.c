@@ -127,7 +127,8 @@ static void print_rates(const struct bench_packet_result *r)
     double hz = (double)rte_get_tsc_hz() * r->load->workers;
     char vector_floor[32];
     snprintf(vector_floor, sizeof(vector_floor), "floor, %s", c->vector_name);
-    printf("  %s; medians of %u trials of %u ms; of the floor: starling's rate over it\n\n",
+    printf("  %s; medians of %u trials of %u ms; of the floor: starling's rate divided by the "
+           "floor's\n\n",
            bench_case_counts[r->load->what], c->trials, r->trials->trial_ms);
     printf("  %-16s %8s %9s  %-20s %s\n", "", "cycles", "Mpps", "[least .. most]", "of the floor");
     print_row("starling", c->pps, NULL, c->trials, hz);

@@ -69,7 +69,7 @@ static int bring_rumours(struct bench_worker *worker, uint64_t now_ns)
         take_turn(worker, now_ns);
     bench_worker_drain(worker);
     if (fast->block == NULL || fast->block->record_count != node->load.rumours) {
-        fprintf(stderr, "starling-bench: --rumours %u: the node has %u to say\n",
+        fprintf(stderr, "starling-bench: --rumours %u: the node has only %u rumours\n",
                 node->load.rumours, fast->block == NULL ? 0 : fast->block->record_count);
         return -1;
     }

@@ -223,7 +223,7 @@ bool sim_check_agreement(struct sim_invariants *v, uint64_t at_ns, uint32_t node
                          bool agrees)
 {
     return agrees || broken(v, SIM_RULE_SESSION_SPLIT, at_ns,
-                            "n%u does not do what n%u said of its side", node + 1, other + 1);
+                            "n%u does not follow the state that n%u sent", node + 1, other + 1);
 }
 
 bool sim_check_return(struct sim_invariants *v, const struct sim_lasting *wait)

@@ -28,7 +28,7 @@ __BEGIN_DECLS
     X(EVENT_TWICE, "a node reports a user's event once at most")                         \
     X(SESSION_DEAF, "no BFD session is up that received nothing for its detection time") \
     X(SESSION_HASTY, "no BFD session is down before a detection time of silence")        \
-    X(SESSION_PAUSE, "no BFD session is down by a pause that it promises to bear")       \
+    X(SESSION_PAUSE, "no BFD session goes down in a pause that its timers allow")        \
     X(SESSION_SPLIT, "a BFD session goes down if, and only if, its other side is")       \
     X(SESSION_RETURNS, "a BFD session is up soon after its last fault")                  \
     X(BACK_OFF, "each flap of a fast neighbour lasts longer than the one before")

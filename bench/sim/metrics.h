@@ -65,7 +65,7 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(state_age_max, NS, "a write until 99% of the nodes hold it or a later one")              \
     X(state_sent, COUNT, "frames of soft state and users' events")                             \
     X(state_bytes_mean, BYTES, "bytes of soft state and events per node and second")           \
-    X(aggregates_read, COUNT, "times that a node read what a key is like in the cluster")      \
+    X(aggregates_read, COUNT, "times that a node read the aggregate of a key")                 \
     X(count_error_p50, SHARE, "error of an aggregate, as a share of the true count")           \
     X(count_error_p99, SHARE, "error of an aggregate, as a share of the true count")           \
     X(sum_error_p50, SHARE, "error of an aggregate, as a share of the true sum")               \

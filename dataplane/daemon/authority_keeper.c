@@ -38,7 +38,7 @@ static void append(struct sl_authority_keeper *k, struct sl_waiting_fact *fact)
 
 static void refuse(struct sl_authority_keeper *k, int error)
 {
-    const char *why = strerror(error), *advice = "see the limits of memory";
+    const char *why = strerror(error), *advice = "check the node's memory limits";
     if (error == ENOSPC) {
         why = "there is no room for more";
         advice = "raise protocol.max_facts of all members";

@@ -105,11 +105,10 @@ static void rotate_to(struct sl_key_rotator *r, struct sl_group_key *key, uint64
     key->standing = SL_KEY_ROTATED;
     if (sl_key_keeper_install(r->keeper, key) != 0)
         return;
-    SL_LOG(
-        SL_LOG_NOTICE,
-        "keys: other members have changed their key while this node and those that it knows were "
-        "away: offers the new key %04x to these",
-        key->id);
+    SL_LOG(SL_LOG_NOTICE,
+           "keys: other members have changed their key while this node and its peers were "
+           "away; it offers the new key %04x to these peers",
+           key->id);
     (void)sl_key_rotator_offer(r, key->id, now_s);
     r->rotation.is_recalled = true;
 }

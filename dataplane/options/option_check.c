@@ -342,10 +342,11 @@ static int check_bfd(const struct check *c)
                       o->port.device);
     for (uint32_t i = 0; i < bfd->peers.count; i++) {
         if (!is_neighbour(o, &bfd->peers.all[i]))
-            return refuse(c, "bfd", "peers",
-                          "number %u is no neighbour's address in a network of the port; sessions "
-                          "over several hops are for FRR's bfdd",
-                          i + 1);
+            return refuse(
+                c, "bfd", "peers",
+                "entry %u is not a neighbour's address in a network of the port; sessions "
+                "over several hops are for FRR's bfdd",
+                i + 1);
     }
     if (!is_bfd_interval(bfd->interval_ns))
         return refuse(c, "bfd", "interval", "must be within 1ms and 60s");

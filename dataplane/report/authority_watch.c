@@ -25,8 +25,8 @@ static void watch_self(struct sl_troubles *t, const struct sl_node_access *node)
 /* A node that has just started may wait for its first proof. */
 static void watch_freshness(struct sl_troubles *t, const struct sl_node_authority *now)
 {
-    static const char advice[] =
-        "see whether the members that read it reach it; `starling authority status` shows more";
+    static const char advice[] = "check that the store runs and that members reach it; `starling "
+                                 "authority status` shows more";
     const char *place = now->store.place[0] != '\0' ? now->store.place : "the authority's store";
     if (now->status.is_closed)
         sl_troubles_raise(t, SL_TROUBLE_STALE, "", 0, advice,

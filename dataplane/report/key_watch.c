@@ -42,11 +42,11 @@ static void watch_file(struct sl_troubles *t, const char *file, int error)
     if (error == 0)
         sl_troubles_clear(t, SL_TROUBLE_KEY_FILE, NULL);
     else if (error == EKEYEXPIRED)
-        sl_troubles_raise(
-            t, SL_TROUBLE_KEY_FILE, "", 0,
-            "copy another member's key file over it, and give that to what wrote the old one, such "
-            "as Ansible or Puppet; this node needs no restart",
-            "somebody has put an old key into the key file %s", file);
+        sl_troubles_raise(t, SL_TROUBLE_KEY_FILE, "", 0,
+                          "copy another member's key file over it, and update the tool that wrote "
+                          "the old one, such "
+                          "as Ansible or Puppet; this node needs no restart",
+                          "somebody has put an old key into the key file %s", file);
     else if (error == ESTALE)
         sl_troubles_raise(
             t, SL_TROUBLE_KEY_FILE, "", 0,

@@ -71,8 +71,8 @@ void sl_intake_compare(struct sl_intake *in, bool are_apart)
     snprintf(text, sizeof(text), "the authority's servers belong to different clusters of etcd: %s",
              in->store->place);
     raise_trouble(in, SL_AUTHORITY_APART, text,
-                  "name the servers of one alone (authority.store), restart the node, and run "
-                  "`starling facts restore`, which writes there what only the other has");
+                  "name the servers of only one store (authority.store), restart the node, and run "
+                  "`starling facts restore`, which copies the missing facts to that store");
 }
 
 static void refuse_fact(struct sl_intake *in, const char *where, const char *why)
@@ -182,7 +182,7 @@ void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
         snprintf(text, sizeof(text),
                  "the authority's store says that there is a revision %" PRIu64
                  ", and the last one of a signed fact is %" PRIu64
-                 ": facts were deleted or replaced there, or the number was",
+                 ": somebody deleted facts there, or changed the revision",
                  revision, in->greatest);
     else if (revision < in->list_least)
         snprintf(text, sizeof(text),

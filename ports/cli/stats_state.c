@@ -40,7 +40,7 @@ bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_rea
     sl_text_duration(most, sizeof(most), sl_stats_value(read, "state_age_ns.p99", ""));
     snprintf(out, SL_STATS_LINE_BYTES,
              "by wall clocks, half came within %s and 99 %% within %s; %" PRIu64 " of %" PRIu64
-             " came from clocks ahead",
+             " had a future time",
              half, most, ahead, count + ahead);
     return count + ahead > 0;
 }

@@ -242,7 +242,7 @@ TEST_F(Cli, StateIsSummedUpByInfoAndStats)
     fake_.next_stats.counters.drops[SL_DROP_STATE_FULL] = 5;
     fake_.next_stats.state_age = {9, 3000000, 0, 40000000, 0, 0, 0};
     const std::string age = "by wall clocks, half came within 3.00 ms and 99 % within 40.00 ms; 2 "
-                            "of 11 came from clocks ahead";
+                            "of 11 had a future time";
     serve();
     ASSERT_EQ(run({"info"}), 0) << err_;
     EXPECT_NE(out_.find("state        12 keys, 340 bytes; 5 values of others refused\n"),

@@ -140,7 +140,7 @@ TEST_F(Options, KeysThatDoNotFitTogetherAreFoundWithTheirLine)
 
 TEST_F(Options, ABfdPeerIsANeighbour)
 {
-    const std::string refused = "FILE:9: [bfd] peers: number 2 is no neighbour's address in a "
+    const std::string refused = "FILE:9: [bfd] peers: entry 2 is not a neighbour's address in a "
                                 "network of the port; sessions over several hops are for FRR's "
                                 "bfdd";
     for (const char *other : {"10.0.1.9", "10.0.0.0/24", "10.0.0.2", "fe80::9"})
