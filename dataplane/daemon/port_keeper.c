@@ -26,8 +26,8 @@
 
 /* The time that a memif has for its handshake. */
 #define HANDSHAKE_NS 1000000000ull
-/* Between two tries to reach a memif's server. A server that hangs stops this thread for half of
- * that time. */
+/* Time between two tries to reach a memif's server. A server that hangs stops this thread for half
+ * of that time. */
 #define REDIAL_NS    200000000ull
 
 /* The machine's address is also polled, because the kernel does not report when it chooses another

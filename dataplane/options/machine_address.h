@@ -28,7 +28,7 @@ void sl_machine_address_note_seeds(struct sl_seed_places *places, const struct s
  * NULL if no name is resolved yet. */
 bool sl_machine_address_take(struct sl_options *options, const struct sl_seed_places *places);
 
-/* Has an interface with the node's address a carrier, or may packets take another way? */
+/* Does an interface with the node's address have a carrier, or can packets take another route? */
 bool sl_machine_address_has_link(const struct sl_options *options);
 
 /* Returns false, with a sentence in `why`, if the interface of one of the node's addresses has too

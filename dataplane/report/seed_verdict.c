@@ -11,7 +11,7 @@
 /* Counts a seed's addresses by their use. */
 struct uses {
     uint32_t mine, loopback;
-    uint32_t wasted; /* mine or loopback, of a family that this node has */
+    uint32_t wasted; /* this node's own or loopback addresses, of a family that this node has */
     struct sl_endpoint asked, at_loopback, beyond; /* beyond: no gateway leads there */
 };
 

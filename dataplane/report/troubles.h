@@ -67,7 +67,8 @@ struct sl_trouble_now {
 };
 
 struct sl_troubles {
-    uint64_t now_ns, time_ns; /* of this turn: a clock that never goes back, and CLOCK_REALTIME */
+    /* This turn's time, by a clock that never goes back and by CLOCK_REALTIME. */
+    uint64_t now_ns, time_ns;
     uint32_t count;
     struct sl_trouble_now list[SL_NODE_TROUBLES_MAX]; /* oldest first */
     struct sl_log_rate lines[SL_TROUBLE_KINDS];       /* limit the log lines of each kind */

@@ -17,7 +17,7 @@
 
 /* A node that has ended may be back after a while. */
 #define RETRY_S         1
-#define RETRIES_NO_WORD 5 /* then the reason is printed */
+#define RETRIES_NO_WORD 5 /* after this many retries the reason is printed */
 
 /* With --traffic, a program that failed runs again after this time, which doubles with each
  * failure. */
@@ -27,7 +27,7 @@
 struct events {
     struct sl_cli *cli;
     const char *program;          /* runs for each event; NULL: events are printed */
-    struct sl_follower *follower; /* with a program */
+    struct sl_follower *follower; /* set only if there is a program */
     bool is_followed, only_users, no_users, only_traffic;
     bool has_traffic;  /* `traffic` has not been passed to the program yet */
     bool may_differ;   /* the program's list of members may be outdated */
