@@ -22,7 +22,7 @@ struct sl_hook {
 void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_events events,
                    const char *control_socket);
 
-/* Once a second: raises a trouble if events reach no program, or it keeps failing. */
+/* Call it once a second. It raises a trouble if events reach no program, or that keeps failing. */
 void sl_hook_poll(const struct sl_hook *hook, struct sl_troubles *troubles);
 
 __END_DECLS
