@@ -205,6 +205,7 @@ static void look_at_seeds(struct sl_daemon *d)
 {
     static struct sl_seed_state states[SL_SEEDS_MAX]; /* larger than a stack should hold */
     uint32_t count = sl_resolver_states(d->joiner.resolver, states);
+    d->seeds.has_met_nobody = d->reporter.knows_nobody && !d->reporter.alone;
     sl_seed_watch_poll(&d->seeds, &d->reporter.troubles, sl_node_phase(&d->runtime), states, count,
                        sl_loop_now_ns());
     sl_joiner_note_alone(&d->joiner, d->reporter.knows_nobody);

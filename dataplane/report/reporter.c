@@ -107,8 +107,7 @@ static void report_joined(struct sl_reporter *r, const struct sl_node_event *eve
     struct sl_node_info info = {0};
     if (by.text[0] == '\0') {
         sl_log_event_line(SL_LOG_NOTICE, &about,
-                          "begins cluster '%s', because join.seeds names nobody to ask",
-                          r->cluster);
+                          "begins cluster '%s', because no other seed has answered", r->cluster);
         return;
     }
     r->node->info(r->node->context, &info);

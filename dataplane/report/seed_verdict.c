@@ -73,7 +73,8 @@ static void say_unresolved(struct sl_seed_verdict *v, const struct sl_seed_state
 static void say_useless(struct sl_seed_verdict *v, const struct sl_seed_state *s,
                         const struct uses *uses)
 {
-    if (uses->mine > 0)
+    v->is_self = uses->mine > 0;
+    if (v->is_self)
         say(v, "add another member to [join] seeds", "is this node itself");
     else if (uses->loopback > 0)
         say(v, "correct /etc/hosts or the DNS: no other node is reached there",

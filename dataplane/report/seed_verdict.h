@@ -14,6 +14,7 @@ struct sl_seed_verdict {
     struct sl_endpoint asked; /* one of them */
     char what[96];            /* what is wrong; empty if nothing is known to be */
     const char *advice;       /* what to do about it */
+    bool is_self;             /* the seed is left out because it is this node */
 };
 
 /* options: the node's own addresses and gateways. */

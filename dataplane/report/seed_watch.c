@@ -21,11 +21,12 @@ static void raise_silent(struct sl_troubles *t, const struct sl_seed_state *s,
 }
 
 /* A name that does not resolve is always a trouble, other reasons only while this node waits for a
- * seed. */
+ * seed. All nodes have the same seeds, so the node's own address may be among them. */
 static void look_at(const struct sl_seed_watch *w, struct sl_troubles *t,
-                    const struct sl_seed_state *s, bool waits)
+                    const struct sl_seed_state *s, bool waits, bool may_be_self)
 {
     struct sl_seed_verdict v = sl_seed_verdict(w->options, s);
+    waits &= !(v.is_self && may_be_self);
     if (v.what[0] != '\0' && (waits || s->error != 0))
         sl_troubles_raise(t, SL_TROUBLE_SEED, s->text, 0, v.advice, "'%.100s' %s", s->text, v.what);
     else if (waits)
@@ -68,7 +69,8 @@ static bool has_waited(struct sl_seed_watch *w, const struct sl_troubles *t, enu
                        uint32_t count, uint64_t now_ns)
 {
     bool joins = phase == SL_PHASE_JOINING || (phase == SL_PHASE_ALONE && count > 0);
-    if (!joins || is_held_up(t)) {
+    bool is_first = phase == SL_PHASE_MEMBER && w->has_met_nobody;
+    if (!(joins || is_first) || is_held_up(t)) {
         w->joining_since_ns = 0;
         return false;
     }
@@ -81,12 +83,12 @@ void sl_seed_watch_poll(struct sl_seed_watch *w, struct sl_troubles *t, enum sl_
                         const struct sl_seed_state *states, uint32_t count, uint64_t now_ns)
 {
     bool waits = has_waited(w, t, phase, count, now_ns);
-    if (waits)
+    if (waits && phase != SL_PHASE_MEMBER)
         sl_troubles_raise(t, SL_TROUBLE_JOINING, "", 0, "see each seed's reason in `starling info`",
                           "this node has not joined: no seed answers");
     else
         sl_troubles_clear(t, SL_TROUBLE_JOINING, NULL);
     forget_others(t, states, count);
     for (uint32_t i = 0; i < count; i++)
-        look_at(w, t, &states[i], waits);
+        look_at(w, t, &states[i], waits, count > 1 || phase == SL_PHASE_MEMBER);
 }

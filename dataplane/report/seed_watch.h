@@ -15,6 +15,9 @@ __BEGIN_DECLS
 struct sl_seed_watch {
     const struct sl_options *options;
     uint64_t joining_since_ns; /* 0: not joining */
+    /* The caller sets this if the node knows no other member, live or dead. A seed then has begun
+     * a cluster by itself, but should have found the other seeds. */
+    bool has_met_nobody;
 };
 
 /* Call it once a second. states: the present state of each seed. */

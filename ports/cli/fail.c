@@ -111,7 +111,7 @@ int sl_cli_fail_connection(const struct sl_cli *cli, int error)
     const char *advice;
     switch (-error) {
     case ENOENT:
-        advice = "no such socket; start starlingd, or name its socket with --socket";
+        advice = "no such socket; start starlingd, see `starling doctor`, or use --socket";
         break;
     case ECONNREFUSED:
         advice = refused_because(cli->socket);

@@ -200,8 +200,9 @@ TEST_F(Cli, TheNodesRefusalIsExitCodeOne)
 TEST_F(Cli, WithoutADaemonTheMessageSaysWhereAndWhatToDo)
 {
     EXPECT_EQ(run({"members"}), 3);
-    EXPECT_EQ(err_, "starling members: cannot reach the daemon at " + path_ +
-                        ": no such socket; start starlingd, or name its socket with --socket\n");
+    EXPECT_EQ(err_,
+              "starling members: cannot reach the daemon at " + path_ +
+                  ": no such socket; start starlingd, see `starling doctor`, or use --socket\n");
     expect_one_line_of_error();
 }
 

@@ -194,6 +194,34 @@ TEST_F(SeedWatch, MemberHasNoTroubleWithSeeds)
     EXPECT_EQ(troubles_.count, 0u);
 }
 
+TEST_F(SeedWatch, SeedThatHasBegunAClusterByItselfNamesTheOtherSeeds)
+{
+    found(v4(10, 0, 0, 9));
+    watch_.has_met_nobody = true;
+    look(SL_PHASE_MEMBER, S);
+    look(SL_PHASE_MEMBER, S + SL_SEED_WATCH_PATIENCE_NS);
+    ASSERT_EQ(troubles_.count, 1u);
+    EXPECT_STREQ(troubles_.list[0].shown.text, "'s' does not answer at 10.0.0.9:7947");
+    watch_.has_met_nobody = false;
+    look(SL_PHASE_MEMBER, 9 * S);
+    EXPECT_EQ(troubles_.count, 0u);
+}
+
+TEST_F(SeedWatch, OwnAddressIsNoTroubleOfAMemberNorBesideOtherSeeds)
+{
+    found(v4(10, 0, 0, 1));
+    watch_.has_met_nobody = true;
+    look(SL_PHASE_MEMBER, S);
+    look(SL_PHASE_MEMBER, 9 * S);
+    EXPECT_EQ(troubles_.count, 0u);
+    struct sl_seed_state both[2] = {seed_, seed_};
+    both[1].text[0] = 't';
+    both[1].found[0] = v4(10, 0, 0, 9);
+    sl_seed_watch_poll(&watch_, &troubles_, SL_PHASE_JOINING, both, 2, 10 * S);
+    ASSERT_EQ(troubles_.count, 2u);
+    EXPECT_STREQ(troubles_.list[1].shown.subject, "t");
+}
+
 TEST_F(SeedWatch, WhoIsAloneMissesItsSeedsIfItHasAny)
 {
     found(v4(10, 0, 0, 9));
