@@ -4,7 +4,8 @@
 #include "lib/owned/owned_state.h"
 
 #define SECOND_NS 1000000000ull
-#define LAST      UINT32_MAX /* ends a list in next_to_expire */
+#define LAST      UINT32_MAX  /* ends a list in next_to_expire */
+#define FIRST     0x80000000u /* in previous_to_expire, plus the number of the list */
 
 void sl_expiry_set_sweep(struct sl_engine *e, struct sl_owned *o)
 {
@@ -27,9 +28,28 @@ void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint3
         due_s = o->expired_s + SL_EXPIRY_PARTS - 1;
     uint32_t *first = &o->expiring[due_s % SL_EXPIRY_PARTS];
     o->next_to_expire[slot] = *first == 0 ? LAST : *first;
+    o->previous_to_expire[slot] = FIRST | (uint32_t)(due_s % SL_EXPIRY_PARTS);
+    if (*first != 0)
+        o->previous_to_expire[*first - 1] = slot + 1;
     *first = slot + 1;
     o->expiring_count++;
     sl_expiry_set_sweep(e, o);
+}
+
+void sl_expiry_remove(struct sl_owned *o, uint32_t slot)
+{
+    const uint32_t next = o->next_to_expire[slot];
+    if (next == 0)
+        return;
+    const uint32_t previous = o->previous_to_expire[slot];
+    if (previous & FIRST)
+        o->expiring[previous & ~FIRST] = next == LAST ? 0 : next;
+    else
+        o->next_to_expire[previous - 1] = next;
+    if (next != LAST)
+        o->previous_to_expire[next - 1] = previous;
+    o->next_to_expire[slot] = 0;
+    o->expiring_count--;
 }
 
 static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
@@ -58,10 +78,8 @@ bool sl_expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
     while (o->expiring_count > 0 && o->expired_s <= now_s) {
         uint32_t *first = &o->expiring[o->expired_s % SL_EXPIRY_PARTS];
         for (; *first != 0 && *items > 0; --*items) {
-            uint32_t slot = *first - 1, next = o->next_to_expire[slot];
-            *first = next == LAST ? 0 : next;
-            o->next_to_expire[slot] = 0;
-            o->expiring_count--;
+            const uint32_t slot = *first - 1;
+            sl_expiry_remove(o, slot);
             look_at(e, o, slot);
         }
         if (*first != 0)

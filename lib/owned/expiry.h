@@ -13,7 +13,10 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_owned;
 
+/* An item that is in a list already stays there. */
 void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_t left_ms);
+/* Takes the slot out of its list, if it is in one. */
+void sl_expiry_remove(struct sl_owned *o, uint32_t slot);
 /* Looks at items that are due, at most *items of them, and subtracts them from *items. true: more
  * are due. */
 bool sl_expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items);

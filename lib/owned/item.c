@@ -91,7 +91,7 @@ static enum sl_owned_result replace(struct sl_engine *e, struct sl_owned *o,
                                     const struct sl_owned_place *at,
                                     const struct sl_state_record *r)
 {
-    if (o->config.shared == NULL) {
+    if (o->store.cold != NULL) {
         uint32_t cold = sl_store_cold_take(&o->store, sl_owned_cold_bytes(r));
         if (cold == 0)
             return SL_OWNED_NO_ROOM;

@@ -21,10 +21,12 @@ static inline uint32_t sl_owned_is_kept(uint64_t word)
     return word != 0 && !(word & SL_ITEM_DELETED);
 }
 
-/* Bytes of an item's key and value; a deleted item counts as 0. */
+/* Bytes of an item's key and value. A deleted item keeps its key, and an expired one nothing. */
 static inline uint32_t sl_owned_text_bytes(const struct sl_owned_cold *cold, uint64_t word)
 {
-    return sl_owned_is_kept(word) ? (uint32_t)cold->key_bytes + cold->value_bytes : 0;
+    if (word == 0 || (word & SL_ITEM_DELETED && cold->has_ttl))
+        return 0;
+    return (uint32_t)cold->key_bytes + cold->value_bytes;
 }
 
 /* Writes a cold record. */

@@ -24,11 +24,21 @@ static enum sl_store_kind kind_of(uint8_t type)
     }
 }
 
-/* A key's hash is its item's id, so any other record is forged. What is held was checked before. */
+/* An item's id is the hash of its owner and key, and a floor's id is its owner's. A record without
+ * a key does not show whose id it has, so it cannot add an item: a member could take the id of
+ * another one's key that way. */
 static bool is_of_its_key(const struct sl_engine *e, const struct sl_state_record *r)
 {
-    return r->key_bytes == 0 ||
-           r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes);
+    if (r->key_bytes == 0)
+        return r->id == r->owner_id;
+    return r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes);
+}
+
+/* Some stores have only items that expire soon. Their owners write no floors, so nothing would ever
+ * take any other record back. */
+static bool fits_its_store(const struct sl_owned *o, const struct sl_state_record *r)
+{
+    return o->config.kept_ms == 0 || (r->has_ttl && r->left_ms <= o->config.kept_ms);
 }
 
 static enum sl_drop drop_of(enum sl_owned_result result)
@@ -104,8 +114,8 @@ static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
     if (r->owner_id == e->self_id && in->o->config.kept_ms == 0)
         sl_floor_heard(e, in->o, r);
     else if (is_new && !is_of_its_key(e, r))
-        sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
-    else
+        sl_engine_drop(e, r->key_bytes == 0 ? SL_DROP_MEMBER_UNKNOWN : SL_DROP_RECORD_MALFORMED);
+    else if (fits_its_store(in->o, r))
         put(e, in->o, &place, r, is_repair);
 }
 

@@ -45,6 +45,8 @@ uint32_t sl_own_write_items(const struct sl_engine *e)
 static enum sl_owned_result put(struct sl_engine *e, struct sl_owned *o,
                                 struct sl_owned_place *place, const struct sl_state_record *record)
 {
+    if (record->word <= place->held) /* only a forged item can have this id and a greater word */
+        return SL_OWNED_FOREIGN;
     if (o->config.shared != NULL)
         keep(e, o, record);
     enum sl_owned_result result = sl_owned_put(e, o, place, record);

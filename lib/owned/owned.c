@@ -31,6 +31,11 @@ static uint32_t most_items(const struct sl_owned_config *config)
     return config->max_items + config->urgent_items + more;
 }
 
+static bool is_shared(const struct sl_owned_config *config)
+{
+    return config->shared != NULL && config->shared->find != NULL;
+}
+
 /* A simulator may choose a denser table, to save memory. */
 static uint32_t load_percent(const struct sl_config *c, const struct sl_owned_config *config)
 {
@@ -50,8 +55,7 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
         .cluster = e->cluster,
         .max_items = most_items(config),
         .load_percent = load_percent(&e->config, config),
-        .cold_bytes_mean =
-            config->shared != NULL ? 0 : config->bytes / config->max_items + tail_bytes,
+        .cold_bytes_mean = is_shared(config) ? 0 : config->bytes / config->max_items + tail_bytes,
         .cold_bytes_most = SL_OWNED_COLD_BYTES_MAX + tail_bytes,
         .cold_bytes_spare = config->spare_bytes,
         .recycling = true,
@@ -68,6 +72,7 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
     o->walk.owner_slot = SL_SLOT_NONE;
     o->next_of_owner = sl_arena_take(arena, of_store.max_items, sizeof(*o->next_of_owner));
     o->next_to_expire = sl_arena_take(arena, of_store.max_items, sizeof(*o->next_to_expire));
+    o->previous_to_expire = sl_arena_take(arena, of_store.max_items, sizeof(uint32_t));
     o->owners = sl_arena_take(arena, owner_count, sizeof(*o->owners));
     o->due_owners = sl_arena_take(arena, (owner_count + 63) / 64, sizeof(*o->due_owners));
     sl_rumours_create(&o->rumours, arena, config->max_rumours);
@@ -92,7 +97,8 @@ const struct sl_owned_cold *sl_owned_cold(const struct sl_owned *o, uint32_t slo
                                           uint64_t word)
 {
     const struct sl_owned_shared *shared = o->config.shared;
-    return shared != NULL ? shared->find(shared->host, id, word) : sl_store_cold(&o->store, slot);
+    return is_shared(&o->config) ? shared->find(shared->host, id, word)
+                                 : sl_store_cold(&o->store, slot);
 }
 
 void sl_owned_hasten_sweep(struct sl_engine *e, struct sl_owned *o)

@@ -33,7 +33,8 @@ struct sl_owned_shared {
     /* Keeps a permanent copy of a record that its owner is about to write. */
     void (*keep)(void *host, enum sl_store_kind kind, uint64_t word,
                  const struct sl_owned_cold *cold);
-    /* NULL: no such item was ever written. The word's status may be any. */
+    /* Returns NULL if no such item was ever written. The word's status may be any. Without this
+     * function each node keeps records of its own, because a liar's version says nothing. */
     const struct sl_owned_cold *(*find)(void *host, uint64_t id, uint64_t word);
     /* Called when the node holds another version or status of an item. 0: it does not know the
      * item. */
@@ -133,6 +134,7 @@ struct sl_owned {
     /* Items that expire, by the second in which they are looked at. */
     uint32_t *next_to_expire; /* by item slot: slot + 1 of the next; UINT32_MAX: the last; 0: not in
                                  a list */
+    uint32_t *previous_to_expire; /* by item slot: slot + 1 of the one before, or a list's number */
     uint32_t expiring[SL_EXPIRY_PARTS];
     uint32_t expiring_count;
     uint64_t expired_s; /* seconds before this one are done */

@@ -102,10 +102,8 @@ static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint
     uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
     const struct sl_owned_cold *cold = sl_owned_cold(o, slot, id, word);
     if (sl_item_version(word) < floor || sl_owned_is_over(o, cold, word, e->now_ns)) {
-        if (!(word & SL_ITEM_DELETED)) {
-            owner->bytes -= (uint32_t)cold->key_bytes + cold->value_bytes;
-            owner->live_count--;
-        }
+        owner->bytes -= sl_owned_text_bytes(cold, word);
+        owner->live_count -= sl_owned_is_kept(word);
         unlink_next(o, owner, o->walk.previous, slot);
         sl_owned_forget(e, o, slot);
         return;

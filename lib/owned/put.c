@@ -68,6 +68,9 @@ enum sl_owned_result sl_owned_put(struct sl_engine *e, struct sl_owned *o,
     const struct sl_owner *owner = &o->owners[at->owner_slot];
     if (!owner_has_room(o, owner, r, at->held, before_bytes))
         return SL_OWNED_OWNER_FULL;
+    /* The slot may be listed for a later time: that of the last version, or of a forgotten item. */
+    const bool is_renewed = r->has_ttl && sl_owned_is_kept(at->held) && before->has_ttl &&
+                            sl_owned_left_ms(before, e->now_ns) <= r->left_ms;
     enum sl_owned_result result = SL_OWNED_FULL;
     if (store_has_room(o, r, at->held, before_bytes,
                        has_little(o, owner, r, at->held, before_bytes)))
@@ -76,6 +79,8 @@ enum sl_owned_result sl_owned_put(struct sl_engine *e, struct sl_owned *o,
         sl_eviction_begin(e, o);
         return sl_owners_are_due(o) ? SL_OWNED_NO_ROOM : result;
     }
+    if (r->has_ttl && !is_renewed)
+        sl_expiry_remove(o, at->slot);
     if (r->has_ttl)
         sl_expiry_add(e, o, at->slot, r->left_ms);
     return SL_OWNED_TAKEN;

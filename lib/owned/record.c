@@ -7,14 +7,14 @@ struct sl_state_record sl_owned_record(const struct sl_owned_cold *cold, uint64_
                                        uint64_t now_ns)
 {
     bool is_deleted = (word & SL_ITEM_DELETED) != 0;
-    bool is_expired = is_deleted && cold->key_bytes != 0; /* the owner did not sign the expiry */
+    bool is_expired = is_deleted && cold->has_ttl; /* the owner did not sign the expiry */
     return (struct sl_state_record){
         .id = cold->id,
         .word = word & ~(uint64_t)SL_ITEM_HIDDEN,
         .owner_id = cold->owner_id,
         .left_ms = cold->has_ttl ? sl_owned_left_ms(cold, now_ns) : 0,
         .hops = cold->hops,
-        .key_bytes = is_deleted ? 0 : cold->key_bytes,
+        .key_bytes = is_expired ? 0 : cold->key_bytes,
         .value_bytes = is_deleted ? 0 : cold->value_bytes,
         .has_ttl = cold->has_ttl && !is_deleted,
         .is_number = cold->is_number && !is_deleted,

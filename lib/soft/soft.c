@@ -151,7 +151,8 @@ int sl_soft_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, 
         .id = id,
         .word = sl_own_version(e, o) << SL_ITEM_STATUS_BITS | SL_ITEM_DELETED,
         .owner_id = e->self_id,
-        .text = "",
+        .key_bytes = write->key_bytes,
+        .text = write->bytes,
     };
     sl_owned_hasten_sweep(e, o); /* the floor may have to rise */
     return sl_own_set(e, o, &r);

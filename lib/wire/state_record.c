@@ -24,16 +24,18 @@ uint64_t sl_item_id(const struct sl_cluster *cluster, uint64_t owner_id, const c
     return id == 0 ? 1 : id;
 }
 
-/* A deleted item and a floor have neither key nor value. */
+/* A floor has neither key nor value, and never ends. A deleted item has no value, and may lack its
+ * key. */
 static bool is_consistent(const struct sl_state_record *r)
 {
     uint32_t status = r->word & SL_ITEM_STATUS;
-    bool is_bare = status == SL_ITEM_DELETED || r->id == r->owner_id;
-    bool has_text = r->key_bytes > 0;
+    bool is_plain = r->value_bytes == 0 && !r->has_ttl;
+    bool has_its_parts = status == SL_ITEM_DELETED ? is_plain : r->key_bytes > 0;
+    if (r->id == r->owner_id)
+        has_its_parts = is_plain && r->key_bytes == 0 && status == 0;
     return r->id != 0 && r->owner_id != 0 && (status == 0 || status == SL_ITEM_DELETED) &&
            sl_item_version(r->word) != 0 && sl_item_version(r->word) <= SL_ITEM_VERSION_MAX &&
-           is_bare != has_text && (has_text || r->value_bytes == 0) &&
-           (!r->is_number || r->value_bytes <= 8);
+           has_its_parts && (!r->is_number || r->value_bytes <= 8);
 }
 
 bool sl_state_record_read(const uint8_t *record, uint32_t length, struct sl_state_record *out)
