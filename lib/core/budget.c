@@ -130,12 +130,12 @@ static uint32_t round_of(struct sl_engine *e, enum traffic kind, uint64_t used,
     return (uint32_t)(left < round ? left : round);
 }
 
-uint32_t sl_budget_rumours(struct sl_engine *e, bool refutes)
+uint32_t sl_budget_rumours(struct sl_engine *e, bool is_urgent)
 {
     const uint64_t used = sl_meter_sum(&e->rumour_meter, e->now_ns);
     const uint64_t always = sixteenths(e->config.byte_cap, rules[RUMOURS].always);
     const uint32_t usual = round_of(e, RUMOURS, used, 0);
-    const uint64_t kept = refutes && used < always ? always - used : 0;
+    const uint64_t kept = is_urgent && used < always ? always - used : 0;
     if (usual >= SL_FRAME_BYTES_MIN || kept <= usual)
         return usual;
     return kept < SL_FRAME_BYTES_MIN ? (uint32_t)kept : SL_FRAME_BYTES_MIN;

@@ -184,6 +184,10 @@ void sl_accusation_removed(struct sl_engine *e, const struct sl_member_source *s
     if (slot == SL_SLOT_NONE || sl_signing_is_ahead(e, held, r->word) ||
         (r->word == held && sl_view_is_removed(e->view, slot)))
         return;
+    /* The rumour of the removal would replace that of the death, which has the witnesses. */
+    if (e->evidence.witnesses != 0 && sl_word_status(held) == SL_DEAD &&
+        sl_rumours_class(&e->spread->rumours, slot) == SL_CLASS_SUSPICION)
+        return;
     bool open = sl_zones_is_open(&e->zones, slot);
     if (!sl_word_is_live(held) || sl_engine_is_excused(e, slot))
         sl_merge_gone(e, slot, r->word, r->accuser_id, sl_merge_rumour_of(source));
@@ -224,6 +228,16 @@ void sl_accusation_suspected(struct sl_engine *e, const struct sl_member_source 
         sl_suspicion_heard(e, slot, r->word, accuser);
 }
 
+/* A liar that keeps all members refuting makes this node miss claims, and leaves it no bytes to
+ * check a death. A signed DEAD of a later incarnation of this life then counts against the held
+ * one, which its accuser could have accused as well. */
+static bool must_stand_in(struct sl_engine *e, const struct sl_record *r, uint64_t held)
+{
+    return r->signature != NULL && e->evidence.is_signed && sl_signing_is_ahead(e, held, r->word) &&
+           sl_word_generation(r->word) == sl_word_generation(held) &&
+           !sl_health_is_mass_death(&e->health) && !has_room_to_check(e);
+}
+
 void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *source,
                         const struct sl_record *r)
 {
@@ -237,7 +251,10 @@ void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *sour
         BY_SYNC * source->by_sync | PROVEN * accuser.is_proven | SIGNED * e->evidence.is_signed |
         UNCLAIMED * sl_signing_is_ahead(e, held, r->word) | MASS_DEATH * is_after_mass_death(e);
     const enum verdict verdict = judge(facts);
-    if (verdict == PROBE)
+    if (verdict == PROBE && must_stand_in(e, r, held))
+        hold_death(e, source, slot, sl_word_with_status(held, SL_DEAD),
+                   (struct sl_accuser){accuser.id, NULL, true});
+    else if (verdict == PROBE)
         check_death(e, source, slot, r->word);
     else if (verdict == SUSPECT)
         hold_death(e, source, slot, r->word, accuser);

@@ -86,6 +86,17 @@ bool sl_answers_count(struct sl_engine *e, uint32_t slot, const struct sl_input 
     return true;
 }
 
+void sl_answers_note_late(struct sl_engine *e, const struct sl_input *input)
+{
+    uint64_t held = 0;
+    const uint32_t from = sl_view_find(e->view, input->header.sender_id, &held);
+    if (e->detect->answers.lives != NULL && from != SL_SLOT_NONE &&
+        (input->header.lane & SL_LANE_PAIR) != 0 &&
+        input->body.probe.target_id == input->header.sender_id &&
+        sl_word_generation(input->body.probe.target_word) == sl_word_generation(held))
+        e->detect->answers.lives[from] |= HAS_ANSWERED;
+}
+
 uint32_t sl_answers_next(struct sl_engine *e)
 {
     struct sl_answers *a = &e->detect->answers;

@@ -47,4 +47,8 @@ uint32_t sl_answers_next(struct sl_engine *e);
  * is counted as dropped. */
 bool sl_answers_count(struct sl_engine *e, uint32_t slot, const struct sl_input *input);
 
+/* Notes an ACK for which no probe waits any more. A forged one under the group key may have come
+ * first, and must not keep the member from having answered. */
+void sl_answers_note_late(struct sl_engine *e, const struct sl_input *input);
+
 __END_DECLS

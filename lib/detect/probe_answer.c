@@ -80,6 +80,7 @@ void sl_probe_answered(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_probe *p = sl_probe_by_number(e, sl_answers_asked(e, input));
     if (p == NULL || input->body.probe.target_id != p->target_id) {
+        sl_answers_note_late(e, input);
         sl_engine_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
@@ -123,7 +124,11 @@ void sl_probe_answered(struct sl_engine *e, const struct sl_input *input)
     if (!same_member)
         return;
     fetch_claim(e, &answered, input->body.probe.target_word);
-    if (answered.purpose == SL_PROBE_FINAL)
+    if (answered.purpose != SL_PROBE_FINAL)
+        return;
+    if (e->evidence.is_signed && (input->is_by_group || !direct))
+        sl_suspicion_withdraw(e, answered.slot);
+    else
         sl_suspicion_final(e, answered.slot, answered.started_ns, true);
 }
 

@@ -15,8 +15,16 @@ static uint64_t most_answered(const struct sl_engine *e, uint64_t word)
     return is_own || is_claimed ? sl_self_word_most(e) : sl_self_word_answered(e);
 }
 
-/* Does the word lie so far ahead that this node must leave its generation? So many refutations
- * would leave too little room for the answers to true accusations. */
+/* An accusation slows this node down, and one that says DEAD makes it drop its own accusations. So
+ * a single liar could hide every crash. Where members sign, accusations have that effect only if
+ * many of this node's own probes have failed, too. */
+static bool is_borne_out(const struct sl_engine *e)
+{
+    return !e->evidence.is_signed || e->health.had_mass_death;
+}
+
+/* Does the word lie so far ahead that this node must leave its generation? That number of
+ * refutations would leave too little room for the answers to true accusations. */
 static bool is_leap(const struct sl_engine *e, uint64_t word)
 {
     return e->evidence.keeps_signatures && e->phase == SL_PHASE_MEMBER &&
@@ -58,12 +66,13 @@ static void rise_above(struct sl_engine *e, uint64_t word)
     sl_view_raise(e->view, e->self_slot, raised);
     sl_settle_note(e);
     SL_STAT(e, refutations);
-    if (!later_life && sl_word_status(word) != SL_ALIVE)
+    const bool is_at_fault = !later_life && is_borne_out(e);
+    if (is_at_fault && sl_word_status(word) != SL_ALIVE)
         note_accused(e);
     sl_member_notify(e, SL_EVENT_SELF_ACCUSED, SL_SLOT_NONE, raised, word, 0);
     if (e->phase == SL_PHASE_MEMBER || e->name_is_free)
         sl_self_spread(e);
-    if (!later_life && !sl_word_is_live(word))
+    if (is_at_fault && !sl_word_is_live(word))
         sl_stall_held_dead(e);
 }
 
@@ -83,9 +92,24 @@ void sl_refute_claim(struct sl_engine *e, uint64_t word)
  * in this time is enough to overtake an earlier life with a faster clock. */
 #define LATER_LIFE_EVERY_NS 600000000000ull
 
+/* Ten minutes by default, which is twice the longest cut that is tolerated. */
+#define YOUNG_GRACES 10
+
+/* Where members sign, only an earlier life can have claimed a greater incarnation than this one.
+ * A node learns of that soon after its start, or after a cut. At other times such a word is a lie,
+ * and rising above it would let a liar answer for this node as if it were new (answers.h). */
+static bool is_invented(const struct sl_engine *e, uint64_t word)
+{
+    return e->evidence.is_signed && e->phase == SL_PHASE_MEMBER && !e->health.had_mass_death &&
+           sl_word_incarnation(word) > sl_word_incarnation(e->self_word) &&
+           e->now_ns - e->started_ns >= YOUNG_GRACES * e->config.join_grace_ns;
+}
+
 bool sl_refute_heeds(struct sl_engine *e, uint64_t word)
 {
     struct sl_detect_state *d = e->detect;
+    if (is_invented(e, word))
+        return false;
     if (!is_leap(e, word))
         return true;
     if (d->later_life_ns != 0 && e->now_ns - d->later_life_ns < LATER_LIFE_EVERY_NS)

@@ -178,7 +178,9 @@ void sl_merge_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t a
 {
     SL_ASSERT(!sl_word_is_live(word));
     const struct sl_suspicion *s = sl_suspicion_of(e, slot);
-    if (s != NULL && s->removed_word >= word) {
+    /* A removal carries no witnesses, so where a death needs them, the death is spread first. */
+    const bool has_witnesses = e->evidence.witnesses != 0 && sl_word_status(word) == SL_DEAD;
+    if (s != NULL && s->removed_word >= word && !has_witnesses) {
         word = s->removed_word;
         accuser_id = s->remover_id;
     }
@@ -253,6 +255,16 @@ void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t began_ns, b
         accuse_too(e, s);
         sl_merge_gone(e, slot, sl_word_with_status(s->word, SL_DEAD), e->self_id, SL_RUMOUR);
     }
+}
+
+void sl_suspicion_withdraw(struct sl_engine *e, uint32_t slot)
+{
+    struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    if (s == NULL)
+        return;
+    s->started_ns = e->now_ns;
+    s->mine = false;
+    arm(e, s, slot);
 }
 
 void sl_suspicion_restart(struct sl_engine *e, uint32_t zone)

@@ -65,6 +65,9 @@ void sl_suspicion_fire(struct sl_engine *e, uint32_t entry);
 /* The final probe, which began at `began_ns`, is over. A failure does not count if this node has
  * received nothing from any member since then. */
 void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t began_ns, bool answered);
+/* The final probe got an answer that a liar could have sent: a helper's, or one under the group
+ * key. This node declares no death then, but the other witnesses still count. */
+void sl_suspicion_withdraw(struct sl_engine *e, uint32_t slot);
 /* Gives more time to the members that this node accuses, and to those whose deaths are held back,
  * unless they have been suspected for `patience_ns`. */
 void sl_suspicion_put_off_all(struct sl_engine *e, uint64_t by_ns, uint64_t patience_ns);

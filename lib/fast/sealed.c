@@ -38,6 +38,9 @@ static void answer_old_counter(const struct sl_fast *fast, struct sl_lane *lane,
     const uint64_t sender_id = frame->header.sender_id;
     const uint8_t lane_id = frame->header.lane & (uint8_t) ~(SL_LANE_PAIR | SL_LANE_FROM_MORE);
     bool has_room = type == SL_FRAME_PING || type == SL_FRAME_ACK || type == SL_FRAME_SYNC_REQUEST;
+    /* Probes between pairs have lanes of their own, so they do not show that gossip is refused. */
+    if (lane->seal->node->pairs != NULL && sl_frame_is_gossip(type))
+        has_room = frame->io->length_bytes >= SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
     if (!has_room || newest == 0 || sender_id == fast->self_id ||
         now_ns - lane->old_life_told_ns < TELL_INTERVAL_NS)
         return;

@@ -74,7 +74,9 @@ static bool are_riders_news(const struct sl_engine *e)
 
 static uint32_t budget_of(struct sl_engine *e)
 {
-    return sl_budget_rumours(e, e->spread->rumours.used_lists[SL_CLASS_REFUTATION] != 0);
+    const uint64_t *used = e->spread->rumours.used_lists;
+    return sl_budget_rumours(e, used[SL_CLASS_REFUTATION] != 0 || (used[SL_CLASS_SUSPICION] != 0 &&
+                                                                   sl_pack_puts_deaths_first(e)));
 }
 
 uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,

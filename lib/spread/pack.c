@@ -81,6 +81,11 @@ static uint32_t load_class(struct sl_engine *e, struct load *load, enum sl_class
     return entry;
 }
 
+bool sl_pack_puts_deaths_first(const struct sl_engine *e)
+{
+    return e->evidence.is_signed && !sl_health_is_mass_death(&e->health);
+}
+
 uint32_t sl_pack_rumours(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                          uint32_t limit_bytes, struct sl_payload *payload)
 {
@@ -92,9 +97,14 @@ uint32_t sl_pack_rumours(struct sl_engine *e, uint8_t *frame, uint32_t length_by
     if (sl_rumours_class(rumours, e->spread->own_item) != SL_CLASS_COUNT)
         load_one(e, &load, load.first);
     uint32_t room = load.limit_bytes - load.length_bytes, sum = sum_of_shares(rumours);
+    for (int c = 0; c < SL_CLASS_COUNT; c++)
+        reached[c] = SL_ENTRY_NONE;
+    if (sl_pack_puts_deaths_first(e))
+        reached[SL_CLASS_SUSPICION] =
+            load_class(e, &load, SL_CLASS_SUSPICION, SL_ENTRY_NONE, load.length_bytes + 1);
     for (int c = 0; c < SL_CLASS_COUNT; c++) {
         uint32_t until = load.length_bytes + room * shares[c] / sum;
-        reached[c] = load_class(e, &load, (enum sl_class)c, SL_ENTRY_NONE, until);
+        reached[c] = load_class(e, &load, (enum sl_class)c, reached[c], until);
     }
     for (int c = 0; c < SL_CLASS_COUNT; c++) {
         /* SL_ENTRY_NONE: nothing of this class was loaded yet, so this begins at its start. */

@@ -24,4 +24,9 @@ uint32_t sl_pack_rumours(struct sl_engine *e, uint8_t *frame, uint32_t length_by
 uint32_t sl_pack_pull_only(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                            uint32_t limit_bytes, struct sl_payload *payload);
 
+/* Do deaths go before other members' refutations, and under any load? They do where members sign:
+ * one liar can keep all members refuting there, but needs witnesses for a death. In a mass death
+ * the load is the deaths' own. */
+bool sl_pack_puts_deaths_first(const struct sl_engine *e);
+
 __END_DECLS

@@ -125,6 +125,16 @@ TEST_F(PairFast, SaysWhatItHeardToAMemberWhoseCounterWentBack)
     EXPECT_EQ(sl_be64_load(&nack[SL_HEADER_VIEW_HASH_AT]), heard) << "lane 0 and its counter";
 }
 
+/* No probe of A would show that, because its probes have a lane of their own. */
+TEST_F(PairFast, AMemberWhoseGossipIsRefusedAsRepeatedGetsANack)
+{
+    const Bytes news = gossip() + accuse(B, word(2, SL_SUSPECT), A);
+    ASSERT_EQ(run(sealed(a, news, 0)), SL_VERDICT_DONE);
+    a.seal.counter--;
+    ASSERT_EQ(run(sealed(a, news, 0)), SL_VERDICT_ANSWER);
+    EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_NACK);
+}
+
 /* Somebody floods the node with PINGs for made-up origins and for A: by the group key in A's name,
  * or as the member B. */
 TEST_F(PairFast, AFloodOfPingsLeavesOtherMembersTheirAnswers)

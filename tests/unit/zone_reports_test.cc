@@ -107,6 +107,23 @@ TEST_F(ZoneRule, AReportMakesANodeLookForItself)
     EXPECT_EQ(cluster.node(101).stats().zone_doubts, 1u);
 }
 
+// A report names nobody but the frame's sender, and any holder of the group key can choose that.
+TEST_F(ZoneRule, AReportUnderTheGroupKeyDoesNotCountWherePairsHaveKeys)
+{
+    passive = 101;
+    form(10, 10, 10);
+    cut("a");
+    Puppet sender(cluster, 99, "n102");
+    const uint64_t before = cluster.node(101).stats().probes;
+    for (int i = 0; i < 40; i++) {
+        cluster.node(101).hears_by_group = true;
+        sender.gossip(cluster.node(101), {zone_report_of("a")});
+        cluster.node(101).hears_by_group = false;
+        cluster.run(10 * kMs);
+    }
+    EXPECT_EQ(cluster.node(101).stats().probes, before);
+}
+
 // All nodes get the same report at the same time.
 TEST_F(ZoneRule, AReportIsLookedIntoByNodesInTurns)
 {
