@@ -15,6 +15,7 @@ __BEGIN_DECLS
 struct sim_world;
 struct sim_node;
 struct sim_pick;
+struct sim_scenario;
 struct sl_event;
 
 #define SIM_VERSION_NONE UINT32_MAX
@@ -75,7 +76,7 @@ bool sim_item_is_floor(const struct sim_world *world, const struct sim_item *ite
 const struct sim_version *sim_item_end(const struct sim_world *world, const struct sim_item *item);
 
 /* items_held.c: the callbacks by which a node's engine finds records and reports which it holds. */
-struct sl_owned_shared sim_items_shared(struct sim_node *node);
+struct sl_owned_shared sim_items_shared(const struct sim_scenario *scenario, struct sim_node *node);
 /* Forgets what a stopping node holds. */
 void sim_items_stop(struct sim_node *node);
 /* Updates the shares that versions have reached, which grow when nodes stop. */

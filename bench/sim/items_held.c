@@ -97,11 +97,33 @@ static void check(const struct sim_node *node, const struct sim_item *item, uint
     sim_check_holding(&w->invariants, &holding);
 }
 
+/* An item that no engine wrote must belong to a member for which a liar can speak. */
+static void check_invented(const struct sim_node *node, uint64_t id, uint64_t word)
+{
+    struct sim_world *w = node->world;
+    for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS && word != 0; kind++) {
+        const struct sl_store *store = store_of(node, (enum sl_store_kind)kind);
+        const uint32_t slot = store == NULL ? SL_SLOT_NONE : sl_store_find(store, id, NULL);
+        if (slot == SL_SLOT_NONE)
+            continue;
+        const struct sl_owned_cold *cold = sl_store_cold(store, slot);
+        const uint32_t owner = sim_directory_find(&w->directory, cold->owner_id);
+        const struct sim_holding holding = {
+            .at_ns = sim_world_ns(w), .viewer = node->number, .owner = owner, .word = word};
+        if (owner == SIM_NODE_NONE || !sim_world_may_be_forged(w, owner))
+            sim_check_holding(&w->invariants, &holding);
+    }
+}
+
 static void held(void *host, uint64_t id, uint64_t before, uint64_t word)
 {
     struct sim_node *node = host;
     struct sim_world *w = node->world;
     struct sim_item *item = sim_item_find(&w->items, id);
+    if (item == NULL && w->scenario->has_liar && sim_fact_find(w, id, word) == NULL) {
+        check_invented(node, id, word);
+        return;
+    }
     if (item == NULL) {
         sim_fact_held(node, id, before, word);
         return;
@@ -112,7 +134,8 @@ static void held(void *host, uint64_t id, uint64_t before, uint64_t word)
         count_down(&w->items, item, before);
         return;
     }
-    check(node, item, before, word);
+    if (!sim_world_may_be_forged(w, item->owner))
+        check(node, item, before, word);
     if (sl_item_version(word) > sl_item_version(before))
         count_up(w, item, before, word);
 }
@@ -130,9 +153,9 @@ static const struct sl_owned_cold *find(void *host, uint64_t id, uint64_t word)
     return version->cold;
 }
 
-struct sl_owned_shared sim_items_shared(struct sim_node *node)
+struct sl_owned_shared sim_items_shared(const struct sim_scenario *s, struct sim_node *node)
 {
-    return (struct sl_owned_shared){node, sim_items_keep, find, held};
+    return (struct sl_owned_shared){node, sim_items_keep, s->has_liar ? NULL : find, held};
 }
 
 /* ---- nodes that stop ---- */
@@ -144,6 +167,8 @@ static void drop_all(struct sim_node *node, const struct sl_store *store)
         if (word == 0)
             continue;
         struct sim_item *item = sim_item_find(&node->world->items, sl_store_slot_id(store, slot));
+        if (item == NULL) /* a liar's */
+            continue;
         item->live -= is_live(word);
         count_down(&node->world->items, item, word);
         if (item->is_event)
@@ -178,8 +203,10 @@ void sim_items_event(struct sim_node *viewer, const struct sl_event *event)
 {
     struct sim_world *w = viewer->world;
     struct sim_item *item = sim_item_find(&w->items, event->user.event_id);
+    if (item == NULL || !item->is_event) /* a liar's */
+        return;
     uint64_t *word = &item->reported[viewer->number / 64], bit = 1ull << viewer->number % 64;
-    bool is_twice = (*word & bit) != 0;
+    bool is_twice = (*word & bit) != 0 && !sim_world_may_be_forged(w, item->owner);
     *word |= bit;
     sim_world_count(w, SIM_METRIC_events_twice, is_twice);
     sim_check_reported(&w->invariants, sim_world_ns(w), viewer->number, item->owner, is_twice);

@@ -3,7 +3,6 @@
 
 #include "bench/sim/forge.h"
 #include "bench/sim/world.h"
-#include "lib/facts/fact.h"
 #include "lib/fast/lane.h"
 #include "lib/wire/frame.h"
 
@@ -42,43 +41,6 @@ static uint32_t draw_accuser(struct sim_world *w, const struct sim_liar *liar)
     return SIM_NODE_NONE;
 }
 
-/* A revocation that the authority did not sign. */
-static uint32_t forge_revocation(struct sim_world *w, uint32_t liar, uint32_t victim, uint8_t *out,
-                                 uint32_t room_bytes)
-{
-    const struct sl_cluster *cluster = &w->directory.cluster;
-    struct sl_fact fact = {.revision = 1 + sl_prng_below(&w->lies.prng, 1000),
-                           .operation = SL_FACT_REVOKE};
-    char name[SL_NAME_BYTES_MAX + 1];
-    struct sl_credentials signer = {.has_authority = false};
-    struct sl_message message;
-    bool claims_authority = sl_prng_below(&w->lies.prng, 2) == 0;
-    sl_be64_store(signer.key, liar + 1);
-    sl_fact_name_member(&fact, cluster, name, sim_node_name(&w->nodes[victim], name));
-    const uint8_t *owner = claims_authority ? sim_authority_key : signer.key;
-    uint32_t length =
-        sl_fact_write(out, room_bytes, cluster, sl_authority_id(cluster, owner), &fact);
-    if (length == 0)
-        return 0;
-    sl_message_of_record(&message, cluster, out, length);
-    sim_sign(&signer, message.text, message.bytes, out + length - SL_SIGNATURE_BYTES);
-    return length;
-}
-
-/* An ALIVE; where claims are signed, also a LEFT, or a value of the victim's state; with an
- * authority, also a revocation. */
-static uint32_t forge_any(struct sim_world *w, uint32_t liar, uint32_t victim, uint64_t word,
-                          uint8_t *out, uint32_t room_bytes)
-{
-    uint32_t kind = w->origin.credentials == NULL ? 0 : sl_prng_below(&w->lies.prng, 3);
-    if (w->scenario->decides_facts && sl_prng_below(&w->lies.prng, 2) == 0)
-        return forge_revocation(w, liar, victim, out, room_bytes);
-    if (kind == 2)
-        return sim_origin_forge_state(w, liar, victim, out, room_bytes);
-    return sim_origin_forge(w, liar, victim, kind == 1 ? sl_word_with_status(word, SL_LEFT) : word,
-                            out, room_bytes);
-}
-
 /* Writes a lie about a running member: that it is suspect or dead, or, if forged, a higher claim in
  * its name. */
 static uint32_t write_lie(struct sim_world *w, const struct sim_liar *liar, uint32_t number,
@@ -97,7 +59,9 @@ static uint32_t write_lie(struct sim_world *w, const struct sim_liar *liar, uint
     if (liar->lying == SIM_FORGING && kind % 2 == 0) {
         uint64_t word = sl_word_refute(victim->word);
         victim->forged = sl_word_merge(victim->forged, word);
-        return forge_any(w, liar->node, number, word, out, room_bytes);
+        if (w->origin.credentials != NULL && (kind & 2) != 0)
+            word = sl_word_with_status(word, SL_LEFT);
+        return sim_origin_forge(w, liar->node, number, word, out, room_bytes);
     }
     uint64_t word = sl_word_with_status(victim->word, kind & 2 ? SL_DEAD : SL_SUSPECT);
     /* The liar has the keys of the members that it invented, but no others. */

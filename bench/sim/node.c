@@ -164,7 +164,10 @@ int sim_node_form(struct sim_node *node, const struct sim_node *like)
     uint64_t ids[SL_SEEDS_MAX];
     sim_settings_of_node(node->world->scenario, node->number, &config);
     config.join_grace_ns = 0; /* it has joined long ago */
-    int error = create(node, &config, SIM_WALL_S - 86400);
+    /* Its clock shows the time of its start. Signed items that expire, and the bounds that a liar
+     * aims at, need clocks that agree. */
+    const bool has_right_clock = config.credentials != NULL || node->world->scenario->has_liar;
+    int error = create(node, &config, SIM_WALL_S - (has_right_clock ? 1 : 86400));
     if (error)
         return error;
     node->joined_ns = node->born_ns;

@@ -38,7 +38,8 @@ void sim_node_meter(struct sim_node *node, uint32_t bytes, bool is_refused)
     if (sum > *most)
         *most = sum;
     sum -= sim_second_add(&node->refused, w->now_ns, is_refused ? bytes : 0);
-    sim_check_bytes(&w->invariants, sim_world_ns(w), node->number, sum, cap_of(node));
+    if (!node->is_liar)
+        sim_check_bytes(&w->invariants, sim_world_ns(w), node->number, sum, cap_of(node));
 }
 
 void sim_node_meter_down(struct sim_node *node, uint32_t bytes)

@@ -48,6 +48,18 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input)
 
 /* ---- packets ---- */
 
+/* A liar's accusation needs no answer if no other node accepts it either: it is about a later word
+ * (lib/detect/refute.c), or it is in an answer from which false signatures are taken out first. */
+static bool may_be_refused(const struct sim_node *node, const struct sl_input *input, uint64_t word)
+{
+    const struct sim_scenario *s = node->world->scenario;
+    if (s->signs_claims && sl_word_incarnation(word) > sl_word_incarnation(node->word))
+        return true;
+    return s->has_liar &&
+           (sl_word_generation(sl_word_refute(word)) > sl_word_generation(node->word) ||
+            (s->signs_claims && sl_origin_holds_frame(input->header.type)));
+}
+
 /* The greatest accusation of the node itself in the engine's input. */
 static uint64_t accusation(const struct sim_node *node, const struct sl_input *input)
 {
@@ -56,7 +68,7 @@ static uint64_t accusation(const struct sim_node *node, const struct sl_input *i
     enum sl_wire_error error;
     uint8_t type;
     while (sl_record_next_prefix(&cursor, &type, &id, &word, &error)) {
-        if (id == self_id && sl_word_is_accusation(word))
+        if (id == self_id && sl_word_is_accusation(word) && !may_be_refused(node, input, word))
             worst = sl_word_merge(worst, word);
     }
     return worst;
@@ -117,7 +129,7 @@ static void process_packet(struct sim_node *node, struct sim_packet *packet)
     } else {
         bool is_taken = accept_packet(node, packet);
         if (!packet->is_metered)
-            sim_node_meter(node, length_bytes, !is_taken);
+            sim_node_meter(node, length_bytes, !is_taken || node->world->scenario->has_liar);
     }
     sim_packet_give(&node->world->pool, packet);
 }
@@ -181,7 +193,7 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
          * refuses it. */
         packet->is_metered = node->state == SIM_NODE_PAUSED;
         if (packet->is_metered && packet->side == SIM_SIDE_NONE)
-            sim_node_meter(node, packet->length_bytes, false);
+            sim_node_meter(node, packet->length_bytes, w->scenario->has_liar);
         if (node->backlog.count == 0)
             skip_idle_polls(node);
         wait_in_ring(node, packet);

@@ -10,7 +10,6 @@
 #include "lib/member/signing.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record.h"
-#include "lib/wire/state_record.h"
 
 /* ---- the stand-in for Ed25519 ---- */
 
@@ -113,12 +112,13 @@ const struct sl_input *sim_origin_next(struct sim_node *node)
 
 /* ---- claims ---- */
 
-static void sign(const struct sim_world *w, uint32_t signer, uint8_t *record, uint32_t length)
+void sim_origin_sign(const struct sim_world *w, uint32_t signer, uint8_t *record, uint32_t length)
 {
+    struct sl_credentials credentials = {.has_authority = false};
     struct sl_message message;
+    sl_be64_store(credentials.key, signer + 1);
     sl_message_of_record(&message, &w->directory.cluster, record, length);
-    sim_sign(&w->origin.credentials[signer], message.text, message.bytes,
-             record + length - SL_SIGNATURE_BYTES);
+    sim_sign(&credentials, message.text, message.bytes, record + length - SL_SIGNATURE_BYTES);
 }
 
 void sim_origin_claim(const struct sim_world *w, uint32_t node, uint64_t word,
@@ -131,7 +131,7 @@ void sim_origin_claim(const struct sim_world *w, uint32_t node, uint64_t word,
     identity->signed_last = (struct sl_signed){word, tail, tail_bytes};
     uint32_t length =
         sl_record_write_signed(record, sizeof(record), w->directory.entries[node].id, identity);
-    sign(w, node, record, length);
+    sim_origin_sign(w, node, record, length);
     memcpy(tail + tail_bytes - SL_SIGNATURE_BYTES, record + length - SL_SIGNATURE_BYTES,
            SL_SIGNATURE_BYTES);
 }
@@ -147,7 +147,7 @@ static uint32_t write_claim(const struct sim_world *w, uint32_t claimed, uint64_
     identity.signed_last = (struct sl_signed){word, tail, sl_signing_write_tail(tail, shown)};
     uint32_t length = sl_record_write_signed(out, room_bytes, entry->id, &identity);
     if (length != 0)
-        sign(w, signer, out, length);
+        sim_origin_sign(w, signer, out, length);
     return length;
 }
 
@@ -160,7 +160,7 @@ uint32_t sim_origin_accuse(const struct sim_world *w, uint32_t signer, uint64_t 
     uint32_t length =
         sl_record_write_signed_accusation(out, room_bytes, id, word, accuser_id, blank);
     if (length != 0)
-        sign(w, signer, out, length);
+        sim_origin_sign(w, signer, out, length);
     return length;
 }
 
@@ -194,25 +194,4 @@ uint32_t sim_origin_forge(struct sim_world *w, uint32_t liar, uint32_t victim, u
                    : sl_record_write_alive(out, room_bytes, entry->id, word, &identity);
     const struct sl_credentials *shown = &w->origin.credentials[kind == OWN_KEY ? liar : victim];
     return write_claim(w, victim, word, shown, liar, out, room_bytes);
-}
-
-uint32_t sim_origin_forge_state(struct sim_world *w, uint32_t liar, uint32_t victim, uint8_t *out,
-                                uint32_t room_bytes)
-{
-    const uint8_t tail[SL_STATE_TAIL_BYTES] = {0};
-    uint64_t owner_id = w->directory.entries[victim].id;
-    uint64_t wall_us = SIM_WALL_S * 1000000 + sim_world_ns(w) / 1000;
-    const struct sl_state_record r = {
-        .id = sl_item_id(&w->directory.cluster, owner_id, "load", 4),
-        .word = wall_us << SL_ITEM_STATUS_BITS,
-        .owner_id = owner_id,
-        .key_bytes = 4,
-        .value_bytes = 1,
-        .text = "load?",
-        .tail = sl_prng_below(&w->lies.prng, 2) == 0 ? tail : NULL,
-    };
-    uint32_t length = sl_state_record_write(out, room_bytes, SL_RECORD_STATE, &r);
-    if (length != 0 && r.tail != NULL)
-        sign(w, liar, out, length);
-    return length;
 }

@@ -33,6 +33,10 @@ void sim_sign(const struct sl_credentials *credentials, const uint8_t *message, 
 /* The checked input of the node's last step; NULL: there is none. */
 const struct sl_input *sim_origin_next(struct sim_node *node);
 
+/* Ends a record with the signature of this node's key. */
+void sim_origin_sign(const struct sim_world *world, uint32_t signer, uint8_t *record,
+                     uint32_t length_bytes);
+
 /* Adds the node's signature of `word` to `identity`. `tail` needs SL_TAIL_BYTES_MAX bytes. */
 void sim_origin_claim(const struct sim_world *world, uint32_t node, uint64_t word,
                       struct sl_identity *identity, uint8_t *tail);
@@ -51,10 +55,5 @@ uint32_t sim_origin_accuse(const struct sim_world *world, uint32_t signer, uint6
  * certificate is the liar's. */
 uint32_t sim_origin_invent(struct sim_world *w, uint32_t liar, uint32_t invented, uint8_t *out,
                            uint32_t room_bytes);
-
-/* Writes a value of the victim's state that nobody wrote. No node could read one, so taking it over
- * would end the run. */
-uint32_t sim_origin_forge_state(struct sim_world *world, uint32_t liar, uint32_t victim,
-                                uint8_t *out, uint32_t room_bytes);
 
 __END_DECLS

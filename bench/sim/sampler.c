@@ -77,7 +77,7 @@ static void check_words(struct sim_world *w, uint32_t index)
         uint64_t now = sl_view_word(view_of(w, viewer), w->directory.entries[i].id);
         sim_check_held(&w->invariants, sim_world_ns(w), viewer, i, words[i], now);
         words[i] = now;
-        if (w->lives.ended > 0)
+        if (w->lives.ended > 0 && !sim_world_may_be_forged(w, i))
             check_believed(w, viewer, i, now);
     }
 }

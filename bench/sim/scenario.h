@@ -89,6 +89,12 @@ enum sim_lying {
     SIM_FORGING,   /* claims in others' names, too */
     SIM_INVENTING, /* accuses in the names of members that it invents */
     SIM_NAMING,    /* accuses in the names of running members */
+    /* The topics of a liar that sends any frame (liar.h). */
+    SIM_ABOUT_MEMBERS,
+    SIM_ABOUT_NOTES,
+    SIM_ABOUT_STATE,
+    SIM_ABOUT_COUNTERS,
+    SIM_ABOUT_ANSWERS,
 };
 
 struct sim_action {
@@ -110,6 +116,7 @@ struct sim_action {
     enum sl_status status;      /* forge */
     enum sim_lying lying;       /* lie */
     bool back;                  /* clock: into the past; drift: slower */
+    uint64_t interval_ns;       /* lie about: between two frames */
     uint32_t millionths;
     bool one_way;              /* from a to b */
     char text[SIM_TEXT_BYTES]; /* set, delete, ask, read: the key; event: its name */
@@ -217,6 +224,7 @@ struct sim_scenario {
     bool signs_claims;       /* [security] signed_claims = yes */
     bool has_authority;      /* an authority certified the members' keys */
     bool decides_facts;      /* an authority decides hard facts */
+    bool has_liar;           /* a line `lie ... about`: nodes may hold what nobody wrote */
     struct sim_pick seeds;   /* RANGES */
     uint64_t run_ns;
     uint64_t seed;

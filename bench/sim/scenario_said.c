@@ -45,6 +45,22 @@ bool sim_parse_forge(struct sim_words *w, struct sim_scenario *s, struct sim_act
     return !sim_accept(w, "to") || sim_take_who(w, s, &a->a);
 }
 
+/* TOPIC every TIME */
+static bool take_topic(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    static const char *const topics[] = {"members", "notes", "state", "counters", "answers"};
+    const char *expected = "'members', 'notes', 'state', 'counters' or 'answers'";
+    const char *word = sim_take(w, expected);
+    s->has_liar = s->changes_identities = true;
+    for (uint32_t i = 0; word != NULL && i < sizeof(topics) / sizeof(topics[0]); i++) {
+        a->lying = (enum sim_lying)(SIM_ABOUT_MEMBERS + i);
+        if (strcmp(word, topics[i]) == 0)
+            return sim_take_keyword(w, "every") && sim_take_duration(w, &a->interval_ns) &&
+                   (a->interval_ns != 0 || sim_refuse(w, "every 0, expected a longer duration"));
+    }
+    return word != NULL && sim_refuse(w, "'%s', expected %s", word, expected);
+}
+
 bool sim_parse_lie(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     if (!sim_take_who(w, s, &a->who))
@@ -55,5 +71,7 @@ bool sim_parse_lie(struct sim_words *w, struct sim_scenario *s, struct sim_actio
         a->lying = SIM_INVENTING;
     else if (sim_accept(w, "naming"))
         a->lying = SIM_NAMING;
+    else if (sim_accept(w, "about") && !take_topic(w, s, a))
+        return false;
     return sim_take_keyword(w, "for") && sim_take_duration(w, &a->duration_ns);
 }

@@ -167,3 +167,44 @@ void sim_sealing_rewind(struct sim_node *node, uint32_t frames)
     const uint64_t first = (uint64_t)seal->key_number << SL_KEY_FRAMES_BITS;
     seal->counter = seal->counter - first > frames ? seal->counter - frames : first;
 }
+
+/* ---- liars ---- */
+
+void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *e, uint8_t *frame,
+                       uint32_t length_bytes, uint64_t to_id)
+{
+    struct sim_sealing *s = &node->sealing;
+    struct sl_aead_text text;
+    if (s->memory == NULL) {
+        sl_header_stamp(frame, e->lane, e->counter);
+        return;
+    }
+    const struct sl_group_key *group = &s->ring.keys[s->ring.used];
+    const struct sl_aead_key *pair = e->lane & SL_LANE_PAIR ? sl_seal_pair(&s->seal, to_id) : NULL;
+    sl_envelope_stamp(frame, group, e->boot_salt, e->lane, e->counter);
+    sl_envelope_key(aeads, group, frame, sl_key_number(e->counter), s->seal.unproven);
+    sl_envelope_text(&text, pair != NULL ? pair : s->seal.unproven, frame, length_bytes);
+    seal_n(NULL, &text, 1);
+}
+
+bool sim_sealing_read(struct sim_node *node, uint8_t *frame, uint32_t length_bytes)
+{
+    struct sim_sealing *s = &node->sealing;
+    struct sl_header header;
+    struct sl_aead_text text;
+    if (s->memory == NULL)
+        return true;
+    if (sl_header_read(frame, length_bytes, &header) != SL_WIRE_OK)
+        return false;
+    const struct sl_group_key *group = sl_key_ring_find(&s->ring, header.key_id);
+    const struct sl_aead_key *key = s->seal.unproven;
+    if (header.lane & SL_LANE_PAIR)
+        key = sl_seal_pair(&s->seal, header.sender_id);
+    else if (group != NULL)
+        sl_envelope_key(aeads, group, frame, sl_key_number(header.counter), s->seal.unproven);
+    if (key == NULL || group == NULL)
+        return false;
+    sl_envelope_text(&text, key, frame, length_bytes);
+    open_n(NULL, &text, 1);
+    return text.is_good;
+}

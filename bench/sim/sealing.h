@@ -38,4 +38,18 @@ void sim_sealing_change(struct sim_node *node, enum sim_key_change change, uint3
 /* Sets the node's counter back by `frames`, as after the return to a snapshot. */
 void sim_sealing_rewind(struct sim_node *node, uint32_t frames);
 
+/* The fields of a header that sealing sets. */
+struct sim_envelope {
+    uint32_t boot_salt;
+    uint8_t lane;
+    uint64_t counter;
+};
+
+/* Seals a frame in any name, with the keys of this node. A lane with SL_LANE_PAIR selects the key
+ * that the node shares with to_id. */
+void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *envelope, uint8_t *frame,
+                       uint32_t length_bytes, uint64_t to_id);
+/* Opens any frame in place, without changing the node. false: the node lacks its key. */
+bool sim_sealing_read(struct sim_node *node, uint8_t *frame, uint32_t length_bytes);
+
 __END_DECLS

@@ -115,6 +115,17 @@ static bool sends_events(const struct sim_scenario *s)
     return false;
 }
 
+/* Each node has its own values then. The stores are small, but one member may take the same part
+ * of them as in the profiles. */
+static void make_room_for_lies(struct sl_config *c)
+{
+    c->max_member_keys = c->max_keys + 256;
+    c->max_keys = 2 * c->max_member_keys;
+    c->member_state_bytes = 128 * c->max_member_keys;
+    c->state_bytes = 2 * c->member_state_bytes;
+    c->max_events = 256;
+}
+
 /* The profile's values with all settings except `but`. */
 static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t but,
                         struct sl_options *options)
@@ -133,6 +144,8 @@ static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t bu
         c->max_events = 0; /* takes no memory then */
     c->authority_key = s->decides_facts ? sim_authority_key : NULL;
     c->max_facts = FACTS;
+    if (s->has_liar)
+        make_room_for_lies(c);
     apply(s, node, but, true, options);
     sl_config_derive(c);
     apply(s, node, but, false, options);

@@ -152,6 +152,10 @@ static void saw_removed(struct sim_world *w, const struct sim_node *viewer,
     struct sim_news *all = w->watch.news[SIM_NEWS_REMOVAL].all;
     bool lives =
         member->state != SIM_NODE_DOWN && find_end(w, member->number, event->word) == SIM_ENDLESS;
+    /* A liar's removal can take the place of a death. */
+    if (w->scenario->has_liar && member->state == SIM_NODE_DOWN && member->crash != SIM_NEWS_NONE)
+        sim_watch_sight(&w->watch.news[SIM_NEWS_CRASH].all[member->crash], sim_world_ns(w),
+                        viewer->number);
     sim_world_count(w, SIM_METRIC_removed_seen, 1);
     sim_world_count(w, SIM_METRIC_removed_living, lives && sl_word_is_live(event->previous_word));
     for (uint32_t i = member->removal; i != SIM_NEWS_NONE; i = all[i].earlier) {
@@ -198,7 +202,16 @@ static void saw_change(struct sim_world *w, const struct sim_node *viewer, struc
     };
     bool forged = sl_word_incarnation(event->word) > sl_word_incarnation(member->issued);
     sim_world_count(w, SIM_METRIC_forged_held, forged && member->forged != 0);
-    sim_check_change(&w->invariants, &change);
+    if (sim_world_may_be_forged(w, member->number))
+        sim_check_held(&w->invariants, change.at_ns, change.viewer, change.member, change.previous,
+                       change.word);
+    else
+        sim_check_change(&w->invariants, &change);
+    if (viewer->is_liar || member->is_liar)
+        return;
+    if (w->scenario->has_liar && sl_word_status(event->word) == SL_LEFT &&
+        sl_word_is_live(member->word) && event->word > member->word)
+        count_death(w, viewer, member, SIM_METRIC_lied_dead);
     sim_tallies_event(w, viewer, member, event);
     if (sl_word_status(event->word) == SL_LEFT)
         sim_near_forgotten(w, viewer, member);

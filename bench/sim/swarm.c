@@ -12,7 +12,8 @@
 #include "bench/sim/arguments.h"
 
 static const char usage[] =
-    "usage: starling-sim swarm --seconds S | --seeds N [--seed N] [--out DIR] [--json]\n"
+    "usage: starling-sim swarm --seconds S | --seeds N [--seed N] [--liar KIND] [--out DIR] "
+    "[--json]\n"
     "\n"
     "  Draws a scenario from each seed: a cluster, its faults, and an end at which everything "
     "heals\n"
@@ -24,6 +25,10 @@ static const char usage[] =
     "  --seconds S  of real time, in which to begin seeds\n"
     "  --seeds N    as many seeds\n"
     "  --seed N     the first (1)\n"
+    "  --liar KIND  20 members, of which one sends any frame with any content. signed: members "
+    "sign,\n"
+    "               with an authority; key: they have the cluster's key alone; silent: the\n"
+    "               scenarios of signed without the lies, to compare times\n"
     "  --json       one JSON object at the end\n";
 
 /* A small case is worth some waiting, but this is enough: a large one is still useful. */
@@ -32,6 +37,7 @@ static const char usage[] =
 struct request {
     uint64_t seconds, seeds, seed;
     const char *folder;
+    enum sim_draft_liar liar;
     bool json;
 };
 
@@ -41,6 +47,16 @@ static void stop(int signal)
 {
     (void)signal;
     stopped = 1;
+}
+
+static enum sim_draft_liar parse_liar(const char *value)
+{
+    static const char *const kinds[] = {"signed", "key", "silent"}; /* enum sim_draft_liar */
+    for (uint32_t i = 0; value != NULL && i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        if (strcmp(value, kinds[i]) == 0)
+            return (enum sim_draft_liar)(SIM_LIAR_SIGNED + i);
+    }
+    sim_argument_refuse("swarm", "--liar: expected signed, key or silent");
 }
 
 static void parse(int argc, char **argv, struct request *r)
@@ -59,11 +75,14 @@ static void parse(int argc, char **argv, struct request *r)
             r->seeds = sim_argument_number(argv[i], value);
         else if (strcmp(argv[i], "--seed") == 0)
             r->seed = sim_argument_number(argv[i], value);
+        else if (strcmp(argv[i], "--liar") == 0)
+            r->liar = parse_liar(value);
         else if (strcmp(argv[i], "--out") == 0 && value != NULL)
             r->folder = value;
         else
             sim_argument_refuse(
-                "swarm", "'%s', expected --seconds S, --seeds N, --seed N, --out DIR or --json",
+                "swarm",
+                "'%s', expected --seconds S, --seeds N, --seed N, --liar KIND, --out DIR or --json",
                 argv[i]);
         i++;
     }
@@ -124,19 +143,24 @@ static void note_failure(struct sim_swarm *swarm, const struct request *r, struc
     write_case(draft, &kind->verdict, kind->file);
 }
 
+static void keep_time(uint64_t **times_ns, uint32_t *count, uint64_t time_ns)
+{
+    if (time_ns == UINT64_MAX)
+        return;
+    *times_ns = realloc(*times_ns, (*count + 1) * sizeof(**times_ns));
+    if (*times_ns == NULL)
+        err(1, "the seeds' figures");
+    (*times_ns)[(*count)++] = time_ns;
+}
+
 static void note(struct sim_swarm *swarm, const struct sim_verdict *v)
 {
     swarm->seeds++;
     swarm->events += v->events;
     for (uint32_t verb = 0; verb < 64; verb++)
         swarm->verb_seeds[verb] += v->verbs >> verb & 1;
-    if (v->settled_ns == UINT64_MAX)
-        return;
-    swarm->settled_ns =
-        realloc(swarm->settled_ns, (swarm->settled_count + 1) * sizeof(*swarm->settled_ns));
-    if (swarm->settled_ns == NULL)
-        err(1, "the seeds' figures");
-    swarm->settled_ns[swarm->settled_count++] = v->settled_ns;
+    keep_time(&swarm->settled_ns, &swarm->settled_count, v->settled_ns);
+    keep_time(&swarm->detected_ns, &swarm->detected_count, v->detected_ns);
 }
 
 static void try_seed(struct sim_swarm *swarm, const struct request *r, uint64_t seed)
@@ -144,7 +168,10 @@ static void try_seed(struct sim_swarm *swarm, const struct request *r, uint64_t 
     static struct sim_draft draft;
     struct sim_verdict verdict;
     char text[SIM_DRAFT_TEXT_BYTES];
-    sim_draft_draw(&draft, seed);
+    if (r->liar == SIM_LIAR_NONE)
+        sim_draft_draw(&draft, seed);
+    else
+        sim_draft_draw_liar(&draft, seed, r->liar);
     if (!sim_draft_write(&draft, text))
         errx(1, "seed %" PRIu64 " makes no scenario: please report it", seed);
     sim_swarm_play(text, &verdict);
@@ -180,5 +207,6 @@ int sim_swarm_main(int argc, char **argv, const char *program)
     swarm.wall_ms = sim_wall_ms() - began_ms;
     (r.json ? sim_swarm_report_json : sim_swarm_report_text)(&swarm, stdout);
     free(swarm.settled_ns);
+    free(swarm.detected_ns);
     return swarm.failures == 0 ? 0 : 1;
 }

@@ -27,14 +27,26 @@ struct sim_draft_event {
     char what[72];
 };
 
+/* In a liar's draft n4 is one of SIM_LIAR_MEMBERS members, and lies until it is switched off. */
+#define SIM_LIAR_MEMBERS 20
+
+enum sim_draft_liar {
+    SIM_LIAR_NONE,
+    SIM_LIAR_SIGNED, /* members sign, and an authority has certified their keys */
+    SIM_LIAR_KEY,    /* members have the cluster's key alone */
+    SIM_LIAR_SILENT, /* the draft of SIM_LIAR_SIGNED without its lies, to compare times */
+};
+
 struct sim_draft {
     uint64_t seed;     /* the draft was drawn from it */
     uint64_t run_seed; /* the run uses it */
     const char *profile;
+    enum sim_draft_liar liar;
     bool is_sealed;
     bool decides_facts; /* an authority decides hard facts */
     uint32_t zone_count, zone_nodes[SIM_DRAFT_ZONES_MAX];
     uint32_t joiners; /* number of the last nodes, which join later */
+    uint32_t unused;  /* number of nodes behind the joiners, which never run */
     uint64_t join_at_ms, join_over_ms;
     uint64_t rtt_us, jitter_us;
     uint64_t far_rtt_us[SIM_DRAFT_ZONES_MAX][SIM_DRAFT_ZONES_MAX]; /* i < j; 0: as within a zone */
@@ -49,6 +61,8 @@ struct sim_draft {
 
 /* swarm_draw.c: the same seed gives the same draft. */
 void sim_draft_draw(struct sim_draft *draft, uint64_t seed);
+/* swarm_liar.c */
+void sim_draft_draw_liar(struct sim_draft *draft, uint64_t seed, enum sim_draft_liar liar);
 void sim_draft_add(struct sim_draft *draft, const struct sim_draft_event *event);
 
 /* swarm_write.c */
@@ -62,9 +76,10 @@ struct sim_verdict {
     char what[112]; /* the rule or expectation that did not hold; "": all held */
     char detail[200];
     uint64_t events;
-    uint64_t settled_ns; /* from the last action to equal views; SIM_NEVER */
-    uint64_t verbs;      /* one bit for each verb in its timeline */
-    bool interrupted;    /* by Ctrl-C: no verdict */
+    uint64_t settled_ns;  /* from the last action to equal views; SIM_NEVER */
+    uint64_t detected_ns; /* what its `expect dead` measured; SIM_NEVER: it has none */
+    uint64_t verbs;       /* one bit for each verb in its timeline */
+    bool interrupted;     /* by Ctrl-C: no verdict */
 };
 
 /* Runs a scenario in a process of its own, so that a failed assertion is a verdict like others. */
@@ -88,7 +103,8 @@ struct sim_swarm {
     uint64_t first_seed, seeds, failures, events, wall_ms;
     uint64_t verb_seeds[64]; /* per verb: in how many seeds' timelines it is */
     uint64_t *settled_ns;    /* per seed that settled */
-    uint32_t settled_count, kind_count;
+    uint64_t *detected_ns;   /* per seed that measured a crash */
+    uint32_t settled_count, detected_count, kind_count;
     struct sim_failure_kind kinds[SIM_KINDS_MAX];
 };
 

@@ -96,7 +96,7 @@ static const struct sim_terrain *draw_terrain(struct sim_drawing *d)
     return terrain;
 }
 
-static void sort_events(struct sim_draft *draft)
+void sim_draft_sort(struct sim_draft *draft)
 {
     for (uint32_t i = 1; i < draft->event_count; i++) {
         for (uint32_t j = i; j > 0 && draft->events[j].at_ms < draft->events[j - 1].at_ms; j--) {
@@ -108,7 +108,7 @@ static void sort_events(struct sim_draft *draft)
 }
 
 /* The operator changes the key everywhere, also at nodes that are down. */
-static void draw_rotation(struct sim_drawing *d)
+void sim_draw_rotation(struct sim_drawing *d)
 {
     uint64_t at_ms = sim_draw_moment(d, 3000);
     if (!d->draft->is_sealed || !sim_draw_chance(d, 30))
@@ -159,9 +159,9 @@ void sim_draft_draw(struct sim_draft *draft, uint64_t seed)
     draw_knobs(&d);
     sim_draw_faults(&d);
     sim_draw_state(&d);
-    draw_rotation(&d);
+    sim_draw_rotation(&d);
     draw_decisions(&d);
     draw_sessions(&d);
     draw_snapshots(&d);
-    sort_events(draft);
+    sim_draft_sort(draft);
 }

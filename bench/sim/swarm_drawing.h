@@ -50,6 +50,10 @@ struct sim_draw_kind {
 /* Draws each kind with its own chance. */
 void sim_draw_some(struct sim_drawing *drawing, const struct sim_draw_kind *kinds, size_t count);
 
+/* swarm_draw.c: the operator changes the cluster's key in some sealed drafts. */
+void sim_draw_rotation(struct sim_drawing *drawing);
+/* Puts the timeline into the order of time. */
+void sim_draft_sort(struct sim_draft *draft);
 /* swarm_nodes.c: faults of some nodes' own network, and records in their names. */
 void sim_draw_node_faults(struct sim_drawing *drawing);
 /* swarm_state.c: actions of nodes' users. */

@@ -40,6 +40,8 @@ static void judge(struct sim_world *w, struct sim_verdict *v)
         bool held = sim_world_judge(w, x, &measured);
         if (x->kind == SIM_EXPECT_EQUAL)
             v->settled_ns = measured;
+        if (x->kind == SIM_EXPECT_DEAD)
+            v->detected_ns = measured;
         if (held)
             continue;
         name_expectation(x, v->what, sizeof(v->what));
@@ -70,7 +72,7 @@ static void play(const char *text, struct sim_verdict *v)
 
 void sim_swarm_play(const char *text, struct sim_verdict *verdict)
 {
-    const struct sim_verdict none = {.settled_ns = SIM_NEVER};
+    const struct sim_verdict none = {.settled_ns = SIM_NEVER, .detected_ns = SIM_NEVER};
     struct sim_verdict *shared =
         mmap(NULL, sizeof(*shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (shared == MAP_FAILED)

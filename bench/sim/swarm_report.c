@@ -23,6 +23,18 @@ static void text_kinds(const struct sim_swarm *s, FILE *out)
     }
 }
 
+static void text_detected(struct sim_swarm *s, FILE *out)
+{
+    if (s->detected_count == 0)
+        return;
+    fprintf(out,
+            "  a crash is known to all: p50 %" PRIu64 " ms, p99 %" PRIu64 " ms, most %" PRIu64
+            " ms\n",
+            sim_percentile(s->detected_ns, s->detected_count, 50) / 1000000,
+            sim_percentile(s->detected_ns, s->detected_count, 99) / 1000000,
+            sim_percentile(s->detected_ns, s->detected_count, 100) / 1000000);
+}
+
 void sim_swarm_report_text(struct sim_swarm *s, FILE *out)
 {
     text_kinds(s, out);
@@ -31,6 +43,7 @@ void sim_swarm_report_text(struct sim_swarm *s, FILE *out)
             " events, %" PRIu64 " s\n",
             s->seeds, s->first_seed, s->failures, s->events, s->wall_ms / 1000);
     text_verbs(s, out);
+    text_detected(s, out);
     if (s->settled_count == 0)
         return;
     uint64_t p50_ns = sim_percentile(s->settled_ns, s->settled_count, 50);

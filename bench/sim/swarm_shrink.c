@@ -52,7 +52,7 @@ static bool fewer_nodes(struct shrinking *s, uint32_t of, uint32_t in)
         draft.zone_nodes[i] = nodes == 0 ? 1 : nodes;
     }
     uint32_t nodes = sim_draft_nodes(&draft);
-    if (nodes == before || nodes < SIM_DRAFT_NODES_MIN)
+    if (draft.liar != SIM_LIAR_NONE || nodes == before || nodes < SIM_DRAFT_NODES_MIN)
         return false;
     draft.joiners = draft.joiners * of / in;
     if (draft.joiners > nodes - SIM_DRAFT_NODES_MIN)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bench/sim/liar.h"
 #include "bench/sim/settings.h"
 #include "bench/sim/swarm.h"
 
@@ -52,13 +53,15 @@ static void write_paths(struct page *p, const struct sim_draft *draft, const cha
 
 static void write_topology(struct page *p, const struct sim_draft *draft)
 {
-    uint32_t nodes = sim_draft_nodes(draft);
+    uint32_t nodes = sim_draft_nodes(draft) - draft->unused;
     for (uint32_t i = 0; i < draft->zone_count; i++)
         line(p, "zone z%u %u\n", i + 1, draft->zone_nodes[i]);
     write_paths(p, draft, "");
     line(p, "profile %s\n", draft->profile);
     if (draft->is_sealed)
         line(p, "sealed\n");
+    if (draft->liar == SIM_LIAR_SIGNED || draft->liar == SIM_LIAR_SILENT)
+        line(p, "origin owner certified\n");
     if (draft->decides_facts)
         line(p, "authority\n");
     for (uint32_t i = 0; i < draft->knob_count; i++)
@@ -70,7 +73,7 @@ static void write_topology(struct page *p, const struct sim_draft *draft)
 
 static void write_timeline(struct page *p, const struct sim_draft *draft)
 {
-    uint32_t nodes = sim_draft_nodes(draft);
+    uint32_t nodes = sim_draft_nodes(draft) - draft->unused;
     if (draft->joiners != 0)
         line(p, "at %" PRIu64 "ms join n%u-n%u over %" PRIu64 "ms\n", draft->join_at_ms,
              nodes - draft->joiners + 1, nodes, draft->join_over_ms);
@@ -138,6 +141,29 @@ static void write_healing(struct page *p, const struct sim_draft *draft)
         line(p, "at %" PRIu64 "ms replay 0%% after 0ms # from here it is quiet\n", quiet_ms(draft));
 }
 
+/* Twice the longest time that the same drafts without lies take to find a crash. */
+#define LIAR_DETECTS_MS 5600
+
+/* Without signatures nothing is promised while the liar sends, but no damage may outlast it. */
+static void write_liars_promises(struct page *p, const struct sim_draft *draft, uint64_t wait_ms)
+{
+    if (draft->settles) {
+        line(p, "at %" PRIu64 "ms crash n4\n", draft->faults_ms);
+        /* Relays renew their proofs all the time, so states are equal only now and then. */
+        line(p, "expect states equal at 99%% within %" PRIu64 "ms\n", wait_ms);
+        line(p, "expect state_lost == 0\n");
+    }
+    if (draft->liar == SIM_LIAR_KEY)
+        return;
+    line(p, "expect false_dead == 0\nexpect lied_dead == 0\n");
+    if (!draft->settles)
+        return;
+    line(p, "expect facts equal at 100%% within %" PRIu64 "ms\n", wait_ms);
+    line(p, "expect events_missed == 0\n");
+    if (has(draft, "crash n5"))
+        line(p, "expect dead n5 at 100%% max within %ums\n", LIAR_DETECTS_MS);
+}
+
 /* The bound depends on the settings, which only the language's parser knows. */
 static bool settle_ms(const char *text, uint64_t *ms)
 {
@@ -158,6 +184,8 @@ bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYT
     write_topology(&page, draft);
     if (page.full || !settle_ms(text, &wait_ms))
         return false;
+    if (draft->liar == SIM_LIAR_KEY)
+        wait_ms += SIM_LIES_ECHO_NS / MS;
     line(&page, "seed %" PRIu64 "\n", draft->run_seed);
     line(&page, "run %" PRIu64 "ms\n",
          draft->settles ? quiet_ms(draft) + wait_ms + 1000 : draft->faults_ms);
@@ -166,6 +194,8 @@ bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYT
         write_healing(&page, draft);
         line(&page, "expect views equal at 100%% within %" PRIu64 "ms\n", wait_ms);
     }
+    if (draft->liar != SIM_LIAR_NONE)
+        write_liars_promises(&page, draft, wait_ms);
     if (draft->promises)
         line(&page, "expect false_dead == 0\n");
     return !page.full && settle_ms(text, &wait_ms);

@@ -87,7 +87,10 @@ static void starve(struct sim_node *node, const struct sim_action *a, struct sim
 static void lie(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
-    sim_lies_begin(node->world, node->number, node->world->now_ns + a->duration_ns, a->lying);
+    if (a->lying >= SIM_ABOUT_MEMBERS)
+        sim_liars_begin(node->world, node->number, a);
+    else
+        sim_lies_begin(node->world, node->number, node->world->now_ns + a->duration_ns, a->lying);
 }
 
 static void change_clock(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)

@@ -38,7 +38,7 @@ static int create_nodes(struct sim_world *w)
         struct sim_node *node = &w->nodes[i];
         node->world = w;
         node->number = i;
-        node->items = sim_items_shared(node);
+        node->items = sim_items_shared(s, node);
         node->crash = node->update = node->removal = node->revocation = SIM_NEWS_NONE;
         node->wake = (struct sim_link){.kind = SIM_LINK_WAKE, .owner = i};
         node->ring = SIM_RING_MAX;
@@ -69,7 +69,7 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
         !sim_lives_create(&w->lives, s->node_count) || !sim_origin_create(w))
         return -ENOMEM;
     struct sl_arena arrays = sl_arena_dry();
-    const struct sl_owned_shared items = sim_items_shared(NULL);
+    const struct sl_owned_shared items = sim_items_shared(s, NULL);
     struct sl_engine_layout layout = sim_node_layout(w, &items, &arrays);
     size_t own_bytes = sl_engine_arena_bytes(config, &layout) + sizeof(struct sl_lane) +
                        sizeof(struct sl_counters) + 2 * SL_CACHE_LINE;
@@ -83,6 +83,7 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
     if (error)
         return error;
     sim_lies_create(w);
+    w->liars.next_ns = SIM_NEVER;
     sim_timeline_start(w);
     sim_sampler_create(w);
     sim_tallies_create(w);
@@ -156,6 +157,8 @@ void sim_world_run(struct sim_world *w, uint64_t until_ns)
             sim_timeline_run(w);
         if (w->now_ns >= w->lies.next_ns)
             sim_lies_run(w);
+        if (w->now_ns >= w->liars.next_ns || w->liars.tap.count > 0)
+            sim_liars_run(w);
         if (w->now_ns >= w->authority.next_ns)
             sim_authority_run(w);
         sim_world_replay(w);

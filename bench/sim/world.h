@@ -11,6 +11,7 @@
 #include "bench/sim/directory.h"
 #include "bench/sim/invariants.h"
 #include "bench/sim/items.h"
+#include "bench/sim/liar.h"
 #include "bench/sim/lies.h"
 #include "bench/sim/lives.h"
 #include "bench/sim/memory.h"
@@ -100,6 +101,7 @@ struct sim_world {
     struct sl_input *input; /* the one input */
     struct sim_memory memory;
     uint64_t strange_frames; /* sent by a stranger */
+    struct sim_liars liars;
 };
 
 /* Builds the cluster as it is at time 0. 0 or -ENOMEM. */
@@ -143,6 +145,16 @@ uint32_t sim_mark_viewers(const struct sim_world *world, const struct sim_news *
 static inline uint64_t sim_world_ns(const struct sim_world *world)
 {
     return world->now_ns - world->start_ns;
+}
+
+/* Can a liar make nodes hold words and items that this member never had? It can do so in its own
+ * name, in all names where members do not sign, and without an authority in unused names. */
+static inline bool sim_world_may_be_forged(const struct sim_world *world, uint32_t member)
+{
+    const struct sim_scenario *s = world->scenario;
+    const struct sim_node *node = &world->nodes[member];
+    return s->has_liar &&
+           (node->is_liar || !s->signs_claims || (node->life == 0 && !s->has_authority));
 }
 
 static inline void sim_world_count(struct sim_world *world, enum sim_metric metric, uint64_t by)

@@ -93,12 +93,12 @@ TEST(Authority, MembersOutOfItsReachSaySoAndGetAllAfterwards)
     EXPECT_TRUE(played.holds());
 }
 
-// A node that took one would end the run, because no record of it could be found.
+// A node that took one would break an invariant.
 TEST(Authority, WhatLiarsInventIsNoFact)
 {
-    Played played(std::string(kThree) + "run 20s\nat 3s lie n1-n5 forging for 10s\n"
+    Played played(std::string(kThree) + "run 35s\nat 3s lie n1-n5 about state every 10ms for 10s\n"
                                         "at 5s revoke n30\n"
-                                        "expect facts equal at 100% within 5s\n",
+                                        "expect facts equal at 100% within 20s\n",
                   1);
     EXPECT_TRUE(played.holds());
     uint64_t refused = 0;

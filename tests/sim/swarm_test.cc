@@ -110,6 +110,29 @@ TEST_P(SimSwarmDrawn, KeepsAllPromises)
 INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmDrawn, testing::Range<uint64_t>(1, kDrawn + 1),
                          [](const auto &seed) { return std::to_string(seed.param); });
 
+class SimSwarmLiar : public testing::TestWithParam<std::tuple<sim_draft_liar, uint64_t>>
+{
+};
+
+TEST_P(SimSwarmLiar, BreaksNoPromise)
+{
+    sim_draft draft;
+    sim_draft_draw_liar(&draft, std::get<1>(GetParam()), std::get<0>(GetParam()));
+    sim_verdict verdict = play(text_of(draft) + "expect lies_sent >= 10\n");
+    EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text_of(draft);
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmLiar,
+                         testing::Combine(testing::Values(SIM_LIAR_SIGNED, SIM_LIAR_KEY),
+                                          testing::Range<uint64_t>(1, SL_SEEDS > 1 ? 13 : 5)));
+
+// These liars hide a crash unless deaths go before refutations (23), witnesses outlast a forged
+// answer and a removal (103), a DEAD counts although its claim was missed (189), and nobody can
+// make a member look new (1527).
+INSTANTIATE_TEST_SUITE_P(Found, SimSwarmLiar,
+                         testing::Combine(testing::Values(SIM_LIAR_SIGNED),
+                                          testing::Values<uint64_t>(23, 103, 189, 1527)));
+
 TEST(SimSwarm, WhatThePromisesAllowHolds)
 {
     sim_verdict verdict = play(text_of(pauses()));
