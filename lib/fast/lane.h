@@ -33,7 +33,7 @@
 enum sl_ping_rank {
     SL_PING_ANY,
     SL_PING_PAIRED, /* by the key of a pair */
-    SL_PING_MODEST, /* the same, and its sender has sent few in this second */
+    SL_PING_MODEST, /* by a pair's key, from a sender of few PINGs in this second */
     SL_PING_RANKS
 };
 
@@ -61,7 +61,7 @@ struct sl_lane {
     uint64_t confirmed[SL_LANE_CONFIRMED]; /* accuser, member and word mixed */
     uint64_t acked[SL_LANE_ACKED];         /* origin and probe number mixed | ACKs sent */
     struct sl_shares shares;      /* bytes per member, once a quarter of the cap is used up */
-    struct sl_shares ping_shares; /* the same for PINGs by the key of a pair */
+    struct sl_shares ping_shares; /* counts each sender's PINGs by the key of a pair */
     struct sl_refused refused[SL_DROP_COUNT]; /* senders, by reason of refusal */
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Where members sign: what a liar brings about by telling a node things about that node itself.
+// Where members sign: what a liar brings about by lying to a node about that node itself.
 #include "tests/unit/signed_fixture.h"
 
 namespace

@@ -77,7 +77,7 @@ TEST(Life, GoesOnIfAMemberHeardNoMoreThanWasSent)
     EXPECT_EQ(salt_of(a.send()), salt);
 }
 
-/* Who could choose the salt would have two lives use one nonce under the key of a pair. */
+/* An attacker who chose the salt could have two lives use one nonce under the key of a pair. */
 TEST(Life, HasASaltThatTheSenderOfTheSignCannotKnow)
 {
     Node a(10), guessed(10);
