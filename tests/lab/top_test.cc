@@ -110,7 +110,7 @@ TEST_F(Top, ShowsTheEventsOfADaemonThatCameBackWithTheSameProcessNumber)
     ASSERT_TRUE(shows("its daemon is gone"));
     node.start({}, container);
     after.start();
-    EXPECT_TRUE(shows("  joined            n3  "));
+    EXPECT_TRUE(shows("  alive             n3  "));
     node.crash();
 }
 
