@@ -133,11 +133,11 @@ TEST(SystemCalls, ThreadsFilesThatAreReadAndNamesOfSeedsGoOn)
 TEST(SystemCalls, ThoseOfOnePortAreNotThoseOfAnother)
 {
     auto packets = [] { return error_of(socket(AF_PACKET, SOCK_RAW, 0)); };
-    auto program = [] { return error_of(syscall(SYS_bpf, -1, 0, 0)); };
+    /* No command has this number. Newer kernels take high bits of it for flags. */
+    auto program = [] { return error_of(syscall(SYS_bpf, 255, 0, 0)); };
     EXPECT_EQ(limited(packets, SL_PORT_RING), EPERM);
     EXPECT_EQ(limited(program, SL_PORT_TAP), EPERM);
-    /* Kernels answer this call with EINVAL or with E2BIG. */
-    EXPECT_EQ(limited(program, SL_PORT_AF_XDP), program());
+    EXPECT_EQ(limited(program, SL_PORT_AF_XDP), EINVAL);
 }
 
 /* A thread's line in its status, such as "CapEff". */

@@ -22,8 +22,7 @@ TEST_F(Reporter, NodeWithoutSeedsBeginsACluster)
 {
     event(SL_EVENT_SELF_JOINED, "me");
     EXPECT_EQ(turn(11 * S),
-              Lines{"notice starlingd: begins cluster 'test', because join.seeds names nobody to "
-                    "ask"});
+              Lines{"notice starlingd: begins cluster 'test', because no other seed has answered"});
 }
 
 TEST_F(Reporter, DeathNamesTheAccuser)
