@@ -29,6 +29,7 @@ SHOWN_BYTES = 20_000  # the end of a failed command's output that is shown
 TIME_SCALE = 5  # a test's limit is for an idle machine; here it runs beside others, perhaps with a sanitizer
 PROCESSORS = len(os.sched_getaffinity(0))
 WAITING_PER_PROCESSOR = 4  # parts of tests that mostly wait
+LONG_SECONDS = 300  # a test with this time limit or more counts as long
 NEWS_SECONDS = 20  # between two lines of progress
 
 processes = set()  # those that run now
@@ -216,7 +217,9 @@ class Runner:
     def start(self, test):
         """Returns the futures of its parts; the last part that ends reports the test."""
         waits = test["priority"] > 0
-        pool, parts = (self.waiting, PROCESSORS * WAITING_PER_PROCESSOR) if waits else (self.busy, PROCESSORS)
+        pool = self.waiting if waits else self.busy
+        # A long test has more parts than there are processors, so that its slowest part does not run alone at the end.
+        parts = PROCESSORS * (WAITING_PER_PROCESSOR if waits or test["timeout"] >= LONG_SECONDS else 1)
         calls = [(program_cases,)] if test["protocol"] != "gtest" else [(part_cases, part, parts) for part in range(parts)]
         ended = []
 
