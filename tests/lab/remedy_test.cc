@@ -173,16 +173,19 @@ TEST_F(Remedy, AHostOnTheWayStopsMergingFrames)
                "gso on tso on gro on; done\n"
                "ip netns exec ${LAB}sw bash -c '"
                "ethtool -K p2 rx-udp-gro-forwarding on\n"
-               "echo 50000 >/sys/class/net/p2/gro_flush_timeout\n"
+               "echo 2000000 >/sys/class/net/p2/gro_flush_timeout\n"
                "echo 2 >/sys/class/net/p2/napi_defer_hard_irqs'");
     node->start();
     EXPECT_TRUE(joins());
     set_values(*node, 40);
-    first->crash();
-    first->start({SOON, "--join.seeds=10.77.0.2"});
-    /* Only long frames that follow one another at once are known as merged. */
+    /* Only long frames that follow one another at once are known as merged. A node gets such frames
+     * when it fetches the state after its start, unless the sender loses its CPU between them. */
+    int looks = 0;
     ASSERT_TRUE(await("n1 receives merged frames", [&] {
-        set_values(*node, 40);
+        if (looks++ % 50 == 0) {
+            first->crash();
+            first->start({SOON, "--join.seeds=10.77.0.2"});
+        }
         return !first->trouble("merged-frames").empty();
     }));
     std::string advice = first->trouble("merged-frames");

@@ -15,6 +15,9 @@ class CapturedLog : public ::testing::Test
     CapturedLog()
     {
         testing::internal::CaptureStderr();
+        /* The next line would report those that an earlier test has made the log lose. */
+        SL_LOG(SL_LOG_ERROR, "a test begins");
+        lines();
     }
     ~CapturedLog() override
     {
