@@ -74,6 +74,7 @@ TEST_F(EtcdOutage, AClusterServesWithoutItsLeaderButNotWithoutItsMajority)
     owner.revoke("n1");
     Follower reader(owner.store);
     EXPECT_TRUE(reader.is_complete(owner.revision(1)));
+    owner.tries = 3; /* etcd may drop a write while it elects a leader */
     etcd.server(0).kill();
     EXPECT_TRUE(reader.hears(owner.revoke("n2")));
     etcd.server(1).kill();

@@ -36,7 +36,9 @@ uint64_t Authority::write(const std::string &fact_key, uint8_t operation, const 
 {
     struct sl_fact fact = fact_of(fact_key, operation, value);
     writer.store = &store;
-    int error = sl_writer_put(&writer, &fact);
+    int error = -1;
+    for (int i = 0; i < tries && error != 0; i++)
+        error = sl_writer_put(&writer, &fact);
     EXPECT_EQ(error, 0) << writer.why;
     given.push_back(error == 0 ? fact.revision : 0);
     return given.back();

@@ -39,6 +39,7 @@ struct Authority {
     struct sl_private_key key;
     struct sl_authority_store store = {};
     struct sl_writer writer = {};
+    int tries = 1; /* of each write */
 
   private:
     std::vector<uint64_t> given;
