@@ -173,7 +173,7 @@ TEST_F(Remedy, AHostOnTheWayStopsMergingFrames)
                "gso on tso on gro on; done\n"
                "ip netns exec ${LAB}sw bash -c '"
                "ethtool -K p2 rx-udp-gro-forwarding on\n"
-               "echo 2000000 >/sys/class/net/p2/gro_flush_timeout\n"
+               "echo 50000 >/sys/class/net/p2/gro_flush_timeout\n"
                "echo 2 >/sys/class/net/p2/napi_defer_hard_irqs'");
     node->start();
     EXPECT_TRUE(joins());
