@@ -178,14 +178,12 @@ TEST_F(Remedy, AHostOnTheWayStopsMergingFrames)
     node->start();
     EXPECT_TRUE(joins());
     set_values(*node, 40);
-    /* Only long frames that follow one another at once are known as merged. A node gets such frames
-     * when it fetches the state after its start, unless the sender loses its CPU between them. */
-    int looks = 0;
+    /* Only long datagrams that follow one another at once are known as merged. Whether the node
+     * sends such ones depends on the machine's load, so its machine sends some, too. */
+    net().bash("ip -n ${LAB}2 address add 10.77.0.102/24 dev eth0");
     ASSERT_TRUE(await("n1 receives merged frames", [&] {
-        if (looks++ % 50 == 0) {
-            first->crash();
-            first->start({SOON, "--join.seeds=10.77.0.2"});
-        }
+        run(net().inside("2", {"bash", "-c",
+                               "for i in {1..8}; do printf %900s; done >/dev/udp/10.77.0.1/7947"}));
         return !first->trouble("merged-frames").empty();
     }));
     std::string advice = first->trouble("merged-frames");
