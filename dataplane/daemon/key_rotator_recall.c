@@ -13,12 +13,20 @@
 #define TRIAL_NS    30000000000ull
 #define KEEP_OLD_NS 3600000000000ull
 
-/* Has this node reached no other member yet? */
-static bool is_alone(const struct sl_key_rotator *r)
+/* Nodes that were away together need some seconds to join each other. One that tried the new key
+ * meanwhile would leave the others behind, perhaps without a seed. */
+#define JOIN_TOGETHER_NS 10000000000ull
+
+static bool has_peers(const struct sl_key_rotator *r)
 {
     const struct sl_view_summary *view = sl_view_summary(sl_engine_view(r->runtime->loop.engine));
-    return sl_node_phase(r->runtime) == SL_PHASE_JOINING ||
-           __atomic_load_n(&view->live_count, __ATOMIC_RELAXED) <= 1;
+    return __atomic_load_n(&view->live_count, __ATOMIC_RELAXED) > 1;
+}
+
+/* Has this node joined no other member yet? */
+static bool is_alone(const struct sl_key_rotator *r)
+{
+    return sl_node_phase(r->runtime) == SL_PHASE_JOINING || !has_peers(r);
 }
 
 static void begin_trial(struct sl_key_rotator *r, struct sl_group_key *key, uint64_t now_ns)
@@ -89,7 +97,8 @@ static bool may_try(struct sl_key_rotator *r, bool alone, uint64_t now_ns)
     } else if (r->alone_since_ns == 0) {
         r->alone_since_ns = now_ns;
     }
-    return alone && now_ns - r->alone_since_ns >= r->own_key_ns;
+    const uint64_t wait_ns = r->own_key_ns + (has_peers(r) ? JOIN_TOGETHER_NS : 0);
+    return alone && now_ns - r->alone_since_ns >= wait_ns;
 }
 
 /* Least time between two rotations that recalled keys start, because such a key may be false. */
