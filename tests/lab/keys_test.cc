@@ -23,6 +23,17 @@ std::string contents(const std::string &path)
     return {std::istreambuf_iterator<char>(file), {}};
 }
 
+/* A key file without the line that names its last rotation, because members that were away together
+ * get the key by a rotation of their own. */
+std::string keys_in(const std::string &path)
+{
+    std::ifstream file(path);
+    std::string keys;
+    for (std::string line; std::getline(file, line);)
+        keys += line.rfind("rotation", 0) == 0 ? "" : line + "\n";
+    return keys;
+}
+
 class Keys : public LabTest
 {
   protected:
@@ -55,9 +66,9 @@ class Keys : public LabTest
     static testing::AssertionResult changed(const Cluster &cluster, const std::string &old)
     {
         return await("all have a new key alone", [&] {
-            std::string key = key_of(*cluster[0]), file = contents(cluster[0]->keys);
+            std::string key = key_of(*cluster[0]), file = keys_in(cluster[0]->keys);
             return key != old && std::all_of(cluster.begin(), cluster.end(), [&](const auto &n) {
-                       return has_alone(*n, key) && contents(n->keys) == file;
+                       return has_alone(*n, key) && keys_in(n->keys) == file;
                    });
         });
     }
