@@ -3,13 +3,15 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "bench/sim/swarm.h"
 #include "bench/sim/world.h"
 
-/* Real time after which a case counts as hanging; normal ones take seconds. */
+/* CPU time after which a case counts as hanging; normal ones take seconds. Real time would depend
+ * on the machine's load. */
 #define HANGS_S 300
 
 /* "expect views equal at 100% within 65s" becomes "views equal at 100%", because a smaller case may
@@ -85,7 +87,7 @@ void sim_swarm_play(const char *text, struct sim_verdict *verdict)
     if (child == 0) {
         signal(SIGINT, SIG_DFL);
         signal(SIGTERM, SIG_DFL);
-        alarm(HANGS_S);
+        setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = HANGS_S}, NULL);
         play(text, shared);
         _exit(0);
     }
@@ -99,8 +101,8 @@ void sim_swarm_play(const char *text, struct sim_verdict *verdict)
         return;
     int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
     verdict->interrupted = number == SIGINT || number == SIGTERM;
-    if (number == SIGALRM)
-        snprintf(verdict->what, sizeof(verdict->what), "it ends within %d s of real time", HANGS_S);
+    if (number == SIGPROF)
+        snprintf(verdict->what, sizeof(verdict->what), "it ends within %d s of CPU time", HANGS_S);
     else if (number != 0)
         snprintf(verdict->what, sizeof(verdict->what), "the program lives: %s", strsignal(number));
     else
