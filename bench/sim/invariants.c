@@ -103,8 +103,9 @@ bool sim_check_queue(struct sim_invariants *v, uint64_t at_ns, uint32_t node, ui
                   waiting, room);
 }
 
-/* A node cannot refuse what others send, and their number varies from second to second. */
-#define PEAK_SHARE 16 /* a peak may exceed the cap by 1/PEAK_SHARE */
+/* A node cannot refuse what others send, and they may all send at once: for example, when many wake
+ * from a pause and answer its PINGs. It then saves these bytes in the next second. */
+#define PEAK_SHARE 4 /* a single second may exceed the cap by 1/PEAK_SHARE */
 
 bool sim_check_bytes(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t bytes,
                      uint64_t cap_bytes)
@@ -113,6 +114,16 @@ bool sim_check_bytes(struct sim_invariants *v, uint64_t at_ns, uint32_t node, ui
         return true;
     return broken(v, SIM_RULE_BYTE_CAP, at_ns, "n%u: %" PRIu64 " bytes, cap %" PRIu64, node + 1,
                   bytes, cap_bytes);
+}
+
+bool sim_check_mean_bytes(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
+                          uint64_t mean_bytes, uint64_t cap_bytes)
+{
+    if (mean_bytes <= cap_bytes)
+        return true;
+    return broken(v, SIM_RULE_BYTE_CAP, at_ns,
+                  "n%u: %" PRIu64 " bytes a second for %d s, cap %" PRIu64, node + 1, mean_bytes,
+                  SIM_MEAN_SECONDS, cap_bytes);
 }
 
 bool sim_check_bytes_down(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t bytes,

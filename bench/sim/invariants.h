@@ -17,7 +17,7 @@ __BEGIN_DECLS
     X(REFUTES, "a running node answers an accusation at once")                           \
     X(WORK, "a step does a bounded amount of work")                                      \
     X(QUEUES, "no queue grows beyond its room")                                          \
-    X(BYTE_CAP, "no node sends and takes more than its cap in any 1 s")                  \
+    X(BYTE_CAP, "no node sends and takes more than its cap allows")                      \
     X(DOWN_CAP, "no node that is down gets more than its cap in any 1 s")                \
     X(REPAIR_ENDS, "a session that repairs ends")                                        \
     X(REPAIR_SHRINKS, "a session that repairs leaves less that differs")                 \
@@ -90,8 +90,13 @@ bool sim_check_held(struct sim_invariants *invariants, uint64_t at_ns, uint32_t 
  * ran in the member's zone, which looks like a cut until the patience with unreachable zones ends.
  */
 bool sim_check_believed(struct sim_invariants *invariants, const struct sim_change *change);
+/* bytes: sent and received in the last second. */
 bool sim_check_bytes(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                      uint64_t bytes, uint64_t cap_bytes);
+/* mean_bytes: sent and received a second, in the last SIM_MEAN_SECONDS. */
+#define SIM_MEAN_SECONDS 3
+bool sim_check_mean_bytes(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
+                          uint64_t mean_bytes, uint64_t cap_bytes);
 /* bytes: received at the address of a node that is down. sim_check_bytes() covers running nodes. */
 bool sim_check_bytes_down(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                           uint64_t bytes, uint64_t cap_bytes);

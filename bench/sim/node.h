@@ -51,6 +51,9 @@ struct sim_node {
     struct sim_link chore_link;
     struct sl_counters *counters;
     struct sim_second refused; /* part of `meter`: frames that it refused on arrival */
+    /* Bytes that count towards its cap, in the last SIM_MEAN_SECONDS. Under a higher cap than the
+     * usual one, each byte counts less by that factor. */
+    struct sim_second mean;
     struct sim_packet_queue backlog;
     uint32_t ring;       /* packets that may wait; more are lost */
     uint32_t overflowed; /* packets lost since its last poll */

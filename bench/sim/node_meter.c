@@ -28,6 +28,16 @@ static uint64_t cap_of(const struct sim_node *node)
     return node->world->now_ns < node->young_until_ns ? c->byte_cap_joining : c->byte_cap;
 }
 
+static void check_mean(struct sim_node *node, uint32_t bytes)
+{
+    struct sim_world *w = node->world;
+    const uint64_t usual = w->scenario->options.config.byte_cap, cap = cap_of(node);
+    const uint32_t counted = cap > usual ? (uint32_t)(bytes * usual / cap) : bytes;
+    const uint64_t sum = sim_second_add(&node->mean, w->now_ns / SIM_MEAN_SECONDS, counted);
+    sim_check_mean_bytes(&w->invariants, sim_world_ns(w), node->number, sum / SIM_MEAN_SECONDS,
+                         usual);
+}
+
 void sim_node_meter(struct sim_node *node, uint32_t bytes, bool is_refused)
 {
     struct sim_world *w = node->world;
@@ -38,8 +48,11 @@ void sim_node_meter(struct sim_node *node, uint32_t bytes, bool is_refused)
     if (sum > *most)
         *most = sum;
     sum -= sim_second_add(&node->refused, w->now_ns, is_refused ? bytes : 0);
-    if (!node->is_liar)
-        sim_check_bytes(&w->invariants, sim_world_ns(w), node->number, sum, cap_of(node));
+    if (node->is_liar)
+        return;
+    sim_check_bytes(&w->invariants, sim_world_ns(w), node->number, sum, cap_of(node));
+    if (!is_refused)
+        check_mean(node, bytes);
 }
 
 void sim_node_meter_down(struct sim_node *node, uint32_t bytes)

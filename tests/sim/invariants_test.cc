@@ -33,7 +33,8 @@ TEST(SimInvariants, TruthPasses)
     EXPECT_TRUE(sim_check_change(&v, &died));
     EXPECT_TRUE(sim_check_change(&v, &refuted));
     EXPECT_TRUE(sim_check_held(&v, 0, 0, 1, kDead, 0)); // forgotten
-    EXPECT_TRUE(sim_check_bytes(&v, 0, 0, 53125, 50000));
+    EXPECT_TRUE(sim_check_bytes(&v, 0, 0, 62500, 50000));
+    EXPECT_TRUE(sim_check_mean_bytes(&v, 0, 0, 50000, 50000));
     EXPECT_TRUE(sim_check_digest(&v, 0, 0, 1, 7, 7, true));
     EXPECT_TRUE(sim_check_digest(&v, 0, 0, 1, 7, 8, false));
     EXPECT_TRUE(sim_check_refuted(&v, 0, 0, kDead, kRefuted));
@@ -111,8 +112,8 @@ TEST(SimInvariants, AMemberLongGoneThatLivesIsCaught)
 TEST(SimInvariants, BytesBeyondTheCapAreCaught)
 {
     sim_invariants v = {};
-    EXPECT_FALSE(sim_check_bytes(&v, 0, 6, 53126, 50000));
-    EXPECT_STREQ(v.first[SIM_RULE_BYTE_CAP], "at 0 ms: n7: 53126 bytes, cap 50000");
+    EXPECT_FALSE(sim_check_bytes(&v, 0, 6, 62501, 50000));
+    EXPECT_STREQ(v.first[SIM_RULE_BYTE_CAP], "at 0 ms: n7: 62501 bytes, cap 50000");
 }
 
 TEST(SimInvariants, BytesToWhoIsDownBeyondItsCapAreCaught)

@@ -252,7 +252,7 @@ TEST(SimRun, TheByteCapCountsWhatANodeTakesAndNotWhatItRefuses)
     Flooded run;
     run.world.nodes[0].is_seed = false;
     run.world.nodes[0].young_until_ns = 0;
-    uint32_t frames = run.scenario->options.config.byte_cap * 17 / 16 / SL_HEADER_BYTES + 1;
+    uint32_t frames = run.scenario->options.config.byte_cap * 5 / 4 / SL_HEADER_BYTES + 1;
     for (uint32_t i = 0; i < frames; i++)
         run.receive(SL_WIRE_VERSION + 1);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);
@@ -260,6 +260,20 @@ TEST(SimRun, TheByteCapCountsWhatANodeTakesAndNotWhatItRefuses)
     for (uint32_t i = 0; i < frames; i++)
         run.receive(SL_WIRE_VERSION);
     EXPECT_GT(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);
+}
+
+TEST(SimRun, ANodeThatStaysALittleAboveItsCapBreaksTheRule)
+{
+    Flooded run;
+    run.world.nodes[0].is_seed = false;
+    run.world.nodes[0].young_until_ns = 0;
+    const uint32_t tenth_bytes = run.scenario->options.config.byte_cap * 102 / 1000;
+    for (uint32_t tenth = 0; tenth < 30; tenth++) {
+        EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u) << tenth;
+        run.world.now_ns += 100000000;
+        sim_node_meter(&run.world.nodes[0], tenth_bytes, false);
+    }
+    EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 1u);
 }
 
 TEST(SimRun, WhatAnEarlierLifeRefusedIsNotTakenFromTheNextOnesBytes)
