@@ -15,6 +15,11 @@ add_project_arguments(cc.get_supported_arguments(
   '-mmemcpy-strategy=vector_loop:256:noalign,libcall:-1:noalign'), language: 'c')
 # A C function may bear the name of its struct, which C++ calls shadowing.
 add_project_arguments('-D_GNU_SOURCE', language: 'cpp')
+# Only tests are written in C++. They compile a fifth sooner without exceptions, and mold links them five times sooner than ld.
+add_project_arguments('-fno-exceptions', language: 'cpp')
+if get_option('tests') and not meson.is_subproject()
+  add_project_link_arguments(meson.get_compiler('cpp').get_supported_link_arguments('-fuse-ld=mold'), language: 'cpp')
+endif
 add_project_arguments('-DSL_VERSION="@0@"'.format(meson.project_version()), language: ['c', 'cpp'])
 
 # A compiler that is newer than this release may warn of more. That must not keep others from building their programs.

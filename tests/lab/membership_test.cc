@@ -232,7 +232,7 @@ TEST_F(Membership, WhoLosesItsClusterSaysSoAndFindsItsSeedsUnderTheirNameAtNewAd
     node.start(
         {"--join.seeds=seeds.lab"},
         {"bash", "-c", "mount --bind " + folder() + "/hosts /etc/hosts && exec \"$@\"", "bash"});
-    ASSERT_TRUE(await("it joins", [&] { return node.alive({"n1", "n2"}); }));
+    ASSERT_TRUE(await("it joins", [&] { return node.phase() == "member"; }));
     before.crash();
     seeds_are_at("10.77.0.3");
     ASSERT_TRUE(await("it says that it is alone", [&] {

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <stdexcept>
+#include <err.h>
 
 namespace lab
 {
@@ -42,7 +42,7 @@ std::string content(int fd)
 void require(bool good, const char *what)
 {
     if (!good)
-        throw std::runtime_error(what);
+        err(1, "%s", what);
 }
 } // namespace
 

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include <ctime>
-#include <system_error>
 #include <thread>
 
 #include "lib/api/limits.h"
@@ -62,8 +61,7 @@ class Stranger : public LabTest
     {
         std::thread([&] {
             int space = open(("/var/run/netns/" + net_name).c_str(), O_RDONLY | O_CLOEXEC);
-            if (space < 0 || setns(space, CLONE_NEWNET) != 0)
-                throw std::system_error(errno, std::generic_category(), net_name);
+            ASSERT_EQ(setns(space, CLONE_NEWNET), 0) << net_name << ": " << strerror(errno);
             close(space);
             int udp = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
             sockaddr_in at = {};
