@@ -8,7 +8,8 @@
 #include "lib/api/limits.h"
 #include "lib/starling/endpoint.h"
 
-struct sl_near_config; /* fast_neighbours.h */
+struct sl_near_config;      /* fast_neighbours.h */
+struct sl_ownership_config; /* ownership.h */
 
 /* What a gossip round does (Demers et al. 1987, section 1.4). */
 enum sl_gossip_mode {
@@ -84,6 +85,9 @@ struct sl_config {
 
     /* Fast neighbours (fast_neighbours.h). Constant, and outlives the engine; NULL: none. */
     const struct sl_near_config *near;
+
+    /* Groups and witnesses (ownership.h). Constant, and outlives the engine; NULL: none. */
+    const struct sl_ownership_config *ownership;
 
     /* Dissemination. */
     uint32_t gossip_mode;             /* enum sl_gossip_mode */

@@ -47,7 +47,10 @@
     X(BFD_UP, "bfd-up")                                                                            \
     X(CUT_OFF, "cut-off")   /* no other member answers this node; it accuses nobody at first */    \
     X(IN_REACH, "in-reach") /* a member answers this node again */                                 \
-    X(TRAFFIC, "traffic")   /* traffic may now go to other members or addresses */
+    X(TRAFFIC, "traffic")   /* traffic may now go to other members or addresses */                 \
+    X(OWNER_TAKEN, "owner-taken") /* this node serves the group `detail`; `payload` says why */    \
+    X(OWNER_GIVEN, "owner-given") /* this node no longer serves that group */                      \
+    X(OWNER_OTHER, "owner-other") /* the member `name` has the group `detail` now */
 
 enum sl_event_type {
 #define SL_EVENT_ENUM(name, text) SL_EVENT_##name,
