@@ -15,7 +15,8 @@ HELLO, INFO, STATS, MEMBERS, EVENTS, JOIN, LEAVE, GET, SET = 1, 2, 3, 4, 5, 6, 7
 PHASES = "alone joining member leaving left".split()
 TYPES = ("alive suspect dead left updated forgotten accused joined self-left conflict conflict-yield members-full zone-unreachable "
          "zone-reachable link-down link-up address-conflict flapping path-short path-long removed service user key-refused revoked allowed "
-         "authority-stale authority-fresh neighbour-down neighbour-up neighbour-degraded neighbour-ok bfd-down bfd-up cut-off in-reach traffic").split()
+         "authority-stale authority-fresh neighbour-down neighbour-up neighbour-degraded neighbour-ok bfd-down bfd-up cut-off in-reach traffic "
+         "owner-taken owner-given owner-other").split()
 LAYOUTS = {  # fields by name and format of Python's module struct, which aligns them as C does; x is a byte that is left out
     "control_hello": "magic:I version:I pid:I life:I",
     "member_info": "id:Q word:Q accuser_id:Q v4_ip:16s v4_port:H2x v6_ip:16s v6_port:H2x refused:I status:B service:B revoked:B up:B "

@@ -8,6 +8,7 @@
 #include "ports/net/address_guard.h"
 #include "ports/net/icmp.h"
 #include "ports/net/next_hop.h"
+#include "ports/net/served.h"
 
 int sl_receiver_start(struct sl_receiver *r)
 {
@@ -88,6 +89,17 @@ static void receiver_other(struct sl_receiver *r, struct rte_mbuf *m, enum sl_ne
     }
 }
 
+/* Answers a packet for the address of a group that this node owns. */
+static bool receiver_serve(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net_kind kind,
+                           const struct sl_net_rx *rx)
+{
+    if (r->net->served == NULL || kind != SL_NET_DROP || rx->drop != SL_DROP_IP_NOT_MINE ||
+        !sl_served_answer(r->net->served, r->net, m, &rx->l3))
+        return false;
+    sl_transmitter_add(r->transmitter, m);
+    return true;
+}
+
 static void receiver_parse(struct sl_receiver *r, struct group *g, struct rte_mbuf **packets,
                            unsigned n)
 {
@@ -101,7 +113,8 @@ static void receiver_parse(struct sl_receiver *r, struct group *g, struct rte_mb
             sl_receiver_prefetch(packets[i + SL_RECEIVER_AHEAD]);
         enum sl_net_kind kind = sl_net_classify(r->net, m, rx);
         if (unlikely(kind != SL_NET_GOSSIP)) {
-            receiver_other(r, m, kind, rx);
+            if (!receiver_serve(r, m, kind, rx))
+                receiver_other(r, m, kind, rx);
             continue;
         }
         sl_receiver_frame(&g->io[count], m, rx);

@@ -148,6 +148,7 @@ static int daemon_serve(struct sl_daemon *d)
                                           .rotator = &d->rotator,
                                           .authority = &d->authority,
                                           .bfd = &d->bfd,
+                                          .owners = &d->owners,
                                           .reload = &d->reload,
                                           .saver = &d->self_saver,
                                           .started_ns = sl_loop_now_ns()};
@@ -288,6 +289,28 @@ static void daemon_with_address(struct sl_daemon *d)
     sl_bfd_keeper_close(&d->bfd);
 }
 
+static void daemon_with_keys(struct sl_daemon *d)
+{
+    if (daemon_credentials(d) != 0 || daemon_authority(d) != 0)
+        return;
+    int rc = sl_loop_open(&d->loop);
+    if (rc != 0) {
+        SL_LOG(SL_LOG_ERROR, "eventfd: %s; raise the limit of open files", strerror(-rc));
+        return;
+    }
+    if (sl_key_keeper_open(&d->keys, d->options, sl_daemon_realtime_ns() / 1000000000u) != 0)
+        return;
+    rc = sl_address_keeper_open(&d->addresses, d->options);
+    if (rc == 0) {
+        daemon_with_address(d);
+        sl_address_keeper_close(&d->addresses);
+    } else if (rc == -EADDRINUSE) {
+        d->status = SL_EXIT_IN_USE;
+    }
+    sl_key_keeper_close(&d->keys);
+    explicit_bzero(&d->credentials, sizeof(d->credentials));
+}
+
 enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, char *const argv[])
 {
     static struct sl_daemon d; /* larger than a stack should hold */
@@ -300,29 +323,18 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
                                   .joiner = &d.joiner,
                                   .node = &d.node,
                                   .bfd = &d.bfd,
+                                  .witnesses = &d.owners.witnesses,
                                   .service = &d.service};
     d.signals = signals;
     sl_hook_start(&d.hook, options->hook_program, (enum sl_hook_events)options->hook_events,
                   options->control_socket);
     d.bfd_holder = options->bfd.bfdd[0] != '\0' ? sl_bfdd_holder_start() : -1;
     sl_firewall_report_start(&d.firewall, options);
-    if (daemon_credentials(&d) != 0 || daemon_authority(&d) != 0)
-        return SL_EXIT_FAILED;
-    int rc = sl_loop_open(&d.loop);
-    if (rc != 0) {
-        SL_LOG(SL_LOG_ERROR, "eventfd: %s; raise the limit of open files", strerror(-rc));
-        return SL_EXIT_FAILED;
-    }
-    if (sl_key_keeper_open(&d.keys, options, sl_daemon_realtime_ns() / 1000000000u) != 0)
-        return SL_EXIT_FAILED;
-    rc = sl_address_keeper_open(&d.addresses, options);
-    if (rc == 0) {
-        daemon_with_address(&d);
-        sl_address_keeper_close(&d.addresses);
-    } else if (rc == -EADDRINUSE) {
+    int rc = sl_owner_keeper_open(&d.owners, options);
+    if (rc == 0)
+        daemon_with_keys(&d);
+    else if (rc == -EADDRINUSE)
         d.status = SL_EXIT_IN_USE;
-    }
-    sl_key_keeper_close(&d.keys);
-    explicit_bzero(&d.credentials, sizeof(d.credentials));
+    sl_owner_keeper_close(&d.owners);
     return d.status;
 }

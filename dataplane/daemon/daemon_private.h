@@ -13,6 +13,7 @@
 #include "dataplane/daemon/key_rotator.h"
 #include "dataplane/daemon/life_keeper.h"
 #include "dataplane/daemon/node.h"
+#include "dataplane/daemon/owner_keeper.h"
 #include "dataplane/daemon/platform.h"
 #include "dataplane/daemon/port_keeper.h"
 #include "dataplane/daemon/reload.h"
@@ -63,6 +64,7 @@ struct sl_daemon {
     struct sl_reporter reporter;
     struct sl_service_report service;
     struct sl_hook hook;
+    struct sl_owner_keeper owners;
     struct sl_firewall_report firewall;
 };
 

@@ -284,6 +284,8 @@ struct sl_node_access sl_node_of(struct sl_node_context *context)
         .authority = sl_node_authority,
         .bfd = node_bfd,
         .neighbours = sl_node_neighbours,
+        .owners = sl_node_owners,
+        .move = sl_node_move_owner,
         .capture = sl_node_capture,
         .captured = sl_node_captured,
         .capture_end = sl_node_capture_end,

@@ -7,6 +7,7 @@
 #include "dataplane/daemon/census.h"
 #include "dataplane/daemon/joiner.h"
 #include "dataplane/daemon/key_rotator.h"
+#include "dataplane/daemon/owner_keeper.h"
 #include "dataplane/daemon/reload.h"
 #include "dataplane/daemon/self_saver.h"
 #include "dataplane/options/options.h"
@@ -25,6 +26,7 @@ struct sl_node_context {
     struct sl_key_rotator *rotator;
     const struct sl_authority_keeper *authority;
     const struct sl_bfd_keeper *bfd;
+    const struct sl_owner_keeper *owners;
     struct sl_reload *reload;
     struct sl_census census;
     struct sl_self_saver *saver;

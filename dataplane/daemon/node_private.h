@@ -22,6 +22,9 @@ int sl_node_authority(void *context, struct sl_node_authority *out);
 /* Says why the authority revoked this node, if it did. info->self must be set. */
 void sl_node_explain_revocation(const struct sl_node_context *n, struct sl_node_info *info);
 int sl_node_neighbours(void *context, struct sl_node_neighbour out[SL_NEAR_MAX]);
+int sl_node_owners(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
+int sl_node_move_owner(void *context, const struct sl_node_move *move, sl_command_done_fn done,
+                       void *done_context);
 
 int sl_node_capture(void *context, struct sl_capture **out);
 const struct sl_node_packet *sl_node_captured(void *context, struct sl_capture *capture);

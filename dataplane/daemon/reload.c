@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "dataplane/options/groups.h"
 #include "dataplane/options/option_value.h"
 #include "ports/text/log_event.h"
 
@@ -14,10 +15,21 @@ static bool is_of_sessions(const struct sl_option *o)
     return strcmp(o->section, "bfd") == 0 && strcmp(o->key, "bfdd") != 0;
 }
 
+static bool is_of_witnesses(const struct sl_option *o)
+{
+    return strcmp(o->section, "owners") == 0 && strcmp(o->key, "promise") != 0;
+}
+
+static bool has_witnesses(const struct sl_reload *r)
+{
+    return r->options->config.ownership != NULL && r->fresh->config.ownership != NULL;
+}
+
 /* A node that has started without BFD has no place for sessions. */
 static bool can_change(const struct sl_reload *r, const struct sl_option *o)
 {
-    return (is_of_sessions(o) && r->bfd->judges.packets != NULL) ||
+    return (is_of_witnesses(o) && has_witnesses(r)) ||
+           (is_of_sessions(o) && r->bfd->judges.packets != NULL) ||
            (strcmp(o->section, "log") == 0 && strcmp(o->key, "level") == 0) ||
            (strcmp(o->section, "join") == 0 && strcmp(o->key, "seeds") == 0) ||
            (strcmp(o->section, "node") == 0 && strcmp(o->key, "tags") == 0);
@@ -46,6 +58,8 @@ static void find_waiting(const struct sl_reload *r, char waiting[SL_NODE_KEYS_TE
         if (!can_change(r, o) && !is_found(r, o) && !sl_option_is_equal(o, r->options, r->fresh))
             add_name(waiting, o->section, o->key);
     }
+    if (!sl_groups_are_equal(r->options, r->fresh))
+        add_name(waiting, "owner", "*");
 }
 
 static void take_level(struct sl_reload *r, const struct sl_options *fresh)
@@ -116,6 +130,40 @@ static void take_over(struct sl_reload *r)
     end_reload(r);
 }
 
+static void finish_witnesses(void *context, uint64_t token, int result)
+{
+    struct sl_reload *r = context;
+    (void)token;
+    if (result == 0) {
+        *r->witnesses = r->fresh->ownership.witnesses;
+        add_name(r->result.taken, "owners", "witnesses");
+    } else {
+        snprintf(r->result.error, sizeof(r->result.error), "the witnesses are not taken over: %s",
+                 result == -EINVAL ? "add or remove one name, and raise witnesses_version by 1"
+                                   : "a majority of them must have had the present list for 4 s; "
+                                     "reload again then");
+        SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
+    }
+    take_over(r);
+}
+
+static void take_witnesses(struct sl_reload *r)
+{
+    const struct sl_owner_witnesses *fresh = &r->fresh->ownership.witnesses;
+    if (!has_witnesses(r) || memcmp(fresh, r->witnesses, sizeof(*fresh)) == 0) {
+        take_over(r);
+        return;
+    }
+    const struct sl_command command = {.run = sl_ownership_set_witnesses,
+                                       .arguments = fresh,
+                                       .bytes = sizeof(*fresh),
+                                       .done = finish_witnesses,
+                                       .context = r};
+    int rc = r->node->submit(r->node->context, &command);
+    if (rc != 0)
+        finish_witnesses(r, 0, rc);
+}
+
 static void finish_tags(void *context, uint64_t token, int result)
 {
     struct sl_reload *r = context;
@@ -128,14 +176,14 @@ static void finish_tags(void *context, uint64_t token, int result)
                  "the tags are not taken over: %s; reload again", strerror(-result));
         SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
     }
-    take_over(r);
+    take_witnesses(r);
 }
 
 static void take_tags(struct sl_reload *r)
 {
     const char *tags = r->fresh->tags;
     if (strcmp(r->options->tags, tags) == 0) {
-        take_over(r);
+        take_witnesses(r);
         return;
     }
     struct sl_command command = {.run = sl_tags_replace,

@@ -19,6 +19,7 @@ struct sl_reload {
     struct sl_joiner *joiner;
     const struct sl_node_access *node;
     struct sl_bfd_keeper *bfd;
+    struct sl_owner_witnesses *witnesses; /* the list that the engine uses */
     struct sl_service_report *service;
     struct sl_options *fresh; /* the new options, until the engine has their tags; or NULL */
     bool again;               /* another reload was requested meanwhile */

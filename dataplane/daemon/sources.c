@@ -164,6 +164,11 @@ static void look_at_hook(struct sl_daemon *d)
         sl_hook_poll(&d->hook, &d->reporter.troubles);
 }
 
+static int open_owners(struct sl_daemon *d)
+{
+    return sl_owner_keeper_serve(&d->owners, &d->runtime, &d->loop, &d->reporter.troubles);
+}
+
 static void look_at_firewall(struct sl_daemon *d)
 {
     sl_firewall_report_poll(&d->firewall, &d->reporter);
@@ -245,6 +250,7 @@ static const struct row rows[] = {
     {.every_ms = 1000, .wants_news = true, .run = save_facts}, /* a revocation is saved at once */
     {.every_ms = 1000, .run = look_at_hook},
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = report},
+    {.open = open_owners},
     {.every_ms = SL_DAEMON_TICK_MS, .run = inform_service_manager},
     {.every_ms = 1000, .run = look_at_firewall},
     {.open = open_joiner},

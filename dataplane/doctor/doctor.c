@@ -26,6 +26,7 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"mtu", CONFIGURED, sl_check_mtu},
     {"address", STOPPED, sl_check_address},
     {"firewall", CONFIGURED, sl_check_firewall},
+    {"gate", CONFIGURED, sl_check_gate},
     {"arp-table", CONFIGURED, sl_check_arp_table},
     {"kernel-drops", CONFIGURED, sl_check_kernel_drops},
     {"clock-sync", 0, sl_check_clock},

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "dataplane/options/groups.h"
 #include "dataplane/options/machine_address.h"
 #include "dataplane/options/option_table.h"
 #include "lib/api/profile.h"
@@ -383,5 +384,7 @@ int sl_options_check(struct sl_options *options, char *why, size_t why_bytes)
         error = check_neighbours(&c);
     if (error == 0)
         error = check_hook(&c);
+    if (error == 0)
+        error = sl_groups_check(options, why, why_bytes);
     return error ? error : check_protocol(&c);
 }

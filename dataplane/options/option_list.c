@@ -43,19 +43,81 @@ int sl_option_parse_seeds(const char *text, struct sl_options *options, char *wh
     return 0;
 }
 
-int sl_option_parse_names(const char *text, struct sl_near_config *near, char *why,
-                          size_t why_bytes)
+static int take_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size_t length, char *why,
+                     size_t why_bytes)
+{
+    if (!sl_name_is_valid(word, length))
+        return sl_option_refuse(why, why_bytes, "'%.*s' cannot be a member's name",
+                                length < 64 ? (int)length : 64, word);
+    memcpy(name, word, length);
+    return 0;
+}
+
+static int parse_names(const char *text, char (*names)[SL_NAME_BYTES_MAX + 1], uint32_t *count,
+                       uint32_t most, char *why, size_t why_bytes)
 {
     const char *word;
     size_t length;
-    near->name_count = 0;
+    int error = 0;
+    *count = 0;
+    while (error == 0 && (word = next_word(&text, &length)) != NULL) {
+        if (*count == most)
+            return sl_option_refuse(why, why_bytes, "more than %u members", most);
+        error = take_name(names[(*count)++], word, length, why, why_bytes);
+    }
+    return error;
+}
+
+int sl_option_parse_names(const char *text, struct sl_near_config *near, char *why,
+                          size_t why_bytes)
+{
+    return parse_names(text, near->names, &near->name_count, SL_NEAR_MAX, why, why_bytes);
+}
+
+int sl_option_parse_witnesses(const char *text, struct sl_owner_witnesses *w, char *why,
+                              size_t why_bytes)
+{
+    return parse_names(text, w->names, &w->count, SL_OWNER_WITNESSES_MAX, why, why_bytes);
+}
+
+#define FIRST_PRIORITY 100
+#define PRIORITY_MAX   255
+
+int sl_option_parse_candidates(const char *text, struct sl_owner_group *g, char *why,
+                               size_t why_bytes)
+{
+    const char *word;
+    size_t length;
+    int error = 0;
+    while (error == 0 && (word = next_word(&text, &length)) != NULL) {
+        const char *colon = memrchr(word, ':', length), *end = colon != NULL ? colon + 1 : text;
+        uint64_t priority = FIRST_PRIORITY - g->candidate_count;
+        if (g->candidate_count == SL_OWNER_CANDIDATES_MAX)
+            return sl_option_refuse(why, why_bytes, "more than %d candidates",
+                                    SL_OWNER_CANDIDATES_MAX);
+        if (colon != NULL &&
+            (!sl_digits_parse(&end, &priority) || end != text || priority > PRIORITY_MAX))
+            return sl_option_refuse(why, why_bytes,
+                                    "write NAME or NAME:PRIORITY, with a priority of 0 to %d",
+                                    PRIORITY_MAX);
+        struct sl_owner_candidate *one = &g->candidates[g->candidate_count++];
+        one->priority = (uint32_t)priority;
+        error = take_name(one->name, word, colon != NULL ? (size_t)(colon - word) : length, why,
+                          why_bytes);
+    }
+    return error;
+}
+
+int sl_option_parse_uplinks(const char *text, struct sl_options_uplinks *u, char *why,
+                            size_t why_bytes)
+{
+    const char *word;
+    size_t length;
     while ((word = next_word(&text, &length)) != NULL) {
-        if (near->name_count == SL_NEAR_MAX)
-            return sl_option_refuse(why, why_bytes, "more than %d members", SL_NEAR_MAX);
-        if (!sl_name_is_valid(word, length))
-            return sl_option_refuse(why, why_bytes, "'%.*s' cannot be a member's name",
-                                    length < 64 ? (int)length : 64, word);
-        memcpy(near->names[near->name_count++], word, length);
+        if (u->count == SL_GROUP_UPLINKS || length >= sizeof(u->names[0]))
+            return sl_option_refuse(why, why_bytes, "write up to %d interfaces, such as eth0, eth1",
+                                    SL_GROUP_UPLINKS);
+        memcpy(u->names[u->count++], word, length);
     }
     return 0;
 }

@@ -32,3 +32,9 @@ int sl_option_parse_seeds(const char *text, struct sl_options *options, char *wh
 int sl_option_parse_names(const char *text, struct sl_near_config *field, char *why,
                           size_t why_bytes);
 int sl_option_parse_cpus(const char *text, struct sl_options *options, char *why, size_t why_bytes);
+int sl_option_parse_witnesses(const char *text, struct sl_owner_witnesses *field, char *why,
+                              size_t why_bytes);
+int sl_option_parse_candidates(const char *text, struct sl_owner_group *field, char *why,
+                               size_t why_bytes);
+int sl_option_parse_uplinks(const char *text, struct sl_options_uplinks *field, char *why,
+                            size_t why_bytes);

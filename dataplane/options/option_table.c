@@ -110,6 +110,18 @@ const struct sl_option sl_option_table[] = {
     ROW("neighbours", "multiplier", NUMBER, near.multiplier, 2, 50, NULL, "3", NULL,
         "Number of intervals without an answer after which a fast neighbour is down. A pause of "
         "one interval less is harmless."),
+    ROW("owners", "witnesses", WITNESSES, ownership.witnesses, 0, 0, NULL, "", NULL,
+        "Names of three or five members that promise each group, [owner NAME], to one of its "
+        "candidates at a time. All candidates and witnesses need the same list. Empty: this node "
+        "is neither."),
+    ROW("owners", "witnesses_version", NUMBER, ownership.witnesses.version, 1, 65535, NULL, "1",
+        NULL,
+        "Version of the list of witnesses. Raise it by 1 with each name that you add or remove; "
+        "see OWNERS in starlingd(8)."),
+    ROW("owners", "promise", DURATION, ownership.promise_ns, 0, UINT64_MAX, NULL, "0", NULL,
+        "How long a witness's promise lasts, 100ms to 4s. Another candidate serves this long after "
+        "the owner's loss, and an owner survives a pause of half this time. 0: 300ms in the "
+        "profile edge, 1s in lan, 4s in wan."),
     ROW("hook", "program", STRING, hook_program, 0, 255, NULL, "", NULL,
         "Program that runs for each event, such as a member's death; see `starling events --exec`. "
         "It has the rights that the node has at its start. Empty: none."),

@@ -28,6 +28,9 @@ enum sl_option_type {
     SL_OPTION_CPUS,
     SL_OPTION_PREFIXES,
     SL_OPTION_MODE, /* uint32_t of permission bits, written in octal */
+    SL_OPTION_WITNESSES,
+    SL_OPTION_CANDIDATES, /* the field is a struct sl_owner_group */
+    SL_OPTION_UPLINKS,
 };
 
 struct sl_option {

@@ -139,6 +139,12 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
         return sl_prefixes_parse(text, field, why, why_bytes);
     case SL_OPTION_MODE:
         return parse_mode(text, field, why, why_bytes);
+    case SL_OPTION_WITNESSES:
+        return sl_option_parse_witnesses(text, field, why, why_bytes);
+    case SL_OPTION_CANDIDATES:
+        return sl_option_parse_candidates(text, field, why, why_bytes);
+    case SL_OPTION_UPLINKS:
+        return sl_option_parse_uplinks(text, field, why, why_bytes);
     }
     return -EINVAL;
 }
@@ -205,6 +211,15 @@ bool sl_option_is_equal(const struct sl_option *o, const struct sl_options *a,
         return a->cpu_count == b->cpu_count && memcmp(a->cpus, b->cpus, sizeof(a->cpus)) == 0;
     case SL_OPTION_PREFIXES:
         return memcmp(one, other, sizeof(struct sl_prefixes)) == 0;
+    case SL_OPTION_WITNESSES:
+        return memcmp(a->ownership.witnesses.names, b->ownership.witnesses.names,
+                      sizeof(a->ownership.witnesses.names)) == 0;
+    case SL_OPTION_CANDIDATES:
+        return memcmp(((const struct sl_owner_group *)one)->candidates,
+                      ((const struct sl_owner_group *)other)->candidates,
+                      sizeof(a->leases[0].candidates)) == 0;
+    case SL_OPTION_UPLINKS:
+        return memcmp(one, other, sizeof(struct sl_options_uplinks)) == 0;
     case SL_OPTION_DURATION:
         return *(const uint64_t *)one == *(const uint64_t *)other;
     case SL_OPTION_CHOICE:

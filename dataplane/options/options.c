@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "dataplane/options/config_file.h"
+#include "dataplane/options/groups.h"
 #include "dataplane/options/option_check.h"
 #include "dataplane/options/option_value.h"
 #include "lib/api/profile.h"
@@ -48,6 +49,8 @@ static int take_entry(void *argument, const struct sl_config_entry *entry, char 
                       size_t why_bytes)
 {
     struct loader *l = argument;
+    if (sl_groups_is_section(entry->section))
+        return sl_groups_take(l->options, entry, why, why_bytes);
     int row = sl_option_find(entry->section, entry->key);
     if (row < 0) {
         char hint[128];

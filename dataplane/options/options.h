@@ -14,6 +14,7 @@
 #include "lib/api/config.h"
 #include "lib/api/fast_neighbours.h"
 #include "lib/api/node_authority.h"
+#include "lib/api/ownership.h"
 #include "lib/api/tags.h"
 #include "ports/device/spec.h"
 #include "ports/seeds/seed.h"
@@ -21,7 +22,7 @@
 __BEGIN_DECLS
 
 #define SL_OPTIONS_FILE "/etc/starling/starlingd.conf" /* read if --config is not given */
-#define SL_OPTIONS_KEYS 112                            /* at least the rows of the table */
+#define SL_OPTIONS_KEYS 120                            /* at least the rows of the table */
 #define SL_OPTIONS_WHY  512                            /* bytes for the longest sentence */
 
 enum sl_huge {
@@ -85,6 +86,44 @@ struct sl_options_bfd {
     struct sl_prefixes by_gossip; /* neighbours that are up while they are live members */
 };
 
+#define SL_GROUP_KEYS    14 /* rows of the table in group_table.c */
+#define SL_GROUP_UPLINKS 4
+
+struct sl_options_uplinks {
+    uint32_t count;
+    char names[SL_GROUP_UPLINKS][16];
+};
+
+/* What this machine does for a group, [owner NAME]. The engine's part is a struct
+ * sl_owner_group. */
+struct sl_options_group {
+    struct sl_options_family v4, v6; /* the addresses; neither need be set */
+    char interface[16];              /* empty: addresses are on the node's own port */
+    struct sl_options_uplinks uplinks;
+    uint32_t assign; /* 0: another program puts the addresses on the interface */
+    char file[108];  /* empty: none */
+    char check[256]; /* a command of the shell; empty: none */
+    uint64_t check_interval_ns;
+    uint32_t check_failures;
+    uint32_t lines[SL_GROUP_KEYS]; /* where the file sets each key; 0: nowhere */
+};
+
+static inline bool sl_group_has_address(const struct sl_options_group *g)
+{
+    return g->v4.set || g->v6.set;
+}
+
+/* Whether the group's addresses are the kernel's, behind the gate. */
+static inline bool sl_group_is_gated(const struct sl_options_group *g)
+{
+    return sl_group_has_address(g) && g->interface[0] != '\0';
+}
+
+static inline struct sl_endpoint sl_options_endpoint(const uint8_t *address, bool is_v6)
+{
+    return is_v6 ? sl_endpoint_v6(address, 0) : sl_endpoint_v4(address, 0);
+}
+
 struct sl_options {
     struct sl_config config; /* complete and checked, endpoints included */
     char profile[8];
@@ -127,6 +166,9 @@ struct sl_options {
     char facts_file[256];            /* empty: none */
     uint32_t on_revoked;             /* enum sl_on_revoked */
     struct sl_options_bfd bfd;
+    struct sl_ownership_config ownership; /* config points to it if there are witnesses */
+    struct sl_owner_group leases[SL_OWNER_GROUPS_MAX];
+    struct sl_options_group groups[SL_OWNER_GROUPS_MAX]; /* in the order of `leases` */
     bool lacks_name;    /* node.name is empty, and the machine has no name of its own yet */
     bool finds_address; /* no address is configured: the machine's is the node's */
     bool lacks_address; /* the machine lacks the node's address now */

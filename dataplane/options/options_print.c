@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "dataplane/options/groups.h"
 #include "dataplane/options/option_value.h"
 #include "lib/api/profile.h"
 
@@ -37,6 +38,9 @@ static const char *const forms[] = {
     [SL_OPTION_CPUS] = "A list.",
     [SL_OPTION_PREFIXES] = "A list.",
     [SL_OPTION_MODE] = "Octal permission bits.",
+    [SL_OPTION_WITNESSES] = "A list.",
+    [SL_OPTION_CANDIDATES] = "A list.",
+    [SL_OPTION_UPLINKS] = "A list.",
 };
 
 static void print_form(const struct sl_option *o, FILE *out)
@@ -91,6 +95,23 @@ static void print_key(const struct sl_option *o, FILE *out)
             value[0] != '\0' ? " " : "", value);
 }
 
+static void print_group(FILE *out)
+{
+    fprintf(
+        out,
+        "\n# A group has one owner at a time, which serves its address. Write a section like this "
+        "for each\n# group, %d at most; its keys have no flags.\n#   [owner NAME]\n",
+        SL_OWNER_GROUPS_MAX);
+    for (uint32_t i = 0; i < SL_GROUP_KEYS; i++) {
+        const struct sl_option *o = &sl_group_table[i];
+        const char *value = o->example != NULL ? o->example : o->fallback;
+        fprintf(out, "\n# %s\n# ", o->help);
+        print_form(o, out);
+        fprintf(out, "%s\n#   %s =%s%s\n", o->fallback == NULL ? " Required." : "", o->key,
+                value[0] != '\0' ? " " : "", value);
+    }
+}
+
 void sl_options_print_example(FILE *out)
 {
     const char *section = "";
@@ -111,6 +132,7 @@ void sl_options_print_example(FILE *out)
         section = o->section;
         print_key(o, out);
     }
+    print_group(out);
 }
 
 void sl_options_print_help(FILE *out)

@@ -328,7 +328,9 @@ void sl_runtime_use_port(struct sl_runtime *r, const struct sl_port *port, const
     SL_ASSERT(r->launched == 0 && port->queues == r->worker_count);
     bool is_sealed = r->net.is_sealed, takes_bfd = r->net.takes_bfd;
     r->port = *port;
+    const struct sl_served *served = r->net.served;
     r->net = *net;
+    r->net.served = served;
     r->net.is_sealed = is_sealed;
     r->net.takes_bfd = takes_bfd;
     for (unsigned i = 0; i < r->worker_count; i++)

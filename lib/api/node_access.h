@@ -19,6 +19,7 @@
 #include "lib/api/node_authority.h"
 #include "lib/api/node_bfd.h"
 #include "lib/api/node_keys.h"
+#include "lib/api/node_owners.h"
 #include "lib/api/service.h"
 #include "lib/api/soft_state.h"
 #include "lib/starling/endpoint.h"
@@ -314,6 +315,12 @@ struct sl_node_access {
     int (*bfd)(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count);
     /* Copies the fast neighbours, and returns how many. -EOPNOTSUPP: the configuration has none. */
     int (*neighbours)(void *context, struct sl_node_neighbour out[SL_NEAR_MAX]);
+    /* Copies the groups, and returns how many. -EOPNOTSUPP, or NULL: the node has none. */
+    int (*owners)(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
+    /* Begins to move a group. 0: `done` gets the result of sl_ownership_move(). -ESRCH: there is no
+     * such group. NULL like `owners`. */
+    int (*move)(void *context, const struct sl_node_move *move, sl_command_done_fn done,
+                void *done_context);
     /* Starts to copy all packets that the node receives and sends, for one reader at a time. A
      * bounded number of packets waits for the reader. -EBUSY: there is a reader. */
     int (*capture)(void *context, struct sl_capture **out);

@@ -31,6 +31,12 @@ bool sl_event_is_of_joining(const struct sl_node_event *e)
     return e->type == SL_EVENT_SELF_JOINED;
 }
 
+bool sl_event_is_of_owner(const struct sl_node_event *e)
+{
+    return e->type == SL_EVENT_OWNER_TAKEN || e->type == SL_EVENT_OWNER_GIVEN ||
+           e->type == SL_EVENT_OWNER_OTHER;
+}
+
 static bool is_of_bfd(const struct sl_node_event *e)
 {
     return e->type == SL_EVENT_BFD_DOWN || e->type == SL_EVENT_BFD_UP;
@@ -77,6 +83,13 @@ json_t *sl_event_to_json(const struct sl_cli *cli, const struct sl_node_event *e
         json_object_set_new(line, "service", sl_text_json(e->detail));
     if (e->type == SL_EVENT_NEIGHBOUR_DEGRADED || e->type == SL_EVENT_BFD_DOWN)
         json_object_set_new(line, "cause", sl_text_json(e->detail));
+    if (sl_event_is_of_owner(e)) {
+        json_object_set_new(line, "group", sl_text_json(e->detail));
+        json_object_set_new(
+            line, "cause",
+            sl_text_json_bytes((const char *)e->payload,
+                               strnlen((const char *)e->payload, SL_NAME_BYTES_MAX)));
+    }
     if (is_of_bfd(e))
         json_object_set_new(line, "lasted_ns", json_integer((json_int_t)e->lasted_ns));
     return line;
@@ -127,6 +140,9 @@ void sl_event_write(FILE *out, const struct sl_node_event *e)
     fprintf(out, "%-16s  %s", sl_event_text(e), name[0] != '\0' ? name : "-");
     if (sl_event_is_of_user(e)) {
         fprintf(out, "  %s  time %" PRIu64, detail, e->lamport_time);
+        write_payload(out, e);
+    } else if (sl_event_is_of_owner(e)) {
+        fprintf(out, "  %s", detail);
         write_payload(out, e);
     } else if (is_of_bfd(e)) {
         write_bfd(out, e, detail);

@@ -35,6 +35,8 @@ cli_sources = files(
   'members.c',
   'neighbour_list.c',
   'neighbours.c',
+  'owner_list.c',
+  'owners.c',
   'payload.c',
   'pcapng.c',
   'query.c',

@@ -178,3 +178,12 @@ void sl_control_answer_neighbours(struct sl_control_session *s, const struct sl_
     answer_all(s, id, neighbours, sizeof(neighbours[0]),
                node->neighbours(node->context, neighbours));
 }
+
+void sl_control_answer_owners(struct sl_control_session *s, const struct sl_node_access *node,
+                              uint32_t id, const void *payload)
+{
+    struct sl_node_owner owners[SL_OWNER_GROUPS_MAX] = {0};
+    (void)payload;
+    answer_all(s, id, owners, sizeof(owners[0]),
+               node->owners != NULL ? node->owners(node->context, owners) : -EOPNOTSUPP);
+}

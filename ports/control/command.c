@@ -105,6 +105,16 @@ static int check_service(const void *payload, uint32_t bytes)
                : -EINVAL;
 }
 
+static int check_move(const void *payload, uint32_t bytes)
+{
+    struct sl_node_move move;
+    memcpy(&move, payload, bytes);
+    return sl_name_is_valid(move.group, strnlen(move.group, sizeof(move.group))) &&
+                   sl_name_is_valid(move.to, strnlen(move.to, sizeof(move.to)))
+               ? 0
+               : -EILSEQ;
+}
+
 static int install_key(const struct sl_node_access *node, const void *payload, uint32_t bytes)
 {
     (void)bytes;
@@ -136,6 +146,8 @@ static int reload(const struct sl_node_access *node, struct sl_control_pending *
                   const void *payload);
 static int announce(const struct sl_node_access *node, struct sl_control_pending *pending,
                     const void *payload);
+static int move_owner(const struct sl_node_access *node, struct sl_control_pending *pending,
+                      const void *payload);
 
 /* To add a command, write its function and a row here, and its type in protocol.h. */
 static const struct {
@@ -178,6 +190,8 @@ static const struct {
                                sizeof(struct sl_control_key_id), .run_here = retire_key},
     [SL_CONTROL_KEY_ROTATE] = {"keyring rotate", .run_here = rotate_keys},
     [SL_CONTROL_RELOAD] = {"reload", .begin = reload},
+    [SL_CONTROL_MOVE] = {"owners move", sizeof(struct sl_node_move), sizeof(struct sl_node_move),
+                         check_move, .begin = move_owner},
 };
 
 /* A command under way. It goes on if its client disconnects. */
@@ -185,7 +199,7 @@ struct sl_control_pending {
     struct sl_control_session *session; /* NULL: disconnected */
     enum sl_log_level level;
     uint32_t request_id, uid, pid;
-    char text[SL_NAME_BYTES_MAX + 16];
+    char text[2 * SL_NAME_BYTES_MAX + 24];
 };
 
 static void log_end(const struct sl_control_pending *pending, int error, const char *outcome)
@@ -239,6 +253,15 @@ static int announce(const struct sl_node_access *node, struct sl_control_pending
     struct sl_service_command service;
     memcpy(&service, payload, sizeof(service));
     return node->announce(node->context, &service, finish, pending);
+}
+
+static int move_owner(const struct sl_node_access *node, struct sl_control_pending *pending,
+                      const void *payload)
+{
+    struct sl_node_move move;
+    memcpy(&move, payload, sizeof(move));
+    snprintf(pending->text, sizeof(pending->text), "owners move '%s' '%s'", move.group, move.to);
+    return node->move != NULL ? node->move(node->context, &move, finish, pending) : -EOPNOTSUPP;
 }
 
 /* Returns 0 if the result was or will be delivered. */

@@ -64,6 +64,8 @@ enum sl_control_type {
                                    after its bytes. The first has none: capturing has begun. Only for
                                    clients that may change the node */
     SL_CONTROL_RELOAD = 30,     /* -> struct sl_node_reloaded */
+    SL_CONTROL_OWNERS = 31,     /* -> stream of struct sl_node_owner */
+    SL_CONTROL_MOVE = 32, /* struct sl_node_move; OWNERS then shows whether the group has moved */
     SL_CONTROL_TYPES
 };
 
@@ -177,3 +179,5 @@ SL_CONTROL_SIZE(sl_node_bfd, 96);
 SL_CONTROL_SIZE(sl_node_neighbour, 120);
 SL_CONTROL_SIZE(sl_node_packet, 24);
 SL_CONTROL_SIZE(sl_node_reloaded, 2560);
+SL_CONTROL_SIZE(sl_node_owner, 768);
+SL_CONTROL_SIZE(sl_node_move, 128);

@@ -142,6 +142,15 @@ void sl_control_sanitize_neighbour(struct sl_node_neighbour *neighbour)
     END(neighbour->name);
 }
 
+void sl_control_sanitize_owner(struct sl_node_owner *owner)
+{
+    END(owner->name);
+    END(owner->owner);
+    END(owner->address4);
+    END(owner->address6);
+    END(owner->candidates);
+}
+
 void sl_control_sanitize_reloaded(struct sl_node_reloaded *reloaded)
 {
     END(reloaded->taken);

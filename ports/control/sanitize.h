@@ -26,6 +26,7 @@ void sl_control_sanitize_keys(struct sl_node_keys *keys);
 void sl_control_sanitize_fact(struct sl_fact *fact);
 void sl_control_sanitize_authority(struct sl_node_authority *authority);
 void sl_control_sanitize_neighbour(struct sl_node_neighbour *neighbour);
+void sl_control_sanitize_owner(struct sl_node_owner *owner);
 void sl_control_sanitize_reloaded(struct sl_node_reloaded *reloaded);
 
 __END_DECLS

@@ -120,6 +120,7 @@ static const struct {
     [SL_CONTROL_AUTHORITY] = {0, sl_control_answer_authority},
     [SL_CONTROL_BFD] = {sizeof(struct sl_control_page), sl_control_answer_bfd},
     [SL_CONTROL_NEIGHBOURS] = {0, sl_control_answer_neighbours},
+    [SL_CONTROL_OWNERS] = {0, sl_control_answer_owners},
     [SL_CONTROL_CAPTURE] = {0, sl_control_answer_capture},
 };
 

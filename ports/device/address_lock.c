@@ -170,6 +170,28 @@ int sl_address_lock_take_whole(struct sl_address_lock *lock, const struct sl_por
     return rc == -EADDRINUSE ? refuse_whole(port, &holder) : rc;
 }
 
+#define GATE_NAME "starlingd/gate"
+
+int sl_address_lock_take_gate(struct sl_address_lock *lock, const struct sl_port_spec *port)
+{
+    const struct name name = name_from(GATE_NAME);
+    struct sl_process_name holder;
+    lock->fd = -1;
+    int rc = take(lock, port, &name, &holder);
+    if (rc == -EADDRINUSE)
+        SL_LOG(SL_LOG_ERROR,
+               "%s moves addresses on this host already, which only one node can do: this node "
+               "ends; end that one, or give all groups to it",
+               holder.text);
+    return rc;
+}
+
+bool sl_address_lock_has_gate(struct sl_process_name *holder)
+{
+    const struct name name = name_from(GATE_NAME);
+    return has_holder(&name, holder);
+}
+
 pid_t sl_address_lock_refused(const struct sl_address_lock *lock)
 {
     pid_t refused = 0;

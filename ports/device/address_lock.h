@@ -10,6 +10,7 @@
 
 #include "lib/starling/endpoint.h"
 #include "ports/device/spec.h"
+#include "ports/text/process_name.h"
 
 __BEGIN_DECLS
 
@@ -27,6 +28,13 @@ int sl_address_lock_take(struct sl_address_lock *lock, const struct sl_port_spec
  * processes do not exclude each other, but are refused beside AF_XDP. Returns like
  * sl_address_lock_take(). */
 int sl_address_lock_take_whole(struct sl_address_lock *lock, const struct sl_port_spec *port);
+
+/* Locks the gate of the kernel (ports/gate/), of which a network namespace has one. Returns like
+ * sl_address_lock_take(). */
+int sl_address_lock_take_gate(struct sl_address_lock *lock, const struct sl_port_spec *port);
+
+/* Whether a running node holds the gate's lock. */
+bool sl_address_lock_has_gate(struct sl_process_name *holder);
 
 /* A process that was refused since the last call, 0: none. Ignores processes of users other than
    root and our own, because anybody may connect. */

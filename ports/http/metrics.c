@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ports/cli/owner_list.h"
 #include "ports/cli/stats.h"
 #include "ports/control/sanitize.h"
 #include "ports/http/metric_name.h"
@@ -226,18 +227,42 @@ static void put_node(struct output *out, const struct sl_node_info *info)
     put_members(out, info);
 }
 
+static void put_owners(struct output *out, const struct sl_owner_list *owners)
+{
+    for (uint32_t i = 0; i < owners->count; i++) {
+        put_head(out, "starling_group_served", "gauge", "",
+                 "1 if this node serves the group; the sum over all nodes should be 1");
+        put_label("starling_group_served{", "group", owners->all[i].name);
+        printf("} %d\n", owners->all[i].serves != 0);
+    }
+}
+
+static int fetch_owners(struct sl_cli *cli, struct sl_owner_list *owners)
+{
+    int status;
+    int code = sl_cli_open(cli);
+    if (code == SL_CLI_OK)
+        code = sl_owner_list_fetch(cli, owners, &status);
+    sl_control_client_close(&cli->client);
+    return code;
+}
+
 /* ---- the command ---- */
 
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
     static struct sl_stats_read stats; /* larger than a stack should hold */
     struct sl_node_info info;
+    struct sl_owner_list owners = {.count = 0};
     struct output out = {.is_openmetrics = argc > 1 && strcmp(argv[1], "openmetrics") == 0};
     int code = sl_stats_fetch_with_info(cli, &info, &stats);
+    if (code == SL_CLI_OK && sl_stats_value(&stats, "owners.groups", "") > 0)
+        code = fetch_owners(cli, &owners);
     if (code != SL_CLI_OK)
         return code;
     sl_control_sanitize_info(&info);
     put_node(&out, &info);
+    put_owners(&out, &owners);
     put_figures(&out, &stats);
     if (out.is_openmetrics)
         puts("# EOF");

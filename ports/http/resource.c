@@ -46,6 +46,7 @@ static const struct sl_http_resource resources[] = {
     JSON("/v1/stats", sl_cli_stats),
     JSON("/v1/facts", sl_cli_facts),
     JSON("/v1/neighbours", sl_cli_neighbours),
+    JSON("/v1/owners", sl_cli_owners),
     JSON("/v1/bfd", sl_cli_bfd),
     JSON("/v1/authority", sl_cli_authority),
 };

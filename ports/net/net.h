@@ -20,6 +20,8 @@ __BEGIN_DECLS
 /* Ethernet + 802.1Q + IPv6 + UDP: headroom that a fresh frame needs. */
 #define SL_NET_HEADERS_MAX (14 + 4 + 40 + 8)
 
+struct sl_served; /* served.h */
+
 struct sl_net_family {
     uint8_t address[16]; /* network order; IPv4 in the first 4 bytes */
     uint8_t gateway[16];
@@ -40,6 +42,7 @@ struct sl_net {
                            from udp_port + i, or as `spread` says */
     uint16_t udp_ports; /* at least one per lane */
     const struct sl_spread *spread; /* NULL: the receive queue of answers is unknown */
+    const struct sl_served *served; /* addresses of groups on this port; NULL: none */
     uint16_t mtu;
     /* All frames are sealed, so received UDP checksums are not checked: the tags prove more. Sent
      * frames still have checksums, because NAT routers and hosts on the way need them. */

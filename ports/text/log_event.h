@@ -67,6 +67,9 @@ __BEGIN_DECLS
     X(CUT_OFF, 135, "cut-off")                                                              \
     X(IN_REACH, 136, "in-reach")                                                            \
     X(TRAFFIC, 137, "traffic")                                                              \
+    X(OWNER_TAKEN, 150, "owner-taken")                                                      \
+    X(OWNER_GIVEN, 151, "owner-given")                                                      \
+    X(OWNER_OTHER, 152, "owner-other")                                                      \
     X(TROUBLE_JOINING, 201, "trouble-joining")                                              \
     X(TROUBLE_SEED, 202, "trouble-seed")                                                    \
     X(TROUBLE_NAME_CONFLICT, 203, "trouble-name-conflict")                                  \
@@ -100,6 +103,10 @@ __BEGIN_DECLS
     X(TROUBLE_FACTS_UNSAVED, 228, "trouble-facts-unsaved")                                  \
     X(TROUBLE_HEALTH_UNSAVED, 242, "trouble-health-unsaved")                                \
     X(TROUBLE_HOOK, 229, "trouble-hook")                                                    \
+    X(TROUBLE_GATE, 250, "trouble-gate")                                                    \
+    X(TROUBLE_NOT_ELIGIBLE, 251, "trouble-not-eligible")                                    \
+    X(TROUBLE_NO_MAJORITY, 252, "trouble-no-majority")                                      \
+    X(TROUBLE_WITNESS, 253, "trouble-witness")                                              \
     X(TROUBLE_STALE, 230, "trouble-stale-facts")                                            \
     X(TROUBLE_REVOKED, 231, "trouble-revoked")                                              \
     X(TROUBLE_BFD, 232, "trouble-bfd-refused")

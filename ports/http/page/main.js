@@ -12,6 +12,7 @@ import { Members } from "./members.js";
 import { showNeighbours } from "./neighbours.js";
 import { Node } from "./node.js";
 import { drawDrops, drawTimes } from "./numbers.js";
+import { showOwners } from "./owners.js";
 import { List, repeat } from "./source.js";
 import { follow } from "./stream.js";
 import { Suspicions } from "./suspicions.js";
@@ -93,6 +94,7 @@ function takeStats(stats) {
   drawTimes(at("times"), timesTaken(stats, detections));
   drawDrops({ body: at("drops"), none: at("no-drops") }, stats.drops);
   showNeighbours({ section: at("near"), body: at("neighbours") }, stats);
+  showOwners({ section: at("groups"), body: at("owners") }, stats);
 }
 
 function refit() {

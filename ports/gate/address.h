@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Addresses that this node puts on the kernel's interfaces. Each has a short lifetime, so that the
+ * kernel removes it, and a routing daemon withdraws it, even if all of the node's processes are
+ * killed. Addresses have the form of struct sl_endpoint. Changes need CAP_NET_ADMIN.
+ */
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/cdefs.h>
+
+__BEGIN_DECLS
+
+#define SL_ADDRESS_LIFETIME_S 6u
+
+struct sl_link_address {
+    uint8_t ip[16];
+    uint8_t prefix_bits; /* out of 32 for IPv4 */
+    uint32_t link;       /* the interface's index */
+};
+
+/* Adds the address, or renews its lifetime. 0 or -errno. */
+int sl_address_add(int netlink, const struct sl_link_address *address);
+
+/* 0, also if the address or its interface is not there; or -errno. */
+int sl_address_remove(int netlink, const struct sl_link_address *address);
+
+/* Returns the index of an interface that has the address with a longer lifetime than
+ * sl_address_add() gives, so that somebody else has configured it; 0: there is none. */
+uint32_t sl_address_find_foreign(int netlink, const uint8_t ip[16]);
+
+/* Removes all addresses that a node has added. Before Linux 5.18 the kernel does not record who
+ * added an address; there they end with their lifetime. 0 or -errno. */
+int sl_address_remove_all(int netlink);
+
+__END_DECLS

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Groups, such as addresses, that have one owner at a time. Most nodes have none.
+
+import { read } from "./source.js";
+import { mark } from "./status.js";
+import { element, fill, name } from "./text.js";
+
+function row([group, owner, ...cells]) {
+  return element(
+    "tr",
+    {},
+    element("th", { scope: "row" }, mark(owner === null ? "dead" : "alive"), name(group)),
+    element("td", {}, owner === null ? "none known" : name(owner)),
+    ...cells.map((text) => element("td", {}, text)),
+  );
+}
+
+function cellsOf(one) {
+  const addresses = [one.address4, one.address6].filter(Boolean).join(", ") || "–";
+  const here = one.serves ? `serves: ${one.why}` : one.why;
+  return [one.group, one.owner, addresses, `${one.votes} of ${one.witnesses}`, here, String(one.changes)];
+}
+
+/** Requests the groups only if there are any. stats: the answer to `starling stats`. */
+export async function showOwners({ section, body }, stats) {
+  section.hidden = !stats.owners?.groups;
+  if (section.hidden) return;
+  const { owners } = await read("owners").catch(() => ({ owners: [] }));
+  const rows = owners.map(cellsOf).map((cells) => [JSON.stringify(cells), () => row(cells)]);
+  fill(body, rows);
+}
