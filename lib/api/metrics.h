@@ -75,6 +75,14 @@
     X(near_pings, "neighbours.pings", COUNTER, "", "PINGs sent to fast neighbours")                \
     X(near_lost, "neighbours.lost", COUNTER, "", "single PINGs to fast neighbours that were lost") \
     X(near_downs, "neighbours.downs", COUNTER, "", "times that a fast neighbour went down")        \
+    X(owners_held, "owners.held", GAUGE, "", "groups that this node serves")                       \
+    X(owners_taken, "owners.taken", COUNTER, "", "times that this node began to serve a group")    \
+    X(owners_expired, "owners.expired", COUNTER, "", "leases that were not renewed in time")       \
+    X(owners_witnesses, "owners.witnesses", GAUGE, "", "witnesses that answer this candidate")     \
+    X(owners_asks, "owners.asks", COUNTER, "", "times that this node asked all witnesses")         \
+    X(owners_grants, "owners.grants", COUNTER, "", "answers of this node as a witness")            \
+    X(owners_rx_bytes, "owners.rx_bytes", COUNTER, "bytes", "bytes received for leases")           \
+    X(owners_tx_bytes, "owners.tx_bytes", COUNTER, "bytes", "bytes sent for leases")               \
     X(leave_told, "leave_told", GAUGE, "", "members that this node's leave was sent to")
 
 /* The key ring's metrics: struct sl_key_stats. */

@@ -79,6 +79,7 @@ struct sl_engine {
     struct sl_proof proof;            /* lib/soft/proofs.h */
     struct sl_facts *facts;           /* lib/facts/; NULL: this node knows no authority */
     struct sl_near *near;             /* lib/near/; NULL: no fast neighbours */
+    struct sl_lease *lease;           /* lib/lease/; NULL: no groups and no witnesses */
     bool is_revoked;     /* this node is revoked, so it only receives, and asks for facts */
     bool is_drained;     /* it announced DRAINING because its facts were too old */
     uint64_t wall_us;    /* microseconds since 1970 when the engine's clock was 0 */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/api/fast_neighbours.h"
+#include "lib/api/ownership.h"
 #include "lib/wire/frame.h"
 
 #define MS 1000000ull
@@ -329,5 +330,7 @@ int sl_config_check(const struct sl_config *c, char *why, size_t why_bytes)
     int error = check_room(c, why, why_bytes);
     if (error == 0)
         error = check_times(c, why, why_bytes);
+    if (error == 0 && c->ownership != NULL)
+        error = sl_ownership_check(c->ownership, c->frame_bytes, why, why_bytes);
     return error ? error : check_near(c, why, why_bytes);
 }

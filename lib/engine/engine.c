@@ -2,6 +2,7 @@
 #include "lib/engine/engine_state.h"
 #include "lib/engine/leave.h"
 #include "lib/engine/records.h"
+#include "lib/wire/lease_record.h"
 
 static void (*const take_by_type[SL_FRAME_TYPE_END])(struct sl_engine *e,
                                                      const struct sl_input *input) = {
@@ -56,6 +57,10 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
         sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
         return;
     }
+    if (sl_lease_record_is(input->records, input->records_bytes)) {
+        sl_lease_take(e, input);
+        return;
+    }
     if (has_signed_records(e) && is_checked_apart(e, input))
         return;
     sl_records_merge(e, input);
@@ -101,6 +106,8 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
         more |=
             sl_owned_has_work(e->stores[kind]) && sl_owned_maintain(e, (enum sl_store_kind)kind);
+    if (e->has_changed && e->lease != NULL) /* this node may no longer be eligible */
+        sl_lease_turn(e);
     if (e->has_changed)
         __atomic_store_n(&e->generation, e->generation + 1, __ATOMIC_RELEASE);
     e->has_changed = false;

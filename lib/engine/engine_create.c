@@ -82,6 +82,8 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
     whole &= sl_facts_create(e, arena, layout->shared_items);
     sl_aggregates_create(e, arena);
     sl_near_create(e, arena);
+    sl_lease_create(e, arena);
+    whole &= c->ownership == NULL || e->lease != NULL;
     return whole;
 }
 
@@ -128,6 +130,8 @@ static void start_timers(struct sl_engine *e)
     sl_reconnect_start(e);
     if (e->near != NULL)
         sl_timer_set(&e->timers, &e->near->seek_timer, now);
+    if (e->lease != NULL)
+        sl_lease_start(e);
     if (e->facts != NULL)
         sl_timer_set(&e->timers, &e->facts->timer, now + sl_prng_next(&e->prng) % NS_PER_S);
 }

@@ -10,6 +10,7 @@
 #include "lib/engine/timer_table.h"
 #include "lib/events/events.h"
 #include "lib/facts/facts_state.h"
+#include "lib/lease/lease.h"
 #include "lib/near/near_state.h"
 #include "lib/origin/check.h"
 #include "lib/owned/owned_state.h"

@@ -35,7 +35,7 @@ static const struct {
 };
 
 /* Kinds with many timers each; their numbers follow those of the single timers. */
-enum { PROBE, SESSION, PULL, SUSPICION, ROUND, SWEEP, FACTS, NEAR, NEAR_SEEK };
+enum { PROBE, SESSION, PULL, SUSPICION, ROUND, SWEEP, FACTS, NEAR, NEAR_SEEK, LEASE };
 
 static void fire_round(struct sl_engine *e, uint32_t kind)
 {
@@ -59,19 +59,26 @@ static void seek_near(struct sl_engine *e, uint32_t index)
     sl_near_seek(e);
 }
 
+static void fire_lease(struct sl_engine *e, uint32_t index)
+{
+    (void)index;
+    sl_lease_turn(e);
+}
+
 static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
     [PROBE] = sl_probe_fire, [SESSION] = sl_sync_session_fire,
     [PULL] = sl_sync_fire,   [SUSPICION] = sl_suspicion_fire,
     [ROUND] = fire_round,                             /* indexed by kind of store, like SWEEP */
     [SWEEP] = fire_sweep,    [FACTS] = fire_facts,    /* a single timer */
     [NEAR] = sl_near_fire,   [NEAR_SEEK] = seek_near, /* a single timer */
+    [LEASE] = fire_lease,                             /* a single timer */
 };
 
 uint32_t sl_engine_timer_count(const struct sl_engine *e)
 {
     uint32_t near = e->config.near != NULL ? SL_NEAR_MAX + 1 : 0;
     return (uint32_t)COUNT(single) + 1 + SL_PROBES_MAX + SL_STORE_KINDS * (3 + SL_PULLS_MAX) +
-           e->config.max_suspicions + near;
+           e->config.max_suspicions + near + (e->config.ownership != NULL);
 }
 
 static void name(struct sl_timer *timer, uint32_t which, uint32_t index)
@@ -105,6 +112,8 @@ void sl_engine_name_timers(struct sl_engine *e)
         name(&e->near->peers[i].timer, NEAR, i);
     if (e->near != NULL)
         name(&e->near->seek_timer, NEAR_SEEK, 0);
+    if (e->lease != NULL)
+        name(sl_lease_timer(e), LEASE, 0);
 }
 
 void sl_engine_fire(struct sl_engine *e, const struct sl_timer *timer)

@@ -3,6 +3,7 @@
 #include "lib/fast/pass_private.h"
 #include "lib/fast/sealed_private.h"
 #include "lib/wire/frame_take.h"
+#include "lib/wire/lease_record.h"
 
 /* Least time between two reports to the engine that settled views differ; it acts once they differ
  * for longer than the spread time. */
@@ -264,11 +265,28 @@ static __attribute__((noinline)) bool is_beyond_share(struct sl_pass *pass)
                          cap);
 }
 
+static inline bool is_of_lease(const struct sl_pass *pass)
+{
+    return pass->frame->header.type == SL_FRAME_GOSSIP &&
+           sl_lease_record_is(pass->io->bytes + SL_HEADER_BYTES,
+                              pass->received_bytes - SL_HEADER_BYTES);
+}
+
+static __attribute__((noinline)) enum sl_verdict act_on_lease(struct sl_pass *pass)
+{
+    const enum sl_verdict verdict = sl_pass_take_lease(pass);
+    if (verdict == SL_VERDICT_DONE)
+        hand_over(pass);
+    return verdict;
+}
+
 static inline enum sl_verdict act(struct sl_pass *pass)
 {
     enum sl_drop refused = accept(pass);
     if (refused != SL_DROP_COUNT)
         return sl_pass_drop(pass, refused);
+    if (__builtin_expect(is_of_lease(pass), 0))
+        return act_on_lease(pass);
     pass->is_load_low =
         sl_pass_has_room(pass, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_LOW_LOAD_SIXTEENTHS);
     if (!pass->is_load_low && is_beyond_share(pass))

@@ -77,6 +77,9 @@ const uint8_t *sl_pass_filter_state(struct sl_pass *pass, const uint8_t *at, con
  * notes of items that this node lacks or is asked for. */
 void sl_pass_take_state_head(struct sl_pass *pass, struct sl_record_cursor cursor);
 
+/* lease.c: takes a GOSSIP whose only record is one of leases. DONE: the engine is to get it. */
+enum sl_verdict sl_pass_take_lease(struct sl_pass *pass);
+
 /* relay.c: relays another node's probe to the member to_id, with this node's header. */
 enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id);
 /* Handles a PING_REQ whose target is another member. */

@@ -149,7 +149,7 @@ static inline bool is_over_share(const struct sl_fast *fast, struct sl_lane *lan
 {
     uint64_t cap = __atomic_load_n(&fast->byte_cap, __ATOMIC_RELAXED);
     return header->type > SL_FRAME_PING_REQ &&
-           sl_share_is_over(&lane->shares, header->sender_id, now_ns, cap);
+           sl_share_is_over(&lane->shares, sl_share_id(header), now_ns, cap);
 }
 
 static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,

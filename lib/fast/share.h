@@ -12,6 +12,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/wire/frame.h"
+
 __BEGIN_DECLS
 
 #define SL_SHARE_PLACES     512
@@ -31,6 +33,14 @@ struct sl_shares {
 static inline uint32_t sl_share_second(uint64_t now_ns)
 {
     return (uint32_t)(now_ns >> 30);
+}
+
+/* Leases under a pair's key have a share of their own. Otherwise any holder of the group key could
+ * use it up in their sender's name. */
+static inline uint64_t sl_share_id(const struct sl_header *header)
+{
+    return header->sender_id +
+           (header->type == SL_FRAME_GOSSIP && (header->lane & SL_LANE_PAIR) != 0);
 }
 
 /* Ids are hashes already. */

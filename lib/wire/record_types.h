@@ -33,7 +33,10 @@
     X(135, HAVE)        /* names items that the sender could send: notes_record.h */ \
     X(136, WANT_ITEMS)  /* asks for some of the items that a HAVE named */           \
     X(137, SAMPLES)     /* values of one key at some members: sample_record.h */     \
-    X(138, BUCKETS)     /* comparison of state items: buckets.h */
+    X(138, BUCKETS)     /* comparison of state items: buckets.h */                   \
+    X(139, ASK)         /* a candidate wants groups: lease_record.h */               \
+    X(140, GRANT)       /* a witness promises them */                                \
+    X(141, HANDOVER)    /* a group moves on purpose */
 
 /* Parcels (lib/spread/parcels.h). A node that does not know the type passes the record on. Columns:
  * number, name, what the engine does with a new one */

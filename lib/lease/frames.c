@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Frames of leases, in and out. They are outside the byte budget: timers bound their number. */
+#include "lib/lease/lease_private.h"
+
+bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_endpoint *endpoint)
+{
+    const uint32_t slot = sl_view_find(e->view, id, NULL);
+    if (slot != SL_SLOT_NONE && sl_view_cold(e->view, slot) != NULL)
+        *endpoint = sl_engine_endpoint(e, slot);
+    return sl_endpoint_is_set(endpoint);
+}
+
+void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
+                   const struct sl_endpoint *to)
+{
+    struct sl_buffer buffer;
+    uint32_t length;
+    if (sl_engine_denies(e, id) || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+        return;
+    SL_ASSERT(length + bytes <= e->config.frame_bytes);
+    memcpy(buffer.bytes + length, record, bytes);
+    length += bytes;
+    sl_count(&e->counters.tx_frames[SL_CLASS_MEMBERSHIP], 1);
+    sl_count(&e->counters.tx_bytes[SL_CLASS_MEMBERSHIP], length);
+    sl_count(&e->stats.owners_tx_bytes, length);
+    e->host.send(e->host.context, &buffer, length, SL_CLASS_MEMBERSHIP, to, 1, id);
+}
+
+static void answer(struct sl_engine *e, const struct sl_input *input, const struct sl_ask *ask)
+{
+    struct sl_grant grant;
+    uint8_t record[SL_GRANT_BYTES + SL_HOLDERS_MAX * SL_HOLDER_BYTES];
+    const uint64_t id = input->header.sender_id;
+    if (sl_witness_answer(e, id, ask, &grant))
+        sl_lease_send(e, record, sl_grant_write(record, &grant), id, &input->from);
+}
+
+void sl_lease_take(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint64_t id = input->header.sender_id;
+    union {
+        struct sl_ask ask;
+        struct sl_grant grant;
+        struct sl_handover handover;
+    } record;
+    /* Any holder of the group key can seal a frame in another member's name. */
+    if (e->lease == NULL || id == e->self_id || (input->is_by_group && e->evidence.is_signed)) {
+        sl_engine_drop(e, SL_DROP_LEASE_REFUSED);
+        return;
+    }
+    sl_count(&e->stats.owners_rx_bytes, SL_HEADER_BYTES + input->records_bytes);
+    sl_lease_read_clock(e->lease);
+    if (sl_ask_read(input->records, input->records_bytes, &record.ask))
+        answer(e, input, &record.ask);
+    else if (sl_grant_read(input->records, input->records_bytes, &record.grant))
+        sl_asking_take(e, id, &record.grant);
+    else if (sl_handover_read(input->records, input->records_bytes, &record.handover))
+        sl_handover_take(e, id, &record.handover);
+    else
+        sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
+    sl_lease_turn(e);
+}
