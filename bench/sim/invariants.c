@@ -238,6 +238,13 @@ bool sim_check_back_off(struct sim_invariants *v, const struct sim_lasting *abse
            has_lasted(v, SIM_RULE_BACK_OFF, absence, "is up again for");
 }
 
+bool sim_check_one_owner(struct sim_invariants *v, uint64_t at_ns, const char *group, uint32_t node,
+                         uint32_t other, bool is_twice)
+{
+    return !is_twice || broken(v, SIM_RULE_ONE_OWNER, at_ns, "n%u and n%u both serve '%s'",
+                               node + 1, other + 1, group);
+}
+
 uint64_t sim_invariants_broken(const struct sim_invariants *v)
 {
     uint64_t sum = 0;

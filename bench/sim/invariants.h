@@ -31,7 +31,8 @@ __BEGIN_DECLS
     X(SESSION_PAUSE, "no BFD session goes down in a pause that its timers allow")        \
     X(SESSION_SPLIT, "a BFD session goes down if, and only if, its other side is")       \
     X(SESSION_RETURNS, "a BFD session is up soon after its last fault")                  \
-    X(BACK_OFF, "each flap of a fast neighbour lasts longer than the one before")
+    X(BACK_OFF, "each flap of a fast neighbour lasts longer than the one before")        \
+    X(ONE_OWNER, "no two nodes serve a group that prefers one owner")
 
 enum sim_rule {
 #define SIM_RULE_ENUM(name, text) SIM_RULE_##name,
@@ -137,6 +138,10 @@ bool sim_check_agreement(struct sim_invariants *invariants, uint64_t at_ns, uint
 bool sim_check_return(struct sim_invariants *invariants, const struct sim_lasting *wait);
 /* A fast neighbour is up again after it was down for `lasted_ns`. */
 bool sim_check_back_off(struct sim_invariants *invariants, const struct sim_lasting *absence);
+
+/* The node serves the group. is_twice: so does the other one. */
+bool sim_check_one_owner(struct sim_invariants *invariants, uint64_t at_ns, const char *group,
+                         uint32_t node, uint32_t other, bool is_twice);
 
 uint64_t sim_invariants_broken(const struct sim_invariants *invariants);
 

@@ -68,6 +68,7 @@ bool sim_metric_is_live(enum sim_metric metric)
     case SIM_METRIC_neighbours_false_down:
     case SIM_METRIC_neighbours_degraded:
     case SIM_METRIC_sessions_false_down:
+    case SIM_METRIC_take_overs:
     case SIM_METRIC_events_twice:
     case SIM_METRIC_bytes_per_node_1s:
     case SIM_METRIC_bytes_to_down_1s:

@@ -95,6 +95,18 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(session_down_max, NS, "a fault of path or node until a side is down")                    \
     X(session_up_p50, NS, "end of the fault until the side is up again")                       \
     X(session_up_max, NS, "end of the fault until the side is up again")                       \
+    X(take_overs, COUNT, "times that a group went to another candidate")                       \
+    X(leases_expired, COUNT, "times that an owner stopped because it could not renew")         \
+    X(lists_taken, COUNT, "times that a node took the next list of witnesses")                 \
+    X(owner_gap_p50, NS, "a group's last owner stops until the next one serves")               \
+    X(owner_gap_p99, NS, "a group's last owner stops until the next one serves")               \
+    X(owner_gap_max, NS, "a group's last owner stops until the next one serves")               \
+    X(two_owners_max, NS, "longest time for which a group had two owners")                     \
+    X(owner_bytes, BYTES, "most that an owner sent or received for leases, per second")        \
+    X(bystander_bytes, BYTES, "for leases, at nodes that are no candidate or witness")         \
+    X(groups_unserved, COUNT, "at the end: groups without an owner")                           \
+    X(groups_doubled, COUNT, "at the end: groups with two owners")                             \
+    X(groups_at_best, COUNT, "at the end: groups that their first candidate serves")           \
     X(events_sent, COUNT, "events that users sent")                                            \
     X(events_missed, COUNT, "times that a running, reachable node missed an event")            \
     X(events_twice, COUNT, "times that a node reported an event again")                        \
@@ -132,6 +144,9 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(neighbours_false_down) \
     X(neighbours_degraded)   \
     X(sessions_false_down)   \
+    X(take_overs)            \
+    X(leases_expired)        \
+    X(lists_taken)           \
     X(events_sent)           \
     X(events_missed)         \
     X(events_twice)          \

@@ -81,6 +81,7 @@ static int create(struct sim_node *node, const struct sl_config *base, uint64_t 
     node->lane = sl_arena_take(&arena, 1, sizeof(*node->lane));
     node->counters = sl_arena_take(&arena, 1, sizeof(*node->counters));
     sim_node_describe(node, &config);
+    config.ownership = sim_leases_config(node);
     node->engine = sl_engine_create(&arena, &config, &layout, &host, sl_prng_next(&w->prng), wall_s,
                                     sim_node_now_ns(node));
     if (node->engine == NULL)
@@ -199,6 +200,8 @@ void sim_node_stop(struct sim_node *node)
     node->issued = sl_word_merge(node->issued, sl_engine_self_word(node->engine));
     sim_node_absorb(node);
     sim_items_stop(node);
+    sim_gates_crash(node);
+    node->frozen_at_ns = 0;
     while ((packet = sim_packet_queue_take(&node->backlog)) != NULL)
         sim_packet_give(&w->pool, packet);
     sim_wheel_cancel(&node->wake);

@@ -2,6 +2,7 @@
 #pragma once
 /* One node: a real engine and a real fast path, and what the simulator remembers of it across its
    lives. */
+#include "bench/sim/leases.h"
 #include "bench/sim/packet.h"
 #include "bench/sim/sealing.h"
 #include "bench/sim/second.h"
@@ -81,6 +82,8 @@ struct sim_node {
     int32_t drift_ppm;                   /* how much faster its clock runs */
     struct sl_owned_shared items;        /* how its engine finds records of soft state */
     uint64_t drift_from_ns, drift_at_ns; /* the world's time and its own when the drift began */
+    uint64_t frozen_at_ns; /* its own time when its clock stopped; 0: the clock runs */
+    struct sim_leases leases;
     struct sim_sealing sealing;
 } __attribute__((aligned(SL_CACHE_LINE)));
 
@@ -136,6 +139,8 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input);
 /* Takes ownership of the packet. */
 void sim_node_receive(struct sim_node *node, struct sim_packet *packet);
 void sim_node_pause(struct sim_node *node);
+/* Pauses the node and stops its clock, as when a virtual machine is stopped. */
+void sim_node_freeze(struct sim_node *node);
 void sim_node_resume(struct sim_node *node);
 /* Lets the node poll at `millionths` of its usual rate until `until_ns`. */
 void sim_node_starve(struct sim_node *node, uint32_t millionths, uint64_t until_ns);

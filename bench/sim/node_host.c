@@ -34,8 +34,14 @@ static void send(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
         sim_repairs_asked(node, sim_world_at(node->world, to));
     if (traffic == SL_CLASS_SOFT)
         node->world->sample_bytes += (uint64_t)to_count * sample_bytes(buffer->bytes, length_bytes);
+    const bool is_of_lease = sim_leases_count(node, buffer->bytes, length_bytes, false);
     sl_lane_seal(node->lane, buffer->bytes, length_bytes, to_id);
     node->sent += to_count;
+    if (is_of_lease) { /* outside the byte cap */
+        sim_node_meter(node, length_bytes, true);
+        sim_world_send_false(node->world, node->number, to, buffer->bytes, length_bytes);
+        return;
+    }
     for (uint32_t i = 0; i < to_count; i++)
         sim_world_send(node->world, node->number, &to[i], buffer->bytes, length_bytes);
 }

@@ -80,6 +80,7 @@ void sim_node_absorb(struct sim_node *node)
                         drops[SL_DROP_PAIR_UNKNOWN] + drops[SL_DROP_FORGED]);
     sim_world_count(w, SIM_METRIC_replays_refused,
                     drops[SL_DROP_REPLAYED] + drops[SL_DROP_OLD_BOOT]);
+    sim_leases_absorb(node);
     w->state_bytes += counters->tx_bytes[SL_CLASS_SOFT];
     w->node_ns += w->now_ns - node->born_ns;
 }

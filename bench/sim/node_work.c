@@ -128,8 +128,10 @@ static void process_packet(struct sim_node *node, struct sim_packet *packet)
         sim_sessions_receive(node, packet);
     } else {
         bool is_taken = accept_packet(node, packet);
+        bool is_of_lease = is_taken && sim_leases_count(node, packet->bytes, length_bytes, true);
         if (!packet->is_metered)
-            sim_node_meter(node, length_bytes, !is_taken || node->world->scenario->has_liar);
+            sim_node_meter(node, length_bytes,
+                           !is_taken || is_of_lease || node->world->scenario->has_liar);
     }
     sim_packet_give(&node->world->pool, packet);
 }
@@ -219,9 +221,27 @@ void sim_node_pause(struct sim_node *node)
     sim_sessions_pause(node);
 }
 
+void sim_node_freeze(struct sim_node *node)
+{
+    sim_gates_advance(node->world);
+    node->frozen_at_ns = sim_node_now_ns(node);
+    sim_node_pause(node);
+}
+
+static void thaw(struct sim_node *node)
+{
+    sim_gates_advance(node->world);
+    node->drift_at_ns = node->frozen_at_ns;
+    node->drift_from_ns = node->world->now_ns;
+    node->frozen_at_ns = 0;
+    sim_leases_excuse(node);
+}
+
 void sim_node_resume(struct sim_node *node)
 {
     struct sim_world *w = node->world;
+    if (node->frozen_at_ns != 0)
+        thaw(node);
     node->state = SIM_NODE_UP;
     node->resumed_ns = w->now_ns;
     if (w->now_ns - node->paused_ns > w->scenario->options.config.max_pause_ns) {
@@ -266,6 +286,7 @@ void sim_node_wake(struct sim_node *node)
 
 void sim_node_drift(struct sim_node *node, int32_t ppm)
 {
+    sim_gates_advance(node->world);
     node->drift_at_ns = sim_node_now_ns(node);
     node->drift_from_ns = node->world->now_ns;
     node->drift_ppm = ppm;

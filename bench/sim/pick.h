@@ -17,6 +17,7 @@ enum sim_pick_kind {
     SIM_PICK_COUNT,   /* 3 nodes: of the suitable nodes, at random */
     SIM_PICK_CRASHED, /* crashed by the timeline */
     SIM_PICK_LEAVERS, /* nodes that have left */
+    SIM_PICK_OWNERS,  /* nodes that serve a group */
     SIM_PICK_NAMED,   /* named by an action: pick NAME WHO */
 };
 
@@ -26,7 +27,7 @@ struct sim_range {
 
 struct sim_pick {
     enum sim_pick_kind kind;
-    bool but;        /* all except these, which are CRASHED, LEAVERS or NAMED */
+    bool but;        /* all except these, which are of the last four kinds */
     uint32_t number; /* COUNT: nodes; SHARE: millionths; NAMED: the name's index */
     uint32_t count;  /* RANGES */
     struct sim_range ranges[SIM_RANGES_MAX + 1]; /* "all but" a list has one more part */

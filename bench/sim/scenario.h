@@ -7,6 +7,7 @@
 #include "bench/sim/pick.h"
 #include "bench/sim/sealing.h"
 #include "dataplane/options/options.h"
+#include "lib/api/ownership.h"
 #include "lib/starling/word.h"
 
 __BEGIN_DECLS
@@ -20,6 +21,7 @@ __BEGIN_DECLS
 #define SIM_SHARED_MAX   16    /* most names that two nodes share */
 #define SIM_NEAR_MAX     8     /* lines that choose fast neighbours */
 #define SIM_BFD_MAX      8     /* lines that make BFD sessions */
+#define SIM_LISTS_MAX    16    /* lists of witnesses */
 #define SIM_SESSIONS_MAX 16384 /* sessions that one line makes */
 #define SIM_TEXT_MAX     160   /* bytes of one line */
 #define SIM_RING_MAX     1024  /* packets that wait for a node at most */
@@ -58,6 +60,11 @@ enum sim_verb {
     SIM_REVOKE,
     SIM_ALLOW,
     SIM_OUTAGE,
+    SIM_FREEZE,
+    SIM_UNFIT,
+    SIM_FIT,
+    SIM_HAND,
+    SIM_RELIST,
     SIM_READ,
     SIM_FORGE,
     SIM_REMOVE,
@@ -112,7 +119,7 @@ struct sim_action {
                              SIM_SAME_ZONE; read: the zone, or SIM_ALL_ZONES; key: its number */
     enum sim_key_change change; /* key */
     enum sim_values values;     /* set */
-    uint32_t from;              /* forge, remove: the sending node, or SIM_FROM_STRANGER */
+    uint32_t from;              /* forge, remove, hand: the sending node, or SIM_FROM_STRANGER */
     enum sl_status status;      /* forge */
     enum sim_lying lying;       /* lie */
     bool back;                  /* clock: into the past; drift: slower */
@@ -193,6 +200,16 @@ struct sim_bfd {
     uint32_t multiplier;
 };
 
+/* The lines `witnesses` and `group`. Nodes are there by name and by number. */
+struct sim_owners {
+    uint64_t promise_ns;
+    uint32_t list_count, group_count;
+    struct sl_owner_witnesses lists[SIM_LISTS_MAX];
+    uint32_t witnesses[SIM_LISTS_MAX][SL_OWNER_WITNESSES_MAX];
+    struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
+    uint32_t candidates[SL_OWNER_GROUPS_MAX][SL_OWNER_CANDIDATES_MAX];
+};
+
 /* pick NAME WHO */
 struct sim_name {
     char text[SIM_NAME_BYTES];
@@ -216,6 +233,7 @@ struct sim_scenario {
     struct sim_near near[SIM_NEAR_MAX];
     uint32_t bfd_count;
     struct sim_bfd bfd[SIM_BFD_MAX];
+    struct sim_owners owners;
     struct sim_pick formed;  /* RANGES */
     bool is_sealed;          /* frames are sealed */
     bool is_formed;          /* else no node runs at first */
@@ -237,6 +255,10 @@ struct sim_scenario {
 bool sim_verb_takes_turns(enum sim_verb verb);
 /* NULL: no such verb. */
 const char *sim_verb_name(uint32_t verb);
+
+/* The groups with the list of witnesses that has this index, and without functions. */
+struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *scenario,
+                                                  uint32_t list);
 
 /* 0, or -errno and in `why` one line: "file:line: what, expected ...". */
 int sim_scenario_read(struct sim_scenario *scenario, const char *path, char *why, size_t why_bytes);

@@ -9,7 +9,7 @@
     "at, crash, restart, pause, leave, remove, join, update, move, clock, drift, clog, " \
     "starve, ring, lie, set, delete, event, ask, read, revoke, allow, outage, restore, " \
     "forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, reorder, replay, " \
-    "corrupt, key, rewind, expect or a topology line"
+    "corrupt, key, rewind, freeze, unfit, fit, hand, relist, expect or a topology line"
 
 typedef bool (*parse_fn)(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 
@@ -179,6 +179,11 @@ static const struct {
     {"revoke", SIM_REVOKE, sim_parse_decision},
     {"allow", SIM_ALLOW, sim_parse_decision},
     {"outage", SIM_OUTAGE, sim_parse_outage},
+    {"freeze", SIM_FREEZE, pause},
+    {"unfit", SIM_UNFIT, sim_parse_of_owners},
+    {"fit", SIM_FIT, sim_parse_of_owners},
+    {"hand", SIM_HAND, sim_parse_of_owners},
+    {"relist", SIM_RELIST, sim_parse_of_owners},
     {"restore", SIM_RESTORE, sim_parse_restore},
     {"forge", SIM_FORGE, sim_parse_forge},
     {"remove", SIM_REMOVE, sim_parse_remove},

@@ -39,6 +39,11 @@ bool sim_take_multiplier(struct sim_words *words, uint32_t most, uint32_t *multi
 /* scenario_bfd.c: a line of the topology. */
 bool sim_parse_bfd(struct sim_words *words, struct sim_scenario *scenario);
 
+/* scenario_owner.c: two lines of the topology, and the actions that need groups. */
+bool sim_parse_witnesses(struct sim_words *words, struct sim_scenario *scenario);
+bool sim_parse_group(struct sim_words *words, struct sim_scenario *scenario);
+bool sim_parse_of_owners(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
+
 /* scenario_identity.c. The first is a line of the topology. */
 bool sim_parse_name(struct sim_words *words, struct sim_scenario *scenario);
 bool sim_parse_move(struct sim_words *words, struct sim_scenario *scenario,

@@ -215,10 +215,18 @@ static bool check_near(struct sim_words *w, const struct sim_scenario *s)
     return true;
 }
 
+static bool check_owners(struct sim_words *w, const struct sim_scenario *s)
+{
+    const struct sl_ownership_config ownership = sim_scenario_ownership(s, 0);
+    struct sl_config config = s->options.config;
+    config.ownership = s->owners.list_count > 0 ? &ownership : NULL;
+    return check(w, s, NO_NODE, &config);
+}
+
 bool sim_settings_finish(struct sim_words *w, struct sim_scenario *s)
 {
     make_config(s, NO_NODE, UINT32_MAX, &s->options);
-    if (!check(w, s, NO_NODE, &s->options.config) || !check_near(w, s))
+    if (!check(w, s, NO_NODE, &s->options.config) || !check_near(w, s) || !check_owners(w, s))
         return false;
     for (uint32_t i = 0; i < s->setting_count; i++) {
         struct sl_config config;

@@ -14,9 +14,9 @@
 __BEGIN_DECLS
 
 #define SIM_DRAFT_ZONES_MAX  4
-#define SIM_DRAFT_EVENTS_MAX 48
+#define SIM_DRAFT_EVENTS_MAX 56
 #define SIM_DRAFT_KNOBS_MAX  8
-#define SIM_DRAFT_BFD_MAX    4
+#define SIM_DRAFT_LINES_MAX  8
 #define SIM_DRAFT_NODES_MIN  4 /* events may name n1 to n4 */
 #define SIM_DRAFT_TEXT_BYTES 8192
 
@@ -50,8 +50,8 @@ struct sim_draft {
     uint64_t join_at_ms, join_over_ms;
     uint64_t rtt_us, jitter_us;
     uint64_t far_rtt_us[SIM_DRAFT_ZONES_MAX][SIM_DRAFT_ZONES_MAX]; /* i < j; 0: as within a zone */
-    uint32_t knob_count, bfd_count, event_count;
-    char bfd[SIM_DRAFT_BFD_MAX][48]; /* lines of the topology about n1 to n4 */
+    uint32_t knob_count, line_count, event_count;
+    char lines[SIM_DRAFT_LINES_MAX][48]; /* lines of the topology about n1 to n4 */
     char knobs[SIM_DRAFT_KNOBS_MAX][48];
     struct sim_draft_event events[SIM_DRAFT_EVENTS_MAX];
     uint64_t faults_ms; /* how long the faults last */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Draws a draft from a seed. */
 #include <inttypes.h>
-#include <stdarg.h>
 #include <string.h>
 
 #include "bench/sim/swarm_drawing.h"
@@ -63,28 +62,19 @@ static void draw_knobs(struct sim_drawing *d)
     }
 }
 
-static void __attribute__((format(printf, 2, 3)))
-draw_line(struct sim_drawing *d, const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(d->draft->bfd[d->draft->bfd_count++], sizeof(d->draft->bfd[0]), format, arguments);
-    va_end(arguments);
-}
-
 /* With fast neighbours, gossip sees faults of a single path. Every profile's byte cap has room for
  * the PINGs to one neighbour. */
 static void draw_sessions(struct sim_drawing *d)
 {
     if (!sim_draw_chance(d, 40))
         return;
-    draw_line(d, "bfd n2 n3-n4 every %" PRIu64 "ms x%" PRIu64, sim_draw_between(d, 3, 50),
-              sim_draw_between(d, 1, 5));
-    draw_line(d, "bfd n1 all every %" PRIu64 "ms x%" PRIu64, sim_draw_between(d, 50, 1000),
-              sim_draw_between(d, 2, 5));
-    draw_line(d, "bfd n4 all by gossip");
+    sim_draw_line(d, "bfd n2 n3-n4 every %" PRIu64 "ms x%" PRIu64, sim_draw_between(d, 3, 50),
+                  sim_draw_between(d, 1, 5));
+    sim_draw_line(d, "bfd n1 all every %" PRIu64 "ms x%" PRIu64, sim_draw_between(d, 50, 1000),
+                  sim_draw_between(d, 2, 5));
+    sim_draw_line(d, "bfd n4 all by gossip");
     if (sim_draw_chance(d, 50))
-        draw_line(d, "near n4 n3 every 50ms x%" PRIu64, sim_draw_between(d, 2, 5));
+        sim_draw_line(d, "near n4 n3 every 50ms x%" PRIu64, sim_draw_between(d, 2, 5));
 }
 
 static const struct sim_terrain *draw_terrain(struct sim_drawing *d)
@@ -163,5 +153,6 @@ void sim_draft_draw(struct sim_draft *draft, uint64_t seed)
     draw_decisions(&d);
     draw_sessions(&d);
     draw_snapshots(&d);
+    sim_draw_owners(&d);
     sim_draft_sort(draft);
 }

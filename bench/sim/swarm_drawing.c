@@ -20,6 +20,15 @@ void sim_draw_once(struct sim_drawing *d, uint64_t at_ms, const char *format, ..
     sim_draft_add(d->draft, &event);
 }
 
+void sim_draw_line(struct sim_drawing *d, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(d->draft->lines[d->draft->line_count++], sizeof(d->draft->lines[0]), format,
+              arguments);
+    va_end(arguments);
+}
+
 void sim_draw_some(struct sim_drawing *d, const struct sim_draw_kind *kinds, size_t count)
 {
     for (size_t i = 0; i < count; i++) {

@@ -39,6 +39,10 @@ uint64_t sim_draw_moment(struct sim_drawing *drawing, uint64_t rest_ms);
 void __attribute__((format(printf, 3, 4)))
 sim_draw_once(struct sim_drawing *drawing, uint64_t at_ms, const char *format, ...);
 
+/* A line of the topology. */
+void __attribute__((format(printf, 2, 3)))
+sim_draw_line(struct sim_drawing *drawing, const char *format, ...);
+
 /* Repeats the last event until `rest_ms` before the faults end. */
 void sim_draw_repeat(struct sim_drawing *drawing, uint64_t every_ms, uint64_t rest_ms);
 
@@ -58,5 +62,7 @@ void sim_draft_sort(struct sim_draft *draft);
 void sim_draw_node_faults(struct sim_drawing *drawing);
 /* swarm_state.c: actions of nodes' users. */
 void sim_draw_state(struct sim_drawing *drawing);
+/* swarm_owners.c: groups and their witnesses. */
+void sim_draw_owners(struct sim_drawing *drawing);
 /* swarm_faults.c: the timeline of a draft that has its topology. */
 void sim_draw_faults(struct sim_drawing *drawing);

@@ -112,13 +112,14 @@ static bool fewer_knobs(struct shrinking *s)
     return smaller;
 }
 
-static bool fewer_sessions(struct shrinking *s)
+static bool fewer_lines(struct shrinking *s)
 {
     bool smaller = false;
-    for (uint32_t i = 0; i < s->best->bfd_count;) {
+    for (uint32_t i = 0; i < s->best->line_count;) {
         struct sim_draft draft = *s->best;
-        draft.bfd_count--;
-        memmove(draft.bfd[i], draft.bfd[i + 1], (draft.bfd_count - i) * sizeof(draft.bfd[0]));
+        draft.line_count--;
+        memmove(draft.lines[i], draft.lines[i + 1],
+                (draft.line_count - i) * sizeof(draft.lines[0]));
         if (keep(s, &draft))
             smaller = true;
         else
@@ -213,7 +214,7 @@ void sim_swarm_shrink(struct sim_draft *draft, struct sim_verdict *verdict, uint
         smaller |= no_joiners(&s);
         smaller |= once_each(&s);
         smaller |= fewer_knobs(&s);
-        smaller |= fewer_sessions(&s);
+        smaller |= fewer_lines(&s);
         smaller |= fewer_zones(&s);
         smaller |= fewer_nodes(&s, 3, 4);
     }

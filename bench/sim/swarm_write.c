@@ -66,8 +66,8 @@ static void write_topology(struct page *p, const struct sim_draft *draft)
         line(p, "authority\n");
     for (uint32_t i = 0; i < draft->knob_count; i++)
         line(p, "set %s\n", draft->knobs[i]);
-    for (uint32_t i = 0; i < draft->bfd_count; i++)
-        line(p, "%s\n", draft->bfd[i]);
+    for (uint32_t i = 0; i < draft->line_count; i++)
+        line(p, "%s\n", draft->lines[i]);
     line(p, "start formed n1-n%u\n", nodes - draft->joiners);
 }
 
@@ -126,6 +126,7 @@ static void write_healing(struct page *p, const struct sim_draft *draft)
         {"crash", "restart n1-n3"}, /* joiners must find their seeds */
         /* The store may have lost its last decision before any node read it. */
         {"revoke", "allow n2"},
+        {"unfit", "fit n1-n4"},
     };
     for (size_t i = 0; i < sizeof(cures) / sizeof(cures[0]); i++) {
         if (has(draft, cures[i].verb))
@@ -164,6 +165,17 @@ static void write_liars_promises(struct page *p, const struct sim_draft *draft, 
         line(p, "expect dead n5 at 100%% max within %ums\n", LIAR_DETECTS_MS);
 }
 
+/* Witnesses and some candidates of each group are among the seeds, which run in the end. A change
+ * of the list that a fault has interrupted may leave no majority. */
+static void write_owners_promises(struct page *p, const struct sim_draft *draft)
+{
+    bool has_groups = false;
+    for (uint32_t i = 0; i < draft->line_count; i++)
+        has_groups |= strncmp(draft->lines[i], "group", strlen("group")) == 0;
+    if (has_groups && draft->settles && !has(draft, "relist"))
+        line(p, "expect groups_unserved == 0\nexpect groups_doubled == 0\n");
+}
+
 /* The bound depends on the settings, which only the language's parser knows. */
 static bool settle_ms(const char *text, uint64_t *ms)
 {
@@ -196,6 +208,7 @@ bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYT
     }
     if (draft->liar != SIM_LIAR_NONE)
         write_liars_promises(&page, draft, wait_ms);
+    write_owners_promises(&page, draft);
     if (draft->promises)
         line(&page, "expect false_dead == 0\n");
     return !page.full && settle_ms(text, &wait_ms);

@@ -72,7 +72,10 @@ static void pause_for(struct sim_node *node, const struct sim_action *a, struct 
 {
     (void)rank;
     hears_nothing(node, node->world->now_ns, node->world->now_ns + a->duration_ns);
-    sim_node_pause(node);
+    if (a->verb == SIM_FREEZE)
+        sim_node_freeze(node);
+    else
+        sim_node_pause(node);
     later(node, SIM_CHORE_RESUME, a->duration_ns);
 }
 
@@ -163,21 +166,39 @@ static void lose_store(struct sim_node *node, const struct sim_action *a, struct
     sim_authority_lose(node->world, node->number, node->world->now_ns + a->duration_ns);
 }
 
+static void change_groups(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    struct sim_node *by = a->from == SIM_FROM_STRANGER ? node : &node->world->nodes[a->from];
+    if (by->state != SIM_NODE_UP)
+        return;
+    if (a->verb == SIM_HAND)
+        sim_leases_hand(by, node->number);
+    else if (a->verb == SIM_RELIST)
+        sim_leases_relist(node);
+    else
+        sim_leases_set_fit(node, a->verb == SIM_FIT);
+    sim_node_step(by, NULL);
+}
+
 void sim_timeline_act_on_node(struct sim_node *node, const struct sim_action *a,
                               struct sim_rank rank)
 {
     static void (*const acts[])(struct sim_node *, const struct sim_action *, struct sim_rank) = {
-        [SIM_CRASH] = crash,       [SIM_RESTART] = start,
-        [SIM_PAUSE] = pause_for,   [SIM_LEAVE] = leave,
-        [SIM_JOIN] = start,        [SIM_CLOCK] = change_clock,
-        [SIM_DRIFT] = drift,       [SIM_UPDATE] = change_claim,
-        [SIM_MOVE] = change_claim, [SIM_CLOG] = clog_links,
-        [SIM_STARVE] = starve,     [SIM_RING] = change_ring,
-        [SIM_KEY] = change_key,    [SIM_LIE] = lie,
-        [SIM_SET] = change_state,  [SIM_DELETE] = change_state,
-        [SIM_EVENT] = send_event,  [SIM_ASK] = ask,
-        [SIM_REVOKE] = decide,     [SIM_ALLOW] = decide,
-        [SIM_OUTAGE] = lose_store, [SIM_REWIND] = rewind_counter,
+        [SIM_CRASH] = crash,          [SIM_RESTART] = start,
+        [SIM_PAUSE] = pause_for,      [SIM_LEAVE] = leave,
+        [SIM_JOIN] = start,           [SIM_CLOCK] = change_clock,
+        [SIM_DRIFT] = drift,          [SIM_UPDATE] = change_claim,
+        [SIM_MOVE] = change_claim,    [SIM_CLOG] = clog_links,
+        [SIM_STARVE] = starve,        [SIM_RING] = change_ring,
+        [SIM_KEY] = change_key,       [SIM_LIE] = lie,
+        [SIM_SET] = change_state,     [SIM_DELETE] = change_state,
+        [SIM_EVENT] = send_event,     [SIM_ASK] = ask,
+        [SIM_REVOKE] = decide,        [SIM_ALLOW] = decide,
+        [SIM_OUTAGE] = lose_store,    [SIM_REWIND] = rewind_counter,
+        [SIM_FREEZE] = pause_for,     [SIM_UNFIT] = change_groups,
+        [SIM_FIT] = change_groups,    [SIM_HAND] = change_groups,
+        [SIM_RELIST] = change_groups,
     };
     acts[a->verb](node, a, rank);
 }

@@ -5,9 +5,9 @@
 #include "bench/sim/words.h"
 
 #define FIXED "n7, n3-n10, n1,n5-n9, zone NAME, all, all but n7"
-#define NODES                                                                                     \
-    "nodes: n7, n3-n10, n1,n5-n9, zone NAME, 1%, 5 nodes, crashed, leavers, all, all but n7, or " \
-    "a pick's name"
+#define NODES                                                                              \
+    "nodes: n7, n3-n10, n1,n5-n9, zone NAME, 1%, 5 nodes, crashed, leavers, owners, all, " \
+    "all but n7, or a pick's name"
 
 static bool find_zone(const struct sim_scenario *s, const char *word, uint32_t *zone)
 {
@@ -136,7 +136,9 @@ static bool happened(const char *word, struct sim_pick *who)
 {
     bool crashed = strcmp(word, "crashed") == 0;
     *who = (struct sim_pick){.kind = crashed ? SIM_PICK_CRASHED : SIM_PICK_LEAVERS};
-    return crashed || strcmp(word, "leavers") == 0;
+    if (strcmp(word, "owners") == 0)
+        who->kind = SIM_PICK_OWNERS;
+    return who->kind != SIM_PICK_LEAVERS || strcmp(word, "leavers") == 0;
 }
 
 static bool drawn(struct sim_words *w, const char *word, struct sim_pick *who, bool *good)
@@ -211,7 +213,7 @@ bool sim_take_who(struct sim_words *w, const struct sim_scenario *s, struct sim_
 
 bool sim_word_is_nodes(const char *word)
 {
-    static const char *const words[] = {"all", "but", "crashed", "leavers", "zone", "->"};
+    static const char *const words[] = {"all", "but", "crashed", "leavers", "owners", "zone", "->"};
     struct sim_pick who;
     uint32_t share;
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {

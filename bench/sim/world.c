@@ -58,6 +58,8 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
     w->start_ns = w->now_ns = sim_tick_ns(SIM_START_TICK);
     struct sl_config room = s->options.config;
     room.near = s->near_count > 0 ? &s->near[0].config : NULL;
+    const struct sl_ownership_config ownership = sim_scenario_ownership(s, 0);
+    room.ownership = s->owners.list_count > 0 ? &ownership : NULL;
     const struct sl_config *config = &room;
     sim_packet_pool_create(&w->pool, config->frame_bytes);
     w->lent = malloc(config->frame_bytes);
@@ -93,14 +95,17 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
 void sim_world_destroy(struct sim_world *w)
 {
     if (w->nodes != NULL) {
-        for (uint32_t i = 0; i < w->scenario->node_count; i++)
+        for (uint32_t i = 0; i < w->scenario->node_count; i++) {
             sim_node_stop(&w->nodes[i]);
+            free(w->nodes[i].leases.config);
+        }
     }
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++)
         free(w->watched_words[i]);
     sim_readings_destroy(&w->readings);
     sim_near_destroy(&w->near, w->scenario->node_count);
     sim_sessions_destroy(w);
+    sim_times_destroy(&w->gates.gaps);
     sim_items_destroy(&w->items);
     sim_authority_destroy(&w->authority);
     sim_watch_destroy(&w->watch);

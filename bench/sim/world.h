@@ -9,6 +9,7 @@
 #include "bench/sim/bfd.h"
 #include "bench/sim/capture.h"
 #include "bench/sim/directory.h"
+#include "bench/sim/gates.h"
 #include "bench/sim/invariants.h"
 #include "bench/sim/items.h"
 #include "bench/sim/liar.h"
@@ -86,6 +87,7 @@ struct sim_world {
     struct sim_readings readings;
     struct sim_near_sights near;
     struct sim_sessions sessions;
+    struct sim_gates gates;
     struct sim_items items;
     struct sim_metrics metrics;
     struct sim_invariants invariants;

@@ -132,6 +132,17 @@ static void put_bfd(struct sl_event_line *line, const struct sl_node_event *e)
         put(line, SL_LOG_WARNING, "BFD: %s is down: %s", at.text, explain_bfd(e));
 }
 
+static void put_owner(struct sl_event_line *line, const struct sl_node_event *e)
+{
+    const char *why = (const char *)e->payload;
+    if (e->type == SL_EVENT_OWNER_TAKEN)
+        put(line, SL_LOG_NOTICE, "this node serves group '%s' now (%.20s)", e->detail, why);
+    else if (e->type == SL_EVENT_OWNER_GIVEN)
+        put(line, SL_LOG_NOTICE, "this node no longer serves group '%s' (%.20s)", e->detail, why);
+    else
+        put(line, SL_LOG_NOTICE, "member '%s' has group '%s' now", e->name, e->detail);
+}
+
 /* These events are logged as troubles, or by the part of the daemon that handles them. */
 static bool is_reported_elsewhere(enum sl_event_type type)
 {
@@ -228,6 +239,11 @@ void sl_event_line(struct sl_event_line *line, const struct sl_node_event *e)
     case SL_EVENT_BFD_DOWN:
     case SL_EVENT_BFD_UP:
         put_bfd(line, e);
+        break;
+    case SL_EVENT_OWNER_TAKEN:
+    case SL_EVENT_OWNER_GIVEN:
+    case SL_EVENT_OWNER_OTHER:
+        put_owner(line, e);
         break;
     case SL_EVENT_SERVICE:
         put(line, SL_LOG_NOTICE, "member '%s' announces: %s", e->name, e->detail);

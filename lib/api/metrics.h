@@ -75,6 +75,7 @@
     X(near_pings, "neighbours.pings", COUNTER, "", "PINGs sent to fast neighbours")                \
     X(near_lost, "neighbours.lost", COUNTER, "", "single PINGs to fast neighbours that were lost") \
     X(near_downs, "neighbours.downs", COUNTER, "", "times that a fast neighbour went down")        \
+    X(owners_groups, "owners.groups", GAUGE, "", "groups in this node's configuration")            \
     X(owners_held, "owners.held", GAUGE, "", "groups that this node serves")                       \
     X(owners_taken, "owners.taken", COUNTER, "", "times that this node began to serve a group")    \
     X(owners_expired, "owners.expired", COUNTER, "", "leases that were not renewed in time")       \

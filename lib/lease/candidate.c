@@ -98,8 +98,6 @@ static enum sl_owner_why observe(struct sl_engine *e, struct sl_group *g,
         l->voter_count - votes->answers + (votes->rival_id == known_id ? votes->rival_votes : 0);
     if (votes->rival_votes >= least) {
         sl_report_owner(e, g, votes->rival_id, votes->rival_votes, votes->rival_ns);
-        if (votes->rival_id != known_id)
-            sl_report_event(e, g, SL_EVENT_OWNER_OTHER, votes->rival_id, SL_OWNER_OTHER);
         return SL_OWNER_OTHER;
     }
     if (!is_short && known_id != 0 && possible >= majority)

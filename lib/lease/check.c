@@ -50,8 +50,8 @@ static int check_candidates(const struct sl_owner_group *g, char *why, size_t wh
                          g->name, g->candidate_count, SL_OWNER_CANDIDATES_MAX);
     for (uint32_t i = 0; i < g->candidate_count; i++) {
         if (!is_name(g->candidates[i].name))
-            return sl_refuse(EINVAL, why, why_bytes, "candidate %u of group '%s' has no valid name",
-                             i + 1, g->name);
+            return sl_refuse(EINVAL, why, why_bytes,
+                             "group '%s' has no valid name for candidate %u", g->name, i + 1);
         for (uint32_t k = 0; k < i; k++) {
             if (strcmp(g->candidates[i].name, g->candidates[k].name) == 0)
                 return sl_refuse(EINVAL, why, why_bytes, "group '%s' names candidate '%s' twice",

@@ -48,6 +48,7 @@ void sl_lease_start(struct sl_engine *e)
         l->is_candidate |= l->groups[i].self != SL_LEASE_NOBODY;
     }
     sl_witness_start(l);
+    e->stats.owners_groups = c->group_count;
     sl_timer_set(&e->timers, &l->timer, e->now_ns);
 }
 

@@ -26,6 +26,8 @@ void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id,
     put(&r->changes, r->changes + 1);
     if (owner_id != 0)
         g->last_owner_id = owner_id;
+    if (owner_id != 0 && owner_id != e->self_id)
+        sl_report_event(e, g, SL_EVENT_OWNER_OTHER, owner_id, SL_OWNER_OTHER);
 }
 
 void sl_report_why(struct sl_group *g, enum sl_owner_why why)

@@ -67,6 +67,9 @@ __BEGIN_DECLS
     X(CUT_OFF, 135, "cut-off")                                                              \
     X(IN_REACH, 136, "in-reach")                                                            \
     X(TRAFFIC, 137, "traffic")                                                              \
+    X(OWNER_TAKEN, 150, "owner-taken")                                                      \
+    X(OWNER_GIVEN, 151, "owner-given")                                                      \
+    X(OWNER_OTHER, 152, "owner-other")                                                      \
     X(TROUBLE_JOINING, 201, "trouble-joining")                                              \
     X(TROUBLE_SEED, 202, "trouble-seed")                                                    \
     X(TROUBLE_NAME_CONFLICT, 203, "trouble-name-conflict")                                  \
