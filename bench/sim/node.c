@@ -213,6 +213,7 @@ void sim_node_stop(struct sim_node *node)
     node->state = SIM_NODE_DOWN;
     node->down_ns = w->now_ns;
     memset(&node->meter, 0, sizeof(node->meter));
+    memset(&node->refused, 0, sizeof(node->refused));
     if (node->young_until_ns > w->now_ns + LAST_ANSWERS_NS)
         node->young_until_ns = w->now_ns + LAST_ANSWERS_NS;
     w->up_count--;
