@@ -218,8 +218,22 @@ static void look_at_revocation(struct sl_daemon *d)
     }
 }
 
+/* Only a new start brings another mover, and puts the addresses and files of the old one in order.
+ */
+static void look_at_mover(struct sl_daemon *d)
+{
+    if (!d->owners.has_mover_ended || d->leave_until_ns != 0)
+        return;
+    SL_LOG(SL_LOG_ERROR,
+           "the process starling-mover has ended: this node hands its groups over and "
+           "ends; start it again");
+    d->status = SL_EXIT_FAILED;
+    sl_daemon_leave(d);
+}
+
 void sl_daemon_look_at_end(struct sl_daemon *d)
 {
+    look_at_mover(d);
     if (d->options->on_revoked == SL_REVOKED_STOP)
         look_at_revocation(d);
     bool late = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;

@@ -112,7 +112,7 @@ static void report_gate(const struct sl_owner_keeper *k)
     const char *link = worst.link == 0 ? g->interface : g->uplinks.names[worst.link - 1];
     if (sl_owner_keeper_lacks_mover(k))
         sl_troubles_raise(k->troubles, SL_TROUBLE_GATE, "", 0, "start the node again",
-                          "the process starling-mover has ended or hangs, so this node takes no "
+                          "the process starling-mover does not run, so this node takes no "
                           "group that needs it");
     else if (worst.problem != SL_MOVER_FINE)
         sl_troubles_raise(k->troubles, SL_TROUBLE_GATE, "", 0, PROBLEMS[worst.problem].advice,

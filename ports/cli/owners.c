@@ -24,10 +24,6 @@ static const char *explain(int error)
         return "it has no such group; `starling owners` lists its groups";
     case ENOENT:
         return "that member is no candidate of the group; `starling owners` lists the candidates";
-    case EHOSTUNREACH:
-        return "that candidate is not alive; see `starling members`";
-    case EPERM:
-        return "it is neither a candidate nor a witness; run this command at one of them";
     default:
         return NULL;
     }
@@ -146,23 +142,10 @@ static int await_move(struct sl_cli *cli, const struct sl_node_move *move)
     return code;
 }
 
-static int ask_to_move(struct sl_cli *cli, const struct sl_node_move *move)
-{
-    bool more;
-    int status = 0;
-    int code = sl_cli_send(cli, SL_CONTROL_MOVE, move, sizeof(*move));
-    if (code != SL_CLI_OK)
-        return code;
-    int error = sl_control_receive(&cli->client, NULL, 0, &status, &more);
-    if (error != 0)
-        return sl_cli_fail_connection(cli, error);
-    return status == 0 || status == -EALREADY ? await_move(cli, move)
-                                              : sl_cli_fail_refused(cli, status);
-}
-
 static int move_group(struct sl_cli *cli, const char *group, const char *to)
 {
     struct sl_node_move move = {.group = ""};
+    bool more;
     if (strlen(group) >= sizeof(move.group) || strlen(to) >= sizeof(move.to))
         sl_cli_usage(cli, "the name of a group or a member has at most %d bytes",
                      SL_NAME_BYTES_MAX);
@@ -170,7 +153,11 @@ static int move_group(struct sl_cli *cli, const char *group, const char *to)
     strcpy(move.to, to);
     int code = sl_cli_open(cli);
     if (code == SL_CLI_OK)
-        code = ask_to_move(cli, &move);
+        code = sl_cli_send(cli, SL_CONTROL_MOVE, &move, sizeof(move));
+    if (code == SL_CLI_OK)
+        code = sl_cli_receive(cli, NULL, 0, &more);
+    if (code == SL_CLI_OK)
+        code = await_move(cli, &move);
     sl_control_client_close(&cli->client);
     if (code != SL_CLI_OK)
         return code;

@@ -255,13 +255,20 @@ static int announce(const struct sl_node_access *node, struct sl_control_pending
     return node->announce(node->context, &service, finish, pending);
 }
 
+/* A group that is already where it shall go is no error. */
+static void finish_move(void *context, uint64_t token, int status)
+{
+    finish(context, token, status == -EALREADY ? 0 : status == -EPERM ? -ENOLINK : status);
+}
+
 static int move_owner(const struct sl_node_access *node, struct sl_control_pending *pending,
                       const void *payload)
 {
     struct sl_node_move move;
     memcpy(&move, payload, sizeof(move));
     snprintf(pending->text, sizeof(pending->text), "owners move '%s' '%s'", move.group, move.to);
-    return node->move != NULL ? node->move(node->context, &move, finish, pending) : -EOPNOTSUPP;
+    return node->move != NULL ? node->move(node->context, &move, finish_move, pending)
+                              : -EOPNOTSUPP;
 }
 
 /* Returns 0 if the result was or will be delivered. */
