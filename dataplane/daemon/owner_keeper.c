@@ -13,6 +13,8 @@
 #define MOVER_HANGS_NS (3 * SL_MOVER_TICK_NS)
 #define ANNOUNCEMENTS  4 /* on the node's own port, each with a renewal of the lease */
 #define ANNOUNCE_NS    20000000ull
+/* Most obstacles on their way to the engine, so that other commands, such as a leave, find room. */
+#define COMMANDS_MAX   16
 
 /* ---- the engine's thread ---- */
 
@@ -68,6 +70,14 @@ static uint32_t obstacles_of(const struct sl_owner_keeper *k, uint32_t group, bo
     return state.obstacles | (is_stranded ? 1u << SL_OWNER_NO_GATE : 0);
 }
 
+static void finish_obstacle(void *context, uint64_t token, int result)
+{
+    struct sl_owner_keeper *k = context;
+    (void)token;
+    (void)result;
+    k->commands--;
+}
+
 /* New obstacles go first, so that the node is not eligible between two of them. Returns false if
  * the engine takes no more commands now. */
 static bool send_obstacles(struct sl_owner_keeper *k, uint32_t group, uint32_t wanted)
@@ -76,10 +86,14 @@ static bool send_obstacles(struct sl_owner_keeper *k, uint32_t group, uint32_t w
         const uint32_t added = wanted & ~k->obstacles[group];
         const uint32_t why = (uint32_t)__builtin_ctz(added ? added : k->obstacles[group] & ~wanted);
         const struct sl_owner_obstacle obstacle = {group, why, added != 0};
-        const struct sl_command command = {
-            .run = sl_ownership_set_obstacle, .arguments = &obstacle, .bytes = sizeof(obstacle)};
-        if (sl_command_submit(&k->runtime->commands, &command) != 0)
+        const struct sl_command command = {.run = sl_ownership_set_obstacle,
+                                           .arguments = &obstacle,
+                                           .bytes = sizeof(obstacle),
+                                           .done = finish_obstacle,
+                                           .context = k};
+        if (k->commands == COMMANDS_MAX || sl_command_submit(&k->runtime->commands, &command) != 0)
             return false;
+        k->commands++;
         k->obstacles[group] ^= 1u << why;
     }
     return true;

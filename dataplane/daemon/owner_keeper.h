@@ -22,6 +22,7 @@ struct sl_owner_keeper {
     struct sl_source source;
     struct sl_owner_witnesses witnesses;     /* the list that the engine uses */
     uint32_t obstacles[SL_OWNER_GROUPS_MAX]; /* as the engine has them */
+    uint32_t commands;                       /* obstacles that the engine has not taken yet */
     uint64_t started_ns;                     /* CLOCK_BOOTTIME, like the next two fields */
     uint64_t asks_ns;                        /* since when this node asks the witnesses */
     uint64_t stuck_ns;                       /* since when witnesses fail a group; 0: they do not */

@@ -18,6 +18,7 @@ lab_sources = files(
   'neighbour_test.cc',
   'node.cc',
   'operator_test.cc',
+  'owner_test.cc',
   'page_test.cc',
   'port_test.cc',
   'process.cc',

@@ -69,8 +69,9 @@ class Cluster:
         key = self.path / "authority"
         run(self.programs["starling"], "keygen", self.path / "keys")
         run(self.programs["starling"], "cert", "authority", key)
+        (self.path / "groups.conf").write_text("[owners]\nwitnesses = n1\n[owner vip]\ncandidates = n1\nprefer = any\n")
         self.start_node(1, f"--security.authority={key}.pub", f"--authority.store=file:{self.path}/facts.json",
-                        "--neighbours.members=n2", "--bfd.peers=10.77.0.9")
+                        "--neighbours.members=n2", "--bfd.peers=10.77.0.9", f"--config={self.path}/groups.conf")
         self.start_node(2, f"--security.authority={key}.pub", "--join.seeds=10.77.0.1")
         self.start("starling-web", "--socket", self.path / "n1.sock", "--name", "node.example")
         wait_for("both nodes are members", lambda: self.status_of("n2") == "alive")

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The messages about a wrong configuration.
+#include "dataplane/options/groups.h"
 #include "tests/unit/options_fixture.h"
 
 namespace
@@ -49,6 +50,63 @@ TEST_F(Options, ASharedPortIsRefusedWhatOnlyAWholeOneHas)
     EXPECT_EQ(load(shared + "[bfd]\nbfdd = /run/bfdd.sock\n"), -EINVAL);
     EXPECT_EQ(why(), "FILE:7: [bfd] bfdd: its packets are for the kernel's address, and a shared "
                      "port leaves them to the kernel; set port.spec = af_packet:eth0");
+}
+
+const std::string kWitnesses = "[owners]\nwitnesses = a, b, c\n";
+
+TEST_F(Options, EachGroupHasItsOwnKeysAndDefaults)
+{
+    const std::string groups = kLeast + kWitnesses +
+                               "[owner x]\ncandidates = b, a\n"
+                               "[owner y]\ncandidates = a:7\nprefer = any\naddress6 = fd77::9/64\n";
+    ASSERT_EQ(load(groups), 0) << why();
+    const sl_ownership_config *c = o_->config.ownership;
+    ASSERT_EQ(c->group_count, 2u);
+    EXPECT_GT(c->groups[0].candidates[0].priority, c->groups[0].candidates[1].priority);
+    EXPECT_STREQ(c->groups[1].candidates[0].name, "a");
+    EXPECT_EQ(c->groups[1].candidates[0].priority, 7u);
+    EXPECT_EQ(c->groups[0].prefer, SL_PREFER_ONE);
+    EXPECT_EQ(c->groups[1].prefer, SL_PREFER_ANY);
+    EXPECT_FALSE(o_->groups[0].v6.set);
+    EXPECT_TRUE(o_->groups[1].v6.set);
+    EXPECT_EQ(o_->groups[1].check_failures, 3u);
+    auto before = std::make_unique<sl_options>(*o_);
+    EXPECT_TRUE(sl_groups_are_equal(before.get(), o_.get()));
+    ASSERT_EQ(load(groups + "take_back = 1m\n"), 0) << why();
+    EXPECT_FALSE(sl_groups_are_equal(before.get(), o_.get()));
+}
+
+TEST_F(Options, AWrongGroupIsNamedWithItsLine)
+{
+    const std::string group = kWitnesses + "[owner x]\ncandidates = a\n";
+    const std::pair<std::string, std::string> cases[] = {
+        {"adress = 10.0.0.9/24", "FILE:12: [owner x] unknown key 'adress'; did you mean 'address'?"},
+        {"candidates = b", "FILE:12: [owner x] duplicate key 'candidates': line 11"},
+        {"promise = 1s", "FILE:12: [owner x] 'promise' belongs to [owners]"},
+        {"assign = no", "FILE:12: [owner x] assign: the gate needs an address"},
+        {"check_interval = 1ms", "FILE:12: [owner x] check_interval: must be within"},
+        {"interface = lo\naddress = 10.0.0.9/24", "FILE:13: [owner x] address: an address on lo"},
+        {"interface = lo\naddress = 10.0.0.9/32", "FILE:11: [owner x] uplinks: name the"},
+        {"[owner y]\nprefer = any", "FILE:13: [owner y] candidates: name the members"},
+        {"[owner y]\ncandidates = a:b", "FILE:13: [owner y] candidates = a:b: write NAME or"},
+        {"[owner y]\ncandidates = a, a", "FILE:13: [owner y] candidates: group 'y' names"},
+        {"[owner]\ncandidates = a", "FILE:13: [owner] a group needs a name"},
+        {"address = 10.0.0.9/24\n[owner y]\ncandidates = a\naddress = 10.0.0.9/8",
+         "FILE:15: [owner y] address: group 'x' has this address already"},
+    };
+    for (const auto &[keys, sentence] : cases)
+        EXPECT_EQ(complaint(group + keys + "\n").substr(0, sentence.size()), sentence);
+    EXPECT_NE(complaint("[owner x]\ncandidates = a\n").find("[owners] witnesses"), std::string::npos);
+}
+
+TEST_F(Options, MoreThanNinetyGroupsAreRefused)
+{
+    std::string groups = kWitnesses;
+    for (int i = 0; i < 90; i++)
+        groups += "[owner g" + std::to_string(i) + "]\ncandidates = a\n";
+    EXPECT_EQ(load(kLeast + groups), 0) << why();
+    EXPECT_EQ(complaint(groups + "[owner more]\ncandidates = a\n"),
+              "FILE:191: [owner more] a node can have at most 90 groups");
 }
 
 TEST_F(Options, MissingKeysSayWhatToAdd)

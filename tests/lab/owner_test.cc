@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Addresses that move between real nodes. `scripts/demo-owner` measures how fast. */
+#include <signal.h>
+
+#include <fstream>
+
+#include "tests/lab/node.h"
+#include "tests/lab/test_paths.h"
+
+namespace lab
+{
+namespace
+{
+const std::string V4 = "10.77.0.100", V6 = "fd77::100";
+const std::string GROUP = "[owners]\nwitnesses = n1, n2, n3\npromise = 1s\n"
+                          "[owner vip]\ncandidates = n1, n2\n"
+                          "address = 10.77.0.100/24\naddress6 = fd77::100/64\n";
+constexpr int CLIENT = 4;
+
+class Owners : public LabTest
+{
+  protected:
+    void prepare() override
+    {
+        build(CLIENT);
+        for (int machine : {1, 2, CLIENT})
+            on(machine, "sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0");
+        on(CLIENT, "ip address add 10.77.0.4/24 dev eth0");
+        on(CLIENT, "ip address add fd77::4/64 dev eth0 nodad");
+    }
+
+    void TearDown() override
+    {
+        cluster.clear();
+        net().bash("rm -f \"$RUN\"/n?.sick \"$RUN\"/n?.owner");
+        LabTest::TearDown();
+    }
+
+    std::string on(int machine, const std::string &command)
+    {
+        return net().bash("ip netns exec \"${LAB}" + std::to_string(machine) + "\" " + command);
+    }
+
+    /* Each @ in `keys` becomes the beginning of a path of the node's own. */
+    void add_node(const std::string &port, std::string keys)
+    {
+        cluster.push_back(std::make_unique<Node>(net(), (int)cluster.size() + 1, port));
+        for (size_t at; (at = keys.find('@')) != std::string::npos;)
+            keys.replace(at, 1, folder() + "/" + cluster.back()->name);
+        std::ofstream(cluster.back()->config, std::ios::app) << GROUP << keys;
+        cluster.back()->start();
+    }
+
+    void start(const std::string &port, const std::string &keys)
+    {
+        for (int i = 0; i < 3; i++)
+            add_node(port, keys);
+        ASSERT_TRUE(cluster[2]->says({"--json", "owners"}, "\"owner\": \"n"));
+        ASSERT_TRUE(moves_to(1));
+    }
+
+    /* Returns the machine that answers the client's ping, by its neighbour table; 0: none does. */
+    int answerer(const std::string &address)
+    {
+        const std::string entry = on(CLIENT, "sh -c 'ping -c 1 -W 0.2 " + address +
+                                                 " >/dev/null && ip neigh show " + address + "; :'");
+        const size_t at = entry.find("02:53:4c:00:00:0");
+        return at == std::string::npos ? 0 : entry[at + 16] - '0';
+    }
+
+    testing::AssertionResult serves(int machine)
+    {
+        return await("machine " + std::to_string(machine) + " answers for both addresses",
+                     [&] { return answerer(V4) == machine && answerer(V6) == machine; });
+    }
+
+    testing::AssertionResult moves_to(int machine)
+    {
+        const Process::Command move = {"owners", "move", "vip", "n" + std::to_string(machine)};
+        auto moved = await("the group moves", [&] { return cluster[2]->ask(move)->ends() == 0; });
+        return moved ? serves(machine) : moved;
+    }
+
+    bool has_address(int machine)
+    {
+        return on(machine, "ip address").find("100/") != std::string::npos;
+    }
+
+    std::string filters(int machine)
+    {
+        return on(machine, "tc filter show dev eth0 ingress");
+    }
+
+    pid_t mover_of(Node &node)
+    {
+        return std::stoi(
+            net().bash("pgrep -P " + std::to_string(node.process().pid()) + " starling-mover"));
+    }
+
+    Cluster cluster;
+};
+
+TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
+{
+    /* Another program's filter, at the place that such programs take, accepts every frame. */
+    on(1, "tc qdisc add dev eth0 clsact");
+    on(1, "tc filter add dev eth0 ingress prio 1 handle 1 bpf da bytecode '1,6 0 0 0'");
+    on(1, "tc filter add dev eth0 egress prio 1 handle 1 bpf da bytecode '1,6 0 0 0'");
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
+    EXPECT_NE(filters(1).find("handle 0x1 "), std::string::npos);
+    const pid_t mover = mover_of(*cluster[0]);
+    kill(mover, SIGSTOP);
+    cluster[0]->process().signal(SIGSTOP);
+    on(1, "ip address replace 10.77.0.100/24 dev eth0"); /* without the lifetime */
+    on(1, "ip address replace fd77::100/64 dev eth0 nodad");
+    EXPECT_TRUE(serves(2));
+    net().bash("lab_isolate 2");
+    on(CLIENT, "ip neigh flush all");
+    EXPECT_EQ(answerer(V4), 0);
+    EXPECT_EQ(answerer(V6), 0);
+    EXPECT_EQ(on(CLIENT, "ip neigh").find("02:53:4c:00:00:01"), std::string::npos);
+    on(1, "tc qdisc del dev eth0 clsact");
+    EXPECT_TRUE(serves(1)) << "only the gate has kept the address silent";
+    kill(mover, SIGKILL);
+}
+
+TEST_F(Owners, ANodeHandsOverForEachObstacleAndWhenItStops)
+{
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\nfile = @.owner\ncheck = test ! -e @.sick\n"
+                                         "check_interval = 300ms\ncheck_failures = 2\n"));
+    net().bash("touch \"$RUN/n1.sick\"");
+    EXPECT_TRUE(serves(2));
+    EXPECT_TRUE(await("the files say so", [&] { return net().bash("cat \"$RUN\"/n?.owner") == "0\n1\n"; }));
+    EXPECT_TRUE(cluster[0]->says({"owners"}, "check-failed"));
+    EXPECT_FALSE(has_address(1));
+    net().bash("rm \"$RUN/n1.sick\"");
+    EXPECT_TRUE(cluster[0]->says({"owners"}, "standby"));
+
+    on(2, "tc qdisc del dev eth0 clsact");
+    EXPECT_TRUE(cluster[1]->says({"events"}, "vip  no-gate"));
+    EXPECT_TRUE(moves_to(1));
+    EXPECT_NE(filters(2).find("starling_gate"), std::string::npos);
+
+    cluster[0]->process().signal(SIGTERM);
+    cluster[0]->expect_clean_end();
+    EXPECT_TRUE(serves(2));
+    EXPECT_FALSE(has_address(1));
+    EXPECT_EQ(filters(1), "");
+
+    kill(mover_of(*cluster[1]), SIGKILL);
+    EXPECT_EQ(cluster[1]->process().ends(), 1);
+}
+
+TEST_F(Owners, APolledPortAnswersForTheAddressesOfItsGroups)
+{
+    ASSERT_NO_FATAL_FAILURE(start("af_packet", ""));
+    EXPECT_TRUE(moves_to(2));
+    net().bash("lab_isolate 2");
+    EXPECT_TRUE(serves(1));
+}
+
+TEST_F(Owners, TheGateSparesTheMachinesOwnAddressAndGoesWithItsGroup)
+{
+    on(1, "ip address add 10.77.0.100/16 dev eth0");
+    add_node("udp", "interface = eth0\n");
+    Node &node = *cluster[0];
+    EXPECT_EQ(node.process().ends(), 1);
+    EXPECT_NE(node.process().err().find("has the group's address already"), std::string::npos);
+    EXPECT_EQ(filters(1), "");
+
+    on(1, "ip address del 10.77.0.100/16 dev eth0");
+    node.start();
+    ASSERT_TRUE(node.says({"owners"}, "vip"));
+    EXPECT_EQ(Process(net().inside("1", {SL_CLI_PROGRAM, "owners", "remove-gate"})).ends(), 1);
+    node.crash();
+    EXPECT_NE(filters(1).find("starling_gate"), std::string::npos);
+    net().bash("sed -i '/^\\[owners\\]/,$d' " + node.config);
+    node.start();
+    EXPECT_TRUE(node.logs("no group needs the gate"));
+    EXPECT_EQ(filters(1), "");
+}
+} // namespace
+} // namespace lab
