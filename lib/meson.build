@@ -238,6 +238,7 @@ embed_sources = files(
   'embed/embedded_create.c',
   'embed/embedded_host.c',
   'embed/options.c',
+  'embed/owner.c',
   'embed/maglev.c',
   'embed/pool.c',
   'embed/sealing.c',

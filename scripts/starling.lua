@@ -123,6 +123,16 @@ field("summary.changes", "uint24", "Changes in the last second")
 field("summary.hash", "uint64", "Sum of hashes", base.HEX)
 field("note", "uint32", "Item (upper half)", base.HEX)
 field("note.time", "uint16", "Time of its version (65 ms)")
+field("lease.life", "uint64", "Candidate's life", base.HEX)
+field("lease.number", "uint32", "Number of the ASK")
+field("lease.version", "uint16", "Version of the list of witnesses")
+field("lease.promise", "uint16", "Promise (ms)")
+field("lease.witnesses", "uint32", "Hash of the witnesses", base.HEX)
+field("lease.groups", "bytes", "Groups, a bit each")
+field("lease.group", "uint64", "Group", base.HEX)
+field("lease.holder", "uint64", "Holder", base.HEX)
+field("lease.left", "uint16", "Free in (ms)")
+field("lease.step", "uint32", "Step", base.DEC, { "INVITE", "REQUEST", "YOURS", "FREE" })
 field("bucket", "uint32", "Bucket")
 field("bucket.depth", "uint8", "Depth")
 field("bucket.bits", "uint8", "Bits of its parts")
@@ -372,6 +382,41 @@ local function buckets(r)
     end
 end
 
+local function lease_head(r)
+    r:add("lease.life", 8)
+    r:add("lease.number", 4)
+    r:add("lease.version", 2)
+end
+
+local function group_ids(r)
+    while r:left() > 0 do
+        r:add("lease.group", 8)
+    end
+end
+
+local function ask(r)
+    lease_head(r)
+    r:add("lease.promise", 2)
+    r:add("lease.witnesses", 4)
+    r:add("lease.groups", 12)
+    group_ids(r)
+end
+
+local function grant(r)
+    lease_head(r)
+    r:add("lease.groups", 12)
+    while r:left() > 0 do
+        r:id("lease.holder")
+        r:add("lease.left", 2)
+        r:add("lease.groups", 12)
+    end
+end
+
+local function handover(r)
+    r:add("lease.step", 4)
+    group_ids(r)
+end
+
 -- What items of state, events and facts begin with. Returns the lengths of key and value, and more of the form.
 local function item(r, version)
     r:add("item", 8)
@@ -466,6 +511,9 @@ local RECORDS = {
     [136] = { "WANT_ITEMS", notes },
     [137] = { "SAMPLES", samples },
     [138] = { "BUCKETS", buckets },
+    [139] = { "ASK", ask },
+    [140] = { "GRANT", grant },
+    [141] = { "HANDOVER", handover },
     [192] = { "FACT", fact },
     [224] = { "STATE", state },
     [225] = { "EVENT", event },

@@ -14,10 +14,13 @@
 #include "lib/view/view.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record.h"
+#include "ports/loop/clocks.h"
 
-const char *const bench_part_names[] = {"ping",   "ping-records", "decode", "look-up",
-                                        "is-up",  "pick",         "pass",   "merge",
-                                        "encode", "stranger",     NULL};
+#define BURST 32 /* packets that a packet loop takes at once */
+
+const char *const bench_part_names[] = {"ping",   "ping-records", "decode",    "look-up",
+                                        "is-up",  "pick",         "pass",      "merge",
+                                        "encode", "stranger",     "may-serve", NULL};
 const char *const bench_part_texts[] = {
     "a PING answered in place (sl_fast_frame), no records",
     "a PING with 4 known records answered in place",
@@ -29,6 +32,7 @@ const char *const bench_part_texts[] = {
     "one new claim merged (sl_engine_step)",
     "a PING with 4 claims written (sl_header_write, sl_record_write_alive)",
     "a forged sealed PING refused, before anything is decrypted (sl_fast_frame)",
+    "whether this node may serve one of 90 groups (sl_owner_may_serve)",
 };
 
 /* ---- a host that accepts everything and sends nothing ---- */
@@ -311,6 +315,17 @@ static void run_picks(struct bench_library *l)
         l->sum += sl_pool_pick(l->pool, l->words[i])->number;
 }
 
+/* A packet loop reads the clock once for each burst, so that is part of the measurement. */
+static void run_deadlines(struct bench_library *l)
+{
+    uint64_t now_ns = 0;
+    for (uint32_t i = 0; i < BENCH_BATCH; i++) {
+        if (i % BURST == 0)
+            now_ns = sl_time_ns(CLOCK_BOOTTIME);
+        l->sum += sl_owner_may_serve(l->deadlines[l->ids[i] % SL_OWNER_GROUPS_MAX], now_ns);
+    }
+}
+
 static void run_merges(struct bench_library *l)
 {
     for (uint32_t i = 0; i < BENCH_BATCH; i++)
@@ -362,6 +377,9 @@ __attribute__((noinline)) void bench_part_run(struct bench_library *l, enum benc
         break;
     case BENCH_PART_ENCODE:
         run_encode(l);
+        break;
+    case BENCH_PART_MAY_SERVE:
+        run_deadlines(l);
         break;
     case BENCH_PART_COUNT:
         break;

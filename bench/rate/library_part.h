@@ -9,6 +9,7 @@
 #include "lib/api/engine.h"
 #include "lib/embed/embedded.h"
 #include "lib/fast/lane.h"
+#include "lib/starling/owner.h"
 #include "lib/starling/pool.h"
 #include "lib/wire/frame.h"
 
@@ -28,6 +29,7 @@ enum bench_part {
     BENCH_PART_MERGE,        /* one novel record through an engine step */
     BENCH_PART_ENCODE,       /* a frame written: header, body and records */
     BENCH_PART_STRANGER,     /* a frame of a host without the cluster's key refused */
+    BENCH_PART_MAY_SERVE,    /* a group's deadline compared, as in an embedder's packet loop */
     BENCH_PART_COUNT,
 };
 
@@ -62,7 +64,9 @@ struct bench_library {
     uint64_t ids[BENCH_BATCH], words[BENCH_BATCH]; /* ids and words of the members drawn */
     struct sl_identity identities[BENCH_BATCH];
     char names[BENCH_BATCH][BENCH_NAME_BYTES];
-    uint64_t sum; /* sum of results, so that the compiler omits no work */
+    uint64_t deadlines[SL_OWNER_GROUPS_MAX]
+                      [32]; /* the first of each: as far apart as an engine's */
+    uint64_t sum;           /* sum of results, so that the compiler omits no work */
     uint8_t buffer[SL_FRAME_BYTES];
 };
 

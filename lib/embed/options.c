@@ -7,6 +7,7 @@
 #include <sys/random.h>
 #include <time.h>
 
+#include "lib/api/ownership.h"
 #include "lib/api/profile.h"
 #include "lib/wire/identity.h"
 
@@ -70,6 +71,10 @@ static int configure(const struct sl_node_options *o, struct sl_config *c, char 
         c->max_pause_ns = o->max_pause_ns;
         sl_config_derive(c);
     }
+    c->ownership = o->ownership;
+    if (o->ownership != NULL && o->ownership->read_clock == NULL)
+        return sl_node_refuse(why,
+                              "options.ownership->read_clock is NULL; read CLOCK_BOOTTIME there");
     char unread[SL_WHY_BYTES];
     int rc = sl_config_check(c, why != NULL ? why : unread, SL_WHY_BYTES);
     return rc != 0 ? rc : check_identity(c, why);

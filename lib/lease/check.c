@@ -93,6 +93,8 @@ int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes
     if (c->group_count > SL_OWNER_GROUPS_MAX)
         return sl_refuse(EINVAL, why, why_bytes, "there are %u groups, must be at most %d",
                          c->group_count, SL_OWNER_GROUPS_MAX);
+    if (c->group_count > 0 && c->groups == NULL)
+        return sl_refuse(EINVAL, why, why_bytes, "the array of groups is NULL");
     if (ask_bytes > frame_bytes)
         return sl_refuse(EINVAL, why, why_bytes,
                          "frame_bytes is %u, must be at least %u for %u groups", frame_bytes,

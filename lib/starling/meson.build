@@ -5,6 +5,7 @@ starling_headers = files(
   'event.h',
   'members.h',
   'node.h',
+  'owner.h',
   'pool.h',
   'retire.h',
   'sizes.h',

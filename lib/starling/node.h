@@ -28,7 +28,8 @@
 extern "C" {
 #endif
 
-struct sl_node; /* opaque */
+struct sl_node;             /* opaque */
+struct sl_ownership_config; /* owner.h */
 
 #define SL_WHY_BYTES 256 /* a sentence that says what is wrong */
 
@@ -91,6 +92,10 @@ struct sl_node_options {
     uint64_t unsigned_for_ns; /* with node_key: how long after its start the node also accepts
                                  unsigned claims, while a running cluster changes to signed claims
                                  node by node; 0: never */
+
+    /* Groups and witnesses (owner.h). It is not copied: it and its groups must stay unchanged until
+     * the node has ended. NULL: this node is neither candidate nor witness. */
+    const struct sl_ownership_config *ownership;
 };
 
 /* Makes a node that is alone. 0; -EINVAL: an option is wrong; -ENOMEM. After an error *node is

@@ -48,8 +48,8 @@ struct sl_ask {
     struct sl_group_ids groups; /* all of this life; none unless the witness has asked for them */
 };
 
-#define SL_GRANT_SEND_GROUPS 0x01 /* the witness lacks the ids of this life's groups */
-#define SL_GRANT_OTHER_LIST  0x02 /* the witness refuses the list of witnesses */
+#define SL_GRANT_SEND_GROUPS 0x02 /* the witness lacks the ids of this life's groups */
+#define SL_GRANT_OTHER_LIST  0x04 /* the witness refuses the list of witnesses */
 
 struct sl_holder {
     uint64_t id; /* 0: the witness cannot promise these groups for another reason */

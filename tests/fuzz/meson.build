@@ -8,6 +8,7 @@ fuzz_targets = [
   ['sealed', 'frame', [dep_starling, dep_merlin]],
   ['bfd', 'bfd', [dep_starling]],
   ['engine', 'engine', [dep_starling]],
+  ['lease', 'lease', [dep_starling]],
   ['state', 'state', [dep_starling]],
   ['fact', 'fact', [dep_starling]],
   ['fact-json', 'fact-json', [dep_authority]],

@@ -8,6 +8,7 @@ test('bench-figures', find_program('python3'), args: files('bench_figures_test.p
 test('hooks', find_program('python3'), args: files('hooks_test.py'), suite: 'scripts')
 test('pages', find_program('python3'), args: files('pages_test.py'), suite: 'scripts')
 test('prose', find_program('python3'), args: files('prose_test.py'), suite: 'scripts')
+test('lease-model', find_program('python3'), args: files('lease_model_test.py'), suite: 'scripts', timeout: 120)
 test('mutate', find_program('python3'), args: files('mutate_test.py'), suite: 'scripts', timeout: 120)
 test('cases', find_program('python3'),
   args: [files('cases_test.py'), unit_tests, control_tests, sim_tests], suite: 'scripts')

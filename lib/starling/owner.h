@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Who serves a group, such as an address, now? A candidate serves it while a majority of named
+ * witnesses promises it to that candidate. So there are never two owners, also not after a cut or a
+ * pause; lib/lease/README.md has the rule and its limits.
+ *
+ * The node reports changes by the events OWNER_TAKEN, OWNER_GIVEN and OWNER_OTHER. Their `detail`
+ * is the group's name, and their payload is the name of an enum sl_owner_why. Events may come late;
+ * only the deadline says whether this node may serve.
+ */
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <starling/sizes.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+struct sl_node;
+
+#define SL_OWNER_GROUPS_MAX     90 /* groups in one node's configuration */
+#define SL_OWNER_CANDIDATES_MAX 8  /* candidates of one group */
+#define SL_OWNER_WITNESSES_MAX  7
+#define SL_OWNER_ALL_GROUPS     UINT32_MAX
+
+#define SL_OWNER_PROMISE_NS_MIN 100000000ull
+#define SL_OWNER_PROMISE_NS_MAX                                       \
+    4000000000ull /* also: a witness is silent this long at its start \
+                   */
+
+/* Why this node serves a group, or does not: name, text. */
+#define SL_OWNER_WHYS(X)                                                                     \
+    X(MAJORITY, "majority")         /* serves: a majority of the witnesses has promised */   \
+    X(UNOPPOSED, "unopposed")       /* serves without a majority, because prefer is any */   \
+    X(OTHER, "standby")             /* another candidate has the group */                    \
+    X(ASKING, "asking")             /* no owner is known, and this node asks for it */       \
+    X(WAITING, "witnesses-wait")    /* witnesses have just started, or have no room */       \
+    X(NO_MAJORITY, "no-majority")   /* too few witnesses answer */                           \
+    X(OTHER_LIST, "other-list")     /* witnesses refuse this node's list of witnesses */     \
+    X(NO_CANDIDATE, "no-candidate") /* this node is no candidate of the group */             \
+    X(MOVED, "moved")               /* events only: another candidate asked for the group */ \
+    X(EXPIRED, "expired")           /* events only: the lease was not renewed in time */     \
+    X(LEAVING, "leaving")                                                                    \
+    X(NOT_SERVING, "not-serving") /* this node drains or is in maintenance */                \
+    X(REVOKED, "revoked")                                                                    \
+    X(NO_CARRIER, "no-carrier") /* this and the following ones are the host's obstacles */   \
+    X(NO_GATEWAY, "no-gateway")                                                              \
+    X(CHECK_FAILED, "check-failed")                                                          \
+    X(NO_GATE, "no-gate") /* the host cannot enforce deadlines, or cannot set the address */
+
+enum sl_owner_why {
+#define SL_OWNER_WHY_ENUM(name, text) SL_OWNER_##name,
+    SL_OWNER_WHYS(SL_OWNER_WHY_ENUM)
+#undef SL_OWNER_WHY_ENUM
+        SL_OWNER_WHY_COUNT
+};
+
+static inline const char *sl_owner_why_name(uint64_t why)
+{
+    static const char *const names[] = {
+#define SL_OWNER_WHY_NAME(name, text) text,
+        SL_OWNER_WHYS(SL_OWNER_WHY_NAME)
+#undef SL_OWNER_WHY_NAME
+    };
+    return why < SL_OWNER_WHY_COUNT ? names[why] : "unknown";
+}
+
+enum sl_owner_prefer {
+    SL_PREFER_ONE, /* never two owners; none without a majority */
+    SL_PREFER_ANY, /* never none; two after a cut */
+};
+
+struct sl_owner_candidate {
+    char name[SL_NAME_BYTES_MAX + 1];
+    uint32_t priority; /* the greatest asks first; among equal ones, the first name by strcmp() */
+};
+
+struct sl_owner_group {
+    char name[SL_NAME_BYTES_MAX + 1];
+    uint32_t prefer;       /* enum sl_owner_prefer */
+    uint32_t obstacles;    /* at the start: a bit, 1 << why, for each of the host's obstacles */
+    uint64_t take_back_ns; /* a candidate that was eligible this long takes the group from an owner
+                              with a lower priority; 0: never */
+    uint32_t candidate_count;
+    struct sl_owner_candidate candidates[SL_OWNER_CANDIDATES_MAX];
+};
+
+/* One list serves all groups. Each version differs from the one before by one name. */
+struct sl_owner_witnesses {
+    uint32_t version; /* 1 to 65,535 */
+    uint32_t count;
+    char names[SL_OWNER_WITNESSES_MAX][SL_NAME_BYTES_MAX + 1];
+};
+
+/* `ownership` of the options points here. Candidates and witnesses need it. A witness needs no
+ * groups; if it has a group, it promises that group to its candidates only. */
+struct sl_ownership_config {
+    uint64_t promise_ns; /* whole milliseconds; 0: 300 ms for edge, 1 s for lan, 4 s for wan */
+    struct sl_owner_witnesses witnesses;
+    const struct sl_owner_group *groups; /* everywhere else, a group is an index into this array */
+    uint32_t group_count;
+
+    /* The node's thread calls both functions with `context`. They must not call the node. */
+    void *context;
+    /* Reads the leases' clock anew. It must also count while the host sleeps: CLOCK_BOOTTIME. It
+     * need not be the node's clock. */
+    uint64_t (*read_clock)(void *context);
+    /* This node may serve the group while the leases' clock is less than until_ns; 0: not at all.
+     * The function is called for each renewal, and before the event of a change. When it returns
+     * from a call with 0, the group must be silent: the witnesses may give it to another candidate
+     * at once. NULL: sl_owner_may_serve() is enough. */
+    void (*set_deadline)(void *context, uint32_t group, uint64_t until_ns);
+};
+
+/* Times are of the leases' clock. A node that is only a witness reports its own promise. During a
+ * change, some fields may be older than others. */
+struct sl_owner_report {
+    uint64_t why;      /* enum sl_owner_why */
+    uint64_t owner_id; /* a member, maybe this node; 0: no owner is known */
+    uint64_t owner;    /* its index among the group's candidates; SL_OWNER_CANDIDATES_MAX: none */
+    uint64_t since_ns; /* when this node learned of that owner, or of its end */
+    uint64_t until_ns; /* end of this node's lease, or of the promises to another owner */
+    uint64_t votes;    /* witnesses that have promised the group to the owner */
+    uint64_t changes;  /* times that owner_id has changed */
+};
+
+/* Where the node keeps the group's deadline, until the node is destroyed. Never NULL: the deadline
+ * of a group that does not exist is always 0. */
+const uint64_t *sl_owner_deadline(const struct sl_node *node, uint32_t group);
+
+/* May this node serve the group now? Any thread. Read now_ns from the leases' clock for each burst
+ * of packets, after they have arrived. */
+static inline bool sl_owner_may_serve(const uint64_t *deadline, uint64_t now_ns)
+{
+    return now_ns < __atomic_load_n(deadline, __ATOMIC_ACQUIRE);
+}
+
+/* Copies the reports of the first `count` groups, and returns how many groups there are. Any
+ * thread. */
+unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, unsigned count);
+
+/* The following functions take the node's time, like those of node.h. Each returns -ENOTSUP if the
+ * options have no `ownership`. */
+
+/* Sets or clears an obstacle, SL_OWNER_NO_CARRIER or a later one, of a group or of
+ * SL_OWNER_ALL_GROUPS. While a group has any, this node hands it over, and does not ask for it. 0;
+ * -EINVAL. */
+int sl_owner_set_obstacle(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t why,
+                          bool is_present);
+
+/* Invites the candidate `to` to take a group over. The owner serves on until `to` has answered that
+ * it is eligible. 0: begun; -EALREADY: `to` has the group; -EINVAL: no such group; -ENOENT: `to` is
+ * no candidate; -EHOSTUNREACH: `to` is not alive; -EPERM: this node is neither candidate nor
+ * witness. */
+int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to);
+
+/* Takes the next list of witnesses; give it to owners first, and to witnesses last. 0; -EINVAL: not
+ * the next version, or not exactly one name more or less; -EAGAIN: a majority of the witnesses has
+ * not had the present list for 4 s yet. */
+int sl_owner_set_witnesses(struct sl_node *node, uint64_t now_ns,
+                           const struct sl_owner_witnesses *witnesses);
+
+/* Reports that the machine may have been put back to a snapshot. The node stops serving, asks anew,
+ * and promises nothing for 4 s. Returns 0. */
+int sl_owner_note_snapshot(struct sl_node *node, uint64_t now_ns);
+
+#ifdef __cplusplus
+}
+#endif

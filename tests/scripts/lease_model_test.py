@@ -1,0 +1,44 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Checks the model of the leases' rule with spin: the whole rule is safe, and no part of it can be left out."""
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+MODEL = pathlib.Path(__file__).resolve().parents[2] / "lib/lease/rule.pml"
+
+
+@unittest.skipUnless(shutil.which("spin"), "spin is not installed")
+class LeaseModel(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(folder.cleanup)
+        cls.folder = folder.name
+        subprocess.run(["spin", "-a", MODEL], cwd=cls.folder, check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(["gcc", "-w", "-DSAFETY", "-DNOREDUCE", "-DBFS", "-o", "pan", "pan.c"], cwd=cls.folder, check=True)
+
+    def search(self, fault):
+        return subprocess.run(["./pan", "-w20"], cwd=self.folder, env=dict(os.environ, FAULT=fault), text=True,
+                              stdout=subprocess.PIPE).stdout
+
+    def test_no_order_of_events_makes_two_owners(self):
+        result = self.search("0")
+        self.assertIn("errors: 0", result)
+        self.assertNotRegex(result, "not completed|too small")
+        self.assertGreater(int(re.search(r"(\d+) states, stored", result)[1]), 10000)
+
+    def test_each_rule_that_is_left_out_makes_two_owners(self):
+        faults = re.findall(r"^#define (\w+) +(\d+) /\*", MODEL.read_text(), re.MULTILINE)
+        self.assertEqual(len(faults), 9)
+        for name, number in faults:
+            with self.subTest(name):
+                self.assertIn("assertion violated (valid==0)", self.search(number))
+
+
+if __name__ == "__main__":
+    unittest.main()

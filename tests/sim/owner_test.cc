@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Groups in the simulator. The scenarios owner_* have the long runs.
+#include <fstream>
+#include <regex>
+
+#include "test_paths.h"
+#include "tests/sim/played.h"
+
+namespace
+{
+const uint64_t kMs = 1000000;
+const std::string kNodes = "nodes 6\nstart formed\nwitnesses n1-n3\n";
+
+TEST(SimOwner, TheCheckFindsASecondOwner)
+{
+    Played p(kNodes + "group vip n4-n5\nrun 5s\n", 1);
+    ASSERT_EQ(p.metric(SIM_METRIC_groups_at_best), 1u);
+    ASSERT_EQ(p.metric(SIM_METRIC_violations), 0u);
+    sim_node_stop(&p.world.nodes[3]); // its gate stays open
+    sim_gates_set(&p.world.nodes[4], 0, p.world.now_ns + kMs);
+    EXPECT_EQ(p.world.invariants.broken[SIM_RULE_ONE_OWNER], 1u);
+}
+
+TEST(SimOwner, AllFaultsTogetherMakeNoSecondOwner)
+{
+    std::ifstream file(SL_SCENARIOS "/owner_chaos.scenario");
+    std::string text((std::istreambuf_iterator<char>(file)), {});
+    Played p(std::regex_replace(text, std::regex("\nrun \\w+"), "\nrun 30s"), 1);
+    EXPECT_GT(p.metric(SIM_METRIC_take_overs), 200u);
+    EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
+}
+
+TEST(SimOwner, AStoppedClockMakesTwoOwnersForOneLeaseAtMost)
+{
+    Played p(kNodes + "group vip n4-n5\nrun 10s\nat 6s freeze owners for 2s\n", 1);
+    EXPECT_GT(p.metric(SIM_METRIC_two_owners_max), 500 * kMs);
+    EXPECT_LE(p.metric(SIM_METRIC_two_owners_max), 800 * kMs);
+    EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
+    Played paused(kNodes + "group vip n4-n5\nrun 10s\nat 6s pause owners for 2s\n", 1);
+    EXPECT_EQ(paused.metric(SIM_METRIC_two_owners_max), 0u);
+    EXPECT_EQ(paused.metric(SIM_METRIC_take_overs), 1u);
+}
+
+TEST(SimOwner, NinetyGroupsCostAsMuchAsOneAndOtherMembersNothing)
+{
+    Played one(kNodes + "group vip n4-n5\nrun 60s\n", 1);
+    Played many(kNodes + "group vip*90 n4-n5\nrun 60s\n", 1);
+    EXPECT_EQ(many.metric(SIM_METRIC_groups_at_best), 90u);
+    EXPECT_GT(one.metric(SIM_METRIC_owner_bytes), 1500u);
+    EXPECT_LE(many.metric(SIM_METRIC_owner_bytes), 2000u);
+    EXPECT_LE(many.metric(SIM_METRIC_owner_bytes), one.metric(SIM_METRIC_owner_bytes) + 50);
+    EXPECT_EQ(many.metric(SIM_METRIC_bystander_bytes), 0u);
+}
+
+TEST(SimOwner, MoreHoldersThanAGrantNamesStillLetEachGroupFailOver)
+{
+    std::string text = "nodes 24\nstart formed\nwitnesses n1-n3\nrun 9s\nat 6s crash n23\n";
+    for (int i = 4; i < 24; i++)
+        text += "group g" + std::to_string(i) + " n" + std::to_string(i) + ",n24\n";
+    Played p(text, 1);
+    EXPECT_EQ(p.metric(SIM_METRIC_take_overs), 1u);
+    EXPECT_LE(p.metric(SIM_METRIC_owner_gap_max), 1050 * kMs);
+    EXPECT_EQ(p.metric(SIM_METRIC_groups_unserved), 0u);
+}
+
+TEST(SimOwner, AThirdVoteFarAwayIsEnough)
+{
+    Played p("nodes 3\nstart formed\nrtt n3 120ms\nwitnesses n1-n3\ngroup vip n1-n2\n"
+             "run 12s\nat 6s crash n1\n",
+             1);
+    EXPECT_EQ(p.metric(SIM_METRIC_take_overs), 1u);
+    EXPECT_LE(p.metric(SIM_METRIC_owner_gap_max), 1500 * kMs);
+    EXPECT_EQ(p.metric(SIM_METRIC_leases_expired), 0u);
+}
+
+TEST(SimOwner, WrongLinesAreRefused)
+{
+    const auto scenario = std::make_unique<sim_scenario>();
+    char why[SIM_WHY_BYTES];
+    for (const char *line : {"group vip*91 n1", "group vip* n1", "group vip n1,n1", "hand n1",
+                             "witnesses n1-n4 promise 5s", "group v*90 n1\nset frame_bytes 576"}) {
+        const std::string text = kNodes + line;
+        EXPECT_NE(sim_scenario_parse(scenario.get(), "s", text.c_str(), why, sizeof(why)), 0)
+            << line;
+    }
+}
+} // namespace
