@@ -62,8 +62,9 @@ class Owners : public LabTest
     /* Returns the machine that answers the client's ping, by its neighbour table; 0: none does. */
     int answerer(const std::string &address)
     {
-        const std::string entry = on(CLIENT, "sh -c 'ping -c 1 -W 0.2 " + address +
-                                                 " >/dev/null && ip neigh show " + address + "; :'");
+        const std::string entry =
+            on(CLIENT, "sh -c 'ping -c 1 -W 0.2 " + address + " >/dev/null && ip neigh show " +
+                           address + "; :'");
         const size_t at = entry.find("02:53:4c:00:00:0");
         return at == std::string::npos ? 0 : entry[at + 16] - '0';
     }
@@ -126,11 +127,13 @@ TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
 
 TEST_F(Owners, ANodeHandsOverForEachObstacleAndWhenItStops)
 {
-    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\nfile = @.owner\ncheck = test ! -e @.sick\n"
-                                         "check_interval = 300ms\ncheck_failures = 2\n"));
+    ASSERT_NO_FATAL_FAILURE(start("udp",
+                                  "interface = eth0\nfile = @.owner\ncheck = test ! -e @.sick\n"
+                                  "check_interval = 300ms\ncheck_failures = 2\n"));
     net().bash("touch \"$RUN/n1.sick\"");
     EXPECT_TRUE(serves(2));
-    EXPECT_TRUE(await("the files say so", [&] { return net().bash("cat \"$RUN\"/n?.owner") == "0\n1\n"; }));
+    EXPECT_TRUE(
+        await("the files say so", [&] { return net().bash("cat \"$RUN\"/n?.owner") == "0\n1\n"; }));
     EXPECT_TRUE(cluster[0]->says({"owners"}, "check-failed"));
     EXPECT_FALSE(has_address(1));
     net().bash("rm \"$RUN/n1.sick\"");

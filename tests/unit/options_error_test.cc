@@ -80,7 +80,8 @@ TEST_F(Options, AWrongGroupIsNamedWithItsLine)
 {
     const std::string group = kWitnesses + "[owner x]\ncandidates = a\n";
     const std::pair<std::string, std::string> cases[] = {
-        {"adress = 10.0.0.9/24", "FILE:12: [owner x] unknown key 'adress'; did you mean 'address'?"},
+        {"adress = 10.0.0.9/24",
+         "FILE:12: [owner x] unknown key 'adress'; did you mean 'address'?"},
         {"candidates = b", "FILE:12: [owner x] duplicate key 'candidates': line 11"},
         {"promise = 1s", "FILE:12: [owner x] 'promise' belongs to [owners]"},
         {"assign = no", "FILE:12: [owner x] assign: the gate needs an address"},
@@ -96,7 +97,8 @@ TEST_F(Options, AWrongGroupIsNamedWithItsLine)
     };
     for (const auto &[keys, sentence] : cases)
         EXPECT_EQ(complaint(group + keys + "\n").substr(0, sentence.size()), sentence);
-    EXPECT_NE(complaint("[owner x]\ncandidates = a\n").find("[owners] witnesses"), std::string::npos);
+    EXPECT_NE(complaint("[owner x]\ncandidates = a\n").find("[owners] witnesses"),
+              std::string::npos);
 }
 
 TEST_F(Options, MoreThanNinetyGroupsAreRefused)
