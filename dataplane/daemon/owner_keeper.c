@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "dataplane/daemon/owner_report.h"
 #include "dataplane/host/vm_clock.h"
 #include "ports/gate/sweep.h"
 #include "ports/loop/clocks.h"
@@ -121,7 +122,7 @@ static void run(struct sl_source *source, short ready)
     source->due_ns = sl_loop_now_ns() + (is_sent ? TICK_NS : SL_LOOP_NEWS_NS);
     look_for_snapshot(k);
     (void)sl_address_lock_refused(&k->lock); /* makes room in its queue */
-    sl_owner_keeper_report(k);
+    sl_owner_report_troubles(k);
 }
 
 /* ---- start and end ---- */

@@ -51,11 +51,4 @@ void sl_owner_keeper_close(struct sl_owner_keeper *keeper);
 /* Whether the mover has ended, or has not run for some seconds. */
 bool sl_owner_keeper_lacks_mover(const struct sl_owner_keeper *keeper);
 
-/* owner_report.c: the functions `owners` and `move` of struct sl_node_access, and the troubles. */
-int sl_owner_keeper_list(const struct sl_owner_keeper *keeper,
-                         struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
-int sl_owner_keeper_move(const struct sl_owner_keeper *keeper, const struct sl_node_move *move,
-                         sl_command_done_fn done, void *done_context);
-void sl_owner_keeper_report(struct sl_owner_keeper *keeper);
-
 __END_DECLS

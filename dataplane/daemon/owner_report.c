@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the node shows of its groups, and what is wrong with them. */
-#include "dataplane/daemon/owner_keeper.h"
+#include "dataplane/daemon/owner_report.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -47,7 +46,7 @@ static void describe(const struct sl_owner_keeper *k, uint32_t group,
         strcat(strcat(out->candidates, i > 0 ? " " : ""), lease->candidates[i].name);
 }
 
-int sl_owner_keeper_list(const struct sl_owner_keeper *k,
+int sl_owner_report_list(const struct sl_owner_keeper *k,
                          struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
 {
     struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
@@ -59,7 +58,7 @@ int sl_owner_keeper_list(const struct sl_owner_keeper *k,
     return (int)count;
 }
 
-int sl_owner_keeper_move(const struct sl_owner_keeper *k, const struct sl_node_move *wanted,
+int sl_owner_report_move(const struct sl_owner_keeper *k, const struct sl_node_move *wanted,
                          sl_command_done_fn done, void *done_context)
 {
     const uint32_t count = k->options->ownership.group_count;
@@ -198,7 +197,7 @@ static void report_witnesses(struct sl_owner_keeper *k, bool asks, uint64_t now_
                           "witness '%s' does not answer", k->witnesses.names[i]);
 }
 
-void sl_owner_keeper_report(struct sl_owner_keeper *k)
+void sl_owner_report_troubles(struct sl_owner_keeper *k)
 {
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     report_gate(k);

@@ -49,7 +49,7 @@ struct sl_mover_board {
 struct sl_mover {
     /* Each side sends a byte to wake the other, and learns of the other's end. -1: no process. */
     int socket;
-    /* For each group, the end of the lease by CLOCK_BOOTTIME. The engine's thread writes; the
+    /* The end of each group's lease, by CLOCK_BOOTTIME. The engine's thread writes; the
      * kernel, the mover and workers read. */
     uint64_t *until_ns;
     struct sl_mover_board *board;

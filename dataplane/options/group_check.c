@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Checks which keys of the groups do not go together. */
+#include "dataplane/options/group_check.h"
+
 #include <errno.h>
 #include <stdarg.h>
 #include <string.h>
 
-#include "dataplane/options/groups.h"
+#include "dataplane/options/group_table.h"
 #include "dataplane/options/option_private.h"
 
 #define CHECK_INTERVAL_NS_MIN 50000000ull

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <string.h>
+#include "dataplane/options/group_table.h"
 
-#include "dataplane/options/groups.h"
+#include <string.h>
 
 #define ROW(key, type, field, least, most, choices, fallback, example, help)                      \
     {                                                                                             \

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "dataplane/options/group_table.h"
 #include "dataplane/options/option_private.h"
 #include "dataplane/options/option_value.h"
 #include "lib/base/assert.h"

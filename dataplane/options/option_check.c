@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "dataplane/options/groups.h"
+#include "dataplane/options/group_check.h"
 #include "dataplane/options/machine_address.h"
 #include "dataplane/options/option_table.h"
 #include "lib/api/profile.h"

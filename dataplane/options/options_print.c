@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "dataplane/options/groups.h"
+#include "dataplane/options/group_table.h"
 #include "dataplane/options/option_value.h"
 #include "lib/api/profile.h"
 

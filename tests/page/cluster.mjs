@@ -35,6 +35,8 @@ const buckets = (ns) =>
 
 const percentiles = (ns) => ({ count: 100, p50: ns, p90: 2 * ns, p99: 3 * ns, "p99.9": 4 * ns, max: 5 * ns });
 
+const GROUP = { group: "vip", address4: "192.0.2.100/24", why: "standby", votes: 2, witnesses: 3, changes: 1 };
+
 export class Cluster {
   troubles = [];
   events = [];
@@ -46,6 +48,7 @@ export class Cluster {
     "v1/members": () => ({ schema: 1, members: this.members }),
     "v1/stats": () => this.#stats(),
     "v1/neighbours": () => ({ schema: 1, neighbours: this.#neighbours() }),
+    "v1/owners": () => ({ schema: 1, owners: [{ ...GROUP, owner: this.members[1].name }] }),
     "v1/state": () => ({ schema: 1, state: this.state }),
   };
 
@@ -148,6 +151,7 @@ export class Cluster {
     const workers = [0, 1].map((worker) => ({ worker, load: 0.05 + 0.03 * worker + 0.02 * wave }));
     return {
       ...{ schema: 1, interval_s: 1, classes, drops, workers, neighbours, view: { unequal_share: 0.004 * (1 + wave) } },
+      owners: { groups: 1 },
       ...{
         probe_rtt_ns: percentiles(71_679),
         convergence_lag_ns: percentiles(11_862_015),

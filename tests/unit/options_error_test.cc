@@ -80,8 +80,8 @@ TEST_F(Options, AWrongGroupIsNamedWithItsLine)
 {
     const std::string group = kWitnesses + "[owner x]\ncandidates = a\n";
     const std::pair<std::string, std::string> cases[] = {
-        {"adress = 10.0.0.9/24",
-         "FILE:12: [owner x] unknown key 'adress'; did you mean 'address'?"},
+        {"addrezs = 10.0.0.9/24",
+         "FILE:12: [owner x] unknown key 'addrezs'; did you mean 'address'?"},
         {"candidates = b", "FILE:12: [owner x] duplicate key 'candidates': line 11"},
         {"promise = 1s", "FILE:12: [owner x] 'promise' belongs to [owners]"},
         {"assign = no", "FILE:12: [owner x] assign: the gate needs an address"},
