@@ -203,6 +203,19 @@ void sl_machine_address_say_lack(const struct sl_options *o, char *out, size_t b
                      : "the address of port.address (see `ip address`)");
 }
 
+/* A group's address comes and goes with its lease, so the node must not live on it. The kernel
+ * offers it if the machine has no other address of that family or network. */
+static void avoid_groups(const struct sl_options *o, bool is_v6, struct sl_own_address *found)
+{
+    const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
+    for (uint32_t i = 0; i < o->ownership.group_count && found->set; i++) {
+        if (!is_same(is_v6 ? &o->groups[i].v6 : &o->groups[i].v4, found))
+            continue;
+        found->set = now->set && state_of(o, is_v6) != SL_OWN_MISSING;
+        memcpy(found->ip, now->address, sizeof(found->ip));
+    }
+}
+
 /* Finds the addresses of both families. Returns whether there is one. */
 static bool find_both(struct sl_options *o, const struct sl_seed_places *places,
                       struct sl_own_address *v4, struct sl_own_address *v6)
@@ -214,6 +227,8 @@ static bool find_both(struct sl_options *o, const struct sl_seed_places *places,
     o->had_route |= (v4->set && !v4->is_guess) || (v6->set && !v6->is_guess);
     judge_guess(o, false, v4, v6, has_seed);
     judge_guess(o, true, v6, &found4, has_seed);
+    avoid_groups(o, false, v4);
+    avoid_groups(o, true, v6);
     return v4->set || v6->set;
 }
 

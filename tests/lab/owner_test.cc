@@ -42,13 +42,13 @@ class Owners : public LabTest
     }
 
     /* Each @ in `keys` becomes the beginning of a path of the node's own. */
-    void add_node(const std::string &port, std::string keys)
+    void add_node(const std::string &port, std::string keys, const Flags &flags = {})
     {
         cluster.push_back(std::make_unique<Node>(net(), (int)cluster.size() + 1, port));
         for (size_t at; (at = keys.find('@')) != std::string::npos;)
             keys.replace(at, 1, folder() + "/" + cluster.back()->name);
         std::ofstream(cluster.back()->config, std::ios::app) << GROUP << keys;
-        cluster.back()->start();
+        cluster.back()->start(flags);
     }
 
     void start(const std::string &port, const std::string &keys)
@@ -181,6 +181,14 @@ TEST_F(Owners, TheGateSparesTheMachinesOwnAddressAndGoesWithItsGroup)
     node.start();
     EXPECT_TRUE(node.logs("no group needs the gate"));
     EXPECT_EQ(filters(1), "");
+}
+
+TEST_F(Owners, ANodeDoesNotTakeAGroupsAddressForItsOwn)
+{
+    on(1, "ip address add fd77::100/64 dev eth0 nodad"); /* the machine's only one of IPv6 */
+    add_node("udp", "interface = eth0\nassign = no\n", {"--port.address=", "--join.seeds="});
+    ASSERT_TRUE(cluster[0]->says({"members"}, "10.77.0.1"));
+    EXPECT_EQ(cluster[0]->ask({"--json", "members"})->out().find(V6), std::string::npos);
 }
 } // namespace
 } // namespace lab
