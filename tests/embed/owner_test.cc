@@ -348,7 +348,7 @@ TEST_F(Owner, WhereMembersSignOnlyThePairsKeyCounts)
         member->options.keys = KEYS;
     }
     Form();
-    const sl_engine_stats *stats = sl_engine_stats(a.node->engine);
+    const auto *stats = sl_engine_stats(a.node->engine);
     const uint64_t before = stats->owners_grants;
     Ask(d, 1, 1, true, "other", true);
     EXPECT_EQ(stats->owners_grants, before);
