@@ -75,6 +75,16 @@ static void note_round_trip(struct sl_voter *v, uint64_t taken_ns)
     v->round_trip_ns = is_shorter ? taken_ns : (3 * v->round_trip_ns + taken_ns) / 4;
 }
 
+static void note_holders(const struct sl_lease *l, struct sl_voter *v)
+{
+    memset(v->holders, 0, sizeof(v->holders));
+    for (uint8_t h = 0; h < v->grant.holder_count; h++) {
+        for (uint32_t i = 0; i < l->config->group_count; i++)
+            v->holders[i] = sl_group_bits_has(&v->grant.holders[h].groups, i) ? (uint8_t)(h + 1)
+                                                                              : v->holders[i];
+    }
+}
+
 static void count_promises(struct sl_lease *l, struct sl_voter *v)
 {
     for (uint32_t i = 0; i < l->config->group_count; i++) {
@@ -108,5 +118,6 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
     v->grant = *grant;
     v->asked_ns = sent_ns;
     v->answered_ns = l->now_ns;
+    note_holders(l, v);
     count_promises(l, v);
 }

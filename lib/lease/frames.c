@@ -58,5 +58,8 @@ void sl_lease_take(struct sl_engine *e, const struct sl_input *input)
         sl_handover_take(e, id, &record.handover);
     else
         sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
-    sl_lease_turn(e);
+    /* Another node's ASK changes only reports, and a candidate has its next turn within a promise.
+     */
+    if (input->records[0] != SL_RECORD_ASK || !e->lease->is_candidate)
+        sl_lease_turn(e);
 }

@@ -53,6 +53,7 @@ struct sl_voter {
     uint64_t round_trip_ns;
     uint64_t has_list_ns; /* since when it is known to have this node's list; 0: it is not */
     uint16_t version;
+    uint8_t holders[SL_OWNER_GROUPS_MAX];   /* by group: 1 + index in `grant`; 0: it is free */
     uint64_t valid_ns[SL_OWNER_GROUPS_MAX]; /* how long its promise of each group counts */
 };
 

@@ -133,15 +133,6 @@ static void insert(uint64_t *values, uint32_t count, uint64_t value)
     values[count] = value;
 }
 
-static const struct sl_holder *holder_at(const struct sl_voter *v, uint32_t group)
-{
-    for (uint32_t i = 0; i < v->grant.holder_count; i++) {
-        if (sl_group_bits_has(&v->grant.holders[i].groups, group))
-            return &v->grant.holders[i];
-    }
-    return NULL;
-}
-
 struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group)
 {
     const struct sl_lease *l = e->lease;
@@ -150,7 +141,8 @@ struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group)
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
         if (!is_answering(l, v))
             continue;
-        const struct sl_holder *h = holder_at(v, group);
+        const struct sl_holder *h =
+            v->holders[group] == 0 ? NULL : &v->grant.holders[v->holders[group] - 1];
         const uint64_t end_ns = h == NULL ? 0 : v->answered_ns + h->left_ms * SL_LEASE_MS;
         const uint64_t id = h == NULL || h->id == e->self_id ? 0 : h->id;
         insert(ends_ns, votes.answers, end_ns);
