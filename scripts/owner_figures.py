@@ -51,7 +51,7 @@ def draw(rows, path):
             points = (f"{kinds.index(row['kind']) + offset} {value(row)}" for row in rows if row["contender"] == contender)
             script += [f"$bars{i} << END", *points, "END"]
             plots += [f"$bars{i} with boxes linetype {i + 1} title '{contender}'",
-                      f"$bars{i} using 1:2:(sprintf('%.2g', $2)) with labels offset 0,0.6 font ',10' notitle"]
+                      f"$bars{i} using 1:2:(sprintf('%.2f', $2)) with labels offset 0,0.6 font ',10' notitle"]
         script.append("plot " + ", ".join(plots))
     with open(path, "wb") as picture:
         subprocess.run(["gnuplot"], input="\n".join([*script, "unset multiplot", ""]).encode(), stdout=picture, check=True)
