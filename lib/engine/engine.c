@@ -2,6 +2,7 @@
 #include "lib/engine/engine_state.h"
 #include "lib/engine/leave.h"
 #include "lib/engine/records.h"
+#include "lib/lease/frames.h"
 #include "lib/wire/lease_record.h"
 
 static void (*const take_by_type[SL_FRAME_TYPE_END])(struct sl_engine *e,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Frames of leases, in and out. They are outside the byte budget: timers bound their number. */
+#include "lib/lease/frames.h"
+
 #include "lib/lease/lease_private.h"
 
 bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_endpoint *endpoint)

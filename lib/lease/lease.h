@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Ownership of groups by leases (README.md): what the engine calls. All but sl_lease_create() and
- * sl_lease_take() need e->lease. One thread. */
+/* Ownership of groups by leases (README.md): what the engine calls. All but sl_lease_create()
+ * need e->lease. One thread. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -10,7 +10,6 @@
 __BEGIN_DECLS
 
 struct sl_engine;
-struct sl_input;
 struct sl_timer;
 
 void sl_lease_create(struct sl_engine *e, struct sl_arena *arena);
@@ -20,8 +19,6 @@ void sl_lease_start(struct sl_engine *e);
 
 /* Does all that is due or follows from a change of this node, and sets the timer. */
 void sl_lease_turn(struct sl_engine *e);
-/* Handles an input whose only record is one of leases. */
-void sl_lease_take(struct sl_engine *e, const struct sl_input *input);
 /* Are frames still to be sent that hand a group over? */
 bool sl_lease_hands_over(const struct sl_engine *e);
 

@@ -4,6 +4,7 @@
  */
 #include "lib/api/ownership.h"
 #include "lib/core/core.h"
+#include "lib/lease/frames.h"
 #include "lib/lease/lease.h"
 #include "lib/wire/lease_record.h"
 
@@ -174,12 +175,6 @@ static inline uint32_t sl_lease_index(const struct sl_lease *l, const struct sl_
 void sl_lease_read_clock(struct sl_lease *l);
 /* Begins a command. false: this node has no `ownership`. */
 bool sl_lease_enter(struct sl_engine *e, uint64_t now_ns);
-
-/* frames.c: sends one record to the member `id`. */
-void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
-                   const struct sl_endpoint *to);
-/* Sets *endpoint if the view has the member. Returns whether *endpoint is set. */
-bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_endpoint *endpoint);
 
 /* witness.c */
 void sl_witness_start(struct sl_lease *l);

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Frames of leases, in and out. They are outside the byte budget: timers bound their number. */
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/starling/endpoint.h"
+
+__BEGIN_DECLS
+
+struct sl_engine;
+struct sl_input;
+
+/* Handles an input whose only record is one of leases, also at a node without any. */
+void sl_lease_take(struct sl_engine *e, const struct sl_input *input);
+/* Sends one record to the member `id`. */
+void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
+                   const struct sl_endpoint *to);
+/* Sets *endpoint if the view has the member. Returns whether *endpoint is set. */
+bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_endpoint *endpoint);
+
+__END_DECLS
