@@ -250,23 +250,24 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
     EXPECT_EQ(refusal("nodes 3\nset probe_tries x"),
               "f:2: probe_tries is 'x', expected: write a whole number");
     EXPECT_EQ(refusal("nodes 3\nat 5s crash n4"), "f:2: n4 does not exist, expected n1 to n3");
-    EXPECT_EQ(
-        refusal("nodes 3\nat 5s crash"),
-        "f:2: the line ends, expected nodes: n7, n3-n10, "
-        "n1,n5-n9, zone NAME, 1%, 5 nodes, crashed, leavers, all, all but n7, or a pick's name");
+    EXPECT_EQ(refusal("nodes 3\nat 5s crash"),
+              "f:2: the line ends, expected nodes: n7, n3-n10, "
+              "n1,n5-n9, zone NAME, 1%, 5 nodes, crashed, leavers, owners, all, all but n7, or a "
+              "pick's name");
     EXPECT_EQ(refusal("nodes 3\nat 5s crash 101%"),
               "f:2: '101%', expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, 1%, 5 nodes, crashed, "
-              "leavers, all, all but n7, or a pick's name");
+              "leavers, owners, all, all but n7, or a pick's name");
     EXPECT_EQ(refusal("zone a 3\nmove n1 to a"), "f:2: 'a', expected 'zone'");
     EXPECT_EQ(
         refusal("nodes 3\nat 5s explode n1"),
         "f:2: 'explode', expected at, crash, restart, pause, leave, remove, join, update, "
         "move, clock, drift, clog, starve, ring, lie, set, delete, event, ask, read, revoke, "
         "allow, outage, restore, forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, "
-        "reorder, replay, corrupt, key, rewind, expect or a topology line");
+        "reorder, replay, corrupt, key, rewind, freeze, unfit, fit, hand, relist, expect or a "
+        "topology line");
     EXPECT_EQ(refusal("nodes 3\ncut mars"),
               "f:2: 'mars', expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, 1%, 5 nodes, "
-              "crashed, leavers, all, all but n7, or a pick's name");
+              "crashed, leavers, owners, all, all but n7, or a pick's name");
     EXPECT_EQ(refusal("nodes 3\ncut default"),
               "f:2: a cut between all nodes and all others, of which there are none; expected some "
               "of the nodes");
