@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* What hosts of our own use of ownership, besides the types of lib/starling/owner.h. */
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/api/limits.h"
+#include "lib/starling/owner.h"
+
+__BEGIN_DECLS
+
+struct sl_engine;
+
+/* ---- configuration: `ownership` of struct sl_config ---- */
+
+/* The promise with which an owner survives a pause of max_pause_ns: 300 ms for the profile edge,
+ * 1 s for lan, 4 s for wan. */
+uint64_t sl_ownership_usual_promise_ns(uint64_t max_pause_ns);
+
+/* Checks all but the functions; sl_config_check() calls it. 0; -EINVAL, and a sentence in `why`. */
+int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_bytes, char *why,
+                       size_t why_bytes);
+
+/* ---- commands (command.h); each returns -ENOTSUP if the node has no `ownership` ---- */
+
+struct sl_owner_obstacle {
+    uint32_t group;      /* or SL_OWNER_ALL_GROUPS */
+    uint32_t why;        /* SL_OWNER_NO_CARRIER or a later one */
+    uint32_t is_present; /* 0: the obstacle is gone */
+};
+
+/* While a group has any obstacle, this node is not eligible: it hands the group over, and does not
+ * ask for it. A leave, draining and maintenance have that effect by themselves. Takes a struct
+ * sl_owner_obstacle. 0; -EINVAL. */
+int sl_ownership_set_obstacle(struct sl_engine *engine, uint64_t now_ns, const void *obstacle,
+                              uint32_t bytes);
+
+struct sl_owner_move {
+    uint32_t group;
+    char to[SL_NAME_BYTES_MAX + 1];
+};
+
+/* Invites a candidate to take a group over. The owner serves on until that candidate has answered
+ * that it is eligible. Takes a struct sl_owner_move. 0: begun, and the report shows the result;
+ * -EALREADY: `to` has the group; -EINVAL: no such group; -ENOENT: `to` is no candidate;
+ * -EHOSTUNREACH: `to` is not alive; -EPERM: this node is neither candidate nor witness. */
+int sl_ownership_move(struct sl_engine *engine, uint64_t now_ns, const void *move, uint32_t bytes);
+
+/* Takes the next list of witnesses, a struct sl_owner_witnesses. 0, also if it is the list in use;
+ * -EINVAL: not the next version, or not exactly one name more or less; -EAGAIN: a majority of the
+ * witnesses has not had the present list for 4 s yet. */
+int sl_ownership_set_witnesses(struct sl_engine *engine, uint64_t now_ns, const void *witnesses,
+                               uint32_t bytes);
+
+/* Reports that the machine may have been put back to a snapshot. The node stops serving, asks anew,
+ * and promises nothing for 4 s. No arguments. 0. */
+int sl_ownership_note_snapshot(struct sl_engine *engine, uint64_t now_ns, const void *none,
+                               uint32_t bytes);
+
+/* ---- reports; any thread ---- */
+
+/* Writes the reports of all configured groups, in their order, and returns how many. */
+uint32_t sl_ownership_list(const struct sl_engine *engine,
+                           struct sl_owner_report out[SL_OWNER_GROUPS_MAX]);
+
+struct sl_owner_witness_report {
+    uint64_t id;
+    uint64_t answered_ns; /* its last answer; 0: none. Only candidates ask */
+    uint64_t round_trip_ns;
+    uint64_t version; /* of its list of witnesses; 0: not known */
+};
+
+/* Writes the reports of the witnesses, in the order of the list in use, and returns how many. */
+uint32_t sl_ownership_witnesses(const struct sl_engine *engine,
+                                struct sl_owner_witness_report out[SL_OWNER_WITNESSES_MAX]);
+
+/* Where the engine keeps the group's last argument of `set_deadline`. Load it with acquire. */
+const uint64_t *sl_ownership_deadline(const struct sl_engine *engine, uint32_t group);
+
+__END_DECLS
