@@ -32,7 +32,7 @@ if get_option('b_sanitize') == 'none' and get_option('optimization') in ['1', '2
 endif
 # `ld -r`, which makes the static libraries, joins machine code and nothing else.
 if get_option('b_lto')
-  add_project_arguments(cc.get_supported_arguments('-ffat-lto-objects'), language: 'c')
+  add_project_arguments(cc.first_supported_argument('-ffat-lto-objects', '-fno-lto'), language: 'c')
 endif
 # libFuzzer follows the branches of all code that it runs. Only AddressSanitizer's library lets other programs have that, too.
 if get_option('fuzz')

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "bench/rate/library_part.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -126,7 +127,11 @@ static int create_sealed_lane(struct bench_library *l, uint32_t members)
 static bool create_pool(struct bench_library *l)
 {
     l->node.engine = l->engine;
-    return sl_pool_create(&l->node, NULL, NULL, &l->pool) == 0 && sl_pool_refresh(l->pool) != 0;
+    if (sl_pool_create(&l->node, NULL, NULL, &l->pool) != 0)
+        return false;
+    while (sl_pool_refresh(l->pool) == -EINPROGRESS)
+        continue;
+    return sl_pool_pick(l->pool, 0) != NULL;
 }
 
 int bench_library_create(struct bench_library *l, uint32_t members)

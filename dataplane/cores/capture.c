@@ -101,6 +101,15 @@ static uint16_t on_sending(uint16_t port, uint16_t queue, struct rte_mbuf **pack
     return count;
 }
 
+void sl_capture_copy(struct sl_capture *capture, uint16_t worker, struct rte_mbuf **packets,
+                     uint16_t count, bool is_sent)
+{
+    if (is_sent)
+        (void)on_sending(0, worker, packets, count, &capture->lanes[worker]);
+    else
+        (void)on_received(0, worker, packets, count, count, &capture->lanes[worker]);
+}
+
 /* ---- the reader ---- */
 
 const struct sl_node_packet *sl_capture_next(struct sl_capture *capture)
@@ -168,8 +177,8 @@ static bool make_rings(struct sl_capture *capture)
     return true;
 }
 
-int sl_capture_open(struct sl_capture **out, const struct sl_port *port,
-                    const struct sl_clock *clock, uint64_t zero_ns, struct sl_wake *wake)
+int sl_capture_create(struct sl_capture **out, const struct sl_port *port,
+                      const struct sl_clock *clock, uint64_t zero_ns, struct sl_wake *wake)
 {
     static const struct rte_mbuf_dynflag offered = {.name = "starling_captured"};
     const size_t bytes = sizeof(struct sl_capture) + port->queues * sizeof(struct lane);
@@ -186,7 +195,22 @@ int sl_capture_open(struct sl_capture **out, const struct sl_port *port,
     capture->packet_bytes =
         (uint32_t)RTE_ALIGN_CEIL(sizeof(struct sl_node_packet) + data_bytes, RTE_CACHE_LINE_SIZE);
     capture->lane_count = port->queues;
-    int error = make_rings(capture) ? sl_capture_attach(capture, port) : -ENOMEM;
+    int error = make_rings(capture) ? 0 : -ENOMEM;
+    if (error != 0)
+        sl_capture_close(capture);
+    else
+        *out = capture;
+    return error;
+}
+
+int sl_capture_open(struct sl_capture **out, const struct sl_port *port,
+                    const struct sl_clock *clock, uint64_t zero_ns, struct sl_wake *wake)
+{
+    struct sl_capture *capture;
+    int error = sl_capture_create(&capture, port, clock, zero_ns, wake);
+    if (error != 0)
+        return error;
+    error = sl_capture_attach(capture, port);
     if (error != 0)
         sl_capture_close(capture);
     else

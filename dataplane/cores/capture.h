@@ -22,6 +22,13 @@ struct sl_capture; /* opaque */
 int sl_capture_open(struct sl_capture **out, const struct sl_port *port,
                     const struct sl_clock *clock, uint64_t zero_ns, struct sl_wake *wake);
 
+/* Like sl_capture_open(), for a port that has other packets, too. It copies only the packets that a
+ * worker, in its own thread and RCU-online, passes to sl_capture_copy(). */
+int sl_capture_create(struct sl_capture **out, const struct sl_port *port,
+                      const struct sl_clock *clock, uint64_t zero_ns, struct sl_wake *wake);
+void sl_capture_copy(struct sl_capture *capture, uint16_t worker, struct rte_mbuf **packets,
+                     uint16_t count, bool is_sent);
+
 /* Returns the next packet, which is valid until the next call; NULL: there is none yet. Packets of
  * one worker come in order, those of several workers nearly in order. */
 const struct sl_node_packet *sl_capture_next(struct sl_capture *capture);

@@ -33,10 +33,9 @@ static void give_back(struct sl_checker *c, struct sl_input *input)
     }
 }
 
-static void *run(void *argument)
+static int check_all(void *argument)
 {
     struct sl_checker *c = argument;
-    urcu_qsbr_register_thread();
     while (!must_stop(c)) {
         struct sl_input *input = sl_handoff_take_unchecked(c->handoff);
         bool has_worked = sl_pairing_work(&c->pairing, input == NULL);
@@ -49,6 +48,14 @@ static void *run(void *argument)
         urcu_qsbr_quiescent_state();
         give_back(c, input);
     }
+    return 0;
+}
+
+static void *run(void *argument)
+{
+    struct sl_checker *c = argument;
+    urcu_qsbr_register_thread();
+    (void)(c->guard != NULL ? sl_guard_run(c->guard, check_all, c) : check_all(c));
     urcu_qsbr_unregister_thread();
     return NULL;
 }

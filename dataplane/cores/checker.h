@@ -10,6 +10,7 @@
 #include <stdbool.h>
 
 #include "dataplane/cores/handoff.h"
+#include "lib/base/guard.h"
 #include "lib/origin/check.h"
 #include "lib/origin/pairing.h"
 
@@ -21,6 +22,7 @@ struct sl_checker {
     struct sl_origin_check check;
     struct sl_pairing pairing;
     struct sl_handoff *handoff;
+    struct sl_guard *guard; /* NULL: a failed assertion ends the process */
     pthread_t thread;
     bool runs; /* control thread */
     bool stop; /* written by the control thread */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "dataplane/daemon/bfd_password.h"
+#include "dataplane/inspect/inspection.h"
 #include "ports/bfd/wanted.h"
 #include "ports/text/log.h"
 
@@ -257,32 +258,12 @@ static struct sl_node_bfd describe(const struct sl_bfd_keeper *k,
     struct sl_bfd_report report;
     if (!sl_bfd_judges_read(&k->judges, config->discriminator, &report))
         report = (struct sl_bfd_report){.status = {.state = SL_BFD_DOWN}};
-    const struct sl_bfd_status *s = &report.status;
-    bool by_gossip = sl_bfd_judges_by_gossip(&k->judges, config->path.remote);
-    uint64_t now_ns = sl_clock_now(&k->runtime->clock);
-    return (struct sl_node_bfd){
-        .remote = sl_bfd_remote_endpoint(&config->path),
-        .discriminator = config->discriminator,
-        .remote_discriminator = s->remote.discriminator,
-        .state = s->state,
-        .diagnostic = s->diagnostic,
-        .remote_diagnostic = s->remote.diagnostic,
-        .by_gossip = by_gossip,
-        .has_no_member = by_gossip && !sl_bfd_gossip_has_member(&k->judges.gossip, config->place),
-        .is_bfdd = !is_own(k, config->discriminator),
-        .multiplier = config->detect_multiplier,
-        .remote_multiplier = s->remote.detect_multiplier,
-        .min_tx_us = config->min_tx_us,
-        .min_rx_us = config->min_rx_us,
-        .echo_us = s->echo_us,
-        .remote_min_tx_us = s->remote.min_tx_us,
-        .remote_min_rx_us = s->remote.min_rx_us,
-        .state_ns = report.since_ns != 0 && now_ns > report.since_ns ? now_ns - report.since_ns : 0,
-        .ups = report.ups,
-        .downs = report.downs,
-        .received = s->received.packets,
-        .sent = s->sent.packets,
-    };
+    struct sl_node_bfd out = sl_inspection_bfd(config, &report, sl_clock_now(&k->runtime->clock));
+    out.by_gossip = sl_bfd_judges_by_gossip(&k->judges, config->path.remote);
+    out.has_no_member =
+        out.by_gossip && !sl_bfd_gossip_has_member(&k->judges.gossip, config->place);
+    out.is_bfdd = !is_own(k, config->discriminator);
+    return out;
 }
 
 uint32_t sl_bfd_keeper_list(const struct sl_bfd_keeper *k, uint64_t *after, struct sl_node_bfd *out,

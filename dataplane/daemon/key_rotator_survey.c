@@ -5,8 +5,8 @@
 #include <time.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "dataplane/daemon/census.h"
 #include "dataplane/daemon/key_rotator_private.h"
+#include "dataplane/inspect/census.h"
 #include "lib/api/key_notes.h"
 #include "lib/starling/word.h"
 

@@ -4,11 +4,11 @@
  * RCU and online only during a call. */
 #include "dataplane/daemon/authority_keeper.h"
 #include "dataplane/daemon/bfd_keeper.h"
-#include "dataplane/daemon/census.h"
 #include "dataplane/daemon/joiner.h"
 #include "dataplane/daemon/key_rotator.h"
 #include "dataplane/daemon/reload.h"
 #include "dataplane/daemon/self_saver.h"
+#include "dataplane/inspect/inspection.h"
 #include "dataplane/options/options.h"
 #include "dataplane/report/troubles.h"
 #include "dataplane/runtime/runtime.h"
@@ -17,6 +17,7 @@
 __BEGIN_DECLS
 
 struct sl_node_context {
+    struct sl_inspection inspection; /* set by sl_node_of() */
     struct sl_runtime *runtime;
     const struct sl_options *options;
     struct sl_joiner *joiner;
@@ -26,12 +27,8 @@ struct sl_node_context {
     const struct sl_authority_keeper *authority;
     const struct sl_bfd_keeper *bfd;
     struct sl_reload *reload;
-    struct sl_census census;
     struct sl_self_saver *saver;
     uint64_t started_ns; /* CLOCK_MONOTONIC; the runtime's clock starts at it */
-    /* Internal: whether a live member has addresses of both families, and when to look again. */
-    bool has_bridge;
-    uint64_t bridge_due_ns;
 };
 
 struct sl_node_access sl_node_of(struct sl_node_context *context);

@@ -3,14 +3,6 @@
 /* The functions of struct sl_node_access that lie in files of their own. Not for other rooms. */
 #include "dataplane/daemon/node.h"
 
-int sl_node_get(void *context, uint64_t owner_id, const char *key, struct sl_soft_item *out);
-int sl_node_state(void *context, const struct sl_soft_query *query, struct sl_soft_item *out,
-                  uint32_t count);
-int sl_node_aggregate(void *context, const char *key, const char *zone, struct sl_aggregate *out);
-int sl_node_watch(void *context, const struct sl_soft_query *query, struct sl_node_watch **out);
-int sl_node_watched(void *context, struct sl_node_watch *watch, struct sl_node_change *out);
-void sl_node_unwatch(void *context, struct sl_node_watch *watch);
-
 int sl_node_keys(void *context, struct sl_node_keys *out);
 int sl_node_key_install(void *context, const struct sl_node_new_key *key);
 int sl_node_key_use(void *context, uint16_t id, bool is_forced);
@@ -21,8 +13,3 @@ int sl_node_facts(void *context, uint64_t *after, struct sl_fact *out, uint32_t 
 int sl_node_authority(void *context, struct sl_node_authority *out);
 /* Says why the authority revoked this node, if it did. info->self must be set. */
 void sl_node_explain_revocation(const struct sl_node_context *n, struct sl_node_info *info);
-int sl_node_neighbours(void *context, struct sl_node_neighbour out[SL_NEAR_MAX]);
-
-int sl_node_capture(void *context, struct sl_capture **out);
-const struct sl_node_packet *sl_node_captured(void *context, struct sl_capture *capture);
-void sl_node_capture_end(void *context, struct sl_capture *capture);

@@ -10,6 +10,8 @@
 
 void sl_check_configuration(const struct sl_doctor *d, struct sl_findings *f)
 {
+    if (d->is_embedded)
+        return;
     if ((d->has & SL_HAS_OPTIONS) == 0)
         sl_finding_add(f, SL_LOG_ERROR, "%s", d->refusal);
     else if (d->options.lacks_name)

@@ -18,6 +18,7 @@
 #include "ports/cli/stats.h"
 #include "ports/cli/text.h"
 #include "ports/control/sanitize.h"
+#include "ports/control/server.h"
 
 #define ARGUMENTS_MAX 128
 
@@ -145,6 +146,7 @@ static int ask_node(struct sl_doctor *d, struct sl_cli *cli)
         return code;
     d->has |= SL_HAS_NODE;
     sl_control_sanitize_info(&d->info);
+    d->is_embedded = strstr(d->info.port, SL_CONTROL_EMBEDDED_PORT) == d->info.port;
     return SL_CLI_OK;
 }
 
@@ -166,7 +168,7 @@ static int collect(struct sl_doctor *d, struct sl_cli *cli, const char *file)
     if ((d->has & SL_HAS_OPTIONS) != 0 && strcmp(cli->socket, SL_CONTROL_SOCKET) == 0)
         cli->socket = d->options.control_socket;
     int code = ask_node(d, cli);
-    if (file == NULL)
+    if (file == NULL && !d->is_embedded)
         load_options(d, NULL);
     if (has_its_user(d))
         d->has |= SL_HAS_ITS_USER;
@@ -208,7 +210,8 @@ static void print_left_out(const struct sl_doctor *d)
 {
     uint32_t count = 0;
     if ((d->has & SL_HAS_OPTIONS) == 0) {
-        puts("Most checks need the configuration, and were left out.");
+        puts(d->is_embedded ? "The node runs inside another program, whose set-up was not checked."
+                            : "Most checks need the configuration, and were left out.");
         return;
     }
     for (uint32_t i = 0; i < sl_doctor_check_count; i++) {

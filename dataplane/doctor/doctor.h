@@ -38,7 +38,8 @@ struct sl_doctor {
     struct sl_node_neighbour neighbours[SL_NEAR_MAX]; /* the fast neighbours, sanitized */
     uint64_t received, missed; /* frames since its start, and packets that its port lost */
     char *firewall;            /* `nft -j list ruleset`; NULL: not known */
-    bool clock_is_alone;       /* nothing synchronises the kernel's clock */
+    bool is_embedded;    /* the node runs inside another program, so it has no configuration file */
+    bool clock_is_alone; /* nothing synchronises the kernel's clock */
 };
 
 struct sl_finding {

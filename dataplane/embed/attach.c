@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Makes a node on a port that belongs to another program. */
 #include <errno.h>
+#include <rte_ethdev.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "dataplane/embed/detach.h"
 #include "dataplane/embed/program_port.h"
 #include "dataplane/embed/state.h"
+#include "dataplane/embed/tx_queues.h"
+#include "lib/embed/handle.h"
 #include "lib/seal/life.h"
 #include "lib/stats/metrics.h"
 
@@ -85,6 +86,9 @@ static int check_place(const struct sl_dpdk_options *o, const struct sl_config *
 
 static int check(const struct sl_dpdk_options *o, char *why)
 {
+    if (rte_eth_dev_count_total() == 0)
+        return sl_node_refuse(why,
+                              "options.port_id: there is no port; start EAL and the port first");
     if (o->node == NULL)
         return sl_node_refuse(why, "options.node is NULL: the node needs a name and an address");
     if (o->workers == 0 || o->workers > SL_DPDK_WORKERS_MAX)
@@ -127,21 +131,38 @@ static void add_counters(const struct sl_node *node, struct sl_counters *sum)
         sl_metrics_add(sum, &d->runtime.workers[i]->counters, sizeof(*sum));
 }
 
-static void describe(struct sl_dpdk *d, const struct sl_config *config, uint64_t unix_time_ns)
+static bool is_peer_up(const struct sl_node *node, uint64_t id)
+{
+    const struct sl_dpdk *d = (const struct sl_dpdk *)(const void *)node;
+    return sl_bfd_peers_is_up(&d->peers, id);
+}
+
+/* Operators can read the reason later. */
+static void note_failure(void *context, const char *why)
+{
+    struct sl_dpdk *d = context;
+    snprintf(d->why_off, sizeof(d->why_off), "%s", why);
+    __atomic_store_n(&d->has_why_off, true, __ATOMIC_RELEASE);
+    sl_guard_switch_off(&d->program_guard, why);
+}
+
+static void describe(struct sl_dpdk *d, const struct sl_node_options *o)
 {
     struct sl_node *node = &d->node;
-    node->options = (struct sl_node_options){.retire = retire, .context = d};
+    node->options = (struct sl_node_options){
+        .v4 = o->v4, .v6 = o->v6, .random = o->random, .retire = retire, .context = d};
     node->engine = d->runtime.loop.engine;
-    node->cluster = sl_cluster_from_name(config->cluster_name);
     node->feed = d->runtime.feed;
     node->read_clock = read_clock;
     node->add_counters = add_counters;
     node->sealing = d->sealing;
     node->run = run;
     node->settle = urcu_qsbr_barrier;
+    node->is_peer_up = d->peers.count > 0 ? is_peer_up : NULL;
     if (node->sealing != NULL)
-        sl_life_note_wall(&node->sealing->node, sl_node_zero_us(read_clock(node), unix_time_ns));
-    sl_changes_init(&d->changes, d->runtime.workers[0]);
+        sl_life_note_wall(&node->sealing->node, sl_node_zero_us(read_clock(node), o->unix_time_ns));
+    sl_changes_init(&d->changes, d->runtime.workers[0], &node->guard);
+    d->runtime.checker.guard = &node->guard;
 }
 
 static int fail(int error, char *why, const char *sentence)
@@ -179,6 +200,9 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
         .resolve_context = o->context,
         .sealing = d->sealing != NULL ? &d->sealing->node : NULL,
         .node_key = d->trust != NULL ? &d->trust->credentials.node_key : NULL,
+        .bfd = d->peers.board,
+        .bfd_sessions = d->peers.count,
+        .wake = d->control != NULL ? &d->control->loop.wake : NULL,
     };
     rc = sl_runtime_open(&d->runtime, &runtime);
     if (rc != 0)
@@ -187,75 +211,87 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
                     "options.node->max_members");
     if (port.spread.known)
         d->runtime.net.spread = &d->runtime.port.spread;
-    for (uint16_t i = 0; i < o->workers && o->transmit != NULL; i++) {
-        d->runtime.workers[i]->transmitter.transmit = o->transmit;
-        d->runtime.workers[i]->transmitter.context = o->context;
-    }
     return 0;
+}
+
+struct attachment {
+    struct sl_dpdk *dpdk;
+    struct sl_dpdk_options options; /* with all fields of this version */
+    struct sl_node_options node;
+    char *why;
+};
+
+static int make_parts(struct sl_dpdk *d, const struct attachment *a)
+{
+    d->node.cluster = sl_cluster_from_name(d->config.cluster_name);
+    int rc = sl_node_sealing_create(&a->node, &d->sealing, a->why);
+    if (rc == 0)
+        rc = sl_node_trust_create(&a->node, &d->config, &d->trust, a->why);
+    if (rc == 0)
+        rc = sl_bfd_peers_create(&d->peers, &a->options, &d->node.cluster, a->node.random, a->why);
+    if (rc == 0)
+        rc = sl_dpdk_control_create(&d->control, &a->options, a->why);
+    return rc == -ENOMEM ? fail(rc, a->why, "there is no memory for the node") : rc;
+}
+
+static int build(void *argument)
+{
+    const struct attachment *a = argument;
+    struct sl_dpdk *d = a->dpdk;
+    int rc = make_parts(d, a);
+    if (rc == 0)
+        rc = open_runtime(d, &a->options, &a->node, &d->config, a->why);
+    if (rc != 0)
+        return rc;
+    describe(d, &a->node);
+    sl_tx_queues_take(d, &a->options);
+    rc = sl_dpdk_watch_port(d);
+    if (rc == 0)
+        rc = sl_runtime_start_checker(&d->runtime);
+    if (rc != 0)
+        return fail(rc, a->why, "there is no memory or no thread left for the node");
+    return d->control != NULL ? sl_dpdk_control_start(d, &a->options, a->node.profile, a->why) : 0;
+}
+
+static int configure(struct sl_dpdk *d, struct attachment *a)
+{
+    d->node.near.lanes = a->options.workers;
+    int rc = sl_node_configure(a->options.node, &a->node, &d->config, &d->node.near, a->why);
+    a->node.allocate = NULL;
+    a->node.release = NULL;
+    d->has_rcu = a->options.has_rcu;
+    d->program_guard = (struct sl_guard){false, a->node.failed, a->node.context};
+    d->node.guard = (struct sl_guard){false, note_failure, d};
+    return rc != 0 ? rc : check_place(&a->options, &d->config, a->why);
 }
 
 int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
                    char why[SL_WHY_BYTES])
 {
-    struct sl_dpdk_options o = {.size_bytes = 0}; /* with all fields of this version */
-    struct sl_node_options node;
-    struct sl_config config;
-    *out = NULL;
-    if (options->size_bytes == 0 || options->size_bytes > sizeof(o))
+    struct attachment a = {.why = why};
+    if (out != NULL)
+        *out = NULL;
+    if (options == NULL || out == NULL)
+        return sl_node_refuse(why, "the options are NULL, or the place for the node is");
+    if (options->size_bytes == 0 || options->size_bytes > sizeof(a.options))
         return sl_node_refuse(why, "options.size_bytes is not sizeof(struct sl_dpdk_options), or "
                                    "the program was built with a later version");
-    memcpy(&o, options, options->size_bytes);
-    int rc = check(&o, why);
-    if (rc == 0)
-        rc = sl_node_configure(o.node, &node, &config, why);
-    if (rc == 0)
-        rc = check_place(&o, &config, why);
+    memcpy(&a.options, options, options->size_bytes);
+    int rc = check(&a.options, why);
     if (rc != 0)
         return rc;
-    struct sl_dpdk *d = calloc(1, sizeof(*d));
-    if (d == NULL)
+    a.dpdk = sl_handle_create(sizeof(*a.dpdk));
+    if (a.dpdk == NULL)
         return fail(-ENOMEM, why, "there is no memory for the node");
-    node.allocate = NULL;
-    d->has_rcu = o.has_rcu;
-    rc = sl_node_sealing_create(&node, &d->sealing, why);
+    a.dpdk->exists = true;
+    rc = configure(a.dpdk, &a);
     if (rc == 0)
-        rc = sl_node_trust_create(&node, &config, &d->trust, why);
-    if (rc == 0)
-        rc = open_runtime(d, &o, &node, &config, why);
-    if (rc != 0) {
-        sl_dpdk_detach(d);
-        return rc;
-    }
-    describe(d, &config, node.unix_time_ns);
-    rc = sl_runtime_start_checker(&d->runtime);
-    if (rc != 0) {
-        sl_dpdk_detach(d);
-        return fail(rc, why, "the thread that checks signatures does not start");
-    }
-    *out = d;
-    return 0;
-}
-
-/* rte_eal_cleanup() takes all of EAL's memory away, also the node's. */
-static bool has_lost_memory(const struct sl_dpdk *d)
-{
-    const uintptr_t at = (uintptr_t)d->runtime.arena;
-    const uintptr_t page = at - at % (uintptr_t)sysconf(_SC_PAGESIZE);
-    return at != 0 && msync((void *)page, 1, MS_ASYNC) != 0 && errno == ENOMEM;
-}
-
-void sl_dpdk_detach(struct sl_dpdk *d)
-{
-    const struct sl_node_options none = {.size_bytes = sizeof(none)};
-    if (d == NULL || has_lost_memory(d))
-        return;
-    if (d->node.engine != NULL) {
-        sl_runtime_stop(&d->runtime);
-        sl_runtime_close(&d->runtime);
-    }
-    if (d->sealing != NULL)
-        sl_node_sealing_destroy(&none, d->sealing);
-    if (d->trust != NULL)
-        sl_node_trust_destroy(&none, d->trust);
-    free(d);
+        rc = sl_guard_run(&a.dpdk->node.guard, build, &a);
+    if (rc == -ENOTRECOVERABLE)
+        (void)sl_node_refuse(why, a.dpdk->why_off);
+    if (rc != 0)
+        (void)sl_dpdk_detach(a.dpdk);
+    else
+        *out = a.dpdk;
+    return rc;
 }

@@ -4,8 +4,6 @@
 #include <errno.h>
 #include <time.h>
 
-#include "lib/base/assert.h"
-
 #define WAIT_NS       1000000000 /* longest wait for worker 0 */
 #define LOOK_EVERY_NS 20000      /* between two checks for the result */
 
@@ -15,16 +13,16 @@ static uintptr_t this_thread(void)
     return (uintptr_t)&mark;
 }
 
-void sl_changes_init(struct sl_changes *c, const struct sl_worker *first)
+/* The lock refuses its owner, who may come back through the program's `resolve`. */
+void sl_changes_init(struct sl_changes *c, struct sl_worker *first, struct sl_guard *guard)
 {
-    c->first = first;
-    pthread_mutex_init(&c->lock, NULL);
+    *c = (struct sl_changes){
+        .first = first, .guard = guard, .lock = PTHREAD_ERRORCHECK_MUTEX_INITIALIZER_NP};
 }
 
 void sl_changes_begin(struct sl_changes *c)
 {
     pthread_mutex_lock(&c->lock);
-    SL_ASSERT(c->thread == 0); /* else two threads are worker 0 */
     __atomic_store_n(&c->thread, this_thread(), __ATOMIC_RELAXED);
     pthread_mutex_unlock(&c->lock);
 }
@@ -57,19 +55,21 @@ static void note_result(void *context, uint64_t number, int result)
 }
 
 /* Nobody sends now: frames that the commands have written count as lost in the network. */
-static void run_in_place_of_worker(struct sl_engine_loop *l)
+static int run_in_place_of_worker(void *argument)
 {
+    struct sl_engine_loop *l = argument;
     struct sl_transmitter *t = l->host->transmitter;
     sl_engine_loop_commands(l, sl_clock_now(l->clock));
     rte_pktmbuf_free_bulk(t->packets, t->count);
     t->count = 0;
+    return 0;
 }
 
 static void collect_results(struct sl_changes *c)
 {
     struct sl_engine_loop *loop = c->first->loop;
     if (__atomic_load_n(&c->thread, __ATOMIC_ACQUIRE) == 0)
-        run_in_place_of_worker(loop);
+        (void)sl_guard_run(c->guard, run_in_place_of_worker, loop);
     sl_command_deliver(loop->commands);
 }
 
@@ -80,7 +80,7 @@ static void await_result(struct sl_changes *c, const struct sl_change *change)
     const struct sl_clock *clock = c->first->loop->clock;
     const uint64_t until_ns = sl_clock_now(clock) + WAIT_NS;
     collect_results(c);
-    while (!change->is_done && sl_clock_now(clock) < until_ns) {
+    while (!change->is_done && !sl_guard_is_off(c->guard) && sl_clock_now(clock) < until_ns) {
         pthread_mutex_unlock(&c->lock);
         nanosleep(&moment, NULL);
         pthread_mutex_lock(&c->lock);
@@ -91,7 +91,8 @@ static void await_result(struct sl_changes *c, const struct sl_change *change)
 static int ask(struct sl_changes *c, struct sl_command *command)
 {
     struct sl_change change = {.result = -ETIMEDOUT};
-    pthread_mutex_lock(&c->lock);
+    if (pthread_mutex_lock(&c->lock) != 0)
+        return -EDEADLK;
     collect_results(c); /* also those of commands that timed out: this makes room */
     change.number = command->token = ++c->asked;
     int rc = sl_command_submit(c->first->loop->commands, command);
@@ -99,10 +100,19 @@ static int ask(struct sl_changes *c, struct sl_command *command)
         LIST_INSERT_HEAD(&c->waiting, &change, others);
         await_result(c, &change);
         LIST_REMOVE(&change, others);
-        rc = change.result;
+        rc = !change.is_done && sl_guard_is_off(c->guard) ? -ENOTRECOVERABLE : change.result;
     }
     pthread_mutex_unlock(&c->lock);
     return rc;
+}
+
+/* ---- any thread ---- */
+
+static int run_as_first(void *argument)
+{
+    const struct sl_command *command = argument;
+    const struct sl_changes *c = command->context;
+    return sl_engine_loop_run(c->first->loop, command->run, command->arguments, command->bytes);
 }
 
 int sl_changes_run(struct sl_changes *c, sl_command_run_fn run, const void *arguments,
@@ -110,8 +120,14 @@ int sl_changes_run(struct sl_changes *c, sl_command_run_fn run, const void *argu
 {
     struct sl_command command = {
         .run = run, .arguments = arguments, .bytes = bytes, .done = note_result, .context = c};
+    if (sl_guard_is_off(c->guard))
+        return -ENOTRECOVERABLE;
     if (__atomic_load_n(&c->thread, __ATOMIC_RELAXED) != this_thread())
         return ask(c, &command);
-    SL_ASSERT(!c->first->is_inside); /* `transmit` and `resolve` must not change the node */
-    return sl_engine_loop_run(c->first->loop, run, arguments, bytes);
+    if (c->first->is_inside) /* `transmit` and `resolve` must not change the node */
+        return -EDEADLK;
+    c->first->is_inside = true;
+    const int rc = sl_guard_run(c->guard, run_as_first, &command);
+    c->first->is_inside = false;
+    return rc;
 }

@@ -10,11 +10,13 @@
 #include <sys/queue.h>
 
 #include "dataplane/cores/worker.h"
+#include "lib/base/guard.h"
 
 __BEGIN_DECLS
 
 struct sl_changes {
-    const struct sl_worker *first;
+    struct sl_worker *first;
+    struct sl_guard *guard;
     uintptr_t thread; /* worker 0's thread, which stores it; others load it. 0: there is none */
     /* Taken by threads that submit commands, and by one that becomes worker 0. */
     pthread_mutex_t lock;
@@ -23,14 +25,15 @@ struct sl_changes {
     LIST_HEAD(, sl_change) waiting;
 };
 
-void sl_changes_init(struct sl_changes *c, const struct sl_worker *first);
+void sl_changes_init(struct sl_changes *c, struct sl_worker *first, struct sl_guard *guard);
 
 /* The calling thread becomes worker 0, or stops being it. Only one thread at a time is worker 0. */
 void sl_changes_begin(struct sl_changes *c);
 void sl_changes_end(struct sl_changes *c);
 
 /* Any thread. What the command returns; -ETIMEDOUT: worker 0 has not answered, and may run it
- * later; -EAGAIN: too many such commands wait for it. */
+ * later; -EAGAIN: too many such commands wait for it; -EDEADLK: the node has called the program,
+ * which calls this; -ENOTRECOVERABLE: the node is off. */
 int sl_changes_run(struct sl_changes *c, sl_command_run_fn run, const void *arguments,
                    uint32_t bytes);
 

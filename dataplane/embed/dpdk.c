@@ -5,14 +5,21 @@
 #include <rte_branch_prediction.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "dataplane/cores/capture.h"
+#include "dataplane/embed/detach.h"
 #include "dataplane/embed/state.h"
 #include "ports/net/mine.h"
 #include "ports/net/next_hop.h"
 
+/* Least time between two addresses that the node resolves for the program. */
+#define RESOLVE_EVERY_NS 100000
+
 struct sl_node *sl_dpdk_node(struct sl_dpdk *d)
 {
-    return &d->node;
+    return d != NULL ? &d->node : NULL;
 }
+
+/* ---- readers ---- */
 
 /* Number of nodes that this thread works for, not counting nodes that leave liburcu to the
  * program. */
@@ -30,18 +37,66 @@ static void end_reading(const struct sl_dpdk *d)
         urcu_qsbr_unregister_thread();
 }
 
+int sl_dpdk_control(struct sl_dpdk *d, unsigned wait_ms)
+{
+    if (sl_node_engine(sl_dpdk_node(d)) == NULL)
+        return -EBADF;
+    if (d->control == NULL || d->control->has_thread)
+        return -EINVAL;
+    begin_reading(d);
+    const bool was_online = sl_dpdk_go_offline();
+    const int rc = sl_dpdk_control_turn(d->control, wait_ms);
+    sl_dpdk_go_back(was_online);
+    end_reading(d);
+    return rc;
+}
+
+/* ---- a worker's beginning and end ---- */
+
+static bool is_worker(const struct sl_dpdk *d, uint16_t worker)
+{
+    return d != NULL && worker < SL_DPDK_WORKERS_MAX &&
+           __atomic_load_n(&d->seats[worker].thread, __ATOMIC_RELAXED) == sl_dpdk_thread();
+}
+
+/* NULL: the caller is not this worker, the node is off, or the node has called the caller. */
+static struct sl_worker *worker_of(const struct sl_dpdk *d, uint16_t worker)
+{
+    if (!is_worker(d, worker) || sl_guard_is_off(&d->node.guard))
+        return NULL;
+    struct sl_worker *w = d->runtime.workers[worker];
+    return w->is_inside ? NULL : w;
+}
+
+static int begin(void *worker)
+{
+    return sl_worker_begin(worker);
+}
+
+static void leave_seat(struct sl_dpdk *d, uint16_t worker)
+{
+    if (worker == 0)
+        sl_changes_end(&d->changes);
+    end_reading(d);
+    __atomic_store_n(&d->seats[worker].thread, 0, __ATOMIC_RELEASE);
+}
+
 int sl_dpdk_begin(struct sl_dpdk *d, uint16_t worker)
 {
+    uintptr_t other = 0;
+    if (sl_node_engine(sl_dpdk_node(d)) == NULL)
+        return -EBADF;
     if (worker >= d->runtime.worker_count)
         return -EINVAL;
+    if (!__atomic_compare_exchange_n(&d->seats[worker].thread, &other, sl_dpdk_thread(), false,
+                                     __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
+        return other == sl_dpdk_thread() ? -EALREADY : -EBUSY;
     begin_reading(d);
     if (worker == 0)
         sl_changes_begin(&d->changes);
-    const int rc = sl_worker_begin(d->runtime.workers[worker]);
-    if (rc != 0 && worker == 0)
-        sl_changes_end(&d->changes);
+    const int rc = sl_guard_run(&d->node.guard, begin, d->runtime.workers[worker]);
     if (rc != 0)
-        end_reading(d);
+        leave_seat(d, worker);
     return rc;
 }
 
@@ -53,28 +108,44 @@ static void forget_polls(struct sl_worker *w)
 
 void sl_dpdk_pause(struct sl_dpdk *d, uint16_t worker)
 {
-    forget_polls(d->runtime.workers[worker]);
-    if (!d->has_rcu)
+    struct sl_worker *w = worker_of(d, worker);
+    if (w != NULL)
+        forget_polls(w);
+    if (is_worker(d, worker) && !d->has_rcu)
         urcu_qsbr_thread_offline();
 }
 
 void sl_dpdk_resume(struct sl_dpdk *d)
 {
-    if (!d->has_rcu)
+    if (d != NULL && !d->has_rcu && nodes_of_thread > 0)
         urcu_qsbr_thread_online();
 }
 
+static int end(void *worker)
+{
+    sl_worker_end(worker);
+    forget_polls(worker);
+    return 0;
+}
+
+/* A node that is off still gives its packets back, so this has a guard of its own. */
 void sl_dpdk_end(struct sl_dpdk *d, uint16_t worker)
 {
-    struct sl_worker *w = d->runtime.workers[worker];
-    w->is_inside = true;
-    sl_worker_end(w);
-    w->is_inside = false;
-    forget_polls(w);
-    if (worker == 0)
-        sl_changes_end(&d->changes);
-    end_reading(d);
+    if (!is_worker(d, worker))
+        return;
+    if (!sl_dpdk_has_lost_memory(d)) {
+        struct sl_worker *w = d->runtime.workers[worker];
+        struct sl_guard guard = {false, d->node.guard.failed, d};
+        if (w->is_inside)
+            return;
+        w->is_inside = true;
+        (void)sl_guard_run(&guard, end, w);
+        w->is_inside = false;
+    }
+    leave_seat(d, worker);
 }
+
+/* ---- packets ---- */
 
 /* Reinserts VLAN tags that the port has stripped. If that fails for a packet, it does not match the
  * node's VLAN. */
@@ -86,14 +157,36 @@ static void put_tags_back(struct rte_mbuf **packets, unsigned count)
     }
 }
 
-/* Most bursts have nothing for the node. */
-static __attribute__((noinline)) void take(struct sl_worker *w, struct rte_mbuf **mine,
-                                           unsigned count)
+struct burst {
+    struct sl_worker *worker;
+    struct rte_mbuf **packets;
+    unsigned count;
+};
+
+static int receive(void *argument)
 {
-    w->is_inside = true;
+    const struct burst *b = argument;
+    sl_receiver_take(&b->worker->receiver, b->packets, b->count, sl_clock_now(b->worker->clock));
+    return 0;
+}
+
+/* Most bursts have nothing for the node. */
+static __attribute__((noinline)) void take(struct sl_dpdk *d, uint16_t worker,
+                                           struct rte_mbuf **mine, unsigned count)
+{
+    struct sl_worker *w = worker_of(d, worker);
+    struct burst burst = {w, mine, count};
+    if (w == NULL) {
+        rte_pktmbuf_free_bulk(mine, count);
+        return;
+    }
+    struct sl_capture *capture = __atomic_load_n(&d->runtime.capture, __ATOMIC_ACQUIRE);
     if (w->receiver.net->vlan_id != 0)
         put_tags_back(mine, count);
-    sl_receiver_take(&w->receiver, mine, count, sl_clock_now(w->clock));
+    if (capture != NULL)
+        sl_capture_copy(capture, worker, mine, (uint16_t)count, false);
+    w->is_inside = true;
+    (void)sl_guard_run(&d->node.guard, receive, &burst);
     w->is_inside = false;
     w->received += count;
 }
@@ -103,6 +196,8 @@ uint16_t sl_dpdk_rx(struct sl_dpdk *d, uint16_t worker, struct rte_mbuf **packet
     struct rte_mbuf *mine[SL_BURST];
     unsigned found = 0;
     uint16_t left = 0;
+    if (unlikely(d == NULL || packets == NULL))
+        return packets != NULL ? count : 0;
     for (uint16_t i = 0; i < count; i++) {
         struct rte_mbuf *m = packets[i];
         if (likely(!sl_net_is_mine(&d->runtime.net, m))) {
@@ -111,38 +206,105 @@ uint16_t sl_dpdk_rx(struct sl_dpdk *d, uint16_t worker, struct rte_mbuf **packet
         }
         mine[found++] = m;
         if (found == SL_BURST) {
-            take(d->runtime.workers[worker], mine, found);
+            take(d, worker, mine, found);
             found = 0;
         }
     }
     if (found > 0)
-        take(d->runtime.workers[worker], mine, found);
+        take(d, worker, mine, found);
     return left;
 }
 
-bool sl_dpdk_poll(struct sl_dpdk *d, uint16_t worker)
+/* ---- MAC addresses ---- */
+
+/* One address waits at a time. A caller whose address found no room asks again anyway. */
+static void want_mac(struct sl_wanted_mac *wanted, const uint8_t next_hop[16])
 {
-    struct sl_worker *w = d->runtime.workers[worker];
-    if (worker == 0)
-        sl_clock_keep(&d->runtime.clock);
-    const unsigned received = w->received;
-    w->received = 0;
-    sl_count(&w->load.polls, 1);
-    w->is_inside = true;
-    const bool found = sl_worker_turn(w, received, sl_clock_now(w->clock));
-    w->is_inside = false;
-    if (!d->has_rcu)
-        urcu_qsbr_quiescent_state();
-    return found;
+    uint32_t state = SL_WANTED_NONE;
+    if (__atomic_load_n(&wanted->state, __ATOMIC_RELAXED) != state ||
+        !__atomic_compare_exchange_n(&wanted->state, &state, SL_WANTED_WRITTEN, false,
+                                     __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
+        return;
+    memcpy(wanted->ip, next_hop, sizeof(wanted->ip));
+    __atomic_store_n(&wanted->state, SL_WANTED_READY, __ATOMIC_RELEASE);
+}
+
+static void resolve_wanted(struct sl_dpdk *d, uint64_t now_ns)
+{
+    struct sl_wanted_mac *wanted = &d->wanted;
+    if (__atomic_load_n(&wanted->state, __ATOMIC_ACQUIRE) != SL_WANTED_READY ||
+        now_ns < wanted->due_ns)
+        return;
+    wanted->due_ns = now_ns + RESOLVE_EVERY_NS;
+    sl_neighbour_resolve(d->runtime.neighbours, wanted->ip, d->runtime.host.now_ns);
+    d->runtime.loop.neighbour_due_ns = 0;
+    __atomic_store_n(&wanted->state, SL_WANTED_NONE, __ATOMIC_RELEASE);
 }
 
 bool sl_dpdk_mac(const struct sl_dpdk *d, const struct sl_endpoint *to, uint8_t mac[6])
 {
     uint8_t next_hop[16];
     struct rte_ether_addr found;
-    if (!sl_net_next_hop(&d->runtime.net, to, next_hop) ||
-        !sl_neighbour_find(d->runtime.neighbours, next_hop, &found))
+    if (d == NULL || sl_node_engine(&d->node) == NULL || to == NULL || mac == NULL ||
+        !sl_net_next_hop(&d->runtime.net, to, next_hop))
         return false;
-    memcpy(mac, found.addr_bytes, sizeof(found.addr_bytes));
-    return true;
+    if (sl_neighbour_find(d->runtime.neighbours, next_hop, &found)) {
+        memcpy(mac, found.addr_bytes, sizeof(found.addr_bytes));
+        return true;
+    }
+    if (!d->runtime.net.shares_address)
+        want_mac((struct sl_wanted_mac *)(uintptr_t)&d->wanted, next_hop);
+    return false;
+}
+
+/* ---- turns ---- */
+
+static int turn(void *argument)
+{
+    const struct sl_dpdk_seat *seat = argument;
+    struct sl_dpdk *d = seat->dpdk;
+    struct sl_worker *w = d->runtime.workers[seat - d->seats];
+    const unsigned received = w->received;
+    w->received = 0;
+    sl_count(&w->load.polls, 1);
+    if (seat != d->seats)
+        return sl_worker_turn(w, received, sl_clock_now(w->clock));
+    sl_clock_keep(&d->runtime.clock);
+    const uint64_t now_ns = sl_clock_now(w->clock);
+    const bool found = sl_worker_turn(w, received, now_ns);
+    resolve_wanted(d, now_ns);
+    if (d->peers.count > 0 && sl_bfd_peers_look(&d->peers))
+        __atomic_store_n(&d->node.peer_changes, d->node.peer_changes + 1, __ATOMIC_RELEASE);
+    return found;
+}
+
+bool sl_dpdk_poll(struct sl_dpdk *d, uint16_t worker)
+{
+    struct sl_worker *w = worker_of(d, worker);
+    bool found = false;
+    if (likely(w != NULL)) {
+        w->is_inside = true;
+        found = sl_guard_run(&d->node.guard, turn, &d->seats[worker]) > 0;
+        w->is_inside = false;
+    } else if (!is_worker(d, worker) || !sl_guard_is_off(&d->node.guard)) {
+        return false;
+    }
+    if (!d->has_rcu)
+        urcu_qsbr_quiescent_state();
+    return found;
+}
+
+/* Nothing wakes worker 0 for what other threads hand over, so it looks by itself. */
+uint64_t sl_dpdk_deadline(const struct sl_dpdk *d, uint16_t worker)
+{
+    const struct sl_worker *w = worker_of(d, worker);
+    if (w == NULL)
+        return UINT64_MAX;
+    const uint64_t now_ns = sl_clock_now(w->clock);
+    if (w->received > 0 || (w->transmitter.count > 0 && !w->transmitter.backed_up))
+        return now_ns;
+    const uint64_t deadline_ns = sl_worker_deadline(w, now_ns);
+    const bool gets_frames = d->runtime.worker_count > 1 || d->trust != NULL;
+    const uint64_t look_ns = now_ns + (gets_frames ? SL_IDLE_SLEEP_MAX_NS : SL_IDLE_WAIT_MAX_NS);
+    return worker == 0 ? RTE_MIN(deadline_ns, look_ns) : deadline_ns;
 }

@@ -32,6 +32,7 @@ __BEGIN_DECLS
     X(OVERLOAD, "overload", WARNING)       /* frames are lost inside this node */                \
     X(LOG_LOST, "log-lost", WARNING)       /* stderr does not take lines */                      \
     X(ALONE, "alone", ERROR)               /* all others have died, or this node is cut off */   \
+    X(OFF, "switched-off", ERROR)          /* a node inside another program has failed */        \
     X(CLOCK, "clock", WARNING)             /* it shows an impossible time */                     \
     X(NOT_SEALED, "not-sealed", WARNING)   /* frames in the clear come in */                     \
     X(NOT_SIGNED, "not-signed", WARNING)   /* claims that nobody signed are accepted */          \

@@ -4,8 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/base/guard.h"
+
 void sl_assert_failed(const char *condition, const char *file, int line)
 {
-    fprintf(stderr, "starling: assertion failed: %s (%s:%d)\n", condition, file, line);
+    char why[512];
+    snprintf(why, sizeof(why), "assertion failed: %s (%s:%d)", condition, file, line);
+    sl_guard_escape(why);
+    fprintf(stderr, "starling: %s\n", why);
     abort();
 }

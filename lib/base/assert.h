@@ -10,7 +10,7 @@ __BEGIN_DECLS
     (__builtin_expect(!!(condition), 1) ? (void)0 \
                                         : sl_assert_failed(#condition, __FILE__, __LINE__))
 
-/* Prints the condition and its place to stderr, then aborts. */
+/* Prints the condition and its place to stderr and aborts, unless a guard runs (guard.h). */
 void sl_assert_failed(const char *condition, const char *file, int line)
     __attribute__((noreturn, cold));
 

@@ -33,7 +33,7 @@ void sl_engine_note_others_down(struct sl_engine *e, uint64_t now_ns)
 {
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    e->detect->others_down_ns = now_ns;
+    __atomic_store_n(&e->detect->others_down_ns, now_ns, __ATOMIC_RELAXED);
 }
 
 bool sl_stall_are_others_down(const struct sl_engine *e)
@@ -58,7 +58,7 @@ static void publish_cut_off(struct sl_engine *e, bool is_cut_off)
 
 void sl_stall_heard(struct sl_engine *e)
 {
-    e->detect->heard_ns = e->now_ns;
+    __atomic_store_n(&e->detect->heard_ns, e->now_ns, __ATOMIC_RELAXED);
     if (e->stats.cut_off != 0)
         publish_cut_off(e, false);
 }

@@ -23,8 +23,11 @@ static void take(void *context, const struct sl_metric *metric)
 unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, unsigned count)
 {
     struct sl_node_stats stats;
-    struct listing to = {.out = out, .room = count};
-    sl_metrics_read(node->engine, &stats);
+    struct listing to = {.out = out, .room = out != NULL ? count : 0};
+    const struct sl_engine *engine = sl_node_engine(node);
+    if (engine == NULL)
+        return 0;
+    sl_metrics_read(engine, &stats);
     if (node->own != NULL)
         sl_metrics_add(&stats.counters, &node->own->counters, sizeof(stats.counters));
     else

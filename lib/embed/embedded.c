@@ -4,38 +4,44 @@
 #include <errno.h>
 
 #include "lib/api/fast.h"
-#include "lib/base/assert.h"
 #include "lib/embed/embedded.h"
 #include "lib/seal/life.h"
 
 /* The node calls `send` and others while it works. If one of these called the node, or handed a
  * frame to another node that answers at once, its tables would change in the middle of an
- * operation. */
-static void check_idle(const struct sl_node_own *own)
+ * operation. false: that is so, and the call must do nothing. */
+static bool enter(struct sl_node_own *own, uint64_t now_ns)
 {
-    SL_ASSERT(!own->is_working && "functions of the options may not call the node (node.h)");
-}
-
-static void enter(struct sl_node_own *own, uint64_t now_ns)
-{
-    check_idle(own);
+    if (own->is_working)
+        return false;
     own->is_working = true;
     if (now_ns > own->now_ns)
         __atomic_store_n(&own->now_ns, now_ns, __ATOMIC_RELAXED);
+    return true;
 }
 
-/* Returns the deadline. The node may be gone afterwards. */
-static uint64_t leave(struct sl_node *node)
+/* NULL: the node has ended, or its engine runs in a worker of a DPDK program. */
+static struct sl_node_own *own_of(const struct sl_node *node)
+{
+    return node != NULL ? node->own : NULL;
+}
+
+uint64_t sl_node_deadline(const struct sl_node *node)
+{
+    const struct sl_node_own *own = own_of(node);
+    return own != NULL && !sl_guard_is_off(&node->guard) ? own->step.next_deadline_ns : UINT64_MAX;
+}
+
+/* The node may have ended afterwards. */
+static void leave(struct sl_node *node)
 {
     struct sl_node_own *own = node->own;
     own->is_working = false;
     if (own->is_reporting) /* `event` has called the node */
-        return own->step.next_deadline_ns;
+        return;
     sl_node_report(node);
-    if (!own->must_end)
-        return own->step.next_deadline_ns;
-    sl_node_end(node);
-    return UINT64_MAX;
+    if (own->must_end)
+        sl_node_end(node);
 }
 
 uint64_t sl_node_now_ns(const struct sl_node *node)
@@ -57,15 +63,35 @@ static void step(struct sl_node *node, const struct sl_input *input)
         own->step = sl_engine_step(node->engine, own->now_ns, NULL);
 }
 
+struct command {
+    struct sl_node *node;
+    sl_command_run_fn run; /* NULL: only what is due is done */
+    const void *arguments;
+    uint32_t bytes;
+};
+
+static int run_command(void *argument)
+{
+    const struct command *c = argument;
+    struct sl_node *node = c->node;
+    const int rc =
+        c->run != NULL ? c->run(node->engine, node->own->now_ns, c->arguments, c->bytes) : 0;
+    step(node, NULL);
+    return rc;
+}
+
 int sl_node_run(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
                 uint32_t bytes)
 {
+    struct command command = {node, run, arguments, bytes};
+    if (sl_node_engine(node) == NULL)
+        return -EBADF;
     if (node->own == NULL)
         return node->run(node, run, arguments, bytes);
-    enter(node->own, now_ns);
-    int rc = run(node->engine, node->own->now_ns, arguments, bytes);
-    step(node, NULL);
-    (void)leave(node);
+    if (!enter(node->own, now_ns))
+        return -EDEADLK;
+    const int rc = sl_guard_run(&node->guard, run_command, &command);
+    leave(node);
     return rc;
 }
 
@@ -77,7 +103,7 @@ static int join(struct sl_engine *engine, uint64_t now_ns, const void *seeds, ui
 int sl_node_join(struct sl_node *node, uint64_t now_ns, const struct sl_endpoint *seeds,
                  unsigned count)
 {
-    if (count > SL_SEEDS_MAX)
+    if (count > SL_SEEDS_MAX || (seeds == NULL && count > 0))
         return -EINVAL;
     for (unsigned i = 0; i < count; i++) {
         if (!sl_endpoint_is_set(&seeds[i]))
@@ -93,7 +119,11 @@ int sl_node_leave(struct sl_node *node, uint64_t now_ns)
 
 int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYTES])
 {
+    if (sl_node_engine(node) == NULL)
+        return -EBADF;
     struct sl_node_sealing *sealing = node->sealing;
+    if (keys == NULL)
+        return sl_node_refuse(why, "the text of the keys is NULL");
     if (sealing == NULL)
         return sl_node_refuse(why, "the node was created without keys, so it never has any");
     if (sl_retire_is_pending(&sealing->ticket))
@@ -108,6 +138,8 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYT
 
 int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_time_ns)
 {
+    if (sl_node_engine(node) == NULL)
+        return -EBADF;
     const uint64_t at_ns = node->own != NULL ? now_ns : node->read_clock(node);
     const uint64_t zero_us = sl_node_zero_us(at_ns, unix_time_ns);
     if (node->own != NULL)
@@ -117,53 +149,55 @@ int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_t
     return sl_node_run(node, now_ns, sl_engine_set_wall, &zero_us, sizeof(zero_us));
 }
 
-/* The engine of a DPDK program's node runs elsewhere, so some functions do not apply to that
- * node. */
-static struct sl_node_own *own_of(const struct sl_node *node)
+struct arrival {
+    struct sl_node *node;
+    struct sl_frame_io io;
+};
+
+static int receive(void *argument)
 {
-    SL_ASSERT(node->own != NULL && "not for the node of a DPDK program (dpdk.h)");
-    return node->own;
+    struct arrival *a = argument;
+    struct sl_node *node = a->node;
+    const struct sl_node_options *o = &node->options;
+    struct sl_node_own *own = node->own;
+    const uint64_t charged_bytes = own->counters.charged_bytes;
+    const uint64_t served_bytes = own->counters.served_bytes;
+    enum sl_verdict verdict =
+        sl_fast_frame(sl_engine_fast(node->engine), &own->lane, own->now_ns, &a->io, own->input);
+    sl_engine_note_traffic(node->engine, own->now_ns, own->counters.charged_bytes - charged_bytes,
+                           own->counters.served_bytes - served_bytes);
+    if (verdict == SL_VERDICT_ANSWER)
+        o->send(o->context, a->io.bytes, a->io.length_bytes, &a->io.from);
+    else if (verdict == SL_VERDICT_RELAY)
+        o->send(o->context, a->io.bytes, a->io.length_bytes, &a->io.to);
+    if (a->io.to_engine)
+        step(node, own->input);
+    return 0;
 }
 
 void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t frame_bytes,
                      size_t room_bytes, const struct sl_endpoint *from)
 {
-    const struct sl_node_options *o = &node->options;
     struct sl_node_own *own = own_of(node);
-    struct sl_frame_io io = {
-        .bytes = frame,
-        .length_bytes = (uint32_t)frame_bytes,
-        .room_bytes = (uint32_t)room_bytes,
-        .from = *from,
-    };
-    const uint64_t charged_bytes = own->counters.charged_bytes;
-    const uint64_t served_bytes = own->counters.served_bytes;
-    enter(own, now_ns);
-    enum sl_verdict verdict =
-        sl_fast_frame(sl_engine_fast(node->engine), &own->lane, own->now_ns, &io, own->input);
-    sl_engine_note_traffic(node->engine, own->now_ns, own->counters.charged_bytes - charged_bytes,
-                           own->counters.served_bytes - served_bytes);
-    if (verdict == SL_VERDICT_ANSWER)
-        o->send(o->context, io.bytes, io.length_bytes, &io.from);
-    else if (verdict == SL_VERDICT_RELAY)
-        o->send(o->context, io.bytes, io.length_bytes, &io.to);
-    own->is_working = io.to_engine;
-    if (!io.to_engine)
+    if (own == NULL || frame == NULL || from == NULL || frame_bytes > room_bytes ||
+        !enter(own, now_ns))
         return;
-    step(node, own->input);
-    (void)leave(node);
+    struct arrival a = {node,
+                        {.bytes = frame,
+                         .length_bytes = (uint32_t)frame_bytes,
+                         .room_bytes = (uint32_t)room_bytes,
+                         .from = *from}};
+    (void)sl_guard_run(&node->guard, receive, &a);
+    own->is_working = false;
+    if (a.io.to_engine)
+        leave(node);
 }
 
 uint64_t sl_node_poll(struct sl_node *node, uint64_t now_ns)
 {
-    enter(own_of(node), now_ns);
-    step(node, NULL);
-    return leave(node);
-}
-
-uint64_t sl_node_deadline(const struct sl_node *node)
-{
-    return own_of(node)->step.next_deadline_ns;
+    if (own_of(node) != NULL)
+        (void)sl_node_run(node, now_ns, NULL, NULL, 0);
+    return sl_node_deadline(node);
 }
 
 static bool has_open_ticket(const struct sl_node *node)
@@ -176,14 +210,19 @@ static bool has_open_ticket(const struct sl_node *node)
            (node->sealing != NULL && sl_retire_is_pending(&node->sealing->ticket));
 }
 
-void sl_node_destroy(struct sl_node *node)
+int sl_node_destroy(struct sl_node *node)
 {
-    if (node == NULL)
-        return;
-    struct sl_node_own *own = own_of(node);
-    check_idle(own);
-    SL_ASSERT(!has_open_ticket(node) && "wait for sl_retire_done() first");
+    if (sl_node_engine(node) == NULL)
+        return node == NULL ? 0 : -EBADF;
+    struct sl_node_own *own = node->own;
+    if (own == NULL)
+        return -EPERM;
+    if (own->is_working)
+        return -EDEADLK;
+    if (has_open_ticket(node))
+        return -EBUSY;
     own->must_end = true;
     if (!own->is_reporting) /* else leave() ends it */
         sl_node_end(node);
+    return 0;
 }

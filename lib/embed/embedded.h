@@ -3,6 +3,7 @@
 /* A node of an embedder. Its engine is called by the functions of node.h, or runs in another thread
  * (dataplane/embed/). */
 #include "lib/api/engine.h"
+#include "lib/base/guard.h"
 #include "lib/embed/options.h"
 #include "lib/embed/sealing.h"
 #include "lib/embed/trust.h"
@@ -21,7 +22,7 @@
 
 /* The parts that a node has only if its engine runs in the caller's thread. */
 struct sl_node_own {
-    void *memory;        /* the allocation that the node lies in */
+    void *memory;        /* the allocation that this struct and the engine lie in */
     struct sl_step step; /* what the last step left to do */
     uint64_t now_ns;     /* never goes back; others load it relaxed */
     uint64_t zero_ns;    /* CLOCK_REALTIME when the node's clock was 0 */
@@ -37,9 +38,11 @@ struct sl_node_own {
     const struct sl_retire_ticket *tickets[SL_EMBED_TICKETS]; /* all that the embedder ever got */
 };
 
+/* It lies in a handle (handle.h), so it is all zero after its end. */
 struct sl_node {
     struct sl_node_options options; /* its functions; texts were copied to the configuration */
-    struct sl_engine *engine;
+    struct sl_engine *engine;       /* NULL: the node has ended; any thread loads it */
+    struct sl_guard guard;
     struct sl_cluster cluster;
     struct sl_broadcast *feed;
     struct sl_event_cursor cursor;
@@ -52,7 +55,17 @@ struct sl_node {
                          struct sl_counters *sum); /* adds the workers' counters */
     int (*run)(struct sl_node *node, sl_command_run_fn run, const void *arguments, uint32_t bytes);
     void (*settle)(void); /* waits until the host is done with all tickets of `retire` */
+    /* Judges next hops that are no members, for any thread; NULL: there are none. */
+    bool (*is_peer_up)(const struct sl_node *node, uint64_t id);
+    uint64_t peer_changes; /* the engine's thread writes, any thread loads */
+    struct sl_near_config near;
 };
+
+/* NULL: the program has passed NULL, or a node that has ended. */
+static inline struct sl_engine *sl_node_engine(const struct sl_node *node)
+{
+    return node != NULL ? __atomic_load_n(&node->engine, __ATOMIC_RELAXED) : NULL;
+}
 
 /* Microseconds since 1970 when the node's clock was 0, which may be before 1970. */
 static inline uint64_t sl_node_zero_us(uint64_t now_ns, uint64_t unix_time_ns)

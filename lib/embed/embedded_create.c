@@ -5,6 +5,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/embed/embedded.h"
+#include "lib/embed/handle.h"
 #include "lib/seal/life.h"
 
 static int check_functions(const struct sl_node_options *o, char *why)
@@ -34,20 +35,19 @@ void sl_node_release(const struct sl_node_options *o, void *memory)
 }
 
 /* Takes the parts of a node's memory. With a dry arena it only counts. */
-static struct sl_node *carve(struct sl_arena *arena, const struct sl_config *c, bool lends)
+static void carve(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c)
 {
-    struct sl_node *node = sl_arena_take(arena, 1, sizeof(*node));
+    const bool lends = node->options.lend != NULL;
     struct sl_node_own *own = sl_arena_take(arena, 1, sizeof(*own));
     struct sl_input *input = sl_arena_take(arena, 1, sl_input_bytes(c->frame_bytes));
     uint8_t *frame = sl_arena_take(arena, lends ? 0 : 1, c->frame_bytes);
     void *feed = sl_arena_take(arena, 1, sl_broadcast_bytes(SL_EMBED_FEED_BITS));
-    if (node == NULL)
-        return NULL;
+    if (own == NULL)
+        return;
     *own = (struct sl_node_own){
         .frame_bytes = c->frame_bytes, .input = input, .frame = lends ? NULL : frame};
     node->own = own;
     node->feed = sl_broadcast_init(feed, SL_EMBED_FEED_BITS, NULL);
-    return node;
 }
 
 /* Creates the engine in what is left of the arena. 0 or -errno. */
@@ -75,79 +75,88 @@ static int begin(struct sl_node *node, struct sl_arena *arena, const struct sl_c
 }
 
 /* 0 or -ENOMEM. */
-static int allocate(const struct sl_node_options *o, const struct sl_config *c,
-                    struct sl_node **node, struct sl_arena *arena)
+static int allocate(struct sl_node *node, const struct sl_config *c, struct sl_arena *arena)
 {
     *arena = sl_arena_dry();
-    (void)carve(arena, c, o->lend != NULL);
+    carve(node, arena, c);
     const size_t bytes = arena->used_bytes + sl_engine_arena_bytes(c, NULL);
-    void *memory = sl_node_allocate(o, bytes + SL_CACHE_LINE);
+    void *memory = sl_node_allocate(&node->options, bytes + SL_CACHE_LINE);
     if (memory == NULL)
         return -ENOMEM;
     uintptr_t at = ((uintptr_t)memory + SL_CACHE_LINE - 1) & ~(uintptr_t)(SL_CACHE_LINE - 1);
     *arena = (struct sl_arena){(uint8_t *)at, bytes, 0};
-    *node = carve(arena, c, o->lend != NULL);
-    (*node)->options = *o;
-    (*node)->own->memory = memory;
+    carve(node, arena, c);
+    node->own->memory = memory;
     return 0;
 }
 
-/* What the node has beside its memory. */
-struct parts {
-    struct sl_node_sealing *sealing;
+struct creation {
+    struct sl_node *node;
     struct sl_node_trust *trust;
+    struct sl_config config;
+    uint64_t now_ns;
+    char *why;
 };
 
-static int make_parts(const struct sl_node_options *o, struct sl_config *config,
-                      struct parts *parts, char *why)
+static int build(void *argument)
 {
-    int rc = sl_node_sealing_create(o, &parts->sealing, why);
+    struct creation *c = argument;
+    struct sl_node *node = c->node;
+    const struct sl_node_options *o = &node->options;
+    struct sl_arena arena;
+    int rc = sl_node_sealing_create(o, &node->sealing, c->why);
     if (rc == 0)
-        rc = sl_node_trust_create(o, config, &parts->trust, why);
-    if (rc == 0 && parts->sealing != NULL)
-        rc = sl_node_sealing_open(o, parts->sealing, config);
-    if (rc == 0 && parts->trust != NULL)
-        rc = sl_node_trust_open(o, parts->trust, config, why);
-    return rc;
+        rc = sl_node_trust_create(o, &c->config, &c->trust, c->why);
+    if (rc == 0 && node->sealing != NULL)
+        rc = sl_node_sealing_open(o, node->sealing, &c->config);
+    if (rc == 0 && c->trust != NULL)
+        rc = sl_node_trust_open(o, c->trust, &c->config, c->why);
+    if (rc == 0)
+        rc = allocate(node, &c->config, &arena);
+    if (rc != 0)
+        return rc;
+    node->own->trust = c->trust;
+    return begin(node, &arena, &c->config, c->now_ns);
 }
 
-static void destroy_parts(const struct sl_node_options *o, const struct parts *parts)
+static void end(struct sl_node *node, struct sl_node_trust *trust)
 {
-    if (parts->sealing != NULL)
-        sl_node_sealing_destroy(o, parts->sealing);
-    if (parts->trust != NULL)
-        sl_node_trust_destroy(o, parts->trust);
+    if (node->sealing != NULL)
+        sl_node_sealing_destroy(&node->options, node->sealing);
+    if (trust != NULL)
+        sl_node_trust_destroy(&node->options, trust);
+    if (node->own != NULL)
+        sl_node_release(&node->options, node->own->memory);
+    sl_handle_end(node, sizeof(*node));
 }
 
-int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struct sl_node **node,
+int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struct sl_node **out,
                    char why[SL_WHY_BYTES])
 {
-    struct sl_node_options copy;
-    struct parts parts = {NULL, NULL};
-    struct sl_config config;
-    struct sl_arena arena;
-    *node = NULL;
-    int rc = sl_node_configure(options, &copy, &config, why);
+    if (out == NULL)
+        return sl_node_refuse(why, "the place for the node is NULL");
+    *out = NULL;
+    struct sl_node *node = sl_handle_create(sizeof(*node));
+    struct creation c = {.node = node, .now_ns = now_ns, .why = why};
+    if (node == NULL)
+        return sl_node_lacks_memory(why);
+    int rc = sl_node_configure(options, &node->options, &c.config, &node->near, why);
+    node->guard = (struct sl_guard){false, node->options.failed, node->options.context};
     if (rc == 0)
-        rc = check_functions(&copy, why);
+        rc = check_functions(&node->options, why);
     if (rc == 0)
-        rc = make_parts(&copy, &config, &parts, why);
-    if (rc == 0)
-        rc = allocate(&copy, &config, node, &arena);
-    if (rc != 0) {
-        destroy_parts(&copy, &parts);
-        return rc == -ENOMEM ? sl_node_lacks_memory(why) : rc;
+        rc = sl_guard_run(&node->guard, build, &c);
+    if (rc == 0) {
+        *out = node;
+        return 0;
     }
-    (*node)->sealing = parts.sealing;
-    (*node)->own->trust = parts.trust;
-    return begin(*node, &arena, &config, now_ns);
+    end(node, c.trust);
+    if (rc == -ENOTRECOVERABLE)
+        (void)sl_node_refuse(why, "an assertion has failed; please report it, with the options");
+    return rc == -ENOMEM ? sl_node_lacks_memory(why) : rc;
 }
 
 void sl_node_end(struct sl_node *node)
 {
-    const struct sl_node_options options = node->options;
-    const struct parts parts = {node->sealing, node->own->trust};
-    void *memory = node->own->memory;
-    destroy_parts(&options, &parts);
-    sl_node_release(&options, memory);
+    end(node, node->own->trust);
 }

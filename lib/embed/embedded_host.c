@@ -88,6 +88,8 @@ struct sl_host sl_node_host(struct sl_node *node)
 
 const struct sl_node_event *sl_node_next_event(struct sl_node *node)
 {
+    if (sl_node_engine(node) == NULL)
+        return NULL;
     return sl_feed_next(node->feed, &node->cursor, &node->event) ? &node->event : NULL;
 }
 

@@ -1,31 +1,32 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/embed/maglev.h"
 
-#include <string.h>
-
 #include "lib/base/mix.h"
 
-#define FREE UINT16_MAX
+/* Taking a place costs about as much time as this many looks, because it is hard to predict. */
+#define TAKE_LOOKS 6
 
-static uint32_t step_on(struct sl_place_order *order)
+struct sl_place_order sl_maglev_order(uint64_t id)
 {
-    const uint32_t at = order->next;
-    order->next = at + order->step < SL_MAGLEV ? at + order->step : at + order->step - SL_MAGLEV;
-    return at;
+    return (struct sl_place_order){.next = (uint32_t)(sl_mix(id, 1) % SL_MAGLEV),
+                                   .step = (uint32_t)(sl_mix(id, 2) % (SL_MAGLEV - 1) + 1)};
 }
 
-void sl_maglev_fill(uint16_t places[SL_MAGLEV], const uint64_t *ids, struct sl_place_order *orders,
-                    uint32_t count)
+bool sl_maglev_fill(struct sl_maglev *m, uint16_t places[SL_MAGLEV], struct sl_place_order *orders,
+                    uint32_t count, int32_t looks)
 {
-    memset(places, 0xff, SL_MAGLEV * sizeof(places[0]));
-    for (uint32_t i = 0; i < count; i++) {
-        orders[i].next = (uint32_t)(sl_mix(ids[i], 1) % SL_MAGLEV);
-        orders[i].step = (uint32_t)(sl_mix(ids[i], 2) % (SL_MAGLEV - 1) + 1);
+    while (m->taken < SL_MAGLEV && looks > 0) {
+        struct sl_place_order *order = &orders[m->turn];
+        uint32_t at = order->next;
+        for (; places[at] != SL_MAGLEV_FREE && looks > 0; looks--)
+            at = at + order->step < SL_MAGLEV ? at + order->step : at + order->step - SL_MAGLEV;
+        order->next = at;
+        if (places[at] != SL_MAGLEV_FREE)
+            break;
+        places[at] = (uint16_t)m->turn;
+        m->taken++;
+        m->turn = m->turn + 1 < count ? m->turn + 1 : 0;
+        looks -= TAKE_LOOKS;
     }
-    for (uint32_t taken = 0, i = 0; taken < SL_MAGLEV; taken++, i = i + 1 < count ? i + 1 : 0) {
-        uint32_t at = step_on(&orders[i]);
-        while (places[at] != FREE)
-            at = step_on(&orders[i]);
-        places[at] = (uint16_t)i;
-    }
+    return m->taken == SL_MAGLEV;
 }

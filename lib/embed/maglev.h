@@ -6,16 +6,27 @@
  * its own. All get the same number of places, give or take one. When a member goes, nearly all
  * other places keep their member. Pure.
  */
+#include <stdbool.h>
 #include <stdint.h>
 
-#define SL_MAGLEV 65537 /* a prime, so that each member's steps reach all places */
+#define SL_MAGLEV      65537 /* a prime, so that each member's steps reach all places */
+#define SL_MAGLEV_FREE UINT16_MAX
 
 /* A member's position in its order of places. */
 struct sl_place_order {
     uint32_t next, step;
 };
 
-/* Fills in the number of a member for each place. ids: in the same order on all nodes. orders:
- * memory for `count`, 1..SL_MAGLEV - 1. */
-void sl_maglev_fill(uint16_t places[SL_MAGLEV], const uint64_t *ids, struct sl_place_order *orders,
-                    uint32_t count);
+/* How far a table is filled; all zero at first. */
+struct sl_maglev {
+    uint32_t taken; /* places that have a member */
+    uint32_t turn;  /* the member that chooses next */
+};
+
+struct sl_place_order sl_maglev_order(uint64_t id);
+
+/* Continues to fill in the number of a member for each place, and stops after about `looks` looks
+ * at places. All places are SL_MAGLEV_FREE at first. orders: of `count` members, 1..SL_MAGLEV - 1,
+ * in the same order on all nodes. true: the table is full. */
+bool sl_maglev_fill(struct sl_maglev *progress, uint16_t places[SL_MAGLEV],
+                    struct sl_place_order *orders, uint32_t count, int32_t looks);

@@ -9,20 +9,25 @@
 
 uint64_t sl_node_member_id(const struct sl_node *node, const char *name)
 {
+    if (sl_node_engine(node) == NULL || name == NULL)
+        return 0;
     return sl_member_id(&node->cluster, name, strlen(name));
 }
 
 bool sl_node_is_up(const struct sl_node *node, uint64_t id)
 {
-    return sl_engine_member_is_up(node->engine, id);
+    const struct sl_engine *engine = sl_node_engine(node);
+    return engine != NULL && (sl_engine_member_is_up(engine, id) ||
+                              (node->is_peer_up != NULL && node->is_peer_up(node, id)));
 }
 
 bool sl_node_is_denied(const struct sl_node *node, uint64_t id)
 {
-    return sl_is_denied(node->engine, id);
+    const struct sl_engine *engine = sl_node_engine(node);
+    return engine != NULL && sl_is_denied(engine, id);
 }
 
-static void describe(const struct sl_node *node, uint64_t id, uint64_t word,
+static void describe(const struct sl_engine *engine, uint64_t id, uint64_t word,
                      const struct sl_cold *cold, struct sl_member *out)
 {
     const struct sl_identity identity = sl_cold_identity(cold);
@@ -36,19 +41,22 @@ static void describe(const struct sl_node *node, uint64_t id, uint64_t word,
         memcpy(out->zone, identity.zone, identity.zone_bytes);
     else
         strcpy(out->zone, "default");
-    out->is_up = sl_node_is_up(node, id);
-    out->is_denied = sl_node_is_denied(node, id);
-    out->is_self = id == sl_engine_self_id(node->engine);
+    out->is_up = sl_engine_member_is_up(engine, id);
+    out->is_denied = sl_is_denied(engine, id);
+    out->is_self = id == sl_engine_self_id(engine);
 }
 
 bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *out)
 {
-    const struct sl_view *view = sl_engine_view(node->engine);
+    const struct sl_engine *engine = sl_node_engine(node);
+    if (engine == NULL || out == NULL)
+        return false;
+    const struct sl_view *view = sl_engine_view(engine);
     uint64_t word;
     const uint32_t slot = sl_view_find(view, id, &word);
     const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(view, slot) : NULL;
     if (cold != NULL)
-        describe(node, id, word, cold, out);
+        describe(engine, id, word, cold, out);
     return cold != NULL;
 }
 
@@ -58,15 +66,19 @@ unsigned sl_node_members(const struct sl_node *node, uint64_t after_id, struct s
     struct sl_view_range range;
     struct sl_view_item item;
     unsigned found = 0;
-    if (after_id == UINT64_MAX)
+    const struct sl_engine *engine = sl_node_engine(node);
+    if (engine == NULL || out == NULL || after_id == UINT64_MAX)
         return 0;
-    sl_view_range_begin(&range, sl_engine_view(node->engine), after_id + 1, UINT64_MAX);
+    sl_view_range_begin(&range, sl_engine_view(engine), after_id + 1, UINT64_MAX);
     while (found < count && sl_view_range_next(&range, &item))
-        describe(node, item.id, item.word, item.cold, &out[found++]);
+        describe(engine, item.id, item.word, item.cold, &out[found++]);
     return found;
 }
 
 uint64_t sl_node_generation(const struct sl_node *node)
 {
-    return sl_engine_generation(node->engine);
+    const struct sl_engine *engine = sl_node_engine(node);
+    if (engine == NULL)
+        return 0;
+    return sl_engine_generation(engine) + __atomic_load_n(&node->peer_changes, __ATOMIC_ACQUIRE);
 }

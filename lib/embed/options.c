@@ -8,7 +8,11 @@
 #include <time.h>
 
 #include "lib/api/profile.h"
+#include "lib/api/tags.h"
 #include "lib/wire/identity.h"
+
+#define NEIGHBOUR_INTERVAL_NS 10000000
+#define NEIGHBOUR_MULTIPLIER  3
 
 int sl_node_refuse(char *why, const char *sentence)
 {
@@ -48,7 +52,34 @@ static int check_identity(const struct sl_config *c, char *why)
                                "IPv6 in v6");
 }
 
-static int configure(const struct sl_node_options *o, struct sl_config *c, char *why)
+static bool take_tag(struct sl_near_config *near, const char *tag)
+{
+    const char *equals = strchr(tag, '=');
+    return equals != NULL && equals != tag && equals - tag <= SL_TAG_KEY_BYTES_MAX &&
+           take_text(near->tag, sizeof(near->tag), tag);
+}
+
+static int take_neighbours(const struct sl_node_options *o, struct sl_near_config *near, char *why)
+{
+    const uint64_t multiplier = o->neighbour_multiplier;
+    for (const char *const *name = o->neighbours; name != NULL && *name != NULL; name++) {
+        if (near->name_count == SL_NEAR_MAX ||
+            !take_text(near->names[near->name_count++], sizeof(near->names[0]), *name))
+            return sl_node_refuse(why, "options.neighbours has more than 256 names, or one that is "
+                                       "longer than 63 bytes");
+    }
+    if (o->neighbour_tag != NULL && !take_tag(near, o->neighbour_tag))
+        return sl_node_refuse(why, "options.neighbour_tag is no tag; write key=value");
+    near->interval_ns =
+        o->neighbour_interval_ns != 0 ? o->neighbour_interval_ns : NEIGHBOUR_INTERVAL_NS;
+    near->multiplier = multiplier < UINT32_MAX ? (uint32_t)multiplier : UINT32_MAX;
+    if (multiplier == 0)
+        near->multiplier = NEIGHBOUR_MULTIPLIER;
+    return 0;
+}
+
+static int configure(const struct sl_node_options *o, struct sl_config *c,
+                     const struct sl_near_config *near, char *why)
 {
     const char *profile = o->profile != NULL ? o->profile : "lan";
     if (sl_profile_load(c, profile) != 0)
@@ -59,6 +90,7 @@ static int configure(const struct sl_node_options *o, struct sl_config *c, char 
         return sl_node_refuse(why, "options.name is missing, or longer than 63 bytes");
     if (o->zone != NULL && !take_text(c->zone, sizeof(c->zone), o->zone))
         return sl_node_refuse(why, "options.zone is longer than 63 bytes");
+    c->near = near->name_count > 0 || near->tag[0] != '\0' ? near : NULL;
     c->v4 = o->v4;
     c->v6 = o->v6;
     c->unsigned_for_ns = o->unsigned_for_ns;
@@ -83,9 +115,11 @@ static uint64_t read_unix_time_ns(void)
 }
 
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
-                      struct sl_config *config, char *why)
+                      struct sl_config *config, struct sl_near_config *near, char *why)
 {
     memset(copy, 0, sizeof(*copy));
+    if (options == NULL)
+        return sl_node_refuse(why, "the options are NULL");
     if (options->size_bytes == 0 || options->size_bytes > sizeof(*copy))
         return sl_node_refuse(why, "options.size_bytes is not sizeof(struct sl_node_options), or "
                                    "the program was built with a later version");
@@ -95,5 +129,6 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
     if (copy->random == 0 &&
         getrandom(&copy->random, sizeof(copy->random), 0) != sizeof(copy->random))
         return sl_node_refuse(why, "options.random is 0, and the kernel gives no random number");
-    return configure(copy, config, why);
+    const int rc = take_neighbours(copy, near, why);
+    return rc != 0 ? rc : configure(copy, config, near, why);
 }

@@ -2,12 +2,14 @@
 #pragma once
 /* Turns an embedder's options into a configuration. Set-up. */
 #include "lib/api/config.h"
+#include "lib/api/fast_neighbours.h"
 #include "lib/starling/node.h"
 
-/* Copies the options that the embedder's version has, and makes a configuration of them. 0;
- * -EINVAL, and a sentence in `why`, which may be NULL. */
+/* Copies the options that the embedder's version has, and makes a configuration of them, which may
+ * point to `near`. near->lanes must be set. 0; -EINVAL, and a sentence in `why`, which may be NULL.
+ */
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
-                      struct sl_config *config, char *why);
+                      struct sl_config *config, struct sl_near_config *near, char *why);
 /* Returns -EINVAL. */
 int sl_node_refuse(char *why, const char *sentence);
 /* Returns -ENOMEM. */

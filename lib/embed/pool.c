@@ -5,37 +5,11 @@
 #include <string.h>
 
 #include "lib/api/tags.h"
-#include "lib/base/assert.h"
 #include "lib/base/mix.h"
-#include "lib/embed/embedded.h"
-#include "lib/embed/maglev.h"
-#include "lib/starling/members.h"
-#include "lib/starling/state.h"
+#include "lib/embed/handle.h"
+#include "lib/embed/pool_private.h"
 
-#define BUCKETS (4 * SL_POOL_MEMBERS_MAX) /* a power of two; members may have two addresses */
-
-/* What readers see at one time. Does not change once it is published. */
-struct pool_view {
-    uint32_t count;
-    uint16_t places[SL_MAGLEV]; /* numbers of members */
-    uint16_t buckets[BUCKETS];  /* by address: a member's number plus 1; 0: none. Open addressing */
-    struct sl_pool_member members[SL_POOL_MEMBERS_MAX]; /* in the order of ids */
-};
-
-struct sl_pool {
-    const struct sl_node *node;
-    bool has_self; /* this node may be in it */
-    char zone[SL_ZONE_BYTES_MAX + 1];
-    char tag_key[SL_KEY_BYTES_MAX + 1]; /* empty: any member */
-    char tag_value[SL_VALUE_BYTES_MAX + 1];
-    const struct pool_view *now;    /* one of `views`; the refreshing thread stores, readers load */
-    struct sl_retire_ticket ticket; /* retires the other view */
-    struct pool_view views[2];
-    uint64_t ids[SL_POOL_MEMBERS_MAX];
-    struct sl_place_order orders[SL_POOL_MEMBERS_MAX];
-};
-
-/* ---- membership ---- */
+/* ---- beginning and end ---- */
 
 static int take_zone(struct sl_pool *pool, const char *zone)
 {
@@ -58,64 +32,123 @@ static int take_tag(struct sl_pool *pool, const char *tag)
     return 0;
 }
 
-static bool has_tag(const struct sl_pool *pool, uint64_t id)
+/* Writes to all pages of the views, so that no refresh waits for the kernel to provide many. */
+static int make_tables(struct sl_pool *pool)
 {
-    char value[SL_VALUE_BYTES_MAX];
-    if (pool->tag_key[0] == 0)
-        return true;
-    const int bytes = sl_node_get(pool->node, id, pool->tag_key, value, sizeof(value));
-    return bytes >= 0 && (size_t)bytes == strlen(pool->tag_value) &&
-           memcmp(value, pool->tag_value, (size_t)bytes) == 0;
+    struct sl_pool_tables *t = pool->tables = sl_node_allocate(&pool->options, sizeof(*t));
+    if (t == NULL)
+        return -ENOMEM;
+    explicit_bzero(t->views, sizeof(t->views));
+    pool->settled = t->views[0].list = &t->lists[0];
+    pool->now = &t->views[0];
+    return 0;
 }
 
-static bool is_wanted(const struct sl_pool *pool, const struct sl_member *member)
+int sl_pool_create(const struct sl_node *node, const char *zone, const char *tag,
+                   struct sl_pool **out)
 {
-    return member->is_up && (!member->is_self || pool->has_self) &&
-           (pool->zone[0] == 0 || strcmp(pool->zone, member->zone) == 0) &&
-           has_tag(pool, member->id);
+    if (out == NULL)
+        return -EINVAL;
+    *out = NULL;
+    if (sl_node_engine(node) == NULL)
+        return -EBADF;
+    struct sl_pool *pool = sl_handle_create(sizeof(*pool));
+    if (pool == NULL)
+        return -ENOMEM;
+    pool->node = (struct sl_node *)(uintptr_t)node; /* only sl_pool_restore() changes it */
+    pool->options = node->options;
+    pool->is_due = true;
+    int rc = zone != NULL ? take_zone(pool, zone) : 0;
+    if (rc == 0 && tag != NULL)
+        rc = take_tag(pool, tag);
+    if (rc == 0)
+        rc = make_tables(pool);
+    if (rc != 0)
+        sl_handle_end(pool, sizeof(*pool));
+    else
+        *out = pool;
+    return rc;
 }
 
-/* false: there are more than a pool has room for. */
-static bool collect(const struct sl_pool *pool, struct pool_view *view)
+/* NULL: the pool is NULL, or was destroyed. */
+static const struct sl_pool_view *view_of(const struct sl_pool *pool)
 {
-    struct sl_member members[32];
-    unsigned found = sizeof(members) / sizeof(members[0]);
-    uint64_t after_id = 0;
-    view->count = 0;
-    while (found == sizeof(members) / sizeof(members[0])) {
-        found = sl_node_members(pool->node, after_id, members, found);
-        for (unsigned i = 0; i < found; i++) {
-            const struct sl_member *m = &members[i];
-            after_id = m->id;
-            if (!is_wanted(pool, m))
-                continue;
-            if (view->count == SL_POOL_MEMBERS_MAX)
-                return false;
-            view->members[view->count] =
-                (struct sl_pool_member){m->id, m->v4, m->v6, view->count, m->is_self};
-            view->count++;
-        }
+    return pool != NULL ? __atomic_load_n(&pool->now, __ATOMIC_ACQUIRE) : NULL;
+}
+
+void sl_pool_include_self(struct sl_pool *pool)
+{
+    if (view_of(pool) != NULL)
+        pool->has_self = pool->is_due = true;
+}
+
+int sl_pool_destroy(struct sl_pool *pool)
+{
+    if (view_of(pool) == NULL)
+        return pool == NULL ? 0 : -EBADF;
+    if (pool->node->settle != NULL && sl_retire_is_pending(&pool->ticket))
+        pool->node->settle();
+    if (sl_retire_is_pending(&pool->ticket))
+        return -EBUSY;
+    sl_node_release(&pool->options, pool->tables);
+    sl_handle_end(pool, sizeof(*pool));
+    return 0;
+}
+
+/* ---- members of the program's last run ---- */
+
+/* Takes members from all over the list, so that nodes with equal pools do not ask the same few. */
+static int recall(struct sl_node *node, const struct sl_pool_member *members, unsigned count)
+{
+    struct sl_endpoint former[SL_FORMER_MAX];
+    const bool has_v4 = sl_endpoint_is_set(&node->options.v4);
+    const bool has_v6 = sl_endpoint_is_set(&node->options.v6);
+    uint32_t found = 0;
+    for (unsigned i = 0; i < count && found < SL_FORMER_MAX; i++) {
+        const struct sl_pool_member *m = &members[(node->options.random % count + i) % count];
+        if (has_v4 && sl_endpoint_is_set(&m->v4))
+            former[found++] = m->v4;
+        else if (has_v6 && sl_endpoint_is_set(&m->v6))
+            former[found++] = m->v6;
     }
-    return true;
+    return sl_node_run(node, 0, sl_engine_recall, former, found * (uint32_t)sizeof(*former));
 }
 
-/* ---- look-up by address ---- */
+int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, unsigned count)
+{
+    if (view_of(pool) == NULL)
+        return -EBADF;
+    if (count > SL_POOL_MEMBERS_MAX || (members == NULL && count > 0))
+        return -EINVAL;
+    for (unsigned i = 1; i < count; i++) {
+        if (members[i].id <= members[i - 1].id)
+            return -EINVAL;
+    }
+    if (pool->was_refreshed)
+        return -EALREADY;
+    const int rc = count > 0 ? recall(pool->node, members, count) : 0;
+    if (rc != 0 || count == 0)
+        return rc;
+    struct sl_pool_list *list = &pool->tables->lists[1];
+    memcpy(list->members, members, count * sizeof(*members));
+    list->count = count;
+    pool->settled = list;
+    return 0;
+}
 
-static uint32_t bucket_of(const struct sl_endpoint *address)
+/* ---- readers ---- */
+
+bool sl_pool_is_held(const struct sl_pool *pool)
+{
+    return view_of(pool) != NULL && (__atomic_load_n(&pool->is_held, __ATOMIC_RELAXED) ||
+                                     sl_guard_is_off(&pool->node->guard));
+}
+
+uint32_t sl_pool_bucket(const struct sl_pool_view *view, const struct sl_endpoint *address)
 {
     uint64_t words[2];
     memcpy(words, address->ip, sizeof(words));
-    return (uint32_t)(sl_mix(words[0], words[1]) % BUCKETS);
-}
-
-static void add_address(struct pool_view *view, const struct sl_endpoint *address, uint32_t number)
-{
-    uint32_t at = bucket_of(address);
-    if (!sl_endpoint_is_set(address))
-        return;
-    while (view->buckets[at] != 0)
-        at = (at + 1) % BUCKETS;
-    view->buckets[at] = (uint16_t)(number + 1);
+    return (uint32_t)sl_mix(words[0], words[1]) & view->bucket_mask;
 }
 
 static bool is_at(const struct sl_endpoint *own, const struct sl_endpoint *address)
@@ -126,96 +159,29 @@ static bool is_at(const struct sl_endpoint *own, const struct sl_endpoint *addre
 const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
                                           const struct sl_endpoint *address)
 {
-    const struct pool_view *view = __atomic_load_n(&pool->now, __ATOMIC_ACQUIRE);
-    for (uint32_t at = bucket_of(address); view->buckets[at] != 0; at = (at + 1) % BUCKETS) {
-        const struct sl_pool_member *member = &view->members[view->buckets[at] - 1];
+    const struct sl_pool_view *view = view_of(pool);
+    if (view == NULL || address == NULL)
+        return NULL;
+    for (uint32_t at = sl_pool_bucket(view, address); view->buckets[at] != 0;
+         at = (at + 1) & view->bucket_mask) {
+        const struct sl_pool_member *member = &view->list->members[view->buckets[at] - 1];
         if (is_at(&member->v4, address) || is_at(&member->v6, address))
             return member;
     }
     return NULL;
 }
 
-/* ---- the pool ---- */
-
-int sl_pool_create(const struct sl_node *node, const char *zone, const char *tag,
-                   struct sl_pool **out)
-{
-    *out = NULL;
-    struct sl_pool *pool = sl_node_allocate(&node->options, sizeof(*pool));
-    if (pool == NULL)
-        return -ENOMEM;
-    pool->node = node;
-    pool->now = &pool->views[0];
-    int rc = zone != NULL ? take_zone(pool, zone) : 0;
-    if (rc == 0 && tag != NULL)
-        rc = take_tag(pool, tag);
-    if (rc != 0)
-        sl_node_release(&node->options, pool);
-    else
-        *out = pool;
-    return rc;
-}
-
-void sl_pool_include_self(struct sl_pool *pool)
-{
-    pool->has_self = true;
-}
-
-void sl_pool_destroy(struct sl_pool *pool)
-{
-    if (pool == NULL)
-        return;
-    if (pool->node->settle != NULL && sl_retire_is_pending(&pool->ticket))
-        pool->node->settle();
-    SL_ASSERT(!sl_retire_is_pending(&pool->ticket) && "wait for sl_retire_done() first");
-    sl_node_release(&pool->node->options, pool);
-}
-
-static bool is_equal(const struct pool_view *a, const struct pool_view *b)
-{
-    return a->count == b->count &&
-           memcmp(a->members, b->members, a->count * sizeof(a->members[0])) == 0;
-}
-
-static void arrange(struct sl_pool *pool, struct pool_view *view)
-{
-    memset(view->buckets, 0, sizeof(view->buckets));
-    for (uint32_t i = 0; i < view->count; i++) {
-        add_address(view, &view->members[i].v4, i);
-        add_address(view, &view->members[i].v6, i);
-        pool->ids[i] = view->members[i].id;
-    }
-    if (view->count > 0)
-        sl_maglev_fill(view->places, pool->ids, pool->orders, view->count);
-}
-
-int sl_pool_refresh(struct sl_pool *pool)
-{
-    struct pool_view *next = &pool->views[pool->now == &pool->views[0]];
-    if (sl_retire_is_pending(&pool->ticket))
-        return -EAGAIN;
-    const bool is_whole = collect(pool, next);
-    const bool is_new = !is_equal(next, pool->now);
-    if (is_new) {
-        arrange(pool, next);
-        __atomic_store_n(&pool->now, next, __ATOMIC_RELEASE);
-        pool->ticket.pending = 1;
-        sl_node_retire(pool->node, &pool->ticket);
-    }
-    return is_whole ? is_new : -E2BIG;
-}
-
-static const struct sl_pool_member *pick(const struct pool_view *view, uint64_t key)
+static const struct sl_pool_member *pick(const struct sl_pool_view *view, uint64_t key)
 {
     const uint64_t mixed = sl_mix(key, 0);
-    if (view->count == 0)
+    if (view == NULL || view->list->count == 0)
         return NULL;
-    return &view->members[view->places[(uint32_t)(((mixed >> 32) * SL_MAGLEV) >> 32)]];
+    return &view->list->members[view->places[(uint32_t)(((mixed >> 32) * SL_MAGLEV) >> 32)]];
 }
 
 const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t key)
 {
-    return pick(__atomic_load_n(&pool->now, __ATOMIC_ACQUIRE), key);
+    return pick(view_of(pool), key);
 }
 
 /* The members after the first are those with the greatest hashes of key and member (Thaler,
@@ -224,15 +190,15 @@ const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t k
 unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t key,
                            const struct sl_pool_member **out, unsigned count)
 {
-    const struct pool_view *view = __atomic_load_n(&pool->now, __ATOMIC_ACQUIRE);
+    const struct sl_pool_view *view = view_of(pool);
     const struct sl_pool_member *first = pick(view, key);
     unsigned found = 1;
     uint64_t least = 0; /* hash of the last one, once there are enough */
-    if (first == NULL || count == 0)
+    if (first == NULL || out == NULL || count == 0)
         return 0;
     out[0] = first;
-    for (uint32_t i = 0; i < view->count && count > 1; i++) {
-        const struct sl_pool_member *member = &view->members[i];
+    for (uint32_t i = 0; i < view->list->count && count > 1; i++) {
+        const struct sl_pool_member *member = &view->list->members[i];
         const uint64_t hash = sl_mix(member->id, key);
         if (member == first || (found == count && hash <= least))
             continue;
@@ -247,7 +213,8 @@ unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t key,
 
 const struct sl_pool_member *sl_pool_members(const struct sl_pool *pool, unsigned *count)
 {
-    const struct pool_view *view = __atomic_load_n(&pool->now, __ATOMIC_ACQUIRE);
-    *count = view->count;
-    return view->members;
+    const struct sl_pool_view *view = view_of(pool);
+    if (count != NULL)
+        *count = view != NULL ? view->list->count : 0;
+    return view != NULL ? view->list->members : NULL;
 }

@@ -18,7 +18,7 @@ static void copy(void *to, const void *from, size_t bytes)
 /* Fills in the key. 0 or -EINVAL. */
 static int take_key(struct sl_soft_write *write, const char *key)
 {
-    const size_t key_bytes = strnlen(key, SL_KEY_BYTES_MAX + 1);
+    const size_t key_bytes = key != NULL ? strnlen(key, SL_KEY_BYTES_MAX + 1) : 0;
     if (key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
         return -EINVAL;
     write->key_bytes = (uint8_t)key_bytes;
@@ -39,7 +39,7 @@ int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const vo
 {
     struct sl_soft_write write = {.ttl_ns = ttl_ns, .type = SL_VALUE_BYTES};
     int rc = take_key(&write, key);
-    if (rc != 0 || value_bytes > SL_VALUE_BYTES_MAX)
+    if (rc != 0 || value_bytes > SL_VALUE_BYTES_MAX || (value == NULL && value_bytes > 0))
         return -EINVAL;
     write.value_bytes = (uint16_t)value_bytes;
     copy(write.bytes + write.key_bytes, value, value_bytes);
@@ -61,21 +61,27 @@ int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key)
     return rc != 0 ? rc : run(node, now_ns, sl_soft_delete, &write);
 }
 
-static bool read_item(const struct sl_node *node, uint64_t member_id, const char *key, uint8_t type,
-                      struct sl_soft_item *item)
+static int read_item(const struct sl_node *node, uint64_t member_id, const char *key, uint8_t type,
+                     struct sl_soft_item *item)
 {
-    const struct sl_soft *soft = sl_engine_soft(node->engine);
-    return soft != NULL &&
-           sl_soft_get(soft, member_id, key, strlen(key), sl_node_now_ns(node), item) &&
-           item->type == type;
+    const struct sl_engine *engine = sl_node_engine(node);
+    if (engine == NULL || key == NULL)
+        return engine == NULL ? -EBADF : -EINVAL;
+    const struct sl_soft *soft = sl_engine_soft(engine);
+    const bool is_found =
+        soft != NULL && sl_soft_get(soft, member_id, key, strlen(key), sl_node_now_ns(node), item);
+    return is_found && item->type == type ? 0 : -ENOENT;
 }
 
 int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key, void *value,
                 size_t room_bytes)
 {
     struct sl_soft_item item;
-    if (!read_item(node, member_id, key, SL_VALUE_BYTES, &item))
-        return -ENOENT;
+    if (value == NULL && room_bytes > 0)
+        return -EINVAL;
+    const int rc = read_item(node, member_id, key, SL_VALUE_BYTES, &item);
+    if (rc != 0)
+        return rc;
     copy(value, item.value, item.value_bytes < room_bytes ? item.value_bytes : room_bytes);
     return item.value_bytes;
 }
@@ -84,16 +90,20 @@ int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const cha
                        int64_t *value)
 {
     struct sl_soft_item item;
-    if (!read_item(node, member_id, key, SL_VALUE_NUMBER, &item))
-        return -ENOENT;
-    *value = item.number;
-    return 0;
+    if (value == NULL)
+        return -EINVAL;
+    const int rc = read_item(node, member_id, key, SL_VALUE_NUMBER, &item);
+    if (rc == 0)
+        *value = item.number;
+    return rc;
 }
 
 int sl_node_announce(struct sl_node *node, uint64_t now_ns, const char *name, const void *payload,
                      size_t payload_bytes)
 {
     struct sl_user_event event;
+    if (name == NULL || (payload == NULL && payload_bytes > 0))
+        return -EINVAL;
     const size_t name_bytes = strnlen(name, SL_NAME_BYTES_MAX + 1);
     if (name_bytes > SL_NAME_BYTES_MAX || payload_bytes > SL_USER_EVENT_BYTES_MAX)
         return -EINVAL;

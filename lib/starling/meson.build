@@ -23,7 +23,8 @@ libstarling_static = custom_target('libstarling.a', input: [exported, libsl_embe
   install_dir: get_option('libdir'), install_tag: 'library')
 dep_libstarling = declare_dependency(link_with: libstarling, include_directories: include_directories('..'))
 # The dependency for projects that have this one in their subprojects/.
-meson.override_dependency('starling', dep_libstarling)
+meson.override_dependency('starling', get_option('default_library') != 'static' ? dep_libstarling :
+  declare_dependency(link_with: libstarling_static, dependencies: dep_lib, include_directories: include_directories('..')))
 import('pkgconfig').generate(name: 'starling', description: 'Cluster membership and failure detection inside a program',
   libraries: '-L${libdir} -lstarling', requires_private: ['libsodium', 'nettle'],
   libraries_private: ['-lm'] + (dep_ipsec_mb.found() ? ['-lIPSec_MB'] : []))

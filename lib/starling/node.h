@@ -14,7 +14,14 @@
  * threads may read meanwhile, through members.h, pool.h, the reading functions of state.h,
  * sl_node_counters().
  *
- * Errors are -errno.
+ * Errors are -errno. No wrong call ends the program. Besides the errors that each function names:
+ *
+ *   -EBADF            the node or pool is NULL, or was destroyed
+ *   -EINVAL           another pointer that the function needs is NULL
+ *   -EDEADLK          a function of the options, other than `event`, has called the node
+ *   -ENOTRECOVERABLE  the node is switched off (`failed`)
+ *
+ * Functions that return no error number then do nothing, and return 0, false or NULL.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -91,6 +98,21 @@ struct sl_node_options {
     uint64_t unsigned_for_ns; /* with node_key: how long after its start the node also accepts
                                  unsigned claims, while a running cluster changes to signed claims
                                  node by node; 0: never */
+
+    /* Called once if the node finds an impossible state in itself. The node is then switched off:
+     * it sends and receives nothing, so the others declare it dead. Members and pools can still be
+     * read, and stay as they were. Destroy the node later, and create another. Any thread may be
+     * the caller, and the hook must not call the node. Call abort() here to get a core dump. NULL:
+     * `why` is printed to stderr. */
+    void (*failed)(void *context, const char *why);
+
+    /* Fast neighbours: up to 256 members that this node probes every few milliseconds. When one
+     * stops answering, sl_node_is_up() and pools show that at once, and NEIGHBOUR_DOWN is reported.
+     * The neighbours need no setting for this. */
+    const char *const *neighbours;  /* their names, with NULL after the last; NULL: none */
+    const char *neighbour_tag;      /* also all members with this tag, such as "role=hop" */
+    uint64_t neighbour_interval_ns; /* time between two probes, 3 to 50 ms; 0: 10 ms */
+    uint64_t neighbour_multiplier;  /* silent intervals until one is down, 2 to 50; 0: 3 */
 };
 
 /* Makes a node that is alone. 0; -EINVAL: an option is wrong; -ENOMEM. After an error *node is
@@ -98,11 +120,11 @@ struct sl_node_options {
 int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struct sl_node **node,
                    char why[SL_WHY_BYTES]);
 
-/* Destroys the node without a leave, so the others will declare it dead. NULL is ignored. Its pools
- * must be destroyed, no other thread may read it, and no `retire` may be pending: with liburcu,
- * call rcu_barrier() first. If `event` calls this, the node ends when the function that led to the
- * event returns. */
-void sl_node_destroy(struct sl_node *node);
+/* Destroys the node without a leave, so the others will declare it dead. NULL is ignored. No other
+ * thread may read it any more. If `event` calls this, the node ends when the function that led to
+ * the event returns. 0; -EBUSY: a `retire` is pending, and the node stays: with liburcu, call
+ * rcu_barrier() first; -EPERM: the node belongs to a DPDK port. */
+int sl_node_destroy(struct sl_node *node);
 
 /* Asks these addresses until the node has joined. One that answers is enough. 0; -EINVAL: more than
  * SL_SEEDS_MAX, or one without a port; -ESHUTDOWN: leaving. */
@@ -114,8 +136,8 @@ int sl_node_join(struct sl_node *node, uint64_t now_ns, const struct sl_endpoint
 void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t frame_bytes,
                      size_t room_bytes, const struct sl_endpoint *from);
 
-/* Does what is due. Returns when to call it again at the latest; UINT64_MAX: `event` has destroyed
- * the node. */
+/* Does what is due. Returns when to call it again at the latest; UINT64_MAX: never, because the
+ * node was destroyed or is switched off. */
 uint64_t sl_node_poll(struct sl_node *node, uint64_t now_ns);
 
 /* When to call sl_node_poll() at the latest; each function here may change it. */

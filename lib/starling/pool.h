@@ -6,9 +6,17 @@
  * member goes or comes, nearly all keys stay where they are (Maglev hashing: Eisenbud et al., NSDI
  * 2016).
  *
+ * A pool fails static. A node that has lost only its gossip, such as by a firewall rule, declares
+ * all members dead, although they may be well. So members that fall silent stay in the pool, or
+ * return to it, while no member at all answers this node. When answers come again, the silent ones
+ * have as long to return as the silence lasted, at most 5 s with the profile "edge" and 25 s with
+ * "lan". Members that leave, drain or are revoked go at once. So do all members if the node has an
+ * address of its own on a DPDK port, and finds that their machines do not answer ARP but others do.
+ *
  * Threads: one at a time refreshes a pool, which reads the node. Any thread may pick; the pointer
  * is valid until that thread's next quiescent state. `retire` waits for all of them (node.h).
  */
+#include <stdbool.h>
 #include <stdint.h>
 
 #include <starling/endpoint.h>
@@ -29,7 +37,7 @@ struct sl_pool_member {
     uint32_t is_self;          /* 1: this node */
 };
 
-/* Makes an empty pool of 2.6 MB. zone: only members of this zone; NULL: of all. tag: only members
+/* Makes an empty pool of 3.4 MB. zone: only members of this zone; NULL: of all. tag: only members
  * with this tag, such as "role=cache"; NULL: all. A member takes that tag by setting its key
  * tag/role to the bytes "cache" (state.h). 0; -EINVAL: `zone` is too long, or `tag` malformed;
  * -ENOMEM. After an error *pool is NULL. */
@@ -40,14 +48,29 @@ int sl_pool_create(const struct sl_node *node, const char *zone, const char *tag
  * and tag. This is for members that share work among themselves. */
 void sl_pool_include_self(struct sl_pool *pool);
 
-/* Call it before the node is destroyed. NULL is ignored. No thread may pick any more, and no
- * `retire` may be pending: with liburcu, call rcu_barrier() first. */
-void sl_pool_destroy(struct sl_pool *pool);
+/* Gives a new pool the members that sl_pool_members() returned in the program's last run. The pool
+ * has them from its first refresh until the node has joined, and the node also joins through them
+ * if no seed answers. Call it like the functions of node.h, before sl_node_join(). 0; -EINVAL:
+ * these are not the members of a pool; -EALREADY: the pool was refreshed. */
+int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, unsigned count);
 
-/* Applies the changes since the last call, in up to 3 ms. 1: the pool changed; 0: it did not;
- * -EAGAIN: an earlier call's `retire` is still pending; -E2BIG: there are more members than
- * SL_POOL_MEMBERS_MAX, and some were left out. */
+/* No thread may pick any more. NULL is ignored. 0; -EBUSY: a `retire` is pending, and the pool
+ * stays: with liburcu, call rcu_barrier() first. */
+int sl_pool_destroy(struct sl_pool *pool);
+
+/* Does one step of at most 50 us towards the present members. Call it in each round of your loop:
+ * it takes a few nanoseconds if nothing has changed. A change takes about 200 steps, and one more
+ * for every 16 members of the cluster; readers see the former members until the last step.
+ *
+ * 1: the pool has changed; 0: it is up to date; -EINPROGRESS: call it again soon; -EAGAIN: the last
+ * change's `retire` is still pending; -E2BIG: there are more members than SL_POOL_MEMBERS_MAX, and
+ * some were left out. */
 int sl_pool_refresh(struct sl_pool *pool);
+
+/* Does the pool keep members of which this node cannot know whether they are up? That is so while
+ * it fails static, while a restored pool's node joins, and when the node is switched off. Any
+ * thread. */
+bool sl_pool_is_held(const struct sl_pool *pool);
 
 /* The member for a key, which should be a good hash; a random key gives a random member. NULL: the
  * pool is empty. */

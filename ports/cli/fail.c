@@ -185,6 +185,9 @@ int sl_cli_fail_refused(const struct sl_cli *cli, int status)
         reason = "its last free connections are reserved for short requests; end a client that "
                  "follows events or watches keys";
         break;
+    case ENOSYS:
+        reason = "it runs inside another program, and only that program can do this";
+        break;
     case EOPNOTSUPP:
         reason = "it keeps no soft state; set protocol.max_keys, and restart it";
         break;

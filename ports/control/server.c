@@ -21,6 +21,7 @@ struct sl_control_server {
     struct sl_control_listener listener;
     uint64_t restore_ns; /* earliest time to make the file again */
     struct sl_control_patience patience;
+    uint64_t refused_types;
     struct sl_control_connection *clients[SL_CONTROL_CLIENTS_MAX]; /* NULL = free */
     struct sl_control_server_counts counts;
 };
@@ -110,6 +111,7 @@ static void accept_client(struct sl_control_server *server)
     client->session.uid = peer.uid;
     client->session.pid = (uint32_t)peer.pid;
     client->session.may_change = may_change;
+    client->session.refused_types = server->refused_types;
     client->session.is_reserved = place >= for_all;
     client->source = (struct sl_source){
         .fd = fd,
@@ -188,6 +190,12 @@ int sl_control_server_create(struct sl_control_server **out, struct sl_loop *loo
     else
         *out = server;
     return error;
+}
+
+void sl_control_server_serve_only(struct sl_control_server *server, uint64_t types)
+{
+    _Static_assert(SL_CONTROL_TYPES <= 64, "each type has a bit");
+    server->refused_types = ~types;
 }
 
 void sl_control_server_destroy(struct sl_control_server *server)

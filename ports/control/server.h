@@ -16,6 +16,9 @@ __BEGIN_DECLS
  * streams. */
 #define SL_CONTROL_CLIENTS_RESERVED 4
 
+/* `port` of struct sl_node_info begins with this if the node runs inside another program. */
+#define SL_CONTROL_EMBEDDED_PORT "embedded:"
+
 struct sl_control_server; /* opaque */
 
 /* Time limits for clients, so that an idle one does not keep its place. */
@@ -43,6 +46,10 @@ int sl_control_server_create(struct sl_control_server **server, struct sl_loop *
                              const struct sl_control_place *place,
                              struct sl_control_patience patience,
                              const struct sl_node_access *node);
+
+/* Refuses all requests with ENOSYS whose type has no bit in `types`. The node then needs no
+ * functions for them. */
+void sl_control_server_serve_only(struct sl_control_server *server, uint64_t types);
 
 /* Disconnects all clients and removes the socket's file. NULL is allowed. */
 void sl_control_server_destroy(struct sl_control_server *server);

@@ -138,6 +138,8 @@ static void answer(struct sl_control_session *s, const struct sl_node_access *no
     if (!s->greeted && type != SL_CONTROL_HELLO) {
         s->end = SL_CONTROL_END_PROTOCOL;
         sl_control_session_respond(s, request->id, -EPROTO);
+    } else if (type < SL_CONTROL_TYPES && (s->refused_types >> type & 1) != 0) {
+        sl_control_session_respond(s, request->id, -ENOSYS);
     } else if (type >= SL_CONTROL_TYPES || questions[type].answer == NULL) {
         sl_control_command(s, node, request, payload);
     } else if (request->payload_bytes != questions[type].payload_bytes) {

@@ -35,9 +35,10 @@ struct sl_control_watch {
 };
 
 struct sl_control_session {
-    uint32_t uid, pid; /* the client's, from the kernel */
-    bool may_change;   /* may change the node; otherwise it may only read */
-    bool is_reserved;  /* its slot is reserved for short requests */
+    uint32_t uid, pid;      /* the client's, from the kernel */
+    bool may_change;        /* may change the node; otherwise it may only read */
+    bool is_reserved;       /* its slot is reserved for short requests */
+    uint64_t refused_types; /* a bit for each type of request that this node does not serve */
     struct sl_control_output output;
     enum sl_control_end end;
     bool greeted;

@@ -30,6 +30,7 @@ static struct {
     const struct sl_node_access *node;
     struct sl_source source; /* the control thread's; EAL's threads write to its descriptor */
     bool is_open;
+    bool has_commands; /* DPDK never removes a command */
 } desk = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 
 /* Runs on the control thread. */
@@ -114,24 +115,31 @@ static int add_commands(void)
     return rc;
 }
 
-int sl_telemetry_open(struct sl_loop *loop, const struct sl_node_access *node)
+static int open_desk(struct sl_loop *loop, const struct sl_node_access *node)
 {
     int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    int rc = fd < 0 ? -errno : add_commands();
+    int rc = fd < 0 ? -errno : desk.has_commands ? 0 : add_commands();
     if (rc == 0) {
+        desk.has_commands = true;
         desk.source = (struct sl_source){
             .fd = fd, .events = POLLIN, .due_ns = UINT64_MAX, .run = answer, .close = close_desk};
         desk.node = node;
         rc = sl_loop_add(loop, &desk.source);
     }
-    if (rc != 0) {
-        SL_LOG(SL_LOG_ERROR, "telemetry: %s; set eal.telemetry = no", strerror(-rc));
-        if (fd >= 0)
-            close(fd);
-        return rc;
-    }
+    if (rc != 0 && fd >= 0)
+        close(fd);
+    return rc;
+}
+
+int sl_telemetry_open(struct sl_loop *loop, const struct sl_node_access *node)
+{
     pthread_mutex_lock(&desk.lock);
-    desk.is_open = true;
+    const int rc = desk.is_open ? -EBUSY : open_desk(loop, node);
+    desk.is_open |= rc == 0;
     pthread_mutex_unlock(&desk.lock);
-    return 0;
+    if (rc == -EBUSY)
+        SL_LOG(SL_LOG_ERROR, "telemetry: another node of this process has it; only one node can");
+    else if (rc != 0)
+        SL_LOG(SL_LOG_ERROR, "telemetry: %s; set eal.telemetry = no", strerror(-rc));
+    return rc;
 }

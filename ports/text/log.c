@@ -27,6 +27,15 @@ static pthread_mutex_t one_writer = PTHREAD_MUTEX_INITIALIZER;
 static uint64_t lost, lost_and_said;
 static bool torn; /* the last line was only written in part */
 
+static __thread const struct sl_log_sink *sink;
+
+const struct sl_log_sink *sl_log_divert(const struct sl_log_sink *to)
+{
+    const struct sl_log_sink *before = sink;
+    sink = to;
+    return before;
+}
+
 void sl_log_set_level(enum sl_log_level level)
 {
     __atomic_store_n(&least_urgent, (int)level, __ATOMIC_RELAXED);
@@ -137,6 +146,10 @@ static void write_event(enum sl_log_level level, const struct sl_log_event *even
     char text[SL_LOG_LINE_BYTES_MAX], line[SL_LOG_LINE_ROOM];
     if (!sl_log_shows(level) || vsnprintf(text, sizeof(text), format, arguments) < 0)
         return;
+    if (sink != NULL) {
+        sink->take(sink->context, level, text);
+        return;
+    }
     size_t bytes = compose(line, level, event, text);
     pthread_mutex_lock(&one_writer);
     if (!end_torn_line() || !say_what_was_lost() || !write_line(line, bytes))

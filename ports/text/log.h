@@ -52,6 +52,15 @@ void sl_log_find_journal(void);
 size_t sl_log_format(char *out, size_t out_bytes, enum sl_log_level level,
                      const struct timespec *when, const char *text);
 
+/* Takes the text of lines in place of stderr, which belongs to another program. */
+struct sl_log_sink {
+    void (*take)(void *context, enum sl_log_level level, const char *text);
+    void *context;
+};
+
+/* Passes this thread's lines to `to`; NULL: to stderr. Returns the former sink. */
+const struct sl_log_sink *sl_log_divert(const struct sl_log_sink *to);
+
 /* Number of lines that could not be written. */
 uint64_t sl_log_lost(void);
 

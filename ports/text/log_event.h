@@ -75,6 +75,7 @@ __BEGIN_DECLS
     X(TROUBLE_KERNEL_ADDRESS, 206, "trouble-kernel-address")                                \
     X(TROUBLE_ADDRESS_CONFLICT, 207, "trouble-address-conflict")                            \
     X(TROUBLE_UNREACHED, 208, "trouble-unreached")                                          \
+    X(TROUBLE_OFF, 260, "trouble-switched-off")                                             \
     X(TROUBLE_FIREWALL, 243, "trouble-port-closed")                                         \
     X(TROUBLE_ZONE, 209, "trouble-zone-unreachable")                                        \
     X(TROUBLE_PATH, 210, "trouble-path-short")                                              \

@@ -93,7 +93,7 @@ class Node : public testing::Test
     {
         std::set<std::string> names, indirect;
         std::vector<sl_member_info> page(96);
-        context.bridge_due_ns = 0;
+        context.inspection.bridge_due_ns = 0;
         int count = asked.members(asked.context, 0, page.data(), 96);
         for (int i = 0; i < count; i++) {
             if (page[(size_t)i].status == SL_STATUS_UNREACHABLE)
@@ -222,8 +222,8 @@ class Traffic : public Node
     unsigned turn()
     {
         for (int i = 0; i < 2; i++) {
-            context.census.due_ns = context.census.event_ns = 0;
-            sl_census_poll(&context.census, &node->runtime);
+            context.inspection.census.due_ns = context.inspection.census.event_ns = 0;
+            sl_census_poll(&context.inspection.census, &node->runtime);
         }
         return events();
     }

@@ -4,6 +4,7 @@
  * Each member says how many jobs wait at it. To choose between two members drawn at random is
  * nearly as good as to ask all, and does not send everybody to the same one (Mitzenmacher, "The
  * Power of Two Choices", 2001). */
+#include <errno.h>
 #include <starling/pool.h>
 #include <starling/state.h>
 #include <stdio.h>
@@ -50,7 +51,8 @@ int main(int count, char **arguments)
     for (int64_t jobs = 0;; jobs = random() % 100) {
         sl_node_set_number(node, udp_now_ns(), "jobs", jobs, 0);
         udp_serve(fd, node, udp_now_ns() + 1000000000);
-        (void)sl_pool_refresh(pool);
+        while (sl_pool_refresh(pool) == -EINPROGRESS)
+            continue;
         const struct sl_pool_member *member = pick(node, pool);
         if (member != NULL)
             printf("next job: to member %u, where %lld wait\n", member->number,

@@ -4,15 +4,15 @@
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "dataplane/daemon/node_private.h"
+#include "dataplane/inspect/inspection_private.h"
 
-int sl_node_neighbours(void *context, struct sl_node_neighbour out[SL_NEAR_MAX])
+int sl_inspection_neighbours(void *context, struct sl_node_neighbour out[SL_NEAR_MAX])
 {
-    const struct sl_node_context *n = context;
+    const struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
     const struct sl_view *view = sl_engine_view(engine);
     struct sl_near_figures figures[SL_NEAR_MAX];
-    if (n->options->config.near == NULL)
+    if (n->config->near == NULL)
         return -EOPNOTSUPP;
     urcu_qsbr_thread_online();
     uint32_t count = sl_near_list(engine, figures);
@@ -20,7 +20,7 @@ int sl_node_neighbours(void *context, struct sl_node_neighbour out[SL_NEAR_MAX])
         uint32_t slot = sl_view_find(view, figures[i].id, NULL);
         const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(view, slot) : NULL;
         out[i] = (struct sl_node_neighbour){.figures = figures[i],
-                                            .interval_ns = n->options->near.interval_ns};
+                                            .interval_ns = n->config->near->interval_ns};
         if (cold != NULL)
             memcpy(out[i].name, cold->text, cold->name_bytes);
     }

@@ -5,12 +5,12 @@
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "dataplane/daemon/node_private.h"
+#include "dataplane/inspect/inspection_private.h"
 #include "lib/feed/watch.h"
 
-int sl_node_get(void *context, uint64_t owner_id, const char *key, struct sl_soft_item *out)
+int sl_inspection_get(void *context, uint64_t owner_id, const char *key, struct sl_soft_item *out)
 {
-    struct sl_node_context *n = context;
+    struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
     const struct sl_soft *soft = sl_engine_soft(engine);
     if (soft == NULL)
@@ -24,10 +24,10 @@ int sl_node_get(void *context, uint64_t owner_id, const char *key, struct sl_sof
     return is_found ? 0 : -ENOENT;
 }
 
-int sl_node_state(void *context, const struct sl_soft_query *query, struct sl_soft_item *out,
-                  uint32_t count)
+int sl_inspection_state(void *context, const struct sl_soft_query *query, struct sl_soft_item *out,
+                        uint32_t count)
 {
-    struct sl_node_context *n = context;
+    struct sl_inspection *n = context;
     const struct sl_soft *soft = sl_engine_soft(n->runtime->loop.engine);
     if (soft == NULL)
         return -EOPNOTSUPP;
@@ -37,9 +37,10 @@ int sl_node_state(void *context, const struct sl_soft_query *query, struct sl_so
     return (int)found;
 }
 
-int sl_node_aggregate(void *context, const char *key, const char *zone, struct sl_aggregate *out)
+int sl_inspection_aggregate(void *context, const char *key, const char *zone,
+                            struct sl_aggregate *out)
 {
-    struct sl_node_context *n = context;
+    struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
     if (sl_engine_soft(engine) == NULL)
         return -EOPNOTSUPP;
@@ -57,9 +58,10 @@ struct sl_node_watch {
     uint64_t ring[]; /* sl_broadcast_bytes() */
 };
 
-int sl_node_watch(void *context, const struct sl_soft_query *query, struct sl_node_watch **out)
+int sl_inspection_watch(void *context, const struct sl_soft_query *query,
+                        struct sl_node_watch **out)
 {
-    struct sl_node_context *n = context;
+    struct sl_inspection *n = context;
     struct sl_engine *engine = n->runtime->loop.engine;
     if (sl_engine_soft(engine) == NULL)
         return -EOPNOTSUPP;
@@ -76,15 +78,15 @@ int sl_node_watch(void *context, const struct sl_soft_query *query, struct sl_no
     return 0;
 }
 
-int sl_node_watched(void *context, struct sl_node_watch *watch, struct sl_node_change *out)
+int sl_inspection_watched(void *context, struct sl_node_watch *watch, struct sl_node_change *out)
 {
     (void)context;
     return sl_watch_next(&watch->watch, out) ? 1 : 0;
 }
 
-void sl_node_unwatch(void *context, struct sl_node_watch *watch)
+void sl_inspection_unwatch(void *context, struct sl_node_watch *watch)
 {
-    struct sl_node_context *n = context;
+    struct sl_inspection *n = context;
     sl_watch_close(sl_engine_watches(n->runtime->loop.engine), &watch->watch);
     urcu_qsbr_synchronize_rcu(); /* the engine may be adding a change */
     free(watch);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/daemon/census.h"
+#include "dataplane/inspect/census.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/embed/control.h"
+
+#include <errno.h>
+#include <rte_ethdev.h>
+#include <rte_lcore.h>
+#include <rte_thread.h>
+#include <rte_version.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <syslog.h>
+#include <urcu/urcu-qsbr.h>
+
+#include "dataplane/embed/state.h"
+#include "dataplane/report/seed_watch.h"
+#include "ports/control/server.h"
+#include "ports/loop/clocks.h"
+#include "ports/telemetry/telemetry.h"
+
+#define TICK_MS 100u
+
+/* ---- log and troubles ---- */
+
+static void take_line(void *context, enum sl_log_level level, const char *text)
+{
+    const struct sl_dpdk_control *c = context;
+    if (c->why != NULL)
+        (void)sl_node_refuse(c->why, text);
+    else if (c->log != NULL)
+        c->log(c->dpdk->context, LOG_ERR + (int)level, text);
+}
+
+static void note_failure(void *context, const char *why)
+{
+    const struct sl_dpdk_control *c = context;
+    sl_guard_switch_off(&c->dpdk->node.guard, why);
+}
+
+static void watch_join(struct sl_dpdk_control *c, uint64_t now_ns)
+{
+    const struct sl_engine_stats *stats = sl_engine_stats(c->dpdk->runtime.loop.engine);
+    if (__atomic_load_n(&stats->phase, __ATOMIC_RELAXED) >= SL_PHASE_MEMBER) {
+        c->joining_since_ns = now_ns;
+        sl_troubles_clear(&c->reporter.troubles, SL_TROUBLE_JOINING, NULL);
+    } else if (now_ns - c->joining_since_ns >= SL_SEED_WATCH_PATIENCE_NS) {
+        sl_troubles_raise(
+            &c->reporter.troubles, SL_TROUBLE_JOINING, "", 0,
+            "see with `starling capture` whether frames leave and arrive, and whether "
+            "the program calls sl_node_join(), and sl_dpdk_rx() for all RX queues",
+            "this node has not joined: no seed answers");
+    }
+}
+
+static void tick(struct sl_source *source, short ready)
+{
+    struct sl_dpdk_control *c = source->context;
+    const uint64_t now_ns = sl_loop_now_ns();
+    (void)ready;
+    source->due_ns = now_ns + TICK_MS * 1000000ull;
+    sl_reporter_poll(&c->reporter, now_ns, sl_time_ns(CLOCK_REALTIME));
+    watch_join(c, now_ns);
+    if (__atomic_load_n(&c->dpdk->has_why_off, __ATOMIC_ACQUIRE))
+        sl_troubles_raise(&c->reporter.troubles, SL_TROUBLE_OFF, "", 0,
+                          "the program goes on with the members that it knew; restart it soon",
+                          "this node is switched off: %.200s", c->dpdk->why_off);
+}
+
+/* ---- the serving thread ---- */
+
+static int turn(void *argument)
+{
+    struct sl_dpdk_control *c = argument;
+    sl_loop_turn(&c->loop, (int)c->wait_ms);
+    return 0;
+}
+
+static bool must_stop(const struct sl_dpdk_control *c)
+{
+    return __atomic_load_n(&c->must_stop, __ATOMIC_RELAXED);
+}
+
+int sl_dpdk_control_turn(struct sl_dpdk_control *c, unsigned wait_ms)
+{
+    if (must_stop(c))
+        return -EBADF;
+    if (pthread_mutex_trylock(&c->lock) != 0)
+        return -EBUSY;
+    const struct sl_log_sink *before = sl_log_divert(&c->sink);
+    c->wait_ms = wait_ms < TICK_MS ? wait_ms : TICK_MS;
+    const int rc = must_stop(c) ? -EBADF : sl_guard_run(&c->guard, turn, c);
+    urcu_qsbr_thread_offline(); /* a failed assertion may have left it online */
+    (void)sl_log_divert(before);
+    pthread_mutex_unlock(&c->lock);
+    return rc;
+}
+
+/* The program's signals are for its own threads. */
+static uint32_t serve(void *argument)
+{
+    sigset_t all;
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, NULL);
+    urcu_qsbr_register_thread();
+    urcu_qsbr_thread_offline();
+    while (sl_dpdk_control_turn(argument, TICK_MS) == 0)
+        continue;
+    urcu_qsbr_unregister_thread();
+    return 0;
+}
+
+/* DPDK keeps its control threads away from the CPUs of the packet cores. */
+#if RTE_VERSION >= RTE_VERSION_NUM(23, 11, 0, 0)
+static int start_thread(struct sl_dpdk_control *c)
+{
+    rte_thread_t thread = {0};
+    const int rc = rte_thread_create_control(&thread, "starling", serve, c);
+    c->thread = (pthread_t)thread.opaque_id;
+    return rc;
+}
+#else
+static void *serve_as_pthread(void *argument)
+{
+    (void)serve(argument);
+    return NULL;
+}
+
+static int start_thread(struct sl_dpdk_control *c)
+{
+    return rte_ctrl_thread_create(&c->thread, "starling", NULL, serve_as_pthread, c);
+}
+#endif
+
+/* ---- beginning and end ---- */
+
+static bool take_text(char *out, size_t out_bytes, const char *text)
+{
+    return text == NULL || (size_t)snprintf(out, out_bytes, "%s", text) < out_bytes;
+}
+
+int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_options *o, char *why)
+{
+    if (o->control_socket == NULL && !o->has_telemetry && o->log == NULL)
+        return 0;
+    struct sl_dpdk_control *c = *out = calloc(1, sizeof(*c));
+    if (c == NULL)
+        return -ENOMEM;
+    pthread_mutex_init(&c->lock, NULL);
+    c->sink = (struct sl_log_sink){take_line, c};
+    c->guard = (struct sl_guard){false, note_failure, c};
+    c->log = o->log;
+    c->has_thread = !o->has_control_loop;
+    const int rc = sl_loop_open(&c->loop);
+    if (rc != 0) {
+        (void)sl_node_refuse(why, "there is no descriptor left; raise the limit of open files");
+        return rc;
+    }
+    if (!take_text(c->path, sizeof(c->path), o->control_socket) ||
+        !take_text(c->group, sizeof(c->group), o->control_group))
+        return sl_node_refuse(why, "options.control_socket or control_group is too long");
+    return 0;
+}
+
+static int open_sources(struct sl_dpdk_control *c, const struct sl_dpdk_options *o, uint64_t types)
+{
+    const struct sl_control_place place = {c->path, c->group, 0660, ""};
+    struct sl_control_server *server = NULL;
+    c->tick = (struct sl_source){.fd = -1, .wants_news = true, .run = tick, .context = c};
+    int rc = sl_loop_add(&c->loop, &c->tick);
+    if (rc == 0 && o->control_socket != NULL)
+        rc = sl_control_server_create(&server, &c->loop, &place, SL_CONTROL_PATIENCE, &c->node);
+    if (server != NULL)
+        sl_control_server_serve_only(server, types);
+    return rc == 0 && o->has_telemetry ? sl_telemetry_open(&c->loop, &c->node) : rc;
+}
+
+int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, const char *profile,
+                          char *why)
+{
+    struct sl_dpdk_control *c = d->control;
+    char device[RTE_ETH_NAME_MAX_LEN] = "", unread[SL_WHY_BYTES];
+    uint64_t types;
+    c->dpdk = d;
+    c->joining_since_ns = sl_loop_now_ns();
+    c->inspection = (struct sl_inspection){.runtime = &d->runtime,
+                                           .config = &d->config,
+                                           .troubles = &c->reporter.troubles,
+                                           .started_ns = c->joining_since_ns,
+                                           .shares_port = true};
+    c->node = sl_dpdk_control_access(c, &types);
+    (void)take_text(c->profile, sizeof(c->profile), profile != NULL ? profile : "lan");
+    (void)rte_eth_dev_get_name_by_port(o->port_id, device);
+    snprintf(c->port, sizeof(c->port), SL_CONTROL_EMBEDDED_PORT "%.50s", device);
+    sl_reporter_open(&c->reporter, &c->node, &d->config, c->joining_since_ns,
+                     sl_time_ns(CLOCK_REALTIME));
+    const struct sl_log_sink *before = sl_log_divert(&c->sink);
+    c->why = why != NULL ? why : unread;
+    const int rc = open_sources(c, o, types);
+    c->why = NULL;
+    (void)sl_log_divert(before);
+    if (rc != 0 || !c->has_thread)
+        return rc;
+    c->runs = start_thread(c) == 0;
+    if (!c->runs)
+        (void)sl_node_refuse(why, "the thread for operators does not start");
+    return c->runs ? 0 : -EAGAIN;
+}
+
+static int close_sources(void *argument)
+{
+    struct sl_dpdk_control *c = argument;
+    sl_loop_close(&c->loop);
+    return 0;
+}
+
+/* The loop's descriptor may be closed only after worker 0 has stopped waking the loop. The node is
+ * off by now, so worker 0 begins no further turn. */
+void sl_dpdk_control_stop(struct sl_dpdk_control *c)
+{
+    struct sl_guard guard = {false, note_failure, c};
+    if (__atomic_exchange_n(&c->must_stop, true, __ATOMIC_RELAXED))
+        return;
+    sl_wake_call(&c->loop.wake);
+    if (c->runs)
+        pthread_join(c->thread, NULL);
+    pthread_mutex_lock(&c->lock);
+    const struct sl_log_sink *before = sl_log_divert(&c->sink);
+    (void)sl_guard_run(&guard, close_sources, c);
+    (void)sl_log_divert(before);
+    pthread_mutex_unlock(&c->lock);
+}
+
+void sl_dpdk_control_destroy(struct sl_dpdk_control *c)
+{
+    free(c);
+}

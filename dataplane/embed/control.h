@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Shows operators a node inside another program: control socket, telemetry, log and troubles. One
+ * thread at a time serves them, the library's own or one of the program's. */
+#include <pthread.h>
+
+#include "dataplane/inspect/inspection.h"
+#include "dataplane/report/reporter.h"
+#include "lib/base/guard.h"
+#include "lib/starling/dpdk.h"
+#include "ports/loop/loop.h"
+
+__BEGIN_DECLS
+
+struct sl_dpdk_control {
+    struct sl_inspection inspection; /* first, because it is the context of `node` */
+    struct sl_dpdk *dpdk;
+    struct sl_node_access node;
+    struct sl_loop loop;
+    struct sl_source tick;
+    struct sl_reporter reporter;
+    uint64_t joining_since_ns; /* 0: the node does not join */
+    struct sl_guard guard; /* apart from the node's, so that operators can see a node that is off */
+    struct sl_log_sink sink;
+    void (*log)(void *context, int level, const char *line); /* the program's; may be NULL */
+    char *why;            /* gets the errors while the node is attached; NULL: nobody does */
+    pthread_mutex_t lock; /* held by the thread that serves */
+    pthread_t thread;
+    bool has_thread, runs;
+    bool must_stop; /* any thread stores it, the serving thread loads it */
+    unsigned wait_ms;
+    char path[256], group[64], profile[8], port[64];
+};
+
+/* *out stays NULL if the options ask for nothing of this. 0; -EINVAL and others, and a sentence in
+ * `why`; -ENOMEM. */
+int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_options *options,
+                           char *why);
+
+/* Opens what the options ask for, once the node exists. 0; -errno, and a sentence in `why`. */
+int sl_dpdk_control_start(struct sl_dpdk *dpdk, const struct sl_dpdk_options *options,
+                          const char *profile, char *why);
+
+/* The thread is registered with RCU, and offline. Errors are those of sl_dpdk_control(). */
+int sl_dpdk_control_turn(struct sl_dpdk_control *control, unsigned wait_ms);
+
+/* Closes everything, and ends the thread. The caller is no reader. Does nothing the second time. */
+void sl_dpdk_control_stop(struct sl_dpdk_control *control);
+
+/* NULL is ignored. */
+void sl_dpdk_control_destroy(struct sl_dpdk_control *control);
+
+/* The functions by which ports query the node. *types gets a bit for each type of request to the
+ * control socket that these functions can serve. */
+struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *control, uint64_t *types);
+
+__END_DECLS

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Implements what ports may ask of a node inside another program (lib/api/node_access.h). Seeds,
+ * keys and the node's end are the program's business, so operators cannot change them. */
+#include <errno.h>
+#include <stdio.h>
+#include <urcu/urcu-qsbr.h>
+
+#include "dataplane/embed/state.h"
+#include "ports/control/protocol.h"
+
+static struct sl_key_stats key_stats(const struct sl_dpdk *d)
+{
+    struct sl_key_stats keys = {0};
+    urcu_qsbr_thread_online();
+    if (d->sealing != NULL)
+        keys = sl_node_sealing_stats(d->sealing);
+    urcu_qsbr_thread_offline();
+    return keys;
+}
+
+/* The port is not asked, because the program may be closing it. The engine's last event about the
+ * link is in the table of troubles. */
+static int info(void *context, struct sl_node_info *out)
+{
+    struct sl_dpdk_control *c = context;
+    const struct sl_dpdk *d = c->dpdk;
+    const bool is_down = sl_troubles_has(&c->reporter.troubles, SL_TROUBLE_LINK);
+    sl_inspection_info(&c->inspection, out);
+    snprintf(out->profile, sizeof(out->profile), "%s", c->profile);
+    snprintf(out->port, sizeof(out->port), "%s", c->port);
+    snprintf(out->link, sizeof(out->link), "%s", is_down ? "down" : "up");
+    out->workers = d->runtime.worker_count;
+    if (d->sealing == NULL)
+        snprintf(out->security, sizeof(out->security), "off");
+    else
+        snprintf(out->security, sizeof(out->security), "sealed, key %04x%s",
+                 (unsigned)key_stats(d).used,
+                 d->config.credentials != NULL ? "; members sign" : "");
+    return 0;
+}
+
+static int stats(void *context, struct sl_node_stats *out)
+{
+    const struct sl_dpdk_control *c = context;
+    sl_inspection_stats(&c->inspection, out);
+    out->keys = key_stats(c->dpdk);
+    return 0;
+}
+
+/* Waits for the result, because the program's threads collect results from the same ring. */
+static int submit(void *context, const struct sl_command *command)
+{
+    const struct sl_dpdk_control *c = context;
+    const int rc =
+        sl_changes_run(&c->dpdk->changes, command->run, command->arguments, command->bytes);
+    if (command->done != NULL)
+        command->done(command->context, command->token, rc);
+    return 0;
+}
+
+static int announce(void *context, const struct sl_service_command *service,
+                    sl_command_done_fn done, void *done_context)
+{
+    const struct sl_command command = {sl_service_announce, service, sizeof(*service), done,
+                                       done_context,        0};
+    return submit(context, &command);
+}
+
+static int bfd(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count)
+{
+    const struct sl_dpdk *d = ((const struct sl_dpdk_control *)context)->dpdk;
+    struct sl_bfd_config config;
+    struct sl_bfd_report report;
+    uint32_t found = 0;
+    if (d->peers.board == NULL)
+        return -EOPNOTSUPP;
+    while (found < count && *after < d->peers.count &&
+           sl_bfd_board_next(d->peers.board, (uint32_t)*after, &config)) {
+        if (!sl_bfd_board_read(d->peers.board, config.discriminator, &report))
+            report = (struct sl_bfd_report){.status = {.state = SL_BFD_DOWN}};
+        out[found++] = sl_inspection_bfd(&config, &report, sl_clock_now(&d->runtime.clock));
+        *after = config.place + 1ull;
+    }
+    return (int)found;
+}
+
+struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *c, uint64_t *types)
+{
+    static const enum sl_control_type served[] = {
+        SL_CONTROL_HELLO,  SL_CONTROL_INFO,       SL_CONTROL_STATS,   SL_CONTROL_MEMBERS,
+        SL_CONTROL_EVENTS, SL_CONTROL_UPDATE,     SL_CONTROL_REMOVE,  SL_CONTROL_GET,
+        SL_CONTROL_SET,    SL_CONTROL_DELETE,     SL_CONTROL_STATE,   SL_CONTROL_WATCH,
+        SL_CONTROL_SEND,   SL_CONTROL_SERVICE,    SL_CONTROL_ASK,     SL_CONTROL_AGGREGATE,
+        SL_CONTROL_BFD,    SL_CONTROL_NEIGHBOURS, SL_CONTROL_CAPTURE,
+    };
+    struct sl_node_access access = sl_inspection_access(&c->inspection);
+    access.info = info;
+    access.stats = stats;
+    access.submit = submit;
+    access.announce = announce;
+    access.bfd = bfd;
+    *types = 0;
+    for (size_t i = 0; i < sizeof(served) / sizeof(served[0]); i++)
+        *types |= 1ull << served[i];
+    return access;
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The end of a node on another program's port, in whatever order the program cleans up. */
+#include "lib/starling/dpdk.h"
+
+/* Stops the node when its port is closed, which rte_eal_cleanup() does, too. 0 or -errno. */
+int sl_dpdk_watch_port(struct sl_dpdk *dpdk);
+
+/* rte_eal_cleanup() takes all of EAL's memory away, also the node's. */
+bool sl_dpdk_has_lost_memory(const struct sl_dpdk *dpdk);
+
+/* A thread that waits for others must be no reader meanwhile. The first function returns whether it
+ * was one, for the second. */
+bool sl_dpdk_go_offline(void);
+void sl_dpdk_go_back(bool was_online);

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/api/contact.h"
+
+#include "lib/engine/engine_state.h"
+
+/* After a cut, members learn in reconnects that they were declared dead, and refute that. */
+#define RECOVERY_RECONNECTS 5
+
+struct sl_contact sl_engine_contact(const struct sl_engine *e)
+{
+    const uint64_t answered_ns = __atomic_load_n(&e->detect->heard_ns, __ATOMIC_RELAXED);
+    return (struct sl_contact){
+        .answered_ns = answered_ns,
+        .recovery_ns = RECOVERY_RECONNECTS * e->config.reconnect_interval_ns,
+        .is_joining = __atomic_load_n(&e->stats.phase, __ATOMIC_RELAXED) < SL_PHASE_MEMBER,
+        .is_cut_off = __atomic_load_n(&e->stats.cut_off, __ATOMIC_RELAXED) != 0,
+        .are_others_down =
+            __atomic_load_n(&e->detect->others_down_ns, __ATOMIC_RELAXED) > answered_ns,
+    };
+}
