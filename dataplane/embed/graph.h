@@ -10,8 +10,8 @@
  *   #define SL_GRAPH_NEXT "ip4_lookup"   where the others' packets go
  *   #include <starling/graph.h>
  *
- * Then name "starling" as the next node of the one that receives, create the graphs, and call
- * sl_graph_attach() for each. Call sl_dpdk_poll() after each walk.
+ * Then call sl_graph_insert() for each node that receives from the member's port, create the
+ * graphs, and call sl_graph_attach() for each. Call sl_dpdk_poll() after each walk.
  */
 #include <errno.h>
 #include <rte_graph.h>
@@ -47,6 +47,21 @@ static struct rte_node_register sl_graph_node = {
 };
 
 RTE_NODE_REGISTER(sl_graph_node)
+
+/* Makes "starling" the next node on all edges of the node with this name, such as "ethdev_rx-0-0".
+ * 0; -ENOENT: there is no such node; -ENOMEM. */
+static inline int sl_graph_insert(const char *after)
+{
+    const char *next = sl_graph_node.name;
+    const rte_node_t id = rte_node_from_name(after);
+    if (id == RTE_NODE_ID_INVALID)
+        return -ENOENT;
+    for (rte_edge_t edge = rte_node_edge_count(id); edge-- > 0;) {
+        if (rte_node_edge_update(id, edge, &next, 1) == RTE_EDGE_ID_INVALID)
+            return -ENOMEM;
+    }
+    return 0;
+}
 
 /* The graph with this name is walked by this worker. 0, or -ENOENT: it has no node "starling". */
 static inline int sl_graph_attach(const char *graph, struct sl_dpdk *dpdk, uint16_t worker)

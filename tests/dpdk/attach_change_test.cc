@@ -139,8 +139,7 @@ TEST_F(AttachChange, ThatTheFirstWorkerDoesNotAnswerMayBeMadeLater)
     EXPECT_EQ(elsewhere([&] { return sl_node_unset(a(), 0, "none"); }), -ENOENT) << "not the old 0";
 }
 
-/* That function runs while the node sends; an assertion ends a program that makes a change
- * there. */
+/* That function runs while the node sends; a change is refused there. */
 TEST_F(AttachChange, IsNotForTheFunctionThatTransmits)
 {
     static unsigned calls;

@@ -7,6 +7,7 @@
 
 #include "dataplane/embed/state.h"
 #include "tests/dpdk/attach_fixture.h"
+#include "tests/embed/pools.h"
 
 using namespace attach_test;
 
@@ -51,12 +52,13 @@ TEST_F(Attach, ARefreshNeverWaitsForReaders)
     sl_pool *pool_of_b;
     ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[1]), nullptr, nullptr, &pool_of_b), 0);
     SlowReader reader;
-    EXPECT_EQ(sl_pool_refresh(pool_of_b), 1);
+    EXPECT_EQ(Refresh(pool_of_b), 1);
     const sl_pool_member *held = sl_pool_pick(pool_of_b, 1);
-    EXPECT_EQ(sl_pool_refresh(pool_of_b), -EAGAIN) << "the reader may hold the one before";
+    sl_pool_include_self(pool_of_b);
+    EXPECT_EQ(Refresh(pool_of_b), -EAGAIN) << "the reader may hold the one before";
     EXPECT_EQ(sl_pool_pick(pool_of_b, 1), held);
     reader.end();
-    EXPECT_TRUE(until([&] { return sl_pool_refresh(pool_of_b) == 0; }));
+    EXPECT_TRUE(until([&] { return Refresh(pool_of_b) == 1; }));
     sl_pool_destroy(pool_of_b);
 }
 
@@ -67,7 +69,7 @@ TEST_F(Attach, APoolMayEndRightAfterARefresh)
     for (int i = 0; i < 10; i++) {
         sl_pool *pool_of_b;
         ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[1]), nullptr, nullptr, &pool_of_b), 0);
-        EXPECT_EQ(sl_pool_refresh(pool_of_b), 1);
+        EXPECT_EQ(Refresh(pool_of_b), 1);
         sl_pool_destroy(pool_of_b);
     }
 }

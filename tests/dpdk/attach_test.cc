@@ -6,6 +6,7 @@
 #include "tests/dpdk/attach_fixture.h"
 #include "tests/dpdk/graph.h"
 #include "tests/embed/credentials.h"
+#include "tests/embed/pools.h"
 
 using namespace attach_test;
 
@@ -101,7 +102,7 @@ TEST_F(Attach, StateAndPoolsWorkAsInOtherNodes)
     EXPECT_EQ(load, 42);
     sl_pool *all;
     ASSERT_EQ(sl_pool_create(b, nullptr, nullptr, &all), 0);
-    EXPECT_EQ(sl_pool_refresh(all), 1);
+    EXPECT_EQ(Refresh(all), 1);
     ASSERT_NE(sl_pool_pick(all, 1), nullptr);
     EXPECT_EQ(sl_pool_pick(all, 1)->id, id);
     sl_pool_destroy(all);
@@ -139,10 +140,10 @@ TEST_F(Attach, FunctionsThatAreNotForTheNodeSaySo)
     start(0);
     sl_node *node = sl_dpdk_node(dpdk[0]);
     uint8_t frame[1500] = {};
-    EXPECT_DEATH(sl_node_deadline(node), "DPDK program");
-    EXPECT_DEATH(sl_node_poll(node, 0), "DPDK program");
-    EXPECT_DEATH(sl_node_receive(node, 0, frame, 100, sizeof(frame), &endpoint[1]), "DPDK program");
-    EXPECT_DEATH(sl_node_destroy(node), "DPDK program");
+    EXPECT_EQ(sl_node_deadline(node), UINT64_MAX);
+    EXPECT_EQ(sl_node_poll(node, 0), UINT64_MAX);
+    sl_node_receive(node, 0, frame, 100, sizeof(frame), &endpoint[1]);
+    EXPECT_EQ(sl_node_destroy(node), -EPERM);
 }
 
 TEST_F(Attach, AsANodeOfTheGraphLibraryPassesOthersPacketsOn)

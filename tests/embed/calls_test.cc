@@ -6,6 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "tests/embed/network.h"
+#include "tests/embed/pools.h"
+#include "tests/embed/wrong_calls.h"
 
 /* Programs do this after CONFLICT_YIELD. The events come from a frame, a timer and a change. */
 TEST(EmbeddedCalls, CanBeDestroyedByAnEvent)
@@ -43,19 +45,54 @@ TEST(EmbeddedCalls, RefusesToEndWhileReadersMayHoldItsMemory)
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
     network.Run(1000); /* it replaces what it has said of b */
-    EXPECT_DEATH(sl_node_destroy(a.node), "wait for sl_retire_done");
+    EXPECT_EQ(-EBUSY, sl_node_destroy(a.node));
 }
 
 TEST(EmbeddedCalls, RefusesToBeCalledWhileItSends)
 {
-    static Network *network;
-    Network own;
-    network = &own;
-    Host a(own, "a", 1);
+    static unsigned calls;
+    Network network;
+    Host a(network, "a", 1);
     a.options.send = [](void *context, const void *, size_t, const struct sl_endpoint *) {
-        sl_node_poll(static_cast<Host *>(context)->node, network->now_ns);
+        struct sl_node *node = static_cast<Host *>(context)->node;
+        calls++;
+        sl_node_poll(node, 0);
+        EXPECT_EQ(-EDEADLK, sl_node_leave(node, 0));
+        EXPECT_EQ(-EDEADLK, sl_node_destroy(node));
     };
-    ASSERT_EQ(0, sl_node_create(&a.options, own.now_ns, &a.node, nullptr));
-    const Host seed(own, "b", 2);
-    EXPECT_DEATH(sl_node_join(a.node, own.now_ns, &seed.endpoint, 1), "may not call the node");
+    ASSERT_EQ(0, sl_node_create(&a.options, network.now_ns, &a.node, nullptr));
+    const Host seed(network, "b", 2);
+    EXPECT_EQ(0, sl_node_join(a.node, network.now_ns, &seed.endpoint, 1));
+    EXPECT_GT(calls, 0u);
+}
+
+TEST(EmbeddedCalls, WithNullAreRefused)
+{
+    Network network;
+    auto hosts = Cluster(network, 2);
+    struct sl_node *node = hosts[0]->node, *none;
+    struct sl_pool *pool;
+    EXPECT_EQ(-EINVAL, sl_node_create(nullptr, 0, &none, nullptr));
+    EXPECT_EQ(-EINVAL, sl_node_create(&hosts[0]->options, 0, nullptr, nullptr));
+    ExpectAllRefused(nullptr, nullptr);
+    ASSERT_EQ(0, sl_pool_create(node, nullptr, nullptr, &pool));
+    ASSERT_EQ(1, Refresh(pool));
+    ExpectNullRefused(node, pool, sl_node_member_id(node, "b"));
+    EXPECT_EQ(0, sl_pool_destroy(pool));
+}
+
+TEST(EmbeddedCalls, AfterTheEndAreRefusedWhicheverEndsFirst)
+{
+    Network network;
+    auto hosts = Cluster(network, 2);
+    struct sl_node *node = hosts[0]->node;
+    struct sl_pool *pool;
+    ASSERT_EQ(0, sl_pool_create(node, nullptr, nullptr, &pool));
+    ASSERT_EQ(1, Refresh(pool));
+    hosts[0]->Kill();
+    hosts[0]->Start(); /* it may get the same memory */
+    EXPECT_EQ(-EBADF, sl_pool_refresh(pool));
+    EXPECT_NE(nullptr, sl_pool_pick(pool, 1));
+    EXPECT_EQ(0, sl_pool_destroy(pool));
+    ExpectAllRefused(node, pool);
 }

@@ -58,7 +58,7 @@ TEST(EmbeddedKeys, AreNotChangedAgainWhileReadersMayHoldThoseBefore)
     a.LetGo();
     EXPECT_EQ(0, sl_node_set_keys(a.node, NEW_KEY, nullptr));
     EXPECT_EQ(-EAGAIN, sl_node_set_keys(a.node, OLD_KEY, nullptr));
-    EXPECT_DEATH(sl_node_destroy(a.node), "wait for sl_retire_done");
+    EXPECT_EQ(-EBUSY, sl_node_destroy(a.node));
     a.LetGo();
     EXPECT_EQ(0, sl_node_set_keys(a.node, OLD_KEY, nullptr));
 }

@@ -18,6 +18,13 @@ TEST(EmbeddedOptions, AreNamedWhenTheyAreWrong)
 {
     const Wrong wrongs[] = {
         {"no size", "size_bytes", [](struct sl_node_options *o) { o->size_bytes = 0; }},
+        {"neighbours' tag", "neighbour_tag",
+         [](struct sl_node_options *o) { o->neighbour_tag = "hop"; }},
+        {"neighbours' interval", "interval",
+         [](struct sl_node_options *o) {
+             o->neighbour_tag = "a=b";
+             o->neighbour_interval_ns = 1;
+         }},
         {"later version", "later version", [](struct sl_node_options *o) { o->size_bytes += 8; }},
         {"no cluster", "cluster", [](struct sl_node_options *o) { o->cluster = nullptr; }},
         {"long cluster", "cluster", [](struct sl_node_options *o) { o->cluster = TOO_LONG; }},

@@ -10,6 +10,7 @@
 #include "lib/embed/embedded.h"
 #include "lib/view/view.h"
 #include "tests/embed/network.h"
+#include "tests/embed/pools.h"
 
 struct Pool {
     explicit Pool(const Host &host, const char *zone = nullptr, const char *tag = nullptr)
@@ -44,9 +45,9 @@ TEST(Pool, IsEmptyUntilItIsRefreshed)
     Pool pool(*hosts[0]);
     EXPECT_EQ(nullptr, sl_pool_pick(pool.pool, 1));
     EXPECT_EQ(nullptr, sl_pool_find(pool.pool, &hosts[1]->endpoint));
-    EXPECT_EQ(1, sl_pool_refresh(pool.pool));
+    EXPECT_EQ(1, Refresh(pool.pool));
     EXPECT_EQ(2u, pool.Count()) << "without the node itself";
-    EXPECT_EQ(0, sl_pool_refresh(pool.pool)) << "nothing has changed";
+    EXPECT_EQ(0, Refresh(pool.pool)) << "nothing has changed";
 }
 
 TEST(Pool, PeersThatIncludeThemselvesChooseTheSameMember)
@@ -57,7 +58,7 @@ TEST(Pool, PeersThatIncludeThemselvesChooseTheSameMember)
     unsigned own = 0;
     for (Pool *pool : {&one, &other}) {
         sl_pool_include_self(pool->pool);
-        ASSERT_EQ(1, sl_pool_refresh(pool->pool));
+        ASSERT_EQ(1, Refresh(pool->pool));
         EXPECT_EQ(3u, pool->Count());
     }
     for (uint64_t key = 0; key < 1000; key++) {
@@ -80,7 +81,7 @@ TEST(Pool, HasNoMemberThatDrainsNotEvenItsOwnNode)
     Pool one(*hosts[0]), other(*hosts[1]);
     for (Pool *pool : {&one, &other}) {
         sl_pool_include_self(pool->pool);
-        ASSERT_EQ(1, sl_pool_refresh(pool->pool));
+        ASSERT_EQ(1, Refresh(pool->pool));
     }
     for (enum sl_service service : {SL_SERVICE_DRAINING, SL_SERVICE_SERVING}) {
         const uint64_t before[] = {sl_node_generation(hosts[0]->node),
@@ -90,7 +91,7 @@ TEST(Pool, HasNoMemberThatDrainsNotEvenItsOwnNode)
         ASSERT_TRUE(network.Until([&] { return hosts[1]->Sees(*hosts[0]) == is_up; }));
         for (unsigned i = 0; i < 2; i++) {
             EXPECT_LT(before[i], sl_node_generation(hosts[i]->node)) << i;
-            EXPECT_EQ(1, sl_pool_refresh((i == 0 ? one : other).pool)) << i;
+            EXPECT_EQ(1, Refresh((i == 0 ? one : other).pool)) << i;
             EXPECT_EQ(is_up ? 3u : 2u, (i == 0 ? one : other).Count()) << i;
         }
     }
@@ -101,7 +102,7 @@ TEST(Pool, GivesEachMemberAnEqualShareOfTheKeys)
     Network network;
     auto hosts = Cluster(network, 6);
     Pool pool(*hosts[0]);
-    ASSERT_EQ(1, sl_pool_refresh(pool.pool));
+    ASSERT_EQ(1, Refresh(pool.pool));
     std::map<uint64_t, unsigned> picked;
     for (uint64_t key = 0; key < KEYS; key++)
         picked[pool.Pick(key)]++;
@@ -115,14 +116,14 @@ TEST(Pool, MovesHardlyMoreKeysThanThoseOfTheMemberThatIsGone)
     Network network;
     auto hosts = Cluster(network, 9);
     Pool pool(*hosts[0]);
-    ASSERT_EQ(1, sl_pool_refresh(pool.pool));
+    ASSERT_EQ(1, Refresh(pool.pool));
     const uint64_t gone = sl_node_member_id(hosts[0]->node, "c");
     std::vector<uint64_t> before;
     for (uint64_t key = 0; key < KEYS; key++)
         before.push_back(pool.Pick(key));
     hosts[2]->Kill();
     ASSERT_TRUE(network.Until([&] { return !hosts[0]->Sees(*hosts[2]); }));
-    ASSERT_EQ(1, sl_pool_refresh(pool.pool));
+    ASSERT_EQ(1, Refresh(pool.pool));
     unsigned moved = 0;
     for (uint64_t key = 0; key < KEYS; key++) {
         EXPECT_NE(gone, pool.Pick(key));
@@ -140,8 +141,8 @@ TEST(Pool, OfTheSameMembersChoosesTheSameAtAllNodes)
         ASSERT_EQ(0, sl_node_set(hosts[i]->node, network.now_ns, "tag/role", "cache", 5, 0));
     network.Run(2000);
     Pool a(*hosts[0], nullptr, "role=cache"), b(*hosts[1], nullptr, "role=cache");
-    ASSERT_EQ(1, sl_pool_refresh(a.pool));
-    ASSERT_EQ(1, sl_pool_refresh(b.pool));
+    ASSERT_EQ(1, Refresh(a.pool));
+    ASSERT_EQ(1, Refresh(b.pool));
     for (uint64_t key = 0; key < KEYS; key++)
         ASSERT_EQ(a.Pick(key), b.Pick(key));
 }
@@ -160,7 +161,7 @@ TEST(Pool, HasOnlyMembersWithItsTagAndZone)
     Pool west(a, "west"), east(a, "east"), caches(a, nullptr, "role=cache"),
         queues(a, nullptr, "role=queue"), longer(a, nullptr, "role=caches");
     for (const Pool *pool : {&west, &east, &caches, &queues, &longer})
-        EXPECT_GE(sl_pool_refresh(pool->pool), 0);
+        EXPECT_GE(Refresh(pool->pool), 0);
     EXPECT_EQ(2u, west.Count());
     EXPECT_EQ(0u, east.Count());
     EXPECT_EQ(sl_node_member_id(a.node, "c"), caches.Pick(1));
@@ -191,11 +192,11 @@ TEST(Pool, ChangesWithATagThatComesLater)
     auto hosts = Cluster(network, 2);
     Pool caches(*hosts[0], nullptr, "role=cache");
     network.Run(2000);
-    EXPECT_EQ(0, sl_pool_refresh(caches.pool));
+    EXPECT_EQ(0, Refresh(caches.pool));
     const uint64_t before = sl_node_generation(hosts[0]->node);
     ASSERT_EQ(0, sl_node_set(hosts[1]->node, network.now_ns, "tag/role", "cache", 5, 0));
     ASSERT_TRUE(network.Until([&] { return sl_node_generation(hosts[0]->node) != before; }));
-    EXPECT_EQ(1, sl_pool_refresh(caches.pool));
+    EXPECT_EQ(1, Refresh(caches.pool));
     EXPECT_EQ(1u, caches.Count());
 }
 
@@ -204,7 +205,7 @@ TEST(Pool, FindsAMemberByItsAddress)
     Network network;
     auto hosts = Cluster(network, 5);
     Pool pool(*hosts[0]);
-    ASSERT_EQ(1, sl_pool_refresh(pool.pool));
+    ASSERT_EQ(1, Refresh(pool.pool));
     for (unsigned i = 1; i < 5; i++) {
         struct sl_endpoint address = hosts[i]->endpoint;
         address.port = 80;
@@ -225,7 +226,7 @@ TEST(Pool, FindsAMemberByItsOtherAddress)
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
     Pool pool(a);
-    ASSERT_EQ(1, sl_pool_refresh(pool.pool));
+    ASSERT_EQ(1, Refresh(pool.pool));
     EXPECT_NE(nullptr, sl_pool_find(pool.pool, &b.endpoint));
     EXPECT_EQ(sl_pool_find(pool.pool, &b.endpoint), sl_pool_find(pool.pool, &b.options.v6));
 }
@@ -242,7 +243,7 @@ TEST(Pool, FindsNobodyAtTheUnspecifiedAddress)
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
     Pool pool(a);
-    ASSERT_EQ(1, sl_pool_refresh(pool.pool));
+    ASSERT_EQ(1, Refresh(pool.pool));
     EXPECT_NE(nullptr, sl_pool_find(pool.pool, &b.endpoint));
     EXPECT_EQ(nullptr, sl_pool_find(pool.pool, &unspecified));
 }
@@ -262,6 +263,7 @@ static void Fill(const Host &host, unsigned first, unsigned last)
         const uint64_t id = sl_node_member_id(host.node, name.c_str());
         ASSERT_EQ(0, sl_view_add(view, id, sl_word(1, 0, SL_ALIVE), &identity, &slot)) << i;
     }
+    host.node->peer_changes++; /* the generation rises */
 }
 
 TEST(Pool, SaysThatMembersWereLeftOut)
@@ -272,12 +274,30 @@ TEST(Pool, SaysThatMembersWereLeftOut)
     a.Start();
     Pool pool(a);
     Fill(a, 1, SL_POOL_MEMBERS_MAX);
-    EXPECT_EQ(1, sl_pool_refresh(pool.pool)) << "all have room";
+    EXPECT_EQ(1, Refresh(pool.pool)) << "all have room";
     EXPECT_EQ((unsigned)SL_POOL_MEMBERS_MAX, pool.Count());
-    EXPECT_EQ(0, sl_pool_refresh(pool.pool));
+    EXPECT_EQ(0, Refresh(pool.pool));
     Fill(a, SL_POOL_MEMBERS_MAX + 1, SL_POOL_MEMBERS_MAX + 1);
-    EXPECT_EQ(-E2BIG, sl_pool_refresh(pool.pool));
+    EXPECT_EQ(-E2BIG, Refresh(pool.pool));
     EXPECT_EQ((unsigned)SL_POOL_MEMBERS_MAX, pool.Count());
+}
+
+TEST(Pool, ChangesInStepsAndKeepsItsMembersUntilTheLast)
+{
+    Network network;
+    Host a(network, "a", 1);
+    a.options.max_members = 2000;
+    a.Start();
+    Pool pool(a);
+    Fill(a, 1, 1000);
+    ASSERT_EQ(1, Refresh(pool.pool));
+    EXPECT_EQ(0, sl_pool_refresh(pool.pool)) << "without a change, no member is looked at";
+    Fill(a, 1001, 1001);
+    unsigned steps = 0;
+    for (; sl_pool_refresh(pool.pool) == -EINPROGRESS; steps++)
+        ASSERT_EQ(1000u, pool.Count());
+    EXPECT_EQ(1001u, pool.Count());
+    EXPECT_NEAR(250, steps, 50);
 }
 
 TEST(Pool, WaitsForReadersBeforeItChangesAgain)
@@ -289,14 +309,14 @@ TEST(Pool, WaitsForReadersBeforeItChangesAgain)
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
     Pool pool(a);
-    ASSERT_EQ(1, sl_pool_refresh(pool.pool));
+    ASSERT_EQ(1, Refresh(pool.pool));
     c.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(c); }));
-    EXPECT_EQ(-EAGAIN, sl_pool_refresh(pool.pool));
+    EXPECT_EQ(-EAGAIN, Refresh(pool.pool));
     EXPECT_EQ(1u, pool.Count());
     a.LetGo();
-    EXPECT_EQ(1, sl_pool_refresh(pool.pool));
+    EXPECT_EQ(1, Refresh(pool.pool));
     EXPECT_EQ(2u, pool.Count());
-    EXPECT_DEATH(sl_pool_destroy(pool.pool), "wait for sl_retire_done");
+    EXPECT_EQ(-EBUSY, sl_pool_destroy(pool.pool));
     a.LetGo();
 }

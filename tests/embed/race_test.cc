@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "tests/embed/network.h"
+#include "tests/embed/pools.h"
 
 /* The simplest way to know that readers hold nothing: each counts its rounds. */
 struct Readers {
@@ -73,7 +74,7 @@ TEST(EmbeddedRace, OtherThreadsAskWhileMembersComeAndGo)
         EXPECT_EQ(0, sl_node_set_number(others[1]->node, network.now_ns, "load", round, 0));
         network.Run(50);
         own.Free();
-        (void)sl_pool_refresh(pool);
+        (void)Refresh(pool);
     }
     own.must_end = true;
     reader.join();

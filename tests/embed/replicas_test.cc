@@ -8,6 +8,7 @@
 #include <set>
 
 #include "tests/embed/network.h"
+#include "tests/embed/pools.h"
 
 static const unsigned KEYS = 20000;
 
@@ -26,7 +27,7 @@ TEST(Pool, PicksSeveralMembersForAKeyOfWhichTheOthersStayWhenOneGoes)
     ASSERT_EQ(0, sl_pool_create(hosts[0]->node, nullptr, nullptr, &pool));
     const struct sl_pool_member *all[10];
     EXPECT_EQ(0u, sl_pool_pick_many(pool, 1, all, 10)) << "it is empty";
-    ASSERT_EQ(1, sl_pool_refresh(pool));
+    ASSERT_EQ(1, Refresh(pool));
     EXPECT_EQ(0u, sl_pool_pick_many(pool, 1, all, 0));
     EXPECT_EQ(1u, sl_pool_pick_many(pool, 1, all, 1));
     EXPECT_EQ(sl_pool_pick(pool, 1), all[0]);
@@ -45,7 +46,7 @@ TEST(Pool, PicksSeveralMembersForAKeyOfWhichTheOthersStayWhenOneGoes)
     const uint64_t gone = sl_node_member_id(hosts[0]->node, "c");
     hosts[2]->Kill();
     ASSERT_TRUE(network.Until([&] { return !hosts[0]->Sees(*hosts[2]); }));
-    ASSERT_EQ(1, sl_pool_refresh(pool));
+    ASSERT_EQ(1, Refresh(pool));
     unsigned moved = 0;
     for (uint64_t key = 0; key < KEYS; key++) {
         const std::vector<uint64_t> now = PickThree(pool, key);

@@ -6,14 +6,11 @@
  *
  * A flow keeps its backend while that lives. The network of all addresses has 24 bits. */
 #include <arpa/inet.h>
-#include <errno.h>
-#include <rte_cycles.h>
 #include <rte_eal.h>
 #include <rte_ethdev.h>
 #include <rte_ip.h>
 #include <signal.h>
 #include <starling/dpdk.h>
-#include <starling/members.h>
 #include <starling/pool.h>
 #include <stdio.h>
 #include <string.h>
@@ -61,17 +58,6 @@ static bool steer(const struct sl_dpdk *dpdk, const struct sl_pool *backends, in
     return backend != NULL && sl_dpdk_mac(dpdk, &backend->v4, ether->dst_addr.addr_bytes);
 }
 
-/* Updates the pool of live backends, at most every 10 ms, because that takes up to 3 ms. */
-static void refresh(struct sl_dpdk *dpdk, struct sl_pool *backends)
-{
-    static uint64_t seen, due;
-    const uint64_t generation = sl_node_generation(sl_dpdk_node(dpdk)), now = rte_rdtsc();
-    if (generation == seen || now < due)
-        return;
-    due = now + rte_get_tsc_hz() / 100;
-    seen = sl_pool_refresh(backends) != -EAGAIN ? generation : seen;
-}
-
 static void serve(struct sl_dpdk *dpdk, struct sl_pool *backends, in_addr_t service)
 {
     while (!must_end) {
@@ -86,7 +72,7 @@ static void serve(struct sl_dpdk *dpdk, struct sl_pool *backends, in_addr_t serv
         }
         uint16_t sent = ready > 0 ? rte_eth_tx_burst(0, 0, packets, ready) : 0;
         rte_pktmbuf_free_bulk(packets + sent, ready - sent);
-        refresh(dpdk, backends);
+        sl_pool_refresh(backends);
         sl_dpdk_poll(dpdk, 0);
     }
 }

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* A member on port 0 of a forwarder with one packet core, for one C file of that program. The
+ * environment configures it, so that the program's own arguments stay as they are:
+ *
+ *     STARLING_NAME, STARLING_ADDRESS, STARLING_SEED   needed; the network has 24 bits
+ *     STARLING_KEYS        the text of the cluster's key file
+ *     STARLING_FAST        if set, next hops are fast neighbours
+ *     STARLING_SOCKET      path of a control socket
+ *     STARLING_TELEMETRY   if set, DPDK's telemetry shows the node
+ *     STARLING_SAVED       a file that keeps the next hops for the next start
+ *
+ * Next hops are the members with the tag role=hop. docs/l3fwd.md explains the parts. */
+#include <arpa/inet.h>
+#include <rte_cycles.h>
+#include <rte_ethdev.h>
+#include <starling/dpdk.h>
+#include <starling/pool.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define GUEST_BURST  32
+#define GUEST_ROUNDS 64 /* under full load, the node gets a turn in one of this many rounds */
+
+static struct {
+    struct sl_dpdk *dpdk; /* NULL: it did not start, and the program forwards without it */
+    struct sl_pool *hops;
+    unsigned rounds;
+    bool is_behind; /* the last burst was full, so more packets wait */
+} guest;
+
+static inline struct sl_endpoint guest_endpoint(const char *variable)
+{
+    const in_addr_t ip = inet_addr(getenv(variable) != NULL ? getenv(variable) : "0.0.0.0");
+    return sl_endpoint_v4((const uint8_t *)&ip, SL_UDP_PORT);
+}
+
+static inline FILE *guest_file(const char *mode)
+{
+    return getenv("STARLING_SAVED") != NULL ? fopen(getenv("STARLING_SAVED"), mode) : NULL;
+}
+
+static inline void guest_log(void *context, int level, const char *line)
+{
+    (void)context;
+    fprintf(stderr, "<%d>starling: %s\n", level, line);
+}
+
+/* Call it in the thread that forwards. tx_queue: the one that this thread uses on port 0. */
+static inline void guest_open(struct rte_mempool *packets, uint16_t tx_queue)
+{
+    const struct sl_node_options node = {
+        .size_bytes = sizeof(node),
+        .cluster = "demo",
+        .name = getenv("STARLING_NAME"),
+        .v4 = guest_endpoint("STARLING_ADDRESS"),
+        .profile = "edge",
+        .keys = getenv("STARLING_KEYS"),
+        .neighbour_tag = getenv("STARLING_FAST") != NULL ? "role=hop" : NULL,
+    };
+    const struct sl_dpdk_options options = {
+        .size_bytes = sizeof(options),
+        .node = &node,
+        .v4.prefix_bits = 24,
+        .packets = packets,
+        .workers = 1,
+        .first_queue = tx_queue,
+        .has_telemetry = getenv("STARLING_TELEMETRY") != NULL,
+        .control_socket = getenv("STARLING_SOCKET"),
+        .log = guest_log,
+    };
+    const struct sl_endpoint seed = guest_endpoint("STARLING_SEED");
+    struct sl_pool_member saved[64];
+    char why[SL_WHY_BYTES];
+    if (sl_dpdk_attach(&options, &guest.dpdk, why) != 0)
+        fprintf(stderr, "starling: %s\n", why);
+    sl_pool_create(sl_dpdk_node(guest.dpdk), NULL, "role=hop", &guest.hops);
+    FILE *file = guest_file("rb");
+    if (file != NULL) {
+        sl_pool_restore(guest.hops, saved, (unsigned)fread(saved, sizeof(*saved), 64, file));
+        fclose(file);
+    }
+    sl_dpdk_begin(guest.dpdk, 0);
+    sl_node_join(sl_dpdk_node(guest.dpdk), 0, &seed, 1);
+}
+
+static inline uint16_t guest_rx(uint16_t port, struct rte_mbuf **packets, uint16_t count)
+{
+    guest.is_behind |= count >= GUEST_BURST;
+    return port == 0 ? sl_dpdk_rx(guest.dpdk, 0, packets, count) : count;
+}
+
+/* Call it in each round of the loop. false: the node had no turn, because packets wait. */
+static inline bool guest_turn(void)
+{
+    const bool must_wait = guest.is_behind && ++guest.rounds % GUEST_ROUNDS != 0;
+    guest.is_behind = false;
+    if (must_wait)
+        return false;
+    sl_pool_refresh(guest.hops);
+    sl_dpdk_poll(guest.dpdk, 0);
+    return true;
+}
+
+/* Writes the MAC address of the next hop for a key. It leaves `mac` alone if there is none. */
+static inline void guest_next_hop(uint64_t key, uint8_t mac[6])
+{
+    const struct sl_pool_member *hop = sl_pool_pick(guest.hops, key);
+    if (hop != NULL)
+        sl_dpdk_mac(guest.dpdk, &hop->v4, mac);
+}
+
+static inline bool guest_has_left(void)
+{
+    const struct sl_node_event *event = sl_node_next_event(sl_dpdk_node(guest.dpdk));
+    return event != NULL && event->type == SL_EVENT_SELF_LEFT;
+}
+
+/* Leaves the cluster, so that the others need not find this node dead. */
+static inline void guest_close(void)
+{
+    struct rte_mbuf *packets[GUEST_BURST];
+    unsigned count;
+    const struct sl_pool_member *hops = sl_pool_members(guest.hops, &count);
+    FILE *file = count > 0 ? guest_file("wb") : NULL;
+    if (file != NULL) {
+        fwrite(hops, sizeof(*hops), count, file);
+        fclose(file);
+    }
+    const uint64_t end = rte_rdtsc() + 2 * rte_get_tsc_hz();
+    const bool leaves = sl_node_leave(sl_dpdk_node(guest.dpdk), 0) == 0;
+    while (leaves && !guest_has_left() && rte_rdtsc() < end) {
+        const uint16_t received = rte_eth_rx_burst(0, 0, packets, GUEST_BURST);
+        rte_pktmbuf_free_bulk(packets, sl_dpdk_rx(guest.dpdk, 0, packets, received));
+        sl_dpdk_poll(guest.dpdk, 0);
+    }
+    sl_pool_destroy(guest.hops);
+    sl_dpdk_detach(guest.dpdk);
+}

@@ -1,0 +1,348 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A node is a guest in its program: it survives wrong calls, and never ends the program. */
+#include <atomic>
+#include <thread>
+
+#include "dataplane/embed/state.h"
+#include "ports/control/client.h"
+#include "ports/loop/clocks.h"
+#include "tests/dpdk/attach_fixture.h"
+#include "tests/embed/pools.h"
+#include "tests/embed/wrong_calls.h"
+
+using namespace attach_test;
+
+namespace
+{
+class AttachGuest : public Attach
+{
+  protected:
+    AttachGuest() : Attach(2)
+    {
+        node[0].context = &reasons;
+        node[0].failed = [](void *context, const char *why) {
+            static_cast<std::vector<std::string> *>(context)->push_back(why);
+        };
+    }
+
+    /* The engine asserts that its time never goes back. */
+    void break_engine()
+    {
+        sl_engine_note_stall(dpdk[0]->runtime.loop.engine, UINT64_MAX / 2, SL_STALL_LATE_STEP, 0);
+    }
+
+    bool has_failed_because(const char *words) const
+    {
+        return reasons.size() == 1 && reasons[0].find(words) != std::string::npos;
+    }
+
+    /* A packet that is not the node's stays the program's. */
+    void expect_nothing_done(sl_dpdk *one, uint16_t worker)
+    {
+        rte_mbuf *m = pool.allocate(datagram(from_peer("10.0.0.9"), 1, 80, {2}));
+        EXPECT_EQ(sl_dpdk_rx(one, worker, &m, 1), 1);
+        rte_pktmbuf_free(m);
+        m = pool.allocate(ping(0));
+        rte_pktmbuf_free_bulk(&m, sl_dpdk_rx(one, worker, &m, 1));
+        EXPECT_EQ(sl_dpdk_rx(one, worker, nullptr, 1), 0);
+        EXPECT_FALSE(sl_dpdk_poll(one, worker));
+        EXPECT_EQ(sl_dpdk_deadline(one, worker), UINT64_MAX);
+        sl_dpdk_pause(one, worker);
+        sl_dpdk_resume(one);
+        sl_dpdk_end(one, worker);
+    }
+
+    void expect_all_refused(sl_dpdk *one, sl_pool *of_it)
+    {
+        uint8_t mac[6];
+        expect_nothing_done(one, 0);
+        EXPECT_EQ(sl_dpdk_begin(one, 0), -EBADF);
+        EXPECT_EQ(sl_dpdk_control(one, 0), -EBADF);
+        EXPECT_FALSE(sl_dpdk_mac(one, &endpoint[1], mac));
+        ExpectAllRefused(sl_dpdk_node(one), of_it);
+    }
+
+    std::vector<std::string> reasons;
+};
+
+TEST_F(AttachGuest, RefusesNull)
+{
+    sl_pool *all;
+    uint8_t mac[6];
+    EXPECT_EQ(sl_dpdk_attach(nullptr, &dpdk[0], nullptr), -EINVAL);
+    EXPECT_EQ(sl_dpdk_attach(&options[0], nullptr, nullptr), -EINVAL);
+    expect_all_refused(nullptr, nullptr);
+    EXPECT_EQ(sl_dpdk_detach(nullptr), 0);
+    meet();
+    sl_node *a = sl_dpdk_node(dpdk[0]);
+    ASSERT_EQ(sl_pool_create(a, nullptr, nullptr, &all), 0);
+    ASSERT_EQ(Refresh(all), 1);
+    ExpectNullRefused(a, all, sl_node_member_id(a, "b"));
+    EXPECT_FALSE(sl_dpdk_mac(dpdk[0], nullptr, mac) || sl_dpdk_mac(dpdk[0], &endpoint[1], nullptr));
+    EXPECT_EQ(sl_pool_destroy(all), 0);
+}
+
+TEST_F(AttachGuest, RefusesCallsAfterItsEnd)
+{
+    sl_pool *all;
+    meet();
+    ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[0]), nullptr, nullptr, &all), 0);
+    ASSERT_EQ(Refresh(all), 1);
+    EXPECT_EQ(sl_dpdk_detach(dpdk[0]), 0) << "it ends this thread's worker itself";
+    EXPECT_EQ(sl_pool_refresh(all), -EBADF);
+    EXPECT_EQ(sl_pool_destroy(all), 0);
+    expect_all_refused(dpdk[0], all);
+    EXPECT_EQ(sl_dpdk_detach(dpdk[0]), -EBADF);
+}
+
+TEST_F(AttachGuest, RefusesWorkersThatAreNotThisThread)
+{
+    ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
+    for (uint16_t worker : {0, 1, SL_DPDK_WORKERS_MAX, UINT16_MAX})
+        expect_nothing_done(dpdk[0], worker);
+    EXPECT_EQ(sl_dpdk_control(dpdk[0], 0), -EINVAL);
+    ASSERT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
+    EXPECT_EQ(sl_dpdk_begin(dpdk[0], 0), -EALREADY);
+    std::thread([&] {
+        EXPECT_EQ(sl_dpdk_begin(dpdk[0], 0), -EBUSY);
+        expect_nothing_done(dpdk[0], 0);
+        EXPECT_EQ(sl_dpdk_detach(dpdk[0]), -EBUSY);
+    }).join();
+    start(1);
+    join();
+    EXPECT_TRUE(until([&] { return sees(0, "b"); }));
+}
+
+TEST_F(AttachGuest, RefusesCallsFromTheFunctionThatTransmits)
+{
+    static unsigned calls;
+    calls = 0;
+    options[0].context = &dpdk[0];
+    options[0].transmit = [](void *context, uint16_t, rte_mbuf **packets, uint16_t count) {
+        sl_dpdk *one = *static_cast<sl_dpdk **>(context);
+        EXPECT_EQ(sl_node_leave(sl_dpdk_node(one), 0), -EDEADLK);
+        EXPECT_FALSE(sl_dpdk_poll(one, 0));
+        EXPECT_EQ(sl_dpdk_detach(one), -EDEADLK);
+        rte_pktmbuf_free_bulk(packets, count);
+        calls++;
+        return count;
+    };
+    start(0);
+    EXPECT_TRUE(until([] { return calls > 0; }));
+}
+
+/* The node has threads of its own, which must not read what EAL takes away. */
+TEST_F(AttachGuest, RefusesCallsAfterEalHasEnded)
+{
+    GTEST_FLAG_SET(death_test_style, "threadsafe"); /* with an EAL of its own */
+    options[0].log = [](void *, int, const char *) {};
+    start(0);
+    const auto end = [&] {
+        rte_eal_cleanup();
+        sl_dpdk_poll(dpdk[0], 0);
+        ExpectAllRefused(sl_dpdk_node(dpdk[0]), nullptr);
+        sl_dpdk_end(dpdk[0], 0);
+        _exit(HasFailure() || !has_failed_because("closed") || sl_dpdk_detach(dpdk[0]) != 0);
+    };
+    EXPECT_EXIT(end(), testing::ExitedWithCode(0), "");
+}
+
+TEST_F(AttachGuest, IsSwitchedOffByAFailedAssertionAndCanBeAttachedAgain)
+{
+    meet();
+    break_engine();
+    EXPECT_TRUE(until([&] { return !sees(1, "a"); }));
+    EXPECT_TRUE(has_failed_because("assertion failed"));
+    EXPECT_TRUE(sees(0, "b")) << "its view stays as it was";
+    EXPECT_EQ(sl_node_leave(sl_dpdk_node(dpdk[0]), 0), -ENOTRECOVERABLE);
+    EXPECT_EQ(sl_dpdk_detach(dpdk[0]), 0);
+    start(0);
+    ASSERT_EQ(sl_node_join(sl_dpdk_node(dpdk[0]), 0, &endpoint[1], 1), 0);
+    EXPECT_TRUE(until([&] { return sees(1, "a"); }));
+}
+
+TEST_F(AttachGuest, SendsThroughItsFirstQueueAndLeavesTheOthersToOtherThreads)
+{
+    const auto send_elsewhere = [&](uint16_t queue) {
+        rte_mbuf *m = pool.allocate(datagram(from_peer("10.0.0.9"), 1, 80, {2}));
+        std::thread([&] {
+            EXPECT_EQ(rte_eth_tx_burst(options[0].port_id, queue, &m, 1), 1);
+        }).join();
+    };
+    char why[SL_WHY_BYTES];
+    options[0].first_queue = 2;
+    EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], why), -EINVAL);
+    EXPECT_NE(strstr(why, "first_queue"), nullptr);
+    options[0].first_queue = 1;
+    meet();
+    rte_mbuf *m = nullptr;
+    rests[1] = true;
+    EXPECT_TRUE(until([&] { return m || rte_eth_rx_burst(options[1].port_id, 1, &m, 1) == 1; }));
+    rte_pktmbuf_free(m);
+    send_elsewhere(0);
+    EXPECT_TRUE(reasons.empty());
+    send_elsewhere(1);
+    EXPECT_TRUE(has_failed_because("TX queue 1"));
+}
+
+TEST_F(AttachGuest, StaysAMemberIfItIsPolledOnlyAtItsDeadlinesAndForPackets)
+{
+    meet();
+    rests[0] = true;
+    unsigned polls = 0, rounds = 0;
+    const uint64_t *answered = &dpdk[1]->runtime.workers[0]->counters.pings_answered;
+    const uint64_t before = *answered;
+    EXPECT_TRUE(until([&] {
+        receive(0, 0);
+        rounds++;
+        if (sl_dpdk_deadline(dpdk[0], 0) <= sl_time_ns(CLOCK_MONOTONIC) + 1000) {
+            polls++;
+            sl_dpdk_poll(dpdk[0], 0);
+        }
+        return *answered > before + 5 && sees(1, "a");
+    }));
+    EXPECT_LT(polls, rounds / 2);
+}
+
+TEST_F(AttachGuest, ResolvesAnAddressThatOnlyTheProgramSendsTo)
+{
+    uint8_t mac[6];
+    start(0);
+    start(1);
+    EXPECT_TRUE(until([&] { return sl_dpdk_mac(dpdk[0], &endpoint[1], mac); }));
+}
+
+TEST_F(AttachGuest, SaysByTheSameCallWhetherARouterWithBfdIsUp)
+{
+    const sl_dpdk_bfd_peer peers[2] = {{"router", endpoint[1]}, {"router", endpoint[0]}};
+    for (int i = 0; i < 2; i++) {
+        options[i].bfd_peers = &peers[i];
+        options[i].bfd_peer_count = 1;
+        options[i].bfd_interval_ns = 10000000;
+    }
+    options[0].context = &options[1].port_id; /* both share their program's address */
+    options[0].resolve = options[1].resolve = [](void *port, const uint8_t *, uint8_t *mac) {
+        return rte_eth_macaddr_get(*static_cast<uint16_t *>(port), (rte_ether_addr *)mac) == 0;
+    };
+    options[1].context = &options[0].port_id;
+    start(0);
+    start(1);
+    EXPECT_FALSE(sees(0, "router"));
+    ASSERT_TRUE(until([&] { return sees(0, "router"); }));
+    EXPECT_FALSE(sees(0, "another"));
+    const uint64_t before = sl_node_generation(sl_dpdk_node(dpdk[0]));
+    rests[1] = true;
+    EXPECT_TRUE(until([&] { return !sees(0, "router"); }));
+    EXPECT_GT(sl_node_generation(sl_dpdk_node(dpdk[0])), before);
+}
+
+/* ---- operators ---- */
+
+class AttachOperator : public AttachGuest, public testing::WithParamInterface<bool>
+{
+  protected:
+    AttachOperator()
+    {
+        options[0].control_socket = path.c_str();
+        options[0].has_control_loop = GetParam();
+    }
+
+    /* Runs a client in another thread, while this one is the program. */
+    void as_operator(const std::function<void()> &use)
+    {
+        std::atomic<bool> is_done{false};
+        std::thread other([&] {
+            EXPECT_EQ(sl_control_client_open(&client, path.c_str(), 60000), 0);
+            use();
+            sl_control_client_close(&client);
+            is_done = true;
+        });
+        until([&] { return (GetParam() && sl_dpdk_control(dpdk[0], 0) != 0) || is_done; });
+        other.join();
+    }
+
+    /* Returns the status of the first response. */
+    int ask(sl_control_type type, void *answer = nullptr, size_t answer_bytes = 0,
+            const std::string &payload = "")
+    {
+        int status = -1;
+        bool more;
+        EXPECT_EQ(sl_control_send(&client, type, payload.data(), (uint32_t)payload.size()), 0);
+        EXPECT_EQ(sl_control_receive(&client, answer, answer_bytes, &status, &more), 0);
+        return status;
+    }
+
+    const std::string path = testing::TempDir() + "guest" + std::to_string(getpid()) + ".sock";
+    sl_control_client client;
+    sl_node_info info;
+};
+
+INSTANTIATE_TEST_SUITE_P(InItsThreadOrTheProgram, AttachOperator, testing::Bool());
+
+TEST_P(AttachOperator, SeesMembersAndSetsTagsButCannotChangeKeys)
+{
+    meet();
+    as_operator([&] {
+        ASSERT_EQ(ask(SL_CONTROL_UPDATE, nullptr, 0, "role=edge\n"), 0);
+        ASSERT_EQ(ask(SL_CONTROL_INFO, &info, sizeof(info)), 0);
+        EXPECT_EQ(ask(SL_CONTROL_KEY_ROTATE), -ENOSYS);
+    });
+    EXPECT_STREQ(info.self.name, "a");
+    EXPECT_NE(strstr(info.self.tags, "role=edge"), nullptr);
+    EXPECT_EQ(strstr(info.port, "embedded:"), info.port);
+    EXPECT_NE(urcu_qsbr_read_ongoing(), 0) << "this thread is still a reader";
+    EXPECT_EQ(sl_dpdk_detach(dpdk[0]), 0);
+    EXPECT_NE(access(path.c_str(), F_OK), 0);
+}
+
+TEST_P(AttachOperator, LearnsWhyTheNodeIsOff)
+{
+    start(0);
+    break_engine();
+    as_operator([&] {
+        while (ask(SL_CONTROL_INFO, &info, sizeof(info)) == 0 && info.trouble_count == 0)
+            continue;
+    });
+    EXPECT_STREQ(info.troubles[0].kind, "switched-off");
+    EXPECT_NE(strstr(info.troubles[0].text, "assertion failed"), nullptr);
+}
+
+TEST_P(AttachOperator, CapturesOnlyThePacketsOfTheNode)
+{
+    const Bytes theirs = datagram(from_peer("10.0.0.9"), 1, 80, {2});
+    meet();
+    sl_capture *capture;
+    const sl_node_access &access = dpdk[0]->control->node;
+    ASSERT_EQ(access.capture(access.context, &capture), 0);
+    rte_mbuf *m = pool.allocate(theirs);
+    rte_pktmbuf_free_bulk(&m, sl_dpdk_rx(dpdk[0], 0, &m, 1));
+    EXPECT_EQ(access.captured(access.context, capture), nullptr);
+    bool has_seen[2] = {};
+    EXPECT_TRUE(until([&] {
+        if (const sl_node_packet *packet = access.captured(access.context, capture))
+            has_seen[packet->is_sent] = true;
+        return has_seen[0] && has_seen[1];
+    }));
+    access.capture_end(access.context, capture);
+}
+
+TEST_P(AttachOperator, SocketThatCannotBeMadeFailsTheAttachWithItsReason)
+{
+    char why[SL_WHY_BYTES] = "";
+    start(0);
+    options[1].control_socket = path.c_str();
+    testing::internal::CaptureStderr();
+    EXPECT_EQ(sl_dpdk_attach(&options[1], &dpdk[1], why), -EADDRINUSE);
+    EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
+    EXPECT_NE(strstr(why, path.c_str()), nullptr) << why;
+}
+
+TEST_F(AttachGuest, GivesTelemetryToOneNodeAtATime)
+{
+    options[0].has_telemetry = options[1].has_telemetry = true;
+    start(0);
+    EXPECT_EQ(sl_dpdk_attach(&options[1], &dpdk[1], nullptr), -EBUSY);
+    EXPECT_EQ(sl_dpdk_detach(dpdk[0]), 0);
+    start(1);
+}
+} // namespace

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What a load balancer's pool has while members or gossip fail. */
+#include <starling/state.h>
+
+#include <gtest/gtest.h>
+
+#include "lib/embed/embedded.h"
+#include "tests/embed/network.h"
+#include "tests/embed/pools.h"
+
+namespace
+{
+class Outage : public testing::TestWithParam<bool> /* whether backends are fast neighbours */
+{
+  protected:
+    ~Outage() override
+    {
+        sl_pool_destroy(pool);
+    }
+
+    void Begin(unsigned count)
+    {
+        balancer.options.neighbour_tag = GetParam() ? "role=backend" : nullptr;
+        balancer.Start();
+        for (unsigned i = 0; i < count; i++) {
+            backends.push_back(
+                std::make_unique<Host>(network, "b" + std::to_string(i), (uint8_t)(i + 1)));
+            backends[i]->Start({&balancer});
+            ASSERT_EQ(0, sl_node_set(backends[i]->node, 0, "tag/role", "backend", 7, 0));
+        }
+        ASSERT_EQ(0, sl_pool_create(balancer.node, nullptr, "role=backend", &pool));
+        ASSERT_TRUE(Until([&] { return CountOf(pool) == count; }));
+        Run(1000);
+    }
+
+    bool Until(const std::function<bool()> &is_so, uint64_t most_ms = 20000)
+    {
+        return network.Until([&] { return Refresh(pool), is_so(); }, most_ms);
+    }
+
+    /* Returns the least number of members that the pool had. */
+    unsigned Run(uint64_t ms)
+    {
+        unsigned least = UINT32_MAX;
+        Until([&] { return least = std::min(least, CountOf(pool)), false; }, ms);
+        return least;
+    }
+
+    void CutGossip()
+    {
+        for (const auto &backend : backends)
+            network.cut.insert({{&balancer, backend.get()}, {backend.get(), &balancer}});
+    }
+
+    Network network;
+    Host balancer{network, "balancer", 100};
+    std::vector<std::unique_ptr<Host>> backends;
+    struct sl_pool *pool = nullptr;
+};
+
+INSTANTIATE_TEST_SUITE_P(, Outage, testing::Bool());
+
+TEST_P(Outage, OfGossipAloneKeepsThePoolUntilAllAreBack)
+{
+    Begin(6);
+    EXPECT_FALSE(sl_pool_is_held(pool));
+    CutGossip();
+    EXPECT_GT(Run(500), 0u) << "fast neighbours go down before the node knows that it is cut off";
+    EXPECT_EQ(6u, Run(60000));
+    EXPECT_FALSE(balancer.Sees(*backends[0]));
+    EXPECT_TRUE(sl_pool_is_held(pool));
+    network.cut.clear();
+    EXPECT_EQ(6u, Run(6000));
+    EXPECT_FALSE(sl_pool_is_held(pool));
+}
+
+TEST_P(Outage, OfGossipKeepsTheOnlyOtherMember)
+{
+    Begin(1);
+    CutGossip();
+    EXPECT_EQ(1u, Run(10000));
+    EXPECT_TRUE(sl_pool_is_held(pool));
+}
+
+TEST_P(Outage, OfGossipBringsNoMemberBackThatDiedBefore)
+{
+    Begin(3);
+    backends[0]->Kill();
+    ASSERT_TRUE(Until([&] { return CountOf(pool) == 2; }));
+    Run(1000);
+    CutGossip();
+    Run(10000);
+    EXPECT_EQ(2u, CountOf(pool));
+    EXPECT_EQ(nullptr, sl_pool_find(pool, &backends[0]->endpoint));
+}
+
+TEST_P(Outage, OfGossipHidesADeathOnlyUntilSoonAfterItsEnd)
+{
+    Begin(3);
+    CutGossip();
+    Run(20000);
+    backends[0]->Kill();
+    network.cut.clear();
+    EXPECT_TRUE(Until([&] { return !sl_pool_is_held(pool); }, 7000));
+    EXPECT_EQ(2u, CountOf(pool));
+}
+
+TEST_P(Outage, OfOneMemberTakesItOutAsSoonAsItIsNotUp)
+{
+    Begin(3);
+    backends[0]->Kill();
+    ASSERT_TRUE(Until([&] { return !balancer.Sees(*backends[0]); }, GetParam() ? 40 : 500));
+    EXPECT_EQ(2u, CountOf(pool));
+    EXPECT_EQ(GetParam(), balancer.Count(SL_EVENT_NEIGHBOUR_DOWN, "b0") == 1);
+}
+
+TEST_P(Outage, OfAllBackendsEmptiesThePoolIfAnotherMemberAnswers)
+{
+    Begin(2);
+    Host other(network, "other", 101);
+    other.Start({&balancer});
+    Run(1000);
+    backends.clear();
+    EXPECT_TRUE(Until([&] { return CountOf(pool) == 0; }, 2000));
+    EXPECT_FALSE(sl_pool_is_held(pool));
+}
+
+TEST_P(Outage, OfAllMachinesEmptiesThePoolIfTheHostFindsThemDown)
+{
+    Begin(2);
+    backends.clear();
+    EXPECT_GT(Run(10000), 0u);
+    sl_engine_note_others_down(balancer.node->engine, network.now_ns);
+    EXPECT_EQ(1, Refresh(pool));
+    EXPECT_EQ(0u, CountOf(pool));
+}
+
+TEST_P(Outage, DoesNotKeepTheLastMemberIfItLeaves)
+{
+    Begin(1);
+    ASSERT_EQ(0, sl_node_leave(backends[0]->node, network.now_ns));
+    ASSERT_TRUE(Until([&] { return !balancer.Sees(*backends[0]); }));
+    EXPECT_EQ(0u, CountOf(pool));
+}
+
+TEST_P(Outage, AtARestartBeginsWithTheMembersOfTheLastRunAndJoinsThroughThem)
+{
+    Begin(3);
+    unsigned count;
+    const struct sl_pool_member *members = sl_pool_members(pool, &count);
+    std::vector<struct sl_pool_member> saved(members, members + count);
+    const uint64_t chosen = sl_pool_pick(pool, 7)->id;
+    sl_pool_destroy(pool);
+    balancer.Kill();
+    backends[0]->Kill();
+    CutGossip();
+    balancer.options.unix_time_ns += 100000000000;
+    ASSERT_EQ(0, sl_node_create(&balancer.options, network.now_ns, &balancer.node, nullptr));
+    ASSERT_EQ(0, sl_pool_create(balancer.node, nullptr, "role=backend", &pool));
+    std::swap(saved[0], saved[1]);
+    EXPECT_EQ(-EINVAL, sl_pool_restore(pool, saved.data(), count));
+    std::swap(saved[0], saved[1]);
+    ASSERT_EQ(0, sl_pool_restore(pool, saved.data(), count));
+    ASSERT_EQ(0, sl_node_join(balancer.node, network.now_ns, nullptr, 0));
+    EXPECT_EQ(3u, Run(2000));
+    EXPECT_EQ(chosen, sl_pool_pick(pool, 7)->id);
+    EXPECT_TRUE(sl_pool_is_held(pool));
+    EXPECT_EQ(-EALREADY, sl_pool_restore(pool, saved.data(), count));
+    EXPECT_EQ(1u, balancer.Count(SL_EVENT_SELF_JOINED, "")) << "it begins no second cluster";
+    network.cut.clear();
+    EXPECT_EQ(2u, Run(15000));
+    EXPECT_FALSE(sl_pool_is_held(pool));
+}
+
+TEST_P(Outage, OfTheNodeItselfSwitchesItOffAndKeepsThePool)
+{
+    static std::vector<std::string> reasons;
+    reasons.clear();
+    balancer.options.failed = [](void *, const char *why) { reasons.push_back(why); };
+    Begin(2);
+    /* The engine asserts that its time never goes back. */
+    sl_engine_note_stall(balancer.node->engine, UINT64_MAX / 2, SL_STALL_LATE_STEP, 0);
+    EXPECT_EQ(UINT64_MAX, sl_node_poll(balancer.node, network.now_ns));
+    EXPECT_EQ(-ENOTRECOVERABLE, sl_node_leave(balancer.node, network.now_ns));
+    EXPECT_TRUE(Until([&] { return !backends[0]->Sees(balancer); }));
+    EXPECT_EQ(2u, CountOf(pool));
+    EXPECT_TRUE(sl_pool_is_held(pool));
+    ASSERT_EQ(1u, reasons.size());
+    EXPECT_NE(std::string::npos, reasons[0].find("assertion failed")) << reasons[0];
+}
+
+TEST(EmbeddedNeighbours, AreChosenByNameAndProbedAsOftenAsTheOptionsSay)
+{
+    static const char *const names[] = {"b", nullptr};
+    Network network;
+    Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
+    a.options.neighbours = names;
+    a.options.neighbour_interval_ns = 5000000;
+    a.options.neighbour_multiplier = 2;
+    a.Start();
+    b.Start({&a});
+    c.Start({&a});
+    network.Run(1000);
+    b.Kill();
+    c.Kill();
+    network.Run(15);
+    EXPECT_FALSE(a.Sees(b));
+    EXPECT_TRUE(a.Sees(c));
+}
+} // namespace
