@@ -31,8 +31,8 @@
  */
 
 /* A member's flags. Each is a field of struct sl_member_info, and a boolean in JSON. A new flag
- * takes a reserved byte and is set in dataplane/daemon/node.c. All programs that show members then
- * show it. */
+ * takes a reserved byte and is set in dataplane/inspect/inspection.c. All programs that show
+ * members then show it. */
 #define SL_MEMBER_FLAGS(X)                                                                 \
     X(up, "traffic may go to it; if not, its status says why")                             \
     X(tags_are_cut, "it has more tags: STATE has them all, under tag/")                    \

@@ -13,10 +13,12 @@
 
 /* ---- silence ---- */
 
+/* A node that is in the pool itself can do the work, and must if it is the last survivor. */
 static bool has_reason_to_hold(const struct sl_pool_silence *s, const struct sl_contact *contact)
 {
-    return contact->is_joining || contact->is_cut_off ||
-           (s->others_up == 0 && contact->answered_ns <= s->grown_ns);
+    const bool is_alone =
+        contact->is_cut_off || (s->up == 0 && contact->answered_ns <= s->grown_ns);
+    return contact->is_joining || (is_alone && !s->has_self);
 }
 
 /* Members return one by one after a cut, and the longer it was, the more of them must. */
@@ -104,7 +106,8 @@ static void look_at(struct sl_pool *pool, const struct sl_engine *engine, const 
     w->after_id = m->id;
     if (is_wanted(pool, m)) {
         add(pool, (struct sl_pool_member){m->id, m->v4, m->v6, 0, m->is_self});
-        w->others_up += !m->is_self;
+        w->up++;
+        w->has_self |= m->is_self;
     } else if (settled != NULL && is_silent(engine, m)) {
         note_silent(pool, settled);
     }

@@ -35,10 +35,11 @@ enum sl_pool_verdict {
 };
 
 struct sl_pool_silence {
-    uint32_t count;     /* members of the settled list that are silent */
-    uint32_t others_up; /* members that are up and belong into the pool, without this node */
-    uint64_t grown_ns;  /* when `count` last rose */
-    bool had_reason;    /* there was a reason to hold, between the next two times */
+    uint32_t count;    /* members of the settled list that are silent */
+    uint32_t up;       /* members that are up and belong into the pool */
+    bool has_self;     /* this node is one of them */
+    uint64_t grown_ns; /* when `count` last rose */
+    bool had_reason;   /* there was a reason to hold, between the next two times */
     uint64_t first_ns, last_ns;
     enum sl_pool_verdict verdict;
 };
@@ -57,7 +58,8 @@ struct sl_pool_work {
     struct sl_pool_list *list;
     uint64_t after_id; /* the last member of the node that was looked at */
     uint32_t at;       /* position in the settled list, or in the table that the stage writes */
-    uint32_t silent, others_up;
+    uint32_t silent, up;
+    bool has_self;
     bool differs;      /* `list` is not the published list */
     bool is_too_small; /* members were left out */
     struct sl_maglev maglev;

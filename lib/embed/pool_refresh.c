@@ -55,7 +55,8 @@ static int collect(struct sl_pool *pool, const struct sl_engine *engine)
     if (w->silent > s->count)
         s->grown_ns = now_ns;
     s->count = w->silent;
-    s->others_up = w->others_up;
+    s->up = w->up;
+    s->has_self = w->has_self;
     s->verdict = s->count > 0 ? sl_pool_judge(s, engine, now_ns) : SL_POOL_SETTLE;
     if (s->count > 0 && was_held != (s->verdict == SL_POOL_HOLD))
         return begin(pool);

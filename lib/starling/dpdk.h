@@ -175,7 +175,7 @@ uint16_t sl_dpdk_rx(struct sl_dpdk *dpdk, uint16_t worker, struct rte_mbuf **pac
  * pools, of any node, is no longer valid afterwards. Returns whether there was anything to do. */
 bool sl_dpdk_poll(struct sl_dpdk *dpdk, uint16_t worker);
 
-/* For a worker that sleeps: the time of CLOCK_MONOTONIC, in nanoseconds, by which it must call
+/* Returns the time of CLOCK_MONOTONIC, in nanoseconds, by which a worker that sleeps must call
  * sl_dpdk_poll() again. A packet that arrives must wake it, too. UINT64_MAX: only a packet must.
  * Worker 0 sleeps for at most 20 ms, or 1 ms if other threads pass it frames. */
 uint64_t sl_dpdk_deadline(const struct sl_dpdk *dpdk, uint16_t worker);

@@ -45,7 +45,8 @@ int sl_pool_create(const struct sl_node *node, const char *zone, const char *tag
                    struct sl_pool **pool);
 
 /* From the next refresh on, this node may be in the pool, too, if it is up, and has the pool's zone
- * and tag. This is for members that share work among themselves. */
+ * and tag. This is for members that share work among themselves. A pool with this node in it does
+ * not fail static, because the last survivor must take over. */
 void sl_pool_include_self(struct sl_pool *pool);
 
 /* Gives a new pool the members that sl_pool_members() returned in the program's last run. The pool

@@ -25,6 +25,16 @@ class AttachGuest : public Attach
         };
     }
 
+    /* The first node begins the cluster, so the second need not wait for others. */
+    void meet()
+    {
+        start(0);
+        ASSERT_EQ(sl_node_join(sl_dpdk_node(dpdk[0]), 0, nullptr, 0), 0);
+        start(1);
+        join();
+        ASSERT_TRUE(until([&] { return sees(0, "b") && sees(1, "a"); }));
+    }
+
     /* The engine asserts that its time never goes back. */
     void break_engine()
     {
@@ -97,10 +107,20 @@ TEST_F(AttachGuest, RefusesCallsAfterItsEnd)
 
 TEST_F(AttachGuest, RefusesWorkersThatAreNotThisThread)
 {
+    sl_pool *kept = nullptr;
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
     for (uint16_t worker : {0, 1, SL_DPDK_WORKERS_MAX, UINT16_MAX})
         expect_nothing_done(dpdk[0], worker);
     EXPECT_EQ(sl_dpdk_control(dpdk[0], 0), -EINVAL);
+    std::thread([&] { /* liburcu does not know this thread */
+                      sl_pool *own;
+                      ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[0]), nullptr, nullptr, &own), 0);
+                      sl_pool_include_self(own);
+                      EXPECT_EQ(Refresh(own), 1);
+                      kept = own;
+    })
+        .join();
+    EXPECT_EQ(sl_pool_destroy(kept), 0);
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
     EXPECT_EQ(sl_dpdk_begin(dpdk[0], 0), -EALREADY);
     std::thread([&] {

@@ -135,6 +135,17 @@ TEST_P(Outage, OfAllMachinesEmptiesThePoolIfTheHostFindsThemDown)
     EXPECT_EQ(0u, CountOf(pool));
 }
 
+TEST_P(Outage, OfAllOthersLeavesTheWorkToANodeThatIsInThePoolItself)
+{
+    Begin(2);
+    sl_pool_include_self(pool);
+    ASSERT_EQ(0, sl_node_set(balancer.node, network.now_ns, "tag/role", "backend", 7, 0));
+    ASSERT_TRUE(Until([&] { return CountOf(pool) == 3; }));
+    backends.clear();
+    Run(10000);
+    EXPECT_EQ(1u, CountOf(pool));
+}
+
 TEST_P(Outage, DoesNotKeepTheLastMemberIfItLeaves)
 {
     Begin(1);

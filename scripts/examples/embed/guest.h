@@ -23,7 +23,7 @@
 #define GUEST_ROUNDS 64 /* under full load, the node gets a turn in one of this many rounds */
 
 static struct {
-    struct sl_dpdk *dpdk; /* NULL: it did not start, and the program forwards without it */
+    struct sl_dpdk *dpdk; /* NULL: it did not start, and all calls for it do nothing */
     struct sl_pool *hops;
     unsigned rounds;
     bool is_behind; /* the last burst was full, so more packets wait */
@@ -102,12 +102,13 @@ static inline bool guest_turn(void)
     return true;
 }
 
-/* Writes the MAC address of the next hop for a key. It leaves `mac` alone if there is none. */
+/* Writes the MAC address of the next hop for a key. Without a next hop it writes the port's own, so
+ * that the switch drops the packets. */
 static inline void guest_next_hop(uint64_t key, uint8_t mac[6])
 {
     const struct sl_pool_member *hop = sl_pool_pick(guest.hops, key);
-    if (hop != NULL)
-        sl_dpdk_mac(guest.dpdk, &hop->v4, mac);
+    if (hop == NULL || !sl_dpdk_mac(guest.dpdk, &hop->v4, mac))
+        rte_eth_macaddr_get(0, (struct rte_ether_addr *)mac);
 }
 
 static inline bool guest_has_left(void)
