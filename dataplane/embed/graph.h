@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <rte_graph.h>
 #include <rte_graph_worker.h>
+#include <string.h>
 
 #include <starling/dpdk.h>
 
@@ -48,19 +49,27 @@ static struct rte_node_register sl_graph_node = {
 
 RTE_NODE_REGISTER(sl_graph_node)
 
+#define SL_GRAPH_EDGES_MAX 16
+
 /* Makes "starling" the next node on all edges of the node with this name, such as "ethdev_rx-0-0".
- * 0; -ENOENT: there is no such node; -ENOMEM. */
+ * The former next nodes get new edges, because DPDK refuses a graph with an isolated node. 0;
+ * -ENOENT: there is no such node; -E2BIG: it has more than SL_GRAPH_EDGES_MAX edges; -ENOMEM. */
 static inline int sl_graph_insert(const char *after)
 {
-    const char *next = sl_graph_node.name;
+    char *former[SL_GRAPH_EDGES_MAX], copies[SL_GRAPH_EDGES_MAX][RTE_NODE_NAMESIZE];
+    const char *next[2 * SL_GRAPH_EDGES_MAX];
     const rte_node_t id = rte_node_from_name(after);
     if (id == RTE_NODE_ID_INVALID)
         return -ENOENT;
-    for (rte_edge_t edge = rte_node_edge_count(id); edge-- > 0;) {
-        if (rte_node_edge_update(id, edge, &next, 1) == RTE_EDGE_ID_INVALID)
-            return -ENOMEM;
+    const rte_edge_t count = rte_node_edge_count(id);
+    if (count > SL_GRAPH_EDGES_MAX)
+        return -E2BIG;
+    rte_node_edge_get(id, former);
+    for (rte_edge_t edge = 0; edge < count; edge++) {
+        next[edge] = sl_graph_node.name;
+        next[count + edge] = (const char *)memcpy(copies[edge], former[edge], RTE_NODE_NAMESIZE);
     }
-    return 0;
+    return rte_node_edge_update(id, 0, next, (uint16_t)(2 * count)) == 2 * count ? 0 : -ENOMEM;
 }
 
 /* The graph with this name is walked by this worker. 0, or -ENOENT: it has no node "starling". */
