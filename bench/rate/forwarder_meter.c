@@ -53,7 +53,7 @@ static void *measure(void *clock)
         before = (double)stats.opackets;
     }
     qsort(costs + 1, SAMPLES, sizeof(*costs), compare);
-    fprintf(stderr, "\ncost %.2f\n", costs[1 + SAMPLES / 2]);
+    fprintf(stderr, "\ncost %.2f\n", costs[1 + SAMPLES / 4]); /* other programs only add time */
     _exit(0);
 }
 

@@ -170,7 +170,6 @@ static int receive(void *argument)
     return 0;
 }
 
-/* Most bursts have nothing for the node. */
 static __attribute__((noinline)) void take(struct sl_dpdk *d, uint16_t worker,
                                            struct rte_mbuf **mine, unsigned count)
 {
@@ -191,14 +190,15 @@ static __attribute__((noinline)) void take(struct sl_dpdk *d, uint16_t worker,
     w->received += count;
 }
 
-uint16_t sl_dpdk_rx(struct sl_dpdk *d, uint16_t worker, struct rte_mbuf **packets, uint16_t count)
+/* The packets before `first` are the program's. */
+static __attribute__((noinline)) uint16_t sort_out(struct sl_dpdk *d, uint16_t worker,
+                                                   struct rte_mbuf **packets, uint16_t first,
+                                                   uint16_t count)
 {
     struct rte_mbuf *mine[SL_BURST];
     unsigned found = 0;
-    uint16_t left = 0;
-    if (unlikely(d == NULL || packets == NULL))
-        return packets != NULL ? count : 0;
-    for (uint16_t i = 0; i < count; i++) {
+    uint16_t left = first;
+    for (uint16_t i = first; i < count; i++) {
         struct rte_mbuf *m = packets[i];
         if (likely(!sl_net_is_mine(&d->runtime.net, m))) {
             packets[left++] = m;
@@ -213,6 +213,18 @@ uint16_t sl_dpdk_rx(struct sl_dpdk *d, uint16_t worker, struct rte_mbuf **packet
     if (found > 0)
         take(d, worker, mine, found);
     return left;
+}
+
+/* Most bursts have only IPv4 packets for other addresses, and stay as they are. */
+uint16_t sl_dpdk_rx(struct sl_dpdk *d, uint16_t worker, struct rte_mbuf **packets, uint16_t count)
+{
+    if (unlikely(d == NULL || packets == NULL))
+        return packets != NULL ? count : 0;
+    for (size_t i = 0; i < count; i++) {
+        if (unlikely(!sl_net_is_others_ipv4(&d->runtime.net, packets[i])))
+            return sort_out(d, worker, packets, (uint16_t)i, count);
+    }
+    return count;
 }
 
 /* ---- MAC addresses ---- */
