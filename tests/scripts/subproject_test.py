@@ -43,7 +43,7 @@ class Subproject(unittest.TestCase):
         needed = self.run_there("ninja", "-C", "build", "-t", "query", "member")
         self.assertIn("subprojects/starling/lib/starling/libstarling.so", needed)
         self.assertNotIn("starlingd", self.run_there("ninja", "-C", "build", "-t", "query", "all"))
-        self.run_there("meson", "configure", "build", "-Ddefault_library=static")
+        self.run_there("meson", "configure", "build", "-Dstarling:default_library=static")
         self.run_there("ninja", "-C", "build", "build.ninja")
         for program, library in (("member", "libstarling"), ("forwarder", "libstarling-dpdk")):
             needed = self.run_there("ninja", "-C", "build", "-t", "query", program)
