@@ -17,8 +17,11 @@ uint64_t sl_node_member_id(const struct sl_node *node, const char *name)
 bool sl_node_is_up(const struct sl_node *node, uint64_t id)
 {
     const struct sl_engine *engine = sl_node_engine(node);
-    return engine != NULL && (sl_engine_member_is_up(engine, id) ||
-                              (node->is_peer_up != NULL && node->is_peer_up(node, id)));
+    if (engine == NULL)
+        return false;
+    if (__builtin_expect(node->is_peer_up != NULL, 0) && node->is_peer_up(node, id))
+        return true;
+    return sl_engine_member_is_up(engine, id);
 }
 
 bool sl_node_is_denied(const struct sl_node *node, uint64_t id)
