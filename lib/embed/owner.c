@@ -8,22 +8,20 @@
 #include "lib/api/ownership.h"
 #include "lib/embed/embedded.h"
 
-static const struct sl_engine *engine_of(const struct sl_node *node)
-{
-    return node != NULL ? node->engine : NULL;
-}
-
 const uint64_t *sl_owner_deadline(const struct sl_node *node, uint32_t group)
 {
     static const uint64_t never = 0;
-    return group < sl_owner_list(node, NULL, 0) ? sl_ownership_deadline(engine_of(node), group)
-                                                : &never;
+    const struct sl_engine *engine = sl_node_engine(node);
+    return engine != NULL && group < sl_owner_list(node, NULL, 0)
+               ? sl_ownership_deadline(engine, group)
+               : &never;
 }
 
 unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, unsigned count)
 {
     struct sl_owner_report all[SL_OWNER_GROUPS_MAX];
-    const unsigned groups = engine_of(node) != NULL ? sl_ownership_list(engine_of(node), all) : 0;
+    const struct sl_engine *engine = sl_node_engine(node);
+    const unsigned groups = engine != NULL ? sl_ownership_list(engine, all) : 0;
     for (unsigned i = 0; out != NULL && i < count && i < groups; i++)
         out[i] = all[i];
     return groups;
