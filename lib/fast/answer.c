@@ -94,6 +94,9 @@ uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *b
  * helpers. */
 #define ACKS_DIRECT    1
 #define ACKS_RELAYED   2
+/* Soft state may keep the load above a quarter for good. So all helpers are answered while ACKs
+ * have taken less than 1/FEW_ACKS_PARTS of the cap; under loss two of them are too few. */
+#define FEW_ACKS_PARTS 32
 /* ACKs to members have a share of the cap of their own, whatever the load, because others would
  * declare a silent node dead. After a long pause the queue holds probes of all members. Once they
  * have used up that share, answer each origin once a second, and none that holds this node dead,
@@ -130,7 +133,8 @@ static __attribute__((noinline)) bool is_first_ack(struct sl_pass *pass)
     uint64_t key = sl_mix(sl_mix(body->origin_id, occasion), 2 * rank + direct) & ~255ull;
     uint64_t *place = &lane->acked[key >> 56];
     uint64_t acks = (*place & ~255ull) == key ? *place & 255 : 0;
-    if (acks >= (direct || scarce ? ACKS_DIRECT : ACKS_RELAYED))
+    const bool are_few = acks_bytes * lane->lane_count * FEW_ACKS_PARTS <= cap;
+    if (acks >= (direct || scarce ? ACKS_DIRECT : are_few ? SL_HELPERS_MAX : ACKS_RELAYED))
         return false;
     *place = key | (acks + 1);
     for (uint32_t i = 0; i <= rank; i++)

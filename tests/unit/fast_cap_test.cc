@@ -109,6 +109,7 @@ TEST_F(FastTest, WhoFindsAProbesEveryTryInItsQueueAnswersItThreeTimesFromAQuarte
     for (int i = 0; i < 3; i++)
         EXPECT_EQ(run(direct), SL_VERDICT_ANSWER) << "there is room";
     sl_meter_add(&lane.meter, now, 5000);
+    sl_meter_add(&lane.acks[SL_PING_ANY], now, fast.byte_cap / 32);
     EXPECT_EQ(run(direct), SL_VERDICT_ANSWER);
     EXPECT_EQ(run(direct), SL_VERDICT_DONE);
     from = v4(2);
@@ -120,6 +121,16 @@ TEST_F(FastTest, WhoFindsAProbesEveryTryInItsQueueAnswersItThreeTimesFromAQuarte
     from = v4(1);
     direct[35] ^= 1;
     EXPECT_EQ(run(direct), SL_VERDICT_ANSWER) << "another probe";
+}
+
+/* Under loss two answers are too few, and the probe would fail. */
+TEST_F(FastTest, ALoadOfOtherFramesLeavesEachHelperItsAnswer)
+{
+    fast.byte_cap = 50000;
+    sl_meter_add(&lane.meter, now, 20000);
+    from = v4(2);
+    for (int i = 0; i < 10; i++)
+        EXPECT_EQ(run(probe(SL_FRAME_PING, B, SELF, A)), SL_VERDICT_ANSWER) << i;
 }
 
 /* Others would take a silent node for dead. */
