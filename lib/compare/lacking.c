@@ -12,11 +12,15 @@ bool sl_lacking_find(const struct sl_store *store, struct sl_note note, struct s
     return count > 0;
 }
 
+/* Notes name recent versions. One that seems to lie more than a minute behind has probably wrapped
+ * around, because the key was last written long ago. */
+#define BEHIND_MOST 1024
+
 /* Revisions of facts lie hours or years apart, so any different one may be later. */
 static bool may_be_later(const struct sl_notes *notes, uint32_t i, uint64_t word)
 {
     int16_t ahead = sl_note_ahead(notes->all[i], word);
-    return notes->kind == SL_STORE_FACTS ? ahead != 0 : ahead > 0;
+    return notes->kind == SL_STORE_FACTS ? ahead != 0 : ahead > 0 || ahead < -BEHIND_MOST;
 }
 
 void sl_lacking_filter(const struct sl_store *store, struct sl_notes *notes)

@@ -4,13 +4,14 @@
 #define SECOND_NS 1000000000ull
 
 enum traffic {
-    RUMOURS,      /* news of members, in rounds and behind PINGs */
-    MEMBERS,      /* requests that make views of the members equal */
-    STATE,        /* requests that make all other state equal */
-    SOFT,         /* rounds of soft state and users' events */
-    SOFT_ANSWERS, /* items of SOFT that another node lacks */
-    HARD,         /* rounds of hard facts */
-    SAMPLES,      /* samples for aggregates, which can wait */
+    RUMOURS,    /* news of members, in rounds and behind PINGs */
+    MEMBERS,    /* requests that make views of the members equal */
+    STATE,      /* requests that make all other state equal */
+    SOFT,       /* rounds of soft state and users' events */
+    SOFT_ASKED, /* items of SOFT that this node asks for */
+    SOFT_FIRST, /* first copies of a change, answers with items, and events while they are few */
+    HARD,       /* rounds of hard facts */
+    SAMPLES,    /* samples for aggregates, which can wait */
     PINGS,
     HELPERS, /* requests to probe a member from elsewhere */
 };
@@ -20,6 +21,7 @@ enum traffic {
  * received frames, and their number varies: when all members gossip at once, one of thousands
  * receives more than three times the mean within a second (Poisson: with a mean of 15 frames, 49
  * come once in 10^11 seconds). So half of the cap is for probes, their answers and such peaks.
+ * Soft state may borrow a part of that half, see lent().
  */
 static const struct rule {
     uint8_t share;       /* most that this kind sends; 0: only `load` limits it */
@@ -27,24 +29,27 @@ static const struct rule {
     uint8_t always;      /* part of its share that it sends under any load */
     bool displaces_soft; /* soft state's share does not count towards `load` */
     uint8_t rounds;      /* one gossip round may send the share of this many rounds */
+    uint8_t borrows;     /* added to `load` while soft state borrows (`lent`) */
 } rules[] = {
     /* News and repairs of members must not wait for soft state. A refutation must not wait for any
      * traffic of others, or they would declare its member dead. */
-    [RUMOURS] = {.share = 4, .load = 8, .always = 2, .displaces_soft = true, .rounds = 1},
-    [MEMBERS] = {.load = 8, .displaces_soft = true},
+    [RUMOURS] =
+        {.share = 4, .load = 8, .always = 2, .displaces_soft = true, .rounds = 1, .borrows = 2},
+    [MEMBERS] = {.load = 8, .displaces_soft = true, .borrows = 2},
     [STATE] = {.load = 8},
     /* Changes of state come in bursts, and the latest go first: a change that finds no room in its
      * round may wait a long time. */
-    [SOFT] = {.share = 4, .load = 9, .rounds = 2},
-    [SOFT_ANSWERS] = {.load = 9},
+    [SOFT] = {.share = 4, .load = 9, .rounds = 2, .borrows = 3},
+    [SOFT_ASKED] = {.load = 9, .borrows = 3},
+    [SOFT_FIRST] = {.share = 5, .load = 10, .rounds = 2, .borrows = 3},
     /* Hard facts are few, and are sent also while soft state has used all that it may. */
-    [HARD] = {.share = 2, .load = 12, .rounds = 2},
-    [SAMPLES] = {.load = 12},
+    [HARD] = {.share = 2, .load = 12, .rounds = 2, .borrows = 2},
+    [SAMPLES] = {.load = 12, .borrows = 3},
     /* A node that was cut off probes many members a second; once it is reachable again, each may
        answer with ten times as many bytes. The share also limits a node that lost a third of its
        cluster and probes all of these members a last time at once. */
-    [PINGS] = {.share = 4, .load = 12, .always = 2},
-    [HELPERS] = {.load = 12},
+    [PINGS] = {.share = 4, .load = 12, .always = 2, .borrows = 2},
+    [HELPERS] = {.load = 12, .borrows = 3},
 };
 
 static uint64_t sixteenths(uint64_t cap, uint8_t count)
@@ -71,12 +76,32 @@ void sl_budget_publish(struct sl_engine *e)
     __atomic_store_n(&e->fast.byte_cap, sl_budget_cap(e), __ATOMIC_RELAXED);
 }
 
+/* More young changes of the view than this may be the beginning of a storm. */
+#define FEW_CHANGES 8
+
+/* While there is much soft state, it borrows the room that is kept for storms of news of members.
+ * It gives that back at the first sign of one. */
+static uint8_t lent(struct sl_engine *e, enum traffic kind)
+{
+    const bool is_storm = sl_view_summary(e->view)->unsettled > FEW_CHANGES ||
+                          sl_meter_sum(&e->rumour_meter, e->now_ns) >= e->config.byte_cap / 8;
+    return is_storm ? 0 : rules[kind].borrows;
+}
+
+/* The other kinds borrow as well, so that they keep their room above that of soft state. */
+static uint8_t borrowed(struct sl_engine *e, enum traffic kind)
+{
+    const bool is_much = sl_meter_sum(&e->soft_meter, e->now_ns) >= e->config.byte_cap / 16;
+    return is_much ? lent(e, kind) : 0;
+}
+
 /* Bytes that this kind may take before all traffic reaches its load. Strangers' traffic counts only
  * up to their share, so a flood of it cannot use up the cap. All members send soft state alike, so
  * about as many bytes come in as go out. */
 static uint64_t room_under(struct sl_engine *e, enum traffic kind, uint64_t cap)
 {
-    uint64_t limit = sixteenths(cap, rules[kind].load), most = sl_budget_cap(e) / SL_SERVED_SHARE;
+    uint64_t limit = sixteenths(cap, rules[kind].load) + sixteenths(cap, borrowed(e, kind));
+    uint64_t most = sl_budget_cap(e) / SL_SERVED_SHARE;
     uint64_t served = sl_meter_sum(&e->stranger_meter, e->now_ns);
     uint64_t sum = sl_meter_sum(&e->meter, e->now_ns) + (served < most ? served : most);
     if (rules[kind].displaces_soft) {
@@ -122,6 +147,8 @@ static uint32_t round_of(struct sl_engine *e, enum traffic kind, uint64_t used,
                          uint64_t least_bytes)
 {
     uint64_t share = sixteenths(e->config.byte_cap, rules[kind].share), room = room_for(e, kind);
+    if (kind == SOFT || kind == SOFT_FIRST)
+        share += sixteenths(e->config.byte_cap, borrowed(e, kind));
     uint64_t left = used < share ? share - used : 0;
     uint64_t round = share * e->config.gossip_interval_ns / SECOND_NS;
     round = rules[kind].rounds * (round > SL_FRAME_BYTES_MIN ? round : SL_FRAME_BYTES_MIN);
@@ -153,9 +180,31 @@ uint32_t sl_budget_hard(struct sl_engine *e)
     return round_of(e, HARD, sl_meter_sum(&e->hard_meter, e->now_ns), frames_bytes);
 }
 
+uint32_t sl_budget_soft_first(struct sl_engine *e)
+{
+    return round_of(e, SOFT_FIRST, sl_meter_sum(&e->soft_meter, e->now_ns), 0);
+}
+
+uint32_t sl_budget_soft_asked(struct sl_engine *e)
+{
+    return (uint32_t)room_for(e, SOFT_ASKED);
+}
+
 bool sl_budget_soft_answer(struct sl_engine *e)
 {
-    return room_for(e, SOFT_ANSWERS) > 0;
+    return room_for(e, SOFT_FIRST) > 0;
+}
+
+/* A node receives as much soft state as it sends, and a sixth of its room is for chance. Each byte
+ * of own PINGs and rumours stands for three, with answers and the frames of others. */
+uint32_t sl_budget_soft_carried(struct sl_engine *e)
+{
+    const uint64_t cap = e->config.byte_cap, least = sixteenths(cap, 1);
+    const uint64_t limit = sixteenths(cap, rules[SOFT].load + lent(e, SOFT));
+    const uint64_t others =
+        3 * (sl_meter_sum(&e->rumour_meter, e->now_ns) + sl_meter_sum(&e->ping_meter, e->now_ns));
+    const uint64_t carried = others < limit ? (limit - others) * 5 / 12 : 0;
+    return (uint32_t)(carried > least ? carried : least);
 }
 
 void sl_budget_repair_sent(struct sl_engine *e, uint64_t bytes)

@@ -26,8 +26,15 @@ uint32_t sl_budget_rumours(struct sl_engine *e, bool is_urgent);
 uint32_t sl_budget_soft(struct sl_engine *e);
 /* Bytes that a round of hard facts may take now. They must not wait for soft state. */
 uint32_t sl_budget_hard(struct sl_engine *e);
-/* May this node send items that another node lacks? They might not be offered again. */
+/* Bytes that first copies of a change, or a round of a few events, may take now. They have room
+ * when soft state has used all that it may. */
+uint32_t sl_budget_soft_first(struct sl_engine *e);
+/* Bytes of items that this node may ask for now. */
+uint32_t sl_budget_soft_asked(struct sl_engine *e);
+/* May this node send items that another node asks for? Questions stop at a lower load. */
 bool sl_budget_soft_answer(struct sl_engine *e);
+/* Bytes a second that this node can go on sending for soft state, beside its other traffic. */
+uint32_t sl_budget_soft_carried(struct sl_engine *e);
 /* A frame of a comparison of members' state was sent. */
 void sl_budget_repair_sent(struct sl_engine *e, uint64_t bytes);
 /* A round or an answer of soft state was sent. */

@@ -15,6 +15,8 @@ const struct sl_rider sl_riders[] = {
 
 const struct sl_owned_rider sl_soft_rider = {sl_aggregates_write, sl_aggregates_are_asked};
 
+void (*const sl_owned_prove)(struct sl_engine *e, uint32_t slot) = sl_probe_prove;
+
 const sl_tag_observer_fn sl_tag_observer = sl_near_observe_tag;
 
 static void observe_change(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)

@@ -124,6 +124,8 @@ enum sl_owned_result sl_owned_write(struct sl_engine *e, struct sl_owned *o,
     struct sl_owner *owner = &o->owners[at->owner_slot];
     uint32_t before_bytes = sl_owned_text_bytes(before, at->held);
     uint32_t after_bytes = (uint32_t)r->key_bytes + r->value_bytes;
+    if (owner->item_count == 1 || sl_owned_moment(r->word) > owner->latest)
+        owner->latest = sl_owned_moment(r->word);
     owner->bytes += after_bytes - before_bytes;
     owner->live_count += sl_owned_is_kept(r->word) - sl_owned_is_kept(at->held);
     o->text_bytes += (uint64_t)after_bytes - before_bytes;

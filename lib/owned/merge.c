@@ -2,7 +2,6 @@
 #include "lib/owned/merge.h"
 
 #include "lib/origin/check.h"
-#include "lib/owned/notes.h"
 #include "lib/owned/owned_state.h"
 
 /* Records that are looked up at once; a frame has a dozen with short values. */
@@ -61,21 +60,50 @@ static void note_age(struct sl_engine *e, struct sl_owned *o, const struct sl_st
         SL_STAT(e, state_ahead);
 }
 
-/* What a repair or an answer brings is known to most members, unless it was written just now. A
- * fact has no time of writing, so only facts that arrive while this node joins count as old. */
-static bool is_old(const struct sl_engine *e, const struct sl_owned *o,
-                   const struct sl_state_record *r, bool is_repair)
+/* Changes from before this node's start say nothing about how fast changes spread. */
+static void note_delay(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r)
+{
+    const uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(r->word);
+    if (o->config.kind == SL_STORE_SOFT && e->phase == SL_PHASE_MEMBER &&
+        written_us >= e->wall_us + e->started_ns / 1000)
+        sl_delays_note(&o->delays, e->now_ns, written_us < now_us ? now_us - written_us : 0);
+}
+
+/* What a repair or an answer brings is known to most members, unless it was written just now and
+ * there is little news. A fact has no time of writing, so only facts that arrive while this node
+ * joins count as old. */
+static bool is_old(const struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r)
 {
     uint64_t news_us = NEWS_SPREADS * e->config.spread_ns / 1000;
-    if (!is_repair && !sl_notes_has_asked(o, r))
-        return false;
     if (sl_owned_is_hard(o))
         return e->now_ns - e->started_ns < e->config.join_grace_ns;
-    return sl_item_version(r->word) + news_us < sl_engine_wall_us(e);
+    return sl_owned_is_busy(e, o) || sl_item_version(r->word) + news_us < sl_engine_wall_us(e);
+}
+
+/* How a record came to this node. */
+enum way { BY_ROUND, BY_ANSWER, BY_REPAIR };
+
+/* A repair also finds changes that wait for their owner's turn. They would take the room that the
+ * wait is to save, so they are not passed on. */
+static void spread(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *place,
+                   const struct sl_state_record *r, enum way way)
+{
+    if (way == BY_REPAIR && o->pace.gap_ns != 0)
+        return;
+    if (way != BY_REPAIR)
+        sl_pace_count(e, &o->pace,
+                      sl_state_record_bytes(r->key_bytes, r->value_bytes, r->tail != NULL));
+    /* Members that hold a version of the same 65 ms would not ask for this one. */
+    const bool is_nameable = sl_owned_is_hard(o) || place->held == 0 ||
+                             sl_note_ahead(sl_note_of(r->id, r->word), place->held) != 0;
+    if (way != BY_ROUND && is_nameable && is_old(e, o, r))
+        sl_news_name(e, o, place);
+    else
+        sl_news_pass_on(e, o, place, r->hops, is_nameable);
 }
 
 static void put(struct sl_engine *e, struct sl_owned *o, struct sl_owned_place *place,
-                const struct sl_state_record *r, bool is_repair)
+                const struct sl_state_record *r, enum way way)
 {
     enum sl_owned_result result = sl_owned_put(e, o, place, r);
     if (result != SL_OWNED_TAKEN) {
@@ -84,12 +112,13 @@ static void put(struct sl_engine *e, struct sl_owned *o, struct sl_owned_place *
         sl_owners_refuse(o, place->owner_slot);
         return;
     }
-    e->learned[o->config.kind] += is_repair;
-    if (!is_repair)
+    e->learned[o->config.kind] += way == BY_REPAIR;
+    if (way != BY_REPAIR)
         note_age(e, o, r);
+    note_delay(e, o, r);
     if (r->id == r->owner_id)
         sl_owners_note(e, o, place->owner_slot);
-    sl_rounds_spread(e, o, place, is_old(e, o, r, is_repair));
+    spread(e, o, place, r, way);
 }
 
 /* A record on its way into a store. */
@@ -102,6 +131,8 @@ struct incoming {
 static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
 {
     const struct sl_state_record *r = &in->record;
+    const bool is_answer = sl_questions_close(&in->o->questions, r);
+    const enum way way = is_repair ? BY_REPAIR : is_answer ? BY_ANSWER : BY_ROUND;
     if (in->owner_slot == SL_SLOT_NONE) {
         sl_engine_drop(e, SL_DROP_MEMBER_UNKNOWN);
         return;
@@ -116,7 +147,7 @@ static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
     else if (is_new && !is_of_its_key(e, r))
         sl_engine_drop(e, r->key_bytes == 0 ? SL_DROP_MEMBER_UNKNOWN : SL_DROP_RECORD_MALFORMED);
     else if (fits_its_store(in->o, r))
-        put(e, in->o, &place, r, is_repair);
+        put(e, in->o, &place, r, way);
 }
 
 /* ---- reading ahead ---- */

@@ -51,7 +51,7 @@ static enum sl_owned_result put(struct sl_engine *e, struct sl_owned *o,
         keep(e, o, record);
     enum sl_owned_result result = sl_owned_put(e, o, place, record);
     if (result == SL_OWNED_TAKEN)
-        sl_rounds_spread(e, o, place, false);
+        sl_news_add_own(e, o, place);
     return result;
 }
 

@@ -70,11 +70,13 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
     o->keeps_signatures = keeps_signatures;
     o->owner_count = owner_count;
     o->walk.owner_slot = SL_SLOT_NONE;
+    sl_questions_create(&o->questions);
     o->next_of_owner = sl_arena_take(arena, of_store.max_items, sizeof(*o->next_of_owner));
     o->next_to_expire = sl_arena_take(arena, of_store.max_items, sizeof(*o->next_to_expire));
     o->previous_to_expire = sl_arena_take(arena, of_store.max_items, sizeof(uint32_t));
     o->owners = sl_arena_take(arena, owner_count, sizeof(*o->owners));
     o->due_owners = sl_arena_take(arena, (owner_count + 63) / 64, sizeof(*o->due_owners));
+    o->gone.bits = sl_arena_take(arena, (owner_count + 63) / 64, sizeof(*o->gone.bits));
     sl_rumours_create(&o->rumours, arena, config->max_rumours);
     whole &= o->due_owners != NULL && o->rumours.all != NULL;
     e->stores[config->kind] = whole && taken != NULL ? &o->store : NULL;
@@ -106,4 +108,34 @@ void sl_owned_hasten_sweep(struct sl_engine *e, struct sl_owned *o)
     uint64_t soon_ns = e->now_ns + SWEEP_PAUSE_NS;
     if (!sl_timer_is_set(&o->sweep_timer) || o->sweep_timer.deadline_ns > soon_ns)
         sl_timer_set(&e->timers, &o->sweep_timer, soon_ns);
+}
+
+/* ---- the byte budget ---- */
+
+/* Events share the budget of soft state. While they are few, they also have room when soft state
+ * has used all that it may. */
+static bool goes_first(const struct sl_engine *e, struct sl_owned *o)
+{
+    return o->config.kind == SL_STORE_EVENTS && !sl_owned_is_busy(e, o);
+}
+
+uint32_t sl_owned_round_bytes(struct sl_engine *e, struct sl_owned *o)
+{
+    if (sl_owned_is_hard(o))
+        return sl_budget_hard(e);
+    return goes_first(e, o) || sl_owned_has_urgent(o) ? sl_budget_soft_first(e) : sl_budget_soft(e);
+}
+
+uint32_t sl_owned_asked_bytes(struct sl_engine *e, struct sl_owned *o)
+{
+    return sl_owned_is_hard(o) || goes_first(e, o) ? sl_owned_round_bytes(e, o)
+                                                   : sl_budget_soft_asked(e);
+}
+
+void sl_owned_charge(struct sl_engine *e, const struct sl_owned *o, uint64_t bytes)
+{
+    if (sl_owned_is_hard(o))
+        sl_budget_hard_sent(e, bytes);
+    else
+        sl_budget_soft_sent(e, bytes);
 }

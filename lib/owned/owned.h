@@ -18,7 +18,10 @@
 #include "lib/base/meter.h"
 #include "lib/base/timers.h"
 #include "lib/owned/cold.h"
-#include "lib/owned/notes.h"
+#include "lib/owned/delays.h"
+#include "lib/owned/pace.h"
+#include "lib/owned/questions.h"
+#include "lib/owned/ring.h"
 #include "lib/spread/rumours.h"
 #include "lib/store/store.h"
 
@@ -95,7 +98,9 @@ struct sl_owner {
     uint32_t bytes;           /* bytes of keys and values */
     uint32_t refused;         /* records that found no room; any thread reads it */
     bool is_evicted;          /* all of its items are dropped, unless it lives again (eviction.h) */
+    bool is_recalled;         /* it is gone, and its last changes are to be named once more */
     uint16_t second, changes; /* rumours about its items in that second */
+    uint32_t latest;          /* sl_owned_moment() of its latest change */
 };
 
 /* Progress of the search for dead members, whose items must make room. */
@@ -111,6 +116,16 @@ struct sl_owners_walk {
     uint32_t next_word;  /* index in due_owners where the search for a due owner goes on */
     uint32_t owner_slot; /* the owner whose items are being looked through; SL_SLOT_NONE: none */
     uint32_t previous;   /* slot + 1 of the last item that was looked at and stayed; 0: none */
+    bool names;          /* the owner's last changes are named (sl_owner.is_recalled) */
+};
+
+/* An owner's last changes are those within this many seconds of its latest one. */
+#define SL_LAST_CHANGES_S 120
+
+/* Owners that have died or left lately, and whose last changes were not named again yet. */
+struct sl_gone_owners {
+    uint64_t *bits;             /* one for each owner's slot */
+    uint64_t first_ns, last_ns; /* when the first and the last of them went; 0: there are none */
 };
 
 #define SL_EXPIRY_PARTS 64 /* lists, one per second */
@@ -128,6 +143,7 @@ struct sl_owned {
     uint64_t *due_owners; /* a bit per owner's slot: its items are to be looked through */
     uint32_t due_count;
     struct sl_owners_walk walk;
+    struct sl_gone_owners gone;
     struct sl_eviction eviction;
     uint32_t forgotten; /* items of forgotten members, linked as sl_owner.first */
 
@@ -150,13 +166,19 @@ struct sl_owned {
     struct sl_rumours rumours;
     uint32_t misfit; /* slot + 1 of an item that was too long for the last round, and so begins the
                         next; 0: none */
-    struct sl_asked asked[SL_ASKED_MAX];
+    bool has_own_news;        /* an own change has been waiting since the last round */
+    uint64_t first_copies_ns; /* when the first copies so far are paid for (rounds.c) */
+    struct sl_pace pace;
+    struct sl_ring ring;
     uint64_t text_bytes;         /* bytes of all keys and values */
     struct sl_histogram *age_ns; /* age of values when rumours bring them; NULL: not measured */
     struct sl_meter changes;     /* counts changes, not bytes */
     uint64_t last_round_ns;
     struct sl_timer round_timer, sweep_timer;
     uint64_t clock_ns; /* time of the last round or change, for workers that write; load relaxed */
+    struct sl_delays delays; /* only of soft state */
+    struct sl_questions questions;
+    uint64_t rider_ns; /* earliest time of the next frame that has only the rider (rounds.h) */
 };
 
 /* Creates the kind's store from the arena and makes it the engine's, unless max_items is 0. Returns
@@ -173,6 +195,25 @@ static inline enum sl_class sl_owned_class(const struct sl_owned *o)
 {
     return sl_owned_is_hard(o) ? SL_CLASS_HARD : SL_CLASS_SOFT;
 }
+
+/* Is this kind spread with fewer copies now (pace.h)? Facts never are. */
+static inline bool sl_owned_is_busy(const struct sl_engine *e, struct sl_owned *o)
+{
+    return !sl_owned_is_hard(o) && sl_pace_is_busy(e, &o->pace);
+}
+
+/* Does the record of a fact, or of one of Starling's own keys, wait to be sent? */
+static inline bool sl_owned_has_urgent(const struct sl_owned *o)
+{
+    return (o->rumours.used_lists[SL_CLASS_HARD] & 1) != 0;
+}
+
+/* Bytes that the budget leaves now: for a round in all its copies, and for items that this node
+ * asks for. */
+uint32_t sl_owned_round_bytes(struct sl_engine *e, struct sl_owned *o);
+uint32_t sl_owned_asked_bytes(struct sl_engine *e, struct sl_owned *o);
+/* Charges frames of this kind's items to its budget. */
+void sl_owned_charge(struct sl_engine *e, const struct sl_owned *o, uint64_t bytes);
 
 /* Some of the items have to be looked at soon (sweep.h). */
 void sl_owned_hasten_sweep(struct sl_engine *e, struct sl_owned *o);
@@ -250,6 +291,12 @@ static inline uint64_t sl_owned_word_here(const struct sl_owned *o, uint64_t wor
 {
     return is_owner_live || o->config.kept_ms != 0 ? word & ~(uint64_t)SL_ITEM_HIDDEN
                                                    : word | SL_ITEM_HIDDEN;
+}
+
+/* When an item was written by its owner's clock, in units of about a second. */
+static inline uint32_t sl_owned_moment(uint64_t word)
+{
+    return (uint32_t)(sl_item_version(word) >> 20);
 }
 
 /* Where an item is, or will be. */

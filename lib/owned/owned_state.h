@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The includes of all files of owned/. Its state is found by sl_owned_of(). No file calls one that
- * comes later in this list: owned, record, item, owners, eviction, expiry, put, rounds, own, floor,
- * notes, merge, sweep. */
+ * comes later in this list: delays, pace, owned, record, item, news, owners, eviction, expiry, put,
+ * ring, questions, load, rounds, own, floor, notes, merge, sweep. */
 #include "lib/owned/eviction.h"
 #include "lib/owned/expiry.h"
 #include "lib/owned/floor.h"
 #include "lib/owned/item.h"
+#include "lib/owned/load.h"
 #include "lib/owned/merge.h"
+#include "lib/owned/news.h"
+#include "lib/owned/notes.h"
 #include "lib/owned/own.h"
 #include "lib/owned/owned.h"
 #include "lib/owned/owners.h"

@@ -48,7 +48,7 @@ static void part(struct sl_engine *e, struct sl_owned *o, uint32_t owner_slot)
 {
     struct sl_owner *owner = &o->owners[owner_slot];
     __atomic_store_n(&owner->refused, 0, __ATOMIC_RELAXED);
-    owner->is_evicted = false;
+    owner->is_evicted = owner->is_recalled = false;
     if (owner->first == 0)
         return;
     __atomic_store_n(&o->next_of_owner[owner->last - 1], o->forgotten, __ATOMIC_RELAXED);
@@ -60,6 +60,57 @@ static void part(struct sl_engine *e, struct sl_owned *o, uint32_t owner_slot)
     sl_owned_hasten_sweep(e, o);
 }
 
+/* ---- the last changes of gone owners ---- */
+
+/* While deaths go on, the last changes wait for at most this many longest suspicions. */
+#define RECALL_SUSPICIONS 4
+
+/* An owner that has long been quiet has no changes that some members lack. */
+#define QUIET_S 600
+
+static void note_gone(struct sl_engine *e, struct sl_owned *o, uint32_t owner_slot)
+{
+    struct sl_owner *owner = &o->owners[owner_slot];
+    if (owner->first == 0 || (uint16_t)(e->now_ns / 1000000000ull - owner->second) > QUIET_S)
+        return;
+    owner->is_recalled = true;
+    o->gone.bits[owner_slot / 64] |= 1ull << owner_slot % 64;
+    o->gone.last_ns = e->now_ns;
+    if (o->gone.first_ns == 0)
+        o->gone.first_ns = e->now_ns;
+}
+
+/* Other members may have died at the same time, and break the ring (ring.h) until that is known. */
+static bool is_recall_due(const struct sl_engine *e, const struct sl_gone_owners *gone)
+{
+    return gone->first_ns != 0 &&
+           (e->now_ns - gone->last_ns >= e->config.suspicion_min_ns ||
+            e->now_ns - gone->first_ns >= RECALL_SUSPICIONS * e->config.suspicion_max_ns);
+}
+
+void sl_owners_recall_gone(struct sl_engine *e, struct sl_owned *o)
+{
+    if (!is_recall_due(e, &o->gone))
+        return;
+    o->gone.first_ns = 0;
+    for (uint32_t i = 0; i < (o->owner_count + 63) / 64; i++) {
+        o->due_count += (uint32_t)__builtin_popcountll(o->gone.bits[i] & ~o->due_owners[i]);
+        o->due_owners[i] |= o->gone.bits[i];
+        o->gone.bits[i] = 0;
+    }
+    sl_owned_hasten_sweep(e, o);
+}
+
+/* Returns whether the walk that begins now names the owner's last changes. */
+static bool take_recall(struct sl_owned *o, uint32_t owner_slot)
+{
+    struct sl_owner *owner = &o->owners[owner_slot];
+    if (!owner->is_recalled || (o->gone.bits[owner_slot / 64] >> owner_slot % 64 & 1) != 0)
+        return false;
+    owner->is_recalled = false;
+    return true;
+}
+
 void sl_owners_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
@@ -67,10 +118,13 @@ void sl_owners_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64
         struct sl_owned *o = sl_owned_of(e, (enum sl_store_kind)kind);
         if (o == NULL || o->config.sole_owner_id != 0)
             continue;
-        if (word == 0)
+        if (word == 0) {
             part(e, o, slot);
-        else
-            sl_owners_note(e, o, slot);
+            continue;
+        }
+        sl_owners_note(e, o, slot);
+        if (kind == SL_STORE_SOFT && !sl_word_is_live(word))
+            note_gone(e, o, slot);
     }
 }
 
@@ -112,6 +166,11 @@ static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint
     uint64_t wanted = sl_owned_word_here(o, word, is_live);
     if (wanted != word)
         sl_store_mark(&o->store, slot, wanted);
+    const struct sl_owned_place place = {o->walk.owner_slot, slot, wanted};
+    const bool is_expired = word & SL_ITEM_DELETED && cold->has_ttl;
+    if (o->walk.names && !is_live && !is_expired &&
+        owner->latest - sl_owned_moment(word) <= SL_LAST_CHANGES_S)
+        sl_news_name(e, o, &place);
     o->walk.previous = slot + 1;
 }
 
@@ -154,6 +213,7 @@ static void find_due(struct sl_owned *o, uint32_t *items)
         o->due_count--;
         o->walk.owner_slot = at * 64 + bit;
         o->walk.previous = 0;
+        o->walk.names = take_recall(o, o->walk.owner_slot);
         return;
     }
 }

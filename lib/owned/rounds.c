@@ -3,55 +3,14 @@
 
 #include "lib/owned/owned_state.h"
 
-/* If each node sends an item SENDS_WHOLE times, a share of e^-sends of all members misses it: 5 %.
- * Later sends only name the item (notes.h), and reduce that share to 0.2 %; a comparison finds
- * these. So neither number grows with the cluster. */
-#define SENDS_WHOLE 3
-#define SENDS_NAMED 3
+/* Peers of a round while there is much news: a random one and the next member (ring.h). */
+#define BUSY_PEERS 2
 
-/* A frame is full after this many records that did not fit. */
-#define MISFITS_MAX 4
-
-/* An owner's first BUSY_CHANGES changes in a second go before those of busier owners. */
-#define BUSY_CHANGES 32
-
-/* Busy owners get 1/BUSY_SHARE of a frame, even if others could fill it. */
-#define BUSY_SHARE 4
-
-/* An owner that changes thousands of values a second must not delay the one value of another.
- * Starling's own keys go first. */
-static enum sl_class urgency(const struct sl_engine *e, const struct sl_owned *o,
-                             const struct sl_owned_place *place)
-{
-    struct sl_owner *owner = &o->owners[place->owner_slot];
-    uint64_t id = sl_store_slot_id(&o->store, place->slot);
-    uint64_t word = sl_store_slot_word(&o->store, place->slot);
-    const struct sl_owned_cold *cold = sl_owned_cold(o, place->slot, id, word);
-    if (sl_owned_is_hard(o) ||
-        (o->config.is_urgent != NULL && o->config.is_urgent(cold->text, cold->key_bytes)))
-        return SL_CLASS_HARD;
-    uint16_t second = (uint16_t)(e->now_ns / 1000000000ull);
-    if (owner->second != second) {
-        owner->second = second;
-        owner->changes = 0;
-    }
-    owner->changes = (uint16_t)(owner->changes + (owner->changes < UINT16_MAX));
-    return owner->changes > BUSY_CHANGES ? SL_CLASS_BULK : SL_CLASS_SOFT;
-}
-
-void sl_rounds_spread(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *place,
-                      bool is_old)
-{
-    uint32_t sends = is_old ? SENDS_WHOLE : 0;
-    enum sl_class traffic = urgency(e, o, place);
-    if (!sl_rumours_add(&o->rumours, place->slot, o->config.record_type, traffic, 0, sends))
-        sl_engine_drop(e, SL_DROP_RUMOURS_FULL);
-    uint64_t next_ns = o->last_round_ns + e->config.gossip_interval_ns;
-    if (next_ns < e->now_ns)
-        next_ns = e->now_ns;
-    if (!sl_timer_is_set(&o->round_timer) || next_ns < o->round_timer.deadline_ns)
-        sl_timer_set(&e->timers, &o->round_timer, next_ns);
-}
+/* First copies go to many peers. So their frame is short, and after FIRST_BURST such frames an
+ * owner sends only one in FIRST_ROUNDS rounds. */
+#define FIRST_BYTES  256
+#define FIRST_BURST  3
+#define FIRST_ROUNDS 4
 
 static uint32_t write_summary(struct sl_engine *e, struct sl_owned *o, uint8_t *out)
 {
@@ -63,117 +22,42 @@ static uint32_t write_summary(struct sl_engine *e, struct sl_owned *o, uint8_t *
     return sl_summary_write(out, &summary);
 }
 
-/* A frame being filled with rumours. */
-struct load {
-    uint8_t *frame;
-    uint32_t length_bytes;
-    uint32_t first; /* the entry that began the frame out of turn */
-    struct sl_payload payload;
-    struct sl_notes notes;
-};
-
-static bool load_entry(struct sl_engine *e, struct sl_owned *o, struct load *load, uint32_t entry,
-                       uint32_t limit_bytes)
+static bool begin(struct sl_engine *e, struct sl_owned *o, struct sl_buffer *buffer,
+                  struct sl_load *load)
 {
-    uint32_t bytes =
-        sl_owned_write_slot(e, o, sl_rumour_item(&o->rumours, entry),
-                            load->frame + load->length_bytes, limit_bytes - load->length_bytes);
-    if (bytes != 0)
-        load->payload.entries[load->payload.count++] = entry;
-    load->length_bytes += bytes;
-    return bytes != 0;
-}
-
-/* Long items would find each frame already filled by shorter ones that are newer. So the first that
- * did not fit begins the next frame. false: the budget is still too small for that item, so the
- * budget is saved up. */
-static bool load_misfit(struct sl_engine *e, struct sl_owned *o, struct load *load,
-                        uint32_t limit_bytes, bool is_whole_frame)
-{
-    uint32_t entry =
-        o->misfit == 0 ? SL_ENTRY_NONE : sl_slot_map_find(&o->rumours.map, o->misfit - 1);
-    if (entry == SL_ENTRY_NONE || !o->rumours.all[entry].pushed ||
-        o->rumours.all[entry].sends >= SENDS_WHOLE ||
-        o->rumours.all[entry].traffic == SL_CLASS_HARD) {
-        o->misfit = 0;
-        return true;
-    }
-    if (!load_entry(e, o, load, entry, limit_bytes) && !is_whole_frame)
+    if (!sl_engine_begin(e, SL_FRAME_GOSSIP, 0, buffer, &load->length_bytes))
         return false;
-    load->first = entry;
-    o->misfit = 0;
+    load->frame = buffer->bytes;
+    load->length_bytes += write_summary(e, o, buffer->bytes + load->length_bytes);
+    load->records.count = load->named_count = 0;
     return true;
 }
 
-/* Appends items of a class from behind `entry` on, the least sent first and of these the latest, up
- * to those that are only named. Returns the last entry that was looked at. */
-static uint32_t load_items(struct sl_engine *e, struct sl_owned *o, struct load *load,
-                           enum sl_class traffic, uint32_t entry, uint32_t limit_bytes)
+/* An owner sends its changes to many members at once. None of these copies is needless, and they
+ * save the first hops. What does not fit goes with the round. */
+static void send_first_copies(struct sl_engine *e, struct sl_owned *o)
 {
-    uint32_t misfits = 0;
-    while (load->payload.count < SL_STEP_RECORDS_MAX && misfits < MISFITS_MAX) {
-        uint32_t next = sl_rumours_walk(&o->rumours, traffic, entry);
-        if (next == SL_ENTRY_NONE || o->rumours.all[next].sends >= SENDS_WHOLE)
-            break;
-        entry = next;
-        if (entry == load->first || load_entry(e, o, load, entry, limit_bytes))
-            continue;
-        misfits++;
-        if (o->misfit == 0)
-            o->misfit = sl_rumour_item(&o->rumours, entry) + 1;
-    }
-    return entry;
-}
-
-/* Names items that were sent often enough, the least sent first. */
-static void note_items(struct sl_owned *o, struct load *load, enum sl_class traffic)
-{
-    uint32_t entry = sl_rumours_walk_from(&o->rumours, traffic, SENDS_WHOLE);
-    while (entry != SL_ENTRY_NONE && load->notes.count < SL_NOTES_MAX &&
-           load->payload.count < SL_STEP_RECORDS_MAX) {
-        uint32_t slot = sl_rumour_item(&o->rumours, entry);
-        load->notes.all[load->notes.count++] =
-            sl_note_of(sl_store_slot_id(&o->store, slot), sl_store_slot_word(&o->store, slot));
-        load->payload.entries[load->payload.count++] = entry;
-        entry = sl_rumours_walk(&o->rumours, traffic, entry);
-    }
-}
-
-static void write_notes(struct sl_owned *o, struct load *load, uint32_t limit_bytes)
-{
-    load->notes.type = SL_RECORD_HAVE;
-    load->notes.kind = (uint8_t)o->config.kind;
-    note_items(o, load, SL_CLASS_HARD);
-    note_items(o, load, SL_CLASS_SOFT);
-    note_items(o, load, SL_CLASS_BULK);
-    load->length_bytes += sl_notes_write(load->frame + load->length_bytes,
-                                         limit_bytes - load->length_bytes, &load->notes);
-}
-
-static void pack(struct sl_engine *e, struct sl_owned *o, struct load *load, uint32_t limit_bytes,
-                 bool is_whole_frame)
-{
-    if (o->misfit == 0) /* otherwise that item needs the whole frame */
-        write_notes(o, load, limit_bytes);
-    load->first = SL_ENTRY_NONE;
-    load_items(e, o, load, SL_CLASS_HARD, SL_ENTRY_NONE, limit_bytes);
-    if (!load_misfit(e, o, load, limit_bytes, is_whole_frame))
+    const uint32_t count = sl_news_first_peers(e, o);
+    const uint64_t each_ns = FIRST_ROUNDS * e->config.gossip_interval_ns;
+    uint8_t records[FIRST_BYTES - SL_HEADER_BYTES - SL_SUMMARY_BYTES];
+    struct sl_load own = {.frame = records}, head;
+    struct sl_gossip_peers peers;
+    struct sl_buffer buffer;
+    if (count == 0 || o->first_copies_ns > e->now_ns + (FIRST_BURST - 1) * each_ns)
         return;
-    bool are_busy = o->rumours.used_lists[SL_CLASS_BULK] != 0;
-    uint32_t kept = are_busy ? (limit_bytes - load->length_bytes) / BUSY_SHARE : 0;
-    uint32_t reached = load_items(e, o, load, SL_CLASS_SOFT, SL_ENTRY_NONE, limit_bytes - kept);
-    load_items(e, o, load, SL_CLASS_BULK, SL_ENTRY_NONE, limit_bytes);
-    if (kept > 0)
-        load_items(e, o, load, SL_CLASS_SOFT, reached, limit_bytes);
-}
-
-static void charge(struct sl_engine *e, struct sl_owned *o, const struct sl_payload *payload,
-                   uint32_t sends)
-{
-    for (uint32_t i = 0; i < payload->count; i++)
-        sl_rumours_charge(&o->rumours, payload->entries[i], sends, SENDS_WHOLE + SENDS_NAMED,
-                          e->now_ns);
-    sl_rumours_expire(&o->rumours, e->now_ns, SL_STEP_RECORDS_MAX);
+    sl_load_own(e, o, &own, sizeof(records));
+    if (own.length_bytes == 0 || sl_budget_soft_first(e) == 0)
+        return;
+    sl_gossip_pick(e, count, &peers);
+    if (peers.count == 0 || !begin(e, o, &buffer, &head))
+        return;
+    memcpy(buffer.bytes + head.length_bytes, records, own.length_bytes);
+    const uint32_t length = head.length_bytes + own.length_bytes;
+    sl_owned_charge(e, o, (uint64_t)length * peers.count);
+    sl_engine_send(e, &buffer, length, sl_owned_class(o), peers.to, peers.count);
+    sl_load_charge(e, o, &own, peers.count);
+    o->first_copies_ns =
+        (o->first_copies_ns > e->now_ns ? o->first_copies_ns : e->now_ns) + each_ns;
 }
 
 static bool has_rider(const struct sl_engine *e, const struct sl_owned *o)
@@ -191,56 +75,98 @@ static uint32_t write_rider(struct sl_engine *e, const struct sl_owned *o, uint8
            length_bytes;
 }
 
-void sl_rounds_charge(struct sl_engine *e, const struct sl_owned *o, uint64_t bytes)
-{
-    if (sl_owned_is_hard(o))
-        sl_budget_hard_sent(e, bytes);
-    else
-        sl_budget_soft_sent(e, bytes);
-}
-
-/* Sends one frame to each of these peers. */
+/* Sends one frame to each of these peers. A busy node's round counts as a whole one of three. */
 static void send(struct sl_engine *e, struct sl_owned *o, const struct sl_gossip_peers *peers,
-                 uint32_t budget_bytes)
+                 uint32_t budget_bytes, bool with_rider)
 {
     struct sl_buffer buffer;
-    struct load load = {.payload.count = 0, .notes.count = 0};
-    if (!sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &load.length_bytes))
+    struct sl_load load;
+    if (!begin(e, o, &buffer, &load))
         return;
-    load.frame = buffer.bytes;
-    load.length_bytes += write_summary(e, o, buffer.bytes + load.length_bytes);
-    uint32_t ridden = write_rider(e, o, buffer.bytes, load.length_bytes, peers);
+    uint32_t ridden = with_rider ? write_rider(e, o, buffer.bytes, load.length_bytes, peers) : 0;
     load.length_bytes += ridden;
     uint32_t limit = budget_bytes / peers->count + ridden;
     if (limit > peers->path_bytes)
         limit = peers->path_bytes;
     if (limit > load.length_bytes)
-        pack(e, o, &load, limit, limit == peers->path_bytes);
-    uint64_t bytes = (uint64_t)(load.length_bytes - ridden) * peers->count;
-    sl_rounds_charge(e, o, bytes);
+        sl_load_news(e, o, &load, limit, limit == peers->path_bytes);
+    sl_owned_charge(e, o, (uint64_t)(load.length_bytes - ridden) * peers->count);
     sl_engine_send(e, &buffer, load.length_bytes, sl_owned_class(o), peers->to, peers->count);
-    charge(e, o, &load.payload, peers->count);
+    sl_load_charge(e, o, &load, sl_owned_is_busy(e, o) ? SL_SENDS_WHOLE : peers->count);
+}
+
+/* The rider needs random peers, and half of a busy node's frames go to the same one. So it gets a
+ * frame of its own, in the first round of each of its intervals. */
+static void send_rider_alone(struct sl_engine *e, struct sl_owned *o)
+{
+    struct sl_gossip_peers peers;
+    if (e->now_ns < o->rider_ns)
+        return;
+    o->rider_ns = e->now_ns + SL_RIDER_INTERVAL_NS * 3 / 4;
+    sl_gossip_pick(e, 1, &peers);
+    if (peers.count > 0)
+        send(e, o, &peers, 0, true);
+}
+
+static void send_round(struct sl_engine *e, struct sl_owned *o, bool is_news)
+{
+    const bool is_busy = sl_owned_is_busy(e, o);
+    const bool rides_alone = is_busy && has_rider(e, o);
+    if (rides_alone)
+        send_rider_alone(e, o);
+    const uint32_t budget = sl_owned_round_bytes(e, o);
+    uint32_t fanout = is_news ? e->config.gossip_fanout : 1;
+    struct sl_gossip_peers peers;
+    if (is_busy && fanout > BUSY_PEERS && !sl_owned_has_urgent(o))
+        fanout = BUSY_PEERS;
+    sl_gossip_pick(e, fanout, &peers);
+    sl_ring_add_next(e, &o->ring, fanout, &peers);
+    o->pace.lacked_room |= is_news && budget < SL_FRAME_BYTES_MIN;
+    if (peers.count > 0 && (budget > 0 || (!rides_alone && has_rider(e, o))))
+        send(e, o, &peers, budget, !rides_alone);
+    if (is_busy)
+        sl_news_name_rest(o);
+}
+
+/* A value that is replaced during the gap never arrives, so its delay is not among the measured. */
+static uint64_t estimate_spread_ns(const struct sl_engine *e, const struct sl_owned *o)
+{
+    const uint64_t measured_ns = sl_delays_p99_ns(&o->delays);
+    const uint64_t least_ns = o->pace.gap_ns == 0 ? 0 : o->pace.gap_ns + e->config.spread_ns;
+    return measured_ns > least_ns ? measured_ns : least_ns;
+}
+
+static void publish(struct sl_engine *e, const struct sl_owned *o)
+{
+    __atomic_store_n(&e->stats.state_keys, o->store.totals.live_count, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.state_bytes, o->text_bytes, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.state_spread_ns, estimate_spread_ns(e, o), __ATOMIC_RELAXED);
 }
 
 void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o)
 {
-    bool is_news = sl_rumours_count(&o->rumours) > 0;
-    uint32_t budget = sl_owned_is_hard(o) ? sl_budget_hard(e) : sl_budget_soft(e);
-    struct sl_gossip_peers peers;
+    const bool is_news = sl_rumours_count(&o->rumours) > 0;
     o->last_round_ns = e->now_ns;
     __atomic_store_n(&o->clock_ns, e->now_ns, __ATOMIC_RELAXED);
     if (o->config.kind == SL_STORE_SOFT) {
-        __atomic_store_n(&e->stats.state_keys, o->store.totals.live_count, __ATOMIC_RELAXED);
-        __atomic_store_n(&e->stats.state_bytes, o->text_bytes, __ATOMIC_RELAXED);
+        sl_pace_drain(e, &o->pace);
+        publish(e, o);
     }
-    if (e->phase >= SL_PHASE_LEFT || (o->store.totals.item_count == 0 && !is_news))
+    if (e->phase >= SL_PHASE_LEFT)
         return;
-    sl_gossip_pick(e, is_news ? e->config.gossip_fanout : 1, &peers);
-    bool is_asked = has_rider(e, o);
-    if (peers.count > 0 && (budget > 0 || is_asked))
-        send(e, o, &peers, budget);
-    uint64_t wait_ns = is_news ? e->config.gossip_interval_ns : e->config.gossip_idle_interval_ns;
-    if (is_asked && wait_ns > SL_RIDER_INTERVAL_NS)
+    sl_owners_recall_gone(e, o);
+    sl_news_release(e, o);
+    if (o->has_own_news)
+        send_first_copies(e, o);
+    o->has_own_news = false;
+    const bool is_asking = sl_questions_repeat(e, o);
+    if (o->store.totals.item_count > 0)
+        send_round(e, o, is_news);
+    else if (!is_asking && o->pace.gap_ns == 0)
+        return;
+    uint64_t wait_ns =
+        is_news || is_asking ? e->config.gossip_interval_ns : e->config.gossip_idle_interval_ns;
+    if (has_rider(e, o) && wait_ns > SL_RIDER_INTERVAL_NS)
         wait_ns = SL_RIDER_INTERVAL_NS;
     sl_timer_set(&e->timers, &o->round_timer, e->now_ns + sl_engine_jitter(e, wait_ns));
 }

@@ -12,7 +12,6 @@ __BEGIN_DECLS
 
 struct sl_engine;
 struct sl_owned;
-struct sl_owned_place;
 
 #define SL_RIDER_INTERVAL_NS 200000000ull
 
@@ -30,12 +29,6 @@ struct sl_owned_rider {
 /* Defined in engine/upcalls.c. */
 extern const struct sl_owned_rider sl_soft_rider;
 
-/* Starts to spread what this node holds of a known item. is_old: most members may have it, so it is
- * only named (notes.h). */
-void sl_rounds_spread(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *place,
-                      bool is_old);
-/* A frame of this kind's items was sent. */
-void sl_rounds_charge(struct sl_engine *e, const struct sl_owned *o, uint64_t bytes);
 void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o);
 
 __END_DECLS

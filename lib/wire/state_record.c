@@ -4,7 +4,6 @@
 #include <string.h>
 
 #define AT_OWNER 20
-#define AT_HOPS  28
 #define AT_HEAD  29 /* length of the key, and two flags */
 #define AT_LEFT  30 /* only with HAS_TTL */
 
@@ -55,7 +54,7 @@ bool sl_state_record_read(const uint8_t *record, uint32_t length, struct sl_stat
         .word = sl_be64_load(record + SL_RECORD_AT_WORD),
         .owner_id = sl_be64_load(record + AT_OWNER),
         .left_ms = head & HAS_TTL ? sl_be32_load(record + AT_LEFT) : 0,
-        .hops = record[AT_HOPS],
+        .hops = record[SL_STATE_AT_HOPS],
         .key_bytes = (uint8_t)key_bytes,
         .value_bytes = (uint16_t)(length - text_at - key_bytes),
         .has_ttl = (head & HAS_TTL) != 0,
@@ -78,7 +77,7 @@ uint32_t sl_state_record_write(uint8_t *out, uint32_t room_bytes, uint8_t type,
     sl_be64_store(out + SL_RECORD_AT_ID, r->id);
     sl_be64_store(out + SL_RECORD_AT_WORD, r->word);
     sl_be64_store(out + AT_OWNER, r->owner_id);
-    out[AT_HOPS] = r->hops;
+    out[SL_STATE_AT_HOPS] = r->hops;
     out[AT_HEAD] =
         (uint8_t)(r->key_bytes | (r->has_ttl ? HAS_TTL : 0) | (r->is_number ? IS_NUMBER : 0));
     if (r->has_ttl)
@@ -93,7 +92,7 @@ uint32_t sl_state_record_write(uint8_t *out, uint32_t room_bytes, uint8_t type,
 
 void sl_state_record_blank(uint8_t *record)
 {
-    record[AT_HOPS] = 0;
+    record[SL_STATE_AT_HOPS] = 0;
     if (record[AT_HEAD] & HAS_TTL)
         sl_be32_store(record + AT_LEFT, 0);
 }

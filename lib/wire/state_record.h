@@ -25,6 +25,7 @@ __BEGIN_DECLS
 #define SL_ITEM_AHEAD_US (1000000ull << 30)
 
 #define SL_STATE_HEAD_BYTES 30
+#define SL_STATE_AT_HOPS    28
 /* The end of a signed record: the whole time to live (ms), and the owner's signature. */
 #define SL_STATE_TAIL_BYTES (4 + SL_SIGNATURE_BYTES)
 #define SL_STATE_BYTES_MAX \
@@ -54,6 +55,13 @@ static inline bool sl_record_is_state(uint8_t type)
 static inline uint64_t sl_item_version(uint64_t word)
 {
     return word >> SL_ITEM_STATUS_BITS;
+}
+
+/* Length of a record that has no time to live. */
+static inline uint32_t sl_state_record_bytes(uint32_t key_bytes, uint32_t value_bytes,
+                                             bool is_signed)
+{
+    return SL_STATE_HEAD_BYTES + key_bytes + value_bytes + (is_signed ? SL_STATE_TAIL_BYTES : 0);
 }
 
 /* The id of an owner's key; never 0. */

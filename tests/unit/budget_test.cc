@@ -155,6 +155,22 @@ TEST_F(Speaker, RepairMayUseHalfOfTheCapAndNoMore)
     EXPECT_FALSE(sl_engine_has_room(e, 1));
 }
 
+TEST_F(Speaker, MuchSoftStateBorrowsUntilManyMembersChangeAndLeavesOthersTheirRoom)
+{
+    start();
+    run(2 * kS);
+    sl_budget_soft_sent(e, config.byte_cap / 4);
+    sl_engine_note_traffic(e, now, config.byte_cap * 11 / 16 - sl_meter_sum(&e->meter, now), 0);
+    EXPECT_GT(sl_budget_soft(e), 0u);
+    sl_engine_note_traffic(e, now, config.byte_cap / 16, 0);
+    EXPECT_EQ(sl_budget_soft(e), 0u);
+    EXPECT_GT(sl_budget_soft_first(e), 0u);
+    EXPECT_GT(sl_budget_hard(e), 0u);
+    EXPECT_GT(sl_budget_rumours(e, false), 0u);
+    hear_updates(1, 40);
+    EXPECT_EQ(sl_budget_soft_first(e), 0u);
+}
+
 TEST_F(Speaker, HelpersShrinkToOneNearTheCap)
 {
     start();

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * The items that other members have named and this node lacks (notes.h). It asks one member at a
+ * time for each. An item is often named only once, so a question is repeated if its answer does not
+ * come, and waits if the byte budget has no room for the answer. One thread.
+ */
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/wire/notes_record.h"
+
+__BEGIN_DECLS
+
+struct sl_endpoint;
+struct sl_engine;
+struct sl_owned;
+struct sl_state_record;
+
+#define SL_QUESTIONS_MAX                        \
+    1024                        /* open at once \
+                                 */
+#define SL_QUESTIONS_ALL 65536u /* a share of 100 % */
+
+struct sl_question {
+    uint32_t id_high;
+    uint16_t time;        /* id_high and time are the item's note */
+    uint8_t tries;        /* 0: it was not sent yet */
+    bool is_sample;       /* its fate counts towards `unanswered` */
+    uint32_t member_slot; /* the last member that named the item */
+    uint32_t sent_us;     /* modulo 2^32 */
+};
+
+struct sl_questions {
+    uint64_t open[SL_QUESTIONS_MAX / 64]; /* a bit for each place whose item has not come */
+    uint32_t unanswered; /* share of recent frames with questions that got no answer */
+    uint32_t next_word;  /* index in `open` at which the next repetition begins */
+    struct sl_question all[SL_QUESTIONS_MAX];
+};
+
+/* A new node assumes some loss, until answers show that there is none. */
+static inline void sl_questions_create(struct sl_questions *questions)
+{
+    questions->unanswered = SL_QUESTIONS_ALL / 5;
+}
+
+/* Asks a member for those of the items that it has named which this node lacks. */
+void sl_questions_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_slot,
+                      const struct sl_endpoint *from, struct sl_notes *named);
+/* Sends the questions that are due, once in each round. Returns whether any is open. */
+bool sl_questions_repeat(struct sl_engine *e, struct sl_owned *o);
+/* Ends the question that this record answers. false: there was none. */
+bool sl_questions_close(struct sl_questions *questions, const struct sl_state_record *record);
+
+__END_DECLS

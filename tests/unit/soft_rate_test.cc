@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The parts by which much soft state reaches all members with few copies.
+#include <algorithm>
+#include <set>
+
+#include "lib/compare/lacking.h"
+#include "lib/view/view_private.h"
+#include "tests/unit/soft_fixture.h"
+
+namespace
+{
+
+class SoftRate : public SoftCluster
+{
+  protected:
+    // The member with the next id, in a cluster whose members all live.
+    int next_of(int number)
+    {
+        int next = 0;
+        for (auto &[other, node] : cluster.nodes) {
+            const uint64_t distance = id_of(other) - id_of(number);
+            if (other != number && (next == 0 || distance < id_of(next) - id_of(number)))
+                next = other;
+        }
+        return next;
+    }
+    static bool is_between(const ClusterPacket &packet, int from, int to)
+    {
+        const sl_endpoint a = Cluster::address_of(from), b = Cluster::address_of(to);
+        return sl_ip_equal(&packet.from, &a) && sl_ip_equal(&packet.to, &b);
+    }
+    static bool begins_with(const ClusterPacket &packet, uint8_t record_type)
+    {
+        return packet.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP &&
+               packet.bytes.size() > SL_HEADER_BYTES &&
+               packet.bytes[SL_HEADER_BYTES] == record_type;
+    }
+    static bool has_text(const ClusterPacket &packet, const std::string &text)
+    {
+        return std::search(packet.bytes.begin(), packet.bytes.end(), text.begin(), text.end()) !=
+               packet.bytes.end();
+    }
+    sl_notes note_of(int owner, const std::string &key)
+    {
+        sl_engine *e = cluster.node(owner).engine;
+        const uint64_t id = sl_item_id(&e->cluster, e->self_id, key.data(), key.size());
+        sl_notes notes = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {}};
+        notes.all[0] = sl_note_of(id, sl_table_word(&owned(owner)->store.table, id));
+        return notes;
+    }
+    // Writes a value that no rumour spreads.
+    void set_silently(int owner, const std::string &key, const std::string &value)
+    {
+        const sl_soft_write w = write(key, value);
+        ASSERT_EQ(sl_soft_set(cluster.node(owner).engine, cluster.now(), &w, sizeof(w)), 0);
+        sl_rumours_remove_class(&owned(owner)->rumours, SL_CLASS_BULK);
+    }
+    void form_proven(int count)
+    {
+        form(cluster, count);
+        cluster.run(2 * (uint64_t)count * cluster.node(1).config.probe_period_ns);
+    }
+};
+
+TEST_F(SoftRate, EveryChangeGoesToTheNextMember)
+{
+    form_proven(12);
+    for (int owner = 1; owner <= 12; owner++) {
+        const std::string value = "value of " + std::to_string(100 + owner);
+        bool is_sent = false;
+        cluster.tap = [&](const ClusterPacket &p) {
+            is_sent |= is_between(p, owner, next_of(owner)) && has_text(p, value) &&
+                       begins_with(p, SL_RECORD_SUMMARY);
+        };
+        set(owner, "load", value);
+        cluster.run(200 * kMs);
+        EXPECT_TRUE(is_sent) << owner;
+    }
+}
+
+TEST_F(SoftRate, AnUnprovenNextMemberGetsAPingAndNoRound)
+{
+    form_proven(12);
+    const int next = next_of(1);
+    sl_engine *e = cluster.node(1).engine;
+    const uint32_t slot = sl_view_find(e->view, id_of(next), nullptr);
+    e->view->proven[slot / 64] &= ~(1ull << slot % 64);
+    int pings = 0, rounds = 0;
+    cluster.tap = [&](const ClusterPacket &p) {
+        pings += is_between(p, 1, next) && p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING;
+        rounds += is_between(p, 1, next) && begins_with(p, SL_RECORD_SUMMARY);
+    };
+    set(1, "load", "1");
+    EXPECT_EQ(pings, 1);
+    EXPECT_EQ(rounds, 0);
+    cluster.run(kS);
+    rounds = 0;
+    set(1, "load", "2");
+    cluster.run(200 * kMs);
+    EXPECT_GT(rounds, 0) << "its answer has proven it";
+}
+
+TEST_F(SoftRate, AQuestionIsRepeatedUntilTheItemComes)
+{
+    form_proven(2);
+    int questions = 0;
+    cluster.tap = [&](const ClusterPacket &p) {
+        questions += begins_with(p, SL_RECORD_WANT_ITEMS);
+    };
+    cluster.reachable = [&](int from, int) { return from == 2 || questions >= 3; };
+    set_silently(1, "load", "17");
+    sl_engine *e = cluster.node(2).engine;
+    sl_notes named = note_of(1, "load");
+    sl_questions_ask(e, owned(2), sl_view_find(e->view, id_of(1), nullptr),
+                     &cluster.node(1).endpoint, &named);
+    cluster.node(2).step(nullptr);
+    cluster.run(2 * kS);
+    EXPECT_EQ(get(2, 1, "load"), "17");
+    EXPECT_EQ(questions, 3);
+}
+
+// A note has only 71 minutes of its version.
+TEST_F(SoftRate, ANamedChangeOfAKeyThatRestedForAnHourIsLacking)
+{
+    form(cluster, 2);
+    set(1, "load", "1");
+    cluster.run(kS);
+    auto is_lacking_after = [&](int64_t seconds) {
+        sl_notes notes = note_of(1, "load");
+        notes.all[0].time = (uint16_t)(notes.all[0].time + seconds * 1000000 / 65536);
+        sl_lacking_filter(&owned(2)->store, &notes);
+        return notes.count == 1;
+    };
+    EXPECT_TRUE(is_lacking_after(3600));
+    EXPECT_FALSE(is_lacking_after(0));
+    EXPECT_FALSE(is_lacking_after(-10));
+}
+
+TEST_F(SoftRate, ALastChangeThatOneSurvivorGotReachesAllOfThem)
+{
+    form_proven(8);
+    set_silently(1, "load", "17");
+    uint8_t record[SL_FRAME_BYTES];
+    const uint32_t slot = owned(1)->owners[cluster.node(1).engine->self_slot].first - 1;
+    const uint32_t bytes =
+        sl_owned_write_slot(cluster.node(1).engine, owned(1), slot, record, sizeof(record));
+    const uint64_t owner_id = id_of(1);
+    cluster.kill(1);
+    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n1", SL_SUSPECT); }, 10 * kS));
+    sl_owned_merge(cluster.node(2).engine, record, bytes, {false, false});
+    sl_rumours_remove_class(&owned(2)->rumours, SL_CLASS_SOFT);
+    sl_timer_set(&cluster.node(2).engine->timers, &owned(2)->round_timer, cluster.now() + 5 * kS);
+    cluster.run(15 * kS);
+    for (auto &[number, node] : cluster.nodes) {
+        sl_soft_item item;
+        EXPECT_TRUE(
+            sl_soft_get(sl_engine_soft(node->engine), owner_id, "load", 4, cluster.now(), &item))
+            << number;
+    }
+}
+
+TEST_F(SoftRate, AMemberThatLeavesSendsItsChangesWithoutAGap)
+{
+    form_proven(3);
+    set(1, "load", "1");
+    cluster.run(kS);
+    owned(1)->pace.backlog_bytes = 10 * cluster.node(1).config.byte_cap;
+    owned(1)->pace.turn_bytes = cluster.node(1).config.byte_cap;
+    set(1, "load", "2");
+    cluster.run(200 * kMs);
+    sl_rumours *rumours = &owned(1)->rumours;
+    ASSERT_NE(rumours->lists[SL_CLASS_BULK][SL_SENDS_HELD].head, SL_ENTRY_NONE);
+    bool is_sent = false;
+    cluster.tap = [&](const ClusterPacket &p) {
+        is_sent |= begins_with(p, SL_RECORD_SUMMARY) && has_text(p, "load2");
+    };
+    sl_engine_leave(cluster.node(1).engine, cluster.now());
+    cluster.node(1).step(nullptr);
+    cluster.run(2 * kS);
+    EXPECT_TRUE(is_sent);
+}
+
+TEST_F(SoftRate, AnOwnerThatWritesLittleDoesNotWaitForTheBacklogOfOthers)
+{
+    form_proven(3);
+    for (const char *value : {"1", "2", "3"}) {
+        owned(1)->pace.backlog_bytes = 10 * cluster.node(1).config.byte_cap;
+        set(1, "load", value);
+        cluster.run(300 * kMs);
+        EXPECT_TRUE(all_read(1, "load", value));
+    }
+    EXPECT_GT(cluster.node(1).stats().state_gap_ns, 10 * kS);
+}
+
+TEST(Delays, TheEstimateLeavesOutTheSlowestHundredthAndFollowsTheLatest)
+{
+    sl_delays delays = {};
+    EXPECT_EQ(sl_delays_p99_ns(&delays), 0u);
+    for (uint64_t i = 1; i <= 2000; i++)
+        sl_delays_note(&delays, kS, i > 1990 ? 60000000 : i * 1000);
+    EXPECT_NEAR((double)sl_delays_p99_ns(&delays), 1980e6, 100e6);
+    for (uint64_t i = 0; i < 12000; i++)
+        sl_delays_note(&delays, kS + i * 10 * kMs, 100000);
+    EXPECT_NEAR((double)sl_delays_p99_ns(&delays), 100e6, 10e6);
+}
+
+} // namespace
