@@ -97,9 +97,8 @@ static const struct rule rules[SL_DROP_COUNT] = {
                                      TABLE_FULL_ADVICE},
     [SL_DROP_BYTE_CAP] = {SL_TROUBLE_BYTE_CAP, false, "",
                           "frames are held back, because the byte cap is reached",
-                          "see which class fills it (`starling stats`; news of soft state gets a "
-                          "quarter); if this lasts, raise protocol.byte_cap on all nodes, and "
-                          "restart them one by one"},
+                          "see which class fills it (`starling stats`); if this lasts, raise "
+                          "protocol.byte_cap on all nodes, and restart them one by one"},
 };
 
 static const struct rule rule_in_clear = {

@@ -11,6 +11,12 @@
 /* The trouble is over when stderr has taken all lines for this long. */
 #define LOG_LOST_NS 10000000000ull
 
+/* A gap of GAP_LONG_NS between a member's changes is a trouble at GAP_LOOKS looks in a row, because
+ * one burst of changes causes it for a moment. */
+#define GAP_LONG_NS  1000000000ull
+#define GAP_LOOKS    3
+#define GAP_LASTS_NS 10000000000ull
+
 void sl_reporter_open(struct sl_reporter *r, const struct sl_node_access *node,
                       const struct sl_config *config, uint64_t now_ns, uint64_t time_ns)
 {
@@ -169,6 +175,17 @@ static void watch_alone(struct sl_reporter *r, const struct sl_node_info *info, 
         sl_troubles_clear(&r->troubles, SL_TROUBLE_BYTE_CAP, NULL); /* only a consequence */
 }
 
+static void watch_state_rate(struct sl_reporter *r, uint64_t gap_ns)
+{
+    r->long_gaps = gap_ns >= GAP_LONG_NS ? r->long_gaps + 1 : 0;
+    if (r->long_gaps >= GAP_LOOKS)
+        sl_troubles_raise(&r->troubles, SL_TROUBLE_STATE_RATE, "", GAP_LASTS_NS,
+                          "write less often or shorter values; or raise protocol.byte_cap on all "
+                          "nodes, and restart them one by one",
+                          "the members write more than the byte cap carries, so changes of their "
+                          "keys arrive late");
+}
+
 static void report_counters(struct sl_reporter *r, uint64_t now_ns)
 {
     struct sl_node_stats stats = {0};
@@ -180,6 +197,7 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
         watch_alone(r, &info, stats.engine.cut_off != 0);
         r->drops.is_alone = r->knows_nobody;
         sl_drop_watch_look(&r->drops, &r->troubles, stats.counters.drops, now_ns);
+        watch_state_rate(r, stats.engine.state_gap_ns);
         sl_reach_watch_look(&r->reach, &r->troubles, &stats, &info.self);
     }
     if (!sl_log_recover() || lost != r->log_lost)

@@ -29,8 +29,9 @@ struct sl_reporter {
     uint64_t log_lost; /* lost lines, as of the last check */
     struct sl_drop_watch drops;
     struct sl_reach_watch reach;
-    bool alone;        /* all other members are dead in this node's view */
-    bool knows_nobody; /* its view has no other live member */
+    uint32_t long_gaps; /* looks in a row at which members' changes had to wait */
+    bool alone;         /* all other members are dead in this node's view */
+    bool knows_nobody;  /* its view has no other live member */
     struct sl_log_rate events[SL_EVENT_COUNT];
     uint64_t held_ids[SL_EVENT_COUNT]; /* the member that a held-back line is about */
     uint64_t held_sequences[SL_EVENT_COUNT];

@@ -29,6 +29,7 @@ __BEGIN_DECLS
     X(PATH, "path-short", WARNING)                 /* long frames to a zone vanish */            \
     X(OTHER_CLUSTER, "other-cluster", WARNING)     /* frames of another cluster come in */       \
     X(BYTE_CAP, "byte-cap", WARNING)       /* frames are not sent, because the cap is reached */ \
+    X(STATE_RATE, "state-rate", WARNING)   /* members write more than the cap carries */         \
     X(OVERLOAD, "overload", WARNING)       /* frames are lost inside this node */                \
     X(LOG_LOST, "log-lost", WARNING)       /* stderr does not take lines */                      \
     X(ALONE, "alone", ERROR)               /* all others have died, or this node is cut off */   \

@@ -107,6 +107,8 @@ static void print_state(const struct sl_stats_read *stats)
     print_line("state", text);
     if (sl_stats_ages_text(text, stats))
         print_line("age", text);
+    if (sl_stats_spread_text(text, stats))
+        print_line("spread", text);
 }
 
 static int print_text(const struct sl_cli *cli, const struct sl_node_info *info,

@@ -47,3 +47,5 @@ void sl_stats_print(const struct sl_stats_view *view);
 json_t *sl_stats_state_json(const struct sl_stats_read *read);
 void sl_stats_state_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read);
 bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read);
+/* Describes how long a change takes now. false: the node has no estimate. */
+bool sl_stats_spread_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read);

@@ -13,14 +13,16 @@ static uint64_t refused(const struct sl_stats_read *read)
 
 json_t *sl_stats_state_json(const struct sl_stats_read *read)
 {
-    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "keys",
+    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "keys",
                      (json_int_t)sl_stats_value(read, "state.keys", ""), "bytes",
                      (json_int_t)sl_stats_value(read, "state.bytes", ""), "refused",
                      (json_int_t)refused(read), "ages",
                      (json_int_t)sl_stats_value(read, "state_age_ns.count", ""), "age_p50_ns",
                      (json_int_t)sl_stats_value(read, "state_age_ns.p50", ""), "age_p99_ns",
                      (json_int_t)sl_stats_value(read, "state_age_ns.p99", ""), "ahead",
-                     (json_int_t)sl_stats_value(read, "state.ahead", ""));
+                     (json_int_t)sl_stats_value(read, "state.ahead", ""), "spread_ns",
+                     (json_int_t)sl_stats_value(read, "state.spread_ns", ""), "gap_ns",
+                     (json_int_t)sl_stats_value(read, "state.gap_ns", ""));
 }
 
 void sl_stats_state_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read)
@@ -43,4 +45,18 @@ bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_rea
              " had a future time",
              half, most, ahead, count + ahead);
     return count + ahead > 0;
+}
+
+bool sl_stats_spread_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read)
+{
+    char spread[24], gap[24];
+    const uint64_t spread_ns = sl_stats_value(read, "state.spread_ns", "");
+    const uint64_t gap_ns = sl_stats_value(read, "state.gap_ns", "");
+    sl_text_duration(spread, sizeof(spread), spread_ns);
+    sl_text_duration(gap, sizeof(gap), gap_ns);
+    snprintf(out, SL_STATS_LINE_BYTES,
+             "a change now reaches 99 %% of the members within about %s%s%s", spread,
+             gap_ns == 0 ? "" : "; the byte cap makes owners wait for up to ",
+             gap_ns == 0 ? "" : gap);
+    return spread_ns > 0;
 }

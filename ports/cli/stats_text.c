@@ -156,6 +156,8 @@ void sl_stats_print(const struct sl_stats_view *v)
     print_figures(v);
     if (sl_stats_ages_text(ages, v->after))
         printf("\nAge of values: %s.", ages);
+    if (sl_stats_spread_text(ages, v->after))
+        printf("\nSpread of values: %s.", ages);
     printf("\nUnequal view: ");
     print_share(sl_stats_unequal(v->before, v->after));
     printf(" of settled frames; since start ");

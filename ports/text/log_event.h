@@ -80,6 +80,7 @@ __BEGIN_DECLS
     X(TROUBLE_PATH, 210, "trouble-path-short")                                              \
     X(TROUBLE_OTHER_CLUSTER, 211, "trouble-other-cluster")                                  \
     X(TROUBLE_BYTE_CAP, 212, "trouble-byte-cap")                                            \
+    X(TROUBLE_STATE_RATE, 270, "trouble-state-rate")                                        \
     X(TROUBLE_OVERLOAD, 213, "trouble-overload")                                            \
     X(TROUBLE_LOG_LOST, 214, "trouble-log-lost")                                            \
     X(TROUBLE_ALONE, 215, "trouble-alone")                                                  \

@@ -244,12 +244,17 @@ TEST_F(Remedy, AHigherByteCapLetsAllNewsPass)
         set_values(*node, 10);
         return node->trouble("byte-cap") != "";
     }));
+    EXPECT_TRUE(await("changes wait", [&] {
+        set_values(*node, 10);
+        return node->trouble("state-rate") != "";
+    }));
     restart({first.get(), node.get()}, capped("1MB"));
     EXPECT_TRUE(joins());
     set_values(*node, 30);
     EXPECT_TRUE(first->says({"state"}, "k29"));
     EXPECT_EQ(node->dropped("BYTE_CAP"), 0);
     EXPECT_TRUE(node->recovers("byte-cap"));
+    EXPECT_TRUE(node->recovers("state-rate"));
 }
 
 TEST_F(Remedy, MemoryThatMayNotBeLockedIsNamedAndALimitRaised)

@@ -258,4 +258,18 @@ TEST_F(Cli, StateIsSummedUpByInfoAndStats)
     EXPECT_NE(out_.find("\nAge of values: " + age + ".\n"), std::string::npos) << out_;
 }
 
+TEST_F(Cli, InfoAndStatsSayHowLongAChangeTakesAndWhy)
+{
+    fake_.add_member("me", SL_ALIVE);
+    fake_.next_stats.engine.state_spread_ns = 9000000000;
+    fake_.next_stats.engine.state_gap_ns = 8000000000;
+    const std::string text = "a change now reaches 99 % of the members within about 9.00 s; the "
+                             "byte cap makes owners wait for up to 8.00 s";
+    serve();
+    ASSERT_EQ(run({"info"}), 0) << err_;
+    EXPECT_NE(out_.find("spread       " + text + "\n"), std::string::npos) << out_;
+    ASSERT_EQ(run({"stats", "--interval", "0.01"}), 0) << err_;
+    EXPECT_NE(out_.find("\nSpread of values: " + text + ".\n"), std::string::npos) << out_;
+}
+
 } // namespace

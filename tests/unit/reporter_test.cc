@@ -354,6 +354,24 @@ TEST_F(Reporter, ClockThatIsDecadesOffIsATroubleUntilItIsSet)
     }
 }
 
+TEST_F(Reporter, ALongGapBetweenChangesIsATroubleUntilItHasBeenShortForAWhile)
+{
+    fake_.next_stats.engine.state_gap_ns = S / 2;
+    EXPECT_TRUE(turn(11 * S).empty());
+    fake_.next_stats.engine.state_gap_ns = 8 * S;
+    EXPECT_TRUE(turn(12 * S).empty()) << "it may be one burst";
+    turn(13 * S);
+    const Lines said = turn(14 * S);
+    ASSERT_EQ(said.size(), 1u);
+    EXPECT_NE(said[0].find("state-rate: the members write more than the byte cap carries"),
+              std::string::npos);
+    fake_.next_stats.engine.state_gap_ns = 0;
+    turn(15 * S);
+    EXPECT_TRUE(sl_troubles_has(&r_.troubles, SL_TROUBLE_STATE_RATE));
+    turn(25 * S);
+    EXPECT_FALSE(sl_troubles_has(&r_.troubles, SL_TROUBLE_STATE_RATE));
+}
+
 TEST_F(Reporter, NodeThatLosesAllOthersSaysSoUntilOneAnswers)
 {
     fake_.add_member("me", SL_ALIVE);
