@@ -92,8 +92,12 @@ uint32_t sim_states_equal(const struct sim_world *world, uint32_t *of_all);
    deleted or void. The caller frees. */
 uint64_t *sim_state_latencies(const struct sim_world *world, const struct sim_pick *who,
                               uint32_t millionths, uint32_t *count);
+/* A percentile of the times from each user's event until the usual share of the nodes held it. */
+uint64_t sim_event_percentile(const struct sim_world *world, uint32_t percentile);
 /* Keys whose latest version some node lacks, though it has had time to get it. */
 uint64_t sim_state_lost(const struct sim_world *world);
+/* Keys of owners that are down, of which the nodes that ran all along hold different versions. */
+uint64_t sim_state_split(const struct sim_world *world);
 /* Pairs of a user's event and a node that did not report it, though it ran and was reachable. */
 uint64_t sim_events_missed(const struct sim_world *world);
 

@@ -43,6 +43,23 @@ uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *
     return values;
 }
 
+uint64_t sim_event_percentile(const struct sim_world *w, uint32_t percentile)
+{
+    const struct sim_items *items = &w->items;
+    uint32_t share = find_share(items, SIM_USUAL_SHARE), count = 0;
+    uint64_t *values = malloc((items->version_count + 1) * sizeof(*values));
+    if (values == NULL)
+        errx(1, "out of memory for figures");
+    for (uint32_t i = 0; i < items->version_count; i++) {
+        const struct sim_version *v = &items->versions[i];
+        if (items->all[v->item].is_event && (v->held > 0 || v->reached > 0))
+            values[count++] = items->reached_ns[(size_t)i * items->share_count + share];
+    }
+    const uint64_t age_ns = count == 0 ? 0 : sim_percentile(values, count, percentile);
+    free(values);
+    return age_ns;
+}
+
 /* ---- what is missing ---- */
 
 /* Time for spreading, and for the repair of what spreading has missed. */
@@ -98,6 +115,32 @@ uint64_t sim_state_lost(const struct sim_world *w)
     for (uint32_t i = 0; i < w->items.count; i++)
         lost += !w->items.all[i].is_event && is_lost(w, &w->items.all[i]);
     return lost;
+}
+
+static bool is_split(const struct sim_world *w, const struct sim_item *item)
+{
+    const struct sim_version *latest = &w->items.versions[item->latest];
+    uint64_t least = UINT64_MAX, most = 0;
+    if (item->is_event || w->nodes[item->owner].state != SIM_NODE_DOWN || is_over(w, latest))
+        return false;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        const struct sim_node *node = &w->nodes[i];
+        if (node->state == SIM_NODE_DOWN || node->joined_ns > w->start_ns + latest->at_ns)
+            continue;
+        const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_SOFT];
+        const uint64_t version = sl_item_version(sl_table_word(&store->table, item->id));
+        least = version < least ? version : least;
+        most = version > most ? version : most;
+    }
+    return least < most;
+}
+
+uint64_t sim_state_split(const struct sim_world *w)
+{
+    uint64_t split = 0;
+    for (uint32_t i = 0; i < w->items.count; i++)
+        split += is_split(w, &w->items.all[i]);
+    return split;
 }
 
 /* Members forget events after a while, so a longer cut may well keep one from a node. */

@@ -136,8 +136,13 @@ static void held(void *host, uint64_t id, uint64_t before, uint64_t word)
     }
     if (!sim_world_may_be_forged(w, item->owner))
         check(node, item, before, word);
-    if (sl_item_version(word) > sl_item_version(before))
-        count_up(w, item, before, word);
+    if (sl_item_version(word) <= sl_item_version(before))
+        return;
+    count_up(w, item, before, word);
+    const struct sl_owned_cold *cold = w->items.versions[item->latest].cold;
+    if (item->owner != node->number)
+        sim_copies_taken(
+            w, sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed));
 }
 
 static const struct sl_owned_cold *find(void *host, uint64_t id, uint64_t word)

@@ -4,6 +4,7 @@ sim_sources = files(
   'authority.c',
   'authority_held.c',
   'capture.c',
+  'copies.c',
   'curve.c',
   'curve_text.c',
   'directory.c',

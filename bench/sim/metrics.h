@@ -61,9 +61,15 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(state_written, COUNT, "times that nodes set or deleted keys of soft state")              \
     X(state_refused, COUNT, "own and received writes that found no room")                      \
     X(state_lost, COUNT, "keys of which some node lacked the latest version at the end")       \
+    X(state_split, COUNT, "keys of stopped owners in which the survivors differ at the end")   \
     X(state_age_p50, NS, "a write until 99% of the nodes hold it or a later one")              \
     X(state_age_p99, NS, "a write until 99% of the nodes hold it or a later one")              \
     X(state_age_max, NS, "a write until 99% of the nodes hold it or a later one")              \
+    X(state_estimate_p1, NS, "at the end: nodes' own estimates of that time")                  \
+    X(state_estimate_p50, NS, "at the end: nodes' own estimates of that time")                 \
+    X(state_estimate_p99, NS, "at the end: nodes' own estimates of that time")                 \
+    X(state_copies, SHARE, "bytes received about state, as a share of the new records")        \
+    X(state_busiest, SHARE, "most that a node sent about state, as a share of the mean")       \
     X(state_sent, COUNT, "frames of soft state and users' events")                             \
     X(state_bytes_mean, BYTES, "bytes of soft state and events per node and second")           \
     X(aggregates_read, COUNT, "times that a node read the aggregate of a key")                 \
@@ -96,6 +102,8 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(session_up_p50, NS, "end of the fault until the side is up again")                       \
     X(session_up_max, NS, "end of the fault until the side is up again")                       \
     X(events_sent, COUNT, "events that users sent")                                            \
+    X(event_age_p50, NS, "a user's event until 99% of the nodes hold it")                      \
+    X(event_age_p99, NS, "a user's event until 99% of the nodes hold it")                      \
     X(events_missed, COUNT, "times that a running, reachable node missed an event")            \
     X(events_twice, COUNT, "times that a node reported an event again")                        \
     X(views_wrong, COUNT, "at the end: views that differ from the running nodes")              \
@@ -123,6 +131,7 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(state_written)         \
     X(state_refused)         \
     X(state_lost)            \
+    X(state_split)           \
     X(state_sent)            \
     X(aggregates_read)       \
     X(facts_committed)       \

@@ -84,6 +84,7 @@ struct sim_node {
     int32_t drift_ppm;                   /* how much faster its clock runs */
     struct sl_owned_shared items;        /* how its engine finds records of soft state */
     uint64_t drift_from_ns, drift_at_ns; /* the world's time and its own when the drift began */
+    uint64_t state_sent_bytes;           /* copies.h */
     struct sim_sealing sealing;
 } __attribute__((aligned(SL_CACHE_LINE)));
 

@@ -100,6 +100,7 @@ static bool accept_packet(struct sim_node *node, struct sim_packet *packet)
     if (w->capture != NULL)
         sim_capture_frame(w->capture, w, node->number, &io.from, packet->bytes,
                           packet->length_bytes);
+    sim_copies_received(w, packet->bytes, packet->length_bytes);
     uint64_t charged_before = node->counters->charged_bytes;
     uint64_t served_before = node->counters->served_bytes;
     uint64_t own_ns = sim_node_now_ns(node);

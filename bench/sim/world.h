@@ -8,6 +8,7 @@
 #include "bench/sim/authority.h"
 #include "bench/sim/bfd.h"
 #include "bench/sim/capture.h"
+#include "bench/sim/copies.h"
 #include "bench/sim/directory.h"
 #include "bench/sim/invariants.h"
 #include "bench/sim/items.h"
@@ -87,6 +88,7 @@ struct sim_world {
     struct sim_near_sights near;
     struct sim_sessions sessions;
     struct sim_items items;
+    struct sim_copies copies;
     struct sim_metrics metrics;
     struct sim_invariants invariants;
     struct sim_watch watch;

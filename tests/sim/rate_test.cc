@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Soft state at the rate that the byte cap carries, and beyond. scripts/sim-figures measures the
+// same with 1,000 nodes.
+#include "tests/sim/played.h"
+
+namespace
+{
+
+const std::string kCluster =
+    "nodes 100\nrtt 60ms jitter 10ms\nprofile wan\nstart formed\nloss 1%\n";
+
+TEST(Rate, AHundredChangesASecondReachAllSoonWithFewCopies)
+{
+    Played run(kCluster + "run 10s\nat 0s every 10ms until 6s set 1 nodes record*10\n"
+                          "expect state written at 95% p90 within 2s\n",
+               1);
+    EXPECT_TRUE(run.holds());
+    EXPECT_LT(run.metric(SIM_METRIC_state_copies), 2300000u);
+    EXPECT_NEAR((double)run.metric(SIM_METRIC_state_estimate_p50),
+                (double)run.metric(SIM_METRIC_state_age_p50),
+                0.3 * (double)run.metric(SIM_METRIC_state_age_p50));
+}
+
+TEST(Rate, BeyondTheCapChangesWaitAtTheirOwnersAndEventsDoNot)
+{
+    Played run(kCluster + "run 24s\nat 0s every 1s until 12s set all load*4 4 times\n"
+                          "at 8s event 5 nodes deploy\nat 8s set n7 many*100 100 times\n"
+                          "expect state written at 99% p99 within 12s\n"
+                          "expect event_age_p99 <= 1500ms\nexpect state_lost == 0\n",
+               1);
+    EXPECT_TRUE(run.holds());
+}
+
+TEST(Rate, SurvivorsAgreeOnTheLastChangesOfAThirdThatDies)
+{
+    Played run(kCluster + "run 30s\nat 0s every 10ms until 4s set 1 nodes record*10\n"
+                          "at 3s crash 33%\nexpect state_split == 0\nexpect state_lost == 0\n",
+               1);
+    EXPECT_TRUE(run.holds());
+}
+
+} // namespace
