@@ -103,7 +103,7 @@ static void send_rider_alone(struct sl_engine *e, struct sl_owned *o)
     if (e->now_ns < o->rider_ns)
         return;
     o->rider_ns = e->now_ns + SL_RIDER_INTERVAL_NS * 3 / 4;
-    sl_gossip_pick(e, 1, &peers);
+    sl_gossip_pick(e, e->config.gossip_fanout, &peers);
     if (peers.count > 0)
         send(e, o, &peers, 0, true);
 }
