@@ -8,6 +8,7 @@
 #include "bench/sim/authority.h"
 #include "bench/sim/bfd.h"
 #include "bench/sim/capture.h"
+#include "bench/sim/copies.h"
 #include "bench/sim/directory.h"
 #include "bench/sim/gates.h"
 #include "bench/sim/invariants.h"
@@ -89,6 +90,7 @@ struct sim_world {
     struct sim_sessions sessions;
     struct sim_gates gates;
     struct sim_items items;
+    struct sim_copies copies;
     struct sim_metrics metrics;
     struct sim_invariants invariants;
     struct sim_watch watch;
