@@ -251,6 +251,7 @@ void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *sour
         BY_SYNC * source->by_sync | PROVEN * accuser.is_proven | SIGNED * e->evidence.is_signed |
         UNCLAIMED * sl_signing_is_ahead(e, held, r->word) | MASS_DEATH * is_after_mass_death(e);
     const enum verdict verdict = judge(facts);
+    sl_answers_note_death(e, slot);
     if (verdict == PROBE && must_stand_in(e, r, held))
         hold_death(e, source, slot, sl_word_with_status(held, SL_DEAD),
                    (struct sl_accuser){accuser.id, NULL, true});

@@ -4,13 +4,16 @@
 #include "lib/detect/detect_state.h"
 
 #define HAS_ANSWERED 0x80000000u
+#define IS_SENIOR    0x40000000u /* this life was there when this node joined */
+#define IS_SAID_DEAD 0x20000000u /* another node holds it dead, and it has not refuted that */
+#define SECONDS      0x1fffffffu
 #define NEW_S        60
 /* Members looked at in one turn. */
 #define SLOTS        4096u
 
 static uint32_t age_s(const struct sl_engine *e)
 {
-    return (uint32_t)((e->now_ns - e->started_ns) / 1000000000u) & ~HAS_ANSWERED;
+    return (uint32_t)((e->now_ns - e->started_ns) / 1000000000u) & SECONDS;
 }
 
 void sl_answers_create(struct sl_engine *e, struct sl_arena *arena)
@@ -23,16 +26,30 @@ void sl_answers_create(struct sl_engine *e, struct sl_arena *arena)
 void sl_answers_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     uint32_t *lives = e->detect->answers.lives;
-    if (lives != NULL && sl_word_generation(word) != sl_word_generation(previous))
-        lives[slot] = age_s(e);
+    if (lives == NULL)
+        return;
+    if (sl_word_generation(word) != sl_word_generation(previous))
+        lives[slot] = age_s(e) | (e->phase < SL_PHASE_MEMBER ? IS_SENIOR : 0);
+    else if (sl_word_status(word) == SL_ALIVE)
+        lives[slot] &= ~IS_SAID_DEAD;
+}
+
+/* A member that came later may still be joining, and know neither this node nor its helpers. */
+void sl_answers_note_death(struct sl_engine *e, uint32_t slot)
+{
+    uint32_t *lives = e->detect->answers.lives;
+    if (lives != NULL && e->evidence.is_signed && e->phase == SL_PHASE_MEMBER &&
+        (lives[slot] & IS_SENIOR) != 0)
+        lives[slot] |= IS_SAID_DEAD;
 }
 
 /* A gone member may have forgotten this node, and with it the pair's key. Only a signed claim
  * revives it. */
 static bool is_new(const struct sl_engine *e, uint32_t slot)
 {
-    const uint32_t since_s = e->detect->answers.lives[slot] & ~HAS_ANSWERED;
-    return !sl_word_is_live(sl_view_slot_word(e->view, slot)) || age_s(e) - since_s < NEW_S;
+    const uint32_t life = e->detect->answers.lives[slot];
+    return !sl_word_is_live(sl_view_slot_word(e->view, slot)) ||
+           ((life & IS_SAID_DEAD) == 0 && age_s(e) - (life & SECONDS) < NEW_S);
 }
 
 static bool has_answered(const struct sl_engine *e, uint32_t slot)

@@ -18,8 +18,8 @@ struct sl_engine;
 struct sl_input;
 
 struct sl_answers {
-    /* By slot: second in which the member's life became known, and whether the member has answered
-     * by the pair's key since. NULL: members do not sign. */
+    /* By slot: second in which the member's life became known, and flags, such as whether the
+     * member has answered by the pair's key since. NULL: members do not sign. */
     uint32_t *lives;
     uint32_t cursor; /* next slot to look at */
     bool is_turn;    /* this turn goes to a member that has answered by the pair's key */
@@ -29,6 +29,10 @@ void sl_answers_create(struct sl_engine *e, struct sl_arena *arena);
 
 /* A member observer (lib/member/observer.h). */
 void sl_answers_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
+
+/* Another node holds this member dead. If it was there before this node joined, its minute is over
+ * until it refutes that: else forged answers would hide its crash from this node. */
+void sl_answers_note_death(struct sl_engine *e, uint32_t slot);
 
 /* Like sl_next_number(). Where members sign, the bit SL_PROBE_EITHER stays clear. */
 uint32_t sl_answers_number(struct sl_engine *e, uint32_t entries, uint32_t index);

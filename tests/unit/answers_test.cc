@@ -69,6 +69,27 @@ TEST_F(Answers, ByThePairsKeyThatOthersMayHaveCollectedCountForAMinuteOnly)
     EXPECT_TRUE(count("n2", false, SL_LANE_PAIR));
 }
 
+// A node that has just joined may miss the rumour of a death, and learn of it only by syncs.
+TEST_F(Answers, UnderTheGroupKeyDoNotCountForAnEarlierMemberThatIsSaidToBeDead)
+{
+    cluster.start(2, {2});
+    cluster.start(1, {2});
+    cluster.run(2 * kS);
+    cluster.start(3, {2});
+    cluster.run(2 * kS);
+    ASSERT_TRUE(count("n2", true));
+    Puppet other(cluster, 9, "n9");
+    for (const char *name : {"n2", "n3"}) {
+        const uint64_t dead = sl_word_with_status(cluster.node(1).word_of(name), SL_DEAD);
+        other.gossip(cluster.node(1), {other.accusation(name, dead, "n9")});
+    }
+    EXPECT_FALSE(count("n2", true));
+    EXPECT_EQ(sl_answers_way(engine(), slot_of("n2")), 0u);
+    EXPECT_TRUE(count("n3", true)) << "it may still be joining";
+    cluster.run(2 * kS);
+    EXPECT_TRUE(count("n2", true)) << "it has refuted";
+}
+
 // Such as a seed, or a member that was forgotten while a question was open.
 TEST_F(Answers, OfANodeOutsideTheViewCountUnderTheGroupKey)
 {
