@@ -52,6 +52,8 @@ lib_sources = lib_tables + files(
   'detect/probe_plan.c',
   'detect/probe_turn.c',
   'detect/refute.c',
+  'detect/bridges.c',
+  'detect/errands.c',
   'detect/evict.c',
   'detect/stall.c',
   'detect/stall_cut_off.c',

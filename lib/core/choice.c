@@ -122,14 +122,46 @@ static bool is_plain(const struct sl_engine *e, uint32_t count)
     return are_alike || e->peers.count <= 2 * count;
 }
 
-uint32_t sl_choice_responder(struct sl_engine *e)
+static uint32_t slot_of(const struct sl_engine *e, const struct sl_responder *one)
 {
-    const struct sl_responder *one = sl_responders_pick(&e->responders, &e->prng);
     uint64_t word = 0;
     uint32_t slot = one == NULL ? SL_SLOT_NONE : sl_view_find(e->view, one->id, &word);
     bool is_there = slot != SL_SLOT_NONE && sl_word_is_live(word) &&
                     sl_view_is_proven(e->view, slot); /* its address may have changed since */
     return is_there ? slot : SL_SLOT_NONE;
+}
+
+uint32_t sl_choice_responder(struct sl_engine *e)
+{
+    return slot_of(e, sl_responders_pick(&e->responders, &e->prng));
+}
+
+static uint32_t stand_in(struct sl_engine *e, uint32_t zone, uint32_t except, const uint32_t *taken,
+                         uint32_t count)
+{
+    const struct sl_responders *r = &e->responders;
+    uint32_t start = sl_prng_below(&e->prng, r->count + (r->count == 0)), other = SL_SLOT_NONE;
+    for (uint32_t i = 0; i < r->count; i++) {
+        uint32_t slot = slot_of(e, &r->all[(start + i) % r->count]);
+        if (slot == SL_SLOT_NONE || slot == except || contains(taken, count, slot))
+            continue;
+        if (sl_zones_of(&e->zones, slot) == zone)
+            return slot;
+        other = slot;
+    }
+    return other;
+}
+
+uint32_t sl_choice_proven(struct sl_engine *e, uint32_t except, uint32_t *slots, uint32_t count)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t slot = slots[i];
+        if (!sl_view_is_proven(e->view, slot))
+            slot = stand_in(e, sl_zones_of(&e->zones, slot), except, slots, count);
+        kept = add(slots, kept, slot);
+    }
+    return kept;
 }
 
 /* While many members are silent, one that answered lately replaces one pick. It does not replace

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Addresses that this node has sent to, and that have not answered yet. A member can claim the
- * address of anybody, also for many made-up members. So such an address gets little: one probe as
- * usual, whose first PING brings news, and one request to compare views. After that it gets PINGs
- * without news, with one try and one helper, at most once a second. If several members claim it,
- * the limit becomes once in 16 seconds. An answer ends all this. Pure; one thread.
+ * IP addresses that this node has sent to, and that have not answered yet. A member can claim the
+ * address of anybody, also for many made-up members. So such an address gets bare PINGs, at most
+ * one a second, whoever claims it and whatever they are for. If several members claim it, their
+ * turns to be probed come only once in 16 seconds. An answer from the address ends all this. Pure;
+ * one thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,31 +16,47 @@ __BEGIN_DECLS
 
 #define SL_SILENT_ADDRESSES 256
 
+/* Addresses that share a place also share its one PING a second. */
 struct sl_silent_address {
-    uint64_t ip_hash;
-    uint64_t asked_ns;
-    uint64_t member_id; /* the member that was probed there last */
-    uint32_t asked;     /* probes so far */
-    bool is_shared;     /* several members claim it */
+    uint64_t pinged_hash; /* the address that got the last PING */
+    uint64_t free_ns;     /* the next PING waits until then */
+    uint64_t kept_ns;     /* until then the next PING is kept for a probe that waits */
+    bool was_probe;       /* the last PING was sent with is_probe */
+
+    /* The rest is about one address. */
+    bool is_shared; /* several members claim it */
     bool was_synced;
+    uint32_t probes;
+    uint64_t ip_hash;
+    uint64_t probed_ns;
+    uint64_t member_id; /* the member that was probed there last */
 };
 
 struct sl_silent_addresses {
     struct sl_silent_address all[SL_SILENT_ADDRESSES]; /* by the hash */
 };
 
-enum sl_asking {
-    SL_ASK_FULLY,
-    SL_ASK_LITTLE,
-    SL_ASK_LATER,
+enum sl_probe_urgency {
+    SL_URGENCY_NONE,
+    SL_URGENCY_SAID_DEAD, /* another node holds the member dead */
+    SL_URGENCY_FINAL,     /* the last probe before the member counts as dead */
 };
 
-/* May this address be asked to compare views? Notes the request. */
+/* May a probe of this member begin there? If so, it is noted. Its PINGs may still have to wait. */
+bool sl_silent_addresses_probe(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+                               uint64_t member_id, uint64_t now_ns, enum sl_probe_urgency urgency);
+/* Could any PING be sent there now? */
+bool sl_silent_addresses_is_free(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+                                 uint64_t now_ns);
+/* Do several members claim the address, and has it left a probe unanswered? */
+bool sl_silent_addresses_is_crowded(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+                                    uint64_t now_ns);
+/* May a PING be sent there now? If so, it is noted. is_probe: it belongs to a probe that
+ * sl_silent_addresses_probe() has allowed, which gets the next turn if it has to wait. */
+bool sl_silent_addresses_ping(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+                              uint64_t now_ns, bool is_probe);
+/* May a joining node ask this address for its view? It may once. Notes the request. */
 bool sl_silent_addresses_sync(struct sl_silent_addresses *s, const struct sl_endpoint *to);
-/* How may this member be probed there now? Notes the probe, unless that has to wait. is_final: the
- * last one before the member counts as dead. */
-enum sl_asking sl_silent_addresses_ask(struct sl_silent_addresses *s, const struct sl_endpoint *to,
-                                       uint64_t member_id, uint64_t now_ns, bool is_final);
 void sl_silent_addresses_heard(struct sl_silent_addresses *s, const struct sl_endpoint *from);
 
 __END_DECLS

@@ -7,6 +7,7 @@
 #include "lib/core/round_trip.h"
 #include "lib/detect/accusation.h"
 #include "lib/detect/answers.h"
+#include "lib/detect/errands.h"
 #include "lib/detect/evict.h"
 #include "lib/detect/indirect.h"
 #include "lib/detect/name_conflict.h"
@@ -24,6 +25,7 @@ struct sl_detect_state {
     struct sl_probe probes[SL_PROBES_MAX];
     struct sl_round_trip paths[SL_ZONES_MAX]; /* to each zone, by its index */
     struct sl_indirect detours[SL_DETOURS_MAX];
+    struct sl_errands errands;
     uint64_t proving_ns; /* time of the last sl_probe_prove() */
     struct sl_slot_map suspicion_map;
     struct sl_suspicion *suspicions;

@@ -22,7 +22,12 @@ void sl_evict_silent(struct sl_engine *e)
         if (sl_view_is_proven(e->view, slot) || !sl_zones_is_open(&e->zones, slot))
             continue;
         a->asked_ns = e->now_ns;
-        (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
+        /* One PING a second would not be enough for all members at a crowded address. */
+        const struct sl_endpoint at = sl_engine_endpoint(e, slot);
+        if (sl_silent_addresses_is_crowded(&e->silent, &at, e->now_ns))
+            sl_retention_forget(e, slot);
+        else
+            (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
         return;
     }
 }

@@ -94,18 +94,14 @@ uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone)
 }
 
 /* A cheap probe, which expects no answer, sends one try and waits as long as for all of them. So
- * does a probe to an address that has been silent. A probe of a whole zone asks helpers once. */
+ * does a bare one. A probe of a whole zone asks helpers once. */
 static void limit_plan(struct sl_engine *e, struct sl_probe *p)
 {
     if (p->purpose == SL_PROBE_WITNESS) {
         p->plan.helper_rounds = 1;
         p->plan.helpers = witness_helpers(e);
     }
-    if (p->asking == SL_ASK_LITTLE && p->plan.helpers > 0) {
-        p->plan.helper_rounds = 1;
-        p->plan.helpers = 1;
-    }
-    if (!p->cheap && p->asking == SL_ASK_FULLY)
+    if (!p->cheap && !p->is_bare)
         return;
     p->plan.last_wait_ns += (p->plan.tries - 1) * p->plan.try_interval_ns;
     p->plan.tries = 1;
@@ -123,29 +119,45 @@ static void prepare(struct sl_engine *e, struct sl_probe *p, enum sl_probe_purpo
     limit_plan(e, p);
 }
 
+/* Does the member's address allow a probe now? */
+static bool may_begin(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
+                      const struct sl_endpoint *at)
+{
+    if (!sl_endpoint_is_set(at)) /* a joining node may not know the bridges yet */
+        return purpose != SL_PROBE_RECONNECT && purpose != SL_PROBE_WITNESS &&
+               e->phase == SL_PHASE_MEMBER;
+    if (sl_view_is_proven(e->view, slot))
+        return true;
+    if (purpose == SL_PROBE_RECONNECT)
+        return sl_silent_addresses_is_free(&e->silent, at, e->now_ns);
+    const enum sl_probe_urgency urgency = purpose == SL_PROBE_FINAL   ? SL_URGENCY_FINAL
+                                          : purpose == SL_PROBE_CHECK ? SL_URGENCY_SAID_DEAD
+                                                                      : SL_URGENCY_NONE;
+    return sl_silent_addresses_probe(&e->silent, at, sl_view_slot_id(e->view, slot), e->now_ns,
+                                     urgency);
+}
+
 bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
                     uint64_t word)
 {
     struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
-    if (!sl_endpoint_is_set(&endpoint) || sl_probe_is_under_way(e, slot, purpose) ||
-        sl_engine_denies_slot(e, slot) || e->detect->probes_used == UINT64_MAX)
-        return false;
-    const bool is_known = sl_view_is_proven(e->view, slot) || purpose == SL_PROBE_RECONNECT;
-    const enum sl_asking asking =
-        is_known ? SL_ASK_FULLY
-                 : sl_silent_addresses_ask(&e->silent, &endpoint, sl_view_slot_id(e->view, slot),
-                                           e->now_ns, purpose == SL_PROBE_FINAL);
-    if (asking == SL_ASK_LATER)
+    if (sl_probe_is_under_way(e, slot, purpose) || sl_engine_denies_slot(e, slot) ||
+        e->detect->probes_used == UINT64_MAX || !may_begin(e, slot, purpose, &endpoint))
         return false;
     struct sl_probe *p = take_free(e);
-    p->asking = asking;
+    p->is_bare = !sl_view_is_proven(e->view, slot);
     p->target_id = sl_view_slot_id(e->view, slot);
     p->endpoint = endpoint;
     p->zone = sl_zones_of(&e->zones, slot);
     p->cheap = purpose == SL_PROBE_RECONNECT || !sl_zones_is_open(&e->zones, slot);
     SL_STAT(e, probes);
     prepare(e, p, purpose, slot, word);
-    sl_probe_try(e, p, e->now_ns);
+    if (sl_endpoint_is_set(&endpoint)) {
+        sl_probe_try(e, p, e->now_ns);
+    } else {
+        sl_bridges_begin(e, &p->bridges);
+        sl_timer_set(&e->timers, &p->timer, e->now_ns);
+    }
     return true;
 }
 

@@ -7,7 +7,7 @@
 #include "lib/api/limits.h"
 #include "lib/base/timers.h"
 #include "lib/core/round_trip.h"
-#include "lib/core/silent_addresses.h"
+#include "lib/detect/bridges.h"
 #include "lib/detect/probe_plan.h"
 #include "lib/starling/endpoint.h"
 
@@ -41,8 +41,9 @@ struct sl_probe {
     uint32_t sent_us[SL_TRIES_MAX]; /* when each try was sent, after the first */
     uint32_t zone;                  /* the target's zone when the probe began */
     uint32_t first_bytes;           /* length of the first try's frame */
-    enum sl_asking asking;
-    bool cheap; /* to a dead member or a silent zone: it has one try, and accuses nobody */
+    bool is_bare; /* the target has not answered from its address: lib/core/silent_addresses.h */
+    bool cheap;   /* to a dead member or a silent zone: it has one try, and accuses nobody */
+    struct sl_bridge_search bridges; /* only if `endpoint` is not set */
     uint32_t tries;
     uint32_t helper_rounds;
     uint32_t helper_count;

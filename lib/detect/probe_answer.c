@@ -28,7 +28,8 @@ static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t 
     /* Few nodes try to reconnect at once. */
     bool is_my_turn =
         p->purpose == SL_PROBE_RECONNECT || sl_prng_below(&e->prng, e->peers.count + 1) < FETCHERS;
-    if (is_newer && is_my_turn)
+    if (is_newer && is_my_turn && sl_view_is_proven(e->view, p->slot) &&
+        sl_endpoint_is_set(&p->endpoint))
         sl_request_range(e, &p->endpoint, p->target_id, p->target_id, 0, true,
                          SL_CLAIM_QUESTION_BYTES);
 }
@@ -94,8 +95,8 @@ void sl_probe_answered(struct sl_engine *e, const struct sl_input *input)
         return;
     if (direct)
         sl_proof_note(e, input->header.sender_id, &p->endpoint);
-    else
-        sl_silent_addresses_heard(&e->silent, &p->endpoint); /* the direct path may be cut */
+    if (direct && p->is_bare)
+        sl_errands_run(e, p->target_id, &p->endpoint);
     note_agreement(e, &input->header);
     struct sl_probe answered = *p;
     sl_probe_release(e, p);
@@ -117,7 +118,8 @@ void sl_probe_answered(struct sl_engine *e, const struct sl_input *input)
     if (same_member) {
         if (!input->is_by_group || sl_word_is_live(sl_view_slot_word(e->view, answered.slot)))
             sl_zone_rule_answered(e, answered.slot);
-        sl_indirect_note(e, &answered, direct);
+        if (sl_endpoint_is_set(&answered.endpoint))
+            sl_indirect_note(e, &answered, direct);
     }
     if (answered.purpose == SL_PROBE_WITNESS)
         sl_zone_rule_probe_ended(e, answered.zone);

@@ -31,21 +31,33 @@ static bool shows_claim(const struct sl_engine *e, const struct sl_probe *p)
            p->word <= e->self_word;
 }
 
+/* An address that has not answered gets one PING a second. A probe that waits for its first PING
+ * has not really begun. */
+static bool is_due(struct sl_engine *e, struct sl_probe *p)
+{
+    if (!p->is_bare)
+        return true;
+    if (p->first_bytes == 0)
+        p->started_ns = e->now_ns;
+    return sl_silent_addresses_ping(&e->silent, &p->endpoint, e->now_ns,
+                                    p->purpose != SL_PROBE_RECONNECT);
+}
+
 static bool send_ping(struct sl_engine *e, struct sl_probe *p)
 {
     struct sl_buffer buffer;
     uint32_t length;
     uint32_t number = (p->number + p->tries) | sl_answers_way(e, p->slot);
     bool is_mute = e->is_revoked && !p->cheap; /* else it would accuse the members that refuse it */
-    if (is_mute || !sl_budget_ping(e) ||
+    if (is_mute || !sl_budget_ping(e) || !is_due(e, p) ||
         !sl_engine_begin(e, SL_FRAME_PING, number, &buffer, &length))
         return false;
     struct sl_probe_body body = {p->target_id, e->self_id, shown_word(e, p)};
     sl_probe_body_write(buffer.bytes, &body);
     struct sl_payload payload = {.count = 0};
     /* Further tries are short, because the path may have dropped a long first one. An address that
-     * has not answered gets no more news. */
-    if (p->purpose == SL_PROBE_ROUND && !p->cheap && p->tries == 0 && p->asking == SL_ASK_FULLY)
+     * has not answered gets no news. */
+    if (p->purpose == SL_PROBE_ROUND && !p->cheap && p->tries == 0 && !p->is_bare)
         length = load_first(e, p, buffer.bytes, length, &payload);
     if (shows_claim(e, p))
         length += sl_claim_write(e, buffer.bytes + length, SL_FRAME_BYTES_MIN - length,
@@ -64,8 +76,8 @@ static bool send_ping(struct sl_engine *e, struct sl_probe *p)
 
 void sl_probe_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns)
 {
-    /* Without a buffer, or at the byte cap, no PING was sent, so the try is put off and not
-     * counted. */
+    /* Without a buffer, at the byte cap, or before the address's turn, no PING was sent, so the try
+     * is put off and not counted. */
     bool is_last = send_ping(e, p) && p->tries == p->plan.tries;
     sl_timer_set(&e->timers, &p->timer,
                  due_ns + (is_last ? p->plan.last_wait_ns : p->plan.try_interval_ns));
@@ -89,15 +101,24 @@ static uint32_t helper_place(const struct sl_probe *p, uint64_t id)
     return i < p->helper_count ? i : SL_HELPERS_MAX;
 }
 
+static uint32_t pick_helpers(struct sl_engine *e, const struct sl_probe *p, uint32_t *slots,
+                             uint32_t wanted)
+{
+    if (!sl_endpoint_is_set(&p->endpoint))
+        return sl_bridges_pick(e, &p->bridges, slots, wanted);
+    uint32_t picked = p->purpose == SL_PROBE_WITNESS
+                          ? sl_choice_outsiders(e, p->slot, slots, wanted)
+                          : sl_choice_helpers(e, p->slot, slots, wanted);
+    return sl_choice_proven(e, p->slot, slots, picked);
+}
+
 /* Adds new helpers, distinct by id and address. A member at this node's or the target's address is
  * no witness. */
 static uint32_t choose_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t wanted,
                                struct sl_endpoint *to, uint64_t *slowest_ns)
 {
     uint32_t slots[SL_HELPERS_MAX];
-    uint32_t picked = p->purpose == SL_PROBE_WITNESS
-                          ? sl_choice_outsiders(e, p->slot, slots, wanted)
-                          : sl_choice_helpers(e, p->slot, slots, wanted);
+    uint32_t picked = pick_helpers(e, p, slots, wanted);
     uint32_t count = 0;
     for (uint32_t i = 0; i < picked && p->helper_count < SL_HELPERS_MAX; i++) {
         uint64_t id = sl_view_slot_id(e->view, slots[i]);
@@ -185,6 +206,7 @@ void sl_probe_receipt(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_buffer buffer;
     uint32_t length;
+    sl_errands_take(e, input);
     if (!sl_engine_begin(e, SL_FRAME_NACK, input->header.probe, &buffer, &length))
         return;
     sl_probe_body_write(buffer.bytes, &input->body.probe);

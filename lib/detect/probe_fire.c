@@ -39,6 +39,14 @@ static bool is_evidence(struct sl_engine *e, const struct sl_probe *p)
            (final || !sl_engine_is_cut_off(e, p->started_ns));
 }
 
+static void accuse(struct sl_engine *e, const struct sl_probe *p)
+{
+    if (p->purpose == SL_PROBE_FINAL)
+        sl_suspicion_final(e, p->slot, p->started_ns, false);
+    else
+        sl_suspicion_raise_own(e, p->slot, p->word);
+}
+
 static void failed(struct sl_engine *e, struct sl_probe *p)
 {
     struct sl_probe silent = *p;
@@ -60,12 +68,45 @@ static void failed(struct sl_engine *e, struct sl_probe *p)
         sl_room_silent(e, &silent);
     else
         sl_stall_unanswered(e, silent.started_ns);
-    if (!is_evidence(e, &silent))
-        return;
-    if (silent.purpose == SL_PROBE_FINAL)
-        sl_suspicion_final(e, silent.slot, silent.started_ns, false);
+    if (is_evidence(e, &silent))
+        accuse(e, &silent);
+}
+
+/* One lost frame must not be enough for an accusation. So a bare probe goes on, with a PING a
+ * second, until it and its helpers have sent as many as a usual probe has tries. */
+static bool needs_another_try(const struct sl_engine *e, const struct sl_probe *p)
+{
+    return p->is_bare && sl_probe_measures_health(p) &&
+           p->tries + (uint32_t)__builtin_popcount(p->receipts) < e->config.probe_tries;
+}
+
+/* A member that shares no address family with this node is silent if no bridge exists, or if one
+ * has asked it in vain. */
+static void end_by_bridges(struct sl_engine *e, struct sl_probe *p)
+{
+    const struct sl_probe silent = *p;
+    sl_probe_release(e, p);
+    if (silent.bridges.has_found ? silent.receipts != 0 && is_evidence(e, &silent)
+                                 : still_accuses(e, &silent))
+        accuse(e, &silent);
+}
+
+/* Bridges probe such a member in their own turns, and with more tries. So they are asked only if it
+ * is accused already. Without bridges, the probe lasts as long as any other. */
+static void step_by_bridges(struct sl_engine *e, struct sl_probe *p)
+{
+    const bool needs_help = p->purpose != SL_PROBE_ROUND;
+    uint64_t wait_ns = 0;
+    if (!sl_bridges_search(e, &p->bridges, needs_help))
+        wait_ns = SL_BRIDGE_STEP_NS;
+    else if (p->bridges.has_found)
+        wait_ns = needs_help ? sl_probe_ask_helpers(e, p) : 0;
+    else if (p->tries++ == 0)
+        wait_ns = sl_probe_plan_window_ns(&p->plan);
+    if (wait_ns == 0)
+        end_by_bridges(e, p);
     else
-        sl_suspicion_raise_own(e, silent.slot, silent.word);
+        sl_timer_set(&e->timers, &p->timer, e->now_ns + wait_ns);
 }
 
 void sl_probe_fire(struct sl_engine *e, uint32_t index)
@@ -73,6 +114,10 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
     struct sl_probe *p = &e->detect->probes[index];
     uint64_t due_ns = p->timer.deadline_ns; /* a late step does not make the probe longer */
     SL_ASSERT(p->purpose != SL_PROBE_FREE);
+    if (!sl_endpoint_is_set(&p->endpoint)) {
+        step_by_bridges(e, p);
+        return;
+    }
     if (p->tries < p->plan.tries) {
         sl_probe_try(e, p, due_ns);
         return;
@@ -80,8 +125,12 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
     if (p->helper_rounds == 0 && p->purpose != SL_PROBE_WITNESS)
         sl_zone_rule_unanswered(e, p->slot, p->started_ns);
     uint64_t wait_ns = sl_probe_ask_helpers(e, p);
-    if (wait_ns == 0)
-        failed(e, p);
-    else
+    if (wait_ns != 0) {
         sl_timer_set(&e->timers, &p->timer, due_ns + wait_ns);
+    } else if (needs_another_try(e, p)) {
+        p->plan.tries = p->tries + 1;
+        sl_probe_try(e, p, due_ns);
+    } else {
+        failed(e, p);
+    }
 }

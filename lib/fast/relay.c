@@ -15,6 +15,9 @@ enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id
                                     sl_endpoint_is_set(&fast->self_v6));
     if (!sl_endpoint_is_set(&pass->io->to))
         return sl_pass_drop(pass, SL_DROP_RELAY_UNREACHABLE);
+    /* An address that has not answered is left to the engine: lib/detect/errands.h. */
+    if (type == SL_FRAME_PING && !sl_view_is_proven(fast->view, slot))
+        return SL_VERDICT_DONE;
     pass->frame->relay_id = to_id;
     sl_pass_write_header(pass, type);
     sl_count(&pass->lane->counters->relays, 1);
@@ -49,7 +52,7 @@ enum sl_verdict sl_pass_help(struct sl_pass *pass)
     if (!sl_pass_sender_is_proven(pass) && !sl_pass_may_serve(pass, RELAY_BYTES, SL_CLASS_PROBE))
         return SL_VERDICT_DROP;
     enum sl_verdict verdict = sl_pass_relay(pass, SL_FRAME_PING, body->target_id);
-    if (verdict == SL_VERDICT_RELAY)
+    if (verdict != SL_VERDICT_DROP)
         pass->to_engine = true;
     return verdict;
 }

@@ -74,6 +74,8 @@ void sl_near_stop(struct sl_engine *e, struct sl_near_peer *p)
     sl_timer_cancel(&e->timers, &p->timer);
 }
 
+/* false: this node could not send the PING. An address that has not answered gets only one a
+ * second, which is no excuse for its silence. */
 static bool send_ping(struct sl_engine *e, struct sl_near_peer *p)
 {
     struct sl_buffer buffer;
@@ -81,6 +83,10 @@ static bool send_ping(struct sl_engine *e, struct sl_near_peer *p)
     p->endpoint = sl_engine_endpoint(e, p->slot);
     if (e->is_revoked || !sl_endpoint_is_set(&p->endpoint))
         return false;
+    if (!sl_view_is_proven(e->view, p->slot) &&
+        (sl_silent_addresses_is_crowded(&e->silent, &p->endpoint, e->now_ns) ||
+         !sl_silent_addresses_ping(&e->silent, &p->endpoint, e->now_ns, false)))
+        return true;
     struct sl_near_ping *ping = &p->pings[p->quality.sent % SL_QUALITY_PINGS];
     uint32_t place = (uint32_t)(ping - p->pings);
     uint32_t number = sl_answers_number(e, NUMBERS, index * SL_QUALITY_PINGS + place);

@@ -4,7 +4,7 @@
  * still does not count, and if it lost frames, all counts begin anew. So a neighbour that pauses
  * for at most `multiplier` - 1 intervals never goes down. It is up again after three answers in a
  * row, but each further flap doubles the least time that this takes. A neighbour that has never
- * answered is down after a second.
+ * answered is down after a second, or after three if its address has never answered.
  */
 #include "lib/near/verdict.h"
 
@@ -20,6 +20,8 @@
 #define EXCUSES_MAX    16
 /* A neighbour may be far away, which only its first answer shows. */
 #define FIRST_NS       1000000000ull
+/* An address that has not answered gets a PING a second, and the first ones may be lost. */
+#define UNPROVEN_NS    3000000000ull
 /* A step that is late by 1/LATE_SHARE of an interval is a stall. Shorter delays are usual. */
 #define LATE_SHARE     8
 
@@ -189,7 +191,8 @@ void sl_near_look(struct sl_engine *e, struct sl_near_peer *p)
     if (sl_near_is_up(e->near, p)) {
         go_down(e, p);
         accuse(e, p);
-    } else if (sl_near_state_of(e->near, p) == SL_NEAR_STARTING && silence_ns >= FIRST_NS) {
+    } else if (sl_near_state_of(e->near, p) == SL_NEAR_STARTING &&
+               silence_ns >= (sl_view_is_proven(e->view, p->slot) ? FIRST_NS : UNPROVEN_NS)) {
         go_down(e, p); /* others may reach it, so it is not accused */
     }
 }

@@ -118,8 +118,6 @@ void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uin
 static uint32_t choose_proven(struct sl_engine *e, uint32_t *slots, uint32_t count)
 {
     uint32_t kept = 0;
-    if (e->responders.count == 0)
-        return count;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = slots[i];
         if (!sl_view_is_proven(e->view, slot))

@@ -42,7 +42,8 @@ static void ask_how_it_ended(struct sl_engine *e, uint64_t dead_id)
     /* While changes spread, a rumour may still bring the news. */
     if (sl_view_summary(e->view)->unsettled > 0 ||
         !sl_engine_has_room(e, 2 * SL_CLAIM_QUESTION_BYTES) ||
-        sl_peers_pick(&e->peers, &e->prng, SL_SLOT_NONE, &slot, 1) == 0)
+        sl_peers_pick(&e->peers, &e->prng, SL_SLOT_NONE, &slot, 1) == 0 ||
+        sl_choice_proven(e, SL_SLOT_NONE, &slot, 1) == 0)
         return;
     const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
     if (sl_endpoint_is_set(&endpoint))

@@ -200,13 +200,27 @@ static bool pick_responder(struct sl_engine *e, struct sl_endpoint *out, uint32_
     return true;
 }
 
-/* Workers take records of other state from proven members only. */
+static bool pulls_first_view(const struct sl_sync *sync)
+{
+    return sync->joining && sl_sync_is_of_members(sync);
+}
+
+/* A member that has not answered may not be where it claims to be. A joiner must ask such members,
+ * or the few that it has proven would have to serve all joiners; but it asks each address once. */
+static bool may_be_asked(struct sl_engine *e, const struct sl_sync *sync, uint32_t slot)
+{
+    const struct sl_endpoint at = sl_engine_endpoint(e, slot);
+    return sl_view_is_proven(e->view, slot) ||
+           (pulls_first_view(sync) && (is_seed(e, sl_view_slot_id(e->view, slot)) ||
+                                       sl_silent_addresses_sync(&e->silent, &at)));
+}
+
 static bool suits(const struct sl_engine *e, const struct sl_sync *sync, uint32_t slot,
                   bool wants_seed)
 {
-    if (!sl_sync_is_of_members(sync))
-        return sl_view_is_proven(e->view, slot);
-    return is_seed(e, sl_view_slot_id(e->view, slot)) == wants_seed;
+    if (!pulls_first_view(sync) && !sl_view_is_proven(e->view, slot))
+        return false;
+    return !sl_sync_is_of_members(sync) || is_seed(e, sl_view_slot_id(e->view, slot)) == wants_seed;
 }
 
 static bool pick_unequal(struct sl_engine *e, const struct sl_sync *sync, struct sl_endpoint *out,
@@ -235,22 +249,22 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
     uint32_t count = sl_peers_pick(&e->peers, &e->prng, SL_SLOT_NONE, slots, 4);
     uint32_t slot = SL_SLOT_NONE;
     for (uint32_t i = 0; i < count; i++) {
-        struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
+        const struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
         if (!sl_endpoint_is_set(&endpoint))
             continue;
-        *out = endpoint;
-        *zone = sl_path_zone(e, slots[i]);
         slot = slots[i];
         if (suits(e, sync, slot, wants_seed))
             break;
     }
-    if (slot == SL_SLOT_NONE || sl_view_is_proven(e->view, slot))
-        return slot != SL_SLOT_NONE;
-    if (!sl_sync_is_of_members(sync))
+    if (slot == SL_SLOT_NONE)
+        return false;
+    if (!may_be_asked(e, sync, slot)) {
         sl_probe_prove(e, slot);
-    /* The member may not be where it claims to be, so it is not asked again and again. */
-    if (!sl_silent_addresses_sync(&e->silent, out))
-        (void)pick_responder(e, out, zone);
+        if (sl_choice_proven(e, SL_SLOT_NONE, &slot, 1) == 0)
+            return pick_responder(e, out, zone);
+    }
+    *out = sl_engine_endpoint(e, slot);
+    *zone = sl_path_zone(e, slot);
     return true;
 }
 

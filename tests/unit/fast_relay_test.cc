@@ -27,6 +27,15 @@ TEST_F(FastTest, PingReqIsRelayedAsPingAndToldToTheEngine)
     EXPECT_EQ(counters.relays, 1u);
 }
 
+TEST_F(FastTest, PingReqForAnUnprovenMemberIsLeftToTheEngine)
+{
+    adds_proven = false;
+    add(0xc000, word(0, SL_ALIVE), 4);
+    EXPECT_EQ(run(probe(SL_FRAME_PING_REQ, A, 0xc000, A)), SL_VERDICT_DONE);
+    EXPECT_TRUE(io.to_engine);
+    EXPECT_EQ(counters.relays, 0u);
+}
+
 TEST_F(FastTest, PingReqForMyselfIsAnswered)
 {
     EXPECT_EQ(run(probe(SL_FRAME_PING_REQ, A, SELF, A)), SL_VERDICT_ANSWER);

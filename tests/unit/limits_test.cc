@@ -136,6 +136,8 @@ Outcome offer_probes(uint64_t count)
     sl_engine *e = n.node->engine;
     uint64_t started = 0;
     for (uint64_t i = 0; i < count; i++)
+        sl_view_prove(e->view, n.slot(i));
+    for (uint64_t i = 0; i < count; i++)
         started +=
             sl_probe_start(e, n.slot(i), SL_PROBE_ROUND, sl_view_slot_word(e->view, n.slot(i)));
     EXPECT_EQ((uint64_t)__builtin_popcountll(e->detect->probes_used), started);

@@ -148,11 +148,11 @@ TEST_F(Near, ANeighbourThatHasNeverAnsweredIsDownAndAccusedByNobody)
     cluster.start(1, {3});
     EXPECT_TRUE(cluster.run_until([&] { return State("n2") != SL_NEAR_NONE; }, 10 * kS));
     EXPECT_EQ(State("n2"), SL_NEAR_STARTING);
-    cluster.run(1100 * kMs);
+    cluster.run(3100 * kMs);
     EXPECT_EQ(State("n2"), SL_NEAR_DOWN);
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
     cluster.reachable = [](int, int) { return true; };
-    EXPECT_LE(Until("n2", SL_NEAR_UP), 100 * kMs);
+    EXPECT_LE(Until("n2", SL_NEAR_UP), 1200 * kMs) << "it gets a PING a second";
 }
 
 // A routing daemon must learn of a cut path, though others still reach the member.

@@ -26,9 +26,16 @@ class ProbeFixture : public ::testing::Test
     void Start()
     {
         cluster.start(1, {1});
-        m.introduce(node());
+        Meet(m);
         for (Puppet &h : helpers)
-            h.introduce(node());
+            Meet(h);
+    }
+
+    // The puppet becomes a member that has answered before.
+    void Meet(Puppet &p)
+    {
+        p.introduce(node());
+        sl_view_prove(engine().view, SlotOf(p.name));
     }
 
     ClusterNode &node()

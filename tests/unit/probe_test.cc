@@ -99,6 +99,8 @@ TEST_F(Al8nProbe, HelpersAreDistinctByAddressAndNeverAnAliasOfTargetOrSelf)
     m.gossip(node(), {m.alive("alias of m", m.word, 50), m.alive("alias of h1", m.word, 51),
                       m.alive("alias of n1", m.word, 1)});
     ASSERT_EQ(node().live_count(), 8u);
+    for (const char *alias : {"alias of m", "alias of h1", "alias of n1"})
+        sl_view_prove(engine().view, SlotOf(alias));
     size_t to_itself = 0;
     cluster.tap = [&](const ClusterPacket &p) {
         to_itself += p.bytes[1] == SL_FRAME_PING_REQ && sl_ip_equal(&p.from, &p.to);

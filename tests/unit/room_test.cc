@@ -22,7 +22,10 @@ class Room : public ::testing::Test
     // The member claims itself, once.
     void claim(int i)
     {
-        Puppet(cluster, 100 + i, name_of(i)).introduce(*node);
+        if (i == 1)
+            listener.introduce(*node);
+        else
+            Puppet(cluster, 100 + i, name_of(i)).introduce(*node);
     }
 
     void end(int i, sl_status status)
@@ -58,10 +61,12 @@ class Room : public ::testing::Test
     Cluster cluster;
     ClusterNode *node;
     Puppet puppet{cluster, 9, "puppet"};
+    Puppet listener{cluster, 101, name_of(1)}; // if it answers, it receives the node's rumours
 };
 
 TEST_F(Room, TheOldestThatLeftGivesWayFirst)
 {
+    listener.answers = listener.receipts = true;
     fill();
     end(3, SL_LEFT);
     cluster.run(2 * kS);
@@ -74,6 +79,7 @@ TEST_F(Room, TheOldestThatLeftGivesWayFirst)
 
 TEST_F(Room, OneThatGivesWayIsEnough)
 {
+    listener.answers = listener.receipts = true;
     for (int i = 1; i <= 6; i++)
         claim(i);
     puppet.gossip(*node, {puppet.alive(name_of(7), puppet.word, 107)});
@@ -81,6 +87,7 @@ TEST_F(Room, OneThatGivesWayIsEnough)
     ASSERT_TRUE(comes_in(8));
     EXPECT_FALSE(holds(7)) << "known by second-hand reports alone";
     end(3, SL_LEFT);
+    cluster.run(kS); // for its rumour
     ASSERT_TRUE(comes_in(9));
     EXPECT_FALSE(holds(3));
     EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_DEAD), 0u) << "there was no other";

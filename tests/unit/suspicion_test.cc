@@ -47,11 +47,11 @@ class Dogpile : public ProbeFixture
             c.suspicion_confirmations = k;
         };
         cluster.start(1, {1});
-        m.introduce(node());
+        Meet(m);
         for (int i = 0; i < n - 2; i++) {
             others.push_back(std::make_unique<Puppet>(cluster, 70 + i, "o" + std::to_string(i)));
             others.back()->answers = others.back()->receipts = true;
-            others.back()->introduce(node());
+            Meet(*others.back());
         }
         Probe();
         EXPECT_TRUE(cluster.run_until([&] { return Suspected(); }, 5 * kS));
