@@ -9,7 +9,7 @@ enum traffic {
     STATE,        /* requests that make all other state equal */
     SOFT,         /* rounds of soft state and users' events */
     SOFT_ANSWERS, /* items of SOFT that another node lacks */
-    HARD,         /* rounds of hard facts */
+    HARD,         /* rounds of hard facts, and requests that make them equal */
     SAMPLES,      /* samples for aggregates, which can wait */
     PINGS,
     HELPERS, /* requests to probe a member from elsewhere */
@@ -102,12 +102,12 @@ bool sl_engine_has_room(struct sl_engine *e, uint64_t bytes)
  * because the usual cap then holds for the same bytes. */
 #define LAST_NS (2 * SECOND_NS)
 
-bool sl_budget_state(struct sl_engine *e, uint64_t bytes)
+bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_hard)
 {
     uint64_t cap = sl_budget_cap(e), age_ns = e->now_ns - e->started_ns;
     if (cap > e->config.byte_cap && !e->is_seed && age_ns + LAST_NS >= e->config.join_grace_ns)
         cap = e->config.byte_cap;
-    return bytes <= room_under(e, STATE, cap);
+    return bytes <= room_under(e, is_hard ? HARD : STATE, cap);
 }
 
 void sl_budget_answered(struct sl_engine *e, const struct sl_input *input)

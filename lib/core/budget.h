@@ -15,8 +15,9 @@ uint32_t sl_budget_cap(const struct sl_engine *e);
 void sl_budget_publish(struct sl_engine *e);
 /* May a sync request be sent now, if the whole exchange takes this many bytes? */
 bool sl_engine_has_room(struct sl_engine *e, uint64_t bytes);
-/* May a request for state other than members be sent now? It takes no room from members. */
-bool sl_budget_state(struct sl_engine *e, uint64_t bytes);
+/* May a request for state other than members be sent now? It takes no room from members,
+ * unless it is about hard facts. */
+bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_hard);
 /* Counts a frame that answers this node's request, even from a stranger. */
 void sl_budget_answered(struct sl_engine *e, const struct sl_input *input);
 /* Bytes that rumours may take now, in all copies together. is_urgent: some of them must be

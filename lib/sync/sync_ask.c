@@ -112,14 +112,18 @@ static bool has_room(struct sl_engine *e, const struct sl_sync *sync, const stru
             frames += is_of_members ? 4 : 1;
     }
     uint64_t bytes = frames * e->config.frame_bytes;
-    return is_of_members ? sl_engine_has_room(e, bytes) : sl_budget_state(e, bytes);
+    return is_of_members ? sl_engine_has_room(e, bytes)
+                         : sl_budget_state(e, bytes, sync->subject->kind == SL_STORE_FACTS);
 }
 
 /* Sessions about members go first. Those about other state use what is left of the byte cap, so
- * their waiting is not counted as a drop. */
+ * their waiting is not counted as a drop. Hard facts wait only for a joiner's first view, because a
+ * liar could keep the members' sessions going, and so delay its own revocation. */
 static bool may_ask(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull)
 {
-    if (!sl_sync_is_of_members(sync) && sl_sync_row(e, SL_STORE_MEMBERS)->active)
+    const struct sl_sync *members = sl_sync_row(e, SL_STORE_MEMBERS);
+    if (sync != members && members->active &&
+        (members->joining || sync->subject->kind != SL_STORE_FACTS))
         return false;
     if (has_room(e, sync, pull))
         return true;

@@ -93,12 +93,14 @@ TEST(Authority, MembersOutOfItsReachSaySoAndGetAllAfterwards)
     EXPECT_TRUE(played.holds());
 }
 
-// A node that took one would break an invariant.
+// A node that took one would break an invariant. The lies keep all nodes repairing, and a node that
+// misses the revocation's rumour must get it all the same.
 TEST(Authority, WhatLiarsInventIsNoFact)
 {
-    Played played(std::string(kThree) + "run 35s\nat 3s lie n1-n5 about state every 10ms for 10s\n"
-                                        "at 5s revoke n30\n"
-                                        "expect facts equal at 100% within 20s\n",
+    Played played(std::string(kThree) + "run 20s\nat 3s lie n1-n5 about state every 10ms for 10s\n"
+                                        "at 4900ms cut n28\nat 5s revoke n30\nat 6s heal\n"
+                                        "expect revoked n30 at 100% within 3s\n"
+                                        "expect facts equal at 100% within 5s\n",
                   1);
     EXPECT_TRUE(played.holds());
     uint64_t refused = 0;
