@@ -93,6 +93,10 @@ uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone)
            witness_helpers(e);
 }
 
+/* Helpers that replace one try of a bare probe. Without them, a young cluster that loses
+ * frames would accuse members all the time. */
+#define HELPERS_PER_TRY 2
+
 /* A cheap probe, which expects no answer, sends one try and waits as long as for all of them. So
  * does a bare one. A probe of a whole zone asks helpers once. */
 static void limit_plan(struct sl_engine *e, struct sl_probe *p)
@@ -103,6 +107,10 @@ static void limit_plan(struct sl_engine *e, struct sl_probe *p)
     }
     if (!p->cheap && !p->is_bare)
         return;
+    if (!p->cheap && p->purpose != SL_PROBE_WITNESS && p->plan.helpers > 0) {
+        const uint32_t helpers = p->plan.helpers + HELPERS_PER_TRY * (p->plan.tries - 1);
+        p->plan.helpers = helpers < SL_HELPERS_MAX ? helpers : SL_HELPERS_MAX;
+    }
     p->plan.last_wait_ns += (p->plan.tries - 1) * p->plan.try_interval_ns;
     p->plan.tries = 1;
     if (p->cheap && p->purpose != SL_PROBE_WITNESS)
