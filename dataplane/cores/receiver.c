@@ -117,7 +117,8 @@ static void receiver_act(struct sl_receiver *r, struct group *g, uint64_t now_ns
     const bool is_sealed = r->lane->seal != NULL;
     if (sl_view_is_far(r->fast->view) || is_sealed)
         for (uint32_t i = 0; i < count; i++)
-            sl_fast_prefetch(r->fast, g->io[i].bytes, g->io[i].length_bytes);
+            if (g->io[i].length_bytes != SL_USUAL_BYTES) /* a PING without records needs nothing */
+                sl_fast_prefetch(r->fast, g->io[i].bytes, g->io[i].length_bytes);
     for (uint32_t i = 0; i < count; i++) {
         if (is_sealed && g->frames[i].verdict == SL_VERDICT_DONE &&
             sl_receiver_usual_opened(r, &g->frames[i]))

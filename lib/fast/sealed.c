@@ -147,9 +147,9 @@ static bool takes_nack_of_self(const struct sl_fast *fast, const struct sl_lane 
 static inline bool is_over_share(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                                  const struct sl_header *header)
 {
-    uint64_t cap = __atomic_load_n(&fast->byte_cap, __ATOMIC_RELAXED);
     return header->type > SL_FRAME_PING_REQ &&
-           sl_share_is_over(&lane->shares, header->sender_id, now_ns, cap);
+           sl_share_is_over(&lane->shares, header->sender_id, now_ns,
+                            __atomic_load_n(&fast->byte_cap, __ATOMIC_RELAXED));
 }
 
 static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,

@@ -85,6 +85,28 @@ static inline uint8_t lane_to(uint8_t lane, uint64_t self_id, uint64_t member_id
     return lane | SL_LANE_PAIR | (self_id > member_id ? SL_LANE_FROM_MORE : 0);
 }
 
+/* Stamps the frames and describes their texts. What the loop reads is copied first, because each
+ * store into a frame would have it loaded again. */
+static inline __attribute__((always_inline)) void
+stamp(const struct sl_seal *s, const struct sl_group_key *group, uint64_t counter,
+      const struct sl_sealed *frames, uint32_t count, bool has_pairs, struct sl_aead_text *texts)
+{
+    const struct sl_group_key used = {
+        .id = group->id, .suite = group->suite, .check = {group->check[0], group->check[1]}};
+    const uint64_t self_id = has_pairs ? s->node->pairs->self_id : 0;
+    const struct sl_aead_key *own = s->own;
+    const uint32_t boot_salt = s->boot_salt;
+    const uint8_t own_lane = s->lane;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sl_aead_key *pair = has_pairs ? frames[i].pair : NULL;
+        const uint8_t lane =
+            pair != NULL ? lane_to(own_lane, self_id, frames[i].pair_id) : own_lane;
+        uint8_t *frame = frames[i].frame;
+        sl_envelope_text(&texts[i], pair != NULL ? pair : own, frame, frames[i].length_bytes);
+        sl_envelope_stamp(frame, &used, boot_salt, lane, ++counter);
+    }
+}
+
 void sl_seal_close(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
 {
     struct sl_aead_text texts[SL_SEAL_GROUP];
@@ -97,16 +119,12 @@ void sl_seal_close(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
     }
     const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
     const struct sl_group_key *group = &ring->keys[ring->used];
-    const uint64_t self_id = s->node->pairs != NULL ? s->node->pairs->self_id : 0;
-    uint64_t counter = ready_to_close(s, ring, frames[0].frame, count);
+    const uint64_t counter = ready_to_close(s, ring, frames[0].frame, count);
     __atomic_store_n(&s->counter, counter + count, __ATOMIC_RELAXED);
-    for (uint32_t i = 0; i < count; i++) {
-        const struct sl_aead_key *pair = frames[i].pair;
-        const uint8_t lane = pair != NULL ? lane_to(s->lane, self_id, frames[i].pair_id) : s->lane;
-        sl_envelope_stamp(frames[i].frame, group, s->boot_salt, lane, ++counter);
-        sl_envelope_text(&texts[i], pair != NULL ? pair : s->own, frames[i].frame,
-                         frames[i].length_bytes);
-    }
+    if (s->node->pairs != NULL)
+        stamp(s, group, counter, frames, count, true, texts);
+    else
+        stamp(s, group, counter, frames, count, false, texts);
     sl_aead_seal_n(&s->node->aeads[group->suite], texts, count);
 }
 
