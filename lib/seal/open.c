@@ -189,12 +189,12 @@ static void open_batch(struct sl_seal *s, struct batch *b)
 
 /* NULL: the key of this life, or of this pair, is not prepared. */
 static inline const struct sl_aead_key *prepared_key(const struct sl_seal *s,
-                                                     const struct candidate *c)
+                                                     const struct candidate *c, bool is_pair)
 {
     const struct sl_association *a = c->association;
     if (a == NULL)
         return NULL;
-    if (is_of_pair(c->frame))
+    if (is_pair)
         return sl_pair_key_is(&s->pair_keys, a->key_number, a->sender_id, c->group->id)
                    ? sl_pair_key_at(&s->pair_keys, a->key_number)
                    : NULL;
@@ -203,8 +203,10 @@ static inline const struct sl_aead_key *prepared_key(const struct sl_seal *s,
                : NULL;
 }
 
-static inline void open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
+static inline __attribute__((always_inline)) void
+open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b, bool has_pairs)
 {
+    const bool is_pair = has_pairs && is_of_pair(c->frame);
     const uint64_t counter = c->frame->header->counter;
     if (__builtin_expect(b->has_changed, 0))
         c->association = sl_associations_find(c->heard, c->frame->header);
@@ -213,7 +215,7 @@ static inline void open_candidate(struct sl_seal *s, struct candidate *c, struct
         c->frame->refused = open_replayed(s, c);
         return;
     }
-    const struct sl_aead_key *key = prepared_key(s, c);
+    const struct sl_aead_key *key = prepared_key(s, c, is_pair);
     bool is_first = key == NULL;
     if (__builtin_expect(is_first || b->suite != c->group->suite, 0))
         open_batch(s, b); /* the batch may use an association that this frame changes */
@@ -223,15 +225,16 @@ static inline void open_candidate(struct sl_seal *s, struct candidate *c, struct
         return;
     }
     b->suite = c->group->suite;
-    c->frame->pair = is_of_pair(c->frame) ? key : NULL;
+    c->frame->pair = is_pair ? key : NULL;
     sl_envelope_text(&b->texts[b->count], key, c->frame->frame, c->frame->length_bytes);
     b->candidates[b->count++] = c;
 }
 
 /* Senders are in random order, and what is known of them exceeds the near caches: so each part is
  * loaded for all frames before it is read for the first. */
-static uint32_t find_candidates(struct sl_seal *s, struct sl_sealed *frames, uint32_t count,
-                                struct candidate *candidates)
+static inline __attribute__((always_inline)) uint32_t
+find_candidates(struct sl_seal *s, struct sl_sealed *frames, uint32_t count,
+                struct candidate *candidates, bool has_pairs)
 {
     const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
     uint32_t found = 0;
@@ -244,25 +247,28 @@ static uint32_t find_candidates(struct sl_seal *s, struct sl_sealed *frames, uin
             continue;
         }
         c->frame = &frames[i];
-        c->heard = is_of_pair(c->frame) ? &s->pair_heard : &s->heard;
+        c->heard = has_pairs && is_of_pair(c->frame) ? &s->pair_heard : &s->heard;
         sl_associations_prefetch(c->heard, frames[i].header);
         found++;
     }
     for (uint32_t i = 0; i < found; i++) {
         struct candidate *c = &candidates[i];
         const uint64_t counter = c->frame->header->counter;
-        struct sl_association *a = sl_associations_find(c->heard, c->frame->header);
+        const struct sl_associations *heard = has_pairs ? c->heard : &s->heard;
+        struct sl_association *a = sl_associations_find(heard, c->frame->header);
         c->association = a;
         if (a == NULL)
             continue;
-        __builtin_prefetch(sl_replay_word(sl_association_replay(c->heard, a), counter), 1);
-        if (is_of_pair(c->frame))
+        __builtin_prefetch(sl_replay_word(sl_association_replay(heard, a), counter), 1);
+        if (has_pairs && is_of_pair(c->frame))
             __builtin_prefetch(&s->pair_keys.each[a->key_number]);
     }
     return found;
 }
 
-void sl_seal_open(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
+/* Compiled twice, so that a node without pairs pays nothing for them. */
+static inline __attribute__((always_inline)) void
+open_all(struct sl_seal *s, struct sl_sealed *frames, uint32_t count, bool has_pairs)
 {
     struct candidate candidates[SL_SEAL_GROUP];
     struct batch b; /* not zeroed as a whole, because it is large */
@@ -270,11 +276,19 @@ void sl_seal_open(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
     b.count = 0;
     b.suite = SL_SUITE_NONE;
     b.has_changed = false;
-    if (s->node->pairs != NULL)
+    if (has_pairs)
         sl_pair_keys_refresh(&s->pair_keys, s->node->pairs,
                              __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE));
-    uint32_t found = find_candidates(s, frames, count, candidates);
+    uint32_t found = find_candidates(s, frames, count, candidates, has_pairs);
     for (uint32_t i = 0; i < found; i++)
-        open_candidate(s, &candidates[i], &b);
+        open_candidate(s, &candidates[i], &b, has_pairs);
     open_batch(s, &b);
+}
+
+void sl_seal_open(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
+{
+    if (s->node->pairs != NULL)
+        open_all(s, frames, count, true);
+    else
+        open_all(s, frames, count, false);
 }
