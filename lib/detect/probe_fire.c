@@ -81,7 +81,7 @@ static bool needs_another_try(const struct sl_engine *e, const struct sl_probe *
 }
 
 /* A member that shares no address family with this node is silent if no bridge exists, or if one
- * has asked it in vain. */
+ * has asked it without success. */
 static void end_by_bridges(struct sl_engine *e, struct sl_probe *p)
 {
     const struct sl_probe silent = *p;
