@@ -110,6 +110,8 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
     v->version = grant->version;
     v->lacks_groups = (grant->flags & SL_GRANT_SEND_GROUPS) != 0;
     v->refuses_list = (grant->flags & SL_GRANT_OTHER_LIST) != 0;
+    v->has_agreed |= !v->refuses_list && grant->version == l->version;
+    v->heard_ns = l->now_ns;
     if (v->has_list_ns == 0 && grant->version >= l->version + v->refuses_list)
         v->has_list_ns = l->now_ns;
     if (grant->flags != 0)

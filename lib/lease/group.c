@@ -56,7 +56,12 @@ enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_g
         return SL_OWNER_REVOKED;
     if (e->services != NULL && e->services[e->self_slot] != SL_SERVICE_SERVING)
         return SL_OWNER_NOT_SERVING;
-    return g->obstacles != 0 ? (enum sl_owner_why)__builtin_ctz(g->obstacles) : SL_OWNER_WHY_COUNT;
+    if (g->obstacles != 0)
+        return (enum sl_owner_why)__builtin_ctz(g->obstacles);
+    if (g->until_ns == 0 && g->config->prefer == SL_PREFER_ONE &&
+        sl_voters_object(e->lease, sl_lease_index(e->lease, g)))
+        return SL_OWNER_OTHER_LIST;
+    return SL_OWNER_WHY_COUNT;
 }
 
 void sl_group_want(struct sl_lease *l, struct sl_group *g)

@@ -48,6 +48,8 @@ struct sl_voter {
     uint64_t id;
     struct sl_endpoint endpoint; /* stays when the view forgets the member */
     bool lacks_groups, refuses_list;
+    bool has_agreed;       /* it has had this node's list, or the list came by a checked step */
+    uint64_t heard_ns;     /* when its newest answer came, also one with flags */
     struct sl_grant grant; /* its newest answer without flags */
     uint64_t asked_ns;     /* when the ASK of `grant` was sent; 0: there is no answer */
     uint64_t answered_ns;  /* when `grant` came */
@@ -191,6 +193,8 @@ struct sl_voter *sl_voters_find(struct sl_lease *l, uint64_t id);
 /* Updates step_ns and short_ns. */
 void sl_voters_review(struct sl_engine *e);
 struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group);
+/* Does a witness give reason to fear that another majority, of another list, promises the group? */
+bool sl_voters_object(const struct sl_lease *l, uint32_t group);
 /* When the promises of a majority end. *votes: the promises that count now. */
 uint64_t sl_voters_promised_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes);
 

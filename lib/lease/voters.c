@@ -94,6 +94,8 @@ int sl_ownership_set_witnesses(struct sl_engine *e, uint64_t now_ns, const void 
     if (!is_list_settled(l))
         return -EAGAIN;
     sl_voters_set(e, list);
+    for (uint32_t i = 0; i < l->voter_count; i++)
+        l->voters[i].has_agreed = true;
     sl_lease_turn(e);
     return 0;
 }
@@ -123,6 +125,20 @@ void sl_voters_review(struct sl_engine *e)
     else if (l->short_ns == 0)
         l->short_ns = l->now_ns;
     __atomic_store_n(&e->stats.owners_witnesses, lately, __ATOMIC_RELAXED);
+}
+
+/* A node that starts cannot know how its list differs from that of a witness. A witness that has
+ * agreed once has no such veto, so one that goes wrong later holds up no take-over. */
+bool sl_voters_object(const struct sl_lease *l, uint32_t group)
+{
+    for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
+        if (v->has_agreed || l->now_ns - v->heard_ns > SL_LEASE_WAIT_NS + 2 * l->promise_ns)
+            continue;
+        if (v->refuses_list ||
+            (v->holders[group] != 0 && v->grant.holders[v->holders[group] - 1].id != 0))
+            return true;
+    }
+    return false;
 }
 
 /* Adds a value to `count` values in rising order. */

@@ -299,6 +299,34 @@ TEST_F(Owner, WitnessesRefuseAnotherListWithTheirVersion)
     EXPECT_EQ(d.Why(), "other-list");
 }
 
+/* The lists "abc" and "ace" have the majorities a, b and c, e, which share no witness. */
+TEST_F(Owner, ACandidateThatStartsWithOtherWitnessesDoesNotBecomeASecondOwner)
+{
+    Form();
+    for (uint32_t version : {1u, 2u}) {
+        for (Member *member : {&c, &e}) {
+            member->Kill();
+            member->config.witnesses = List(version, "ace");
+            member->Start({&a});
+        }
+        EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 6000)) << version;
+        EXPECT_EQ(e.Why(), "other-list");
+    }
+    d.Kill();
+    Until([&] { return e.Serves(); });
+}
+
+TEST_F(Owner, AWitnessThatGetsAWrongListLaterDoesNotHoldUpATakeOver)
+{
+    Form();
+    c.Kill();
+    c.config.witnesses = List(1, "ace");
+    c.Start({&a});
+    EXPECT_EQ(Run(1000), 0u);
+    d.Kill();
+    EXPECT_LT(Until([&] { return e.Serves(); }), 100u);
+}
+
 TEST_F(Owner, AWitnessPromisesAGroupToOneLifeAndIgnoresLateAsks)
 {
     Form();
