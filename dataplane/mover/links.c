@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "ports/gate/address.h"
 #include "ports/gate/filter.h"
 #include "ports/gate/netlink.h"
 #include "ports/gate/sweep.h"
@@ -51,11 +52,28 @@ static void keep_gate(struct sl_mover_process *p, struct sl_mover_link *l)
         l->problem = state == SL_FILTER_BEHIND ? SL_MOVER_BEHIND : SL_MOVER_FINE;
 }
 
+/* The interface is new, or has another MAC address, as after a bond's change of its active port. */
+static void follow_change(struct sl_mover_process *p, const struct sl_mover_link *l)
+{
+    bool gets_v4 = false;
+    for (struct sl_mover_group *g = p->groups; g < p->groups + SL_OWNER_GROUPS_MAX; g++) {
+        if (g->links[0] != l)
+            continue;
+        gets_v4 |= g->options->assign && g->options->v4.set;
+        g->renew_ns = g->announce_ns = 0;
+        g->announcements = 0;
+    }
+    if (gets_v4 && l->is.is_ethernet)
+        (void)sl_address_spare_others(p->netlink, l->is.index);
+}
+
 static void look(struct sl_mover_process *p, struct sl_mover_link *l)
 {
-    const uint32_t before = l->is.index;
+    const struct sl_served_link before = l->is;
     sl_served_link_read(&l->is, p->netlink);
-    l->has_gate &= l->is.index == before;
+    l->has_gate &= l->is.index == before.index;
+    if (l->is.index != before.index || memcmp(l->is.mac, before.mac, sizeof(before.mac)) != 0)
+        follow_change(p, l);
     /* An attempt that fails causes news itself, which must not start the next one. */
     const bool may_try = l->problem != SL_MOVER_GATE_REFUSED || p->now_ns >= l->held_ns;
     if (l->is.index == 0 || !l->needs_gate)
@@ -111,6 +129,9 @@ static void note(void *context, const struct nlmsghdr *message)
 {
     struct sl_mover_process *p = context;
     const struct ifaddrmsg *fixed = (const struct ifaddrmsg *)(const void *)(message + 1);
+    if (message->nlmsg_type == RTM_NEWADDR && sl_mover_has_gate(p->options) &&
+        sl_address_make_way(p->netlink, message))
+        renew_addresses(p);
     if (message->nlmsg_type == RTM_NEWADDR || message->nlmsg_len < NLMSG_LENGTH(sizeof(*fixed)))
         return;
     for (struct sl_mover_link *l = p->links; l < p->links + p->link_count; l++) {

@@ -2,9 +2,11 @@
 #include "ports/gate/address.h"
 
 #include <errno.h>
+#include <linux/ip.h>
 #include <string.h>
 #include <sys/socket.h>
 
+#include "lib/base/bytes.h"
 #include "lib/starling/endpoint.h"
 #include "ports/gate/netlink.h"
 
@@ -50,33 +52,76 @@ int sl_address_remove(int netlink, const struct sl_link_address *a)
     return error == -EADDRNOTAVAIL || error == -ENODEV || error == -ENXIO ? 0 : error;
 }
 
-struct search {
-    const uint8_t *ip; /* NULL: the search is for our addresses */
-    uint32_t count;
-    struct sl_link_address found[OURS_MAX];
+int sl_address_spare_others(int netlink, uint32_t link)
+{
+    struct sl_netlink_request request;
+    const struct ifinfomsg fixed = {.ifi_index = (int)link};
+    const uint32_t on = 1;
+    sl_netlink_begin(&request, RTM_SETLINK, 0, &fixed, sizeof(fixed));
+    struct rtattr *families = sl_netlink_put(&request, IFLA_AF_SPEC, NULL, 0);
+    struct rtattr *v4 = sl_netlink_put(&request, AF_INET, NULL, 0);
+    struct rtattr *settings = sl_netlink_put(&request, IFLA_INET_CONF, NULL, 0);
+    sl_netlink_put(&request, IPV4_DEVCONF_PROMOTE_SECONDARIES, &on, sizeof(on));
+    sl_netlink_enclose(&request, settings);
+    sl_netlink_enclose(&request, v4);
+    sl_netlink_enclose(&request, families);
+    return sl_netlink_ask(netlink, &request, NULL, NULL);
+}
+
+/* An address as the kernel describes it. */
+struct described {
+    struct sl_link_address is;
+    bool is_v4, is_secondary, is_brief, is_ours;
 };
 
-static void note(void *context, const struct nlmsghdr *message)
+static bool describe(const struct nlmsghdr *message, struct described *out)
 {
-    struct search *s = context;
     const struct ifaddrmsg *fixed = (const struct ifaddrmsg *)(const void *)(message + 1);
     const struct sl_netlink_attributes all = sl_netlink_attributes_of(message, sizeof(*fixed));
     struct ifa_cacheinfo lifetime = {.ifa_valid = UINT32_MAX};
     uint8_t protocol = 0;
-    if (all.at == NULL || s->count == OURS_MAX ||
-        (fixed->ifa_family != AF_INET && fixed->ifa_family != AF_INET6))
-        return;
-    struct sl_link_address one = {.prefix_bits = fixed->ifa_prefixlen, .link = fixed->ifa_index};
-    const size_t bytes = fixed->ifa_family == AF_INET ? 4 : 16;
-    memcpy(one.ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
-    sl_netlink_get(all, IFA_ADDRESS, one.ip + 16 - bytes, bytes);
-    sl_netlink_get(all, IFA_LOCAL, one.ip + 16 - bytes, bytes); /* differs on a link to a peer */
+    if (all.at == NULL || (fixed->ifa_family != AF_INET && fixed->ifa_family != AF_INET6))
+        return false;
+    *out = (struct described){.is = {.prefix_bits = fixed->ifa_prefixlen, .link = fixed->ifa_index},
+                              .is_v4 = fixed->ifa_family == AF_INET};
+    const size_t bytes = out->is_v4 ? 4 : 16;
+    uint8_t *ip = out->is.ip + 16 - bytes;
+    memcpy(out->is.ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
+    sl_netlink_get(all, IFA_ADDRESS, ip, bytes);
+    sl_netlink_get(all, IFA_LOCAL, ip, bytes); /* differs on a link to a peer */
     sl_netlink_get(all, IFA_CACHEINFO, &lifetime, sizeof(lifetime));
     sl_netlink_get(all, IFA_PROTO, &protocol, sizeof(protocol));
-    const bool is_brief = lifetime.ifa_valid <= SL_ADDRESS_LIFETIME_S;
-    if (s->ip != NULL ? !is_brief && memcmp(one.ip, s->ip, sizeof(one.ip)) == 0
-                      : is_brief && protocol == OUR_PROTOCOL)
-        s->found[s->count++] = one;
+    out->is_secondary = out->is_v4 && (fixed->ifa_flags & IFA_F_SECONDARY) != 0;
+    out->is_brief = lifetime.ifa_valid <= SL_ADDRESS_LIFETIME_S;
+    out->is_ours = out->is_brief && protocol == OUR_PROTOCOL;
+    return true;
+}
+
+/* With neither `ip` nor `behind`, the search is for all our addresses. */
+struct search {
+    const uint8_t *ip;                    /* for somebody else's address with these bytes */
+    const struct sl_link_address *behind; /* for our address that is first in this one's network */
+    uint32_t count;
+    struct sl_link_address found[OURS_MAX];
+};
+
+static bool is_first_before(const struct described *one, const struct sl_link_address *behind)
+{
+    const uint64_t difference = sl_be32_load(one->is.ip + 12) ^ sl_be32_load(behind->ip + 12);
+    return one->is_v4 && !one->is_secondary && one->is.link == behind->link &&
+           one->is.prefix_bits == behind->prefix_bits &&
+           difference >> (32 - behind->prefix_bits) == 0;
+}
+
+static void note(void *context, const struct nlmsghdr *message)
+{
+    struct search *s = context;
+    struct described one;
+    if (s->count == OURS_MAX || !describe(message, &one))
+        return;
+    if (s->ip != NULL ? !one.is_brief && memcmp(one.is.ip, s->ip, sizeof(one.is.ip)) == 0
+                      : one.is_ours && (s->behind == NULL || is_first_before(&one, s->behind)))
+        s->found[s->count++] = one.is;
 }
 
 static int search(int netlink, struct search *s)
@@ -85,6 +130,23 @@ static int search(int netlink, struct search *s)
     const struct ifaddrmsg any = {.ifa_family = AF_UNSPEC};
     sl_netlink_begin(&request, RTM_GETADDR, NLM_F_DUMP, &any, sizeof(any));
     return sl_netlink_ask(netlink, &request, note, s);
+}
+
+/* Each removal makes the next address the first, and that may be ours again. */
+bool sl_address_make_way(int netlink, const struct nlmsghdr *news)
+{
+    struct described other;
+    uint32_t removed = 0;
+    if (!describe(news, &other) || !other.is_secondary || other.is_brief)
+        return false;
+    for (; removed < OURS_MAX; removed++) {
+        struct search s = {.behind = &other.is};
+        if (search(netlink, &s) != 0 || s.count == 0 ||
+            sl_address_spare_others(netlink, other.is.link) != 0 ||
+            sl_address_remove(netlink, &s.found[0]) != 0)
+            break;
+    }
+    return removed > 0;
 }
 
 uint32_t sl_address_find_foreign(int netlink, const uint8_t ip[16])

@@ -5,6 +5,7 @@
  * kernel removes it, and a routing daemon withdraws it, even if all of the node's processes are
  * killed. Addresses have the form of struct sl_endpoint. Changes need CAP_NET_ADMIN.
  */
+#include <linux/netlink.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
@@ -24,6 +25,15 @@ int sl_address_add(int netlink, const struct sl_link_address *address);
 
 /* 0, also if the address or its interface is not there; or -errno. */
 int sl_address_remove(int netlink, const struct sl_link_address *address);
+
+/* Sets promote_secondaries on the interface. Without it the kernel removes, together with the first
+ * IPv4 address of a network, all later ones: the machine's own, too. 0 or -errno. */
+int sl_address_spare_others(int netlink, uint32_t link);
+
+/* The machine's connections start from the first IPv4 address of a network. If `news`, an
+ * RTM_NEWADDR, shows somebody else's address behind addresses that a node has added, this removes
+ * them, and returns true: the caller then adds them again. It needs Linux 5.18. */
+bool sl_address_make_way(int netlink, const struct nlmsghdr *news);
 
 /* Returns the index of an interface that has the address with a longer lifetime than
  * sl_address_add() gives, so that somebody else has configured it; 0: there is none. */

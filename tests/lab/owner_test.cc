@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include <fstream>
+#include <regex>
 
 #include "tests/lab/node.h"
 #include "tests/lab/test_paths.h"
@@ -32,6 +33,9 @@ class Owners : public LabTest
     void TearDown() override
     {
         cluster.clear();
+        EXPECT_TRUE(await("the movers have outlived their nodes' leases", [&] {
+            return net().bash("ip netns pids \"${LAB}1\"; ip netns pids \"${LAB}2\"").empty();
+        }));
         net().bash("rm -f \"$RUN\"/n?.sick \"$RUN\"/n?.owner");
         LabTest::TearDown();
     }
@@ -152,6 +156,30 @@ TEST_F(Owners, ANodeHandsOverForEachObstacleAndWhenItStops)
 
     kill(mover_of(*cluster[1]), SIGKILL);
     EXPECT_EQ(cluster[1]->process().ends(), 1);
+}
+
+TEST_F(Owners, AnOwnerFollowsChangesOfItsInterface)
+{
+    on(1, "sysctl -qw net.ipv4.conf.{all,eth0}.promote_secondaries=0");
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
+
+    /* A network manager that restarts puts the machine's own address behind the group's. */
+    on(1, "sh -c 'ip address del 10.77.0.1/24 dev eth0; ip address add 10.77.0.1/24 dev eth0'");
+    EXPECT_TRUE(await("the machine's own address is the first again", [&] {
+        return on(1, "ip -br address").find("10.77.0.1/24 10.77.0.100/24") != std::string::npos;
+    }));
+
+    /* The client does not ask again by itself, and the first announcements are over. */
+    on(CLIENT, "sysctl -qw net.ipv4.neigh.eth0.delay_first_probe_time=3600");
+    ASSERT_TRUE(await("the owner has served for 6 s", [&] {
+        return std::regex_search(cluster[0]->ask({"owners"})->out(),
+                                 std::regex(" n1 +([6-9]|[1-9][0-9])[.0-9]* s "));
+    }));
+    on(1, "sysctl -qw net.ipv4.conf.eth0.arp_notify=0");
+    on(1, "ip link set eth0 address 02:53:4c:00:00:09");
+    EXPECT_TRUE(await("the client has the new MAC address", [&] {
+        return on(CLIENT, "ip neigh show " + V4).find(":09") != std::string::npos;
+    }));
 }
 
 TEST_F(Owners, APolledPortAnswersForTheAddressesOfItsGroups)
