@@ -11,7 +11,8 @@ __BEGIN_DECLS
 struct sl_engine;
 
 struct sl_contact {
-    uint64_t answered_ns; /* when a frame of another member last reached the engine */
+    uint64_t answered_ns; /* when another member last answered a frame of this node */
+    uint64_t patience_ns; /* a node in contact gets an answer within this time */
     uint64_t recovery_ns; /* time in which members that were held dead return after a cut */
     bool is_joining;      /* the node does not have the view yet */
     bool is_cut_off;      /* between the events CUT_OFF and IN_REACH */

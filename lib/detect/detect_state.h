@@ -34,6 +34,7 @@ struct sl_detect_state {
 
     uint64_t step_deadline_ns; /* deadline that the last step returned */
     uint64_t heard_ns;         /* when the last frame of another node arrived */
+    uint64_t answered_ns;      /* when the last one arrived that answers a frame of this node */
     uint64_t others_down_ns;   /* time of the last sl_engine_note_others_down() */
     uint64_t stalled_ns;       /* when an own stall was last noted */
     uint64_t accused_ns;       /* when an accusation last lowered this node's health */

@@ -121,6 +121,10 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYT
 {
     if (sl_node_engine(node) == NULL)
         return -EBADF;
+    if (sl_guard_is_off(&node->guard))
+        return -ENOTRECOVERABLE;
+    if (node->own != NULL && node->own->is_working) /* the keys may be in use further up */
+        return -EDEADLK;
     struct sl_node_sealing *sealing = node->sealing;
     if (keys == NULL)
         return sl_node_refuse(why, "the text of the keys is NULL");

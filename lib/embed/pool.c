@@ -140,8 +140,9 @@ int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, 
 
 bool sl_pool_is_held(const struct sl_pool *pool)
 {
-    return view_of(pool) != NULL && (__atomic_load_n(&pool->is_held, __ATOMIC_RELAXED) ||
-                                     sl_guard_is_off(&pool->node->guard));
+    return view_of(pool) != NULL &&
+           (__atomic_load_n(&pool->is_held, __ATOMIC_RELAXED) ||
+            sl_guard_is_off(&pool->node->guard) || sl_node_engine(pool->node) == NULL);
 }
 
 uint32_t sl_pool_bucket(const struct sl_pool_view *view, const struct sl_endpoint *address)

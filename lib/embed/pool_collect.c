@@ -13,11 +13,14 @@
 
 /* ---- silence ---- */
 
-/* A node that is in the pool itself can do the work, and must if it is the last survivor. */
-static bool has_reason_to_hold(const struct sl_pool_silence *s, const struct sl_contact *contact)
+/* A node whose own frames are lost still hears others, so the engine does not call it cut off.
+ * A node that is in the pool itself can do the work, and must if it is the last survivor. */
+static bool has_reason_to_hold(const struct sl_pool_silence *s, const struct sl_contact *contact,
+                               uint64_t now_ns)
 {
+    const bool is_unanswered = now_ns >= contact->answered_ns + contact->patience_ns;
     const bool is_alone =
-        contact->is_cut_off || (s->up == 0 && contact->answered_ns <= s->grown_ns);
+        contact->is_cut_off || is_unanswered || (s->up == 0 && contact->answered_ns <= s->grown_ns);
     return contact->is_joining || (is_alone && !s->has_self);
 }
 
@@ -37,7 +40,7 @@ enum sl_pool_verdict sl_pool_judge(struct sl_pool_silence *s, const struct sl_en
     const struct sl_contact contact = sl_engine_contact(engine);
     if (contact.are_others_down)
         return SL_POOL_SETTLE;
-    if (has_reason_to_hold(s, &contact)) {
+    if (has_reason_to_hold(s, &contact, now_ns)) {
         if (!s->had_reason)
             s->first_ns = contact.answered_ns < now_ns ? contact.answered_ns : now_ns;
         s->had_reason = true;

@@ -31,13 +31,15 @@ static int begin(struct sl_pool *pool)
     return -EINPROGRESS;
 }
 
+/* A held list has the silent members, too, so it can be the settled one. Members that come or leave
+ * during a hold then count in the next one. */
 static int finish(struct sl_pool *pool)
 {
     const struct sl_pool_work *w = &pool->work;
-    if (pool->silence.verdict == SL_POOL_SETTLE) {
+    if (pool->silence.verdict != SL_POOL_LEAVE_OUT)
         pool->settled = pool->now->list;
+    if (pool->silence.verdict == SL_POOL_SETTLE)
         pool->silence = (struct sl_pool_silence){.verdict = SL_POOL_SETTLE};
-    }
     __atomic_store_n(&pool->is_held, pool->silence.verdict == SL_POOL_HOLD, __ATOMIC_RELAXED);
     pool->work.stage = SL_POOL_IDLE;
     return w->is_too_small ? -E2BIG : w->differs;

@@ -48,6 +48,15 @@ static bool is_checked_apart(struct sl_engine *e, const struct sl_input *input)
     return true;
 }
 
+/* Only an answer shows that this node's own frames arrive. */
+static void note_heard(struct sl_engine *e, uint8_t type)
+{
+    if (type == SL_FRAME_ACK || type == SL_FRAME_NACK || type == SL_FRAME_SYNC ||
+        type == SL_FRAME_STATE)
+        __atomic_store_n(&e->detect->answered_ns, e->now_ns, __ATOMIC_RELAXED);
+    sl_stall_heard(e);
+}
+
 static void take_input(struct sl_engine *e, const struct sl_input *input)
 {
     /* The copy crossed cores: its bounds are checked as if it came from the wire. */
@@ -69,7 +78,7 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
     if (input->header.sender_id == e->self_id)
         sl_name_conflict_frame(e, input);
     else
-        sl_stall_heard(e);
+        note_heard(e, input->header.type);
     if (take_by_type[input->header.type] != NULL)
         take_by_type[input->header.type](e, input);
     sl_sync_note_hash(e, input);

@@ -149,7 +149,7 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
     e->now_ns = now_ns;
     e->started_ns = now_ns;
     e->wall_us = wall_s * 1000000 - now_ns / 1000;
-    e->detect->heard_ns = now_ns;
+    e->detect->heard_ns = e->detect->answered_ns = now_ns;
     e->detect->step_deadline_ns = UINT64_MAX;
     e->spread->published_block = SL_BLOCKS;
     bool whole = carve(e, arena, layout);

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "lib/api/service.h"
 #include "lib/embed/embedded.h"
 #include "tests/embed/network.h"
 #include "tests/embed/pools.h"
@@ -72,6 +73,46 @@ TEST_P(Outage, OfGossipAloneKeepsThePoolUntilAllAreBack)
     network.cut.clear();
     EXPECT_EQ(6u, Run(6000));
     EXPECT_FALSE(sl_pool_is_held(pool));
+}
+
+/* A firewall's rule for one direction does this, and so does a key that only this node has. */
+TEST_P(Outage, OfOnlyTheFramesThatTheNodeSendsKeepsThePool)
+{
+    Begin(12);
+    for (const auto &backend : backends)
+        network.cut.insert({&balancer, backend.get()});
+    EXPECT_GE(Run(500), GetParam() ? 1u : 11u);
+    EXPECT_EQ(12u, Run(15000));
+    EXPECT_TRUE(sl_pool_is_held(pool));
+    network.cut.clear();
+    EXPECT_EQ(12u, Run(8000));
+    EXPECT_FALSE(sl_pool_is_held(pool));
+}
+
+TEST_P(Outage, OfOnlyTheFramesThatTheNodeReceivesKeepsThePool)
+{
+    Begin(4);
+    for (const auto &backend : backends)
+        network.cut.insert({backend.get(), &balancer});
+    EXPECT_GT(Run(1000), 0u);
+    EXPECT_EQ(4u, Run(15000));
+    network.cut.clear();
+    EXPECT_EQ(4u, Run(8000));
+    EXPECT_FALSE(sl_pool_is_held(pool));
+}
+
+TEST_P(Outage, OfGossipKeepsAMemberThatCameDuringTheLastOutage)
+{
+    Begin(2);
+    backends.clear();
+    Run(10000);
+    backends.push_back(std::make_unique<Host>(network, "new", 9));
+    backends[0]->Start({&balancer});
+    ASSERT_EQ(0, sl_node_set(backends[0]->node, 0, "tag/role", "backend", 7, 0));
+    ASSERT_TRUE(Until([&] { return sl_pool_find(pool, &backends[0]->endpoint); }));
+    CutGossip();
+    Run(10000);
+    EXPECT_NE(nullptr, sl_pool_find(pool, &backends[0]->endpoint));
 }
 
 TEST_P(Outage, OfGossipKeepsTheOnlyOtherMember)
@@ -154,6 +195,29 @@ TEST_P(Outage, DoesNotKeepTheLastMemberIfItLeaves)
     EXPECT_EQ(0u, CountOf(pool));
 }
 
+TEST_P(Outage, DoesNotKeepTheLastMemberIfItDrains)
+{
+    const struct sl_service_command drain = {0, SL_SERVICE_DRAINING, 0};
+    Begin(1);
+    sl_node_poll(backends[0]->node, network.now_ns);
+    ASSERT_EQ(0,
+              sl_service_announce(backends[0]->node->engine, network.now_ns, &drain, sizeof(drain)));
+    ASSERT_TRUE(Until([&] { return !balancer.Sees(*backends[0]); }));
+    EXPECT_EQ(0u, CountOf(pool));
+}
+
+TEST_P(Outage, OfGossipThatWasShortHidesADeathOnlyBriefly)
+{
+    Begin(3);
+    const uint64_t begun_ns = network.now_ns;
+    CutGossip();
+    backends[0]->Kill();
+    ASSERT_TRUE(Until([&] { return sl_pool_is_held(pool); }));
+    const uint64_t cut_ms = (network.now_ns - begun_ns) / 1000000;
+    network.cut.clear();
+    EXPECT_TRUE(Until([&] { return CountOf(pool) < 3; }, 2 * cut_ms + 2000));
+}
+
 TEST_P(Outage, AtARestartBeginsWithTheMembersOfTheLastRunAndJoinsThroughThem)
 {
     Begin(3);
@@ -198,6 +262,11 @@ TEST_P(Outage, OfTheNodeItselfSwitchesItOffAndKeepsThePool)
     EXPECT_TRUE(sl_pool_is_held(pool));
     ASSERT_EQ(1u, reasons.size());
     EXPECT_NE(std::string::npos, reasons[0].find("assertion failed")) << reasons[0];
+    EXPECT_EQ(-ENOTRECOVERABLE, sl_pool_refresh(pool));
+    EXPECT_EQ(-ENOTRECOVERABLE, sl_node_set_keys(balancer.node, "", nullptr));
+    balancer.Kill();
+    EXPECT_EQ(2u, CountOf(pool));
+    EXPECT_TRUE(sl_pool_is_held(pool)) << "a node that has ended knows nothing of them";
 }
 
 TEST(EmbeddedNeighbours, AreChosenByNameAndProbedAsOftenAsTheOptionsSay)
