@@ -2,6 +2,7 @@
 /* Makes a node on a port that belongs to another program. */
 #include <errno.h>
 #include <rte_ethdev.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
@@ -141,9 +142,12 @@ static bool is_peer_up(const struct sl_node *node, uint64_t id)
 static void note_failure(void *context, const char *why)
 {
     struct sl_dpdk *d = context;
+    const struct sl_dpdk *outer = sl_dpdk_in_hook;
     snprintf(d->why_off, sizeof(d->why_off), "%s", why);
     __atomic_store_n(&d->has_why_off, true, __ATOMIC_RELEASE);
+    sl_dpdk_in_hook = d;
     sl_guard_switch_off(&d->program_guard, why);
+    sl_dpdk_in_hook = outer;
 }
 
 static void describe(struct sl_dpdk *d, const struct sl_node_options *o)
@@ -253,6 +257,21 @@ static int build(void *argument)
     return d->control != NULL ? sl_dpdk_control_start(d, &a->options, a->node.profile, a->why) : 0;
 }
 
+/* Threads inherit the mask of blocked signals, and the program's signals are for its own threads.
+ * Those of faults stay unblocked, because the program's handler for crashes would not run. */
+static int build_without_signals(struct attachment *a)
+{
+    static const int faults[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGSYS, SIGTRAP};
+    sigset_t blocked, before;
+    sigfillset(&blocked);
+    for (size_t i = 0; i < RTE_DIM(faults); i++)
+        sigdelset(&blocked, faults[i]);
+    pthread_sigmask(SIG_BLOCK, &blocked, &before);
+    const int rc = sl_guard_run(&a->dpdk->node.guard, build, a);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return rc;
+}
+
 static int configure(struct sl_dpdk *d, struct attachment *a)
 {
     d->node.near.lanes = a->options.workers;
@@ -286,7 +305,7 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
     a.dpdk->exists = true;
     rc = configure(a.dpdk, &a);
     if (rc == 0)
-        rc = sl_guard_run(&a.dpdk->node.guard, build, &a);
+        rc = build_without_signals(&a);
     if (rc == -ENOTRECOVERABLE)
         (void)sl_node_refuse(why, a.dpdk->why_off);
     if (rc != 0)

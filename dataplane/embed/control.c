@@ -6,12 +6,12 @@
 #include <rte_lcore.h>
 #include <rte_thread.h>
 #include <rte_version.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <syslog.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "dataplane/embed/detach.h"
 #include "dataplane/embed/state.h"
 #include "dataplane/report/seed_watch.h"
 #include "ports/control/server.h"
@@ -25,10 +25,13 @@
 static void take_line(void *context, enum sl_log_level level, const char *text)
 {
     const struct sl_dpdk_control *c = context;
+    const struct sl_dpdk *outer = sl_dpdk_in_hook;
+    sl_dpdk_in_hook = c->dpdk;
     if (c->why != NULL)
         (void)sl_node_refuse(c->why, text);
     else if (c->log != NULL)
         c->log(c->dpdk->context, LOG_ERR + (int)level, text);
+    sl_dpdk_in_hook = outer;
 }
 
 static void note_failure(void *context, const char *why)
@@ -95,12 +98,8 @@ int sl_dpdk_control_turn(struct sl_dpdk_control *c, unsigned wait_ms)
     return rc;
 }
 
-/* The program's signals are for its own threads. */
 static uint32_t serve(void *argument)
 {
-    sigset_t all;
-    sigfillset(&all);
-    pthread_sigmask(SIG_BLOCK, &all, NULL);
     urcu_qsbr_register_thread();
     urcu_qsbr_thread_offline();
     while (sl_dpdk_control_turn(argument, TICK_MS) == 0)

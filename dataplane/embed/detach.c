@@ -11,6 +11,8 @@
 #include "dataplane/embed/tx_queues.h"
 #include "lib/embed/handle.h"
 
+__thread const struct sl_dpdk *sl_dpdk_in_hook;
+
 bool sl_dpdk_has_lost_memory(const struct sl_dpdk *d)
 {
     const uintptr_t at = (uintptr_t)d->runtime.arena;
@@ -96,6 +98,8 @@ int sl_dpdk_detach(struct sl_dpdk *d)
     const struct sl_node_options none = {.size_bytes = sizeof(none)};
     if (d == NULL || !d->exists)
         return d == NULL ? 0 : -EBADF;
+    if (sl_dpdk_in_hook == d)
+        return -EDEADLK;
     if (has_worker_except(d, sl_dpdk_thread()))
         return -EBUSY;
     for (uint16_t i = 0; i < SL_DPDK_WORKERS_MAX; i++)

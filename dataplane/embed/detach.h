@@ -6,6 +6,10 @@
 /* Stops the node when its port is closed, which rte_eal_cleanup() does, too. 0 or -errno. */
 int sl_dpdk_watch_port(struct sl_dpdk *dpdk);
 
+/* The node whose `failed` or `log` this thread is in; NULL: none. The callers of these hooks still
+ * need the node, and may hold its locks, so it cannot be detached from there. */
+extern __thread const struct sl_dpdk *sl_dpdk_in_hook;
+
 /* rte_eal_cleanup() takes all of EAL's memory away, also the node's. */
 bool sl_dpdk_has_lost_memory(const struct sl_dpdk *dpdk);
 

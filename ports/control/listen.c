@@ -76,12 +76,8 @@ static int bind_and_listen(struct sl_control_listener *l, const struct sl_contro
         error = find_group(l->path, "admin_group", place->admin_group, &admins);
     if (error)
         return error;
-    mode_t mask = umask(0777 & ~place->mode);
-    bool bound = bind(l->fd, (struct sockaddr *)&address, sizeof(address)) == 0;
-    error = errno;
-    umask(mask);
-    if (!bound)
-        return log_failure(l->path, "bind", error);
+    if (bind(l->fd, (struct sockaddr *)&address, sizeof(address)) != 0)
+        return log_failure(l->path, "bind", errno);
     if (group != (gid_t)-1 && lchown(l->path, (uid_t)-1, group) != 0) {
         error = errno;
         unlink(l->path);
@@ -100,7 +96,8 @@ static int bind_and_listen(struct sl_control_listener *l, const struct sl_contro
     return 0;
 }
 
-/* Makes the socket's directory if it is missing. 0 or -errno. */
+/* Makes the socket's directory if it is missing. Only then is the umask changed, which other
+ * threads share. 0 or -errno. */
 static int make_directory(struct sl_control_listener *l)
 {
     char directory[sizeof(l->path)];
@@ -110,6 +107,8 @@ static int make_directory(struct sl_control_listener *l)
         memcpy(directory, ".", 2);
     else
         slash[slash == directory] = '\0';
+    if (access(directory, F_OK) == 0)
+        return 0;
     mode_t mask = umask(0022);
     l->made_directory = mkdir(directory, 0755) == 0;
     int failure = l->made_directory ? 0 : errno;

@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A node is a guest in its program: it survives wrong calls, and never ends the program. */
+#include <sys/stat.h>
+#include <sys/syscall.h>
+
 #include <atomic>
+#include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <map>
 #include <thread>
 
 #include "dataplane/embed/state.h"
@@ -12,8 +19,30 @@
 
 using namespace attach_test;
 
+static std::atomic<unsigned> umask_calls;
+
+extern "C" mode_t umask(mode_t mask) noexcept
+{
+    umask_calls++;
+    return (mode_t)syscall(SYS_umask, mask);
+}
+
 namespace
 {
+/* Returns the mask of blocked signals of each thread, by the thread's number. */
+std::map<std::string, uint64_t> blocked_signals()
+{
+    std::map<std::string, uint64_t> masks;
+    for (const auto &task : std::filesystem::directory_iterator("/proc/self/task")) {
+        std::ifstream status(task.path() / "status");
+        for (std::string line; std::getline(status, line);) {
+            if (line.rfind("SigBlk:", 0) == 0)
+                masks[task.path().filename()] = std::stoull(line.substr(7), nullptr, 16);
+        }
+    }
+    return masks;
+}
+
 class AttachGuest : public Attach
 {
   protected:
@@ -181,6 +210,49 @@ TEST_F(AttachGuest, IsSwitchedOffByAFailedAssertionAndCanBeAttachedAgain)
     EXPECT_TRUE(until([&] { return sees(1, "a"); }));
 }
 
+TEST_F(AttachGuest, RefusesToBeDetachedByTheHookThatReportsItsFailure)
+{
+    static int result;
+    result = 1;
+    node[0].context = &dpdk[0];
+    node[0].failed = [](void *one, const char *) { result = sl_dpdk_detach(*(sl_dpdk **)one); };
+    ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
+    break_engine();
+    EXPECT_EQ(sl_node_leave(sl_dpdk_node(dpdk[0]), 0), -ENOTRECOVERABLE);
+    EXPECT_EQ(result, -EDEADLK);
+}
+
+/* A program that reads its signals from a descriptor is ended by one that another thread takes. */
+TEST_F(AttachGuest, StartsNoThreadThatTakesTheSignalsOfTheProgram)
+{
+    const auto before = blocked_signals();
+    options[0].log = [](void *, int, const char *) {};
+    start(0);
+    const auto after = blocked_signals();
+    EXPECT_GT(after.size(), before.size());
+    for (const auto &[thread, mask] : after) {
+        if (before.count(thread) == 0) {
+            EXPECT_NE(mask & 1 << (SIGTERM - 1), 0u);
+        }
+    }
+    EXPECT_EQ(after.at(std::to_string(gettid())), before.at(std::to_string(gettid())));
+}
+
+TEST_F(AttachGuest, LeavesTheQueueToAnyThreadBeforeItsWorkerBeginsAndAfterItEnds)
+{
+    const auto send_elsewhere = [&] {
+        rte_mbuf *m = pool.allocate(datagram(from_peer("10.0.0.9"), 1, 80, {2}));
+        std::thread([&] { EXPECT_EQ(rte_eth_tx_burst(options[0].port_id, 0, &m, 1), 1); }).join();
+    };
+    ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
+    send_elsewhere();
+    ASSERT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
+    std::thread([&] { rte_eth_tx_burst(options[0].port_id, 0, nullptr, 0); }).join();
+    sl_dpdk_end(dpdk[0], 0);
+    send_elsewhere();
+    EXPECT_TRUE(reasons.empty());
+}
+
 TEST_F(AttachGuest, SendsThroughItsFirstQueueAndLeavesTheOthersToOtherThreads)
 {
     const auto send_elsewhere = [&](uint16_t queue) {
@@ -325,6 +397,34 @@ TEST_P(AttachOperator, LearnsWhyTheNodeIsOff)
     });
     EXPECT_STREQ(info.troubles[0].kind, "switched-off");
     EXPECT_NE(strstr(info.troubles[0].text, "assertion failed"), nullptr);
+}
+
+TEST_P(AttachOperator, LogCannotDetachTheNode)
+{
+    static std::atomic<int> result;
+    result = 1;
+    options[0].context = &dpdk[0];
+    options[0].log = [](void *one, int, const char *line) {
+        if (strstr(line, "switched off") != nullptr)
+            result = sl_dpdk_detach(*(sl_dpdk **)one);
+    };
+    ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
+    break_engine();
+    EXPECT_EQ(sl_node_leave(sl_dpdk_node(dpdk[0]), 0), -ENOTRECOVERABLE);
+    rests[0] = true;
+    until([&] { return (GetParam() && sl_dpdk_control(dpdk[0], 0) != 0) || result != 1; });
+    EXPECT_EQ(result, -EDEADLK);
+}
+
+/* The mask belongs to the process, whose other threads may create files at the same time. */
+TEST_P(AttachOperator, SocketHasItsModeWithoutAChangeOfTheUmask)
+{
+    struct stat file;
+    const unsigned before = umask_calls;
+    start(0);
+    EXPECT_EQ(umask_calls, before);
+    ASSERT_EQ(stat(path.c_str(), &file), 0);
+    EXPECT_EQ(file.st_mode & 0777, 0660u);
 }
 
 TEST_P(AttachOperator, CapturesOnlyThePacketsOfTheNode)

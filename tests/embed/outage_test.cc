@@ -200,8 +200,8 @@ TEST_P(Outage, DoesNotKeepTheLastMemberIfItDrains)
     const struct sl_service_command drain = {0, SL_SERVICE_DRAINING, 0};
     Begin(1);
     sl_node_poll(backends[0]->node, network.now_ns);
-    ASSERT_EQ(0,
-              sl_service_announce(backends[0]->node->engine, network.now_ns, &drain, sizeof(drain)));
+    ASSERT_EQ(
+        0, sl_service_announce(backends[0]->node->engine, network.now_ns, &drain, sizeof(drain)));
     ASSERT_TRUE(Until([&] { return !balancer.Sees(*backends[0]); }));
     EXPECT_EQ(0u, CountOf(pool));
 }
