@@ -9,10 +9,10 @@
 
 #include <chrono>
 #include <filesystem>
-#include <stdexcept>
 
 #include "lib/stats/base64.h"
 #include "ports/authority/etcd_call.h"
+#include "tests/unit/give_up.h"
 
 namespace authority
 {
@@ -32,7 +32,7 @@ std::vector<int> free_ports(int count)
         fds.push_back(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
         if (bind(fds.back(), (sockaddr *)&at, sizeof(at)) != 0 ||
             getsockname(fds.back(), (sockaddr *)&at, &bytes) != 0)
-            throw std::runtime_error("no free port");
+            give_up("no free port");
         ports.push_back(ntohs(at.sin_port));
     }
     for (int fd : fds)
@@ -44,7 +44,7 @@ Folder::Folder()
 {
     char name[] = "/tmp/starling-authority-XXXXXX";
     if (mkdtemp(name) == nullptr)
-        throw std::runtime_error("mkdtemp");
+        give_up("mkdtemp");
     path = name;
 }
 
@@ -122,7 +122,7 @@ void Etcd::await_answer(size_t i)
     auto end = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     while (call("/v3/kv/range", R"({"key":"YQ=="})", i).empty()) {
         if (!server(i).runs() || std::chrono::steady_clock::now() > end)
-            throw std::runtime_error("etcd does not serve");
+            give_up("etcd does not serve");
         poll(nullptr, 0, 20);
     }
 }

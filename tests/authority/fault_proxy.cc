@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <stdexcept>
+#include "tests/unit/give_up.h"
 
 namespace authority
 {
@@ -47,7 +47,7 @@ FaultProxy::FaultProxy(int server_port_)
     socklen_t bytes = sizeof(at);
     if (bind(listener, (sockaddr *)&at, sizeof(at)) != 0 || listen(listener, 16) != 0 ||
         getsockname(listener, (sockaddr *)&at, &bytes) != 0)
-        throw std::runtime_error("no port for the proxy");
+        give_up("no port for the proxy");
     port = ntohs(at.sin_port);
     acceptor = std::thread([this] { accept_all(); });
 }

@@ -11,9 +11,9 @@
 
 #include <algorithm>
 #include <cstring>
-#include <stdexcept>
 
 #include "lib/starling/endpoint.h"
+#include "tests/unit/give_up.h"
 
 namespace lab
 {
@@ -25,7 +25,7 @@ constexpr uint16_t PORT = 3784, SOURCE_PORT = 49152;
 void require(bool good, const char *what)
 {
     if (!good)
-        throw std::runtime_error(std::string(what) + ": " + strerror(errno));
+        give_up(std::string(what) + ": " + strerror(errno));
 }
 
 /* A socket belongs for ever to the namespace in which it was made. */

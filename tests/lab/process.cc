@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <err.h>
+#include "tests/unit/give_up.h"
 
 namespace lab
 {
@@ -42,7 +42,7 @@ std::string content(int fd)
 void require(bool good, const char *what)
 {
     if (!good)
-        err(1, "%s", what);
+        give_up(what);
 }
 } // namespace
 
@@ -103,8 +103,7 @@ std::string run(const Process::Command &command)
     Process process(command);
     int code = process.ends();
     if (code != 0)
-        throw std::runtime_error(command[0] + " ended with " + std::to_string(code) + ": " +
-                                 process.err());
+        give_up(command[0] + " ended with " + std::to_string(code) + ": " + process.err());
     return process.out();
 }
 } // namespace lab

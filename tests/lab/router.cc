@@ -10,6 +10,8 @@
 #include <fstream>
 #include <regex>
 
+#include "tests/unit/give_up.h"
+
 namespace lab
 {
 namespace
@@ -56,7 +58,7 @@ Bfdd::Bfdd(const Lab &lab, const std::string &node, const std::string &neighbour
 {
     const passwd *user = getpwnam("frr");
     if (chown(folder.c_str(), user->pw_uid, user->pw_gid) != 0)
-        throw std::runtime_error("chown " + folder);
+        give_up("chown " + folder);
     std::ofstream(folder + "/conf") << "bfd\n" << neighbours << "\n";
     command = lab.inside(node, {BFDD, "-f", folder + "/conf", "-P", "0", "--vty_socket", folder,
                                 "-i", folder + "/pid", "-z", folder + "/zebra", "--log", "stdout"});
@@ -113,7 +115,7 @@ Frr::Frr(const Lab &lab, int number, int neighbour, bool has_data_plane)
 {
     const passwd *user = getpwnam("frr");
     if (chown(folder.c_str(), user->pw_uid, user->pw_gid) != 0)
-        throw std::runtime_error("chown " + folder);
+        give_up("chown " + folder);
     std::string other = std::to_string(neighbour), peer = " neighbor 10.9.0." + other;
     write("zebra", "");
     write("bfdd", "bfd\n profile quick\n  detect-multiplier 20\n  transmit-interval 50\n"

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#pragma once
+#include <stdexcept>
+#include <string>
+
+// Fails the running test from any depth. Tests are compiled without exceptions, so libstdc++ throws
+// for them. googletest still destroys the fixture, but not the test's local variables.
+[[noreturn]] inline void give_up(const std::string &why)
+{
+    std::__throw_runtime_error(why.c_str());
+}
