@@ -160,7 +160,7 @@ test('web', executable('web-tests', files('http_request_test.cc', 'metric_name_t
   depends: [starling_cli, starling_web], protocol: 'gtest', suite: 'unit', timeout: 120)
 
 test('top', executable('top-tests', files('top_test.cc'), dependencies: [dep_top, dep_starling, gtest],
-  kwargs: test_program), protocol: 'gtest', suite: 'unit')
+  override_options: 'optimization=0'), protocol: 'gtest', suite: 'unit')
 
 test('resolver', executable('resolver-tests', files('resolver_test.cc'), dependencies: [dep_ports_plain, gtest],
   kwargs: test_program), protocol: 'gtest', suite: ['unit', 'race'])
