@@ -210,6 +210,49 @@ TEST_F(AttachGuest, IsSwitchedOffByAFailedAssertionAndCanBeAttachedAgain)
     EXPECT_TRUE(until([&] { return sees(1, "a"); }));
 }
 
+TEST_F(AttachGuest, ThatIsOffHoldsUpNoGracePeriod)
+{
+    std::atomic<bool> is_over{false};
+    urcu_qsbr_unregister_thread(); /* the node does that itself */
+    options[0].has_rcu = false;
+    start(0);
+    break_engine();
+    EXPECT_EQ(sl_node_leave(sl_dpdk_node(dpdk[0]), 0), -ENOTRECOVERABLE);
+    std::thread other([&] { urcu_qsbr_synchronize_rcu(), is_over = true; });
+    while (!is_over)
+        sl_dpdk_poll(dpdk[0], 0);
+    other.join();
+    EXPECT_EQ(sl_dpdk_detach(dpdk[0]), 0);
+    urcu_qsbr_register_thread();
+}
+
+TEST_F(AttachGuest, WatchesNoQueueIfTheProgramSendsForIt)
+{
+    options[0].transmit = [](void *, uint16_t, rte_mbuf **packets, uint16_t count) {
+        return rte_pktmbuf_free_bulk(packets, count), count;
+    };
+    start(0);
+    rte_mbuf *m = pool.allocate(datagram(from_peer("10.0.0.9"), 1, 80, {2}));
+    std::thread([&] { EXPECT_EQ(rte_eth_tx_burst(options[0].port_id, 0, &m, 1), 1); }).join();
+    EXPECT_TRUE(reasons.empty());
+}
+
+TEST_F(AttachGuest, SendsNothingOnceItIsOffNotEvenAtItsEnd)
+{
+    static unsigned calls;
+    options[0].transmit = [](void *, uint16_t, rte_mbuf **, uint16_t) -> uint16_t {
+        return calls++, 0; /* the packets keep waiting */
+    };
+    start(0);
+    calls = 0;
+    ASSERT_TRUE(until([] { return calls > 0; }));
+    break_engine();
+    EXPECT_EQ(sl_node_leave(sl_dpdk_node(dpdk[0]), 0), -ENOTRECOVERABLE);
+    calls = 0;
+    sl_dpdk_end(dpdk[0], 0);
+    EXPECT_EQ(calls, 0u);
+}
+
 TEST_F(AttachGuest, RefusesToBeDetachedByTheHookThatReportsItsFailure)
 {
     static int result;

@@ -247,6 +247,22 @@ TEST_P(Outage, AtARestartBeginsWithTheMembersOfTheLastRunAndJoinsThroughThem)
     EXPECT_FALSE(sl_pool_is_held(pool));
 }
 
+TEST_P(Outage, AtARestartKeepsTheMembersWhileTheNodeJoins)
+{
+    Begin(3);
+    unsigned count;
+    const struct sl_pool_member *members = sl_pool_members(pool, &count);
+    const std::vector<struct sl_pool_member> saved(members, members + count);
+    sl_pool_destroy(pool);
+    balancer.Kill();
+    balancer.options.unix_time_ns += 100000000000;
+    balancer.Start({backends[0].get()});
+    ASSERT_EQ(0, sl_pool_create(balancer.node, nullptr, "role=backend", &pool));
+    ASSERT_EQ(0, sl_pool_restore(pool, saved.data(), count));
+    EXPECT_EQ(3u, Run(2000));
+    EXPECT_FALSE(sl_pool_is_held(pool));
+}
+
 TEST_P(Outage, OfTheNodeItselfSwitchesItOffAndKeepsThePool)
 {
     static std::vector<std::string> reasons;

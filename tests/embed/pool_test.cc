@@ -300,6 +300,58 @@ TEST(Pool, ChangesInStepsAndKeepsItsMembersUntilTheLast)
     EXPECT_NEAR(250, steps, 50);
 }
 
+TEST(Pool, LooksAtRestoredMembersInStepsToo)
+{
+    Network network;
+    Host a(network, "a", 1), seed(network, "b", 2);
+    std::vector<struct sl_pool_member> saved(6400);
+    for (unsigned i = 0; i < saved.size(); i++)
+        saved[i].id = i + 1;
+    a.Start({&seed});
+    Pool pool(a);
+    ASSERT_EQ(0, sl_pool_restore(pool.pool, saved.data(), (unsigned)saved.size()));
+    ASSERT_EQ(1, Refresh(pool.pool));
+    a.node->peer_changes++; /* the generation rises */
+    unsigned steps = 0;
+    while (sl_pool_refresh(pool.pool) == -EINPROGRESS)
+        steps++;
+    EXPECT_GT(steps, 50u);
+}
+
+TEST(Pool, FindsItsMembersAfterManyChanges)
+{
+    Network network;
+    Host a(network, "a", 1);
+    a.Start();
+    Pool pool(a);
+    for (uint8_t i = 1; i <= 16; i++) {
+        const uint8_t ip[4] = {10, 0, 0, i};
+        const struct sl_endpoint address = sl_endpoint_v4(ip, SL_UDP_PORT);
+        EXPECT_EQ(nullptr, sl_pool_find(pool.pool, &address));
+        Fill(a, i, i);
+        ASSERT_EQ(1, Refresh(pool.pool));
+        EXPECT_NE(nullptr, sl_pool_find(pool.pool, &address));
+    }
+}
+
+TEST(Pool, FollowsAMemberToItsNewAddress)
+{
+    Network network;
+    Host a(network, "a", 1), b(network, "b", 2), moved(network, "b", 3);
+    a.Start();
+    b.Start({&a});
+    ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
+    Pool pool(a);
+    ASSERT_EQ(1, Refresh(pool.pool));
+    b.Kill();
+    network.Run(2000);
+    moved.options.unix_time_ns += 100000000000;
+    moved.Start({&a});
+    ASSERT_TRUE(network.Until([&] { return a.Sees(moved); }));
+    EXPECT_EQ(1, Refresh(pool.pool));
+    EXPECT_NE(nullptr, sl_pool_find(pool.pool, &moved.endpoint));
+}
+
 TEST(Pool, WaitsForReadersBeforeItChangesAgain)
 {
     Network network;

@@ -7,6 +7,7 @@
 #include "lib/facts/fact.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"
+#include "tests/embed/pools.h"
 
 static const uint32_t NOW_S = 1800000000;
 
@@ -46,7 +47,7 @@ TEST(EmbeddedTrust, AMemberThatSignsTakesOneThatDoesNotWhileTheClusterChanges)
     EXPECT_TRUE(network.Until([&] { return a.Sees(other) && other.Sees(a); }));
 }
 
-TEST(EmbeddedTrust, ARevokedMemberIsDeniedEverywhere)
+TEST(EmbeddedTrust, ARevokedMemberIsDeniedEverywhereAndNoPoolHoldsIt)
 {
     Network network;
     Certified a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
@@ -54,6 +55,9 @@ TEST(EmbeddedTrust, ARevokedMemberIsDeniedEverywhere)
     b.Start({&a});
     c.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && a.Sees(c) && b.Sees(c); }));
+    struct sl_pool *pool;
+    ASSERT_EQ(0, sl_pool_create(b.node, nullptr, nullptr, &pool));
+    ASSERT_EQ(1, Refresh(pool));
     const sl_cluster cluster = sl_cluster_from_name("test");
     const uint64_t id = sl_node_member_id(b.node, "c");
     sl_fact fact = {};
@@ -73,6 +77,12 @@ TEST(EmbeddedTrust, ARevokedMemberIsDeniedEverywhere)
     struct sl_member member;
     EXPECT_TRUE(sl_node_member(b.node, id, &member) && member.is_denied);
     EXPECT_EQ(1u, b.Count(SL_EVENT_REVOKED, "c"));
+    a.Kill();
+    network.Run(3000);
+    Refresh(pool);
+    EXPECT_TRUE(sl_pool_is_held(pool));
+    EXPECT_EQ(nullptr, sl_pool_find(pool, &c.endpoint));
+    sl_pool_destroy(pool);
 }
 
 TEST(EmbeddedTrust, SaysWhichCredentialIsWrong)
