@@ -13,7 +13,7 @@
 
 /* ---- silence ---- */
 
-/* A node whose own frames are lost still hears others, so the engine does not call it cut off.
+/* A node whose own frames are lost still receives some, so the engine does not call it cut off.
  * A node that is in the pool itself can do the work, and must if it is the last survivor. */
 static bool has_reason_to_hold(const struct sl_pool_silence *s, const struct sl_contact *contact,
                                uint64_t now_ns)

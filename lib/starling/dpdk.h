@@ -129,7 +129,9 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **dpdk,
 
 /* Destroys the node, and ends the workers of the calling thread. Call it before the port is closed
  * and before rte_eal_cleanup(): both stop the node, and the second takes its memory. NULL is
- * ignored. 0; -EBUSY: a worker of another thread has not ended, and the node stays. */
+ * ignored. No other thread may be in a function of the node or its pools meanwhile, not even in
+ * sl_dpdk_control(). 0; -EBUSY: a worker of another thread has not ended, and the node stays;
+ * -EDEADLK: a function of the options, such as `failed` or `log`, is the caller. */
 int sl_dpdk_detach(struct sl_dpdk *dpdk);
 
 /* Serves operators once, if `has_control_loop` is set, and waits up to wait_ms for them, at most

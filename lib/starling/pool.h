@@ -69,8 +69,8 @@ int sl_pool_destroy(struct sl_pool *pool);
 int sl_pool_refresh(struct sl_pool *pool);
 
 /* Does the pool keep members of which this node cannot know whether they are up? That is so while
- * it fails static, while a restored pool's node joins, and when the node is switched off. Any
- * thread. */
+ * it fails static, while a restored pool's node joins, and when the node is switched off or has
+ * ended. Any thread. */
 bool sl_pool_is_held(const struct sl_pool *pool);
 
 /* The member for a key, which should be a good hash; a random key gives a random member. NULL: the
