@@ -39,23 +39,23 @@ static const char *reason_of(const struct sl_node_bfd *b)
     return b->has_no_member ? "no member has this address" : sl_bfd_diagnostic_name(b->diagnostic);
 }
 
-static void add_row(struct sl_table *table, const struct sl_node_bfd *b)
+static void add_row(struct sl_cli_table *table, const struct sl_node_bfd *b)
 {
     char remote[SL_ENDPOINT_TEXT_BYTES], age[32], detection[32] = "";
     sl_text_endpoint(remote, &b->remote);
     sl_text_duration(age, sizeof(age), b->state_ns);
     if (detection_us(b) != 0)
         sl_text_duration(detection, sizeof(detection), detection_us(b) * 1000);
-    sl_table_add(table, NULL, "%s", remote);
-    sl_table_add(table, sl_text_escape(b->state == 3 ? SL_TEXT_GREEN : SL_TEXT_RED), "%s",
-                 sl_bfd_state_text(b->state));
-    sl_table_add(table, NULL, "%s", age);
-    sl_table_add(table, NULL, "%s", reason_of(b));
-    sl_table_add(table, NULL, "%s", detection);
-    sl_table_add(table, NULL, "%llu", (unsigned long long)b->ups);
-    sl_table_add(table, NULL, "%llu", (unsigned long long)b->downs);
-    sl_table_add(table, NULL, "%s", b->echo_us != 0 ? "echo" : judge_of(b));
-    sl_table_add(table, NULL, "%s", b->is_bfdd ? "bfdd" : "configuration");
+    sl_cli_table_add(table, NULL, "%s", remote);
+    sl_cli_table_add(table, sl_text_escape(b->state == 3 ? SL_TEXT_GREEN : SL_TEXT_RED), "%s",
+                     sl_bfd_state_text(b->state));
+    sl_cli_table_add(table, NULL, "%s", age);
+    sl_cli_table_add(table, NULL, "%s", reason_of(b));
+    sl_cli_table_add(table, NULL, "%s", detection);
+    sl_cli_table_add(table, NULL, "%llu", (unsigned long long)b->ups);
+    sl_cli_table_add(table, NULL, "%llu", (unsigned long long)b->downs);
+    sl_cli_table_add(table, NULL, "%s", b->echo_us != 0 ? "echo" : judge_of(b));
+    sl_cli_table_add(table, NULL, "%s", b->is_bfdd ? "bfdd" : "configuration");
 }
 
 static json_t *side(uint32_t discriminator, uint8_t diagnostic, uint32_t min_tx_us,
@@ -97,12 +97,12 @@ static int print_table(const struct sl_cli *cli, const struct sl_bfd_list *s)
 {
     static const char *const headings[] = {"NEIGHBOUR", "STATE", "FOR",   "WHY",       "DETECTS IN",
                                            "UPS",       "DOWNS", "JUDGE", "WANTED BY", NULL};
-    struct sl_table *table = sl_table_create(headings, 0x74);
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x74);
     if (table == NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
     for (size_t i = 0; i < s->count; i++)
         add_row(table, &s->all[i]);
-    sl_table_print(table);
+    sl_cli_table_print(table);
     return SL_CLI_OK;
 }
 

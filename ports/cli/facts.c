@@ -80,22 +80,22 @@ static bool is_over(const struct sl_fact *fact)
     return fact->until_s != 0 && (time_t)fact->until_s <= time(NULL);
 }
 
-static void add_until(struct sl_table *table, const struct sl_fact *fact)
+static void add_until(struct sl_cli_table *table, const struct sl_fact *fact)
 {
     char text[SL_TIME_TEXT_BYTES] = "";
     if (fact->until_s != 0)
         sl_text_time(text, (uint64_t)fact->until_s * 1000000000u);
     /* Shows the time to the minute. */
-    sl_table_add(table, NULL, "%.16s%s", text, is_over(fact) ? ", expired" : "");
+    sl_cli_table_add(table, NULL, "%.16s%s", text, is_over(fact) ? ", expired" : "");
 }
 
-static void add_row(struct sl_table *table, const struct sl_fact *fact)
+static void add_row(struct sl_cli_table *table, const struct sl_fact *fact)
 {
-    sl_table_add(table, NULL, "%s", fact->key);
-    sl_table_add(table, NULL, "%s", sl_fact_operation_name(fact->operation));
-    sl_table_add(table, NULL, "%llu", (unsigned long long)fact->revision);
+    sl_cli_table_add(table, NULL, "%s", fact->key);
+    sl_cli_table_add(table, NULL, "%s", sl_fact_operation_name(fact->operation));
+    sl_cli_table_add(table, NULL, "%llu", (unsigned long long)fact->revision);
     add_until(table, fact);
-    sl_table_add(table, NULL, "%.*s", (int)fact->value_bytes, (const char *)fact->value);
+    sl_cli_table_add(table, NULL, "%.*s", (int)fact->value_bytes, (const char *)fact->value);
 }
 
 static int print_json(const struct sl_cli *cli, const struct facts *facts)
@@ -112,14 +112,14 @@ static int print_json(const struct sl_cli *cli, const struct facts *facts)
 static int print_table(const struct sl_cli *cli, const struct facts *facts)
 {
     static const char *const headings[] = {"KEY", "FACT", "REVISION", "UNTIL", "VALUE", NULL};
-    struct sl_table *table = sl_table_create(headings, 0x4);
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x4);
     if (table == NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
     for (size_t i = 0; i < facts->count; i++) {
         if (!is_unset(&facts->all[i]))
             add_row(table, &facts->all[i]);
     }
-    sl_table_print(table);
+    sl_cli_table_print(table);
     return SL_CLI_OK;
 }
 

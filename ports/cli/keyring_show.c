@@ -89,17 +89,17 @@ static int print_text(const struct sl_node_keys *keys)
         puts("Frames are in the clear: the configuration says security.mode = off.");
         return SL_CLI_OK;
     }
-    struct sl_table *table = sl_table_create(headings, 0x4);
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x4);
     for (uint32_t i = 0; table != NULL && i < keys->count; i++) {
         const struct sl_node_key *key = &keys->keys[i];
-        sl_table_add(table, NULL, "%04x", key->id);
-        sl_table_add(table, NULL, "%s", key->used ? "yes" : "");
-        sl_table_add(table, NULL, "%u of %u", key->member_count, keys->member_count);
-        sl_table_add(table, NULL, "%s", key->suite);
-        sl_table_add(table, NULL, "%s", key->library);
+        sl_cli_table_add(table, NULL, "%04x", key->id);
+        sl_cli_table_add(table, NULL, "%s", key->used ? "yes" : "");
+        sl_cli_table_add(table, NULL, "%u of %u", key->member_count, keys->member_count);
+        sl_cli_table_add(table, NULL, "%s", key->suite);
+        sl_cli_table_add(table, NULL, "%s", key->library);
     }
     if (table != NULL)
-        sl_table_print(table);
+        sl_cli_table_print(table);
     if (keys->target != 0)
         print_rotation(keys);
     return SL_CLI_OK;

@@ -56,32 +56,33 @@ struct rare {
     bool accusers, refusals, tags;
 };
 
-static void add_row(struct sl_table *table, const struct sl_member_info *m, const struct rare *rare)
+static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
+                    const struct rare *rare)
 {
     char endpoint[SL_ENDPOINT_TEXT_BYTES], incarnation[SL_INCARNATION_TEXT_BYTES];
     char joined[JOINED_BYTES];
     sl_text_endpoint(endpoint, sl_member_endpoint(m));
     sl_text_incarnation(incarnation, m->word);
-    sl_table_add(table, NULL, "%s%s", m->name, m->self ? " *" : "");
-    sl_table_add(table, sl_text_escape(sl_member_colour(m)), "%s", sl_member_status(m));
-    sl_table_add(table, NULL, "%s", incarnation);
-    sl_table_add(table, NULL, "%s", endpoint);
-    sl_table_add(table, NULL, "%s", m->zone);
+    sl_cli_table_add(table, NULL, "%s%s", m->name, m->self ? " *" : "");
+    sl_cli_table_add(table, sl_text_escape(sl_member_colour(m)), "%s", sl_member_status(m));
+    sl_cli_table_add(table, NULL, "%s", incarnation);
+    sl_cli_table_add(table, NULL, "%s", endpoint);
+    sl_cli_table_add(table, NULL, "%s", m->zone);
     if (rare->accusers && m->accuser_id != 0 && m->accuser[0] == '\0')
-        sl_table_add(table, NULL, "%016" PRIx64, m->accuser_id);
+        sl_cli_table_add(table, NULL, "%016" PRIx64, m->accuser_id);
     else if (rare->accusers)
-        sl_table_add(table, NULL, "%s", m->accuser);
+        sl_cli_table_add(table, NULL, "%s", m->accuser);
     if (rare->refusals)
-        sl_table_add(table, NULL, "%" PRIu32, m->refused);
+        sl_cli_table_add(table, NULL, "%" PRIu32, m->refused);
     join_tags(joined, m);
     if (rare->tags)
-        sl_table_add(table, NULL, "%s", joined);
+        sl_cli_table_add(table, NULL, "%s", joined);
 }
 
 static int print_table(const struct sl_cli *cli, const struct sl_member_list *members, bool tags)
 {
-    const char *headings[SL_TABLE_COLUMNS_MAX + 1] = {"NAME", "STATUS", "INCARNATION", "ADDRESS",
-                                                      "ZONE"};
+    const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"NAME", "STATUS", "INCARNATION",
+                                                          "ADDRESS", "ZONE"};
     struct rare rare = {.tags = tags};
     int columns = 5;
     for (size_t i = 0; i < members->count; i++) {
@@ -94,12 +95,12 @@ static int print_table(const struct sl_cli *cli, const struct sl_member_list *me
         headings[columns++] = "REFUSED";
     if (tags)
         headings[columns] = "TAGS";
-    struct sl_table *table = sl_table_create(headings, 0);
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0);
     if (table == NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
     for (size_t i = 0; i < members->count; i++)
         add_row(table, &members->all[i], &rare);
-    sl_table_print(table);
+    sl_cli_table_print(table);
     return SL_CLI_OK;
 }
 

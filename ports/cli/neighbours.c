@@ -42,22 +42,23 @@ static int print_table(const struct sl_cli *cli, const struct sl_neighbour_list 
 {
     static const char *const headings[] = {"NAME", "STATE", "INTERVAL", "ROUND TRIP",
                                            "LOSS", "FLAPS", NULL};
-    struct sl_table *table = sl_table_create(headings, 0x3c);
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x3c);
     if (table == NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
     for (uint32_t i = 0; i < n->count; i++) {
         const struct sl_node_neighbour *one = &n->all[i];
-        sl_table_add(table, NULL, "%s", one->name);
-        sl_table_add(table, NULL, "%s", sl_near_state_name((enum sl_near_state)one->figures.state));
-        sl_table_add(table, NULL, "%.1f ms", (double)one->interval_ns / 1e6);
+        sl_cli_table_add(table, NULL, "%s", one->name);
+        sl_cli_table_add(table, NULL, "%s",
+                         sl_near_state_name((enum sl_near_state)one->figures.state));
+        sl_cli_table_add(table, NULL, "%.1f ms", (double)one->interval_ns / 1e6);
         if (one->figures.round_trip_ns != 0)
-            sl_table_add(table, NULL, "%.3f ms", (double)one->figures.round_trip_ns / 1e6);
+            sl_cli_table_add(table, NULL, "%.3f ms", (double)one->figures.round_trip_ns / 1e6);
         else
-            sl_table_add(table, NULL, "-");
-        sl_table_add(table, NULL, "%.2f %%", (double)one->figures.lost_ppm / 1e4);
-        sl_table_add(table, NULL, "%" PRIu64, one->figures.flaps);
+            sl_cli_table_add(table, NULL, "-");
+        sl_cli_table_add(table, NULL, "%.2f %%", (double)one->figures.lost_ppm / 1e4);
+        sl_cli_table_add(table, NULL, "%" PRIu64, one->figures.flaps);
     }
-    sl_table_print(table);
+    sl_cli_table_print(table);
     return SL_CLI_OK;
 }
 

@@ -71,35 +71,35 @@ static int print_json(const struct sl_cli *cli, const struct sl_owner_list *list
     return sl_cli_print_json(cli, json_pack("{s:o}", "owners", array), JSON_INDENT(2));
 }
 
-static void add_row(struct sl_table *table, const struct sl_node_owner *o)
+static void add_row(struct sl_cli_table *table, const struct sl_node_owner *o)
 {
     const bool has_owner = o->owner[0] != '\0', has_both = o->address4[0] && o->address6[0];
     char age[32], left[32] = "-";
     sl_text_duration(age, sizeof(age), o->for_ns);
     if (o->left_ns != 0)
         sl_text_duration(left, sizeof(left), o->left_ns);
-    sl_table_add(table, NULL, "%s", o->name);
-    sl_table_add(table, NULL, "%s%s%s", o->address4, has_both ? " " : "",
-                 o->address4[0] || o->address6[0] ? o->address6 : "-");
-    sl_table_add(table, sl_text_escape(has_owner ? SL_TEXT_GREEN : SL_TEXT_RED), "%s",
-                 has_owner ? o->owner : "-");
-    sl_table_add(table, NULL, "%s", age);
-    sl_table_add(table, NULL, "%s", left);
-    sl_table_add(table, NULL, "%" PRIu32 "/%" PRIu32, o->votes, o->witnesses);
-    sl_table_add(table, NULL, "%s%s", o->serves ? "serves: " : "", sl_owner_why_name(o->why));
-    sl_table_add(table, NULL, "%s", o->candidates);
+    sl_cli_table_add(table, NULL, "%s", o->name);
+    sl_cli_table_add(table, NULL, "%s%s%s", o->address4, has_both ? " " : "",
+                     o->address4[0] || o->address6[0] ? o->address6 : "-");
+    sl_cli_table_add(table, sl_text_escape(has_owner ? SL_TEXT_GREEN : SL_TEXT_RED), "%s",
+                     has_owner ? o->owner : "-");
+    sl_cli_table_add(table, NULL, "%s", age);
+    sl_cli_table_add(table, NULL, "%s", left);
+    sl_cli_table_add(table, NULL, "%" PRIu32 "/%" PRIu32, o->votes, o->witnesses);
+    sl_cli_table_add(table, NULL, "%s%s", o->serves ? "serves: " : "", sl_owner_why_name(o->why));
+    sl_cli_table_add(table, NULL, "%s", o->candidates);
 }
 
 static int print_table(const struct sl_cli *cli, const struct sl_owner_list *list)
 {
     static const char *const headings[] = {"GROUP", "ADDRESS",   "OWNER",      "FOR", "LEASE",
                                            "VOTES", "THIS NODE", "CANDIDATES", NULL};
-    struct sl_table *table = sl_table_create(headings, 0x38);
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x38);
     if (table == NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
     for (uint32_t i = 0; i < list->count; i++)
         add_row(table, &list->all[i]);
-    sl_table_print(table);
+    sl_cli_table_print(table);
     return SL_CLI_OK;
 }
 

@@ -25,25 +25,25 @@ static int print_json(const struct sl_items *items)
     return SL_CLI_OK;
 }
 
-static void add_row(struct sl_table *table, const struct sl_soft_item *item, bool expire)
+static void add_row(struct sl_cli_table *table, const struct sl_soft_item *item, bool expire)
 {
     char owner[SL_ITEM_OWNER_BYTES], value[SL_ITEM_VALUE_BYTES], time[SL_ITEM_TIME_BYTES];
     sl_item_owner(owner, item);
     sl_item_value(value, item);
-    sl_table_add(table, NULL, "%s", owner);
-    sl_table_add(table, NULL, "%s", item->key);
+    sl_cli_table_add(table, NULL, "%s", owner);
+    sl_cli_table_add(table, NULL, "%s", item->key);
     sl_item_time(time, sl_item_age_ns(item));
-    sl_table_add(table, NULL, "%s", time);
+    sl_cli_table_add(table, NULL, "%s", time);
     sl_item_time(time, item->left_ns);
     if (expire)
-        sl_table_add(table, NULL, "%s", item->left_ns != 0 ? time : "");
-    sl_table_add(table, NULL, "%s", value);
+        sl_cli_table_add(table, NULL, "%s", item->left_ns != 0 ? time : "");
+    sl_cli_table_add(table, NULL, "%s", value);
 }
 
 static int print_table(const struct sl_cli *cli, const struct sl_items *items)
 {
     /* Values come last, because a long one would widen all lines. */
-    const char *headings[SL_TABLE_COLUMNS_MAX + 1] = {"OWNER", "KEY", "AGE", "VALUE"};
+    const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"OWNER", "KEY", "AGE", "VALUE"};
     bool expire = false;
     for (size_t i = 0; i < items->count; i++)
         expire |= items->all[i]->left_ns != 0;
@@ -51,13 +51,13 @@ static int print_table(const struct sl_cli *cli, const struct sl_items *items)
         headings[3] = "TIME LEFT";
         headings[4] = "VALUE";
     }
-    struct sl_table *table = sl_table_create(headings, 0);
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0);
     if (table == NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
     for (size_t i = 0; i < items->count; i++)
         add_row(table, items->all[i], expire);
-    sl_table_limit(table, expire ? 4 : 3, VALUE_COLUMNS);
-    sl_table_print(table);
+    sl_cli_table_limit(table, expire ? 4 : 3, VALUE_COLUMNS);
+    sl_cli_table_print(table);
     return SL_CLI_OK;
 }
 

@@ -47,90 +47,91 @@ static void print_classes(const struct sl_stats_view *v)
 {
     static const char *const headings[] = {"CLASS",       "RX FRAMES/S", "RX BYTES/S",
                                            "TX FRAMES/S", "TX BYTES/S",  NULL};
-    struct sl_table *table = sl_table_create(headings, 0x1e);
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x1e);
     const struct sl_control_metric *class;
     uint32_t at = 0;
     while (table != NULL && (class = next(v->after, in_tables[0], &at)) != NULL) {
-        sl_table_add(table, NULL, "%s", class->item);
+        sl_cli_table_add(table, NULL, "%s", class->item);
         for (size_t i = 0; i < CLASS_COLUMNS; i++)
-            sl_table_add(table, NULL, "%.1f", sl_stats_rate(v, in_tables[i], class->item));
+            sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, in_tables[i], class->item));
     }
     if (table != NULL)
-        sl_table_print(table);
+        sl_cli_table_print(table);
 }
 
 static void print_drops(const struct sl_stats_view *v)
 {
     static const char *const headings[] = {"DROPPED", "PER SECOND", "REASON", NULL};
-    struct sl_table *table = sl_table_create(headings, 0x3);
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x3);
     const struct sl_control_metric *drop;
     uint32_t at = 0, shown = 0;
     while (table != NULL && (drop = next(v->after, "drops.count", &at)) != NULL) {
         if (drop->value == 0)
             continue;
         shown++;
-        sl_table_add(table, NULL, "%" PRIu64, drop->value);
-        sl_table_add(table, NULL, "%.1f", sl_stats_rate(v, drop->name, drop->item));
-        sl_table_add(table, NULL, "%s", drop->help);
+        sl_cli_table_add(table, NULL, "%" PRIu64, drop->value);
+        sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, drop->name, drop->item));
+        sl_cli_table_add(table, NULL, "%s", drop->help);
     }
     for (int i = 0; table != NULL && shown == 0 && i < 3; i++)
-        sl_table_add(table, NULL, "%s", i == 2 ? "none" : "");
+        sl_cli_table_add(table, NULL, "%s", i == 2 ? "none" : "");
     if (table != NULL)
-        sl_table_print(table);
+        sl_cli_table_print(table);
 }
 
 static void print_workers(const struct sl_stats_view *v)
 {
     static const char *const headings[] = {"WORKER", "CPU",      "LCORE", "LOAD %",
                                            "BUSY %", "ASLEEP %", NULL};
-    struct sl_table *table = sl_table_create(headings, 0x3f);
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x3f);
     const struct sl_control_metric *polls;
     uint32_t at = 0;
     while (table != NULL && (polls = next(v->after, "workers.polls", &at)) != NULL) {
         const char *worker = polls->item;
         double load = sl_stats_load(v, worker);
-        sl_table_add(table, NULL, "%s", worker);
-        sl_table_add(table, NULL, "%" PRIu64, sl_stats_value(v->after, "workers.cpu", worker));
-        sl_table_add(table, NULL, "%" PRIu64, sl_stats_value(v->after, "workers.lcore", worker));
-        sl_table_add(table, NULL, "%.1f", load < 0 ? 0 : 100 * load);
-        sl_table_add(table, NULL, "%.1f", sl_stats_rate(v, "workers.busy_ns", worker) / 1e7);
-        sl_table_add(table, NULL, "%.1f", sl_stats_rate(v, "workers.asleep_ns", worker) / 1e7);
+        sl_cli_table_add(table, NULL, "%s", worker);
+        sl_cli_table_add(table, NULL, "%" PRIu64, sl_stats_value(v->after, "workers.cpu", worker));
+        sl_cli_table_add(table, NULL, "%" PRIu64,
+                         sl_stats_value(v->after, "workers.lcore", worker));
+        sl_cli_table_add(table, NULL, "%.1f", load < 0 ? 0 : 100 * load);
+        sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, "workers.busy_ns", worker) / 1e7);
+        sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, "workers.asleep_ns", worker) / 1e7);
     }
     if (table != NULL)
-        sl_table_print(table);
+        sl_cli_table_print(table);
 }
 
-static void add_value(struct sl_table *table, const struct sl_control_metric *metric)
+static void add_value(struct sl_cli_table *table, const struct sl_control_metric *metric)
 {
     char text[32];
     if (strcmp(metric->unit, "ns") == 0) {
         sl_text_duration(text, sizeof(text), metric->value);
-        sl_table_add(table, NULL, "%s", text);
+        sl_cli_table_add(table, NULL, "%s", text);
     } else if (strcmp(metric->unit, "permille") == 0) {
-        sl_table_add(table, NULL, "%.1f %%", (double)metric->value / 10);
+        sl_cli_table_add(table, NULL, "%.1f %%", (double)metric->value / 10);
     } else {
-        sl_table_add(table, NULL, "%" PRIu64, metric->value);
+        sl_cli_table_add(table, NULL, "%" PRIu64, metric->value);
     }
 }
 
 static void print_figures(const struct sl_stats_view *v)
 {
     static const char *const headings[] = {"VALUE", "PER SECOND", "FIGURE", "MEANING", NULL};
-    struct sl_table *table = sl_table_create(headings, 0x3);
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x3);
     for (uint32_t i = 0; table != NULL && i < v->after->count; i++) {
         const struct sl_control_metric *m = &v->after->metrics[i];
         if (m->value == 0 || has_table(m->name) || is_bucket(m))
             continue;
         add_value(table, m);
         if (m->is_gauge)
-            sl_table_add(table, NULL, "%s", "");
+            sl_cli_table_add(table, NULL, "%s", "");
         else
-            sl_table_add(table, NULL, "%.1f", sl_stats_rate(v, m->name, m->item));
-        sl_table_add(table, NULL, "%s%s%s", m->name, m->item[0] != '\0' ? " " : "", m->item);
-        sl_table_add(table, NULL, "%s", m->help);
+            sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, m->name, m->item));
+        sl_cli_table_add(table, NULL, "%s%s%s", m->name, m->item[0] != '\0' ? " " : "", m->item);
+        sl_cli_table_add(table, NULL, "%s", m->help);
     }
     if (table != NULL)
-        sl_table_print(table);
+        sl_cli_table_print(table);
 }
 
 static void print_share(double share)

@@ -18,18 +18,18 @@ struct cell {
     char *text;
 };
 
-struct sl_table {
+struct sl_cli_table {
     const char *const *headings;
     uint32_t columns, right;
-    uint32_t width[SL_TABLE_COLUMNS_MAX];
+    uint32_t width[SL_CLI_TABLE_COLUMNS_MAX];
     struct cell *cells;
     size_t count, room;
     bool dry; /* out of memory: further cells are left out, with a message */
 };
 
-struct sl_table *sl_table_create(const char *const *headings, uint32_t right)
+struct sl_cli_table *sl_cli_table_create(const char *const *headings, uint32_t right)
 {
-    struct sl_table *table = calloc(1, sizeof(*table));
+    struct sl_cli_table *table = calloc(1, sizeof(*table));
     if (table == NULL)
         return NULL;
     table->headings = headings;
@@ -41,7 +41,7 @@ struct sl_table *sl_table_create(const char *const *headings, uint32_t right)
     return table;
 }
 
-void sl_table_add(struct sl_table *table, const char *colour, const char *format, ...)
+void sl_cli_table_add(struct sl_cli_table *table, const char *colour, const char *format, ...)
 {
     char text[TEXT_BYTES], clean[CELL_BYTES];
     va_list arguments;
@@ -72,7 +72,7 @@ void sl_table_add(struct sl_table *table, const char *colour, const char *format
         table->width[column] = width;
 }
 
-static void fit(struct sl_table *table, uint32_t room)
+static void fit(struct sl_cli_table *table, uint32_t room)
 {
     for (;;) {
         uint32_t total = GAP * (table->columns - 1), widest = 0;
@@ -87,7 +87,7 @@ static void fit(struct sl_table *table, uint32_t room)
     }
 }
 
-static void print_cell(const struct sl_table *table, uint32_t column, const char *text,
+static void print_cell(const struct sl_cli_table *table, uint32_t column, const char *text,
                        const char *colour)
 {
     uint32_t room = table->width[column], width = sl_text_width(text);
@@ -109,13 +109,13 @@ static void print_cell(const struct sl_table *table, uint32_t column, const char
         putchar('\n');
 }
 
-void sl_table_limit(struct sl_table *table, uint32_t column, uint32_t width)
+void sl_cli_table_limit(struct sl_cli_table *table, uint32_t column, uint32_t width)
 {
     if (table->width[column] > width)
         table->width[column] = width;
 }
 
-void sl_table_print(struct sl_table *table)
+void sl_cli_table_print(struct sl_cli_table *table)
 {
     fit(table, sl_text_columns());
     for (uint32_t i = 0; i < table->columns; i++)

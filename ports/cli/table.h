@@ -3,21 +3,21 @@
 /* Columns on a terminal. */
 #include <stdint.h>
 
-#define SL_TABLE_COLUMNS_MAX 9
+#define SL_CLI_TABLE_COLUMNS_MAX 9
 
-struct sl_table; /* opaque */
+struct sl_cli_table; /* opaque */
 
 /* headings: NULL-terminated, must outlive the table. right: a bit for each column that is aligned
  * to the right. Returns NULL without memory. */
-struct sl_table *sl_table_create(const char *const *headings, uint32_t right);
+struct sl_cli_table *sl_cli_table_create(const char *const *headings, uint32_t right);
 
 /* Adds the next cell, row by row. Its text is sanitized. colour: an escape sequence or NULL. */
-void sl_table_add(struct sl_table *table, const char *colour, const char *format, ...)
+void sl_cli_table_add(struct sl_cli_table *table, const char *colour, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* Cuts a column's cells to `width`. Call it after the last row. */
-void sl_table_limit(struct sl_table *table, uint32_t column, uint32_t width);
+void sl_cli_table_limit(struct sl_cli_table *table, uint32_t column, uint32_t width);
 
 /* Prints the table to stdout and destroys it. The widest columns are cut until lines fit the
  * terminal. */
-void sl_table_print(struct sl_table *table);
+void sl_cli_table_print(struct sl_cli_table *table);
