@@ -80,12 +80,13 @@ void sl_budget_publish(struct sl_engine *e)
 #define FEW_CHANGES 8
 
 /* While there is much soft state, it borrows the room that is kept for storms of news of members.
- * It gives that back at the first sign of one. */
+ * It gives that back at the first sign of one. A young node does not borrow, because it sends only
+ * to the few members that have answered it, and so do all that joined with it. */
 static uint8_t lent(struct sl_engine *e, enum traffic kind)
 {
     const bool is_storm = sl_view_summary(e->view)->unsettled > FEW_CHANGES ||
                           sl_meter_sum(&e->rumour_meter, e->now_ns) >= e->config.byte_cap / 8;
-    return is_storm ? 0 : rules[kind].borrows;
+    return is_storm || is_young(e) ? 0 : rules[kind].borrows;
 }
 
 /* The other kinds borrow as well, so that they keep their room above that of soft state. */

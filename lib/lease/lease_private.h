@@ -8,6 +8,8 @@
 #include "lib/lease/lease.h"
 #include "lib/wire/lease_record.h"
 
+__BEGIN_DECLS
+
 #define SL_LEASE_MS      1000000ull
 #define SL_LEASE_NEVER   UINT64_MAX
 #define SL_LEASE_ASKS    64 /* the latest ASKs, whose answers count */
@@ -244,3 +246,5 @@ void sl_report_why(struct sl_group *g, enum sl_owner_why why);
 void sl_report_event(struct sl_engine *e, const struct sl_group *g, enum sl_event_type type,
                      uint64_t id, enum sl_owner_why why);
 void sl_report_voters(struct sl_lease *l);
+
+__END_DECLS

@@ -12,6 +12,8 @@
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"
 
+#include "lib/lease/lease_private.h"
+
 namespace
 {
 const uint64_t MS = 1000000;
@@ -355,6 +357,31 @@ TEST_F(Owner, AWitnessPromisesItsOwnGroupsToCandidatesOnlyAndLimitsLives)
         EXPECT_EQ(Ask(c, life, 1, true, std::to_string(life).c_str()), life <= 4);
     Run(300);
     EXPECT_TRUE(Ask(c, 5, 1, true));
+}
+
+TEST_F(Owner, AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd)
+{
+    d.options.ownership = e.options.ownership = nullptr;
+    a.config.group_count = 0;
+    Start();
+    /* Returns how many made-up members get an answer, each with groups of its own. */
+    auto fill = [&](uint32_t groups) {
+        sl_ask ask = {1, 1, 2, 300, 0, {}, {groups, {}}};
+        sl_grant grant;
+        uint64_t id = 0;
+        do {
+            id++;
+            for (uint32_t i = 0; i < groups; i++)
+                ask.groups.all[i] = id * 100 + i;
+        } while (id < 2000 && sl_witness_answer(a.node->engine, id + groups * 10000, &ask, &grant));
+        return id - 1;
+    };
+    Run(4100);
+    Ask(b, 1, 1, true); /* sets the witness's time, and takes one place */
+    EXPECT_EQ(fill(1), SL_OWNER_ASKERS_MAX - 1u);
+    Run(400);
+    Ask(b, 1, 2, true);
+    EXPECT_EQ(fill(90), (SL_OWNER_PROMISES_MAX - 1u) / 90);
 }
 
 TEST_F(Owner, AfterASnapshotAWitnessWaitsAndAnOwnerAsksAnew)

@@ -344,7 +344,7 @@ TEST(Pool, FollowsAMemberToItsNewAddress)
     Pool pool(a);
     ASSERT_EQ(1, Refresh(pool.pool));
     b.Kill();
-    network.Run(2000);
+    ASSERT_TRUE(network.Until([&] { return !a.Sees(b); }));
     moved.options.unix_time_ns += 100000000000;
     moved.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(moved); }));

@@ -140,7 +140,9 @@ TEST_F(Owners, ANodeHandsOverForEachObstacleAndWhenItStops)
         await("the files say so", [&] { return net().bash("cat \"$RUN\"/n?.owner") == "0\n1\n"; }));
     EXPECT_TRUE(cluster[0]->says({"owners"}, "check-failed"));
     EXPECT_FALSE(has_address(1));
+    EXPECT_TRUE(cluster[0]->suffers("not-eligible"));
     net().bash("rm \"$RUN/n1.sick\"");
+    EXPECT_TRUE(cluster[0]->recovers("not-eligible"));
     EXPECT_TRUE(cluster[0]->says({"owners"}, "standby"));
 
     on(2, "tc qdisc del dev eth0 clsact");
@@ -156,6 +158,26 @@ TEST_F(Owners, ANodeHandsOverForEachObstacleAndWhenItStops)
 
     kill(mover_of(*cluster[1]), SIGKILL);
     EXPECT_EQ(cluster[1]->process().ends(), 1);
+}
+
+TEST_F(Owners, ACandidateSaysWhatKeepsItFromAGroupUntilThatIsRepaired)
+{
+    net().bash("mkdir \"$RUN/n1.state\"");
+    add_node("udp", "interface = eth0\nfile = @.state/owner\n");
+    const Node &node = *cluster[0];
+    EXPECT_TRUE(node.suffers("witness"));
+    EXPECT_TRUE(node.suffers("no-majority"));
+    net().bash("rm -r \"$RUN/n1.state\"");
+    add_node("udp", "interface = eth0\ncheck = false\n");
+    add_node("udp", "interface = eth0\n");
+    EXPECT_TRUE(node.suffers("gate"));
+    net().bash("mkdir \"$RUN/n1.state\"");
+    for (const char *trouble : {"gate", "witness", "no-majority"})
+        EXPECT_TRUE(node.recovers(trouble));
+    EXPECT_TRUE(serves(1));
+    cluster[0]->process().signal(SIGTERM);
+    cluster[0]->expect_clean_end();
+    net().bash("rm -r \"$RUN/n1.state\"");
 }
 
 TEST_F(Owners, AnOwnerFollowsChangesOfItsInterface)
