@@ -174,90 +174,123 @@ static void put_other(struct sl_event_line *line, const struct sl_node_event *e)
         at.text[0] != '\0' ? " at " : "", at.text);
 }
 
-void sl_event_line(struct sl_event_line *line, const struct sl_node_event *e)
+/* Each of the next four functions returns false for an event of another kind. */
+static bool put_member(struct sl_event_line *line, const struct sl_node_event *e)
 {
-    *line = (struct sl_event_line){.level = SL_LOG_DEBUG, .event = sl_event_log(e)};
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_MEMBER_ALIVE:
         put_alive(line, e);
-        break;
+        return true;
     case SL_EVENT_MEMBER_SUSPECT:
         put_accused(line, SL_LOG_INFO, e, "suspected");
-        break;
+        return true;
     case SL_EVENT_MEMBER_DEAD:
         put_accused(line, SL_LOG_WARNING, e, "declared dead");
-        break;
+        return true;
     case SL_EVENT_MEMBER_LEFT:
         put(line, SL_LOG_NOTICE, "member '%s' has left", e->name);
-        break;
+        return true;
     case SL_EVENT_MEMBER_REMOVED:
         put_accused(line, SL_LOG_NOTICE, e, "removed");
-        break;
+        return true;
     case SL_EVENT_MEMBER_UPDATED:
         put(line, SL_LOG_INFO, "member '%s' has a new incarnation", e->name);
-        break;
+        return true;
     case SL_EVENT_MEMBER_FORGOTTEN:
         put(line, SL_LOG_INFO, "member '%s' is forgotten", e->name);
-        break;
-    case SL_EVENT_SELF_ACCUSED:
-        put_refuted(line, e);
-        break;
+        return true;
     case SL_EVENT_MEMBER_FLAPPING:
         put_flapping(line, e);
-        break;
+        return true;
+    default:
+        return false;
+    }
+}
+
+static bool put_identity(struct sl_event_line *line, const struct sl_node_event *e)
+{
+    switch ((enum sl_event_type)e->type) {
+    case SL_EVENT_SELF_ACCUSED:
+        put_refuted(line, e);
+        return true;
     case SL_EVENT_KEY_REFUSED:
         put_key_refused(line, e);
-        break;
+        return true;
     case SL_EVENT_REVOKED:
         put(line, SL_LOG_WARNING, "the authority has revoked member '%s': all members refuse it",
             e->name);
-        break;
+        return true;
     case SL_EVENT_ALLOWED:
         put(line, SL_LOG_NOTICE, "the authority allows member '%s' again", e->name);
-        break;
+        return true;
     case SL_EVENT_CONFLICT_YIELD:
         put(line, SL_LOG_ERROR,
             "another node was first to use the name '%s', at %s: this one waits until that one is "
             "gone, and then joins; or give it a name of its own (node.name)",
             e->name, sl_endpoint_text(&e->endpoint).text);
-        break;
+        return true;
     case SL_EVENT_ADDRESS_CONFLICT:
         put_rival(line, e);
-        break;
+        return true;
+    default:
+        return false;
+    }
+}
+
+static bool put_neighbour(struct sl_event_line *line, const struct sl_node_event *e)
+{
+    switch ((enum sl_event_type)e->type) {
     case SL_EVENT_NEIGHBOUR_DOWN:
         put(line, SL_LOG_WARNING, "neighbour '%s' does not answer", e->name);
-        break;
+        return true;
     case SL_EVENT_NEIGHBOUR_UP:
         put(line, SL_LOG_NOTICE, "neighbour '%s' answers", e->name);
-        break;
+        return true;
     case SL_EVENT_NEIGHBOUR_DEGRADED:
         put_degraded(line, e);
-        break;
+        return true;
     case SL_EVENT_NEIGHBOUR_OK:
         put(line, SL_LOG_NOTICE, "the path to neighbour '%s' is good again", e->name);
-        break;
+        return true;
     case SL_EVENT_BFD_DOWN:
     case SL_EVENT_BFD_UP:
         put_bfd(line, e);
-        break;
+        return true;
+    default:
+        return false;
+    }
+}
+
+static bool put_service(struct sl_event_line *line, const struct sl_node_event *e)
+{
+    switch ((enum sl_event_type)e->type) {
     case SL_EVENT_OWNER_TAKEN:
     case SL_EVENT_OWNER_GIVEN:
     case SL_EVENT_OWNER_OTHER:
         put_owner(line, e);
-        break;
+        return true;
     case SL_EVENT_SERVICE:
         put(line, SL_LOG_NOTICE, "member '%s' announces: %s", e->name, e->detail);
-        break;
+        return true;
     case SL_EVENT_TRAFFIC:
         put(line, SL_LOG_INFO, "traffic may go to other members than before: %s", e->detail);
-        break;
+        return true;
     case SL_EVENT_USER:
         put(line, SL_LOG_INFO, "event '%s' by '%s'", e->detail, e->name);
-        break;
+        return true;
     default:
-        if (!is_reported_elsewhere((enum sl_event_type)e->type))
-            put_other(line, e);
+        return false;
     }
+}
+
+void sl_event_line(struct sl_event_line *line, const struct sl_node_event *e)
+{
+    *line = (struct sl_event_line){.level = SL_LOG_DEBUG, .event = sl_event_log(e)};
+    if (put_member(line, e) || put_identity(line, e) || put_neighbour(line, e) ||
+        put_service(line, e))
+        return;
+    if (!is_reported_elsewhere((enum sl_event_type)e->type))
+        put_other(line, e);
 }
 
 static const char *zone_name(const struct sl_node_event *e)

@@ -152,7 +152,7 @@ control_tests = executable('control-tests',
   dependencies: [dep_options, dep_jansson, gtest], kwargs: test_program)
 test('control', control_tests, depends: [starling_cli, bash_completion, zsh_completion], protocol: 'gtest', suite: 'unit', timeout: 300)
 
-test('doctor', executable('doctor-tests', files('doctor_test.cc', 'guide_test.cc', 'huge_pages_test.cc'), dependencies: [dep_doctor, gtest],
+test('doctor', executable('doctor-tests', files('doctor_test.cc', 'doctor_node_test.cc', 'guide_test.cc', 'huge_pages_test.cc'), dependencies: [dep_doctor, gtest],
     kwargs: test_program), depends: starling_cli, protocol: 'gtest', suite: 'unit')
 
 test('web', executable('web-tests', files('http_request_test.cc', 'metric_name_test.cc', 'web_test.cc'),
