@@ -129,7 +129,9 @@ field("lease.version", "uint16", "Version of the list of witnesses")
 field("lease.promise", "uint16", "Promise (ms)")
 field("lease.witnesses", "uint32", "Hash of the witnesses", base.HEX)
 field("lease.groups", "bytes", "Groups, a bit each")
-field("lease.group", "uint64", "Group", base.HEX)
+field("lease.group", "uint32", "Hash of the group's name", base.HEX)
+field("lease.address", "ipv4", "Its IPv4 address")
+field("lease.address6", "uint32", "Hash of its IPv6 address", base.HEX)
 field("lease.holder", "uint64", "Holder", base.HEX)
 field("lease.left", "uint16", "Free in (ms)")
 field("lease.step", "uint32", "Step", base.DEC, { "INVITE", "REQUEST", "YOURS", "FREE" })
@@ -390,7 +392,9 @@ end
 
 local function group_ids(r)
     while r:left() > 0 do
-        r:add("lease.group", 8)
+        r:add("lease.group", 4)
+        r:add("lease.address", 4)
+        r:add("lease.address6", 4)
     end
 end
 

@@ -12,6 +12,11 @@
 #define CLOCK_AHEAD_NS (1ull << 50)
 #define HEADERS_BYTES  42 /* Ethernet, IPv4 and UDP */
 
+struct sim_ownership {
+    struct sl_ownership_config is;
+    struct sl_owner_group groups[];
+};
+
 static uint64_t read_clock(void *context)
 {
     return sim_node_now_ns(context) + CLOCK_AHEAD_NS;
@@ -39,19 +44,39 @@ static bool is_named(const struct sim_owners *o, uint32_t node)
     return is_found;
 }
 
+/* Any two of the three forms have one thing in common: the name, or one of the addresses. */
+static void change(struct sl_owner_group *g, uint32_t index, uint32_t form)
+{
+    if (form == 0)
+        snprintf(g->name, sizeof(g->name), "#%u", index);
+    if (form != 1)
+        sl_be32_store(g->address4, 1 + index);
+    if (form != 2)
+        sl_be32_store(g->address6 + 12, 1 + index);
+}
+
 const struct sl_ownership_config *sim_leases_config(struct sim_node *node)
 {
     const struct sim_scenario *s = node->world->scenario;
     struct sim_leases *l = &node->leases;
     if (!is_named(&s->owners, node->number))
         return NULL;
-    if (l->config == NULL && (l->config = malloc(sizeof(*l->config))) == NULL)
+    const size_t bytes = sizeof(*l->config) + s->owners.group_count * sizeof(*s->owners.groups);
+    if (l->config == NULL && (l->config = malloc(bytes)) == NULL)
         errx(1, "out of memory for groups");
-    *l->config = sim_scenario_ownership(s, l->list);
-    l->config->context = node;
-    l->config->read_clock = read_clock;
-    l->config->set_deadline = set_deadline;
-    return l->config;
+    struct sl_ownership_config *c = &l->config->is;
+    *c = sim_scenario_ownership(s, l->list);
+    c->groups = l->config->groups;
+    c->context = node;
+    c->read_clock = read_clock;
+    c->set_deadline = set_deadline;
+    l->starts++;
+    for (uint32_t i = 0; i < c->group_count; i++) {
+        l->config->groups[i] = s->owners.groups[i];
+        if (s->owners.is_changing[i])
+            change(&l->config->groups[i], i, (node->number + l->starts + i) % 3);
+    }
+    return c;
 }
 
 bool sim_leases_count(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes,

@@ -10,9 +10,12 @@ __BEGIN_DECLS
 
 struct sim_node;
 
+struct sim_ownership;
+
 struct sim_leases {
-    struct sl_ownership_config *config; /* NULL: neither candidate nor witness, or never started */
-    uint32_t list;                      /* index of its list of witnesses; it outlives a crash */
+    struct sim_ownership *config; /* NULL: neither candidate nor witness, or never started */
+    uint32_t list;                /* index of its list of witnesses; it outlives a crash */
+    uint32_t starts;
     uint64_t excused_until_ns; /* latest deadline that an ASK from before a freeze can bring */
     uint64_t bytes[2];         /* sent and received in this life, on the wire */
 };

@@ -208,6 +208,7 @@ struct sim_owners {
     uint32_t witnesses[SIM_LISTS_MAX][SL_OWNER_WITNESSES_MAX];
     struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
     uint32_t candidates[SL_OWNER_GROUPS_MAX][SL_OWNER_CANDIDATES_MAX];
+    bool is_changing[SL_OWNER_GROUPS_MAX]; /* nodes differ in its name and addresses */
 };
 
 /* pick NAME WHO */

@@ -96,6 +96,9 @@ bool sim_parse_group(struct sim_words *w, struct sim_scenario *s)
     }
     if (sim_accept(w, "any"))
         group.prefer = SL_PREFER_ANY;
+    const bool is_changing = sim_accept(w, "changing");
+    for (uint32_t i = s->owners.group_count; i < SL_OWNER_GROUPS_MAX; i++)
+        s->owners.is_changing[i] = is_changing;
     return group.candidate_count > 0 &&
            (!sim_accept(w, "back") || sim_take_duration(w, &group.take_back_ns)) &&
            add_groups(w, &s->owners, name, &group, nodes) && is_allowed(w, s);

@@ -45,8 +45,10 @@ void sim_draw_owners(struct sim_drawing *d)
     if (!sim_draw_chance(d, 40))
         return;
     sim_draw_line(d, "witnesses n1-n3");
-    sim_draw_line(d, "group a*%" PRIu64 " n4,n1-n2%s", sim_draw_between(d, 1, 20),
-                  sim_draw_chance(d, 30) ? " back 1s" : "");
+    const bool takes_back = sim_draw_chance(d, 30);
+    const uint64_t count = sim_draw_between(d, 1, 20);
+    sim_draw_line(d, "group a*%" PRIu64 " n4,n1-n2%s%s", count, count % 2 ? " changing" : "",
+                  takes_back ? " back 1s" : "");
     sim_draw_line(d, "group b n2-n3%s", sim_draw_chance(d, 50) ? " any" : "");
     sim_draw_some(d, kinds, sizeof(kinds) / sizeof(kinds[0]));
 }

@@ -109,13 +109,24 @@ static int check_group(const struct check *c)
     return error != 0 ? error : check_place(c);
 }
 
+/* The witnesses must know the addresses, because two nodes may have one under different names. */
+static void copy_addresses(struct sl_owner_group *lease, const struct sl_options_group *g)
+{
+    if (g->v4.set)
+        memcpy(lease->address4, g->v4.address, sizeof(lease->address4));
+    if (g->v6.set)
+        memcpy(lease->address6, g->v6.address, sizeof(lease->address6));
+}
+
 int sl_groups_check(struct sl_options *o, char *why, size_t why_bytes)
 {
     struct check c = {.options = o, .why = why, .why_bytes = why_bytes};
     char sentence[256], where[PATH_MAX + 16];
     int error = 0;
-    for (; c.group < o->ownership.group_count && error == 0; c.group++)
+    for (; c.group < o->ownership.group_count && error == 0; c.group++) {
+        copy_addresses(&o->leases[c.group], &o->groups[c.group]);
         error = check_group(&c);
+    }
     if (error != 0 || o->ownership.witnesses.count == 0)
         return error;
     o->ownership.groups = o->leases;

@@ -20,9 +20,16 @@ static void describe(const struct sl_lease *l, struct sl_ask *ask)
     }
 }
 
-static bool has_majority_answered(const struct sl_lease *l)
+/* Has a majority answered the latest ASK, and has that renewed each lease? A witness that has just
+ * started answers without a promise, so it does not make up for an answer that was lost. */
+static bool was_ask_enough(const struct sl_lease *l)
 {
+    const uint64_t renewed_ns = sl_lease_asked_ns(l) + sl_lease_length_ns(l);
     uint32_t answers = 0;
+    for (const struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
+        if (g->until_ns != 0 && g->until_ns < renewed_ns && g->config->prefer == SL_PREFER_ONE)
+            return false;
+    }
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++)
         answers += v->asked_ns != 0 && v->grant.number == l->number;
     return answers >= sl_lease_majority(l);
@@ -45,7 +52,7 @@ void sl_asking_send(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     struct sl_ask ask;
-    l->retries = has_majority_answered(l) ? 0 : l->retries + (l->retries < DOUBLINGS_MAX);
+    l->retries = was_ask_enough(l) ? 0 : l->retries + (l->retries < DOUBLINGS_MAX);
     l->repeats -= l->repeats > 0;
     l->must_ask = false;
     l->sent_ns[++l->number % SL_LEASE_ASKS] = l->now_ns;
@@ -63,7 +70,7 @@ uint64_t sl_asking_due_ns(const struct sl_lease *l)
         return 0;
     if (l->repeats > 0)
         return asked_ns + l->step_ns;
-    if (!has_majority_answered(l))
+    if (!was_ask_enough(l))
         return sl_lease_least(asked_ns + (2 * l->step_ns << l->retries), l->renew_ns);
     return asked_ns + l->promise_ns;
 }

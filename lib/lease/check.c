@@ -61,6 +61,13 @@ static int check_candidates(const struct sl_owner_group *g, char *why, size_t wh
     return 0;
 }
 
+static bool share_address(const struct sl_owner_group *a, const struct sl_owner_group *b)
+{
+    return (sl_be32_load(a->address4) != 0 &&
+            memcmp(a->address4, b->address4, sizeof(a->address4)) == 0) ||
+           (sl_group_has_v6(a) && memcmp(a->address6, b->address6, sizeof(a->address6)) == 0);
+}
+
 static int check_group(const struct sl_ownership_config *c, uint32_t index, char *why,
                        size_t why_bytes)
 {
@@ -70,6 +77,9 @@ static int check_group(const struct sl_ownership_config *c, uint32_t index, char
     for (uint32_t k = 0; k < index; k++) {
         if (strcmp(g->name, c->groups[k].name) == 0)
             return sl_refuse(EINVAL, why, why_bytes, "group '%s' is there twice", g->name);
+        if (share_address(g, &c->groups[k]))
+            return sl_refuse(EINVAL, why, why_bytes, "group '%s' has an address of group '%s'",
+                             g->name, c->groups[k].name);
     }
     if (g->prefer > SL_PREFER_ANY || (g->obstacles & ~HOST_OBSTACLES) != 0)
         return sl_refuse(EINVAL, why, why_bytes, "group '%s' has an unknown preference or obstacle",
@@ -85,7 +95,8 @@ static int check_group(const struct sl_ownership_config *c, uint32_t index, char
 int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes, char *why,
                        size_t why_bytes)
 {
-    const uint64_t ask_bytes = SL_HEADER_BYTES + SL_ASK_BYTES + 8ull * c->group_count;
+    const uint64_t ask_bytes =
+        SL_HEADER_BYTES + SL_ASK_BYTES + (uint64_t)SL_GROUP_ID_BYTES * c->group_count;
     if (c->promise_ns != 0 &&
         (c->promise_ns < SL_OWNER_PROMISE_NS_MIN || c->promise_ns > SL_OWNER_PROMISE_NS_MAX ||
          c->promise_ns % SL_LEASE_MS != 0))

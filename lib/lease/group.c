@@ -5,7 +5,7 @@
 void sl_group_start(struct sl_engine *e, struct sl_group *g, const struct sl_owner_group *config)
 {
     g->config = config;
-    g->id = sl_member_id(&e->cluster, config->name, strlen(config->name));
+    g->id = sl_group_id_of(&e->cluster, config);
     for (uint32_t i = 0; i < config->candidate_count; i++) {
         const char *name = config->candidates[i].name;
         g->candidates[i] = sl_member_id(&e->cluster, name, strlen(name));

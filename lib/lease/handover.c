@@ -100,7 +100,7 @@ void sl_handover_take(struct sl_engine *e, uint64_t id, const struct sl_handover
     for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
         bool is_meant = false;
         for (uint32_t i = 0; i < handover->groups.count; i++)
-            is_meant |= handover->groups.all[i] == g->id;
+            is_meant |= sl_group_ids_overlap(&handover->groups.all[i], &g->id);
         if (is_meant && g->self != SL_LEASE_NOBODY && sl_group_obstacle(e, g) == SL_OWNER_WHY_COUNT)
             take_step(e, g, id, handover->step);
     }

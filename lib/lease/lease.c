@@ -57,7 +57,7 @@ void sl_lease_start(struct sl_engine *e)
 static void watch(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)
 {
     const struct sl_lease *l = e->lease;
-    const struct sl_asker *holder = sl_witness_holder(l, sl_lease_index(l, g));
+    const struct sl_asker *holder = sl_witness_holder(l, sl_lease_index(l, g), NULL);
     const struct sl_votes votes = sl_voters_count(e, sl_lease_index(l, g));
     if (votes.rival_votes >= sl_lease_majority(l)) {
         sl_report_owner(e, g, votes.rival_id, votes.rival_votes, votes.rival_ns);

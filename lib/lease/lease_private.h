@@ -30,15 +30,18 @@ struct sl_asker {
     uint16_t promises[SL_OWNER_GROUPS_MAX]; /* by place in its list of groups */
 };
 
-/* One group. The first entries are those of the configured groups, in their order. */
+/* One group. The first entries are those of the configured groups, in their order. Entries whose
+ * ids overlap are never promised to different askers at once. */
 struct sl_promise {
-    uint64_t group_id;
-    uint16_t holder; /* 1 + index of the asker; 0: none */
-    uint16_t users;  /* askers that list it, and the configuration; 0: the entry is free */
+    struct sl_group_id group_id;
+    bool has_overlap; /* false: no other entry's id overlaps, so no search is needed */
+    uint16_t holder;  /* 1 + index of the asker; 0: none */
+    uint16_t users;   /* askers that list it, and the configuration; 0: the entry is free */
 };
 
 struct sl_promises {
     uint64_t ready_ns; /* end of the silence after a start */
+    uint32_t count;    /* later entries of `all` have never been used */
     struct sl_asker askers[SL_OWNER_ASKERS_MAX];
     struct sl_promise all[SL_OWNER_PROMISES_MAX];
 };
@@ -64,7 +67,7 @@ struct sl_voter {
 
 struct sl_group {
     const struct sl_owner_group *config;
-    uint64_t id;
+    struct sl_group_id id;
     uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
     uint32_t self;                                /* this node's index there, or SL_LEASE_NOBODY */
     uint32_t obstacles;                           /* the host's */
@@ -107,7 +110,7 @@ struct sl_lease {
     uint64_t renew_ns;               /* when an owner sends the next ASK */
     uint64_t step_ns;                /* longer than a round trip to any witness that answers */
     uint64_t short_ns; /* since when too few witnesses answer; 0: a majority answers */
-    uint32_t retries;  /* ASKs in a row that no majority has answered */
+    uint32_t retries;  /* ASKs in a row that were not enough */
     uint32_t repeats;  /* ASKs still to be sent because a group was given up */
     bool must_ask;
     uint64_t notes_ns; /* when to send HANDOVERs; 0: there are none */
@@ -185,8 +188,10 @@ void sl_witness_start(struct sl_lease *l);
 /* false: the ASK gets no answer. */
 bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
                        struct sl_grant *grant);
-/* The asker to which a configured group is promised now; NULL: none. */
-const struct sl_asker *sl_witness_holder(const struct sl_lease *l, uint32_t group);
+/* The asker to which a group, or one that overlaps with it, is promised now; NULL: none but
+ * `except`. */
+const struct sl_asker *sl_witness_holder(const struct sl_lease *l, uint32_t group,
+                                         const struct sl_asker *except);
 
 /* voters.c */
 void sl_voters_set(struct sl_engine *e, const struct sl_owner_witnesses *list);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A witness promises each group to one life of one candidate at a time. */
+/* A witness promises each name and each address to one life of one candidate at a time. */
 #include "lib/lease/lease_private.h"
 
 /* Lives of one member that may have promises at once, so that one member cannot fill the tables. */
@@ -7,35 +7,49 @@
 
 #define NO_PROMISE SL_OWNER_PROMISES_MAX
 
-void sl_witness_start(struct sl_lease *l)
-{
-    for (uint32_t i = 0; i < l->config->group_count; i++)
-        l->promises.all[i] = (struct sl_promise){.group_id = l->groups[i].id, .users = 1};
-}
-
 static uint16_t as_holder(const struct sl_promises *p, const struct sl_asker *asker)
 {
     return (uint16_t)(1 + (asker - p->askers));
 }
 
-const struct sl_asker *sl_witness_holder(const struct sl_lease *l, uint32_t promise)
+static const struct sl_asker *holder_of(const struct sl_lease *l, const struct sl_promise *promise)
+{
+    const struct sl_asker *holder =
+        promise->holder == 0 ? NULL : &l->promises.askers[promise->holder - 1];
+    return holder != NULL && holder->until_ns > l->now_ns ? holder : NULL;
+}
+
+const struct sl_asker *sl_witness_holder(const struct sl_lease *l, uint32_t promise,
+                                         const struct sl_asker *except)
 {
     const struct sl_promises *p = &l->promises;
-    const uint16_t holder = p->all[promise].holder;
-    return holder != 0 && p->askers[holder - 1].until_ns > l->now_ns ? &p->askers[holder - 1]
-                                                                     : NULL;
+    const struct sl_promise *own = &p->all[promise];
+    const struct sl_promise *end = own->has_overlap ? p->all + p->count : own + 1;
+    for (const struct sl_promise *one = own->has_overlap ? p->all : own; one < end; one++) {
+        const struct sl_asker *holder = holder_of(l, one);
+        if (holder != NULL && holder != except &&
+            sl_group_ids_overlap(&one->group_id, &own->group_id))
+            return holder;
+    }
+    return NULL;
 }
 
 /* ---- the tables ---- */
 
-static void forget(struct sl_promises *p, struct sl_asker *asker)
+static void release(struct sl_promises *p, const struct sl_asker *asker)
 {
     for (uint32_t i = 0; i < asker->count; i++) {
         struct sl_promise *promise = &p->all[asker->promises[i]];
-        promise->users--;
         if (promise->holder == as_holder(p, asker))
             promise->holder = 0;
     }
+}
+
+static void forget(struct sl_promises *p, struct sl_asker *asker)
+{
+    release(p, asker);
+    for (uint32_t i = 0; i < asker->count; i++)
+        p->all[asker->promises[i]].users--;
     *asker = (struct sl_asker){.id = 0};
 }
 
@@ -58,22 +72,37 @@ static struct sl_asker *find_asker(struct sl_promises *p, uint64_t id, uint64_t 
     return NULL;
 }
 
-static uint32_t use_promise(struct sl_promises *p, uint64_t group_id)
+static void add_promise(struct sl_promises *p, uint32_t index, const struct sl_group_id *id)
 {
-    uint32_t found = NO_PROMISE;
-    for (uint32_t i = 0; i < SL_OWNER_PROMISES_MAX; i++) {
-        if (p->all[i].users == 0 && found == NO_PROMISE) {
-            found = i;
-        } else if (p->all[i].users != 0 && p->all[i].group_id == group_id) {
-            found = i;
-            break;
+    p->all[index] = (struct sl_promise){.group_id = *id};
+    p->count += index == p->count;
+    for (struct sl_promise *other = p->all; other < p->all + p->count; other++) {
+        if (other->users != 0 && sl_group_ids_overlap(&other->group_id, id))
+            other->has_overlap = p->all[index].has_overlap = true;
+    }
+    p->all[index].users = 1;
+}
+
+void sl_witness_start(struct sl_lease *l)
+{
+    for (uint32_t i = 0; i < l->config->group_count; i++)
+        add_promise(&l->promises, i, &l->groups[i].id);
+}
+
+static uint32_t use_promise(struct sl_promises *p, const struct sl_group_id *id)
+{
+    uint32_t unused = p->count;
+    for (uint32_t i = p->count; i-- > 0;) {
+        if (p->all[i].users == 0) {
+            unused = i;
+        } else if (sl_group_ids_equal(&p->all[i].group_id, id)) {
+            p->all[i].users++;
+            return i;
         }
     }
-    if (found != NO_PROMISE) {
-        p->all[found].group_id = group_id;
-        p->all[found].users++;
-    }
-    return found;
+    if (unused != NO_PROMISE)
+        add_promise(p, unused, id);
+    return unused;
 }
 
 /* NULL: there is no room. */
@@ -87,7 +116,7 @@ static struct sl_asker *add_asker(struct sl_promises *p, uint64_t id, const stru
         return NULL;
     *asker = (struct sl_asker){.id = id, .life = ask->life};
     while (asker->count < ask->groups.count) {
-        const uint32_t promise = use_promise(p, ask->groups.all[asker->count]);
+        const uint32_t promise = use_promise(p, &ask->groups.all[asker->count]);
         if (promise == NO_PROMISE) {
             forget(p, asker);
             return NULL;
@@ -127,28 +156,37 @@ static void name_holder(struct sl_grant *grant, uint32_t place, uint64_t id, uin
     sl_group_bits_add(&h->groups, place);
 }
 
+/* Is the member a candidate of each configured group that overlaps with this one? */
 static bool may_have(const struct sl_lease *l, uint32_t promise, uint64_t id)
 {
-    return promise >= l->config->group_count ||
-           sl_group_candidate(&l->groups[promise], id) != SL_LEASE_NOBODY;
+    const struct sl_promise *own = &l->promises.all[promise];
+    const uint32_t count = l->config->group_count;
+    if (!own->has_overlap)
+        return promise >= count || sl_group_candidate(&l->groups[promise], id) != SL_LEASE_NOBODY;
+    for (const struct sl_group *g = l->groups; g < l->groups + count; g++) {
+        if (sl_group_ids_overlap(&g->id, &own->group_id) &&
+            sl_group_candidate(g, id) == SL_LEASE_NOBODY)
+            return false;
+    }
+    return true;
 }
 
 static void promise(struct sl_lease *l, struct sl_asker *asker, const struct sl_ask *ask,
                     struct sl_grant *grant)
 {
     const uint64_t promise_ns = ask->promise_ms * SL_LEASE_MS;
+    /* A promise that has ended must not come back with the asker's new until_ns. */
+    release(&l->promises, asker);
     for (uint32_t place = 0; place < asker->count; place++) {
         const uint32_t index = asker->promises[place];
-        const struct sl_asker *holder = sl_witness_holder(l, index);
-        if (holder != NULL && holder != asker) {
-            name_holder(grant, place, holder->id, holder->until_ns - l->now_ns);
+        const struct sl_asker *rival = sl_witness_holder(l, index, asker);
+        if (rival != NULL) {
+            name_holder(grant, place, rival->id, rival->until_ns - l->now_ns);
         } else if (!may_have(l, index, asker->id)) {
             name_holder(grant, place, 0, promise_ns);
         } else if (sl_group_bits_has(&ask->wanted, place)) {
             l->promises.all[index].holder = as_holder(&l->promises, asker);
             sl_group_bits_add(&grant->granted, place);
-        } else {
-            l->promises.all[index].holder = 0;
         }
     }
     asker->number = ask->number;

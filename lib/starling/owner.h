@@ -77,6 +77,8 @@ struct sl_owner_candidate {
     uint32_t priority; /* the greatest asks first; among equal ones, the first name by strcmp() */
 };
 
+/* Two nodes never serve groups at once that have the same name, or an address in common. So groups
+ * can be renamed, and get other addresses, node by node. */
 struct sl_owner_group {
     char name[SL_NAME_BYTES_MAX + 1];
     uint32_t prefer;       /* enum sl_owner_prefer */
@@ -85,6 +87,7 @@ struct sl_owner_group {
                               with a lower priority; 0: never */
     uint32_t candidate_count;
     struct sl_owner_candidate candidates[SL_OWNER_CANDIDATES_MAX];
+    uint8_t address4[4], address6[16]; /* what the host serves, in network order; zero: none */
 };
 
 /* One list serves all groups. Each version differs from the one before by one name. */
@@ -95,7 +98,7 @@ struct sl_owner_witnesses {
 };
 
 /* `ownership` of the options points here. Candidates and witnesses need it. A witness needs no
- * groups; if it has a group, it promises that group to its candidates only. */
+ * groups; if it has a group, it promises its name and addresses to its candidates only. */
 struct sl_ownership_config {
     uint64_t promise_ns; /* whole milliseconds; 0: 300 ms for edge, 1 s for lan, 4 s for wan */
     struct sl_owner_witnesses witnesses;

@@ -4,6 +4,7 @@
 #define NS_PER_MS 1000000u
 
 _Static_assert(SL_OWNER_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
+_Static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");
 
 static uint32_t write_head(uint8_t *out, uint8_t type, uint8_t flags, uint32_t bytes)
 {
@@ -15,12 +16,13 @@ static uint32_t write_head(uint8_t *out, uint8_t type, uint8_t flags, uint32_t b
 
 static bool read_ids(const uint8_t *at, uint32_t bytes, struct sl_group_ids *out)
 {
-    out->count = bytes / 8;
-    if (bytes % 8 != 0 || out->count > SL_OWNER_GROUPS_MAX)
+    out->count = bytes / SL_GROUP_ID_BYTES;
+    if (bytes % SL_GROUP_ID_BYTES != 0 || out->count > SL_OWNER_GROUPS_MAX)
         return false;
-    for (uint32_t i = 0; i < out->count; i++) {
-        out->all[i] = sl_be64_load(at + 8 * i);
-        if (out->all[i] == 0)
+    for (uint32_t i = 0; i < out->count; i++, at += SL_GROUP_ID_BYTES) {
+        out->all[i] =
+            (struct sl_group_id){sl_be32_load(at), sl_be32_load(at + 4), sl_be32_load(at + 8)};
+        if (out->all[i].name == 0)
             return false;
     }
     return true;
@@ -28,9 +30,12 @@ static bool read_ids(const uint8_t *at, uint32_t bytes, struct sl_group_ids *out
 
 static uint32_t write_ids(uint8_t *out, const struct sl_group_ids *ids)
 {
-    for (uint32_t i = 0; i < ids->count; i++)
-        sl_be64_store(out + 8 * i, ids->all[i]);
-    return 8 * ids->count;
+    for (uint32_t i = 0; i < ids->count; i++, out += SL_GROUP_ID_BYTES) {
+        sl_be32_store(out, ids->all[i].name);
+        sl_be32_store(out + 4, ids->all[i].v4);
+        sl_be32_store(out + 8, ids->all[i].v6);
+    }
+    return SL_GROUP_ID_BYTES * ids->count;
 }
 
 bool sl_ask_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)

@@ -8,6 +8,7 @@
 
 #include "lib/api/ownership.h"
 #include "lib/base/bytes.h"
+#include "lib/wire/group_id.h"
 #include "lib/wire/record.h"
 
 __BEGIN_DECLS
@@ -35,7 +36,7 @@ static inline void sl_group_bits_add(struct sl_group_bits *bits, uint32_t place)
 
 struct sl_group_ids {
     uint32_t count;
-    uint64_t all[SL_OWNER_GROUPS_MAX];
+    struct sl_group_id all[SL_OWNER_GROUPS_MAX];
 };
 
 struct sl_ask {

@@ -22,9 +22,16 @@
 
 static const char *const names[MEMBERS] = {"merlin", "kestrel", "hobby", "saker"};
 static const struct sl_owner_group groups[] = {
-    {"one", SL_PREFER_ONE, 0, PROMISE_NS, 3, {{"merlin", 2}, {"kestrel", 1}, {"hobby", 3}}},
-    {"any", SL_PREFER_ANY, 0, 0, 2, {{"merlin", 1}, {"saker", 1}}},
-    {"theirs", SL_PREFER_ONE, 0, 0, 1, {{"hobby", 1}}},
+    {"one",
+     SL_PREFER_ONE,
+     0,
+     PROMISE_NS,
+     3,
+     {{"merlin", 2}, {"kestrel", 1}, {"hobby", 3}},
+     {192, 0, 2, 100},
+     {0}},
+    {"any", SL_PREFER_ANY, 0, 0, 2, {{"merlin", 1}, {"saker", 1}}, {0}, {0xfd}},
+    {"theirs", SL_PREFER_ONE, 0, 0, 1, {{"hobby", 1}}, {0}, {0}},
 };
 
 struct run {
@@ -129,8 +136,13 @@ static void fit(struct run *r, uint8_t *record, uint32_t bytes)
     } else if (record[0] == SL_RECORD_ASK && bytes >= SL_ASK_BYTES) {
         sl_be32_store(record + 20, r->asked.witnesses_hash);
     }
-    if (record[0] != SL_RECORD_GRANT && bytes > 8)
-        sl_be64_store(record + bytes - 8, id_of(r, groups[record[bytes - 1] % 3].name));
+    if (record[0] == SL_RECORD_GRANT || bytes <= SL_GROUP_ID_BYTES)
+        return;
+    const uint8_t last = record[bytes - 1];
+    const struct sl_group_id id = sl_group_id_of(&r->cluster, &groups[last % 3]);
+    sl_be32_store(record + bytes - 12, id.name + last / 64); /* or another name for its addresses */
+    sl_be32_store(record + bytes - 8, id.v4);
+    sl_be32_store(record + bytes - 4, id.v6);
 }
 
 /* The frame has the exact size, so that AddressSanitizer sees every byte read past its end. */

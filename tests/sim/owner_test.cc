@@ -48,7 +48,9 @@ TEST(SimOwner, NinetyGroupsCostAsMuchAsOneAndOtherMembersNothing)
     EXPECT_EQ(many.metric(SIM_METRIC_groups_at_best), 90u);
     EXPECT_GT(one.metric(SIM_METRIC_owner_bytes), 1500u);
     EXPECT_LE(many.metric(SIM_METRIC_owner_bytes), 2000u);
-    EXPECT_LE(many.metric(SIM_METRIC_owner_bytes), one.metric(SIM_METRIC_owner_bytes) + 50);
+    const uint64_t lists = 3 * 89 * 12; // each witness gets the ids once
+    EXPECT_LE(many.metric(SIM_METRIC_owner_bytes),
+              one.metric(SIM_METRIC_owner_bytes) + lists / 60 + 10);
     EXPECT_EQ(many.metric(SIM_METRIC_bystander_bytes), 0u);
 }
 

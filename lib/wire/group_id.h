@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* How a group is known on the wire: by its name and by each of its addresses (WIRE.md, "Leases").
+ * Pure functions, any thread. */
+#include <stdbool.h>
+#include <string.h>
+
+#include "lib/base/bytes.h"
+#include "lib/base/hash.h"
+#include "lib/starling/owner.h"
+
+#define SL_GROUP_ID_BYTES 12
+
+struct sl_group_id {
+    uint32_t name;   /* never 0 */
+    uint32_t v4, v6; /* 0: the group has no such address */
+};
+
+static inline bool sl_group_has_v6(const struct sl_owner_group *g)
+{
+    static const uint8_t none[sizeof(g->address6)] = {0};
+    return memcmp(g->address6, none, sizeof(none)) != 0;
+}
+
+/* The last 32 bits of an IPv6 address are added to the hash of the others, so that addresses which
+ * differ only there never collide. */
+static inline struct sl_group_id sl_group_id_of(const struct sl_cluster *cluster,
+                                                const struct sl_owner_group *g)
+{
+    const uint32_t name = (uint32_t)sl_member_id(cluster, g->name, strlen(g->name));
+    const uint32_t v6 = (uint32_t)sl_member_id(cluster, (const char *)g->address6, 12) +
+                        sl_be32_load(g->address6 + 12);
+    const struct sl_group_id id = {name + (name == 0), sl_be32_load(g->address4),
+                                   sl_group_has_v6(g) ? v6 + (v6 == 0) : 0};
+    return id;
+}
+
+static inline bool sl_group_ids_equal(const struct sl_group_id *a, const struct sl_group_id *b)
+{
+    return a->name == b->name && a->v4 == b->v4 && a->v6 == b->v6;
+}
+
+/* Do the groups share their name or an address? Then they must not have different owners. Two
+ * hashes that are equal by chance only forbid too much. */
+static inline bool sl_group_ids_overlap(const struct sl_group_id *a, const struct sl_group_id *b)
+{
+    return a->name == b->name || (a->v4 != 0 && a->v4 == b->v4) || (a->v6 != 0 && a->v6 == b->v6);
+}

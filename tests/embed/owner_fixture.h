@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The members a, b and c are the witnesses; d and e are the candidates of the group "vip", and d is
+ * the better one. The promise is 300 ms. */
+#include <gtest/gtest.h>
+#include <starling/owner.h>
+
+#include <utility>
+
+#include "lib/api/service.h"
+#include "lib/embed/embedded.h"
+#include "lib/wire/lease_record.h"
+#include "tests/embed/credentials.h"
+#include "tests/embed/network.h"
+
+#include "lib/lease/lease_private.h"
+
+namespace owner_test
+{
+const uint64_t MS = 1000000;
+inline const char KEYS[] =
+    "AES-128-GCM 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n";
+
+inline sl_owner_witnesses List(uint32_t version, const std::string &letters)
+{
+    sl_owner_witnesses list = {version, 0, {}};
+    for (char letter : letters)
+        list.names[list.count++][0] = letter;
+    return list;
+}
+
+/* v4 and v6 are the last bytes of its addresses; 0: it has none. */
+inline sl_owner_group Group(const std::string &name, uint8_t v4 = 0, uint8_t v6 = 0)
+{
+    sl_owner_group group = {"", SL_PREFER_ONE, 0, 0, 2, {{"d", 200}, {"e", 100}}, {}, {}};
+    name.copy(group.name, SL_NAME_BYTES_MAX);
+    group.address4[3] = v4;
+    group.address6[15] = v6;
+    return group;
+}
+
+struct Member : Host {
+    Member(Network &to, char letter)
+        : Host(to, std::string(1, letter), (uint8_t)letter), network(to),
+          credentials(name, (uint8_t)letter, 1800000000)
+    {
+        group = Group("vip", 1, 1);
+        config = {0, List(1, "abc"), &group, 1, this, nullptr, nullptr};
+        config.read_clock = [](void *self) { return static_cast<Member *>(self)->network.now_ns; };
+        config.set_deadline = [](void *self, uint32_t, uint64_t until_ns) {
+            static_cast<Member *>(self)->gate_ns = until_ns;
+        };
+        options.ownership = &config;
+    }
+
+    /* The gate outlives the node, like the kernel's. */
+    bool Serves() const
+    {
+        return network.now_ns < gate_ns;
+    }
+
+    std::string Why() const
+    {
+        sl_owner_report report;
+        EXPECT_EQ(sl_owner_list(node, &report, 1), 1u);
+        return sl_owner_why_name(report.why);
+    }
+
+    std::string Last(sl_event_type type) const
+    {
+        std::string last;
+        for (const Seen &seen : events)
+            last = seen.type == type ? seen.name + " " + seen.detail + " " + seen.payload : last;
+        return last;
+    }
+
+    void Send(const void *frame, size_t bytes, const sl_endpoint *to) override
+    {
+        const uint8_t *record = static_cast<const uint8_t *>(frame) + SL_HEADER_BYTES;
+        const uint32_t length = (uint32_t)bytes - SL_HEADER_BYTES;
+        sl_ask ask;
+        if (options.keys == nullptr && sl_lease_record_is(record, length)) {
+            EXPECT_FALSE(sl_ask_read(record, length, &ask) && Serves() &&
+                         !sl_group_bits_has(&ask.wanted, 0))
+                << "the gate must be closed before an ASK gives the group up";
+            grants += sl_grant_read(record, length, &grant);
+        }
+        Host::Send(frame, bytes, to);
+    }
+
+    Network &network;
+    Credentials credentials;
+    sl_owner_group group;
+    sl_ownership_config config;
+    uint64_t gate_ns = 0;
+    sl_grant grant = {}; /* the last one that it sent */
+    unsigned grants = 0;
+};
+
+class Owner : public testing::Test
+{
+  protected:
+    void Start()
+    {
+        for (Member *member : all)
+            member->Start(member == &a ? std::vector<Host *>{} : std::vector<Host *>{&a});
+    }
+
+    /* Lets time pass until `is_so` holds, and returns the milliseconds without an owner. */
+    unsigned Until(const std::function<bool()> &is_so)
+    {
+        unsigned gap_ms = 0;
+        EXPECT_TRUE(network.Until([&] {
+            EXPECT_FALSE(d.Serves() && e.Serves());
+            gap_ms += !d.Serves() && !e.Serves();
+            return is_so();
+        }));
+        return gap_ms;
+    }
+
+    unsigned Run(uint64_t ms)
+    {
+        const uint64_t end_ns = network.now_ns + ms * MS;
+        return Until([&] { return network.now_ns >= end_ns; });
+    }
+
+    void Form()
+    {
+        Start();
+        Until([&] { return d.Serves(); });
+        Run(400);
+    }
+
+    void Cut(Member &member)
+    {
+        for (Member *other : all)
+            network.cut.insert({{&member, other}, {other, &member}});
+    }
+
+    /* Gives the witness a an ASK of a made-up life of `from`. Returns whether it promises. */
+    bool Ask(const Member &from, uint64_t life, uint32_t number, bool is_wanted,
+             const sl_owner_group &group = Group("other"), bool is_by_group = false)
+    {
+        sl_ask ask = {life, number, 1, 300, 0, {}, {1, {Id(group)}}};
+        uint8_t record[SL_FRAME_BYTES];
+        for (const char *witness : {"a", "b", "c"})
+            ask.witnesses_hash += (uint32_t)sl_node_member_id(a.node, witness);
+        if (is_wanted)
+            sl_group_bits_add(&ask.wanted, 0);
+        a.grant = {};
+        Give(a, from, record, sl_ask_write(record, &ask), is_by_group);
+        return sl_group_bits_has(&a.grant.granted, 0);
+    }
+
+    sl_group_id Id(const sl_owner_group &group) const
+    {
+        return sl_group_id_of(&a.node->engine->cluster, &group);
+    }
+
+    /* Gives the engine of `to` a record in the name of `from`. */
+    void Give(Member &to, const Member &from, const uint8_t *record, uint32_t bytes,
+              bool is_by_group = false)
+    {
+        std::vector<uint64_t> room(sl_input_bytes(SL_FRAME_BYTES) / 8 + 1);
+        sl_input *input = reinterpret_cast<sl_input *>(room.data());
+        input->header.type = SL_FRAME_GOSSIP;
+        input->header.sender_id = sl_node_member_id(to.node, from.name.c_str());
+        input->from = from.endpoint;
+        input->is_by_group = is_by_group;
+        input->records_bytes = (uint16_t)bytes;
+        memcpy(input->records, record, bytes);
+        sl_node_poll(to.node, network.now_ns);
+        sl_engine_step(to.node->engine, network.now_ns, input);
+    }
+
+    Network network;
+    Member a{network, 'a'}, b{network, 'b'}, c{network, 'c'}, d{network, 'd'}, e{network, 'e'};
+    std::vector<Member *> all = {&a, &b, &c, &d, &e};
+};
+
+} // namespace owner_test

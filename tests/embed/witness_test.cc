@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What a witness promises, and what lies about leases can do. */
+#include "tests/embed/owner_fixture.h"
+
+namespace owner_test
+{
+TEST_F(Owner, AWitnessPromisesAGroupToOneLifeAndIgnoresLateAsks)
+{
+    Form();
+    EXPECT_TRUE(Ask(d, 1, 7, true));
+    EXPECT_FALSE(Ask(d, 2, 9, true)) << "another life may be another machine";
+    Ask(d, 1, 6, false);
+    EXPECT_FALSE(Ask(e, 1, 1, true));
+    Run(299);
+    EXPECT_FALSE(Ask(e, 1, 2, true));
+    EXPECT_EQ(a.grant.holders[0].left_ms, 1);
+    Run(1);
+    EXPECT_TRUE(Ask(e, 1, UINT32_MAX / 2, true));
+    Ask(e, 1, UINT32_MAX - 2, true);
+    Ask(e, 1, 1, false);
+    EXPECT_TRUE(Ask(d, 1, 8, true)) << "numbers wrap around";
+}
+
+TEST_F(Owner, AWitnessPromisesItsOwnGroupsToCandidatesOnlyAndLimitsLives)
+{
+    d.options.ownership = e.options.ownership = nullptr;
+    Start();
+    Run(4100);
+    EXPECT_FALSE(Ask(b, 1, 1, true, a.group));
+    EXPECT_TRUE(Ask(d, 1, 1, true, a.group));
+    for (uint64_t life = 1; life <= 5; life++)
+        EXPECT_EQ(Ask(c, life, 1, true, Group(std::to_string(life))), life <= 4);
+    Run(300);
+    EXPECT_TRUE(Ask(c, 5, 1, true));
+}
+
+TEST_F(Owner, AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd)
+{
+    d.options.ownership = e.options.ownership = nullptr;
+    a.config.group_count = 0;
+    Start();
+    /* Returns how many made-up members get an answer, each with groups of its own. */
+    auto fill = [&](uint32_t groups) {
+        sl_ask ask = {1, 1, 2, 300, 0, {}, {groups, {}}};
+        sl_grant grant;
+        uint64_t id = 0;
+        do {
+            id++;
+            for (uint32_t i = 0; i < groups; i++)
+                ask.groups.all[i] = {(uint32_t)id * 100 + i, 0, 0};
+        } while (id < 2000 && sl_witness_answer(a.node->engine, id + groups * 10000, &ask, &grant));
+        return id - 1;
+    };
+    Run(4100);
+    Ask(b, 1, 1, true); /* sets the witness's time, and takes one place */
+    EXPECT_EQ(fill(1), SL_OWNER_ASKERS_MAX - 1u);
+    Run(400);
+    Ask(b, 1, 2, true);
+    EXPECT_EQ(fill(90), (SL_OWNER_PROMISES_MAX - 1u) / 90);
+}
+
+TEST_F(Owner, WhereMembersSignOnlyThePairsKeyCounts)
+{
+    for (Member *member : all) {
+        member->credentials.Give(member->options);
+        member->options.keys = KEYS;
+    }
+    Form();
+    const auto *stats = sl_engine_stats(a.node->engine);
+    const uint64_t before = stats->owners_grants;
+    Ask(d, 1, 1, true, Group("other"), true);
+    EXPECT_EQ(stats->owners_grants, before);
+    Ask(d, 1, 1, true, Group("other"), false);
+    EXPECT_EQ(stats->owners_grants, before + 1);
+}
+
+TEST_F(Owner, AWitnessPromisesEachNameAndEachAddressToOneAsker)
+{
+    Form();
+    ASSERT_TRUE(Ask(b, 1, 1, true, Group("x", 5, 5)));
+    uint64_t life = 1;
+    for (const sl_owner_group &group : {Group("x"), Group("y", 5), Group("y", 0, 5)})
+        EXPECT_FALSE(Ask(c, life++, 1, true, group));
+    EXPECT_EQ(a.grant.holders[0].id, sl_node_member_id(a.node, "b"));
+    EXPECT_TRUE(Ask(c, life, 1, true, Group("y", 6, 6)));
+}
+
+TEST_F(Owner, APromiseThatHasEndedDoesNotComeBackWithItsAsker)
+{
+    Form();
+    ASSERT_TRUE(Ask(b, 1, 1, true, Group("x", 5)));
+    Run(300);
+    ASSERT_TRUE(Ask(c, 1, 1, true, Group("y", 5)));
+    EXPECT_FALSE(Ask(b, 1, 2, true, Group("x", 5)));
+    EXPECT_TRUE(Ask(c, 1, 2, true, Group("y", 5)));
+}
+
+TEST_F(Owner, AMemberThatIsNoCandidateGetsNoAddressOfAGroupUnderAnotherName)
+{
+    d.options.ownership = e.options.ownership = nullptr;
+    Start();
+    Run(4100);
+    EXPECT_FALSE(Ask(b, 1, 1, true, Group("x", 1)));
+    EXPECT_FALSE(Ask(b, 2, 1, true, Group("x", 0, 1)));
+    EXPECT_TRUE(Ask(d, 1, 1, true, Group("x", 1, 1)));
+    sl_owner_report report;
+    sl_owner_list(a.node, &report, 1);
+    EXPECT_EQ(report.owner_id, sl_node_member_id(a.node, "d"));
+}
+
+/* A member with the cluster's key lies. SECURITY.md says what it can do. */
+class OwnerLiar : public Owner, public testing::WithParamInterface<bool>
+{
+  protected:
+    void SetUp() override
+    {
+        for (Member *member : all) {
+            if (Signs())
+                member->credentials.Give(member->options);
+            member->options.keys = KEYS;
+        }
+        Form();
+    }
+
+    bool Signs() const
+    {
+        return GetParam();
+    }
+
+    /* The liar promises the group to e, in the name of `from`. It has read e's ASKs. */
+    void Promise(const Member &from, bool is_forged)
+    {
+        const sl_lease *lease = e.node->engine->lease;
+        sl_grant grant = {lease->life, lease->number, 1, 0, 0, {}, {}};
+        uint8_t record[SL_FRAME_BYTES];
+        sl_group_bits_add(&grant.granted, 0);
+        Give(e, from, record, sl_grant_write(record, &grant), is_forged);
+    }
+
+    void Note(Member &to, const Member &from, sl_handover_step step, bool is_forged)
+    {
+        const sl_handover handover = {(uint8_t)step, {1, {Id(to.group)}}};
+        uint8_t record[SL_FRAME_BYTES];
+        Give(to, from, record, sl_handover_write(record, &handover), is_forged);
+    }
+
+    /* Whether both candidates serve at once within 2 s, while `lie` runs every millisecond. */
+    bool MakesTwoOwners(const std::function<void()> &lie)
+    {
+        return network.Until([&] { return lie(), d.Serves() && e.Serves(); }, 2000);
+    }
+};
+INSTANTIATE_TEST_SUITE_P(Signs, OwnerLiar, testing::Bool());
+
+TEST_P(OwnerLiar, PromisesInTheWitnessesNamesCountOnlyWhereMembersDoNotSign)
+{
+    network.cut = {{&a, &e}, {&b, &e}, {&c, &e}};
+    EXPECT_EQ(MakesTwoOwners([&] { Promise(a, true), Promise(b, true); }), !Signs());
+}
+
+TEST_P(OwnerLiar, ARequestInACandidatesNameCountsOnlyWhereMembersDoNotSign)
+{
+    Note(d, e, SL_HANDOVER_REQUEST, true);
+    EXPECT_EQ(d.Serves(), Signs());
+}
+
+TEST_P(OwnerLiar, OnlyWitnessesPromiseAndOnlyCandidatesRequest)
+{
+    network.cut = {{&a, &e}, {&b, &e}};
+    EXPECT_FALSE(MakesTwoOwners([&] { Promise(d, false); }));
+    Note(d, a, SL_HANDOVER_REQUEST, false);
+    EXPECT_TRUE(d.Serves());
+}
+
+TEST_P(OwnerLiar, OneWitnessMakesTwoOwnersOnlyWhileTheOthersDiffer)
+{
+    const auto lie = [&] { Note(e, d, SL_HANDOVER_YOURS, false), Promise(c, false); };
+    network.cut = {{&c, &e}, {&e, &c}};
+    EXPECT_FALSE(MakesTwoOwners(lie));
+    network.cut.insert({&d, &b});
+    EXPECT_TRUE(MakesTwoOwners(lie));
+}
+
+TEST(OwnerRecords, AnAskHasTheBytesThatTheFormatSays)
+{
+    const std::vector<uint8_t> expected = {139, 0, 0, 48, 0, 0, 0, 0, 0, 0,    0, 1, 0, 0, 0, 2,
+                                           0,   3, 1, 44, 0, 0, 0, 4, 0, 0x40, 0, 0, 0, 0, 0, 0,
+                                           0,   0, 0, 0,  0, 0, 0, 5, 0, 0,    0, 6, 0, 0, 0, 7};
+    sl_ask ask = {1, 2, 3, 300, 4, {}, {1, {{5, 6, 7}}}};
+    std::vector<uint8_t> bytes(expected.size());
+    sl_group_bits_add(&ask.wanted, 9);
+    EXPECT_EQ(sl_ask_write(bytes.data(), &ask), expected.size());
+    EXPECT_EQ(bytes, expected);
+    EXPECT_TRUE(sl_ask_read(bytes.data(), 48, &ask));
+    EXPECT_FALSE(sl_ask_read(bytes.data(), 44, &ask));
+    sl_be16_store(&bytes[18], 4001);
+    EXPECT_FALSE(sl_ask_read(bytes.data(), 48, &ask)) << "a start's silence would be too short";
+}
+} // namespace owner_test
