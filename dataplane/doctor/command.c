@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/timex.h>
 #include <unistd.h>
 
@@ -159,6 +160,16 @@ static bool has_its_user(const struct sl_doctor *d)
     return user == geteuid();
 }
 
+/* Each network namespace has its own files in /proc/PID/net, and any user may look at them. */
+static bool has_its_network(const struct sl_doctor *d)
+{
+    char path[64];
+    struct stat own, its;
+    snprintf(path, sizeof(path), "/proc/%u/net/dev", d->pid);
+    return stat(path, &its) != 0 || stat("/proc/self/net/dev", &own) != 0 ||
+           own.st_ino == its.st_ino;
+}
+
 static int collect(struct sl_doctor *d, struct sl_cli *cli, const char *file)
 {
     struct timex clock = {.modes = 0};
@@ -172,6 +183,8 @@ static int collect(struct sl_doctor *d, struct sl_cli *cli, const char *file)
         load_options(d, NULL);
     if (has_its_user(d))
         d->has |= SL_HAS_ITS_USER;
+    if (has_its_network(d))
+        d->has |= SL_HAS_ITS_NETWORK;
     d->firewall = sl_firewall_read();
     d->clock_is_alone = adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) != 0;
     return code;
@@ -182,7 +195,7 @@ static int collect(struct sl_doctor *d, struct sl_cli *cli, const char *file)
 static bool is_left_out(const struct sl_doctor *d, const struct sl_doctor_check *check)
 {
     uint32_t lacking = check->needs & ~d->has;
-    return (lacking & (SL_HAS_OPTIONS | SL_HAS_ITS_USER)) != 0 ||
+    return (lacking & (SL_HAS_OPTIONS | SL_HAS_ITS_USER | SL_HAS_ITS_NETWORK)) != 0 ||
            (lacking != 0 && (d->has & (SL_HAS_NODE | SL_HAS_NO_NODE)) == 0);
 }
 
@@ -218,7 +231,10 @@ static void print_left_out(const struct sl_doctor *d)
         if (is_left_out(d, &sl_doctor_checks[i]))
             printf("%s%s", count++ == 0 ? "Left out: " : ", ", sl_doctor_checks[i].name);
     }
-    if (count > 0)
+    if (count > 0 && (d->has & SL_HAS_ITS_NETWORK) == 0)
+        printf("; the node is in another network namespace, which `nsenter -t %u -n` enters.\n",
+               d->pid);
+    else if (count > 0)
         puts((d->has & SL_HAS_ITS_USER) == 0 ? "; run this command as the node's user."
                                              : "; the node did not answer.");
 }

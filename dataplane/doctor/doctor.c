@@ -8,6 +8,7 @@
 
 #define CONFIGURED SL_HAS_OPTIONS
 #define STOPPED    (SL_HAS_OPTIONS | SL_HAS_NO_NODE)
+#define NETWORK    (SL_HAS_OPTIONS | SL_HAS_ITS_NETWORK)
 #define RUNNING    SL_HAS_NODE
 
 const struct sl_doctor_check sl_doctor_checks[] = {
@@ -23,11 +24,11 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"port", STOPPED | SL_HAS_ITS_USER, sl_check_port},
     {"iommu", CONFIGURED, sl_check_iommu},
     {"link-state", STOPPED, sl_check_link},
-    {"mtu", CONFIGURED, sl_check_mtu},
+    {"mtu", NETWORK, sl_check_mtu},
     {"address", STOPPED, sl_check_address},
-    {"firewall", CONFIGURED, sl_check_firewall},
-    {"gate", CONFIGURED, sl_check_gate},
-    {"arp-table", CONFIGURED, sl_check_arp_table},
+    {"firewall", NETWORK, sl_check_firewall},
+    {"gate", NETWORK, sl_check_gate},
+    {"arp-table", NETWORK, sl_check_arp_table},
     {"kernel-drops", CONFIGURED, sl_check_kernel_drops},
     {"clock-sync", 0, sl_check_clock},
     {"clock-source", 0, sl_check_clock_source},

@@ -37,7 +37,7 @@ class Doctor : public options_test::Options
                   0)
             << why();
         d_->options = *o_;
-        d_->has = SL_HAS_OPTIONS | node;
+        d_->has = SL_HAS_OPTIONS | SL_HAS_ITS_NETWORK | node;
     }
     // The findings of one check: "level: text", line by line.
     std::string findings(const std::string &check)
