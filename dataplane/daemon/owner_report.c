@@ -5,7 +5,9 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <urcu/urcu-qsbr.h>
 
+#include "lib/view/view.h"
 #include "ports/loop/clocks.h"
 
 /* Longer than the silence of a witness that has started, and than the pause between two ASKs. */
@@ -197,10 +199,49 @@ static void report_witnesses(struct sl_owner_keeper *k, bool asks, uint64_t now_
                           "witness '%s' does not answer", k->witnesses.names[i]);
 }
 
+static bool is_member(const struct sl_owner_keeper *k, const struct sl_cluster *cluster,
+                      const char *name)
+{
+    const struct sl_view *view = sl_engine_view(k->runtime->loop.engine);
+    urcu_qsbr_thread_online();
+    const uint32_t slot = sl_view_find(view, sl_member_id(cluster, name, strlen(name)), NULL);
+    urcu_qsbr_thread_offline();
+    return slot != SL_SLOT_NONE;
+}
+
+/* Returns whether it has found a name that no member has. */
+static bool report_name(const struct sl_owner_keeper *k)
+{
+    static const char advice[] = "compare the name with `starling members`, or start that member";
+    const struct sl_cluster cluster = sl_cluster_from_name(k->options->config.cluster_name);
+    for (uint32_t i = 0; i < k->witnesses.count; i++) {
+        if (is_member(k, &cluster, k->witnesses.names[i]))
+            continue;
+        sl_troubles_raise(k->troubles, SL_TROUBLE_NO_MEMBER, "", 0, advice,
+                          "[owners] witnesses has '%s', but no member has this name",
+                          k->witnesses.names[i]);
+        return true;
+    }
+    for (uint32_t group = 0; group < k->options->ownership.group_count; group++) {
+        const struct sl_owner_group *g = &k->options->leases[group];
+        for (uint32_t i = 0; i < g->candidate_count; i++) {
+            if (is_member(k, &cluster, g->candidates[i].name))
+                continue;
+            sl_troubles_raise(k->troubles, SL_TROUBLE_NO_MEMBER, "", 0, advice,
+                              "[owner %s] candidates has '%s', but no member has this name",
+                              g->name, g->candidates[i].name);
+            return true;
+        }
+    }
+    return false;
+}
+
 void sl_owner_report_troubles(struct sl_owner_keeper *k)
 {
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     report_gate(k);
     report_obstacles(k, now_ns);
     report_witnesses(k, report_majority(k, now_ns), now_ns);
+    if (now_ns < k->started_ns + PATIENCE_NS || !report_name(k))
+        sl_troubles_clear(k->troubles, SL_TROUBLE_NO_MEMBER, "");
 }

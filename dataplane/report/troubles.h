@@ -56,6 +56,7 @@ __BEGIN_DECLS
     X(NOT_ELIGIBLE, "not-eligible", WARNING)     /* this node cannot own a group */              \
     X(NO_MAJORITY, "no-majority", ERROR)         /* witnesses promise a group to nobody */       \
     X(WITNESS, "witness", WARNING)               /* a witness does not answer */                 \
+    X(NO_MEMBER, "no-such-member", WARNING)      /* a candidate or witness is no member */       \
     X(STALE, "stale-facts", WARNING)             /* nobody reaches the store */                  \
     X(REVOKED, "revoked", ERROR)                 /* the authority has revoked this node */
 

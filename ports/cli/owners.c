@@ -24,6 +24,8 @@ static const char *explain(int error)
         return "it has no such group; `starling owners` lists its groups";
     case ENOENT:
         return "that member is no candidate of the group; `starling owners` lists the candidates";
+    case EHOSTUNREACH:
+        return "no live member has that name; `starling members` lists them";
     default:
         return NULL;
     }

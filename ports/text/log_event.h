@@ -109,6 +109,7 @@ __BEGIN_DECLS
     X(TROUBLE_NOT_ELIGIBLE, 251, "trouble-not-eligible")                                    \
     X(TROUBLE_NO_MAJORITY, 252, "trouble-no-majority")                                      \
     X(TROUBLE_WITNESS, 253, "trouble-witness")                                              \
+    X(TROUBLE_NO_MEMBER, 254, "trouble-no-such-member")                                     \
     X(TROUBLE_STALE, 230, "trouble-stale-facts")                                            \
     X(TROUBLE_REVOKED, 231, "trouble-revoked")                                              \
     X(TROUBLE_BFD, 232, "trouble-bfd-refused")
