@@ -14,6 +14,7 @@
 #define MOVER_HANGS_NS (3 * SL_MOVER_TICK_NS)
 #define ANNOUNCEMENTS  4 /* on the node's own port, each with a renewal of the lease */
 #define ANNOUNCE_NS    20000000ull
+#define REANNOUNCE_NS  4000000000ull /* after these, for hosts that were cut off during the move */
 /* Most obstacles on their way to the engine, so that other commands, such as a leave, find room. */
 #define COMMANDS_MAX   16
 
@@ -28,8 +29,9 @@ static uint64_t read_clock(void *context)
 static void announce(struct sl_owner_keeper *k, uint32_t group)
 {
     const struct sl_neighbour_host host = sl_engine_host_neighbours(&k->runtime->host);
-    k->announcements[group].left--;
-    k->announcements[group].next_ns = k->runtime->host.now_ns + ANNOUNCE_NS;
+    k->announcements[group].left -= k->announcements[group].left > 0;
+    k->announcements[group].next_ns =
+        k->runtime->host.now_ns + (k->announcements[group].left > 0 ? ANNOUNCE_NS : REANNOUNCE_NS);
     for (uint32_t i = 0; i < k->served.count; i++) {
         const struct sl_served_address *one = &k->served.all[i];
         struct rte_mbuf *m =
@@ -48,7 +50,7 @@ static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
         k->announcements[group].left = ANNOUNCEMENTS;
         k->announcements[group].next_ns = 0;
     }
-    if (k->announcements[group].left > 0 && until_ns > read_clock(k) &&
+    if (k->served.count > 0 && until_ns > read_clock(k) &&
         k->runtime->host.now_ns >= k->announcements[group].next_ns)
         announce(k, group);
 }

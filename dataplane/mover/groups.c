@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <net/if.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "ports/gate/address.h"
@@ -14,8 +15,8 @@
 #define RENEW_NS (SL_ADDRESS_LIFETIME_S * 1000000000ull / 3)
 #define HELD_NS  (5 * SL_MOVER_TICK_NS) /* how long a failure keeps the node from its group */
 
-/* Pauses after each announcement, because any one may be lost. With prefer = any the last pause
- * repeats, so that hosts return to the remaining owner after a cut. */
+/* Pauses after each announcement, because any one may be lost. The last pause repeats, because
+ * a host that was cut off during a move may keep the old MAC address for hours. */
 static const uint32_t ANNOUNCE_MS[] = {2, 10, 100, 1000, 4000};
 #define ANNOUNCE_PAUSES (sizeof(ANNOUNCE_MS) / sizeof(ANNOUNCE_MS[0]))
 
@@ -90,7 +91,6 @@ int sl_mover_groups_open(struct sl_mover_process *p)
         if (!sl_mover_has_group(p->options, i))
             continue;
         p->groups[i].options = &p->options->groups[i];
-        p->groups[i].is_contested = p->options->leases[i].prefer == SL_PREFER_ANY;
         read_group(p, &p->groups[i]);
         error = guard(p, i);
     }
@@ -104,7 +104,9 @@ static int write_file(const struct sl_mover_group *g)
 {
     if (g->options->file[0] == '\0')
         return 0;
+    const mode_t mask = umask(022); /* the unit's mask would leave the file to root alone */
     int fd = open(g->options->file, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644);
+    umask(mask);
     if (fd < 0)
         return -errno;
     errno = EIO;
@@ -140,16 +142,25 @@ static void announce(const struct sl_mover_process *p, struct sl_mover_group *g)
     const uint32_t count = g->options->assign ? addresses_of(g, addresses) : 0;
     for (uint32_t i = 0; i < count; i++)
         sl_served_link_announce(&g->links[0]->is, p->announcer, addresses[i].ip);
-    if (g->announcements < ANNOUNCE_PAUSES)
-        g->announce_ns = p->now_ns + ANNOUNCE_MS[g->announcements++] * 1000000ull;
-    else if (g->is_contested)
-        g->announce_ns = p->now_ns + ANNOUNCE_MS[ANNOUNCE_PAUSES - 1] * 1000000ull;
-    else
-        g->announce_ns = UINT64_MAX;
+    g->announce_ns = p->now_ns + ANNOUNCE_MS[g->announcements] * 1000000ull;
+    g->announcements += g->announcements + 1 < ANNOUNCE_PAUSES;
+}
+
+/* The kernel never uses an IPv6 address that somebody has added by hand while the last owner had
+ * it, not even after it is replaced. */
+static void remove_duplicate(const struct sl_mover_process *p, const struct sl_mover_group *g)
+{
+    struct sl_link_address addresses[2];
+    const uint32_t count =
+        g->options->assign && g->options->v6.set ? addresses_of(g, addresses) : 0;
+    if (count > 0)
+        (void)sl_address_remove(p->netlink, &addresses[count - 1]);
 }
 
 static void change(const struct sl_mover_process *p, struct sl_mover_group *g, bool serves)
 {
+    if (serves && !g->serves)
+        remove_duplicate(p, g);
     g->serves = serves;
     g->announcements = 0;
     set_addresses(p, g);

@@ -12,7 +12,9 @@
 #include "ports/text/log.h"
 
 /* The kernel reports most changes at once. Programs on the tcx hook come without news. */
-#define LOOK_EVERY_NS (10 * SL_MOVER_TICK_NS)
+#define LOOK_EVERY_NS    (10 * SL_MOVER_TICK_NS)
+/* `ip address flush`, which ifdown runs, fails if addresses come back while it works. */
+#define RESTORE_AFTER_NS 100000000ull
 
 struct sl_mover_link *sl_mover_links_add(struct sl_mover_process *p, const char *name,
                                          bool needs_gate)
@@ -103,6 +105,9 @@ static int refuse(const struct sl_mover_link *l)
 int sl_mover_links_start(struct sl_mover_process *p)
 {
     uint32_t gated[SL_MOVER_LINKS_MAX], count = 0;
+    /* The new gate may not know an earlier life's addresses, so they go before the old gate. */
+    if (sl_mover_has_gate(p->options))
+        (void)sl_address_remove_all(p->netlink);
     for (struct sl_mover_link *l = p->links; l < p->links + p->link_count; l++) {
         look(p, l);
         if (l->problem > SL_MOVER_BEHIND)
@@ -114,10 +119,12 @@ int sl_mover_links_start(struct sl_mover_process *p)
     return result < 0 ? sl_mover_refuse_gate(result) : 0;
 }
 
-static void renew_addresses(struct sl_mover_process *p)
+static void renew_addresses(struct sl_mover_process *p, uint64_t after_ns)
 {
-    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++)
-        p->groups[i].renew_ns = 0;
+    for (struct sl_mover_group *g = p->groups; g < p->groups + SL_OWNER_GROUPS_MAX; g++) {
+        if (g->renew_ns > p->now_ns + after_ns)
+            g->renew_ns = p->now_ns + after_ns;
+    }
 }
 
 /* The messages about links, addresses and filters all have the interface's index at one offset. */
@@ -131,12 +138,12 @@ static void note(void *context, const struct nlmsghdr *message)
     const struct ifaddrmsg *fixed = (const struct ifaddrmsg *)(const void *)(message + 1);
     if (message->nlmsg_type == RTM_NEWADDR && sl_mover_has_gate(p->options) &&
         sl_address_make_way(p->netlink, message))
-        renew_addresses(p);
+        renew_addresses(p, 0);
     if (message->nlmsg_type == RTM_NEWADDR || message->nlmsg_len < NLMSG_LENGTH(sizeof(*fixed)))
         return;
     for (struct sl_mover_link *l = p->links; l < p->links + p->link_count; l++) {
         if (message->nlmsg_type == RTM_DELADDR && l->is.index == fixed->ifa_index)
-            renew_addresses(p);
+            renew_addresses(p, RESTORE_AFTER_NS);
         else if (l->is.index == fixed->ifa_index || l->is.index == 0)
             l->due_ns = 0;
     }
@@ -146,7 +153,7 @@ void sl_mover_links_take_news(struct sl_mover_process *p)
 {
     if (sl_netlink_take_news(p->news, note, p) == 0)
         return;
-    renew_addresses(p);
+    renew_addresses(p, 0);
     for (uint32_t i = 0; i < p->link_count; i++)
         p->links[i].due_ns = 0;
 }

@@ -38,13 +38,12 @@ struct sl_mover_check {
 
 struct sl_mover_group {
     const struct sl_options_group *options; /* NULL: the mover has nothing to do with it */
-    bool is_contested;                      /* prefer = any: others may announce the address, too */
     uint32_t link_count, check_count;
     struct sl_mover_link *links[SL_MOVER_GROUP_LINKS]; /* `interface` comes first */
     struct sl_mover_check *checks[SL_MOVER_GROUP_CHECKS];
     bool serves;
     uint64_t openings;      /* as last seen on the board */
-    uint32_t announcements; /* since it serves */
+    uint32_t announcements; /* since it serves, until the pauses stop growing */
     uint64_t renew_ns, announce_ns;
     enum sl_mover_problem problem; /* with its address or file */
     int error;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Addresses that move between real nodes. `scripts/demo-owner` measures how fast. */
 #include <signal.h>
+#include <sys/stat.h>
 
 #include <fstream>
 #include <regex>
@@ -51,7 +52,7 @@ class Owners : public LabTest
         cluster.push_back(std::make_unique<Node>(net(), (int)cluster.size() + 1, port));
         for (size_t at; (at = keys.find('@')) != std::string::npos;)
             keys.replace(at, 1, folder() + "/" + cluster.back()->name);
-        std::ofstream(cluster.back()->config, std::ios::app) << GROUP << keys;
+        std::ofstream(cluster.back()->config, std::ios::app) << group << keys;
         cluster.back()->start(flags);
     }
 
@@ -86,6 +87,16 @@ class Owners : public LabTest
         return moved ? serves(machine) : moved;
     }
 
+    /* The client has another MAC address, as if it had been cut off during a move. */
+    testing::AssertionResult corrects_the_client(int machine)
+    {
+        on(CLIENT, "ip neigh replace " + V4 + " dev eth0 lladdr 02:53:4c:00:00:08 nud stale");
+        return await("the owner announces the address again", [&] {
+            return on(CLIENT, "ip neigh show " + V4).find("00:0" + std::to_string(machine)) !=
+                   std::string::npos;
+        });
+    }
+
     bool has_address(int machine)
     {
         return on(machine, "ip address").find("100/") != std::string::npos;
@@ -103,6 +114,7 @@ class Owners : public LabTest
     }
 
     Cluster cluster;
+    std::string group = GROUP; /* for the next node */
 };
 
 TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
@@ -131,9 +143,15 @@ TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
 
 TEST_F(Owners, ANodeHandsOverForEachObstacleAndWhenItStops)
 {
-    ASSERT_NO_FATAL_FAILURE(start("udp",
-                                  "interface = eth0\nfile = @.owner\ncheck = test ! -e @.sick\n"
-                                  "check_interval = 300ms\ncheck_failures = 2\n"));
+    const mode_t mask = umask(077); /* as in the unit */
+    start("udp", "interface = eth0\nfile = @.owner\ncheck = test ! -e @.sick\n"
+                 "check_interval = 300ms\ncheck_failures = 2\n");
+    umask(mask);
+    ASSERT_FALSE(HasFatalFailure());
+    EXPECT_EQ(net().bash("stat -c %a \"$RUN/n1.owner\""), "644\n");
+    on(2, "ip address add fd77::100/64 dev eth0");
+    ASSERT_TRUE(await("the kernel finds the duplicate",
+                      [&] { return on(2, "ip address").find("dadfailed") != std::string::npos; }));
     net().bash("touch \"$RUN/n1.sick\"");
     EXPECT_TRUE(serves(2));
     EXPECT_TRUE(
@@ -167,12 +185,13 @@ TEST_F(Owners, ACandidateSaysWhatKeepsItFromAGroupUntilThatIsRepaired)
     const Node &node = *cluster[0];
     EXPECT_TRUE(node.suffers("witness"));
     EXPECT_TRUE(node.suffers("no-majority"));
+    EXPECT_TRUE(node.suffers("no-such-member"));
     net().bash("rm -r \"$RUN/n1.state\"");
     add_node("udp", "interface = eth0\ncheck = false\n");
     add_node("udp", "interface = eth0\n");
     EXPECT_TRUE(node.suffers("gate"));
     net().bash("mkdir \"$RUN/n1.state\"");
-    for (const char *trouble : {"gate", "witness", "no-majority"})
+    for (const char *trouble : {"gate", "witness", "no-majority", "no-such-member"})
         EXPECT_TRUE(node.recovers(trouble));
     EXPECT_TRUE(serves(1));
     cluster[0]->process().signal(SIGTERM);
@@ -184,6 +203,9 @@ TEST_F(Owners, AnOwnerFollowsChangesOfItsInterface)
 {
     on(1, "sysctl -qw net.ipv4.conf.{all,eth0}.promote_secondaries=0");
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
+
+    EXPECT_EQ(on(1, "sh -c 'ip -6 address flush dev eth0 scope global 2>&1; :'"), "");
+    EXPECT_TRUE(serves(1));
 
     /* A network manager that restarts puts the machine's own address behind the group's. */
     on(1, "sh -c 'ip address del 10.77.0.1/24 dev eth0; ip address add 10.77.0.1/24 dev eth0'");
@@ -197,11 +219,35 @@ TEST_F(Owners, AnOwnerFollowsChangesOfItsInterface)
         return std::regex_search(cluster[0]->ask({"owners"})->out(),
                                  std::regex(" n1 +([6-9]|[1-9][0-9])[.0-9]* s "));
     }));
+    EXPECT_TRUE(corrects_the_client(1));
     on(1, "sysctl -qw net.ipv4.conf.eth0.arp_notify=0");
     on(1, "ip link set eth0 address 02:53:4c:00:00:09");
     EXPECT_TRUE(await("the client has the new MAC address", [&] {
         return on(CLIENT, "ip neigh show " + V4).find(":09") != std::string::npos;
     }));
+}
+
+TEST_F(Owners, ANodeThatHasAnotherNameForAnAddressStandsBy)
+{
+    add_node("udp", "interface = eth0\n");
+    group = "[owners]\nwitnesses = n1, n2, n3\npromise = 1s\n"
+            "[owner web]\ncandidates = n1, n2, N3\naddress = 10.77.0.100/24\n";
+    add_node("udp", "interface = eth0\n");
+    add_node("udp", "interface = eth0\n");
+    Node &node = *cluster[1];
+    ASSERT_TRUE(node.suffers("no-such-member"));
+    EXPECT_EQ(node.ask({"owners", "move", "web", "n1"})->ends(), 0);
+    ASSERT_TRUE(serves(1));
+    EXPECT_TRUE(node.says({"owners"}, "standby"));
+    EXPECT_FALSE(has_address(2));
+    EXPECT_EQ(node.ask({"owners", "move", "web", "n2"})->ends(), 0);
+    EXPECT_TRUE(await("machine 2 answers", [&] { return answerer(V4) == 2; }));
+
+    /* This test's namespace has no such gate. */
+    const auto doctor = node.ask({"doctor"});
+    EXPECT_NE(doctor->out().find("gate, arp-table; the node is in another network"),
+              std::string::npos)
+        << doctor->out();
 }
 
 TEST_F(Owners, APolledPortAnswersForTheAddressesOfItsGroups)
@@ -210,6 +256,11 @@ TEST_F(Owners, APolledPortAnswersForTheAddressesOfItsGroups)
     EXPECT_TRUE(moves_to(2));
     net().bash("lab_isolate 2");
     EXPECT_TRUE(serves(1));
+    ASSERT_TRUE(await("the first announcements are over", [&] {
+        return std::regex_search(cluster[0]->ask({"owners"})->out(),
+                                 std::regex(" n1 +([2-9]|[1-9][0-9])[.0-9]* s "));
+    }));
+    EXPECT_TRUE(corrects_the_client(1));
 }
 
 TEST_F(Owners, TheGateSparesTheMachinesOwnAddressAndGoesWithItsGroup)
@@ -227,6 +278,12 @@ TEST_F(Owners, TheGateSparesTheMachinesOwnAddressAndGoesWithItsGroup)
     EXPECT_EQ(Process(net().inside("1", {SL_CLI_PROGRAM, "owners", "remove-gate"})).ends(), 1);
     node.crash();
     EXPECT_NE(filters(1).find("starling_gate"), std::string::npos);
+    on(1, "env PATH=\"$(dirname " SL_CLI_PROGRAM "):$PATH\" sh " SL_SOURCE_ROOT
+          "/scripts/debian/starling.prerm remove");
+    EXPECT_EQ(filters(1), "") << "the package takes the gate along";
+    node.start();
+    ASSERT_TRUE(node.says({"owners"}, "vip"));
+    node.crash();
     net().bash("sed -i '/^\\[owners\\]/,$d' " + node.config);
     node.start();
     EXPECT_TRUE(node.logs("no group needs the gate"));
