@@ -41,6 +41,8 @@ TEST_F(Owner, OneWitnessMayFailButNotTwo)
     Form();
     b.Kill();
     EXPECT_EQ(Run(1000), 0u);
+    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    EXPECT_LE(Until([&] { return e.Serves(); }), 3u);
     c.Kill();
     Run(240);
     EXPECT_EQ(Run(1000), 1001u);
@@ -150,6 +152,56 @@ TEST_F(Owner, WitnessesRefuseAnotherListWithTheirVersion)
     Start();
     Until([&] { return e.Serves(); });
     EXPECT_EQ(d.Why(), "other-list");
+    Run(1000);
+    const sl_owner_witnesses next = List(2, "abce");
+    EXPECT_EQ(sl_owner_set_witnesses(d.node, network.now_ns, &next), -EAGAIN);
+}
+
+TEST_F(Owner, AnOwnerSaysThatAWitnessWhichItNeedsHasAnotherList)
+{
+    Form();
+    b.Kill();
+    a.Kill();
+    a.config.witnesses = List(1, "ace");
+    a.Start({&c});
+    Run(1000);
+    EXPECT_EQ(d.Why(), "other-list");
+}
+
+TEST_F(Owner, AWitnessThatCameByACheckedStepCannotHoldACandidateBack)
+{
+    d.config.witnesses.version = 5;
+    Start();
+    Until([&] { return e.Serves(); });
+    Run(500);
+    const sl_owner_witnesses next = List(2, "abcd");
+    ASSERT_EQ(sl_owner_set_witnesses(e.node, network.now_ns, &next), 0);
+    for (bool is_present : {true, false}) {
+        ASSERT_EQ(sl_owner_set_obstacle(e.node, network.now_ns, 0, SL_OWNER_NO_GATE, is_present),
+                  0);
+        Run(400);
+    }
+    EXPECT_TRUE(e.Serves());
+}
+
+TEST_F(Owner, AnOwnerGivesItsPromisesBackThreeTimes)
+{
+    Form();
+    const uint64_t *asks = &sl_engine_stats(d.node->engine)->owners_asks, before = *asks;
+    ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, 0, SL_OWNER_NO_GATE, true), 0);
+    Run(11);
+    EXPECT_EQ(*asks - before, 3u);
+}
+
+TEST_F(Owner, ACandidateThatGetsAnObstacleStopsRequestingTheGroup)
+{
+    Form();
+    network.cut = {{&e, &d}};
+    ASSERT_EQ(sl_owner_hand_over(e.node, network.now_ns, 0, "e"), 0);
+    Run(2);
+    ASSERT_EQ(sl_owner_set_obstacle(e.node, network.now_ns, 0, SL_OWNER_NO_GATE, true), 0);
+    network.cut.clear();
+    EXPECT_EQ(Run(100), 0u);
 }
 
 /* The lists "abc" and "ace" have the majorities a, b and c, e, which share no witness. */

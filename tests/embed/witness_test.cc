@@ -108,6 +108,25 @@ TEST_F(Owner, AMemberThatIsNoCandidateGetsNoAddressOfAGroupUnderAnotherName)
     EXPECT_EQ(report.owner_id, sl_node_member_id(a.node, "d"));
 }
 
+TEST_F(Owner, APromiseFromBeforeAHandoverDoesNotCountWhenItComesLate)
+{
+    Form();
+    const sl_lease *lease = d.node->engine->lease;
+    const uint32_t number = lease->number + 1;
+    network.cut = {{&a, &d}, {&b, &d}, {&c, &d}};
+    Until([&] { return lease->number == number; });
+    for (bool is_present : {true, false})
+        ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, 0, SL_OWNER_NO_GATE, is_present),
+                  0);
+    ASSERT_TRUE(lease->groups[0].is_wanted);
+    sl_grant late = {lease->life, number, 1, 0, 0, {}, {}};
+    uint8_t record[SL_FRAME_BYTES];
+    sl_group_bits_add(&late.granted, 0);
+    for (const Member *witness : {&a, &b})
+        Give(d, *witness, record, sl_grant_write(record, &late));
+    EXPECT_FALSE(d.Serves());
+}
+
 /* A member with the cluster's key lies. SECURITY.md says what it can do. */
 class OwnerLiar : public Owner, public testing::WithParamInterface<bool>
 {
