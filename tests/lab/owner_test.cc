@@ -273,6 +273,11 @@ TEST_F(Owners, TheGateSparesTheMachinesOwnAddressAndGoesWithItsGroup)
     EXPECT_EQ(filters(1), "");
 
     on(1, "ip address del 10.77.0.100/16 dev eth0");
+    Process weak(net().inside("1", {"setpriv", "--bounding-set=-bpf,-sys_admin", SL_DAEMON_PROGRAM,
+                                    "--config", node.config}));
+    EXPECT_EQ(weak.ends(), 1);
+    EXPECT_NE(weak.err().find("CAP_BPF"), std::string::npos) << weak.err();
+
     node.start();
     ASSERT_TRUE(node.says({"owners"}, "vip"));
     EXPECT_EQ(Process(net().inside("1", {SL_CLI_PROGRAM, "owners", "remove-gate"})).ends(), 1);
