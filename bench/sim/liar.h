@@ -13,8 +13,8 @@ __BEGIN_DECLS
 
 struct sim_world;
 
-/* How long forged words may outlast their liar where members do not sign. A member waits a minute
- * before it rises above a word at the bound, or above a third later life of its name. */
+/* How long forged words and counters may outlast their liar. A member waits a minute before it
+ * rises above one at the bound, or above a third later life of its name. */
 #define SIM_LIES_ECHO_NS 60000000000ull
 
 #define SIM_PLOTS_MAX      32

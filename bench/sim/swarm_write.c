@@ -196,7 +196,8 @@ bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYT
     write_topology(&page, draft);
     if (page.full || !settle_ms(text, &wait_ms))
         return false;
-    if (draft->liar == SIM_LIAR_KEY)
+    /* Signatures do not protect the counters of gossip. */
+    if (draft->liar == SIM_LIAR_KEY || has(draft, "lie n4 about counters"))
         wait_ms += SIM_LIES_ECHO_NS / MS;
     line(&page, "seed %" PRIu64 "\n", draft->run_seed);
     line(&page, "run %" PRIu64 "ms\n",

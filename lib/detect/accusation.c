@@ -238,11 +238,25 @@ static bool must_stand_in(struct sl_engine *e, const struct sl_record *r, uint64
            !sl_health_is_mass_death(&e->health) && !has_room_to_check(e);
 }
 
+/* A member may crash right after a refutation that reached this node alone, because a liar keeps
+ * gossip busy. The others then hold an earlier incarnation dead, and would never accuse this one. */
+static void check_refuted_death(struct sl_engine *e, const struct sl_member_source *source,
+                                const struct sl_record *r)
+{
+    uint64_t held = 0;
+    const uint32_t slot = sl_view_find(e->view, r->id, &held);
+    if (e->evidence.is_signed && r->signature != NULL && sl_word_is_refuted_death(r->word, held) &&
+        sl_zones_is_open(&e->zones, slot))
+        check_death(e, source, slot, held);
+}
+
 void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *source,
                         const struct sl_record *r)
 {
     uint64_t held = 0;
     uint32_t slot = find(e, r, &held);
+    if (slot == SL_SLOT_NONE)
+        check_refuted_death(e, source, r);
     if (slot == SL_SLOT_NONE || r->word == held)
         return;
     struct sl_accuser accuser = accuser_of(e, source, r);

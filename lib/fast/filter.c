@@ -243,7 +243,8 @@ filter(struct sl_pass *pass, struct sl_record_cursor *cursor, bool is_far)
 }
 
 /* Takes signed records up to the first other record, and moves the cursor there. They are compared
- * like other records; signatures are checked only if there is news. false: malformed. */
+ * like other records; signatures are checked only if there is news. A refuted death counts as news
+ * once, for the reason in lib/detect/accusation.c. false: malformed. */
 static __attribute__((noinline)) bool filter_signed(struct sl_pass *pass,
                                                     struct sl_record_cursor *cursor)
 {
@@ -254,7 +255,8 @@ static __attribute__((noinline)) bool filter_signed(struct sl_pass *pass,
         uint64_t held = sl_view_word(pass->fast->view, r.id);
         r.at = cursor->at;
         cursor->at += r.length_bytes;
-        if (is_stale_but(news_if_equal, r.type, r.word, held) && r.id != pass->fast->self_id)
+        if (is_stale_but(news_if_equal, r.type, r.word, held) && r.id != pass->fast->self_id &&
+            !sl_word_is_refuted_death(r.word, held))
             pass->stale_count++;
         else if (!filter_record(pass, &r, held))
             return false;

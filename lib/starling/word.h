@@ -70,6 +70,13 @@ static inline bool sl_word_is_live(uint64_t word)
     return word != 0 && sl_word_status(word) <= SL_SUSPECT;
 }
 
+/* Is `word` a death of an earlier incarnation of the life that `held` shows as live? */
+static inline bool sl_word_is_refuted_death(uint64_t word, uint64_t held)
+{
+    return sl_word_status(word) == SL_DEAD && word < held && sl_word_is_live(held) &&
+           sl_word_generation(word) == sl_word_generation(held);
+}
+
 static inline bool sl_word_is_accusation(uint64_t word)
 {
     return ((word ^ word >> 1) & 1) != 0;

@@ -167,6 +167,21 @@ TEST_F(Lies, ARemovalDoesNotTakeThePlaceOfADeathThatIsBeingSpread)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_LEFT);
 }
 
+TEST_F(Lies, ADeathThatOnlyThisNodeSawRefutedMakesItProbeOnce)
+{
+    Puppet carrier(cluster, 9, "n9");
+    const uint64_t dead = sl_word_with_status(cluster.node(2).word(), SL_DEAD);
+    carrier.gossip(cluster.node(2), {accusation("n2", dead)});
+    cluster.run(kS);
+    ASSERT_GT(sl_view_word(sl_engine_view(engine(1)), id_of("n2")), dead);
+    cluster.kill(2);
+    const uint64_t probes = cluster.node(1).stats().probes;
+    for (int i = 0; i < 2; i++)
+        carrier.gossip(cluster.node(1), {accusation("n2", dead)});
+    EXPECT_EQ(cluster.node(1).stats().probes, probes + 1);
+    EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
+}
+
 TEST_F(Lies, AnAnswerByThePairsKeyCountsThoughAForgedOneCameFirst)
 {
     const uint32_t slot = sl_view_find(sl_engine_view(engine(1)), id_of("n2"), nullptr);
