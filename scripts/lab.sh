@@ -20,13 +20,13 @@ lab_make_namespace() {
     lab_quietly "$1" sysctl -w net.ipv6.conf.all.disable_ipv6=1 net.ipv6.conf.default.disable_ipv6=1
 }
 
-# Frames must look on the wire as the program wrote them: checksums filled in, nothing merged or split. LAB_AS_LINUX=yes
-# leaves the interface as Linux makes it.
+# lab_plain_interface NAMESPACE INTERFACE [more words for `ip link set`]: frames must look on the wire as the program wrote
+# them: checksums filled in, nothing merged or split. LAB_AS_LINUX=yes leaves the interface as Linux makes it.
 lab_plain_interface() {
     local namespace=$1 interface=$2
-    ip -n "$namespace" link set "$interface" addrgenmode none
     [[ -n ${LAB_AS_LINUX:-} ]] || lab_quietly "$namespace" ethtool -K "$interface" tx off rx off sg off gso off tso off gro off
-    ip -n "$namespace" link set "$interface" promisc on up
+    ip -n "$namespace" -batch - <<<"link set $interface addrgenmode none ${*:3}
+        link set $interface promisc on up"
 }
 
 # lab_mac SIDE NODE: 0 is the node's own end, 1 the bridge's, 2 a tap's kernel end.
@@ -47,8 +47,7 @@ lab_plug() {
     local node=$1 mtu=$2 namespace=$LAB$1 switch=${LAB}sw
     ip -n "$namespace" link add eth0 address "$(lab_mac 0 "$node")" mtu "$mtu" type veth \
         peer name "p$node" address "$(lab_mac 1 "$node")" mtu "$mtu" netns "$switch"
-    ip -n "$switch" link set "p$node" master br0
-    lab_plain_interface "$switch" "p$node"
+    lab_plain_interface "$switch" "p$node" master br0
     lab_plain_interface "$namespace" eth0
 }
 
@@ -57,8 +56,8 @@ lab_up() {
     local nodes=$1 mtu=${3:-1500} node
     LAB=${2:-sl$$-}
     lab_make_namespace "${LAB}sw"
-    ip -n "${LAB}sw" link add br0 mtu "$mtu" type bridge stp_state 0 forward_delay 0 mcast_snooping 0
-    ip -n "${LAB}sw" link set br0 addrgenmode none up
+    ip -n "${LAB}sw" -batch - <<<"link add br0 mtu $mtu type bridge stp_state 0 forward_delay 0 mcast_snooping 0
+        link set br0 addrgenmode none up"
     for ((node = 1; node <= nodes; node++)); do
         lab_add_node "$node" "$mtu"
     done
@@ -98,8 +97,8 @@ lab_down() {
     local namespace pids
     for namespace in "${LAB_MADE[@]}"; do
         [[ -e /run/netns/$namespace ]] || continue
-        pids=$(ip netns pids "$namespace" | xargs)
-        [[ -z $pids ]] || warn "still running in $namespace, which stays until they end: $pids"
+        pids=$(ip netns pids "$namespace")
+        [[ -z $pids ]] || warn "still running in $namespace, which stays until they end: ${pids//$'\n'/ }"
         ip netns del "$namespace"
     done
     LAB_MADE=()

@@ -2,8 +2,8 @@
 # shellcheck shell=bash
 # Shared by all scripts here. Source it after `set -euo pipefail`.
 
-ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-PROGRAM=$(basename "$0")
+ROOT=$(cd "${BASH_SOURCE[0]%lib.sh}.." && pwd)
+PROGRAM=${0##*/}
 
 say() { printf '%s: %s\n' "$PROGRAM" "$*"; }
 

@@ -124,7 +124,8 @@ def targets_of(build, tests):
 def compile_targets(build, targets, progress):
     """Builds the targets, or all if none is named, at a low priority. Returns the compiler's output if it failed."""
     output = collections.deque(maxlen=200)
-    with running(["nice", "ninja", "-C", build, f"-j{PROCESSORS}", *targets], text=True, errors="replace") as process:
+    # One job more than processors, because compilers also wait for the disk.
+    with running(["nice", "ninja", "-C", build, f"-j{PROCESSORS + 1}", *targets], text=True, errors="replace") as process:
         for line in process.stdout:
             output.append(line)
             if step := re.match(r"\[(\d+)/(\d+)\]", line):

@@ -60,4 +60,4 @@ test('python-client', find_program('python3'), args: [files('client_test.py'), s
 test('web-answers', find_program('python3'), args: [files('web_test.py'), starlingd, starling_cli, starling_web],
   suite: 'lab', timeout: 300, is_parallel: false, priority: 1)
 test('prometheus', find_program('python3'), args: [files('prometheus_test.py'), starlingd, starling_cli, starling_web,
-    meson.project_source_root() / 'ports/http/prometheus'], suite: 'lab', timeout: 300, is_parallel: false, priority: 1)
+    meson.project_source_root() / 'ports/http/prometheus'], suite: ['lab', 'tools'], timeout: 300, is_parallel: false, priority: 1)

@@ -8,7 +8,7 @@ const CHROMIUM = process.env.CHROMIUM ?? "/usr/bin/chromium";
 export async function launch() {
   const puppeteer = await import("puppeteer-core").catch(() => null);
   const missing = [
-    [existsSync(CHROMIUM), "Chromium is not installed; scripts/install-deps --test installs it"],
+    [existsSync(CHROMIUM), "Chromium is not installed; scripts/install-deps --test-all installs it"],
     [puppeteer !== null, "puppeteer-core is not installed; run: npm ci --prefix tests/page"],
   ].find(([isThere]) => !isThere);
   if (missing) {

@@ -4,9 +4,12 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <chrono>
 #include <deque>
+#include <filesystem>
 #include <fstream>
 #include <functional>
+#include <list>
 #include <map>
 #include <random>
 #include <regex>

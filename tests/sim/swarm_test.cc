@@ -124,12 +124,15 @@ TEST_P(SimSwarmLiar, BreaksNoPromise)
 
 INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmLiar,
                          testing::Combine(testing::Values(SIM_LIAR_SIGNED, SIM_LIAR_KEY),
-                                          testing::Range<uint64_t>(1, SL_SEEDS > 1 ? 13 : 5)));
+                                          testing::Range<uint64_t>(1, 4)));
+INSTANTIATE_TEST_SUITE_P(MoreSeeds, SimSwarmLiar,
+                         testing::Combine(testing::Values(SIM_LIAR_SIGNED, SIM_LIAR_KEY),
+                                          testing::Range<uint64_t>(4, SL_SEEDS > 1 ? 13 : 5)));
 
 // These liars hide a crash unless deaths go before refutations (23), witnesses outlast a forged
 // answer and a removal (103), a DEAD counts although its claim was missed (189), and nobody can
 // make a member look new (1527).
-INSTANTIATE_TEST_SUITE_P(Found, SimSwarmLiar,
+INSTANTIATE_TEST_SUITE_P(MoreSeedsThatFailed, SimSwarmLiar,
                          testing::Combine(testing::Values(SIM_LIAR_SIGNED),
                                           testing::Values<uint64_t>(23, 103, 189, 1527)));
 

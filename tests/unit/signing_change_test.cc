@@ -267,6 +267,7 @@ TEST_P(SigningChange, KeepsOneClusterWithItsStateAndFindsCrashes)
             << number;
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, SigningChange, testing::Range(1, 5));
+INSTANTIATE_TEST_SUITE_P(Seeds, SigningChange, testing::Values(1));
+INSTANTIATE_TEST_SUITE_P(MoreSeeds, SigningChange, testing::Range(2, 5));
 
 } // namespace
