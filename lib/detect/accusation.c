@@ -238,15 +238,19 @@ static bool must_stand_in(struct sl_engine *e, const struct sl_record *r, uint64
            !sl_health_is_mass_death(&e->health) && !has_room_to_check(e);
 }
 
-/* A member may crash right after a refutation that reached this node alone, because a liar keeps
- * gossip busy. The others then hold an earlier incarnation dead, and would never accuse this one. */
-static void check_refuted_death(struct sl_engine *e, const struct sl_member_source *source,
-                                const struct sl_record *r)
+/* A DEAD that does not count may still be a reason to probe a member that is live here:
+ * - It is too far ahead. A liar may have claimed that incarnation at other nodes, which have found
+ *   the member dead since.
+ * - It is signed and was refuted. The member may have crashed right after a refutation that reached
+ *   this node alone, because a liar keeps gossip busy. */
+static void check_other_death(struct sl_engine *e, const struct sl_member_source *source,
+                              const struct sl_record *r)
 {
     uint64_t held = 0;
     const uint32_t slot = sl_view_find(e->view, r->id, &held);
-    if (e->evidence.is_signed && r->signature != NULL && sl_word_is_refuted_death(r->word, held) &&
-        sl_zones_is_open(&e->zones, slot))
+    const bool is_signed = e->evidence.is_signed && r->signature != NULL;
+    const bool is_reason = r->word > held || (is_signed && sl_word_is_refuted_death(r->word, held));
+    if (is_reason && sl_word_is_live(held) && sl_zones_is_open(&e->zones, slot))
         check_death(e, source, slot, held);
 }
 
@@ -256,7 +260,7 @@ void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *sour
     uint64_t held = 0;
     uint32_t slot = find(e, r, &held);
     if (slot == SL_SLOT_NONE)
-        check_refuted_death(e, source, r);
+        check_other_death(e, source, r);
     if (slot == SL_SLOT_NONE || r->word == held)
         return;
     struct sl_accuser accuser = accuser_of(e, source, r);

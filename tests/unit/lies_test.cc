@@ -182,6 +182,17 @@ TEST_F(Lies, ADeathThatOnlyThisNodeSawRefutedMakesItProbeOnce)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
 }
 
+TEST_F(Lies, ADeathTooFarAheadToCountMakesANodeProbe)
+{
+    Puppet carrier(cluster, 9, "n9");
+    const uint64_t ahead = sl_word_with_status(sl_self_word_answered(engine(1)), SL_DEAD);
+    cluster.kill(2);
+    const uint64_t probes = cluster.node(1).stats().probes;
+    carrier.gossip(cluster.node(1), {accusation("n2", ahead)});
+    EXPECT_EQ(cluster.node(1).stats().probes, probes + 1);
+    EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
+}
+
 TEST_F(Lies, AnAnswerByThePairsKeyCountsThoughAForgedOneCameFirst)
 {
     const uint32_t slot = sl_view_find(sl_engine_view(engine(1)), id_of("n2"), nullptr);
