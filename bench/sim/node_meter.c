@@ -62,8 +62,7 @@ void sim_node_meter_down(struct sim_node *node, uint32_t bytes)
     uint64_t sum = sim_second_add(&node->meter, w->now_ns, bytes);
     if (sum > *most)
         *most = sum;
-    if (!node->is_liar) /* its own frames may have prompted all members to ask it */
-        sim_check_bytes_down(&w->invariants, sim_world_ns(w), node->number, sum, cap_of(node));
+    sim_check_bytes_down(&w->invariants, sim_world_ns(w), node->number, sum, cap_of(node));
 }
 
 void sim_node_absorb(struct sim_node *node)

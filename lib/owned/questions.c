@@ -45,17 +45,35 @@ static uint32_t find(const struct sl_questions *questions, uint32_t id_high)
     return NONE;
 }
 
+/* A member that leaves all repetitions unanswered is down, or names items that do not exist. Until
+ * it answers, it gets one question for each of its notes, and displaces no other member. */
+static bool is_silent(const struct sl_questions *questions, uint32_t member_slot)
+{
+    return questions->silences[member_slot % SL_QUESTIONS_SILENCES] >= TRIES_MAX - 1;
+}
+
+/* Returns the first free one of an item's places, or else the last one. */
+static uint32_t new_place(const struct sl_questions *questions, uint32_t id_high)
+{
+    uint32_t place = first_place(id_high);
+    while (place % PLACES != PLACES - 1 && is_open(questions, place))
+        place++;
+    return place;
+}
+
+static bool would_displace(const struct sl_questions *questions, uint32_t id_high)
+{
+    return find(questions, id_high) != NONE || is_open(questions, new_place(questions, id_high));
+}
+
 /* If all of an item's places are in use, it takes one. A comparison finds what is lost that way. */
 static struct sl_question *open_question(struct sl_questions *questions, struct sl_note note)
 {
     uint32_t place = find(questions, note.id_high);
     if (place != NONE && questions->all[place].time == note.time)
         return &questions->all[place];
-    if (place == NONE) {
-        place = first_place(note.id_high);
-        while (place % PLACES != PLACES - 1 && is_open(questions, place))
-            place++;
-    }
+    if (place == NONE)
+        place = new_place(questions, note.id_high);
     questions->all[place] = (struct sl_question){.id_high = note.id_high, .time = note.time};
     questions->open[place / 64] |= 1ull << place % 64;
     return &questions->all[place];
@@ -79,6 +97,8 @@ bool sl_questions_close(struct sl_questions *questions, const struct sl_state_re
     struct sl_question *q = &questions->all[place];
     note_fate(questions, q, true);
     shut(questions, place);
+    if (q->tries > 0)
+        questions->silences[q->member_slot % SL_QUESTIONS_SILENCES] = 0;
     return q->tries > 0;
 }
 
@@ -125,7 +145,8 @@ static void send(struct sl_engine *e, struct sl_owned *o, const struct sl_endpoi
             continue;
         struct sl_question *q = &o->questions.all[place];
         note_fate(&o->questions, q, false);
-        q->is_sample = i == 0 && q->tries == 0; /* an answer may lack room for the later ones */
+        /* An answer may lack room for the later notes. A silent member says nothing about loss. */
+        q->is_sample = i == 0 && q->tries == 0 && !is_silent(&o->questions, q->member_slot);
         q->sent_us = now_us(e);
         if (++q->tries == TRIES_MAX)
             shut(&o->questions, place);
@@ -143,7 +164,10 @@ void sl_questions_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_s
     sl_lacking_filter(&o->store, named);
     if (named->count == 0)
         return;
+    const bool is_doubted = is_silent(&o->questions, member_slot);
     for (uint32_t i = 0; i < named->count; i++) {
+        if (is_doubted && would_displace(&o->questions, named->all[i].id_high))
+            continue;
         struct sl_question *q = open_question(&o->questions, named->all[i]);
         q->member_slot = member_slot;
         if (is_due(e, q))
@@ -203,7 +227,7 @@ static bool list_due(const struct sl_engine *e, struct sl_owned *o, struct repea
             const struct sl_question *q = &questions->all[place];
             if (!is_due(e, q))
                 continue;
-            if (may_repeat(e, q))
+            if (may_repeat(e, q) && !is_silent(questions, q->member_slot))
                 add_repeat(o, repeats, q);
             else
                 shut(questions, place);
@@ -220,8 +244,11 @@ bool sl_questions_repeat(struct sl_engine *e, struct sl_owned *o)
         return false;
     uint32_t affordable = affordable_items(e, o);
     for (uint32_t i = 0; i < repeats.count; i++) {
-        const struct sl_endpoint to = sl_engine_endpoint(e, repeats.all[i].member_slot);
-        send(e, o, &to, &repeats.all[i].notes, &affordable);
+        struct repeat *repeat = &repeats.all[i];
+        const struct sl_endpoint to = sl_engine_endpoint(e, repeat->member_slot);
+        uint8_t *silences = &o->questions.silences[repeat->member_slot % SL_QUESTIONS_SILENCES];
+        send(e, o, &to, &repeat->notes, &affordable);
+        *silences = (uint8_t)(*silences + (repeat->notes.count > 0));
     }
     return true;
 }

@@ -17,10 +17,12 @@ struct sl_engine;
 struct sl_owned;
 struct sl_state_record;
 
-#define SL_QUESTIONS_MAX                        \
-    1024                        /* open at once \
-                                 */
-#define SL_QUESTIONS_ALL 65536u /* a share of 100 % */
+/* Most questions that are open at once. */
+#define SL_QUESTIONS_MAX      1024
+/* A share of 100 %. */
+#define SL_QUESTIONS_ALL      65536u
+/* Members whose slots are equal modulo this number share a count of silences. */
+#define SL_QUESTIONS_SILENCES 256
 
 struct sl_question {
     uint32_t id_high;
@@ -35,6 +37,7 @@ struct sl_questions {
     uint64_t open[SL_QUESTIONS_MAX / 64]; /* a bit for each place whose item has not come */
     uint32_t unanswered; /* share of recent frames with questions that got no answer */
     uint32_t next_word;  /* index in `open` at which the next repetition begins */
+    uint8_t silences[SL_QUESTIONS_SILENCES]; /* repetitions to a member since its last answer */
     struct sl_question all[SL_QUESTIONS_MAX];
 };
 
