@@ -16,7 +16,6 @@ __BEGIN_DECLS
 /* If each node sends an item this often, a share of e^-sends of all members misses it: 5 %. Notes
  * reach these, so the number does not grow with the cluster. */
 #define SL_SENDS_WHOLE 3
-#define SL_SENDS_HELD  (SL_SENDS_MAX - 1)
 
 /* Spreads an item that this node has written. */
 void sl_news_add_own(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *place);

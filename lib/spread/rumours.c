@@ -57,6 +57,13 @@ static void remove_entry(struct sl_rumours *r, uint32_t entry)
     r->version++;
 }
 
+/* A held rumour is known to no other member, so any that has been sent gives way before it. */
+static uint32_t most_sends(const struct sl_rumours *r, int traffic)
+{
+    const uint64_t used = r->used_lists[traffic], sent = used & ~(1ull << SL_SENDS_HELD | 1);
+    return 63 - (uint32_t)__builtin_clzll(traffic == SL_CLASS_BULK && sent != 0 ? sent : used);
+}
+
 /* The most sent rumour of the least urgent class. News of members never replaces other such news.
  * Other kinds may replace their own, because one member could otherwise fill the table with
  * them. */
@@ -65,8 +72,9 @@ static uint32_t find_lesser(const struct sl_rumours *r, enum sl_class traffic, u
     for (int c = SL_CLASS_COUNT - 1; c >= (int)traffic; c--) {
         if (r->used_lists[c] == 0)
             continue;
-        const uint32_t most = 63 - (uint32_t)__builtin_clzll(r->used_lists[c]);
-        if (c > (int)traffic || (c > SL_CLASS_MEMBERSHIP && most > sends))
+        const uint32_t most = most_sends(r, c);
+        const uint32_t own = sends == SL_SENDS_HELD && most != SL_SENDS_HELD ? 0 : sends;
+        if (c > (int)traffic || (c > SL_CLASS_MEMBERSHIP && most > own))
             return r->lists[c][most].tail;
     }
     return SL_ENTRY_NONE;

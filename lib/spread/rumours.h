@@ -22,6 +22,9 @@ __BEGIN_DECLS
 
 #define SL_SENDS_MAX 64 /* sends per rumour at most */
 
+/* In SL_CLASS_BULK, this number of sends marks a rumour that waits for its first (owned/news.h). */
+#define SL_SENDS_HELD (SL_SENDS_MAX - 1)
+
 struct sl_rumour {
     uint64_t accuser_id;         /* SUSPECT and DEAD; else 0 */
     uint64_t pull_only_until_ns; /* end of its time as pull-only */
