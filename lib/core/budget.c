@@ -80,20 +80,21 @@ void sl_budget_publish(struct sl_engine *e)
 #define FEW_CHANGES 8
 
 /* While there is much soft state, it borrows the room that is kept for storms of news of members.
- * It gives that back at the first sign of one. A young node does not borrow, because it sends only
- * to the few members that have answered it, and so do all that joined with it. */
+ * It gives that back at the first sign of one. */
 static uint8_t lent(struct sl_engine *e, enum traffic kind)
 {
     const bool is_storm = sl_view_summary(e->view)->unsettled > FEW_CHANGES ||
                           sl_meter_sum(&e->rumour_meter, e->now_ns) >= e->config.byte_cap / 8;
-    return is_storm || is_young(e) ? 0 : rules[kind].borrows;
+    return is_storm ? 0 : rules[kind].borrows;
 }
 
-/* The other kinds borrow as well, so that they keep their room above that of soft state. */
+/* The other kinds borrow as well, so that they keep their room above that of soft state. A young
+ * node does not borrow, because it sends only to the few members that have answered it, and so do
+ * all that joined with it. */
 static uint8_t borrowed(struct sl_engine *e, enum traffic kind)
 {
     const bool is_much = sl_meter_sum(&e->soft_meter, e->now_ns) >= e->config.byte_cap / 16;
-    return is_much ? lent(e, kind) : 0;
+    return is_much && !is_young(e) ? lent(e, kind) : 0;
 }
 
 /* Bytes that this kind may take before all traffic reaches its load. Strangers' traffic counts only
@@ -197,7 +198,8 @@ bool sl_budget_soft_answer(struct sl_engine *e)
 }
 
 /* A node receives as much soft state as it sends, and a sixth of its room is for chance. Each byte
- * of own PINGs and rumours stands for three, with answers and the frames of others. */
+ * of own PINGs and rumours stands for three, with answers and the frames of others. A young node
+ * counts like the others, or it alone would leave a gap between its changes (owned/pace.h). */
 uint32_t sl_budget_soft_carried(struct sl_engine *e)
 {
     const uint64_t cap = e->config.byte_cap, least = sixteenths(cap, 1);

@@ -25,6 +25,9 @@
  * have joined later, come to the same gap. */
 #define FADE_S 32
 
+/* The longest gap leaves 1/SPARE_SHARE to spare, or the queues of the nodes would never shrink. */
+#define SPARE_SHARE 4
+
 /* The share of rounds without room is smoothed over LACK_ROUNDS; it counts above LACK_BORNE. */
 #define ALL         65536u
 #define LACK_ROUNDS 48
@@ -33,9 +36,14 @@
 /* Gaps differ at random by up to this much, so that owners that began together drift apart. */
 #define JITTER_PERCENT 10
 
+static uint64_t cost_of(uint64_t count, uint64_t records_bytes)
+{
+    return records_bytes + records_bytes / 4 + count * OVERHEAD_BYTES;
+}
+
 uint32_t sl_pace_count(const struct sl_engine *e, struct sl_pace *pace, uint32_t record_bytes)
 {
-    const uint32_t bytes = record_bytes + record_bytes / 4 + OVERHEAD_BYTES;
+    const uint32_t bytes = (uint32_t)cost_of(1, record_bytes);
     sl_meter_add(&pace->cost, e->now_ns, bytes);
     pace->backlog_bytes += bytes;
     return bytes;
@@ -63,7 +71,21 @@ static uint64_t carried_bytes(struct sl_engine *e, struct sl_pace *pace)
     return pace->lack > LACK_BORNE ? bytes * less(ALL, pace->lack) / (ALL - LACK_BORNE) : bytes;
 }
 
-void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace)
+/* With a gap in which the cap carries the whole store, it carries whatever is written. A greater
+ * backlog would only keep owners waiting after its cause has gone. A store that is just being
+ * filled is expected to get an item of each member. */
+static uint64_t backlog_most(struct sl_engine *e, uint32_t item_count, uint64_t records_bytes)
+{
+    uint64_t bytes = cost_of(item_count, records_bytes);
+    if (item_count > 0 && item_count <= e->peers.count)
+        bytes = bytes * (e->peers.count + 1) / item_count;
+    const uint64_t gap_us = (bytes + bytes / SPARE_SHARE) * SECOND_US / sl_budget_soft_carried(e);
+    const uint64_t takes_us = gap_us / GAIN + SLACK_ROUNDS * e->config.gossip_interval_ns / 1000;
+    return takes_us * (e->config.byte_cap / USUAL_SHARE) / SECOND_US;
+}
+
+void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_count,
+                   uint64_t records_bytes)
 {
     uint64_t passed_us = (e->now_ns - pace->drained_ns) / 1000;
     if (passed_us > FADE_S * SECOND_US)
@@ -71,6 +93,9 @@ void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace)
     const uint64_t drained = carried_bytes(e, pace) + pace->backlog_bytes / FADE_S;
     pace->backlog_bytes = less(pace->backlog_bytes, drained * passed_us / SECOND_US);
     pace->drained_ns = e->now_ns;
+    const uint64_t most = backlog_most(e, item_count, records_bytes);
+    if (pace->backlog_bytes > most)
+        pace->backlog_bytes = most;
     const uint64_t takes_ns =
         pace->backlog_bytes * SECOND_US / (e->config.byte_cap / USUAL_SHARE) * 1000;
     pace->gap_ns = GAIN * less(takes_ns, SLACK_ROUNDS * e->config.gossip_interval_ns);

@@ -35,8 +35,10 @@ struct sl_pace {
 uint32_t sl_pace_count(const struct sl_engine *e, struct sl_pace *pace, uint32_t record_bytes);
 /* Did the news of the last second cost more than a tenth of the cap? Then copies are saved. */
 bool sl_pace_is_busy(const struct sl_engine *e, struct sl_pace *pace);
-/* Brings gap_ns up to date, once in each round. */
-void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace);
+/* Brings gap_ns up to date, once in each round. The store has item_count items, whose records have
+ * records_bytes in all. */
+void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_count,
+                   uint64_t records_bytes);
 /* Begins a turn in which this node sends its own changes. false: the gap is not over. */
 bool sl_pace_take_turn(struct sl_engine *e, struct sl_pace *pace);
 

@@ -12,6 +12,9 @@
 #define FIRST_BURST  3
 #define FIRST_ROUNDS 4
 
+/* While the cap is full, a change that has left its owner takes this many times spread_ns. */
+#define BUSY_SPREADS 2
+
 static uint32_t write_summary(struct sl_engine *e, struct sl_owned *o, uint8_t *out)
 {
     const struct sl_summary summary = {
@@ -128,12 +131,14 @@ static void send_round(struct sl_engine *e, struct sl_owned *o, bool is_news)
         sl_news_name_rest(o);
 }
 
-/* A value that is replaced during the gap never arrives, so its delay is not among the measured. */
+/* The usual change waits for half of the gap. The slowest of the measured ones have waited for all
+ * of it, unless keys change so often that only values from the end of a gap arrive. */
 static uint64_t estimate_spread_ns(const struct sl_engine *e, const struct sl_owned *o)
 {
     const uint64_t measured_ns = sl_delays_p99_ns(&o->delays);
-    const uint64_t least_ns = o->pace.gap_ns == 0 ? 0 : o->pace.gap_ns + e->config.spread_ns;
-    return measured_ns > least_ns ? measured_ns : least_ns;
+    const uint64_t wait_ns = o->pace.gap_ns / 2;
+    const uint64_t least_ns = wait_ns == 0 ? 0 : wait_ns + BUSY_SPREADS * e->config.spread_ns;
+    return measured_ns > least_ns + wait_ns ? measured_ns - wait_ns : least_ns;
 }
 
 static void publish(struct sl_engine *e, const struct sl_owned *o)
@@ -149,7 +154,9 @@ void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o)
     o->last_round_ns = e->now_ns;
     __atomic_store_n(&o->clock_ns, e->now_ns, __ATOMIC_RELAXED);
     if (o->config.kind == SL_STORE_SOFT) {
-        sl_pace_drain(e, &o->pace);
+        const uint32_t count = o->store.totals.item_count;
+        const uint64_t head_bytes = sl_state_record_bytes(0, 0, o->keeps_signatures);
+        sl_pace_drain(e, &o->pace, count, count * head_bytes + o->text_bytes);
         publish(e, o);
     }
     if (e->phase >= SL_PHASE_LEFT)

@@ -55,6 +55,30 @@ class SoftRate : public SoftCluster
         ASSERT_EQ(sl_soft_set(cluster.node(owner).engine, cluster.now(), &w, sizeof(w)), 0);
         sl_rumours_remove_class(&owned(owner)->rumours, SL_CLASS_BULK);
     }
+    // Node `from` names items that do not exist to node `to`.
+    void name_invented(int from, int to, uint32_t first)
+    {
+        sl_notes notes = {SL_RECORD_HAVE, SL_STORE_SOFT, SL_NOTES_MAX, {}};
+        for (uint32_t i = 0; i < SL_NOTES_MAX; i++)
+            notes.all[i] = {first + i, 1};
+        name(from, to, notes);
+    }
+    void name(int from, int to, sl_notes notes)
+    {
+        sl_engine *e = cluster.node(to).engine;
+        cluster.node(to).step(nullptr); // brings its clock up to date
+        sl_questions_ask(e, owned(to), sl_view_find(e->view, id_of(from), nullptr),
+                         &cluster.node(from).endpoint, &notes);
+        cluster.node(to).step(nullptr);
+    }
+    // Gives the cluster a store that the cap needs some seconds for.
+    void fill(int owner)
+    {
+        for (int i = 0; i < 100; i++)
+            ASSERT_EQ(set(owner, "long" + std::to_string(i), std::string(1000, 'x')), 0);
+        ASSERT_TRUE(cluster.run_until([&] { return stores_are_equal(); }, 60 * kS));
+        cluster.run(20 * kS);
+    }
     void form_proven(int count)
     {
         form(cluster, count);
@@ -109,14 +133,62 @@ TEST_F(SoftRate, AQuestionIsRepeatedUntilTheItemComes)
     };
     cluster.reachable = [&](int from, int) { return from == 2 || questions >= 3; };
     set_silently(1, "load", "17");
-    sl_engine *e = cluster.node(2).engine;
-    sl_notes named = note_of(1, "load");
-    sl_questions_ask(e, owned(2), sl_view_find(e->view, id_of(1), nullptr),
-                     &cluster.node(1).endpoint, &named);
-    cluster.node(2).step(nullptr);
+    name(1, 2, note_of(1, "load"));
     cluster.run(2 * kS);
     EXPECT_EQ(get(2, 1, "load"), "17");
     EXPECT_EQ(questions, 3);
+}
+
+TEST_F(SoftRate, AMemberThatNamesManyItemsAndSendsNoneGetsFewRepetitions)
+{
+    form_proven(2);
+    for (uint32_t first = 1; first < 512; first += SL_NOTES_MAX)
+        name_invented(1, 2, first);
+    cluster.run(10 * kMs);
+    int questions = 0;
+    cluster.tap = [&](const ClusterPacket &p) {
+        questions += begins_with(p, SL_RECORD_WANT_ITEMS);
+    };
+    cluster.run(10 * kS);
+    EXPECT_GT(questions, 0);
+    EXPECT_LT(questions, 8);
+}
+
+TEST_F(SoftRate, ASilentMemberTakesNoQuestionFromAnother)
+{
+    form_proven(3);
+    name_invented(3, 2, 1);
+    cluster.run(2 * kS);
+    int of_owner = 0, of_silent = 0;
+    cluster.tap = [&](const ClusterPacket &p) {
+        of_owner += is_between(p, 2, 1) && begins_with(p, SL_RECORD_WANT_ITEMS);
+        of_silent += is_between(p, 2, 3) && begins_with(p, SL_RECORD_WANT_ITEMS);
+    };
+    name_invented(1, 2, 1);
+    name_invented(3, 2, 1);
+    cluster.run(500 * kMs);
+    EXPECT_GT(of_owner, 2);
+    EXPECT_EQ(of_silent, 0);
+}
+
+TEST_F(SoftRate, ASilentMemberCountsAsNoLossAndIsAskedAgainOnceItAnswers)
+{
+    form_proven(2);
+    name_invented(1, 2, 1);
+    cluster.run(2 * kS);
+    const uint32_t unanswered = owned(2)->questions.unanswered;
+    set_silently(1, "load", "17");
+    name(1, 2, note_of(1, "load"));
+    cluster.run(20 * kMs);
+    EXPECT_EQ(get(2, 1, "load"), "17");
+    EXPECT_EQ(owned(2)->questions.unanswered, unanswered);
+    int questions = 0;
+    cluster.tap = [&](const ClusterPacket &p) {
+        questions += begins_with(p, SL_RECORD_WANT_ITEMS);
+    };
+    name_invented(1, 2, 1);
+    cluster.run(2 * kS);
+    EXPECT_EQ(questions, 8);
 }
 
 // A note has only 71 minutes of its version.
@@ -162,6 +234,7 @@ TEST_F(SoftRate, ALastChangeThatOneSurvivorGotReachesAllOfThem)
 TEST_F(SoftRate, AMemberThatLeavesSendsItsChangesWithoutAGap)
 {
     form_proven(3);
+    fill(2);
     set(1, "load", "1");
     cluster.run(kS);
     owned(1)->pace.backlog_bytes = 10 * cluster.node(1).config.byte_cap;
@@ -183,13 +256,84 @@ TEST_F(SoftRate, AMemberThatLeavesSendsItsChangesWithoutAGap)
 TEST_F(SoftRate, AnOwnerThatWritesLittleDoesNotWaitForTheBacklogOfOthers)
 {
     form_proven(3);
+    fill(2);
     for (const char *value : {"1", "2", "3"}) {
         owned(1)->pace.backlog_bytes = 10 * cluster.node(1).config.byte_cap;
         set(1, "load", value);
         cluster.run(300 * kMs);
         EXPECT_TRUE(all_read(1, "load", value));
     }
-    EXPECT_GT(cluster.node(1).stats().state_gap_ns, 10 * kS);
+    EXPECT_GT(cluster.node(1).stats().state_gap_ns, kS);
+}
+
+TEST_F(SoftRate, NoGapIsMuchLongerThanTheWholeStoreTakes)
+{
+    form_proven(3);
+    fill(2);
+    sl_engine *e = cluster.node(1).engine;
+    owned(1)->pace.backlog_bytes = 100 * e->config.byte_cap;
+    set(1, "load", "1");
+    cluster.run(100 * kMs);
+    const double takes_ns = 1.25 * 100 * 1350 * 1e9 / sl_budget_soft_carried(e);
+    EXPECT_NEAR((double)cluster.node(1).stats().state_gap_ns, takes_ns, takes_ns / 8);
+    cluster.run(3 * kS);
+    EXPECT_EQ(cluster.node(1).stats().state_gap_ns, 0u);
+}
+
+TEST_F(SoftRate, TheLongestGapHasRoomForAnItemOfEachMember)
+{
+    form_proven(12);
+    sl_engine *e = cluster.node(1).engine;
+    auto gap_with = [&](uint32_t item_count) {
+        sl_pace pace = {};
+        pace.drained_ns = e->now_ns;
+        pace.backlog_bytes = 100 * e->config.byte_cap;
+        sl_pace_drain(e, &pace, item_count, item_count * 1000);
+        return pace.gap_ns;
+    };
+    EXPECT_EQ(gap_with(2), gap_with(12));
+    EXPECT_LT(gap_with(12), gap_with(13));
+}
+
+TEST_F(SoftRate, AYoungNodeExpectsTheCapToCarryAsMuchAsTheOthersDo)
+{
+    form_proven(3);
+    sl_engine *e = cluster.node(1).engine;
+    ASSERT_GT(sl_budget_cap(e), e->config.byte_cap);
+    const double while_young = sl_budget_soft_carried(e);
+    cluster.run(e->config.join_grace_ns);
+    EXPECT_NEAR(sl_budget_soft_carried(e), while_young, while_young / 20);
+}
+
+TEST_F(SoftRate, AFloodOfOthersChangesDisplacesNoOwnOneThatWaits)
+{
+    form_proven(2);
+    sl_rumours *rumours = &owned(1)->rumours;
+    const uint32_t room = rumours->map.capacity, own = 3 * room;
+    auto add = [&](uint32_t item, sl_class traffic, uint32_t sends) {
+        return sl_rumours_add(rumours, item, SL_RECORD_STATE, traffic, 0, sends);
+    };
+    for (uint32_t item = 0; item < room; item++)
+        ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_WHOLE));
+    EXPECT_TRUE(add(own, SL_CLASS_BULK, SL_SENDS_HELD));
+    EXPECT_TRUE(add(room, SL_CLASS_BULK, 0));
+    EXPECT_TRUE(add(room + 1, SL_CLASS_SOFT, 0));
+    EXPECT_NE(sl_slot_map_find(&rumours->map, own), SL_ENTRY_NONE);
+}
+
+TEST_F(SoftRate, OwnChangesThatFillTheRumoursKeepNoNewsFromBeingPassedOn)
+{
+    form_proven(2);
+    sl_rumours *rumours = &owned(1)->rumours;
+    const uint32_t room = rumours->map.capacity;
+    auto add = [&](uint32_t item, sl_class traffic, uint32_t sends) {
+        return sl_rumours_add(rumours, item, SL_RECORD_STATE, traffic, 0, sends);
+    };
+    for (uint32_t item = 0; item < room; item++)
+        ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_HELD));
+    EXPECT_TRUE(add(room, SL_CLASS_BULK, 0));
+    EXPECT_TRUE(add(room + 1, SL_CLASS_BULK, 0));
+    EXPECT_FALSE(add(room + 2, SL_CLASS_BULK, SL_SENDS_HELD));
 }
 
 TEST(Delays, TheEstimateLeavesOutTheSlowestHundredthAndFollowsTheLatest)
