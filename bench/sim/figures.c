@@ -116,24 +116,6 @@ static void set_readings(struct sim_world *w)
     set(w, SIM_METRIC_rank_error_p99, sim_readings_percentile(r, SIM_RANK_ERROR, 99));
 }
 
-static void set_estimates(struct sim_world *w)
-{
-    uint32_t count = 0;
-    uint64_t *values = malloc(w->scenario->node_count * sizeof(*values));
-    if (values == NULL)
-        errx(1, "out of memory for figures");
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (w->nodes[i].state != SIM_NODE_DOWN)
-            values[count++] = sl_engine_stats(w->nodes[i].engine)->state_spread_ns;
-    }
-    if (count > 0) {
-        set(w, SIM_METRIC_state_estimate_p1, sim_percentile(values, count, 1));
-        set(w, SIM_METRIC_state_estimate_p50, sim_percentile(values, count, 50));
-        set(w, SIM_METRIC_state_estimate_p99, sim_percentile(values, count, 99));
-    }
-    free(values);
-}
-
 void sim_world_finish(struct sim_world *w)
 {
     const struct sim_pick all = {.kind = SIM_PICK_ALL};
@@ -153,7 +135,7 @@ void sim_world_finish(struct sim_world *w)
     set(w, SIM_METRIC_state_age_max, state_percentile(w, &all, 100));
     set(w, SIM_METRIC_state_lost, sim_state_lost(w));
     set(w, SIM_METRIC_state_split, sim_state_split(w));
-    set_estimates(w);
+    sim_estimates_finish(w);
     sim_copies_finish(w);
     set(w, SIM_METRIC_event_age_p50, sim_event_percentile(w, 50));
     set(w, SIM_METRIC_event_age_p99, sim_event_percentile(w, 99));

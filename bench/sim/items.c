@@ -198,6 +198,7 @@ void sim_items_keep(void *host, enum sl_store_kind kind, uint64_t word,
         .item = (uint32_t)(item - items->all),
     };
     sim_copies_written(w);
+    sim_estimates_written(w);
     carry(w, &items->versions[number]);
     for (uint32_t i = 0; i < items->share_count; i++)
         items->reached_ns[(size_t)number * items->share_count + i] = SIM_NEVER;

@@ -8,6 +8,7 @@ sim_sources = files(
   'curve.c',
   'curve_text.c',
   'directory.c',
+  'estimates.c',
   'figures.c',
   'forge.c',
   'gates.c',

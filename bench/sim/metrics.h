@@ -65,9 +65,9 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(state_age_p50, NS, "a write until 99% of the nodes hold it or a later one")              \
     X(state_age_p99, NS, "a write until 99% of the nodes hold it or a later one")              \
     X(state_age_max, NS, "a write until 99% of the nodes hold it or a later one")              \
-    X(state_estimate_p1, NS, "at the end: nodes' own estimates of that time")                  \
-    X(state_estimate_p50, NS, "at the end: nodes' own estimates of that time")                 \
-    X(state_estimate_p99, NS, "at the end: nodes' own estimates of that time")                 \
+    X(state_estimate_p1, NS, "amid writes: nodes' own estimates of that time")                 \
+    X(state_estimate_p50, NS, "amid writes: nodes' own estimates of that time")                \
+    X(state_estimate_p99, NS, "amid writes: nodes' own estimates of that time")                \
     X(state_copies, SHARE, "bytes received about state, as a share of the new records")        \
     X(state_busiest, SHARE, "most that a node sent about state, as a share of the mean")       \
     X(state_sent, COUNT, "frames of soft state and users' events")                             \

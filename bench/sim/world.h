@@ -10,6 +10,7 @@
 #include "bench/sim/capture.h"
 #include "bench/sim/copies.h"
 #include "bench/sim/directory.h"
+#include "bench/sim/estimates.h"
 #include "bench/sim/gates.h"
 #include "bench/sim/invariants.h"
 #include "bench/sim/items.h"
@@ -91,6 +92,7 @@ struct sim_world {
     struct sim_gates gates;
     struct sim_items items;
     struct sim_copies copies;
+    struct sim_estimates estimates;
     struct sim_metrics metrics;
     struct sim_invariants invariants;
     struct sim_watch watch;
