@@ -102,6 +102,36 @@ TEST_F(SoftRate, EveryChangeGoesToTheNextMember)
     }
 }
 
+TEST_F(SoftRate, InASmallClusterAChangeLeavesInOneRoundThatTheBudgetCounts)
+{
+    form_proven(12);
+    uint32_t frames = 0, bytes = 0;
+    cluster.tap = [&](const ClusterPacket &p) {
+        frames += has_text(p, "load17");
+        bytes += has_text(p, "load17") ? (uint32_t)p.bytes.size() : 0;
+    };
+    set(1, "load", "17");
+    sl_engine *e = cluster.node(1).engine;
+    EXPECT_EQ(sl_news_first_peers(e, owned(1)), 0u);
+    EXPECT_EQ(frames, e->config.gossip_fanout);
+    EXPECT_EQ(sl_meter_sum(&e->soft_meter, e->now_ns), bytes);
+}
+
+// A member that holds the version before might not see from a note that it lacks this one.
+TEST_F(SoftRate, AnOwnChangeThatFoundNoRoomIsStillSentWhole)
+{
+    form_proven(2);
+    set_silently(1, "load", "17");
+    sl_engine *e = cluster.node(1).engine;
+    sl_owned *o = owned(1);
+    const sl_owned_place place = {e->self_slot, o->owners[e->self_slot].first - 1, 0};
+    sl_news_pass_on(e, o, &place, 1, true);
+    sl_news_add_own(e, o, &place);
+    sl_news_release(e, o);
+    sl_news_name_rest(o);
+    EXPECT_EQ(o->rumours.all[sl_slot_map_find(&o->rumours.map, place.slot)].sends, 0);
+}
+
 TEST_F(SoftRate, AnUnprovenNextMemberGetsAPingAndNoRound)
 {
     form_proven(12);
@@ -137,6 +167,22 @@ TEST_F(SoftRate, AQuestionIsRepeatedUntilTheItemComes)
     cluster.run(2 * kS);
     EXPECT_EQ(get(2, 1, "load"), "17");
     EXPECT_EQ(questions, 3);
+}
+
+TEST_F(SoftRate, AnItemThatIsNamedTwiceIsAskedForOnceUnlessItHasChanged)
+{
+    form_proven(3);
+    int questions = 0;
+    cluster.tap = [&](const ClusterPacket &p) {
+        questions += begins_with(p, SL_RECORD_WANT_ITEMS);
+    };
+    sl_notes notes = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {{17, 1}}};
+    name(1, 2, notes);
+    name(3, 2, notes);
+    EXPECT_EQ(questions, 1);
+    notes.all[0].time++;
+    name(3, 2, notes);
+    EXPECT_EQ(questions, 2);
 }
 
 TEST_F(SoftRate, AMemberThatNamesManyItemsAndSendsNoneGetsFewRepetitions)
@@ -278,6 +324,24 @@ TEST_F(SoftRate, NoGapIsMuchLongerThanTheWholeStoreTakes)
     EXPECT_NEAR((double)cluster.node(1).stats().state_gap_ns, takes_ns, takes_ns / 8);
     cluster.run(3 * kS);
     EXPECT_EQ(cluster.node(1).stats().state_gap_ns, 0u);
+}
+
+TEST_F(SoftRate, TheEstimateCountsHalfOfTheGap)
+{
+    form_proven(3);
+    fill(2);
+    auto estimate_beside = [&](uint64_t delay_us) {
+        owned(1)->delays = {};
+        sl_delays_note(&owned(1)->delays, cluster.now(), delay_us);
+        owned(1)->pace.backlog_bytes = 100 * cluster.node(1).config.byte_cap;
+        set(1, "load", "1");
+        cluster.run(100 * kMs);
+        return cluster.node(1).stats().state_spread_ns;
+    };
+    const uint64_t of_quick_ns = estimate_beside(1000);
+    EXPECT_EQ(of_quick_ns, owned(1)->pace.gap_ns / 2 + 2 * cluster.node(1).config.spread_ns);
+    const uint64_t of_slow_ns = estimate_beside(30000000);
+    EXPECT_EQ(of_slow_ns, sl_delays_p99_ns(&owned(1)->delays) - owned(1)->pace.gap_ns / 2);
 }
 
 TEST_F(SoftRate, TheLongestGapHasRoomForAnItemOfEachMember)
