@@ -132,7 +132,7 @@ static void send_round(struct sl_engine *e, struct sl_owned *o, bool is_news)
 }
 
 /* The usual change waits for half of the gap. The slowest of the measured ones have waited for all
- * of it, unless keys change so often that only values from the end of a gap arrive. */
+ * of it, unless later values have replaced them. */
 static uint64_t estimate_spread_ns(const struct sl_engine *e, const struct sl_owned *o)
 {
     const uint64_t measured_ns = sl_delays_p99_ns(&o->delays);
