@@ -4,9 +4,11 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <chrono>
 #include <deque>
 #include <fstream>
 #include <functional>
+#include <list>
 #include <map>
 #include <random>
 #include <regex>
