@@ -10,6 +10,7 @@
 #define RANGE_MEMBERS 16
 /* Time to wait in turn for room in the byte cap. */
 #define ROOM_NS       60000000000ull
+#define BARE_TRY_NS   1000000000ull
 
 static uint64_t patience_ns(const struct sl_config *c)
 {
@@ -122,12 +123,14 @@ static uint32_t differing(const struct sim_world *w, const struct sim_repair *r)
 }
 
 /* A member that the other view holds dead is probed, then suspected, then probed for the last time;
-   this takes twice as long on a node with poor health. */
+   this takes twice as long on a node with poor health. If the member has never answered the node,
+   the tries of both probes are a second apart (lib/core/silent_addresses.h). */
 static uint64_t effect_ns(const struct sl_config *c)
 {
     uint64_t asked_ns = c->probe_tries * c->probe_try_interval_ns +
                         (c->probe_helper_rounds + 1) * c->probe_helper_wait_ns;
-    return 2 * (2 * asked_ns + c->suspicion_max_ns + c->spread_ns);
+    uint64_t bare_ns = (c->probe_tries - 1) * BARE_TRY_NS;
+    return 2 * (2 * asked_ns + c->suspicion_max_ns + c->spread_ns) + 2 * bare_ns;
 }
 
 /* Long frames may be lost on this way. */
