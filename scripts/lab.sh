@@ -29,7 +29,8 @@ lab_plain_interface() {
         link set $interface promisc on up"
 }
 
-# lab_mac SIDE NODE: 0 is the node's own end, 1 the bridge's, 2 a tap's kernel end.
+# lab_mac SIDE NODE: 0 is the node's own end, 1 the bridge's, 2 a tap's kernel end; 3 and 4 are like 0 and 1 in
+# the second plane.
 lab_mac() { printf '02:53:4c:%02x:%02x:%02x' "$1" $(($2 / 256)) $(($2 % 256)); }
 
 lab_add_node() {
@@ -61,6 +62,32 @@ lab_up() {
     for ((node = 1; node <= nodes; node++)); do
         lab_add_node "$node" "$mtu"
     done
+}
+
+# lab_second_plane: a second network for Starling. Each node gets eth1, whose other end, qN, is a port of bridge br2.
+lab_second_plane() {
+    local node
+    ip -n "${LAB}sw" link add br2 type bridge stp_state 0 forward_delay 0 mcast_snooping 0
+    ip -n "${LAB}sw" link set br2 addrgenmode none up
+    for node in $(lab_ports); do
+        lab_plug_second "$node"
+    done
+}
+
+lab_plug_second() {
+    local node=$1 namespace=$LAB$1 switch=${LAB}sw
+    ip -n "$namespace" link add eth1 address "$(lab_mac 3 "$node")" type veth \
+        peer name "q$node" address "$(lab_mac 4 "$node")" netns "$switch"
+    ip -n "$switch" link set "q$node" master br2
+    lab_plain_interface "$switch" "q$node"
+    lab_plain_interface "$namespace" eth1
+}
+
+# lab_plane PLANE NODE STATE: the node's port in plane a or b is `disabled` or `forwarding`. It keeps its link.
+lab_plane() {
+    local -A letters=([a]=p [b]=q)
+    [[ $1 =~ ^[ab]$ && $3 =~ ^(disabled|forwarding)$ ]] || die "expected a or b, a node, and disabled or forwarding"
+    lab_quietly "${LAB}sw" bridge link set dev "${letters[$1]}$2" state "$3"
 }
 
 # lab_manage: a second network, for the kernels of all nodes, whose packets meet no frame of the first. Node N is

@@ -11,6 +11,7 @@ NODE_START_SECONDS=15   # how long a node may take to open its control socket
 RUN=            # folder of configurations, sockets, logs and event files; the caller makes and removes it
 declare -A NODE_PID=() FOLLOWER_PID=()
 NODE_OPTIONS=() # options of all nodes
+NODE_SECOND_PORT= # kind of the port on eth1 (lab_second_plane), at 10.79.0.N; empty: nodes have one plane
 
 node_socket() { echo "$RUN/n$1.sock"; }
 
@@ -45,7 +46,7 @@ spec = $port:$device
 address = 10.77.0.$node/24
 mtu = 1500
 [join]
-seeds = 10.77.0.1
+seeds = 10.77.0.1${NODE_SECOND_PORT:+, 10.79.0.1}
 [security]
 keys = $(node_keys "$node")
 [authority]
@@ -58,6 +59,9 @@ memory_mb = $NODE_MEMORY_MB
 [protocol]
 max_pause = 200ms
 END
+    [[ -n $NODE_SECOND_PORT ]] || return 0
+    [[ $NODE_SECOND_PORT != udp ]] || ip -n "$LAB$node" address replace "10.79.0.$node/24" dev eth1
+    printf '[port.b]\nspec = %s:eth1\naddress = 10.79.0.%s/24\n' "$NODE_SECOND_PORT" "$node"
 }
 
 node_log() {

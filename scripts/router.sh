@@ -50,6 +50,18 @@ router bgp 6500$node
 END
 }
 
+# router_prepare_second NODE NEIGHBOUR: after router_prepare, a second session with BFD by eth1, where the kernel is 10.10.0.N.
+router_prepare_second() {
+    local node=$1 neighbour=10.10.0.$2
+    ip -n "$LAB$node" address add "10.10.0.$node/24" dev eth1
+    cat >>"$RUN/frr$node/bgpd.conf" <<END
+ exit-address-family
+ neighbor $neighbour remote-as 6500$2
+ neighbor $neighbour timers connect 1
+ neighbor $neighbour bfd profile quick
+END
+}
+
 router_start() {
     ROUTER_PIDS[$1]=
     router_run "$1" zebra

@@ -41,7 +41,7 @@ const char *const bench_part_texts[] = {
 static bool host_lend(void *context, struct sl_buffer *buffer)
 {
     struct bench_library *l = context;
-    *buffer = (struct sl_buffer){l->buffer, sizeof(l->buffer), NULL};
+    *buffer = (struct sl_buffer){l->buffer, sizeof(l->buffer), NULL, 0};
     return true;
 }
 

@@ -38,6 +38,7 @@ struct bench_load {
     bool unsettled;      /* the PINGs' senders see changes that are still being spread */
     bool real_clock;     /* the node's clock runs, and its engine runs in each poll */
     bool v6;
+    bool planes;    /* the node has a second port, which it polls as well */
     bool offload;   /* as if a NIC verified and filled in the checksums */
     uint32_t suite; /* enum sl_suite that frames are sealed with; 0: they are in the clear */
     bool pairs;     /* the PINGs are sealed by keys that the node shares with each member */

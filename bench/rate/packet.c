@@ -16,7 +16,7 @@ struct options {
     uint32_t what, suite, records, in_flight, workers, rumours, churn, strangers, neighbours;
     uint32_t trial_ms, repetitions, seconds;
     struct bench_list members, frame_sizes;
-    bool fill, unsettled, real_clock, v6, offload, pairs, search, json, no_huge;
+    bool fill, unsettled, real_clock, planes, v6, offload, pairs, search, json, no_huge;
 };
 
 static struct options options = {
@@ -49,6 +49,8 @@ static const struct bench_option known[] = {
      "members that the node probes every 10 ms; includes --real-clock; ping-ack"},
     {"unsettled", BENCH_OPTION_FLAG, &options.unsettled, 0, 0, NULL,
      "the PINGs come from members whose views are still changing; ping-ack"},
+    {"planes", BENCH_OPTION_FLAG, &options.planes, 0, 0, NULL,
+     "the node has a second plane, whose idle port it polls as well"},
     {"real-clock", BENCH_OPTION_FLAG, &options.real_clock, 0, 0, NULL,
      "the node's clock runs, and its engine takes its turns; ping-ack"},
     {"workers", BENCH_OPTION_NUMBER, &options.workers, 1, 16, NULL,
@@ -90,6 +92,7 @@ static int make_loads(struct bench_load *loads)
                 .churn = options.churn,
                 .strangers = options.strangers,
                 .unsettled = options.unsettled,
+                .planes = options.planes,
                 .neighbours = options.neighbours,
                 .real_clock = options.real_clock || options.neighbours > 0,
                 .v6 = options.v6,

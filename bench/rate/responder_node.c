@@ -6,8 +6,8 @@
 static unsigned respond(struct bench_worker *worker)
 {
     struct sl_worker *w = worker->core;
-    unsigned count = sl_receiver_poll(&w->receiver, sl_clock_now(w->clock));
-    sl_transmitter_flush(&w->transmitter);
+    unsigned count = sl_worker_poll(w, sl_clock_now(w->clock));
+    sl_worker_flush(w);
     urcu_qsbr_quiescent_state();
     return count;
 }
@@ -16,10 +16,10 @@ static unsigned respond_with_engine(struct bench_worker *worker)
 {
     struct sl_worker *w = worker->core;
     uint64_t start_tsc = rte_rdtsc(), now_ns = sl_clock_now(w->clock);
-    unsigned count = sl_receiver_poll(&w->receiver, now_ns);
+    unsigned count = sl_worker_poll(w, now_ns);
     if (w->loop != NULL)
         sl_engine_loop_turn(w->loop, now_ns);
-    sl_transmitter_flush(&w->transmitter);
+    sl_worker_flush(w);
     urcu_qsbr_quiescent_state();
     bench_worker_pass_time(worker, start_tsc);
     return count;

@@ -30,6 +30,10 @@ static void create_config(struct sl_config *config, const struct bench_load *loa
     config->v4 = bench_member_v4(0);
     if (load->v6)
         config->v6 = bench_member_v6(0);
+    if (load->planes) {
+        config->second = sl_endpoint_v4((const uint8_t[]){172, 16, 0, 1}, SL_UDP_PORT);
+        config->second.plane = 1;
+    }
     /* the highest cap, because the path is measured, not the cap */
     config->byte_cap = config->byte_cap_joining = config->byte_cap_seed = 1u << 31;
     if (load->members > config->max_members)
@@ -101,6 +105,17 @@ static int preload(struct bench_node *node)
     return 0;
 }
 
+static int open_second(struct bench_node *node, struct sl_runtime_port *second)
+{
+    struct sl_port_config config = {.spec.kind = SL_PORT_RING,
+                                    .queues = (uint16_t)node->load.workers};
+    for (unsigned i = 0; i < node->load.workers; i++)
+        config.pool[i] = node->packets;
+    *second = (struct sl_runtime_port){
+        .net = &node->net, .port = &node->second_port, .packets = node->packets};
+    return sl_port_open(&node->second_port, &config);
+}
+
 static int create_runtime(struct bench_node *node)
 {
     struct sl_port port = node->wire.port;
@@ -117,6 +132,8 @@ static int create_runtime(struct bench_node *node)
         .seed = 1,
         .wall_s = BENCH_GENERATION,
     };
+    if (node->load.planes && open_second(node, &config.second) != 0)
+        return -1;
     rte_errno = -sl_runtime_open(&node->runtime, &config);
     if (rte_errno != 0)
         return failed("no room for the node");
@@ -198,6 +215,7 @@ void bench_node_destroy(struct bench_node *node)
     if (node->has_runtime)
         sl_runtime_close(&node->runtime);
     bench_wire_close(&node->wire);
+    sl_port_close(&node->second_port);
     for (unsigned i = 0; i < node->load.workers; i++) {
         bench_frames_destroy(&node->workers[i].frames);
         bench_senders_destroy(&node->workers[i].senders);

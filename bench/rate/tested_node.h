@@ -36,7 +36,8 @@ struct bench_node {
     struct bench_sealing sealing; /* if frames are sealed */
     struct rte_mempool *packets;  /* what the engine sends */
     struct bench_wire wire;
-    struct bench_sums sums; /* used by the vectorised floor */
+    struct sl_port second_port; /* with load.planes */
+    struct bench_sums sums;     /* used by the vectorised floor */
     struct sl_runtime runtime;
     struct bench_worker workers[SL_WORKERS_MAX];
     uint32_t bytes_per_member; /* the engine's whole memory divided by the members that it has room

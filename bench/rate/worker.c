@@ -45,6 +45,8 @@ int bench_worker_take(struct bench_worker *worker)
 {
     if (sl_receiver_start(&worker->core->receiver) != 0 || draw_all(worker) != 0)
         return -1;
+    if (worker->core->has_planes && sl_receiver_start(&worker->core->second_receiver) != 0)
+        return -1;
     if (worker->core->loop != NULL && bench_worker_settle(worker) != 0)
         return -1;
     return 0;
@@ -55,6 +57,7 @@ void bench_worker_leave(struct bench_worker *worker)
     struct sl_worker *w = worker->core;
     sl_transmitter_stop(&w->transmitter);
     sl_receiver_stop(&w->receiver);
+    sl_receiver_stop(&w->second_receiver);
 }
 
 #define TURN_NS_MAX                                                               \

@@ -93,7 +93,7 @@ static bool lend(void *context, struct sl_buffer *buffer)
 {
     static uint8_t bytes[SL_BFD_PACKET_BYTES_MAX];
     (void)context;
-    *buffer = (struct sl_buffer){bytes, sizeof(bytes), NULL};
+    *buffer = (struct sl_buffer){bytes, sizeof(bytes), NULL, 0};
     return true;
 }
 

@@ -14,12 +14,23 @@ struct sl_endpoint sim_endpoint_of(uint32_t node, uint8_t moves)
     return sl_endpoint_v4(v4, SL_UDP_PORT);
 }
 
+#define SECOND_NETWORK 172 /* first byte of addresses in the second plane */
+
+struct sl_endpoint sim_second_endpoint_of(uint32_t node, uint8_t moves)
+{
+    struct sl_endpoint second = sim_endpoint_of(node, moves);
+    second.ip[12] = SECOND_NETWORK;
+    second.plane = 1;
+    return second;
+}
+
 uint32_t sim_node_at(const struct sl_endpoint *endpoint, uint8_t *moves)
 {
     const uint8_t *ip = endpoint->ip + 12;
     uint32_t host = (uint32_t)ip[2] << 8 | ip[3];
     *moves = ip[1];
-    if (!sl_endpoint_is_v4(endpoint) || endpoint->port != SL_UDP_PORT || ip[0] != 10 || host == 0)
+    if (!sl_endpoint_is_v4(endpoint) || endpoint->port != SL_UDP_PORT ||
+        ip[0] != (endpoint->plane == 0 ? 10 : SECOND_NETWORK) || host == 0)
         return SIM_NODE_NONE;
     return host - 1;
 }
@@ -47,8 +58,10 @@ static bool allocate(struct sim_directory *d)
 
 /* `named` is the node whose name this node has. */
 static void enter(struct sim_directory *d, uint32_t node, uint32_t named, const char *zone,
-                  uint8_t **at)
+                  bool has_planes, uint8_t **at)
 {
+    const struct sl_endpoint second = sim_second_endpoint_of(node, 0);
+    char fields[SL_FIELDS_BYTES_MAX];
     char name[SL_NAME_BYTES_MAX + 1];
     struct sim_entry *entry = &d->entries[node];
     struct sl_identity identity = {
@@ -57,6 +70,8 @@ static void enter(struct sim_directory *d, uint32_t node, uint32_t named, const 
         .zone = zone,
         .name_bytes = (uint8_t)snprintf(name, sizeof(name), "n%u", named + 1),
         .zone_bytes = (uint8_t)strlen(zone),
+        .fields = fields,
+        .fields_bytes = has_planes ? sl_fields_write_second(fields, &second) : 0,
     };
     entry->id = sl_member_id(&d->cluster, name, identity.name_bytes);
     entry->cold = (void *)*at;
@@ -93,7 +108,8 @@ bool sim_directory_create(struct sim_directory *d, const struct sim_scenario *s)
     for (uint32_t z = 0; z < s->zone_count; z++) {
         const struct sim_zone *zone = &s->zones[z];
         for (uint32_t node = zone->first; node < zone->first + zone->count; node++) {
-            enter(d, node, link_namesakes(d, s, node), zone->name, &at);
+            enter(d, node, link_namesakes(d, s, node), zone->name, sim_pick_has(&s->planes, node),
+                  &at);
             d->entries[node].zone = z;
             d->by_id[node] = node;
         }

@@ -128,6 +128,7 @@ void sim_world_finish(struct sim_world *w)
     set(w, SIM_METRIC_sample_bytes_mean, 2 * w->sample_bytes * 1000 / node_ms);
     set_readings(w);
     sim_near_finish(w);
+    sim_planes_finish(w);
     sim_sessions_finish(w);
     sim_gates_finish(w);
     set(w, SIM_METRIC_state_age_p50, state_percentile(w, &all, 50));

@@ -94,6 +94,16 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(neighbours_degraded, COUNT, "times that a neighbour's path was reported degraded")       \
     X(neighbour_degraded_p50, NS, "last action until a path is reported degraded")             \
     X(neighbour_degraded_p99, NS, "last action until a path is reported degraded")             \
+    X(planes_down, COUNT, "times that a node reported a plane down")                           \
+    X(planes_up, COUNT, "times that a node reported a plane up again")                         \
+    X(paths_down, COUNT, "times that a node reported one path to a member down")               \
+    X(paths_up, COUNT, "times that a node reported such a path up again")                      \
+    X(planes_false_down, COUNT, "planes and paths reported down in a plane without a fault")   \
+    X(planes_left_down, COUNT, "at the end: planes that nodes hold down")                      \
+    X(plane_down_p50, NS, "last fault of a plane until a node reports it")                     \
+    X(plane_down_max, NS, "last fault of a plane until a node reports it")                     \
+    X(plane_up_max, NS, "end of that fault until a node reports the plane up")                 \
+    X(probes_saved, COUNT, "probes that were answered only through a helper")                  \
     X(sessions_up, COUNT, "at the end: sides of BFD sessions that are up")                     \
     X(sessions_false_down, COUNT, "times that a BFD session went down without a fault")        \
     X(session_down_p50, NS, "a fault of path or node until a side is down")                    \

@@ -70,6 +70,13 @@ static bool is_in_burst(const struct sim_network *n, const struct sim_way *way,
     return chance_of(pair, window) % SIM_MILLION < way->burst;
 }
 
+static bool is_in_lost_flow(const struct sim_network *n, const struct sim_way *way,
+                            const struct sim_passage *p)
+{
+    const uint64_t flow = (uint64_t)p->from << 40 | (uint64_t)p->to << 16 | p->flow << 1 | p->plane;
+    return way->flows != 0 && chance_of(~n->burst_salt, flow) % SIM_MILLION < way->flows;
+}
+
 static bool is_lost(struct sim_network *n, const struct sim_way *way, const struct sim_passage *p)
 {
     /* A damaged frame is lost in any case: a sealed one does not open, an open one fails the UDP
@@ -82,7 +89,7 @@ struct sim_fate sim_network_decide(struct sim_network *n, const struct sim_passa
 {
     struct sim_fate fate = {.copies = 0};
     const struct sim_way *way = sim_places_between(&n->places, p->from, p->to);
-    if (way->cut)
+    if (way->cut || (way->blocked >> p->plane & 1) != 0 || is_in_lost_flow(n, way, p))
         return fate;
     if (!is_lost(n, way, p))
         fate.delay_ns[fate.copies++] = draw_delay(n, way);
@@ -96,7 +103,7 @@ struct sim_fate sim_network_decide(struct sim_network *n, const struct sim_passa
 
 static bool is_good(const struct sim_way *way)
 {
-    return !way->cut && way->loss == 0 && way->burst == 0 && way->mtu_bytes == 0;
+    return !way->cut && way->loss == 0 && way->burst == 0 && way->mtu_bytes == 0 && way->flows == 0;
 }
 
 bool sim_network_is_good(const struct sim_network *n, uint32_t a, uint32_t b)
@@ -119,6 +126,15 @@ static void change(struct sim_way *way, const struct sim_action *a, uint64_t now
         return;
     case SIM_LOSS:
         way->loss = a->millionths;
+        return;
+    case SIM_FLOWS:
+        way->flows = a->millionths;
+        return;
+    case SIM_BLOCK:
+        way->blocked |= (uint8_t)(1u << a->number);
+        return;
+    case SIM_UNBLOCK:
+        way->blocked &= (uint8_t) ~(1u << a->number);
         return;
     case SIM_BURST:
         way->burst = a->millionths;

@@ -28,6 +28,7 @@ struct sim_passage {
     uint64_t now_ns;
     uint32_t from, to; /* nodes */
     uint32_t length_bytes;
+    uint32_t plane, flow;
 };
 
 /* 0 or -ENOMEM */

@@ -97,6 +97,7 @@ static int create(struct sim_node *node, const struct sl_config *base, uint64_t 
     node->has_left = node->was_full = false;
     node->excused_until_ns = 0;
     node->is_starved = false;
+    node->reported_unplugged = 0;
     node->overflowed = 0;
     node->sync_number = node->sync_began_ns = 0;
     memset(&node->meter, 0, sizeof(node->meter));
@@ -117,6 +118,15 @@ static uint32_t list_seeds(const struct sim_node *node, struct sl_endpoint *seed
             seeds[count] = sim_node_endpoint(&node->world->nodes[i]);
             ids[count++] = node->world->directory.entries[i].id;
         }
+    }
+    /* A host names seeds by their addresses alone, without their planes. */
+    for (uint32_t i = 0, firsts = count; i < firsts && count < SL_SEEDS_MAX; i++) {
+        const uint32_t seed = sim_world_at(node->world, &seeds[i]);
+        if (!sim_pick_has(&node->world->scenario->planes, seed))
+            continue;
+        seeds[count] = sim_second_endpoint_of(seed, node->world->nodes[seed].moves);
+        seeds[count].plane = 0;
+        ids[count++] = ids[i];
     }
     return count;
 }

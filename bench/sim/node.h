@@ -45,7 +45,8 @@ struct sim_node {
     bool is_starved;
     bool has_news; /* sessions that gossip decides must be judged again */
     bool is_seed;
-    uint32_t sent; /* frames in the running step */
+    uint32_t sent;                         /* frames in the running step */
+    uint8_t unplugged, reported_unplugged; /* a bit for each plane without a link */
 
     bool counted; /* its word is part of the true hash */
     enum sim_chore chore;

@@ -9,7 +9,7 @@
 static bool lend(void *context, struct sl_buffer *buffer)
 {
     struct sim_world *w = ((struct sim_node *)context)->world;
-    *buffer = (struct sl_buffer){w->lent, w->scenario->options.config.frame_bytes, NULL};
+    *buffer = (struct sl_buffer){w->lent, w->scenario->options.config.frame_bytes, NULL, 0};
     return true;
 }
 
@@ -37,6 +37,7 @@ static void send(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
     const bool is_of_lease = sim_leases_count(node, buffer->bytes, length_bytes, false);
     sl_lane_seal(node->lane, buffer->bytes, length_bytes, to_id);
     node->sent += to_count;
+    node->world->flow = buffer->flow;
     if (is_of_lease) { /* outside the byte cap */
         sim_node_meter(node, length_bytes, true);
         sim_world_send_false(node->world, node->number, to, buffer->bytes, length_bytes);

@@ -36,6 +36,8 @@ void sim_node_describe(const struct sim_node *node, struct sl_config *config)
     sim_node_name(node, config->name);
     strcpy(config->zone, w->scenario->zones[w->directory.entries[node->number].zone].name);
     config->v4 = sim_node_endpoint(node);
+    if (sim_pick_has(&w->scenario->planes, node->number))
+        config->second = sim_second_endpoint_of(node->number, node->moves);
     if (w->origin.credentials != NULL)
         config->credentials = &w->origin.credentials[node->number];
 }

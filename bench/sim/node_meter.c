@@ -76,6 +76,7 @@ void sim_node_absorb(struct sim_node *node)
     sim_world_count(w, SIM_METRIC_refutations, stats->refutations);
     sim_world_count(w, SIM_METRIC_probes, stats->probes);
     sim_world_count(w, SIM_METRIC_probes_failed, stats->probes_failed);
+    sim_world_count(w, SIM_METRIC_probes_saved, stats->probes_saved);
     sim_world_count(w, SIM_METRIC_stalls, stats->stalls);
     sim_world_count(w, SIM_METRIC_rumours_sent, stats->rumours_sent);
     sim_world_count(w, SIM_METRIC_syncs, stats->syncs_started);

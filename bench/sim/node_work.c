@@ -27,6 +27,8 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input)
     struct sim_world *w = node->world;
     uint32_t steps = 1;
     node->sent = 0;
+    if (node->unplugged != node->reported_unplugged)
+        sim_planes_report(node);
     uint64_t own_ns = sim_node_now_ns(node);
     struct sl_step step = sl_engine_step(node->engine, own_ns, input);
     while ((input = sim_origin_next(node)) != NULL)
@@ -95,7 +97,9 @@ static bool accept_packet(struct sim_node *node, struct sim_packet *packet)
         .bytes = packet->bytes,
         .length_bytes = packet->length_bytes,
         .room_bytes = w->scenario->options.config.frame_bytes,
-        .from = sim_world_endpoint(w, packet->from),
+        .from = packet->plane == 0
+                    ? sim_world_endpoint(w, packet->from)
+                    : sim_second_endpoint_of(packet->from, w->nodes[packet->from].moves),
     };
     if (w->capture != NULL)
         sim_capture_frame(w->capture, w, node->number, &io.from, packet->bytes,
@@ -110,6 +114,7 @@ static bool accept_packet(struct sim_node *node, struct sim_packet *packet)
                            node->counters->served_bytes - served_before);
     if (verdict == SL_VERDICT_ANSWER && io.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC)
         sim_world_count(w, SIM_METRIC_sync_bytes, io.length_bytes);
+    w->flow = verdict == SL_VERDICT_ANSWER ? packet->flow : 0;
     if (verdict == SL_VERDICT_ANSWER)
         sim_world_send(w, node->number, &io.from, io.bytes, io.length_bytes);
     else if (verdict == SL_VERDICT_RELAY)

@@ -15,7 +15,8 @@ struct sim_packet {
     uint64_t sent_ns;        /* by the world's time */
     uint32_t from;           /* the sending node */
     uint32_t length_bytes;
-    uint32_t side;   /* the BFD side that receives it; SIM_SIDE_NONE: the engine does */
+    uint32_t side; /* the BFD side that receives it; SIM_SIDE_NONE: the engine does */
+    uint8_t plane, flow;
     bool is_metered; /* the receiver has counted its bytes */
     uint8_t bytes[]; /* pool->room_bytes of them */
 };

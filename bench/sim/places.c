@@ -104,7 +104,8 @@ static bool is_alike(const struct sim_way *a, const struct sim_way *b)
 {
     return a->delay_ns == b->delay_ns && a->jitter_ns == b->jitter_ns && a->loss == b->loss &&
            a->burst == b->burst && (a->burst == 0 || a->burst_ns == b->burst_ns) &&
-           a->mtu_bytes == b->mtu_bytes && a->cut == b->cut;
+           a->mtu_bytes == b->mtu_bytes && a->cut == b->cut && a->blocked == b->blocked &&
+           a->flows == b->flows;
 }
 
 static bool are_alike(const struct sim_places *p, uint32_t a, uint32_t b)

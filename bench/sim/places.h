@@ -16,8 +16,10 @@ struct sim_way {
     uint64_t burst_ns;            /* length of a burst */
     uint64_t cut_ns, healed_ns;   /* start and end of its last cut; 0: there was none */
     uint32_t loss, burst;         /* in millionths: of packets, of the time */
-    uint32_t mtu_bytes;           /* longer packets are lost; 0: no limit */
+    uint32_t flows; /* millionths of the flows that are lost, as behind one of many equal links */
+    uint32_t mtu_bytes; /* longer packets are lost; 0: no limit */
     bool cut;
+    uint8_t blocked; /* a bit for each plane in which nothing passes */
 };
 
 struct sim_places {

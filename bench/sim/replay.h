@@ -10,6 +10,7 @@ struct sim_old {
     uint64_t due_ns;
     uint32_t from, to; /* nodes */
     uint32_t length_bytes;
+    uint32_t plane;
     uint8_t bytes[];
 };
 

@@ -148,14 +148,15 @@ static const struct statement {
     bool (*parse)(struct sim_words *w, struct sim_scenario *s);
     bool needs_nodes, comes_once;
 } statements[] = {
-    {"nodes", nodes_line, false, true},      {"zone", zone_line, false, false},
-    {"profile", profile_line, false, true},  {"set", sim_parse_set, false, false},
-    {"seeds", seeds_line, true, true},       {"start", start_line, true, true},
-    {"run", run_line, false, true},          {"seed", seed_line, false, true},
-    {"name", sim_parse_name, true, false},   {"sealed", sealed_line, false, true},
-    {"origin", origin_line, false, true},    {"authority", authority_line, false, true},
-    {"near", sim_parse_near, true, false},   {"bfd", sim_parse_bfd, true, false},
-    {"group", sim_parse_group, true, false}, {"witnesses", sim_parse_witnesses, true, false},
+    {"nodes", nodes_line, false, true},       {"zone", zone_line, false, false},
+    {"profile", profile_line, false, true},   {"set", sim_parse_set, false, false},
+    {"seeds", seeds_line, true, true},        {"start", start_line, true, true},
+    {"run", run_line, false, true},           {"seed", seed_line, false, true},
+    {"name", sim_parse_name, true, false},    {"sealed", sealed_line, false, true},
+    {"origin", origin_line, false, true},     {"authority", authority_line, false, true},
+    {"near", sim_parse_near, true, false},    {"bfd", sim_parse_bfd, true, false},
+    {"group", sim_parse_group, true, false},  {"witnesses", sim_parse_witnesses, true, false},
+    {"planes", sim_parse_planes, true, true},
 };
 #define STATEMENTS (sizeof(statements) / sizeof(statements[0]))
 
@@ -197,6 +198,7 @@ static void set_defaults(struct sim_scenario *s, const char *path)
     strcpy(s->profile, "lan");
     s->run_ns = RUN_NS;
     s->seed = 1;
+    s->planes.kind = SIM_PICK_RANGES;
     s->paths[s->path_count++] = (struct sim_action){.verb = SIM_RTT,
                                                     .a = {.kind = SIM_PICK_ALL},
                                                     .b = {.kind = SIM_PICK_ALL},

@@ -81,6 +81,11 @@ enum sim_verb {
     SIM_MTU,
     SIM_RTT,
     SIM_DELAY,
+    SIM_BLOCK,
+    SIM_UNBLOCK,
+    SIM_UNPLUG,
+    SIM_PLUG,
+    SIM_FLOWS,
 };
 
 #define SIM_FROM_STRANGER UINT32_MAX
@@ -116,7 +121,8 @@ struct sim_action {
     uint64_t jitter_ns;   /* rtt, delay */
     uint32_t number;      /* ring: packets; set: bytes of the value, or the greatest number; mtu:
                              bytes; pick: of the name; forge: incarnations up; move: the zone, or
-                             SIM_SAME_ZONE; read: the zone, or SIM_ALL_ZONES; key: its number */
+                             SIM_SAME_ZONE; read: the zone, or SIM_ALL_ZONES; key: its number; block,
+                             unplug: the plane */
     enum sim_key_change change; /* key */
     enum sim_values values;     /* set */
     uint32_t from;              /* forge, remove, hand: the sending node, or SIM_FROM_STRANGER */
@@ -236,6 +242,7 @@ struct sim_scenario {
     struct sim_bfd bfd[SIM_BFD_MAX];
     struct sim_owners owners;
     struct sim_pick formed;  /* RANGES */
+    struct sim_pick planes;  /* RANGES: nodes that have two planes */
     bool is_sealed;          /* frames are sealed */
     bool is_formed;          /* else no node runs at first */
     bool changes_identities; /* addresses, zones or names: views keep cold records of their

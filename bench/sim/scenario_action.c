@@ -5,11 +5,12 @@
 
 #define DRIFT_MAX 100000u /* millionths */
 
-#define VERBS                                                                            \
-    "at, crash, restart, pause, leave, remove, join, update, move, clock, drift, clog, " \
-    "starve, ring, lie, set, delete, event, ask, read, revoke, allow, outage, restore, " \
-    "forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, reorder, replay, " \
-    "corrupt, key, rewind, freeze, unfit, fit, hand, relist, expect or a topology line"
+#define VERBS                                                                                \
+    "at, crash, restart, pause, leave, remove, join, update, move, clock, drift, clog, "     \
+    "starve, ring, lie, set, delete, event, ask, read, revoke, allow, outage, restore, "     \
+    "forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, reorder, replay, "     \
+    "corrupt, key, rewind, freeze, unfit, fit, hand, relist, block, unblock, unplug, plug, " \
+    "flows, expect or a topology line"
 
 typedef bool (*parse_fn)(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 
@@ -199,6 +200,11 @@ static const struct {
     {"mtu", SIM_MTU, sim_parse_mtu},
     {"rtt", SIM_RTT, sim_parse_rtt},
     {"delay", SIM_DELAY, sim_parse_delay},
+    {"block", SIM_BLOCK, sim_parse_block},
+    {"unblock", SIM_UNBLOCK, sim_parse_block},
+    {"unplug", SIM_UNPLUG, sim_parse_plug},
+    {"plug", SIM_PLUG, sim_parse_plug},
+    {"flows", SIM_FLOWS, sim_parse_loss},
 };
 
 bool sim_verb_takes_turns(enum sim_verb verb)

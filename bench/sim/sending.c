@@ -13,6 +13,8 @@ static struct sim_packet *deliver(struct sim_world *w, uint32_t from, uint32_t t
     packet->sent_ns = w->now_ns;
     packet->length_bytes = length_bytes;
     packet->side = SIM_SIDE_NONE;
+    packet->plane = 0;
+    packet->flow = (uint8_t)w->flow;
     packet->link = (struct sim_link){.kind = SIM_LINK_PACKET, .owner = to};
     memcpy(packet->bytes, bytes, length_bytes);
     sim_wheel_set(&w->wheel, &packet->link, sim_tick_at(w->now_ns + delay_ns));
@@ -40,14 +42,24 @@ static bool is_clogged(const struct sim_world *w, uint32_t node)
     return w->now_ns >= n->clog_from_ns && w->now_ns < n->clog_until_ns;
 }
 
-static struct sim_fate decide(struct sim_world *w, uint32_t from, uint32_t to,
+/* BFD sessions have a wire of their own, which faults of one plane do not concern. */
+#define PLANE_OF_SESSIONS SL_PLANES
+
+static bool is_unplugged(const struct sim_world *w, uint32_t from, uint32_t to, uint32_t plane)
+{
+    return ((w->nodes[from].unplugged | w->nodes[to].unplugged) >> plane & 1) != 0;
+}
+
+static struct sim_fate decide(struct sim_world *w, uint32_t from, uint32_t to, uint32_t plane,
                               uint32_t length_bytes)
 {
     struct sim_fate fate = {.copies = 0};
-    struct sim_passage passage = {.now_ns = w->now_ns, .from = from, .to = to};
+    struct sim_passage passage = {
+        .now_ns = w->now_ns, .from = from, .to = to, .plane = plane, .flow = w->flow};
     sim_world_count(w, SIM_METRIC_frames_sent, 1);
     passage.length_bytes = length_bytes;
-    if (to < w->scenario->node_count && !is_clogged(w, from) && !is_clogged(w, to))
+    if (to < w->scenario->node_count && !is_clogged(w, from) && !is_clogged(w, to) &&
+        !is_unplugged(w, from, to, plane))
         fate = sim_network_decide(&w->network, &passage);
     if (fate.copies == 0)
         sim_world_count(w, SIM_METRIC_frames_lost, 1);
@@ -67,12 +79,13 @@ void sim_world_send_false(struct sim_world *w, uint32_t from, const struct sl_en
                           const uint8_t *bytes, uint32_t length_bytes)
 {
     uint32_t to = sim_world_at(w, endpoint);
-    struct sim_fate fate = decide(w, from, to, length_bytes);
+    struct sim_fate fate = decide(w, from, to, endpoint->plane, length_bytes);
     for (uint32_t i = 0; i < fate.copies; i++)
-        deliver(w, from, to, bytes, length_bytes, fate.delay_ns[i]);
+        deliver(w, from, to, bytes, length_bytes, fate.delay_ns[i])->plane =
+            (uint8_t)endpoint->plane;
     if (!fate.comes_again)
         return;
-    struct sim_old old = {w->now_ns + fate.again_ns, from, to, length_bytes};
+    struct sim_old old = {w->now_ns + fate.again_ns, from, to, length_bytes, endpoint->plane};
     sim_replay_add(&w->replay, &old, bytes);
 }
 
@@ -81,7 +94,8 @@ struct sim_fate sim_world_send_session(struct sim_world *w, uint32_t from, uint3
                                        const uint8_t *bytes, uint32_t length_bytes)
 {
     uint32_t to = w->sessions.sides[side].node;
-    struct sim_fate fate = decide(w, from, to, length_bytes);
+    w->flow = 0;
+    struct sim_fate fate = decide(w, from, to, PLANE_OF_SESSIONS, length_bytes);
     for (uint32_t i = 0; i < fate.copies; i++)
         deliver(w, from, to, bytes, length_bytes, fate.delay_ns[i])->side = side;
     return fate;
@@ -100,7 +114,8 @@ void sim_world_replay(struct sim_world *w)
         sim_world_count(w, SIM_METRIC_replayed, 1);
         w->replayed_ns = w->now_ns;
         sim_world_count(w, SIM_METRIC_resurrection_chances, 1);
-        deliver(w, old->from, old->to, old->bytes, old->length_bytes, 0);
+        deliver(w, old->from, old->to, old->bytes, old->length_bytes, 0)->plane =
+            (uint8_t)old->plane;
         sim_replay_drop(&w->replay);
     }
 }

@@ -286,6 +286,12 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
     case SL_EVENT_NEIGHBOUR_DEGRADED:
         sim_near_event(w, viewer, find_member(w, event->id), event);
         return;
+    case SL_EVENT_PLANE_DOWN:
+    case SL_EVENT_PLANE_UP:
+    case SL_EVENT_PATH_DOWN:
+    case SL_EVENT_PATH_UP:
+        sim_planes_event(w, event);
+        return;
     case SL_EVENT_AUTHORITY_STALE:
         sim_world_count(w, SIM_METRIC_facts_stale, 1);
         return;

@@ -62,6 +62,8 @@ static void write_topology(struct page *p, const struct sim_draft *draft)
         line(p, "sealed\n");
     if (draft->liar == SIM_LIAR_SIGNED || draft->liar == SIM_LIAR_SILENT)
         line(p, "origin owner certified\n");
+    if (draft->planes != NULL)
+        line(p, "planes %s\n", draft->planes);
     if (draft->decides_facts)
         line(p, "authority\n");
     for (uint32_t i = 0; i < draft->knob_count; i++)
@@ -127,6 +129,10 @@ static void write_healing(struct page *p, const struct sim_draft *draft)
         /* The store may have lost its last decision before any node read it. */
         {"revoke", "allow n2"},
         {"unfit", "fit n1-n4"},
+        {"block a", "unblock a"},
+        {"block b", "unblock b"},
+        {"unplug a", "plug a"},
+        {"unplug b", "plug b"},
     };
     for (size_t i = 0; i < sizeof(cures) / sizeof(cures[0]); i++) {
         if (has(draft, cures[i].verb))

@@ -80,6 +80,19 @@ static void leave_out(uint8_t *all, const uint8_t *others, uint32_t count)
         all[i] = others[i] == 0;
 }
 
+static void plug(struct sim_world *w, const struct sim_action *a, const uint8_t *set)
+{
+    const uint8_t plane = (uint8_t)(1u << a->number);
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        struct sim_node *node = &w->nodes[i];
+        if (set[i] == 0 || !sim_pick_has(&w->scenario->planes, i))
+            continue;
+        node->unplugged = a->verb == SIM_PLUG ? node->unplugged & ~plane : node->unplugged | plane;
+        if (node->state == SIM_NODE_UP)
+            sim_node_step(node, NULL);
+    }
+}
+
 void sim_timeline_act_on_network(struct sim_world *w, const struct sim_action *a)
 {
     uint32_t nodes = w->scenario->node_count;
@@ -89,7 +102,12 @@ void sim_timeline_act_on_network(struct sim_world *w, const struct sim_action *a
         leave_out(set_b, set_a, nodes);
     else if (a->verb == SIM_CUT && sim_pick_is_all(&a->a, nodes))
         leave_out(set_a, set_b, nodes);
-    sim_network_act(&w->network, a, set_a, set_b, w->now_ns);
+    if (a->verb >= SIM_BLOCK && a->verb <= SIM_PLUG)
+        sim_planes_act(w, a);
+    if (a->verb == SIM_UNPLUG || a->verb == SIM_PLUG)
+        plug(w, a, set_a);
+    else
+        sim_network_act(&w->network, a, set_a, set_b, w->now_ns);
     report_zones(w, a, set_a, set_b);
     if (a->verb == SIM_HEAL)
         w->healed_ns = w->now_ns;

@@ -60,6 +60,8 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
     room.near = s->near_count > 0 ? &s->near[0].config : NULL;
     const struct sl_ownership_config ownership = sim_scenario_ownership(s, 0);
     room.ownership = s->owners.list_count > 0 ? &ownership : NULL;
+    if (s->planes.count > 0)
+        room.second = sim_second_endpoint_of(0, 0);
     const struct sl_config *config = &room;
     sim_packet_pool_create(&w->pool, config->frame_bytes);
     w->lent = malloc(config->frame_bytes);
@@ -104,6 +106,7 @@ void sim_world_destroy(struct sim_world *w)
         free(w->watched_words[i]);
     sim_readings_destroy(&w->readings);
     sim_near_destroy(&w->near, w->scenario->node_count);
+    sim_planes_destroy(&w->planes);
     sim_sessions_destroy(w);
     sim_times_destroy(&w->gates.gaps);
     sim_items_destroy(&w->items);

@@ -24,6 +24,7 @@
 #include "bench/sim/node.h"
 #include "bench/sim/origin.h"
 #include "bench/sim/packet.h"
+#include "bench/sim/plane_sights.h"
 #include "bench/sim/readings.h"
 #include "bench/sim/repairs.h"
 #include "bench/sim/replay.h"
@@ -88,6 +89,8 @@ struct sim_world {
     uint64_t sample_bytes;   /* sent for aggregates */
     struct sim_readings readings;
     struct sim_near_sights near;
+    struct sim_planes planes;
+    uint32_t flow; /* of the frame that is being sent: struct sl_buffer */
     struct sim_sessions sessions;
     struct sim_gates gates;
     struct sim_items items;

@@ -11,14 +11,27 @@
 
 /* ---- the table's host ---- */
 
+static struct sl_engine_port *port_of(const struct sl_bfd_speaker *s, uint32_t interface)
+{
+    return &s->host->ports[s->host->port_count > 1 ? sl_net_bfd_plane(interface) : 0];
+}
+
+static bool takes_urgent(const struct sl_engine_port *p)
+{
+    return !sl_port_is_lost(p->port) && sl_transmitter_has_urgent_room(p->transmitter);
+}
+
 /* Lends a buffer even while the TX queue is full and gossip waits, because three missing packets
  * end a session. */
 static bool lend(void *context, struct sl_buffer *buffer)
 {
     const struct sl_bfd_speaker *s = context;
-    if (!sl_transmitter_has_urgent_room(s->host->transmitter))
+    const struct sl_engine_port *p = s->host->ports, *end = p + s->host->port_count;
+    while (p < end && !takes_urgent(p))
+        p++;
+    if (p == end)
         return false;
-    struct rte_mbuf *m = rte_pktmbuf_alloc(s->host->pool);
+    struct rte_mbuf *m = rte_pktmbuf_alloc(p->pool);
     if (m == NULL) {
         sl_count(&s->host->counters->drops[SL_DROP_MBUF_EMPTY], 1);
         return false;
@@ -35,17 +48,23 @@ static struct rte_mbuf *begin_packet(struct sl_bfd_speaker *s, const struct sl_b
                                      uint32_t length_bytes, const struct sl_bfd_path *path,
                                      struct rte_ether_addr *mac)
 {
+    struct sl_engine_port *p = port_of(s, path->interface);
     struct rte_mbuf *m = buffer->host;
     uint8_t next_hop[16];
     m->data_len = (uint16_t)length_bytes;
     m->pkt_len = length_bytes;
-    bool has_next = sl_net_bfd_next_hop(s->net, path, next_hop);
-    if (has_next && sl_neighbour_find(s->host->neighbours, next_hop, mac))
-        return m;
+    if (!takes_urgent(p)) { /* the other port has lent the buffer */
+        sl_count(&s->host->counters->drops[SL_DROP_PLANE_DOWN], 1);
+        rte_pktmbuf_free(m);
+        return NULL;
+    }
+    bool has_next = sl_net_bfd_next_hop(p->net, path, next_hop);
+    if (has_next && sl_neighbour_find(p->neighbours, next_hop, mac))
+        return sl_engine_port_own(p, m);
     sl_count(&s->host->counters->drops[SL_DROP_NEIGHBOUR_UNRESOLVED], 1);
     rte_pktmbuf_free(m);
     if (has_next)
-        sl_neighbour_resolve(s->host->neighbours, next_hop, s->now_ns);
+        sl_neighbour_resolve(p->neighbours, next_hop, s->now_ns);
     return NULL;
 }
 
@@ -57,22 +76,24 @@ static void send_packet(void *context, struct sl_buffer *buffer, uint32_t length
     struct rte_mbuf *m = begin_packet(s, buffer, length_bytes, path, &mac);
     if (m == NULL)
         return;
-    sl_net_bfd_wrap(s->net, m, path, &mac, source_port);
-    sl_transmitter_add_urgent(s->host->transmitter, m);
+    const struct sl_engine_port *p = port_of(s, path->interface);
+    sl_net_bfd_wrap(p->net, m, path, &mac, source_port);
+    sl_transmitter_add_urgent(p->transmitter, m);
 }
 
 static void send_echo(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                       const uint8_t remote[16], const struct sl_bfd_echo_head *head)
 {
     struct sl_bfd_speaker *s = context;
-    struct sl_bfd_path path = {.is_multihop = false};
+    struct sl_bfd_path path = {.interface = head->interface};
     struct rte_ether_addr mac;
     memcpy(path.remote, remote, sizeof(path.remote));
     struct rte_mbuf *m = begin_packet(s, buffer, length_bytes, &path, &mac);
     if (m == NULL)
         return;
-    sl_net_bfd_wrap_echo(s->net, m, head, &mac);
-    sl_transmitter_add_urgent(s->host->transmitter, m);
+    const struct sl_engine_port *p = port_of(s, path.interface);
+    sl_net_bfd_wrap_echo(p->net, m, head, &mac);
+    sl_transmitter_add_urgent(p->transmitter, m);
 }
 
 static void changed(void *context, const struct sl_bfd_status *status)
@@ -82,13 +103,15 @@ static void changed(void *context, const struct sl_bfd_status *status)
 }
 
 /* A session may be down because its next hop has another MAC address now. */
-static void doubt_next_hop(const struct sl_bfd_speaker *s, const struct sl_endpoint *remote)
+static void doubt_next_hop(const struct sl_bfd_speaker *s, const struct sl_bfd_turn *turn)
 {
+    const struct sl_engine_port *p = port_of(s, turn->interface);
+    const struct sl_endpoint *remote = &turn->remote;
     struct sl_bfd_path path = {.is_multihop = remote->port == SL_BFD_PORT_MULTIHOP};
     uint8_t next_hop[16];
     memcpy(path.remote, remote->ip, sizeof(path.remote));
-    if (sl_net_bfd_next_hop(s->net, &path, next_hop))
-        sl_neighbour_doubt(s->host->neighbours, next_hop, s->now_ns);
+    if (!sl_port_is_lost(p->port) && sl_net_bfd_next_hop(p->net, &path, next_hop))
+        sl_neighbour_doubt(p->neighbours, next_hop, s->now_ns);
 }
 
 static void turned(void *context, const struct sl_bfd_turn *turn)
@@ -96,7 +119,7 @@ static void turned(void *context, const struct sl_bfd_turn *turn)
     const struct sl_bfd_speaker *s = context;
     sl_bfd_notify(s->host, turn, 0, NULL);
     if (!turn->is_up && turn->diagnostic != SL_BFD_DIAGNOSTIC_ADMIN_DOWN)
-        doubt_next_hop(s, &turn->remote);
+        doubt_next_hop(s, turn);
 }
 
 /* ---- memory ---- */
@@ -117,10 +140,10 @@ static bool take_parts(struct sl_bfd_speaker *s, struct sl_arena *arena, uint64_
 }
 
 int sl_bfd_speaker_create(struct sl_bfd_speaker *s, struct sl_bfd_board *board, uint32_t capacity,
-                          struct sl_engine_host *host, const struct sl_net *net, uint64_t seed)
+                          struct sl_engine_host *host, uint64_t seed)
 {
     struct sl_arena arena = sl_arena_dry();
-    *s = (struct sl_bfd_speaker){.board = board, .host = host, .net = net, .capacity = capacity};
+    *s = (struct sl_bfd_speaker){.board = board, .host = host, .capacity = capacity};
     (void)take_parts(s, &arena, seed);
     s->memory = sl_arena_allocate(&arena);
     return take_parts(s, &arena, seed) ? 0 : -ENOMEM;

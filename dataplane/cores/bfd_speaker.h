@@ -33,7 +33,6 @@ struct sl_bfd_speaker {
     struct sl_bfd_board *board;
     struct sl_bfd_sessions *sessions;
     struct sl_engine_host *host;
-    const struct sl_net *net;
     uint32_t *held;     /* the discriminator wanted at each place of the board; 0: none */
     uint32_t *next;     /* for each place that holds one: the next place with the same session */
     uint32_t *unwanted; /* discriminators of sessions that may end (bfd_slots.h) */
@@ -53,8 +52,7 @@ struct sl_bfd_speaker {
 /* Both run on the control thread. board: has room for `capacity` sessions. All arguments must
  * outlive the speaker. Returns 0 or -ENOMEM. */
 int sl_bfd_speaker_create(struct sl_bfd_speaker *speaker, struct sl_bfd_board *board,
-                          uint32_t capacity, struct sl_engine_host *host, const struct sl_net *net,
-                          uint64_t seed);
+                          uint32_t capacity, struct sl_engine_host *host, uint64_t seed);
 void sl_bfd_speaker_destroy(struct sl_bfd_speaker *speaker);
 
 void sl_bfd_speaker_input(struct sl_bfd_speaker *speaker, const struct sl_net_bfd_rx *rx,

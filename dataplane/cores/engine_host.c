@@ -9,32 +9,60 @@
 #include "ports/loop/clocks.h"
 #include "ports/net/mac.h"
 
-static struct rte_mbuf *host_allocate(void *context)
+static struct rte_mbuf *port_allocate(void *context)
 {
-    struct sl_engine_host *h = context;
-    struct rte_mbuf *m = rte_pktmbuf_alloc(h->pool);
+    struct sl_engine_port *p = context;
+    const bool is_lost = sl_port_is_lost(p->port);
+    struct rte_mbuf *m = is_lost ? NULL : rte_pktmbuf_alloc(p->pool);
     if (m == NULL)
-        sl_count(&h->counters->drops[SL_DROP_MBUF_EMPTY], 1);
+        sl_count(&p->host->counters->drops[is_lost ? SL_DROP_PLANE_DOWN : SL_DROP_MBUF_EMPTY], 1);
     return m;
 }
 
-static void host_transmit(void *context, struct rte_mbuf *m)
+static void drop_for_plane(struct sl_engine_host *h, struct rte_mbuf *m)
 {
-    struct sl_engine_host *h = context;
-    h->sent++;
-    sl_transmitter_add(h->transmitter, m);
+    sl_count(&h->counters->drops[SL_DROP_PLANE_DOWN], 1);
+    rte_pktmbuf_free(m);
 }
 
+/* One of two queues that takes nothing is a silent plane. As TX_FULL it would count as a stall of
+ * the whole node. */
+static void port_transmit(void *context, struct rte_mbuf *m)
+{
+    struct sl_engine_port *p = context;
+    if (p->host->port_count > 1 && p->transmitter->count >= SL_BURST) {
+        drop_for_plane(p->host, m);
+        return;
+    }
+    p->host->sent++;
+    sl_transmitter_add(p->transmitter, m);
+}
+
+struct rte_mbuf *sl_engine_port_own(struct sl_engine_port *p, struct rte_mbuf *m)
+{
+    if (p->host->port_count == 1 || (m->pool == p->pool && !sl_port_is_lost(p->port)))
+        return m;
+    struct rte_mbuf *copy = port_allocate(p);
+    if (copy != NULL)
+        memcpy(rte_pktmbuf_append(copy, m->data_len), rte_pktmbuf_mtod(m, void *), m->data_len);
+    rte_pktmbuf_free(m);
+    return copy;
+}
+
+/* A frame's plane is not known yet, so any port that sends gives the buffer. */
 static bool host_lend(void *context, struct sl_buffer *buffer)
 {
     struct sl_engine_host *h = context;
-    if (h->transmitter->backed_up) {
+    struct sl_engine_port *p = h->ports;
+    while (p < h->ports + h->port_count && (p->transmitter->backed_up || sl_port_is_lost(p->port)))
+        p++;
+    if (p == h->ports + h->port_count) {
         /* A frame that is not written is charged to no budget and uses up no rumour's
          * transmissions. */
         sl_count(&h->counters->drops[SL_DROP_TX_FULL], 1);
         return false;
     }
-    struct rte_mbuf *m = host_allocate(h);
+    struct rte_mbuf *m = port_allocate(p);
     if (m == NULL)
         return false;
     buffer->bytes = rte_pktmbuf_mtod(m, uint8_t *);
@@ -44,24 +72,41 @@ static bool host_lend(void *context, struct sl_buffer *buffer)
     return true;
 }
 
-static void host_send_one(struct sl_engine_host *h, struct rte_mbuf *m,
-                          const struct sl_endpoint *to)
+/* The `lane` of sl_net_wrap(). Other flows than the usual one take turns among the UDP ports that
+ * are no lane's own. */
+static uint8_t source_of(const struct sl_engine_port *p, uint32_t flow)
 {
-    if (!sl_neighbour_send(h->neighbours, m, to, h->lane->id, h->now_ns))
+    const struct sl_lane *lane = p->host->lane;
+    const uint32_t ports = RTE_MIN((uint32_t)p->net->udp_ports, (uint32_t)UINT8_MAX);
+    if (flow == 0 || ports <= lane->lane_count)
+        return lane->id;
+    return (uint8_t)(lane->lane_count + (flow - 1) % (ports - lane->lane_count));
+}
+
+void sl_engine_host_send(struct sl_engine_host *h, struct rte_mbuf *m, const struct sl_endpoint *to,
+                         uint32_t flow)
+{
+    if (to->plane >= h->port_count || h->ports[to->plane].is_down) {
+        drop_for_plane(h, m);
+        return;
+    }
+    struct sl_engine_port *p = &h->ports[to->plane];
+    m = sl_engine_port_own(p, m);
+    if (m != NULL && !sl_neighbour_send(p->neighbours, m, to, source_of(p, flow), h->now_ns))
         sl_count(&h->counters->drops[SL_DROP_NEIGHBOUR_UNRESOLVED], 1);
 }
 
 static void host_send_copies(struct sl_engine_host *h, struct rte_mbuf *m,
-                             const struct sl_endpoint *to, uint32_t to_count)
+                             const struct sl_endpoint *to, uint32_t to_count, uint32_t flow)
 {
     for (uint32_t i = 1; i < to_count; i++) {
-        struct rte_mbuf *copy = host_allocate(h);
+        struct rte_mbuf *copy = port_allocate(&h->ports[to[i].plane % h->port_count]);
         if (copy == NULL)
             continue;
         memcpy(rte_pktmbuf_append(copy, m->data_len), rte_pktmbuf_mtod(m, void *), m->data_len);
-        host_send_one(h, copy, &to[i]);
+        sl_engine_host_send(h, copy, &to[i], flow);
     }
-    host_send_one(h, m, &to[0]);
+    sl_engine_host_send(h, m, &to[0], flow);
 }
 
 /* Each destination gets an mbuf for its headers, and all of these point at the one payload. Clones
@@ -70,16 +115,23 @@ static void host_send_shared(struct sl_engine_host *h, struct rte_mbuf *payload,
                              const struct sl_endpoint *to, uint32_t to_count)
 {
     for (uint32_t i = 0; i < to_count; i++) {
-        struct rte_mbuf *head = host_allocate(h);
+        struct rte_mbuf *head = port_allocate(h->ports);
         if (head == NULL)
             continue;
         rte_mbuf_refcnt_update(payload, 1);
         head->next = payload;
         head->nb_segs = 2;
         head->pkt_len = payload->data_len;
-        host_send_one(h, head, &to[i]);
+        sl_engine_host_send(h, head, &to[i], 0);
     }
     rte_pktmbuf_free(payload);
+}
+
+/* The only port must send chained mbufs, and fill in UDP checksums. */
+static bool shares_payloads(const struct sl_engine_host *h)
+{
+    return h->port_count == 1 && h->ports[0].port->multi_segment &&
+           h->ports[0].port->tx_checksum_udp;
 }
 
 static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
@@ -93,10 +145,10 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
     sl_lane_seal(h->lane, buffer->bytes, length_bytes, to_id);
     m->data_len = (uint16_t)length_bytes;
     m->pkt_len = length_bytes;
-    if (to_count > 1 && length_bytes >= SL_SHARE_PAYLOAD_BYTES && h->share_payloads)
+    if (to_count > 1 && length_bytes >= SL_SHARE_PAYLOAD_BYTES && shares_payloads(h))
         host_send_shared(h, m, to, to_count);
     else
-        host_send_copies(h, m, to, to_count);
+        host_send_copies(h, m, to, to_count, buffer->flow);
 }
 
 /* Reads the clock once for all events of a moment: one frame may bring a hundred. */
@@ -129,14 +181,15 @@ void sl_engine_host_notify_rival(struct sl_engine_host *h, const struct sl_endpo
 }
 
 /* The MAC address is the event's name, because nothing else is known of the other host. */
-static void host_rival(void *context, const struct sl_rival *rival)
+static void port_rival(void *context, const struct sl_rival *rival)
 {
-    struct sl_engine_host *h = context;
+    const struct sl_engine_port *p = context;
+    struct sl_engine_host *h = p->host;
     char mac[SL_MAC_TEXT_BYTES];
     struct sl_event event = {
         .type = SL_EVENT_ADDRESS_CONFLICT, .id = rival->mine ? h->self_id : 0, .text = mac};
     memcpy(event.endpoint.ip, rival->ip, sizeof(event.endpoint.ip));
-    event.endpoint.port = h->udp_port;
+    event.endpoint.port = p->net->udp_port;
     sl_mac_text(mac, &rival->mac);
     sl_engine_host_notify(h, &event);
 }
@@ -173,19 +226,19 @@ struct sl_host sl_engine_host(struct sl_engine_host *host)
     };
 }
 
-static bool host_resolve(void *context, const uint8_t next_hop[16], struct rte_ether_addr *mac)
+static bool port_resolve(void *context, const uint8_t next_hop[16], struct rte_ether_addr *mac)
 {
-    const struct sl_engine_host *h = context;
-    return h->resolve(h->resolve_context, next_hop, mac->addr_bytes);
+    const struct sl_engine_port *p = context;
+    return p->resolve(p->resolve_context, next_hop, mac->addr_bytes);
 }
 
-struct sl_neighbour_host sl_engine_host_neighbours(struct sl_engine_host *host)
+struct sl_neighbour_host sl_engine_port_neighbours(struct sl_engine_port *port)
 {
     return (struct sl_neighbour_host){
-        .context = host,
-        .allocate = host_allocate,
-        .transmit = host_transmit,
-        .rival = host_rival,
-        .resolve = host->resolve != NULL ? host_resolve : NULL,
+        .context = port,
+        .allocate = port_allocate,
+        .transmit = port_transmit,
+        .rival = port_rival,
+        .resolve = port->resolve != NULL ? port_resolve : NULL,
     };
 }

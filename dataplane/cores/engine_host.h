@@ -15,6 +15,7 @@
 #include "lib/feed/feed.h"
 #include "lib/origin/ed25519.h"
 #include "lib/view/published.h"
+#include "ports/device/port.h"
 #include "ports/net/neighbour.h"
 
 __BEGIN_DECLS
@@ -26,26 +27,35 @@ __BEGIN_DECLS
  * 512 bytes and pays from 1024 on, freeing included. */
 #define SL_SHARE_PAYLOAD_BYTES 512
 
+/* What the engine's core sends through in one plane. Each plane may have a pool of its own, which
+ * nobody uses while the port is lost. */
+struct sl_engine_port {
+    struct sl_engine_host *host;
+    struct sl_port *port;
+    const struct sl_net *net;
+    struct rte_mempool *pool;
+    struct sl_neighbours *neighbours;
+    struct sl_transmitter *transmitter;
+    /* See struct sl_neighbour_host. NULL: the node resolves next hops itself. */
+    bool (*resolve)(void *context, const uint8_t next_hop[16], uint8_t mac[6]);
+    void *resolve_context;
+    bool is_down; /* one of two planes, of which the engine knows that it has no link */
+};
+
 struct sl_engine_host {
     uint64_t now_ns;  /* time of the running step */
     uint64_t date_ns; /* now_ns by CLOCK_REALTIME; 0: no event has needed it yet */
     uint64_t sent;    /* packets sent so far */
-    struct rte_mempool *pool;
-    struct sl_neighbours *neighbours;
-    struct sl_transmitter *transmitter;
+    struct sl_engine_port ports[SL_PLANES];
+    uint32_t port_count;
     struct sl_lane *lane;
     struct sl_counters *counters;
     struct sl_broadcast *feed;
     uint64_t self_id;
-    uint16_t udp_port;
     uint32_t frame_bytes;
     struct sl_handoff *handoff;
     struct sl_reclaim *reclaim;
     const struct sl_private_key *node_key; /* NULL: this node signs nothing */
-    /* See struct sl_neighbour_host. NULL: the node resolves next hops itself. */
-    bool (*resolve)(void *context, const uint8_t next_hop[16], uint8_t mac[6]);
-    void *resolve_context;
-    bool share_payloads; /* the port sends chained mbufs and fills in UDP checksums */
 };
 
 struct sl_host sl_engine_host(struct sl_engine_host *host);
@@ -59,6 +69,14 @@ void sl_engine_host_notify_rival(struct sl_engine_host *host, const struct sl_en
                                  const char *rival);
 
 /* Returns the send functions for the neighbour table; they use the same pool and queue. */
-struct sl_neighbour_host sl_engine_host_neighbours(struct sl_engine_host *host);
+struct sl_neighbour_host sl_engine_port_neighbours(struct sl_engine_port *port);
+
+/* Returns the packet, or a copy of it if it is not of the port's pool. Takes the packet, which has
+ * one segment. NULL: the port is lost or its pool empty, which is counted. */
+struct rte_mbuf *sl_engine_port_own(struct sl_engine_port *port, struct rte_mbuf *m);
+
+/* Sends a bare payload in the plane of `to`, and takes it. flow: see struct sl_buffer. */
+void sl_engine_host_send(struct sl_engine_host *host, struct rte_mbuf *m,
+                         const struct sl_endpoint *to, uint32_t flow);
 
 __END_DECLS

@@ -16,27 +16,42 @@ static uint64_t loop_time(struct sl_engine_loop *l, uint64_t now_ns)
 
 /* Only the kernel is asked: asking a driver costs system calls, and its answer may always be
  * "down". */
-static bool loop_waits_for_link(const struct sl_engine_loop *l)
+static bool waits_for_link(const struct sl_port *port)
 {
-    const struct sl_port *port = l->watch.port;
-    return port->trusts_kernel && sl_port_link(port) != SL_LINK_UP;
+    return sl_port_is_lost(port) || (port->trusts_kernel && sl_port_link(port) != SL_LINK_UP);
 }
 
-/* Waits until the link is up, because a probe for duplicate addresses reaches nobody before. */
-static void loop_check_link(struct sl_engine_loop *l)
+/* Waits until a link is up, because a probe for duplicate addresses reaches nobody before. */
+static void loop_check_links(struct sl_engine_loop *l)
 {
-    l->waits_for_link = loop_waits_for_link(l);
-    if (l->waits_for_link)
-        return;
-    sl_neighbour_start(l->host->neighbours, l->host->now_ns);
-    l->neighbour_due_ns = 0;
+    for (uint32_t plane = 0; plane < l->host->port_count; plane++) {
+        const struct sl_engine_port *p = &l->host->ports[plane];
+        if ((l->unannounced >> plane & 1) == 0 || waits_for_link(p->port))
+            continue;
+        l->unannounced &= ~(1u << plane);
+        sl_neighbour_start(p->neighbours, l->host->now_ns);
+        l->neighbour_due_ns = 0;
+    }
+}
+
+static void loop_neighbours(struct sl_engine_loop *l)
+{
+    l->neighbour_due_ns = UINT64_MAX;
+    for (uint32_t plane = 0; plane < l->host->port_count; plane++) {
+        const struct sl_engine_port *p = &l->host->ports[plane];
+        if (sl_port_is_lost(p->port))
+            continue;
+        const uint64_t due_ns = sl_neighbour_tick(p->neighbours, l->host->now_ns);
+        l->neighbour_due_ns = RTE_MIN(l->neighbour_due_ns, due_ns);
+    }
 }
 
 void sl_engine_loop_start(struct sl_engine_loop *l, uint64_t now_ns)
 {
     loop_time(l, now_ns);
     l->step.more = true;
-    loop_check_link(l);
+    l->unannounced = (1u << l->host->port_count) - 1;
+    loop_check_links(l);
 }
 
 static bool loop_command(struct sl_engine_loop *l)
@@ -65,10 +80,9 @@ static void loop_packet(struct sl_engine_loop *l, struct rte_mbuf *m)
 {
     struct sl_packet_note note = *sl_packet_note(m);
     if (note.reason == SL_PACKET_NEIGHBOUR)
-        sl_neighbour_input(l->host->neighbours, m, &note.l3, l->host->now_ns);
-    else if (!sl_neighbour_send(l->host->neighbours, m, &note.to, l->host->lane->id,
-                                l->host->now_ns))
-        sl_count(&l->host->counters->drops[SL_DROP_NEIGHBOUR_UNRESOLVED], 1);
+        sl_neighbour_input(l->host->ports[note.plane].neighbours, m, &note.l3, l->host->now_ns);
+    else
+        sl_engine_host_send(l->host, m, &note.to, 0);
 }
 
 static bool loop_packets(struct sl_engine_loop *l)
@@ -149,8 +163,8 @@ bool sl_engine_loop_turn(struct sl_engine_loop *l, uint64_t now_ns)
     found |= loop_inputs(l);
     if (l->host->now_ns >= l->traffic_due_ns)
         loop_traffic(l);
-    if (l->waits_for_link)
-        loop_check_link(l);
+    if (l->unannounced != 0)
+        loop_check_links(l);
     if (sl_self_watch_look(&l->watch, l->host->now_ns))
         l->step.more = true; /* its deadline may have moved */
     l->step.more |= sl_alone_check_look(&l->alone_check, l->host->now_ns);
@@ -159,7 +173,7 @@ bool sl_engine_loop_turn(struct sl_engine_loop *l, uint64_t now_ns)
     bool sent = l->host->sent != sent_before;
     /* A packet that was sent or handed over may have begun to resolve a next hop. */
     if (sent || found || l->host->now_ns >= l->neighbour_due_ns)
-        l->neighbour_due_ns = sl_neighbour_tick(l->host->neighbours, l->host->now_ns);
+        loop_neighbours(l);
     return found || sent;
 }
 

@@ -35,7 +35,8 @@ struct sl_engine_loop {
     uint64_t served_bytes;
     uint64_t traffic_due_ns; /* when to add up again */
     uint64_t neighbour_due_ns;
-    bool waits_for_link; /* our addresses are not announced on the link yet */
+    uint32_t
+        unannounced; /* a bit for each plane on whose link our addresses are not announced yet */
     struct sl_self_watch watch;
     struct sl_alone_check alone_check;
     struct sl_step step; /* result of the last step */

@@ -30,7 +30,7 @@ static struct rte_mempool *handoff_pool(const struct sl_handoff_config *config)
     snprintf(name, sizeof(name), "%s-inputs", config->name);
     /* Caches may strand one and a half times their size on every core. */
     unsigned count = config->urgent_inputs + config->ordinary_inputs + config->unchecked_inputs +
-                     (config->workers + 1) * (INPUT_CACHE + INPUT_CACHE / 2 + 1);
+                     (config->workers + 1) * (INPUT_CACHE + INPUT_CACHE / 2 + SL_PLANES);
     struct rte_mempool *pool =
         rte_mempool_create_empty(name, count, (unsigned)sl_input_bytes(config->frame_bytes),
                                  INPUT_CACHE, 0, SOCKET_ID_ANY, RTE_MEMPOOL_F_NO_IOVA_CONTIG);

@@ -22,7 +22,7 @@ __BEGIN_DECLS
 #define SL_UNCHECKED_PARTS 64 /* senders are divided into parts by their id */
 
 struct sl_handoff {
-    struct rte_mempool *inputs; /* enough for both rings, and a spare per worker */
+    struct rte_mempool *inputs; /* enough for both rings, and a spare per worker and port */
     struct rte_ring *urgent;
     struct rte_ring *ordinary;
     struct rte_ring *packets;

@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <rte_pause.h>
+#include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <urcu/urcu-qsbr.h>
@@ -13,13 +14,14 @@
 
 static uint64_t first_sleep_ns(const struct sl_idler *idler)
 {
-    return idler->doorbell_fd != 0 ? SL_IDLE_WAIT_MIN_NS : SL_IDLE_SLEEP_MIN_NS;
+    return idler->doorbell_fds[0] != 0 ? SL_IDLE_WAIT_MIN_NS : SL_IDLE_SLEEP_MIN_NS;
 }
 
-void sl_idler_init(struct sl_idler *idler, bool busy, int doorbell_fd, struct sl_worker_load *load)
+void sl_idler_init(struct sl_idler *idler, bool busy, const int doorbell_fds[SL_PLANES],
+                   struct sl_worker_load *load)
 {
     idler->busy = busy;
-    idler->doorbell_fd = doorbell_fd;
+    memcpy(idler->doorbell_fds, doorbell_fds, sizeof(idler->doorbell_fds));
     idler->empty_polls = 0;
     idler->sleep_ns = first_sleep_ns(idler);
     idler->slept_ns = 0;
@@ -40,7 +42,7 @@ uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns
         return 0;
     }
     uint64_t sleep_ns = idler->sleep_ns;
-    uint64_t longest_ns = idler->doorbell_fd != 0 ? SL_IDLE_WAIT_MAX_NS : SL_IDLE_SLEEP_MAX_NS;
+    uint64_t longest_ns = idler->doorbell_fds[0] != 0 ? SL_IDLE_WAIT_MAX_NS : SL_IDLE_SLEEP_MAX_NS;
     idler->sleep_ns = 2 * sleep_ns < longest_ns ? 2 * sleep_ns : longest_ns;
     if (deadline_ns <= now_ns)
         return 0;
@@ -53,13 +55,21 @@ static void idler_wait(const struct sl_idler *idler, uint64_t sleep_ns)
 {
     struct timespec t = {(time_t)(sleep_ns / 1000000000u), (long)(sleep_ns % 1000000000u)};
     struct timespec pause = {0, SL_IDLE_SLEEP_MAX_NS};
-    struct pollfd bell = {.fd = idler->doorbell_fd, .events = POLLIN};
-    int error;
-    socklen_t error_bytes = sizeof(error);
-    if (ppoll(&bell, 1, &t, NULL) <= 0 || (bell.revents & ~POLLIN) == 0)
+    struct pollfd bells[SL_PLANES] = {{.fd = idler->doorbell_fds[0], .events = POLLIN},
+                                      {.fd = idler->doorbell_fds[1], .events = POLLIN}};
+    const nfds_t count = idler->doorbell_fds[1] != 0 ? SL_PLANES : 1;
+    bool has_frames = false;
+    if (ppoll(bells, count, &t, NULL) <= 0)
         return;
-    getsockopt(idler->doorbell_fd, SOL_SOCKET, SO_ERROR, &error, &error_bytes);
-    nanosleep(&pause, NULL); /* reading the error may not help */
+    for (nfds_t i = 0; i < count; i++) {
+        int error;
+        socklen_t error_bytes = sizeof(error);
+        has_frames |= bells[i].revents == POLLIN;
+        if ((bells[i].revents & ~POLLIN) != 0)
+            getsockopt(bells[i].fd, SOL_SOCKET, SO_ERROR, &error, &error_bytes);
+    }
+    if (!has_frames)
+        nanosleep(&pause, NULL); /* reading the error may not help */
 }
 
 void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64_t sleep_ns)
@@ -67,7 +77,7 @@ void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64
     struct timespec t = {(time_t)(sleep_ns / 1000000000u), (long)(sleep_ns % 1000000000u)};
     uint64_t from_ns = sl_clock_now(clock);
     urcu_qsbr_thread_offline();
-    if (idler->doorbell_fd != 0)
+    if (idler->doorbell_fds[0] != 0)
         idler_wait(idler, sleep_ns);
     else
         nanosleep(&t, NULL);

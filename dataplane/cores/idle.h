@@ -12,6 +12,7 @@
 
 #include "dataplane/cores/clock.h"
 #include "lib/api/node_access.h"
+#include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
 
@@ -27,17 +28,18 @@ __BEGIN_DECLS
 
 /* Owner: one thread. `load` may be read by others, relaxed. */
 struct sl_idler {
-    bool busy;            /* the idle policy: true never sleeps */
-    int doorbell_fd;      /* 0: none */
-    uint32_t empty_polls; /* in a row */
-    uint64_t sleep_ns;    /* length of the next sleep */
-    uint64_t slept_ns;    /* since the last sl_idler_account() */
+    bool busy;                   /* the idle policy: true never sleeps */
+    int doorbell_fds[SL_PLANES]; /* the first 0: none; the second 0: only one */
+    uint32_t empty_polls;        /* in a row */
+    uint64_t sleep_ns;           /* length of the next sleep */
+    uint64_t slept_ns;           /* since the last sl_idler_account() */
     struct sl_worker_load *load;
 };
 
 /* Called by the thread that will sleep, because the kernel's timer slack is set per thread.
-   doorbell_fd: readable when there is something to do; 0: none. */
-void sl_idler_init(struct sl_idler *idler, bool busy, int doorbell_fd, struct sl_worker_load *load);
+   doorbell_fds: one of them is readable when there is something to do. */
+void sl_idler_init(struct sl_idler *idler, bool busy, const int doorbell_fds[SL_PLANES],
+                   struct sl_worker_load *load);
 
 /* How long to sleep after a poll, never past deadline_ns; 0 = poll again at once. */
 uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns,

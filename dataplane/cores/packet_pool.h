@@ -20,6 +20,7 @@ enum sl_packet_reason {
 /* Written by the worker that hands an mbuf to the engine's core, read there. */
 struct sl_packet_note {
     enum sl_packet_reason reason;
+    uint16_t plane; /* in which the frame has come */
     union {
         struct sl_net_l3 l3;   /* the frame's network layer, as the worker classified it */
         struct sl_endpoint to; /* where the payload goes */
@@ -34,8 +35,9 @@ static inline struct sl_packet_note *sl_packet_note(struct rte_mbuf *m)
 }
 
 static inline void sl_packet_note_frame(struct rte_mbuf *m, enum sl_packet_reason reason,
-                                        const struct sl_net_l3 *l3)
+                                        const struct sl_net_l3 *l3, uint16_t plane)
 {
+    sl_packet_note(m)->plane = plane;
     sl_packet_note(m)->reason = reason;
     sl_packet_note(m)->l3 = *l3;
 }

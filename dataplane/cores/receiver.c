@@ -52,14 +52,15 @@ static void receiver_relay(struct sl_receiver *r, struct rte_mbuf *m, const stru
 {
     uint8_t next_hop[16];
     struct rte_ether_addr mac;
-    if (!sl_net_next_hop(r->net, &io->to, next_hop)) {
+    const bool stays = io->to.plane == r->net->plane;
+    if (stays && !sl_net_next_hop(r->net, &io->to, next_hop)) {
         sl_count(&r->counters->drops[SL_DROP_RELAY_UNREACHABLE], 1);
         receiver_free(r, m);
         return;
     }
     sl_net_unwrap(m, rx, (uint16_t)io->length_bytes);
-    if (!sl_neighbour_find(r->neighbours, next_hop, &mac)) {
-        /* Only the engine's core resolves and holds packets. */
+    if (!stays || !sl_neighbour_find(r->neighbours, next_hop, &mac)) {
+        /* Only the engine's core resolves and holds packets, and moves them to the other plane. */
         sl_packet_note_relay(m, &io->to);
         sl_handoff_give_packet(r->handoff, m, r->counters);
         return;
@@ -73,11 +74,12 @@ static void receiver_other(struct sl_receiver *r, struct rte_mbuf *m, enum sl_ne
                            const struct sl_net_rx *rx)
 {
     if (kind == SL_NET_NEIGHBOUR) {
-        sl_packet_note_frame(m, SL_PACKET_NEIGHBOUR, &rx->l3);
+        sl_packet_note_frame(m, SL_PACKET_NEIGHBOUR, &rx->l3, r->net->plane);
         sl_handoff_give_packet(r->handoff, m, r->counters);
     } else if (kind == SL_NET_BFD) {
         struct sl_net_bfd_rx bfd;
         sl_net_bfd_read(m, &rx->l3, &bfd);
+        bfd.path.interface = sl_net_bfd_interface(r->net->plane);
         sl_handoff_give_bfd(r->handoff, &bfd, r->counters);
         receiver_free(r, m);
     } else if (kind == SL_NET_ECHO) {
@@ -118,6 +120,7 @@ static void receiver_parse(struct sl_receiver *r, struct group *g, struct rte_mb
             continue;
         }
         sl_receiver_frame(&g->io[count], m, rx);
+        g->io[count].from.plane = r->net->plane;
         g->frames[count].io = &g->io[count];
         g->packets[count++] = m;
     }
@@ -209,6 +212,7 @@ unsigned sl_receiver_poll(struct sl_receiver *r, uint64_t now_ns)
 {
     struct rte_mbuf *packets[SL_BURST];
     unsigned n = rte_eth_rx_burst(r->ethdev_id, r->queue, packets, SL_BURST);
-    sl_receiver_take(r, packets, n, now_ns);
+    if (n > 0)
+        sl_receiver_take(r, packets, n, now_ns);
     return n;
 }

@@ -37,6 +37,7 @@ static __attribute__((noinline)) bool take_block(struct sl_receiver *r, struct r
                                (uint16_t)(headers.udp_bytes - sizeof(struct rte_udp_hdr)),
                            .from = sl_net_usual_from(&headers)};
     sl_receiver_frame(&io, m, &rx);
+    io.from.plane = r->net->plane;
     return sl_usual_take_block(&r->usual, sender_id, &io, key);
 }
 

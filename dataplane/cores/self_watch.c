@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/cores/self_watch.h"
+#include "lib/api/planes.h"
+#include "ports/net/address_guard.h"
 
 #define LOOK_NS_MIN 10000000ull
 
@@ -17,10 +19,11 @@ uint64_t sl_self_watch_interval_ns(const struct sl_config *config)
                                                        : LOOK_NS_MIN;
 }
 
-static bool watch_port(struct sl_self_watch *w)
+static bool watch_port(struct sl_self_watch *w, uint32_t plane)
 {
-    struct sl_port_counts then = w->port_counts, now = sl_port_counts(w->port);
-    w->port_counts = now;
+    struct sl_port_counts then = w->port_counts[plane],
+                          now = sl_port_counts(w->host->ports[plane].port);
+    w->port_counts[plane] = now;
     /* A port that was opened anew begins at 0. */
     uint64_t received = now.received > then.received ? now.received - then.received : 0;
     uint64_t missed = now.missed > then.missed ? now.missed - then.missed : 0;
@@ -67,21 +70,52 @@ static void watch_notify_link(struct sl_self_watch *w, bool up)
 }
 
 /* A driver's "down" counts only if it has said "up" before. */
-static bool watch_link(struct sl_self_watch *w)
+static bool has_lost_link(struct sl_self_watch *w, uint32_t plane, bool is_up)
 {
-    bool up = sl_port_link(w->port) == SL_LINK_UP;
-    w->link_was_up |= up || w->port->trusts_kernel;
-    watch_notify_link(w, up);
-    return w->link_was_up && !up;
+    const struct sl_port *port = w->host->ports[plane].port;
+    w->link_was_up[plane] |= is_up || port->trusts_kernel || sl_port_is_lost(port);
+    return w->link_was_up[plane] && !is_up;
 }
 
-bool sl_self_watch_look(struct sl_self_watch *w, uint64_t now_ns)
+/* Returns whether all links are down. */
+static bool watch_links(struct sl_self_watch *w)
 {
-    if (now_ns - w->looked_ns < w->every_ns)
-        return false;
+    bool is_any_up = false, are_all_lost = true;
+    for (uint32_t plane = 0; plane < w->host->port_count; plane++) {
+        const bool is_up = sl_port_link(w->host->ports[plane].port) == SL_LINK_UP;
+        is_any_up |= is_up;
+        are_all_lost &= has_lost_link(w, plane, is_up);
+    }
+    watch_notify_link(w, is_any_up);
+    return are_all_lost;
+}
+
+/* Two planes are looked at more often, because traffic can move to the other one at once. A plane
+ * in which another host has this node's address is of no use either. true: one has changed. */
+static bool watch_planes(struct sl_self_watch *w, uint64_t now_ns)
+{
+    bool has_changed = false;
+    w->links_ns = now_ns;
+    for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
+        struct sl_engine_port *p = &w->host->ports[plane];
+        const bool is_down = has_lost_link(w, plane, sl_port_link(p->port) == SL_LINK_UP) ||
+                             sl_neighbours_address(p->neighbours) == SL_ADDRESS_TAKEN;
+        if (is_down == p->is_down)
+            continue;
+        p->is_down = is_down;
+        has_changed = true;
+        sl_engine_note_link(w->engine, now_ns, plane, !is_down);
+    }
+    return has_changed;
+}
+
+static bool look(struct sl_self_watch *w, uint64_t now_ns)
+{
     bool first = w->looked_ns == 0;
     uint64_t lasted_ns = now_ns - w->looked_ns;
-    bool deaf = watch_port(w), lost = watch_lost(w), stood = watch_polls(w), down = watch_link(w);
+    bool deaf = false, lost = watch_lost(w), stood = watch_polls(w), down = watch_links(w);
+    for (uint32_t plane = 0; plane < w->host->port_count; plane++)
+        deaf |= watch_port(w, plane);
     w->looked_ns = now_ns;
     if (first || !(deaf || lost || stood || down))
         return false;
@@ -90,4 +124,11 @@ bool sl_self_watch_look(struct sl_self_watch *w, uint64_t now_ns)
                                             : SL_STALL_MISSED_POLLS;
     sl_engine_note_stall(w->engine, now_ns, evidence, lasted_ns);
     return true;
+}
+
+bool sl_self_watch_look(struct sl_self_watch *w, uint64_t now_ns)
+{
+    const bool has_moved =
+        w->host->port_count > 1 && now_ns - w->links_ns >= LOOK_NS_MIN && watch_planes(w, now_ns);
+    return (now_ns - w->looked_ns >= w->every_ns && look(w, now_ns)) || has_moved;
 }

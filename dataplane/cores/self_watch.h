@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Reports this node's own troubles to its engine: frames lost in its queues, another packet core
- * that stood still, a link that is down (also an event). Owner: the engine's core; when its own
- * steps come late, the engine notices by itself.
+ * that stood still, a link that is down (also an event; with two planes, when both are). Owner: the
+ * engine's core; when its own steps come late, the engine notices by itself.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,7 +17,6 @@ __BEGIN_DECLS
 
 struct sl_self_watch {
     struct sl_engine *engine;
-    struct sl_port *port;
     struct sl_engine_host *host;
     const struct sl_counters *counters[SL_WORKERS_MAX];
     const struct sl_worker_load *loads[SL_WORKERS_MAX];
@@ -26,9 +25,10 @@ struct sl_self_watch {
     /* Internal. */
     uint64_t looked_ns; /* 0 = not yet */
     uint64_t lost;      /* frames, as of the last look */
-    struct sl_port_counts port_counts;
+    uint64_t links_ns;  /* when the links of two planes were last looked at */
+    struct sl_port_counts port_counts[SL_PLANES];
     uint64_t polls[SL_WORKERS_MAX];
-    bool link_was_up;
+    bool link_was_up[SL_PLANES];
     bool notified_down; /* the last event about the link reported it as down */
     uint32_t link_ups;  /* how often the link came back; others load it relaxed */
 };

@@ -13,14 +13,15 @@ bool sl_worker_turn(struct sl_worker *w, unsigned received, uint64_t now_ns)
         w->loop->rx_is_behind = received == SL_BURST;
         found |= sl_engine_loop_turn(w->loop, now_ns);
     }
-    sl_transmitter_flush(&w->transmitter);
+    sl_worker_flush(w);
     return found;
 }
 
 uint64_t sl_worker_deadline(const struct sl_worker *w, uint64_t now_ns)
 {
     uint64_t deadline_ns = w->loop != NULL ? sl_engine_loop_deadline(w->loop) : UINT64_MAX;
-    if (w->transmitter.backed_up) /* no event says when the queue has room again */
+    /* No event says when a queue has room again. */
+    if (w->transmitter.backed_up || w->second_transmitter.backed_up)
         return RTE_MIN(deadline_ns, now_ns + SL_IDLE_SLEEP_MAX_NS);
     return deadline_ns;
 }
@@ -28,10 +29,10 @@ uint64_t sl_worker_deadline(const struct sl_worker *w, uint64_t now_ns)
 static void worker_run(struct sl_worker *w)
 {
     struct sl_idler idler;
-    sl_idler_init(&idler, w->busy, w->doorbell_fd, &w->load);
+    sl_idler_init(&idler, w->busy, w->doorbell_fds, &w->load);
     uint64_t now_ns = sl_clock_now(w->clock);
     while (!__atomic_load_n(&w->stop, __ATOMIC_ACQUIRE)) {
-        bool found = sl_worker_turn(w, sl_receiver_poll(&w->receiver, now_ns), now_ns);
+        bool found = sl_worker_turn(w, sl_worker_poll(w, now_ns), now_ns);
         urcu_qsbr_quiescent_state();
         uint64_t sleep_ns =
             sl_idler_after_poll(&idler, found, now_ns, sl_worker_deadline(w, now_ns));
@@ -48,6 +49,10 @@ int sl_worker_begin(struct sl_worker *w)
     w->load.lcore = rte_lcore_id();
     w->load.cpu = (uint32_t)sched_getcpu();
     int rc = sl_receiver_start(&w->receiver);
+    if (rc == 0 && w->has_planes)
+        rc = sl_receiver_start(&w->second_receiver);
+    if (rc != 0)
+        sl_receiver_stop(&w->receiver);
     if (rc == 0 && w->loop != NULL)
         sl_engine_loop_start(w->loop, sl_clock_now(w->clock));
     return rc;
@@ -55,8 +60,10 @@ int sl_worker_begin(struct sl_worker *w)
 
 void sl_worker_end(struct sl_worker *w)
 {
-    sl_transmitter_stop(&w->transmitter);
-    sl_receiver_stop(&w->receiver);
+    for (uint32_t plane = 0; plane < (w->has_planes ? SL_PLANES : 1u); plane++) {
+        sl_transmitter_stop(sl_worker_transmitter(w, plane));
+        sl_receiver_stop(sl_worker_receiver(w, plane));
+    }
 }
 
 int sl_worker_main(void *argument)

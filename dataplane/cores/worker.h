@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A packet core: one lcore, one queue pair, one lane, run to completion. Worker 0 also runs the
- * engine (`loop` set); with no further workers that is the one-core mode. sl_worker_main() is the
- * only place where the daemon's packet threads register with RCU.
+ * A packet core: one lcore, one queue pair of each port, one lane, run to completion. Worker 0 also
+ * runs the engine (`loop` set); with no further workers that is the one-core mode. sl_worker_main()
+ * is the only place where the daemon's packet threads register with RCU.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -29,11 +29,42 @@ struct sl_worker {
     /* The next two are used only inside a program that runs its own loop. */
     unsigned received; /* since the last turn */
     bool is_inside;    /* in a function of the library, and not in the program's own code */
-    int doorbell_fd;   /* descriptor to wait on when idle (struct sl_port); 0: none */
+    int doorbell_fds[SL_PLANES]; /* descriptors to wait on when idle (struct sl_idler) */
+    bool has_planes;             /* the node has a second port */
+    bool is_lost[SL_PLANES];     /* one of the two ports is closed, and not to be polled */
     struct sl_receiver receiver;
     struct sl_transmitter transmitter;
     struct sl_lane lane;
+    struct sl_receiver second_receiver;
+    struct sl_transmitter second_transmitter;
 };
+
+static inline struct sl_receiver *sl_worker_receiver(struct sl_worker *w, uint32_t plane)
+{
+    return plane == 0 ? &w->receiver : &w->second_receiver;
+}
+
+static inline struct sl_transmitter *sl_worker_transmitter(struct sl_worker *w, uint32_t plane)
+{
+    return plane == 0 ? &w->transmitter : &w->second_transmitter;
+}
+
+/* Receives a burst from each port. Returns the length of the longer one. */
+static inline unsigned sl_worker_poll(struct sl_worker *w, uint64_t now_ns)
+{
+    if (likely(!w->has_planes))
+        return sl_receiver_poll(&w->receiver, now_ns);
+    const unsigned first = w->is_lost[0] ? 0 : sl_receiver_poll(&w->receiver, now_ns);
+    const unsigned second = w->is_lost[1] ? 0 : sl_receiver_poll(&w->second_receiver, now_ns);
+    return RTE_MAX(first, second);
+}
+
+static inline void sl_worker_flush(struct sl_worker *w)
+{
+    sl_transmitter_flush(&w->transmitter);
+    if (unlikely(w->has_planes))
+        sl_transmitter_flush(&w->second_transmitter);
+}
 
 /* The lcore's function (rte_eal_remote_launch): runs until sl_worker_stop(). 0 or -errno. */
 int sl_worker_main(void *worker);

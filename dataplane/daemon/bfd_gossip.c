@@ -10,6 +10,7 @@
 #include "lib/api/service.h"
 #include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
+#include "ports/net/bfd.h"
 
 /* The pause after a search grows by SEARCH_SHARE times its duration, so that searching a large
  * table takes 1 % of the time at most. */
@@ -87,6 +88,7 @@ static void take_wish(struct sl_bfd_gossip *g, const struct sl_bfd_config *wish,
         g->order[g->count++] = wish->place;
     *f = (struct sl_bfd_follow){.discriminator = wish->discriminator,
                                 .port = sl_bfd_remote_endpoint(&wish->path).port,
+                                .plane = (uint16_t)sl_net_bfd_plane(wish->path.interface),
                                 .state = UINT8_MAX,
                                 .is_admin_down = wish->is_admin_down,
                                 .was_up = f->was_up,
@@ -163,6 +165,9 @@ static void follow_addresses(struct sl_bfd_gossip *g, const struct sl_view *view
             follow(g, identity.v4.ip, item.id, false);
         if (sl_endpoint_is_set(&identity.v6))
             follow(g, identity.v6.ip, item.id, false);
+        const struct sl_endpoint second = sl_cold_second(item.cold);
+        if (sl_endpoint_is_set(&second))
+            follow(g, second.ip, item.id, false);
     }
 }
 
@@ -255,7 +260,8 @@ static void judge(struct sl_bfd_gossip *g, uint32_t place, bool has_link, uint64
         status.state = SL_BFD_ADMIN_DOWN;
         status.diagnostic = SL_BFD_DIAGNOSTIC_ADMIN_DOWN;
     } else if (has_link && has_joined(g->runtime->loop.engine) &&
-               sl_engine_member_is_up(g->runtime->loop.engine, f->member_id)) {
+               sl_engine_member_is_up(g->runtime->loop.engine, f->member_id) &&
+               sl_engine_path(g->runtime->loop.engine, f->member_id, f->plane) != SL_PATH_DOWN) {
         status.state = SL_BFD_UP;
     } else {
         status.state = SL_BFD_DOWN;
@@ -273,8 +279,11 @@ static void judge(struct sl_bfd_gossip *g, uint32_t place, bool has_link, uint64
 void sl_bfd_gossip_turn(struct sl_bfd_gossip *g)
 {
     uint64_t now_ns = sl_clock_now(&g->runtime->clock);
-    const struct sl_port *port = &g->runtime->port;
-    bool has_link = !port->trusts_kernel || sl_port_link(port) == SL_LINK_UP;
+    bool has_link = false;
+    for (uint32_t i = 0; i < g->runtime->host.port_count; i++) {
+        const struct sl_port *port = g->runtime->host.ports[i].port;
+        has_link |= !port->trusts_kernel || sl_port_link(port) == SL_LINK_UP;
+    }
     take_wishes(g, now_ns);
     urcu_qsbr_thread_online();
     search(g, now_ns);

@@ -26,6 +26,7 @@ struct sl_bfd_follow {
     uint32_t discriminator; /* 0: there is no session at this place */
     uint8_t remote[16];
     uint16_t port;       /* the neighbour's BFD port */
+    uint16_t plane;      /* the session is down while the path in this plane is */
     uint64_t member_id;  /* 0: no live member with that address is known */
     uint64_t claimed_ns; /* when that member was last seen to have the address */
     uint8_t state;       /* enum sl_bfd_state; as written to the board */

@@ -10,6 +10,7 @@
 #include "dataplane/daemon/bfd_password.h"
 #include "dataplane/inspect/inspection.h"
 #include "ports/bfd/wanted.h"
+#include "ports/net/bfd.h"
 #include "ports/text/log.h"
 
 int sl_bfd_keeper_open(struct sl_bfd_keeper *k, const struct sl_options *options,
@@ -80,6 +81,11 @@ static struct sl_bfd_config own_config(const struct sl_options_bfd *bfd, const u
     return config;
 }
 
+static uint32_t interface_of(const struct sl_bfd_keeper *k, uint32_t plane)
+{
+    return sl_options_has_planes(k->options) ? sl_net_bfd_interface(plane) : 0;
+}
+
 /* Begins or changes the session with neighbour `i` of the configuration. */
 static int set_own(struct sl_bfd_keeper *k, uint32_t i)
 {
@@ -87,7 +93,9 @@ static int set_own(struct sl_bfd_keeper *k, uint32_t i)
     struct sl_bfd_config config = own_config(bfd, bfd->peers.all[i].ip);
     config.discriminator = k->own[i];
     config.auth = k->auth;
-    set_local(&k->runtime->net, &config.path);
+    const uint32_t plane = sl_options_is_on_second(k->options, config.path.remote);
+    config.path.interface = interface_of(k, plane);
+    set_local(plane == 0 ? &k->runtime->net : k->runtime->host.ports[plane].net, &config.path);
     int error = sl_bfd_judges_set(&k->judges, &config);
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "BFD session %u does not start: %s", i + 1, strerror(-error));
@@ -178,7 +186,7 @@ static int set(void *context, const struct sl_bfd_config *wanted)
     int error = sl_bfd_refusals_check(&k->refusals, k->options, wanted);
     if (error != 0)
         return error;
-    config.path.interface = 0;
+    config.path.interface = interface_of(k, sl_bfd_plane_of(k->options, &wanted->path));
     return sl_bfd_judges_set(&k->judges, &config);
 }
 

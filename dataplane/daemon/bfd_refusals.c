@@ -9,12 +9,30 @@
 
 #include "ports/text/endpoint_text.h"
 
-/* own: the index of the port's interface; 0: the kernel has none. */
-static int check_port(const struct sl_options *options, uint32_t own,
-                      const struct sl_bfd_path *path)
+/* A session without an interface is on the link that has its neighbour, or its own address. */
+uint32_t sl_bfd_plane_of(const struct sl_options *o, const struct sl_bfd_path *path)
+{
+    if (!sl_options_has_planes(o))
+        return 0;
+    if (path->interface != 0 && path->interface == if_nametoindex(o->second.port.device))
+        return 1;
+    if (path->interface != 0 && path->interface == if_nametoindex(o->port.device))
+        return 0;
+    return sl_options_is_on_second(o, path->remote) || sl_options_is_on_second(o, path->local);
+}
+
+/* first: the index of the first port's interface; 0: the kernel has none. */
+static int check_port(const struct sl_options *o, uint32_t first, const struct sl_bfd_path *path)
 {
     const struct sl_endpoint remote = sl_bfd_remote_endpoint(path);
-    if (sl_endpoint_is_v4(&remote) ? !options->v4.set : !options->v6.set)
+    const bool is_second = sl_bfd_plane_of(o, path) != 0;
+    const struct sl_port_spec *port = is_second ? &o->second.port : &o->port;
+    const struct sl_options_family *v4 = is_second ? &o->second.v4 : &o->v4;
+    const struct sl_options_family *v6 = is_second ? &o->second.v6 : &o->v6;
+    const uint32_t own = is_second ? if_nametoindex(port->device) : first;
+    if (sl_options_has_planes(o) && port->kind == SL_PORT_UDP)
+        return -ENODEV;
+    if (sl_endpoint_is_v4(&remote) ? !v4->set : !v6->set)
         return -EAFNOSUPPORT;
     return own != 0 && path->interface != 0 && own != path->interface ? -ENODEV : 0;
 }
@@ -69,8 +87,11 @@ static void report_place(const struct sl_options *options, uint32_t interface, c
         sl_troubles_raise(troubles, SL_TROUBLE_BFD, "", 0,
                           "keep it out of BFD, or start bfdd without --dplaneaddr",
                           "bfdd's neighbour %s has no BFD, because it is not on the interface of "
-                          "port %s",
-                          who, options->port.text);
+                          "%s %s",
+                          who, sl_options_has_planes(options) ? "a polled port, such as" : "port",
+                          options->port.kind == SL_PORT_UDP && sl_options_has_planes(options)
+                              ? options->second.port.text
+                              : options->port.text);
         return;
     }
     snprintf(advice, sizeof(advice), "set port.spec = af_packet:%s%s, and restart starlingd", above,

@@ -19,6 +19,9 @@ struct sl_bfd_refusals {
     struct sl_bfd_config all[SL_BFD_REFUSALS_MAX]; /* the oldest first */
 };
 
+/* The plane of a session that bfdd wants. */
+uint32_t sl_bfd_plane_of(const struct sl_options *options, const struct sl_bfd_path *path);
+
 /* Whether the port can have this session. 0; -ENODEV: it is on another interface; -EAFNOSUPPORT:
  * the node has no address of its family. */
 int sl_bfd_refusals_check(struct sl_bfd_refusals *refusals, const struct sl_options *options,

@@ -8,11 +8,12 @@
 #include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "dataplane/daemon/both_ports.h"
 #include "dataplane/daemon/sandbox.h"
 #include "ports/bfd/holder.h"
 #include "ports/control/service_manager.h"
 #include "ports/credentials/credential_file.h"
-#include "ports/device/share.h"
+#include "ports/text/endpoint_text.h"
 #include "ports/text/log_event.h"
 
 uint64_t sl_daemon_realtime_ns(void)
@@ -65,24 +66,17 @@ static int daemon_credentials(struct sl_daemon *d)
     return error;
 }
 
-/* The kernel resolves each address itself. */
-static bool resolve_nothing(void *context, const uint8_t next_hop[16], uint8_t mac[6])
-{
-    (void)context;
-    (void)next_hop;
-    memset(mac, 0, 6);
-    return true;
-}
-
 static int daemon_runtime(struct sl_daemon *d)
 {
+    const struct sl_runtime_port first = sl_both_ports_get(d, 0);
     struct sl_runtime_config config = {
         .name = "node",
         .config = &d->options->config,
-        .net = &d->platform.net,
-        .port = &d->platform.port,
-        .packets = d->platform.packets[0],
-        .workers = d->platform.workers,
+        .net = first.net,
+        .port = first.port,
+        .packets = first.packets,
+        .second = sl_both_ports_get(d, 1),
+        .workers = d->platforms[0].workers,
         .first_lcore = 1,
         .busy = d->options->idle == SL_IDLE_BUSY,
         .wall_s = sl_daemon_realtime_ns() / 1000000000u,
@@ -91,7 +85,7 @@ static int daemon_runtime(struct sl_daemon *d)
         .bfd = d->bfd.judges.packets,
         .bfd_sessions = d->bfd.judges.capacity,
         .wake = &d->loop.wake,
-        .resolve = d->options->port.kind == SL_PORT_UDP ? resolve_nothing : NULL,
+        .resolve = first.resolve,
         .ping = d->options->port.kind == SL_PORT_UDP ? &d->ping : NULL,
     };
     if (getrandom(&config.seed, sizeof(config.seed), 0) != (ssize_t)sizeof(config.seed)) {
@@ -109,7 +103,7 @@ static int daemon_runtime(struct sl_daemon *d)
 int sl_daemon_join(struct sl_daemon *d)
 {
     const char *seeds[SL_SEEDS_MAX];
-    if (d->has_seeds || !sl_port_keeper_has_address(&d->keeper))
+    if (d->has_seeds || !sl_both_ports_have_address(d))
         return 0;
     d->has_seeds = true;
     for (uint32_t i = 0; i < d->options->seed_count; i++)
@@ -162,8 +156,8 @@ static int daemon_serve(struct sl_daemon *d)
         rc = sl_runtime_launch(&d->runtime);
     if (rc == 0)
         rc = daemon_tags(d);
-    if (rc == 0)
-        sl_port_keeper_settle(&d->keeper);
+    for (uint32_t i = 0; rc == 0 && i < d->plane_count; i++)
+        sl_port_keeper_settle(&d->keepers[i]);
     /* The sandbox comes before the join: all threads give up their rights on a signal, and the
      * threads that resolve seeds' names block signals. */
     if (rc == 0)
@@ -249,7 +243,10 @@ static void daemon_loop(struct sl_daemon *d)
     sl_log_field(&event, "cluster", "%s", d->options->config.cluster_name);
     sl_log_event_line(SL_LOG_NOTICE, &event, "node '%s' of cluster '%s' is up on %s (%s)",
                       d->options->config.name, d->options->config.cluster_name,
-                      d->options->port.text, d->platform.port.driver);
+                      d->options->port.text, d->platforms[0].port.driver);
+    if (d->plane_count > 1)
+        SL_LOG(SL_LOG_NOTICE, "its second plane is on %s, at %s", d->planes[1]->port.text,
+               sl_endpoint_text(&d->options->config.second).text);
     sl_key_keeper_announce(&d->keys);
     while (!d->has_ended)
         sl_loop_turn(&d->loop, -1);
@@ -272,33 +269,16 @@ static void daemon_on_platform(struct sl_daemon *d)
     sl_runtime_close(&d->runtime);
 }
 
-static int daemon_platform(struct sl_daemon *d)
-{
-    struct sl_options *o = d->options;
-    int rc = sl_share_prepare(&o->port, o->v4.set ? o->v4.address : NULL,
-                              o->v6.set ? o->v6.address : NULL);
-    if (rc == 0)
-        rc = sl_platform_open(&d->platform, o);
-    if (rc != -EAGAIN)
-        return rc;
-    execv("/proc/self/exe", d->reload.argv);
-    SL_LOG(SL_LOG_ERROR,
-           "DPDK finds no free huge pages, and starlingd cannot start again: %s; "
-           "set eal.huge = no",
-           strerror(errno));
-    return rc;
-}
-
 static void daemon_with_address(struct sl_daemon *d)
 {
-    if (sl_bfd_keeper_open(&d->bfd, d->options, &d->loop.wake) == 0 && daemon_platform(d) == 0) {
+    if (sl_bfd_keeper_open(&d->bfd, d->options, &d->loop.wake) == 0 && sl_both_ports_open(d) == 0) {
         urcu_qsbr_register_thread();
         urcu_qsbr_thread_offline();
         sl_ping_open(&d->ping);
         daemon_on_platform(d);
         sl_ping_close(&d->ping);
         urcu_qsbr_unregister_thread();
-        sl_platform_close(&d->platform);
+        sl_platform_close(d->platforms, d->plane_count);
     }
     sl_bfd_keeper_close(&d->bfd);
 }
@@ -314,10 +294,10 @@ static void daemon_with_keys(struct sl_daemon *d)
     }
     if (sl_key_keeper_open(&d->keys, d->options, sl_daemon_realtime_ns() / 1000000000u) != 0)
         return;
-    rc = sl_address_keeper_open(&d->addresses, d->options);
+    rc = sl_both_ports_lock_addresses(d);
     if (rc == 0) {
         daemon_with_address(d);
-        sl_address_keeper_close(&d->addresses);
+        sl_both_ports_unlock_addresses(d);
     } else if (rc == -EADDRINUSE) {
         d->status = SL_EXIT_IN_USE;
     }
@@ -330,6 +310,7 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
     static struct sl_daemon d; /* larger than a stack should hold */
     d.status = SL_EXIT_FAILED;
     d.options = options;
+    sl_both_ports_take_options(&d);
     d.seeds.options = options;
     d.reload = (struct sl_reload){.argc = argc,
                                   .argv = argv,

@@ -45,12 +45,14 @@ struct sl_daemon {
     struct sl_key_rotator rotator;
     struct sl_key_watch key_watch;
     struct sl_life_keeper life;
-    struct sl_platform platform;
+    uint32_t plane_count;
+    struct sl_options *planes[SL_PLANES]; /* `options`, and a copy for [port.b] */
+    struct sl_platform platforms[SL_PLANES];
     struct sl_ping ping; /* used with port.spec = udp */
     struct sl_runtime runtime;
     struct sl_joiner joiner;
-    struct sl_address_keeper addresses;
-    struct sl_port_keeper keeper;
+    struct sl_address_keeper addresses[SL_PLANES];
+    struct sl_port_keeper keepers[SL_PLANES];
     struct sl_node_context context;
     struct sl_node_access node;
     struct sl_control_server *server;

@@ -6,11 +6,11 @@
 
 #define LIBRARY_PREFIX "/librte_"
 
-static const struct sl_port_spec *limited_to;
+static const struct sl_port_spec *const *limited_to;
 
-void sl_drivers_limit(const struct sl_port_spec *spec)
+void sl_drivers_limit(const struct sl_port_spec *const *specs)
 {
-    limited_to = spec;
+    limited_to = specs;
 }
 
 /* `file` is a library's file name without the prefix, such as "net_tap.so.23.0". */
@@ -24,11 +24,15 @@ static bool is_driver(const char *file, const char *driver)
 static bool is_needed(const char *path)
 {
     const char *name = strrchr(path, '/');
-    if (limited_to == NULL || limited_to->kind == SL_PORT_PCI || name == NULL ||
+    if (limited_to == NULL || name == NULL ||
         strncmp(name, LIBRARY_PREFIX, strlen(LIBRARY_PREFIX)) != 0)
         return true;
     name += strlen(LIBRARY_PREFIX);
-    return is_driver(name, "mempool_ring") || is_driver(name, sl_port_spec_driver(limited_to));
+    for (const struct sl_port_spec *const *spec = limited_to; *spec != NULL; spec++) {
+        if ((*spec)->kind == SL_PORT_PCI || is_driver(name, sl_port_spec_driver(*spec)))
+            return true;
+    }
+    return is_driver(name, "mempool_ring");
 }
 
 /* DPDK calls this function instead of the C library's. For a driver that is not needed it gets the

@@ -9,8 +9,9 @@
 
 __BEGIN_DECLS
 
-/* From now on this process loads only the drivers for `spec`, which must stay valid; all drivers
- * if `spec` is NULL. Call it while the process has one thread that loads libraries. */
-void sl_drivers_limit(const struct sl_port_spec *spec);
+/* From now on this process loads only the drivers for `specs`, which end with NULL and must stay
+ * valid; all drivers if `specs` is NULL. Call it while the process has one thread that loads
+ * libraries. */
+void sl_drivers_limit(const struct sl_port_spec *const *specs);
 
 __END_DECLS

@@ -20,7 +20,7 @@
 #include "lib/base/assert.h"
 #include "ports/text/log.h"
 
-#define ARGUMENTS_MAX  16
+#define ARGUMENTS_MAX  18
 #define ARGUMENT_BYTES 4096
 
 struct arguments {
@@ -132,6 +132,25 @@ static int choose_pages(const struct sl_eal_config *config)
     return -ENOMEM;
 }
 
+static int add_ports(struct arguments *a, const struct sl_eal_config *config)
+{
+    char value[ARGUMENT_BYTES - 16];
+    bool has_pci = false;
+    for (uint32_t i = 0; config->specs[i] != NULL; i++) {
+        if (config->is_missing[i])
+            continue;
+        has_pci |= config->specs[i]->kind == SL_PORT_PCI;
+        int rc = sl_port_spec_eal_argument(config->specs[i], config->workers, value, sizeof(value));
+        if (rc != 0)
+            return rc;
+        if (value[0] != '\0')
+            add(a, "%s", value);
+    }
+    if (!has_pci)
+        add(a, "--no-pci");
+    return 0;
+}
+
 static int build(struct arguments *a, const struct sl_eal_config *config, bool huge)
 {
     char value[ARGUMENT_BYTES - 16];
@@ -154,11 +173,7 @@ static int build(struct arguments *a, const struct sl_eal_config *config, bool h
         add(a, "--no-huge");
         add(a, "--no-shconf");
     }
-    if (config->spec->kind != SL_PORT_PCI)
-        add(a, "--no-pci");
-    rc = sl_port_spec_eal_argument(config->spec, config->workers, value, sizeof(value));
-    if (rc == 0 && value[0] != '\0')
-        add(a, "%s", value);
+    rc = add_ports(a, config);
     a->value[a->count] = NULL;
     return rc;
 }
@@ -224,7 +239,7 @@ int sl_eal_start(const struct sl_eal_config *config)
     bool huge = false;
     int rc = prepare(a, config, &huge);
     if (rc == 0) {
-        sl_drivers_limit(config->spec);
+        sl_drivers_limit(config->specs);
         rc = initialise(a, capture);
         sl_drivers_limit(NULL);
         fflush(capture);

@@ -10,8 +10,9 @@
 __BEGIN_DECLS
 
 struct sl_eal_config {
-    const struct sl_port_spec *spec;
-    unsigned workers; /* lcores besides the main one, and queue pairs of the port */
+    const struct sl_port_spec *specs[SL_PLANES + 1]; /* NULL follows the last */
+    bool is_missing[SL_PLANES]; /* this port's device is not there yet: only its driver is loaded */
+    unsigned workers;           /* lcores besides the main one, and queue pairs of the port */
     enum sl_huge huge;
     uint32_t memory_mb;
     const uint16_t *cpus; /* worker i runs on cpus[i % cpu_count] */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/daemon/link_report.h"
+#include "lib/api/planes.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -37,23 +38,35 @@ static struct cause find_cause(const struct sl_options *o, const struct sl_port 
                                                   : "see `ip link`, the cable and the switch"};
 }
 
+const char *sl_link_subject(const struct sl_options *o)
+{
+    return sl_options_has_planes(o) ? sl_plane_name(o->plane) : "";
+}
+
+const char *sl_link_consequence(const struct sl_options *o)
+{
+    return sl_options_has_planes(o) ? "this node depends on its other plane"
+                                    : "this node is cut off";
+}
+
 void sl_link_report(struct sl_troubles *troubles, const struct sl_options *options,
                     const struct sl_port *port, enum sl_link link)
 {
     const char *spec = options->port.text;
     if (link == SL_LINK_UP) {
-        sl_troubles_clear(troubles, SL_TROUBLE_LINK, "");
+        sl_troubles_clear(troubles, SL_TROUBLE_LINK, sl_link_subject(options));
         return;
     }
     if (link == SL_LINK_GONE) {
-        sl_troubles_raise(troubles, SL_TROUBLE_LINK, "", 0,
+        sl_troubles_raise(troubles, SL_TROUBLE_LINK, sl_link_subject(options), 0,
                           "the port is opened again as soon as there is an interface of that name",
-                          "port %s: interface %s was deleted, this node is cut off", spec,
-                          options->port.device);
+                          "port %s: interface %s %s, %s", spec, options->port.device,
+                          port->is_lost ? "cannot be used yet" : "was deleted",
+                          sl_link_consequence(options));
         return;
     }
     const struct cause cause = find_cause(options, port);
-    sl_troubles_raise(troubles, SL_TROUBLE_LINK, "", 0, cause.advice,
-                      "port %s: %s, this node is cut off and accuses nobody meanwhile", spec,
-                      cause.what);
+    sl_troubles_raise(troubles, SL_TROUBLE_LINK, sl_link_subject(options), 0, cause.advice,
+                      "port %s: %s, %s%s", spec, cause.what, sl_link_consequence(options),
+                      sl_options_has_planes(options) ? "" : " and accuses nobody meanwhile");
 }

@@ -16,7 +16,7 @@
 #define MORE_TIME     "EXTEND_TIMEOUT_USEC=90000000"
 
 /* Says what the machine lacks, once, and waits a moment for it. false: a signal ends the node. */
-static bool await_machine(const struct sl_options *options, int signals)
+static bool await_machine(const struct sl_options *options, bool lacks_address, int signals)
 {
     static bool is_name_said, is_address_said;
     char lack[128];
@@ -26,18 +26,31 @@ static bool await_machine(const struct sl_options *options, int signals)
                "this machine has no host name of its own yet, only '%s': the node waits until it "
                "has one; set the host name (hostnamectl), or node.name",
                options->config.name);
-    if (options->lacks_address && !is_address_said) {
+    if (lacks_address && !is_address_said) {
         sl_machine_address_say_lack(options, lack, sizeof(lack));
         SL_LOG(SL_LOG_WARNING,
                "port %s: this machine does not have %s yet: the node waits until it does",
                options->port.text, lack);
     }
     /* systemd would end a node that is not ready after 90 s. */
-    sl_service_notify(options->lacks_address ? "STATUS=waits for an address\n" MORE_TIME
-                                             : "STATUS=waits for a host name\n" MORE_TIME);
+    sl_service_notify(lacks_address ? "STATUS=waits for an address\n" MORE_TIME
+                                    : "STATUS=waits for a host name\n" MORE_TIME);
     is_name_said |= options->lacks_name;
-    is_address_said |= options->lacks_address;
+    is_address_said |= lacks_address;
     return poll(&wanted, 1, LOOK_EVERY_MS) == 0 || sl_signals_take(signals).ends == 0;
+}
+
+/* The options of a port without whose address the node cannot start; NULL: there is none. With two
+ * planes it can start without one address, if it knows which one that is. */
+static const struct sl_options *find_lacking(const struct sl_options *first)
+{
+    static struct sl_options second;
+    if (!sl_options_has_planes(first))
+        return first->lacks_address ? first : NULL;
+    sl_options_of_second(first, &second);
+    if (first->lacks_address && (first->finds_address || second.lacks_address))
+        return first;
+    return second.lacks_address && second.finds_address ? &second : NULL;
 }
 
 /* Loads the configuration, again and again until the machine has a name and an address. Returns the
@@ -50,9 +63,10 @@ static int load(struct sl_options *options, int signals, int argc, char *argv[],
             return answer;
         sl_log_set_level((enum sl_log_level)options->log_level);
         sl_log_set_form((enum sl_log_form)options->log_form);
-        if (!options->lacks_name && !options->lacks_address)
+        const struct sl_options *lacking = find_lacking(options);
+        if (!options->lacks_name && lacking == NULL)
             return answer;
-        if (!await_machine(options, signals))
+        if (!await_machine(lacking != NULL ? lacking : options, lacking != NULL, signals))
             return SL_OPTIONS_ANSWERED;
     }
 }

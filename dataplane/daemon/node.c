@@ -35,6 +35,11 @@ static int node_info(void *context, struct sl_node_info *info)
     copy_text(info->port, sizeof(info->port), o->port.text);
     info->workers = o->workers;
     snprintf(info->link, sizeof(info->link), "%s", link_name(&n->runtime->port));
+    if (sl_options_has_planes(o)) {
+        copy_text(info->second_port, sizeof(info->second_port), o->second.port.text);
+        snprintf(info->second_link, sizeof(info->second_link), "%s",
+                 link_name(&n->runtime->second_port));
+    }
     sl_key_keeper_describe(n->keys, info->security, sizeof(info->security));
     if (o->config.credentials != NULL)
         strncat(info->security, "; members sign",
@@ -47,7 +52,9 @@ static int node_stats(void *context, struct sl_node_stats *stats)
     struct sl_node_context *n = context;
     sl_inspection_stats(&n->inspection, stats);
     stats->keys = sl_key_keeper_stats(n->keys);
-    stats->counters.drops[SL_DROP_RX_MISSED] += sl_port_counts(&n->runtime->port).missed;
+    for (uint32_t i = 0; i < n->runtime->host.port_count; i++)
+        stats->counters.drops[SL_DROP_RX_MISSED] +=
+            sl_port_counts(n->runtime->host.ports[i].port).missed;
     return 0;
 }
 

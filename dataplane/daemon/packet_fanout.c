@@ -21,13 +21,22 @@ static int set_option(int fd, int level, int option, const void *value, socklen_
     return (int)syscall(SYS_setsockopt, fd, level, option, value, bytes);
 }
 
+/* The index of the interface that a packet socket is bound to; 0: none. */
+static int interface_of(int fd)
+{
+    struct sockaddr_ll address = {.sll_ifindex = 0};
+    socklen_t bytes = sizeof(address);
+    return getsockname(fd, (struct sockaddr *)&address, &bytes) == 0 ? address.sll_ifindex : 0;
+}
+
 /* Joins the group of the port's earlier queues, if there are any. Control thread. */
 static int join_group(int fd, uint32_t wanted)
 {
-    static int member = -1; /* the socket that joined last; it may be closed, or another one now */
+    static int member = -1; /* the socket that joined last; it may be closed, or another port's */
     uint32_t group = 0;
     socklen_t bytes = sizeof(group);
-    if (getsockopt(member, SOL_PACKET, PACKET_FANOUT, &group, &bytes) != 0)
+    if (getsockopt(member, SOL_PACKET, PACKET_FANOUT, &group, &bytes) != 0 ||
+        interface_of(member) != interface_of(fd))
         group = 0;
     wanted &= ~NUMBER;
     wanted |= group != 0 ? group & NUMBER : (uint32_t)PACKET_FANOUT_FLAG_UNIQUEID << 16;

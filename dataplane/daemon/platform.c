@@ -9,13 +9,10 @@
 
 #include "dataplane/cores/packet_pool.h"
 #include "dataplane/daemon/eal.h"
+#include "dataplane/daemon/platform_check.h"
 #include "dataplane/runtime/lcore.h"
 #include "dataplane/runtime/runtime.h"
 #include "lib/base/assert.h"
-#include "ports/device/kernel_address.h"
-#include "ports/device/memif_socket.h"
-#include "ports/device/xdp_program.h"
-#include "ports/loop/socket_file.h"
 #include "ports/net/nd.h"
 #include "ports/text/log.h"
 
@@ -27,105 +24,47 @@ static unsigned packets_per_queue(const struct sl_options *o)
     return o->port.kind == SL_PORT_UDP ? 1023 : 4095;
 }
 
-static int platform_check_memory(const struct sl_platform *s, const struct sl_options *o)
+static int platform_check_memory(const struct sl_platform *all, uint32_t count)
 {
-    uint32_t needed_mb = sl_runtime_memory_mb(
-        &o->config, s->workers, s->workers * packets_per_queue(o), sl_port_spec_room(&o->port));
+    const struct sl_options *o = all->options;
+    unsigned packets = 0, room = 0;
+    for (const struct sl_platform *s = all; s < all + count; s++) {
+        packets += s->workers * packets_per_queue(s->options);
+        room = RTE_MAX(room, sl_port_spec_room(&s->options->port));
+    }
+    uint32_t needed_mb = sl_runtime_memory_mb(&o->config, all->workers, packets, room);
     if (needed_mb <= o->memory_mb)
         return 0;
     char where[SL_OPTIONS_WHY];
     sl_options_where(o, "eal", "memory_mb", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR,
            "%s: %u MB are too few for %u members and %u queues of packets of %u bytes; set "
-           "memory_mb = %u "
-           "or more",
-           where, o->memory_mb, o->config.max_members, s->workers, o->port.packet_bytes, needed_mb);
+           "memory_mb = %u or more",
+           where, o->memory_mb, o->config.max_members, count * all->workers, o->port.packet_bytes,
+           needed_mb);
     return -ENOMEM;
 }
 
-/* Refuses to take the interface from the kernel, because the operator may be logged in by its
- * address. */
-static int platform_refuse_interface(const struct sl_options *o, const char *address)
+/* One of two ports may be missing: it is lost from the start. */
+static int platform_eal(struct sl_platform *all, uint32_t count)
 {
-    char where[SL_OPTIONS_WHY];
-    sl_options_where(o, "port", "spec", where, sizeof(where));
-    SL_LOG(SL_LOG_ERROR,
-           "%s: port %s: the kernel has %s on %s, and would get no frames any more; write "
-           "af_xdp:%s,shared",
-           where, o->port.text, address, o->port.device, o->port.device);
-    return -EADDRINUSE;
-}
-
-/* If the kernel had the node's address, it would answer for the node and refuse its packets. */
-static int platform_check_address(const struct sl_options *o)
-{
-    bool polls_interface = o->port.kind == SL_PORT_AF_PACKET || o->port.kind == SL_PORT_AF_XDP;
-    char where[SL_OPTIONS_WHY], address[INET6_ADDRSTRLEN];
-    if (!polls_interface || !sl_kernel_has_address(o->port.device, o->v4.set ? o->v4.address : NULL,
-                                                   o->v6.set ? o->v6.address : NULL, address))
-        return sl_kernel_loses_address(&o->port, address) ? platform_refuse_interface(o, address)
-                                                          : 0;
-    sl_options_where(o, "port", strchr(address, ':') != NULL ? "address6" : "address", where,
-                     sizeof(where));
-    SL_LOG(SL_LOG_ERROR, "%s: port %s: the kernel has %s on %s, too; %s", where, o->port.text,
-           address, o->port.device,
-           o->bfd.bfdd[0] != '\0' ? "give the node another free address of that network, because "
-                                    "the router needs this one"
-                                  : SL_OWN_ADDRESS);
-    return -EADDRINUSE;
-}
-
-/* DPDK's driver refuses a path at which there is a file. */
-static int platform_check_memif(const struct sl_options *o)
-{
-    char why[SL_SOCKET_FILE_WHY];
-    if (!sl_memif_is_server(&o->port) || sl_socket_file_clear(o->port.device, why) == 0)
-        return 0;
-    SL_LOG(SL_LOG_ERROR, "port %s: %s: %s; clear the path, or name another socket on both ends",
-           o->port.text, o->port.device, why);
-    return -EADDRINUSE;
-}
-
-/* DPDK's driver refuses an interface on which a killed node has left its program. */
-static int platform_clear_interface(const struct sl_options *o)
-{
-    int rc = sl_xdp_program_remove_left(o->port.device);
-    if (rc != 0)
-        SL_LOG(
-            SL_LOG_ERROR,
-            "port %s: cannot take off the XDP program that an earlier node left: %s; run `ip link "
-            "set dev %s xdp off` as root",
-            o->port.text, strerror(-rc), o->port.device);
-    return rc;
-}
-
-static int platform_eal(const struct sl_platform *s, const struct sl_options *o)
-{
-    char why[SL_OPTIONS_WHY];
-    int rc = sl_port_spec_check(&o->port, why, sizeof(why));
-    if (rc != 0) {
-        char where[SL_OPTIONS_WHY];
-        sl_options_where(o, "port", "spec", where, sizeof(where));
-        SL_LOG(SL_LOG_ERROR, "%s: %s", where, why);
-        return rc;
-    }
-    rc = platform_check_address(o);
-    if (rc == 0)
-        rc = platform_check_memif(o);
-    if (rc == 0 && o->port.kind == SL_PORT_AF_XDP)
-        rc = platform_clear_interface(o);
-    if (rc != 0)
-        return rc;
+    const struct sl_options *o = all->options;
     struct sl_eal_config eal = {
-        .spec = &o->port,
-        .workers = s->workers,
+        .workers = all->workers,
         .huge = (enum sl_huge)o->huge,
         .memory_mb = o->memory_mb,
         .cpus = o->cpus,
         .cpu_count = o->cpu_count,
         .telemetry = o->telemetry != 0,
     };
-    return sl_eal_start(&eal);
+    for (uint32_t i = 0; i < count; i++) {
+        const int rc = sl_platform_check(all[i].options);
+        if (rc != 0 && rc != -EAGAIN)
+            return rc;
+        eal.specs[i] = &all[i].options->port;
+        eal.is_missing[i] = all[i].port.is_lost = rc != 0;
+    }
+    return eal.is_missing[0] && eal.is_missing[1] ? -ENODEV : sl_eal_start(&eal);
 }
 
 static bool is_first_with(const struct sl_platform *s, unsigned worker)
@@ -152,7 +91,7 @@ static int platform_pool(struct sl_platform *s, const struct sl_options *o, cons
     unsigned sharing = 0;
     for (unsigned i = s->workers; i-- > worker;)
         sharing += sockets[i] == sockets[worker];
-    snprintf(name, sizeof(name), "packets%u", worker);
+    snprintf(name, sizeof(name), "packets%u", o->plane * SL_WORKERS_MAX + worker);
     struct rte_mempool *pool = sl_packet_pool_create(name, sharing * packets_per_queue(o),
                                                      sl_port_spec_room(&o->port), sockets[worker]);
     for (unsigned i = worker; i < s->workers; i++)
@@ -184,6 +123,7 @@ static struct sl_port_config platform_port_config(const struct sl_platform *s,
         .queues = (uint16_t)s->workers,
         .mtu = (uint16_t)o->mtu,
         .udp_port = (uint16_t)o->udp_port,
+        .spare_ports = (uint16_t)o->spare_ports,
     };
     memcpy(config.pool, s->packets, sizeof(config.pool));
     memcpy(config.v4.ip, o->v4.address, sizeof(config.v4.ip));
@@ -192,18 +132,6 @@ static struct sl_port_config platform_port_config(const struct sl_platform *s,
     config.v6.set = o->v6.set;
     config.dscp = (uint8_t)o->dscp;
     return config;
-}
-
-static int platform_port(struct sl_platform *s, const struct sl_options *o)
-{
-    int rc = platform_pools(s, o);
-    if (rc != 0)
-        return rc;
-    struct sl_port_config config = platform_port_config(s, o);
-    rc = sl_port_open(&s->port, &config);
-    if (rc != 0)
-        platform_free_pools(s);
-    return rc;
 }
 
 static struct sl_net_family family(const struct sl_options_family *from)
@@ -225,7 +153,8 @@ static void platform_net(struct sl_platform *s, const struct sl_options *o)
         .dscp = (uint8_t)o->dscp,
         .hop_limit = 64,
         .udp_port = (uint16_t)o->udp_port,
-        .udp_ports = s->port.spread.known ? s->port.spread.ports : (uint16_t)s->workers,
+        .udp_ports =
+            s->port.spread.known ? s->port.spread.ports : (uint16_t)(s->workers + o->spare_ports),
         .spread = s->port.spread.known ? &s->port.spread : NULL,
         .mtu = s->port.mtu,
         .rx_checksum = s->port.rx_checksum,
@@ -272,8 +201,9 @@ static void platform_release(struct sl_platform *s)
     platform_free_pools(s);
 }
 
-int sl_platform_reopen(struct sl_platform *s, const struct sl_options *o, uint64_t missed)
+int sl_platform_reopen(struct sl_platform *s, uint64_t missed)
 {
+    const struct sl_options *o = s->options;
     struct sl_port_config config = platform_port_config(s, o);
     platform_close_port(s);
     int rc = o->port.kind == SL_PORT_UDP ? 0 : sl_port_replug(&config);
@@ -288,30 +218,46 @@ int sl_platform_reopen(struct sl_platform *s, const struct sl_options *o, uint64
     return 0;
 }
 
-int sl_platform_open(struct sl_platform *s, const struct sl_options *o)
+/* After an error nothing is left. */
+static int platform_port(struct sl_platform *s)
 {
-    memset(s, 0, sizeof(*s));
-    s->workers = o->workers + 1;
-    int rc = platform_check_memory(s, o);
-    if (rc == 0)
-        rc = platform_eal(s, o);
+    const struct sl_options *o = s->options;
+    int rc = platform_pools(s, o);
     if (rc != 0)
         return rc;
-    rc = platform_port(s, o);
-    if (rc == 0) {
-        rc = platform_check_mtu(s, o);
-        if (rc != 0)
-            platform_release(s);
+    const struct sl_port_config config = platform_port_config(s, o);
+    if (!s->port.is_lost)
+        rc = sl_port_open(&s->port, &config);
+    if (rc != 0) {
+        platform_free_pools(s);
+        return rc;
     }
+    rc = s->port.is_open ? platform_check_mtu(s, o) : 0;
     if (rc != 0)
-        sl_eal_stop();
+        platform_release(s);
     else
         platform_net(s, o);
     return rc;
 }
 
-void sl_platform_close(struct sl_platform *s)
+int sl_platform_open(struct sl_platform *all, struct sl_options *const *options, uint32_t count)
 {
-    platform_release(s);
+    for (uint32_t i = 0; i < count; i++)
+        all[i] = (struct sl_platform){.options = options[i], .workers = options[i]->workers + 1};
+    int rc = platform_check_memory(all, count);
+    if (rc == 0)
+        rc = platform_eal(all, count);
+    for (uint32_t i = 0; i < count && rc == 0; i++) {
+        rc = platform_port(&all[i]);
+        if (rc != 0)
+            sl_platform_close(all, i);
+    }
+    return rc;
+}
+
+void sl_platform_close(struct sl_platform *all, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        platform_release(&all[i]);
     sl_eal_stop();
 }

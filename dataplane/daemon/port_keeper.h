@@ -13,7 +13,9 @@
 #include "ports/device/link_watch.h"
 
 struct sl_port_keeper {
-    struct sl_options *options;
+    struct sl_options *options; /* of its plane */
+    struct sl_config *config;   /* the node's, with the addresses of both planes */
+    struct sl_engine_port *own; /* the runtime's parts for its plane */
     struct sl_platform *platform;
     struct sl_runtime *runtime;
     struct sl_troubles *troubles;
@@ -34,8 +36,8 @@ struct sl_port_keeper {
 
 /* Before the workers start. 0, or -errno after logging one line. */
 int sl_port_keeper_open(struct sl_port_keeper *keeper, struct sl_options *options,
-                        struct sl_platform *platform, struct sl_runtime *runtime,
-                        struct sl_troubles *troubles);
+                        struct sl_config *config, struct sl_platform *platform,
+                        struct sl_runtime *runtime, struct sl_troubles *troubles);
 
 /* After the workers started: waits at most a second until they know whether our address is free. */
 void sl_port_keeper_settle(const struct sl_port_keeper *keeper);
@@ -46,9 +48,13 @@ bool sl_port_keeper_has_address(const struct sl_port_keeper *keeper);
 /* Readable when sl_port_keeper_poll() has something to do; -1: look now and then. */
 int sl_port_keeper_fd(const struct sl_port_keeper *keeper);
 
-/* While the port cannot be opened again, the workers stand still, and further attempts follow. 0,
- * or -errno after logging one line: the workers cannot go on. joiner: knows the seeds' addresses,
- * by which a node on the machine's address chooses its own. */
+/* While the port cannot be opened again, the workers stand still unless there is another plane, and
+ * further attempts follow. 0, or -errno after logging one line: the workers cannot go on. joiner:
+ * knows the seeds' addresses, by which a node on the machine's address chooses its own. */
 int sl_port_keeper_poll(struct sl_port_keeper *keeper, struct sl_joiner *joiner);
 
 void sl_port_keeper_close(struct sl_port_keeper *keeper);
+
+/* port_keeper_reopen.c: parts of sl_port_keeper_open() and sl_port_keeper_poll(). */
+void sl_port_keeper_reopen_start(struct sl_port_keeper *keeper);
+int sl_port_keeper_reopen(struct sl_port_keeper *keeper, struct sl_joiner *joiner);

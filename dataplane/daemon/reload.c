@@ -47,7 +47,7 @@ static void add_name(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section, c
 static bool is_found(const struct sl_reload *r, const struct sl_option *o)
 {
     return (o->type == SL_OPTION_PREFIX4 || o->type == SL_OPTION_PREFIX6) &&
-           r->options->finds_address && r->fresh->finds_address;
+           strcmp(o->section, "port") == 0 && r->options->finds_address && r->fresh->finds_address;
 }
 
 /* Lists the keys that have changed and that a running node cannot take over. */

@@ -17,12 +17,12 @@
 
 /* Links and packet rings are set up again when an interface was deleted and made again. AF_XDP's
  * library asks for programs by their ids, which the kernel allows only with CAP_SYS_ADMIN. */
-static uint64_t needed_by_port(const struct sl_options *o)
+static uint64_t needed_by_port(enum sl_port_kind kind, uint32_t udp_port)
 {
     const uint64_t link = CAN(NET_RAW) | CAN(NET_ADMIN);
-    switch (o->port.kind) {
+    switch (kind) {
     case SL_PORT_UDP: /* its sockets are opened again when the machine's address changes */
-        return o->udp_port < IPPORT_RESERVED ? CAN(NET_BIND_SERVICE) : 0;
+        return udp_port < IPPORT_RESERVED ? CAN(NET_BIND_SERVICE) : 0;
     case SL_PORT_AF_PACKET:
         return link | CAN(IPC_LOCK);
     case SL_PORT_AF_XDP:
@@ -38,7 +38,10 @@ static uint64_t needed(const struct sl_options *o)
 {
     /* A control socket that was removed is made again, and given to its group. Only bfdd's user may
      * open bfdd's socket. */
-    return needed_by_port(o) | (o->control_group[0] != '\0' ? CAN(CHOWN) : 0) |
+    return needed_by_port(o->port.kind, o->udp_port) |
+           (sl_options_has_planes(o) ? needed_by_port(o->second.port.kind, o->second.udp_port)
+                                     : 0) |
+           (o->control_group[0] != '\0' ? CAN(CHOWN) : 0) |
            (o->bfd.bfdd[0] != '\0' ? CAN(DAC_OVERRIDE) : 0);
 }
 
@@ -61,8 +64,9 @@ static int hide_memory(void)
 
 void sl_sandbox_enter(const struct sl_options *o, struct sl_reclaim *reclaim)
 {
-    const struct sl_system_calls calls = {.port = o->port.kind,
-                                          .socket_mode = (mode_t)o->control_mode};
+    const struct sl_system_calls calls = {
+        .ports = 1u << o->port.kind | (sl_options_has_planes(o) ? 1u << o->second.port.kind : 0),
+        .socket_mode = (mode_t)o->control_mode};
     if (!o->sandbox) {
         SL_LOG(SL_LOG_WARNING, "security.sandbox = no: the node keeps all rights of its start");
         return;

@@ -154,9 +154,12 @@ static bool is_usable(const struct sl_member_info *m)
 }
 
 /* Where this node can reach the member; not set: it has no such address. */
-static struct sl_endpoint endpoint_of(const struct sl_self_saver *s, const struct sl_member_info *m)
+static struct sl_endpoint endpoint_of(const struct sl_self_saver *s, const struct sl_member_info *m,
+                                      uint32_t plane)
 {
     struct sl_endpoint endpoint = {.port = 0};
+    if (plane != 0)
+        return m->paths[plane] != SL_PATH_NONE ? m->second : endpoint;
     if (s->has_v4 && sl_endpoint_is_set(&m->v4))
         endpoint = m->v4;
     else if (s->has_v6)
@@ -170,16 +173,16 @@ static bool is_live(const struct sl_self_saver *s, uint32_t i)
     if (s->member_ids[i] == 0 ||
         s->node->members(s->node->context, s->member_ids[i] - 1, &m, 1) != 1)
         return false;
-    const struct sl_endpoint endpoint = endpoint_of(s, &m);
+    const struct sl_endpoint endpoint = endpoint_of(s, &m, s->kept.members[i].plane);
     return m.id == s->member_ids[i] && is_usable(&m) &&
            sl_endpoint_equal(&endpoint, &s->kept.members[i]);
 }
 
-static bool is_kept(const struct sl_self_saver *s, uint64_t id)
+static bool is_kept(const struct sl_self_saver *s, uint64_t id, uint32_t plane)
 {
     bool found = false;
     for (uint32_t i = 0; i < s->kept.member_count; i++)
-        found |= s->member_ids[i] == id;
+        found |= s->member_ids[i] == id && s->kept.members[i].plane == plane;
     return found;
 }
 
@@ -188,7 +191,7 @@ static uint32_t find_place(const struct sl_self_saver *s, const struct sl_endpoi
 {
     uint32_t place = s->kept.member_count;
     for (uint32_t i = 0; i < s->kept.member_count; i++) {
-        if (sl_endpoint_equal(&s->kept.members[i], endpoint))
+        if (sl_ip_and_port_equal(&s->kept.members[i], endpoint))
             return i;
         if (place == SL_FORMER_MAX && !is_live(s, i))
             place = i;
@@ -208,18 +211,19 @@ static bool renew_members(struct sl_self_saver *s)
     s->has_v6 = sl_endpoint_is_set(&info.self.v6);
     int count = s->node->members(s->node->context, info.self.id, page, SL_FORMER_MAX);
     count += s->node->members(s->node->context, 0, page + count, SL_FORMER_MAX);
-    for (int i = 0; i < count; i++) {
-        const struct sl_endpoint endpoint = endpoint_of(s, &page[i]);
-        if (!is_usable(&page[i]) || !sl_endpoint_is_set(&endpoint) || is_kept(s, page[i].id))
+    for (int i = 0; i < count * SL_PLANES; i++) {
+        const struct sl_member_info *m = &page[i / SL_PLANES];
+        const struct sl_endpoint endpoint = endpoint_of(s, m, (uint32_t)i % SL_PLANES);
+        if (!is_usable(m) || !sl_endpoint_is_set(&endpoint) || is_kept(s, m->id, endpoint.plane))
             continue;
         uint32_t place = find_place(s, &endpoint);
         if (place == SL_FORMER_MAX)
             break;
-        has_changed |=
-            place == s->kept.member_count || !sl_endpoint_equal(&s->kept.members[place], &endpoint);
+        has_changed |= place == s->kept.member_count ||
+                       !sl_ip_and_port_equal(&s->kept.members[place], &endpoint);
         s->kept.member_count += place == s->kept.member_count;
         s->kept.members[place] = endpoint;
-        s->member_ids[place] = page[i].id;
+        s->member_ids[place] = m->id;
     }
     return has_changed;
 }

@@ -76,33 +76,46 @@ static void take_signals(struct sl_daemon *d)
         sl_daemon_leave(d);
 }
 
-static int open_port(struct sl_daemon *d)
+static int open_ports(struct sl_daemon *d)
 {
-    return sl_port_keeper_open(&d->keeper, d->options, &d->platform, &d->runtime,
-                               &d->reporter.troubles);
+    int rc = 0;
+    for (uint32_t i = 0; i < d->plane_count && rc == 0; i++)
+        rc = sl_port_keeper_open(&d->keepers[i], d->planes[i], &d->options->config,
+                                 &d->platforms[i], &d->runtime, &d->reporter.troubles);
+    return rc;
 }
 
 static int port_fd(const struct sl_daemon *d)
 {
-    return sl_port_keeper_fd(&d->keeper);
+    return sl_port_keeper_fd(&d->keepers[0]);
 }
 
-static void keep_port(struct sl_daemon *d)
+static int second_port_fd(const struct sl_daemon *d)
 {
-    if (sl_port_keeper_poll(&d->keeper, &d->joiner) != 0 || sl_daemon_join(d) != 0) {
+    return d->plane_count > 1 ? sl_port_keeper_fd(&d->keepers[1]) : -1;
+}
+
+static void keep_ports(struct sl_daemon *d)
+{
+    int rc = 0;
+    for (uint32_t i = 0; i < d->plane_count && rc == 0; i++)
+        rc = sl_port_keeper_poll(&d->keepers[i], &d->joiner);
+    if (rc != 0 || sl_daemon_join(d) != 0) {
         d->status = SL_EXIT_FAILED;
         d->has_ended = true;
     }
 }
 
-static void close_port(struct sl_daemon *d)
+static void close_ports(struct sl_daemon *d)
 {
-    sl_port_keeper_close(&d->keeper);
+    for (uint32_t i = 0; i < d->plane_count; i++)
+        sl_port_keeper_close(&d->keepers[i]);
 }
 
 static void keep_addresses(struct sl_daemon *d)
 {
-    sl_address_keeper_poll(&d->addresses, &d->reporter.troubles, &d->node, &d->runtime.host);
+    for (uint32_t i = 0; i < d->plane_count; i++)
+        sl_address_keeper_poll(&d->addresses[i], &d->reporter.troubles, &d->node, &d->runtime.host);
 }
 
 static void keep_keys(struct sl_daemon *d)
@@ -235,11 +248,12 @@ static const struct row rows[] = {
     {.wants_news = true, .run = deliver_results},
     {.every_ms = SL_DAEMON_TICK_MS, .run = keep_clock},
     {.open = open_life, .every_ms = 1000, .run = keep_wall, .close = close_life},
-    {.open = open_port,
+    {.open = open_ports,
      .fd = port_fd,
      .every_ms = SL_DAEMON_TICK_MS,
-     .run = keep_port,
-     .close = close_port},
+     .run = keep_ports,
+     .close = close_ports},
+    {.fd = second_port_fd, .run = keep_ports},
     {.fd = signals_fd, .run = take_signals},
     {.every_ms = 1000, .run = keep_addresses},
     {.every_ms = 1000, .run = keep_keys},

@@ -140,7 +140,7 @@ static int allow_all(scmp_filter_ctx filter, const struct sl_system_calls *calls
 {
     int rc = 0;
     for (size_t i = 0; i < ROWS && rc == 0; i++) {
-        if ((rows[i].ports & 1u << calls->port) != 0)
+        if ((rows[i].ports & calls->ports) != 0)
             rc = allow_row(filter, &rows[i]);
     }
     /* No other mode is allowed, because a file of root's could then be opened to everybody. */

@@ -8,7 +8,7 @@
 __BEGIN_DECLS
 
 struct sl_system_calls {
-    enum sl_port_kind port;
+    unsigned ports;     /* a bit for the enum sl_port_kind of each port */
     mode_t socket_mode; /* mode of the control socket, whose file may have to be made again */
 };
 

@@ -123,8 +123,8 @@ void sl_check_address(const struct sl_doctor *d, struct sl_findings *f)
 void sl_check_firewall(const struct sl_doctor *d, struct sl_findings *f)
 {
     const struct sl_options *o = &d->options;
-    const struct sl_firewall_ports ports = {o->udp_port, o->udp_port + o->workers, o->v4.set,
-                                            o->v6.set};
+    const struct sl_firewall_ports ports = {o->udp_port, o->udp_port + o->workers + o->spare_ports,
+                                            o->v4.set, o->v6.set};
     struct sl_firewall_drop drop;
     if (o->port.kind == SL_PORT_UDP && sl_firewall_drops(d->firewall, &ports, &drop))
         sl_finding_add(f, SL_LOG_ERROR, "nftables drops other members' frames to %s; %s", drop.what,

@@ -20,13 +20,13 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"isolation", CONFIGURED, sl_check_isolation},
     {"company", CONFIGURED, sl_check_company},
     {"governor", CONFIGURED, sl_check_governor},
-    {"numa", CONFIGURED, sl_check_numa},
-    {"port", STOPPED | SL_HAS_ITS_USER, sl_check_port},
-    {"iommu", CONFIGURED, sl_check_iommu},
-    {"link-state", STOPPED, sl_check_link},
-    {"mtu", NETWORK, sl_check_mtu},
-    {"address", STOPPED, sl_check_address},
-    {"firewall", NETWORK, sl_check_firewall},
+    {"numa", CONFIGURED | SL_HAS_PORT, sl_check_numa},
+    {"port", STOPPED | SL_HAS_ITS_USER | SL_HAS_PORT, sl_check_port},
+    {"iommu", CONFIGURED | SL_HAS_PORT, sl_check_iommu},
+    {"link-state", STOPPED | SL_HAS_PORT, sl_check_link},
+    {"mtu", NETWORK | SL_HAS_PORT, sl_check_mtu},
+    {"address", STOPPED | SL_HAS_PORT, sl_check_address},
+    {"firewall", NETWORK | SL_HAS_PORT, sl_check_firewall},
     {"gate", NETWORK, sl_check_gate},
     {"arp-table", NETWORK, sl_check_arp_table},
     {"kernel-drops", CONFIGURED, sl_check_kernel_drops},
@@ -75,14 +75,31 @@ static void sort(struct sl_findings *f)
     }
 }
 
+/* The texts of the checks name the keys of [port]. */
+static void run_for_second(const struct sl_doctor_check *check, const struct sl_doctor *d,
+                           struct sl_findings *f)
+{
+    static struct sl_doctor second; /* larger than a stack should hold */
+    const uint32_t before = f->count;
+    second = *d;
+    sl_options_of_second(&d->options, &second.options);
+    check->run(&second, f);
+    for (struct sl_finding *one = f->list + before; one < f->list + f->count; one++) {
+        const struct sl_finding found = *one;
+        snprintf(one->text, sizeof(one->text), "[port.b]: %.580s", found.text);
+    }
+}
+
 void sl_doctor_examine(const struct sl_doctor *d, struct sl_findings *f)
 {
     for (uint32_t i = 0; i < sl_doctor_check_count; i++) {
         const struct sl_doctor_check *check = &sl_doctor_checks[i];
         uint32_t before = f->count;
-        if ((check->needs & ~d->has) != 0)
+        if ((check->needs & ~(d->has | SL_HAS_PORT)) != 0)
             continue;
         check->run(d, f);
+        if ((check->needs & SL_HAS_PORT) != 0 && sl_options_has_planes(&d->options))
+            run_for_second(check, d, f);
         for (uint32_t n = before; n < f->count; n++)
             snprintf(f->list[n].check, sizeof(f->list[n].check), "%s", check->name);
     }

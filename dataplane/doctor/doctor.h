@@ -19,11 +19,12 @@ __BEGIN_DECLS
 
 /* What a check can need. */
 enum sl_doctor_has {
-    SL_HAS_OPTIONS = 1 << 0,    /* the configuration could be read */
-    SL_HAS_NODE = 1 << 1,       /* a node runs and has answered */
-    SL_HAS_NO_NODE = 1 << 2,    /* no node runs, so its resources must be free */
-    SL_HAS_ITS_USER = 1 << 3,   /* this process has the rights of the node's user */
-    SL_HAS_ITS_NETWORK = 1 << 4 /* the node is not known to be in another network namespace */
+    SL_HAS_OPTIONS = 1 << 0,     /* the configuration could be read */
+    SL_HAS_NODE = 1 << 1,        /* a node runs and has answered */
+    SL_HAS_NO_NODE = 1 << 2,     /* no node runs, so its resources must be free */
+    SL_HAS_ITS_USER = 1 << 3,    /* this process has the rights of the node's user */
+    SL_HAS_ITS_NETWORK = 1 << 4, /* the node is not known to be in another network namespace */
+    SL_HAS_PORT = 1 << 5,        /* the check is about a port, and runs for each of two */
 };
 
 struct sl_doctor {

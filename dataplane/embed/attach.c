@@ -8,102 +8,12 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/embed/detach.h"
-#include "dataplane/embed/program_port.h"
+#include "dataplane/embed/place.h"
 #include "dataplane/embed/state.h"
 #include "dataplane/embed/tx_queues.h"
 #include "lib/embed/handle.h"
 #include "lib/seal/life.h"
 #include "lib/stats/metrics.h"
-
-#define IPV4_HEADERS_BYTES 28 /* including the UDP header */
-#define IPV6_HEADERS_BYTES 48
-#define VLAN_ID_MAX        4094
-
-/* ---- the node's place in the network ---- */
-
-static struct sl_net_family family(const struct sl_endpoint *address,
-                                   const struct sl_dpdk_route *route)
-{
-    static const uint8_t none[16];
-    const bool is_v4 = sl_endpoint_is_v4(address);
-    struct sl_net_family f = {.prefix_bits = route->prefix_bits,
-                              .set = sl_endpoint_is_set(address),
-                              .has_gateway = memcmp(route->gateway, none, sizeof(none)) != 0};
-    memcpy(f.address, address->ip + (is_v4 ? 12 : 0), is_v4 ? 4 : 16);
-    memcpy(f.gateway, route->gateway, sizeof(f.gateway));
-    return f;
-}
-
-static int place(struct sl_net *net, const struct sl_port *port, const struct sl_dpdk_options *o,
-                 const struct sl_config *config, char *why)
-{
-    const bool has_v6 = sl_endpoint_is_set(&config->v6);
-    const uint32_t headers = has_v6 ? IPV6_HEADERS_BYTES : IPV4_HEADERS_BYTES;
-    *net = (struct sl_net){
-        .mac = port->mac,
-        .v4 = family(&config->v4, &o->v4),
-        .v6 = family(&config->v6, &o->v6),
-        .vlan_id = o->vlan_id,
-        .dscp = 48,
-        .hop_limit = 64,
-        .udp_port = has_v6 ? config->v6.port : config->v4.port,
-        .udp_ports = port->spread.known ? port->spread.ports : o->workers,
-        .mtu = port->mtu,
-        .shares_address = o->resolve != NULL,
-        .rx_checksum = port->rx_checksum,
-        .tx_checksum_ipv4 = port->tx_checksum_ipv4,
-        .tx_checksum_udp = port->tx_checksum_udp,
-    };
-    if (o->resolve != NULL) /* the program knows the routes to all addresses */
-        net->v4.prefix_bits = net->v6.prefix_bits = 0;
-    /* The link-local address of this MAC is the program's. */
-    memcpy(net->link_local, net->v6.address, sizeof(net->link_local));
-    if (config->frame_bytes + headers > port->mtu)
-        return sl_node_refuse(why, "options.node->frame_bytes is more than the port's MTU allows");
-    return 0;
-}
-
-/* With `resolve`, the program knows the routes. */
-static bool has_prefix(const struct sl_dpdk_options *o, const struct sl_endpoint *address,
-                       const struct sl_dpdk_route *route, unsigned bits_max)
-{
-    return !sl_endpoint_is_set(address) || o->resolve != NULL ||
-           (route->prefix_bits >= 1 && route->prefix_bits <= bits_max);
-}
-
-static int check_place(const struct sl_dpdk_options *o, const struct sl_config *config, char *why)
-{
-    if (!has_prefix(o, &config->v4, &o->v4, 32))
-        return sl_node_refuse(why, "options.v4.prefix_bits is not within 1 and 32");
-    if (!has_prefix(o, &config->v6, &o->v6, 128))
-        return sl_node_refuse(why, "options.v6.prefix_bits is not within 1 and 128");
-    if (o->vlan_id > VLAN_ID_MAX)
-        return sl_node_refuse(why, "options.vlan_id is more than 4094");
-    if (sl_endpoint_is_set(&config->v4) && sl_endpoint_is_set(&config->v6) &&
-        config->v4.port != config->v6.port)
-        return sl_node_refuse(why, "options.node->v4 and v6 have different ports");
-    return 0;
-}
-
-static int check(const struct sl_dpdk_options *o, char *why)
-{
-    if (rte_eth_dev_count_total() == 0)
-        return sl_node_refuse(why,
-                              "options.port_id: there is no port; start EAL and the port first");
-    if (o->node == NULL)
-        return sl_node_refuse(why, "options.node is NULL: the node needs a name and an address");
-    if (o->workers == 0 || o->workers > SL_DPDK_WORKERS_MAX)
-        return sl_node_refuse(why, "options.workers is not within 1 and 32");
-    if (o->packets == NULL)
-        return sl_node_refuse(why, "options.packets is NULL: the node needs packets to send");
-    const uint32_t room = rte_pktmbuf_data_room_size(o->packets);
-    const uint32_t frame = o->node->frame_bytes != 0 ? o->node->frame_bytes : SL_FRAME_BYTES;
-    if (room < RTE_PKTMBUF_HEADROOM + frame)
-        return sl_node_refuse(why, "options.packets: its packets have no room for a frame");
-    return 0;
-}
-
-/* ---- the node ---- */
 
 /* Frees the old tables of member pools after a grace period. */
 static void retire(void *context, struct sl_retire_ticket *ticket)
@@ -175,25 +85,32 @@ static int fail(int error, char *why, const char *sentence)
     return error;
 }
 
+static void take_ports(struct sl_dpdk *d, const struct sl_dpdk_place *places)
+{
+    struct sl_runtime *r = &d->runtime;
+    if (r->port.spread.known)
+        r->net.spread = &r->port.spread;
+    if (r->second_port.spread.known)
+        r->second_net.spread = &r->second_port.spread;
+    for (uint32_t plane = 0; plane < r->host.port_count; plane++)
+        sl_tx_queues_take(d, plane, &places[plane].options);
+}
+
 static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
                         const struct sl_node_options *node, const struct sl_config *config,
                         char *why)
 {
-    struct sl_port port;
-    struct sl_net net;
+    struct sl_dpdk_place places[SL_PLANES], *b = &places[1];
     char name[16];
-    const uint16_t udp_port = sl_endpoint_is_set(&config->v6) ? config->v6.port : config->v4.port;
-    int rc = sl_dpdk_port_read(&port, o, udp_port, why);
-    if (rc == 0)
-        rc = place(&net, &port, o, config, why);
+    int rc = sl_dpdk_places_read(places, o, config, why);
     if (rc != 0)
         return rc;
     snprintf(name, sizeof(name), "sl%p", (void *)d);
-    const struct sl_runtime_config runtime = {
+    struct sl_runtime_config runtime = {
         .name = name,
         .config = config,
-        .net = &net,
-        .port = &port,
+        .net = &places[0].net,
+        .port = &places[0].port,
         .packets = o->packets,
         .workers = o->workers,
         .first_lcore = LCORE_ID_ANY,
@@ -208,13 +125,15 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
         .bfd_sessions = d->peers.count,
         .wake = d->control != NULL ? &d->control->loop.wake : NULL,
     };
+    if (o->second != NULL)
+        runtime.second = (struct sl_runtime_port){&b->net, &b->port, b->options.packets,
+                                                  b->options.resolve, b->options.context};
     rc = sl_runtime_open(&d->runtime, &runtime);
     if (rc != 0)
         return fail(rc, why,
                     "there is no memory for the node: give EAL more (-m), or lower "
                     "options.node->max_members");
-    if (port.spread.known)
-        d->runtime.net.spread = &d->runtime.port.spread;
+    take_ports(d, places);
     return 0;
 }
 
@@ -248,7 +167,6 @@ static int build(void *argument)
     if (rc != 0)
         return rc;
     describe(d, &a->node);
-    sl_tx_queues_take(d, &a->options);
     rc = sl_dpdk_watch_port(d);
     if (rc == 0)
         rc = sl_runtime_start_checker(&d->runtime);
@@ -281,7 +199,7 @@ static int configure(struct sl_dpdk *d, struct attachment *a)
     d->has_rcu = a->options.has_rcu;
     d->program_guard = (struct sl_guard){false, a->node.failed, a->node.context};
     d->node.guard = (struct sl_guard){false, note_failure, d};
-    return rc != 0 ? rc : check_place(&a->options, &d->config, a->why);
+    return rc;
 }
 
 int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
@@ -296,7 +214,7 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
         return sl_node_refuse(why, "options.size_bytes is not sizeof(struct sl_dpdk_options), or "
                                    "the program was built with a later version");
     memcpy(&a.options, options, options->size_bytes);
-    int rc = check(&a.options, why);
+    int rc = sl_dpdk_place_check(&a.options, why);
     if (rc != 0)
         return rc;
     a.dpdk = sl_handle_create(sizeof(*a.dpdk));

@@ -8,6 +8,7 @@
 #include "lib/base/mix.h"
 #include "lib/embed/options.h"
 #include "ports/loop/allocate.h"
+#include "ports/net/bfd.h"
 
 #define INTERVAL_NS     50000000
 #define INTERVAL_NS_MIN 1000000
@@ -44,6 +45,8 @@ static struct sl_bfd_config session(const struct sl_dpdk_options *o, uint32_t i,
         .min_ttl = SL_BFD_TTL_DIRECT,
     };
     memcpy(config.path.remote, o->bfd_peers[i].address.ip, sizeof(config.path.remote));
+    if (o->second != NULL)
+        config.path.interface = sl_net_bfd_interface(o->bfd_peers[i].address.plane != 0);
     return config;
 }
 

@@ -58,10 +58,12 @@ static void note_result(void *context, uint64_t number, int result)
 static int run_in_place_of_worker(void *argument)
 {
     struct sl_engine_loop *l = argument;
-    struct sl_transmitter *t = l->host->transmitter;
     sl_engine_loop_commands(l, sl_clock_now(l->clock));
-    rte_pktmbuf_free_bulk(t->packets, t->count);
-    t->count = 0;
+    for (uint32_t plane = 0; plane < l->host->port_count; plane++) {
+        struct sl_transmitter *t = l->host->ports[plane].transmitter;
+        rte_pktmbuf_free_bulk(t->packets, t->count);
+        t->count = 0;
+    }
     return 0;
 }
 

@@ -30,7 +30,7 @@ static void take_line(void *context, enum sl_log_level level, const char *text)
     if (c->why != NULL)
         (void)sl_node_refuse(c->why, text);
     else if (c->log != NULL)
-        c->log(c->dpdk->context, LOG_ERR + (int)level, text);
+        c->log(c->dpdk->outlets[0].context, LOG_ERR + (int)level, text);
     sl_dpdk_in_hook = outer;
 }
 

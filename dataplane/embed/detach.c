@@ -58,19 +58,33 @@ static void stop(struct sl_dpdk *d)
     sl_dpdk_go_back(was_online);
 }
 
-/* A port that is being closed has no queues any more, so its callbacks stay. They do nothing. */
+/* A port that is being closed has no queues any more, so its callbacks stay. They do nothing.
+ * Returns whether it was the node's last port. */
+static bool lose_port(struct sl_dpdk *d, uint16_t ethdev_id)
+{
+    uint32_t left = 0;
+    for (uint32_t plane = 0; plane < d->runtime.host.port_count; plane++) {
+        struct sl_port *port = d->runtime.host.ports[plane].port;
+        if (port->ethdev_id == ethdev_id) {
+            __atomic_store_n(&port->is_lost, true, __ATOMIC_RELAXED);
+            for (unsigned i = 0; i < SL_DPDK_WORKERS_MAX; i++)
+                d->seats[i].queue_watches[plane] = NULL;
+        }
+        left += !sl_port_is_lost(port);
+    }
+    return left == 0;
+}
+
 static int note_port_end(uint16_t port, enum rte_eth_event_type type, void *context, void *result)
 {
     struct sl_dpdk *d = context;
     (void)type;
     (void)result;
-    if (port != d->runtime.port.ethdev_id || sl_node_engine(&d->node) == NULL)
+    if (sl_node_engine(&d->node) == NULL || !lose_port(d, port))
         return 0;
     if (has_worker_except(d, 0))
         sl_guard_switch_off(&d->node.guard, "its port was closed; call sl_dpdk_detach() first");
     stop(d);
-    for (unsigned i = 0; i < SL_DPDK_WORKERS_MAX; i++)
-        d->seats[i].queue_watch = NULL;
     return 0;
 }
 
@@ -87,7 +101,8 @@ static int close_runtime(void *argument)
     struct sl_dpdk *d = argument;
     if (d->watches_port)
         (void)rte_eth_dev_callback_unregister(RTE_ETH_ALL, RTE_ETH_EVENT_DESTROY, note_port_end, d);
-    sl_tx_queues_leave(d);
+    for (uint32_t plane = 0; plane < SL_PLANES; plane++)
+        sl_tx_queues_leave(d, plane);
     if (d->runtime.worker_count > 0)
         sl_runtime_close(&d->runtime);
     return 0;

@@ -159,6 +159,7 @@ static void put_tags_back(struct rte_mbuf **packets, unsigned count)
 
 struct burst {
     struct sl_worker *worker;
+    struct sl_receiver *receiver;
     struct rte_mbuf **packets;
     unsigned count;
 };
@@ -166,23 +167,23 @@ struct burst {
 static int receive(void *argument)
 {
     const struct burst *b = argument;
-    sl_receiver_take(&b->worker->receiver, b->packets, b->count, sl_clock_now(b->worker->clock));
+    sl_receiver_take(b->receiver, b->packets, b->count, sl_clock_now(b->worker->clock));
     return 0;
 }
 
-static __attribute__((noinline)) void take(struct sl_dpdk *d, uint16_t worker,
-                                           struct rte_mbuf **mine, unsigned count)
+static __attribute__((noinline)) void take(struct sl_dpdk *d, const struct sl_net *net,
+                                           uint16_t worker, struct rte_mbuf **mine, unsigned count)
 {
     struct sl_worker *w = worker_of(d, worker);
-    struct burst burst = {w, mine, count};
     if (w == NULL) {
         rte_pktmbuf_free_bulk(mine, count);
         return;
     }
+    struct burst burst = {w, sl_worker_receiver(w, net->plane), mine, count};
     struct sl_capture *capture = __atomic_load_n(&d->runtime.capture, __ATOMIC_ACQUIRE);
-    if (w->receiver.net->vlan_id != 0)
+    if (net->vlan_id != 0)
         put_tags_back(mine, count);
-    if (capture != NULL)
+    if (capture != NULL && net->plane == 0)
         sl_capture_copy(capture, worker, mine, (uint16_t)count, false);
     w->is_inside = true;
     (void)sl_guard_run(&d->node.guard, receive, &burst);
@@ -191,46 +192,60 @@ static __attribute__((noinline)) void take(struct sl_dpdk *d, uint16_t worker,
 }
 
 /* The packets before `first` are the program's. */
-static __attribute__((noinline)) uint16_t sort_out(struct sl_dpdk *d, uint16_t worker,
-                                                   struct rte_mbuf **packets, uint16_t first,
-                                                   uint16_t count)
+static __attribute__((noinline)) uint16_t sort_out(struct sl_dpdk *d, const struct sl_net *net,
+                                                   uint16_t worker, struct rte_mbuf **packets,
+                                                   uint16_t first, uint16_t count)
 {
     struct rte_mbuf *mine[SL_BURST];
     unsigned found = 0;
     uint16_t left = first;
     for (uint16_t i = first; i < count; i++) {
         struct rte_mbuf *m = packets[i];
-        if (likely(!sl_net_is_mine(&d->runtime.net, m))) {
+        if (likely(!sl_net_is_mine(net, m))) {
             packets[left++] = m;
             continue;
         }
         mine[found++] = m;
         if (found == SL_BURST) {
-            take(d, worker, mine, found);
+            take(d, net, worker, mine, found);
             found = 0;
         }
     }
     if (found > 0)
-        take(d, worker, mine, found);
+        take(d, net, worker, mine, found);
     return left;
 }
 
 /* Most bursts have only IPv4 packets for other addresses, and stay as they are. */
+static inline uint16_t sift(struct sl_dpdk *d, const struct sl_net *net, uint16_t worker,
+                            struct rte_mbuf **packets, uint16_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (unlikely(!sl_net_is_others_ipv4(net, packets[i])))
+            return sort_out(d, net, worker, packets, (uint16_t)i, count);
+    }
+    return count;
+}
+
 uint16_t sl_dpdk_rx(struct sl_dpdk *d, uint16_t worker, struct rte_mbuf **packets, uint16_t count)
 {
     if (unlikely(d == NULL || packets == NULL))
         return packets != NULL ? count : 0;
-    for (size_t i = 0; i < count; i++) {
-        if (unlikely(!sl_net_is_others_ipv4(&d->runtime.net, packets[i])))
-            return sort_out(d, worker, packets, (uint16_t)i, count);
-    }
-    return count;
+    return sift(d, &d->runtime.net, worker, packets, count);
+}
+
+uint16_t sl_dpdk_rx_second(struct sl_dpdk *d, uint16_t worker, struct rte_mbuf **packets,
+                           uint16_t count)
+{
+    if (unlikely(d == NULL || packets == NULL || d->runtime.host.port_count < SL_PLANES))
+        return packets != NULL ? count : 0;
+    return sift(d, &d->runtime.second_net, worker, packets, count);
 }
 
 /* ---- MAC addresses ---- */
 
 /* One address waits at a time. A caller whose address found no room asks again anyway. */
-static void want_mac(struct sl_wanted_mac *wanted, const uint8_t next_hop[16])
+static void want_mac(struct sl_wanted_mac *wanted, uint32_t plane, const uint8_t next_hop[16])
 {
     uint32_t state = SL_WANTED_NONE;
     if (__atomic_load_n(&wanted->state, __ATOMIC_RELAXED) != state ||
@@ -238,6 +253,7 @@ static void want_mac(struct sl_wanted_mac *wanted, const uint8_t next_hop[16])
                                      __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
         return;
     memcpy(wanted->ip, next_hop, sizeof(wanted->ip));
+    wanted->plane = plane;
     __atomic_store_n(&wanted->state, SL_WANTED_READY, __ATOMIC_RELEASE);
 }
 
@@ -248,7 +264,8 @@ static void resolve_wanted(struct sl_dpdk *d, uint64_t now_ns)
         now_ns < wanted->due_ns)
         return;
     wanted->due_ns = now_ns + RESOLVE_EVERY_NS;
-    sl_neighbour_resolve(d->runtime.neighbours, wanted->ip, d->runtime.host.now_ns);
+    sl_neighbour_resolve(d->runtime.host.ports[wanted->plane].neighbours, wanted->ip,
+                         d->runtime.host.now_ns);
     d->runtime.loop.neighbour_due_ns = 0;
     __atomic_store_n(&wanted->state, SL_WANTED_NONE, __ATOMIC_RELEASE);
 }
@@ -258,14 +275,17 @@ bool sl_dpdk_mac(const struct sl_dpdk *d, const struct sl_endpoint *to, uint8_t 
     uint8_t next_hop[16];
     struct rte_ether_addr found;
     if (d == NULL || sl_node_engine(&d->node) == NULL || to == NULL || mac == NULL ||
-        !sl_net_next_hop(&d->runtime.net, to, next_hop))
+        to->plane >= d->runtime.host.port_count)
         return false;
-    if (sl_neighbour_find(d->runtime.neighbours, next_hop, &found)) {
+    const struct sl_engine_port *p = &d->runtime.host.ports[to->plane];
+    if (!sl_net_next_hop(p->net, to, next_hop))
+        return false;
+    if (sl_neighbour_find(p->neighbours, next_hop, &found)) {
         memcpy(mac, found.addr_bytes, sizeof(found.addr_bytes));
         return true;
     }
-    if (!d->runtime.net.shares_address)
-        want_mac((struct sl_wanted_mac *)(uintptr_t)&d->wanted, next_hop);
+    if (!p->net->shares_address)
+        want_mac((struct sl_wanted_mac *)(uintptr_t)&d->wanted, to->plane, next_hop);
     return false;
 }
 
@@ -313,7 +333,8 @@ uint64_t sl_dpdk_deadline(const struct sl_dpdk *d, uint16_t worker)
     if (w == NULL)
         return UINT64_MAX;
     const uint64_t now_ns = sl_clock_now(w->clock);
-    if (w->received > 0 || (w->transmitter.count > 0 && !w->transmitter.backed_up))
+    if (w->received > 0 || (w->transmitter.count > 0 && !w->transmitter.backed_up) ||
+        (w->second_transmitter.count > 0 && !w->second_transmitter.backed_up))
         return now_ns;
     const uint64_t deadline_ns = sl_worker_deadline(w, now_ns);
     const bool gets_frames = d->runtime.worker_count > 1 || d->trust != NULL;

@@ -13,7 +13,8 @@
 struct sl_dpdk_seat {
     struct sl_dpdk *dpdk;
     uintptr_t thread; /* the worker's thread, which stores it; any thread loads it. 0: none */
-    const struct rte_eth_rxtx_callback *queue_watch; /* NULL: nothing watches its TX queue */
+    const struct rte_eth_rxtx_callback
+        *queue_watches[SL_PLANES]; /* NULL: nothing watches its TX queue there */
 };
 
 enum { SL_WANTED_NONE, SL_WANTED_WRITTEN, SL_WANTED_READY };
@@ -22,8 +23,19 @@ enum { SL_WANTED_NONE, SL_WANTED_WRITTEN, SL_WANTED_READY };
 struct sl_wanted_mac {
     uint32_t state; /* all threads change it, atomically */
     uint8_t ip[16];
+    uint32_t plane;
     uint64_t due_ns; /* worker 0's own */
 } __attribute__((aligned(SL_CACHE_LINE)));
+
+/* How the node sends through one of the program's ports. */
+struct sl_dpdk_outlet {
+    struct sl_dpdk *dpdk;
+    const struct sl_port *port;
+    /* These three are those of the options. */
+    uint16_t first_queue;
+    uint16_t (*transmit)(void *context, uint16_t worker, struct rte_mbuf **packets, uint16_t count);
+    void *context;
+};
 
 struct sl_dpdk {
     struct sl_node node; /* its engine runs in worker 0 */
@@ -38,11 +50,9 @@ struct sl_dpdk {
     struct sl_dpdk_seat seats[SL_DPDK_WORKERS_MAX];
     bool exists;
     bool watches_port;
-    /* These four are those of struct sl_dpdk_options. */
-    bool has_rcu;
-    uint16_t first_queue;
-    uint16_t (*transmit)(void *context, uint16_t worker, struct rte_mbuf **packets, uint16_t count);
-    void *context;
+    bool has_rcu; /* as in struct sl_dpdk_options */
+    struct sl_dpdk_outlet outlets[SL_PLANES];
+
     struct sl_guard program_guard; /* passes the reason of a failure on to the program, once */
     bool has_why_off;              /* stored by the thread that failed, after `why_off` */
     char why_off[SL_WHY_BYTES];

@@ -49,7 +49,8 @@ static bool is_of_other_family(const struct sl_inspection *n, const struct sl_me
 {
     const struct sl_config *c = n->config;
     bool shares = (sl_endpoint_is_set(&c->v4) && sl_endpoint_is_set(&m->v4)) ||
-                  (sl_endpoint_is_set(&c->v6) && sl_endpoint_is_set(&m->v6));
+                  (sl_endpoint_is_set(&c->v6) && sl_endpoint_is_set(&m->v6)) ||
+                  m->paths[1] != SL_PATH_NONE;
     return !m->self && !shares && sl_word_is_live(m->word);
 }
 
@@ -64,6 +65,9 @@ static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
     m->word = item->word;
     m->v4 = identity.v4;
     m->v6 = identity.v6;
+    m->second = sl_cold_second(item->cold);
+    for (uint32_t plane = 0; plane < SL_PLANES; plane++)
+        m->paths[plane] = (uint8_t)sl_engine_path(engine, item->id, plane);
     m->self = item->id == sl_engine_self_id(engine);
     copy_text(m->name, sizeof(m->name), identity.name, identity.name_bytes);
     m->tags_are_cut =
@@ -145,7 +149,9 @@ void sl_inspection_stats(const struct sl_inspection *n, struct sl_node_stats *st
         sl_metrics_add(&stats->workers[i], &r->workers[i]->load, sizeof(stats->workers[i]));
     }
     stats->worker_count = r->worker_count;
-    stats->counters.drops[SL_DROP_NEIGHBOUR_UNRESOLVED] += sl_neighbours_unanswered(r->neighbours);
+    for (uint32_t i = 0; i < r->host.port_count; i++)
+        stats->counters.drops[SL_DROP_NEIGHBOUR_UNRESOLVED] +=
+            sl_neighbours_unanswered(r->host.ports[i].neighbours);
 }
 
 static int node_refused(void *context, enum sl_drop reason, struct sl_endpoint *from)

@@ -12,6 +12,8 @@ int sl_inspection_capture(void *context, struct sl_capture **out)
     struct sl_runtime *r = n->runtime;
     if (r->capture != NULL)
         return -EBUSY;
+    if (r->host.port_count > 1 && sl_port_is_lost(&r->port))
+        return -ENETDOWN;
     uint64_t zero_ns = sl_time_ns(CLOCK_REALTIME) - sl_clock_now(&r->clock);
     int error = n->shares_port ? sl_capture_create(out, &r->port, &r->clock, zero_ns, r->feed->wake)
                                : sl_capture_open(out, &r->port, &r->clock, zero_ns, r->feed->wake);

@@ -140,10 +140,11 @@ static bool lacks_configured(const struct sl_options *o)
            (o->v6.set && state_of(o, true) == SL_OWN_MISSING);
 }
 
-/* Packets for a configured address may arrive on any interface, unless the port names one. */
+/* Packets for a configured address may arrive on any interface, unless the port names one, or is
+ * one of two. */
 bool sl_machine_address_has_link(const struct sl_options *o)
 {
-    bool has_ways = !o->finds_address && o->port.device[0] == '\0';
+    bool has_ways = !o->finds_address && o->port.device[0] == '\0' && !sl_options_has_planes(o);
     return !o->lacks_address && (has_ways || (o->v4.set && state_of(o, false) == SL_OWN_USABLE) ||
                                  (o->v6.set && state_of(o, true) == SL_OWN_USABLE));
 }

@@ -68,6 +68,39 @@ const struct sl_option sl_option_table[] = {
     ROW("port", "udp_port", NUMBER, udp_port, 1, 65535, NULL, "7947", NULL,
         "First UDP port of gossip. The node uses one port for each worker, or up to 8 for each if "
         "the NIC reports how it spreads flows over its queues."),
+    ROW("port", "spare_ports", NUMBER, spare_ports, 0, 15, NULL, "0", NULL,
+        "Further UDP ports, after those of the workers, from which the later tries of a probe "
+        "leave. "
+        "A network with several equal paths chooses one by the ports, so a broken link then takes "
+        "only some tries. Firewalls must let answers to these ports through. For both planes."),
+    ROW("port.b", "spec", PORT, second.port, 0, 0, NULL, "", NULL,
+        "A second network, such as udp:eth2: a member is up while it answers in either. Of any "
+        "kind, "
+        "like port.spec. Empty: the node has one network."),
+    ROW("port.b", "address", PREFIX4, second.v4, 0, 0, NULL, "", NULL,
+        "IPv4 address and prefix length in the second network. Empty, with udp:IF: the "
+        "interface's."),
+    ROW("port.b", "address6", PREFIX6, second.v6, 0, 0, NULL, "", NULL,
+        "IPv6 address and prefix length in the second network. Gossip uses it only if there is no "
+        "IPv4 address there."),
+    ROW("port.b", "gateway", GATEWAY4, second.v4, 0, 0, NULL, "", NULL,
+        "Next hop of IPv4 packets that leave the second link. Empty: none."),
+    ROW("port.b", "gateway6", GATEWAY6, second.v6, 0, 0, NULL, "", NULL,
+        "Next hop of IPv6 packets that leave the second link. Empty: none."),
+    ROW("port.b", "advertise", ADVERTISE4, second.advertise_v4, 0, 0, NULL, "", NULL,
+        "IPv4 address and port at which others reach this node behind NAT in the second network. "
+        "Empty: the node's own address there."),
+    ROW("port.b", "advertise6", ADVERTISE6, second.advertise_v6, 0, 0, NULL, "", NULL,
+        "IPv6 address and port at which others reach this node behind NAT in the second network. "
+        "Empty: the node's own address6 there."),
+    ROW("port.b", "mtu", NUMBER, second.mtu, 0, 9600, NULL, "0", NULL,
+        "Size of the largest IP packet on the second link, in bytes. 0: the device's MTU."),
+    ROW("port.b", "vlan", NUMBER, second.vlan, 0, 4094, NULL, "0", NULL,
+        "802.1Q VLAN id of every frame on the second link. 0: untagged."),
+    ROW("port.b", "dscp", NUMBER, second.dscp, 0, 63, NULL, "48", NULL,
+        "DSCP of every packet sent in the second network."),
+    ROW("port.b", "udp_port", NUMBER, second.udp_port, 1, 65535, NULL, "7947", NULL,
+        "First UDP port of gossip in the second network."),
     ROW("join", "seeds", SEEDS, seeds, 0, SL_SEEDS_MAX, NULL, "", NULL,
         "Members through which this node joins, separated by commas: address, [IPv6]:port, DNS "
         "name, name:port. Give all nodes the same list: a node skips itself."),

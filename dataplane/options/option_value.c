@@ -111,7 +111,9 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
     case SL_OPTION_WORD:
         return parse_choice(o, text, field, why, why_bytes);
     case SL_OPTION_PORT:
-        return sl_port_spec_parse(text, field, why, why_bytes);
+        return text[0] == '\0' && o->fallback[0] == '\0'
+                   ? 0
+                   : sl_port_spec_parse(text, field, why, why_bytes);
     case SL_OPTION_PREFIX4:
         return sl_option_parse_prefix(AF_INET, text, field, why, why_bytes);
     case SL_OPTION_PREFIX6:
@@ -192,7 +194,8 @@ bool sl_option_is_equal(const struct sl_option *o, const struct sl_options *a,
     case SL_OPTION_WORD:
         return strcmp(one, other) == 0;
     case SL_OPTION_PORT:
-        return strcmp(a->port.text, b->port.text) == 0;
+        return strcmp(((const struct sl_port_spec *)one)->text,
+                      ((const struct sl_port_spec *)other)->text) == 0;
     case SL_OPTION_PREFIX4:
     case SL_OPTION_PREFIX6:
         return families_are_equal(one, other, false);

@@ -71,11 +71,11 @@ static int take_entry(void *argument, const struct sl_config_entry *entry, char 
     return keep(l, row, entry->value, entry->line);
 }
 
-/* "section.key", or a key that only one section has. */
+/* "section.key", or a key that only one section has; [port.b] does not count. */
 static int find_flag(struct loader *l, const char *name)
 {
     char section[64], hint[128];
-    const char *dot = strchr(name, '.');
+    const char *dot = strrchr(name, '.');
     int found = -1;
 
     if (dot != NULL) {
@@ -85,7 +85,8 @@ static int find_flag(struct loader *l, const char *name)
         return found >= 0 ? found : refuse(l, "starlingd: unknown flag --%.60s%s", name, hint);
     }
     for (uint32_t i = 0; i < sl_option_count; i++) {
-        if (strcmp(sl_option_table[i].key, name) != 0)
+        if (strcmp(sl_option_table[i].key, name) != 0 ||
+            strcmp(sl_option_table[i].section, "port.b") == 0)
             continue;
         if (found >= 0)
             return refuse(l, "starlingd: flag --%s is ambiguous; write --%s.%s or --%s.%s", name,
@@ -220,9 +221,15 @@ int sl_options_load(struct sl_options *options, int argc, char *const argv[], FI
     return result;
 }
 
+const char *sl_options_section(const struct sl_options *options, const char *section)
+{
+    return options->plane != 0 && strcmp(section, "port") == 0 ? "port.b" : section;
+}
+
 void sl_options_where(const struct sl_options *options, const char *section, const char *key,
                       char *out, size_t out_bytes)
 {
+    section = sl_options_section(options, section);
     int row = sl_option_find(section, key);
     uint32_t origin = row < 0 ? 0 : options->origin[row];
     if (origin != 0 && origin != SL_ORIGIN_FLAG)

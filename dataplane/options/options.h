@@ -22,7 +22,7 @@
 __BEGIN_DECLS
 
 #define SL_OPTIONS_FILE "/etc/starling/starlingd.conf" /* read if --config is not given */
-#define SL_OPTIONS_KEYS 120                            /* at least the rows of the table */
+#define SL_OPTIONS_KEYS 136                            /* at least the rows of the table */
 #define SL_OPTIONS_WHY  512                            /* bytes for the longest sentence */
 
 enum sl_huge {
@@ -71,6 +71,14 @@ struct sl_options_family {
     uint8_t prefix_bits;
     bool set;
     bool has_gateway;
+};
+
+/* [port.b] as written. sl_options_of_second() puts each field where that of [port] is. */
+struct sl_options_second {
+    struct sl_port_spec port; /* its text is empty if there is no second plane */
+    struct sl_options_family v4, v6;
+    struct sl_endpoint advertise_v4, advertise_v6;
+    uint32_t mtu, vlan, dscp, udp_port;
 };
 
 /* Sessions of Bidirectional Forwarding Detection. */
@@ -137,6 +145,9 @@ struct sl_options {
     uint32_t vlan; /* 0 = untagged */
     uint32_t dscp;
     uint32_t udp_port; /* first of the node's ports: see struct sl_net */
+    uint32_t spare_ports;
+    struct sl_options_second second;
+    uint32_t plane; /* the one that `port` and the fields up to `udp_port` describe */
     uint32_t seed_count;
     char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1]; /* each has passed sl_seed_parse() */
     uint32_t security;                               /* enum sl_security */
@@ -181,6 +192,22 @@ struct sl_options {
 
 #define SL_ORIGIN_FLAG UINT32_MAX
 
+static inline bool sl_options_has_planes(const struct sl_options *options)
+{
+    return options->second.port.text[0] != '\0';
+}
+
+/* Copies checked options that have two planes, with [port.b] in the place of [port], so that all
+ * that works on a port works on either. config.v4 and config.v6 of the copy are the second plane's,
+ * and config.second is what the node claims there. */
+void sl_options_of_second(const struct sl_options *options, struct sl_options *second);
+
+/* Sets what `config` claims in the plane of `port`, which may be a copy for the second one. */
+void sl_options_claim(const struct sl_options *port, struct sl_config *config);
+
+/* Is this address on the link of [port.b], and not on that of [port]? */
+bool sl_options_is_on_second(const struct sl_options *options, const uint8_t ip[16]);
+
 enum sl_options_answer {
     SL_OPTIONS_RUN = 0,
     SL_OPTIONS_ANSWERED = 1, /* --help, --version or --print-config: written to `out` */
@@ -190,6 +217,9 @@ enum sl_options_answer {
    (SL_OPTIONS_WHY bytes are enough) that says where, what and what to do. */
 int sl_options_load(struct sl_options *options, int argc, char *const argv[], FILE *out, char *why,
                     size_t why_bytes);
+
+/* The name of `section` in the file: "port" is "port.b" in the options of the second plane. */
+const char *sl_options_section(const struct sl_options *options, const char *section);
 
 /* "FILE:LINE" or "--section.key": where a key got its value; for a default, the file or, without
  * one, "--section.key". */

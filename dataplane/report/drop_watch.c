@@ -30,6 +30,7 @@ static enum sl_log_level level_of(enum sl_drop reason, uint64_t count)
     case SL_DROP_ANSWER_NO_ROOM:
     case SL_DROP_PERHAPS_RECORDED:
     case SL_DROP_NEIGHBOUR_UNRESOLVED:
+    case SL_DROP_PLANE_DOWN: /* a trouble says so */
     case SL_DROP_TARGET_OTHER:
     case SL_DROP_TARGET_UNKNOWN:
     case SL_DROP_BFD_ADMIN_DOWN:

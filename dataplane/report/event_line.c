@@ -143,6 +143,18 @@ static void put_owner(struct sl_event_line *line, const struct sl_node_event *e)
         put(line, SL_LOG_NOTICE, "member '%s' has group '%s' now", e->name, e->detail);
 }
 
+static void put_path(struct sl_event_line *line, const struct sl_node_event *e)
+{
+    struct sl_endpoint_text at = sl_endpoint_text(&e->endpoint);
+    if (e->type == SL_EVENT_PATH_UP)
+        put(line, SL_LOG_NOTICE, "member '%s' answers in plane %s again", e->name, e->detail);
+    else
+        put(line, SL_LOG_WARNING,
+            "member '%s' does not answer in plane %s, at %s, but in the other one; see its cable "
+            "and switch port there",
+            e->name, e->detail, at.text);
+}
+
 /* These events are logged as troubles, or by the part of the daemon that handles them. */
 static bool is_reported_elsewhere(enum sl_event_type type)
 {
@@ -157,6 +169,8 @@ static bool is_reported_elsewhere(enum sl_event_type type)
     case SL_EVENT_PATH_LONG:
     case SL_EVENT_LINK_DOWN:
     case SL_EVENT_LINK_UP:
+    case SL_EVENT_PLANE_DOWN:
+    case SL_EVENT_PLANE_UP:
     case SL_EVENT_AUTHORITY_STALE:
     case SL_EVENT_AUTHORITY_FRESH:
     case SL_EVENT_CUT_OFF:
@@ -252,6 +266,10 @@ static bool put_neighbour(struct sl_event_line *line, const struct sl_node_event
     case SL_EVENT_NEIGHBOUR_OK:
         put(line, SL_LOG_NOTICE, "the path to neighbour '%s' is good again", e->name);
         return true;
+    case SL_EVENT_PATH_DOWN:
+    case SL_EVENT_PATH_UP:
+        put_path(line, e);
+        return true;
     case SL_EVENT_BFD_DOWN:
     case SL_EVENT_BFD_UP:
         put_bfd(line, e);
@@ -318,6 +336,15 @@ void sl_event_troubles(struct sl_troubles *t, const struct sl_node_event *e)
         break;
     case SL_EVENT_ZONE_REACHABLE:
         sl_troubles_clear(t, SL_TROUBLE_ZONE, e->name);
+        break;
+    case SL_EVENT_PLANE_DOWN:
+        sl_troubles_raise(t, SL_TROUBLE_PLANE, e->detail, 0,
+                          "see this node's cable in that plane, and the plane's switches; "
+                          "`starling members --paths` shows each path",
+                          "plane %s is down, so frames go by the other one", e->detail);
+        break;
+    case SL_EVENT_PLANE_UP:
+        sl_troubles_clear(t, SL_TROUBLE_PLANE, e->detail);
         break;
     case SL_EVENT_PATH_SHORT:
         sl_troubles_raise(

@@ -167,7 +167,7 @@ static void watch_alone(struct sl_reporter *r, const struct sl_node_info *info, 
     r->alone = info->phase == SL_PHASE_MEMBER && live == 1 && lost;
     if (!(r->alone || is_cut_off) || info->self.revoked)
         sl_troubles_clear(&r->troubles, SL_TROUBLE_ALONE, NULL);
-    else if (!sl_troubles_has(&r->troubles, SL_TROUBLE_LINK))
+    else if (!sl_troubles_has_no_link(&r->troubles))
         sl_troubles_raise(&r->troubles, SL_TROUBLE_ALONE, "", 0,
                           "see this node's switch, VLAN and firewall, and whether the others run",
                           "no other member answers this node");

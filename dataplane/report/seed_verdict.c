@@ -35,20 +35,39 @@ static bool has_way(const struct sl_options *o, const struct sl_endpoint *to)
            sl_prefix_has(&link, to->ip);
 }
 
+static bool has_second(const struct sl_config *c, bool is_v4)
+{
+    return sl_endpoint_is_set(&c->second) && sl_endpoint_is_v4(&c->second) == is_v4;
+}
+
+static bool has_family(const struct sl_config *c, bool is_v4)
+{
+    return sl_endpoint_is_set(is_v4 ? &c->v4 : &c->v6) || has_second(c, is_v4);
+}
+
+static bool has_second_way(const struct sl_options *o, const struct sl_endpoint *to)
+{
+    const bool is_v4 = sl_endpoint_is_v4(to);
+    return has_second(&o->config, is_v4) && (o->second.port.kind == SL_PORT_UDP ||
+                                             (is_v4 ? o->second.v4 : o->second.v6).has_gateway ||
+                                             sl_options_is_on_second(o, to->ip));
+}
+
 static void sort_one(struct uses *uses, const struct sl_options *o, const struct sl_endpoint *e)
 {
     const struct sl_config *c = &o->config;
-    bool has_family = sl_endpoint_is_set(sl_endpoint_is_v4(e) ? &c->v4 : &c->v6);
-    bool mine = sl_endpoint_equal(e, &c->v4) || sl_endpoint_equal(e, &c->v6);
+    bool is_usable = has_family(c, sl_endpoint_is_v4(e));
+    bool mine = sl_endpoint_equal(e, &c->v4) || sl_endpoint_equal(e, &c->v6) ||
+                sl_ip_and_port_equal(e, &c->second);
     bool loopback = is_loopback(e);
     uses->mine += mine;
     uses->loopback += loopback;
-    uses->wasted += has_family && (mine || loopback);
+    uses->wasted += is_usable && (mine || loopback);
     if (loopback)
         uses->at_loopback = *e;
-    else if (has_family && !mine && has_way(o, e))
+    else if (is_usable && !mine && (has_way(o, e) || has_second_way(o, e)))
         uses->asked = *e;
-    else if (has_family && !mine)
+    else if (is_usable && !mine)
         uses->beyond = *e;
 }
 
@@ -93,8 +112,8 @@ struct sl_seed_verdict sl_seed_verdict(const struct sl_options *o, const struct 
     for (uint32_t i = 0; i < s->count; i++)
         sort_one(&uses, o, &s->found[i]);
     v.asked = uses.asked;
-    v.addresses = (sl_endpoint_is_set(&c->v4) ? s->v4 : 0) +
-                  (sl_endpoint_is_set(&c->v6) ? s->v6 : 0) - uses.wasted;
+    v.addresses =
+        (has_family(c, true) ? s->v4 : 0) + (has_family(c, false) ? s->v6 : 0) - uses.wasted;
     if (v.addresses > 0)
         v.state = SL_NODE_SEED_ASKED;
     else if (s->looking_up)

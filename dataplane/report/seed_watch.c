@@ -59,7 +59,7 @@ static void forget_others(struct sl_troubles *t, const struct sl_seed_state *sta
 /* Another trouble delays the join, so the seeds are not the cause. */
 static bool is_held_up(const struct sl_troubles *t)
 {
-    return sl_troubles_has(t, SL_TROUBLE_LINK) || sl_troubles_has(t, SL_TROUBLE_NAME_CONFLICT) ||
+    return sl_troubles_has_no_link(t) || sl_troubles_has(t, SL_TROUBLE_NAME_CONFLICT) ||
            sl_troubles_has(t, SL_TROUBLE_ADDRESS_CONFLICT) ||
            sl_troubles_has(t, SL_TROUBLE_REVOKED);
 }

@@ -123,3 +123,9 @@ bool sl_troubles_has(const struct sl_troubles *t, enum sl_trouble_kind kind)
 {
     return find(t, kind, NULL) < t->count;
 }
+
+bool sl_troubles_has_no_link(const struct sl_troubles *t)
+{
+    return find(t, SL_TROUBLE_LINK, "") < t->count ||
+           (find(t, SL_TROUBLE_LINK, "a") < t->count && find(t, SL_TROUBLE_LINK, "b") < t->count);
+}

@@ -26,8 +26,9 @@ __BEGIN_DECLS
     X(UNREACHED, "unreached", ERROR)               /* nobody can open a flow to this node */     \
     X(FIREWALL, "port-closed", WARNING)            /* a rule of this machine drops its frames */ \
     X(ZONE, "zone-unreachable", ERROR)             /* nobody in a zone answers */                \
-    X(PATH, "path-short", WARNING)                 /* long frames to a zone vanish */            \
-    X(OTHER_CLUSTER, "other-cluster", WARNING)     /* frames of another cluster come in */       \
+    X(PLANE, "plane-down", WARNING)            /* one of two planes has no link, or is silent */ \
+    X(PATH, "path-short", WARNING)             /* long frames to a zone vanish */                \
+    X(OTHER_CLUSTER, "other-cluster", WARNING) /* frames of another cluster come in */           \
     X(BYTE_CAP, "byte-cap", WARNING)       /* frames are not sent, because the cap is reached */ \
     X(STATE_RATE, "state-rate", WARNING)   /* members write more than the cap carries */         \
     X(OVERLOAD, "overload", WARNING)       /* frames are lost inside this node */                \
@@ -106,5 +107,7 @@ void sl_troubles_clear(struct sl_troubles *troubles, enum sl_trouble_kind kind,
 void sl_troubles_finish(struct sl_troubles *troubles);
 
 bool sl_troubles_has(const struct sl_troubles *troubles, enum sl_trouble_kind kind);
+/* Whether the node's only link is down, or those of both its planes. */
+bool sl_troubles_has_no_link(const struct sl_troubles *troubles);
 
 __END_DECLS

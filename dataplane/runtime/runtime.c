@@ -9,6 +9,7 @@
 
 #include "dataplane/runtime/lcore.h"
 #include "dataplane/runtime/pairs.h"
+#include "dataplane/runtime/runtime_ports.h"
 #include "lib/base/assert.h"
 #include "lib/facts/fact.h"
 #include "ports/text/log.h"
@@ -64,18 +65,13 @@ static int runtime_engine(struct sl_runtime *r, const struct sl_runtime_config *
     struct sl_worker *first = r->workers[0];
     struct sl_host host = sl_engine_host(&r->host);
     struct sl_arena arena = {.size_bytes = sl_engine_arena_bytes(c->config, NULL)};
-    r->host.pool = c->packets;
-    r->host.transmitter = &first->transmitter;
     r->host.lane = &first->lane;
     r->host.counters = &first->counters;
     r->host.feed = r->feed;
     r->host.handoff = &r->handoff;
     r->host.reclaim = &r->reclaim;
     r->host.node_key = c->node_key;
-    r->host.resolve = c->resolve;
-    r->host.resolve_context = c->resolve_context;
     r->host.frame_bytes = c->config->frame_bytes;
-    r->host.share_payloads = c->port->multi_segment && c->port->tx_checksum_udp;
     r->host.now_ns = sl_clock_now(&r->clock);
     r->arena = take(c, 0, arena.size_bytes);
     if (r->arena == NULL)
@@ -85,23 +81,13 @@ static int runtime_engine(struct sl_runtime *r, const struct sl_runtime_config *
         sl_engine_create(&arena, c->config, NULL, &host, c->seed, c->wall_s, r->host.now_ns);
     SL_ASSERT(r->loop.engine != NULL);
     r->host.self_id = sl_engine_self_id(r->loop.engine);
-    r->host.udp_port = r->net.udp_port;
     return 0;
-}
-
-static int runtime_neighbours(struct sl_runtime *r)
-{
-    struct sl_neighbour_host host = sl_engine_host_neighbours(&r->host);
-    r->neighbours = sl_neighbours_create(&r->net, &host);
-    r->host.neighbours = r->neighbours;
-    return r->neighbours != NULL ? 0 : -ENOMEM;
 }
 
 static void runtime_watch(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     struct sl_self_watch *w = &r->loop.watch;
     w->engine = r->loop.engine;
-    w->port = &r->port;
     w->host = &r->host;
     w->worker_count = r->worker_count;
     w->every_ns = sl_self_watch_interval_ns(c->config);
@@ -111,7 +97,7 @@ static void runtime_watch(struct sl_runtime *r, const struct sl_runtime_config *
     }
     /* If another program resolves MAC addresses, this node cannot query hosts by ARP or neighbour
      * discovery. */
-    if (r->host.resolve != NULL && c->ping == NULL)
+    if (c->resolve != NULL && c->ping == NULL)
         return;
     r->loop.alone_check = (struct sl_alone_check){.engine = r->loop.engine,
                                                   .way = c->ping != NULL ? &sl_alone_by_ping
@@ -145,7 +131,7 @@ static int runtime_bfd(struct sl_runtime *r, const struct sl_runtime_config *c)
     if (c->bfd == NULL)
         return 0;
     r->loop.bfd = &r->bfd;
-    int rc = sl_bfd_speaker_create(&r->bfd, c->bfd, c->bfd_sessions, &r->host, &r->net, c->seed);
+    int rc = sl_bfd_speaker_create(&r->bfd, c->bfd, c->bfd_sessions, &r->host, c->seed);
     if (rc == 0)
         r->handoff.bfd_filter = sl_bfd_filter(r->bfd.sessions);
     /* A single worker does not hand over more than it takes in the same turn. */
@@ -165,18 +151,6 @@ static void runtime_loop(struct sl_runtime *r)
     for (unsigned i = 0; i < r->worker_count; i++)
         r->loop.workers[i] = &r->workers[i]->counters;
     r->workers[0]->loop = &r->loop;
-}
-
-/* Sets what a worker knows of the port. */
-static void runtime_worker_port(struct sl_runtime *r, unsigned index)
-{
-    struct sl_worker *w = r->workers[index];
-    bool prepare = r->port.tx_checksum_ipv4 || r->port.tx_checksum_udp;
-    /* Several workers cannot use the doorbell: only frames ring it, not what they hand to each
-     * other. */
-    w->doorbell_fd = r->worker_count == 1 ? r->port.doorbell_fd : 0;
-    sl_transmitter_init(&w->transmitter, r->port.ethdev_id, (uint16_t)index, prepare, &w->counters);
-    w->receiver.ethdev_id = r->port.ethdev_id;
 }
 
 /* What the lane seals and opens frames with. The memory is apart from the others', because it
@@ -203,15 +177,7 @@ static void runtime_worker(struct sl_runtime *r, unsigned index, const struct sl
     w->clock = &r->clock;
     w->busy = c->busy;
     sl_lane_init(&w->lane, (uint8_t)index, (uint8_t)c->workers, &w->counters);
-    w->receiver.fast = sl_engine_fast(r->loop.engine);
-    w->receiver.net = &r->net;
-    w->receiver.neighbours = r->neighbours;
-    w->receiver.handoff = &r->handoff;
-    w->receiver.transmitter = &w->transmitter;
-    w->receiver.lane = &w->lane;
-    w->receiver.counters = &w->counters;
-    w->receiver.queue = (uint16_t)index;
-    runtime_worker_port(r, index);
+    sl_runtime_ports_give(r, index);
 }
 
 static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c)
@@ -242,7 +208,7 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
     if (rc == 0)
         rc = runtime_engine(r, c);
     if (rc == 0)
-        rc = runtime_neighbours(r);
+        rc = sl_runtime_ports_open(r, c);
     if (rc == 0)
         rc = runtime_checker(r, c);
     if (rc == 0)
@@ -266,10 +232,6 @@ int sl_runtime_open(struct sl_runtime *r, const struct sl_runtime_config *c)
     SL_ASSERT(c->workers >= 1 && c->workers <= SL_WORKERS_MAX);
     memset(r, 0, sizeof(*r));
     r->clock = sl_clock_start();
-    r->net = *c->net;
-    r->net.is_sealed = c->sealing != NULL;
-    r->net.takes_bfd = c->bfd != NULL;
-    r->port = *c->port;
     r->first_lcore = c->first_lcore;
     r->worker_count = c->workers;
     int rc = runtime_build(r, c);
@@ -316,33 +278,11 @@ void sl_runtime_stop(struct sl_runtime *r)
     sl_checker_stop(&r->checker);
 }
 
-void sl_runtime_drop_packets(struct sl_runtime *r)
-{
-    SL_ASSERT(r->launched == 0);
-    sl_neighbours_drop_held(r->neighbours);
-    sl_handoff_drop_packets(&r->handoff);
-}
-
-void sl_runtime_use_port(struct sl_runtime *r, const struct sl_port *port, const struct sl_net *net)
-{
-    SL_ASSERT(r->launched == 0 && port->queues == r->worker_count);
-    bool is_sealed = r->net.is_sealed, takes_bfd = r->net.takes_bfd;
-    r->port = *port;
-    const struct sl_served *served = r->net.served;
-    r->net = *net;
-    r->net.served = served;
-    r->net.is_sealed = is_sealed;
-    r->net.takes_bfd = takes_bfd;
-    for (unsigned i = 0; i < r->worker_count; i++)
-        runtime_worker_port(r, i);
-}
-
 void sl_runtime_close(struct sl_runtime *r)
 {
     SL_ASSERT(r->launched == 0);
     sl_reclaim_stop(&r->reclaim);
-    if (r->neighbours != NULL)
-        sl_neighbours_destroy(r->neighbours);
+    sl_runtime_ports_close(r);
     sl_handoff_destroy(&r->handoff);
     sl_bfd_speaker_destroy(&r->bfd);
     for (unsigned i = 0; i < r->worker_count; i++) {

@@ -16,6 +16,15 @@
 
 __BEGIN_DECLS
 
+/* A port of the runtime; the fields are like those of struct sl_runtime_config. */
+struct sl_runtime_port {
+    const struct sl_net *net;   /* NULL: there is none */
+    const struct sl_port *port; /* one of two may be lost */
+    struct rte_mempool *packets;
+    bool (*resolve)(void *context, const uint8_t next_hop[16], uint8_t mac[6]);
+    void *resolve_context;
+};
+
 struct sl_runtime_config {
     const char *name; /* prefix of DPDK objects' names, unique in the process, at most 16 bytes */
     const struct sl_config *config;
@@ -38,23 +47,26 @@ struct sl_runtime_config {
     void *resolve_context;
     struct sl_ping *ping; /* pings other hosts if the node uses the machine's address; or NULL */
     struct sl_wake *wake; /* called for events and results of commands; NULL: nobody sleeps */
+    struct sl_runtime_port second; /* the port of config->second */
 };
 
 struct sl_runtime {
     struct sl_clock clock;
     struct sl_net net;
     struct sl_port port;
+    struct sl_net second_net;
+    struct sl_port second_port;
     struct sl_handoff handoff;
     struct sl_command_ring commands; /* submitter: the control thread */
     struct sl_reclaim reclaim;
     struct sl_broadcast *feed;
     void *arena;
-    struct sl_neighbours *neighbours;
-    struct sl_engine_host host;
-    struct sl_engine_loop loop; /* loop.engine: the engine */
-    struct sl_bfd_speaker bfd;  /* loop.bfd: NULL if there is no BFD */
-    struct sl_checker checker;  /* runs if members sign their claims */
-    struct sl_capture *capture; /* capture of this port's packets; NULL: nobody wants them */
+    struct sl_neighbours *neighbours; /* of the first plane */
+    struct sl_engine_host host;       /* host.ports has each plane's parts */
+    struct sl_engine_loop loop;       /* loop.engine: the engine */
+    struct sl_bfd_speaker bfd;        /* loop.bfd: NULL if there is no BFD */
+    struct sl_checker checker;        /* runs if members sign their claims */
+    struct sl_capture *capture;       /* capture of this port's packets; NULL: nobody wants them */
     unsigned first_lcore;
     unsigned worker_count;
     unsigned launched;
@@ -83,8 +95,12 @@ void sl_runtime_drop_packets(struct sl_runtime *r);
 
 /* Call it while the workers are stopped. It continues with a port that was opened anew, with the
  * same queues and pools. */
-void sl_runtime_use_port(struct sl_runtime *r, const struct sl_port *port,
+void sl_runtime_use_port(struct sl_runtime *r, uint32_t plane, const struct sl_port *port,
                          const struct sl_net *net);
+
+/* Call it while the workers are stopped, after sl_runtime_drop_packets(). From then on nothing uses
+ * this plane's port and pools, so the port can be closed while the other plane works. */
+void sl_runtime_lose_port(struct sl_runtime *r, uint32_t plane);
 
 /* Waits for retired memory, frees everything except port and packet pool. Packets that were held or
  * handed over return to the pool. */

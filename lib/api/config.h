@@ -34,6 +34,9 @@ struct sl_config {
     struct sl_endpoint v6;
     /* Local addresses, if a router translates them to those above. */
     struct sl_endpoint bound_v4, bound_v6;
+    /* The address in a second network (planes.h), of either family, with `plane` 1; port 0: none.
+     */
+    struct sl_endpoint second, bound_second;
 
     /* Not NULL: this node signs what it says, and refuses what other members have not signed.
      * Constant, and outlives the engine. */

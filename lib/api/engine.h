@@ -101,12 +101,12 @@ int sl_engine_announce(struct sl_engine *engine, uint64_t now_ns);
 
 /* Where a node is reached, and where its frames come from if that differs (struct sl_config). */
 struct sl_engine_place {
-    struct sl_endpoint v4, v6, bound_v4, bound_v6;
+    struct sl_endpoint v4, v6, bound_v4, bound_v6, second, bound_second;
 };
 
 /* Gives this node other addresses, which it claims in a new incarnation. A command (command.h) with
- * a struct sl_engine_place; no worker may run meanwhile. 0; -EINVAL: no address; errors of
- * sl_engine_announce(). */
+ * a struct sl_engine_place; no worker may run meanwhile. 0; -EINVAL: no address, or another number
+ * of planes; errors of sl_engine_announce(). */
 int sl_engine_move(struct sl_engine *engine, uint64_t now_ns, const void *place, uint32_t bytes);
 
 /* Removes the member of this name, which is dead, left or in maintenance here, for an operator:
@@ -139,7 +139,8 @@ void sl_engine_note_stall(struct sl_engine *engine, uint64_t now_ns, enum sl_sta
 /* Have all other members been silent for longer than usual? Then the host may find out whether this
  * node is cut off, or all the others are down. */
 bool sl_engine_hears_nobody(const struct sl_engine *engine);
-/* Addresses of some live members, chosen at random. Returns how many; at most `count`. */
+/* Addresses in the first plane of some live members, chosen at random. Returns how many; at most
+ * `count`. */
 uint32_t sl_engine_pick_members(struct sl_engine *engine, struct sl_endpoint *out, uint32_t count);
 /* Reports that this node is not cut off: a host that is no member answers it, and the silent
  * members' machines do not. So their silence counts, until a member answers, or for

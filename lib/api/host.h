@@ -18,6 +18,9 @@ struct sl_buffer {
     uint8_t *bytes;      /* where the frame begins; headers of the layers below go before it */
     uint32_t room_bytes; /* at least the frame limit */
     void *host;          /* the host's handle of the buffer, e.g. its mbuf */
+    /* Set by the engine. Frames with different numbers should leave from different UDP ports,
+     * because networks with several equal paths choose one by the ports. 0: the usual port. */
+    uint32_t flow;
 };
 
 struct sl_host {
@@ -25,9 +28,10 @@ struct sl_host {
     /* Lends an empty buffer. false: none is free now (counted by the host); the engine tries again
      * in a later step. */
     bool (*lend)(void *context, struct sl_buffer *buffer);
-    /* Sends one written frame to each of `to` and takes the buffer back. The host stamps lane and
-     * counter: one sealed frame serves the whole fan-out. to_id: the one member that the frame is
-     * for, and that shares a key with this node if both sign; 0: the frame is for all. */
+    /* Sends one written frame to each of `to`, in its plane, and takes the buffer back. The host
+     * stamps lane and counter: one sealed frame serves the whole fan-out. to_id: the one member
+     * that the frame is for, and that shares a key with this node if both sign; 0: the frame is for
+     * all. */
     void (*send)(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                  enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,
                  uint64_t to_id);

@@ -20,6 +20,7 @@
 #include "lib/api/node_bfd.h"
 #include "lib/api/node_keys.h"
 #include "lib/api/node_owners.h"
+#include "lib/api/planes.h"
 #include "lib/api/service.h"
 #include "lib/api/soft_state.h"
 #include "lib/starling/endpoint.h"
@@ -81,12 +82,14 @@ struct sl_member_info {
     uint64_t accuser_id; /* the accuser of a suspect or dead member, while its event is remembered;
                             the operator's node for a removed one; 0 = none */
     struct sl_endpoint v4, v6;
-    uint32_t refused; /* records of its state and events that found no room at this node */
-    uint8_t status;   /* enum sl_member_status */
-    uint8_t service;  /* enum sl_service: what it announces */
-    uint8_t revoked;  /* by the authority: no member accepts anything from it */
+    struct sl_endpoint second; /* its address in a second plane; port 0: none */
+    uint32_t refused;          /* records of its state and events that found no room at this node */
+    uint8_t status;            /* enum sl_member_status */
+    uint8_t service;           /* enum sl_service: what it announces */
+    uint8_t revoked;           /* by the authority: no member accepts anything from it */
     SL_MEMBER_FLAGS(SL_MEMBER_FLAG_FIELD)
-    uint8_t reserved[11];
+    uint8_t paths[SL_PLANES]; /* enum sl_path_state: from the node that answers, in each plane */
+    uint8_t reserved[13];
     char name[SL_NAME_BYTES_MAX + 1];
     char zone[SL_ZONE_BYTES_MAX + 1];    /* never empty: "default" */
     char accuser[SL_NAME_BYTES_MAX + 1]; /* empty: none, or its name was not known */
@@ -119,8 +122,10 @@ struct sl_node_info {
     char profile[8];
     char port[64]; /* the port's spec as configured */
     char version[16];
-    char link[8];      /* the port's link: "up", "down", "gone" */
-    char security[80]; /* how frames are sealed: suite and library, id of the key; or "off" */
+    char link[8];         /* the port's link: "up", "down", "gone" */
+    char second_port[64]; /* the spec of [port.b]; empty: the node has one plane */
+    char second_link[8];  /* that port's link */
+    char security[80];    /* how frames are sealed: suite and library, id of the key; or "off" */
     char revocation_reason[SL_NODE_REASON_BYTES];     /* its beginning; may be empty */
     struct sl_trouble troubles[SL_NODE_TROUBLES_MAX]; /* oldest first */
 };

@@ -89,6 +89,7 @@ struct sl_bfd_status {
 struct sl_bfd_echo_head {
     struct sl_endpoint from, to;
     uint8_t ttl;
+    uint32_t interface; /* of a packet to be sent: that of its session */
 };
 
 /* A session that came up, or that is up no longer. */
@@ -98,6 +99,7 @@ struct sl_bfd_turn {
     uint8_t diagnostic;
     bool is_off_there;  /* see struct sl_bfd_status */
     uint64_t lasted_ns; /* how long it was down or up before this change */
+    uint32_t interface; /* of its path */
 };
 
 __END_DECLS

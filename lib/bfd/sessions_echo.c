@@ -57,7 +57,8 @@ static void send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t n
 {
     const struct sl_bfd_path path = sl_bfd_path_out(s);
     const struct sl_endpoint own = sl_endpoint_v6(path.local, SL_BFD_PORT_ECHO);
-    const struct sl_bfd_echo_head head = {.from = own, .to = own, .ttl = SL_BFD_TTL_DIRECT};
+    const struct sl_bfd_echo_head head = {
+        .from = own, .to = own, .ttl = SL_BFD_TTL_DIRECT, .interface = s->config.path.interface};
     struct sl_buffer buffer;
     if (!t->host.lend(t->host.context, &buffer)) {
         s->echo.due_ns = now_ns + SL_BFD_RETRY_NS;
@@ -175,6 +176,7 @@ static enum sl_bfd_drop give_back(struct sl_bfd_sessions *t, const uint8_t *byte
     if (!t->host.lend(t->host.context, &buffer))
         return SL_BFD_TAKEN; /* the host has counted that */
     head.ttl--;              /* FRR recognises returned packets by their TTL */
+    head.interface = s->config.path.interface;
     memcpy(buffer.bytes, bytes, length_bytes);
     t->host.send_echo(t->host.context, &buffer, length_bytes, s->config.path.remote, &head);
     return SL_BFD_TAKEN;

@@ -104,6 +104,7 @@ static void note_turn(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint6
         .diagnostic = s->status.diagnostic,
         .is_off_there = s->status.is_off_there,
         .lasted_ns = now_ns - s->turned_ns,
+        .interface = path->interface,
     };
     s->turned_ns = now_ns;
     if (t->host.turned != NULL)

@@ -18,6 +18,7 @@ bool sl_engine_begin(struct sl_engine *e, enum sl_frame_type type, uint32_t prob
     if (!may_send(e, type) || !e->host.lend(e->host.context, buffer))
         return false;
     SL_ASSERT(buffer->room_bytes >= e->config.frame_bytes);
+    buffer->flow = 0;
     const struct sl_view_summary *summary = sl_view_summary(e->view);
     struct sl_header header = {
         .type = (uint8_t)type,
@@ -80,8 +81,18 @@ void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase)
 
 struct sl_endpoint sl_engine_endpoint(const struct sl_engine *e, uint32_t slot)
 {
-    return sl_cold_endpoint(sl_view_cold(e->view, slot), sl_endpoint_is_set(&e->config.v4),
-                            sl_endpoint_is_set(&e->config.v6));
+    return sl_paths_usual(&e->fast, slot, sl_view_cold(e->view, slot));
+}
+
+struct sl_endpoint sl_engine_endpoint_in(const struct sl_engine *e, uint32_t slot, uint32_t plane)
+{
+    return sl_paths_address(&e->fast, sl_view_cold(e->view, slot), plane);
+}
+
+bool sl_engine_is_at(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
+{
+    const struct sl_endpoint held = sl_engine_endpoint_in(e, slot, at->plane);
+    return sl_endpoint_is_set(&held) && sl_ip_equal(&held, at);
 }
 
 uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t zone_bytes)
@@ -113,6 +124,8 @@ void sl_engine_member_gone(struct sl_engine *e, uint32_t slot)
 {
     sl_peers_remove(&e->peers, slot);
     sl_zones_remove(&e->zones, slot);
+    for (uint32_t plane = 0; e->planes != NULL && plane < SL_PLANES; plane++)
+        sl_planes_forget(e, slot, plane);
 }
 
 uint64_t sl_engine_jitter(struct sl_engine *e, uint64_t duration_ns)

@@ -21,6 +21,7 @@
 #include "lib/core/health.h"
 #include "lib/core/path.h"
 #include "lib/core/peers.h"
+#include "lib/core/plane_state.h"
 #include "lib/core/responders.h"
 #include "lib/core/silent_addresses.h"
 #include "lib/core/zones.h"
@@ -80,6 +81,7 @@ struct sl_engine {
     struct sl_facts *facts;           /* lib/facts/; NULL: this node knows no authority */
     struct sl_near *near;             /* lib/near/; NULL: no fast neighbours */
     struct sl_lease *lease;           /* lib/lease/; NULL: no groups and no witnesses */
+    struct sl_planes *planes;         /* NULL: this node has one plane */
     bool is_revoked;     /* this node is revoked, so it only receives, and asks for facts */
     bool is_drained;     /* it announced DRAINING because its facts were too old */
     uint64_t wall_us;    /* microseconds since 1970 when the engine's clock was 0 */
@@ -147,8 +149,13 @@ void sl_engine_drop(struct sl_engine *e, enum sl_drop reason);
 void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase);
 /* Publishes how many changes of the view are young, and whether this node is still joining. */
 void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes);
-/* The address at which this node reaches a member; port 0: none. */
+/* The address at which this node reaches a member; port 0: none. If the member is proven, it is
+ * proven at this address. */
 struct sl_endpoint sl_engine_endpoint(const struct sl_engine *e, uint32_t slot);
+/* The member's address in one plane; port 0: none that this node can send to. */
+struct sl_endpoint sl_engine_endpoint_in(const struct sl_engine *e, uint32_t slot, uint32_t plane);
+/* Does the member have this IP address, in the plane of `at`? */
+bool sl_engine_is_at(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at);
 /* The id of a zone's name; 0: "default". Any thread. */
 uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t zone_bytes);
 /* Notes that the member has become live, or is still live but may have changed its zone. */

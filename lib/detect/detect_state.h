@@ -11,6 +11,7 @@
 #include "lib/detect/evict.h"
 #include "lib/detect/indirect.h"
 #include "lib/detect/name_conflict.h"
+#include "lib/detect/path_tests.h"
 #include "lib/detect/probe.h"
 #include "lib/detect/refute.h"
 #include "lib/detect/stall.h"
@@ -26,6 +27,7 @@ struct sl_detect_state {
     struct sl_round_trip paths[SL_ZONES_MAX]; /* to each zone, by its index */
     struct sl_indirect detours[SL_DETOURS_MAX];
     struct sl_errands errands;
+    struct sl_path_tests tests;
     uint64_t proving_ns; /* time of the last sl_probe_prove() */
     struct sl_slot_map suspicion_map;
     struct sl_suspicion *suspicions;
@@ -50,6 +52,8 @@ struct sl_detect_state {
     struct sl_endpoint silent_holder; /* a holder of this node's name that did not answer */
     uint64_t silent_since_ns;
     struct sl_name_rival name_rival;
+    struct sl_endpoint
+        rival_second; /* second address in the latest other claim of this node's name */
     struct sl_name_check name_check;
     struct sl_twin twin;
     uint64_t later_life_ns; /* when another's word last made this node raise its generation */

@@ -98,6 +98,16 @@ void sl_name_conflict_silence(struct sl_engine *e, const struct sl_endpoint *end
         sl_timer_set(&e->timers, &e->join_timer, e->now_ns);
 }
 
+/* The other node's second address, if this node can ask there. A claim of its own earlier life may
+ * have the address that it has itself. */
+static struct sl_endpoint second_of(const struct sl_engine *e, const struct sl_identity *other)
+{
+    const struct sl_endpoint second = sl_fields_second(other->fields, other->fields_bytes);
+    const bool can_ask = e->planes != NULL && !sl_self_has_endpoint(e, &second) &&
+                         sl_endpoint_is_v4(&second) == sl_endpoint_is_v4(&e->config.second);
+    return can_ask ? second : (struct sl_endpoint){.port = 0};
+}
+
 void sl_name_conflict_claimed(struct sl_engine *e, const struct sl_record *claim)
 {
     if (e->phase >= SL_PHASE_LEAVING)
@@ -107,6 +117,7 @@ void sl_name_conflict_claimed(struct sl_engine *e, const struct sl_record *claim
     bool has_v6 = sl_endpoint_is_set(&e->config.v6) && sl_endpoint_is_set(&other->v6);
     const struct sl_endpoint *there =
         has_v4 || !sl_endpoint_is_set(&other->v6) ? &other->v4 : &other->v6;
+    e->detect->rival_second = second_of(e, other);
     if (was_silent(e, there))
         overtake_silent(e, claim->word);
     else if (has_v4 || has_v6)

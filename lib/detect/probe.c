@@ -18,13 +18,17 @@ _Static_assert(SL_HELPERS_MAX <= 16, "one bit each says who sent a receipt");
 struct sl_probe *sl_probe_by_number(struct sl_engine *e, uint32_t number)
 {
     struct sl_probe *p = &e->detect->probes[number % NUMBERS / SL_TRIES_MAX];
-    bool same = p->purpose != SL_PROBE_FREE && p->number == number - number % SL_TRIES_MAX;
+    const uint32_t first = number - number % SL_TRIES_MAX;
+    bool same = p->purpose != SL_PROBE_FREE &&
+                (p->number == first || (p->other.tries > 0 && p->other.number == first));
     return same ? p : NULL;
 }
 
 static void renumber(struct sl_engine *e, struct sl_probe *p)
 {
     p->number = sl_answers_number(e, NUMBERS, p->timer.index * SL_TRIES_MAX);
+    if (e->planes != NULL)
+        p->other.number = sl_answers_number(e, NUMBERS, p->timer.index * SL_TRIES_MAX);
 }
 
 static struct sl_probe *take_free(struct sl_engine *e)
@@ -134,7 +138,7 @@ static bool may_begin(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose 
     if (!sl_endpoint_is_set(at)) /* a joining node may not know the bridges yet */
         return purpose != SL_PROBE_RECONNECT && purpose != SL_PROBE_WITNESS &&
                e->phase == SL_PHASE_MEMBER;
-    if (sl_view_is_proven(e->view, slot))
+    if (sl_view_is_proven_in(e->view, slot, at->plane))
         return true;
     if (purpose == SL_PROBE_RECONNECT)
         return sl_silent_addresses_is_free(&e->silent, at, e->now_ns);
@@ -145,17 +149,32 @@ static bool may_begin(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose 
                                      urgency);
 }
 
+/* A member that claims a crowded address in one plane is still probed in the other. */
+static bool find_address(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
+                         struct sl_endpoint *at)
+{
+    *at = sl_probe_first_address(e, slot);
+    if (may_begin(e, slot, purpose, at))
+        return true;
+    if (e->planes == NULL || !sl_endpoint_is_set(at))
+        return false;
+    *at = sl_engine_endpoint_in(e, slot, at->plane ^ 1u);
+    return sl_endpoint_is_set(at) && may_begin(e, slot, purpose, at);
+}
+
 bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
                     uint64_t word)
 {
-    struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
+    struct sl_endpoint endpoint;
     if (sl_probe_is_under_way(e, slot, purpose) || sl_engine_denies_slot(e, slot) ||
-        e->detect->probes_used == UINT64_MAX || !may_begin(e, slot, purpose, &endpoint))
+        e->detect->probes_used == UINT64_MAX || !find_address(e, slot, purpose, &endpoint))
         return false;
     struct sl_probe *p = take_free(e);
-    p->is_bare = !sl_view_is_proven(e->view, slot);
+    p->is_bare = !sl_view_is_proven_in(e->view, slot, endpoint.plane);
     p->target_id = sl_view_slot_id(e->view, slot);
     p->endpoint = endpoint;
+    if (e->planes != NULL && sl_endpoint_is_set(&endpoint))
+        p->other.at = sl_engine_endpoint_in(e, slot, endpoint.plane ^ 1u);
     p->zone = sl_zones_of(&e->zones, slot);
     p->cheap = purpose == SL_PROBE_RECONNECT || !sl_zones_is_open(&e->zones, slot);
     SL_STAT(e, probes);
@@ -179,6 +198,7 @@ bool sl_probe_start_conflict(struct sl_engine *e, const struct sl_endpoint *endp
         return false;
     p->target_id = e->self_id;
     p->endpoint = *endpoint;
+    p->other.at = e->detect->rival_second;
     prepare(e, p, SL_PROBE_CONFLICT, SL_SLOT_NONE, word);
     sl_timer_set(&e->timers, &p->timer, e->now_ns + wait_ns);
     return true;
@@ -194,10 +214,10 @@ bool sl_probe_measures_health(const struct sl_probe *p)
 static void start_over(struct sl_engine *e, struct sl_probe *p, uint64_t at_ns)
 {
     renumber(e, p);
-    p->tries = 0;
+    p->tries = p->other.tries = 0;
     p->helper_rounds = 0;
     p->helper_count = 0;
-    p->near_helpers = 0;
+    p->near_helpers = p->second_helpers = 0;
     p->receipts = 0;
     sl_timer_set(&e->timers, &p->timer, at_ns);
 }

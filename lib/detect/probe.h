@@ -26,6 +26,13 @@ enum sl_probe_purpose {
     SL_PROBE_WITNESS,   /* does its zone answer? */
 };
 
+/* A probe's PINGs to its target's address in the other plane (PLANES.md). */
+struct sl_probe_other {
+    struct sl_endpoint at; /* port 0: there is none */
+    uint32_t number;       /* not the probe's, because an answer with it proves this address */
+    uint32_t tries;
+};
+
 struct sl_probe {
     struct sl_timer timer;
     enum sl_probe_purpose purpose;
@@ -35,6 +42,7 @@ struct sl_probe {
     uint64_t
         word; /* the target's word when the probe began; the probe accuses only this incarnation */
     struct sl_endpoint endpoint;
+    struct sl_probe_other other;
     struct sl_probe_plan plan;
     uint64_t started_ns;
     uint64_t first_try_ns;
@@ -49,6 +57,7 @@ struct sl_probe {
     uint32_t helper_count;
     uint16_t near_helpers;               /* one bit per helper: it is in this node's own zone */
     uint16_t receipts;                   /* one bit per helper: it has sent a NACK */
+    uint16_t second_helpers;             /* one bit per helper: it was asked in the second plane */
     uint64_t helper_ids[SL_HELPERS_MAX]; /* helpers of all rounds; only these may relay an ACK */
 };
 
@@ -87,6 +96,21 @@ bool sl_probe_measures_health(const struct sl_probe *p);
 
 void sl_probe_fire(struct sl_engine *e, uint32_t index);
 
+/* ---- probe_planes.c ---- */
+/* The address at which the next probe of a member begins; port 0: none. */
+struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot);
+/* Is the next try to go by both planes? */
+bool sl_probe_wants_both(const struct sl_probe *p);
+/* Sends a PING by the other plane, unless that has had all its tries. */
+void sl_probe_try_other(struct sl_engine *e, struct sl_probe *p);
+/* Must a probe that nobody has answered go on in the other plane? */
+bool sl_probe_awaits_other(const struct sl_engine *e, const struct sl_probe *p);
+/* Does the frame answer a PING by the other plane? */
+bool sl_probe_is_by_other(const struct sl_engine *e, const struct sl_probe *p,
+                          const struct sl_input *input);
+/* The target has answered in one plane: leaves its other path to a test. */
+void sl_probe_hand_over(struct sl_engine *e, const struct sl_probe *p, bool is_by_other);
+
 /* ---- probe_turn.c ---- */
 
 void sl_probe_period_fire(struct sl_engine *e);
@@ -96,12 +120,17 @@ void sl_probe_prove(struct sl_engine *e, uint32_t slot);
 
 /* ---- probe_ask.c ---- */
 
+/* Sends a PING of the probe to one of its addresses. Only with `may_be_long` does it carry rumours.
+ * Returns its length; 0: there is no buffer. */
+uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
+                       uint32_t number, bool may_be_long);
 /* Sends the next PING, which was due at `due_ns`, and sets the time of the probe's next step. */
 void sl_probe_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns);
 /* Asks the next round of helpers. Returns the time to wait for them, or for a buffer; 0: no helper
  * is left. */
 uint64_t sl_probe_ask_helpers(struct sl_engine *e, struct sl_probe *p);
-bool sl_probe_is_from_target(const struct sl_probe *p, const struct sl_input *input);
+bool sl_probe_is_from_target(const struct sl_probe *p, const struct sl_endpoint *asked,
+                             const struct sl_input *input);
 /* The sender's index among the helpers that were asked; SL_HELPERS_MAX: it is none of them, or sent
  * from another address. */
 uint32_t sl_probe_helper_of(const struct sl_engine *e, const struct sl_probe *p,

@@ -28,7 +28,7 @@ static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t 
     /* Few nodes try to reconnect at once. */
     bool is_my_turn =
         p->purpose == SL_PROBE_RECONNECT || sl_prng_below(&e->prng, e->peers.count + 1) < FETCHERS;
-    if (is_newer && is_my_turn && sl_view_is_proven(e->view, p->slot) &&
+    if (is_newer && is_my_turn && sl_view_is_proven_in(e->view, p->slot, p->endpoint.plane) &&
         sl_endpoint_is_set(&p->endpoint))
         sl_request_range(e, &p->endpoint, p->target_id, p->target_id, 0, true,
                          SL_CLAIM_QUESTION_BYTES);
@@ -77,26 +77,45 @@ static void learn_of_path(struct sl_engine *e, const struct sl_probe *p,
         learn_of_length(e, p, answered_try);
 }
 
-void sl_probe_answered(struct sl_engine *e, const struct sl_input *input)
+/* The target itself has answered, in one of its planes. */
+static void take_proof(struct sl_engine *e, const struct sl_probe *p, bool is_by_other)
 {
-    struct sl_probe *p = sl_probe_by_number(e, sl_answers_asked(e, input));
-    if (p == NULL || input->body.probe.target_id != p->target_id) {
-        sl_answers_note_late(e, input);
-        sl_engine_drop(e, SL_DROP_UNSOLICITED);
-        return;
+    const struct sl_endpoint *at = is_by_other ? &p->other.at : &p->endpoint;
+    sl_proof_note(e, p->target_id, at);
+    if (p->is_bare)
+        sl_errands_run(e, p->target_id, at);
+    sl_probe_hand_over(e, p, is_by_other);
+}
+
+/* What an answer means for the member, which may have been forgotten meanwhile. */
+static void conclude(struct sl_engine *e, const struct sl_probe *p, const struct sl_input *input,
+                     bool direct)
+{
+    bool same_member = sl_view_slot_id(e->view, p->slot) == p->target_id;
+    if (same_member) {
+        if (!input->is_by_group || sl_word_is_live(sl_view_slot_word(e->view, p->slot)))
+            sl_zone_rule_answered(e, p->slot);
+        if (sl_endpoint_is_set(&p->endpoint))
+            sl_indirect_note(e, p, direct);
     }
-    sl_budget_answered(e, input);
-    bool direct = sl_probe_is_from_target(p, input);
-    if (!direct && sl_probe_helper_of(e, p, input) == SL_HELPERS_MAX) {
-        sl_engine_drop(e, SL_DROP_SENDER_UNPROVEN);
+    if (p->purpose == SL_PROBE_WITNESS)
+        sl_zone_rule_probe_ended(e, p->zone);
+    if (!same_member)
         return;
-    }
-    if (!sl_answers_count(e, p->slot, input))
+    fetch_claim(e, p, input->body.probe.target_word);
+    if (p->purpose != SL_PROBE_FINAL)
         return;
+    if (e->evidence.is_signed && (input->is_by_group || !direct))
+        sl_suspicion_withdraw(e, p->slot);
+    else
+        sl_suspicion_final(e, p->slot, p->started_ns, true);
+}
+
+static void take_answer(struct sl_engine *e, struct sl_probe *p, const struct sl_input *input,
+                        bool direct, bool is_by_other)
+{
     if (direct)
-        sl_proof_note(e, input->header.sender_id, &p->endpoint);
-    if (direct && p->is_bare)
-        sl_errands_run(e, p->target_id, &p->endpoint);
+        take_proof(e, p, is_by_other);
     note_agreement(e, &input->header);
     struct sl_probe answered = *p;
     sl_probe_release(e, p);
@@ -110,28 +129,34 @@ void sl_probe_answered(struct sl_engine *e, const struct sl_input *input)
         sl_stall_note_health(e, -1);
     if (answered.purpose == SL_PROBE_ROUND)
         sl_health_note_probe(&e->health, true);
-    if (direct) {
+    /* A plane that is down says nothing about losses and lengths in the one that works. */
+    if (is_by_other)
+        answered.endpoint = answered.other.at;
+    else if (direct)
         learn_of_path(e, &answered, input);
+    if (direct)
         sl_name_conflict_check(e, &answered.endpoint);
-    }
-    bool same_member = sl_view_slot_id(e->view, answered.slot) == answered.target_id;
-    if (same_member) {
-        if (!input->is_by_group || sl_word_is_live(sl_view_slot_word(e->view, answered.slot)))
-            sl_zone_rule_answered(e, answered.slot);
-        if (sl_endpoint_is_set(&answered.endpoint))
-            sl_indirect_note(e, &answered, direct);
-    }
-    if (answered.purpose == SL_PROBE_WITNESS)
-        sl_zone_rule_probe_ended(e, answered.zone);
-    if (!same_member)
+    conclude(e, &answered, input, direct);
+}
+
+void sl_probe_answered(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_probe *p = sl_probe_by_number(e, sl_answers_asked(e, input));
+    if (p == NULL || input->body.probe.target_id != p->target_id) {
+        if (sl_path_tests_answered(e, input))
+            return;
+        sl_answers_note_late(e, input);
+        sl_engine_drop(e, SL_DROP_UNSOLICITED);
         return;
-    fetch_claim(e, &answered, input->body.probe.target_word);
-    if (answered.purpose != SL_PROBE_FINAL)
-        return;
-    if (e->evidence.is_signed && (input->is_by_group || !direct))
-        sl_suspicion_withdraw(e, answered.slot);
-    else
-        sl_suspicion_final(e, answered.slot, answered.started_ns, true);
+    }
+    sl_budget_answered(e, input);
+    const bool is_by_other = sl_probe_is_by_other(e, p, input);
+    const bool direct =
+        sl_probe_is_from_target(p, is_by_other ? &p->other.at : &p->endpoint, input);
+    if (!direct && (is_by_other || sl_probe_helper_of(e, p, input) == SL_HELPERS_MAX))
+        sl_engine_drop(e, SL_DROP_SENDER_UNPROVEN);
+    else if (sl_answers_count(e, p->slot, input))
+        take_answer(e, p, input, direct, is_by_other);
 }
 
 void sl_probe_helper_heard(struct sl_engine *e, const struct sl_input *input)
@@ -147,7 +172,9 @@ void sl_probe_helper_heard(struct sl_engine *e, const struct sl_input *input)
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     if (!sl_answers_count(e, slot, input))
         return;
-    sl_proof_note(e, input->header.sender_id, &input->from);
+    /* The helper knows the number, so it could send it in the name of its other address. */
+    if (input->from.plane == (p->second_helpers >> place & 1))
+        sl_proof_note(e, input->header.sender_id, &input->from);
     p->receipts |= (uint16_t)(1u << place);
     sl_zone_rule_answered(e, slot);
 }

@@ -43,33 +43,47 @@ static bool is_due(struct sl_engine *e, struct sl_probe *p)
                                     p->purpose != SL_PROBE_RECONNECT);
 }
 
-static bool send_ping(struct sl_engine *e, struct sl_probe *p)
+uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
+                       uint32_t number, bool may_be_long)
 {
     struct sl_buffer buffer;
     uint32_t length;
-    uint32_t number = (p->number + p->tries) | sl_answers_way(e, p->slot);
-    bool is_mute = e->is_revoked && !p->cheap; /* else it would accuse the members that refuse it */
-    if (is_mute || !sl_budget_ping(e) || !is_due(e, p) ||
-        !sl_engine_begin(e, SL_FRAME_PING, number, &buffer, &length))
-        return false;
+    if (!sl_engine_begin(e, SL_FRAME_PING, number | sl_answers_way(e, p->slot), &buffer, &length))
+        return 0;
     struct sl_probe_body body = {p->target_id, e->self_id, shown_word(e, p)};
     sl_probe_body_write(buffer.bytes, &body);
     struct sl_payload payload = {.count = 0};
-    /* Further tries are short, because the path may have dropped a long first one. An address that
-     * has not answered gets no news. */
-    if (p->purpose == SL_PROBE_ROUND && !p->cheap && p->tries == 0 && !p->is_bare)
+    if (may_be_long)
         length = load_first(e, p, buffer.bytes, length, &payload);
     if (shows_claim(e, p))
         length += sl_claim_write(e, buffer.bytes + length, SL_FRAME_BYTES_MIN - length,
                                  e->self_slot, SL_RECORD_ALIVE, 0);
-    if (p->tries == 0)
-        p->first_bytes = length;
-    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, &p->endpoint,
+    buffer.flow = number % SL_TRIES_MAX;
+    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, to,
                        p->slot != SL_SLOT_NONE ? p->target_id : 0);
     sl_meter_add(&e->ping_meter, e->now_ns, length);
     sl_gossip_charge(e, &payload, 1);
-    if (p->tries == 0)
+    return length;
+}
+
+static bool send_ping(struct sl_engine *e, struct sl_probe *p)
+{
+    bool is_mute = e->is_revoked && !p->cheap; /* else it would accuse the members that refuse it */
+    if (is_mute || !sl_budget_ping(e) || !is_due(e, p))
+        return false;
+    /* Further tries are short, because the path may have dropped a long first one. An address that
+     * has not answered gets no news. */
+    const bool may_be_long =
+        p->purpose == SL_PROBE_ROUND && !p->cheap && p->tries == 0 && !p->is_bare;
+    const uint32_t length = sl_probe_ping(e, p, &p->endpoint, p->number + p->tries, may_be_long);
+    if (length == 0)
+        return false;
+    if (sl_probe_wants_both(p))
+        sl_probe_try_other(e, p);
+    if (p->tries == 0) {
+        p->first_bytes = length;
         p->first_try_ns = e->now_ns;
+    }
     p->sent_us[p->tries++] = (uint32_t)((e->now_ns - p->first_try_ns) / 1000);
     return true;
 }
@@ -86,7 +100,8 @@ void sl_probe_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns)
 static bool is_taken(const struct sl_probe *p, const struct sl_endpoint *chosen, uint32_t count,
                      const struct sl_endpoint *endpoint)
 {
-    bool taken = sl_endpoint_equal(endpoint, &p->endpoint);
+    bool taken =
+        sl_endpoint_equal(endpoint, &p->endpoint) || sl_endpoint_equal(endpoint, &p->other.at);
     for (uint32_t i = 0; i < count; i++)
         taken |= sl_endpoint_equal(endpoint, &chosen[i]);
     return taken;
@@ -130,6 +145,7 @@ static uint32_t choose_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t
             continue;
         if (zone == sl_zones_of(&e->zones, e->self_slot))
             p->near_helpers |= (uint16_t)(1u << p->helper_count);
+        p->second_helpers |= (uint16_t)(endpoint.plane << p->helper_count);
         if (timeout_ns > *slowest_ns)
             *slowest_ns = timeout_ns;
         p->helper_ids[p->helper_count++] = id;
@@ -176,6 +192,7 @@ uint64_t sl_probe_ask_helpers(struct sl_engine *e, struct sl_probe *p)
         asked++;
     p->helper_count = asked_before + asked;
     p->near_helpers &= (uint16_t)((1u << p->helper_count) - 1);
+    p->second_helpers &= (uint16_t)((1u << p->helper_count) - 1);
     if (asked == 0)
         return p->plan.try_interval_ns;
     p->helper_rounds++;
@@ -183,10 +200,11 @@ uint64_t sl_probe_ask_helpers(struct sl_engine *e, struct sl_probe *p)
     return sl_probe_plan_helper_wait(&e->config, &p->plan, slowest_ns, target_ns);
 }
 
-bool sl_probe_is_from_target(const struct sl_probe *p, const struct sl_input *input)
+bool sl_probe_is_from_target(const struct sl_probe *p, const struct sl_endpoint *asked,
+                             const struct sl_input *input)
 {
     /* Only the address counts: an answer leaves from the port of the lane that took the PING. */
-    return input->header.sender_id == p->target_id && sl_ip_equal(&input->from, &p->endpoint);
+    return input->header.sender_id == p->target_id && sl_ip_equal(&input->from, asked);
 }
 
 uint32_t sl_probe_helper_of(const struct sl_engine *e, const struct sl_probe *p,
@@ -196,16 +214,23 @@ uint32_t sl_probe_helper_of(const struct sl_engine *e, const struct sl_probe *p,
     uint64_t word;
     uint32_t slot = place == SL_HELPERS_MAX ? SL_SLOT_NONE
                                             : sl_view_find(e->view, input->header.sender_id, &word);
-    if (slot == SL_SLOT_NONE)
-        return SL_HELPERS_MAX;
-    struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
-    return sl_ip_equal(&input->from, &endpoint) ? place : SL_HELPERS_MAX;
+    return slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, &input->from) ? place : SL_HELPERS_MAX;
+}
+
+/* The asker may have lost its other plane, and the target's ACK is to reach it. */
+static void prefer_plane(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    if (slot != SL_SLOT_NONE)
+        sl_planes_prefer(e->planes, slot, input->from.plane);
 }
 
 void sl_probe_receipt(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_buffer buffer;
     uint32_t length;
+    if (e->planes != NULL)
+        prefer_plane(e, input);
     sl_errands_take(e, input);
     if (!sl_engine_begin(e, SL_FRAME_NACK, input->header.probe, &buffer, &length))
         return;

@@ -12,6 +12,13 @@ static int32_t health_of_failure(const struct sl_probe *p)
                                 (uint32_t)__builtin_popcount(due & p->receipts));
 }
 
+static bool is_where_probed(const struct sl_engine *e, const struct sl_probe *p)
+{
+    const struct sl_endpoint first = sl_engine_endpoint_in(e, p->slot, p->endpoint.plane);
+    const struct sl_endpoint other = sl_engine_endpoint_in(e, p->slot, p->endpoint.plane ^ 1u);
+    return sl_endpoint_equal(&first, &p->endpoint) && sl_endpoint_equal(&other, &p->other.at);
+}
+
 /* Is the silent member still the same life at the same address? A CHECK may be about a later life
  * than this view knows. */
 static bool still_accuses(const struct sl_engine *e, const struct sl_probe *p)
@@ -20,11 +27,10 @@ static bool still_accuses(const struct sl_engine *e, const struct sl_probe *p)
     /* The slot of a forgotten member has no address to compare. */
     if (sl_view_slot_id(e->view, p->slot) != p->target_id || !sl_word_is_live(held))
         return false;
-    struct sl_endpoint endpoint = sl_engine_endpoint(e, p->slot);
     bool is_meant = p->purpose == SL_PROBE_CHECK
                         ? sl_word_incarnation(held) <= sl_word_incarnation(p->word)
                         : sl_word_incarnation(held) == sl_word_incarnation(p->word);
-    return is_meant && sl_endpoint_equal(&endpoint, &p->endpoint);
+    return is_meant && is_where_probed(e, p);
 }
 
 /* Is the silence evidence against the target? Not if this node expected no answer, if the target
@@ -122,6 +128,9 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
         sl_probe_try(e, p, due_ns);
         return;
     }
+    const bool awaits_other = sl_probe_awaits_other(e, p);
+    if (p->helper_rounds == 0 || awaits_other)
+        sl_probe_try_other(e, p);
     if (p->helper_rounds == 0 && p->purpose != SL_PROBE_WITNESS)
         sl_zone_rule_unanswered(e, p->slot, p->started_ns);
     uint64_t wait_ns = sl_probe_ask_helpers(e, p);
@@ -130,6 +139,8 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
     } else if (needs_another_try(e, p)) {
         p->plan.tries = p->tries + 1;
         sl_probe_try(e, p, due_ns);
+    } else if (awaits_other) {
+        sl_timer_set(&e->timers, &p->timer, due_ns + p->plan.last_wait_ns);
     } else {
         failed(e, p);
     }

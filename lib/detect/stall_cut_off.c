@@ -25,7 +25,7 @@ uint32_t sl_engine_pick_members(struct sl_engine *e, struct sl_endpoint *out, ui
     uint32_t picked = sl_peers_pick(&e->peers, &e->prng, SL_SLOT_NONE, slots,
                                     count < SL_PICK_MAX ? count : SL_PICK_MAX);
     for (uint32_t i = 0; i < picked; i++)
-        out[i] = sl_engine_endpoint(e, slots[i]);
+        out[i] = sl_engine_endpoint_in(e, slots[i], 0);
     return picked;
 }
 

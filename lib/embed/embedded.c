@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "lib/api/fast.h"
+#include "lib/api/planes.h"
 #include "lib/embed/embedded.h"
 #include "lib/seal/life.h"
 
@@ -112,6 +113,27 @@ int sl_node_join(struct sl_node *node, uint64_t now_ns, const struct sl_endpoint
     return sl_node_run(node, now_ns, join, seeds, count * (uint32_t)sizeof(*seeds));
 }
 
+struct link {
+    uint32_t plane, has_link;
+};
+
+static int set_link(struct sl_engine *engine, uint64_t now_ns, const void *arguments,
+                    uint32_t bytes)
+{
+    const struct link *link = arguments;
+    (void)bytes;
+    if (link->plane >= SL_PLANES || sl_engine_fast(engine)->paths == NULL)
+        return -EINVAL;
+    sl_engine_note_link(engine, now_ns, link->plane, link->has_link != 0);
+    return 0;
+}
+
+int sl_node_set_link(struct sl_node *node, uint64_t now_ns, unsigned plane, bool has_link)
+{
+    const struct link link = {plane, has_link};
+    return sl_node_run(node, now_ns, set_link, &link, sizeof(link));
+}
+
 int sl_node_leave(struct sl_node *node, uint64_t now_ns)
 {
     return sl_node_run(node, now_ns, sl_command_leave, NULL, 0);
@@ -191,6 +213,7 @@ void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t 
                          .length_bytes = (uint32_t)frame_bytes,
                          .room_bytes = (uint32_t)room_bytes,
                          .from = *from}};
+    a.io.from.plane = from->plane != 0 && sl_endpoint_is_set(&node->options.second);
     (void)sl_guard_run(&node->guard, receive, &a);
     own->is_working = false;
     if (a.io.to_engine)

@@ -11,7 +11,7 @@ static bool host_lend(void *context, struct sl_buffer *buffer)
     uint8_t *frame = node->own->frame;
     if (frame == NULL)
         frame = node->options.lend(node->options.context);
-    *buffer = (struct sl_buffer){frame, node->own->frame_bytes, NULL};
+    *buffer = (struct sl_buffer){frame, node->own->frame_bytes, NULL, 0};
     return frame != NULL;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/api/hard_facts.h"
+#include "lib/api/planes.h"
 #include "lib/embed/embedded.h"
 #include "lib/view/view.h"
 
@@ -22,6 +23,19 @@ bool sl_node_is_up(const struct sl_node *node, uint64_t id)
     if (__builtin_expect(node->is_peer_up != NULL, 0) && node->is_peer_up(node, id))
         return true;
     return sl_engine_member_is_up(engine, id);
+}
+
+static bool has_path(const struct sl_engine *engine, uint64_t id, unsigned plane)
+{
+    const enum sl_path_state state = sl_engine_path(engine, id, plane);
+    if (state == SL_PATH_NONE) /* the node has one plane, or the two share only the other one */
+        return plane == 0 && sl_engine_path(engine, id, 1) == SL_PATH_NONE;
+    return state != SL_PATH_DOWN;
+}
+
+bool sl_node_is_up_in(const struct sl_node *node, uint64_t id, unsigned plane)
+{
+    return sl_node_is_up(node, id) && has_path(sl_node_engine(node), id, plane);
 }
 
 bool sl_node_is_denied(const struct sl_node *node, uint64_t id)
@@ -45,6 +59,9 @@ static void describe(const struct sl_engine *engine, uint64_t id, uint64_t word,
     else
         strcpy(out->zone, "default");
     out->is_up = sl_engine_member_is_up(engine, id);
+    out->second = sl_cold_second(cold);
+    for (unsigned plane = 0; plane < SL_PLANES; plane++)
+        out->is_up_in[plane] = out->is_up && has_path(engine, id, plane);
     out->is_denied = sl_is_denied(engine, id);
     out->is_self = id == sl_engine_self_id(engine);
 }

@@ -79,6 +79,14 @@ static int take_neighbours(const struct sl_node_options *o, struct sl_near_confi
     return 0;
 }
 
+/* Takes the address as the other members will read it. */
+static bool take_second(struct sl_config *c, const struct sl_endpoint *second)
+{
+    char fields[SL_FIELDS_BYTES_MAX];
+    c->second = sl_fields_second(fields, sl_fields_write_second(fields, second));
+    return sl_endpoint_is_set(&c->second);
+}
+
 static int configure(const struct sl_node_options *o, struct sl_config *c,
                      const struct sl_near_config *near, char *why)
 {
@@ -94,6 +102,9 @@ static int configure(const struct sl_node_options *o, struct sl_config *c,
     c->near = near->name_count > 0 || near->tag[0] != '\0' ? near : NULL;
     c->v4 = o->v4;
     c->v6 = o->v6;
+    c->v4.plane = c->v6.plane = 0;
+    if (sl_endpoint_is_set(&o->second) && !take_second(c, &o->second))
+        return sl_node_refuse(why, "options.second is not the address of one host");
     c->unsigned_for_ns = o->unsigned_for_ns;
     if (o->max_members != 0)
         c->max_members = o->max_members;

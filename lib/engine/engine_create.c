@@ -44,6 +44,7 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
         .load_percent = load_percent(c),
         .member_record_bytes = member_record_bytes(e),
         .keeps_signatures = e->evidence.keeps_signatures,
+        .has_two_planes = sl_endpoint_is_set(&c->second),
         .compacting = layout->compacting,
         .retire = e->host.retire,
         .retire_host = e->host.context,
@@ -77,6 +78,8 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
                         (uint64_t)c->max_members * view.member_record_bytes);
     (void)sl_ages_create(&e->member->ages, arrays, c->max_members);
     sl_parcels_create(&e->spread->parcels, arrays);
+    sl_planes_create(e, arena, arrays);
+    sl_path_tests_create(e, arena);
     bool whole = sl_soft_create(e, arena, layout->shared_items);
     whole &= sl_events_create(e, arena, layout->shared_items); /* also in a dry run */
     whole &= sl_facts_create(e, arena, layout->shared_items);
@@ -84,6 +87,7 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
     sl_near_create(e, arena);
     sl_lease_create(e, arena);
     whole &= c->ownership == NULL || e->lease != NULL;
+    whole &= !sl_endpoint_is_set(&c->second) || (e->planes != NULL && e->detect->tests.all != NULL);
     return whole;
 }
 
@@ -128,6 +132,8 @@ static void start_timers(struct sl_engine *e)
     sl_timer_set(&e->timers, &e->spread->gossip_timer,
                  now + sl_prng_next(&e->prng) % c->gossip_interval_ns);
     sl_reconnect_start(e);
+    if (e->planes != NULL)
+        sl_path_turns_start(e);
     if (e->near != NULL)
         sl_timer_set(&e->timers, &e->near->seek_timer, now);
     if (e->lease != NULL)

@@ -22,8 +22,9 @@ static bool is_one_family(const struct sl_engine *e)
 
 static bool shares_family(const struct sl_engine *e, const struct sl_cold *cold)
 {
-    struct sl_endpoint endpoint = sl_cold_endpoint(cold, sl_endpoint_is_set(&e->config.v4),
-                                                   sl_endpoint_is_set(&e->config.v6));
+    struct sl_endpoint endpoint = sl_paths_address(&e->fast, cold, 0);
+    if (!sl_endpoint_is_set(&endpoint))
+        endpoint = sl_paths_address(&e->fast, cold, 1);
     return sl_endpoint_is_set(&endpoint);
 }
 

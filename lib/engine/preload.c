@@ -67,7 +67,7 @@ void sl_engine_preload_seeds(struct sl_engine *e, const struct sl_endpoint *seed
             e->is_seed = true;
             continue;
         }
-        join->seeds[join->seed_count] = seeds[i];
+        join->seeds[join->seed_count] = sl_seed_in_its_plane(e, &seeds[i]);
         join->seed_ids[join->seed_count++] = ids[i];
     }
     sl_budget_publish(e);

@@ -32,6 +32,8 @@ static const struct {
     {AT(detect.zone_timer), sl_zone_rule_fire},
     {AT(member.flaps.timer), sl_flaps_fire},
     {AT(head.service_timer), sl_service_fire},
+    {AT(detect.tests.timer), sl_path_tests_fire},
+    {AT(detect.tests.turn_timer), sl_path_turns_fire},
 };
 
 /* Kinds with many timers each; their numbers follow those of the single timers. */

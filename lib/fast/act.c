@@ -23,7 +23,8 @@ static bool is_of(const struct sl_endpoint *own, const struct sl_endpoint *from)
 static bool is_own_address(const struct sl_fast *fast, const struct sl_endpoint *from)
 {
     return is_of(&fast->self_v4, from) || is_of(&fast->self_v6, from) ||
-           is_of(&fast->bound_v4, from) || is_of(&fast->bound_v6, from);
+           is_of(&fast->bound_v4, from) || is_of(&fast->bound_v6, from) ||
+           is_of(&fast->self_second, from) || is_of(&fast->bound_second, from);
 }
 
 static enum sl_verdict hand_to_engine(struct sl_pass *pass, bool urgent)

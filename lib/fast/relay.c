@@ -1,6 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Probes of others that this node helps with. */
 #include "lib/fast/pass_private.h"
+#include "lib/view/paths.h"
+
+/* A PING stays in the plane of its request if it can, because that plane has just worked. */
+static struct sl_endpoint address_of(const struct sl_pass *pass, uint8_t type, uint32_t slot,
+                                     const struct sl_cold *cold)
+{
+    if (pass->fast->paths != NULL && type == SL_FRAME_PING)
+        return sl_paths_choose(pass->fast, slot, cold, pass->io->from.plane, false);
+    return sl_paths_usual(pass->fast, slot, cold);
+}
 
 /* Relays no records: this node has filtered them, and a relay must not cost more than a probe. */
 enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id)
@@ -11,12 +21,11 @@ enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id
     const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(fast->view, slot);
     if (cold == NULL || sl_word_status(word) == SL_LEFT)
         return sl_pass_drop(pass, SL_DROP_TARGET_UNKNOWN);
-    pass->io->to = sl_cold_endpoint(cold, sl_endpoint_is_set(&fast->self_v4),
-                                    sl_endpoint_is_set(&fast->self_v6));
+    pass->io->to = address_of(pass, type, slot, cold);
     if (!sl_endpoint_is_set(&pass->io->to))
         return sl_pass_drop(pass, SL_DROP_RELAY_UNREACHABLE);
     /* An address that has not answered is left to the engine: lib/detect/errands.h. */
-    if (type == SL_FRAME_PING && !sl_view_is_proven(fast->view, slot))
+    if (type == SL_FRAME_PING && !sl_view_is_proven_in(fast->view, slot, pass->io->to.plane))
         return SL_VERDICT_DONE;
     pass->frame->relay_id = to_id;
     sl_pass_write_header(pass, type);

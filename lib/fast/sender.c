@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/fast/pass_private.h"
+#include "lib/view/paths.h"
 
 struct sl_sender sl_sender_find(const struct sl_fast *fast, uint64_t id,
                                 const struct sl_endpoint *from)
@@ -10,10 +11,10 @@ struct sl_sender sl_sender_find(const struct sl_fast *fast, uint64_t id,
         sender.slot == SL_SLOT_NONE ? NULL : sl_view_cold(fast->view, sender.slot);
     if (cold == NULL)
         return sender;
-    struct sl_endpoint known = sl_cold_endpoint(cold, sl_endpoint_is_set(&fast->self_v4),
-                                                sl_endpoint_is_set(&fast->self_v6));
+    struct sl_endpoint known = sl_paths_address(fast, cold, from->plane);
     if (sl_endpoint_is_set(&known) && sl_ip_equal(&known, from))
-        sender.standing =
-            sl_view_is_proven(fast->view, sender.slot) ? SL_STANDING_PROVEN : SL_STANDING_KNOWN;
+        sender.standing = sl_view_is_proven_in(fast->view, sender.slot, known.plane)
+                              ? SL_STANDING_PROVEN
+                              : SL_STANDING_KNOWN;
     return sender;
 }

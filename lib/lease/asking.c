@@ -45,7 +45,7 @@ static void ask_one(struct sl_engine *e, struct sl_voter *v, struct sl_ask *ask)
     if (is_self && sl_witness_answer(e, v->id, ask, &grant))
         sl_asking_take(e, v->id, &grant);
     else if (!is_self && sl_lease_find_endpoint(e, v->id, &v->endpoint))
-        sl_lease_send(e, record, sl_ask_write(record, ask), v->id, &v->endpoint);
+        sl_lease_send_by_all(e, record, sl_ask_write(record, ask), v->id, &v->endpoint);
 }
 
 void sl_asking_send(struct sl_engine *e)

@@ -27,6 +27,18 @@ void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, u
     e->host.send(e->host.context, &buffer, length, SL_CLASS_MEMBERSHIP, to, 1, id);
 }
 
+void sl_lease_send_by_all(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
+                          const struct sl_endpoint *to)
+{
+    const uint32_t slot = e->planes != NULL ? sl_view_find(e->view, id, NULL) : SL_SLOT_NONE;
+    sl_lease_send(e, record, bytes, id, to);
+    if (slot == SL_SLOT_NONE)
+        return;
+    const struct sl_endpoint other = sl_engine_endpoint_in(e, slot, to->plane ^ 1u);
+    if (sl_endpoint_is_set(&other))
+        sl_lease_send(e, record, bytes, id, &other);
+}
+
 static void answer(struct sl_engine *e, const struct sl_input *input, const struct sl_ask *ask)
 {
     struct sl_grant grant;

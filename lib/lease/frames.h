@@ -16,6 +16,10 @@ void sl_lease_take(struct sl_engine *e, const struct sl_input *input);
 /* Sends one record to the member `id`. */
 void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
                    const struct sl_endpoint *to);
+/* Like sl_lease_send(), and once more by the other plane if there is one. A lease may end sooner
+ * than a probe finds a silent path. */
+void sl_lease_send_by_all(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
+                          const struct sl_endpoint *to);
 /* Sets *endpoint if the view has the member. Returns whether *endpoint is set. */
 bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_endpoint *endpoint);
 

@@ -35,7 +35,7 @@ static void send_to(struct sl_engine *e, uint8_t step, uint64_t id, uint8_t *wai
         handover.groups.all[handover.groups.count++] = l->groups[i].id;
     }
     if (sl_lease_find_endpoint(e, id, &to))
-        sl_lease_send(e, record, sl_handover_write(record, &handover), id, &to);
+        sl_lease_send_by_all(e, record, sl_handover_write(record, &handover), id, &to);
 }
 
 void sl_handover_send(struct sl_engine *e)

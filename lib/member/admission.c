@@ -23,8 +23,14 @@ enum standing {
 
 static bool is_own(const struct sl_input *input, const struct sl_record *r)
 {
-    return input->header.sender_id == r->id && (sl_ip_equal(&input->from, &r->identity.v4) ||
-                                                sl_ip_equal(&input->from, &r->identity.v6));
+    if (input->header.sender_id != r->id)
+        return false;
+    if (input->from.plane == 0)
+        return sl_ip_equal(&input->from, &r->identity.v4) ||
+               sl_ip_equal(&input->from, &r->identity.v6);
+    const struct sl_endpoint second =
+        sl_fields_second(r->identity.fields, r->identity.fields_bytes);
+    return sl_ip_equal(&input->from, &second);
 }
 
 static enum standing standing_of(const struct sl_engine *e, const struct sl_member_source *source,

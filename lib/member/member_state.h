@@ -18,8 +18,11 @@
 #include "lib/store/ages.h"
 
 struct sl_member_state {
-    struct sl_identity identity; /* this node's own */
-    uint64_t wall_s;             /* the clock's time at the start, or the epoch */
+    struct sl_identity identity;      /* this node's own */
+    char fields[SL_FIELDS_BYTES_MAX]; /* its fields; the last one, SL_FIELD_NOT_SERVING, may be left
+                                         out */
+    bool is_not_serving;
+    uint64_t wall_s; /* the clock's time at the start, or the epoch */
     struct sl_settle settle;
     struct sl_admission admission;
     struct sl_flaps flaps;

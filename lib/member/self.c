@@ -12,7 +12,20 @@ bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *e
     const struct sl_config *c = &e->config;
     return sl_endpoint_is_set(endpoint) &&
            (sl_endpoint_equal(endpoint, &c->v4) || sl_endpoint_equal(endpoint, &c->v6) ||
-            sl_endpoint_equal(endpoint, &c->bound_v4) || sl_endpoint_equal(endpoint, &c->bound_v6));
+            sl_endpoint_equal(endpoint, &c->bound_v4) ||
+            sl_endpoint_equal(endpoint, &c->bound_v6) ||
+            sl_ip_and_port_equal(endpoint, &c->second) ||
+            sl_ip_and_port_equal(endpoint, &c->bound_second));
+}
+
+/* Returns the bytes of this node's fields. */
+static uint8_t write_fields(struct sl_engine *e, bool is_not_serving)
+{
+    char *fields = e->member->fields;
+    const uint8_t bytes = sl_fields_write_second(fields, &e->config.second);
+    fields[bytes] = SL_FIELD_NOT_SERVING;
+    fields[bytes + 1] = 0;
+    return (uint8_t)(bytes + (is_not_serving ? 2 : 0));
 }
 
 static void describe_self(struct sl_engine *e)
@@ -23,10 +36,10 @@ static void describe_self(struct sl_engine *e)
         .v6 = c->v6,
         .name = c->name,
         .zone = c->zone,
-        .fields = e->member->identity.fields,
+        .fields = e->member->fields,
         .name_bytes = (uint8_t)strlen(c->name),
         .zone_bytes = (uint8_t)strlen(c->zone),
-        .fields_bytes = e->member->identity.fields_bytes,
+        .fields_bytes = write_fields(e, e->member->is_not_serving),
     };
 }
 
@@ -64,6 +77,16 @@ void sl_self_publish_most(struct sl_engine *e)
     __atomic_store_n(&e->fast.word_most, sl_self_word_most(e), __ATOMIC_RELAXED);
 }
 
+static void publish_addresses(struct sl_engine *e)
+{
+    e->fast.self_v4 = e->config.v4;
+    e->fast.self_v6 = e->config.v6;
+    e->fast.self_second = e->config.second;
+    e->fast.bound_v4 = e->config.bound_v4;
+    e->fast.bound_v6 = e->config.bound_v6;
+    e->fast.bound_second = e->config.bound_second;
+}
+
 void sl_self_create(struct sl_engine *e, uint64_t wall_s)
 {
     const bool takes_unsigned = e->evidence.keeps_signatures && !e->evidence.is_signed;
@@ -87,10 +110,7 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
         .own = sl_view_summary(e->view),
         .self_id = e->self_id,
         .birth_word = e->self_word,
-        .self_v4 = e->config.v4,
-        .self_v6 = e->config.v6,
-        .bound_v4 = e->config.bound_v4,
-        .bound_v6 = e->config.bound_v6,
+        .paths = e->planes != NULL ? &e->planes->paths : NULL,
         .cluster_id = e->cluster.id,
         .signed_news_if_equal =
             SL_RECORDS_NEWS_IF_EQUAL | (takes_unsigned ? 1u << SL_RECORD_ALIVE : 0),
@@ -102,6 +122,7 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
         .piggyback_bytes_per_second = e->config.byte_cap / 16,
     };
     memcpy(e->fast.stores, e->stores, sizeof(e->fast.stores));
+    publish_addresses(e);
 }
 
 void sl_self_spread(struct sl_engine *e)
@@ -154,16 +175,15 @@ int sl_engine_announce(struct sl_engine *e, uint64_t now_ns)
 
 void sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving)
 {
-    static const char field[] = {SL_FIELD_NOT_SERVING, 0};
     struct sl_identity changed = e->member->identity;
-    changed.fields = field;
-    changed.fields_bytes = is_not_serving ? sizeof(field) : 0;
+    changed.fields_bytes = write_fields(e, is_not_serving);
     if (changed.fields_bytes == e->member->identity.fields_bytes || e->phase >= SL_PHASE_LEAVING)
         return;
     /* Workers may send the record at any time, so a signed one changes with its signature. */
     if (!e->evidence.keeps_signatures && sl_view_describe(e->view, e->self_slot, &changed) != 0)
         return;
     e->member->identity = changed;
+    e->member->is_not_serving = is_not_serving;
     if (sl_engine_announce(e, e->now_ns) == 0 && e->evidence.keeps_signatures)
         sl_signing_renew(e);
 }
@@ -172,12 +192,16 @@ int sl_engine_move(struct sl_engine *e, uint64_t now_ns, const void *place, uint
 {
     const struct sl_engine_place *to = place;
     struct sl_config *c = &e->config;
-    if (bytes != sizeof(*to) || (!sl_endpoint_is_set(&to->v4) && !sl_endpoint_is_set(&to->v6)))
+    if (bytes != sizeof(*to) || (!sl_endpoint_is_set(&to->v4) && !sl_endpoint_is_set(&to->v6)) ||
+        sl_endpoint_is_set(&to->second) != (e->planes != NULL))
         return -EINVAL;
-    c->v4 = e->fast.self_v4 = to->v4;
-    c->v6 = e->fast.self_v6 = to->v6;
-    c->bound_v4 = e->fast.bound_v4 = to->bound_v4;
-    c->bound_v6 = e->fast.bound_v6 = to->bound_v6;
+    c->v4 = to->v4;
+    c->v6 = to->v6;
+    c->second = to->second;
+    c->bound_v4 = to->bound_v4;
+    c->bound_v6 = to->bound_v6;
+    c->bound_second = to->bound_second;
+    publish_addresses(e);
     describe_self(e);
     int error = sl_view_describe(e->view, e->self_slot, &e->member->identity);
     return error ? error : sl_engine_announce(e, now_ns);

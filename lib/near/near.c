@@ -23,11 +23,13 @@ _Static_assert((NUMBERS & (NUMBERS - 1)) == 0, "the low bits of a number say whi
 
 /* At most about one neighbour in HURRY is hurried, so the hurried ones get no more PINGs than all
  * neighbours usually do. A far neighbour is never hurried, because its answers would come after
- * their PINGs were forgotten. */
+ * their PINGs were forgotten. When a plane fails, all neighbours need the other one at once. */
 static bool may_hurry(const struct sl_near *near, const struct sl_near_peer *p)
 {
+    const bool has_room =
+        p->is_hurried || p->has_switched || near->hurried <= near->map.count / HURRY;
     bool is_far = p->round_trip.smoothed_ns > 3 * near->config->interval_ns;
-    return !is_far && p->extra > 0 && (p->is_hurried || near->hurried <= near->map.count / HURRY);
+    return !is_far && p->extra > 0 && has_room;
 }
 
 /* Each usual PING allows EXTRA more later; the credit is limited to one second. */
@@ -74,13 +76,29 @@ void sl_near_stop(struct sl_engine *e, struct sl_near_peer *p)
     sl_timer_cancel(&e->timers, &p->timer);
 }
 
+/* The PINGs take turns between the planes in which the neighbour answers, so both paths are
+ * watched. */
+static struct sl_endpoint next_address(struct sl_engine *e, struct sl_near_peer *p)
+{
+    const uint32_t other = p->endpoint.plane ^ 1u;
+    if (e->planes == NULL || !sl_view_is_proven_in(e->view, p->slot, other) ||
+        sl_paths_is_down(&e->planes->paths, p->slot, other))
+        return sl_engine_endpoint(e, p->slot);
+    if (!p->has_switched && sl_near_has_missed(e, p)) {
+        p->has_switched = true;
+        p->missed_plane = (uint8_t)p->endpoint.plane;
+    }
+    const struct sl_endpoint at = sl_engine_endpoint_in(e, p->slot, other);
+    return sl_endpoint_is_set(&at) ? at : sl_engine_endpoint(e, p->slot);
+}
+
 /* false: this node could not send the PING. An address that has not answered gets only one a
  * second, which is no excuse for its silence. */
 static bool send_ping(struct sl_engine *e, struct sl_near_peer *p)
 {
     struct sl_buffer buffer;
     uint32_t length, index = (uint32_t)(p - e->near->peers);
-    p->endpoint = sl_engine_endpoint(e, p->slot);
+    p->endpoint = next_address(e, p);
     if (e->is_revoked || !sl_endpoint_is_set(&p->endpoint))
         return false;
     if (!sl_view_is_proven(e->view, p->slot) &&
@@ -95,7 +113,7 @@ static bool send_ping(struct sl_engine *e, struct sl_near_peer *p)
     const struct sl_probe_body body = {p->id, e->self_id, sl_view_slot_word(e->view, p->slot)};
     sl_probe_body_write(buffer.bytes, &body);
     sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, &p->endpoint, p->id);
-    *ping = (struct sl_near_ping){e->now_ns, number, p->is_hurried};
+    *ping = (struct sl_near_ping){e->now_ns, number, p->is_hurried, (uint8_t)p->endpoint.plane};
     sl_quality_sent(&p->quality);
     count_extra(e->near, p);
     SL_STAT(e, near_pings);
@@ -147,10 +165,27 @@ static struct sl_near_ping *asked(struct sl_engine *e, const struct sl_input *in
         return NULL;
     struct sl_near_peer *p = &e->near->peers[entry / SL_QUALITY_PINGS];
     struct sl_near_ping *ping = &p->pings[entry % SL_QUALITY_PINGS];
-    bool is_its = ping->number == number && input->body.probe.target_id == p->id &&
-                  input->header.sender_id == p->id && sl_ip_equal(&input->from, &p->endpoint);
     *whose = p;
-    return is_its ? ping : NULL;
+    if (ping->number != number || input->body.probe.target_id != p->id ||
+        input->header.sender_id != p->id)
+        return NULL;
+    if (ping->plane == p->endpoint.plane)
+        return sl_ip_equal(&input->from, &p->endpoint) ? ping : NULL;
+    return input->from.plane == ping->plane && sl_proof_is_at(e, p->slot, &input->from) ? ping
+                                                                                        : NULL;
+}
+
+/* The neighbour has answered in this plane. Its other path is tested if an answer was missing
+ * there, or if it is not proven yet. */
+static void note_plane(struct sl_engine *e, struct sl_near_peer *p, uint32_t plane)
+{
+    sl_planes_heard(e, p->slot, plane);
+    if (p->has_switched && p->missed_plane != plane &&
+        !sl_paths_is_down(&e->planes->paths, p->slot, p->missed_plane))
+        sl_path_tests_begin(e, p->slot, p->missed_plane, SL_TEST_DOUBT);
+    else
+        sl_path_tests_prove(e, p->slot, plane ^ 1);
+    p->has_switched = false;
 }
 
 void sl_near_answered(struct sl_engine *e, const struct sl_input *input)
@@ -166,6 +201,8 @@ void sl_near_answered(struct sl_engine *e, const struct sl_input *input)
         return;
     if (!sl_view_is_proven(e->view, p->slot))
         sl_proof_note(e, p->id, &p->endpoint);
+    if (e->planes != NULL)
+        note_plane(e, p, ping->plane);
     uint64_t took_ns = input->received_ns > ping->sent_ns ? input->received_ns - ping->sent_ns : 0;
     uint64_t age = (p->quality.sent - 1 - (uint64_t)(ping - p->pings)) % SL_QUALITY_PINGS;
     ping->number = 0;

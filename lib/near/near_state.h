@@ -17,6 +17,7 @@ struct sl_near_ping {
     uint64_t sent_ns;
     uint32_t number; /* on the wire; 0: answered, or never sent */
     bool is_hurried; /* many hurried PINGs are open at once, so their times would count too much */
+    uint8_t plane;
 };
 
 struct sl_near_peer {
@@ -28,9 +29,11 @@ struct sl_near_peer {
     struct sl_near_ping pings[SL_QUALITY_PINGS];
     struct sl_quality quality;
     struct sl_round_trip round_trip;
-    bool is_hurried; /* gets more PINGs than usual */
-    uint32_t extra;  /* PINGs that it may get beyond the usual ones */
-    bool is_dead;    /* keeps its place, with its history, until another member needs it */
+    bool is_hurried;      /* gets more PINGs than usual */
+    bool has_switched;    /* an answer was missing, and the next PING went by the other plane */
+    uint8_t missed_plane; /* the plane in which that answer was missing */
+    uint32_t extra;       /* PINGs that it may get beyond the usual ones */
+    bool is_dead;         /* keeps its place, with its history, until another member needs it */
 
     uint64_t heard_ns; /* its silence counts from this time: an answer, or the end of a stall */
     uint64_t stood_ns; /* the stood_ns of struct sl_near at that time */

@@ -67,7 +67,20 @@ struct sl_dpdk_route {
 /* A router on the port's link that is no member, but speaks BFD (RFC 5881). */
 struct sl_dpdk_bfd_peer {
     const char *name;           /* no member may have this name */
-    struct sl_endpoint address; /* the port is ignored */
+    struct sl_endpoint address; /* the port is ignored; `plane` is 1 if it is on the second link */
+};
+
+/* The port of `second` in the node's options. The fields are like those of struct sl_dpdk_options.
+ * Each worker sends through both ports. If the program closes one, the node goes on with the other.
+ */
+struct sl_dpdk_second_port {
+    struct sl_dpdk_route route;
+    struct rte_mempool *packets;
+    uint16_t (*transmit)(void *context, uint16_t worker, struct rte_mbuf **packets, uint16_t count);
+    bool (*resolve)(void *context, const uint8_t ip[16], uint8_t mac[6]);
+    void *context;
+    uint16_t port_id, vlan_id, first_queue;
+    uint8_t reserved[18];
 };
 
 /* Set all to zero first, then size_bytes, `node`, `workers`, `packets` and a prefix. */
@@ -120,6 +133,8 @@ struct sl_dpdk_options {
     uint32_t bfd_peer_count;  /* 0..SL_DPDK_BFD_PEERS_MAX */
     uint32_t bfd_multiplier;  /* missing packets after which a session is down, up to 255; 0: 3 */
     uint64_t bfd_interval_ns; /* time between two packets, 1 ms to 10 s; 0: 50 ms */
+
+    const struct sl_dpdk_second_port *second; /* NULL: the node has one network */
 };
 
 /* Makes a node on a port. 0; -EINVAL: an option is wrong; -ENOMEM and others. After an error *dpdk
@@ -172,6 +187,10 @@ void sl_dpdk_resume(struct sl_dpdk *dpdk);
 uint16_t sl_dpdk_rx(struct sl_dpdk *dpdk, uint16_t worker, struct rte_mbuf **packets,
                     uint16_t count);
 
+/* Like sl_dpdk_rx(), for a burst from the second port. */
+uint16_t sl_dpdk_rx_second(struct sl_dpdk *dpdk, uint16_t worker, struct rte_mbuf **packets,
+                           uint16_t count);
+
 /* Sends what the node has to send, and in worker 0 does what is due: call it in each round
  * of the loop, and by sl_dpdk_deadline() at the latest. What this thread has read of members and
  * pools, of any node, is no longer valid afterwards. Returns whether there was anything to do. */
@@ -182,8 +201,8 @@ bool sl_dpdk_poll(struct sl_dpdk *dpdk, uint16_t worker);
  * Worker 0 sleeps for at most 20 ms, or 1 ms if other threads pass it frames. */
 uint64_t sl_dpdk_deadline(const struct sl_dpdk *dpdk, uint16_t worker);
 
-/* The MAC address to which packets for this address go now: the host's own, or a gateway's. false:
- * it is not known yet; the node then asks for it, so try again. Any worker. */
+/* The MAC address to which packets for this address go now, in its plane: the host's own, or a
+ * gateway's. false: it is not known yet; the node then asks for it, so try again. Any worker. */
 bool sl_dpdk_mac(const struct sl_dpdk *dpdk, const struct sl_endpoint *to, uint8_t mac[6]);
 
 #ifdef __cplusplus

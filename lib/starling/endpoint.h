@@ -7,10 +7,12 @@
 #include <string.h>
 
 struct sl_endpoint {
-    uint8_t ip[16];    /* network byte order; IPv4 in its mapped form */
-    uint16_t port;     /* host byte order; 0 = no endpoint */
-    uint16_t reserved; /* 0, so that endpoints compare by memcmp */
+    uint8_t ip[16]; /* network byte order; IPv4 in its mapped form */
+    uint16_t port;  /* host byte order; 0 = no endpoint */
+    uint16_t plane; /* the network that the address is in: 0, or 1 for a node's second one */
 };
+
+#define SL_PLANES 2 /* networks that a node can be in; people call them a and b */
 
 static const uint8_t SL_V4_PREFIX[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
@@ -28,6 +30,12 @@ static inline bool sl_endpoint_equal(const struct sl_endpoint *a, const struct s
 static inline bool sl_ip_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
 {
     return memcmp(a->ip, b->ip, sizeof(a->ip)) == 0;
+}
+
+/* Compares IP addresses and ports, in whatever plane. */
+static inline bool sl_ip_and_port_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
+{
+    return sl_ip_equal(a, b) && a->port == b->port;
 }
 
 /* fe80::/10: routers do not forward it (RFC 4291, 2.5.6). */
@@ -56,7 +64,7 @@ static inline struct sl_endpoint sl_endpoint_v4(const uint8_t address[4], uint16
     memcpy(e.ip, &high, sizeof(high));
     memcpy(e.ip + sizeof(high), &low, sizeof(low));
     e.port = port;
-    e.reserved = 0;
+    e.plane = 0;
     return e;
 }
 
@@ -65,6 +73,6 @@ static inline struct sl_endpoint sl_endpoint_v6(const uint8_t address[16], uint1
     struct sl_endpoint e;
     memcpy(e.ip, address, 16);
     e.port = port;
-    e.reserved = 0;
+    e.plane = 0;
     return e;
 }

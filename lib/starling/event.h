@@ -50,7 +50,12 @@
     X(TRAFFIC, "traffic")   /* traffic may now go to other members or addresses */                 \
     X(OWNER_TAKEN, "owner-taken") /* this node serves the group `detail`; `payload` says why */    \
     X(OWNER_GIVEN, "owner-given") /* this node no longer serves that group */                      \
-    X(OWNER_OTHER, "owner-other") /* the member `name` has the group `detail` now */
+    X(OWNER_OTHER, "owner-other") /* the member `name` has the group `detail` now */               \
+    X(PLANE_DOWN,                                                                                  \
+      "plane-down") /* the plane `detail` has no link, or is silent for many members */            \
+    X(PLANE_UP, "plane-up")                                                                        \
+    X(PATH_DOWN, "path-down") /* a member answers in one plane, but not in the plane `detail` */   \
+    X(PATH_UP, "path-up")
 
 enum sl_event_type {
 #define SL_EVENT_ENUM(name, text) SL_EVENT_##name,

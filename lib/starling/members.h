@@ -25,7 +25,10 @@ struct sl_member {
     bool is_up;     /* sl_node_is_up() */
     bool is_denied; /* sl_node_is_denied() */
     bool is_self;
-    uint8_t reserved[61]; /* room for later versions */
+    bool is_up_in[SL_PLANES]; /* sl_node_is_up_in() */
+    uint8_t unused;
+    struct sl_endpoint second; /* in a second network; port 0: none */
+    uint8_t reserved[38];      /* room for later versions */
 };
 
 /* The id of the member with this name, whether there is one or not. Programs keep it, because a
@@ -37,6 +40,12 @@ uint64_t sl_node_member_id(const struct sl_node *node, const char *name);
  * While this node joins, no other member is up, because it does not know yet which ones drain.
  * `starling members --up` and starlingd's BFD sessions give the same answer. */
 bool sl_node_is_up(const struct sl_node *node, uint64_t id);
+
+/* May traffic go to this member's address in this plane: 0 for v4 and v6, 1 for `second`? Yes, if
+ * the member is up, both have that plane, and neither the plane nor the path to the member there is
+ * down. With fast neighbours that is known within some intervals, else after the member's next
+ * probes. */
+bool sl_node_is_up_in(const struct sl_node *node, uint64_t id, unsigned plane);
 
 /* Did the cluster's authority revoke this member? */
 bool sl_node_is_denied(const struct sl_node *node, uint64_t id);

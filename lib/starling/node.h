@@ -118,6 +118,12 @@ struct sl_node_options {
     /* Groups and witnesses (owner.h). It is not copied: it and its groups must stay unchanged until
      * the node has ended. NULL: this node is neither candidate nor witness. */
     const struct sl_ownership_config *ownership;
+
+    /* This node's address in a second network, IPv4 or IPv6; port 0: none. A member is up while it
+     * answers in either network. `send` must then send by the socket of to->plane, and each frame
+     * that arrives at this address must be passed on with from->plane set to 1. */
+    struct sl_endpoint second;
+    uint8_t reserved[4];
 };
 
 /* Makes a node that is alone. 0; -EINVAL: an option is wrong; -ENOMEM. After an error *node is
@@ -140,6 +146,11 @@ int sl_node_join(struct sl_node *node, uint64_t now_ns, const struct sl_endpoint
  * which must be at least frame_bytes of the options. */
 void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t frame_bytes,
                      size_t room_bytes, const struct sl_endpoint *from);
+
+/* Reports whether one of two networks has its link, if the program knows that: frames then go by
+ * the other one at once, and not only after probes have found it silent. 0; -EINVAL: there is no
+ * such plane, or only one. */
+int sl_node_set_link(struct sl_node *node, uint64_t now_ns, unsigned plane, bool has_link);
 
 /* Does what is due. Returns when to call it again at the latest; UINT64_MAX: never, because the
  * node was destroyed or is switched off. */

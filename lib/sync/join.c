@@ -86,7 +86,7 @@ static void ask_for_state(struct sl_engine *e)
 static uint64_t seed_id(const struct sl_join *join, const struct sl_endpoint *endpoint)
 {
     for (uint32_t i = 0; i < join->seed_count; i++) {
-        if (sl_endpoint_equal(&join->seeds[i], endpoint))
+        if (sl_ip_and_port_equal(&join->seeds[i], endpoint))
             return join->seed_ids[i];
     }
     return 0;
@@ -105,7 +105,7 @@ static void take_seeds(struct sl_engine *e, const struct sl_endpoint *seeds, uin
             e->is_seed = true;
             continue;
         }
-        join->seeds[join->seed_count] = seeds[i];
+        join->seeds[join->seed_count] = sl_seed_in_its_plane(e, &seeds[i]);
         join->seed_ids[join->seed_count] = seed_id(&before, &seeds[i]);
         join->seed_count++;
     }
@@ -116,19 +116,15 @@ static void take_seeds(struct sl_engine *e, const struct sl_endpoint *seeds, uin
 static void note_seed_member(struct sl_engine *e, struct sl_join *join, uint32_t slot)
 {
     for (uint32_t i = 0; i < join->seed_count; i++) {
-        if (join->seed_ids[i] != 0)
-            continue;
-        const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
-        if (sl_endpoint_equal(&join->seeds[i], &endpoint))
+        if (join->seed_ids[i] == 0 && sl_seed_is_of(e, &join->seeds[i], slot))
             join->seed_ids[i] = sl_view_slot_id(e->view, slot);
     }
 }
 
 static void note_former(struct sl_engine *e, struct sl_join *join, uint32_t slot)
 {
-    const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
     for (uint32_t i = 0; i < join->former_count; i++)
-        join->former_seen |= (uint32_t)sl_endpoint_equal(&join->former[i], &endpoint) << i;
+        join->former_seen |= (uint32_t)sl_seed_is_of(e, &join->former[i], slot) << i;
 }
 
 void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
@@ -153,7 +149,7 @@ int sl_engine_recall(struct sl_engine *e, uint64_t now_ns, const void *endpoints
     join->former_seen = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (!sl_self_has_endpoint(e, &members[i]))
-            join->former[join->former_count++] = members[i];
+            join->former[join->former_count++] = sl_seed_in_its_plane(e, &members[i]);
     }
     return 0;
 }
@@ -187,14 +183,24 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     return 0;
 }
 
+static void ask_one(struct sl_engine *e, const struct sl_endpoint *at)
+{
+    if (sl_endpoint_is_set(at))
+        sl_request_range(e, at, e->self_id, e->self_id, e->sync->join.ask_number, false,
+                         SL_CLAIM_QUESTION_BYTES);
+}
+
 /* Asks the next addresses of a list, at most `most`. Returns how many. */
 static uint32_t ask(struct sl_engine *e, const struct sl_endpoint *list, uint32_t list_count,
                     uint32_t *next, uint32_t most)
 {
     uint32_t count = list_count < most ? list_count : most;
     for (uint32_t i = 0; i < count; i++) {
-        sl_request_range(e, &list[*next], e->self_id, e->self_id, e->sync->join.ask_number, false,
-                         SL_CLAIM_QUESTION_BYTES);
+        ask_one(e, &list[*next]);
+        if (e->planes != NULL) {
+            const struct sl_endpoint beside = sl_seed_beside(list, list_count, *next, most > 1);
+            ask_one(e, &beside);
+        }
         *next = (*next + 1) % list_count;
     }
     return count;
@@ -204,12 +210,11 @@ static uint32_t ask(struct sl_engine *e, const struct sl_endpoint *list, uint32_
  * its seeds are dead. */
 static void ask_a_member(struct sl_engine *e)
 {
-    uint32_t slot, next = 0;
+    uint32_t slot;
     if (sl_peers_pick(&e->peers, &e->prng, SL_SLOT_NONE, &slot, 1) == 0)
         return;
     const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
-    if (sl_endpoint_is_set(&endpoint))
-        (void)ask(e, &endpoint, 1, &next, 1);
+    ask_one(e, &endpoint);
 }
 
 static void ask_seeds(struct sl_engine *e)
@@ -294,7 +299,7 @@ static bool note_seed(struct sl_engine *e, const struct sl_input *input)
 {
     bool is_seed = false;
     for (uint32_t i = 0; i < e->sync->join.seed_count; i++) {
-        if (!sl_endpoint_equal(&e->sync->join.seeds[i], &input->from))
+        if (!sl_ip_and_port_equal(&e->sync->join.seeds[i], &input->from))
             continue;
         e->sync->join.seed_ids[i] = input->header.sender_id;
         is_seed = true;

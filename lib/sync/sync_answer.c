@@ -138,7 +138,7 @@ bool sl_sync_is_by_asked(const struct sl_engine *e, const struct sl_input *input
     if (slot == SL_SLOT_NONE || input->is_by_group || !is_answer(sync, input))
         return false;
     struct sl_endpoint asked = sync->pulls[input->header.probe % SL_PULLS_MAX].to;
-    struct sl_endpoint held = sl_engine_endpoint(e, slot);
+    struct sl_endpoint held = sl_engine_endpoint_in(e, slot, asked.plane);
     return sl_endpoint_equal(&asked, &held) && sl_ip_equal(&asked, &input->from);
 }
 

@@ -9,6 +9,7 @@
 #include "lib/sync/range_walk.h"
 #include "lib/sync/reconnect.h"
 #include "lib/sync/repair.h"
+#include "lib/sync/seed_planes.h"
 #include "lib/sync/sync.h"
 
 struct sl_sync_state {

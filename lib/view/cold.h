@@ -48,6 +48,12 @@ static inline size_t sl_cold_text_bytes(const struct sl_cold *cold)
     return (size_t)cold->name_bytes + cold->zone_bytes + cold->fields_bytes;
 }
 
+/* The member's endpoint in a second plane; port 0: none. */
+static inline struct sl_endpoint sl_cold_second(const struct sl_cold *cold)
+{
+    return sl_fields_second(cold->text + cold->name_bytes + cold->zone_bytes, cold->fields_bytes);
+}
+
 /* The public key in a record; NULL: it has none. */
 const uint8_t *sl_cold_key(const struct sl_cold *cold);
 

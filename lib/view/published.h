@@ -18,6 +18,8 @@ struct sl_rumour_block {
     uint8_t records[SL_RUMOUR_BLOCK_BYTES]; /* most urgent first */
 };
 
+struct sl_paths; /* paths.h */
+
 /* The fast path's knowledge of its node. Written by the engine; everything except `block`,
  * `denied`, `birth_word`, `path_bytes`, `path_bytes_least`, `byte_cap`, `word_most` and
  * `unreachable_zones` is fixed after creation. */
@@ -46,4 +48,6 @@ struct sl_fast {
     uint64_t unreachable_zones[SL_ZONES_MAX]; /* ids; 0 = none here. Relaxed loads and stores */
     uint16_t path_bytes[SL_ZONES_MAX]; /* longest frame to each zone, by its index; load relaxed */
     const uint8_t *zone_of_slot;       /* load relaxed */
+    const struct sl_paths *paths;      /* NULL: this node has one plane */
+    struct sl_endpoint self_second, bound_second;
 };

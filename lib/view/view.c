@@ -43,6 +43,10 @@ struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_conf
     struct sl_arena *arrays = config->array_arena != NULL ? config->array_arena : arena;
     bool whole = sl_store_create(&v->store, arrays, &of_store);
     v->proven = sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->proven));
+    v->proven_in[0] = v->proven;
+    for (uint32_t plane = 0; config->has_two_planes && plane < SL_PLANES; plane++)
+        v->proven_in[plane] =
+            sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->proven));
     v->removed = sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->removed));
     v->shared_cold = config->shared_cold;
     v->shared_cold_host = config->shared_cold_host;
@@ -182,15 +186,41 @@ uint32_t sl_view_cold_bytes(const struct sl_view *view, uint32_t slot)
     return view->shared_cold != NULL ? 0 : (uint32_t)cold_bytes(sl_view_cold(view, slot));
 }
 
-void sl_view_prove(struct sl_view *view, uint32_t slot)
+void sl_view_prove_in(struct sl_view *view, uint32_t slot, uint32_t plane)
 {
     SL_ASSERT(held_word(view, slot) != 0);
-    if (!sl_view_is_proven(view, slot)) /* usually it is: saves the write */
-        set_bit(view->proven, slot, true);
+    if (sl_view_is_proven_in(view, slot, plane)) /* usually it is: saves the write */
+        return;
+    set_bit(view->proven_in[plane], slot, true);
+    set_bit(view->proven, slot, true);
 }
 
-static bool has_moved(const struct sl_cold *held, const struct sl_identity *identity)
+static uint32_t plane_count(const struct sl_view *view)
 {
+    return view->proven_in[1] != NULL ? SL_PLANES : 1;
+}
+
+void sl_view_prove(struct sl_view *view, uint32_t slot)
+{
+    for (uint32_t plane = 0; plane < plane_count(view); plane++)
+        sl_view_prove_in(view, slot, plane);
+}
+
+static void disprove(struct sl_view *view, uint32_t slot, uint32_t plane)
+{
+    const bool is_left = plane_count(view) > 1 && sl_view_is_proven_in(view, slot, plane ^ 1);
+    set_bit(view->proven, slot, is_left);
+    set_bit(view->proven_in[plane], slot, false);
+}
+
+static bool has_moved(const struct sl_cold *held, const struct sl_identity *identity,
+                      uint32_t plane)
+{
+    if (plane != 0) {
+        const struct sl_endpoint before = sl_cold_second(held);
+        const struct sl_endpoint now = sl_fields_second(identity->fields, identity->fields_bytes);
+        return !sl_endpoint_equal(&before, &now);
+    }
     struct sl_identity before = sl_cold_identity(held);
     return !sl_endpoint_equal(&before.v4, &identity->v4) ||
            !sl_endpoint_equal(&before.v6, &identity->v6);
@@ -208,8 +238,10 @@ int sl_view_describe(struct sl_view *view, uint32_t slot, const struct sl_identi
     if (reference == 0)
         return -ENOBUFS;
     sl_cold_write(sl_cold_at(&view->store.pool, reference), held->id, identity);
-    if (has_moved(held, identity))
-        set_bit(view->proven, slot, false);
+    for (uint32_t plane = 0; plane < plane_count(view); plane++) {
+        if (has_moved(held, identity, plane))
+            disprove(view, slot, plane);
+    }
     note_families(view, identity);
     sl_store_cold_put(&view->store, slot, reference);
     return 0;
@@ -218,7 +250,8 @@ int sl_view_describe(struct sl_view *view, uint32_t slot, const struct sl_identi
 void sl_view_forget(struct sl_view *view, uint32_t slot)
 {
     uint64_t word = held_word(view, slot);
-    set_bit(view->proven, slot, false);
+    for (uint32_t plane = 0; plane < plane_count(view); plane++)
+        disprove(view, slot, plane);
     count_removed(view, is_removed(view, slot, word), false);
     set_bit(view->removed, slot, false);
     sl_store_forget(&view->store, slot);

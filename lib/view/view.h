@@ -30,6 +30,7 @@ struct sl_view_config {
                               65 past SL_MEMBERS_MANY; denser in a simulator */
     uint32_t member_record_bytes; /* mean room for cold records, in bytes; not 0 */
     bool keeps_signatures;        /* its cold records may be longer by SL_COLD_SIGNED_BYTES */
+    bool has_two_planes;          /* it holds for each plane whether a member is proven there */
     bool compacting;              /* has a second table; without it, tombstones stay for good */
     sl_retire_fn retire;
     void *retire_host;
@@ -142,6 +143,9 @@ uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint
 /* Is the member proven: has it answered this node from its present address? Read its cold record
    first, because a new address is published only after the old one's proof is cleared. */
 bool sl_view_is_proven(const struct sl_view *view, uint32_t slot);
+/* Is the member proven in this plane, which the view must have? One plane is enough for
+   sl_view_is_proven(). */
+bool sl_view_is_proven_in(const struct sl_view *view, uint32_t slot, uint32_t plane);
 
 /* Did an operator remove this member, whose word has status LEFT? */
 bool sl_view_is_removed(const struct sl_view *view, uint32_t slot);
@@ -183,7 +187,10 @@ uint32_t sl_view_cold_bytes(const struct sl_view *view, uint32_t slot);
 /* Slots or records of forgotten members will become free after a grace period. */
 bool sl_view_awaits_room(const struct sl_view *view);
 
-/* A known member is proven from now on, until its address changes or it is forgotten. */
+/* A known member is proven in this plane from now on, until its address there changes or it is
+   forgotten. */
+void sl_view_prove_in(struct sl_view *view, uint32_t slot, uint32_t plane);
+/* Proves a known member in all planes. */
 void sl_view_prove(struct sl_view *view, uint32_t slot);
 
 /* Forgets a member: tombstone, slot free again after a grace period. */

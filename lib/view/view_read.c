@@ -30,6 +30,11 @@ bool sl_view_is_proven(const struct sl_view *view, uint32_t slot)
     return is_set(view->proven, slot);
 }
 
+bool sl_view_is_proven_in(const struct sl_view *view, uint32_t slot, uint32_t plane)
+{
+    return is_set(view->proven_in[plane], slot);
+}
+
 bool sl_view_is_removed(const struct sl_view *view, uint32_t slot)
 {
     return is_set(view->removed, slot);

@@ -102,6 +102,40 @@ bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type)
     return false;
 }
 
+static struct sl_endpoint second_of(const uint8_t *value, uint8_t bytes)
+{
+    struct sl_endpoint second = {.port = 0};
+    const uint16_t port = bytes < 2 ? 0 : sl_be16_load(value);
+    if (port != 0 && bytes == 2 + 4 && v4_is_unicast(value + 2))
+        second = sl_endpoint_v4(value + 2, port);
+    else if (port != 0 && bytes == 2 + 16 && v6_is_unicast(value + 2))
+        second = sl_endpoint_v6(value + 2, port);
+    second.plane = sl_endpoint_is_set(&second);
+    return second;
+}
+
+struct sl_endpoint sl_fields_second(const char *fields, uint32_t fields_bytes)
+{
+    const uint8_t *all = (const uint8_t *)fields;
+    for (uint32_t at = 0; at < fields_bytes; at += 2u + all[at + 1]) {
+        if (all[at] == SL_FIELD_SECOND)
+            return second_of(all + at + 2, all[at + 1]);
+    }
+    return (struct sl_endpoint){.port = 0};
+}
+
+uint8_t sl_fields_write_second(char out[SL_FIELDS_BYTES_MAX], const struct sl_endpoint *second)
+{
+    const uint8_t ip_bytes = sl_endpoint_is_v4(second) ? 4 : 16;
+    if (!sl_endpoint_is_set(second))
+        return 0;
+    out[0] = SL_FIELD_SECOND;
+    out[1] = (char)(2 + ip_bytes);
+    sl_be16_store((uint8_t *)out + 2, second->port);
+    memcpy(out + 4, second->ip + sizeof(second->ip) - ip_bytes, ip_bytes);
+    return (uint8_t)(4 + ip_bytes);
+}
+
 bool sl_identity_fits(const struct sl_identity *identity)
 {
     return (sl_endpoint_is_set(&identity->v4) || sl_endpoint_is_set(&identity->v6)) &&

@@ -26,6 +26,8 @@ struct sl_signed {
 /* Fields that later versions may add to a claim: a type (1 byte), a length (1 byte) and `length`
  * bytes. A node keeps and passes on fields that it does not know. */
 #define SL_FIELDS_BYTES_MAX  48
+/* A field with the endpoint in a second plane: port (2 bytes), and address (4 or 16). */
+#define SL_FIELD_SECOND      1
 /* A field without bytes: the member has not served since its start. */
 #define SL_FIELD_NOT_SERVING 3
 
@@ -51,6 +53,11 @@ struct sl_packed_identity {
 
 /* Whether a valid identity has a field of this type. */
 bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type);
+
+/* The endpoint in the second plane, from whole fields. Port 0: there is none, or no unicast one. */
+struct sl_endpoint sl_fields_second(const char *fields, uint32_t fields_bytes);
+/* Writes the field of an endpoint in the second plane, unless its port is 0. Returns its bytes. */
+uint8_t sl_fields_write_second(char out[SL_FIELDS_BYTES_MAX], const struct sl_endpoint *second);
 
 /* At least one endpoint, and lengths within their limits: what a writer of records needs. */
 bool sl_identity_fits(const struct sl_identity *identity);

@@ -98,6 +98,7 @@ static void set_environment(const struct sl_cli *cli, const struct sl_node_event
     setenv("STARLING_UP", up_text(cli, event), 1);
     setenv("STARLING_ADDRESS", address, 1);
     setenv("STARLING_GROUP", sl_event_is_of_owner(event) ? event->detail : "", 1);
+    setenv("STARLING_PLANE", sl_event_is_of_plane(event) ? event->detail : "", 1);
     setenv("STARLING_MISSED", count, 1);
 }
 

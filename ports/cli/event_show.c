@@ -37,6 +37,11 @@ bool sl_event_is_of_owner(const struct sl_node_event *e)
            e->type == SL_EVENT_OWNER_OTHER;
 }
 
+bool sl_event_is_of_plane(const struct sl_node_event *e)
+{
+    return e->type >= SL_EVENT_PLANE_DOWN && e->type <= SL_EVENT_PATH_UP;
+}
+
 static bool is_of_bfd(const struct sl_node_event *e)
 {
     return e->type == SL_EVENT_BFD_DOWN || e->type == SL_EVENT_BFD_UP;
@@ -83,6 +88,8 @@ json_t *sl_event_to_json(const struct sl_cli *cli, const struct sl_node_event *e
         json_object_set_new(line, "service", sl_text_json(e->detail));
     if (e->type == SL_EVENT_NEIGHBOUR_DEGRADED || e->type == SL_EVENT_BFD_DOWN)
         json_object_set_new(line, "cause", sl_text_json(e->detail));
+    if (sl_event_is_of_plane(e))
+        json_object_set_new(line, "plane", sl_text_json(e->detail));
     if (sl_event_is_of_owner(e)) {
         json_object_set_new(line, "group", sl_text_json(e->detail));
         json_object_set_new(
@@ -144,6 +151,8 @@ void sl_event_write(FILE *out, const struct sl_node_event *e)
     } else if (sl_event_is_of_owner(e)) {
         fprintf(out, "  %s", detail);
         write_payload(out, e);
+    } else if (sl_event_is_of_plane(e)) {
+        fprintf(out, "  plane %s", detail);
     } else if (is_of_bfd(e)) {
         write_bfd(out, e, detail);
     } else if (detail[0] != '\0') {

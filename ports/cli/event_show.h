@@ -19,6 +19,7 @@ uint8_t sl_event_status(const struct sl_node_event *event);
 /* Returns whether a member's user sent the event. */
 bool sl_event_is_of_user(const struct sl_node_event *event);
 bool sl_event_is_of_owner(const struct sl_node_event *event); /* `detail` is a group */
+bool sl_event_is_of_plane(const struct sl_node_event *event); /* `detail` is a plane */
 
 /* Returns whether the event reports that this node has joined, and so knows all members. */
 bool sl_event_is_of_joining(const struct sl_node_event *event);

@@ -57,6 +57,10 @@ static int print_json(const struct sl_cli *cli, const struct sl_node_info *info,
         (json_int_t)info->uptime_ns, "pid", (json_int_t)cli->client.server.pid, "view_hash",
         sl_text_json_id(info->view_hash), "max_members", (json_int_t)info->max_members, "workers",
         (json_int_t)info->workers, "members", members_json(info));
+    if (info->second_port[0] != '\0') {
+        json_object_set_new(rest, "port_b", sl_text_json(info->second_port));
+        json_object_set_new(rest, "link_b", sl_text_json(info->second_link));
+    }
     json_object_set_new(rest, "security", sl_text_json(info->security));
     json_object_set_new(rest, "state", sl_stats_state_json(stats));
     json_object_set_new(rest, "revocation", revocation_json(info));
@@ -136,6 +140,10 @@ static int print_text(const struct sl_cli *cli, const struct sl_node_info *info,
     print_line("profile", info->profile);
     print_line("port", info->port);
     print_line("link", info->link);
+    if (info->second_port[0] != '\0') {
+        print_line("port b", info->second_port);
+        print_line("link b", info->second_link);
+    }
     print_line("security", info->security);
     print_members(info);
     print_state(stats);

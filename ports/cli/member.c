@@ -48,6 +48,20 @@ static json_t *endpoint_json(const struct sl_endpoint *endpoint)
     return endpoint->port != 0 ? json_string(text) : json_null();
 }
 
+/* A path for each plane in which the member and a node with two planes both have an address. */
+static json_t *paths_json(const struct sl_member_info *m)
+{
+    json_t *paths = json_array();
+    for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
+        if (m->paths[plane] != SL_PATH_NONE)
+            json_array_append_new(
+                paths, json_pack("{s:s, s:o, s:s}", "plane", sl_plane_name(plane), "address",
+                                 endpoint_json(plane == 0 ? sl_member_endpoint(m) : &m->second),
+                                 "state", sl_path_state_name(m->paths[plane])));
+    }
+    return paths;
+}
+
 json_t *sl_member_tags_json(const char *tags)
 {
     json_t *object = json_object();
@@ -78,6 +92,7 @@ json_t *sl_member_json(const struct sl_member_info *m)
         m->accuser_id != 0 ? sl_text_json_id(m->accuser_id) : json_null(), "accuser_name",
         m->accuser[0] != '\0' ? sl_text_json(m->accuser) : json_null(), "service",
         sl_service_name((enum sl_service)m->service), "refused_records", (json_int_t)m->refused);
+    json_object_set_new(member, "paths", paths_json(m));
 #define ADD_FLAG(name, help) json_object_set_new(member, #name, json_boolean(m->name));
     SL_MEMBER_FLAGS(ADD_FLAG)
 #undef ADD_FLAG

@@ -53,8 +53,19 @@ static void join_tags(char out[JOINED_BYTES], const struct sl_member_info *m)
 
 /* Columns that are shown only if they have content. */
 struct rare {
-    bool accusers, refusals, tags;
+    bool accusers, refusals, tags, paths;
 };
+
+static void add_path(struct sl_cli_table *table, const struct sl_endpoint *at, uint8_t state)
+{
+    char endpoint[SL_ENDPOINT_TEXT_BYTES];
+    const char *colour = state == SL_PATH_DOWN ? sl_text_escape(SL_TEXT_RED) : NULL;
+    sl_text_endpoint(endpoint, at);
+    if (state == SL_PATH_NONE)
+        sl_cli_table_add(table, NULL, "%s", endpoint[0] != '\0' ? endpoint : "-");
+    else
+        sl_cli_table_add(table, colour, "%s %s", endpoint, sl_path_state_name(state));
+}
 
 static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
                     const struct rare *rare)
@@ -66,7 +77,12 @@ static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
     sl_cli_table_add(table, NULL, "%s%s", m->name, m->self ? " *" : "");
     sl_cli_table_add(table, sl_text_escape(sl_member_colour(m)), "%s", sl_member_status(m));
     sl_cli_table_add(table, NULL, "%s", incarnation);
-    sl_cli_table_add(table, NULL, "%s", endpoint);
+    if (rare->paths) {
+        add_path(table, sl_member_endpoint(m), m->paths[0]);
+        add_path(table, &m->second, m->paths[1]);
+    } else {
+        sl_cli_table_add(table, NULL, "%s", endpoint);
+    }
     sl_cli_table_add(table, NULL, "%s", m->zone);
     if (rare->accusers && m->accuser_id != 0 && m->accuser[0] == '\0')
         sl_cli_table_add(table, NULL, "%016" PRIx64, m->accuser_id);
@@ -79,12 +95,16 @@ static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
         sl_cli_table_add(table, NULL, "%s", joined);
 }
 
-static int print_table(const struct sl_cli *cli, const struct sl_member_list *members, bool tags)
+static int print_table(const struct sl_cli *cli, const struct sl_member_list *members, bool tags,
+                       bool paths)
 {
-    const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"NAME", "STATUS", "INCARNATION",
-                                                          "ADDRESS", "ZONE"};
-    struct rare rare = {.tags = tags};
-    int columns = 5;
+    const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"NAME", "STATUS", "INCARNATION"};
+    struct rare rare = {.tags = tags, .paths = paths};
+    int columns = 3;
+    headings[columns++] = paths ? "PLANE A" : "ADDRESS";
+    if (paths)
+        headings[columns++] = "PLANE B";
+    headings[columns++] = "ZONE";
     for (size_t i = 0; i < members->count; i++) {
         rare.accusers |= members->all[i].accuser_id != 0;
         rare.refusals |= members->all[i].refused > 0;
@@ -107,7 +127,7 @@ static int print_table(const struct sl_cli *cli, const struct sl_member_list *me
 struct wishes {
     struct sl_query query;
     sl_query_order order;
-    bool tags, names;
+    bool tags, names, paths;
 };
 
 static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
@@ -142,6 +162,9 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
             sl_cli_usage(cli, "--sort '%s' is not one of name, status, zone, address, incarnation",
                          optarg);
         break;
+    case 'P':
+        wishes->paths = true;
+        break;
     case 'N':
         wishes->names = true;
         break;
@@ -150,15 +173,12 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
     }
 }
 
-static const struct option options[] = {{"up", no_argument, NULL, 'u'},
-                                        {"status", required_argument, NULL, 'S'},
-                                        {"zone", required_argument, NULL, 'z'},
-                                        {"name", required_argument, NULL, 'n'},
-                                        {"tag", required_argument, NULL, 'T'},
-                                        {"sort", required_argument, NULL, 'o'},
-                                        {"tags", no_argument, NULL, 'a'},
-                                        {"names", no_argument, NULL, 'N'},
-                                        SL_CLI_OPTIONS};
+static const struct option options[] = {
+    {"up", no_argument, NULL, 'u'},         {"status", required_argument, NULL, 'S'},
+    {"zone", required_argument, NULL, 'z'}, {"name", required_argument, NULL, 'n'},
+    {"tag", required_argument, NULL, 'T'},  {"sort", required_argument, NULL, 'o'},
+    {"tags", no_argument, NULL, 'a'},       {"paths", no_argument, NULL, 'P'},
+    {"names", no_argument, NULL, 'N'},      SL_CLI_OPTIONS};
 
 static struct wishes take_options(struct sl_cli *cli, int argc, char **argv)
 {
@@ -200,7 +220,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     if (code == SL_CLI_OK)
         code = cli->json      ? print_json(&members)
                : wishes.names ? print_names(&members)
-                              : print_table(cli, &members, wishes.tags);
+                              : print_table(cli, &members, wishes.tags, wishes.paths);
     free(members.all);
     return code;
 }
@@ -221,6 +241,7 @@ const struct sl_cli_command sl_cli_members = {
         "                 only members with this tag; may be repeated, and all must match\n"
         "  --sort WORD    by name, status, zone, address or incarnation (name)\n"
         "  --tags         a column of tags; --json always has them\n"
+        "  --paths        the address in each of two planes, and whether the member answers there\n"
         "  --names        only names, a line each, unchanged\n",
     .options = options,
     .run = run,

@@ -39,6 +39,8 @@ void sl_control_sanitize_info(struct sl_node_info *info)
     END(info->security);
     END(info->version);
     END(info->link);
+    END(info->second_port);
+    END(info->second_link);
     END(info->revocation_reason);
     if (info->trouble_count > SL_NODE_TROUBLES_MAX)
         info->trouble_count = SL_NODE_TROUBLES_MAX;

@@ -230,7 +230,7 @@ static int read_facts(struct sl_port *port, const struct sl_port_config *config)
     return 0;
 }
 
-static int start(struct sl_port *port, const struct sl_port_config *config)
+static int start(struct sl_port *port, const struct sl_port_config *config, int other_doorbell)
 {
     int error = rte_eth_dev_start(port->ethdev_id);
     if (error)
@@ -244,8 +244,9 @@ static int start(struct sl_port *port, const struct sl_port_config *config)
     warn_of_other_queues(config);
     sl_kernel_missed_start(&port->kernel_missed, &config->spec);
     if (port->queues == 1)
-        port->doorbell_fd = port->udp[0] != NULL ? sl_udp_socket_bell(port->udp[0])
-                                                 : sl_doorbell_find(port->ethdev_id, &config->spec);
+        port->doorbell_fd = port->udp[0] != NULL
+                                ? sl_udp_socket_bell(port->udp[0])
+                                : sl_doorbell_find(port->ethdev_id, &config->spec, other_doorbell);
     sl_spread_read(&port->spread, port->ethdev_id, port->queues, config->udp_port);
     /* A software device's rules would run on our CPU, or in the kernel; and a rule has its own
      * table of queues, which cannot be read. */
@@ -264,9 +265,10 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config)
     if (error)
         return error;
     port->is_open = true;
+    const int other_doorbell = sl_doorbell_of_other(&config->spec);
     error = configure(port, config);
     if (!error)
-        error = start(port, config);
+        error = start(port, config, other_doorbell);
     if (error)
         sl_port_close(port);
     return error;

@@ -18,6 +18,8 @@ __BEGIN_DECLS
 struct rte_ring;
 struct rte_eth_rxtx_callback;
 
+#define SL_PORT_SPARES_MAX 15 /* UDP ports that only later tries of probes leave from */
+
 struct sl_port_config {
     struct sl_port_spec spec;
     uint16_t queues;         /* queue pairs: one per worker */
@@ -25,6 +27,7 @@ struct sl_port_config {
     uint16_t tx_descriptors;
     uint16_t mtu;                             /* 0 = leave the device's */
     uint16_t udp_port;                        /* first gossip port (struct sl_net) */
+    uint16_t spare_ports;                     /* they follow those of the queues */
     struct rte_mempool *pool[SL_WORKERS_MAX]; /* per queue, on the worker's NUMA node */
     struct sl_own_address v4, v6;             /* udp: where the sockets are */
     uint8_t dscp;                             /* udp: the DSCP that the kernel writes */
@@ -51,7 +54,7 @@ struct sl_port {
     bool keeps_mbufs; /* the driver does not give its buffers back on close (af_xdp's fill ring), so
                          the pool is then not whole */
     int doorbell_fd;  /* readable when a frame has come; 0: unknown, or more queues than one */
-    bool is_lost;     /* closed, because reopening it has failed so far */
+    bool is_lost;     /* closed: it is being opened again, or that has failed so far */
     uint64_t missed_earlier; /* missed on the devices that this port was opened on before */
     struct sl_kernel_missed kernel_missed;
     bool trusts_kernel;   /* `kernel_link` overrides the driver's link state */
@@ -59,6 +62,8 @@ struct sl_port {
     char driver[32];
     struct rte_ring *ring[SL_WORKERS_MAX]; /* ring kind: what queue i sends it also receives */
     struct sl_udp_socket *udp[SL_WORKERS_MAX];
+    struct sl_udp_socket *udp_spares[SL_PORT_SPARES_MAX]; /* queue 0 has them, too */
+    uint16_t first_spare, spare_count; /* their first UDP port, and how many are open */
     const struct rte_eth_rxtx_callback *udp_receive[SL_WORKERS_MAX], *udp_send[SL_WORKERS_MAX];
 };
 
@@ -73,6 +78,12 @@ void sl_port_close(struct sl_port *port);
 /* Removes a closed port's virtual device, and has its driver recreate it on the interface that has
  * the name now. Open the port afterwards. Returns 0, or -errno after logging one line. */
 int sl_port_replug(const struct sl_port_config *config);
+
+/* Any thread. */
+static inline bool sl_port_is_lost(const struct sl_port *port)
+{
+    return __atomic_load_n(&port->is_lost, __ATOMIC_RELAXED);
+}
 
 /* udp: the errno if this machine sends none of the node's frames; else 0. Any thread. */
 int sl_port_refusal(const struct sl_port *port);

@@ -14,7 +14,7 @@ int sl_port_refusal(const struct sl_port *port)
 enum sl_link sl_port_link(const struct sl_port *port)
 {
     struct rte_eth_link link;
-    if (port->is_lost)
+    if (sl_port_is_lost(port))
         return SL_LINK_GONE;
     if (sl_port_refusal(port) != 0)
         return SL_LINK_DOWN;
@@ -39,7 +39,7 @@ static struct sl_port_counts udp_counts(const struct sl_port *port)
 struct sl_port_counts sl_port_counts(struct sl_port *port)
 {
     struct rte_eth_stats stats;
-    if (port->is_lost)
+    if (sl_port_is_lost(port))
         return (struct sl_port_counts){.missed = port->missed_earlier};
     if (port->udp[0] != NULL)
         return udp_counts(port);

@@ -48,6 +48,18 @@ static int open_sockets(struct sl_port *port, const struct sl_port_config *confi
         if (error)
             return open_failed(config, udp.port, error);
     }
+    udp.pool = config->pool[0];
+    port->first_spare = (uint16_t)(config->udp_port + port->queues);
+    while (port->spare_count < config->spare_ports) {
+        struct sl_udp_socket **spare = &port->udp_spares[port->spare_count];
+        udp.port = (uint16_t)(port->first_spare + port->spare_count);
+        int error = sl_udp_socket_open(spare, &udp);
+        port->spare_count = (uint16_t)(port->spare_count + (error == 0));
+        if (error == 0)
+            error = sl_udp_socket_ring_for(port->udp[0], *spare);
+        if (error)
+            return open_failed(config, udp.port, error);
+    }
     return 0;
 }
 
@@ -83,7 +95,30 @@ static uint16_t on_receive(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf *
     (void)ethdev_id;
     if (count > 0)
         free_sent(port->ring[queue], packets, count);
-    return sl_udp_socket_receive(port->udp[queue], packets, room);
+    count = sl_udp_socket_receive(port->udp[queue], packets, room);
+    for (uint16_t i = 0; queue == 0 && i < port->spare_count && count < room; i++)
+        count = (uint16_t)(count + sl_udp_socket_receive(port->udp_spares[i], packets + count,
+                                                         (uint16_t)(room - count)));
+    return count;
+}
+
+/* Sends each packet through the socket of its source port. */
+static uint16_t send_with_spares(const struct sl_port *port, struct rte_mbuf *packets[],
+                                 uint16_t count)
+{
+    uint16_t done = 0, sent = 1;
+    while (done < count && sent > 0) {
+        const uint16_t from = sl_udp_socket_source_port(packets[done]);
+        const uint16_t spare = (uint16_t)(from - port->first_spare);
+        uint16_t run = 1;
+        while (done + run < count && sl_udp_socket_source_port(packets[done + run]) == from)
+            run++;
+        sent =
+            sl_udp_socket_send(spare < port->spare_count ? port->udp_spares[spare] : port->udp[0],
+                               packets + done, run);
+        done = (uint16_t)(done + sent);
+    }
+    return done;
 }
 
 static uint16_t on_send(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf *packets[],
@@ -91,6 +126,8 @@ static uint16_t on_send(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf *pac
 {
     const struct sl_port *port = context;
     (void)ethdev_id;
+    if (queue == 0 && port->spare_count > 0)
+        return send_with_spares(port, packets, count);
     return sl_udp_socket_send(port->udp[queue], packets, count);
 }
 
@@ -121,6 +158,8 @@ static void detach(struct sl_port *port)
 void sl_port_udp_destroy(struct sl_port *port)
 {
     detach(port);
+    while (port->spare_count > 0)
+        sl_udp_socket_close(port->udp_spares[--port->spare_count]);
     for (uint16_t q = 0; q < port->queues && port->udp[q] != NULL; q++) {
         sl_udp_socket_close(port->udp[q]);
         port->udp[q] = NULL;

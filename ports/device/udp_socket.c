@@ -111,6 +111,11 @@ void sl_udp_socket_close(struct sl_udp_socket *s)
     rte_free(s);
 }
 
+int sl_udp_socket_ring_for(struct sl_udp_socket *s, const struct sl_udp_socket *other)
+{
+    return ring_for(s, other->bell);
+}
+
 int sl_udp_socket_bell(const struct sl_udp_socket *s)
 {
     return s->bell;

@@ -58,4 +58,9 @@ struct sl_udp_counts {
 /* Any thread. */
 struct sl_udp_counts sl_udp_socket_counts(const struct sl_udp_socket *s);
 
+/* Makes the bell of `socket` ring for the datagrams of `other` as well. 0 or -errno. */
+int sl_udp_socket_ring_for(struct sl_udp_socket *socket, const struct sl_udp_socket *other);
+/* The source port of a packet that is to be sent; 0 if it is not UDP. */
+uint16_t sl_udp_socket_source_port(const struct rte_mbuf *packet);
+
 __END_DECLS

@@ -8,21 +8,41 @@
 #include "lib/base/assert.h"
 #include "ports/device/udp_socket_private.h"
 
-/* Finds a packet's destination and payload, and returns the socket for it. Returns -1 if it is not
- * UDP, such as an ARP request, which the kernel sends itself. */
+static bool has_ipv6(const struct rte_ether_hdr *ether)
+{
+    return ether->ether_type == rte_cpu_to_be_16(RTE_ETHER_TYPE_IPV6);
+}
+
+/* NULL: the packet is not UDP, such as an ARP request, which the kernel sends itself. */
+static const struct rte_udp_hdr *find_udp(const struct rte_ether_hdr *ether)
+{
+    const struct rte_ipv4_hdr *ip4 = (const struct rte_ipv4_hdr *)(ether + 1);
+    const struct rte_ipv6_hdr *ip6 = (const struct rte_ipv6_hdr *)(ether + 1);
+    if (has_ipv6(ether))
+        return ip6->proto == IPPROTO_UDP ? (const struct rte_udp_hdr *)(ip6 + 1) : NULL;
+    const bool is_v4 = ether->ether_type == rte_cpu_to_be_16(RTE_ETHER_TYPE_IPV4);
+    return is_v4 && ip4->next_proto_id == IPPROTO_UDP ? (const struct rte_udp_hdr *)(ip4 + 1)
+                                                      : NULL;
+}
+
+uint16_t sl_udp_socket_source_port(const struct rte_mbuf *m)
+{
+    const struct rte_udp_hdr *udp = find_udp(rte_pktmbuf_mtod(m, const struct rte_ether_hdr *));
+    return udp != NULL ? rte_be_to_cpu_16(udp->src_port) : 0;
+}
+
+/* Finds a packet's destination and payload, and returns the socket for it; -1 if it is not UDP. */
 static int read_packet(const struct sl_udp_socket *s, const struct rte_mbuf *m,
                        struct sockaddr_in6 *to, struct msghdr *message, struct iovec *payload)
 {
     const struct rte_ether_hdr *ether = rte_pktmbuf_mtod(m, const struct rte_ether_hdr *);
     const struct rte_ipv4_hdr *ip4 = (const struct rte_ipv4_hdr *)(ether + 1);
     const struct rte_ipv6_hdr *ip6 = (const struct rte_ipv6_hdr *)(ether + 1);
-    bool is_v6 = ether->ether_type == rte_cpu_to_be_16(RTE_ETHER_TYPE_IPV6);
-    if ((!is_v6 && ether->ether_type != rte_cpu_to_be_16(RTE_ETHER_TYPE_IPV4)) ||
-        (is_v6 ? ip6->proto : ip4->next_proto_id) != IPPROTO_UDP)
+    const struct rte_udp_hdr *udp = find_udp(ether);
+    const bool is_v6 = has_ipv6(ether);
+    if (udp == NULL)
         return -1;
     SL_ASSERT(m->nb_segs == 1);
-    const struct rte_udp_hdr *udp =
-        is_v6 ? (const struct rte_udp_hdr *)(ip6 + 1) : (const struct rte_udp_hdr *)(ip4 + 1);
     struct sockaddr_in *v4 = (struct sockaddr_in *)(void *)to;
     if (is_v6) {
         *to = (struct sockaddr_in6){.sin6_family = AF_INET6, .sin6_port = udp->dst_port};

@@ -13,12 +13,24 @@ __BEGIN_DECLS
 
 /* All that a session needs of a packet, so that its buffer is free again. */
 struct sl_net_bfd_rx {
-    struct sl_bfd_path path; /* interface 0: there is only one */
+    struct sl_bfd_path path; /* its interface is left to the caller */
     uint16_t echo_port;      /* an echo packet's source port; 0: a control packet */
     uint8_t ttl;
     uint8_t payload_bytes;
     uint8_t payload[SL_BFD_PACKET_BYTES_MAX]; /* the rest of a longer packet is not needed */
 };
+
+/* Sessions name a port by this number, because the kernel's index changes when an interface is made
+ * again. Those of a node with one plane have 0, which stands for any. */
+static inline uint32_t sl_net_bfd_interface(uint32_t plane)
+{
+    return plane + 1;
+}
+
+static inline uint32_t sl_net_bfd_plane(uint32_t interface)
+{
+    return interface == sl_net_bfd_interface(1);
+}
 
 /* A packet that sl_net_classify() took for BFD. */
 void sl_net_bfd_read(const struct rte_mbuf *m, const struct sl_net_l3 *l3,

@@ -44,6 +44,7 @@ struct sl_net {
     const struct sl_spread *spread; /* NULL: the receive queue of answers is unknown */
     const struct sl_served *served; /* addresses of groups on this port; NULL: none */
     uint16_t mtu;
+    uint16_t plane; /* of the port, as in struct sl_endpoint */
     /* All frames are sealed, so received UDP checksums are not checked: the tags prove more. Sent
      * frames still have checksums, because NAT routers and hosts on the way need them. */
     bool is_sealed;

@@ -67,6 +67,10 @@ __BEGIN_DECLS
     X(CUT_OFF, 135, "cut-off")                                                              \
     X(IN_REACH, 136, "in-reach")                                                            \
     X(TRAFFIC, 137, "traffic")                                                              \
+    X(PLANE_DOWN, 140, "plane-down")                                                        \
+    X(PLANE_UP, 141, "plane-up")                                                            \
+    X(PATH_DOWN, 142, "path-down")                                                          \
+    X(PATH_UP, 143, "path-up")                                                              \
     X(OWNER_TAKEN, 150, "owner-taken")                                                      \
     X(OWNER_GIVEN, 151, "owner-given")                                                      \
     X(OWNER_OTHER, 152, "owner-other")                                                      \
@@ -105,6 +109,7 @@ __BEGIN_DECLS
     X(TROUBLE_FACTS_UNSAVED, 228, "trouble-facts-unsaved")                                  \
     X(TROUBLE_HEALTH_UNSAVED, 242, "trouble-health-unsaved")                                \
     X(TROUBLE_HOOK, 229, "trouble-hook")                                                    \
+    X(TROUBLE_PLANE, 280, "trouble-plane-down")                                             \
     X(TROUBLE_GATE, 250, "trouble-gate")                                                    \
     X(TROUBLE_NOT_ELIGIBLE, 251, "trouble-not-eligible")                                    \
     X(TROUBLE_NO_MAJORITY, 252, "trouble-no-majority")                                      \

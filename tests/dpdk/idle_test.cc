@@ -21,7 +21,8 @@ class Idle : public testing::Test
   protected:
     void start(bool busy, int doorbell = 0)
     {
-        sl_idler_init(&idler, busy, doorbell, &load);
+        const int doorbells[SL_PLANES] = {doorbell, 0};
+        sl_idler_init(&idler, busy, doorbells, &load);
     }
 
     /* Asks for a sleep of two seconds. Returns the time that it took. */

@@ -36,7 +36,7 @@ int limited(const std::function<int()> &attempt, enum sl_port_kind port = SL_POR
 {
     pid_t child = fork();
     if (child == 0) {
-        const struct sl_system_calls calls = {port, 0660};
+        const struct sl_system_calls calls = {1u << port, 0660};
         _exit(sl_system_calls_limit(&calls) != 0 ? NOT_LIMITED : attempt());
     }
     int status = 0;

@@ -75,7 +75,12 @@ void Host::Kill()
 void Host::Send(const void *frame, size_t bytes, const struct sl_endpoint *to)
 {
     const uint8_t *first = static_cast<const uint8_t *>(frame);
-    network_.frames_.push_back({network_.now_ns + MS, this, endpoint, *to, {first, first + bytes}});
+    if (!network_.is_plane_cut[to->plane])
+        network_.frames_.push_back({network_.now_ns + MS,
+                                    this,
+                                    to->plane == 0 ? endpoint : options.second,
+                                    *to,
+                                    {first, first + bytes}});
 }
 
 bool Host::Sees(const Host &other) const
@@ -98,7 +103,8 @@ void Network::Turn()
         const Frame frame = frames_.front();
         frames_.pop_front();
         for (Host *host : hosts_) {
-            if (host->node == nullptr || !sl_endpoint_equal(&host->endpoint, &frame.to) ||
+            const sl_endpoint &at = frame.to.plane == 0 ? host->endpoint : host->options.second;
+            if (host->node == nullptr || !sl_endpoint_equal(&at, &frame.to) ||
                 cut.count({frame.sender, host}) != 0)
                 continue;
             std::copy(frame.bytes.begin(), frame.bytes.end(), room);

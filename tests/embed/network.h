@@ -64,6 +64,7 @@ class Network
     uint64_t now_ns = 1000000000;
     /* Ways, from one host to another, on which all frames are lost. */
     std::set<std::pair<const Host *, const Host *>> cut;
+    bool is_plane_cut[SL_PLANES] = {};
 
   private:
     friend class Host;

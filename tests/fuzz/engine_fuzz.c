@@ -38,7 +38,7 @@ static uint64_t take(struct run *r, size_t bytes)
 static bool lend(void *context, struct sl_buffer *buffer)
 {
     struct run *r = context;
-    *buffer = (struct sl_buffer){r->lent, sizeof(r->lent), NULL};
+    *buffer = (struct sl_buffer){r->lent, sizeof(r->lent), NULL, 0};
     return true;
 }
 

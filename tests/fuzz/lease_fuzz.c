@@ -69,7 +69,7 @@ static struct sl_endpoint address_of(uint64_t number)
 static bool lend(void *context, struct sl_buffer *buffer)
 {
     struct run *r = context;
-    *buffer = (struct sl_buffer){r->lent, sizeof(r->lent), NULL};
+    *buffer = (struct sl_buffer){r->lent, sizeof(r->lent), NULL, 0};
     return true;
 }
 

@@ -83,7 +83,7 @@ BfdSpeaker::BfdSpeaker(const std::string &space) : memory(nullptr, std::free)
     host.context = this;
     host.lend = [](void *context, sl_buffer *out) {
         auto *self = static_cast<BfdSpeaker *>(context);
-        *out = {self->buffer, sizeof(self->buffer), nullptr};
+        *out = {self->buffer, sizeof(self->buffer), nullptr, 0};
         return true;
     };
     host.send = [](void *context, sl_buffer *out, uint32_t length, const sl_bfd_path *path,

@@ -20,6 +20,7 @@ lab_sources = files(
   'operator_test.cc',
   'owner_test.cc',
   'page_test.cc',
+  'planes_test.cc',
   'port_test.cc',
   'process.cc',
   'remedy_test.cc',

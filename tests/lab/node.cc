@@ -24,14 +24,15 @@ long long number_of(const json_t *object, const char *key)
 }
 } // namespace
 
-Node::Node(const Lab &lab, int number, const std::string &port)
+Node::Node(const Lab &lab, int number, const std::string &port, const std::string &second_port)
     : name("n" + std::to_string(number)), config(folder() + "/" + name + ".conf"),
       socket(folder() + "/" + name + ".sock"), keys(folder() + "/" + name + ".keys"),
       program(SL_DAEMON_PROGRAM), lab(lab), number(std::to_string(number))
 {
     /* Nodes use ordinary pages, because the clusters of all tests together want more huge ones than
      * there are. */
-    lab.bash("node_config " + this->number + " " + port + " no >" + config);
+    lab.bash("NODE_SECOND_PORT=" + second_port + "; node_config " + this->number + " " + port +
+             " no >" + config);
 }
 
 Node::~Node()

@@ -25,7 +25,8 @@ class Node
 {
   public:
     /* Number N is nN at 10.77.0.N, in the profile and by the seed that scripts/node.sh writes. */
-    Node(const Lab &lab, int number, const std::string &port = "af_packet");
+    Node(const Lab &lab, int number, const std::string &port = "af_packet",
+         const std::string &second_port = "");
     ~Node();
 
     /* Flags override the configuration; `wrapper` is a command that runs the one behind it. Does

@@ -59,12 +59,12 @@ class Network : public ::testing::Test
     sim_fate decide(uint32_t from, uint32_t to, uint32_t bytes = 100, uint64_t now_ns = 0,
                     uint32_t node = 0)
     {
-        sim_passage passage = {now_ns, 2 * from + node, 2 * to + 1, bytes};
+        sim_passage passage = {now_ns, 2 * from + node, 2 * to + 1, bytes, 0, 0};
         return sim_network_decide(&network, &passage);
     }
     bool arrives(uint32_t from_node, uint32_t to_node, uint32_t bytes = 100)
     {
-        sim_passage passage = {0, from_node, to_node, bytes};
+        sim_passage passage = {0, from_node, to_node, bytes, 0, 0};
         return sim_network_decide(&network, &passage).copies > 0;
     }
     bool passes(uint32_t from, uint32_t to)
@@ -201,7 +201,7 @@ TEST_F(Network, FaultsOfSomeNodesOfAZoneSpareItsOthers)
 TEST_F(Network, ADelayOfOneWayLeavesTheOtherAsItWas)
 {
     act_between(SIM_DELAY, 0, {0, 0, 1, 0, 0, 0}, {1, 0, 0, 0, 0, 0}, true, 7000000);
-    sim_passage there = {0, 2, 0, 100}, back = {0, 0, 2, 100};
+    sim_passage there = {0, 2, 0, 100, 0, 0}, back = {0, 0, 2, 100, 0, 0};
     EXPECT_EQ(sim_network_decide(&network, &there).delay_ns[0], 7000000u);
     EXPECT_GE(sim_network_decide(&network, &back).delay_ns[0], 20000000u);
 }

@@ -21,7 +21,7 @@ class BfdEchoes : public BfdSession
     static sl_bfd_echo_head head(uint8_t from, uint8_t to, uint8_t ttl = SL_BFD_TTL_DIRECT)
     {
         return {sl_endpoint_v6(bfd_path(from, to).local, 50000),
-                sl_endpoint_v6(bfd_path(from, to).remote, SL_BFD_PORT_ECHO), ttl};
+                sl_endpoint_v6(bfd_path(from, to).remote, SL_BFD_PORT_ECHO), ttl, 0};
     }
 
     // A session that allows an echo packet each 10 ms, but sends none.

@@ -120,7 +120,7 @@ class BfdHost
     static bool lend(void *context, sl_buffer *buffer)
     {
         auto *self = static_cast<BfdHost *>(context);
-        *buffer = {self->buffer, sizeof(self->buffer), nullptr};
+        *buffer = {self->buffer, sizeof(self->buffer), nullptr, 0};
         return self->has_buffers;
     }
     static void send(void *context, sl_buffer *buffer, uint32_t length_bytes,

@@ -87,7 +87,8 @@ void Cluster::send(const sl_endpoint &from, const sl_endpoint &to, const uint8_t
     ClusterPacket packet{from, to, {bytes, bytes + length}};
     tap(packet);
     if (length > mtu(number_at(from), number_at(to)) || sl_prng_below(&prng_, 100) < loss_percent ||
-        !reachable(number_at(from), number_at(to)))
+        !reachable(number_at(from), number_at(to)) ||
+        !passes(number_at(from), number_at(to), to.plane))
         return;
     uint64_t at = now_ns_ + delay_ns / 2 + sl_prng_below(&prng_, (uint32_t)delay_ns + 1);
     wire_.emplace(at, std::move(packet));
@@ -242,6 +243,11 @@ void ClusterNode::check_next()
     step(input);
 }
 
+void ClusterNode::send_to(const sl_endpoint &to, const uint8_t *bytes, uint32_t length)
+{
+    cluster.send(to.plane == 0 ? endpoint : config.second, to, bytes, length);
+}
+
 void ClusterNode::receive(const ClusterPacket &packet)
 {
     std::vector<uint8_t> bytes = packet.bytes;
@@ -257,9 +263,9 @@ void ClusterNode::receive(const ClusterPacket &packet)
     sl_engine_note_traffic(engine, cluster.now(), counters_.charged_bytes - charged_before,
                            counters_.served_bytes - served_before);
     if (verdict == SL_VERDICT_ANSWER)
-        cluster.send(endpoint, packet.from, io.bytes, io.length_bytes);
+        send_to(packet.from, io.bytes, io.length_bytes);
     if (verdict == SL_VERDICT_RELAY)
-        cluster.send(endpoint, io.to, io.bytes, io.length_bytes);
+        send_to(io.to, io.bytes, io.length_bytes);
     input->is_by_group = hears_by_group;
     if (io.to_engine)
         step(input);
@@ -294,7 +300,7 @@ size_t ClusterNode::count_events(sl_event_type type, const std::string &name) co
 bool ClusterNode::lend(void *context, sl_buffer *buffer)
 {
     auto *self = (ClusterNode *)context;
-    *buffer = {self->buffer_.data(), (uint32_t)self->buffer_.size(), nullptr};
+    *buffer = {self->buffer_.data(), (uint32_t)self->buffer_.size(), nullptr, 0};
     return self->lends;
 }
 
@@ -305,7 +311,7 @@ void ClusterNode::send(void *context, sl_buffer *buffer, uint32_t length, sl_cla
     sl_header_stamp(buffer->bytes, 0, ++self->lane_.counter);
     for (uint32_t i = 0; i < count; i++) {
         self->sent_bytes += length;
-        self->cluster.send(self->endpoint, to[i], buffer->bytes, length);
+        self->send_to(to[i], buffer->bytes, length);
     }
 }
 

@@ -79,6 +79,8 @@ class Cluster
     uint64_t wall_s = 500; // puppets began later
     // false: the packet is lost
     std::function<bool(int from, int to)> reachable = [](int, int) { return true; };
+    // Like `reachable`, for one of two planes.
+    std::function<bool(int from, int to, int plane)> passes = [](int, int, int) { return true; };
     std::function<void(sl_config &)> configure = [](sl_config &) {};
     // NULL: the node signs nothing. They outlive the cluster.
     std::function<const ClusterKeys *(int)> keys = [](int) { return nullptr; };
@@ -180,6 +182,7 @@ class ClusterNode
     static void check(void *context, const sl_input *input);
     static void sign(void *context, const uint8_t *message, size_t bytes, uint8_t *signature);
 
+    void send_to(const sl_endpoint &to, const uint8_t *bytes, uint32_t length);
     void check_next();
     void end_grace_periods();
 

@@ -10,7 +10,7 @@ inline sl_host quiet_host()
     sl_host host = {};
     host.lend = [](void *, sl_buffer *buffer) {
         static thread_local uint8_t bytes[SL_FRAME_BYTES];
-        *buffer = {bytes, sizeof(bytes), nullptr};
+        *buffer = {bytes, sizeof(bytes), nullptr, 0};
         return true;
     };
     host.send = [](void *, sl_buffer *, uint32_t, sl_class, const sl_endpoint *, uint32_t,

@@ -245,7 +245,7 @@ class Speaker : public ::testing::Test
     static bool lend(void *context, sl_buffer *buffer)
     {
         auto *self = (Speaker *)context;
-        *buffer = {self->lent_, sizeof(self->lent_), nullptr};
+        *buffer = {self->lent_, sizeof(self->lent_), nullptr, 0};
         return true;
     }
     static void send(void *context, sl_buffer *buffer, uint32_t length, sl_class,

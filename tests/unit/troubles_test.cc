@@ -107,4 +107,12 @@ TEST_F(Troubles, OneTooManyIsLoggedAndTheOthersStay)
     EXPECT_NE(lines().back().find("s24 is mute"), std::string::npos);
 }
 
+TEST_F(Troubles, ANodeWithTwoPlanesHasALinkUntilBothAreDown)
+{
+    sl_troubles_raise(&t_, SL_TROUBLE_LINK, "b", 0, "plug it", "no link");
+    EXPECT_FALSE(sl_troubles_has_no_link(&t_));
+    sl_troubles_raise(&t_, SL_TROUBLE_LINK, "a", 0, "plug it", "no link");
+    EXPECT_TRUE(sl_troubles_has_no_link(&t_));
+}
+
 } // namespace

@@ -23,6 +23,7 @@ function facts(member) {
     ["Zone", visible(member.zone)],
     ["Address", visible(member.address4 ?? member.address)],
     ["IPv6 address", member.address6 ? visible(member.address6) : null],
+    ...(member.paths ?? []).map((path) => [`Plane ${visible(path.plane)}`, visible(`${path.state}, at ${path.address}`)]),
     ["Tags", tagsOf(member).map(visible).join(", ") + (member.tags_are_cut ? ", …" : "")],
     ["Started", started > 0 ? time(started) : null],
     ["Incarnation", member.incarnation],
@@ -33,7 +34,8 @@ function facts(member) {
 
 function eventLine(event) {
   const accuser = event.accuser_name ? [", accused by ", name(event.accuser_name)] : [];
-  const what = event.type === "user" ? `event ${visible(event.event)}` : event.type;
+  const plane = event.plane ? ` in plane ${event.plane}` : "";
+  const what = event.type === "user" ? `event ${visible(event.event)}` : event.type + plane;
   return element("li", {}, element("time", {}, time(event.time_ns / 1e6)), visible(what), ...accuser);
 }
 

@@ -7,7 +7,10 @@ const RANK = { alive: 0, suspect: 1, dead: 2, left: 3 };
 const CHANGES = new Set(["alive", "updated", "suspect", "dead", "left"]);
 const ENDS = new Set(["removed", "forgotten"]);
 // A member's incarnation does not show what these events changed.
-const NEEDS_LIST = new Set(["zone-unreachable", "zone-reachable", "revoked", "allowed", "flapping", "service"]);
+const NEEDS_LIST = new Set([
+  ...["zone-unreachable", "zone-reachable", "revoked", "allowed", "flapping", "service"],
+  ...["plane-down", "plane-up", "path-down", "path-up"],
+]);
 
 const ORDER = new Intl.Collator("en", { numeric: true });
 const byName = (a, b) => ORDER.compare(a.name, b.name);

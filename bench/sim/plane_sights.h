@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Nodes' links to their two planes, and what nodes report of planes and paths. */
+#include <stdint.h>
+
+#include "bench/sim/times.h"
+#include "lib/api/engine_event.h"
+
+__BEGIN_DECLS
+
+struct sim_action;
+struct sim_node;
+struct sim_world;
+
+struct sim_planes {
+    uint64_t broken_ns, mended_ns; /* the last fault of a plane, and the last end of one */
+    uint32_t broken;               /* a bit for each plane that has had a fault */
+    struct sim_times down, up;     /* from these moments to the events */
+};
+
+/* Notes that a plane was broken or mended now. */
+void sim_planes_act(struct sim_world *world, const struct sim_action *action);
+/* Reports the node's links to its engine. */
+void sim_planes_report(struct sim_node *node);
+void sim_planes_event(struct sim_world *world, const struct sl_event *event);
+void sim_planes_finish(struct sim_world *world);
+void sim_planes_destroy(struct sim_planes *planes);
+
+__END_DECLS

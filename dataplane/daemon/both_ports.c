@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/daemon/both_ports.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "ports/device/share.h"
+#include "ports/text/log.h"
+
+void sl_both_ports_take_options(struct sl_daemon *d)
+{
+    static struct sl_options second; /* larger than a stack should hold */
+    d->planes[0] = d->options;
+    d->plane_count = 1;
+    if (!sl_options_has_planes(d->options))
+        return;
+    sl_options_of_second(d->options, &second);
+    sl_options_claim(&second, &d->options->config);
+    d->planes[d->plane_count++] = &second;
+}
+
+int sl_both_ports_lock_addresses(struct sl_daemon *d)
+{
+    int rc = sl_address_keeper_open(&d->addresses[0], d->planes[0]);
+    if (rc != 0 || d->plane_count == 1)
+        return rc;
+    rc = sl_address_keeper_open(&d->addresses[1], d->planes[1]);
+    if (rc != 0)
+        sl_address_keeper_close(&d->addresses[0]);
+    return rc;
+}
+
+void sl_both_ports_unlock_addresses(struct sl_daemon *d)
+{
+    for (uint32_t i = 0; i < d->plane_count; i++)
+        sl_address_keeper_close(&d->addresses[i]);
+}
+
+int sl_both_ports_open(struct sl_daemon *d)
+{
+    int rc = 0;
+    for (uint32_t i = 0; i < d->plane_count && rc == 0; i++) {
+        struct sl_options *o = d->planes[i];
+        rc = sl_share_prepare(&o->port, o->v4.set ? o->v4.address : NULL,
+                              o->v6.set ? o->v6.address : NULL);
+    }
+    if (rc == 0)
+        rc = sl_platform_open(d->platforms, d->planes, d->plane_count);
+    if (rc != -EAGAIN)
+        return rc;
+    execv("/proc/self/exe", d->reload.argv);
+    SL_LOG(SL_LOG_ERROR,
+           "DPDK finds no free huge pages, and starlingd cannot start again: %s; "
+           "set eal.huge = no",
+           strerror(errno));
+    return rc;
+}
+
+/* The kernel resolves each address itself. */
+static bool resolve_nothing(void *context, const uint8_t next_hop[16], uint8_t mac[6])
+{
+    (void)context;
+    (void)next_hop;
+    memset(mac, 0, 6);
+    return true;
+}
+
+struct sl_runtime_port sl_both_ports_get(const struct sl_daemon *d, uint32_t plane)
+{
+    const struct sl_platform *s = &d->platforms[plane];
+    if (plane >= d->plane_count)
+        return (struct sl_runtime_port){.net = NULL};
+    return (struct sl_runtime_port){
+        .net = &s->net,
+        .port = &s->port,
+        .packets = s->packets[0],
+        .resolve = s->options->port.kind == SL_PORT_UDP ? resolve_nothing : NULL,
+    };
+}
+
+bool sl_both_ports_have_address(const struct sl_daemon *d)
+{
+    return sl_port_keeper_has_address(&d->keepers[0]) ||
+           (d->plane_count > 1 && sl_port_keeper_has_address(&d->keepers[1]));
+}

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Nodes inside DPDK programs that have two ports. */
+#include "tests/dpdk/attach_fixture.h"
+
+using namespace attach_test;
+
+namespace
+{
+/* The second ports must outlive the nodes. */
+struct SecondPorts {
+    MbufPool second_pool;
+    CrossedPorts second_ports{second_pool.get(), 1};
+};
+
+class AttachPlanes : public SecondPorts, public Attach
+{
+  protected:
+    AttachPlanes()
+    {
+        for (int i = 0; i < 2; i++) {
+            node[i].second = frames::endpoint(i == 0 ? "10.1.0.1" : "10.1.0.2", SL_UDP_PORT);
+            node[i].max_pause_ns = 10000000000; /* this thread may stand still */
+            second[i].route.prefix_bits = 24;
+            second[i].packets = second_pool.get();
+            second[i].port_id = second_ports.port[i].ethdev_id;
+            options[i].second = &second[i];
+        }
+    }
+
+    bool until_with_second(const std::function<bool()> &is_so)
+    {
+        return until([&] {
+            for (int i = 0; i < 2; i++) {
+                rte_mbuf *packets[32];
+                const uint16_t count = rte_eth_rx_burst(second[i].port_id, 0, packets, 32);
+                rte_pktmbuf_free_bulk(packets, sl_dpdk_rx_second(dpdk[i], 0, packets, count));
+            }
+            return is_so();
+        });
+    }
+
+    bool is_up_in(unsigned plane)
+    {
+        sl_node *a = sl_dpdk_node(dpdk[0]);
+        return sl_node_is_up_in(a, sl_node_member_id(a, "b"), plane);
+    }
+
+    sl_dpdk_second_port second[2] = {};
+};
+
+/* The programs do not receive from their second ports at first, so those queues fill up. */
+TEST_F(AttachPlanes, APortThatPassesNothingIsDownAndTheOtherWorksOn)
+{
+    meet();
+    EXPECT_TRUE(until([&] { return is_up_in(0) && !is_up_in(1); }));
+    EXPECT_TRUE(until_with_second([&] { return is_up_in(0) && is_up_in(1); }));
+    uint8_t mac[6];
+    sl_endpoint there = node[1].second;
+    there.plane = 1;
+    EXPECT_TRUE(until_with_second([&] { return sl_dpdk_mac(dpdk[0], &there, mac); }));
+}
+
+TEST_F(AttachPlanes, TheSecondAddressAndPortNeedEachOther)
+{
+    char why[SL_WHY_BYTES] = "";
+    second[0].route.prefix_bits = 0;
+    EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], why), -EINVAL);
+    EXPECT_STREQ(why, "for options.second: options.v4.prefix_bits is not within 1 and 32");
+    options[0].second = nullptr;
+    EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], why), -EINVAL);
+    EXPECT_STREQ(why, "options.second and options.node->second need each other");
+}
+} // namespace

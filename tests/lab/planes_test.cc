@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Nodes in two networks, each with a bridge of its own. */
+#include <signal.h>
+
+#include "tests/lab/node.h"
+
+namespace lab
+{
+namespace
+{
+class Planes : public LabTest
+{
+  protected:
+    void prepare() override
+    {
+        build(3);
+        net().bash("lab_second_plane");
+    }
+
+    void TearDown() override
+    {
+        for (auto &node : cluster) {
+            node->process().signal(SIGTERM);
+            node->expect_clean_end();
+        }
+        cluster.clear();
+    }
+
+    Node &add(const std::string &port, const std::string &second_port)
+    {
+        cluster.push_back(
+            std::make_unique<Node>(net(), (int)cluster.size() + 1, port, second_port));
+        return *cluster.back();
+    }
+
+    static testing::AssertionResult shows(const Node &node, const std::string &path)
+    {
+        return node.says({"members", "--paths"}, path);
+    }
+
+    void expect_no_death()
+    {
+        for (const auto &node : cluster)
+            for (const auto &other : cluster)
+                EXPECT_FALSE(node->reported("dead", other->name))
+                    << node->name << " of " << other->name;
+    }
+
+    /* The machine that runs the tests may hold a node up for long. */
+    const Flags patient = {"--protocol.max_pause=3s"};
+    Cluster cluster;
+};
+
+TEST_F(Planes, ANodeThatIsCutOffInOnePlaneStaysUpAndSaysSoUntilItIsRepaired)
+{
+    Flags flags = patient;
+    flags.push_back("--port.spare_ports=2");
+    add("udp", "af_packet").start(flags);
+    add("af_packet", "udp").start(flags);
+    add("af_packet", "af_packet").start(flags);
+    ASSERT_TRUE(formed(cluster));
+    EXPECT_TRUE(shows(*cluster[0], "10.79.0.2:7947 up"));
+    net().bash("lab_plane a 2 disabled");
+    EXPECT_TRUE(cluster[1]->suffers("plane-down"));
+    EXPECT_TRUE(shows(*cluster[0], "10.77.0.2:7947 down"));
+    EXPECT_TRUE(cluster[0]->logs("member 'n2' does not answer in plane a"));
+    EXPECT_TRUE(cluster[0]->says({"events", "--json"}, "\"plane\":\"a\""));
+    net().bash("lab_plane a 2 forwarding");
+    EXPECT_TRUE(cluster[1]->recovers("plane-down"));
+    EXPECT_TRUE(shows(*cluster[0], "10.77.0.2:7947 up"));
+    expect_no_death();
+}
+
+TEST_F(Planes, ANodeJoinsWithoutItsFirstInterfaceAndOutlivesTheLossOfItsSecond)
+{
+    add("af_packet", "af_packet").start(patient);
+    Node &n2 = add("af_packet", "af_packet");
+    net().bash("lab_unplug 2");
+    n2.start(patient);
+    ASSERT_TRUE(formed(cluster));
+    EXPECT_EQ(n2.info("link"), "gone");
+    net().bash("lab_plug 2 1500");
+    EXPECT_TRUE(shows(n2, "10.77.0.1:7947 up"));
+    net().bash("ip -n \"${LAB}2\" link del eth1");
+    EXPECT_TRUE(shows(*cluster[0], "10.79.0.2:7947 down"));
+    EXPECT_EQ(n2.info("link_b"), "gone");
+    net().bash("lab_plug_second 2");
+    EXPECT_TRUE(shows(*cluster[0], "10.79.0.2:7947 up"));
+    EXPECT_FALSE(n2.reported("link-down", "n2"));
+    expect_no_death();
+}
+
+TEST_F(Planes, EachHasItsOwnBfdSessions)
+{
+    add("af_packet", "af_packet").start({patient[0], "--bfd.peers=10.77.0.2,10.79.0.2"});
+    add("af_packet", "af_packet").start({patient[0], "--bfd.peers=10.77.0.1,10.79.0.1"});
+    EXPECT_TRUE(cluster[0]->logs("BFD: 10.77.0.2:3784 is up"));
+    EXPECT_TRUE(cluster[0]->logs("BFD: 10.79.0.2:3784 is up"));
+    net().bash("lab_plane b 2 disabled");
+    EXPECT_TRUE(cluster[0]->logs("BFD: 10.79.0.2:3784 is down"));
+}
+} // namespace
+} // namespace lab

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+// Two planes in a simulated cluster. The scenarios plane_* have the same with 1,000 nodes.
+#include "lib/api/planes.h"
+#include "tests/sim/played.h"
+
+namespace
+{
+const std::string kEdge = "nodes 20\nprofile edge\nplanes all\nstart formed\n";
+constexpr uint64_t MS = 1000000;
+
+TEST(SimPlanes, APlaneThatFailsForAllIsOneEventEachAndNoSuspicion)
+{
+    for (const char *plane : {"a", "b"}) {
+        Played p(
+            kEdge + "loss 1%\nrun 8s\nat 1s block " + plane + "\nat 3s unblock " + plane + "\n", 1);
+        EXPECT_EQ(p.metric(SIM_METRIC_suspicions), 0u);
+        EXPECT_EQ(p.metric(SIM_METRIC_planes_down), 20u);
+        EXPECT_EQ(p.metric(SIM_METRIC_planes_up), 20u);
+        EXPECT_EQ(p.metric(SIM_METRIC_paths_down), 0u);
+        EXPECT_LE(p.metric(SIM_METRIC_plane_down_max), 150 * MS);
+    }
+}
+
+TEST(SimPlanes, ACableThatIsCutOneWayIsAPlaneForItsNodeAndAPathForTheOthers)
+{
+    Played p(kEdge + "loss 1%\nrun 12s\nat 1s block a n7 -> all\n", 1);
+    EXPECT_EQ(p.metric(SIM_METRIC_suspicions), 0u);
+    EXPECT_EQ(p.metric(SIM_METRIC_planes_down), 1u);
+    EXPECT_EQ(p.metric(SIM_METRIC_paths_down), 19u);
+}
+
+TEST(SimPlanes, LossAloneBringsNoPlaneOrPathDown)
+{
+    Played p(kEdge + "loss 5%\nrun 10s\n", 1);
+    EXPECT_EQ(p.metric(SIM_METRIC_planes_false_down), 0u);
+}
+
+TEST(SimPlanes, AFastNeighboursPathIsFoundSilentWithin60msAndTheNeighbourStaysUp)
+{
+    for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
+        Played p(
+            "nodes 20\nplanes all\nstart formed\nset byte_cap 20MB\nset byte_cap_joining 20MB\n"
+            "near n1 n2 every 10ms x3\nrun 1060ms\nat 1s block " +
+                std::string(sl_plane_name(plane)) + " n1 n2\n",
+            1);
+        const sl_engine *n1 = p.world.nodes[0].engine;
+        const uint64_t n2 = p.world.directory.entries[1].id;
+        EXPECT_EQ(sl_engine_address(n1, n2).plane, plane ^ 1);
+        EXPECT_EQ(sl_engine_stats(n1)->near_downs, 0u);
+    }
+}
+
+TEST(SimPlanes, NodesJoinRestartAndMoveByTheSecondPlaneAlone)
+{
+    Played p("nodes 20\nplanes all\nstart formed n1-n15\nrun 20s\nblock a\nat 1s join n16-n20\n"
+             "at 4s move n8\nat 4s crash n7-n8\nat 8s restart n7-n8\n",
+             1);
+    EXPECT_LE(p.metric(SIM_METRIC_join_max), 500 * MS);
+    EXPECT_EQ(p.metric(SIM_METRIC_views_wrong) + p.metric(SIM_METRIC_false_dead), 0u);
+    EXPECT_EQ(p.metric(SIM_METRIC_nodes_up), 20u);
+}
+
+TEST(SimPlanes, AnOwnerKeepsItsLeaseWhenEitherPlaneFails)
+{
+    Played p("nodes 20\nplanes all\nstart formed\nwitnesses n1-n3 promise 100ms\ngroup vip "
+             "n4,n5\nrun 12s\n"
+             "at 5s block a\nat 8s unblock a\nat 8s block b\n",
+             1);
+    EXPECT_EQ(p.metric(SIM_METRIC_leases_expired) + p.metric(SIM_METRIC_take_overs), 0u);
+    EXPECT_EQ(p.metric(SIM_METRIC_groups_at_best), 1u);
+}
+
+// With one source port for all tries, an eighth of the probes would need helpers, not a 64th.
+TEST(SimPlanes, LaterTriesGetAroundOneBrokenLinkOfSixteen)
+{
+    Played p("nodes 50\nstart formed\nrun 10s\nflows 6.25%\n", 1);
+    EXPECT_LT(p.metric(SIM_METRIC_probes_saved), p.metric(SIM_METRIC_probes) / 32);
+    EXPECT_GT(p.metric(SIM_METRIC_frames_lost), p.metric(SIM_METRIC_frames_sent) / 32);
+}
+} // namespace
