@@ -2,10 +2,13 @@
 #include "lib/core/core.h"
 
 /* A plane is silent for many if MANY of the last RECENT findings were paths that fell silent. */
-#define MANY      4
-#define RECENT    5
-/* Among at most this many peers, those with one plane are left out when a majority is counted. */
-#define FEW_PEERS 16
+#define MANY          4
+#define RECENT        5
+/* Among at most this many peers, a majority in a plane is one of those that have that plane. */
+#define FEW_PEERS     16
+/* A plane that is silent for many is found within this time and this many probe periods. */
+#define FOUND_NS      10000000000ull
+#define FOUND_PERIODS 8
 
 _Static_assert(SL_STRIKES_REPORTED < 1 << SL_STRIKE_BITS, "a member's byte holds the strikes");
 
@@ -103,11 +106,12 @@ static void set_state(struct sl_engine *e, uint32_t plane, enum sl_plane_state s
     e->host.event(e->host.context, &event);
 }
 
-static bool are_most_silent(const struct sl_engine *e, const struct sl_plane *p)
+static bool are_most_silent(const struct sl_engine *e, uint32_t plane)
 {
+    const struct sl_plane *p = &e->planes->all[plane];
     uint32_t peers = e->peers.count;
     for (uint32_t i = 0; e->peers.count <= FEW_PEERS && i < e->peers.count; i++) {
-        const struct sl_endpoint at = sl_engine_endpoint_in(e, sl_peers_at(&e->peers, i), 1);
+        const struct sl_endpoint at = sl_engine_endpoint_in(e, sl_peers_at(&e->peers, i), plane);
         peers -= !sl_endpoint_is_set(&at);
     }
     return 2 * (p->fresh + p->reported) > peers;
@@ -130,15 +134,22 @@ void sl_planes_heard(struct sl_engine *e, uint32_t slot, uint32_t plane)
     }
     /* Answers of members that were never silent do not show that the plane is repaired. */
     if (sl_paths_state(paths, plane) == SL_PLANE_SILENT && 2 * p->fresh <= p->fresh_most &&
-        !are_most_silent(e, p))
+        !are_most_silent(e, plane))
         set_state(e, plane, SL_PLANE_UP);
 }
 
-/* A path is reported by itself only if other members answer in its plane, and its member is not
- * about to be found dead. */
+/* Is it clear that no event about the whole plane will come? Either other members answer there, or
+ * too few members have both planes to take it down. */
+static bool is_plane_spared(const struct sl_engine *e, const struct sl_plane *p)
+{
+    return (p->recent & 1) == 0 ||
+           e->now_ns - p->heard_ns >= FOUND_NS + FOUND_PERIODS * e->config.probe_period_ns;
+}
+
+/* A path is not reported by itself if its plane is about to be, or its member to be found dead. */
 static void strike_again(struct sl_engine *e, uint32_t slot, uint32_t plane, uint32_t strikes)
 {
-    const bool is_alone = (e->planes->all[plane].recent & 1) == 0;
+    const bool is_alone = is_plane_spared(e, &e->planes->all[plane]);
     if (strikes + 1 < SL_STRIKES_REPORTED) {
         set_strikes(e, slot, plane, strikes + 1);
     } else if (strikes < SL_STRIKES_REPORTED && is_alone &&
@@ -159,7 +170,7 @@ void sl_planes_missed(struct sl_engine *e, uint32_t slot, uint32_t plane)
     }
     if (sl_paths_state(&e->planes->paths, plane) != SL_PLANE_UP)
         return;
-    if (__builtin_popcount(p->recent & ((1u << RECENT) - 1)) >= MANY || are_most_silent(e, p))
+    if (__builtin_popcount(p->recent & ((1u << RECENT) - 1)) >= MANY || are_most_silent(e, plane))
         set_state(e, plane, SL_PLANE_SILENT);
     else if (strikes != 0)
         strike_again(e, slot, plane, strikes);
