@@ -77,6 +77,8 @@ unit_sources = files(
   'parcels_test.cc',
   'path_test.cc',
   'peers_test.cc',
+  'plane_state_test.cc',
+  'planes_faults_test.cc',
   'planes_test.cc',
   'probe_plan_test.cc',
   'profile_test.cc',

@@ -1,60 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 // Nodes with two planes: what they report, where they send, and whose addresses they trust.
-#include <gtest/gtest.h>
-
-#include "lib/api/planes.h"
-#include "lib/wire/frame.h"
 #include "lib/wire/identity.h"
-#include "tests/unit/cluster.h"
+#include "tests/unit/planes_fixture.h"
+
+using namespace planes_test;
 
 namespace
 {
-constexpr int kVictim = 99;
-
-sl_endpoint second_of(int number)
-{
-    sl_endpoint second = Cluster::address_of(number);
-    second.ip[12] = 172;
-    second.plane = 1;
-    return second;
-}
-
-class Planes : public testing::Test
-{
-  protected:
-    Planes()
-    {
-        cluster.configure = [this](sl_config &c) {
-            const int number = c.v4.ip[15];
-            if (number != with_one_plane)
-                c.second = second_of(number == liar ? kVictim : number);
-        };
-    }
-    void Form(int count)
-    {
-        form(cluster, count);
-        cluster.run(10 * kS);
-    }
-    sl_path_state Path(int from, int to, uint32_t plane)
-    {
-        return sl_engine_path(cluster.node(from).engine, Id(to), plane);
-    }
-    uint64_t Id(int number)
-    {
-        return cluster.node(1).id_of("n" + std::to_string(number));
-    }
-    size_t Events(sl_event_type type)
-    {
-        size_t count = 0;
-        for (auto &[number, n] : cluster.nodes)
-            count += n->count_events(type);
-        return count;
-    }
-
-    Cluster cluster;
-    int liar = 0, with_one_plane = 0;
-};
-
 TEST(SecondField, IsReadAsWrittenAndOnlyIfItIsOneHostsAddress)
 {
     char fields[SL_FIELDS_BYTES_MAX] = {SL_FIELD_NOT_SERVING, 0};
@@ -120,7 +72,7 @@ TEST_F(Planes, ALostLinkMovesAllFramesAtOnceAndItsReturnNeedsAnAnswer)
 
 TEST_F(Planes, MembersWithoutACommonPlaneAreReachedThroughHelpers)
 {
-    with_one_plane = 2;
+    has_two_planes = [](int number) { return number != 2; };
     Form(6);
     EXPECT_EQ(Path(1, 2, 1), SL_PATH_NONE);
     EXPECT_EQ(Path(2, 1, 0), SL_PATH_NONE);
