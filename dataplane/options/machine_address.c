@@ -64,6 +64,38 @@ static struct sl_seed_place place_of(const struct sl_options *o,
     return (struct sl_seed_place){.exists = true};
 }
 
+/* Finds the name of an interface that has the address `ip`; only `wanted` counts, unless that is
+ * empty. An address with a label has a name such as eth0:1. */
+static bool find_interface(const char *wanted, bool is_v6, const uint8_t *ip, char name[IFNAMSIZ])
+{
+    const size_t at =
+        is_v6 ? offsetof(struct sockaddr_in6, sin6_addr) : offsetof(struct sockaddr_in, sin_addr);
+    const size_t bytes = strcspn(wanted, ":");
+    struct ifaddrs *all = NULL;
+    name[0] = '\0';
+    if (getifaddrs(&all) != 0)
+        return false;
+    for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
+        const bool is_wanted = bytes == 0 || (strcspn(one->ifa_name, ":") == bytes &&
+                                              memcmp(one->ifa_name, wanted, bytes) == 0);
+        if (is_wanted && one->ifa_addr != NULL &&
+            one->ifa_addr->sa_family == (is_v6 ? AF_INET6 : AF_INET) &&
+            memcmp((const uint8_t *)one->ifa_addr + at, ip, is_v6 ? 16 : 4) == 0)
+            snprintf(name, IFNAMSIZ, "%s", one->ifa_name);
+    }
+    freeifaddrs(all);
+    return name[0] != '\0';
+}
+
+/* The kernel lends an interface without an address that of another one. With two planes, that is
+ * the other plane's. */
+static bool is_borrowed(const struct sl_options *o, bool is_v6, const struct sl_own_address *found)
+{
+    char name[IFNAMSIZ];
+    return sl_options_has_planes(o) && found->set &&
+           !find_interface(o->port.device, is_v6, found->ip, name);
+}
+
 /* Finds the machine's address of one family, by the route to the first seed that has a route. If
  * all seeds have only addresses of the other family, the node takes no address of this family:
  * others might try it first and have no route to it. */
@@ -82,7 +114,7 @@ static struct sl_own_address find(const struct sl_options *o, const struct sl_se
         found = sl_own_address_find(o->port.device, is_v6, &place.at);
         is_told = found.set && !found.is_guess;
     }
-    return is_of_use ? found : none;
+    return is_of_use && !is_borrowed(o, is_v6, &found) ? found : none;
 }
 
 static enum sl_own_state state_of(const struct sl_options *o, bool is_v6)
@@ -152,18 +184,9 @@ bool sl_machine_address_has_link(const struct sl_options *o)
 /* Reads the name and MTU of the interface that has the address `ip`. */
 static bool read_mtu(bool is_v6, const uint8_t *ip, struct ifreq *interface)
 {
-    const size_t at =
-        is_v6 ? offsetof(struct sockaddr_in6, sin6_addr) : offsetof(struct sockaddr_in, sin_addr);
-    struct ifaddrs *all = NULL;
     memset(interface, 0, sizeof(*interface));
-    if (getifaddrs(&all) != 0)
+    if (!find_interface("", is_v6, ip, interface->ifr_name))
         return false;
-    for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
-        if (one->ifa_addr != NULL && one->ifa_addr->sa_family == (is_v6 ? AF_INET6 : AF_INET) &&
-            memcmp((const uint8_t *)one->ifa_addr + at, ip, is_v6 ? 16 : 4) == 0)
-            snprintf(interface->ifr_name, sizeof(interface->ifr_name), "%s", one->ifa_name);
-    }
-    freeifaddrs(all);
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     bool is_read = fd >= 0 && ioctl(fd, SIOCGIFMTU, interface) == 0;
     if (fd >= 0)

@@ -90,6 +90,17 @@ TEST_F(Planes, ANodeJoinsWithoutItsFirstInterfaceAndOutlivesTheLossOfItsSecond)
     expect_no_death();
 }
 
+TEST_F(Planes, AnInterfaceWithOnlyIpv6DoesNotBorrowTheOtherPlanesAddress)
+{
+    Node &n1 = add("udp", "udp");
+    net().bash("sed -i '/^address = 10.79/d' " + n1.config +
+               "; ip -n \"${LAB}1\" address flush dev eth1"
+               "; ip netns exec \"${LAB}1\" sysctl -qw net.ipv6.conf.eth1.disable_ipv6=0"
+               "; ip -n \"${LAB}1\" address add fd00:b::1/64 dev eth1 nodad");
+    n1.start({"--join.seeds=10.77.0.1,fd00:b::1"});
+    EXPECT_TRUE(n1.logs("its second plane is on udp:eth1, at [fd00:b::1]:7947"));
+}
+
 TEST_F(Planes, EachHasItsOwnBfdSessions)
 {
     add("af_packet", "af_packet").start({patient[0], "--bfd.peers=10.77.0.2,10.79.0.2"});
