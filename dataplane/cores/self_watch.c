@@ -63,7 +63,7 @@ static void watch_notify_link(struct sl_self_watch *w, bool up)
     struct sl_event event = {.type = up ? SL_EVENT_LINK_UP : SL_EVENT_LINK_DOWN,
                              .id = sl_engine_self_id(w->engine)};
     if (up == w->notified_down) {
-        w->notified_down = !up;
+        __atomic_store_n(&w->notified_down, !up, __ATOMIC_RELAXED);
         __atomic_store_n(&w->link_ups, w->link_ups + up, __ATOMIC_RELAXED);
         sl_engine_host_notify(w->host, &event);
     }
@@ -102,7 +102,7 @@ static bool watch_planes(struct sl_self_watch *w, uint64_t now_ns)
                              sl_neighbours_address(p->neighbours) == SL_ADDRESS_TAKEN;
         if (is_down == p->is_down)
             continue;
-        p->is_down = is_down;
+        __atomic_store_n(&p->is_down, is_down, __ATOMIC_RELAXED);
         has_changed = true;
         sl_engine_note_link(w->engine, now_ns, plane, !is_down);
     }

@@ -173,11 +173,18 @@ static int open_sources(struct sl_dpdk_control *c, const struct sl_dpdk_options 
     return rc == 0 && o->has_telemetry ? sl_telemetry_open(&c->loop, &c->node) : rc;
 }
 
+static void name_port(char *out, size_t out_bytes, uint16_t port_id)
+{
+    char device[RTE_ETH_NAME_MAX_LEN] = "";
+    (void)rte_eth_dev_get_name_by_port(port_id, device);
+    snprintf(out, out_bytes, SL_CONTROL_EMBEDDED_PORT "%.50s", device);
+}
+
 int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, const char *profile,
                           char *why)
 {
     struct sl_dpdk_control *c = d->control;
-    char device[RTE_ETH_NAME_MAX_LEN] = "", unread[SL_WHY_BYTES];
+    char unread[SL_WHY_BYTES];
     uint64_t types;
     c->dpdk = d;
     c->joining_since_ns = sl_loop_now_ns();
@@ -188,8 +195,9 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
                                            .shares_port = true};
     c->node = sl_dpdk_control_access(c, &types);
     (void)take_text(c->profile, sizeof(c->profile), profile != NULL ? profile : "lan");
-    (void)rte_eth_dev_get_name_by_port(o->port_id, device);
-    snprintf(c->port, sizeof(c->port), SL_CONTROL_EMBEDDED_PORT "%.50s", device);
+    name_port(c->port, sizeof(c->port), o->port_id);
+    if (o->second != NULL)
+        name_port(c->second_port, sizeof(c->second_port), o->second->port_id);
     sl_reporter_open(&c->reporter, &c->node, &d->config, c->joining_since_ns,
                      sl_time_ns(CLOCK_REALTIME));
     const struct sl_log_sink *before = sl_log_divert(&c->sink);

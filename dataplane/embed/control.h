@@ -29,7 +29,7 @@ struct sl_dpdk_control {
     bool has_thread, runs;
     bool must_stop; /* any thread stores it, the serving thread loads it */
     unsigned wait_ms;
-    char path[256], group[64], profile[8], port[64];
+    char path[256], group[64], profile[8], port[64], second_port[64];
 };
 
 /* *out stays NULL if the options ask for nothing of this. 0; -EINVAL and others, and a sentence in

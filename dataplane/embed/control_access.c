@@ -18,17 +18,27 @@ static struct sl_key_stats key_stats(const struct sl_dpdk *d)
     return keys;
 }
 
-/* The port is not asked, because the program may be closing it. The engine's last event about the
- * link is in the table of troubles. */
+/* The port is not asked, because the program may be closing it. The engine's core stores what it
+ * saw last. */
+static const char *link_name(const struct sl_runtime *r, uint32_t plane)
+{
+    const bool *is_down =
+        r->host.port_count > 1 ? &r->host.ports[plane].is_down : &r->loop.watch.notified_down;
+    return __atomic_load_n(is_down, __ATOMIC_RELAXED) ? "down" : "up";
+}
+
 static int info(void *context, struct sl_node_info *out)
 {
     struct sl_dpdk_control *c = context;
     const struct sl_dpdk *d = c->dpdk;
-    const bool is_down = sl_troubles_has(&c->reporter.troubles, SL_TROUBLE_LINK);
     sl_inspection_info(&c->inspection, out);
     snprintf(out->profile, sizeof(out->profile), "%s", c->profile);
     snprintf(out->port, sizeof(out->port), "%s", c->port);
-    snprintf(out->link, sizeof(out->link), "%s", is_down ? "down" : "up");
+    snprintf(out->link, sizeof(out->link), "%s", link_name(&d->runtime, 0));
+    if (d->runtime.host.port_count > 1) {
+        snprintf(out->second_port, sizeof(out->second_port), "%s", c->second_port);
+        snprintf(out->second_link, sizeof(out->second_link), "%s", link_name(&d->runtime, 1));
+    }
     out->workers = d->runtime.worker_count;
     if (d->sealing == NULL)
         snprintf(out->security, sizeof(out->security), "off");

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Nodes inside DPDK programs that have two ports. */
+#include "dataplane/embed/state.h"
 #include "tests/dpdk/attach_fixture.h"
 
 using namespace attach_test;
@@ -45,6 +46,24 @@ class AttachPlanes : public SecondPorts, public Attach
         return sl_node_is_up_in(a, sl_node_member_id(a, "b"), plane);
     }
 
+    /* The first node gets what serves operators, without a thread. */
+    void meet_with_control()
+    {
+        options[0].log = [](void *, int, const char *) {};
+        options[0].has_control_loop = true;
+        meet();
+    }
+
+    /* Its links as `starling info` shows them. */
+    std::string links()
+    {
+        const sl_node_access &access = dpdk[0]->control->node;
+        EXPECT_EQ(access.info(access.context, &info), 0);
+        urcu_qsbr_thread_online();
+        return std::string(info.link) + " " + info.second_link;
+    }
+
+    sl_node_info info = {};
     sl_dpdk_second_port second[2] = {};
 };
 
@@ -58,6 +77,28 @@ TEST_F(AttachPlanes, APortThatPassesNothingIsDownAndTheOtherWorksOn)
     sl_endpoint there = node[1].second;
     there.plane = 1;
     EXPECT_TRUE(until_with_second([&] { return sl_dpdk_mac(dpdk[0], &there, mac); }));
+}
+
+TEST_F(AttachPlanes, InfoShowsEachPortWithItsOwnLink)
+{
+    meet_with_control();
+    EXPECT_EQ(links(), "up up");
+    EXPECT_EQ(strstr(info.second_port, "embedded:"), info.second_port);
+    EXPECT_STRNE(info.second_port, info.port);
+    EXPECT_TRUE(until([&] { return dpdk[0]->runtime.loop.watch.link_was_up[1]; }));
+    ASSERT_EQ(rte_eth_dev_set_link_down(second[0].port_id), 0);
+    EXPECT_TRUE(until([&] { return links() == "up down"; }));
+}
+
+TEST_F(AttachPlanes, InfoShowsThatAnOnlyLinkIsDown)
+{
+    node[0].second = {};
+    options[0].second = nullptr;
+    meet_with_control();
+    EXPECT_EQ(links(), "up ");
+    ASSERT_EQ(rte_eth_dev_set_link_down(options[0].port_id), 0);
+    EXPECT_TRUE(until([&] { return links() == "down "; }));
+    EXPECT_EQ(rte_eth_dev_set_link_up(options[0].port_id), 0);
 }
 
 TEST_F(AttachPlanes, TheSecondAddressAndPortNeedEachOther)
