@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A node is a guest in its program: it survives wrong calls, and never ends the program. */
-#include <sys/stat.h>
-#include <sys/syscall.h>
-
 #include <atomic>
 #include <csignal>
 #include <filesystem>
@@ -10,22 +7,9 @@
 #include <map>
 #include <thread>
 
-#include "dataplane/embed/state.h"
-#include "ports/control/client.h"
-#include "ports/loop/clocks.h"
-#include "tests/dpdk/attach_fixture.h"
-#include "tests/embed/pools.h"
-#include "tests/embed/wrong_calls.h"
+#include "tests/dpdk/attach_guest_fixture.h"
 
 using namespace attach_test;
-
-static std::atomic<unsigned> umask_calls;
-
-extern "C" mode_t umask(mode_t mask) noexcept
-{
-    umask_calls++;
-    return (mode_t)syscall(SYS_umask, mask);
-}
 
 namespace
 {
@@ -42,67 +26,6 @@ std::map<std::string, uint64_t> blocked_signals()
     }
     return masks;
 }
-
-class AttachGuest : public Attach
-{
-  protected:
-    AttachGuest() : Attach(2)
-    {
-        node[0].context = &reasons;
-        node[0].failed = [](void *context, const char *why) {
-            static_cast<std::vector<std::string> *>(context)->push_back(why);
-        };
-    }
-
-    /* The first node begins the cluster, so the second need not wait for others. */
-    void meet()
-    {
-        start(0);
-        ASSERT_EQ(sl_node_join(sl_dpdk_node(dpdk[0]), 0, nullptr, 0), 0);
-        start(1);
-        join();
-        ASSERT_TRUE(until([&] { return sees(0, "b") && sees(1, "a"); }));
-    }
-
-    /* The engine asserts that its time never goes back. */
-    void break_engine()
-    {
-        sl_engine_note_stall(dpdk[0]->runtime.loop.engine, UINT64_MAX / 2, SL_STALL_LATE_STEP, 0);
-    }
-
-    bool has_failed_because(const char *words) const
-    {
-        return reasons.size() == 1 && reasons[0].find(words) != std::string::npos;
-    }
-
-    /* A packet that is not the node's stays the program's. */
-    void expect_nothing_done(sl_dpdk *one, uint16_t worker)
-    {
-        rte_mbuf *m = pool.allocate(datagram(from_peer("10.0.0.9"), 1, 80, {2}));
-        EXPECT_EQ(sl_dpdk_rx(one, worker, &m, 1), 1);
-        rte_pktmbuf_free(m);
-        m = pool.allocate(ping(0));
-        rte_pktmbuf_free_bulk(&m, sl_dpdk_rx(one, worker, &m, 1));
-        EXPECT_EQ(sl_dpdk_rx(one, worker, nullptr, 1), 0);
-        EXPECT_FALSE(sl_dpdk_poll(one, worker));
-        EXPECT_EQ(sl_dpdk_deadline(one, worker), UINT64_MAX);
-        sl_dpdk_pause(one, worker);
-        sl_dpdk_resume(one);
-        sl_dpdk_end(one, worker);
-    }
-
-    void expect_all_refused(sl_dpdk *one, sl_pool *of_it)
-    {
-        uint8_t mac[6];
-        expect_nothing_done(one, 0);
-        EXPECT_EQ(sl_dpdk_begin(one, 0), -EBADF);
-        EXPECT_EQ(sl_dpdk_control(one, 0), -EBADF);
-        EXPECT_FALSE(sl_dpdk_mac(one, &endpoint[1], mac));
-        ExpectAllRefused(sl_dpdk_node(one), of_it);
-    }
-
-    std::vector<std::string> reasons;
-};
 
 TEST_F(AttachGuest, RefusesNull)
 {
@@ -369,135 +292,6 @@ TEST_F(AttachGuest, SaysByTheSameCallWhetherARouterWithBfdIsUp)
     rests[1] = true;
     EXPECT_TRUE(until([&] { return !sees(0, "router"); }));
     EXPECT_GT(sl_node_generation(sl_dpdk_node(dpdk[0])), before);
-}
-
-/* ---- operators ---- */
-
-class AttachOperator : public AttachGuest, public testing::WithParamInterface<bool>
-{
-  protected:
-    AttachOperator()
-    {
-        options[0].control_socket = path.c_str();
-        options[0].has_control_loop = GetParam();
-    }
-
-    /* Runs a client in another thread, while this one is the program. */
-    void as_operator(const std::function<void()> &use)
-    {
-        std::atomic<bool> is_done{false};
-        std::thread other([&] {
-            EXPECT_EQ(sl_control_client_open(&client, path.c_str(), 60000), 0);
-            use();
-            sl_control_client_close(&client);
-            is_done = true;
-        });
-        until([&] { return (GetParam() && sl_dpdk_control(dpdk[0], 0) != 0) || is_done; });
-        other.join();
-    }
-
-    /* Returns the status of the first response. */
-    int ask(sl_control_type type, void *answer = nullptr, size_t answer_bytes = 0,
-            const std::string &payload = "")
-    {
-        int status = -1;
-        bool more;
-        EXPECT_EQ(sl_control_send(&client, type, payload.data(), (uint32_t)payload.size()), 0);
-        EXPECT_EQ(sl_control_receive(&client, answer, answer_bytes, &status, &more), 0);
-        return status;
-    }
-
-    const std::string path = testing::TempDir() + "guest" + std::to_string(getpid()) + ".sock";
-    sl_control_client client;
-    sl_node_info info;
-};
-
-INSTANTIATE_TEST_SUITE_P(InItsThreadOrTheProgram, AttachOperator, testing::Bool());
-
-TEST_P(AttachOperator, SeesMembersAndSetsTagsButCannotChangeKeys)
-{
-    meet();
-    as_operator([&] {
-        ASSERT_EQ(ask(SL_CONTROL_UPDATE, nullptr, 0, "role=edge\n"), 0);
-        ASSERT_EQ(ask(SL_CONTROL_INFO, &info, sizeof(info)), 0);
-        EXPECT_EQ(ask(SL_CONTROL_KEY_ROTATE), -ENOSYS);
-    });
-    EXPECT_STREQ(info.self.name, "a");
-    EXPECT_NE(strstr(info.self.tags, "role=edge"), nullptr);
-    EXPECT_EQ(strstr(info.port, "embedded:"), info.port);
-    EXPECT_NE(urcu_qsbr_read_ongoing(), 0) << "this thread is still a reader";
-    EXPECT_EQ(sl_dpdk_detach(dpdk[0]), 0);
-    EXPECT_NE(access(path.c_str(), F_OK), 0);
-}
-
-TEST_P(AttachOperator, LearnsWhyTheNodeIsOff)
-{
-    start(0);
-    break_engine();
-    as_operator([&] {
-        while (ask(SL_CONTROL_INFO, &info, sizeof(info)) == 0 && info.trouble_count == 0)
-            continue;
-    });
-    EXPECT_STREQ(info.troubles[0].kind, "switched-off");
-    EXPECT_NE(strstr(info.troubles[0].text, "assertion failed"), nullptr);
-}
-
-TEST_P(AttachOperator, LogCannotDetachTheNode)
-{
-    static std::atomic<int> result;
-    result = 1;
-    options[0].context = &dpdk[0];
-    options[0].log = [](void *one, int, const char *line) {
-        if (strstr(line, "switched off") != nullptr)
-            result = sl_dpdk_detach(*(sl_dpdk **)one);
-    };
-    ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
-    break_engine();
-    EXPECT_EQ(sl_node_leave(sl_dpdk_node(dpdk[0]), 0), -ENOTRECOVERABLE);
-    rests[0] = true;
-    until([&] { return (GetParam() && sl_dpdk_control(dpdk[0], 0) != 0) || result != 1; });
-    EXPECT_EQ(result, -EDEADLK);
-}
-
-/* The mask belongs to the process, whose other threads may create files at the same time. */
-TEST_P(AttachOperator, SocketHasItsModeWithoutAChangeOfTheUmask)
-{
-    struct stat file;
-    const unsigned before = umask_calls;
-    start(0);
-    EXPECT_EQ(umask_calls, before);
-    ASSERT_EQ(stat(path.c_str(), &file), 0);
-    EXPECT_EQ(file.st_mode & 0777, 0660u);
-}
-
-TEST_P(AttachOperator, CapturesOnlyThePacketsOfTheNode)
-{
-    const Bytes theirs = datagram(from_peer("10.0.0.9"), 1, 80, {2});
-    meet();
-    sl_capture *capture;
-    const sl_node_access &access = dpdk[0]->control->node;
-    ASSERT_EQ(access.capture(access.context, &capture), 0);
-    rte_mbuf *m = pool.allocate(theirs);
-    rte_pktmbuf_free_bulk(&m, sl_dpdk_rx(dpdk[0], 0, &m, 1));
-    EXPECT_EQ(access.captured(access.context, capture), nullptr);
-    bool has_seen[2] = {};
-    EXPECT_TRUE(until([&] {
-        if (const sl_node_packet *packet = access.captured(access.context, capture))
-            has_seen[packet->is_sent] = true;
-        return has_seen[0] && has_seen[1];
-    }));
-    access.capture_end(access.context, capture);
-}
-
-TEST_P(AttachOperator, SocketThatCannotBeMadeFailsTheAttachWithItsReason)
-{
-    char why[SL_WHY_BYTES] = "";
-    start(0);
-    options[1].control_socket = path.c_str();
-    testing::internal::CaptureStderr();
-    EXPECT_EQ(sl_dpdk_attach(&options[1], &dpdk[1], why), -EADDRINUSE);
-    EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
-    EXPECT_NE(strstr(why, path.c_str()), nullptr) << why;
 }
 
 TEST_F(AttachGuest, GivesTelemetryToOneNodeAtATime)

@@ -12,13 +12,13 @@ foreach name : ['ping', 'port', 'spread', 'udp_socket']
     protocol: 'gtest', suite: 'dpdk')
 endforeach
 
-foreach name, more : {'handoff': ['checker_test.cc'], 'idle': [], 'node': ['bfd_keeper_test.cc'], 'runtime': [], 'worker': ['bfd_test.cc', 'capture_test.cc', 'worker_stranger_test.cc', 'worker_way_test.cc']}
+foreach name, more : {'handoff': ['checker_test.cc'], 'idle': [], 'node': ['bfd_keeper_test.cc', 'node_keys_test.cc'], 'runtime': [], 'worker': ['bfd_test.cc', 'capture_test.cc', 'worker_stranger_test.cc', 'worker_way_test.cc']}
   test('dpdk-' + name, executable(name + '-tests', name + '_test.cc', more, dependencies: [dep_dataplane, dep_threads, gtest],
     kwargs: dpdk_test_program),
     protocol: 'gtest', suite: 'dpdk', timeout: 300)
 endforeach
 
-test('attach', executable('attach-tests', 'attach_test.cc', 'attach_change_test.cc', 'attach_guest_test.cc', 'attach_options_test.cc', 'attach_packet_test.cc', 'attach_planes_test.cc', 'attach_reader_test.cc', 'attach_worker_test.cc', 'graph.c', c_args: '-DALLOW_EXPERIMENTAL_API',
+test('attach', executable('attach-tests', 'attach_test.cc', 'attach_change_test.cc', 'attach_guest_test.cc', 'attach_operator_test.cc', 'attach_options_test.cc', 'attach_packet_test.cc', 'attach_planes_test.cc', 'attach_reader_test.cc', 'attach_worker_test.cc', 'graph.c', c_args: '-DALLOW_EXPERIMENTAL_API',
   dependencies: [dep_libstarling_dpdk, dep_ports, dep_threads, dep_urcu, gtest],
   kwargs: dpdk_test_program), protocol: 'gtest', suite: 'dpdk')
 
