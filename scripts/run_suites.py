@@ -263,7 +263,7 @@ def main():
     parser.add_argument("build")
     parser.add_argument("results")
     parser.add_argument("--suites", default="", help="comma-separated; all when left out, and all else that is built by default")
-    parser.add_argument("--without", default="", help="suites to leave out")
+    parser.add_argument("--without", default="", help="suites to leave out; then only what the other tests need is built")
     parser.add_argument("--install", default="", help="a command that must end before tests run; it runs while they are compiled")
     options = parser.parse_args()
     suites, without = (set(filter(None, names.split(","))) for names in (options.suites, options.without))
@@ -273,7 +273,7 @@ def main():
     if options.install:
         installed = ThreadPoolExecutor(1).submit(install, options.install, options.results)
         first = [test for test in tests_of(options.build, suites, without) if test["priority"] > 0]
-        for targets in targets_of(options.build, first), []:
+        for targets in targets_of(options.build, first), targets_of(options.build, tests_of(options.build, suites, without)):
             if not installed.done():
                 compile_targets(options.build, targets, runner.progress)
         result_of(installed)
@@ -284,7 +284,7 @@ def main():
     parts = []
     for waits in True, False:
         some = [test for test in tests if (test["priority"] > 0) == waits]
-        everything = not waits and not suites
+        everything = not waits and not suites and not without
         if (some or everything) and runner.compile([] if everything else targets_of(options.build, some)):
             parts += [part for test in some for part in runner.start(test)]
     for part in parts:

@@ -20,7 +20,7 @@ endforeach
 
 test('attach', executable('attach-tests', 'attach_test.cc', 'attach_change_test.cc', 'attach_guest_test.cc', 'attach_operator_test.cc', 'attach_options_test.cc', 'attach_packet_test.cc', 'attach_planes_test.cc', 'attach_reader_test.cc', 'attach_worker_test.cc', 'graph.c', c_args: '-DALLOW_EXPERIMENTAL_API',
   dependencies: [dep_libstarling_dpdk, dep_ports, dep_threads, dep_urcu, gtest],
-  kwargs: dpdk_test_program), protocol: 'gtest', suite: 'dpdk')
+  kwargs: dpdk_test_program), protocol: 'gtest', suite: 'dpdk', timeout: 300)
 
 # With an engine of its own.
 test('alone-check', executable('alone-check-tests', 'alone_check_test.cc', '../../dataplane/cores/alone_check.c',

@@ -1,4 +1,5 @@
 # Real nodes in network namespaces, as users run them.
+lab_fixture = files('environment.cc', 'lab.cc', 'node.cc', 'process.cc')
 lab_sources = files(
   'address_test.cc',
   'alone_test.cc',
@@ -6,23 +7,19 @@ lab_sources = files(
   'capture_test.cc',
   'control_test.cc',
   'end_test.cc',
-  'environment.cc',
   'error_test.cc',
   'forwarder_test.cc',
-  'lab.cc',
   'leak_test.cc',
   'keys_test.cc',
   'link_test.cc',
   'machine_test.cc',
   'membership_test.cc',
   'neighbour_test.cc',
-  'node.cc',
   'operator_test.cc',
   'owner_test.cc',
   'page_test.cc',
   'planes_test.cc',
   'port_test.cc',
-  'process.cc',
   'remedy_test.cc',
   'share_test.cc',
   'signing_test.cc',
@@ -30,7 +27,6 @@ lab_sources = files(
   'stranger_test.cc',
   'top_test.cc',
   'trouble_test.cc',
-  'versions_test.cc',
   'wire_test.cc',
 )
 # The example of a DPDK program in which a node lives.
@@ -43,15 +39,21 @@ configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_FORWARDER_PROGRAM': '"@0@"'.format(forwarder.full_path()),
     'SL_CLI_PROGRAM': '"@0@"'.format(starling_cli.full_path()),
     'SL_SOURCE_ROOT': '"@0@"'.format(meson.project_source_root())}))
-test('lab', executable('lab-tests', lab_sources, include_directories: root_inc,
+test('lab', executable('lab-tests', lab_sources, lab_fixture, include_directories: root_inc,
     dependencies: [dep_starling, dep_jansson, gtest], kwargs: test_program),
-  depends: [forwarder, starlingd, starlingd_later, starling_cli, starling_web], protocol: 'gtest', suite: 'lab', timeout: 600,
+  depends: [forwarder, starlingd, starling_cli, starling_web], protocol: 'gtest', suite: 'lab', timeout: 600,
   is_parallel: false, priority: 1)
 
 # Third-party routers as neighbours.
-test('bfd', executable('bfd-lab-tests', files('bfd_node_test.cc', 'bfd_speaker.cc', 'bfd_test.cc', 'bfdd_test.cc', 'environment.cc', 'lab.cc', 'node.cc', 'process.cc', 'router.cc'),
-    include_directories: root_inc, dependencies: [dep_ports_plain, dep_jansson, gtest], kwargs: test_program),
+test('bfd', executable('bfd-lab-tests', files('bfd_node_test.cc', 'bfd_speaker.cc', 'bfd_test.cc', 'bfdd_test.cc', 'router.cc'),
+    lab_fixture, include_directories: root_inc, dependencies: [dep_ports_plain, dep_jansson, gtest], kwargs: test_program),
   depends: [starlingd, starling_cli], protocol: 'gtest', suite: 'lab', timeout: 600, is_parallel: false, priority: 1)
+
+# Nodes of a later version in the same cluster.
+test('lab-versions', executable('versions-lab-tests', 'versions_test.cc', lab_fixture, include_directories: root_inc,
+    dependencies: [dep_starling, dep_jansson, gtest], kwargs: test_program),
+  depends: [starlingd, starlingd_later, starling_cli], protocol: 'gtest', suite: ['lab', 'tools'], timeout: 300,
+  is_parallel: false, priority: 1)
 
 # A client in another language.
 test('python-client', find_program('python3'), args: [files('client_test.py'), starlingd, starling_cli], suite: 'lab', timeout: 300,

@@ -26,7 +26,7 @@ test('standard-files', find_program('python3'),
 test('control-protocol', find_program('python3'), args: files('control_protocol_test.py'), suite: 'scripts')
 test('dissector', find_program('python3'), args: files('dissector_test.py'), suite: 'tools', timeout: 120)
 test('examples', find_program('python3'), args: files('examples_test.py'), suite: 'scripts')
-test('installed', find_program('python3'), args: [files('installed_test.py'), meson.project_build_root()], suite: 'scripts',
+test('installed', find_program('python3'), args: [files('installed_test.py'), meson.project_build_root()], suite: 'tools',
   depends: libraries, timeout: 120)
 test('subproject', find_program('python3'), args: files('subproject_test.py'), suite: 'tools')
 test('abi', find_program('python3'), args: meson.project_source_root() / 'scripts/abi', suite: 'tools')
