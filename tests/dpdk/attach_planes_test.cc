@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Nodes inside DPDK programs that have two ports. */
 #include "dataplane/embed/state.h"
+#include "lib/api/planes.h"
 #include "tests/dpdk/attach_fixture.h"
 
 using namespace attach_test;
@@ -67,10 +68,14 @@ class AttachPlanes : public SecondPorts, public Attach
     sl_dpdk_second_port second[2] = {};
 };
 
-/* The programs do not receive from their second ports at first, so those queues fill up. */
+/* The programs stop receiving from their second ports. The path is proven before that, because the
+ * test of an unproven one takes seconds, and does not count if this thread is held up meanwhile. */
 TEST_F(AttachPlanes, APortThatPassesNothingIsDownAndTheOtherWorksOn)
 {
     meet();
+    const uint64_t id = sl_node_member_id(sl_dpdk_node(dpdk[0]), "b");
+    EXPECT_TRUE(until_with_second(
+        [&] { return sl_engine_path(dpdk[0]->runtime.loop.engine, id, 1) == SL_PATH_UP; }));
     EXPECT_TRUE(until([&] { return is_up_in(0) && !is_up_in(1); }));
     EXPECT_TRUE(until_with_second([&] { return is_up_in(0) && is_up_in(1); }));
     uint8_t mac[6];
