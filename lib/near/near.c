@@ -92,13 +92,25 @@ static struct sl_endpoint next_address(struct sl_engine *e, struct sl_near_peer 
     return sl_endpoint_is_set(&at) ? at : sl_engine_endpoint(e, p->slot);
 }
 
+/* A neighbour that has moved knows the numbers of earlier PINGs, and could send their answers in
+ * the name of its new address. */
+static void choose_address(struct sl_engine *e, struct sl_near_peer *p)
+{
+    const struct sl_endpoint before = p->endpoint;
+    p->endpoint = next_address(e, p);
+    if (sl_view_is_proven(e->view, p->slot) || sl_endpoint_equal(&before, &p->endpoint))
+        return;
+    for (uint32_t i = 0; i < SL_QUALITY_PINGS; i++)
+        p->pings[i].number = 0;
+}
+
 /* false: this node could not send the PING. An address that has not answered gets only one a
  * second, which is no excuse for its silence. */
 static bool send_ping(struct sl_engine *e, struct sl_near_peer *p)
 {
     struct sl_buffer buffer;
     uint32_t length, index = (uint32_t)(p - e->near->peers);
-    p->endpoint = next_address(e, p);
+    choose_address(e, p);
     if (e->is_revoked || !sl_endpoint_is_set(&p->endpoint))
         return false;
     if (!sl_view_is_proven(e->view, p->slot) &&

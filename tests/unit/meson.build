@@ -88,6 +88,7 @@ unit_sources = files(
   'record_claim_test.cc',
   'signed_claims_test.cc',
   'signing_change_test.cc',
+  'moved_liar_test.cc',
   'near_test.cc',
   'quality_test.cc',
   'record_test.cc',
