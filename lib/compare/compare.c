@@ -10,14 +10,17 @@
 
 bool sl_compare_write_record(struct sl_compare *c, const struct sl_item *item, uint32_t room_bytes)
 {
+    const struct sl_kind *kind = c->store->config.kind;
     uint32_t bytes = 0;
+    if (kind->is_withheld != NULL && kind->is_withheld(c->store, item))
+        return true;
     if (c->skip != 0) {
         c->skip--;
         return true;
     }
     if (c->length_bytes < room_bytes)
-        bytes = c->store->config.kind->write(c->store, item, c->self_id, c->out + c->length_bytes,
-                                             room_bytes - c->length_bytes);
+        bytes = kind->write(c->store, item, c->self_id, c->out + c->length_bytes,
+                            room_bytes - c->length_bytes);
     c->length_bytes += bytes;
     c->written += bytes != 0;
     c->left_out |= bytes == 0;

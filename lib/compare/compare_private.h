@@ -6,7 +6,8 @@
 __BEGIN_DECLS
 
 /* compare.c */
-/* Writes an item's record, unless an earlier frame of this turn carried it. false: no room. */
+/* Writes an item's record, unless it is withheld or an earlier frame of this turn carried it.
+ * false: no room. */
 bool sl_compare_write_record(struct sl_compare *c, const struct sl_item *item, uint32_t room_bytes);
 /* Begins an iteration over the items of a bucket that lie in first_id..last_id. */
 void sl_compare_range(const struct sl_compare *c, uint32_t depth, uint32_t bucket,

@@ -43,6 +43,9 @@ struct sl_kind {
        for what the item's owner did not say. Returns the bytes written; 0: no room. Any thread. */
     uint32_t (*write)(const struct sl_store *store, const struct sl_item *item, uint64_t self_id,
                       uint8_t *out, uint32_t room_bytes);
+
+    /* true: comparisons do not send this item's record for now. May be NULL. Any thread. */
+    bool (*is_withheld)(const struct sl_store *store, const struct sl_item *item);
 };
 
 /* Is the item known and not gone? */

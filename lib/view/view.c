@@ -21,6 +21,7 @@ static const struct sl_kind members = {
     .status_bits = 2,
     .cold_bytes = cold_bytes,
     .write = sl_view_write_item,
+    .is_withheld = sl_view_is_withheld,
 };
 
 /* ---- set-up ---- */

@@ -98,6 +98,12 @@ uint32_t sl_view_write_item(const struct sl_store *store, const struct sl_item *
                         room_bytes);
 }
 
+bool sl_view_is_withheld(const struct sl_store *store, const struct sl_item *item)
+{
+    return sl_word_status(item->word) == SL_SUSPECT &&
+           !sl_view_is_proven((const struct sl_view *)(const void *)store, item->slot);
+}
+
 uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint64_t *last_id,
                              uint64_t self_id, uint8_t *out, uint32_t room_bytes)
 {

@@ -33,7 +33,7 @@ inline size_t note_bytes(const void *cold)
     return static_cast<const Note *>(cold)->bytes;
 }
 
-constexpr sl_kind kNotes = {3, kStatusBits, 0, note_bytes, nullptr};
+constexpr sl_kind kNotes = {3, kStatusBits, 0, note_bytes, nullptr, nullptr};
 
 inline bool is_torn(const Note *note, uint64_t id)
 {

@@ -25,7 +25,7 @@ inline uint32_t write_item(const sl_store *, const struct sl_item *item, uint64_
     return kRecordBytes;
 }
 
-constexpr sl_kind kItems = {2, 2, 0, nullptr, write_item};
+constexpr sl_kind kItems = {2, 2, 0, nullptr, write_item, nullptr};
 
 inline void retire(void *, sl_retire_ticket *ticket)
 {

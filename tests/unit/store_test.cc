@@ -45,7 +45,7 @@ uint32_t write_counter(const sl_store *, const sl_item *item, uint64_t, uint8_t 
     return bytes;
 }
 
-constexpr sl_kind kCounters = {1, 1, 0, label_bytes, write_counter};
+constexpr sl_kind kCounters = {1, 1, 0, label_bytes, write_counter, nullptr};
 constexpr uint64_t kTurnNs = 1000000000, kKeepNs[] = {0, 20 * kTurnNs};
 
 class Counters

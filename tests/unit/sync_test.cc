@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The cost of making two views equal, and that they then are.
+#include "puppet.h"
 #include "sync_pair.h"
 
 namespace
@@ -102,6 +103,29 @@ TEST(Sync, NewerIncarnationIsToldWhoeverAsks)
         pair.know(knows, 5000, sl_word(1000000, 3, SL_ALIVE));
         pair.know(3 - knows, 5000, sl_word(1000000, 0, SL_ALIVE));
         EXPECT_TRUE(pair.sync()) << knows;
+    }
+}
+
+TEST(Sync, ASuspectIsPassedOnOnlyByANodeThatItHasAnswered)
+{
+    for (int knows : {1, 2}) {
+        for (bool has_answered : {false, true}) {
+            Pair pair;
+            pair.know_both(0, 1000);
+            ClusterNode &holder = pair.cluster.node(knows);
+            Puppet m(pair.cluster, 50, "m");
+            m.introduce(holder);
+            m.gossip(holder, {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "x")});
+            ASSERT_EQ(holder.status_of("m"), SL_SUSPECT);
+            if (has_answered)
+                sl_view_prove(holder.engine->view,
+                              sl_view_find(holder.engine->view, m.id_of("m"), nullptr));
+            sl_sync_start(pair.cluster.node(1).engine, &pair.cluster.node(2).endpoint, SL_SLOT_NONE,
+                          false);
+            pair.cluster.node(1).step(nullptr);
+            pair.cluster.run(kS);
+            EXPECT_EQ(pair.cluster.node(3 - knows).word_of("m") != 0, has_answered) << knows;
+        }
     }
 }
 
