@@ -86,7 +86,8 @@ static bool is_being_checked(const struct sl_zone_watch *w)
     return w->probing > 0 && w->answered_ns < w->checked_ns;
 }
 
-/* The members that answered last are probed first: they are the most likely to be alive. */
+/* The members that answered last are probed: they are the most likely to be alive. But a random
+ * member replaces one of three, or the same ones would answer last for ever and get all checks. */
 static void check(struct sl_engine *e, uint32_t zone, uint32_t except, uint32_t wanted)
 {
     const struct sl_zone *z = &e->zones.all[zone];
@@ -95,8 +96,11 @@ static void check(struct sl_engine *e, uint32_t zone, uint32_t except, uint32_t 
     if (is_being_checked(w) || e->now_ns < w->next_probe_ns)
         return;
     w->next_probe_ns = e->now_ns + check_pause_ns(e, zone);
+    const uint32_t replaced = 1 + sl_prng_below(&e->prng, WITNESSES_PROBED);
     for (uint32_t i = 1; i <= SL_ZONE_WITNESSES && probed < wanted; i++) {
         uint32_t witness = z->witnesses[(z->next_witness - i) % SL_ZONE_WITNESSES];
+        if (i == replaced && wanted == WITNESSES_PROBED)
+            witness = sl_choice_member(e, zone, except);
         probed += witness != except && sl_zone_probe(e, zone, witness);
     }
     for (uint32_t i = probed; i < wanted; i++)

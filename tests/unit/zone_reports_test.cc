@@ -114,14 +114,16 @@ TEST_F(ZoneRule, AReportUnderTheGroupKeyDoesNotCountWherePairsHaveKeys)
     form(10, 10, 10);
     cut("a");
     Puppet sender(cluster, 99, "n102");
-    const uint64_t before = cluster.node(101).stats().probes;
     for (int i = 0; i < 40; i++) {
         cluster.node(101).hears_by_group = true;
         sender.gossip(cluster.node(101), {zone_report_of("a")});
         cluster.node(101).hears_by_group = false;
         cluster.run(10 * kMs);
     }
-    EXPECT_EQ(cluster.node(101).stats().probes, before);
+    sl_engine *e = cluster.node(101).engine;
+    const uint32_t zone =
+        sl_zones_of(&e->zones, sl_view_find(e->view, sender.id_of("n1"), nullptr));
+    EXPECT_EQ(sl_zone_reports(e, sl_zone_watch_of(e, zone)), 0u);
 }
 
 // All nodes get the same report at the same time.

@@ -131,6 +131,29 @@ TEST_F(ZoneRule, AZoneThatAnsweredIsNotCheckedAgainAtOnce)
     EXPECT_EQ(check(), 3u);
 }
 
+TEST_F(ZoneRule, ChecksDoNotKeepToTheSameMembers)
+{
+    passive = 1;
+    form(10, 10, 0);
+    sl_engine *e = cluster.node(1).engine;
+    const uint32_t zone =
+        sl_zones_of(&e->zones, sl_view_find(e->view, cluster.node(1).id_of("n105"), nullptr));
+    std::map<int, int> pings;
+    cluster.tap = [&](const ClusterPacket &p) {
+        if (p.from.ip[15] == 1 && p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING)
+            pings[p.to.ip[15]]++;
+    };
+    for (int i = 0; i < 60; i++) {
+        cluster.node(1).step(nullptr);
+        sl_zone_check(e, zone, SL_SLOT_NONE);
+        cluster.run(2 * sl_zone_pause_ns(e, zone, 3 * sl_probe_pings(e, zone)));
+    }
+    for (int number = 101; number <= 110; number++) {
+        EXPECT_GT(pings[number], 0) << number;
+        EXPECT_LT(pings[number], 45) << number;
+    }
+}
+
 TEST_F(ZoneRule, AZoneOfFewerThanEightIsJudgedMemberByMember)
 {
     form(7, 10, 10);
