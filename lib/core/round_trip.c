@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/core/round_trip.h"
 
-#include <stdbool.h>
-
 #define ONE 65536u /* the whole, in shares of 1/65536 */
 
 /* One try weighs 1/32 in the average, so the noise at 1 % loss does not cause further tries. */
@@ -58,6 +56,14 @@ void sl_round_trip_note_tries(struct sl_round_trip *path, uint32_t lost, uint32_
         note_try(path, true);
     for (uint32_t i = 0; i < answered; i++)
         note_try(path, false);
+}
+
+bool sl_round_trip_note_perhaps_lost(struct sl_round_trip *path)
+{
+    if (path->lost >= FLOOR_MAX)
+        return false;
+    note_try(path, true);
+    return true;
 }
 
 uint64_t sl_round_trip_timeout_ns(const struct sl_round_trip *path)

@@ -5,6 +5,7 @@
  * its deviation, RFC 6298, section 2) and how many tries go unanswered. All in integers. Pure; one
  * thread.
  */
+#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS
@@ -23,6 +24,10 @@ void sl_round_trip_note(struct sl_round_trip *path, uint64_t took_ns);
 
 /* Counts the lost and the answered tries of a probe. */
 void sl_round_trip_note_tries(struct sl_round_trip *path, uint32_t lost, uint32_t answered);
+
+/* A try got no answer, by chance or because the path to one member is broken. It counts as lost
+ * while the share of lost tries is below an eighth. false: it was not counted. */
+bool sl_round_trip_note_perhaps_lost(struct sl_round_trip *path);
 
 /* Time after which an answer is late: smoothed + 4 deviations; 0: not known. */
 uint64_t sl_round_trip_timeout_ns(const struct sl_round_trip *path);

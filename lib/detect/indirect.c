@@ -34,12 +34,11 @@ static void set(struct sl_engine *e, struct sl_indirect *d, uint64_t id, uint32_
     __atomic_store_n(&e->stats.detours, needed, __ATOMIC_RELAXED);
 }
 
-/* The path works, so the tries before were lost by chance. A young node learns of loss only in this
- * way, because each of its probes has one try. */
+/* The path works, so the tries before were lost by chance. */
 static void note_direct(struct sl_engine *e, struct sl_indirect *d)
 {
     if (d->lost_tries < TRIES_WANTED) {
-        sl_round_trip_note_tries(sl_probe_path(e, d->slot), d->lost_tries, 0);
+        sl_round_trip_note_tries(sl_probe_path(e, d->slot), d->lost_tries - d->counted, 0);
         sl_engine_publish_paths(e);
     }
     set(e, d, 0, 0);
@@ -49,6 +48,10 @@ static void note_helped(struct sl_engine *e, struct sl_indirect *d, const struct
 {
     const uint32_t tries = p->tries < TRIES_OF_A_PROBE_MAX ? p->tries : TRIES_OF_A_PROBE_MAX;
     d->slot = p->slot;
+    /* Each probe of a young node has one try. If its loss counted only after the next probe, the
+     * node would ask too few helpers in its first seconds. */
+    if (d->lost_tries == 0)
+        d->counted = p->is_bare && sl_round_trip_note_perhaps_lost(sl_probe_path(e, p->slot));
     if (d->lost_tries < TRIES_WANTED)
         set(e, d, p->target_id, d->lost_tries + tries);
     /* An open question is settled soon. An address that has not answered gets one PING a second. */
@@ -94,7 +97,11 @@ void sl_indirect_turn(struct sl_engine *e)
     if (next == NULL || e->now_ns < next->due_ns)
         return;
     next->due_ns = e->now_ns + again_ns(e);
-    (void)sl_probe_start(e, next->slot, SL_PROBE_ROUND, sl_view_slot_word(e->view, next->slot));
+    /* One PING is enough to find a repaired path. Helpers and checks of the zone would overload the
+     * members behind a cut of one direction, which get every PING. */
+    const enum sl_probe_purpose purpose =
+        next->lost_tries < TRIES_WANTED ? SL_PROBE_ROUND : SL_PROBE_RECONNECT;
+    (void)sl_probe_start(e, next->slot, purpose, sl_view_slot_word(e->view, next->slot));
 }
 
 bool sl_indirect_is_needed(const struct sl_engine *e, uint64_t id)

@@ -21,7 +21,7 @@ enum sl_probe_purpose {
     SL_PROBE_ROUND,     /* it is the member's turn */
     SL_PROBE_FINAL,     /* the last probe before DEAD */
     SL_PROBE_CHECK,     /* it is dead in another view */
-    SL_PROBE_RECONNECT, /* is a dead member back? */
+    SL_PROBE_RECONNECT, /* one PING: is a dead member back, or a broken path? */
     SL_PROBE_CONFLICT,  /* does another node have this node's name? */
     SL_PROBE_WITNESS,   /* does its zone answer? */
 };

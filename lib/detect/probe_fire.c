@@ -78,12 +78,25 @@ static void failed(struct sl_engine *e, struct sl_probe *p)
         accuse(e, &silent);
 }
 
-/* One lost frame must not be enough for an accusation. So a bare probe goes on, with a PING a
- * second, until it and its helpers have sent as many as a usual probe has tries. */
-static bool needs_another_try(const struct sl_engine *e, const struct sl_probe *p)
+/* PINGs that the target must have missed, from this node and from helpers together. One lost frame
+ * must not be enough for an accusation, so these are as many as a usual probe has tries. A death
+ * needs more on a lossy path, and twice that if no other node vouches for it. */
+static uint32_t pings_wanted(struct sl_engine *e, const struct sl_probe *p)
 {
-    return p->is_bare && sl_probe_measures_health(p) &&
-           p->tries + (uint32_t)__builtin_popcount(p->receipts) < e->config.probe_tries;
+    const uint32_t usual = e->config.probe_tries;
+    if (p->purpose != SL_PROBE_FINAL)
+        return usual;
+    const uint32_t tries = sl_round_trip_tries(sl_probe_path(e, p->slot), usual, 2 * usual);
+    return sl_suspicion_is_lone(e, p->slot) ? 2 * tries : tries;
+}
+
+/* A bare probe has one try, and a joining node has few helpers and has not measured the loss yet.
+ * Their probes go on until they are evidence enough; a bare one with a PING a second. */
+static bool needs_another_try(struct sl_engine *e, const struct sl_probe *p)
+{
+    const bool is_weak = p->is_bare || e->phase == SL_PHASE_JOINING;
+    return is_weak && sl_probe_measures_health(p) && p->tries < SL_TRIES_MAX &&
+           p->tries + (uint32_t)__builtin_popcount(p->receipts) < pings_wanted(e, p);
 }
 
 /* A member that shares no address family with this node is silent if no bridge exists, or if one

@@ -80,6 +80,12 @@ bool sl_suspicion_is_long(const struct sl_engine *e, uint32_t slot, uint64_t wor
            e->now_ns - s->started_ns >= 2 * e->config.suspicion_max_ns;
 }
 
+bool sl_suspicion_is_lone(const struct sl_engine *e, uint32_t slot)
+{
+    const struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    return s != NULL && s->accuser_count <= 1 && !s->is_gone_elsewhere;
+}
+
 void sl_suspicion_heard(struct sl_engine *e, uint32_t slot, uint64_t word,
                         struct sl_accuser accuser)
 {
@@ -152,6 +158,7 @@ void sl_suspicion_raise_own(struct sl_engine *e, uint32_t slot, uint64_t asked)
     if (!s->mine)
         SL_STAT(e, suspicions_raised);
     s->mine = true;
+    s->is_gone_elsewhere |= !sl_word_is_live(asked);
     if (sl_word_status(asked) == SL_LEFT) {
         s->removed_word = asked;
         s->remover_id = e->self_id; /* the other view may not know the operator's node */

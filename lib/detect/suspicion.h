@@ -31,7 +31,8 @@ struct sl_suspicion {
     uint64_t death_accuser_word;       /* that accuser's word at that time */
     bool death_passed_on;              /* members that accepted the death have sent it, too */
     uint64_t removed_word, remover_id; /* a REMOVED that is held back; 0: none */
-    bool mine; /* this node's own probe failed: it may turn the suspicion into DEAD */
+    bool is_gone_elsewhere; /* this node probed the member because another view holds it gone */
+    bool mine;              /* this node's own probe failed: it may turn the suspicion into DEAD */
 };
 
 /* The suspicion of a member; NULL: there is none. */
@@ -39,6 +40,8 @@ struct sl_suspicion *sl_suspicion_of(const struct sl_engine *e, uint32_t slot);
 /* This node has suspected this life of the member for twice the longest suspicion time. Once is not
  * enough, because some refutations take longer if there are many false accusations. */
 bool sl_suspicion_is_long(const struct sl_engine *e, uint32_t slot, uint64_t word);
+/* The member is suspected, but at most one node accuses it, and no other view holds it gone. */
+bool sl_suspicion_is_lone(const struct sl_engine *e, uint32_t slot);
 
 /* This node's own probe of the member failed. asked: the word that the probe was about; LEFT if the
  * member is removed in another view. */

@@ -38,15 +38,6 @@ TEST(Detours, AMemberWhosePathIsCutOneWayIsKnownHereAndAccusedNowhere)
 class DetourProbes : public ProbeFixture
 {
   protected:
-    // Starts with an m that has never answered, so that each of its probes has one try.
-    void StartUnproven()
-    {
-        cluster.start(1, {1});
-        m.introduce(node());
-        for (Puppet &h : helpers)
-            Meet(h);
-    }
-
     // A probe of m that is answered through a helper alone.
     void ProbeByHelper()
     {
@@ -134,13 +125,50 @@ TEST_F(DetourProbes, AMemberBehindADetourIsProbedOutOfTurnOnceASecond)
     EXPECT_EQ(node().stats().probes, probes);
 }
 
-TEST_F(DetourProbes, ALostTryCountsAsLossOnceTheMemberHasAnsweredDirectly)
+TEST_F(DetourProbes, AKnownDetourIsProbedAgainWithOnePingAndNoHelper)
 {
-    StartUnproven();
+    Start();
+    ProbeDirectly();
+    ProbeByHelper();
+    ProbeByHelper();
+    m.received.clear();
+    helpers[0].received.clear();
+    sl_indirect_turn(&engine());
+    node().step(nullptr);
+    cluster.run(2 * kS);
+    EXPECT_EQ(m.received.size(), 1u);
+    EXPECT_EQ(Asked(helpers[0]), 0u);
+    EXPECT_FALSE(Suspected());
+    EXPECT_TRUE(NeedsDetour(cluster, 1, "m"));
+}
+
+TEST_F(DetourProbes, LostTriesCountAsLossOnceTheMemberHasAnsweredDirectly)
+{
+    Start();
+    ProbeDirectly();
     ProbeByHelper();
     EXPECT_EQ(sl_probe_path(&engine(), SlotOf("m"))->lost, 0u) << "the path may be cut";
     ProbeDirectly();
-    EXPECT_EQ(node().stats().path_lost_permille, 31u) << "one try weighs 1/32";
+    EXPECT_EQ(node().stats().path_lost_permille, 90u) << "each of three tries weighs 1/32";
+}
+
+TEST_F(DetourProbes, TheOnlyTryOfAProbeCountsAsLossAtOnceAndNotAgain)
+{
+    StartUnproven();
+    ProbeByHelper();
+    EXPECT_EQ(sl_probe_path(&engine(), SlotOf("m"))->lost, 65536u / 32);
+    ProbeDirectly();
+    EXPECT_EQ(node().stats().path_lost_permille, 30u);
+}
+
+TEST_F(DetourProbes, TheOnlyTryOfAProbeDoesNotRaiseALossAboveAnEighth)
+{
+    StartUnproven();
+    sl_round_trip *path = sl_probe_path(&engine(), SlotOf("m"));
+    sl_round_trip_note_tries(path, 5, 0);
+    const uint32_t before = path->lost;
+    ProbeByHelper();
+    EXPECT_EQ(path->lost, before) << "the paths to a whole zone may be cut";
 }
 
 TEST_F(DetourProbes, TheTriesOnAPathThatWasCutDoNotCountAsLoss)

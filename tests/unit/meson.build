@@ -84,6 +84,7 @@ unit_sources = files(
   'probe_plan_test.cc',
   'profile_test.cc',
   'probe_test.cc',
+  'weak_probe_test.cc',
   'proof_test.cc',
   'puppet.cc',
   'record_claim_test.cc',

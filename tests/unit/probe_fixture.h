@@ -31,6 +31,15 @@ class ProbeFixture : public ::testing::Test
             Meet(h);
     }
 
+    // Starts with an m that has never answered, so that each of its probes has one try.
+    void StartUnproven()
+    {
+        cluster.start(1, {1});
+        m.introduce(node());
+        for (Puppet &h : helpers)
+            Meet(h);
+    }
+
     // The puppet becomes a member that has answered before.
     void Meet(Puppet &p)
     {

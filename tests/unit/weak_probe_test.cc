@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// A probe that has few tries or helpers goes on until its failure is evidence enough for a death.
+#include <algorithm>
+
+#include "probe_fixture.h"
+
+namespace
+{
+
+// Unless a test says so, the helpers send no receipts, as if they did not know m.
+class WeakProbe : public ProbeFixture
+{
+  protected:
+    // Returns the number of PINGs that m gets from a probe until it is dead.
+    size_t PingsUntilDead(sl_status elsewhere = SL_ALIVE)
+    {
+        node().step(nullptr);
+        sl_suspicion_raise_own(&engine(), SlotOf("m"), sl_word_with_status(m.word, elsewhere));
+        if (has_second_accuser)
+            helpers[0].gossip(node(), {helpers[0].accusation(
+                                          "m", sl_word_with_status(m.word, SL_SUSPECT), "h1")});
+        node().step(nullptr);
+        for (int i = 0; i < 400 && Suspected(); i++) {
+            node().step(nullptr);
+            sl_stall_heard(&engine()); // so the node is not cut off
+            cluster.run(50 * kMs);
+        }
+        EXPECT_EQ(node().status_of("m"), SL_DEAD);
+        return (size_t)std::count_if(m.received.begin(), m.received.end(),
+                                     [](const sl_header &h) { return h.type == SL_FRAME_PING; });
+    }
+
+    bool has_second_accuser = false;
+};
+
+TEST_F(WeakProbe, ALoneAccuserSendsSixPingsToAMemberThatNoHelperKnows)
+{
+    StartUnproven();
+    EXPECT_EQ(PingsUntilDead(), 6u);
+}
+
+TEST_F(WeakProbe, ThePingsOfHelpersCount)
+{
+    StartUnproven();
+    for (Puppet &h : helpers)
+        h.receipts = true;
+    EXPECT_EQ(PingsUntilDead(), 3u);
+}
+
+TEST_F(WeakProbe, ThreePingsSufficeIfAnotherNodeAccusesTheMemberToo)
+{
+    StartUnproven();
+    has_second_accuser = true;
+    EXPECT_EQ(PingsUntilDead(), 3u);
+}
+
+TEST_F(WeakProbe, ThreePingsSufficeIfAnotherViewHoldsTheMemberDead)
+{
+    StartUnproven();
+    EXPECT_EQ(PingsUntilDead(SL_DEAD), 3u);
+}
+
+TEST_F(WeakProbe, ALossyPathNeedsUpToTwiceAsManyPings)
+{
+    StartUnproven();
+    sl_round_trip_note_tries(sl_probe_path(&engine(), SlotOf("m")), 100, 0);
+    EXPECT_EQ(PingsUntilDead(SL_DEAD), 6u);
+}
+
+TEST_F(WeakProbe, AMemberThatHasAnsweredGetsOnlyTheUsualTries)
+{
+    Start();
+    EXPECT_EQ(PingsUntilDead(), 3u);
+}
+
+TEST_F(WeakProbe, AJoiningNodeMakesUpForHelpersEvenIfTheMemberHasAnswered)
+{
+    cluster.start(1, {99});
+    Meet(m);
+    Meet(helpers[0]);
+    ASSERT_EQ(engine().phase, SL_PHASE_JOINING);
+    EXPECT_EQ(PingsUntilDead(), 6u);
+}
+
+} // namespace
