@@ -87,7 +87,7 @@ static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
     else
         copy_text(m->zone, sizeof(m->zone), "default", 7);
     m->status = (uint8_t)sl_census_status(engine, item);
-    m->up = m->status <= SL_STATUS_SUSPECT;
+    m->up = m->status <= SL_STATUS_SUSPECT && sl_engine_member_is_up(engine, m->id);
     paths_fill(engine, m);
     m->flapping = sl_engine_is_flapping(engine, m->id);
     /* A member of the other family can be probed only through a member that has both families. */

@@ -131,16 +131,19 @@ struct sl_node_info {
     struct sl_trouble troubles[SL_NODE_TROUBLES_MAX]; /* oldest first */
 };
 
-/* Counts the members that traffic may go to. */
+/* Counts the members that traffic may go to. While a node joins, that is only the node itself. */
 static inline uint32_t sl_node_up_count(const struct sl_node_info *info)
 {
-    return info->members_by_status[SL_STATUS_ALIVE] + info->members_by_status[SL_STATUS_SUSPECT];
+    const uint32_t count =
+        info->members_by_status[SL_STATUS_ALIVE] + info->members_by_status[SL_STATUS_SUSPECT];
+    return info->phase == SL_PHASE_JOINING && count > 1 ? 1 : count;
 }
 
 /* Members that are in the cluster, whether traffic may go to them or not. */
 static inline uint32_t sl_node_live_count(const struct sl_node_info *info)
 {
-    uint32_t count = sl_node_up_count(info);
+    uint32_t count =
+        info->members_by_status[SL_STATUS_ALIVE] + info->members_by_status[SL_STATUS_SUSPECT];
     for (uint32_t i = SL_STATUS_UNREACHABLE; i < SL_NODE_STATUSES; i++)
         count += info->members_by_status[i];
     return count;

@@ -82,7 +82,12 @@ static const char *up_text(const struct sl_cli *cli, const struct sl_node_event 
                                        sizeof(member)) != SL_CLI_OK)
         return "";
     sl_control_sanitize_member(&member);
-    return member.id == event->id && member.up ? "yes" : "no";
+    if (member.id != event->id)
+        return "no";
+    /* Only a joining node says this. A "no" would make programs drop members that are well. */
+    if (!member.up && member.status <= SL_STATUS_SUSPECT)
+        return "";
+    return member.up ? "yes" : "no";
 }
 
 static void set_environment(const struct sl_cli *cli, const struct sl_node_event *event,

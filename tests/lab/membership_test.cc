@@ -32,6 +32,26 @@ size_t place_of(const std::vector<std::string> &types, const std::string &type)
     return (size_t)(std::find(types.begin(), types.end(), type) - types.begin());
 }
 
+/* Each is the other's only seed, so both wait for a member that has joined. */
+TEST_F(Membership, AJoiningNodeCallsNoOtherMemberUp)
+{
+    build(2);
+    Node first(net(), 1), second(net(), 2);
+    const auto flags = [](const std::string &seed) {
+        return Flags{"--join.seeds=" + seed, "--protocol.join_retry_min=10s",
+                     "--protocol.gossip_interval=1s"};
+    };
+    first.start(flags("10.77.0.2"));
+    ASSERT_TRUE(first.logs("is up"));
+    second.start(flags("10.77.0.1"));
+    ASSERT_TRUE(await("n2 knows n1", [&] { return second.status_of("n1") == "alive"; }));
+    const std::string members = second.ask({"members", "--json"})->out();
+    const std::string info = second.ask({"info", "--json"})->out();
+    ASSERT_EQ(second.phase(), "joining");
+    EXPECT_NE(members.find("\"up\": false"), std::string::npos) << members;
+    EXPECT_NE(info.find("\"up\": 1,"), std::string::npos) << info;
+}
+
 TEST_F(Membership, FiveNodesFormFromOneSeed)
 {
     Cluster cluster = five();

@@ -66,6 +66,21 @@ TEST_F(CliExec, LearnsWhetherTrafficMayGoToTheMember)
     EXPECT_EQ(out_, "yes\nno\nno\nno\n");
 }
 
+TEST_F(CliExec, WhetherAMemberIsUpIsLeftOpenWhileTheNodeJoins)
+{
+    fake_.add_member("n1", SL_ALIVE, 1);
+    fake_.add_member("n2", SL_ALIVE, 2);
+    fake_.phase = SL_PHASE_JOINING;
+    sl_node_event event = {};
+    event.type = SL_EVENT_MEMBER_ALIVE;
+    event.id = 2;
+    event.word = sl_word(1700000000, 0, SL_ALIVE);
+    fake_.add_event(event);
+    serve();
+    ASSERT_EQ(run({"events", "--exec", program("echo up=$STARLING_UP")}), 0) << err_;
+    EXPECT_EQ(out_, "up=\n");
+}
+
 TEST_F(CliExec, OneThatFailsIsReportedAndTheNextEventComes)
 {
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");

@@ -350,15 +350,15 @@ class FakeNode
 
     // Completes a member as a node does: a revoked one has that status, and `up` follows from the
     // status.
-    static struct sl_member_info shown(struct sl_member_info m)
+    struct sl_member_info shown(struct sl_member_info m) const
     {
         if (m.revoked)
             m.status = SL_STATUS_REVOKED;
-        m.up = m.status <= SL_STATUS_SUSPECT;
+        m.up = m.status <= SL_STATUS_SUSPECT && (m.self || phase != SL_PHASE_JOINING);
         return m;
     }
 
-    static void count(const struct sl_member_info &m, struct sl_node_info *info)
+    void count(const struct sl_member_info &m, struct sl_node_info *info) const
     {
         info->members_by_status[shown(m).status]++;
     }
