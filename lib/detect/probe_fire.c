@@ -78,13 +78,19 @@ static void failed(struct sl_engine *e, struct sl_probe *p)
         accuse(e, &silent);
 }
 
+/* Long final probes of many silent members would take all probes, and real crashes would wait. */
+static bool are_probes_scarce(const struct sl_engine *e)
+{
+    return __builtin_popcountll(e->detect->probes_used) > SL_PROBES_MAX / 4 * 3;
+}
+
 /* PINGs that the target must have missed, from this node and from helpers together. One lost frame
  * must not be enough for an accusation, so these are as many as a usual probe has tries. A death
  * needs more on a lossy path, and twice that if no other node vouches for it. */
 static uint32_t pings_wanted(struct sl_engine *e, const struct sl_probe *p)
 {
     const uint32_t usual = e->config.probe_tries;
-    if (p->purpose != SL_PROBE_FINAL)
+    if (p->purpose != SL_PROBE_FINAL || are_probes_scarce(e))
         return usual;
     const uint32_t tries = sl_round_trip_tries(sl_probe_path(e, p->slot), usual, 2 * usual);
     return sl_suspicion_is_lone(e, p->slot) ? 2 * tries : tries;

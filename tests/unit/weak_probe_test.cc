@@ -67,6 +67,20 @@ TEST_F(WeakProbe, ALossyPathNeedsUpToTwiceAsManyPings)
     EXPECT_EQ(PingsUntilDead(SL_DEAD), 6u);
 }
 
+TEST_F(WeakProbe, ThreePingsSufficeWhileFewProbesAreFree)
+{
+    StartUnproven();
+    engine().detect->probes_used = UINT64_MAX << 16; // the final probe is the 49th of 64
+    EXPECT_EQ(PingsUntilDead(), 3u);
+}
+
+TEST_F(WeakProbe, ALoneAccuserSendsSixPingsWhileAQuarterOfTheProbesIsFree)
+{
+    StartUnproven();
+    engine().detect->probes_used = UINT64_MAX << 17;
+    EXPECT_EQ(PingsUntilDead(), 6u);
+}
+
 TEST_F(WeakProbe, AMemberThatHasAnsweredGetsOnlyTheUsualTries)
 {
     Start();
