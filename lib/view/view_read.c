@@ -98,10 +98,16 @@ uint32_t sl_view_write_item(const struct sl_store *store, const struct sl_item *
                         room_bytes);
 }
 
+/* A node alone finds some 20 silent members dead in a second, and a liar can give it thousands. So
+ * it shares them with other nodes while it has more suspects than this. */
+#define SUSPECTS_KEPT_MAX 256
+
 bool sl_view_is_withheld(const struct sl_store *store, const struct sl_item *item)
 {
-    return sl_word_status(item->word) == SL_SUSPECT &&
-           !sl_view_is_proven((const struct sl_view *)(const void *)store, item->slot);
+    const struct sl_view *view = (const struct sl_view *)(const void *)store;
+    return sl_word_status(item->word) == SL_SUSPECT && !sl_view_is_proven(view, item->slot) &&
+           __atomic_load_n(&view->summary.count_by_status[SL_SUSPECT], __ATOMIC_RELAXED) <=
+               SUSPECTS_KEPT_MAX;
 }
 
 uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint64_t *last_id,

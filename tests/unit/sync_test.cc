@@ -129,6 +129,29 @@ TEST(Sync, ASuspectIsPassedOnOnlyByANodeThatItHasAnswered)
     }
 }
 
+// A liar can give one node thousands of made-up suspects.
+TEST(Sync, SuspectsArePassedOnIfTheyAreTooManyForOneNodeToProbe)
+{
+    for (int count : {256, 257}) {
+        Pair pair;
+        ClusterNode &holder = pair.cluster.node(1);
+        Puppet liar(pair.cluster, 50, "m");
+        liar.introduce(holder);
+        const uint64_t suspect = sl_word_with_status(liar.word, SL_SUSPECT);
+        for (int i = 1; i < count; i++) {
+            pair.know(1, i, liar.word);
+            liar.gossip(holder, {liar.accusation("member-" + std::to_string(i), suspect, "x")});
+        }
+        liar.gossip(holder, {liar.accusation("m", suspect, "x")});
+        ASSERT_EQ(sl_view_summary(holder.engine->view)->count_by_status[SL_SUSPECT],
+                  (uint32_t)count);
+        sl_sync_start(holder.engine, &pair.cluster.node(2).endpoint, SL_SLOT_NONE, false);
+        holder.step(nullptr);
+        pair.cluster.run(kS);
+        EXPECT_EQ(pair.cluster.node(2).word_of("m") != 0, count > 256) << count;
+    }
+}
+
 // Another view's dead members are second-hand news: the node probes the member first.
 TEST(Sync, DeathThatOneSideMissedMakesItAskTheMember)
 {
