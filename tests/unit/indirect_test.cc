@@ -83,6 +83,9 @@ TEST_F(DetourProbes, ProbesWithOneTryShowADetourOnlyAfterFourLostPings)
         EXPECT_EQ(NeedsDetour(cluster, 1, "m"), lost == 4) << lost;
         cluster.run(kS);
     }
+    node().step(nullptr);
+    sl_indirect_turn(&engine());
+    EXPECT_TRUE(sl_probe_is_under_way(&engine(), SlotOf("m"), SL_PROBE_RECONNECT));
 }
 
 TEST_F(DetourProbes, AMemberThatHasLostOnePingIsProbedAgainAsSoonAsItsAddressAllows)
@@ -169,6 +172,28 @@ TEST_F(DetourProbes, TheOnlyTryOfAProbeDoesNotRaiseALossAboveAnEighth)
     const uint32_t before = path->lost;
     ProbeByHelper();
     EXPECT_EQ(path->lost, before) << "the paths to a whole zone may be cut";
+    ProbeDirectly();
+    EXPECT_GT(path->lost, before) << "the path works, so the try was lost";
+}
+
+TEST_F(DetourProbes, OnlyTheFirstLostTryToAMemberCountsAtOnce)
+{
+    StartUnproven();
+    ProbeByHelper();
+    cluster.run(kS);
+    ProbeByHelper();
+    EXPECT_EQ(sl_probe_path(&engine(), SlotOf("m"))->lost, 65536u / 32);
+}
+
+TEST_F(DetourProbes, ATryThatCountedAtOnceIsNotTakenOffLaterLosses)
+{
+    StartUnproven();
+    ProbeByHelper();
+    ProbeDirectly();
+    sl_probe_path(&engine(), SlotOf("m"))->lost = 0;
+    ProbeByHelper();
+    ProbeDirectly();
+    EXPECT_EQ(node().stats().path_lost_permille, 90u) << "each of three tries weighs 1/32";
 }
 
 TEST_F(DetourProbes, TheTriesOnAPathThatWasCutDoNotCountAsLoss)

@@ -129,6 +129,41 @@ TEST(Sync, ASuspectIsPassedOnOnlyByANodeThatItHasAnswered)
     }
 }
 
+TEST(Sync, ASuspectThatIsNotPassedOnHoldsUpNoOtherMember)
+{
+    for (int knows : {1, 2}) {
+        Pair pair;
+        for (int i = 0; i < 40; i++)
+            pair.know(knows, i);
+        ClusterNode &holder = pair.cluster.node(knows);
+        Puppet m(pair.cluster, 50, "m");
+        m.introduce(holder);
+        m.gossip(holder, {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "x")});
+        sl_sync_start(pair.cluster.node(1).engine, &pair.cluster.node(2).endpoint, SL_SLOT_NONE,
+                      false);
+        pair.cluster.node(1).step(nullptr);
+        pair.cluster.run(kS);
+        EXPECT_EQ(sl_view_summary(pair.cluster.node(3 - knows).engine->view)->live_count, 42u)
+            << knows;
+    }
+}
+
+TEST(Sync, OnlyASuspectIsWithheldForNotHavingAnswered)
+{
+    Pair pair;
+    Puppet m(pair.cluster, 50, "m");
+    m.introduce(pair.cluster.node(1));
+    const sl_view *view = pair.cluster.node(1).engine->view;
+    const sl_store *store = sl_view_store(view);
+    for (sl_status status : {SL_ALIVE, SL_SUSPECT, SL_DEAD, SL_LEFT}) {
+        struct sl_item item {
+        };
+        item.slot = sl_view_find(view, m.id_of("m"), nullptr);
+        item.word = sl_word_with_status(m.word, status);
+        EXPECT_EQ(store->config.kind->is_withheld(store, &item), status == SL_SUSPECT) << status;
+    }
+}
+
 // A liar can give one node thousands of made-up suspects.
 TEST(Sync, SuspectsArePassedOnIfTheyAreTooManyForOneNodeToProbe)
 {

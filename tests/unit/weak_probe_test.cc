@@ -26,6 +26,11 @@ class WeakProbe : public ProbeFixture
             cluster.run(50 * kMs);
         }
         EXPECT_EQ(node().status_of("m"), SL_DEAD);
+        return Pings();
+    }
+
+    size_t Pings() const
+    {
         return (size_t)std::count_if(m.received.begin(), m.received.end(),
                                      [](const sl_header &h) { return h.type == SL_FRAME_PING; });
     }
@@ -65,6 +70,55 @@ TEST_F(WeakProbe, ALossyPathNeedsUpToTwiceAsManyPings)
     StartUnproven();
     sl_round_trip_note_tries(sl_probe_path(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(SL_DEAD), 6u);
+}
+
+TEST_F(WeakProbe, ALoneAccuserOnALossyPathSendsTwelvePings)
+{
+    StartUnproven();
+    sl_round_trip_note_tries(sl_probe_path(&engine(), SlotOf("m")), 100, 0);
+    EXPECT_EQ(PingsUntilDead(), 12u);
+}
+
+TEST_F(WeakProbe, NeverHasMoreTriesThanItsNumberCanCount)
+{
+    StartUnproven();
+    engine().config.probe_tries = SL_TRIES_MAX / 2 + 1;
+    EXPECT_EQ(PingsUntilDead(), (size_t)SL_TRIES_MAX);
+}
+
+TEST_F(WeakProbe, ASuspicionNeedsOnlyThreePingsEvenOnALossyPath)
+{
+    StartUnproven();
+    sl_round_trip_note_tries(sl_probe_path(&engine(), SlotOf("m")), 100, 0);
+    Probe();
+    for (int i = 0; i < 400 && !Suspected(); i++) {
+        node().step(nullptr);
+        sl_stall_heard(&engine());
+        cluster.run(50 * kMs);
+    }
+    EXPECT_EQ(Pings(), 3u);
+}
+
+TEST_F(WeakProbe, OneThatAccusesNobodyHasOnePing)
+{
+    StartUnproven();
+    ASSERT_TRUE(sl_probe_start(&engine(), SlotOf("m"), SL_PROBE_RECONNECT, m.word));
+    node().step(nullptr);
+    cluster.run(5 * kS);
+    EXPECT_EQ(Pings(), 1u);
+}
+
+TEST_F(WeakProbe, ASuspicionIsLoneUntilAnotherViewHoldsTheMemberGone)
+{
+    StartUnproven();
+    const uint32_t slot = SlotOf("m");
+    sl_suspicion_raise_own(&engine(), slot, m.word);
+    sl_suspicion_restart(&engine(), SL_ZONES_MAX);
+    EXPECT_TRUE(sl_suspicion_is_lone(&engine(), slot)) << "it has no accuser now";
+    sl_suspicion_raise_own(&engine(), slot, sl_word_with_status(m.word, SL_LEFT));
+    EXPECT_FALSE(sl_suspicion_is_lone(&engine(), slot));
+    sl_suspicion_raise_own(&engine(), slot, m.word);
+    EXPECT_FALSE(sl_suspicion_is_lone(&engine(), slot)) << "a later probe changes nothing";
 }
 
 TEST_F(WeakProbe, ThreePingsSufficeWhileFewProbesAreFree)

@@ -154,6 +154,29 @@ TEST_F(ZoneRule, ChecksDoNotKeepToTheSameMembers)
     }
 }
 
+// They are the most likely to be alive if most of the zone has died.
+TEST_F(ZoneRule, ACheckAsksTwoOfTheThreeMembersThatAnsweredLast)
+{
+    passive = 1;
+    form(10, 10, 0);
+    sl_engine *e = cluster.node(1).engine;
+    const auto slot_of = [&](int number) {
+        return sl_view_find(e->view, cluster.node(1).id_of("n" + std::to_string(number)), nullptr);
+    };
+    const uint32_t zone = sl_zones_of(&e->zones, slot_of(101));
+    for (int i = 0; i < 10; i++) {
+        cluster.node(1).step(nullptr);
+        for (int number : {101, 102, 103})
+            sl_zones_answered(&e->zones, slot_of(number));
+        sl_zone_check(e, zone, SL_SLOT_NONE);
+        int asked = 0;
+        for (int number : {101, 102, 103})
+            asked += sl_probe_is_under_way(e, slot_of(number), SL_PROBE_WITNESS);
+        EXPECT_GE(asked, 2) << i;
+        cluster.run(2 * sl_zone_pause_ns(e, zone, 3 * sl_probe_pings(e, zone)));
+    }
+}
+
 TEST_F(ZoneRule, AZoneOfFewerThanEightIsJudgedMemberByMember)
 {
     form(7, 10, 10);
