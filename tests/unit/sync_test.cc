@@ -129,6 +129,64 @@ TEST(Sync, ASuspectIsPassedOnOnlyByANodeThatItHasAnswered)
     }
 }
 
+TEST(Sync, ASuspectThatIsNotPassedOnHoldsUpNoOtherMember)
+{
+    for (int knows : {1, 2}) {
+        Pair pair;
+        for (int i = 0; i < 40; i++)
+            pair.know(knows, i);
+        ClusterNode &holder = pair.cluster.node(knows);
+        Puppet m(pair.cluster, 50, "m");
+        m.introduce(holder);
+        m.gossip(holder, {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "x")});
+        sl_sync_start(pair.cluster.node(1).engine, &pair.cluster.node(2).endpoint, SL_SLOT_NONE,
+                      false);
+        pair.cluster.node(1).step(nullptr);
+        pair.cluster.run(kS);
+        EXPECT_EQ(sl_view_summary(pair.cluster.node(3 - knows).engine->view)->live_count, 42u)
+            << knows;
+    }
+}
+
+TEST(Sync, OnlyASuspectIsWithheldForNotHavingAnswered)
+{
+    Pair pair;
+    Puppet m(pair.cluster, 50, "m");
+    m.introduce(pair.cluster.node(1));
+    const sl_view *view = pair.cluster.node(1).engine->view;
+    const sl_store *store = sl_view_store(view);
+    for (sl_status status : {SL_ALIVE, SL_SUSPECT, SL_DEAD, SL_LEFT}) {
+        struct sl_item item {
+        };
+        item.slot = sl_view_find(view, m.id_of("m"), nullptr);
+        item.word = sl_word_with_status(m.word, status);
+        EXPECT_EQ(store->config.kind->is_withheld(store, &item), status == SL_SUSPECT) << status;
+    }
+}
+
+// A liar can give one node thousands of made-up suspects.
+TEST(Sync, SuspectsArePassedOnIfTheyAreTooManyForOneNodeToProbe)
+{
+    for (int count : {256, 257}) {
+        Pair pair;
+        ClusterNode &holder = pair.cluster.node(1);
+        Puppet liar(pair.cluster, 50, "m");
+        liar.introduce(holder);
+        const uint64_t suspect = sl_word_with_status(liar.word, SL_SUSPECT);
+        for (int i = 1; i < count; i++) {
+            pair.know(1, i, liar.word);
+            liar.gossip(holder, {liar.accusation("member-" + std::to_string(i), suspect, "x")});
+        }
+        liar.gossip(holder, {liar.accusation("m", suspect, "x")});
+        ASSERT_EQ(sl_view_summary(holder.engine->view)->count_by_status[SL_SUSPECT],
+                  (uint32_t)count);
+        sl_sync_start(holder.engine, &pair.cluster.node(2).endpoint, SL_SLOT_NONE, false);
+        holder.step(nullptr);
+        pair.cluster.run(kS);
+        EXPECT_EQ(pair.cluster.node(2).word_of("m") != 0, count > 256) << count;
+    }
+}
+
 // Another view's dead members are second-hand news: the node probes the member first.
 TEST(Sync, DeathThatOneSideMissedMakesItAskTheMember)
 {
