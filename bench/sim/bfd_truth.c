@@ -69,12 +69,18 @@ static uint64_t deaf_since_ns(const struct sim_world *w, const struct sim_side *
     return since_ns;
 }
 
+/* A starved node gets its usual pace back only at its first poll after the end. */
+static uint64_t starved_until_ns(const struct sim_node *node)
+{
+    return node->starved_until_ns + node->poll_every_ns;
+}
+
 /* Returns when the node recovered from its last fault. */
 static uint64_t whole_since_ns(const struct sim_node *node, uint64_t promise_ns)
 {
     bool was_long = node->resumed_ns > node->paused_ns + promise_ns;
     uint64_t since_ns = most(node->born_ns, was_long ? node->resumed_ns : 0);
-    return most(since_ns, most(node->clog_until_ns, node->starved_until_ns));
+    return most(since_ns, most(node->clog_until_ns, starved_until_ns(node)));
 }
 
 /* When the last fault of the session's path and nodes has ended, or will end. */
@@ -171,7 +177,7 @@ static uint64_t bearable_ns(const struct sim_world *w, const struct sim_side *si
 static void check_up(struct sim_world *w, const struct sim_side *side)
 {
     const struct sim_node *node = &w->nodes[side->node];
-    uint64_t from_ns = most(node->born_ns, most(node->resumed_ns, node->starved_until_ns));
+    uint64_t from_ns = most(node->born_ns, most(node->resumed_ns, starved_until_ns(node)));
     uint64_t heard_ns = sim_side_is_by_gossip(side) ? deaf_since_ns(w, side) : side->heard_ns;
     from_ns = most(from_ns, most(heard_ns, side->changed_ns));
     if (from_ns >= w->now_ns)
