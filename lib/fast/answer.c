@@ -91,7 +91,8 @@ uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *b
 
 /* After a pause the RX queue holds every try of each probe, from the origin and all its helpers.
  * Once a quarter of the byte cap is used, answer a probe at most once directly and twice through
- * helpers. */
+ * helpers of each zone. Behind a cut of one direction, the nearest helpers cannot pass an ACK on.
+ */
 #define ACKS_DIRECT    1
 #define ACKS_RELAYED   2
 /* Soft state may keep the load above a quarter for good. So all helpers are answered while ACKs
@@ -117,6 +118,11 @@ static enum sl_ping_rank rank_ping(struct sl_pass *pass, uint32_t bytes, uint64_
     return is_over ? SL_PING_PAIRED : SL_PING_MODEST;
 }
 
+static uint32_t zone_of_sender(struct sl_pass *pass)
+{
+    return __atomic_load_n(&pass->fast->zone_of_slot[sl_pass_sender(pass)->slot], __ATOMIC_RELAXED);
+}
+
 /* Returns why the PING gets no ACK, or SL_DROP_COUNT if it gets one. */
 static __attribute__((noinline)) enum sl_drop take_ack(struct sl_pass *pass)
 {
@@ -131,7 +137,8 @@ static __attribute__((noinline)) enum sl_drop take_ack(struct sl_pass *pass)
         return SL_DROP_BYTE_CAP;
     bool direct = !scarce && pass->frame->header.sender_id == body->origin_id;
     uint64_t occasion = scarce ? pass->now_ns >> 30 : pass->frame->header.probe;
-    uint64_t key = sl_mix(sl_mix(body->origin_id, occasion), 2 * rank + direct) & ~255ull;
+    uint64_t way = (scarce ? 0 : zone_of_sender(pass) << 8) + 2 * rank + direct;
+    uint64_t key = sl_mix(sl_mix(body->origin_id, occasion), way) & ~255ull;
     uint64_t *place = &lane->acked[key >> 56];
     uint64_t acks = (*place & ~255ull) == key ? *place & 255 : 0;
     const bool are_few = acks_bytes * lane->lane_count * FEW_ACKS_PARTS <= cap;

@@ -156,6 +156,20 @@ TEST_F(FastTest, PingsThatWaitedDuringALongPauseAreLeftToTheStages)
     EXPECT_TRUE(is_usual_after(SECOND / 50));
 }
 
+TEST_F(FastTest, UnderLoadAHelperInAnotherZoneIsAnsweredAfterTwoInOneZone)
+{
+    const Bytes relayed = probe(SL_FRAME_PING, B, SELF, A);
+    fast.byte_cap = 20000;
+    sl_meter_add(&lane.meter, now, 5000);
+    sl_meter_add(&lane.acks[SL_PING_ANY], now, fast.byte_cap / 32);
+    from = v4(2);
+    EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(relayed), SL_VERDICT_DONE);
+    zones[sl_view_find(fast.view, B, nullptr)] = 1;
+    EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER) << "only its way back may work";
+}
+
 TEST_F(FastTest, WhoFindsAProbesEveryTryInItsQueueAnswersItThreeTimesFromAQuarterOfTheCapOn)
 {
     Bytes direct = probe(SL_FRAME_PING, A, SELF, A), relayed = probe(SL_FRAME_PING, B, SELF, A);
