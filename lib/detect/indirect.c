@@ -8,9 +8,9 @@
 #define TRIES_WANTED         4
 #define TRIES_OF_A_PROBE_MAX (TRIES_WANTED - 1)
 
-/* A member may be reachable only through helpers from everywhere. All nodes together then probe it
- * SHARE times as often as other members. */
-#define SHARE        4
+/* A member may be reachable only through helpers from everywhere. All nodes together then send it
+ * SHARE times as many PINGs as other members get. */
+#define SHARE        16
 #define AGAIN_NS_MIN 1000000000ull /* between two probes of a member out of its turn */
 
 static struct sl_indirect *find(struct sl_engine *e, uint64_t id)

@@ -150,7 +150,7 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
     const bool awaits_other = sl_probe_awaits_other(e, p);
     if (p->helper_rounds == 0 || awaits_other)
         sl_probe_try_other(e, p);
-    if (p->helper_rounds == 0 && p->purpose != SL_PROBE_WITNESS)
+    if (p->helper_rounds == 0 && sl_probe_measures_health(p)) /* else it accuses nobody */
         sl_zone_rule_unanswered(e, p->slot, p->started_ns);
     uint64_t wait_ns = sl_probe_ask_helpers(e, p);
     if (wait_ns != 0) {
