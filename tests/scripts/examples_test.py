@@ -8,7 +8,12 @@ import tempfile
 import unittest
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "scripts/examples"
-GROUT = "VRF  ID  ORIGIN  IFACE  TYPE  INFO\n0  7  user  p0  L3\n0  1002  user  p0  L3\n0  1009  user  p0  L3\n"
+GROUT = """VRF   ID    ORIGIN  IFACE  TYPE   INFO
+main  7     static  p0     L3     family=ipv4 addr=192.0.2.7 state=new
+main  1002  static  p0     L3     family=ipv4 addr=192.0.2.2 state=new
+main  1009  static  p0     L3     family=ipv4 addr=192.0.2.9 state=new
+      100   static         group  id(1002/1) id(1009/1)
+"""
 VPP = """198.51.100.0/24 fib:0 index:25 locks:2
       path:[35] pl-index:31 ip4 weight=1 pref=0 recursive:  oper-flags:resolved,
         via 192.0.2.2 in fib:0 via-fib:24 via-dpo:[dpo-load-balance:26]
@@ -38,7 +43,7 @@ class Examples(unittest.TestCase):
             fake.write_text(f"""#!/bin/sh
 case "$*" in
 *show* | "-o nexthop") cat "{self.folder}/{command}.table" ;;
-"-batch -") cat >>"{self.folder}/asked" ;;
+"-batch -" | --err-exit) cat >>"{self.folder}/asked" ;;
 *) echo "$*" >>"{self.folder}/asked" ;;
 esac
 """)
