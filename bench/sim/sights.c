@@ -3,12 +3,20 @@
 
 #include "bench/sim/trace.h"
 #include "bench/sim/world.h"
+#include "lib/api/hard_facts.h"
 
 static bool is_way_cut(const struct sim_world *w, uint32_t from, uint32_t to)
 {
     const struct sim_way *way = sim_places_between(&w->network.places, from, to);
     bool echo = way->healed_ns != 0 && w->now_ns - way->healed_ns < sim_world_echo_ns(w);
     return way->cut || echo;
+}
+
+/* An allowance may reach a node late, if its relays cannot read the store. */
+static bool still_refuses(const struct sim_world *w, uint32_t node, uint32_t member)
+{
+    return w->nodes[node].state != SIM_NODE_DOWN &&
+           sl_is_denied(w->nodes[node].engine, w->directory.entries[member].id);
 }
 
 /* True also shortly after a cut, while deaths that it caused are still spreading. A revoked node is
@@ -19,7 +27,7 @@ static bool is_cut(const struct sim_world *w, uint32_t a, uint32_t b)
     bool echo =
         w->healed_ns != 0 && zone_a != zone_b && w->now_ns - w->healed_ns < sim_world_echo_ns(w);
     return echo || is_way_cut(w, a, b) || is_way_cut(w, b, a) || sim_authority_lets_refuse(w, a) ||
-           sim_authority_lets_refuse(w, b);
+           sim_authority_lets_refuse(w, b) || still_refuses(w, a, b) || still_refuses(w, b, a);
 }
 
 static bool is_excused(const struct sim_node *member)
@@ -174,6 +182,8 @@ static void saw_decision(struct sim_world *w, const struct sim_node *viewer,
         sim_watch_sight(&all[member->revocation], sim_world_ns(w), viewer->number);
     else if (!sim_authority_allowed(w, member->number))
         sim_world_count(w, SIM_METRIC_unrevoked, 1);
+    else if (!sim_authority_revokes(w, member->number)) /* this viewer has refused it until now */
+        w->authority.refused_until_ns[member->number] = w->now_ns + sim_world_echo_ns(w);
 }
 
 /* Returns the highest word of the member that can exist. */
