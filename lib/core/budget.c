@@ -71,8 +71,23 @@ uint32_t sl_budget_cap(const struct sl_engine *e)
     return e->is_seed && e->config.byte_cap_seed > cap ? e->config.byte_cap_seed : cap;
 }
 
+/* Lanes answer repairs of members only under a low load, and much soft state is a high load for as
+ * long as it lasts. This much of it does not count; the rest of the cap is for peaks. */
+#define SOFT_SIXTEENTHS_MAX 7
+
+/* A node receives about as much soft state as it sends. */
+static uint32_t soft_sixteenths(struct sl_engine *e)
+{
+    const uint64_t sent = sl_meter_sum(&e->soft_meter, e->now_ns);
+    if (sent < sixteenths(e->config.byte_cap, 2))
+        return 0;
+    const uint64_t share = 2 * sent * 16 / sl_budget_cap(e);
+    return share < SOFT_SIXTEENTHS_MAX ? (uint32_t)share : SOFT_SIXTEENTHS_MAX;
+}
+
 void sl_budget_publish(struct sl_engine *e)
 {
+    __atomic_store_n(&e->fast.soft_sixteenths, soft_sixteenths(e), __ATOMIC_RELAXED);
     __atomic_store_n(&e->fast.byte_cap, sl_budget_cap(e), __ATOMIC_RELAXED);
 }
 

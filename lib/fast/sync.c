@@ -151,6 +151,7 @@ enum sl_verdict sl_pass_answer_sync(struct sl_pass *pass)
     uint32_t limit = length_limit(pass, proven);
     uint32_t sixteenths = proven ? SL_SYNC_SIXTEENTHS : SL_SYNC_SIXTEENTHS_STRANGER;
     uint32_t served = proven ? served_bytes(pass) : 0;
+    sixteenths += __atomic_load_n(&pass->fast->soft_sixteenths, __ATOMIC_RELAXED);
     if (!sl_pass_has_room(pass, limit + served, sixteenths))
         return sl_pass_drop(pass, SL_DROP_BYTE_CAP);
     if (!proven && !sl_pass_may_serve(pass, limit, SL_CLASS_BULK))

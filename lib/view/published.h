@@ -21,8 +21,8 @@ struct sl_rumour_block {
 struct sl_paths; /* paths.h */
 
 /* The fast path's knowledge of its node. Written by the engine; everything except `block`,
- * `denied`, `birth_word`, `path_bytes`, `path_bytes_least`, `byte_cap`, `word_most` and
- * `unreachable_zones` is fixed after creation. */
+ * `denied`, `birth_word`, `path_bytes`, `path_bytes_least`, `byte_cap`, `word_most`,
+ * `soft_sixteenths` and `unreachable_zones` is fixed after creation. */
 struct sl_fast {
     const struct sl_view *view;
     const struct sl_store
@@ -44,7 +44,8 @@ struct sl_fast {
                                   relaxed */
     uint32_t byte_cap;  /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
     uint64_t word_most; /* greatest word that is accepted now; load relaxed */
-    uint32_t piggyback_bytes_per_second;      /* rumours that all lanes' answers may carry */
+    uint32_t piggyback_bytes_per_second; /* rumours that all lanes' answers may carry */
+    uint32_t soft_sixteenths; /* of the cap: soft state that gives way to repairs; load relaxed */
     uint64_t unreachable_zones[SL_ZONES_MAX]; /* ids; 0 = none here. Relaxed loads and stores */
     uint16_t path_bytes[SL_ZONES_MAX]; /* longest frame to each zone, by its index; load relaxed */
     const uint8_t *zone_of_slot;       /* load relaxed */

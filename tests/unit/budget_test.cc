@@ -171,6 +171,22 @@ TEST_F(Speaker, MuchSoftStateBorrowsUntilManyMembersChangeAndLeavesOthersTheirRo
     EXPECT_EQ(sl_budget_soft_first(e), 0u);
 }
 
+TEST_F(Speaker, WorkersLearnHowMuchOfTheCapMuchSoftStateTakes)
+{
+    config.byte_cap_joining = config.byte_cap_seed = config.byte_cap;
+    start();
+    const auto after_sending = [&](uint64_t bytes) {
+        sl_budget_soft_sent(e, bytes);
+        sl_budget_publish(e);
+        return e->fast.soft_sixteenths;
+    };
+    EXPECT_EQ(after_sending(config.byte_cap / 16), 0u);
+    EXPECT_EQ(after_sending(config.byte_cap / 16), 4u) << "as much comes in";
+    EXPECT_EQ(after_sending(config.byte_cap), 7u);
+    run(3 * kS);
+    EXPECT_EQ(e->fast.soft_sixteenths, 0u);
+}
+
 TEST_F(Speaker, HelpersShrinkToOneNearTheCap)
 {
     start();

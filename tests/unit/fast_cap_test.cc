@@ -36,6 +36,19 @@ TEST_F(FastTest, StrangersSyncRequestsAreRefusedBeforeThoseOfMembers)
     }
 }
 
+TEST_F(FastTest, SoftStateDoesNotKeepSyncRequestsFromBeingAnswered)
+{
+    fast.byte_cap = 20000;
+    sl_meter_add(&lane.meter, now, 13000);
+    for (uint32_t soft_sixteenths : {0, 7}) {
+        fast.soft_sixteenths = soft_sixteenths;
+        for (uint64_t sender : {STRANGER, A}) {
+            Bytes request = sync(SL_FRAME_SYNC_REQUEST, sender, 0, UINT64_MAX, 0) + pad(500);
+            EXPECT_EQ(run(request) == SL_VERDICT_ANSWER, soft_sixteenths != 0);
+        }
+    }
+}
+
 TEST_F(FastTest, WhoIsNearItsCapHelpsNobodyButAnswers)
 {
     fast.byte_cap = 20000;
