@@ -19,7 +19,7 @@ struct sl_indirect {
     uint32_t slot;
     uint32_t lost_tries; /* of the probes in a row that were answered only through a helper; others
                             load it relaxed */
-    uint32_t counted;    /* those of them that the path's share of lost tries has already */
+    uint32_t counted;    /* how many of these tries are already counted as the path's loss */
     uint64_t due_ns;     /* time of its next probe out of turn */
 };
 
