@@ -29,7 +29,7 @@ lab_plain_interface() {
         link set $interface promisc on up"
 }
 
-# lab_mac SIDE NODE: 0 is the node's own end, 1 the bridge's, 2 a tap's kernel end; 3 and 4 are like 0 and 1 in
+# lab_mac SIDE NODE: 0 is the node's own end, 1 the bridge's; 3 and 4 are like 0 and 1 in
 # the second plane.
 lab_mac() { printf '02:53:4c:%02x:%02x:%02x' "$1" $(($2 / 256)) $(($2 % 256)); }
 
@@ -190,18 +190,4 @@ lab_capture() {
     interruptibly ip netns exec "${LAB}sw" timeout --signal=INT "$seconds" \
         tcpdump -i br0 -s 0 -U -Z root -w "$file" || status=$?
     [[ $status -eq 124 ]] || die "tcpdump ended early with status $status"
-}
-
-# lab_attach_tap NODE TAP: a tap made by the node's program joins the node's veth. The kernel's end needs a MAC
-# of its own: with the program's MAC the bridge would keep the program's frames for itself.
-lab_attach_tap() {
-    local node=$1 tap=$2 namespace=$LAB$1
-    ip -n "$namespace" link set "$tap" address "$(lab_mac 2 "$node")"
-    lab_plain_interface "$namespace" "$tap"
-    if ! ip -n "$namespace" link show br0 >/dev/null 2>&1; then
-        ip -n "$namespace" link add br0 type bridge stp_state 0 forward_delay 0 mcast_snooping 0
-        ip -n "$namespace" link set br0 addrgenmode none up
-        ip -n "$namespace" link set eth0 master br0
-    fi
-    ip -n "$namespace" link set "$tap" master br0
 }

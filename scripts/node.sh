@@ -32,8 +32,7 @@ node_keys() {
 
 # node_config NODE PORT HUGE
 node_config() {
-    local node=$1 port=$2 huge=$3 device=eth0
-    [[ $port != tap ]] || device=starling0
+    local node=$1 port=$2 huge=$3
     [[ $port != udp ]] || ip -n "$LAB$node" address replace "10.77.0.$node/24" dev eth0
     cat <<END
 [cluster]
@@ -42,7 +41,7 @@ profile = edge
 [node]
 name = n$node
 [port]
-spec = $port:$device
+spec = $port:eth0
 address = 10.77.0.$node/24
 mtu = 1500
 [join]
@@ -91,10 +90,6 @@ node_start() {
     NODE_PID[$node]=$!
     # Until exec the new process is still this script with its traps, which must not handle signals for the node.
     while [[ /proc/$!/exe -ef /proc/$$/exe ]]; do :; done
-    [[ $port != tap ]] || {
-        node_await "$node" "its tap device" ip -n "$LAB$node" link show starling0
-        lab_attach_tap "$node" starling0
-    }
 }
 
 node_ready() { node_await "$1" "an answer on its control socket" "$STARLING" --socket "$(node_socket "$1")" info; }

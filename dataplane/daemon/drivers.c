@@ -13,7 +13,7 @@ void sl_drivers_limit(const struct sl_port_spec *const *specs)
     limited_to = specs;
 }
 
-/* `file` is a library's file name without the prefix, such as "net_tap.so.23.0". */
+/* `file` is a library's file name without the prefix, such as "net_memif.so.23.0". */
 static bool is_driver(const char *file, const char *driver)
 {
     return driver != NULL && strncmp(file, driver, strlen(driver)) == 0 &&

@@ -94,7 +94,7 @@ int sl_port_keeper_fd(const struct sl_port_keeper *k)
 
 static bool has_kernel_addresses(const struct sl_port_keeper *k)
 {
-    enum sl_port_kind kind = k->options->port.kind; /* a tap's other end is the kernel's own */
+    enum sl_port_kind kind = k->options->port.kind;
     return kind == SL_PORT_AF_PACKET || kind == SL_PORT_AF_XDP;
 }
 

@@ -100,7 +100,7 @@ static bool keeper_has_moved(struct sl_port_keeper *k)
     return (has_moved || is_lost) && !o->lacks_address;
 }
 
-/* A tap exists only while it is open; any other interface must be there and up first. */
+/* An interface must be there and up first. */
 static bool keeper_can_reopen(struct sl_port_keeper *k)
 {
     char why[SL_OPTIONS_WHY];
@@ -110,7 +110,7 @@ static bool keeper_can_reopen(struct sl_port_keeper *k)
         return true;
     const enum sl_port_kind kind = k->options->port.kind;
     const bool is_awaited = k->own->port->is_lost && kind != SL_PORT_UDP && kind != SL_PORT_MEMIF;
-    if (!is_awaited && !k->watch.replaced && !(k->watch.gone && kind == SL_PORT_TAP))
+    if (!is_awaited && !k->watch.replaced)
         return false;
     return sl_port_spec_check(&k->options->port, why, sizeof(why)) == 0;
 }

@@ -27,8 +27,6 @@ static uint64_t needed_by_port(enum sl_port_kind kind, uint32_t udp_port)
         return link | CAN(IPC_LOCK);
     case SL_PORT_AF_XDP:
         return link | CAN(IPC_LOCK) | CAN(BPF) | CAN(SYS_ADMIN);
-    case SL_PORT_TAP:
-        return link;
     default:
         return 0;
     }

@@ -25,14 +25,11 @@
 #define WRITING  (O_ACCMODE | O_CREAT | O_TRUNC)
 #define SPACES \
     (CLONE_NEWNS | CLONE_NEWUSER | CLONE_NEWNET | CLONE_NEWPID | CLONE_NEWIPC | CLONE_NEWUTS)
-/* Types of requests to ioctl(). A terminal's requests have the same type as a tap's, but lower
- * numbers. */
+/* Types of requests to ioctl(). */
 #define OF_TYPE       0xff00u
 #define OF_INTERFACES 0x8900u
 #define OF_VFIO       0x3b00u
 #define OF_RDMA       0x1b00u
-#define OF_HIGH_TYPE  0xff80u
-#define OF_TAPS       0x5480u
 
 /* The ports with which `calls` are allowed. With a mask, only if the argument has `value` under it;
  * further rows of the same call allow other values. */
@@ -103,13 +100,11 @@ static const struct row {
     /* The port: its state, and all that opens it again on an interface that was made anew. */
     {ANY, "ioctl", 1, OF_TYPE, OF_INTERFACES},
     {ANY, "ioctl", 1, NUMBER, FIONREAD}, /* used by the resolver */
-    {PORT(AF_PACKET) | PORT(TAP), "socket", 0, NUMBER, AF_PACKET},
+    {PORT(AF_PACKET), "socket", 0, NUMBER, AF_PACKET},
     {PORT(AF_XDP), "socket", 0, NUMBER, AF_XDP},
     {PORT(AF_XDP), "bpf", ALWAYS},
-    {PORT(MEMIF), "memfd_create", ALWAYS},     /* memory that both ends share */
-    {PORT(AF_XDP), "memfd_create", ALWAYS},    /* libbpf reserves descriptors of maps by it */
-    {PORT(TAP), "openat", 2, WRITING, O_RDWR}, /* /dev/net/tun */
-    {PORT(TAP), "ioctl", 1, OF_HIGH_TYPE, OF_TAPS},
+    {PORT(MEMIF), "memfd_create", ALWAYS},  /* memory that both ends share */
+    {PORT(AF_XDP), "memfd_create", ALWAYS}, /* libbpf reserves descriptors of maps by it */
     {PORT(PCI), "ioctl", 1, OF_TYPE, OF_VFIO},
     {PORT(PCI), "ioctl", 1, OF_TYPE, OF_RDMA},
 };

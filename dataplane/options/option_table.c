@@ -41,7 +41,7 @@ const struct sl_option sl_option_table[] = {
     ROW("port", "spec", PORT, port, 0, 0, NULL, "udp", NULL,
         "How the node sends and receives. udp: kernel sockets on the machine's address, without "
         "special rights; udp:IF: on the address of one interface. Polled ports: pci:0000:3b:00.0, "
-        "af_packet:IF, af_xdp:IF[,shared], tap:IF, memif:SOCKET[,role=server] or ring."),
+        "af_packet:IF, af_xdp:IF[,shared], memif:SOCKET[,role=server] or ring."),
     ROW("port", "address", PREFIX4, v4, 0, 0, NULL, "", NULL,
         "IPv4 address and prefix length. With udp it must be an address of the machine; empty: the "
         "address from which the machine reaches the first seed. Any other port needs an address of "

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Frames that the kernel dropped because a driver's ring or queue was full, for drivers that do not
- * count them: af_packet's counts none, and tap's does not know what the kernel could not queue for
- * it. (af_xdp's asks the kernel itself.) Internal to port.c. The control thread starts and stops;
- * any thread reads.
+ * Frames that the kernel dropped because a ring of af_packet's driver was full, which that driver
+ * does not count. Internal to port.c. The control thread starts and stops; any thread reads.
  */
 #include <stdint.h>
 
@@ -14,12 +12,9 @@
 __BEGIN_DECLS
 
 struct sl_kernel_missed {
-    enum sl_port_kind kind;
     unsigned count;
-    int fd[SL_WORKERS_MAX]; /* the driver's sockets, or a tap's file in /sys */
-    uint64_t before;        /* tap: the count when the port was opened */
-    /* af_packet: the atomic sum of all reads, because each read resets the kernel's count. */
-    uint64_t taken;
+    int fd[SL_WORKERS_MAX]; /* the driver's sockets */
+    uint64_t taken; /* the atomic sum of all reads, because each read resets the kernel's count */
 };
 
 /* Starts counting on a started device. Counts nothing for other kinds of port. */

@@ -24,8 +24,7 @@ struct link_state {
 
 static bool stands_on_interface(const struct sl_port_spec *spec)
 {
-    return spec->kind == SL_PORT_AF_PACKET || spec->kind == SL_PORT_AF_XDP ||
-           spec->kind == SL_PORT_TAP;
+    return spec->kind == SL_PORT_AF_PACKET || spec->kind == SL_PORT_AF_XDP;
 }
 
 /* Asks for the state of all interfaces; the answer arrives like news. */
@@ -54,7 +53,6 @@ int sl_link_watch_open(struct sl_link_watch *w, const struct sl_port_spec *spec)
     if (!stands_on_interface(spec) && !w->is_machines)
         return 0;
     w->packet_bytes = spec->packet_bytes;
-    w->mac_is_ours = spec->kind != SL_PORT_TAP;
     memcpy(w->interface, spec->device, strnlen(spec->device, sizeof(w->interface) - 1));
     w->fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
     if (w->fd >= 0 && bind(w->fd, (struct sockaddr *)&address, sizeof(address)) == 0)
@@ -124,7 +122,7 @@ static struct link_state read_message(const struct nlmsghdr *header)
 /* A port that keeps the interface's former MAC address would get no frames. */
 static void note_mac(struct sl_link_watch *w, const struct rte_ether_addr *mac)
 {
-    if (mac == NULL || !w->mac_is_ours)
+    if (mac == NULL)
         return;
     if (rte_is_zero_ether_addr(&w->mac))
         w->mac = *mac;

@@ -17,7 +17,6 @@ struct sl_link_watch {
     bool is_short;               /* the interface's MTU is below packet_bytes */
     struct rte_ether_addr mac;
     bool is_machines;       /* udp: all interfaces' addresses matter, and no link */
-    bool mac_is_ours;       /* the port uses the interface's MAC; a tap has its own */
     bool gone;              /* the interface was deleted, or moved to another network namespace */
     bool addresses_changed; /* the kernel's addresses changed since this was cleared */
     bool features_changed;  /* the features may have changed since this was cleared */

@@ -177,7 +177,6 @@ static int configure(struct sl_port *port, const struct sl_port_config *config)
     struct rte_eth_conf conf;
     memset(&conf, 0, sizeof(conf));
     conf.rxmode.mtu = on_interface(config) ? 0 : config->mtu;
-    conf.intr_conf.rxq = config->spec.kind == SL_PORT_TAP; /* otherwise it hides its descriptor */
     choose_offloads(port, config, &info, &conf);
     sl_steer_configure(&conf, &info, port->queues);
     error = rte_eth_dev_configure(port->ethdev_id, port->queues, port->queues, &conf);
@@ -217,10 +216,6 @@ static int read_facts(struct sl_port *port, const struct sl_port_config *config)
         return failed(config, error, "cannot read the MAC address", "try another port kind");
     if (port->ring[0] != NULL)
         sl_port_ring_mac(port);
-    /* The driver gives the kernel's end of a tap the same address, which a bridge would keep to
-     * itself. */
-    if (config->spec.kind == SL_PORT_TAP)
-        port->mac.addr_bytes[5] ^= 1;
     error = rte_eth_dev_get_mtu(port->ethdev_id, &port->mtu);
     if (error)
         return failed(config, error, "cannot read the MTU", "set one");
@@ -244,9 +239,8 @@ static int start(struct sl_port *port, const struct sl_port_config *config, int 
     warn_of_other_queues(config);
     sl_kernel_missed_start(&port->kernel_missed, &config->spec);
     if (port->queues == 1)
-        port->doorbell_fd = port->udp[0] != NULL
-                                ? sl_udp_socket_bell(port->udp[0])
-                                : sl_doorbell_find(port->ethdev_id, &config->spec, other_doorbell);
+        port->doorbell_fd = port->udp[0] != NULL ? sl_udp_socket_bell(port->udp[0])
+                                                 : sl_doorbell_find(&config->spec, other_doorbell);
     sl_spread_read(&port->spread, port->ethdev_id, port->queues, config->udp_port);
     /* A software device's rules would run on our CPU, or in the kernel; and a rule has its own
      * table of queues, which cannot be read. */

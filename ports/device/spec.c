@@ -11,17 +11,16 @@
 #include "lib/base/refuse.h"
 #include "ports/text/typo.h"
 
-#define FORMS                                                                         \
-    "write udp, eth0, pci:0000:3b:00.0, af_packet:eth1, af_xdp:eth1, tap:starling0, " \
+#define FORMS                                                          \
+    "write udp, eth0, pci:0000:3b:00.0, af_packet:eth1, af_xdp:eth1, " \
     "memif:/run/x.sock or ring, then ,option=value..."
 
 static const struct {
     const char *name;
     enum sl_port_kind kind;
 } kinds[] = {
-    {"udp", SL_PORT_UDP},       {"pci", SL_PORT_PCI}, {"af_packet", SL_PORT_AF_PACKET},
-    {"af_xdp", SL_PORT_AF_XDP}, {"tap", SL_PORT_TAP}, {"memif", SL_PORT_MEMIF},
-    {"ring", SL_PORT_RING},
+    {"udp", SL_PORT_UDP},       {"pci", SL_PORT_PCI},     {"af_packet", SL_PORT_AF_PACKET},
+    {"af_xdp", SL_PORT_AF_XDP}, {"memif", SL_PORT_MEMIF}, {"ring", SL_PORT_RING},
 };
 
 static bool parse_kind(const char *text, size_t bytes, enum sl_port_kind *kind)
@@ -78,7 +77,6 @@ static const char *check_device(struct sl_port_spec *spec)
         return complete_pci(spec) ? NULL : "not a PCI address like 0000:3b:00.0";
     case SL_PORT_AF_PACKET:
     case SL_PORT_AF_XDP:
-    case SL_PORT_TAP:
         return is_interface(spec->device) ? NULL : "not an interface name (1 to 15 characters)";
     case SL_PORT_MEMIF:
         return spec->device[0] == '/' ? NULL : "not an absolute socket path";

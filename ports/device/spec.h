@@ -14,7 +14,6 @@ enum sl_port_kind {
     SL_PORT_PCI,       /* pci:0000:3b:00.0 */
     SL_PORT_AF_PACKET, /* af_packet:eth1 */
     SL_PORT_AF_XDP,    /* af_xdp:eth1[,shared] */
-    SL_PORT_TAP,       /* tap:starling0 */
     SL_PORT_MEMIF,     /* memif:/run/x.sock[,role=server] */
     SL_PORT_RING,      /* ring: the port's own TX looped to its RX */
 };
@@ -40,7 +39,8 @@ int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *why, s
    sentence in `why` that says what to do. Opens and closes sockets; changes nothing. */
 int sl_port_spec_check(const struct sl_port_spec *spec, char *why, size_t why_bytes);
 
-/* The driver of a virtual device that EAL makes, such as "net_tap"; NULL for udp, pci and ring. */
+/* The driver of a virtual device that EAL makes, such as "net_memif"; NULL for udp, pci and ring.
+ */
 const char *sl_port_spec_driver(const struct sl_port_spec *spec);
 
 /* The name under which ethdev knows the device; empty for ring, whose name is chosen at open. */

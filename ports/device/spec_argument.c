@@ -14,7 +14,6 @@ const char *sl_port_spec_driver(const struct sl_port_spec *spec)
     static const char *const drivers[SL_PORT_RING + 1] = {
         [SL_PORT_AF_PACKET] = "net_af_packet",
         [SL_PORT_AF_XDP] = "net_af_xdp",
-        [SL_PORT_TAP] = "net_tap",
         [SL_PORT_MEMIF] = "net_memif",
     };
     return drivers[spec->kind];
@@ -139,9 +138,6 @@ static void append_device(struct argument *a, const struct sl_port_spec *spec, u
         append_default(a, spec, "queue_count", queues);
         if (spec->is_shared)
             append(a, ",xdp_prog=%s", spec->program);
-        break;
-    case SL_PORT_TAP:
-        append(a, "--vdev=%s,iface=%s", name, spec->device);
         break;
     case SL_PORT_MEMIF:
         append(a, "--vdev=%s,socket=%s", name, spec->device);

@@ -2,15 +2,12 @@
 #include "ports/device/spec.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <libgen.h>
-#include <linux/if_tun.h>
 #include <net/if.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -90,31 +87,6 @@ static int check_socket(const struct answer *a, int family, const char *rights)
     return fail(a, error, "cannot open a raw socket: %s", strerror(error));
 }
 
-/* A persistent tap may exist and be free; only asking shows whether another process holds it. */
-static int check_tap_free(const struct answer *a, int fd)
-{
-    struct ifreq request = {0};
-    memcpy(request.ifr_name, a->spec->device, strnlen(a->spec->device, IFNAMSIZ - 1));
-    request.ifr_flags = IFF_TAP | IFF_NO_PI | IFF_MULTI_QUEUE;
-    if (if_nametoindex(a->spec->device) == 0 || ioctl(fd, TUNSETIFF, &request) == 0)
-        return 0;
-    return fail(a, EBUSY, "interface %s is in use (%s); choose another name or remove it",
-                a->spec->device, strerror(errno));
-}
-
-static int check_tap(const struct answer *a)
-{
-    int fd = open("/dev/net/tun", O_RDWR | O_CLOEXEC);
-    if (fd < 0)
-        return fail(a, errno, "cannot open /dev/net/tun (%s); load the tun module or run as root",
-                    strerror(errno));
-    int error = check_tap_free(a, fd);
-    close(fd);
-    if (error)
-        return error;
-    return check_socket(a, AF_PACKET, "CAP_NET_ADMIN and CAP_NET_RAW");
-}
-
 static int check_memif(const struct answer *a)
 {
     char path[sizeof(a->spec->device)];
@@ -162,17 +134,6 @@ static int check_pci(const struct answer *a)
 
 /* A frame, the kernel's headroom and DPDK's heads of a buffer share a page of 4,096 bytes. */
 #define XDP_PACKET_BYTES_MAX 3300
-#define TAP_PACKET_BYTES_MAX 1500 /* the driver's limit */
-
-static int check_longest(const struct answer *a, unsigned most)
-{
-    if (a->spec->packet_bytes <= most)
-        return 0;
-    return fail(a, EMSGSIZE,
-                "this kind of port carries packets of at most %u bytes, not %u; lower frame_bytes "
-                "and mtu or use af_packet",
-                most, a->spec->packet_bytes);
-}
 
 /* The operator's own options for the driver stay as they are, but must have room for the
  * packets. */
@@ -180,10 +141,11 @@ static int check_length(const struct answer *a)
 {
     const struct sl_port_spec *spec = a->spec;
     const char *given = strstr(spec->options, "framesz=");
-    if (spec->kind == SL_PORT_AF_XDP)
-        return check_longest(a, XDP_PACKET_BYTES_MAX);
-    if (spec->kind == SL_PORT_TAP)
-        return check_longest(a, TAP_PACKET_BYTES_MAX);
+    if (spec->kind == SL_PORT_AF_XDP && spec->packet_bytes > XDP_PACKET_BYTES_MAX)
+        return fail(a, EMSGSIZE,
+                    "this kind of port carries packets of at most %u bytes, not %u; lower "
+                    "frame_bytes and mtu or use af_packet",
+                    XDP_PACKET_BYTES_MAX, spec->packet_bytes);
     if (spec->kind == SL_PORT_AF_PACKET && given != NULL &&
         strtoul(given + strlen("framesz="), NULL, 10) < sl_port_spec_room(spec))
         return fail(a, EMSGSIZE,
@@ -211,8 +173,6 @@ int sl_port_spec_check(const struct sl_port_spec *spec, char *why, size_t why_by
         if (error == 0)
             error = check_socket(&a, AF_XDP, "CAP_NET_ADMIN, CAP_NET_RAW and CAP_BPF");
         return error ? error : check_xdp(&a);
-    case SL_PORT_TAP:
-        return check_tap(&a);
     case SL_PORT_MEMIF:
         return check_memif(&a);
     case SL_PORT_RING:

@@ -170,21 +170,4 @@ TEST_F(Port, ACardWithoutADriverNamesThePackageOfDrivers)
     std::string said = testing::internal::GetCapturedStderr();
     EXPECT_NE(said.find("apt install librte-meta-net"), std::string::npos) << said;
 }
-
-/* Any interface has the file that a tap is counted by. */
-TEST(KernelMissed, TheFileOfATapIsClosedWithIt)
-{
-    sl_port_spec spec = {};
-    spec.kind = SL_PORT_TAP;
-    snprintf(spec.device, sizeof(spec.device), "lo");
-    if (access("/sys/class/net/lo/ifindex", R_OK) != 0)
-        GTEST_SKIP() << "/sys shows no network interfaces";
-    sl_kernel_missed missed;
-    sl_kernel_missed_start(&missed, &spec);
-    ASSERT_EQ(missed.count, 1u);
-    int fd = missed.fd[0];
-    EXPECT_EQ(sl_kernel_missed_read(&missed), 0u);
-    sl_kernel_missed_stop(&missed);
-    EXPECT_EQ(fcntl(fd, F_GETFD), -1);
-}
 } // namespace

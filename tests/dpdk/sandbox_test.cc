@@ -136,7 +136,7 @@ TEST(SystemCalls, ThoseOfOnePortAreNotThoseOfAnother)
     /* No command has this number. Newer kernels take high bits of it for flags. */
     auto program = [] { return error_of(syscall(SYS_bpf, 255, 0, 0)); };
     EXPECT_EQ(limited(packets, SL_PORT_RING), EPERM);
-    EXPECT_EQ(limited(program, SL_PORT_TAP), EPERM);
+    EXPECT_EQ(limited(program, SL_PORT_AF_PACKET), EPERM);
     EXPECT_EQ(limited(program, SL_PORT_AF_XDP), EINVAL);
 }
 

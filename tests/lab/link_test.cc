@@ -301,19 +301,5 @@ TEST_F(Link, EitherEndOfAMemifMayEndOrCrashAndStartAgain)
         node->expect_clean_end();
     }
 }
-
-TEST_F(Link, ATapThatIsDeletedIsMadeAgain)
-{
-    Node node(net(), 1, "tap");
-    node.start();
-    ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; }));
-    net().bash("ip -n \"${LAB}1\" link del starling0");
-    EXPECT_TRUE(await("there is a tap again", [&] {
-        return Process({"ip", "-n", net().name_of("1"), "link", "show", "starling0"}).ends() == 0 &&
-               node.info("link") == "up";
-    }));
-    node.process().signal(SIGTERM);
-    node.expect_clean_end();
-}
 } // namespace
 } // namespace lab

@@ -52,17 +52,6 @@ TEST_F(Port, AnMtuTooLongForXdpIsNamedAndLoweredAtTheOtherEnd)
     EXPECT_TRUE(await("n1 is up", [&] { return node.phase() != ""; }));
 }
 
-TEST_F(Port, TwoNodesFormOverTap)
-{
-    Cluster cluster = start_cluster(net(), 2, {}, "tap");
-    for (const std::string number : {"1", "2"}) {
-        Process::Command look = {"ip", "-n", net().name_of(number), "link", "show", "starling0"};
-        ASSERT_TRUE(await("tap of node " + number, [&] { return Process(look).ends() == 0; }));
-        net().bash("lab_attach_tap " + number + " starling0");
-    }
-    EXPECT_TRUE(formed(cluster));
-}
-
 /* Containers with the host's network: the process has the same number in each. The two reach each
  * other only by way of the third node, because the switch returns no frame to its port. */
 TEST_F(Port, TwoContainersOnOneInterfaceGetAllTheirFrames)
@@ -100,7 +89,7 @@ TEST_F(Port, AKilledNodeStartsAgainAndThenLeavesTheInterfacesAsTheyWere)
     net().bash("ip -n ${LAB}1 link set eth0 promisc off");
     const Process::Command look = {"ip", "-n", net().name_of("1"), "link", "show"};
     const std::string before = run(look);
-    for (const char *port : {"af_packet", "af_xdp", "tap", "udp"}) {
+    for (const char *port : {"af_packet", "af_xdp", "udp"}) {
         Node node(net(), 1, port);
         node.start();
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << port;
@@ -115,7 +104,7 @@ TEST_F(Port, AKilledNodeStartsAgainAndThenLeavesTheInterfacesAsTheyWere)
 
 TEST_F(Port, ACoreWithNothingToDoWaitsForItsPortToRing)
 {
-    for (const char *port : {"af_packet", "af_xdp", "tap"}) {
+    for (const char *port : {"af_packet", "af_xdp"}) {
         Node node(net(), 1, port);
         node.start();
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << port;
@@ -140,9 +129,8 @@ TEST_F(Port, ANodeWithAWorkerOfItsOwnFormsWithOneWithout)
 /* The bits are those of linux/capability.h. */
 TEST_F(Port, ANodeKeepsOnlyTheCapabilitiesThatOpenItsPortAgain)
 {
-    for (auto [port, capabilities] : {std::pair{"af_packet", "0000000000007000"},
-                                      {"af_xdp", "0000008000207000"},
-                                      {"tap", "0000000000003000"}}) {
+    for (auto [port, capabilities] :
+         {std::pair{"af_packet", "0000000000007000"}, {"af_xdp", "0000008000207000"}}) {
         Node node(net(), 1, port);
         node.start();
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << port;
@@ -208,12 +196,10 @@ testing::AssertionResult hears_garbage(Lab &lab, const Node &node)
 TEST_F(Port, EveryFrameThatAStandingNodeHasNoRoomForIsCounted)
 {
     net().bash("ip -n ${LAB}2 address add 10.77.0.2/24 dev eth0");
-    for (const char *port : {"af_packet", "af_xdp", "tap"}) {
+    for (const char *port : {"af_packet", "af_xdp"}) {
         Node node(net(), 1, port);
         node.start();
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << port;
-        if (port == std::string("tap"))
-            net().bash("lab_attach_tap 1 starling0; ip -n ${LAB}2 neigh flush dev eth0");
         ASSERT_TRUE(hears_garbage(net(), node)) << port;
         auto counted = [&] { return node.dropped("FRAME_SHORT") + node.dropped("RX_MISSED"); };
         long long before = counted();
@@ -257,12 +243,10 @@ TEST_F(Port, ANodeThatLosesFramesIsWellOnceWhoeverSharesItsCpuIsMoved)
 
 TEST_F(Port, PacketsTooLongForTheKindOfPortAreRefusedAtStart)
 {
-    for (const char *port : {"af_xdp", "tap"}) {
-        Node node(net(), 1, port);
-        node.start({"--port.mtu=9000", "--protocol.frame_bytes=8952", "--eal.memory_mb=128"});
-        EXPECT_EQ(node.process().ends(), 1) << port;
-        EXPECT_NE(node.process().err().find("carries packets of at most"), std::string::npos);
-    }
+    Node node(net(), 1, "af_xdp");
+    node.start({"--port.mtu=9000", "--protocol.frame_bytes=8952", "--eal.memory_mb=128"});
+    EXPECT_EQ(node.process().ends(), 1);
+    EXPECT_NE(node.process().err().find("carries packets of at most"), std::string::npos);
 }
 
 TEST_F(Port, TwoNodesFormWithoutHugePages)

@@ -52,7 +52,7 @@ class Plan : public ::testing::Test
     void write_config(const std::string &lines)
     {
         std::ofstream(config)
-            << "[cluster]\nname = c\n[port]\nspec = tap:t0\naddress = 192.0.2.1/24\n"
+            << "[cluster]\nname = c\n[port]\nspec = af_packet:t0\naddress = 192.0.2.1/24\n"
             << lines;
     }
 

@@ -185,9 +185,9 @@ TEST_F(AddressLock, AProcessThatIsNoNodeKeepsNobodyFromTheStart)
 TEST_F(AddressLock, ADeviceThatOneProcessOpensNeedsNone)
 {
     first_.fd = 12345; // whatever was there
-    ASSERT_EQ(take(&first_, "tap"), 0);
+    ASSERT_EQ(take(&first_, "udp"), 0);
     EXPECT_EQ(first_.fd, -1);
-    EXPECT_EQ(take(&second_, "tap"), 0);
+    EXPECT_EQ(take(&second_, "udp"), 0);
     EXPECT_EQ(sl_address_lock_refused(&first_), 0);
 }
 

@@ -330,7 +330,7 @@ TEST_F(Options, AKeyIsEqualInBothOnlyIfItsWholeValueIs)
         {"port.address", "--port.address=10.0.0.3/24"},
         {"port.gateway", "--port.gateway=10.0.0.254"},
         {"port.advertise", "--port.advertise=10.0.0.9:7948"},
-        {"port.spec", "--port.spec=tap:st0"},
+        {"port.spec", "--port.spec=af_packet:st0"},
         {"join.seeds", "--join.seeds=10.0.0.7"},
         {"control.mode", "--control.mode=0600"},
         {"protocol.probe_period", "--protocol.probe_period=300ms"},

@@ -45,7 +45,6 @@ TEST_F(Spec, EveryKindIsRead)
         {"pci:3b:00.1", "0000:3b:00.1", SL_PORT_PCI},
         {"af_packet:eth1", "eth1", SL_PORT_AF_PACKET},
         {"af_xdp:eth1", "eth1", SL_PORT_AF_XDP},
-        {"tap:starling0", "starling0", SL_PORT_TAP},
         {"memif:/run/x.sock", "/run/x.sock", SL_PORT_MEMIF},
         {"ring", "", SL_PORT_RING},
     };
@@ -112,7 +111,7 @@ TEST_F(Spec, WhatIsWrongIsRefused)
                              "af_packet:a_name_of_sixteen",
                              "af_packet:a/b",
                              "af_packet:a b",
-                             "tap:..",
+                             "af_xdp:..",
                              "pci:3b",
                              "pci:0000:3b:00.8",
                              "pci:0000:3b:20.0",
@@ -153,7 +152,6 @@ TEST_F(Spec, EalArguments)
               "--vdev=net_af_packet0,iface=eth1,qpairs=2,blocksz=4096,framesz=2048,framecnt=1024");
     EXPECT_EQ(argument("af_xdp:eth1", 3),
               "--vdev=net_af_xdp0,iface=eth1,start_queue=0,queue_count=3");
-    EXPECT_EQ(argument("tap:starling0"), "--vdev=net_tap0,iface=starling0");
     EXPECT_EQ(argument("memif:/run/x.sock,role=server"),
               "--vdev=net_memif0,socket=/run/x.sock,socket-abstract=no,role=server");
     EXPECT_EQ(argument("ring"), "");
@@ -178,7 +176,7 @@ TEST_F(Spec, RingFramesAndBuffersHoldTheLongestPacket)
     EXPECT_NE(strstr(argument, ",blocksz=12288,"), nullptr) << argument;
     ASSERT_TRUE(parse("af_packet:eth1,framesz=16384,blocksz=16384"));
     EXPECT_EQ(sl_port_spec_room(&spec), 16384u);
-    ASSERT_TRUE(parse("tap:x"));
+    ASSERT_TRUE(parse("memif:/x"));
     spec.packet_bytes = 9000;
     EXPECT_EQ(sl_port_spec_room(&spec), 9018u);
     ASSERT_TRUE(parse("af_xdp:x"));
@@ -194,9 +192,6 @@ TEST_F(Spec, PacketsTooLongForAKindOfPortAreRefused)
     EXPECT_NE(std::string(why).find("3300"), std::string::npos) << why;
     spec.packet_bytes = 3300;
     EXPECT_NE(sl_port_spec_check(&spec, why, sizeof(why)), -EMSGSIZE) << why;
-    ASSERT_TRUE(parse("tap:starling0"));
-    spec.packet_bytes = 1501;
-    EXPECT_EQ(sl_port_spec_check(&spec, why, sizeof(why)), -EMSGSIZE);
     ASSERT_TRUE(parse("af_packet:lo,framesz=2048"));
     spec.packet_bytes = 8028;
     EXPECT_EQ(sl_port_spec_check(&spec, why, sizeof(why)), -EMSGSIZE);
@@ -238,8 +233,8 @@ TEST_F(Spec, AnOperatorsOptionReplacesTheDefault)
 
 TEST_F(Spec, AnArgumentThatDoesNotFitIsAnError)
 {
-    ASSERT_TRUE(parse("tap:starling0"));
-    std::string whole = argument("tap:starling0");
+    ASSERT_TRUE(parse("af_xdp:eth1"));
+    std::string whole = argument("af_xdp:eth1");
     std::string out(whole.size() + 1, '\0');
     EXPECT_EQ(sl_port_spec_eal_argument(&spec, 1, out.data(), whole.size() + 1), 0);
     EXPECT_EQ(sl_port_spec_eal_argument(&spec, 1, out.data(), whole.size()), -ENAMETOOLONG);
