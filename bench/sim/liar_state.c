@@ -18,8 +18,13 @@ struct item {
 static uint8_t draw_key(struct sim_lie *l, char *key)
 {
     static const char *const known[] = {
-        "starling/keys",      "starling/proof", "starling/freshness", "starling/service",
-        "starling/want/load", "tag/role",       "starling/want/",     "junk",
+        "starling/proof",
+        "starling/freshness",
+        "starling/service",
+        "starling/want/load",
+        "tag/role",
+        "starling/want/",
+        "junk",
     };
     const struct sim_scenario *s = l->world->scenario;
     const struct sim_action *a = &s->actions[sim_lie_below(l, s->action_count)];

@@ -179,7 +179,7 @@ void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *e, uint
         sl_header_stamp(frame, e->lane, e->counter);
         return;
     }
-    const struct sl_group_key *group = &s->ring.keys[s->ring.used];
+    const struct sl_group_key *group = &s->ring.keys[0];
     const struct sl_aead_key *pair = e->lane & SL_LANE_PAIR ? sl_seal_pair(&s->seal, to_id) : NULL;
     sl_envelope_stamp(frame, group, e->boot_salt, e->lane, e->counter);
     sl_envelope_key(aeads, group, frame, sl_key_number(e->counter), s->seal.unproven);

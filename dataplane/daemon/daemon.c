@@ -139,7 +139,6 @@ static int daemon_serve(struct sl_daemon *d)
                                           .joiner = &d->joiner,
                                           .troubles = &d->reporter.troubles,
                                           .keys = &d->keys,
-                                          .rotator = &d->rotator,
                                           .authority = &d->authority,
                                           .bfd = &d->bfd,
                                           .owners = &d->owners,
@@ -147,7 +146,6 @@ static int daemon_serve(struct sl_daemon *d)
                                           .saver = &d->self_saver,
                                           .started_ns = sl_loop_now_ns()};
     d->node = sl_node_of(&d->context);
-    sl_key_rotator_open(&d->rotator, &d->keys, &d->runtime, d->options->config.cluster_name);
     sl_reporter_open(&d->reporter, &d->node, &d->options->config, d->context.started_ns,
                      sl_daemon_realtime_ns());
     sl_service_report_open(&d->service, &d->node, d->context.started_ns);

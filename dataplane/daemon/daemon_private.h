@@ -10,7 +10,6 @@
 #include "dataplane/daemon/hook.h"
 #include "dataplane/daemon/joiner.h"
 #include "dataplane/daemon/key_keeper.h"
-#include "dataplane/daemon/key_rotator.h"
 #include "dataplane/daemon/life_keeper.h"
 #include "dataplane/daemon/node.h"
 #include "dataplane/daemon/owner_keeper.h"
@@ -19,7 +18,6 @@
 #include "dataplane/daemon/reload.h"
 #include "dataplane/daemon/self_saver.h"
 #include "dataplane/daemon/signing_keeper.h"
-#include "dataplane/report/key_watch.h"
 #include "dataplane/report/reporter.h"
 #include "dataplane/report/seed_watch.h"
 #include "dataplane/report/service_report.h"
@@ -42,8 +40,6 @@ struct sl_daemon {
     struct sl_reload reload;
     struct sl_seed_watch seeds;
     struct sl_key_keeper keys;
-    struct sl_key_rotator rotator;
-    struct sl_key_watch key_watch;
     struct sl_life_keeper life;
     uint32_t plane_count;
     struct sl_options *planes[SL_PLANES]; /* `options`, and a copy for [port.b] */

@@ -58,6 +58,16 @@ static int node_stats(void *context, struct sl_node_stats *stats)
     return 0;
 }
 
+static int node_keys(void *context, struct sl_node_keys *out)
+{
+    const struct sl_node_context *n = context;
+    const struct sl_key_ring *ring = n->keys->node.ring;
+    out->count = ring != NULL ? ring->count : 0;
+    for (uint32_t i = 0; i < out->count; i++)
+        out->keys[i].id = ring->keys[i].id;
+    return 0;
+}
+
 static int node_join(void *context, const char *const *seeds, uint32_t count)
 {
     struct sl_node_context *n = context;
@@ -126,11 +136,7 @@ struct sl_node_access sl_node_of(struct sl_node_context *context)
     access.seeds = node_seeds;
     access.submit = node_submit;
     access.announce = node_announce;
-    access.keys = sl_node_keys;
-    access.key_install = sl_node_key_install;
-    access.key_use = sl_node_key_use;
-    access.key_retire = sl_node_key_retire;
-    access.keys_rotate = sl_node_keys_rotate;
+    access.keys = node_keys;
     access.facts = sl_node_facts;
     access.authority = sl_node_authority;
     access.bfd = node_bfd;

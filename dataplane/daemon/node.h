@@ -5,7 +5,7 @@
 #include "dataplane/daemon/authority_keeper.h"
 #include "dataplane/daemon/bfd_keeper.h"
 #include "dataplane/daemon/joiner.h"
-#include "dataplane/daemon/key_rotator.h"
+#include "dataplane/daemon/key_keeper.h"
 #include "dataplane/daemon/owner_keeper.h"
 #include "dataplane/daemon/reload.h"
 #include "dataplane/daemon/self_saver.h"
@@ -24,7 +24,6 @@ struct sl_node_context {
     struct sl_joiner *joiner;
     const struct sl_troubles *troubles;
     struct sl_key_keeper *keys;
-    struct sl_key_rotator *rotator;
     const struct sl_authority_keeper *authority;
     const struct sl_bfd_keeper *bfd;
     const struct sl_owner_keeper *owners;

@@ -3,12 +3,6 @@
 /* The functions of struct sl_node_access that lie in files of their own. Not for other rooms. */
 #include "dataplane/daemon/node.h"
 
-int sl_node_keys(void *context, struct sl_node_keys *out);
-int sl_node_key_install(void *context, const struct sl_node_new_key *key);
-int sl_node_key_use(void *context, uint16_t id, bool is_forced);
-int sl_node_key_retire(void *context, uint16_t id, bool is_forced);
-int sl_node_keys_rotate(void *context);
-
 int sl_node_facts(void *context, uint64_t *after, struct sl_fact *out, uint32_t count);
 int sl_node_authority(void *context, struct sl_node_authority *out);
 /* Says why the authority revoked this node, if it did. info->self must be set. */

@@ -120,11 +120,6 @@ static void keep_addresses(struct sl_daemon *d)
 
 static void keep_keys(struct sl_daemon *d)
 {
-    sl_key_keeper_keep_file(&d->keys);
-    sl_key_rotator_poll(&d->rotator, sl_daemon_realtime_ns() / 1000000000u);
-    sl_key_watch_poll(&d->key_watch, &d->reporter.troubles, &d->rotator.shown, d->keys.path,
-                      d->keys.file_error);
-    sl_key_watch_clear(&d->reporter.troubles, sl_key_rotator_clear_left(&d->rotator));
     sl_certificate_watch_poll(&d->reporter.troubles, d->options->config.credentials);
     sl_signing_keeper_poll(&d->signing, d->runtime.loop.engine, &d->reporter.troubles,
                            d->options->config.unsigned_for_ns);

@@ -166,12 +166,13 @@ void sl_inspection_stats(const struct sl_inspection *n, struct sl_node_stats *st
             sl_neighbours_unanswered(r->host.ports[i].neighbours);
 }
 
-static int node_refused(void *context, enum sl_drop reason, struct sl_endpoint *from)
+static int node_refused(void *context, enum sl_drop reason, struct sl_endpoint *from,
+                        uint16_t *key_id)
 {
     const struct sl_inspection *n = context;
     int found = 0;
     for (unsigned i = 0; i < n->runtime->worker_count; i++)
-        found |= sl_refused_take(&n->runtime->workers[i]->lane.refused[reason], from);
+        found |= sl_refused_take(&n->runtime->workers[i]->lane.refused[reason], from, key_id);
     return found;
 }
 

@@ -104,18 +104,15 @@ const struct sl_option sl_option_table[] = {
     ROW("join", "seeds", SEEDS, seeds, 0, SL_SEEDS_MAX, NULL, "", NULL,
         "Members through which this node joins, separated by commas: address, [IPv6]:port, DNS "
         "name, name:port. Give all nodes the same list: a node skips itself."),
-    ROW("security", "mode", CHOICE, security, 0, 0, "sealed|off|change", "sealed", NULL,
+    ROW("security", "mode", CHOICE, security, 0, 0, "sealed|off", "sealed", NULL,
         "sealed: frames are encrypted and authenticated. off: frames are in the clear, and whoever "
-        "reaches the port can change the cluster. All members need the same mode. change: takes a "
-        "running cluster from off to sealed, node by node; see CHANGE TO SEALED FRAMES in "
-        "starlingd(8)."),
+        "reaches the port can change the cluster. All members need the same mode."),
     ROW("security", "change_for", DURATION, change_for_ns, 1000000000, UINT64_MAX, NULL, "24h",
         NULL,
-        "How long after its start the node accepts frames in the clear (with mode = change), or "
-        "unsigned claims (with signed_claims = change)."),
+        "How long after its start the node accepts unsigned claims (with signed_claims = change)."),
     ROW("security", "keys", STRING, key_file, 1, 255, NULL, SL_KEY_FILE, NULL,
-        "Key file that all members share; `starling keygen` makes one. A name without a slash is "
-        "that of a systemd credential."),
+        "Key file that all members share; `starling keygen` makes one. The node follows changes of "
+        "the file. A name without a slash is that of a systemd credential."),
     ROW("security", "sandbox", CHOICE, sandbox, 0, 0, "no|yes", "yes", NULL,
         "yes: once the node is up, it keeps only the rights that it needs. no: for a debugger, "
         "core dumps, or a resolver module that needs more rights."),

@@ -37,8 +37,7 @@ enum sl_huge {
 
 enum sl_security {
     SL_SECURITY_SEALED,
-    SL_SECURITY_OFF,    /* frames are in the clear */
-    SL_SECURITY_CHANGE, /* changes from off to sealed, node by node */
+    SL_SECURITY_OFF, /* frames are in the clear */
 };
 
 enum sl_origin_policy {
@@ -151,8 +150,7 @@ struct sl_options {
     uint32_t seed_count;
     char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1]; /* each has passed sl_seed_parse() */
     uint32_t security;                               /* enum sl_security */
-    uint64_t change_for_ns; /* SL_SECURITY_CHANGE, SL_ORIGIN_POLICY_CHANGE: the time after its start
-                               in which the node accepts frames in the clear, or unsigned claims */
+    uint64_t change_for_ns; /* SL_ORIGIN_POLICY_CHANGE: how long unsigned claims are accepted */
     char key_file[256];     /* an absolute path */
     char control_socket[108];
     char control_group[64]; /* empty: the group of the process */

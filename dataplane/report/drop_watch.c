@@ -18,7 +18,7 @@
 /* The frames that waited meanwhile all count towards the byte cap of the next second. */
 #define WAKING_NS 3000000000ull
 
-#define SENDER_BYTES (SL_ENDPOINT_BYTES + 8)
+#define SENDER_BYTES (SL_ENDPOINT_BYTES + 18)
 
 /* A healthy network causes fewer drops than this in a minute. */
 #define MANY 100
@@ -74,8 +74,8 @@ static const struct rule rules[SL_DROP_COUNT] = {
     [SL_DROP_KEY_UNKNOWN] =
         {SL_TROUBLE_KEY_UNKNOWN, false, "",
          "frames come in under a key that this node does not have",
-         "compare `starling keyring` of both nodes; the one outside the cluster "
-         "needs a member's key file, and a restart"},
+         "if that is a member that missed a change of keys, give it a member's key file; if it is "
+         "this node, do that here. Anybody can send such frames"},
     /* A bit may change on any link. */
     [SL_DROP_FORGED] = {SL_TROUBLE_FORGED, true, "",
                         "frames come in that no member sealed, or that were damaged on the way",
@@ -135,25 +135,31 @@ static bool is_explained(const struct sl_troubles *t, enum sl_drop reason)
     }
 }
 
-/* Notes who sends what is refused. Another sender is named only once this one has been silent for
- * refused_ns, so that the text does not change with each frame. */
+/* Notes who sends what is refused. Another sender or key is named only once this one has been
+ * silent for refused_ns, so that the text does not change with each frame. */
 static void note_sender(struct sl_drop_watch *w, enum sl_drop reason, uint64_t now_ns)
 {
     struct sl_drop_sender *sender = &w->senders[reason];
     struct sl_endpoint from;
-    if (w->node == NULL || w->node->refused(w->node->context, reason, &from) == 0)
+    uint16_t key_id;
+    if (w->node == NULL || w->node->refused(w->node->context, reason, &from, &key_id) == 0)
         return;
-    if (now_ns < sender->until_ns && !sl_endpoint_equal(&from, &sender->from))
+    if (now_ns < sender->until_ns &&
+        (!sl_endpoint_equal(&from, &sender->from) || key_id != sender->key_id))
         return;
     sender->from = from;
+    sender->key_id = key_id;
     sender->until_ns = now_ns + w->refused_ns;
 }
 
-/* " (from ADDRESS)"; empty: it is not known. */
+/* " (from ADDRESS)" or " (key ID, from ADDRESS)"; empty: it is not known. */
 static void write_sender(char out[SENDER_BYTES], const struct sl_drop_sender *sender)
 {
     out[0] = '\0';
-    if (sl_endpoint_is_set(&sender->from))
+    if (sender->key_id != 0)
+        snprintf(out, SENDER_BYTES, " (key %04x, from %s)", sender->key_id,
+                 sl_endpoint_text(&sender->from).text);
+    else if (sl_endpoint_is_set(&sender->from))
         snprintf(out, SENDER_BYTES, " (from %s)", sl_endpoint_text(&sender->from).text);
 }
 

@@ -15,6 +15,7 @@ __BEGIN_DECLS
 
 struct sl_drop_sender {
     struct sl_endpoint from;
+    uint16_t key_id;   /* that its frames name, if this node lacks that key; else 0 */
     uint64_t until_ns; /* before this time, no other sender is named in its place */
 };
 

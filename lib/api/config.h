@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "lib/api/credentials.h"
+#include "lib/api/key_note.h"
 #include "lib/api/limits.h"
 #include "lib/starling/endpoint.h"
 
@@ -37,6 +38,8 @@ struct sl_config {
     /* The address in a second network (planes.h), of either family, with `plane` 1; port 0: none.
      */
     struct sl_endpoint second, bound_second;
+
+    struct sl_key_note keys; /* those that the host has at the start; see sl_engine_note_keys() */
 
     /* Not NULL: this node signs what it says, and refuses what other members have not signed.
      * Constant, and outlives the engine. */

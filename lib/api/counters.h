@@ -55,7 +55,6 @@
     X(STATE_REFUSED, "request for state refused: from a stranger, or no room")        \
     X(NOT_SEALED, "frame in the clear, while this node seals its own")                \
     X(KEY_UNKNOWN, "sealed with a key that this node does not have")                  \
-    X(KEY_FORMER, "sealed with a key that a rotation has ended")                      \
     X(PAIR_UNKNOWN, "sealed for a pair whose key this node does not have")            \
     X(UNPAIRED_ANSWER, "answer sealed by the group key, not by the pair's key")       \
     X(FORGED, "sealed frame forged or damaged")                                       \

@@ -76,7 +76,6 @@
     X(facts_freshness, "facts.freshness", GAUGE, "",                                               \
       "age of hard facts: 0 fresh, 1 degraded, 2 stale")                                           \
     X(facts_stale_s, "facts.stale_seconds", COUNTER, "", "seconds in which hard facts were stale") \
-    X(key_notes, "keys.notes", COUNTER, "", "changes of members' notes about their keys")          \
     X(near_up, "neighbours.up", GAUGE, "", "fast neighbours that answer, on a good path")          \
     X(near_degraded, "neighbours.degraded", GAUGE, "",                                             \
       "fast neighbours that answer, on a lossy or slow path")                                      \

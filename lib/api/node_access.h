@@ -264,9 +264,10 @@ struct sl_node_access {
     void *context;
     int (*info)(void *context, struct sl_node_info *info);
     int (*stats)(void *context, struct sl_node_stats *stats);
-    /* Copies the sender of a frame that was refused for this reason since the last call. Returns 1,
-     * or 0: none was, or its sender is not known. Only one caller may use it. */
-    int (*refused)(void *context, enum sl_drop reason, struct sl_endpoint *from);
+    /* Copies the sender of a frame that was refused for this reason since the last call, and the id
+     * of its key if this node lacks that key. Anybody can forge both. Returns 1, or 0: none was, or
+     * its sender is not known. Only one caller may use it. */
+    int (*refused)(void *context, enum sl_drop reason, struct sl_endpoint *from, uint16_t *key_id);
     /* Copies up to `count` known members, this node included, with id > after_id in the order of
        ids; returns how many (fewer than `count`: the last page). A member that stays known is on
        exactly one page. */
@@ -301,20 +302,8 @@ struct sl_node_access {
      * state again with `state`. */
     int (*watched)(void *context, struct sl_node_watch *watch, struct sl_node_change *out);
     void (*unwatch)(void *context, struct sl_node_watch *watch);
-    /* The key ring (lib/seal/key_ring.h). All functions except `keys` fail with -ENOKEY if frames
-     * are in the clear. A change that is already in effect is no error. */
+    /* Compares this node's keys with those of all members. */
     int (*keys)(void *context, struct sl_node_keys *out);
-    /* -EEXIST: another key has the same id; -ENOBUFS: the ring is full; -ENOPKG: no library can do
-     * the key's suite on this machine. */
-    int (*key_install)(void *context, const struct sl_node_new_key *key);
-    /* -ENOENT: there is no such key. */
-    int (*key_use)(void *context, uint16_t id, bool is_forced);
-    /* -ENOENT; -EBUSY: it is in use. */
-    int (*key_retire)(void *context, uint16_t id, bool is_forced);
-    /* Makes a new key and has all members change to it (lib/rotation/rotation.h). -EINPROGRESS: a
-     * rotation is under way; -ENOBUFS; -ENOTCONN: it has not joined yet; -EOPNOTSUPP: it keeps no
-     * soft state. */
-    int (*keys_rotate)(void *context);
     /* Copies hard facts, like sl_facts_list(). -EOPNOTSUPP, also from `authority`: this node knows
      * no authority. */
     int (*facts)(void *context, uint64_t *after, struct sl_fact *out, uint32_t count);

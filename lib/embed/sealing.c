@@ -8,7 +8,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/embed/embedded.h"
-#include "lib/rotation/key_text.h"
+#include "lib/seal/key_text.h"
 #include "lib/seal/life.h"
 
 static void *aligned(void *memory)
@@ -65,7 +65,7 @@ int sl_node_sealing_set(struct sl_node_sealing *s, const char *keys, char *why)
 struct sl_key_stats sl_node_sealing_stats(const struct sl_node_sealing *s)
 {
     const struct sl_key_ring *ring = __atomic_load_n(&s->node.ring, __ATOMIC_ACQUIRE);
-    return (struct sl_key_stats){.used = ring->keys[ring->used].id, .held = ring->count};
+    return (struct sl_key_stats){.used = ring->keys[0].id, .held = ring->count};
 }
 
 static bool create(struct sl_node_sealing *s, struct sl_arena *arena, const struct sl_config *c)

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/fast/sealed_private.h"
 
-#include <string.h>
-
 #include "lib/seal/life.h"
 #include "lib/seal/open.h"
-#include "lib/seal/recall.h"
 #include "lib/wire/frame_take.h"
 #include "lib/wire/input.h"
 
@@ -63,60 +60,10 @@ static void answer_old_counter(const struct sl_fast *fast, struct sl_lane *lane,
     frame->verdict = SL_VERDICT_ANSWER;
 }
 
-/* The sender was away while a rotation changed the key, and asks for the view to join again. */
-static void answer_former_key(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
-                              struct sl_frame *frame)
-{
-    const struct sl_header header = {
-        .type = SL_FRAME_NACK,
-        .cluster_id = fast->cluster_id,
-        .sender_id = fast->self_id,
-        .boot_salt = fast->boot_salt,
-    };
-    const struct sl_probe_body body = {
-        .target_id = frame->header.sender_id,
-        .origin_id = frame->header.sender_id,
-    };
-    if (frame->header.type != SL_FRAME_SYNC_REQUEST || frame->io->length_bytes < SL_RECALL_BYTES ||
-        now_ns - lane->old_life_told_ns < TELL_INTERVAL_NS ||
-        !sl_recall_write(lane->seal->node, frame->io->bytes))
-        return;
-    lane->old_life_told_ns = now_ns;
-    sl_header_write(frame->io->bytes, &header);
-    sl_probe_body_write(frame->io->bytes, &body);
-    frame->io->length_bytes = SL_RECALL_BYTES;
-    frame->verdict = SL_VERDICT_ANSWER;
-}
-
-/* Others seal with a key that this node lacks: they may have changed theirs while it was away, and
- * its seeds may name only this node, or members that were away, too. A request for the view makes
- * them send the new key. The request is shorter than the frame that it answers, so that two such
- * nodes do not answer each other for ever. */
-static void ask_for_key(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
-                        struct sl_frame *frame)
-{
-    const struct sl_header header = {
-        .type = SL_FRAME_SYNC_REQUEST,
-        .cluster_id = fast->cluster_id,
-        .sender_id = fast->self_id,
-        .boot_salt = fast->boot_salt,
-    };
-    const struct sl_sync_body body = {.first_id = fast->self_id, .last_id = fast->self_id};
-    if (frame->io->length_bytes <= SL_RECALL_BYTES ||
-        now_ns - lane->old_life_told_ns < TELL_INTERVAL_NS)
-        return;
-    lane->old_life_told_ns = now_ns;
-    memset(frame->io->bytes, 0, SL_RECALL_BYTES);
-    sl_header_write(frame->io->bytes, &header);
-    sl_sync_body_write(frame->io->bytes, &body);
-    frame->io->length_bytes = SL_RECALL_BYTES;
-    frame->verdict = SL_VERDICT_ANSWER;
-}
-
 /* Members' clocks usually differ by less than this. */
 #define CLOCKS_DIFFER_S 60
 
-/* Handles a NACK about an old counter or key; false: the frame is something else. Any holder of the
+/* Handles a NACK about an old counter; false: the frame is something else. Any holder of the
  * cluster's key can send one, so this node moves its counter only to values that all others accept,
  * even if their clocks are behind. */
 static bool takes_nack_of_self(const struct sl_fast *fast, const struct sl_lane *lane,
@@ -129,10 +76,8 @@ static bool takes_nack_of_self(const struct sl_fast *fast, const struct sl_lane 
     if (body.target_id != fast->self_id || body.origin_id != fast->self_id)
         return false;
     const uint64_t sign = sl_be64_load(frame->io->bytes + AT_TAG);
-    if (body.target_word == 0)
-        sl_recall_note(lane->seal->node, frame->io->bytes, frame->io->length_bytes);
-    else if (body.target_word + sl_word(CLOCKS_DIFFER_S, 0, SL_ALIVE) <=
-             __atomic_load_n(&fast->word_most, __ATOMIC_RELAXED))
+    if (body.target_word + sl_word(CLOCKS_DIFFER_S, 0, SL_ALIVE) <=
+        __atomic_load_n(&fast->word_most, __ATOMIC_RELAXED))
         sl_life_note_heard(lane->seal->node, frame->header.view_hash,
                            (uint32_t)sl_word_generation(body.target_word), sign);
     else
@@ -166,12 +111,6 @@ static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_
             sl_frame_refuse(lane, &frames[i], SL_DROP_SENDER_OVER);
             continue;
         }
-        if (__builtin_expect(frames[i].header.flags == 0, 0) &&
-            (sl_seal_clear(lane->seal) & SL_CLEAR_TAKEN) != 0) {
-            __atomic_store_n(&lane->seal->clear_frames, lane->seal->clear_frames + 1,
-                             __ATOMIC_RELAXED);
-            continue;
-        }
         sealed[taken].frame = frames[i].io->bytes;
         sealed[taken].length_bytes = frames[i].io->length_bytes;
         sealed[taken].header = &frames[i].header;
@@ -184,10 +123,6 @@ static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_
             sl_frame_refuse(lane, whose[i], refused);
             if (refused == SL_DROP_OLD_BOOT || refused == SL_DROP_REPLAYED)
                 answer_old_counter(fast, lane, now_ns, whose[i], sealed[i].newest);
-            else if (refused == SL_DROP_KEY_FORMER)
-                answer_former_key(fast, lane, now_ns, whose[i]);
-            else if (refused == SL_DROP_KEY_UNKNOWN)
-                ask_for_key(fast, lane, now_ns, whose[i]);
         } else if (takes_nack_of_self(fast, lane, whose[i])) {
             whose[i]->verdict = SL_VERDICT_DROP;
         }
@@ -208,10 +143,6 @@ void sl_sealed_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t n
 
 void sl_sealed_note_key(const struct sl_seal *seal, struct sl_input *input)
 {
-    if (seal->node->pairs == NULL)
-        return;
-    if ((sl_seal_clear(seal) & SL_CLEAR_TAKEN) != 0)
-        input->header.lane &= (uint8_t)~SL_LANE_PAIR;
-    else
+    if (seal->node->pairs != NULL)
         input->is_by_group = (input->header.lane & SL_LANE_PAIR) == 0;
 }

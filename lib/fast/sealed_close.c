@@ -73,9 +73,6 @@ static void close_group(struct sl_lane *lane, struct sl_frame *frames, uint32_t 
         struct sl_frame *f = &frames[i];
         if (!sl_frame_leaves(f))
             continue;
-        if (__builtin_expect(f->header.flags == 0, 0) && /* the answer to a refused frame */
-            sl_seal_close_former(lane->seal, f->io->bytes, f->io->length_bytes, f->header.key_id))
-            continue;
         if (has_pairs && needs_key(lane, used_id, f)) {
             others[left++] = f;
             continue;

@@ -10,7 +10,8 @@ static inline void sl_frame_refuse(struct sl_lane *lane, struct sl_frame *frame,
 {
     frame->verdict = SL_VERDICT_DROP;
     frame->header.flags = 0; /* no later stage opens it */
-    sl_refused_note(&lane->refused[reason], &frame->io->from);
+    sl_refused_note(&lane->refused[reason], &frame->io->from,
+                    reason == SL_DROP_KEY_UNKNOWN ? frame->header.key_id : 0);
     sl_count(&lane->counters->drops[reason], 1);
 }
 
@@ -24,6 +25,5 @@ void sl_sealed_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t n
 void sl_sealed_close(struct sl_lane *lane, struct sl_frame *frames, uint32_t count);
 
 /* Notes in the input whether the group key alone has opened the frame, though members share keys in
- * pairs. While frames in the clear are accepted, all frames count alike, because no sender can be
- * proven. */
+ * pairs. */
 void sl_sealed_note_key(const struct sl_seal *seal, struct sl_input *input);

@@ -22,7 +22,8 @@ bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *e
 static uint8_t write_fields(struct sl_engine *e, bool is_not_serving)
 {
     char *fields = e->member->fields;
-    const uint8_t bytes = sl_fields_write_second(fields, &e->config.second);
+    uint8_t bytes = sl_fields_write_second(fields, &e->config.second);
+    bytes += sl_fields_write_key_note(fields + bytes, &e->config.keys);
     fields[bytes] = SL_FIELD_NOT_SERVING;
     fields[bytes + 1] = 0;
     return (uint8_t)(bytes + (is_not_serving ? 2 : 0));
@@ -173,19 +174,42 @@ int sl_engine_announce(struct sl_engine *e, uint64_t now_ns)
     return 0;
 }
 
-void sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving)
+/* Claims the fields in a new incarnation. false: there is no room for the new record. */
+static bool claim_fields(struct sl_engine *e, bool is_not_serving)
 {
     struct sl_identity changed = e->member->identity;
     changed.fields_bytes = write_fields(e, is_not_serving);
-    if (changed.fields_bytes == e->member->identity.fields_bytes || e->phase >= SL_PHASE_LEAVING)
-        return;
     /* Workers may send the record at any time, so a signed one changes with its signature. */
     if (!e->evidence.keeps_signatures && sl_view_describe(e->view, e->self_slot, &changed) != 0)
-        return;
+        return false;
     e->member->identity = changed;
     e->member->is_not_serving = is_not_serving;
     if (sl_engine_announce(e, e->now_ns) == 0 && e->evidence.keeps_signatures)
         sl_signing_renew(e);
+    return true;
+}
+
+void sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving)
+{
+    if (is_not_serving != e->member->is_not_serving && e->phase < SL_PHASE_LEAVING)
+        (void)claim_fields(e, is_not_serving);
+}
+
+int sl_engine_note_keys(struct sl_engine *e, uint64_t now_ns, const void *note, uint32_t bytes)
+{
+    const struct sl_key_note *now = note, before = e->config.keys;
+    if (bytes != sizeof(*now) || now->count > SL_RING_KEYS_MAX)
+        return -EINVAL;
+    if (memcmp(now, &before, bytes) == 0 || e->phase >= SL_PHASE_LEAVING)
+        return 0;
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    e->config.keys = *now;
+    if (claim_fields(e, e->member->is_not_serving))
+        return 0;
+    e->config.keys = before;
+    (void)write_fields(e, e->member->is_not_serving); /* the identity points to them */
+    return -EAGAIN;
 }
 
 int sl_engine_move(struct sl_engine *e, uint64_t now_ns, const void *place, uint32_t bytes)

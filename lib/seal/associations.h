@@ -36,7 +36,7 @@ struct sl_association {
     uint64_t newest;    /* greatest counter accepted */
     uint32_t boot_salt;
     uint32_t key_number; /* sl_key_number() of the prepared key */
-    uint16_t key_id;     /* the group key that it comes from */
+    uint16_t key_id;     /* the group key that it comes from; 0: to be prepared anew */
     uint8_t lane;
     bool is_ahead : 1;  /* it began in the far future */
     bool is_recent : 1; /* used since this bucket last had to make room */
@@ -52,7 +52,8 @@ struct sl_associations {
     uint32_t slots_used;
     uint32_t key_bytes;
     uint32_t bucket_mask;
-    uint64_t now_s; /* since 1970, by this node's clock; the owner refreshes it */
+    uint64_t now_s;       /* since 1970, by this node's clock; the owner refreshes it */
+    uint64_t ring_number; /* of the ring that the prepared keys come from */
 };
 
 /* Room for all members with two associations each. prepared_bytes: the size of a prepared key. The
@@ -118,5 +119,9 @@ bool sl_associations_allow(const struct sl_associations *table, const struct sl_
  * not used lately, preferring the oldest. The caller sets its key. */
 struct sl_association *sl_associations_add(struct sl_associations *table,
                                            const struct sl_header *header);
+
+/* Marks all keys to be prepared anew, because a key of the new ring may have the id of one that is
+ * gone. The replay windows stay, so a key that comes back opens no frame twice. */
+void sl_associations_forget_keys(struct sl_associations *table, uint64_t ring_number);
 
 __END_DECLS

@@ -159,22 +159,6 @@ static inline enum sl_drop judge(const struct sl_seal *s, const struct sl_key_ri
                                                                             : SL_DROP_FORGED;
 }
 
-/* Opens a frame under a former key. If it is genuine, its sender was away during a rotation. Others
- * may have old keys as well, but only a genuine frame gets an answer. */
-static __attribute__((noinline)) enum sl_drop
-open_former(struct sl_seal *s, const struct sl_key_ring *ring, const struct sl_sealed *f)
-{
-    const struct sl_header *header = f->header;
-    const struct sl_group_key *key = sl_key_ring_find_former(ring, header->key_id);
-    if (key == NULL || key->suite != header->flags >> SL_SUITE_SHIFT || s->old_lives_left == 0 ||
-        sl_envelope_check(key, header->sender_id, sl_be64_load(f->frame + SL_HEADER_LANE_AT)) !=
-            sl_be16_load(f->frame + AT_CHECK))
-        return SL_DROP_KEY_UNKNOWN;
-    s->old_lives_left--;
-    sl_envelope_key(s->node->aeads, key, f->frame, sl_key_number(header->counter), s->unproven);
-    return opens(&s->node->aeads[key->suite], s->unproven, f) ? SL_DROP_KEY_FORMER : SL_DROP_FORGED;
-}
-
 static void open_batch(struct sl_seal *s, struct batch *b)
 {
     if (b->count == 0)
@@ -233,19 +217,15 @@ open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b, bool has
 /* Senders are in random order, and what is known of them exceeds the near caches: so each part is
  * loaded for all frames before it is read for the first. */
 static inline __attribute__((always_inline)) uint32_t
-find_candidates(struct sl_seal *s, struct sl_sealed *frames, uint32_t count,
-                struct candidate *candidates, bool has_pairs)
+find_candidates(struct sl_seal *s, const struct sl_key_ring *ring, struct sl_sealed *frames,
+                uint32_t count, struct candidate *candidates, bool has_pairs)
 {
-    const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
     uint32_t found = 0;
     for (uint32_t i = 0; i < count; i++) {
         struct candidate *c = &candidates[found];
         frames[i].refused = judge(s, ring, &frames[i], &c->group);
-        if (__builtin_expect(frames[i].refused != SL_DROP_COUNT, 0)) {
-            if (frames[i].refused == SL_DROP_KEY_UNKNOWN && ring->former_count > 0)
-                frames[i].refused = open_former(s, ring, &frames[i]);
+        if (__builtin_expect(frames[i].refused != SL_DROP_COUNT, 0))
             continue;
-        }
         c->frame = &frames[i];
         c->heard = has_pairs && is_of_pair(c->frame) ? &s->pair_heard : &s->heard;
         sl_associations_prefetch(c->heard, frames[i].header);
@@ -270,16 +250,18 @@ find_candidates(struct sl_seal *s, struct sl_sealed *frames, uint32_t count,
 static inline __attribute__((always_inline)) void
 open_all(struct sl_seal *s, struct sl_sealed *frames, uint32_t count, bool has_pairs)
 {
+    const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
     struct candidate candidates[SL_SEAL_GROUP];
     struct batch b; /* not zeroed as a whole, because it is large */
     SL_ASSERT(count <= SL_SEAL_GROUP);
     b.count = 0;
     b.suite = SL_SUITE_NONE;
     b.has_changed = false;
+    if (__builtin_expect(s->heard.ring_number != ring->number, 0))
+        sl_associations_forget_keys(&s->heard, ring->number);
     if (has_pairs)
-        sl_pair_keys_refresh(&s->pair_keys, s->node->pairs,
-                             __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE));
-    uint32_t found = find_candidates(s, frames, count, candidates, has_pairs);
+        sl_pair_keys_refresh(&s->pair_keys, s->node->pairs, ring);
+    uint32_t found = find_candidates(s, ring, frames, count, candidates, has_pairs);
     for (uint32_t i = 0; i < found; i++)
         open_candidate(s, &candidates[i], &b, has_pairs);
     open_batch(s, &b);

@@ -64,19 +64,8 @@ static uint64_t ready_to_close(struct sl_seal *s, const struct sl_key_ring *ring
     s->life_salt = life.salt;
     s->boot_salt = sl_be32_load(frame + SL_HEADER_SALT_AT) ^ life.salt;
     sl_be32_store(frame + SL_HEADER_SALT_AT, s->boot_salt);
-    sl_envelope_key(s->node->aeads, &ring->keys[ring->used], frame, number, s->own);
+    sl_envelope_key(s->node->aeads, &ring->keys[0], frame, number, s->own);
     return counter;
-}
-
-/* An answer may still have the tag of the frame that it was made from. */
-static __attribute__((noinline)) void stamp_clear(struct sl_seal *s, struct sl_sealed *frames,
-                                                  uint32_t count)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        sl_header_stamp(frames[i].frame, s->lane, s->counter + i + 1);
-        memset(frames[i].frame + AT_TAG, 0, SL_AEAD_TAG_BYTES);
-    }
-    __atomic_store_n(&s->counter, s->counter + count, __ATOMIC_RELAXED);
 }
 
 /* The lane in frames for one member. */
@@ -113,12 +102,8 @@ void sl_seal_close(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
     SL_ASSERT(count <= SL_SEAL_GROUP);
     if (count == 0)
         return;
-    if (__builtin_expect((sl_seal_clear(s) & SL_CLEAR_SENT) != 0, 0)) {
-        stamp_clear(s, frames, count);
-        return;
-    }
     const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
-    const struct sl_group_key *group = &ring->keys[ring->used];
+    const struct sl_group_key *group = &ring->keys[0];
     const uint64_t counter = ready_to_close(s, ring, frames[0].frame, count);
     __atomic_store_n(&s->counter, counter + count, __ATOMIC_RELAXED);
     if (s->node->pairs != NULL)
@@ -148,7 +133,7 @@ const struct sl_aead_key *sl_seal_pair(struct sl_seal *s, uint64_t member_id)
         return NULL;
     sl_pair_keys_refresh(&s->pair_keys, pairs, ring);
     const uint32_t slot =
-        sl_pair_keys_find(&s->pair_keys, pairs, s->node->aeads, &ring->keys[ring->used], member_id);
+        sl_pair_keys_find(&s->pair_keys, pairs, s->node->aeads, &ring->keys[0], member_id);
     return slot != SL_PAIR_SLOT_NONE ? sl_pair_key_at(&s->pair_keys, slot) : NULL;
 }
 
@@ -165,20 +150,4 @@ void sl_seal_close_for(struct sl_seal *s, uint8_t *frame, uint32_t length_bytes,
         sealed.pair = NULL;
     }
     sl_seal_close(s, &sealed, 1);
-}
-
-bool sl_seal_close_former(struct sl_seal *s, uint8_t *frame, uint32_t length_bytes, uint16_t key_id)
-{
-    const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
-    const struct sl_group_key *former = sl_key_ring_find_former(ring, key_id);
-    struct sl_aead_text text;
-    if (former == NULL)
-        return false;
-    uint64_t counter = ready_to_close(s, ring, frame, 1) + 1;
-    __atomic_store_n(&s->counter, counter, __ATOMIC_RELAXED);
-    sl_envelope_stamp(frame, former, s->boot_salt, s->lane, counter);
-    sl_envelope_key(s->node->aeads, former, frame, s->key_number, s->unproven);
-    sl_envelope_text(&text, s->unproven, frame, length_bytes);
-    sl_aead_seal_n(&s->node->aeads[former->suite], &text, 1);
-    return true;
 }

@@ -30,24 +30,14 @@ struct sl_life {
     uint32_t salt;       /* differs in each life; the headers' boot salt is combined with it */
 } __attribute__((aligned(8)));
 
-struct sl_recall; /* recall.h */
-
-/* Modes for the time in which a running cluster changes to sealed frames, node by node. */
-enum sl_clear {
-    SL_CLEAR_TAKEN = 1, /* frames in the clear are accepted, too */
-    SL_CLEAR_SENT = 2,  /* this node sends its own in the clear */
-};
-
 /* What all lanes of a node share. */
 struct sl_seal_node {
     const struct sl_aead *aeads;    /* SL_SUITE_COUNT entries, by suite; fixed */
     const struct sl_key_ring *ring; /* RCU-published by the host; load with acquire */
     struct sl_life life; /* writers: the host before the start, then life.c, relaxed, as a whole */
-    uint64_t wall_zero_us; /* life.c: the wall clock when the monotonic one was 0; 0: not known */
-    struct sl_seal *lanes; /* all; fixed once they run */
-    uint32_t clear;        /* enum sl_clear, added up; the host writes it, relaxed */
-    struct sl_recall *recall;  /* NULL: the host takes no keys from members; fixed */
-    struct sl_pairs *pairs;    /* NULL: members do not sign; fixed before the lanes are created */
+    uint64_t wall_zero_us;  /* life.c: the wall clock when the monotonic one was 0; 0: not known */
+    struct sl_seal *lanes;  /* all; fixed once they run */
+    struct sl_pairs *pairs; /* NULL: members do not sign; fixed before the lanes are created */
     struct sl_hash_key secret; /* random, so that nobody can choose a life's salt; fixed */
     uint64_t returns;          /* from the far future; life.c writes it, relaxed */
     uint64_t return_due_s;     /* the next one waits until then; the same */
@@ -74,7 +64,6 @@ struct sl_seal {
     struct sl_aead_key *own;      /* prepared */
     struct sl_aead_key *unproven; /* the key of a sender whose first frame is being opened */
 
-    uint64_t clear_frames; /* accepted in the clear; the host loads it relaxed */
     struct sl_associations heard;
     /* Frames that other members have sealed for this node alone. Only if the node has pairs. */
     struct sl_associations pair_heard; /* an association's key_number is a slot in pair_keys */
@@ -105,16 +94,11 @@ struct sl_sealed {
 bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal_node *node,
                     uint32_t max_members, uint8_t lane);
 
-static inline uint32_t sl_seal_clear(const struct sl_seal *seal)
-{
-    return __atomic_load_n(&seal->node->clear, __ATOMIC_RELAXED);
-}
-
 /* The id of the group key under which frames leave. */
 static inline uint16_t sl_seal_used_id(const struct sl_seal *seal)
 {
     const struct sl_key_ring *ring = __atomic_load_n(&seal->node->ring, __ATOMIC_ACQUIRE);
-    return ring->keys[ring->used].id;
+    return ring->keys[0].id;
 }
 
 /* Forgets all prepared keys, before their memory is given back. Nothing is sealed afterwards. */
@@ -138,10 +122,5 @@ bool sl_seal_has_met(const struct sl_seal *seal, uint64_t member_id, uint32_t bo
  * for all. A PING with SL_PROBE_EITHER is sealed for all, too. */
 void sl_seal_close_for(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes,
                        uint64_t member_id);
-
-/* Seals one frame under the former key `key_id`. false: the ring has no such key, and the frame is
- * still open. */
-bool sl_seal_close_former(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes,
-                          uint16_t key_id);
 
 __END_DECLS

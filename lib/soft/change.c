@@ -7,7 +7,6 @@
 #include "lib/feed/watch.h"
 #include "lib/owned/owned_state.h"
 #include "lib/soft/interest.h"
-#include "lib/soft/key_note_changes.h"
 #include "lib/soft/proofs.h"
 #include "lib/soft/services.h"
 
@@ -51,8 +50,6 @@ void sl_soft_changed(struct sl_engine *e, struct sl_owned *o, const struct sl_ow
         sl_service_note(e, change);
     else if (sl_interest_is_key(change->cold->text, change->cold->key_bytes))
         sl_interest_note(e, change);
-    else if (sl_key_notes_is_key(change->cold->text, change->cold->key_bytes))
-        sl_key_notes_count(e);
     else if (sl_proofs_is_key(change->cold->text, change->cold->key_bytes))
         sl_proofs_note(e, change);
     else if (change->cold->key_bytes > SL_TAG_PREFIX_BYTES &&

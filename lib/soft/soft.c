@@ -7,7 +7,6 @@
 #include "lib/owned/owned_state.h"
 #include "lib/soft/change.h"
 #include "lib/soft/interest.h"
-#include "lib/soft/key_note_changes.h"
 #include "lib/soft/proofs.h"
 #include "lib/soft/services.h"
 
@@ -32,7 +31,7 @@ const struct sl_histogram *sl_engine_state_age(const struct sl_engine *e)
 static bool is_urgent(const char *key, uint32_t key_bytes)
 {
     return sl_service_is_key(key, key_bytes) || sl_interest_is_key(key, key_bytes) ||
-           sl_key_notes_is_key(key, key_bytes) || sl_proofs_is_key(key, key_bytes);
+           sl_proofs_is_key(key, key_bytes);
 }
 
 /* Users cannot write these keys. Thousands of members may lose the authority's store at once, so

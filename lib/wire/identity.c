@@ -92,14 +92,42 @@ static bool fields_are_whole(const char *fields, uint32_t fields_bytes)
     return at == fields_bytes;
 }
 
-bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type)
+/* Returns the first field of a type, or NULL. */
+static const uint8_t *find_field(const struct sl_identity *identity, uint8_t type)
 {
     const uint8_t *fields = (const uint8_t *)identity->fields;
     for (uint32_t at = 0; at < identity->fields_bytes; at += 2u + fields[at + 1]) {
         if (fields[at] == type)
-            return true;
+            return &fields[at];
     }
-    return false;
+    return NULL;
+}
+
+bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type)
+{
+    return find_field(identity, type) != NULL;
+}
+
+struct sl_key_note sl_identity_key_note(const struct sl_identity *identity)
+{
+    const uint8_t *field = find_field(identity, SL_FIELD_KEYS);
+    struct sl_key_note note = {.count = field != NULL ? field[1] / 4u : 0};
+    if (note.count > SL_RING_KEYS_MAX)
+        note.count = SL_RING_KEYS_MAX;
+    for (uint32_t i = 0; i < note.count; i++)
+        note.fingerprints[i] = sl_be32_load(field + 2 + 4 * i);
+    return note;
+}
+
+uint8_t sl_fields_write_key_note(char *out, const struct sl_key_note *note)
+{
+    if (note->count < 2)
+        return 0;
+    out[0] = SL_FIELD_KEYS;
+    out[1] = (char)(4 * note->count);
+    for (uint32_t i = 0; i < note->count; i++)
+        sl_be32_store((uint8_t *)out + 2 + 4 * i, note->fingerprints[i]);
+    return (uint8_t)(2 + 4 * note->count);
 }
 
 static struct sl_endpoint second_of(const uint8_t *value, uint8_t bytes)

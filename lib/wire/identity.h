@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "lib/api/credentials.h"
+#include "lib/api/key_note.h"
 #include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
@@ -30,6 +31,8 @@ struct sl_signed {
 #define SL_FIELD_SECOND      1
 /* A field without bytes: the member has not served since its start. */
 #define SL_FIELD_NOT_SERVING 3
+/* A field with the fingerprints of the member's keys (4 bytes each), if it has more than one. */
+#define SL_FIELD_KEYS        4
 
 struct sl_identity {
     struct sl_endpoint v4; /* port 0 = has no IPv4 endpoint */
@@ -58,6 +61,11 @@ bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type);
 struct sl_endpoint sl_fields_second(const char *fields, uint32_t fields_bytes);
 /* Writes the field of an endpoint in the second plane, unless its port is 0. Returns its bytes. */
 uint8_t sl_fields_write_second(char out[SL_FIELDS_BYTES_MAX], const struct sl_endpoint *second);
+
+/* The key note of a valid identity. Its count is 0 if there is none. */
+struct sl_key_note sl_identity_key_note(const struct sl_identity *identity);
+/* Writes the field of a key note, unless that has fewer than two keys. Returns its bytes. */
+uint8_t sl_fields_write_key_note(char *out, const struct sl_key_note *note);
 
 /* At least one endpoint, and lengths within their limits: what a writer of records needs. */
 bool sl_identity_fits(const struct sl_identity *identity);

@@ -26,7 +26,6 @@ cli_sources = files(
   'join.c',
   'keygen.c',
   'keyring.c',
-  'keyring_show.c',
   'leave.c',
   'member.c',
   'member_list.c',

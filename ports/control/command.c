@@ -115,33 +115,6 @@ static int check_move(const void *payload, uint32_t bytes)
                : -EILSEQ;
 }
 
-static int install_key(const struct sl_node_access *node, const void *payload, uint32_t bytes)
-{
-    (void)bytes;
-    return node->key_install(node->context, payload);
-}
-
-static int use_key(const struct sl_node_access *node, const void *payload, uint32_t bytes)
-{
-    struct sl_control_key_id key;
-    memcpy(&key, payload, bytes);
-    return node->key_use(node->context, key.id, key.is_forced != 0);
-}
-
-static int retire_key(const struct sl_node_access *node, const void *payload, uint32_t bytes)
-{
-    struct sl_control_key_id key;
-    memcpy(&key, payload, bytes);
-    return node->key_retire(node->context, key.id, key.is_forced != 0);
-}
-
-static int rotate_keys(const struct sl_node_access *node, const void *payload, uint32_t bytes)
-{
-    (void)payload;
-    (void)bytes;
-    return node->keys_rotate(node->context);
-}
-
 static int reload(const struct sl_node_access *node, struct sl_control_pending *pending,
                   const void *payload);
 static int announce(const struct sl_node_access *node, struct sl_control_pending *pending,
@@ -182,13 +155,6 @@ static const struct {
     [SL_CONTROL_ASK] = {"aggregate", 1, SL_AGGREGATE_KEY_BYTES_MAX, check_name,
                         .run = sl_aggregate_ask, .is_routine = true,
                         .run_for_reader = sl_aggregate_ask_as_reader},
-    [SL_CONTROL_KEY_INSTALL] = {"keyring install", sizeof(struct sl_node_new_key),
-                                sizeof(struct sl_node_new_key), .run_here = install_key},
-    [SL_CONTROL_KEY_USE] = {"keyring use", sizeof(struct sl_control_key_id),
-                            sizeof(struct sl_control_key_id), .run_here = use_key},
-    [SL_CONTROL_KEY_RETIRE] = {"keyring retire", sizeof(struct sl_control_key_id),
-                               sizeof(struct sl_control_key_id), .run_here = retire_key},
-    [SL_CONTROL_KEY_ROTATE] = {"keyring rotate", .run_here = rotate_keys},
     [SL_CONTROL_RELOAD] = {"reload", .begin = reload},
     [SL_CONTROL_MOVE] = {"owners move", sizeof(struct sl_node_move), sizeof(struct sl_node_move),
                          check_move, .begin = move_owner},

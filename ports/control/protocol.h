@@ -16,7 +16,7 @@
 #include "lib/api/user_event.h"
 
 #define SL_CONTROL_SOCKET            "/run/starling/starling.sock"
-#define SL_CONTROL_VERSION           25u
+#define SL_CONTROL_VERSION           26u
 #define SL_CONTROL_MAGIC             0x4c525453u /* "STRL" on little-endian machines */
 #define SL_CONTROL_REQUEST_BYTES_MAX 16384u      /* payload of a request */
 #define SL_CONTROL_PAGE_MEMBERS      96u         /* most in one answer to MEMBERS */
@@ -48,12 +48,8 @@ enum sl_control_type {
     SL_CONTROL_SEND = 16,    /* struct sl_user_event, which ends after the payload */
     SL_CONTROL_SERVICE = 17, /* struct sl_service_command */
     SL_CONTROL_ASK = 18, /* a key, without a zero; members then exchange its samples for a minute */
-    SL_CONTROL_AGGREGATE = 19,   /* struct sl_control_sampled -> struct sl_aggregate */
-    SL_CONTROL_KEY_LIST = 20,    /* -> struct sl_node_keys */
-    SL_CONTROL_KEY_INSTALL = 21, /* struct sl_node_new_key */
-    SL_CONTROL_KEY_USE = 22,     /* struct sl_control_key_id */
-    SL_CONTROL_KEY_RETIRE = 23,  /* struct sl_control_key_id */
-    SL_CONTROL_KEY_ROTATE = 24,
+    SL_CONTROL_AGGREGATE = 19,  /* struct sl_control_sampled -> struct sl_aggregate */
+    SL_CONTROL_KEY_LIST = 20,   /* -> struct sl_node_keys */
     SL_CONTROL_FACTS = 25,      /* struct sl_control_page -> stream of struct sl_fact, at the
                                    end a struct sl_control_page as for MEMBERS */
     SL_CONTROL_AUTHORITY = 26,  /* -> struct sl_node_authority */
@@ -138,12 +134,6 @@ struct sl_control_sampled {
     char zone[SL_ZONE_BYTES_MAX + 1]; /* empty: all members */
 };
 
-struct sl_control_key_id {
-    uint16_t id;
-    uint8_t is_forced; /* even if that cuts this node off from some members */
-    uint8_t reserved;
-};
-
 #ifdef __cplusplus
 /* If one of these fails, correct it, and raise SL_CONTROL_VERSION. */
 #define SL_CONTROL_SIZE(type, bytes) static_assert(sizeof(struct type) == (bytes), #type)
@@ -160,7 +150,6 @@ SL_CONTROL_SIZE(sl_control_events, 16);
 SL_CONTROL_SIZE(sl_control_state_key, 128);
 SL_CONTROL_SIZE(sl_control_state, 144);
 SL_CONTROL_SIZE(sl_control_sampled, 128);
-SL_CONTROL_SIZE(sl_control_key_id, 4);
 SL_CONTROL_SIZE(sl_member_info, 560);
 SL_CONTROL_SIZE(sl_node_info, 15024);
 SL_CONTROL_SIZE(sl_node_event, 808);
@@ -171,8 +160,7 @@ SL_CONTROL_SIZE(sl_node_change, 1224);
 SL_CONTROL_SIZE(sl_user_event, 578);
 SL_CONTROL_SIZE(sl_service_command, 16);
 SL_CONTROL_SIZE(sl_aggregate, 872);
-SL_CONTROL_SIZE(sl_node_keys, 760);
-SL_CONTROL_SIZE(sl_node_new_key, 33);
+SL_CONTROL_SIZE(sl_node_keys, 2532);
 SL_CONTROL_SIZE(sl_fact, 1160);
 SL_CONTROL_SIZE(sl_node_authority, 1832);
 SL_CONTROL_SIZE(sl_node_bfd, 96);

@@ -16,24 +16,17 @@ const char *sl_control_refusal(int error)
         {EBUSY, "it is still in use"},
         {EDQUOT, "this node has as much state as one member may have ([protocol] max_member_keys, "
                  "member_state_bytes, max_events)"},
-        {EEXIST, "another key has the same id"},
         {EHOSTUNREACH, "that member is not alive"},
         {EILSEQ, "it is not a valid name: UTF-8 without control characters"},
         {EINPROGRESS, "the previous change is still running"},
         {EMSGSIZE, "it does not fit a frame"},
-        {ENOBUFS, "the key ring is full"},
         {ENOENT, "nothing has this name"},
-        {ENOKEY, "frames are in the clear ([security] mode = off)"},
         {ENOLINK, "the node is neither a candidate nor a witness of the group"},
-        {ENOPKG, "no library on this machine supports it"},
         {ENOSPC, "this node's room for the state of all members is full ([protocol] max_keys, "
                  "max_events)"},
         {ENOTCONN, "the node has not joined yet"},
         {EOPNOTSUPP, "this node keeps no such state"},
         {EPERM, "the node keeps this key for itself"},
-        {EROFS,
-         "the node cannot write its key file ([security] keys), so it would lack the new key after "
-         "its next start; change the file and the keys by hand"},
         {ESHUTDOWN, "the node is leaving"},
         {ESRCH, "no group has this name"},
     };

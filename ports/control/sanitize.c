@@ -111,12 +111,13 @@ void sl_control_sanitize_keys(struct sl_node_keys *keys)
 {
     if (keys->count > SL_NODE_KEYS_MAX)
         keys->count = SL_NODE_KEYS_MAX;
-    for (uint32_t i = 0; i < SL_NODE_KEYS_MAX; i++) {
+    for (uint32_t i = 0; i < SL_NODE_KEYS_MAX; i++)
         END(keys->keys[i].suite);
-        END(keys->keys[i].library);
-    }
-    for (uint32_t i = 0; i < SL_NODE_KEYS_BEHIND_MAX; i++)
+    for (uint32_t i = 0; i < SL_NODE_KEYS_BEHIND_MAX; i++) {
         END(keys->behind[i].name);
+        if (keys->behind[i].count > SL_NODE_KEYS_MAX)
+            keys->behind[i].count = SL_NODE_KEYS_MAX;
+    }
 }
 
 void sl_control_sanitize_fact(struct sl_fact *fact)

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/keys/key_file.h"
 #include "lib/base/refuse.h"
-#include "lib/rotation/key_text.h"
+#include "lib/seal/key_text.h"
 #include "ports/text/folder.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
@@ -77,51 +76,27 @@ int sl_key_file_load(const char *path, struct sl_key_ring *ring, char *why, size
     return error;
 }
 
-/* A disk's sector, so that the new text replaces the old one whole. */
-#define SAVED_BYTES 512
-
 static size_t print_key(char *out, size_t room_bytes, const struct sl_group_key *key)
 {
-    const char *word = sl_key_text_standing((enum sl_key_standing)key->standing);
     size_t length =
         (size_t)snprintf(out, room_bytes, "%s ", sl_suite_name((enum sl_suite)key->suite));
     for (size_t i = 0; i < SL_SECRET_BYTES; i++)
         length += (size_t)snprintf(out + length, room_bytes - length, "%02x", key->secret[i]);
-    return length + (size_t)snprintf(out + length, room_bytes - length, "%s%s\n",
-                                     word[0] != '\0' ? " " : "", word);
+    return length + (size_t)snprintf(out + length, room_bytes - length, "\n");
 }
 
-int sl_key_file_write(int fd, const struct sl_key_ring *ring)
+/* Fills an empty file. 0 or -errno. */
+static int write_keys(int fd, const struct sl_key_ring *ring)
 {
-    static const char about[] =
-        "# Keys of a Starling cluster. All members need the same; the first is in use.\n";
-    char text[SL_KEY_FILE_BYTES];
-    size_t length = sizeof(about) - 1;
-    struct stat old;
-    /* The new text covers all of a longer file, so that nothing old remains if the power fails
-     * before the truncation. A shorter file is extended first. */
-    if (fstat(fd, &old) != 0 ||
-        (old.st_size < SAVED_BYTES && (ftruncate(fd, SAVED_BYTES) != 0 || fsync(fd) != 0)))
-        return -errno;
-    size_t bytes = old.st_size < SAVED_BYTES ? SAVED_BYTES : (size_t)old.st_size;
-    bytes = bytes < sizeof(text) ? bytes : sizeof(text);
-    memset(text, '\n', sizeof(text));
-    memcpy(text, about, length);
-    length += print_key(text + length, sizeof(text) - length, &ring->keys[ring->used]);
-    for (uint32_t i = 0; i < ring->count + ring->former_count; i++) {
-        if (i != ring->used)
-            length += print_key(text + length, sizeof(text) - length, &ring->keys[i]);
-    }
-    if (ring->rotation_target != 0 || ring->rotation_done != 0)
-        length += (size_t)snprintf(text + length, sizeof(text) - length,
-                                   SL_KEY_TEXT_ROTATION "%" PRIx64 " %" PRIx64 "\n",
-                                   ring->rotation_target, ring->rotation_done);
-    text[length] = '\n'; /* replaces the terminating zero */
-    bool is_written = pwrite(fd, text, bytes, 0) == (ssize_t)bytes &&
-                      ftruncate(fd, SAVED_BYTES) == 0 && fsync(fd) == 0;
-    int error = errno;
+    char text[SL_KEY_FILE_BYTES] =
+        "# Keys of a Starling cluster. The first one seals frames; all are accepted.\n";
+    size_t length = strlen(text);
+    for (uint32_t i = 0; i < ring->count; i++)
+        length += print_key(text + length, sizeof(text) - length, &ring->keys[i]);
+    errno = ENOSPC; /* a short write sets none */
+    const int error = write(fd, text, length) == (ssize_t)length && fsync(fd) == 0 ? 0 : -errno;
     explicit_bzero(text, sizeof(text));
-    return is_written ? 0 : -error;
+    return error;
 }
 
 int sl_key_file_create(const char *path, enum sl_suite suite, struct sl_group_key *made)
@@ -133,7 +108,7 @@ int sl_key_file_create(const char *path, enum sl_suite suite, struct sl_group_ke
     ring.keys[0] = *made = sl_group_key_make(suite, secret);
     explicit_bzero(secret, sizeof(secret));
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    int error = fd < 0 ? -errno : sl_key_file_write(fd, &ring);
+    int error = fd < 0 ? -errno : write_keys(fd, &ring);
     if (fd >= 0 && error != 0)
         unlink(path);
     if (fd >= 0)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The file with the keys of a cluster (lib/rotation/key_text.h). Only its owner may read it.
+/* The file with the keys of a cluster (lib/seal/key_text.h). Only its owner may read it.
  * Control thread. */
 #include <stddef.h>
 
@@ -15,10 +15,6 @@ __BEGIN_DECLS
 
 /* Reads a file. 0, or -errno and one line in `why` that says what is wrong and what to do. */
 int sl_key_file_load(const char *path, struct sl_key_ring *ring, char *why, size_t why_bytes);
-
-/* Replaces the contents of an open file. It is written in place, so that a process which may open
- * no file any more can keep its own up to date. 0 or -errno. */
-int sl_key_file_write(int fd, const struct sl_key_ring *ring);
 
 /* Creates a file with one new random key. 0; -EEXIST: there is a file; or another -errno. */
 int sl_key_file_create(const char *path, enum sl_suite suite, struct sl_group_key *made);

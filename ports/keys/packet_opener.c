@@ -13,7 +13,7 @@
 #include "lib/base/sum.h"
 #include "ports/keys/key_file.h"
 
-/* How often the key file may be read again, because a rotation rewrites it. */
+/* How often the key file may be read again, because the keys may have changed. */
 #define READ_AGAIN_NS 1000000000ull
 
 #define MACS_BYTES 12

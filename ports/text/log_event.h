@@ -98,7 +98,6 @@ __BEGIN_DECLS
     X(TROUBLE_KEY_UNKNOWN, 218, "trouble-key-unknown")                                      \
     X(TROUBLE_FORGED, 219, "trouble-forged")                                                \
     X(TROUBLE_MERGED, 240, "trouble-merged-frames")                                         \
-    X(TROUBLE_ROTATION, 220, "trouble-rotation")                                            \
     X(TROUBLE_KEY_FILE, 221, "trouble-key-file")                                            \
     X(TROUBLE_CERTIFICATE, 222, "trouble-certificate")                                      \
     X(TROUBLE_AUTHORITY, 223, "trouble-authority")                                          \

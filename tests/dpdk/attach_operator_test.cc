@@ -63,13 +63,13 @@ class AttachOperator : public AttachGuest, public testing::WithParamInterface<bo
 
 INSTANTIATE_TEST_SUITE_P(InItsThreadOrTheProgram, AttachOperator, testing::Bool());
 
-TEST_P(AttachOperator, SeesMembersAndSetsTagsButCannotChangeKeys)
+TEST_P(AttachOperator, SeesMembersAndSetsTagsButCannotReload)
 {
     meet();
     as_operator([&] {
         ASSERT_EQ(ask(SL_CONTROL_UPDATE, nullptr, 0, "role=edge\n"), 0);
         ASSERT_EQ(ask(SL_CONTROL_INFO, &info, sizeof(info)), 0);
-        EXPECT_EQ(ask(SL_CONTROL_KEY_ROTATE), -ENOSYS);
+        EXPECT_EQ(ask(SL_CONTROL_RELOAD), -ENOSYS);
     });
     EXPECT_STREQ(info.self.name, "a");
     EXPECT_NE(strstr(info.self.tags, "role=edge"), nullptr);

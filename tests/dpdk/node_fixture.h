@@ -40,8 +40,6 @@ class Node : public testing::Test
         context.options = &options;
         context.troubles = &troubles;
         context.keys = &keeper;
-        context.rotator = &rotator;
-        sl_key_rotator_open(&rotator, &keeper, &node->runtime, "test");
         asked = sl_node_of(&context);
     }
 
@@ -121,7 +119,6 @@ class Node : public testing::Test
     sl_options options = {};
     sl_troubles troubles = {};
     sl_key_keeper keeper = {}; // without a key, unless the test seals
-    sl_key_rotator rotator = {};
     sl_node_context context = {};
     sl_node_access asked = {};
 };

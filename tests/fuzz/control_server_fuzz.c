@@ -179,24 +179,6 @@ static int keys(void *context, struct sl_node_keys *out)
     return 0;
 }
 
-static int key_install(void *context, const struct sl_node_new_key *key)
-{
-    (void)context;
-    return key->suite == 0 ? -EINVAL : 0;
-}
-
-static int key_change(void *context, uint16_t id, bool is_forced)
-{
-    (void)context;
-    return id == 0 && !is_forced ? -ENOENT : 0;
-}
-
-static int keys_rotate(void *context)
-{
-    (void)context;
-    return -EINPROGRESS;
-}
-
 static int facts(void *context, uint64_t *after, struct sl_fact *out, uint32_t count)
 {
     (void)context;
@@ -295,10 +277,6 @@ static void begin(void)
                                                .submit = submit,
                                                .announce = announce,
                                                .keys = keys,
-                                               .key_install = key_install,
-                                               .key_use = key_change,
-                                               .key_retire = key_change,
-                                               .keys_rotate = keys_rotate,
                                                .facts = facts,
                                                .authority = authority,
                                                .bfd = bfd,

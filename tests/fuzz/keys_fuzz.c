@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/rotation/key_text.h"
+#include "lib/seal/key_text.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct sl_key_ring ring = {0};
     char why[512] = "";
     int error = sl_key_text_read((const char *)data, size, &ring, why, sizeof(why));
-    SL_ASSERT(ring.count <= SL_RING_KEYS_MAX && ring.used == 0);
+    SL_ASSERT(ring.count <= SL_RING_KEYS_MAX);
     /* The error must be one line, and not empty. */
     SL_ASSERT(error == 0 ? ring.count > 0 : why[0] != '\0' && strchr(why, '\n') == NULL);
     for (uint32_t i = 0; i < ring.count; i++)

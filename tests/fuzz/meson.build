@@ -21,7 +21,6 @@ fuzz_targets = [
   ['config', 'config', [dep_options]],
   ['keys', 'keys', [dep_ports_plain]],
   ['captured', 'captured', [dep_ports_plain]],
-  ['key-note', 'key-note', [dep_starling]],
   ['http', 'http', [dep_http]],
   ['scenario', 'scenario', [dep_sim]],
   ['net', 'net', [dep_ports]],

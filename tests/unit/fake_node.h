@@ -31,7 +31,9 @@ class FakeNode
         node_.context = this;
         node_.info = [](void *c, struct sl_node_info *info) { return self(c)->info(info); };
         node_.stats = [](void *c, struct sl_node_stats *stats) { return self(c)->stats(stats); };
-        node_.refused = [](void *c, enum sl_drop reason, struct sl_endpoint *from) {
+        node_.refused = [](void *c, enum sl_drop reason, struct sl_endpoint *from,
+                           uint16_t *key_id) {
+            *key_id = self(c)->refused_key_id;
             *from = self(c)->refused[reason];
             return (int)sl_endpoint_is_set(from);
         };
@@ -85,17 +87,6 @@ class FakeNode
             *out = self(c)->keys;
             return 0;
         };
-        node_.key_install = [](void *c, const struct sl_node_new_key *key) {
-            return self(c)->change_key("install " + std::to_string(key->suite) + " " +
-                                       std::to_string(key->secret[0]));
-        };
-        node_.key_use = [](void *c, uint16_t id, bool) {
-            return self(c)->change_key("use " + std::to_string(id));
-        };
-        node_.key_retire = [](void *c, uint16_t id, bool) {
-            return self(c)->change_key("retire " + std::to_string(id));
-        };
-        node_.keys_rotate = [](void *c) { return self(c)->change_key("rotate"); };
         node_.facts = [](void *c, uint64_t *after, struct sl_fact *out, uint32_t count) {
             const std::vector<struct sl_fact> &facts = self(c)->facts;
             uint32_t copied = 0;
@@ -234,14 +225,13 @@ class FakeNode
     bool plain_stats = false; // next_stats as it is, without the changes of a read
     uint64_t stats_reads = 0;
     std::map<enum sl_drop, struct sl_endpoint> refused; // senders of refused frames
+    uint16_t refused_key_id = 0;
     std::atomic<int> join_status{0}, leave_status{0}, info_status{0}, update_status{0};
     std::atomic<int> members_status{0}, remove_status{0};
     std::vector<std::string> removed; // names
     std::vector<std::string> sent;    // events: names and payloads
     struct sl_service_command service = {};
     struct sl_node_keys keys = {};
-    std::vector<std::string> key_changes; // as asked for
-    std::atomic<int> key_status{0};
     std::vector<struct sl_fact> facts;
     std::vector<struct sl_node_bfd> bfd; // none: the node has no BFD
     std::vector<struct sl_node_neighbour> neighbours;
@@ -285,12 +275,6 @@ class FakeNode
         packet->bytes = packet->whole_bytes = (uint16_t)data.size();
         memcpy(packet->data, data.data(), data.size());
         return packet;
-    }
-
-    int change_key(const std::string &what)
-    {
-        key_changes.push_back(what);
-        return key_status;
     }
 
     int submit(const struct sl_command &command)

@@ -182,9 +182,6 @@ TEST_F(PairFast, TheEngineLearnsWhichKeyOpenedAFrame)
     EXPECT_FALSE(input->is_by_group);
     ASSERT_EQ(run(sealed(a, ack, 0)), SL_VERDICT_DONE);
     EXPECT_TRUE(input->is_by_group);
-    self.shared.clear = SL_CLEAR_TAKEN;
-    ASSERT_EQ(run(sealed(a, ack, 0)), SL_VERDICT_DONE);
-    EXPECT_FALSE(input->is_by_group) << "anybody can send frames in the clear, too";
 }
 
 TEST_F(PairFast, MembersThatDoNotSignKnowNoDifference)

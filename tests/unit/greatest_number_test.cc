@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The greatest value wins in many fields. Each has a bound that moves with time, so that a liar who
 // claims the greatest one leaves room for honest members.
-#include "lib/rotation/note.h"
 #include "tests/unit/fast_fixture.h"
 #include "tests/unit/puppet.h"
 #include "tests/unit/seal_fixture.h"
@@ -67,11 +66,6 @@ bool takes_lamport_time(uint64_t at_s, uint64_t now_s)
     return r.take(SL_STORE_EVENTS, now_s * 1000000, key, "\1x")->lamport_time != 0;
 }
 
-bool takes_change_of_keys(uint64_t at_s, uint64_t now_s)
-{
-    return sl_key_target_is_believed(sl_key_target(at_s, 1), now_s);
-}
-
 struct Worker : fast_test::FastTest {
     void TestBody() override
     {
@@ -127,7 +121,6 @@ INSTANTIATE_TEST_SUITE_P(All, GreatestNumber,
                          testing::Values(Number{"start", takes_start},
                                          Number{"version", takes_version},
                                          Number{"lamport_time", takes_lamport_time},
-                                         Number{"change_of_keys", takes_change_of_keys},
                                          Number{"counter", takes_counter},
                                          Number{"counter_of_pair", takes_counter_of_pair}),
                          [](const auto &number) { return number.param.name; });

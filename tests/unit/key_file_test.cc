@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "lib/rotation/key_text.h"
+#include "lib/seal/key_text.h"
 #include "ports/keys/key_file.h"
 
 #include <fcntl.h>
@@ -9,7 +9,6 @@
 
 #include <cerrno>
 
-#include "lib/starling/word.h"
 #include "tests/unit/temp_dir.h"
 
 namespace
@@ -43,7 +42,6 @@ TEST_F(KeyFile, HasAKeyInEachLineAndTheFirstIsInUse)
               0)
         << why_;
     EXPECT_EQ(ring_.count, 2u);
-    EXPECT_EQ(ring_.used, 0u);
     EXPECT_EQ(ring_.keys[0].secret[31], 0x11);
     EXPECT_EQ(ring_.keys[1].secret[0], 0xaa);
     EXPECT_EQ(ring_.keys[1].suite, SL_SUITE_CHACHA20_POLY1305);
@@ -66,96 +64,6 @@ TEST_F(KeyFile, SaysWhichLineIsWrongWithoutItsSecret)
     EXPECT_EQ(parse(line('2') + line('2')), -EBADMSG);
     EXPECT_EQ(parse(""), -EBADMSG);
     EXPECT_EQ(parse(line('1') + line('2') + line('3') + line('4') + line('5')), -EBADMSG);
-}
-
-TEST_F(KeyFile, KeepsHowFarARotationIsBesideAFullRing)
-{
-    std::string path = dir_.file("keys");
-    sl_group_key made;
-    ASSERT_EQ(parse(line('1') + line('2') + line('3') + line('4') + "rotation 1a2b 3c\n"), 0)
-        << why_;
-    EXPECT_EQ(ring_.rotation_target, 0x1a2bu);
-    EXPECT_EQ(ring_.rotation_done, 0x3cu);
-    const uint64_t latest = (SL_GENERATION_START_MAX << 16) - 1;
-    ring_.rotation_target = ring_.rotation_done = latest;
-    for (sl_group_key &key : ring_.keys)
-        key.suite = SL_SUITE_CHACHA20_POLY1305;
-    ASSERT_EQ(sl_key_file_create(path.c_str(), SL_SUITE_AES_128_GCM, &made), 0);
-    int fd = open(path.c_str(), O_RDWR);
-    EXPECT_EQ(sl_key_file_write(fd, &ring_), 0);
-    close(fd);
-    ASSERT_EQ(load(path), 0) << why_;
-    EXPECT_EQ(ring_.count, 4u);
-    EXPECT_EQ(ring_.rotation_target, latest);
-    EXPECT_EQ(ring_.rotation_done, latest);
-    for (const char *wrong : {"rotation 1\n", "rotation 1 2 3\n", "rotation x 1\n",
-                              "rotation ffffffffffffffff 0\n", "rotation \n"})
-        EXPECT_EQ(parse(line('2') + wrong), -EBADMSG) << wrong;
-}
-
-TEST_F(KeyFile, IsSavedWithTheKeyInUseFirstForItsOwnerAlone)
-{
-    std::string path = dir_.file("keys");
-    ASSERT_EQ(parse(line('1') + line('2') + line('3')), 0);
-    sl_key_ring saved = ring_;
-    ASSERT_EQ(sl_key_ring_use(&saved, saved.keys[1].id), 0);
-    sl_group_key made;
-    ASSERT_EQ(sl_key_file_create(path.c_str(), SL_SUITE_AES_128_GCM, &made), 0);
-    int fd = open(path.c_str(), O_RDWR);
-    EXPECT_EQ(sl_key_file_write(fd, &saved), 0);
-    close(fd);
-    struct stat file;
-    ASSERT_EQ(stat(path.c_str(), &file), 0);
-    EXPECT_EQ(file.st_mode & 07777, 0600u);
-    ASSERT_EQ(load(path), 0) << why_;
-    EXPECT_EQ(ring_.count, 3u);
-    EXPECT_EQ(ring_.keys[ring_.used].id, saved.keys[1].id);
-}
-
-TEST_F(KeyFile, HoldsARingFullOfTheLongestKeysInOneSector)
-{
-    std::string path = dir_.write("keys", std::string(SL_KEY_FILE_BYTES, '#'));
-    ASSERT_EQ(chmod(path.c_str(), 0600), 0);
-    for (char digit = '1'; digit <= '4'; digit++) {
-        uint8_t secret[SL_SECRET_BYTES];
-        memset(secret, digit, sizeof(secret));
-        const struct sl_group_key key = sl_group_key_make(SL_SUITE_CHACHA20_POLY1305, secret);
-        ASSERT_EQ(sl_key_ring_install(&ring_, &key), 0);
-    }
-    int fd = open(path.c_str(), O_RDWR);
-    EXPECT_EQ(sl_key_file_write(fd, &ring_), 0);
-    close(fd);
-    struct stat file;
-    ASSERT_EQ(stat(path.c_str(), &file), 0);
-    EXPECT_EQ(file.st_size, 512);
-    ASSERT_EQ(load(path), 0) << why_;
-    EXPECT_EQ(ring_.count, 4u);
-}
-
-TEST_F(KeyFile, KeepsWhatARotationHasMadeOfItsKeys)
-{
-    std::string path = dir_.file("keys");
-    sl_group_key made;
-    const auto named = [](char digit, const std::string &word) {
-        return "ChaCha20-Poly1305 " + std::string(64, digit) + " " + word + "\n";
-    };
-    ASSERT_EQ(parse(named('1', "recalled") + named('2', "replaced") + named('3', "former") +
-                    named('4', "former") + "rotation 1a2b 3c\n"),
-              0)
-        << why_;
-    ring_.rotation_target = ring_.rotation_done = (SL_GENERATION_START_MAX << 16) - 1;
-    ASSERT_EQ(sl_key_file_create(path.c_str(), SL_SUITE_AES_128_GCM, &made), 0);
-    int fd = open(path.c_str(), O_RDWR);
-    EXPECT_EQ(sl_key_file_write(fd, &ring_), 0);
-    close(fd);
-    ASSERT_EQ(load(path), 0) << why_;
-    EXPECT_EQ(ring_.count, 2u);
-    EXPECT_EQ(ring_.former_count, 2u);
-    EXPECT_EQ(ring_.keys[0].standing, SL_KEY_RECALLED);
-    EXPECT_EQ(ring_.keys[1].standing, SL_KEY_REPLACED);
-    EXPECT_EQ(ring_.keys[3].secret[0], 0x44);
-    EXPECT_EQ(parse(named('1', "former")), -EBADMSG) << "no key is accepted";
-    EXPECT_EQ(parse(named('1', "good")), -EBADMSG);
 }
 
 TEST_F(KeyFile, ThatIsMissingIsToBeMade)

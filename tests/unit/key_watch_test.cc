@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Troubles with keys: frames that are refused because of their seal, and changes that do not end.
-#include "dataplane/report/key_watch.h"
-
-#include <cerrno>
+// Troubles with keys: frames that are refused because of their seal.
 
 #include "dataplane/report/drop_watch.h"
-#include "lib/starling/word.h"
 #include "tests/unit/captured_log.h"
 
 namespace
@@ -27,12 +23,6 @@ class KeyWatch : public CapturedLog
         sl_troubles_turn(&t_, now_ns_, TODAY + now_ns_);
         sl_drop_watch_look(&d_, &t_, drops_, now_ns_);
     }
-    void look(int file_error = 0)
-    {
-        now_ns_ += S;
-        sl_troubles_turn(&t_, now_ns_, TODAY + now_ns_);
-        sl_key_watch_poll(&w_, &t_, &keys_, "/keys", file_error);
-    }
     std::string advice() const
     {
         return t_.count == 0 ? "" : t_.list[0].shown.advice;
@@ -41,8 +31,6 @@ class KeyWatch : public CapturedLog
     uint64_t now_ns_ = S, drops_[SL_DROP_COUNT] = {};
     struct sl_troubles t_ = {};
     struct sl_drop_watch d_ = {};
-    struct sl_key_watch w_ = {};
-    struct sl_node_keys keys_ = {};
 };
 
 TEST_F(KeyWatch, FramesInTheClearAndUnderUnknownKeysAreTroublesAtOnce)
@@ -75,40 +63,6 @@ TEST_F(KeyWatch, OneDamagedFrameIsNoTroubleButManyAre)
     EXPECT_EQ(t_.count, 0u);
     drop(SL_DROP_FORGED);
     EXPECT_TRUE(sl_troubles_has(&t_, SL_TROUBLE_FORGED));
-}
-
-TEST_F(KeyWatch, ARotationThatWaitsLongNamesTheMemberUntilItIsOver)
-{
-    keys_.target = 0xa1;
-    keys_.behind_count = 2;
-    keys_.behind[0] = {"west", SL_DEAD};
-    look();
-    now_ns_ += SL_KEY_WATCH_PATIENCE_NS - 2 * S;
-    look();
-    EXPECT_EQ(t_.count, 0u);
-    look();
-    ASSERT_TRUE(sl_troubles_has(&t_, SL_TROUBLE_ROTATION));
-    EXPECT_STREQ(t_.list[0].shown.text, "the change to key 00a1 waits for west and others");
-    EXPECT_NE(advice().find("`starling remove west`"), std::string::npos) << advice();
-    keys_.target = 0;
-    look();
-    EXPECT_EQ(t_.count, 0u);
-}
-
-TEST_F(KeyWatch, AKeyFileThatCannotBeWrittenIsATroubleUntilItIs)
-{
-    look(EROFS);
-    EXPECT_TRUE(sl_troubles_has(&t_, SL_TROUBLE_KEY_FILE));
-    look();
-    EXPECT_EQ(t_.count, 0u);
-}
-
-TEST_F(KeyWatch, AnOldKeyFileThatWasPutBackIsReplacedByAMembers)
-{
-    look(EKEYEXPIRED);
-    ASSERT_TRUE(sl_troubles_has(&t_, SL_TROUBLE_KEY_FILE));
-    EXPECT_STREQ(t_.list[0].shown.text, "somebody has put an old key into the key file /keys");
-    EXPECT_NE(advice().find("copy another member's key file over it"), std::string::npos);
 }
 
 } // namespace

@@ -332,7 +332,7 @@ TEST(KeyRing, InstallsUsesAndRetires)
     ASSERT_EQ(sl_key_ring_use(&ring, keys[2].id), 0);
     EXPECT_EQ(sl_key_ring_retire(&ring, keys[2].id), -EBUSY);
     ASSERT_EQ(sl_key_ring_retire(&ring, keys[0].id), 0);
-    EXPECT_EQ(ring.keys[ring.used].id, keys[2].id);
+    EXPECT_EQ(ring.keys[0].id, keys[2].id);
     EXPECT_EQ(sl_key_ring_find(&ring, keys[0].id), nullptr);
     EXPECT_EQ(sl_key_ring_retire(&ring, keys[0].id), -ENOENT);
     EXPECT_EQ(sl_key_ring_use(&ring, keys[0].id), -ENOENT);
