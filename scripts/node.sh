@@ -22,7 +22,7 @@ node_sockets() {
 
 node_event_files() { printf "$RUN/n%s.events\n" "$@"; }
 
-# node_keys NODE: its own copy of the key file, because a node writes its file when the keys change.
+# node_keys NODE: its own copy of the key file, as on a machine of its own.
 node_keys() {
     local own=$RUN/n$1.keys
     [[ -f $RUN/keys ]] || "$STARLING" keygen "$RUN/keys" >/dev/null

@@ -47,7 +47,7 @@ finish() {
     PATH=$practice_path
 }
 
-# practice_machine NODE. Each node has its own key file, because a node writes to that file when the keys change.
+# practice_machine NODE. Each node has its own key file, as on a machine of its own.
 practice_machine() {
     on "$1" ip link set lo up
     on "$1" ip address add "192.0.2.${practice_numbers[$1]}/24" dev eth0

@@ -7,12 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <sys/stat.h>
-#include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "lib/base/refuse.h"
 #include "lib/seal/life.h"
-#include "ports/keys/key_file.h"
 #include "ports/text/log.h"
 
 /* Suites that this machine lacks stay without a library; only a key of such a suite is refused. */
@@ -33,13 +31,17 @@ static int open_suites(struct sl_key_keeper *k)
     return 0;
 }
 
-static int check_suite(const struct sl_key_keeper *k, uint8_t suite)
+static int check_suites(const struct sl_key_keeper *k, const struct sl_key_ring *ring, char *why)
 {
-    if (k->aeads[suite].library != NULL)
-        return 0;
-    SL_LOG(SL_LOG_ERROR, "no library can do %s on this machine; make a key of another suite",
-           sl_suite_name((enum sl_suite)suite));
-    return -ENOPKG;
+    for (uint32_t i = 0; i < ring->count; i++) {
+        const enum sl_suite suite = (enum sl_suite)ring->keys[i].suite;
+        if (k->aeads[suite].library == NULL)
+            return sl_refuse(
+                ENOPKG, why, SL_KEY_FILE_WHY,
+                "key file %s: no library can do %s on this machine; make a key of another suite",
+                k->path, sl_suite_name(suite));
+    }
+    return 0;
 }
 
 /* A name without a slash is that of a credential, which systemd gives to its service alone
@@ -60,22 +62,33 @@ static int find_file(struct sl_key_keeper *k, const char *name)
     return 0;
 }
 
-static int load(struct sl_key_keeper *k)
+static int open_file(void *context)
+{
+    const struct sl_key_keeper *k = context;
+    const int fd = open(k->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    return fd < 0 ? -errno : fd;
+}
+
+static int load(struct sl_key_keeper *k, struct sl_config *config)
 {
     char why[SL_KEY_FILE_WHY];
     struct sl_key_ring *ring = &k->rings[0];
-    int rc = sl_key_file_load(k->path, ring, why, sizeof(why));
-    if (rc != 0)
+    k->file = (struct sl_key_follower){
+        .open = open_file, .context = k, .path = k->path, .user = sl_key_user_of_process()};
+    int rc = sl_key_follower_read(&k->file, ring, why);
+    if (rc == 0)
+        rc = check_suites(k, ring, why);
+    if (rc != 0) {
         SL_LOG(SL_LOG_ERROR, "%s", why);
-    for (uint32_t i = 0; i < ring->count && rc == 0; i++)
-        rc = check_suite(k, ring->keys[i].suite);
-    if (rc != 0)
         return rc;
+    }
     k->node.ring = ring;
+    config->keys = sl_key_ring_note(ring);
+    k->is_noted = true;
     return 0;
 }
 
-int sl_key_keeper_open(struct sl_key_keeper *k, const struct sl_options *options, uint64_t wall_s)
+int sl_key_keeper_open(struct sl_key_keeper *k, struct sl_options *options, uint64_t wall_s)
 {
     memset(k, 0, sizeof(*k));
     if (options->security == SL_SECURITY_OFF)
@@ -90,7 +103,7 @@ int sl_key_keeper_open(struct sl_key_keeper *k, const struct sl_options *options
     if (rc == 0)
         rc = open_suites(k);
     if (rc == 0)
-        rc = load(k);
+        rc = load(k, &options->config);
     if (rc != 0)
         sl_key_keeper_close(k);
     return rc;
@@ -139,4 +152,79 @@ struct sl_key_stats sl_key_keeper_stats(const struct sl_key_keeper *k)
     if (ring == NULL)
         return (struct sl_key_stats){0};
     return (struct sl_key_stats){.used = ring->keys[0].id, .held = ring->count};
+}
+
+/* ---- changes of the file ---- */
+
+/* The ring that no worker reads. It is zero between calls. */
+static struct sl_key_ring *spare_ring(const struct sl_key_keeper *k)
+{
+    return &k->rings[k->node.ring == &k->rings[0]];
+}
+
+static void publish(struct sl_key_keeper *k, struct sl_key_ring *next, uint64_t now_ns)
+{
+    char ids[5 * SL_RING_KEYS_MAX + 1] = "";
+    sl_key_ring_succeed(next, k->node.ring, now_ns);
+    __atomic_store_n(&k->node.ring, next, __ATOMIC_RELEASE);
+    urcu_qsbr_synchronize_rcu();
+    k->is_noted = false;
+    for (size_t i = 0; i < next->count && i < SL_RING_KEYS_MAX; i++)
+        snprintf(ids + 5 * i, sizeof(ids) - 5 * i, " %04x", next->keys[i].id);
+    SL_LOG(SL_LOG_NOTICE, "key file %s has changed: this node seals with %04x, and accepts%s",
+           k->path, next->keys[0].id, ids);
+}
+
+static void finish_note(void *context, uint64_t token, int result)
+{
+    struct sl_key_keeper *k = context;
+    (void)token;
+    k->is_noted &= result == 0;
+}
+
+/* After a failure the next poll tries again. */
+static void note_keys(struct sl_key_keeper *k, struct sl_runtime *runtime)
+{
+    const struct sl_key_note note = sl_key_ring_note(k->node.ring);
+    const struct sl_command command = {.run = sl_engine_note_keys,
+                                       .arguments = &note,
+                                       .bytes = sizeof(note),
+                                       .done = finish_note,
+                                       .context = k};
+    k->is_noted = sl_command_submit(&runtime->commands, &command) == 0;
+}
+
+void sl_key_keeper_poll(struct sl_key_keeper *k, struct sl_runtime *runtime,
+                        struct sl_troubles *troubles)
+{
+    char why[SL_KEY_FILE_WHY];
+    if (k->node.ring == NULL)
+        return;
+    const uint64_t now_ns = sl_clock_now(&runtime->clock);
+    struct sl_key_ring *next = spare_ring(k);
+    int rc = sl_key_follower_look(&k->file, now_ns, next, why);
+    if (rc == 0)
+        rc = check_suites(k, next, why);
+    if (rc == 0 && !sl_key_ring_equal(next, k->node.ring))
+        publish(k, next, now_ns);
+    explicit_bzero(spare_ring(k), sizeof(*next));
+    if (rc == 0)
+        sl_troubles_clear(troubles, SL_TROUBLE_KEY_FILE, NULL);
+    else if (rc != -EINPROGRESS)
+        sl_troubles_raise(troubles, SL_TROUBLE_KEY_FILE, "", 0,
+                          "mend the file, or copy a member's over it; until then this node keeps "
+                          "its keys, but could not start again",
+                          "%s", why);
+    if (!k->is_noted)
+        note_keys(k, runtime);
+}
+
+bool sl_key_keeper_has_file(struct sl_key_keeper *k)
+{
+    char why[SL_KEY_FILE_WHY];
+    struct sl_key_ring *there = spare_ring(k);
+    const bool is_equal =
+        sl_key_follower_read(&k->file, there, why) == 0 && sl_key_ring_equal(there, k->node.ring);
+    explicit_bzero(there, sizeof(*there));
+    return is_equal;
 }

@@ -1,30 +1,35 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The node's key ring, which comes from the key file. Control thread.
+ * The node's key ring. It follows the key file, and publishes each change to the workers and, as a
+ * key note, to the members. Control thread, registered with RCU and offline.
  */
 #include <limits.h>
 #include <stdint.h>
 
 #include "dataplane/options/options.h"
+#include "dataplane/report/troubles.h"
+#include "dataplane/runtime/runtime.h"
 #include "dataplane/runtime/secret_memory.h"
 #include "lib/api/node_access.h"
 #include "lib/seal/seal.h"
+#include "ports/keys/key_file.h"
 
 __BEGIN_DECLS
 
 struct sl_key_keeper {
     char path[PATH_MAX]; /* empty: frames are in the clear */
+    struct sl_key_follower file;
+    bool is_noted; /* the engine has the note of the ring in force, or is about to get it */
     struct sl_seal_node node;
     struct sl_aead aeads[SL_SUITE_COUNT];
     struct sl_key_ring *rings; /* two: the one that workers read, and the next */
     struct sl_secret_memory memory;
 };
 
-/* Loads the keys that the options name. wall_s: seconds since 1970. 0, or -errno after logging one
- * line. */
-int sl_key_keeper_open(struct sl_key_keeper *keeper, const struct sl_options *options,
-                       uint64_t wall_s);
+/* Loads the keys that the options name, and sets options->config.keys. wall_s: seconds since 1970.
+ * 0, or -errno after logging one line. */
+int sl_key_keeper_open(struct sl_key_keeper *keeper, struct sl_options *options, uint64_t wall_s);
 void sl_key_keeper_close(struct sl_key_keeper *keeper);
 
 /* Logs how frames are sealed, or that they are not. */
@@ -37,5 +42,13 @@ struct sl_seal_node *sl_key_keeper_node(struct sl_key_keeper *keeper);
 void sl_key_keeper_describe(const struct sl_key_keeper *keeper, char *out, size_t out_bytes);
 
 struct sl_key_stats sl_key_keeper_stats(const struct sl_key_keeper *keeper);
+
+/* Call it every SL_KEY_FILE_LOOK_MS. The keys of a changed file are in force, and the old ones
+ * wiped, when it returns. A bad file is a trouble, and changes nothing. */
+void sl_key_keeper_poll(struct sl_key_keeper *keeper, struct sl_runtime *runtime,
+                        struct sl_troubles *troubles);
+
+/* Reads the file now. Returns whether it is good, and has the keys that are in force. */
+bool sl_key_keeper_has_file(struct sl_key_keeper *keeper);
 
 __END_DECLS

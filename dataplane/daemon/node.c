@@ -58,16 +58,6 @@ static int node_stats(void *context, struct sl_node_stats *stats)
     return 0;
 }
 
-static int node_keys(void *context, struct sl_node_keys *out)
-{
-    const struct sl_node_context *n = context;
-    const struct sl_key_ring *ring = n->keys->node.ring;
-    out->count = ring != NULL ? ring->count : 0;
-    for (uint32_t i = 0; i < out->count; i++)
-        out->keys[i].id = ring->keys[i].id;
-    return 0;
-}
-
 static int node_join(void *context, const char *const *seeds, uint32_t count)
 {
     struct sl_node_context *n = context;
@@ -94,6 +84,29 @@ static int node_seeds(void *context, struct sl_node_seed *out)
     for (uint32_t i = 0; i < count; i++)
         seed_fill(&out[i], &states[i], n->options);
     return (int)count;
+}
+
+/* A node that is among its own seeds begins a cluster if no other seed answers. */
+static bool has_other_seed(const struct sl_node_context *n)
+{
+    struct sl_seed_state states[SL_SEEDS_MAX];
+    const uint32_t count = sl_resolver_states(n->joiner->resolver, states);
+    for (uint32_t i = 0; i < count; i++) {
+        if (!sl_seed_verdict(n->options, &states[i]).is_self)
+            return true;
+    }
+    return false;
+}
+
+static int node_keys(void *context, struct sl_node_keys *out)
+{
+    const struct sl_node_context *n = context;
+    sl_inspection_keys(&n->inspection, sl_key_keeper_node(n->keys), out);
+    if (out->member_count == 1 && has_other_seed(n))
+        out->obstacle = SL_KEYS_NOT_JOINED;
+    if (out->count > 0 && !sl_key_keeper_has_file(n->keys))
+        out->obstacle = SL_KEYS_FILE_DIFFERS;
+    return 0;
 }
 
 static int node_submit(void *context, const struct sl_command *command)

@@ -120,6 +120,11 @@ static void keep_addresses(struct sl_daemon *d)
 
 static void keep_keys(struct sl_daemon *d)
 {
+    sl_key_keeper_poll(&d->keys, &d->runtime, &d->reporter.troubles);
+}
+
+static void keep_signing(struct sl_daemon *d)
+{
     sl_certificate_watch_poll(&d->reporter.troubles, d->options->config.credentials);
     sl_signing_keeper_poll(&d->signing, d->runtime.loop.engine, &d->reporter.troubles,
                            d->options->config.unsigned_for_ns);
@@ -218,6 +223,7 @@ static void look_at_seeds(struct sl_daemon *d)
 {
     static struct sl_seed_state states[SL_SEEDS_MAX]; /* larger than a stack should hold */
     uint32_t count = sl_resolver_states(d->joiner.resolver, states);
+    d->seeds.key_id = (uint16_t)sl_key_keeper_stats(&d->keys).used;
     d->seeds.has_met_nobody = d->reporter.knows_nobody && !d->reporter.alone;
     sl_seed_watch_poll(&d->seeds, &d->reporter.troubles, sl_node_phase(&d->runtime), states, count,
                        sl_loop_now_ns());
@@ -251,7 +257,8 @@ static const struct row rows[] = {
     {.fd = second_port_fd, .run = keep_ports},
     {.fd = signals_fd, .run = take_signals},
     {.every_ms = 1000, .run = keep_addresses},
-    {.every_ms = 1000, .run = keep_keys},
+    {.every_ms = SL_KEY_FILE_LOOK_MS, .run = keep_keys},
+    {.every_ms = 1000, .run = keep_signing},
     {.open = open_bfd, .every_ms = 1000, .wants_news = true, .run = keep_bfd},
     {.open = open_bfdd},
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = count_members},

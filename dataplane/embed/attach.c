@@ -150,7 +150,7 @@ struct attachment {
 static int make_parts(struct sl_dpdk *d, const struct attachment *a)
 {
     d->node.cluster = sl_cluster_from_name(d->config.cluster_name);
-    int rc = sl_node_sealing_create(&a->node, &d->sealing, a->why);
+    int rc = sl_node_sealing_create(&a->node, &d->config, &d->sealing, a->why);
     if (rc == 0)
         rc = sl_node_trust_create(&a->node, &d->config, &d->trust, a->why);
     if (rc == 0)

@@ -57,6 +57,14 @@ static int stats(void *context, struct sl_node_stats *out)
     return 0;
 }
 
+static int keys(void *context, struct sl_node_keys *out)
+{
+    const struct sl_dpdk_control *c = context;
+    sl_inspection_keys(&c->inspection, c->dpdk->sealing != NULL ? &c->dpdk->sealing->node : NULL,
+                       out);
+    return 0;
+}
+
 /* Waits for the result, because the program's threads collect results from the same ring. */
 static int submit(void *context, const struct sl_command *command)
 {
@@ -101,7 +109,7 @@ struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *c, uint64_t
         SL_CONTROL_EVENTS, SL_CONTROL_UPDATE,     SL_CONTROL_REMOVE,  SL_CONTROL_GET,
         SL_CONTROL_SET,    SL_CONTROL_DELETE,     SL_CONTROL_STATE,   SL_CONTROL_WATCH,
         SL_CONTROL_SEND,   SL_CONTROL_SERVICE,    SL_CONTROL_ASK,     SL_CONTROL_AGGREGATE,
-        SL_CONTROL_BFD,    SL_CONTROL_NEIGHBOURS, SL_CONTROL_CAPTURE,
+        SL_CONTROL_BFD,    SL_CONTROL_NEIGHBOURS, SL_CONTROL_CAPTURE, SL_CONTROL_KEY_LIST,
     };
     struct sl_node_access access = sl_inspection_access(&c->inspection);
     access.info = info;
@@ -109,6 +117,7 @@ struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *c, uint64_t
     access.submit = submit;
     access.announce = announce;
     access.bfd = bfd;
+    access.keys = keys;
     *types = 0;
     for (size_t i = 0; i < sizeof(served) / sizeof(served[0]); i++)
         *types |= 1ull << served[i];

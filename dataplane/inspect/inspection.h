@@ -28,6 +28,11 @@ struct sl_node_access sl_inspection_access(struct sl_inspection *inspection);
 void sl_inspection_info(struct sl_inspection *inspection, struct sl_node_info *info);
 void sl_inspection_stats(const struct sl_inspection *inspection, struct sl_node_stats *stats);
 
+/* Implements `keys` of struct sl_node_access. sealing: NULL: frames are in the
+ * clear. */
+void sl_inspection_keys(const struct sl_inspection *inspection, const struct sl_seal_node *sealing,
+                        struct sl_node_keys *out);
+
 /* Describes a BFD session that is judged by packets, and that the node's own options name. */
 struct sl_node_bfd sl_inspection_bfd(const struct sl_bfd_config *config,
                                      const struct sl_bfd_report *report, uint64_t now_ns);

@@ -160,17 +160,22 @@ static void report_events(struct sl_reporter *r, uint64_t now_ns)
 /* A node is alone if no member answers it any more, which is long before it may declare them dead,
  * or if all other members have died. In the second case it stays alone until another member lives,
  * even after the dead are forgotten. */
-static void watch_alone(struct sl_reporter *r, const struct sl_node_info *info, bool is_cut_off)
+static void watch_alone(struct sl_reporter *r, const struct sl_node_info *info,
+                        const struct sl_node_stats *stats)
 {
+    char advice[200] = "see this node's switch, VLAN and firewall, and whether the others run";
+    if (stats->keys.used != 0) /* members do not answer frames under a key that they lack */
+        snprintf(advice + strlen(advice), sizeof(advice) - strlen(advice),
+                 " and still have key %04x (`starling keyring` there); if not, copy their key file",
+                 (unsigned)stats->keys.used);
     bool lost = info->members_by_status[SL_DEAD] > 0 || r->alone;
     uint32_t live = sl_node_live_count(info);
     r->knows_nobody = live <= 1;
     r->alone = info->phase == SL_PHASE_MEMBER && live == 1 && lost;
-    if (!(r->alone || is_cut_off) || info->self.revoked)
+    if (!(r->alone || stats->engine.cut_off != 0) || info->self.revoked)
         sl_troubles_clear(&r->troubles, SL_TROUBLE_ALONE, NULL);
     else if (!sl_troubles_has_no_link(&r->troubles))
-        sl_troubles_raise(&r->troubles, SL_TROUBLE_ALONE, "", 0,
-                          "see this node's switch, VLAN and firewall, and whether the others run",
+        sl_troubles_raise(&r->troubles, SL_TROUBLE_ALONE, "", 0, advice,
                           "no other member answers this node");
     if (sl_troubles_has(&r->troubles, SL_TROUBLE_ALONE))
         sl_troubles_clear(&r->troubles, SL_TROUBLE_BYTE_CAP, NULL); /* only a consequence */
@@ -195,7 +200,7 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
     if (r->node->stats(r->node->context, &stats) == 0 &&
         r->node->info(r->node->context, &info) == 0) {
         r->drops.is_clear = stats.keys.used == 0;
-        watch_alone(r, &info, stats.engine.cut_off != 0);
+        watch_alone(r, &info, &stats);
         r->drops.is_alone = r->knows_nobody;
         sl_drop_watch_look(&r->drops, &r->troubles, stats.counters.drops, now_ns);
         watch_state_rate(r, stats.engine.state_gap_ns);

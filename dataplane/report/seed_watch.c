@@ -7,15 +7,17 @@
 #include "dataplane/report/seed_verdict.h"
 #include "ports/text/endpoint_text.h"
 
-static void raise_silent(struct sl_troubles *t, const struct sl_seed_state *s,
-                         const struct sl_endpoint *at, const char *cluster)
+/* Members do not answer frames under a key that they lack, so a wrong key looks like silence. */
+static void raise_silent(const struct sl_seed_watch *w, struct sl_troubles *t,
+                         const struct sl_seed_state *s, const struct sl_endpoint *at)
 {
-    char advice[200];
-    snprintf(
-        advice, sizeof(advice),
-        "see whether starlingd runs there, with cluster.name = %.63s and the same key file, and "
-        "whether VLAN, route and firewall let UDP through",
-        cluster);
+    char advice[sizeof(t->list[0].shown.advice)], key[48] = "security.mode = off";
+    if (w->key_id != 0)
+        snprintf(key, sizeof(key), "the same key file (key %04x)", w->key_id);
+    snprintf(advice, sizeof(advice),
+             "see whether starlingd runs there, with cluster.name = %.63s and %.30s, and whether "
+             "VLAN, route and firewall let UDP through",
+             w->options->config.cluster_name, key);
     sl_troubles_raise(t, SL_TROUBLE_SEED, s->text, 0, advice, "'%.100s' does not answer at %s",
                       s->text, sl_endpoint_text(at).text);
 }
@@ -30,7 +32,7 @@ static void look_at(const struct sl_seed_watch *w, struct sl_troubles *t,
     if (v.what[0] != '\0' && (waits || s->error != 0))
         sl_troubles_raise(t, SL_TROUBLE_SEED, s->text, 0, v.advice, "'%.100s' %s", s->text, v.what);
     else if (waits)
-        raise_silent(t, s, &v.asked, w->options->config.cluster_name);
+        raise_silent(w, t, s, &v.asked);
     else
         sl_troubles_clear(t, SL_TROUBLE_SEED, s->text);
 }

@@ -18,6 +18,7 @@ struct sl_seed_watch {
     /* The caller sets this if the node knows no other member, live or dead. A seed then has begun
      * a cluster by itself, but should have found the other seeds. */
     bool has_met_nobody;
+    uint16_t key_id; /* the caller sets it to that of the key that seals; 0: there is none */
 };
 
 /* Call it once a second. states: the present state of each seed. */

@@ -157,12 +157,13 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYT
         return sl_node_refuse(why, "the node was created without keys, so it never has any");
     if (sl_retire_is_pending(&sealing->ticket))
         return -EAGAIN;
-    int rc = sl_node_sealing_set(sealing, keys, why);
+    int rc = sl_node_sealing_set(sealing, keys, sl_node_now_ns(node), why);
     if (rc != 0)
         return rc;
     sealing->ticket.pending = 1;
     sl_node_retire(node, &sealing->ticket);
-    return 0;
+    const struct sl_key_note note = sl_key_ring_note(sealing->node.ring);
+    return sl_node_run(node, 0, sl_engine_note_keys, &note, sizeof(note));
 }
 
 int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_time_ns)

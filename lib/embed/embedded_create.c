@@ -104,7 +104,7 @@ static int build(void *argument)
     struct sl_node *node = c->node;
     const struct sl_node_options *o = &node->options;
     struct sl_arena arena;
-    int rc = sl_node_sealing_create(o, &node->sealing, c->why);
+    int rc = sl_node_sealing_create(o, &c->config, &node->sealing, c->why);
     if (rc == 0)
         rc = sl_node_trust_create(o, &c->config, &c->trust, c->why);
     if (rc == 0 && node->sealing != NULL)

@@ -49,7 +49,7 @@ static int read_keys(const struct sl_node_sealing *s, const char *name, const ch
     return rc != 0 ? -EINVAL : 0;
 }
 
-int sl_node_sealing_set(struct sl_node_sealing *s, const char *keys, char *why)
+int sl_node_sealing_set(struct sl_node_sealing *s, const char *keys, uint64_t now_ns, char *why)
 {
     const struct sl_key_ring *now = s->node.ring;
     struct sl_key_ring *next = &s->rings[now == &s->rings[0]];
@@ -57,7 +57,7 @@ int sl_node_sealing_set(struct sl_node_sealing *s, const char *keys, char *why)
     int rc = read_keys(s, "keys", keys, next, why);
     if (rc != 0)
         return rc;
-    next->number += now->number;
+    sl_key_ring_succeed(next, now, now_ns);
     __atomic_store_n(&s->node.ring, next, __ATOMIC_RELEASE);
     return 0;
 }
@@ -95,8 +95,8 @@ int sl_node_sealing_open(const struct sl_node_options *o, struct sl_node_sealing
     return 0;
 }
 
-int sl_node_sealing_create(const struct sl_node_options *o, struct sl_node_sealing **out,
-                           char why[SL_WHY_BYTES])
+int sl_node_sealing_create(const struct sl_node_options *o, struct sl_config *config,
+                           struct sl_node_sealing **out, char why[SL_WHY_BYTES])
 {
     if (o->keys == NULL)
         return 0;
@@ -106,7 +106,10 @@ int sl_node_sealing_create(const struct sl_node_options *o, struct sl_node_seali
     int rc = open_libraries(o, s);
     s->node = (struct sl_seal_node){
         .aeads = s->aeads, .ring = &s->rings[0], .life = sl_life_at(o->unix_time_ns / 1000000000u)};
-    return rc == 0 ? read_keys(s, "options.keys", o->keys, &s->rings[0], why) : rc;
+    if (rc == 0)
+        rc = read_keys(s, "options.keys", o->keys, &s->rings[0], why);
+    config->keys = sl_key_ring_note(&s->rings[0]);
+    return rc;
 }
 
 void sl_node_sealing_destroy(const struct sl_node_options *o, struct sl_node_sealing *s)

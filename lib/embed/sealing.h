@@ -16,16 +16,17 @@ struct sl_node_sealing {
     void *libraries, *memory; /* the allocations of the AEADs and of `seal` */
 };
 
-/* *out: NULL without keys in the options. 0; -EINVAL, and a sentence in `why`, which may be NULL;
- * -ENOMEM. After an error *out is to be destroyed as well, unless it is NULL. */
-int sl_node_sealing_create(const struct sl_node_options *options, struct sl_node_sealing **out,
-                           char why[SL_WHY_BYTES]);
+/* Sets config->keys. *out: NULL without keys in the options. 0; -EINVAL, and a sentence in `why`,
+ * which may be NULL; -ENOMEM. After an error *out is to be destroyed as well, unless it is NULL. */
+int sl_node_sealing_create(const struct sl_node_options *options, struct sl_config *config,
+                           struct sl_node_sealing **out, char why[SL_WHY_BYTES]);
 /* Makes `seal`, for a node with one lane, and `pairs` if members sign. 0 or -ENOMEM. */
 int sl_node_sealing_open(const struct sl_node_options *options, struct sl_node_sealing *sealing,
                          const struct sl_config *config);
 /* Reads the text of another ring, and makes the lanes use it. 0; -EINVAL, and a sentence in `why`,
  * which may be NULL: nothing has changed. No ticket may be open. */
-int sl_node_sealing_set(struct sl_node_sealing *sealing, const char *keys, char *why);
+int sl_node_sealing_set(struct sl_node_sealing *sealing, const char *keys, uint64_t now_ns,
+                        char *why);
 /* Any thread that reads the node. */
 struct sl_key_stats sl_node_sealing_stats(const struct sl_node_sealing *sealing);
 void sl_node_sealing_destroy(const struct sl_node_options *options,

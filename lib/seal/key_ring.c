@@ -39,6 +39,13 @@ bool sl_key_ring_equal(const struct sl_key_ring *a, const struct sl_key_ring *b)
     return is_equal;
 }
 
+void sl_key_ring_succeed(struct sl_key_ring *next, const struct sl_key_ring *ring, uint64_t now_ns)
+{
+    const struct sl_group_key *kept = sl_key_ring_find(next, ring->keys[0].id);
+    next->number = ring->number + 1;
+    next->skipped_ns = kept != NULL && is_same(kept, &ring->keys[0]) ? ring->skipped_ns : now_ns;
+}
+
 struct sl_key_note sl_key_ring_note(const struct sl_key_ring *ring)
 {
     struct sl_key_note note = {.count = ring->count};

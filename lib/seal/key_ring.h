@@ -27,7 +27,8 @@ struct sl_group_key {
 };
 
 struct sl_key_ring {
-    uint64_t number; /* grows with each change, so that lanes notice it; never 0 */
+    uint64_t number;     /* grows with each change, so that lanes notice it; never 0 */
+    uint64_t skipped_ns; /* when a change last removed the key that sealed; 0: none has */
     uint32_t count;
     struct sl_group_key keys[SL_RING_KEYS_MAX]; /* the first one seals; no two have the same id */
 };
@@ -47,6 +48,10 @@ static inline const struct sl_group_key *sl_key_ring_find(const struct sl_key_ri
 
 /* Do both rings have the same keys, in the same order? */
 bool sl_key_ring_equal(const struct sl_key_ring *a, const struct sl_key_ring *b);
+
+/* Makes `next` the successor of the ring in force, before the host publishes it. now_ns: by the
+ * engine's clock. */
+void sl_key_ring_succeed(struct sl_key_ring *next, const struct sl_key_ring *ring, uint64_t now_ns);
 
 /* The key note of a node with this ring. */
 struct sl_key_note sl_key_ring_note(const struct sl_key_ring *ring);

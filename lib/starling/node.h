@@ -175,8 +175,10 @@ int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_t
 
 /* Replaces the cluster's keys by those of another text, as in the options: frames are accepted
  * under all of them, and sent under the first. To change a key, first add the new one behind the
- * old one at all members, then put it first, then remove the old one. 0; -EINVAL, and a sentence in
- * `why`, which may be NULL: the keys stay; -EAGAIN: the last call's `retire` is still pending. */
+ * old one at all members, then put it first, then remove the old one. The node announces which keys
+ * it has, so `starling keyring` at any member shows when the next step is safe. 0; -EINVAL, and a
+ * sentence in `why`, which may be NULL: the keys stay; -EAGAIN: call it again later, because the
+ * last call's `retire` is still pending, or the node has no room for its announcement now. */
 int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_WHY_BYTES]);
 
 /* Announces to all members that this node leaves, and then reports the event SELF_LEFT. 0;

@@ -159,7 +159,7 @@ static int capture_open(struct capture *c)
     char why[SL_KEY_FILE_WHY];
     if (c->key_file == NULL)
         return capture(c);
-    if (sl_packet_opener_begin(&opener, c->key_file, why, sizeof(why)) != 0)
+    if (sl_packet_opener_begin(&opener, c->key_file, why) != 0)
         return sl_cli_fail(c->cli, SL_CLI_REFUSED, "%s", why);
     c->opener = &opener;
     int code = capture(c);

@@ -11,7 +11,6 @@
 
 #include "lib/base/bytes.h"
 #include "lib/base/sum.h"
-#include "ports/keys/key_file.h"
 
 /* How often the key file may be read again, because the keys may have changed. */
 #define READ_AGAIN_NS 1000000000ull
@@ -71,7 +70,7 @@ static void read_again(struct sl_packet_opener *opener, uint64_t now_ns)
     struct sl_key_ring ring;
     char why[SL_KEY_FILE_WHY];
     opener->read_ns = now_ns;
-    if (sl_key_file_load(opener->key_file, &ring, why, sizeof(why)) == 0)
+    if (sl_key_file_load(opener->key_file, NULL, &ring, why) == 0)
         opener->reader.ring = ring;
     explicit_bzero(&ring, sizeof(ring));
 }
@@ -96,18 +95,18 @@ bool sl_packet_open(struct sl_packet_opener *opener, uint8_t *packet, uint32_t b
     return is_open;
 }
 
-int sl_packet_opener_begin(struct sl_packet_opener *opener, const char *key_file, char *why,
-                           size_t why_bytes)
+int sl_packet_opener_begin(struct sl_packet_opener *opener, const char *key_file,
+                           char why[SL_KEY_FILE_WHY])
 {
     const uint32_t bytes = (sl_seal_reader_bytes() + 63) / 64 * 64;
     void *memory = aligned_alloc(64, bytes);
     if (memory == NULL) {
-        snprintf(why, why_bytes, "no memory for the keys");
+        snprintf(why, SL_KEY_FILE_WHY, "no memory for the keys");
         return -ENOMEM;
     }
     *opener = (struct sl_packet_opener){.key_file = key_file};
     sl_seal_reader_init(&opener->reader, memory);
-    int error = sl_key_file_load(key_file, &opener->reader.ring, why, why_bytes);
+    int error = sl_key_file_load(key_file, NULL, &opener->reader.ring, why);
     if (error != 0)
         sl_packet_opener_end(opener);
     return error;

@@ -4,6 +4,7 @@
 #include <stddef.h>
 
 #include "lib/seal/reader.h"
+#include "ports/keys/key_file.h"
 
 __BEGIN_DECLS
 
@@ -15,8 +16,8 @@ struct sl_packet_opener {
 
 /* 0, or -errno and one line in `why` that says what is wrong and what to do. key_file must outlive
  * the opener. */
-int sl_packet_opener_begin(struct sl_packet_opener *opener, const char *key_file, char *why,
-                           size_t why_bytes);
+int sl_packet_opener_begin(struct sl_packet_opener *opener, const char *key_file,
+                           char why[SL_KEY_FILE_WHY]);
 void sl_packet_opener_end(struct sl_packet_opener *opener);
 
 /* Opens the frame in a packet, which begins with its Ethernet header, and sets its UDP checksum.

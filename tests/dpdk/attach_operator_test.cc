@@ -63,6 +63,30 @@ class AttachOperator : public AttachGuest, public testing::WithParamInterface<bo
 
 INSTANTIATE_TEST_SUITE_P(InItsThreadOrTheProgram, AttachOperator, testing::Bool());
 
+TEST_P(AttachOperator, SeesWhichMemberLacksAKeyThatTheProgramHasSet)
+{
+    const std::string one = "AES-128-GCM " + std::string(64, '1') + "\n";
+    const std::string both = one + "AES-128-GCM " + std::string(64, '2');
+    sl_node_keys keys = {};
+    const auto await_having = [&](uint32_t count) {
+        as_operator([&] {
+            const time_t end = time(nullptr) + 30;
+            while (ask(SL_CONTROL_KEY_LIST, &keys, sizeof(keys)) == 0 &&
+                   keys.keys[1].accepting_count != count && time(nullptr) < end)
+                continue;
+        });
+    };
+    node[0].keys = both.c_str();
+    node[1].keys = one.c_str();
+    meet();
+    await_having(1);
+    ASSERT_EQ(keys.behind_count, 1u);
+    EXPECT_STREQ(keys.behind[0].name, "b");
+    ASSERT_EQ(sl_node_set_keys(sl_dpdk_node(dpdk[1]), both.c_str(), nullptr), 0);
+    await_having(2);
+    EXPECT_EQ(keys.behind_count, 0u);
+}
+
 TEST_P(AttachOperator, SeesMembersAndSetsTagsButCannotReload)
 {
     meet();

@@ -14,6 +14,19 @@ TEST_F(Node, WithoutAKeySaysSo)
     EXPECT_STREQ(info.security, "off");
 }
 
+TEST_F(Node, ComparesItsKeysWithAllMembersThatHaveNotLeft)
+{
+    TempDir dir;
+    sl_node_keys keys;
+    seal(dir.file("keys"));
+    fill(4000); // a quarter each: alive, suspect, dead, left
+    ASSERT_EQ(asked.keys(asked.context, &keys), 0);
+    EXPECT_EQ(keys.member_count, 3001u);
+    EXPECT_EQ(keys.left_count, 1000u);
+    EXPECT_EQ(keys.keys[0].sealing_count, 1001u);
+    EXPECT_EQ(keys.behind_count, 2000u);
+}
+
 // Others would refuse all its later starts, and this node would refuse their reports of that.
 TEST_F(Node, DoesNotCountFromATimeThatNobodyBelieves)
 {

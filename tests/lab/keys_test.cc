@@ -1,74 +1,449 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Clusters that change their key. */
-#include <algorithm>
+/* Clusters that change their key, because an operator replaces their key files. */
+#include <fcntl.h>
+#include <sched.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <atomic>
 #include <csignal>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
-#include <set>
+#include <mutex>
+#include <random>
+#include <thread>
 
+#include "lib/base/hash.h"
+#include "lib/seal/key_text.h"
+#include "lib/starling/node.h"
+#include "lib/starling/socket.h"
 #include "tests/lab/node.h"
+#include "tests/unit/seal_fixture.h"
 
 namespace lab
 {
 namespace
 {
+namespace fs = std::filesystem;
+
 /* Allows for the delays of a loaded machine. */
 const Flags PATIENT = {"--cluster.profile=lan", "--protocol.max_pause=500ms",
                        "--protocol.join_retry_max=500ms"};
 
-class Keys : public LabTest
-{
-  protected:
-    Cluster start(int count, int namespaces)
+struct Key {
+    std::string line, id; /* as in a key file, and as `starling keyring` shows it */
+    sl_key_ring ring{};
+
+    /* Keys with different numbers have different ids. */
+    explicit Key(uint8_t number)
     {
-        build(namespaces);
-        Cluster cluster = start_cluster(net(), count, PATIENT);
-        EXPECT_TRUE(formed(cluster));
-        return cluster;
-    }
-    static std::string say(const Node &node, const Process::Command &command)
-    {
-        auto asked = node.ask(command);
-        return asked->ends() == 0 ? asked->out() : asked->err();
-    }
-    /* The number of the key in use, which `starling info` shows as "sealed, key 52e2, ...".
-     * Empty: the node is not up. */
-    static std::string key_of(const Node &node)
-    {
-        std::string shown = node.info("security");
-        return shown.empty() ? "" : shown.substr(12, 4);
-    }
-    /* No frame was refused because of its seal, and nobody was suspected. */
-    static void expect_nothing_lost(const Node &node)
-    {
-        const std::set<std::string> seal = {"NOT_SEALED", "KEY_UNKNOWN", "FORGED", "REPLAYED"};
-        std::string text = say(node, {"stats", "--json", "--interval", "0.1"});
-        json_t *stats = json_loads(text.c_str(), 0, nullptr), *one;
-        json_t *suspicions = json_object_get(stats, "suspicions");
-        size_t i;
-        ASSERT_NE(suspicions, nullptr) << text;
-        EXPECT_EQ(json_integer_value(json_object_get(suspicions, "raised")), 0) << node.name;
-        json_array_foreach(json_object_get(stats, "drops"), i, one)
-        {
-            std::string reason = json_string_value(json_object_get(one, "reason"));
-            EXPECT_TRUE(seal.count(reason) == 0 ||
-                        json_integer_value(json_object_get(one, "count")) == 0)
-                << node.name << " " << reason;
-        }
-        json_decref(stats);
+        char text[8], why[100];
+        snprintf(text, sizeof(text), "%02x", number);
+        line = "AES-128-GCM " + std::string(62, '7') + text + "\n";
+        EXPECT_EQ(sl_key_text_read(line.data(), line.size(), &ring, why, sizeof(why)), 0) << why;
+        snprintf(text, sizeof(text), "%04x", ring.keys[0].id);
+        id = text;
     }
 };
 
+void write_in_place(const std::string &path, const std::string &text)
+{
+    const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    EXPECT_EQ(write(fd, text.data(), text.size()), (ssize_t)text.size()) << path;
+    close(fd);
+}
+
+void write_by_rename(const std::string &path, const std::string &text)
+{
+    write_in_place(path + ".new", text);
+    fs::rename(path + ".new", path);
+}
+
+/* The kubelet writes a new folder, exchanges the link `..data` to it, and removes the old one. */
+void write_as_secret(const std::string &path, const std::string &text)
+{
+    static int version;
+    const std::string volume = path + ".secret", data = volume + "/..data";
+    const std::string fresh = volume + "/.." + std::to_string(++version);
+    const fs::path old = fs::is_symlink(data) ? fs::read_symlink(data) : "";
+    fs::create_directories(fresh);
+    write_in_place(fresh + "/keys", text);
+    fs::create_symlink(fresh, data + "_tmp");
+    fs::rename(data + "_tmp", data);
+    if (!old.empty())
+        fs::remove_all(old);
+    if (!fs::is_symlink(path)) {
+        fs::remove(path);
+        fs::create_symlink(data + "/keys", path);
+    }
+}
+
+sl_endpoint endpoint_of(int number)
+{
+    const uint8_t ip[4] = {10, 77, 0, (uint8_t)number};
+    return sl_endpoint_v4(ip, SL_UDP_PORT);
+}
+
+/* A UDP socket at 10.77.0.N, in the namespace of that number. */
+class Socket
+{
+  public:
+    Socket(const Lab &lab, int number)
+    {
+        const std::string name = lab.name_of(std::to_string(number));
+        run({"ip", "-n", name, "address", "replace", "10.77.0." + std::to_string(number) + "/24",
+             "dev", "eth0"});
+        std::thread([&] { /* a socket belongs to the namespace that its thread was in */
+                          const int space =
+                              open(("/var/run/netns/" + name).c_str(), O_RDONLY | O_CLOEXEC);
+                          EXPECT_EQ(setns(space, CLONE_NEWNET), 0) << name;
+                          close(space);
+                          fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+        })
+            .join();
+        const sl_endpoint own = endpoint_of(number);
+        const sockaddr_in6 address = sl_endpoint_to_socket(&own);
+        EXPECT_EQ(bind(fd, (const sockaddr *)&address, sizeof(address)), 0);
+    }
+    ~Socket()
+    {
+        close(fd);
+    }
+    void send(const void *frame, size_t bytes, const sl_endpoint &to) const
+    {
+        const sockaddr_in6 address = sl_endpoint_to_socket(&to);
+        (void)sendto(fd, frame, bytes, 0, (const sockaddr *)&address, sizeof(address));
+    }
+    /* Returns the frame's bytes; 0: none came in time. */
+    size_t receive(void *frame, sl_endpoint *from, int wait_ms) const
+    {
+        pollfd ready = {fd, POLLIN, 0};
+        sockaddr_in6 address;
+        socklen_t room = sizeof(address);
+        if (poll(&ready, 1, wait_ms) <= 0)
+            return 0;
+        const ssize_t bytes = recvfrom(fd, frame, SL_FRAME_BYTES, 0, (sockaddr *)&address, &room);
+        *from = sl_endpoint_from_socket(&address);
+        return bytes > 0 ? (size_t)bytes : 0;
+    }
+
+  private:
+    int fd = -1;
+};
+
+/* A program with libstarling, as a thread. */
+class Embedded
+{
+  public:
+    Embedded(const Lab &lab, int number, const std::string &keys)
+        : name("e" + std::to_string(number)), socket(lab, number)
+    {
+        sl_node_options options = {};
+        char why[SL_WHY_BYTES] = "";
+        const sl_endpoint seed = endpoint_of(1);
+        options.size_bytes = sizeof(options);
+        options.cluster = "demo";
+        options.name = name.c_str();
+        options.keys = keys.c_str();
+        options.v4 = endpoint_of(number);
+        options.context = &socket;
+        options.send = [](void *socket_, const void *frame, size_t bytes, const sl_endpoint *to) {
+            static_cast<Socket *>(socket_)->send(frame, bytes, *to);
+        };
+        EXPECT_EQ(sl_node_create(&options, now_ns(), &node, why), 0) << why;
+        sl_node_join(node, now_ns(), &seed, 1);
+        thread = std::thread([this] { loop(); });
+    }
+    ~Embedded()
+    {
+        is_over = true;
+        thread.join();
+        sl_node_destroy(node);
+    }
+    void set_keys(const std::string &keys)
+    {
+        const std::lock_guard<std::mutex> hold(lock);
+        EXPECT_EQ(sl_node_set_keys(node, keys.c_str(), nullptr), 0);
+    }
+
+    const std::string name;
+    std::atomic<int> suspicions{0};
+
+  private:
+    static uint64_t now_ns()
+    {
+        return (uint64_t)std::chrono::steady_clock::now().time_since_epoch().count();
+    }
+    void loop()
+    {
+        char frame[SL_FRAME_BYTES];
+        sl_endpoint from;
+        while (!is_over) {
+            const size_t bytes = socket.receive(frame, &from, 10);
+            const std::lock_guard<std::mutex> hold(lock);
+            if (bytes > 0)
+                sl_node_receive(node, now_ns(), frame, bytes, sizeof(frame), &from);
+            sl_node_poll(node, now_ns());
+            for (const sl_node_event *event; (event = sl_node_next_event(node)) != nullptr;)
+                suspicions += event->type == SL_EVENT_MEMBER_SUSPECT;
+        }
+    }
+
+    Socket socket;
+    sl_node *node = nullptr;
+    std::mutex lock;
+    std::atomic<bool> is_over{false};
+    std::thread thread;
+};
+
+/* A host that is no member, and seals frames with a key. */
+class Outsider
+{
+  public:
+    Outsider(const Socket &socket_, const Key &key, const std::string &name)
+        : socket(socket_), self(id_of(name), (uint64_t)time(nullptr), std::random_device()())
+    {
+        self.ring = key.ring;
+    }
+    /* Sends a frame about member `name`, with `rest` behind its body. */
+    void send(sl_frame_type type, int number, const std::string &name,
+              const std::vector<uint8_t> &rest = {})
+    {
+        sl_header header = self.header();
+        sl_probe_body body = {};
+        std::vector<uint8_t> frame(SL_HEADER_BYTES + SL_PROBE_BODY_BYTES);
+        header.type = (uint8_t)type;
+        header.cluster_id = cluster.id;
+        body.target_id = id_of(name);
+        body.origin_id = type == SL_FRAME_NACK ? body.target_id : self.id;
+        sl_header_write(frame.data(), &header);
+        sl_probe_body_write(frame.data(), &body);
+        frame.insert(frame.end(), rest.begin(), rest.end());
+        sl_seal_close_one(&self.seal, frame.data(), (uint32_t)frame.size());
+        socket.send(frame.data(), frame.size(), endpoint_of(number));
+    }
+
+  private:
+    uint64_t id_of(const std::string &name) const
+    {
+        return sl_member_id(&cluster, name.data(), name.size());
+    }
+
+    const sl_cluster cluster = sl_cluster_from_name("demo");
+    const Socket &socket;
+    seal_test::Node self;
+};
+
+class Keys : public LabTest
+{
+  protected:
+    void TearDown() override
+    {
+        for (const auto &node : cluster)
+            fs::remove_all(node->keys + ".secret");
+        cluster.clear();
+    }
+    void start(int count, int namespaces)
+    {
+        build(namespaces);
+        for (int number = 1; number <= count; number++) {
+            cluster.push_back(std::make_unique<Node>(net(), number, "udp"));
+            give(number, old_key.line);
+            cluster.back()->start(PATIENT);
+        }
+        ASSERT_TRUE(formed(cluster));
+    }
+    Node &n(int number)
+    {
+        return *cluster[(size_t)number - 1];
+    }
+    /* Replaces a node's key file, in one of three ways. */
+    void give(int number, const std::string &keys)
+    {
+        static const decltype(&write_in_place) ways[] = {write_as_secret, write_in_place,
+                                                         write_by_rename};
+        ways[number % 3](n(number).keys, keys);
+    }
+    static bool is_safe(const Node &node, const std::string &ids)
+    {
+        return node.ask({"keyring", "--expect", ids})->ends() == 0;
+    }
+    static testing::AssertionResult gets_safe(const Node &node, const std::string &ids)
+    {
+        return await("all have the keys " + ids, [&] { return is_safe(node, ids); });
+    }
+    /* Waits until `starling keyring` fails because of a member that is described so. */
+    static testing::AssertionResult waits_for(const Node &node, const std::string &row)
+    {
+        return await("it waits for " + row, [&] {
+            auto asked = node.ask({"keyring"});
+            std::string text = asked->out();
+            text.erase(std::unique(text.begin(), text.end(),
+                                   [](char a, char b) { return a == ' ' && b == ' '; }),
+                       text.end());
+            return asked->ends() == 1 && text.find("\n" + row) != std::string::npos;
+        });
+    }
+    static long long suspicions_of(const Node &node)
+    {
+        const std::string text = node.ask({"stats", "--json", "--interval", "0.1"})->out();
+        json_t *stats = json_loads(text.c_str(), 0, nullptr);
+        json_t *raised = json_object_get(json_object_get(stats, "suspicions"), "raised");
+        const long long count = raised != nullptr ? json_integer_value(raised) : -1;
+        json_decref(stats);
+        return count;
+    }
+
+    const Key old_key{1}, new_key{2}, thiefs_key{3};
+    const std::vector<std::pair<std::string, std::string>> steps = {
+        {old_key.line + new_key.line, old_key.id + "," + new_key.id},
+        {new_key.line + old_key.line, new_key.id + "," + old_key.id},
+        {new_key.line, new_key.id}};
+    Cluster cluster;
+};
+
+TEST_F(Keys, TenMembersChangeToTheOperatorsKeyWhileAThiefOfTheOldOneAttacks)
+{
+    constexpr int DAEMONS = 8, MEMBERS = 10;
+    ASSERT_NO_FATAL_FAILURE(start(DAEMONS, MEMBERS + 1));
+    Embedded nine(net(), 9, old_key.line), ten(net(), 10, old_key.line);
+    ASSERT_TRUE(n(1).says({"keyring"}, "10 of 10"));
+    const auto name_of = [](int number) {
+        return (number <= DAEMONS ? "n" : "e") + std::to_string(number);
+    };
+
+    /* He offers his own key to each member under the old one, and probes under both. */
+    const Socket socket(net(), MEMBERS + 1);
+    Outsider with_old(socket, old_key, "thief"), with_own(socket, thiefs_key, "helper");
+    const sl_group_key &his = thiefs_key.ring.keys[0];
+    std::vector<uint8_t> offer(1 + SL_SECRET_BYTES, his.suite);
+    std::copy_n(his.secret, SL_SECRET_BYTES, offer.begin() + 1);
+    std::atomic<bool> is_over{false};
+    std::atomic<int> answers{0}, rounds{0};
+    std::thread thief([&] {
+        char frame[SL_FRAME_BYTES];
+        for (sl_endpoint from; !is_over; rounds++) {
+            for (int number = 1; number <= MEMBERS; number++) {
+                with_old.send(SL_FRAME_NACK, number, name_of(number), offer);
+                with_old.send(SL_FRAME_NACK, number, name_of(number));
+                with_old.send(SL_FRAME_PING, number, name_of(number));
+                with_own.send(SL_FRAME_PING, number, name_of(number));
+                with_own.send(SL_FRAME_SYNC_REQUEST, number, name_of(number),
+                              std::vector<uint8_t>(500));
+            }
+            while (socket.receive(frame, &from, 20) > 0)
+                answers++;
+        }
+    });
+    EXPECT_TRUE(await("the old key gets answers", [&] { return answers >= MEMBERS; }));
+
+    for (const auto &[keys, ids] : steps) {
+        if (HasFailure())
+            break;
+        for (int number = 1; number <= DAEMONS; number++)
+            give(number, keys);
+        nine.set_keys(keys);
+        EXPECT_TRUE(waits_for(n(1), "e10 alive"));
+        ten.set_keys(keys);
+        EXPECT_TRUE(gets_safe(n(1), ids));
+    }
+
+    const auto attack_for = [&](int more) {
+        const int until = rounds + more;
+        EXPECT_TRUE(await("he goes on", [&] { return rounds >= until; }));
+        return answers.load();
+    };
+    const int before = attack_for(2); /* answers that were under way */
+    EXPECT_EQ(attack_for(100), before) << "a host without the key gets no answer";
+    is_over = true;
+    thief.join();
+    for (const auto &node : cluster) {
+        EXPECT_TRUE(gets_safe(*node, new_key.id)) << node->name;
+        EXPECT_TRUE(node->says({"keyring"}, "10 of 10"));
+        EXPECT_EQ(suspicions_of(*node), 0) << node->name;
+        std::ifstream file(node->keys);
+        EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), new_key.line);
+    }
+    EXPECT_EQ(nine.suspicions + ten.suspicions, 0);
+}
+
+TEST_F(Keys, AMemberThatMissedTheChangeIsNamedAndIsBackOnceItsFileIsRight)
+{
+    ASSERT_NO_FATAL_FAILURE(start(3, 3));
+    n(3).crash();
+    for (const auto &[keys, ids] : steps) {
+        give(1, keys);
+        give(2, keys);
+        EXPECT_TRUE(waits_for(n(1), "n3 dead unknown"));
+        EXPECT_TRUE(await("both have " + ids, [&, ids = ids] {
+            const std::string text = n(1).ask({"keyring", "--expect", ids})->out();
+            return text.find("some members") != std::string::npos &&
+                   text.find("\nn2 ") == std::string::npos;
+        }));
+    }
+    n(3).start(PATIENT);
+    EXPECT_TRUE(n(3).says({"info"}, "the same key file (key " + old_key.id + ")"));
+    EXPECT_FALSE(is_safe(n(3), old_key.id)) << "it knows no member";
+    EXPECT_TRUE(n(1).says({"info"}, "(key " + old_key.id + ", from 10.77.0.3:7947)"));
+    give(3, new_key.line);
+    EXPECT_TRUE(formed(cluster));
+    EXPECT_TRUE(gets_safe(n(1), new_key.id));
+}
+
+TEST_F(Keys, ANodeThatGetsAWrongKeySaysSoAndReturnsWithTheRightOne)
+{
+    ASSERT_NO_FATAL_FAILURE(start(3, 3));
+    give(2, new_key.line);
+    EXPECT_FALSE(is_safe(n(2), old_key.id)) << "its file has other keys";
+    EXPECT_TRUE(n(2).logs("this node seals with " + new_key.id));
+    EXPECT_FALSE(is_safe(n(2), new_key.id)) << "the others cannot read it";
+    EXPECT_TRUE(n(2).says({"info"}, "still have key " + new_key.id));
+    EXPECT_TRUE(waits_for(n(1), "n2 dead"));
+    give(2, old_key.line);
+    EXPECT_TRUE(formed(cluster));
+    EXPECT_TRUE(n(2).recovers("alone"));
+}
+
+TEST_F(Keys, ABadOrMissingFileChangesNothingAndIsATroubleUntilItIsMended)
+{
+    ASSERT_NO_FATAL_FAILURE(start(2, 2));
+    give(2, new_key.line + "AES-128-GCM 12\n");
+    EXPECT_TRUE(n(2).says({"info"}, "line 2: expected 64"));
+    EXPECT_FALSE(is_safe(n(2), old_key.id));
+    fs::remove(n(2).keys);
+    EXPECT_TRUE(n(2).says({"info"}, "there is none"));
+    give(2, old_key.line);
+    EXPECT_TRUE(n(2).recovers("key-file"));
+    EXPECT_TRUE(gets_safe(n(2), old_key.id));
+    EXPECT_EQ(suspicions_of(n(1)), 0);
+}
+
+TEST_F(Keys, AMemberThatRestartsWithItsOldFileLacksTheNewKeyAgain)
+{
+    ASSERT_NO_FATAL_FAILURE(start(2, 2));
+    const auto &[keys, ids] = steps[0];
+    give(1, keys);
+    n(2).crash();
+    give(2, keys);
+    n(2).start(PATIENT);
+    EXPECT_TRUE(gets_safe(n(1), ids)) << "as with a systemd credential";
+    n(2).crash();
+    give(2, old_key.line);
+    n(2).start(PATIENT);
+    EXPECT_TRUE(waits_for(n(1), "n2 alive " + old_key.id + " " + new_key.id));
+}
+
 TEST_F(Keys, ANodeInTheClearAndTheSealedOnesSayWhyTheyDoNotMeet)
 {
-    Cluster cluster = start(1, 2);
+    ASSERT_NO_FATAL_FAILURE(start(1, 2));
     Node clear(net(), 2);
     Flags flags = PATIENT;
     flags.push_back("--security.mode=off");
     clear.start(flags);
-    EXPECT_TRUE(cluster[0]->says({"info"}, "not-sealed"));
+    EXPECT_TRUE(n(1).says({"info"}, "not-sealed"));
     EXPECT_EQ(clear.info("security"), "off");
+    EXPECT_NE(clear.ask({"keyring"})->out().find("security.mode = off"), std::string::npos);
 }
 } // namespace
 } // namespace lab

@@ -40,7 +40,7 @@ configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_CLI_PROGRAM': '"@0@"'.format(starling_cli.full_path()),
     'SL_SOURCE_ROOT': '"@0@"'.format(meson.project_source_root())}))
 test('lab', executable('lab-tests', lab_sources, lab_fixture, include_directories: root_inc,
-    dependencies: [dep_starling, dep_jansson, gtest], kwargs: test_program),
+    dependencies: [dep_embed, dep_jansson, gtest], kwargs: test_program),
   depends: [forwarder, starlingd, starling_cli, starling_web], protocol: 'gtest', suite: 'lab', timeout: 600,
   is_parallel: false, priority: 1)
 

@@ -116,7 +116,7 @@ TEST_F(Remedy, ARefusedNodeIsNamedAndJoinsOnceItsNameModeAndKeyAreThoseOfTheOthe
     for (const auto &[trouble, flag] : mistakes) {
         node->start({flag});
         EXPECT_TRUE(first->suffers(trouble));
-        EXPECT_NE(first->trouble(trouble).find("(from 10.77.0.2:7947)"), std::string::npos);
+        EXPECT_NE(first->trouble(trouble).find("from 10.77.0.2:7947)"), std::string::npos);
         node->crash();
     }
     node->start();

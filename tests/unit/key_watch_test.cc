@@ -41,6 +41,26 @@ TEST_F(KeyWatch, FramesInTheClearAndUnderUnknownKeysAreTroublesAtOnce)
     EXPECT_TRUE(sl_troubles_has(&t_, SL_TROUBLE_KEY_UNKNOWN));
 }
 
+TEST_F(KeyWatch, FramesUnderManyUnknownKeysNameOneKeyAndSender)
+{
+    static uint16_t forged;
+    sl_node_access node = {};
+    node.refused = [](void *, enum sl_drop, sl_endpoint *from, uint16_t *key_id) {
+        const uint8_t ip[4] = {192, 0, 2, 7};
+        *from = sl_endpoint_v4(ip, 7947);
+        *key_id = forged++;
+        return 1;
+    };
+    d_.node = &node;
+    forged = 0x52e2;
+    for (int i = 0; i < 30; i++)
+        drop(SL_DROP_KEY_UNKNOWN);
+    ASSERT_EQ(t_.count, 1u);
+    EXPECT_STREQ(
+        t_.list[0].shown.text,
+        "frames come in under a key that this node does not have (key 52e2, from 192.0.2.7:7947)");
+}
+
 TEST_F(KeyWatch, UnsignedClaimsAreATroubleOnlyOfANodeThatKnowsNobody)
 {
     drop(SL_DROP_UNPROVEN_CLAIM);

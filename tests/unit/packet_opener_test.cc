@@ -47,7 +47,7 @@ struct PacketOpener : ::testing::Test {
     void begin()
     {
         ASSERT_EQ(chmod(path.c_str(), 0600), 0);
-        ASSERT_EQ(sl_packet_opener_begin(&opener, path.c_str(), why, sizeof(why)), 0) << why;
+        ASSERT_EQ(sl_packet_opener_begin(&opener, path.c_str(), why), 0) << why;
     }
     bool open(Bytes &packet, uint64_t time_ns = 0)
     {

@@ -249,6 +249,41 @@ TEST(Seal, ChangesKeysWithoutLosingAFrame)
     EXPECT_EQ(a.receive(older), SL_DROP_KEY_UNKNOWN);
 }
 
+void give(Node &node, const sl_group_key &key)
+{
+    sl_key_ring next{};
+    ASSERT_EQ(sl_key_ring_install(&next, &key), 0);
+    sl_key_ring_succeed(&next, &node.ring, 1);
+    node.ring = next;
+}
+
+TEST(Seal, AKeyWithTheIdOfAnEarlierOneTakesItsPlace)
+{
+    Node a(10), b(11), thief(12);
+    sl_group_key key = group_key(2);
+    key.id = a.ring.keys[0].id;
+    memcpy(key.check, a.ring.keys[0].check, sizeof(key.check)); /* he may guess the check */
+    ASSERT_EQ(b.receive(a.send()), SL_DROP_COUNT);
+    ASSERT_EQ(b.receive(thief.send()), SL_DROP_COUNT);
+    give(a, key);
+    give(b, key);
+    EXPECT_EQ(b.receive(a.send()), SL_DROP_COUNT);
+    EXPECT_EQ(b.receive(thief.send()), SL_DROP_FORGED);
+}
+
+TEST(Seal, AKeyThatComesBackOpensNoFrameTwiceAndRepeatsNoCounter)
+{
+    Node a(10), b(11);
+    const Bytes first = a.send();
+    ASSERT_EQ(b.receive(first), SL_DROP_COUNT);
+    for (uint8_t secret : {2, 1}) {
+        give(a, group_key(secret));
+        give(b, group_key(secret));
+        EXPECT_EQ(b.receive(a.send()), SL_DROP_COUNT);
+    }
+    EXPECT_EQ(b.receive(first), SL_DROP_REPLAYED);
+}
+
 TEST(Seal, TakesAnotherKeyBeforeOneHasSealedTooMuch)
 {
     Node a(10), b(11);
