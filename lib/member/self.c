@@ -195,21 +195,15 @@ void sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving)
         (void)claim_fields(e, is_not_serving);
 }
 
-int sl_engine_note_keys(struct sl_engine *e, uint64_t now_ns, const void *note, uint32_t bytes)
+bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *note)
 {
-    const struct sl_key_note *now = note, before = e->config.keys;
-    if (bytes != sizeof(*now) || now->count > SL_RING_KEYS_MAX)
-        return -EINVAL;
-    if (memcmp(now, &before, bytes) == 0 || e->phase >= SL_PHASE_LEAVING)
-        return 0;
-    SL_ASSERT(now_ns >= e->now_ns);
-    e->now_ns = now_ns;
-    e->config.keys = *now;
+    const struct sl_key_note before = e->config.keys;
+    e->config.keys = *note;
     if (claim_fields(e, e->member->is_not_serving))
-        return 0;
+        return true;
     e->config.keys = before;
     (void)write_fields(e, e->member->is_not_serving); /* the identity points to them */
-    return -EAGAIN;
+    return false;
 }
 
 int sl_engine_move(struct sl_engine *e, uint64_t now_ns, const void *place, uint32_t bytes)

@@ -7,6 +7,9 @@
  */
 #include "lib/sync/sync_state.h"
 
+#include <errno.h>
+#include <string.h>
+
 /* PINGs a second that a dead member, or a lost seed, gets from all nodes together. */
 #define RECONNECTS_PER_SECOND 8
 
@@ -127,4 +130,23 @@ void sl_reconnect_fire(struct sl_engine *e)
     }
     uint64_t next_ns = r->slots_left > 0 ? e->now_ns + STEP_NS : r->next_turn_ns;
     sl_timer_set(&e->timers, &r->timer, next_ns > e->now_ns ? next_ns : e->now_ns + STEP_NS);
+}
+
+/* A node that nobody answers may have had a wrong key, so with new keys it tries again at once. */
+int sl_engine_note_keys(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
+{
+    const struct sl_key_note *note = arguments;
+    if (bytes != sizeof(*note) || note->count > SL_RING_KEYS_MAX)
+        return -EINVAL;
+    if (memcmp(note, &e->config.keys, bytes) == 0 || e->phase >= SL_PHASE_LEAVING)
+        return 0;
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    if (e->phase == SL_PHASE_JOINING && !e->sync->join.has_view) {
+        e->sync->join.wait_ns = e->config.join_retry_min_ns;
+        sl_timer_set(&e->timers, &e->join_timer, now_ns);
+    } else if (e->peers.count == 0) {
+        sl_timer_set(&e->timers, &e->sync->reconnect.timer, now_ns);
+    }
+    return sl_self_claim_keys(e, note) ? 0 : -EAGAIN;
 }

@@ -240,17 +240,26 @@ class Keys : public LabTest
   protected:
     void TearDown() override
     {
-        for (const auto &node : cluster)
+        for (const auto &node : cluster) {
             fs::remove_all(node->keys + ".secret");
+            fs::remove(node->keys + ".own");
+        }
         cluster.clear();
     }
-    void start(int count, int namespaces)
+    void start(int count, int namespaces, bool signs = false)
     {
         build(namespaces);
         for (int number = 1; number <= count; number++) {
             cluster.push_back(std::make_unique<Node>(net(), number, "udp"));
             give(number, old_key.line);
-            cluster.back()->start(PATIENT);
+            Flags flags = PATIENT;
+            if (signs) {
+                const std::string own = n(number).keys + ".own";
+                ASSERT_EQ(n(number).ask({"cert", "key", own})->ends(), 0);
+                flags.insert(flags.end(),
+                             {"--security.signed_claims=yes", "--security.node_key=" + own});
+            }
+            n(number).start(flags);
         }
         ASSERT_TRUE(formed(cluster));
     }
@@ -366,6 +375,22 @@ TEST_F(Keys, TenMembersChangeToTheOperatorsKeyWhileAThiefOfTheOldOneAttacks)
         EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), new_key.line);
     }
     EXPECT_EQ(nine.suspicions + ten.suspicions, 0);
+}
+
+TEST_F(Keys, MembersThatSignChangeOneByOneAndLoseNoFrame)
+{
+    ASSERT_NO_FATAL_FAILURE(start(3, 3, true));
+    for (const auto &[keys, ids] : steps) {
+        give(1, keys);
+        EXPECT_TRUE(waits_for(n(1), "n3 alive"));
+        give(2, keys);
+        give(3, keys);
+        ASSERT_TRUE(gets_safe(n(1), ids));
+    }
+    for (const auto &node : cluster) {
+        EXPECT_EQ(node->dropped("KEY_UNKNOWN") + node->dropped("FORGED"), 0) << node->name;
+        EXPECT_EQ(suspicions_of(*node), 0) << node->name;
+    }
 }
 
 TEST_F(Keys, AMemberThatMissedTheChangeIsNamedAndIsBackOnceItsFileIsRight)

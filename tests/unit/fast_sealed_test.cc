@@ -67,6 +67,36 @@ TEST_F(SealedFast, RefusesFramesInTheClearWithoutAnAnswer)
     EXPECT_EQ(counters.drops[SL_DROP_NOT_SEALED], 1u);
 }
 
+TEST_F(SealedFast, AnswersNoFrameThatDoesNotOpen)
+{
+    seal_test::Node stranger{A, GENERATION, 2, 0};
+    stranger.ring.keys[0] = seal_test::group_key(2);
+    Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 1, 2, 0);
+    request.resize(500);
+    for (const Bytes &frame : {ping(), request}) {
+        Bytes damaged = sealed_by(peer, frame);
+        damaged.back() ^= 1;
+        now += SECOND;
+        expect_drop(sealed_by(stranger, frame), SL_DROP_KEY_UNKNOWN);
+        expect_drop(damaged, SL_DROP_FORGED);
+    }
+    EXPECT_EQ(lane.refused[SL_DROP_KEY_UNKNOWN].key_id, stranger.ring.keys[0].id);
+}
+
+TEST_F(SealedFast, AStrangersFramesDoNotUseUpTheAnswersToOldCounters)
+{
+    seal_test::Node stranger{B, GENERATION, 2, 0};
+    stranger.ring.keys[0] = seal_test::group_key(2);
+    Bytes request = sync(SL_FRAME_SYNC_REQUEST, B, 1, 2, 0);
+    request.resize(500);
+    const Bytes old = sealed_by(peer, ping());
+    ASSERT_EQ(run(old), SL_VERDICT_ANSWER);
+    now += SECOND;
+    for (int i = 0; i < 100; i++)
+        ASSERT_EQ(run(sealed_by(stranger, request)), SL_VERDICT_DROP);
+    EXPECT_EQ(run(old), SL_VERDICT_ANSWER);
+}
+
 /* A snapshot of A was taken before its last frames. */
 TEST_F(SealedFast, SaysWhatItHeardToAPeerWhoseCounterWentBack)
 {

@@ -59,6 +59,7 @@ unit_sources = files(
   'hostile_input_test.cc',
   'histogram_test.cc',
   'join_test.cc',
+  'key_note_test.cc',
   'late_word_test.cc',
   'lies_test.cc',
   'lone_death_test.cc',
