@@ -123,11 +123,12 @@ field("summary.changes", "uint24", "Changes in the last second")
 field("summary.hash", "uint64", "Sum of hashes", base.HEX)
 field("note", "uint32", "Item (upper half)", base.HEX)
 field("note.time", "uint16", "Time of its version (65 ms)")
+field("lease.receiver", "uint64", "Receiver", base.HEX)
 field("lease.life", "uint64", "Candidate's life", base.HEX)
 field("lease.number", "uint32", "Number of the ASK")
 field("lease.version", "uint16", "Version of the list of witnesses")
 field("lease.promise", "uint16", "Promise (ms)")
-field("lease.witnesses", "uint32", "Hash of the witnesses", base.HEX)
+field("lease.witnesses", "uint64", "Hash of the witnesses", base.HEX)
 field("lease.groups", "bytes", "Groups, a bit each")
 field("lease.group", "uint32", "Hash of the group's name", base.HEX)
 field("lease.address", "ipv4", "Its IPv4 address")
@@ -399,10 +400,12 @@ local function group_ids(r)
 end
 
 local function ask(r)
+    r:id("lease.receiver")
     lease_head(r)
     r:add("lease.promise", 2)
-    r:add("lease.witnesses", 4)
+    r:add("lease.witnesses", 8)
     r:add("lease.groups", 12)
+    r:take(4)
     group_ids(r)
 end
 
@@ -417,6 +420,7 @@ local function grant(r)
 end
 
 local function handover(r)
+    r:id("lease.receiver")
     r:add("lease.step", 4)
     group_ids(r)
 end

@@ -91,12 +91,13 @@ static int open_side(struct side *side, uint64_t seed)
     const struct sl_bfd_host host = {
         .context = side, .lend = lend, .send = keep, .changed = changed};
     struct sl_arena arena = sl_arena_dry();
-    sl_bfd_sessions_create(&arena, options.sessions, &host, seed);
+    sl_bfd_sessions_create(&arena, options.sessions, &host, (struct sl_hash_key){seed, 0});
     side->memory = sl_arena_allocate(&arena);
     side->out = calloc(2 * options.sessions + 1, sizeof(side->out[0]));
     if (side->memory == NULL || side->out == NULL)
         return -1;
-    side->table = sl_bfd_sessions_create(&arena, options.sessions, &host, seed);
+    side->table =
+        sl_bfd_sessions_create(&arena, options.sessions, &host, (struct sl_hash_key){seed, 0});
     for (uint32_t i = 1; i <= options.sessions; i++) {
         const struct sl_bfd_config config = {.path = path_to(i),
                                              .discriminator = i * 2654435761u,

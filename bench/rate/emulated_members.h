@@ -5,8 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "bench/prng.h"
 #include "lib/base/hash.h"
-#include "lib/base/prng.h"
 #include "lib/starling/word.h"
 #include "lib/wire/identity.h"
 

@@ -102,8 +102,8 @@ static int create_engine(struct bench_library *l, uint32_t members)
     arena.base = l->arena = take(arena.size_bytes);
     if (arena.base == NULL)
         return -1;
-    l->engine =
-        sl_engine_create(&arena, &config, NULL, &host, 1, BENCH_GENERATION, BENCH_LIBRARY_NOW_NS);
+    l->engine = sl_engine_create(&arena, &config, NULL, &host, (struct sl_hash_key){1, 0},
+                                 BENCH_GENERATION, BENCH_LIBRARY_NOW_NS);
     for (uint32_t i = 0; l->engine != NULL && i < members; i++) {
         char name[BENCH_NAME_BYTES];
         struct sl_identity identity = bench_member_identity(&l->members, i, name);

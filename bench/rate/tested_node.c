@@ -130,7 +130,7 @@ static int create_runtime(struct bench_node *node)
         .workers = node->load.workers,
         .busy = true,
         .sealing = node->load.suite != 0 ? &node->sealing.node : NULL,
-        .seed = 1,
+        .secret = {1, 0},
         .wall_s = BENCH_GENERATION,
     };
     if (node->load.planes && open_second(node, &config.second) != 0)

@@ -165,11 +165,11 @@ static struct sl_bfd_sessions *create_table(struct sim_node *node, struct sim_sp
 {
     const struct sl_bfd_host host = {
         .context = node, .lend = lend, .send = send_packet, .changed = changed};
-    uint64_t seed = sl_prng_next(&node->world->prng);
+    const struct sl_hash_key secret = {sl_prng_next(&node->world->prng), 0};
     struct sl_arena arena = sl_arena_dry();
-    sl_bfd_sessions_create(&arena, count, &host, seed);
+    sl_bfd_sessions_create(&arena, count, &host, secret);
     speaker->memory = sl_arena_allocate(&arena);
-    return sl_bfd_sessions_create(&arena, count, &host, seed);
+    return sl_bfd_sessions_create(&arena, count, &host, secret);
 }
 
 bool sim_sessions_start(struct sim_node *node)

@@ -5,9 +5,9 @@
  * It has its own keys and the cluster's, sees all frames on the link, and can use any source
  * address. Its frames are sealed and signed as well as these keys allow, so they are genuine.
  */
+#include "bench/prng.h"
 #include "bench/sim/scenario.h"
 #include "bench/sim/tap.h"
-#include "lib/base/prng.h"
 
 __BEGIN_DECLS
 

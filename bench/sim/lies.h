@@ -5,8 +5,8 @@
    members that never ran. */
 #include <stdint.h>
 
+#include "bench/prng.h"
 #include "bench/sim/scenario.h"
-#include "lib/base/prng.h"
 
 __BEGIN_DECLS
 

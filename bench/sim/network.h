@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Decides what happens to a packet between two nodes. The timeline sets the faults. */
+#include "bench/prng.h"
 #include "bench/sim/places.h"
 #include "bench/sim/scenario.h"
-#include "lib/base/prng.h"
 
 __BEGIN_DECLS
 

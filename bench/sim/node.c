@@ -82,7 +82,8 @@ static int create(struct sim_node *node, const struct sl_config *base, uint64_t 
     node->counters = sl_arena_take(&arena, 1, sizeof(*node->counters));
     sim_node_describe(node, &config);
     config.ownership = sim_leases_config(node);
-    node->engine = sl_engine_create(&arena, &config, &layout, &host, sl_prng_next(&w->prng), wall_s,
+    node->engine = sl_engine_create(&arena, &config, &layout, &host,
+                                    (struct sl_hash_key){sl_prng_next(&w->prng), 0}, wall_s,
                                     sim_node_now_ns(node));
     if (node->engine == NULL)
         return -ENOMEM;

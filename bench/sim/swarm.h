@@ -8,8 +8,8 @@
  */
 #include <stdio.h>
 
+#include "bench/prng.h"
 #include "bench/sim/scenario.h"
-#include "lib/base/prng.h"
 
 __BEGIN_DECLS
 

@@ -124,7 +124,7 @@ static void turned(void *context, const struct sl_bfd_turn *turn)
 
 /* ---- memory ---- */
 
-static bool take_parts(struct sl_bfd_speaker *s, struct sl_arena *arena, uint64_t seed)
+static bool take_parts(struct sl_bfd_speaker *s, struct sl_arena *arena, struct sl_hash_key secret)
 {
     const struct sl_bfd_host host = {.context = s,
                                      .lend = lend,
@@ -135,18 +135,18 @@ static bool take_parts(struct sl_bfd_speaker *s, struct sl_arena *arena, uint64_
     s->held = sl_arena_take(arena, s->capacity, sizeof(s->held[0]));
     s->next = sl_arena_take(arena, s->capacity, sizeof(s->next[0]));
     s->unwanted = sl_arena_take(arena, s->capacity, sizeof(s->unwanted[0]));
-    s->sessions = sl_bfd_sessions_create(arena, s->capacity, &host, seed);
+    s->sessions = sl_bfd_sessions_create(arena, s->capacity, &host, secret);
     return s->sessions != NULL;
 }
 
 int sl_bfd_speaker_create(struct sl_bfd_speaker *s, struct sl_bfd_board *board, uint32_t capacity,
-                          struct sl_engine_host *host, uint64_t seed)
+                          struct sl_engine_host *host, struct sl_hash_key secret)
 {
     struct sl_arena arena = sl_arena_dry();
     *s = (struct sl_bfd_speaker){.board = board, .host = host, .capacity = capacity};
-    (void)take_parts(s, &arena, seed);
+    (void)take_parts(s, &arena, secret);
     s->memory = sl_arena_allocate(&arena);
-    return take_parts(s, &arena, seed) ? 0 : -ENOMEM;
+    return take_parts(s, &arena, secret) ? 0 : -ENOMEM;
 }
 
 void sl_bfd_speaker_destroy(struct sl_bfd_speaker *s)

@@ -52,7 +52,8 @@ struct sl_bfd_speaker {
 /* Both run on the control thread. board: has room for `capacity` sessions. All arguments must
  * outlive the speaker. Returns 0 or -ENOMEM. */
 int sl_bfd_speaker_create(struct sl_bfd_speaker *speaker, struct sl_bfd_board *board,
-                          uint32_t capacity, struct sl_engine_host *host, uint64_t seed);
+                          uint32_t capacity, struct sl_engine_host *host,
+                          struct sl_hash_key secret);
 void sl_bfd_speaker_destroy(struct sl_bfd_speaker *speaker);
 
 void sl_bfd_speaker_input(struct sl_bfd_speaker *speaker, const struct sl_net_bfd_rx *rx,

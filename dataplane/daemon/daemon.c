@@ -88,7 +88,7 @@ static int daemon_runtime(struct sl_daemon *d)
         .resolve = first.resolve,
         .ping = first.ping,
     };
-    if (getrandom(&config.seed, sizeof(config.seed), 0) != (ssize_t)sizeof(config.seed)) {
+    if (getrandom(&config.secret, sizeof(config.secret), 0) != (ssize_t)sizeof(config.secret)) {
         SL_LOG(SL_LOG_ERROR, "getrandom: %s; is the system call filtered?", strerror(errno));
         return -EIO;
     }

@@ -63,8 +63,8 @@ static void note_failure(void *context, const char *why)
 static void describe(struct sl_dpdk *d, const struct sl_node_options *o)
 {
     struct sl_node *node = &d->node;
-    node->options = (struct sl_node_options){
-        .v4 = o->v4, .v6 = o->v6, .random = o->random, .retire = retire, .context = d};
+    node->options =
+        (struct sl_node_options){.v4 = o->v4, .v6 = o->v6, .retire = retire, .context = d};
     node->engine = d->runtime.loop.engine;
     node->feed = d->runtime.feed;
     node->read_clock = read_clock;
@@ -115,7 +115,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
         .workers = o->workers,
         .first_lcore = LCORE_ID_ANY,
         .busy = true,
-        .seed = node->random,
+        .secret = sl_node_draw_secret(node),
         .wall_s = node->unix_time_ns / 1000000000u,
         .resolve = o->resolve,
         .resolve_context = o->context,
@@ -154,7 +154,8 @@ static int make_parts(struct sl_dpdk *d, const struct attachment *a)
     if (rc == 0)
         rc = sl_node_trust_create(&a->node, &d->config, &d->trust, a->why);
     if (rc == 0)
-        rc = sl_bfd_peers_create(&d->peers, &a->options, &d->node.cluster, a->node.random, a->why);
+        rc = sl_bfd_peers_create(&d->peers, &a->options, &d->node.cluster,
+                                 sl_node_draw_secret(&a->node), a->why);
     if (rc == 0)
         rc = sl_dpdk_control_create(&d->control, &a->options, a->why);
     return rc == -ENOMEM ? fail(rc, a->why, "there is no memory for the node") : rc;
@@ -205,6 +206,9 @@ static int configure(struct sl_dpdk *d, struct attachment *a)
     return rc;
 }
 
+/* The options of the first release. A smaller size would drop fields unseen. */
+#define OPTIONS_BYTES_LEAST (offsetof(struct sl_dpdk_options, second) + sizeof(void *))
+
 int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
                    char why[SL_WHY_BYTES])
 {
@@ -213,7 +217,7 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
         *out = NULL;
     if (options == NULL || out == NULL)
         return sl_node_refuse(why, "the options are NULL, or the place for the node is");
-    if (options->size_bytes == 0 || options->size_bytes > sizeof(a.options))
+    if (options->size_bytes < OPTIONS_BYTES_LEAST || options->size_bytes > sizeof(a.options))
         return sl_node_refuse(why, "options.size_bytes is not sizeof(struct sl_dpdk_options), or "
                                    "the program was built with a later version");
     memcpy(&a.options, options, options->size_bytes);

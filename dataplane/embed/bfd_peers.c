@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/base/mix.h"
+#include "lib/base/random.h"
 #include "lib/embed/options.h"
 #include "ports/loop/allocate.h"
 #include "ports/net/bfd.h"
@@ -33,12 +33,13 @@ static int check(const struct sl_dpdk_options *o, char *why)
 
 /* The lowest bits of a discriminator are the router's index. The others are random, so that nobody
  * who does not see the packets can guess them (RFC 5880, 6.8.1). */
-static struct sl_bfd_config session(const struct sl_dpdk_options *o, uint32_t i, uint64_t random)
+static struct sl_bfd_config session(const struct sl_dpdk_options *o, uint32_t i,
+                                    struct sl_random *random)
 {
     const uint32_t interval_us =
         (uint32_t)((o->bfd_interval_ns != 0 ? o->bfd_interval_ns : INTERVAL_NS) / 1000);
     struct sl_bfd_config config = {
-        .discriminator = ((uint32_t)sl_mix(random, i + 1) | 1) * SL_DPDK_BFD_PEERS_MAX + i,
+        .discriminator = ((uint32_t)sl_random_next(random) | 1) * SL_DPDK_BFD_PEERS_MAX + i,
         .min_tx_us = interval_us,
         .min_rx_us = interval_us,
         .detect_multiplier = (uint8_t)(o->bfd_multiplier != 0 ? o->bfd_multiplier : MULTIPLIER),
@@ -51,8 +52,9 @@ static struct sl_bfd_config session(const struct sl_dpdk_options *o, uint32_t i,
 }
 
 int sl_bfd_peers_create(struct sl_bfd_peers *p, const struct sl_dpdk_options *o,
-                        const struct sl_cluster *cluster, uint64_t random, char *why)
+                        const struct sl_cluster *cluster, struct sl_hash_key secret, char *why)
 {
+    struct sl_random random = {.key = secret};
     struct sl_arena arena = sl_arena_dry();
     int rc = o->bfd_peer_count > 0 ? check(o, why) : 0;
     if (rc != 0 || o->bfd_peer_count == 0)
@@ -63,7 +65,7 @@ int sl_bfd_peers_create(struct sl_bfd_peers *p, const struct sl_dpdk_options *o,
     if (p->board == NULL)
         return -ENOMEM;
     for (; p->count < o->bfd_peer_count && rc == 0; p->count++) {
-        const struct sl_bfd_config config = session(o, p->count, random);
+        const struct sl_bfd_config config = session(o, p->count, &random);
         const char *name = o->bfd_peers[p->count].name;
         p->ids[p->count] = sl_member_id(cluster, name, strlen(name));
         rc = sl_bfd_board_set(p->board, &config);

@@ -5,7 +5,6 @@
 #include <rte_launch.h>
 #include <rte_malloc.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "dataplane/runtime/lcore.h"
 #include "dataplane/runtime/pairs.h"
@@ -77,8 +76,8 @@ static int runtime_engine(struct sl_runtime *r, const struct sl_runtime_config *
     if (r->arena == NULL)
         return -ENOMEM;
     arena.base = r->arena;
-    r->loop.engine =
-        sl_engine_create(&arena, c->config, NULL, &host, c->seed, c->wall_s, r->host.now_ns);
+    r->loop.engine = sl_engine_create(&arena, c->config, NULL, &host, sl_random_key(&r->random),
+                                      c->wall_s, r->host.now_ns);
     SL_ASSERT(r->loop.engine != NULL);
     r->host.view = sl_engine_view(r->loop.engine);
     r->host.self_id = sl_engine_self_id(r->loop.engine);
@@ -118,8 +117,7 @@ static void runtime_watch(struct sl_runtime *r, const struct sl_runtime_config *
         runtime_alone_check(r, plane, plane == 0 ? c->ping : c->second.ping);
 }
 
-/* 0 or -errno. */
-static int runtime_checker(struct sl_runtime *r, const struct sl_runtime_config *c)
+static void runtime_checker(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     struct sl_origin_check *check = &r->checker.check;
     check->cluster = sl_cluster_from_name(c->config->cluster_name);
@@ -131,8 +129,7 @@ static int runtime_checker(struct sl_runtime *r, const struct sl_runtime_config 
     if (c->config->authority_key != NULL)
         check->authority_id = sl_authority_id(&check->cluster, c->config->authority_key);
     r->checker.handoff = &r->handoff;
-    bool is_random = getrandom(&check->secret, sizeof(check->secret), 0) == sizeof(check->secret);
-    return is_random ? 0 : -EIO;
+    check->secret = sl_random_key(&r->random);
 }
 
 static int runtime_bfd(struct sl_runtime *r, const struct sl_runtime_config *c)
@@ -140,7 +137,8 @@ static int runtime_bfd(struct sl_runtime *r, const struct sl_runtime_config *c)
     if (c->bfd == NULL)
         return 0;
     r->loop.bfd = &r->bfd;
-    int rc = sl_bfd_speaker_create(&r->bfd, c->bfd, c->bfd_sessions, &r->host, c->seed);
+    int rc = sl_bfd_speaker_create(&r->bfd, c->bfd, c->bfd_sessions, &r->host,
+                                   sl_random_key(&r->random));
     if (rc == 0)
         r->handoff.bfd_filter = sl_bfd_filter(r->bfd.sessions);
     /* A single worker does not hand over more than it takes in the same turn. */
@@ -206,6 +204,7 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
         return -ENOMEM;
     r->feed = sl_broadcast_init(feed, SL_FEED_BITS, c->wake);
     r->commands.wake = c->wake;
+    r->random.key = c->secret;
     for (unsigned i = 0; i < c->workers; i++) {
         r->workers[i] = take(c, i, sizeof(*r->workers[i]));
         if (r->workers[i] == NULL)
@@ -219,7 +218,7 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
     if (rc == 0)
         rc = sl_runtime_ports_open(r, c);
     if (rc == 0)
-        rc = runtime_checker(r, c);
+        runtime_checker(r, c);
     if (rc == 0)
         rc = sl_runtime_pairs(r, c);
     if (rc == 0)

@@ -12,6 +12,7 @@
 #include "dataplane/cores/worker.h"
 #include "dataplane/runtime/secret_memory.h"
 #include "lib/api/config.h"
+#include "lib/base/random.h"
 #include "ports/device/port.h"
 
 __BEGIN_DECLS
@@ -36,9 +37,9 @@ struct sl_runtime_config {
     unsigned first_lcore; /* lcore of worker 0; the others follow. LCORE_ID_ANY: the caller runs the
                              workers */
     bool busy;            /* idle policy */
-    uint64_t seed;        /* seed of all the engine's random numbers */
-    uint64_t wall_s;      /* seconds since 1970, for the generation */
-    struct sl_seal_node *sealing;          /* NULL: frames are in the clear */
+    struct sl_hash_key secret;    /* the key of all random numbers; it must differ at each start */
+    uint64_t wall_s;              /* seconds since 1970, for the generation */
+    struct sl_seal_node *sealing; /* NULL: frames are in the clear */
     const struct sl_private_key *node_key; /* with config->credentials; outlives the runtime */
     struct sl_bfd_board *bfd; /* with room for bfd_sessions; outlives the runtime. NULL: no BFD */
     uint32_t bfd_sessions;
@@ -53,6 +54,7 @@ struct sl_runtime_config {
 
 struct sl_runtime {
     struct sl_clock clock;
+    struct sl_random random; /* draws the secrets of the parts, while they are made */
     struct sl_net net;
     struct sl_port port;
     struct sl_net second_net;

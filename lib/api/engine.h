@@ -22,6 +22,7 @@ __BEGIN_DECLS
 struct sl_engine;       /* opaque, in the arena */
 struct sl_cold;         /* lib/view/cold.h */
 struct sl_fast;         /* lib/view/published.h */
+struct sl_hash_key;     /* lib/base/hash.h */
 struct sl_input;        /* lib/wire/input.h */
 struct sl_owned_shared; /* lib/owned/owned.h */
 struct sl_view;         /* lib/view/view.h */
@@ -58,11 +59,12 @@ struct sl_engine_layout {
 };
 
 /* Carves an engine out of the arena and emits nothing yet. Returns NULL if the arena is dry or too
-   small. wall_s: seconds since 1970, for the generation. seed: all randomness comes from it. */
+   small. wall_s: seconds since 1970, for the generation. secret: the key of all random
+   numbers (lib/base/random.h); it must differ at each start. */
 struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_config *config,
                                    const struct sl_engine_layout *layout,
-                                   const struct sl_host *host, uint64_t seed, uint64_t wall_s,
-                                   uint64_t now_ns);
+                                   const struct sl_host *host, struct sl_hash_key secret,
+                                   uint64_t wall_s, uint64_t now_ns);
 
 /* Arena bytes that a configuration needs; those of an array arena, which must be dry, are left in
  * it. */

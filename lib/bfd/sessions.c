@@ -14,7 +14,8 @@
 #define LISTENS    2
 
 struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t capacity,
-                                               const struct sl_bfd_host *host, uint64_t seed)
+                                               const struct sl_bfd_host *host,
+                                               struct sl_hash_key secret)
 {
     uint32_t heads = 1;
     while (heads < capacity)
@@ -32,8 +33,8 @@ struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t 
     for (uint32_t i = 0; i < heads; i++)
         t->by_address[i] = SL_ENTRY_NONE;
     t->host = *host;
-    t->random.state = seed;
-    t->filter.key = (struct sl_hash_key){seed, ~seed};
+    t->random.key = secret;
+    t->filter.key = sl_random_key(&t->random);
     return t;
 }
 
@@ -123,7 +124,7 @@ static uint64_t first_packet_ns(struct sl_bfd_sessions *t, const struct sl_bfd_c
         config->min_tx_us > config->min_rx_us ? config->min_tx_us : config->min_rx_us;
     uint64_t listens_us = (uint64_t)LISTENS * longer_us;
     return 1000 * (listens_us < SL_BFD_SLOW_US ? listens_us : SL_BFD_SLOW_US) +
-           sl_prng_below(&t->random, FIRST_NS);
+           sl_random_below(&t->random, FIRST_NS);
 }
 
 static struct sl_bfd_session *add(struct sl_bfd_sessions *t, const struct sl_bfd_config *config,
@@ -141,7 +142,7 @@ static struct sl_bfd_session *add(struct sl_bfd_sessions *t, const struct sl_bfd
         .source_port = (uint16_t)(FIRST_PORT + place),
         .turned_ns = now_ns,
         .sent_ns = now_ns,
-        .auth = {.sent = (uint32_t)sl_prng_next(&t->random)},
+        .auth = {.sent = (uint32_t)sl_random_next(&t->random)},
         .send_timer = {.kind = SL_BFD_TIMER_SEND, .index = place},
         .detect_timer = {.kind = SL_BFD_TIMER_DETECT, .index = place},
         .echo.timer = {.kind = SL_BFD_TIMER_ECHO, .index = place},

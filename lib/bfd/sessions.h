@@ -54,9 +54,10 @@ struct sl_bfd_host {
     void (*turned)(void *context, const struct sl_bfd_turn *turn);
 };
 
-/* Returns NULL if the arena is dry or too small. seed: all randomness comes from it. */
+/* Returns NULL if the arena is dry or too small. secret: the key of all random numbers. */
 struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t capacity,
-                                               const struct sl_bfd_host *host, uint64_t seed);
+                                               const struct sl_bfd_host *host,
+                                               struct sl_hash_key secret);
 
 /* Adds a session, or changes the one with this discriminator. A session of the same path gets a new
    discriminator and stays as it is (6.3), so that it survives a restart of the program that chose

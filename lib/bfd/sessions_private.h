@@ -4,7 +4,7 @@
  * 6.8.1. */
 #include <string.h>
 
-#include "lib/base/prng.h"
+#include "lib/base/random.h"
 #include "lib/base/slot_map.h"
 #include "lib/base/timers.h"
 #include "lib/bfd/sessions.h"
@@ -54,7 +54,7 @@ struct sl_bfd_session {
 
 struct sl_bfd_sessions {
     struct sl_bfd_host host;
-    struct sl_prng random;
+    struct sl_random random;
     struct sl_timers timers;
     struct sl_bfd_filter filter;
     struct sl_slot_map by_discriminator; /* its entries are places in `all` */

@@ -6,7 +6,7 @@
  * a multiplier of 1 as well. A thousandth of a microsecond is a nanosecond. */
 uint64_t sl_bfd_jittered_ns(struct sl_bfd_sessions *t, uint32_t interval_us)
 {
-    return (uint64_t)interval_us * (750 + sl_prng_below(&t->random, 151));
+    return (uint64_t)interval_us * (750 + sl_random_below(&t->random, 151));
 }
 
 /* A path without a local address uses the one by which the other side knows this host, because that

@@ -14,6 +14,7 @@ enum traffic {
     SAMPLES,    /* samples for aggregates, which can wait */
     PINGS,
     HELPERS, /* requests to probe a member from elsewhere */
+    ANSWERS, /* the engine's answers to proven members, for each class of traffic */
 };
 
 /*
@@ -50,6 +51,8 @@ static const struct rule {
        cluster and probes all of these members a last time at once. */
     [PINGS] = {.share = 4, .load = 12, .always = 2, .borrows = 2},
     [HELPERS] = {.load = 12, .borrows = 3},
+    /* A flood that causes answers of one class must not take those of another. */
+    [ANSWERS] = {.load = 13, .always = 3},
 };
 
 static uint64_t sixteenths(uint64_t cap, uint8_t count)
@@ -251,6 +254,18 @@ bool sl_budget_ping(struct sl_engine *e)
     uint64_t asked = sl_meter_sum(&e->ping_meter, e->now_ns) + SL_FRAME_BYTES_MIN;
     return asked <= sixteenths(cap, rules[PINGS].always) ||
            (asked <= sixteenths(cap, rules[PINGS].share) && room_for(e, PINGS) > 0);
+}
+
+bool sl_budget_answer(struct sl_engine *e, enum sl_class traffic)
+{
+    const uint64_t sent = sl_meter_sum(&e->answer_meters[traffic], e->now_ns);
+    return sent < sixteenths(sl_budget_cap(e), rules[ANSWERS].always) || room_for(e, ANSWERS) > 0;
+}
+
+uint32_t sl_budget_unproven(struct sl_engine *e, uint32_t wanted_bytes)
+{
+    const uint64_t sent = sl_meter_sum(&e->unproven_meter, e->now_ns);
+    return sent + wanted_bytes <= sl_budget_cap(e) / SL_SERVED_SHARE ? wanted_bytes : 0;
 }
 
 /* Cost of one helper: the request, its receipt, the answer. */

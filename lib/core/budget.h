@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The byte budget limits how much a node sends on its own, not in answer to others. One thread. */
+/* The byte budget limits how much the engine sends. One thread. */
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "lib/api/counters.h"
 
 __BEGIN_DECLS
 
@@ -45,6 +47,10 @@ void sl_budget_hard_sent(struct sl_engine *e, uint64_t bytes);
 bool sl_budget_samples(struct sl_engine *e, uint64_t bytes);
 /* May this node send a PING of its own now? */
 bool sl_budget_ping(struct sl_engine *e);
+/* May the engine answer a proven member now? */
+bool sl_budget_answer(struct sl_engine *e, enum sl_class traffic);
+/* Returns wanted_bytes if an answer to an unproven address may take them now, else 0. */
+uint32_t sl_budget_unproven(struct sl_engine *e, uint32_t wanted_bytes);
 /* Number of the wanted helpers that may be asked now, at least one. */
 uint32_t sl_budget_helpers(struct sl_engine *e, uint32_t wanted);
 

@@ -32,7 +32,7 @@ static bool fits(const struct wish *wish, uint32_t zone)
 
 static uint32_t draw_any(struct sl_engine *e)
 {
-    return sl_peers_at(&e->peers, sl_prng_below(&e->prng, e->peers.count));
+    return sl_peers_at(&e->peers, sl_random_below(&e->random, e->peers.count));
 }
 
 static bool contains(const uint32_t *slots, uint32_t count, uint32_t slot)
@@ -48,7 +48,7 @@ static bool contains(const uint32_t *slots, uint32_t count, uint32_t slot)
 static uint32_t draw_witness(struct sl_engine *e, uint32_t zone, uint32_t except,
                              const uint32_t *taken, uint32_t count)
 {
-    uint32_t start = sl_prng_below(&e->prng, SL_ZONE_WITNESSES);
+    uint32_t start = sl_random_below(&e->random, SL_ZONE_WITNESSES);
     for (uint32_t i = 0; zone != SL_ZONE_NONE && i < SL_ZONE_WITNESSES; i++) {
         uint32_t slot = e->zones.all[zone].witnesses[(start + i) % SL_ZONE_WITNESSES];
         if (slot != SL_SLOT_NONE && slot != except && slot != e->self_slot &&
@@ -83,7 +83,7 @@ static uint32_t draws_for(const struct sl_engine *e, const struct wish *wish)
 static uint32_t draw(struct sl_engine *e, const struct wish *wish, uint32_t except,
                      const uint32_t *taken, uint32_t count)
 {
-    bool also_silent = sl_prng_below(&e->prng, SILENT_SHARE) == 0;
+    bool also_silent = sl_random_below(&e->random, SILENT_SHARE) == 0;
     uint32_t in_reach = SL_SLOT_NONE, beyond = SL_SLOT_NONE;
     uint32_t draws = draws_for(e, wish);
     for (uint32_t i = 0; i < draws; i++) {
@@ -133,14 +133,14 @@ static uint32_t slot_of(const struct sl_engine *e, const struct sl_responder *on
 
 uint32_t sl_choice_responder(struct sl_engine *e)
 {
-    return slot_of(e, sl_responders_pick(&e->responders, &e->prng));
+    return slot_of(e, sl_responders_pick(&e->responders, &e->random));
 }
 
 static uint32_t stand_in(struct sl_engine *e, uint32_t zone, uint32_t except, const uint32_t *taken,
                          uint32_t count)
 {
     const struct sl_responders *r = &e->responders;
-    uint32_t start = sl_prng_below(&e->prng, r->count + (r->count == 0)), other = SL_SLOT_NONE;
+    uint32_t start = sl_random_below(&e->random, r->count + (r->count == 0)), other = SL_SLOT_NONE;
     for (uint32_t i = 0; i < r->count; i++) {
         uint32_t slot = slot_of(e, &r->all[(start + i) % r->count]);
         if (slot == SL_SLOT_NONE || slot == except || contains(taken, count, slot))
@@ -168,7 +168,7 @@ uint32_t sl_choice_proven(struct sl_engine *e, uint32_t except, uint32_t *slots,
  * all, because the few live members would flood each other. */
 static uint32_t with_responder(struct sl_engine *e, uint32_t except, uint32_t *out, uint32_t count)
 {
-    if (count == 0 || !sl_health_draw_silent(&e->health, &e->prng))
+    if (count == 0 || !sl_health_draw_silent(&e->health, &e->random))
         return count;
     uint32_t slot = sl_choice_responder(e);
     if (slot != SL_SLOT_NONE && slot != except && !contains(out, count, slot))
@@ -179,12 +179,12 @@ static uint32_t with_responder(struct sl_engine *e, uint32_t except, uint32_t *o
 static uint32_t choose_for_gossip(struct sl_engine *e, uint32_t *out, uint32_t count)
 {
     if (is_plain(e, count))
-        return sl_peers_pick(&e->peers, &e->prng, SL_SLOT_NONE, out, count);
+        return sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, out, count);
     uint32_t own = sl_zones_of(&e->zones, e->self_slot);
     uint32_t picked = 0;
     for (uint32_t i = 0; i < count; i++) {
         bool near =
-            own != SL_ZONE_NONE && sl_prng_below(&e->prng, 100) < e->config.gossip_near_percent;
+            own != SL_ZONE_NONE && sl_random_below(&e->random, 100) < e->config.gossip_near_percent;
         struct wish wish = {near ? own : ANY_ZONE, ANY_ZONE, ANY_ZONE};
         picked = add(out, picked, draw(e, &wish, SL_SLOT_NONE, out, picked));
     }
@@ -209,7 +209,7 @@ uint32_t sl_choice_member(struct sl_engine *e, uint32_t zone, uint32_t except)
 static uint32_t choose_helpers(struct sl_engine *e, uint32_t target, uint32_t *out, uint32_t count)
 {
     if (is_plain(e, count))
-        return sl_peers_pick(&e->peers, &e->prng, target, out, count);
+        return sl_peers_pick(&e->peers, &e->random, target, out, count);
     uint32_t own = sl_zones_of(&e->zones, e->self_slot);
     uint32_t its = sl_zones_of(&e->zones, target);
     const struct wish inside = {its, ANY_ZONE, ANY_ZONE};

@@ -58,6 +58,32 @@ void sl_engine_send_for(struct sl_engine *e, struct sl_buffer *buffer, uint32_t 
     send(e, buffer, length_bytes, traffic, to, 1, to_id);
 }
 
+bool sl_engine_is_from_proven(const struct sl_engine *e, const struct sl_input *input)
+{
+    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    return slot != SL_SLOT_NONE && sl_engine_is_proven_at(e, slot, &input->from);
+}
+
+uint32_t sl_engine_answer_bytes(struct sl_engine *e, const struct sl_input *input,
+                                enum sl_class traffic)
+{
+    if (!sl_engine_is_from_proven(e, input))
+        return sl_budget_unproven(e, input->unanswered_bytes - e->answered_bytes);
+    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    return sl_budget_answer(e, traffic) ? sl_path_bytes(e, sl_path_zone(e, slot)) : 0;
+}
+
+void sl_engine_answer(struct sl_engine *e, const struct sl_input *input, struct sl_buffer *buffer,
+                      uint32_t length_bytes, enum sl_class traffic, uint64_t to_id)
+{
+    const bool is_proven = sl_engine_is_from_proven(e, input);
+    SL_ASSERT(length_bytes <= sl_engine_answer_bytes(e, input, traffic));
+    e->answered_bytes += is_proven ? 0 : length_bytes;
+    sl_meter_add(is_proven ? &e->answer_meters[traffic] : &e->unproven_meter, e->now_ns,
+                 length_bytes);
+    send(e, buffer, length_bytes, traffic, &input->from, 1, to_id);
+}
+
 void sl_engine_drop(struct sl_engine *e, enum sl_drop reason)
 {
     sl_count(&e->counters.drops[reason], 1);
@@ -120,7 +146,7 @@ void sl_engine_member_lives(struct sl_engine *e, uint32_t slot)
         return;
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
     uint32_t zone = sl_engine_zone(e, cold->text + cold->name_bytes, cold->zone_bytes);
-    sl_peers_add(&e->peers, slot, &e->prng);
+    sl_peers_add(&e->peers, slot, &e->random);
     if (!sl_view_is_proven(e->view, slot))
         e->proven_ns = e->now_ns + 2 * e->peers.count * e->config.probe_period_ns;
     sl_zones_put(&e->zones, slot, zone);
@@ -137,5 +163,5 @@ void sl_engine_member_gone(struct sl_engine *e, uint32_t slot)
 uint64_t sl_engine_jitter(struct sl_engine *e, uint64_t duration_ns)
 {
     uint64_t eighth = duration_ns / 8;
-    return duration_ns - eighth + sl_prng_next(&e->prng) % (2 * eighth + 1);
+    return duration_ns - eighth + sl_random_next(&e->random) % (2 * eighth + 1);
 }

@@ -13,7 +13,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "lib/base/meter.h"
-#include "lib/base/prng.h"
+#include "lib/base/random.h"
 #include "lib/base/timers.h"
 #include "lib/core/budget.h"
 #include "lib/core/choice.h"
@@ -46,8 +46,7 @@ struct sl_engine {
     struct sl_config config;
     struct sl_host host;
     struct sl_cluster cluster;
-    struct sl_prng prng;
-    struct sl_prng numbers; /* draws the numbers of probes and syncs on the wire */
+    struct sl_random random;
     uint64_t now_ns;
     uint64_t started_ns;
     struct sl_spread_state *spread;
@@ -109,6 +108,9 @@ struct sl_engine {
     struct sl_meter hard_meter;     /* part of `meter`: rounds of hard facts */
     struct sl_meter repair_meter;   /* part of `meter`: own questions about members' state */
     struct sl_meter ping_meter;     /* part of `meter`: own PINGs */
+    struct sl_meter answer_meters[SL_CLASS_COUNT]; /* part of `meter`: answers to proven members */
+    struct sl_meter unproven_meter;                /* part of `meter`: answers to all others */
+    uint32_t answered_bytes;                       /* sent in answer to the step's input */
 
     struct sl_counters counters;
     struct sl_engine_stats stats;
@@ -118,11 +120,11 @@ struct sl_engine {
  * the index, so that an answer finds its entry. Its high bits are random, so that an answer with
  * this number proves its sender's address, because only a receiver of the request knows them. It is
  * never 0, which means "none". */
-static inline uint32_t sl_next_number(struct sl_prng *numbers, uint32_t entries, uint32_t index)
+static inline uint32_t sl_next_number(struct sl_random *random, uint32_t entries, uint32_t index)
 {
     uint32_t high;
     do {
-        high = (uint32_t)(sl_prng_next(numbers) >> 32) * entries;
+        high = (uint32_t)(sl_random_next(random) >> 32) * entries;
     } while (high == 0);
     return high + index;
 }
@@ -140,11 +142,21 @@ static inline void sl_engine_note_change(struct sl_engine *e)
  * no buffer, or this node is revoked and may not send this type. */
 bool sl_engine_begin(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
                      struct sl_buffer *buffer, uint32_t *length_bytes);
+/* Sends a frame of this node's own accord. An answer goes by sl_engine_answer() instead. */
 void sl_engine_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                     enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count);
 /* Sends a frame to one member. to_id: see struct sl_host. */
 void sl_engine_send_for(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                         enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id);
+/* Did the frame come from a proven member, and from its address? */
+bool sl_engine_is_from_proven(const struct sl_engine *e, const struct sl_input *input);
+/* The longest frame that may answer `input` now; 0: none. Anybody can forge a source address, so an
+ * unproven one gets no more bytes than came from it. All answers stay within the byte cap. */
+uint32_t sl_engine_answer_bytes(struct sl_engine *e, const struct sl_input *input,
+                                enum sl_class traffic);
+/* Sends a frame of at most sl_engine_answer_bytes() to where `input` came from. */
+void sl_engine_answer(struct sl_engine *e, const struct sl_input *input, struct sl_buffer *buffer,
+                      uint32_t length_bytes, enum sl_class traffic, uint64_t to_id);
 void sl_engine_drop(struct sl_engine *e, enum sl_drop reason);
 void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase);
 /* Publishes how many changes of the view are young, and whether this node is still joining. */

@@ -50,9 +50,9 @@ bool sl_health_had_mass_death(const struct sl_health *health)
     return health->had_mass_death && health->contradicted == 0;
 }
 
-bool sl_health_draw_silent(const struct sl_health *health, struct sl_prng *prng)
+bool sl_health_draw_silent(const struct sl_health *health, struct sl_random *random)
 {
-    return health->silence > ONE / 4 && sl_prng_below(prng, ONE) < health->silence;
+    return health->silence > ONE / 4 && sl_random_below(random, ONE) < health->silence;
 }
 
 bool sl_health_is_mostly_silent(const struct sl_health *health)

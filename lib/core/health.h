@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/base/prng.h"
+#include "lib/base/random.h"
 
 __BEGIN_DECLS
 
@@ -46,7 +46,7 @@ bool sl_health_is_mass_death(const struct sl_health *health);
 bool sl_health_had_mass_death(const struct sl_health *health);
 
 /* A random choice: true with the probability that a member is silent, if more than a quarter is. */
-bool sl_health_draw_silent(const struct sl_health *health, struct sl_prng *prng);
+bool sl_health_draw_silent(const struct sl_health *health, struct sl_random *random);
 
 /* More than half of the members are silent. */
 bool sl_health_is_mostly_silent(const struct sl_health *health);

@@ -50,12 +50,12 @@ static void put(struct sl_peers *peers, uint32_t at, uint32_t slot)
 /* A newcomer may count as probed. Otherwise a member that dies and returns again and again would be
  * among the last few of every pass, and all nodes would probe it at once, because passes that began
  * together end together. */
-void sl_peers_add(struct sl_peers *peers, uint32_t slot, struct sl_prng *prng)
+void sl_peers_add(struct sl_peers *peers, uint32_t slot, struct sl_random *random)
 {
     if (place_of(peers, slot) != 0)
         return;
     uint32_t at = peers->count++;
-    if (sl_prng_below(prng, peers->count) < peers->cursor) {
+    if (sl_random_below(random, peers->count) < peers->cursor) {
         if (peers->cursor < at)
             put(peers, at, sl_peers_at(peers, peers->cursor));
         at = peers->cursor++;
@@ -82,14 +82,14 @@ void sl_peers_remove(struct sl_peers *peers, uint32_t slot)
         put(peers, hole, sl_peers_at(peers, last));
 }
 
-uint32_t sl_peers_next(struct sl_peers *peers, struct sl_prng *prng)
+uint32_t sl_peers_next(struct sl_peers *peers, struct sl_random *random)
 {
     if (peers->count == 0)
         return SL_SLOT_NONE;
     if (peers->cursor >= peers->count)
         peers->cursor = 0;
     uint32_t at = peers->cursor++;
-    uint32_t chosen = at + sl_prng_below(prng, peers->count - at);
+    uint32_t chosen = at + sl_random_below(random, peers->count - at);
     uint32_t slot = sl_peers_at(peers, chosen);
     put(peers, chosen, sl_peers_at(peers, at));
     put(peers, at, slot);
@@ -106,8 +106,8 @@ static bool contains(const uint32_t *slots, uint32_t count, uint32_t slot)
 }
 
 /* With few peers, a partial shuffle of a copy is cheaper than drawing until all are hit. */
-static uint32_t pick_from_few(const struct sl_peers *peers, struct sl_prng *prng, uint32_t except,
-                              uint32_t *out, uint32_t count)
+static uint32_t pick_from_few(const struct sl_peers *peers, struct sl_random *random,
+                              uint32_t except, uint32_t *out, uint32_t count)
 {
     uint32_t eligible[2 * SL_PICK_MAX];
     uint32_t left = 0;
@@ -118,22 +118,22 @@ static uint32_t pick_from_few(const struct sl_peers *peers, struct sl_prng *prng
     }
     uint32_t picked = 0;
     while (picked < count && left > 0) {
-        uint32_t chosen = sl_prng_below(prng, left);
+        uint32_t chosen = sl_random_below(random, left);
         out[picked++] = eligible[chosen];
         eligible[chosen] = eligible[--left];
     }
     return picked;
 }
 
-uint32_t sl_peers_pick(const struct sl_peers *peers, struct sl_prng *prng, uint32_t except,
+uint32_t sl_peers_pick(const struct sl_peers *peers, struct sl_random *random, uint32_t except,
                        uint32_t *out, uint32_t count)
 {
     SL_ASSERT(count <= SL_PICK_MAX);
     if (peers->count <= 2 * count)
-        return pick_from_few(peers, prng, except, out, count);
+        return pick_from_few(peers, random, except, out, count);
     uint32_t picked = 0;
     while (picked < count) {
-        uint32_t slot = sl_peers_at(peers, sl_prng_below(prng, peers->count));
+        uint32_t slot = sl_peers_at(peers, sl_random_below(random, peers->count));
         if (slot != except && !contains(out, picked, slot))
             out[picked++] = slot;
     }

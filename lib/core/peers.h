@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "lib/api/arena.h"
-#include "lib/base/prng.h"
+#include "lib/base/random.h"
 
 __BEGIN_DECLS
 
@@ -48,15 +48,15 @@ void sl_peers_create(struct sl_peers *peers, struct sl_arena *arena, uint32_t ma
 void sl_peers_adopt(struct sl_peers *peers, const struct sl_peers *from);
 /* Adds a peer at a random place, perhaps among those already probed in this pass. No effect if it
  * is there already. */
-void sl_peers_add(struct sl_peers *peers, uint32_t slot, struct sl_prng *prng);
+void sl_peers_add(struct sl_peers *peers, uint32_t slot, struct sl_random *random);
 void sl_peers_remove(struct sl_peers *peers, uint32_t slot); /* no effect if not there */
 
 /* The next member to probe; SL_SLOT_NONE if there is none. */
-uint32_t sl_peers_next(struct sl_peers *peers, struct sl_prng *prng);
+uint32_t sl_peers_next(struct sl_peers *peers, struct sl_random *random);
 
 /* Picks up to `count` (at most SL_PICK_MAX) distinct random peers other than `except` (may be
  * SL_SLOT_NONE). Returns how many. */
-uint32_t sl_peers_pick(const struct sl_peers *peers, struct sl_prng *prng, uint32_t except,
+uint32_t sl_peers_pick(const struct sl_peers *peers, struct sl_random *random, uint32_t except,
                        uint32_t *out, uint32_t count);
 
 __END_DECLS

@@ -17,7 +17,8 @@ void sl_responders_note(struct sl_responders *a, uint64_t id, const struct sl_en
         a->count++;
 }
 
-const struct sl_responder *sl_responders_pick(const struct sl_responders *a, struct sl_prng *prng)
+const struct sl_responder *sl_responders_pick(const struct sl_responders *a,
+                                              struct sl_random *random)
 {
-    return a->count == 0 ? NULL : &a->all[sl_prng_below(prng, a->count)];
+    return a->count == 0 ? NULL : &a->all[sl_random_below(random, a->count)];
 }

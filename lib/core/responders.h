@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/base/prng.h"
+#include "lib/base/random.h"
 #include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
@@ -29,6 +29,7 @@ struct sl_responders {
 void sl_responders_note(struct sl_responders *a, uint64_t id, const struct sl_endpoint *endpoint);
 
 /* A random one; NULL: there is none. */
-const struct sl_responder *sl_responders_pick(const struct sl_responders *a, struct sl_prng *prng);
+const struct sl_responder *sl_responders_pick(const struct sl_responders *a,
+                                              struct sl_random *random);
 
 __END_DECLS

@@ -145,7 +145,7 @@ static void check_death(struct sl_engine *e, const struct sl_member_source *sour
                         uint64_t word)
 {
     bool is_long = sl_suspicion_is_long(e, slot, word);
-    if (!is_long && sl_prng_below(&e->prng, e->peers.count + 1) >= checkers(e, source))
+    if (!is_long && sl_random_below(&e->random, e->peers.count + 1) >= checkers(e, source))
         return;
     if (has_room_to_check(e))
         sl_probe_start(e, slot, is_long ? SL_PROBE_FINAL : SL_PROBE_CHECK, word);
@@ -159,7 +159,7 @@ static void check_death(struct sl_engine *e, const struct sl_member_source *sour
 
 static bool is_asked_by_me(struct sl_engine *e, bool first_hand)
 {
-    return first_hand || sl_prng_below(&e->prng, e->peers.count) < ASKED_AT_SECOND_HAND;
+    return first_hand || sl_random_below(&e->random, e->peers.count) < ASKED_AT_SECOND_HAND;
 }
 
 /* Holds a DEAD back as a suspicion. If that has lasted long enough, or there is no room for it, the

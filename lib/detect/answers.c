@@ -60,9 +60,9 @@ static bool has_answered(const struct sl_engine *e, uint32_t slot)
 
 uint32_t sl_answers_number(struct sl_engine *e, uint32_t entries, uint32_t index)
 {
-    uint32_t number = sl_next_number(&e->numbers, entries, index);
+    uint32_t number = sl_next_number(&e->random, entries, index);
     while (e->detect->answers.lives != NULL && (number & SL_PROBE_EITHER) != 0)
-        number = sl_next_number(&e->numbers, entries, index);
+        number = sl_next_number(&e->random, entries, index);
     return number;
 }
 

@@ -29,7 +29,7 @@ static bool is_bridge(const struct sl_engine *e, const struct sl_bridge_search *
 void sl_bridges_begin(struct sl_engine *e, struct sl_bridge_search *s, uint32_t target_slot)
 {
     const struct sl_config *c = &e->config;
-    *s = (struct sl_bridge_search){.slot = sl_prng_below(&e->prng, e->config.max_members),
+    *s = (struct sl_bridge_search){.slot = sl_random_below(&e->random, e->config.max_members),
                                    .slots_left = e->config.max_members,
                                    .own_networks =
                                        networks(c->v4.port != 0, c->v6.port != 0, c->second),

@@ -37,7 +37,7 @@ static void relay_in_other_plane(struct sl_engine *e, const struct sl_input *inp
         sl_paths_choose(&e->fast, slot, cold, input->from.plane, false).plane ^ 1u;
     const struct sl_endpoint to = sl_engine_endpoint_in(e, slot, plane);
     if (!sl_endpoint_is_set(&to) || !sl_view_is_proven_in(e->view, slot, plane) ||
-        sl_paths_is_down(&e->planes->paths, slot, plane) || !sl_proof_has(e, input) ||
+        sl_paths_is_down(&e->planes->paths, slot, plane) || !sl_engine_is_from_proven(e, input) ||
         !sl_engine_has_room(e, ERRAND_BYTES))
         return;
     const struct sl_errand errand = errand_of(e, input);

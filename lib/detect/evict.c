@@ -18,7 +18,7 @@ void sl_evict_silent(struct sl_engine *e)
     if (a->asked_ns != 0 && e->now_ns - a->asked_ns < e->config.gossip_interval_ns / 4)
         return;
     for (uint32_t i = 0; i < DRAWS && e->peers.count > 0; i++) {
-        uint32_t slot = sl_peers_at(&e->peers, sl_prng_below(&e->prng, e->peers.count));
+        uint32_t slot = sl_peers_at(&e->peers, sl_random_below(&e->random, e->peers.count));
         if (sl_view_is_proven(e->view, slot) || !sl_zones_is_open(&e->zones, slot))
             continue;
         a->asked_ns = e->now_ns;

@@ -97,7 +97,7 @@ static void strike(struct sl_engine *e, const struct sl_path_test *t)
         sl_path_turns_draw(e, t->at.plane);
     if (!is_first || is_down)
         return;
-    const uint32_t count = sl_peers_pick(&e->peers, &e->prng, t->slot, slots, SAMPLE);
+    const uint32_t count = sl_peers_pick(&e->peers, &e->random, t->slot, slots, SAMPLE);
     for (uint32_t i = 0; i < count; i++)
         (void)sl_probe_start(e, slots[i], SL_PROBE_ROUND, sl_view_slot_word(e->view, slots[i]));
 }

@@ -29,7 +29,7 @@ static void set_timer(struct sl_engine *e)
 void sl_path_turns_start(struct sl_engine *e)
 {
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
-        e->detect->tests.turns[plane].due_ns = e->now_ns + sl_prng_next(&e->prng) % turn_ns(e);
+        e->detect->tests.turns[plane].due_ns = e->now_ns + sl_random_next(&e->random) % turn_ns(e);
     set_timer(e);
 }
 
@@ -63,7 +63,7 @@ static bool test_next(struct sl_engine *e, uint32_t plane, bool is_reported)
 static void draw(struct sl_engine *e, uint32_t plane)
 {
     uint32_t slots[SL_PICK_MAX];
-    const uint32_t count = sl_peers_pick(&e->peers, &e->prng, SL_SLOT_NONE, slots, SL_PICK_MAX);
+    const uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, SL_PICK_MAX);
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_endpoint at = sl_engine_endpoint_in(e, slots[i], plane);
         if (sl_endpoint_is_set(&at) && sl_paths_strikes(&e->planes->paths, slots[i], plane) == 0) {
@@ -94,7 +94,8 @@ void sl_path_turns_draw_next(struct sl_engine *e, uint32_t plane)
 static bool is_due_for_reported(struct sl_engine *e, const struct sl_plane *p)
 {
     const uint64_t pass_ns = (e->peers.count + 1ull) * e->config.probe_period_ns;
-    return p->reported > 0 && sl_prng_next(&e->prng) % pass_ns < SHARE * turn_ns(e) * p->reported;
+    return p->reported > 0 &&
+           sl_random_next(&e->random) % pass_ns < SHARE * turn_ns(e) * p->reported;
 }
 
 /* false: the turn is to go on. */

@@ -26,8 +26,8 @@ static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t 
     bool is_newer =
         sl_word_status(its_word) == SL_ALIVE && its_word > sl_view_slot_word(e->view, p->slot);
     /* Few nodes try to reconnect at once. */
-    bool is_my_turn =
-        p->purpose == SL_PROBE_RECONNECT || sl_prng_below(&e->prng, e->peers.count + 1) < FETCHERS;
+    bool is_my_turn = p->purpose == SL_PROBE_RECONNECT ||
+                      sl_random_below(&e->random, e->peers.count + 1) < FETCHERS;
     if (is_newer && is_my_turn && sl_view_is_proven_in(e->view, p->slot, p->endpoint.plane) &&
         sl_endpoint_is_set(&p->endpoint))
         sl_request_range(e, &p->endpoint, p->target_id, p->target_id, 0, true,

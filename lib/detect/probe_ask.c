@@ -232,9 +232,10 @@ void sl_probe_receipt(struct sl_engine *e, const struct sl_input *input)
     if (e->planes != NULL)
         prefer_plane(e, input);
     sl_errands_take(e, input);
-    if (!sl_engine_begin(e, SL_FRAME_NACK, input->header.probe, &buffer, &length))
+    if (sl_engine_answer_bytes(e, input, SL_CLASS_PROBE) < sl_frame_records_at(SL_FRAME_NACK) ||
+        !sl_engine_begin(e, SL_FRAME_NACK, input->header.probe, &buffer, &length))
         return;
     sl_probe_body_write(buffer.bytes, &input->body.probe);
-    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, &input->from,
-                       input->is_by_group ? 0 : input->header.sender_id);
+    sl_engine_answer(e, input, &buffer, length, SL_CLASS_PROBE,
+                     input->is_by_group ? 0 : input->header.sender_id);
 }

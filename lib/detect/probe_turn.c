@@ -17,7 +17,7 @@ static bool is_left_to_accusers(struct sl_engine *e, uint32_t slot)
         return false;
     const struct sl_suspicion *s = sl_suspicion_of(e, slot);
     uint32_t accusers = s == NULL ? 0 : s->accuser_count;
-    return accusers > 1 || (accusers == 1 && sl_prng_below(&e->prng, ASKED_BESIDE_ONE) != 0);
+    return accusers > 1 || (accusers == 1 && sl_random_below(&e->random, ASKED_BESIDE_ONE) != 0);
 }
 
 /* In a mass death, a node with at most FEW_PEERS peers probes PROBES_AMONG_FEW of them in a period.
@@ -92,7 +92,7 @@ void sl_probe_period_fire(struct sl_engine *e)
     for (uint32_t turn = 0; turn < CHEAP_TURNS_MAX && wanted > 0; turn++) {
         uint32_t slot = sl_answers_next(e);
         if (slot == SL_SLOT_NONE)
-            slot = sl_peers_next(&e->peers, &e->prng);
+            slot = sl_peers_next(&e->peers, &e->random);
         if (slot == SL_SLOT_NONE)
             return;
         if (is_left_to_accusers(e, slot)) {

@@ -137,15 +137,15 @@ void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
     if (slot == SL_SLOT_NONE || !(am_accused || gone))
         return;
     /* An unproven address gets no more bytes than it sent, and the ACK was as long as the PING. */
-    if (!sl_proof_has(e, input)) {
+    if (!sl_engine_is_from_proven(e, input)) {
         sl_probe_prove(e, slot);
         return;
     }
     struct sl_buffer buffer;
     uint32_t length;
-    if (!sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+    const uint32_t limit = sl_engine_answer_bytes(e, input, SL_CLASS_REFUTATION);
+    if (limit == 0 || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
-    uint32_t limit = sl_path_bytes(e, sl_path_zone(e, slot));
     length +=
         sl_claim_write(e, buffer.bytes + length, limit - length, e->self_slot, SL_RECORD_ALIVE, 0);
     if (gone) {
@@ -154,5 +154,5 @@ void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
         uint8_t type = left ? SL_RECORD_LEFT : SL_RECORD_DEAD;
         length += sl_claim_write(e, buffer.bytes + length, limit - length, slot, type, e->self_id);
     }
-    sl_engine_send(e, &buffer, length, SL_CLASS_REFUTATION, &input->from, 1);
+    sl_engine_answer(e, input, &buffer, length, SL_CLASS_REFUTATION, 0);
 }

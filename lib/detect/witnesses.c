@@ -155,7 +155,7 @@ void sl_witnesses_seek(struct sl_engine *e, const struct sl_suspicion *s, uint32
                        bool first_hand)
 {
     if (!sl_witnesses_suffice(e, s) && sl_zones_is_open(&e->zones, slot) &&
-        (first_hand || sl_prng_below(&e->prng, seek_among(e, s)) < SEEKERS))
+        (first_hand || sl_random_below(&e->random, seek_among(e, s)) < SEEKERS))
         sl_probe_start(e, slot, SL_PROBE_FINAL, s->word);
 }
 
@@ -249,7 +249,7 @@ uint32_t sl_witnesses_write(struct sl_engine *e, uint8_t *out, uint32_t room_byt
     /* A DEAD carries one more witness, a different one each time, because receivers get it several
      * times. With all witnesses, few deaths would fit into a frame. */
     if (record_type == SL_RECORD_DEAD)
-        other = find_signed(&k, sl_prng_below(&e->prng, k.count), place);
+        other = find_signed(&k, sl_random_below(&e->random, k.count), place);
     if (room_bytes < (other == NO_PLACE ? 1 : 2) * SL_RECORD_SIGNED_ACCUSATION_BYTES)
         return 0;
     if (other != NO_PLACE)

@@ -96,7 +96,7 @@ static void check(struct sl_engine *e, uint32_t zone, uint32_t except, uint32_t 
     if (is_being_checked(w) || e->now_ns < w->next_probe_ns)
         return;
     w->next_probe_ns = e->now_ns + check_pause_ns(e, zone);
-    const uint32_t replaced = 1 + sl_prng_below(&e->prng, WITNESSES_PROBED);
+    const uint32_t replaced = 1 + sl_random_below(&e->random, WITNESSES_PROBED);
     for (uint32_t i = 1; i <= SL_ZONE_WITNESSES && probed < wanted; i++) {
         uint32_t witness = z->witnesses[(z->next_witness - i) % SL_ZONE_WITNESSES];
         if (i == replaced && wanted == WITNESSES_PROBED)
@@ -124,7 +124,7 @@ void sl_zone_check_in_turn(struct sl_engine *e, uint32_t zone)
     if (e->now_ns >= last_ns &&
         e->now_ns - last_ns >=
             pause_ns + SL_ZONE_REPORT_INTERVALS * e->config.gossip_idle_interval_ns)
-        w->turn_ns = e->now_ns + (pause_ns > 0 ? sl_prng_next(&e->prng) % pause_ns : 0);
+        w->turn_ns = e->now_ns + (pause_ns > 0 ? sl_random_next(&e->random) % pause_ns : 0);
     const bool is_soon = pause_ns <= SOON_NS && sl_zone_reports(e, w) == SL_ZONE_REPORTS_WANTED;
     if (is_soon || e->now_ns >= w->turn_ns)
         check(e, zone, SL_SLOT_NONE, is_soon ? WITNESSES_REPORTED : WITNESSES_PROBED);

@@ -65,7 +65,7 @@ static int begin(struct sl_node *node, struct sl_arena *arena, const struct sl_c
         own->lane.seal = &node->sealing->seal;
         sl_life_note_wall(&node->sealing->node, zero_us);
     }
-    node->engine = sl_engine_create(arena, c, NULL, &host, node->options.random,
+    node->engine = sl_engine_create(arena, c, NULL, &host, sl_node_draw_secret(&node->options),
                                     unix_ns / 1000000000u, now_ns);
     SL_ASSERT(node->engine != NULL);
     if (own->trust != NULL)
@@ -110,7 +110,7 @@ static int build(void *argument)
     if (rc == 0 && node->sealing != NULL)
         rc = sl_node_sealing_open(o, node->sealing, &c->config);
     if (rc == 0 && c->trust != NULL)
-        rc = sl_node_trust_open(o, c->trust, &c->config, c->why);
+        rc = sl_node_trust_open(o, c->trust, &c->config);
     if (rc == 0)
         rc = allocate(node, &c->config, &arena);
     if (rc != 0)

@@ -10,7 +10,11 @@
 #include "lib/api/ownership.h"
 #include "lib/api/profile.h"
 #include "lib/api/tags.h"
+#include "lib/base/assert.h"
 #include "lib/wire/identity.h"
+
+/* The options of the first release. A smaller size would drop fields, such as the keys, unseen. */
+#define OPTIONS_BYTES_LEAST (offsetof(struct sl_node_options, send_spare) + sizeof(void *))
 
 #define NEIGHBOUR_INTERVAL_NS 10000000
 #define NEIGHBOUR_MULTIPLIER  3
@@ -130,21 +134,31 @@ static uint64_t read_unix_time_ns(void)
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
+struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o)
+{
+    struct sl_hash_key secret;
+    if (o->random != NULL)
+        o->random(o->context, &secret, sizeof(secret));
+    else /* has worked before, and is never interrupted for so few bytes */
+        SL_ASSERT(getrandom(&secret, sizeof(secret), 0) == sizeof(secret));
+    return secret;
+}
+
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
                       struct sl_config *config, struct sl_near_config *near, char *why)
 {
     memset(copy, 0, sizeof(*copy));
     if (options == NULL)
         return sl_node_refuse(why, "the options are NULL");
-    if (options->size_bytes == 0 || options->size_bytes > sizeof(*copy))
+    if (options->size_bytes < OPTIONS_BYTES_LEAST || options->size_bytes > sizeof(*copy))
         return sl_node_refuse(why, "options.size_bytes is not sizeof(struct sl_node_options), or "
                                    "the program was built with a later version");
     memcpy(copy, options, options->size_bytes);
     if (copy->unix_time_ns == 0)
         copy->unix_time_ns = read_unix_time_ns();
-    if (copy->random == 0 &&
-        getrandom(&copy->random, sizeof(copy->random), 0) != sizeof(copy->random))
-        return sl_node_refuse(why, "options.random is 0, and the kernel gives no random number");
+    uint8_t sample;
+    if (copy->random == NULL && getrandom(&sample, sizeof(sample), 0) != sizeof(sample))
+        return sl_node_refuse(why, "getrandom() fails; allow it, or set options.random");
     const int rc = take_neighbours(copy, near, why);
     return rc != 0 ? rc : configure(copy, config, near, why);
 }

@@ -3,6 +3,7 @@
 /* Turns an embedder's options into a configuration. Set-up. */
 #include "lib/api/config.h"
 #include "lib/api/fast_neighbours.h"
+#include "lib/base/hash.h"
 #include "lib/starling/node.h"
 
 /* Copies the options that the embedder's version has, and makes a configuration of them, which may
@@ -10,6 +11,8 @@
  */
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
                       struct sl_config *config, struct sl_near_config *near, char *why);
+/* Draws a new secret. o: a copy that sl_node_configure() has accepted. */
+struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o);
 /* Returns -EINVAL. */
 int sl_node_refuse(char *why, const char *sentence);
 /* Returns -ENOMEM. */

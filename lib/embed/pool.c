@@ -105,7 +105,8 @@ static int recall(struct sl_node *node, const struct sl_pool_member *members, un
     const bool has_v6 = sl_endpoint_is_set(&node->options.v6);
     uint32_t found = 0;
     for (unsigned i = 0; i < count && found < SL_FORMER_MAX; i++) {
-        const struct sl_pool_member *m = &members[(node->options.random % count + i) % count];
+        const struct sl_pool_member *m =
+            &members[(sl_engine_self_id(node->engine) % count + i) % count];
         if (has_v4 && sl_endpoint_is_set(&m->v4))
             former[found++] = m->v4;
         else if (has_v6 && sl_endpoint_is_set(&m->v6))

@@ -4,10 +4,10 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "lib/base/assert.h"
 #include "lib/embed/embedded.h"
+#include "lib/embed/options.h"
 #include "lib/seal/key_text.h"
 #include "lib/seal/life.h"
 
@@ -83,9 +83,6 @@ int sl_node_sealing_open(const struct sl_node_options *o, struct sl_node_sealing
                          const struct sl_config *config)
 {
     struct sl_arena arena = sl_arena_dry();
-    if (config->credentials != NULL &&
-        getrandom(&s->node.secret, sizeof(s->node.secret), 0) != sizeof(s->node.secret))
-        return -errno;
     (void)create(s, &arena, config);
     s->memory = sl_node_allocate(o, arena.used_bytes + SL_CACHE_LINE);
     if (s->memory == NULL)
@@ -104,8 +101,10 @@ int sl_node_sealing_create(const struct sl_node_options *o, struct sl_config *co
     if (s == NULL)
         return -ENOMEM;
     int rc = open_libraries(o, s);
-    s->node = (struct sl_seal_node){
-        .aeads = s->aeads, .ring = &s->rings[0], .life = sl_life_at(o->unix_time_ns / 1000000000u)};
+    s->node = (struct sl_seal_node){.aeads = s->aeads,
+                                    .secret = sl_node_draw_secret(o),
+                                    .ring = &s->rings[0],
+                                    .life = sl_life_at(o->unix_time_ns / 1000000000u)};
     if (rc == 0)
         rc = read_keys(s, "options.keys", o->keys, &s->rings[0], why);
     config->keys = sl_key_ring_note(&s->rings[0]);

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "lib/embed/embedded.h"
 #include "lib/facts/fact.h"
@@ -86,7 +85,7 @@ void sl_node_trust_destroy(const struct sl_node_options *o, struct sl_node_trust
 }
 
 int sl_node_trust_open(const struct sl_node_options *o, struct sl_node_trust *t,
-                       const struct sl_config *config, char *why)
+                       const struct sl_config *config)
 {
     struct sl_origin_check *check = &t->check;
     check->cluster = sl_cluster_from_name(config->cluster_name);
@@ -96,8 +95,7 @@ int sl_node_trust_open(const struct sl_node_options *o, struct sl_node_trust *t,
     check->verify = sl_ed25519_verify;
     if (config->authority_key != NULL)
         check->authority_id = sl_authority_id(&check->cluster, config->authority_key);
-    if (getrandom(&check->secret, sizeof(check->secret), 0) != sizeof(check->secret))
-        return sl_node_refuse(why, "the kernel gives no random number");
+    check->secret = sl_node_draw_secret(o);
     t->unchecked = sl_node_allocate(o, sl_input_bytes(config->frame_bytes));
     return t->unchecked != NULL ? 0 : -ENOMEM;
 }

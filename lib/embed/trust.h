@@ -23,10 +23,9 @@ int sl_node_trust_create(const struct sl_node_options *options, struct sl_config
                          struct sl_node_trust **out, char *why);
 void sl_node_trust_destroy(const struct sl_node_options *options, struct sl_node_trust *trust);
 
-/* Prepares the checks of signatures in the node's own thread. Errors are those of
- * sl_node_trust_create(). */
+/* Prepares the checks of signatures in the node's own thread. 0 or -ENOMEM. */
 int sl_node_trust_open(const struct sl_node_options *options, struct sl_node_trust *trust,
-                       const struct sl_config *config, char *why);
+                       const struct sl_config *config);
 
 /* Call it once the engine exists. pairs: NULL: there are none. */
 void sl_node_trust_begin(struct sl_node_trust *trust, const struct sl_view *view,

@@ -59,6 +59,14 @@ static void note_heard(struct sl_engine *e, uint8_t type)
     sl_stall_heard(e);
 }
 
+/* Only a proven candidate gets whole GRANTs under any load, so it must not wait for its probe. */
+static void take_lease(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    if (sl_lease_take(e, input) && slot != SL_SLOT_NONE)
+        sl_probe_prove(e, slot);
+}
+
 static void take_input(struct sl_engine *e, const struct sl_input *input)
 {
     /* The copy crossed cores: its bounds are checked as if it came from the wire. */
@@ -67,8 +75,9 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
         sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
         return;
     }
+    e->answered_bytes = 0;
     if (sl_lease_record_is(input->records, input->records_bytes)) {
-        sl_lease_take(e, input);
+        take_lease(e, input);
         return;
     }
     if (has_signed_records(e) && is_checked_apart(e, input))

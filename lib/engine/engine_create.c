@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Creating an engine: its memory, its timers, its first word. */
-#include "lib/base/mix.h"
 #include "lib/engine/engine_state.h"
 
 #define NS_PER_S 1000000000ull
@@ -132,9 +131,9 @@ static void start_timers(struct sl_engine *e)
     const struct sl_config *c = &e->config;
     uint64_t now = e->now_ns;
     sl_timer_set(&e->timers, &e->detect->probe_timer,
-                 now + sl_prng_next(&e->prng) % c->probe_period_ns);
+                 now + sl_random_next(&e->random) % c->probe_period_ns);
     sl_timer_set(&e->timers, &e->spread->gossip_timer,
-                 now + sl_prng_next(&e->prng) % c->gossip_interval_ns);
+                 now + sl_random_next(&e->random) % c->gossip_interval_ns);
     sl_reconnect_start(e);
     if (e->planes != NULL)
         sl_path_turns_start(e);
@@ -143,13 +142,13 @@ static void start_timers(struct sl_engine *e)
     if (e->lease != NULL)
         sl_lease_start(e);
     if (e->facts != NULL)
-        sl_timer_set(&e->timers, &e->facts->timer, now + sl_prng_next(&e->prng) % NS_PER_S);
+        sl_timer_set(&e->timers, &e->facts->timer, now + sl_random_next(&e->random) % NS_PER_S);
 }
 
 struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_config *config,
                                    const struct sl_engine_layout *layout,
-                                   const struct sl_host *host, uint64_t seed, uint64_t wall_s,
-                                   uint64_t now_ns)
+                                   const struct sl_host *host, struct sl_hash_key secret,
+                                   uint64_t wall_s, uint64_t now_ns)
 {
     struct sl_whole_engine *parts = sl_arena_take(arena, 1, sizeof(*parts));
     if (parts == NULL)
@@ -157,9 +156,8 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
     struct sl_engine *e = begin(parts, config);
     e->host = *host;
     e->cluster = sl_cluster_from_name(config->cluster_name);
-    e->prng.state = seed;
-    e->member->admission.secret = sl_mix(seed, 1);
-    e->numbers.state = ~seed;
+    e->random.key = secret;
+    e->member->admission.secret = sl_random_key(&e->random);
     e->now_ns = now_ns;
     e->started_ns = now_ns;
     e->wall_us = wall_s * 1000000 - now_ns / 1000;

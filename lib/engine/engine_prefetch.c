@@ -17,7 +17,7 @@ void sl_engine_prefetch(const struct sl_engine *e)
 {
     const size_t knobs = offsetof(struct sl_config, max_members);
     prefetch((const uint8_t *)&e->config + knobs, sizeof(e->config) - knobs);
-    prefetch(&e->prng, offsetof(struct sl_engine, zones) - offsetof(struct sl_engine, prng));
+    prefetch(&e->random, offsetof(struct sl_engine, zones) - offsetof(struct sl_engine, random));
     prefetch(&parts(e)->detect.probe_timer, sizeof(e->detect->probe_timer));
     prefetch(&parts(e)->spread.gossip_timer, sizeof(e->spread->gossip_timer));
     prefetch(&parts(e)->member.settle, sizeof(e->member->settle));

@@ -24,7 +24,7 @@ static uint64_t leave_told(const struct sl_engine *e)
 static void ask_whether_heard(struct sl_engine *e)
 {
     uint32_t slot;
-    if (sl_peers_pick(&e->peers, &e->prng, SL_SLOT_NONE, &slot, 1) == 1)
+    if (sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 1)
         (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
 }
 

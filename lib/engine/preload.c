@@ -50,7 +50,7 @@ void sl_engine_preload_like(struct sl_engine *e, const struct sl_engine *other)
     SL_ASSERT(e->self_slot != SL_SLOT_NONE && word == e->self_word);
     e->spread->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
     sl_peers_remove(&e->peers, e->self_slot);
-    sl_peers_add(&e->peers, other->self_slot, &e->prng);
+    sl_peers_add(&e->peers, other->self_slot, &e->random);
     sl_view_prove(e->view, other->self_slot);
     draw_witnesses(e);
     settle(e);

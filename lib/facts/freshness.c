@@ -95,7 +95,7 @@ static void plan_telling(struct sl_engine *e, struct sl_freshness_state *f)
         f->announce_ns = 0;
     } else if (f->announce_ns == 0) {
         uint64_t span_ns = e->peers.count * 1000000000ull / TOLD_PER_SECOND;
-        f->announce_ns = e->now_ns + 1 + sl_prng_next(&e->prng) % (span_ns + 1);
+        f->announce_ns = e->now_ns + 1 + sl_random_next(&e->random) % (span_ns + 1);
     } else if (e->now_ns >= f->announce_ns) {
         f->announce_ns = 0;
         tell(e, f);

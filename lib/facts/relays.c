@@ -55,7 +55,7 @@ static void draw_turn(struct sl_engine *e, struct sl_relays *r)
 {
     bool is_missed = sl_freshness_age_ns(e, e->now_ns) > e->config.fresh_ns;
     if (is_missed && e->now_ns >= r->until_ns &&
-        sl_prng_below(&e->prng, TURN_S * members_of_zone(e)) == 0)
+        sl_random_below(&e->random, TURN_S * members_of_zone(e)) == 0)
         r->until_ns = e->now_ns + TURN_NS;
 }
 
@@ -66,7 +66,7 @@ static void draw_turn(struct sl_engine *e, struct sl_relays *r)
 static bool must_wait(struct sl_engine *e, struct sl_relays *r)
 {
     if (r->patience_ns == 0)
-        r->patience_ns = JOINING_NS + sl_prng_next(&e->prng) % (2 * JOINING_NS);
+        r->patience_ns = JOINING_NS + sl_random_next(&e->random) % (2 * JOINING_NS);
     return e->phase == SL_PHASE_JOINING && e->now_ns - e->started_ns < r->patience_ns;
 }
 

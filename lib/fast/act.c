@@ -62,7 +62,6 @@ static inline enum sl_verdict answer_ping(struct sl_pass *pass)
     bool name_is_disputed = body->origin_id == body->target_id;
     uint64_t word = name_is_disputed ? __atomic_load_n(&pass->fast->birth_word, __ATOMIC_RELAXED)
                                      : pass->self_word;
-    sl_pass_write_header(pass, SL_FRAME_ACK);
     sl_be64_store(pass->io->bytes + SL_PROBE_WORD_AT, word);
 
     uint32_t length_bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
@@ -70,8 +69,7 @@ static inline enum sl_verdict answer_ping(struct sl_pass *pass)
     if (block != NULL && may_piggyback)
         length_bytes = sl_pass_piggyback(pass, block, length_bytes);
     sl_count(&pass->lane->counters->pings_answered, 1);
-    sl_pass_sent(pass, length_bytes, SL_CLASS_PROBE);
-    return SL_VERDICT_ANSWER;
+    return sl_pass_answer(pass, SL_FRAME_ACK, length_bytes, SL_CLASS_PROBE);
 }
 
 static enum sl_verdict on_ack(struct sl_pass *pass)
@@ -182,6 +180,8 @@ static void hand_over(struct sl_pass *pass)
     if (pass->lane->seal != NULL)
         sl_sealed_note_key(pass->lane->seal, input);
     input->uncharged_bytes = is_charged(pass) ? 0 : pass->received_bytes;
+    input->unanswered_bytes =
+        pass->received_bytes > pass->sent_bytes ? pass->received_bytes - pass->sent_bytes : 0;
     input->record_count = pass->novel_count;
     input->records_bytes = (uint16_t)(pass->novel_bytes + pass->digest_bytes);
     for (uint32_t i = 0; i < pass->confirmed_count; i++)
@@ -216,6 +216,13 @@ static bool is_of_conflict(const struct sl_pass *pass, uint8_t type)
            body->origin_id == pass->fast->self_id && body->target_id == pass->fast->self_id;
 }
 
+static inline bool is_of_lease(const struct sl_pass *pass)
+{
+    return pass->frame->header.type == SL_FRAME_GOSSIP &&
+           sl_lease_record_is(pass->io->bytes + SL_HEADER_BYTES,
+                              pass->received_bytes - SL_HEADER_BYTES);
+}
+
 /* The last checks that may refuse a frame, once its body and records can be read and before it has
  * any effect. */
 static inline enum sl_drop accept(struct sl_pass *pass)
@@ -235,7 +242,7 @@ static inline enum sl_drop accept(struct sl_pass *pass)
         if (is_own_address(pass->fast, &pass->io->from) && !is_of_conflict(pass, type))
             return SL_DROP_DUPLICATE_NODE;
     }
-    return pass->received_bytes == pass->records_at || sl_pass_filter(pass)
+    return pass->received_bytes == pass->records_at || is_of_lease(pass) || sl_pass_filter(pass)
                ? SL_DROP_COUNT
                : SL_DROP_RECORD_MALFORMED;
 }
@@ -280,13 +287,6 @@ static __attribute__((noinline)) bool is_beyond_share(struct sl_pass *pass)
     return header->type > SL_FRAME_PING_REQ && sl_pass_sender_is_proven(pass) &&
            sl_share_take(&pass->lane->shares, header->sender_id, pass->now_ns, pass->received_bytes,
                          cap);
-}
-
-static inline bool is_of_lease(const struct sl_pass *pass)
-{
-    return pass->frame->header.type == SL_FRAME_GOSSIP &&
-           sl_lease_record_is(pass->io->bytes + SL_HEADER_BYTES,
-                              pass->received_bytes - SL_HEADER_BYTES);
 }
 
 static __attribute__((noinline)) enum sl_verdict act_on_lease(struct sl_pass *pass)

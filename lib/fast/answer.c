@@ -2,7 +2,8 @@
 #include "lib/fast/pass_private.h"
 #include "lib/wire/record.h"
 
-uint32_t sl_pass_path_bytes(struct sl_pass *pass)
+/* Longest frame that reaches the sender. */
+static uint32_t path_bytes(struct sl_pass *pass)
 {
     const struct sl_fast *fast = pass->fast;
     uint32_t least = __atomic_load_n(&fast->path_bytes_least, __ATOMIC_RELAXED);
@@ -11,6 +12,14 @@ uint32_t sl_pass_path_bytes(struct sl_pass *pass)
     uint32_t slot = sl_pass_sender(pass)->slot;
     uint8_t zone = __atomic_load_n(&fast->zone_of_slot[slot], __ATOMIC_RELAXED);
     return __atomic_load_n(&fast->path_bytes[zone], __ATOMIC_RELAXED);
+}
+
+uint32_t sl_pass_answer_bytes(struct sl_pass *pass)
+{
+    const uint32_t path = path_bytes(pass);
+    const uint32_t limit = pass->io->room_bytes < path ? pass->io->room_bytes : path;
+    return pass->received_bytes < limit && !sl_pass_sender_is_proven(pass) ? pass->received_bytes
+                                                                           : limit;
 }
 
 /* Sixteenths of the byte cap that strangers may be sent in any second. The shares are separate, so
@@ -73,10 +82,7 @@ uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *b
 {
     uint64_t key = sl_lane_block_key(pass->frame->header.sender_id, &pass->io->from, block->number);
     uint32_t quota = piggyback_limit(pass, key);
-    uint32_t path_bytes = sl_pass_path_bytes(pass);
-    uint32_t limit = pass->io->room_bytes < path_bytes ? pass->io->room_bytes : path_bytes;
-    if (pass->io->length_bytes < limit && !sl_pass_sender_is_proven(pass))
-        limit = pass->io->length_bytes;
+    uint32_t limit = sl_pass_answer_bytes(pass);
     if (limit <= length_bytes)
         return length_bytes;
     uint32_t room = limit - length_bytes;
@@ -92,6 +98,7 @@ uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *b
 /* After a pause the RX queue holds every try of each probe, from the origin and all its helpers.
  * Once a quarter of the byte cap is used, answer a probe at most once directly and twice through
  * helpers of each zone. Behind a cut of one direction, the nearest helpers cannot pass an ACK on.
+ * Each plane counts by itself, because the way back may be cut in one of them.
  */
 #define ACKS_DIRECT    1
 #define ACKS_RELAYED   2
@@ -138,6 +145,7 @@ static __attribute__((noinline)) enum sl_drop take_ack(struct sl_pass *pass)
     bool direct = !scarce && pass->frame->header.sender_id == body->origin_id;
     uint64_t occasion = scarce ? pass->now_ns >> 30 : pass->frame->header.probe;
     uint64_t way = (scarce ? 0 : zone_of_sender(pass) << 8) + 2 * rank + direct;
+    way += (uint64_t)pass->io->from.plane << 4;
     uint64_t key = sl_mix(sl_mix(body->origin_id, occasion), way) & ~255ull;
     uint64_t *place = &lane->acked[key >> 56];
     uint64_t acks = (*place & ~255ull) == key ? *place & 255 : 0;
@@ -173,7 +181,5 @@ enum sl_verdict sl_pass_answer_pull(struct sl_pass *pass)
     uint32_t length_bytes = sl_pass_piggyback(pass, block, SL_HEADER_BYTES);
     if (length_bytes == SL_HEADER_BYTES)
         return SL_VERDICT_DONE;
-    sl_pass_write_header(pass, SL_FRAME_GOSSIP);
-    sl_pass_sent(pass, length_bytes, SL_CLASS_MEMBERSHIP);
-    return SL_VERDICT_ANSWER;
+    return sl_pass_answer(pass, SL_FRAME_GOSSIP, length_bytes, SL_CLASS_MEMBERSHIP);
 }

@@ -6,14 +6,14 @@
 
 enum sl_verdict sl_pass_take_lease(struct sl_pass *pass)
 {
+    const uint8_t *record = pass->io->bytes + pass->records_at;
     const uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
     if (sl_pass_sender(pass)->standing == SL_STANDING_STRANGER)
         return sl_pass_drop(pass, SL_DROP_LEASE_REFUSED);
     if (sl_share_take(&pass->lane->shares, sl_share_id(&pass->frame->header), pass->now_ns,
                       pass->received_bytes, cap))
         return sl_pass_drop(pass, SL_DROP_SENDER_OVER);
-    if (!sl_pass_keep(pass, pass->io->bytes + pass->records_at,
-                      pass->received_bytes - pass->records_at))
+    if (!sl_pass_keep(pass, record, sl_be16_load(record + 2)))
         return sl_pass_drop(pass, SL_DROP_LEASE_REFUSED);
     pass->urgent = true;
     pass->is_load_low = true; /* the engine has no bytes to charge for it */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/api/fast.h"
+#include "lib/base/assert.h"
 #include "lib/base/meter.h"
 #include "lib/fast/act.h"
 #include "lib/fast/lane.h"
@@ -77,7 +78,7 @@ const uint8_t *sl_pass_filter_state(struct sl_pass *pass, const uint8_t *at, con
  * notes of items that this node lacks or is asked for. */
 void sl_pass_take_state_head(struct sl_pass *pass, struct sl_record_cursor cursor);
 
-/* lease.c: takes a GOSSIP whose only record is one of leases. DONE: the engine is to get it. */
+/* lease.c: takes a GOSSIP whose first record is one of leases. DONE: the engine is to get it. */
 enum sl_verdict sl_pass_take_lease(struct sl_pass *pass);
 
 /* relay.c: relays another node's probe to the member to_id, with this node's header. */
@@ -92,8 +93,9 @@ uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *b
                            uint32_t length_bytes);
 /* May a PING be answered although the load is not low? */
 bool sl_pass_may_ack_under_load(struct sl_pass *pass);
-/* Longest frame that reaches the sender. */
-uint32_t sl_pass_path_bytes(struct sl_pass *pass);
+/* The longest frame that may answer this one. Anybody can forge a source address, so an unproven
+ * one gets no more bytes than came from it. */
+uint32_t sl_pass_answer_bytes(struct sl_pass *pass);
 /* May an unproven sender be sent `bytes` bytes? Once a quarter of the byte cap is used up, traffic
  * with such senders no longer counts towards it, and a share of its own limits their ACKs. Another
  * share always limits their SYNCs. */
@@ -149,6 +151,16 @@ static inline void sl_pass_sent(struct sl_pass *pass, uint32_t length_bytes, enu
     pass->sent_bytes = length_bytes;
     sl_count(&counters->tx_frames[traffic], 1);
     sl_count(&counters->tx_bytes[traffic], length_bytes);
+}
+
+/* Makes the frame in the buffer the answer, which act.c then charges to the byte cap. */
+static inline enum sl_verdict sl_pass_answer(struct sl_pass *pass, uint8_t type,
+                                             uint32_t length_bytes, enum sl_class traffic)
+{
+    SL_ASSERT(length_bytes <= pass->received_bytes || sl_pass_sender_is_proven(pass));
+    sl_pass_write_header(pass, type);
+    sl_pass_sent(pass, length_bytes, traffic);
+    return SL_VERDICT_ANSWER;
 }
 
 /* Does an answer of this many bytes stay within this share of the byte cap? Each lane has an equal

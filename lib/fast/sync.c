@@ -29,17 +29,11 @@ void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
     sl_table_prefetch_range(&store->table, body.first_id, body.last_id);
 }
 
-static uint32_t length_limit(struct sl_pass *pass, bool proven)
+static uint32_t length_limit(struct sl_pass *pass)
 {
-    uint32_t limit = sl_pass_path_bytes(pass);
-    uint32_t wanted = pass->body.sync.most_bytes;
-    if (wanted != 0 && wanted < limit)
-        limit = wanted > SL_FRAME_BYTES_MIN ? wanted : SL_FRAME_BYTES_MIN;
-    if (pass->io->room_bytes < limit)
-        limit = pass->io->room_bytes;
-    if (!proven && pass->io->length_bytes < limit)
-        limit = pass->io->length_bytes;
-    return limit;
+    const uint32_t limit = sl_pass_answer_bytes(pass), asked = pass->body.sync.most_bytes;
+    const uint32_t wanted = asked > SL_FRAME_BYTES_MIN ? asked : SL_FRAME_BYTES_MIN;
+    return asked != 0 && wanted < limit ? wanted : limit;
 }
 
 /* Finds the next record of a comparison: of members, or of other state. Returns its bytes; 0: there
@@ -138,17 +132,16 @@ static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store
     bool stuck = is_of_members && bytes == 0 && body.last_id != pass->body.sync.last_id;
     if (stuck || body.last_id < body.first_id)
         return sl_pass_drop(pass, SL_DROP_ANSWER_NO_ROOM);
-    sl_pass_write_header(pass, body.kind != SL_STORE_MEMBERS ? SL_FRAME_STATE : SL_FRAME_SYNC);
     sl_sync_body_write(pass->io->bytes, &body);
     sl_count(&pass->lane->counters->syncs_answered, 1);
-    sl_pass_sent(pass, records_at + bytes, SL_CLASS_BULK);
-    return SL_VERDICT_ANSWER;
+    return sl_pass_answer(pass, is_of_members ? SL_FRAME_SYNC : SL_FRAME_STATE, records_at + bytes,
+                          SL_CLASS_BULK);
 }
 
 enum sl_verdict sl_pass_answer_sync(struct sl_pass *pass)
 {
     bool proven = sl_pass_sender_is_proven(pass);
-    uint32_t limit = length_limit(pass, proven);
+    uint32_t limit = length_limit(pass);
     uint32_t sixteenths = proven ? SL_SYNC_SIXTEENTHS : SL_SYNC_SIXTEENTHS_STRANGER;
     uint32_t served = proven ? served_bytes(pass) : 0;
     sixteenths += __atomic_load_n(&pass->fast->soft_sixteenths, __ATOMIC_RELAXED);
@@ -172,7 +165,7 @@ enum sl_verdict sl_pass_answer_state(struct sl_pass *pass)
     }
     if (store == NULL || standing != SL_STANDING_PROVEN)
         return sl_pass_drop(pass, SL_DROP_STATE_REFUSED);
-    uint32_t limit = length_limit(pass, true);
+    uint32_t limit = length_limit(pass);
     uint32_t sixteenths = kind == SL_STORE_FACTS ? SL_FACTS_SIXTEENTHS : SL_STATE_SIXTEENTHS;
     if (!sl_pass_has_room(pass, limit + served_bytes(pass), sixteenths))
         return sl_pass_drop(pass, SL_DROP_STATE_REFUSED);

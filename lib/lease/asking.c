@@ -51,12 +51,13 @@ static void ask_one(struct sl_engine *e, struct sl_voter *v, struct sl_ask *ask)
     struct sl_grant grant;
     uint8_t record[SL_ASK_BYTES + sizeof(ask->groups.all)];
     const bool is_self = v->id == e->self_id;
+    ask->witness_id = v->id;
     ask->groups.count = is_self || v->lacks_groups ? e->lease->config->group_count : 0;
     v->lacks_groups = false;
     if (is_self && sl_witness_answer(e, v->id, ask, &grant))
         sl_asking_take(e, v->id, &grant);
     else if (!is_self && sl_lease_find_endpoint(e, v->id, &v->endpoint))
-        sl_lease_send_by_all(e, record, sl_ask_write(record, ask), v->id, &v->endpoint);
+        sl_lease_send(e, record, sl_ask_write(record, ask), v->id, &v->endpoint);
 }
 
 static uint64_t retry_ns(const struct sl_lease *l)
@@ -92,7 +93,8 @@ void sl_asking_send(struct sl_engine *e)
     l->must_ask = false;
     l->sent_ns[++l->number % SL_LEASE_ASKS] = l->now_ns;
     advance_first_numbers(l);
-    l->renew_ns = l->now_ns + l->promise_ns / 4 - sl_prng_next(&l->prng) % (l->promise_ns / 100);
+    l->renew_ns =
+        l->now_ns + l->promise_ns / 4 - sl_random_next(&e->random) % (l->promise_ns / 100);
     describe(l, &ask);
     for (uint32_t i = 0; i < l->voter_count; i++)
         ask_one(e, &l->voters[i], &ask);

@@ -45,7 +45,7 @@ static void give_votes_back(struct sl_engine *e, struct sl_group *g)
 {
     struct sl_lease *l = e->lease;
     sl_group_give(e, g, SL_OWNER_OTHER);
-    g->rest_ns = l->now_ns + l->step_ns + sl_prng_next(&l->prng) % (2 * l->step_ns);
+    g->rest_ns = l->now_ns + l->step_ns + sl_random_next(&e->random) % (2 * l->step_ns);
 }
 
 static void count_lease(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes)
@@ -172,7 +172,7 @@ void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_leas
     struct sl_lease *l = e->lease;
     const struct sl_votes votes = sl_voters_count(e, sl_lease_index(l, g));
     const enum sl_owner_why obstacle = sl_group_obstacle(e, g);
-    const bool is_eligible = obstacle == SL_OWNER_WHY_COUNT;
+    const bool is_eligible = obstacle == SL_LEASE_ELIGIBLE;
     if (!is_eligible || sl_lease_is_cut_off(l))
         g->take_back_ns = l->now_ns + g->config->take_back_ns;
     if (!is_eligible)

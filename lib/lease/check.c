@@ -6,7 +6,7 @@
 #include "lib/lease/lease_private.h"
 
 #define WITNESSES_FOR_ONE 3
-#define HOST_OBSTACLES    ((1u << SL_OWNER_WHY_COUNT) - (1u << SL_OWNER_NO_CARRIER))
+#define HOST_OBSTACLES    ((2u << SL_OWNER_NO_GATE) - (1u << SL_OWNER_NO_CARRIER))
 
 /* A renewal is due every quarter of the promise, and counts for 0.8 of it. So an owner survives a
  * pause of 0.55 promises. Hosts that promise short pauses get more room for the unexpected. */
@@ -20,6 +20,13 @@ static bool is_name(const char name[SL_NAME_BYTES_MAX + 1])
 {
     const size_t bytes = strnlen(name, SL_NAME_BYTES_MAX + 1);
     return bytes > 0 && bytes <= SL_NAME_BYTES_MAX && sl_name_is_valid(name, bytes);
+}
+
+/* A field of a later version must not be ignored. */
+static bool is_zero(const uint64_t reserved[8])
+{
+    static const uint64_t zeros[8];
+    return memcmp(reserved, zeros, sizeof(zeros)) == 0;
 }
 
 static int check_witnesses(const struct sl_owner_witnesses *w, char *why, size_t why_bytes)
@@ -81,8 +88,9 @@ static int check_group(const struct sl_ownership_config *c, uint32_t index, char
             return sl_refuse(EINVAL, why, why_bytes, "group '%s' has an address of group '%s'",
                              g->name, c->groups[k].name);
     }
-    if (g->prefer > SL_PREFER_ANY || (g->obstacles & ~HOST_OBSTACLES) != 0)
-        return sl_refuse(EINVAL, why, why_bytes, "group '%s' has an unknown preference or obstacle",
+    if (g->prefer > SL_PREFER_ANY || (g->obstacles & ~HOST_OBSTACLES) != 0 || !is_zero(g->reserved))
+        return sl_refuse(EINVAL, why, why_bytes,
+                         "group '%s' has an unknown preference, obstacle or reserved field",
                          g->name);
     if (g->prefer == SL_PREFER_ONE && c->witnesses.count < WITNESSES_FOR_ONE)
         return sl_refuse(EINVAL, why, why_bytes,
@@ -97,6 +105,8 @@ int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes
 {
     const uint64_t ask_bytes =
         SL_HEADER_BYTES + SL_ASK_BYTES + (uint64_t)SL_GROUP_ID_BYTES * c->group_count;
+    if (!is_zero(c->reserved))
+        return sl_refuse(EINVAL, why, why_bytes, "the reserved fields must be zero");
     if (c->promise_ns != 0 &&
         (c->promise_ns < SL_OWNER_PROMISE_NS_MIN || c->promise_ns > SL_OWNER_PROMISE_NS_MAX ||
          c->promise_ns % SL_LEASE_MS != 0))

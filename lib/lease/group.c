@@ -61,7 +61,7 @@ enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_g
     if (g->until_ns == 0 && g->config->prefer == SL_PREFER_ONE &&
         sl_voters_object(e->lease, sl_lease_index(e->lease, g)))
         return SL_OWNER_OTHER_LIST;
-    return SL_OWNER_WHY_COUNT;
+    return SL_LEASE_ELIGIBLE;
 }
 
 void sl_group_want(struct sl_lease *l, struct sl_group *g)

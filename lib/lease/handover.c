@@ -24,7 +24,7 @@ void sl_handover_note(struct sl_lease *l, struct sl_group *g, enum sl_handover_s
 static void send_to(struct sl_engine *e, uint8_t step, uint64_t id, uint8_t *waiting)
 {
     const struct sl_lease *l = e->lease;
-    struct sl_handover handover = {.step = step};
+    struct sl_handover handover = {.candidate_id = id, .step = step};
     uint8_t record[SL_HANDOVER_BYTES + sizeof(handover.groups.all)];
     struct sl_endpoint to = {.port = 0};
     for (uint32_t i = 0; i < l->config->group_count; i++) {
@@ -35,7 +35,7 @@ static void send_to(struct sl_engine *e, uint8_t step, uint64_t id, uint8_t *wai
         handover.groups.all[handover.groups.count++] = l->groups[i].id;
     }
     if (sl_lease_find_endpoint(e, id, &to))
-        sl_lease_send_by_all(e, record, sl_handover_write(record, &handover), id, &to);
+        sl_lease_send(e, record, sl_handover_write(record, &handover), id, &to);
 }
 
 void sl_handover_send(struct sl_engine *e)
@@ -101,7 +101,7 @@ void sl_handover_take(struct sl_engine *e, uint64_t id, const struct sl_handover
         bool is_meant = false;
         for (uint32_t i = 0; i < handover->groups.count; i++)
             is_meant |= sl_group_ids_overlap(&handover->groups.all[i], &g->id);
-        if (is_meant && g->self != SL_LEASE_NOBODY && sl_group_obstacle(e, g) == SL_OWNER_WHY_COUNT)
+        if (is_meant && g->self != SL_LEASE_NOBODY && sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE)
             take_step(e, g, id, handover->step);
     }
 }

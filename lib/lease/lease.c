@@ -2,7 +2,6 @@
 /* The beginning of a node's leases, their turn, and the host's commands. */
 #include <errno.h>
 
-#include "lib/base/mix.h"
 #include "lib/lease/lease_private.h"
 
 void sl_lease_create(struct sl_engine *e, struct sl_arena *arena)
@@ -25,9 +24,8 @@ void sl_lease_read_clock(struct sl_lease *l)
 static void begin_life(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
-    l->prng.state = sl_mix(sl_mix(e->prng.state, e->self_id), l->now_ns ^ e->wall_us);
-    l->life = sl_mix(l->life, sl_prng_next(&e->numbers));
-    l->life ^= sl_prng_next(&l->prng);
+    sl_random_stir(&e->random, l->now_ns ^ e->wall_us);
+    l->life = sl_random_next(&e->random);
     l->started_ns = l->now_ns;
     l->promises.ready_ns = l->now_ns + SL_LEASE_WAIT_NS;
     l->must_ask = true;
@@ -132,7 +130,7 @@ int sl_ownership_set_obstacle(struct sl_engine *e, uint64_t now_ns, const void *
     if (!sl_lease_enter(e, now_ns))
         return -ENOTSUP;
     const uint32_t count = e->lease->config->group_count;
-    if (bytes != sizeof(*o) || o->why < SL_OWNER_NO_CARRIER || o->why >= SL_OWNER_WHY_COUNT ||
+    if (bytes != sizeof(*o) || o->why < SL_OWNER_NO_CARRIER || o->why > SL_OWNER_NO_GATE ||
         (o->group >= count && o->group != SL_OWNER_ALL_GROUPS))
         return -EINVAL;
     for (uint32_t i = 0; i < count; i++) {

@@ -10,13 +10,14 @@
 
 __BEGIN_DECLS
 
-#define SL_LEASE_MS      1000000ull
-#define SL_LEASE_NEVER   UINT64_MAX
-#define SL_LEASE_ASKS    64 /* the latest ASKs, whose answers count */
-#define SL_LEASE_SENDS   3  /* copies of what hands a group over, and ASKs of one try */
-#define SL_LEASE_NOBODY  SL_OWNER_CANDIDATES_MAX
+#define SL_LEASE_MS       1000000ull
+#define SL_LEASE_NEVER    UINT64_MAX
+#define SL_LEASE_ASKS     64 /* the latest ASKs, whose answers count */
+#define SL_LEASE_SENDS    3  /* copies of what hands a group over, and ASKs of one try */
+#define SL_LEASE_NOBODY   SL_OWNER_CANDIDATES_MAX
+#define SL_LEASE_ELIGIBLE SL_OWNER_MAJORITY /* in the place of an obstacle: there is none */
 /* No promise of an earlier life or list lasts longer. */
-#define SL_LEASE_WAIT_NS SL_OWNER_PROMISE_NS_MAX
+#define SL_LEASE_WAIT_NS  SL_OWNER_PROMISE_NS_MAX
 
 /* ---- this node as a witness ---- */
 
@@ -91,11 +92,10 @@ struct sl_group {
 struct sl_lease {
     const struct sl_ownership_config *config;
     struct sl_timer timer;
-    struct sl_prng prng;
     uint64_t now_ns, started_ns, promise_ns, life;
 
     uint16_t version; /* of the list of witnesses */
-    uint32_t witnesses_hash;
+    uint64_t witnesses_hash;
     uint64_t list_ns; /* since when this node has the list */
     uint32_t voter_count;
     struct sl_voter voters[SL_OWNER_WITNESSES_MAX];
@@ -185,9 +185,11 @@ bool sl_lease_enter(struct sl_engine *e, uint64_t now_ns);
 
 /* witness.c */
 void sl_witness_start(struct sl_lease *l);
-/* false: the ASK gets no answer. */
+/* The GRANT may name up to SL_HOLDERS_MAX holders. false: the ASK gets no answer. */
 bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
                        struct sl_grant *grant);
+/* Shortens a GRANT to one holder: several become the holder 0, until the first promise ends. */
+void sl_witness_sum_up(struct sl_grant *grant);
 /* The asker to which a group, or one that overlaps with it, is promised now; NULL: none but
  * `except`. */
 const struct sl_asker *sl_witness_holder(const struct sl_lease *l, uint32_t group,
@@ -220,7 +222,7 @@ uint32_t sl_group_candidate(const struct sl_group *g, uint64_t id);
 bool sl_group_is_better(const struct sl_group *g, uint32_t candidate, uint32_t than);
 /* Plans a try for this node's turn: each better candidate that is up asks one step earlier. */
 void sl_group_plan_try(struct sl_engine *e, struct sl_group *g);
-/* Why this node is not eligible; SL_OWNER_WHY_COUNT: it is. */
+/* Why this node is not eligible; SL_LEASE_ELIGIBLE: it is. */
 enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_group *g);
 void sl_group_want(struct sl_lease *l, struct sl_group *g);
 /* Opens the host's gate until until_ns, unless it is open for longer. */

@@ -38,6 +38,7 @@ typedef Ask {
     bool wanted;    /* it asks for the group */
     bool granted;   /* a GRANT of the group is under way */
     bool is_old;    /* the witness has taken this ASK or a newer one */
+    bool is_newest; /* the witness has taken this ASK last */
     bool is_void;   /* the candidate has given the group up since */
     byte age        /* by the candidate's clock; P at most */
 };
@@ -64,21 +65,26 @@ inline lose() {
     for (i : m .. ASKS - 2) {
         asks[i].wanted = asks[i + 1].wanted; asks[i].granted = asks[i + 1].granted;
         asks[i].is_old = asks[i + 1].is_old; asks[i].is_void = asks[i + 1].is_void;
-        asks[i].age = asks[i + 1].age
+        asks[i].is_newest = asks[i + 1].is_newest; asks[i].age = asks[i + 1].age
     }
     asks[i].wanted = 0; asks[i].granted = 0; asks[i].is_old = 0; asks[i].is_void = 0; asks[i].age = 0;
+    asks[i].is_newest = 0;
     count--; i = 0
 }
 
-/* The witness remembers the newest number only as long as its promise lasts. */
+/* The witness remembers the newest number only as long as its promise lasts. It answers a copy of that ASK again,
+ * without a longer promise. */
 inline take_ask() {
     if
     :: waits == 0 && (!asks[m].is_old || until == 0 || fault == ANY_ORDER) ->
         holds = asks[m].wanted;
         asks[m].granted = asks[m].wanted;
         until = P;
-        for (i : 0 .. ASKS - 1) { asks[i].is_old = (i <= m) }
+        for (i : 0 .. ASKS - 1) { asks[i].is_old = (i <= m); asks[i].is_newest = (i == m) }
         i = 0
+    :: asks[m].is_newest && until > 0 ->
+        holds = asks[m].wanted;
+        asks[m].granted = asks[m].wanted
     :: else
     fi
 }

@@ -49,7 +49,7 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_witnesses *list)
         *found = l->voters[i];
         l->voters[i] = voter;
         l->voters[i].has_list_ns = 0;
-        l->witnesses_hash += (uint32_t)id;
+        l->witnesses_hash += id;
     }
     l->version = (uint16_t)list->version;
     l->list_ns = l->now_ns;

@@ -156,6 +156,18 @@ static void name_holder(struct sl_grant *grant, uint32_t place, uint64_t id, uin
     sl_group_bits_add(&h->groups, place);
 }
 
+void sl_witness_sum_up(struct sl_grant *grant)
+{
+    struct sl_holder *sum = &grant->holders[0];
+    while (grant->holder_count > 1) {
+        const struct sl_holder *last = &grant->holders[--grant->holder_count];
+        sum->id = 0;
+        sum->left_ms = (uint16_t)sl_lease_least(sum->left_ms, last->left_ms);
+        for (size_t i = 0; i < sizeof(sum->groups.bytes); i++)
+            sum->groups.bytes[i] |= last->groups.bytes[i];
+    }
+}
+
 /* Is the member a candidate of each configured group that overlaps with this one? */
 static bool may_have(const struct sl_lease *l, uint32_t promise, uint64_t id)
 {
@@ -189,8 +201,10 @@ static void promise(struct sl_lease *l, struct sl_asker *asker, const struct sl_
             sl_group_bits_add(&grant->granted, place);
         }
     }
+    /* The promise for an ASK's first copy outlasts the candidate's count for all of them. */
+    if (asker->until_ns <= l->now_ns || ask->number != asker->number)
+        asker->until_ns = sl_lease_most(asker->until_ns, l->now_ns + promise_ns);
     asker->number = ask->number;
-    asker->until_ns = sl_lease_most(asker->until_ns, l->now_ns + promise_ns);
 }
 
 /* Candidates get the next list before witnesses do. */
@@ -220,8 +234,9 @@ bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *as
         sl_engine_drop(e, SL_DROP_LEASE_REFUSED);
         return false;
     }
-    /* A late ASK without a group must not end a later promise of that group. */
-    if (asker->until_ns > l->now_ns && !sl_lease_is_newer(ask->number, asker->number))
+    /* A late ASK without a group must not end a later promise of that group. A copy of the
+     * newest one is answered, because it may have come by the only plane whose way back works. */
+    if (asker->until_ns > l->now_ns && sl_lease_is_newer(asker->number, ask->number))
         return false;
     if (l->now_ns >= p->ready_ns)
         promise(l, asker, ask, grant);

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 
-#include "lib/base/mix.h"
 #include "lib/member/member_state.h"
 
 void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_t max_members,
@@ -38,7 +37,7 @@ static enum standing standing_of(const struct sl_engine *e, const struct sl_memb
 {
     if (is_own(source->input, r) || source->asked_for)
         return FIRST_HAND;
-    return sl_proof_has(e, source->input) ? MEMBER : STRANGER;
+    return sl_engine_is_from_proven(e, source->input) ? MEMBER : STRANGER;
 }
 
 /* After a restart a node has forgotten which frames it received and which members are gone, so a
@@ -50,16 +49,17 @@ static bool is_new(const struct sl_engine *e, const struct sl_member_source *sou
 {
     return e->phase != SL_PHASE_MEMBER || source->asked_for ||
            sl_word_generation(r->word) >= sl_word_generation(e->self_word) ||
-           sl_proof_has(e, source->input);
+           sl_engine_is_from_proven(e, source->input);
 }
 
 uint32_t sl_admission_question(const struct sl_engine *e, uint64_t id, const struct sl_endpoint *at)
 {
-    const uint64_t ip = sl_be64_load(at->ip) ^ sl_be64_load(at->ip + 8);
-    return (uint32_t)sl_mix(sl_mix(e->member->admission.secret, id), ip) | 1;
+    const uint64_t asked[] = {id, sl_be64_load(at->ip), sl_be64_load(at->ip + 8)};
+    return (uint32_t)sl_hash(&e->member->admission.secret, asked, sizeof(asked)) | 1;
 }
 
-/* A replay of recorded frames can direct questions to any address, so their rate is limited. */
+/* A replay of recorded frames can direct questions to any address, so their rate is limited, and
+ * each takes the place of that address's PING (core/silent_addresses.h). */
 #define QUESTION_EVERY_NS 10000000ull
 
 /* Asks the frame's sender for its own claim. Its answer is new, and what it sends after that is
@@ -69,7 +69,8 @@ static void ask_sender(struct sl_engine *e, const struct sl_input *input)
     struct sl_admission *a = &e->member->admission;
     const uint64_t id = input->header.sender_id;
     sl_engine_drop(e, SL_DROP_PERHAPS_RECORDED);
-    if (a->questioned_ns != 0 && e->now_ns - a->questioned_ns < QUESTION_EVERY_NS)
+    if ((a->questioned_ns != 0 && e->now_ns - a->questioned_ns < QUESTION_EVERY_NS) ||
+        !sl_silent_addresses_ping(&e->silent, &input->from, e->now_ns, false))
         return;
     a->questioned_ns = e->now_ns;
     (void)sl_request_range(e, &input->from, id, id, sl_admission_question(e, id, &input->from),

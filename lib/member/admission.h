@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "lib/api/arena.h"
+#include "lib/base/hash.h"
 
 __BEGIN_DECLS
 
@@ -27,13 +28,13 @@ struct sl_admission {
     uint32_t count;       /* second-hand members */
     uint64_t cold_bytes;  /* bytes of their cold records */
     uint64_t cold_bytes_max;
-    uint64_t asked_ns;      /* when a member was last probed to make room; 0: never */
-    uint64_t refused_ns;    /* when the last claim found no room; 0: never */
-    uint64_t second;        /* the current second (2^30 ns), for `newcomers` */
-    uint32_t newcomers;     /* second-hand members added in it */
-    bool wants_room;        /* a first-hand claim has found no room */
-    uint64_t secret;        /* random key of the questions' numbers */
-    uint64_t questioned_ns; /* when a sender was last asked for its own claim; 0: never */
+    uint64_t asked_ns;         /* when a member was last probed to make room; 0: never */
+    uint64_t refused_ns;       /* when the last claim found no room; 0: never */
+    uint64_t second;           /* the current second (2^30 ns), for `newcomers` */
+    uint32_t newcomers;        /* second-hand members added in it */
+    bool wants_room;           /* a first-hand claim has found no room */
+    struct sl_hash_key secret; /* random key of the questions' numbers */
+    uint64_t questioned_ns;    /* when a sender was last asked for its own claim; 0: never */
 };
 
 void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_t max_members,

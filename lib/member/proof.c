@@ -16,9 +16,3 @@ void sl_proof_note(struct sl_engine *e, uint64_t id, const struct sl_endpoint *f
     sl_view_prove_in(e->view, slot, from->plane);
     (void)sl_admission_clear_secondhand(e, slot);
 }
-
-bool sl_proof_has(const struct sl_engine *e, const struct sl_input *input)
-{
-    uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    return slot != SL_SLOT_NONE && sl_engine_is_proven_at(e, slot, &input->from);
-}

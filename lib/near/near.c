@@ -66,7 +66,7 @@ void sl_near_create(struct sl_engine *e, struct sl_arena *arena)
 void sl_near_start(struct sl_engine *e, struct sl_near_peer *p)
 {
     uint64_t interval_ns = e->near->config->interval_ns;
-    p->next_ns = e->now_ns + sl_prng_next(&e->prng) % interval_ns;
+    p->next_ns = e->now_ns + sl_random_next(&e->random) % interval_ns;
     sl_timer_set(&e->timers, &p->timer, p->next_ns);
 }
 
@@ -143,7 +143,7 @@ static uint64_t next_ns(struct sl_engine *e, struct sl_near_peer *p, uint64_t fr
         interval_ns /= HURRY;
         moment_ns = 1;
     }
-    uint64_t shorter_ns = sl_prng_next(&e->prng) % (interval_ns / 4 - moment_ns);
+    uint64_t shorter_ns = sl_random_next(&e->random) % (interval_ns / 4 - moment_ns);
     uint64_t at_ns = from_ns + interval_ns - shorter_ns;
     return at_ns - at_ns % moment_ns;
 }

@@ -6,12 +6,13 @@
 
 /* Sends one frame with the items that a proven member asks for; no other one learns their names. It
  * asks again for what does not fit. */
-static void answer(struct sl_engine *e, struct sl_owned *o, const struct sl_endpoint *from,
-                   uint32_t path_bytes, const struct sl_notes *notes)
+static void answer(struct sl_engine *e, struct sl_owned *o, const struct sl_input *input,
+                   const struct sl_notes *notes)
 {
     struct sl_buffer buffer;
-    uint32_t length, limit = path_bytes;
-    const bool has_room = sl_owned_is_hard(o) ? sl_budget_hard(e) > 0 : sl_budget_soft_answer(e);
+    uint32_t length, limit = sl_engine_answer_bytes(e, input, sl_owned_class(o));
+    const bool has_room =
+        limit > 0 && (sl_owned_is_hard(o) ? sl_budget_hard(e) > 0 : sl_budget_soft_answer(e));
     o->pace.lacked_room |= !has_room;
     if (!has_room || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
@@ -21,7 +22,7 @@ static void answer(struct sl_engine *e, struct sl_owned *o, const struct sl_endp
             length += sl_owned_write_slot(e, o, item.slot, buffer.bytes + length, limit - length);
     }
     sl_owned_charge(e, o, length);
-    sl_engine_send(e, &buffer, length, sl_owned_class(o), from, 1);
+    sl_engine_answer(e, input, &buffer, length, sl_owned_class(o), 0);
 }
 
 /* After a pause the queue holds all questions of that time, with their repetitions. The answers
@@ -43,8 +44,8 @@ void sl_notes_heard(struct sl_engine *e, const struct sl_input *input)
         if (o == NULL)
             continue;
         if (notes.type == SL_RECORD_HAVE)
-            sl_questions_ask(e, o, slot, &input->from, &notes);
-        else if (sl_engine_is_proven_at(e, slot, &input->from) && !may_have_waited(e))
-            answer(e, o, &input->from, sl_path_bytes(e, sl_path_zone(e, slot)), &notes);
+            sl_questions_ask(e, o, slot, input, &notes);
+        else if (sl_engine_is_from_proven(e, input) && !may_have_waited(e))
+            answer(e, o, input, &notes);
     }
 }

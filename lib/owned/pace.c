@@ -117,6 +117,6 @@ bool sl_pace_take_turn(struct sl_engine *e, struct sl_pace *pace)
         return false;
     pace->turn_ns = e->now_ns;
     pace->turn_bytes = 0;
-    pace->gap_percent = 100 - JITTER_PERCENT + sl_prng_below(&e->prng, 2 * JITTER_PERCENT + 1);
+    pace->gap_percent = 100 - JITTER_PERCENT + sl_random_below(&e->random, 2 * JITTER_PERCENT + 1);
     return true;
 }

@@ -130,18 +130,18 @@ static uint32_t affordable_items(struct sl_engine *e, struct sl_owned *o)
     return items > o->questions.awaited ? items - o->questions.awaited : 0;
 }
 
-/* Sends the open questions of these notes, as far as *affordable allows, and lowers that. */
-static void send(struct sl_engine *e, struct sl_owned *o, const struct sl_endpoint *to,
-                 struct sl_notes *notes, uint32_t *affordable)
+/* Writes a frame with the open questions of these notes, as far as *affordable allows, and lowers
+ * that. Returns the frame's length; 0: there is none. */
+static uint32_t write_questions(struct sl_engine *e, struct sl_owned *o, struct sl_buffer *buffer,
+                                struct sl_notes *notes, uint32_t *affordable)
 {
-    struct sl_buffer buffer;
     uint32_t length;
     if (notes->count > *affordable) {
         notes->count = (uint8_t)*affordable;
         o->pace.lacked_room = true;
     }
-    if (notes->count == 0 || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
-        return;
+    if (notes->count == 0 || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, buffer, &length))
+        return 0;
     *affordable -= notes->count;
     o->questions.awaited += notes->count;
     for (uint32_t i = 0; i < notes->count; i++) {
@@ -157,13 +157,13 @@ static void send(struct sl_engine *e, struct sl_owned *o, const struct sl_endpoi
             shut(&o->questions, place);
     }
     notes->type = SL_RECORD_WANT_ITEMS;
-    length += sl_notes_write(buffer.bytes + length, e->config.frame_bytes - length, notes);
-    sl_engine_send(e, &buffer, length, sl_owned_class(o), to, 1);
+    return length + sl_notes_write(buffer->bytes + length, e->config.frame_bytes - length, notes);
 }
 
 void sl_questions_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_slot,
-                      const struct sl_endpoint *from, struct sl_notes *named)
+                      const struct sl_input *input, struct sl_notes *named)
 {
+    struct sl_buffer buffer;
     uint32_t affordable = affordable_items(e, o);
     uint8_t due = 0;
     sl_lacking_filter(&o->store, named);
@@ -178,8 +178,11 @@ void sl_questions_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_s
         if (is_due(e, q))
             named->all[due++] = named->all[i];
     }
-    named->count = due;
-    send(e, o, from, named, &affordable);
+    const uint32_t bytes = SL_HEADER_BYTES + SL_NOTES_HEAD + (uint32_t)due * SL_NOTE_BYTES;
+    named->count = bytes <= sl_engine_answer_bytes(e, input, sl_owned_class(o)) ? due : 0;
+    const uint32_t length = write_questions(e, o, &buffer, named, &affordable);
+    if (length > 0)
+        sl_engine_answer(e, input, &buffer, length, sl_owned_class(o), 0);
     sl_news_hasten(e, o);
 }
 
@@ -253,7 +256,10 @@ bool sl_questions_repeat(struct sl_engine *e, struct sl_owned *o)
         struct repeat *repeat = &repeats.all[i];
         const struct sl_endpoint to = sl_engine_endpoint(e, repeat->member_slot);
         uint8_t *silences = &o->questions.silences[repeat->member_slot % SL_QUESTIONS_SILENCES];
-        send(e, o, &to, &repeat->notes, &affordable);
+        struct sl_buffer buffer;
+        const uint32_t length = write_questions(e, o, &buffer, &repeat->notes, &affordable);
+        if (length > 0)
+            sl_engine_send(e, &buffer, length, sl_owned_class(o), &to, 1);
         *silences = (uint8_t)(*silences + (repeat->notes.count > 0));
     }
     return true;

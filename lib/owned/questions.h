@@ -14,6 +14,7 @@ __BEGIN_DECLS
 
 struct sl_endpoint;
 struct sl_engine;
+struct sl_input;
 struct sl_owned;
 struct sl_state_record;
 
@@ -48,9 +49,9 @@ static inline void sl_questions_create(struct sl_questions *questions)
     questions->unanswered = SL_QUESTIONS_ALL / 5;
 }
 
-/* Asks a member for those of the items that it has named which this node lacks. */
+/* Asks a member for those of the items that it has named in `input` which this node lacks. */
 void sl_questions_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_slot,
-                      const struct sl_endpoint *from, struct sl_notes *named);
+                      const struct sl_input *input, struct sl_notes *named);
 /* Sends the questions that are due, once in each round. Returns whether any is open. */
 bool sl_questions_repeat(struct sl_engine *e, struct sl_owned *o);
 /* Ends the question that this record answers. false: there was none. */

@@ -63,9 +63,13 @@ struct sl_node_options {
     uint32_t frame_bytes;  /* longest UDP payload, equal at all members, because a member with less
                               does not receive the longer values of others; 0: 1,232 */
     uint64_t unix_time_ns; /* CLOCK_REALTIME now; 0: sl_node_create() reads it */
-    uint64_t random;       /* a number that nobody can guess; 0: sl_node_create() draws one */
 
-    /* Given to the functions below. Only `event` may call the node, and none may throw. */
+    /* Fills `bytes` with random bytes that nobody can guess, and that differ at each start: they
+     * keep keys and nonces from being used twice. Called while the node is created. NULL:
+     * getrandom(2). */
+    void (*random)(void *context, void *bytes, size_t count);
+
+    /* Given to the functions of the options. Only `event` may call the node, and none may throw. */
     void *context;
 
     /* Sends a frame to one member as the payload of a UDP datagram. It is yours during the call

@@ -30,41 +30,44 @@ struct sl_node;
     4000000000ull /* also: a witness is silent this long at its start \
                    */
 
-/* Why this node serves a group, or does not: name, text. */
-#define SL_OWNER_WHYS(X)                                                                     \
-    X(MAJORITY, "majority")         /* serves: a majority of the witnesses has promised */   \
-    X(UNOPPOSED, "unopposed")       /* serves without a majority, because prefer is any */   \
-    X(OTHER, "standby")             /* another candidate has the group */                    \
-    X(ASKING, "asking")             /* no owner is known, and this node asks for it */       \
-    X(WAITING, "witnesses-wait")    /* witnesses have just started, or have no room */       \
-    X(NO_MAJORITY, "no-majority")   /* too few witnesses answer */                           \
-    X(OTHER_LIST, "other-list")     /* witnesses refuse this node's list of witnesses */     \
-    X(NO_CANDIDATE, "no-candidate") /* this node is no candidate of the group */             \
-    X(MOVED, "moved")               /* events only: another candidate asked for the group */ \
-    X(EXPIRED, "expired")           /* events only: the lease was not renewed in time */     \
-    X(LEAVING, "leaving")                                                                    \
-    X(NOT_SERVING, "not-serving") /* this node drains or is in maintenance */                \
-    X(REVOKED, "revoked")                                                                    \
-    X(NO_CARRIER, "no-carrier") /* this and the following ones are the host's obstacles */   \
-    X(NO_GATEWAY, "no-gateway")                                                              \
-    X(CHECK_FAILED, "check-failed")                                                          \
-    X(NO_GATE, "no-gate") /* the host cannot enforce deadlines, or cannot set the address */
+/* Why this node serves a group, or does not: number, name, text. The numbers 16 to 31 are kept for
+ * the host's obstacles; a later version may add numbers on both sides of them. */
+#define SL_OWNER_WHYS(X)                                                                        \
+    X(0, MAJORITY, "majority")         /* serves: a majority of the witnesses has promised */   \
+    X(1, UNOPPOSED, "unopposed")       /* serves without a majority, because prefer is any */   \
+    X(2, OTHER, "standby")             /* another candidate has the group */                    \
+    X(3, ASKING, "asking")             /* no owner is known, and this node asks for it */       \
+    X(4, WAITING, "witnesses-wait")    /* witnesses have just started, or have no room */       \
+    X(5, NO_MAJORITY, "no-majority")   /* too few witnesses answer */                           \
+    X(6, OTHER_LIST, "other-list")     /* witnesses refuse this node's list of witnesses */     \
+    X(7, NO_CANDIDATE, "no-candidate") /* this node is no candidate of the group */             \
+    X(8, MOVED, "moved")               /* events only: another candidate asked for the group */ \
+    X(9, EXPIRED, "expired")           /* events only: the lease was not renewed in time */     \
+    X(10, LEAVING, "leaving")                                                                   \
+    X(11, NOT_SERVING, "not-serving") /* this node drains or is in maintenance */               \
+    X(12, REVOKED, "revoked")                                                                   \
+    X(16, NO_CARRIER, "no-carrier")                                                             \
+    X(17, NO_GATEWAY, "no-gateway")                                                             \
+    X(18, CHECK_FAILED, "check-failed")                                                         \
+    X(19, NO_GATE, "no-gate") /* the host cannot enforce deadlines, or cannot set the address */
 
 enum sl_owner_why {
-#define SL_OWNER_WHY_ENUM(name, text) SL_OWNER_##name,
+#define SL_OWNER_WHY_ENUM(number, name, text) SL_OWNER_##name = number,
     SL_OWNER_WHYS(SL_OWNER_WHY_ENUM)
 #undef SL_OWNER_WHY_ENUM
-        SL_OWNER_WHY_COUNT
 };
 
 static inline const char *sl_owner_why_name(uint64_t why)
 {
-    static const char *const names[] = {
-#define SL_OWNER_WHY_NAME(name, text) text,
+    switch (why) {
+#define SL_OWNER_WHY_NAME(number, name, text) \
+    case number:                              \
+        return text;
         SL_OWNER_WHYS(SL_OWNER_WHY_NAME)
 #undef SL_OWNER_WHY_NAME
-    };
-    return why < SL_OWNER_WHY_COUNT ? names[why] : "unknown";
+    default:
+        return "unknown";
+    }
 }
 
 enum sl_owner_prefer {
@@ -88,6 +91,7 @@ struct sl_owner_group {
     uint32_t candidate_count;
     struct sl_owner_candidate candidates[SL_OWNER_CANDIDATES_MAX];
     uint8_t address4[4], address6[16]; /* what the host serves, in network order; zero: none */
+    uint64_t reserved[8];              /* zero; later versions put fields here */
 };
 
 /* One list serves all groups. Each version differs from the one before by one name. */
@@ -115,6 +119,8 @@ struct sl_ownership_config {
      * from a call with 0, the group must be silent: the witnesses may give it to another candidate
      * at once. NULL: sl_owner_may_serve() is enough. */
     void (*set_deadline)(void *context, uint32_t group, uint64_t until_ns);
+
+    uint64_t reserved[8]; /* zero; later versions put fields here */
 };
 
 /* Times are of the leases' clock. A node that is only a witness reports its own promise. During a
@@ -127,6 +133,7 @@ struct sl_owner_report {
     uint64_t until_ns; /* end of this node's lease, or of the promises to another owner */
     uint64_t votes;    /* witnesses that have promised the group to the owner */
     uint64_t changes;  /* times that owner_id has changed */
+    uint64_t reserved[5]; /* zero; later versions put fields here */
 };
 
 /* Where the node keeps the group's deadline, until the node is destroyed. Never NULL: the deadline
@@ -147,7 +154,7 @@ unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, 
 /* The following functions take the node's time, like those of node.h. Each returns -ENOTSUP if the
  * options have no `ownership`. */
 
-/* Sets or clears an obstacle, SL_OWNER_NO_CARRIER or a later one, of a group or of
+/* Sets or clears an obstacle, SL_OWNER_NO_CARRIER to SL_OWNER_NO_GATE, of a group or of
  * SL_OWNER_ALL_GROUPS. While a group has any, this node hands it over, and does not ask for it. 0;
  * -EINVAL. */
 int sl_owner_set_obstacle(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t why,

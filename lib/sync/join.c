@@ -166,7 +166,7 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     struct sl_join *join = &e->sync->join;
     take_seeds(e, seeds, seed_count);
     /* Joiners start at different seeds. */
-    join->next_seed = join->seed_count ? sl_prng_below(&e->prng, join->seed_count) : 0;
+    join->next_seed = join->seed_count ? sl_random_below(&e->random, join->seed_count) : 0;
     if (e->phase == SL_PHASE_MEMBER || join->has_view)
         return 0;
     if (join->seed_count + join->former_count == 0) {
@@ -211,7 +211,7 @@ static uint32_t ask(struct sl_engine *e, const struct sl_endpoint *list, uint32_
 static void ask_a_member(struct sl_engine *e)
 {
     uint32_t slot;
-    if (sl_peers_pick(&e->peers, &e->prng, SL_SLOT_NONE, &slot, 1) == 0)
+    if (sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 0)
         return;
     const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
     ask_one(e, &endpoint);
@@ -221,7 +221,7 @@ static void ask_seeds(struct sl_engine *e)
 {
     struct sl_join *join = &e->sync->join;
     uint32_t most = join->asked < ONE_BY_ONE_TRIES ? 1 : ASKED_AT_ONCE;
-    join->ask_number = sl_next_number(&e->numbers, SL_PULLS_MAX, 0);
+    join->ask_number = sl_next_number(&e->random, SL_PULLS_MAX, 0);
     if (join->asked >= join->seed_count + join->former_count)
         ask_a_member(e);
     join->asked += ask(e, join->seeds, join->seed_count, &join->next_seed, most);

@@ -17,7 +17,7 @@ void sl_walk_begin(struct sl_engine *e, struct sl_sync *sync)
 {
     struct sl_walk *walk = &sync->walk;
     walk->active = true;
-    walk->begin_id = sl_prng_next(&e->prng);
+    walk->begin_id = sl_random_next(&e->random);
     walk->range_members = MEMBERS_MIN;
     walk->wrapped = walk->begin_id == 0;
     walk->next_id = walk->begin_id;

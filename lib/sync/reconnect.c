@@ -30,7 +30,7 @@ static uint32_t slots_per_turn(struct sl_engine *e)
 {
     uint64_t lap_us = lap_ns(e) / 1000;
     uint64_t slots_us = e->config.max_members * (e->config.reconnect_interval_ns / 1000);
-    return (uint32_t)((slots_us + sl_prng_next(&e->prng) % lap_us) / lap_us);
+    return (uint32_t)((slots_us + sl_random_next(&e->random) % lap_us) / lap_us);
 }
 
 /* Asks any other member what it holds of a dead one. It may know that the member has left or was
@@ -45,7 +45,7 @@ static void ask_how_it_ended(struct sl_engine *e, uint64_t dead_id)
     /* While changes spread, a rumour may still bring the news. */
     if (sl_view_summary(e->view)->unsettled > 0 ||
         !sl_engine_has_room(e, 2 * SL_CLAIM_QUESTION_BYTES) ||
-        sl_peers_pick(&e->peers, &e->prng, SL_SLOT_NONE, &slot, 1) == 0 ||
+        sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 0 ||
         sl_choice_proven(e, SL_SLOT_NONE, &slot, 1) == 0)
         return;
     const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
@@ -83,7 +83,7 @@ static bool seed_is_live(const struct sl_engine *e, uint32_t index)
 static bool try_seed(struct sl_engine *e)
 {
     struct sl_join *join = &e->sync->join;
-    if (sl_prng_next(&e->prng) % lap_ns(e) >= e->config.reconnect_interval_ns)
+    if (sl_random_next(&e->random) % lap_ns(e) >= e->config.reconnect_interval_ns)
         return false;
     for (uint32_t i = 0; i < join->seed_count; i++) {
         uint32_t index = join->next_seed;
@@ -110,9 +110,9 @@ static void begin_turn(struct sl_engine *e)
 void sl_reconnect_start(struct sl_engine *e)
 {
     struct sl_reconnect *r = &e->sync->reconnect;
-    r->cursor = sl_prng_below(&e->prng, e->config.max_members);
+    r->cursor = sl_random_below(&e->random, e->config.max_members);
     sl_timer_set(&e->timers, &r->timer,
-                 e->now_ns + sl_prng_next(&e->prng) % e->config.reconnect_interval_ns);
+                 e->now_ns + sl_random_next(&e->random) % e->config.reconnect_interval_ns);
 }
 
 void sl_reconnect_fire(struct sl_engine *e)

@@ -74,7 +74,7 @@ void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input)
     if (slot == SL_SLOT_NONE || !note_mismatch(e, &sync->mismatch, theirs->sender_id, settled,
                                                e->config.repair_patience_ns))
         return;
-    if (sl_proof_has(e, input))
+    if (sl_engine_is_from_proven(e, input))
         sl_sync_start(e, &input->from, slot, false);
     else
         sl_probe_prove(e, slot); /* the next frame from there may start the sync */

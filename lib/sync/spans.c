@@ -79,7 +79,8 @@ static void divide(struct sl_engine *e, struct sl_sync *sync, uint64_t first_id)
     uint64_t left = UINT64_MAX - first_id;
     s->active = true;
     s->is_behind = sync->their_count / 2 > sl_sync_totals(e, sync)->live_count;
-    s->begin_id = first_id + (uint64_t)(((unsigned __int128)sl_prng_next(&e->prng) * left) >> 64);
+    s->begin_id =
+        first_id + (uint64_t)(((unsigned __int128)sl_random_next(&e->random) * left) >> 64);
     s->next_id = s->begin_id;
     s->last_id = UINT64_MAX;
     s->then_id = s->begin_id == first_id ? 0 : first_id;
@@ -127,7 +128,7 @@ static bool send_turn(struct sl_engine *e, struct sl_sync *sync, struct sl_pull 
     length += compare->length_bytes;
     if (compare->asks_bytes == 0)
         sl_sync_end_turn(e, sync, pull, buffer.bytes, length);
-    sl_engine_send(e, &buffer, length, SL_CLASS_BULK, &input->from, 1);
+    sl_engine_send(e, &buffer, length, SL_CLASS_BULK, &pull->to, 1);
     sl_budget_repair_sent(e, length);
     sync->records_sent += compare->written;
     pull->span.found += compare->written;

@@ -39,7 +39,7 @@
 
 static void open_session(struct sl_engine *e, struct sl_sync *sync)
 {
-    sync->salt = sl_prng_next(&e->prng) | 1; /* 0 means a pull without a session */
+    sync->salt = sl_random_next(&e->random) | 1; /* 0 means a pull without a session */
     sync->sessions++;
     sync->learned_before = e->learned[sync->subject->kind];
     sync->records_sent = 0;
@@ -213,7 +213,7 @@ static void put_off(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *p
         sync->origin_zone = pull->zone;
     }
     pull->waits_to_ask = true;
-    sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_prng_next(&e->prng) % most_ns);
+    sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_random_next(&e->random) % most_ns);
 }
 
 void sl_sync_fire(struct sl_engine *e, uint32_t index)

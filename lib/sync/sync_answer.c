@@ -44,7 +44,8 @@ static bool has_digests(const struct sl_input *input)
     return sl_digest_next(&cursor, &digest);
 }
 
-/* Sends one frame of this side's turn. */
+/* Sends one frame of this side's turn. It goes where the request went, because the answer's source
+ * address may be forged. */
 static bool send_turn(struct sl_engine *e, const struct sl_sync *sync, struct sl_pull *pull,
                       const struct sl_input *input, uint32_t skip, struct sl_compare *compare)
 {
@@ -58,7 +59,7 @@ static bool send_turn(struct sl_engine *e, const struct sl_sync *sync, struct sl
     length += compare->length_bytes;
     if (compare->asks_bytes == 0)
         sl_sync_end_turn(e, sync, pull, buffer.bytes, length);
-    sl_engine_send(e, &buffer, length, SL_CLASS_BULK, &input->from, 1);
+    sl_engine_send(e, &buffer, length, SL_CLASS_BULK, &pull->to, 1);
     return true;
 }
 

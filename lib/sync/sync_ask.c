@@ -192,7 +192,7 @@ static bool is_seed(const struct sl_engine *e, uint64_t id)
 
 static bool pick_responder(struct sl_engine *e, struct sl_endpoint *out, uint32_t *zone)
 {
-    const struct sl_responder *one = sl_responders_pick(&e->responders, &e->prng);
+    const struct sl_responder *one = sl_responders_pick(&e->responders, &e->random);
     if (one == NULL)
         return false;
     uint64_t word;
@@ -233,8 +233,8 @@ static bool pick_unequal(struct sl_engine *e, const struct sl_sync *sync, struct
     uint32_t count = sync->unequal_count;
     if (count == 0 || sync->spans.is_behind) /* then any other member has more items */
         return false;
-    const struct sl_sync_peer *peer =
-        &sync->unequal[sl_prng_below(&e->prng, count < SL_SYNC_UNEQUAL ? count : SL_SYNC_UNEQUAL)];
+    const struct sl_sync_peer *peer = &sync->unequal[sl_random_below(
+        &e->random, count < SL_SYNC_UNEQUAL ? count : SL_SYNC_UNEQUAL)];
     *out = peer->endpoint;
     *zone = peer->zone;
     return true;
@@ -250,7 +250,7 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
         return true;
     bool wants_seed = sync->joining && e->peers.count < FEW_MEMBERS && silences <= SILENCES_BORNE;
     uint32_t slots[SL_PICK_MAX];
-    uint32_t count = sl_peers_pick(&e->peers, &e->prng, SL_SLOT_NONE, slots, 4);
+    uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, 4);
     uint32_t slot = SL_SLOT_NONE;
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
@@ -281,7 +281,7 @@ void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pul
     pull->lost_long = sync->lost_long > 0;
     sync->lost_long -= pull->lost_long;
     pull->turns = 0;
-    pull->number = sl_next_number(&e->numbers, SL_PULLS_MAX, (uint32_t)(pull - sync->pulls));
+    pull->number = sl_next_number(&e->random, SL_PULLS_MAX, (uint32_t)(pull - sync->pulls));
     pull->first_id = first_id;
     pull->last_id = last_id;
     pull->to = sync->origin;

@@ -6,6 +6,8 @@
 _Static_assert(SL_OWNER_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
 _Static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");
 
+_Static_assert(SL_ASK_BYTES >= SL_GRANT_BYTES + SL_HOLDER_BYTES, "an unproven asker gets a GRANT");
+
 static uint32_t write_head(uint8_t *out, uint8_t type, uint8_t flags, uint32_t bytes)
 {
     out[0] = type;
@@ -40,14 +42,15 @@ static uint32_t write_ids(uint8_t *out, const struct sl_group_ids *ids)
 
 bool sl_ask_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
 {
-    if (bytes < SL_ASK_BYTES || at[0] != SL_RECORD_ASK || at[1] != 0)
+    if (bytes < SL_ASK_BYTES || at[0] != SL_RECORD_ASK)
         return false;
-    out->life = sl_be64_load(at + 4);
-    out->number = sl_be32_load(at + 12);
-    out->version = sl_be16_load(at + 16);
-    out->promise_ms = sl_be16_load(at + 18);
-    out->witnesses_hash = sl_be32_load(at + 20);
-    memcpy(&out->wanted, at + 24, sizeof(out->wanted));
+    out->witness_id = sl_be64_load(at + 4);
+    out->life = sl_be64_load(at + 12);
+    out->number = sl_be32_load(at + 20);
+    out->version = sl_be16_load(at + 24);
+    out->promise_ms = sl_be16_load(at + 26);
+    out->witnesses_hash = sl_be64_load(at + 28);
+    memcpy(&out->wanted, at + 36, sizeof(out->wanted));
     return out->promise_ms >= SL_OWNER_PROMISE_NS_MIN / NS_PER_MS &&
            out->promise_ms <= SL_OWNER_PROMISE_NS_MAX / NS_PER_MS &&
            read_ids(at + SL_ASK_BYTES, bytes - SL_ASK_BYTES, &out->groups);
@@ -55,12 +58,14 @@ bool sl_ask_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
 
 uint32_t sl_ask_write(uint8_t *out, const struct sl_ask *ask)
 {
-    sl_be64_store(out + 4, ask->life);
-    sl_be32_store(out + 12, ask->number);
-    sl_be16_store(out + 16, ask->version);
-    sl_be16_store(out + 18, ask->promise_ms);
-    sl_be32_store(out + 20, ask->witnesses_hash);
-    memcpy(out + 24, &ask->wanted, sizeof(ask->wanted));
+    sl_be64_store(out + 4, ask->witness_id);
+    sl_be64_store(out + 12, ask->life);
+    sl_be32_store(out + 20, ask->number);
+    sl_be16_store(out + 24, ask->version);
+    sl_be16_store(out + 26, ask->promise_ms);
+    sl_be64_store(out + 28, ask->witnesses_hash);
+    memcpy(out + 36, &ask->wanted, sizeof(ask->wanted));
+    sl_be32_store(out + 48, 0);
     return write_head(out, SL_RECORD_ASK, 0,
                       SL_ASK_BYTES + write_ids(out + SL_ASK_BYTES, &ask->groups));
 }
@@ -68,11 +73,10 @@ uint32_t sl_ask_write(uint8_t *out, const struct sl_ask *ask)
 bool sl_grant_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out)
 {
     if (bytes < SL_GRANT_BYTES || at[0] != SL_RECORD_GRANT ||
-        (at[1] & ~(SL_GRANT_SEND_GROUPS | SL_GRANT_OTHER_LIST)) != 0 ||
         (bytes - SL_GRANT_BYTES) % SL_HOLDER_BYTES != 0 ||
         bytes > SL_GRANT_BYTES + SL_HOLDERS_MAX * SL_HOLDER_BYTES)
         return false;
-    out->flags = at[1];
+    out->flags = at[1] & (SL_GRANT_SEND_GROUPS | SL_GRANT_OTHER_LIST);
     out->life = sl_be64_load(at + 4);
     out->number = sl_be32_load(at + 12);
     out->version = sl_be16_load(at + 16);
@@ -106,9 +110,10 @@ uint32_t sl_grant_write(uint8_t *out, const struct sl_grant *grant)
 
 bool sl_handover_read(const uint8_t *at, uint32_t bytes, struct sl_handover *out)
 {
-    if (bytes <= SL_HANDOVER_BYTES || at[0] != SL_RECORD_HANDOVER || at[1] != 0)
+    if (bytes <= SL_HANDOVER_BYTES || at[0] != SL_RECORD_HANDOVER)
         return false;
-    const uint32_t step = sl_be32_load(at + 4);
+    const uint32_t step = sl_be32_load(at + 12);
+    out->candidate_id = sl_be64_load(at + 4);
     out->step = (uint8_t)step;
     return step >= SL_HANDOVER_INVITE && step <= SL_HANDOVER_FREE &&
            read_ids(at + SL_HANDOVER_BYTES, bytes - SL_HANDOVER_BYTES, &out->groups);
@@ -116,7 +121,8 @@ bool sl_handover_read(const uint8_t *at, uint32_t bytes, struct sl_handover *out
 
 uint32_t sl_handover_write(uint8_t *out, const struct sl_handover *handover)
 {
-    sl_be32_store(out + 4, handover->step);
+    sl_be64_store(out + 4, handover->candidate_id);
+    sl_be32_store(out + 12, handover->step);
     return write_head(out, SL_RECORD_HANDOVER, 0,
                       SL_HANDOVER_BYTES + write_ids(out + SL_HANDOVER_BYTES, &handover->groups));
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The records of leases: ASK, GRANT and HANDOVER (WIRE.md, "Leases"). Each is the only record of a
- * GOSSIP frame. Pure functions, any thread. */
+/* The records of leases: ASK, GRANT and HANDOVER (WIRE.md, "Leases"). Each is the first record of a
+ * GOSSIP frame. Unknown flags and further records are ignored, so later versions have room. Pure
+ * functions, any thread. */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -13,11 +14,11 @@
 
 __BEGIN_DECLS
 
-#define SL_ASK_BYTES      36 /* without ids */
+#define SL_ASK_BYTES      52 /* without ids; as long as a GRANT with one holder */
 #define SL_GRANT_BYTES    30 /* without holders */
 #define SL_HOLDER_BYTES   22
 #define SL_HOLDERS_MAX    16
-#define SL_HANDOVER_BYTES 8 /* without ids */
+#define SL_HANDOVER_BYTES 16 /* without ids */
 
 /* A bit for each place in the candidate's list of groups. */
 struct sl_group_bits {
@@ -40,11 +41,12 @@ struct sl_group_ids {
 };
 
 struct sl_ask {
-    uint64_t life; /* random; a witness takes each life for another candidate */
+    uint64_t witness_id; /* the receiver, so that a recorded ASK is of no use at another one */
+    uint64_t life;       /* random; a witness takes each life for another candidate */
     uint32_t number;
     uint16_t version; /* of the list of witnesses */
     uint16_t promise_ms;
-    uint32_t witnesses_hash;
+    uint64_t witnesses_hash;
     struct sl_group_bits wanted;
     struct sl_group_ids groups; /* all of this life; none unless the witness has asked for them */
 };
@@ -76,18 +78,19 @@ enum sl_handover_step {
 };
 
 struct sl_handover {
-    uint8_t step; /* enum sl_handover_step */
+    uint64_t candidate_id; /* the receiver */
+    uint8_t step;          /* enum sl_handover_step */
     struct sl_group_ids groups;
 };
 
-/* Are these bytes one whole record of a lease's type? */
+/* Do these bytes begin with a whole record of a lease's type? */
 static inline bool sl_lease_record_is(const uint8_t *at, size_t bytes)
 {
     return bytes >= 4 && *at >= SL_RECORD_ASK && *at <= SL_RECORD_HANDOVER &&
-           sl_be16_load(at + 2) == bytes;
+           sl_be16_load(at + 2) >= 4 && sl_be16_load(at + 2) <= bytes;
 }
 
-/* Each reads a record that sl_lease_record_is() accepts. false: another type, or malformed. */
+/* Each reads one record of exactly `bytes` bytes. false: another type, or malformed. */
 bool sl_ask_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out);
 bool sl_grant_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out);
 bool sl_handover_read(const uint8_t *at, uint32_t bytes, struct sl_handover *out);

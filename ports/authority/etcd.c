@@ -210,7 +210,7 @@ int sl_etcd_open(struct sl_etcd **out, struct sl_loop *loop, struct sl_intake *i
     struct sl_etcd *e = calloc(1, sizeof(*e));
     if (e == NULL)
         return -ENOMEM;
-    *e = (struct sl_etcd){.in = in, .loop = loop, .prng.state = in->secret.k0};
+    *e = (struct sl_etcd){.in = in, .loop = loop, .random.key = in->secret};
     e->list_ns = e->beat_ns = SL_ETCD_NEVER;
     e->timer = (struct sl_source){.fd = -1, .run = run, .context = e};
     int count = sl_store_servers(store->place, e->servers);
@@ -223,7 +223,7 @@ int sl_etcd_open(struct sl_etcd **out, struct sl_loop *loop, struct sl_intake *i
         return error;
     }
     e->server_count = (uint32_t)count;
-    e->server = sl_prng_below(&e->prng, e->server_count);
+    e->server = sl_random_below(&e->random, e->server_count);
     *out = e;
     return 0;
 }

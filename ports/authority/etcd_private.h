@@ -9,7 +9,7 @@
  *     answers, and shows whether the watch has lost something;
  *   - a periodic new list has everything that the watch and the read may have missed.
  */
-#include "lib/base/prng.h"
+#include "lib/base/random.h"
 #include "ports/authority/etcd.h"
 #include "ports/authority/etcd_call.h"
 #include "ports/authority/etcd_login.h"
@@ -26,7 +26,7 @@ struct sl_etcd {
     struct sl_loop *loop;
     struct sl_http *http;
     struct sl_source timer;
-    struct sl_prng prng;
+    struct sl_random random;
     char servers[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES];
     uint32_t server_count, server;
     uint32_t failures; /* sessions that have ended since the last lasting one */
@@ -68,7 +68,7 @@ static inline void sl_etcd_plan(struct sl_etcd *e, uint64_t *what, uint64_t due_
 /* Returns `ns` plus or minus a third, at random, so that nodes do not stay in step. */
 static inline uint64_t sl_etcd_about(struct sl_etcd *e, uint64_t ns)
 {
-    return ns * 2 / 3 + sl_prng_next(&e->prng) % (ns * 2 / 3);
+    return ns * 2 / 3 + sl_random_next(&e->random) % (ns * 2 / 3);
 }
 
 /* Ends the session; the next server is tried after a pause. An answer's callback must not call it,

@@ -89,15 +89,10 @@ TEST_F(AttachPort, OfAProgramThatSendsItselfGetsWholePackets)
     EXPECT_FALSE(port.tx_checksum_ipv4 || port.tx_checksum_udp || port.multi_segment);
 }
 
-/* A program that was built with an earlier version has fewer fields. */
-TEST_F(Attach, TakesTheOptionsOfAnEarlierVersion)
+TEST_F(Attach, RegistersTheThreadOfAProgramThatHasNoRcu)
 {
-    options[0].size_bytes = offsetof(sl_dpdk_options, transmit);
-    options[0].transmit = [](void *, uint16_t, rte_mbuf **, uint16_t count) {
-        ADD_FAILURE() << "it has no such field";
-        return count;
-    };
-    urcu_qsbr_unregister_thread(); /* nor `has_rcu`: the node registers the thread */
+    options[0].has_rcu = false;
+    urcu_qsbr_unregister_thread();
     start(0);
     for (int i = 0; i < 1000; i++)
         (void)sl_dpdk_poll(dpdk[0], 0);
@@ -156,6 +151,7 @@ TEST_F(AttachPort, SaysWhichOptionIsWrong)
     const sl_endpoint v6 = frames::endpoint(MY_V6, SL_UDP_PORT);
     const Wrong wrongs[] = {
         {"size_bytes", [&] { options[0].size_bytes++; }},
+        {"size_bytes", [&] { options[0].size_bytes = offsetof(sl_dpdk_options, second); }},
         {"workers", [&] { options[0].workers = 0; }},
         {"workers", [&] { options[0].workers = 33; }},
         {"packets is NULL", [&] { options[0].packets = nullptr; }},

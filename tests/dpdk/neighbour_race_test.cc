@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "lib/base/prng.h"
+#include "bench/prng.h"
 #include "ports/net/neighbour_table.h"
 
 namespace

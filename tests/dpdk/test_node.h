@@ -43,7 +43,7 @@ class TestNode
         c.workers = workers;
         c.first_lcore = first_lcore;
         c.busy = busy;
-        c.seed = host;
+        c.secret = {host, 0};
         c.wall_s = 1000;
         c.bfd = bfd;
         c.bfd_sessions = bfd_sessions;

@@ -9,7 +9,7 @@
 static const uint64_t MS = 1000000;
 
 Host::Host(Network &network, const std::string &host_name, uint8_t number)
-    : name(host_name), options{}, network_(network)
+    : name(host_name), options{}, network_(network), prng_{number}
 {
     const uint8_t ip[4] = {192, 0, 2, number};
     endpoint = sl_endpoint_v4(ip, SL_UDP_PORT);
@@ -20,7 +20,11 @@ Host::Host(Network &network, const std::string &host_name, uint8_t number)
     options.max_members = 64;
     options.v4 = endpoint;
     options.unix_time_ns = 1800000000 * (1000 * MS) + number * MS;
-    options.random = number;
+    options.random = [](void *context, void *bytes, size_t count) {
+        for (size_t i = 0; i < count; i++)
+            static_cast<uint8_t *>(bytes)[i] =
+                (uint8_t)sl_prng_next(&static_cast<Host *>(context)->prng_);
+    };
     options.context = this;
     options.send = [](void *context, const void *frame, size_t bytes,
                       const struct sl_endpoint *to) {
@@ -110,7 +114,7 @@ void Network::Turn()
         for (Host *host : hosts_) {
             const sl_endpoint &at = frame.to.plane == 0 ? host->endpoint : host->options.second;
             if (host->node == nullptr || !sl_endpoint_equal(&at, &frame.to) ||
-                cut.count({frame.sender, host}) != 0)
+                cut.count({frame.sender, host}) != 0 || deaf.count({host, frame.to.plane}) != 0)
                 continue;
             std::copy(frame.bytes.begin(), frame.bytes.end(), room);
             sl_node_receive(host->node, now_ns - host->behind_ns, room, frame.bytes.size(),

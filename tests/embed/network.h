@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "bench/prng.h"
+
 class Network;
 
 struct Seen {
@@ -52,6 +54,7 @@ class Host
   private:
     friend class Network;
     Network &network_;
+    sl_prng prng_; /* makes runs repeat */
     std::vector<struct sl_retire_ticket *> held_;
 };
 
@@ -65,6 +68,8 @@ class Network
     /* Ways, from one host to another, on which all frames are lost. */
     std::set<std::pair<const Host *, const Host *>> cut;
     bool is_plane_cut[SL_PLANES] = {};
+    /* Hosts that receive nothing in one plane, while their own frames get out. */
+    std::set<std::pair<const Host *, unsigned>> deaf;
 
   private:
     friend class Host;

@@ -25,6 +25,10 @@ TEST(EmbeddedOptions, AreNamedWhenTheyAreWrong)
              o->neighbour_tag = "a=b";
              o->neighbour_interval_ns = 1;
          }},
+        {"too small a size", "size_bytes",
+         [](struct sl_node_options *o) {
+             o->size_bytes = offsetof(struct sl_node_options, send_spare);
+         }},
         {"later version", "later version", [](struct sl_node_options *o) { o->size_bytes += 8; }},
         {"no cluster", "cluster", [](struct sl_node_options *o) { o->cluster = nullptr; }},
         {"long cluster", "cluster", [](struct sl_node_options *o) { o->cluster = TOO_LONG; }},
@@ -61,20 +65,6 @@ TEST(EmbeddedOptions, AreNamedWhenTheyAreWrong)
         EXPECT_EQ(-EINVAL, sl_node_create(&host.options, 1, &host.node, nullptr)) << wrong.what;
         EXPECT_EQ(nullptr, host.node);
     }
-}
-
-/* A program that was built with an earlier version has fewer fields. */
-TEST(EmbeddedOptions, MayBeThoseOfAnEarlierVersion)
-{
-    Network network;
-    Host host(network, "a", 1);
-    host.options.size_bytes = offsetof(struct sl_node_options, event);
-    host.options.event = [](void *, const struct sl_node_event *) {
-        FAIL() << "it has no such field";
-    };
-    host.Start();
-    network.Run(100);
-    EXPECT_NE(nullptr, sl_node_next_event(host.node));
 }
 
 TEST(EmbeddedOptions, MayHaveNamesAsLongAsTheHeaderSays)
@@ -120,7 +110,7 @@ TEST(EmbeddedOptions, LeftOutAreTheLanAndARandomNumber)
     const std::string lan = LastWords([](struct sl_node_options *o) { o->profile = "lan"; });
     EXPECT_EQ(lan, LastWords([](struct sl_node_options *o) { o->profile = nullptr; }));
     EXPECT_NE(lan, LastWords([](struct sl_node_options *o) { o->profile = "wan"; }));
-    auto draws = [](struct sl_node_options *o) { o->random = 0; };
+    auto draws = [](struct sl_node_options *o) { o->random = nullptr; };
     EXPECT_NE(LastWords(draws), LastWords(draws));
 }
 

@@ -32,7 +32,7 @@ inline sl_owner_witnesses List(uint32_t version, const std::string &letters)
 /* v4 and v6 are the last bytes of its addresses; 0: it has none. */
 inline sl_owner_group Group(const std::string &name, uint8_t v4 = 0, uint8_t v6 = 0)
 {
-    sl_owner_group group = {"", SL_PREFER_ONE, 0, 0, 2, {{"d", 200}, {"e", 100}}, {}, {}};
+    sl_owner_group group = {"", SL_PREFER_ONE, 0, 0, 2, {{"d", 200}, {"e", 100}}, {}, {}, {}};
     name.copy(group.name, SL_NAME_BYTES_MAX);
     group.address4[3] = v4;
     group.address6[15] = v6;
@@ -45,7 +45,7 @@ struct Member : Host {
           credentials(name, (uint8_t)letter, 1800000000)
     {
         group = Group("vip", 1, 1);
-        config = {0, List(1, "abc"), &group, 1, this, nullptr, nullptr};
+        config = {0, List(1, "abc"), &group, 1, this, nullptr, nullptr, {}};
         config.read_clock = [](void *self) { return static_cast<Member *>(self)->network.now_ns; };
         config.set_deadline = [](void *self, uint32_t, uint64_t until_ns) {
             static_cast<Member *>(self)->gate_ns = until_ns;
@@ -84,6 +84,7 @@ struct Member : Host {
                          !sl_group_bits_has(&ask.wanted, 0))
                 << "the gate must be closed before an ASK gives the group up";
             grants += sl_grant_read(record, length, &grant);
+            lease_frames.push_back({*to, {record - SL_HEADER_BYTES, record + length}});
         }
         Host::Send(frame, bytes, to);
     }
@@ -95,6 +96,11 @@ struct Member : Host {
     uint64_t gate_ns = 0;
     sl_grant grant = {}; /* the last one that it sent */
     unsigned grants = 0;
+    struct Sent {
+        sl_endpoint to;
+        std::vector<uint8_t> bytes;
+    };
+    std::vector<Sent> lease_frames; /* all that it sent in the clear */
 };
 
 class Owner : public testing::Test
@@ -141,10 +147,11 @@ class Owner : public testing::Test
     bool Ask(const Member &from, uint64_t life, uint32_t number, bool is_wanted,
              const sl_owner_group &group = Group("other"), bool is_by_group = false)
     {
-        sl_ask ask = {life, number, 1, 300, 0, {}, {1, {Id(group)}}};
+        sl_ask ask = {
+            sl_node_member_id(a.node, "a"), life, number, 1, 300, 0, {}, {1, {Id(group)}}};
         uint8_t record[SL_FRAME_BYTES];
         for (const char *witness : {"a", "b", "c"})
-            ask.witnesses_hash += (uint32_t)sl_node_member_id(a.node, witness);
+            ask.witnesses_hash += sl_node_member_id(a.node, witness);
         if (is_wanted)
             sl_group_bits_add(&ask.wanted, 0);
         a.grant = {};
@@ -167,10 +174,19 @@ class Owner : public testing::Test
         input->header.sender_id = sl_node_member_id(to.node, from.name.c_str());
         input->from = from.endpoint;
         input->is_by_group = is_by_group;
+        input->unanswered_bytes = SL_HEADER_BYTES + bytes;
         input->records_bytes = (uint16_t)bytes;
         memcpy(input->records, record, bytes);
         sl_node_poll(to.node, network.now_ns);
         sl_engine_step(to.node->engine, network.now_ns, input);
+    }
+
+    /* Passes a frame to `to`, from the address of `from`. */
+    void Deliver(Member &to, const Member &from, std::vector<uint8_t> frame)
+    {
+        const size_t bytes = frame.size();
+        frame.resize(SL_FRAME_BYTES);
+        sl_node_receive(to.node, network.now_ns, frame.data(), bytes, frame.size(), &from.endpoint);
     }
 
     Network network;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* What a witness promises, and what lies about leases can do. */
+#include <algorithm>
+
 #include "tests/embed/owner_fixture.h"
 
 namespace owner_test
@@ -41,7 +43,7 @@ TEST_F(Owner, AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd)
     Start();
     /* Returns how many made-up members get an answer, each with groups of its own. */
     auto fill = [&](uint32_t groups) {
-        sl_ask ask = {1, 1, 2, 300, 0, {}, {groups, {}}};
+        sl_ask ask = {0, 1, 1, 2, 300, 0, {}, {groups, {}}};
         sl_grant grant;
         uint64_t id = 0;
         do {
@@ -127,6 +129,132 @@ TEST_F(Owner, APromiseFromBeforeAHandoverDoesNotCountWhenItComesLate)
     EXPECT_FALSE(d.Serves());
 }
 
+TEST_F(Owner, ACopyOfTheNewestAskIsAnsweredWithoutALongerPromise)
+{
+    Form();
+    ASSERT_TRUE(Ask(b, 1, 7, true));
+    Run(200);
+    EXPECT_TRUE(Ask(b, 1, 7, true));
+    Run(100);
+    EXPECT_TRUE(Ask(c, 1, 1, true));
+}
+
+TEST_F(Owner, AnOwnerThatReceivesInOnlyOneOfTwoPlanesKeepsItsGroup)
+{
+    for (Member *member : all) {
+        member->options.second = member->endpoint;
+        member->options.second.ip[14]++;
+        member->options.second.plane = 1;
+    }
+    Form();
+    for (unsigned plane : {0, 1}) {
+        network.deaf = {{&d, plane}};
+        EXPECT_EQ(Run(5000), 0u) << plane;
+        EXPECT_EQ(d.Count(SL_EVENT_OWNER_GIVEN, "d"), 0u) << plane;
+    }
+}
+
+/* Each witness has a replay window of its own, so the frames for one are new to the others. */
+TEST_F(Owner, FramesThatWereRecordedOnTheWayToAnotherMemberChangeNothing)
+{
+    Form();
+    ASSERT_EQ(sl_owner_hand_over(a.node, network.now_ns, 0, "e"), 0);
+    Until([&] { return e.Serves(); });
+    Run(400);
+    const Member::Sent invitation =
+        *std::find_if(a.lease_frames.begin(), a.lease_frames.end(), [](const Member::Sent &sent) {
+            return sent.bytes[SL_HEADER_BYTES] == SL_RECORD_HANDOVER;
+        });
+    Deliver(d, a, invitation.bytes);
+    Run(400);
+    EXPECT_TRUE(e.Serves()) << "the invitation was for e";
+
+    const Member::Sent ask = *std::find_if(
+        e.lease_frames.rbegin(), e.lease_frames.rend(),
+        [&](const Member::Sent &sent) { return sl_endpoint_equal(&sent.to, &c.endpoint); });
+    const unsigned grants = a.grants + c.grants;
+    Deliver(a, e, ask.bytes);
+    EXPECT_EQ(a.grants + c.grants, grants);
+    Deliver(c, e, ask.bytes);
+    EXPECT_EQ(a.grants + c.grants, grants + 1);
+}
+
+TEST_F(Owner, AWitnessIgnoresFlagsAndFurtherRecordsOfALaterVersion)
+{
+    Form();
+    std::vector<uint8_t> ask = d.lease_frames.back().bytes;
+    const unsigned grants = c.grants;
+    ask[SL_HEADER_BYTES + 1] = 0x80;
+    ask.insert(ask.end(), {150, 0, 0, 6, 1, 2});
+    Deliver(c, d, ask);
+    EXPECT_EQ(c.grants, grants + 1);
+    EXPECT_TRUE(sl_group_bits_has(&c.grant.granted, 0));
+}
+
+/* e has never answered a, and b and c hold one of its two groups each. */
+class UnprovenAsker : public Owner
+{
+  protected:
+    void SetUp() override
+    {
+        d.options.ownership = e.options.ownership = nullptr;
+        network.cut = {{&e, &a}};
+        a.Start();
+        b.Start({&a});
+        c.Start({&a});
+        e.Start({&b});
+        Run(4100);
+        ASSERT_TRUE(Ask(b, 1, 1, true, Group("x")) && Ask(c, 1, 1, true, Group("y")));
+    }
+
+    /* Returns the bytes of the answer. */
+    size_t AskForBoth(bool with_groups)
+    {
+        sl_ask ask = {sl_node_member_id(a.node, "a"), 1, ++number, 2, 300, 0, {}, {}};
+        uint8_t record[SL_FRAME_BYTES];
+        if (with_groups)
+            ask.groups = {2, {Id(Group("x")), Id(Group("y"))}};
+        a.lease_frames.clear();
+        Give(a, e, record, sl_ask_write(record, &ask));
+        return a.lease_frames.empty() ? 0 : a.lease_frames[0].bytes.size();
+    }
+
+    uint32_t number = 0;
+};
+
+TEST_F(UnprovenAsker, GetsNoMoreBytesThanItSentButLearnsThatTheGroupsAreTaken)
+{
+    AskForBoth(true);
+    EXPECT_EQ(AskForBoth(false), SL_HEADER_BYTES + SL_ASK_BYTES);
+    ASSERT_EQ(a.grant.holder_count, 1);
+    EXPECT_EQ(a.grant.holders[0].id, 0u);
+    EXPECT_EQ(a.grant.holders[0].groups.bytes[0], 0xc0);
+}
+
+TEST_F(UnprovenAsker, GetsAnEighthOfTheByteCapAtMostAndTakesNothingFromProvenOnes)
+{
+    size_t bytes = 0;
+    for (int i = 0; i < 20000; i++)
+        bytes += AskForBoth(true);
+    EXPECT_GT(bytes, 0u);
+    EXPECT_LE(bytes, sl_budget_cap(a.node->engine) / 8);
+    EXPECT_TRUE(Ask(b, 1, 2, true, Group("x")));
+}
+
+TEST_F(Owner, AWitnessProbesAnUnprovenAskerAtOnce)
+{
+    a.Start();
+    Run(1000);
+    d.options.ownership = nullptr;
+    d.Start({&a});
+    const sl_engine *witness = a.node->engine;
+    const uint64_t id = sl_node_member_id(a.node, "d");
+    Until([&] { return sl_view_find(witness->view, id, nullptr) != SL_SLOT_NONE; });
+    const uint64_t probes = witness->stats.probes;
+    Ask(d, 1, 1, true);
+    EXPECT_EQ(witness->stats.probes, probes + 1);
+}
+
 /* A member with the cluster's key lies. SECURITY.md says what it can do. */
 class OwnerLiar : public Owner, public testing::WithParamInterface<bool>
 {
@@ -158,7 +286,8 @@ class OwnerLiar : public Owner, public testing::WithParamInterface<bool>
 
     void Note(Member &to, const Member &from, sl_handover_step step, bool is_forged)
     {
-        const sl_handover handover = {(uint8_t)step, {1, {Id(to.group)}}};
+        const sl_handover handover = {
+            sl_node_member_id(to.node, to.name.c_str()), (uint8_t)step, {1, {Id(to.group)}}};
         uint8_t record[SL_FRAME_BYTES];
         Give(to, from, record, sl_handover_write(record, &handover), is_forged);
     }
@@ -202,17 +331,18 @@ TEST_P(OwnerLiar, OneWitnessMakesTwoOwnersOnlyWhileTheOthersDiffer)
 
 TEST(OwnerRecords, AnAskHasTheBytesThatTheFormatSays)
 {
-    const std::vector<uint8_t> expected = {139, 0, 0, 48, 0, 0, 0, 0, 0, 0,    0, 1, 0, 0, 0, 2,
-                                           0,   3, 1, 44, 0, 0, 0, 4, 0, 0x40, 0, 0, 0, 0, 0, 0,
-                                           0,   0, 0, 0,  0, 0, 0, 5, 0, 0,    0, 6, 0, 0, 0, 7};
-    sl_ask ask = {1, 2, 3, 300, 4, {}, {1, {{5, 6, 7}}}};
+    const std::vector<uint8_t> expected = {139, 0, 0, 64, 0, 0,    0, 0, 0, 0, 0, 9,  0, 0, 0, 0,
+                                           0,   0, 0, 1,  0, 0,    0, 2, 0, 3, 1, 44, 0, 0, 0, 0,
+                                           0,   0, 0, 4,  0, 0x40, 0, 0, 0, 0, 0, 0,  0, 0, 0, 0,
+                                           0,   0, 0, 0,  0, 0,    0, 5, 0, 0, 0, 6,  0, 0, 0, 7};
+    sl_ask ask = {9, 1, 2, 3, 300, 4, {}, {1, {{5, 6, 7}}}};
     std::vector<uint8_t> bytes(expected.size());
     sl_group_bits_add(&ask.wanted, 9);
     EXPECT_EQ(sl_ask_write(bytes.data(), &ask), expected.size());
     EXPECT_EQ(bytes, expected);
-    EXPECT_TRUE(sl_ask_read(bytes.data(), 48, &ask));
-    EXPECT_FALSE(sl_ask_read(bytes.data(), 44, &ask));
-    sl_be16_store(&bytes[18], 4001);
-    EXPECT_FALSE(sl_ask_read(bytes.data(), 48, &ask)) << "a start's silence would be too short";
+    EXPECT_TRUE(sl_ask_read(bytes.data(), 64, &ask));
+    EXPECT_FALSE(sl_ask_read(bytes.data(), 60, &ask));
+    sl_be16_store(&bytes[26], 4001);
+    EXPECT_FALSE(sl_ask_read(bytes.data(), 64, &ask)) << "a start's silence would be too short";
 }
 } // namespace owner_test

@@ -135,7 +135,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct sl_arena arena = {.base = memory, .size_bytes = sizeof(memory)};
     memset(memory, 0, sizeof(memory));
     echo_length_bytes = 0;
-    struct sl_bfd_sessions *table = sl_bfd_sessions_create(&arena, SESSIONS, &host, 1);
+    struct sl_bfd_sessions *table =
+        sl_bfd_sessions_create(&arena, SESSIONS, &host, (struct sl_hash_key){1, 0});
     SL_ASSERT(table != NULL);
     for (uint8_t i = 1; i <= SESSIONS; i++) {
         struct sl_bfd_config config = config_of(i);

@@ -216,7 +216,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     arena.base = aligned_alloc(SL_CACHE_LINE, arena.size_bytes);
     SL_ASSERT(arena.base != NULL);
     memset(arena.base, 0, arena.size_bytes);
-    r.engine = sl_engine_create(&arena, &r.config, NULL, &host, 1, 1735689600, r.now_ns);
+    r.engine = sl_engine_create(&arena, &r.config, NULL, &host, (struct sl_hash_key){1, 0},
+                                1735689600, r.now_ns);
     SL_ASSERT(r.engine != NULL);
     while (r.at < r.end) {
         switch (take(&r, 1) % 4) {

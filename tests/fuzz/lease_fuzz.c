@@ -29,9 +29,10 @@ static const struct sl_owner_group groups[] = {
      3,
      {{"merlin", 2}, {"kestrel", 1}, {"hobby", 3}},
      {192, 0, 2, 100},
+     {0},
      {0}},
-    {"any", SL_PREFER_ANY, 0, 0, 2, {{"merlin", 1}, {"saker", 1}}, {0}, {0xfd}},
-    {"theirs", SL_PREFER_ONE, 0, 0, 1, {{"hobby", 1}}, {0}, {0}},
+    {"any", SL_PREFER_ANY, 0, 0, 2, {{"merlin", 1}, {"saker", 1}}, {0}, {0xfd}, {0}},
+    {"theirs", SL_PREFER_ONE, 0, 0, 1, {{"hobby", 1}}, {0}, {0}, {0}},
 };
 
 struct run {
@@ -125,7 +126,8 @@ static void step(struct run *r, const struct sl_input *input)
     }
 }
 
-/* Puts in what a fuzzer cannot guess: this life, a recent number, the list's hash, a group's id. */
+/* Puts in what a fuzzer cannot guess: the receiver, this life, a recent number, the list's hash, a
+ * group's id. */
 static void fit(struct run *r, uint8_t *record, uint32_t bytes)
 {
     if (record[0] == SL_RECORD_GRANT && bytes >= SL_GRANT_BYTES) {
@@ -134,8 +136,10 @@ static void fit(struct run *r, uint8_t *record, uint32_t bytes)
         for (uint32_t at = SL_GRANT_BYTES; at + 8 <= bytes; at += SL_HOLDER_BYTES)
             sl_be64_store(record + at, id_of(r, names[record[at] % MEMBERS]));
     } else if (record[0] == SL_RECORD_ASK && bytes >= SL_ASK_BYTES) {
-        sl_be32_store(record + 20, r->asked.witnesses_hash);
+        sl_be64_store(record + 28, r->asked.witnesses_hash);
     }
+    if (record[0] != SL_RECORD_GRANT && bytes >= 12)
+        sl_be64_store(record + 4, id_of(r, names[0]));
     if (record[0] == SL_RECORD_GRANT || bytes <= SL_GROUP_ID_BYTES)
         return;
     const uint8_t last = record[bytes - 1];
@@ -213,7 +217,8 @@ static void *create(struct run *r, const struct sl_ownership_config *ownership)
     SL_ASSERT(arena.base != NULL);
     memset(arena.base, 0, arena.size_bytes);
     r->cluster = sl_cluster_from_name(config.cluster_name);
-    r->engine = sl_engine_create(&arena, &config, NULL, &host, 1, GENERATION, r->now_ns);
+    r->engine = sl_engine_create(&arena, &config, NULL, &host, (struct sl_hash_key){1, 0},
+                                 GENERATION, r->now_ns);
     SL_ASSERT(r->engine != NULL);
     sl_lane_init(&r->lane, 0, 1, &r->counters);
     for (uint32_t i = 0; i < MEMBERS; i++) {
@@ -232,8 +237,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct run r = {.at = data, .end = data + size, .now_ns = 1000000000};
     const struct sl_ownership_config ownership = {
-        PROMISE_NS,  {1, 3, {"merlin", "kestrel", "hobby"}}, groups, 3, &r, read_clock,
-        set_deadline};
+        PROMISE_NS, {1, 3, {"merlin", "kestrel", "hobby"}}, groups, 3, &r, read_clock, set_deadline,
+        {0}};
     void *memory = create(&r, &ownership);
     step(&r, NULL);
     r.now_ns += SL_OWNER_PROMISE_NS_MAX;

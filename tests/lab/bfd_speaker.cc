@@ -99,11 +99,11 @@ BfdSpeaker::BfdSpeaker(const std::string &space) : memory(nullptr, std::free)
         sl_wake_call(&self->loop.wake);
     };
     sl_arena arena = sl_arena_dry();
-    sl_bfd_sessions_create(&arena, SESSIONS, &host, 0);
+    sl_bfd_sessions_create(&arena, SESSIONS, &host, {0, 0});
     memory.reset(static_cast<uint8_t *>(aligned_alloc(SL_CACHE_LINE, arena.used_bytes)));
     memset(memory.get(), 0, arena.used_bytes);
     arena = {memory.get(), arena.used_bytes, 0};
-    table = sl_bfd_sessions_create(&arena, SESSIONS, &host, now());
+    table = sl_bfd_sessions_create(&arena, SESSIONS, &host, {now(), 0});
     thread = std::thread([this] { run(); });
 }
 

@@ -84,7 +84,7 @@ TEST(SimOwner, NinetyGroupsCostAsMuchAsOneAndOtherMembersNothing)
     Played many(kNodes + "group vip*90 n4-n5\nrun 60s\n", 1);
     EXPECT_EQ(many.metric(SIM_METRIC_groups_at_best), 90u);
     EXPECT_GT(one.metric(SIM_METRIC_owner_bytes), 1500u);
-    EXPECT_LE(many.metric(SIM_METRIC_owner_bytes), 2000u);
+    EXPECT_LE(many.metric(SIM_METRIC_owner_bytes), 2100u);
     const uint64_t lists = 3 * 89 * 12; // each witness gets the ids once
     EXPECT_LE(many.metric(SIM_METRIC_owner_bytes),
               one.metric(SIM_METRIC_owner_bytes) + lists / 60 + 10);

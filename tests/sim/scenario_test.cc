@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "lib/base/prng.h"
+#include "bench/prng.h"
 
 namespace
 {

@@ -189,7 +189,7 @@ TEST_F(Aggregate, SamplesWaitWhileOtherTrafficNeedsTheByteCap)
     set(1, 5);
     ask(1);
     cluster.run(kS);
-    sl_engine_note_traffic(cluster.node(5).engine, cluster.now(), 60000, 0);
+    sl_engine_note_traffic(cluster.node(5).engine, cluster.now(), 600000, 0);
     cluster.run(50 * kMs);
     cluster.tap = [&](const ClusterPacket &p) {
         const size_t at = SL_HEADER_BYTES + 16;

@@ -58,7 +58,7 @@ class BfdHost
     explicit BfdHost(uint32_t capacity = 4, uint64_t seed = 1) : memory(bytes_for(capacity))
     {
         sl_bfd_host host = {this, lend, send, send_echo, changed, turned};
-        table = sl_bfd_sessions_create(memory.arena(), capacity, &host, seed);
+        table = sl_bfd_sessions_create(memory.arena(), capacity, &host, {seed, 0});
         EXPECT_NE(table, nullptr);
     }
 
@@ -114,7 +114,7 @@ class BfdHost
     {
         sl_arena dry = sl_arena_dry();
         sl_bfd_host none = {};
-        EXPECT_EQ(sl_bfd_sessions_create(&dry, capacity, &none, 1), nullptr);
+        EXPECT_EQ(sl_bfd_sessions_create(&dry, capacity, &none, {1, 0}), nullptr);
         return dry.used_bytes;
     }
     static bool lend(void *context, sl_buffer *buffer)

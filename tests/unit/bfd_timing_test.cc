@@ -236,9 +236,9 @@ TEST_F(BfdSession, AnOwnPauseIsNotTheSilenceOfOthers)
     now_ns += 10 * BFD_SECOND; // the host stands still, and its queue overflows
     sl_bfd_fire(table, now_ns);
     EXPECT_EQ(status().state, SL_BFD_UP);
-    run(100 * BFD_MS);
+    run(60 * BFD_MS); // the pause counts from the next timer, up to an interval after it began
     EXPECT_EQ(status().state, SL_BFD_UP);
-    run(50 * BFD_MS);
+    run(90 * BFD_MS);
     EXPECT_EQ(status().state, SL_BFD_DOWN) << "what is left of the Detection Time has passed";
 }
 

@@ -21,7 +21,7 @@ class Choice : public ::testing::Test
     {
         sl_peers_create(&e->peers, memory.arena(), kSlots);
         sl_zones_create(&e->zones, memory.arena(), kSlots);
-        e->prng.state = 5;
+        e->random.key = {5, 0};
         e->config.gossip_near_percent = 50;
     }
 
@@ -32,7 +32,7 @@ class Choice : public ::testing::Test
         for (uint32_t slot = from; slot < from + count; slot++) {
             sl_zones_put(&e->zones, slot, index);
             if (slot != 0)
-                sl_peers_add(&e->peers, slot, &e->prng);
+                sl_peers_add(&e->peers, slot, &e->random);
         }
     }
 
@@ -71,7 +71,7 @@ class Choice : public ::testing::Test
 TEST_F(Choice, WithoutNamedZonesAllPeersArePickedAlike)
 {
     zone(0, 0, 100);
-    sl_prng same = e->prng;
+    sl_random same = e->random;
     uint32_t slots[3], others[3];
     for (int i = 0; i < 100; i++) {
         ASSERT_EQ(sl_choice_gossip(e.get(), slots, 3), 3u);

@@ -15,10 +15,10 @@
 #include <utility>
 #include <vector>
 
+#include "bench/prng.h"
 #include "lib/api/engine.h"
 #include "lib/api/fast.h"
 #include "lib/api/profile.h"
-#include "lib/base/prng.h"
 #include "lib/fast/lane.h"
 #include "lib/origin/check.h"
 #include "lib/origin/ed25519.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/base/prng.h"
+#include "bench/prng.h"
 #include "tests/unit/arena_memory.h"
 #include "tests/unit/view_fixture.h"
 

@@ -8,11 +8,11 @@
 #include <thread>
 #include <vector>
 
+#include "bench/prng.h"
 #include "lib/api/engine.h"
 #include "lib/api/fast.h"
 #include "lib/api/profile.h"
 #include "lib/base/hash.h"
-#include "lib/base/prng.h"
 #include "lib/fast/lane.h"
 #include "lib/starling/word.h"
 #include "lib/view/published.h"
@@ -76,7 +76,7 @@ class EngineRace : public ::testing::Test
         memory = std::make_unique<ArenaMemory>(sl_engine_arena_bytes(&config, nullptr));
         sl_host host = quiet_host();
         host.retire = rcu_race::retire;
-        engine = sl_engine_create(memory->arena(), &config, nullptr, &host, 1, 1000, now);
+        engine = sl_engine_create(memory->arena(), &config, nullptr, &host, {1, 0}, 1000, now);
         EXPECT_NE(engine, nullptr);
     }
 

@@ -5,7 +5,7 @@
 #include <cstring>
 #include <map>
 
-#include "lib/base/prng.h"
+#include "bench/prng.h"
 #include "lib/store/hash_tree.h"
 
 namespace

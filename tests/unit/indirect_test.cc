@@ -117,6 +117,7 @@ TEST_F(DetourProbes, AMemberBehindADetourIsProbedOutOfTurnOnceASecond)
     Start();
     ProbeDirectly();
     ProbeByHelper();
+    cluster.run(10 * kMs); // its last PING arrives
     m.received.clear();
     helpers[0].received.clear();
     sl_indirect_turn(&engine());

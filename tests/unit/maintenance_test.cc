@@ -42,7 +42,7 @@ class Maintenance : public ::testing::Test
         host.context = this;
         host.event = event;
         host.retire = retire;
-        e = sl_engine_create(memory_->arena(), &config_, nullptr, &host, 1, 1000, now_ns);
+        e = sl_engine_create(memory_->arena(), &config_, nullptr, &host, {1, 0}, 1000, now_ns);
         ASSERT_NE(e, nullptr);
         for (uint32_t i = 0; i < members; i++)
             add(i);

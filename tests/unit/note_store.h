@@ -6,7 +6,7 @@
 #include <cstring>
 #include <memory>
 
-#include "lib/base/prng.h"
+#include "bench/prng.h"
 #include "lib/store/store.h"
 #include "tests/unit/arena_memory.h"
 

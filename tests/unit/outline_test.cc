@@ -8,8 +8,8 @@
 #include <cmath>
 #include <vector>
 
+#include "bench/prng.h"
 #include "lib/aggregate/estimate.h"
-#include "lib/base/prng.h"
 
 namespace
 {

@@ -19,7 +19,7 @@ class Peers : public ::testing::Test
 
     ArenaMemory memory;
     sl_peers peers;
-    sl_prng prng = {7};
+    sl_random prng = {{7, 0}, 0};
 };
 
 TEST_F(Peers, EachIsProbedOncePerPass)

@@ -35,7 +35,7 @@ class Responders : public ::testing::Test
     }
 
     sl_responders all = {};
-    sl_prng prng = {1};
+    sl_random prng = {{1, 0}, 0};
 };
 
 TEST_F(Responders, AtFirstThereAreNone)

@@ -7,8 +7,8 @@
 #include <cmath>
 #include <memory>
 
+#include "bench/prng.h"
 #include "lib/aggregate/estimate.h"
-#include "lib/base/prng.h"
 #include "lib/wire/sample_record.h"
 
 namespace

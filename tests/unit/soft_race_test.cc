@@ -43,7 +43,7 @@ class SoftRace : public ::testing::Test
         memory = std::make_unique<ArenaMemory>(sl_engine_arena_bytes(&config, nullptr));
         sl_host host = quiet_host();
         host.retire = rcu_race::retire;
-        engine = sl_engine_create(memory->arena(), &config, nullptr, &host, 1, 1000, now);
+        engine = sl_engine_create(memory->arena(), &config, nullptr, &host, {1, 0}, 1000, now);
         EXPECT_NE(engine, nullptr);
     }
 

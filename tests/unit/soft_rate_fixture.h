@@ -65,8 +65,11 @@ class SoftRate : public SoftCluster
     {
         sl_engine *e = cluster.node(to).engine;
         cluster.node(to).step(nullptr); // brings its clock up to date
-        sl_questions_ask(e, owned(to), sl_view_find(e->view, id_of(from), nullptr),
-                         &cluster.node(from).endpoint, &notes);
+        sl_input input = {};
+        input.header.sender_id = id_of(from);
+        input.from = cluster.node(from).endpoint;
+        input.unanswered_bytes = SL_FRAME_BYTES;
+        sl_questions_ask(e, owned(to), sl_view_find(e->view, id_of(from), nullptr), &input, &notes);
         cluster.node(to).step(nullptr);
     }
     // Gives the cluster a store that the cap needs some seconds for.

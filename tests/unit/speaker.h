@@ -53,7 +53,7 @@ class Speaker : public ::testing::Test
     void create()
     {
         sl_host host = {this, lend, send, event, retire, check, sign};
-        e = sl_engine_create(memory_.arena(), &config, nullptr, &host, 1, 1000, now);
+        e = sl_engine_create(memory_.arena(), &config, nullptr, &host, {1, 0}, 1000, now);
         ASSERT_NE(e, nullptr);
     }
 

@@ -82,7 +82,8 @@ TEST_P(StateSyncCosts, OneSessionFindsAllForABoundedNumberOfBytesEach)
     change(0, d.count, 4 * 1000, 0);
     change(d.count, d.items, 4 * 1000, 4 * 1000);
     sync();
-    EXPECT_EQ(row(1)->sessions, 1u);
+    // Marks have 16 bits, so among thousands of differences one may hide until the next salt.
+    EXPECT_LE(row(1)->sessions, d.count < 1000 ? 1u : 2u);
     EXPECT_LE(records, d.count + d.count / 50);
     EXPECT_LE(bytes, kFirstLook + (uint64_t)d.count * (kRecordBytes + d.bytes_each));
 }

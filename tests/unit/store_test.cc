@@ -6,7 +6,7 @@ extern "C" {
 #include "lib/store/ages.h"
 }
 
-#include "lib/base/prng.h"
+#include "bench/prng.h"
 #include "tests/unit/arena_memory.h"
 #include "tests/unit/view_fixture.h"
 

@@ -2,7 +2,7 @@
 /* A view under random changes, beside a model. */
 #include <cerrno>
 
-#include "lib/base/prng.h"
+#include "bench/prng.h"
 #include "tests/unit/view_fixture.h"
 
 namespace

@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "lib/base/prng.h"
+#include "bench/prng.h"
 #include "lib/view/view.h"
 #include "tests/unit/rcu_race.h"
 

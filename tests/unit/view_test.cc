@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <cerrno>
 
-#include "lib/base/prng.h"
+#include "bench/prng.h"
 #include "tests/unit/view_fixture.h"
 
 namespace

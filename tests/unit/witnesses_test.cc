@@ -218,7 +218,7 @@ TEST_F(Witnesses, RumoursOfADeathNameThem)
                 named.insert(r.accuser_id);
         }
     }
-    EXPECT_EQ(named.size(), 4u);
+    EXPECT_GT(named.size(), 2u) << "each rumour has two, of which one is drawn anew";
 }
 
 } // namespace

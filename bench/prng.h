@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A node's own random numbers: the same seed replays the same run. splitmix64 (Steele, Lea, Flood
- * 2014). */
+/* Quick random numbers for simulations, benchmarks and tests: splitmix64 (Steele, Lea, Flood 2014).
+ * One of them gives away all others, so nodes use lib/base/random.h. */
 #include <stdint.h>
 
 struct sl_prng {

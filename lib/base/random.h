@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * A node's random numbers: SipHash of a counter, under a secret key. Other members see some of them
+ * in frames, and cannot compute any other from these. The same key replays the same run. One
+ * thread.
+ */
+#include <stdint.h>
+
+#include "lib/base/hash.h"
+
+struct sl_random {
+    struct sl_hash_key key; /* from the kernel, and new at each start */
+    uint64_t count;
+};
+
+static inline uint64_t sl_random_next(struct sl_random *r)
+{
+    r->count++;
+    return sl_hash(&r->key, &r->count, sizeof(r->count));
+}
+
+/* Uniform in [0, bound), with a bias below 2^-32. bound > 0. */
+static inline uint32_t sl_random_below(struct sl_random *r, uint32_t bound)
+{
+    return (uint32_t)((unsigned __int128)sl_random_next(r) * bound >> 64);
+}
+
+/* Draws a secret key for a hash, or for another generator. */
+static inline struct sl_hash_key sl_random_key(struct sl_random *r)
+{
+    struct sl_hash_key key;
+    key.k0 = sl_random_next(r);
+    key.k1 = sl_random_next(r);
+    return key;
+}
+
+/* Makes all later numbers depend on `value`. A machine that was put back to a snapshot would
+ * otherwise draw the same numbers again. */
+static inline void sl_random_stir(struct sl_random *r, uint64_t value)
+{
+    r->count = value;
+    r->key = sl_random_key(r);
+}
