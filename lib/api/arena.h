@@ -13,6 +13,22 @@
 
 #define SL_CACHE_LINE 64
 
+#if defined(__SANITIZE_ADDRESS__)
+#define SL_ARENA_HAS_RED_ZONES
+#elif defined(__has_feature)
+#if __has_feature(address_sanitizer)
+#define SL_ARENA_HAS_RED_ZONES
+#endif
+#endif
+
+#ifdef SL_ARENA_HAS_RED_ZONES
+#include <sanitizer/asan_interface.h>
+#include <string.h>
+#define SL_ARENA_RED_ZONE_BYTES SL_CACHE_LINE
+#else
+#define SL_ARENA_RED_ZONE_BYTES 0
+#endif
+
 struct sl_arena {
     uint8_t *base;     /* cache-line aligned and zeroed by the host; NULL in a dry run */
     size_t size_bytes; /* SIZE_MAX in a dry run */
@@ -30,9 +46,18 @@ static inline struct sl_arena sl_arena_dry(void)
 static inline void *sl_arena_take(struct sl_arena *a, size_t count, size_t each_bytes)
 {
     size_t bytes = (count * each_bytes + SL_CACHE_LINE - 1) & ~(size_t)(SL_CACHE_LINE - 1);
+    bytes += SL_ARENA_RED_ZONE_BYTES;
     size_t at = a->used_bytes;
     a->used_bytes += bytes;
     if (a->base == NULL || a->used_bytes > a->size_bytes)
         return NULL;
+#ifdef SL_ARENA_HAS_RED_ZONES
+    /* AddressSanitizer then reports an access past the part's end. Only arenas on the heap get red
+     * zones, because nothing but free() takes them away again. */
+    if (strcmp(__asan_locate_address(a->base + at, NULL, 0, NULL, NULL), "heap") == 0) {
+        ASAN_POISON_MEMORY_REGION(a->base + at, bytes);
+        ASAN_UNPOISON_MEMORY_REGION(a->base + at, count * each_bytes);
+    }
+#endif
     return a->base + at;
 }

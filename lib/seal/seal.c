@@ -15,6 +15,8 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
         if (library != NULL && library->prepared_bytes > prepared_bytes)
             prepared_bytes = library->prepared_bytes;
     }
+    /* Keys are copied and wiped in whole cache lines. */
+    prepared_bytes = (prepared_bytes + SL_CACHE_LINE - 1) & ~(SL_CACHE_LINE - 1u);
     *seal = (struct sl_seal){.node = node, .lane = lane};
     seal->own = sl_arena_take(arena, 1, prepared_bytes);
     seal->unproven = sl_arena_take(arena, 1, prepared_bytes);

@@ -65,6 +65,8 @@ static struct sl_view *create_view(const struct sl_cluster *cluster)
         identity.name_bytes = (uint8_t)strlen(members[i].name);
         uint64_t id = sl_member_id(cluster, members[i].name, identity.name_bytes);
         SL_ASSERT(sl_view_add(view, id, word_of(&members[i]), &identity, &slot) == 0);
+        if (members[i].status != SL_DEAD) /* one stays unproven, so that both ways are taken */
+            sl_view_prove(view, slot);
     }
     sl_view_summary_mutable(view)->self_word = word_of(&members[MERLIN]);
     return view;
@@ -98,6 +100,7 @@ struct merlin *merlin_create(void)
     node->fast.self_v4 = merlin_address_of(MERLIN);
     node->fast.cluster_id = cluster.id;
     node->fast.boot_salt = 1;
+    node->fast.word_most = sl_word_most(SL_GENERATION_EPOCH_S);
     node->fast.frame_bytes = SL_MERLIN_FRAME_BYTES;
     node->fast.path_bytes_least = SL_MERLIN_FRAME_BYTES;
     node->fast.byte_cap = UINT32_MAX;

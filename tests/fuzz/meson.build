@@ -8,6 +8,7 @@ fuzz_targets = [
   ['sealed', 'frame', [dep_starling, dep_merlin]],
   ['bfd', 'bfd', [dep_starling]],
   ['engine', 'engine', [dep_starling]],
+  ['cluster', 'cluster', [dep_embed]],
   ['lease', 'lease', [dep_starling]],
   ['state', 'state', [dep_starling]],
   ['fact', 'fact', [dep_starling]],

@@ -11,6 +11,7 @@
 #include "lib/api/engine.h"
 #include "lib/api/profile.h"
 #include "lib/api/soft_state.h"
+#include "lib/base/hash.h"
 #include "tests/unit/arena_memory.h"
 #include "tests/unit/quiet_host.h"
 #include "tests/unit/rcu_race.h"
