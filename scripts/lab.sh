@@ -124,7 +124,11 @@ lab_down() {
     local namespace pids
     for namespace in "${LAB_MADE[@]}"; do
         [[ -e /run/netns/$namespace ]] || continue
-        pids=$(ip netns pids "$namespace")
+        for _ in {1..40}; do # a node's other processes end a moment after it
+            pids=$(ip netns pids "$namespace")
+            [[ -n $pids ]] || break
+            sleep 0.05
+        done
         [[ -z $pids ]] || warn "still running in $namespace, which stays until they end: ${pids//$'\n'/ }"
         ip netns del "$namespace"
     done

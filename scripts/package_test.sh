@@ -16,9 +16,9 @@ apt_beside_services() {
     asked=$(grep -E '\b(start|restart|stop) .*starling' "$FRESH/root/asked" || true)
 }
 
-# Lists all files, except for the records of apt, dpkg and systemd's helpers.
+# Lists all files, except for the records of apt, dpkg and systemd's helpers, and useradd's lock and backups.
 files_in_there() {
-    find "$FRESH" -regextype egrep -regex "$FRESH/(proc|sys|dev|run|tmp|root|var/(cache|log|lib/(apt|dpkg|systemd))|etc/ld.so.cache)" -prune -o -printf '/%P\n' | sort
+    find "$FRESH" -regextype egrep -regex "$FRESH/(proc|sys|dev|run|tmp|root|var/(cache|log|lib/(apt|dpkg|systemd))|etc/(ld.so.cache|.pwd.lock|[a-z]+-))" -prune -o -printf '/%P\n' | sort
 }
 
 # A node with the configuration that the daemon prints, on each kind of port that needs no card. It has no systemd there.
@@ -30,6 +30,7 @@ node_in_there() {
             starlingd --config /etc/starling/starlingd.conf --port.address=192.0.2.1/24 --port.spec=$port & node=$!
             until starling health --check; do kill -0 $node; sleep 0.2; done 2>/dev/null
             starling members | grep -q alive
+            grep -q "^Uid:.$(id -u starling)" /proc/$node/status
             kill $node && wait $node
         done' >"$FRESH.log" 2>&1 || die "$1: the node did not work: $(tail -n 3 "$FRESH.log")"
 }

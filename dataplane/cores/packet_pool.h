@@ -56,8 +56,4 @@ unsigned sl_packet_bytes(unsigned payload_bytes_max);
 struct rte_mempool *sl_packet_pool_create(const char *name, unsigned packets,
                                           unsigned payload_bytes_max, int socket);
 
-/* Makes every packet free again, even those that a closed device did not give back. No other thread
-   may use the pool or hold one of its packets. */
-void sl_packet_pool_restore(struct rte_mempool *pool);
-
 __END_DECLS

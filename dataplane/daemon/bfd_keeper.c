@@ -218,7 +218,7 @@ static bool next_changed(void *context, uint32_t *discriminator)
     return false;
 }
 
-int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop, int holder)
+int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop)
 {
     const char *path = k->options->bfd.bfdd;
     k->judge = (struct sl_bfd_judge){.context = k,
@@ -228,7 +228,7 @@ int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop, int holde
                                      .next_changed = next_changed};
     int error = 0;
     if (path[0] != '\0')
-        error = sl_bfdd_open(&k->bfdd, loop, path, k->dialled, holder, &k->judge);
+        error = sl_bfdd_open(&k->bfdd, loop, path, k->dialled, &k->judge);
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "bfdd at %s: %s", path, strerror(-error));
     else

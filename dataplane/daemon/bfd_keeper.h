@@ -42,9 +42,9 @@ int sl_bfd_keeper_start(struct sl_bfd_keeper *k, struct sl_runtime *runtime);
 int sl_bfd_keeper_reload(struct sl_bfd_keeper *k, struct sl_options_bfd *running,
                          const struct sl_options_bfd *fresh);
 
-/* Connects to bfdd, if the configuration names one. holder: see sl_bfdd_open(). 0, or -errno after
+/* Connects to bfdd, if the configuration names one. 0, or -errno after
  * logging one line. */
-int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop, int holder);
+int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop);
 
 /* Call it for news, and once a second. */
 void sl_bfd_keeper_poll(struct sl_bfd_keeper *k);

@@ -8,7 +8,7 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <linux/capability.h>
+#include <linux/landlock.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
@@ -16,11 +16,14 @@
 #include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "ports/loop/privilege.h"
+
 #define LOOK_NS   1000000l
 #define LOOKS_MAX 2000
 
 /* Set by the control thread before it sends signals. */
 static uint64_t kept;
+static int domain; /* stays open; -1: the kernel has no Landlock */
 static int signal_number;
 /* Threads whose handler has run, and the last error of one. */
 static uint32_t done;
@@ -28,16 +31,18 @@ static int failure;
 
 static int keep_here(void)
 {
-    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
-    if (syscall(SYS_capget, &header, sets) != 0)
-        return -errno;
-    for (unsigned i = 0; i < _LINUX_CAPABILITY_U32S_3; i++) {
-        sets[i].permitted &= (uint32_t)(kept >> 32 * i);
-        sets[i].effective &= sets[i].permitted;
-        sets[i].inheritable = 0;
-    }
-    return syscall(SYS_capset, &header, sets) == 0 ? 0 : -errno;
+    const int rc = sl_privilege_keep(kept);
+    if (domain >= 0)
+        syscall(SYS_landlock_restrict_self, domain, 0);
+    return rc;
+}
+
+/* No thread in a Landlock domain can inspect a process outside it, as through /proc/PID/mem, even
+ * if both have one user. A domain must also forbid something, which here is to run programs. */
+static int create_domain(void)
+{
+    const struct landlock_ruleset_attr rules = {.handled_access_fs = LANDLOCK_ACCESS_FS_EXECUTE};
+    return (int)syscall(SYS_landlock_create_ruleset, &rules, sizeof(rules), 0);
 }
 
 static void take_signal(int number)
@@ -95,6 +100,7 @@ int sl_capabilities_keep(uint64_t keep, struct sl_reclaim *reclaim)
     const struct timespec pause = {0, LOOK_NS};
     struct sigaction action = {.sa_handler = take_signal, .sa_flags = SA_RESTART};
     kept = keep;
+    domain = create_domain();
     done = 0;
     failure = 0;
     int rc = keep_here();

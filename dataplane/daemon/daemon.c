@@ -4,15 +4,16 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/daemon/both_ports.h"
-#include "dataplane/daemon/sandbox.h"
-#include "ports/bfd/holder.h"
+#include "dataplane/daemon/opener_jobs.h"
 #include "ports/control/service_manager.h"
 #include "ports/credentials/credential_file.h"
+#include "ports/loop/opener.h"
 #include "ports/text/endpoint_text.h"
 #include "ports/text/log_event.h"
 
@@ -156,10 +157,12 @@ static int daemon_serve(struct sl_daemon *d)
         rc = daemon_tags(d);
     for (uint32_t i = 0; rc == 0 && i < d->plane_count; i++)
         sl_port_keeper_settle(&d->keepers[i]);
+    while (waitpid(-1, NULL, WNOHANG) > 0) /* children from before a second exec (both_ports.c) */
+        continue;
     /* The sandbox comes before the join: all threads give up their rights on a signal, and the
      * threads that resolve seeds' names block signals. */
     if (rc == 0)
-        sl_sandbox_enter(d->options, &d->runtime.reclaim);
+        rc = sl_sandbox_enter(&d->sandbox, d->options, &d->runtime.reclaim);
     if (rc == 0)
         rc = sl_daemon_join(d);
     return rc;
@@ -210,22 +213,22 @@ static void look_at_revocation(struct sl_daemon *d)
     }
 }
 
-/* Only a new start brings another mover, and puts the addresses and files of the old one in order.
- */
-static void look_at_mover(struct sl_daemon *d)
+/* Only a new start brings another opener or mover, and puts the addresses and files of the old
+ * mover in order. */
+static void look_at_children(struct sl_daemon *d)
 {
-    if (!d->owners.has_mover_ended || d->leave_until_ns != 0)
+    if ((!d->owners.has_mover_ended && !sl_opener_has_ended()) || d->leave_until_ns != 0)
         return;
     SL_LOG(SL_LOG_ERROR,
-           "the process starling-mover has ended: this node hands its groups over and "
-           "ends; start it again");
+           "the process starling-%s has ended: this node leaves and ends; start it again",
+           d->owners.has_mover_ended ? "mover" : "opener");
     d->status = SL_EXIT_FAILED;
     sl_daemon_leave(d);
 }
 
 void sl_daemon_look_at_end(struct sl_daemon *d)
 {
-    look_at_mover(d);
+    look_at_children(d);
     if (d->options->on_revoked == SL_REVOKED_STOP)
         look_at_revocation(d);
     bool late = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
@@ -294,7 +297,8 @@ static void daemon_with_keys(struct sl_daemon *d)
         SL_LOG(SL_LOG_ERROR, "eventfd: %s; raise the limit of open files", strerror(-rc));
         return;
     }
-    if (sl_key_keeper_open(&d->keys, d->options, sl_daemon_realtime_ns() / 1000000000u) != 0)
+    if (sl_key_keeper_open(&d->keys, d->options, d->sandbox.group,
+                           sl_daemon_realtime_ns() / 1000000000u) != 0)
         return;
     rc = sl_both_ports_lock_addresses(d);
     if (rc == 0) {
@@ -323,15 +327,23 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
                                   .witnesses = &d.owners.witnesses,
                                   .service = &d.service};
     d.signals = signals;
+    d.control = (struct sl_control_place){.path = options->control_socket,
+                                          .group = options->control_group,
+                                          .mode = options->control_mode,
+                                          .admin_group = options->control_admin_group};
+    if (sl_sandbox_prepare(&d.sandbox, options) != 0)
+        return SL_EXIT_OPTIONS;
+    sl_firewall_report_start(&d.firewall, options);
     sl_hook_start(&d.hook, options->hook_program, (enum sl_hook_events)options->hook_events,
                   options->control_socket);
-    d.bfd_holder = options->bfd.bfdd[0] != '\0' ? sl_bfdd_holder_start() : -1;
-    sl_firewall_report_start(&d.firewall, options);
+    if (sl_opener_jobs_start(&d) != 0)
+        return SL_EXIT_FAILED;
     int rc = sl_owner_keeper_open(&d.owners, options);
     if (rc == 0)
         daemon_with_keys(&d);
     else if (rc == -EADDRINUSE)
         d.status = SL_EXIT_IN_USE;
     sl_owner_keeper_close(&d.owners);
+    sl_opener_jobs_finish(&d);
     return d.status;
 }

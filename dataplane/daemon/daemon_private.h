@@ -16,6 +16,7 @@
 #include "dataplane/daemon/platform.h"
 #include "dataplane/daemon/port_keeper.h"
 #include "dataplane/daemon/reload.h"
+#include "dataplane/daemon/sandbox.h"
 #include "dataplane/daemon/self_saver.h"
 #include "dataplane/daemon/signing_keeper.h"
 #include "dataplane/report/reporter.h"
@@ -51,13 +52,14 @@ struct sl_daemon {
     struct sl_port_keeper keepers[SL_PLANES];
     struct sl_node_context context;
     struct sl_node_access node;
+    struct sl_control_place control;
     struct sl_control_server *server;
+    struct sl_sandbox sandbox;
     struct sl_node_credentials credentials; /* unless security.signed_claims = no */
     struct sl_signing_keeper signing;
     struct sl_authority_keeper authority;
     struct sl_fact_saver fact_saver;
     struct sl_self_saver self_saver;
-    int bfd_holder; /* keeps a link with bfdd after the node's end; negative: there is none */
     struct sl_bfd_keeper bfd;
     struct sl_reporter reporter;
     struct sl_service_report service;

@@ -232,10 +232,8 @@ int sl_eal_start(const struct sl_eal_config *config)
     size_t lines_bytes = 0;
     FILE *capture = open_memstream(&lines, &lines_bytes);
     SL_ASSERT(a != NULL && capture != NULL);
-    /* atexit() runs this after DPDK's own handler, which is registered later and removes the
-     * sockets. */
-    if (config->telemetry)
-        atexit(remove_runtime_directory);
+    /* libxdp would pin its dispatcher in /sys/fs/bpf, where a sandboxed node cannot remove it. */
+    setenv("LIBXDP_SKIP_DISPATCHER", "1", 0);
     bool huge = false;
     int rc = prepare(a, config, &huge);
     if (rc == 0) {
@@ -244,10 +242,12 @@ int sl_eal_start(const struct sl_eal_config *config)
         sl_drivers_limit(NULL);
         fflush(capture);
         remove_runtime_directory();
-        if (rc != 0 && huge && config->huge == SL_HUGE_AUTO)
+        if (rc != 0 && huge && config->huge == SL_HUGE_AUTO) {
             rc = setenv(HUGE_WERE_TAKEN, "1", 1) == 0 ? -EAGAIN : -ENOMEM;
-        else
+        } else {
             log_outcome(rc, lines);
+            rc = rc == -EAGAIN ? -EIO : rc; /* or the node would start again without end */
+        }
     }
     fclose(capture);
     free(lines);

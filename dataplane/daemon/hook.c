@@ -2,6 +2,7 @@
 #include "dataplane/daemon/hook.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <poll.h>
@@ -38,20 +39,24 @@ static const char *filter_of(enum sl_hook_events events)
     return filters[events];
 }
 
-/* Ends with the process that started it, and takes signals that the node has blocked. */
-static bool become_child(pid_t parent)
+/* Has the kernel send SIGTERM when the node's end of the pipe closes. PR_SET_PDEATHSIG would not
+ * do, because the sandboxed node may not signal this process. Signals that the node has blocked are
+ * taken again. */
+static bool end_with_node(int pipe_end)
 {
+    struct pollfd closed = {.fd = pipe_end};
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
-    return prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent;
+    return fcntl(pipe_end, F_SETOWN, getpid()) == 0 && fcntl(pipe_end, F_SETSIG, SIGTERM) == 0 &&
+           fcntl(pipe_end, F_SETFL, O_ASYNC) == 0 && poll(&closed, 1, 0) == 0;
 }
 
 static void become_follower(const struct sl_hook *hook, const char *control_socket, pid_t keeper)
 {
     char path[PATH_MAX];
     find_command(path);
-    if (become_child(keeper))
+    if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == keeper)
         execlp(path, COMMAND, "--socket", control_socket, "events", "--follow", "--exec",
                hook->program, filter_of(hook->events), (char *)NULL);
     _exit(127);
@@ -69,10 +74,15 @@ static void end_program(struct sl_follower *follower)
 
 /* Starts a follower, and another one whenever it ends: after a second at first, then after longer
  * and longer pauses. */
-static void keep_follower(const struct sl_hook *hook, const char *control_socket, pid_t node)
+static void keep_follower(const struct sl_hook *hook, const char *control_socket, int shared,
+                          int node)
 {
     pid_t keeper = getpid(), follower;
-    if (!become_child(node))
+    char text[12];
+    struct sl_follower *state =
+        mmap(NULL, sizeof(*state), PROT_READ | PROT_WRITE, MAP_SHARED, shared, 0);
+    snprintf(text, sizeof(text), "%d", shared);
+    if (state == MAP_FAILED || setenv(SL_FOLLOWER_VARIABLE, text, 1) != 0 || !end_with_node(node))
         _exit(127);
     prctl(PR_SET_NAME, "starling-hook");
     for (unsigned wait_s = 1;; wait_s = 2 * wait_s < WAIT_S_MAX ? 2 * wait_s : WAIT_S_MAX) {
@@ -82,43 +92,43 @@ static void keep_follower(const struct sl_hook *hook, const char *control_socket
             become_follower(hook, control_socket, keeper);
         while (follower > 0 && waitpid(follower, NULL, 0) < 0 && errno == EINTR)
             continue;
-        end_program(hook->follower);
+        end_program(state);
         if (time(NULL) - began_s > WAIT_S_MAX)
             wait_s = 1;
         sleep(wait_s);
     }
 }
 
-/* Maps memory that followers find by a descriptor in their environment. 0 or -errno. */
-static int share(struct sl_hook *hook)
+/* Maps the followers' memory by a descriptor that is only for reading, so that the node can never
+ * make it writable: the keeper kills the process group that is noted there. */
+static bool share(struct sl_hook *hook, int shared)
 {
-    char text[12];
-    int fd = memfd_create("follower", 0);
-    if (fd < 0 || ftruncate(fd, sizeof(*hook->follower)) != 0)
-        return -errno;
-    void *shared = mmap(NULL, sizeof(*hook->follower), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    if (shared == MAP_FAILED)
-        return -errno;
-    hook->follower = shared;
-    snprintf(text, sizeof(text), "%d", fd);
-    return setenv(SL_FOLLOWER_VARIABLE, text, 1) == 0 ? fd : -errno;
+    char path[32];
+    snprintf(path, sizeof(path), "/proc/self/fd/%d", shared);
+    const int fd = ftruncate(shared, sizeof(*hook->follower)) == 0 ? open(path, O_RDONLY) : -1;
+    if (fd < 0)
+        return false;
+    hook->follower = mmap(NULL, sizeof(*hook->follower), PROT_READ, MAP_SHARED, fd, 0);
+    close(fd);
+    return hook->follower != MAP_FAILED;
 }
 
 void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_events events,
                    const char *control_socket)
 {
-    pid_t node = getpid();
-    *hook = (struct sl_hook){.program = program, .events = events};
-    if (program[0] == '\0')
+    int life[2]; /* the node keeps the end for writing open until it ends */
+    *hook = (struct sl_hook){.program = program, .events = events, .keeper = -1};
+    if (program[0] == '\0' || pipe2(life, O_CLOEXEC) != 0)
         return;
-    int shared = share(hook);
-    pid_t keeper = shared < 0 ? shared : fork();
-    if (keeper == 0)
-        keep_follower(hook, control_socket, node);
+    const int shared = memfd_create("follower", 0);
+    const pid_t keeper = share(hook, shared) ? fork() : -1;
+    if (keeper == 0) {
+        close(life[1]);
+        keep_follower(hook, control_socket, shared, life[0]);
+    }
     hook->keeper = keeper < 0 ? -1 : pidfd_open(keeper, 0);
-    if (shared >= 0)
-        close(shared);
-    unsetenv(SL_FOLLOWER_VARIABLE);
+    close(life[0]);
+    close(shared);
 }
 
 void sl_hook_poll(const struct sl_hook *hook, struct sl_troubles *troubles)

@@ -15,7 +15,7 @@ struct sl_hook {
     const char *program; /* empty: none */
     enum sl_hook_events events;
     int keeper; /* a pidfd; -1: it could not be started */
-    struct sl_follower *follower;
+    const struct sl_follower *follower;
 };
 
 /* Call it before the process has threads or secrets. All arguments must outlive the hook. */

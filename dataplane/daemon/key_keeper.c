@@ -2,7 +2,6 @@
 #include "dataplane/daemon/key_keeper.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 
 #include "lib/base/refuse.h"
 #include "lib/seal/life.h"
+#include "ports/loop/opener.h"
 #include "ports/text/log.h"
 
 /* Suites that this machine lacks stay without a library; only a key of such a suite is refused. */
@@ -46,35 +46,38 @@ static int check_suites(const struct sl_key_keeper *k, const struct sl_key_ring 
 
 /* A name without a slash is that of a credential, which systemd gives to its service alone
  * (systemd.exec(5), LoadCredential=). */
-static int find_file(struct sl_key_keeper *k, const char *name)
+bool sl_key_keeper_find_file(const char *name, char path[PATH_MAX])
 {
     const char *folder = getenv("CREDENTIALS_DIRECTORY");
-    bool is_credential = strchr(name, '/') == NULL;
-    if (is_credential && folder == NULL) {
-        SL_LOG(SL_LOG_ERROR,
-               "security.keys = %s is a systemd credential, but systemd gave this process none; "
-               "write the path of a file, or LoadCredential=%s:... in the unit",
-               name, name);
-        return -ENOENT;
-    }
-    snprintf(k->path, sizeof(k->path), "%s%s%s", is_credential ? folder : "",
-             is_credential ? "/" : "", name);
-    return 0;
+    const bool is_credential = strchr(name, '/') == NULL;
+    if (is_credential && folder == NULL)
+        return false;
+    snprintf(path, PATH_MAX, "%s%s%s", is_credential ? folder : "", is_credential ? "/" : "", name);
+    return true;
 }
 
-static int open_file(void *context)
+static int refuse_credential(const char *name)
 {
-    const struct sl_key_keeper *k = context;
-    const int fd = open(k->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    return fd < 0 ? -errno : fd;
+    SL_LOG(SL_LOG_ERROR,
+           "security.keys = %s is a systemd credential, but systemd gave this process none; "
+           "write the path of a file, or LoadCredential=%s:... in the unit",
+           name, name);
+    return -ENOENT;
 }
 
-static int load(struct sl_key_keeper *k, struct sl_config *config)
+static int open_file(void *path)
+{
+    return sl_opener_read(path);
+}
+
+static int load(struct sl_key_keeper *k, struct sl_config *config, gid_t group)
 {
     char why[SL_KEY_FILE_WHY];
     struct sl_key_ring *ring = &k->rings[0];
     k->file = (struct sl_key_follower){
-        .open = open_file, .context = k, .path = k->path, .user = sl_key_user_of_process()};
+        .open = open_file, .context = k->path, .path = k->path, .user = sl_key_user_of_process()};
+    if (k->file.user.group_count < SL_KEY_USER_GROUPS_MAX)
+        k->file.user.groups[k->file.user.group_count++] = group;
     int rc = sl_key_follower_read(&k->file, ring, why);
     if (rc == 0)
         rc = check_suites(k, ring, why);
@@ -88,7 +91,8 @@ static int load(struct sl_key_keeper *k, struct sl_config *config)
     return 0;
 }
 
-int sl_key_keeper_open(struct sl_key_keeper *k, struct sl_options *options, uint64_t wall_s)
+int sl_key_keeper_open(struct sl_key_keeper *k, struct sl_options *options, gid_t group,
+                       uint64_t wall_s)
 {
     memset(k, 0, sizeof(*k));
     if (options->security == SL_SECURITY_OFF)
@@ -99,11 +103,13 @@ int sl_key_keeper_open(struct sl_key_keeper *k, struct sl_options *options, uint
         SL_LOG(SL_LOG_ERROR, "getrandom: %s; is the system call filtered?", strerror(error));
         return -error;
     }
-    int rc = find_file(k, options->key_file);
+    int rc = sl_key_keeper_find_file(options->key_file, k->path)
+                 ? 0
+                 : refuse_credential(options->key_file);
     if (rc == 0)
         rc = open_suites(k);
     if (rc == 0)
-        rc = load(k, &options->config);
+        rc = load(k, &options->config, group);
     if (rc != 0)
         sl_key_keeper_close(k);
     return rc;

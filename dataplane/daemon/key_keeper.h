@@ -27,9 +27,14 @@ struct sl_key_keeper {
     struct sl_secret_memory memory;
 };
 
-/* Loads the keys that the options name, and sets options->config.keys. wall_s: seconds since 1970.
- * 0, or -errno after logging one line. */
-int sl_key_keeper_open(struct sl_key_keeper *keeper, struct sl_options *options, uint64_t wall_s);
+/* Writes the path that security.keys = `name` stands for. false: systemd has given no such
+ * credential. */
+bool sl_key_keeper_find_file(const char *name, char path[PATH_MAX]);
+
+/* Loads the keys that the options name, and sets options->config.keys. group: the node's own once
+ * it is up. wall_s: seconds since 1970. 0, or -errno after logging one line. */
+int sl_key_keeper_open(struct sl_key_keeper *keeper, struct sl_options *options, gid_t group,
+                       uint64_t wall_s);
 void sl_key_keeper_close(struct sl_key_keeper *keeper);
 
 /* Logs how frames are sealed, or that they are not. */

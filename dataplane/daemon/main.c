@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 
 #include "dataplane/daemon/daemon.h"
 #include "dataplane/daemon/signals.h"
@@ -72,6 +73,7 @@ int main(int argc, char *argv[])
 {
     static struct sl_options options;
     char why[SL_OPTIONS_WHY];
+    prctl(PR_SET_NAME, "starlingd"); /* the kernel says "exe" after a start by /proc/self/exe */
     sl_standard_files_fill();
     sl_log_find_journal();
     int signals = sl_signals_open();

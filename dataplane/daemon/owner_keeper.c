@@ -129,11 +129,27 @@ static void run(struct sl_source *source, short ready)
 
 /* ---- start and end ---- */
 
-static void remove_old_gate(void)
+/* Another node's gate stays, because its machine may still have the addresses. */
+static void remove_old_gate(const struct sl_options *o)
 {
     struct sl_process_name holder;
-    if (geteuid() == 0 && !sl_address_lock_has_gate(&holder) && sl_gate_sweep(NULL, 0) > 0)
+    if (sl_gate_has_mark(sl_mover_mark(o)) && !sl_address_lock_has_gate(&holder) &&
+        sl_gate_sweep(NULL, 0) > 0)
         SL_LOG(SL_LOG_NOTICE, "no group needs the gate any more: it is removed from the kernel");
+}
+
+/* A second start must fail before its mover touches anything of the running node. */
+static int lock_groups(struct sl_owner_keeper *k)
+{
+    const struct sl_options *o = k->options;
+    if (sl_mover_has_gate(o))
+        return sl_address_lock_take_gate(&k->lock, &o->port);
+    remove_old_gate(o);
+    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
+        if (sl_mover_is_candidate(o, i) && o->groups[i].file[0] != '\0')
+            return sl_address_lock_take_file(&k->lock, &o->port, o->groups[i].file);
+    }
+    return 0;
 }
 
 static void add_served(struct sl_owner_keeper *k, uint32_t group)
@@ -149,16 +165,12 @@ static void add_served(struct sl_owner_keeper *k, uint32_t group)
 
 int sl_owner_keeper_open(struct sl_owner_keeper *k, struct sl_options *o)
 {
-    int error = 0;
     *k = (struct sl_owner_keeper){.options = o,
                                   .lock.fd = -1,
                                   .mover.socket = -1,
                                   .vm_clock = -1,
                                   .witnesses = o->ownership.witnesses};
-    if (sl_mover_has_gate(o))
-        error = sl_address_lock_take_gate(&k->lock, &o->port);
-    else
-        remove_old_gate();
+    int error = lock_groups(k);
     if (error == 0 && o->config.ownership != NULL)
         error = sl_mover_start(&k->mover, o);
     for (uint32_t i = 0; i < o->ownership.group_count && error == 0; i++) {

@@ -38,7 +38,7 @@ struct sl_owner_keeper {
 /* Closes the gate of an earlier life, or removes it if no group needs it, starts the mover, and
  * completes options->ownership. Call it before the process has threads or secrets, and after it has
  * forked its other children. 0, or -errno after logging one line; -EADDRINUSE: another node has the
- * gate. */
+ * gate or the files. */
 int sl_owner_keeper_open(struct sl_owner_keeper *keeper, struct sl_options *options);
 
 /* Call it before the workers start. 0 or -errno. */

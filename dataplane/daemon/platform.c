@@ -13,6 +13,9 @@
 #include "dataplane/runtime/lcore.h"
 #include "dataplane/runtime/runtime.h"
 #include "lib/base/assert.h"
+#include "ports/device/memif_socket.h"
+#include "ports/loop/opener.h"
+#include "ports/loop/socket_file.h"
 #include "ports/net/nd.h"
 #include "ports/text/log.h"
 
@@ -185,15 +188,17 @@ static int platform_check_mtu(const struct sl_platform *s, const struct sl_optio
     return -EMSGSIZE;
 }
 
-/* Afterwards all packets are in the pools again. */
+/* Afterwards all packets are in the pools again, except with AF_XDP, which is never opened again.
+ */
 static void platform_close_port(struct sl_platform *s)
 {
+    /* The sandboxed driver cannot remove the file, and crashes if a client connects after the
+     * close. */
+    if (s->port.is_open && sl_memif_is_server(&s->options->port))
+        (void)sl_opener_run(sl_socket_file_remove, s->options->port.device, NULL);
     sl_port_close(&s->port);
-    for (unsigned i = 0; i < s->workers; i++) {
-        if (s->port.keeps_mbufs && is_first_with(s, i))
-            sl_packet_pool_restore(s->packets[i]);
+    for (unsigned i = 0; i < s->workers && !s->port.keeps_mbufs; i++)
         SL_ASSERT(rte_mempool_in_use_count(s->packets[i]) == 0);
-    }
 }
 
 static void platform_release(struct sl_platform *s)

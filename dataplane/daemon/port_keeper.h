@@ -3,7 +3,8 @@
 /*
  * Keeps a running node's port: reports when its link goes down and comes back, and when another
  * host claims its address; opens it anew when the kernel's interface was deleted and made again, or
- * when the server at the other end of a memif is back. Control thread.
+ * when the server at the other end of a memif is back. A node that lacks the rights for that ends
+ * instead. Control thread.
  */
 #include "dataplane/daemon/joiner.h"
 #include "dataplane/daemon/platform.h"

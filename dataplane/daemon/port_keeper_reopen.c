@@ -109,6 +109,8 @@ static bool keeper_can_reopen(struct sl_port_keeper *k)
     if (keeper_can_redial(k) || keeper_has_moved(k))
         return true;
     const enum sl_port_kind kind = k->options->port.kind;
+    if (kind == SL_PORT_AF_XDP)
+        return k->watch.replaced;
     const bool is_awaited = k->own->port->is_lost && kind != SL_PORT_UDP && kind != SL_PORT_MEMIF;
     if (!is_awaited && !k->watch.replaced)
         return false;
@@ -189,11 +191,26 @@ static int keeper_give_back(struct sl_port_keeper *k, struct sl_joiner *joiner)
     return sl_runtime_launch(k->runtime);
 }
 
+/* Whether opening the port needs rights that a running node does not keep: CAP_SYS_ADMIN, or root's
+ * files. */
+static bool needs_start(const struct sl_port_spec *spec)
+{
+    return spec->kind == SL_PORT_AF_XDP || spec->kind == SL_PORT_PCI ||
+           (spec->kind == SL_PORT_MEMIF && !sl_memif_may_connect(spec));
+}
+
 int sl_port_keeper_reopen(struct sl_port_keeper *k, struct sl_joiner *joiner)
 {
     keeper_note_seeds(k, joiner);
     if (!keeper_can_reopen(k))
         return 0;
+    if (needs_start(&k->options->port)) {
+        SL_LOG(SL_LOG_ERROR,
+               "port %s: its device or its server is new, and only a start can open it: this node "
+               "ends; start it again, as systemd does",
+               k->options->port.text);
+        return -ENODEV;
+    }
     int rc = keeper_take_away(k);
     if (rc != 0)
         return rc;

@@ -200,7 +200,7 @@ static void keep_bfd(struct sl_daemon *d)
 
 static int open_bfdd(struct sl_daemon *d)
 {
-    return sl_bfd_keeper_serve(&d->bfd, &d->loop, d->bfd_holder);
+    return sl_bfd_keeper_serve(&d->bfd, &d->loop);
 }
 
 static void report(struct sl_daemon *d)
@@ -232,11 +232,8 @@ static void look_at_seeds(struct sl_daemon *d)
 
 static int open_control(struct sl_daemon *d)
 {
-    struct sl_control_place place = {.path = d->options->control_socket,
-                                     .group = d->options->control_group,
-                                     .mode = d->options->control_mode,
-                                     .admin_group = d->options->control_admin_group};
-    return sl_control_server_create(&d->server, &d->loop, &place, SL_CONTROL_PATIENCE, &d->node);
+    return sl_control_server_create(&d->server, &d->loop, &d->control, SL_CONTROL_PATIENCE,
+                                    &d->node);
 }
 
 static int open_telemetry(struct sl_daemon *d)

@@ -20,16 +20,14 @@
 #define ALWAYS     0, 0, 0
 #define PORT(kind) (1u << SL_PORT_##kind)
 
-#define NUMBER   0xffffffffu /* the kernel reads only these bits of an int */
-#define NO_OWNER 0xffffffffu
-#define WRITING  (O_ACCMODE | O_CREAT | O_TRUNC)
+#define NUMBER  0xffffffffu /* the kernel reads only these bits of an int */
+#define WRITING (O_ACCMODE | O_CREAT | O_TRUNC)
 #define SPACES \
     (CLONE_NEWNS | CLONE_NEWUSER | CLONE_NEWNET | CLONE_NEWPID | CLONE_NEWIPC | CLONE_NEWUTS)
 /* Types of requests to ioctl(). */
-#define OF_TYPE       0xff00u
-#define OF_INTERFACES 0x8900u
-#define OF_VFIO       0x3b00u
-#define OF_RDMA       0x1b00u
+#define OF_TYPE 0xff00u
+#define OF_VFIO 0x3b00u
+#define OF_RDMA 0x1b00u
 
 /* The ports with which `calls` are allowed. With a mask, only if the argument has `value` under it;
  * further rows of the same call allow other values. */
@@ -78,33 +76,33 @@ static const struct row {
     {ANY, "mprotect", 2, PROT_EXEC, 0},
 
     /* Files are read: the configuration, those of the resolver, an interface's figures. None is
-     * opened to be written; only the control socket is made again if it was removed, and goes at
-     * the end. */
+     * made, removed, or opened to be written. */
     {ANY, "open", 1, WRITING, O_RDONLY},
     {ANY, "openat", 2, WRITING, O_RDONLY},
     {ANY,
-     "close dup dup2 dup3 pipe pipe2 fcntl flock lseek stat lstat fstat newfstatat statx statfs "
+     "close dup dup2 dup3 pipe pipe2 flock lseek stat lstat fstat newfstatat statx statfs "
      "fstatfs access faccessat faccessat2 readlink readlinkat getdents64 getcwd",
      ALWAYS},
-    {ANY, "fsync ftruncate", ALWAYS}, /* the key file, which is open */
-    {ANY, "umask mkdir mkdirat rmdir unlink unlinkat", ALWAYS},
-    {ANY, "lchown", 1, NUMBER, NO_OWNER}, /* sets the control socket's group */
-    {ANY, "fchownat", 2, NUMBER, NO_OWNER},
+    {ANY, "fsync ftruncate", ALWAYS}, /* saved files, which are open */
+    /* F_DUPFD to F_SETLKW, but not F_SETOWN and F_SETSIG, which send signals. */
+    {ANY, "fcntl", 1, NUMBER & ~7u, 0},
+    {ANY, "fcntl", 1, NUMBER, F_DUPFD_CLOEXEC},
 
     /* The process's identity, and facts about the system. */
     {ANY, "getpid gettid getppid getuid geteuid getgid getegid getresuid getresgid uname sysinfo",
      ALWAYS},
-    {PORT(UDP), "wait4", ALWAYS},     /* the child that reads the firewall's rules */
-    {ANY, "prlimit64", 2, NUMBER, 0}, /* reads limits */
+    {PORT(UDP), "wait4", ALWAYS},         /* the child that reads the firewall's rules */
+    {ANY, "prlimit64", 2, UINT64_MAX, 0}, /* reads limits */
 
-    /* The port: its state, and all that opens it again on an interface that was made anew. */
-    {ANY, "ioctl", 1, OF_TYPE, OF_INTERFACES},
+    /* The port: its state, and all that opens it again on an interface that was made anew. The
+     * requests about interfaces are 0x8910 to 0x897f; lower ones send signals. */
+    {ANY, "ioctl", 1, 0xfff0, 0x8910},
+    {ANY, "ioctl", 1, 0xffe0, 0x8920},
+    {ANY, "ioctl", 1, 0xffc0, 0x8940},
     {ANY, "ioctl", 1, NUMBER, FIONREAD}, /* used by the resolver */
     {PORT(AF_PACKET), "socket", 0, NUMBER, AF_PACKET},
-    {PORT(AF_XDP), "socket", 0, NUMBER, AF_XDP},
-    {PORT(AF_XDP), "bpf", ALWAYS},
-    {PORT(MEMIF), "memfd_create", ALWAYS},  /* memory that both ends share */
-    {PORT(AF_XDP), "memfd_create", ALWAYS}, /* libbpf reserves descriptors of maps by it */
+    {PORT(MEMIF), "memfd_create", ALWAYS}, /* memory that both ends share */
+    {PORT(MEMIF), "fcntl", 1, NUMBER, F_ADD_SEALS},
     {PORT(PCI), "ioctl", 1, OF_TYPE, OF_VFIO},
     {PORT(PCI), "ioctl", 1, OF_TYPE, OF_RDMA},
 };
@@ -131,18 +129,13 @@ static int allow_row(scmp_filter_ctx filter, const struct row *row)
     return rc;
 }
 
-static int allow_all(scmp_filter_ctx filter, const struct sl_system_calls *calls)
+static int allow_all(scmp_filter_ctx filter, unsigned ports)
 {
     int rc = 0;
     for (size_t i = 0; i < ROWS && rc == 0; i++) {
-        if ((rows[i].ports & calls->ports) != 0)
+        if ((rows[i].ports & ports) != 0)
             rc = allow_row(filter, &rows[i]);
     }
-    /* No other mode is allowed, because a file of root's could then be opened to everybody. */
-    if (rc == 0)
-        rc = allow(filter, "chmod", 1, NUMBER, calls->socket_mode);
-    if (rc == 0)
-        rc = allow(filter, "fchmodat", 2, NUMBER, calls->socket_mode);
     /* Allows the call that abort() makes. */
     if (rc == 0)
         rc = allow(filter, "tgkill", 0, NUMBER, (uint64_t)getpid());
@@ -164,20 +157,25 @@ static int load(scmp_filter_ctx filter, int rc)
     return rc;
 }
 
-/* A filter cannot inspect the flags of clone3(). If that call fails with ENOSYS, the C library
- * falls back to clone(). This is a separate filter, because the refusal happens for each new thread
- * and must not be logged. */
-static int hide_clone3(void)
+/* Exceptions to the table, in a filter of their own, which logs nothing. A filter cannot inspect
+ * the flags of clone3(); if that call fails with ENOSYS, the C library falls back to clone().
+ * O_ASYNC on a terminal sends signals to its foreground processes. */
+static int refuse_exceptions(void)
 {
     scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);
     if (filter == NULL)
         return -ENOMEM;
-    return load(filter, seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(clone3), 0));
+    int rc = seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(clone3), 0);
+    if (rc == 0)
+        rc = seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), SCMP_SYS(fcntl), 2,
+                              SCMP_A1(SCMP_CMP_MASKED_EQ, NUMBER, F_SETFL),
+                              SCMP_A2(SCMP_CMP_MASKED_EQ, O_ASYNC, O_ASYNC));
+    return load(filter, rc);
 }
 
-int sl_system_calls_limit(const struct sl_system_calls *calls)
+int sl_system_calls_limit(unsigned ports)
 {
-    int rc = hide_clone3();
+    int rc = refuse_exceptions();
     scmp_filter_ctx filter = rc == 0 ? seccomp_init(SCMP_ACT_ERRNO(EPERM)) : NULL;
     if (filter == NULL)
         return rc != 0 ? rc : -ENOMEM;
@@ -185,6 +183,6 @@ int sl_system_calls_limit(const struct sl_system_calls *calls)
     if (rc == 0)
         rc = seccomp_rule_add(filter, SCMP_ACT_ALLOW, SCMP_SYS(clone3), 0);
     if (rc == 0)
-        rc = allow_all(filter, calls);
+        rc = allow_all(filter, ports);
     return load(filter, rc);
 }

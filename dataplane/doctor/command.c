@@ -173,13 +173,12 @@ static int ask_node(struct sl_doctor *d, struct sl_cli *cli)
     return SL_CLI_OK;
 }
 
-/* systemd starts a node as root if its unit names no other user. */
-static bool has_its_user(const struct sl_doctor *d)
+/* The control socket belongs to the user who started the node. systemd starts one as root if its
+ * unit names no other user. */
+static bool has_its_user(const struct sl_doctor *d, const char *socket)
 {
-    char path[64];
-    snprintf(path, sizeof(path), "/proc/%u/status", d->pid);
-    uint64_t user = d->pid != 0 ? sl_kernel_file_number(d->root, path, "Uid:") : 0;
-    return user == geteuid();
+    struct stat file;
+    return (d->pid != 0 && stat(socket, &file) == 0 ? file.st_uid : 0) == geteuid();
 }
 
 /* Each network namespace has its own files in /proc/PID/net, and any user may look at them. */
@@ -203,7 +202,7 @@ static int collect(struct sl_doctor *d, struct sl_cli *cli, const char *file)
     int code = ask_node(d, cli);
     if (file == NULL && !d->is_embedded)
         load_options(d, NULL);
-    if (has_its_user(d))
+    if (has_its_user(d, cli->socket))
         d->has |= SL_HAS_ITS_USER;
     if (has_its_network(d))
         d->has |= SL_HAS_ITS_NETWORK;

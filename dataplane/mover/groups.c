@@ -10,6 +10,8 @@
 #include <unistd.h>
 
 #include "ports/gate/address.h"
+#include "ports/loop/clocks.h"
+#include "ports/loop/privilege.h"
 #include "ports/text/log.h"
 
 #define RENEW_NS (SL_ADDRESS_LIFETIME_S * 1000000000ull / 3)
@@ -99,20 +101,42 @@ int sl_mover_groups_open(struct sl_mover_process *p)
 
 /* ---- serving ---- */
 
+static int open_file(const struct sl_mover_group *g, int flags)
+{
+    const mode_t mask = umask(022); /* the unit's mask would leave the file to root alone */
+    const int fd = sl_privilege_open(g->options->file, flags, SL_ANY_USER);
+    umask(mask);
+    return fd;
+}
+
 /* The file is never empty, so that a reader always finds a number. 0 or -errno. */
 static int write_file(const struct sl_mover_group *g)
 {
+    struct stat file;
     if (g->options->file[0] == '\0')
         return 0;
-    const mode_t mask = umask(022); /* the unit's mask would leave the file to root alone */
-    int fd = open(g->options->file, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644);
-    umask(mask);
+    const int fd = open_file(g, O_WRONLY | O_CREAT);
     if (fd < 0)
-        return -errno;
-    errno = EIO;
-    int error = write(fd, g->serves ? "1\n" : "0\n", 2) == 2 && ftruncate(fd, 2) == 0 ? 0 : -errno;
+        return fd;
+    errno = EMLINK; /* another name may be that of a file of root's */
+    const bool is_written = fstat(fd, &file) == 0 && file.st_nlink <= 1 &&
+                            write(fd, g->serves ? "1\n" : "0\n", 2) == 2 && ftruncate(fd, 2) == 0;
+    const int error = is_written ? 0 : -errno;
     close(fd);
     return error;
+}
+
+/* Another program may have changed or removed the file. One that is right is not written, because
+ * that would wake those who watch it. 0 or -errno. */
+static int keep_file(const struct sl_mover_group *g)
+{
+    char text[4] = "";
+    const int fd = open_file(g, O_RDONLY);
+    if (fd >= 0) {
+        (void)!read(fd, text, sizeof(text) - 1);
+        close(fd);
+    }
+    return strcmp(text, g->serves ? "1\n" : "0\n") == 0 ? 0 : write_file(g);
 }
 
 static void note(const struct sl_mover_process *p, struct sl_mover_group *g,
@@ -178,7 +202,9 @@ int sl_mover_groups_start(struct sl_mover_process *p)
         if (g->problem != SL_MOVER_FILE_REFUSED)
             continue;
         SL_LOG(SL_LOG_ERROR, "[owner %s] file: cannot write %s: %s; choose a file in /run",
-               p->options->leases[i].name, g->options->file, strerror(g->error));
+               p->options->leases[i].name, g->options->file,
+               g->error == ELOOP ? "another user controls a symbolic link on the way"
+                                 : strerror(g->error));
         return -g->error;
     }
     return 0;
@@ -194,6 +220,17 @@ static void keep(struct sl_mover_process *p, struct sl_mover_group *g)
     sl_mover_wake_at(p, g->announce_ns);
 }
 
+/* A deadline beyond the longest promise is false, and is cleared before it can open the gate. */
+static uint64_t read_deadline(const struct sl_mover_process *p, uint32_t group)
+{
+    uint64_t *shared = &p->node.until_ns[group];
+    uint64_t until_ns = __atomic_load_n(shared, __ATOMIC_SEQ_CST);
+    if (until_ns < sl_time_ns(CLOCK_BOOTTIME) + SL_GATE_AHEAD_NS)
+        return until_ns;
+    __atomic_compare_exchange_n(shared, &until_ns, 0, false, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST);
+    return 0;
+}
+
 uint32_t sl_mover_groups_turn(struct sl_mover_process *p, bool may_add)
 {
     uint32_t served = 0;
@@ -201,7 +238,7 @@ uint32_t sl_mover_groups_turn(struct sl_mover_process *p, bool may_add)
         struct sl_mover_group *g = &p->groups[i];
         if (g->options == NULL)
             continue;
-        const uint64_t until_ns = __atomic_load_n(&p->node.until_ns[i], __ATOMIC_SEQ_CST);
+        const uint64_t until_ns = read_deadline(p, i);
         const bool serves = until_ns > p->now_ns && (may_add || g->serves) &&
                             sl_mover_group_state(p, g).problem <= SL_MOVER_BEHIND;
         /* Another node may have served between two turns, so each opening is announced. */
@@ -211,6 +248,8 @@ uint32_t sl_mover_groups_turn(struct sl_mover_process *p, bool may_add)
         g->openings = openings;
         if (serves && may_add)
             keep(p, g);
+        if (may_add)
+            note(p, g, SL_MOVER_FILE_REFUSED, keep_file(g));
         if (serves)
             sl_mover_wake_at(p, until_ns);
         served += serves;

@@ -3,17 +3,20 @@
 #include "dataplane/mover/mover_private.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/base/hash.h"
 #include "ports/loop/clocks.h"
 #include "ports/text/log.h"
 
 #define STOP_MS 2000
 
 _Static_assert(SL_OWNER_GROUPS_MAX <= SL_GATE_DEADLINES, "the gate has a deadline for each group");
+_Static_assert(SL_OWNER_PROMISE_NS_MAX < SL_GATE_AHEAD_NS, "the gate accepts each true deadline");
 
 bool sl_mover_is_candidate(const struct sl_options *o, uint32_t group)
 {
@@ -41,6 +44,12 @@ bool sl_mover_has_gate(const struct sl_options *o)
     return has;
 }
 
+uint32_t sl_mover_mark(const struct sl_options *o)
+{
+    const struct sl_cluster cluster = sl_cluster_from_name(o->config.cluster_name);
+    return (uint32_t)sl_member_id(&cluster, o->config.name, strlen(o->config.name)) & SL_GATE_MARKS;
+}
+
 static bool is_needed(const struct sl_options *o)
 {
     bool is = false;
@@ -64,6 +73,26 @@ static int fail(const char *what)
     const int error = errno;
     SL_LOG(SL_LOG_ERROR, "[owner]: %s: %s; see the limits of this process", what, strerror(error));
     return -error;
+}
+
+/* The gate reads the host's clock, from which that of a time namespace may differ. */
+static int check_clock(void)
+{
+    char line[64];
+    long long s = 0, ns = 0;
+    FILE *offsets = fopen("/proc/self/timens_offsets", "re");
+    while (offsets != NULL && fgets(line, sizeof(line), offsets) != NULL)
+        sscanf(line, "boottime %lld %lld", &s, &ns);
+    if (offsets != NULL)
+        fclose(offsets);
+    if (s == 0 && ns == 0)
+        return 0;
+    SL_LOG(SL_LOG_ERROR,
+           "[owner]: this time namespace shifts CLOCK_BOOTTIME by %lld s, so the gate would close "
+           "at the wrong "
+           "time; start the node in the host's time namespace",
+           s);
+    return -EINVAL;
 }
 
 /* fd: -1 for memory that is no map of the kernel. */
@@ -95,8 +124,10 @@ static int fork_process(struct sl_mover *m, const struct sl_options *o, int dead
 int sl_mover_start(struct sl_mover *m, const struct sl_options *o)
 {
     const bool has_gate = sl_mover_has_gate(o);
-    const int deadlines = has_gate ? sl_gate_create_deadlines() : -1;
     *m = (struct sl_mover){.socket = -1};
+    if (has_gate && check_clock() != 0)
+        return -EINVAL;
+    const int deadlines = has_gate ? sl_gate_create_deadlines() : -1;
     if (has_gate && deadlines < 0)
         return sl_mover_refuse_gate(deadlines);
     m->until_ns = share(deadlines, SL_GATE_BYTES);

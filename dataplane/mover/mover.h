@@ -6,8 +6,9 @@
  * and runs their checks. The node forks it before it enters the sandbox.
  *
  * The node can only write deadlines. What they stand for is in the mover's own copy of the
- * configuration, so a node that was taken over moves no other address. The mover reads no frame.
- * If the node hangs or is killed, the mover removes each address at its deadline.
+ * configuration, so a node that was taken over moves no other address, and keeps none for longer
+ * than a promise after its end. The mover reads no frame. If the node hangs or is killed, the mover
+ * removes each address at its deadline.
  */
 #include "dataplane/options/options.h"
 
@@ -63,6 +64,9 @@ bool sl_mover_has_group(const struct sl_options *options, uint32_t group);
 
 /* Whether any group needs the gate. */
 bool sl_mover_has_gate(const struct sl_options *options);
+
+/* The mark that this node's gate has in each life. */
+uint32_t sl_mover_mark(const struct sl_options *options);
 
 /* Maps the deadlines, and starts the process if a group needs it. When this returns, the gate of an
  * earlier life is replaced by a closed one. Call it before the process has threads or secrets. 0,

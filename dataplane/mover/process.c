@@ -8,23 +8,12 @@
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "ports/gate/netlink.h"
 #include "ports/gate/sweep.h"
 #include "ports/loop/clocks.h"
-
-/* The node's other descriptors would otherwise seem to be in use after its end. */
-static void close_others(int one, int other)
-{
-    const int last = one > other ? one : other;
-    for (int fd = STDERR_FILENO + 1; fd < last; fd++) {
-        if (fd != one && fd != other)
-            close(fd);
-    }
-    close_range((unsigned)last + 1, ~0u, 0);
-}
+#include "ports/loop/privilege.h"
 
 /* The signals that end the node stay blocked: the mover ends after the node, never before it. */
 static int open_descriptors(struct sl_mover_process *p, int deadlines)
@@ -47,25 +36,19 @@ static int open_descriptors(struct sl_mover_process *p, int deadlines)
     return p->announcer < 0 ? p->announcer : sl_gate_load(&p->gate, deadlines);
 }
 
-/* Commands of checks get the rights of the node's start, like the hook's program. */
-static void give_up_rights(const struct sl_mover_process *p)
+/* Commands of checks inherit these rights. Theirs let them ping, use a service's sockets and files,
+ * and look for its processes. */
+static uint64_t needed_rights(const struct sl_mover_process *p)
 {
-    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
-    uint32_t kept = 1u << CAP_NET_ADMIN;
+    uint64_t needed = sl_mover_has_gate(p->options) ? SL_CAN(NET_ADMIN) : 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
         const struct sl_options_group *o = p->groups[i].options;
+        if (o != NULL && o->file[0] != '\0')
+            needed |= SL_CAN(DAC_OVERRIDE);
         if (o != NULL && o->check[0] != '\0')
-            return;
-        kept |= o != NULL && o->file[0] != '\0' ? 1u << CAP_DAC_OVERRIDE : 0;
+            needed |= SL_CAN(NET_RAW) | SL_CAN(DAC_OVERRIDE) | SL_CAN(KILL);
     }
-    if (syscall(SYS_capget, &header, sets) != 0)
-        return;
-    kept &= sets[0].permitted;
-    sets[0] = (struct __user_cap_data_struct){.effective = kept, .permitted = kept};
-    sets[1] = (struct __user_cap_data_struct){.effective = 0};
-    syscall(SYS_capset, &header, sets);
-    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+    return needed;
 }
 
 static void begin_turn(struct sl_mover_process *p)
@@ -151,11 +134,12 @@ void sl_mover_run(const struct sl_mover *node, const struct sl_options *options,
     static struct sl_mover_process p; /* larger than a stack should hold */
     p.node = *node;
     p.options = options;
-    close_others(node->socket, deadlines);
+    p.gate.mark = sl_mover_mark(options);
+    sl_privilege_close_others(node->socket, deadlines);
     prctl(PR_SET_NAME, "starling-mover");
     if (start(&p, deadlines) != 0)
         _exit(1);
-    give_up_rights(&p);
+    (void)sl_privilege_keep(needed_rights(&p));
     publish(&p);
     sl_mover_ring(&p.node);
     follow_node(&p);

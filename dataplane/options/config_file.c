@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ports/loop/opener.h"
 #include "ports/text/folder.h"
 
 struct reader {
@@ -148,9 +149,13 @@ int sl_config_file_read(const char *path, sl_config_entry_fn take, void *argumen
 {
     struct reader r = {
         .path = path, .why = why, .why_bytes = why_bytes, .take = take, .argument = argument};
+    /* A plain open() waits for the writer of a pipe. */
     FILE *file = fopen(path, "re");
+    const int fd = file != NULL ? 0 : errno == EACCES ? sl_opener_read(path) : -errno;
+    if (fd > 0)
+        file = fdopen(fd, "r");
     if (file == NULL) {
-        int error = -errno;
+        int error = fd < 0 ? fd : -ENOMEM;
         snprintf(why, why_bytes, "%s: cannot open: %s; %s", path, strerror(-error),
                  error == -EACCES ? "run this as root, or let this user read the file"
                                   : "name the file with --config, or start one with `starlingd "

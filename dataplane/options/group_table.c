@@ -44,7 +44,7 @@ const struct sl_option sl_group_table[SL_GROUP_KEYS] = {
         "Empty: none."),
     ROW("check", STRING, groups[0].check, 0, 255, NULL, "", NULL,
         "Shell command that must exit with 0 within check_interval, or the node gives the group "
-        "up. It has the rights that the node has at its start. Empty: none."),
+        "up. It runs as the user who started the node, with few capabilities. Empty: none."),
     ROW("check_interval", DURATION, groups[0].check_interval_ns, 0, UINT64_MAX, NULL, "1s", NULL,
         "Time between two runs of `check`, and between two pings to a gateway; 50ms to 1h."),
     ROW("check_failures", NUMBER, groups[0].check_failures, 1, 100, NULL, "3", NULL,

@@ -171,10 +171,13 @@ static int check_tags(const struct sl_option_check *c)
         "protocol.max_keys above 0");
 }
 
+/* At a reload the node is another user than the one who runs the program, and may not even see it.
+ */
 static bool is_program(const char *path)
 {
     struct stat file;
-    return stat(path, &file) == 0 && S_ISREG(file.st_mode) && access(path, X_OK) == 0;
+    return stat(path, &file) == 0 ? S_ISREG(file.st_mode) && (file.st_mode & 0111) != 0
+                                  : errno == EACCES;
 }
 
 /* A name without a slash is looked up as execvp() does it. */

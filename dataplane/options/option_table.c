@@ -116,16 +116,21 @@ const struct sl_option sl_option_table[] = {
     ROW("security", "sandbox", CHOICE, sandbox, 0, 0, "no|yes", "yes", NULL,
         "yes: once the node is up, it keeps only the rights that it needs. no: for a debugger, "
         "core dumps, or a resolver module that needs more rights."),
+    ROW("security", "user", STRING, user, 0, 63, NULL, "", NULL,
+        "User, by name or number, that the node becomes once it is up. Empty: a node that root "
+        "starts becomes `starling`, or `nobody` if there is no such user."),
     ROW("control", "socket", STRING, control_socket, 1, 107, NULL, "/run/starling/starling.sock",
         NULL, "UNIX socket for `starling`."),
     ROW("control", "group", STRING, control_group, 0, 63, NULL, "", NULL,
-        "Group that owns the control socket, by name or number. Empty: the group of the process."),
+        "Group that owns the control socket, by name or number. Empty: the group that the node was "
+        "started with."),
     ROW("control", "mode", MODE, control_mode, 0, 0777, NULL, "0660", NULL,
         "Permissions of the control socket. Users who may connect can read the node's state; "
         "changes also need admin_group."),
     ROW("control", "admin_group", STRING, control_admin_group, 0, 63, NULL, "", NULL,
         "Group that may make changes: join, leave, remove members, set keys and tags, send events. "
-        "Root and the daemon's user may, too. Empty: the socket's group. `group` and `mode` must "
+        "Root and the user who started the node may, too. Empty: the socket's group. `group` and "
+        "`mode` must "
         "let this group's members connect."),
     ROW("neighbours", "members", NAMES, near, 0, SL_NEAR_MAX, NULL, "", NULL,
         "Names of fast neighbours, separated by commas. This node probes them every few "

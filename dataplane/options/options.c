@@ -13,6 +13,7 @@
 #include "dataplane/options/option_check.h"
 #include "dataplane/options/option_value.h"
 #include "lib/api/profile.h"
+#include "ports/loop/opener.h"
 
 /* The values as text, before any is parsed: the profile must come first, even if it is given
  * last. */
@@ -153,7 +154,8 @@ static int take_flags(struct loader *l, int argc, char *const argv[], FILE *out)
 
 static int read_file(struct loader *l)
 {
-    if (l->config == NULL && access(SL_OPTIONS_FILE, F_OK) != 0)
+    if (l->config == NULL && access(SL_OPTIONS_FILE, F_OK) != 0 &&
+        !sl_opener_has(sl_opener_file, SL_OPTIONS_FILE))
         return 0;
     if (l->config == NULL)
         l->config = SL_OPTIONS_FILE;

@@ -152,6 +152,7 @@ struct sl_options {
     uint32_t security;                               /* enum sl_security */
     uint64_t change_for_ns; /* SL_ORIGIN_POLICY_CHANGE: how long unsigned claims are accepted */
     char key_file[256];     /* an absolute path */
+    char user[64];
     char control_socket[108];
     char control_group[64]; /* empty: the group of the process */
     uint32_t control_mode;

@@ -4,27 +4,28 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
+
+#include "ports/loop/opener.h"
 
 #define PASSWORD_BYTES 256
 
-/* Reads the file's first line. */
+/* Reads the file's first line into `out`, which is all zeros. */
 static int read_password(const char *path, char out[PASSWORD_BYTES])
 {
-    FILE *file = fopen(path, "re");
-    if (file == NULL)
-        return -errno;
-    setvbuf(file, NULL, _IONBF, 0); /* no copy stays in memory */
-    bool is_read = fgets(out, PASSWORD_BYTES, file) != NULL;
-    fclose(file);
-    if (is_read)
-        out[strcspn(out, "\n")] = '\0';
+    const int fd = sl_opener_read(path);
+    if (fd < 0)
+        return fd;
+    const bool is_read = read(fd, out, PASSWORD_BYTES - 1) > 0;
+    close(fd);
+    out[strcspn(out, "\n")] = '\0';
     return is_read ? 0 : -ENODATA;
 }
 
 int sl_etcd_login_begin(struct sl_etcd_call *call, struct sl_http *http, const char *server,
                         const struct sl_authority_store *store)
 {
-    char password[PASSWORD_BYTES];
+    char password[PASSWORD_BYTES] = "";
     int error = read_password(store->password_file, password);
     if (error == 0)
         error =

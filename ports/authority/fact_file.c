@@ -11,11 +11,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ports/loop/opener.h"
+
 json_t *sl_fact_file_read(const char *path, int *error, char *why, size_t why_bytes)
 {
     json_error_t wrong;
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    *error = fd < 0 ? -errno : -EBADMSG;
+    int fd = sl_opener_read(path);
+    *error = fd < 0 ? fd : -EBADMSG;
     if (fd < 0) {
         snprintf(why, why_bytes, "%s", strerror(-*error));
         return NULL;

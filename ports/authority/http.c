@@ -6,9 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
+#include <unistd.h>
 
 #include "ports/authority/curl_library.h"
+#include "ports/loop/opener.h"
 
+#define COPY_BYTES_MAX     (16u << 20)
 #define SOCKETS_MAX        16
 #define CONNECT_TIMEOUT_MS 3000l
 
@@ -16,6 +21,7 @@ struct sl_http {
     struct sl_loop *loop;
     CURLM *multi;
     struct sl_http_identity by;
+    int copies[3]; /* of the files in `by`, if this process may not read them; 0: none */
     struct sl_source timer;
     struct sl_source sockets[SOCKETS_MAX]; /* context NULL: free */
 };
@@ -145,6 +151,10 @@ void sl_http_close(struct sl_http *http)
         return;
     sl_curl.multi_cleanup(http->multi);
     sl_loop_remove(http->loop, &http->timer);
+    for (size_t i = 0; i < sizeof(http->copies) / sizeof(http->copies[0]); i++) {
+        if (http->copies[i] != 0)
+            close(http->copies[i]);
+    }
     free(http);
 }
 
@@ -196,12 +206,44 @@ static int set_headers(struct sl_http_request *request, const struct sl_http_pos
     return list != NULL ? 0 : -ENOMEM;
 }
 
-static void set_identity(CURL *handle, const struct sl_http_identity *by)
+int sl_http_copy_file(const char *path, const void *none)
 {
-    if (unless_empty(by->ca) != NULL)
-        sl_curl.easy_setopt(handle, CURLOPT_CAINFO, by->ca);
-    sl_curl.easy_setopt(handle, CURLOPT_SSLCERT, unless_empty(by->certificate));
-    sl_curl.easy_setopt(handle, CURLOPT_SSLKEY, unless_empty(by->key));
+    const int file = sl_opener_file(path, none);
+    if (file < 0)
+        return file;
+    const int copy = memfd_create("copy", MFD_CLOEXEC);
+    const int error = copy < 0 || sendfile(copy, file, NULL, COPY_BYTES_MAX) < 0 ? -errno : 0;
+    close(file);
+    if (error != 0 && copy >= 0)
+        close(copy);
+    return error != 0 ? error : copy;
+}
+
+/* libcurl opens the file by itself, so it gets a copy of one that only the opener may read. Each
+ * copy takes the last one's descriptor, because libcurl reuses a connection only if the paths are
+ * equal. */
+static void set_file(CURL *handle, CURLoption option, const char *path, int *copy)
+{
+    char name[32];
+    if (unless_empty(path) == NULL)
+        return;
+    const bool needs_copy = sl_opener_has(sl_http_copy_file, path) && access(path, R_OK) != 0;
+    const int fresh = needs_copy ? sl_opener_run(sl_http_copy_file, path, NULL) : -1;
+    if (fresh > 0 && *copy != 0) {
+        dup2(fresh, *copy);
+        close(fresh);
+    } else if (fresh > 0) {
+        *copy = fresh;
+    }
+    snprintf(name, sizeof(name), "/proc/self/fd/%d", *copy);
+    sl_curl.easy_setopt(handle, option, fresh > 0 ? name : path);
+}
+
+static void set_identity(CURL *handle, struct sl_http *http)
+{
+    set_file(handle, CURLOPT_CAINFO, http->by.ca, &http->copies[0]);
+    set_file(handle, CURLOPT_SSLCERT, http->by.certificate, &http->copies[1]);
+    set_file(handle, CURLOPT_SSLKEY, http->by.key, &http->copies[2]);
 }
 
 static int set_body(struct sl_http_request *request, const struct sl_http_post *post)
@@ -251,7 +293,7 @@ int sl_http_begin(struct sl_http *http, struct sl_http_request *request,
     if (request->handle == NULL)
         return -ENOMEM;
     set_way(request, post);
-    set_identity(request->handle, &http->by);
+    set_identity(request->handle, http);
     int error = set_headers(request, post);
     if (error == 0)
         error = set_body(request, post);

@@ -19,6 +19,9 @@ struct sl_http_identity {
     const char *ca, *certificate, *key;
 };
 
+/* The opener's job (ports/loop/opener.h) for each file of an identity. */
+int sl_http_copy_file(const char *path, const void *none);
+
 /* The caller sets the functions and keeps the struct until `end`, or until it cancels. */
 struct sl_http_request {
     void *context;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "ports/authority/fact_file.h"
+#include "ports/loop/opener.h"
 
 /* How often the file is polled, because inotify misses changes on network file systems. */
 #define LOOK_NS 1000000000ull
@@ -55,7 +56,10 @@ static bool drain_events(const struct sl_watched_file *f)
 static bool has_changed(struct sl_watched_file *f)
 {
     struct stat now = {0};
-    bool is_there = stat(f->path, &now) == 0;
+    const int fd = sl_opener_read(f->path);
+    bool is_there = fd >= 0 && fstat(fd, &now) == 0;
+    if (fd >= 0)
+        close(fd);
     bool is_same = is_there && now.st_ino == f->seen.st_ino && now.st_size == f->seen.st_size &&
                    now.st_mtim.tv_sec == f->seen.st_mtim.tv_sec &&
                    now.st_mtim.tv_nsec == f->seen.st_mtim.tv_nsec;
@@ -144,6 +148,7 @@ int sl_watched_file_open(struct sl_watched_file **out, struct sl_loop *loop, str
             close(fd);
         return error;
     }
+    watch_folder(f); /* a sandboxed node may lack the right */
     *out = f;
     return 0;
 }

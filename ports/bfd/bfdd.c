@@ -3,12 +3,12 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "ports/bfd/bfdd_private.h"
+#include "ports/loop/opener.h"
+#include "ports/loop/socket_file.h"
 
 static void end_old_sessions(struct sl_bfdd *b, uint64_t now_ns)
 {
@@ -38,24 +38,26 @@ static void close_source(struct sl_source *source)
     sl_bfdd_close(source->context);
 }
 
+/* The newest link must outlive the node, even if that is killed. When a link ends, bfdd moves its
+ * sessions to another link without notifying BGP. Without another link, bfdd runs them itself, and
+ * reports them down to BGP as soon as a node connects again. All links of a process end at once,
+ * and FRR notices that in any order, so one link needs another owner. */
+int sl_bfdd_dial_and_hold(const char *path, const void *none)
+{
+    const int fd = sl_socket_file_dial(path, SOCK_STREAM);
+    (void)none;
+    if (fd >= 0)
+        sl_opener_hold(fd);
+    return fd;
+}
+
 int sl_bfdd_dial(const char *path)
 {
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    if (strlen(path) >= sizeof(address.sun_path))
-        return -ENAMETOOLONG;
-    strcpy(address.sun_path, path);
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0)
-        return -errno;
-    if (connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
-        return fd;
-    int error = -errno;
-    close(fd);
-    return error;
+    return sl_opener_run(sl_bfdd_dial_and_hold, path, NULL);
 }
 
 int sl_bfdd_open(struct sl_bfdd **out, struct sl_loop *loop, const char *path, int dialled,
-                 int holder, const struct sl_bfd_judge *judge)
+                 const struct sl_bfd_judge *judge)
 {
     struct sl_bfdd *b = calloc(1, sizeof(*b));
     if (b == NULL)
@@ -64,7 +66,6 @@ int sl_bfdd_open(struct sl_bfdd **out, struct sl_loop *loop, const char *path, i
     b->judge = judge;
     b->path = path;
     b->dialled = dialled;
-    b->holder = holder;
     b->source = (struct sl_source){.fd = -1, /* due at once */
                                    .wants_news = true,
                                    .run = run,
@@ -90,8 +91,6 @@ void sl_bfdd_close(struct sl_bfdd *b)
         sl_bfdd_drop_link(b, 0);
     if (b->dialled >= 0)
         close(b->dialled);
-    if (b->holder >= 0)
-        close(b->holder);
     sl_loop_remove(b->loop, &b->source);
     sl_log_rate_finish(&b->refusals);
     sl_bfd_wanted_close(&b->wanted);

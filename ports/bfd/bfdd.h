@@ -26,11 +26,14 @@ struct sl_bfdd; /* opaque */
  * or -errno. */
 int sl_bfdd_dial(const char *path);
 
-/* `loop`, `path` and `judge` must outlive it. It takes over `dialled` (a connection) and `holder`
- * (from sl_bfdd_holder_start()); either may be negative. The loop's news mean that sessions have
- * changed. Returns 0, or -errno, in which case the caller keeps both descriptors. */
+/* The job behind sl_bfdd_dial(), for the opener (ports/loop/opener.h). */
+int sl_bfdd_dial_and_hold(const char *path, const void *none);
+
+/* `loop`, `path` and `judge` must outlive it. It takes over `dialled`, a connection, unless that is
+ * negative. The loop's news mean that sessions have changed. Returns 0, or -errno, in which case
+ * the caller keeps the connection. */
 int sl_bfdd_open(struct sl_bfdd **bfdd, struct sl_loop *loop, const char *path, int dialled,
-                 int holder, const struct sl_bfd_judge *judge);
+                 const struct sl_bfd_judge *judge);
 
 /* The judge keeps the sessions. NULL is allowed. */
 void sl_bfdd_close(struct sl_bfdd *bfdd);

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "ports/bfd/bfdd_private.h"
-#include "ports/bfd/holder.h"
 #include "ports/text/log.h"
 
 _Static_assert((SL_BFDD_LINKS_MAX - 1) * SL_BFDD_LINK_FILL >= SL_BFD_WANTED_MAX,
@@ -50,7 +49,7 @@ static void end_link(struct sl_bfdd *b, struct sl_bfdd_link *link, int error)
     while (b->links[place] != link)
         place++;
     sl_bfd_wanted_unlink(&b->wanted, link, now_ns);
-    shutdown(link->source.fd, SHUT_RDWR); /* the holder may have it, too */
+    shutdown(link->source.fd, SHUT_RDWR); /* the opener may have it, too */
     sl_bfdd_drop_link(b, place);
     sl_bfd_wanted_owe_all(&b->wanted, now_ns);
     bool is_new = now_ns - b->added_ns < SL_BFDD_RETRY_NS; /* avoids reconnecting in a tight loop */
@@ -76,8 +75,8 @@ static void run_link(struct sl_source *source, short ready)
         look_again(b, sl_loop_now_ns() + SL_BFDD_BURST_NS);
 }
 
-/* A container's end kills the holder (holder.h), too. Then bfdd should at least see the newest
- * link, which has no sessions, end last. The kernel closes the greatest descriptor first. */
+/* A container's end kills the opener, which holds the newest link. Then bfdd should at least see
+ * that link, which has no sessions, end last. The kernel closes the greatest descriptor first. */
 static int put_below_older(const struct sl_bfdd *b, int fd)
 {
     int moved = fcntl(fd, F_DUPFD_CLOEXEC, SL_BFDD_DESCRIPTOR - (int)b->count);
@@ -99,8 +98,6 @@ static int connect_link(struct sl_bfdd *b, struct sl_bfdd_link *link)
     int error = sl_loop_add(b->loop, &link->source);
     if (error != 0)
         close(fd);
-    else
-        sl_bfdd_holder_give(b->holder, fd);
     return error;
 }
 

@@ -11,7 +11,6 @@ struct sl_bfdd {
     const struct sl_bfd_judge *judge;
     const char *path;
     int dialled;       /* a connection that has no link yet; -1: none */
-    int holder;        /* socket to the holder of the newest link; -1: none */
     bool is_missed;    /* the last attempt failed, which was logged */
     bool is_quiet;     /* bfdd's silence was logged */
     uint64_t added_ns; /* when the last link began */

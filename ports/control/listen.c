@@ -14,12 +14,14 @@
 #include <unistd.h>
 
 #include "ports/loop/lock_file.h"
+#include "ports/loop/opener.h"
 #include "ports/loop/socket_file.h"
 #include "ports/text/log.h"
 
 #define BACKLOG     16
 #define PATIENCE_MS 5000
-#define LOCK_BYTES  (sizeof(((struct sl_control_listener *)0)->path) + 8)
+#define PATH_BYTES  sizeof(((struct sl_control_listener *)0)->path)
+#define LOCK_BYTES  (PATH_BYTES + 8)
 
 static struct sockaddr_un address_of(const char *path)
 {
@@ -96,17 +98,22 @@ static int bind_and_listen(struct sl_control_listener *l, const struct sl_contro
     return 0;
 }
 
-/* Makes the socket's directory if it is missing. Only then is the umask changed, which other
- * threads share. 0 or -errno. */
-static int make_directory(struct sl_control_listener *l)
+static void find_directory(const char *path, char directory[PATH_BYTES])
 {
-    char directory[sizeof(l->path)];
-    memcpy(directory, l->path, sizeof(directory));
+    snprintf(directory, PATH_BYTES, "%s", path);
     char *slash = strrchr(directory, '/');
     if (slash == NULL)
         memcpy(directory, ".", 2);
     else
         slash[slash == directory] = '\0';
+}
+
+/* Makes the socket's directory if it is missing. Only then is the umask changed, which other
+ * threads share. 0 or -errno. */
+static int make_directory(struct sl_control_listener *l)
+{
+    char directory[PATH_BYTES];
+    find_directory(l->path, directory);
     if (access(directory, F_OK) == 0)
         return 0;
     mode_t mask = umask(0022);
@@ -119,8 +126,8 @@ static int make_directory(struct sl_control_listener *l)
 }
 
 /* The lock keeps two nodes that start at once from removing each other's socket, which may be bound
- * but not yet listening. Returns the lock, or -errno. -EPERM means that this is a running node,
- * which may create only its socket; it then makes the socket again without a lock. */
+ * but not yet listening. Returns the lock, or -errno. -EPERM means that the lock's file is
+ * another user's; the socket is then made without a lock. */
 static int lock_socket(const struct sl_control_listener *l, char name[LOCK_BYTES])
 {
     snprintf(name, LOCK_BYTES, "%s.lock", l->path);
@@ -136,12 +143,12 @@ static int lock_socket(const struct sl_control_listener *l, char name[LOCK_BYTES
     return fd;
 }
 
-static void remove_directory(const struct sl_control_listener *l)
+static int remove_directory(const char *path, const void *none)
 {
-    char directory[sizeof(l->path)];
-    memcpy(directory, l->path, sizeof(directory));
-    *strrchr(directory, '/') = '\0';
-    rmdir(directory); /* fails if another socket is in it */
+    char directory[PATH_BYTES];
+    (void)none;
+    find_directory(path, directory);
+    return rmdir(directory) == 0 ? 0 : -errno; /* fails if another socket is in it */
 }
 
 int sl_control_listen(struct sl_control_listener *l, const struct sl_control_place *place)
@@ -174,15 +181,63 @@ int sl_control_listen(struct sl_control_listener *l, const struct sl_control_pla
             close(l->fd);
         l->fd = -1;
         if (l->made_directory)
-            remove_directory(l);
+            remove_directory(path, NULL);
     }
     return error;
+}
+
+/* ---- what a sandboxed node leaves to its opener ---- */
+
+static int make_file(const char *path, const void *place)
+{
+    struct sl_control_listener fresh;
+    const int error = sl_control_listen(&fresh, place);
+    (void)path;
+    return error != 0 ? error : fresh.fd;
+}
+
+void sl_control_listen_add_jobs(const struct sl_control_place *place)
+{
+    sl_opener_add(sl_socket_file_find, place->path, NULL);
+    sl_opener_add(make_file, place->path, place);
+    sl_opener_add(sl_socket_file_remove, place->path, NULL);
+    sl_opener_add(remove_directory, place->path, NULL);
+}
+
+static int look_at_file(const char *path, struct stat *file)
+{
+    if (lstat(path, file) == 0)
+        return 0;
+    const int fd = errno == EACCES ? sl_opener_run(sl_socket_file_find, path, NULL) : -errno;
+    if (fd < 0)
+        return fd;
+    fstat(fd, file);
+    return close(fd);
 }
 
 bool sl_control_listener_is_reachable(const struct sl_control_listener *l)
 {
     struct stat file;
-    return lstat(l->path, &file) == 0 && file.st_dev == l->device && file.st_ino == l->inode;
+    return look_at_file(l->path, &file) == 0 && file.st_dev == l->device && file.st_ino == l->inode;
+}
+
+int sl_control_listen_again(struct sl_control_listener *l, const struct sl_control_place *place)
+{
+    char directory[PATH_BYTES];
+    struct stat file = {.st_ino = 0};
+    find_directory(l->path, directory);
+    const bool lacks_directory = access(directory, F_OK) != 0 && errno == ENOENT;
+    const int fd = sl_opener_run(make_file, l->path, place);
+    if (fd < 0)
+        return fd;
+    (void)listen(fd, BACKLOG); /* clients see the process that called this last as their peer */
+    (void)look_at_file(l->path, &file);
+    close(l->fd);
+    l->fd = fd;
+    l->device = file.st_dev;
+    l->inode = file.st_ino;
+    l->made_directory |= lacks_directory;
+    return 0;
 }
 
 void sl_control_listener_close(struct sl_control_listener *l)
@@ -190,9 +245,9 @@ void sl_control_listener_close(struct sl_control_listener *l)
     if (l->fd < 0)
         return;
     if (sl_control_listener_is_reachable(l))
-        unlink(l->path);
+        (void)sl_opener_run(sl_socket_file_remove, l->path, NULL);
     close(l->fd);
     l->fd = -1;
     if (l->made_directory)
-        remove_directory(l);
+        (void)sl_opener_run(remove_directory, l->path, NULL);
 }

@@ -34,6 +34,13 @@ int sl_control_listen(struct sl_control_listener *listener, const struct sl_cont
 /* false: its file was removed or replaced, so nobody finds the socket any more. */
 bool sl_control_listener_is_reachable(const struct sl_control_listener *listener);
 
+/* Replaces the socket and its file. Clients' rights stay as they were. 0 or -errno. */
+int sl_control_listen_again(struct sl_control_listener *listener,
+                            const struct sl_control_place *place);
+
+/* Lets the opener (ports/loop/opener.h) find, make and remove the file. */
+void sl_control_listen_add_jobs(const struct sl_control_place *place);
+
 /* Closes, and removes the file unless somebody has replaced it. */
 void sl_control_listener_close(struct sl_control_listener *listener);
 

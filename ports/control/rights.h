@@ -9,7 +9,7 @@
 __BEGIN_DECLS
 
 struct sl_control_rights {
-    uid_t owner;  /* the daemon's user */
+    uid_t owner;  /* the user who started the node */
     gid_t admins; /* members of this group may change the node */
 };
 

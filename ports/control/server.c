@@ -126,14 +126,11 @@ static void accept_client(struct sl_control_server *server)
 
 static void restore(struct sl_control_server *server)
 {
-    struct sl_control_listener *old = &server->listener, fresh;
-    if (sl_control_listen(&fresh, &server->place) != 0)
+    if (sl_control_listen_again(&server->listener, &server->place) != 0)
         return;
-    fresh.made_directory |= old->made_directory;
-    close(old->fd);
-    *old = fresh;
-    server->source.fd = fresh.fd;
-    SL_LOG(SL_LOG_WARNING, "control socket %s: its file was removed, and is made again", old->path);
+    server->source.fd = server->listener.fd;
+    SL_LOG(SL_LOG_WARNING, "control socket %s: its file was removed, and is made again",
+           server->listener.path);
 }
 
 /* Connected clients stay connected even if the file is gone. */

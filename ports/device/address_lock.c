@@ -186,6 +186,23 @@ int sl_address_lock_take_gate(struct sl_address_lock *lock, const struct sl_port
     return rc;
 }
 
+int sl_address_lock_take_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
+                              const char *path)
+{
+    const size_t bytes = strlen(path), most = 90; /* a name has room for the end of a long path */
+    const struct name name =
+        name_from("starlingd/file %s", path + (bytes > most ? bytes - most : 0));
+    struct sl_process_name holder;
+    lock->fd = -1;
+    int rc = take(lock, port, &name, &holder);
+    if (rc == -EADDRINUSE)
+        SL_LOG(
+            SL_LOG_ERROR,
+            "%s writes %s already: this node ends; end that one, or set another `file` in [owner]",
+            holder.text, path);
+    return rc;
+}
+
 bool sl_address_lock_has_gate(struct sl_process_name *holder)
 {
     const struct name name = name_from(GATE_NAME);

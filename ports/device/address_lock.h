@@ -33,6 +33,10 @@ int sl_address_lock_take_whole(struct sl_address_lock *lock, const struct sl_por
  * sl_address_lock_take(). */
 int sl_address_lock_take_gate(struct sl_address_lock *lock, const struct sl_port_spec *port);
 
+/* Locks a group's file. Returns like sl_address_lock_take(). */
+int sl_address_lock_take_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
+                              const char *path);
+
 /* Whether a running node holds the gate's lock. */
 bool sl_address_lock_has_gate(struct sl_process_name *holder);
 

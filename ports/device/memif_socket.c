@@ -1,28 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/device/memif_socket.h"
 
-#include <errno.h>
+#include <libgen.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
-#define GREETING_MS 100
+#include "ports/loop/opener.h"
+#include "ports/loop/socket_file.h"
 
-/* Returns a connected descriptor or -errno. */
-static int dial(const struct sl_port_spec *spec)
-{
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    _Static_assert(sizeof(address.sun_path) > sizeof(spec->device), "room for every device");
-    memcpy(address.sun_path, spec->device, sizeof(spec->device));
-    int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
-        return fd < 0 ? -errno : fd;
-    int error = -errno;
-    close(fd);
-    return error;
-}
+#define GREETING_MS 100
 
 bool sl_memif_is_server(const struct sl_port_spec *spec)
 {
@@ -30,11 +18,26 @@ bool sl_memif_is_server(const struct sl_port_spec *spec)
                                            strstr(spec->options, "role=master") != NULL);
 }
 
+int sl_memif_dial(const char *path, const void *none)
+{
+    (void)none;
+    return sl_socket_file_dial(path, SOCK_SEQPACKET);
+}
+
+/* The driver insists on a folder that it may write, even as a client. */
+bool sl_memif_may_connect(const struct sl_port_spec *spec)
+{
+    char path[sizeof(spec->device)];
+    memcpy(path, spec->device, sizeof(path));
+    return access(spec->device, W_OK) == 0 && access(dirname(path), R_OK | W_OK) == 0;
+}
+
 /* Waits for the greeting, because a server that fails to send it frees memory that it still
  * uses. */
 bool sl_memif_is_served(const struct sl_port_spec *spec)
 {
-    struct pollfd greeting = {.fd = dial(spec), .events = POLLIN};
+    struct pollfd greeting = {.fd = sl_opener_run(sl_memif_dial, spec->device, NULL),
+                              .events = POLLIN};
     if (greeting.fd < 0)
         return false;
     bool is_greeted = poll(&greeting, 1, GREETING_MS) == 1 && (greeting.revents & POLLHUP) == 0;

@@ -20,8 +20,7 @@ static const uint8_t program[] = {
 #define PLACE       "the node's addresses"
 #define PLACE_BYTES (sizeof(PLACE) - 1) /* an IPv4 and an IPv6 address */
 
-/* DPDK's driver takes a program only as a file, and reads the file again if the interface was
- * deleted and made again. */
+/* DPDK's driver takes a program only as a file. */
 static int write_program(const uint8_t addresses[PLACE_BYTES])
 {
     const uint8_t *place = memmem(program, sizeof(program), PLACE, PLACE_BYTES);

@@ -13,7 +13,8 @@
 /* The gate leaves lower numbers to programs that insist on them, and moves if one comes. */
 #define USUAL_PRIORITY 100u
 #define PRIORITIES     65536u
-#define FIRST_HANDLE   0x534c0000u /* other programs count their handles from 1 */
+#define FIRST_HANDLE   0x53000000u /* other programs count their handles from 1 */
+#define MARK_AT        4           /* a handle has the gate's mark above this many bits */
 #define GATES_MAX      8
 
 struct found {
@@ -137,7 +138,8 @@ static int add(const struct survey *s, const struct sl_gate *gate, uint32_t prio
     int error = -EEXIST;
     for (uint32_t i = 0; i <= GATES_MAX && error == -EEXIST; i++) {
         struct sl_netlink_request request;
-        const struct tcmsg place = place_of(s, priority, FIRST_HANDLE + i);
+        const struct tcmsg place =
+            place_of(s, priority, FIRST_HANDLE + (gate->mark << MARK_AT) + i);
         sl_netlink_begin(&request, RTM_NEWTFILTER, NLM_F_CREATE | NLM_F_EXCL, &place,
                          sizeof(place));
         sl_netlink_put(&request, TCA_KIND, "bpf", sizeof("bpf"));
@@ -216,6 +218,7 @@ struct sl_filter_place sl_filter_find(int netlink, uint32_t link, const struct s
             return (struct sl_filter_place){.state = SL_FILTER_MISSING};
         if (!own->is_first || sl_gate_programs_before(link, s.way) > 0)
             place.state = SL_FILTER_BEHIND;
+        place.mark = own->handle >> MARK_AT & SL_GATE_MARKS;
         if (way == SL_GATE_IN)
             place.priority = own->priority;
     }

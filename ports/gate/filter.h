@@ -21,6 +21,7 @@ enum sl_filter_state {
 struct sl_filter_place {
     enum sl_filter_state state; /* the worse of both ways */
     uint32_t priority;          /* on the way in */
+    uint32_t mark;              /* as in struct sl_gate */
 };
 
 /* Looks for this gate on the interface with index `link`; gate NULL: for any gate. Needs no

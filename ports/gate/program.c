@@ -55,12 +55,13 @@ static int create_addresses(void)
 #define SET(d, i)             OP(BPF_ALU64 | BPF_MOV | BPF_K, d, 0, 0, i)
 #define COPY(d, s)            OP(BPF_ALU64 | BPF_MOV | BPF_X, d, s, 0, 0)
 #define ADD(d, i)             OP(BPF_ALU64 | BPF_ADD | BPF_K, d, 0, 0, i)
+#define SUBTRACT(d, s)        OP(BPF_ALU64 | BPF_SUB | BPF_X, d, s, 0, 0)
+#define SHIFT_RIGHT(d, i)     OP(BPF_ALU64 | BPF_RSH | BPF_K, d, 0, 0, i)
 #define LOAD(size, d, s, at)  OP(BPF_LDX | BPF_MEM | (size), d, s, at, 0)
 #define PUSH(at, i)           OP(BPF_ST | BPF_MEM | BPF_W, BPF_REG_10, 0, at, i)
 #define MAP(d, fd)            OP(BPF_LD | BPF_DW | BPF_IMM, d, BPF_PSEUDO_MAP_FD, 0, fd), OP(0, 0, 0, 0, 0)
 #define CALL(function)        OP(BPF_JMP | BPF_CALL, 0, 0, 0, BPF_FUNC_##function)
 #define GO_IF(test, r, i, to) OP(BPF_JMP | (test) | BPF_K, r, 0, to, i)
-#define GO_IF_LESS(r, s, to)  OP(BPF_JMP | BPF_JLT | BPF_X, r, s, to, 0)
 #define RETURN(verdict)       SET(0, verdict), OP(BPF_JMP | BPF_EXIT, 0, 0, 0, 0)
 
 /* A jump names one of these places, and aim() turns it into a distance. */
@@ -93,7 +94,8 @@ static int load(int addresses, int deadlines, bool is_out)
         MAP(1, addresses), COPY(2, 10), ADD(2, -16), CALL(map_lookup_elem),
         GO_IF(BPF_JEQ, 0, 0, PASS), COPY(2, 0), MAP(1, deadlines), CALL(map_lookup_elem),
         GO_IF(BPF_JEQ, 0, 0, PASS), LOAD(BPF_DW, 7, 0, 0), CALL(ktime_get_boot_ns),
-        GO_IF_LESS(0, 7, PASS), RETURN(TC_ACT_SHOT),
+        /* The time that is left must be below SL_GATE_AHEAD_NS; a negative one is not. */
+        SUBTRACT(7, 0), SHIFT_RIGHT(7, 32), GO_IF(BPF_JEQ, 7, 0, PASS), RETURN(TC_ACT_SHOT),
         RETURN(TC_ACT_UNSPEC), /* PASS: later filters see the frame */
     };
     union bpf_attr a;

@@ -14,10 +14,13 @@ __BEGIN_DECLS
 #define SL_GATE_NAME      "starling_gate" /* as `tc filter show` prints it */
 #define SL_GATE_DEADLINES 128u
 #define SL_GATE_BYTES     (SL_GATE_DEADLINES * sizeof(uint64_t))
+#define SL_GATE_AHEAD_NS  (1ull << 32) /* a deadline this far ahead counts as passed */
+#define SL_GATE_MARKS     0xfffffu     /* the bits of a mark */
 
 enum sl_gate_way { SL_GATE_IN, SL_GATE_OUT, SL_GATE_WAYS };
 
 struct sl_gate {
+    uint32_t mark; /* says whose gate it is; the caller sets it */
     int addresses; /* a map from an address to the index of its deadline */
     int programs[SL_GATE_WAYS];
     uint32_t program_ids[SL_GATE_WAYS];

@@ -34,6 +34,22 @@ static int detach_all(int netlink, const uint32_t *kept, uint32_t kept_count)
     return count;
 }
 
+bool sl_gate_has_mark(uint32_t mark)
+{
+    struct if_nameindex *all = if_nameindex();
+    const int netlink = all != NULL ? sl_netlink_open(0) : -1;
+    bool has = false;
+    for (const struct if_nameindex *one = all; netlink >= 0 && one->if_index != 0; one++) {
+        const struct sl_filter_place place = sl_filter_find(netlink, one->if_index, NULL);
+        has |= place.state != SL_FILTER_MISSING && place.mark == mark;
+    }
+    if (netlink >= 0)
+        close(netlink);
+    if (all != NULL)
+        if_freenameindex(all);
+    return has;
+}
+
 int sl_gate_sweep(const uint32_t *kept, uint32_t kept_count)
 {
     int netlink = sl_netlink_open(0);

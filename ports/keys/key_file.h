@@ -21,8 +21,9 @@ __BEGIN_DECLS
 
 #define SL_KEY_USER_GROUPS_MAX 64
 
-/* The user that a node runs as once it is up. Its key file is that user's or root's, and nobody
- * else may read it; but one of `groups` may read a file of root's, as with a Kubernetes Secret. */
+/* The user who has started a node, and the groups that it has then or later. Its key file is that
+ * user's or root's, and nobody else may read it; but one of `groups` may read a file of root's, as
+ * with a Kubernetes Secret. */
 struct sl_key_user {
     uid_t uid;
     uint32_t group_count;

@@ -2,6 +2,7 @@
 #include "ports/loop/socket_file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -11,24 +12,33 @@
 
 #include "ports/text/process_name.h"
 
-/* Returns 0 if a process serves the socket; -ECONNREFUSED: none does. */
-static int find_server(const char *path, struct sl_process_name *server)
+int sl_socket_file_dial(const char *path, int type)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    struct ucred peer = {0};
-    socklen_t bytes = sizeof(peer);
     if (strlen(path) >= sizeof(address.sun_path))
         return -ENAMETOOLONG;
     strcpy(address.sun_path, path);
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0)
-        return -errno;
-    int error = connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0 ? 0 : errno;
-    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes);
+    const int fd = socket(AF_UNIX, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
+        return fd < 0 ? -errno : fd;
+    const int error = -errno;
     close(fd);
+    return error;
+}
+
+/* Returns 0 if a process serves the socket; -ECONNREFUSED: none does. */
+static int find_server(const char *path, struct sl_process_name *server)
+{
+    struct ucred peer = {0};
+    socklen_t bytes = sizeof(peer);
+    const int fd = sl_socket_file_dial(path, SOCK_STREAM);
+    if (fd >= 0) {
+        getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes);
+        close(fd);
+    }
     *server = sl_process_name(peer.pid);
     /* A full backlog, and a socket of another type, such as a memif's. */
-    return error == EAGAIN || error == EPROTOTYPE ? 0 : -error;
+    return fd >= 0 || fd == -EAGAIN || fd == -EPROTOTYPE ? 0 : fd;
 }
 
 int sl_socket_file_clear(const char *path, char why[SL_SOCKET_FILE_WHY])
@@ -52,4 +62,24 @@ int sl_socket_file_clear(const char *path, char why[SL_SOCKET_FILE_WHY])
         error = unlink(path) == 0 ? 0 : -errno;
     snprintf(why, SL_SOCKET_FILE_WHY, "%s", strerror(-error));
     return error;
+}
+
+int sl_socket_file_find(const char *path, const void *none)
+{
+    struct stat file;
+    const int fd = open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    (void)none;
+    if (fd < 0 || (fstat(fd, &file) == 0 && S_ISSOCK(file.st_mode)))
+        return fd < 0 ? -errno : fd;
+    close(fd);
+    return -ENOTSOCK;
+}
+
+int sl_socket_file_remove(const char *path, const void *none)
+{
+    const int fd = sl_socket_file_find(path, none);
+    if (fd < 0)
+        return fd;
+    close(fd);
+    return unlink(path) == 0 ? 0 : -errno;
 }

@@ -33,7 +33,7 @@ class BfdKeeper : public testing::Test
         ports = std::make_unique<CrossedPorts>(pool.get(), 1);
         node = std::make_unique<TestNode>("keeper", ports->port[0], pool.get(), 1);
         EXPECT_EQ(sl_bfd_keeper_start(&keeper, &node->runtime), 0);
-        EXPECT_EQ(sl_bfd_keeper_serve(&keeper, nullptr, -1), 0);
+        EXPECT_EQ(sl_bfd_keeper_serve(&keeper, nullptr), 0);
     }
 
     ~BfdKeeper() override

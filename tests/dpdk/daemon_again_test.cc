@@ -76,6 +76,8 @@ TEST_F(DaemonAgain, AFullDiskKeepsTheOldAnnouncementAndGetsTheNewOneOnceItHasRoo
 {
     const rlimit full = {1, RLIM_INFINITY}, room = {RLIM_INFINITY, RLIM_INFINITY};
     signal(SIGXFSZ, SIG_IGN); /* for the daemon, too */
+    /* Setting the limits of another user's process would need CAP_SYS_RESOURCE. */
+    std::ofstream(folder + "/conf", std::ios::app) << "[security]\nuser = " << geteuid() << "\n";
     start();
     ASSERT_TRUE(says("is up")) << said;
     EXPECT_EQ(ask("health draining"), "The node announces: draining.\n");

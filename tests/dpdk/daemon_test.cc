@@ -51,6 +51,8 @@ TEST_F(Daemon, TheServiceManagerHearsWhenItIsUpReloadsAndLeaves)
     snprintf(address.sun_path, sizeof(address.sun_path), "%s/notify", folder.c_str());
     int manager = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     ASSERT_EQ(bind(manager, (struct sockaddr *)&address, sizeof(address)), 0);
+    chmod(folder.c_str(), 0711); /* every user may send to systemd's socket */
+    chmod(address.sun_path, 0777);
     auto heard = [&] {
         char text[1024];
         pollfd ready = {manager, POLLIN, 0};

@@ -109,7 +109,7 @@ class Node : public testing::Test
         sl_group_key key;
         EXPECT_EQ(sl_key_file_create(file.c_str(), SL_SUITE_AES_128_GCM, &key), 0);
         snprintf(options.key_file, sizeof(options.key_file), "%s", file.c_str());
-        EXPECT_EQ(sl_key_keeper_open(&keeper, &options, 1700000000), 0);
+        EXPECT_EQ(sl_key_keeper_open(&keeper, &options, getegid(), 1700000000), 0);
         return key.id;
     }
 

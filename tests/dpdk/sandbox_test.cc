@@ -7,9 +7,11 @@
 #include <netdb.h>
 #include <sched.h>
 #include <signal.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/ptrace.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -36,8 +38,7 @@ int limited(const std::function<int()> &attempt, enum sl_port_kind port = SL_POR
 {
     pid_t child = fork();
     if (child == 0) {
-        const struct sl_system_calls calls = {1u << port, 0660};
-        _exit(sl_system_calls_limit(&calls) != 0 ? NOT_LIMITED : attempt());
+        _exit(sl_system_calls_limit(1u << port) != 0 ? NOT_LIMITED : attempt());
     }
     int status = 0;
     waitpid(child, &status, 0);
@@ -76,6 +77,13 @@ TEST(SystemCalls, WaysToOtherProgramsProcessesAndFilesAreRefused)
         {"making a file", [] { return error_of(open("/tmp", O_RDONLY | O_CREAT, 0600)); }},
         {"opening a file to all", [] { return error_of(chmod("/", 0666)); }},
         {"another owner", [] { return error_of(lchown("/", 0, (gid_t)-1)); }},
+        {"removing a file", [] { return error_of(unlink("/nonexistent")); }},
+        {"signals by a descriptor", [] { return error_of(fcntl(-1, F_SETOWN, 1)); }},
+        {"choosing that signal", [] { return error_of(fcntl(-1, F_SETSIG, SIGKILL)); }},
+        {"signals by a socket", [] { return error_of(ioctl(-1, SIOCSPGRP, nullptr)); }},
+        {"signals by the terminal", [] { return error_of(fcntl(-1, F_SETFL, O_ASYNC)); }},
+        {"limits of another process",
+         [] { return error_of(syscall(SYS_prlimit64, getppid(), RLIMIT_CPU, 1ul << 32, 0)); }},
         {"a module", [] { return error_of(syscall(SYS_init_module, 0, 0, 0)); }},
         {"keys of the kernel", [] { return error_of(syscall(SYS_keyctl, 0, 0, 0, 0, 0)); }},
         {"a BPF program", [] { return error_of(syscall(SYS_bpf, 0, 0, 0)); }},
@@ -133,11 +141,10 @@ TEST(SystemCalls, ThreadsFilesThatAreReadAndNamesOfSeedsGoOn)
 TEST(SystemCalls, ThoseOfOnePortAreNotThoseOfAnother)
 {
     auto packets = [] { return error_of(socket(AF_PACKET, SOCK_RAW, 0)); };
-    /* No command has this number. Newer kernels take high bits of it for flags. */
-    auto program = [] { return error_of(syscall(SYS_bpf, 255, 0, 0)); };
+    auto memory = [] { return error_of(memfd_create("x", 0)); };
     EXPECT_EQ(limited(packets, SL_PORT_RING), EPERM);
-    EXPECT_EQ(limited(program, SL_PORT_AF_PACKET), EPERM);
-    EXPECT_EQ(limited(program, SL_PORT_AF_XDP), EINVAL);
+    EXPECT_EQ(limited(memory, SL_PORT_AF_XDP), EPERM);
+    EXPECT_EQ(limited(memory, SL_PORT_MEMIF), 0);
 }
 
 /* A thread's line in its status, such as "CapEff". */

@@ -167,7 +167,8 @@ TEST_F(Facts, InAnEtcdWithANameAreFoundAndAgainOnceItIsBack)
 
 TEST_F(Facts, InAFileOfOneMemberReachAll)
 {
-    const std::string path = folder() + "/facts.json";
+    const std::string path = data + "/facts.json";
+    run({"mkdir", "-m", "700", data}); /* which the node's user may not enter */
     build(3);
     Cluster cluster;
     for (int i = 1; i <= 3; i++) {
@@ -179,7 +180,6 @@ TEST_F(Facts, InAFileOfOneMemberReachAll)
     EXPECT_EQ(set->ends(), 0) << set->err();
     for (const auto &node : cluster)
         EXPECT_TRUE(node->says({"facts"}, "set/limit"));
-    std::filesystem::remove(path);
 }
 
 TEST_F(Facts, HoldAfterAllNodesHaveStartedAnewWithoutTheStore)

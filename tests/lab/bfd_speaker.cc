@@ -283,6 +283,6 @@ void BfdSpeaker::serve(const std::string &socket_path)
     };
     path = socket_path;
     sl_bfdd *bfdd = nullptr; /* the loop closes it */
-    require(sl_bfdd_open(&bfdd, &loop, path.c_str(), -1, -1, &judge) == 0, "bfdd");
+    require(sl_bfdd_open(&bfdd, &loop, path.c_str(), -1, &judge) == 0, "bfdd");
 }
 } // namespace lab

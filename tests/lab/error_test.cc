@@ -63,6 +63,15 @@ class Error : public LabTest
     bool started = false;
 };
 
+/* DPDK fails with EAGAIN if it cannot see the kernel's modules, as in some containers. */
+TEST_F(Error, DpdkCannotSeeTheKernelsModules)
+{
+    node->start(
+        {}, {"unshare", "--mount", "sh", "-c", "mount -t tmpfs none /sys && exec \"$@\"", "sh"});
+    EXPECT_EQ(node->process().ends(), 1);
+    EXPECT_TRUE(node->logs("DPDK did not start"));
+}
+
 TEST_F(Error, AnUnknownKey)
 {
     std::string where = edit("mtu = 1500", "colour = red");

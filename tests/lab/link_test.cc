@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "tests/lab/node.h"
+#include "tests/lab/test_paths.h"
 
 namespace lab
 {
@@ -191,15 +192,19 @@ TEST_F(Link, AnInterfaceThatIsDeletedAndMadeAgainIsOpenedAgainOverAfPacket)
     expect_clean_ends(cluster);
 }
 
-TEST_F(Link, AnInterfaceThatIsDeletedAndMadeAgainIsOpenedAgainOverAfXdp)
+TEST_F(Link, ANodeOnAfXdpEndsWhenItsInterfaceIsMadeAgainAndIsBackAfterAStart)
 {
     for (const char *port : {"af_xdp:eth0", "af_xdp:eth0,shared"}) {
-        Cluster cluster = start_cluster(net(), NODES, {std::string("--port.spec=") + port});
+        const Flags flags = {std::string("--port.spec=") + port};
+        Cluster cluster = start_cluster(net(), NODES, flags);
         ASSERT_TRUE(formed(cluster));
-        for (int times = 0; times < 2; times++) {
-            unplug_and_plug_again(cluster);
-            ASSERT_TRUE(formed(cluster));
-        }
+        net().bash("lab_unplug 2");
+        EXPECT_TRUE(says(*cluster[1], "gone"));
+        net().bash("lab_plug 2 1500");
+        EXPECT_EQ(cluster[1]->process().ends(), 1);
+        EXPECT_TRUE(cluster[1]->logs("only a start can open it"));
+        cluster[1]->start(flags);
+        ASSERT_TRUE(formed(cluster));
         expect_clean_ends(cluster);
     }
 }
@@ -272,6 +277,7 @@ TEST_F(Link, UdpFramesAreNotMergedWhileTheNodeRuns)
 TEST_F(Link, EitherEndOfAMemifMayEndOrCrashAndStartAgain)
 {
     const std::string port = "--port.spec=memif:" + folder() + "/memif.sock";
+    const Flags as_owner = {port, "--security.user=root"}; /* of the socket and its folder */
     Node server(net(), 1), client(net(), 2);
     auto serve = [&] {
         server.start({port + ",role=server", "--join.seeds=10.77.0.2"});
@@ -283,7 +289,7 @@ TEST_F(Link, EitherEndOfAMemifMayEndOrCrashAndStartAgain)
         });
     };
     ASSERT_TRUE(serve());
-    client.start({port});
+    client.start(as_owner);
     ASSERT_TRUE(meet());
     server.crash();
     ASSERT_TRUE(says(client, "down"));
@@ -296,6 +302,13 @@ TEST_F(Link, EitherEndOfAMemifMayEndOrCrashAndStartAgain)
     client.crash();
     client.start({port});
     ASSERT_TRUE(meet());
+    if (!SL_SANITIZED) { /* the client is another user now */
+        server.crash();
+        ASSERT_TRUE(serve());
+        EXPECT_EQ(client.process().ends(), 1);
+        client.start({port});
+        ASSERT_TRUE(meet());
+    }
     for (Node *node : {&client, &server}) {
         node->process().signal(SIGTERM);
         node->expect_clean_end();

@@ -6,8 +6,7 @@
 #include <fstream>
 #include <regex>
 
-#include "tests/lab/node.h"
-#include "tests/lab/test_paths.h"
+#include "tests/lab/inside.h"
 
 namespace lab
 {
@@ -47,13 +46,14 @@ class Owners : public LabTest
     }
 
     /* Each @ in `keys` becomes the beginning of a path of the node's own. */
-    void add_node(const std::string &port, std::string keys, const Flags &flags = {})
+    void add_node(const std::string &port, std::string keys, const Flags &flags = {},
+                  const Process::Command &wrapper = {})
     {
         cluster.push_back(std::make_unique<Node>(net(), (int)cluster.size() + 1, port));
         for (size_t at; (at = keys.find('@')) != std::string::npos;)
             keys.replace(at, 1, folder() + "/" + cluster.back()->name);
         std::ofstream(cluster.back()->config, std::ios::app) << group << keys;
-        cluster.back()->start(flags);
+        cluster.back()->start(flags, wrapper);
     }
 
     void start(const std::string &port, const std::string &keys)
@@ -105,6 +105,12 @@ class Owners : public LabTest
     std::string filters(int machine)
     {
         return on(machine, "tc filter show dev eth0 ingress");
+    }
+
+    testing::AssertionResult file_says(const std::string &number)
+    {
+        return await("n1's file says " + number,
+                     [&] { return net().bash("cat \"$RUN/n1.owner\" || :") == number + "\n"; });
     }
 
     pid_t mover_of(Node &node)
@@ -289,10 +295,91 @@ TEST_F(Owners, TheGateSparesTheMachinesOwnAddressAndGoesWithItsGroup)
     node.start();
     ASSERT_TRUE(node.says({"owners"}, "vip"));
     node.crash();
+    Node other(net(), 2, "udp");
+    other.start({"--port.address=10.77.0.1/24"}, {"ip", "netns", "exec", net().name_of("1")});
+    ASSERT_TRUE(other.logs("is up on"));
+    EXPECT_NE(filters(1).find("starling_gate"), std::string::npos) << "another node leaves it";
+    other.crash();
     net().bash("sed -i '/^\\[owners\\]/,$d' " + node.config);
     node.start();
     EXPECT_TRUE(node.logs("no group needs the gate"));
     EXPECT_EQ(filters(1), "");
+}
+
+const std::string GROUP_WITHOUT_ADDRESS =
+    "[owners]\nwitnesses = n1, n2, n3\npromise = 1s\n[owner g]\ncandidates = n1\n";
+
+TEST_F(Owners, TheFileSurvivesASecondStartAndIsRepaired)
+{
+    group = GROUP_WITHOUT_ADDRESS;
+    for (int i = 0; i < 3; i++)
+        add_node("udp", "file = @.owner\n");
+    ASSERT_TRUE(file_says("1"));
+    EXPECT_EQ(status_of(mover_of(*cluster[0]), "CapPrm"), "0000000000000002") << "DAC_OVERRIDE";
+    const auto written = std::filesystem::last_write_time(folder() + "/n1.owner");
+    Process second(net().inside("1", {SL_DAEMON_PROGRAM, "--config", cluster[0]->config}));
+    EXPECT_EQ(second.ends(), 4);
+    EXPECT_NE(second.err().find("n1.owner already"), std::string::npos) << second.err();
+    EXPECT_TRUE(std::filesystem::last_write_time(folder() + "/n1.owner") == written);
+    for (const char *damage : {"echo 0 >", "rm "}) {
+        net().bash(damage + folder() + "/n1.owner");
+        EXPECT_TRUE(file_says("1")) << damage;
+    }
+}
+
+TEST_F(Owners, TheFileIsReachedByNoLinkThatAnotherUserControls)
+{
+    group = GROUP_WITHOUT_ADDRESS;
+    add_node("udp", "file = @.tree/service/vip/state\ncheck = true\n", {"--help"});
+    Node &node = *cluster[0];
+    const std::string in_tree = "cd \"$RUN/n1.tree\"; ";
+    for (const char *trap :
+         {"ln -s ../roots service/vip; chown -h nobody service/vip",
+          "ln -s ../roots service/vip; chown nobody service",
+          "ln -s ../further service/vip; ln -s roots further; chown -h nobody further",
+          "mkdir service/vip; ln roots/state service/vip/"}) {
+        net().bash("rm -rf \"$RUN/n1.tree\"; mkdir -p \"$RUN\"/n1.tree/{roots,service}; " +
+                   in_tree + "echo precious >roots/state; " + trap);
+        node.start();
+        EXPECT_EQ(node.process().ends(), 1) << trap;
+        EXPECT_EQ(net().bash(in_tree + "cat roots/state"), "precious\n") << trap;
+    }
+    net().bash(in_tree + "rm -r service/vip; ln -s ../roots service/vip"); /* like /var/run */
+    node.start();
+    ASSERT_TRUE(node.logs("is up on"));
+    EXPECT_EQ(net().bash(in_tree + "cat roots/state; rm -r \"$RUN/n1.tree\""), "0\n");
+    EXPECT_EQ(status_of(mover_of(node), "CapPrm"), "0000000000002022")
+        << "NET_RAW, KILL, DAC_OVERRIDE";
+}
+
+TEST_F(Owners, AGateIsRefusedInATimeNamespaceWithAnotherClock)
+{
+    if (Process({"unshare", "--time", "true"}).ends() != 0)
+        GTEST_SKIP() << "this kernel has no time namespaces";
+    add_node("udp", "interface = eth0\n", {}, {"unshare", "--time", "--boottime=2"});
+    EXPECT_EQ(cluster[0]->process().ends(), 1);
+    EXPECT_TRUE(cluster[0]->logs("start the node in the host's time namespace"));
+    cluster[0]->start({}, {"unshare", "--time", "--monotonic=2"});
+    EXPECT_TRUE(cluster[0]->logs("is up on"));
+}
+
+TEST_F(Owners, AFalseDeadlineOpensNeitherTheGateNorTheFile)
+{
+    if (SL_SANITIZED)
+        GTEST_SKIP() << "a sanitizer must be the first library that is loaded";
+    Inside inside;
+    add_node("udp", "interface = eth0\nfile = @.owner\n", {}, inside.wrapper);
+    for (int i = 0; i < 2; i++)
+        add_node("udp", "interface = eth0\ncheck = false\n");
+    ASSERT_TRUE(serves(1));
+    const pid_t mover = mover_of(*cluster[0]);
+    kill(mover, SIGSTOP);
+    inside.attack("memory", INT64_MAX);
+    EXPECT_EQ(cluster[0]->process().ends(), 0);
+    on(1, "ip address replace 10.77.0.100/24 dev eth0"); /* without the lifetime */
+    EXPECT_EQ(answerer(V4), 0);
+    kill(mover, SIGCONT);
+    EXPECT_TRUE(file_says("0"));
 }
 
 TEST_F(Owners, ANodeDoesNotTakeAGroupsAddressForItsOwn)

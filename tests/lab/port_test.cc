@@ -127,10 +127,10 @@ TEST_F(Port, ANodeWithAWorkerOfItsOwnFormsWithOneWithout)
 }
 
 /* The bits are those of linux/capability.h. */
-TEST_F(Port, ANodeKeepsOnlyTheCapabilitiesThatOpenItsPortAgain)
+TEST_F(Port, ANodeKeepsOnlyTheCapabilitiesThatItsPortStillNeeds)
 {
     for (auto [port, capabilities] :
-         {std::pair{"af_packet", "0000000000007000"}, {"af_xdp", "0000008000207000"}}) {
+         {std::pair{"af_packet", "0000000000007000"}, {"af_xdp", "0000000000001000"}}) {
         Node node(net(), 1, port);
         node.start();
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << port;

@@ -13,8 +13,8 @@
 #include <map>
 #include <string>
 
-#include "ports/bfd/holder.h"
 #include "ports/bfd/wanted.h"
+#include "ports/loop/opener.h"
 #include "tests/unit/bfdd_messages.h"
 #include "tests/unit/captured_log.h"
 
@@ -68,15 +68,15 @@ class Bfdd : public CapturedLog
         path = "/tmp/starling-bfdd-" + std::to_string(getpid()) + ".sock";
         listen_again();
         EXPECT_EQ(sl_loop_open(&loop), 0);
-        int holder = sl_bfdd_holder_start();
-        EXPECT_GE(holder, 0);
-        EXPECT_EQ(sl_bfdd_open(&bfdd, &loop, path.c_str(), sl_bfdd_dial(path.c_str()), holder,
-                               &judge.judge),
-                  0);
+        sl_opener_add(sl_bfdd_dial_and_hold, path.c_str(), nullptr);
+        EXPECT_EQ(sl_opener_start(getuid()), 0);
+        EXPECT_EQ(
+            sl_bfdd_open(&bfdd, &loop, path.c_str(), sl_bfdd_dial(path.c_str()), &judge.judge), 0);
     }
     ~Bfdd() override
     {
         sl_loop_close(&loop);
+        sl_opener_stop();
         for (int fd : links)
             close(fd);
         stop_listening();

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Everything that the opener (ports/loop/opener.h) does for starlingd. Control thread. */
+#include "dataplane/daemon/daemon_private.h"
+
+/* Starts the opener. 0, or -errno after logging one line. */
+int sl_opener_jobs_start(struct sl_daemon *d);
+
+/* Removes the telemetry socket, which DPDK cannot do from within the sandbox, and lets the opener
+ * end. Call it after DPDK has stopped. */
+void sl_opener_jobs_finish(const struct sl_daemon *d);

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A node that root has started: what code inside it cannot do, and what its opener does for it. */
+#include <linux/landlock.h>
+#include <pwd.h>
+#include <signal.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "tests/lab/inside.h"
+
+namespace lab
+{
+namespace
+{
+class Sandbox : public LabTest
+{
+  protected:
+    void prepare() override
+    {
+        if (SL_SANITIZED)
+            GTEST_SKIP() << "a build with a sanitizer has no sandbox";
+        build(1);
+        node.emplace(net(), 1, "udp");
+        std::filesystem::create_directory(roots);
+        chmod(roots.c_str(), 0700);
+        chmod(node->config.c_str(), 0600);
+    }
+
+    void TearDown() override
+    {
+        node.reset();
+        std::filesystem::remove_all(roots);
+    }
+
+    testing::AssertionResult starts(const Flags &flags = {}, const Process::Command &wrapper = {})
+    {
+        node->start(flags, wrapper);
+        return node->logs("is up on");
+    }
+
+    /* The real, effective, saved and file system id. */
+    static std::string four(unsigned id)
+    {
+        const std::string one = std::to_string(id);
+        return one + "\t" + one + "\t" + one + "\t" + one;
+    }
+
+    static unsigned usual_user()
+    {
+        const passwd *entry = getpwnam("starling");
+        return entry != nullptr ? entry->pw_uid : 65534;
+    }
+
+    std::string status(const std::string &key)
+    {
+        return status_of(node->process().pid(), key);
+    }
+
+    pid_t child(const std::string &name)
+    {
+        return std::stoi(run({"pgrep", "-P", std::to_string(node->process().pid()), name}));
+    }
+
+    void configure(const std::string &lines)
+    {
+        std::ofstream(node->config, std::ios::app) << lines;
+    }
+
+    std::string reload()
+    {
+        auto asked = node->ask({"reload"});
+        return asked->out() + asked->err();
+    }
+
+    void expect_all_refused(const std::string &unless = "none")
+    {
+        ASSERT_TRUE(node->logs("inside: done"));
+        std::istringstream log(node->process().err());
+        for (std::string line; std::getline(log, line);)
+            EXPECT_TRUE(line.find("WORKS") == std::string::npos ||
+                        line.find(unless) != std::string::npos)
+                << line;
+    }
+
+    const std::string roots = folder() + "/roots"; /* a folder that only root may enter */
+    std::optional<Node> node;
+};
+
+TEST_F(Sandbox, ANodeBecomesThePackagesUserOrNobodyOrTheConfiguredOne)
+{
+    ASSERT_TRUE(starts({}, {"setpriv", "--groups=0,4", "bash", "-c",
+                            "exec {fd}<\"$0\"; exec /proc/self/fd/$fd \"$@\""}));
+    EXPECT_EQ(status("Name"), "starlingd") << "however the program was named at its start";
+    EXPECT_EQ(status("Uid"), four(usual_user()));
+    EXPECT_EQ(status("Groups").find_first_of("0123456789"), std::string::npos);
+    EXPECT_EQ(status_of(child("starling-opener"), "CapPrm"), "0000000000000003");
+    node->crash();
+    ASSERT_TRUE(starts({"--security.user=54321"}));
+    EXPECT_EQ(status("Uid"), four(54321));
+    EXPECT_EQ(status("Gid"), four(54321));
+    node->crash();
+    node->start({"--security.user=no-such-user"});
+    EXPECT_EQ(node->process().ends(), 2);
+    EXPECT_TRUE(node->logs("no user 'no-such-user'"));
+}
+
+TEST_F(Sandbox, ARootWhoCannotChangeTheUserIsWarnedUnlessOneIsConfigured)
+{
+    for (const Process::Command &container :
+         {Process::Command{"setpriv", "--bounding-set=-all"}, {"unshare", "--map-root-user"}}) {
+        ASSERT_TRUE(starts({}, container));
+        EXPECT_TRUE(node->logs("the node stays root"));
+        EXPECT_EQ(status("Seccomp"), "2");
+        node->process().signal(SIGTERM);
+        node->expect_clean_end();
+        node->start({"--security.user=54321"}, container);
+        EXPECT_EQ(node->process().ends(), 1);
+    }
+}
+
+TEST_F(Sandbox, CodeInsideReachesNoFileAndNoSocketOfRoots)
+{
+    Inside inside;
+    sockaddr_un address = {};
+    address.sun_family = AF_UNIX;
+    strcpy(address.sun_path, (inside.place + "/manager").c_str());
+    const int manager = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    ASSERT_EQ(bind(manager, reinterpret_cast<sockaddr *>(&address), sizeof(address)), 0);
+    ASSERT_EQ(listen(manager, 1), 0);
+    chmod(address.sun_path, 0770);
+    run({"install", "-m", "660", "/dev/null", inside.place + "/secret"});
+    ASSERT_TRUE(starts({}, inside.wrapper));
+    inside.attack("files");
+    expect_all_refused();
+    close(manager);
+}
+
+TEST_F(Sandbox, CodeInsideReachesNoOtherProcessEvenOfItsOwnUser)
+{
+    Inside inside;
+    Process victim({"setpriv", "--reuid=54321", "--regid=54321", "--clear-groups", "sleep", "100"});
+    ASSERT_TRUE(await("it sleeps", [&] { return status_of(victim.pid(), "Name") == "sleep"; }));
+    ASSERT_TRUE(starts({"--security.user=54321"}, inside.wrapper));
+    inside.attack("process", (uint64_t)victim.pid());
+    const bool has_landlock =
+        syscall(SYS_landlock_create_ruleset, nullptr, 0, LANDLOCK_CREATE_RULESET_VERSION) > 0;
+    expect_all_refused(has_landlock ? "none" : "read its memory");
+}
+
+TEST_F(Sandbox, CodeInsideCannotHaveTheHookKillAProcess)
+{
+    Inside inside;
+    Process victim({"setsid", "sleep", "100"});
+    ASSERT_TRUE(starts({"--hook.program=/bin/true"}, inside.wrapper));
+    ASSERT_TRUE(await("the follower runs", [&] {
+        return Process({"pgrep", "-P", std::to_string(child("starling-hook"))}).ends() == 0;
+    }));
+    inside.attack("memory", (uint64_t)victim.pid() * 0x100000001);
+    EXPECT_EQ(node->process().ends(), 0);
+    EXPECT_TRUE(await("the hook has ended with the node",
+                      [&] { return net().bash("ip netns pids \"${LAB}1\"").empty(); }));
+    victim.signal(SIGTERM);
+    EXPECT_EQ(victim.ends(), 128 + SIGTERM);
+}
+
+TEST_F(Sandbox, AKeyFileThatOnlyRootMayReadIsFollowed)
+{
+    const std::string keys = roots + "/keys";
+    run({"install", "-m", "640", "-g", "54321", node->keys, keys}); /* the node's own group */
+    ASSERT_TRUE(starts({"--security.keys=" + keys, "--security.user=54321"}));
+    run({SL_CLI_PROGRAM, "keygen", roots + "/next"});
+    std::filesystem::rename(roots + "/next", keys);
+    EXPECT_TRUE(node->logs("has changed: this node seals with"));
+}
+
+TEST_F(Sandbox, AReloadReadsFilesThatOnlyRootMayRead)
+{
+    run({"install", "-m", "700", "/bin/true", roots + "/hook"});
+    configure("[hook]\nprogram = " + roots + "/hook\n[bfd]\npeers = 10.77.0.9\n");
+    ASSERT_TRUE(starts({"--port.spec=af_packet:eth0", "--port.address=10.77.0.8/24"}));
+    std::ofstream(roots + "/password") << "secret\n";
+    configure("auth = sha1\npassword_file = " + roots + "/password\n");
+    EXPECT_NE(reload().find("bfd.password_file"), std::string::npos);
+    EXPECT_EQ(node->ask({"reload"})->ends(), 0);
+}
+
+TEST_F(Sandbox, TheOpenerPassesOnlyRegularFilesAndFollowsNoLinkOfTheNodesUser)
+{
+    ASSERT_TRUE(starts({"--security.user=54321"}));
+    std::filesystem::rename(node->config, roots + "/real");
+    std::filesystem::create_symlink(roots + "/real", node->config);
+    EXPECT_EQ(node->ask({"reload"})->ends(), 0) << reload();
+    ASSERT_EQ(lchown(node->config.c_str(), 54321, 54321), 0);
+    EXPECT_NE(reload().find("symbolic links"), std::string::npos) << reload();
+    std::filesystem::remove(node->config);
+    std::filesystem::create_symlink(roots, node->config);
+    EXPECT_NE(reload().find("cannot open: Is a directory"), std::string::npos) << reload();
+}
+
+TEST_F(Sandbox, ANodeOutlastsAnOpenerThatHangsAndEndsAfterOneThatHasEnded)
+{
+    ASSERT_TRUE(starts());
+    const pid_t opener = child("starling-opener");
+    kill(opener, SIGSTOP);
+    EXPECT_TRUE(
+        await("the reload fails", [&] { return reload().find("timed out") != std::string::npos; }));
+    EXPECT_NE(node->phase(), "");
+    kill(opener, SIGCONT);
+    EXPECT_TRUE(await("a reload works", [&] { return node->ask({"reload"})->ends() == 0; }));
+    kill(opener, SIGKILL);
+    reload();
+    EXPECT_EQ(node->process().ends(), 1);
+    EXPECT_TRUE(node->logs("starling-opener has ended"));
+}
+
+TEST_F(Sandbox, AControlSocketThatIsMadeAgainGivesTheNodesUserNoRights)
+{
+    ASSERT_TRUE(starts({"--security.user=54321", "--control.mode=0666"}));
+    std::filesystem::remove(node->socket);
+    ASSERT_TRUE(node->logs("is made again"));
+    Process other({"setpriv", "--reuid=54321", "--regid=54321", "--clear-groups",
+                   "--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search", SL_CLI_PROGRAM,
+                   "--socket", node->socket, "leave"});
+    EXPECT_NE(other.ends(), 0);
+    EXPECT_NE(other.err().find("admin_group"), std::string::npos) << other.err();
+}
+} // namespace
+} // namespace lab
