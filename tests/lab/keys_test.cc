@@ -368,6 +368,7 @@ TEST_F(Keys, TenMembersChangeToTheOperatorsKeyWhileAThiefOfTheOldOneAttacks)
     is_over = true;
     thief.join();
     for (const auto &node : cluster) {
+        ASSERT_FALSE(HasFailure()) << "each further check would wait a minute";
         EXPECT_TRUE(gets_safe(*node, new_key.id)) << node->name;
         EXPECT_TRUE(node->says({"keyring"}, "10 of 10"));
         EXPECT_EQ(suspicions_of(*node), 0) << node->name;
@@ -454,6 +455,7 @@ TEST_F(Keys, AMemberThatRestartsWithItsOldFileLacksTheNewKeyAgain)
     n(2).start(PATIENT);
     EXPECT_TRUE(gets_safe(n(1), ids)) << "as with a systemd credential";
     n(2).crash();
+    EXPECT_TRUE(waits_for(n(1), "n2 dead " + ids)) << "its last note does not count";
     give(2, old_key.line);
     n(2).start(PATIENT);
     EXPECT_TRUE(waits_for(n(1), "n2 alive " + old_key.id + " " + new_key.id));
