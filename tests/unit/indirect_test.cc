@@ -117,10 +117,10 @@ TEST_F(DetourProbes, AMemberBehindADetourIsProbedOutOfTurnOnceASecond)
     Start();
     ProbeDirectly();
     ProbeByHelper();
-    cluster.run(10 * kMs); // its last PING arrives
     m.received.clear();
     helpers[0].received.clear();
     sl_indirect_turn(&engine());
+    node().step(nullptr); // the cluster learns the probe's deadline
     ASSERT_TRUE(cluster.run_until([&] { return Asked(helpers[0]) == 1; }, kS));
     helpers[0].probe_frame(node(), SL_FRAME_ACK, NumberOfPing(), Body());
     ASSERT_TRUE(NeedsDetour(cluster, 1, "m"));

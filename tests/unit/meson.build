@@ -2,6 +2,7 @@ unit_sources = files(
   'base64_test.cc',
   'answers_test.cc',
   'admission_test.cc',
+  'reflection_test.cc',
   'bfd_board_test.cc',
   'bfd_echo_test.cc',
   'bfd_link_test.cc',

@@ -131,4 +131,36 @@ TEST_F(PlanesLiar, ThatClaimsAnAddressOfAnotherMemberHarmsNoPathOfThatMember)
     }
     EXPECT_EQ(Events(SL_EVENT_PLANE_DOWN) + Events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
+
+// The way back may be cut in the plane whose copies came first.
+TEST_F(Planes, APingIsAnsweredInEachPlaneUnderLoadAndAfterAPause)
+{
+    Form(2);
+    ClusterPacket ping;
+    int acks[SL_PLANES] = {};
+    cluster.tap = [&](const ClusterPacket &p) {
+        if (p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING && p.from.ip[15] == 2)
+            ping = p;
+        acks[p.to.plane] += p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_ACK && p.from.ip[15] == 1;
+    };
+    ASSERT_TRUE(cluster.run_until([&] { return !ping.bytes.empty(); }, kS));
+    const auto flood_then_ask_in_the_other_plane = [&] {
+        acks[0] = acks[1] = 0;
+        ping.from = Cluster::address_of(2);
+        for (int i = 0; i < 10000; i++)
+            cluster.node(1).receive(ping);
+        EXPECT_LT(acks[0], 10000);
+        ping.from = second_of(2);
+        cluster.node(1).receive(ping);
+        EXPECT_EQ(acks[1], 1);
+    };
+    flood_then_ask_in_the_other_plane();
+    cluster.reachable = [](int, int) { return false; };
+    cluster.pause(1);
+    cluster.pause(2);
+    cluster.run(2 * kS);
+    cluster.resume(1);
+    flood_then_ask_in_the_other_plane();
+}
+
 } // namespace
