@@ -19,6 +19,7 @@ local FRAMES = {
     [8] = "PULL",
     [9] = "STATE_REQUEST",
     [10] = "STATE",
+    [11] = "OLD_COUNTER",
 }
 local SUITES = {
     [1] = "AES-128-GCM",
@@ -39,21 +40,21 @@ end
 
 field("version", "uint8", "Version")
 field("type", "uint8", "Type", base.DEC, FRAMES)
-field("flags", "uint16", "Flags", base.HEX)
-field("sealed", "bool", "Sealed", 16, nil, 0x0001)
-field("suite", "uint16", "Suite", base.DEC, SUITES, 0x0300)
+field("flags", "uint8", "Flags", base.HEX)
+field("suite", "uint8", "Suite", base.DEC, SUITES)
+field("sealed", "bool", "Sealed", 8, nil, 0xff)
 field("cluster", "uint32", "Cluster", base.HEX)
 field("sender", "uint64", "Sender", base.HEX)
 field("sender.name", "string", "Sender's name")
-field("salt", "uint32", "Boot salt", base.HEX)
+field("salt", "uint64", "Boot salt", base.HEX)
 field("key", "uint16", "Key", base.HEX)
 field("check", "uint16", "Check", base.HEX)
-field("lane", "uint8", "Lane", base.DEC, nil, 0x3f)
+field("lane", "uint8", "Lane", base.DEC, nil, 0x7f)
 field("pair", "bool", "For one member", 8, nil, 0x80)
-field("from_greater", "bool", "From the greater id", 8, nil, 0x40)
 field("counter", "uint64", "Counter")
 field("probe", "uint32", "Probe or session", base.HEX)
-field("unsettled", "uint32", "Unsettled changes")
+field("unsettled", "uint24", "Unsettled changes", base.DEC, nil, 0x7fffff)
+field("joining", "bool", "Joining", 24, nil, 0x800000)
 field("view_hash", "uint64", "View hash", base.HEX)
 field("authority_revision", "uint64", "Authority revision")
 field("tag", "bytes", "Tag")
@@ -64,6 +65,8 @@ field("answer_time", "relative_time", "Time since the question")
 -- bodies
 field("target", "uint64", "Target", base.HEX)
 field("origin", "uint64", "Origin", base.HEX)
+field("old.lane", "uint8", "Lane of the refused frame")
+field("old.counter", "uint64", "Greatest counter accepted")
 field("first", "uint64", "First id", base.HEX)
 field("last", "uint64", "Last id", base.HEX)
 field("sync_salt", "uint64", "Salt", base.HEX)
@@ -600,28 +603,32 @@ end
 local function header(r, type)
     r:add("version", 1)
     r:add("type", 1)
-    local flags, flag_bytes = r:add("flags", 2)
-    flags:add(f["sealed"], flag_bytes)
-    flags:add(f["suite"], flag_bytes)
+    r:add("flags", 1)
+    local suite, suite_bytes = r:add("suite", 1)
+    suite:add(f["sealed"], suite_bytes)
     r:add("cluster", 4)
     local sender, id = r:id("sender")
     if names[r.frame.cluster .. id:bytes():tohex()] then
         r.tree:add(f["sender.name"], id, sender):set_generated()
     end
-    r:add("salt", 4)
+    r:add("salt", 8)
     local lane, lane_bytes = r:add("lane", 1)
     lane:add(f["pair"], lane_bytes)
-    lane:add(f["from_greater"], lane_bytes)
     local counter = r:take(7)
     r.tree:add(f["counter"], counter, counter:uint64())
     r:add("key", 2)
     r:add("check", 2)
     r:add("probe", 4)
-    r:add("unsettled", 4)
-    r:add("view_hash", 8)
-    r:add("authority_revision", 8)
     r:add("tag", 16)
     return sender
+end
+
+-- The part of the header that a sealed frame encrypts.
+local function view_summary(r)
+    r:add("authority_revision", 5)
+    local unsettled, unsettled_bytes = r:add("unsettled", 3)
+    unsettled:add(f["joining"], unsettled_bytes)
+    r:add("view_hash", 8)
 end
 
 -- Returns who is probed, if somebody is.
@@ -630,6 +637,11 @@ local function body(r, type)
         local target = r:id("target")
         r:id("origin")
         r:word()
+        return target
+    elseif type == 11 then
+        local target = r:id("target")
+        r:add("old.lane", 1)
+        r:add("old.counter", 7)
         return target
     elseif type ~= 5 and type ~= 8 then
         r:add("first", 8)
@@ -652,16 +664,14 @@ local function refusal(buffer)
         return "Version " .. buffer(0, 1):uint() .. " is not known"
     elseif not FRAMES[buffer(1, 1):uint()] then
         return "Type " .. buffer(1, 1):uint() .. " is not known"
-    end
-    local flags = buffer(2, 2):uint()
-    if flags % 256 > 1 or flags >= 0x400 or (flags % 2 == 1) ~= (flags >= 0x100) then
+    elseif buffer(2, 1):uint() ~= 0 then
         return "These flags are not known"
     end
 end
 
 -- `starling capture --decrypt` leaves no tag in a frame that it has opened.
 local function is_closed(buffer)
-    return buffer(2, 2):uint() % 2 == 1 and buffer(56, 16):bytes():tohex():find("[^0]") ~= nil
+    return buffer(3, 1):uint() ~= 0 and buffer(40, 16):bytes():tohex():find("[^0]") ~= nil
 end
 
 function starling.dissector(buffer, pinfo, root)
@@ -677,12 +687,13 @@ function starling.dissector(buffer, pinfo, root)
     local r = read(tree, buffer(), { cluster = buffer(4, 4):bytes():tohex() })
     local sender = header(r, type)
     local said = { FRAMES[type] .. " from " .. sender }
-    match(tree, pinfo, type, buffer(32, 4):uint())
+    match(tree, pinfo, type, buffer(36, 4):uint())
     if is_closed(buffer) then
         r:add("encrypted", r:left())
         pinfo.cols.info = said[1] .. ", sealed"
         return buffer:len()
     end
+    view_summary(r)
     local good, target = pcall(body, r, type)
     if not good then
         tree:add_proto_expert_info(malformed, "The frame is shorter than its type demands")
@@ -699,7 +710,7 @@ function starling.dissector(buffer, pinfo, root)
 end
 
 local function is_starling(buffer, pinfo, root)
-    if refusal(buffer) or buffer(4, 4):uint() == 0 or buffer(20, 8):uint64() == UInt64(0) then
+    if refusal(buffer) or buffer(4, 4):uint() == 0 or buffer(24, 8):uint64() == UInt64(0) then
         return false
     end
     starling.dissector(buffer, pinfo, root)

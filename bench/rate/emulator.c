@@ -133,7 +133,7 @@ static void answer_ping(struct bench_emulator *e, struct rte_mbuf *m)
 static void note_answer(struct bench_emulator *e, const uint8_t *payload, bool echoed,
                         uint64_t now_tsc)
 {
-    uint32_t number = bench_frames_number_of_probe(sl_be32_load(payload + BENCH_PROBE_AT));
+    uint32_t number = bench_frames_number_of_probe(sl_be32_load(payload + SL_HEADER_PROBE_AT));
     if (number >= BENCH_EMULATOR_FRAMES || e->due_tsc[number] == 0)
         return;
     double ns = (double)(now_tsc - e->due_tsc[number]) * 1e9 / (double)rte_get_tsc_hz();

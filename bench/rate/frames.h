@@ -12,7 +12,6 @@
 #include "lib/api/limits.h"
 #include "ports/net/net.h"
 
-#define BENCH_PROBE_AT    32 /* offset in a payload (lib/wire/WIRE.md) */
 /* A probe number's low bits are 1 + the frame's number; the other bits are a counter. */
 #define BENCH_NUMBER_BITS 13
 

@@ -222,7 +222,7 @@ static void prepare_forged(struct bench_library *l)
     prepare_frames(l, 0);
     for (uint32_t i = 0; i < BENCH_BATCH; i++) {
         uint8_t *frame = l->frames[i].bytes;
-        sl_envelope_stamp(frame, &l->sealing.ring.keys[0], sl_be32_load(frame + SL_HEADER_SALT_AT),
+        sl_envelope_stamp(frame, &l->sealing.ring.keys[0], sl_be64_load(frame + SL_HEADER_SALT_AT),
                           0, 1 + sl_prng_next(&l->random) % 1000);
         frame[AT_CHECK] ^= 0xff;
     }

@@ -80,18 +80,8 @@ static void prepare(const struct bench_sealing *s, const uint8_t *frame, uint32_
 {
     const struct sl_group_key *group = &s->ring.keys[0];
     const uint64_t secret[SL_SECRET_BYTES / 8] = {sl_be64_load(frame + SL_HEADER_SENDER_AT)};
-    if (s->node.pairs == NULL)
-        sl_envelope_key(s->aeads, group, frame, number, key);
-    else
-        sl_pair_key_prepare(key, &s->aeads[group->suite], (const uint8_t *)secret, group);
-}
-
-static uint8_t lane_of(const struct bench_sealing *s, const uint8_t *frame)
-{
-    if (s->node.pairs == NULL)
-        return 0;
-    const bool is_more = sl_be64_load(frame + SL_HEADER_SENDER_AT) > s->pairs.self_id;
-    return SL_LANE_PAIR | (is_more ? SL_LANE_FROM_MORE : 0);
+    sl_envelope_key(s->aeads, group, s->node.pairs != NULL ? (const uint8_t *)secret : NULL, frame,
+                    number, key);
 }
 
 void bench_senders_seal(struct bench_senders *s, uint32_t member, uint8_t *frame,
@@ -108,8 +98,8 @@ void bench_senders_seal(struct bench_senders *s, uint32_t member, uint8_t *frame
         memcpy(s->far_keys + key_at, key, s->key_bytes);
         *counter = (uint64_t)number << SL_KEY_FRAMES_BITS;
     }
-    sl_envelope_stamp(frame, &sealing->ring.keys[0], sl_be32_load(frame + SL_HEADER_SALT_AT),
-                      lane_of(sealing, frame), ++*counter);
+    sl_envelope_stamp(frame, &sealing->ring.keys[0], sl_be64_load(frame + SL_HEADER_SALT_AT),
+                      sealing->node.pairs != NULL ? SL_LANE_PAIR : 0, ++*counter);
     sl_envelope_text(&text, key, frame, length_bytes);
     sl_aead_seal_n(bench_senders_aead(s), &text, 1);
 }

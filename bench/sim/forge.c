@@ -7,7 +7,7 @@
 #include "lib/fast/lane.h"
 #include "lib/wire/frame.h"
 
-uint32_t sim_gossip_begin(struct sim_world *w, uint64_t sender_id, uint32_t boot_salt)
+uint32_t sim_gossip_begin(struct sim_world *w, uint64_t sender_id, uint64_t boot_salt)
 {
     struct sl_header header = {
         .type = SL_FRAME_GOSSIP,
@@ -51,7 +51,7 @@ static void send(struct sim_world *w, struct sim_node *member, const struct sim_
         return; /* no node can accuse itself: there is no such record */
     struct sim_node *sender = strange ? NULL : &w->nodes[a->from];
     uint64_t id = strange ? sim_stranger_id(&w->directory) : w->directory.entries[a->from].id;
-    uint32_t salt = strange ? 1 : sl_engine_fast(sender->engine)->boot_salt;
+    uint64_t salt = strange ? 1 : sl_engine_fast(sender->engine)->boot_salt;
     uint32_t length = sim_gossip_begin(w, id, salt);
     length = write_record(w, member, a, id, length);
     if (strange) {

@@ -9,4 +9,4 @@ struct sim_world;
 void sim_forge(struct sim_world *world, const struct sim_action *action);
 
 /* Writes the header of a gossip frame from `sender_id`. Returns the offset of its records. */
-uint32_t sim_gossip_begin(struct sim_world *world, uint64_t sender_id, uint32_t boot_salt);
+uint32_t sim_gossip_begin(struct sim_world *world, uint64_t sender_id, uint64_t boot_salt);

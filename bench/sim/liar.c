@@ -80,7 +80,7 @@ static void begin(struct sim_lie *l, uint8_t type, uint32_t probe)
         .sender_id = w->directory.entries[l->sender].id,
         .boot_salt = sl_engine_fast(w->nodes[l->plot->node].engine)->boot_salt,
         .probe = probe,
-        .unsettled = (uint32_t)sim_lie_number(l, 0, UINT32_MAX),
+        .unsettled = (uint32_t)sim_lie_number(l, 0, SL_UNSETTLED_MASK),
         .view_hash = sim_lie_number(l, sl_view_summary(view)->view_hash, UINT64_MAX),
         .authority_revision = sim_lie_number(l, 0, 1ull << 34),
     };
@@ -145,14 +145,15 @@ static uint64_t draw_counter(struct sim_lie *l, uint64_t usual)
     return (start_s + 2 - sim_lie_below(l, 5)) << SL_KEY_FRAMES_BITS | 1;
 }
 
-/* A NACK that makes its receiver count on from somewhere else. */
+/* Turns the frame into one that makes its receiver count on from somewhere else. */
 static void write_recount(struct sim_lie *l)
 {
     const uint64_t id = l->world->directory.entries[l->to].id;
     const uint64_t counter = draw_counter(l, l->world->nodes[l->to].sealing.seal.counter);
-    const struct sl_probe_body body = {id, id, sl_word(sl_key_number(counter) + 1, 0, SL_ALIVE)};
-    sl_probe_body_write(l->frame, &body);
-    sl_be64_store(l->frame + SL_HEADER_VIEW_HASH_AT, counter & SL_COUNTER_MAX);
+    const struct sl_old_counter_body body = {id, counter & SL_COUNTER_MAX};
+    l->frame[SL_HEADER_TYPE_AT] = SL_FRAME_OLD_COUNTER;
+    l->length_bytes = sl_frame_records_at(SL_FRAME_OLD_COUNTER);
+    sl_old_counter_body_write(l->frame, &body);
 }
 
 /* Other topics use a lane that the member does not, so that its own frames still count. */
@@ -166,7 +167,7 @@ static struct sim_envelope draw_envelope(struct sim_lie *l)
     };
     if (l->plot->topic != SIM_ABOUT_COUNTERS)
         return e;
-    e.boot_salt = (uint32_t)sim_lie_number(l, true_one->boot_salt, UINT32_MAX);
+    e.boot_salt = sim_lie_number(l, true_one->boot_salt, UINT64_MAX);
     e.lane = sim_lie_is_wild(l) ? (uint8_t)sim_lie_below(l, 256) : 0;
     e.counter = draw_counter(l, true_one->counter) & SL_COUNTER_MAX;
     return e;
@@ -207,7 +208,7 @@ static void send_unasked(struct sim_world *w, const struct sim_plot *p)
     if (!is_reached(w, p, l.to))
         return;
     l.sender = sim_lie_chance(&l, p->disguised_percent) ? sim_lie_member(&l) : p->node;
-    const uint32_t type = 1 + sim_lie_among(&l, p->frame_types, SL_FRAME_TYPE_END - 1);
+    const uint32_t type = 1 + sim_lie_among(&l, p->frame_types, SL_FRAME_STATE);
     begin(&l, (uint8_t)type, (uint32_t)sim_lie_number(&l, sim_lie_below(&l, 1u << 30), UINT32_MAX));
     write_body(&l);
     if (p->topic == SIM_ABOUT_COUNTERS && type == SL_FRAME_NACK)

@@ -170,6 +170,19 @@ void sim_sealing_rewind(struct sim_node *node, uint32_t frames)
 
 /* ---- liars ---- */
 
+/* Prepares the key of a stamped frame in `unproven`. peer_id: the other member, if the frame is one
+ * of a pair. Without the pair's secret it is the key for all, which no receiver tries. */
+static void prepare_key(struct sim_sealing *s, const struct sl_group_key *group,
+                        const uint8_t *frame, uint64_t peer_id)
+{
+    uint8_t secret[SL_SECRET_BYTES];
+    const uint64_t counter = sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX;
+    const bool is_pair = (frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0 && s->node.pairs != NULL &&
+                         peer_id != s->pairs.self_id && sl_pairs_read(&s->pairs, peer_id, secret);
+    sl_envelope_key(aeads, group, is_pair ? secret : NULL, frame, sl_key_number(counter),
+                    s->seal.unproven);
+}
+
 void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *e, uint8_t *frame,
                        uint32_t length_bytes, uint64_t to_id)
 {
@@ -180,10 +193,9 @@ void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *e, uint
         return;
     }
     const struct sl_group_key *group = &s->ring.keys[0];
-    const struct sl_aead_key *pair = e->lane & SL_LANE_PAIR ? sl_seal_pair(&s->seal, to_id) : NULL;
     sl_envelope_stamp(frame, group, e->boot_salt, e->lane, e->counter);
-    sl_envelope_key(aeads, group, frame, sl_key_number(e->counter), s->seal.unproven);
-    sl_envelope_text(&text, pair != NULL ? pair : s->seal.unproven, frame, length_bytes);
+    prepare_key(s, group, frame, to_id);
+    sl_envelope_text(&text, s->seal.unproven, frame, length_bytes);
     seal_n(NULL, &text, 1);
 }
 
@@ -197,14 +209,10 @@ bool sim_sealing_read(struct sim_node *node, uint8_t *frame, uint32_t length_byt
     if (sl_header_read(frame, length_bytes, &header) != SL_WIRE_OK)
         return false;
     const struct sl_group_key *group = sl_key_ring_find(&s->ring, header.key_id);
-    const struct sl_aead_key *key = s->seal.unproven;
-    if (header.lane & SL_LANE_PAIR)
-        key = sl_seal_pair(&s->seal, header.sender_id);
-    else if (group != NULL)
-        sl_envelope_key(aeads, group, frame, sl_key_number(header.counter), s->seal.unproven);
-    if (key == NULL || group == NULL)
+    if (group == NULL)
         return false;
-    sl_envelope_text(&text, key, frame, length_bytes);
+    prepare_key(s, group, frame, header.sender_id);
+    sl_envelope_text(&text, s->seal.unproven, frame, length_bytes);
     open_n(NULL, &text, 1);
     return text.is_good;
 }

@@ -40,7 +40,7 @@ void sim_sealing_rewind(struct sim_node *node, uint32_t frames);
 
 /* The fields of a header that sealing sets. */
 struct sim_envelope {
-    uint32_t boot_salt;
+    uint64_t boot_salt;
     uint8_t lane;
     uint64_t counter;
 };

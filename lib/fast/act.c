@@ -204,6 +204,8 @@ static inline bool read_body(struct sl_pass *pass, uint8_t type)
     memset(&pass->body, 0, sizeof(pass->body));
     if (sl_frame_is_gossip(type))
         return true;
+    if (type == SL_FRAME_OLD_COUNTER) /* in the clear: a sealed one ends when it is opened */
+        return false;
     sl_sync_body_read(pass->io->bytes, sync);
     return sl_sync_body_is_good(sync, type);
 }
@@ -229,6 +231,7 @@ static inline enum sl_drop accept(struct sl_pass *pass)
 {
     const struct sl_header *header = &pass->frame->header;
     const uint8_t type = header->type;
+    sl_header_take_summary(pass->io->bytes, &pass->frame->header);
     if (!read_body(pass, type))
         return SL_DROP_FRAME_FIELD;
 

@@ -3,7 +3,6 @@
 /* One frame on its way through the fast path's stages (stages.h), and the third of them. */
 #include <stdint.h>
 
-#include "lib/aead/aead.h"
 #include "lib/api/fast.h"
 #include "lib/wire/frame.h"
 
@@ -29,9 +28,8 @@ struct sl_frame {
     struct sl_frame_io *io;  /* set by the caller before admit */
     struct sl_header header; /* a copy, because the answer overwrites the buffer */
     struct sl_sender sender;
-    const struct sl_aead_key *pair; /* a sealed frame's pair key, from struct sl_sealed */
-    uint64_t relay_id;              /* RELAY only: the member that the frame goes to */
-    enum sl_verdict verdict;        /* DONE until act, unless an earlier stage decides */
+    uint64_t relay_id;       /* RELAY only: the member that the frame goes to */
+    enum sl_verdict verdict; /* DONE until act, unless an earlier stage decides */
 };
 
 /* Filters the records of an opened frame and writes the answer or relay in place. `now_ns` and

@@ -77,9 +77,11 @@ static inline void sl_lane_seal(struct sl_lane *lane, uint8_t *frame, uint32_t l
 }
 
 /* The boot salt in the frames that this node sends now. */
-static inline uint32_t sl_lane_boot_salt(const struct sl_lane *lane, const struct sl_fast *fast)
+static inline uint64_t sl_lane_boot_salt(const struct sl_lane *lane, const struct sl_fast *fast)
 {
-    return fast->boot_salt ^ (lane->seal != NULL ? sl_life_load(lane->seal->node).salt : 0);
+    if (lane->seal == NULL)
+        return fast->boot_salt;
+    return fast->boot_salt ^ sl_life_salt(lane->seal->node, sl_life_load(lane->seal->node));
 }
 
 /* The key for `blocks_sent`. It contains the peer's address, so that another node cannot take its

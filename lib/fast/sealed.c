@@ -25,65 +25,55 @@ static inline void refresh_seal(const struct sl_fast *fast, struct sl_lane *lane
 }
 
 /* The frame is genuine, but this lane has seen greater counters from its sender, because the
- * sender's clock or memory went back, or because another node had its name meanwhile. A NACK about
- * the sender itself says which counter was seen, and from when to count on. It is no longer than
- * the frame. Anybody can replay a frame from any address, so there are few such answers. */
+ * sender's clock or memory went back, or because another node had its name meanwhile. An
+ * OLD_COUNTER says which counter was seen. It is no longer than the frame. Anybody can replay a
+ * frame from any address, so there are few such answers. */
 static void answer_old_counter(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                                struct sl_frame *frame, uint64_t newest)
 {
     const uint8_t type = frame->header.type;
     const uint64_t sender_id = frame->header.sender_id;
-    const uint8_t lane_id = frame->header.lane & (uint8_t) ~(SL_LANE_PAIR | SL_LANE_FROM_MORE);
+    const uint8_t lane_id = frame->header.lane & (uint8_t)~SL_LANE_PAIR;
     bool has_room = type == SL_FRAME_PING || type == SL_FRAME_ACK || type == SL_FRAME_SYNC_REQUEST;
     /* Probes between pairs have lanes of their own, so they do not show that gossip is refused. */
     if (lane->seal->node->pairs != NULL && sl_frame_is_gossip(type))
-        has_room = frame->io->length_bytes >= SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
+        has_room = frame->io->length_bytes >= sl_frame_records_at(SL_FRAME_OLD_COUNTER);
     if (!has_room || newest == 0 || sender_id == fast->self_id ||
         now_ns - lane->old_life_told_ns < TELL_INTERVAL_NS)
         return;
     lane->old_life_told_ns = now_ns;
-    struct sl_header header = {
-        .type = SL_FRAME_NACK,
+    const struct sl_header header = {
+        .type = SL_FRAME_OLD_COUNTER,
         .cluster_id = fast->cluster_id,
         .sender_id = fast->self_id,
         .boot_salt = fast->boot_salt,
-        .view_hash = (uint64_t)lane_id << 56 | newest,
     };
-    struct sl_probe_body body = {
-        .target_id = sender_id,
-        .origin_id = sender_id,
-        .target_word = sl_word(sl_key_number(newest) + 1, 0, SL_ALIVE),
-    };
+    const struct sl_old_counter_body body = {sender_id, (uint64_t)lane_id << 56 | newest};
     sl_header_write(frame->io->bytes, &header);
-    sl_probe_body_write(frame->io->bytes, &body);
-    frame->io->length_bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
+    sl_old_counter_body_write(frame->io->bytes, &body);
+    frame->io->length_bytes = sl_frame_records_at(SL_FRAME_OLD_COUNTER);
     frame->verdict = SL_VERDICT_ANSWER;
 }
 
 /* Members' clocks usually differ by less than this. */
 #define CLOCKS_DIFFER_S 60
 
-/* Handles a NACK about an old counter; false: the frame is something else. Any holder of the
- * cluster's key can send one, so this node moves its counter only to values that all others accept,
- * even if their clocks are behind. */
-static bool takes_nack_of_self(const struct sl_fast *fast, const struct sl_lane *lane,
-                               const struct sl_frame *frame)
+/* Any holder of the cluster's key can send an OLD_COUNTER, so this node moves its counter only to
+ * values that all others accept, even if their clocks are behind. */
+static void take_old_counter(const struct sl_fast *fast, const struct sl_lane *lane,
+                             const uint8_t *frame)
 {
-    struct sl_probe_body body;
-    if (__builtin_expect(frame->header.type != SL_FRAME_NACK, 1))
-        return false;
-    sl_probe_body_take(frame->io->bytes, &body);
-    if (body.target_id != fast->self_id || body.origin_id != fast->self_id)
-        return false;
-    const uint64_t sign = sl_be64_load(frame->io->bytes + AT_TAG);
-    if (body.target_word + sl_word(CLOCKS_DIFFER_S, 0, SL_ALIVE) <=
-        __atomic_load_n(&fast->word_most, __ATOMIC_RELAXED))
-        sl_life_note_heard(lane->seal->node, frame->header.view_hash,
-                           (uint32_t)sl_word_generation(body.target_word), sign);
+    struct sl_old_counter_body body;
+    sl_old_counter_body_read(frame, &body);
+    if (body.member_id != fast->self_id)
+        return;
+    const uint64_t sign = sl_be64_load(frame + AT_TAG);
+    const uint64_t from_s = sl_key_number(body.lane_counter & SL_COUNTER_MAX) + 1ull;
+    const uint64_t most_s = sl_word_generation(__atomic_load_n(&fast->word_most, __ATOMIC_RELAXED));
+    if (from_s + CLOCKS_DIFFER_S <= most_s)
+        sl_life_note_heard(lane->seal->node, body.lane_counter, (uint32_t)from_s, sign);
     else
-        sl_life_note_too_late(lane->seal->node, frame->header.view_hash, lane->seal->heard.now_s,
-                              sign);
-    return true;
+        sl_life_note_too_late(lane->seal->node, body.lane_counter, lane->seal->heard.now_s, sign);
 }
 
 /* ---- the stages ---- */
@@ -92,7 +82,7 @@ static bool takes_nack_of_self(const struct sl_fast *fast, const struct sl_lane 
 static inline bool is_over_share(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                                  const struct sl_header *header)
 {
-    return header->type > SL_FRAME_PING_REQ &&
+    return header->type > SL_FRAME_PING_REQ && header->type != SL_FRAME_OLD_COUNTER &&
            sl_share_is_over(&lane->shares, sl_share_id(header), now_ns,
                             __atomic_load_n(&fast->byte_cap, __ATOMIC_RELAXED));
 }
@@ -104,7 +94,6 @@ static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_
     struct sl_frame *whose[SL_SEAL_GROUP];
     uint32_t taken = 0;
     for (uint32_t i = 0; i < count; i++) {
-        frames[i].pair = NULL;
         if (frames[i].verdict == SL_VERDICT_DROP)
             continue;
         if (__builtin_expect(is_over_share(fast, lane, now_ns, &frames[i].header), 0)) {
@@ -123,11 +112,10 @@ static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_
             sl_frame_refuse(lane, whose[i], refused);
             if (refused == SL_DROP_OLD_BOOT || refused == SL_DROP_REPLAYED)
                 answer_old_counter(fast, lane, now_ns, whose[i], sealed[i].newest);
-        } else if (takes_nack_of_self(fast, lane, whose[i])) {
+        } else if (__builtin_expect(whose[i]->header.type == SL_FRAME_OLD_COUNTER, 0)) {
+            take_old_counter(fast, lane, whose[i]->io->bytes);
             whose[i]->verdict = SL_VERDICT_DROP;
         }
-        if (refused == SL_DROP_COUNT)
-            whose[i]->pair = sealed[i].pair;
     }
 }
 
@@ -135,7 +123,6 @@ void sl_sealed_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t n
                     struct sl_frame *frames, uint32_t count)
 {
     refresh_seal(fast, lane, now_ns);
-    lane->seal->pair_keys.has_replaced = false;
     for (uint32_t at = 0; at < count; at += SL_SEAL_GROUP)
         open_group(fast, lane, now_ns, frames + at,
                    count - at < SL_SEAL_GROUP ? count - at : SL_SEAL_GROUP);

@@ -9,7 +9,7 @@ static inline void sl_frame_refuse(struct sl_lane *lane, struct sl_frame *frame,
                                    enum sl_drop reason)
 {
     frame->verdict = SL_VERDICT_DROP;
-    frame->header.flags = 0; /* no later stage opens it */
+    frame->header.suite = 0; /* no later stage opens it */
     sl_refused_note(&lane->refused[reason], &frame->io->from,
                     reason == SL_DROP_KEY_UNKNOWN ? frame->header.key_id : 0);
     sl_count(&lane->counters->drops[reason], 1);

@@ -52,7 +52,7 @@ void sl_fast_admit(const struct sl_fast *fast, struct sl_lane *lane, struct sl_f
 
 static inline void open_plain(struct sl_lane *lane, struct sl_frame *frame)
 {
-    if (__builtin_expect(frame->header.flags != 0, 0))
+    if (__builtin_expect(frame->header.suite != 0, 0))
         sl_frame_refuse(lane, frame, SL_DROP_KEY_UNKNOWN);
 }
 

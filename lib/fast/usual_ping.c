@@ -23,10 +23,10 @@ static void make_match(struct sl_usual *u)
     must_be(u, AT_VERSION, SL_WIRE_VERSION, 1);
     must_be(u, SL_HEADER_TYPE_AT, SL_FRAME_PING, 1);
     must_be(u, AT_CLUSTER, u->fast->cluster_id, 4);
-    if (u->lane->seal == NULL) { /* else these fields were checked when the frame was opened */
-        must_be(u, AT_FLAGS, 0, 2);
-        must_be(u, AT_KEY, 0, 4); /* key id and check */
-        u->mask[SL_HEADER_LANE_AT] = SL_LANE_PAIR | SL_LANE_FROM_MORE;
+    if (u->lane->seal == NULL) {    /* else these fields were checked when the frame was opened */
+        must_be(u, AT_FLAGS, 0, 2); /* and the suite */
+        must_be(u, SL_HEADER_KEY_AT, 0, 4); /* key id and check */
+        u->mask[SL_HEADER_LANE_AT] = SL_LANE_PAIR;
         must_be(u, AT_TAG, 0, 8);
         must_be(u, AT_TAG + 8, 0, 8);
     }

@@ -97,7 +97,8 @@ static inline __attribute__((always_inline)) bool sl_usual_matches(const struct 
     memcpy(&ping->probe, frame + SL_HEADER_PROBE_AT, sizeof(ping->probe));
     ping->sender_id = sl_be64_load(frame + SL_HEADER_SENDER_AT);
     ping->origin_id = sl_be64_load(frame + AT_ORIGIN);
-    ping->is_settled = (sl_be32_load(frame + SL_HEADER_PROBE_AT + 4) | u->unsettled) == 0;
+    ping->is_settled =
+        ((sl_be32_load(frame + SL_HEADER_SUMMARY_AT + 4) & SL_UNSETTLED_MASK) | u->unsettled) == 0;
     if (__builtin_expect(u->denied != NULL, 0) && sl_denied_has(u->denied, ping->sender_id))
         return false;
     /* One verdict over all fields, because a jump for each costs more. */

@@ -115,7 +115,7 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
         .cluster_id = e->cluster.id,
         .signed_news_if_equal =
             SL_RECORDS_NEWS_IF_EQUAL | (takes_unsigned ? 1u << SL_RECORD_ALIVE : 0),
-        .boot_salt = (uint32_t)sl_random_next(&e->random),
+        .boot_salt = sl_random_next(&e->random),
         .frame_bytes = e->config.frame_bytes,
         .zone_of_slot = e->zones.of_slot,
         .byte_cap = sl_budget_cap(e),

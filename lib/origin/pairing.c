@@ -14,17 +14,16 @@
 static void bind(const struct sl_pairing *p, uint64_t id, const uint8_t *key,
                  const uint8_t shared[SL_SECRET_BYTES], uint8_t secret[SL_SECRET_BYTES])
 {
-    static const char label[] = "starling 1 pair";
-    const size_t label_bytes = sizeof(label) - 1;
-    uint8_t info[sizeof(label) - 1 + 2 * (8 + SL_PUBLIC_KEY_BYTES)], *at = info + label_bytes;
+    uint8_t info[2 * (8 + SL_PUBLIC_KEY_BYTES)], uniform[SL_SECRET_BYTES];
     const uint64_t self_id = p->pairs->self_id;
     const bool is_less = self_id < id;
-    memcpy(info, label, label_bytes);
-    sl_be64_store(at, is_less ? self_id : id);
-    sl_be64_store(at + 8, is_less ? id : self_id);
-    memcpy(at + 16, is_less ? p->public_key : key, SL_PUBLIC_KEY_BYTES);
-    memcpy(at + 16 + SL_PUBLIC_KEY_BYTES, is_less ? key : p->public_key, SL_PUBLIC_KEY_BYTES);
-    sl_derive(shared, info, sizeof(info), secret, SL_SECRET_BYTES);
+    sl_be64_store(info, is_less ? self_id : id);
+    sl_be64_store(info + 8, is_less ? id : self_id);
+    memcpy(info + 16, is_less ? p->public_key : key, SL_PUBLIC_KEY_BYTES);
+    memcpy(info + 16 + SL_PUBLIC_KEY_BYTES, is_less ? key : p->public_key, SL_PUBLIC_KEY_BYTES);
+    sl_extract("starling 1 pair", shared, uniform);
+    sl_derive(uniform, info, sizeof(info), secret, SL_SECRET_BYTES);
+    explicit_bzero(uniform, sizeof(uniform));
 }
 
 static bool make(struct sl_pairing *p, uint32_t slot, bool is_wanted)

@@ -41,16 +41,6 @@ bool sl_associations_create(struct sl_associations *table, struct sl_arena *aren
     return table->keys != NULL;
 }
 
-void sl_associations_forget_keys(struct sl_associations *table, uint64_t ring_number)
-{
-    const uint32_t count = table->slots_used > 0 ? (table->bucket_mask + 1) * SL_BUCKET_PLACES : 0;
-    table->ring_number = ring_number;
-    for (uint32_t i = 0; i < count; i++) {
-        if (table->each[i].key_id != 0) /* pages without senders stay untouched */
-            table->each[i].key_id = 0;
-    }
-}
-
 /* Finds the places in which a lane's associations may lie; returns how many. */
 static uint32_t places_of(const struct sl_associations *table, uint64_t sender_id, uint8_t lane,
                           struct sl_association *places[2 * SL_BUCKET_PLACES])
@@ -170,4 +160,13 @@ struct sl_association *sl_associations_add(struct sl_associations *table,
                                  .slot = slot};
     memset(sl_association_replay(table, a), 0, sizeof(struct sl_replay));
     return a;
+}
+
+void sl_associations_forget_keys(struct sl_associations *table)
+{
+    const uint32_t count = table->slots_used == 0 ? 0 : (table->bucket_mask + 1) * SL_BUCKET_PLACES;
+    for (uint32_t i = 0; i < count; i++) {
+        if (table->each[i].key_id != 0) /* leaves unused pages untouched */
+            table->each[i].key_id = 0;
+    }
 }

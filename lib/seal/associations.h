@@ -34,9 +34,9 @@ __BEGIN_DECLS
 struct sl_association {
     uint64_t sender_id; /* 0: free */
     uint64_t newest;    /* greatest counter accepted */
-    uint32_t boot_salt;
-    uint32_t key_number; /* sl_key_number() of the prepared key */
-    uint16_t key_id;     /* the group key that it comes from; 0: to be prepared anew */
+    uint64_t boot_salt;
+    uint16_t key_id; /* the group key that the prepared key comes from; 0: none is prepared. Its
+                        number is that of `newest` */
     uint8_t lane;
     bool is_ahead : 1;  /* it began in the far future */
     bool is_recent : 1; /* used since this bucket last had to make room */
@@ -52,8 +52,7 @@ struct sl_associations {
     uint32_t slots_used;
     uint32_t key_bytes;
     uint32_t bucket_mask;
-    uint64_t now_s;       /* since 1970, by this node's clock; the owner refreshes it */
-    uint64_t ring_number; /* of the ring that the prepared keys come from */
+    uint64_t now_s; /* since 1970, by this node's clock; the owner refreshes it */
 };
 
 /* Room for all members with two associations each. prepared_bytes: the size of a prepared key. The
@@ -104,24 +103,25 @@ static inline struct sl_association *sl_associations_find(const struct sl_associ
     return NULL;
 }
 
-/* The greatest counter that was accepted from this lane; 0: none. If the header's life is from the
- * far future, only such lives count, else only the other lives. So a forged life does not block a
- * real one. */
+/* The greatest counter that was accepted from this lane; 0: none. If the header's life is from
+ * the far future, only such lives count, else only the other lives. So a forged life does not
+ * block a real one. */
 uint64_t sl_associations_newest(const struct sl_associations *table,
                                 const struct sl_header *header);
 
-/* Can an honest sender have reached this counter? `a`: the association of the header's life; NULL:
- * there is none yet. */
+/* Can an honest sender have reached this counter? `a`: the association of the header's life;
+ * NULL: there is none yet. */
 bool sl_associations_allow(const struct sl_associations *table, const struct sl_association *a,
                            const struct sl_header *header);
 
-/* Makes an association for the sender of this frame. If there is no room, it replaces one that was
- * not used lately, preferring the oldest. The caller sets its key. */
+/* Makes an association for the sender of this frame. If there is no room, it replaces one that
+ * was not used lately, preferring the oldest. The caller sets its key. */
 struct sl_association *sl_associations_add(struct sl_associations *table,
                                            const struct sl_header *header);
 
-/* Marks all keys to be prepared anew, because a key of the new ring may have the id of one that is
- * gone. The replay windows stay, so a key that comes back opens no frame twice. */
-void sl_associations_forget_keys(struct sl_associations *table, uint64_t ring_number);
+/* Marks all keys to be prepared anew: a key of a new ring may have the id of one that is gone,
+ * and a pair may have a new secret. The replay windows stay, so a key that comes back opens no
+ * frame twice. */
+void sl_associations_forget_keys(struct sl_associations *table);
 
 __END_DECLS

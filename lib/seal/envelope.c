@@ -3,20 +3,28 @@
 
 #include <string.h>
 
-_Static_assert((SL_SUITE_COUNT - 1) << SL_SUITE_SHIFT <= SL_FRAME_SUITE, "a flag for each suite");
-_Static_assert(SL_HEADER_LANE_AT + 8 - SL_NONCE_AT == SL_AEAD_NONCE_BYTES, "up to the counter");
+#define LABEL_BYTES  16
+#define SENDER_BYTES (SL_HEADER_LANE_AT - AT_CLUSTER) /* cluster, sender, boot salt */
 
 void sl_envelope_key(const struct sl_aead *aeads, const struct sl_group_key *group,
-                     const uint8_t *frame, uint32_t number, struct sl_aead_key *key)
+                     const uint8_t *pair_secret, const uint8_t *frame, uint32_t number,
+                     struct sl_aead_key *key)
 {
-    static const char label[] = "starling 1 frame";
-    const size_t label_bytes = sizeof(label) - 1;
-    uint8_t info[sizeof(label) - 1 + 20], raw[SL_AEAD_KEY_BYTES_MAX];
-    const struct sl_aead *aead = &aeads[group->suite];
-    memcpy(info, label, label_bytes);
-    memcpy(info + label_bytes, frame + AT_CLUSTER, 16); /* cluster, sender, boot salt */
-    sl_be32_store(info + label_bytes + 16, number);
-    sl_derive(group->secret, info, sizeof(info), raw, sl_suite_key_bytes(aead->suite));
-    sl_aead_key_set(aead, key, raw);
+    struct {
+        uint8_t label[LABEL_BYTES], suite, sender[SENDER_BYTES], number[4];
+        uint8_t group_secret[SL_SECRET_BYTES]; /* for a pair only: who lacks the group key is out */
+    } info = {.suite = group->suite};
+    uint8_t raw[SL_AEAD_KEY_BYTES_MAX];
+    const uint32_t raw_bytes = sl_suite_key_bytes((enum sl_suite)group->suite);
+    memcpy(info.label, "starling 1 frame", LABEL_BYTES);
+    memcpy(info.sender, frame + AT_CLUSTER, SENDER_BYTES);
+    sl_be32_store(info.number, number);
+    memcpy(info.group_secret, group->secret, SL_SECRET_BYTES);
+    if (pair_secret != NULL)
+        sl_derive(pair_secret, &info, sizeof(info), raw, raw_bytes);
+    else
+        sl_derive(group->secret, &info, sizeof(info) - SL_SECRET_BYTES, raw, raw_bytes);
+    sl_aead_key_set(&aeads[group->suite], key, raw);
+    explicit_bzero(&info, sizeof(info));
     explicit_bzero(raw, sizeof(raw));
 }

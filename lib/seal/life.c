@@ -1,22 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/seal/life.h"
 
-/* Two members keep their key over all their lives, so only the salt keeps the nonces of two lives
- * apart that count alike. Whoever has the cluster's key chooses the sign and the counters. */
-static uint32_t salt_after(const struct sl_seal_node *node, struct sl_life now, uint64_t sign)
-{
-    const uint64_t text[] = {(uint64_t)now.count_from << 32 | now.salt, sign};
-    return (uint32_t)sl_hash(&node->secret, text, sizeof(text));
-}
-
+/* Only the salt keeps the keys of two lives apart that count alike. Whoever has the cluster's key
+ * chooses the sign and the counters, so the salt comes from a secret. */
 static void begin(struct sl_seal_node *node, struct sl_life now, uint32_t count_from, uint64_t sign)
 {
-    struct sl_life next = {
-        .count_from = count_from,
-        .salt = salt_after(node, now, sign),
-    };
+    const uint64_t text[] = {now.count_from, sl_life_salt(node, now), sign};
+    const uint64_t salt = sl_hash(&node->secret, text, sizeof(text));
+    struct sl_life next = {.count_from = count_from, .salt = (uint32_t)salt};
+    __atomic_store_n(&node->salt_high, (uint32_t)(salt >> 32), __ATOMIC_RELAXED);
     /* If another thread was first, its life is just as new. */
-    (void)__atomic_compare_exchange(&node->life, &now, &next, false, __ATOMIC_RELAXED,
+    (void)__atomic_compare_exchange(&node->life, &now, &next, false, __ATOMIC_RELEASE,
                                     __ATOMIC_RELAXED);
 }
 
@@ -44,7 +38,7 @@ void sl_life_note_heard(struct sl_seal_node *node, uint64_t lane_counter, uint32
         sl_life_renew(node, count_from, sign);
 }
 
-/* After a return the same counters can be used again, and among 2^16 such lives two have one salt.
+/* After a return the same counters can be used again, and among 2^32 such lives two have one salt.
  * So each return waits twice as long as the one before. */
 static bool take_return(struct sl_seal_node *node, uint64_t now_s)
 {

@@ -51,36 +51,31 @@ static bool opens(const struct sl_aead *aead, const struct sl_aead_key *key,
     return text.is_good;
 }
 
-/* The key for a frame of a life that is new to this lane. A pair's key is prepared already, unless
- * the member is new to the lane. *slot is set for a pair's key. NULL: the pair's secret is not
- * there. */
-static const struct sl_aead_key *first_key(struct sl_seal *s, const struct candidate *c,
-                                           uint32_t *slot)
+/* Prepares the frame's key in s->unproven. false: the pair's secret is not there. */
+static bool prepare_key(struct sl_seal *s, const struct candidate *c)
 {
     const struct sl_header *header = c->frame->header;
-    if (!is_of_pair(c->frame)) {
-        sl_envelope_key(s->node->aeads, c->group, c->frame->frame, sl_key_number(header->counter),
-                        s->unproven);
-        return s->unproven;
-    }
-    *slot = sl_pair_keys_find(&s->pair_keys, s->node->pairs, s->node->aeads, c->group,
-                              header->sender_id);
-    return *slot != SL_PAIR_SLOT_NONE ? sl_pair_key_at(&s->pair_keys, *slot) : NULL;
+    const bool is_pair = is_of_pair(c->frame);
+    uint8_t secret[SL_SECRET_BYTES];
+    if (is_pair && !sl_pairs_read(s->node->pairs, header->sender_id, secret))
+        return false;
+    sl_envelope_key(s->node->aeads, c->group, is_pair ? secret : NULL, c->frame->frame,
+                    sl_key_number(header->counter), s->unproven);
+    explicit_bzero(secret, sizeof(secret));
+    return true;
 }
 
-static void keep_key(struct sl_seal *s, const struct candidate *c, struct sl_association *a,
-                     uint32_t slot)
+static void keep_key(struct sl_seal *s, const struct candidate *c, struct sl_association *a)
 {
+    const struct sl_header *header = c->frame->header;
+    if (sl_key_number(header->counter) < sl_key_number(a->newest))
+        return; /* a late frame: its sender has gone on to the next key */
     a->key_id = c->group->id;
-    a->key_number = slot;
-    c->frame->pair = NULL;
+    memcpy(sl_association_key(c->heard, a), s->unproven, c->heard->key_bytes);
     if (is_of_pair(c->frame)) {
-        c->frame->pair = sl_pair_key_at(&s->pair_keys, slot);
-        s->pair_keys.each[slot].boot_salt = c->frame->header->boot_salt;
-        return;
+        const uint32_t slot = sl_pair_keys_meet(&s->pair_keys, header->sender_id);
+        s->pair_keys.each[slot].boot_salt = header->boot_salt;
     }
-    a->key_number = sl_key_number(c->frame->header->counter);
-    memcpy(sl_association_key(&s->heard, a), s->unproven, s->heard.key_bytes);
 }
 
 /* Opens a frame of a life that is new to this lane, or under a key that is not prepared. Nothing is
@@ -91,7 +86,6 @@ static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
     const struct sl_header *header = c->frame->header;
     struct sl_association *a = c->association;
     uint64_t newest = a != NULL ? 0 : sl_associations_newest(c->heard, header);
-    uint32_t slot = SL_PAIR_SLOT_NONE;
     bool is_old = header->counter <= newest;
     c->frame->newest = 0;
     if (!sl_associations_allow(c->heard, a, header))
@@ -99,10 +93,9 @@ static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
     if (is_old && s->old_lives_left == 0)
         return SL_DROP_OLD_BOOT;
     s->old_lives_left -= is_old;
-    const struct sl_aead_key *key = first_key(s, c, &slot);
-    if (key == NULL)
+    if (!prepare_key(s, c))
         return SL_DROP_PAIR_UNKNOWN;
-    if (!opens(&s->node->aeads[c->group->suite], key, c->frame))
+    if (!opens(&s->node->aeads[c->group->suite], s->unproven, c->frame))
         return SL_DROP_FORGED;
     if (is_old) {
         c->frame->newest = newest;
@@ -110,7 +103,7 @@ static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
     }
     if (a == NULL)
         a = sl_associations_add(c->heard, header);
-    keep_key(s, c, a, slot);
+    keep_key(s, c, a);
     return note(c, a);
 }
 
@@ -119,25 +112,13 @@ static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
 static __attribute__((noinline)) enum sl_drop open_replayed(struct sl_seal *s,
                                                             const struct candidate *c)
 {
-    uint32_t slot;
     c->frame->newest = 0;
     if (s->old_lives_left == 0)
         return SL_DROP_REPLAYED;
     s->old_lives_left--;
-    const struct sl_aead_key *key = first_key(s, c, &slot);
-    if (key != NULL && opens(&s->node->aeads[c->group->suite], key, c->frame))
+    if (prepare_key(s, c) && opens(&s->node->aeads[c->group->suite], s->unproven, c->frame))
         c->frame->newest = sl_associations_newest(c->heard, c->frame->header);
     return SL_DROP_REPLAYED;
-}
-
-/* Only the greater of a pair's two members sets SL_LANE_FROM_MORE. So neither accepts its own
- * frames back, and the two never use one nonce. */
-static inline bool is_for_pair(const struct sl_seal *s, const struct sl_header *header)
-{
-    const struct sl_pairs *pairs = s->node->pairs;
-    const bool is_from_more = (header->lane & SL_LANE_FROM_MORE) != 0;
-    return pairs != NULL && header->sender_id != pairs->self_id &&
-           is_from_more == (header->sender_id > pairs->self_id);
 }
 
 /* The checks that need only the header. */
@@ -146,12 +127,12 @@ static inline enum sl_drop judge(const struct sl_seal *s, const struct sl_key_ri
 {
     const struct sl_header *header = f->header;
     uint64_t lane_counter = sl_be64_load(f->frame + SL_HEADER_LANE_AT);
-    if (__builtin_expect(header->flags == 0, 0))
+    if (__builtin_expect(header->suite == 0, 0))
         return SL_DROP_NOT_SEALED;
     const struct sl_group_key *key = sl_key_ring_find(ring, header->key_id);
-    if (__builtin_expect(key == NULL || key->suite != header->flags >> SL_SUITE_SHIFT, 0))
+    if (__builtin_expect(key == NULL || key->suite != header->suite, 0))
         return SL_DROP_KEY_UNKNOWN;
-    if ((header->lane & SL_LANE_PAIR) != 0 && !is_for_pair(s, header))
+    if (is_of_pair(f) && (s->node->pairs == NULL || header->sender_id == s->node->pairs->self_id))
         return SL_DROP_PAIR_UNKNOWN;
     *group = key;
     uint16_t check = sl_be16_load(f->frame + AT_CHECK);
@@ -171,26 +152,19 @@ static void open_batch(struct sl_seal *s, struct batch *b)
     b->count = 0;
 }
 
-/* NULL: the key of this life, or of this pair, is not prepared. */
-static inline const struct sl_aead_key *prepared_key(const struct sl_seal *s,
-                                                     const struct candidate *c, bool is_pair)
+/* NULL: the frame's key is not prepared. */
+static inline const struct sl_aead_key *prepared_key(const struct candidate *c)
 {
     const struct sl_association *a = c->association;
-    if (a == NULL)
-        return NULL;
-    if (is_pair)
-        return sl_pair_key_is(&s->pair_keys, a->key_number, a->sender_id, c->group->id)
-                   ? sl_pair_key_at(&s->pair_keys, a->key_number)
-                   : NULL;
-    return a->key_id == c->group->id && a->key_number == sl_key_number(c->frame->header->counter)
-               ? sl_association_key(&s->heard, a)
+    return a != NULL && a->key_id == c->group->id &&
+                   sl_key_number(a->newest) == sl_key_number(c->frame->header->counter)
+               ? sl_association_key(c->heard, a)
                : NULL;
 }
 
 static inline __attribute__((always_inline)) void
-open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b, bool has_pairs)
+open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
 {
-    const bool is_pair = has_pairs && is_of_pair(c->frame);
     const uint64_t counter = c->frame->header->counter;
     if (__builtin_expect(b->has_changed, 0))
         c->association = sl_associations_find(c->heard, c->frame->header);
@@ -199,7 +173,7 @@ open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b, bool has
         c->frame->refused = open_replayed(s, c);
         return;
     }
-    const struct sl_aead_key *key = prepared_key(s, c, is_pair);
+    const struct sl_aead_key *key = prepared_key(c);
     bool is_first = key == NULL;
     if (__builtin_expect(is_first || b->suite != c->group->suite, 0))
         open_batch(s, b); /* the batch may use an association that this frame changes */
@@ -209,7 +183,6 @@ open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b, bool has
         return;
     }
     b->suite = c->group->suite;
-    c->frame->pair = is_pair ? key : NULL;
     sl_envelope_text(&b->texts[b->count], key, c->frame->frame, c->frame->length_bytes);
     b->candidates[b->count++] = c;
 }
@@ -240,8 +213,6 @@ find_candidates(struct sl_seal *s, const struct sl_key_ring *ring, struct sl_sea
         if (a == NULL)
             continue;
         __builtin_prefetch(sl_replay_word(sl_association_replay(heard, a), counter), 1);
-        if (has_pairs && is_of_pair(c->frame))
-            __builtin_prefetch(&s->pair_keys.each[a->key_number]);
     }
     return found;
 }
@@ -257,13 +228,16 @@ open_all(struct sl_seal *s, struct sl_sealed *frames, uint32_t count, bool has_p
     b.count = 0;
     b.suite = SL_SUITE_NONE;
     b.has_changed = false;
-    if (__builtin_expect(s->heard.ring_number != ring->number, 0))
-        sl_associations_forget_keys(&s->heard, ring->number);
+    if (__builtin_expect(s->heard_ring_number != ring->number, 0)) {
+        s->heard_ring_number = ring->number;
+        sl_associations_forget_keys(&s->heard);
+        sl_associations_forget_keys(&s->pair_heard);
+    }
     if (has_pairs)
-        sl_pair_keys_refresh(&s->pair_keys, s->node->pairs, ring);
+        sl_seal_refresh_pairs(s);
     uint32_t found = find_candidates(s, ring, frames, count, candidates, has_pairs);
     for (uint32_t i = 0; i < found; i++)
-        open_candidate(s, &candidates[i], &b, has_pairs);
+        open_candidate(s, &candidates[i], &b);
     open_batch(s, &b);
 }
 

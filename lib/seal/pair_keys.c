@@ -64,50 +64,19 @@ static uint32_t take(struct sl_pair_keys *keys, uint64_t id)
     return *(idle != NULL ? idle : place(keys, id, 0)) - 1;
 }
 
-void sl_pair_key_prepare(struct sl_aead_key *key, const struct sl_aead *aead,
-                         const uint8_t secret[SL_SECRET_BYTES], const struct sl_group_key *group)
+uint32_t sl_pair_keys_meet(struct sl_pair_keys *keys, uint64_t peer_id)
 {
-    static const char label[] = "starling 1 pair frame";
-    const size_t label_bytes = sizeof(label) - 1;
-    uint8_t info[sizeof(label) - 1 + SL_SECRET_BYTES], raw[SL_AEAD_KEY_BYTES_MAX];
-    memcpy(info, label, label_bytes);
-    memcpy(info + label_bytes, group->secret, SL_SECRET_BYTES);
-    sl_derive(secret, info, sizeof(info), raw, sl_suite_key_bytes(aead->suite));
-    sl_aead_key_set(aead, key, raw);
-    explicit_bzero(info, sizeof(info));
-    explicit_bzero(raw, sizeof(raw));
-}
-
-uint32_t sl_pair_keys_find(struct sl_pair_keys *keys, struct sl_pairs *pairs,
-                           const struct sl_aead *aeads, const struct sl_group_key *group,
-                           uint64_t peer_id)
-{
-    uint8_t secret[SL_SECRET_BYTES];
     uint32_t slot = sl_pair_keys_met(keys, peer_id);
-    if (slot == SL_PAIR_SLOT_NONE || keys->each[slot].group_id != group->id) {
-        if (!sl_pairs_read(pairs, peer_id, secret))
-            return SL_PAIR_SLOT_NONE;
-        if (slot == SL_PAIR_SLOT_NONE)
-            slot = take(keys, peer_id);
-        keys->has_replaced |= keys->each[slot].peer_id != 0;
-        if (keys->each[slot].peer_id != peer_id)
-            keys->each[slot] = (struct sl_pair_key){.peer_id = peer_id};
-        keys->each[slot].group_id = group->id;
-        sl_pair_key_prepare(sl_pair_key_at(keys, slot), &aeads[group->suite], secret, group);
-        explicit_bzero(secret, sizeof(secret));
+    if (slot == SL_PAIR_SLOT_NONE) {
+        slot = take(keys, peer_id);
+        keys->each[slot] = (struct sl_pair_key){.peer_id = peer_id};
     }
     keys->each[slot].is_recent = true;
     return slot;
 }
 
-void sl_pair_keys_refresh(struct sl_pair_keys *keys, const struct sl_pairs *pairs,
-                          const struct sl_key_ring *ring)
+void sl_pair_keys_forget(struct sl_pair_keys *keys)
 {
-    const uint32_t changes = __atomic_load_n(&pairs->changes, __ATOMIC_ACQUIRE);
-    if (__builtin_expect(keys->changes == changes && keys->ring_number == ring->number, 1))
-        return;
-    keys->changes = changes;
-    keys->ring_number = ring->number;
     for (uint32_t i = 0; i < keys->slots_used; i++)
-        keys->each[i].group_id = 0;
+        keys->each[i].is_prepared = false;
 }

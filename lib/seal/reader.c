@@ -38,8 +38,7 @@ bool sl_seal_reader_wants(const uint8_t *frame, uint32_t length_bytes)
 {
     struct sl_header header;
     return length_bytes <= SL_FRAME_BYTES_MAX &&
-           sl_header_take(frame, length_bytes, &header) == SL_WIRE_OK &&
-           (header.flags & SL_FRAME_SEALED) != 0;
+           sl_header_take(frame, length_bytes, &header) == SL_WIRE_OK && header.suite != 0;
 }
 
 bool sl_seal_reader_open(struct sl_seal_reader *reader, uint8_t *frame, uint32_t length_bytes)
@@ -47,12 +46,12 @@ bool sl_seal_reader_open(struct sl_seal_reader *reader, uint8_t *frame, uint32_t
     uint8_t copy[SL_FRAME_BYTES_MAX]; /* opening garbles a forged frame */
     struct sl_aead_text text;
     const struct sl_group_key *group =
-        sl_key_ring_find(&reader->ring, sl_be16_load(frame + AT_KEY));
+        sl_key_ring_find(&reader->ring, sl_be16_load(frame + SL_HEADER_KEY_AT));
     if (group == NULL || reader->aeads[group->suite].library == NULL ||
-        (sl_be16_load(frame + AT_FLAGS) & SL_FRAME_SUITE) != group->suite << SL_SUITE_SHIFT)
+        frame[AT_SUITE] != group->suite)
         return false;
     uint64_t counter = sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX;
-    sl_envelope_key(reader->aeads, group, frame, sl_key_number(counter), reader->key);
+    sl_envelope_key(reader->aeads, group, NULL, frame, sl_key_number(counter), reader->key);
     memcpy(copy, frame, length_bytes);
     sl_envelope_text(&text, reader->key, copy, length_bytes);
     sl_aead_open_n(&reader->aeads[group->suite], &text, 1);

@@ -22,7 +22,7 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
     seal->unproven = sl_arena_take(arena, 1, prepared_bytes);
     bool whole = sl_associations_create(&seal->heard, arena, max_members, prepared_bytes);
     if (node->pairs != NULL) {
-        (void)sl_associations_create(&seal->pair_heard, arena, max_members, 0);
+        (void)sl_associations_create(&seal->pair_heard, arena, max_members, prepared_bytes);
         whole = sl_pair_keys_create(&seal->pair_keys, arena, max_members, prepared_bytes);
     }
     if (!whole)
@@ -38,8 +38,10 @@ void sl_seal_wipe(struct sl_seal *s)
     explicit_bzero(s->own, s->heard.key_bytes);
     explicit_bzero(s->unproven, s->heard.key_bytes);
     explicit_bzero(s->heard.keys, (size_t)s->heard.slots_used * s->heard.key_bytes);
-    if (s->node->pairs != NULL)
-        explicit_bzero(s->pair_keys.keys, (size_t)s->pair_keys.slots_used * s->pair_keys.key_bytes);
+    if (s->node->pairs == NULL)
+        return;
+    explicit_bzero(s->pair_heard.keys, (size_t)s->pair_heard.slots_used * s->pair_heard.key_bytes);
+    explicit_bzero(s->pair_keys.keys, (size_t)s->pair_keys.slots_used * s->pair_keys.key_bytes);
 }
 
 /* Finds out which key seals the next `count` frames, and prepares it if it has changed. Returns the
@@ -48,11 +50,12 @@ static uint64_t ready_to_close(struct sl_seal *s, const struct sl_key_ring *ring
                                uint32_t count)
 {
     const struct sl_life life = sl_life_load(s->node);
+    const uint64_t life_salt = sl_life_salt(s->node, life);
     uint64_t counter = s->counter;
     uint32_t number = sl_key_number(counter + count);
     if (number < life.count_from)
         number = life.count_from;
-    if (__builtin_expect(number == s->key_number && life.salt == s->life_salt &&
+    if (__builtin_expect(number == s->key_number && life_salt == s->life_salt &&
                              ring->number == s->ring_number,
                          1))
         return counter;
@@ -63,41 +66,86 @@ static uint64_t ready_to_close(struct sl_seal *s, const struct sl_key_ring *ring
     s->life_from = life.count_from;
     s->key_number = number;
     s->ring_number = ring->number;
-    s->life_salt = life.salt;
-    s->boot_salt = sl_be32_load(frame + SL_HEADER_SALT_AT) ^ life.salt;
-    sl_be32_store(frame + SL_HEADER_SALT_AT, s->boot_salt);
-    sl_envelope_key(s->node->aeads, &ring->keys[0], frame, number, s->own);
+    s->life_salt = life_salt;
+    s->boot_salt = sl_be64_load(frame + SL_HEADER_SALT_AT) ^ life_salt;
+    sl_be64_store(frame + SL_HEADER_SALT_AT, s->boot_salt);
+    sl_envelope_key(s->node->aeads, &ring->keys[0], NULL, frame, number, s->own);
+    sl_pair_keys_forget(&s->pair_keys);
     return counter;
 }
 
-/* The lane in frames for one member. */
-static inline uint8_t lane_to(uint8_t lane, uint64_t self_id, uint64_t member_id)
-{
-    return lane | SL_LANE_PAIR | (self_id > member_id ? SL_LANE_FROM_MORE : 0);
-}
-
-/* Stamps the frames and describes their texts. What the loop reads is copied first, because each
- * store into a frame would have it loaded again. */
-static inline __attribute__((always_inline)) void
-stamp(const struct sl_seal *s, const struct sl_group_key *group, uint64_t counter,
-      const struct sl_sealed *frames, uint32_t count, bool has_pairs, struct sl_aead_text *texts)
+/* Stamps frames for all, and describes their texts. What the loop reads is copied first, because
+ * each store into a frame would have it loaded again. */
+static inline void stamp(const struct sl_seal *s, const struct sl_group_key *group,
+                         uint64_t counter, const struct sl_sealed *frames, uint32_t count,
+                         struct sl_aead_text *texts)
 {
     const struct sl_group_key used = {
         .id = group->id, .suite = group->suite, .check = {group->check[0], group->check[1]}};
-    const uint64_t self_id = has_pairs ? s->node->pairs->self_id : 0;
     const struct sl_aead_key *own = s->own;
-    const uint32_t boot_salt = s->boot_salt;
-    const uint8_t own_lane = s->lane;
+    const uint64_t boot_salt = s->boot_salt;
+    const uint8_t lane = s->lane;
     for (uint32_t i = 0; i < count; i++) {
-        const struct sl_aead_key *pair = has_pairs ? frames[i].pair : NULL;
-        const uint8_t lane =
-            pair != NULL ? lane_to(own_lane, self_id, frames[i].pair_id) : own_lane;
         uint8_t *frame = frames[i].frame;
-        sl_envelope_text(&texts[i], pair != NULL ? pair : own, frame, frames[i].length_bytes);
+        sl_envelope_text(&texts[i], own, frame, frames[i].length_bytes);
         sl_envelope_stamp(frame, &used, boot_salt, lane, ++counter);
     }
 }
 
+/* NULL: the key of this lane's frames for the member is not prepared. */
+static inline const struct sl_aead_key *prepared_pair_key(struct sl_seal *s, uint64_t to_id)
+{
+    const uint32_t slot = sl_pair_keys_met(&s->pair_keys, to_id);
+    if (slot == SL_PAIR_SLOT_NONE || !s->pair_keys.each[slot].is_prepared)
+        return NULL;
+    s->pair_keys.each[slot].is_recent = true;
+    return sl_pair_key_at(&s->pair_keys, slot);
+}
+
+/* The key may take the place of another member's. NULL: the pair's secret is not there. */
+static __attribute__((noinline)) const struct sl_aead_key *
+prepare_pair_key(struct sl_seal *s, const struct sl_group_key *group, const struct sl_sealed *f)
+{
+    uint8_t secret[SL_SECRET_BYTES];
+    if (f->to_id == s->node->pairs->self_id || !sl_pairs_read(s->node->pairs, f->to_id, secret))
+        return NULL;
+    const uint32_t slot = sl_pair_keys_meet(&s->pair_keys, f->to_id);
+    struct sl_aead_key *key = sl_pair_key_at(&s->pair_keys, slot);
+    sl_be64_store(f->frame + SL_HEADER_SALT_AT, s->boot_salt);
+    sl_envelope_key(s->node->aeads, group, secret, f->frame, s->key_number, key);
+    explicit_bzero(secret, sizeof(secret));
+    s->pair_keys.each[slot].is_prepared = true;
+    return key;
+}
+
+/* Like stamp(), where frames may be for one member. Returns the number of frames, from the first,
+ * that it has sealed already, because their keys might have been replaced. */
+static uint32_t stamp_with_pairs(struct sl_seal *s, const struct sl_group_key *group,
+                                 uint64_t counter, const struct sl_sealed *frames, uint32_t count,
+                                 struct sl_aead_text *texts)
+{
+    uint32_t sealed = 0;
+    sl_seal_refresh_pairs(s);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sl_sealed *f = &frames[i];
+        const struct sl_aead_key *pair = f->to_id != 0 ? prepared_pair_key(s, f->to_id) : NULL;
+        if (__builtin_expect(pair == NULL && f->to_id != 0, 0)) {
+            sl_aead_seal_n(&s->node->aeads[group->suite], texts + sealed, i - sealed);
+            sealed = i;
+            pair = prepare_pair_key(s, group, f);
+        }
+        if (f->frame[SL_HEADER_TYPE_AT] == SL_FRAME_PING && sl_probe_is_either(f->frame)) {
+            sl_probe_set_either(f->frame, pair != NULL);
+            pair = NULL;
+        }
+        sl_envelope_text(&texts[i], pair != NULL ? pair : s->own, f->frame, f->length_bytes);
+        sl_envelope_stamp(f->frame, group, s->boot_salt,
+                          s->lane | (pair != NULL ? SL_LANE_PAIR : 0), ++counter);
+    }
+    return sealed;
+}
+
+/* The ring is loaded once, so that key, suite and key id of each frame belong together. */
 void sl_seal_close(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
 {
     struct sl_aead_text texts[SL_SEAL_GROUP];
@@ -108,48 +156,22 @@ void sl_seal_close(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
     const struct sl_group_key *group = &ring->keys[0];
     const uint64_t counter = ready_to_close(s, ring, frames[0].frame, count);
     __atomic_store_n(&s->counter, counter + count, __ATOMIC_RELAXED);
+    uint32_t sealed = 0;
     if (s->node->pairs != NULL)
-        stamp(s, group, counter, frames, count, true, texts);
+        sealed = stamp_with_pairs(s, group, counter, frames, count, texts);
     else
-        stamp(s, group, counter, frames, count, false, texts);
-    sl_aead_seal_n(&s->node->aeads[group->suite], texts, count);
+        stamp(s, group, counter, frames, count, texts);
+    sl_aead_seal_n(&s->node->aeads[group->suite], texts + sealed, count - sealed);
 }
 
-void sl_seal_close_one(struct sl_seal *s, uint8_t *frame, uint32_t length_bytes)
+void sl_seal_close_for(struct sl_seal *s, uint8_t *frame, uint32_t length_bytes, uint64_t to_id)
 {
-    struct sl_sealed sealed = {.frame = frame, .length_bytes = length_bytes};
+    struct sl_sealed sealed = {.frame = frame, .length_bytes = length_bytes, .to_id = to_id};
     sl_seal_close(s, &sealed, 1);
 }
 
-bool sl_seal_has_met(const struct sl_seal *s, uint64_t member_id, uint32_t boot_salt)
+bool sl_seal_has_met(const struct sl_seal *s, uint64_t member_id, uint64_t boot_salt)
 {
     const uint32_t slot = sl_pair_keys_met(&s->pair_keys, member_id);
     return slot != SL_PAIR_SLOT_NONE && s->pair_keys.each[slot].boot_salt == boot_salt;
-}
-
-const struct sl_aead_key *sl_seal_pair(struct sl_seal *s, uint64_t member_id)
-{
-    struct sl_pairs *pairs = s->node->pairs;
-    const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
-    if (pairs == NULL || member_id == 0 || member_id == pairs->self_id)
-        return NULL;
-    sl_pair_keys_refresh(&s->pair_keys, pairs, ring);
-    const uint32_t slot =
-        sl_pair_keys_find(&s->pair_keys, pairs, s->node->aeads, &ring->keys[0], member_id);
-    return slot != SL_PAIR_SLOT_NONE ? sl_pair_key_at(&s->pair_keys, slot) : NULL;
-}
-
-void sl_seal_close_for(struct sl_seal *s, uint8_t *frame, uint32_t length_bytes, uint64_t member_id)
-{
-    struct sl_sealed sealed = {.frame = frame,
-                               .length_bytes = length_bytes,
-                               .pair = sl_seal_pair(s, member_id),
-                               .pair_id = member_id};
-    const bool is_ping = frame[SL_HEADER_TYPE_AT] == SL_FRAME_PING;
-    if (s->node->pairs != NULL && is_ping &&
-        (sl_be32_load(frame + SL_HEADER_PROBE_AT) & SL_PROBE_EITHER) != 0) {
-        sl_probe_set_either(frame, sealed.pair != NULL);
-        sealed.pair = NULL;
-    }
-    sl_seal_close(s, &sealed, 1);
 }

@@ -38,7 +38,7 @@ struct sl_fast {
     uint32_t signed_news_if_equal; /* a bit for each type of signed records that may be news even if
                                       its word is held already */
     uint32_t cluster_id;
-    uint32_t boot_salt;
+    uint64_t boot_salt;
     uint32_t frame_bytes;
     uint32_t path_bytes_least; /* longest frame to be sent to any zone; at most frame_bytes; load
                                   relaxed */

@@ -4,7 +4,7 @@
 #include "lib/base/bytes.h"
 #include "lib/wire/frame_take.h"
 
-_Static_assert(AT_TAG + 16 == SL_HEADER_BYTES, "the tag ends the header");
+_Static_assert(AT_TAG + 16 == SL_HEADER_SUMMARY_AT, "what is encrypted follows the tag");
 _Static_assert(SL_PROBE_WORD_AT + 8 == SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, "probe body");
 _Static_assert(AT_SYNC_MOST + 4 == SL_HEADER_BYTES + SL_SYNC_BODY_BYTES, "sync body");
 
@@ -14,6 +14,8 @@ static bool body_is_good(const uint8_t *frame, uint8_t type)
     struct sl_sync_body sync;
     if (sl_frame_is_gossip(type))
         return true;
+    if (type == SL_FRAME_OLD_COUNTER) /* it is always sealed */
+        return false;
     if (type > SL_FRAME_PING_REQ) {
         sl_sync_body_read(frame, &sync);
         return sl_sync_body_is_good(&sync, type);
@@ -28,26 +30,20 @@ enum sl_wire_error sl_header_read(const uint8_t *frame, uint32_t length_bytes,
     enum sl_wire_error error = sl_header_take(frame, length_bytes, out);
     if (error != SL_WIRE_OK)
         return error;
-    if (out->flags != 0)
+    if (out->suite != 0)
         return SL_WIRE_FLAGS_UNKNOWN;
+    sl_header_take_summary(frame, out);
     return body_is_good(frame, out->type) ? SL_WIRE_OK : SL_WIRE_FIELD_BAD;
 }
 
 void sl_header_write(uint8_t *frame, const struct sl_header *header)
 {
-    frame[AT_VERSION] = SL_WIRE_VERSION;
-    frame[SL_HEADER_TYPE_AT] = header->type;
-    sl_be16_store(frame + AT_FLAGS, header->flags);
-    sl_be32_store(frame + AT_CLUSTER, header->cluster_id);
-    sl_be64_store(frame + SL_HEADER_SENDER_AT, header->sender_id);
-    sl_be32_store(frame + SL_HEADER_SALT_AT, header->boot_salt);
+    memset(frame, 0, SL_HEADER_BYTES);
+    sl_header_turn(frame, header);
     sl_header_stamp(frame, header->lane, header->counter);
-    sl_be16_store(frame + AT_KEY, header->key_id);
+    frame[AT_SUITE] = header->suite;
+    sl_be16_store(frame + SL_HEADER_KEY_AT, header->key_id);
     sl_be32_store(frame + SL_HEADER_PROBE_AT, header->probe);
-    sl_be32_store(frame + SL_HEADER_UNSETTLED_AT, header->unsettled);
-    sl_be64_store(frame + SL_HEADER_VIEW_HASH_AT, header->view_hash);
-    sl_be64_store(frame + SL_HEADER_AUTHORITY_AT, header->authority_revision);
-    memset(frame + AT_TAG, 0, SL_HEADER_BYTES - AT_TAG);
 }
 
 void sl_probe_body_read(const uint8_t *frame, struct sl_probe_body *out)
@@ -83,4 +79,16 @@ void sl_sync_body_write(uint8_t *frame, const struct sl_sync_body *body)
     sl_be64_store(frame + AT_SYNC_SALT, body->salt);
     sl_be32_store(frame + AT_LIVE, body->live_count);
     sl_be32_store(frame + AT_SYNC_MOST, (uint32_t)body->kind << 24 | body->most_bytes);
+}
+
+void sl_old_counter_body_read(const uint8_t *frame, struct sl_old_counter_body *out)
+{
+    out->member_id = sl_be64_load(frame + AT_OLD_MEMBER);
+    out->lane_counter = sl_be64_load(frame + AT_OLD_COUNTER);
+}
+
+void sl_old_counter_body_write(uint8_t *frame, const struct sl_old_counter_body *body)
+{
+    sl_be64_store(frame + AT_OLD_MEMBER, body->member_id);
+    sl_be64_store(frame + AT_OLD_COUNTER, body->lane_counter);
 }

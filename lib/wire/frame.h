@@ -12,13 +12,14 @@
 
 __BEGIN_DECLS
 
-#define SL_WIRE_VERSION          1
-#define SL_HEADER_BYTES          72
+#define SL_WIRE_VERSION           1
+#define SL_HEADER_BYTES           72
 /* Length of a PING_REQ whose asker may not be proven to the helper. It equals the length of both
  * answers together. */
-#define SL_PING_REQ_PADDED_BYTES (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
-#define SL_PROBE_BODY_BYTES      24
-#define SL_SYNC_BODY_BYTES       32
+#define SL_PING_REQ_PADDED_BYTES  (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
+#define SL_PROBE_BODY_BYTES       24
+#define SL_SYNC_BODY_BYTES        32
+#define SL_OLD_COUNTER_BODY_BYTES 16
 
 /* The one list of frame types: number, name, body, class of its traffic, what the engine does with
  * it once its records are merged. An older node refuses a frame of a later type. */
@@ -32,7 +33,8 @@ __BEGIN_DECLS
     X(7, SYNC, SYNC, BULK, sl_join_answer) /* the answer to a SYNC_REQUEST */                   \
     X(8, PULL, NONE, MEMBERSHIP, NULL)     /* records, and a request for news */                \
     X(9, STATE_REQUEST, SYNC, BULK, sl_sync_state_asked) /* a SYNC_REQUEST for other state */   \
-    X(10, STATE, SYNC, BULK, sl_sync_answer)             /* the answer to a STATE_REQUEST */
+    X(10, STATE, SYNC, BULK, sl_sync_answer)             /* the answer to a STATE_REQUEST */    \
+    X(11, OLD_COUNTER, OLD_COUNTER, PROBE, NULL) /* a sealed frame had a counter of the past */
 
 enum sl_frame_type {
 #define SL_FRAME_ENUM(number, name, ...) SL_FRAME_##name = number,
@@ -41,49 +43,47 @@ enum sl_frame_type {
         SL_FRAME_TYPE_END
 };
 
-/* Header flags. Unknown flags make a frame unreadable: they may change what follows. */
-#define SL_FRAME_SEALED 0x0001 /* AEAD-protected: refused until it can be opened; else tag = 0 */
-#define SL_FRAME_SUITE  0x0300 /* a sealed frame's enum sl_suite (aead.h) */
-
 /* Offsets of the fields that an answer rewrites in place; the others are in frame_take.h. */
 #define SL_HEADER_TYPE_AT      1
 #define SL_HEADER_SENDER_AT    8
 #define SL_HEADER_SALT_AT      16
-#define SL_HEADER_LANE_AT      20 /* lane | counter */
-#define SL_HEADER_PROBE_AT     32
-#define SL_HEADER_UNSETTLED_AT 36
-#define SL_HEADER_VIEW_HASH_AT 40
-#define SL_HEADER_AUTHORITY_AT 48
+#define SL_HEADER_LANE_AT      24 /* lane | counter */
+#define SL_HEADER_KEY_AT       32 /* key id, check */
+#define SL_HEADER_PROBE_AT     36
+#define SL_HEADER_SUMMARY_AT   56 /* authority revision | unsettled; encrypted from here on */
+#define SL_HEADER_VIEW_HASH_AT 64
 #define SL_PROBE_WORD_AT       88 /* the only field of a probe's body that an ACK rewrites */
 #define SL_COUNTER_MAX         ((1ull << 56) - 1)
 
-/* Bits of the lane in a frame that is sealed for one member, by the key that only the two have. The
- * greater of the two sends with the second bit, so that the two never use one nonce. */
-#define SL_LANE_PAIR      0x80
-#define SL_LANE_FROM_MORE 0x40
+/* In the lane of a frame that is sealed for one member, by a key that only the two have. */
+#define SL_LANE_PAIR    0x80
 /* In `probe` of a PING under the group key, and so of its answer: the sender also has the key of
  * the pair, so the answer may use that key. In a PING_REQ: the helper is to set this bit in its
  * PING. */
-#define SL_PROBE_EITHER   0x80000000u
+#define SL_PROBE_EITHER 0x80000000u
 
+#define SL_UNSETTLED_BITS    24
+#define SL_UNSETTLED_MASK    ((1u << SL_UNSETTLED_BITS) - 1)
 /* In `unsettled`: the sender has not joined yet, so it may know a part of the members only. */
-#define SL_UNSETTLED_JOINING 0x80000000u
+#define SL_UNSETTLED_JOINING (1u << (SL_UNSETTLED_BITS - 1))
 
 struct sl_header {
-    uint8_t type; /* enum sl_frame_type */
-    uint16_t flags;
+    uint8_t type;  /* enum sl_frame_type */
+    uint8_t suite; /* enum sl_suite (aead.h); 0 = not sealed */
     uint32_t cluster_id;
     uint64_t sender_id;
-    uint32_t boot_salt; /* random per life of the sender, so that replay windows can distinguish its
+    uint64_t boot_salt; /* random per life of the sender, so that replay windows can distinguish its
                            lives; sealing combines it with the salt of lib/seal/life.h */
     uint16_t key_id;    /* 0 = not sealed */
-    uint8_t lane;       /* the sender's TX queue, and SL_LANE_... */
+    uint8_t lane;       /* the sender's TX queue, and SL_LANE_PAIR */
     uint64_t counter;   /* 56 bits, per lane, from 1 */
+    uint32_t probe;     /* probe or sync session number; echoed by answers; 0 = none */
+    /* The summary of the sender's view. In a sealed frame it is encrypted, like body and records.
+     */
     uint32_t unsettled; /* changes in the sender's view that are younger than the spread time, and
                            SL_UNSETTLED_JOINING */
-    uint32_t probe;     /* probe or sync session number; echoed by answers; 0 = none */
     uint64_t view_hash; /* sum of item hashes of the sender's live members */
-    uint64_t authority_revision; /* greatest of the hard facts held; 0 = none */
+    uint64_t authority_revision; /* 40 bits: greatest of the hard facts held; 0 = none */
 };
 
 /* Body of PING, ACK, NACK and PING_REQ: one shape, so that each is made from another in place. */
@@ -109,6 +109,12 @@ struct sl_sync_body {
     uint8_t kind;        /* the store: not 0 in STATE_REQUEST and STATE; else 0, the view */
 };
 
+/* Body of OLD_COUNTER. */
+struct sl_old_counter_body {
+    uint64_t member_id;    /* the sender of the refused frame */
+    uint64_t lane_counter; /* its lane, and the greatest counter that was accepted from there */
+};
+
 /* Why a frame or record was refused; each is a drop counter (see counters.h). */
 enum sl_wire_error {
     SL_WIRE_OK = 0,
@@ -121,8 +127,8 @@ enum sl_wire_error {
 };
 
 /* Checks length, version, type and flags, reads the header, and checks every field of header and
-   body that has a forbidden value. The length must cover the type's body as well. After an error,
-   *out is undefined. */
+   body that has a forbidden value. The length must cover the type's body as well. A sealed frame is
+   refused as SL_WIRE_FLAGS_UNKNOWN. After an error, *out is undefined. */
 enum sl_wire_error sl_header_read(const uint8_t *frame, uint32_t length_bytes,
                                   struct sl_header *out);
 
@@ -130,30 +136,35 @@ enum sl_wire_error sl_header_read(const uint8_t *frame, uint32_t length_bytes,
 void sl_header_write(uint8_t *frame, const struct sl_header *header);
 
 /* Sets lane and counter (1..SL_COUNTER_MAX) in a written frame, because only the sending queue
- * knows them. Key id and check become 0. */
+ * knows them. */
 static inline void sl_header_stamp(uint8_t *frame, uint8_t lane, uint64_t counter)
 {
-    uint64_t lane_counter = (uint64_t)lane << 56 | counter;
-    uint64_t salt = sl_be32_load(frame + SL_HEADER_SALT_AT);
-    sl_be64_store(frame + SL_HEADER_SALT_AT, salt << 32 | lane_counter >> 32);
-    sl_be64_store(frame + SL_HEADER_SALT_AT + 8, lane_counter << 32);
+    sl_be64_store(frame + SL_HEADER_LANE_AT, (uint64_t)lane << 56 | counter);
 }
 
-/* Rewrites a received frame's header in place for a reply, all but lane, counter and what follows
-   them. The probe number stays, and so does the tag, which is zero in an unsealed frame. Stores
-   whole aligned words, because the checksum loads words next and the CPU forwards only from a store
-   that covers the load. (gcc turns "load a word, change a byte, store it" into a one-byte store.)
- */
+static inline void sl_header_write_summary(uint8_t *frame, const struct sl_header *header)
+{
+    sl_be64_store(frame + SL_HEADER_SUMMARY_AT, header->authority_revision << SL_UNSETTLED_BITS |
+                                                    (header->unsettled & SL_UNSETTLED_MASK));
+    sl_be64_store(frame + SL_HEADER_VIEW_HASH_AT, header->view_hash);
+}
+
+/* Rewrites a received frame's header in place for a reply. Lane and counter are left to the sending
+   queue. The probe number stays, and so do key id, check and tag, which are zero in an unsealed
+   frame. Stores whole aligned words, because the checksum loads words next and the CPU forwards
+   only from a store that covers the load. */
 static inline void sl_header_turn(uint8_t *frame, const struct sl_header *mine)
 {
-    uint64_t probe = sl_be64_load(frame + SL_HEADER_PROBE_AT);
     sl_be64_store(frame,
                   (uint64_t)SL_WIRE_VERSION << 56 | (uint64_t)mine->type << 48 | mine->cluster_id);
     sl_be64_store(frame + SL_HEADER_SENDER_AT, mine->sender_id);
-    sl_be64_store(frame + SL_HEADER_SALT_AT, (uint64_t)mine->boot_salt << 32);
-    sl_be64_store(frame + SL_HEADER_PROBE_AT, (probe & ~(uint64_t)UINT32_MAX) | mine->unsettled);
-    sl_be64_store(frame + SL_HEADER_VIEW_HASH_AT, mine->view_hash);
-    sl_be64_store(frame + SL_HEADER_AUTHORITY_AT, mine->authority_revision);
+    sl_be64_store(frame + SL_HEADER_SALT_AT, mine->boot_salt);
+    sl_header_write_summary(frame, mine);
+}
+
+static inline bool sl_probe_is_either(const uint8_t *frame)
+{
+    return (sl_be32_load(frame + SL_HEADER_PROBE_AT) & SL_PROBE_EITHER) != 0;
 }
 
 /* Says in a written PING whether its sender has the key of the pair: SL_PROBE_EITHER. */
@@ -174,7 +185,10 @@ static inline uint32_t sl_frame_records_at(uint8_t type)
 {
     if (type <= SL_FRAME_PING_REQ)
         return SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
-    return sl_frame_is_gossip(type) ? SL_HEADER_BYTES : SL_HEADER_BYTES + SL_SYNC_BODY_BYTES;
+    if (sl_frame_is_gossip(type))
+        return SL_HEADER_BYTES;
+    return SL_HEADER_BYTES +
+           (type == SL_FRAME_OLD_COUNTER ? SL_OLD_COUNTER_BODY_BYTES : SL_SYNC_BODY_BYTES);
 }
 
 static inline bool sl_frame_is_state(uint8_t type)
@@ -195,5 +209,7 @@ void sl_probe_body_read(const uint8_t *frame, struct sl_probe_body *out);
 void sl_probe_body_write(uint8_t *frame, const struct sl_probe_body *body);
 void sl_sync_body_read(const uint8_t *frame, struct sl_sync_body *out);
 void sl_sync_body_write(uint8_t *frame, const struct sl_sync_body *body);
+void sl_old_counter_body_read(const uint8_t *frame, struct sl_old_counter_body *out);
+void sl_old_counter_body_write(uint8_t *frame, const struct sl_old_counter_body *body);
 
 __END_DECLS

@@ -129,7 +129,7 @@ TEST_F(AttachPlanes, ALaterTryLeavesFromTheUsualPortAndThenFromASpareOne)
         return port_of(last) > SL_UDP_PORT;
     }));
     EXPECT_EQ(port_of(before), SL_UDP_PORT);
-    const auto try_of = [](const Bytes &p) { return Bytes(&p[42 + 32], &p[42 + 36]); };
+    const auto try_of = [](const Bytes &p) { return Bytes(&p[42 + 36], &p[42 + 40]); };
     ASSERT_EQ(before.size(), last.size());
     EXPECT_EQ(try_of(before), try_of(last));
 }

@@ -46,8 +46,8 @@ class Machine : public Host
 
     /* Frames with the key and nonce of another one, both of which follow from the header's bytes 4
      * to 31; by the boot salt, which is a part of them. */
-    std::map<uint32_t, unsigned> reused;
-    uint32_t salt = 0; /* of the last frame */
+    std::map<uint64_t, unsigned> reused;
+    uint64_t salt = 0; /* of the last frame */
 
   protected:
     void Send(const void *frame, size_t bytes, const struct sl_endpoint *to) override
@@ -94,7 +94,7 @@ struct Snapshot : ::testing::Test {
 TEST_F(Snapshot, NobodyMissesANodeThatWasPutBack)
 {
     for (int time = 0; time < 3; time++) {
-        const uint32_t salt = c.salt;
+        const uint64_t salt = c.salt;
         c.PutBack();
         ASSERT_TRUE(network.Until([&] { return c.salt != salt; }));
         network.Run(60000);

@@ -80,7 +80,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     SL_ASSERT(run(node, &merlins, data, (uint32_t)size) == SL_VERDICT_DROP);
     memcpy(frame, data, size);
     peers.seal.ring_number = 0; /* another sender: another key */
-    sl_seal_close_one(&peers.seal, frame, (uint32_t)size);
+    sl_seal_close_for(&peers.seal, frame, (uint32_t)size, 0);
     (void)run(node, &merlins, frame, (uint32_t)size);
     SL_ASSERT(run(node, &merlins, frame, (uint32_t)size) == SL_VERDICT_DROP); /* a replay */
     return 0;

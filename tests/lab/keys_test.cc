@@ -220,7 +220,7 @@ class Outsider
         sl_header_write(frame.data(), &header);
         sl_probe_body_write(frame.data(), &body);
         frame.insert(frame.end(), rest.begin(), rest.end());
-        sl_seal_close_one(&self.seal, frame.data(), (uint32_t)frame.size());
+        sl_seal_close_for(&self.seal, frame.data(), (uint32_t)frame.size(), 0);
         socket.send(frame.data(), frame.size(), endpoint_of(number));
     }
 

@@ -133,7 +133,7 @@ TEST_F(Remedy, WhoeverSendsForgedFramesIsFoundAndEnded)
     ASSERT_TRUE(await("it is up", [&] { return first->phase() != ""; }));
     sl_header header = {};
     header.type = SL_FRAME_PING;
-    header.flags = SL_FRAME_SEALED | SL_SUITE_AES_128_GCM << 8;
+    header.suite = SL_SUITE_AES_128_GCM;
     header.key_id = (uint16_t)std::stoul(first->info("security").substr(12, 4), nullptr, 16);
     header.cluster_id = sl_cluster_from_name("demo").id;
     header.sender_id = header.counter = header.boot_salt = 1;

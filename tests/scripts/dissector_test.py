@@ -3,7 +3,7 @@
 """scripts/starling.lua in tshark, on captures in tests/data:
 
 frames.pcap     a frame of each type, and a record of each type, signed and not, as the simulator's nodes sent them
-                (`starling-sim run --capture`; editcap picked them)
+                (`starling-sim run --capture`; editcap picked them), and an OLD_COUNTER as it is once opened
 join.pcapng     a node joins by the one that `starling capture --decrypt` ran at; the last frames are still sealed
 """
 import os

@@ -113,7 +113,7 @@ TEST_F(CounterAhead, MutesNoMemberThatWasToldToCountFromTheFarFuture)
     sl_life_note_too_late(&member.shared, newest, NOW + 1, 2);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     EXPECT_EQ(sl_key_number(member.seal.counter), NOW + 1);
-    const uint32_t salt = member.seal.boot_salt;
+    const uint64_t salt = member.seal.boot_salt;
     sl_life_note_too_late(&member.shared, newest, NOW + 2, 3);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     EXPECT_EQ(member.seal.boot_salt, salt) << "it has come back already";

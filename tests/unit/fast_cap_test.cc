@@ -110,7 +110,7 @@ TEST_F(FastTest, PastHalfTheCapPingsAreAnsweredWithoutRumours)
     for (int i = 0; sl_meter_sum(&lane.meter, now) < 11000; i++) {
         publish({accuse(B, word(2, SL_SUSPECT), A)});
         Bytes f = ping();
-        f[35] = (uint8_t)i; /* the low byte of the probe number */
+        f[SL_HEADER_PROBE_AT + 3] = (uint8_t)i; /* the low byte of the probe number */
         ASSERT_EQ(run(f), SL_VERDICT_ANSWER);
     }
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
@@ -123,7 +123,7 @@ TEST_F(FastTest, EachMemberGetsTwoAnswersToThePingsThatWaitedDuringALongPause)
         from = v4(host);
         for (uint8_t i = 0; i < 6; i++) {
             Bytes f = ping(sender);
-            f[35] = i; /* the low byte of the probe number */
+            f[SL_HEADER_PROBE_AT + 3] = i; /* the low byte of the probe number */
             count += run(f) == SL_VERDICT_ANSWER;
         }
         return count;
@@ -201,7 +201,7 @@ TEST_F(FastTest, WhoFindsAProbesEveryTryInItsQueueAnswersItThreeTimesFromAQuarte
     EXPECT_EQ(counters.drops[SL_DROP_BYTE_CAP], 0u);
     EXPECT_EQ(counters.drops[SL_DROP_PING_SURPLUS], 2u);
     from = v4(1);
-    direct[35] ^= 1;
+    direct[SL_HEADER_PROBE_AT + 3] ^= 1;
     EXPECT_EQ(run(direct), SL_VERDICT_ANSWER) << "another probe";
 }
 
@@ -223,7 +223,7 @@ TEST_F(FastTest, WhatComesInLeavesAcksTheirBytes)
     Bytes question = ping();
     uint32_t answered = 0;
     for (uint8_t i = 0; i < 100; i++) {
-        question[35] = i; /* the low byte of the probe number */
+        question[SL_HEADER_PROBE_AT + 3] = i; /* the low byte of the probe number */
         answered += run(question) == SL_VERDICT_ANSWER;
     }
     EXPECT_GT(answered, 20000u / 8 / PROBE_BYTES);
@@ -241,7 +241,7 @@ TEST_F(FastTest, OnceAcksUsedUpTheirBytesEachMemberGetsOneInASecondAndWhoHoldsTh
     sl_meter_add(&lane.acks[SL_PING_ANY], now, 20000 * 3 / 16 - PROBE_BYTES);
     from = v4(1);
     EXPECT_EQ(run(of_a), SL_VERDICT_ANSWER);
-    of_a[35] ^= 1;
+    of_a[SL_HEADER_PROBE_AT + 3] ^= 1;
     EXPECT_EQ(run(of_a), SL_VERDICT_DONE) << "another probe of the same member";
     from = v4(2);
     EXPECT_EQ(run(of_b), SL_VERDICT_ANSWER);

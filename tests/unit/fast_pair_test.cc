@@ -129,19 +129,19 @@ TEST_F(PairFast, SaysWhatItHeardToAMemberWhoseCounterWentBack)
     a.seal.counter = before;
     ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
     EXPECT_TRUE(is_paired());
-    const Bytes nack = opened_by(a);
-    EXPECT_EQ(nack[SL_HEADER_TYPE_AT], SL_FRAME_NACK);
-    EXPECT_EQ(sl_be64_load(&nack[SL_HEADER_VIEW_HASH_AT]), heard) << "lane 0 and its counter";
+    const Bytes answer = opened_by(a);
+    EXPECT_EQ(answer[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
+    EXPECT_EQ(sl_be64_load(&answer[AT_OLD_COUNTER]), heard) << "lane 0 and its counter";
 }
 
 /* No probe of A would show that, because its probes have a lane of their own. */
-TEST_F(PairFast, AMemberWhoseGossipIsRefusedAsRepeatedGetsANack)
+TEST_F(PairFast, AMemberWhoseGossipIsRefusedAsRepeatedGetsAnOldCounter)
 {
     const Bytes news = gossip() + accuse(B, word(2, SL_SUSPECT), A);
     ASSERT_EQ(run(sealed(a, news, 0)), SL_VERDICT_DONE);
     a.seal.counter--;
     ASSERT_EQ(run(sealed(a, news, 0)), SL_VERDICT_ANSWER);
-    EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_NACK);
+    EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
 }
 
 /* Somebody floods the node with PINGs for made-up origins and for A: by the group key in A's name,
@@ -160,7 +160,8 @@ TEST_F(PairFast, AFloodOfPingsLeavesOtherMembersTheirAnswers)
         from = v4(1);
         Bytes question = ping();
         for (uint8_t i = 0; i < (is_member ? 5 : 20); i++) {
-            question[35] = (uint8_t)(i + 100 * is_member); /* the low byte of the probe number */
+            question[SL_HEADER_PROBE_AT + 3] =
+                (uint8_t)(i + 100 * is_member); /* the low byte of the probe number */
             ASSERT_EQ(run(sealed(a, question, SELF)), SL_VERDICT_ANSWER) << is_member << (int)i;
         }
     }

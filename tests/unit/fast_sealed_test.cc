@@ -22,7 +22,7 @@ struct SealedFast : FastTest {
 
     static Bytes sealed_by(seal_test::Node &node, Bytes frame)
     {
-        sl_seal_close_one(&node.seal, frame.data(), (uint32_t)frame.size());
+        sl_seal_close_for(&node.seal, frame.data(), (uint32_t)frame.size(), 0);
         return frame;
     }
 
@@ -39,17 +39,21 @@ struct SealedFast : FastTest {
         return opened;
     }
 
-    /* A has accepted this counter of this node, and wants it to count on from `generation`. */
-    Bytes nack_of_self(uint64_t generation, uint64_t heard)
+    /* A has accepted a counter of this node with this key number, and this many frames under it. */
+    Bytes old_counter(uint64_t number, uint64_t frames = 0, uint64_t member_id = SELF)
     {
-        Bytes frame = probe(SL_FRAME_NACK, A, SELF, SELF, sl_word(generation, 0, SL_ALIVE));
-        sl_be64_store(&frame[SL_HEADER_VIEW_HASH_AT], (uint64_t)self.seal.lane << 56 | heard);
-        return sealed_by(peer, frame);
+        Bytes frame(sl_frame_records_at(SL_FRAME_OLD_COUNTER));
+        const sl_header h = header(SL_FRAME_OLD_COUNTER, A);
+        const sl_old_counter_body body = {member_id, (uint64_t)self.seal.lane << 56 |
+                                                         number << SL_KEY_FRAMES_BITS | frames};
+        sl_header_write(frame.data(), &h);
+        sl_old_counter_body_write(frame.data(), &body);
+        return frame;
     }
 
-    uint32_t salt_of_answer() const
+    uint64_t salt_of_answer() const
     {
-        return sl_be32_load(io.bytes + SL_HEADER_SALT_AT);
+        return sl_be64_load(io.bytes + SL_HEADER_SALT_AT);
     }
 };
 
@@ -110,9 +114,9 @@ TEST_F(SealedFast, SaysWhatItHeardToAPeerWhoseCounterWentBack)
     ASSERT_EQ(run(refused), SL_VERDICT_ANSWER);
     EXPECT_LE(io.length_bytes, refused.size());
     EXPECT_EQ(counters.drops[SL_DROP_REPLAYED], 1u);
-    const Bytes nack = answer_to_peer();
-    EXPECT_EQ(nack[SL_HEADER_TYPE_AT], SL_FRAME_NACK);
-    EXPECT_EQ(sl_be64_load(&nack[SL_HEADER_VIEW_HASH_AT]), heard);
+    const Bytes answer = answer_to_peer();
+    EXPECT_EQ(answer[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
+    EXPECT_EQ(sl_be64_load(&answer[AT_OLD_COUNTER]), heard);
 }
 
 /* Whoever recorded a frame can repeat it, with any address as the sender's. */
@@ -140,7 +144,7 @@ TEST_F(SealedFast, SaysFromWhenToCountToAPeerWhoseClockWentBack)
     seal_test::Node back(A, GENERATION - 500, 2);
     auto ping_of_back = [&] {
         Bytes frame = ping();
-        sl_be32_store(&frame[SL_HEADER_SALT_AT], back.salt);
+        sl_be64_store(&frame[SL_HEADER_SALT_AT], back.salt);
         return sealed_by(back, frame);
     };
     const Bytes refused = ping_of_back();
@@ -149,15 +153,14 @@ TEST_F(SealedFast, SaysFromWhenToCountToAPeerWhoseClockWentBack)
     EXPECT_EQ(counters.drops[SL_DROP_OLD_BOOT], 1u);
     EXPECT_FALSE(io.to_engine);
 
-    /* At the peer the NACK has the same effect as in this node. */
-    Bytes nack;
-    ASSERT_EQ(back.receive(sent(), &nack), SL_DROP_COUNT);
-    sl_probe_body body;
-    sl_probe_body_read(nack.data(), &body);
-    EXPECT_EQ(nack[SL_HEADER_TYPE_AT], SL_FRAME_NACK);
-    EXPECT_EQ(body.target_id, A);
-    EXPECT_EQ(body.origin_id, A);
-    back.shared.life.count_from = (uint32_t)sl_word_generation(body.target_word);
+    /* At the peer the answer has the same effect as in this node. */
+    Bytes answer;
+    ASSERT_EQ(back.receive(sent(), &answer), SL_DROP_COUNT);
+    sl_old_counter_body body;
+    sl_old_counter_body_read(answer.data(), &body);
+    EXPECT_EQ(answer[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
+    EXPECT_EQ(body.member_id, A);
+    back.shared.life.count_from = sl_key_number(body.lane_counter) + 1;
     EXPECT_EQ(run(ping_of_back()), SL_VERDICT_ANSWER);
     EXPECT_EQ(answer_to_peer()[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
 }
@@ -169,7 +172,7 @@ TEST_F(SealedFast, SaysSoToFewOldLivesAtOnce)
     seal_test::Node back(A, GENERATION - 500, 2);
     for (uint8_t type : {SL_FRAME_PING, SL_FRAME_ACK}) {
         Bytes frame = probe(type, A, SELF, A, sl_word(GENERATION, 0, SL_ALIVE));
-        sl_be32_store(&frame[SL_HEADER_SALT_AT], back.salt);
+        sl_be64_store(&frame[SL_HEADER_SALT_AT], back.salt);
         frame = sealed_by(back, frame);
         now += 1000000000;
         EXPECT_EQ(run(frame), SL_VERDICT_ANSWER);
@@ -186,7 +189,7 @@ TEST_F(SealedFast, OpensFewFramesOfOldLivesAtOnce)
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
     seal_test::Node back(A, GENERATION - 500, 2);
     Bytes frame = gossip();
-    sl_be32_store(&frame[SL_HEADER_SALT_AT], back.salt);
+    sl_be64_store(&frame[SL_HEADER_SALT_AT], back.salt);
     frame = sealed_by(back, frame);
     now += SECOND;
     for (uint32_t i = 0; i < 100; i++)
@@ -220,23 +223,22 @@ TEST_F(SealedFast, SaysNothingToAnOldLifesGossip)
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
     seal_test::Node back(A, GENERATION - 500, 2);
     Bytes frame = gossip();
-    sl_be32_store(&frame[SL_HEADER_SALT_AT], back.salt);
+    sl_be64_store(&frame[SL_HEADER_SALT_AT], back.salt);
     EXPECT_EQ(run(sealed_by(back, frame)), SL_VERDICT_DROP);
     EXPECT_EQ(counters.drops[SL_DROP_OLD_BOOT], 1u);
 }
 
-TEST_F(SealedFast, CountsOnFromWhereANackOfItselfSays)
+TEST_F(SealedFast, CountsOnBehindTheCounterThatAMemberHasAccepted)
 {
-    constexpr uint64_t HEARD = (GENERATION + 499) << SL_KEY_FRAMES_BITS;
     fast.word_most = sl_word(GENERATION + 1000, 0, SL_ALIVE);
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
-    const uint32_t first_salt = salt_of_answer();
-    EXPECT_EQ(run(nack_of_self(GENERATION + 500, HEARD)), SL_VERDICT_DROP);
+    const uint64_t first_salt = salt_of_answer();
+    EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION + 499))), SL_VERDICT_DROP);
     EXPECT_EQ(self.shared.life.count_from, GENERATION + 500);
-    run(nack_of_self(GENERATION + 100, HEARD));
+    run(sealed_by(peer, old_counter(GENERATION + 99)));
     EXPECT_EQ(self.shared.life.count_from, GENERATION + 500) << "it went back";
-    for (uint64_t ahead : {1001, 1000, 941}) {
-        run(nack_of_self(GENERATION + ahead, SL_COUNTER_MAX));
+    for (uint64_t ahead : {1000, 999, 940}) {
+        run(sealed_by(peer, old_counter(GENERATION + ahead)));
         EXPECT_EQ(self.shared.life.count_from, GENERATION + 500)
             << "members whose clocks are behind would refuse it";
     }
@@ -251,23 +253,23 @@ TEST_F(SealedFast, ComesBackFromTheFarFutureWhenOthersHeardALaterLife)
 {
     const uint64_t now_s = SL_GENERATION_EPOCH_S + 1000, latest = now_s + SL_GENERATION_AHEAD_S;
     fast.word_most = sl_word_most(now_s);
-    run(nack_of_self(latest - 100, (latest - 101) << SL_KEY_FRAMES_BITS));
+    run(sealed_by(peer, old_counter(latest - 101)));
     ASSERT_EQ(self.shared.life.count_from, latest - 100);
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
-    run(nack_of_self(latest, (latest - 1) << SL_KEY_FRAMES_BITS));
+    run(sealed_by(peer, old_counter(latest - 1)));
     EXPECT_EQ(self.shared.life.count_from, now_s);
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
     EXPECT_EQ(sl_key_number(self.seal.counter), now_s);
 }
 
-/* Others send such a NACK, too, when somebody replays this node's frames to them. */
+/* Others send an OLD_COUNTER, too, when somebody replays this node's frames to them. */
 TEST_F(SealedFast, GoesOnAsBeforeIfOthersHeardNoMoreThanItHasSent)
 {
     for (int i = 0; i < 3; i++)
         ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
-    const uint32_t salt = salt_of_answer();
+    const uint64_t salt = salt_of_answer();
     fast.word_most = sl_word(GENERATION + 1000, 0, SL_ALIVE);
-    EXPECT_EQ(run(nack_of_self(GENERATION + 1, self.seal.counter)), SL_VERDICT_DROP);
+    EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION, 3))), SL_VERDICT_DROP);
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
     EXPECT_EQ(salt_of_answer(), salt);
     EXPECT_EQ(self.shared.life.count_from, GENERATION);
@@ -278,7 +280,7 @@ TEST_F(SealedFast, KnowsItsOwnFramesInEachLife)
     auto own = [&] {
         Bytes frame = ping();
         sl_be64_store(&frame[SL_HEADER_SENDER_AT], SELF);
-        sl_be32_store(&frame[SL_HEADER_SALT_AT], fast.boot_salt);
+        sl_be64_store(&frame[SL_HEADER_SALT_AT], fast.boot_salt);
         return sealed_by(self, frame);
     };
     run(own());
@@ -288,13 +290,39 @@ TEST_F(SealedFast, KnowsItsOwnFramesInEachLife)
     EXPECT_EQ(counters.drops[SL_DROP_FROM_SELF], 2u);
 }
 
-/* A helper has received this node's request about B. */
-TEST_F(SealedFast, TakesANackOfAnotherMemberAsUsual)
+/* A frame for all can be delivered to any member. */
+TEST_F(SealedFast, IgnoresAnOldCounterOfAnotherMember)
 {
-    Bytes frame = probe(SL_FRAME_NACK, A, B, SELF, sl_word(GENERATION + 500, 0, SL_ALIVE));
-    EXPECT_EQ(run(sealed_by(peer, frame)), SL_VERDICT_DONE);
-    EXPECT_TRUE(io.to_engine);
+    fast.word_most = sl_word(GENERATION + 1000, 0, SL_ALIVE);
+    EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION + 499, 0, B))), SL_VERDICT_DROP);
+    EXPECT_FALSE(io.to_engine);
     EXPECT_EQ(self.shared.life.count_from, GENERATION);
+}
+
+TEST_F(SealedFast, ANodeWithoutKeysRefusesAnOldCounter)
+{
+    lane.seal = nullptr;
+    EXPECT_EQ(run(old_counter(GENERATION)), SL_VERDICT_DROP);
+    EXPECT_EQ(counters.drops[SL_DROP_FRAME_FIELD], 1u);
+}
+
+/* The summary is read once the frame is open. */
+TEST_F(SealedFast, HidesTheSummaryOfTheViewAndHandsItToTheEngine)
+{
+    Bytes plain = probe(SL_FRAME_NACK, A, B, SELF, 0);
+    sl_header h = header(SL_FRAME_NACK, A);
+    h.view_hash = 0x1122334455667788;
+    h.unsettled = 5;
+    h.authority_revision = 1ull << 34;
+    sl_header_write(plain.data(), &h);
+    const Bytes frame = sealed_by(peer, plain);
+    for (size_t at : {SL_HEADER_SUMMARY_AT, SL_HEADER_VIEW_HASH_AT})
+        EXPECT_NE(sl_be64_load(&frame[at]), sl_be64_load(&plain[at]));
+    ASSERT_EQ(run(frame), SL_VERDICT_DONE);
+    ASSERT_TRUE(io.to_engine);
+    EXPECT_EQ(input->header.view_hash, h.view_hash);
+    EXPECT_EQ(input->header.unsettled, h.unsettled);
+    EXPECT_EQ(input->header.authority_revision, h.authority_revision);
 }
 
 TEST_F(SealedFast, AnswersABurstInWhichSomeFramesAreRefused)

@@ -54,10 +54,10 @@ struct Burst : FastTest {
 
 TEST_F(Burst, ARefusedFrameDisturbsNoOther)
 {
-    const Bytes version = changed(0, 9), sealed = changed(3, SL_FRAME_SEALED),
+    const Bytes version = changed(0, 9), flagged = changed(2, 1),
                 cluster = changed(7, (uint8_t)~ping()[7]), cut(3),
                 no_target = probe(SL_FRAME_PING, A, 0, A);
-    admit({ping(), version, ping(), sealed, cluster, cut, no_target, ping()});
+    admit({ping(), version, ping(), flagged, cluster, cut, no_target, ping()});
     act();
     const std::vector<sl_verdict> expected = {
         SL_VERDICT_ANSWER, SL_VERDICT_DROP, SL_VERDICT_ANSWER, SL_VERDICT_DROP,

@@ -68,7 +68,7 @@ TEST_F(Strangers, AFloodOfTheirPingsUsesUpAQuarterOfTheCapAndMutesNoMember)
     EXPECT_EQ(counters.drops[SL_DROP_STRANGER_CAP] + counters.pings_answered, 12500u);
     for (int i = 0; i < 20; i++) {
         Bytes of_member = ping();
-        of_member[35] = (uint8_t)i;
+        of_member[SL_HEADER_PROBE_AT + 3] = (uint8_t)i;
         EXPECT_EQ(run(of_member), SL_VERDICT_ANSWER);
     }
 }

@@ -19,7 +19,7 @@ TEST_F(FastTest, EveryReasonToRefuseAHeaderHasItsCounter)
     g[1] = SL_FRAME_TYPE_END;
     expect_drop(g, SL_DROP_FRAME_TYPE);
     g = f;
-    g[3] = 0x80;
+    g[2] = 0x80;
     expect_drop(g, SL_DROP_FRAME_FLAGS);
     expect_drop(probe(SL_FRAME_PING, 0, SELF, A), SL_DROP_FRAME_FIELD);
 }

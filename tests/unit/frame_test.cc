@@ -78,7 +78,9 @@ TEST(Frame, HeaderFieldsComeBackAsTheyWentIn)
 {
     Vectors v;
     struct sl_header in = v.header(SL_FRAME_GOSSIP);
-    in.lane = 0x3e;
+    in.lane = 0x7e;
+    in.unsettled = SL_UNSETTLED_MASK;
+    in.authority_revision = (1ull << 40) - 2;
     in.counter = SL_COUNTER_MAX;
     Bytes frame(SL_HEADER_BYTES, 0xee);
     sl_header_write(frame.data(), &in);
@@ -86,7 +88,7 @@ TEST(Frame, HeaderFieldsComeBackAsTheyWentIn)
     struct sl_header out;
     ASSERT_EQ(read_header(frame, &out), SL_WIRE_OK);
     EXPECT_EQ(out.type, in.type);
-    EXPECT_EQ(out.flags, 0);
+    EXPECT_EQ(out.suite, 0);
     EXPECT_EQ(out.cluster_id, in.cluster_id);
     EXPECT_EQ(out.sender_id, in.sender_id);
     EXPECT_EQ(out.boot_salt, in.boot_salt);
@@ -145,7 +147,8 @@ TEST(Frame, EveryTruncationOfHeaderOrBodyIsShort)
 
 TEST(Frame, BodiesAreAsTheListOfTypesSays)
 {
-    const uint32_t NONE = 0, PROBE = SL_PROBE_BODY_BYTES, SYNC = SL_SYNC_BODY_BYTES;
+    const uint32_t NONE = 0, PROBE = SL_PROBE_BODY_BYTES, SYNC = SL_SYNC_BODY_BYTES,
+                   OLD_COUNTER = SL_OLD_COUNTER_BODY_BYTES;
 #define CHECK(number, name, body, ...) \
     EXPECT_EQ(sl_frame_records_at(number), SL_HEADER_BYTES + (body)) << #name;
     SL_FRAME_TYPES(CHECK)
@@ -177,12 +180,11 @@ TEST(Frame, RefusesForbiddenHeaderFields)
     Bytes ping = Vectors().ping();
     EXPECT_EQ(verdict(with(ping, 4, Bytes(4, 0))), SL_WIRE_FIELD_BAD) << "cluster id 0";
     EXPECT_EQ(verdict(with(ping, 8, Bytes(8, 0))), SL_WIRE_FIELD_BAD) << "sender id 0";
-    EXPECT_EQ(verdict(with(ping, 21, Bytes(7, 0))), SL_WIRE_FIELD_BAD) << "counter 0";
-    for (size_t at : {28, 29, 30, 31})
+    EXPECT_EQ(verdict(with(ping, 25, Bytes(7, 0))), SL_WIRE_FIELD_BAD) << "counter 0";
+    for (size_t at : {32, 33, 34, 35})
         EXPECT_EQ(verdict(with(ping, at, {1})), SL_WIRE_FIELD_BAD) << "key or check at " << at;
-    for (uint8_t lane : {0x80, 0x40, 0xc0})
-        EXPECT_EQ(verdict(with(ping, 20, {lane})), SL_WIRE_FIELD_BAD) << "lane of a pair";
-    for (size_t at = 56; at < 72; at++)
+    EXPECT_EQ(verdict(with(ping, 24, {0x80})), SL_WIRE_FIELD_BAD) << "lane of a pair";
+    for (size_t at = 40; at < 56; at++)
         EXPECT_EQ(verdict(with(ping, at, {1})), SL_WIRE_FIELD_BAD) << "tag at " << at;
 }
 

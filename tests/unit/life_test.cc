@@ -15,14 +15,14 @@ using namespace seal_test;
 constexpr uint64_t ZERO_US = BORN * 1000000; /* the wall clock when the monotonic one was 0 */
 constexpr uint64_t SECOND_US = 1000000;
 
-uint32_t salt_of(const Bytes &frame)
+uint64_t salt_of(const Bytes &frame)
 {
-    return sl_be32_load(&frame[SL_HEADER_SALT_AT]);
+    return sl_be64_load(&frame[SL_HEADER_SALT_AT]);
 }
 
 uint64_t sign_of(const Bytes &frame)
 {
-    return sl_be64_load(&frame[SL_HEADER_BYTES - SL_AEAD_TAG_BYTES]);
+    return sl_be64_load(&frame[AT_TAG]);
 }
 
 /* Gives `a` the counter that `member` has received from it, as the answer to a replayed frame
@@ -70,7 +70,7 @@ TEST(Life, IsHeardAgainAfterASecondReturnToTheSameSnapshot)
 TEST(Life, GoesOnIfAMemberHeardNoMoreThanWasSent)
 {
     Node a(10), b(11);
-    const uint32_t salt = salt_of(a.send());
+    const uint64_t salt = salt_of(a.send());
     tell(a, b, a.seal.counter);
     EXPECT_EQ(salt_of(a.send()), salt);
     tell(a, b, 1ull << 56 | (a.seal.counter + 1)); /* of a lane that it does not have */
@@ -85,6 +85,19 @@ TEST(Life, HasASaltThatTheSenderOfTheSignCannotKnow)
     for (Node *n : {&a, &guessed})
         sl_life_renew(&n->shared, BORN + 1, 7);
     EXPECT_NE(salt_of(a.send()), salt_of(guessed.send()));
+}
+
+/* Two lives that count alike have one key if they have one salt. */
+TEST(Life, ChangesAllBitsOfTheSalt)
+{
+    Node a(10);
+    const uint64_t first = salt_of(a.send());
+    uint64_t changed = 0;
+    for (uint64_t sign = 0; sign < 64; sign++) {
+        sl_life_renew(&a.shared, 0, sign);
+        changed |= salt_of(a.send()) ^ first;
+    }
+    EXPECT_EQ(changed, UINT64_MAX);
 }
 
 /* Each return lets lives use counters again, and two of many such lives have one salt. */
@@ -103,7 +116,7 @@ TEST(Life, OfAMemberWithPairsReturnsFromTheFarFutureEverMoreRarely)
 TEST(Life, GoesOnWhileTheWallClockIsTurnedSlowly)
 {
     Node a(10);
-    const uint32_t salt = salt_of(a.send());
+    const uint64_t salt = salt_of(a.send());
     for (uint64_t i = 0; i < 100; i++)
         sl_life_note_wall(&a.shared, ZERO_US + i * 500);
     EXPECT_EQ(salt_of(a.send()), salt);
@@ -113,7 +126,7 @@ TEST(Life, GoesOnWhileTheWallClockIsTurnedSlowly)
 TEST(Life, BeginsAnewWhenTheWallClockJumps)
 {
     Node a(10), b(11);
-    std::vector<uint32_t> salts = {salt_of(a.send())};
+    std::vector<uint64_t> salts = {salt_of(a.send())};
     uint64_t zero_us = ZERO_US;
     sl_life_note_wall(&a.shared, zero_us);
     for (uint64_t jump_us :
@@ -142,7 +155,7 @@ void seal_many(Node &a, uint64_t count, std::vector<uint64_t> &used)
     uint8_t frame[SL_HEADER_BYTES + 24] = {};
     for (uint64_t i = 0; i < count; i++) {
         sl_header_write(frame, &header);
-        sl_seal_close_one(&a.seal, frame, sizeof(frame));
+        sl_seal_close_for(&a.seal, frame, sizeof(frame), 0);
         used.push_back(sl_hash(&key, frame + 4, SL_HEADER_PROBE_AT - 4));
     }
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Frames that a node seals for one member alone: who can open, forge and repeat them. */
 #include "lib/seal/envelope.h"
+#include <atomic>
+#include <thread>
+
 #include "tests/unit/seal_fixture.h"
 
 namespace
@@ -38,7 +41,8 @@ struct PairTest : ::testing::Test {
         auto *key = (sl_aead_key *)memory.bytes.get();
         memset(&frame[SL_HEADER_BYTES], 0, frame.size() - SL_HEADER_BYTES);
         sl_envelope_stamp(frame.data(), &liar.ring.keys[0], 1, lane, counter);
-        sl_envelope_key(suites(), &liar.ring.keys[0], frame.data(), sl_key_number(counter), key);
+        sl_envelope_key(suites(), &liar.ring.keys[0], nullptr, frame.data(), sl_key_number(counter),
+                        key);
         sl_envelope_text(&text, key, frame.data(), (uint32_t)frame.size());
         sl_aead_seal_n(&suites()[liar.ring.keys[0].suite], &text, 1);
         return frame;
@@ -63,18 +67,77 @@ TEST_F(PairTest, FramesForAllStillGoToAll)
     EXPECT_EQ(c.receive(frame), SL_DROP_COUNT);
 }
 
-TEST_F(PairTest, TheTwoMembersNeverUseOneNonce)
+/* Equal keys and nonces would encrypt equal texts alike. The nonce has only the lower half of the
+ * boot salt. */
+TEST_F(PairTest, EachSenderAndLifeHasAKeyOfItsOwn)
 {
-    const Bytes there = to(a, B), back = to(b, A);
-    EXPECT_EQ(there[SL_HEADER_LANE_AT], SL_LANE_PAIR);
-    EXPECT_EQ(back[SL_HEADER_LANE_AT], SL_LANE_PAIR | SL_LANE_FROM_MORE);
-    EXPECT_EQ(a.receive(back), SL_DROP_COUNT);
-    for (const Bytes &frame : {there, back}) {
-        Bytes turned = frame;
-        turned[SL_HEADER_LANE_AT] ^= SL_LANE_FROM_MORE;
-        EXPECT_EQ(b.receive(turned), SL_DROP_PAIR_UNKNOWN);
+    PairNode reborn(A, BORN, a.salt | 1ull << 63);
+    reborn.share(B, 1);
+    const Bytes first = to(a, B);
+    auto part = [](const Bytes &frame, size_t at, size_t bytes) {
+        return Bytes(&frame[at], &frame[at] + bytes);
+    };
+    for (const Bytes &other : {to(b, A), to(reborn, B)}) {
+        ASSERT_EQ(part(other, SL_NONCE_AT, 12), part(first, SL_NONCE_AT, 12));
+        EXPECT_NE(part(other, SL_HEADER_BYTES, 24), part(first, SL_HEADER_BYTES, 24));
     }
-    EXPECT_EQ(a.receive(there), SL_DROP_PAIR_UNKNOWN) << "its own frame";
+    EXPECT_EQ(a.receive(first), SL_DROP_PAIR_UNKNOWN) << "its own frame";
+}
+
+TEST_F(PairTest, TheKeyChangesWithItsNumberAndLateFramesStillOpen)
+{
+    ASSERT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
+    a.seal.counter = ((BORN + 1) << SL_KEY_FRAMES_BITS) - 2;
+    const Bytes late = to(a, B), next = to(a, B);
+    ASSERT_EQ(a.seal.key_number, BORN + 1);
+    EXPECT_EQ(b.receive(next), SL_DROP_COUNT);
+    EXPECT_EQ(b.receive(late), SL_DROP_COUNT);
+    EXPECT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
+}
+
+/* The host publishes rings while a lane seals. */
+TEST_F(PairTest, EachFrameIsSealedWithOneRing)
+{
+    const struct sl_group_key other = group_key(2, SL_SUITE_CHACHA20_POLY1305);
+    for (PairNode *n : {&a, &b})
+        ASSERT_EQ(sl_key_ring_install(&n->ring, &other), 0);
+    sl_key_ring next = a.ring;
+    ASSERT_EQ(sl_key_ring_use(&next, other.id), 0);
+    std::atomic<bool> is_over{false};
+    std::thread host([&] {
+        for (uint32_t i = 0; !is_over; i++)
+            __atomic_store_n(&a.shared.ring, i % 2 == 0 ? &next : &a.ring, __ATOMIC_RELEASE);
+    });
+    uint32_t refused = 0;
+    for (uint32_t i = 0; i < 5000; i++)
+        refused += b.receive(to(a, B)) != SL_DROP_COUNT;
+    is_over = true;
+    host.join();
+    EXPECT_EQ(refused, 0u);
+}
+
+/* More receivers than a lane has room for: a key is replaced while others wait to be used. */
+TEST_F(PairTest, EachFrameOfABurstOpensAtItsReceiver)
+{
+    constexpr uint32_t COUNT = SL_SEAL_GROUP;
+    std::vector<Bytes> frames(COUNT, Bytes(SL_HEADER_BYTES));
+    sl_sealed sealed[COUNT] = {};
+    const sl_header header = a.header();
+    for (uint32_t i = 0; i < COUNT; i++) {
+        sl_header_write(frames[i].data(), &header);
+        sealed[i].frame = frames[i].data();
+        sealed[i].length_bytes = SL_HEADER_BYTES;
+        sealed[i].to_id = 0x9e3779b97f4a7c15u * (i + 1);
+        a.share(sealed[i].to_id, (uint8_t)i);
+    }
+    a.seal.pair_keys.bucket_mask = 0; /* one bucket */
+    sl_seal_close(&a.seal, sealed, COUNT);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        PairNode peer(sealed[i].to_id);
+        peer.share(A, (uint8_t)i);
+        EXPECT_EQ(frames[i][SL_HEADER_LANE_AT], SL_LANE_PAIR);
+        EXPECT_EQ(peer.receive(frames[i]), SL_DROP_COUNT) << i;
+    }
 }
 
 TEST_F(PairTest, TheGroupKeyAloneForgesNothingAndMutesNobody)
@@ -108,7 +171,7 @@ TEST_F(PairTest, WithoutASecretAFrameGoesToAll)
     EXPECT_EQ(sl_pairs_next_wanted(&d.all), A);
 }
 
-TEST_F(PairTest, ALaterLifeHasTheSameKeyAndAnEarlierOneIsOver)
+TEST_F(PairTest, ALaterLifeNeedsNoNewSecretAndAnEarlierOneIsOver)
 {
     const Bytes early = to(a, B), unheard = to(a, B);
     PairNode reborn(A, BORN + 10, 2);

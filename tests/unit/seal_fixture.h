@@ -52,13 +52,13 @@ inline sl_group_key group_key(uint8_t secret, sl_suite suite = SL_SUITE_AES_128_
 struct Node {
     static constexpr uint32_t MEMBERS = 100;
     uint64_t id;
-    uint32_t salt;
+    uint64_t salt;
     sl_key_ring ring{};
     sl_seal_node shared{};
-    Memory memory{2u << 20}; /* a key that nettle has prepared takes 4 KB */
+    Memory memory{4u << 20}; /* a key that nettle has prepared takes 4 KB */
     sl_seal seal{};
 
-    explicit Node(uint64_t id_, uint64_t born_s = BORN, uint32_t salt_ = 1, uint8_t lane = 0,
+    explicit Node(uint64_t id_, uint64_t born_s = BORN, uint64_t salt_ = 1, uint8_t lane = 0,
                   sl_pairs *pairs = nullptr)
         : id(id_), salt(salt_)
     {
@@ -90,12 +90,7 @@ struct Node {
         sl_header h = header();
         sl_header_write(frame.data(), &h);
         frame.insert(frame.end(), text.begin(), text.end());
-        sl_sealed sealed{};
-        sealed.frame = frame.data();
-        sealed.length_bytes = (uint32_t)frame.size();
-        sealed.pair = sl_seal_pair(&seal, member_id);
-        sealed.pair_id = member_id;
-        sl_seal_close(&seal, &sealed, 1);
+        sl_seal_close_for(&seal, frame.data(), (uint32_t)frame.size(), member_id);
         return frame;
     }
 
@@ -135,11 +130,11 @@ struct Node {
         sl_header h{};
         uint64_t lane_counter = sl_be64_load(at + SL_HEADER_LANE_AT);
         h.type = at[SL_HEADER_TYPE_AT];
-        h.flags = sl_be16_load(at + 2);
+        h.suite = at[AT_SUITE];
         h.cluster_id = sl_be32_load(at + 4);
         h.sender_id = sl_be64_load(at + SL_HEADER_SENDER_AT);
-        h.boot_salt = sl_be32_load(at + SL_HEADER_SALT_AT);
-        h.key_id = sl_be16_load(at + 28);
+        h.boot_salt = sl_be64_load(at + SL_HEADER_SALT_AT);
+        h.key_id = sl_be16_load(at + SL_HEADER_KEY_AT);
         h.lane = (uint8_t)(lane_counter >> 56);
         h.counter = lane_counter & SL_COUNTER_MAX;
         return h;
@@ -167,7 +162,7 @@ struct Pairs {
 
 /* A node that shares secrets. */
 struct PairNode : Pairs, Node {
-    explicit PairNode(uint64_t id_, uint64_t born_s = BORN, uint32_t salt_ = 1, uint8_t lane = 0)
+    explicit PairNode(uint64_t id_, uint64_t born_s = BORN, uint64_t salt_ = 1, uint8_t lane = 0)
         : Pairs(id_), Node(id_, born_s, salt_, lane, &all)
     {
     }

@@ -46,7 +46,7 @@ TEST_F(SealReader, OpensAFrameAsOftenAsItComes)
         Bytes frame = sealed;
         EXPECT_TRUE(open(frame));
         EXPECT_EQ(tag_and_text(frame), open_text);
-        EXPECT_TRUE(std::equal(frame.begin(), frame.begin() + 56, sealed.begin()));
+        EXPECT_TRUE(std::equal(frame.begin(), frame.begin() + AT_TAG, sealed.begin()));
     }
 }
 
@@ -81,7 +81,7 @@ TEST_F(SealReader, WantsNoOtherPackets)
 {
     Bytes frame = node.send();
     EXPECT_FALSE(sl_seal_reader_wants(frame.data(), SL_HEADER_BYTES - 1));
-    frame[2] = frame[3] = 0;
+    frame[AT_SUITE] = 0;
     EXPECT_FALSE(sl_seal_reader_wants(frame.data(), (uint32_t)frame.size())) << "in the clear";
 }
 } // namespace

@@ -35,6 +35,38 @@ TEST(Seal, ServesEverySuite)
     }
 }
 
+/* Otherwise the shorter key would be the first half of the longer one. */
+TEST(Seal, DerivesUnrelatedKeysForTwoSuitesFromOneSecret)
+{
+    static const sl_aead_library raw = {
+        "raw",
+        16,
+        nullptr,
+        [](const sl_aead *, sl_aead_key *key, const uint8_t *bytes) { memcpy(key, bytes, 16); },
+        nullptr,
+        nullptr};
+    sl_aead aeads[SL_SUITE_COUNT] = {};
+    const Bytes frame = Node(10).send();
+    Bytes keys[2] = {Bytes(16), Bytes(16)};
+    for (sl_suite suite : {SL_SUITE_AES_128_GCM, SL_SUITE_AES_256_GCM}) {
+        const struct sl_group_key group = group_key(9, suite);
+        aeads[suite].library = &raw;
+        sl_envelope_key(aeads, &group, nullptr, frame.data(), 1,
+                        (sl_aead_key *)keys[suite - 1].data());
+    }
+    EXPECT_NE(keys[0], keys[1]);
+}
+
+/* The id has 16 bits, so a later key may have the id of one that was retired. */
+TEST(Seal, ForgetsAKeyWhoseIdAnotherKeyHasTaken)
+{
+    Node thief(10), b(11);
+    ASSERT_EQ(b.receive(thief.send()), SL_DROP_COUNT);
+    b.ring.keys[0].secret[0]++;
+    b.ring.number++;
+    EXPECT_EQ(b.receive(thief.send()), SL_DROP_FORGED);
+}
+
 TEST(Seal, RefusesAFrameOfWhichAnyBitWasChanged)
 {
     Node a(10), b(11);

@@ -62,19 +62,15 @@ Bytes pair_secret()
     return bytes;
 }
 
-Bytes key_of_sender(const Bytes &frame, uint64_t counter)
-{
-    Bytes info = text("starling 1 frame");
-    info.insert(info.end(), frame.begin() + 4, frame.begin() + 20);
-    for (int shift = 48; shift >= 24; shift -= 8)
-        info.push_back((uint8_t)(counter >> shift));
-    return derive(info, 16);
-}
-
-Bytes key_of_pair()
+Bytes key_of(const Bytes &frame, uint8_t lane, uint64_t counter)
 {
     const Bytes group = secret();
-    Bytes info = text("starling 1 pair frame");
+    Bytes info = text("starling 1 frame");
+    info.insert(info.end(), frame.begin() + 3, frame.begin() + 24);
+    for (int shift = 48; shift >= 24; shift -= 8)
+        info.push_back((uint8_t)(counter >> shift));
+    if (lane < SL_LANE_PAIR)
+        return derive(info, 16);
     info.insert(info.end(), group.begin(), group.end());
     return derive(info, 16, pair_secret());
 }
@@ -88,27 +84,27 @@ Bytes seal_by_the_page(Bytes frame, uint8_t lane, uint64_t counter)
     uint64_t c0 = number(derived, 0), c1 = number(derived, 8) | 1;
     uint64_t lane_counter = (uint64_t)lane << 56 | counter;
     uint64_t check = ((number(frame, 8) ^ c0) * (2 * lane_counter ^ c1)) >> 48;
-    frame[2] = frame[3] = 1;
-    frame[28] = derived[16];
-    frame[29] = derived[17];
-    sl_be16_store(frame.data() + 30, (uint16_t)check);
-    sl_be64_store(frame.data() + 20, lane_counter);
+    frame[3] = 1;
+    frame[32] = derived[16];
+    frame[33] = derived[17];
+    sl_be16_store(frame.data() + 34, (uint16_t)check);
+    sl_be64_store(frame.data() + 24, lane_counter);
 
-    const Bytes key = lane < SL_LANE_PAIR ? key_of_sender(frame, counter) : key_of_pair();
+    const Bytes key = key_of(frame, lane, counter);
     int length = 0;
     std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> c(EVP_CIPHER_CTX_new(),
                                                                       EVP_CIPHER_CTX_free);
-    EXPECT_EQ(EVP_EncryptInit_ex(c.get(), EVP_aes_128_gcm(), nullptr, key.data(), &frame[16]), 1);
-    EXPECT_EQ(EVP_EncryptUpdate(c.get(), nullptr, &length, frame.data(), 56), 1);
-    EXPECT_EQ(EVP_EncryptUpdate(c.get(), &frame[72], &length, &frame[72], (int)frame.size() - 72),
+    EXPECT_EQ(EVP_EncryptInit_ex(c.get(), EVP_aes_128_gcm(), nullptr, key.data(), &frame[20]), 1);
+    EXPECT_EQ(EVP_EncryptUpdate(c.get(), nullptr, &length, frame.data(), 40), 1);
+    EXPECT_EQ(EVP_EncryptUpdate(c.get(), &frame[56], &length, &frame[56], (int)frame.size() - 56),
               1);
     EXPECT_EQ(EVP_EncryptFinal_ex(c.get(), nullptr, &length), 1);
-    EXPECT_EQ(EVP_CIPHER_CTX_ctrl(c.get(), EVP_CTRL_AEAD_GET_TAG, 16, &frame[56]), 1);
+    EXPECT_EQ(EVP_CIPHER_CTX_ctrl(c.get(), EVP_CTRL_AEAD_GET_TAG, 16, &frame[40]), 1);
     return frame;
 }
 
 struct SealedFrame : ::testing::Test {
-    seal_test::PairNode node{Vectors{}.kestrel, START, 0x01020304, 2};
+    seal_test::PairNode node{Vectors{}.kestrel, START, 0x0102030405060708, 2};
 
     void SetUp() override
     {

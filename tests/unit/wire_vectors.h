@@ -36,7 +36,7 @@ struct Vectors {
         h.type = type;
         h.cluster_id = cluster.id;
         h.sender_id = kestrel;
-        h.boot_salt = 0x01020304;
+        h.boot_salt = 0x0102030405060708;
         h.lane = 2;
         h.counter = 7;
         h.probe = 42;
@@ -75,7 +75,7 @@ struct Vectors {
         Bytes frame(SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, 0xee);
         struct sl_header h = header(SL_FRAME_ACK);
         h.sender_id = merlin;
-        h.boot_salt = 0x0a0b0c0d;
+        h.boot_salt = 0x0a0b0c0d0e0f1011;
         h.lane = 0;
         h.counter = 0xabcdef012345;
         h.unsettled = 0;
