@@ -24,7 +24,7 @@
 #define CONNECT_NS   200000000ull
 #define RECONNECT_NS 2000000000ull
 
-const uint8_t sim_authority_key[SL_PUBLIC_KEY_BYTES] = "the authority of all scenarios";
+const struct sl_authority_keys sim_authority_keys = {.first = "the authority of all scenarios"};
 
 void sim_authority_create(struct sim_world *w)
 {
@@ -88,17 +88,17 @@ static void sign(const struct sim_world *w, struct sim_fact *f)
 {
     struct sl_credentials authority = {.has_authority = false};
     struct sl_message message;
-    memcpy(authority.key, sim_authority_key, sizeof(authority.key));
+    memcpy(authority.key, sim_authority_keys.first, sizeof(authority.key));
     sl_message_of_record(&message, &w->directory.cluster, f->record, f->bytes);
     sim_sign(&authority, message.text, message.bytes, f->record + f->bytes - SL_SIGNATURE_BYTES);
 }
 
-static void write(struct sim_world *w, struct sim_fact *f, const struct sl_fact *fact)
+static void write(struct sim_world *w, struct sim_fact *f, struct sl_fact *fact)
 {
     const struct sl_cluster *cluster = &w->directory.cluster;
     struct sl_state_record r;
-    f->bytes = (uint16_t)sl_fact_write(f->record, sizeof(f->record), cluster,
-                                       sl_authority_id(cluster, sim_authority_key), fact);
+    fact->signer_id = sl_signer_id(sim_authority_keys.first);
+    f->bytes = (uint16_t)sl_fact_write(f->record, sizeof(f->record), cluster, fact);
     sign(w, f);
     if (!sl_state_record_read(f->record, f->bytes, &r))
         errx(1, "the authority wrote a malformed fact");

@@ -50,7 +50,7 @@ struct sim_authority {
 };
 
 /* The authority's public key, for struct sl_config. */
-extern const uint8_t sim_authority_key[SL_PUBLIC_KEY_BYTES];
+extern const struct sl_authority_keys sim_authority_keys;
 
 /* Ends the program if out of memory. */
 void sim_authority_create(struct sim_world *world);

@@ -155,9 +155,8 @@ static uint32_t write_fact(struct sim_lie *l)
     uint8_t key[SL_PUBLIC_KEY_BYTES] = {0};
     sl_be64_store(key, l->plot->node + 1);
     sl_fact_name_member(&fact, cluster, name, sim_node_name(&w->nodes[sim_lie_member(l)], name));
-    const uint64_t owner =
-        sl_authority_id(cluster, sim_lie_chance(l, 70) ? sim_authority_key : key);
-    const uint32_t length = sl_fact_write(sim_lie_end(l), sim_lie_room(l), cluster, owner, &fact);
+    fact.signer_id = sl_signer_id(sim_lie_chance(l, 70) ? sim_authority_keys.first : key);
+    const uint32_t length = sl_fact_write(sim_lie_end(l), sim_lie_room(l), cluster, &fact);
     if (length != 0)
         sim_origin_sign(w, l->plot->node, sim_lie_end(l), length);
     return length;

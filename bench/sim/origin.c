@@ -46,14 +46,14 @@ static void certify(struct sim_world *w, uint32_t node)
         .zone = identity.zone,
         .name_bytes = identity.name_bytes,
         .zone_bytes = identity.zone_bytes,
-        .until_s = UINT32_MAX,
         .key = c->key,
     };
     struct sl_message message;
-    sl_message_of_certificate(&message, &w->directory.cluster, &certified);
     c->has_authority = true;
-    memcpy(c->authority_key, authority.key, sizeof(authority.key));
-    c->certificate.until_s = certified.until_s;
+    memcpy(c->authority.first, authority.key, sizeof(authority.key));
+    c->certificate.until_s = UINT32_MAX;
+    c->certificate.signer_id = sl_signer_id(authority.key);
+    sl_message_of_certificate(&message, &w->directory.cluster, &c->certificate, &certified);
     sim_sign(&authority, message.text, message.bytes, c->certificate.signature);
 }
 
@@ -61,7 +61,7 @@ bool sim_origin_create(struct sim_world *w)
 {
     struct sim_origin *o = &w->origin;
     const struct sl_config *c = &w->scenario->options.config;
-    if (c->credentials == NULL && c->authority_key == NULL)
+    if (c->credentials == NULL && c->authority == NULL)
         return true;
     if (c->credentials != NULL)
         o->credentials = calloc(w->scenario->node_count, sizeof(*o->credentials));
@@ -70,9 +70,7 @@ bool sim_origin_create(struct sim_world *w)
     if ((o->credentials == NULL) != (c->credentials == NULL) || o->check == NULL ||
         o->input == NULL)
         return false;
-    o->check->authority_key = c->authority_key;
-    if (c->authority_key != NULL)
-        o->check->authority_id = sl_authority_id(&w->directory.cluster, c->authority_key);
+    o->check->authority = c->authority;
     for (uint32_t i = 0; o->credentials != NULL && i < w->scenario->node_count; i++) {
         sl_be64_store(o->credentials[i].key, i + 1);
         if (w->scenario->has_authority)

@@ -142,7 +142,7 @@ static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t bu
     c->credentials = s->signs_claims ? &any : NULL;
     if (!sends_events(s))
         c->max_events = 0; /* takes no memory then */
-    c->authority_key = s->decides_facts ? sim_authority_key : NULL;
+    c->authority = s->decides_facts ? &sim_authority_keys : NULL;
     c->max_facts = FACTS;
     if (s->has_liar)
         make_room_for_lies(c);

@@ -111,7 +111,7 @@ static void pump(struct sl_authority_keeper *k)
 void sl_authority_keeper_take(struct sl_authority_keeper *k, const struct sl_fact *fact)
 {
     uint8_t record[SL_STATE_BYTES_MAX];
-    uint32_t bytes = sl_fact_write(record, sizeof(record), &k->cluster, k->authority_id, fact);
+    uint32_t bytes = sl_fact_write(record, sizeof(record), &k->cluster, fact);
     struct sl_waiting_fact *waiting = bytes > 0 ? malloc(sizeof(*waiting) + bytes) : NULL;
     if (waiting == NULL) {
         refuse(k, bytes > 0 ? ENOMEM : EINVAL);
@@ -188,7 +188,6 @@ void sl_authority_keeper_open(struct sl_authority_keeper *k, struct sl_loop *loo
         .loop = loop, .node = node, .troubles = troubles, .store = store};
     k->end = &k->first;
     k->cluster = sl_cluster_from_name(store->cluster);
-    k->authority_id = sl_authority_id(&k->cluster, store->authority);
 }
 
 void sl_authority_keeper_poll(struct sl_authority_keeper *k)

@@ -23,7 +23,6 @@ struct sl_authority_keeper {
     struct sl_troubles *troubles;
     const struct sl_authority_store *store;
     struct sl_cluster cluster;
-    uint64_t authority_id;
     struct sl_authority_source *source; /* NULL: others read the store */
     /* Facts on their way to the engine, oldest first. */
     struct sl_waiting_fact *first, **end;

@@ -42,9 +42,9 @@ static int daemon_authority(struct sl_daemon *d)
         SL_LOG(SL_LOG_ERROR, "%s", error == -EIO ? "libsodium does not start" : why);
         return error;
     }
-    memcpy(o->store.authority, authority.key, sizeof(o->store.authority));
+    o->store.authority = sl_credential_authority(&authority);
     memcpy(o->store.cluster, o->config.cluster_name, sizeof(o->store.cluster));
-    o->config.authority_key = o->store.authority;
+    o->config.authority = &o->store.authority;
     return 0;
 }
 

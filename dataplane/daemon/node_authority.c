@@ -10,7 +10,7 @@
 int sl_node_facts(void *context, uint64_t *after, struct sl_fact *out, uint32_t count)
 {
     const struct sl_node_context *n = context;
-    if (n->options->config.authority_key == NULL)
+    if (n->options->config.authority == NULL)
         return -EOPNOTSUPP;
     urcu_qsbr_thread_online();
     uint32_t found = sl_facts_list(n->runtime->loop.engine, after, out, count);

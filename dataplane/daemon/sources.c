@@ -134,7 +134,7 @@ static int open_authority(struct sl_daemon *d)
 {
     sl_authority_keeper_open(&d->authority, &d->loop, &d->node, &d->reporter.troubles,
                              &d->options->store);
-    if (d->options->config.authority_key != NULL)
+    if (d->options->config.authority != NULL)
         sl_fact_saver_open(&d->fact_saver, d->options->facts_file, &d->authority);
     return 0;
 }

@@ -196,7 +196,8 @@ const struct sl_option sl_option_table[] = {
         "one."),
     ROW("security", "authority", STRING, authority, 0, 255, NULL, "", NULL,
         "File with the public key of the authority, which signs members' certificates and hard "
-        "facts such as revocations. Empty: no authority; a name then belongs to the first key seen "
+        "facts such as revocations. While that key is changed, the file has both .pub files, one "
+        "after the other. Empty: no authority; a name then belongs to the first key seen "
         "for it."),
     ROW("security", "certificate", STRING, certificate, 0, 255, NULL, "", NULL,
         "With an authority: this node's certificate; `starling cert sign` makes one."),

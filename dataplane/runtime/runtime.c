@@ -29,7 +29,7 @@
 /* Members sign, or an authority does. */
 static bool needs_checker(const struct sl_config *config)
 {
-    return config->credentials != NULL || config->authority_key != NULL;
+    return config->credentials != NULL || config->authority != NULL;
 }
 
 static unsigned unchecked_inputs(const struct sl_config *config)
@@ -125,9 +125,7 @@ static void runtime_checker(struct sl_runtime *r, const struct sl_runtime_config
     check->credentials = c->config->credentials;
     check->takes_unsigned = c->config->unsigned_for_ns != 0;
     check->verify = sl_ed25519_verify;
-    check->authority_key = c->config->authority_key;
-    if (c->config->authority_key != NULL)
-        check->authority_id = sl_authority_id(&check->cluster, c->config->authority_key);
+    check->authority = c->config->authority;
     r->checker.handoff = &r->handoff;
     check->secret = sl_random_key(&r->random);
 }
@@ -251,7 +249,7 @@ int sl_runtime_open(struct sl_runtime *r, const struct sl_runtime_config *c)
 int sl_runtime_start_checker(struct sl_runtime *r)
 {
     const struct sl_origin_check *check = &r->checker.check;
-    bool has_work = check->credentials != NULL || check->authority_key != NULL;
+    bool has_work = check->credentials != NULL || check->authority != NULL;
     return has_work ? sl_checker_start(&r->checker) : 0;
 }
 

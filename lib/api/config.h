@@ -63,8 +63,8 @@ struct sl_config {
     uint32_t member_state_bytes; /* keys and values of one member */
 
     /* Hard facts (hard_facts.h). */
-    const uint8_t *authority_key; /* SL_PUBLIC_KEY_BYTES; constant, and outlives the engine. NULL:
-                                     this node knows no authority, and keeps no facts */
+    const struct sl_authority_keys *authority; /* constant, and outlives the engine. NULL: this node
+                                                  knows no authority, and keeps no facts */
     uint32_t max_facts;
     uint64_t fresh_ns; /* how long facts stay fresh after the authority's store was reached */
     uint64_t stale_ns; /* how long after that store was reached facts become stale */

@@ -4,14 +4,50 @@
  * the host has private keys (host.h). */
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #define SL_PUBLIC_KEY_BYTES 32 /* Ed25519 */
 #define SL_SIGNATURE_BYTES  64
+
+/* The public keys of a cluster's authority. It has two while its key is changed; what either has
+ * signed counts. Their ids differ. */
+struct sl_authority_keys {
+    uint8_t first[SL_PUBLIC_KEY_BYTES];
+    uint8_t second[SL_PUBLIC_KEY_BYTES]; /* all zero: none */
+};
+
+/* Names a key in the certificates and facts that it signs: its first two bytes. */
+static inline uint16_t sl_signer_id(const uint8_t key[SL_PUBLIC_KEY_BYTES])
+{
+    return (uint16_t)(key[0] << 8 | key[1]);
+}
+
+static inline bool sl_public_key_is_set(const uint8_t key[SL_PUBLIC_KEY_BYTES])
+{
+    const uint8_t none[SL_PUBLIC_KEY_BYTES] = {0};
+    return memcmp(key, none, sizeof(none)) != 0;
+}
+
+/* Finds the key with this id. NULL: there is none. */
+static inline const uint8_t *sl_authority_key(const struct sl_authority_keys *keys,
+                                              uint16_t signer_id)
+{
+    const uint8_t *key = sl_signer_id(keys->first) == signer_id ? keys->first : keys->second;
+    return sl_signer_id(key) == signer_id && sl_public_key_is_set(key) ? key : NULL;
+}
+
+static inline bool sl_authority_has_key(const struct sl_authority_keys *keys,
+                                        const uint8_t key[SL_PUBLIC_KEY_BYTES])
+{
+    const uint8_t *held = sl_authority_key(keys, sl_signer_id(key));
+    return held != NULL && memcmp(held, key, SL_PUBLIC_KEY_BYTES) == 0;
+}
 
 /* An authority's statement that a key belongs to a name and a zone of a cluster. */
 struct sl_certificate {
     uint32_t from_s, until_s; /* seconds since 1970 */
     uint16_t roles;           /* a bit for each; none has a meaning yet */
+    uint16_t signer_id;       /* sl_signer_id() of the authority's key */
     uint8_t signature[SL_SIGNATURE_BYTES];
 };
 
@@ -20,6 +56,6 @@ struct sl_credentials {
     /* With an authority, certificates decide which key is whose. Without one, the first key seen
      * for a name does. */
     bool has_authority;
-    uint8_t authority_key[SL_PUBLIC_KEY_BYTES];
+    struct sl_authority_keys authority;
     struct sl_certificate certificate; /* this node's; only with an authority */
 };

@@ -46,13 +46,15 @@ struct sl_fact {
     char key[SL_KEY_BYTES_MAX + 1]; /* "member/NAME" or "set/KEY" (lib/facts/fact.h) */
     uint8_t value[SL_FACT_VALUE_BYTES_MAX];
     uint8_t signature[SL_SIGNATURE_BYTES]; /* the authority's */
+    uint16_t signer_id; /* the first two bytes of the public key that checks the signature */
+    uint8_t reserved[6];
 };
 
 /* ---- commands, from a program that reads the authority's store ---- */
 
 /* Adds a fact from the store. A command (command.h) with a record of sl_fact_write(), whose
  * signature the caller has checked. A fact that is not newer than the one held changes nothing. 0;
- * -EINVAL: malformed, or of another authority or cluster; -EMSGSIZE: longer than a frame of this
+ * -EINVAL: malformed, or of another cluster; -EMSGSIZE: longer than a frame of this
  * node; -ENOSPC: this node holds as many facts as it may; -EAGAIN: no room before a grace period
  * ends; -EOPNOTSUPP: this node knows no authority; -ESHUTDOWN: leaving or left. */
 int sl_facts_put(struct sl_engine *engine, uint64_t now_ns, const void *record, uint32_t bytes);

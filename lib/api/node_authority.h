@@ -22,7 +22,7 @@ struct sl_authority_store {
     /* Credentials for etcd; empty: none. All are paths, except the user's name. */
     char ca[SL_STORE_PATH_BYTES], certificate[SL_STORE_PATH_BYTES], key[SL_STORE_PATH_BYTES];
     char user[SL_STORE_USER_BYTES], password_file[SL_STORE_PATH_BYTES];
-    uint8_t authority[SL_PUBLIC_KEY_BYTES]; /* the key that signs its facts */
+    struct sl_authority_keys authority; /* the keys that sign its facts */
 };
 
 struct sl_node_authority {

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "lib/embed/embedded.h"
-#include "lib/facts/fact.h"
 
 static int read_one(const char *text, const char *option, enum sl_credential_kind kind,
                     struct sl_credential *out, char *why)
@@ -58,8 +57,8 @@ static int take(struct sl_node_trust *t, const struct sl_node_options *o, struct
         config->credentials = &t->credentials.known;
     }
     if (rc == 0 && o->authority != NULL) {
-        memcpy(t->authority_key, set.authority.key, sizeof(t->authority_key));
-        config->authority_key = t->authority_key;
+        t->authority = sl_credential_authority(&set.authority);
+        config->authority = &t->authority;
     }
     explicit_bzero(&set, sizeof(set));
     return rc != 0 ? -EINVAL : 0;
@@ -91,10 +90,8 @@ int sl_node_trust_open(const struct sl_node_options *o, struct sl_node_trust *t,
     check->cluster = sl_cluster_from_name(config->cluster_name);
     check->credentials = config->credentials;
     check->takes_unsigned = config->unsigned_for_ns != 0;
-    check->authority_key = config->authority_key;
+    check->authority = config->authority;
     check->verify = sl_ed25519_verify;
-    if (config->authority_key != NULL)
-        check->authority_id = sl_authority_id(&check->cluster, config->authority_key);
     check->secret = sl_node_draw_secret(o);
     t->unchecked = sl_node_allocate(o, sl_input_bytes(config->frame_bytes));
     return t->unchecked != NULL ? 0 : -ENOMEM;

@@ -9,7 +9,7 @@
 
 struct sl_node_trust {
     struct sl_node_credentials credentials; /* all zero: members do not sign */
-    uint8_t authority_key[SL_PUBLIC_KEY_BYTES];
+    struct sl_authority_keys authority;
     struct sl_origin_check check;
     struct sl_pairing pairing;
     struct sl_input *unchecked; /* the input that the last step wants checked */

@@ -7,7 +7,9 @@
 #include "lib/wire/identity.h"
 
 /* Offsets in a fact's value on the wire. */
-#define AT_OPERATION 0
+#define AT_SIGNER    0
+#define AT_OPERATION 2
+#define AT_RESERVED  3
 #define AT_FROM      4
 #define AT_UNTIL     8
 
@@ -15,16 +17,6 @@
 static const char DIGITS[] = "0123456789abcdef";
 
 static const char OF_MEMBER[] = "member/", OF_ID[] = "id/", OF_SET[] = "set/";
-static const char PURPOSE[] = "authority";
-
-uint64_t sl_authority_id(const struct sl_cluster *cluster, const uint8_t key[SL_PUBLIC_KEY_BYTES])
-{
-    uint8_t bytes[sizeof(PURPOSE) - 1 + SL_PUBLIC_KEY_BYTES];
-    memcpy(bytes, PURPOSE, sizeof(PURPOSE) - 1);
-    memcpy(bytes + sizeof(PURPOSE) - 1, key, SL_PUBLIC_KEY_BYTES);
-    uint64_t id = sl_hash(&cluster->key, bytes, sizeof(bytes));
-    return id == 0 ? 1 : id;
-}
 
 /* ---- keys ---- */
 
@@ -129,15 +121,17 @@ static bool is_valid(const struct sl_fact *fact)
 }
 
 uint32_t sl_fact_write(uint8_t *out, uint32_t room_bytes, const struct sl_cluster *cluster,
-                       uint64_t authority_id, const struct sl_fact *fact)
+                       const struct sl_fact *fact)
 {
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
     uint8_t tail[SL_STATE_TAIL_BYTES] = {0}; /* no time to live */
+    const uint64_t authority_id = sl_authority_id(cluster);
     if (!is_valid(fact))
         return 0;
     uint8_t *value = (uint8_t *)text + fact->key_bytes;
     memcpy(text, fact->key, fact->key_bytes);
     memset(value, 0, SL_FACT_HEAD_BYTES);
+    sl_be16_store(value + AT_SIGNER, fact->signer_id);
     value[AT_OPERATION] = fact->operation;
     sl_be32_store(value + AT_FROM, fact->from_s);
     sl_be32_store(value + AT_UNTIL, fact->until_s);
@@ -160,9 +154,11 @@ bool sl_fact_of_record(const struct sl_state_record *r, struct sl_fact *out)
     const uint8_t *value = (const uint8_t *)r->text + r->key_bytes;
     if (r->tail == NULL || r->has_ttl || r->is_number ||
         r->word != sl_fact_word(sl_fact_revision(r->word)) || r->value_bytes < SL_FACT_HEAD_BYTES ||
-        (sl_be32_load(value) & 0xffffff) != 0)
+        value[AT_RESERVED] != 0)
         return false;
     out->revision = sl_fact_revision(r->word);
+    out->signer_id = sl_be16_load(value + AT_SIGNER);
+    memset(out->reserved, 0, sizeof(out->reserved));
     out->operation = value[AT_OPERATION];
     out->key_bytes = r->key_bytes;
     out->value_bytes = (uint16_t)(r->value_bytes - SL_FACT_HEAD_BYTES);
@@ -186,11 +182,10 @@ bool sl_fact_read(const uint8_t *record, uint32_t length_bytes, struct sl_fact *
 /* ---- the signature ---- */
 
 static bool message_of(struct sl_message *out, const struct sl_fact *fact,
-                       const struct sl_cluster *cluster, const uint8_t *authority_key)
+                       const struct sl_cluster *cluster)
 {
     uint8_t record[SL_STATE_BYTES_MAX];
-    uint32_t bytes = sl_fact_write(record, sizeof(record), cluster,
-                                   sl_authority_id(cluster, authority_key), fact);
+    uint32_t bytes = sl_fact_write(record, sizeof(record), cluster, fact);
     if (bytes == 0)
         return false;
     sl_message_of_record(out, cluster, record, bytes);
@@ -201,16 +196,18 @@ bool sl_fact_sign(struct sl_fact *fact, const struct sl_cluster *cluster,
                   const struct sl_private_key *authority)
 {
     struct sl_message message;
-    if (!message_of(&message, fact, cluster, sl_ed25519_public(authority)))
+    fact->signer_id = sl_signer_id(sl_ed25519_public(authority));
+    if (!message_of(&message, fact, cluster))
         return false;
     sl_ed25519_sign(authority, message.text, message.bytes, fact->signature);
     return true;
 }
 
 bool sl_fact_is_good(const struct sl_fact *fact, const struct sl_cluster *cluster,
-                     const uint8_t authority_key[SL_PUBLIC_KEY_BYTES])
+                     const struct sl_authority_keys *authority)
 {
+    const uint8_t *key = sl_authority_key(authority, fact->signer_id);
     struct sl_message message;
-    return message_of(&message, fact, cluster, authority_key) &&
-           sl_ed25519_verify(authority_key, message.text, message.bytes, fact->signature);
+    return key != NULL && message_of(&message, fact, cluster) &&
+           sl_ed25519_verify(key, message.text, message.bytes, fact->signature);
 }

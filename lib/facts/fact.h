@@ -12,10 +12,6 @@
 
 __BEGIN_DECLS
 
-/* The id that owns all facts of this authority in this cluster, as a member owns its items; never
- * 0. So a fact of another authority or cluster has an owner that nobody knows. */
-uint64_t sl_authority_id(const struct sl_cluster *cluster, const uint8_t key[SL_PUBLIC_KEY_BYTES]);
-
 /* The revision is in the version's bits from the 16th up, because notes name versions by these
  * (lib/wire/notes_record.h). */
 #define SL_REVISION_SHIFT (16 + SL_ITEM_STATUS_BITS)
@@ -47,17 +43,17 @@ static inline bool sl_fact_is_in_force(const struct sl_fact *fact, uint64_t wall
 /* Writes the record, at most SL_STATE_BYTES_MAX. Returns its bytes; 0: the fact is malformed, or
  * there is no room. */
 uint32_t sl_fact_write(uint8_t *out, uint32_t room_bytes, const struct sl_cluster *cluster,
-                       uint64_t authority_id, const struct sl_fact *fact);
+                       const struct sl_fact *fact);
 /* false: malformed. Checks neither the signature nor that the record's id is that of its key. */
 bool sl_fact_read(const uint8_t *record, uint32_t length_bytes, struct sl_fact *out);
 /* Like sl_fact_read(), for a state record that was read already. */
 bool sl_fact_of_record(const struct sl_state_record *record, struct sl_fact *out);
 
-/* Signs it with the authority's key. false: the fact is malformed. */
+/* Signs it with the authority's key, and names that key in it. false: the fact is malformed. */
 bool sl_fact_sign(struct sl_fact *fact, const struct sl_cluster *cluster,
                   const struct sl_private_key *authority);
-/* Did the authority with this key sign it, for this cluster? */
+/* Did one of these keys sign it, for this cluster? */
 bool sl_fact_is_good(const struct sl_fact *fact, const struct sl_cluster *cluster,
-                     const uint8_t authority_key[SL_PUBLIC_KEY_BYTES]);
+                     const struct sl_authority_keys *authority);
 
 __END_DECLS

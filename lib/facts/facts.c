@@ -37,12 +37,12 @@ bool sl_facts_create(struct sl_engine *e, struct sl_arena *arena,
                      const struct sl_owned_shared *shared)
 {
     const struct sl_config *c = &e->config;
-    if (c->authority_key == NULL)
+    if (c->authority == NULL)
         return true;
     const struct sl_owned_config config = {
         .kind = SL_STORE_FACTS,
         .record_type = SL_RECORD_FACT,
-        .sole_owner_id = sl_authority_id(&e->cluster, c->authority_key),
+        .sole_owner_id = sl_authority_id(&e->cluster),
         .max_items = c->max_facts,
         .urgent_items = sl_revocations_reserve(c->max_facts),
         .max_items_each = SL_KEYS_MAX, /* the authority may fill the store */
@@ -96,7 +96,7 @@ int sl_facts_put(struct sl_engine *e, uint64_t now_ns, const void *record, uint3
         return error;
     struct sl_owned *o = sl_owned_of(e, SL_STORE_FACTS);
     if (!sl_fact_read(record, bytes, &fact) || !sl_state_record_read(record, bytes, &r) ||
-        !is_of_authority(e, o, &r))
+        !is_of_authority(e, o, &r) || sl_authority_key(e->config.authority, fact.signer_id) == NULL)
         return -EINVAL;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;

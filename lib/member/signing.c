@@ -8,14 +8,10 @@
 
 uint8_t sl_signing_write_tail(uint8_t *tail, const struct sl_credentials *c)
 {
-    uint8_t *at = tail + SL_PUBLIC_KEY_BYTES;
     memcpy(tail, c->key, SL_PUBLIC_KEY_BYTES);
     if (!c->has_authority)
         return SL_TAIL_BYTES;
-    sl_be32_store(at, c->certificate.from_s);
-    sl_be32_store(at + 4, c->certificate.until_s);
-    sl_be16_store(at + 8, c->certificate.roles);
-    memcpy(at + 10, c->certificate.signature, SL_SIGNATURE_BYTES);
+    sl_certificate_write(tail + SL_PUBLIC_KEY_BYTES, &c->certificate);
     return SL_TAIL_BYTES_MAX;
 }
 

@@ -49,9 +49,10 @@ static int take_certificate(const struct sl_credential_set *set, const struct sl
                             uint64_t wall_s, struct sl_credentials *out, char *why,
                             size_t why_bytes)
 {
-    const struct sl_credential *authority = &set->authority, *certificate = &set->certificate;
+    const struct sl_credential *certificate = &set->certificate;
     const struct sl_credential_names *names = &set->names;
-    if (memcmp(certificate->authority, authority->key, sizeof(authority->key)) != 0 ||
+    out->authority = sl_credential_authority(&set->authority);
+    if (!sl_authority_has_key(&out->authority, certificate->authority) ||
         !sl_credential_is_signed(certificate))
         return sl_refuse(EKEYREJECTED, why, why_bytes,
                          "%s: the authority of %s did not sign this certificate; sign one with "
@@ -63,7 +64,6 @@ static int take_certificate(const struct sl_credential_set *set, const struct sl
                          "`starling cert sign`",
                          names->certificate, names->node_key);
     out->has_authority = true;
-    memcpy(out->authority_key, authority->key, sizeof(out->authority_key));
     out->certificate = certificate->certificate;
     return check(names->certificate, certificate, config, wall_s, why, why_bytes);
 }

@@ -64,24 +64,23 @@ static bool verify(struct sl_origin_check *c, const uint8_t *key, const struct s
 static bool is_certified(struct sl_origin_check *c, uint64_t wall_s, const struct sl_record *r)
 {
     const struct sl_signed *s = &r->identity.signed_last;
-    const uint8_t *at = s->tail + SL_PUBLIC_KEY_BYTES;
+    struct sl_certificate certificate;
     struct sl_message message;
-    if (s->tail_bytes != SL_TAIL_BYTES_MAX)
+    if (s->tail_bytes != SL_TAIL_BYTES_MAX ||
+        !sl_certificate_read(s->tail + SL_PUBLIC_KEY_BYTES, &certificate))
+        return false;
+    const uint8_t *key = sl_authority_key(&c->credentials->authority, certificate.signer_id);
+    if (key == NULL || wall_s < certificate.from_s || wall_s > certificate.until_s)
         return false;
     const struct sl_certified certified = {
         .name = r->identity.name,
         .zone = r->identity.zone,
         .name_bytes = r->identity.name_bytes,
         .zone_bytes = r->identity.zone_bytes,
-        .from_s = sl_be32_load(at),
-        .until_s = sl_be32_load(at + 4),
-        .roles = sl_be16_load(at + 8),
         .key = s->tail,
     };
-    if (wall_s < certified.from_s || wall_s > certified.until_s)
-        return false;
-    sl_message_of_certificate(&message, &c->cluster, &certified);
-    return verify(c, c->credentials->authority_key, &message, at + 10);
+    sl_message_of_certificate(&message, &c->cluster, &certificate, &certified);
+    return verify(c, key, &message, certificate.signature);
 }
 
 /* The key that the member's ALIVE brought. NULL: it is not known. */
@@ -147,9 +146,13 @@ static bool is_good_item(struct sl_origin_check *c, uint64_t wall_us, uint8_t *r
 static bool is_good_fact(struct sl_origin_check *c, const uint8_t *record, uint32_t length)
 {
     struct sl_state_record r;
-    return length <= SL_STATE_BYTES_MAX && sl_state_record_read(record, length, &r) &&
-           r.tail != NULL && r.key_bytes > 0 && !r.has_ttl && r.owner_id == c->authority_id &&
-           is_signed_with(c, c->authority_key, record, length);
+    if (c->authority == NULL || length > SL_STATE_BYTES_MAX ||
+        !sl_state_record_read(record, length, &r) || r.tail == NULL || r.key_bytes == 0 ||
+        r.has_ttl || r.value_bytes < SL_FACT_SIGNER_BYTES ||
+        r.owner_id != sl_authority_id(&c->cluster))
+        return false;
+    const uint16_t signer_id = sl_be16_load((const uint8_t *)r.text + r.key_bytes);
+    return is_signed_with(c, sl_authority_key(c->authority, signer_id), record, length);
 }
 
 static bool is_good(struct sl_origin_check *c, uint64_t wall_us, uint8_t *record, uint32_t length)

@@ -24,8 +24,7 @@ struct sl_origin_check {
         *credentials;    /* NULL: members do not sign, only facts are checked */
     bool takes_unsigned; /* the cluster changes to signed claims: a record whose author's key is not
                             known loses its signature instead of being refused */
-    const uint8_t *authority_key; /* checks facts; NULL: no fact is accepted */
-    uint64_t authority_id;        /* sl_authority_id() of authority_key */
+    const struct sl_authority_keys *authority; /* checks facts; NULL: no fact is accepted */
     sl_verify_fn verify;
     struct sl_hash_key secret; /* random, so that nobody can make two signatures look the same */
     uint64_t good[SL_CHECKED_MAX];

@@ -154,7 +154,19 @@ static int check_all(const struct sl_credential *c, uint32_t seen, char *why, si
             return sl_refuse(EBADMSG, why, why_bytes, "there is no line '%s ...' in it",
                              fields[i].word);
     }
+    if (sl_public_key_is_set(c->earlier_key) &&
+        sl_signer_id(c->earlier_key) == sl_signer_id(c->key))
+        return sl_refuse(EBADMSG, why, why_bytes,
+                         "both keys begin with the same four digits; remove one, or make another");
     return 0;
+}
+
+/* Does this line begin the text of a second authority? A third one is malformed. */
+static bool begins_second(const char *line, size_t length, const struct sl_credential *c)
+{
+    enum sl_credential_kind kind;
+    return c->kind == SL_CREDENTIAL_AUTHORITY && !sl_public_key_is_set(c->earlier_key) &&
+           take_kind(line, length, &kind) && kind == SL_CREDENTIAL_AUTHORITY;
 }
 
 int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *out, char *why,
@@ -178,14 +190,29 @@ int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *ou
                                  "line %u names no kind of file that this version knows", number);
             continue;
         }
+        if (seen != 0 && begins_second(line, length, out)) {
+            memcpy(out->earlier_key, out->key, sizeof(out->key));
+            seen = 0;
+            continue;
+        }
         bit = take_field(line, length, out);
         if (bit == 0 || (seen & bit) != 0)
             return sl_refuse(EBADMSG, why, why_bytes, "line %u is malformed, or there twice",
                              number);
         seen |= bit;
     }
+    out->certificate.signer_id = sl_signer_id(out->authority);
     return has_kind ? check_all(out, seen, why, why_bytes)
                     : sl_refuse(EBADMSG, why, why_bytes, "it is empty");
+}
+
+struct sl_authority_keys sl_credential_authority(const struct sl_credential *c)
+{
+    const bool has_two = sl_public_key_is_set(c->earlier_key);
+    struct sl_authority_keys keys;
+    memcpy(keys.first, has_two ? c->earlier_key : c->key, sizeof(keys.first));
+    memcpy(keys.second, has_two ? c->key : c->earlier_key, sizeof(keys.second));
+    return keys;
 }
 
 /* ---- writing ---- */
@@ -243,18 +270,16 @@ static void message_of(const struct sl_credential *c, struct sl_message *message
         .zone = c->zone,
         .name_bytes = (uint8_t)strlen(c->name),
         .zone_bytes = (uint8_t)strlen(c->zone),
-        .from_s = c->certificate.from_s,
-        .until_s = c->certificate.until_s,
-        .roles = c->certificate.roles,
         .key = c->key,
     };
-    sl_message_of_certificate(message, &cluster, &certified);
+    sl_message_of_certificate(message, &cluster, &c->certificate, &certified);
 }
 
 void sl_credential_sign(struct sl_credential *c, const struct sl_private_key *authority)
 {
     struct sl_message message;
     memcpy(c->authority, sl_ed25519_public(authority), sizeof(c->authority));
+    c->certificate.signer_id = sl_signer_id(c->authority);
     message_of(c, &message);
     sl_ed25519_sign(authority, message.text, message.bytes, c->certificate.signature);
 }

@@ -9,6 +9,8 @@
  *   name kestrel
  *   ...
  *
+ * The text of an authority may be followed by that of another one, while its key is changed.
+ *
  * Set-up, any thread.
  */
 #include <stdbool.h>
@@ -35,6 +37,7 @@ struct sl_credential {
     enum sl_credential_kind kind;
     uint8_t seed[SL_PRIVATE_KEY_BYTES]; /* the two kinds of private keys have this */
     uint8_t key[SL_PUBLIC_KEY_BYTES];   /* authorities and certificates have this public key */
+    uint8_t earlier_key[SL_PUBLIC_KEY_BYTES]; /* the first of two authorities; else all zero */
     /* Only certificates have the fields below. */
     char cluster[SL_NAME_BYTES_MAX + 1];
     char name[SL_NAME_BYTES_MAX + 1];
@@ -46,13 +49,15 @@ struct sl_credential {
 /* 0; -EBADMSG, and in `why` what is wrong, without a private key's text. */
 int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *out, char *why,
                         size_t why_bytes);
-/* Writes the text of a file. Returns its length; 0: no room. */
+/* Writes the text of a file, without `earlier_key`. Returns its length; 0: no room. */
 size_t sl_credential_print(const struct sl_credential *credential, char *out, size_t out_bytes);
 
 static inline bool sl_credential_is_private(enum sl_credential_kind kind)
 {
     return kind <= SL_CREDENTIAL_AUTHORITY_KEY;
 }
+/* The keys in a credential of the kind SL_CREDENTIAL_AUTHORITY. */
+struct sl_authority_keys sl_credential_authority(const struct sl_credential *credential);
 /* Returns a name such as "node key". */
 const char *sl_credential_kind_name(enum sl_credential_kind kind);
 

@@ -43,21 +43,43 @@ void sl_message_of_record(struct sl_message *out, const struct sl_cluster *clust
         as_suspicion(out->text + SL_SIGNED_HEAD_BYTES);
 }
 
+/* ---- certificates ---- */
+
+enum { AT_ALGORITHM = 0, AT_SIGNER = 1, AT_FROM = 3, AT_UNTIL = 7, AT_ROLES = 11 };
+
+void sl_certificate_write(uint8_t *out, const struct sl_certificate *c)
+{
+    out[AT_ALGORITHM] = SL_RECORD_SIGNED; /* Ed25519 has one number everywhere */
+    sl_be16_store(out + AT_SIGNER, c->signer_id);
+    sl_be32_store(out + AT_FROM, c->from_s);
+    sl_be32_store(out + AT_UNTIL, c->until_s);
+    sl_be16_store(out + AT_ROLES, c->roles);
+    memcpy(out + SL_CERTIFICATE_HEAD_BYTES, c->signature, SL_SIGNATURE_BYTES);
+}
+
+bool sl_certificate_read(const uint8_t *at, struct sl_certificate *out)
+{
+    out->signer_id = sl_be16_load(at + AT_SIGNER);
+    out->from_s = sl_be32_load(at + AT_FROM);
+    out->until_s = sl_be32_load(at + AT_UNTIL);
+    out->roles = sl_be16_load(at + AT_ROLES);
+    memcpy(out->signature, at + SL_CERTIFICATE_HEAD_BYTES, SL_SIGNATURE_BYTES);
+    return at[AT_ALGORITHM] == SL_RECORD_SIGNED;
+}
+
 void sl_message_of_certificate(struct sl_message *out, const struct sl_cluster *cluster,
+                               const struct sl_certificate *certificate,
                                const struct sl_certified *c)
 {
     static const char unnamed[] = "default";
-    bool is_default = c->zone_bytes == 0;
-    uint8_t fixed[12];
-    uint8_t zone_bytes = is_default ? sizeof(unnamed) - 1 : c->zone_bytes;
-    sl_be32_store(fixed, c->from_s);
-    sl_be32_store(fixed + 4, c->until_s);
-    sl_be16_store(fixed + 8, c->roles);
-    fixed[10] = c->name_bytes;
-    fixed[11] = zone_bytes;
+    const bool is_default = c->zone_bytes == 0;
+    const uint8_t lengths[] = {c->name_bytes, is_default ? sizeof(unnamed) - 1 : c->zone_bytes};
+    uint8_t written[SL_CERTIFICATE_BYTES];
+    sl_certificate_write(written, certificate);
     begin(out, "starling member", cluster);
-    add(out, fixed, sizeof(fixed));
+    add(out, written, SL_CERTIFICATE_HEAD_BYTES);
+    add(out, lengths, sizeof(lengths));
     add(out, c->key, SL_PUBLIC_KEY_BYTES);
-    add(out, c->name, c->name_bytes);
-    add(out, is_default ? unnamed : c->zone, zone_bytes);
+    add(out, c->name, lengths[0]);
+    add(out, is_default ? unnamed : c->zone, lengths[1]);
 }

@@ -36,11 +36,16 @@ void sl_message_of_record(struct sl_message *out, const struct sl_cluster *clust
 struct sl_certified {
     const char *name, *zone;
     uint8_t name_bytes, zone_bytes;
-    uint32_t from_s, until_s;
-    uint16_t roles;
     const uint8_t *key;
 };
+/* The certificate's signature is not used. */
 void sl_message_of_certificate(struct sl_message *out, const struct sl_cluster *cluster,
+                               const struct sl_certificate *certificate,
                                const struct sl_certified *certified);
+
+/* A certificate as a claim carries it, in SL_CERTIFICATE_BYTES (lib/wire/identity.h). */
+void sl_certificate_write(uint8_t *out, const struct sl_certificate *certificate);
+/* false: its signature is of an unknown algorithm. */
+bool sl_certificate_read(const uint8_t *at, struct sl_certificate *out);
 
 __END_DECLS

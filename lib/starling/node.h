@@ -54,7 +54,8 @@ struct sl_node_options {
                             neither encrypted nor authenticated */
     /* Texts of files that `starling cert` makes; NULL: there is none. */
     const char *node_key;  /* this node's private key, if the cluster's members sign their claims */
-    const char *authority; /* the authority whose certificates and revocations this node accepts */
+    const char *authority; /* the authority whose certificates and revocations this node accepts;
+ while its key is changed, both texts, one after the other */
     const char *certificate; /* the authority's certificate for this node's key and name */
     uint64_t max_pause_ns;   /* longest pause that a healthy member survives, equal at all members,
                                 because each judges the others by its own value; 0: the profile's */

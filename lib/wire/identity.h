@@ -13,9 +13,10 @@ __BEGIN_DECLS
 
 /* The end of a signed claim: the member's key, the rest of its certificate if there is an
  * authority, and the signature. */
-#define SL_CERTIFICATE_BYTES 74 /* from, until, roles, signature */
-#define SL_TAIL_BYTES        (SL_PUBLIC_KEY_BYTES + SL_SIGNATURE_BYTES)
-#define SL_TAIL_BYTES_MAX    (SL_TAIL_BYTES + SL_CERTIFICATE_BYTES)
+#define SL_CERTIFICATE_HEAD_BYTES 13 /* algorithm, signer, from, until, roles */
+#define SL_CERTIFICATE_BYTES      (SL_CERTIFICATE_HEAD_BYTES + SL_SIGNATURE_BYTES)
+#define SL_TAIL_BYTES             (SL_PUBLIC_KEY_BYTES + SL_SIGNATURE_BYTES)
+#define SL_TAIL_BYTES_MAX         (SL_TAIL_BYTES + SL_CERTIFICATE_BYTES)
 
 /* What a member signed last. */
 struct sl_signed {

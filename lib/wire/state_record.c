@@ -41,7 +41,7 @@ bool sl_state_record_read(const uint8_t *record, uint32_t length, struct sl_stat
 {
     bool is_signed = length >= SL_STATE_HEAD_BYTES && sl_record_is_signed(record);
     uint32_t tail_bytes = is_signed ? SL_STATE_TAIL_BYTES : 0;
-    if (length < SL_STATE_HEAD_BYTES + tail_bytes)
+    if (length < SL_STATE_HEAD_BYTES + tail_bytes || record[1] > SL_RECORD_SIGNED)
         return false;
     length -= tail_bytes;
     uint8_t head = record[AT_HEAD];
@@ -164,4 +164,10 @@ int64_t sl_number_read(const uint8_t *bytes, uint32_t length_bytes)
     for (uint32_t i = 0; i < length_bytes; i++)
         number = number << 8 | bytes[i];
     return (int64_t)number;
+}
+
+uint64_t sl_authority_id(const struct sl_cluster *cluster)
+{
+    static const char name[] = "authority"; /* with its zero, which no member's name has */
+    return sl_member_id(cluster, name, sizeof(name));
 }

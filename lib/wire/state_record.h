@@ -99,4 +99,11 @@ bool sl_summary_read(const uint8_t *at, const uint8_t *end, struct sl_summary *o
 /* Returns SL_SUMMARY_BYTES. */
 uint32_t sl_summary_write(uint8_t *out, const struct sl_summary *summary);
 
+/* The id that owns all facts of a cluster, as a member owns its items; never 0. It does not depend
+ * on the authority's key, so a fact under a new key replaces the one under the old key. */
+uint64_t sl_authority_id(const struct sl_cluster *cluster);
+
+/* The value of each fact begins with sl_signer_id() of the key that signed it. */
+#define SL_FACT_SIGNER_BYTES 2
+
 __END_DECLS

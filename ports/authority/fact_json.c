@@ -2,6 +2,7 @@
 #include "ports/authority/fact_json.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/refuse.h"
@@ -37,10 +38,11 @@ json_t *sl_fact_to_json(const struct sl_fact *fact)
     const char *name = value != NULL ? "value" : "value_base64";
     if (value == NULL)
         value = to_base64(fact->value, fact->value_bytes);
-    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o, s:o}", "key", fact->key, "operation",
+    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o, s:o, s:o}", "key", fact->key, "operation",
                      sl_fact_operation_name(fact->operation), "revision",
                      (json_int_t)fact->revision, "from", (json_int_t)fact->from_s, "until",
-                     (json_int_t)fact->until_s, name, value, "signature",
+                     (json_int_t)fact->until_s, name, value, "signer",
+                     json_sprintf("%04x", fact->signer_id), "signature",
                      to_base64(fact->signature, sizeof(fact->signature)));
 }
 
@@ -75,6 +77,15 @@ static bool take_operation(const json_t *json, struct sl_fact *out)
             return true;
     }
     return false;
+}
+
+static bool take_signer(const json_t *json, struct sl_fact *out)
+{
+    const char *digits = json_string_value(json_object_get(json, "signer"));
+    if (digits == NULL || strlen(digits) != 4 || strspn(digits, "0123456789abcdef") != 4)
+        return false;
+    out->signer_id = (uint16_t)strtoul(digits, NULL, 16);
+    return true;
 }
 
 /* Returns the bytes, or a negative number. */
@@ -119,6 +130,8 @@ int sl_fact_from_json(const json_t *json, struct sl_fact *out, char *why, size_t
     if (!take_value(json, out))
         return sl_refuse(EBADMSG, why, why_bytes, "its value is malformed, or longer than %d bytes",
                          SL_FACT_VALUE_BYTES_MAX);
+    if (!take_signer(json, out))
+        return sl_refuse(EBADMSG, why, why_bytes, "it has no \"signer\" of 4 hexadecimal digits");
     out->from_s = (uint32_t)from_s;
     out->until_s = (uint32_t)until_s;
     if (take_base64(json_object_get(json, "signature"), out->signature, SL_SIGNATURE_BYTES) !=

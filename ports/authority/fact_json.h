@@ -4,9 +4,10 @@
  * The JSON of a fact, the same in every store:
  *
  *   {"key": "member/n2", "operation": "revoke", "revision": 7, "from": 0, "until": 0,
- *    "value": "stolen", "signature": "<base64>"}
+ *    "value": "stolen", "signer": "9f2c", "signature": "<base64>"}
  *
- * A value that is not text is in "value_base64" instead. Pure functions.
+ * "signer" is the first four digits of the public key that checks the signature. A value that is
+ * not text is in "value_base64" instead. Pure functions.
  */
 #include <jansson.h>
 #include <stddef.h>

@@ -130,7 +130,7 @@ static bool check(struct sl_intake *in, const char *where, const char *text, siz
     json_t *json = json_loadb(text, bytes, 0, &wrong);
     int error = sl_fact_from_json(json, fact, why, sizeof(why));
     json_decref(json);
-    if (error == 0 && sl_fact_is_good(fact, &in->cluster, in->store->authority))
+    if (error == 0 && sl_fact_is_good(fact, &in->cluster, &in->store->authority))
         return true;
     refuse_fact(in, where,
                 error != 0 ? why : "this cluster's authority did not sign it, or not for its name");

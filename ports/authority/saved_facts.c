@@ -17,7 +17,7 @@ static bool read_line(const char *line, size_t bytes, const struct sl_authority_
     json_t *json = json_loadb(line, bytes, 0, NULL);
     bool is_read = sl_fact_from_json(json, fact, why, sizeof(why)) == 0;
     json_decref(json);
-    return is_read && sl_fact_is_good(fact, &cluster, store->authority);
+    return is_read && sl_fact_is_good(fact, &cluster, &store->authority);
 }
 
 int sl_saved_facts_read(int fd, const struct sl_authority_store *store,

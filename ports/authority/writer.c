@@ -43,7 +43,7 @@ void sl_held_take(const struct sl_writer *writer, struct sl_held *held, const js
     if (json == NULL)
         return;
     if (sl_fact_from_json(json, &fact, why, sizeof(why)) != 0 ||
-        !sl_fact_is_good(&fact, &cluster, writer->store->authority)) {
+        !sl_fact_is_good(&fact, &cluster, &writer->store->authority)) {
         held->bad++;
         return;
     }
@@ -60,6 +60,17 @@ static bool is_same(const struct sl_held *held, const struct sl_fact *fact)
 {
     return held->has_fact && held->fact.revision == fact->revision &&
            memcmp(held->fact.signature, fact->signature, sizeof(fact->signature)) == 0;
+}
+
+/* Takes the store's fact instead of an older one, because a new revision of the older one would
+ * take a decision back. true: the writer's key has signed the store's fact already. */
+static bool is_renewed(const struct sl_writer *writer, const struct sl_held *held,
+                       struct sl_fact *fact)
+{
+    if (!held->has_fact || held->fact.revision < writer->renewed_revision)
+        return false;
+    *fact = held->fact;
+    return fact->signer_id == sl_signer_id(sl_ed25519_public(writer->authority));
 }
 
 /* Refuses a key that signed none of the store's facts. Members would reject the new fact, and the
@@ -121,7 +132,7 @@ static int try_to_put(struct sl_writer *writer, const struct sl_writer_kind *kin
     if (error != 0)
         return error;
     /* An earlier try may have written the fact, although its answer was lost. */
-    if (is_same(&held, fact))
+    if (writer->renewed_revision != 0 ? is_renewed(writer, &held, fact) : is_same(&held, fact))
         return 0;
     if (writer->authority == NULL && held.has_fact && held.fact.revision >= fact->revision)
         return 0;

@@ -14,10 +14,12 @@ __BEGIN_DECLS
 #define SL_WRITER_TIMEOUT_MS 5000u
 
 struct sl_writer {
-    const struct sl_authority_store *store; /* with the authority's public key */
+    const struct sl_authority_store *store; /* with the authority's public keys */
     const struct sl_private_key *authority; /* NULL: facts are signed already */
-    uint64_t known;      /* the greatest revision of a signed fact elsewhere; or 0 */
-    uint32_t timeout_ms; /* per fact, for etcd; 0: SL_WRITER_TIMEOUT_MS */
+    uint64_t known;            /* the greatest revision of a signed fact elsewhere; or 0 */
+    uint64_t renewed_revision; /* not 0: the fact is not new. It has this revision, and is only to
+                                  be signed again, with another key */
+    uint32_t timeout_ms;       /* per fact, for etcd; 0: SL_WRITER_TIMEOUT_MS */
     /* The key is known to have signed the store's facts, from a member or from an earlier write. If
      * false, the writer first samples some facts, and refuses if the key signed none. */
     bool is_right_key;

@@ -131,9 +131,9 @@ static int load_key(const struct sl_cli *cli, const char *path, struct sl_privat
 
 static int check_key(const struct sl_cli *cli, const struct sl_cli_writer *w)
 {
-    static const uint8_t none[SL_PUBLIC_KEY_BYTES];
-    const uint8_t *own = sl_ed25519_public(&w->key), *known = w->node.store.authority;
-    if (memcmp(known, none, sizeof(none)) == 0 || memcmp(known, own, sizeof(none)) == 0 ||
+    const struct sl_authority_keys *known = &w->node.store.authority;
+    if (!sl_public_key_is_set(known->first) ||
+        sl_authority_has_key(known, sl_ed25519_public(&w->key)) ||
         strcmp(w->node.store.cluster, w->wish->store.cluster) != 0)
         return SL_CLI_OK;
     return sl_cli_fail(cli, SL_CLI_REFUSED,
@@ -165,8 +165,11 @@ int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_au
         return code;
     complete_store(store, &w->node.store);
     complete(store->prefix, SL_ETCD_PREFIX);
-    memcpy(store->authority, signs ? sl_ed25519_public(&w->key) : w->node.store.authority,
-           sizeof(store->authority));
+    store->authority = w->node.store.authority;
+    if (signs && !sl_authority_has_key(&store->authority, sl_ed25519_public(&w->key))) {
+        memset(&store->authority, 0, sizeof(store->authority));
+        memcpy(store->authority.first, sl_ed25519_public(&w->key), SL_PUBLIC_KEY_BYTES);
+    }
     code = sl_authority_check_store(cli, store);
     if (code == SL_CLI_OK && signs)
         code = check_key(cli, w);

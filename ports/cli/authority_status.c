@@ -25,13 +25,15 @@ static void print_hex(char out[HEX_BYTES], const uint8_t *key)
 
 static int print_json(const struct sl_cli *cli, const struct sl_node_authority *a)
 {
-    char key[HEX_BYTES];
-    print_hex(key, a->store.authority);
+    char key[HEX_BYTES], second[HEX_BYTES];
+    print_hex(key, a->store.authority.first);
+    print_hex(second, a->store.authority.second);
     bool is_proven = a->status.proof_age_ns != UINT64_MAX;
     json_t *object = json_pack(
-        "{s:s, s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I, s:b, s:b, s:b}", "authority", key, "store",
-        a->store.place[0] != '\0' ? sl_text_json(a->store.place) : json_null(), "freshness",
-        freshness_of(a), "proof_age_ns",
+        "{s:s, s:s?, s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I, s:b, s:b, s:b}", "authority", key,
+        "second_authority", sl_public_key_is_set(a->store.authority.second) ? second : NULL,
+        "store", a->store.place[0] != '\0' ? sl_text_json(a->store.place) : json_null(),
+        "freshness", freshness_of(a), "proof_age_ns",
         is_proven ? json_integer((json_int_t)a->status.proof_age_ns) : json_null(), "revision",
         (json_int_t)a->status.revision, "heard_revision", (json_int_t)a->status.heard_revision,
         "store_revision", (json_int_t)a->status.store_revision, "facts",
@@ -66,9 +68,12 @@ static void print_revision(const struct sl_node_authority *a)
 static int print_text(const struct sl_node_authority *a)
 {
     char key[HEX_BYTES], clean[SL_TEXT_CLEAN_BYTES];
-    print_hex(key, a->store.authority);
+    print_hex(key, a->store.authority.first);
     sl_text_sanitize(clean, sizeof(clean), a->store.place);
     printf("%-12s %s\n", "authority", key);
+    print_hex(key, a->store.authority.second);
+    if (sl_public_key_is_set(a->store.authority.second))
+        printf("%-12s %s\n", "and", key);
     printf("%-12s %s\n", "store", clean[0] != '\0' ? clean : "none: other members bring the facts");
     printf("%-12s %s\n", "reads it",
            a->is_reading ? "yes" : "no: other members do, and bring the facts");

@@ -11,6 +11,7 @@
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
 #include "ports/control/sanitize.h"
+#include "ports/credentials/credential_file.h"
 
 static const char OF_SET[] = "set/";
 
@@ -94,6 +95,7 @@ static void add_row(struct sl_cli_table *table, const struct sl_fact *fact)
     sl_cli_table_add(table, NULL, "%s", fact->key);
     sl_cli_table_add(table, NULL, "%s", sl_fact_operation_name(fact->operation));
     sl_cli_table_add(table, NULL, "%llu", (unsigned long long)fact->revision);
+    sl_cli_table_add(table, NULL, "%04x", fact->signer_id);
     add_until(table, fact);
     sl_cli_table_add(table, NULL, "%.*s", (int)fact->value_bytes, (const char *)fact->value);
 }
@@ -111,7 +113,8 @@ static int print_json(const struct sl_cli *cli, const struct facts *facts)
 
 static int print_table(const struct sl_cli *cli, const struct facts *facts)
 {
-    static const char *const headings[] = {"KEY", "FACT", "REVISION", "UNTIL", "VALUE", NULL};
+    static const char *const headings[] = {"KEY",   "FACT",  "REVISION", "SIGNER",
+                                           "UNTIL", "VALUE", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x4);
     if (table == NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
@@ -211,16 +214,69 @@ static int restore(struct sl_cli *cli, struct sl_authority_wish *wish, char **no
     return code;
 }
 
+/* ---- sign ---- */
+
+/* The node is not trusted: only what one of the operator's keys has signed is signed again. */
+static int sign_again(const struct sl_cli *cli, struct sl_writer *writer, const struct facts *facts)
+{
+    const struct sl_cluster cluster = sl_cluster_from_name(writer->store->cluster);
+    for (size_t i = 0; i < facts->count; i++) {
+        if (!sl_fact_is_good(&facts->all[i], &cluster, &writer->store->authority))
+            return sl_cli_fail(
+                cli, SL_CLI_REFUSED,
+                "the node holds a fact that no key in that file has signed, so nothing "
+                "was written; name the file with the old and the new public key");
+    }
+    for (size_t i = 0; i < facts->count; i++) {
+        writer->renewed_revision = facts->all[i].revision;
+        if (sl_writer_put(writer, &facts->all[i]) != 0)
+            return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", writer->why);
+    }
+    if (cli->json)
+        return sl_cli_print_json(cli, json_pack("{s:I}", "facts", (json_int_t)facts->count), 0);
+    printf("The key %04x has signed all %zu facts that the node knows, in %s.\n",
+           sl_signer_id(sl_ed25519_public(writer->authority)), facts->count, writer->store->place);
+    return SL_CLI_OK;
+}
+
+static int sign(struct sl_cli *cli, struct sl_authority_wish *wish, char **words)
+{
+    struct facts facts = {0};
+    struct sl_cli_writer writer;
+    struct sl_credential both;
+    char why[SL_CREDENTIAL_WHY];
+    if (sl_credential_load(words[0], SL_CREDENTIAL_AUTHORITY, &both, why, sizeof(why)) != 0)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", why);
+    int code = sl_cli_writer_open(cli, &writer, wish, true);
+    wish->store.authority = sl_credential_authority(&both);
+    if (code == SL_CLI_OK &&
+        !sl_authority_has_key(&wish->store.authority, sl_ed25519_public(&writer.key)))
+        code =
+            sl_cli_fail(cli, SL_CLI_REFUSED, "%s lacks the public key of %s; append its .pub file",
+                        words[0], wish->authority);
+    if (code == SL_CLI_OK)
+        code = fetch(cli, &facts);
+    if (code == SL_CLI_OK)
+        code = sign_again(cli, &writer.writer, &facts);
+    sl_cli_writer_close(&writer);
+    free(facts.all);
+    return code;
+}
+
 /* ---- the command ---- */
 
 static const struct {
     const char *name;
     int arguments;
     int (*run)(struct sl_cli *cli, struct sl_authority_wish *wish, char **arguments);
-} words[] = {{"list", 0, list}, {"set", 2, set}, {"unset", 1, unset}, {"restore", 0, restore}};
+} words[] = {{"list", 0, list},
+             {"set", 2, set},
+             {"unset", 1, unset},
+             {"restore", 0, restore},
+             {"sign", 1, sign}};
 #define WORDS (sizeof(words) / sizeof(words[0]))
 
-static const char *const takes[] = {"no arguments", "a key", "a key and a value"};
+static const char *const takes[] = {"no arguments", "one argument", "a key and a value"};
 
 static const struct option options[] = {SL_AUTHORITY_OPTIONS, SL_CLI_OPTIONS};
 
@@ -236,7 +292,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     while (i < WORDS && strcmp(argv[optind], words[i].name) != 0)
         i++;
     if (i == WORDS)
-        sl_cli_usage(cli, "'%.80s' is not one of list, set, unset, restore", argv[optind]);
+        sl_cli_usage(cli, "'%.80s' is not one of list, set, unset, restore, sign", argv[optind]);
     if (argc - optind - 1 != words[i].arguments)
         sl_cli_usage(cli, "`facts %s` takes %s", words[i].name, takes[words[i].arguments]);
     return words[i].run(cli, &wish, argv + optind + 1);
@@ -251,12 +307,15 @@ const struct sl_cli_command sl_cli_facts = {
     .name = "facts",
     .arguments = "[ACTION]",
     .summary = "Shows what the authority has decided for the whole cluster, or sets a value.",
-    .help = "  ACTION is one of\n"
-            "    list           the facts that the node holds (default)\n"
-            "    set KEY VALUE  gives a key its value, for all members\n"
-            "    unset KEY      takes the value away\n"
-            "    restore        writes the node's facts into the store, after it lost "
-            "some\n" SL_AUTHORITY_HELP,
+    .help =
+        "  ACTION is one of\n"
+        "    list           the facts that the node holds (default)\n"
+        "    set KEY VALUE  gives a key its value, for all members\n"
+        "    unset KEY      takes the value away\n"
+        "    restore        writes the node's facts into the store, after it lost "
+        "some\n"
+        "    sign FILE      signs the node's facts again with the authority's new key; FILE has\n"
+        "                   the old and the new public key\n" SL_AUTHORITY_HELP,
     .refusal = sl_authority_refusal,
     .options = options,
     .word = word,

@@ -16,7 +16,7 @@
 #include "lib/api/user_event.h"
 
 #define SL_CONTROL_SOCKET            "/run/starling/starling.sock"
-#define SL_CONTROL_VERSION           26u
+#define SL_CONTROL_VERSION           27u
 #define SL_CONTROL_MAGIC             0x4c525453u /* "STRL" on little-endian machines */
 #define SL_CONTROL_REQUEST_BYTES_MAX 16384u      /* payload of a request */
 #define SL_CONTROL_PAGE_MEMBERS      96u         /* most in one answer to MEMBERS */
@@ -161,8 +161,8 @@ SL_CONTROL_SIZE(sl_user_event, 578);
 SL_CONTROL_SIZE(sl_service_command, 16);
 SL_CONTROL_SIZE(sl_aggregate, 872);
 SL_CONTROL_SIZE(sl_node_keys, 2532);
-SL_CONTROL_SIZE(sl_fact, 1160);
-SL_CONTROL_SIZE(sl_node_authority, 1832);
+SL_CONTROL_SIZE(sl_fact, 1168);
+SL_CONTROL_SIZE(sl_node_authority, 1864);
 SL_CONTROL_SIZE(sl_node_bfd, 96);
 SL_CONTROL_SIZE(sl_node_neighbour, 120);
 SL_CONTROL_SIZE(sl_node_packet, 24);

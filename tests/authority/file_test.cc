@@ -104,7 +104,8 @@ TEST(FactJson, RefusesWhatIsNoFact)
 {
     const std::string signature = base64(std::string(SL_SIGNATURE_BYTES, 's'));
     const std::string good =
-        R"({"key":"set/a","operation":"set","revision":1,"signature":")" + signature + "\"";
+        R"({"key":"set/a","operation":"set","revision":1,"signer":"00ff","signature":")" +
+        signature + "\"";
     struct sl_fact fact;
     char why[SL_FACT_WHY];
     auto read = [&](const std::string &text) {
@@ -120,7 +121,8 @@ TEST(FactJson, RefusesWhatIsNoFact)
           good + R"(,"until":4294967296})", good + R"(,"operation":"forget"})",
           good + R"(,"value":1})", good + R"(,"value":"a","value_base64":"YQ=="})",
           good + R"(,"value_base64":"Y"})", good + R"(,"value":")" + std::string(2000, 'a') + "\"}",
-          good + R"(,"key":")" + std::string(64, 'a') + "\"}", good + R"(,"signature":"YQ=="})"})
+          good + R"(,"key":")" + std::string(64, 'a') + "\"}", good + R"(,"signature":"YQ=="})",
+          good + R"(,"signer":"0ff"})", good + R"(,"signer":"-0ff"})"})
         EXPECT_NE(read(bad), 0) << bad;
 }
 } // namespace

@@ -11,7 +11,7 @@ Authority::Authority(const std::string &place, uint8_t number)
     uint8_t seed[SL_PRIVATE_KEY_BYTES] = {number};
     EXPECT_TRUE(sl_ed25519_start());
     sl_ed25519_key(&key, seed);
-    memcpy(store.authority, sl_ed25519_public(&key), sizeof(store.authority));
+    memcpy(store.authority.first, sl_ed25519_public(&key), SL_PUBLIC_KEY_BYTES);
     snprintf(store.place, sizeof(store.place), "%s", place.c_str());
     snprintf(store.prefix, sizeof(store.prefix), "%s", SL_ETCD_PREFIX);
     snprintf(store.cluster, sizeof(store.cluster), "murmuration");

@@ -66,9 +66,7 @@ TEST(EmbeddedTrust, ARevokedMemberIsDeniedEverywhereAndNoPoolHoldsIt)
     ASSERT_TRUE(sl_fact_name_member(&fact, &cluster, "c", 1));
     ASSERT_TRUE(sl_fact_sign(&fact, &cluster, &a.credentials.authority_key));
     uint8_t record[SL_STATE_BYTES_MAX];
-    const uint32_t bytes = sl_fact_write(
-        record, sizeof(record), &cluster,
-        sl_authority_id(&cluster, sl_ed25519_public(&a.credentials.authority_key)), &fact);
+    const uint32_t bytes = sl_fact_write(record, sizeof(record), &cluster, &fact);
     EXPECT_FALSE(sl_node_is_denied(b.node, id));
     /* A starlingd that reads the authority's store does this. */
     ASSERT_EQ(0, sl_facts_put(a.node->engine, network.now_ns, record, bytes));

@@ -622,9 +622,8 @@ static void put_fact(struct host *h, uint64_t how)
         sl_fact_name_member(&fact, cluster, names[how / 4 % NODES], 1);
     if (!sl_fact_sign(&fact, cluster, &run.authority))
         return;
-    const uint64_t authority_id = sl_authority_id(cluster, sl_ed25519_public(&run.authority));
     sl_node_run(h->node, run.now_ns, sl_facts_put, record,
-                sl_fact_write(record, sizeof(record), cluster, authority_id, &fact));
+                sl_fact_write(record, sizeof(record), cluster, &fact));
     sl_node_run(h->node, run.now_ns, sl_facts_prove, &proof, sizeof(proof));
     sl_facts_status(h->node->engine, run.now_ns, &status);
     sl_facts_list(h->node->engine, &after, &fact, 1);

@@ -18,6 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t bytes = sl_credential_print(&read, text, sizeof(text));
     SL_ASSERT(bytes != 0);
     SL_ASSERT(sl_credential_parse(text, bytes, &again, why, sizeof(why)) == 0);
+    memset(read.earlier_key, 0, sizeof(read.earlier_key)); /* it is not printed */
     SL_ASSERT(memcmp(&read, &again, sizeof(read)) == 0);
     return 0;
 }

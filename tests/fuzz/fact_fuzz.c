@@ -19,10 +19,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     SL_ASSERT(fact.key[fact.key_bytes] == '\0' && strlen(fact.key) == fact.key_bytes);
     SL_ASSERT((fact.operation == SL_FACT_SET) == (sl_fact_member_id(&fact, &cluster) == 0));
-    uint64_t owner = sl_be64_load(data + AT_OWNER);
-    SL_ASSERT(sl_fact_write(again, sizeof(again), &cluster, owner, &fact) == size);
+    SL_ASSERT(sl_fact_write(again, sizeof(again), &cluster, &fact) == size);
     SL_ASSERT(memcmp(again + SL_RECORD_AT_WORD, data + SL_RECORD_AT_WORD,
-                     AT_HOPS - SL_RECORD_AT_WORD) == 0);
+                     AT_OWNER - SL_RECORD_AT_WORD) == 0);
     size_t text = size - AT_HOPS - 1 - SL_STATE_TAIL_BYTES;
     SL_ASSERT(memcmp(again + AT_HOPS + 1, data + AT_HOPS + 1, text) == 0);
     return 0;

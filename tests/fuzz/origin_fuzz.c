@@ -50,7 +50,7 @@ static struct sl_view *make_view(void)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct sl_origin_check check;
-    static struct sl_credentials credentials;
+    static struct sl_credentials credentials = {.authority.first = {1}};
     if (size < SL_HEADER_BYTES || size > SL_FRAME_BYTES)
         return 0;
     if (check.view == NULL)

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Clusters with an authority, which keeps its facts in a real etcd or in a file. */
 #include <algorithm>
+#include <cstring>
 #include <filesystem>
+#include <fstream>
 
 #include "tests/lab/node.h"
 #include "tests/lab/test_paths.h"
@@ -180,6 +182,68 @@ TEST_F(Facts, InAFileOfOneMemberReachAll)
     EXPECT_EQ(set->ends(), 0) << set->err();
     for (const auto &node : cluster)
         EXPECT_TRUE(node->says({"facts"}, "set/limit"));
+}
+
+/* The steps of docs/security.md. n4 is revoked, and keeps its key and certificate. */
+TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
+{
+    const std::string next = data + "/next.key", both = data + "/both.pub";
+    std::filesystem::create_directory(data);
+    run({SL_CLI_PROGRAM, "cert", "authority", next});
+    std::ofstream(both) << std::ifstream(key + ".pub").rdbuf()
+                        << std::ifstream(next + ".pub").rdbuf();
+    build(4);
+    Cluster cluster;
+    std::map<std::string, std::string> public_keys;
+    auto start = [&](Node &node, const std::string &accepted, const std::string &signer) {
+        const std::string own = data + "/" + node.name;
+        std::filesystem::remove(own + ".cert");
+        run({SL_CLI_PROGRAM, "cert", "sign", own + ".cert", "--authority", signer, "--cluster",
+             "demo", "--name", node.name, "--key", public_keys[node.name]});
+        Flags all = PATIENT;
+        if (node.name == "n1")
+            all.push_back("--authority.store=file:" + data + "/facts.json");
+        all.insert(all.end(),
+                   {"--security.authority=" + accepted, "--security.signed_claims=yes",
+                    "--security.node_key=" + own + ".key", "--join.seeds=10.77.0.1,10.77.0.2",
+                    "--security.certificate=" + own + ".cert"});
+        node.start(all);
+    };
+    for (int i = 1; i <= 4; i++) {
+        cluster.push_back(std::make_unique<Node>(net(), i));
+        const std::string name = cluster.back()->name;
+        const std::string said =
+            run({SL_CLI_PROGRAM, "cert", "key", data + "/" + name + ".key", "--json"});
+        public_keys[name] =
+            said.substr(said.find('"', said.find(':', said.find("\"key\""))) + 1, 64);
+        start(*cluster.back(), key + ".pub", key);
+    }
+    ASSERT_TRUE(formed(cluster));
+    ASSERT_EQ(cluster[0]->ask({"revoke", "n4", "--authority", key})->ends(), 0);
+    ASSERT_TRUE(all_see(cluster, "n4", "revoked"));
+    const std::unique_ptr<Node> revoked = std::move(cluster.back());
+    cluster.pop_back();
+    auto restart_each = [&](const std::string &accepted, const std::string &signer) {
+        for (const auto &node : cluster) {
+            node->process().signal(SIGTERM);
+            node->expect_clean_end();
+            start(*node, accepted, signer);
+            EXPECT_TRUE(
+                await(node->name + " has joined", [&] { return node->phase() == "member"; }));
+            for (const auto &other : cluster)
+                EXPECT_TRUE(all_see(cluster, other->name, "alive"));
+            EXPECT_TRUE(node->says({"authority"}, "1 members revoked"));
+            EXPECT_FALSE(node->reported("alive", "n4"));
+        }
+    };
+    restart_each(both, key);
+    auto sign = cluster[0]->ask({"facts", "sign", both, "--authority", next});
+    ASSERT_EQ(sign->ends(), 0) << sign->err();
+    for (const auto &node : cluster)
+        EXPECT_TRUE(node->says({"facts"}, "  " + sign->out().substr(strlen("The key "), 4)));
+    restart_each(both, next);
+    restart_each(next + ".pub", next);
+    EXPECT_EQ(cluster[0]->ask({"allow", "n4", "--authority", key})->ends(), 1) << "the old key";
 }
 
 TEST_F(Facts, HoldAfterAllNodesHaveStartedAnewWithoutTheStore)

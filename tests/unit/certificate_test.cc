@@ -8,7 +8,7 @@ namespace
 class Certificates : public SignedCluster
 {
   protected:
-    static constexpr int kAuthority = 200;
+    static constexpr int kAuthority = 200, kSecond = 190;
 
     Certificates()
     {
@@ -22,16 +22,17 @@ class Certificates : public SignedCluster
                  uint32_t until_s = UINT32_MAX)
     {
         sl_credentials &c = keys.credentials;
-        const sl_certified certified = {
-            name.data(), zone.data(), (uint8_t)name.size(), (uint8_t)zone.size(), 0, until_s,
-            0,           c.key};
+        const sl_certified certified = {name.data(), zone.data(), (uint8_t)name.size(),
+                                        (uint8_t)zone.size(), c.key};
         sl_message message;
-        sl_message_of_certificate(&message, &hash_, &certified);
         c.certificate.until_s = until_s;
+        c.certificate.signer_id = sl_signer_id(keys_of(authority).credentials.key);
+        sl_message_of_certificate(&message, &hash_, &c.certificate, &certified);
         sl_ed25519_sign(&keys_of(authority).key, message.text, message.bytes,
                         c.certificate.signature);
         c.has_authority = true;
-        memcpy(c.authority_key, keys_of(kAuthority).credentials.key, SL_PUBLIC_KEY_BYTES);
+        memcpy(c.authority.first, keys_of(kAuthority).credentials.key, SL_PUBLIC_KEY_BYTES);
+        memcpy(c.authority.second, keys_of(kSecond).credentials.key, SL_PUBLIC_KEY_BYTES);
     }
 
     // Does node 1 take number 5, started with these keys, for a member?
@@ -44,6 +45,30 @@ class Certificates : public SignedCluster
         return cluster.node(1).word_of("n5") != 0;
     }
 };
+
+TEST_F(Certificates, OfTheAuthoritysSecondKeyAdmitAMember)
+{
+    certify(keys_of(5), "n5", "", kSecond);
+    EXPECT_TRUE(is_admitted(keys_of(5)));
+}
+
+TEST_F(Certificates, ThatNameTheOtherKeyAdmitNobody)
+{
+    certify(keys_of(5), "n5", "", kSecond);
+    keys_of(5).credentials.certificate.signer_id =
+        sl_signer_id(keys_of(kAuthority).credentials.key);
+    EXPECT_FALSE(is_admitted(keys_of(5)));
+}
+
+TEST(Certificate, OfAnUnknownAlgorithmIsNotRead)
+{
+    uint8_t bytes[SL_CERTIFICATE_BYTES];
+    sl_certificate certificate = {};
+    sl_certificate_write(bytes, &certificate);
+    EXPECT_TRUE(sl_certificate_read(bytes, &certificate));
+    bytes[0]++;
+    EXPECT_FALSE(sl_certificate_read(bytes, &certificate));
+}
 
 TEST_F(Certificates, MembersFormACluster)
 {

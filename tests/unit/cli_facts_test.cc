@@ -6,6 +6,8 @@
 #include <iterator>
 #include <regex>
 
+#include "lib/facts/fact.h"
+#include "ports/credentials/credential_file.h"
 #include "tests/unit/cli_fixture.h"
 
 namespace
@@ -25,7 +27,8 @@ class CliFacts : public Cli
         EXPECT_EQ(run({"cert", "authority", key_, "--json"}), 0) << err_;
         std::string hex = text_of(parse(out_).get(), "key");
         for (size_t i = 0; i < SL_PUBLIC_KEY_BYTES; i++)
-            node().store.authority[i] = (uint8_t)std::stoul(hex.substr(2 * i, 2), nullptr, 16);
+            node().store.authority.first[i] =
+                (uint8_t)std::stoul(hex.substr(2 * i, 2), nullptr, 16);
         set(node().store.cluster, "test");
         set(node().store.prefix, "/starling");
         set(node().store.place, store_);
@@ -195,7 +198,7 @@ TEST_F(CliFacts, ANodeThatAnswersForAnotherAuthorityIsNotNeeded)
 
 TEST_F(CliFacts, AnotherAuthoritysKeyIsRefused)
 {
-    node().store.authority[0] ^= 1;
+    node().store.authority.first[0] ^= 1;
     serve();
     EXPECT_EQ(decide({"revoke", "east"}), 1);
     expect_one_line_of_error();
@@ -251,9 +254,9 @@ TEST_F(CliFacts, TheNodesFactsAreListed)
     hold("member/east", SL_FACT_REVOKE, 6, "stolen");
     serve();
     ASSERT_EQ(run({"facts"}), 0) << err_;
-    EXPECT_EQ(out_.find("KEY          FACT    REVISION  UNTIL  VALUE\n"
-                        "member/east  revoke         6         stolen\n"
-                        "set/100      set           20         x\n"),
+    EXPECT_EQ(out_.find("KEY          FACT    REVISION  SIGNER  UNTIL  VALUE\n"
+                        "member/east  revoke         6  0000           stolen\n"
+                        "set/100      set           20  0000           x\n"),
               0u)
         << out_;
     ASSERT_EQ(run({"facts", "list", "--json"}), 0) << err_;
@@ -301,6 +304,75 @@ TEST_F(CliFacts, TheNodesFactsAreWrittenBackToAStoreThatLostThem)
     serve();
     ASSERT_EQ(run({"facts", "restore"}), 0) << err_;
     EXPECT_EQ(stored(), (std::vector<std::string>{"member/east revoke 6", "set/limit set 5"}));
+}
+
+/* The node holds what the old key has signed, and accepts the new key. */
+class CliNewKey : public CliFacts
+{
+  protected:
+    void SetUp() override
+    {
+        CliFacts::SetUp();
+        next_ = dir_.file("next");
+        both_ = dir_.file("both.pub");
+        dir_.file("next.pub");
+        ASSERT_EQ(run({"cert", "authority", next_}), 0) << err_;
+        std::ofstream(both_) << std::ifstream(key_ + ".pub").rdbuf()
+                             << std::ifstream(next_ + ".pub").rdbuf();
+        sl_credential both;
+        char why[SL_CREDENTIAL_WHY];
+        ASSERT_EQ(
+            sl_credential_load(both_.c_str(), SL_CREDENTIAL_AUTHORITY, &both, why, sizeof(why)), 0);
+        node().store.authority = sl_credential_authority(&both);
+    }
+    void hold_signed(const char *key, uint8_t operation, const std::string &key_file)
+    {
+        const sl_cluster cluster = sl_cluster_from_name("test");
+        sl_credential seed;
+        sl_private_key signer;
+        char why[SL_CREDENTIAL_WHY];
+        ASSERT_EQ(sl_credential_load(key_file.c_str(), SL_CREDENTIAL_AUTHORITY_KEY, &seed, why,
+                                     sizeof(why)),
+                  0);
+        sl_ed25519_key(&signer, seed.seed);
+        hold(key, operation, 6, "");
+        ASSERT_TRUE(sl_fact_sign(&fake_.facts.back(), &cluster, &signer));
+    }
+    int sign()
+    {
+        return run({"facts", "sign", both_, "--authority", next_});
+    }
+
+    std::string next_, both_;
+};
+
+TEST_F(CliNewKey, SignsTheNodesFactsAgainButTakesNoLaterDecisionBack)
+{
+    hold_signed("member/east", SL_FACT_ALLOW, key_);
+    hold_signed("member/west", SL_FACT_REVOKE, key_);
+    serve();
+    ASSERT_EQ(decide({"revoke", "east"}), 0) << err_;
+    ASSERT_EQ(sign(), 0) << err_;
+    EXPECT_EQ(stored(),
+              (std::vector<std::string>{"member/east revoke NOW", "member/west revoke NOW"}));
+    std::ifstream file(store_.substr(5));
+    Json whole = parse({std::istreambuf_iterator<char>(file), {}});
+    for (size_t i : {0, 1})
+        EXPECT_EQ(
+            std::stoul(text_of(json_array_get(json_object_get(whole.get(), "facts"), i), "signer"),
+                       nullptr, 16),
+            sl_signer_id(node().store.authority.second));
+}
+
+TEST_F(CliNewKey, SignsNothingIfTheNodeHasMadeAFactUp)
+{
+    hold_signed("member/east", SL_FACT_REVOKE, key_);
+    hold_signed("member/west", SL_FACT_REVOKE, key_);
+    fake_.facts.back().operation = SL_FACT_ALLOW;
+    serve();
+    EXPECT_EQ(sign(), 1);
+    expect_one_line_of_error();
+    EXPECT_FALSE(std::ifstream(store_.substr(5)).is_open());
 }
 
 TEST_F(CliFacts, StatusSaysHowOldTheFactsMayBe)

@@ -195,7 +195,7 @@ ClusterNode::ClusterNode(Cluster &owner, int number_, const sl_config &config_, 
     engine = sl_engine_create(&arena, &config, nullptr, &host, {seed, 0}, wall_s, cluster.now());
     EXPECT_NE(engine, nullptr);
     sl_lane_init(&lane_, 0, 1, &counters_);
-    if (keys == nullptr && config.authority_key == nullptr)
+    if (keys == nullptr && config.authority == nullptr)
         return;
     check_ = std::make_unique<sl_origin_check>();
     *check_ = {};
@@ -204,9 +204,7 @@ ClusterNode::ClusterNode(Cluster &owner, int number_, const sl_config &config_, 
     check_->credentials = keys == nullptr ? nullptr : &keys->credentials;
     check_->takes_unsigned = config.unsigned_for_ns != 0;
     check_->verify = sl_ed25519_verify;
-    check_->authority_key = config.authority_key;
-    if (config.authority_key != nullptr)
-        check_->authority_id = sl_authority_id(&check_->cluster, config.authority_key);
+    check_->authority = config.authority;
 }
 
 ClusterNode::~ClusterNode()

@@ -118,7 +118,7 @@ TEST_F(Credentials, ANodeTakesItsOwn)
 {
     EXPECT_EQ(refusal(), "");
     EXPECT_TRUE(loaded_.known.has_authority);
-    EXPECT_EQ(memcmp(loaded_.known.authority_key, public_.key, SL_PUBLIC_KEY_BYTES), 0);
+    EXPECT_EQ(memcmp(loaded_.known.authority.first, public_.key, SL_PUBLIC_KEY_BYTES), 0);
     EXPECT_EQ(memcmp(loaded_.known.key, certificate_.key, SL_PUBLIC_KEY_BYTES), 0);
 }
 
@@ -153,6 +153,29 @@ TEST_F(Credentials, AKeyThatOthersMayReadIsRefused)
     EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_NODE_KEY, &read, why, sizeof(why)),
               -EPERM);
     EXPECT_NE(std::string(why).find("chmod 600"), std::string::npos) << why;
+}
+
+TEST(Credential, OfAnAuthorityMayHaveTwoKeysWithDifferentIds)
+{
+    auto text = [](char digit) {
+        return "starling authority 1\nkey " + std::string(64, digit) + "\n";
+    };
+    sl_credential read;
+    char why[SL_CREDENTIAL_WHY] = "";
+    auto parse = [&](const std::string &all) {
+        return sl_credential_parse(all.data(), all.size(), &read, why, sizeof(why));
+    };
+    ASSERT_EQ(parse(text('1')), 0);
+    sl_authority_keys keys = sl_credential_authority(&read);
+    EXPECT_EQ(sl_authority_key(&keys, 0x1111), keys.first);
+    EXPECT_EQ(sl_authority_key(&keys, 0), nullptr) << "the absent key";
+    ASSERT_EQ(parse(text('1') + text('2')), 0);
+    keys = sl_credential_authority(&read);
+    EXPECT_EQ(sl_authority_key(&keys, 0x1111), keys.first);
+    EXPECT_EQ(sl_authority_key(&keys, 0x2222), keys.second);
+    EXPECT_EQ(parse(text('1') + text('1')), -EBADMSG);
+    EXPECT_EQ(parse(text('1') + text('2') + text('3')), -EBADMSG);
+    EXPECT_EQ(parse(text('1') + "starling authority 1\n"), -EBADMSG);
 }
 
 TEST_F(Credentials, AFolderInAFilesPlaceIsNamed)

@@ -49,13 +49,14 @@ class Fact : public testing::Test
     Bytes write(uint32_t room_bytes = SL_STATE_BYTES_MAX) const
     {
         Bytes out(room_bytes);
-        uint64_t id = sl_authority_id(&cluster_, sl_ed25519_public(&authority_));
-        out.resize(sl_fact_write(out.data(), room_bytes, &cluster_, id, &fact_));
+        out.resize(sl_fact_write(out.data(), room_bytes, &cluster_, &fact_));
         return out;
     }
     bool is_good(const sl_fact &fact, const sl_cluster &cluster, const sl_private_key &key) const
     {
-        return sl_fact_is_good(&fact, &cluster, sl_ed25519_public(&key));
+        sl_authority_keys keys = {};
+        memcpy(keys.first, sl_ed25519_public(&key), sizeof(keys.first));
+        return sl_fact_is_good(&fact, &cluster, &keys);
     }
 
     const sl_cluster cluster_ = sl_cluster_from_name("test");
@@ -119,7 +120,11 @@ TEST_F(Fact, MalformedRecordsAreNotRead)
     const Bytes good = write();
     const size_t value_at = SL_STATE_HEAD_BYTES + fact_.key_bytes;
     const std::vector<std::pair<size_t, int>> faults = {
-        {0, SL_RECORD_STATE}, {1, 0}, {SL_RECORD_AT_WORD + 7, SL_ITEM_DELETED}, {value_at, 3},
+        {0, SL_RECORD_STATE},
+        {1, 0},
+        {SL_RECORD_AT_WORD + 7, SL_ITEM_DELETED},
+        {1, 2},
+        {value_at + 2, 3},
         {value_at + 3, 1},
     };
     sl_fact read;

@@ -15,11 +15,14 @@ class FactsCluster : public SoftCluster
   protected:
     using Bytes = std::vector<uint8_t>;
 
+    sl_authority_keys public_keys = {};
+
     FactsCluster()
     {
         EXPECT_TRUE(sl_ed25519_start());
         authority = key_of(200);
-        cluster.configure = [this](sl_config &c) { c.authority_key = public_key(); };
+        memcpy(public_keys.first, sl_ed25519_public(&authority), SL_PUBLIC_KEY_BYTES);
+        cluster.configure = [this](sl_config &c) { c.authority = &public_keys; };
     }
 
     static sl_private_key key_of(uint8_t number)
@@ -28,10 +31,6 @@ class FactsCluster : public SoftCluster
         sl_private_key key;
         sl_ed25519_key(&key, seed);
         return key;
-    }
-    const uint8_t *public_key() const
-    {
-        return sl_ed25519_public(&authority);
     }
 
     static sl_fact fact(sl_fact_operation operation, const std::string &key, uint64_t revision,
@@ -52,8 +51,7 @@ class FactsCluster : public SoftCluster
         sl_cluster c = sl_cluster_from_name(cluster_name);
         Bytes out(SL_STATE_BYTES_MAX);
         EXPECT_TRUE(sl_fact_sign(&f, &c, &key));
-        out.resize(sl_fact_write(out.data(), (uint32_t)out.size(), &c,
-                                 sl_authority_id(&c, sl_ed25519_public(&key)), &f));
+        out.resize(sl_fact_write(out.data(), (uint32_t)out.size(), &c, &f));
         return out;
     }
 

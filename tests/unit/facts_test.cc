@@ -99,8 +99,7 @@ TEST_F(Facts, OfOthersAreRefusedWhoeverBringsThem)
     changed[SL_RECORD_AT_WORD + 5] ^= 0x10; // another revision
     unsigned_one[1] = 0;
     Bytes claimed = record_of(f, key_of(7)); // signed by a member in the authority's name
-    sl_cluster c = sl_cluster_from_name("test");
-    sl_be64_store(&claimed[20], sl_authority_id(&c, public_key()));
+    sl_be16_store(&claimed[SL_STATE_HEAD_BYTES + f.key_bytes], sl_signer_id(public_keys.first));
     const std::vector<Bytes> bad = {record_of(f, key_of(7)), record_of(f, authority, "other"),
                                     changed, unsigned_one, claimed};
     for (size_t i = 0; i < bad.size(); i++) {
@@ -115,10 +114,24 @@ TEST_F(Facts, OfOthersAreRefusedWhoeverBringsThem)
     EXPECT_EQ(status(2).facts, 1u);
 }
 
+TEST_F(Facts, UnderTheAuthoritysSecondKeyReplaceThoseUnderItsFirst)
+{
+    const sl_private_key second = key_of(201);
+    memcpy(public_keys.second, sl_ed25519_public(&second), SL_PUBLIC_KEY_BYTES);
+    form(cluster, 2);
+    say(1, 2, {record_of(fact(SL_FACT_REVOKE, "member/n9", 7), authority)});
+    cluster.run(kS);
+    EXPECT_TRUE(denies(2, "n9"));
+    say(1, 2, {record_of(fact(SL_FACT_ALLOW, "member/n9", 8), second)});
+    cluster.run(kS);
+    EXPECT_FALSE(denies(2, "n9"));
+    EXPECT_EQ(status(2).facts, 1u);
+}
+
 TEST_F(Facts, RevocationsFindRoomWhenOthersHaveTakenAll)
 {
     cluster.configure = [this](sl_config &c) {
-        c.authority_key = public_key();
+        c.authority = &public_keys;
         c.max_facts = 8;
     };
     form(cluster, 1);
@@ -173,7 +186,7 @@ TEST_F(Facts, AreNeitherDeletedNorOverNorUnderAFloor)
 {
     form(cluster, 2);
     sl_cluster c = sl_cluster_from_name("test");
-    uint64_t owner = sl_authority_id(&c, public_key());
+    uint64_t owner = sl_authority_id(&c);
     const uint8_t tail[SL_STATE_TAIL_BYTES] = {};
     sl_state_record deleted = {}, floor = {}, expiring = {};
     deleted.id = sl_item_id(&c, owner, "member/n1", 9);
@@ -184,7 +197,10 @@ TEST_F(Facts, AreNeitherDeletedNorOverNorUnderAFloor)
     floor = expiring = deleted;
     floor.id = owner;
     floor.word = expiring.word = sl_fact_word(9);
-    expiring.text = "member/n1";
+    char text[] = "member/n1??";
+    sl_be16_store((uint8_t *)text + 9, sl_signer_id(public_keys.first));
+    expiring.text = text;
+    expiring.value_bytes = SL_FACT_SIGNER_BYTES;
     expiring.key_bytes = 9;
     expiring.has_ttl = true;
     expiring.left_ms = 1000;
@@ -236,7 +252,7 @@ TEST_F(Facts, TheGreatestRevisionStaysWhenAnOldFactComesLate)
 TEST_F(Facts, AHostIsToldWhyOneIsRefused)
 {
     cluster.configure = [this](sl_config &c) {
-        c.authority_key = c.name[1] == '2' ? nullptr : public_key();
+        c.authority = c.name[1] == '2' ? nullptr : &public_keys;
         c.max_facts = 2;
     };
     form(cluster, 2);

@@ -14,7 +14,7 @@ class Freshness : public FactsCluster
     void configure(uint32_t on_stale)
     {
         cluster.configure = [=](sl_config &c) {
-            c.authority_key = public_key();
+            c.authority = &public_keys;
             c.on_stale = on_stale;
         };
     }
