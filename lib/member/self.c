@@ -24,6 +24,11 @@ static uint8_t write_fields(struct sl_engine *e, bool is_not_serving)
     char *fields = e->member->fields;
     uint8_t bytes = sl_fields_write_second(fields, &e->config.second);
     bytes += sl_fields_write_key_note(fields + bytes, &e->config.keys);
+    if (SL_ABILITIES != 0) {
+        const char abilities[] = {SL_FIELD_ABILITIES, 1, SL_ABILITIES};
+        memcpy(fields + bytes, abilities, sizeof(abilities));
+        bytes += sizeof(abilities);
+    }
     fields[bytes] = SL_FIELD_NOT_SERVING;
     fields[bytes + 1] = 0;
     return (uint8_t)(bytes + (is_not_serving ? 2 : 0));

@@ -38,7 +38,7 @@ __BEGIN_DECLS
 
 #define SL_SLOT_NONE UINT32_MAX
 
-#define SL_STORE_COLD_BYTES_MOST 216 /* the default of cold_bytes_most */
+#define SL_STORE_COLD_BYTES_MOST 288 /* the default of cold_bytes_most */
 
 struct sl_store_config {
     const struct sl_kind *kind;

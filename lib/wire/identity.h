@@ -26,10 +26,16 @@ struct sl_signed {
 };
 
 /* Fields that later versions may add to a claim: a type (1 byte), a length (1 byte) and `length`
- * bytes. A node keeps and passes on fields that it does not know. */
-#define SL_FIELDS_BYTES_MAX  48
+ * bytes. A node keeps and passes on fields that it does not know. The limit is what the
+ * smallest frame has room for, with the longest signed claim. */
+#define SL_FIELDS_BYTES_MAX 120
 /* A field with the endpoint in a second plane: port (2 bytes), and address (4 or 16). */
-#define SL_FIELD_SECOND      1
+#define SL_FIELD_SECOND     1
+/* A field with a bit for each ability that version 1.0 lacks. Without any, it is left out. */
+#define SL_FIELD_ABILITIES  2
+#ifndef SL_ABILITIES /* tests/later has one */
+#define SL_ABILITIES 0
+#endif
 /* A field without bytes: the member has not served since its start. */
 #define SL_FIELD_NOT_SERVING 3
 /* A field with the fingerprints of the member's keys (4 bytes each), if it has more than one. */

@@ -10,10 +10,6 @@
 _Static_assert(SL_RECORD_ALIVE_BYTES_MAX == SL_RECORD_AT_VARIABLE + 4 + 16 + SL_NAME_BYTES_MAX +
                                                 SL_ZONE_BYTES_MAX + SL_FIELDS_BYTES_MAX,
                "the longest claim");
-_Static_assert(SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + SL_RECORD_ALIVE_BYTES_MAX +
-                       SL_TAIL_BYTES_MAX <=
-                   SL_CLAIM_QUESTION_BYTES,
-               "a question for a claim is at least as long as the answer");
 _Static_assert(SL_CLAIM_QUESTION_BYTES <= SL_FRAME_BYTES_MIN,
                "a sync answer of the smallest frame limit moves on by one record at least");
 

@@ -26,8 +26,9 @@ __BEGIN_DECLS
 #define SL_RECORD_ALIVE_BYTES_MAX         (20 + 8 + 4 + 16 + 63 + 63 + SL_FIELDS_BYTES_MAX)
 /* A question for one claim is padded to this length, because strangers get no more bytes than they
  * sent. It leaves room for signed claims. */
-#define SL_CLAIM_QUESTION_BYTES           (SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + 430)
-#define SL_RECORD_SIGNED                  0x01 /* flag: a signature ends the record */
+#define SL_CLAIM_QUESTION_BYTES \
+    (SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX)
+#define SL_RECORD_SIGNED 0x01 /* flag: a signature ends the record */
 
 enum sl_record_type {
 #define SL_RECORD_ENUM(number, name, ...) SL_RECORD_##name = number,

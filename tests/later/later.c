@@ -66,12 +66,23 @@ void later_take_order(struct sl_engine *e, const struct sl_member_source *source
     (void)e, (void)source, (void)r;
 }
 
-/* Users see a note as an update of its member. */
+static bool is_able(const struct sl_engine *e, uint32_t slot)
+{
+    const struct sl_identity claim = sl_cold_identity(sl_view_cold(e->view, slot));
+    const uint8_t *fields = (const uint8_t *)claim.fields;
+    for (uint32_t at = 0; at < claim.fields_bytes; at += 2u + fields[at + 1]) {
+        if (fields[at] == SL_FIELD_ABILITIES && fields[at + 1] > 0)
+            return (fields[at + 2] & SL_ABILITIES) != 0;
+    }
+    return false;
+}
+
+/* Users see a note as an update of its member, if that member's claim has the ability. */
 void later_read_note(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes)
 {
     uint32_t slot = sl_view_find(e->view, sl_be64_load(record + 4), NULL);
     if (length_bytes == SL_RECORD_PREFIX_BYTES + 4 && slot != SL_SLOT_NONE &&
-        slot != e->self_slot) {
+        slot != e->self_slot && is_able(e, slot)) {
         uint64_t word = sl_view_slot_word(e->view, slot);
         sl_member_notify(e, SL_EVENT_MEMBER_UPDATED, slot, word, word, 0);
     }

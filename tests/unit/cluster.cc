@@ -192,7 +192,7 @@ ClusterNode::ClusterNode(Cluster &owner, int number_, const sl_config &config_, 
     memory_ = aligned_alloc(SL_CACHE_LINE, bytes);
     memset(memory_, 0, bytes);
     sl_arena arena = {(uint8_t *)memory_, bytes, 0};
-    engine = sl_engine_create(&arena, &config, nullptr, &host, {seed, 0}, wall_s, cluster.now());
+    engine = version_.create(&arena, &config, nullptr, &host, {seed, 0}, wall_s, cluster.now());
     EXPECT_NE(engine, nullptr);
     sl_lane_init(&lane_, 0, 1, &counters_);
     if (keys == nullptr && config.authority == nullptr)

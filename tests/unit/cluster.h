@@ -38,6 +38,7 @@ class ClusterNode;
 
 // The protocol code that a node runs: this version of the library, or another.
 struct ClusterVersion {
+    decltype(&sl_engine_create) create = sl_engine_create;
     decltype(&sl_engine_step) step = sl_engine_step;
     decltype(&sl_fast_frame) frame = sl_fast_frame;
 };

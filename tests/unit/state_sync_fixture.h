@@ -98,7 +98,7 @@ class StateSync : public testing::Test
   protected:
     void start(int count, uint32_t max_items)
     {
-        cluster.version = [](int) { return ClusterVersion{merge_and_step, sl_fast_frame}; };
+        cluster.version = [](int) { return ClusterVersion{sl_engine_create, merge_and_step}; };
         form(cluster, count);
         for (int i = 1; i <= count; i++) {
             sl_engine *e = cluster.node(i).engine;
