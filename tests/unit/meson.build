@@ -144,7 +144,7 @@ unit_tests = executable('unit-tests', unit_sources,
 test('unit', unit_tests, protocol: 'gtest', suite: 'unit', timeout: 300)
 
 # OpenSSL is the oracle here, and is used nowhere else.
-seal_tests = executable('seal-tests', files('aead_test.cc', 'counter_ahead_test.cc', 'life_test.cc', 'pair_test.cc', 'seal_reader_test.cc', 'seal_test.cc', 'sealed_frame_test.cc'),
+seal_tests = executable('seal-tests', files('aead_test.cc', 'counter_ahead_test.cc', 'life_test.cc', 'pair_test.cc', 'seal_reader_test.cc', 'seal_test.cc', 'sealed_frame_test.cc', 'wire_page_test.cc'),
   dependencies: [dep_starling, dependency('libcrypto'), gtest], kwargs: test_program)
 test('seal', seal_tests, protocol: 'gtest', suite: 'unit', timeout: 120)
 

@@ -1,0 +1,150 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""peer.py as a member among real nodes, in a network namespace that ends with this process. Arguments: starlingd, starling."""
+import json
+import os
+import pathlib
+import struct
+import subprocess
+import sys
+import time
+import unittest
+
+import wire
+from peer import Peer
+from wire import Record, Type
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lab"))
+from web_cluster import Cluster, run, wait_for  # noqa: E402
+
+NAME = "peers"  # of the cluster
+NUMBERS = (1, 2)
+PINGS = 10  # from each node, before the peer counts as having stayed
+
+
+def address(number):
+    return f"10.77.0.{number}", wire.PORT
+
+
+class Nodes(Cluster):
+    """Two nodes with the port `udp`, and room for a peer at 10.77.0.9. With `signs`, an authority certifies all three."""
+
+    def __init__(self, suite, signs):
+        super().__init__(*PROGRAMS, None)
+        self.suite, self.signs = suite, signs
+
+    def form(self):
+        for number in (*NUMBERS, 9):
+            run("ip", "address", "add", f"10.77.0.{number}/24", "dev", "eth1")
+        (self.path / "keys").write_text(f"# made by the test\n{self.suite} {os.urandom(32).hex()}\n")
+        (self.path / "keys").chmod(0o600)
+        run(self.programs["starling"], "cert", "authority", self.path / "ca")
+        for number in NUMBERS:
+            name = f"n{number}"
+            self.start("starlingd", f"--node.name={name}", f"--cluster.name={NAME}", "--cluster.profile=lan",
+                       "--protocol.max_pause=2s", "--port.spec=udp:eth1", f"--port.address=10.77.0.{number}/24",
+                       "--join.seeds=10.77.0.1", f"--security.keys={self.path}/keys", f"--control.socket={self.path}/{name}.sock",
+                       f"--authority.saved={self.path}/{name}.facts", "--eal.huge=no", "--eal.memory_mb=64",
+                       *(self.certify(name) if self.signs else ()), name=name)
+        wait_for("both nodes are members", lambda: self.statuses("n1") == self.statuses("n2") == ["alive", "alive"])
+
+    def certify(self, name):
+        """Returns the options of a node with this name."""
+        key, certificate = self.path / f"{name}.key", self.path / f"{name}.cert"
+        public = json.loads(run(self.programs["starling"], "cert", "key", key, "--json"))["key"]
+        run(self.programs["starling"], "cert", "sign", certificate, "--authority", self.path / "ca", "--cluster", NAME,
+            "--name", name, "--key", public)
+        return ("--security.signed_claims=yes", f"--security.node_key={key}", f"--security.certificate={certificate}",
+                f"--security.authority={self.path}/ca.pub")
+
+    def authority(self):
+        return wire.SigningKey(bytes.fromhex(wire.read_credential((self.path / "ca").read_text())["private"]))
+
+    def peer(self, **more):
+        if self.signs:
+            key, now_s = wire.SigningKey(os.urandom(32)), int(time.time())
+            certificate = wire.certify(wire.Cluster(NAME), self.authority(), key.public, "python", "", now_s - 60, now_s + 3600)
+            more |= {"node_key": key, "certificate": certificate, "authorities": [self.authority().public]}
+        return Peer(NAME, "python", address(9), wire.read_keys((self.path / "keys").read_text()), **more)
+
+    def ask(self, number, *words):
+        """The node's answer; None if it has none."""
+        try:
+            return json.loads(run(self.programs["starling"], "--socket", self.path / f"n{number}.sock", "--json", *words))
+        except subprocess.CalledProcessError:
+            return None
+
+    def statuses(self, name):
+        """What each node holds of a member."""
+        answers = (self.ask(number, "members") or {"members": []} for number in NUMBERS)
+        return [next((one["status"] for one in answer["members"] if one["name"] == name), None) for answer in answers]
+
+    def dropped(self, reason):
+        return sum(one["count"] for one in self.ask(1, "stats", "--interval", "0.1")["drops"] if one["reason"] == reason)
+
+
+class Member(unittest.TestCase):
+    def join(self, suite, signs, **more):
+        nodes = self.enterContext(Nodes(suite, signs))
+        peer = self.enterContext(nodes.peer(**more))
+        peer.join(address(1))
+        self.assertEqual({claim.name for claim in peer.claims.values()}, {"n1", "n2"})
+        wait_for("both nodes hold the peer alive", lambda: nodes.statuses("python") == ["alive", "alive"])
+        return nodes, peer
+
+    def expect_to_stay(self, nodes, peer):
+        """Where members sign, a node asks under the pair's key only once it has accepted an answer under that key."""
+        before = peer.pings.copy()
+        wait_for("each node has probed the peer", lambda: all(
+            peer.pings[member, nodes.signs] >= before[member, nodes.signs] + PINGS for member in peer.claims))
+        self.assertEqual(nodes.statuses("python"), ["alive", "alive"])
+        self.assertEqual(peer.word & 0xffffff, 0, "it was accused")
+        for member in peer.claims:
+            wait_for("the views are equal", lambda member=member: peer.ping(member).view_hash == peer.view_hash())
+            self.assertEqual(peer.ping(member).is_of_pair, nodes.signs)
+
+    def test_it_joins_a_sealed_cluster_stays_and_leaves(self):
+        nodes, peer = self.join("ChaCha20-Poly1305", signs=False)
+        self.expect_to_stay(nodes, peer)
+        peer.leave()
+        wait_for("the peer has left", lambda: nodes.statuses("python") == ["left", "left"])
+
+    def test_it_joins_a_signing_cluster_stays_and_its_signatures_count(self):
+        nodes, peer = self.join("AES-128-GCM", signs=True)
+        self.expect_to_stay(nodes, peer)
+        now_us = time.time_ns() // 1000
+        peer.tell_all(peer.signed(wire.item(peer.cluster, Record.STATE, peer.id, b"load", now_us, -300, 600000)))
+        wait_for("n2 reads the peer's state", lambda: "-300" in json.dumps(nodes.ask(2, "get", "python", "load")))
+        peer.tell_all(wire.fact(peer.cluster, nodes.authority(), b"member/python", now_us // 10**6, 1))
+        wait_for("the peer is revoked", lambda: nodes.statuses("python") == ["revoked", "revoked"])
+
+    def test_a_counter_that_went_back_is_answered_with_the_greatest_one(self):
+        _, peer = self.join("AES-256-GCM", signs=False)
+        n1, answers = peer.cluster.id_of("n1"), []
+        peer.watch = lambda frame, _: answers.append(frame.text) if frame.type == Type.OLD_COUNTER else None
+        ping = peer.frame(Type.PING, wire.PROBE_BODY.pack(n1, peer.id, 0), lane=5)
+        wait_for("n1 answers the replay", lambda: peer.send(address(1), ping) or answers)
+        self.assertEqual(answers[0], struct.pack(">QQ", peer.id, 5 << 56 | ping.counter))
+
+    def test_what_later_versions_may_send_harms_nobody(self):
+        """Each row of "Room for what comes"."""
+        fields = wire.field(2, b"\x07") + wire.field(5, os.urandom(32)) + wire.field(6, os.urandom(81))
+        self.assertEqual(len(fields), 120)
+        nodes, peer = self.join("AES-128-GCM", signs=True, fields=fields)
+        self.assertIn(peer.claim(), peer.pull(address(2), peer.id, peer.id), "the fields are passed on")
+        n1 = peer.cluster.id_of("n1")
+        body = wire.PROBE_BODY.pack(n1, peer.id, 0)
+        for reason, header in (("KEY_UNKNOWN", {"suite": 4}), ("KEY_UNKNOWN", {"suite": 5}), ("FRAME_FLAGS", {"flags": 1})):
+            before = nodes.dropped(reason)
+            peer.send(address(1), peer.frame(Type.PING, body, **header))
+            wait_for(f"n1 counts {header}", lambda reason=reason, before=before: nodes.dropped(reason) == before + 1)
+        peer.send(address(1), peer.frame(12, os.urandom(64)), n1)
+        wait_for("n1 counts the frame of a key exchange", lambda: nodes.dropped("FRAME_TYPE") == 1)
+        notice = struct.pack(">QQ", peer.id, peer.word)
+        peer.ask(address(1), Type.PING, body + wire.record(142, notice) + wire.record(193, notice), n1)
+        self.expect_to_stay(nodes, peer)
+
+
+if __name__ == "__main__":
+    PROGRAMS = sys.argv[1:3]
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

@@ -1,0 +1,221 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A member that does what lib/wire/WIRE.md, "What a node does", demands, and little more: it joins, keeps a view, answers
+and refutes. It neither probes nor gossips, and it accepts each accusation that it can verify.
+
+Tests may also attack with it: `frame()` makes any frame, `send()` seals it, and `watch` sees all that opens.
+
+    with Peer("demo", "python", ("10.77.0.9", wire.PORT), wire.read_keys(text)) as peer:
+        peer.join(("10.77.0.1", wire.PORT))
+"""
+import collections
+import secrets
+import select
+import socket
+import struct
+import threading
+import time
+
+import wire
+from wire import Record, Status, Type
+
+AWAIT_SECONDS = 60  # generous, because nothing here checks speed
+RETRY_SECONDS = 0.2
+
+
+class Peer:
+    """Inside `with`, a thread receives and answers. Other threads may send and ask."""
+
+    def __init__(self, cluster, name, address, keys=(), node_key=None, certificate=b"", authorities=(), fields=b""):
+        """keys: none in a cluster that does not seal. node_key: a wire.SigningKey where members sign."""
+        self.cluster, self.name, self.address, self.fields = wire.Cluster(cluster), name, address, fields
+        self.keys, self.node_key, self.certificate, self.authorities = keys, node_key, certificate, authorities
+        self.id = self.cluster.id_of(name)
+        started_s = int(time.time())
+        self.word, self.counter, self.salt = wire.word(started_s), started_s << 24, secrets.randbits(64)
+        self.has_joined = False
+        self.claims, self.words = {}, {}  # of the other members, by id
+        self.newest = {}  # the greatest counter accepted, by sender and lane
+        self.answers = {}  # to open questions, by their number
+        self.pings = collections.Counter()  # that were answered, by sender and by whether they came under the pair's key
+        self.refused = collections.Counter()  # frames and records, by reason
+        self.watch = lambda frame, source: None
+        self.changed = threading.Condition()  # guards all of the above
+        self.socket = socket.socket(socket.AF_INET6 if ":" in address[0] else socket.AF_INET, socket.SOCK_DGRAM)
+        self.socket.bind(address)
+        self.stop, self.stopped = socket.socketpair()
+        self.thread = threading.Thread(target=self.serve)
+
+    def __enter__(self):
+        self.thread.start()
+        return self
+
+    def __exit__(self, *error):
+        self.stop.close()
+        self.thread.join()
+        self.stopped.close()
+        self.socket.close()
+
+    # ---- the view ----
+
+    def signed(self, record):
+        return wire.sign(self.cluster, self.node_key, record, self.certificate) if self.node_key else record
+
+    def claim(self):
+        return self.signed(wire.alive(self.cluster, self.name, self.word, self.address, fields=self.fields))
+
+    def live(self):
+        """The words of live members, this one included, by id."""
+        with self.changed:
+            return {member: word for member, word in self.words.items() if word & 3 <= Status.SUSPECT} | {self.id: self.word}
+
+    def view_hash(self):
+        return sum(self.cluster.item_hash(member, word) for member, word in self.live().items()) & wire.ALL_BITS
+
+    def pair_secret(self, member):
+        claim = self.claims.get(member)
+        return self.node_key.pair_secret(self.id, member, claim.public) if self.node_key and claim else None
+
+    def merge(self, record):
+        """Takes a claim or an accusation. Raises wire.Refused."""
+        member, word = struct.unpack_from(">QQ", record, 4)
+        if member == self.id:
+            self.refute(word)
+        elif word > self.words.get(member, 0) and record[0] == Record.ALIVE:
+            self.merge_claim(wire.Claim.read(record))
+        elif member in self.words and word > self.words[member]:
+            author = self.claims.get(member if record[0] == Record.LEFT else int.from_bytes(record[20:28], "big"))
+            if self.node_key and not author:
+                raise wire.Refused("its author is not known")
+            if self.node_key:
+                wire.verify_record(self.cluster, author.public, record)
+            self.words[member] = word
+
+    def merge_claim(self, claim):
+        if claim.id != self.cluster.id_of(claim.name):
+            raise wire.Refused("not the name's id")
+        if self.node_key:
+            claim.verify(self.cluster, self.authorities, time.time())
+            if not self.authorities and self.claims.get(claim.id, claim).public != claim.public:
+                raise wire.Refused("not the first key seen")
+        self.claims[claim.id], self.words[claim.id] = claim, claim.word
+
+    def refute(self, word):
+        if word > self.word:
+            self.word = (word | 3) + 1
+            self.tell_all(self.claim())
+
+    # ---- sending ----
+
+    def frame(self, kind, text, **header):
+        """The next frame of this member; `header` overrides fields of wire.Frame."""
+        with self.changed:
+            self.counter += 1
+            usual = {"cluster": self.cluster.id, "sender": self.id, "salt": self.salt, "counter": self.counter,
+                     "view_hash": self.view_hash(), "unsettled": 0 if self.has_joined else wire.JOINING}
+            return wire.Frame(kind, text=text, **usual | header)
+
+    def send(self, address, frame, to=None):
+        """to: the id of the one member that is to open it, if the two have a secret."""
+        self.socket.sendto(frame.write(self.keys[0] if self.keys else None, to and self.pair_secret(to)), address)
+
+    def tell_all(self, records):
+        with self.changed:
+            for member in self.live().keys() - {self.id}:
+                self.send(self.claims[member].address, self.frame(Type.GOSSIP, records))
+
+    def ask(self, address, kind, text, to=None):
+        """Sends a question until it is answered, and returns the answer."""
+        end = time.monotonic() + AWAIT_SECONDS
+        with self.changed:
+            while time.monotonic() < end:
+                number = secrets.randbits(31) | 1
+                self.answers[number] = None
+                self.send(address, self.frame(kind, text, probe=number), to)
+                self.changed.wait_for(lambda number=number: self.answers[number], RETRY_SECONDS)
+                if answer := self.answers.pop(number):
+                    return answer
+        raise TimeoutError(f"{address} does not answer")
+
+    def ping(self, member):
+        return self.ask(self.claims[member].address, Type.PING, wire.PROBE_BODY.pack(member, self.id, self.words[member]), member)
+
+    def pull(self, address, first=0, last=wire.ALL_BITS):
+        """Merges what a member holds in a range of ids, and returns the records."""
+        records = []
+        while first <= last:
+            body = wire.SYNC_BODY.pack(first, last, 0, len(self.live()), 0)
+            answer = self.ask(address, Type.SYNC_REQUEST, body + wire.pad(wire.FRAME_BYTES - wire.HEADER_BYTES - len(body)))
+            records += answer.records()
+            first = wire.SYNC_BODY.unpack_from(answer.text)[1] + 1
+        return records
+
+    def join(self, seed):
+        self.pull(seed)
+        self.has_joined = True
+        self.tell_all(self.claim())
+
+    def leave(self):
+        with self.changed:
+            self.word |= Status.LEFT
+            self.tell_all(self.signed(wire.left(self.id, self.word)))
+
+    # ---- receiving ----
+
+    def serve(self):
+        while self.stopped not in select.select([self.socket, self.stopped], [], [])[0]:
+            data, source = self.socket.recvfrom(65535)
+            with self.changed:
+                try:
+                    self.take(self.open(data), len(data), source)
+                except wire.Refused as reason:
+                    self.refused[str(reason)] += 1
+                self.changed.notify_all()
+
+    def open(self, data):
+        """A late frame is refused: the window has one counter."""
+        frame = wire.Frame.read(data, self.keys, self.pair_secret)
+        if frame.cluster != self.cluster.id:
+            raise wire.Refused("of another cluster")
+        if self.keys and frame.counter <= self.newest.get((frame.sender, frame.lane), 0):
+            raise wire.Refused("an old counter")
+        self.newest[frame.sender, frame.lane] = frame.counter
+        return frame
+
+    def take(self, frame, length, source):
+        for record in frame.records():
+            try:
+                if record[0] <= Record.REMOVED:
+                    self.merge(record)
+            except wire.Refused as reason:
+                self.refused[str(reason)] += 1
+        if frame.type in (Type.PING, Type.PING_REQ):
+            self.answer_ping(frame, source)
+        elif frame.type == Type.SYNC_REQUEST:
+            self.answer_sync(frame, length, source)
+        elif frame.type in (Type.ACK, Type.SYNC) and frame.probe in self.answers:
+            self.answers[frame.probe] = frame
+        self.watch(frame, source)
+
+    def answer_ping(self, frame, source):
+        target, origin, word = wire.PROBE_BODY.unpack_from(frame.text)
+        if target != self.id:
+            return
+        self.refute(word)
+        by_pair = frame.is_of_pair or frame.type == Type.PING and frame.probe & wire.PROBE_EITHER
+        ack = self.frame(Type.ACK, wire.PROBE_BODY.pack(target, origin, self.word), probe=frame.probe)
+        self.send(source, ack, frame.sender if by_pair else None)
+        self.pings[frame.sender, frame.is_of_pair] += 1
+
+    def answer_sync(self, frame, length, source):
+        """Nobody is proven to this member, so the answer is never longer than the request. It compares nothing."""
+        first, last, salt, _, _ = wire.SYNC_BODY.unpack_from(frame.text)
+        claims = {member: self.claims[member].record for member in self.live().keys() - {self.id}} | {self.id: self.claim()}
+        records = b""
+        for member in sorted(member for member in claims if first <= member <= last and salt == 0):
+            if wire.HEADER_BYTES + wire.SYNC_BODY.size + len(records) + len(claims[member]) > length:
+                last = member - 1
+                break
+            records += claims[member]
+        if last >= first:
+            body = wire.SYNC_BODY.pack(first, last, salt, len(claims), 0)
+            self.send(source, self.frame(Type.SYNC, body + records, probe=frame.probe), frame.sender if frame.is_of_pair else None)

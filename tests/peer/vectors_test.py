@@ -1,0 +1,151 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""wire.py makes the vectors of lib/wire/WIRE.md from the page's descriptions. After a change of the format, `--write` puts
+them on the page; the tests of the C code then check them."""
+import dataclasses
+import pathlib
+import re
+import struct
+import sys
+import unittest
+
+import wire
+from wire import Record, Status, Type
+
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "lib/wire/WIRE.md"
+BLOCK = re.compile(r"^```([\w-]+)\n(.*?)```$", re.M | re.S)
+ROW = re.compile(r"^\| ([^|]+) \| `([0-9a-f` ]+)` \|$", re.M)
+
+
+def counting(first):
+    return bytes(range(first, first + 32))
+
+
+CLUSTER = wire.Cluster("murmuration")
+KESTREL, MERLIN, HOBBY, SOUTH = map(CLUSTER.id_of, ("kestrel", "merlin", "hobby", "south"))
+START_S = 1735689600
+VERSION = START_S * 10**6
+SALT = 0x1122334455667788
+KESTREL_WORD, MERLIN_SUSPECT, MERLIN_ALIVE = wire.word(START_S), wire.word(START_S + 60, 1, Status.SUSPECT), wire.word(START_S + 60, 2)
+HASHES = CLUSTER.item_hash(KESTREL, KESTREL_WORD), CLUSTER.item_hash(MERLIN, MERLIN_ALIVE)
+VIEW_HASH = sum(HASHES) & wire.ALL_BITS
+KEYS = [wire.GroupKey(suite, counting(0x00)) for suite in wire.SUITES]
+KESTREL_KEY, MERLIN_KEY, AUTHORITY = (wire.SigningKey(counting(first)) for first in (0x40, 0x60, 0x80))
+PING = wire.Frame(Type.PING, CLUSTER.id, KESTREL, 0x0102030405060708, 7, wire.PROBE_BODY.pack(MERLIN, KESTREL, MERLIN_SUSPECT),
+                  lane=2, probe=42, revision=9, unsettled=3, view_hash=VIEW_HASH)
+FIRST_PING = dataclasses.replace(PING, counter=START_S << 24 | 1)
+
+
+def plain_frames():
+    def digests(kind, bits, live, hashes):
+        return wire.record(kind, struct.pack(">BBHI2I", 0, bits, live, 0, *(wire.digest(one, SALT) for one in hashes)))
+
+    both = bytes([192, 0, 2, 1]) + bytes.fromhex("20010db8" + 23 * "0" + "1")
+    hobby_left = wire.word(START_S + 120, 0, Status.LEFT)
+    records = (wire.record(129, struct.pack(">Q", SOUTH)),
+               wire.record(Record.ALIVE, struct.pack(">QQHH4B", KESTREL, KESTREL_WORD, 7947, 7948, 7, 5, 0, 0) + both + b"kestrelnorth"),
+               wire.left(HOBBY, hobby_left),
+               wire.accusation(Record.SUSPECT, MERLIN, MERLIN_SUSPECT, KESTREL),
+               wire.accusation(Record.DEAD, MERLIN, wire.word(START_S + 30, 0, Status.DEAD), HOBBY),
+               wire.accusation(Record.REMOVED, HOBBY, hobby_left, KESTREL),
+               wire.pad(6))
+    comparison = wire.SYNC_BODY.pack(0, wire.ALL_BITS, SALT, 2, 0) + digests(130, 1, 0, (VIEW_HASH, 0)) + digests(131, 0, 2, HASHES)
+    changes = {
+        "ping": {},
+        "ack": {"type": Type.ACK, "sender": MERLIN, "salt": 0x0a0b0c0d0e0f1011, "lane": 0, "counter": 0xabcdef012345,
+                "unsettled": 0, "text": wire.PROBE_BODY.pack(MERLIN, KESTREL, MERLIN_ALIVE)},
+        "compare": {"type": Type.SYNC_REQUEST, "text": comparison},
+        "gossip": {"type": Type.GOSSIP, "counter": 8, "probe": 0, "text": b"".join(records)},
+    }
+    return {name: dataclasses.replace(PING, **change).write() for name, change in changes.items()}
+
+
+def sealed_frames():
+    old_counter = dataclasses.replace(FIRST_PING, type=Type.OLD_COUNTER, text=struct.pack(">QQ", MERLIN, 1 << 56 | 0xabcdef012345))
+    return {"sealed": FIRST_PING.write(KEYS[0]), "sealed-2": FIRST_PING.write(KEYS[1]), "sealed-3": FIRST_PING.write(KEYS[2]),
+            "pair": FIRST_PING.write(KEYS[0], counting(0x20)), "old-counter": old_counter.write(KEYS[0])}
+
+
+def signed_records():
+    fields = wire.field(1, struct.pack(">H4B", 7947, 198, 51, 100, 1)) + wire.key_note(KEYS[:2])
+    certificate = wire.certify(CLUSTER, AUTHORITY, KESTREL_KEY.public, "kestrel", "", START_S, START_S + 365 * 86400)
+    unsigned = {
+        "signed-alive": wire.alive(CLUSTER, "kestrel", KESTREL_WORD, ("192.0.2.1", 7947), fields=fields),
+        "signed-left": wire.left(KESTREL, KESTREL_WORD | Status.LEFT),
+        "signed-dead": wire.accusation(Record.DEAD, MERLIN, wire.word(START_S + 60, 1, Status.DEAD), KESTREL),
+        "signed-state": wire.item(CLUSTER, Record.STATE, KESTREL, b"load", VERSION, -300, 60000),
+        "signed-event": wire.event(CLUSTER, KESTREL, 5, VERSION, b"deploy", b"v2", 60000),
+    }
+    return {name: wire.sign(CLUSTER, KESTREL_KEY, record, certificate) for name, record in unsigned.items()} | {
+        "fact": wire.fact(CLUSTER, AUTHORITY, b"member/hobby", START_S, 1, b"stolen")}
+
+
+def lease_records():
+    life, vip = 0x1122334455667788, wire.group_id(CLUSTER, "vip", "192.0.2.100", "2001:db8::100")
+    return {"ask": wire.ask(MERLIN, life, 3, 2, 1000, (MERLIN, HOBBY), [0], [vip]),
+            "grant": wire.grant(life, 3, 2, [], [(HOBBY, 400, [0])]), "handover": wire.handover(HOBBY, 2, [vip])}
+
+
+def blocks():
+    return plain_frames() | sealed_frames() | signed_records() | lease_records()
+
+
+def rows():
+    load = CLUSTER.item_id(KESTREL, b"load")
+    numbers = {
+        'id of "kestrel"': KESTREL, 'id of "merlin"': MERLIN, 'id of "hobby"': HOBBY, 'id of the zone "south"': SOUTH,
+        "item hash of kestrel at incarnation 0019dd2160000000": HASHES[0],
+        "item hash of merlin at incarnation 0019dd216f000002": HASHES[1],
+        "view hash of the two": VIEW_HASH, "id of the authority": CLUSTER.authority_id,
+        "id of the item": load, "item hash of the item": CLUSTER.item_hash(load, VERSION << 2),
+    }
+    values = {
+        "public key of kestrel": KESTREL_KEY.public, "public key of merlin": MERLIN_KEY.public,
+        "public key of the authority": AUTHORITY.public, "X of kestrel and merlin": KESTREL_KEY.agree(MERLIN_KEY.public),
+        "secret of kestrel and merlin": KESTREL_KEY.pair_secret(KESTREL, MERLIN, MERLIN_KEY.public),
+    }
+    texts = {"k0, k1": f"{CLUSTER.k0:016x}` `{CLUSTER.k1:016x}", "cluster id": f"{CLUSTER.id:08x}",
+             "mark of the item": f"{wire.digest(load, SALT, 16):04x}", "its key in SAMPLES": f"{CLUSTER.hash(b'load') >> 32:08x}"}
+    for key in KEYS:
+        texts[f"c0, c1, fingerprint with suite {key.suite}"] = f"{key.c0:016x}` `{key.c1:016x}` `{key.fingerprint:08x}"
+        values[f"frame key with suite {key.suite}"] = key.frame_key(FIRST_PING.write(key))
+    return texts | {name: f"{one:016x}" for name, one in numbers.items()} | {name: one.hex() for name, one in values.items()}
+
+
+def write_page():
+    def block(found):
+        data = all_blocks[found[1]]
+        return f"```{found[1]}\n" + "".join(data[at:at + 16].hex(" ") + "\n" for at in range(0, len(data), 16)) + "```"
+
+    all_blocks, all_rows = blocks(), rows()
+    text = BLOCK.sub(block, PAGE.read_text(encoding="utf-8"))
+    PAGE.write_text(ROW.sub(lambda found: f"| {found[1]} | `{all_rows[found[1]]}` |", text), encoding="utf-8")
+
+
+class Vectors(unittest.TestCase):
+    page = PAGE.read_text(encoding="utf-8")
+    maxDiff = None
+
+    def test_each_block_of_the_page_is_made(self):
+        self.assertEqual({name: bytes.fromhex(digits) for name, digits in BLOCK.findall(self.page)}, blocks())
+
+    def test_each_value_of_the_page_is_derived(self):
+        self.assertEqual(dict(ROW.findall(self.page)), rows())
+
+    def test_both_members_of_a_pair_derive_one_secret(self):
+        self.assertEqual(MERLIN_KEY.pair_secret(MERLIN, KESTREL, KESTREL_KEY.public).hex(), rows()["secret of kestrel and merlin"])
+
+    def test_a_sealed_frame_opens_unless_a_byte_was_changed(self):
+        for key in KEYS:
+            data = FIRST_PING.write(key)
+            self.assertEqual(wire.Frame.read(data, KEYS), FIRST_PING)
+            for at in range(len(data)):
+                with self.assertRaises(wire.Refused):
+                    wire.Frame.read(data[:at] + bytes([data[at] ^ 1]) + data[at + 1:], KEYS)
+
+
+if __name__ == "__main__":
+    if sys.argv[1:] == ["--write"]:
+        write_page()
+    else:
+        unittest.main()
