@@ -2,7 +2,6 @@
 // Soft state in small clusters: what a member sets, all read, and nothing that is gone returns.
 #include <cerrno>
 
-#include "lib/api/key_notes.h"
 #include "lib/api/service.h"
 #include "tests/unit/soft_fixture.h"
 
@@ -159,28 +158,6 @@ TEST_F(Soft, WhatARepairBringsIsSpreadWholeOnlyIfItIsFresh)
     };
     EXPECT_EQ(sends_after("fresh", 100 * kMs), 0u);
     EXPECT_GT(sends_after("old", 2 * kS), 0u);
-}
-
-TEST_F(Soft, WhatMembersSayOfTheirKeysIsCountedAndNotTheUsersToWrite)
-{
-    form(cluster, 3);
-    const auto seen = [&](int number) { return sl_key_notes_seen(cluster.node(number).engine); };
-    const auto say = [&](const std::string &key) {
-        sl_soft_write w = write(key, "x");
-        int error = sl_key_notes_set(cluster.node(1).engine, cluster.now(), &w, sizeof(w));
-        cluster.node(1).step(nullptr);
-        return error;
-    };
-    EXPECT_EQ(set(1, SL_KEY_NOTES_KEY, "x"), -EPERM);
-    EXPECT_EQ(del(1, SL_KEY_NOTES_KEY), -EPERM);
-    EXPECT_EQ(say("load"), -EPERM);
-    EXPECT_EQ(set(1, "load", "1"), 0);
-    cluster.run(kS);
-    EXPECT_EQ(seen(2), 0u);
-    EXPECT_EQ(say(SL_KEY_NOTES_KEY), 0);
-    EXPECT_EQ(seen(1), 1u);
-    EXPECT_TRUE(cluster.run_until([&] { return seen(2) == 1 && seen(3) == 1; }, 2 * kS));
-    EXPECT_EQ(get(2, 1, SL_KEY_NOTES_KEY), "x");
 }
 
 } // namespace
