@@ -615,7 +615,7 @@ static void put_fact(struct host *h, uint64_t how)
     struct sl_authority_status status;
     uint8_t record[SL_STATE_BYTES_MAX];
     uint64_t after = 0;
-    fact.operation = run.mode & LIAR ? how % SL_FACT_OPERATIONS : SL_FACT_SET;
+    fact.operation = run.mode & LIAR ? (uint8_t)(how % SL_FACT_OPERATIONS) : SL_FACT_SET;
     fact.value_bytes = (uint16_t)how;
     fact.until_s = how & 64 ? (uint32_t)(UNIX_S + run.now_ns / 1000 / MS + 2) : 0;
     if (fact.operation != SL_FACT_SET)
