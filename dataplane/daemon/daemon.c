@@ -151,18 +151,17 @@ static int daemon_serve(struct sl_daemon *d)
                      sl_daemon_realtime_ns());
     sl_service_report_open(&d->service, &d->node, d->context.started_ns);
     int rc = sl_sources_open(d);
+    while (waitpid(-1, NULL, WNOHANG) > 0) /* children from before a second exec (both_ports.c) */
+        continue;
+    /* The sandbox comes before the workers, so that no frame is read with root's rights. */
+    if (rc == 0)
+        rc = sl_sandbox_enter(&d->sandbox, d->options, &d->runtime.reclaim);
     if (rc == 0)
         rc = sl_runtime_launch(&d->runtime);
     if (rc == 0)
         rc = daemon_tags(d);
     for (uint32_t i = 0; rc == 0 && i < d->plane_count; i++)
         sl_port_keeper_settle(&d->keepers[i]);
-    while (waitpid(-1, NULL, WNOHANG) > 0) /* children from before a second exec (both_ports.c) */
-        continue;
-    /* The sandbox comes before the join: all threads give up their rights on a signal, and the
-     * threads that resolve seeds' names block signals. */
-    if (rc == 0)
-        rc = sl_sandbox_enter(&d->sandbox, d->options, &d->runtime.reclaim);
     if (rc == 0)
         rc = sl_daemon_join(d);
     return rc;
