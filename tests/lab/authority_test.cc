@@ -233,7 +233,7 @@ TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
             for (const auto &other : cluster)
                 EXPECT_TRUE(all_see(cluster, other->name, "alive"));
             EXPECT_TRUE(node->says({"authority"}, "1 members revoked"));
-            EXPECT_FALSE(node->reported("alive", "n4"));
+            EXPECT_NE(node->status_of("n4"), "alive");
         }
     };
     restart_each(both, key);
