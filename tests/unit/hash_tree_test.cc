@@ -36,7 +36,7 @@ TEST(HashTree, TakesABucketPerSixtyFourMembers)
     EXPECT_EQ(Tree(16384).tree.depth, 8u);
     EXPECT_EQ(Tree(16385).tree.depth, 9u);
     EXPECT_EQ(Tree(1u << 24).tree.depth, (uint32_t)SL_HASH_TREE_DEPTH_MAX);
-    EXPECT_LE(Tree(16384).arena.used_bytes, 2304u);
+    EXPECT_LE(Tree(16384).arena.used_bytes, 2304u + SL_ARENA_RED_ZONE_BYTES);
 }
 
 TEST(HashTree, EveryLevelSumsWhatItsBucketsHold)
