@@ -27,7 +27,8 @@ def read_with_includes(path, seen):
 
 ALL = read_with_includes(FOLDER / "protocol.h", set())
 VALUES = dict(re.findall(r"^#define (SL_\w+) +(\(.*?\)|\S+)", ALL, re.M))
-LISTS = {name: re.findall(r'X\((\w+),[\s\\]*"([^"]*)"\)', rows) for name, rows in re.findall(r"^#define (SL_\w+)\(X\)(.*?[^\\])\n", ALL, re.M | re.S)}
+LISTS = {name: re.findall(r'X\((?:\d+, )?(\w+),[\s\\]*"([^"]*)"\)', rows) for name, rows in re.findall(r"^#define (SL_\w+)\(X\)(.*?[^\\])\n", ALL, re.M | re.S)}
+NUMBERS = {name: re.findall(r"X\((\d+),", rows) for name, rows in re.findall(r"^#define (SL_\w+)\(X\)(.*?[^\\])\n", ALL, re.M | re.S)}  # of lists with gaps
 
 
 def clean(comment):
@@ -123,7 +124,8 @@ def show_numbers(structs):
         body = re.sub(COMMENT, "", re.search(rf"^enum sl_{name} \{{\n(.*?)\n\}};", ALL, re.M | re.S)[1], flags=re.S)
         listed = re.search(r"^ *(SL_\w+)\(SL_\w+\)$", body, re.M)
         words = [text for _, text in LISTS[listed[1]]] if listed else re.findall(r"SL_(\w+)", body)
-        rows.append((name, ", ".join(f"{number} {word}" for number, word in enumerate(words) if not re.search("(COUNT|STATES|OPERATIONS)$", word))))
+        numbers = listed and NUMBERS[listed[1]] or range(len(words))
+        rows.append((name, ", ".join(f"{number} {word}" for number, word in zip(numbers, words) if not re.search("(COUNT|STATES|OPERATIONS)$", word))))
     return table(("enum", "numbers"), *rows)
 
 

@@ -248,7 +248,7 @@ TEST(EmbeddedNode, SealsWithCountersThatBeginAtItsStart)
     };
     a.Start({&b});
     ASSERT_TRUE(network.Until([&] { return !sent.empty(); }));
-    EXPECT_EQ(std::string("\x6b\x49\xd2\x00", 4), sent.substr(21, 4)) << "1,800,000,000 s";
+    EXPECT_EQ(std::string("\x6b\x49\xd2\x00", 4), sent.substr(25, 4)) << "1,800,000,000 s";
 }
 
 /* ---- events ---- */
