@@ -48,7 +48,8 @@ class ControlProtocol(unittest.TestCase):
         self.assertEqual(layouts.PAGE.read_text(encoding="utf-8"), layouts.written(), "run ports/control/layouts.py")
 
     def test_a_compiler_lays_out_structs_as_the_page(self):
-        checks = {f"SL_CONTROL_TYPES == {layouts.show_requests().count(chr(10)) - 1}"}
+        last = layouts.show_requests().strip().splitlines()[-1].split("|")[1]
+        checks = {f"SL_CONTROL_TYPES == {last} + 1"}
         for name, struct in STRUCTS.items():
             checks.add(f"sizeof(struct sl_{name}) == {struct.size}")
             checks |= {f"offsetof(struct sl_{name}, {field}) == {at}" for at, _, field, _ in struct.fields}

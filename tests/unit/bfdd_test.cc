@@ -269,6 +269,7 @@ TEST_F(Bfdd, HasALinkLeftWhenTheNodeHasEnded)
     hear(first);
     int newest = link();
     sl_loop_close(&loop);
+    sl_opener_stop();
     EXPECT_EQ(sl_loop_open(&loop), 0);
     EXPECT_EQ(hear(first), Bytes());
     set(newest, 5);
