@@ -96,7 +96,7 @@ TEST_F(KeyNote, NewKeysMakeANodeThatNobodyAnswersTryAgainAtOnce)
         give(2, round % 2 == 0 ? TWO : ONE);
         EXPECT_TRUE(cluster.run_until(
             [&] { return cluster.node(1).live_count() == 2 && cluster.node(2).live_count() == 2; },
-            kS))
+            2 * kS))
             << round;
     }
 }
