@@ -42,7 +42,7 @@ TEST(Histogram, SizesAreAsDocumented)
     EXPECT_EQ(sl_histogram_config_slots(&ten_seconds), 3584u);
     EXPECT_EQ(sl_histogram_config_slots(&three) * sizeof(uint64_t), 200u * 1024);
     EXPECT_EQ(sl_histogram_config_slots(&coarse) * sizeof(uint64_t), 128u * 1024);
-    EXPECT_EQ(sl_histogram_bytes(&ten_seconds), 28u * 1024 + 64);
+    EXPECT_EQ(sl_histogram_bytes(&ten_seconds), 28u * 1024 + 64 + SL_ARENA_RED_ZONE_BYTES);
 }
 
 TEST(Histogram, EverySlotHoldsExactlyItsRangeInEveryConfiguration)
