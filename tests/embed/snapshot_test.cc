@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <map>
+#include <sanitizer/asan_interface.h>
 
 #include "tests/embed/network.h"
 
@@ -33,8 +34,10 @@ class Machine : public Host
     void Save()
     {
         saved_ns_ = network_.now_ns;
-        for (auto &block : blocks_)
+        for (auto &block : blocks_) {
+            ASAN_UNPOISON_MEMORY_REGION(block.first, block.second.size()); /* it has red zones */
             memcpy(block.second.data(), block.first, block.second.size());
+        }
     }
 
     void PutBack()
