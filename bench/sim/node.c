@@ -41,10 +41,10 @@ struct sl_engine_layout sim_node_layout(struct sim_world *w, const struct sl_own
 
 const struct sl_engine *sim_node_engine_at(const struct sim_world *w, uint32_t number)
 {
-    struct sl_arena own = {sim_memory_own(&w->memory, number), w->memory.own_bytes, 0};
-    sl_arena_take(&own, 1, sizeof(struct sl_lane));
-    sl_arena_take(&own, 1, sizeof(struct sl_counters));
-    return sl_arena_take(&own, 0, 0);
+    struct sl_arena before = sl_arena_dry();
+    sl_arena_take(&before, 1, sizeof(struct sl_lane));
+    sl_arena_take(&before, 1, sizeof(struct sl_counters));
+    return (const struct sl_engine *)(sim_memory_own(&w->memory, number) + before.used_bytes);
 }
 
 /* A zone without running nodes looks like one that is cut off, until zone_patience has passed. */

@@ -53,8 +53,10 @@ static inline void *sl_arena_take(struct sl_arena *a, size_t count, size_t each_
         return NULL;
 #ifdef SL_ARENA_HAS_RED_ZONES
     /* AddressSanitizer then reports an access past the part's end. Only arenas on the heap get red
-     * zones, because nothing but free() takes them away again. */
-    if (strcmp(__asan_locate_address(a->base + at, NULL, 0, NULL, NULL), "heap") == 0) {
+     * zones, because nothing but free() takes them away again. To find that out is slow, so later
+     * parts look at the red zone before them. */
+    if (at == 0 ? strcmp(__asan_locate_address(a->base, NULL, 0, NULL, NULL), "heap") == 0
+                : __asan_address_is_poisoned(a->base + at - 1)) {
         ASAN_POISON_MEMORY_REGION(a->base + at, bytes);
         ASAN_UNPOISON_MEMORY_REGION(a->base + at, count * each_bytes);
     }
