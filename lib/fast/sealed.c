@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/fast/sealed_private.h"
 
+#include "lib/fast/pass_private.h"
 #include "lib/seal/life.h"
 #include "lib/seal/open.h"
 #include "lib/wire/frame_take.h"
@@ -26,33 +27,35 @@ static inline void refresh_seal(const struct sl_fast *fast, struct sl_lane *lane
 
 /* The frame is genuine, but this lane has seen greater counters from its sender, because the
  * sender's clock or memory went back, or because another node had its name meanwhile. An
- * OLD_COUNTER says which counter was seen. It is no longer than the frame. Anybody can replay a
- * frame from any address, so there are few such answers. */
+ * OLD_COUNTER says which counter was seen. Anybody can replay a frame from any address, so there
+ * are few such answers, and they come from the strangers' share of the byte cap. */
 static void answer_old_counter(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                                struct sl_frame *frame, uint64_t newest)
 {
+    const uint32_t bytes = sl_frame_records_at(SL_FRAME_OLD_COUNTER);
     const uint8_t type = frame->header.type;
     const uint64_t sender_id = frame->header.sender_id;
     const uint8_t lane_id = frame->header.lane & (uint8_t)~SL_LANE_PAIR;
     bool has_room = type == SL_FRAME_PING || type == SL_FRAME_ACK || type == SL_FRAME_SYNC_REQUEST;
     /* Probes between pairs have lanes of their own, so they do not show that gossip is refused. */
     if (lane->seal->node->pairs != NULL && sl_frame_is_gossip(type))
-        has_room = frame->io->length_bytes >= sl_frame_records_at(SL_FRAME_OLD_COUNTER);
+        has_room = frame->io->length_bytes >= bytes;
     if (!has_room || newest == 0 || sender_id == fast->self_id ||
         now_ns - lane->old_life_told_ns < TELL_INTERVAL_NS)
         return;
+    struct sl_pass pass = {.fast = fast,
+                           .lane = lane,
+                           .frame = frame,
+                           .io = frame->io,
+                           .own = fast->own,
+                           .now_ns = now_ns,
+                           .received_bytes = frame->io->length_bytes};
+    if (!sl_pass_may_serve(&pass, bytes, SL_CLASS_PROBE))
+        return;
     lane->old_life_told_ns = now_ns;
-    const struct sl_header header = {
-        .type = SL_FRAME_OLD_COUNTER,
-        .cluster_id = fast->cluster_id,
-        .sender_id = fast->self_id,
-        .boot_salt = fast->boot_salt,
-    };
     const struct sl_old_counter_body body = {sender_id, (uint64_t)lane_id << 56 | newest};
-    sl_header_write(frame->io->bytes, &header);
     sl_old_counter_body_write(frame->io->bytes, &body);
-    frame->io->length_bytes = sl_frame_records_at(SL_FRAME_OLD_COUNTER);
-    frame->verdict = SL_VERDICT_ANSWER;
+    frame->verdict = sl_pass_answer(&pass, SL_FRAME_OLD_COUNTER, bytes, SL_CLASS_PROBE);
 }
 
 /* Members' clocks usually differ by less than this. */

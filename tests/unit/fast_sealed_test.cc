@@ -131,6 +131,18 @@ TEST_F(SealedFast, AnswersFewReplays)
     EXPECT_EQ(counters.drops[SL_DROP_REPLAYED], 10000u);
 }
 
+TEST_F(SealedFast, AnswersToReplaysStayInsideASmallByteCap)
+{
+    const Bytes frame = sealed_by(peer, ping());
+    ASSERT_EQ(run(frame), SL_VERDICT_ANSWER);
+    fast.byte_cap = 8000;
+    uint32_t bytes = 0;
+    for (uint32_t i = 0; i < 1000; i++, now += SECOND / 1000)
+        bytes += run(frame) == SL_VERDICT_ANSWER ? io.length_bytes : 0;
+    EXPECT_GT(bytes, 0u);
+    EXPECT_LE(bytes, fast.byte_cap / 8);
+}
+
 TEST_F(SealedFast, ANodeWithoutKeysRefusesSealedFrames)
 {
     lane.seal = nullptr;
