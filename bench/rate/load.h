@@ -31,7 +31,6 @@ struct bench_load {
     uint32_t frame_bytes; /* Ethernet frame with check sequence; 0: no padding */
     uint32_t in_flight;   /* frames waiting at once, per worker: the receive ring's size */
     uint32_t workers;
-    uint32_t place;      /* of its node among those that exist at once, from 0 */
     uint32_t rumours;    /* records that the node adds to each ACK; ping-ack */
     uint32_t churn;      /* percent of the PINGs that bring one record of news */
     uint32_t strangers;  /* percent of the PINGs that come from outside the cluster */

@@ -8,8 +8,7 @@
 #include "ports/text/standard_files.h"
 
 static const struct bench_command *const commands[] = {
-    &bench_packet, &bench_generate, &bench_library, &bench_compare,
-    &bench_bfd,    &bench_stages,   &bench_planes};
+    &bench_packet, &bench_generate, &bench_library, &bench_compare, &bench_bfd, &bench_stages};
 
 #define COMMANDS (sizeof(commands) / sizeof(commands[0]))
 

@@ -28,7 +28,6 @@ bench_sources = files(
   'peer_kernel.c',
   'peer_node.c',
   'peer_memberlist.c',
-  'planes.c',
   'progress.c',
   'responder_bare.c',
   'responder_node.c',

@@ -57,8 +57,7 @@ uint32_t bench_node_memory_mb(const struct bench_load *load)
     struct sl_config config;
     create_config(&config, load);
     uint32_t packets = PACKETS + load->workers * frames_of(load);
-    return (load->place + 1) *
-           (16 + sl_runtime_memory_mb(&config, load->workers, packets, bench_payload_max(load)));
+    return 16 + sl_runtime_memory_mb(&config, load->workers, packets, bench_payload_max(load));
 }
 
 /* Every member is behind the one gateway, because the neighbour table is not measured. */
@@ -122,7 +121,7 @@ static int create_runtime(struct bench_node *node)
     struct sl_port port = node->wire.port;
     port.tx_checksum_ipv4 = port.tx_checksum_udp = port.multi_segment = node->load.offload;
     struct sl_runtime_config config = {
-        .name = node->name,
+        .name = "bench",
         .config = &node->config,
         .net = &node->net,
         .port = &port,
@@ -154,7 +153,7 @@ static int create_worker(struct bench_node *node, unsigned index)
     const struct sl_engine *engine = node->runtime.loop.engine;
     uint32_t count = frames_of(&node->load);
     char name[RTE_MEMPOOL_NAMESIZE];
-    snprintf(name, sizeof(name), "%s_frames%u", node->name, index);
+    snprintf(name, sizeof(name), "frames%u", index);
     worker->node = node;
     worker->core = node->runtime.workers[index];
     worker->random.state = index;
@@ -186,16 +185,15 @@ int bench_node_create(struct bench_node *node, const struct bench_load *load)
 {
     memset(node, 0, sizeof(*node));
     node->load = *load;
-    snprintf(node->name, sizeof(node->name), "bench%c", 'a' + load->place);
     node->sums = bench_sums_best();
     create_config(&node->config, load);
     node->packets =
-        sl_packet_pool_create(node->name, PACKETS, node->config.frame_bytes, SOCKET_ID_ANY);
+        sl_packet_pool_create("bench", PACKETS, node->config.frame_bytes, SOCKET_ID_ANY);
     if (node->packets == NULL)
         return failed("no memory for packets");
     /* The node's own PINGs and their answers need room beside the frames. */
     uint32_t frames = load->in_flight + load->neighbours;
-    struct bench_wire_config wire = {(uint16_t)load->workers, frames, node->packets, node->name};
+    struct bench_wire_config wire = {(uint16_t)load->workers, frames, node->packets, "bench"};
     if (bench_members_create(&node->members, "bench", load->members, load->v6) != 0 ||
         bench_wire_open(&node->wire, &wire) != 0)
         return -1;

@@ -30,7 +30,6 @@ struct bench_worker {
 
 struct bench_node {
     struct bench_load load;
-    char name[8]; /* DPDK's objects need names that no other node has */
     struct bench_members members;
     struct sl_config config;
     struct sl_net net;

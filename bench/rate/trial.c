@@ -88,15 +88,6 @@ static void run_slice(struct part *part, enum side side, uint64_t end_tsc)
         take_answers(part);
 }
 
-double bench_trial_slice(struct bench_worker *worker, uint32_t slice_us)
-{
-    struct part part = {.worker = worker, .answered = worker->answered};
-    run_round(&part, NODE, true); /* draws the frames anew, as the floor's slice would */
-    run_slice(&part, NODE, rte_rdtsc() + rte_get_tsc_hz() * slice_us / 1000000);
-    worker->drops += part.lost;
-    return bench_median(part.samples[NODE].cycles, part.samples[NODE].count);
-}
-
 /* All workers are on the same side at the same time. */
 static void run_part(struct part *part)
 {

@@ -37,6 +37,3 @@ struct bench_closed {
    or -1 after one line on stderr. */
 int bench_trial_run(struct bench_node *node, const struct bench_trials *trials,
                     struct bench_closed *out);
-
-/* Runs the node alone for this time, in the calling thread. Returns its cycles a packet. */
-double bench_trial_slice(struct bench_worker *worker, uint32_t slice_us);

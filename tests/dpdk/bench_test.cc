@@ -38,14 +38,11 @@ INSTANTIATE_TEST_SUITE_P(All, BenchCase,
                              return name;
                          });
 
-TEST(Bench, NodesWithOnePlaneAndWithTwoAreComparedInOneRun)
+TEST(Bench, ANodeWithTwoPlanesAnswersPings)
 {
-    Outcome run = bench("planes --repetitions 2 --slices 3 --members 1000 --no-huge --json "
-                        "--suite AES-128-GCM");
+    Outcome run = bench(std::string("packet --planes --repetitions 1 --case ping-ack") + QUICK);
     EXPECT_EQ(run.code, 0) << run.output;
-    EXPECT_EQ(number(run, "drops"), 0) << run.output;
-    EXPECT_GT(number(run, "cycles_per_packet"), 0) << run.output;
-    EXPECT_TRUE(has(run, "\"control\":{")) << run.output;
+    EXPECT_TRUE(has(run, "\"drops\":0,")) << run.output;
 }
 
 TEST(Bench, AReportThatCannotBeWrittenIsExitCode1)

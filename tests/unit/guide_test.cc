@@ -76,8 +76,11 @@ class Guide : public ::testing::Test
     }
     static bool is_level(const std::string &word)
     {
-        enum sl_log_level level;
-        return sl_log_level_parse(word.c_str(), &level) == 0;
+        for (int level = SL_LOG_ERROR; level <= SL_LOG_DEBUG; level++) {
+            if (word == sl_log_level_name((enum sl_log_level)level))
+                return true;
+        }
+        return false;
     }
 };
 
