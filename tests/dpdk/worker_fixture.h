@@ -93,6 +93,15 @@ class Worker : public testing::Test
         urcu_qsbr_quiescent_state();
     }
 
+    /* A longer step could make one of the engine's timers late, which is a stall. */
+    void run_ms(int count)
+    {
+        for (int i = 0; i < count; i++) {
+            now += MS;
+            turn();
+        }
+    }
+
     rte_mbuf *take()
     {
         rte_mbuf *m = nullptr;
