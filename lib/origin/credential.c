@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/hex.h"
 #include "lib/base/refuse.h"
 #include "lib/wire/identity.h"
 
@@ -60,26 +61,6 @@ static bool has(enum sl_credential_kind kind, const struct field *f)
 
 /* ---- reading ---- */
 
-static int hex_digit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
-static bool take_hex(const char *value, size_t length, uint8_t *out, size_t bytes)
-{
-    if (length != 2 * bytes)
-        return false;
-    for (size_t i = 0; i < bytes; i++) {
-        int high = hex_digit(value[2 * i]), low = hex_digit(value[2 * i + 1]);
-        if (high < 0 || low < 0)
-            return false;
-        out[i] = (uint8_t)(high << 4 | low);
-    }
-    return true;
-}
-
 static bool take_number(const char *value, size_t length, uint64_t most, uint64_t *out)
 {
     *out = 0;
@@ -100,7 +81,7 @@ static bool take_value(const struct field *f, const char *value, size_t length,
     uint64_t number;
     switch (f->form) {
     case HEX:
-        return take_hex(value, length, at, f->bytes);
+        return sl_hex_read(value, length, at, f->bytes);
     case TEXT:
         if (!sl_name_is_valid(value, length))
             return false;

@@ -2,40 +2,11 @@
 #include "lib/seal/key_text.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-static int refuse(char *why, size_t why_bytes, uint32_t line, const char *wrong)
-{
-    if (line != 0)
-        snprintf(why, why_bytes, "line %u: %s", line, wrong);
-    else
-        snprintf(why, why_bytes, "%s", wrong);
-    return -EBADMSG;
-}
-
-static int hex_digit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
-static bool take_secret(const char *text, size_t bytes, uint8_t secret[SL_SECRET_BYTES])
-{
-    if (bytes != 2 * SL_SECRET_BYTES)
-        return false;
-    for (size_t i = 0; i < SL_SECRET_BYTES; i++) {
-        int high = hex_digit(text[2 * i]), low = hex_digit(text[2 * i + 1]);
-        if (high < 0 || low < 0)
-            return false;
-        secret[i] = (uint8_t)(high << 4 | low);
-    }
-    return true;
-}
+#include "lib/base/hex.h"
+#include "lib/base/refuse.h"
 
 static enum sl_suite take_suite(const char *text, size_t bytes)
 {
@@ -73,7 +44,7 @@ static const char *take_line(const char *line, size_t bytes, struct sl_key_ring 
         return "it does not begin with AES-128-GCM, AES-256-GCM or ChaCha20-Poly1305";
     const char *digits = line + suite_bytes;
     const size_t digits_bytes = without_blanks(&digits, bytes - suite_bytes);
-    if (!take_secret(digits, digits_bytes, secret)) {
+    if (!sl_hex_read(digits, digits_bytes, secret, sizeof(secret))) {
         explicit_bzero(secret, sizeof(secret));
         return "expected 64 hexadecimal digits after the suite, and nothing else";
     }
@@ -97,11 +68,11 @@ int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, c
         const char *line_end = newline != NULL ? newline : end;
         const char *wrong = take_line(text, (size_t)(line_end - text), ring);
         if (wrong != NULL)
-            return refuse(why, why_bytes, number, wrong);
+            return sl_refuse(EBADMSG, why, why_bytes, "line %u: %s", number, wrong);
         text = line_end + 1;
     }
     if (ring->count == 0)
-        return refuse(why, why_bytes, 0,
-                      "there is no key in it; write it again, or copy that of another member");
+        return sl_refuse(EBADMSG, why, why_bytes,
+                         "there is no key in it; write it again, or copy that of another member");
     return 0;
 }

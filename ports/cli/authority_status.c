@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/api/hard_facts.h"
+#include "lib/base/hex.h"
 #include "ports/cli/authority.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
@@ -17,17 +18,11 @@ static const char *freshness_of(const struct sl_node_authority *a)
     return names[a->status.freshness <= SL_STALE ? a->status.freshness : SL_STALE];
 }
 
-static void print_hex(char out[HEX_BYTES], const uint8_t *key)
-{
-    for (size_t i = 0; i < SL_PUBLIC_KEY_BYTES; i++)
-        snprintf(out + 2 * i, 3, "%02x", key[i]);
-}
-
 static int print_json(const struct sl_cli *cli, const struct sl_node_authority *a)
 {
     char key[HEX_BYTES], second[HEX_BYTES];
-    print_hex(key, a->store.authority.first);
-    print_hex(second, a->store.authority.second);
+    sl_hex_write(key, a->store.authority.first, SL_PUBLIC_KEY_BYTES);
+    sl_hex_write(second, a->store.authority.second, SL_PUBLIC_KEY_BYTES);
     bool is_proven = a->status.proof_age_ns != UINT64_MAX;
     json_t *object = json_pack(
         "{s:s, s:s?, s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I, s:b, s:b, s:b}", "authority", key,
@@ -68,10 +63,10 @@ static void print_revision(const struct sl_node_authority *a)
 static int print_text(const struct sl_node_authority *a)
 {
     char key[HEX_BYTES], clean[SL_TEXT_CLEAN_BYTES];
-    print_hex(key, a->store.authority.first);
+    sl_hex_write(key, a->store.authority.first, SL_PUBLIC_KEY_BYTES);
     sl_text_sanitize(clean, sizeof(clean), a->store.place);
     printf("%-12s %s\n", "authority", key);
-    print_hex(key, a->store.authority.second);
+    sl_hex_write(key, a->store.authority.second, SL_PUBLIC_KEY_BYTES);
     if (sl_public_key_is_set(a->store.authority.second))
         printf("%-12s %s\n", "and", key);
     printf("%-12s %s\n", "store", clean[0] != '\0' ? clean : "none: other members bring the facts");

@@ -7,6 +7,7 @@
 #include <sys/random.h>
 #include <time.h>
 
+#include "lib/base/hex.h"
 #include "lib/wire/identity.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
@@ -23,19 +24,15 @@ struct request {
     uint32_t days;
 };
 
-static void print_hex(char out[HEX_BYTES], const uint8_t *key)
-{
-    for (size_t i = 0; i < SL_PUBLIC_KEY_BYTES; i++)
-        snprintf(out + 2 * i, 3, "%02x", key[i]);
-}
-
 static int save(const struct sl_cli *cli, const char *path, const struct sl_credential *c)
 {
     int error = sl_credential_save(path, c);
     if (error == 0)
         return SL_CLI_OK;
     return sl_cli_fail(cli, SL_CLI_REFUSED, "%s: %s%s", path, strerror(-error),
-                       error == -EEXIST ? "; it is left as it is, so choose another name" : "");
+                       error == -EEXIST
+                           ? "; it is left as it is, so choose another name, and rename it later"
+                           : "");
 }
 
 static int load(const struct sl_cli *cli, const char *path, enum sl_credential_kind kind,
@@ -51,7 +48,7 @@ static int report(const struct sl_cli *cli, const char *path, enum sl_credential
                   const uint8_t *key)
 {
     char hex[HEX_BYTES], clean[SL_TEXT_CLEAN_BYTES];
-    print_hex(hex, key);
+    sl_hex_write(hex, key, SL_PUBLIC_KEY_BYTES);
     if (cli->json)
         return sl_cli_print_json(cli,
                                  json_pack("{s:o, s:s, s:s}", "file", sl_text_json(path), "kind",
@@ -121,13 +118,7 @@ static void take_name(const struct sl_cli *cli, char out[SL_NAME_BYTES_MAX + 1],
 
 static void take_key(const struct sl_cli *cli, uint8_t out[SL_PUBLIC_KEY_BYTES], const char *text)
 {
-    bool is_good =
-        strlen(text) == HEX_BYTES - 1 && strspn(text, "0123456789abcdefABCDEF") == HEX_BYTES - 1;
-    for (size_t i = 0; is_good && i < SL_PUBLIC_KEY_BYTES; i++) {
-        const char pair[] = {text[2 * i], text[2 * i + 1], '\0'};
-        out[i] = (uint8_t)strtoul(pair, NULL, 16);
-    }
-    if (!is_good)
+    if (!sl_hex_read(text, strlen(text), out, SL_PUBLIC_KEY_BYTES))
         sl_cli_usage(cli,
                      "--key '%.80s' is not 64 hexadecimal digits; `starling cert show` prints "
                      "those of a node key",
@@ -165,21 +156,25 @@ static int run_sign(const struct sl_cli *cli, const char *path, const struct req
 static int show_certificate(const struct sl_cli *cli, const struct sl_credential *c)
 {
     char until[SL_TIME_TEXT_BYTES], zone[SL_TEXT_CLEAN_BYTES], name[SL_TEXT_CLEAN_BYTES],
-        cluster[SL_TEXT_CLEAN_BYTES];
+        cluster[SL_TEXT_CLEAN_BYTES], key[HEX_BYTES], signer[HEX_BYTES];
+    sl_hex_write(key, c->key, SL_PUBLIC_KEY_BYTES);
+    sl_hex_write(signer, c->authority, SL_PUBLIC_KEY_BYTES);
     if (cli->json)
-        return sl_cli_print_json(
-            cli,
-            json_pack("{s:o, s:o, s:o, s:I, s:I, s:b}", "cluster", sl_text_json(c->cluster), "name",
-                      sl_text_json(c->name), "zone", sl_text_json(c->zone), "from",
-                      (json_int_t)c->certificate.from_s, "until",
-                      (json_int_t)c->certificate.until_s, "signed", sl_credential_is_signed(c)),
-            0);
+        return sl_cli_print_json(cli,
+                                 json_pack("{s:o, s:o, s:o, s:s, s:s, s:I, s:I, s:b}", "cluster",
+                                           sl_text_json(c->cluster), "name", sl_text_json(c->name),
+                                           "zone", sl_text_json(c->zone), "key", key, "signer",
+                                           signer, "from", (json_int_t)c->certificate.from_s,
+                                           "until", (json_int_t)c->certificate.until_s, "signed",
+                                           sl_credential_is_signed(c)),
+                                 0);
     sl_text_time(until, (uint64_t)c->certificate.until_s * 1000000000u);
     sl_text_sanitize(cluster, sizeof(cluster), c->cluster);
     sl_text_sanitize(name, sizeof(name), c->name);
     sl_text_sanitize(zone, sizeof(zone), c->zone);
     printf("Member '%s' in zone '%s' of cluster '%s', until %s%s\n", name, zone, cluster, until,
            sl_credential_is_signed(c) ? "" : "; its signature is wrong");
+    printf("key     %s\nsigner  %s\n", key, signer);
     return SL_CLI_OK;
 }
 
@@ -200,6 +195,8 @@ static int run_show(const struct sl_cli *cli, const char *path, const struct req
             explicit_bzero(&key, sizeof(key));
             explicit_bzero(c.seed, sizeof(c.seed));
         }
+        if (sl_public_key_is_set(c.earlier_key))
+            (void)report(cli, path, c.kind, c.earlier_key);
         return report(cli, path, c.kind, c.key);
     }
     return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", why);

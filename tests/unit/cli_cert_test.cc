@@ -32,6 +32,8 @@ TEST_F(CliCert, AnAuthoritySignsAMembersKey)
           public_key});
     Json shown = cert({"show", certificate});
     EXPECT_EQ(text_of(shown.get(), "name"), "n1");
+    EXPECT_EQ(text_of(shown.get(), "key"), public_key);
+    EXPECT_EQ(text_of(shown.get(), "signer"), text_of(cert({"show", ca}).get(), "key"));
     EXPECT_EQ(text_of(shown.get(), "zone"), "default");
     EXPECT_TRUE(json_is_true(json_object_get(shown.get(), "signed")));
 }
