@@ -59,8 +59,8 @@ void sl_check_paths(const struct sl_doctor *d, struct sl_findings *f)
 
 void sl_check_neighbours(const struct sl_doctor *d, struct sl_findings *f)
 {
-    for (uint32_t i = 0; i < d->neighbour_count; i++) {
-        const struct sl_node_neighbour *n = &d->neighbours[i];
+    for (uint32_t i = 0; i < d->neighbours.count; i++) {
+        const struct sl_node_neighbour *n = &d->neighbours.all[i];
         if (n->figures.state == SL_NEAR_DOWN)
             sl_finding_add(f, SL_LOG_WARNING,
                            "fast neighbour %s does not answer; if `starling members` shows it as "

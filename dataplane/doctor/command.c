@@ -111,25 +111,6 @@ static int ask_for_sample(struct sl_doctor *d, struct sl_cli *cli)
     return code;
 }
 
-/* A node without fast neighbours refuses this request, which is no error. */
-static int ask_for_neighbours(struct sl_doctor *d, struct sl_cli *cli)
-{
-    int status = 0;
-    bool more = true;
-    int code = sl_cli_send(cli, SL_CONTROL_NEIGHBOURS, NULL, 0);
-    while (code == SL_CLI_OK && more) {
-        struct sl_node_neighbour one;
-        int error = sl_control_receive(&cli->client, &one, sizeof(one), &status, &more);
-        if (error != 0)
-            return sl_cli_fail_connection(cli, error);
-        if (status != 0 || !more || d->neighbour_count == SL_NEAR_MAX)
-            break;
-        sl_control_sanitize_neighbour(&one);
-        d->neighbours[d->neighbour_count++] = one;
-    }
-    return code;
-}
-
 static int ask_for_figures(struct sl_doctor *d, struct sl_cli *cli)
 {
     static struct sl_stats_read stats;
@@ -145,6 +126,7 @@ static int ask_for_figures(struct sl_doctor *d, struct sl_cli *cli)
 static int ask_node(struct sl_doctor *d, struct sl_cli *cli)
 {
     bool more;
+    int refusal; /* a node without fast neighbours refuses to list them, which is no error */
     int error = sl_control_client_open(&cli->client, cli->socket, cli->timeout_ms);
     if (error == -ENOENT || error == -ECONNREFUSED) {
         d->has |= SL_HAS_NO_NODE;
@@ -162,7 +144,7 @@ static int ask_node(struct sl_doctor *d, struct sl_cli *cli)
     if (code == SL_CLI_OK && d->info.second_port[0] != '\0')
         code = ask_for_sample(d, cli);
     if (code == SL_CLI_OK)
-        code = ask_for_neighbours(d, cli);
+        code = sl_neighbour_list_fetch(cli, &d->neighbours, &refusal);
     d->pid = cli->client.server.pid;
     sl_control_client_close(&cli->client);
     if (code != SL_CLI_OK)

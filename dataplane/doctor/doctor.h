@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "dataplane/options/options.h"
+#include "ports/cli/neighbour_list.h"
 #include "ports/control/protocol.h"
 #include "ports/text/log.h"
 
@@ -44,8 +45,7 @@ struct sl_doctor {
     char indirect_names[256];     /* some of them, with their addresses; empty: not known */
     uint32_t sample_count;
     struct sl_doctor_member sample[SL_SAMPLE_MAX]; /* other live members with two planes */
-    uint32_t neighbour_count;
-    struct sl_node_neighbour neighbours[SL_NEAR_MAX]; /* the fast neighbours, sanitized */
+    struct sl_neighbour_list neighbours;
     uint64_t received, missed; /* frames since its start, and packets that its port lost */
     char *firewall;            /* `nft -j list ruleset`; NULL: not known */
     bool is_embedded;    /* the node runs inside another program, so it has no configuration file */

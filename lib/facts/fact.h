@@ -34,12 +34,6 @@ bool sl_fact_names_member(const char *key, uint32_t key_bytes);
 /* The id of the member that a fact is about; 0: it is about none. */
 uint64_t sl_fact_member_id(const struct sl_fact *fact, const struct sl_cluster *cluster);
 
-/* Is it in force at this time, in seconds since 1970? */
-static inline bool sl_fact_is_in_force(const struct sl_fact *fact, uint64_t wall_s)
-{
-    return wall_s >= fact->from_s && (fact->until_s == 0 || wall_s < fact->until_s);
-}
-
 /* Writes the record, at most SL_STATE_BYTES_MAX. Returns its bytes; 0: the fact is malformed, or
  * there is no room. */
 uint32_t sl_fact_write(uint8_t *out, uint32_t room_bytes, const struct sl_cluster *cluster,

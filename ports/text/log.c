@@ -46,17 +46,6 @@ bool sl_log_shows(enum sl_log_level level)
     return (int)level <= __atomic_load_n(&least_urgent, __ATOMIC_RELAXED);
 }
 
-int sl_log_level_parse(const char *name, enum sl_log_level *level)
-{
-    for (unsigned i = 0; i < sizeof(level_names) / sizeof(level_names[0]); i++) {
-        if (strcmp(name, level_names[i]) == 0) {
-            *level = (enum sl_log_level)i;
-            return 0;
-        }
-    }
-    return -EINVAL;
-}
-
 const char *sl_log_level_name(enum sl_log_level level)
 {
     return level_names[level];

@@ -40,8 +40,7 @@ void sl_log_set_form(enum sl_log_form form);
 void sl_log_set_level(enum sl_log_level level);
 bool sl_log_shows(enum sl_log_level level);
 
-/* "error" .. "debug"; returns 0 or -EINVAL. */
-int sl_log_level_parse(const char *name, enum sl_log_level *level);
+/* "error" .. "debug" */
 const char *sl_log_level_name(enum sl_log_level level);
 
 /* Detects whether stderr is systemd's journal (JOURNAL_STREAM), whose lines need no time stamp. */

@@ -193,15 +193,4 @@ TEST_F(Fact, AnIdIsWrittenInOneWayOnly)
     EXPECT_EQ(sl_fact_member_id(&fact_, &cluster_), 0x0123456789abcdefu);
 }
 
-TEST_F(Fact, IsInForceFromItsBeginToItsEnd)
-{
-    EXPECT_FALSE(sl_fact_is_in_force(&fact_, 99));
-    EXPECT_TRUE(sl_fact_is_in_force(&fact_, 100));
-    EXPECT_TRUE(sl_fact_is_in_force(&fact_, 199));
-    EXPECT_FALSE(sl_fact_is_in_force(&fact_, 200));
-    fact_.from_s = fact_.until_s = 0;
-    EXPECT_TRUE(sl_fact_is_in_force(&fact_, 0));
-    EXPECT_TRUE(sl_fact_is_in_force(&fact_, UINT32_MAX));
-}
-
 } // namespace
