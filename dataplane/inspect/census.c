@@ -21,10 +21,10 @@ static bool is_joining(const struct sl_engine *engine)
 enum sl_member_status sl_census_status(const struct sl_engine *engine,
                                        const struct sl_view_item *member)
 {
-    if (sl_is_denied(engine, member->id))
-        return SL_STATUS_REVOKED;
     if (member->removed)
         return SL_STATUS_REMOVED;
+    if (sl_is_denied(engine, member->id))
+        return SL_STATUS_REVOKED;
     if (!sl_word_is_live(member->word) || sl_engine_member_is_up(engine, member->id))
         return (enum sl_member_status)sl_word_status(member->word);
     if (sl_engine_is_flapping(engine, member->id))

@@ -54,23 +54,22 @@ static void complete(char *field, const char *known)
         strcpy(field, known);
 }
 
-/* The node's credentials are used only for the node's own store. */
-static void complete_store(struct sl_authority_store *store, const struct sl_authority_store *known)
+/* Code in a node that was broken into could give any answer. So the node chooses no file that this
+ * command writes or sends, and no server that gets a password. */
+static int complete_store(const struct sl_cli *cli, struct sl_authority_store *store,
+                          const struct sl_authority_store *known)
 {
+    if (store->place[0] == '\0' && (sl_store_path(known->place) != NULL || store->user[0] != '\0'))
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "a node may not choose a file to write, or who gets a password; give "
+                           "--store as in its configuration (authority.store), on its machine");
     complete(store->cluster, known->cluster);
     complete(store->prefix, known->prefix);
-    if (store->place[0] != '\0' && strcmp(store->place, known->place) != 0)
-        return;
+    complete(store->prefix, SL_ETCD_PREFIX);
     complete(store->place, known->place);
-    complete(store->ca, known->ca);
-    if (store->certificate[0] == '\0' && store->key[0] == '\0') {
-        strcpy(store->certificate, known->certificate);
-        strcpy(store->key, known->key);
-    }
-    if (store->user[0] == '\0') {
-        strcpy(store->user, known->user);
-        strcpy(store->password_file, known->password_file);
-    }
+    if (strcmp(store->place, known->place) == 0)
+        complete(store->ca, known->ca);
+    return SL_CLI_OK;
 }
 
 const char *sl_authority_refusal(int error)
@@ -161,10 +160,10 @@ int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_au
     int code = signs ? load_key(cli, wish->authority, &w->key) : SL_CLI_OK;
     if (code == SL_CLI_OK)
         code = ask_node(cli, wish, w);
+    if (code == SL_CLI_OK)
+        code = complete_store(cli, store, &w->node.store);
     if (code != SL_CLI_OK)
         return code;
-    complete_store(store, &w->node.store);
-    complete(store->prefix, SL_ETCD_PREFIX);
     store->authority = w->node.store.authority;
     if (signs && !sl_authority_has_key(&store->authority, sl_ed25519_public(&w->key))) {
         memset(&store->authority, 0, sizeof(store->authority));

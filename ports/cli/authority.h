@@ -16,10 +16,10 @@
 #define SL_AUTHORITY_HELP                                                                \
     "  --authority FILE  the authority's private key, which `starling cert authority`\n" \
     "                 makes; needed to write\n"                                          \
-    "  These options default to the node's configuration:\n"                             \
-    "  --store PLACE  file:/PATH, or https://HOST:PORT[,...] of etcd's servers\n"        \
-    "  --cluster NAME, --prefix PREFIX  where the facts are in etcd\n"                   \
-    "  --ca FILE, --certificate FILE, --key FILE  for https\n"                           \
+    "  --store PLACE  file:/PATH, or https://HOST:PORT[,...] of etcd's servers;\n"       \
+    "                 by default the node's etcd, unless --user is given\n"              \
+    "  --cluster NAME, --prefix PREFIX, --ca FILE  by default the node's\n"              \
+    "  --certificate FILE, --key FILE  the client certificate for etcd\n"                \
     "  --user NAME, --password-file FILE  the login for etcd\n"
 
 struct sl_authority_wish {

@@ -93,7 +93,8 @@ TEST_F(Facts, InEtcdAreEnforcedByAllMembersUntilTheyAreTakenBack)
     /* The network of etcd is there, and the node's socket everywhere. */
     auto decide = [&](const std::string &what) {
         return run(net().inside("sw", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, what, "n5",
-                                       "--authority", key}));
+                                       "--authority", key, "--certificate", certificate, "--key",
+                                       private_key}));
     };
     EXPECT_NE(decide("revoke").find(" of " + url), std::string::npos);
     EXPECT_TRUE(all_see(cluster, "n5", "revoked"));
@@ -178,7 +179,8 @@ TEST_F(Facts, InAFileOfOneMemberReachAll)
         cluster.back()->start(flags(i == 2 ? "file:" + path : ""));
     }
     EXPECT_TRUE(formed(cluster));
-    auto set = cluster[1]->ask({"facts", "set", "limit", "12", "--authority", key});
+    auto set = cluster[1]->ask(
+        {"facts", "set", "limit", "12", "--authority", key, "--store", "file:" + path});
     EXPECT_EQ(set->ends(), 0) << set->err();
     for (const auto &node : cluster)
         EXPECT_TRUE(node->says({"facts"}, "set/limit"));
@@ -187,7 +189,8 @@ TEST_F(Facts, InAFileOfOneMemberReachAll)
 /* The steps of docs/security.md. n4 is revoked, and keeps its key and certificate. */
 TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
 {
-    const std::string next = data + "/next.key", both = data + "/both.pub";
+    const std::string next = data + "/next.key", both = data + "/both.pub",
+                      store = "file:" + data + "/facts.json";
     std::filesystem::create_directory(data);
     run({SL_CLI_PROGRAM, "cert", "authority", next});
     std::ofstream(both) << std::ifstream(key + ".pub").rdbuf()
@@ -202,7 +205,7 @@ TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
              "demo", "--name", node.name, "--key", public_keys[node.name]});
         Flags all = PATIENT;
         if (node.name == "n1")
-            all.push_back("--authority.store=file:" + data + "/facts.json");
+            all.push_back("--authority.store=" + store);
         all.insert(all.end(),
                    {"--security.authority=" + accepted, "--security.signed_claims=yes",
                     "--security.node_key=" + own + ".key", "--join.seeds=10.77.0.1,10.77.0.2",
@@ -219,7 +222,7 @@ TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
         start(*cluster.back(), key + ".pub", key);
     }
     ASSERT_TRUE(formed(cluster));
-    ASSERT_EQ(cluster[0]->ask({"revoke", "n4", "--authority", key})->ends(), 0);
+    ASSERT_EQ(cluster[0]->ask({"revoke", "n4", "--authority", key, "--store", store})->ends(), 0);
     ASSERT_TRUE(all_see(cluster, "n4", "revoked"));
     const std::unique_ptr<Node> revoked = std::move(cluster.back());
     cluster.pop_back();
@@ -237,13 +240,14 @@ TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
         }
     };
     restart_each(both, key);
-    auto sign = cluster[0]->ask({"facts", "sign", both, "--authority", next});
+    auto sign = cluster[0]->ask({"facts", "sign", both, "--authority", next, "--store", store});
     ASSERT_EQ(sign->ends(), 0) << sign->err();
     for (const auto &node : cluster)
         EXPECT_TRUE(node->says({"facts"}, "  " + sign->out().substr(strlen("The key "), 4)));
     restart_each(both, next);
     restart_each(next + ".pub", next);
-    EXPECT_EQ(cluster[0]->ask({"allow", "n4", "--authority", key})->ends(), 1) << "the old key";
+    EXPECT_EQ(cluster[0]->ask({"allow", "n4", "--authority", key, "--store", store})->ends(), 1)
+        << "the old key";
 }
 
 TEST_F(Facts, HoldAfterAllNodesHaveStartedAnewWithoutTheStore)
@@ -260,11 +264,15 @@ TEST_F(Facts, HoldAfterAllNodesHaveStartedAnewWithoutTheStore)
     }
     EXPECT_TRUE(formed(cluster));
     EXPECT_TRUE(await("n3 is a member", [&] { return cluster[2]->phase() == "member"; }));
-    auto revoke = cluster[1]->ask({"revoke", "n3", "--authority", key});
+    auto revoke = cluster[1]->ask({"revoke", "n3", "--authority", key, "--store", "file:" + path});
     EXPECT_EQ(revoke->ends(), 0) << revoke->err();
     for (const auto &node : cluster)
         EXPECT_TRUE(node->says({"facts"}, "member/n3"));
     EXPECT_EQ(cluster[2]->process().ends(), 5) << cluster[2]->process().err();
+    EXPECT_EQ(cluster[1]->ask({"remove", "n3"})->ends(), 0);
+    EXPECT_TRUE(await("n1 does not list n3", [&] {
+        return cluster[0]->ask({"members"})->out().find("n3") == std::string::npos;
+    }));
     for (size_t i : {0, 1}) {
         cluster[i]->process().signal(SIGTERM);
         cluster[i]->expect_clean_end();

@@ -40,7 +40,8 @@ class Web(unittest.TestCase):
     def test_every_answer_is_as_described(self):
         cluster.starling("set", "load", "750")
         cluster.starling("set", "motto", "fly together")
-        cluster.starling("facts", "set", "region", "north", "--authority", str(cluster.path / "authority"))
+        cluster.starling("facts", "set", "region", "north", "--authority", str(cluster.path / "authority"),
+                         "--store", f"file:{cluster.path}/facts.json")
         wait_for("the fact is known", lambda: json.loads(get("/v1/facts")[2]).get("facts"))
         for path, methods in self.description["paths"].items():
             content = methods["get"]["responses"]["200"]["content"]

@@ -44,9 +44,11 @@ class CliFacts : public Cli
     {
         snprintf(field, N, "%s", text.c_str());
     }
-    // Runs a command with the authority's key.
+    // Runs a command with the authority's key, and by default with the node's store.
     int decide(std::vector<std::string> arguments)
     {
+        if (node().store.place[0] != '\0')
+            arguments.insert(arguments.begin() + 1, {"--store", node().store.place});
         arguments.insert(arguments.end(), {"--authority", key_});
         return run(arguments);
     }
@@ -168,6 +170,22 @@ TEST_F(CliFacts, TheOnlyReaderOfAFileCannotBeRevokedThere)
     EXPECT_NE(err_.find("name another store with --store"), std::string::npos) << err_;
     EXPECT_EQ(decide({"allow", "me"}), 0) << err_;
     EXPECT_EQ(decide({"revoke", "me", "--store", other}), 0) << err_;
+}
+
+TEST_F(CliFacts, ANodeChoosesNoFileToWriteOrToSendAndNoReceiverOfAPassword)
+{
+    serve();
+    EXPECT_EQ(run({"revoke", "east", "--authority", key_}), 1);
+    EXPECT_NE(err_.find("give --store"), std::string::npos) << err_;
+    EXPECT_FALSE(std::ifstream(store_.substr(5)).is_open());
+    set(node().store.place, "http://127.0.0.1:1");
+    EXPECT_EQ(run({"facts", "restore", "--user", "root", "--password-file", key_}), 1);
+    EXPECT_NE(err_.find("give --store"), std::string::npos) << err_;
+    set(node().store.user, "root");
+    for (auto *path : {&node().store.password_file, &node().store.certificate, &node().store.key})
+        set(*path, "/chosen");
+    EXPECT_EQ(run({"revoke", "east", "--authority", key_}), 1);
+    EXPECT_NE(err_.find("http://127.0.0.1:1: Could"), std::string::npos) << err_;
 }
 
 TEST_F(CliFacts, FilesThatAStoreNeedsAreMissedBeforeItIsAsked)
@@ -302,7 +320,7 @@ TEST_F(CliFacts, TheNodesFactsAreWrittenBackToAStoreThatLostThem)
     hold("member/east", SL_FACT_REVOKE, 6, "stolen");
     hold("set/limit", SL_FACT_SET, 5, "12");
     serve();
-    ASSERT_EQ(run({"facts", "restore"}), 0) << err_;
+    ASSERT_EQ(run({"facts", "restore", "--store", store_}), 0) << err_;
     EXPECT_EQ(stored(), (std::vector<std::string>{"member/east revoke 6", "set/limit set 5"}));
 }
 
@@ -340,7 +358,7 @@ class CliNewKey : public CliFacts
     }
     int sign()
     {
-        return run({"facts", "sign", both_, "--authority", next_});
+        return run({"facts", "sign", both_, "--authority", next_, "--store", store_});
     }
 
     std::string next_, both_;
