@@ -39,15 +39,23 @@ static const char *filter_of(enum sl_hook_events events)
     return filters[events];
 }
 
+/* 0: no signal. */
+static void block_only(int signal_number)
+{
+    sigset_t blocked;
+    sigemptyset(&blocked);
+    if (signal_number != 0)
+        sigaddset(&blocked, signal_number);
+    sigprocmask(SIG_SETMASK, &blocked, NULL);
+}
+
 /* Has the kernel send SIGTERM when the node's end of the pipe closes. PR_SET_PDEATHSIG would not
- * do, because the sandboxed node may not signal this process. Signals that the node has blocked are
- * taken again. */
+ * do, because the sandboxed node may not signal this process. SIGHUP stays blocked, because a
+ * reload may send it to all processes of the node. */
 static bool end_with_node(int pipe_end)
 {
     struct pollfd closed = {.fd = pipe_end};
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
+    block_only(SIGHUP);
     return fcntl(pipe_end, F_SETOWN, getpid()) == 0 && fcntl(pipe_end, F_SETSIG, SIGTERM) == 0 &&
            fcntl(pipe_end, F_SETFL, O_ASYNC) == 0 && poll(&closed, 1, 0) == 0;
 }
@@ -56,6 +64,7 @@ static void become_follower(const struct sl_hook *hook, const char *control_sock
 {
     char path[PATH_MAX];
     find_command(path);
+    block_only(0);
     if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == keeper)
         execlp(path, COMMAND, "--socket", control_socket, "events", "--follow", "--exec",
                hook->program, filter_of(hook->events), (char *)NULL);

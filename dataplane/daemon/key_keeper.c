@@ -8,6 +8,7 @@
 #include <sys/random.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "dataplane/daemon/sandbox.h"
 #include "lib/base/refuse.h"
 #include "lib/seal/life.h"
 #include "ports/loop/opener.h"
@@ -76,7 +77,8 @@ static int load(struct sl_key_keeper *k, struct sl_config *config, gid_t group)
     struct sl_key_ring *ring = &k->rings[0];
     k->file = (struct sl_key_follower){
         .open = open_file, .context = k->path, .path = k->path, .user = sl_key_user_of_process()};
-    if (k->file.user.group_count < SL_KEY_USER_GROUPS_MAX)
+    /* Other users of the system are in the group of nobody. */
+    if (group != SL_NOBODY && k->file.user.group_count < SL_KEY_USER_GROUPS_MAX)
         k->file.user.groups[k->file.user.group_count++] = group;
     int rc = sl_key_follower_read(&k->file, ring, why);
     if (rc == 0)

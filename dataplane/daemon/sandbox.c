@@ -18,7 +18,6 @@
 #include "ports/text/log.h"
 
 #define PACKAGE_USER "starling"
-#define NOBODY       65534 /* user and group; an image may have no name for them */
 
 /* A number without an entry in the user database stands for the group, too. */
 static bool find_user(struct sl_sandbox *s, const char *name)
@@ -42,7 +41,7 @@ int sl_sandbox_prepare(struct sl_sandbox *s, const struct sl_options *o)
         return 0;
     prctl(PR_SET_KEEPCAPS, 1); /* for the change of user; threads inherit it */
     if (o->user[0] == '\0' && s->user == 0 && !find_user(s, PACKAGE_USER))
-        *s = (struct sl_sandbox){NOBODY, NOBODY};
+        *s = (struct sl_sandbox){SL_NOBODY, SL_NOBODY};
     if (o->user[0] == '\0' || find_user(s, o->user))
         return 0;
     sl_options_where(o, "security", "user", where, sizeof(where));

@@ -7,6 +7,8 @@
 #include "dataplane/cores/reclaim.h"
 #include "dataplane/options/options.h"
 
+#define SL_NOBODY 65534 /* user and group; an image may have no name for them */
+
 struct sl_sandbox {
     uid_t user; /* whom the node becomes */
     gid_t group;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/keys/key_file.h"
+#include "lib/base/hex.h"
 #include "lib/base/refuse.h"
 #include "lib/seal/key_text.h"
 #include "ports/text/folder.h"
@@ -33,31 +34,6 @@ static mode_t forbidden_mode(const struct stat *file, const struct sl_key_user *
     return file->st_uid == 0 && is_own_group ? 037 : 077;
 }
 
-static int check_file(const char *path, const struct stat *file, const struct sl_key_user *user,
-                      char *why)
-{
-    if (S_ISDIR(file->st_mode))
-        return sl_refuse(EISDIR, why, SL_KEY_FILE_WHY, "key file %s: " SL_IS_A_FOLDER, path);
-    if (!S_ISREG(file->st_mode) || file->st_size > SL_KEY_FILE_BYTES)
-        return sl_refuse(
-            EINVAL, why, SL_KEY_FILE_WHY,
-            "key file %s: this is not a key file; replace it with a copy from another member",
-            path);
-    if (user != NULL && file->st_uid != user->uid && file->st_uid != 0)
-        return sl_refuse(
-            EPERM, why, SL_KEY_FILE_WHY,
-            "key file %s: it belongs to another user (%u); run `chown %u %s`, and change "
-            "the key if that user should not have it",
-            path, file->st_uid, user->uid, path);
-    if ((file->st_mode & forbidden_mode(file, user)) != 0)
-        return sl_refuse(
-            EPERM, why, SL_KEY_FILE_WHY,
-            "key file %s: others may read or write it (mode %04o); run `chmod 600 %s`, "
-            "and change the key if somebody may have read it",
-            path, file->st_mode & 07777, path);
-    return 0;
-}
-
 static int refuse_unread(const char *path, int error, char *why)
 {
     if (error == ENOENT)
@@ -71,7 +47,33 @@ static int refuse_unread(const char *path, int error, char *why)
                          "key file %s: user %u may not read it; give this user the file and its "
                          "folder (`chown %u`)",
                          path, geteuid(), geteuid());
-    return sl_refuse(error, why, SL_KEY_FILE_WHY, "key file %s: %s", path, strerror(error));
+    const char *reason =
+        error == EISDIR      ? SL_IS_A_FOLDER
+        : error == EINVAL    ? "this is not a key file; replace it with a copy from another member"
+        : error == ELOOP     ? "a link to it loops, or the node's user could change it; use no link"
+        : error == ETIMEDOUT ? "its file system or the process starling-opener does not answer"
+                             : strerror(error);
+    return sl_refuse(error, why, SL_KEY_FILE_WHY, "key file %s: %s", path, reason);
+}
+
+static int check_file(const char *path, const struct stat *file, const struct sl_key_user *user,
+                      char *why)
+{
+    if (!S_ISREG(file->st_mode) || file->st_size > SL_KEY_FILE_BYTES)
+        return refuse_unread(path, S_ISDIR(file->st_mode) ? EISDIR : EINVAL, why);
+    if (user != NULL && file->st_uid != user->uid && file->st_uid != 0)
+        return sl_refuse(
+            EPERM, why, SL_KEY_FILE_WHY,
+            "key file %s: it belongs to another user (%u); run `chown %u %s`, and change "
+            "the key if that user should not have it",
+            path, file->st_uid, user->uid, path);
+    if ((file->st_mode & forbidden_mode(file, user)) != 0)
+        return sl_refuse(
+            EPERM, why, SL_KEY_FILE_WHY,
+            "key file %s: others may read or write it (mode %04o); run `chmod 600 %s`, "
+            "and change the key if somebody may have read it",
+            path, file->st_mode & 07777, path);
+    return 0;
 }
 
 static int read_keys(const char *path, int fd, struct sl_key_ring *ring, char *why)
@@ -153,11 +155,12 @@ int sl_key_follower_look(struct sl_key_follower *f, uint64_t now_ns, struct sl_k
 
 static size_t print_key(char *out, size_t room_bytes, const struct sl_group_key *key)
 {
-    size_t length =
-        (size_t)snprintf(out, room_bytes, "%s ", sl_suite_name((enum sl_suite)key->suite));
-    for (size_t i = 0; i < SL_SECRET_BYTES; i++)
-        length += (size_t)snprintf(out + length, room_bytes - length, "%02x", key->secret[i]);
-    return length + (size_t)snprintf(out + length, room_bytes - length, "\n");
+    char digits[2 * SL_SECRET_BYTES + 1];
+    const int length =
+        snprintf(out, room_bytes, "%s %s\n", sl_suite_name((enum sl_suite)key->suite),
+                 sl_hex_write(digits, key->secret, SL_SECRET_BYTES));
+    explicit_bzero(digits, sizeof(digits));
+    return (size_t)length;
 }
 
 /* Fills an empty file. 0 or -errno. */

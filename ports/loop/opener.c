@@ -171,9 +171,9 @@ int sl_opener_run(sl_opener_job job, const char *path, const void *context)
 
 int sl_opener_read(const char *path)
 {
-    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0 && errno == EACCES && sl_opener_has(sl_opener_file, path))
+    if (sl_opener_has(sl_opener_file, path))
         return sl_opener_run(sl_opener_file, path, NULL);
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     return fd >= 0 ? fd : -errno;
 }
 

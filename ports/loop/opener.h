@@ -41,8 +41,8 @@ void sl_opener_stop(void);
 /* The job that opens a regular file for reading. It follows no link of the node's user. */
 int sl_opener_file(const char *path, const void *none);
 
-/* Opens a file for reading: by sl_opener_file() if this process may not. Returns the descriptor or
- * -errno. */
+/* Opens a file for reading. If the opener has that job, it does it, so a file system that hangs
+ * stops only the opener. Returns the descriptor or -errno. */
 int sl_opener_read(const char *path);
 
 /* A job calls it: the opener keeps this connection open instead of the last one, even if the node

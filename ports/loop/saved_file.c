@@ -7,13 +7,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ports/loop/privilege.h"
+
 int sl_saved_file_open(const char *path)
 {
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (fd < 0 && errno == EROFS) /* its contents are still valid */
-        fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = sl_privilege_open(path, O_RDWR | O_CREAT, SL_ANY_USER);
+    if (fd == -EROFS) /* its contents are still valid */
+        fd = sl_privilege_open(path, O_RDONLY, SL_ANY_USER);
     if (fd < 0)
-        return -errno;
+        return fd;
     (void)fchmod(fd, 0600); /* whoever may read it could lock it */
     if (flock(fd, LOCK_EX | LOCK_NB) == 0)
         return fd;
@@ -42,6 +44,8 @@ int sl_saved_file_write(int fd, const char *text, size_t bytes)
     struct stat old;
     if (fstat(fd, &old) != 0)
         return -errno;
+    if (old.st_nlink == 0)
+        return -ENOENT;
     off_t behind = old.st_size > (off_t)bytes ? old.st_size : (off_t)bytes;
     int error = write_at(fd, "\n", 1, behind);
     if (error == 0)

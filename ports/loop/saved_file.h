@@ -12,11 +12,12 @@ __BEGIN_DECLS
 
 /* Opens the file, or makes it, for this process alone. On a read-only file system a file that is
  * there can be read, and writing fails. Returns the descriptor; -EWOULDBLOCK: another process uses
- * it; or another -errno. */
+ * it; -ELOOP: the path has a symbolic link that another user controls; or another -errno. */
 int sl_saved_file_open(const char *path);
 
 /* Replaces the text. At each moment the file has every line of the old text or of the new one, the
- * new one last, so nothing is lost if the machine stops. 0 or -errno. */
+ * new one last, so nothing is lost if the machine stops. 0; -ENOENT: the file was deleted; or
+ * another -errno. */
 int sl_saved_file_write(int fd, const char *text, size_t bytes);
 
 __END_DECLS

@@ -118,5 +118,17 @@ TEST_F(SavedFacts, BelongToOneProcess)
     close(first);
     EXPECT_EQ(sl_saved_file_open((folder.path + "/none/saved").c_str()), -ENOENT);
 }
+
+TEST_F(SavedFacts, AreNotWrittenToADeletedFileOrThroughALinkOfAnotherUser)
+{
+    const int fd = sl_saved_file_open(path.c_str());
+    unlink(path.c_str());
+    EXPECT_EQ(sl_saved_file_write(fd, "x", 1), -ENOENT);
+    close(fd);
+    ASSERT_EQ(symlink("precious", path.c_str()), 0);
+    if (lchown(path.c_str(), 4711, 4711) != 0)
+        GTEST_SKIP() << "only root can give files away";
+    EXPECT_EQ(sl_saved_file_open(path.c_str()), -ELOOP);
+}
 } // namespace
 } // namespace authority

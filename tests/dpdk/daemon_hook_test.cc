@@ -43,7 +43,7 @@ TEST_F(Daemon, AHookGetsTheEventsThatItIsFor)
     EXPECT_EQ(ends(), 0) << said;
 }
 
-TEST_F(Daemon, AHookWithoutItsKeeperIsATrouble)
+TEST_F(Daemon, AHookOutlastsSighupAndIsATroubleWithoutItsKeeper)
 {
     start({"--hook.program", hook("echo \"$STARLING_EVENT for $PPID\"")});
     pid_t follower = says_pid(" for ");
@@ -55,6 +55,10 @@ TEST_F(Daemon, AHookWithoutItsKeeperIsATrouble)
             keeper = (pid_t)std::stoi(line.substr(5));
     ASSERT_GT(keeper, 1);
     ASSERT_NE(keeper, child);
+    said.clear();
+    kill(keeper, SIGHUP);
+    kill(follower, SIGHUP);
+    ASSERT_GT(says_pid(" for "), 1) << said;
     kill(keeper, SIGKILL);
     EXPECT_TRUE(says("events no longer reach the program")) << said;
     kill(child, SIGTERM);

@@ -176,6 +176,13 @@ TEST_F(Sandbox, AKeyFileThatOnlyRootMayReadIsFollowed)
     EXPECT_TRUE(node->logs("has changed: this node seals with"));
 }
 
+TEST_F(Sandbox, AKeyFileThatTheGroupOfNobodyMayReadIsRefused)
+{
+    ASSERT_EQ(chown(node->keys.c_str(), 0, 65534) | chmod(node->keys.c_str(), 0640), 0);
+    node->start({"--security.user=65534"});
+    EXPECT_TRUE(node->logs("others may read or write it"));
+}
+
 TEST_F(Sandbox, AReloadReadsFilesThatOnlyRootMayRead)
 {
     run({"install", "-m", "700", "/bin/true", roots + "/hook"});
@@ -202,9 +209,11 @@ TEST_F(Sandbox, TheOpenerPassesOnlyRegularFilesAndFollowsNoLinkOfTheNodesUser)
 
 TEST_F(Sandbox, ANodeOutlastsAnOpenerThatHangsAndEndsAfterOneThatHasEnded)
 {
-    ASSERT_TRUE(starts());
+    ASSERT_EQ(chown(node->keys.c_str(), 0, 54321) | chmod(node->keys.c_str(), 0640), 0);
+    ASSERT_TRUE(starts({"--security.user=54321"}));
     const pid_t opener = child("starling-opener");
     kill(opener, SIGSTOP);
+    EXPECT_TRUE(node->logs("starling-opener does not answer")) << "it opens the key file, too";
     EXPECT_TRUE(
         await("the reload fails", [&] { return reload().find("timed out") != std::string::npos; }));
     EXPECT_NE(node->phase(), "");
