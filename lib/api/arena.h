@@ -25,6 +25,16 @@
 #include <sanitizer/asan_interface.h>
 #include <string.h>
 #define SL_ARENA_RED_ZONE_BYTES SL_CACHE_LINE
+
+/* The bytes from `at` to the end of its block on the heap; 0: it lies in none. Slow. */
+static inline size_t sl_arena_heap_bytes(void *at)
+{
+    void *block = NULL;
+    size_t bytes = 0;
+    const char *kind = __asan_locate_address(at, NULL, 0, &block, &bytes);
+    const size_t offset = (uintptr_t)at - (uintptr_t)block; /* a block nearby is found, too */
+    return strcmp(kind, "heap") == 0 && offset < bytes ? bytes - offset : 0;
+}
 #else
 #define SL_ARENA_RED_ZONE_BYTES 0
 #endif
@@ -55,8 +65,7 @@ static inline void *sl_arena_take(struct sl_arena *a, size_t count, size_t each_
     /* AddressSanitizer then reports an access past the part's end. Only arenas on the heap get red
      * zones, because nothing but free() takes them away again. To find that out is slow, so later
      * parts look at the red zone before them. */
-    if (at == 0 ? strcmp(__asan_locate_address(a->base, NULL, 0, NULL, NULL), "heap") == 0
-                : __asan_address_is_poisoned(a->base + at - 1)) {
+    if (at == 0 ? sl_arena_heap_bytes(a->base) > 0 : __asan_address_is_poisoned(a->base + at - 1)) {
         ASAN_POISON_MEMORY_REGION(a->base + at, bytes);
         ASAN_UNPOISON_MEMORY_REGION(a->base + at, count * each_bytes);
     }

@@ -30,11 +30,7 @@ void sl_node_release(const struct sl_node_options *o, void *memory)
 {
 #ifdef SL_ARENA_HAS_RED_ZONES
     /* The program's `release` may read or reuse the memory, so an arena's red zones go first. */
-    void *block;
-    size_t block_bytes;
-    if (memory != NULL &&
-        strcmp(__asan_locate_address(memory, NULL, 0, &block, &block_bytes), "heap") == 0)
-        ASAN_UNPOISON_MEMORY_REGION(block, block_bytes);
+    ASAN_UNPOISON_MEMORY_REGION(memory, memory != NULL ? sl_arena_heap_bytes(memory) : 0);
 #endif
     if (o->release != NULL)
         o->release(o->context, memory);

@@ -12,6 +12,7 @@ unit_sources = files(
   'bfdd_message_test.cc',
   'bfdd_test.cc',
   'aggregate_test.cc',
+  'arena_test.cc',
   'al8n_cases_test.cc',
   'budget_test.cc',
   'bytes_test.cc',

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "lib/api/arena.h"
+
+#include <gtest/gtest.h>
+#include <sys/mman.h>
+
+#include <memory>
+
+#ifdef SL_ARENA_HAS_RED_ZONES
+namespace
+{
+bool gets_red_zones(void *memory)
+{
+    sl_arena arena = {static_cast<uint8_t *>(memory), 4096, 0};
+    sl_arena_take(&arena, 1, 10);
+    return __asan_address_is_poisoned(static_cast<char *>(sl_arena_take(&arena, 1, 10)) + 10);
+}
+
+// Red zones in a mapping would outlast it. The kernel puts the large block right below the mapping.
+TEST(Arena, HasRedZonesOnTheHeapButNotInAMappingBesideIt)
+{
+    const size_t bytes = 1 << 24;
+    void *mapped = mmap(nullptr, bytes, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    const auto block = std::make_unique<char[]>(bytes - 3000);
+    EXPECT_TRUE(gets_red_zones(block.get()));
+    EXPECT_FALSE(gets_red_zones(mapped));
+    munmap(mapped, bytes);
+}
+} // namespace
+#endif
