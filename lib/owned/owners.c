@@ -146,6 +146,8 @@ static void unlink_next(struct sl_owned *o, struct sl_owner *owner, uint32_t pre
     __atomic_store_n(link, o->next_of_owner[slot], __ATOMIC_RELEASE);
     if (owner->last == slot + 1)
         owner->last = previous;
+    if (o->floor_next == slot + 1) /* the raising of a floor walks the same list */
+        o->floor_next = o->next_of_owner[slot];
     owner->item_count--;
 }
 
