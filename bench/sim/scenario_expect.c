@@ -223,7 +223,7 @@ static bool metric(struct sim_words *w, const struct sim_scenario *s, struct sim
     if (sim_at_end(w) || take_moment(w, x))
         return !x->has_moment || sim_metric_is_live((enum sim_metric)x->metric) ||
                sim_refuse(w, "'%s' at a moment, but it is known at the end only", name);
-    return false;
+    return !x->has_moment && sim_take_end(w);
 }
 
 /* The line as written, for reports. */
