@@ -88,7 +88,7 @@ static void read_file(struct sl_self_saver *s)
     char text[2 * SL_SELF_TEXT_BYTES + 2];
     ssize_t bytes = s->fd < 0 ? -1 : pread(s->fd, text, sizeof(text), 0);
     if (s->fd < 0 && access(s->path, F_OK) == 0)
-        SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling health` again",
+        SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling health draining`",
                s->path, s->fd == -EWOULDBLOCK ? "another node uses it" : strerror(-s->fd));
     s->kept = s->saved = sl_self_text_read(text, bytes > 0 ? (size_t)bytes : 0);
 }

@@ -11,12 +11,14 @@
 
 int sl_saved_file_open(const char *path)
 {
+    const mode_t mask = umask(077); /* whoever may read it could lock it */
     int fd = sl_privilege_open(path, O_RDWR | O_CREAT, SL_ANY_USER);
+    umask(mask);
     if (fd == -EROFS) /* its contents are still valid */
         fd = sl_privilege_open(path, O_RDONLY, SL_ANY_USER);
     if (fd < 0)
         return fd;
-    (void)fchmod(fd, 0600); /* whoever may read it could lock it */
+    (void)fchmod(fd, 0600); /* it may be older */
     if (flock(fd, LOCK_EX | LOCK_NB) == 0)
         return fd;
     int error = errno;

@@ -2,7 +2,7 @@
 #pragma once
 /*
  * A file in which a node keeps something for its next start. It stays open, because a node in its
- * sandbox can open no file to write. Any thread.
+ * sandbox can open no file to write. Open it while no other thread makes files.
  */
 #include <stddef.h>
 
