@@ -63,8 +63,6 @@ bool sl_floor_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
 {
     if (o->floor == 0)
         return false;
-    if (sl_owners_is_due(o, e->self_slot)) /* items of the list are being forgotten */
-        return true;
     uint32_t cost = sl_own_write_items(e);
     for (; o->floor_next != 0 && *items > 0; *items -= *items < cost ? *items : cost) {
         if (!write_again(e, o, o->floor_next - 1))

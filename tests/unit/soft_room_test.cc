@@ -164,6 +164,22 @@ TEST_F(SoftRoom, DeletedKeysAreForgottenOnceThereAreMoreOfThemThanOfOthers)
     EXPECT_EQ(get(2, 1, "key50"), "x");
 }
 
+TEST_F(SoftRoom, AFloorIsRaisedWhileTheKeysBelowTheLastOneAreForgotten)
+{
+    start(2, 1000, 100);
+    sl_engine *engine = cluster.node(1).engine;
+    for (const char *key : {"first", "second"}) {
+        set(1, key, "x");
+        del(1, key);
+        uint32_t items = 100;
+        sl_floor_renew(engine, owned(1));
+        ASSERT_FALSE(sl_floor_sweep(engine, owned(1), &items));
+        sl_floor_renew(engine, owned(1));
+        cluster.run(5 * kS);
+        EXPECT_EQ(owned(1)->store.totals.item_count, 1u) << "only the floor";
+    }
+}
+
 TEST_F(SoftRoom, WhatAMemberSetInEarlierLivesLeavesRoomForWhatItSetsNow)
 {
     start(3, 1000, 40);
