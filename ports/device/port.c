@@ -244,8 +244,7 @@ static int start(struct sl_port *port, const struct sl_port_config *config, int 
     sl_spread_read(&port->spread, port->ethdev_id, port->queues, config->udp_port);
     /* A software device's rules would run on our CPU, or in the kernel; and a rule has its own
      * table of queues, which cannot be read. */
-    port->steered =
-        has_hardware(config) && !port->spread.known &&
+    if (has_hardware(config) && !port->spread.known)
         sl_steer_start(port->ethdev_id, config->spec.text, config->udp_port, port->queues);
     return 0;
 }

@@ -50,7 +50,6 @@ struct sl_port {
     bool tx_checksum_udp;    /* the device fills in the UDP checksum */
     bool multi_segment;      /* the device sends chained mbufs */
     struct sl_spread spread; /* which queue an answer will come to */
-    bool steered;            /* rte_flow sends the gossip ports to these queues */
     bool keeps_mbufs; /* the driver does not give its buffers back on close (af_xdp's fill ring), so
                          the pool is then not whole */
     int doorbell_fd;  /* readable when a frame has come; 0: unknown, or more queues than one */

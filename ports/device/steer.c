@@ -49,7 +49,7 @@ static int add_rule(uint16_t ethdev_id, enum rte_flow_item_type family, uint16_t
     return rte_flow_create(ethdev_id, &attributes, pattern, actions, error) ? 0 : -rte_errno;
 }
 
-bool sl_steer_start(uint16_t ethdev_id, const char *name, uint16_t first_port, uint16_t queues)
+void sl_steer_start(uint16_t ethdev_id, const char *name, uint16_t first_port, uint16_t queues)
 {
     static const enum rte_flow_item_type families[] = {RTE_FLOW_ITEM_TYPE_IPV4,
                                                        RTE_FLOW_ITEM_TYPE_IPV6};
@@ -65,8 +65,7 @@ bool sl_steer_start(uint16_t ethdev_id, const char *name, uint16_t first_port, u
                    queues > 1 ? "its hash alone spreads frames over the workers"
                               : "its one queue receives all frames");
             rte_flow_flush(ethdev_id, &error);
-            return false;
+            return;
         }
     }
-    return true;
 }
