@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 
@@ -115,6 +116,7 @@ TEST_F(SavedFacts, BelongToOneProcess)
     int first = sl_saved_file_open(path.c_str());
     ASSERT_GE(first, 0);
     EXPECT_EQ(sl_saved_file_open(path.c_str()), -EWOULDBLOCK);
+    EXPECT_EQ(std::filesystem::status(path).permissions(), std::filesystem::perms(0600));
     close(first);
     EXPECT_EQ(sl_saved_file_open((folder.path + "/none/saved").c_str()), -ENOENT);
 }
