@@ -27,11 +27,12 @@ void sl_check_key_file(const struct sl_doctor *d, struct sl_findings *f)
     const struct sl_key_user user = sl_key_user_of_process();
     struct sl_key_ring ring = {0};
     char why[SL_KEY_FILE_WHY];
+    const bool is_credential = strchr(d->options.key_file, '/') == NULL; /* only systemd has it */
     if (d->options.security == SL_SECURITY_OFF)
         sl_finding_add(f, SL_LOG_NOTICE,
                        "security.mode is off, so anybody on the network can speak as a member; "
                        "make a key (`starling keygen`), and set it to sealed on all nodes");
-    else if (sl_key_file_load(d->options.key_file, &user, &ring, why) != 0)
+    else if (!is_credential && sl_key_file_load(d->options.key_file, &user, &ring, why) != 0)
         sl_finding_add(f, SL_LOG_ERROR, "%s", why);
     explicit_bzero(&ring, sizeof(ring));
 }

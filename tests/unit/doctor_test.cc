@@ -191,6 +191,8 @@ TEST_F(Doctor, KeysAreReadAsAtTheStart)
     chmod(keys.c_str(), 0644);
     configure("ring", "[security]\nkeys = " + keys + "\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
     expect("keys", "run `chmod 600 " + keys + "`");
+    configure("ring", "[security]\nkeys = credential\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
+    EXPECT_EQ(findings("keys"), "") << "systemd gives it to the node alone";
     configure("ring", "[security]\nmode = off\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
     expect("keys", "notice: security.mode is off");
     d_->has = SL_HAS_OPTIONS | SL_HAS_NO_NODE;
