@@ -537,6 +537,15 @@ static void set_obstacle(struct host *h, uint64_t how)
     sl_owner_set_obstacle(h->node, run.now_ns, (uint32_t)how % 4, SL_OWNER_NO_CARRIER, how & 4);
 }
 
+static int note_stall(struct sl_engine *engine, uint64_t now_ns, const void *argument,
+                      uint32_t bytes)
+{
+    const uint64_t how = *(const uint64_t *)argument;
+    (void)bytes;
+    sl_engine_note_stall(engine, now_ns, (enum sl_stall)(how / 4 % 4), how * MS);
+    return 0;
+}
+
 static void note_trouble(struct host *h, uint64_t how)
 {
     if (how % 4 == 0)
@@ -544,7 +553,7 @@ static void note_trouble(struct host *h, uint64_t how)
     else if (how % 4 == 1)
         sl_node_set_link(h->node, run.now_ns, how / 4 % 2, how & 8);
     else
-        sl_engine_note_stall(h->node->engine, run.now_ns, (enum sl_stall)(how / 4 % 4), how * MS);
+        sl_node_run(h->node, run.now_ns, note_stall, &how, sizeof(how));
 }
 
 static int remove_named(struct sl_engine *engine, uint64_t now_ns, const void *name, uint32_t bytes)
