@@ -46,6 +46,10 @@ TEST_F(KeyFile, HasAKeyInEachLineAndTheFirstIsInUse)
     EXPECT_EQ(ring_.keys[0].secret[31], 0x11);
     EXPECT_EQ(ring_.keys[1].secret[0], 0xaa);
     EXPECT_EQ(ring_.keys[1].suite, SL_SUITE_CHACHA20_POLY1305);
+    const sl_key_note note = sl_key_ring_note(&ring_);
+    EXPECT_EQ(note.count, 2u);
+    EXPECT_EQ(note.fingerprints[0], ring_.keys[0].fingerprint);
+    EXPECT_EQ(note.fingerprints[1], ring_.keys[1].fingerprint);
 }
 
 TEST_F(KeyFile, SaysWhichLineIsWrongWithoutItsSecret)

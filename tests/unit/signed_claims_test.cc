@@ -247,6 +247,10 @@ TEST(StateRecord, WithASignatureHasRoomForIt)
     EXPECT_TRUE(sl_state_record_read(record, length, &read));
     while (length-- > 0)
         EXPECT_FALSE(sl_state_record_read(record, length, &read)) << length;
+    record[1] = 0;
+    EXPECT_TRUE(sl_state_record_read(record, SL_STATE_HEAD_BYTES, &read));
+    record[1] = SL_RECORD_SIGNED + 1;
+    EXPECT_FALSE(sl_state_record_read(record, SL_STATE_HEAD_BYTES, &read)) << "no such algorithm";
 }
 
 } // namespace
