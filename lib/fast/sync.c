@@ -129,7 +129,8 @@ static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store
         bytes = sl_view_write_range(pass->fast->view, body.first_id, &body.last_id,
                                     pass->fast->self_id, pass->io->bytes + records_at, room);
     bool is_of_members = body.kind == SL_STORE_MEMBERS;
-    bool stuck = is_of_members && bytes == 0 && body.last_id != pass->body.sync.last_id;
+    /* A comparison may also end early because it has gone through many gone members. */
+    bool stuck = body.salt == 0 && bytes == 0 && body.last_id != pass->body.sync.last_id;
     if (stuck || body.last_id < body.first_id)
         return sl_pass_drop(pass, SL_DROP_ANSWER_NO_ROOM);
     sl_sync_body_write(pass->io->bytes, &body);

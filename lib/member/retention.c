@@ -43,8 +43,8 @@ static uint32_t readiness(const struct sl_engine *e, uint32_t slot, bool or_seco
         return 0;
     if (sl_word_is_live(word))
         return or_secondhand && sl_admission_is_secondhand(e, slot) ? 1 : 0;
-    if (sl_rumours_class(&e->spread->rumours, slot) != SL_CLASS_COUNT)
-        return 0;
+    if (e->peers.count > 0 && sl_rumours_class(&e->spread->rumours, slot) != SL_CLASS_COUNT)
+        return 0; /* its peers may not know yet */
     if (sl_word_status(word) == SL_LEFT)
         return 4;
     return sl_view_is_proven(e->view, slot) ? 2 : 3;

@@ -56,6 +56,45 @@ TEST(Join, AJoinerIsInWithinThreeSecondsThoughMostSeedsAreDead)
     }
 }
 
+/* Lets a lone node learn that members have joined and left. */
+void let_members_pass(Cluster &cluster, int count)
+{
+    ClusterNode &node = cluster.node(1);
+    for (int i = 0; i < count; i++) {
+        const std::string name = "gone-" + std::to_string(i);
+        sl_identity identity{};
+        identity.v4 = Cluster::address_of(200);
+        identity.name = name.data();
+        identity.name_bytes = (uint8_t)name.size();
+        identity.zone = "";
+        const sl_preload_member member = {node.id_of(name), sl_word(1000, 0, SL_ALIVE), &identity};
+        ASSERT_EQ(sl_engine_preload(node.engine, &member, 1), 0);
+        sl_merge_word(node.engine, sl_view_find(node.engine->view, member.id, nullptr),
+                      sl_word_with_status(member.word, SL_LEFT), 0, SL_RUMOUR);
+    }
+}
+
+TEST(Join, ASeedThatRemembersThousandsOfGoneMembersCanBeJoined)
+{
+    Cluster cluster;
+    cluster.configure = [](sl_config &c) { c.max_members = 16384; };
+    cluster.start(1, {});
+    let_members_pass(cluster, 10000);
+    sl_engine *joiner = cluster.start(2, {1}).engine;
+    EXPECT_TRUE(cluster.run_until([&] { return joiner->phase == SL_PHASE_MEMBER; }, 3 * kS));
+    EXPECT_EQ(cluster.node(2).live_count(), 2u);
+}
+
+TEST(Join, ALoneSeedWhoseTableIsFullOfGoneMembersMakesRoom)
+{
+    Cluster cluster;
+    cluster.configure = [](sl_config &c) { c.max_members = 32; };
+    cluster.start(1, {});
+    let_members_pass(cluster, 31);
+    cluster.start(2, {1});
+    EXPECT_TRUE(cluster.run_until([&] { return cluster.node(1).live_count() == 2; }, 3 * kS));
+}
+
 TEST(Join, WhoseSeedDiesAmidTheSessionAsksAnotherSoon)
 {
     for (uint64_t seed = 1; seed <= 5; seed++) {
