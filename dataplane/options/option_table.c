@@ -326,11 +326,11 @@ const struct sl_option sl_option_table[] = {
          "all zones."),
     KNOB(NUMBER, "transmit_multiplier", transmit_multiplier,
          "A node sends each update transmit_multiplier * ceil(log10(members + 1)) times."),
-    KNOB(SIZE, "byte_cap", byte_cap,
+    KNOB(CAP, "byte_cap", byte_cap,
          "Most bytes a second that this node sends and receives, over any three seconds; a rare "
          "second may have a quarter more. "
          "Gossip waits once half of the cap is used. News of soft state and events gets a "
-         "quarter of the cap."),
+         "quarter of the cap. none: no cap, also while joining; for benchmarks."),
     KNOB(SIZE, "byte_cap_joining", byte_cap_joining,
          "Cap in bytes a second that replaces byte_cap until the node has joined, and during "
          "join_grace."),

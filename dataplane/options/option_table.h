@@ -22,6 +22,7 @@ enum sl_option_type {
     SL_OPTION_ADVERTISE6,
     SL_OPTION_NUMBER,   /* uint32_t within least..most */
     SL_OPTION_SIZE,     /* uint32_t bytes */
+    SL_OPTION_CAP,      /* uint32_t bytes, or SL_BYTE_CAP_NONE */
     SL_OPTION_DURATION, /* uint64_t nanoseconds */
     SL_OPTION_SEEDS,
     SL_OPTION_NAMES, /* names of fast neighbours */

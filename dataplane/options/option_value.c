@@ -26,7 +26,9 @@ static int parse_number(const struct sl_option *o, const char *text, uint32_t *f
                         size_t why_bytes)
 {
     uint64_t value;
-    if (o->type == SL_OPTION_SIZE) {
+    if (o->type == SL_OPTION_CAP && strcmp(text, "none") == 0) {
+        value = SL_BYTE_CAP_NONE;
+    } else if (o->type != SL_OPTION_NUMBER) {
         if (!sl_quantity_parse(text, sl_size_units, &value) || value > UINT32_MAX)
             return sl_option_refuse(why, why_bytes,
                                     "write a size below 4 GiB, such as 1232, 100KB or 1MiB");
@@ -128,6 +130,7 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
         return sl_option_parse_advertise(AF_INET6, text, field, why, why_bytes);
     case SL_OPTION_NUMBER:
     case SL_OPTION_SIZE:
+    case SL_OPTION_CAP:
         return parse_number(o, text, field, why, why_bytes);
     case SL_OPTION_DURATION:
         return parse_duration(text, field, why, why_bytes);
@@ -169,6 +172,8 @@ void sl_option_format(const struct sl_option *o, const struct sl_options *option
         format_choice(o, (uint32_t)value, out, out_bytes);
     else if (o->type == SL_OPTION_NUMBER)
         snprintf(out, out_bytes, "%" PRIu64, value);
+    else if (o->type == SL_OPTION_CAP && value == SL_BYTE_CAP_NONE)
+        snprintf(out, out_bytes, "none");
     else
         sl_quantity_format(out, out_bytes, value, duration ? sl_time_units : sl_size_units);
 }
@@ -228,6 +233,7 @@ bool sl_option_is_equal(const struct sl_option *o, const struct sl_options *a,
     case SL_OPTION_CHOICE:
     case SL_OPTION_NUMBER:
     case SL_OPTION_SIZE:
+    case SL_OPTION_CAP:
     case SL_OPTION_MODE:
         return *(const uint32_t *)one == *(const uint32_t *)other;
     }

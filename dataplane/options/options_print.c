@@ -25,6 +25,7 @@ static void format_default(const struct sl_option *o, const char *profile, char 
 
 static const char *const forms[] = {
     [SL_OPTION_SIZE] = "Bytes.",
+    [SL_OPTION_CAP] = "Bytes, or none.",
     [SL_OPTION_DURATION] = "A duration.",
     [SL_OPTION_PORT] = "KIND:DEVICE[,OPTION=VALUE...].",
     [SL_OPTION_PREFIX4] = "ADDRESS/BITS.",

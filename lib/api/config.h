@@ -26,6 +26,10 @@ enum sl_on_stale {
     SL_STALE_SERVE, /* serves on */
 };
 
+/* The greatest byte_cap means none: the node answers all that it can, also while it joins. What it
+ * sends unasked is still a share of this number. */
+#define SL_BYTE_CAP_NONE (1u << 31)
+
 struct sl_config {
     /* Identity. Strings are zero-terminated copies. */
     char cluster_name[SL_NAME_BYTES_MAX + 1];
@@ -103,8 +107,8 @@ struct sl_config {
     uint32_t gossip_near_percent; /* share of these peers from this node's zone, if it has a name;
                                      the others are from any zone */
     uint32_t transmit_multiplier; /* sends per rumour and node: multiplier * ceil(log10(n + 1)) */
-    uint32_t byte_cap; /* bytes sent and received in any 1 s; core/budget.c says which traffic waits
-                          at which load */
+    uint32_t byte_cap; /* bytes sent and received in any 1 s, or SL_BYTE_CAP_NONE; core/budget.c
+                          says which traffic waits at which load */
     uint32_t byte_cap_joining; /* the byte cap while joining, and for join_grace_ns after */
     uint64_t join_grace_ns;
     uint32_t byte_cap_seed; /* the byte cap of a seed, because joiners need its answers */

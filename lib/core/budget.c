@@ -68,8 +68,18 @@ static bool is_young(const struct sl_engine *e)
            e->now_ns - e->started_ns + SECOND_NS < e->config.join_grace_ns;
 }
 
-uint32_t sl_budget_cap(const struct sl_engine *e)
+/* More than any machine carries, and small enough to be multiplied by shares and lanes. */
+#define UNREACHABLE_BYTES (1ull << 48)
+
+static uint64_t usual_cap(const struct sl_engine *e)
 {
+    return e->config.byte_cap == SL_BYTE_CAP_NONE ? UNREACHABLE_BYTES : e->config.byte_cap;
+}
+
+uint64_t sl_budget_cap(const struct sl_engine *e)
+{
+    if (e->config.byte_cap == SL_BYTE_CAP_NONE)
+        return UNREACHABLE_BYTES;
     uint32_t cap = is_young(e) ? e->config.byte_cap_joining : e->config.byte_cap;
     return e->is_seed && e->config.byte_cap_seed > cap ? e->config.byte_cap_seed : cap;
 }
@@ -150,8 +160,8 @@ bool sl_engine_has_room(struct sl_engine *e, uint64_t bytes)
 bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_hard)
 {
     uint64_t cap = sl_budget_cap(e), age_ns = e->now_ns - e->started_ns;
-    if (cap > e->config.byte_cap && !e->is_seed && age_ns + LAST_NS >= e->config.join_grace_ns)
-        cap = e->config.byte_cap;
+    if (cap > usual_cap(e) && !e->is_seed && age_ns + LAST_NS >= e->config.join_grace_ns)
+        cap = usual_cap(e);
     return bytes <= room_under(e, is_hard ? HARD : STATE, cap);
 }
 
@@ -207,7 +217,8 @@ uint32_t sl_budget_soft_first(struct sl_engine *e)
 
 uint32_t sl_budget_soft_asked(struct sl_engine *e)
 {
-    return (uint32_t)room_for(e, SOFT_ASKED);
+    const uint64_t room = room_for(e, SOFT_ASKED);
+    return room < SL_BYTE_CAP_NONE ? (uint32_t)room : SL_BYTE_CAP_NONE;
 }
 
 bool sl_budget_soft_answer(struct sl_engine *e)

@@ -12,7 +12,7 @@ struct sl_engine;
 struct sl_input;
 
 /* The current cap: a member's, a new member's, or a seed's. */
-uint32_t sl_budget_cap(const struct sl_engine *e);
+uint64_t sl_budget_cap(const struct sl_engine *e);
 /* Publishes the cap for the workers, and how much of it soft state takes. */
 void sl_budget_publish(struct sl_engine *e);
 /* May a sync request be sent now, if the whole exchange takes this many bytes? */

@@ -213,7 +213,7 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
         {"gossip_near_percent", c->gossip_near_percent, 0, 90, COUNT, NULL},
         {"gossip_mode", c->gossip_mode, SL_GOSSIP_PUSH, SL_GOSSIP_PUSH_PULL, COUNT, NULL},
         {"transmit_multiplier", c->transmit_multiplier, 1, 64, COUNT, NULL},
-        {"byte_cap", c->byte_cap, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT, NULL},
+        {"byte_cap", c->byte_cap, 4 * SL_FRAME_BYTES_MIN, SL_BYTE_CAP_NONE, COUNT, NULL},
         {"byte_cap_joining", c->byte_cap_joining, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT, NULL},
         {"byte_cap_seed", c->byte_cap_seed, 4 * SL_FRAME_BYTES_MIN, 1u << 31, COUNT, NULL},
     };
@@ -301,7 +301,7 @@ static int check_near(const struct sl_config *c, char *why, size_t why_bytes)
     uint64_t least = sl_near_cap_bytes(near, count);
     bool is_joining = c->byte_cap >= least;
     uint32_t cap = is_joining ? c->byte_cap_joining : c->byte_cap;
-    if (cap >= least)
+    if (cap >= least || c->byte_cap == SL_BYTE_CAP_NONE)
         return 0;
     char interval[32], share[64];
     write_value(interval, sizeof(interval), near->interval_ns, TIME);

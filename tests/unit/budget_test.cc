@@ -23,6 +23,18 @@ TEST_F(Speaker, RumoursTakeAQuarterOfTheCapHoweverManyThereAre)
     EXPECT_LE(all, config.byte_cap / 4 + 100 * 96) << "PINGs carry rumours out of the same budget";
 }
 
+TEST_F(Speaker, WithoutACapNoTrafficHoldsRumoursBack)
+{
+    config.byte_cap = SL_BYTE_CAP_NONE;
+    start();
+    const uint64_t line_rate_bytes = 100000000000;
+    sl_engine_note_traffic(e, now, line_rate_bytes, 0);
+    hear_updates(1, 500);
+    run(900 * kMs);
+    EXPECT_GT(most_in_a_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; }), 10000u);
+    EXPECT_GT(sl_engine_fast(e)->byte_cap / 4, line_rate_bytes) << "workers keep to the fast path";
+}
+
 TEST_F(Speaker, AStormIsToldInEveryRound)
 {
     start();

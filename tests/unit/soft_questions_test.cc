@@ -19,6 +19,20 @@ TEST_F(SoftRate, AQuestionIsRepeatedUntilTheItemComes)
     EXPECT_EQ(questions, 3);
 }
 
+TEST_F(SoftRate, ANodeWithoutACapAsksToo)
+{
+    cluster.configure = [](sl_config &c) { c.byte_cap = SL_BYTE_CAP_NONE; };
+    form_proven(2);
+    int questions = 0;
+    cluster.tap = [&](const ClusterPacket &p) {
+        questions += begins_with(p, SL_RECORD_WANT_ITEMS);
+    };
+    set_silently(1, "load", "17");
+    name(1, 2, note_of(1, "load"));
+    cluster.run(200 * kMs);
+    EXPECT_EQ(questions, 1);
+}
+
 TEST_F(SoftRate, QuestionsThatWaitedDuringAPauseGetNoAnswerAndTheNextOneDoes)
 {
     form_proven(2);
