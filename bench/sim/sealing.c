@@ -63,10 +63,11 @@ static void open_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint3
 }
 
 static const struct sl_aead_library stand_in = {
-    "simulated", sizeof(struct sl_hash_key), init, key_set, seal_n, open_n};
+    "simulated", sizeof(struct sl_hash_key), false, init, key_set, seal_n, open_n};
 
 static const struct sl_aead aeads[SL_SUITE_COUNT] = {
-    [SL_SUITE_AES_128_GCM] = {.library = &stand_in, .suite = SL_SUITE_AES_128_GCM}};
+    [SL_SUITE_AES_128_GCM] = {
+        .library = &stand_in, .suite = SL_SUITE_AES_128_GCM, .prepared_bytes = SL_CACHE_LINE}};
 
 /* ---- nodes ---- */
 

@@ -28,8 +28,10 @@ struct sl_handoff {
     struct rte_ring *packets;
     struct rte_ring *bfd; /* each a struct sl_net_bfd_rx; NULL: this node takes none */
     const struct sl_bfd_filter *bfd_filter; /* constant while workers run */
-    uint64_t bfd_lost;          /* packets of sessions that found no room; all workers write it */
     struct rte_ring *unchecked; /* inputs for the checker (checker.h); NULL: no checker */
+    /* Packets of sessions that found no room; all workers write it. What is written lies apart from
+     * the pointers above, which all workers read. */
+    uint64_t bfd_lost __attribute__((aligned(SL_CACHE_LINE)));
     /* Engine's core: how many inputs of each part of the senders the checker has, and the limit for
      * a part. The limit keeps a member with bad signatures from crowding out the others. */
     uint32_t unchecked_of[SL_UNCHECKED_PARTS], unchecked_share;

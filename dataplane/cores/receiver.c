@@ -32,9 +32,9 @@ static void receiver_free(struct sl_receiver *r, struct rte_mbuf *m)
     r->freed[r->freed_count++] = m;
 }
 
-/* Packets that go through the stages together. Larger groups miss the L1 cache more often:
- * `starling-bench stages --records 0` shows 1 cycle a packet more with 16, and 3 with 32. Sealed
- * packets wait for their keys to load, so for them a larger group is cheaper. */
+/* Packets that go through the stages together. Larger groups miss the L1 cache more often: a packet
+ * takes 1 cycle more with 16, and 3 with 32. Sealed packets wait for their keys to load, so for
+ * them a larger group is cheaper. */
 #define GROUP        8
 #define GROUP_SEALED SL_BURST
 
@@ -131,11 +131,12 @@ static void receiver_act(struct sl_receiver *r, struct group *g, uint64_t now_ns
 {
     const uint32_t count = g->count;
     const bool is_sealed = r->lane->seal != NULL;
-    if (sl_view_is_far(r->fast->view) || is_sealed)
-        for (uint32_t i = 0; i < count; i++)
-            if (g->io[i].length_bytes != SL_USUAL_BYTES) /* a PING without records needs nothing */
-                sl_fast_prefetch(r->fast, g->io[i].bytes, g->io[i].length_bytes);
-    for (uint32_t i = 0; i < count; i++) {
+    /* Senders' keys push even a small table out of the caches. A core waits for only a few loads
+     * at once, so they are begun a few frames ahead, and not all at first. */
+    const uint32_t far = sl_view_is_far(r->fast->view) || is_sealed ? count : 0;
+    for (uint32_t i = 0, next = 0; i < count; i++) {
+        for (; next < far && next <= i + SL_RECEIVER_AHEAD; next++)
+            sl_fast_prefetch(r->fast, g->io[next].bytes, g->io[next].length_bytes);
         if (is_sealed && g->frames[i].verdict == SL_VERDICT_DONE &&
             sl_receiver_usual_opened(r, &g->frames[i]))
             continue;

@@ -11,6 +11,7 @@
 
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/host/kernel_file.h"
+#include "lib/aead/aead.h"
 
 #define CPUS_TEXT_BYTES 256
 
@@ -190,6 +191,18 @@ void sl_check_governor(const struct sl_doctor *d, struct sl_findings *f)
                        "run `cpupower -c %u frequency-set -g performance`",
                        d->options.cpus[i], governor, d->options.cpus[i]);
     }
+}
+
+void sl_check_cipher(const struct sl_doctor *d, struct sl_findings *f)
+{
+    if (d->options.workers > 0 && d->options.security != SL_SECURITY_OFF &&
+        sl_aead_threads_contend())
+        sl_finding_add(
+            f, SL_LOG_NOTICE,
+            "intel-ipsec-mb is older than 1.4, so cores that use AES-GCM slow each other: "
+            "sealing takes about twice as long beside one other busy core; for the full rate "
+            "of workers.count = %u, use Debian 13",
+            d->options.workers);
 }
 
 /* Packets that cross from one NUMA node to another take longer. */

@@ -18,7 +18,7 @@ sl_doctor_check_fn sl_check_memory, sl_check_huge_pages, sl_check_locked_memory,
 
 /* check_cpu.c */
 sl_doctor_check_fn sl_check_cpus, sl_check_isolation, sl_check_company, sl_check_governor,
-    sl_check_numa;
+    sl_check_numa, sl_check_cipher;
 
 /* check_port.c */
 sl_doctor_check_fn sl_check_port, sl_check_iommu, sl_check_link, sl_check_mtu, sl_check_address,

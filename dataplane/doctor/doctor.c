@@ -20,6 +20,7 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"isolation", CONFIGURED, sl_check_isolation},
     {"company", CONFIGURED, sl_check_company},
     {"governor", CONFIGURED, sl_check_governor},
+    {"cipher-library", CONFIGURED, sl_check_cipher},
     {"numa", CONFIGURED | SL_HAS_PORT, sl_check_numa},
     {"port", STOPPED | SL_HAS_ITS_USER | SL_HAS_PORT, sl_check_port},
     {"iommu", CONFIGURED | SL_HAS_PORT, sl_check_iommu},

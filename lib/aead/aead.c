@@ -30,6 +30,7 @@ struct suite {
 };
 
 #ifdef SL_IPSEC_MB
+#include <intel-ipsec-mb.h>
 #define FIRST(library) library,
 #else
 #define FIRST(library)
@@ -90,6 +91,23 @@ static bool passes_test(const struct sl_aead *aead, const struct suite *suite)
     return !one.is_good;
 }
 
+/* A library's struct has room for the tables of its widest instructions, but on most CPUs it uses
+ * a third of that. Prepares a key over two different fillings: what differs was not written. */
+static uint32_t measure_key(const struct sl_aead *aead)
+{
+    _Alignas(64) uint8_t keys[2][SL_AEAD_PREPARED_BYTES_MAX];
+    uint8_t raw[SL_AEAD_KEY_BYTES_MAX];
+    uint32_t bytes = aead->library->struct_bytes;
+    count_up(raw, sizeof(raw), KEY_FROM);
+    for (int i = 0; i < 2; i++) {
+        memset(keys[i], i, sizeof(keys[i]));
+        sl_aead_key_set(aead, (struct sl_aead_key *)(void *)keys[i], raw);
+    }
+    while (aead->library->has_spare_room && keys[0][bytes - 1] != keys[1][bytes - 1])
+        bytes--;
+    return (bytes + 63) & ~63u;
+}
+
 /* ---- the interface ---- */
 
 const char *sl_suite_name(enum sl_suite suite)
@@ -115,13 +133,25 @@ int sl_aead_init(struct sl_aead *aead, enum sl_suite suite, void *memory)
         return -EINVAL;
     for (uint32_t i = 0; i < LIBRARIES_MAX && suites[suite].libraries[i] != NULL; i++) {
         const struct sl_aead_library *library = suites[suite].libraries[i];
-        SL_ASSERT(library->prepared_bytes <= SL_AEAD_PREPARED_BYTES_MAX);
-        *aead = (struct sl_aead){library, suite, memory, MANAGER_BYTES};
-        if (library->init(aead) && passes_test(aead, &suites[suite]))
+        SL_ASSERT(library->struct_bytes <= SL_AEAD_PREPARED_BYTES_MAX);
+        *aead = (struct sl_aead){library, suite, memory, MANAGER_BYTES, library->struct_bytes};
+        if (library->init(aead) && passes_test(aead, &suites[suite])) {
+            aead->prepared_bytes = measure_key(aead);
             return 0;
+        }
     }
     aead->library = NULL;
     return -EOPNOTSUPP;
+}
+
+/* Before intel-ipsec-mb 1.4 each call writes one global, whose cache line moves between cores. */
+bool sl_aead_threads_contend(void)
+{
+#ifdef SL_IPSEC_MB
+    return imb_get_version() < IMB_VERSION(1, 4, 0);
+#else
+    return false;
+#endif
 }
 
 void sl_aead_close(struct sl_aead *aead)

@@ -11,6 +11,7 @@
  */
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 __BEGIN_DECLS
 
@@ -30,8 +31,8 @@ enum sl_suite {
     SL_SUITE_COUNT
 };
 
-/* A key that is prepared for use. Its size depends on the library, its alignment is 64 bytes. It is
- * as secret as the key. */
+/* A key that is prepared for use. Its size depends on library and CPU, its alignment is 64 bytes.
+ * It is as secret as the key. */
 struct sl_aead_key;
 
 /* One text to be sealed or opened in place. */
@@ -50,7 +51,8 @@ struct sl_aead;
 /* What a library does for one suite. */
 struct sl_aead_library {
     const char *name;
-    uint32_t prepared_bytes; /* size of a struct sl_aead_key */
+    uint32_t struct_bytes; /* size of its type for a prepared key */
+    bool has_spare_room;   /* it never touches what key_set leaves unwritten at the type's end */
     /* false: it does not work on this machine. */
     bool (*init)(struct sl_aead *aead);
     void (*key_set)(const struct sl_aead *aead, struct sl_aead_key *key, const uint8_t *raw);
@@ -63,6 +65,7 @@ struct sl_aead {
     enum sl_suite suite;
     void *manager; /* the library's state, in the caller's memory; NULL: it needs none */
     uint32_t manager_bytes;
+    uint32_t prepared_bytes; /* size of a struct sl_aead_key on this CPU; whole cache lines */
 };
 
 /* Returns a name such as "AES-128-GCM". */
@@ -78,6 +81,9 @@ uint32_t sl_aead_memory_bytes(void);
  * -EINVAL: no such suite; -EOPNOTSUPP: no library can do it on this machine. */
 int sl_aead_init(struct sl_aead *aead, enum sl_suite suite, void *memory);
 void sl_aead_close(struct sl_aead *aead);
+
+/* Do threads that use AES-GCM at the same time slow each other with this machine's library? */
+bool sl_aead_threads_contend(void);
 
 /* The name of the library that was chosen. */
 static inline const char *sl_aead_name(const struct sl_aead *aead)
@@ -107,10 +113,10 @@ static inline void sl_aead_open_n(const struct sl_aead *aead, struct sl_aead_tex
 static inline bool sl_tags_are_equal(const uint8_t a[SL_AEAD_TAG_BYTES],
                                      const uint8_t b[SL_AEAD_TAG_BYTES])
 {
-    uint8_t differs = 0;
-    for (int i = 0; i < SL_AEAD_TAG_BYTES; i++)
-        differs |= a[i] ^ b[i];
-    return differs == 0;
+    uint64_t x[2], y[2];
+    memcpy(x, a, sizeof(x));
+    memcpy(y, b, sizeof(y));
+    return ((x[0] ^ y[0]) | (x[1] ^ y[1])) == 0;
 }
 
 __END_DECLS

@@ -142,8 +142,9 @@ static void chacha_open_n(const struct sl_aead *aead, struct sl_aead_text *texts
 #define NAME "nettle"
 
 const struct sl_aead_library sl_nettle_aes_128_gcm = {
-    NAME, sizeof(struct gcm), init, aes_128_key_set, aes_128_seal_n, aes_128_open_n};
+    NAME, sizeof(struct gcm), false, init, aes_128_key_set, aes_128_seal_n, aes_128_open_n};
 const struct sl_aead_library sl_nettle_aes_256_gcm = {
-    NAME, sizeof(struct gcm), init, aes_256_key_set, aes_256_seal_n, aes_256_open_n};
+    NAME, sizeof(struct gcm), false, init, aes_256_key_set, aes_256_seal_n, aes_256_open_n};
 const struct sl_aead_library sl_nettle_chacha20_poly1305 = {
-    NAME, sizeof(struct chacha_poly1305_ctx), init, chacha_key_set, chacha_seal_n, chacha_open_n};
+    NAME,         sizeof(struct chacha_poly1305_ctx), false, init, chacha_key_set, chacha_seal_n,
+    chacha_open_n};

@@ -86,9 +86,11 @@ struct sl_engine {
     uint64_t wall_us;    /* microseconds since 1970 when the engine's clock was 0 */
     bool has_changed;    /* `generation` is to rise */
     uint64_t generation; /* sl_engine_generation(); others load it */
-    struct sl_fast fast;
 
-    struct sl_timers timers;
+    /* Workers read it for each frame, so it shares no cache line with what each step writes. */
+    struct sl_fast fast __attribute__((aligned(SL_CACHE_LINE)));
+
+    struct sl_timers timers __attribute__((aligned(SL_CACHE_LINE)));
     struct sl_peers peers;
     struct sl_zones zones;
     struct sl_health health;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/seal/associations.h"
 
-#include <string.h>
-
 #include "lib/seal/envelope.h"
 #include "lib/starling/word.h"
 
@@ -34,7 +32,7 @@ bool sl_associations_create(struct sl_associations *table, struct sl_arena *aren
     table->bucket_mask = count / SL_BUCKET_PLACES - 1;
     table->slots_used = 0;
     table->now_s = SL_GENERATION_EPOCH_S;
-    table->key_bytes = (prepared_bytes + SL_CACHE_LINE - 1) & ~(SL_CACHE_LINE - 1u);
+    table->key_bytes = prepared_bytes;
     table->each = sl_arena_take(arena, count, sizeof(table->each[0]));
     table->replays = sl_arena_take(arena, count, sizeof(table->replays[0]));
     table->keys = sl_arena_take(arena, count, table->key_bytes);
@@ -67,8 +65,8 @@ static uint64_t newest_of(const struct sl_associations *table, const struct sl_h
     uint64_t newest = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (is_of(places[i], header) && places[i]->is_ahead == is_ahead &&
-            places[i]->newest > newest)
-            newest = places[i]->newest;
+            places[i]->accepted.newest > newest)
+            newest = places[i]->accepted.newest;
     }
     return newest;
 }
@@ -97,7 +95,7 @@ bool sl_associations_allow(const struct sl_associations *table, const struct sl_
 {
     uint64_t most = sl_word_generation(sl_word_most(table->now_s));
     if (a != NULL) {
-        const uint64_t heard = sl_key_number(a->newest);
+        const uint64_t heard = sl_key_number(a->accepted.newest);
         const uint64_t grown = (heard > table->now_s ? heard : table->now_s) + LIFE_GROWS_KEYS;
         if (!a->is_ahead)
             most = table->now_s + SL_LIFE_AHEAD_S + STEPS_S;
@@ -108,7 +106,7 @@ bool sl_associations_allow(const struct sl_associations *table, const struct sl_
 
 static struct sl_association *older(struct sl_association *a, struct sl_association *b)
 {
-    return a == NULL || b->newest < a->newest ? b : a;
+    return a == NULL || b->accepted.newest < a->accepted.newest ? b : a;
 }
 
 /* Counters begin at the start time, so the oldest honest members have the lowest. Invented members
@@ -158,7 +156,6 @@ struct sl_association *sl_associations_add(struct sl_associations *table,
                                  .lane = header->lane,
                                  .is_ahead = is_ahead,
                                  .slot = slot};
-    memset(sl_association_replay(table, a), 0, sizeof(struct sl_replay));
     return a;
 }
 

@@ -33,10 +33,10 @@ __BEGIN_DECLS
 
 struct sl_association {
     uint64_t sender_id; /* 0: free */
-    uint64_t newest;    /* greatest counter accepted */
+    struct sl_replay_head accepted;
     uint64_t boot_salt;
     uint16_t key_id; /* the group key that the prepared key comes from; 0: none is prepared. Its
-                        number is that of `newest` */
+                        number is that of the newest frame */
     uint8_t lane;
     bool is_ahead : 1;  /* it began in the far future */
     bool is_recent : 1; /* used since this bucket last had to make room */

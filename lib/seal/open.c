@@ -33,7 +33,7 @@ static inline enum sl_drop note(const struct candidate *c, struct sl_association
 {
     struct sl_sealed *f = c->frame;
     if (__builtin_expect(
-            sl_replay_note(sl_association_replay(c->heard, a), &a->newest, f->header->counter),
+            sl_replay_note(sl_association_replay(c->heard, a), &a->accepted, f->header->counter),
             1)) {
         a->is_recent = true;
         return SL_DROP_COUNT;
@@ -68,7 +68,7 @@ static bool prepare_key(struct sl_seal *s, const struct candidate *c)
 static void keep_key(struct sl_seal *s, const struct candidate *c, struct sl_association *a)
 {
     const struct sl_header *header = c->frame->header;
-    if (sl_key_number(header->counter) < sl_key_number(a->newest))
+    if (sl_key_number(header->counter) < sl_key_number(a->accepted.newest))
         return; /* a late frame: its sender has gone on to the next key */
     a->key_id = c->group->id;
     memcpy(sl_association_key(c->heard, a), s->unproven, c->heard->key_bytes);
@@ -157,7 +157,7 @@ static inline const struct sl_aead_key *prepared_key(const struct candidate *c)
 {
     const struct sl_association *a = c->association;
     return a != NULL && a->key_id == c->group->id &&
-                   sl_key_number(a->newest) == sl_key_number(c->frame->header->counter)
+                   sl_key_number(a->accepted.newest) == sl_key_number(c->frame->header->counter)
                ? sl_association_key(c->heard, a)
                : NULL;
 }
@@ -169,7 +169,7 @@ open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
     if (__builtin_expect(b->has_changed, 0))
         c->association = sl_associations_find(c->heard, c->frame->header);
     const struct sl_association *a = c->association;
-    if (a != NULL && !sl_replay_is_new(sl_association_replay(c->heard, a), a->newest, counter)) {
+    if (a != NULL && !sl_replay_is_new(sl_association_replay(c->heard, a), a->accepted, counter)) {
         c->frame->refused = open_replayed(s, c);
         return;
     }
@@ -210,9 +210,8 @@ find_candidates(struct sl_seal *s, const struct sl_key_ring *ring, struct sl_sea
         const struct sl_associations *heard = has_pairs ? c->heard : &s->heard;
         struct sl_association *a = sl_associations_find(heard, c->frame->header);
         c->association = a;
-        if (a == NULL)
-            continue;
-        __builtin_prefetch(sl_replay_word(sl_association_replay(heard, a), counter), 1);
+        if (a != NULL && !sl_replay_jumps(a->accepted, counter))
+            __builtin_prefetch(sl_replay_word(sl_association_replay(heard, a), counter), 1);
     }
     return found;
 }

@@ -14,7 +14,7 @@ bool sl_pair_keys_create(struct sl_pair_keys *keys, struct sl_arena *arena, uint
     while (count < max_members + max_members / 2ull && count < SLOTS_MAX)
         count *= 2;
     memset(keys, 0, sizeof(*keys));
-    keys->key_bytes = (prepared_bytes + SL_CACHE_LINE - 1) & ~(SL_CACHE_LINE - 1u);
+    keys->key_bytes = prepared_bytes;
     keys->bucket_mask = count / PLACES - 1;
     keys->slots = sl_arena_take(arena, count, sizeof(keys->slots[0]));
     keys->each = sl_arena_take(arena, count, sizeof(keys->each[0]));

@@ -11,12 +11,10 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
 {
     uint32_t prepared_bytes = 0;
     for (uint32_t suite = 0; suite < SL_SUITE_COUNT; suite++) {
-        const struct sl_aead_library *library = node->aeads[suite].library;
-        if (library != NULL && library->prepared_bytes > prepared_bytes)
-            prepared_bytes = library->prepared_bytes;
+        const struct sl_aead *aead = &node->aeads[suite];
+        if (aead->library != NULL && aead->prepared_bytes > prepared_bytes)
+            prepared_bytes = aead->prepared_bytes;
     }
-    /* Keys are copied and wiped in whole cache lines. */
-    prepared_bytes = (prepared_bytes + SL_CACHE_LINE - 1) & ~(SL_CACHE_LINE - 1u);
     *seal = (struct sl_seal){.node = node, .lane = lane};
     seal->own = sl_arena_take(arena, 1, prepared_bytes);
     seal->unproven = sl_arena_take(arena, 1, prepared_bytes);

@@ -42,7 +42,7 @@ struct sl_fast {
     uint32_t frame_bytes;
     uint32_t path_bytes_least; /* longest frame to be sent to any zone; at most frame_bytes; load
                                   relaxed */
-    uint32_t byte_cap;  /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
+    uint64_t byte_cap;  /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
     uint64_t word_most; /* greatest word that is accepted now; load relaxed */
     uint32_t piggyback_bytes_per_second; /* rumours that all lanes' answers may carry */
     uint32_t soft_sixteenths; /* of the cap: soft state that gives way to repairs; load relaxed */

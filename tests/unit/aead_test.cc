@@ -77,7 +77,7 @@ struct AeadTest : ::testing::TestWithParam<Library> {
     void SetUp() override
     {
         const Library &l = GetParam();
-        aead = {l.library, l.suite, memory.get(), sl_aead_memory_bytes()};
+        aead = {l.library, l.suite, memory.get(), sl_aead_memory_bytes(), l.library->struct_bytes};
         ASSERT_TRUE(l.library->init(&aead));
         key = bytes_from(1, sl_suite_key_bytes(l.suite));
         sl_aead_key_set(&aead, (sl_aead_key *)prepared, key.data());
@@ -149,6 +149,41 @@ TEST(Aead, ChoosesALibraryThatKnowsTheAnswers)
         sl_aead aead;
         ASSERT_EQ(sl_aead_init(&aead, (sl_suite)suite, memory.get()), 0);
         sl_aead_close(&aead);
+    }
+}
+
+/* Keys lie side by side, so what follows one is another's. */
+TEST(Aead, AKeyNeedsNoByteBeyondItsMeasuredSize)
+{
+    std::unique_ptr<uint8_t, decltype(&free)> memory(
+        (uint8_t *)aligned_alloc(64, sl_aead_memory_bytes()), free);
+    for (int suite = SL_SUITE_NONE + 1; suite < SL_SUITE_COUNT; suite++) {
+        sl_aead aead;
+        ASSERT_EQ(sl_aead_init(&aead, (sl_suite)suite, memory.get()), 0);
+        alignas(64) uint8_t keys[2][SL_AEAD_PREPARED_BYTES_MAX];
+        const Bytes raw = bytes_from(7, SL_AEAD_KEY_BYTES_MAX), nonce = bytes_from(8, 12);
+        const Bytes after(sizeof(keys[0]) - aead.prepared_bytes, 0xa5);
+        for (uint8_t *key : keys) {
+            memset(key, 0xa5, sizeof(keys[0]));
+            sl_aead_key_set(&aead, (sl_aead_key *)key, raw.data());
+            ASSERT_EQ(Bytes(key + aead.prepared_bytes, key + sizeof(keys[0])), after);
+        }
+        memset(keys[1] + aead.prepared_bytes, 0x3c, after.size());
+        for (uint32_t bytes = 0; bytes < 9000; bytes += 37) {
+            Bytes text = bytes_from(bytes, bytes), tag(SL_AEAD_TAG_BYTES);
+            sl_aead_text one = {(sl_aead_key *)keys[0],
+                                nonce.data(),
+                                raw.data(),
+                                text.data(),
+                                tag.data(),
+                                32,
+                                bytes,
+                                false};
+            sl_aead_seal_n(&aead, &one, 1);
+            one.key = (sl_aead_key *)keys[1];
+            sl_aead_open_n(&aead, &one, 1);
+            ASSERT_TRUE(one.is_good) << suite << ", " << bytes;
+        }
     }
 }
 

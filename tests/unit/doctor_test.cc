@@ -5,6 +5,10 @@
 
 #include "tests/unit/doctor_fixture.h"
 
+#if __has_include(<intel-ipsec-mb.h>)
+#include <intel-ipsec-mb.h>
+#endif
+
 namespace
 {
 
@@ -83,6 +87,18 @@ TEST_F(Doctor, CpusOfTheNodeMustBeThereAndAlone)
     expect("governor", "CPU 3 changes its frequency (powersave)");
     configure("ring", "[workers]\ncount = 1\ncpus = 2,3\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("cpus") + findings("isolation") + findings("governor"), "");
+}
+
+TEST_F(Doctor, AnOldCipherLibraryIsNamedIfSeveralCoresSeal)
+{
+    configure("af_packet:eth1", "", SL_HAS_NO_NODE);
+    EXPECT_EQ(findings("cipher-library"), "");
+    configure("af_packet:eth1", "[workers]\ncount = 1\n", SL_HAS_NO_NODE);
+#if __has_include(<intel-ipsec-mb.h>) && IMB_VERSION_NUM < 0x10400
+    expect("cipher-library", "notice: intel-ipsec-mb is older than 1.4");
+#else
+    EXPECT_EQ(findings("cipher-library"), "");
+#endif
 }
 
 TEST_F(Doctor, CpusFarFromThePortAreNamed)

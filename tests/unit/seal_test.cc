@@ -41,6 +41,7 @@ TEST(Seal, DerivesUnrelatedKeysForTwoSuitesFromOneSecret)
     static const sl_aead_library raw = {
         "raw",
         16,
+        false,
         nullptr,
         [](const sl_aead *, sl_aead_key *key, const uint8_t *bytes) { memcpy(key, bytes, 16); },
         nullptr,
@@ -170,7 +171,9 @@ TEST(Seal, AcceptsLateFramesWithinTheWindow)
 TEST(Replay, AcceptsWhatIsNewAndNotTooOld)
 {
     std::mt19937_64 random(5);
-    sl_replay replay{};
+    sl_replay replay;
+    memset(&replay, 0xff, sizeof(replay)); /* as another sender has left it */
+    sl_replay_head head{};
     std::set<uint64_t> accepted;
     uint64_t newest = 0, top = 1;
     for (int i = 0; i < 200000; i++) {
@@ -181,11 +184,38 @@ TEST(Replay, AcceptsWhatIsNewAndNotTooOld)
         const uint64_t counter = back < top ? top - back : top;
         const bool expected = counter > newest ||
                               (newest - counter < SL_REPLAY_FRAMES && accepted.count(counter) == 0);
-        ASSERT_EQ(sl_replay_is_new(&replay, newest, counter), expected) << i;
-        ASSERT_EQ(sl_replay_note(&replay, &newest, counter), expected) << i;
+        ASSERT_EQ(sl_replay_is_new(&replay, head, counter), expected) << i;
+        ASSERT_EQ(sl_replay_note(&replay, &head, counter), expected) << i;
         if (expected)
             accepted.insert(counter);
+        newest = std::max(newest, counter);
     }
+}
+
+TEST(Replay, AJumpLeavesTheRingAloneAndTheWindowExact)
+{
+    const uint64_t first = 5000, jumped = first + SL_REPLAY_FRAMES;
+    sl_replay replay{};
+    sl_replay_head head{};
+    ASSERT_TRUE(sl_replay_note(&replay, &head, first - 1) && sl_replay_note(&replay, &head, first));
+    const sl_replay before = replay;
+    ASSERT_TRUE(sl_replay_note(&replay, &head, jumped));
+    EXPECT_EQ(memcmp(&before, &replay, sizeof(replay)), 0);
+    EXPECT_FALSE(sl_replay_note(&replay, &head, jumped));
+    EXPECT_FALSE(sl_replay_note(&replay, &head, first));
+    for (uint64_t late = first + 1; late < jumped; late++)
+        ASSERT_TRUE(sl_replay_note(&replay, &head, late)) << late;
+    for (uint64_t again = first; again <= jumped; again++)
+        ASSERT_FALSE(sl_replay_is_new(&replay, head, again)) << again;
+}
+
+TEST(Replay, TheLongestStepThatIsNoJumpRemembersTheFrameBefore)
+{
+    sl_replay replay{};
+    sl_replay_head head{};
+    ASSERT_TRUE(sl_replay_note(&replay, &head, 5000));
+    ASSERT_TRUE(sl_replay_note(&replay, &head, 5000 + SL_REPLAY_FRAMES - 1));
+    EXPECT_FALSE(sl_replay_is_new(&replay, head, 5000));
 }
 
 TEST(Seal, PreparesASendersKeyOnce)

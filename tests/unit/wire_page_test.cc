@@ -115,6 +115,7 @@ TEST_F(WirePage, ShowsWhatIsDerivedFromAGroupKeyOfEachSuite)
     static const sl_aead_library raw = {
         "raw",
         SL_AEAD_KEY_BYTES_MAX,
+        false,
         nullptr,
         [](const sl_aead *aead, sl_aead_key *key, const uint8_t *bytes) {
             memcpy(key, bytes, sl_suite_key_bytes(aead->suite));
@@ -130,7 +131,7 @@ TEST_F(WirePage, ShowsWhatIsDerivedFromAGroupKeyOfEachSuite)
         sl_be32_store(&derived[16], key.fingerprint);
         EXPECT_EQ(derived, row("c0, c1, fingerprint with suite " + number));
         sl_aead aeads[SL_SUITE_COUNT] = {};
-        aeads[suite] = {&raw, (sl_suite)suite, nullptr, 0};
+        aeads[suite] = {&raw, (sl_suite)suite, nullptr, 0, 0};
         sl_envelope_key(aeads, &key, nullptr, ping().data(), START_S,
                         (sl_aead_key *)frame_key.data());
         EXPECT_EQ(frame_key, row("frame key with suite " + number));
