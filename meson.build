@@ -65,6 +65,7 @@ endif
 dep_urcu = dependency('liburcu-qsbr')
 if not meson.is_subproject()
   dep_jansson = dependency('jansson')
+  dep_zlib = dependency('zlib')
   dep_ncurses = dependency('ncursesw')
   dep_curl = dependency('libcurl', version: '>=7.85')
   dep_seccomp = dependency('libseccomp', version: '>=2.5')
@@ -82,7 +83,7 @@ starlingd = executable('starlingd', starlingd_sources, dependencies: dep_datapla
 subdir('dataplane/completion')
 subdir('bench')
 starling_bench = executable('starling-bench', bench_sources, include_directories: root_inc, c_args: of_packet_path,
-  c_pch: get_option('precompile') ? 'ports/device/precompiled.h' : [], dependencies: [dep_attached, dep_dataplane, dep_jansson], install: true)
+  c_pch: get_option('precompile') ? 'ports/device/precompiled.h' : [], dependencies: [dep_attached, dep_dataplane, dep_cli], install: true)
 starling_sim = executable('starling-sim', sim_main, dependencies: dep_sim, install: true)
 programs = [starlingd, starling_cli, starling_web, starling_bench, starling_sim, bench_memberlist, libraries]
 if meson.can_run_host_binaries()

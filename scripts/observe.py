@@ -106,10 +106,10 @@ def count(types, *paths):
 
 def bench():
     run = json.load(sys.stdin)
-    latency = ", ".join(f"{name} {value}" for name, value in run["latency_ns"].items())
-    print(f"    {run['mpps']:.2f} Mpps, {run['ratio_to_floor']:.2f} of a bare responder's {run['floor_mpps']:.2f}; "
-          f"{run['cycles_per_packet']:.0f} cycles a packet")
-    print(f"    latency in ns: {latency}")
+    latency = ", ".join(f"{name} {value:.0f}" for name, value in run["latency_ns"].items())
+    print(f"    sealed: {run['mpps']:.2f} Mpps, {run['cycles_per_packet']:.0f} cycles a packet; "
+          f"the cipher alone allows {run['floor_mpps']:.2f}; in the clear: {run['clear_mpps']:.2f}")
+    print(f"    latency at half that rate, in ns: {latency}")
 
 
 {"formed": formed, "incarnation": incarnation, "times": times, "table": table, "spread": spread,

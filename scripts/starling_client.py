@@ -10,7 +10,7 @@ import socket
 import struct
 import time
 
-SOCKET, MAGIC, VERSION, MORE = "/run/starling/starling.sock", 0x4C525453, 27, 1
+SOCKET, MAGIC, VERSION, MORE = "/run/starling/starling.sock", 0x4C525453, 28, 1
 HELLO, INFO, STATS, MEMBERS, EVENTS, JOIN, LEAVE, GET, SET = 1, 2, 3, 4, 5, 6, 7, 11, 12
 PHASES = "alone joining member leaving left".split()
 TYPES = ("alive suspect dead left updated forgotten accused joined self-left conflict conflict-yield members-full zone-unreachable "

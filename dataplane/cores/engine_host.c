@@ -107,31 +107,6 @@ static void host_send_copies(struct sl_engine_host *h, struct rte_mbuf *m,
     sl_engine_host_send(h, m, &to[0], 0);
 }
 
-/* Each destination gets an mbuf for its headers, and all of these point at the one payload. Clones
-   would cost twice as much as copies, because an indirect mbuf must be attached and detached. */
-static void host_send_shared(struct sl_engine_host *h, struct rte_mbuf *payload,
-                             const struct sl_endpoint *to, uint32_t to_count)
-{
-    for (uint32_t i = 0; i < to_count; i++) {
-        struct rte_mbuf *head = port_allocate(h->ports);
-        if (head == NULL)
-            continue;
-        rte_mbuf_refcnt_update(payload, 1);
-        head->next = payload;
-        head->nb_segs = 2;
-        head->pkt_len = payload->data_len;
-        sl_engine_host_send(h, head, &to[i], 0);
-    }
-    rte_pktmbuf_free(payload);
-}
-
-/* The only port must send chained mbufs, and fill in UDP checksums. */
-static bool shares_payloads(const struct sl_engine_host *h)
-{
-    return h->port_count == 1 && h->ports[0].port->multi_segment &&
-           h->ports[0].port->tx_checksum_udp;
-}
-
 /* Returns a copy of a frame that should leave from a spare port, too; else NULL. */
 static struct rte_mbuf *copy_for_spare(struct sl_engine_host *h, const struct sl_buffer *buffer,
                                        uint32_t length_bytes, const struct sl_endpoint *to,
@@ -164,10 +139,7 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
     sl_lane_seal(h->lane, buffer->bytes, length_bytes, to_id);
     m->data_len = (uint16_t)length_bytes;
     m->pkt_len = length_bytes;
-    if (to_count > 1 && length_bytes >= SL_SHARE_PAYLOAD_BYTES && shares_payloads(h))
-        host_send_shared(h, m, to, to_count);
-    else
-        host_send_copies(h, m, to, to_count);
+    host_send_copies(h, m, to, to_count);
     if (copy == NULL)
         return;
     sl_lane_seal(h->lane, rte_pktmbuf_mtod(copy, uint8_t *), length_bytes, to_id);

@@ -20,13 +20,6 @@
 
 __BEGIN_DECLS
 
-/* From this payload size on, the packets of a fan-out share one payload behind header mbufs.
- * Measured with three destinations and buffers in the L2 cache, as behind a NIC's queue: sharing
- * saves 11 of 144 cycles a packet at 146 bytes, 40 of 190 at 512 and 80 of 320 at 1518, not
- * counting the driver's freeing. If buffers are reused at once, sharing costs 13 of 127 cycles at
- * 512 bytes and pays from 1024 on, freeing included. */
-#define SL_SHARE_PAYLOAD_BYTES 512
-
 /* What the engine's core sends through in one plane. Each plane may have a pool of its own, which
  * nobody uses while the port is lost. */
 struct sl_engine_port {

@@ -6,15 +6,27 @@
 #include <sched.h>
 #include <urcu/urcu-qsbr.h>
 
+void sl_worker_flush(struct sl_worker *w)
+{
+    sl_transmitter_flush(&w->transmitter);
+    if (unlikely(w->has_planes))
+        sl_transmitter_flush(&w->second_transmitter);
+    if (w->received == 0)
+        return;
+    const uint64_t now_ns = RTE_MAX(sl_clock_now(w->clock), w->received_ns);
+    sl_histogram_record_n(w->latency_ns, now_ns - w->received_ns, w->received);
+    w->received = 0;
+}
+
 bool sl_worker_turn(struct sl_worker *w, unsigned received, uint64_t now_ns)
 {
-    bool found = received > 0;
-    if (w->loop != NULL) {
-        w->loop->rx_is_behind = received == SL_BURST;
-        found |= sl_engine_loop_turn(w->loop, now_ns);
-    }
+    sl_worker_flush(w); /* answers do not wait for the engine */
+    if (w->loop == NULL)
+        return received > 0;
+    w->loop->rx_is_behind = received == SL_BURST;
+    const bool found = sl_engine_loop_turn(w->loop, now_ns);
     sl_worker_flush(w);
-    return found;
+    return found || received > 0;
 }
 
 uint64_t sl_worker_deadline(const struct sl_worker *w, uint64_t now_ns)

@@ -13,6 +13,7 @@
 #include "dataplane/cores/idle.h"
 #include "dataplane/cores/receiver.h"
 #include "dataplane/cores/transmitter.h"
+#include "lib/api/histogram.h"
 
 __BEGIN_DECLS
 
@@ -20,15 +21,18 @@ struct sl_worker {
     /* Read by other threads, relaxed; written by the worker. */
     struct sl_counters counters __attribute__((aligned(SL_CACHE_LINE)));
     struct sl_worker_load load;
+    struct sl_histogram
+        *latency_ns; /* of each packet: from its receive burst to its transmit burst */
     /* Written by the control thread. */
     bool stop __attribute__((aligned(SL_CACHE_LINE)));
     /* Set before launch; then the worker's own. */
     const struct sl_clock *clock __attribute__((aligned(SL_CACHE_LINE)));
     struct sl_engine_loop *loop; /* NULL except in the worker that runs the engine */
     bool busy;                   /* idle policy: never sleeps */
-    /* The next two are used only inside a program that runs its own loop. */
-    unsigned received; /* since the last turn */
-    bool is_inside;    /* in a function of the library, and not in the program's own code */
+    unsigned received;           /* packets since the last flush */
+    uint64_t received_ns;        /* when the first of them came */
+    bool is_inside; /* in a program that runs its own loop: in the library, not in the program's
+                       code */
     int doorbell_fds[SL_PLANES]; /* descriptors to wait on when idle (struct sl_idler) */
     bool has_planes;             /* the node has a second port */
     bool is_lost[SL_PLANES];     /* one of the two ports is closed, and not to be polled */
@@ -49,22 +53,28 @@ static inline struct sl_transmitter *sl_worker_transmitter(struct sl_worker *w, 
     return plane == 0 ? &w->transmitter : &w->second_transmitter;
 }
 
+/* Notes packets that a receiver has taken, for their latency. */
+static inline void sl_worker_note(struct sl_worker *w, unsigned count, uint64_t now_ns)
+{
+    if (w->received == 0)
+        w->received_ns = now_ns;
+    w->received += count;
+}
+
 /* Receives a burst from each port. Returns the length of the longer one. */
 static inline unsigned sl_worker_poll(struct sl_worker *w, uint64_t now_ns)
 {
-    if (likely(!w->has_planes))
-        return sl_receiver_poll(&w->receiver, now_ns);
-    const unsigned first = w->is_lost[0] ? 0 : sl_receiver_poll(&w->receiver, now_ns);
-    const unsigned second = w->is_lost[1] ? 0 : sl_receiver_poll(&w->second_receiver, now_ns);
+    unsigned first = 0, second = 0;
+    if (likely(!w->has_planes || !w->is_lost[0]))
+        first = sl_receiver_poll(&w->receiver, now_ns);
+    if (unlikely(w->has_planes && !w->is_lost[1]))
+        second = sl_receiver_poll(&w->second_receiver, now_ns);
+    sl_worker_note(w, first + second, now_ns);
     return RTE_MAX(first, second);
 }
 
-static inline void sl_worker_flush(struct sl_worker *w)
-{
-    sl_transmitter_flush(&w->transmitter);
-    if (unlikely(w->has_planes))
-        sl_transmitter_flush(&w->second_transmitter);
-}
+/* Transmits what was gathered, and records the latency of the packets received. */
+void sl_worker_flush(struct sl_worker *w);
 
 /* The lcore's function (rte_eal_remote_launch): runs until sl_worker_stop(). 0 or -errno. */
 int sl_worker_main(void *worker);
@@ -72,7 +82,7 @@ int sl_worker_main(void *worker);
 /* The parts of sl_worker_main(), for a program that runs its own loop. The thread is registered
  * with RCU and reports its quiescent states itself. */
 int sl_worker_begin(struct sl_worker *worker);
-/* Runs the engine's turn and transmits, after a poll that brought `received` packets. Returns
+/* Transmits, and runs the engine's turn, after a poll that brought `received` packets. Returns
  * whether there was anything to do. */
 bool sl_worker_turn(struct sl_worker *worker, unsigned received, uint64_t now_ns);
 void sl_worker_end(struct sl_worker *worker);

@@ -167,7 +167,9 @@ struct burst {
 static int receive(void *argument)
 {
     const struct burst *b = argument;
-    sl_receiver_take(b->receiver, b->packets, b->count, sl_clock_now(b->worker->clock));
+    const uint64_t now_ns = sl_clock_now(b->worker->clock);
+    sl_worker_note(b->worker, b->count, now_ns);
+    sl_receiver_take(b->receiver, b->packets, b->count, now_ns);
     return 0;
 }
 
@@ -188,7 +190,6 @@ static __attribute__((noinline)) void take(struct sl_dpdk *d, const struct sl_ne
     w->is_inside = true;
     (void)sl_guard_run(&d->node.guard, receive, &burst);
     w->is_inside = false;
-    w->received += count;
 }
 
 /* The packets before `first` are the program's. */
@@ -297,7 +298,6 @@ static int turn(void *argument)
     struct sl_dpdk *d = seat->dpdk;
     struct sl_worker *w = d->runtime.workers[seat - d->seats];
     const unsigned received = w->received;
-    w->received = 0;
     sl_count(&w->load.polls, 1);
     if (seat != d->seats)
         return sl_worker_turn(w, received, sl_clock_now(w->clock));

@@ -19,10 +19,6 @@ static void read_offloads(struct sl_port *port, bool sends, uint16_t tx_queue)
         return;
     port->tx_checksum_ipv4 = (tx.conf.offloads & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) != 0;
     port->tx_checksum_udp = (tx.conf.offloads & RTE_ETH_TX_OFFLOAD_UDP_CKSUM) != 0;
-    /* MBUF_FAST_FREE does not allow segments that several packets share. */
-    port->multi_segment =
-        (tx.conf.offloads & (RTE_ETH_TX_OFFLOAD_MULTI_SEGS | RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE)) ==
-        RTE_ETH_TX_OFFLOAD_MULTI_SEGS;
 }
 
 /* With MBUF_FAST_FREE a driver returns all packets of a queue to one pool. */

@@ -8,6 +8,7 @@
 #include "lib/api/tags.h"
 #include "lib/detect/indirect.h"
 #include "lib/stats/metrics.h"
+#include "ports/control/times.h"
 #include "ports/loop/clocks.h"
 
 #define BRIDGE_EVERY_NS 1000000000ull
@@ -151,6 +152,21 @@ void sl_inspection_info(struct sl_inspection *n, struct sl_node_info *info)
     info->view_hash = __atomic_load_n(&summary->view_hash, __ATOMIC_RELAXED);
 }
 
+static void add_histogram(const struct sl_runtime *r, enum sl_node_histogram which,
+                          struct sl_histogram *into)
+{
+    const struct sl_histogram *engines = sl_metrics_histogram(r->loop.engine, which);
+    if (engines != NULL)
+        sl_histogram_merge(into, engines);
+    for (unsigned i = 0; which == SL_HISTOGRAM_PACKET_LATENCY && i < r->worker_count; i++)
+        sl_histogram_merge(into, r->workers[i]->latency_ns);
+}
+
+static void node_histogram(void *context, enum sl_node_histogram which, struct sl_histogram *into)
+{
+    add_histogram(((const struct sl_inspection *)context)->runtime, which, into);
+}
+
 void sl_inspection_stats(const struct sl_inspection *n, struct sl_node_stats *stats)
 {
     const struct sl_runtime *r = n->runtime;
@@ -161,6 +177,12 @@ void sl_inspection_stats(const struct sl_inspection *n, struct sl_node_stats *st
         sl_metrics_add(&stats->workers[i], &r->workers[i]->load, sizeof(stats->workers[i]));
     }
     stats->worker_count = r->worker_count;
+    struct sl_histogram *latency_ns = sl_times_histogram();
+    if (latency_ns != NULL) {
+        add_histogram(r, SL_HISTOGRAM_PACKET_LATENCY, latency_ns);
+        stats->times[SL_HISTOGRAM_PACKET_LATENCY] = sl_metrics_times(latency_ns);
+    }
+    free(latency_ns);
     for (uint32_t i = 0; i < r->host.port_count; i++)
         stats->counters.drops[SL_DROP_NEIGHBOUR_UNRESOLVED] +=
             sl_neighbours_unanswered(r->host.ports[i].neighbours);
@@ -191,6 +213,7 @@ struct sl_node_access sl_inspection_access(struct sl_inspection *inspection)
 {
     return (struct sl_node_access){
         .context = inspection,
+        .histogram = node_histogram,
         .refused = node_refused,
         .members = node_members,
         .event = node_event,

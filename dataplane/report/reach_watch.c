@@ -21,10 +21,10 @@ void sl_reach_watch_look(struct sl_reach_watch *w, struct sl_troubles *t,
 {
     if (w->pings != stats->counters.pings_answered || self->revoked) {
         w->pings = stats->counters.pings_answered;
-        w->answers = stats->probe_rtt.count;
+        w->answers = stats->times[SL_HISTOGRAM_PROBE_RTT].count;
         w->accusations = stats->engine.refutations;
         sl_troubles_clear(t, SL_TROUBLE_UNREACHED, NULL);
-    } else if (stats->probe_rtt.count - w->answers >= SL_REACH_WATCH_ANSWERS &&
+    } else if (stats->times[SL_HISTOGRAM_PROBE_RTT].count - w->answers >= SL_REACH_WATCH_ANSWERS &&
                stats->engine.refutations - w->accusations >= SL_REACH_WATCH_ACCUSATIONS) {
         raise_unreached(t, self);
     }

@@ -26,6 +26,9 @@
 
 #define OTHER_MB 12 /* rings, caches, ethdev, events, malloc's own */
 
+/* 1 ns to 1 s, to 1 %: 24 KB a worker. */
+static const struct sl_histogram_config latency = {1, 1000000000, 2};
+
 /* Members sign, or an authority does. */
 static bool needs_checker(const struct sl_config *config)
 {
@@ -44,7 +47,7 @@ uint32_t sl_runtime_memory_mb(const struct sl_config *config, unsigned workers, 
         sl_engine_arena_bytes(config, NULL) + (size_t)packets * sl_packet_bytes(payload_bytes) +
         (URGENT_INPUTS + ORDINARY_INPUTS + unchecked_inputs(config) + 64 * (size_t)workers) *
             (sl_input_bytes(config->frame_bytes) + 64) +
-        workers * sizeof(struct sl_worker);
+        workers * (sizeof(struct sl_worker) + sl_histogram_bytes(&latency));
     return OTHER_MB + (uint32_t)(bytes >> 20);
 }
 
@@ -204,9 +207,12 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
     r->commands.wake = c->wake;
     r->random.key = c->secret;
     for (unsigned i = 0; i < c->workers; i++) {
-        r->workers[i] = take(c, i, sizeof(*r->workers[i]));
+        const size_t bytes = sl_histogram_bytes(&latency);
+        r->workers[i] = take(c, i, sizeof(*r->workers[i]) + bytes);
         if (r->workers[i] == NULL)
             return -ENOMEM;
+        struct sl_arena behind = {(uint8_t *)(r->workers[i] + 1), bytes, 0};
+        r->workers[i]->latency_ns = sl_histogram_create(&behind, &latency);
     }
     int rc = sl_handoff_create(&r->handoff, &handoff);
     if (rc == 0)

@@ -24,7 +24,7 @@
 
 __BEGIN_DECLS
 
-/* In the caller's unit. Equal configurations can be merged. */
+/* In the caller's unit. */
 struct sl_histogram_config {
     uint64_t lowest;         /* smallest difference that matters, >= 1 */
     uint64_t highest;        /* >= 2 * lowest, <= INT64_MAX; <= 2^53 if JavaScript is to read it */
@@ -44,13 +44,6 @@ struct sl_histogram {
 
 /* 0, or -EINVAL if a parameter is out of its range. */
 int sl_histogram_config_check(const struct sl_histogram_config *config);
-
-static inline bool sl_histogram_config_equal(const struct sl_histogram_config *a,
-                                             const struct sl_histogram_config *b)
-{
-    return a->lowest == b->lowest && a->highest == b->highest &&
-           a->decimal_digits == b->decimal_digits;
-}
 
 /* Slots that a valid configuration needs. */
 uint32_t sl_histogram_config_slots(const struct sl_histogram_config *config);
@@ -78,20 +71,25 @@ static inline void sl_histogram_add(uint64_t *counter, uint64_t count)
     __atomic_store_n(counter, __atomic_load_n(counter, __ATOMIC_RELAXED) + count, __ATOMIC_RELAXED);
 }
 
-/* A value above `highest` is recorded as `highest` and counted in `clamped`: never dropped
- * silently. */
-static inline void sl_histogram_record(struct sl_histogram *h, uint64_t value)
+/* Records a value `count` times. A value above `highest` is recorded as `highest` and counted in
+ * `clamped`: never dropped silently. */
+static inline void sl_histogram_record_n(struct sl_histogram *h, uint64_t value, uint64_t count)
 {
     if (__builtin_expect(value > h->config.highest, 0)) {
         value = h->config.highest;
-        sl_histogram_add(&h->clamped, 1);
+        sl_histogram_add(&h->clamped, count);
     }
-    sl_histogram_add(&h->counts[sl_histogram_slot(h, value)], 1);
+    sl_histogram_add(&h->counts[sl_histogram_slot(h, value)], count);
 }
 
-/* Adds the counts of `from`, which another thread may be writing. -EINVAL if the configurations
- * differ. */
-int sl_histogram_merge(struct sl_histogram *into, const struct sl_histogram *from);
+static inline void sl_histogram_record(struct sl_histogram *h, uint64_t value)
+{
+    sl_histogram_record_n(h, value, 1);
+}
+
+/* Adds the counts of `from`, which another thread may be writing. If the configurations differ,
+ * each value counts as the largest of its slot. */
+void sl_histogram_merge(struct sl_histogram *into, const struct sl_histogram *from);
 
 void sl_histogram_reset(struct sl_histogram *h);
 

@@ -140,22 +140,38 @@
     X(cpu, "workers.cpu", GAUGE, "", "CPU on which the worker runs")                              \
     X(lcore, "workers.lcore", GAUGE, "", "DPDK's number of the worker's core")
 
-/* Metrics of a histogram of times, whose name is the prefix: struct sl_percentiles. */
-#define SL_PERCENTILE_METRICS(X)                                                 \
-    X(count, ".count", COUNTER, "", "number of times measured")                  \
-    X(p50_ns, ".p50", GAUGE, "ns", "median of the times measured")               \
-    X(p90_ns, ".p90", GAUGE, "ns", "90th percentile of the times measured")      \
-    X(p99_ns, ".p99", GAUGE, "ns", "99th percentile of the times measured")      \
-    X(p999_ns, ".p99.9", GAUGE, "ns", "99.9th percentile of the times measured") \
-    X(max_ns, ".max", GAUGE, "ns", "longest time measured")                      \
-    X(sum_ns, ".sum", COUNTER, "ns", "sum of the times measured")
+/* A node's histograms of times: X(constant, name, help). */
+#define SL_HISTOGRAMS(X)                                                                           \
+    X(PACKET_LATENCY, "packet_latency",                                                            \
+      "time from a packet's receive burst to its transmit burst")                                  \
+    X(PROBE_RTT, "probe_rtt", "time from a PING to its answer")                                    \
+    X(CONVERGENCE, "convergence_lag", "time from a change until another member has the same view") \
+    X(STATE_AGE, "state_age", "age of a value of soft state when it arrived")
 
-/* Upper bounds of a histogram's buckets, in ns: struct sl_buckets. */
-#define SL_BUCKETS 20
-#define SL_BUCKET_BOUNDS                                                                        \
-    10000, 25000, 50000, 100000, 250000, 500000, 1000000, 2500000, 5000000, 10000000, 25000000, \
-        50000000, 100000000, 250000000, 500000000, 1000000000, 2500000000, 5000000000,          \
-        10000000000, 60000000000
+#define SL_HISTOGRAM_CONSTANT(constant, name, help) SL_HISTOGRAM_##constant,
+enum sl_node_histogram {
+    SL_HISTOGRAMS(SL_HISTOGRAM_CONSTANT)
+    /* their number */
+    SL_HISTOGRAM_COUNT
+};
+
+/* Metrics of such a histogram, whose name and "_ns" are the prefix: struct sl_times. */
+#define SL_PERCENTILE_COUNT 7
+#define SL_PERCENTILE_METRICS(X, prefix)                                                \
+    X(count, prefix ".count", COUNTER, "", "number of times measured")                  \
+    X(p50_ns, prefix ".p50", GAUGE, "ns", "median of the times measured")               \
+    X(p90_ns, prefix ".p90", GAUGE, "ns", "90th percentile of the times measured")      \
+    X(p99_ns, prefix ".p99", GAUGE, "ns", "99th percentile of the times measured")      \
+    X(p999_ns, prefix ".p99.9", GAUGE, "ns", "99.9th percentile of the times measured") \
+    X(max_ns, prefix ".max", GAUGE, "ns", "longest time measured")                      \
+    X(sum_ns, prefix ".sum", COUNTER, "ns", "sum of the times measured")
+
+/* Upper bounds of a histogram's buckets, in ns. */
+#define SL_BUCKETS 23
+#define SL_BUCKET_BOUNDS                                                                       \
+    1000, 2500, 5000, 10000, 25000, 50000, 100000, 250000, 500000, 1000000, 2500000, 5000000,  \
+        10000000, 25000000, 50000000, 100000000, 250000000, 500000000, 1000000000, 2500000000, \
+        5000000000, 10000000000, 60000000000
 
 /* A struct's member for a line of a list. */
 #define SL_METRIC_FIELD(field, name, kind, unit, help) uint64_t field;

@@ -14,6 +14,7 @@
 #include "lib/api/engine.h"
 #include "lib/api/engine_event.h"
 #include "lib/api/fast_neighbours.h"
+#include "lib/api/histogram.h"
 #include "lib/api/limits.h"
 #include "lib/api/metrics.h"
 #include "lib/api/node_authority.h"
@@ -156,13 +157,10 @@ static inline const char *sl_phase_name(uint32_t phase)
     return phase <= SL_PHASE_LEFT ? names[phase] : "?";
 }
 
-struct sl_percentiles {
-    SL_PERCENTILE_METRICS(SL_METRIC_FIELD)
-};
-
-/* How many measured times were at most each of SL_BUCKET_BOUNDS. */
-struct sl_buckets {
-    uint64_t up_to[SL_BUCKETS];
+/* The figures of a histogram of times. */
+struct sl_times {
+    SL_PERCENTILE_METRICS(SL_METRIC_FIELD, "")
+    uint64_t up_to[SL_BUCKETS]; /* how many times were at most each of SL_BUCKET_BOUNDS */
 };
 
 /* Written by the worker; other threads may load single fields relaxed. */
@@ -180,8 +178,7 @@ struct sl_node_stats {
     struct sl_counters counters; /* engine and workers added up */
     struct sl_engine_stats engine;
     struct sl_key_stats keys;
-    struct sl_percentiles probe_rtt, convergence, state_age;
-    struct sl_buckets probe_rtt_buckets, convergence_buckets, state_age_buckets;
+    struct sl_times times[SL_HISTOGRAM_COUNT];
     uint32_t worker_count;
     struct sl_worker_load workers[SL_WORKERS_MAX];
 };
@@ -264,6 +261,8 @@ struct sl_node_access {
     void *context;
     int (*info)(void *context, struct sl_node_info *info);
     int (*stats)(void *context, struct sl_node_stats *stats);
+    /* Adds the times of one of the node's histograms to `into`. */
+    void (*histogram)(void *context, enum sl_node_histogram which, struct sl_histogram *into);
     /* Copies the sender of a frame that was refused for this reason since the last call, and the id
      * of its key if this node lacks that key. Anybody can forge both. Returns 1, or 0: none was, or
      * its sender is not known. Only one caller may use it. */

@@ -91,17 +91,16 @@ static double slot_middle(const struct sl_histogram *h, uint32_t slot)
     return (double)(sl_histogram_slot_low(h, slot) + half_width);
 }
 
-int sl_histogram_merge(struct sl_histogram *into, const struct sl_histogram *from)
+void sl_histogram_merge(struct sl_histogram *into, const struct sl_histogram *from)
 {
-    if (!sl_histogram_config_equal(&into->config, &from->config))
-        return -EINVAL;
     for (uint32_t slot = 0; slot < from->slots; slot++) {
-        uint64_t count = sl_histogram_count(from, slot);
-        if (count > 0)
-            sl_histogram_add(&into->counts[slot], count);
+        const uint64_t count = sl_histogram_count(from, slot);
+        if (count == 0)
+            continue;
+        const uint64_t value = sl_histogram_slot_high(from, slot), most = from->config.highest;
+        sl_histogram_record_n(into, value < most ? value : most, count);
     }
     sl_histogram_add(&into->clamped, sl_histogram_clamped(from));
-    return 0;
 }
 
 void sl_histogram_reset(struct sl_histogram *h)

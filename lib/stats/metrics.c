@@ -18,21 +18,20 @@ struct line {
 #define KEY_LINE(...)     LINE(sl_key_stats, __VA_ARGS__)
 #define COUNTER_LINE(...) LINE(sl_counters, __VA_ARGS__)
 #define WORKER_LINE(...)  LINE(sl_worker_load, __VA_ARGS__)
-#define PROBE_RTT_LINE(field, name, kind, unit, help) \
-    LINE(sl_percentiles, field, "probe_rtt_ns" name, kind, unit, help)
-#define CONVERGENCE_LINE(field, name, kind, unit, help) \
-    LINE(sl_percentiles, field, "convergence_lag_ns" name, kind, unit, help)
-#define STATE_AGE_LINE(field, name, kind, unit, help) \
-    LINE(sl_percentiles, field, "state_age_ns" name, kind, unit, help)
 
 static const struct line engine_lines[] = {SL_ENGINE_METRICS(ENGINE_LINE)};
 static const struct line key_lines[] = {SL_KEY_METRICS(KEY_LINE)};
 static const struct line traffic_lines[] = {SL_TRAFFIC_METRICS(COUNTER_LINE)};
 static const struct line class_lines[] = {SL_CLASS_METRICS(COUNTER_LINE)};
 static const struct line worker_lines[] = {SL_WORKER_METRICS(WORKER_LINE)};
-static const struct line probe_rtt_lines[] = {SL_PERCENTILE_METRICS(PROBE_RTT_LINE)};
-static const struct line convergence_lines[] = {SL_PERCENTILE_METRICS(CONVERGENCE_LINE)};
-static const struct line state_age_lines[] = {SL_PERCENTILE_METRICS(STATE_AGE_LINE)};
+
+#define TIMES_LINE(...) LINE(sl_times, __VA_ARGS__)
+#define HISTOGRAM(constant, name, help) \
+    {name "_buckets.count", help, {SL_PERCENTILE_METRICS(TIMES_LINE, name "_ns")}},
+static const struct histogram {
+    const char *buckets_name, *help;
+    struct line lines[SL_PERCENTILE_COUNT];
+} histograms[] = {SL_HISTOGRAMS(HISTOGRAM)};
 
 struct showing {
     sl_metric_fn show;
@@ -72,20 +71,21 @@ static void show_drops(const struct showing *to, const struct sl_counters *count
     }
 }
 
-static void show_buckets(const struct showing *to, const char *name, const char *help,
-                         const struct sl_buckets *buckets)
+static void show_times(const struct showing *to, const struct histogram *h,
+                       const struct sl_times *times)
 {
     static const uint64_t bounds_ns[SL_BUCKETS] = {SL_BUCKET_BOUNDS};
+    SHOW(to, h->lines, times);
     for (uint32_t i = 0; i < SL_BUCKETS; i++) {
         char bound[24];
         snprintf(bound, sizeof(bound), "%" PRIu64, bounds_ns[i]);
-        struct sl_metric metric = {.name = name,
+        struct sl_metric metric = {.name = h->buckets_name,
                                    .unit = "",
-                                   .help = help,
+                                   .help = h->help,
                                    .kind = SL_METRIC_COUNTER,
                                    .label = "up_to_ns",
                                    .item = bound,
-                                   .value = buckets->up_to[i]};
+                                   .value = times->up_to[i]};
         to->show(to->context, &metric);
     }
 }
@@ -96,16 +96,8 @@ void sl_metrics_show(const struct sl_node_stats *stats, sl_metric_fn show, void 
     SHOW(&to, engine_lines, &stats->engine);
     SHOW(&to, key_lines, &stats->keys);
     SHOW(&to, traffic_lines, &stats->counters);
-    SHOW(&to, probe_rtt_lines, &stats->probe_rtt);
-    SHOW(&to, convergence_lines, &stats->convergence);
-    SHOW(&to, state_age_lines, &stats->state_age);
-    show_buckets(&to, "probe_rtt_buckets.count", "time from a PING to its answer",
-                 &stats->probe_rtt_buckets);
-    show_buckets(&to, "convergence_lag_buckets.count",
-                 "time from a change until another member has the same view",
-                 &stats->convergence_buckets);
-    show_buckets(&to, "state_age_buckets.count", "age of a value of soft state when it arrived",
-                 &stats->state_age_buckets);
+    for (uint32_t i = 0; i < SL_HISTOGRAM_COUNT; i++)
+        show_times(&to, &histograms[i], &stats->times[i]);
     show_drops(&to, &stats->counters);
     to.label = "class";
     for (uint32_t i = 0; i < SL_CLASS_COUNT; i++) {

@@ -25,6 +25,11 @@ struct sl_metric {
 /* Reads the engine's figures, and leaves those that its host knows at 0. Any thread. */
 void sl_metrics_read(const struct sl_engine *engine, struct sl_node_stats *stats);
 
+/* One of the engine's histograms; NULL: it has none of this kind. */
+const struct sl_histogram *sl_metrics_histogram(const struct sl_engine *engine,
+                                                enum sl_node_histogram which);
+struct sl_times sl_metrics_times(const struct sl_histogram *h);
+
 /* Adds counters that another thread writes to a sum. Both are structs with only uint64_t fields. */
 void sl_metrics_add(void *sum, const void *counters, size_t bytes);
 
@@ -36,7 +41,7 @@ typedef void (*sl_metric_fn)(void *context, const struct sl_metric *metric);
     (0 SL_ENGINE_METRICS(SL_METRIC_ONE) SL_KEY_METRICS(SL_METRIC_ONE)       \
          SL_TRAFFIC_METRICS(SL_METRIC_ONE) +                                \
      SL_CLASS_COUNT * (0 SL_CLASS_METRICS(SL_METRIC_ONE)) + SL_DROP_COUNT + \
-     3 * (0 SL_PERCENTILE_METRICS(SL_METRIC_ONE)) + 3 * SL_BUCKETS +        \
+     SL_HISTOGRAM_COUNT * (SL_PERCENTILE_COUNT + SL_BUCKETS) +              \
      SL_WORKERS_MAX * (0 SL_WORKER_METRICS(SL_METRIC_ONE)))
 
 /* The figures of one item follow each other, and so do the items of one label. */

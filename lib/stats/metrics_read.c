@@ -13,9 +13,10 @@ void sl_metrics_add(void *sum, const void *counters, size_t bytes)
         to[i] += __atomic_load_n(&from[i], __ATOMIC_RELAXED);
 }
 
-static struct sl_percentiles percentiles(const struct sl_histogram *h)
+struct sl_times sl_metrics_times(const struct sl_histogram *h)
 {
-    return (struct sl_percentiles){
+    static const uint64_t bounds[SL_BUCKETS] = {SL_BUCKET_BOUNDS};
+    struct sl_times times = {
         .count = sl_histogram_total(h),
         .p50_ns = sl_histogram_percentile(h, 50),
         .p90_ns = sl_histogram_percentile(h, 90),
@@ -24,14 +25,18 @@ static struct sl_percentiles percentiles(const struct sl_histogram *h)
         .max_ns = sl_histogram_max(h),
         .sum_ns = sl_histogram_sum(h),
     };
+    sl_histogram_count_up_to(h, bounds, SL_BUCKETS, times.up_to);
+    return times;
 }
 
-static struct sl_buckets buckets(const struct sl_histogram *h)
+const struct sl_histogram *sl_metrics_histogram(const struct sl_engine *engine,
+                                                enum sl_node_histogram which)
 {
-    static const uint64_t bounds[SL_BUCKETS] = {SL_BUCKET_BOUNDS};
-    struct sl_buckets b;
-    sl_histogram_count_up_to(h, bounds, SL_BUCKETS, b.up_to);
-    return b;
+    const struct sl_histogram *const all[SL_HISTOGRAM_COUNT] = {
+        [SL_HISTOGRAM_PROBE_RTT] = sl_engine_probe_rtt(engine),
+        [SL_HISTOGRAM_CONVERGENCE] = sl_engine_convergence(engine),
+        [SL_HISTOGRAM_STATE_AGE] = sl_engine_state_age(engine)};
+    return all[which];
 }
 
 void sl_metrics_read(const struct sl_engine *engine, struct sl_node_stats *stats)
@@ -39,12 +44,9 @@ void sl_metrics_read(const struct sl_engine *engine, struct sl_node_stats *stats
     memset(stats, 0, sizeof(*stats));
     sl_metrics_add(&stats->engine, sl_engine_stats(engine), sizeof(stats->engine));
     sl_metrics_add(&stats->counters, sl_engine_counters(engine), sizeof(stats->counters));
-    stats->probe_rtt = percentiles(sl_engine_probe_rtt(engine));
-    stats->convergence = percentiles(sl_engine_convergence(engine));
-    stats->probe_rtt_buckets = buckets(sl_engine_probe_rtt(engine));
-    stats->convergence_buckets = buckets(sl_engine_convergence(engine));
-    if (sl_engine_state_age(engine) != NULL) {
-        stats->state_age = percentiles(sl_engine_state_age(engine));
-        stats->state_age_buckets = buckets(sl_engine_state_age(engine));
+    for (enum sl_node_histogram which = 0; which < SL_HISTOGRAM_COUNT; which++) {
+        const struct sl_histogram *h = sl_metrics_histogram(engine, which);
+        if (h != NULL)
+            stats->times[which] = sl_metrics_times(h);
     }
 }

@@ -19,6 +19,7 @@ cli_sources = files(
   'facts.c',
   'fail.c',
   'get.c',
+  'hdr_file.c',
   'health.c',
   'info.c',
   'item.c',
@@ -56,8 +57,8 @@ cli_sources = files(
   'watch.c',
 )
 libsl_cli = static_library('sl_cli', cli_sources, include_directories: root_inc,
-  dependencies: [dep_authority, dep_ports_plain, dep_jansson])
+  dependencies: [dep_authority, dep_ports_plain, dep_jansson, dep_zlib])
 dep_cli = declare_dependency(link_with: libsl_cli, include_directories: root_inc,
-  dependencies: [dep_authority, dep_ports_plain, dep_jansson, cc.find_library('m')])
+  dependencies: [dep_authority, dep_ports_plain, dep_jansson, dep_zlib, cc.find_library('m')])
 # Beside the library, because commands of other rooms are among them.
 cli_commands = files('commands.c')

@@ -6,8 +6,10 @@
 
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
+#include "ports/cli/hdr_file.h"
 #include "ports/cli/stats.h"
 #include "ports/control/sanitize.h"
+#include "ports/control/times.h"
 
 uint64_t sl_stats_value(const struct sl_stats_read *read, const char *name, const char *item)
 {
@@ -104,20 +106,76 @@ static int read_twice(struct sl_cli *cli, double interval_s, struct sl_stats_rea
     return code;
 }
 
-static const struct option options[] = {{"interval", required_argument, NULL, 'i'}, SL_CLI_OPTIONS};
+/* ---- histograms ---- */
+
+static int fetch_histogram(struct sl_cli *cli, uint32_t which, struct sl_histogram *into)
+{
+    const struct sl_control_histogram asked = {which};
+    bool more = true;
+    int code = sl_cli_send(cli, SL_CONTROL_HISTOGRAM, &asked, sizeof(asked));
+    while (code == SL_CLI_OK && more) {
+        struct sl_control_slot slot;
+        code = sl_cli_receive(cli, &slot, sizeof(slot), &more);
+        if (code == SL_CLI_OK && more)
+            sl_histogram_record_n(into, slot.up_to_ns, slot.count);
+    }
+    return code;
+}
+
+static int save_histograms(struct sl_cli *cli, const char *path)
+{
+#define ENTRY(constant, name, help) {name, NULL},
+    struct sl_hdr_entry entries[SL_HISTOGRAM_COUNT] = {SL_HISTOGRAMS(ENTRY)};
+    struct sl_histogram *all[SL_HISTOGRAM_COUNT] = {NULL};
+    struct sl_node_info info;
+    bool more;
+    int code = sl_cli_open(cli);
+    if (code == SL_CLI_OK)
+        code = sl_cli_send(cli, SL_CONTROL_INFO, NULL, 0);
+    if (code == SL_CLI_OK)
+        code = sl_cli_receive(cli, &info, sizeof(info), &more);
+    for (uint32_t i = 0; code == SL_CLI_OK && i < SL_HISTOGRAM_COUNT; i++) {
+        entries[i].histogram = all[i] = sl_times_histogram();
+        code = all[i] != NULL ? fetch_histogram(cli, i, all[i])
+                              : sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
+    }
+    sl_control_client_close(&cli->client);
+    const int error = code != SL_CLI_OK ? 0
+                                        : sl_hdr_save(path, entries, SL_HISTOGRAM_COUNT,
+                                                      (double)info.uptime_ns / 1e9);
+    for (uint32_t i = 0; i < SL_HISTOGRAM_COUNT; i++)
+        free(all[i]);
+    return error == 0
+               ? code
+               : sl_cli_fail(cli, SL_CLI_REFUSED, "cannot write %s: %s", path, strerror(-error));
+}
+
+/* ---- the command ---- */
+
+static const struct option options[] = {{"interval", required_argument, NULL, 'i'},
+                                        {"hdr", required_argument, NULL, 'H'},
+                                        SL_CLI_OPTIONS};
 
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
     static struct sl_stats_read before, after; /* larger than a stack should hold */
     double interval_s = 1;
-    char *end = NULL;
-    while (sl_cli_next_option(cli, argc, argv) != -1) {
+    char *end = NULL, *hdr = NULL;
+    for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;) {
+        if (option == 'H') {
+            hdr = optarg;
+            continue;
+        }
         interval_s = strtod(optarg, &end);
         if (end == optarg || *end != '\0' || !(interval_s >= 0.001 && interval_s <= 86400))
             sl_cli_usage(cli, "--interval '%s' is not between 0.001 and 86400 seconds", optarg);
     }
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+    if (hdr != NULL && !sl_hdr_path_is_good(hdr))
+        sl_cli_usage(cli, "--hdr '%s' must end in " SL_HDR_ENDINGS, hdr);
+    if (hdr != NULL)
+        return save_histograms(cli, hdr);
     int code = read_twice(cli, interval_s, &before, &after);
     if (code != SL_CLI_OK)
         return code;
@@ -134,7 +192,9 @@ const struct sl_cli_command sl_cli_stats = {
     .name = "stats",
     .arguments = "",
     .summary = "Shows traffic, drops, suspicions, latencies and load.",
-    .help = "  --interval S   seconds between the two reads that rates come from (1)\n",
+    .help = "  --interval S   seconds between the two reads that rates come from (1)\n"
+            "  --hdr FILE     instead writes all times since the start, for HdrHistogram:\n"
+            "                 to FILE.hgrm the packets' latency, to FILE.hlog all histograms\n",
     .options = options,
     .run = run,
 };

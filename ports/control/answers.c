@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ports/control/times.h"
+
 _Static_assert(SL_METRICS_MAX <= SL_CONTROL_METRICS, "raise SL_CONTROL_METRICS and the version");
 
 /* Callers pass zeroed structs to the node, so that clients never get uninitialized memory. */
@@ -100,6 +102,24 @@ void sl_control_answer_stats(struct sl_control_session *s, const struct sl_node_
         sl_metrics_show(&stats, put_metric, &stream);
     struct sl_control_moment moment = {.time_ns = stats.time_ns};
     answer_one(s, id, error, &moment, sizeof(moment));
+}
+
+void sl_control_answer_histogram(struct sl_control_session *s, const struct sl_node_access *node,
+                                 uint32_t id, const void *payload)
+{
+    struct sl_control_histogram asked;
+    memcpy(&asked, payload, sizeof(asked));
+    struct sl_histogram *h = sl_times_histogram();
+    const int error = asked.which >= SL_HISTOGRAM_COUNT ? -EINVAL : h == NULL ? -ENOMEM : 0;
+    if (error == 0)
+        node->histogram(node->context, (enum sl_node_histogram)asked.which, h);
+    for (uint32_t i = 0; error == 0 && i < h->slots; i++) {
+        const struct sl_control_slot slot = {sl_histogram_slot_high(h, i),
+                                             sl_histogram_count(h, i)};
+        put_items(s, id, &slot, sizeof(slot), slot.count > 0);
+    }
+    sl_control_session_respond(s, id, error);
+    free(h);
 }
 
 void sl_control_answer_keys(struct sl_control_session *s, const struct sl_node_access *node,

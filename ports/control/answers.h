@@ -14,7 +14,7 @@ typedef void sl_control_answer(struct sl_control_session *session,
 sl_control_answer sl_control_answer_info, sl_control_answer_stats, sl_control_answer_members,
     sl_control_answer_seeds, sl_control_answer_aggregate, sl_control_answer_keys,
     sl_control_answer_facts, sl_control_answer_authority, sl_control_answer_bfd,
-    sl_control_answer_neighbours, sl_control_answer_owners;
+    sl_control_answer_histogram, sl_control_answer_neighbours, sl_control_answer_owners;
 
 /* Writes a figure as clients get it. */
 void sl_control_write_metric(const struct sl_metric *metric, struct sl_control_metric *out);

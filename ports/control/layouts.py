@@ -27,7 +27,7 @@ def read_with_includes(path, seen):
 
 ALL = read_with_includes(FOLDER / "protocol.h", set())
 VALUES = dict(re.findall(r"^#define (SL_\w+) +(\(.*?\)|\S+)", ALL, re.M))
-LISTS = {name: re.findall(r'X\((?:\d+, )?(\w+),[\s\\]*"([^"]*)"\)', rows) for name, rows in re.findall(r"^#define (SL_\w+)\(X\)(.*?[^\\])\n", ALL, re.M | re.S)}
+LISTS = {name: re.findall(r'X\((?:\d+, )?(\w+),[\s\\]*"([^"]*)"(?:,[\s\\]*"[^"]*")?\)', rows) for name, rows in re.findall(r"^#define (SL_\w+)\(X\)(.*?[^\\])\n", ALL, re.M | re.S)}
 NUMBERS = {name: re.findall(r"X\((\d+),", rows) for name, rows in re.findall(r"^#define (SL_\w+)\(X\)(.*?[^\\])\n", ALL, re.M | re.S)}  # of lists with gaps
 
 

@@ -16,7 +16,7 @@
 #include "lib/api/user_event.h"
 
 #define SL_CONTROL_SOCKET            "/run/starling/starling.sock"
-#define SL_CONTROL_VERSION           27u
+#define SL_CONTROL_VERSION           28u
 #define SL_CONTROL_MAGIC             0x4c525453u /* "STRL" on little-endian machines */
 #define SL_CONTROL_REQUEST_BYTES_MAX 16384u      /* payload of a request */
 #define SL_CONTROL_PAGE_MEMBERS      96u         /* most in one answer to MEMBERS */
@@ -62,6 +62,7 @@ enum sl_control_type {
     SL_CONTROL_RELOAD = 30,     /* -> struct sl_node_reloaded */
     SL_CONTROL_OWNERS = 31,     /* -> stream of struct sl_node_owner */
     SL_CONTROL_MOVE = 32, /* struct sl_node_move; OWNERS then shows whether the group has moved */
+    SL_CONTROL_HISTOGRAM = 33, /* struct sl_control_histogram -> stream of struct sl_control_slot */
     SL_CONTROL_TYPES
 };
 
@@ -134,6 +135,16 @@ struct sl_control_sampled {
     char zone[SL_ZONE_BYTES_MAX + 1]; /* empty: all members */
 };
 
+struct sl_control_histogram {
+    uint32_t which; /* enum sl_node_histogram */
+};
+
+/* A slot of a histogram that is not empty. */
+struct sl_control_slot {
+    uint64_t up_to_ns; /* the longest time that it stands for */
+    uint64_t count;
+};
+
 #ifdef __cplusplus
 /* If one of these fails, correct it, and raise SL_CONTROL_VERSION. */
 #define SL_CONTROL_SIZE(type, bytes) static_assert(sizeof(struct type) == (bytes), #type)
@@ -146,6 +157,8 @@ SL_CONTROL_SIZE(sl_control_hello, 16);
 SL_CONTROL_SIZE(sl_control_page, 16);
 SL_CONTROL_SIZE(sl_control_metric, 176);
 SL_CONTROL_SIZE(sl_control_moment, 8);
+SL_CONTROL_SIZE(sl_control_histogram, 4);
+SL_CONTROL_SIZE(sl_control_slot, 16);
 SL_CONTROL_SIZE(sl_control_events, 16);
 SL_CONTROL_SIZE(sl_control_state_key, 128);
 SL_CONTROL_SIZE(sl_control_state, 144);

@@ -108,6 +108,7 @@ static const struct {
     [SL_CONTROL_HELLO] = {sizeof(struct sl_control_hello), answer_hello},
     [SL_CONTROL_INFO] = {0, sl_control_answer_info},
     [SL_CONTROL_STATS] = {0, sl_control_answer_stats},
+    [SL_CONTROL_HISTOGRAM] = {sizeof(struct sl_control_histogram), sl_control_answer_histogram},
     [SL_CONTROL_MEMBERS] = {sizeof(struct sl_control_page), sl_control_answer_members},
     [SL_CONTROL_EVENTS] = {sizeof(struct sl_control_events), answer_events},
     [SL_CONTROL_SEEDS] = {0, sl_control_answer_seeds},

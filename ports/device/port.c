@@ -97,14 +97,12 @@ static void choose_offloads(struct sl_port *port, const struct sl_port_config *c
         conf->rxmode.offloads |= rx;
         port->rx_checksum = true;
     }
-    uint64_t tx = RTE_ETH_TX_OFFLOAD_MULTI_SEGS;
-    if (has_hardware(config))
-        tx |= RTE_ETH_TX_OFFLOAD_IPV4_CKSUM | RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
-    tx &= info->tx_offload_capa;
+    /* No chained mbufs: they take many drivers off their fastest transmit path. */
+    const uint64_t sums = RTE_ETH_TX_OFFLOAD_IPV4_CKSUM | RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
+    const uint64_t tx = has_hardware(config) ? sums & info->tx_offload_capa : 0;
     conf->txmode.offloads = tx;
     port->tx_checksum_ipv4 = tx & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM;
     port->tx_checksum_udp = tx & RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
-    port->multi_segment = tx & RTE_ETH_TX_OFFLOAD_MULTI_SEGS;
 }
 
 static uint16_t first_set(uint16_t wanted, uint16_t preferred)

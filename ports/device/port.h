@@ -48,7 +48,6 @@ struct sl_port {
     bool rx_checksum;        /* the device marks bad IPv4 and UDP checksums */
     bool tx_checksum_ipv4;   /* the device fills in the IPv4 header checksum */
     bool tx_checksum_udp;    /* the device fills in the UDP checksum */
-    bool multi_segment;      /* the device sends chained mbufs */
     struct sl_spread spread; /* which queue an answer will come to */
     bool keeps_mbufs; /* the driver does not give its buffers back on close (af_xdp's fill ring), so
                          the pool is then not whole */

@@ -55,10 +55,9 @@ constexpr uint64_t SUMS_TX = RTE_ETH_TX_OFFLOAD_IPV4_CKSUM | RTE_ETH_TX_OFFLOAD_
 TEST_F(AttachPort, HasTheNodesChecksumsIfItWasSetUpForThat)
 {
     queue.rx_offloads = SUMS_RX | RTE_ETH_RX_OFFLOAD_VLAN_STRIP;
-    queue.tx_offloads = SUMS_TX | RTE_ETH_TX_OFFLOAD_MULTI_SEGS;
+    queue.tx_offloads = SUMS_TX;
     const sl_port &port = read();
     EXPECT_TRUE(port.rx_checksum && port.tx_checksum_ipv4 && port.tx_checksum_udp);
-    EXPECT_TRUE(port.multi_segment);
 }
 
 TEST_F(AttachPort, ThatChecksOnlyOneOfBothSumsChecksNone)
@@ -66,27 +65,19 @@ TEST_F(AttachPort, ThatChecksOnlyOneOfBothSumsChecksNone)
     queue.rx_offloads = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM;
     const sl_port &port = read();
     EXPECT_FALSE(port.rx_checksum || port.tx_checksum_ipv4 || port.tx_checksum_udp);
-    EXPECT_FALSE(port.multi_segment);
-}
-
-TEST_F(AttachPort, ThatFreesFastGetsNoSharedSegments)
-{
-    queue.rx_pool = nullptr; /* some drivers have several */
-    queue.tx_offloads = SUMS_TX | RTE_ETH_TX_OFFLOAD_MULTI_SEGS | RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE;
-    EXPECT_FALSE(read().multi_segment);
 }
 
 /* The node cannot know what the program's transmit function does with offloads. */
 TEST_F(AttachPort, OfAProgramThatSendsItselfGetsWholePackets)
 {
-    queue.tx_offloads = SUMS_TX | RTE_ETH_TX_OFFLOAD_MULTI_SEGS;
+    queue.tx_offloads = SUMS_TX;
     options[0].workers = 2; /* and one queue */
     options[0].context = &options[0].port_id;
     options[0].transmit = [](void *port, uint16_t, rte_mbuf **packets, uint16_t count) {
         return rte_eth_tx_burst(*static_cast<uint16_t *>(port), 0, packets, count);
     };
     const sl_port &port = read();
-    EXPECT_FALSE(port.tx_checksum_ipv4 || port.tx_checksum_udp || port.multi_segment);
+    EXPECT_FALSE(port.tx_checksum_ipv4 || port.tx_checksum_udp);
 }
 
 TEST_F(Attach, RegistersTheThreadOfAProgramThatHasNoRcu)

@@ -41,6 +41,12 @@ static int stats(void *context, struct sl_node_stats *out)
     return 0;
 }
 
+static void histogram(void *context, enum sl_node_histogram which, struct sl_histogram *into)
+{
+    (void)context;
+    sl_histogram_record(into, 1000 * (uint64_t)which);
+}
+
 static int members(void *context, uint64_t after_id, struct sl_member_info *out, uint32_t count)
 {
     uint32_t copied = 0;
@@ -281,6 +287,7 @@ static void begin(void)
                                                .authority = authority,
                                                .bfd = bfd,
                                                .neighbours = neighbours,
+                                               .histogram = histogram,
                                                .capture = capture,
                                                .captured = captured,
                                                .capture_end = capture_end,

@@ -163,6 +163,7 @@ export class Cluster {
       ...{ schema: 1, interval_s: 1, classes, drops, workers, neighbours, view: { unequal_share: 0.004 * (1 + wave) } },
       owners: { groups: 1 },
       ...{
+        packet_latency_ns: percentiles(1_503),
         probe_rtt_ns: percentiles(71_679),
         convergence_lag_ns: percentiles(11_862_015),
         probe_rtt_buckets: buckets(25_000),

@@ -3,6 +3,9 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include <fstream>
+#include <sstream>
+
 #include "ports/control/protocol.h"
 #include "tests/unit/cli_fixture.h"
 
@@ -18,6 +21,31 @@ json_int_t number_at(const json_t *object, const std::string &path)
     if (dot != std::string::npos)
         return number_at(value, path.substr(dot + 1));
     return json_is_integer(value) ? json_integer_value(value) : -1;
+}
+
+TEST_F(Cli, StatsWriteThePacketsLatencyAsPercentilesOfHdrHistogram)
+{
+    const std::string path = testing::TempDir() + std::to_string(getpid()) + ".hgrm";
+    serve();
+    ASSERT_EQ(run({"stats", "--hdr", path}), 0) << err_;
+    std::stringstream text;
+    text << std::ifstream(path).rdbuf();
+    unlink(path.c_str());
+    EXPECT_EQ(text.str(), "       Value     Percentile TotalCount 1/(1-Percentile)\n\n"
+                          "       0.100 0.250000000000          1           1.33\n"
+                          "       2.047 1.000000000000          4\n"
+                          "#[Mean    =        1.558, StdDeviation   =        0.842]\n"
+                          "#[Max     =        2.047, Total count    =            4]\n"
+                          "#[Buckets =           40, SubBuckets     =          256]\n");
+}
+
+TEST_F(Cli, StatsRefuseAHistogramFileOfUnknownKindOrPlace)
+{
+    serve();
+    EXPECT_EQ(run({"stats", "--hdr", "latency.txt"}), 2);
+    EXPECT_NE(err_.find("must end in .hgrm"), std::string::npos) << err_;
+    EXPECT_EQ(run({"stats", "--hdr", "/nowhere/latency.hlog"}), 1);
+    EXPECT_NE(err_.find("cannot write /nowhere/latency.hlog"), std::string::npos) << err_;
 }
 
 // Programs read these: a key may be added, but none may go or change its place.
@@ -240,7 +268,7 @@ TEST_F(Cli, StateIsSummedUpByInfoAndStats)
     fake_.next_stats.engine.state_bytes = 340;
     fake_.next_stats.engine.state_ahead = 2;
     fake_.next_stats.counters.drops[SL_DROP_STATE_FULL] = 5;
-    fake_.next_stats.state_age = {9, 3000000, 0, 40000000, 0, 0, 0};
+    fake_.next_stats.times[SL_HISTOGRAM_STATE_AGE] = {9, 3000000, 0, 40000000, 0, 0, 0, {}};
     const std::string age = "by wall clocks, half came within 3.00 ms and 99 % within 40.00 ms; 2 "
                             "of 11 had a future time";
     serve();

@@ -31,6 +31,10 @@ class FakeNode
         node_.context = this;
         node_.info = [](void *c, struct sl_node_info *info) { return self(c)->info(info); };
         node_.stats = [](void *c, struct sl_node_stats *stats) { return self(c)->stats(stats); };
+        node_.histogram = [](void *, sl_node_histogram which, sl_histogram *into) {
+            sl_histogram_record_n(into, 100, which + 1);
+            sl_histogram_record_n(into, 2047, 3);
+        };
         node_.refused = [](void *c, enum sl_drop reason, struct sl_endpoint *from,
                            uint16_t *key_id) {
             *key_id = self(c)->refused_key_id;
@@ -389,7 +393,8 @@ class FakeNode
         stats->engine.path_round_trip_ns = 1500000;
         stats->engine.path_lost_permille = 20;
         stats->engine.deaths_refuted = 2;
-        stats->probe_rtt = {9, 1000, 2000, 3000, 4000, 5000, 9000};
+        const uint64_t round_trips[] = {9, 1000, 2000, 3000, 4000, 5000, 9000}; // not its buckets
+        memcpy(&stats->times[SL_HISTOGRAM_PROBE_RTT], round_trips, sizeof(round_trips));
         stats->worker_count = 1;
         stats->workers[0].polls = 1000 * n;
         stats->workers[0].empty_polls = 750 * n;

@@ -148,7 +148,7 @@ TEST(Histogram, ValuesAboveTheHighestAreClampedAndCounted)
     EXPECT_EQ(sl_histogram_total(a.h), 3u);
     EXPECT_EQ(sl_histogram_clamped(a.h), 2u);
     EXPECT_EQ(sl_histogram_count(a.h, 3054), 3u);
-    EXPECT_EQ(sl_histogram_merge(b.h, a.h), 0);
+    sl_histogram_merge(b.h, a.h);
     EXPECT_EQ(sl_histogram_clamped(b.h), 2u);
 }
 
@@ -159,7 +159,7 @@ TEST(Histogram, MergingAddsAndResettingEmpties)
         sl_histogram_record(i % 2 ? a.h : b.h, i * i * i);
         sl_histogram_record(both.h, i * i * i);
     }
-    ASSERT_EQ(sl_histogram_merge(a.h, b.h), 0);
+    sl_histogram_merge(a.h, b.h);
     for (uint32_t slot = 0; slot < a.h->slots; slot++)
         ASSERT_EQ(sl_histogram_count(a.h, slot), sl_histogram_count(both.h, slot));
     sl_histogram_record(a.h, UINT64_MAX);
@@ -168,12 +168,15 @@ TEST(Histogram, MergingAddsAndResettingEmpties)
     EXPECT_EQ(sl_histogram_clamped(a.h), 0u);
 }
 
-TEST(Histogram, MergingAnotherConfigurationIsRefused)
+TEST(Histogram, MergingIntoAFinerOneKeepsThePercentiles)
 {
-    Histogram a(second), b(ten_seconds);
-    sl_histogram_record(b.h, 5);
-    EXPECT_EQ(sl_histogram_merge(a.h, b.h), -EINVAL);
-    EXPECT_EQ(sl_histogram_total(a.h), 0u);
+    Histogram fine(second), coarse({1000, 1000000000, 2});
+    for (uint64_t i = 1; i <= 1000; i++)
+        sl_histogram_record_n(coarse.h, i * i * 97, i % 3);
+    sl_histogram_merge(fine.h, coarse.h);
+    EXPECT_EQ(sl_histogram_total(fine.h), 1000u);
+    for (double p : {1.0, 50.0, 99.0, 100.0})
+        EXPECT_EQ(sl_histogram_percentile(fine.h, p), sl_histogram_percentile(coarse.h, p)) << p;
 }
 
 TEST(Histogram, AReaderMergesWhileTheWriterRecords)
@@ -192,7 +195,7 @@ TEST(Histogram, AReaderMergesWhileTheWriterRecords)
     uint64_t before = 0;
     while (before < values) {
         Histogram copy(second);
-        ASSERT_EQ(sl_histogram_merge(copy.h, live.h), 0);
+        sl_histogram_merge(copy.h, live.h);
         uint64_t total = sl_histogram_total(copy.h);
         EXPECT_GE(total, before);
         EXPECT_LE(sl_histogram_percentile(copy.h, 50), sl_histogram_max(copy.h));

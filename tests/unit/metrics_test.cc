@@ -58,12 +58,7 @@ TEST(Metrics, EveryFigureOfANodeIsShownOnce)
     expect(&stats->engine, sizeof(stats->engine));
     expect(&stats->keys, sizeof(stats->keys));
     expect(&stats->counters, sizeof(stats->counters));
-    expect(&stats->probe_rtt, sizeof(stats->probe_rtt));
-    expect(&stats->convergence, sizeof(stats->convergence));
-    expect(&stats->state_age, sizeof(stats->state_age));
-    expect(&stats->probe_rtt_buckets, sizeof(stats->probe_rtt_buckets));
-    expect(&stats->convergence_buckets, sizeof(stats->convergence_buckets));
-    expect(&stats->state_age_buckets, sizeof(stats->state_age_buckets));
+    expect(stats->times, sizeof(stats->times));
     expect(stats->workers, sizeof(stats->workers));
     auto all = shown(*stats);
     for (const auto &[name, value] : all)
@@ -79,13 +74,13 @@ TEST(Metrics, FiguresOfSeveralSayOfWhichTheyAre)
     auto all = shown(*stats);
     EXPECT_EQ(all["probes.started "], stats->engine.probes);
     EXPECT_EQ(all["view.settled_frames "], stats->counters.settled_frames);
-    EXPECT_EQ(all["convergence_lag_ns.p99.9 "], stats->convergence.p999_ns);
+    EXPECT_EQ(all["convergence_lag_ns.p99.9 "], stats->times[SL_HISTOGRAM_CONVERGENCE].p999_ns);
     EXPECT_EQ(all["drops.count CHECKSUM"], stats->counters.drops[SL_DROP_CHECKSUM]);
     EXPECT_EQ(all["classes.tx_bytes soft"], stats->counters.tx_bytes[SL_CLASS_SOFT]);
     EXPECT_EQ(all["workers.busy_ns 1"], stats->workers[1].busy_ns);
-    EXPECT_EQ(all["probe_rtt_buckets.count 10000"], stats->probe_rtt_buckets.up_to[0]);
+    EXPECT_EQ(all["probe_rtt_buckets.count 1000"], stats->times[SL_HISTOGRAM_PROBE_RTT].up_to[0]);
     EXPECT_EQ(all["state_age_buckets.count 60000000000"],
-              stats->state_age_buckets.up_to[SL_BUCKETS - 1]);
+              stats->times[SL_HISTOGRAM_STATE_AGE].up_to[SL_BUCKETS - 1]);
 }
 
 // The socket's texts have bounds, and a client refuses names that it cannot show.

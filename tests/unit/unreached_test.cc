@@ -13,7 +13,7 @@ class UnreachedReporter : public Reporter
     {
         fake_.add_member("me", SL_ALIVE);
         turn(11 * S);
-        stats_.probe_rtt.count = SL_REACH_WATCH_ANSWERS;
+        stats_.times[SL_HISTOGRAM_PROBE_RTT].count = SL_REACH_WATCH_ANSWERS;
         stats_.engine.refutations = SL_REACH_WATCH_ACCUSATIONS;
     }
     bool unreached()
@@ -43,7 +43,7 @@ TEST_F(UnreachedReporter, IsToldOnceWithItsAddressUntilAProbeArrives)
 
 TEST_F(UnreachedReporter, IsNotMeantWhenOwnProbesAreNotAnswered)
 {
-    stats_.probe_rtt.count--;
+    stats_.times[SL_HISTOGRAM_PROBE_RTT].count--;
     turn(12 * S);
     EXPECT_FALSE(unreached());
 }
@@ -59,7 +59,7 @@ TEST_F(UnreachedReporter, IsNotMeantWhenAProbeArrivedMeanwhile)
 {
     stats_.counters.pings_answered = 1;
     turn(12 * S);
-    stats_.probe_rtt.count++;
+    stats_.times[SL_HISTOGRAM_PROBE_RTT].count++;
     turn(13 * S);
     EXPECT_FALSE(unreached());
 }

@@ -231,7 +231,7 @@ TEST_F(Web, MetricsAreInTheFormatThatIsAskedFor)
 
 TEST_F(Web, MetricsAreInBaseUnits)
 {
-    fake_.next_stats.probe_rtt_buckets.up_to[6] = 4; /* 1 ms */
+    fake_.next_stats.times[SL_HISTOGRAM_PROBE_RTT].up_to[9] = 4; /* 1 ms */
     serve();
     Client client(at_);
     EXPECT_EQ(client.get("/metrics"), 200);

@@ -31,6 +31,7 @@ export function timesTaken(stats, detections) {
   const at = (share) => sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))];
   const found = { count: sorted.length, half: at(0.5), p90: at(0.9), p99: at(0.99), longest: sorted.at(-1) };
   return [
+    of("From a packet's arrival until its answer leaves", stats.packet_latency_ns),
     of("Round trip of a probe", stats.probe_rtt_ns),
     of("From a change until another node has the same view", stats.convergence_lag_ns),
     { text: "From an accusation until a death", ...found },

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The histogram in which times are added up and passed on. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/api/histogram.h"
+
+/* Returns an empty one for 1 ns to a day, exact to 1 %; free() frees it. NULL: no memory. */
+static inline struct sl_histogram *sl_times_histogram(void)
+{
+    static const struct sl_histogram_config config = {1, 86400000000000, 2};
+    const size_t bytes = (sl_histogram_bytes(&config) | (SL_CACHE_LINE - 1)) + 1;
+    struct sl_arena arena = {(uint8_t *)aligned_alloc(SL_CACHE_LINE, bytes), bytes, 0};
+    if (arena.base != NULL)
+        memset(arena.base, 0, bytes);
+    return sl_histogram_create(&arena, &config);
+}
