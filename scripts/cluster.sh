@@ -50,6 +50,7 @@ all_but() { everyone | grep -vx "$1"; }
 
 # Only the programs that run in a lab: all tests take many times as long.
 install_and_build() {
+    [[ -z ${STARLING_BUILD-} ]] || return 0
     interruptibly "$ROOT/scripts/install-deps"
     say "building (meson, release)"
     interruptibly configure build gcc g++ --buildtype=release

@@ -2,8 +2,9 @@
 # shellcheck shell=bash
 # The nodes of a lab: one starlingd in each namespace, node N named nN at 10.77.0.N. Source it after lab.sh.
 
-STARLINGD=$ROOT/build/starlingd
-STARLING=$ROOT/build/starling
+# STARLING_BUILD names a folder whose programs are built already.
+STARLINGD=${STARLING_BUILD:-$ROOT/build}/starlingd
+STARLING=${STARLING_BUILD:-$ROOT/build}/starling
 NODE_MEMORY_MB=64
 NODE_STOP_SECONDS=5     # how long a node may take to end after SIGTERM
 NODE_START_SECONDS=15   # how long a node may take to open its control socket

@@ -4,9 +4,6 @@
 # a memif socket, between them. Source it after cluster.sh, whose clean-up it uses, with $nodes=1 and $RUN not yet set.
 # shellcheck disable=SC2154  # cluster.sh's choose_memory sets $huge
 
-PAIR_ADDRESS=10.0.0.1   # the generator's members are in 10.0.0.0/8, too
-PAIR_CAP=2000MB         # the measurement is about the path, not about the cap on it
-
 pair_prepare() {
     local side
     RUN=$(mktemp -d "/tmp/starling-$PROGRAM.XXXXXX")
@@ -20,13 +17,11 @@ pair_prepare() {
     read -r first_cpu < <(taskset -pc $$ | sed -E 's/.*: ([0-9]+).*/\1/')
 }
 
-# pair_start PORT IDLE: the node, on the first CPU; the generator takes the last, and sends frames in the clear.
+# pair_start PORT IDLE [OPTION...]: the node, on the first CPU; the generator takes the last.
 pair_start() {
-    local options=(--cluster.name=starling --node.name=node-0000000 "--port.address=$PAIR_ADDRESS/8" --join.seeds=
-        "--workers.idle=$2" "--workers.cpus=$first_cpu" "--protocol.byte_cap=$PAIR_CAP"
-        "--protocol.byte_cap_joining=$PAIR_CAP" "--protocol.byte_cap_seed=$PAIR_CAP" --security.mode=off)
+    local options=(--join.seeds= "--workers.idle=$2" "--workers.cpus=$first_cpu" --protocol.byte_cap=none "${@:3}")
     [[ $1 != memif ]] || options+=("--port.spec=memif:$RUN/memif.sock,role=server")
-    node_start 1 "$1" "$huge" "${options[@]}"
+    node_start 1 "${1/memif/af_packet}" "$huge" "${options[@]}" # the file must be valid by itself
     node_ready 1
 }
 
@@ -38,9 +33,9 @@ without_chatter() {
     }
 }
 
-# pair_generate SPEC [OPTION...]: sets FIGURE to what the generator prints.
+# pair_generate PORT [OPTION...]: sets FIGURE to what the generator prints.
 pair_generate() {
-    local spec=$1
-    shift
-    figure without_chatter ip netns exec "${LAB}2" "$ROOT/build/starling-bench" generate --port "$spec" --to "$PAIR_ADDRESS" --json "$@"
+    local spec=$1:eth0
+    [[ $1 != memif ]] || spec=memif:$RUN/memif.sock,role=client
+    figure without_chatter ip netns exec "${LAB}2" "$STARLING-bench" generate --port "$spec" --config "$RUN/n1.conf" --json "${@:2}"
 }

@@ -12,7 +12,7 @@
 
 #define HEADER_BYTES ((uint32_t)sizeof(struct rte_ether_hdr) + 28)
 
-bool bench_is_ping(const struct rte_mbuf *m)
+static bool is_ping(const struct rte_mbuf *m)
 {
     const struct rte_ether_hdr *ether = rte_pktmbuf_mtod(m, const struct rte_ether_hdr *);
     const struct rte_ipv4_hdr *ip = (const struct rte_ipv4_hdr *)(ether + 1);
@@ -46,24 +46,30 @@ static void turn(struct rte_mbuf *m)
     m->pkt_len = m->data_len;
 }
 
-bool bench_answer_ping(struct rte_mbuf *m, uint64_t word, uint64_t counter)
+bool bench_answer_ping(struct rte_mbuf *m, struct bench_senders *senders, uint64_t counter)
 {
     uint8_t *payload = rte_pktmbuf_mtod(m, uint8_t *) + HEADER_BYTES;
+    const uint8_t *target_ip = payload - sizeof(struct rte_udp_hdr) - 4;
+    const uint32_t bytes = m->data_len - HEADER_BYTES;
     struct sl_header header;
     struct sl_probe_body body;
-    if (sl_header_read(payload, m->data_len - HEADER_BYTES, &header) != SL_WIRE_OK)
+    if (!is_ping(m) || (senders != NULL && !bench_senders_open(senders, payload, bytes)) ||
+        sl_header_read(payload, bytes, &header) != SL_WIRE_OK)
         return false;
     sl_probe_body_read(payload, &body);
-    if (word == 0 && (body.target_word == 0 || !sl_word_is_live(body.target_word)))
+    if (body.target_word == 0 || !sl_word_is_live(body.target_word))
         return false;
-    body.target_word = word != 0 ? word : sl_word_with_status(body.target_word, SL_ALIVE);
+    body.target_word = sl_word_with_status(body.target_word, SL_ALIVE);
     header.type = SL_FRAME_ACK;
     header.sender_id = body.target_id;
-    header.boot_salt = 7;
+    header.boot_salt = BENCH_BOOT_SALT;
     header.counter = counter;
     header.unsettled = 1;
     sl_header_write(payload, &header);
     sl_probe_body_write(payload, &body);
+    if (senders != NULL)
+        bench_senders_seal(senders, bench_member_at(target_ip), payload,
+                           SL_HEADER_BYTES + SL_PROBE_BODY_BYTES);
     turn(m);
     return true;
 }

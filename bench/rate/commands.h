@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The commands of `starling-bench`, each in the file of its name; `lib` in library.c. */
+/* The commands of `starling-bench`, each in the file of its name; `lib` in library.c,
+ * and `sealed` in packet.c. */
 #include "bench/rate/arguments.h"
 
 struct bench_command {
@@ -8,10 +9,9 @@ struct bench_command {
     const struct bench_option *options; /* ends with a nameless entry */
 
     /* Runs once the options are read. argv is the program's, because EAL may have to restart it.
-     *        Returns the exit code: 0; 1 if it could not run or found a fault; 2 for wrong usage.
-     */
+     * Returns the exit code: 0; 1 if it could not run or found a fault; 2 for wrong usage. */
     int (*run)(char **argv);
 };
 
-extern const struct bench_command bench_packet, bench_generate, bench_library, bench_compare,
-    bench_bfd, bench_stages;
+extern const struct bench_command bench_packet, bench_sealed, bench_generate, bench_library,
+    bench_compare, bench_bfd;

@@ -40,15 +40,15 @@ struct comparison {
 
 static struct {
     uint32_t members, records, trial_ms, repetitions;
-    bool sealed, json, no_huge;
+    bool clear, json, no_huge;
 } options = {.members = 10000, .records = 4, .trial_ms = 400, .repetitions = 5};
 
 static const struct bench_option known[] = {
     {"members", BENCH_OPTION_NUMBER, &options.members, BENCH_MEMBERS_MIN, BENCH_MEMBERS_MAX, NULL,
      "members known to Starling"},
     {"records", BENCH_OPTION_NUMBER, &options.records, 0, 24, NULL, "known records in each PING"},
-    {"sealed", BENCH_OPTION_FLAG, &options.sealed, 0, 0, NULL,
-     "Starling and memberlist encrypt with AES-128-GCM"},
+    {"clear", BENCH_OPTION_FLAG, &options.clear, 0, 0, NULL,
+     "Starling and memberlist do not encrypt; by default they use AES-128-GCM"},
     {"trial-ms", BENCH_OPTION_NUMBER, &options.trial_ms, 20, 60000, NULL, "a trial's time"},
     {"repetitions", BENCH_OPTION_NUMBER, &options.repetitions, 1, BENCH_TRIALS_MAX, NULL,
      "trials of each responder"},
@@ -69,12 +69,12 @@ static int run_node(struct comparison *c)
     struct bench_trials trials = {2 * options.trial_ms, 1};
     struct bench_closed closed;
     urcu_qsbr_thread_online();
-    int rc = bench_trial_run(c->node, &trials, &closed);
+    int rc = bench_trial_run(c->node, NULL, &trials, &closed);
     urcu_qsbr_thread_offline();
-    if (rc != 0 || closed.pps[0] <= 0 || closed.floor_pps[0] <= 0)
+    if (rc != 0 || closed.pps[BENCH_NODE][0] <= 0 || closed.pps[BENCH_FLOOR][0] <= 0)
         return -1;
-    note(&c->rows[STARLING], closed.pps[0], 1e9 / closed.pps[0]);
-    note(&c->rows[FLOOR], closed.floor_pps[0], 1e9 / closed.floor_pps[0]);
+    note(&c->rows[STARLING], closed.pps[BENCH_NODE][0], 1e9 / closed.pps[BENCH_NODE][0]);
+    note(&c->rows[FLOOR], closed.pps[BENCH_FLOOR][0], 1e9 / closed.pps[BENCH_FLOOR][0]);
     return 0;
 }
 
@@ -85,13 +85,10 @@ static int run_once(struct comparison *c)
     if (run_node(c) != 0)
         return -1;
     bench_places_go_to_ask(&c->places);
-    /* A node accepts a sealed frame only once, and these PINGs are all identical. */
-    if (!options.sealed) {
-        bench_progress("compare: %s", names[STARLING_UDP]);
-        if (bench_node_peer_run(c->node, &c->ping, c->places.cpu, options.trial_ms, &figure) != 0)
-            return -1;
-        note(&c->rows[STARLING_UDP], figure.acks_per_s, figure.cpu_ns_per_ack);
-    }
+    bench_progress("compare: %s", names[STARLING_UDP]);
+    if (bench_node_peer_run(c->node, &c->ping, c->places.cpu, options.trial_ms, &figure) != 0)
+        return -1;
+    note(&c->rows[STARLING_UDP], figure.acks_per_s, figure.cpu_ns_per_ack);
     bench_progress("compare: a kernel socket");
     if (bench_kernel_peer_run(c->kernel, options.trial_ms, &figure) != 0)
         return -1;
@@ -105,7 +102,7 @@ static int run_once(struct comparison *c)
     return 0;
 }
 
-/* The kernel's responder gets the same PINGs that Starling answers. */
+/* The kernel's responder gets the same PINGs that Starling answers. The copy is not sealed. */
 static void copy_ping(struct comparison *c)
 {
     struct bench_worker *worker = &c->node->workers[0];
@@ -113,7 +110,9 @@ static void copy_ping(struct comparison *c)
     uint32_t header_bytes = bench_header_bytes(false);
     if (m == NULL)
         return;
-    bench_frames_restore(&worker->frames, m);
+    struct bench_frames *frames = &worker->frames, plain = *frames;
+    plain.senders = NULL;
+    bench_frames_draw(&plain, (uint32_t)(bench_frames_of(frames, m) - frames->frames), m);
     const struct rte_ipv4_hdr *ip =
         rte_pktmbuf_mtod_offset(m, const struct rte_ipv4_hdr *, sizeof(struct rte_ether_hdr));
     const struct rte_udp_hdr *udp = (const struct rte_udp_hdr *)(ip + 1);
@@ -148,7 +147,7 @@ static void report(const struct comparison *c)
             json_object_set_new(ratios, names[i], json_real(ratio(c, (enum system)i)));
     }
     bench_json_print(json_pack("{s:s, s:b, s:o, s:o, s:i, s:i, s:i, s:i}", "kind", "compare",
-                               "sealed", (int)options.sealed, "rows", rows, "ratios", ratios,
+                               "sealed", (int)!options.clear, "rows", rows, "ratios", ratios,
                                "members", (int)options.members, "records_per_frame",
                                (int)options.records, "trials", (int)options.repetitions, "trial_ms",
                                (int)options.trial_ms));
@@ -159,7 +158,7 @@ static void print(const struct comparison *c)
     printf(
         "PING answered%s, %u members, %u known records each; median [least .. most] of %u trials "
         "of %u ms\n\n  %-24s %11s  %26s  %8s\n",
-        options.sealed ? ", sealed with AES-128-GCM (except kernel_udp)" : "", options.members,
+        !options.clear ? ", sealed with AES-128-GCM (except kernel_udp)" : "", options.members,
         options.records, options.repetitions, options.trial_ms, "", "acks/s", "CPU ns per ack",
         "ratio");
     for (int i = 0; i < SYSTEMS; i++) {
@@ -201,7 +200,7 @@ static int measure(struct comparison *c, char **argv)
                                     .members = options.members,
                                     .records = options.records,
                                     .in_flight = 1024,
-                                    .suite = options.sealed ? SL_SUITE_AES_128_GCM : 0,
+                                    .suite = !options.clear ? SL_SUITE_AES_128_GCM : 0,
                                     .workers = 1};
     bool hugepages = !options.no_huge;
     if (bench_session_start(argv, &load, 1, &hugepages) != 0)
@@ -220,9 +219,9 @@ static int run(char **argv)
     if (c == NULL || (c->node = calloc(1, sizeof(*c->node))) == NULL)
         return 1;
     c->places = bench_places_find();
-    c->memberlist[0] = bench_memberlist_peer_start(c->places.cpu, true, options.sealed);
+    c->memberlist[0] = bench_memberlist_peer_start(c->places.cpu, true, !options.clear);
     if (c->memberlist[0] != NULL)
-        c->memberlist[1] = bench_memberlist_peer_start(c->places.cpu, false, options.sealed);
+        c->memberlist[1] = bench_memberlist_peer_start(c->places.cpu, false, !options.clear);
     int rc = measure(c, argv);
     for (int i = 0; i < 2; i++)
         bench_memberlist_peer_stop(c->memberlist[i]);

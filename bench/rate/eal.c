@@ -59,8 +59,8 @@ static int choose_lcores(unsigned lcores, char *out, size_t out_bytes)
                 chosen++;
     if (chosen == lcores)
         return 0;
-    fprintf(stderr, "starling-bench: --workers %u: expected at most %u: each takes a CPU\n", lcores,
-            chosen);
+    fprintf(stderr, "starling-bench: %u workers or queues: expected at most %u: each takes a CPU\n",
+            lcores, chosen);
     return -1;
 }
 

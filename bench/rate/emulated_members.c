@@ -30,7 +30,7 @@ struct sl_identity bench_member_identity(const struct bench_members *m, uint32_t
     if (m->v6)
         identity.v6 = bench_member_v6(number);
     identity.name = name;
-    identity.name_bytes = (uint8_t)snprintf(name, BENCH_NAME_BYTES, "node-%07u", number);
+    identity.name_bytes = (uint8_t)snprintf(name, BENCH_NAME_BYTES, "bench-%06u", number);
     identity.zone = "";
     return identity;
 }
@@ -75,14 +75,19 @@ static uint32_t put_claim(const struct bench_members *m, uint32_t number, uint8_
     return sl_record_write_alive(at, room_bytes, m->ids[number], m->words[number], &identity);
 }
 
+uint32_t bench_member_put_refuted(const struct bench_members *m, uint32_t number, uint8_t *at,
+                                  uint32_t room_bytes)
+{
+    uint64_t accused = sl_word(sl_word_generation(m->words[number]), 0, SL_SUSPECT);
+    uint64_t accuser_id = m->ids[number == 1 ? 2 : 1];
+    return sl_record_write_accusation(at, room_bytes, m->ids[number], accused, accuser_id);
+}
+
 uint32_t bench_member_put_stale(const struct bench_members *m, uint32_t number,
                                 struct sl_prng *random, uint8_t *at, uint32_t room_bytes)
 {
-    if (sl_prng_below(random, 2) != 0)
-        return put_claim(m, number, at, room_bytes);
-    uint64_t accused = sl_word(BENCH_GENERATION + number, 0, SL_SUSPECT);
-    uint64_t accuser_id = m->ids[number == 1 ? 2 : 1];
-    return sl_record_write_accusation(at, room_bytes, m->ids[number], accused, accuser_id);
+    return sl_prng_below(random, 2) != 0 ? put_claim(m, number, at, room_bytes)
+                                         : bench_member_put_refuted(m, number, at, room_bytes);
 }
 
 uint32_t bench_member_put_novel(struct bench_members *m, uint32_t number, uint8_t *at,

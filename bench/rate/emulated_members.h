@@ -12,7 +12,7 @@
 
 #define BENCH_MEMBERS_MIN 1000
 #define BENCH_MEMBERS_MAX 1000000
-#define BENCH_NAME_BYTES  16 /* room for "node-0000000" and a zero */
+#define BENCH_NAME_BYTES  16 /* room for "bench-000000" and a zero */
 
 struct bench_members {
     struct sl_cluster cluster;
@@ -26,11 +26,18 @@ struct bench_members {
 /* Members begin their life at this time, and have refuted once, so that old accusations exist. */
 #define BENCH_GENERATION 1800000000ull
 
+#define BENCH_BOOT_SALT 7
+
 /* 0, or -1 after one line on stderr. */
 int bench_members_create(struct bench_members *m, const char *cluster, uint32_t count, bool v6);
 void bench_members_destroy(struct bench_members *m);
 
 struct sl_endpoint bench_member_v4(uint32_t number);
+/* The number of the member with this IPv4 address. */
+static inline uint32_t bench_member_at(const uint8_t ip[4])
+{
+    return (ip[1] - 1u) << 16 | (uint32_t)ip[2] << 8 | ip[3];
+}
 struct sl_endpoint bench_member_v6(uint32_t number);
 
 /* The identity points into `name`. It has an IPv6 address only if the cluster uses IPv6. */
@@ -43,9 +50,11 @@ static inline uint32_t bench_member_draw(const struct bench_members *m, struct s
     return 1 + sl_prng_below(random, m->count - 1);
 }
 
-/* Write a record about a member and return its bytes, 0 if there is no room. Stale: the claim that
-   the node holds, or an accusation that was refuted since. Novel: a claim of an incarnation that
-   nobody has seen. */
+/* Write a record about a member and return its bytes, 0 if there is no room. Refuted: an accusation
+   that was refuted since. Stale: that, or the claim that the node holds. Novel: a claim of an
+   incarnation that nobody has seen. */
+uint32_t bench_member_put_refuted(const struct bench_members *m, uint32_t number, uint8_t *at,
+                                  uint32_t room_bytes);
 uint32_t bench_member_put_stale(const struct bench_members *m, uint32_t number,
                                 struct sl_prng *random, uint8_t *at, uint32_t room_bytes);
 uint32_t bench_member_put_novel(struct bench_members *m, uint32_t number, uint8_t *at,

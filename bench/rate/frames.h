@@ -12,15 +12,13 @@
 #include "lib/api/limits.h"
 #include "ports/net/net.h"
 
-/* A probe number's low bits are 1 + the frame's number; the other bits are a counter. */
-#define BENCH_NUMBER_BITS 13
-
 #define BENCH_START_BYTES_MAX (BENCH_ETHER_BYTES + 48 + SL_HEADER_BYTES + SL_SYNC_BODY_BYTES)
 
 struct bench_frame {
     uint64_t counter;
     uint64_t first_id; /* SYNC_REQUEST */
     uint32_t sender;   /* member number */
+    uint32_t place;    /* of the sender in the order in which senders take turns */
     uint32_t probe;
     uint16_t bytes; /* Ethernet frame without check sequence */
     uint16_t records;
@@ -38,7 +36,7 @@ struct bench_frames {
     struct bench_frame *frames; /* by the number in the mbuf */
     uint32_t count;
     uint32_t first, step; /* novel claims are about members first, first + step, ... */
-    uint64_t turn;        /* selects the next sender */
+    uint32_t place;       /* of the next sender */
     uint64_t range_ids;   /* ids that a sync request asks for */
     uint8_t starts[SL_FRAME_TYPE_END][BENCH_START_BYTES_MAX];
     uint8_t (*overwritten)[SL_RUMOUR_BLOCK_BYTES]; /* records, by the frame's number; or NULL */
@@ -74,12 +72,6 @@ void bench_frames_write_news(struct bench_frames *f, struct rte_mbuf *m, uint32_
 /* Repairs the frame in the mbuf, because an answer overwrites its start and its lengths. A PING
    gets a new probe number, like every PING that a node receives. */
 void bench_frames_restore(struct bench_frames *f, struct rte_mbuf *m);
-
-/* The frame's number, from the probe number in a PING or its answer. */
-static inline uint32_t bench_frames_number_of_probe(uint32_t probe)
-{
-    return (probe & ((1u << BENCH_NUMBER_BITS) - 1)) - 1;
-}
 
 /* The frame that an mbuf holds. */
 const struct bench_frame *bench_frames_of(const struct bench_frames *f, const struct rte_mbuf *m);

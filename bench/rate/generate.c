@@ -1,205 +1,353 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <arpa/inet.h>
-#include <jansson.h>
+/* `starling-bench generate`: its options, its trials, and what it prints. */
+#include <err.h>
 #include <rte_eal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "bench/rate/commands.h"
 #include "bench/rate/eal.h"
-#include "bench/rate/emulator.h"
+#include "bench/rate/generator.h"
 #include "bench/rate/progress.h"
+#include "bench/rate/report.h"
 #include "bench/rate/session.h"
 #include "bench/rate/stats.h"
-#include "bench/rate/time_histogram.h"
+#include "dataplane/options/options.h"
+#include "ports/keys/key_file.h"
+#include "ports/seeds/seed.h"
 
-#define MEMORY_MB  64
-#define RESOLVE_MS 10000
+#define AHEAD_LEAST 65536
+#define QUEUE_MB    48
+#define RECORDS     4 /* for a node that is alone */
+#define FEW_SENDERS                                                               \
+    256 /* for one that is not, because more displace its members' replay windows \
+         */
 
 static struct {
-    const char *port, *to, *mac, *cluster, *target;
-    uint32_t members, records, frame_bytes, pps, pause_ms, window, trial_ms, repetitions;
+    const char *port, *config, *to, *from, *mac, *cluster, *keys, *pcap, *floor;
+    uint32_t members, records, frame_bytes, queues, ahead, pps, pause_ms, window, trial_ms,
+        repetitions;
+    struct bench_files files;
     bool search, json, no_huge;
-} options = {.cluster = "starling",
-             .target = "node-0000000",
-             .members = 1000,
-             .records = 4,
-             .window = 256,
+} options = {.members = 10000,
+             .records = UINT32_MAX,
+             .queues = 1,
+             .ahead = 1000000,
+             .window = 512,
              .trial_ms = 1000,
              .repetitions = 5};
 
 static const struct bench_option known[] = {
     {"port", BENCH_OPTION_TEXT, &options.port, 0, 0, NULL,
-     "as starlingd's port.spec: af_packet:eth1, af_xdp:eth1, memif:/run/x.sock,role=server, "
-     "pci:..."},
+     "as starlingd's port.spec: af_packet:eth1, af_xdp:eth1, memif:/run/x.sock, pci:..."},
+    {"config", BENCH_OPTION_TEXT, &options.config, 0, 0, NULL,
+     "a copy of the node's configuration, for its address, UDP port, VLAN, cluster and key file"},
     {"to", BENCH_OPTION_TEXT, &options.to, 0, 0, NULL,
-     "the node's IPv4 address; it must have 10.0.0.0/8 on its link"},
+     "the node's IPv4 or IPv6 address on this link, perhaps with :PORT"},
+    {"cluster", BENCH_OPTION_TEXT, &options.cluster, 0, 0, NULL,
+     "the node's cluster.name (starling)"},
+    {"keys", BENCH_OPTION_TEXT, &options.keys, 0, 0, NULL,
+     "a copy of the node's key file (" SL_KEY_FILE "); none: frames are in the clear"},
+    {"from", BENCH_OPTION_TEXT, &options.from, 0, 0, NULL,
+     "a free address for the generator; by default the one next to the node's"},
     {"mac", BENCH_OPTION_TEXT, &options.mac, 0, 0, NULL,
      "the node's MAC address, for one that answers no ARP (testpmd)"},
-    {"cluster", BENCH_OPTION_TEXT, &options.cluster, 0, 0, NULL, "the node's cluster.name"},
-    {"target", BENCH_OPTION_TEXT, &options.target, 0, 0, NULL, "the node's name"},
-    {"members", BENCH_OPTION_NUMBER, &options.members, 3, BENCH_MEMBERS_MAX, NULL,
-     "emulated members"},
-    {"records", BENCH_OPTION_NUMBER, &options.records, 0, 24, NULL, "records in each PING"},
+    {"members", BENCH_OPTION_NUMBER, &options.members, 2 + BENCH_QUEUES_MAX, BENCH_MEMBERS_MAX,
+     NULL, "invented senders"},
+    {"records", BENCH_OPTION_NUMBER, &options.records, 0, 24, NULL,
+     "records in each PING; 4 for a node that is alone, which then lists the senders as left; else "
+     "only 0"},
     {"frame-bytes", BENCH_OPTION_NUMBER, &options.frame_bytes, BENCH_FRAME_MIN, BENCH_FRAME_MAX,
      NULL, "Ethernet frame with check sequence, padded"},
-    {"pps", BENCH_OPTION_NUMBER, &options.pps, 1, 100000000, NULL,
+    {"queues", BENCH_OPTION_NUMBER, &options.queues, 1, BENCH_QUEUES_MAX, NULL,
+     "queue pairs, each with a CPU"},
+    {"ahead", BENCH_OPTION_NUMBER, &options.ahead, BENCH_BURST, (1u << BENCH_AHEAD_BITS) - 1, NULL,
+     "PINGs in memory that a queue seals before it sends; without --pcap at least 65536"},
+    {"pps", BENCH_OPTION_NUMBER, &options.pps, 1, 1000000000, NULL,
      "PINGs a second, whether or not they are answered; replaces --window"},
     {"pause-ms", BENCH_OPTION_NUMBER, &options.pause_ms, 1, 1000, NULL,
      "one PING at a time, after about this pause; measures how fast the node wakes"},
-    {"window", BENCH_OPTION_NUMBER, &options.window, BENCH_BURST, 2048, NULL, "PINGs in flight"},
+    {"window", BENCH_OPTION_NUMBER, &options.window, BENCH_BURST, 2048, NULL,
+     "PINGs in flight, per queue"},
     {"search", BENCH_OPTION_FLAG, &options.search, 0, 0, NULL,
-     "find the highest rates with loss 0 (NDR) and 0.1 % (PDR)"},
+     "find the highest rates with loss 0 (NDR) and 0.1 % (PDR); latency is then that at half the "
+     "rate"},
     {"trial-ms", BENCH_OPTION_NUMBER, &options.trial_ms, 20, 3600000, NULL, "a trial's time"},
     {"repetitions", BENCH_OPTION_NUMBER, &options.repetitions, 1, BENCH_TRIALS_MAX, NULL, "trials"},
+    BENCH_FILE_OPTIONS(options.files),
+    {"floor", BENCH_OPTION_TEXT, &options.floor, 0, 0, NULL,
+     "the output of a run with --search --json against testpmd's macswap, which --svg draws, too"},
+    {"pcap", BENCH_OPTION_TEXT, &options.pcap, 0, 0, NULL,
+     "sends no load, but writes --ahead PINGs to this file, for TRex or pktgen; each is valid "
+     "once"},
     {"json", BENCH_OPTION_FLAG, &options.json, 0, 0, NULL, "one JSON object"},
     {"no-huge", BENCH_OPTION_FLAG, &options.no_huge, 0, 0, NULL, "use no hugepages"},
     {NULL, BENCH_OPTION_FLAG, NULL, 0, 0, NULL, NULL},
 };
 
+/* ---- trials ---- */
+
 struct outcome {
-    double sent[BENCH_TRIALS_MAX], answered[BENCH_TRIALS_MAX], loss[BENCH_TRIALS_MAX];
-    uint32_t trials;
-    double ndr_pps, pdr_pps;
-    uint64_t echoed;
+    double offered[BENCH_TRIALS_MAX], answered[BENCH_TRIALS_MAX], loss[BENCH_TRIALS_MAX];
+    struct sl_histogram *latency_ns;
+    double latency_s;
+    json_t *search; /* NULL: not searched */
+    bool is_capped;
 };
 
-static double loss_of(const struct bench_flow *flow)
+static double loss_of(struct bench_flow flow)
 {
-    return flow->sent_frames == 0 ? 1 : (double)flow->lost / (double)flow->sent_frames;
+    return flow.offered == 0 ? 0 : 1 - (double)flow.answered / (double)flow.offered;
 }
 
-static double loss_at(void *context, double pps)
+static double loss_at(void *generator, double pps)
 {
-    struct bench_pace pace = {.pps = pps};
-    bench_progress("generate: %.0f a second", pps);
-    struct bench_flow flow = bench_emulator_ping(context, &pace, options.trial_ms);
-    return loss_of(&flow);
+    return loss_of(
+        bench_generator_run(generator, &(struct bench_pace){.pps = pps}, options.trial_ms, NULL));
 }
 
-static void measure(struct bench_emulator *e, struct outcome *o)
+#define FEW 128 /* PINGs in flight that overflow no queue */
+
+/* A node that still runs, and loses such PINGs, refuses them; and the cap is the only reason for
+ * that. It counts the bytes of a second, so short trials may not meet it. */
+static bool is_capped(struct bench_generator *g)
 {
-    struct bench_pace pace = {options.pps, options.pause_ms, options.window};
-    bench_emulator_ping(e, &pace, options.trial_ms / 5 + 1); /* warms up */
-    e->latency_ns = bench_histogram_create();
-    for (; o->trials < options.repetitions; o->trials++) {
-        bench_progress("generate: trial %u of %u", o->trials + 1, options.repetitions);
-        struct bench_flow flow = bench_emulator_ping(e, &pace, options.trial_ms);
-        o->sent[o->trials] = flow.sent;
-        o->answered[o->trials] = flow.answered;
-        o->loss[o->trials] = loss_of(&flow);
-        o->echoed += e->echoed;
+    bench_progress("looking for a byte cap");
+    const struct bench_flow flow =
+        bench_generator_run(g, &(struct bench_pace){.window = FEW}, 1200, NULL);
+    return flow.offered - flow.answered >= FEW && !g->target.is_echo;
+}
+
+static void measure(struct bench_generator *g, struct outcome *o)
+{
+    const struct bench_pace pace = {options.pps, options.pause_ms, options.window};
+    bench_generator_run(g, &pace, options.trial_ms / 5 + 1, NULL); /* the node prepares the keys */
+    g->was_slow = false;
+    for (uint32_t i = 0; i < options.repetitions; i++) {
+        bench_progress("trial %u of %u", i + 1, options.repetitions);
+        const struct bench_flow flow =
+            bench_generator_run(g, &pace, options.trial_ms, o->latency_ns);
+        o->offered[i] = (double)flow.offered / flow.seconds;
+        o->answered[i] = (double)flow.answered / flow.seconds;
+        o->loss[i] = loss_of(flow);
+        o->latency_s += flow.seconds;
     }
-    struct sl_histogram *latency_ns = e->latency_ns;
-    e->latency_ns = NULL; /* a search overloads on purpose */
-    if (options.search) {
-        double most = 1.5 * bench_spread_of(o->answered, o->trials).most;
-        o->ndr_pps = bench_search(loss_at, e, most, 0);
-        o->pdr_pps = bench_search(loss_at, e, most, BENCH_PDR_LOSS);
+    const double pps = bench_spread_of(o->answered, options.repetitions).median;
+    if ((options.search || options.files.svg != NULL) && pps > 0) {
+        o->search = bench_search(loss_at, g, pps);
+        sl_histogram_reset(o->latency_ns);
+        o->latency_s = bench_generator_run(g, &(struct bench_pace){.pps = pps / 2},
+                                           options.trial_ms, o->latency_ns)
+                           .seconds;
+        bench_search_add_latency(o->search, o->latency_ns, pps / 2);
     }
+    const bool had_loss = bench_spread_of(o->loss, options.repetitions).most > 0;
+    o->is_capped = (had_loss || o->search != NULL) && is_capped(g);
     bench_progress_end();
-    e->latency_ns = latency_ns;
 }
 
-static void report(const struct bench_emulator *e, const struct outcome *o)
+static void show(const struct bench_generator *g, const struct outcome *o, const char *title)
 {
-    struct bench_spread answered = bench_spread_of(o->answered, o->trials);
-    double loss = bench_spread_of(o->loss, o->trials).median;
-    double p50 = (double)sl_histogram_percentile(e->latency_ns, 50);
-    double p99 = (double)sl_histogram_percentile(e->latency_ns, 99);
-    double p999 = (double)sl_histogram_percentile(e->latency_ns, 99.9);
-    double most = (double)sl_histogram_percentile(e->latency_ns, 100);
+    const struct bench_spread answered = bench_spread_of(o->answered, options.repetitions);
+    const double loss = bench_spread_of(o->loss, options.repetitions).median;
+    double ns[4];
+    for (int i = 0; i < 4; i++)
+        ns[i] = (double)sl_histogram_percentile(o->latency_ns, (double[]){50, 99, 99.9, 100}[i]);
+    if (o->is_capped)
+        warnx("%s leaves PINGs unanswered although few wait, so its byte cap limits the rate, or "
+              "the link loses frames; start it with protocol.byte_cap = none",
+              g->target.name);
+    if (g->was_slow)
+        warnx("in some trials the generator fell behind its rate, and that counts as loss; give it "
+              "more --queues, and CPUs of its own");
     if (options.json) {
         bench_json_print(json_pack(
-            "{s:s, s:s, s:f, s:f, s:f, s:f, s:f, s:{s:f, s:f, s:f, s:f}, s:f, s:f, s:b, s:i, s:i}",
-            "kind", "generate", "port", options.port, "answered_per_s", answered.median,
-            "answered_min", answered.least, "answered_max", answered.most, "sent_per_s",
-            bench_spread_of(o->sent, o->trials).median, "loss", loss, "latency_ns", "p50", p50,
-            "p99", p99, "p99.9", p999, "max", most, "ndr_pps", o->ndr_pps, "pdr_pps", o->pdr_pps,
-            "echoed", o->echoed > 0, "members", (int)options.members, "trials", (int)o->trials));
+            "{s:s, s:s, s:s, s:b, s:f, s:f, s:f, s:f, s:f, s:{s:f, s:f, s:f, s:f}, s:O*, "
+            "s:b, s:b, s:i, s:i, s:i, s:i}",
+            "kind", "generate", "port", options.port, "node", g->target.name, "sealed",
+            g->config.key != NULL, "answered_per_s", answered.median, "answered_min",
+            answered.least, "answered_max", answered.most, "offered_per_s",
+            bench_spread_of(o->offered, options.repetitions).median, "loss", loss, "latency_ns",
+            "p50", ns[0], "p99", ns[1], "p99.9", ns[2], "max", ns[3], "search", o->search, "capped",
+            o->is_capped, "echoed", g->target.is_echo, "members", (int)g->config.load.members,
+            "records", (int)g->config.load.records, "queues", (int)options.queues, "trials",
+            (int)options.repetitions));
         return;
     }
-    printf("%s to %s: %u members, %u records a PING, median [least .. most] of %u trials of %u ms\n"
-           "  answered  %.0f/s  [%.0f .. %.0f], loss %.4f %%%s\n"
-           "  latency, ns: p50 %.0f, p99 %.0f, p99.9 %.0f, most %.0f\n",
-           options.port, options.to, options.members, options.records, o->trials, options.trial_ms,
-           answered.median, answered.least, answered.most, 100 * loss,
-           o->echoed > 0 ? " (PINGs came back as they were)" : "", p50, p99, p999, most);
-    if (options.search)
-        printf("  without loss (NDR) %.0f/s, with 0.1 %% (PDR) %.0f/s\n", o->ndr_pps, o->pdr_pps);
+    printf("%s\n  answered   %.0f/s [%.0f .. %.0f], loss %.4f %%; median [least .. most] of %u "
+           "trials of %u ms\n"
+           "  latency    p50 %.1f us, p99 %.1f us, p99.9 %.1f us, most %.1f us; %s\n",
+           title, answered.median, answered.least, answered.most, 100 * loss, options.repetitions,
+           options.trial_ms, ns[0] / 1e3, ns[1] / 1e3, ns[2] / 1e3, ns[3] / 1e3,
+           o->search != NULL ? "at half of that rate" : "at that rate, with the time in queues");
+    if (o->search != NULL)
+        bench_search_print("highest", o->search);
 }
 
-static int emulate(const struct bench_emulator_config *config)
+static int measure_and_show(struct bench_generator *g, const json_t *floor)
 {
-    struct bench_emulator *e = calloc(1, sizeof(*e));
-    struct outcome *o = calloc(1, sizeof(*o));
-    int rc = e != NULL && o != NULL ? bench_emulator_open(e, config) : -1;
-    if (rc == 0)
-        rc = bench_emulator_resolve(e, RESOLVE_MS);
+    char title[384];
+    struct outcome o = {.latency_ns = bench_histogram_create()};
+    measure(g, &o);
+    snprintf(title, sizeof(title),
+             "PINGs to %s over %.*s: %u senders, %u records, %u bytes, %s%s%s", g->target.name,
+             (int)strcspn(options.port, ":"), options.port, g->config.load.members,
+             g->config.load.records, g->frame_bytes + BENCH_FCS_BYTES,
+             g->config.key != NULL ? "sealed with " : "in the clear",
+             g->config.key != NULL ? bench_suite_names[g->config.key->suite] : "",
+             o.is_capped ? "; limited by the byte cap" : "");
+    const struct bench_report report = {title, o.search, floor, o.latency_ns, NULL, o.latency_s};
+    int rc = bench_generator_check(g);
     if (rc == 0) {
-        measure(e, o);
-        report(e, o);
+        show(g, &o, title);
+        rc = bench_files_write(&options.files, &report);
     }
-    if (e != NULL) {
-        bench_histogram_destroy(e->latency_ns);
-        bench_emulator_close(e);
-    }
-    free(e);
-    free(o);
+    json_decref(o.search);
+    free(o.latency_ns);
     return rc;
 }
 
-static int check(struct bench_emulator_config *config)
+static int generate(const struct bench_generator_config *config, const json_t *floor)
 {
-    char why[256];
-    if (options.port == NULL || options.to == NULL) {
-        fprintf(stderr, "starling-bench: generate: expected --port and --to\n");
-        return -1;
+    static struct bench_generator g; /* larger than a stack should hold */
+    int rc = bench_generator_open(&g, config);
+    if (options.records == UINT32_MAX)
+        g.config.load.records = g.target.is_in_use ? 0 : RECORDS;
+    if (g.target.is_in_use) {
+        g.config.load.members = RTE_MIN(options.members, (uint32_t)FEW_SENDERS);
+        warnx("%s has other members, or looks for them (its seeds, or those in its .saved file), "
+              "so it gets only PINGs without records, of few senders",
+              g.target.name);
     }
-    if (sl_port_spec_parse(options.port, &config->spec, why, sizeof(why)) != 0 ||
-        sl_port_spec_check(&config->spec, why, sizeof(why)) != 0) {
-        fprintf(stderr, "starling-bench: --port %s: %s\n", options.port, why);
-        return -1;
-    }
-    if (inet_pton(AF_INET, options.to, config->target) != 1) {
-        fprintf(stderr, "starling-bench: --to %s: expected an IPv4 address\n", options.to);
-        return -1;
-    }
-    config->has_mac = options.mac != NULL;
-    if (options.mac != NULL && rte_ether_unformat_addr(options.mac, &config->mac) != 0) {
-        fprintf(stderr, "starling-bench: --mac %s: expected six bytes, as 02:00:00:00:00:01\n",
-                options.mac);
-        return -1;
-    }
+    if (rc == 0)
+        rc = bench_generator_prepare(&g);
+    if (rc == 0 && g.config.load.records > 0)
+        rc = bench_generator_introduce(&g);
+    if (rc == 0)
+        rc = options.pcap != NULL ? bench_generator_capture(&g, options.pcap)
+                                  : measure_and_show(&g, floor);
+    bench_generator_close(&g);
+    return rc;
+}
+
+/* ---- options ---- */
+
+static int refuse(const char *option, const char *given, const char *why)
+{
+    warnx("--%s %s: %s", option, given, why);
+    return -1;
+}
+
+/* Takes what no option has named from the node's configuration. */
+static int read_config(struct bench_generator_config *c)
+{
+    static struct sl_options node; /* options point into it */
+    char why[SL_OPTIONS_WHY],
+        *argv[] = {"starlingd", "--config", (char *)(uintptr_t)options.config, NULL};
+    if (sl_options_load(&node, 3, argv, stdout, why, sizeof(why)) < 0)
+        return refuse("config", options.config, why);
+    if (!node.finds_address)
+        c->to = sl_options_endpoint(node.v4.set ? node.v4.address : node.v6.address, !node.v4.set);
+    c->to.port = (uint16_t)node.udp_port;
+    c->vlan_id = (uint16_t)node.vlan;
+    c->cluster = node.config.cluster_name;
+    if (options.keys == NULL)
+        options.keys = node.security == SL_SECURITY_OFF ? "none" : node.key_file;
     return 0;
+}
+
+/* Keeps the port of *out unless the text has one. */
+static bool read_address(const char *text, struct sl_endpoint *out)
+{
+    struct sl_seed seed;
+    char why[SL_OPTIONS_WHY];
+    if (sl_seed_parse(text, out->port, &seed, why, sizeof(why)) != 0 || !seed.numeric)
+        return false;
+    *out = seed.endpoint;
+    return true;
+}
+
+static int read_addresses(struct bench_generator_config *c)
+{
+    if (options.to != NULL && !read_address(options.to, &c->to))
+        return refuse("to", options.to, "expected an IPv4 or IPv6 address");
+    if (sl_ip_equal(&c->to, &(struct sl_endpoint){0}))
+        return refuse("to", "is missing", "expected the node's address, or a --config that has it");
+    c->from = c->to;
+    c->from.ip[15] = (uint8_t)(c->to.ip[15] + (c->to.ip[15] % 2 == 1 ? 1 : -1)); /* fits a /30 */
+    if (options.from != NULL && (!read_address(options.from, &c->from) ||
+                                 sl_endpoint_is_v4(&c->from) != sl_endpoint_is_v4(&c->to)))
+        return refuse("from", options.from, "expected an address of the same family as the node's");
+    if (options.mac != NULL && rte_ether_unformat_addr(options.mac, &c->mac) != 0)
+        return refuse("mac", options.mac, "expected six bytes, as 02:00:00:00:00:01");
+    return 0;
+}
+
+static int read_options(struct bench_generator_config *c)
+{
+    static struct sl_key_ring ring; /* the configuration points into it */
+    char why[SL_KEY_FILE_WHY];
+    if (options.pcap == NULL && options.ahead < AHEAD_LEAST)
+        return refuse("ahead", "is too small", "expected 65536 or more, except with --pcap");
+    if (options.pcap != NULL && (options.files.svg != NULL || options.files.hdr != NULL))
+        return refuse("pcap", options.pcap, "this measures nothing; leave --svg and --hdr out");
+    if (options.trial_ms < 2 * options.pause_ms)
+        return refuse("trial-ms", "is too short", "expected at least twice --pause-ms");
+    if (options.port == NULL)
+        return refuse("port", "is missing",
+                      "expected the generator's port, such as af_packet:eth1");
+    if (sl_port_spec_parse(options.port, &c->spec, why, sizeof(why)) != 0 ||
+        sl_port_spec_check(&c->spec, why, sizeof(why)) != 0)
+        return refuse("port", options.port, why);
+    if (c->spec.kind == SL_PORT_UDP || c->spec.kind == SL_PORT_RING || c->spec.is_shared)
+        return refuse("port", options.port,
+                      "expected a port of its own: af_packet, af_xdp, memif or pci");
+    if ((options.config != NULL && read_config(c) != 0) || read_addresses(c) != 0)
+        return -1;
+    if (options.cluster != NULL)
+        c->cluster = options.cluster;
+    const char *keys = options.keys != NULL ? options.keys : SL_KEY_FILE;
+    if (strcmp(keys, "none") == 0)
+        return 0;
+    c->key = &ring.keys[0];
+    if (sl_key_file_load(keys, NULL, &ring, why) == 0)
+        return 0;
+    return refuse("keys", keys,
+                  access(keys, F_OK) == 0 ? why
+                                          : "no such file; name a copy of the node's key file");
 }
 
 static int run(char **argv)
 {
-    struct bench_emulator_config config = {.cluster = NULL};
+    struct bench_generator_config config = {.to.port = SL_UDP_PORT,
+                                            .cluster = "starling",
+                                            .ahead = options.ahead,
+                                            .load = {.members = options.members,
+                                                     .records = options.records,
+                                                     .frame_bytes = options.frame_bytes,
+                                                     .workers = options.queues}};
     char device[512];
-    if (check(&config) != 0)
+    if (read_options(&config) != 0 || bench_files_check(&options.files) != 0 ||
+        sl_port_spec_eal_argument(&config.spec, options.queues, device, sizeof(device)) != 0)
         return 2;
-    struct bench_load load = {.what = BENCH_PING_ACK,
-                              .members = options.members,
-                              .records = options.records,
-                              .frame_bytes = options.frame_bytes,
-                              .workers = 1};
-    if (bench_load_complete(&load, true) != 0)
+    json_t *floor = options.floor != NULL ? json_load_file(options.floor, 0, NULL) : NULL;
+    if (options.floor != NULL && json_object_get(floor, "search") == NULL) {
+        refuse("floor", options.floor,
+               "expected a file with the output of generate --search --json");
         return 2;
-    config.cluster = options.cluster;
-    config.target_name = options.target;
-    config.load = &load;
-    if (sl_port_spec_eal_argument(&config.spec, 1, device, sizeof(device)) != 0)
-        return 2;
-    struct bench_eal eal = {1, MEMORY_MB, {device[0] != '\0' ? device : NULL, NULL}};
+    }
+    struct bench_eal eal = {
+        options.queues, 16 + QUEUE_MB * options.queues, {device[0] != '\0' ? device : NULL, NULL}};
     bool hugepages = !options.no_huge;
     if (bench_eal_start(&eal, argv, &hugepages) != 0)
         return 1;
-    int rc = emulate(&config);
+    int rc = generate(&config, json_object_get(floor, "search"));
+    json_decref(floor);
     rte_eal_cleanup();
     return rc == 0 ? 0 : 1;
 }
 
 const struct bench_command bench_generate = {
-    "generate", "members emulated against a node elsewhere, over any port", known, run};
+    "generate", "sealed PINGs to a real node elsewhere, over any polled port", known, run};

@@ -92,7 +92,7 @@ static int create_engine(struct bench_library *l, uint32_t members)
                            .retire = host_retire};
     sl_profile_load(&config, "lan");
     snprintf(config.cluster_name, sizeof(config.cluster_name), "bench");
-    snprintf(config.name, sizeof(config.name), "node-%07u", 0);
+    snprintf(config.name, sizeof(config.name), "bench-%06u", 0);
     config.v4 = bench_member_v4(0);
     /* the measurement is about the path, not about the cap on it */
     config.byte_cap = config.byte_cap_joining = config.byte_cap_seed = 1u << 31;
@@ -118,7 +118,8 @@ static int create_sealed_lane(struct bench_library *l, uint32_t members)
 {
     struct sl_arena arena = sl_arena_dry();
     struct sl_seal *seal = take(sizeof(*seal));
-    if (seal == NULL || bench_sealing_create(&l->sealing, SL_SUITE_AES_128_GCM) != 0)
+    const struct sl_group_key key = bench_sealing_key(SL_SUITE_AES_128_GCM);
+    if (seal == NULL || bench_sealing_create(&l->sealing, &key) != 0)
         return -1;
     (void)sl_seal_create(seal, &arena, &l->sealing.node, members, 0);
     arena = (struct sl_arena){l->sealed_arena = take(arena.used_bytes), arena.used_bytes, 0};

@@ -45,19 +45,15 @@ static int check_case(const struct bench_load *load)
     const char *only_pings = load->rumours > 0     ? "--rumours"
                              : load->churn > 0     ? "--churn"
                              : load->strangers > 0 ? "--strangers"
-                             : load->unsettled     ? "--unsettled"
                              : load->real_clock    ? "--real-clock"
                                                    : NULL;
     if (only_pings != NULL && load->what != BENCH_PING_ACK) {
         fprintf(stderr, "starling-bench: %s: expected --case ping-ack\n", only_pings);
         return -1;
     }
-    if (load->suite != 0 && (load->offload || load->real_clock)) {
-        fprintf(stderr, "starling-bench: --suite: expected no --offload and no --real-clock\n");
-        return -1;
-    }
-    if (load->pairs && (load->suite == 0 || load->what != BENCH_PING_ACK)) {
-        fprintf(stderr, "starling-bench: --pairs: expected --case ping-ack, and a --suite\n");
+    if (load->pairs && (load->suite == 0 || load->what != BENCH_PING_ACK || load->real_clock)) {
+        fprintf(stderr, "starling-bench: --pairs: expected --case ping-ack, sealed frames, and no "
+                        "--real-clock\n");
         return -1;
     }
     if (load->churn > 0 && load->records == 0) {

@@ -35,13 +35,13 @@ struct bench_load {
     uint32_t churn;      /* percent of the PINGs that bring one record of news */
     uint32_t strangers;  /* percent of the PINGs that come from outside the cluster */
     uint32_t neighbours; /* members that the node probes every 10 ms; 0, or with real_clock */
-    bool unsettled;      /* the PINGs' senders see changes that are still being spread */
     bool real_clock;     /* the node's clock runs, and its engine runs in each poll */
     bool v6;
-    bool planes;    /* the node has a second port, which it polls as well */
-    bool offload;   /* as if a NIC verified and filled in the checksums */
-    uint32_t suite; /* enum sl_suite that frames are sealed with; 0: they are in the clear */
-    bool pairs;     /* the PINGs are sealed by keys that the node shares with each member */
+    bool planes;          /* the node has a second port, which it polls as well */
+    bool offload;         /* as if a NIC verified and filled in the checksums */
+    uint32_t suite;       /* enum sl_suite that frames are sealed with; 0: they are in the clear */
+    bool is_beside_clear; /* a second node takes turns with the same load in the clear */
+    bool pairs;           /* the PINGs are sealed by keys that the node shares with each member */
 };
 
 /* Names of the cases as users write them; ends with NULL. */

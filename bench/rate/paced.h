@@ -10,7 +10,6 @@
  * the kernel gave the CPU to another process during a burst, the burst's time is replaced by that
  * of the last undisturbed one and counted as disturbed: other processes must not change the rate.
  */
-#include "bench/rate/responder.h"
 #include "bench/rate/tested_node.h"
 #include "lib/api/histogram.h"
 

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "bench/rate/commands.h"
+#include "bench/rate/report.h"
 #include "bench/rate/session.h"
-#include "bench/rate/time_histogram.h"
 
 #define RESULTS_MAX (BENCH_LIST_MAX * BENCH_LIST_MAX)
 
@@ -16,10 +16,12 @@ struct options {
     uint32_t what, suite, records, in_flight, workers, rumours, churn, strangers, neighbours;
     uint32_t trial_ms, repetitions, seconds;
     struct bench_list members, frame_sizes;
-    bool fill, unsettled, real_clock, planes, v6, offload, pairs, search, json, no_huge;
+    struct bench_files files;
+    bool is_beside_clear, fill, real_clock, planes, v6, offload, pairs, search, json, no_huge;
 };
 
 static struct options options = {
+    .suite = SL_SUITE_AES_128_GCM,
     .records = UINT32_MAX,
     .in_flight = 1024,
     .workers = 1,
@@ -47,8 +49,6 @@ static const struct bench_option known[] = {
      "floor answers all; ping-ack"},
     {"neighbours", BENCH_OPTION_NUMBER, &options.neighbours, 0, SL_NEAR_MAX, NULL,
      "members that the node probes every 10 ms; includes --real-clock; ping-ack"},
-    {"unsettled", BENCH_OPTION_FLAG, &options.unsettled, 0, 0, NULL,
-     "the PINGs come from members whose views are still changing; ping-ack"},
     {"planes", BENCH_OPTION_FLAG, &options.planes, 0, 0, NULL,
      "the node has a second plane, whose idle port it polls as well"},
     {"real-clock", BENCH_OPTION_FLAG, &options.real_clock, 0, 0, NULL,
@@ -60,15 +60,16 @@ static const struct bench_option known[] = {
     {"ipv6", BENCH_OPTION_FLAG, &options.v6, 0, 0, NULL, "use IPv6 instead of IPv4"},
     {"offload", BENCH_OPTION_FLAG, &options.offload, 0, 0, NULL, "as if a NIC did the checksums"},
     {"suite", BENCH_OPTION_WORD, &options.suite, 0, 0, bench_suite_names,
-     "frames are sealed; the floor then opens and seals them, and does nothing else"},
+     "what frames are sealed with, by default AES-128-GCM; none: they are in the clear"},
     {"pairs", BENCH_OPTION_FLAG, &options.pairs, 0, 0, NULL,
-     "the PINGs are sealed with pair keys, as when members sign; ping-ack with a suite"},
+     "the PINGs are sealed with pair keys, as when members sign; ping-ack"},
     {"trial-ms", BENCH_OPTION_NUMBER, &options.trial_ms, 20, 3600000, NULL, "a trial's time"},
     {"repetitions", BENCH_OPTION_NUMBER, &options.repetitions, 1, BENCH_TRIALS_MAX, NULL, "trials"},
     {"seconds", BENCH_OPTION_NUMBER, &options.seconds, 1, 3600, NULL,
      "time of all trials of a result, instead of --trial-ms"},
     {"search", BENCH_OPTION_FLAG, &options.search, 0, 0, NULL,
      "find the highest rates with loss 0 (NDR) and 0.1 % (PDR)"},
+    BENCH_FILE_OPTIONS(options.files),
     {"json", BENCH_OPTION_FLAG, &options.json, 0, 0, NULL, "one JSON object a line and result"},
     {"no-huge", BENCH_OPTION_FLAG, &options.no_huge, 0, 0, NULL, "use no hugepages"},
     {NULL, BENCH_OPTION_FLAG, NULL, 0, 0, NULL, NULL},
@@ -91,7 +92,6 @@ static int make_loads(struct bench_load *loads)
                 .rumours = options.rumours,
                 .churn = options.churn,
                 .strangers = options.strangers,
-                .unsettled = options.unsettled,
                 .planes = options.planes,
                 .neighbours = options.neighbours,
                 .real_clock = options.real_clock || options.neighbours > 0,
@@ -99,6 +99,7 @@ static int make_loads(struct bench_load *loads)
                 .offload = options.offload,
                 .suite = options.suite,
                 .pairs = options.pairs,
+                .is_beside_clear = options.is_beside_clear,
             };
             if (bench_load_complete(load, options.fill || options.records != UINT32_MAX) != 0)
                 return -1;
@@ -107,50 +108,75 @@ static int make_loads(struct bench_load *loads)
     return count;
 }
 
-static void show(const struct bench_packet_result *result)
+static int show(const struct bench_packet_result *r)
 {
+    const struct bench_load *load = r->load;
+    char title[160];
     if (options.json)
-        bench_json_print(bench_packet_json(result));
+        bench_json_print(bench_packet_json(r));
     else
-        bench_packet_print(result);
+        bench_packet_print(r);
+    snprintf(title, sizeof(title),
+             "%s by one core, from a ring in memory: %u members, %.0f records a frame, %s%s",
+             bench_case_counts[load->what], load->members, r->closed.records_per_frame,
+             load->suite != 0 ? "sealed with " : "in the clear",
+             load->suite != 0 ? bench_suite_names[load->suite] : "");
+    const struct bench_report report = {title,         r->search,           r->floor_search,
+                                        r->latency_ns, r->floor_latency_ns, BENCH_LATENCY_S};
+    return bench_files_write(&options.files, &report);
 }
 
-static int measure(const struct bench_load *loads, int count)
+static int measure(const struct bench_load *load)
 {
     struct bench_packet_plan plan = {.trials = {options.trial_ms, options.repetitions},
-                                     .search = options.search};
-    struct bench_packet_result *results = calloc((size_t)count, sizeof(*results));
+                                     .search = options.search || options.files.svg != NULL};
+    struct bench_packet_result result;
     if (options.seconds != 0)
         plan.trials.trial_ms = options.seconds * 1000 / options.repetitions;
-    int rc = results != NULL ? 0 : -1;
-    for (int i = 0; rc == 0 && i < count; i++) {
-        rc = bench_packet_measure(&loads[i], &plan, &results[i]);
-        results[i].hugepages = !options.no_huge;
-        if (rc == 0)
-            show(&results[i]);
-    }
-    for (int i = 0; results != NULL && i < count; i++) {
-        bench_histogram_destroy(results[i].latency_ns);
-        bench_histogram_destroy(results[i].floor_latency_ns);
-    }
-    free(results);
+    int rc = bench_packet_measure(load, &plan, &result);
+    result.hugepages = !options.no_huge;
+    if (rc == 0)
+        rc = show(&result);
+    free(result.latency_ns);
+    free(result.floor_latency_ns);
+    json_decref(result.search);
+    json_decref(result.floor_search);
     return rc;
 }
 
 static int run(char **argv)
 {
     static struct bench_load loads[RESULTS_MAX];
-    int count = make_loads(loads);
-    if (count < 0)
+    int count = make_loads(loads), rc = 0;
+    if (count < 0 || bench_files_check(&options.files) != 0)
         return 2;
+    if ((options.files.svg != NULL || options.files.hdr != NULL) &&
+        (count > 1 || options.neighbours > 0)) {
+        fprintf(stderr, "starling-bench: --svg, --hdr: expected one result, and no --neighbours\n");
+        return 2;
+    }
     bool hugepages = !options.no_huge;
     if (bench_session_start(argv, loads, count, &hugepages) != 0)
         return 1;
     options.no_huge = !hugepages;
-    int rc = measure(loads, count);
+    for (int i = 0; rc == 0 && i < count; i++)
+        rc = measure(&loads[i]);
     bench_session_end();
     return rc == 0 ? 0 : 1;
 }
 
+static int run_beside_clear(char **argv)
+{
+    options.is_beside_clear = true;
+    if (options.suite != SL_SUITE_NONE)
+        return run(argv);
+    fprintf(stderr, "starling-bench: sealed --suite none: expected a suite that seals\n");
+    return 2;
+}
+
+const struct bench_command bench_sealed = {
+    "sealed", "what packet measures, and in turns with it the same frames in the clear", known,
+    run_beside_clear};
+
 const struct bench_command bench_packet = {
-    "packet", "packets that the workers' code handles, beside a bare responder", known, run};
+    "packet", "sealed packets that the workers' code handles, beside a bare responder", known, run};

@@ -8,6 +8,8 @@
 #include "bench/rate/trial.h"
 #include "lib/api/histogram.h"
 
+#define BENCH_LATENCY_S 0.25 /* of the responder's time, in which latency is measured */
+
 /* Result of one load. Rates are of all workers together. */
 struct bench_packet_result {
     const struct bench_load *load;
@@ -19,7 +21,7 @@ struct bench_packet_result {
     double p50_ns, p99_ns, floor_p50_ns, floor_p99_ns;  /* medians over the slices */
     struct sl_histogram *latency_ns, *floor_latency_ns; /* from due to answered, of all slices */
     uint64_t disturbed;                                 /* disturbed bursts in the latency trials */
-    double ndr_pps, pdr_pps, floor_ndr_pps;             /* 0: not searched */
+    json_t *search, *floor_search;                      /* of bench_search(); NULL: not searched */
     uint32_t bytes_per_member;
     bool hugepages;
 };
@@ -34,6 +36,6 @@ struct bench_packet_plan {
 
 /* Runs one load on a node of its own. EAL must run; the thread must be registered with RCU and
    offline. 0, or -1 after one line on stderr. The result refers to load and plan; the caller frees
-   its histograms in both cases. */
+   its histograms and searches in both cases. */
 int bench_packet_measure(const struct bench_load *load, const struct bench_packet_plan *plan,
                          struct bench_packet_result *result);

@@ -8,11 +8,11 @@
 #include "bench/rate/paced.h"
 #include "bench/rate/packet.h"
 #include "bench/rate/progress.h"
-#include "bench/rate/time_histogram.h"
+#include "bench/rate/report.h"
 
 /* Percentiles are medians over slices. A slice is short, so most contain no foreign interrupt. */
 #define LATENCY_SLICES 25 /* slices each for node and floor, in turn */
-#define LATENCY_MS     10 /* a slice, in the responder's time */
+#define LATENCY_MS     (uint32_t)(BENCH_LATENCY_S * 1000 / LATENCY_SLICES)
 
 #define SEARCH_MS 50 /* one trial of a search: 500,000 frames at 10 Mpps */
 
@@ -35,20 +35,24 @@ static void take_slice(struct bench_worker *worker, struct side *side, int slice
     sl_histogram_merge(side->all, side->slice);
 }
 
+/* One worker's share of a side's rate. */
+static double pps_of(const struct bench_packet_result *r, enum bench_side side)
+{
+    return bench_spread_of(r->closed.pps[side], r->closed.trials).median / r->load->workers;
+}
+
 static void take_latency(struct bench_worker *worker, struct bench_packet_result *r)
 {
     struct sl_histogram *slice = bench_histogram_create();
-    double half_share = 0.5 / r->load->workers; /* half of one worker's share */
-    r->latency_pps = half_share * bench_spread_of(r->closed.pps, r->closed.trials).median;
-    struct side sides[] = {
-        {.respond = bench_responder_bare(r->load),
-         .all = r->floor_latency_ns,
-         .slice = slice,
-         .pps = half_share * bench_spread_of(r->closed.floor_pps, r->closed.trials).median},
-        {.respond = bench_responder_node(r->load),
-         .all = r->latency_ns,
-         .slice = slice,
-         .pps = r->latency_pps}};
+    r->latency_pps = pps_of(r, BENCH_NODE) / 2;
+    struct side sides[] = {{.respond = bench_floor,
+                            .all = r->floor_latency_ns,
+                            .slice = slice,
+                            .pps = pps_of(r, BENCH_FLOOR) / 2},
+                           {.respond = bench_responder_node(r->load),
+                            .all = r->latency_ns,
+                            .slice = slice,
+                            .pps = r->latency_pps}};
     for (int i = 0; i < LATENCY_SLICES; i++) {
         bench_progress("%s: latency at %.2f Mpps, %d of %d", bench_case_names[r->load->what],
                        r->latency_pps / 1e6, i + 1, LATENCY_SLICES);
@@ -59,7 +63,7 @@ static void take_latency(struct bench_worker *worker, struct bench_packet_result
     r->floor_p99_ns = bench_spread_of(sides[0].p99, LATENCY_SLICES).median;
     r->p50_ns = bench_spread_of(sides[1].p50, LATENCY_SLICES).median;
     r->p99_ns = bench_spread_of(sides[1].p99, LATENCY_SLICES).median;
-    bench_histogram_destroy(slice);
+    free(slice);
 }
 
 struct searched {
@@ -76,56 +80,56 @@ static double loss_at(void *context, double pps)
 
 static void search(struct bench_worker *worker, struct bench_packet_result *r)
 {
-    struct searched node = {worker, bench_responder_node(r->load)},
-                    floor = {worker, bench_responder_bare(r->load)};
-    double most = 1.5 * bench_spread_of(r->closed.pps, r->closed.trials).most / r->load->workers;
-    double floor_most =
-        1.5 * bench_spread_of(r->closed.floor_pps, r->closed.trials).most / r->load->workers;
-    bench_progress("%s: searching for the highest rates", bench_case_names[r->load->what]);
-    r->ndr_pps = bench_search(loss_at, &node, most, 0);
-    r->pdr_pps = bench_search(loss_at, &node, most, BENCH_PDR_LOSS);
-    r->floor_ndr_pps = bench_search(loss_at, &floor, floor_most, 0);
+    struct searched node = {worker, bench_responder_node(r->load)}, floor = {worker, bench_floor};
+    r->search = bench_search(loss_at, &node, pps_of(r, BENCH_NODE));
+    r->floor_search = bench_search(loss_at, &floor, pps_of(r, BENCH_FLOOR));
+    bench_search_add_latency(r->search, r->latency_ns, pps_of(r, BENCH_NODE) / 2);
+    bench_search_add_latency(r->floor_search, r->floor_latency_ns, pps_of(r, BENCH_FLOOR) / 2);
 }
 
-static int measure_on(struct bench_node *node, const struct bench_packet_plan *plan,
-                      struct bench_packet_result *r)
+static int measure_on(struct bench_node *node, struct bench_node *clear,
+                      const struct bench_packet_plan *plan, struct bench_packet_result *r)
 {
-    if (bench_worker_take(&node->workers[0]) != 0)
+    if (bench_worker_take(&node->workers[0]) != 0 ||
+        (clear != NULL && bench_worker_take(&clear->workers[0]) != 0))
         return -1;
-    int rc = bench_trial_run(node, &plan->trials, &r->closed);
+    int rc = bench_trial_run(node, clear, &plan->trials, &r->closed);
     bool paced = r->load->neighbours == 0; /* neighbours' answers would count as PINGs */
     if (rc == 0 && paced)
         take_latency(&node->workers[0], r);
     if (rc == 0 && paced && plan->search)
         search(&node->workers[0], r);
     bench_progress_end();
-    for (unsigned w = 0; w < node->load.workers; w++)
+    for (unsigned w = 0; w < node->load.workers; w++) {
         bench_worker_leave(&node->workers[w]);
+        if (clear != NULL)
+            bench_worker_leave(&clear->workers[w]);
+    }
     return rc;
 }
 
 int bench_packet_measure(const struct bench_load *load, const struct bench_packet_plan *plan,
                          struct bench_packet_result *r)
 {
-    struct bench_node *node = calloc(1, sizeof(*node));
-    memset(r, 0, sizeof(*r));
-    r->load = load;
-    r->trials = &plan->trials;
-    r->latency_ns = bench_histogram_create();
-    r->floor_latency_ns = bench_histogram_create();
-    if (node == NULL) {
-        fprintf(stderr, "starling-bench: no memory\n");
-        return -1;
-    }
+    static struct bench_node node, clear; /* larger than a stack should hold */
+    struct bench_load in_clear = *load;
+    in_clear.suite = SL_SUITE_NONE;
+    in_clear.pairs = false;
+    *r = (struct bench_packet_result){.load = load,
+                                      .trials = &plan->trials,
+                                      .latency_ns = bench_histogram_create(),
+                                      .floor_latency_ns = bench_histogram_create()};
     bench_progress("making a node of %u members", load->members);
-    int rc = bench_node_create(node, load);
+    int rc = bench_node_create(&node, load);
+    if (rc == 0 && load->is_beside_clear)
+        rc = bench_node_create(&clear, &in_clear);
     if (rc == 0) {
-        r->bytes_per_member = node->bytes_per_member;
+        r->bytes_per_member = node.bytes_per_member;
         urcu_qsbr_thread_online();
-        rc = measure_on(node, plan, r);
+        rc = measure_on(&node, load->is_beside_clear ? &clear : NULL, plan, r);
         urcu_qsbr_thread_offline();
     }
-    bench_node_destroy(node);
-    free(node);
+    bench_node_destroy(&clear);
+    bench_node_destroy(&node);
     return rc;
 }

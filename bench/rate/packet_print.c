@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "bench/rate/packet.h"
+#include "bench/rate/report.h"
 
 static double percentile(const struct sl_histogram *h, double p)
 {
@@ -27,15 +28,14 @@ static void add_load(json_t *object, const struct bench_packet_result *r)
     const struct bench_load *load = r->load;
     json_object_update_new(
         object,
-        json_pack(
-            "{s:s, s:i, s:i, s:i, s:i, s:s, s:b, s:i, s:i, s:i, s:b, s:i, s:i, s:b, s:b, s:s}",
-            "counts", bench_case_counts[load->what], "members", (int)load->members, "frame_bytes",
-            (int)load->frame_bytes, "in_flight", (int)load->in_flight, "workers",
-            (int)load->workers, "ip", load->v6 ? "ipv6" : "ipv4", "offload", (int)load->offload,
-            "trial_ms", (int)r->trials->trial_ms, "trials", (int)r->closed.trials,
-            "bytes_per_member", (int)r->bytes_per_member, "hugepages", (int)r->hugepages, "rumours",
-            (int)load->rumours, "churn", (int)load->churn, "unsettled", (int)load->unsettled,
-            "real_clock", (int)load->real_clock, "suite", bench_suite_names[load->suite]));
+        json_pack("{s:s, s:i, s:i, s:i, s:i, s:s, s:b, s:i, s:i, s:i, s:b, s:i, s:i, s:b, s:s}",
+                  "counts", bench_case_counts[load->what], "members", (int)load->members,
+                  "frame_bytes", (int)load->frame_bytes, "in_flight", (int)load->in_flight,
+                  "workers", (int)load->workers, "ip", load->v6 ? "ipv6" : "ipv4", "offload",
+                  (int)load->offload, "trial_ms", (int)r->trials->trial_ms, "trials",
+                  (int)r->closed.trials, "bytes_per_member", (int)r->bytes_per_member, "hugepages",
+                  (int)r->hugepages, "rumours", (int)load->rumours, "churn", (int)load->churn,
+                  "real_clock", (int)load->real_clock, "suite", bench_suite_names[load->suite]));
     json_object_set_new(object, "strangers", json_integer(load->strangers));
     json_object_set_new(object, "neighbours", json_integer(load->neighbours));
     json_object_set_new(object, "pairs", json_boolean(load->pairs));
@@ -66,46 +66,39 @@ static void add_latency(json_t *object, const struct bench_packet_result *r)
     json_object_set_new(object, "disturbed_bursts", json_integer((json_int_t)r->disturbed));
 }
 
-static void add_vector_floor(json_t *object, const struct bench_closed *c, double hz)
-{
-    struct bench_spread pps = bench_spread_of(c->vector_pps, c->trials);
-    if (pps.median <= 0)
-        return;
-    json_object_update_new(object, json_pack("{s:s, s:f, s:f, s:f}", "vector_floor", c->vector_name,
-                                             "vector_floor_mpps", pps.median / 1e6,
-                                             "vector_floor_cycles_per_packet", hz / pps.median,
-                                             "ratio_to_vector_floor",
-                                             bench_spread_of(c->vector_ratio, c->trials).median));
-}
-
 json_t *bench_packet_json(const struct bench_packet_result *r)
 {
     const struct bench_closed *c = &r->closed;
-    struct bench_spread pps = bench_spread_of(c->pps, c->trials);
-    struct bench_spread bare = bench_spread_of(c->floor_pps, c->trials);
+    struct bench_spread pps = bench_spread_of(c->pps[BENCH_NODE], c->trials);
+    struct bench_spread bare = bench_spread_of(c->pps[BENCH_FLOOR], c->trials);
     double hz = (double)rte_get_tsc_hz() * r->load->workers;
     json_t *object = json_pack(
         "{s:s, s:s, s:f, s:f, s:f, s:f, s:f, s:f, s:f, s:I}", "kind", "packet", "case",
         bench_case_names[r->load->what], "mpps", pps.median / 1e6, "floor_mpps", bare.median / 1e6,
-        "ratio_to_floor", bench_spread_of(c->ratio, c->trials).median, "cycles_per_packet",
-        pps.median > 0 ? hz / pps.median : 0, "floor_cycles_per_packet",
+        "ratio_to_floor", bench_spread_of(c->ratio[BENCH_FLOOR], c->trials).median,
+        "cycles_per_packet", pps.median > 0 ? hz / pps.median : 0, "floor_cycles_per_packet",
         bare.median > 0 ? hz / bare.median : 0, "records_per_frame", c->records_per_frame,
         "mrecords_per_s", c->records_per_frame * pps.median / 1e6, "drops", (json_int_t)c->drops);
     json_object_set_new(object, "suspicions", json_integer((json_int_t)c->suspicions));
     json_object_set_new(object, "refused", json_integer((json_int_t)c->refused));
     json_object_set_new(object, "usual_share", json_real(c->usual));
     json_object_set_new(object, "answer_bytes", json_real(c->answer_bytes));
-    add_vector_floor(object, c, hz);
-    json_object_set_new(object, "mpps_trials", json_spread(c->pps, c->trials, 1e6));
-    json_object_set_new(object, "floor_mpps_trials", json_spread(c->floor_pps, c->trials, 1e6));
-    json_object_set_new(object, "ratio_trials", json_spread(c->ratio, c->trials, 1));
+    json_object_set_new(object, "mpps_trials", json_spread(c->pps[BENCH_NODE], c->trials, 1e6));
+    json_object_set_new(object, "floor_mpps_trials",
+                        json_spread(c->pps[BENCH_FLOOR], c->trials, 1e6));
+    json_object_set_new(object, "ratio_trials", json_spread(c->ratio[BENCH_FLOOR], c->trials, 1));
     add_reasons(object, c);
     add_load(object, r);
     add_latency(object, r);
-    if (r->ndr_pps > 0)
-        json_object_update_new(object, json_pack("{s:f, s:f, s:f}", "ndr_mpps", r->ndr_pps / 1e6,
-                                                 "pdr_mpps", r->pdr_pps / 1e6, "floor_ndr_mpps",
-                                                 r->floor_ndr_pps / 1e6));
+    if (r->load->is_beside_clear)
+        json_object_update_new(
+            object, json_pack("{s:f, s:f}", "clear_mpps",
+                              bench_spread_of(c->pps[BENCH_CLEAR], c->trials).median / 1e6,
+                              "time_over_clear",
+                              1 / bench_spread_of(c->ratio[BENCH_CLEAR], c->trials).median));
+    if (r->search != NULL)
+        json_object_update_new(
+            object, json_pack("{s:O, s:O}", "search", r->search, "floor_search", r->floor_search));
     return object;
 }
 
@@ -125,19 +118,16 @@ static void print_rates(const struct bench_packet_result *r)
 {
     const struct bench_closed *c = &r->closed;
     double hz = (double)rte_get_tsc_hz() * r->load->workers;
-    char vector_floor[32];
-    snprintf(vector_floor, sizeof(vector_floor), "floor, %s", c->vector_name);
-    printf("  %s; medians of %u trials of %u ms; of the floor: starling's rate divided by the "
-           "floor's\n\n",
+    printf("  %s; medians of %u trials of %u ms; ratio: starling's rate divided by the row's\n\n",
            bench_case_counts[r->load->what], c->trials, r->trials->trial_ms);
-    printf("  %-16s %8s %9s  %-20s %s\n", "", "cycles", "Mpps", "[least .. most]", "of the floor");
-    print_row("starling", c->pps, NULL, c->trials, hz);
-    const char *floor = r->load->suite != 0 && r->load->strangers == 0 ? "floor, AEAD"
-                        : r->load->offload                             ? "floor, no sums"
-                                                                       : "floor, DPDK";
-    print_row(floor, c->floor_pps, c->ratio, c->trials, hz);
-    if (c->vector_pps[0] > 0)
-        print_row(vector_floor, c->vector_pps, c->vector_ratio, c->trials, hz);
+    printf("  %-16s %8s %9s  %-20s %s\n", "", "cycles", "Mpps", "[least .. most]", "ratio");
+    print_row("starling", c->pps[BENCH_NODE], NULL, c->trials, hz);
+    print_row("floor", c->pps[BENCH_FLOOR], c->ratio[BENCH_FLOOR], c->trials, hz);
+    if (r->load->is_beside_clear) {
+        print_row("in the clear", c->pps[BENCH_CLEAR], c->ratio[BENCH_CLEAR], c->trials, hz);
+        printf("\n  a sealed frame takes %.2f times as long as a clear one",
+               1 / bench_spread_of(c->ratio[BENCH_CLEAR], c->trials).median);
+    }
     putchar('\n');
 }
 
@@ -158,12 +148,12 @@ static void print_circumstances(const struct bench_load *load)
         printf("strangers send %u %% of the PINGs, ", load->strangers);
     if (load->neighbours > 0)
         printf("%u fast neighbours, ", load->neighbours);
-    if (load->unsettled)
-        printf("unsettled views, ");
     if (load->real_clock)
         printf("running clock, ");
     if (load->suite != 0)
         printf("sealed with %s, ", bench_suite_names[load->suite]);
+    else
+        printf("in the clear, ");
     if (load->pairs)
         printf("for the node alone, ");
 }
@@ -184,7 +174,7 @@ void bench_packet_print(const struct bench_packet_result *r)
     print_rates(r);
     if (c->records_per_frame > 0)
         printf("  records: %.2f M/s\n",
-               c->records_per_frame * bench_spread_of(c->pps, c->trials).median / 1e6);
+               c->records_per_frame * bench_spread_of(c->pps[BENCH_NODE], c->trials).median / 1e6);
     if (c->usual > 0)
         printf("  answered by the fast path: %.1f %% of the PINGs; an ACK has %.0f bytes\n",
                100 * c->usual, c->answer_bytes);
@@ -197,9 +187,10 @@ void bench_packet_print(const struct bench_packet_result *r)
                    "one before\n",
                    (unsigned long long)r->disturbed);
     }
-    if (r->ndr_pps > 0)
-        printf("  without loss (NDR) %.2f Mpps, with 0.1 %% (PDR) %.2f; floor's NDR %.2f\n",
-               r->ndr_pps / 1e6, r->pdr_pps / 1e6, r->floor_ndr_pps / 1e6);
+    if (r->search != NULL) {
+        bench_search_print("starling", r->search);
+        bench_search_print("floor", r->floor_search);
+    }
     if (load->strangers > 0)
         printf("  strangers' frames refused: %llu\n", (unsigned long long)c->refused);
     if (load->real_clock)

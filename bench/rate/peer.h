@@ -10,6 +10,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "bench/rate/sealing.h"
+
 struct bench_peer_figure {
     double acks_per_s;
     double cpu_ns_per_ack; /* the responder's CPU time */
@@ -21,6 +23,8 @@ struct bench_asker {
     int fd; /* connected */
     const uint8_t *ping;
     uint32_t ping_bytes;
+    struct bench_senders *senders; /* not NULL: each ping is sealed anew, as one of `member` */
+    uint32_t member;
 };
 
 /* 0, or -1 after one line on stderr. */

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "bench/rate/load.h"
 #include "bench/rate/peer.h"
 #include "ports/loop/clocks.h"
 
@@ -46,8 +47,7 @@ int bench_asker_open(struct bench_asker *asker, uint16_t port, const uint8_t *pi
     struct sockaddr_in to = {
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     struct timeval patience = {0, PATIENCE_US};
-    asker->ping = ping;
-    asker->ping_bytes = ping_bytes;
+    *asker = (struct bench_asker){.ping = ping, .ping_bytes = ping_bytes};
     asker->fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (asker->fd >= 0 && connect(asker->fd, (struct sockaddr *)&to, sizeof(to)) == 0 &&
         setsockopt(asker->fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) == 0)
@@ -64,11 +64,15 @@ void bench_asker_close(struct bench_asker *asker)
 
 static unsigned send_some(const struct bench_asker *asker, unsigned count)
 {
+    static uint8_t pings[ONCE][BENCH_FRAME_MAX];
     struct mmsghdr messages[ONCE];
     struct iovec parts[ONCE];
     memset(messages, 0, sizeof(messages));
     for (unsigned i = 0; i < count; i++) {
-        parts[i] = (struct iovec){(void *)(uintptr_t)asker->ping, asker->ping_bytes};
+        parts[i] =
+            (struct iovec){memcpy(pings[i], asker->ping, asker->ping_bytes), asker->ping_bytes};
+        if (asker->senders != NULL)
+            bench_senders_seal(asker->senders, asker->member, pings[i], asker->ping_bytes);
         messages[i].msg_hdr.msg_iov = &parts[i];
         messages[i].msg_hdr.msg_iovlen = 1;
     }

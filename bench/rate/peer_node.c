@@ -120,6 +120,8 @@ int bench_node_peer_run(struct bench_node *node, const struct bench_node_ping *p
     int error = open_socket(&p, BENCH_NODE_PEER_PORT);
     if (error == 0)
         error = bench_asker_open(&p.asker, BENCH_NODE_PEER_PORT, ping->frame, ping->bytes);
+    p.asker.senders = node->workers[0].frames.senders;
+    p.asker.member = bench_member_at(ping->from.ip + sizeof(SL_V4_PREFIX));
     t->transmit = transmit;
     t->context = &p;
     if (error == 0)

@@ -7,9 +7,9 @@
 
 #include "bench/rate/emulated_members.h"
 
-int bench_sealing_create(struct bench_sealing *s, enum sl_suite suite)
+int bench_sealing_create(struct bench_sealing *s, const struct sl_group_key *key)
 {
-    static const uint8_t secret[SL_SECRET_BYTES] = {7};
+    const enum sl_suite suite = (enum sl_suite)key->suite;
     memset(s, 0, sizeof(*s));
     s->memory = aligned_alloc(SL_CACHE_LINE, sl_aead_memory_bytes());
     if (s->memory == NULL || sl_aead_init(&s->aeads[suite], suite, s->memory) != 0) {
@@ -17,8 +17,7 @@ int bench_sealing_create(struct bench_sealing *s, enum sl_suite suite)
                 sl_suite_name(suite));
         return -1;
     }
-    const struct sl_group_key key = sl_group_key_make(suite, secret);
-    (void)sl_key_ring_install(&s->ring, &key);
+    (void)sl_key_ring_install(&s->ring, key);
     s->node = (struct sl_seal_node){
         .aeads = s->aeads, .ring = &s->ring, .life = {.count_from = BENCH_GENERATION}};
     return 0;
@@ -53,53 +52,73 @@ void bench_sealing_destroy(struct bench_sealing *s)
     s->memory = NULL;
 }
 
-int bench_senders_create(struct bench_senders *s, const struct bench_sealing *sealing,
-                         uint32_t members)
+int bench_keys_create(struct bench_keys *k, const struct bench_sealing *sealing, uint32_t places)
 {
-    s->sealing = sealing;
-    s->key_bytes = (bench_senders_aead(s)->library->prepared_bytes + 63) & ~63u;
-    s->keys = aligned_alloc(SL_CACHE_LINE, (size_t)members * s->key_bytes);
-    s->far_keys = aligned_alloc(SL_CACHE_LINE, (size_t)members * s->key_bytes);
-    s->counters = calloc(members, sizeof(*s->counters));
-    if (s->keys != NULL && s->far_keys != NULL && s->counters != NULL)
+    k->sealing = sealing;
+    k->prepared =
+        aligned_alloc(SL_CACHE_LINE, (size_t)places * bench_sealing_aead(sealing)->prepared_bytes);
+    k->numbers = calloc(places, sizeof(*k->numbers));
+    if (k->prepared != NULL && k->numbers != NULL)
         return 0;
-    fprintf(stderr, "starling-bench: no memory for the keys of %u members\n", members);
+    fprintf(stderr, "starling-bench: no memory for the keys of %u members\n", places);
     return -1;
+}
+
+void bench_keys_destroy(struct bench_keys *k)
+{
+    free(k->prepared);
+    free(k->numbers);
+}
+
+const struct sl_aead_key *bench_keys_find(struct bench_keys *k, uint32_t place,
+                                          const uint8_t *frame)
+{
+    const struct bench_sealing *s = k->sealing;
+    const uint32_t number = sl_key_number(sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX);
+    void *key = k->prepared + (size_t)place * bench_sealing_aead(s)->prepared_bytes;
+    if (__builtin_expect(k->numbers[place] != number, 0)) {
+        const uint64_t secret[SL_SECRET_BYTES / 8] = {sl_be64_load(frame + SL_HEADER_SENDER_AT)};
+        sl_envelope_key(s->aeads, &s->ring.keys[0],
+                        s->node.pairs != NULL ? (const uint8_t *)secret : NULL, frame, number, key);
+        k->numbers[place] = number;
+    }
+    return key;
+}
+
+int bench_senders_create(struct bench_senders *s, const struct bench_sealing *sealing,
+                         uint32_t members, uint64_t counter)
+{
+    s->gap = members;
+    s->counters = malloc(members * sizeof(*s->counters));
+    if (bench_keys_create(&s->keys, sealing, members) != 0 || s->counters == NULL)
+        return -1;
+    for (uint32_t i = 0; i < members; i++) /* so that they do not all change their keys at once */
+        s->counters[i] = counter + ((uint64_t)i << SL_KEY_FRAMES_BITS) / members;
+    return 0;
 }
 
 void bench_senders_destroy(struct bench_senders *s)
 {
-    free(s->keys);
-    free(s->far_keys);
+    bench_keys_destroy(&s->keys);
     free(s->counters);
-    memset(s, 0, sizeof(*s));
-}
-
-static void prepare(const struct bench_sealing *s, const uint8_t *frame, uint32_t number,
-                    struct sl_aead_key *key)
-{
-    const struct sl_group_key *group = &s->ring.keys[0];
-    const uint64_t secret[SL_SECRET_BYTES / 8] = {sl_be64_load(frame + SL_HEADER_SENDER_AT)};
-    sl_envelope_key(s->aeads, group, s->node.pairs != NULL ? (const uint8_t *)secret : NULL, frame,
-                    number, key);
 }
 
 void bench_senders_seal(struct bench_senders *s, uint32_t member, uint8_t *frame,
                         uint32_t length_bytes)
 {
-    const struct bench_sealing *sealing = s->sealing;
-    const uint64_t key_at = (uint64_t)member * s->key_bytes;
-    struct sl_aead_key *key = (struct sl_aead_key *)(void *)(s->keys + key_at);
+    const struct bench_sealing *sealing = s->keys.sealing;
     struct sl_aead_text text;
-    uint64_t *counter = &s->counters[member];
-    if (*counter == 0 || sl_key_number(*counter + 1) != sl_key_number(*counter)) {
-        uint32_t number = *counter == 0 ? BENCH_GENERATION : sl_key_number(*counter) + 1;
-        prepare(sealing, frame, number, key);
-        memcpy(s->far_keys + key_at, key, s->key_bytes);
-        *counter = (uint64_t)number << SL_KEY_FRAMES_BITS;
-    }
     sl_envelope_stamp(frame, &sealing->ring.keys[0], sl_be64_load(frame + SL_HEADER_SALT_AT),
-                      sealing->node.pairs != NULL ? SL_LANE_PAIR : 0, ++*counter);
-    sl_envelope_text(&text, key, frame, length_bytes);
-    sl_aead_seal_n(bench_senders_aead(s), &text, 1);
+                      sealing->node.pairs != NULL ? SL_LANE_PAIR : 0,
+                      s->counters[member] += s->gap);
+    sl_envelope_text(&text, bench_keys_find(&s->keys, member, frame), frame, length_bytes);
+    sl_aead_seal_n(bench_sealing_aead(sealing), &text, 1);
+}
+
+bool bench_senders_open(struct bench_senders *s, uint8_t *frame, uint32_t length_bytes)
+{
+    struct sl_aead_text text;
+    sl_envelope_text(&text, bench_keys_find(&s->keys, 0, frame), frame, length_bytes);
+    sl_aead_open_n(bench_sealing_aead(s->keys.sealing), &text, 1);
+    return text.is_good;
 }

@@ -6,6 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/assert.h"
+#include "ports/control/times.h"
+
 static int compare_floats(const void *a, const void *b)
 {
     float x = *(const float *)a, y = *(const float *)b;
@@ -55,19 +58,9 @@ uint64_t bench_cost_of_reading(void)
     return least;
 }
 
-#define STEPS_MAX 10
-#define TRIES_MAX 3
-
-double bench_search(double (*loss_at)(void *context, double pps), void *context, double most_pps,
-                    double most_loss)
+struct sl_histogram *bench_histogram_create(void)
 {
-    double low = 0, high = most_pps;
-    for (int step = 0; step < STEPS_MAX && high - low > high / 100; step++) {
-        double middle = (low + high) / 2;
-        int tries = 0;
-        while (tries < TRIES_MAX && loss_at(context, middle) > most_loss)
-            tries++;
-        *(tries < TRIES_MAX ? &low : &high) = middle;
-    }
-    return low;
+    struct sl_histogram *h = sl_times_histogram();
+    SL_ASSERT(h != NULL);
+    return h;
 }

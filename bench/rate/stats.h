@@ -21,10 +21,5 @@ uint64_t bench_cost_of_reading(void);
 
 struct bench_spread bench_spread_of(const double *values, uint32_t count);
 
-#define BENCH_PDR_LOSS 0.001
-
-/* The highest rate with a loss of at most this share. Halves the range from 0 to `most_pps` until
- * the step is a hundredth (RFC 2544, 26.1, with RFC 9004's shorter trials): at most 10 steps of up
- * to 3 trials, because the machine may have caused one loss. loss_at() runs a trial. */
-double bench_search(double (*loss_at)(void *context, double pps), void *context, double most_pps,
-                    double most_loss);
+/* Returns an empty histogram of nanoseconds, for free(). Ends the process if there is no memory. */
+struct sl_histogram *bench_histogram_create(void);

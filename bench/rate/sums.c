@@ -44,18 +44,18 @@ void bench_sums_plain(const struct bench_span *spans, uint32_t count, uint64_t *
 }
 
 #ifdef __x86_64__
-__attribute__((target("avx2")))
-#endif
-void bench_sums_avx2(const struct bench_span *spans, uint32_t count, uint64_t *sums)
+__attribute__((target("avx2"))) static void add_by_avx2(const struct bench_span *spans,
+                                                        uint32_t count, uint64_t *sums)
 {
     add_all(spans, count, sums);
 }
+#endif
 
-struct bench_sums bench_sums_best(void)
+bench_sums_fn bench_sums_best(void)
 {
 #ifdef __x86_64__
     if (__builtin_cpu_supports("avx2"))
-        return (struct bench_sums){bench_sums_avx2, "AVX2"};
+        return add_by_avx2;
 #endif
-    return (struct bench_sums){bench_sums_plain, "vectors"};
+    return bench_sums_plain;
 }

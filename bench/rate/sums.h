@@ -16,15 +16,7 @@ struct bench_span {
 /* The sum of each span's 16-bit words in memory's order; carries not folded. */
 typedef void (*bench_sums_fn)(const struct bench_span *spans, uint32_t count, uint64_t *sums);
 
-struct bench_sums {
-    bench_sums_fn add;
-    const char *name; /* name of the instruction set, for reports */
-};
-
-struct bench_sums bench_sums_best(void);
-
-/* Needs AVX2. On other architectures it equals bench_sums_plain(). */
-void bench_sums_avx2(const struct bench_span *spans, uint32_t count, uint64_t *sums);
+bench_sums_fn bench_sums_best(void);
 void bench_sums_plain(const struct bench_span *spans, uint32_t count, uint64_t *sums);
 
 static inline uint16_t bench_sum_fold(uint64_t sum)

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "bench/rate/tested_node.h"
 #include "bench/rate/items.h"
-#include "bench/rate/neighbours.h"
 
 #include <rte_errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "dataplane/cores/packet_pool.h"
+#include "lib/api/fast_neighbours.h"
 #include "lib/api/profile.h"
 #include "lib/engine/preload.h"
 #include "lib/view/view.h"
@@ -22,11 +22,22 @@ static int failed(const char *what)
     return -1;
 }
 
+/* Members 1 to `count`, probed every 10 ms. Valid until the next call. */
+static const struct sl_near_config *create_neighbours(uint32_t count)
+{
+    static struct sl_near_config near;
+    static const struct bench_members unnamed; /* a name depends only on the member's number */
+    near = (struct sl_near_config){.interval_ns = 10000000, .multiplier = 3, .name_count = count};
+    for (uint32_t i = 0; i < count; i++)
+        bench_member_identity(&unnamed, i + 1, near.names[i]);
+    return &near;
+}
+
 static void create_config(struct sl_config *config, const struct bench_load *load)
 {
     sl_profile_load(config, "lan");
     snprintf(config->cluster_name, sizeof(config->cluster_name), "bench");
-    snprintf(config->name, sizeof(config->name), "node-%07u", 0);
+    snprintf(config->name, sizeof(config->name), "bench-%06u", 0);
     config->v4 = bench_member_v4(0);
     if (load->v6)
         config->v6 = bench_member_v6(0);
@@ -34,15 +45,14 @@ static void create_config(struct sl_config *config, const struct bench_load *loa
         config->second = sl_endpoint_v4((const uint8_t[]){172, 16, 0, 1}, SL_UDP_PORT);
         config->second.plane = 1;
     }
-    /* the highest cap, because the path is measured, not the cap */
-    config->byte_cap = config->byte_cap_joining = config->byte_cap_seed = 1u << 31;
+    config->byte_cap = SL_BYTE_CAP_NONE;
     if (load->members > config->max_members)
         config->max_members = load->members;
     config->max_events = 0;
     config->max_keys = bench_load_has_state(load) ? load->members : 0;
     config->state_bytes = config->max_keys * 128;
     if (load->neighbours > 0)
-        config->near = bench_neighbours_config(load->neighbours);
+        config->near = create_neighbours(load->neighbours);
     if (bench_payload_max(load) > config->frame_bytes)
         config->frame_bytes = bench_payload_max(load);
 }
@@ -57,7 +67,9 @@ uint32_t bench_node_memory_mb(const struct bench_load *load)
     struct sl_config config;
     create_config(&config, load);
     uint32_t packets = PACKETS + load->workers * frames_of(load);
-    return 16 + sl_runtime_memory_mb(&config, load->workers, packets, bench_payload_max(load));
+    const uint32_t mb =
+        16 + sl_runtime_memory_mb(&config, load->workers, packets, bench_payload_max(load));
+    return load->is_beside_clear ? 2 * mb : mb;
 }
 
 /* Every member is behind the one gateway, because the neighbour table is not measured. */
@@ -119,9 +131,9 @@ static int open_second(struct bench_node *node, struct sl_runtime_port *second)
 static int create_runtime(struct bench_node *node)
 {
     struct sl_port port = node->wire.port;
-    port.tx_checksum_ipv4 = port.tx_checksum_udp = port.multi_segment = node->load.offload;
+    port.tx_checksum_ipv4 = port.tx_checksum_udp = node->load.offload;
     struct sl_runtime_config config = {
-        .name = "bench",
+        .name = node->name,
         .config = &node->config,
         .net = &node->net,
         .port = &port,
@@ -153,7 +165,7 @@ static int create_worker(struct bench_node *node, unsigned index)
     const struct sl_engine *engine = node->runtime.loop.engine;
     uint32_t count = frames_of(&node->load);
     char name[RTE_MEMPOOL_NAMESIZE];
-    snprintf(name, sizeof(name), "frames%u", index);
+    snprintf(name, sizeof(name), "%s_frames%u", node->name, index);
     worker->node = node;
     worker->core = node->runtime.workers[index];
     worker->random.state = index;
@@ -162,7 +174,9 @@ static int create_worker(struct bench_node *node, unsigned index)
     if (worker->pool == NULL)
         return failed("no memory for the frames");
     if (node->load.suite != 0 &&
-        bench_senders_create(&worker->senders, &node->sealing, node->members.count) != 0)
+        (bench_senders_create(&worker->senders, &node->sealing, node->members.count,
+                              BENCH_GENERATION << SL_KEY_FRAMES_BITS) != 0 ||
+         bench_keys_create(&worker->floor_keys, &node->sealing, node->members.count) != 0))
         return -1;
     struct bench_frames_config config = {
         .load = &node->load,
@@ -173,7 +187,7 @@ static int create_worker(struct bench_node *node, unsigned index)
         .target_id = node->members.ids[0],
         .self_word = sl_engine_self_word(engine),
         .view_hash = sl_view_summary(sl_engine_view(engine))->view_hash,
-        .unsettled = node->load.unsettled || bench_load_has_rumours(&node->load),
+        .unsettled = bench_load_has_rumours(&node->load),
         .count = count,
         .first = index,
         .step = node->load.workers,
@@ -181,28 +195,33 @@ static int create_worker(struct bench_node *node, unsigned index)
     return bench_frames_create(&worker->frames, &config);
 }
 
+static int create_sealing(struct bench_node *node)
+{
+    const struct sl_group_key key = bench_sealing_key((enum sl_suite)node->load.suite);
+    if (bench_sealing_create(&node->sealing, &key) != 0)
+        return -1;
+    return node->load.pairs ? bench_sealing_pair(&node->sealing, &node->members) : 0;
+}
+
 int bench_node_create(struct bench_node *node, const struct bench_load *load)
 {
     memset(node, 0, sizeof(*node));
     node->load = *load;
+    node->name = load->suite != 0 ? "sealed" : "clear";
     node->sums = bench_sums_best();
     create_config(&node->config, load);
     node->packets =
-        sl_packet_pool_create("bench", PACKETS, node->config.frame_bytes, SOCKET_ID_ANY);
+        sl_packet_pool_create(node->name, PACKETS, node->config.frame_bytes, SOCKET_ID_ANY);
     if (node->packets == NULL)
         return failed("no memory for packets");
     /* The node's own PINGs and their answers need room beside the frames. */
     uint32_t frames = load->in_flight + load->neighbours;
-    struct bench_wire_config wire = {(uint16_t)load->workers, frames, node->packets, "bench"};
+    struct bench_wire_config wire = {(uint16_t)load->workers, frames, node->packets, node->name};
     if (bench_members_create(&node->members, "bench", load->members, load->v6) != 0 ||
         bench_wire_open(&node->wire, &wire) != 0)
         return -1;
     create_net(node);
-    if (load->suite != 0 && bench_sealing_create(&node->sealing, (enum sl_suite)load->suite) != 0)
-        return -1;
-    if (load->pairs && bench_sealing_pair(&node->sealing, &node->members) != 0)
-        return -1;
-    if (create_runtime(node) != 0)
+    if ((load->suite != 0 && create_sealing(node) != 0) || create_runtime(node) != 0)
         return -1;
     for (unsigned i = 0; i < load->workers; i++)
         if (create_worker(node, i) != 0)
@@ -219,6 +238,7 @@ void bench_node_destroy(struct bench_node *node)
     for (unsigned i = 0; i < node->load.workers; i++) {
         bench_frames_destroy(&node->workers[i].frames);
         bench_senders_destroy(&node->workers[i].senders);
+        bench_keys_destroy(&node->workers[i].floor_keys);
         rte_mempool_free(node->workers[i].pool);
     }
     rte_mempool_free(node->packets);

@@ -21,15 +21,19 @@ struct bench_worker {
     struct rte_mempool *pool; /* holds the frames */
     struct bench_frames frames;
     struct bench_senders senders; /* if frames are sealed */
+    struct bench_keys floor_keys; /* the senders' keys, by their places */
     struct sl_prng random;
     uint64_t records_filled; /* records in the frames put onto the wire so far */
     uint64_t frames_filled;
-    uint64_t answered; /* PINGs from the node that were answered */
-    uint64_t drops;    /* frames that a responder did not handle as it should have */
+    uint64_t answered;        /* PINGs from the node that were answered */
+    uint32_t answers_waiting; /* of these, put onto the wire since the last round began */
+    uint64_t drops;           /* frames that a responder did not handle as it should have */
 };
 
 struct bench_node {
     struct bench_load load;
+    const char
+        *name; /* of its DPDK objects; a sealing node and one in the clear can exist at once */
     struct bench_members members;
     struct sl_config config;
     struct sl_net net;
@@ -37,7 +41,7 @@ struct bench_node {
     struct rte_mempool *packets;  /* what the engine sends */
     struct bench_wire wire;
     struct sl_port second_port; /* with load.planes */
-    struct bench_sums sums;     /* used by the vectorised floor */
+    bench_sums_fn sums;         /* used by the floor */
     struct sl_runtime runtime;
     struct bench_worker workers[SL_WORKERS_MAX];
     uint32_t bytes_per_member; /* the engine's whole memory divided by the members that it has room
@@ -71,3 +75,14 @@ void bench_worker_pass_time(struct bench_worker *worker, uint64_t start_tsc);
 
 /* Packets that the node dropped or could not handle so far, for all reasons. */
 uint64_t bench_node_drops(const struct bench_node *node);
+
+/* A responder handles one burst, and returns its number of packets. */
+typedef unsigned (*bench_responder_fn)(struct bench_worker *worker);
+
+/* Returns one turn of the worker as the daemon runs it, with the engine only if the case needs
+ * it. */
+bench_responder_fn bench_responder_node(const struct bench_load *load);
+
+/* The floor. It opens sealed frames, or verifies the checksums of clear ones. It frees frames that
+ * ask nothing, and answers the rest by frames of an answer's size. It reads no records. */
+unsigned bench_floor(struct bench_worker *worker);

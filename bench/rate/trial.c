@@ -10,12 +10,9 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "bench/rate/progress.h"
-#include "bench/rate/responder.h"
 
 #define SLICE_MS    10
 #define SAMPLES_MAX 8192 /* per side and trial: later samples of a long trial are not kept */
-
-enum side { NODE, FLOOR, VECTOR_FLOOR, SIDES };
 
 struct samples {
     float cycles[SAMPLES_MAX];
@@ -24,31 +21,37 @@ struct samples {
 
 /* One worker's part of a trial. */
 struct part {
-    struct bench_worker *worker;
+    struct bench_worker *worker, *clear; /* the second may be NULL */
     uint64_t start_tsc, end_tsc;
     uint64_t frames;
-    uint64_t answered; /* worker->answered when the last round began */
-    uint64_t lost;     /* frames that a round did not bring back */
+    uint64_t lost; /* frames that a round did not bring back */
     bool taken;
-    struct samples samples[SIDES];
+    struct samples samples[BENCH_SIDES];
 };
 
-static bench_responder_fn responder_of(enum side side, const struct bench_load *load)
+static struct bench_worker *worker_of(const struct part *part, enum bench_side side)
 {
-    if (side == NODE)
-        return bench_responder_node(load);
-    return side == FLOOR ? bench_responder_bare(load) : bench_responder_vector(load);
+    return side == BENCH_CLEAR ? part->clear : part->worker;
+}
+
+/* NULL: this side takes no turns. */
+static bench_responder_fn responder_of(const struct part *part, enum bench_side side)
+{
+    const struct bench_load *load = &part->worker->node->load;
+    if (side == BENCH_FLOOR)
+        return bench_floor;
+    return worker_of(part, side) != NULL ? bench_responder_node(load) : NULL;
 }
 
 /* Returns cycles per packet. */
-static double run_round(struct part *part, enum side side, bool redraw)
+static double run_round(struct part *part, enum bench_side side, bool redraw)
 {
-    struct bench_worker *worker = part->worker;
+    struct bench_worker *worker = worker_of(part, side);
     const struct bench_load *load = &worker->node->load;
-    bench_responder_fn respond = responder_of(side, load);
+    bench_responder_fn respond = responder_of(part, side);
     /* answers to the node's own PINGs, which came after the last round; the bursts stay full */
-    uint32_t waiting = (uint32_t)(worker->answered - part->answered);
-    part->answered = worker->answered;
+    uint32_t waiting = worker->answers_waiting;
+    worker->answers_waiting = 0;
     uint32_t count = waiting + bench_worker_fill(worker, load->in_flight - waiting, redraw);
     uint32_t done = 0, n = 1;
     uint64_t start = rte_rdtsc_precise();
@@ -62,30 +65,28 @@ static double run_round(struct part *part, enum side side, bool redraw)
 }
 
 /* Lets the node receive the answers to its own PINGs, so that the floor does not get them. */
-static void take_answers(struct part *part)
+static void take_answers(struct bench_worker *worker)
 {
-    struct bench_worker *worker = part->worker;
-    while (part->answered != worker->answered) {
-        part->answered = worker->answered;
+    while (worker->answers_waiting > 0) {
+        worker->answers_waiting = 0;
         while (bench_responder_node(&worker->node->load)(worker) > 0)
             continue;
         bench_worker_drain(worker);
     }
 }
 
-static void run_slice(struct part *part, enum side side, uint64_t end_tsc)
+static void run_slice(struct part *part, enum bench_side side, uint64_t end_tsc)
 {
     struct samples *samples = &part->samples[side];
     /* first a round that does not count: caches and branch predictor still hold the other side's
      * data */
-    run_round(part, side, side == FLOOR);
+    run_round(part, side, side == BENCH_FLOOR || side == BENCH_CLEAR);
     do {
         double cycles = run_round(part, side, false);
         if (samples->count < SAMPLES_MAX && cycles > 0)
             samples->cycles[samples->count++] = (float)cycles;
     } while (rte_rdtsc() < end_tsc);
-    if (side == NODE)
-        take_answers(part);
+    take_answers(worker_of(part, side));
 }
 
 /* All workers are on the same side at the same time. */
@@ -95,10 +96,9 @@ static void run_part(struct part *part)
     while (rte_rdtsc() < part->start_tsc)
         rte_pause();
     for (uint64_t at = part->start_tsc; at < part->end_tsc;) {
-        run_slice(part, FLOOR, at += slice);
-        if (bench_responder_vector(&part->worker->node->load) != NULL)
-            run_slice(part, VECTOR_FLOOR, at += slice);
-        run_slice(part, NODE, at += slice);
+        for (enum bench_side side = 0; side < BENCH_SIDES; side++)
+            if (responder_of(part, side) != NULL)
+                run_slice(part, side, at += slice);
     }
 }
 
@@ -107,7 +107,8 @@ static int worker_main(void *argument)
     struct part *part = argument;
     urcu_qsbr_register_thread();
     if (!part->taken)
-        part->taken = bench_worker_take(part->worker) == 0;
+        part->taken = bench_worker_take(part->worker) == 0 &&
+                      (part->clear == NULL || bench_worker_take(part->clear) == 0);
     if (part->taken)
         run_part(part);
     urcu_qsbr_unregister_thread();
@@ -122,7 +123,7 @@ static int run_trial(struct part *parts, unsigned workers, uint32_t trial_ms)
     for (unsigned w = 0; w < workers; w++) {
         parts[w].start_tsc = start;
         parts[w].end_tsc = start + hz * trial_ms / 1000;
-        for (int side = NODE; side < SIDES; side++)
+        for (int side = 0; side < BENCH_SIDES; side++)
             parts[w].samples[side].count = 0;
         if (w > 0)
             rte_eal_remote_launch(worker_main, &parts[w], w);
@@ -137,9 +138,9 @@ static int run_trial(struct part *parts, unsigned workers, uint32_t trial_ms)
 
 static void sum_up(const struct bench_node *node, struct part *parts, struct bench_closed *out)
 {
-    double hz = (double)rte_get_tsc_hz(), pps[SIDES] = {0};
+    double hz = (double)rte_get_tsc_hz(), pps[BENCH_SIDES] = {0};
     for (unsigned w = 0; w < node->load.workers; w++) {
-        for (int side = NODE; side < SIDES; side++) {
+        for (int side = 0; side < BENCH_SIDES; side++) {
             struct samples *s = &parts[w].samples[side];
             /* The node's timer work falls into a few rounds, so a median would miss it. */
             double cycles = node->load.real_clock ? bench_mean_undisturbed(s->cycles, s->count)
@@ -147,11 +148,10 @@ static void sum_up(const struct bench_node *node, struct part *parts, struct ben
             pps[side] += cycles > 0 ? hz / cycles : 0;
         }
     }
-    out->pps[out->trials] = pps[NODE];
-    out->floor_pps[out->trials] = pps[FLOOR];
-    out->vector_pps[out->trials] = pps[VECTOR_FLOOR];
-    out->vector_ratio[out->trials] = pps[VECTOR_FLOOR] > 0 ? pps[NODE] / pps[VECTOR_FLOOR] : 0;
-    out->ratio[out->trials] = pps[FLOOR] > 0 ? pps[NODE] / pps[FLOOR] : 0;
+    for (int side = 0; side < BENCH_SIDES; side++) {
+        out->pps[side][out->trials] = pps[side];
+        out->ratio[side][out->trials] = pps[side] > 0 ? pps[BENCH_NODE] / pps[side] : 0;
+    }
     out->trials++;
 }
 
@@ -177,14 +177,13 @@ static void finish(const struct bench_node *node, const struct part *parts, uint
     out->drops -= out->refused;
     out->suspicions = sl_engine_stats(node->runtime.loop.engine)->suspicions_raised;
     out->neighbour_pings = sl_engine_stats(node->runtime.loop.engine)->near_pings;
-    out->vector_name = node->sums.name;
     out->answer_bytes = sent == 0 ? 0 : (double)sent_bytes / (double)sent;
     out->usual = pings == 0 ? 0 : (double)usual / (double)pings;
     out->records_per_frame = filled == 0 ? 0 : (double)records / (double)filled;
 }
 
-int bench_trial_run(struct bench_node *node, const struct bench_trials *trials,
-                    struct bench_closed *out)
+int bench_trial_run(struct bench_node *node, struct bench_node *clear,
+                    const struct bench_trials *trials, struct bench_closed *out)
 {
     unsigned workers = node->load.workers;
     struct part *parts = calloc(workers, sizeof(*parts));
@@ -193,6 +192,7 @@ int bench_trial_run(struct bench_node *node, const struct bench_trials *trials,
     memset(out, 0, sizeof(*out));
     for (unsigned w = 0; rc == 0 && w < workers; w++) {
         parts[w].worker = &node->workers[w];
+        parts[w].clear = clear != NULL ? &clear->workers[w] : NULL;
         parts[w].taken = w == 0;
     }
     for (uint32_t i = 0; rc == 0 && i < trials->repetitions; i++) {
@@ -205,6 +205,7 @@ int bench_trial_run(struct bench_node *node, const struct bench_trials *trials,
     bench_progress_end();
     if (rc == 0)
         finish(node, parts, drops, out);
+    out->drops += clear != NULL && node->load.strangers == 0 ? bench_node_drops(clear) : 0;
     free(parts);
     return rc;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Closed-loop trials: how fast node and floors handle frames that always wait. They alternate in
+ * Closed-loop trials: how fast node and floor handle frames that always wait. They alternate in
  * short slices within each trial, on each worker. A sample is a round of all frames in flight, and
  * a trial's figure is the median of its samples, so a round in which the kernel ran another process
  * does not move it. Repairing frames is the generator's time and is not counted.
@@ -14,13 +14,19 @@ struct bench_trials {
     uint32_t repetitions; /* 1 to BENCH_TRIALS_MAX */
 };
 
+/* The responders that take turns, in this order. */
+enum bench_side {
+    BENCH_FLOOR,
+    BENCH_CLEAR, /* a second node, whose frames are in the clear */
+    BENCH_NODE,
+    BENCH_SIDES
+};
+
 /* Rates of all workers together, for each trial; then totals of all trials. A ratio is the node's
- * rate divided by the floor's. */
+ * rate divided by that side's. */
 struct bench_closed {
-    double pps[BENCH_TRIALS_MAX], floor_pps[BENCH_TRIALS_MAX], ratio[BENCH_TRIALS_MAX];
-    double vector_pps[BENCH_TRIALS_MAX]; /* the floor with vectorised checksums; 0: not measured */
-    double vector_ratio[BENCH_TRIALS_MAX];
-    const char *vector_name;
+    double pps[BENCH_SIDES][BENCH_TRIALS_MAX]; /* 0: this side was not measured */
+    double ratio[BENCH_SIDES][BENCH_TRIALS_MAX];
     uint32_t trials;
     double records_per_frame;
     double answer_bytes;             /* payload of the node's ACKs, on average */
@@ -33,7 +39,7 @@ struct bench_closed {
     double usual; /* share of the PINGs that the fast path answered; 0: no PINGs */
 };
 
-/* Worker 0 is the calling thread, which must be the main lcore, registered with RCU and online. 0,
-   or -1 after one line on stderr. */
-int bench_trial_run(struct bench_node *node, const struct bench_trials *trials,
-                    struct bench_closed *out);
+/* Worker 0 is the calling thread, which must be the main lcore, registered with RCU and online.
+   `clear` may be NULL. 0, or -1 after one line on stderr. */
+int bench_trial_run(struct bench_node *node, struct bench_node *clear,
+                    const struct bench_trials *trials, struct bench_closed *out);

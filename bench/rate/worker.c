@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* A worker of the node under test, and what its far end does. */
+#include "bench/rate/tested_node.h"
+
+#include <rte_arp.h>
 #include <rte_ether.h>
 #include <rte_malloc.h>
 #include <stdio.h>
@@ -6,7 +10,109 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "bench/rate/answer.h"
-#include "bench/rate/settle.h"
+#include "dataplane/cores/packet_pool.h"
+#include "lib/base/assert.h"
+#include "lib/view/published.h"
+#include "ports/net/next_hop.h"
+
+/* ---- the node's start ---- */
+
+#define SETTLE_TURNS 8
+
+/* Puts the gateway's ARP reply onto the wire. */
+static void answer_for_gateway(struct bench_worker *worker)
+{
+    const struct sl_net *net = &worker->node->net;
+    struct rte_mbuf *m = rte_pktmbuf_alloc(worker->node->packets);
+    if (m == NULL)
+        return;
+    struct rte_ether_hdr *ether =
+        (struct rte_ether_hdr *)rte_pktmbuf_append(m, sizeof(*ether) + sizeof(struct rte_arp_hdr));
+    struct rte_arp_hdr *arp = (struct rte_arp_hdr *)(ether + 1);
+    ether->dst_addr = net->mac;
+    ether->src_addr = worker->node->wire.far_port.mac;
+    ether->ether_type = rte_cpu_to_be_16(RTE_ETHER_TYPE_ARP);
+    arp->arp_hardware = rte_cpu_to_be_16(RTE_ARP_HRD_ETHER);
+    arp->arp_protocol = rte_cpu_to_be_16(RTE_ETHER_TYPE_IPV4);
+    arp->arp_hlen = RTE_ETHER_ADDR_LEN;
+    arp->arp_plen = sizeof(rte_be32_t);
+    arp->arp_opcode = rte_cpu_to_be_16(RTE_ARP_OP_REPLY);
+    arp->arp_data.arp_sha = ether->src_addr;
+    arp->arp_data.arp_tha = net->mac;
+    memcpy(&arp->arp_data.arp_sip, net->v4.gateway, 4);
+    memcpy(&arp->arp_data.arp_tip, net->v4.address, 4);
+    bench_wire_give(&worker->node->wire, worker->core->receiver.queue, &m, 1);
+}
+
+static bool knows_gateway(const struct bench_worker *worker)
+{
+    struct sl_endpoint to = bench_member_v4(1);
+    struct rte_ether_addr mac;
+    uint8_t next_hop[16];
+    return sl_net_next_hop(&worker->node->net, &to, next_hop) &&
+           sl_neighbour_find(worker->node->runtime.neighbours, next_hop, &mac);
+}
+
+static void take_turn(struct bench_worker *worker, uint64_t now_ns)
+{
+    struct sl_worker *w = worker->core;
+    sl_receiver_poll(&w->receiver, now_ns);
+    sl_engine_loop_turn(w->loop, now_ns);
+    sl_transmitter_flush(&w->transmitter);
+    urcu_qsbr_quiescent_state();
+}
+
+/* Delivers news of `load.rumours` members, which the node then spreads as rumours. */
+static int bring_rumours(struct bench_worker *worker, uint64_t now_ns)
+{
+    struct bench_node *node = worker->node;
+    const struct sl_fast *fast = sl_engine_fast(worker->core->loop->engine);
+    struct rte_mbuf *m = rte_pktmbuf_alloc(node->packets);
+    if (m != NULL) {
+        bench_frames_write_news(&worker->frames, m, node->load.rumours);
+        bench_wire_give(&node->wire, worker->core->receiver.queue, &m, 1);
+    }
+    for (unsigned turn = 0; turn < SETTLE_TURNS; turn++)
+        take_turn(worker, now_ns);
+    bench_worker_drain(worker);
+    if (fast->block == NULL || fast->block->record_count != node->load.rumours) {
+        fprintf(stderr, "starling-bench: --rumours %u: the node has only %u rumours\n",
+                node->load.rumours, fast->block == NULL ? 0 : fast->block->record_count);
+        return -1;
+    }
+    for (unsigned i = 0; i < node->load.workers; i++) {
+        struct bench_frames *frames = &node->workers[i].frames;
+        frames->rumour_bytes = fast->block->bytes;
+        memcpy(frames->rumours, fast->block->records, fast->block->bytes);
+    }
+    return 0;
+}
+
+/* A packet to any member makes the node ask for the gateway's address. Some turns handle the
+   answer, and what a node sends at its start. */
+static int settle(struct bench_worker *worker)
+{
+    struct sl_worker *w = worker->core;
+    struct sl_host host = sl_engine_host(w->loop->host);
+    uint64_t now_ns = sl_clock_now(w->clock);
+    struct sl_endpoint to = bench_member_v4(1);
+    struct sl_buffer buffer;
+    sl_engine_loop_start(w->loop, now_ns);
+    if (host.lend(host.context, &buffer)) {
+        memset(buffer.bytes, 0, SL_HEADER_BYTES);
+        host.send(host.context, &buffer, SL_HEADER_BYTES, SL_CLASS_PROBE, &to, 1, 0);
+    }
+    for (unsigned turn = 0; turn < SETTLE_TURNS; turn++) {
+        if (turn == 2)
+            answer_for_gateway(worker);
+        take_turn(worker, now_ns);
+        bench_worker_drain(worker);
+    }
+    SL_ASSERT(knows_gateway(worker));
+    return worker->node->load.rumours > 0 ? bring_rumours(worker, now_ns) : 0;
+}
+
+/* ---- rounds of frames ---- */
 
 /* With a running clock, packets that the node sends on its own soon disturb the order of the
  * frames, and caches and branch predictor no longer know what follows. A shuffle makes all such
@@ -47,7 +153,7 @@ int bench_worker_take(struct bench_worker *worker)
         return -1;
     if (worker->core->has_planes && sl_receiver_start(&worker->core->second_receiver) != 0)
         return -1;
-    if (worker->core->loop != NULL && bench_worker_settle(worker) != 0)
+    if (worker->core->loop != NULL && settle(worker) != 0)
         return -1;
     return 0;
 }
@@ -82,15 +188,13 @@ static bool is_for_once(const struct bench_worker *worker, const struct bench_fr
     return frame->has_news || worker->node->load.members > REPLAY_MEMBERS;
 }
 
-/* Resets the byte count, because with the clock stopped all bytes fall into one second, and this
- * load would exceed any cap. Also forgets which peers have had the node's rumours. */
-static void forget_traffic(struct bench_worker *worker)
+/* With the clock stopped all rumours fall into one second, and would soon exceed their quota. Also
+ * forgets which peers have had them. */
+static void forget_rumours(struct bench_worker *worker)
 {
     struct sl_lane *lane = &worker->core->lane;
-    memset(&lane->meter, 0, sizeof(lane->meter));
     memset(&lane->piggybacked, 0, sizeof(lane->piggybacked));
-    if (bench_load_has_rumours(&worker->node->load))
-        memset(lane->blocks_sent, 0, sizeof(lane->blocks_sent));
+    memset(lane->blocks_sent, 0, sizeof(lane->blocks_sent));
 }
 
 uint32_t bench_worker_fill(struct bench_worker *worker, uint32_t count, bool redraw)
@@ -98,7 +202,8 @@ uint32_t bench_worker_fill(struct bench_worker *worker, uint32_t count, bool red
     struct rte_mbuf *burst[BENCH_BURST];
     uint16_t queue = worker->core->receiver.queue;
     uint32_t put = 0;
-    forget_traffic(worker);
+    if (bench_load_has_rumours(&worker->node->load))
+        forget_rumours(worker);
     while (put < count) {
         uint32_t n = RTE_MIN((uint32_t)BENCH_BURST, count - put);
         if (rte_pktmbuf_alloc_bulk(worker->pool, burst, n) != 0)
@@ -129,9 +234,11 @@ static bool answer(struct bench_worker *worker, struct rte_mbuf *m)
 {
     const struct rte_ether_hdr *ether = rte_pktmbuf_mtod(m, const struct rte_ether_hdr *);
     if (ether->ether_type == rte_cpu_to_be_16(RTE_ETHER_TYPE_ARP))
-        bench_worker_answer_for_gateway(worker);
-    if (!bench_is_ping(m) || !bench_answer_ping(m, 0, ++worker->answered))
+        answer_for_gateway(worker);
+    if (!bench_answer_ping(m, worker->frames.senders, worker->answered + 1))
         return false;
+    worker->answered++;
+    worker->answers_waiting++;
     bench_wire_give(&worker->node->wire, worker->core->receiver.queue, &m, 1);
     return true;
 }
@@ -150,4 +257,29 @@ uint32_t bench_worker_drain(struct bench_worker *worker)
         taken += n;
     }
     return taken;
+}
+
+static unsigned respond(struct bench_worker *worker)
+{
+    struct sl_worker *w = worker->core;
+    unsigned count = sl_worker_poll(w, sl_clock_now(w->clock));
+    sl_worker_flush(w);
+    urcu_qsbr_quiescent_state();
+    return count;
+}
+
+static unsigned respond_with_engine(struct bench_worker *worker)
+{
+    struct sl_worker *w = worker->core;
+    uint64_t start_tsc = rte_rdtsc(), now_ns = sl_clock_now(w->clock);
+    unsigned count = sl_worker_poll(w, now_ns);
+    sl_worker_turn(w, count, now_ns);
+    urcu_qsbr_quiescent_state();
+    bench_worker_pass_time(worker, start_tsc);
+    return count;
+}
+
+bench_responder_fn bench_responder_node(const struct bench_load *load)
+{
+    return bench_load_has_engine(load) ? respond_with_engine : respond;
 }

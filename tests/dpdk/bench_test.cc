@@ -108,18 +108,14 @@ TEST(Bench, NewsInSomePingsReachesTheEngine)
     EXPECT_GT(number(run, "answer_bytes"), 100) << "news becomes rumours; " << run.output;
 }
 
-TEST(Bench, PingsOfUnsettledMembersAndARunningClockAreMeasured)
+TEST(Bench, PingsAreMeasuredWithARunningClock)
 {
-    for (const char *field : {"unsettled", "real_clock"}) {
-        std::string option = field;
-        std::replace(option.begin(), option.end(), '_', '-');
-        Outcome run = bench("packet --repetitions 1 --" + option + QUICK);
-        EXPECT_EQ(run.code, 0) << run.output;
-        EXPECT_TRUE(has(run, std::string("\"") + field + "\":true")) << run.output;
-        /* On a busy machine a trial has as few as four rounds, and the first takes the slow
-         * path. */
-        EXPECT_GT(number(run, "usual_share"), 0.5) << run.output;
-    }
+    Outcome run = bench("packet --repetitions 1 --real-clock" + QUICK);
+    EXPECT_EQ(run.code, 0) << run.output;
+    EXPECT_TRUE(has(run, "\"real_clock\":true")) << run.output;
+    /* On a busy machine a trial has as few as four rounds, and the first takes the slow path. */
+    EXPECT_GT(number(run, "usual_share"), 0.5) << run.output;
+    EXPECT_EQ(number(run, "drops"), 0) << run.output;
 }
 
 /* Otherwise their answers would fill the wire, and after some rounds nothing would pass. */
@@ -128,12 +124,13 @@ TEST(Bench, FastNeighboursAnswerBesideThePings)
     Outcome run = bench("packet --repetitions 3 --neighbours 32" + QUICK + "--trial-ms 300");
     EXPECT_EQ(run.code, 0) << run.output;
     EXPECT_GT(number(run, "ratio_to_floor"), 0) << run.output;
+    EXPECT_EQ(number(run, "suspicions"), 0) << run.output;
     EXPECT_EQ(bench("packet --neighbours 256 --in-flight 256").code, 2) << "no room for answers";
 }
 
 TEST(Bench, OptionsOfPingsAreRefusedForOtherCases)
 {
-    for (const char *option : {"--rumours 8", "--churn 1", "--unsettled", "--real-clock"}) {
+    for (const char *option : {"--rumours 8", "--churn 1", "--real-clock"}) {
         Outcome run = bench(std::string("packet --case stale-updates ") + option);
         EXPECT_EQ(run.code, 2) << option;
         EXPECT_TRUE(has(run, "expected --case ping-ack")) << run.output;
@@ -141,15 +138,49 @@ TEST(Bench, OptionsOfPingsAreRefusedForOtherCases)
     EXPECT_EQ(bench("packet --churn 1 --records 0").code, 2) << "news is a record";
 }
 
-TEST(Bench, BothFloorsAreNamedExceptWhereNothingIsSummed)
+TEST(Bench, FramesAreSealedUnlessClearOnesAreAskedFor)
 {
-    Outcome run = bench("packet --repetitions 1" + QUICK);
-    EXPECT_GT(number(run, "ratio_to_floor"), 0) << run.output;
-    EXPECT_GT(number(run, "ratio_to_vector_floor"), 0) << run.output;
-    EXPECT_TRUE(has(run, "\"vector_floor\":\"")) << run.output;
-    run = bench("packet --repetitions 1 --offload" + QUICK);
-    EXPECT_GT(number(run, "ratio_to_floor"), 0) << run.output;
-    EXPECT_FALSE(has(run, "vector_floor")) << run.output;
+    for (const char *more : {"", " --offload", " --pairs", " --strangers 50"}) {
+        Outcome run = bench("packet --repetitions 1" + QUICK + more);
+        EXPECT_TRUE(has(run, "\"suite\":\"AES-128-GCM\"")) << run.output;
+        EXPECT_EQ(number(run, "drops"), 0) << run.output;
+    }
+    for (const char *more : {"", " --offload", " --ipv6", " --real-clock"}) {
+        Outcome run = bench("packet --repetitions 1 --suite none" + QUICK + more);
+        EXPECT_TRUE(has(run, "\"suite\":\"none\"")) << run.output;
+        EXPECT_GT(number(run, "ratio_to_floor"), 0) << run.output;
+        EXPECT_EQ(number(run, "drops"), 0) << run.output;
+    }
+}
+
+TEST(Bench, SealedAndClearFramesTakeTurnsInOneRun)
+{
+    Outcome run = bench("sealed --repetitions 1" + QUICK);
+    EXPECT_EQ(number(run, "drops"), 0) << run.output;
+    EXPECT_NEAR(number(run, "time_over_clear") * number(run, "mpps") / number(run, "clear_mpps"), 1,
+                0.001)
+        << run.output;
+    EXPECT_EQ(bench("sealed --suite none").code, 2);
+}
+
+TEST(Bench, ARunBecomesOnePictureWithItsFloorAndMachine)
+{
+    const std::string path = testing::TempDir() + std::to_string(getpid()) + ".svg";
+    Outcome run = bench("packet --repetitions 1 --svg " + path + QUICK);
+    const std::string picture = contents(path);
+    unlink(path.c_str());
+    ASSERT_EQ(run.code, 0) << run.output;
+    for (const char *text : {"Starling: NDR", "floor: NDR", "offered, Mpps", "Starling at",
+                             "floor at", "99.99", "CPUs", "</svg>"})
+        EXPECT_NE(picture.find(text), std::string::npos) << text;
+}
+
+TEST(Bench, FilesThatCannotBeMadeAreRefusedBeforeTheRun)
+{
+    for (const char *options : {"--svg /nowhere/a.svg", "--hdr a.txt", "--hdr /nowhere/a.hlog",
+                                "--hdr a.hlog --members 1000,2000"})
+        EXPECT_EQ(bench(std::string("packet ") + options).code, 2) << options;
+    EXPECT_TRUE(has(shell("PATH=/nowhere " SL_BENCH_PROGRAM " packet --svg a.svg"), "gnuplot-nox"));
 }
 
 /* RFC 1071, word by word. */
@@ -170,7 +201,7 @@ TEST(Bench, VectorisedSumsAreThoseOfTheRfc)
         bytes[i] = (uint8_t)(i % 7 == 0 ? 0xff : i * 151 >> 3);
     for (uint32_t length = 0; length <= 1500; length++) {
         const struct bench_span spans[2] = {{bytes + 32, length}, {bytes + 45, length}};
-        for (bench_sums_fn add : {bench_sums_plain, bench_sums_best().add}) {
+        for (bench_sums_fn add : {bench_sums_plain, bench_sums_best()}) {
             uint64_t sums[2];
             add(spans, 2, sums);
             for (int i = 0; i < 2; i++)
@@ -196,28 +227,10 @@ TEST(Bench, AFrameTooSmallForItsCaseIsRefusedWithTheLeastSize)
 
 TEST(Bench, AnUnknownOptionIsRefusedWithTheKnownOnes)
 {
-    Outcome run = bench("stages --bogus");
+    Outcome run = bench("packet --bogus");
     EXPECT_EQ(run.code, 2);
     EXPECT_TRUE(has(run, "--bogus: no such option")) << run.output;
     EXPECT_TRUE(has(run, "--in-flight")) << run.output;
-}
-
-TEST(Bench, StagesOfAPacketAreToldInOneObject)
-{
-    Outcome run = bench("stages" + QUICK);
-    EXPECT_EQ(run.code, 0) << run.output;
-    EXPECT_TRUE(has(run, "\"look_up\":")) << run.output;
-}
-
-TEST(Bench, StagesTellPacketsOfTheShortWayApart)
-{
-    Outcome run = bench("stages" + QUICK);
-    EXPECT_GT(number(run, "usual_share"), 0.5) << run.output;
-    EXPECT_GT(number(run, "usual"), 0) << run.output;
-    EXPECT_EQ(number(run, "parse"), 0) << run.output;
-    run = bench("stages --case stale-updates" + QUICK);
-    EXPECT_EQ(number(run, "usual_share"), 0) << run.output;
-    EXPECT_GT(number(run, "parse"), 0) << run.output;
 }
 
 TEST(Bench, ComparesWithTheFloorAndAKernelSocketInOneRun)
@@ -225,6 +238,8 @@ TEST(Bench, ComparesWithTheFloorAndAKernelSocketInOneRun)
     Outcome run = bench("compare --no-huge --members 1000 --trial-ms 20 --repetitions 1 --json");
     EXPECT_EQ(run.code, 0) << run.output;
     EXPECT_TRUE(has(run, "{\"system\":\"kernel_udp\",\"acks_per_s\":")) << run.output;
+    EXPECT_TRUE(has(run, "\"sealed\":true")) << run.output;
+    EXPECT_TRUE(has(run, "{\"system\":\"starling_udp\",")) << run.output;
     EXPECT_TRUE(has(run, "\"ratios\":{\"floor\":")) << run.output;
     EXPECT_EQ(has(run, "\"memberlist_uncompressed\":"), SL_BENCH_HAS_MEMBERLIST == 1) << run.output;
 }

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#pragma once
-/* The code that the bare responders share: everything except the checksums. */
+/* The floor: the least that any program would do with the frames. */
+#include "bench/rate/tested_node.h"
+
 #include <netinet/in.h>
 #include <rte_ethdev.h>
 #include <rte_ip.h>
 #include <rte_udp.h>
 #include <string.h>
 
-#include "bench/rate/responder.h"
+#include "bench/rate/sums.h"
+
+/* ---- all that does not read a whole frame ---- */
 
 /* Offsets of a frame's parts. Compiled once per family and kind of checksum, so that the floor
  * decides nothing per packet. */
@@ -136,4 +139,117 @@ static __rte_always_inline unsigned send_burst(struct bench_worker *worker, stru
     if (b->freed_count > 0)
         rte_pktmbuf_free_bulk(b->freed, b->freed_count);
     return b->in_count;
+}
+
+/* ---- sealed frames ---- */
+
+/* The cipher library's cost of opening frames and sealing their answers, in a program that knows
+ * the place of each frame's key without a look-up. Its keys are as small as the node's, in the same
+ * order, and prefetched by the same code. */
+static __rte_always_inline unsigned respond_sealed(struct bench_worker *worker, bool v6)
+{
+    const struct sl_aead *aead = bench_sealing_aead(&worker->node->sealing);
+    struct sl_aead_text texts[BENCH_BURST];
+    struct burst b;
+    receive_burst(worker, &b);
+    for (unsigned i = 0; i < b.in_count; i++)
+        sl_receiver_prefetch(b.in[i]);
+    for (unsigned i = 0; i < b.in_count; i++) {
+        const struct view v = view_of(b.in[i], v6);
+        const uint32_t place = bench_frames_of(&worker->frames, b.in[i])->place;
+        sl_envelope_text(&texts[i], bench_keys_find(&worker->floor_keys, place, v.payload),
+                         v.payload, b.in[i]->data_len - v.header_bytes);
+    }
+    sl_aead_open_n(aead, texts, b.in_count);
+    for (unsigned i = 0; i < b.in_count; i++) { /* any one key stands for the responder's own */
+        const struct view v = view_of(b.in[i], v6);
+        if (answer(worker, &b, b.in[i], &v, texts[i].is_good))
+            sl_envelope_text(&texts[b.sent_count - 1], texts[0].key, v.payload,
+                             b.in[i]->data_len - v.header_bytes);
+    }
+    sl_aead_seal_n(aead, texts, b.sent_count);
+    return send_burst(worker, &b);
+}
+
+/* ---- frames in the clear: checksums are vectorised, for a whole burst at a time ---- */
+
+/* The pseudo header's protocol and length; its addresses precede UDP's header. */
+static inline uint64_t pseudo_of(const struct view *v)
+{
+    return rte_cpu_to_be_16(IPPROTO_UDP) + (uint64_t)v->udp->dgram_len;
+}
+
+static __rte_always_inline struct bench_span span_of(const struct view *v, uint32_t udp_bytes)
+{
+    const uint32_t address_bytes = v->v6 ? 32 : 8;
+    return (struct bench_span){(const uint8_t *)v->udp - address_bytes, address_bytes + udp_bytes};
+}
+
+/* Sums the IPv4 header, which is too short for vectors. */
+static __rte_always_inline uint16_t header_sum(const struct view *v)
+{
+    uint32_t words[sizeof(struct rte_ipv4_hdr) / 4];
+    memcpy(words, v->ip, sizeof(words));
+    return bench_sum_fold((uint64_t)words[0] + words[1] + words[2] + words[3] + words[4]);
+}
+
+static __rte_always_inline bool has_sound_sums(const struct view *v, uint64_t sum)
+{
+    return (v->v6 || header_sum(v) == 0xffff) && bench_sum_fold(sum + pseudo_of(v)) == 0xffff;
+}
+
+static __rte_always_inline void sum_up(const struct view *v, uint64_t sum)
+{
+    uint16_t checksum = (uint16_t)~bench_sum_fold(sum + pseudo_of(v));
+    v->udp->dgram_cksum = checksum == 0 ? 0xffff : checksum;
+    if (!v->v6)
+        ((struct rte_ipv4_hdr *)v->ip)->hdr_checksum = (uint16_t)~header_sum(v);
+}
+
+static __rte_always_inline unsigned respond_with_sums(struct bench_worker *worker, bool v6)
+{
+    struct burst b;
+    struct bench_span spans[BENCH_BURST];
+    uint64_t sums[BENCH_BURST];
+    const bench_sums_fn add = worker->node->sums;
+    receive_burst(worker, &b);
+    for (unsigned i = 0; i < b.in_count; i++) {
+        struct view v = view_of(b.in[i], v6);
+        spans[i] = span_of(&v, b.in[i]->data_len - v.header_bytes + (uint32_t)sizeof(*v.udp));
+    }
+    add(spans, b.in_count, sums);
+    for (unsigned i = 0; i < b.in_count; i++) {
+        struct view v = view_of(b.in[i], v6);
+        bool is_sound = has_sound_headers(b.in[i], &v) && has_sound_sums(&v, sums[i]);
+        if (answer(worker, &b, b.in[i], &v, is_sound))
+            spans[b.sent_count - 1] = span_of(&v, rte_be_to_cpu_16(v.udp->dgram_len));
+    }
+    add(spans, b.sent_count, sums);
+    for (unsigned i = 0; i < b.sent_count; i++) {
+        struct view v = view_of(b.sent[i], v6);
+        sum_up(&v, sums[i]);
+    }
+    return send_burst(worker, &b);
+}
+
+/* The device does the checksums. */
+static __rte_always_inline unsigned respond_without_sums(struct bench_worker *worker, bool v6)
+{
+    struct burst b;
+    receive_burst(worker, &b);
+    for (unsigned i = 0; i < b.in_count; i++) {
+        struct view v = view_of(b.in[i], v6);
+        answer(worker, &b, b.in[i], &v, has_sound_headers(b.in[i], &v));
+    }
+    return send_burst(worker, &b);
+}
+
+unsigned bench_floor(struct bench_worker *worker)
+{
+    const struct bench_load *load = &worker->node->load;
+    if (load->suite != 0 && load->strangers == 0) /* a flood need not be opened */
+        return load->v6 ? respond_sealed(worker, true) : respond_sealed(worker, false);
+    if (load->offload)
+        return load->v6 ? respond_without_sums(worker, true) : respond_without_sums(worker, false);
+    return load->v6 ? respond_with_sums(worker, true) : respond_with_sums(worker, false);
 }

@@ -1,0 +1,474 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/rate/generator.h"
+
+#include <ctype.h>
+#include <err.h>
+#include <rte_cycles.h>
+#include <rte_errno.h>
+#include <rte_ethdev.h>
+#include <rte_random.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "bench/rate/progress.h"
+#include "dataplane/cores/packet_pool.h"
+#include "lib/base/assert.h"
+#include "lib/wire/record.h"
+#include "ports/loop/clocks.h"
+#include "ports/net/address_guard.h"
+#include "ports/net/link.h"
+#include "ports/net/nd.h"
+#include "ports/text/endpoint_text.h"
+
+#define MS      1000000ull
+#define PACKETS 8191 /* of each queue */
+
+/* Senders differ in their UDP port, so that RSS spreads them over the node's workers. */
+#define FIRST_PORT 20000
+#define PORTS      4096
+
+/* This member asks the questions. It sends none of the load, which is sealed earlier. */
+#define ASKER 1
+
+/* ---- frames ---- */
+
+uint8_t *bench_generator_begin(const struct bench_generator *g, struct rte_mbuf *m, uint8_t type,
+                               uint32_t member, uint32_t probe)
+{
+    uint8_t *frame = rte_pktmbuf_mtod(m, uint8_t *);
+    const struct sl_header header = {.type = type,
+                                     .cluster_id = g->members.cluster.id,
+                                     .sender_id = g->members.ids[member],
+                                     .boot_salt = g->boot_salt,
+                                     .counter = 1,
+                                     .probe = probe,
+                                     .unsettled = 1}; /* it has no view that could be compared */
+    sl_header_write(frame, &header);
+    /* The PING seems relayed for the asker. It takes the same way through a node, but its ACK gets
+     * no rumours, which a node that is alone would have for ever. */
+    if (type == SL_FRAME_PING)
+        sl_probe_body_write(
+            frame, &(struct sl_probe_body){g->target.id, g->members.ids[ASKER], g->target.word});
+    return frame;
+}
+
+void bench_generator_finish(struct bench_generator *g, struct rte_mbuf *m, uint32_t member,
+                            uint32_t flow, uint32_t frame_bytes)
+{
+    struct sl_net net = g->net;
+    net.udp_port = (uint16_t)(FIRST_PORT + flow % PORTS);
+    if (g->config.key != NULL)
+        bench_senders_seal(&g->senders, member, rte_pktmbuf_mtod(m, uint8_t *), frame_bytes);
+    sl_link_set_length(m, (uint16_t)frame_bytes);
+    sl_net_wrap(&net, m, &g->config.to, &g->config.mac, 0);
+}
+
+static struct rte_mbuf *allocate(struct bench_generator *g)
+{
+    struct rte_mbuf *m = rte_pktmbuf_alloc(g->queues[0].pool);
+    SL_ASSERT(m != NULL);
+    return m;
+}
+
+static void transmit(struct bench_queue *q, struct rte_mbuf *m)
+{
+    if (rte_eth_tx_burst(q->generator->port.ethdev_id, q->number, &m, 1) == 0)
+        rte_pktmbuf_free(m);
+}
+
+uint8_t *bench_generator_take(struct bench_queue *q, struct rte_mbuf *m)
+{
+    struct bench_generator *g = q->generator;
+    uint8_t *frame = rte_pktmbuf_mtod_offset(m, uint8_t *, g->payload_at);
+    struct sl_net_rx rx;
+    if (m->data_len >= g->payload_at + SL_HEADER_BYTES + SL_PROBE_BODY_BYTES &&
+        frame[AT_VERSION] == SL_WIRE_VERSION &&
+        sl_be32_load(frame + AT_CLUSTER) == g->members.cluster.id)
+        return frame;
+    if (sl_net_classify(&g->net, m, &rx) != SL_NET_NEIGHBOUR) {
+        rte_pktmbuf_free(m);
+        return NULL;
+    }
+    rte_spinlock_lock(&g->neighbours_lock);
+    g->locker = q;
+    sl_neighbour_input(g->neighbours, m, &rx.l3, sl_time_ns(CLOCK_MONOTONIC));
+    g->locker = g->queues;
+    rte_spinlock_unlock(&g->neighbours_lock);
+    return NULL;
+}
+
+/* Polls each queue once. Returns a packet with a frame of the cluster, or NULL. */
+static struct rte_mbuf *receive(struct bench_generator *g)
+{
+    struct rte_mbuf *m;
+    for (uint16_t i = 0; i < g->port.queues; i++)
+        if (rte_eth_rx_burst(g->port.ethdev_id, i, &m, 1) == 1 &&
+            bench_generator_take(&g->queues[i], m) != NULL)
+            return m;
+    return NULL;
+}
+
+/* ---- the link ---- */
+
+#define LINK_MS 10000
+
+static struct rte_mbuf *neighbour_allocate(void *context)
+{
+    return rte_pktmbuf_alloc(((struct bench_generator *)context)->locker->pool);
+}
+
+static void neighbour_transmit(void *context, struct rte_mbuf *m)
+{
+    transmit(((struct bench_generator *)context)->locker, m);
+}
+
+static void neighbour_rival(void *context, const struct sl_rival *rival)
+{
+    (void)context, (void)rival; /* resolve() reads the state of the address */
+}
+
+static int await_link(struct bench_generator *g)
+{
+    for (int ms = 0; ms < LINK_MS; ms++, rte_delay_us_sleep(1000))
+        if (sl_port_link(&g->port) == SL_LINK_UP)
+            return 0;
+    warnx("the link of %s is down; check the cable, and that the node runs", g->config.spec.text);
+    return -1;
+}
+
+/* Takes the generator's address if it is free, and finds the node's MAC address unless it is known.
+ */
+static int resolve(struct bench_generator *g)
+{
+    const struct sl_neighbour_host host = {g, neighbour_allocate, neighbour_transmit,
+                                           neighbour_rival, NULL};
+    uint64_t now_ns = sl_time_ns(CLOCK_MONOTONIC);
+    const uint64_t end_ns = now_ns + LINK_MS * MS;
+    g->neighbours = sl_neighbours_create(&g->net, &host);
+    SL_ASSERT(g->neighbours != NULL);
+    sl_neighbour_start(g->neighbours, now_ns);
+    for (; now_ns < end_ns; now_ns = sl_time_ns(CLOCK_MONOTONIC)) {
+        rte_pktmbuf_free(receive(g));
+        sl_neighbour_tick(g->neighbours, now_ns);
+        if (sl_neighbours_address(g->neighbours) == SL_ADDRESS_TAKEN) {
+            warnx("another host has the address of %s; name a free one with --from",
+                  sl_endpoint_text(&g->config.from).text);
+            return -1;
+        }
+        if (sl_neighbours_address(g->neighbours) == SL_ADDRESS_ASKING)
+            continue;
+        if (!rte_is_zero_ether_addr(&g->config.mac) ||
+            sl_neighbour_find(g->neighbours, g->config.to.ip, &g->config.mac))
+            return 0;
+        sl_neighbour_resolve(g->neighbours, g->config.to.ip, now_ns);
+    }
+    warnx("%s answers no ARP or neighbour discovery on %s; check that the node "
+          "runs there, with that address",
+          sl_endpoint_text(&g->config.to).text, g->config.spec.text);
+    return -1;
+}
+
+static void create_net(struct bench_generator *g)
+{
+    const bool is_v4 = sl_endpoint_is_v4(&g->config.to);
+    struct sl_net_family *family = is_v4 ? &g->net.v4 : &g->net.v6;
+    g->net = (struct sl_net){.mac = g->port.mac,
+                             .vlan_id = g->config.vlan_id,
+                             .dscp = 48,
+                             .hop_limit = 64,
+                             .mtu = g->port.mtu};
+    family->set = true; /* with a prefix of no bits: the node is on the link */
+    memcpy(family->address, g->config.from.ip + (is_v4 ? 12 : 0), is_v4 ? 4 : 16);
+    sl_nd_link_local(g->net.link_local, &g->port.mac);
+    g->payload_at = sl_link_bytes(&g->net) + bench_header_bytes(!is_v4) - BENCH_ETHER_BYTES;
+}
+
+/* ---- questions to the node ---- */
+
+#define ASK_TRIES 15
+#define ASK_MS    100
+
+/* A frame without its header, and then its answer. */
+struct question {
+    uint8_t type, answer_type;
+    uint32_t bytes;
+    uint8_t frame[SL_FRAME_BYTES];
+};
+
+/* Takes the packet. Returns whether it was the answer, which is then in the question's place. */
+static bool take_answer(struct bench_generator *g, struct rte_mbuf *m, uint32_t probe,
+                        struct question *q)
+{
+    uint8_t *frame = rte_pktmbuf_mtod_offset(m, uint8_t *, g->payload_at);
+    const uint32_t bytes = m->data_len - g->payload_at;
+    const bool is_for_probe =
+        sl_be32_load(frame + SL_HEADER_PROBE_AT) == probe && bytes <= sizeof(q->frame);
+    g->target.is_echo |= is_for_probe && frame[SL_HEADER_TYPE_AT] == q->type;
+    const bool is_answer = is_for_probe && frame[SL_HEADER_TYPE_AT] == q->answer_type &&
+                           bytes >= sl_frame_records_at(q->answer_type) &&
+                           (g->config.key == NULL || bench_senders_open(&g->senders, frame, bytes));
+    if (is_answer)
+        memcpy(q->frame, frame, q->bytes = bytes);
+    rte_pktmbuf_free(m);
+    return is_answer || (is_for_probe && g->target.is_echo);
+}
+
+/* false: no answer came. */
+static bool ask(struct bench_generator *g, struct question *q, int tries)
+{
+    while (tries-- > 0) {
+        const uint32_t probe = SL_PROBE_EITHER - 1 - (uint32_t)rte_rand_max(1u << BENCH_AHEAD_BITS);
+        const uint32_t at =
+            q->type == SL_FRAME_PING ? sl_frame_records_at(q->type) : SL_HEADER_BYTES;
+        struct rte_mbuf *m = allocate(g);
+        memcpy(bench_generator_begin(g, m, q->type, ASKER, probe) + at, q->frame + at,
+               q->bytes - at);
+        bench_generator_finish(g, m, ASKER, ASKER, q->bytes);
+        transmit(g->queues, m);
+        for (const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + ASK_MS * MS;
+             sl_time_ns(CLOCK_MONOTONIC) < end_ns;)
+            if ((m = receive(g)) != NULL && take_answer(g, m, probe, q))
+                return true;
+    }
+    return false;
+}
+
+/* Asks for the node's first records from this id on, and notes how many members are alive. The
+ * request is padded, because a stranger gets no more bytes than it has sent. */
+static bool pull(struct bench_generator *g, uint64_t first_id, uint64_t last_id, struct question *q)
+{
+    const uint32_t at = sl_frame_records_at(SL_FRAME_SYNC_REQUEST);
+    *q = (struct question){SL_FRAME_SYNC_REQUEST, SL_FRAME_SYNC, SL_FRAME_BYTES_MIN, {0}};
+    struct sl_sync_body body = {.first_id = first_id, .last_id = last_id};
+    sl_sync_body_write(q->frame, &body);
+    sl_record_write_pad(q->frame + at, q->bytes - at);
+    if (!ask(g, q, ASK_TRIES))
+        return false;
+    sl_sync_body_read(q->frame, &body);
+    g->target.live_count = body.live_count;
+    return true;
+}
+
+/* Finds a record of this type in the answer to a pull. */
+static bool find_record(const struct question *q, uint8_t type, struct sl_record *record)
+{
+    struct sl_record_cursor cursor = {q->frame + sl_frame_records_at(SL_FRAME_SYNC),
+                                      q->frame + q->bytes};
+    enum sl_wire_error error;
+    while (sl_record_next(&cursor, record, &error))
+        if (record->type == type)
+            return true;
+    return false;
+}
+
+/* A node answers no frame that it cannot open, so its silence has several possible causes. */
+static int refuse_silence(const struct bench_generator *g)
+{
+    char sealed[48] = "in the clear";
+    if (g->config.key != NULL)
+        snprintf(sealed, sizeof(sealed), "sealed with key %04x", g->config.key->id);
+    warnx(
+        "%s answers no frame of cluster '%s' that is %s. It has stopped, or has another first key, "
+        "cluster, UDP port or MAC address: see `starling info` there. Give a copy of its "
+        "configuration with --config, or use --keys, --cluster and --to",
+        sl_endpoint_text(&g->config.to).text, g->config.cluster, sealed);
+    return -1;
+}
+
+static int identify(struct bench_generator *g)
+{
+    struct bench_target *t = &g->target;
+    struct question q;
+    struct sl_record own;
+    if (!pull(g, 1, UINT64_MAX, &q))
+        return refuse_silence(g);
+    if (t->is_echo) {
+        t->id = g->members.ids[0];
+        snprintf(t->name, sizeof(t->name), "an echo");
+        return 0;
+    }
+    t->id = sl_be64_load(q.frame + SL_HEADER_SENDER_AT);
+    t->is_in_use = t->live_count > 1 || find_record(&q, SL_RECORD_DEAD, &own) ||
+                   (sl_be32_load(q.frame + SL_HEADER_SUMMARY_AT + 4) & SL_UNSETTLED_JOINING) != 0;
+    if (!pull(g, t->id, t->id, &q) || !find_record(&q, SL_RECORD_ALIVE, &own)) {
+        warnx("the node does not give its name; try again once it has joined");
+        return -1;
+    }
+    t->word = own.word;
+    for (uint32_t i = 0; i < own.identity.name_bytes; i++)
+        t->name[i] = isprint((unsigned char)own.identity.name[i]) ? own.identity.name[i] : '?';
+    return 0;
+}
+
+int bench_generator_check(struct bench_generator *g)
+{
+    const uint64_t generation = sl_word_generation(g->target.word);
+    if (identify(g) != 0)
+        return -1;
+    if (sl_word_generation(g->target.word) == generation)
+        return 0;
+    warnx("%s has restarted meanwhile; measure again", g->target.name);
+    return -1;
+}
+
+void bench_generator_wake(struct bench_generator *g)
+{
+    struct question q = {SL_FRAME_PING, SL_FRAME_ACK, sl_frame_records_at(SL_FRAME_PING), {0}};
+    (void)ask(g, &q, 1);
+}
+
+/* ---- introducing members ---- */
+
+#define BATCH          16 /* members that are alive at once */
+#define BATCH_TRIES    20
+#define BATCH_PAUSE_MS 10
+
+/* Each member sends its own claim, because a node takes only few at second hand. All claims
+ * are of one flow, so that one worker gets them, their leave and the question, in this order. */
+static void join(struct bench_generator *g, uint32_t number)
+{
+    char name[BENCH_NAME_BYTES];
+    struct sl_identity identity = bench_member_identity(&g->members, number, name);
+    struct rte_mbuf *m = allocate(g);
+    identity.v4 = (struct sl_endpoint){0};
+    *(sl_endpoint_is_v4(&g->config.from) ? &identity.v4 : &identity.v6) = g->config.from;
+    uint8_t *records = bench_generator_begin(g, m, SL_FRAME_GOSSIP, number, 0) + SL_HEADER_BYTES;
+    const uint32_t bytes = sl_record_write_alive(records, SL_FRAME_BYTES, g->members.ids[number],
+                                                 g->members.words[number], &identity);
+    bench_generator_finish(g, m, number, ASKER, SL_HEADER_BYTES + bytes);
+    transmit(g->queues, m);
+}
+
+static void leave(struct bench_generator *g, uint32_t first, uint32_t end)
+{
+    struct rte_mbuf *m = allocate(g);
+    uint8_t *frame = bench_generator_begin(g, m, SL_FRAME_GOSSIP, ASKER, 0);
+    uint32_t bytes = SL_HEADER_BYTES;
+    for (uint32_t number = first; number < end; number++)
+        bytes += sl_record_write_left(frame + bytes, SL_FRAME_BYTES - bytes, g->members.ids[number],
+                                      sl_word_with_status(g->members.words[number], SL_LEFT));
+    bench_generator_finish(g, m, ASKER, ASKER, bytes);
+    transmit(g->queues, m);
+}
+
+/* Done once the node knows the last of them, and is alone again. A node drops the leave of a member
+ * whose claim it has not merged yet, so that may take several tries. */
+static bool introduce_batch(struct bench_generator *g, uint32_t first, uint32_t end)
+{
+    struct question q;
+    struct sl_record last;
+    for (int try = 0; try < BATCH_TRIES; try++) {
+        for (uint32_t number = first; number < end; number++)
+            join(g, number);
+        bench_generator_wake(g);
+        leave(g, first, end);
+        bench_generator_wake(g);
+        if (!pull(g, g->members.ids[end - 1], g->members.ids[end - 1], &q))
+            return false;
+        if (find_record(&q, SL_RECORD_LEFT, &last) && g->target.live_count == 1)
+            return true;
+        rte_delay_us_sleep(BATCH_PAUSE_MS * 1000);
+    }
+    return false;
+}
+
+static volatile sig_atomic_t is_interrupted;
+
+static void note_signal(int number)
+{
+    is_interrupted = number;
+}
+
+static void handle_signals(void (*handler)(int))
+{
+    signal(SIGINT, handler);
+    signal(SIGTERM, handler);
+    signal(SIGHUP, handler);
+}
+
+int bench_generator_introduce(struct bench_generator *g)
+{
+    const struct bench_target *t = &g->target;
+    const uint32_t count = g->members.count;
+    bool is_done = !t->is_in_use;
+    for (uint32_t i = 0; !t->is_echo && i < count; i++) /* an older life might be a recorded one */
+        g->members.words[i] = sl_word(sl_word_generation(t->word), 1, SL_ALIVE);
+    g->senders.gap = 1;          /* else the asker's counter would overtake the clock */
+    handle_signals(note_signal); /* ends it between two batches, when no invented member is alive */
+    for (uint32_t first = 1; is_done && !is_interrupted && !t->is_echo && first < count;
+         first += BATCH) {
+        bench_progress("introducing member %u of %u", first, count);
+        is_done = introduce_batch(g, first, RTE_MIN(first + BATCH, count));
+    }
+    handle_signals(SIG_DFL);
+    g->senders.gap = count;
+    bench_progress_end();
+    if (t->is_in_use || t->live_count > 1)
+        warnx("%s is not alone; use --records 0, which invents no members", t->name);
+    else if (!is_done)
+        warnx("%s does not take %u invented members: its protocol.max_members is too low, or it "
+              "accepts only signed claims; use fewer --members, or --records 0",
+              t->name, count);
+    return is_done && !is_interrupted ? 0 : -1;
+}
+
+/* ---- opening ---- */
+
+static int open_queue(struct bench_generator *g, uint16_t number)
+{
+    struct bench_queue *q = &g->queues[number];
+    char name[RTE_MEMPOOL_NAMESIZE];
+    snprintf(name, sizeof(name), "queue%u", number);
+    *q = (struct bench_queue){.generator = g, .number = number, .random.state = number + 1u};
+    q->pool = sl_packet_pool_create(name, PACKETS, BENCH_FRAME_MAX, SOCKET_ID_ANY);
+    if (q->pool == NULL) {
+        warnx("no memory for packets: %s", rte_strerror(rte_errno));
+        return -1;
+    }
+    return 0;
+}
+
+/* A node refuses counters below those of the sender's last run, so they follow the clock. */
+static int open_senders(struct bench_generator *g)
+{
+    const double counter = (double)sl_time_ns(CLOCK_REALTIME) / 1e9 * (1u << SL_KEY_FRAMES_BITS);
+    if (bench_sealing_create(&g->sealing, g->config.key) != 0)
+        return -1;
+    return bench_senders_create(&g->senders, &g->sealing, g->members.count, (uint64_t)counter);
+}
+
+int bench_generator_open(struct bench_generator *g, const struct bench_generator_config *c)
+{
+    struct sl_port_config port = {
+        .spec = c->spec, .queues = (uint16_t)c->load.workers, .udp_port = FIRST_PORT};
+    *g = (struct bench_generator){.config = *c, .boot_salt = rte_rand(), .locker = g->queues};
+    if (bench_members_create(&g->members, c->cluster, c->load.members, false) != 0 ||
+        (c->key != NULL && open_senders(g) != 0))
+        return -1;
+    for (uint16_t i = 0; i < port.queues; i++) {
+        if (open_queue(g, i) != 0)
+            return -1;
+        port.pool[i] = g->queues[i].pool;
+    }
+    if (sl_port_open(&g->port, &port) != 0 || await_link(g) != 0)
+        return -1;
+    create_net(g);
+    return resolve(g) != 0 ? -1 : identify(g);
+}
+
+void bench_generator_close(struct bench_generator *g)
+{
+    if (g->neighbours != NULL)
+        sl_neighbours_destroy(g->neighbours);
+    sl_port_close(&g->port);
+    for (struct bench_queue *q = g->queues; q < g->queues + BENCH_QUEUES_MAX; q++) {
+        free(q->frames);
+        free(q->due_tsc);
+        free(q->latency_ns);
+    }
+    bench_senders_destroy(&g->senders);
+    bench_sealing_destroy(&g->sealing);
+    bench_members_destroy(&g->members);
+}

@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/rate/report.h"
+
+#include <ctype.h>
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <math.h>
+#include <rte_version.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include "bench/rate/progress.h"
+#include "ports/cli/hdr_file.h"
+
+/* ---- the search ---- */
+
+#define PDR_LOSS   0.001
+#define STEPS_MAX  10
+#define TRIES_MAX  3  /* of one rate, because the machine may have caused a loss */
+#define LOAD_STEPS 12 /* tenths of the PDR, or of the rate in a closed loop */
+
+/* Doubles `most_pps` until it has a loss, then halves the range below it until the step is a
+ * hundredth (RFC 2544, 26.1, with RFC 9004's shorter trials). */
+static double highest_rate(bench_trial_fn loss_at, void *context, double most_pps, double most_loss)
+{
+    double low = 0, high = most_pps;
+    for (int step = 0; step < 3 * STEPS_MAX && loss_at(context, high) <= most_loss; step++)
+        high *= 2;
+    for (int step = 0; step < STEPS_MAX && high - low > high / 100; step++) {
+        double middle = (low + high) / 2;
+        int tries = 0;
+        bench_progress("searching for the %s: %.0f a second", most_loss > 0 ? "PDR" : "NDR",
+                       middle);
+        while (tries < TRIES_MAX && loss_at(context, middle) > most_loss)
+            tries++;
+        *(tries < TRIES_MAX ? &low : &high) = middle;
+    }
+    return low;
+}
+
+json_t *bench_search(bench_trial_fn loss_at, void *context, double pps)
+{
+    const double ndr_pps = highest_rate(loss_at, context, 1.5 * pps, 0);
+    const double pdr_pps = fmax(ndr_pps, highest_rate(loss_at, context, 1.5 * pps, PDR_LOSS));
+    json_t *load = json_array();
+    for (int step = 1; step <= LOAD_STEPS; step++) {
+        const double offered = fmax(pps, pdr_pps) * step / 10;
+        bench_progress("load %d of %d: %.0f a second", step, LOAD_STEPS, offered);
+        json_array_append_new(
+            load, json_pack("[f, f]", offered, offered * (1 - loss_at(context, offered))));
+    }
+    return json_pack("{s:f, s:f, s:o}", "ndr_pps", ndr_pps, "pdr_pps", pdr_pps, "load", load);
+}
+
+#define NINES          4 /* up to 99.99 % */
+#define STEPS_PER_NINE 8
+
+void bench_search_add_latency(json_t *search, const struct sl_histogram *latency_ns, double pps)
+{
+    json_t *latency = json_array();
+    for (int step = 0; step <= NINES * STEPS_PER_NINE; step++) {
+        const double percentile = 100 - 100 * pow(10, -(double)step / STEPS_PER_NINE);
+        json_array_append_new(latency,
+                              json_pack("[f, f]", percentile,
+                                        (double)sl_histogram_percentile(latency_ns, percentile)));
+    }
+    json_object_update_new(search,
+                           json_pack("{s:f, s:o}", "latency_at_pps", pps, "latency", latency));
+}
+
+static double mpps_of(const json_t *search, const char *key)
+{
+    return json_number_value(json_object_get(search, key)) / 1e6;
+}
+
+void bench_search_print(const char *who, const json_t *search)
+{
+    printf("  %-10s without loss (NDR) %.3g Mpps, with 0.1 %% (PDR) %.3g\n", who,
+           mpps_of(search, "ndr_pps"), mpps_of(search, "pdr_pps"));
+}
+
+/* ---- the picture, as gnuplot's input ---- */
+
+/* A title may hold the name that a node sent, which must not end gnuplot's string. */
+static void put_label(FILE *out, const char *text, double y, const char *font)
+{
+    fputs("set label '", out);
+    for (; *text != '\0' && *text != '\n'; text++)
+        fputc(isprint((unsigned char)*text) && *text != '\'' && *text != '`' ? *text : '?', out);
+    fprintf(out, "' at screen 0.5, %g center font ',%s'\n", y, font);
+}
+
+static void describe_machine(char *out, size_t out_bytes)
+{
+    char line[256], cpu[128] = "an unknown CPU";
+    struct utsname system;
+    FILE *info = fopen("/proc/cpuinfo", "re");
+    bool is_virtual = false;
+    while (info != NULL && fgets(line, sizeof(line), info) != NULL) {
+        (void)sscanf(line, "model name : %127[^\n]", cpu);
+        is_virtual |= strstr(line, " hypervisor") != NULL;
+    }
+    if (info != NULL)
+        fclose(info);
+    uname(&system);
+    snprintf(out, out_bytes, "starling-bench %s ran on %s, %ld CPUs%s; Linux %s, %s", SL_VERSION,
+             cpu, sysconf(_SC_NPROCESSORS_ONLN), is_virtual ? ", virtual" : "", system.release,
+             rte_version());
+}
+
+static void put_data(FILE *out, const json_t *search, const char *key, int side)
+{
+    const json_t *pairs = json_object_get(search, key);
+    fprintf(out, "$%s%d << END\n", key, side);
+    for (size_t i = 0; i < json_array_size(pairs); i++)
+        fprintf(out, "%f %f\n", json_number_value(json_array_get(json_array_get(pairs, i), 0)),
+                json_number_value(json_array_get(json_array_get(pairs, i), 1)));
+    fputs("END\n", out);
+}
+
+static void put_script(FILE *out, const struct bench_report *r, int picture_fd)
+{
+    static const char *const names[] = {"Starling", "floor"};
+    const json_t *const searches[] = {r->search, r->floor_search};
+    const int sides = r->floor_search != NULL ? 2 : 1;
+    char machine[512];
+    describe_machine(machine, sizeof(machine));
+    fprintf(out,
+            "set terminal svg size 1100,480 noenhanced font 'sans-serif,12' background 'white'\n"
+            "set output '/dev/fd/%d'\nset linetype 1 lc '#0b62a4' lw 2 pt 7 ps 0.5\n"
+            "set linetype 2 lc '#8a8a8a' lw 2 pt 7 ps 0.5\n",
+            picture_fd);
+    for (int i = 0; i < sides; i++) {
+        put_data(out, searches[i], "load", i);
+        put_data(out, searches[i], "latency", i);
+    }
+    put_label(out, r->title, 0.96, "15");
+    put_label(out, machine, 0.03, "11");
+    fputs(
+        "set multiplot layout 1,2 margins 0.09, 0.97, 0.17, 0.83 spacing 0.09\n"
+        "set grid lc '#d0d0d0'\nset key top left reverse Left\nset title 'Throughput (RFC 2544)'\n"
+        "set xlabel 'offered, Mpps'\nset ylabel 'answered, Mpps'\nset xrange [0:*]\n"
+        "set yrange [0:*]\nset offsets 0, 0, graph 0.2, 0\nplot",
+        out);
+    for (int i = 0; i < sides; i++) {
+        const double ndr = mpps_of(searches[i], "ndr_pps"), pdr = mpps_of(searches[i], "pdr_pps");
+        fprintf(out,
+                " $load%d using ($1/1e6):($2/1e6) with linespoints lt %d title '%s: NDR %.3f "
+                "(square), PDR %.3f (circle)',"
+                " '+' using (%f):(%f) every ::0::0 lt %d pt 4 ps 1.3 notitle,"
+                " '+' using (%f):(%f) every ::0::0 lt %d pt 6 ps 1.8 notitle,",
+                i, i + 1, names[i], ndr, pdr, ndr, ndr, i + 1, pdr, pdr, i + 1);
+    }
+    fputs("\nunset label\nunset offsets\nset title 'Latency by percentile (HDR histogram)'\n"
+          "set key bottom right\nset xlabel 'percentile'\n"
+          "set ylabel 'microseconds'\nset xrange [1:1e4]\nset yrange [*:*]\nset logscale xy\n"
+          "set xtics ('0' 1, '50' 2, '90' 10, '99' 100, '99.9' 1e3, '99.99' 1e4)\nplot",
+          out);
+    for (int i = 0; i < sides; i++)
+        fprintf(
+            out,
+            " $latency%d using (100/(100-$1)):($2/1e3) with lines lt %d title '%s at %.3f Mpps',",
+            i, i + 1, names[i], mpps_of(searches[i], "latency_at_pps"));
+    fputs("\nunset multiplot\n", out);
+}
+
+/* ---- files ---- */
+
+static int refuse(const char *option, const char *path, const char *why)
+{
+    warnx("--%s %s: %s", option, path, why);
+    return -1;
+}
+
+/* Leaves the file as it is, so that a run that fails loses nothing. */
+static int check_path(const char *option, const char *path)
+{
+    const bool is_new = access(path, F_OK) != 0;
+    const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+    if (fd < 0)
+        return refuse(option, path, strerror(errno));
+    close(fd);
+    return is_new ? unlink(path) : 0;
+}
+
+int bench_files_check(const struct bench_files *files)
+{
+    if (files->hdr != NULL && !sl_hdr_path_is_good(files->hdr))
+        return refuse("hdr", files->hdr, "expected a name that ends in " SL_HDR_ENDINGS);
+    if (files->svg != NULL && system("gnuplot --version >/dev/null 2>&1") != 0)
+        return refuse("svg", files->svg,
+                      "this needs gnuplot; install it with: apt-get install gnuplot-nox");
+    if (files->hdr != NULL && check_path("hdr", files->hdr) != 0)
+        return -1;
+    return files->svg != NULL ? check_path("svg", files->svg) : 0;
+}
+
+static int draw(const char *path, const struct bench_report *report)
+{
+    const int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0666); /* gnuplot inherits it */
+    if (fd < 0)
+        return refuse("svg", path, strerror(errno));
+    FILE *gnuplot = popen("gnuplot", "we");
+    if (gnuplot != NULL)
+        put_script(gnuplot, report, fd);
+    const bool is_drawn = gnuplot != NULL && pclose(gnuplot) == 0;
+    close(fd);
+    return is_drawn ? 0 : refuse("svg", path, "gnuplot has failed; see its lines above");
+}
+
+int bench_files_write(const struct bench_files *files, const struct bench_report *r)
+{
+    const struct sl_hdr_entry entries[] = {{"starling", r->latency_ns},
+                                           {"floor", r->floor_latency_ns}};
+    const int error =
+        files->hdr == NULL
+            ? 0
+            : sl_hdr_save(files->hdr, entries, r->floor_latency_ns != NULL ? 2 : 1, r->latency_s);
+    if (error != 0)
+        return refuse("hdr", files->hdr, strerror(-error));
+    return files->svg != NULL ? draw(files->svg, r) : 0;
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Prints as JSON what HdrHistogram's own library reads in an .hlog file: figures in ns, by tag.
+import { readFileSync } from "node:fs";
+import hdr from "hdr-histogram-js";
+
+const COUNT_BITS = 64; // the default of 32 silently cuts large counts short
+const reader = new hdr.HistogramLogReader(readFileSync(process.argv[2], "utf8"), COUNT_BITS);
+const all = {};
+for (let h = reader.nextIntervalHistogram(); h !== null; h = reader.nextIntervalHistogram()) {
+  const [p50, p99, max] = [50, 99, 100].map((percentile) => h.getValueAtPercentile(percentile));
+  all[h.tag] = { count: h.totalCount, p50, p99, "p99.9": h.getValueAtPercentile(99.9), max, end_ms: h.endTimeStampMsec };
+}
+console.log(JSON.stringify(all));

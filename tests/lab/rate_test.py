@@ -1,0 +1,251 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""`starling-bench generate` against real nodes, and the latency that these record. Nothing here checks speed.
+
+    rate_test.py BUILD_FOLDER [unittest's arguments]
+"""
+import json
+import os
+import pathlib
+import signal
+import socket
+import struct
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+sys.dont_write_bytecode = True
+from web_cluster import enter_namespace, run, wait_for  # noqa: E402
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
+NODE = "10.77.0.1"
+# Few PINGs, so that none is lost if a process has to wait for a CPU.
+SLOW = ("--members", 100, "--pps", 200, "--trial-ms", 500, "--repetitions", 1)
+
+
+def read_log(path):
+    if not (ROOT / "tests/hdr/node_modules").is_dir():
+        raise unittest.SkipTest("HdrHistogram's library is missing; scripts/install-deps --test-all installs it")
+    return json.loads(run("node", ROOT / "tests/hdr/read.mjs", path))
+
+
+class Rate(unittest.TestCase):
+    def setUp(self):
+        self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="starling-rate-")))
+        run(BUILD / "starling", "keygen", self.path / "keys")
+
+    def start(self, name="dut", port=f"spec = af_packet:eth1\naddress = {NODE}/24", more="", keys=None):
+        keys = keys or f"keys = {self.path}/keys"
+        (self.path / f"{name}.conf").write_text(
+            f"[cluster]\nname = lab\n[node]\nname = {name}\n[port]\n{port}\n[security]\n{keys}\n"
+            f"[control]\nsocket = {self.path}/{name}.sock\n[eal]\nhuge = no\nmemory_mb = 96\n{more}\n")
+        node = self.node = subprocess.Popen([BUILD / "starlingd", "--config", self.path / f"{name}.conf"], stderr=subprocess.DEVNULL)
+        self.addCleanup(node.wait)
+        self.addCleanup(node.terminate)
+        asks = [BUILD / "starling", "--socket", self.path / f"{name}.sock", "info"]
+        wait_for(f"{name} runs", lambda: subprocess.run(asks, capture_output=True, check=False).returncode == 0)
+
+    def ask(self, *words):
+        return json.loads(run(BUILD / "starling", "--socket", self.path / "dut.sock", "--json", *words))
+
+    def stats(self):
+        return self.ask("stats", "--interval", "0.001")
+
+    def statuses(self):
+        return [member["status"] for member in self.ask("members")["members"]]
+
+    def begin(self, *options, port="af_packet:eth2"):
+        words = (BUILD / "starling-bench", "generate", "--port", port, "--no-huge", "--json", "--config",
+                 self.path / "dut.conf", *options)
+        generator = subprocess.Popen([str(word) for word in words], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.addCleanup(generator.kill)
+        return generator
+
+    def generate(self, *options, port="af_packet:eth2", status=0):
+        """Returns the result, and sets `said` to the messages."""
+        generator = self.begin(*options, port=port)
+        shown, self.said = generator.communicate(timeout=200)
+        self.assertEqual(generator.returncode, status, self.said)
+        return json.loads(shown) if shown else None
+
+    def assert_answered(self, result):
+        """A PING counts as lost after 50 ms, which a busy machine may take."""
+        self.assertLess(result["loss"], 0.5, result)
+        self.assertGreater(result["answered_per_s"], 0, result)
+
+    def test_a_default_node_answers_by_its_fast_path_also_in_a_second_run(self):
+        self.start()
+        for _ in range(2):
+            before = self.stats()["records"]
+            result = self.generate(*SLOW)
+            self.assert_answered(result)
+            self.assertEqual((result["node"], result["sealed"], result["records"]), ("dut", True, 4))
+            self.assertGreater(self.stats()["records"]["stale"] - before["stale"], 4 * 50)
+        self.assertGreater(self.stats()["records"]["pings_fastpath"], 50)
+        self.assertEqual(sorted(self.statuses()), ["alive"] + 99 * ["left"])
+
+    def test_a_node_in_the_clear_and_over_ipv6_answers(self):
+        self.start(port="spec = af_packet:eth1\naddress6 = fd77::1/64\nudp_port = 7000\nvlan = 7", keys="mode = off")
+        result = self.generate(*SLOW)
+        self.assert_answered(result)
+        self.assertFalse(result["sealed"])
+
+    def test_a_node_behind_the_kernel_answers(self):
+        run("ip", "address", "add", f"{NODE}/24", "dev", "eth1")
+        self.addCleanup(run, "ip", "address", "flush", "dev", "eth1")
+        self.start(port=f"address = {NODE}/24")
+        self.assert_answered(self.generate(*SLOW))
+        run("ip", "neighbour", "flush", "dev", "eth1")
+        mac = json.loads(run("ip", "-j", "link", "show", "eth1"))[0]["address"]
+        self.assert_answered(self.generate(*SLOW, "--mac", mac))
+
+    def test_a_port_can_be_named_with_the_address(self):
+        self.start(port=f"spec = af_packet:eth1\naddress = {NODE}/24\nudp_port = 7000")
+        (self.path / "dut.conf").write_text(f"[cluster]\nname = lab\n[security]\nkeys = {self.path}/keys\n")
+        self.assert_answered(self.generate(*SLOW, "--to", f"{NODE}:7000"))
+
+    def test_a_node_that_ends_amid_the_run_gives_no_figures(self):
+        self.start(more="[protocol]\nbyte_cap = none")
+        generator = self.begin("--records", 0, "--members", 100, "--pps", 200, "--repetitions", 2)
+        wait_for("the load runs", lambda: self.stats()["records"]["pings_answered"] > 20)
+        self.node.kill()
+        shown, said = generator.communicate(timeout=60)
+        self.assertEqual((generator.returncode, shown), (1, ""))
+        self.assertIn("It has stopped", said)
+        self.assertNotIn("byte_cap", said)
+
+    def test_a_signal_leaves_no_invented_member_alive(self):
+        for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
+            self.start()
+            generator = self.begin("--members", 16000)
+            wait_for("the first members have left", lambda: "left" in self.statuses())
+            generator.send_signal(number)
+            generator.communicate(timeout=60)
+            self.assertIn(generator.returncode, (1, -number))
+            self.assertEqual(set(self.statuses()) - {"left"}, {"alive"})
+            self.assertEqual(self.statuses().count("alive"), 1)
+            self.doCleanups()
+            self.setUp()
+
+    def test_options_that_would_measure_nothing_are_refused(self):
+        self.start()
+        self.generate("--pause-ms", 1000, "--trial-ms", 300, status=2)
+        self.generate("--pcap", self.path / "a.pcap", "--hdr", self.path / "a.hlog", status=2)
+
+    @unittest.skipIf(len(os.sched_getaffinity(0)) < 2, "each queue needs a CPU")
+    def test_two_queues_reach_two_workers_in_parts_that_are_sealed_ahead(self):
+        self.start(port=f"spec = memif:{self.path}/memif,role=server\naddress = {NODE}/24",
+                   more="[workers]\ncount = 1\n[protocol]\nbyte_cap = none")
+        result = self.generate("--members", 1000, "--queues", 2, "--ahead", 65536, "--trial-ms", 500, "--repetitions", 1,
+                               port=f"memif:{self.path}/memif")
+        self.assert_answered(result)
+        self.assertEqual(sorted(self.statuses()), ["alive"] + 999 * ["left"])
+        self.assertEqual([drop for drop in self.stats()["drops"] if drop["count"] > 0 and "REPLAYED" in drop["reason"]], [])
+
+    def test_the_cap_is_named_only_if_it_limits(self):
+        options = ("--members", 100, "--records", 0, "--trial-ms", 300, "--repetitions", 1)
+        self.start()
+        self.assertTrue(self.generate(*options)["capped"])
+        self.assertIn("protocol.byte_cap = none", self.said)
+        self.assertTrue(self.generate(*options, "--pps", 50, "--trial-ms", 40, "--search")["capped"])
+        self.doCleanups()
+        self.setUp()
+        self.start(more="[protocol]\nbyte_cap = none")
+        self.assertFalse(self.generate(*options)["capped"])
+        self.assertGreater(self.stats()["budget"]["charged_bytes"], 250000)
+
+    def test_a_wrong_key_is_named(self):
+        self.start()
+        run(BUILD / "starling", "keygen", self.path / "other")
+        self.generate(*SLOW, "--keys", self.path / "other", status=1)
+        self.assertRegex(self.said, "answers no frame of cluster 'lab' that is sealed with key [0-9a-f]{4}")
+
+    def test_a_cluster_in_use_gets_no_invented_members_and_keeps_its_addresses(self):
+        self.start()
+        self.start("other", port="spec = af_packet:eth2\naddress = 10.77.0.2/24", more=f"[join]\nseeds = {NODE}")
+        wait_for("two members", lambda: self.statuses() == ["alive", "alive"])
+        self.generate(*SLOW, port="af_packet:eth1", status=1)
+        self.assertIn("name a free one with --from", self.said)
+        self.generate(*SLOW, "--from", "10.77.0.9", "--records", 4, status=1)
+        self.assertIn("dut is not alone", self.said)
+        result = self.generate(*SLOW, "--from", "10.77.0.9", "--members", 10000)
+        self.assertIn("dut has other members", self.said)
+        self.assert_answered(result)
+        self.assertEqual((result["records"], result["members"], self.statuses()), (0, 256, ["alive", "alive"]))
+
+    def test_a_node_that_looks_for_its_seeds_gets_no_invented_members(self):
+        self.start(more="[join]\nseeds = 10.77.0.77")
+        self.generate(*SLOW, "--records", 4, status=1)
+        self.assertEqual(self.statuses(), ["alive"])
+
+    def test_a_search_goes_beyond_the_rate_that_it_starts_from(self):
+        self.start(more="[protocol]\nbyte_cap = none")
+        result = self.generate(*SLOW, "--search", "--trial-ms", 100, "--records", 0)
+        self.assertGreater(result["search"]["pdr_pps"], 2 * 200)
+
+    def test_a_table_that_is_too_small_is_named_and_has_no_live_invented_member(self):
+        self.start(more="[protocol]\nmax_members = 64")
+        self.generate(*SLOW, "--members", 1000, status=1)
+        self.assertIn("protocol.max_members is too low", self.said)
+        self.assertEqual(self.statuses().count("alive"), 1)
+
+    def test_each_frame_of_a_capture_is_valid_once(self):
+        self.start(more="[protocol]\nbyte_cap = none")
+        self.generate("--members", 20, "--ahead", 50, "--pcap", self.path / "load.pcap")
+        self.assertEqual(run("tcpdump", "-nr", self.path / "load.pcap", f"udp dst port 7947 and dst {NODE}").count("\n"), 50)
+        data, frames = (self.path / "load.pcap").read_bytes()[24:], []
+        while data:
+            end = 16 + struct.unpack_from("I", data, 8)[0]
+            data, frames = data[end:], frames + [data[16:end]]
+        wire = self.enterContext(socket.socket(socket.AF_PACKET, socket.SOCK_RAW))
+        wire.bind(("eth2", 0))
+        def counts():
+            stats = self.stats()
+            return stats["classes"][0]["rx_frames"], sum(d["count"] for d in stats["drops"] if d["reason"] == "REPLAYED")
+        received = counts()[0]
+        for replayed in (0, 50):
+            for frame in frames:
+                wire.send(frame)
+            wait_for("the frames are counted", lambda: counts() == (received + 50, replayed))
+
+    def test_hdrhistogram_reads_the_latency_that_node_and_generator_show(self):
+        self.start(more="[protocol]\nbyte_cap = none")
+        result = self.generate("--members", 100, "--trial-ms", 200, "--repetitions", 1, "--hdr", self.path / "far.hlog")
+        far = read_log(self.path / "far.hlog")["NO TAG"]
+        self.assertAlmostEqual(far["count"] / result["answered_per_s"], 0.2, places=3)
+        for name, ns in result["latency_ns"].items():
+            self.assertAlmostEqual(far[name] / ns, 1, places=3)
+        shown = self.stats()
+        run(BUILD / "starling", "--socket", self.path / "dut.sock", "stats", "--hdr", self.path / "node.hlog")
+        logged = read_log(self.path / "node.hlog")
+        self.assertEqual(list(logged), ["NO TAG", "probe_rtt", "convergence_lag", "state_age"])
+        for name in ("count", "p50", "p99", "max"):
+            self.assertEqual(logged["NO TAG"][name], shown["packet_latency_ns"][name], name)
+        self.assertGreaterEqual(shown["packet_latency_ns"]["count"], shown["records"]["pings_answered"])
+        self.assertGreater(shown["packet_latency_ns"]["p50"], 100, "sealing alone takes longer")
+        self.assertAlmostEqual(logged["probe_rtt"]["end_ms"] / 1000, time.time(), delta=60)
+
+
+def script(*words):
+    done = subprocess.run([ROOT / "scripts" / words[0], *words[1:], "--json"], capture_output=True, text=True, check=False,
+                          env={**os.environ, "STARLING_BUILD": str(BUILD)}, timeout=300)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return json.loads(done.stdout.splitlines()[-1])
+
+
+class Scripts(unittest.TestCase):
+    def test_the_demo_shows_a_cluster_on_polled_ports_and_the_sealed_rate(self):
+        shown = script("demo")
+        self.assertEqual((shown["port"], shown["bench"]["suite"], shown["bench"]["drops"]), ("af_packet", "AES-128-GCM", 0))
+
+    def test_a_node_and_testpmd_take_turns(self):
+        for port in ("af_xdp", "memif"):
+            self.assertGreater(script("bench-veth", "--port", port, "--trials", "1")["ratio"], 0)
+
+
+if __name__ == "__main__":
+    enter_namespace()
+    unittest.main()
