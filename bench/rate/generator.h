@@ -56,8 +56,8 @@ struct bench_queue {
 
     /* Counts of the running trial. */
     uint64_t offered, late;
-    _Alignas(SL_CACHE_LINE) uint64_t answered; /* any queue adds to it, atomically */
-    struct sl_histogram *latency_ns;           /* of the answers that came to this queue */
+    uint64_t answered __rte_cache_aligned; /* any queue adds to it, atomically */
+    struct sl_histogram *latency_ns;       /* of the answers that came to this queue */
 };
 
 /* When PINGs are sent; the first field that is not 0 counts. */
