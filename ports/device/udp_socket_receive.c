@@ -5,6 +5,7 @@
 #include <rte_udp.h>
 #include <string.h>
 
+#include "lib/base/assert.h"
 #include "ports/device/udp_socket_private.h"
 
 /* A spare socket is read in each of this many polls after it has sent, and then in one of
@@ -67,11 +68,11 @@ static void put_v6(const struct sl_udp_socket *s, struct rte_mbuf *m,
     put_udp(s, m, from->sin6_port);
     uint16_t bytes = m->data_len;
     struct rte_ipv6_hdr *ip = (struct rte_ipv6_hdr *)rte_pktmbuf_prepend(m, sizeof(*ip));
-    memset(ip, 0, sizeof(*ip));
-    ip->vtc_flow = rte_cpu_to_be_32(6u << 28);
-    ip->payload_len = rte_cpu_to_be_16(bytes);
-    ip->proto = IPPROTO_UDP;
-    ip->hop_limits = UINT8_MAX;
+    SL_ASSERT(ip != NULL);
+    *ip = (struct rte_ipv6_hdr){.vtc_flow = rte_cpu_to_be_32(6u << 28),
+                                .payload_len = rte_cpu_to_be_16(bytes),
+                                .proto = IPPROTO_UDP,
+                                .hop_limits = UINT8_MAX};
     memcpy(&ip->src_addr, &from->sin6_addr, sizeof(ip->src_addr));
     memcpy(&ip->dst_addr, s->config.v6.ip, sizeof(ip->dst_addr));
     put_ether(s, m, RTE_ETHER_TYPE_IPV6);
