@@ -116,7 +116,6 @@ lib_sources = lib_tables + files(
   'lease/witness.c',
   'member/admission.c',
   'member/claim.c',
-  'member/flaps.c',
   'member/merge.c',
   'member/merge_ahead.c',
   'member/proof.c',

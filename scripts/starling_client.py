@@ -14,15 +14,15 @@ SOCKET, MAGIC, VERSION, MORE = "/run/starling/starling.sock", 0x4C525453, 28, 1
 HELLO, INFO, STATS, MEMBERS, EVENTS, JOIN, LEAVE, GET, SET = 1, 2, 3, 4, 5, 6, 7, 11, 12
 PHASES = "alone joining member leaving left".split()
 TYPES = ("alive suspect dead left updated forgotten accused joined self-left conflict conflict-yield members-full zone-unreachable "
-         "zone-reachable link-down link-up address-conflict flapping path-short path-long removed service user key-refused revoked allowed "
+         "zone-reachable link-down link-up address-conflict path-short path-long removed service user key-refused revoked allowed "
          "authority-stale authority-fresh neighbour-down neighbour-up neighbour-degraded neighbour-ok bfd-down bfd-up cut-off in-reach traffic "
          "owner-taken owner-given owner-other plane-down plane-up path-down path-up").split()
 LAYOUTS = {  # fields by name and format of Python's module struct, which aligns them as C does; x is a byte that is left out
     "control_hello": "magic:I version:I pid:I life:I",
     "member_info": "id:Q word:Q accuser_id:Q v4_ip:16s v4_port:H2x v6_ip:16s v6_port:H2x second_ip:16s second_port:H2x refused:I "
-                   "status:B service:B revoked:B up:B tags_are_cut:B self:B flapping:B indirect:B path_a:B path_b:B13x name:64s zone:64s accuser:64s tags:257s",
+                   "status:B service:B revoked:B up:B tags_are_cut:B self:B indirect:B path_a:B path_b:B14x name:64s zone:64s accuser:64s tags:257s",
     "node_info": "uptime_ns:Q view_hash:Q last_event:Q revocation:Q phase:I alive:I suspect:I dead:I left:I removed:I revoked:I "
-                 "unreachable:I flapping:I maintenance:I draining:I max_members:I workers:I trouble_count:I cluster:64s profile:8s port:64s version:16s link:8s "
+                 "unreachable:I pending:I maintenance:I draining:I max_members:I workers:I trouble_count:I cluster:64s profile:8s port:64s version:16s link:8s "
                  "second_port:64s second_link:8s security:80s revocation_reason:240s",
     "trouble": "since_ns:Q kind:24s subject:64s text:240s advice:240s",
     "control_metric": "value:Q is_gauge:I unit:12s name:40s label:12s item:28s help:72s",

@@ -198,11 +198,9 @@ static uint64_t return_ns(const struct sim_world *w, const struct sim_side *side
 }
 
 /* A session by gossip needs time for all views to agree. A fast neighbour needs time for its
- * longest back-off to end. A member that flaps gets no traffic until it is stable. */
+ * longest back-off to end. */
 static void check_unknown(struct sim_world *w, const struct sim_side *side)
 {
-    if (sl_engine_is_flapping(w->nodes[side->node].engine, w->directory.entries[side->other].id))
-        return;
     uint64_t calm_ns = sim_world_ns(w) - least(w->watch.last_action_ns, sim_world_ns(w));
     struct sim_lasting wait =
         lasting(w, side, calm_ns, sim_settle_ns(w->scenario) + SIM_HELD_NS_MAX);

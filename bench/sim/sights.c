@@ -198,8 +198,6 @@ static uint64_t find_issued(const struct sim_node *member)
 static void saw_change(struct sim_world *w, const struct sim_node *viewer, struct sim_node *member,
                        const struct sl_event *event)
 {
-    if (event->word == event->previous_word)
-        return; /* the state after flapping has ended, not a new event */
     struct sim_change change = {
         .at_ns = sim_world_ns(w),
         .viewer = viewer->number,

@@ -126,7 +126,7 @@ void sim_tallies_change(struct sim_world *w, const struct sim_node *viewer,
             continue;
         if (x->kind == SIM_EXPECT_REVIVED)
             rise(w, &w->tallies[i], viewer, member, lives);
-        else if (lives && !event->damped)
+        else if (lives)
             count_pair(w, &w->tallies[i], viewer, event);
     }
 }

@@ -157,10 +157,7 @@ static uint64_t host_date(struct sl_engine_host *h)
 
 void sl_engine_host_notify(struct sl_engine_host *h, const struct sl_event *event)
 {
-    if (event->damped)
-        sl_wake_call(h->feed->wake); /* wakes those who read the view themselves */
-    else
-        sl_feed_add(h->feed, event, host_date(h));
+    sl_feed_add(h->feed, event, host_date(h));
 }
 
 static void host_event(void *context, const struct sl_event *event)

@@ -27,8 +27,8 @@ enum sl_member_status sl_census_status(const struct sl_engine *engine,
         return SL_STATUS_REVOKED;
     if (!sl_word_is_live(member->word) || sl_engine_member_is_up(engine, member->id))
         return (enum sl_member_status)sl_word_status(member->word);
-    if (sl_engine_is_flapping(engine, member->id))
-        return SL_STATUS_FLAPPING;
+    if (sl_engine_is_pending(engine, member->slot))
+        return SL_STATUS_PENDING;
     switch (sl_service_of(engine, member->id)) {
     case SL_SERVICE_MAINTENANCE:
         return SL_STATUS_MAINTENANCE;

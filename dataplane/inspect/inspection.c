@@ -90,7 +90,6 @@ static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
     m->status = (uint8_t)sl_census_status(engine, item);
     m->up = m->status <= SL_STATUS_SUSPECT && sl_engine_member_is_up(engine, m->id);
     paths_fill(engine, m);
-    m->flapping = sl_engine_is_flapping(engine, m->id);
     /* A member of the other family can be probed only through a member that has both families. */
     m->indirect = (is_of_other_family(n, m) && has_bridge(n)) ||
                   (sl_word_is_live(m->word) && sl_indirect_is_needed(engine, m->id));

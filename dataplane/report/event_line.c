@@ -93,14 +93,6 @@ static void put_key_refused(struct sl_event_line *line, const struct sl_node_eve
         sl_endpoint_text(&e->endpoint).text, e->name);
 }
 
-static void put_flapping(struct sl_event_line *line, const struct sl_node_event *e)
-{
-    put(line, SL_LOG_WARNING,
-        "member '%s' died and came back several times within minutes: it flaps, and its "
-        "changes are logged again when it is stable; look at its link and its load",
-        e->name);
-}
-
 static void put_degraded(struct sl_event_line *line, const struct sl_node_event *e)
 {
     bool is_lossy = strcmp(e->detail, "loss") == 0;
@@ -212,9 +204,6 @@ static bool put_member(struct sl_event_line *line, const struct sl_node_event *e
         return true;
     case SL_EVENT_MEMBER_FORGOTTEN:
         put(line, SL_LOG_INFO, "member '%s' is forgotten", e->name);
-        return true;
-    case SL_EVENT_MEMBER_FLAPPING:
-        put_flapping(line, e);
         return true;
     default:
         return false;

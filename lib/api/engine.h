@@ -163,15 +163,15 @@ const struct sl_counters *sl_engine_counters(const struct sl_engine *engine);
 /* Is the zone of this name ("default" never is) out of reach? Any thread. */
 bool sl_engine_zone_is_unreachable(const struct sl_engine *engine, const char *zone,
                                    size_t zone_bytes);
-/* Does this member die and come back again and again? Any thread. */
-bool sl_engine_is_flapping(const struct sl_engine *engine, uint64_t id);
+/* Does this node still lack the configured tags of the live member in this slot? Any thread. */
+bool sl_engine_is_pending(const struct sl_engine *engine, uint32_t slot);
 /*
  * May this member get traffic? Everything that sends or shows asks this function. The answer is yes
  * if all of these hold:
  * - the member is alive, or only suspected: it may just be slow, and suspicions end soon;
  * - it announces that it serves, not that it drains or is in maintenance;
  * - the authority has not revoked it;
- * - it does not flap;
+ * - its configured tags have arrived at this node;
  * - this node is not still joining, or is the member itself;
  * - this node reaches it: somebody in its zone answers, it has an address of this node's families,
  *   it does not answer through helpers alone, and as a fast neighbour it answers.

@@ -36,7 +36,6 @@ struct sl_event {
         *accuser; /* the accuser's cold record; NULL if it is not known; valid as long as `cold` */
     uint64_t lasted_ns; /* BFD events: how long the session was down or up before this change */
     struct sl_event_of_user user; /* USER; `id` and `cold` are the sender's */
-    bool damped;                  /* the member is flapping: users need not see this */
 };
 
 static inline bool sl_event_is_of_zone(enum sl_event_type type)

@@ -17,7 +17,6 @@
 #define SL_PROBES_MAX         64  /* probes under way at once */
 #define SL_NEAR_MAX           256 /* fast neighbours (fast_neighbours.h) */
 #define SL_NEAR_TAG_BYTES_MAX 127 /* the tag that makes members neighbours */
-#define SL_FLAPS_MAX          128 /* members whose deaths are counted: those with the most */
 #define SL_ACCUSERS_MAX       8   /* distinct accusers remembered per suspicion */
 #define SL_ZONES_MAX          64  /* zones that are distinguished, "default" included */
 #define SL_ZONE_REPORTS_MAX   8   /* zone reports that one frame carries */

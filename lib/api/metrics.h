@@ -36,7 +36,6 @@
     X(refutations, "refutations", COUNTER, "", "accusations of this node that it refuted")         \
     X(removals_made, "removals_made", COUNTER, "", "members removed here by an operator")          \
     X(removals_heard, "removals_heard", COUNTER, "", "members removed elsewhere by an operator")   \
-    X(flapping, "flapping", GAUGE, "", "members that die and come back again and again")           \
     X(zones_unreachable, "zones.unreachable", GAUGE, "", "zones that are unreachable")             \
     X(zone_doubts, "zones.doubts", COUNTER, "", "times that no member of a zone answered")         \
     X(path_round_trip_ns, "path.round_trip_ns", GAUGE, "ns",                                       \

@@ -36,11 +36,10 @@
 /* A member's flags. Each is a field of struct sl_member_info, and a boolean in JSON. A new flag
  * takes a reserved byte and is set in dataplane/inspect/inspection.c. All programs that show
  * members then show it. */
-#define SL_MEMBER_FLAGS(X)                                                                 \
-    X(up, "traffic may go to it; if not, its status says why")                             \
-    X(tags_are_cut, "it has more tags: STATE has them all, under tag/")                    \
-    X(self, "the node that answers")                                                       \
-    X(flapping, "it dies and comes back, so its changes are no events until it is stable") \
+#define SL_MEMBER_FLAGS(X)                                              \
+    X(up, "traffic may go to it; if not, its status says why")          \
+    X(tags_are_cut, "it has more tags: STATE has them all, under tag/") \
+    X(self, "the node that answers")                                    \
     X(indirect, "it lives, but only other members reach it from the node that answers")
 
 #define SL_MEMBER_FLAG_FIELD(name, help) uint8_t name;
@@ -55,7 +54,7 @@
     X(REMOVED, "removed")         /* it has left, because an operator removed it */  \
     X(REVOKED, "revoked")         /* by the authority: all members refuse it */      \
     X(UNREACHABLE, "unreachable") /* it may live, but this node does not reach it */ \
-    X(FLAPPING, "flapping")       /* it lives, but dies again and again */           \
+    X(PENDING, "pending")         /* it lives, but its tags have not arrived yet */  \
     X(MAINTENANCE, "maintenance") /* announced by the member */                      \
     X(DRAINING, "draining")       /* announced by the member */
 
@@ -90,7 +89,7 @@ struct sl_member_info {
     uint8_t revoked;           /* by the authority: no member accepts anything from it */
     SL_MEMBER_FLAGS(SL_MEMBER_FLAG_FIELD)
     uint8_t paths[SL_PLANES]; /* enum sl_path_state: from the node that answers, in each plane */
-    uint8_t reserved[13];
+    uint8_t reserved[14];
     char name[SL_NAME_BYTES_MAX + 1];
     char zone[SL_ZONE_BYTES_MAX + 1];    /* never empty: "default" */
     char accuser[SL_NAME_BYTES_MAX + 1]; /* empty: none, or its name was not known */

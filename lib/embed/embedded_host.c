@@ -45,8 +45,7 @@ static void host_event(void *context, const struct sl_event *event)
 {
     struct sl_node *node = context;
     struct sl_node_own *own = node->own;
-    if (!event->damped)
-        sl_feed_add(node->feed, event, own->zero_ns + own->now_ns);
+    sl_feed_add(node->feed, event, own->zero_ns + own->now_ns);
 }
 
 void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket)

@@ -73,7 +73,6 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
         sl_arena_take(arrays, e->evidence.keeps_signatures ? SL_WITNESSED_MAX : 0,
                       sizeof(e->detect->witnesses[0]));
     sl_answers_create(e, arrays);
-    sl_slot_map_create(&e->member->flaps.map, arrays, SL_FLAPS_MAX);
     sl_rumours_create(&e->spread->rumours, arrays, c->max_rumours);
     e->detect->probe_rtt = sl_histogram_create(arrays, &latency_histogram);
     e->detect->convergence = sl_histogram_create(arrays, &latency_histogram);

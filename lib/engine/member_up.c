@@ -35,12 +35,11 @@ static bool is_on_good_path(const struct sl_engine *e, uint64_t id)
     return state == SL_NEAR_NONE ? !sl_indirect_is_needed(e, id) : state != SL_NEAR_DOWN;
 }
 
-/* Does no member flap, and are all zones and all paths good? Then nothing more is looked up. */
+/* Are all zones and all paths good? Then nothing more is looked up. */
 static bool is_all_well(const struct sl_engine *e)
 {
     const struct sl_engine_stats *stats = &e->stats;
-    return (__atomic_load_n(&stats->flapping, __ATOMIC_RELAXED) |
-            __atomic_load_n(&stats->detours, __ATOMIC_RELAXED) |
+    return (__atomic_load_n(&stats->detours, __ATOMIC_RELAXED) |
             __atomic_load_n(&stats->zones_unreachable, __ATOMIC_RELAXED) |
             __atomic_load_n(&stats->near_down, __ATOMIC_RELAXED)) == 0 &&
            is_one_family(e);
@@ -50,8 +49,8 @@ static bool is_all_well(const struct sl_engine *e)
 static __attribute__((noinline)) bool is_well(const struct sl_engine *e, uint64_t id, uint32_t slot)
 {
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
-    return cold != NULL && !sl_engine_is_flapping(e, id) && shares_family(e, cold) &&
-           is_on_good_path(e, id) && is_in_reachable_zone(e, cold);
+    return cold != NULL && shares_family(e, cold) && is_on_good_path(e, id) &&
+           is_in_reachable_zone(e, cold);
 }
 
 static bool is_serving(const struct sl_engine *e, uint32_t slot)
@@ -67,11 +66,18 @@ static bool knows_enough(const struct sl_engine *e, uint32_t slot)
            slot == e->self_slot;
 }
 
+bool sl_engine_is_pending(const struct sl_engine *e, uint32_t slot)
+{
+    (void)e;
+    (void)slot;
+    return false;
+}
+
 bool sl_engine_member_is_up(const struct sl_engine *e, uint64_t id)
 {
     uint64_t word;
     const uint32_t slot = sl_view_find(e->view, id, &word);
     return slot != SL_SLOT_NONE && sl_word_is_live(word) && is_serving(e, slot) &&
-           knows_enough(e, slot) && !sl_engine_denies(e, id) &&
+           knows_enough(e, slot) && !sl_engine_is_pending(e, slot) && !sl_engine_denies(e, id) &&
            (is_all_well(e) || is_well(e, id, slot));
 }

@@ -5,7 +5,6 @@
 
 #include "lib/member/admission.h"
 #include "lib/member/claim.h"
-#include "lib/member/flaps.h"
 #include "lib/member/merge.h"
 #include "lib/member/notify.h"
 #include "lib/member/observer.h"
@@ -25,7 +24,6 @@ struct sl_member_state {
     uint64_t wall_s; /* the clock's time at the start, or the epoch */
     struct sl_settle settle;
     struct sl_admission admission;
-    struct sl_flaps flaps;
     struct sl_ages ages; /* by the time since the engine's start */
     uint32_t gone_count; /* DEAD and LEFT members in the view */
     struct sl_timer retention_timer;

@@ -18,7 +18,7 @@ static void spread(struct sl_engine *e, uint32_t slot, uint8_t record_type, enum
     bool are_few = e->phase == SL_PHASE_MEMBER && e->member->settle.sum <= FEW_CHANGES;
     if (rumour == SL_RUMOUR ||
         (rumour == SL_RUMOUR_IF_FEW && (are_few || traffic == SL_CLASS_REFUTATION)))
-        sl_flaps_spread(e, slot, record_type, traffic, accuser_id);
+        sl_gossip_spread(e, slot, record_type, traffic, accuser_id);
     else
         sl_rumours_remove(&e->spread->rumours, slot); /* that rumour is about an earlier word */
 }
@@ -46,16 +46,9 @@ static void became_alive(struct sl_engine *e, uint32_t slot, uint64_t word, uint
     sl_engine_member_lives(e, slot);
     spread(e, slot, SL_RECORD_ALIVE,
            was_accused ? SL_CLASS_REFUTATION : sl_record_class(SL_RECORD_ALIVE), 0, rumour);
-    /* The member has started again before its death was noticed, unless it has only answered an
-     * accusation of a later generation, which anybody can make up. */
-    bool is_answer = e->evidence.keeps_signatures && sl_word_refutations(word) != 0;
-    bool unseen_end = !same_life && !is_answer && previous != 0 && sl_word_is_live(previous);
-    bool begins_to_flap = unseen_end && sl_flaps_died(e, slot);
     bool news = !same_life || was_accused;
     sl_member_notify(e, news ? SL_EVENT_MEMBER_ALIVE : SL_EVENT_MEMBER_UPDATED, slot, word,
                      previous, 0);
-    if (begins_to_flap)
-        sl_member_notify(e, SL_EVENT_MEMBER_FLAPPING, slot, word, previous, 0);
 }
 
 static enum sl_event_type event_of_end(uint64_t word, bool removed)
@@ -76,10 +69,7 @@ static void became_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
     if (removed && accuser_id != e->self_id)
         SL_STAT(e, removals_heard);
     sl_retention_note(e);
-    bool begins_to_flap = dead && sl_word_is_live(previous) && sl_flaps_died(e, slot);
     sl_member_notify(e, event_of_end(word, removed), slot, word, previous, accuser_id);
-    if (begins_to_flap)
-        sl_member_notify(e, SL_EVENT_MEMBER_FLAPPING, slot, word, previous, accuser_id);
 }
 
 /* A LEFT with an accuser is an operator's removal. */

@@ -2,13 +2,6 @@
 /* Sends events about members to the host. */
 #include "lib/member/member_state.h"
 
-/* Events that are damped while a member is flapping. */
-static bool is_change_of_status(enum sl_event_type type)
-{
-    return type == SL_EVENT_MEMBER_ALIVE || type == SL_EVENT_MEMBER_SUSPECT ||
-           type == SL_EVENT_MEMBER_DEAD || type == SL_EVENT_MEMBER_UPDATED;
-}
-
 void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,
                       uint64_t previous_word, uint64_t accuser_id)
 {
@@ -21,8 +14,6 @@ void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slo
         .accuser_id = accuser_id,
         .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot),
         .accuser = accuser == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, accuser),
-        .damped =
-            e->member->flaps.map.count > 0 && is_change_of_status(type) && sl_flaps_has(e, slot),
     };
     e->host.event(e->host.context, &event);
 }

@@ -21,7 +21,8 @@ int sl_engine_remove(struct sl_engine *e, uint64_t now_ns, const char *name, uin
     e->now_ns = now_ns;
     SL_STAT(e, removals_made);
     if (sl_word_status(held) == SL_LEFT && sl_view_is_removed(e->view, slot))
-        sl_flaps_spread(e, slot, SL_RECORD_REMOVED, sl_record_class(SL_RECORD_REMOVED), e->self_id);
+        sl_gossip_spread(e, slot, SL_RECORD_REMOVED, sl_record_class(SL_RECORD_REMOVED),
+                         e->self_id);
     else
         sl_merge_word(e, slot, sl_word_with_status(held, SL_LEFT), e->self_id, SL_RUMOUR);
     return 0;

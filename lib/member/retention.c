@@ -17,7 +17,6 @@ void sl_retention_forget(struct sl_engine *e, uint32_t slot)
     uint64_t word = sl_view_slot_word(e->view, slot);
     sl_member_notify(e, SL_EVENT_MEMBER_FORGOTTEN, slot, word, word, 0);
     sl_rumours_remove(&e->spread->rumours, slot);
-    sl_flaps_forget(e, slot);
     sl_member_observe(e, slot, 0, word);
     if (sl_word_is_live(word)) {
         sl_engine_member_gone(e, slot);

@@ -27,7 +27,6 @@
     X(LINK_UP, "link-up")                                                                          \
     X(ADDRESS_CONFLICT, "address-conflict") /* the MAC address `name` has `endpoint`, too: an      \
                                                address of this node or of a neighbour */           \
-    X(MEMBER_FLAPPING, "flapping") /* a member keeps dying; no events until it is stable */        \
     X(PATH_SHORT, "path-short") /* long frames to that zone are lost: short ones are sent there */ \
     X(PATH_LONG, "path-long")   /* long frames to that zone arrive again */                        \
     X(MEMBER_REMOVED, "removed")          /* dead or left, and removed by an operator */           \

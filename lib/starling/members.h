@@ -36,7 +36,8 @@ struct sl_member {
 uint64_t sl_node_member_id(const struct sl_node *node, const char *name);
 
 /* May traffic go to this member? Yes, if the member is alive or only suspected, is not revoked,
- * does not flap, can be reached from here, and announces neither draining nor maintenance.
+ * can be reached from here, announces neither draining nor maintenance, and its configured tags
+ * have arrived.
  * While this node joins, no other member is up, because it does not know yet which ones drain.
  * `starling members --up` and starlingd's BFD sessions give the same answer. */
 bool sl_node_is_up(const struct sl_node *node, uint64_t id);

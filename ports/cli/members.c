@@ -139,7 +139,7 @@ static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
         if (!sl_query_is_status(optarg))
             sl_cli_usage(cli,
                          "--status '%s' is not one of alive, suspect, dead, left, removed, "
-                         "revoked, unreachable, flapping, maintenance, draining",
+                         "revoked, unreachable, pending, maintenance, draining",
                          optarg);
         query->status = optarg;
         break;
@@ -240,7 +240,7 @@ const struct sl_cli_command sl_cli_members = {
         "  --up           only members that traffic may go to: they are alive or suspect;\n"
         "                 fails until the node has joined\n"
         "  --status WORD  only members with this status: alive, suspect, dead, left, removed,\n"
-        "                 revoked, unreachable, flapping, maintenance or draining; removed ones\n"
+        "                 revoked, unreachable, pending, maintenance or draining; removed ones\n"
         "                 are shown in no other way\n"
         "  --zone ZONE    only members of this zone\n"
         "  --name GLOB    only members whose name matches, such as 'edge-*'\n"

@@ -38,13 +38,12 @@ static json_t *member_json(const struct sl_member_info *m)
     json_t *addresses = json_array();
     add_address(addresses, sl_member_endpoint_of(m, false));
     add_address(addresses, sl_member_endpoint_of(m, true));
-    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:I, s:s, s:b, s:o, s:i}", "name",
-                     sl_text_json(m->name), "id", sl_text_json_id(m->id), "status",
-                     sl_member_status(m), "zone", sl_text_json(m->zone), "generation",
-                     number_json(sl_word_generation(m->word)), "refutations",
-                     (json_int_t)sl_word_refutations(m->word), "service",
-                     sl_service_name((enum sl_service)m->service), "flapping", m->flapping,
-                     "address", addresses, "port", sl_member_endpoint(m)->port);
+    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:I, s:s, s:o, s:i}", "name", sl_text_json(m->name),
+                     "id", sl_text_json_id(m->id), "status", sl_member_status(m), "zone",
+                     sl_text_json(m->zone), "generation", number_json(sl_word_generation(m->word)),
+                     "refutations", (json_int_t)sl_word_refutations(m->word), "service",
+                     sl_service_name((enum sl_service)m->service), "address", addresses, "port",
+                     sl_member_endpoint(m)->port);
 }
 
 static int by_zone(const void *a, const void *b)

@@ -47,7 +47,6 @@ __BEGIN_DECLS
     X(LINK_DOWN, 115, "link-down")                                                          \
     X(LINK_UP, 116, "link-up")                                                              \
     X(ADDRESS_CONFLICT, 117, "address-conflict")                                            \
-    X(MEMBER_FLAPPING, 118, "flapping")                                                     \
     X(PATH_SHORT, 119, "path-short")                                                        \
     X(PATH_LONG, 120, "path-long")                                                          \
     X(MEMBER_REMOVED, 121, "removed")                                                       \

@@ -13,7 +13,7 @@
 #include "ports/loop/clocks.h"
 
 /* Members are many, so they are read only after an event, and otherwise every MEMBERS_EVERY reads,
- * because tags and flapping cause no events. */
+ * because changes of tags cause no events. */
 #define MEMBERS_EVERY 10
 
 /* State that only the reader's thread uses. */

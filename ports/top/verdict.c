@@ -70,7 +70,7 @@ static size_t add_members(struct sl_top_problem *out, const struct sl_member_lis
 /* Live members that get no traffic. A member in maintenance may even be without power. */
 static size_t add_idle_members(struct sl_top_problem *out, const struct sl_member_list *members)
 {
-    static const char *const statuses[SL_TOP_IDLE_STATUSES] = {"unreachable", "flapping",
+    static const char *const statuses[SL_TOP_IDLE_STATUSES] = {"unreachable", "pending",
                                                                "maintenance", "draining"};
     char names[256];
     size_t added = 0;

@@ -256,16 +256,6 @@ TEST_F(BfdKeeper, AnotherConfigurationKeepsTheSessionsThatAreInBoth)
     EXPECT_EQ(session(3).state, SL_BFD_UP);
 }
 
-/* Its event is shown to nobody, but gossip has to judge it as soon as any other. */
-TEST_F(BfdKeeper, TheDeathOfAFlappingMemberIsNews)
-{
-    sl_event event = {};
-    event.damped = true;
-    node->runtime.feed->wake = &wake;
-    sl_engine_host_notify(&node->runtime.host, &event);
-    EXPECT_EQ(woken, 1);
-}
-
 TEST_F(BfdKeeper, ADeadLinkTakesAllDown)
 {
     know(9, SL_ALIVE);

@@ -267,8 +267,7 @@ TEST(EmbeddedNode, KeepsEventsForAnEmbedderThatReadsThem)
     EXPECT_EQ((std::vector<std::string>{"joined ", "alive b"}), names);
 }
 
-/* A change of membership still changes the generation. */
-TEST(EmbeddedNode, TellsOfAMemberThatDiesAgainAndAgainOnlyThatItDoes)
+TEST(EmbeddedNode, ReportsEveryDeathOfAMemberThatDiesAgainAndAgain)
 {
     Network network;
     auto hosts = Cluster(network, 3);
@@ -285,10 +284,9 @@ TEST(EmbeddedNode, TellsOfAMemberThatDiesAgainAndAgainOnlyThatItDoes)
         EXPECT_NE(before, sl_node_generation(a.node));
         c.Start({&a});
         ASSERT_TRUE(network.Until(lives));
-        EXPECT_EQ(death < 2, a.Sees(c)) << "one that flaps is not up";
+        EXPECT_TRUE(network.Until([&] { return a.Sees(c); }));
     }
-    EXPECT_EQ(1u, a.Count(SL_EVENT_MEMBER_FLAPPING, "c"));
-    EXPECT_EQ(2u, a.Count(SL_EVENT_MEMBER_DEAD, "c"));
+    EXPECT_EQ(4u, a.Count(SL_EVENT_MEMBER_DEAD, "c"));
 }
 
 /* The embedder's function may call the node, which must not call it again meanwhile. */

@@ -179,8 +179,8 @@ TEST_F(Link, ACableThatIsPulledAtTheOtherEndIsToldToo)
     EXPECT_TRUE(formed(cluster));
 }
 
-/* The interface is deleted often enough that a driver which leaked packets each time would run out,
- * but too rarely to count as flapping. */
+/* The interface is deleted often enough that a driver which leaked packets each time would run out.
+ */
 TEST_F(Link, AnInterfaceThatIsDeletedAndMadeAgainIsOpenedAgainOverAfPacket)
 {
     Cluster cluster = start_cluster(net(), NODES);

@@ -26,7 +26,7 @@ function member(i, zones) {
       zone: zones[i % zones.length],
     },
     ...{ tags, tags_text: `role=${tags.role}`, tags_are_cut: false, accuser: null, accuser_name: null },
-    ...{ self: i === 0, up: true, flapping: false, indirect: false, service: "serving", refused_records: 0 },
+    ...{ self: i === 0, up: true, indirect: false, service: "serving", refused_records: 0 },
   };
 }
 
@@ -126,7 +126,7 @@ export class Cluster {
   }
 
   #info() {
-    const words = "alive suspect dead left removed revoked unreachable flapping maintenance draining".split(" ");
+    const words = "alive suspect dead left removed revoked unreachable pending maintenance draining".split(" ");
     const members = Object.fromEntries(["up", ...words].map((word) => [word, 0]));
     for (const one of this.members) members[one.status]++;
     members.up = members.alive + members.suspect;

@@ -67,7 +67,7 @@ test("a list is read again if it lacks an event that only a list can show", () =
 });
 
 test("only a list says that a live member gets traffic again", () => {
-  for (const status of ["draining", "maintenance", "flapping", "unreachable", "revoked"]) {
+  for (const status of ["draining", "maintenance", "pending", "unreachable", "revoked"]) {
     const members = membersOf(member("a", { status }));
     members.apply(event("suspect", "a"));
     members.apply(event("alive", "a", { refutations: 1 }));
@@ -108,9 +108,9 @@ test("a removed member goes, and one that is not known needs a new list", () => 
 
 test("the node's counts show that a list is outdated, though no event has said so", () => {
   const members = membersOf(member("a"), member("b", { status: "suspect" }), member("c", { status: "dead" }));
-  assert.ok(members.agreesWith({ up: 2, alive: 1, suspect: 1, dead: 1, flapping: 0 }));
+  assert.ok(members.agreesWith({ up: 2, alive: 1, suspect: 1, dead: 1, pending: 0 }));
   assert.ok(members.agreesWith({ up: 2, alive: 2, suspect: 0, dead: 1, removed: 4 }));
-  assert.equal(members.agreesWith({ up: 2, alive: 1, suspect: 1, dead: 0, flapping: 1 }), false);
+  assert.equal(members.agreesWith({ up: 2, alive: 1, suspect: 1, dead: 0, pending: 1 }), false);
   assert.equal(members.agreesWith({ up: 3, alive: 2, suspect: 1, dead: 1 }), false);
   assert.equal(members.agreesWith({ up: 2, alive: 1, suspect: 1, dead: 0 }), false);
 });
@@ -205,7 +205,7 @@ test("the headline counts members that get traffic, and names the others", () =>
   };
   const [a, b] = [member("a"), member("b")];
   assert.equal(titleOf(a, b), "All 2 members are alive.");
-  for (const status of ["draining", "maintenance", "flapping"]) {
+  for (const status of ["draining", "maintenance", "pending"]) {
     assert.equal(titleOf(a, b, member("c", { status })), "2 of 3 members are up: c gets no traffic.");
   }
   assert.equal(titleOf(a, b, member("c", { status: "unreachable" })), "c cannot be reached from here.");

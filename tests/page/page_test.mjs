@@ -71,12 +71,12 @@ test("names a member that its node no longer reaches, though it gets an older li
     await shows(page, "#title", /^node-5 cannot be reached from here\.$/);
   }));
 
-test("follows a flapping member, for which there are no events", () =>
+test("follows changes for which no event arrives", () =>
   visit(new Cluster(10), async (page, cluster) => {
     await shows(page, "#title", /All 10/);
     cluster.members[4].status = "dead";
     await shows(page, "#title", /^node-5 is dead\.$/);
-    cluster.members[4].status = "flapping";
+    cluster.members[4].status = "pending";
     await shows(page, "#title", /node-5 gets no traffic\.$/);
   }));
 

@@ -43,12 +43,11 @@ TEST(SimTally, DeathsAreCountedByWhoDiedAndWhoSawIt)
     EXPECT_FALSE(judge(run, 9, &measured));
 }
 
-// Four deaths of n7; two are reported, and then one event says that it flaps.
-TEST(SimTally, FlapsAreThoseThatUsersAreToldOf)
+TEST(SimTally, FlapsAreAllReturnsFromTheDead)
 {
     Played run("nodes 30\nprofile lan\nstart formed\nrun 50s\n"
                "at 2s every 12s until 38s pause n7 for 6s\n"
-               "expect dead_seen of n7 by n1 == 4\nexpect flaps of n7 by all but n7 == 2\n",
+               "expect dead_seen of n7 by n1 == 4\nexpect flaps of n7 by all but n7 == 4\n",
                1);
     uint64_t measured;
     EXPECT_TRUE(judge(run, 0, &measured)) << measured;

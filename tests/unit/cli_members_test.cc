@@ -319,7 +319,7 @@ TEST_F(Cli, OnlyMembersThatTrafficMayGoToAreUp)
     const std::vector<std::pair<const char *, uint8_t>> all = {{"well", SL_STATUS_ALIVE},
                                                                {"slow", SL_STATUS_SUSPECT},
                                                                {"far", SL_STATUS_UNREACHABLE},
-                                                               {"restless", SL_STATUS_FLAPPING},
+                                                               {"new", SL_STATUS_PENDING},
                                                                {"worked-on", SL_STATUS_MAINTENANCE},
                                                                {"busy", SL_STATUS_DRAINING},
                                                                {"gone", SL_STATUS_DEAD}};
@@ -335,7 +335,7 @@ TEST_F(Cli, OnlyMembersThatTrafficMayGoToAreUp)
         EXPECT_EQ(out_, std::string(name) + "\n");
     }
     ASSERT_EQ(run({"info"}), 0) << err_;
-    EXPECT_NE(out_.find("members      1 alive, 1 suspect, 1 dead, 1 unreachable, 1 flapping, "
+    EXPECT_NE(out_.find("members      1 alive, 1 suspect, 1 dead, 1 unreachable, 1 pending, "
                         "1 maintenance, 1 draining; room for"),
               std::string::npos)
         << out_;

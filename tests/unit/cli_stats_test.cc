@@ -78,7 +78,6 @@ TEST_F(Cli, StatsKeepEveryKeyInItsPlace)
         {&e.path_lost_permille, "path.lost_permille"},
         {&e.zone_doubts, "zones.doubts"},
         {&e.zones_unreachable, "zones.unreachable"},
-        {&e.flapping, "flapping"},
         {&e.path_bytes, "path_bytes"},
         {&e.paths_swallowed, "paths_swallowed"},
         {&e.removals_made, "removals_made"},

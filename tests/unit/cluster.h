@@ -114,7 +114,6 @@ struct SeenEvent {
     uint64_t id, word, previous_word;
     std::string name, zone; // of the event's cold record
     std::string accuser;
-    bool damped;
 };
 
 // Starts nodes 1..count with node 1 as their seed and waits until they are members that know each

@@ -83,7 +83,7 @@ TEST_F(FalseWords, OfTheLastRefutationsLeaveRoomForTrueAnswers)
     EXPECT_EQ(cluster.node(2).word(), sl_word_refute(before));
 }
 
-TEST_F(FalseWords, AroundARestartMakeNobodyFlap)
+TEST_F(FalseWords, AroundARestartLeaveTheMemberUp)
 {
     suspect_n2(generation() + 2, 0);
     cluster.kill(2);

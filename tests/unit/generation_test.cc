@@ -115,7 +115,7 @@ TEST_F(Generation, RisesWhenAMaintenanceBeginsAndWhenItsTimeIsOver)
     EXPECT_EQ(1u, Changes(20 * kS));
 }
 
-TEST_F(Generation, RisesWhenAMemberBeginsToFlapAndWhenItIsStable)
+TEST_F(Generation, RisesWithEveryDeathAndEveryReturn)
 {
     cluster.configure = [](sl_config &) {}; // without an authority, whose facts would grow old
     form(cluster, 5);
@@ -124,9 +124,8 @@ TEST_F(Generation, RisesWhenAMemberBeginsToFlapAndWhenItIsStable)
         EXPECT_EQ(1u, Changes(20 * kS));
         cluster.wall_s += 100;
         cluster.start(5, {1});
-        EXPECT_EQ(life < 2 ? 1u : 0u, Changes(5 * kS));
+        EXPECT_EQ(1u, Changes(5 * kS));
     }
-    EXPECT_EQ(1u, Changes(1200 * kS));
 }
 
 TEST_F(Generation, RisesWhenAZoneIsOutOfReach)

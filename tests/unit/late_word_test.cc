@@ -104,7 +104,7 @@ TEST_P(LateWord, KeepsTheNextLifeOutForLessThanFiveSeconds)
     }
 }
 
-// Many new lives would make the member count as flapping, and its next death would cause no event.
+// Each new life is an event at every member.
 TEST_P(LateWord, ThatNobodySignedBeginsFewNewLivesWhereMembersSign)
 {
     if (!GetParam())

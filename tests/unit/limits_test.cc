@@ -396,7 +396,6 @@ const std::set<std::string> elsewhere = {
     "SL_STEP_CELLS_MAX",     // Maintenance.AStepForgetsAndCopiesABoundedNumber
     "SL_CELL_PROBE_MAX",     // View.CellsBehindTheLastHomeTakeItsOverflowUpToTheSentinel
     "SL_WORKERS_MAX",        // Options.OneWorkerMoreThanThereMayBeIsRefused
-    "SL_FLAPS_MAX",          // Flaps.OfMoreThanFitTheWorstAreRemembered
     "SL_OWNER_ASKERS_MAX",   // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
     "SL_OWNER_PROMISES_MAX", // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
     "SL_NEAR_MAX",           // Options.AListOfNeighboursIsBounded

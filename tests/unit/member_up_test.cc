@@ -165,7 +165,7 @@ TEST_F(MemberUpSigned, AMemberThatStartsDrainingIsNotUntilItServes)
     EXPECT_TRUE(cluster.run_until(is_up, 2 * kS));
 }
 
-TEST(MemberUp, AMemberThatDiesAgainAndAgainIsNot)
+TEST(MemberUp, AMemberThatDiesAgainAndAgainIsAfterEachReturn)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -179,9 +179,32 @@ TEST(MemberUp, AMemberThatDiesAgainAndAgainIsNot)
         cluster.start(3, {1});
         ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).status_of("n3") == SL_ALIVE; },
                                       20 * kS));
-        EXPECT_EQ(life < 2, sl_engine_member_is_up(n1, id));
+        EXPECT_TRUE(cluster.run_until([&] { return sl_engine_member_is_up(n1, id); }, kS));
     }
-    EXPECT_TRUE(sl_engine_is_flapping(n1, id));
+    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 3u);
+}
+
+TEST(MemberUp, AllAreSoonAfterEachOfThreeCutsBetweenTwoHalves)
+{
+    Cluster cluster;
+    form(cluster, 6);
+    const auto pairs_up = [&] {
+        int count = 0;
+        for (int at = 1; at <= 6; at++) {
+            for (int of = 1; of <= 6; of++)
+                count += sl_engine_member_is_up(cluster.node(at).engine,
+                                                sl_engine_self_id(cluster.node(of).engine));
+        }
+        return count;
+    };
+    for (size_t cut = 1; cut <= 3; cut++) {
+        cluster.reachable = [](int from, int to) { return (from <= 3) == (to <= 3); };
+        ASSERT_TRUE(cluster.run_until([&] { return pairs_up() == 2 * 3 * 3; }, 30 * kS));
+        ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).live_count() == 3; }, 30 * kS));
+        cluster.reachable = [](int, int) { return true; };
+        EXPECT_TRUE(cluster.run_until([&] { return pairs_up() == 6 * 6; }, 5 * kS)) << cut;
+        EXPECT_GE(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 3 * cut);
+    }
 }
 
 /* A switch that starts again and again. */

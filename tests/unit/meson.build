@@ -51,7 +51,6 @@ unit_sources = files(
   'feed_test.cc',
   'final_probe_turns_test.cc',
   'frame_test.cc',
-  'flaps_test.cc',
   'foca_cases_test.cc',
   'gossip_test.cc',
   'greatest_number_test.cc',

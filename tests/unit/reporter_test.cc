@@ -209,15 +209,6 @@ TEST_F(Reporter, ARefusedSenderIsNamedAndNoOtherBeforeItHasBeenSilentForAMinute)
     EXPECT_NE(text_at(72 * S).find("(from 10.0.0.9:7947)"), std::string::npos);
 }
 
-TEST_F(Reporter, MemberThatFlapsIsALineOfItsOwnWords)
-{
-    event(SL_EVENT_MEMBER_FLAPPING, "n7", sl_word(1, 0, SL_ALIVE), "witness");
-    EXPECT_EQ(turn(11 * S),
-              Lines{"warning starlingd: member 'n7' died and came back several times within "
-                    "minutes: it flaps, and its changes are logged again when it is stable; look "
-                    "at its link and its load"});
-}
-
 TEST_F(Reporter, BfdSessionThatGoesDownSaysWhy)
 {
     const uint8_t address[4] = {10, 0, 0, 9};

@@ -153,12 +153,12 @@ TEST_F(Top, EachColumnSortsByWhatItShows)
     EXPECT_EQ(names(SL_TOP_ADDRESS), "b c a");
 }
 
-TEST_F(Top, AMemberThatFlapsStandsBeforeThoseThatAreWell)
+TEST_F(Top, APendingMemberStandsBeforeThoseThatAreWell)
 {
-    sl_member_info flapping = member(1, "flapping", SL_ALIVE);
-    flapping.status = SL_STATUS_FLAPPING;
-    read({flapping, member(2, "newer", SL_ALIVE), member(3, "left", SL_LEFT)}, SECOND);
-    EXPECT_EQ(names(SL_TOP_STATUS), "left flapping newer");
+    sl_member_info pending = member(1, "pending", SL_ALIVE);
+    pending.status = SL_STATUS_PENDING;
+    read({pending, member(2, "newer", SL_ALIVE), member(3, "left", SL_LEFT)}, SECOND);
+    EXPECT_EQ(names(SL_TOP_STATUS), "left pending newer");
 }
 
 TEST_F(Top, OnlyTheLatestEventsAreKept)
@@ -188,7 +188,7 @@ TEST_F(Top, ProblemsAreNamedTheGravestFirst)
 TEST_F(Top, ALiveMemberThatGetsNoTrafficIsAProblem)
 {
     for (uint8_t status :
-         {SL_STATUS_UNREACHABLE, SL_STATUS_FLAPPING, SL_STATUS_MAINTENANCE, SL_STATUS_DRAINING}) {
+         {SL_STATUS_UNREACHABLE, SL_STATUS_PENDING, SL_STATUS_MAINTENANCE, SL_STATUS_DRAINING}) {
         sl_member_info idle = member(2, "n2", SL_ALIVE);
         idle.status = status;
         read({member(1, "n1", SL_ALIVE), idle}, SECOND);

@@ -19,7 +19,6 @@ function facts(member) {
     ["Status", element("span", {}, mark(drawnStatus(member)), member.status)],
     ["Accused by", member.accuser_name ? name(member.accuser_name) : member.accuser],
     ["Service", member.service],
-    ["Flapping", member.flapping ? "yes: it dies and comes back again and again" : null],
     ["Zone", visible(member.zone)],
     ["Address", visible(member.address4 ?? member.address)],
     ["IPv6 address", member.address6 ? visible(member.address6) : null],

@@ -8,12 +8,12 @@ const CHANGES = new Set(["alive", "updated", "suspect", "dead", "left"]);
 const ENDS = new Set(["removed", "forgotten"]);
 // A member's incarnation does not show what these events changed.
 const NEEDS_LIST = new Set([
-  ...["zone-unreachable", "zone-reachable", "revoked", "allowed", "flapping", "service", "traffic"],
+  ...["zone-unreachable", "zone-reachable", "revoked", "allowed", "service", "traffic"],
   ...["plane-down", "plane-up", "path-down", "path-up"],
 ]);
 
 // These statuses say why a live member gets no traffic. A member's own events do not know of them.
-const REASONS = new Set(["unreachable", "flapping", "maintenance", "draining"]);
+const REASONS = new Set(["unreachable", "pending", "maintenance", "draining"]);
 
 // The node counts these, but no member of a list has such a status.
 const UNLISTED = new Set(["up", "removed"]);
@@ -80,7 +80,7 @@ export class Members {
   }
 
   /**
-   * Some changes have no event, such as those of a flapping member, but the node's counts by status show them.
+   * Some changes have no event, such as the arrival of a pending member's tags, but the node's counts by status show them.
    * Suspect members count as alive, because suspicions come and go faster than counts.
    */
   agreesWith(counts) {
