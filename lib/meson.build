@@ -167,6 +167,7 @@ lib_sources = lib_tables + files(
   'seal/seal.c',
   'soft/change.c',
   'soft/interest.c',
+  'soft/pending.c',
   'soft/proofs.c',
   'soft/services.c',
   'soft/soft.c',

@@ -33,6 +33,12 @@ broken(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns, const char 
     return false;
 }
 
+void sim_check_fails(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns, uint32_t viewer,
+                     uint32_t member)
+{
+    broken(v, rule, at_ns, "n%u, about n%u", viewer + 1, member + 1);
+}
+
 static bool may_rise(struct sim_invariants *v, const struct sim_change *c)
 {
     if (sl_word_incarnation(c->word) <= sl_word_incarnation(c->issued))
@@ -177,12 +183,12 @@ static bool may_hold(struct sim_invariants *v, const struct sim_holding *h)
 
 static bool may_return(struct sim_invariants *v, const struct sim_holding *h)
 {
-    if (sl_item_version(h->word) >= sl_item_version(h->floor) && h->gone_ns <= h->grace_ns)
+    if (h->gone_ns <= h->grace_ns)
         return true;
     return broken(v, SIM_RULE_STATE_RETURNS, h->at_ns,
-                  "n%u takes word %016" PRIx64 " of a key of n%u: its floor there is %016" PRIx64
+                  "n%u takes word %016" PRIx64 " of a key of n%u"
                   ", and all could have known of its end for %" PRIu64 " ms",
-                  h->viewer + 1, h->word, h->owner + 1, h->floor, h->gone_ns / 1000000);
+                  h->viewer + 1, h->word, h->owner + 1, h->gone_ns / 1000000);
 }
 
 bool sim_check_holding(struct sim_invariants *v, const struct sim_holding *h)

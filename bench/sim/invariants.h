@@ -10,28 +10,33 @@
 __BEGIN_DECLS
 
 /* name, rule */
-#define SIM_RULES(X)                                                                     \
-    X(MONOTONE, "a word that a viewer holds never falls")                                \
-    X(INCARNATION, "only a member raises its own incarnation")                           \
-    X(RESURRECTION, "nobody long gone is held alive")                                    \
-    X(REFUTES, "a running node answers an accusation at once")                           \
-    X(WORK, "a step does a bounded amount of work")                                      \
-    X(QUEUES, "no queue grows beyond its room")                                          \
-    X(BYTE_CAP, "no node sends and takes more than its cap allows")                      \
-    X(DOWN_CAP, "no node that is down gets more than its cap in any 1 s")                \
-    X(REPAIR_ENDS, "a session that repairs ends")                                        \
-    X(REPAIR_SHRINKS, "a session that repairs leaves less that differs")                 \
-    X(DIGEST, "equal view hashes mean equal views, and the hash is that of the view")    \
-    X(STATE_FALLS, "the version of a key that a viewer holds never falls")               \
-    X(STATE_WRITTEN, "nobody holds a version that its owner never wrote")                \
-    X(STATE_RETURNS, "a deleted key never returns")                                      \
-    X(EVENT_TWICE, "a node reports a user's event once at most")                         \
-    X(SESSION_DEAF, "no BFD session is up that received nothing for its detection time") \
-    X(SESSION_HASTY, "no BFD session is down before a detection time of silence")        \
-    X(SESSION_PAUSE, "no BFD session goes down in a pause that its timers allow")        \
-    X(SESSION_SPLIT, "a BFD session goes down if, and only if, its other side is")       \
-    X(SESSION_RETURNS, "a BFD session is up soon after its last fault")                  \
-    X(BACK_OFF, "each flap of a fast neighbour lasts longer than the one before")        \
+#define SIM_RULES(X)                                                                       \
+    X(MONOTONE, "a word that a viewer holds never falls")                                  \
+    X(INCARNATION, "only a member raises its own incarnation")                             \
+    X(RESURRECTION, "nobody long gone is held alive")                                      \
+    X(REFUTES, "a running node answers an accusation at once")                             \
+    X(WORK, "a step does a bounded amount of work")                                        \
+    X(QUEUES, "no queue grows beyond its room")                                            \
+    X(BYTE_CAP, "no node sends and takes more than its cap allows")                        \
+    X(DOWN_CAP, "no node that is down gets more than its cap in any 1 s")                  \
+    X(REPAIR_ENDS, "a session that repairs ends")                                          \
+    X(REPAIR_SHRINKS, "a session that repairs leaves less that differs")                   \
+    X(DIGEST, "equal view hashes mean equal views, and the hash is that of the view")      \
+    X(STATE_FALLS, "the version of a key that a viewer holds never falls")                 \
+    X(STATE_WRITTEN, "nobody holds a version that its owner never wrote")                  \
+    X(STATE_RETURNS, "a deleted key never returns")                                        \
+    X(STATE_STAYS, "a key that has not ended never vanishes")                              \
+    X(UP_IS_WHOLE, "a member is up only with its tags")                                    \
+    X(UP_AGAIN, "a member that is held alive is up soon after the last fault")             \
+    X(NEWS_ARRIVES, "a node that has joined learns of a crash soon after the others")      \
+    X(EVENT_ARRIVES, "a node reports each event that was accepted, or refuses it audibly") \
+    X(EVENT_TWICE, "a node reports a user's event once at most")                           \
+    X(SESSION_DEAF, "no BFD session is up that received nothing for its detection time")   \
+    X(SESSION_HASTY, "no BFD session is down before a detection time of silence")          \
+    X(SESSION_PAUSE, "no BFD session goes down in a pause that its timers allow")          \
+    X(SESSION_SPLIT, "a BFD session goes down if, and only if, its other side is")         \
+    X(SESSION_RETURNS, "a BFD session is up soon after its last fault")                    \
+    X(BACK_OFF, "each flap of a fast neighbour lasts longer than the one before")          \
     X(ONE_OWNER, "no two nodes serve a group that prefers one owner")
 
 enum sim_rule {
@@ -67,13 +72,15 @@ struct sim_holding {
     uint32_t viewer, owner;
     uint64_t word, before; /* before: 0 = it did not know the item */
     bool is_written;       /* the owner wrote it, in any of its lives */
-    /* The next two fields are 0 unless the item has just become live at the viewer. */
-    uint64_t floor; /* word of the owner's floor that the viewer holds */
     /* time in which all nodes could have learned that the item is deleted or void; 0: it is
-     * neither */
+     * neither, or has not just become live at the viewer */
     uint64_t gone_ns;
     uint64_t grace_ns; /* time in which a node that missed it may still spread the item */
 };
+
+/* Notes that a rule about what a viewer knows of a member is broken. */
+void sim_check_fails(struct sim_invariants *invariants, enum sim_rule rule, uint64_t at_ns,
+                     uint32_t viewer, uint32_t member);
 
 /* Each returns whether the rule holds. */
 bool sim_check_holding(struct sim_invariants *invariants, const struct sim_holding *holding);

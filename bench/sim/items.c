@@ -8,6 +8,7 @@
 
 #include "bench/sim/grow.h"
 #include "bench/sim/world.h"
+#include "lib/owned/item.h"
 
 #define INDEX_CELLS_MIN 64u
 
@@ -98,18 +99,15 @@ const struct sim_version *sim_version_find(const struct sim_items *items,
 
 bool sim_item_is_floor(const struct sim_world *w, const struct sim_item *item)
 {
-    return item->id == w->directory.entries[item->owner].id;
+    return w->items.versions[item->latest].cold->key_bytes == 0;
 }
 
 const struct sim_version *sim_item_end(const struct sim_world *w, const struct sim_item *item)
 {
     const struct sim_version *latest = &w->items.versions[item->latest];
-    const struct sim_item *floor = sim_item_find(&w->items, w->directory.entries[item->owner].id);
     if (latest->word & SL_ITEM_DELETED)
         return latest;
-    if (item->is_event || floor == NULL || w->items.versions[floor->latest].word <= latest->word)
-        return NULL;
-    return &w->items.versions[floor->latest];
+    return item->voided_by == SIM_VERSION_NONE ? NULL : &w->items.versions[item->voided_by];
 }
 
 /* ---- writing ---- */
@@ -178,6 +176,20 @@ static void carry(struct sim_world *w, struct sim_version *v)
     v->carried_ns = items->carrying_ns - (items->carried_at_ns - v->at_ns);
 }
 
+/* A floor must end the older items that its owner does not hold live. This does not read the
+ * floor's list, so that a wrong list is noticed. */
+static void void_others(struct sim_items *items, const struct sim_node *owner, uint32_t floor)
+{
+    const struct sl_store *store = sl_engine_fast(owner->engine)->stores[SL_STORE_SOFT];
+    for (struct sim_item *item = items->all; item < items->all + items->count; item++) {
+        if (item->owner == owner->number && !item->is_event &&
+            item->voided_by == SIM_VERSION_NONE &&
+            items->versions[item->latest].word < items->versions[floor].word &&
+            !sl_owned_is_kept(sl_table_word(&store->table, item->id)))
+            item->voided_by = floor;
+    }
+}
+
 void sim_items_keep(void *host, enum sl_store_kind kind, uint64_t word,
                     const struct sl_owned_cold *cold)
 {
@@ -204,4 +216,7 @@ void sim_items_keep(void *host, enum sl_store_kind kind, uint64_t word,
         items->reached_ns[(size_t)number * items->share_count + i] = SIM_NEVER;
     items->version_count++;
     link_version(items, item, number);
+    item->voided_by = SIM_VERSION_NONE;
+    if (cold->id == cold->owner_id)
+        void_others(items, host, number);
 }

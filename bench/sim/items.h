@@ -38,6 +38,7 @@ struct sim_item {
     uint32_t latest;    /* its latest version */
     uint32_t owner;     /* the node that owns it */
     uint32_t live;      /* running nodes that hold it, not deleted */
+    uint32_t voided_by; /* version of the floor that left it out; SIM_VERSION_NONE */
     bool is_event;      /* it is a user's event */
     uint64_t *reported; /* for an event: a bit per node that has reported it in its present life */
 };
@@ -70,7 +71,7 @@ void sim_items_keep(void *node, enum sl_store_kind kind, uint64_t word,
 struct sim_item *sim_item_find(const struct sim_items *items, uint64_t id);
 const struct sim_version *sim_version_find(const struct sim_items *items,
                                            const struct sim_item *item, uint64_t word);
-/* Is it an owner's floor (lib/owned/floor.h)? */
+/* Is it a part of an owner's floor (lib/owned/floor.h)? */
 bool sim_item_is_floor(const struct sim_world *world, const struct sim_item *item);
 /* The version that made the item void: its own deletion, or its owner's floor; NULL: none has. */
 const struct sim_version *sim_item_end(const struct sim_world *world, const struct sim_item *item);
@@ -98,7 +99,10 @@ uint64_t sim_event_percentile(const struct sim_world *world, uint32_t percentile
 uint64_t sim_state_lost(const struct sim_world *world);
 /* Keys of owners that are down, of which the nodes that ran all along hold different versions. */
 uint64_t sim_state_split(const struct sim_world *world);
-/* Pairs of a user's event and a node that did not report it, though it ran and was reachable. */
+/* Has the node not reported this event, though it ran and was reachable? */
+bool sim_event_is_missed(const struct sim_world *world, const struct sim_item *event,
+                         const struct sim_node *node);
+/* Pairs of such an event and such a node. */
 uint64_t sim_events_missed(const struct sim_world *world);
 
 __END_DECLS

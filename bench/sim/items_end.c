@@ -144,8 +144,8 @@ uint64_t sim_state_split(const struct sim_world *w)
 }
 
 /* Members forget events after a while, so a longer cut may well keep one from a node. */
-static bool is_missed(const struct sim_world *w, const struct sim_item *item,
-                      const struct sim_node *node)
+bool sim_event_is_missed(const struct sim_world *w, const struct sim_item *item,
+                         const struct sim_node *node)
 {
     const struct sim_version *sent = &w->items.versions[item->latest];
     uint64_t sent_ns = w->start_ns + sent->at_ns;
@@ -162,7 +162,7 @@ uint64_t sim_events_missed(const struct sim_world *w)
     uint64_t missed = 0;
     for (uint32_t i = 0; i < w->items.count; i++) {
         for (uint32_t n = 0; w->items.all[i].is_event && n < w->scenario->node_count; n++)
-            missed += is_missed(w, &w->items.all[i], &w->nodes[n]);
+            missed += sim_event_is_missed(w, &w->items.all[i], &w->nodes[n]);
     }
     return missed;
 }

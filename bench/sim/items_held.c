@@ -89,12 +89,42 @@ static void check(const struct sim_node *node, const struct sim_item *item, uint
         .is_written = sim_version_find(&w->items, item, word) != NULL,
         .grace_ns = sim_world_grace_ns(w),
     };
-    if (is_live(word) && !is_live(before) && !item->is_event) {
-        holding.floor = sl_table_word(&store_of(node, SL_STORE_SOFT)->table,
-                                      w->directory.entries[item->owner].id);
+    if (is_live(word) && !is_live(before) && !item->is_event)
         holding.gone_ns = gone_ns(w, item);
-    }
     sim_check_holding(&w->invariants, &holding);
+}
+
+/* Has the owner, in its present life, held the key live ever since it wrote this word? */
+static bool has_lasted(const struct sim_world *w, const struct sim_item *item, uint64_t word)
+{
+    const struct sim_node *owner = &w->nodes[item->owner];
+    if (owner->state == SIM_NODE_DOWN || sim_node_namesake(owner) != NULL ||
+        !is_live(sl_table_word(&store_of(owner, SL_STORE_SOFT)->table, item->id)))
+        return false;
+    for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = w->items.versions[i].earlier) {
+        const struct sim_version *v = &w->items.versions[i];
+        const uint64_t at_ns = w->start_ns + v->at_ns;
+        if (!is_live(v->word) || at_ns < owner->born_ns ||
+            (v->cold->has_ttl && sl_owned_left_ms(v->cold, sim_node_now_ns(owner)) == 0))
+            return false;
+        if (sl_item_version(v->word) == sl_item_version(word))
+            return true;
+    }
+    return false;
+}
+
+/* A node may forget the keys of a member that it holds dead, or has forgotten. */
+static void check_forgotten(const struct sim_node *node, const struct sim_item *item,
+                            uint64_t before)
+{
+    struct sim_world *w = node->world;
+    const uint64_t owner_id = w->directory.entries[item->owner].id;
+    if (is_live(before) && !(before & SL_ITEM_HIDDEN) && !item->is_event &&
+        !sim_item_is_floor(w, item) &&
+        sl_word_is_live(sl_view_word(sl_engine_view(node->engine), owner_id)) &&
+        !sim_world_may_be_forged(w, item->owner) && has_lasted(w, item, before))
+        sim_check_fails(&w->invariants, SIM_RULE_STATE_STAYS, sim_world_ns(w), node->number,
+                        item->owner);
 }
 
 /* An item that no engine wrote must belong to a member for which a liar can speak. */
@@ -132,6 +162,7 @@ static void held(void *host, uint64_t id, uint64_t before, uint64_t word)
     item->live -= is_live(before);
     if (word == 0) {
         count_down(&w->items, item, before);
+        check_forgotten(node, item, before);
         return;
     }
     if (!sim_world_may_be_forged(w, item->owner))

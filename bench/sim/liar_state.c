@@ -121,7 +121,12 @@ static uint32_t write_floor(struct sim_lie *l)
 {
     struct item item;
     begin_item(l, &item);
-    item.record.id = item.record.owner_id;
+    struct sl_state_record *r = &item.record;
+    const uint32_t bits = sim_lie_below(l, 3), index = sim_lie_below(l, 1u << bits);
+    r->id = sl_floor_part_id(&l->world->directory.cluster, r->owner_id, index);
+    r->value_bytes = sl_floor_part_begin((uint8_t *)item.text, bits, index);
+    if (sim_lie_is_wild(l))
+        sim_lie_fill(l, (uint8_t *)item.text, r->value_bytes);
     return write_item(l, &item, draw_type(l));
 }
 

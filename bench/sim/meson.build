@@ -53,6 +53,7 @@ sim_sources = files(
   'repairs.c',
   'replay.c',
   'report.c',
+  'moments.c',
   'sampler.c',
   'scenario.c',
   'scenario_action.c',

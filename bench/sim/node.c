@@ -2,6 +2,7 @@
 #include "bench/sim/node.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "bench/sim/settings.h"
@@ -132,6 +133,17 @@ static uint32_t list_seeds(const struct sim_node *node, struct sl_endpoint *seed
     return count;
 }
 
+static void give_tags(struct sim_node *node)
+{
+    char text[SL_TAGS_BYTES_MAX];
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < node->world->scenario->tag_count; i++)
+        bytes +=
+            (size_t)snprintf(text + bytes, sizeof(text) - bytes, "t%u=life %u\n", i, node->life);
+    node->has_tags = bytes > 0 && sl_tags_replace(node->engine, sim_node_now_ns(node), text,
+                                                  (uint32_t)bytes) == 0;
+}
+
 int sim_node_start(struct sim_node *node)
 {
     struct sim_world *w = node->world;
@@ -145,6 +157,7 @@ int sim_node_start(struct sim_node *node)
     int error = create(node, &config, (uint64_t)wall_s);
     if (error)
         return error;
+    give_tags(node);
     uint32_t count = list_seeds(node, seeds, ids);
     error = sl_engine_join(node->engine, sim_node_now_ns(node), seeds, count);
     SL_ASSERT(error == 0);

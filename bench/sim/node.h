@@ -45,8 +45,9 @@ struct sim_node {
     bool is_starved;
     bool has_news; /* sessions that gossip decides must be judged again */
     bool is_seed;
-    uint32_t sent;                         /* frames in the running step */
-    uint32_t spare_bytes;                  /* sent from spare ports in this step */
+    bool has_tags;        /* it has started with the scenario's tags, and was not formed */
+    uint32_t sent;        /* frames in the running step */
+    uint32_t spare_bytes; /* sent from spare ports in this step */
     uint8_t unplugged, reported_unplugged; /* a bit for each plane without a link */
 
     bool counted; /* its word is part of the true hash */

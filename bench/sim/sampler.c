@@ -127,6 +127,7 @@ void sim_sampler_run(struct sim_world *w)
     sim_tallies_sample(w);
     sim_repairs_run(w);
     sim_sessions_check(w);
+    sim_moments_check(w, number % CHECK_EVERY == 0);
     if (number % CHECK_EVERY != 0)
         return;
     sim_repairs_check_ends(w);

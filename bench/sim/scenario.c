@@ -126,6 +126,12 @@ static bool sealed_line(struct sim_words *w, struct sim_scenario *s)
     return true;
 }
 
+static bool tags_line(struct sim_words *w, struct sim_scenario *s)
+{
+    s->changes_identities = true;
+    return sim_take_u32(w, "a number of tags", SL_TAGS_NAMED_MAX, &s->tag_count);
+}
+
 /* Each node has keys of its own; any credentials make room for them. */
 static bool origin_line(struct sim_words *w, struct sim_scenario *s)
 {
@@ -157,6 +163,7 @@ static const struct statement {
     {"near", sim_parse_near, true, false},    {"bfd", sim_parse_bfd, true, false},
     {"group", sim_parse_group, true, false},  {"witnesses", sim_parse_witnesses, true, false},
     {"planes", sim_parse_planes, true, true}, {"spare", sim_parse_spare, false, true},
+    {"tags", tags_line, false, true},
 };
 #define STATEMENTS (sizeof(statements) / sizeof(statements[0]))
 

@@ -243,6 +243,7 @@ struct sim_scenario {
     struct sim_owners owners;
     struct sim_pick formed;  /* RANGES */
     struct sim_pick planes;  /* RANGES: nodes that have two planes */
+    uint32_t tag_count;      /* tags of each node that starts */
     bool has_spare_ports;    /* later tries of a probe also leave from another UDP port */
     bool is_sealed;          /* frames are sealed */
     bool is_formed;          /* else no node runs at first */

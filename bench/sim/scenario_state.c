@@ -128,7 +128,7 @@ static bool is_again(const struct sim_scenario *s, uint32_t action)
  * key, too. */
 uint32_t sim_state_keys(const struct sim_scenario *s)
 {
-    uint64_t keys = 0;
+    uint64_t keys = (uint64_t)s->tag_count * s->node_count;
     for (uint32_t i = 0; i < s->action_count; i++) {
         const struct sim_action *a = &s->actions[i];
         if (a->verb == SIM_ASK || (a->verb == SIM_SET && !is_again(s, i)))

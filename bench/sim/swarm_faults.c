@@ -171,11 +171,29 @@ static void draw_cut(struct sim_drawing *d)
         sim_draw_once(d, at_ms + long_ms, "heal");
 }
 
+static void draw_repeated_cuts(struct sim_drawing *d)
+{
+    const uint64_t each_ms = d->draft->faults_ms / sim_draw_between(d, 3, 6);
+    sim_draw_once(d, each_ms / 4, "cut n1-n4");
+    sim_draw_repeat(d, each_ms, 0);
+    sim_draw_once(d, each_ms, "heal");
+    sim_draw_repeat(d, each_ms, 0);
+}
+
+/* Nothing is promised while some flows are lost: a node without spare ports has only one to each.
+ */
+static void draw_flows(struct sim_drawing *d)
+{
+    if (!d->draft->promises)
+        sim_draw_once(d, sim_draw_moment(d, 0), "flows %" PRIu64 "%%", sim_draw_between(d, 1, 25));
+}
+
 static const struct sim_draw_kind of_all[] = {
-    {draw_duplicates, 25}, {draw_reorder, 25},  {draw_replay, 25},  {draw_corruption, 20},
-    {draw_crashes, 60},    {draw_leaves, 30},   {draw_updates, 40}, {draw_lost_seeds, 15},
-    {draw_clock, 20},      {draw_churn, 15},    {draw_bursts, 20},  {draw_mtu, 10},
-    {draw_clog, 15},       {draw_starving, 15}, {draw_lies, 10},
+    {draw_duplicates, 25},    {draw_reorder, 25},  {draw_replay, 25},  {draw_corruption, 20},
+    {draw_crashes, 60},       {draw_leaves, 30},   {draw_updates, 40}, {draw_lost_seeds, 15},
+    {draw_clock, 20},         {draw_churn, 15},    {draw_bursts, 20},  {draw_mtu, 10},
+    {draw_clog, 15},          {draw_starving, 15}, {draw_lies, 10},    {draw_flows, 25},
+    {draw_repeated_cuts, 15},
 };
 
 void sim_draw_faults(struct sim_drawing *d)

@@ -31,6 +31,15 @@ static void draw_deletions(struct sim_drawing *d)
                   who, sim_draw_between(d, 1, 40));
 }
 
+/* Keys that nobody touches, beside so many short-lived ones that floors follow each other. */
+static void draw_short_lived(struct sim_drawing *d)
+{
+    const uint64_t at_ms = sim_draw_moment(d, 2000);
+    sim_draw_once(d, at_ms, "set n4 route*100 %" PRIu64 " times", sim_draw_between(d, 1, 100));
+    sim_draw_once(d, at_ms, "set n4 session*400 for %" PRIu64 "ms", sim_draw_between(d, 100, 2000));
+    sim_draw_repeat(d, sim_draw_between(d, 30, 200), 0);
+}
+
 static void draw_events(struct sim_drawing *d)
 {
     sim_draw_once(d, sim_draw_moment(d, 0), "event %s deploy", whose[sim_draw_between(d, 0, 3)]);
@@ -48,11 +57,13 @@ static void draw_aggregates(struct sim_drawing *d)
 
 static const struct sim_draw_kind of_state[] = {
     {draw_writes, 70}, {draw_expiry, 30},     {draw_deletions, 40},
-    {draw_events, 40}, {draw_aggregates, 30},
+    {draw_events, 40}, {draw_aggregates, 30}, {draw_short_lived, 30},
 };
 
 void sim_draw_state(struct sim_drawing *d)
 {
     if (sim_draw_chance(d, 50))
         sim_draw_some(d, of_state, sizeof(of_state) / sizeof(of_state[0]));
+    if (sim_draw_chance(d, 40))
+        sim_draw_line(d, "tags %" PRIu64, sim_draw_between(d, 1, 4));
 }

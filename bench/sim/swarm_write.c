@@ -124,6 +124,7 @@ static void write_healing(struct page *p, const struct sim_draft *draft)
         {"corrupt", "corrupt 0%"},
         {"burst", "burst 0% for 1s"},
         {"mtu", "mtu 0"},
+        {"flows", "flows 0%"},
         {"cut", "heal"},
         {"crash", "restart n1-n3"}, /* joiners must find their seeds */
         /* The store may have lost its last decision before any node read it. */

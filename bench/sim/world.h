@@ -69,8 +69,9 @@ struct sim_world {
     struct sim_authority authority;
     struct sim_repairs repairs;
     struct sim_node *nodes;
-    bool is_cut_off[SIM_ZONES_MAX];            /* from all others */
-    uint64_t healed_ns;                        /* end of the last cut; 0: there was none */
+    bool is_cut_off[SIM_ZONES_MAX]; /* from all others */
+    uint64_t healed_ns;             /* end of the last cut; 0: there was none */
+    uint64_t disturbed_ns;          /* end of the last fault, other than that nodes come and go */
     bool is_cut[SIM_ZONES_MAX][SIM_ZONES_MAX]; /* in one direction at least, between some nodes */
     uint32_t zone_up[SIM_ZONES_MAX];           /* nodes that run there */
     struct sl_prng prng;                       /* for the timeline, and for nodes' seeds */
@@ -212,6 +213,9 @@ static inline uint64_t sim_world_grace_ns(const struct sim_world *world)
 {
     return 60000000000ull + 4 * world->scenario->options.config.suspicion_max_ns;
 }
+
+/* moments.c: checks what holds while the cluster runs; some of it only once a second. */
+void sim_moments_check(struct sim_world *world, bool is_second);
 
 /* timeline.c */
 void sim_timeline_start(struct sim_world *world);

@@ -64,6 +64,7 @@ static int signals_fd(const struct sl_daemon *d)
 static void count_members(struct sl_daemon *d)
 {
     sl_census_poll(&d->context.inspection.census, &d->runtime, d->node.submit, d->node.context);
+    sl_reporter_note_overdue(&d->reporter, d->context.inspection.census.overdue);
 }
 
 static void take_signals(struct sl_daemon *d)

@@ -74,6 +74,7 @@ static void tick(struct sl_source *source, short ready)
                           "this node is switched off: %.200s", c->dpdk->why_off);
     else
         sl_census_poll(&c->inspection.census, &c->dpdk->runtime, post, &c->dpdk->changes);
+    sl_reporter_note_overdue(&c->reporter, c->inspection.census.overdue);
 }
 
 /* ---- the serving thread ---- */

@@ -49,16 +49,27 @@ static uint64_t mix_endpoint(uint64_t seed, const struct sl_endpoint *endpoint)
 
 /* ---- all members ---- */
 
+static void name_overdue(struct sl_census *c, const struct sl_cold *cold)
+{
+    const size_t at = strlen(c->overdue);
+    if (at + sizeof(", ") + cold->name_bytes <= sizeof(c->overdue))
+        snprintf(c->overdue + at, sizeof(c->overdue) - at, "%s%.*s", at > 0 ? ", " : "",
+                 cold->name_bytes, cold->text);
+}
+
 static void count(struct sl_census *c, const struct sl_engine *engine)
 {
     struct sl_view_range range;
     struct sl_view_item item;
-    uint64_t up = 0;
+    uint64_t up = sl_engine_tag_changes(engine);
+    c->overdue[0] = '\0';
     memset(c->by_status, 0, sizeof(c->by_status));
     sl_view_range_begin(&range, sl_engine_view(engine), 0, UINT64_MAX);
     while (sl_view_range_next(&range, &item)) {
         const enum sl_member_status status = sl_census_status(engine, &item);
         c->by_status[status]++;
+        if (status == SL_STATUS_PENDING && sl_engine_is_overdue(engine, item.slot))
+            name_overdue(c, item.cold);
         if (status > SL_STATUS_SUSPECT)
             continue;
         const struct sl_identity identity = sl_cold_identity(item.cold);

@@ -2,10 +2,10 @@
 #pragma once
 /*
  * Counts members by the status that users see, and adds an event whenever the set of members that
- * may get traffic changes. Changes of many members at once make one event. A change that is undone
- * at once makes one, too, because a program may have listed the members in between. An event also
- * follows when this node's link is back, because the kernel forgets next hops and routes over a
- * link that is down. Control thread.
+ * may get traffic changes, or their tags do. Changes of many members at once make one event. A
+ * change that is undone at once makes one, too, because a program may have listed the members in
+ * between. An event also follows when this node's link is back, because the kernel forgets next
+ * hops and routes over a link that is down. Control thread.
  */
 #include "dataplane/runtime/runtime.h"
 #include "lib/api/node_access.h"
@@ -18,10 +18,11 @@ struct sl_census {
     uint64_t generation; /* sl_engine_generation() before the members were counted */
     uint64_t due_ns;     /* earliest time of the next count; 0: never counted */
     uint32_t by_status[SL_NODE_STATUSES];
-    uint64_t up;       /* a sum over the members that traffic may go to, and over their addresses */
+    uint64_t up;       /* a sum over the members that traffic may go to, their addresses and tags */
     bool has_changed;  /* `up` has, since the last event */
     uint32_t link_ups; /* how often this node's link had come back at the last event */
     uint64_t event_ns; /* earliest time of the next event */
+    char overdue[100]; /* names of members whose tags have not come, as many as fit */
 };
 
 /* Returns the member's status as users see it. The thread must be RCU-online. */

@@ -163,6 +163,14 @@ static int check_protocol(const struct sl_option_check *c)
 static int check_tags(const struct sl_option_check *c)
 {
     const struct sl_options *o = c->options;
+    uint32_t count = 1;
+    for (const char *at = o->tags; *at != '\0'; at++)
+        count += *at == '\n' && at[1] != '\0';
+    if (count > SL_TAGS_NAMED_MAX)
+        return sl_option_check_refuse(
+            c, "node", "tags",
+            "%u tags, but a node may have %u; set further ones with `starling set tag/KEY VALUE`",
+            count, SL_TAGS_NAMED_MAX);
     if (o->tags[0] == '\0' || o->config.max_keys != 0)
         return 0;
     return sl_option_check_refuse(

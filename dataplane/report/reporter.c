@@ -192,6 +192,19 @@ static void watch_state_rate(struct sl_reporter *r, uint64_t gap_ns)
                           "keys arrive late");
 }
 
+void sl_reporter_note_overdue(struct sl_reporter *r, const char *names)
+{
+    if (names[0] == '\0')
+        sl_troubles_clear(&r->troubles, SL_TROUBLE_TAGS_MISSING, NULL);
+    else
+        sl_troubles_raise(
+            &r->troubles, SL_TROUBLE_TAGS_MISSING, "", 0,
+            "see `starling health` there, and whether this node has the trouble state-full; a "
+            "restart of such a member sends its tags anew",
+            "members get no traffic from this node, because their tags have not arrived: %s",
+            names);
+}
+
 static void report_counters(struct sl_reporter *r, uint64_t now_ns)
 {
     struct sl_node_stats stats = {0};

@@ -15,50 +15,51 @@ __BEGIN_DECLS
 
 /* name, text that users see, how bad it is: ERROR means that the node, or a part of the cluster,
  * does not do its work now. starling-troubles(7) has a paragraph for each. */
-#define SL_TROUBLES(X)                                                                           \
-    X(JOINING, "joining", ERROR)               /* no member has answered yet */                  \
-    X(SEED, "seed", WARNING)                   /* one seed does not help */                      \
-    X(NAME_CONFLICT, "name-conflict", ERROR)   /* another node uses this node's name */          \
-    X(TABLE_FULL, "table-full", ERROR)         /* members are refused */                         \
-    X(LINK, "link", ERROR)                     /* the port's link is down or gone */             \
-    X(KERNEL_ADDRESS, "kernel-address", ERROR) /* the kernel answers on the port's interface */  \
-    X(ADDRESS_CONFLICT, "address-conflict", ERROR) /* another host claims this node's address */ \
-    X(UNREACHED, "unreached", ERROR)               /* nobody can open a flow to this node */     \
-    X(FIREWALL, "port-closed", WARNING)            /* a rule of this machine drops its frames */ \
-    X(ZONE, "zone-unreachable", ERROR)             /* nobody in a zone answers */                \
-    X(PLANE, "plane-down", WARNING)            /* one of two planes has no link, or is silent */ \
-    X(SWAPPED, "planes-swapped", ERROR)        /* its plane a is the members' plane b */         \
-    X(PATH, "path-short", WARNING)             /* long frames to a zone vanish */                \
-    X(OTHER_CLUSTER, "other-cluster", WARNING) /* frames of another cluster come in */           \
-    X(BYTE_CAP, "byte-cap", WARNING)       /* frames are not sent, because the cap is reached */ \
-    X(STATE_RATE, "state-rate", WARNING)   /* members write more than the cap carries */         \
-    X(OVERLOAD, "overload", WARNING)       /* frames are lost inside this node */                \
-    X(LOG_LOST, "log-lost", WARNING)       /* stderr does not take lines */                      \
-    X(ALONE, "alone", ERROR)               /* all others have died, or this node is cut off */   \
-    X(OFF, "switched-off", ERROR)          /* a node inside another program has failed */        \
-    X(CLOCK, "clock", WARNING)             /* it shows an impossible time */                     \
-    X(NOT_SEALED, "not-sealed", WARNING)   /* frames in the clear come in */                     \
-    X(NOT_SIGNED, "not-signed", WARNING)   /* claims that nobody signed are accepted */          \
-    X(KEY_UNKNOWN, "key-unknown", WARNING) /* frames under a key that this node lacks */         \
-    X(FORGED, "forged", WARNING)           /* frames that no member sealed */                    \
-    X(MERGED, "merged-frames", WARNING)    /* the kernel merges frames before we get them */     \
-    X(KEY_FILE, "key-file", WARNING)       /* the node cannot use it */                          \
-    X(CERTIFICATE, "certificate", WARNING) /* this node's ends soon */                           \
-    X(AUTHORITY, "authority", WARNING)     /* its store does not answer this node */             \
-    X(BAD_FACT, "bad-fact", WARNING)       /* the store has something that it did not sign */    \
-    X(FACTS_LOST, "facts-lost", WARNING)   /* the store has forgotten some */                    \
-    X(STORES_DIFFER, "stores-differ", WARNING)   /* its servers are of different clusters */     \
-    X(FACTS_REFUSED, "facts-refused", WARNING)   /* there is no room for them */                 \
-    X(FACTS_UNSAVED, "facts-unsaved", WARNING)   /* a restart might forget them */               \
-    X(HEALTH_UNSAVED, "health-unsaved", WARNING) /* a restart forgets what was announced */      \
-    X(HOOK, "hook", WARNING)                     /* events reach no program */                   \
-    X(BFD, "bfd-refused", WARNING)               /* a neighbour of bfdd's can have no session */ \
-    X(GATE, "gate", WARNING)                     /* the kernel may not enforce a lease */        \
-    X(NOT_ELIGIBLE, "not-eligible", WARNING)     /* this node cannot own a group */              \
-    X(NO_MAJORITY, "no-majority", ERROR)         /* witnesses promise a group to nobody */       \
-    X(WITNESS, "witness", WARNING)               /* a witness does not answer */                 \
-    X(NO_MEMBER, "no-such-member", WARNING)      /* a candidate or witness is no member */       \
-    X(STALE, "stale-facts", WARNING)             /* nobody reaches the store */                  \
+#define SL_TROUBLES(X)                                                                             \
+    X(JOINING, "joining", ERROR)               /* no member has answered yet */                    \
+    X(SEED, "seed", WARNING)                   /* one seed does not help */                        \
+    X(NAME_CONFLICT, "name-conflict", ERROR)   /* another node uses this node's name */            \
+    X(TABLE_FULL, "table-full", ERROR)         /* members are refused */                           \
+    X(LINK, "link", ERROR)                     /* the port's link is down or gone */               \
+    X(KERNEL_ADDRESS, "kernel-address", ERROR) /* the kernel answers on the port's interface */    \
+    X(ADDRESS_CONFLICT, "address-conflict", ERROR) /* another host claims this node's address */   \
+    X(UNREACHED, "unreached", ERROR)               /* nobody can open a flow to this node */       \
+    X(FIREWALL, "port-closed", WARNING)            /* a rule of this machine drops its frames */   \
+    X(ZONE, "zone-unreachable", ERROR)             /* nobody in a zone answers */                  \
+    X(PLANE, "plane-down", WARNING)            /* one of two planes has no link, or is silent */   \
+    X(SWAPPED, "planes-swapped", ERROR)        /* its plane a is the members' plane b */           \
+    X(PATH, "path-short", WARNING)             /* long frames to a zone vanish */                  \
+    X(OTHER_CLUSTER, "other-cluster", WARNING) /* frames of another cluster come in */             \
+    X(BYTE_CAP, "byte-cap", WARNING)         /* frames are not sent, because the cap is reached */ \
+    X(TAGS_MISSING, "tags-missing", WARNING) /* members are not up, for lack of their tags */      \
+    X(STATE_RATE, "state-rate", WARNING)     /* members write more than the cap carries */         \
+    X(OVERLOAD, "overload", WARNING)         /* frames are lost inside this node */                \
+    X(LOG_LOST, "log-lost", WARNING)         /* stderr does not take lines */                      \
+    X(ALONE, "alone", ERROR)                 /* all others have died, or this node is cut off */   \
+    X(OFF, "switched-off", ERROR)            /* a node inside another program has failed */        \
+    X(CLOCK, "clock", WARNING)               /* it shows an impossible time */                     \
+    X(NOT_SEALED, "not-sealed", WARNING)     /* frames in the clear come in */                     \
+    X(NOT_SIGNED, "not-signed", WARNING)     /* claims that nobody signed are accepted */          \
+    X(KEY_UNKNOWN, "key-unknown", WARNING)   /* frames under a key that this node lacks */         \
+    X(FORGED, "forged", WARNING)             /* frames that no member sealed */                    \
+    X(MERGED, "merged-frames", WARNING)      /* the kernel merges frames before we get them */     \
+    X(KEY_FILE, "key-file", WARNING)         /* the node cannot use it */                          \
+    X(CERTIFICATE, "certificate", WARNING)   /* this node's ends soon */                           \
+    X(AUTHORITY, "authority", WARNING)       /* its store does not answer this node */             \
+    X(BAD_FACT, "bad-fact", WARNING)         /* the store has something that it did not sign */    \
+    X(FACTS_LOST, "facts-lost", WARNING)     /* the store has forgotten some */                    \
+    X(STORES_DIFFER, "stores-differ", WARNING)   /* its servers are of different clusters */       \
+    X(FACTS_REFUSED, "facts-refused", WARNING)   /* there is no room for them */                   \
+    X(FACTS_UNSAVED, "facts-unsaved", WARNING)   /* a restart might forget them */                 \
+    X(HEALTH_UNSAVED, "health-unsaved", WARNING) /* a restart forgets what was announced */        \
+    X(HOOK, "hook", WARNING)                     /* events reach no program */                     \
+    X(BFD, "bfd-refused", WARNING)               /* a neighbour of bfdd's can have no session */   \
+    X(GATE, "gate", WARNING)                     /* the kernel may not enforce a lease */          \
+    X(NOT_ELIGIBLE, "not-eligible", WARNING)     /* this node cannot own a group */                \
+    X(NO_MAJORITY, "no-majority", ERROR)         /* witnesses promise a group to nobody */         \
+    X(WITNESS, "witness", WARNING)               /* a witness does not answer */                   \
+    X(NO_MEMBER, "no-such-member", WARNING)      /* a candidate or witness is no member */         \
+    X(STALE, "stale-facts", WARNING)             /* nobody reaches the store */                    \
     X(REVOKED, "revoked", ERROR)                 /* the authority has revoked this node */
 
 enum sl_trouble_kind {

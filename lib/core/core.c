@@ -91,7 +91,7 @@ void sl_engine_drop(struct sl_engine *e, enum sl_drop reason)
 
 void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes)
 {
-    uint32_t joining = e->phase < SL_PHASE_MEMBER ? SL_UNSETTLED_JOINING : 0;
+    uint32_t joining = e->phase < SL_PHASE_MEMBER && !e->has_view ? SL_UNSETTLED_JOINING : 0;
     if (changes >= SL_UNSETTLED_JOINING)
         changes = SL_UNSETTLED_JOINING - 1;
     __atomic_store_n(&sl_view_summary_mutable(e->view)->unsettled, changes | joining,

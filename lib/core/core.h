@@ -21,6 +21,7 @@
 #include "lib/core/health.h"
 #include "lib/core/path.h"
 #include "lib/core/peers.h"
+#include "lib/core/pending_state.h"
 #include "lib/core/plane_state.h"
 #include "lib/core/responders.h"
 #include "lib/core/silent_addresses.h"
@@ -58,6 +59,7 @@ struct sl_engine {
     enum sl_phase phase;
     bool is_seed;      /* this node's address is among the seeds, so joiners ask it */
     bool name_is_free; /* no other node has this name, so this node's claim may be spread */
+    bool has_view;     /* this node joins, and lacks only other state than the view */
 
     struct sl_evidence evidence;
     uint64_t self_id, self_word;
@@ -72,7 +74,8 @@ struct sl_engine {
                                          sessions */
     uint8_t
         *services; /* by member slot, see lib/soft/services.h; NULL: no soft state. Load relaxed */
-    struct sl_timer service_timer;    /* fires when a maintenance ends */
+    struct sl_timer service_timer; /* fires when a maintenance ends */
+    struct sl_pending pending;
     struct sl_watches watches;        /* subscribers of soft state */
     struct sl_interests *interests;   /* lib/soft/interest.h; NULL: no soft state */
     struct sl_aggregates *aggregates; /* lib/aggregate/; NULL: no soft state */

@@ -15,6 +15,7 @@
 #include "lib/origin/check.h"
 #include "lib/owned/owned_state.h"
 #include "lib/soft/change.h"
+#include "lib/soft/pending.h"
 #include "lib/soft/services.h"
 #include "lib/soft/soft.h"
 #include "lib/sync/sync_state.h"

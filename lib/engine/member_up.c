@@ -66,11 +66,25 @@ static bool knows_enough(const struct sl_engine *e, uint32_t slot)
            slot == e->self_slot;
 }
 
+static enum sl_pending_state pending_state(const struct sl_engine *e, uint32_t slot)
+{
+    return e->pending.states == NULL ? SL_PENDING_NOT
+                                     : __atomic_load_n(&e->pending.states[slot], __ATOMIC_RELAXED);
+}
+
 bool sl_engine_is_pending(const struct sl_engine *e, uint32_t slot)
 {
-    (void)e;
-    (void)slot;
-    return false;
+    return pending_state(e, slot) != SL_PENDING_NOT;
+}
+
+bool sl_engine_is_overdue(const struct sl_engine *e, uint32_t slot)
+{
+    return pending_state(e, slot) == SL_PENDING_OVERDUE;
+}
+
+uint64_t sl_engine_tag_changes(const struct sl_engine *e)
+{
+    return __atomic_load_n(&e->pending.tag_changes, __ATOMIC_RELAXED);
 }
 
 bool sl_engine_member_is_up(const struct sl_engine *e, uint64_t id)

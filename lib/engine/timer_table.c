@@ -31,6 +31,8 @@ static const struct {
     {AT(signing_change.timer), sl_signing_change_fire},
     {AT(detect.zone_timer), sl_zone_rule_fire},
     {AT(head.service_timer), sl_service_fire},
+    {AT(head.pending.timer), sl_pending_fire},
+    {AT(head.pending.claim_timer), sl_pending_claim_fire},
     {AT(detect.tests.timer), sl_path_tests_fire},
     {AT(detect.tests.turn_timer), sl_path_turns_fire},
 };

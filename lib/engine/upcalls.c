@@ -27,12 +27,8 @@ static void observe_change(struct sl_engine *e, uint32_t slot, uint64_t word, ui
     sl_engine_note_change(e);
 }
 
-const sl_member_observer_fn sl_member_observers[] = {observe_change,
-                                                     sl_answers_observe,
-                                                     sl_suspicion_observe,
-                                                     sl_join_observe,
-                                                     sl_near_observe,
-                                                     sl_service_observe_claim,
-                                                     NULL};
+const sl_member_observer_fn sl_member_observers[] = {
+    observe_change,  sl_answers_observe,       sl_suspicion_observe, sl_join_observe,
+    sl_near_observe, sl_service_observe_claim, sl_pending_observe,   NULL};
 const sl_member_observer_fn sl_member_life_observers[] = {sl_owners_observe, sl_service_observe,
                                                           sl_aggregates_observe, NULL};

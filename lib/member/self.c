@@ -24,6 +24,7 @@ static uint8_t write_fields(struct sl_engine *e, bool is_not_serving)
     char *fields = e->member->fields;
     uint8_t bytes = sl_fields_write_second(fields, &e->config.second);
     bytes += sl_fields_write_key_note(fields + bytes, &e->config.keys);
+    bytes += sl_fields_write_tag_note(fields + bytes, &e->member->tags);
     if (SL_ABILITIES != 0) {
         const char abilities[] = {SL_FIELD_ABILITIES, 1, SL_ABILITIES};
         memcpy(fields + bytes, abilities, sizeof(abilities));
@@ -208,6 +209,17 @@ bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *note)
         return true;
     e->config.keys = before;
     (void)write_fields(e, e->member->is_not_serving); /* the identity points to them */
+    return false;
+}
+
+bool sl_self_claim_tags(struct sl_engine *e, const struct sl_tag_note *note)
+{
+    const struct sl_tag_note before = e->member->tags;
+    e->member->tags = *note;
+    if (claim_fields(e, e->member->is_not_serving))
+        return true;
+    e->member->tags = before;
+    (void)write_fields(e, e->member->is_not_serving);
     return false;
 }
 

@@ -29,11 +29,9 @@ static uint64_t word_here(const struct sl_owned *o, uint32_t owner_slot, uint64_
     return sl_owned_word_here(o, word, sl_owned_owner_lives(o, owner_slot));
 }
 
-static void changed(struct sl_engine *e, struct sl_owned *o, enum sl_owned_change_type type,
-                    const struct sl_owned_cold *cold, uint64_t word, bool is_new)
+static void changed(struct sl_engine *e, struct sl_owned *o, struct sl_owned_change change)
 {
-    const struct sl_owned_change change = {type, is_new, cold, word};
-    if (cold->key_bytes > 0)
+    if (change.cold->key_bytes > 0)
         o->config.changed(e, o, &change);
 }
 
@@ -45,14 +43,13 @@ static void tell(const struct sl_owned *o, uint64_t id, uint64_t before, uint64_
         shared->held(shared->host, id, before, word);
 }
 
-/* Counts this node's own items, because it raises its floor when most of them are gone. Word 0: not
+/* Counts this node's gone items, because it raises its floor when they are many. Word 0: not
  * known. */
 static void count_own(const struct sl_engine *e, struct sl_owned *o, uint64_t owner_id,
                       uint64_t before, uint64_t after)
 {
     if (owner_id != e->self_id)
         return;
-    o->own_live += sl_owned_is_kept(after) - sl_owned_is_kept(before);
     o->own_gone += (uint32_t)((after & SL_ITEM_DELETED) != 0);
     o->own_gone -= (uint32_t)((before & SL_ITEM_DELETED) != 0);
 }
@@ -102,15 +99,29 @@ static enum sl_owned_result replace(struct sl_engine *e, struct sl_owned *o,
     return SL_OWNED_TAKEN;
 }
 
+/* A key with a time to live changes with each write, because its end moves. */
+static bool has_same_value(const struct sl_owned_cold *a, const struct sl_owned_cold *b)
+{
+    return !a->has_ttl && !b->has_ttl && a->is_number == b->is_number &&
+           a->key_bytes == b->key_bytes && a->value_bytes == b->value_bytes &&
+           memcmp(a->text, b->text, (size_t)a->key_bytes + a->value_bytes) == 0;
+}
+
 /* Reports the change to the kind. before: the record held until now, or NULL. */
 static void note_put(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *at,
-                     const struct sl_state_record *r, const struct sl_owned_cold *before)
+                     uint64_t word, const struct sl_owned_cold *before,
+                     const struct sl_owned_cold *after)
 {
-    if (!(r->word & SL_ITEM_DELETED))
-        changed(e, o, SL_OWNED_SET, sl_owned_cold(o, at->slot, r->id, r->word), r->word,
-                before == NULL);
-    else if (before != NULL && !(at->held & SL_ITEM_DELETED))
-        changed(e, o, SL_OWNED_DELETED, before, r->word, false);
+    const bool was_live = sl_owned_is_kept(at->held);
+    if (!(word & SL_ITEM_DELETED))
+        changed(e, o,
+                (struct sl_owned_change){.type = SL_OWNED_SET,
+                                         after,
+                                         word,
+                                         .is_new = before == NULL,
+                                         .is_same = was_live && has_same_value(before, after)});
+    else if (was_live)
+        changed(e, o, (struct sl_owned_change){.type = SL_OWNED_DELETED, before, word});
 }
 
 enum sl_owned_result sl_owned_write(struct sl_engine *e, struct sl_owned *o,
@@ -123,17 +134,19 @@ enum sl_owned_result sl_owned_write(struct sl_engine *e, struct sl_owned *o,
         return result;
     struct sl_owner *owner = &o->owners[at->owner_slot];
     uint32_t before_bytes = sl_owned_text_bytes(before, at->held);
-    uint32_t after_bytes = (uint32_t)r->key_bytes + r->value_bytes;
+    const struct sl_owned_cold *after = sl_owned_cold(o, at->slot, r->id, r->word);
+    uint32_t after_bytes = sl_owned_text_bytes(after, r->word);
     if (owner->item_count == 1 || sl_owned_moment(r->word) > owner->latest)
         owner->latest = sl_owned_moment(r->word);
     owner->bytes += after_bytes - before_bytes;
-    owner->live_count += sl_owned_is_kept(r->word) - sl_owned_is_kept(at->held);
+    owner->live_count +=
+        sl_owned_is_live_key(after, r->word) - sl_owned_is_live_key(before, at->held);
     o->text_bytes += (uint64_t)after_bytes - before_bytes;
     count_own(e, o, r->owner_id, at->held, r->word);
     sl_meter_add(&o->changes, e->now_ns, 1);
     __atomic_store_n(&o->clock_ns, e->now_ns, __ATOMIC_RELAXED);
     tell(o, r->id, at->held, r->word);
-    note_put(e, o, at, r, before);
+    note_put(e, o, at, r->word, before, after);
     return SL_OWNED_TAKEN;
 }
 
@@ -162,12 +175,12 @@ void sl_owned_expire(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
     uint32_t owner_slot = sl_owned_owner(o, cold->owner_id);
     if (owner_slot != SL_SLOT_NONE) {
         o->owners[owner_slot].bytes -= sl_owned_text_bytes(cold, word);
-        o->owners[owner_slot].live_count -= sl_owned_is_kept(word);
+        o->owners[owner_slot].live_count -= sl_owned_is_live_key(cold, word);
     }
     o->text_bytes -= sl_owned_text_bytes(cold, word);
     count_own(e, o, cold->owner_id, word, word | SL_ITEM_DELETED);
     sl_rumours_remove(&o->rumours, slot);
-    changed(e, o, SL_OWNED_EXPIRED, cold, word, false);
+    changed(e, o, (struct sl_owned_change){.type = SL_OWNED_EXPIRED, cold, word});
     /* In this order, so that no reader mistakes the bare record for that of a live item. */
     sl_store_mark(&o->store, slot, word | SL_ITEM_DELETED);
     tell(o, id, word, word | SL_ITEM_DELETED);
@@ -181,7 +194,7 @@ void sl_owned_forget(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
     count_own(e, o, cold->owner_id, word, 0);
     o->text_bytes -= sl_owned_text_bytes(cold, word);
     if (!(word & SL_ITEM_DELETED))
-        changed(e, o, SL_OWNED_FORGOTTEN, cold, word, false);
+        changed(e, o, (struct sl_owned_change){.type = SL_OWNED_FORGOTTEN, cold, word});
     sl_rumours_remove(&o->rumours, slot);
     sl_store_forget(&o->store, slot);
     tell(o, id, word, 0);

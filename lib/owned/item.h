@@ -21,10 +21,17 @@ static inline uint32_t sl_owned_is_kept(uint64_t word)
     return word != 0 && !(word & SL_ITEM_DELETED);
 }
 
-/* Bytes of an item's key and value. A deleted item keeps its key, and an expired one nothing. */
+/* 1 for a live key; 0 for an unknown item (word 0), a deleted one, or a part of a floor. */
+static inline uint32_t sl_owned_is_live_key(const struct sl_owned_cold *cold, uint64_t word)
+{
+    return sl_owned_is_kept(word) && cold->key_bytes != 0;
+}
+
+/* Bytes of an item's key and value that count towards limits. A deleted item keeps its key, and an
+ * expired one nothing. */
 static inline uint32_t sl_owned_text_bytes(const struct sl_owned_cold *cold, uint64_t word)
 {
-    if (word == 0 || (word & SL_ITEM_DELETED && cold->has_ttl))
+    if (word == 0 || cold->key_bytes == 0 || (word & SL_ITEM_DELETED && cold->has_ttl))
         return 0;
     return (uint32_t)cold->key_bytes + cold->value_bytes;
 }

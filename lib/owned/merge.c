@@ -23,14 +23,14 @@ static enum sl_store_kind kind_of(uint8_t type)
     }
 }
 
-/* An item's id is the hash of its owner and key, and a floor's id is its owner's. A record without
- * a key does not show whose id it has, so it cannot add an item: a member could take the id of
- * another one's key that way. */
+/* An item's id is the hash of its owner and key. An expired record does not show whose id it has,
+ * so it cannot add an item: a member could take the id of another one's key that way. */
 static bool is_of_its_key(const struct sl_engine *e, const struct sl_state_record *r)
 {
-    if (r->key_bytes == 0)
-        return r->id == r->owner_id;
-    return r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes);
+    if (sl_state_record_is_floor(r))
+        return r->id == sl_floor_part_id(&e->cluster, r->owner_id, sl_floor_part_index(r));
+    return r->key_bytes != 0 &&
+           r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes);
 }
 
 /* Some stores have only items that expire soon. Their owners write no floors, so nothing would ever
@@ -116,7 +116,7 @@ static void put(struct sl_engine *e, struct sl_owned *o, struct sl_owned_place *
     if (way != BY_REPAIR)
         note_age(e, o, r);
     note_delay(e, o, r);
-    if (r->id == r->owner_id)
+    if (sl_state_record_is_floor(r))
         sl_owners_note(e, o, place->owner_slot);
     spread(e, o, place, r, way);
 }
@@ -139,14 +139,13 @@ static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
     }
     struct sl_owned_place place = sl_owned_find(in->o, r->id, in->owner_slot, in->slot);
     const bool is_new = place.held == 0;
-    /* A held item is above its owner's floor, unless the sweep after a new floor is still due. */
+    /* A held item is not void, unless the sweep after a new floor is still due. */
     const bool may_be_void = is_new || sl_owners_is_due(in->o, in->owner_slot);
-    if (r->word <= place.held ||
-        (may_be_void && sl_item_version(r->word) < sl_owned_floor(in->o, r->owner_id)))
+    if (r->word <= place.held || (may_be_void && sl_floor_voids(in->o, r)))
         return;
     if (r->owner_id == e->self_id && in->o->config.kept_ms == 0)
         sl_floor_heard(e, in->o, r);
-    else if (is_new && !is_of_its_key(e, r))
+    else if ((is_new || sl_state_record_is_floor(r)) && !is_of_its_key(e, r))
         sl_engine_drop(e, r->key_bytes == 0 ? SL_DROP_MEMBER_UNKNOWN : SL_DROP_RECORD_MALFORMED);
     else if (fits_its_store(in->o, r))
         put(e, in->o, &place, r, way);

@@ -45,7 +45,9 @@ void sl_notes_heard(struct sl_engine *e, const struct sl_input *input)
             continue;
         if (notes.type == SL_RECORD_HAVE)
             sl_questions_ask(e, o, slot, input, &notes);
-        else if (sl_engine_is_from_proven(e, input) && !may_have_waited(e))
+        else if (!sl_engine_is_from_proven(e, input))
+            sl_owned_prove(e, slot); /* a joiner asks again, and then gets an answer */
+        else if (!may_have_waited(e))
             answer(e, o, input, &notes);
     }
 }

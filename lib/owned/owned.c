@@ -77,6 +77,12 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
     o->owners = sl_arena_take(arena, owner_count, sizeof(*o->owners));
     o->due_owners = sl_arena_take(arena, (owner_count + 63) / 64, sizeof(*o->due_owners));
     o->gone.bits = sl_arena_take(arena, (owner_count + 63) / 64, sizeof(*o->gone.bits));
+    if (config->kept_ms == 0 && config->sole_owner_id == 0) {
+        const uint32_t each = config->max_items_each + config->urgent_items;
+        o->floor.parts_most =
+            1u << sl_floor_bits(each < of_store.max_items ? each : of_store.max_items);
+        o->floor.parts = sl_arena_take(arena, o->floor.parts_most, sizeof(*o->floor.parts));
+    }
     sl_rumours_create(&o->rumours, arena, config->max_rumours);
     whole &= o->due_owners != NULL && o->rumours.all != NULL;
     e->stores[config->kind] = whole && taken != NULL ? &o->store : NULL;

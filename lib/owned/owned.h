@@ -19,6 +19,7 @@
 #include "lib/base/timers.h"
 #include "lib/owned/cold.h"
 #include "lib/owned/delays.h"
+#include "lib/owned/floor.h"
 #include "lib/owned/pace.h"
 #include "lib/owned/questions.h"
 #include "lib/owned/ring.h"
@@ -55,9 +56,10 @@ enum sl_owned_change_type {
 
 struct sl_owned_change {
     enum sl_owned_change_type type;
-    bool is_new;                      /* SET: this node did not know the item */
     const struct sl_owned_cold *cold; /* SET: the new record; else the last one that had a key */
     uint64_t word;
+    bool is_new;  /* SET: this node did not know the item */
+    bool is_same; /* SET: only the version has changed */
 };
 
 /* Called after a change of an item that has a key, also one of this node's own. */
@@ -94,11 +96,11 @@ struct sl_owned_config {
 struct sl_owner {
     uint32_t first, last; /* its items: slot + 1; 0 = none. Any thread reads `first` */
     uint32_t item_count;  /* deleted ones included, until a floor passes them */
-    uint32_t live_count;
-    uint32_t bytes;           /* bytes of keys and values */
-    uint32_t refused;         /* records that found no room; any thread reads it */
-    bool is_evicted;          /* all of its items are dropped, unless it lives again (eviction.h) */
-    bool is_recalled;         /* it is gone, and its last changes are to be named once more */
+    uint32_t live_count;  /* live keys; the parts of a floor count neither here nor in `bytes` */
+    uint32_t bytes;       /* bytes of keys and values */
+    uint32_t refused;     /* records that found no room; any thread reads it */
+    bool is_evicted;      /* all of its items are dropped, unless it lives again (eviction.h) */
+    bool is_recalled;     /* it is gone, and its last changes are to be named once more */
     uint16_t second, changes; /* rumours about its items in that second */
     uint32_t latest;          /* sl_owned_moment() of its latest change */
 };
@@ -156,10 +158,9 @@ struct sl_owned {
     uint64_t expired_s; /* seconds before this one are done */
 
     /* This node's own items. */
-    uint64_t version; /* the latest version of this node's items that it wrote or received */
-    uint32_t own_live, own_gone;
-    uint64_t floor;      /* version of the floor that is being prepared; 0: none is */
-    uint32_t floor_next; /* own item to write again, as sl_owner.first */
+    uint64_t version;  /* the latest version of this node's items that it wrote or received */
+    uint32_t own_gone; /* deleted or expired */
+    struct sl_floor floor;
 
     uint64_t lamport_time; /* the greatest seen in any event */
 
@@ -273,12 +274,6 @@ static inline bool sl_owned_owner_lives(const struct sl_owned *o, uint32_t owner
 {
     return o->config.sole_owner_id != 0 ||
            sl_word_is_live(sl_store_slot_word(o->members, owner_slot));
-}
-
-/* Version of an owner's floor (floor.h); 0: it has none. */
-static inline uint64_t sl_owned_floor(const struct sl_owned *o, uint64_t owner_id)
-{
-    return sl_item_version(sl_table_word(&o->store.table, owner_id));
 }
 
 /* ---- items ---- */

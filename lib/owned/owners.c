@@ -146,25 +146,27 @@ static void unlink_next(struct sl_owned *o, struct sl_owner *owner, uint32_t pre
     __atomic_store_n(link, o->next_of_owner[slot], __ATOMIC_RELEASE);
     if (owner->last == slot + 1)
         owner->last = previous;
-    if (o->floor_next == slot + 1) /* the raising of a floor walks the same list */
-        o->floor_next = o->next_of_owner[slot];
+    if (o->floor.next == slot + 1) /* the raising of a floor walks the same list */
+        o->floor.next = o->next_of_owner[slot];
     owner->item_count--;
 }
 
-/* What is older than the owner's floor is void. Items of a gone owner are hidden. */
-static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint64_t floor)
+/* Void items are forgotten. Items of a gone owner are hidden, or forgotten to make room. */
+static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
 {
     struct sl_owner *owner = &o->owners[o->walk.owner_slot];
     uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
     const struct sl_owned_cold *cold = sl_owned_cold(o, slot, id, word);
-    if (sl_item_version(word) < floor || sl_owned_is_over(o, cold, word, e->now_ns)) {
+    const struct sl_state_record item = sl_owned_record(cold, word, e->now_ns);
+    const bool is_live = sl_owned_owner_lives(o, o->walk.owner_slot);
+    if ((owner->is_evicted && !is_live) || sl_floor_voids(o, &item) ||
+        sl_owned_is_over(o, cold, word, e->now_ns)) {
         owner->bytes -= sl_owned_text_bytes(cold, word);
-        owner->live_count -= sl_owned_is_kept(word);
+        owner->live_count -= sl_owned_is_live_key(cold, word);
         unlink_next(o, owner, o->walk.previous, slot);
         sl_owned_forget(e, o, slot);
         return;
     }
-    bool is_live = sl_owned_owner_lives(o, o->walk.owner_slot);
     uint64_t wanted = sl_owned_word_here(o, word, is_live);
     if (wanted != word)
         sl_store_mark(&o->store, slot, wanted);
@@ -176,18 +178,9 @@ static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint
     o->walk.previous = slot + 1;
 }
 
-/* The version below which an owner's items are void. */
-static uint64_t least_version(const struct sl_owned *o, uint32_t owner_slot)
-{
-    if (o->owners[owner_slot].is_evicted && !sl_owned_owner_lives(o, owner_slot))
-        return UINT64_MAX;
-    return sl_owned_floor(o, sl_owned_owner_id(o, owner_slot));
-}
-
 static void look_through(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
 {
     struct sl_owners_walk *walk = &o->walk;
-    uint64_t floor = least_version(o, walk->owner_slot);
     for (; *items > 0; --*items) {
         uint32_t next = walk->previous == 0 ? o->owners[walk->owner_slot].first
                                             : o->next_of_owner[walk->previous - 1];
@@ -196,7 +189,7 @@ static void look_through(struct sl_engine *e, struct sl_owned *o, uint32_t *item
             walk->owner_slot = SL_SLOT_NONE;
             return;
         }
-        look_at(e, o, next - 1, floor);
+        look_at(e, o, next - 1);
     }
 }
 

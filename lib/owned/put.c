@@ -6,15 +6,18 @@
 /* An owner's floor makes room, so it must never be refused. */
 static bool is_urgent(const struct sl_owned *o, const struct sl_state_record *r)
 {
-    return r->id == r->owner_id ||
+    return sl_state_record_is_floor(r) ||
            (o->config.is_urgent != NULL && o->config.is_urgent(r->text, r->key_bytes));
 }
 
 /* Deleted items get as much room again, because the owner raises its floor once there are more of
- * them than live ones. Kinds whose items are forgotten after kept_ms get no extra room. */
+ * them than live ones. The floor itself needs room, too. Kinds whose items are forgotten after
+ * kept_ms get no extra room. */
 static uint32_t deleted_most(const struct sl_owned *o)
 {
-    return o->config.kept_ms == 0 ? o->config.max_items_each + SL_FLOOR_GONE_MIN : 0;
+    return o->config.kept_ms == 0
+               ? o->config.max_items_each + SL_FLOOR_GONE_MIN + o->floor.parts_most
+               : 0;
 }
 
 static bool owner_has_room(const struct sl_owned *o, const struct sl_owner *owner,
@@ -24,6 +27,8 @@ static bool owner_has_room(const struct sl_owned *o, const struct sl_owner *owne
     uint32_t most = o->config.max_items_each;
     bool grows = after_bytes > before_bytes,
          revives = sl_owned_is_kept(r->word) && !sl_owned_is_kept(held);
+    if (sl_state_record_is_floor(r))
+        return sl_floor_part_index(r) < o->floor.parts_most;
     if (is_urgent(o, r))
         most += o->config.urgent_items;
     else if (grows && owner->bytes - before_bytes + after_bytes > o->config.bytes_each)
@@ -72,8 +77,11 @@ enum sl_owned_result sl_owned_put(struct sl_engine *e, struct sl_owned *o,
     const bool is_renewed = r->has_ttl && sl_owned_is_kept(at->held) && before->has_ttl &&
                             sl_owned_left_ms(before, e->now_ns) <= r->left_ms;
     enum sl_owned_result result = SL_OWNED_FULL;
+    /* A full store must not keep a new member's tags out, because it is not up without them. */
+    const bool is_pending =
+        o->config.kind == SL_STORE_SOFT && e->pending.states[at->owner_slot] != SL_PENDING_NOT;
     if (store_has_room(o, r, at->held, before_bytes,
-                       has_little(o, owner, r, at->held, before_bytes)))
+                       is_pending || has_little(o, owner, r, at->held, before_bytes)))
         result = sl_owned_write(e, o, at, r, before);
     if (result != SL_OWNED_TAKEN) {
         sl_eviction_begin(e, o);

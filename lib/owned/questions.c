@@ -92,9 +92,11 @@ bool sl_questions_close(struct sl_questions *questions, const struct sl_state_re
 {
     const struct sl_note note = sl_note_of(record->id, record->word);
     const uint32_t place = find(questions, note.id_high);
-    if (place == NONE || (int16_t)(questions->all[place].time - note.time) > 0)
+    if (place == NONE)
         return false;
     struct sl_question *q = &questions->all[place];
+    if (q->member_slot != SL_SLOT_NONE && (int16_t)(q->time - note.time) > 0)
+        return false;
     note_fate(questions, q, true);
     shut(questions, place);
     if (q->tries > 0 && questions->awaited > 0)
@@ -151,7 +153,8 @@ static uint32_t write_questions(struct sl_engine *e, struct sl_owned *o, struct 
         struct sl_question *q = &o->questions.all[place];
         note_fate(&o->questions, q, false);
         /* An answer may lack room for the later notes. A silent member says nothing about loss. */
-        q->is_sample = i == 0 && q->tries == 0 && !is_silent(&o->questions, q->member_slot);
+        q->is_sample = i == 0 && q->tries == 0 && q->member_slot != SL_SLOT_NONE &&
+                       !is_silent(&o->questions, q->member_slot);
         q->sent_us = now_us(e);
         if (++q->tries == TRIES_MAX)
             shut(&o->questions, place);
@@ -186,6 +189,19 @@ void sl_questions_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_s
     sl_news_hasten(e, o);
 }
 
+void sl_questions_ask_once(struct sl_engine *e, struct sl_owned *o, const struct sl_endpoint *to,
+                           struct sl_notes *wanted)
+{
+    struct sl_buffer buffer;
+    uint32_t affordable = affordable_items(e, o);
+    for (uint32_t i = 0; i < wanted->count; i++)
+        open_question(&o->questions, wanted->all[i])->member_slot = SL_SLOT_NONE;
+    const uint32_t length = write_questions(e, o, &buffer, wanted, &affordable);
+    if (length > 0)
+        sl_engine_send(e, &buffer, length, sl_owned_class(o), to, 1);
+    sl_news_hasten(e, o);
+}
+
 /* ---- repeating ---- */
 
 struct repeat {
@@ -217,7 +233,8 @@ static void add_repeat(const struct sl_owned *o, struct repeats *repeats,
 /* An unproven member gets one question for each of its notes, and no repetition. */
 static bool may_repeat(const struct sl_engine *e, const struct sl_question *q)
 {
-    return sl_word_is_live(sl_view_slot_word(e->view, q->member_slot)) &&
+    return q->member_slot != SL_SLOT_NONE &&
+           sl_word_is_live(sl_view_slot_word(e->view, q->member_slot)) &&
            sl_view_is_proven(e->view, q->member_slot);
 }
 

@@ -30,7 +30,8 @@ struct sl_question {
     uint16_t time;        /* id_high and time are the item's note */
     uint8_t tries;        /* 0: it was not sent yet */
     bool is_sample;       /* its fate counts towards `unanswered` */
-    uint32_t member_slot; /* the last member that named the item */
+    uint32_t member_slot; /* the last member that named the item; SL_SLOT_NONE: none has, and any
+                             version answers the question */
     uint32_t sent_us;     /* modulo 2^32 */
 };
 
@@ -52,6 +53,10 @@ static inline void sl_questions_create(struct sl_questions *questions)
 /* Asks a member for those of the items that it has named in `input` which this node lacks. */
 void sl_questions_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_slot,
                       const struct sl_input *input, struct sl_notes *named);
+/* Asks the member at this address for any version of items that it has not named. It may well lack
+ * them, so the questions are not repeated. */
+void sl_questions_ask_once(struct sl_engine *e, struct sl_owned *o, const struct sl_endpoint *to,
+                           struct sl_notes *wanted);
 /* Sends the questions that are due, once in each round. Returns whether any is open. */
 bool sl_questions_repeat(struct sl_engine *e, struct sl_owned *o);
 /* Ends the question that this record answers. false: there was none. */

@@ -7,6 +7,7 @@
 #include "lib/feed/watch.h"
 #include "lib/owned/owned_state.h"
 #include "lib/soft/interest.h"
+#include "lib/soft/pending.h"
 #include "lib/soft/proofs.h"
 #include "lib/soft/services.h"
 
@@ -55,8 +56,9 @@ void sl_soft_changed(struct sl_engine *e, struct sl_owned *o, const struct sl_ow
     else if (change->cold->key_bytes > SL_TAG_PREFIX_BYTES &&
              memcmp(change->cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) == 0) {
         sl_engine_note_change(e);
+        sl_pending_note_tag(e, change);
         sl_tag_observer(e, change->cold->owner_id);
     }
-    if (!sl_watches_are_none(&e->watches))
+    if (!change->is_same && !sl_watches_are_none(&e->watches))
         tell_watches(e, change);
 }

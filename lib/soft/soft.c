@@ -61,6 +61,7 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
     };
     if (c->max_keys != 0) {
         e->services = sl_arena_take(arena, c->max_members, sizeof(*e->services));
+        e->pending.states = sl_arena_take(arena, c->max_members, sizeof(*e->pending.states));
         e->interests = sl_arena_take(arena, 1, sizeof(*e->interests));
     }
     bool whole = sl_owned_create(e, arena, &config);

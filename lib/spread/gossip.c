@@ -137,7 +137,7 @@ void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers
     out->count = 0;
     /* Nodes that join at the same time know the same few members, and would flood them. Their sync
      * sessions spread more than gossip would. */
-    if (e->phase == SL_PHASE_JOINING)
+    if (e->phase == SL_PHASE_JOINING && !e->has_view)
         return;
     uint32_t slots[SL_FANOUT_MAX];
     uint32_t picked = choose_proven(e, slots, sl_choice_gossip(e, slots, fanout));

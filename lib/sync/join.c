@@ -47,7 +47,7 @@ void sl_join_done(struct sl_engine *e)
 {
     sl_timer_cancel(&e->timers, &e->join_timer);
     e->name_is_free = true;
-    e->sync->join.has_view = false;
+    e->has_view = false;
     if (e->phase >= SL_PHASE_MEMBER)
         return;
     sl_engine_set_phase(e, SL_PHASE_MEMBER);
@@ -63,21 +63,32 @@ void sl_join_done(struct sl_engine *e)
 /* Most clusters have little state, which takes a few round trips. */
 #define PATIENCE_STATE 5
 
-void sl_join_state_ended(struct sl_engine *e)
+static bool awaits_state(struct sl_engine *e)
 {
     bool is_active = false;
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
         is_active |= sl_sync_row(e, (enum sl_store_kind)kind)->active;
-    if (e->phase == SL_PHASE_JOINING && e->sync->join.has_view && e->name_is_free && !is_active)
+    return is_active && e->now_ns < e->sync->join.state_until_ns;
+}
+
+void sl_join_state_ended(struct sl_engine *e)
+{
+    if (e->phase != SL_PHASE_JOINING || !e->has_view || !e->name_is_free)
+        return;
+    if (awaits_state(e) || (e->pending.count > 0 && !e->pending.has_waited))
+        sl_timer_set(&e->timers, &e->join_timer, e->now_ns + e->config.join_retry_min_ns);
+    else
         sl_join_done(e);
 }
 
 /* Called when the view is complete. */
 static void ask_for_state(struct sl_engine *e)
 {
-    e->sync->join.has_view = true;
-    sl_timer_set(&e->timers, &e->join_timer,
-                 e->now_ns + PATIENCE_STATE * e->config.join_retry_min_ns);
+    e->has_view = true;
+    sl_engine_set_phase(e, SL_PHASE_JOINING); /* tells other joiners that this view will do */
+    e->pending.has_waited = false;
+    e->sync->join.state_until_ns = e->now_ns + PATIENCE_STATE * e->config.join_retry_min_ns;
+    sl_timer_set(&e->timers, &e->join_timer, e->sync->join.state_until_ns);
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
         sl_sync_state_start(e, (enum sl_store_kind)kind);
     sl_join_state_ended(e);
@@ -167,7 +178,7 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     take_seeds(e, seeds, seed_count);
     /* Joiners start at different seeds. */
     join->next_seed = join->seed_count ? sl_random_below(&e->random, join->seed_count) : 0;
-    if (e->phase == SL_PHASE_MEMBER || join->has_view)
+    if (e->phase == SL_PHASE_MEMBER || e->has_view)
         return 0;
     if (join->seed_count + join->former_count == 0) {
         sl_join_done(e);
@@ -261,11 +272,11 @@ void sl_join_fire(struct sl_engine *e)
     struct sl_join *join = &e->sync->join;
     if (e->phase != SL_PHASE_JOINING)
         return;
-    if (join->has_view && e->name_is_free) {
-        sl_join_done(e);
+    if (e->has_view && e->name_is_free) {
+        sl_join_state_ended(e);
         return;
     }
-    join->has_view = false;
+    e->has_view = false;
     /* A node that began without seeds has never waited. It gets here by giving up its name. */
     if (join->wait_ns == 0)
         join->wait_ns = e->config.join_retry_min_ns;
@@ -324,8 +335,7 @@ static bool is_of_join(struct sl_engine *e, const struct sl_input *input)
     if (input->header.probe == 0 || input->header.probe != e->sync->join.ask_number)
         return false;
     sl_budget_answered(e, input);
-    if (e->phase != SL_PHASE_JOINING || e->sync->join.has_view ||
-        sl_sync_row(e, SL_STORE_MEMBERS)->active)
+    if (e->phase != SL_PHASE_JOINING || e->has_view || sl_sync_row(e, SL_STORE_MEMBERS)->active)
         return true;
     /* Another node may have this node's name: wait for the probe of its address. */
     if (conflict_is_open(e))

@@ -15,8 +15,9 @@ struct sl_input;
 struct sl_sync;
 
 /* A node has joined (SL_EVENT_SELF_JOINED) when it has the view of a member that has joined itself,
- * and knows who drains and who is revoked: programs send traffic as soon as it has joined. If it
- * finds no such member for some time, it is the first one, or all others start at the same time. */
+ * has the members' tags, and knows who drains and who is revoked: programs send traffic as soon as
+ * it has joined. If it finds no such member for some time, it is the first one, or all others start
+ * at the same time. */
 struct sl_join {
     struct sl_endpoint seeds[SL_SEEDS_MAX];
     uint64_t seed_ids[SL_SEEDS_MAX]; /* id of the node that answered there last; 0 = none yet */
@@ -29,8 +30,8 @@ struct sl_join {
     uint32_t former_count;
     uint32_t former_seen; /* a bit for each that was live since this node's start */
     uint32_t next_former;
-    uint64_t began_ns; /* when the join began */
-    bool has_view;     /* only other state is missing */
+    uint64_t began_ns;       /* when the join began */
+    uint64_t state_until_ns; /* with the view, the join waits for other state until then */
 };
 
 /* May the join end with a view that has only joiners? It may if this node has looked for other

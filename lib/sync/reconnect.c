@@ -142,7 +142,7 @@ int sl_engine_note_keys(struct sl_engine *e, uint64_t now_ns, const void *argume
         return 0;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    if (e->phase == SL_PHASE_JOINING && !e->sync->join.has_view) {
+    if (e->phase == SL_PHASE_JOINING && !e->has_view) {
         e->sync->join.wait_ns = e->config.join_retry_min_ns;
         sl_timer_set(&e->timers, &e->join_timer, now_ns);
     } else if (e->peers.count == 0) {

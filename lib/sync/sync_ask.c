@@ -224,6 +224,10 @@ static bool suits(const struct sl_engine *e, const struct sl_sync *sync, uint32_
 {
     if (!pulls_first_view(sync) && !sl_view_is_proven(e->view, slot))
         return false;
+    /* A joiner's first views are full of seeds, so it spares them. With a whole view it does not,
+     * because after a start of all nodes the seeds are the first members that have joined. */
+    if (sync->joining && sync->agreed > 0 && !wants_seed)
+        return true;
     return !sl_sync_is_of_members(sync) || is_seed(e, sl_view_slot_id(e->view, slot)) == wants_seed;
 }
 

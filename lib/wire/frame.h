@@ -64,7 +64,7 @@ enum sl_frame_type {
 
 #define SL_UNSETTLED_BITS    24
 #define SL_UNSETTLED_MASK    ((1u << SL_UNSETTLED_BITS) - 1)
-/* In `unsettled`: the sender has not joined yet, so it may know a part of the members only. */
+/* In `unsettled`: the sender still pulls its view, so it may know a part of the members only. */
 #define SL_UNSETTLED_JOINING (1u << (SL_UNSETTLED_BITS - 1))
 
 struct sl_header {

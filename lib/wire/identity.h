@@ -7,6 +7,7 @@
 
 #include "lib/api/credentials.h"
 #include "lib/api/key_note.h"
+#include "lib/api/tags.h"
 #include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
@@ -40,6 +41,15 @@ struct sl_signed {
 #define SL_FIELD_NOT_SERVING 3
 /* A field with the fingerprints of the member's keys (4 bytes each), if it has more than one. */
 #define SL_FIELD_KEYS        4
+/* A field with a tag note: `since`, then `ids_high`, 4 bytes each. */
+#define SL_FIELD_TAGS        5
+
+/* The tags without which a member is not up. */
+struct sl_tag_note {
+    uint32_t since; /* none has a lesser version, in units of 2^20 microseconds */
+    uint32_t count;
+    uint32_t ids_high[SL_TAGS_NAMED_MAX]; /* the upper halves of their ids */
+};
 
 struct sl_identity {
     struct sl_endpoint v4; /* port 0 = has no IPv4 endpoint */
@@ -73,6 +83,11 @@ uint8_t sl_fields_write_second(char out[SL_FIELDS_BYTES_MAX], const struct sl_en
 struct sl_key_note sl_identity_key_note(const struct sl_identity *identity);
 /* Writes the field of a key note, unless that has fewer than two keys. Returns its bytes. */
 uint8_t sl_fields_write_key_note(char *out, const struct sl_key_note *note);
+
+/* The tag note of a valid identity. Its count is 0 if there is none. */
+struct sl_tag_note sl_identity_tag_note(const struct sl_identity *identity);
+/* Writes the field of a tag note, unless that names no tag. Returns its bytes. */
+uint8_t sl_fields_write_tag_note(char *out, const struct sl_tag_note *note);
 
 /* At least one endpoint, and lengths within their limits: what a writer of records needs. */
 bool sl_identity_fits(const struct sl_identity *identity);

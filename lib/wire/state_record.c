@@ -23,15 +23,55 @@ uint64_t sl_item_id(const struct sl_cluster *cluster, uint64_t owner_id, const c
     return id == 0 ? 1 : id;
 }
 
-/* A floor has neither key nor value, and never ends. A deleted item has no value, and may lack its
- * key. */
+/* ---- floors ---- */
+
+/* No key begins with a zero byte, and the keys of events are longer. */
+uint64_t sl_floor_part_id(const struct sl_cluster *cluster, uint64_t owner_id, uint32_t index)
+{
+    const char key[] = {0, (char)(index >> 8), (char)index};
+    return index == 0 ? owner_id : sl_item_id(cluster, owner_id, key, sizeof(key));
+}
+
+uint16_t sl_floor_part_begin(uint8_t *value, uint32_t bits, uint32_t index)
+{
+    value[0] = (uint8_t)bits;
+    sl_be16_store(value + 1, (uint16_t)index);
+    return SL_FLOOR_HEAD_BYTES;
+}
+
+uint16_t sl_floor_mark_write(uint8_t *out, uint64_t id)
+{
+    sl_be32_store(out, (uint32_t)id);
+    return SL_FLOOR_MARK_BYTES;
+}
+
+bool sl_floor_part_omits(const struct sl_state_record *part, uint64_t id)
+{
+    for (uint32_t at = SL_FLOOR_HEAD_BYTES; at < part->value_bytes; at += SL_FLOOR_MARK_BYTES) {
+        if (sl_be32_load((const uint8_t *)part->text + at) == (uint32_t)id)
+            return false;
+    }
+    return sl_floor_index_of(id, sl_floor_part_bits(part)) == sl_floor_part_index(part);
+}
+
+static bool is_floor_part(const struct sl_state_record *r)
+{
+    return r->value_bytes % SL_FLOOR_MARK_BYTES == SL_FLOOR_HEAD_BYTES &&
+           r->value_bytes / SL_FLOOR_MARK_BYTES <= SL_FLOOR_MARKS_MAX && !r->has_ttl &&
+           !r->is_number && sl_floor_part_bits(r) <= SL_FLOOR_BITS_MAX &&
+           sl_floor_part_index(r) >> sl_floor_part_bits(r) == 0;
+}
+
+/* ---- records ---- */
+
+/* A deleted item has no value, and may lack its key. Only a floor has its owner's id. */
 static bool is_consistent(const struct sl_state_record *r)
 {
-    uint32_t status = r->word & SL_ITEM_STATUS;
-    bool is_plain = r->value_bytes == 0 && !r->has_ttl;
-    bool has_its_parts = status == SL_ITEM_DELETED ? is_plain : r->key_bytes > 0;
-    if (r->id == r->owner_id)
-        has_its_parts = is_plain && r->key_bytes == 0 && status == 0;
+    const uint32_t status = r->word & SL_ITEM_STATUS;
+    const bool is_plain = r->value_bytes == 0 && !r->has_ttl;
+    const bool has_its_parts = sl_state_record_is_floor(r)
+                                   ? is_floor_part(r)
+                                   : r->id != r->owner_id && (status == 0 || is_plain);
     return r->id != 0 && r->owner_id != 0 && (status == 0 || status == SL_ITEM_DELETED) &&
            sl_item_version(r->word) != 0 && sl_item_version(r->word) <= SL_ITEM_VERSION_MAX &&
            has_its_parts && (!r->is_number || r->value_bytes <= 8);

@@ -116,6 +116,7 @@ __BEGIN_DECLS
     X(TROUBLE_NO_MEMBER, 254, "trouble-no-such-member")                                     \
     X(TROUBLE_STALE, 230, "trouble-stale-facts")                                            \
     X(TROUBLE_REVOKED, 231, "trouble-revoked")                                              \
+    X(TROUBLE_TAGS_MISSING, 275, "trouble-tags-missing")                                    \
     X(TROUBLE_BFD, 232, "trouble-bfd-refused")
 
 enum sl_log_id {

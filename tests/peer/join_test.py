@@ -128,7 +128,7 @@ class Member(unittest.TestCase):
 
     def test_what_later_versions_may_send_harms_nobody(self):
         """Each row of "Room for what comes"."""
-        fields = wire.field(2, b"\x07") + wire.field(5, os.urandom(32)) + wire.field(6, os.urandom(81))
+        fields = wire.field(2, b"\x07") + wire.field(105, os.urandom(32)) + wire.field(106, os.urandom(81))
         self.assertEqual(len(fields), 120)
         nodes, peer = self.join("AES-128-GCM", signs=True, fields=fields)
         self.assertIn(peer.claim(), peer.pull(address(2), peer.id, peer.id), "the fields are passed on")

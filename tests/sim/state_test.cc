@@ -153,7 +153,6 @@ TEST(StateRules, TruthPasses)
     sim_invariants v = {};
     sim_holding first = holding(0, 5), expired = holding(5, 5);
     expired.word |= SL_ITEM_DELETED;
-    first.floor = 4 << SL_ITEM_STATUS_BITS;
     first.gone_ns = 60;
     EXPECT_TRUE(sim_check_holding(&v, &first));
     EXPECT_TRUE(sim_check_holding(&v, &expired));
@@ -181,12 +180,10 @@ TEST(StateRules, AVersionThatNobodyWroteIsCaught)
 TEST(StateRules, ADeletedKeyThatReturnsIsCaught)
 {
     sim_invariants v = {};
-    sim_holding below = holding(0, 4), late = holding(0, 4);
-    below.floor = 5 << SL_ITEM_STATUS_BITS;
+    sim_holding late = holding(0, 4);
     late.gone_ns = 61;
-    EXPECT_FALSE(sim_check_holding(&v, &below));
     EXPECT_FALSE(sim_check_holding(&v, &late));
-    EXPECT_EQ(v.broken[SIM_RULE_STATE_RETURNS], 2u);
+    EXPECT_EQ(v.broken[SIM_RULE_STATE_RETURNS], 1u);
 }
 
 TEST(StateRules, AnEventThatIsReportedTwiceIsCaught)

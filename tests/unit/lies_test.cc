@@ -90,6 +90,8 @@ TEST_F(Lies, ADeletedKeyDoesNotReturnBetweenAFloorAndItsSweep)
     const sl_state_record deletion = item(item_id("n3", "load"), SL_ITEM_DELETED, "load");
     sl_state_record value = item(deletion.id, 0, "load"), floor = item(id_of("n3"), 0);
     value.word += 1ull << SL_ITEM_STATUS_BITS;
+    floor.text = "\0\0\0";
+    floor.value_bytes = SL_FLOOR_HEAD_BYTES;
     floor.word += 2ull << SL_ITEM_STATUS_BITS;
     deliver(deletion);
     merge(1, floor);
