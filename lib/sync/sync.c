@@ -44,6 +44,7 @@ static void open_session(struct sl_engine *e, struct sl_sync *sync)
     sync->learned_before = e->learned[sync->subject->kind];
     sync->records_sent = 0;
     sync->failed = false;
+    sync->has_settled = false;
     sync->their_count = 0;
     sync->part_bits = 0;
     sync->next_part = 1;
@@ -63,7 +64,7 @@ void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_en
     SL_ASSERT(!sync->active);
     sync->active = true;
     sync->joining = joining;
-    sync->has_settled = false;
+    sync->is_quiet = false;
     sync->agreed = 0;
     sync->sessions = 0;
     sync->learned_first = e->learned[sync->subject->kind];
@@ -107,9 +108,9 @@ static void count_session(struct sl_engine *e, struct sl_sync *sync)
     sl_count(&e->stats.sync_learned, learned(e, sync));
 }
 
-/* Two joiners may agree on a view that has nobody but them: a joiner waits until it has found a
- * member that has joined. */
-static bool may_end(const struct sl_engine *e, const struct sl_sync *sync)
+/* Two joiners may agree on a view that has nobody but them: for a joiner, only an agreement with
+ * a member that has its view counts. */
+static bool counts(const struct sl_engine *e, const struct sl_sync *sync)
 {
     return !sync->joining || sync->has_settled || sl_join_may_end(e);
 }
@@ -131,10 +132,11 @@ static void close_session(struct sl_engine *e, struct sl_sync *sync)
      * neither side lacks much. */
     bool counts_sent = sl_sync_is_of_members(sync) && !sync->joining;
     bool much = learned(e, sync) > few || (counts_sent && sync->records_sent > few);
-    sync->agreed = sync->failed || much ? 0 : sync->agreed + 1;
+    sync->is_quiet = !sync->failed && !much;
+    sync->agreed = sync->is_quiet ? sync->agreed + counts(e, sync) : 0;
     if (sync->failed && e->peers.count == 0)
         end(e, sync, false);
-    else if ((sync->agreed >= wanted && may_end(e, sync)) || sync->sessions >= most)
+    else if ((sync->agreed >= wanted && counts(e, sync)) || sync->sessions >= most)
         end(e, sync, true);
     else if (sync->agreed > 0 && sync->agreed < wanted)
         sl_timer_set(&e->timers, &sync->timer, e->now_ns);

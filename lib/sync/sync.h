@@ -94,9 +94,10 @@ struct sl_sync {
     struct sl_timer timer;  /* begins the next session */
     bool active;
     bool joining;
-    bool failed;      /* an answer is missing, or records did not fit */
-    bool has_settled; /* joining: one of these sessions was with a member that has joined itself */
-    bool is_known;    /* the last answer showed that this node is proven to its sender */
+    bool failed;        /* an answer is missing, or records did not fit */
+    bool has_settled;   /* this session's member has its view */
+    bool is_quiet;      /* the last session brought little */
+    bool is_known;      /* the last answer showed that this node is proven to its sender */
     uint32_t lost_long; /* exchanges that broke off, perhaps because of long frames; the same number
                            of later ones use short frames */
     uint32_t window;    /* exchanges at once; see sl_sync_assign() */

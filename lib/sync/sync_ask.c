@@ -226,7 +226,7 @@ static bool suits(const struct sl_engine *e, const struct sl_sync *sync, uint32_
         return false;
     /* A joiner's first views are full of seeds, so it spares them. With a whole view it does not,
      * because after a start of all nodes the seeds are the first members that have joined. */
-    if (sync->joining && sync->agreed > 0 && !wants_seed)
+    if (sync->joining && sync->is_quiet && !wants_seed)
         return true;
     return !sl_sync_is_of_members(sync) || is_seed(e, sl_view_slot_id(e->view, slot)) == wants_seed;
 }

@@ -66,6 +66,7 @@ TEST_F(Pending, TheTagsOfAnEarlierLifeDoNotCount)
     cluster.run(3 * kS);
     const uint64_t earlier = cluster.node(2).word_of("n4");
     cluster.kill(4);
+    cluster.wall_s += 10;
     start(4, "role=cache");
     ASSERT_TRUE(cluster.run_until(
         [&] {
