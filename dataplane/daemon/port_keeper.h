@@ -23,8 +23,10 @@ struct sl_port_keeper {
     struct sl_link_watch watch;
     uint64_t address_ns;      /* udp: when to look next whether the machine has another address */
     uint64_t address_wait_ns; /* between the last look and the next */
-    struct sl_seed_places seeds;
-    uint64_t seed_results; /* the joiner's count when `seeds` were noted */
+    struct sl_address_search search;
+    uint64_t turn_ns;      /* when the search's turn ends */
+    uint32_t tries;        /* addresses that the node has left because no member answered */
+    uint64_t seed_results; /* the joiner's count when the search noted the seeds */
     unsigned interface;    /* udp:IF: its index; sockets do not follow a recreated interface */
     enum sl_link reported_link;
     uint64_t reopen_ns;      /* earliest retry after a failed attempt */

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <net/if.h>
+#include <rte_random.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -33,12 +34,8 @@
 #define ADDRESS_NS_LACKING 250000000ull
 #define ADDRESS_NS_MAX     5000000000ull
 
-void sl_port_keeper_reopen_start(struct sl_port_keeper *k)
-{
-    k->redial_ns = sl_loop_now_ns() + HANDSHAKE_NS;
-    k->address_wait_ns = ADDRESS_NS_MIN;
-    k->interface = if_nametoindex(k->options->port.device);
-}
+/* The first node of a cluster may try addresses for days, which must not fill the log. */
+#define TRIES_SHOWN 8
 
 /* A client of memif connects only when its port opens, so the port must open again once the server
  * is back. A server accepts its clients by itself. */
@@ -61,7 +58,7 @@ static void keeper_note_seeds(struct sl_port_keeper *k, const struct sl_joiner *
     if (!k->options->finds_address || k->seed_results == joiner->results)
         return;
     k->seed_results = joiner->results;
-    sl_machine_address_note_seeds(&k->seeds, k->options, states,
+    sl_machine_address_note_seeds(&k->search, k->options, states,
                                   sl_resolver_states(joiner->resolver, states));
     k->address_ns = 0;
 }
@@ -76,6 +73,60 @@ static void keeper_report_mtu(struct sl_port_keeper *k)
     k->reported_short = is_short;
 }
 
+/* A turn lasts long enough for a try to reconnect. Its length is random, because nodes that take
+ * turns in step might never meet. */
+static void keeper_begin_turn(struct sl_port_keeper *k)
+{
+    const uint64_t least_ns = k->config->reconnect_interval_ns;
+    k->turn_ns = sl_loop_now_ns() + least_ns + rte_rand_max(least_ns);
+}
+
+static void keeper_say_address(const struct sl_port_keeper *k, const char *more)
+{
+    const struct sl_options *o = k->options;
+    const struct sl_config *c = &o->config;
+    const bool has_v4 = sl_endpoint_is_set(&c->v4), has_v6 = sl_endpoint_is_set(&c->v6);
+    SL_LOG(k->tries <= TRIES_SHOWN ? SL_LOG_NOTICE : SL_LOG_INFO,
+           "port %s: %sthe node is at this machine's address %s%s%s now, because %s%s",
+           o->port.text, k->tries > 0 ? "no member has answered at the last address; " : "",
+           has_v4 ? sl_endpoint_text(&c->v4).text : "", has_v4 && has_v6 ? " and " : "",
+           has_v6 ? sl_endpoint_text(&c->v6).text : "",
+           o->finds_address ? o->address_reason : "it is configured", more);
+}
+
+void sl_port_keeper_reopen_start(struct sl_port_keeper *k)
+{
+    k->redial_ns = sl_loop_now_ns() + HANDSHAKE_NS;
+    k->address_wait_ns = ADDRESS_NS_MIN;
+    k->interface = if_nametoindex(k->options->port.device);
+    keeper_begin_turn(k);
+    if (k->options->finds_address && !k->options->lacks_address)
+        keeper_say_address(k, "");
+}
+
+/* Holds the addresses at which members answer, and tries others until they do. Returns whether the
+ * node's address has changed. */
+static bool keeper_search(struct sl_port_keeper *k)
+{
+    struct sl_address_search *s = &k->search;
+    const struct sl_probe_counts counts = sl_engine_probe_counts(k->runtime->loop.engine);
+    if (counts.answered > s->at_move.answered && !k->own->port->is_lost)
+        s->is_held[0] = s->is_held[1] = true;
+    s->seen = counts;
+    if (sl_machine_address_take(k->options, s))
+        return true;
+    if (k->tries > 0 && counts.answered > 0) {
+        k->tries = 0;
+        keeper_say_address(k, "");
+    }
+    if (sl_loop_now_ns() < k->turn_ns)
+        return false;
+    keeper_begin_turn(k);
+    const bool has_moved = sl_machine_address_try_next(k->options, s);
+    k->tries += has_moved;
+    return has_moved;
+}
+
 /* A node on the machine's own address goes where that goes (DHCP, a moved virtual machine), unless
  * one is configured. */
 static bool keeper_has_moved(struct sl_port_keeper *k)
@@ -84,10 +135,9 @@ static bool keeper_has_moved(struct sl_port_keeper *k)
     uint64_t now_ns = sl_loop_now_ns();
     bool is_lost = k->own->port->is_lost; /* the last attempt failed */
     if (o->port.kind != SL_PORT_UDP ||
-        (!is_lost && !k->watch.addresses_changed && now_ns < k->address_ns))
+        (!is_lost && !k->watch.addresses_changed && now_ns < RTE_MIN(k->address_ns, k->turn_ns)))
         return false;
-    bool has_moved =
-        sl_machine_address_take(o, &k->seeds) || if_nametoindex(o->port.device) != k->interface;
+    bool has_moved = keeper_search(k) || if_nametoindex(o->port.device) != k->interface;
     k->address_wait_ns = k->watch.addresses_changed
                              ? ADDRESS_NS_MIN
                              : RTE_MIN(2 * k->address_wait_ns,
@@ -145,12 +195,10 @@ static int move(struct sl_engine *engine, uint64_t now_ns, const void *keeper, u
 /* Moves the node to the machine's new address, while the workers are stopped. */
 static void keeper_move(struct sl_port_keeper *k, struct sl_joiner *joiner)
 {
-    const struct sl_config *c = &k->options->config;
     int error = sl_engine_loop_run(&k->runtime->loop, move, k, sizeof(*k));
-    SL_LOG(SL_LOG_NOTICE, "port %s: the node is at this machine's address %s now%s",
-           k->options->port.text,
-           sl_endpoint_text(sl_endpoint_is_set(&c->v4) ? &c->v4 : &c->v6).text,
-           error == 0 ? "" : ", but cannot announce it yet");
+    keeper_say_address(k, error == 0 ? "" : ", but cannot announce it yet");
+    k->search.at_move = sl_engine_probe_counts(k->runtime->loop.engine);
+    keeper_begin_turn(k);
     sl_joiner_note_move(joiner);
 }
 

@@ -11,6 +11,9 @@
 
 #include "ports/device/own_address.h"
 
+#define OWN_ADDRESSES_MAX 8 /* addresses of the machine that a seed tries */
+#define SILENT_PROBES     3 /* probes without an answer show that IPv4 does not work */
+
 /* Debian resolves a machine's own name to 127.0.1.1, which shows no way to other hosts. */
 static bool is_loopback(const struct sl_endpoint *e)
 {
@@ -36,22 +39,22 @@ static struct sl_seed_place place_of_name(const struct sl_seed_state *state, boo
     return place;
 }
 
-void sl_machine_address_note_seeds(struct sl_seed_places *places, const struct sl_options *o,
+void sl_machine_address_note_seeds(struct sl_address_search *s, const struct sl_options *o,
                                    const struct sl_seed_state *states, uint32_t count)
 {
     for (uint32_t i = 0; i < count && i < o->seed_count; i++) {
         if (states[i].count == 0 || strcmp(states[i].text, o->seeds[i]) != 0)
             continue;
-        places->of[i][0] = place_of_name(&states[i], false);
-        places->of[i][1] = place_of_name(&states[i], true);
+        s->places[i][0] = place_of_name(&states[i], false);
+        s->places[i][1] = place_of_name(&states[i], true);
+        s->is_named |= is_loopback(&states[i].found[0]);
     }
 }
 
 /* A name that shows no way to another host may stand for an address of either family. Sets
  * `*has_seed` if the seed is an address. */
-static struct sl_seed_place place_of(const struct sl_options *o,
-                                     const struct sl_seed_places *places, uint32_t index,
-                                     bool is_v6, bool *has_seed)
+static struct sl_seed_place place_of(const struct sl_options *o, const struct sl_address_search *s,
+                                     uint32_t index, bool is_v6, bool *has_seed)
 {
     char why[256];
     struct sl_seed seed = {.numeric = false};
@@ -59,8 +62,8 @@ static struct sl_seed_place place_of(const struct sl_options *o,
     *has_seed |= seed.numeric;
     if (seed.numeric)
         return (struct sl_seed_place){sl_endpoint_is_v4(&seed.endpoint) != is_v6, seed.endpoint};
-    if (places != NULL && (places->of[index][0].exists || places->of[index][1].exists))
-        return places->of[index][is_v6];
+    if (s != NULL && (s->places[index][0].exists || s->places[index][1].exists))
+        return s->places[index][is_v6];
     return (struct sl_seed_place){.exists = true};
 }
 
@@ -96,25 +99,41 @@ static bool is_borrowed(const struct sl_options *o, bool is_v6, const struct sl_
            !find_interface(o->port.device, is_v6, found->ip, name);
 }
 
-/* Finds the machine's address of one family, by the route to the first seed that has a route. If
- * all seeds have only addresses of the other family, the node takes no address of this family:
- * others might try it first and have no route to it. */
-static struct sl_own_address find(const struct sl_options *o, const struct sl_seed_places *places,
-                                  bool is_v6, bool *has_seed)
+/* An address of one family, and the words that explain its choice. */
+struct choice {
+    struct sl_own_address own;
+    const char *reason, *seed;
+};
+
+/* Finds the machine's address of one family, by the route to the first seed that has a route; the
+ * list begins at the search's turn. If all seeds have only addresses of the other family, the node
+ * takes no address of this family: others might try it first and have no route to it. */
+static struct choice find(const struct sl_options *o, const struct sl_address_search *s, bool is_v6,
+                          bool *has_seed)
 {
     const struct sl_endpoint nobody = {.port = 0};
-    const struct sl_own_address none = {.set = false};
-    struct sl_own_address found = sl_own_address_find(o->port.device, is_v6, &nobody);
+    const uint32_t turn = s != NULL ? s->turn : 0;
+    struct choice c = {sl_own_address_find(o->port.device, is_v6, &nobody),
+                       "the default route has it as its source", ""};
     bool is_told = false, is_of_use = o->seed_count == 0;
     for (uint32_t i = 0; i < o->seed_count && !is_told; i++) {
-        struct sl_seed_place place = place_of(o, places, i, is_v6, has_seed);
+        const uint32_t index = (turn + i) % o->seed_count;
+        struct sl_seed_place place = place_of(o, s, index, is_v6, has_seed);
         is_of_use |= place.exists;
         if (!place.exists || place.at.port == 0)
             continue;
-        found = sl_own_address_find(o->port.device, is_v6, &place.at);
-        is_told = found.set && !found.is_guess;
+        c = (struct choice){sl_own_address_find(o->port.device, is_v6, &place.at),
+                            "the machine sends from it to the seed ", o->seeds[index]};
+        is_told = c.own.set && !c.own.is_guess;
     }
-    return is_of_use && !is_borrowed(o, is_v6, &found) ? found : none;
+    if (s != NULL && s->is_named && turn >= o->seed_count)
+        c = (struct choice){sl_own_address_by_number(o->port.device, is_v6, turn - o->seed_count),
+                            "a seed's name stands for this machine, perhaps in that network", ""};
+    else if (c.own.is_guess)
+        c = (struct choice){c.own, "no route shows a better one", ""};
+    if (!is_of_use || is_borrowed(o, is_v6, &c.own))
+        c.own = (struct sl_own_address){.set = false};
+    return c;
 }
 
 static enum sl_own_state state_of(const struct sl_options *o, bool is_v6)
@@ -241,20 +260,32 @@ static void avoid_groups(const struct sl_options *o, bool is_v6, struct sl_own_a
     }
 }
 
+/* An address at which members have answered stays while the machine has it. */
+static void hold(const struct sl_options *o, const struct sl_address_search *s, bool is_v6,
+                 struct choice *c)
+{
+    const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
+    if (!s->is_held[is_v6] || !now->set || state_of(o, is_v6) == SL_OWN_MISSING ||
+        (is_v6 && c->own.set && sl_own_address_is_deprecated(now->address)))
+        return;
+    *c = (struct choice){{.set = true}, "members have answered it there", ""};
+    memcpy(c->own.ip, now->address, sizeof(c->own.ip));
+}
+
 /* Finds the addresses of both families. Returns whether there is one. */
-static bool find_both(struct sl_options *o, const struct sl_seed_places *places,
-                      struct sl_own_address *v4, struct sl_own_address *v6)
+static bool find_both(struct sl_options *o, const struct sl_address_search *s, struct choice *v4,
+                      struct choice *v6)
 {
     bool has_seed = false;
-    *v4 = find(o, places, false, &has_seed);
-    *v6 = find(o, places, true, &has_seed);
-    const struct sl_own_address found4 = *v4;
-    o->had_route |= (v4->set && !v4->is_guess) || (v6->set && !v6->is_guess);
-    judge_guess(o, false, v4, v6, has_seed);
-    judge_guess(o, true, v6, &found4, has_seed);
-    avoid_groups(o, false, v4);
-    avoid_groups(o, true, v6);
-    return v4->set || v6->set;
+    *v4 = find(o, s, false, &has_seed);
+    *v6 = find(o, s, true, &has_seed);
+    const struct sl_own_address found4 = v4->own;
+    o->had_route |= (found4.set && !found4.is_guess) || (v6->own.set && !v6->own.is_guess);
+    judge_guess(o, false, &v4->own, &v6->own, has_seed);
+    judge_guess(o, true, &v6->own, &found4, has_seed);
+    avoid_groups(o, false, &v4->own);
+    avoid_groups(o, true, &v6->own);
+    return v4->own.set || v6->own.set;
 }
 
 /* With two planes, all seeds may be in the other one. They then say nothing about this one. */
@@ -270,29 +301,71 @@ static void find_without_seeds(const struct sl_options *o, struct sl_own_address
     }
 }
 
-bool sl_machine_address_take(struct sl_options *o, const struct sl_seed_places *places)
+static void choose(struct sl_options *o, const struct sl_address_search *s, struct choice *v4,
+                   struct choice *v6)
+{
+    /* A name server's answer must not take a working node's last address away. */
+    if (!find_both(o, s, v4, v6))
+        find_both(o, NULL, v4, v6);
+    if (!v4->own.set && !v6->own.set && sl_options_has_planes(o))
+        find_without_seeds(o, &v4->own, &v6->own);
+    if (s == NULL)
+        return;
+    hold(o, s, false, v4);
+    hold(o, s, true, v6);
+    if (s->shuns_v4 && v6->own.set) {
+        v4->own.set = false;
+        *v6 = (struct choice){v6->own, "members do not answer it over IPv4", ""};
+    }
+}
+
+bool sl_machine_address_take(struct sl_options *o, struct sl_address_search *s)
 {
     if (!o->finds_address) {
         o->lacks_address = lacks_configured(o);
         return false;
     }
-    struct sl_own_address v4, v6;
+    struct choice v4, v6;
     struct sl_endpoint own4 = {.port = 0}, own6 = own4;
-    /* A name server's answer must not take a working node's last address away. */
-    if (!find_both(o, places, &v4, &v6) && places != NULL)
-        find_both(o, NULL, &v4, &v6);
-    if (!v4.set && !v6.set && sl_options_has_planes(o))
-        find_without_seeds(o, &v4, &v6);
-    o->lacks_address = !v4.set && !v6.set;
-    if (o->lacks_address || (is_same(&o->v4, &v4) && is_same(&o->v6, &v6)))
+    choose(o, s, &v4, &v6);
+    const struct choice *first = v4.own.set ? &v4 : &v6;
+    snprintf(o->address_reason, sizeof(o->address_reason), "%s%.100s", first->reason, first->seed);
+    o->lacks_address = !first->own.set;
+    if (o->lacks_address || (is_same(&o->v4, &v4.own) && is_same(&o->v6, &v6.own)))
         return false;
-    take(&o->v4, &v4);
-    take(&o->v6, &v6);
-    if (v4.set)
-        own4 = sl_endpoint_v4(v4.ip, (uint16_t)o->udp_port);
-    if (v6.set)
-        own6 = sl_endpoint_v6(v6.ip, (uint16_t)o->udp_port);
+    if (s != NULL) {
+        s->is_held[0] &= is_same(&o->v4, &v4.own);
+        s->is_held[1] &= is_same(&o->v6, &v6.own);
+    }
+    take(&o->v4, &v4.own);
+    take(&o->v6, &v6.own);
+    if (v4.own.set)
+        own4 = sl_endpoint_v4(v4.own.ip, (uint16_t)o->udp_port);
+    if (v6.own.set)
+        own6 = sl_endpoint_v6(v6.own.ip, (uint16_t)o->udp_port);
     claim(&own4, &o->advertise_v4, &o->config.v4, &o->config.bound_v4);
     claim(&own6, &o->advertise_v6, &o->config.v6, &o->config.bound_v6);
     return true;
+}
+
+/* A node with both families asks its seeds in both, but probes members over IPv4 if they have it.
+ * So it gives up IPv4 only after such probes have failed. With two planes, an answer says nothing
+ * about the other port. */
+bool sl_machine_address_try_next(struct sl_options *o, struct sl_address_search *s)
+{
+    if (!o->finds_address || sl_options_has_planes(o))
+        return false;
+    if (o->v4.set && o->v6.set && s->seen.answered_v4 == 0 &&
+        s->seen.started_v4 - s->at_move.started_v4 >= SILENT_PROBES) {
+        s->shuns_v4 = true;
+        return sl_machine_address_take(o, s);
+    }
+    const uint32_t turns = o->seed_count + (s->is_named ? OWN_ADDRESSES_MAX : 0);
+    for (uint32_t i = 0; i < turns && s->seen.answered == 0; i++) {
+        s->shuns_v4 = false;
+        s->turn = (s->turn + 1) % turns;
+        if (sl_machine_address_take(o, s))
+            return true;
+    }
+    return false;
 }

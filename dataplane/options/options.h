@@ -179,10 +179,11 @@ struct sl_options {
     struct sl_ownership_config ownership; /* config points to it if there are witnesses */
     struct sl_owner_group leases[SL_OWNER_GROUPS_MAX];
     struct sl_options_group groups[SL_OWNER_GROUPS_MAX]; /* in the order of `leases` */
-    bool lacks_name;    /* node.name is empty, and the machine has no name of its own yet */
-    bool finds_address; /* no address is configured: the machine's is the node's */
-    bool lacks_address; /* the machine lacks the node's address now */
-    bool had_route;     /* a route has shown the machine's address */
+    bool lacks_name;          /* node.name is empty, and the machine has no name of its own yet */
+    bool finds_address;       /* no address is configured: the machine's is the node's */
+    bool lacks_address;       /* the machine lacks the node's address now */
+    bool had_route;           /* a route has shown the machine's address */
+    char address_reason[160]; /* why the node has taken that address; follows "because" */
 
     /* The place where each key was set, for messages about errors that show up only later. */
     char file[PATH_MAX];

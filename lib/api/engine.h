@@ -193,4 +193,11 @@ uint64_t sl_engine_self_id(const struct sl_engine *engine);
 const struct sl_histogram *sl_engine_probe_rtt(const struct sl_engine *engine);
 const struct sl_histogram *sl_engine_convergence(const struct sl_engine *engine);
 
+/* Probes that this node has started over IPv4, and those that their targets answered directly. */
+struct sl_probe_counts {
+    uint64_t started_v4, answered_v4, answered;
+};
+/* Any thread. */
+struct sl_probe_counts sl_engine_probe_counts(const struct sl_engine *engine);
+
 __END_DECLS

@@ -64,4 +64,5 @@ struct sl_detect_state {
     uint64_t name_conflict_notified_ns;
 
     struct sl_histogram *probe_rtt, *convergence;
+    struct sl_probe_counts counts; /* written by the engine, read relaxed by any thread */
 };

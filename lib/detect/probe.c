@@ -180,6 +180,7 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
     SL_STAT(e, probes);
     prepare(e, p, purpose, slot, word);
     if (sl_endpoint_is_set(&endpoint)) {
+        sl_count(&e->detect->counts.started_v4, sl_endpoint_is_v4(&endpoint));
         sl_probe_try(e, p, e->now_ns);
     } else {
         sl_bridges_begin(e, &p->bridges, slot);

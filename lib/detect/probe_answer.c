@@ -81,6 +81,8 @@ static void learn_of_path(struct sl_engine *e, const struct sl_probe *p,
 static void take_proof(struct sl_engine *e, const struct sl_probe *p, bool is_by_other)
 {
     const struct sl_endpoint *at = is_by_other ? &p->other.at : &p->endpoint;
+    sl_count(&e->detect->counts.answered, 1);
+    sl_count(&e->detect->counts.answered_v4, sl_endpoint_is_v4(at));
     sl_proof_note(e, p->target_id, at);
     if (p->is_bare)
         sl_errands_run(e, p->target_id, at);

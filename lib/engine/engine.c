@@ -193,6 +193,14 @@ const struct sl_histogram *sl_engine_probe_rtt(const struct sl_engine *e)
     return e->detect->probe_rtt;
 }
 
+struct sl_probe_counts sl_engine_probe_counts(const struct sl_engine *e)
+{
+    const struct sl_probe_counts *c = &e->detect->counts;
+    return (struct sl_probe_counts){__atomic_load_n(&c->started_v4, __ATOMIC_RELAXED),
+                                    __atomic_load_n(&c->answered_v4, __ATOMIC_RELAXED),
+                                    __atomic_load_n(&c->answered, __ATOMIC_RELAXED)};
+}
+
 const struct sl_histogram *sl_engine_convergence(const struct sl_engine *e)
 {
     return e->detect->convergence;

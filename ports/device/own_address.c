@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <linux/in6.h> /* must follow the C library's headers */
+#include <linux/rtnetlink.h>
 
 /* Documentation addresses (RFC 5737, RFC 3849), to which only the default route leads. */
 static const uint8_t far_v4[4] = {192, 0, 2, 1};
@@ -83,6 +84,7 @@ static struct sl_own_address source_towards(const char *interface, bool is_v6, c
 {
     struct sl_own_address found = {.set = false};
     const int stable = IPV6_PREFER_SRC_PUBLIC; /* temporary ones expire within days (RFC 8981) */
+    const int yes = 1;
     union any_address to, own;
     socklen_t to_bytes = fill(&to, is_v6, ip, 9), bytes = sizeof(own);
     int fd = open_socket(interface, is_v6);
@@ -90,6 +92,8 @@ static struct sl_own_address source_towards(const char *interface, bool is_v6, c
         return found;
     if (is_v6)
         (void)setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &stable, sizeof(stable));
+    else /* a neighbour's address may be that of the network's broadcast */
+        (void)setsockopt(fd, SOL_SOCKET, SO_BROADCAST, &yes, sizeof(yes));
     if (connect(fd, &to.any, to_bytes) == 0 && getsockname(fd, &own.any, &bytes) == 0)
         found = of(&own.any);
     close(fd);
@@ -97,17 +101,77 @@ static struct sl_own_address source_towards(const char *interface, bool is_v6, c
     return found;
 }
 
-/* The first IPv6 address of an interface is its newest, which may be a temporary one. The kernel
- * knows a stable one, as the source towards a host next to it. */
-static struct sl_own_address stable_beside(const char *interface, struct sl_own_address first)
+/* Asks the kernel for the flags and the prefix length of one of this machine's IPv6 addresses.
+ * Returns zeroes if there is no answer. */
+static struct ifaddrmsg describe(const uint8_t *ip)
 {
-    struct sl_own_address neighbour = first;
-    neighbour.ip[15] ^= 1;
-    struct sl_own_address stable = source_towards(interface, true, neighbour.ip);
-    return stable.set ? stable : first;
+    struct {
+        struct nlmsghdr head;
+        struct ifaddrmsg about;
+        struct rtattr field;
+        uint8_t ip[16];
+    } m = {.head = {sizeof(m), RTM_GETADDR, NLM_F_REQUEST, 0, 0},
+           .about = {.ifa_family = AF_INET6},
+           .field = {RTA_LENGTH(sizeof(m.ip)), IFA_ADDRESS}};
+    memcpy(m.ip, ip, sizeof(m.ip));
+    const int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+    const bool is_known = fd >= 0 && send(fd, &m, sizeof(m), 0) > 0 &&
+                          recv(fd, &m, sizeof(m), 0) > 0 && m.head.nlmsg_type == RTM_NEWADDR;
+    if (fd >= 0)
+        close(fd);
+    return is_known ? m.about : (struct ifaddrmsg){0};
 }
 
-static struct sl_own_address first_of(const char *interface, bool is_v6)
+bool sl_own_address_is_deprecated(const uint8_t ip[16])
+{
+    return (describe(ip).ifa_flags & IFA_F_DEPRECATED) != 0;
+}
+
+/* Programs that move an IPv6 address between machines add it without duplicate address detection,
+ * and temporary addresses expire. The kernel prefers new addresses, so this replaces either kind
+ * by the oldest address of its network, which the kernel lists last. */
+static struct sl_own_address lasting(const struct sl_own_address found)
+{
+    const struct ifaddrmsg about = describe(found.ip);
+    struct sl_own_address oldest = found;
+    struct ifaddrs *all = NULL;
+    if ((about.ifa_flags & (IFA_F_NODAD | IFA_F_TEMPORARY)) == 0 || getifaddrs(&all) != 0)
+        return found;
+    for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
+        if (one->ifa_addr == NULL || one->ifa_addr->sa_family != AF_INET6)
+            continue;
+        const struct sl_own_address here = of(one->ifa_addr);
+        const struct ifaddrmsg its = describe(here.ip);
+        if (its.ifa_index == about.ifa_index &&
+            (its.ifa_flags & (IFA_F_TENTATIVE | IFA_F_DEPRECATED)) == 0 &&
+            memcmp(here.ip, found.ip, its.ifa_prefixlen / 8u) == 0)
+            oldest = here;
+    }
+    freeifaddrs(all);
+    return oldest;
+}
+
+/* Packets to a local address come from that address, also if it is a floating one. So the route to
+ * its nearest neighbour on another host decides. An IPv6 address with a network is left to
+ * lasting(), because the kernel would answer with the newest address of that network. */
+static struct sl_own_address own_towards(const char *interface, bool is_v6, const uint8_t *ip)
+{
+    const size_t bytes = is_v6 ? 16 : 4;
+    struct sl_own_address found = source_towards(interface, is_v6, ip), to = {.set = true};
+    memcpy(to.ip, ip, bytes);
+    const bool has_network = is_v6 && describe(ip).ifa_prefixlen < 128;
+    for (unsigned bit = 1; bit <= 128 && !has_network; bit *= 2) {
+        if (!found.set || memcmp(found.ip, to.ip, bytes) != 0)
+            break;
+        to.ip[bytes - 1] = (uint8_t)(ip[bytes - 1] ^ bit);
+        found = source_towards(interface, is_v6, to.ip);
+    }
+    return is_v6 && found.set ? lasting(found) : found;
+}
+
+/* Finds the first address of an interface that has all of `flags`, after `skipped` others. */
+static struct sl_own_address first_of(const char *interface, bool is_v6, unsigned flags,
+                                      uint32_t skipped)
 {
     struct sl_own_address found = {.set = false};
     struct ifaddrs *all = NULL;
@@ -115,17 +179,24 @@ static struct sl_own_address first_of(const char *interface, bool is_v6)
         return found;
     for (const struct ifaddrs *one = all; one != NULL && !found.set; one = one->ifa_next) {
         if (one->ifa_addr == NULL || one->ifa_addr->sa_family != (is_v6 ? AF_INET6 : AF_INET) ||
-            (one->ifa_flags & IFF_UP) == 0 ||
+            (one->ifa_flags & flags) != flags ||
             (interface[0] != '\0' && strcmp(one->ifa_name, interface) != 0))
             continue;
         found = of(one->ifa_addr);
-        found.set = is_useful(&found, is_v6) && can_bind(interface, is_v6, found.ip);
+        found.set =
+            is_useful(&found, is_v6) && can_bind(interface, is_v6, found.ip) && skipped-- == 0;
     }
     freeifaddrs(all);
     if (is_v6 && found.set)
-        found = stable_beside(interface, found);
+        found = lasting(found);
     found.is_guess = true;
     return found;
+}
+
+struct sl_own_address sl_own_address_by_number(const char *interface, bool is_v6, uint32_t number)
+{
+    const struct sl_own_address one = first_of(interface, is_v6, IFF_RUNNING, number);
+    return one.set ? own_towards(interface, is_v6, one.ip) : one;
 }
 
 struct sl_own_address sl_own_address_beside(const struct sl_own_address *other, bool is_v6)
@@ -143,7 +214,7 @@ struct sl_own_address sl_own_address_beside(const struct sl_own_address *other, 
             snprintf(interface, sizeof(interface), "%s", one->ifa_name);
     }
     freeifaddrs(all);
-    return interface[0] != '\0' ? first_of(interface, is_v6) : found;
+    return interface[0] != '\0' ? first_of(interface, is_v6, IFF_UP, 0) : found;
 }
 
 enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const uint8_t *ip)
@@ -169,8 +240,8 @@ struct sl_own_address sl_own_address_find(const char *interface, bool is_v6,
 {
     struct sl_own_address found = {.set = false};
     if (towards->port != 0 && sl_endpoint_is_v4(towards) != is_v6)
-        found = source_towards(interface, is_v6, towards->ip + (is_v6 ? 0 : 12));
+        found = own_towards(interface, is_v6, towards->ip + (is_v6 ? 0 : 12));
     if (!found.set)
-        found = source_towards(interface, is_v6, is_v6 ? far_v6 : far_v4);
-    return found.set ? found : first_of(interface, is_v6);
+        found = own_towards(interface, is_v6, is_v6 ? far_v6 : far_v4);
+    return found.set ? found : first_of(interface, is_v6, IFF_UP, 0);
 }

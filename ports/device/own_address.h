@@ -16,10 +16,17 @@ struct sl_own_address {
 
 /* Finds the machine's address of that family: the source of its packets to `towards` (unless its
  * port is 0), or else to the default route, or else the first address that is neither loopback nor
- * link-local. A non-empty `interface` limits the search. `set` is false if there is no address
- * (yet). Any thread; sends nothing. */
+ * link-local. It avoids floating addresses, also if `towards` is one. A non-empty `interface`
+ * limits the search. `set` is false if there is no address (yet). Any thread; sends nothing. */
 struct sl_own_address sl_own_address_find(const char *interface, bool is_v6,
                                           const struct sl_endpoint *towards);
+
+/* Returns the machine's address in the network of one of its addresses that have a link, which are
+ * numbered from 0. */
+struct sl_own_address sl_own_address_by_number(const char *interface, bool is_v6, uint32_t number);
+
+/* Whether an IPv6 address is about to go, as after its network has got another prefix. */
+bool sl_own_address_is_deprecated(const uint8_t ip[16]);
 
 /* Returns the first address of that family on the interface that has the address `other`. */
 struct sl_own_address sl_own_address_beside(const struct sl_own_address *other, bool is_v6);
