@@ -40,6 +40,7 @@ ports_plain_sources = files(
   'gate/sweep.c',
   'keys/key_file.c',
   'keys/packet_opener.c',
+  'loop/disk_thread.c',
   'loop/lock_file.c',
   'loop/saved_file.c',
   'loop/loop.c',

@@ -11,15 +11,18 @@
 #include "dataplane/daemon/sandbox.h"
 #include "lib/base/refuse.h"
 #include "lib/seal/life.h"
+#include "ports/loop/loop.h"
 #include "ports/loop/opener.h"
 #include "ports/text/log.h"
+
+#define HANGS "key file: its file system or the process starling-opener does not answer"
 
 /* Suites that this machine lacks stay without a library; only a key of such a suite is refused. */
 static int open_suites(struct sl_key_keeper *k)
 {
     size_t each = sl_aead_memory_bytes();
     int rc =
-        sl_secret_memory_take(&k->memory, SL_SUITE_COUNT * each + 2 * sizeof(struct sl_key_ring));
+        sl_secret_memory_take(&k->memory, SL_SUITE_COUNT * each + 3 * sizeof(struct sl_key_ring));
     if (rc != 0) {
         SL_LOG(SL_LOG_ERROR, "room for keys: %s", strerror(-rc));
         return rc;
@@ -170,12 +173,14 @@ static struct sl_key_ring *spare_ring(const struct sl_key_keeper *k)
     return &k->rings[k->node.ring == &k->rings[0]];
 }
 
-static void publish(struct sl_key_keeper *k, struct sl_key_ring *next, uint64_t now_ns)
+static void publish(struct sl_key_keeper *k, const struct sl_key_ring *found, uint64_t now_ns)
 {
     char ids[5 * SL_RING_KEYS_MAX + 1] = "";
+    struct sl_key_ring *next = memcpy(spare_ring(k), found, sizeof(*found));
     sl_key_ring_succeed(next, k->node.ring, now_ns);
     __atomic_store_n(&k->node.ring, next, __ATOMIC_RELEASE);
     urcu_qsbr_synchronize_rcu();
+    explicit_bzero(spare_ring(k), sizeof(*next));
     k->is_noted = false;
     for (size_t i = 0; i < next->count && i < SL_RING_KEYS_MAX; i++)
         snprintf(ids + 5 * i, sizeof(ids) - 5 * i, " %04x", next->keys[i].id);
@@ -202,27 +207,38 @@ static void note_keys(struct sl_key_keeper *k, struct sl_runtime *runtime)
     k->is_noted = sl_command_submit(&runtime->commands, &command) == 0;
 }
 
+/* The disk thread's job. */
+static int look_at_file(void *keeper)
+{
+    struct sl_key_keeper *k = keeper;
+    const int rc = sl_key_follower_look(&k->file, sl_loop_now_ns(), &k->rings[2], k->why);
+    return rc != 0 ? rc : check_suites(k, &k->rings[2], k->why);
+}
+
+int sl_key_keeper_follow(struct sl_key_keeper *k)
+{
+    k->disk = (struct sl_disk_thread){.job = look_at_file, .context = k};
+    return sl_disk_thread_open(&k->disk);
+}
+
 void sl_key_keeper_poll(struct sl_key_keeper *k, struct sl_runtime *runtime,
                         struct sl_troubles *troubles)
 {
-    char why[SL_KEY_FILE_WHY];
+    int rc = -EINPROGRESS;
     if (k->node.ring == NULL)
         return;
-    const uint64_t now_ns = sl_clock_now(&runtime->clock);
-    struct sl_key_ring *next = spare_ring(k);
-    int rc = sl_key_follower_look(&k->file, now_ns, next, why);
-    if (rc == 0)
-        rc = check_suites(k, next, why);
-    if (rc == 0 && !sl_key_ring_equal(next, k->node.ring))
-        publish(k, next, now_ns);
-    explicit_bzero(spare_ring(k), sizeof(*next));
+    k->hangs = sl_disk_thread_take(&k->disk, &rc) && k->disk.began_ns != 0;
+    if (rc == 0 && !sl_key_ring_equal(&k->rings[2], k->node.ring))
+        publish(k, &k->rings[2], sl_clock_now(&runtime->clock));
     if (rc == 0)
         sl_troubles_clear(troubles, SL_TROUBLE_KEY_FILE, NULL);
     else if (rc != -EINPROGRESS)
         sl_troubles_raise(troubles, SL_TROUBLE_KEY_FILE, "", 0,
                           "mend the file, or copy a member's over it; until then this node keeps "
                           "its keys, but could not start again",
-                          "%s", why);
+                          "%s", k->hangs ? HANGS : k->why);
+    if (k->disk.began_ns == 0)
+        sl_disk_thread_begin(&k->disk);
     if (!k->is_noted)
         note_keys(k, runtime);
 }
@@ -231,8 +247,8 @@ bool sl_key_keeper_has_file(struct sl_key_keeper *k)
 {
     char why[SL_KEY_FILE_WHY];
     struct sl_key_ring *there = spare_ring(k);
-    const bool is_equal =
-        sl_key_follower_read(&k->file, there, why) == 0 && sl_key_ring_equal(there, k->node.ring);
+    const bool is_equal = !k->hangs && sl_key_follower_read(&k->file, there, why) == 0 &&
+                          sl_key_ring_equal(there, k->node.ring);
     explicit_bzero(there, sizeof(*there));
     return is_equal;
 }

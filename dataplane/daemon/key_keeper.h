@@ -14,6 +14,7 @@
 #include "lib/api/node_access.h"
 #include "lib/seal/seal.h"
 #include "ports/keys/key_file.h"
+#include "ports/loop/disk_thread.h"
 
 __BEGIN_DECLS
 
@@ -23,8 +24,11 @@ struct sl_key_keeper {
     bool is_noted; /* the engine has the note of the ring in force, or is about to get it */
     struct sl_seal_node node;
     struct sl_aead aeads[SL_SUITE_COUNT];
-    struct sl_key_ring *rings; /* two: the one that workers read, and the next */
+    struct sl_key_ring *rings; /* the one that workers read, the next, and the file's */
     struct sl_secret_memory memory;
+    struct sl_disk_thread disk; /* reads the file into the third ring, with the reason in `why` */
+    char why[SL_KEY_FILE_WHY];
+    bool hangs; /* that read is late */
 };
 
 /* Writes the path that security.keys = `name` stands for. false: systemd has given no such
@@ -48,12 +52,16 @@ void sl_key_keeper_describe(const struct sl_key_keeper *keeper, char *out, size_
 
 struct sl_key_stats sl_key_keeper_stats(const struct sl_key_keeper *keeper);
 
-/* Call it every SL_KEY_FILE_LOOK_MS. The keys of a changed file are in force, and the old ones
- * wiped, when it returns. A bad file is a trouble, and changes nothing. */
+/* Opens keeper->disk, which the caller must close. 0, or -errno after logging one line. */
+int sl_key_keeper_follow(struct sl_key_keeper *keeper);
+
+/* Call it every SL_KEY_FILE_LOOK_MS. It puts the keys that the last look has found in force, wipes
+ * the old ones, and begins the next look. A bad file is a trouble, and changes nothing. */
 void sl_key_keeper_poll(struct sl_key_keeper *keeper, struct sl_runtime *runtime,
                         struct sl_troubles *troubles);
 
-/* Reads the file now. Returns whether it is good, and has the keys that are in force. */
+/* Reads the file now, unless its disk is known to hang. Returns whether it is good, and has the
+ * keys that are in force. */
 bool sl_key_keeper_has_file(struct sl_key_keeper *keeper);
 
 __END_DECLS

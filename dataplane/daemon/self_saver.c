@@ -67,19 +67,25 @@ static void look_at_error(const struct sl_self_saver *s)
                           "it announces %s now: %s: %s",
                           sl_service_name((enum sl_service)next.service),
                           sl_service_name((enum sl_service)now.service), s->path,
-                          strerror(-s->error));
+                          sl_saved_file_reason(s->error));
+}
+
+/* The disk thread's job. */
+static int write_file(void *saver)
+{
+    const struct sl_self_saver *s = saver;
+    char text[SL_SELF_TEXT_BYTES];
+    size_t bytes = sl_self_text_write(&s->writing, text);
+    return s->fd < 0 ? s->fd : sl_saved_file_write(s->fd, text, bytes);
 }
 
 static void save(struct sl_self_saver *s)
 {
-    char text[SL_SELF_TEXT_BYTES];
-    size_t bytes = sl_self_text_write(&s->kept, text);
-    s->error = s->fd < 0 ? s->fd : sl_saved_file_write(s->fd, text, bytes);
-    if (s->error == 0)
-        s->saved = s->kept;
-    if (s->error != 0 || s->kept.member_count == SL_FORMER_MAX)
-        s->due_ns = sl_loop_now_ns() + REST_NS;
-    look_at_error(s);
+    s->is_behind = s->disk.began_ns != 0;
+    if (s->is_behind)
+        return;
+    s->writing = s->kept;
+    sl_disk_thread_begin(&s->disk);
 }
 
 static void read_file(struct sl_self_saver *s)
@@ -89,42 +95,73 @@ static void read_file(struct sl_self_saver *s)
     ssize_t bytes = s->fd < 0 ? -1 : pread(s->fd, text, sizeof(text), 0);
     if (s->fd < 0 && access(s->path, F_OK) == 0)
         SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling health draining`",
-               s->path, s->fd == -EWOULDBLOCK ? "another node uses it" : strerror(-s->fd));
+               s->path, sl_saved_file_reason(s->fd));
     s->kept = s->saved = sl_self_text_read(text, bytes > 0 ? (size_t)bytes : 0);
 }
 
 /* ---- service ---- */
 
-/* An announcement that waits for the engine's result. */
-struct announcement {
+/* An announcement that waits for the engine's result, and then for the file. */
+struct sl_announcement {
     struct sl_self_saver *saver;
     struct sl_service_command service;
     sl_command_done_fn done;
     void *context;
+    struct sl_announcement *next;
 };
+
+static void answer(struct sl_announcement *list, int result)
+{
+    for (struct sl_announcement *a; (a = list) != NULL; free(a)) {
+        list = a->next;
+        a->done(a->context, 0, result);
+    }
+}
 
 static void announced(void *context, uint64_t token, int result)
 {
-    struct announcement *a = context;
+    struct sl_announcement *a = context;
     struct sl_self_saver *s = a->saver;
     const uint64_t for_s = (a->service.for_ns + 999999999u) / 1000000000u;
-    if (result == 0) {
-        s->kept.service = a->service.service;
-        s->kept.for_s = for_s;
-        s->kept.until_s = for_s != 0 ? now_s() + for_s : 0;
-        save(s);
+    (void)token;
+    if (result != 0) {
+        answer(a, result);
+        return;
     }
-    a->done(a->context, token, result);
-    free(a);
+    s->kept.service = a->service.service;
+    s->kept.for_s = for_s;
+    s->kept.until_s = for_s != 0 ? now_s() + for_s : 0;
+    a->next = s->waiting;
+    s->waiting = a;
+    save(s);
+}
+
+void sl_self_saver_finish(struct sl_self_saver *s)
+{
+    if (!sl_disk_thread_take(&s->disk, &s->error))
+        return;
+    const bool has_ended = s->disk.began_ns == 0;
+    if (s->error == 0)
+        s->saved = s->writing;
+    if (s->error != 0 || s->kept.member_count == SL_FORMER_MAX)
+        s->due_ns = sl_loop_now_ns() + REST_NS;
+    if (has_ended && s->is_behind) {
+        save(s);
+        return;
+    }
+    look_at_error(s);
+    struct sl_announcement *waiting = s->waiting;
+    s->waiting = NULL;
+    answer(waiting, 0);
 }
 
 int sl_self_saver_announce(struct sl_self_saver *s, const struct sl_service_command *service,
                            sl_command_done_fn done, void *context)
 {
-    struct announcement *a = malloc(sizeof(*a));
+    struct sl_announcement *a = malloc(sizeof(*a));
     if (a == NULL)
         return -ENOMEM;
-    *a = (struct announcement){s, *service, done, context};
+    *a = (struct sl_announcement){s, *service, done, context, NULL};
     const struct sl_command command = {.run = sl_service_announce,
                                        .arguments = service,
                                        .bytes = sizeof(*service),
@@ -249,18 +286,28 @@ static int recall_members(const struct sl_self_saver *s)
 }
 
 int sl_self_saver_open(struct sl_self_saver *s, const struct sl_options *options,
-                       const struct sl_node_access *node, struct sl_troubles *troubles)
+                       const struct sl_node_access *node, struct sl_troubles *troubles,
+                       struct sl_wake *wake)
 {
-    *s = (struct sl_self_saver){.node = node, .troubles = troubles};
+    *s = (struct sl_self_saver){.node = node,
+                                .troubles = troubles,
+                                .disk = {.job = write_file, .context = s, .wake = wake}};
     find_path(s, options);
     s->fd = sl_saved_file_open(s->path);
     read_file(s);
     int error = recall_members(s);
-    return error != 0 ? error : announce_again(s);
+    if (error == 0)
+        error = announce_again(s);
+    return error != 0 ? error : sl_disk_thread_open(&s->disk);
 }
 
 void sl_self_saver_close(struct sl_self_saver *s)
 {
+    sl_disk_thread_close(&s->disk);
+    s->writing = s->kept;
+    if (s->is_behind)
+        (void)write_file(s);
+    answer(s->waiting, 0);
     if (s->fd >= 0)
         close(s->fd);
 }

@@ -3,13 +3,15 @@
 /*
  * Keeps on disk what this node needs to know of itself at its next start (self_text.h), and gives
  * it back to the engine before the node joins. The file is in the service's state directory, which
- * systemd names in STATE_DIRECTORY, or else beside the key file. Control thread.
+ * systemd names in STATE_DIRECTORY, or else beside the key file. Control thread; the file is
+ * written in a thread of its own.
  */
 #include "dataplane/daemon/self_text.h"
 #include "dataplane/options/options.h"
 #include "dataplane/report/troubles.h"
 #include "lib/api/command.h"
 #include "lib/api/node_access.h"
+#include "ports/loop/disk_thread.h"
 
 __BEGIN_DECLS
 
@@ -23,16 +25,21 @@ struct sl_self_saver {
     bool has_v4, has_v6;                /* this node's addresses */
     uint64_t member_ids[SL_FORMER_MAX]; /* 0: known from the last life only */
     uint64_t due_ns;                    /* before this time, only announcements are saved */
+    struct sl_disk_thread disk;
+    struct sl_self_kept writing;     /* what `disk` writes */
+    bool is_behind;                  /* `kept` has changed since that write began */
+    struct sl_announcement *waiting; /* announcements whose callers wait for the file */
 };
 
 /* Reads the file, and has the engine announce what is still in force. All arguments must outlive
- * the saver. 0, or -errno if the engine takes no commands. */
+ * the saver. wake: called when sl_self_saver_finish() has work. 0 or -errno. */
 int sl_self_saver_open(struct sl_self_saver *saver, const struct sl_options *options,
-                       const struct sl_node_access *node, struct sl_troubles *troubles);
+                       const struct sl_node_access *node, struct sl_troubles *troubles,
+                       struct sl_wake *wake);
 
 /* Announces a service, keeps it for the next start, and then calls `done` with a result of
- * sl_service_announce(). If it cannot be kept, that is a trouble. 0; -EAGAIN: too many commands
- * wait; -ENOMEM. */
+ * sl_service_announce(). If it cannot be kept, or the disk is late, that is a trouble. 0; -EAGAIN:
+ * too many commands wait; -ENOMEM. */
 int sl_self_saver_announce(struct sl_self_saver *saver, const struct sl_service_command *command,
                            sl_command_done_fn done, void *context);
 
@@ -40,6 +47,11 @@ int sl_self_saver_announce(struct sl_self_saver *saver, const struct sl_service_
  * be saved before. */
 void sl_self_saver_poll(struct sl_self_saver *saver);
 
+/* Takes the result of a write, and answers those who wait for it. Call it after each wake, and
+ * several times a second. */
+void sl_self_saver_finish(struct sl_self_saver *saver);
+
+/* Waits until all is written. */
 void sl_self_saver_close(struct sl_self_saver *saver);
 
 __END_DECLS

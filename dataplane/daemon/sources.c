@@ -119,6 +119,16 @@ static void keep_addresses(struct sl_daemon *d)
         sl_address_keeper_poll(&d->addresses[i], &d->reporter.troubles, &d->node, &d->runtime.host);
 }
 
+static int open_keys(struct sl_daemon *d)
+{
+    return sl_key_keeper_follow(&d->keys);
+}
+
+static void close_keys(struct sl_daemon *d)
+{
+    sl_disk_thread_close(&d->keys.disk);
+}
+
 static void keep_keys(struct sl_daemon *d)
 {
     sl_key_keeper_poll(&d->keys, &d->runtime, &d->reporter.troubles);
@@ -135,9 +145,9 @@ static int open_authority(struct sl_daemon *d)
 {
     sl_authority_keeper_open(&d->authority, &d->loop, &d->node, &d->reporter.troubles,
                              &d->options->store);
-    if (d->options->config.authority != NULL)
-        sl_fact_saver_open(&d->fact_saver, d->options->facts_file, &d->authority);
-    return 0;
+    if (d->options->config.authority == NULL)
+        return 0;
+    return sl_fact_saver_open(&d->fact_saver, d->options->facts_file, &d->authority);
 }
 
 static void keep_authority(struct sl_daemon *d)
@@ -159,7 +169,13 @@ static void close_authority(struct sl_daemon *d)
 
 static int open_self(struct sl_daemon *d)
 {
-    return sl_self_saver_open(&d->self_saver, d->options, &d->node, &d->reporter.troubles);
+    return sl_self_saver_open(&d->self_saver, d->options, &d->node, &d->reporter.troubles,
+                              &d->loop.wake);
+}
+
+static void finish_self(struct sl_daemon *d)
+{
+    sl_self_saver_finish(&d->self_saver);
 }
 
 static void save_self(struct sl_daemon *d)
@@ -255,7 +271,7 @@ static const struct row rows[] = {
     {.fd = second_port_fd, .run = keep_ports},
     {.fd = signals_fd, .run = take_signals},
     {.every_ms = 1000, .run = keep_addresses},
-    {.every_ms = SL_KEY_FILE_LOOK_MS, .run = keep_keys},
+    {.open = open_keys, .every_ms = SL_KEY_FILE_LOOK_MS, .run = keep_keys, .close = close_keys},
     {.every_ms = 1000, .run = keep_signing},
     {.open = open_bfd, .every_ms = 1000, .wants_news = true, .run = keep_bfd},
     {.open = open_bfdd},
@@ -273,6 +289,7 @@ static const struct row rows[] = {
     {.open = open_telemetry},
     /* Last, because a node that cannot start must leave no file. */
     {.open = open_self, .every_ms = 1000, .run = save_self, .close = close_self},
+    {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = finish_self},
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = sl_daemon_look_at_end},
 };
 

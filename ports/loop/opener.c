@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <poll.h>
+#include <pthread.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -26,10 +27,12 @@ static struct {
     uid_t node;
     int socket;      /* the node's end; -1 in the opener, and if there is none */
     bool is_late;    /* the answer to the last request has not come yet */
-    bool has_ended;  /* a call has found the socket closed */
+    bool has_ended;  /* a call has found the socket closed; any thread reads it */
     bool is_running; /* this process is the opener */
     int held;
 } opener = {.socket = -1, .held = -1};
+
+static pthread_mutex_t one_caller = PTHREAD_MUTEX_INITIALIZER; /* guards the socket and is_late */
 
 /* A job's result, with room for its descriptor. */
 struct answer {
@@ -145,9 +148,10 @@ static int receive_result(int patience_ms)
     if (opener.is_late)
         return -ETIMEDOUT;
     prepare(&a, 1);
-    opener.has_ended = recvmsg(opener.socket, &a.message, MSG_CMSG_CLOEXEC) <= 0;
-    if (opener.has_ended || a.result <= 0)
-        return opener.has_ended ? -EPIPE : a.result;
+    const bool has_ended = recvmsg(opener.socket, &a.message, MSG_CMSG_CLOEXEC) <= 0;
+    __atomic_store_n(&opener.has_ended, has_ended, __ATOMIC_RELAXED);
+    if (has_ended || a.result <= 0)
+        return has_ended ? -EPIPE : a.result;
     const struct cmsghdr *header = CMSG_FIRSTHDR(&a.message);
     if (header == NULL)
         return -EMFILE;
@@ -155,18 +159,25 @@ static int receive_result(int patience_ms)
     return a.result;
 }
 
-int sl_opener_run(sl_opener_job job, const char *path, const void *context)
+static int ask(uint8_t number)
 {
-    if (!sl_opener_has(job, path))
-        return job(path, context);
     const int unwanted = opener.is_late ? receive_result(0) : 0;
     if (unwanted > 0)
         close(unwanted);
     if (opener.is_late)
         return -ETIMEDOUT;
-    const uint8_t number = find(job, path);
     (void)send(opener.socket, &number, 1, MSG_NOSIGNAL);
     return receive_result(SL_OPENER_PATIENCE_MS);
+}
+
+int sl_opener_run(sl_opener_job job, const char *path, const void *context)
+{
+    if (!sl_opener_has(job, path))
+        return job(path, context);
+    pthread_mutex_lock(&one_caller);
+    const int result = ask(find(job, path));
+    pthread_mutex_unlock(&one_caller);
+    return result;
 }
 
 int sl_opener_read(const char *path)
@@ -179,7 +190,7 @@ int sl_opener_read(const char *path)
 
 bool sl_opener_has_ended(void)
 {
-    return opener.has_ended;
+    return __atomic_load_n(&opener.has_ended, __ATOMIC_RELAXED);
 }
 
 void sl_opener_stop(void)

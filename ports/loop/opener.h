@@ -6,7 +6,7 @@
  * but the number of a job, and gets a descriptor or an error back.
  *
  * A process has at most one opener. Without one, as in the command line and in an embedded node,
- * each job runs in the caller. Control thread.
+ * each job runs in the caller. Any thread may run a job; all else is for the control thread.
  */
 #include <stdbool.h>
 #include <sys/types.h>

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -60,4 +61,11 @@ int sl_saved_file_write(int fd, const char *text, size_t bytes)
     if (error == 0 && (ftruncate(fd, (off_t)bytes) != 0 || fsync(fd) != 0))
         error = -errno;
     return error;
+}
+
+const char *sl_saved_file_reason(int error)
+{
+    if (error == -ETIMEDOUT)
+        return "its disk does not answer";
+    return error == -EWOULDBLOCK ? "another node uses it" : strerror(-error);
 }

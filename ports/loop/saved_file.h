@@ -20,4 +20,7 @@ int sl_saved_file_open(const char *path);
  * another -errno. */
 int sl_saved_file_write(int fd, const char *text, size_t bytes);
 
+/* Describes an error of these functions, or -ETIMEDOUT of the thread that writes. */
+const char *sl_saved_file_reason(int error);
+
 __END_DECLS

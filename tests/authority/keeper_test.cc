@@ -171,7 +171,9 @@ TEST_F(Keeper, FactsThatWereSavedComeBackAtTheNextStart)
         sl_fact_saver_open(&saver, path.c_str(), &keeper);
         if (start > 0)
             held.clear();
-        sl_fact_saver_poll(&saver);
+        do
+            sl_fact_saver_poll(&saver);
+        while (saver.disk.began_ns != 0);
         EXPECT_GT(std::filesystem::file_size(path), 0u) << "the engine has none yet";
         for (int i = 0; start > 0 && i < count; i++) {
             ASSERT_FALSE(commands.empty());

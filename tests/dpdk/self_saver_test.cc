@@ -5,12 +5,20 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <thread>
 
 #include "tests/unit/fake_node.h"
 #include "tests/unit/temp_dir.h"
 
 namespace
 {
+void poll_and_write(sl_self_saver *saver)
+{
+    sl_self_saver_poll(saver);
+    for (; saver->disk.began_ns != 0; std::this_thread::yield())
+        sl_self_saver_finish(saver);
+}
+
 TEST(SelfSaver, ReplacesTheAddressOfAMemberThatDiedWithThatOfALiveOne)
 {
     TempDir dir;
@@ -22,15 +30,15 @@ TEST(SelfSaver, ReplacesTheAddressOfAMemberThatDiedWithThatOfALiveOne)
     dir.file("..saved");
     for (int i = 0; i <= SL_FORMER_MAX; i++)
         node.add_member("n", SL_ALIVE);
-    ASSERT_EQ(sl_self_saver_open(&saver, options.get(), node.node(), troubles.get()), 0);
-    sl_self_saver_poll(&saver);
+    ASSERT_EQ(sl_self_saver_open(&saver, options.get(), node.node(), troubles.get(), nullptr), 0);
+    poll_and_write(&saver);
     ASSERT_EQ(saver.saved.member_count, (uint32_t)SL_FORMER_MAX);
     ASSERT_TRUE(sl_endpoint_equal(&saver.saved.members[4], &node.members[5].v4));
 
     node.members[5].word = sl_word_with_status(node.members[5].word, SL_DEAD);
     node.add_member("new", SL_ALIVE, 1);
     saver.due_ns = 0;
-    sl_self_saver_poll(&saver);
+    poll_and_write(&saver);
     EXPECT_TRUE(sl_endpoint_equal(&saver.saved.members[4], &node.members.back().v4));
     sl_self_saver_close(&saver);
 }
