@@ -125,11 +125,13 @@ static void finish_tags(void *context, uint64_t token, int result)
 
 static int daemon_tags(const struct sl_daemon *d)
 {
-    const struct sl_command command = {.run = sl_tags_replace,
-                                       .arguments = d->options->tags,
-                                       .bytes = (uint32_t)strlen(d->options->tags),
+    struct sl_tags_change change = {.before = ""};
+    memcpy(change.after, d->options->tags, sizeof(change.after));
+    const struct sl_command command = {.run = sl_tags_reconfigure,
+                                       .arguments = &change,
+                                       .bytes = sizeof(change),
                                        .done = finish_tags};
-    return command.bytes == 0 ? 0 : d->node.submit(d->node.context, &command);
+    return change.after[0] == '\0' ? 0 : d->node.submit(d->node.context, &command);
 }
 
 /* Starts everything that needs the runtime. */

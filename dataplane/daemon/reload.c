@@ -181,14 +181,16 @@ static void finish_tags(void *context, uint64_t token, int result)
 
 static void take_tags(struct sl_reload *r)
 {
-    const char *tags = r->fresh->tags;
-    if (strcmp(r->options->tags, tags) == 0) {
+    struct sl_tags_change change;
+    if (strcmp(r->options->tags, r->fresh->tags) == 0) {
         take_witnesses(r);
         return;
     }
-    struct sl_command command = {.run = sl_tags_replace,
-                                 .arguments = tags,
-                                 .bytes = (uint32_t)strlen(tags),
+    memcpy(change.before, r->options->tags, sizeof(change.before));
+    memcpy(change.after, r->fresh->tags, sizeof(change.after));
+    struct sl_command command = {.run = sl_tags_reconfigure,
+                                 .arguments = &change,
+                                 .bytes = sizeof(change),
                                  .done = finish_tags,
                                  .context = r};
     int rc = r->node->submit(r->node->context, &command);

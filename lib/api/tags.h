@@ -29,6 +29,16 @@ struct sl_soft;
  * number of this node's keys. */
 int sl_tags_replace(struct sl_engine *engine, uint64_t now_ns, const void *text, uint32_t bytes);
 
+/* The texts of the tags that the configuration had, and that it has now. */
+struct sl_tags_change {
+    char before[SL_TAGS_BYTES_MAX + 1], after[SL_TAGS_BYTES_MAX + 1];
+};
+
+/* Sets and deletes only the tags in which the two texts differ, so tags that were set otherwise
+ * stay. A command with a struct sl_tags_change. Returns like sl_tags_replace(). */
+int sl_tags_reconfigure(struct sl_engine *engine, uint64_t now_ns, const void *change,
+                        uint32_t bytes);
+
 /* Writes a member's tags in the order of their keys. Line breaks and zeroes in values become '?'.
  * soft may be NULL. false: some are left out, because they do not fit. Any thread inside a
  * read-side critical section. */

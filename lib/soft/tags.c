@@ -46,15 +46,29 @@ static bool is_set(const struct sl_engine *e, const struct sl_owned *o,
            memcmp(cold->text, tag->bytes, (size_t)tag->key_bytes + tag->value_bytes) == 0;
 }
 
+/* Does the text have the tag with this value? before: NULL for no text. */
+static bool had_tag(const struct lines *before, const struct sl_soft_write *tag)
+{
+    struct lines text = before != NULL ? *before : (struct lines){NULL, NULL};
+    struct sl_soft_write one;
+    while (next_tag(&text, &one) > 0) {
+        if (one.key_bytes == tag->key_bytes && one.value_bytes == tag->value_bytes &&
+            memcmp(one.bytes, tag->bytes, (size_t)one.key_bytes + one.value_bytes) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* Is the text valid, and is there room for its tags beside those that they replace? */
-static int check(const struct sl_engine *e, const struct sl_owned *o, struct lines text)
+static int check(const struct sl_engine *e, const struct sl_owned *o, struct lines text,
+                 const struct lines *before)
 {
     const struct sl_owner *owner = &o->owners[e->self_slot];
     uint32_t items = 0, bytes = 0, slot;
     struct sl_soft_write tag;
     int more;
     while ((more = next_tag(&text, &tag)) > 0) {
-        if (is_set(e, o, &tag, &slot))
+        if (had_tag(before, &tag) || is_set(e, o, &tag, &slot))
             continue;
         items += slot == SL_SLOT_NONE || sl_store_slot_word(&o->store, slot) & SL_ITEM_DELETED;
         bytes += (uint32_t)tag.key_bytes + tag.value_bytes;
@@ -68,13 +82,14 @@ static int check(const struct sl_engine *e, const struct sl_owned *o, struct lin
     return bytes == 0 || fits ? 0 : -EDQUOT;
 }
 
-static int write_tags(struct sl_engine *e, const struct sl_owned *o, struct lines text)
+static int write_tags(struct sl_engine *e, const struct sl_owned *o, struct lines text,
+                      const struct lines *before)
 {
     struct sl_soft_write tag;
     uint32_t slot;
     int error = 0;
     while (error == 0 && next_tag(&text, &tag) > 0) {
-        if (!is_set(e, o, &tag, &slot))
+        if (!had_tag(before, &tag) && !is_set(e, o, &tag, &slot))
             error = sl_soft_write(e, e->now_ns, &tag);
     }
     return error;
@@ -90,8 +105,9 @@ static bool has_key(struct lines text, const struct sl_owned_cold *cold)
     return false;
 }
 
-/* Deletes this node's tags that are not in the text. */
-static int delete_others(struct sl_engine *e, const struct sl_owned *o, struct lines text)
+/* Deletes this node's tags that are not in the text; with `before`, only those that are in that. */
+static int delete_others(struct sl_engine *e, const struct sl_owned *o, struct lines text,
+                         const struct lines *before)
 {
     int error = 0;
     uint32_t next = o->owners[e->self_slot].first; /* slot + 1 */
@@ -100,7 +116,8 @@ static int delete_others(struct sl_engine *e, const struct sl_owned *o, struct l
         uint64_t word = sl_store_slot_word(&o->store, next - 1);
         const struct sl_owned_cold *cold = sl_owned_cold(o, next - 1, id, word);
         if (word & SL_ITEM_DELETED || cold->key_bytes <= SL_TAG_PREFIX_BYTES ||
-            memcmp(cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) != 0 || has_key(text, cold))
+            memcmp(cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) != 0 || has_key(text, cold) ||
+            (before != NULL && !has_key(*before, cold)))
             continue;
         struct sl_soft_write tag = {.key_bytes = cold->key_bytes};
         memcpy(tag.bytes, cold->text, cold->key_bytes);
@@ -109,9 +126,10 @@ static int delete_others(struct sl_engine *e, const struct sl_owned *o, struct l
     return error;
 }
 
-int sl_tags_replace(struct sl_engine *e, uint64_t now_ns, const void *text, uint32_t bytes)
+/* before: NULL if the lines replace all tags. */
+static int apply(struct sl_engine *e, uint64_t now_ns, struct lines lines,
+                 const struct lines *before)
 {
-    const struct lines lines = {text, (const char *)text + bytes};
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
     if (e->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
@@ -119,8 +137,22 @@ int sl_tags_replace(struct sl_engine *e, uint64_t now_ns, const void *text, uint
         return -EOPNOTSUPP;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    int error = check(e, o, lines);
+    int error = check(e, o, lines, before);
     if (error == 0)
-        error = write_tags(e, o, lines);
-    return error != 0 ? error : delete_others(e, o, lines);
+        error = write_tags(e, o, lines, before);
+    return error != 0 ? error : delete_others(e, o, lines, before);
+}
+
+int sl_tags_replace(struct sl_engine *e, uint64_t now_ns, const void *text, uint32_t bytes)
+{
+    return apply(e, now_ns, (struct lines){text, (const char *)text + bytes}, NULL);
+}
+
+int sl_tags_reconfigure(struct sl_engine *e, uint64_t now_ns, const void *change, uint32_t bytes)
+{
+    const struct sl_tags_change *c = change;
+    SL_ASSERT(bytes == sizeof(*c));
+    const struct lines before = {c->before, c->before + strlen(c->before)};
+    const struct lines configured = {c->after, c->after + strlen(c->after)};
+    return apply(e, now_ns, configured, &before);
 }

@@ -46,9 +46,11 @@ class Reload : public CapturedLog
 
     int submit(const struct sl_command &command)
     {
-        if (command.run != sl_tags_replace)
+        if (command.run != sl_tags_reconfigure)
             return 0;
-        updates.emplace_back(static_cast<const char *>(command.arguments), command.bytes);
+        const auto *change = static_cast<const sl_tags_change *>(command.arguments);
+        EXPECT_STREQ(change->before, options->tags);
+        updates.emplace_back(change->after);
         finish = [this, command] { command.done(command.context, command.token, answer); };
         if (!holds)
             finish();

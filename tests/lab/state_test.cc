@@ -138,5 +138,18 @@ TEST_F(State, TagsSetOnOneNodeAreShownByAnotherUntilARestartBringsThoseOfTheConf
     say(owner, {"tags", "set", ""});
     EXPECT_TRUE(shows(""));
 }
+
+TEST_F(State, TagsSetByHandOutlastAReloadThatChangesOthers)
+{
+    build(1);
+    Node node(net(), 1);
+    net().bash("printf '[node]\\ntags = role=db,version=1\\n' >>" + node.config);
+    node.start(PATIENT);
+    ASSERT_TRUE(node.says({"tags"}, "version=1"));
+    say(node, {"tags", "set", "role=db", "version=1", "primary=yes"});
+    net().bash("sed -i s/role=db,version=1/version=2/ " + node.config);
+    say(node, {"reload"});
+    EXPECT_EQ(say(node, {"tags"}), "primary=yes\nversion=2\n");
+}
 } // namespace
 } // namespace lab

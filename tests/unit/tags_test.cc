@@ -40,6 +40,17 @@ TEST_F(Tags, ReachAllMembersAsKeysOfSoftStateInTheOrderOfTheirKeys)
     EXPECT_EQ(read(3, 2), "") << "another member's";
 }
 
+TEST_F(Tags, ChangeWithTheConfigurationOnlyWhereThatHasChanged)
+{
+    const sl_tags_change change = {"role=db\nrack=7\nold=1\nzone=a\nversion=1",
+                                   "role=db\nrack=7\nzone=a\nversion=2\nnew=1"};
+    cluster.start(1, {});
+    ASSERT_EQ(replace(1, "role=spare\nold=1\nzone=a\nversion=0\nprimary=yes"), 0);
+    ASSERT_EQ(sl_tags_reconfigure(cluster.node(1).engine, cluster.now(), &change, sizeof(change)),
+              0);
+    EXPECT_EQ(read(1, 1), "new=1\nprimary=yes\nrole=spare\nversion=2\nzone=a");
+}
+
 TEST_F(Tags, AreReplacedByOthersWhileEqualOnesAndOtherKeysStayAsTheyAre)
 {
     cluster.start(1, {});
