@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Addresses that two nodes claim, and addresses that are not a node's own. */
+/* Addresses that two nodes claim, addresses that are not a node's own, and the choice of one. */
 #include <signal.h>
 
-#include "tests/lab/node.h"
+#include "tests/lab/machine_fixture.h"
 
 namespace lab
 {
@@ -108,6 +108,92 @@ TEST_F(Address, ANodeBehindATranslatingRouterIsReachedWhereItAdvertises)
         await("PINGs reach it there", [&] { return cluster[1]->pings_answered() > before + 5; }));
     for (const auto &node : cluster)
         EXPECT_FALSE(node->reported("dead", "n2")) << node->name;
+}
+
+class OwnAddress : public Machine
+{
+  protected:
+    static Flags seeds(const std::string &list)
+    {
+        return {"--port.address=", "--port.spec=udp", "--join.seeds=" + list};
+    }
+
+    static testing::AssertionResult reaches_all(const Node &node)
+    {
+        return await(node.name + " has all up", [&] {
+            return node.ask({"members", "--up", "--names"})->out().size() == NODES * strlen("n1\n");
+        });
+    }
+};
+
+TEST_F(OwnAddress, IsNotAFloatingOneThatIsASeed)
+{
+    Node first(net(), 1, "udp"), holder(net(), 2, "udp");
+    address(2, "add 10.77.0.100/32");
+    first.start(seeds("10.77.0.100,10.77.0.1"));
+    holder.start(seeds("10.77.0.100,10.77.0.1"));
+    EXPECT_TRUE(holder.logs("address 10.77.0.2:7947 now, because the machine sends from it to"));
+    EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
+}
+
+/* The node reports the MTU in the same look in which it would follow the route. */
+TEST_F(OwnAddress, StaysWhenTheKernelPrefersAnotherOne)
+{
+    Node first(net(), 1, "udp"), second(net(), 2, "udp");
+    first.start(seeds("10.77.0.1"));
+    second.start(seeds("10.77.0.1"));
+    ASSERT_TRUE(await("n1 answers", [&] { return second.probes_answered() > 0; }));
+    address(2, "add 10.77.0.22/24");
+    net().bash("ip -n \"${LAB}2\" route add 10.77.0.1 dev eth0 src 10.77.0.22\n"
+               "ip -n \"${LAB}2\" link set eth0 mtu 1000");
+    ASSERT_TRUE(second.logs("has MTU 1000"));
+    EXPECT_TRUE(is_at(second, "n2", "10.77.0.2"));
+    EXPECT_EQ(second.process().err().find("10.77.0.22"), std::string::npos);
+}
+
+TEST_F(OwnAddress, IsTheSourceTowardsASeedThatAnswers)
+{
+    Node first(net(), 1, "udp"), second(net(), 2, "udp");
+    for (Node *node : {&first, &second}) {
+        add_way_out(node == &first ? 1 : 2, "10.0.2.15/24", "10.0.2.2");
+        node->start(seeds("10.66.0.9,10.77.0.1"));
+    }
+    EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
+    EXPECT_TRUE(second.logs("10.77.0.2:7947 now, because members have answered it there"));
+}
+
+TEST_F(OwnAddress, OfASeedWhoseNameIsALoopbackAddressIsFoundByTrying)
+{
+    Node seed(net(), 1, "udp"), second(net(), 2, "udp");
+    add_way_out(1, "10.0.2.15/24", "10.0.2.2");
+    seed.start(seeds("seed"), with_seed_at("127.0.1.1"));
+    second.start({"--protocol.join_retry_max=500ms"});
+    EXPECT_TRUE(is_at(second, "n1", "10.77.0.1"));
+}
+
+/* n1 answers both others over IPv6, which says nothing about their IPv4. */
+TEST_F(OwnAddress, IsOfIpv6AloneIfIpv4IsClosed)
+{
+    Cluster cluster;
+    net().bash("ip netns exec \"${LAB}sw\" nft 'add table bridge f;"
+               "add chain bridge f c { type filter hook forward priority 0; };"
+               "add rule bridge f c ether type ip udp dport 7947 drop'");
+    for (int number = 1; number <= NODES; number++) {
+        const std::string n = std::to_string(number);
+        cluster.push_back(std::make_unique<Node>(net(), number, "udp"));
+        net().bash("ip netns exec \"${LAB}" + n +
+                   "\" sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0");
+        address(number, "add fd77::" + n + "/64 nodad");
+        cluster.back()->start(seeds(number == 1 ? "[fd77::1]" : "10.77.0.1,[fd77::1]"));
+        ASSERT_TRUE(await("it joins", [&] { return cluster[0]->status_of("n" + n) == "alive"; }));
+    }
+    const std::string words = "because members do not answer it over IPv4";
+    EXPECT_TRUE(await("one says so", [&] {
+        return (cluster[1]->process().err() + cluster[2]->process().err()).find(words) !=
+               words.npos;
+    }));
+    for (const auto &node : cluster)
+        EXPECT_TRUE(reaches_all(*node));
 }
 } // namespace
 } // namespace lab

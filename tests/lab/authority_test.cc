@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "tests/lab/hung_disk.h"
 #include "tests/lab/node.h"
 #include "tests/lab/test_paths.h"
 
@@ -248,6 +249,29 @@ TEST_F(Facts, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
     restart_each(next + ".pub", next);
     EXPECT_EQ(cluster[0]->ask({"allow", "n4", "--authority", key, "--store", store})->ends(), 1)
         << "the old key";
+}
+
+TEST_F(Facts, AreInForceWhileTheDiskHangsAndSavedAfterwards)
+{
+    if (SL_SANITIZED)
+        GTEST_SKIP() << "a sanitizer must be the first library of its process";
+    const std::string store = "file:" + folder() + "/hung.json";
+    build(2);
+    Node node(net(), 1), relay(net(), 2);
+    const HungDisk disk;
+    node.start(flags(""), disk.wrapper());
+    relay.start(flags(store));
+    ASSERT_TRUE(await("they meet", [&] { return node.alive({"n1", "n2"}); }));
+    disk.hangs(true);
+    EXPECT_EQ(relay.ask({"revoke", "n3", "--authority", key, "--store", store})->ends(), 0);
+    EXPECT_TRUE(node.says({"facts"}, "member/n3"));
+    EXPECT_TRUE(node.suffers("facts-unsaved"));
+    disk.hangs(false);
+    EXPECT_TRUE(node.recovers("facts-unsaved"));
+    EXPECT_TRUE(await("it is saved", [&] {
+        return net().bash("cat \"$RUN/n1.facts\"").find("member/n3") != std::string::npos;
+    }));
+    std::filesystem::remove(store.substr(5));
 }
 
 TEST_F(Facts, HoldAfterAllNodesHaveStartedAnewWithoutTheStore)

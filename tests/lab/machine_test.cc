@@ -2,69 +2,16 @@
 /* Nodes on the card and address that a machine has (port.spec = udp). */
 #include <signal.h>
 
-#include "tests/lab/node.h"
+#include "tests/lab/machine_fixture.h"
 #include "tests/unit/service_manager.h"
 
 namespace lab
 {
 namespace
 {
-constexpr int NODES = 3;
 const Flags ANY_ADDRESS = {"--port.address="};
 const Process::Command NOBODY = {"setpriv",        "--reuid=65534",   "--regid=65534",
                                  "--clear-groups", "--inh-caps=-all", "--bounding-set=-all"};
-
-class Machine : public LabTest
-{
-  protected:
-    void prepare() override
-    {
-        build(NODES);
-    }
-
-    void address(int machine, const std::string &what)
-    {
-        net().bash("ip -n \"${LAB}" + std::to_string(machine) + "\" address " + what + " dev eth0");
-    }
-
-    /* Returns a wrapper under which the name "seed" has that address. */
-    Process::Command with_seed_at(const std::string &address)
-    {
-        const std::string hosts = folder() + "/hosts";
-        net().bash("echo '" + address + " seed' >" + hosts);
-        return {"sh", "-c", "mount --bind " + hosts + " /etc/hosts && exec \"$@\"", "sh"};
-    }
-
-    void TearDown() override
-    {
-        unlink((folder() + "/hosts").c_str());
-        LabTest::TearDown();
-    }
-
-    /* Adds a card with the default route and an address that only this machine can use. */
-    void add_way_out(int machine, const std::string &address, const std::string &router)
-    {
-        net().bash(
-            "in=\"ip netns exec ${LAB}" + std::to_string(machine) + "\"\n" +
-            "$in ip link add out type veth peer name host\n"
-            "$in sysctl -qw net.ipv6.conf.out.disable_ipv6=0 net.ipv6.conf.out.accept_dad=0\n"
-            "$in ip link set host up; $in ip link set out up\n"
-            "$in ip address add " +
-            address +
-            " dev out\n"
-            "$in ip route add default via " +
-            router);
-    }
-
-    static testing::AssertionResult is_at(const Node &seer, const std::string &name,
-                                          const std::string &address)
-    {
-        return await(seer.name + " sees " + name + " at " + address, [&] {
-            auto all = seer.members();
-            return all[name].status == "alive" && all[name].address == address + ":7947";
-        });
-    }
-};
 
 TEST_F(Machine, KeepsItsAddressAndItsNodesKnowOfACrash)
 {

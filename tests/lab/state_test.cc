@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Soft state on its way from one node's command line to another's. */
 #include <signal.h>
+#include <sys/stat.h>
 #include <time.h>
 
 #include <cstdlib>
 
+#include "tests/lab/hung_disk.h"
 #include "tests/lab/node.h"
+#include "tests/unit/service_manager.h"
 
 namespace lab
 {
@@ -113,6 +116,42 @@ TEST_F(State, AnAnnouncementHoldsWhenTheDiskIsReadOnlyAtTheNextStart)
     EXPECT_NE(node.trouble("health-unsaved").find("Read-only file system"), std::string::npos);
     EXPECT_TRUE(node.says({"health"}, "announces: serving"));
     run({"rm", "-r", disk});
+}
+
+TEST_F(State, ANodeWhoseDiskHangsAnswersReportsAndFeedsTheWatchdog)
+{
+    if (SL_SANITIZED)
+        GTEST_SKIP() << "a sanitizer must be the first library of its process";
+    build(2);
+    Node node(net(), 1), other(net(), 2);
+    const HungDisk disk;
+    other.start(PATIENT);
+    const ServiceManager manager(folder() + "/notify");
+    chmod((folder() + "/notify").c_str(), 0666); /* the node becomes another user */
+    setenv("WATCHDOG_USEC", "1000000", 1);
+    node.start(PATIENT, disk.wrapper());
+    ASSERT_TRUE(await("they meet", [&] { return node.alive({"n1", "n2"}); }));
+
+    disk.hangs(true);
+    say(node, {"health", "draining"});
+    EXPECT_NE(node.trouble("health-unsaved").find("its disk does not answer"), std::string::npos);
+    ASSERT_TRUE(node.suffers("key-file"));
+    EXPECT_NE(node.ask({"keyring"})->out().find("its key file"), std::string::npos);
+    other.crash();
+    EXPECT_TRUE(await("n1 reports it", [&] { return node.reported("dead", "n2"); }));
+    while (!manager.heard().empty())
+        continue;
+    EXPECT_TRUE(await("a keep-alive comes",
+                      [&] { return manager.heard().find("WATCHDOG=1") != std::string::npos; }));
+    say(node, {"health", "maintenance"}); /* while the first write still waits */
+
+    disk.hangs(false);
+    EXPECT_TRUE(node.recovers("health-unsaved"));
+    EXPECT_TRUE(node.recovers("key-file"));
+    node.crash();
+    node.start(PATIENT);
+    EXPECT_TRUE(node.says({"health"}, "announces: maintenance"));
+    unlink((folder() + "/notify").c_str());
 }
 
 TEST_F(State, TagsSetOnOneNodeAreShownByAnotherUntilARestartBringsThoseOfTheConfiguration)

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Machines whose nodes use the card and address that they have (port.spec = udp). */
+#include <unistd.h>
+
+#include "tests/lab/node.h"
+
+namespace lab
+{
+class Machine : public LabTest
+{
+  protected:
+    static constexpr int NODES = 3;
+
+    void prepare() override
+    {
+        build(NODES);
+    }
+
+    void address(int machine, const std::string &what)
+    {
+        net().bash("ip -n \"${LAB}" + std::to_string(machine) + "\" address " + what + " dev eth0");
+    }
+
+    /* Returns a wrapper under which the name "seed" has that address. */
+    Process::Command with_seed_at(const std::string &address)
+    {
+        const std::string hosts = folder() + "/hosts";
+        net().bash("echo '" + address + " seed' >" + hosts);
+        return {"sh", "-c", "mount --bind " + hosts + " /etc/hosts && exec \"$@\"", "sh"};
+    }
+
+    void TearDown() override
+    {
+        unlink((folder() + "/hosts").c_str());
+        LabTest::TearDown();
+    }
+
+    /* Adds a card with the default route and an address that only this machine can use. */
+    void add_way_out(int machine, const std::string &address, const std::string &router)
+    {
+        net().bash(
+            "in=\"ip netns exec ${LAB}" + std::to_string(machine) + "\"\n" +
+            "$in ip link add out type veth peer name host\n"
+            "$in sysctl -qw net.ipv6.conf.out.disable_ipv6=0 net.ipv6.conf.out.accept_dad=0\n"
+            "$in ip link set host up; $in ip link set out up\n"
+            "$in ip address add " +
+            address +
+            " dev out\n"
+            "$in ip route add default via " +
+            router);
+    }
+
+    static testing::AssertionResult is_at(const Node &seer, const std::string &name,
+                                          const std::string &address)
+    {
+        return await(seer.name + " sees " + name + " at " + address, [&] {
+            auto all = seer.members();
+            return all[name].status == "alive" && all[name].address == address + ":7947";
+        });
+    }
+};
+} // namespace lab
