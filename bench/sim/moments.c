@@ -20,7 +20,7 @@ static bool is_network_good(const struct sim_world *w)
     return sim_network_is_all_good(&w->network);
 }
 
-/* Has nothing disturbed the cluster for so long, and has the node been a member for so long? */
+/* For `for_ns`, has nothing disturbed the cluster, and has the node been a member? */
 static bool is_calm(const struct sim_world *w, const struct sim_node *node, uint64_t for_ns)
 {
     return node->state == SIM_NODE_UP && node->joined_ns != SIM_NEVER && !node->was_full &&
@@ -61,7 +61,7 @@ static void check_up(struct sim_world *w, const struct sim_node *viewer,
     }
 }
 
-/* Only a lone crash counts, because nodes doubt many deaths at once. */
+/* Only a lone crash counts, because nodes hold back many deaths at once. */
 static void check_last_crash(struct sim_world *w)
 {
     const struct sim_news_list *crashes = &w->watch.news[SIM_NEWS_CRASH];

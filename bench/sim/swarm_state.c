@@ -31,7 +31,7 @@ static void draw_deletions(struct sim_drawing *d)
                   who, sim_draw_between(d, 1, 40));
 }
 
-/* Keys that nobody touches, beside so many short-lived ones that floors follow each other. */
+/* Keys that nobody touches, beside short-lived ones that cause one floor after the other. */
 static void draw_short_lived(struct sim_drawing *d)
 {
     const uint64_t at_ms = sim_draw_moment(d, 2000);

@@ -49,7 +49,7 @@ void sl_reporter_poll(struct sl_reporter *reporter, uint64_t now_ns, uint64_t ti
 /* Reports everything that is left at once, before the program ends. */
 void sl_reporter_finish(struct sl_reporter *reporter, uint64_t now_ns, uint64_t time_ns);
 
-/* names: the members whose tags this node has waited for in vain; may be empty. */
+/* names: the members whose tags this node has waited for without success; may be empty. */
 void sl_reporter_note_overdue(struct sl_reporter *reporter, const char *names);
 
 __END_DECLS

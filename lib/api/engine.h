@@ -165,7 +165,7 @@ bool sl_engine_zone_is_unreachable(const struct sl_engine *engine, const char *z
                                    size_t zone_bytes);
 /* Does this node still lack the configured tags of the live member in this slot? Any thread. */
 bool sl_engine_is_pending(const struct sl_engine *engine, uint32_t slot);
-/* Has this node waited for them in vain, for SL_TAGS_PATIENCE_NS? Any thread. */
+/* Has this node waited for them without success, for SL_TAGS_PATIENCE_NS? Any thread. */
 bool sl_engine_is_overdue(const struct sl_engine *engine, uint32_t slot);
 /* Counts the changes of tags of live members that are not pending. Any thread. */
 uint64_t sl_engine_tag_changes(const struct sl_engine *engine);

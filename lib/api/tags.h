@@ -18,7 +18,7 @@ struct sl_soft;
 #define SL_TAG_PREFIX        "tag/"
 #define SL_TAG_PREFIX_BYTES  4
 #define SL_TAG_KEY_BYTES_MAX (SL_KEY_BYTES_MAX - SL_TAG_PREFIX_BYTES)
-/* A member is up once a node has its tags. Its claim names so many of them at most. */
+/* Most tags that a claim names. A member is up at a node once that has the named ones. */
 #define SL_TAGS_NAMED_MAX    12
 /* How long a node waits for members' tags, if none of them arrives. */
 #define SL_TAGS_PATIENCE_NS  5000000000ull

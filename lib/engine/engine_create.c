@@ -21,7 +21,7 @@ static uint32_t load_percent(const struct sl_config *c)
 
 /* What the longest key note adds to a cold record. While keys change, all members have a note. */
 #define KEY_NOTE_BYTES 24u
-/* The same for the note of three tags. */
+/* What the note of three tags adds. */
 #define TAG_NOTE_BYTES 18u
 
 /* Room for any name and an IPv6 address; with many members, for a name of 16 bytes and an IPv4

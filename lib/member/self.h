@@ -31,7 +31,7 @@ void sl_self_publish_word(struct sl_engine *e, uint64_t word);
 void sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving);
 /* Claims another key note, in a new incarnation. false: there is no room for the claim now. */
 bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *note);
-/* The same for a tag note. */
+/* Claims another tag note, like sl_self_claim_keys(). */
 bool sl_self_claim_tags(struct sl_engine *e, const struct sl_tag_note *note);
 void sl_self_spread(struct sl_engine *e);
 bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *endpoint);

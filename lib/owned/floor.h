@@ -42,7 +42,7 @@ struct sl_floor {
     struct sl_floor_part *parts;
 };
 
-/* A floor for so many live items has 2^bits parts. Returns the bits. */
+/* A floor for `live_items` has 2^bits parts. Returns the bits. */
 uint32_t sl_floor_bits(uint32_t live_items);
 
 /* Does the floor that this node holds of the item's owner make the item void? */

@@ -85,7 +85,7 @@ void sl_join_state_ended(struct sl_engine *e)
 static void ask_for_state(struct sl_engine *e)
 {
     e->has_view = true;
-    sl_engine_set_phase(e, SL_PHASE_JOINING); /* tells other joiners that this view will do */
+    sl_engine_set_phase(e, SL_PHASE_JOINING); /* shows other joiners that this view will do */
     e->pending.has_waited = false;
     e->sync->join.state_until_ns = e->now_ns + PATIENCE_STATE * e->config.join_retry_min_ns;
     sl_timer_set(&e->timers, &e->join_timer, e->sync->join.state_until_ns);
