@@ -2,6 +2,7 @@
 /* Actions of operators and other programs on a running node. */
 #include <signal.h>
 
+#include <filesystem>
 #include <fstream>
 
 #include "tests/lab/node.h"
@@ -57,6 +58,31 @@ TEST_F(Operator, AProgramOfTheirsFollowsMembers)
         return cluster[0]->ask({"events"})->out().find("dead") != std::string::npos;
     }));
     EXPECT_TRUE(groups("1003 ")) << "routes need a group";
+}
+
+TEST_F(Operator, AProgramOfTheirsSeesNewMembersWithTheirTagsAndChangesOfTags)
+{
+    const std::string hook = folder() + "/hook", list = folder() + "/list";
+    std::ofstream(hook) << "#!/bin/sh\necho $(starling members --up --tag role=web --names) >>"
+                        << list << "\n";
+    std::filesystem::permissions(hook, std::filesystem::perms::owner_all);
+    Node node(net(), 1, "udp"), other(net(), 2, "udp");
+    node.start({"--hook.program=" + hook, "--hook.events=traffic"});
+    const auto lists = [&](const std::string &names) {
+        return await("the hook has listed '" + names + "'", [&] {
+            return net().bash("[ -s " + list + " ] && tail -n 1 " + list + " || true") ==
+                   names + "\n";
+        });
+    };
+    ASSERT_TRUE(lists(""));
+    other.start({"--node.tags=role=web"});
+    EXPECT_TRUE(lists("n2"));
+    ASSERT_TRUE(is_member(other));
+    ASSERT_EQ(other.ask({"tags", "set", "role=cache"})->ends(), 0);
+    EXPECT_TRUE(lists(""));
+    node.crash();
+    std::filesystem::remove(hook);
+    std::filesystem::remove(list);
 }
 
 /* The kernel deletes next hops, and routes over them, when their interface goes down. */

@@ -257,6 +257,21 @@ TEST_F(Remedy, AHigherByteCapLetsAllNewsPass)
     EXPECT_TRUE(node->recovers("state-rate"));
 }
 
+TEST_F(Remedy, TagsThatFindNoRoomAreNamedAndRoomIsMade)
+{
+    first->crash();
+    first->start({"--node.tags=role=web,rack=7"});
+    node->start({"--protocol.max_member_keys=1"});
+    ASSERT_TRUE(node->suffers("tags-missing"));
+    EXPECT_NE(node->trouble("tags-missing").find("not arrived: n1;"), std::string::npos);
+    EXPECT_TRUE(await("it is ready", [&] { return node->phase() == "member"; }));
+    EXPECT_EQ(node->status_of("n1"), "pending");
+    restart({node.get()}, {});
+    EXPECT_TRUE(await("it is ready", [&] { return node->phase() == "member"; }));
+    EXPECT_EQ(node->status_of("n1"), "alive");
+    EXPECT_EQ(node->trouble("tags-missing"), "");
+}
+
 TEST_F(Remedy, MemoryThatMayNotBeLockedIsNamedAndALimitRaised)
 {
     auto start = [&](const std::string &limit) {

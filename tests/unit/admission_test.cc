@@ -109,7 +109,7 @@ TEST_F(Admission, OfASmallTableSecondHandMembersMayFillAFewPlaces)
 
 TEST_F(Admission, AStrangerFillsAShareOfTheColdRecordsAtMost)
 {
-    member_record_bytes = 64;
+    member_record_bytes = 64 - 18; // room for a tag note comes on top
     start();
     std::string zone(SL_ZONE_BYTES_MAX, 'x');
     report(stranger, 0, 80, zone);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Floors end the keys that are gone, and touch no other.
+#include "lib/api/soft_state.h"
+#include "lib/feed/watch.h"
 #include "tests/unit/soft_fixture.h"
 
 class Floors : public SoftCluster
@@ -127,6 +129,29 @@ TEST_F(Floors, AKeyForWhichItsPartHasNoRoomStays)
     EXPECT_EQ(items(2), crowded.size() + 4);
     for (const std::string &name : crowded)
         EXPECT_TRUE(all_read(1, name, "v")) << name;
+}
+
+TEST_F(Floors, AWatcherGetsNoChangeOfAKeyThatIsOnlyWrittenAgain)
+{
+    std::vector<uint64_t> ring(sl_broadcast_bytes(SL_WATCH_BITS) / 8 + 1);
+    sl_watch watch = {};
+    watch.ring = sl_broadcast_init(ring.data(), SL_WATCH_BITS, nullptr);
+    ASSERT_TRUE(sl_watch_open(sl_engine_watches(cluster.node(2).engine), &watch));
+    const auto changes_after = [&](const std::string &value, uint64_t ttl_ns) {
+        sl_node_change change;
+        int count = 0;
+        EXPECT_EQ(set(1, "route", value, ttl_ns), 0);
+        EXPECT_TRUE(settle());
+        while (sl_watch_next(&watch, &change))
+            count++;
+        return count;
+    };
+    EXPECT_EQ(changes_after("a", 0), 1);
+    EXPECT_EQ(changes_after("a", 0), 0);
+    EXPECT_EQ(changes_after("b", 0), 1);
+    EXPECT_EQ(changes_after("b", 600 * kS), 1);
+    EXPECT_EQ(changes_after("b", 0), 1);
+    sl_watch_close(sl_engine_watches(cluster.node(2).engine), &watch);
 }
 
 TEST(FloorPart, IsRefusedUnlessItHasWholeMarksAndAnIndexWithinItsBits)
