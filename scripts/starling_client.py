@@ -20,7 +20,8 @@ TYPES = ("alive suspect dead left updated forgotten accused joined self-left con
 LAYOUTS = {  # fields by name and format of Python's module struct, which aligns them as C does; x is a byte that is left out
     "control_hello": "magic:I version:I pid:I life:I",
     "member_info": "id:Q word:Q accuser_id:Q v4_ip:16s v4_port:H2x v6_ip:16s v6_port:H2x second_ip:16s second_port:H2x refused:I "
-                   "status:B service:B revoked:B up:B tags_are_cut:B self:B indirect:B path_a:B path_b:B14x name:64s zone:64s accuser:64s tags:257s",
+                   "status:B service:B revoked:B up:B tags_are_cut:B self:B indirect:B path_a:B path_b:B2x version:12s "
+                   "name:64s zone:64s accuser:64s tags:257s",
     "node_info": "uptime_ns:Q view_hash:Q last_event:Q revocation:Q phase:I alive:I suspect:I dead:I left:I removed:I revoked:I "
                  "unreachable:I pending:I maintenance:I draining:I max_members:I workers:I trouble_count:I cluster:64s profile:8s port:64s version:16s link:8s "
                  "second_port:64s second_link:8s security:80s revocation_reason:240s",

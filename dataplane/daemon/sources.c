@@ -65,6 +65,7 @@ static void count_members(struct sl_daemon *d)
 {
     sl_census_poll(&d->context.inspection.census, &d->runtime, d->node.submit, d->node.context);
     sl_reporter_note_overdue(&d->reporter, d->context.inspection.census.overdue);
+    sl_setup_watch_report(&d->context.inspection.census.setup, &d->reporter.troubles);
 }
 
 static void take_signals(struct sl_daemon *d)

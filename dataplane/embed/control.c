@@ -75,6 +75,7 @@ static void tick(struct sl_source *source, short ready)
     else
         sl_census_poll(&c->inspection.census, &c->dpdk->runtime, post, &c->dpdk->changes);
     sl_reporter_note_overdue(&c->reporter, c->inspection.census.overdue);
+    sl_setup_watch_report(&c->inspection.census.setup, &c->reporter.troubles);
 }
 
 /* ---- the serving thread ---- */

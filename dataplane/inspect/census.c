@@ -57,22 +57,26 @@ static void name_overdue(struct sl_census *c, const struct sl_cold *cold)
                  cold->name_bytes, cold->text);
 }
 
-static void count(struct sl_census *c, const struct sl_engine *engine)
+static void count(struct sl_census *c, const struct sl_engine *engine,
+                  const struct sl_setup_note *own)
 {
     struct sl_view_range range;
     struct sl_view_item item;
     uint64_t up = sl_engine_tag_changes(engine);
     c->overdue[0] = '\0';
     memset(c->by_status, 0, sizeof(c->by_status));
+    memset(&c->setup, 0, sizeof(c->setup));
     sl_view_range_begin(&range, sl_engine_view(engine), 0, UINT64_MAX);
     while (sl_view_range_next(&range, &item)) {
         const enum sl_member_status status = sl_census_status(engine, &item);
+        const struct sl_identity identity = sl_cold_identity(item.cold);
         c->by_status[status]++;
         if (status == SL_STATUS_PENDING && sl_engine_is_overdue(engine, item.slot))
             name_overdue(c, item.cold);
+        if (sl_word_is_live(item.word))
+            sl_setup_watch_compare(&c->setup, own, &identity);
         if (status > SL_STATUS_SUSPECT)
             continue;
-        const struct sl_identity identity = sl_cold_identity(item.cold);
         const struct sl_endpoint second = sl_cold_second(item.cold);
         up +=
             mix_endpoint(mix_endpoint(mix_endpoint(item.id, &identity.v4), &identity.v6), &second);
@@ -90,7 +94,7 @@ void sl_census_take(struct sl_census *c, struct sl_runtime *runtime)
         return;
     c->generation = generation;
     urcu_qsbr_thread_online();
-    count(c, engine);
+    count(c, engine, &runtime->setup);
     urcu_qsbr_thread_offline();
     c->due_ns = now_ns + 1 + sl_clock_rest_ns(sl_clock_now(&runtime->clock) - now_ns);
 }

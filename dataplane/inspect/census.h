@@ -7,6 +7,7 @@
  * between. An event also follows when this node's link is back, because the kernel forgets next
  * hops and routes over a link that is down. Control thread.
  */
+#include "dataplane/report/setup_watch.h"
 #include "dataplane/runtime/runtime.h"
 #include "lib/api/node_access.h"
 
@@ -23,6 +24,7 @@ struct sl_census {
     uint32_t link_ups; /* how often this node's link had come back at the last event */
     uint64_t event_ns; /* earliest time of the next event */
     char overdue[100]; /* names of members whose tags have not come, as many as fit */
+    struct sl_setup_watch setup; /* live members whose settings differ */
 };
 
 /* Returns the member's status as users see it. The thread must be RCU-online. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/inspect/inspection_private.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
 
@@ -68,6 +69,14 @@ static void paths_fill(const struct sl_engine *engine, struct sl_member_info *m)
 }
 
 /* The thread must be RCU-online. */
+static void version_fill(struct sl_member_info *m, const struct sl_identity *identity)
+{
+    const struct sl_setup_note note = sl_identity_setup_note(identity);
+    const uint8_t *v = note.version;
+    if ((v[0] | v[1] | v[2]) != 0)
+        snprintf(m->version, sizeof(m->version), "%u.%u.%u", v[0], v[1], v[2]);
+}
+
 static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
                         const struct sl_view_item *item)
 {
@@ -81,6 +90,7 @@ static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
     m->second = sl_cold_second(item->cold);
     m->self = item->id == sl_engine_self_id(engine);
     copy_text(m->name, sizeof(m->name), identity.name, identity.name_bytes);
+    version_fill(m, &identity);
     m->tags_are_cut =
         !sl_tags_read(sl_engine_soft(engine), m->id, sl_clock_now(&n->runtime->clock), m->tags);
     if (identity.zone_bytes > 0)

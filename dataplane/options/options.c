@@ -197,6 +197,7 @@ static int understand_all(struct loader *l)
             sl_config_derive(config); /* sees what was set so far; later keys may overrule it */
         error = understand(l, row);
     }
+    sl_config_note_setup(config);
     return error;
 }
 

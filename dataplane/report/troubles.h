@@ -30,6 +30,7 @@ __BEGIN_DECLS
     X(SWAPPED, "planes-swapped", ERROR)        /* its plane a is the members' plane b */           \
     X(PATH, "path-short", WARNING)             /* long frames to a zone vanish */                  \
     X(OTHER_CLUSTER, "other-cluster", WARNING) /* frames of another cluster come in */             \
+    X(SETTINGS, "settings-differ", WARNING)    /* a member has another profile, or the like */     \
     X(BYTE_CAP, "byte-cap", WARNING)         /* frames are not sent, because the cap is reached */ \
     X(TAGS_MISSING, "tags-missing", WARNING) /* members are not up, for lack of their tags */      \
     X(STATE_RATE, "state-rate", WARNING)     /* members write more than the cap carries */         \

@@ -7,6 +7,7 @@
 #include "lib/api/credentials.h"
 #include "lib/api/key_note.h"
 #include "lib/api/limits.h"
+#include "lib/api/setup_note.h"
 #include "lib/starling/endpoint.h"
 
 struct sl_near_config;      /* fast_neighbours.h */
@@ -44,6 +45,9 @@ struct sl_config {
     struct sl_endpoint second, bound_second;
 
     struct sl_key_note keys; /* those that the host has at the start; see sl_engine_note_keys() */
+
+    uint8_t profile_number;     /* as in a setup note (lib/wire/WIRE.md) */
+    struct sl_setup_note setup; /* from sl_config_note_setup(); all 0: claims have no such note */
 
     /* Not NULL: this node signs what it says, and refuses what other members have not signed.
      * Constant, and outlives the engine. */

@@ -89,7 +89,8 @@ struct sl_member_info {
     uint8_t revoked;           /* by the authority: no member accepts anything from it */
     SL_MEMBER_FLAGS(SL_MEMBER_FLAG_FIELD)
     uint8_t paths[SL_PLANES]; /* enum sl_path_state: from the node that answers, in each plane */
-    uint8_t reserved[14];
+    uint8_t reserved[2];
+    char version[12]; /* of its program, such as 1.0.2; empty: not known */
     char name[SL_NAME_BYTES_MAX + 1];
     char zone[SL_ZONE_BYTES_MAX + 1];    /* never empty: "default" */
     char accuser[SL_NAME_BYTES_MAX + 1]; /* empty: none, or its name was not known */

@@ -129,12 +129,29 @@ int sl_profile_load(struct sl_config *c, const char *profile)
         if (strcmp(profile, profiles[i].name) != 0)
             continue;
         memset(c, 0, sizeof(*c));
+        c->profile_number = (uint8_t)(i + 1);
         load_common(c);
         profiles[i].load(c);
         sl_config_derive(c);
         return 0;
     }
     return -EINVAL;
+}
+
+/* 251 is a prime, so a value keeps its digest only rarely when it is doubled or multiplied by 10.
+ */
+static uint8_t digest(uint64_t value)
+{
+    return (uint8_t)(1 + value % 251);
+}
+
+void sl_config_note_setup(struct sl_config *c)
+{
+    uint8_t *version = c->setup.version;
+    (void)sscanf(SL_VERSION, "%hhu.%hhu.%hhu", &version[0], &version[1], &version[2]);
+    c->setup.digests[SL_SETUP_PROFILE] = c->profile_number;
+    c->setup.digests[SL_SETUP_MAX_PAUSE] = digest(c->max_pause_ns);
+    c->setup.digests[SL_SETUP_FRAME_BYTES] = digest(c->frame_bytes);
 }
 
 enum unit { COUNT, TIME };

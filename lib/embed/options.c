@@ -118,6 +118,7 @@ static int configure(const struct sl_node_options *o, struct sl_config *c,
         c->max_pause_ns = o->max_pause_ns;
         sl_config_derive(c);
     }
+    sl_config_note_setup(c);
     c->ownership = o->ownership;
     if (o->ownership != NULL && o->ownership->read_clock == NULL)
         return sl_node_refuse(why,

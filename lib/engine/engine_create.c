@@ -20,9 +20,11 @@ static uint32_t load_percent(const struct sl_config *c)
 }
 
 /* What the longest key note adds to a cold record. While keys change, all members have a note. */
-#define KEY_NOTE_BYTES 24u
+#define KEY_NOTE_BYTES   24u
 /* What the note of three tags adds. */
-#define TAG_NOTE_BYTES 18u
+#define TAG_NOTE_BYTES   18u
+/* What a setup note adds. */
+#define SETUP_NOTE_BYTES 8u
 
 /* Room for any name and an IPv6 address; with many members, for a name of 16 bytes and an IPv4
  * address. Signatures and notes come on top. */
@@ -31,7 +33,8 @@ static uint32_t member_record_bytes(const struct sl_engine *e)
     const struct sl_config *c = &e->config;
     const uint32_t more_bytes = (e->evidence.keeps_signatures ? SL_COLD_SIGNED_BYTES : 0) +
                                 (c->keys.count > 0 ? KEY_NOTE_BYTES : 0) +
-                                (c->max_keys > 0 ? TAG_NOTE_BYTES : 0);
+                                (c->max_keys > 0 ? TAG_NOTE_BYTES : 0) +
+                                (c->setup.digests[SL_SETUP_PROFILE] != 0 ? SETUP_NOTE_BYTES : 0);
     if (c->member_record_bytes != 0)
         return c->member_record_bytes + more_bytes;
     return (c->max_members > SL_MEMBERS_MANY ? 40 : 128) + more_bytes;

@@ -25,6 +25,7 @@ static uint8_t write_fields(struct sl_engine *e, bool is_not_serving)
     uint8_t bytes = sl_fields_write_second(fields, &e->config.second);
     bytes += sl_fields_write_key_note(fields + bytes, &e->config.keys);
     bytes += sl_fields_write_tag_note(fields + bytes, &e->member->tags);
+    bytes += sl_fields_write_setup_note(fields + bytes, &e->config.setup);
     if (SL_ABILITIES != 0) {
         const char abilities[] = {SL_FIELD_ABILITIES, 1, SL_ABILITIES};
         memcpy(fields + bytes, abilities, sizeof(abilities));

@@ -154,6 +154,25 @@ uint8_t sl_fields_write_tag_note(char *out, const struct sl_tag_note *note)
     return (uint8_t)(6 + 4 * note->count);
 }
 
+struct sl_setup_note sl_identity_setup_note(const struct sl_identity *identity)
+{
+    const uint8_t *field = find_field(identity, SL_FIELD_SETUP);
+    struct sl_setup_note note = {0};
+    if (field != NULL)
+        memcpy(&note, field + 2, field[1] < sizeof(note) ? field[1] : sizeof(note));
+    return note;
+}
+
+uint8_t sl_fields_write_setup_note(char *out, const struct sl_setup_note *note)
+{
+    if (note->digests[SL_SETUP_PROFILE] == 0)
+        return 0;
+    out[0] = SL_FIELD_SETUP;
+    out[1] = sizeof(*note);
+    memcpy(out + 2, note, sizeof(*note));
+    return 2 + sizeof(*note);
+}
+
 static struct sl_endpoint second_of(const uint8_t *value, uint8_t bytes)
 {
     struct sl_endpoint second = {.port = 0};

@@ -7,6 +7,7 @@
 
 #include "lib/api/credentials.h"
 #include "lib/api/key_note.h"
+#include "lib/api/setup_note.h"
 #include "lib/api/tags.h"
 #include "lib/starling/endpoint.h"
 
@@ -43,6 +44,8 @@ struct sl_signed {
 #define SL_FIELD_KEYS        4
 /* A field with a tag note: `since`, then `ids_high`, 4 bytes each. */
 #define SL_FIELD_TAGS        5
+/* A field with a struct sl_setup_note. */
+#define SL_FIELD_SETUP       6
 
 /* The tags without which a member is not up. */
 struct sl_tag_note {
@@ -88,6 +91,11 @@ uint8_t sl_fields_write_key_note(char *out, const struct sl_key_note *note);
 struct sl_tag_note sl_identity_tag_note(const struct sl_identity *identity);
 /* Writes the field of a tag note, unless that names no tag. Returns its bytes. */
 uint8_t sl_fields_write_tag_note(char *out, const struct sl_tag_note *note);
+
+/* The setup note of a valid identity. Bytes that the member has not sent are 0. */
+struct sl_setup_note sl_identity_setup_note(const struct sl_identity *identity);
+/* Writes the field of a setup note, unless that is empty. Returns its bytes. */
+uint8_t sl_fields_write_setup_note(char *out, const struct sl_setup_note *note);
 
 /* At least one endpoint, and lengths within their limits: what a writer of records needs. */
 bool sl_identity_fits(const struct sl_identity *identity);

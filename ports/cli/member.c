@@ -108,6 +108,7 @@ json_t *sl_member_json(const struct sl_member_info *m)
         m->accuser[0] != '\0' ? sl_text_json(m->accuser) : json_null(), "service",
         sl_service_name((enum sl_service)m->service), "refused_records", (json_int_t)m->refused);
     json_object_set_new(member, "paths", paths_json(m));
+    json_object_set_new(member, "version", sl_text_json(m->version));
 #define ADD_FLAG(name, help) json_object_set_new(member, #name, json_boolean(m->name));
     SL_MEMBER_FLAGS(ADD_FLAG)
 #undef ADD_FLAG

@@ -54,7 +54,7 @@ static void join_tags(char out[JOINED_BYTES], const struct sl_member_info *m)
 
 /* Columns that are shown only if they have content. */
 struct rare {
-    bool accusers, refusals, tags, paths;
+    bool versions, accusers, refusals, tags, paths;
 };
 
 static void add_path(struct sl_cli_table *table, const struct sl_endpoint *at, uint8_t state)
@@ -85,6 +85,8 @@ static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
         sl_cli_table_add(table, NULL, "%s", endpoint);
     }
     sl_cli_table_add(table, NULL, "%s", m->zone);
+    if (rare->versions)
+        sl_cli_table_add(table, NULL, "%s", m->version);
     if (rare->accusers && m->accuser_id != 0 && m->accuser[0] == '\0')
         sl_cli_table_add(table, NULL, "%016" PRIx64, m->accuser_id);
     else if (rare->accusers)
@@ -107,9 +109,12 @@ static int print_table(const struct sl_cli *cli, const struct sl_member_list *me
         headings[columns++] = "PLANE B";
     headings[columns++] = "ZONE";
     for (size_t i = 0; i < members->count; i++) {
+        rare.versions |= strcmp(members->all[i].version, members->all[0].version) != 0;
         rare.accusers |= members->all[i].accuser_id != 0;
         rare.refusals |= members->all[i].refused > 0;
     }
+    if (rare.versions)
+        headings[columns++] = "VERSION";
     if (rare.accusers)
         headings[columns++] = "ACCUSED BY";
     if (rare.refusals)

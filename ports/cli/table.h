@@ -3,7 +3,7 @@
 /* Columns on a terminal. */
 #include <stdint.h>
 
-#define SL_CLI_TABLE_COLUMNS_MAX 9
+#define SL_CLI_TABLE_COLUMNS_MAX 10
 
 struct sl_cli_table; /* opaque */
 

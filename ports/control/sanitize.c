@@ -24,6 +24,7 @@ void sl_control_sanitize_member(struct sl_member_info *member)
         member->service = SL_SERVICE_SERVING;
     if (member->status >= SL_STATUS_COUNT)
         member->status = SL_STATUS_UNREACHABLE;
+    END(member->version);
     END(member->name);
     END(member->zone);
     END(member->tags);

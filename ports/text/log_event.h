@@ -86,6 +86,7 @@ __BEGIN_DECLS
     X(TROUBLE_ZONE, 209, "trouble-zone-unreachable")                                        \
     X(TROUBLE_PATH, 210, "trouble-path-short")                                              \
     X(TROUBLE_OTHER_CLUSTER, 211, "trouble-other-cluster")                                  \
+    X(TROUBLE_SETTINGS, 272, "trouble-settings-differ")                                     \
     X(TROUBLE_BYTE_CAP, 212, "trouble-byte-cap")                                            \
     X(TROUBLE_STATE_RATE, 270, "trouble-state-rate")                                        \
     X(TROUBLE_OVERLOAD, 213, "trouble-overload")                                            \

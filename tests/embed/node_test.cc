@@ -289,6 +289,32 @@ TEST(EmbeddedNode, ReportsEveryDeathOfAMemberThatDiesAgainAndAgain)
     EXPECT_EQ(4u, a.Count(SL_EVENT_MEMBER_DEAD, "c"));
 }
 
+/* The field is described in lib/wire/WIRE.md. Daemons compare it with their own settings. */
+TEST(EmbeddedNode, ClaimsItsSettingsInASetupNote)
+{
+    struct Recorder : Host {
+        using Host::Host;
+        void Send(const void *frame, size_t bytes, const struct sl_endpoint *to) override
+        {
+            sent.append(static_cast<const char *>(frame), bytes);
+            Host::Send(frame, bytes, to);
+        }
+        std::string sent;
+    };
+    Network network;
+    Host a(network, "a", 1);
+    Recorder b(network, "b", 2);
+    b.options.profile = "wan";
+    b.options.max_pause_ns = 251 * 1000000 + 6;
+    b.options.frame_bytes = 4 * 251 + 8;
+    a.Start();
+    b.Start({&a});
+    ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
+    const size_t at = b.sent.find("b\6\6");
+    ASSERT_NE(at, std::string::npos);
+    EXPECT_EQ(b.sent.substr(at + 6, 3), std::string({2, 1 + 6, 1 + 8}));
+}
+
 /* The embedder's function may call the node, which must not call it again meanwhile. */
 TEST(EmbeddedNode, CanBeCalledWhileItReports)
 {

@@ -213,6 +213,28 @@ TEST_F(Remedy, NodesWhoseTableIsFullTakeAllMembersOnceItIsLarger)
     }
 }
 
+TEST_F(Remedy, NodesWhoseSettingsDifferNameMemberAndKeyUntilTheyAreEqual)
+{
+    const auto names = [](Node &at, const std::string &member, const std::string &key) {
+        const std::string text = "member '" + member + "' and this node differ in " + key;
+        return await(text,
+                     [&] { return at.trouble("settings-differ").find(text) != std::string::npos; });
+    };
+    node->start();
+    for (const std::string setting :
+         {"cluster.profile=wan", "protocol.max_pause=7s", "protocol.frame_bytes=900"}) {
+        const std::string key = setting.substr(0, setting.find('='));
+        ASSERT_TRUE(joins());
+        restart({node.get()}, {"--" + setting});
+        EXPECT_TRUE(names(*first, "n2", key));
+        EXPECT_TRUE(names(*node, "n1", key));
+    }
+    restart({node.get()}, {});
+    EXPECT_TRUE(joins());
+    EXPECT_TRUE(first->recovers("settings-differ"));
+    EXPECT_TRUE(first->says({"members", "--json", "--name", "n2"}, "\"" SL_VERSION "\""));
+}
+
 TEST_F(Remedy, WhereLongFramesVanishAllNodesSendShorterOnes)
 {
     net().bash("lab_chain long\n"

@@ -26,7 +26,7 @@ function member(i, zones) {
       zone: zones[i % zones.length],
     },
     ...{ tags, tags_text: `role=${tags.role}`, tags_are_cut: false, accuser: null, accuser_name: null },
-    ...{ self: i === 0, up: true, indirect: false, service: "serving", refused_records: 0 },
+    ...{ self: i === 0, up: true, indirect: false, service: "serving", refused_records: 0, version: "0.1.0" },
   };
 }
 

@@ -341,6 +341,20 @@ TEST_F(Cli, OnlyMembersThatTrafficMayGoToAreUp)
         << out_;
 }
 
+TEST_F(Cli, MembersHaveAColumnOfVersionsIfTheseDiffer)
+{
+    for (const char *name : {"new", "old", "older"}) {
+        fake_.add_member(name, SL_ALIVE);
+        strcpy(fake_.members.back().version, name[0] == 'n' ? "2.0.13" : "1.0.13");
+    }
+    serve();
+    ASSERT_EQ(run({"members"}), 0) << err_;
+    for (const char *text : {"VERSION", "2.0.13", "1.0.13"})
+        EXPECT_NE(out_.find(text), std::string::npos) << out_;
+    ASSERT_EQ(run({"members", "--name", "old*"}), 0) << err_;
+    EXPECT_EQ(out_.find("VERSION"), std::string::npos) << out_;
+}
+
 TEST_F(Cli, MembersThatAreUpAreNotListedByANodeThatStillJoins)
 {
     fake_.add_member("well", SL_ALIVE);

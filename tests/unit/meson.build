@@ -116,6 +116,7 @@ unit_sources = files(
   'round_trip_test.cc',
   'room_test.cc',
   'rumours_test.cc',
+  'setup_note_test.cc',
   'stall_test.cc',
   'suspicion_test.cc',
   'state_sync_cost_test.cc',
@@ -159,7 +160,7 @@ endforeach
 control_tests = executable('control-tests',
   files('address_lock_test.cc', 'authority_watch_test.cc', 'cli_aggregate_test.cc', 'cli_bfd_test.cc', 'cli_capture_test.cc', 'cli_cert_test.cc', 'cli_event_test.cc', 'cli_exec_test.cc', 'cli_facts_test.cc', 'cli_keys_test.cc', 'cli_members_test.cc', 'cli_neighbours_test.cc', 'cli_reload_test.cc', 'clock_rate_test.cc', 'cli_show_test.cc', 'cli_state_test.cc', 'cli_stats_test.cc', 'cli_test.cc', 'cli_top_test.cc', 'completion_test.cc',
     'config_file_test.cc', 'credential_test.cc', 'control_socket_test.cc',
-    'certificate_watch_test.cc', 'control_answers_test.cc', 'control_command_test.cc', 'control_state_test.cc', 'control_test.cc', 'key_file_test.cc', 'key_watch_test.cc', 'lock_file_test.cc', 'log_event_test.cc', 'log_test.cc', 'loop_test.cc', 'machine_address_test.cc', 'options_error_test.cc', 'options_planes_test.cc', 'options_test.cc', 'packet_opener_test.cc', 'reporter_test.cc', 'unreached_test.cc', 'seed_watch_test.cc', 'service_report_test.cc', 'service_test.cc', 'signing_watch_test.cc', 'socket_file_test.cc', 'troubles_test.cc', 'vm_clock_test.cc'),
+    'certificate_watch_test.cc', 'control_answers_test.cc', 'control_command_test.cc', 'control_state_test.cc', 'control_test.cc', 'key_file_test.cc', 'key_watch_test.cc', 'lock_file_test.cc', 'log_event_test.cc', 'log_test.cc', 'loop_test.cc', 'machine_address_test.cc', 'options_error_test.cc', 'options_planes_test.cc', 'options_test.cc', 'packet_opener_test.cc', 'reporter_test.cc', 'unreached_test.cc', 'seed_watch_test.cc', 'service_report_test.cc', 'service_test.cc', 'setup_watch_test.cc', 'signing_watch_test.cc', 'socket_file_test.cc', 'troubles_test.cc', 'vm_clock_test.cc'),
   dependencies: [dep_options, dep_jansson, gtest], kwargs: test_program)
 test('control', control_tests, depends: [starling_cli, bash_completion, zsh_completion], protocol: 'gtest', suite: 'unit', timeout: 300)
 

@@ -20,6 +20,7 @@ function facts(member) {
     ["Accused by", member.accuser_name ? name(member.accuser_name) : member.accuser],
     ["Service", member.service],
     ["Zone", visible(member.zone)],
+    ["Version", member.version || null],
     ["Address", visible(member.address4 ?? member.address)],
     ["IPv6 address", member.address6 ? visible(member.address6) : null],
     ...(member.paths ?? []).map((path) => [`Plane ${visible(path.plane)}`, visible(`${path.state}, at ${path.address}`)]),
