@@ -286,9 +286,10 @@ const struct sl_option sl_option_table[] = {
          "Room for the keys and values of one member. At least 64 bytes for each of "
          "max_member_keys."),
     KNOB(NUMBER, "max_events", max_events,
-         "Most user events that this node holds, of all members together. It holds each for ten "
-         "minutes; one member may use a quarter of the room. 0: this node neither sends nor "
-         "reports user events."),
+         "Most user events that this node holds, of all members together, with 128 bytes of room "
+         "for each. It holds each for ten "
+         "minutes. It sends no more once half of the room is used, or an eighth by its own events. "
+         "0: this node neither sends nor reports user events."),
     KNOB(NUMBER, "max_facts", max_facts,
          "Most hard facts of the authority, such as revocations, that this node holds."),
     KNOB(DURATION, "probe_period", probe_period_ns,

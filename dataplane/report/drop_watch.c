@@ -102,6 +102,12 @@ static const struct rule rules[SL_DROP_COUNT] = {
     /* A cold record may be free a moment later. */
     [SL_DROP_MEMBER_RECORDS_FULL] = {SL_TROUBLE_TABLE_FULL, true, "", TABLE_FULL_TEXT,
                                      TABLE_FULL_ADVICE},
+    [SL_DROP_STATE_FULL] =
+        {SL_TROUBLE_STATE_FULL, false, "",
+         "keys, events or facts find no room at this node, so it may miss them",
+         "`starling members` shows whose (REFUSED); write less, or raise max_events, max_keys, "
+         "state_bytes, max_member_keys, member_state_bytes or max_facts in [protocol] on all "
+         "nodes, and restart them one by one"},
     [SL_DROP_BYTE_CAP] = {SL_TROUBLE_BYTE_CAP, false, "",
                           "frames are held back, because the byte cap is reached",
                           "see which class fills it (`starling stats`); if this lasts, raise "

@@ -34,6 +34,7 @@ __BEGIN_DECLS
     X(BYTE_CAP, "byte-cap", WARNING)         /* frames are not sent, because the cap is reached */ \
     X(TAGS_MISSING, "tags-missing", WARNING) /* members are not up, for lack of their tags */      \
     X(STATE_RATE, "state-rate", WARNING)     /* members write more than the cap carries */         \
+    X(STATE_FULL, "state-full", WARNING)     /* keys or events of members are refused */           \
     X(OVERLOAD, "overload", WARNING)         /* frames are lost inside this node */                \
     X(LOG_LOST, "log-lost", WARNING)         /* stderr does not take lines */                      \
     X(ALONE, "alone", ERROR)                 /* all others have died, or this node is cut off */   \

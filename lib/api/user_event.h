@@ -5,7 +5,8 @@
  * of type USER (engine_event.h). Each has a Lamport time: greater than that of every event that its
  * sender had seen (Lamport 1978). Members remember an event for SL_USER_EVENT_KEPT_NS, so a member
  * that was out of reach for a shorter time gets it afterwards. A member that joins does not report
- * events from before.
+ * events from before. Senders use only half of the room that receivers have. If many members send
+ * much at once, a receiver may still lack room: it counts SL_DROP_STATE_FULL then.
  */
 #include <stdint.h>
 

@@ -20,7 +20,7 @@ static void load_common(struct sl_config *c)
     c->max_rumours = 4096;
     c->max_suspicions = 1024;
     c->frame_bytes = SL_FRAME_BYTES;
-    c->max_events = 4096;
+    c->max_events = 8192; /* senders use half of them */
     c->max_facts = 4096;
     c->fresh_ns = 5 * S;
     c->stale_ns = 60 * S;

@@ -23,6 +23,11 @@
 /* One member may own at most 1/MEMBER_SHARE of all events. */
 #define MEMBER_SHARE 4
 
+/* A node sends only while it uses at most 1/SENDER_SHARE of each limit. Receivers need the rest for
+ * events that other members send at the same time, and for those that they forget a little later.
+ */
+#define SENDER_SHARE 2
+
 static void report(struct sl_engine *e, const struct sl_owned_cold *cold)
 {
     const uint8_t *value = (const uint8_t *)cold->text + cold->key_bytes;
@@ -122,6 +127,26 @@ static int check(const struct sl_engine *e, const struct sl_user_event *event, u
     return sl_user_event_check(event, bytes);
 }
 
+/* Returns 0 if this node may send an event whose key and value have `bytes` bytes; else -errno. */
+static int check_room(const struct sl_engine *e, const struct sl_owned *o, uint32_t bytes)
+{
+    const struct sl_owned_config *c = &o->config;
+    const uint32_t own_items = o->owners[e->self_slot].item_count + 1;
+    const uint32_t own_bytes = o->owners[e->self_slot].bytes + bytes;
+    const uint64_t all_items = o->store.totals.item_count + 1;
+    const uint64_t all_bytes = o->text_bytes + bytes + all_items * sizeof(struct sl_owned_cold);
+    if (own_items > c->max_items_each / SENDER_SHARE || own_bytes > c->bytes_each / SENDER_SHARE)
+        return -EDQUOT;
+    /* A few busy members must not silence all others. Receivers have extra room for these, too. */
+    const bool has_little =
+        own_items <= SL_OWNED_LITTLE_ITEMS && own_bytes <= SL_OWNED_LITTLE_BYTES;
+    const uint32_t more = has_little ? SL_OWNED_LITTLE_SHARE : UINT32_MAX;
+    if (all_items > c->max_items / SENDER_SHARE + c->max_items / more ||
+        all_bytes > c->bytes / SENDER_SHARE + c->bytes / more)
+        return -ENOSPC;
+    return 0;
+}
+
 int sl_user_event_send(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
     const struct sl_user_event *event = arguments;
@@ -147,5 +172,6 @@ int sl_user_event_send(struct sl_engine *e, uint64_t now_ns, const void *argumen
         .has_ttl = true,
         .text = (const char *)text,
     };
-    return sl_own_set(e, o, &r);
+    error = check_room(e, o, (uint32_t)r.key_bytes + r.value_bytes);
+    return error ? error : sl_own_set(e, o, &r);
 }

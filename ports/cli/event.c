@@ -18,11 +18,11 @@ static const char *refusal(int error)
         return "it has sent the most events that one member may send in ten minutes; try again "
                "later, or raise protocol.max_events of all nodes";
     case ENOSPC:
-        return "all members together have sent as many events as it remembers, each for ten "
-               "minutes; try again later, or raise its protocol.max_events";
+        return "all members together have sent the most events that they may send in ten "
+               "minutes; try again later, or raise protocol.max_events of all nodes";
     case EAGAIN:
         return "it is busy, or has no room for the payload now; try again, send a shorter one, or "
-               "raise its protocol.max_events";
+               "raise protocol.max_events of all nodes";
     case EMSGSIZE:
         return "name and payload do not fit its frames; send a shorter payload, or raise "
                "protocol.frame_bytes";

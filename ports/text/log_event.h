@@ -89,6 +89,7 @@ __BEGIN_DECLS
     X(TROUBLE_SETTINGS, 272, "trouble-settings-differ")                                     \
     X(TROUBLE_BYTE_CAP, 212, "trouble-byte-cap")                                            \
     X(TROUBLE_STATE_RATE, 270, "trouble-state-rate")                                        \
+    X(TROUBLE_STATE_FULL, 271, "trouble-state-full")                                        \
     X(TROUBLE_OVERLOAD, 213, "trouble-overload")                                            \
     X(TROUBLE_LOG_LOST, 214, "trouble-log-lost")                                            \
     X(TROUBLE_ALONE, 215, "trouble-alone")                                                  \

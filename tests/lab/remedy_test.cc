@@ -294,6 +294,25 @@ TEST_F(Remedy, TagsThatFindNoRoomAreNamedAndRoomIsMade)
     EXPECT_EQ(node->trouble("tags-missing"), "");
 }
 
+TEST_F(Remedy, ANodeWithoutRoomForEventsOrKeysSaysSoUntilItsLimitsAreRaised)
+{
+    node->start({SOON, "--protocol.max_events=8"});
+    ASSERT_TRUE(joins());
+    EXPECT_EQ(first->ask({"event", "deploy", std::string(500, 'p')})->ends(), 0);
+    EXPECT_TRUE(node->suffers("state-full"));
+    restart({node.get()}, {SOON, "--protocol.max_member_keys=2"});
+    ASSERT_TRUE(joins());
+    EXPECT_EQ(first->ask({"event", "scale", std::string(500, 'p')})->ends(), 0);
+    EXPECT_TRUE(node->says({"events", "--user"}, "scale"));
+    EXPECT_EQ(node->trouble("state-full"), "");
+    set_values(*first, 5);
+    EXPECT_TRUE(node->suffers("state-full"));
+    restart({node.get()}, {SOON});
+    for (const char *key : {"k0", "k1", "k2", "k3", "k4"})
+        EXPECT_TRUE(node->says({"state"}, key));
+    EXPECT_EQ(node->trouble("state-full"), "");
+}
+
 TEST_F(Remedy, MemoryThatMayNotBeLockedIsNamedAndALimitRaised)
 {
     auto start = [&](const std::string &limit) {

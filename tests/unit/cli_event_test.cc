@@ -80,7 +80,7 @@ TEST_F(CliEvent, ARefusalIsAboutEventsAndNotAboutKeys)
 {
     const std::pair<int, std::string> refusals[] = {
         {-EDQUOT, "the most events that one member may send"},
-        {-ENOSPC, "as many events as it remembers"},
+        {-ENOSPC, "all members together have sent the most events"},
         {-EMSGSIZE, "send a shorter payload"},
         {-EOPNOTSUPP, "set protocol.max_events"},
         {-ESHUTDOWN, "leaving the cluster"},

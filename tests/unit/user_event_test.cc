@@ -104,6 +104,43 @@ TEST_F(UserEvents, AMemberCanStillSendOnceOthersHaveUsedUpTheRoom)
         [&] { return cluster.node(2).count_events(SL_EVENT_USER) == before + 1; }, 5 * kS));
 }
 
+TEST_F(UserEvents, AllThatSixMembersAcceptAtOnceAreReportedEverywhere)
+{
+    cluster.configure = [](sl_config &c) { c.max_events = 512; };
+    form(cluster, 6);
+    size_t accepted = 0;
+    for (int sender = 1; sender <= 6; sender++) {
+        while (send(sender, "step", std::string(500, 'p')) == 0)
+            accepted++;
+    }
+    EXPECT_TRUE(cluster.run_until([&] { return all_have(accepted); }, 60 * kS));
+}
+
+// The figures of docs/state-and-events.md.
+TEST_F(UserEvents, ASenderStopsAtTheDocumentedLimits)
+{
+    form(cluster, 6);
+    const auto accepted = [&](int sender, size_t payload_bytes, int refusal) {
+        size_t count = 0;
+        int error;
+        while ((error = send(sender, "e", std::string(payload_bytes, 'p'))) == 0)
+            count++;
+        EXPECT_EQ(error, refusal);
+        return count;
+    };
+    const size_t each = 128 * 1024 / (1 + 500 + 13);
+    for (int sender = 1; sender <= 3; sender++)
+        EXPECT_EQ(accepted(sender, 500, -EDQUOT), each);
+    ASSERT_TRUE(cluster.run_until([&] { return all_have(3 * each); }, 120 * kS));
+    EXPECT_EQ(3 * each + accepted(4, 500, -ENOSPC), 512 * 1024u / (1 + 500 + 45));
+    cluster.run(2 * SL_USER_EVENT_KEPT_NS + 90 * kS);
+    for (int sender = 1; sender <= 4; sender++)
+        EXPECT_EQ(accepted(sender, 0, -EDQUOT), 1024u);
+    const size_t all = 512 * 1024 / (1 + 500 + 45) + 4096;
+    ASSERT_TRUE(cluster.run_until([&] { return all_have(all); }, 120 * kS));
+    EXPECT_EQ(accepted(5, 0, -ENOSPC), size_t{SL_OWNED_LITTLE_ITEMS});
+}
+
 TEST_F(UserEvents, TwoOfOneNameAreTwo)
 {
     form(cluster, 5);
