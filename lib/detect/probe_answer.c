@@ -16,6 +16,23 @@ static void note_agreement(struct sl_engine *e, const struct sl_header *header)
     sl_histogram_record(e->detect->convergence, e->now_ns - e->member->settle.changed_ns);
 }
 
+/* Members send no rumours to a node that they have not probed yet, and in a large cluster that
+ * takes hours. Meanwhile most of this node's own probes are first ones, too. So after a first probe
+ * it pulls from a member with another view. The padding makes room for the answer. */
+static void pull_news(struct sl_engine *e, const struct sl_probe *p, const struct sl_header *ack)
+{
+    struct sl_buffer buffer;
+    uint32_t length;
+    if (!p->is_bare || p->purpose != SL_PROBE_ROUND || e->phase != SL_PHASE_MEMBER ||
+        ack->view_hash == sl_view_summary(e->view)->view_hash)
+        return;
+    if (!sl_engine_has_room(e, 2 * SL_FRAME_BYTES_MIN) ||
+        !sl_engine_begin(e, SL_FRAME_PULL, 0, &buffer, &length))
+        return;
+    sl_record_write_pad(buffer.bytes + length, SL_FRAME_BYTES_MIN - length);
+    sl_engine_send(e, &buffer, SL_FRAME_BYTES_MIN, SL_CLASS_MEMBERSHIP, &p->endpoint, 1);
+}
+
 /* A member that is back after a long pause answers all probers at once. On average, this many of
  * them request its claim and spread it. */
 #define FETCHERS 8
@@ -136,8 +153,10 @@ static void take_answer(struct sl_engine *e, struct sl_probe *p, const struct sl
         answered.endpoint = answered.other.at;
     else if (direct)
         learn_of_path(e, &answered, input);
-    if (direct)
+    if (direct) {
         sl_name_conflict_check(e, &answered.endpoint);
+        pull_news(e, &answered, &input->header);
+    }
     conclude(e, &answered, input, direct);
 }
 
