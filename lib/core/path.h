@@ -2,7 +2,7 @@
 #pragma once
 /*
  * The longest frame that the path to each zone carries, because a path may drop longer ones
- * silently. If long exchanges with a zone fail and short ones succeed, this node sends only short
+ * silently. If members of a zone miss long PINGs and answer short ones, this node sends only short
  * frames to that zone, and requests only short ones from it. Each sign that long frames are lost
  * makes the next PING to that zone as long as the longest allowed frame. While the zone gets short
  * frames, a padded PING from time to time tests a length halfway between the longest that passed
@@ -19,7 +19,7 @@ struct sl_engine;
 struct sl_path {
     uint32_t bytes;      /* longest frame that is sent to the zone, or requested from it */
     uint32_t most_bytes; /* while limited: shortest length that was lost */
-    uint32_t long_lost;  /* long exchanges that failed where a short one did not, in a row */
+    uint32_t long_lost;  /* probes in a row whose long PING was lost and a short one was not */
     bool is_doubted;     /* the next PING is to show whether the longest frames pass */
     uint64_t test_ns;    /* earliest time of the next padded PING */
     uint64_t wait_ns;    /* from the end of a search to the next one */
@@ -34,7 +34,7 @@ uint32_t sl_path_bytes(const struct sl_engine *e, uint32_t zone);
 uint32_t sl_path_least_bytes(const struct sl_engine *e);
 /* A frame of this length has passed. */
 void sl_path_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes);
-/* A long exchange got no answer, but a short one that replaced it did. */
+/* A member missed a long PING, and answered the short one that followed. */
 void sl_path_long_lost(struct sl_engine *e, uint32_t zone);
 /* Long frames may be lost on this path; the next PING tests it. */
 void sl_path_doubt(struct sl_engine *e, uint32_t zone);

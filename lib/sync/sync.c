@@ -229,16 +229,15 @@ void sl_sync_fire(struct sl_engine *e, uint32_t index)
         return;
     }
     sync->window = (sync->window + 1) / 2;
-    /* A missing answer about state is more likely a refusal for lack of room than a path that drops
-     * long frames. */
-    if (pull->kind != SL_PULL_SPAN || pull->failures > 0)
-        pull->lost_long |= pull->most_bytes > SL_FRAME_BYTES_MIN;
+    /* The member may be silent, or the path may drop long frames. Only a probe shows which, because
+     * it sends both lengths to one member. */
+    if (pull->most_bytes > SL_FRAME_BYTES_MIN)
+        sl_path_doubt(e, pull->zone);
     /* An exchange that broke off in the middle is not repeated: the next session finds the rest.
      * A span begins again. */
     bool is_span = pull->kind == SL_PULL_SPAN;
     bool over = pull->kind == SL_PULL_FOLLOW || (pull->turns > 0 && !is_span);
     pull->turns = 0;
-    sync->lost_long += over && pull->most_bytes > SL_FRAME_BYTES_MIN;
     bool alone = sync->joining && e->peers.count == 0 && e->sync->join.seed_count > 1;
     if (over || ++pull->failures > (alone ? FAILURES_MAX_ALONE : FAILURES_MAX)) {
         sync->failed = true;

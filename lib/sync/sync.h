@@ -41,7 +41,6 @@ struct sl_pull {
     uint32_t zone;        /* the zone of `to` (path.h) */
     uint32_t asked_bytes; /* length of the last request's frame */
     uint32_t most_bytes;  /* longest frame of this exchange, either way */
-    bool lost_long;       /* a request that allowed long frames got no answer */
     uint64_t asked_ns;
     uint32_t failures;
     uint32_t turns;
@@ -94,13 +93,11 @@ struct sl_sync {
     struct sl_timer timer;  /* begins the next session */
     bool active;
     bool joining;
-    bool failed;        /* an answer is missing, or records did not fit */
-    bool has_settled;   /* this session's member has its view */
-    bool is_quiet;      /* the last session brought little */
-    bool is_known;      /* the last answer showed that this node is proven to its sender */
-    uint32_t lost_long; /* exchanges that broke off, perhaps because of long frames; the same number
-                           of later ones use short frames */
-    uint32_t window;    /* exchanges at once; see sl_sync_assign() */
+    bool failed;             /* an answer is missing, or records did not fit */
+    bool has_settled;        /* this session's member has its view */
+    bool is_quiet;           /* the last session brought little */
+    bool is_known;           /* the last answer showed that this node is proven to its sender */
+    uint32_t window;         /* exchanges at once; see sl_sync_assign() */
     uint64_t slowest_ns;     /* time of the slowest answer so far */
     uint32_t sessions;       /* sessions in this row so far */
     uint32_t agreed;         /* number of the latest sessions in a row that brought few changes */

@@ -97,18 +97,11 @@ static void note_length(struct sl_sync *sync, const struct sl_pull *pull,
 }
 
 /* Notes whether long frames pass. The answer may have been longer than `least`, because workers
- * drop records that are no news. Requests about other state than members are refused more often
- * than lost. */
-static void note_path(struct sl_engine *e, const struct sl_sync *sync, struct sl_pull *pull,
-                      const struct sl_input *input)
+ * drop records that are no news. */
+static void note_path(struct sl_engine *e, const struct sl_pull *pull, const struct sl_input *input)
 {
     uint32_t least = sl_frame_records_at(SL_FRAME_SYNC) + input->records_bytes;
     sl_path_passed(e, pull->zone, least > pull->asked_bytes ? least : pull->asked_bytes);
-    if (pull->lost_long && sync->subject->kind == SL_STORE_MEMBERS)
-        sl_path_long_lost(e, pull->zone);
-    else if (pull->lost_long)
-        sl_path_doubt(e, pull->zone);
-    pull->lost_long = false;
 }
 
 static bool is_answer(const struct sl_sync *sync, const struct sl_input *input)
@@ -173,7 +166,7 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
         sync->has_settled |= (input->header.unsettled & SL_UNSETTLED_JOINING) == 0;
     sl_timer_cancel(&e->timers, &pull->timer);
     note_length(sync, pull, input);
-    note_path(e, sync, pull, input);
+    note_path(e, pull, input);
     if (sync->window < SL_PULLS_MAX)
         sync->window++;
     if (e->now_ns - pull->asked_ns > sync->slowest_ns)

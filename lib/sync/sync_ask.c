@@ -153,8 +153,9 @@ void sl_sync_end_turn(struct sl_engine *e, const struct sl_sync *sync, const str
 void sl_sync_ask_now(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
 {
     struct sl_buffer buffer;
-    /* After a missing answer short frames are tried, because the path may drop long ones. */
-    bool is_short = pull->lost_long || (pull->failures > 0 && pull->kind != SL_PULL_SPAN);
+    /* After a missing answer short frames are tried, because the path may drop long ones. The
+     * first missing answer about state is more likely a refusal for lack of room. */
+    bool is_short = pull->failures > (pull->kind == SL_PULL_SPAN ? 1 : 0);
     pull->most_bytes = is_short ? SL_FRAME_BYTES_MIN : sl_path_bytes(e, pull->zone);
     uint64_t wait_ns = sl_sync_patience_ns(e, sync);
     uint32_t pad_bytes = may_be_unproven(sync, pull) ? PADDED_BYTES : 0;
@@ -282,8 +283,6 @@ void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pul
     pull->kind = kind;
     pull->waits_to_ask = true;
     pull->failures = 0;
-    pull->lost_long = sync->lost_long > 0;
-    sync->lost_long -= pull->lost_long;
     pull->turns = 0;
     pull->number = sl_next_number(&e->random, SL_PULLS_MAX, (uint32_t)(pull - sync->pulls));
     pull->first_id = first_id;

@@ -170,6 +170,20 @@ TEST(PathCluster, NodesOfLongClaimsJoinWhereLongFramesVanish)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 5 * kS));
 }
 
+// Node 5 still sends, so the others see its view hash and ask it for repairs.
+TEST(PathCluster, AMemberThatReceivesNothingShortensNoPath)
+{
+    Cluster cluster;
+    for (int i = 1; i <= 7; i++)
+        cluster.start(i, {1});
+    ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 30 * kS));
+    cluster.run(5 * kS);
+    cluster.reachable = [](int, int to) { return to != 5; };
+    cluster.run(60 * kS);
+    for (auto &[number, node] : cluster.nodes)
+        EXPECT_EQ(node->stats().paths_swallowed, 0u) << "node " << number;
+}
+
 uint8_t type_of(const ClusterPacket &packet)
 {
     sl_header header = {};
