@@ -37,7 +37,9 @@ static const struct rule {
     [RUMOURS] =
         {.share = 4, .load = 8, .always = 2, .displaces_soft = true, .rounds = 1, .borrows = 2},
     [MEMBERS] = {.load = 8, .displaces_soft = true, .borrows = 2},
-    [STATE] = {.load = 8},
+    /* Repairs borrow too, or they would wait until the writes end. They borrow less than new
+     * changes, which they would otherwise delay while the cap is full. */
+    [STATE] = {.load = 8, .borrows = 2},
     /* Changes of state come in bursts, and the latest go first: a change that finds no room in its
      * round may wait a long time. */
     [SOFT] = {.share = 4, .load = 9, .rounds = 2, .borrows = 3},

@@ -183,6 +183,16 @@ TEST_F(Speaker, MuchSoftStateBorrowsUntilManyMembersChangeAndLeavesOthersTheirRo
     EXPECT_EQ(sl_budget_soft_first(e), 0u);
 }
 
+TEST_F(Speaker, RepairsOfStateBorrowBesideMuchSoftState)
+{
+    start();
+    run(2 * kS);
+    sl_engine_note_traffic(e, now, config.byte_cap * 9 / 16 - sl_meter_sum(&e->meter, now), 0);
+    EXPECT_FALSE(sl_budget_state(e, 1, false));
+    sl_budget_soft_sent(e, config.byte_cap / 4);
+    EXPECT_TRUE(sl_budget_state(e, config.byte_cap / 32, false));
+}
+
 TEST_F(Speaker, WorkersLearnHowMuchOfTheCapMuchSoftStateTakes)
 {
     config.byte_cap_joining = config.byte_cap_seed = config.byte_cap;
