@@ -5,10 +5,11 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <vector>
 
-#include "tests/sim/test_paths.h"
 #include "tests/sim/played.h"
+#include "tests/sim/test_paths.h"
 
 namespace
 {
@@ -19,9 +20,43 @@ std::string text_of(const std::string &name)
     return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
 }
 
+// Unlike SimShipped, this also runs without `--all`.
 TEST(SimNewcomers, LearnOfACrashAsSoonAsOldMembers)
 {
     EXPECT_TRUE(Played(text_of("newcomers"), 1).holds());
 }
+
+// One seed of these takes more than 20 s, or 5 GB.
+const std::set<std::string> kSlow = {
+    "crash_wan",     "revoked_cut",  "rounds_push_10000", "rounds_push_pull_10000",
+    "sick_few_edge", "sick_few_lan", "state_cut",         "steady_10000"};
+
+// The others in long/ are slow, too, or need all their seeds to reach a count.
+const char *const kQuickOfLong[] = {"long/split_busy", "long/state_100_a_second",
+                                    "long/state_300_a_second"};
+
+std::vector<std::string> quick()
+{
+    std::vector<std::string> names(std::begin(kQuickOfLong), std::end(kQuickOfLong));
+    for (const auto &file : std::filesystem::directory_iterator(SL_SCENARIOS)) {
+        if (file.path().extension() == ".scenario" && kSlow.count(file.path().stem()) == 0)
+            names.push_back(file.path().stem());
+    }
+    std::sort(names.begin(), names.end());
+    return names;
+}
+
+class SimShipped : public testing::TestWithParam<std::string>
+{
+};
+
+TEST_P(SimShipped, Holds)
+{
+    EXPECT_TRUE(Played(text_of(GetParam()), 1).holds());
+}
+
+INSTANTIATE_TEST_SUITE_P(Scenarios, SimShipped, testing::ValuesIn(quick()), [](const auto &name) {
+    return name.param.substr(name.param.find('/') + 1);
+});
 
 } // namespace
