@@ -20,7 +20,7 @@ static bool is_network_good(const struct sim_world *w)
     return sim_network_is_all_good(&w->network);
 }
 
-/* For `for_ns`, has nothing disturbed the cluster, and has the node been a member? */
+/* Has the cluster been undisturbed, and the node a member, for `for_ns`? */
 static bool is_calm(const struct sim_world *w, const struct sim_node *node, uint64_t for_ns)
 {
     return node->state == SIM_NODE_UP && node->joined_ns != SIM_NEVER && !node->was_full &&
@@ -71,6 +71,7 @@ static void check_last_crash(struct sim_world *w)
     const struct sl_config *c = &w->scenario->options.config;
     const uint64_t since_ns = sim_world_ns(w) - crash->at_ns;
     if (crash->count == 0 || w->nodes[crash->node].state != SIM_NODE_DOWN ||
+        sim_node_namesake(&w->nodes[crash->node]) != NULL ||
         (crashes->count > 1 && crash->at_ns - crash[-1].at_ns < sim_world_echo_ns(w)) ||
         sim_world_ns(w) - crash->sights[0].at_ns < c->repair_patience_ns + 2 * c->spread_ns ||
         w->disturbed_ns + sim_world_echo_ns(w) + since_ns > w->now_ns)
