@@ -59,8 +59,8 @@ static bool is_well_formed(const struct sl_owned_cold *cold)
  * their time to live, because clocks of members may differ by any amount. */
 static bool is_of_this_life(const struct sl_engine *e, const struct sl_owned_cold *cold)
 {
-    uint64_t age_ns = SL_USER_EVENT_KEPT_NS - sl_owned_left_ms(cold, e->now_ns) * 1000000ull;
-    return age_ns <= e->now_ns - e->started_ns;
+    const uint64_t left_ns = sl_owned_left_ms(cold, e->now_ns) * 1000000ull;
+    return left_ns + (e->now_ns - e->started_ns) >= SL_USER_EVENT_KEPT_NS;
 }
 
 /* The greatest Lamport time that an event could have `less_s` seconds ago. It grows faster than any
