@@ -94,12 +94,11 @@ static void check(const struct sim_node *node, const struct sim_item *item, uint
     sim_check_holding(&w->invariants, &holding);
 }
 
-/* Has the owner, in its present life, held the key live ever since it wrote this word? */
+/* Did the owner write this word in its present life, and has the key not ended since? */
 static bool has_lasted(const struct sim_world *w, const struct sim_item *item, uint64_t word)
 {
     const struct sim_node *owner = &w->nodes[item->owner];
-    if (owner->state == SIM_NODE_DOWN || sim_node_namesake(owner) != NULL ||
-        !is_live(sl_table_word(&store_of(owner, SL_STORE_SOFT)->table, item->id)))
+    if (owner->state == SIM_NODE_DOWN || sim_node_namesake(owner) != NULL)
         return false;
     for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = w->items.versions[i].earlier) {
         const struct sim_version *v = &w->items.versions[i];

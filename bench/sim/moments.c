@@ -11,6 +11,8 @@
 /* Tests of a path that was bad are repeated within this time. */
 #define PATH_TESTS_NS 20000000000ull
 
+#define FEW_CRASHES 3
+
 static bool is_network_good(const struct sim_world *w)
 {
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
@@ -61,7 +63,7 @@ static void check_up(struct sim_world *w, const struct sim_node *viewer,
     }
 }
 
-/* Only a lone crash counts, because nodes hold back many deaths at once. */
+/* Only one of few crashes counts, because nodes hold back many deaths at once. */
 static void check_last_crash(struct sim_world *w)
 {
     const struct sim_news_list *crashes = &w->watch.news[SIM_NEWS_CRASH];
@@ -72,7 +74,8 @@ static void check_last_crash(struct sim_world *w)
     const uint64_t since_ns = sim_world_ns(w) - crash->at_ns;
     if (crash->count == 0 || w->nodes[crash->node].state != SIM_NODE_DOWN ||
         sim_node_namesake(&w->nodes[crash->node]) != NULL ||
-        (crashes->count > 1 && crash->at_ns - crash[-1].at_ns < sim_world_echo_ns(w)) ||
+        (crashes->count > FEW_CRASHES &&
+         crash->at_ns - crash[-FEW_CRASHES].at_ns < sim_world_echo_ns(w)) ||
         sim_world_ns(w) - crash->sights[0].at_ns < c->repair_patience_ns + 2 * c->spread_ns ||
         w->disturbed_ns + sim_world_echo_ns(w) + since_ns > w->now_ns)
         return;

@@ -116,12 +116,12 @@ bool sim_network_is_good(const struct sim_network *n, uint32_t a, uint32_t b)
 bool sim_network_is_all_good(const struct sim_network *n)
 {
     for (uint32_t i = 0; i < n->places.count * n->places.count; i++) {
-        const struct sim_way *way =
-            sim_places_way(&n->places, i / n->places.count, i % n->places.count);
-        if (!is_good(way) || way->flows != 0 || way->blocked != 0 || way->mtu_bytes != 0)
+        struct sim_way way = *sim_places_way(&n->places, i / n->places.count, i % n->places.count);
+        way.loss = way.loss > SIM_MILLION / 100 ? way.loss : 0;
+        if (!is_good(&way) || way.flows != 0 || way.blocked != 0 || way.mtu_bytes != 0)
             return false;
     }
-    return sim_network_is_good(n, 0, 0);
+    return n->duplicate == 0 && n->reorder == 0 && n->replay == 0 && n->corrupt == 0;
 }
 
 static void change(struct sim_way *way, const struct sim_action *a, uint64_t now_ns)

@@ -38,7 +38,7 @@ void sim_network_destroy(struct sim_network *network);
 struct sim_fate sim_network_decide(struct sim_network *network, const struct sim_passage *passage);
 /* Whether nothing is lost, late or repeated between two nodes. */
 bool sim_network_is_good(const struct sim_network *network, uint32_t a, uint32_t b);
-/* Whether that holds for all nodes, in all planes and flows. */
+/* Whether that holds for all nodes, in all planes and flows, except for a loss of up to 1 %. */
 bool sim_network_is_all_good(const struct sim_network *network);
 /* Applies an action with a verb from SIM_CUT on. `a` and `b` have one byte per node, not 0 if the
  * node is in the action's first or second set. */

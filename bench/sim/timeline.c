@@ -67,11 +67,12 @@ static void remove_all(struct sim_world *w, const struct sim_action *a)
     free(chosen);
 }
 
-/* Nodes that come and go, and their users, are no faults. */
+/* Nodes that come and go, and their users, are no faults. Loss is judged by its share. */
 static void note_fault(struct sim_world *w, const struct sim_action *a)
 {
     const bool is_usual = a->verb == SIM_CRASH || a->verb == SIM_RESTART || a->verb == SIM_JOIN ||
-                          a->verb == SIM_LEAVE || (a->verb >= SIM_SET && a->verb <= SIM_ASK);
+                          a->verb == SIM_LEAVE || a->verb == SIM_UPDATE || a->verb == SIM_LOSS ||
+                          (a->verb >= SIM_SET && a->verb <= SIM_ASK);
     if (!is_usual && w->disturbed_ns < w->now_ns + a->duration_ns)
         w->disturbed_ns = w->now_ns + a->duration_ns;
 }
