@@ -242,6 +242,9 @@ static void look_at_seeds(struct sl_daemon *d)
     static struct sl_seed_state states[SL_SEEDS_MAX]; /* larger than a stack should hold */
     uint32_t count = sl_resolver_states(d->joiner.resolver, states);
     d->seeds.key_id = (uint16_t)sl_key_keeper_stats(&d->keys).used;
+    const struct sl_view_summary *view = sl_view_summary(sl_engine_view(d->runtime.loop.engine));
+    d->seeds.has_view =
+        !(__atomic_load_n(&view->unsettled, __ATOMIC_RELAXED) & SL_UNSETTLED_JOINING);
     d->seeds.has_met_nobody = d->reporter.knows_nobody && !d->reporter.alone;
     sl_seed_watch_poll(&d->seeds, &d->reporter.troubles, sl_node_phase(&d->runtime), states, count,
                        sl_loop_now_ns());

@@ -38,7 +38,7 @@ const struct sl_option sl_option_table[] = {
     ROW("node", "tags", TAGS, tags, 0, SL_TAGS_BYTES_MAX, NULL, "", NULL,
         "This node's tags: up to 12 pairs key=value, separated by commas. All members see them as "
         "soft "
-        "state under tag/, and the node is up at a member once that has them."),
+        "state under tag/, and the node is up at a member once that member has them."),
     ROW("port", "spec", PORT, port, 0, 0, NULL, "udp", NULL,
         "How the node sends and receives. udp: kernel sockets on the machine's address, without "
         "special rights; udp:IF: on the address of one interface. Polled ports: pci:0000:3b:00.0, "

@@ -5,7 +5,6 @@
 #include <stdint.h>
 
 #include "lib/base/timers.h"
-#include "lib/wire/identity.h"
 
 enum sl_pending_state { SL_PENDING_NOT, SL_PENDING_NEW, SL_PENDING_AWAITED, SL_PENDING_OVERDUE };
 
@@ -17,5 +16,4 @@ struct sl_pending {
     bool has_waited;      /* a wait has ended since the join got the view */
     uint64_t progress_ns; /* when the wait began, or an awaited member became whole */
     struct sl_timer timer, claim_timer;
-    struct sl_tag_note own; /* what this node claims, or is about to */
 };

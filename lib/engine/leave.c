@@ -63,11 +63,19 @@ int sl_command_leave(struct sl_engine *e, uint64_t now_ns, const void *none, uin
     return sl_engine_leave(e, now_ns);
 }
 
+/* Nobody else can spread an event that has not left its sender. */
+static bool has_unsent_events(const struct sl_engine *e)
+{
+    const struct sl_owned *o = sl_owned_of(e, SL_STORE_EVENTS);
+    return o != NULL &&
+           ((o->rumours.used_lists[SL_CLASS_SOFT] | o->rumours.used_lists[SL_CLASS_BULK]) & 1) != 0;
+}
+
 void sl_leave_fire(struct sl_engine *e)
 {
     bool is_spread = sl_rumours_class(&e->spread->rumours, e->self_slot) == SL_CLASS_COUNT;
-    bool is_done =
-        (is_spread || e->peers.count == 0) && (e->lease == NULL || !sl_lease_hands_over(e));
+    bool is_done = ((is_spread && !has_unsent_events(e)) || e->peers.count == 0) &&
+                   (e->lease == NULL || !sl_lease_hands_over(e));
     if (is_done || e->now_ns - e->leave->started_ns >= LEAVE_NS_MAX) {
         finish_leaving(e);
         return;

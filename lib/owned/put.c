@@ -3,11 +3,16 @@
 
 #include "lib/owned/owned_state.h"
 
-/* An owner's floor makes room, so it must never be refused. */
-static bool is_urgent(const struct sl_owned *o, const struct sl_state_record *r)
+/* An owner's floor makes room, so it must not be refused. A true one has a part for 22 keys or
+ * more; further parts get no more room than keys do. */
+#define KEYS_PER_PART 16
+
+static bool is_urgent(const struct sl_owned *o, const struct sl_owner *owner,
+                      const struct sl_state_record *r)
 {
-    return sl_state_record_is_floor(r) ||
-           (o->config.is_urgent != NULL && o->config.is_urgent(r->text, r->key_bytes));
+    if (sl_state_record_is_floor(r))
+        return sl_floor_part_index(r) * KEYS_PER_PART <= owner->item_count;
+    return o->config.is_urgent != NULL && o->config.is_urgent(r->text, r->key_bytes);
 }
 
 /* Deleted items get as much room again, because the owner raises its floor once there are more of
@@ -29,7 +34,7 @@ static bool owner_has_room(const struct sl_owned *o, const struct sl_owner *owne
          revives = sl_owned_is_kept(r->word) && !sl_owned_is_kept(held);
     if (sl_state_record_is_floor(r))
         return sl_floor_part_index(r) < o->floor.parts_most;
-    if (is_urgent(o, r))
+    if (is_urgent(o, owner, r))
         most += o->config.urgent_items;
     else if (grows && owner->bytes - before_bytes + after_bytes > o->config.bytes_each)
         return false;
@@ -43,7 +48,8 @@ static bool has_little(const struct sl_owned *o, const struct sl_owner *owner,
                        const struct sl_state_record *r, uint64_t held, uint32_t before_bytes)
 {
     const uint32_t bytes = owner->bytes - before_bytes + r->key_bytes + r->value_bytes;
-    return o->config.sole_owner_id == 0 && bytes <= SL_OWNED_LITTLE_BYTES &&
+    return o->config.sole_owner_id == 0 && !sl_state_record_is_floor(r) &&
+           bytes <= SL_OWNED_LITTLE_BYTES &&
            owner->live_count + !sl_owned_is_kept(held) <= SL_OWNED_LITTLE_ITEMS;
 }
 
@@ -55,10 +61,9 @@ static bool store_has_room(const struct sl_owned *o, const struct sl_state_recor
     uint64_t items = o->store.totals.item_count + (held == 0);
     uint64_t text_bytes = o->text_bytes - before_bytes + r->key_bytes + r->value_bytes;
     bool grows = held == 0 || (uint32_t)r->key_bytes + r->value_bytes > before_bytes;
-    return !grows || is_urgent(o, r) ||
-           (items <= o->config.max_items + o->config.max_items / more &&
-            text_bytes + items * sizeof(struct sl_owned_cold) <=
-                o->config.bytes + o->config.bytes / more);
+    return !grows || (items <= o->config.max_items + o->config.max_items / more &&
+                      text_bytes + items * sizeof(struct sl_owned_cold) <=
+                          o->config.bytes + o->config.bytes / more);
 }
 
 enum sl_owned_result sl_owned_put(struct sl_engine *e, struct sl_owned *o,
@@ -80,7 +85,8 @@ enum sl_owned_result sl_owned_put(struct sl_engine *e, struct sl_owned *o,
     /* A full store must not keep a new member's tags out, because it is not up without them. */
     const bool is_pending =
         o->config.kind == SL_STORE_SOFT && e->pending.states[at->owner_slot] != SL_PENDING_NOT;
-    if (store_has_room(o, r, at->held, before_bytes,
+    if (is_urgent(o, owner, r) ||
+        store_has_room(o, r, at->held, before_bytes,
                        is_pending || has_little(o, owner, r, at->held, before_bytes)))
         result = sl_owned_write(e, o, at, r, before);
     if (result != SL_OWNED_TAKEN) {

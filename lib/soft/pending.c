@@ -2,7 +2,7 @@
 #include "lib/soft/pending.h"
 
 #include "lib/compare/lacking.h"
-#include "lib/member/self.h"
+#include "lib/member/member_state.h"
 #include "lib/owned/owned_state.h"
 
 /* Members that are asked in one round, each for other tags. */
@@ -13,31 +13,42 @@
 
 /* ---- this node's note ---- */
 
-/* Tags that expire are not named, because they come and go. */
-static void name_own_tag(struct sl_engine *e, const struct sl_owned_change *change)
+/* A tag that expires comes and goes, and one that is longer than configured ones may not pass a
+ * short path. */
+static bool is_named(const struct sl_owned_cold *cold, uint64_t word)
 {
-    struct sl_tag_note *note = &e->pending.own;
-    const uint32_t id_high = sl_note_of(change->cold->id, 0).id_high;
-    const bool is_lasting = change->type == SL_OWNED_SET && !change->cold->has_ttl;
-    uint32_t at = 0;
-    while (at < note->count && note->ids_high[at] != id_high)
-        at++;
-    if (is_lasting == (at < note->count) || at == SL_TAGS_NAMED_MAX)
-        return;
-    if (note->count == 0)
-        note->since = sl_owned_moment(change->word);
-    if (is_lasting)
-        note->ids_high[note->count++] = id_high;
-    else
-        note->ids_high[at] = note->ids_high[--note->count];
-    if (!sl_timer_is_set(&e->pending.claim_timer))
-        sl_timer_set(&e->timers, &e->pending.claim_timer,
-                     e->now_ns + (e->phase < SL_PHASE_MEMBER ? 0 : CLAIM_AFTER_NS));
+    return sl_owned_is_kept(word) && !cold->has_ttl && cold->value_bytes <= SL_TAGS_BYTES_MAX &&
+           cold->key_bytes > SL_TAG_PREFIX_BYTES &&
+           memcmp(cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) == 0;
 }
 
+/* The list ends with the oldest items, which are the configured tags. They replace later ones. */
+static struct sl_tag_note own_note(const struct sl_engine *e)
+{
+    const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
+    struct sl_tag_note note = {.since = UINT32_MAX};
+    uint32_t found = 0;
+    for (uint32_t next = o->owners[e->self_slot].first; next != 0;
+         next = o->next_of_owner[next - 1]) {
+        const uint64_t id = sl_store_slot_id(&o->store, next - 1);
+        const uint64_t word = sl_store_slot_word(&o->store, next - 1);
+        if (!is_named(sl_owned_cold(o, next - 1, id, word), word))
+            continue;
+        note.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_note_of(id, word).id_high;
+        note.since = sl_owned_moment(word) < note.since ? sl_owned_moment(word) : note.since;
+    }
+    note.count = found < SL_TAGS_NAMED_MAX ? found : SL_TAGS_NAMED_MAX;
+    return note;
+}
+
+/* Another value of a named tag needs no new claim. */
 void sl_pending_claim_fire(struct sl_engine *e)
 {
-    if (e->phase < SL_PHASE_LEAVING && !sl_self_claim_tags(e, &e->pending.own))
+    const struct sl_tag_note note = own_note(e);
+    if (e->phase >= SL_PHASE_LEAVING ||
+        memcmp(note.ids_high, e->member->tags.ids_high, sizeof(note.ids_high)) == 0)
+        return;
+    if (!sl_self_claim_tags(e, &note))
         sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns + CLAIM_AFTER_NS);
 }
 
@@ -119,8 +130,9 @@ void sl_pending_note_tag(struct sl_engine *e, const struct sl_owned_change *chan
     const uint32_t slot = sl_view_find(e->view, change->cold->owner_id, NULL);
     if (slot == SL_SLOT_NONE)
         return;
-    if (slot == e->self_slot)
-        name_own_tag(e, change);
+    if (slot == e->self_slot && !sl_timer_is_set(&e->pending.claim_timer))
+        sl_timer_set(&e->timers, &e->pending.claim_timer,
+                     e->now_ns + (e->phase < SL_PHASE_MEMBER ? 0 : CLAIM_AFTER_NS));
     if (e->pending.states[slot] != SL_PENDING_NOT) {
         if (!find_missing(e, slot, NULL))
             set_state(e, slot, SL_PENDING_NOT);
@@ -175,6 +187,8 @@ void sl_pending_fire(struct sl_engine *e)
         turn_all(e, SL_PENDING_AWAITED, SL_PENDING_OVERDUE);
     else if (p->awaited == 0 && !is_early)
         turn_all(e, SL_PENDING_NEW, SL_PENDING_AWAITED);
+    if (p->awaited == 0 && !is_early) /* all are overdue, so a joiner has nobody to wait for */
+        end_wait(e);
     ask(e);
     const uint64_t wait_ns = p->awaited > 0 || is_early ? e->config.gossip_interval_ns
                                                         : e->config.gossip_idle_interval_ns;

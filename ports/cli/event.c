@@ -15,8 +15,9 @@ static const char *refusal(int error)
 {
     switch (error) {
     case EDQUOT:
-        return "it has sent the most events that one member may send in ten minutes; try again "
-               "later, or raise protocol.max_events of all nodes";
+        return "it has sent the most events that one member may send, by number or by bytes; try "
+               "again "
+               "in some minutes, or raise protocol.max_events of all nodes";
     case ENOSPC:
         return "all members together have sent the most events that they may send in ten "
                "minutes; try again later, or raise protocol.max_events of all nodes";

@@ -285,7 +285,7 @@ const struct sl_cli_command sl_cli_events = {
         "  --follow       then show new events as they come\n"
         "  --user         only events that members' users sent (`starling event`)\n"
         "  --members      all events except users' events\n"
-        "  --traffic      only changes of the set of members that traffic may go to;\n"
+        "  --traffic      only changes of the members that are up, or of their tags;\n"
         "                 `starling members --up` lists that set\n"
         "  --wait TIME    only users' events, sorted by Lamport time; holds each event for TIME,\n"
         "                 such as 2s, because earlier ones may still arrive\n"
@@ -298,7 +298,7 @@ const struct sl_cli_command sl_cli_events = {
         "                 With --follow, the event 'compare' says that the program may have\n"
         "                 missed something: `starling members` shows the current state.\n"
         "                 With --traffic, it also follows each run of the program that failed\n"
-        "Changes of tags are not events: `starling watch tag/` shows them.\n",
+        "No event says which tag has changed: `starling watch tag/` does.\n",
     .options = options,
     .run = run,
 };

@@ -171,7 +171,8 @@ int sl_cli_fail_refused(const struct sl_cli *cli, int status)
                  "member_state_bytes of all nodes";
         break;
     case ENOSPC:
-        reason = "it holds as many keys of all members as its protocol.max_keys allows; raise that "
+        reason = "it holds as much of all members as protocol.max_keys and state_bytes allow; "
+                 "raise these "
                  "of all nodes, or delete keys at their owners, which `starling state` lists";
         break;
     case EMSGSIZE:

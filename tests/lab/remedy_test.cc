@@ -288,6 +288,7 @@ TEST_F(Remedy, TagsThatFindNoRoomAreNamedAndRoomIsMade)
     EXPECT_NE(node->trouble("tags-missing").find("not arrived: n1;"), std::string::npos);
     EXPECT_TRUE(await("it is ready", [&] { return node->phase() == "member"; }));
     EXPECT_EQ(node->status_of("n1"), "pending");
+    EXPECT_EQ(node->process().err().find("no seed answers"), std::string::npos);
     restart({node.get()}, {});
     EXPECT_TRUE(await("it is ready", [&] { return node->phase() == "member"; }));
     EXPECT_EQ(node->status_of("n1"), "alive");

@@ -212,7 +212,7 @@ TEST_F(CliState, ARefusalOfAWriteSaysWhatToDo)
     const std::pair<int, std::string> refusals[] = {
         {-ENOENT, "there is no such key; `starling state` lists"},
         {-EDQUOT, "as many keys or bytes as one member may have; delete some"},
-        {-ENOSPC, "as many keys of all members as its protocol.max_keys allows; raise that"},
+        {-ENOSPC, "as protocol.max_keys and state_bytes allow; raise these"},
         {-EMSGSIZE, "do not fit its frames; set a shorter value"},
         {-EAGAIN, "if that does not help, raise its protocol.state_bytes"},
         {-EOPNOTSUPP, "keeps no soft state; set protocol.max_keys"},

@@ -131,6 +131,31 @@ TEST_F(Floors, AKeyForWhichItsPartHasNoRoomStays)
         EXPECT_TRUE(all_read(1, name, "v")) << name;
 }
 
+TEST_F(Floors, PartsOfAnOwnerWithoutKeysGetNoRoomInAFullStore)
+{
+    cluster.configure = [](sl_config &c) { c.max_keys = c.max_member_keys = 400; };
+    for (int i = 1; i <= 3; i++)
+        cluster.kill(i);
+    cluster.run(2 * kS);
+    form(cluster, 3);
+    set_many("route", 400);
+    ASSERT_TRUE(settle());
+    sl_engine *engine = cluster.node(2).engine;
+    for (uint32_t index = 0; index < 16; index++) {
+        uint8_t value[SL_FLOOR_HEAD_BYTES], bytes[SL_STATE_BYTES_MAX];
+        sl_state_record part = {};
+        part.id = sl_floor_part_id(&engine->cluster, id_of(3), index);
+        part.word = 4;
+        part.owner_id = id_of(3);
+        part.text = (const char *)value;
+        part.value_bytes = sl_floor_part_begin(value, 4, index);
+        sl_owned_merge(engine, bytes,
+                       sl_state_record_write(bytes, sizeof(bytes), SL_RECORD_STATE, &part),
+                       {true, false});
+    }
+    EXPECT_EQ(items(2), 400u + 1);
+}
+
 TEST_F(Floors, AWatcherGetsNoChangeOfAKeyThatIsOnlyWrittenAgain)
 {
     std::vector<uint64_t> ring(sl_broadcast_bytes(SL_WATCH_BITS) / 8 + 1);

@@ -105,6 +105,47 @@ TEST_F(Pending, AMemberWhoseTagNeverComesKeepsAJoinerWaitingOnlyOnce)
     EXPECT_TRUE(is_up(4, 2));
 }
 
+TEST_F(Pending, AMemberThatWasOverdueBeforeTheJoinDoesNotHoldItUp)
+{
+    name_a_missing_tag(3);
+    cluster.run(2 * kS);
+    start(4, "");
+    ASSERT_TRUE(cluster.run_until([&] { return is_ready(4); }, 10 * kS));
+    ASSERT_TRUE(is_overdue(4, 3));
+    sl_engine_set_phase(engine(4), SL_PHASE_ALONE); // as if its seeds had had no address so far
+    const sl_endpoint seed = Cluster::address_of(1);
+    ASSERT_EQ(sl_engine_join(engine(4), cluster.now(), &seed, 1), 0);
+    cluster.node(4).step(nullptr);
+    EXPECT_TRUE(cluster.run_until([&] { return is_ready(4); }, 5 * kS));
+}
+
+TEST_F(Pending, ATagTooLongForAShortPathKeepsNobodyWaiting)
+{
+    ASSERT_EQ(set(1, "tag/long", std::string(900, 'x')), 0);
+    cluster.run(3 * kS);
+    cluster.mtu = [](int, int to) { return to == 4 ? 700 : UINT32_MAX; };
+    start(4, "");
+    EXPECT_TRUE(cluster.run_until([&] { return is_up(4, 1); }, 4 * kS));
+}
+
+TEST_F(Pending, TagsThatReplaceAFullNoteAreNamed)
+{
+    std::string before, after;
+    for (int i = 0; i < SL_TAGS_NAMED_MAX; i++) {
+        before += "a" + std::to_string(i) + "=1\n";
+        after += "b" + std::to_string(i) + "=1\n";
+    }
+    start(4, before);
+    cluster.run(2 * kS);
+    ASSERT_EQ(sl_tags_replace(engine(4), cluster.now(), after.data(), (uint32_t)after.size()), 0);
+    cluster.node(4).step(nullptr);
+    cluster.run(3 * kS);
+    const sl_view *view = sl_engine_view(engine(2));
+    const sl_identity claimed =
+        sl_cold_identity(sl_view_cold(view, sl_view_find(view, id_of(4), nullptr)));
+    EXPECT_EQ(sl_identity_tag_note(&claimed).count, (uint32_t)SL_TAGS_NAMED_MAX);
+}
+
 TEST_F(Pending, ADeletedTagIsNotWaitedForAfterAFloorHasEndedIt)
 {
     start(4, "role=web\nrack=7");

@@ -53,6 +53,20 @@ TEST_F(UserEvents, EachMemberReportsOneOnce)
     EXPECT_TRUE(all_have(1));
 }
 
+TEST_F(UserEvents, ANodeThatLeavesSendsItsEventsFirst)
+{
+    form(cluster, 4);
+    cluster.run(2 * kS);
+    for (int i = 0; i < 100; i++)
+        ASSERT_EQ(send(4, "bye", std::string(20, 'p')), 0);
+    ASSERT_EQ(sl_engine_leave(cluster.node(4).engine, cluster.now()), 0);
+    cluster.node(4).step(nullptr);
+    ASSERT_TRUE(
+        cluster.run_until([&] { return cluster.node(4).stats().phase == SL_PHASE_LEFT; }, 2 * kS));
+    cluster.kill(4);
+    EXPECT_TRUE(cluster.run_until([&] { return all_have(100); }, 10 * kS)) << reported().first;
+}
+
 TEST_F(UserEvents, OneThatIsSentLaterHasALaterLamportTime)
 {
     form(cluster, 3);
