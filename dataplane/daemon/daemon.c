@@ -158,10 +158,10 @@ static int daemon_serve(struct sl_daemon *d)
     /* The sandbox comes before the workers, so that no frame is read with root's rights. */
     if (rc == 0)
         rc = sl_sandbox_enter(&d->sandbox, d->options, &d->runtime.reclaim);
+    if (rc == 0) /* first, because members of the last life ask for this node's claim at once */
+        rc = daemon_tags(d);
     if (rc == 0)
         rc = sl_runtime_launch(&d->runtime);
-    if (rc == 0)
-        rc = daemon_tags(d);
     for (uint32_t i = 0; rc == 0 && i < d->plane_count; i++)
         sl_port_keeper_settle(&d->keepers[i]);
     if (rc == 0)
