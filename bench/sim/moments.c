@@ -50,7 +50,7 @@ static void check_up(struct sim_world *w, const struct sim_node *viewer,
     const uint64_t id = w->directory.entries[member->number].id;
     const uint64_t held = sl_view_word(sl_engine_view(viewer->engine), id);
     const uint64_t bound_ns = sim_world_echo_ns(w) + PATH_TESTS_NS;
-    if (member->state == SIM_NODE_DOWN || held != member->word)
+    if (member->state == SIM_NODE_DOWN || held != member->word || !sl_word_is_live(held))
         return;
     if (!sl_engine_member_is_up(viewer->engine, id)) {
         if (is_calm(w, viewer, bound_ns) && is_calm(w, member, bound_ns))
@@ -91,7 +91,8 @@ static void check_events(struct sim_world *w, const struct sim_node *viewer)
     if (!is_calm(w, viewer, sim_settle_ns(w->scenario)) ||
         sl_engine_counters(viewer->engine)->drops[SL_DROP_STATE_FULL] != 0)
         return;
-    for (const struct sim_item *item = w->items.all; item < w->items.all + w->items.count; item++) {
+    for (uint32_t i = 0; i < w->items.count; i++) {
+        const struct sim_item *item = &w->items.all[i];
         if (item->is_event && sim_event_is_missed(w, item, viewer))
             sim_check_fails(&w->invariants, SIM_RULE_EVENT_ARRIVES, sim_world_ns(w), viewer->number,
                             item->owner);

@@ -164,8 +164,8 @@ const struct sl_option sl_option_table[] = {
     ROW("hook", "events", CHOICE, hook_events, 0, 0, "members|users|all|traffic", "members", NULL,
         "Events that start the program. members: those of members and this node. users: those sent "
         "by `starling event`. all: both; many events of users then delay the run for a death. "
-        "traffic: only the event 'traffic', which says that the members that may get traffic have "
-        "changed; a thousand deaths at once are then one run."),
+        "traffic: only the event 'traffic', which says that the members that may get traffic, or "
+        "their tags, have changed; a thousand deaths at once are then one run."),
 
     ROW("eal", "huge", CHOICE, huge, 0, 0, "auto|yes|no", "auto", NULL,
         "Whether packet memory is in huge pages; auto: if there are free ones."),

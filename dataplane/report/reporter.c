@@ -133,6 +133,10 @@ static void report_left(struct sl_reporter *r, const struct sl_node_event *event
     r->node->info(r->node->context, &info);
     uint64_t informed = stats.engine.leave_told;
     uint32_t others = sl_node_live_count(&info);
+    if (stats.engine.leave_lost != 0)
+        sl_log_event_line(SL_LOG_WARNING, &about,
+                          "has left before all its events were sent, so the last ones are lost; "
+                          "after many events, wait some seconds before you stop the node");
     if (informed > 0)
         sl_log_event_line(SL_LOG_NOTICE, &about,
                           "has left the cluster: %" PRIu64 " of %u other members were informed",

@@ -93,6 +93,8 @@
     X(owners_grants, "owners.grants", COUNTER, "", "answers of this node as a witness")            \
     X(owners_rx_bytes, "owners.rx_bytes", COUNTER, "bytes", "bytes received for leases")           \
     X(owners_tx_bytes, "owners.tx_bytes", COUNTER, "bytes", "bytes sent for leases")               \
+    X(leave_lost, "leave_lost", GAUGE, "",                                                         \
+      "1: this node has left before all its events were sent")                                     \
     X(leave_told, "leave_told", GAUGE, "", "members that this node's leave was sent to")
 
 /* The key ring's metrics: struct sl_key_stats. */

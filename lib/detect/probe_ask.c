@@ -217,12 +217,16 @@ uint32_t sl_probe_helper_of(const struct sl_engine *e, const struct sl_probe *p,
     return slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, &input->from) ? place : SL_HELPERS_MAX;
 }
 
-/* The asker may have lost its other plane, and the target's ACK is to reach it. */
+/* The asker may have lost its other plane, and the target's ACK is to reach it. If the path of the
+ * request is held silent, it may be the asker's last one, so its test does not wait for a turn. */
 static void prefer_plane(struct sl_engine *e, const struct sl_input *input)
 {
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (slot != SL_SLOT_NONE)
-        sl_planes_prefer(e->planes, slot, input->from.plane);
+    if (slot == SL_SLOT_NONE)
+        return;
+    sl_planes_prefer(e->planes, slot, input->from.plane);
+    if (sl_paths_is_down(&e->planes->paths, slot, input->from.plane))
+        sl_path_tests_begin(e, slot, input->from.plane, SL_TEST_TURN);
 }
 
 void sl_probe_receipt(struct sl_engine *e, const struct sl_input *input)

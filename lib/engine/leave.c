@@ -28,9 +28,19 @@ static void ask_whether_heard(struct sl_engine *e)
         (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
 }
 
+/* Nobody else can spread an event that has not left its sender. */
+static bool has_unsent_events(const struct sl_engine *e)
+{
+    const struct sl_owned *o = sl_owned_of(e, SL_STORE_EVENTS);
+    return o != NULL &&
+           ((o->rumours.used_lists[SL_CLASS_SOFT] | o->rumours.used_lists[SL_CLASS_BULK]) & 1) != 0;
+}
+
 static void finish_leaving(struct sl_engine *e)
 {
     __atomic_store_n(&e->stats.leave_told, leave_told(e), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.leave_lost, e->peers.count > 0 && has_unsent_events(e),
+                     __ATOMIC_RELAXED);
     sl_engine_set_phase(e, SL_PHASE_LEFT);
     sl_member_notify(e, SL_EVENT_SELF_LEFT, SL_SLOT_NONE, e->self_word, 0, 0);
 }
@@ -61,14 +71,6 @@ int sl_command_leave(struct sl_engine *e, uint64_t now_ns, const void *none, uin
     (void)none;
     (void)bytes;
     return sl_engine_leave(e, now_ns);
-}
-
-/* Nobody else can spread an event that has not left its sender. */
-static bool has_unsent_events(const struct sl_engine *e)
-{
-    const struct sl_owned *o = sl_owned_of(e, SL_STORE_EVENTS);
-    return o != NULL &&
-           ((o->rumours.used_lists[SL_CLASS_SOFT] | o->rumours.used_lists[SL_CLASS_BULK]) & 1) != 0;
 }
 
 void sl_leave_fire(struct sl_engine *e)

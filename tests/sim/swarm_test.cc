@@ -81,7 +81,7 @@ TEST(SimSwarm, EverySeedIsAScenarioAndSomeSeedHasEachVerb)
 {
     auto scenario = std::make_unique<sim_scenario>();
     char why[SIM_WHY_BYTES] = "";
-    uint64_t seen = 1ull << SIM_FLOWS; // is not drawn; SimPlanes has it
+    uint64_t seen = 0;
     for (uint64_t seed = 1; seed <= 300; seed++) {
         ASSERT_EQ(sim_scenario_parse(scenario.get(), "s", text_of(seed).c_str(), why, sizeof(why)),
                   0)

@@ -52,6 +52,21 @@ TEST_F(PlanesHelper, SendsNoPingOnAPathThatIsDown)
     EXPECT_EQ(PingsForRequest(), 0u);
 }
 
+TEST_F(PlanesHelper, TestsASilentPathAtOnceIfARequestArrivesByIt)
+{
+    cluster.passes = [](int, int to, int plane) { return plane == 1 || to != 2; };
+    ASSERT_TRUE(cluster.run_until([&] { return Path(1, 2, 0) == SL_PATH_DOWN; }, 30 * kS));
+    cluster.run(30 * kS);
+    cluster.passes = [](int, int, int) { return true; };
+    sl_input input = {};
+    input.from = Cluster::address_of(2);
+    input.header.sender_id = Id(2);
+    input.body.probe = {Id(3), Id(2), 0};
+    sl_probe_receipt(engine(), &input);
+    cluster.run(5 * kMs);
+    EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
+}
+
 TEST_F(PlanesHelper, SendsNoSecondPingAtItsByteCap)
 {
     const uint64_t cap = sl_budget_cap(engine());

@@ -63,8 +63,22 @@ TEST_F(UserEvents, ANodeThatLeavesSendsItsEventsFirst)
     cluster.node(4).step(nullptr);
     ASSERT_TRUE(
         cluster.run_until([&] { return cluster.node(4).stats().phase == SL_PHASE_LEFT; }, 2 * kS));
+    EXPECT_EQ(cluster.node(4).stats().leave_lost, 0u);
     cluster.kill(4);
     EXPECT_TRUE(cluster.run_until([&] { return all_have(100); }, 10 * kS)) << reported().first;
+}
+
+TEST_F(UserEvents, ANodeThatLeavesWithMoreThanItCanSendSaysSo)
+{
+    form(cluster, 4);
+    cluster.run(2 * kS);
+    for (int i = 0; i < 1000 && send(4, "bye", std::string(400, 'p')) == 0;)
+        i++;
+    ASSERT_EQ(sl_engine_leave(cluster.node(4).engine, cluster.now()), 0);
+    cluster.node(4).step(nullptr);
+    ASSERT_TRUE(
+        cluster.run_until([&] { return cluster.node(4).stats().phase == SL_PHASE_LEFT; }, 2 * kS));
+    EXPECT_EQ(cluster.node(4).stats().leave_lost, 1u);
 }
 
 TEST_F(UserEvents, OneThatIsSentLaterHasALaterLamportTime)
