@@ -76,11 +76,11 @@ if meson.is_subproject()
   subdir_done()
 endif
 
-starling_web = executable('starling-web', 'ports/http/main.c', dependencies: dep_http, pie: true, install: true)
+starling_web = executable('starling-web', 'ports/web/main.c', dependencies: dep_http, pie: true, install: true)
 starling_cli = executable('starling', 'ports/cli/main.c', cli_commands, dependencies: [dep_cli, dep_doctor, dep_top], pie: true, install: true)
 starlingd = executable('starlingd', starlingd_sources, dependencies: dep_dataplane, pie: true, install: true,
   install_dir: get_option('sbindir'))
-subdir('dataplane/completion')
+subdir('dataplane/config/completion')
 subdir('bench')
 starling_bench = executable('starling-bench', bench_sources, include_directories: root_inc, c_args: of_packet_path,
   c_pch: get_option('precompile') ? 'ports/device/precompiled.h' : [], dependencies: [dep_attached, dep_dataplane, dep_cli], install: true)
@@ -91,8 +91,8 @@ if meson.can_run_host_binaries()
 endif
 # All that is installed, and no tests: `meson install --no-rebuild` needs each of them.
 alias_target('programs', programs)
-install_man('ports/cli/starling.1', 'ports/http/starling-web.8', 'dataplane/daemon/starlingd.8',
-  'dataplane/report/starling-troubles.7', 'bench/starling-bench.1',
+install_man('ports/cli/starling.1', 'ports/web/starling-web.8', 'dataplane/daemon/starlingd.8',
+  'dataplane/monitor/starling-troubles.7', 'bench/starling-bench.1',
   'bench/starling-sim.1')
 # Where systemd looks under each of the usual prefixes.
 service = configure_file(input: 'scripts/starlingd.service.in', output: 'starlingd.service',
@@ -105,7 +105,7 @@ bind_service = configure_file(input: 'scripts/starling-bind@.service.in', output
   configuration: {'libexecdir': get_option('prefix') / get_option('libexecdir')},
   install_dir: get_option('prefix') / 'lib' / 'systemd' / 'system')
 install_data('scripts/starling-bind', install_dir: get_option('libexecdir') / 'starling', install_mode: 'rwxr-xr-x')
-install_data('ports/http/prometheus/alerts.yml', 'ports/http/prometheus/dashboard.json',
+install_data('ports/web/prometheus/alerts.yml', 'ports/web/prometheus/dashboard.json',
   install_dir: get_option('datadir') / 'starling' / 'prometheus')
 install_data('ports/cli/starling.yang', install_dir: get_option('datadir') / 'yang' / 'modules' / 'starling')
 install_data('scripts/starling.lua', install_dir: get_option('datadir') / 'starling')

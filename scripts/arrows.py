@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks which room includes which: bench, tests -> dataplane -> ports -> lib -> nobody, and inside these the tables in
-their README.md. A row `| `room/` | what lives there | rooms |` allows these rooms and all that they may include.
+their README.md. A row `| `room/` | what lives there | rooms |` allows these rooms and all that they may include, except
+their modules. A folder without a row belongs to the room above it.
 
 Files of bench/sim/ have an order, too: each calls only files of its own row and of the rows above it in the README's table.
 
 Also checks that a header declares only functions of its own file: x.h those of x.c and of x_*.c. Only api/ and starling/, which
-are the interfaces of many files, and *_private.h may declare others.
+are the interfaces of many files, *_private.h and modules may declare others.
 
 Also checks that no room has or includes two headers of one name, because editors and stack traces show no folders.
 """
@@ -23,19 +24,25 @@ EVERYWHERE = {"lib": {"api", "starling"}}  # rooms that every other room of the 
 
 def read_table(folder):
     """Returns {room: rooms named in the last column}."""
-    rows = re.findall(r"^\| `(\w+)/` \|.*\|([^|]*)\|$", (ROOT / folder / "README.md").read_text(encoding="utf-8"), re.M)
-    return {room: set(re.findall(r"\w+", allowed)) for room, allowed in rows}
+    rows = re.findall(r"^\| `([\w/]+)/` \|.*\|([^|]*)\|$", (ROOT / folder / "README.md").read_text(encoding="utf-8"), re.M)
+    return {room: set(re.findall(r"[\w/]+", allowed)) for room, allowed in rows}
 
 
 def reach(table, room):
     """All rooms that a room may include, itself too."""
     found, left = set(), [room]
+    modules = {name for name in table if name.startswith("modules/")}
     while left:
         one = left.pop()
         if one not in found:
             found.add(one)
-            left += table[one]
-    return found
+            left += table[one] - modules
+    return found | table[room]
+
+
+def room_of(rooms, path):
+    """The room of a path below a top folder; None if it has none."""
+    return next((str(folder) for folder in Path(path).parents if str(folder) in rooms), None)
 
 
 def includes(path):
@@ -58,10 +65,10 @@ def complaint(folder, room, rooms, included, top):
             return f"{folder}/ stands below {top}/"
         private = included.endswith("_private.h") and folder != "tests"
         return f"that header belongs to {Path(included).parent}/ alone" if private else None
-    other = included.split("/")[1]
-    if not rooms or other == room or other.endswith(".h"):
+    other = room_of(rooms, Path(included).relative_to(folder))
+    if other in (None, room):
         return None
-    if included.endswith("_private.h"):
+    if included.endswith("_private.h") and not room.startswith("modules/"):
         return f"that header belongs to {folder}/{other}/ alone"
     if other not in rooms[room] | EVERYWHERE.get(folder, set()):
         return f"{folder}/README.md does not let {room}/ include {other}/"
@@ -86,7 +93,7 @@ def strangers(folder):
         names.update({match[1]: path for match in re.finditer(pattern, text, re.M)})
     for function, header in declared.items():
         source = defined.get(function)
-        if source and source.parent / source.stem != header.parent / header.stem and \
+        if source and "modules" not in source.parts + header.parts and source.parent / source.stem != header.parent / header.stem and \
                 not (source.parent == header.parent and source.stem.startswith(header.stem + "_")):
             yield header.relative_to(ROOT), function, source.relative_to(ROOT)
 
@@ -109,7 +116,7 @@ def climbers(folder):
 def namesakes(folder):
     """Yields (room, header, header) of headers with one name that a room has or includes."""
     seen = {}
-    for path in sorted((ROOT / folder).glob("*/*.[ch]")):
+    for path in sorted((ROOT / folder).rglob("*.[ch]")):
         file = path.relative_to(ROOT)
         headers = [included for _, included, top in includes(path) if top in FOLDERS] + [str(file)] * (path.suffix == ".h")
         for header in headers:
@@ -137,11 +144,10 @@ def main():
             sys.exit(f"{folder}/README.md: the table of rooms allows {', '.join(sorted(unknown))}, which it does not have")
         rooms = {room: reach(table, room) for room in table}
         for path in sorted((ROOT / folder).rglob("*.[ch]*")):
-            parts = path.relative_to(ROOT / folder).parts
-            if path.suffix not in (".c", ".h", ".cc") or "node_modules" in parts:
+            if path.suffix not in (".c", ".h", ".cc") or "node_modules" in path.parts:
                 continue
-            room = parts[0] if len(parts) > 1 else None
-            if table and room not in table:
+            room = room_of(table, path.relative_to(ROOT / folder))
+            if table and room is None:
                 print(f"{path.relative_to(ROOT)}: its room has no row in {folder}/README.md")
                 bad += 1
                 continue

@@ -7,7 +7,7 @@ local starling = Proto("starling", "Starling gossip")
 local UDP_PORT = 7947
 local HEADER_BYTES, SIGNATURE_BYTES = 72, 64
 
--- tests/unit/dissector_test.cc compares the numbers and names below with the library's.
+-- tests/unit/wire/dissector_test.cc compares the numbers and names below with the library's.
 local FRAMES = {
     [1] = "PING",
     [2] = "ACK",

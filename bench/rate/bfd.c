@@ -12,9 +12,9 @@
 #include "bench/rate/stats.h"
 #include "lib/base/assert.h"
 #include "lib/base/bytes.h"
-#include "lib/bfd/sessions.h"
-#include "ports/loop/allocate.h"
-#include "ports/loop/clocks.h"
+#include "lib/modules/bfd/sessions.h"
+#include "ports/os/allocate.h"
+#include "ports/os/clocks.h"
 
 #define TURN_NS       1000000ull
 #define SECOND_NS     1000000000ull

@@ -13,14 +13,14 @@
 #include <string.h>
 
 #include "bench/rate/progress.h"
-#include "dataplane/cores/packet_pool.h"
+#include "dataplane/datapath/packet_pool.h"
 #include "lib/base/assert.h"
 #include "lib/wire/record.h"
-#include "ports/loop/clocks.h"
 #include "ports/net/address_guard.h"
 #include "ports/net/link.h"
 #include "ports/net/nd.h"
-#include "ports/text/endpoint_text.h"
+#include "ports/os/clocks.h"
+#include "ports/os/endpoint_text.h"
 
 #define MS      1000000ull
 #define PACKETS 8191 /* of each queue */

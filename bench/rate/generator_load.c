@@ -14,7 +14,7 @@
 #include "bench/rate/generator.h"
 #include "bench/rate/stats.h"
 #include "lib/base/assert.h"
-#include "lib/fast/backlog.h"
+#include "lib/fastpath/backlog.h"
 #include "lib/wire/record_prefix.h"
 
 #define FIRST_SENDER 2

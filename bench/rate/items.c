@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "lib/owned/merge.h"
+#include "lib/gossip/items/merge.h"
 #include "lib/wire/state_record.h"
 
 #define KEY_BYTES   (sizeof(BENCH_ITEM_KEY) - 1)

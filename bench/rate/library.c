@@ -11,7 +11,7 @@
 #include "bench/rate/session.h"
 #include "bench/rate/stats.h"
 #include "lib/base/assert.h"
-#include "ports/loop/clocks.h"
+#include "ports/os/clocks.h"
 
 #define SAMPLES_MAX  20000
 #define TRIALS       5

@@ -7,15 +7,15 @@
 #include <string.h>
 
 #include "bench/rate/others.h"
-#include "dataplane/cores/reclaim.h"
+#include "dataplane/datapath/reclaim.h"
 #include "lib/api/fast.h"
 #include "lib/api/profile.h"
-#include "lib/engine/preload.h"
+#include "lib/gossip/engine/preload.h"
 #include "lib/starling/members.h"
-#include "lib/view/view.h"
+#include "lib/store/view/view.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record.h"
-#include "ports/loop/clocks.h"
+#include "ports/os/clocks.h"
 
 #define BURST 32 /* packets that a packet loop takes at once */
 

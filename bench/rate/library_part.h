@@ -8,7 +8,7 @@
 #include "bench/rate/sealing.h"
 #include "lib/api/engine.h"
 #include "lib/embed/embedded.h"
-#include "lib/fast/lane.h"
+#include "lib/fastpath/lane.h"
 #include "lib/starling/owner.h"
 #include "lib/starling/pool.h"
 #include "lib/wire/frame.h"

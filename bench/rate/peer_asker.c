@@ -9,7 +9,7 @@
 
 #include "bench/rate/load.h"
 #include "bench/rate/peer.h"
-#include "ports/loop/clocks.h"
+#include "ports/os/clocks.h"
 
 #define WINDOW       256 /* more than a batch of 32, less than the socket's buffer holds */
 #define ONCE         32

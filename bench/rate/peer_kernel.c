@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "bench/rate/peer.h"
-#include "ports/loop/clocks.h"
+#include "ports/os/clocks.h"
 
 #define ONCE           32
 #define DATAGRAM_BYTES 2048

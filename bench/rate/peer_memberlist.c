@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "bench/rate/peer.h"
-#include "lib/aead/aead.h"
+#include "lib/crypto/aead/aead.h"
 
 /* Relative to this program; built if Go and its package are installed. */
 #define PROGRAM "bench/rate/starling-bench-memberlist"

@@ -13,7 +13,7 @@
 
 #include "bench/rate/peer_node.h"
 #include "ports/device/udp_socket.h"
-#include "ports/loop/clocks.h"
+#include "ports/os/clocks.h"
 
 #define LOOK_UP_MS 50 /* how often an idle server checks whether it should end */
 

@@ -9,7 +9,7 @@
 #include "lib/embed/embedded.h"
 #include "lib/starling/members.h"
 #include "lib/starling/pool.h"
-#include "lib/view/view.h"
+#include "lib/store/view/view.h"
 
 #define STEPS_MAX 4096
 #define RUNS      5 /* each step counts with its least time, which leaves interrupts out */

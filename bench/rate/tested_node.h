@@ -10,7 +10,7 @@
 #include "bench/rate/sealing.h"
 #include "bench/rate/sums.h"
 #include "bench/rate/wire.h"
-#include "dataplane/runtime/runtime.h"
+#include "dataplane/datapath/runtime.h"
 
 struct bench_node;
 

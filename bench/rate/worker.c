@@ -10,9 +10,9 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "bench/rate/answer.h"
-#include "dataplane/cores/packet_pool.h"
+#include "dataplane/datapath/packet_pool.h"
 #include "lib/base/assert.h"
-#include "lib/view/published.h"
+#include "lib/store/view/published.h"
 #include "ports/net/next_hop.h"
 
 /* ---- the node's start ---- */

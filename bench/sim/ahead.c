@@ -2,7 +2,7 @@
 #include "bench/sim/ahead.h"
 
 #include "bench/sim/world.h"
-#include "lib/fast/lane.h"
+#include "lib/fastpath/lane.h"
 #include "lib/wire/frame.h"
 
 /* How many ticks ahead data is prefetched; the second prefetch uses what the first has loaded. A

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "ports/loop/clocks.h"
+#include "ports/os/clocks.h"
 
 uint64_t sim_argument_number(const char *flag, const char *text)
 {

@@ -7,8 +7,8 @@
 
 #include "bench/sim/grow.h"
 #include "bench/sim/world.h"
-#include "lib/facts/fact.h"
-#include "lib/owned/item.h"
+#include "lib/gossip/items/item.h"
+#include "lib/modules/authority/fact.h"
 
 #define POLL_NS 10000000ull
 #define LOOK_NS 1000000000ull /* between searches for relays */

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The authority that decides hard facts (lib/api/hard_facts.h), and its store, which relays read.
- * The store can be out of reach, and can lose its latest facts, as if it were restored from an old
- * copy. All nodes share the records of facts, as those of soft state (items.h).
+ * The authority that decides hard facts (lib/modules/authority/hard_facts.h), and its store, which
+ * relays read. The store can be out of reach, and can lose its latest facts, as if it were restored
+ * from an old copy. All nodes share the records of facts, as those of soft state (items.h).
  */
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/api/credentials.h"
-#include "lib/owned/owned.h"
+#include "lib/gossip/items/owned.h"
 
 __BEGIN_DECLS
 

@@ -7,7 +7,7 @@
 #include "bench/sim/trace.h"
 #include "bench/sim/world.h"
 #include "lib/base/assert.h"
-#include "ports/loop/allocate.h"
+#include "ports/os/allocate.h"
 
 /* A discriminator encodes the side and the life of its node. */
 #define LIFE_SHIFT 20
@@ -223,7 +223,7 @@ static void set_wake(struct sim_node *node, struct sim_speaker *speaker)
         sim_wheel_set(&node->world->wheel, &speaker->wake, tick);
 }
 
-/* Like dataplane/cores/bfd_speaker.h, this times a session out only when no packets wait, or
+/* Like dataplane/modules/bfd/bfd_speaker.h, this times a session out only when no packets wait, or
  * SL_BFD_LATE_NS after the deadline. */
 void sim_sessions_turn(struct sim_node *node)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* BFD sessions between nodes. Each side is a session of lib/bfd/, or follows the other node's
- * status in gossip. bfd_truth.c compares their verdicts with what happened. */
+/* BFD sessions between nodes. Each side is a session of lib/modules/bfd/, or follows the other
+ * node's status in gossip. bfd_truth.c compares their verdicts with what happened. */
 #include "bench/sim/packet.h"
 #include "bench/sim/scenario.h"
 #include "bench/sim/times.h"
-#include "lib/bfd/sessions.h"
+#include "lib/modules/bfd/sessions.h"
 
 __BEGIN_DECLS
 

@@ -9,7 +9,7 @@
 /* Clocks drift by less than a hundredth. */
 #define DRIFT_SHARE 100
 /* How often a fast neighbour's timeout restarts while this node cannot send
- * (lib/near/verdict.c). */
+ * (lib/modules/fastprobe/verdict.c). */
 #define EXCUSES     16
 /* The time that a fast neighbour's first answer may take. */
 #define FIRST_NS    1000000000u

@@ -4,7 +4,7 @@
    Nodes are numbers from 0; n1 is node 0. */
 #include "bench/sim/scenario.h"
 #include "lib/base/hash.h"
-#include "lib/view/cold.h"
+#include "lib/store/view/cold.h"
 
 __BEGIN_DECLS
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "bench/sim/world.h"
-#include "lib/fast/lane.h"
+#include "lib/fastpath/lane.h"
 #include "lib/wire/frame.h"
 
 uint32_t sim_gossip_begin(struct sim_world *w, uint64_t sender_id, uint64_t boot_salt)

@@ -3,7 +3,7 @@
 /* The truth about groups: which nodes serve each of them, by the deadlines that engines have given
  * to their hosts. A gate stays open until its deadline, whatever becomes of its node's process. */
 #include "bench/sim/times.h"
-#include "lib/api/ownership.h"
+#include "lib/modules/lease/ownership.h"
 
 __BEGIN_DECLS
 

@@ -8,7 +8,7 @@
 
 #include "bench/sim/grow.h"
 #include "bench/sim/world.h"
-#include "lib/owned/item.h"
+#include "lib/gossip/items/item.h"
 
 #define INDEX_CELLS_MIN 64u
 
@@ -163,7 +163,7 @@ static void link_version(struct sim_items *items, struct sim_item *item, uint32_
 }
 
 /* Each node passes each change on to a few others, by rounds that may take a quarter of its byte
- * cap (lib/core/budget.c). So if much is written at once, the last change has to wait. */
+ * cap (lib/gossip/node/budget.c). So if much is written at once, the last change has to wait. */
 static void carry(struct sim_world *w, struct sim_version *v)
 {
     const struct sl_config *c = &w->scenario->options.config;

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/owned/owned.h"
+#include "lib/gossip/items/owned.h"
 
 __BEGIN_DECLS
 
@@ -71,7 +71,7 @@ void sim_items_keep(void *node, enum sl_store_kind kind, uint64_t word,
 struct sim_item *sim_item_find(const struct sim_items *items, uint64_t id);
 const struct sim_version *sim_version_find(const struct sim_items *items,
                                            const struct sim_item *item, uint64_t word);
-/* Is it a part of an owner's floor (lib/owned/floor.h)? */
+/* Is it a part of an owner's floor (lib/gossip/items/floor.h)? */
 bool sim_item_is_floor(const struct sim_world *world, const struct sim_item *item);
 /* The version that made the item void: its own deletion, or its owner's floor; NULL: none has. */
 const struct sim_version *sim_item_end(const struct sim_world *world, const struct sim_item *item);

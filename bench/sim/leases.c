@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "bench/sim/world.h"
-#include "lib/wire/lease_record.h"
+#include "lib/modules/lease/lease_record.h"
 
 /* The leases' clock is not the engine's, so that a mix of the two shows. */
 #define CLOCK_AHEAD_NS (1ull << 50)

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/ownership.h"
+#include "lib/modules/lease/ownership.h"
 
 __BEGIN_DECLS
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A liar's claims and accusations. */
 #include "bench/sim/liar_frame.h"
-#include "lib/member/signing.h"
+#include "lib/gossip/member/signing.h"
 #include "lib/wire/record.h"
 
 /* The liar has made the keys of members that never ran. No authority has certified those. */

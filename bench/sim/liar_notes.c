@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A liar's records that concern one frame alone: reports, comparisons, notes and samples. */
 #include "bench/sim/liar_frame.h"
+#include "lib/modules/aggregate/sample_record.h"
 #include "lib/wire/buckets.h"
 #include "lib/wire/digest.h"
 #include "lib/wire/notes_record.h"
-#include "lib/wire/sample_record.h"
 
 static uint8_t draw_store(struct sim_lie *l)
 {

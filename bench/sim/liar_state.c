@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "bench/sim/liar_frame.h"
-#include "lib/facts/fact.h"
+#include "lib/modules/authority/fact.h"
 #include "lib/wire/state_record.h"
 
 #define EVENT_KEY_BYTES 12

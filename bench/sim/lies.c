@@ -3,7 +3,7 @@
 
 #include "bench/sim/forge.h"
 #include "bench/sim/world.h"
-#include "lib/fast/lane.h"
+#include "lib/fastpath/lane.h"
 #include "lib/wire/frame.h"
 
 #define LIES_PER_FRAME 8

@@ -19,8 +19,8 @@ static uint64_t promised_ns(const struct sim_node *viewer)
 
 /* ---- back-off ---- */
 
-/* The rules of lib/near/verdict.h in numbers: each flap doubles the least time for which the
- * neighbour is down, up to 10 s. Each minute that it stays up removes one doubling. */
+/* The rules of lib/modules/fastprobe/verdict.h in numbers: each flap doubles the least time for
+ * which the neighbour is down, up to 10 s. Each minute that it stays up removes one doubling. */
 #define CALM_NS 59000000000ull /* a little less, because clocks drift */
 
 static struct sim_flaps *flaps_of(struct sim_world *w, const struct sim_node *viewer,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Compares nodes' reports about their fast neighbours (lib/api/fast_neighbours.h) with the
- * truth. */
+/* Compares nodes' reports about their fast neighbours (lib/modules/fastprobe/fast_neighbours.h)
+ * with the truth. */
 #include <stdint.h>
 
 #include "bench/sim/times.h"

@@ -9,8 +9,8 @@
 #include "bench/sim/trace.h"
 #include "bench/sim/world.h"
 #include "lib/base/assert.h"
-#include "lib/fast/lane.h"
-#include "lib/view/view.h"
+#include "lib/fastpath/lane.h"
+#include "lib/store/view/view.h"
 #include "lib/wire/frame.h"
 
 /* Time until a whole second has passed without answers to the requests that the node sent as a

@@ -8,10 +8,10 @@
 #include "bench/sim/second.h"
 #include "lib/api/engine.h"
 #include "lib/api/fast.h"
-#include "lib/engine/preload.h"
-#include "lib/fast/lane.h"
-#include "lib/owned/owned.h"
-#include "lib/view/published.h"
+#include "lib/fastpath/lane.h"
+#include "lib/gossip/engine/preload.h"
+#include "lib/gossip/items/owned.h"
+#include "lib/store/view/published.h"
 
 __BEGIN_DECLS
 

@@ -3,8 +3,8 @@
 #include "bench/sim/node.h"
 #include "bench/sim/world.h"
 #include "lib/embed/spare.h"
+#include "lib/modules/aggregate/sample_record.h"
 #include "lib/wire/frame.h"
-#include "lib/wire/sample_record.h"
 #include "lib/wire/state_record.h"
 
 static bool lend(void *context, struct sl_buffer *buffer)

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "bench/sim/world.h"
-#include "lib/api/aggregate.h"
 #include "lib/api/soft_state.h"
 #include "lib/api/user_event.h"
+#include "lib/modules/aggregate/aggregate.h"
 
 /* Keys that take turns are counted from the action's first time on. */
 static void write_key(const struct sim_world *w, const struct sim_action *a, uint32_t time,

@@ -56,7 +56,8 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input)
 /* ---- packets ---- */
 
 /* A liar's accusation needs no answer if no other node accepts it either: it is about a later word
- * (lib/detect/refute.c), or it is in an answer from which false signatures are taken out first. */
+ * (lib/gossip/detect/refute.c), or it is in an answer from which false signatures are taken out
+ * first. */
 static bool may_be_refused(const struct sim_node *node, const struct sl_input *input, uint64_t word)
 {
     const struct sim_scenario *s = node->world->scenario;

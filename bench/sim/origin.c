@@ -6,8 +6,8 @@
 
 #include "bench/sim/world.h"
 #include "lib/base/bytes.h"
-#include "lib/facts/fact.h"
-#include "lib/member/signing.h"
+#include "lib/gossip/member/signing.h"
+#include "lib/modules/authority/fact.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record.h"
 

@@ -6,7 +6,7 @@
  * does.
  */
 #include "lib/api/host.h"
-#include "lib/origin/check.h"
+#include "lib/crypto/sign/check.h"
 #include "lib/wire/identity.h"
 
 __BEGIN_DECLS

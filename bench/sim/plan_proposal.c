@@ -4,13 +4,13 @@
 #include <string.h>
 
 #include "bench/sim/plan.h"
-#include "dataplane/options/option_table.h"
-#include "dataplane/options/option_value.h"
+#include "dataplane/config/option_table.h"
+#include "dataplane/config/option_value.h"
 #include "lib/api/profile.h"
 #include "lib/base/assert.h"
-#include "lib/detect/probe_plan.h"
+#include "lib/gossip/detect/probe_plan.h"
 #include "lib/wire/frame.h"
-#include "ports/text/quantity.h"
+#include "ports/os/quantity.h"
 
 #define SECOND_NS 1000000000ull
 
@@ -58,7 +58,7 @@ static void set_knobs(struct sim_proposal *p, const struct sim_demand *d, const 
 }
 
 /* Finds failures that need no simulation: probes that cannot wait for an answer, or whose PINGs
- * exceed the quarter of the cap that lib/core/budget.c gives them. */
+ * exceed the quarter of the cap that lib/gossip/node/budget.c gives them. */
 static void find_unfit(struct sim_proposal *p, const struct sim_demand *d,
                        const struct sl_config *c)
 {

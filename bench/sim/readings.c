@@ -6,8 +6,8 @@
 
 #include "bench/sim/grow.h"
 #include "bench/sim/world.h"
-#include "lib/api/aggregate.h"
 #include "lib/api/soft_state.h"
+#include "lib/modules/aggregate/aggregate.h"
 
 struct truth {
     int64_t *values; /* rising */

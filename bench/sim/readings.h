@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* How far aggregates (lib/api/aggregate.h) that nodes read are from the truth: what the running
- * nodes have set for themselves at that moment. */
+/* How far aggregates (lib/modules/aggregate/aggregate.h) that nodes read are from the truth: what
+ * the running nodes have set for themselves at that moment. */
 #include <stdint.h>
 
 __BEGIN_DECLS

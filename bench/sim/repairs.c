@@ -4,7 +4,7 @@
 #include "bench/sim/world.h"
 
 /* Tries of one request, and the fewest members that one request of a range sync asks for
- * (lib/sync/). */
+ * (lib/gossip/sync/). */
 #define TRIES         6
 #define TURNS         12
 #define RANGE_MEMBERS 16
@@ -124,7 +124,7 @@ static uint32_t differing(const struct sim_world *w, const struct sim_repair *r)
 
 /* A member that the other view holds dead is probed, then suspected, then probed for the last time;
    this takes twice as long on a node with poor health. If the member has never answered the node,
-   the tries of both probes are a second apart (lib/core/silent_addresses.h). */
+   the tries of both probes are a second apart (lib/gossip/node/silent_addresses.h). */
 static uint64_t effect_ns(const struct sl_config *c)
 {
     uint64_t asked_ns = c->probe_tries * c->probe_try_interval_ns +

@@ -6,8 +6,8 @@
 
 #include "bench/sim/pick.h"
 #include "bench/sim/sealing.h"
-#include "dataplane/options/options.h"
-#include "lib/api/ownership.h"
+#include "dataplane/config/options.h"
+#include "lib/modules/lease/ownership.h"
 #include "lib/starling/word.h"
 
 __BEGIN_DECLS
@@ -192,7 +192,8 @@ struct sim_shared_name {
     uint32_t line;
 };
 
-/* near WHO MEMBERS every TIME xN: fast neighbours (lib/api/fast_neighbours.h) of these nodes */
+/* near WHO MEMBERS every TIME xN: fast neighbours (lib/modules/fastprobe/fast_neighbours.h) of
+ * these nodes */
 struct sim_near {
     struct sim_pick who;
     struct sl_near_config config;

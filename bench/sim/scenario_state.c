@@ -124,8 +124,8 @@ static bool is_again(const struct sim_scenario *s, uint32_t action)
  * reach. */
 #define RELAYS_KEYS 256
 
-/* Each owner may also have a floor (lib/owned/floor.h). A node that asks for an aggregate sets a
- * key, too. */
+/* Each owner may also have a floor (lib/gossip/items/floor.h). A node that asks for an aggregate
+ * sets a key, too. */
 uint32_t sim_state_keys(const struct sim_scenario *s)
 {
     uint64_t keys = (uint64_t)s->tag_count * s->node_count;

@@ -9,7 +9,7 @@
 #include "lib/api/engine.h"
 #include "lib/base/bytes.h"
 #include "lib/base/hash.h"
-#include "lib/seal/life.h"
+#include "lib/crypto/seal/life.h"
 
 /* ---- the stand-in ---- */
 

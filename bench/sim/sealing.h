@@ -2,8 +2,8 @@
 #pragma once
 /* Sealed frames in a simulation. Keys, windows and checks are the real ones; only the cipher is a
  * cheap stand-in, because a run has millions of frames and no enemy. */
-#include "lib/origin/pairing.h"
-#include "lib/seal/seal.h"
+#include "lib/crypto/seal/seal.h"
+#include "lib/crypto/sign/pairing.h"
 
 __BEGIN_DECLS
 

@@ -6,8 +6,8 @@
 
 #include "bench/sim/authority.h"
 #include "bench/sim/scenario_lines.h"
-#include "dataplane/options/option_table.h"
-#include "dataplane/options/option_value.h"
+#include "dataplane/config/option_table.h"
+#include "dataplane/config/option_value.h"
 #include "lib/api/profile.h"
 
 static bool is_twice(struct sim_words *w, const struct sim_scenario *s, const char *key)

@@ -3,7 +3,7 @@
 
 #include "bench/sim/trace.h"
 #include "bench/sim/world.h"
-#include "lib/api/hard_facts.h"
+#include "lib/modules/authority/hard_facts.h"
 
 static bool is_way_cut(const struct sim_world *w, uint32_t from, uint32_t to)
 {

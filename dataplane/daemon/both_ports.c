@@ -5,9 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "dataplane/host/shared_subnet.h"
+#include "dataplane/platform/shared_subnet.h"
 #include "ports/device/share.h"
-#include "ports/text/log.h"
+#include "ports/os/log.h"
 
 void sl_both_ports_take_options(struct sl_daemon *d)
 {

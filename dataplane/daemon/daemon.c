@@ -12,10 +12,10 @@
 #include "dataplane/daemon/both_ports.h"
 #include "dataplane/daemon/opener_jobs.h"
 #include "ports/control/service_manager.h"
-#include "ports/credentials/credential_file.h"
-#include "ports/loop/opener.h"
-#include "ports/text/endpoint_text.h"
-#include "ports/text/log_event.h"
+#include "ports/os/credential_file.h"
+#include "ports/os/endpoint_text.h"
+#include "ports/os/log_event.h"
+#include "ports/os/opener.h"
 
 uint64_t sl_daemon_realtime_ns(void)
 {

@@ -5,7 +5,7 @@
  * resolves seeds, watches for signals and for the node's own end, and takes everything down in
  * reverse.
  */
-#include "dataplane/options/options.h"
+#include "dataplane/config/options.h"
 
 #define SL_DAEMON_TICK_MS  50   /* longest time before the loop notices that the node has ended */
 #define SL_DAEMON_LEAVE_MS 2000 /* a leave that cannot be spread ends after this */

@@ -5,8 +5,8 @@
  * programs. So it forks a keeper process at its start, which runs `starling events --follow --exec`
  * and restarts that command if it ends. Both processes end with the node. Control thread.
  */
-#include "dataplane/options/options.h"
-#include "dataplane/report/troubles.h"
+#include "dataplane/config/options.h"
+#include "dataplane/monitor/troubles.h"
 #include "ports/control/follower.h"
 
 __BEGIN_DECLS

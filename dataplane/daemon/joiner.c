@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "ports/text/log.h"
+#include "ports/os/log.h"
 
 /* Messages quote a whole seed. */
 #define WHY_BYTES 512

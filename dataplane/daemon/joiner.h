@@ -11,8 +11,8 @@
 
 #include "lib/api/config.h"
 #include "lib/api/node_access.h"
-#include "ports/loop/loop.h"
-#include "ports/seeds/resolver.h"
+#include "ports/dns/resolver.h"
+#include "ports/os/loop.h"
 
 __BEGIN_DECLS
 

@@ -5,13 +5,13 @@
 #include <string.h>
 #include <sys/prctl.h>
 
+#include "dataplane/config/machine_address.h"
 #include "dataplane/daemon/daemon.h"
 #include "dataplane/daemon/signals.h"
-#include "dataplane/options/machine_address.h"
 #include "ports/control/service_manager.h"
-#include "ports/text/character.h"
-#include "ports/text/log_event.h"
-#include "ports/text/standard_files.h"
+#include "ports/os/character.h"
+#include "ports/os/log_event.h"
+#include "ports/os/standard_files.h"
 
 #define LOOK_EVERY_MS 250
 #define MORE_TIME     "EXTEND_TIMEOUT_USEC=90000000"

@@ -2,17 +2,17 @@
 #pragma once
 /* Implements what ports may ask of a node (lib/api/node_access.h). Control thread, registered with
  * RCU and online only during a call. */
-#include "dataplane/daemon/authority_keeper.h"
-#include "dataplane/daemon/bfd_keeper.h"
+#include "dataplane/config/options.h"
 #include "dataplane/daemon/joiner.h"
-#include "dataplane/daemon/key_keeper.h"
-#include "dataplane/daemon/owner_keeper.h"
 #include "dataplane/daemon/reload.h"
 #include "dataplane/daemon/self_saver.h"
-#include "dataplane/inspect/inspection.h"
-#include "dataplane/options/options.h"
-#include "dataplane/report/troubles.h"
-#include "dataplane/runtime/runtime.h"
+#include "dataplane/datapath/runtime.h"
+#include "dataplane/keys/key_keeper.h"
+#include "dataplane/modules/authority/authority_keeper.h"
+#include "dataplane/modules/bfd/bfd_keeper.h"
+#include "dataplane/modules/lease/owner_keeper.h"
+#include "dataplane/monitor/inspection.h"
+#include "dataplane/monitor/troubles.h"
 #include "lib/api/node_access.h"
 
 __BEGIN_DECLS

@@ -7,12 +7,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "dataplane/daemon/bfd_password.h"
-#include "ports/authority/http.h"
+#include "dataplane/modules/bfd/bfd_password.h"
 #include "ports/device/memif_socket.h"
-#include "ports/loop/opener.h"
-#include "ports/loop/socket_file.h"
-#include "ports/text/log.h"
+#include "ports/modules/authority/http.h"
+#include "ports/os/log.h"
+#include "ports/os/opener.h"
+#include "ports/os/socket_file.h"
 
 /* DPDK's folder for this process, by the rules of EAL; empty without telemetry. */
 static char telemetry[PATH_MAX];

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Everything that the opener (ports/loop/opener.h) does for starlingd. Control thread. */
+/* Everything that the opener (ports/os/opener.h) does for starlingd. Control thread. */
 #include "dataplane/daemon/daemon_private.h"
 
 /* Starts the opener. 0, or -errno after logging one line. */

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataplane/options/groups.h"
-#include "dataplane/options/option_value.h"
-#include "ports/text/log_event.h"
+#include "dataplane/config/option_value.h"
+#include "dataplane/modules/lease/groups.h"
+#include "ports/os/log_event.h"
 
 static bool is_of_sessions(const struct sl_option *o)
 {

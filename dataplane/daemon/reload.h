@@ -3,12 +3,12 @@
 /* Reads the configuration again and takes over what a running node can change: the log's level, the
  * seeds, the tags and most of [bfd]. Notifies the service manager of the reload's start and end.
  * Control thread. */
+#include "dataplane/config/options.h"
 #include "dataplane/daemon/joiner.h"
-#include "dataplane/options/options.h"
-#include "dataplane/report/service_report.h"
+#include "dataplane/monitor/service_report.h"
 #include "lib/api/node_access.h"
 
-#include "dataplane/daemon/bfd_keeper.h"
+#include "dataplane/modules/bfd/bfd_keeper.h"
 
 __BEGIN_DECLS
 

@@ -10,11 +10,11 @@
 
 #include "lib/api/engine.h"
 #include "lib/starling/word.h"
-#include "ports/keys/key_file.h"
-#include "ports/loop/clocks.h"
-#include "ports/loop/loop.h"
-#include "ports/loop/saved_file.h"
-#include "ports/text/log.h"
+#include "ports/os/clocks.h"
+#include "ports/os/key_file.h"
+#include "ports/os/log.h"
+#include "ports/os/loop.h"
+#include "ports/os/saved_file.h"
 
 #define REST_NS 10000000000ull /* between two writes of members' addresses, and after an error */
 

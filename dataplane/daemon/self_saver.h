@@ -6,12 +6,12 @@
  * systemd names in STATE_DIRECTORY, or else beside the key file. Control thread; the file is
  * written in a thread of its own.
  */
+#include "dataplane/config/options.h"
 #include "dataplane/daemon/self_text.h"
-#include "dataplane/options/options.h"
-#include "dataplane/report/troubles.h"
+#include "dataplane/monitor/troubles.h"
 #include "lib/api/command.h"
 #include "lib/api/node_access.h"
-#include "ports/loop/disk_thread.h"
+#include "ports/os/disk_thread.h"
 
 __BEGIN_DECLS
 

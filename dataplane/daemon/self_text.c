@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ports/seeds/seed.h"
-#include "ports/text/endpoint_text.h"
+#include "ports/dns/seed.h"
+#include "ports/os/endpoint_text.h"
 
 #define LINE_BYTES 128
 

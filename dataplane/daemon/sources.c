@@ -2,11 +2,11 @@
 /* The sources that the control thread serves, one row each. */
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/daemon/signals.h"
-#include "dataplane/host/vm_clock.h"
-#include "dataplane/report/authority_watch.h"
-#include "dataplane/report/certificate_watch.h"
+#include "dataplane/keys/certificate_watch.h"
+#include "dataplane/modules/authority/authority_watch.h"
+#include "dataplane/platform/vm_clock.h"
+#include "ports/os/log.h"
 #include "ports/telemetry/telemetry.h"
-#include "ports/text/log.h"
 
 struct row {
     int (*open)(struct sl_daemon *d); /* 0, or -errno after logging one line; may add sources of its

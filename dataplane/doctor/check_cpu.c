@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "dataplane/doctor/checks_private.h"
-#include "dataplane/host/kernel_file.h"
-#include "lib/aead/aead.h"
+#include "dataplane/platform/kernel_file.h"
+#include "lib/crypto/aead/aead.h"
 
 #define CPUS_TEXT_BYTES 256
 

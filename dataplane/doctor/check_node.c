@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "dataplane/doctor/checks_private.h"
-#include "dataplane/report/troubles.h"
+#include "dataplane/monitor/troubles.h"
 #include "lib/starling/word.h"
-#include "ports/seeds/lookup.h"
+#include "ports/dns/lookup.h"
 
 /* A loss of more than one in MANY packets is a finding. */
 #define MANY 10000

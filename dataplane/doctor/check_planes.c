@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "dataplane/doctor/checks_private.h"
-#include "dataplane/host/kernel_file.h"
-#include "dataplane/host/shared_subnet.h"
-#include "ports/gate/netlink.h"
+#include "dataplane/platform/kernel_file.h"
+#include "dataplane/platform/shared_subnet.h"
+#include "ports/modules/lease/gate/netlink.h"
 
 /* ---- routes ---- */
 

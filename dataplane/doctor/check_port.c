@@ -7,10 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "dataplane/config/machine_address.h"
 #include "dataplane/doctor/checks_private.h"
-#include "dataplane/host/firewall.h"
-#include "dataplane/host/kernel_file.h"
-#include "dataplane/options/machine_address.h"
+#include "dataplane/platform/firewall.h"
+#include "dataplane/platform/kernel_file.h"
 #include "ports/device/kernel_address.h"
 
 /* A loss of more than one in MANY packets is a finding. */

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "dataplane/doctor/doctor.h"
-#include "dataplane/host/firewall.h"
-#include "dataplane/host/kernel_file.h"
+#include "dataplane/platform/firewall.h"
+#include "dataplane/platform/kernel_file.h"
 #include "lib/starling/word.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"

@@ -9,10 +9,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "dataplane/options/options.h"
-#include "ports/cli/neighbour_list.h"
+#include "dataplane/config/options.h"
 #include "ports/control/protocol.h"
-#include "ports/text/log.h"
+#include "ports/modules/fastprobe/cli/neighbour_list.h"
+#include "ports/os/log.h"
 
 __BEGIN_DECLS
 

@@ -11,9 +11,9 @@
 #include "dataplane/embed/place.h"
 #include "dataplane/embed/state.h"
 #include "dataplane/embed/tx_queues.h"
+#include "lib/base/metrics.h"
+#include "lib/crypto/seal/life.h"
 #include "lib/embed/handle.h"
-#include "lib/seal/life.h"
-#include "lib/stats/metrics.h"
 
 /* Frees the old tables of member pools after a grace period. */
 static void retire(void *context, struct sl_retire_ticket *ticket)

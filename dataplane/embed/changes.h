@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-#include "dataplane/cores/worker.h"
+#include "dataplane/datapath/worker.h"
 #include "lib/base/guard.h"
 
 __BEGIN_DECLS

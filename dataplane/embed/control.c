@@ -13,9 +13,9 @@
 
 #include "dataplane/embed/detach.h"
 #include "dataplane/embed/state.h"
-#include "dataplane/report/seed_watch.h"
+#include "dataplane/monitor/seed_watch.h"
 #include "ports/control/server.h"
-#include "ports/loop/clocks.h"
+#include "ports/os/clocks.h"
 #include "ports/telemetry/telemetry.h"
 
 #define TICK_MS 100u

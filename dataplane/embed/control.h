@@ -4,11 +4,11 @@
  * thread at a time serves them, the library's own or one of the program's. */
 #include <pthread.h>
 
-#include "dataplane/inspect/inspection.h"
-#include "dataplane/report/reporter.h"
+#include "dataplane/monitor/inspection.h"
+#include "dataplane/monitor/reporter.h"
 #include "lib/base/guard.h"
 #include "lib/starling/dpdk.h"
-#include "ports/loop/loop.h"
+#include "ports/os/loop.h"
 
 __BEGIN_DECLS
 

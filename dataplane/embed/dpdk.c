@@ -5,7 +5,7 @@
 #include <rte_branch_prediction.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "dataplane/cores/capture.h"
+#include "dataplane/datapath/capture.h"
 #include "dataplane/embed/detach.h"
 #include "dataplane/embed/state.h"
 #include "ports/net/mine.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "dataplane/embed/program_port.h"
-#include "lib/embed/options.h"
+#include "lib/embed/node_options.h"
 #include "lib/embed/spare.h"
 
 #define IPV4_HEADERS_BYTES 28 /* including the UDP header */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The node's place in the network of one of the program's ports. */
-#include "dataplane/runtime/runtime.h"
+#include "dataplane/datapath/runtime.h"
 #include "lib/starling/dpdk.h"
 
 struct sl_dpdk_place {

@@ -3,7 +3,7 @@
 
 #include <rte_ethdev.h>
 
-#include "lib/embed/options.h"
+#include "lib/embed/node_options.h"
 
 /* An offload that the driver does not report counts as absent: the node then computes checksums
  * itself. */

@@ -2,10 +2,10 @@
 #pragma once
 /* A node on another program's port. It lies in a handle (lib/embed/handle.h), so it is all zero
  * after its end. */
-#include "dataplane/embed/bfd_peers.h"
+#include "dataplane/datapath/runtime.h"
 #include "dataplane/embed/changes.h"
 #include "dataplane/embed/control.h"
-#include "dataplane/runtime/runtime.h"
+#include "dataplane/modules/bfd/bfd_peers.h"
 #include "lib/embed/embedded.h"
 #include "lib/starling/dpdk.h"
 

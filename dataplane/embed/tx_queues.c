@@ -4,7 +4,7 @@
 #include <rte_ethdev.h>
 #include <stdio.h>
 
-#include "dataplane/cores/capture.h"
+#include "dataplane/datapath/capture.h"
 #include "dataplane/embed/state.h"
 
 /* A node that is off leaves the queue alone. */

@@ -111,9 +111,9 @@ struct sl_config {
     uint32_t gossip_near_percent; /* share of these peers from this node's zone, if it has a name;
                                      the others are from any zone */
     uint32_t transmit_multiplier; /* sends per rumour and node: multiplier * ceil(log10(n + 1)) */
-    uint32_t byte_cap; /* bytes sent and received in any 1 s, or SL_BYTE_CAP_NONE; core/budget.c
-                          says which traffic waits at which load */
-    uint32_t byte_cap_joining; /* the byte cap while joining, and for join_grace_ns after */
+    uint32_t byte_cap;            /* bytes sent and received in any 1 s, or SL_BYTE_CAP_NONE;
+                                     gossip/node/budget.c            says which traffic waits at which load */
+    uint32_t byte_cap_joining;    /* the byte cap while joining, and for join_grace_ns after */
     uint64_t join_grace_ns;
     uint32_t byte_cap_seed; /* the byte cap of a seed, because joiners need its answers */
 

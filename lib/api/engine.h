@@ -20,12 +20,12 @@
 __BEGIN_DECLS
 
 struct sl_engine;       /* opaque, in the arena */
-struct sl_cold;         /* lib/view/cold.h */
-struct sl_fast;         /* lib/view/published.h */
+struct sl_cold;         /* lib/store/view/cold.h */
+struct sl_fast;         /* lib/store/view/published.h */
 struct sl_hash_key;     /* lib/base/hash.h */
 struct sl_input;        /* lib/wire/input.h */
-struct sl_owned_shared; /* lib/owned/owned.h */
-struct sl_view;         /* lib/view/view.h */
+struct sl_owned_shared; /* lib/gossip/items/owned.h */
+struct sl_view;         /* lib/store/view/view.h */
 
 struct sl_step {
     uint64_t next_deadline_ns; /* latest time of the next step, with or without input */
@@ -49,7 +49,7 @@ struct sl_engine_stats {
 /* How an engine's view lies in memory (view.h). NULL instead of one: own cold records, compacting.
  */
 struct sl_engine_layout {
-    /* NULL: own cold records; else as sl_cold_find_fn (lib/view/view.h) */
+    /* NULL: own cold records; else as sl_cold_find_fn (lib/store/view/view.h) */
     const struct sl_cold *(*shared_cold)(void *host, uint64_t id);
     void *shared_cold_host;
     bool compacting;

@@ -8,7 +8,7 @@
 #include "lib/starling/endpoint.h"
 #include "lib/starling/event.h"
 
-struct sl_cold; /* lib/view/cold.h */
+struct sl_cold; /* lib/store/view/cold.h */
 
 /* A user event that a member sent. Valid during the call only. */
 struct sl_event_of_user {

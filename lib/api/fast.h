@@ -13,9 +13,9 @@
 #include "lib/api/counters.h"
 #include "lib/starling/endpoint.h"
 
-struct sl_fast;  /* lib/view/published.h */
+struct sl_fast;  /* lib/store/view/published.h */
 struct sl_input; /* lib/wire/input.h */
-struct sl_lane;  /* lib/fast/lane.h */
+struct sl_lane;  /* lib/fastpath/lane.h */
 
 __BEGIN_DECLS
 

@@ -8,22 +8,22 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/aggregate.h"
 #include "lib/api/command.h"
 #include "lib/api/counters.h"
 #include "lib/api/engine.h"
 #include "lib/api/engine_event.h"
-#include "lib/api/fast_neighbours.h"
 #include "lib/api/histogram.h"
 #include "lib/api/limits.h"
 #include "lib/api/metrics.h"
-#include "lib/api/node_authority.h"
-#include "lib/api/node_bfd.h"
 #include "lib/api/node_keys.h"
-#include "lib/api/node_owners.h"
 #include "lib/api/planes.h"
 #include "lib/api/service.h"
 #include "lib/api/soft_state.h"
+#include "lib/modules/aggregate/aggregate.h"
+#include "lib/modules/authority/node_authority.h"
+#include "lib/modules/bfd/node_bfd.h"
+#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/lease/node_owners.h"
 #include "lib/starling/endpoint.h"
 #include "lib/starling/word.h"
 
@@ -34,7 +34,7 @@
  */
 
 /* A member's flags. Each is a field of struct sl_member_info, and a boolean in JSON. A new flag
- * takes a reserved byte and is set in dataplane/inspect/inspection.c. All programs that show
+ * takes a reserved byte and is set in dataplane/monitor/inspection.c. All programs that show
  * members then show it. */
 #define SL_MEMBER_FLAGS(X)                                              \
     X(up, "traffic may go to it; if not, its status says why")          \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* A node in two networks, its planes. A path is the way to one member in one plane. The rule is in
- * lib/detect/PLANES.md. */
+ * lib/gossip/detect/PLANES.md. */
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>

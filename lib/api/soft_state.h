@@ -79,7 +79,7 @@ const struct sl_soft *sl_engine_soft(const struct sl_engine *engine);
  * depends on the clocks of both nodes. NULL: there is no soft state. */
 const struct sl_histogram *sl_engine_state_age(const struct sl_engine *engine);
 
-/* Returns what lib/feed/watch.h needs. */
+/* Returns what lib/gossip/feed/watch.h needs. */
 struct sl_watches *sl_engine_watches(struct sl_engine *engine);
 
 /* Copies the value of an owner's key. now_ns: on the engine's clock. false: there is none. */

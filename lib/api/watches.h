@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The subscribers of an engine's soft state; lib/feed/watch.h opens and closes them. */
+/* The subscribers of an engine's soft state; lib/gossip/feed/watch.h opens and closes them. */
 #include <stdbool.h>
 #include <stddef.h>
 

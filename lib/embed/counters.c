@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <string.h>
 
+#include "lib/base/metrics.h"
 #include "lib/embed/embedded.h"
-#include "lib/stats/metrics.h"
 
 struct listing {
     struct sl_counter *out;

@@ -5,8 +5,8 @@
 
 #include "lib/api/fast.h"
 #include "lib/api/planes.h"
+#include "lib/crypto/seal/life.h"
 #include "lib/embed/embedded.h"
-#include "lib/seal/life.h"
 
 /* The node calls `send` and others while it works. If one of these called the node, or handed a
  * frame to another node that answers at once, its tables would change in the middle of an

@@ -4,13 +4,13 @@
  * (dataplane/embed/). */
 #include "lib/api/engine.h"
 #include "lib/base/guard.h"
-#include "lib/embed/options.h"
+#include "lib/embed/node_options.h"
 #include "lib/embed/sealing.h"
 #include "lib/embed/trust.h"
-#include "lib/engine/command_ring.h"
-#include "lib/fast/lane.h"
-#include "lib/feed/feed.h"
-#include "lib/spread/rumour_block.h"
+#include "lib/fastpath/lane.h"
+#include "lib/gossip/engine/command_ring.h"
+#include "lib/gossip/feed/feed.h"
+#include "lib/gossip/rumour/rumour_block.h"
 #include "lib/starling/node.h"
 #include "lib/wire/input.h"
 

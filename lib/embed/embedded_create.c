@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "lib/base/assert.h"
+#include "lib/crypto/seal/life.h"
 #include "lib/embed/embedded.h"
 #include "lib/embed/handle.h"
-#include "lib/seal/life.h"
 
 static int check_functions(const struct sl_node_options *o, char *why)
 {

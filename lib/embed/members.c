@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "lib/api/hard_facts.h"
 #include "lib/api/planes.h"
 #include "lib/embed/embedded.h"
-#include "lib/view/view.h"
+#include "lib/modules/authority/hard_facts.h"
+#include "lib/store/view/view.h"
 #include "lib/wire/stand_in.h"
 
 uint64_t sl_node_member_id(const struct sl_node *node, const char *name)

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/crypto/seal/key_text.h"
+#include "lib/crypto/seal/life.h"
 #include "lib/embed/embedded.h"
-#include "lib/embed/options.h"
-#include "lib/seal/key_text.h"
-#include "lib/seal/life.h"
+#include "lib/embed/node_options.h"
 
 static void *aligned(void *memory)
 {

@@ -3,7 +3,7 @@
 /* The keys and state that open and seal the frames of an embedder's node. Set-up. */
 #include "lib/api/config.h"
 #include "lib/api/node_access.h"
-#include "lib/seal/seal.h"
+#include "lib/crypto/seal/seal.h"
 #include "lib/starling/node.h"
 
 struct sl_node_sealing {

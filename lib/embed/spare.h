@@ -8,7 +8,7 @@
  */
 #include "lib/api/host.h"
 #include "lib/starling/sizes.h"
-#include "lib/view/view.h"
+#include "lib/store/view/view.h"
 
 #define SL_SPARE_PORTS     2 /* the usual number: one for each later try */
 #define SL_SPARE_BYTES_MAX SL_FRAME_BYTES_MIN

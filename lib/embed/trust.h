@@ -2,9 +2,9 @@
 #pragma once
 /* The credentials of an embedder's node, and its checks of signatures. Made at set-up; then used by
  * the node's thread. */
-#include "lib/origin/certified.h"
-#include "lib/origin/check.h"
-#include "lib/origin/pairing.h"
+#include "lib/crypto/sign/certified.h"
+#include "lib/crypto/sign/check.h"
+#include "lib/crypto/sign/pairing.h"
 #include "lib/starling/node.h"
 
 struct sl_node_trust {

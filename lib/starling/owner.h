@@ -3,7 +3,7 @@
 /*
  * Who serves a group, such as an address, now? A candidate serves it while a majority of named
  * witnesses promises it to that candidate. So there are never two owners, also not after a cut or a
- * pause; lib/lease/README.md has the rule and its limits.
+ * pause; lib/modules/lease/README.md has the rule and its limits.
  *
  * The node reports changes by the events OWNER_TAKEN, OWNER_GIVEN and OWNER_OTHER. Their `detail`
  * is the group's name, and their payload is the name of an enum sl_owner_why. Events may come late;

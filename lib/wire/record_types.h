@@ -38,8 +38,8 @@
     X(140, GRANT)       /* a witness promises them */                                \
     X(141, HANDOVER)    /* a group moves on purpose */
 
-/* Parcels (lib/spread/parcels.h). A node that does not know the type passes the record on. Columns:
- * number, name, what the engine does with a new one */
+/* Parcels (lib/gossip/rumour/parcels.h). A node that does not know the type passes the record on.
+ * Columns: number, name, what the engine does with a new one */
 #define SL_RECORD_PARCEL      192 /* spread in class HARD */
 #define SL_RECORD_PARCEL_SOFT 224 /* types from here up are spread in class SOFT */
 #define SL_PARCEL_RECORDS(X)  SL_LATER_PARCEL_RECORDS(X)

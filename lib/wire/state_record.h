@@ -83,8 +83,8 @@ void sl_state_record_blank(uint8_t *record);
  * expired so far back that it must be a replay. */
 bool sl_state_record_bound(uint8_t *record, const struct sl_state_record *read, uint64_t wall_us);
 
-/* The value of a part of a floor (lib/owned/floor.h): bits (1 byte), index (2), marks. A part fits
- * the shortest frame, also with a signature. */
+/* The value of a part of a floor (lib/gossip/items/floor.h): bits (1 byte), index (2), marks. A
+ * part fits the shortest frame, also with a signature. */
 #define SL_FLOOR_HEAD_BYTES 3
 #define SL_FLOOR_MARK_BYTES 4
 #define SL_FLOOR_MARKS_MAX  88

@@ -13,10 +13,10 @@
 #include "ports/cli/pcapng.h"
 #include "ports/cli/text.h"
 #include "ports/control/sanitize.h"
-#include "ports/keys/key_file.h"
-#include "ports/keys/packet_opener.h"
-#include "ports/loop/clocks.h"
-#include "ports/text/quantity.h"
+#include "ports/os/clocks.h"
+#include "ports/os/key_file.h"
+#include "ports/os/packet_opener.h"
+#include "ports/os/quantity.h"
 
 struct capture {
     struct sl_cli *cli;

@@ -12,7 +12,7 @@
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
-#include "ports/credentials/credential_file.h"
+#include "ports/os/credential_file.h"
 
 #define HEX_BYTES (2 * SL_PUBLIC_KEY_BYTES + 1)
 #define DAY_S     86400u

@@ -20,7 +20,7 @@
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
 #include "ports/control/sanitize.h"
-#include "ports/loop/clocks.h"
+#include "ports/os/clocks.h"
 
 static struct sl_follower own_follower, *follower = &own_follower;
 

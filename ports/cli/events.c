@@ -10,8 +10,8 @@
 #include "ports/cli/event_show.h"
 #include "ports/cli/fail.h"
 #include "ports/control/sanitize.h"
-#include "ports/loop/clocks.h"
-#include "ports/text/quantity.h"
+#include "ports/os/clocks.h"
+#include "ports/os/quantity.h"
 
 #define WAIT_NS_MAX 3600000000000ull
 

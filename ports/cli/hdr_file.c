@@ -10,7 +10,7 @@
 #include <zlib.h>
 
 #include "lib/base/bytes.h"
-#include "ports/loop/clocks.h"
+#include "ports/os/clocks.h"
 
 /* ---- the percentile distribution ---- */
 

@@ -7,10 +7,10 @@
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/item.h"
-#include "ports/cli/revocation.h"
 #include "ports/control/sanitize.h"
-#include "ports/loop/clocks.h"
-#include "ports/text/quantity.h"
+#include "ports/modules/authority/cli/revocation.h"
+#include "ports/os/clocks.h"
+#include "ports/os/quantity.h"
 
 #define MAINTENANCE_NS (30ull * 60 * 1000000000)
 

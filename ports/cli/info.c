@@ -6,10 +6,10 @@
 #include "lib/api/service.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/member.h"
-#include "ports/cli/revocation.h"
 #include "ports/cli/stats.h"
 #include "ports/cli/text.h"
 #include "ports/control/sanitize.h"
+#include "ports/modules/authority/cli/revocation.h"
 
 static json_t *troubles_json(const struct sl_node_info *info)
 {

@@ -12,8 +12,8 @@
 #include "ports/cli/fail.h"
 #include "ports/cli/payload.h"
 #include "ports/cli/text.h"
-#include "ports/loop/clocks.h"
-#include "ports/text/quantity.h"
+#include "ports/os/clocks.h"
+#include "ports/os/quantity.h"
 
 void sl_item_check_key(const struct sl_cli *cli, const char *key)
 {

@@ -8,7 +8,7 @@
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
 #include "ports/control/sanitize.h"
-#include "ports/seeds/seed.h"
+#include "ports/dns/seed.h"
 
 #define LOOK_EVERY_MS 50
 

@@ -8,7 +8,7 @@
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
-#include "ports/keys/key_file.h"
+#include "ports/os/key_file.h"
 
 static enum sl_suite parse_suite(const struct sl_cli *cli, const char *text)
 {

@@ -13,7 +13,7 @@
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
 #include "ports/control/sanitize.h"
-#include "ports/keys/key_file.h"
+#include "ports/os/key_file.h"
 
 /* Ids of keys as people read and write them: "52e2,00a1". */
 struct ids {

@@ -7,8 +7,8 @@
 #include "ports/cli/cli.h"
 #include "ports/cli/commands.h"
 #include "ports/cli/fail.h"
-#include "ports/text/standard_files.h"
-#include "ports/text/typo.h"
+#include "ports/os/standard_files.h"
+#include "ports/os/typo.h"
 
 static void print_help(FILE *out)
 {

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/stats/base64.h"
+#include "lib/base/base64.h"
 #include "ports/cli/fail.h"
-#include "ports/text/character.h"
+#include "ports/os/character.h"
 
 /* Returns whether all characters are valid UTF-8 and pass `is_good`. */
 static bool has_only(const char *bytes, size_t count, bool (*is_good)(uint32_t code))

@@ -12,7 +12,7 @@
 #include "ports/cli/item.h"
 #include "ports/cli/payload.h"
 #include "ports/cli/text.h"
-#include "ports/text/quantity.h"
+#include "ports/os/quantity.h"
 
 struct wishes {
     const char *key, *value;

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "lib/api/service.h"
-#include "ports/cli/bfd_list.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/member.h"
@@ -15,6 +14,7 @@
 #include "ports/cli/stats.h"
 #include "ports/cli/text.h"
 #include "ports/control/sanitize.h"
+#include "ports/modules/bfd/cli/bfd_list.h"
 
 static json_t *number_json(uint64_t number)
 {

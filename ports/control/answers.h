@@ -2,7 +2,7 @@
 #pragma once
 /* Answers to questions about the node, which need no state of their own. To add one, write its
  * function and a row in session.c. Control thread. */
-#include "lib/stats/metrics.h"
+#include "lib/base/metrics.h"
 #include "ports/control/session.h"
 
 __BEGIN_DECLS

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "ports/control/refusal.h"
-#include "ports/text/log.h"
+#include "ports/os/log.h"
 
 static void put(struct sl_control_session *s, const struct sl_node_packet *packet)
 {

@@ -7,15 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/aggregate.h"
 #include "lib/api/engine.h"
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
 #include "lib/api/user_event.h"
+#include "lib/modules/aggregate/aggregate.h"
 #include "lib/wire/identity.h"
 #include "ports/control/refusal.h"
 #include "ports/control/session.h"
-#include "ports/text/log_event.h"
+#include "ports/os/log_event.h"
 
 /* Returns the number of seeds, or -EINVAL. */
 static int split_seeds(const char *payload, size_t bytes, const char *seeds[SL_SEEDS_MAX])

@@ -8,7 +8,7 @@
 #include "lib/api/node_access.h"
 #include "ports/control/protocol.h"
 #include "ports/control/session.h"
-#include "ports/loop/loop.h"
+#include "ports/os/loop.h"
 
 struct sl_control_connection {
     struct sl_source source; /* due at the client's deadline */

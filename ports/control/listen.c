@@ -13,10 +13,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "ports/loop/lock_file.h"
-#include "ports/loop/opener.h"
-#include "ports/loop/socket_file.h"
-#include "ports/text/log.h"
+#include "ports/os/lock_file.h"
+#include "ports/os/log.h"
+#include "ports/os/opener.h"
+#include "ports/os/socket_file.h"
 
 #define BACKLOG     16
 #define PATIENCE_MS 5000

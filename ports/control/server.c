@@ -9,7 +9,7 @@
 
 #include "ports/control/connection.h"
 #include "ports/control/listen.h"
-#include "ports/text/log.h"
+#include "ports/os/log.h"
 
 #define LOOK_NS 1000000000ull /* between two checks that the socket's file exists */
 

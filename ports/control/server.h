@@ -6,7 +6,7 @@
 
 #include "lib/api/node_access.h"
 #include "ports/control/listen.h"
-#include "ports/loop/loop.h"
+#include "ports/os/loop.h"
 
 __BEGIN_DECLS
 

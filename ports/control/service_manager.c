@@ -11,8 +11,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "ports/loop/clocks.h"
-#include "ports/text/log.h"
+#include "ports/os/clocks.h"
+#include "ports/os/log.h"
 
 static int send_to(const char *path, const char *state)
 {

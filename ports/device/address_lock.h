@@ -10,7 +10,7 @@
 
 #include "lib/starling/endpoint.h"
 #include "ports/device/spec.h"
-#include "ports/text/process_name.h"
+#include "ports/os/process_name.h"
 
 __BEGIN_DECLS
 
@@ -29,8 +29,8 @@ int sl_address_lock_take(struct sl_address_lock *lock, const struct sl_port_spec
  * sl_address_lock_take(). */
 int sl_address_lock_take_whole(struct sl_address_lock *lock, const struct sl_port_spec *port);
 
-/* Locks the gate of the kernel (ports/gate/), of which a network namespace has one. Returns like
- * sl_address_lock_take(). */
+/* Locks the gate of the kernel (ports/modules/lease/gate/), of which a network namespace has one.
+ * Returns like sl_address_lock_take(). */
 int sl_address_lock_take_gate(struct sl_address_lock *lock, const struct sl_port_spec *port);
 
 /* Locks a group's file. Returns like sl_address_lock_take(). */

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "ports/text/log.h"
+#include "ports/os/log.h"
 
 #define BUFFER_BYTES 32768 /* longer than any message that the kernel puts together */
 

@@ -7,8 +7,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "ports/loop/opener.h"
-#include "ports/loop/socket_file.h"
+#include "ports/os/opener.h"
+#include "ports/os/socket_file.h"
 
 #define GREETING_MS 100
 

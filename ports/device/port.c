@@ -13,7 +13,7 @@
 #include "ports/device/port_ring.h"
 #include "ports/device/port_udp.h"
 #include "ports/device/steer.h"
-#include "ports/text/log.h"
+#include "ports/os/log.h"
 
 #define DESCRIPTORS_DEFAULT 1024
 

@@ -9,7 +9,7 @@
 #include <rte_ring.h>
 #include <stdio.h>
 
-#include "ports/text/log.h"
+#include "ports/os/log.h"
 
 #define DESCRIPTORS_DEFAULT 1024
 

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "ports/device/port_ring.h"
-#include "ports/text/log.h"
+#include "ports/os/log.h"
 
 static int open_failed(const struct sl_port_config *config, uint16_t port, int error)
 {

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
-#include "ports/text/log.h"
+#include "ports/os/log.h"
 
 /* share.bpf.c as clang compiled it. The array is empty if the build had no clang. */
 static const uint8_t program[] = {

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "lib/base/refuse.h"
-#include "ports/text/typo.h"
+#include "ports/os/typo.h"
 
 #define FORMS                                                          \
     "write udp, eth0, pci:0000:3b:00.0, af_packet:eth1, af_xdp:eth1, " \

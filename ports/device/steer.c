@@ -5,7 +5,7 @@
 #include <rte_flow.h>
 
 #include "lib/api/limits.h"
-#include "ports/text/log.h"
+#include "ports/os/log.h"
 
 #define RSS_WANTED (RTE_ETH_RSS_IP | RTE_ETH_RSS_UDP)
 

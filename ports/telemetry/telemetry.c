@@ -8,8 +8,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "ports/os/log.h"
 #include "ports/telemetry/answers.h"
-#include "ports/text/log.h"
 
 /* The control thread may be busy for a moment, such as with a port that is opened anew. */
 #define PATIENCE_S 2

@@ -4,7 +4,7 @@
  * /starling/stats. EAL's threads serve the socket and wait for the control thread, which alone may
  * query the node. A process has one such node, because DPDK's commands have no context. */
 #include "lib/api/node_access.h"
-#include "ports/loop/loop.h"
+#include "ports/os/loop.h"
 
 __BEGIN_DECLS
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Errors as servers of different versions write them.
-#include "ports/authority/etcd_call.h"
+#include "ports/modules/authority/etcd_call.h"
 
 #include <arpa/inet.h>
 #include <gtest/gtest.h>

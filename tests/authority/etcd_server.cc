@@ -10,8 +10,8 @@
 #include <chrono>
 #include <filesystem>
 
-#include "lib/stats/base64.h"
-#include "ports/authority/etcd_call.h"
+#include "lib/base/base64.h"
+#include "ports/modules/authority/etcd_call.h"
 #include "tests/unit/give_up.h"
 
 namespace authority

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "ports/authority/http.h"
-#include "tests/lab/process.h"
+#include "ports/modules/authority/http.h"
+#include "tests/lab/fixture/process.h"
 
 namespace authority
 {

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "lib/facts/fact.h"
-#include "ports/authority/source.h"
-#include "ports/authority/writer.h"
+#include "lib/modules/authority/fact.h"
+#include "ports/modules/authority/source.h"
+#include "ports/modules/authority/writer.h"
 
 namespace authority
 {

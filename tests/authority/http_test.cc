@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A resolver of names that hangs must not hold up the thread that asked.
-#include "ports/authority/http.h"
+#include "ports/modules/authority/http.h"
 
 #include <dlfcn.h>
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A node's own copy of the facts that it knows.
-#include "ports/authority/saved_facts.h"
+#include "ports/modules/authority/saved_facts.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -9,8 +9,8 @@
 #include <fstream>
 #include <sstream>
 
-#include "ports/authority/fact_json.h"
-#include "ports/loop/saved_file.h"
+#include "ports/modules/authority/fact_json.h"
+#include "ports/os/saved_file.h"
 #include "tests/authority/etcd_server.h"
 #include "tests/authority/follower.h"
 

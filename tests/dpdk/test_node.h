@@ -4,9 +4,9 @@
 #include <functional>
 #include <string>
 
-#include "dataplane/runtime/runtime.h"
+#include "dataplane/datapath/runtime.h"
 #include "lib/api/profile.h"
-#include "tests/dpdk/crossed_ports.h"
+#include "tests/dpdk/embed/crossed_ports.h"
 
 class TestNode
 {

@@ -7,7 +7,7 @@
 #include <cstring>
 #include <string>
 
-#include "lib/origin/credential.h"
+#include "lib/crypto/sign/credential.h"
 
 struct Credentials {
     Credentials(const std::string &name, uint8_t number, uint32_t now_s)

@@ -9,11 +9,11 @@
 
 #include "lib/api/service.h"
 #include "lib/embed/embedded.h"
-#include "lib/wire/lease_record.h"
+#include "lib/modules/lease/lease_record.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"
 
-#include "lib/lease/lease_private.h"
+#include "lib/modules/lease/lease_private.h"
 
 namespace owner_test
 {

@@ -8,7 +8,7 @@
 
 #include "lib/api/service.h"
 #include "lib/embed/embedded.h"
-#include "lib/view/view.h"
+#include "lib/store/view/view.h"
 #include "tests/embed/network.h"
 #include "tests/embed/pools.h"
 

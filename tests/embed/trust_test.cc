@@ -2,9 +2,9 @@
 /* Clusters whose members sign, and whose authority revokes members. */
 #include <gtest/gtest.h>
 
-#include "lib/api/hard_facts.h"
 #include "lib/embed/embedded.h"
-#include "lib/facts/fact.h"
+#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/hard_facts.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"
 #include "tests/embed/pools.h"

@@ -6,7 +6,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/bytes.h"
-#include "lib/bfd/sessions.h"
+#include "lib/modules/bfd/sessions.h"
 #include "tests/fuzz/fuzz.h"
 
 #define SESSIONS   2

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
-#include "ports/bfd/link.h"
-#include "ports/text/log.h"
+#include "ports/modules/bfd/link.h"
+#include "ports/os/log.h"
 #include "tests/fuzz/fuzz.h"
 
 static int set(void *context, const struct sl_bfd_config *config)

@@ -6,7 +6,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "dataplane/options/options.h"
+#include "dataplane/config/options.h"
 #include "lib/base/assert.h"
 #include "tests/fuzz/fuzz.h"
 

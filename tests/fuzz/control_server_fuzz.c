@@ -12,7 +12,7 @@
 #include "lib/starling/word.h"
 #include "ports/control/protocol.h"
 #include "ports/control/server.h"
-#include "ports/text/log.h"
+#include "ports/os/log.h"
 #include "tests/fuzz/fuzz.h"
 
 #define MEMBERS 5

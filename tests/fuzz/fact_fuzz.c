@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/facts/fact.h"
+#include "lib/modules/authority/fact.h"
 #include "tests/fuzz/fuzz.h"
 
 /* Offsets of the fields that the writer computes, and of those that nobody signs. */

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "ports/http/host.h"
-#include "ports/http/request.h"
+#include "ports/web/host.h"
+#include "ports/web/request.h"
 #include "tests/fuzz/fuzz.h"
 
 #define ENDS(field) (memchr(field, '\0', sizeof(field)) != NULL)

@@ -9,10 +9,10 @@
 #include "lib/api/profile.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
-#include "lib/engine/preload.h"
-#include "lib/fast/lane.h"
+#include "lib/fastpath/lane.h"
+#include "lib/gossip/engine/preload.h"
+#include "lib/modules/lease/lease_record.h"
 #include "lib/wire/input.h"
-#include "lib/wire/lease_record.h"
 #include "tests/fuzz/fuzz.h"
 
 #define MEMBERS    4

@@ -6,8 +6,8 @@
 
 #include "lib/api/arena.h"
 #include "lib/base/assert.h"
-#include "lib/view/published.h"
-#include "lib/view/view.h"
+#include "lib/store/view/published.h"
+#include "lib/store/view/view.h"
 #include "lib/wire/record.h"
 
 static void retire_at_once(void *host, struct sl_retire_ticket *ticket)

@@ -5,7 +5,7 @@
 #include <stdint.h>
 
 #include "lib/api/fast.h"
-#include "lib/fast/lane.h"
+#include "lib/fastpath/lane.h"
 #include "lib/starling/endpoint.h"
 #include "lib/wire/input.h"
 

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "ports/modules/bfd/bfd.h"
 #include "ports/net/arp.h"
-#include "ports/net/bfd.h"
 #include "ports/net/icmp.h"
 #include "ports/net/nd.h"
 #include "ports/net/net.h"

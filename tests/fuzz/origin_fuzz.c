@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/origin/check.h"
-#include "lib/view/view.h"
+#include "lib/crypto/sign/check.h"
+#include "lib/store/view/view.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record.h"
 #include "tests/fuzz/fuzz.h"

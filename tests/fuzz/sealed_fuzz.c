@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/seal/seal.h"
+#include "lib/crypto/seal/seal.h"
 #include "lib/wire/frame.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/merlin.h"

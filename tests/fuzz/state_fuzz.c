@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/modules/aggregate/sample_record.h"
 #include "lib/wire/notes_record.h"
 #include "lib/wire/record.h"
-#include "lib/wire/sample_record.h"
 #include "lib/wire/state_record.h"
 #include "tests/fuzz/fuzz.h"
 

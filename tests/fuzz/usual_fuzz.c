@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataplane/cores/receiver.h"
+#include "dataplane/datapath/receiver.h"
 #include "lib/base/assert.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/merlin.h"

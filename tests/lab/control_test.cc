@@ -6,7 +6,7 @@
 
 #include <filesystem>
 
-#include "tests/lab/node.h"
+#include "tests/lab/fixture/node.h"
 #include "tests/lab/test_paths.h"
 
 namespace lab

@@ -4,7 +4,7 @@
 
 #include <fstream>
 
-#include "tests/lab/node.h"
+#include "tests/lab/fixture/node.h"
 
 namespace lab
 {

@@ -8,7 +8,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "tests/lab/node.h"
+#include "tests/lab/fixture/node.h"
 
 namespace lab
 {

@@ -15,11 +15,11 @@
 #include <thread>
 
 #include "lib/base/hash.h"
-#include "lib/seal/key_text.h"
+#include "lib/crypto/seal/key_text.h"
 #include "lib/starling/node.h"
 #include "lib/starling/socket.h"
-#include "tests/lab/node.h"
-#include "tests/unit/seal_fixture.h"
+#include "tests/lab/fixture/node.h"
+#include "tests/unit/crypto/seal_fixture.h"
 
 namespace lab
 {

@@ -3,7 +3,7 @@
 /* Machines whose nodes use the card and address that they have (port.spec = udp). */
 #include <unistd.h>
 
-#include "tests/lab/node.h"
+#include "tests/lab/fixture/node.h"
 
 namespace lab
 {

@@ -6,7 +6,7 @@
 #include <fstream>
 #include <set>
 
-#include "tests/lab/node.h"
+#include "tests/lab/fixture/node.h"
 
 namespace lab
 {

@@ -1,9 +1,9 @@
 # Real nodes in network namespaces, as users run them.
-lab_fixture = files('environment.cc', 'lab.cc', 'node.cc', 'process.cc')
+lab_fixture = files('fixture/environment.cc', 'fixture/lab.cc', 'fixture/node.cc', 'fixture/process.cc')
 lab_sources = files(
   'address_test.cc',
   'alone_test.cc',
-  'authority_test.cc',
+  'modules/authority/authority_test.cc',
   'capture_test.cc',
   'control_test.cc',
   'end_test.cc',
@@ -14,9 +14,9 @@ lab_sources = files(
   'link_test.cc',
   'machine_test.cc',
   'membership_test.cc',
-  'neighbour_test.cc',
+  'modules/fastprobe/neighbour_test.cc',
   'operator_test.cc',
-  'owner_test.cc',
+  'modules/lease/owner_test.cc',
   'page_test.cc',
   'planes_test.cc',
   'port_test.cc',
@@ -34,9 +34,9 @@ lab_sources = files(
 forwarder = executable('forwarder', '../../scripts/examples/embed/forwarder.c',
   dependencies: [dep_libstarling_dpdk, dep_dpdk], build_by_default: false)
 # Code that runs inside a node.
-inside = shared_module('inside', 'inside.c', dependencies: dep_threads, override_options: 'b_sanitize=none',
+inside = shared_module('inside', 'fixture/inside.c', dependencies: dep_threads, override_options: 'b_sanitize=none',
   build_by_default: false)
-hung_disk = shared_module('hung_disk', 'hung_disk.c', override_options: 'b_sanitize=none', build_by_default: false)
+hung_disk = shared_module('hung_disk', 'fixture/hung_disk.c', override_options: 'b_sanitize=none', build_by_default: false)
 configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_DAEMON_PROGRAM': '"@0@"'.format(starlingd.full_path()),
     'SL_LATER_PROGRAM': '"@0@"'.format(starlingd_later.full_path()),
@@ -53,7 +53,7 @@ test('lab', executable('lab-tests', lab_sources, lab_fixture, include_directorie
   is_parallel: false, priority: 1)
 
 # Third-party routers as neighbours.
-test('bfd', executable('bfd-lab-tests', files('bfd_node_test.cc', 'bfd_speaker.cc', 'bfd_test.cc', 'bfdd_test.cc', 'router.cc'),
+test('bfd', executable('bfd-lab-tests', files('modules/bfd/bfd_node_test.cc', 'modules/bfd/bfd_speaker.cc', 'modules/bfd/bfd_test.cc', 'modules/bfd/bfdd_test.cc', 'modules/bfd/router.cc'),
     lab_fixture, include_directories: root_inc, dependencies: [dep_ports_plain, dep_jansson, gtest], kwargs: test_program),
   depends: [starlingd, starling_cli], protocol: 'gtest', suite: 'lab', timeout: 600, is_parallel: false, priority: 1)
 
@@ -71,7 +71,7 @@ test('python-client', find_program('python3'), args: [files('client_test.py'), s
 test('web-answers', find_program('python3'), args: [files('web_test.py'), starlingd, starling_cli, starling_web],
   suite: 'lab', timeout: 300, is_parallel: false, priority: 1)
 test('prometheus', find_program('python3'), args: [files('prometheus_test.py'), starlingd, starling_cli, starling_web,
-    meson.project_source_root() / 'ports/http/prometheus'], suite: ['lab', 'tools'], timeout: 300, is_parallel: false, priority: 1)
+    meson.project_source_root() / 'ports/web/prometheus'], suite: ['lab', 'tools'], timeout: 300, is_parallel: false, priority: 1)
 
 # The traffic generator against real nodes, and the scripts that README and docs/performance.md begin with.
 test('rate', find_program('python3'), args: [files('rate_test.py'), meson.project_build_root()],

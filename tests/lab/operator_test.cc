@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "tests/lab/node.h"
+#include "tests/lab/fixture/node.h"
 #include "tests/lab/test_paths.h"
 
 namespace lab

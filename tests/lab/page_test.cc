@@ -2,7 +2,7 @@
 /* The live page in a real browser, about real nodes. */
 #include <signal.h>
 
-#include "tests/lab/node.h"
+#include "tests/lab/fixture/node.h"
 #include "tests/lab/test_paths.h"
 
 namespace lab

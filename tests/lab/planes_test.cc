@@ -2,7 +2,7 @@
 /* Nodes in two networks, each with a bridge of its own. */
 #include <signal.h>
 
-#include "tests/lab/node.h"
+#include "tests/lab/fixture/node.h"
 #include "tests/lab/test_paths.h"
 
 namespace lab

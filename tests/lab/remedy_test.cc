@@ -3,10 +3,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "lib/aead/aead.h"
 #include "lib/base/hash.h"
+#include "lib/crypto/aead/aead.h"
 #include "lib/wire/frame.h"
-#include "tests/lab/node.h"
+#include "tests/lab/fixture/node.h"
 #include "tests/lab/test_paths.h"
 
 namespace lab

@@ -9,7 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "tests/lab/inside.h"
+#include "tests/lab/fixture/inside.h"
 
 namespace lab
 {

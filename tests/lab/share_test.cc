@@ -2,7 +2,7 @@
 /* Nodes that poll an interface which the kernel uses, too. */
 #include <signal.h>
 
-#include "tests/lab/node.h"
+#include "tests/lab/fixture/node.h"
 
 namespace lab
 {

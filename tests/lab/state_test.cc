@@ -6,8 +6,8 @@
 
 #include <cstdlib>
 
-#include "tests/lab/hung_disk.h"
-#include "tests/lab/node.h"
+#include "tests/lab/fixture/hung_disk.h"
+#include "tests/lab/fixture/node.h"
 #include "tests/unit/service_manager.h"
 
 namespace lab

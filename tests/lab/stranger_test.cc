@@ -14,7 +14,7 @@
 #include "lib/starling/word.h"
 #include "lib/wire/frame.h"
 #include "lib/wire/record.h"
-#include "tests/lab/node.h"
+#include "tests/lab/fixture/node.h"
 
 namespace lab
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A later version of the library: this one and three record types more, one for each thing that a
- * node may do with a type that it does not know. Replaces lib/engine/upcalls.c. */
+ * node may do with a type that it does not know. Replaces lib/gossip/engine/upcalls.c. */
 #define sl_riders riders_of_this_version
-#include "lib/engine/upcalls.c"
+#include "lib/gossip/engine/upcalls.c"
 #undef sl_riders
 
 #define HINT_TYPE  190 /* older nodes skip it */

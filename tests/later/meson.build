@@ -17,5 +17,5 @@ starlingd_later = executable('starlingd-later', starlingd_sources, link_whole: l
 configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_LATER_LIBRARY': '"@0@"'.format(starling_later.full_path())}))
 test('versions', executable('versions-tests', files('versions_test.cc', '../unit/cluster.cc'),
-    include_directories: include_directories('../unit'), dependencies: [dep_starling, gtest], kwargs: test_program),
+    dependencies: [dep_starling, gtest], kwargs: test_program),
   depends: starling_later, protocol: 'gtest', suite: ['sim', 'tools'])

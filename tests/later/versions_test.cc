@@ -2,8 +2,8 @@
 // Nodes of this version and of a later one (later.c) in one cluster.
 #include <dlfcn.h>
 
-#include "cluster.h"
 #include "tests/later/test_paths.h"
+#include "tests/unit/cluster.h"
 
 namespace
 {

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { cellAt, cornerOf, layOut } from "../../ports/http/page/layout.js";
-import { Members } from "../../ports/http/page/members.js";
-import { List } from "../../ports/http/page/source.js";
-import { Suspicions } from "../../ports/http/page/suspicions.js";
-import { judge } from "../../ports/http/page/verdict.js";
+import { cellAt, cornerOf, layOut } from "../../ports/web/page/layout.js";
+import { Members } from "../../ports/web/page/members.js";
+import { List } from "../../ports/web/page/source.js";
+import { Suspicions } from "../../ports/web/page/suspicions.js";
+import { judge } from "../../ports/web/page/verdict.js";
 
 const member = (id, more) => ({
   ...{ id, name: id, zone: "east", status: "alive", service: "serving", generation: 10, refutations: 0, address: null },

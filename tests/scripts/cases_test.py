@@ -12,7 +12,7 @@ from pathlib import Path
 TESTS = Path(__file__).resolve().parent.parent
 PAGE = TESTS / "CASES.md"
 REMEDIES = TESTS / "REMEDIES.md"
-TROUBLES = TESTS.parent / "dataplane/report/troubles.h"
+TROUBLES = TESTS.parent / "dataplane/monitor/troubles.h"
 PROGRAMS = sys.argv[1:]
 NAME = re.compile(r"`(\w*)\.([A-Z*]\w*\*?)`")
 

@@ -40,7 +40,7 @@ class InstallDeps(unittest.TestCase):
         self.assertEqual(0, self.install())
 
     def test_build_folders_look_again_only_for_modules_that_came(self):
-        page = self.home / "ports/http/page"
+        page = self.home / "ports/web/page"
         page.mkdir(parents=True)
         for name in ("package-lock.json", "meson.build"):
             (page / name).touch()

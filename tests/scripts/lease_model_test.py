@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
-MODEL = pathlib.Path(__file__).resolve().parents[2] / "lib/lease/rule.pml"
+MODEL = pathlib.Path(__file__).resolve().parents[2] / "lib/modules/lease/rule.pml"
 
 
 @unittest.skipUnless(shutil.which("spin"), "spin is not installed")

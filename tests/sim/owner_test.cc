@@ -3,8 +3,8 @@
 #include <fstream>
 #include <regex>
 
-#include "test_paths.h"
 #include "tests/sim/played.h"
+#include "tests/sim/test_paths.h"
 
 namespace
 {

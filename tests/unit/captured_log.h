@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "ports/text/log.h"
+#include "ports/os/log.h"
 
 class CapturedLog : public ::testing::Test
 {

@@ -19,12 +19,12 @@
 #include "lib/api/engine.h"
 #include "lib/api/fast.h"
 #include "lib/api/profile.h"
-#include "lib/fast/lane.h"
-#include "lib/origin/check.h"
-#include "lib/origin/ed25519.h"
+#include "lib/crypto/sign/check.h"
+#include "lib/crypto/sign/ed25519.h"
+#include "lib/fastpath/lane.h"
 #include "lib/starling/word.h"
-#include "lib/view/published.h"
-#include "lib/view/view.h"
+#include "lib/store/view/published.h"
+#include "lib/store/view/view.h"
 
 constexpr uint64_t kMs = 1000000ull;
 constexpr uint64_t kS = 1000 * kMs;

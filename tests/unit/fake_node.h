@@ -20,7 +20,7 @@
 #include "lib/api/tags.h"
 #include "lib/api/user_event.h"
 #include "lib/starling/word.h"
-#include "ports/loop/loop.h"
+#include "ports/os/loop.h"
 #include "tests/unit/fake_soft.h"
 
 class FakeNode

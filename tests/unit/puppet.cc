@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "puppet.h"
+#include "tests/unit/puppet.h"
 
 Puppet::Puppet(Cluster &cluster, int number_, const std::string &name_)
     : name(name_), number(number_), endpoint(Cluster::address_of(number_)), cluster_(cluster),

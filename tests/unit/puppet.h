@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "cluster.h"
 #include "lib/starling/word.h"
 #include "lib/wire/record.h"
+#include "tests/unit/cluster.h"
 
 class Puppet
 {

@@ -10,10 +10,10 @@
 #include <vector>
 
 extern "C" {
-#include "lib/engine/engine_state.h"
+#include "lib/gossip/engine/engine_state.h"
 }
 #include "lib/api/profile.h"
-#include "lib/engine/preload.h"
+#include "lib/gossip/engine/preload.h"
 #include "lib/wire/input.h"
 #include "tests/unit/arena_memory.h"
 

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Runs at build time and writes shell functions for candidates.sh that list the options of
+ * `starling` and `starlingd`. Options that need a value end in "=". */
+#include <stdio.h>
+#include <string.h>
+
+#include "dataplane/config/option_table.h"
+#include "ports/cli/commands.h"
+#include "ports/cli/query.h"
+
+static void begin(const char *function)
+{
+    printf("%s() {\n    case $1 in\n", function);
+}
+
+static void end(void)
+{
+    puts("    esac\n}");
+}
+
+static void print_options(const struct sl_cli_command *command)
+{
+    printf("    '%s') echo '", command != NULL ? command->name : "");
+    for (const struct option *o = sl_cli_options(command); o->name != NULL; o++)
+        printf("--%s%s ", o->name, o->has_arg == required_argument ? "=" : "");
+    puts("' ;;");
+}
+
+static void print_words(const struct sl_cli_command *command)
+{
+    if (command->word == NULL)
+        return;
+    printf("    %s) echo '", command->name);
+    for (size_t i = 0; command->word(i) != NULL; i++)
+        printf("%s ", command->word(i));
+    puts("' ;;");
+}
+
+/* Prints the values that an option of `starling members` accepts. */
+static void print_values(const char *option, const char *(*word)(size_t index))
+{
+    printf("    %s) echo '", option);
+    for (size_t i = 0; word(i) != NULL; i++)
+        printf("%s ", word(i));
+    puts("' ;;");
+}
+
+static void print_commands(void)
+{
+    printf("    '' | help) echo '");
+    for (size_t i = 0; sl_cli_commands[i] != NULL; i++)
+        printf("%s ", sl_cli_commands[i]->name);
+    puts("help' ;;");
+}
+
+static void print_client(void)
+{
+    begin("__starling_options");
+    print_options(NULL);
+    for (size_t i = 0; sl_cli_commands[i] != NULL; i++)
+        print_options(sl_cli_commands[i]);
+    end();
+    begin("__starling_words");
+    print_commands();
+    for (size_t i = 0; sl_cli_commands[i] != NULL; i++)
+        print_words(sl_cli_commands[i]);
+    end();
+    begin("__starling_values");
+    print_values("--status", sl_query_status_word);
+    print_values("--sort", sl_query_order_word);
+    end();
+    begin("__starling_statuses");
+    for (size_t i = 0; sl_cli_commands[i] != NULL; i++) {
+        if (sl_cli_commands[i]->members != NULL)
+            printf("    %s) echo '%s' ;;\n", sl_cli_commands[i]->name, sl_cli_commands[i]->members);
+    }
+    end();
+}
+
+static void print_choices(const struct sl_option *option)
+{
+    if (option->choices == NULL)
+        return;
+    printf("    --%s.%s) echo '", option->section, option->key);
+    for (const char *at = option->choices; *at != '\0'; at++)
+        putchar(*at == '|' ? ' ' : *at);
+    puts("' ;;");
+}
+
+static void print_daemon(void)
+{
+    printf("__starlingd_options() {\n    echo '--config= --print-config --help --version ");
+    for (uint32_t i = 0; i < sl_option_count; i++)
+        printf("--%s.%s= ", sl_option_table[i].section, sl_option_table[i].key);
+    puts("'\n}");
+    begin("__starlingd_choices");
+    for (uint32_t i = 0; i < sl_option_count; i++)
+        print_choices(&sl_option_table[i]);
+    end();
+}
+
+int main(void)
+{
+    print_client();
+    print_daemon();
+    return fflush(stdout) == 0 ? 0 : 1;
+}

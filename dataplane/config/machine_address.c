@@ -1,0 +1,371 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/config/machine_address.h"
+
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "ports/device/own_address.h"
+
+#define OWN_ADDRESSES_MAX 8 /* addresses of the machine that a seed tries */
+#define SILENT_PROBES     3 /* probes without an answer show that IPv4 does not work */
+
+/* Debian resolves a machine's own name to 127.0.1.1, which shows no way to other hosts. */
+static bool is_loopback(const struct sl_endpoint *e)
+{
+    static const uint8_t one[16] = {[15] = 1};
+    return sl_endpoint_is_v4(e) ? e->ip[12] == 127 : memcmp(e->ip, one, sizeof(one)) == 0;
+}
+
+/* Takes the lowest address, because name servers change the order. */
+static struct sl_seed_place place_of_name(const struct sl_seed_state *state, bool is_v6)
+{
+    struct sl_seed_place place = {.exists = false};
+    uint32_t others = is_v6 ? state->v6 : state->v4;
+    for (uint32_t i = 0; i < state->count; i++) {
+        const struct sl_endpoint *e = &state->found[i];
+        if (sl_endpoint_is_v4(e) == is_v6)
+            continue;
+        if (is_loopback(e))
+            others--;
+        else if (place.at.port == 0 || memcmp(e->ip, place.at.ip, sizeof(e->ip)) < 0)
+            place.at = *e;
+    }
+    place.exists = others > 0;
+    return place;
+}
+
+void sl_machine_address_note_seeds(struct sl_address_search *s, const struct sl_options *o,
+                                   const struct sl_seed_state *states, uint32_t count)
+{
+    for (uint32_t i = 0; i < count && i < o->seed_count; i++) {
+        if (states[i].count == 0 || strcmp(states[i].text, o->seeds[i]) != 0)
+            continue;
+        s->places[i][0] = place_of_name(&states[i], false);
+        s->places[i][1] = place_of_name(&states[i], true);
+        s->is_named |= is_loopback(&states[i].found[0]);
+    }
+}
+
+/* A name that shows no way to another host may stand for an address of either family. Sets
+ * `*has_seed` if the seed is an address. */
+static struct sl_seed_place place_of(const struct sl_options *o, const struct sl_address_search *s,
+                                     uint32_t index, bool is_v6, bool *has_seed)
+{
+    char why[256];
+    struct sl_seed seed = {.numeric = false};
+    (void)sl_seed_parse(o->seeds[index], (uint16_t)o->udp_port, &seed, why, sizeof(why));
+    *has_seed |= seed.numeric;
+    if (seed.numeric)
+        return (struct sl_seed_place){sl_endpoint_is_v4(&seed.endpoint) != is_v6, seed.endpoint};
+    if (s != NULL && (s->places[index][0].exists || s->places[index][1].exists))
+        return s->places[index][is_v6];
+    return (struct sl_seed_place){.exists = true};
+}
+
+/* Finds the name of an interface that has the address `ip`; only `wanted` counts, unless that is
+ * empty. An address with a label has a name such as eth0:1. */
+static bool find_interface(const char *wanted, bool is_v6, const uint8_t *ip, char name[IFNAMSIZ])
+{
+    const size_t at =
+        is_v6 ? offsetof(struct sockaddr_in6, sin6_addr) : offsetof(struct sockaddr_in, sin_addr);
+    const size_t bytes = strcspn(wanted, ":");
+    struct ifaddrs *all = NULL;
+    name[0] = '\0';
+    if (getifaddrs(&all) != 0)
+        return false;
+    for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
+        const bool is_wanted = bytes == 0 || (strcspn(one->ifa_name, ":") == bytes &&
+                                              memcmp(one->ifa_name, wanted, bytes) == 0);
+        if (is_wanted && one->ifa_addr != NULL &&
+            one->ifa_addr->sa_family == (is_v6 ? AF_INET6 : AF_INET) &&
+            memcmp((const uint8_t *)one->ifa_addr + at, ip, is_v6 ? 16 : 4) == 0)
+            snprintf(name, IFNAMSIZ, "%s", one->ifa_name);
+    }
+    freeifaddrs(all);
+    return name[0] != '\0';
+}
+
+/* The kernel lends an interface without an address that of another one. With two planes, that is
+ * the other plane's. */
+static bool is_borrowed(const struct sl_options *o, bool is_v6, const struct sl_own_address *found)
+{
+    char name[IFNAMSIZ];
+    return sl_options_has_planes(o) && found->set &&
+           !find_interface(o->port.device, is_v6, found->ip, name);
+}
+
+/* An address of one family, and the words that explain its choice. */
+struct choice {
+    struct sl_own_address own;
+    const char *reason, *seed;
+};
+
+/* Finds the machine's address of one family, by the route to the first seed that has a route; the
+ * list begins at the search's turn. If all seeds have only addresses of the other family, the node
+ * takes no address of this family: others might try it first and have no route to it. */
+static struct choice find(const struct sl_options *o, const struct sl_address_search *s, bool is_v6,
+                          bool *has_seed)
+{
+    const struct sl_endpoint nobody = {.port = 0};
+    const uint32_t turn = s != NULL ? s->turn : 0;
+    struct choice c = {sl_own_address_find(o->port.device, is_v6, &nobody),
+                       "the default route has it as its source", ""};
+    bool is_told = false, is_of_use = o->seed_count == 0;
+    for (uint32_t i = 0; i < o->seed_count && !is_told; i++) {
+        const uint32_t index = (turn + i) % o->seed_count;
+        struct sl_seed_place place = place_of(o, s, index, is_v6, has_seed);
+        is_of_use |= place.exists;
+        if (!place.exists || place.at.port == 0)
+            continue;
+        c = (struct choice){sl_own_address_find(o->port.device, is_v6, &place.at),
+                            "the machine sends from it to the seed ", o->seeds[index]};
+        is_told = c.own.set && !c.own.is_guess;
+    }
+    if (s != NULL && s->is_named && turn >= o->seed_count)
+        c = (struct choice){sl_own_address_by_number(o->port.device, is_v6, turn - o->seed_count),
+                            "a seed's name stands for this machine, perhaps in that network", ""};
+    else if (c.own.is_guess)
+        c = (struct choice){c.own, "no route shows a better one", ""};
+    if (!is_of_use || is_borrowed(o, is_v6, &c.own))
+        c.own = (struct sl_own_address){.set = false};
+    return c;
+}
+
+static enum sl_own_state state_of(const struct sl_options *o, bool is_v6)
+{
+    const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
+    return sl_own_address_state(o->port.device, is_v6, f->address);
+}
+
+/* A guessed address is accepted only while no route has shown a better one. Later a guess would
+ * mislead: a machine that lost its address still has the address of a container bridge. */
+static void judge_guess(const struct sl_options *o, bool is_v6, struct sl_own_address *found,
+                        const struct sl_own_address *other, bool has_seed)
+{
+    const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
+    if (!found->is_guess)
+        return;
+    /* Only the route is gone. */
+    if (o->had_route && now->set && state_of(o, is_v6) != SL_OWN_MISSING)
+        memcpy(found->ip, now->address, sizeof(found->ip));
+    else if (other->set && !other->is_guess)
+        *found = sl_own_address_beside(other, is_v6);
+    else if (o->had_route || has_seed)
+        found->set = false;
+}
+
+static bool is_same(const struct sl_options_family *f, const struct sl_own_address *found)
+{
+    return f->set == found->set &&
+           (!f->set || memcmp(f->address, found->ip, sizeof(found->ip)) == 0);
+}
+
+static void take(struct sl_options_family *f, const struct sl_own_address *found)
+{
+    f->set = found->set;
+    memcpy(f->address, found->ip, sizeof(f->address));
+}
+
+/* Behind a router that translates addresses, others reach the node elsewhere. */
+static void claim(const struct sl_endpoint *own, const struct sl_endpoint *advertised,
+                  struct sl_endpoint *claimed, struct sl_endpoint *bound)
+{
+    static const uint8_t nobody[16];
+    bool is_translated =
+        sl_endpoint_is_set(own) && memcmp(advertised->ip, nobody, sizeof(nobody)) != 0;
+    *claimed = is_translated ? *advertised : *own;
+    *bound = is_translated ? *own : (struct sl_endpoint){.port = 0};
+    if (is_translated && claimed->port == 0)
+        claimed->port = own->port;
+}
+
+/* Each address that is configured must be there, or its socket would not open. */
+static bool lacks_configured(const struct sl_options *o)
+{
+    return (o->v4.set && state_of(o, false) == SL_OWN_MISSING) ||
+           (o->v6.set && state_of(o, true) == SL_OWN_MISSING);
+}
+
+/* Packets for a configured address may arrive on any interface, unless the port names one, or is
+ * one of two. */
+bool sl_machine_address_has_link(const struct sl_options *o)
+{
+    bool has_ways = !o->finds_address && o->port.device[0] == '\0' && !sl_options_has_planes(o);
+    return !o->lacks_address && (has_ways || (o->v4.set && state_of(o, false) == SL_OWN_USABLE) ||
+                                 (o->v6.set && state_of(o, true) == SL_OWN_USABLE));
+}
+
+/* Reads the name and MTU of the interface that has the address `ip`. */
+static bool read_mtu(bool is_v6, const uint8_t *ip, struct ifreq *interface)
+{
+    memset(interface, 0, sizeof(*interface));
+    if (!find_interface("", is_v6, ip, interface->ifr_name))
+        return false;
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool is_read = fd >= 0 && ioctl(fd, SIOCGIFMTU, interface) == 0;
+    if (fd >= 0)
+        close(fd);
+    return is_read;
+}
+
+#define HEADERS_V4_BYTES 28 /* IP and UDP */
+#define HEADERS_V6_BYTES 48
+
+bool sl_machine_address_fits_frames(const struct sl_options *o, char *why, size_t bytes)
+{
+    for (int is_v6 = 0; is_v6 < 2; is_v6++) {
+        const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
+        uint32_t needed = o->config.frame_bytes + (is_v6 ? HEADERS_V6_BYTES : HEADERS_V4_BYTES);
+        struct ifreq interface;
+        if (!f->set || !read_mtu(is_v6, f->address, &interface) ||
+            (uint32_t)interface.ifr_mtu >= needed)
+            continue;
+        snprintf(why, bytes,
+                 "interface %s has MTU %d, and frames of frame_bytes = %u need %u: longer ones "
+                 "are lost; lower protocol.frame_bytes on all nodes",
+                 interface.ifr_name, interface.ifr_mtu, o->config.frame_bytes, needed);
+        return false;
+    }
+    return true;
+}
+
+void sl_machine_address_say_lack(const struct sl_options *o, char *out, size_t bytes)
+{
+    const char *interface = o->port.device;
+    const char *section = o->plane == 0 ? "port" : "port.b";
+    if (interface[0] != '\0' && if_nametoindex(interface) == 0)
+        snprintf(out, bytes, "an interface '%s' (%s.spec; see `ip link`)", interface, section);
+    else if (o->finds_address)
+        snprintf(out, bytes,
+                 "an address by which others could reach it (see `ip address`, `ip route`)");
+    else
+        snprintf(out, bytes, "the address of %s.address (see `ip address`)", section);
+}
+
+/* A group's address comes and goes with its lease, so the node must not live on it. The kernel
+ * offers it if the machine has no other address of that family or network. */
+static void avoid_groups(const struct sl_options *o, bool is_v6, struct sl_own_address *found)
+{
+    const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
+    for (uint32_t i = 0; i < o->ownership.group_count && found->set; i++) {
+        if (!is_same(is_v6 ? &o->groups[i].v6 : &o->groups[i].v4, found))
+            continue;
+        found->set = now->set && state_of(o, is_v6) != SL_OWN_MISSING;
+        memcpy(found->ip, now->address, sizeof(found->ip));
+    }
+}
+
+/* An address at which members have answered stays while the machine has it. */
+static void hold(const struct sl_options *o, const struct sl_address_search *s, bool is_v6,
+                 struct choice *c)
+{
+    const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
+    if (!s->is_held[is_v6] || !now->set || state_of(o, is_v6) == SL_OWN_MISSING ||
+        (is_v6 && c->own.set && sl_own_address_is_deprecated(now->address)))
+        return;
+    *c = (struct choice){{.set = true}, "members have answered it there", ""};
+    memcpy(c->own.ip, now->address, sizeof(c->own.ip));
+}
+
+/* Finds the addresses of both families. Returns whether there is one. */
+static bool find_both(struct sl_options *o, const struct sl_address_search *s, struct choice *v4,
+                      struct choice *v6)
+{
+    bool has_seed = false;
+    *v4 = find(o, s, false, &has_seed);
+    *v6 = find(o, s, true, &has_seed);
+    const struct sl_own_address found4 = v4->own;
+    o->had_route |= (found4.set && !found4.is_guess) || (v6->own.set && !v6->own.is_guess);
+    judge_guess(o, false, &v4->own, &v6->own, has_seed);
+    judge_guess(o, true, &v6->own, &found4, has_seed);
+    avoid_groups(o, false, &v4->own);
+    avoid_groups(o, true, &v6->own);
+    return v4->own.set || v6->own.set;
+}
+
+/* With two planes, all seeds may be in the other one. They then say nothing about this one. */
+static void find_without_seeds(const struct sl_options *o, struct sl_own_address *v4,
+                               struct sl_own_address *v6)
+{
+    const struct sl_endpoint nobody = {.port = 0};
+    for (int is_v6 = 0; is_v6 < 2 && !v4->set; is_v6++) {
+        struct sl_own_address *found = is_v6 ? v6 : v4;
+        *found = sl_own_address_find(o->port.device, is_v6, &nobody);
+        found->set &= !is_borrowed(o, is_v6, found);
+        avoid_groups(o, is_v6, found);
+    }
+}
+
+static void choose(struct sl_options *o, const struct sl_address_search *s, struct choice *v4,
+                   struct choice *v6)
+{
+    /* A name server's answer must not take a working node's last address away. */
+    if (!find_both(o, s, v4, v6))
+        find_both(o, NULL, v4, v6);
+    if (!v4->own.set && !v6->own.set && sl_options_has_planes(o))
+        find_without_seeds(o, &v4->own, &v6->own);
+    if (s == NULL)
+        return;
+    hold(o, s, false, v4);
+    hold(o, s, true, v6);
+    if (s->shuns_v4 && v6->own.set) {
+        v4->own.set = false;
+        *v6 = (struct choice){v6->own, "members do not answer it over IPv4", ""};
+    }
+}
+
+bool sl_machine_address_take(struct sl_options *o, struct sl_address_search *s)
+{
+    if (!o->finds_address) {
+        o->lacks_address = lacks_configured(o);
+        return false;
+    }
+    struct choice v4, v6;
+    struct sl_endpoint own4 = {.port = 0}, own6 = own4;
+    choose(o, s, &v4, &v6);
+    const struct choice *first = v4.own.set ? &v4 : &v6;
+    snprintf(o->address_reason, sizeof(o->address_reason), "%s%.100s", first->reason, first->seed);
+    o->lacks_address = !first->own.set;
+    if (o->lacks_address || (is_same(&o->v4, &v4.own) && is_same(&o->v6, &v6.own)))
+        return false;
+    if (s != NULL) {
+        s->is_held[0] &= is_same(&o->v4, &v4.own);
+        s->is_held[1] &= is_same(&o->v6, &v6.own);
+    }
+    take(&o->v4, &v4.own);
+    take(&o->v6, &v6.own);
+    if (v4.own.set)
+        own4 = sl_endpoint_v4(v4.own.ip, (uint16_t)o->udp_port);
+    if (v6.own.set)
+        own6 = sl_endpoint_v6(v6.own.ip, (uint16_t)o->udp_port);
+    claim(&own4, &o->advertise_v4, &o->config.v4, &o->config.bound_v4);
+    claim(&own6, &o->advertise_v6, &o->config.v6, &o->config.bound_v6);
+    return true;
+}
+
+/* A node with both families asks its seeds in both, but probes members over IPv4 if they have it.
+ * So it gives up IPv4 only after such probes have failed. With two planes, an answer says nothing
+ * about the other port. */
+bool sl_machine_address_try_next(struct sl_options *o, struct sl_address_search *s)
+{
+    if (!o->finds_address || sl_options_has_planes(o))
+        return false;
+    if (o->v4.set && o->v6.set && s->seen.answered_v4 == 0 &&
+        s->seen.started_v4 - s->at_move.started_v4 >= SILENT_PROBES) {
+        s->shuns_v4 = true;
+        return sl_machine_address_take(o, s);
+    }
+    const uint32_t turns = o->seed_count + (s->is_named ? OWN_ADDRESSES_MAX : 0);
+    for (uint32_t i = 0; i < turns && s->seen.answered == 0; i++) {
+        s->shuns_v4 = false;
+        s->turn = (s->turn + 1) % turns;
+        if (sl_machine_address_take(o, s))
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * The operator's options of starlingd: a configuration file, and flags that win over it. Every key
+ * is a row of option_table.c; the example file, --help and the checks come from there. Control
+ * thread, before the node starts; no DPDK.
+ */
+#include <limits.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "dataplane/config/prefixes.h"
+#include "lib/api/config.h"
+#include "lib/api/tags.h"
+#include "lib/modules/authority/node_authority.h"
+#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/modules/lease/ownership.h"
+#include "ports/device/spec.h"
+#include "ports/dns/seed.h"
+
+__BEGIN_DECLS
+
+#define SL_OPTIONS_FILE "/etc/starling/starlingd.conf" /* read if --config is not given */
+#define SL_OPTIONS_KEYS 136                            /* at least the rows of the table */
+#define SL_OPTIONS_WHY  512                            /* bytes for the longest sentence */
+
+enum sl_huge {
+    SL_HUGE_AUTO, /* huge pages if there are free ones */
+    SL_HUGE_YES,
+    SL_HUGE_NO,
+};
+
+/* Default paths. */
+#define SL_NODE_KEY_FILE "/var/lib/starling/node.key"
+#define SL_FACTS_FILE    "/var/lib/starling/facts.saved"
+
+enum sl_security {
+    SL_SECURITY_SEALED,
+    SL_SECURITY_OFF, /* frames are in the clear */
+};
+
+enum sl_origin_policy {
+    SL_ORIGIN_POLICY_OFF,
+    SL_ORIGIN_POLICY_OWNER,  /* members sign their claims */
+    SL_ORIGIN_POLICY_CHANGE, /* changes from off to signed, node by node */
+};
+
+enum sl_hook_events {
+    SL_HOOK_MEMBERS, /* all events except users' events */
+    SL_HOOK_USERS,
+    SL_HOOK_ALL,
+    SL_HOOK_TRAFFIC, /* only when traffic may go to other members than before */
+};
+
+enum sl_on_revoked {
+    SL_REVOKED_DRAIN,
+    SL_REVOKED_STOP,
+};
+
+enum sl_idle {
+    SL_IDLE_ADAPTIVE,
+    SL_IDLE_BUSY,
+};
+
+/* An address of the port; IPv4 in the first 4 bytes, network order. */
+struct sl_options_family {
+    uint8_t address[16];
+    uint8_t gateway[16];
+    uint8_t prefix_bits;
+    bool set;
+    bool has_gateway;
+};
+
+/* [port.b] as written. sl_options_of_second() puts each field where that of [port] is. */
+struct sl_options_second {
+    struct sl_port_spec port; /* its text is empty if there is no second plane */
+    struct sl_options_family v4, v6;
+    struct sl_endpoint advertise_v4, advertise_v6;
+    uint32_t mtu, vlan, dscp, udp_port;
+};
+
+/* Sessions of Bidirectional Forwarding Detection. */
+struct sl_options_bfd {
+    char bfdd[108];           /* socket of FRR's bfdd; empty: none */
+    struct sl_prefixes peers; /* hosts on the port's link with which the node itself has sessions */
+    uint64_t interval_ns;     /* time between packets to and from `peers` */
+    uint32_t multiplier;
+    uint64_t echo_interval_ns; /* between echo packets; 0: none are sent */
+    uint32_t auth; /* authentication of sessions with `peers`; 0: none, 1: SHA1, 2: meticulous */
+    uint32_t key_id;
+    char password_file[256];
+    struct sl_prefixes by_gossip; /* neighbours that are up while they are live members */
+};
+
+#define SL_GROUP_KEYS    14 /* rows of the table in group_table.c */
+#define SL_GROUP_UPLINKS 4
+
+struct sl_options_uplinks {
+    uint32_t count;
+    char names[SL_GROUP_UPLINKS][16];
+};
+
+/* What this machine does for a group, [owner NAME]. The engine's part is a struct
+ * sl_owner_group. */
+struct sl_options_group {
+    struct sl_options_family v4, v6; /* the addresses; neither need be set */
+    char interface[16];              /* empty: addresses are on the node's own port */
+    struct sl_options_uplinks uplinks;
+    uint32_t assign; /* 0: another program puts the addresses on the interface */
+    char file[108];  /* empty: none */
+    char check[256]; /* a command of the shell; empty: none */
+    uint64_t check_interval_ns;
+    uint32_t check_failures;
+    uint32_t lines[SL_GROUP_KEYS]; /* where the file sets each key; 0: nowhere */
+};
+
+static inline bool sl_group_has_address(const struct sl_options_group *g)
+{
+    return g->v4.set || g->v6.set;
+}
+
+/* Whether the group's addresses are the kernel's, behind the gate. */
+static inline bool sl_group_is_gated(const struct sl_options_group *g)
+{
+    return sl_group_has_address(g) && g->interface[0] != '\0';
+}
+
+static inline struct sl_endpoint sl_options_endpoint(const uint8_t *address, bool is_v6)
+{
+    return is_v6 ? sl_endpoint_v6(address, 0) : sl_endpoint_v4(address, 0);
+}
+
+struct sl_options {
+    struct sl_config config; /* complete and checked, endpoints included */
+    char profile[8];
+    char tags[SL_TAGS_BYTES_MAX + 1]; /* those that the node gives itself at start: tags.h */
+    struct sl_port_spec port;
+    struct sl_options_family v4, v6; /* at least one is set */
+    /* The endpoints to claim instead, with port 0 if none was written; all zero: none. They end up
+     * in config. */
+    struct sl_endpoint advertise_v4, advertise_v6;
+    uint32_t mtu;  /* 0 = the device's */
+    uint32_t vlan; /* 0 = untagged */
+    uint32_t dscp;
+    uint32_t udp_port; /* first of the node's ports: see struct sl_net */
+    uint32_t spare_ports;
+    struct sl_options_second second;
+    uint32_t plane; /* the one that `port` and the fields up to `udp_port` describe */
+    uint32_t seed_count;
+    char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1]; /* each has passed sl_seed_parse() */
+    uint32_t security;                               /* enum sl_security */
+    uint64_t change_for_ns; /* SL_ORIGIN_POLICY_CHANGE: how long unsigned claims are accepted */
+    char key_file[256];     /* an absolute path */
+    char user[64];
+    char control_socket[108];
+    char control_group[64]; /* empty: the group of the process */
+    uint32_t control_mode;
+    char control_admin_group[64]; /* empty: the socket's group */
+    char hook_program[256];       /* empty: none */
+    uint32_t hook_events;         /* enum sl_hook_events */
+    uint32_t huge;                /* enum sl_huge */
+    uint32_t memory_mb;
+    uint32_t workers;   /* 0 = one core for engine and packets */
+    uint32_t cpu_count; /* 0 = not set; else one for the engine and one per worker */
+    uint16_t cpus[SL_WORKERS_MAX + 1];
+    uint32_t idle;              /* enum sl_idle */
+    struct sl_near_config near; /* config points to it if there are fast neighbours */
+    uint32_t log_level;         /* enum sl_log_level */
+    uint32_t log_form;          /* enum sl_log_form */
+    uint32_t telemetry;         /* 0 or 1 */
+    uint32_t sandbox;           /* 0 or 1 */
+    uint32_t origin_policy;     /* enum sl_origin_policy */
+    char node_key[256], authority[256], certificate[256]; /* paths */
+    struct sl_authority_store store; /* the strings of [authority]; the daemon sets the rest */
+    char facts_file[256];            /* empty: none */
+    uint32_t on_revoked;             /* enum sl_on_revoked */
+    struct sl_options_bfd bfd;
+    struct sl_ownership_config ownership; /* config points to it if there are witnesses */
+    struct sl_owner_group leases[SL_OWNER_GROUPS_MAX];
+    struct sl_options_group groups[SL_OWNER_GROUPS_MAX]; /* in the order of `leases` */
+    bool lacks_name;          /* node.name is empty, and the machine has no name of its own yet */
+    bool finds_address;       /* no address is configured: the machine's is the node's */
+    bool lacks_address;       /* the machine lacks the node's address now */
+    bool had_route;           /* a route has shown the machine's address */
+    char address_reason[160]; /* why the node has taken that address; follows "because" */
+
+    /* The place where each key was set, for messages about errors that show up only later. */
+    char file[PATH_MAX];
+    uint32_t origin[SL_OPTIONS_KEYS]; /* 0 = default, SL_ORIGIN_FLAG, else the file's line */
+};
+
+#define SL_ORIGIN_FLAG UINT32_MAX
+
+static inline bool sl_options_has_planes(const struct sl_options *options)
+{
+    return options->second.port.text[0] != '\0';
+}
+
+/* Copies checked options that have two planes, with [port.b] in the place of [port], so that all
+ * that works on a port works on either. config.v4 and config.v6 of the copy are the second plane's,
+ * and config.second is what the node claims there. */
+void sl_options_of_second(const struct sl_options *options, struct sl_options *second);
+
+/* Sets what `config` claims in the plane of `port`, which may be a copy for the second one. */
+void sl_options_claim(const struct sl_options *port, struct sl_config *config);
+
+/* Is this address on the link of [port.b], and not on that of [port]? */
+bool sl_options_is_on_second(const struct sl_options *options, const uint8_t ip[16]);
+
+enum sl_options_answer {
+    SL_OPTIONS_RUN = 0,
+    SL_OPTIONS_ANSWERED = 1, /* --help, --version or --print-config: written to `out` */
+};
+
+/* Reads flags and file. Returns an sl_options_answer, or -errno and one line in `why`
+   (SL_OPTIONS_WHY bytes are enough) that says where, what and what to do. */
+int sl_options_load(struct sl_options *options, int argc, char *const argv[], FILE *out, char *why,
+                    size_t why_bytes);
+
+/* The name of `section` in the file: "port" is "port.b" in the options of the second plane. */
+const char *sl_options_section(const struct sl_options *options, const char *section);
+
+/* "FILE:LINE" or "--section.key": where a key got its value; for a default, the file or, without
+ * one, "--section.key". */
+void sl_options_where(const struct sl_options *options, const char *section, const char *key,
+                      char *out, size_t out_bytes);
+
+/* The example file: every key with its meaning, unit and default. */
+void sl_options_print_example(FILE *out);
+void sl_options_print_help(FILE *out);
+
+__END_DECLS

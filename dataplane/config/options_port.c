@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/config/options_port.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "dataplane/config/machine_address.h"
+#include "lib/base/hash.h"
+#include "lib/wire/stand_in.h"
+
+static bool on_link(const struct sl_options_family *f)
+{
+    uint32_t bytes = f->prefix_bits / 8u, bits = f->prefix_bits % 8u;
+    if (memcmp(f->address, f->gateway, bytes) != 0)
+        return false;
+    return bits == 0 || ((f->address[bytes] ^ f->gateway[bytes]) >> (8 - bits)) == 0;
+}
+
+static int check_family(const struct sl_option_check *c, const struct sl_options_family *f,
+                        const char *address, const char *gateway)
+{
+    bool alone = f->prefix_bits == (f == &c->options->v4 ? 32 : 128);
+    if (f->set && alone && !f->has_gateway)
+        return sl_option_check_refuse(
+            c, "port", address,
+            "a network of one address has no neighbours; write the network's prefix "
+            "length, or set %s",
+            gateway);
+    if (!f->has_gateway)
+        return 0;
+    if (!f->set)
+        return sl_option_check_refuse(c, "port", gateway, "a gateway needs %s in [port] as well",
+                                      address);
+    if (memcmp(f->address, f->gateway, sizeof(f->address)) == 0)
+        return sl_option_check_refuse(c, "port", gateway,
+                                      "this is the node's own %s; write the router's", address);
+    if (!alone && !on_link(f))
+        return sl_option_check_refuse(c, "port", gateway,
+                                      "not within the network of %s; correct one of them", address);
+    return 0;
+}
+
+/* Sets the endpoint that the node claims: the port's, or the one by which others reach it. */
+static int claim(const struct sl_option_check *c, bool set, const struct sl_endpoint *advertised,
+                 const char *key, struct sl_endpoint *claimed, struct sl_endpoint *bound)
+{
+    static const uint8_t nobody[16];
+    if (memcmp(advertised->ip, nobody, sizeof(nobody)) == 0)
+        return 0;
+    if (!set)
+        return sl_option_check_refuse(
+            c, "port", key, "an address to advertise needs one of the port's own as well");
+    *bound = *claimed;
+    *claimed = *advertised;
+    if (claimed->port == 0)
+        claimed->port = bound->port;
+    return 0;
+}
+
+/* The kernel does the routing, so prefix lengths and gateways mean nothing there. */
+static int check_machine(const struct sl_option_check *c)
+{
+    struct sl_options *o = c->options;
+    if (o->v4.has_gateway || o->v6.has_gateway)
+        return sl_option_check_refuse(c, "port", o->v4.has_gateway ? "gateway" : "gateway6",
+                                      "with port %s the machine's own routes count; leave it out",
+                                      o->port.text);
+    if (o->vlan != 0)
+        return sl_option_check_refuse(
+            c, "port", "vlan",
+            "with port %s the kernel has the VLAN; name its interface, such as eth0.%u, "
+            "in port.spec",
+            o->port.text, o->vlan);
+    o->finds_address = !o->v4.set && !o->v6.set;
+    (void)sl_machine_address_take(o, NULL);
+    return 0;
+}
+
+static int check_addresses(const struct sl_option_check *c)
+{
+    struct sl_options *o = c->options;
+    int error = o->port.kind == SL_PORT_UDP ? check_machine(c) : 0;
+    if (error != 0 || o->finds_address)
+        return error;
+    if (!o->v4.set && !o->v6.set)
+        return sl_option_check_refuse(
+            c, "port", "address",
+            "the port needs an address; set address or address6, such as 192.0.2.1/24");
+    if (o->port.kind != SL_PORT_UDP)
+        error = check_family(c, &o->v4, "address", "gateway");
+    if (error == 0 && o->port.kind != SL_PORT_UDP)
+        error = check_family(c, &o->v6, "address6", "gateway6");
+    if (o->v4.set)
+        o->config.v4 = sl_endpoint_v4(o->v4.address, (uint16_t)o->udp_port);
+    if (o->v6.set)
+        o->config.v6 = sl_endpoint_v6(o->v6.address, (uint16_t)o->udp_port);
+    if (error == 0)
+        error =
+            claim(c, o->v4.set, &o->advertise_v4, "advertise", &o->config.v4, &o->config.bound_v4);
+    if (error == 0)
+        error =
+            claim(c, o->v6.set, &o->advertise_v6, "advertise6", &o->config.v6, &o->config.bound_v6);
+    return error;
+}
+
+static int check_port(const struct sl_option_check *c)
+{
+    struct sl_options *o = c->options;
+    uint32_t headers = o->v6.set || o->finds_address ? 48 : 28; /* IP and UDP */
+    if (o->mtu != 0 && o->mtu < o->config.frame_bytes + headers)
+        return sl_option_check_refuse(c, "port", "mtu",
+                                      "%u is less than frame_bytes %u and %u bytes of headers",
+                                      o->mtu, o->config.frame_bytes, headers);
+    o->port.packet_bytes = o->config.frame_bytes + headers;
+    if (o->port.packet_bytes < o->mtu)
+        o->port.packet_bytes = o->mtu;
+    if (o->port.is_shared && o->vlan != 0)
+        return sl_option_check_refuse(
+            c, "port", "vlan",
+            "a shared port knows no VLAN tags; name the VLAN's own interface, such as "
+            "%s.%u, in port.spec",
+            o->port.device, o->vlan);
+    if (o->udp_port + o->workers + o->spare_ports > UINT16_MAX)
+        return sl_option_check_refuse(c, "port", "udp_port",
+                                      "the engine and each of %u workers have a port of their own, "
+                                      "and spare_ports follow; set at most %u",
+                                      o->workers, UINT16_MAX - o->workers - o->spare_ports);
+    if (o->cpu_count != 0 && o->cpu_count != o->workers + 1)
+        return sl_option_check_refuse(c, "workers", "cpus",
+                                      "%u CPUs for one engine and %u workers; list %u",
+                                      o->cpu_count, o->workers, o->workers + 1);
+    return 0;
+}
+
+static struct sl_endpoint stand_in(const struct sl_options *o)
+{
+    const struct sl_cluster cluster = sl_cluster_from_name(o->config.cluster_name);
+    const uint64_t id = sl_member_id(&cluster, o->config.name, strlen(o->config.name));
+    return sl_stand_in(id, (uint16_t)o->udp_port);
+}
+
+static int check_one(const struct sl_option_check *c)
+{
+    struct sl_options *o = c->options;
+    if (sl_options_has_planes(o) && o->port.kind == SL_PORT_UDP && o->port.device[0] == '\0' &&
+        !o->v4.set && !o->v6.set)
+        return sl_option_check_refuse(c, "port", "spec",
+                                      "with two networks each port must say which one it is in; "
+                                      "write udp:INTERFACE, or set its address");
+    const int error = check_addresses(c);
+    if (o->lacks_address && o->finds_address)
+        o->config.v4 = stand_in(o);
+    return error ? error : check_port(c);
+}
+
+/* ---- the second plane ---- */
+
+static void copy_second(const struct sl_options *o, struct sl_options *out)
+{
+    const struct sl_options_second *b = &o->second;
+    const struct sl_endpoint none = {.port = 0};
+    *out = *o;
+    out->plane = 1;
+    out->port = b->port;
+    out->port.number = 1;
+    out->v4 = b->v4;
+    out->v6 = b->v6;
+    out->advertise_v4 = b->advertise_v4;
+    out->advertise_v6 = b->advertise_v6;
+    out->mtu = b->mtu;
+    out->vlan = b->vlan;
+    out->dscp = b->dscp;
+    out->udp_port = b->udp_port;
+    out->finds_address = out->lacks_address = out->had_route = false;
+    out->config.v4 = out->config.v6 = out->config.bound_v4 = out->config.bound_v6 = none;
+}
+
+void sl_options_claim(const struct sl_options *port, struct sl_config *config)
+{
+    const struct sl_config *own = &port->config;
+    const bool has_v4 = sl_endpoint_is_set(&own->v4);
+    if (port->plane == 0)
+        return;
+    config->second = has_v4 ? own->v4 : own->v6;
+    config->bound_second = has_v4 ? own->bound_v4 : own->bound_v6;
+    config->second.plane = 1;
+}
+
+void sl_options_of_second(const struct sl_options *options, struct sl_options *second)
+{
+    char why[SL_OPTIONS_WHY];
+    const struct sl_option_check c = {second, why, sizeof(why)};
+    copy_second(options, second);
+    (void)check_one(&c); /* it has passed before */
+    sl_options_claim(second, &second->config);
+}
+
+static bool is_same_family(const struct sl_options_family *a, const struct sl_options_family *b)
+{
+    return a->set && b->set && memcmp(a->address, b->address, sizeof(a->address)) == 0;
+}
+
+static int check_apart(const struct sl_option_check *c, const struct sl_options *first)
+{
+    const struct sl_options *o = c->options;
+    const bool are_polled = o->port.kind != SL_PORT_UDP && first->port.kind != SL_PORT_UDP;
+    if (are_polled && o->port.device[0] != '\0' && strcmp(o->port.device, first->port.device) == 0)
+        return sl_option_check_refuse(c, "port", "spec",
+                                      "[port] has %s already; name another device", o->port.device);
+    if (is_same_family(&o->v4, &first->v4) || is_same_family(&o->v6, &first->v6))
+        return sl_option_check_refuse(
+            c, "port", o->v4.set ? "address" : "address6",
+            "[port] has this address already; each network needs its own");
+    return 0;
+}
+
+static int check_second(const struct sl_option_check *first)
+{
+    const struct sl_option_check c = {malloc(sizeof(struct sl_options)), first->why,
+                                      first->why_bytes};
+    if (c.options == NULL) {
+        (void)sl_option_check_refuse(first, "port.b", "spec", "no memory for the configuration");
+        return -ENOMEM;
+    }
+    copy_second(first->options, c.options);
+    int error = check_one(&c);
+    if (error == 0)
+        error = check_apart(&c, first->options);
+    sl_options_claim(c.options, &first->options->config);
+    free(c.options);
+    return error;
+}
+
+int sl_port_check(const struct sl_option_check *c)
+{
+    const struct sl_options *o = c->options;
+    const int error = check_one(c);
+    if (error == 0 && !sl_options_has_planes(o) && (o->second.v4.set || o->second.v6.set))
+        return sl_option_check_refuse(
+            c, "port.b", o->second.v4.set ? "address" : "address6",
+            "a second network needs a port; set spec in [port.b], such as udp");
+    return error == 0 && sl_options_has_planes(o) ? check_second(c) : error;
+}
+
+/* ---- hosts on a link ---- */
+
+/* Link-local addresses are on every link. */
+static bool is_on_link(const struct sl_options_family *v4, const struct sl_options_family *v6,
+                       const uint8_t ip[16])
+{
+    const struct sl_endpoint at = sl_endpoint_v6(ip, 0);
+    bool is_v4 = sl_endpoint_is_v4(&at);
+    struct sl_options_family f = is_v4 ? *v4 : *v6;
+    memcpy(f.gateway, is_v4 ? at.ip + sizeof(SL_V4_PREFIX) : at.ip, is_v4 ? 4 : 16);
+    return f.set && (sl_ip_is_link_local(at.ip) || on_link(&f)) &&
+           memcmp(f.address, f.gateway, sizeof(f.address)) != 0;
+}
+
+static bool is_on_first(const struct sl_options *o, const uint8_t ip[16])
+{
+    return o->port.kind != SL_PORT_UDP && is_on_link(&o->v4, &o->v6, ip);
+}
+
+bool sl_options_is_on_second(const struct sl_options *o, const uint8_t ip[16])
+{
+    return sl_options_has_planes(o) && o->second.port.kind != SL_PORT_UDP && !is_on_first(o, ip) &&
+           is_on_link(&o->second.v4, &o->second.v6, ip);
+}
+
+bool sl_port_check_is_neighbour(const struct sl_options *o, const struct sl_prefix *peer)
+{
+    return peer->bits == 128 && (is_on_first(o, peer->ip) || sl_options_is_on_second(o, peer->ip));
+}

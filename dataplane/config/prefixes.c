@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/config/prefixes.h"
+
+#include <arpa/inet.h>
+#include <string.h>
+
+#include "dataplane/config/option_private.h"
+#include "lib/starling/endpoint.h"
+#include "ports/os/quantity.h"
+
+#define V4_BITS 32
+
+/* Returns the mask for byte `at` of a prefix that is `bits` bits long. */
+static uint8_t mask(uint32_t bits, uint32_t at)
+{
+    if (bits >= 8 * at + 8)
+        return 0xff;
+    return bits <= 8 * at ? 0 : (uint8_t)(0xff00 >> (bits - 8 * at));
+}
+
+bool sl_prefix_has(const struct sl_prefix *prefix, const uint8_t ip[16])
+{
+    uint8_t differs = 0;
+    for (uint32_t i = 0; i < 16; i++)
+        differs = (uint8_t)(differs | ((prefix->ip[i] ^ ip[i]) & mask(prefix->bits, i)));
+    return differs == 0;
+}
+
+bool sl_prefixes_have(const struct sl_prefixes *prefixes, const uint8_t ip[16])
+{
+    for (uint32_t i = 0; i < prefixes->count; i++) {
+        if (sl_prefix_has(&prefixes->all[i], ip))
+            return true;
+    }
+    return false;
+}
+
+/* Returns the most bits that the address may have; 0: it is none. */
+static uint32_t parse_address(const char *text, uint8_t ip[16])
+{
+    memcpy(ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
+    if (inet_pton(AF_INET, text, ip + sizeof(SL_V4_PREFIX)) == 1)
+        return V4_BITS;
+    return inet_pton(AF_INET6, text, ip) == 1 ? 128 : 0;
+}
+
+static bool parse_one(const char *word, size_t length, struct sl_prefix *out)
+{
+    char text[INET6_ADDRSTRLEN + 4];
+    if (length >= sizeof(text))
+        return false;
+    memcpy(text, word, length);
+    text[length] = '\0';
+    char *slash = strchr(text, '/');
+    if (slash != NULL)
+        *slash = '\0';
+    uint32_t most = parse_address(text, out->ip);
+    uint64_t bits = most;
+    const char *digits = slash != NULL ? slash + 1 : "";
+    if (slash != NULL && (!sl_digits_parse(&digits, &bits) || *digits != '\0'))
+        return false;
+    if (most == 0 || bits > most)
+        return false;
+    out->bits = (uint8_t)(128 - most + bits);
+    for (uint32_t i = 0; i < 16; i++)
+        out->ip[i] &= mask(out->bits, i);
+    return true;
+}
+
+int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *why, size_t why_bytes)
+{
+    memset(out, 0, sizeof(*out));
+    for (text += strspn(text, ", \t"); *text != '\0'; text += strspn(text, ", \t")) {
+        size_t length = strcspn(text, ", \t");
+        if (out->count == SL_PREFIXES_MAX)
+            return sl_option_refuse(why, why_bytes, "more than %d addresses", SL_PREFIXES_MAX);
+        if (!parse_one(text, length, &out->all[out->count++]))
+            return sl_option_refuse(why, why_bytes,
+                                    "'%.*s' is neither an address nor a network, such as 192.0.2.9 "
+                                    "or 2001:db8::/64",
+                                    (int)(length < 60 ? length : 60), text);
+        text += length;
+    }
+    return 0;
+}

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/datapath/alone_check.h"
+
+/* The members and the gateway are asked again after WAITS_A_ROUND times `wait_ns`. */
+#define WAITS_A_ROUND 3
+
+/* Returns whether all live members were considered. */
+static bool choose_members(struct sl_alone_check *c)
+{
+    struct sl_endpoint picked[SL_ALONE_MEMBERS_MAX];
+    uint32_t count = sl_engine_pick_members(c->engine, c->plane, picked, SL_ALONE_MEMBERS_MAX);
+    c->member_count = 0;
+    /* The second plane shows nothing about a member that is not in it. */
+    for (uint32_t i = 0; i < count; i++) {
+        if (c->plane != 0 && !sl_endpoint_is_set(&picked[i]))
+            return false;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (c->way->is_near(c, &picked[i]))
+            c->members[c->member_count++] = picked[i];
+    }
+    return count < SL_ALONE_MEMBERS_MAX;
+}
+
+static bool is_member(const struct sl_alone_check *c, const struct sl_endpoint *host)
+{
+    for (uint32_t i = 0; i < c->member_count; i++) {
+        if (sl_ip_equal(&c->members[i], host))
+            return true;
+    }
+    return false;
+}
+
+static void choose_hosts(struct sl_alone_check *c, bool are_members_known)
+{
+    struct sl_endpoint found[SL_ALONE_HOSTS_MAX];
+    uint32_t count = c->way->find_hosts(c, are_members_known, found);
+    c->host_count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (!is_member(c, &found[i]))
+            c->hosts[c->host_count++] = found[i];
+    }
+}
+
+static void begin(struct sl_alone_check *c, uint64_t now_ns)
+{
+    c->asked_ns = now_ns;
+    choose_hosts(c, choose_members(c));
+    c->is_judged = c->member_count == 0 || c->host_count == 0; /* no verdict is possible */
+    for (uint32_t i = 0; !c->is_judged && i < c->host_count; i++)
+        c->way->ask(c, &c->hosts[i], now_ns);
+    for (uint32_t i = 0; !c->is_judged && i < c->member_count; i++)
+        c->way->ask(c, &c->members[i], now_ns);
+}
+
+static bool has_any_answered(struct sl_alone_check *c, const struct sl_endpoint *all,
+                             uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (c->way->has_answered(c, &all[i]))
+            return true;
+    }
+    return false;
+}
+
+bool sl_alone_check_look(struct sl_alone_check *c, uint64_t now_ns)
+{
+    if (c->engine == NULL || !sl_engine_hears_nobody(c->engine) ||
+        (c->port != NULL && sl_port_is_lost(c->port))) {
+        c->asked_ns = 0;
+        return false;
+    }
+    if (c->asked_ns == 0 || now_ns - c->asked_ns >= WAITS_A_ROUND * c->wait_ns) {
+        begin(c, now_ns);
+        return false;
+    }
+    if (c->is_judged || now_ns - c->asked_ns < c->wait_ns)
+        return false;
+    c->is_judged = true;
+    if (!has_any_answered(c, c->hosts, c->host_count) ||
+        has_any_answered(c, c->members, c->member_count))
+        return false;
+    sl_engine_note_others_down(c->engine, now_ns);
+    return true;
+}

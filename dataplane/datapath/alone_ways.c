@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The two ways to query hosts of the link when no member answers. */
+#include <string.h>
+
+#include "dataplane/datapath/alone_check.h"
+#include "ports/net/next_hop.h"
+
+/* ---- by ARP and neighbour discovery ---- */
+
+static uint32_t find_neighbours(struct sl_alone_check *c, bool are_members_known,
+                                struct sl_endpoint out[SL_ALONE_HOSTS_MAX])
+{
+    uint8_t all[SL_ALONE_HOSTS_MAX][16];
+    uint32_t count = sl_net_gateways(c->net, all);
+    if (are_members_known) /* else any host seen on the link may be a member */
+        count += sl_neighbours_strangers(c->neighbours, &all[count]);
+    for (uint32_t i = 0; i < count; i++)
+        out[i] = sl_endpoint_v6(all[i], 0);
+    return count;
+}
+
+/* Members behind the gateway have no MAC address on this link. */
+static bool has_mac(const struct sl_alone_check *c, const struct sl_endpoint *who)
+{
+    uint8_t next_hop[16];
+    return sl_net_next_hop(c->net, who, next_hop) &&
+           memcmp(next_hop, who->ip, sizeof(next_hop)) == 0;
+}
+
+static void ask_neighbour(struct sl_alone_check *c, const struct sl_endpoint *who, uint64_t now_ns)
+{
+    sl_neighbour_resolve(c->neighbours, who->ip, now_ns);
+    sl_neighbour_doubt(c->neighbours, who->ip, now_ns);
+}
+
+static bool has_neighbour_answered(struct sl_alone_check *c, const struct sl_endpoint *who)
+{
+    return sl_neighbour_confirmed_ns(c->neighbours, who->ip) >= c->asked_ns;
+}
+
+const struct sl_alone_way sl_alone_by_neighbours = {find_neighbours, has_mac, ask_neighbour,
+                                                    has_neighbour_answered};
+
+/* ---- by ICMP ---- */
+
+/* Only a gateway on the members' network shows that this node still reaches that network. */
+static uint32_t find_gateways(struct sl_alone_check *c, bool are_members_known,
+                              struct sl_endpoint out[SL_ALONE_HOSTS_MAX])
+{
+    (void)are_members_known;
+    return c->member_count == 0 ? 0
+                                : sl_ping_gateways(c->ping, sl_ping_link_of(&c->members[0]), out);
+}
+
+/* All members that are asked are on the link of the first one. */
+static bool is_near(const struct sl_alone_check *c, const struct sl_endpoint *who)
+{
+    const uint32_t link = sl_ping_link_of(who);
+    return link != 0 && (c->member_count == 0 || link == sl_ping_link_of(&c->members[0]));
+}
+
+static void ping(struct sl_alone_check *c, const struct sl_endpoint *who, uint64_t now_ns)
+{
+    sl_ping_ask(c->ping, who, now_ns);
+}
+
+/* A machine on which the node's process is gone counts as down. */
+static bool has_pinged_answered(struct sl_alone_check *c, const struct sl_endpoint *who)
+{
+    return sl_ping_has_answered(c->ping, who, c->asked_ns) &&
+           !sl_udp_socket_is_refused(c->port->udp[0], who->ip);
+}
+
+const struct sl_alone_way sl_alone_by_ping = {find_gateways, is_near, ping, has_pinged_answered};

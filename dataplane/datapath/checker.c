@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/datapath/checker.h"
+
+#include <time.h>
+#include <urcu/urcu-qsbr.h>
+
+#include "ports/os/clocks.h"
+
+static bool must_stop(const struct sl_checker *c)
+{
+    return __atomic_load_n(&c->stop, __ATOMIC_ACQUIRE);
+}
+
+/* A sleeping reader must not hold up a grace period. */
+static void sleep_offline(void)
+{
+    struct timespec t = {0, SL_CHECKER_SLEEP_NS};
+    urcu_qsbr_thread_offline();
+    nanosleep(&t, NULL);
+    urcu_qsbr_thread_online();
+}
+
+/* Waits while the ring to the engine is full. The queue before this thread then fills up, and the
+ * engine's core counts the inputs that it has to drop. */
+static void give_back(struct sl_checker *c, struct sl_input *input)
+{
+    while (!sl_handoff_give_checked(c->handoff, input)) {
+        if (must_stop(c)) {
+            sl_handoff_return(c->handoff, input);
+            return;
+        }
+        sleep_offline();
+    }
+}
+
+static int check_all(void *argument)
+{
+    struct sl_checker *c = argument;
+    while (!must_stop(c)) {
+        struct sl_input *input = sl_handoff_take_unchecked(c->handoff);
+        bool has_worked = sl_pairing_work(&c->pairing, input == NULL);
+        if (input == NULL && !has_worked)
+            sleep_offline();
+        urcu_qsbr_quiescent_state();
+        if (input == NULL)
+            continue;
+        sl_origin_check_input(&c->check, sl_time_ns(CLOCK_REALTIME) / 1000, input);
+        urcu_qsbr_quiescent_state();
+        give_back(c, input);
+    }
+    return 0;
+}
+
+static void *run(void *argument)
+{
+    struct sl_checker *c = argument;
+    urcu_qsbr_register_thread();
+    (void)(c->guard != NULL ? sl_guard_run(c->guard, check_all, c) : check_all(c));
+    urcu_qsbr_unregister_thread();
+    return NULL;
+}
+
+int sl_checker_start(struct sl_checker *c)
+{
+    c->stop = false;
+    int error = pthread_create(&c->thread, NULL, run, c);
+    c->runs = error == 0;
+    return -error;
+}
+
+void sl_checker_stop(struct sl_checker *c)
+{
+    if (!c->runs)
+        return;
+    __atomic_store_n(&c->stop, true, __ATOMIC_RELEASE);
+    pthread_join(c->thread, NULL);
+    c->runs = false;
+}

@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/datapath/engine_host.h"
+
+#include <string.h>
+
+#include "lib/base/assert.h"
+#include "lib/embed/spare.h"
+#include "lib/fastpath/lane.h"
+#include "lib/wire/frame.h"
+#include "lib/wire/stand_in.h"
+#include "ports/net/mac.h"
+#include "ports/os/clocks.h"
+
+static struct rte_mbuf *port_allocate(void *context)
+{
+    struct sl_engine_port *p = context;
+    const bool is_lost = sl_port_is_lost(p->port);
+    struct rte_mbuf *m = is_lost ? NULL : rte_pktmbuf_alloc(p->pool);
+    if (m == NULL)
+        sl_count(&p->host->counters->drops[is_lost ? SL_DROP_PLANE_DOWN : SL_DROP_MBUF_EMPTY], 1);
+    return m;
+}
+
+static void drop_for_plane(struct sl_engine_host *h, struct rte_mbuf *m)
+{
+    sl_count(&h->counters->drops[SL_DROP_PLANE_DOWN], 1);
+    rte_pktmbuf_free(m);
+}
+
+/* One of two queues that takes nothing is a silent plane. As TX_FULL it would count as a stall of
+ * the whole node. */
+static void port_transmit(void *context, struct rte_mbuf *m)
+{
+    struct sl_engine_port *p = context;
+    if (p->host->port_count > 1 && p->transmitter->count >= SL_BURST) {
+        drop_for_plane(p->host, m);
+        return;
+    }
+    p->host->sent++;
+    sl_transmitter_add(p->transmitter, m);
+}
+
+struct rte_mbuf *sl_engine_port_own(struct sl_engine_port *p, struct rte_mbuf *m)
+{
+    if (p->host->port_count == 1 || (m->pool == p->pool && !sl_port_is_lost(p->port)))
+        return m;
+    struct rte_mbuf *copy = port_allocate(p);
+    if (copy != NULL)
+        memcpy(rte_pktmbuf_append(copy, m->data_len), rte_pktmbuf_mtod(m, void *), m->data_len);
+    rte_pktmbuf_free(m);
+    return copy;
+}
+
+/* A frame's plane is not known yet, so any port that sends gives the buffer. */
+static bool host_lend(void *context, struct sl_buffer *buffer)
+{
+    struct sl_engine_host *h = context;
+    struct sl_engine_port *p = h->ports;
+    while (p < h->ports + h->port_count && (p->transmitter->backed_up || sl_port_is_lost(p->port)))
+        p++;
+    if (p == h->ports + h->port_count) {
+        /* A frame that is not written is charged to no budget and uses up no rumour's
+         * transmissions. */
+        sl_count(&h->counters->drops[SL_DROP_TX_FULL], 1);
+        return false;
+    }
+    struct rte_mbuf *m = port_allocate(p);
+    if (m == NULL)
+        return false;
+    buffer->bytes = rte_pktmbuf_mtod(m, uint8_t *);
+    buffer->room_bytes = rte_pktmbuf_tailroom(m);
+    buffer->host = m;
+    SL_ASSERT(buffer->room_bytes >= h->frame_bytes);
+    return true;
+}
+
+/* The `lane` of sl_net_wrap(). Other flows than the usual one take turns among the spare ports. */
+static uint8_t source_of(const struct sl_engine_port *p, uint32_t flow)
+{
+    const struct sl_lane *lane = p->host->lane;
+    return flow == 0 ? lane->id : (uint8_t)(lane->lane_count + (flow - 1) % p->net->spare_ports);
+}
+
+void sl_engine_host_send(struct sl_engine_host *h, struct rte_mbuf *m, const struct sl_endpoint *to,
+                         uint32_t flow)
+{
+    if (to->plane >= h->port_count || h->ports[to->plane].is_down) {
+        drop_for_plane(h, m);
+        return;
+    }
+    struct sl_engine_port *p = &h->ports[to->plane];
+    m = sl_engine_port_own(p, m);
+    if (m != NULL && !sl_neighbour_send(p->neighbours, m, to, source_of(p, flow), h->now_ns))
+        sl_count(&h->counters->drops[SL_DROP_NEIGHBOUR_UNRESOLVED], 1);
+}
+
+static void host_send_copies(struct sl_engine_host *h, struct rte_mbuf *m,
+                             const struct sl_endpoint *to, uint32_t to_count)
+{
+    for (uint32_t i = 1; i < to_count; i++) {
+        struct rte_mbuf *copy = port_allocate(&h->ports[to[i].plane % h->port_count]);
+        if (copy == NULL)
+            continue;
+        memcpy(rte_pktmbuf_append(copy, m->data_len), rte_pktmbuf_mtod(m, void *), m->data_len);
+        sl_engine_host_send(h, copy, &to[i], 0);
+    }
+    sl_engine_host_send(h, m, &to[0], 0);
+}
+
+/* Returns a copy of a frame that should leave from a spare port, too; else NULL. */
+static struct rte_mbuf *copy_for_spare(struct sl_engine_host *h, const struct sl_buffer *buffer,
+                                       uint32_t length_bytes, const struct sl_endpoint *to,
+                                       uint64_t to_id)
+{
+    if (to->plane >= h->port_count || h->ports[to->plane].net->spare_ports == 0 ||
+        !sl_spare_is_wanted(h->view, buffer, length_bytes, to, to_id))
+        return NULL;
+    struct rte_mbuf *copy = port_allocate(&h->ports[to->plane]);
+    if (copy != NULL)
+        memcpy(rte_pktmbuf_append(copy, (uint16_t)length_bytes), buffer->bytes, length_bytes);
+    return copy;
+}
+
+static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
+                      enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,
+                      uint64_t to_id)
+{
+    struct sl_engine_host *h = context;
+    struct rte_mbuf *m = buffer->host;
+    (void)traffic; /* one queue: frames leave in the order in which the engine sends them */
+    SL_ASSERT(to_count > 0 && length_bytes <= buffer->room_bytes);
+    /* The frame would go to the default gateway, or the kernel would refuse it, which looks like a
+     * fault of this machine. */
+    if (to_count == 1 && sl_is_stand_in(to, to_id)) {
+        drop_for_plane(h, m);
+        return;
+    }
+    struct rte_mbuf *copy = copy_for_spare(h, buffer, length_bytes, to, to_id);
+    sl_lane_seal(h->lane, buffer->bytes, length_bytes, to_id);
+    m->data_len = (uint16_t)length_bytes;
+    m->pkt_len = length_bytes;
+    host_send_copies(h, m, to, to_count);
+    if (copy == NULL)
+        return;
+    sl_lane_seal(h->lane, rte_pktmbuf_mtod(copy, uint8_t *), length_bytes, to_id);
+    sl_count(&h->counters->charged_bytes, length_bytes);
+    sl_engine_host_send(h, copy, to, buffer->flow);
+}
+
+/* Reads the clock once for all events of a moment: one frame may bring a hundred. */
+static uint64_t host_date(struct sl_engine_host *h)
+{
+    if (h->date_ns == 0)
+        h->date_ns = sl_time_ns(CLOCK_REALTIME);
+    return h->date_ns;
+}
+
+void sl_engine_host_notify(struct sl_engine_host *h, const struct sl_event *event)
+{
+    sl_feed_add(h->feed, event, host_date(h));
+}
+
+static void host_event(void *context, const struct sl_event *event)
+{
+    sl_engine_host_notify(context, event);
+}
+
+void sl_engine_host_notify_rival(struct sl_engine_host *h, const struct sl_endpoint *address,
+                                 const char *rival)
+{
+    struct sl_event event = {
+        .type = SL_EVENT_ADDRESS_CONFLICT, .id = h->self_id, .endpoint = *address, .text = rival};
+    sl_engine_host_notify(h, &event);
+}
+
+/* The MAC address is the event's name, because nothing else is known of the other host. */
+static void port_rival(void *context, const struct sl_rival *rival)
+{
+    const struct sl_engine_port *p = context;
+    struct sl_engine_host *h = p->host;
+    char mac[SL_MAC_TEXT_BYTES];
+    struct sl_event event = {
+        .type = SL_EVENT_ADDRESS_CONFLICT, .id = rival->mine ? h->self_id : 0, .text = mac};
+    memcpy(event.endpoint.ip, rival->ip, sizeof(event.endpoint.ip));
+    event.endpoint.port = p->net->udp_port;
+    sl_mac_text(mac, &rival->mac);
+    sl_engine_host_notify(h, &event);
+}
+
+static void host_retire(void *context, struct sl_retire_ticket *ticket)
+{
+    const struct sl_engine_host *h = context;
+    sl_reclaim_retire(h->reclaim, ticket);
+}
+
+static void host_check(void *context, const struct sl_input *input)
+{
+    struct sl_engine_host *h = context;
+    sl_handoff_give_unchecked(h->handoff, input, h->counters);
+}
+
+static void host_sign(void *context, const uint8_t *message, size_t bytes,
+                      uint8_t signature[SL_SIGNATURE_BYTES])
+{
+    const struct sl_engine_host *h = context;
+    sl_ed25519_sign(h->node_key, message, bytes, signature);
+}
+
+struct sl_host sl_engine_host(struct sl_engine_host *host)
+{
+    return (struct sl_host){
+        .context = host,
+        .lend = host_lend,
+        .send = host_send,
+        .event = host_event,
+        .retire = host_retire,
+        .check = host_check,
+        .sign = host_sign,
+    };
+}
+
+static bool port_resolve(void *context, const uint8_t next_hop[16], struct rte_ether_addr *mac)
+{
+    const struct sl_engine_port *p = context;
+    return p->resolve(p->resolve_context, next_hop, mac->addr_bytes);
+}
+
+struct sl_neighbour_host sl_engine_port_neighbours(struct sl_engine_port *port)
+{
+    return (struct sl_neighbour_host){
+        .context = port,
+        .allocate = port_allocate,
+        .transmit = port_transmit,
+        .rival = port_rival,
+        .resolve = port->resolve != NULL ? port_resolve : NULL,
+    };
+}

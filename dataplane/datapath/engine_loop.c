@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/datapath/engine_loop.h"
+
+/* The byte cap covers a whole second: adding up the workers' counters more often would only move
+ * their cache lines. */
+#define TRAFFIC_EVERY_NS 1000000
+
+/* Two CPUs' TSCs may differ a little; the engine's time never goes back. */
+static uint64_t loop_time(struct sl_engine_loop *l, uint64_t now_ns)
+{
+    if (now_ns > l->host->now_ns)
+        l->host->now_ns = now_ns;
+    l->host->date_ns = 0;
+    return l->host->now_ns;
+}
+
+/* Only the kernel is asked: asking a driver costs system calls, and its answer may always be
+ * "down". */
+static bool waits_for_link(const struct sl_port *port)
+{
+    return sl_port_is_lost(port) || (port->trusts_kernel && sl_port_link(port) != SL_LINK_UP);
+}
+
+/* Waits until a link is up, because a probe for duplicate addresses reaches nobody before. */
+static void loop_check_links(struct sl_engine_loop *l)
+{
+    for (uint32_t plane = 0; plane < l->host->port_count; plane++) {
+        const struct sl_engine_port *p = &l->host->ports[plane];
+        if ((l->unannounced >> plane & 1) == 0 || waits_for_link(p->port))
+            continue;
+        l->unannounced &= ~(1u << plane);
+        sl_neighbour_start(p->neighbours, l->host->now_ns);
+        l->neighbour_due_ns = 0;
+    }
+}
+
+static void loop_neighbours(struct sl_engine_loop *l)
+{
+    l->neighbour_due_ns = UINT64_MAX;
+    for (uint32_t plane = 0; plane < l->host->port_count; plane++) {
+        const struct sl_engine_port *p = &l->host->ports[plane];
+        if (sl_port_is_lost(p->port))
+            continue;
+        const uint64_t due_ns = sl_neighbour_tick(p->neighbours, l->host->now_ns);
+        l->neighbour_due_ns = RTE_MIN(l->neighbour_due_ns, due_ns);
+    }
+}
+
+void sl_engine_loop_start(struct sl_engine_loop *l, uint64_t now_ns)
+{
+    loop_time(l, now_ns);
+    l->step.more = true;
+    l->unannounced = (1u << l->host->port_count) - 1;
+    loop_check_links(l);
+}
+
+static bool loop_command(struct sl_engine_loop *l)
+{
+    bool found = sl_command_run_next(l->commands, l->engine, l->host->now_ns);
+    l->step.more |= found; /* the command may have moved the deadline */
+    return found;
+}
+
+void sl_engine_loop_commands(struct sl_engine_loop *l, uint64_t now_ns)
+{
+    loop_time(l, now_ns);
+    while (loop_command(l))
+        continue;
+}
+
+int sl_engine_loop_run(struct sl_engine_loop *l, sl_command_run_fn run, const void *arguments,
+                       uint32_t bytes)
+{
+    loop_time(l, sl_clock_now(l->clock));
+    l->step.more = true;
+    return run(l->engine, l->host->now_ns, arguments, bytes);
+}
+
+static void loop_packet(struct sl_engine_loop *l, struct rte_mbuf *m)
+{
+    struct sl_packet_note note = *sl_packet_note(m);
+    if (note.reason == SL_PACKET_NEIGHBOUR)
+        sl_neighbour_input(l->host->ports[note.plane].neighbours, m, &note.l3, l->host->now_ns);
+    else
+        sl_engine_host_send(l->host, m, &note.to, 0);
+}
+
+static bool loop_packets(struct sl_engine_loop *l)
+{
+    struct rte_mbuf *packets[SL_BURST];
+    unsigned n = sl_handoff_take_packets(l->handoff, packets, SL_BURST);
+    for (unsigned i = 0; i < n; i++)
+        loop_packet(l, packets[i]);
+    return n > 0;
+}
+
+/* Sessions time out only after all queued packets have been processed. */
+static bool loop_bfd(struct sl_engine_loop *l)
+{
+    struct sl_net_bfd_rx packets[SL_BURST];
+    unsigned done = 0, n;
+    do {
+        n = sl_handoff_take_bfd(l->handoff, packets, SL_BURST);
+        for (unsigned i = 0; i < n; i++)
+            sl_bfd_speaker_input(l->bfd, &packets[i], l->host->now_ns);
+        done += n;
+    } while (n == SL_BURST && done < SL_TURN_BFD_MAX);
+    bool is_behind = l->rx_is_behind || n == SL_BURST;
+    return sl_bfd_speaker_turn(l->bfd, is_behind, l->host->now_ns) || done > 0;
+}
+
+/* Wakes the control thread for each new generation, because some changes of who may get traffic
+ * cause no event. */
+static void loop_step(struct sl_engine_loop *l, const struct sl_input *input)
+{
+    l->step = sl_engine_step(l->engine, l->host->now_ns, input);
+    const uint64_t generation = sl_engine_generation(l->engine);
+    if (generation != l->generation)
+        sl_wake_call(l->host->feed->wake);
+    l->generation = generation;
+}
+
+static bool loop_inputs(struct sl_engine_loop *l)
+{
+    struct sl_input *inputs[SL_TURN_INPUTS_ONCE];
+    unsigned done = 0, n;
+    do {
+        n = sl_handoff_take(l->handoff, inputs, SL_TURN_INPUTS_ONCE);
+        for (unsigned i = 0; i < n; i++)
+            loop_step(l, inputs[i]);
+        if (n > 0) {
+            sl_handoff_done(l->handoff, inputs, n);
+            loop_time(l, sl_clock_now(l->clock));
+        }
+        done += n;
+    } while (n == SL_TURN_INPUTS_ONCE && done < SL_TURN_INPUTS_MAX);
+    return done > 0;
+}
+
+static void loop_traffic(struct sl_engine_loop *l)
+{
+    uint64_t charged_bytes = 0, served_bytes = 0;
+    l->traffic_due_ns = l->host->now_ns + TRAFFIC_EVERY_NS;
+    for (unsigned w = 0; w < l->worker_count; w++) {
+        charged_bytes += __atomic_load_n(&l->workers[w]->charged_bytes, __ATOMIC_RELAXED);
+        served_bytes += __atomic_load_n(&l->workers[w]->served_bytes, __ATOMIC_RELAXED);
+    }
+    if (charged_bytes != l->charged_bytes || served_bytes != l->served_bytes)
+        sl_engine_note_traffic(l->engine, l->host->now_ns, charged_bytes - l->charged_bytes,
+                               served_bytes - l->served_bytes);
+    l->charged_bytes = charged_bytes;
+    l->served_bytes = served_bytes;
+}
+
+bool sl_engine_loop_turn(struct sl_engine_loop *l, uint64_t now_ns)
+{
+    uint64_t sent_before = l->host->sent;
+    loop_time(l, now_ns);
+    bool found = loop_command(l);
+    found |= loop_packets(l);
+    if (l->bfd != NULL)
+        found |= loop_bfd(l);
+    found |= loop_inputs(l);
+    if (l->host->now_ns >= l->traffic_due_ns)
+        loop_traffic(l);
+    if (l->unannounced != 0)
+        loop_check_links(l);
+    if (sl_self_watch_look(&l->watch, l->host->now_ns))
+        l->step.more = true; /* its deadline may have moved */
+    for (uint32_t plane = 0; plane < l->host->port_count; plane++)
+        l->step.more |= sl_alone_check_look(&l->alone_checks[plane], l->host->now_ns);
+    if (l->step.more || l->host->now_ns >= l->step.next_deadline_ns)
+        loop_step(l, NULL);
+    bool sent = l->host->sent != sent_before;
+    /* A packet that was sent or handed over may have begun to resolve a next hop. */
+    if (sent || found || l->host->now_ns >= l->neighbour_due_ns)
+        loop_neighbours(l);
+    return found || sent;
+}
+
+uint64_t sl_engine_loop_deadline(const struct sl_engine_loop *l)
+{
+    if (l->step.more)
+        return l->host->now_ns;
+    uint64_t bfd_ns = l->bfd != NULL ? sl_bfd_speaker_deadline(l->bfd) : UINT64_MAX;
+    return RTE_MIN(bfd_ns, RTE_MIN(l->step.next_deadline_ns, l->neighbour_due_ns));
+}

@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/datapath/handoff.h"
+
+#include <errno.h>
+#include <rte_errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#define INPUT_CACHE 32
+
+/* Creates a ring of `size` elements that have `bytes` bytes each. */
+static struct rte_ring *handoff_ring_of(const char *prefix, const char *what, unsigned bytes,
+                                        unsigned size)
+{
+    char name[RTE_RING_NAMESIZE];
+    snprintf(name, sizeof(name), "%s-%s", prefix, what);
+    /* RTS: producers may share a CPU, and a preempted one must not make the others spin. */
+    return rte_ring_create_elem(name, bytes, size, SOCKET_ID_ANY,
+                                RING_F_MP_RTS_ENQ | RING_F_SC_DEQ | RING_F_EXACT_SZ);
+}
+
+static struct rte_ring *handoff_ring(const char *prefix, const char *what, unsigned size)
+{
+    return handoff_ring_of(prefix, what, sizeof(void *), size);
+}
+
+static struct rte_mempool *handoff_pool(const struct sl_handoff_config *config)
+{
+    char name[RTE_MEMPOOL_NAMESIZE];
+    snprintf(name, sizeof(name), "%s-inputs", config->name);
+    /* Caches may strand one and a half times their size on every core. */
+    unsigned count = config->urgent_inputs + config->ordinary_inputs + config->unchecked_inputs +
+                     (config->workers + 1) * (INPUT_CACHE + INPUT_CACHE / 2 + SL_PLANES);
+    struct rte_mempool *pool =
+        rte_mempool_create_empty(name, count, (unsigned)sl_input_bytes(config->frame_bytes),
+                                 INPUT_CACHE, 0, SOCKET_ID_ANY, RTE_MEMPOOL_F_NO_IOVA_CONTIG);
+    if (pool == NULL)
+        return NULL;
+    if (rte_mempool_set_ops_byname(pool, "ring_mt_rts", NULL) != 0 ||
+        rte_mempool_populate_default(pool) < 0) {
+        rte_mempool_free(pool);
+        return NULL;
+    }
+    return pool;
+}
+
+int sl_handoff_create(struct sl_handoff *h, const struct sl_handoff_config *config)
+{
+    memset(h, 0, sizeof(*h));
+    h->unchecked_share = (config->unchecked_inputs + 3) / 4;
+    h->inputs = handoff_pool(config);
+    h->urgent = handoff_ring(config->name, "urgent", config->urgent_inputs);
+    h->ordinary = handoff_ring(config->name, "ordinary", config->ordinary_inputs);
+    h->packets = handoff_ring(config->name, "packets", config->packets);
+    if (config->unchecked_inputs > 0)
+        h->unchecked = handoff_ring(config->name, "unchecked", config->unchecked_inputs);
+    if (config->bfd_packets > 0)
+        h->bfd =
+            handoff_ring_of(config->name, "bfd", sizeof(struct sl_net_bfd_rx), config->bfd_packets);
+    if (h->inputs != NULL && h->urgent != NULL && h->ordinary != NULL && h->packets != NULL &&
+        (h->unchecked != NULL || config->unchecked_inputs == 0) &&
+        (h->bfd != NULL || config->bfd_packets == 0))
+        return 0;
+    sl_handoff_destroy(h);
+    return -ENOMEM;
+}
+
+void sl_handoff_drop_packets(struct sl_handoff *h)
+{
+    struct rte_mbuf *m;
+    struct sl_net_bfd_rx bfd;
+    while (sl_handoff_take_packets(h, &m, 1) == 1)
+        rte_pktmbuf_free(m);
+    while (h->bfd != NULL && sl_handoff_take_bfd(h, &bfd, 1) == 1)
+        continue;
+}
+
+void sl_handoff_destroy(struct sl_handoff *h)
+{
+    struct sl_input *input;
+    while (h->urgent != NULL && h->ordinary != NULL && sl_handoff_take(h, &input, 1) == 1)
+        sl_handoff_return(h, input);
+    while (h->unchecked != NULL && (input = sl_handoff_take_unchecked(h)) != NULL)
+        sl_handoff_return(h, input);
+    if (h->packets != NULL)
+        sl_handoff_drop_packets(h);
+    rte_ring_free(h->urgent);
+    rte_ring_free(h->ordinary);
+    rte_ring_free(h->packets);
+    rte_ring_free(h->unchecked);
+    rte_ring_free(h->bfd);
+    rte_mempool_free(h->inputs);
+    memset(h, 0, sizeof(*h));
+}
+
+struct sl_input *sl_handoff_borrow(struct sl_handoff *h)
+{
+    void *input;
+    return rte_mempool_get(h->inputs, &input) == 0 ? (struct sl_input *)input : NULL;
+}
+
+void sl_handoff_return(struct sl_handoff *h, struct sl_input *input)
+{
+    rte_mempool_put(h->inputs, input);
+}
+
+struct sl_input *sl_handoff_give(struct sl_handoff *h, struct sl_input *filled,
+                                 struct sl_counters *counters)
+{
+    struct sl_input *next = sl_handoff_borrow(h);
+    if (next == NULL) {
+        sl_count(&counters->drops[SL_DROP_ENGINE_INPUT_EMPTY], 1);
+        return filled;
+    }
+    if (rte_ring_enqueue(filled->urgent ? h->urgent : h->ordinary, filled) != 0) {
+        sl_count(&counters->drops[SL_DROP_ENGINE_RING_FULL], 1);
+        sl_handoff_return(h, next);
+        return filled;
+    }
+    return next;
+}
+
+void sl_handoff_give_packet(struct sl_handoff *h, struct rte_mbuf *m, struct sl_counters *counters)
+{
+    if (rte_ring_enqueue(h->packets, m) == 0)
+        return;
+    sl_count(&counters->drops[SL_DROP_ENGINE_RING_FULL], 1);
+    rte_pktmbuf_free(m);
+}
+
+static enum sl_bfd_sender look(const struct sl_bfd_filter *filter, const struct sl_net_bfd_rx *rx)
+{
+    return rx->echo_port == 0
+               ? sl_bfd_filter_look(filter, rx->path.remote, rx->payload)
+               : sl_bfd_filter_look_echo(filter, rx->path.remote, rx->path.local, rx->payload);
+}
+
+void sl_handoff_give_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx,
+                         struct sl_counters *counters)
+{
+    enum sl_bfd_sender sender = look(h->bfd_filter, rx);
+    if (sender == SL_BFD_SENDER_UNKNOWN) {
+        sl_count(&counters->drops[SL_DROP_BFD_NO_SESSION], 1);
+        return;
+    }
+    bool has_room =
+        sender == SL_BFD_SENDER_KNOWS || rte_ring_count(h->bfd) < rte_ring_get_capacity(h->bfd) / 2;
+    if (has_room && rte_ring_enqueue_elem(h->bfd, (void *)(uintptr_t)rx, sizeof(*rx)) == 0)
+        return;
+    sl_count(&counters->drops[SL_DROP_BFD_RING_FULL], 1);
+    if (sender == SL_BFD_SENDER_KNOWS)
+        __atomic_fetch_add(&h->bfd_lost, 1, __ATOMIC_RELAXED);
+}
+
+unsigned sl_handoff_take(struct sl_handoff *h, struct sl_input **inputs, unsigned count)
+{
+    unsigned n = rte_ring_dequeue_burst(h->urgent, (void **)inputs, count, NULL);
+    if (n < count)
+        n += rte_ring_dequeue_burst(h->ordinary, (void **)(inputs + n), count - n, NULL);
+    return n;
+}
+
+static uint32_t *unchecked_of(struct sl_handoff *h, const struct sl_input *input)
+{
+    return &h->unchecked_of[input->header.sender_id % SL_UNCHECKED_PARTS];
+}
+
+void sl_handoff_done(struct sl_handoff *h, struct sl_input **inputs, unsigned count)
+{
+    for (unsigned i = 0; h->unchecked != NULL && i < count; i++)
+        *unchecked_of(h, inputs[i]) -= inputs[i]->is_checked;
+    rte_mempool_put_bulk(h->inputs, (void *const *)inputs, count);
+}
+
+unsigned sl_handoff_take_packets(struct sl_handoff *h, struct rte_mbuf **packets, unsigned count)
+{
+    return rte_ring_dequeue_burst(h->packets, (void **)packets, count, NULL);
+}
+
+unsigned sl_handoff_take_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *packets, unsigned count)
+{
+    return rte_ring_dequeue_burst_elem(h->bfd, packets, sizeof(*packets), count, NULL);
+}
+
+void sl_handoff_give_unchecked(struct sl_handoff *h, const struct sl_input *input,
+                               struct sl_counters *counters)
+{
+    uint32_t *own = unchecked_of(h, input);
+    struct sl_input *copy = *own < h->unchecked_share ? sl_handoff_borrow(h) : NULL;
+    if (copy == NULL) {
+        sl_count(&counters->drops[SL_DROP_CHECKS_FULL], 1);
+        return;
+    }
+    memcpy(copy, input, sizeof(*input) + input->records_bytes);
+    if (rte_ring_enqueue(h->unchecked, copy) == 0) {
+        (*own)++;
+        return;
+    }
+    sl_count(&counters->drops[SL_DROP_CHECKS_FULL], 1);
+    sl_handoff_return(h, copy);
+}
+
+struct sl_input *sl_handoff_take_unchecked(struct sl_handoff *h)
+{
+    void *input;
+    return rte_ring_dequeue(h->unchecked, &input) == 0 ? (struct sl_input *)input : NULL;
+}
+
+bool sl_handoff_give_checked(struct sl_handoff *h, struct sl_input *input)
+{
+    return rte_ring_enqueue(input->urgent ? h->urgent : h->ordinary, input) == 0;
+}

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/datapath/receiver.h"
+
+#include <errno.h>
+#include <rte_ethdev.h>
+
+#include "lib/fastpath/stages.h"
+#include "ports/modules/lease/served.h"
+#include "ports/net/address_guard.h"
+#include "ports/net/icmp.h"
+#include "ports/net/next_hop.h"
+
+int sl_receiver_start(struct sl_receiver *r)
+{
+    r->freed_count = 0;
+    r->usual = (struct sl_usual){.is_made = false};
+    r->was_usual = true;
+    sl_net_usual_init(&r->net_usual, r->net);
+    r->spare = sl_handoff_borrow(r->handoff);
+    return r->spare != NULL ? 0 : -ENOBUFS;
+}
+
+void sl_receiver_stop(struct sl_receiver *r)
+{
+    if (r->spare != NULL)
+        sl_handoff_return(r->handoff, r->spare);
+    r->spare = NULL;
+}
+
+static void receiver_free(struct sl_receiver *r, struct rte_mbuf *m)
+{
+    r->freed[r->freed_count++] = m;
+}
+
+/* Packets that go through the stages together. Larger groups miss the L1 cache more often: a packet
+ * takes 1 cycle more with 16, and 3 with 32. Sealed packets wait for their keys to load, so for
+ * them a larger group is cheaper. */
+#define GROUP        8
+#define GROUP_SEALED SL_BURST
+
+/* The gossip frames of a group. */
+struct group {
+    uint32_t count;
+    struct rte_mbuf *packets[GROUP_SEALED];
+    struct sl_net_rx rx[GROUP_SEALED];
+    struct sl_frame_io io[GROUP_SEALED];
+    struct sl_frame frames[GROUP_SEALED];
+};
+
+static void receiver_relay(struct sl_receiver *r, struct rte_mbuf *m, const struct sl_net_rx *rx,
+                           const struct sl_frame_io *io)
+{
+    uint8_t next_hop[16];
+    struct rte_ether_addr mac;
+    const bool stays = io->to.plane == r->net->plane;
+    if (stays && !sl_net_next_hop(r->net, &io->to, next_hop)) {
+        sl_count(&r->counters->drops[SL_DROP_RELAY_UNREACHABLE], 1);
+        receiver_free(r, m);
+        return;
+    }
+    sl_net_unwrap(m, rx, (uint16_t)io->length_bytes);
+    if (!stays || !sl_neighbour_find(r->neighbours, next_hop, &mac)) {
+        /* Only the engine's core resolves and holds packets, and moves them to the other plane. */
+        sl_packet_note_relay(m, &io->to);
+        sl_handoff_give_packet(r->handoff, m, r->counters);
+        return;
+    }
+    sl_net_wrap(r->net, m, &io->to, &mac, r->lane->id);
+    sl_transmitter_add(r->transmitter, m);
+}
+
+/* Handles a packet that is not a gossip frame. */
+static void receiver_other(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net_kind kind,
+                           const struct sl_net_rx *rx)
+{
+    if (kind == SL_NET_NEIGHBOUR) {
+        sl_packet_note_frame(m, SL_PACKET_NEIGHBOUR, &rx->l3, r->net->plane);
+        sl_handoff_give_packet(r->handoff, m, r->counters);
+    } else if (kind == SL_NET_BFD) {
+        struct sl_net_bfd_rx bfd;
+        sl_net_bfd_read(m, &rx->l3, &bfd);
+        bfd.path.interface = sl_net_bfd_interface(r->net->plane);
+        sl_handoff_give_bfd(r->handoff, &bfd, r->counters);
+        receiver_free(r, m);
+    } else if (kind == SL_NET_ECHO) {
+        sl_net_echo_reply(r->net, m, rx);
+        sl_transmitter_add(r->transmitter, m);
+    } else {
+        sl_count(&r->counters->drops[rx->drop], 1);
+        receiver_free(r, m);
+    }
+}
+
+/* Answers a packet for the address of a group that this node owns. */
+static bool receiver_serve(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net_kind kind,
+                           const struct sl_net_rx *rx)
+{
+    if (r->net->served == NULL || kind != SL_NET_DROP || rx->drop != SL_DROP_IP_NOT_MINE ||
+        !sl_served_answer(r->net->served, r->net, m, &rx->l3))
+        return false;
+    sl_transmitter_add(r->transmitter, m);
+    return true;
+}
+
+static void receiver_parse(struct sl_receiver *r, struct group *g, struct rte_mbuf **packets,
+                           unsigned n)
+{
+    uint32_t count = 0;
+    for (unsigned i = 0; i < n && i < SL_RECEIVER_AHEAD; i++)
+        sl_receiver_prefetch(packets[i]);
+    for (unsigned i = 0; i < n; i++) {
+        struct rte_mbuf *m = packets[i];
+        struct sl_net_rx *rx = &g->rx[count];
+        if (i + SL_RECEIVER_AHEAD < n)
+            sl_receiver_prefetch(packets[i + SL_RECEIVER_AHEAD]);
+        enum sl_net_kind kind = sl_net_classify(r->net, m, rx);
+        if (unlikely(kind != SL_NET_GOSSIP)) {
+            if (!receiver_serve(r, m, kind, rx))
+                receiver_other(r, m, kind, rx);
+            continue;
+        }
+        sl_receiver_frame(&g->io[count], m, rx);
+        g->io[count].from.plane = r->net->plane;
+        g->frames[count].io = &g->io[count];
+        g->packets[count++] = m;
+    }
+    g->count = count;
+}
+
+static void receiver_act(struct sl_receiver *r, struct group *g, uint64_t now_ns)
+{
+    const uint32_t count = g->count;
+    const bool is_sealed = r->lane->seal != NULL;
+    /* Senders' keys push even a small table out of the caches. A core waits for only a few loads
+     * at once, so they are begun a few frames ahead, and not all at first. */
+    const uint32_t far = sl_view_is_far(r->fast->view) || is_sealed ? count : 0;
+    for (uint32_t i = 0, next = 0; i < count; i++) {
+        for (; next < far && next <= i + SL_RECEIVER_AHEAD; next++)
+            sl_fast_prefetch(r->fast, g->io[next].bytes, g->io[next].length_bytes);
+        if (is_sealed && g->frames[i].verdict == SL_VERDICT_DONE &&
+            sl_receiver_usual_opened(r, &g->frames[i]))
+            continue;
+        sl_fast_act(r->fast, r->lane, now_ns, &g->frames[i], r->spare);
+        if (g->io[i].to_engine)
+            r->spare = sl_handoff_give(r->handoff, r->spare, r->counters);
+    }
+}
+
+static void receiver_send(struct sl_receiver *r, struct group *g)
+{
+    const uint32_t count = g->count;
+    for (uint32_t i = 0; i < count; i++) {
+        struct rte_mbuf *m = g->packets[i];
+        enum sl_verdict verdict = g->frames[i].verdict;
+        if (verdict == SL_VERDICT_ANSWER) {
+            sl_net_reply(r->net, m, &g->rx[i], (uint16_t)g->io[i].length_bytes);
+            sl_transmitter_add(r->transmitter, m);
+        } else if (verdict == SL_VERDICT_RELAY) {
+            receiver_relay(r, m, &g->rx[i], &g->io[i]);
+        } else {
+            receiver_free(r, m);
+        }
+    }
+}
+
+static void receiver_group(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
+                           uint64_t now_ns)
+{
+    struct group g;
+    receiver_parse(r, &g, packets, n);
+    sl_fast_admit(r->fast, r->lane, g.frames, g.count);
+    sl_fast_open(r->fast, r->lane, now_ns, g.frames, g.count);
+    receiver_act(r, &g, now_ns);
+    sl_fast_seal(r->lane, g.frames, g.count);
+    receiver_send(r, &g);
+}
+
+/* Another host has this node's address, so packets to it are dropped. Only ARP and neighbour
+ * discovery go on, because they show when the address is free. */
+static void receiver_wait(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        struct sl_net_rx rx;
+        enum sl_net_kind kind = sl_net_classify(r->net, packets[i], &rx);
+        if (kind != SL_NET_NEIGHBOUR) {
+            kind = SL_NET_DROP;
+            rx.drop = SL_DROP_IP_NOT_MINE;
+        }
+        receiver_other(r, packets[i], kind, &rx);
+    }
+}
+
+void sl_receiver_take(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n, uint64_t now_ns)
+{
+    if (unlikely(sl_neighbours_address(r->neighbours) == SL_ADDRESS_TAKEN)) {
+        receiver_wait(r, packets, n);
+    } else if (r->lane->seal == NULL) {
+        unsigned left = sl_receiver_usual(r, packets, n, now_ns);
+        for (unsigned at = 0; at < left; at += GROUP)
+            receiver_group(r, packets + at, RTE_MIN(left - at, (unsigned)GROUP), now_ns);
+    } else if (n > 0) {
+        sl_usual_begin(&r->usual, r->fast, r->lane, now_ns);
+        receiver_group(r, packets, n, now_ns);
+        sl_usual_end(&r->usual);
+    }
+    if (r->freed_count > 0) {
+        rte_pktmbuf_free_bulk(r->freed, r->freed_count);
+        r->freed_count = 0;
+    }
+}
+
+unsigned sl_receiver_poll(struct sl_receiver *r, uint64_t now_ns)
+{
+    struct rte_mbuf *packets[SL_BURST];
+    unsigned n = rte_eth_rx_burst(r->ethdev_id, r->queue, packets, SL_BURST);
+    if (n > 0)
+        sl_receiver_take(r, packets, n, now_ns);
+    return n;
+}

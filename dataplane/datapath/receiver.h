@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* One RX queue, run to completion: parse, fast path, answer or relay from the same mbuf, hand the
+ * rest over. Owner: one thread, inside a read-side critical section. */
+#include <rte_mbuf.h>
+#include <rte_prefetch.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "dataplane/datapath/handoff.h"
+#include "dataplane/datapath/packet_pool.h"
+#include "dataplane/datapath/transmitter.h"
+#include "lib/api/fast.h"
+#include "lib/fastpath/act.h"
+#include "lib/fastpath/usual_ping.h"
+#include "lib/store/view/published.h"
+#include "ports/net/neighbour.h"
+#include "ports/net/usual_headers.h"
+
+__BEGIN_DECLS
+
+struct sl_receiver {
+    const struct sl_fast *fast;
+    const struct sl_net *net;
+    const struct sl_neighbours *neighbours;
+    struct sl_handoff *handoff;
+    struct sl_transmitter *transmitter;
+    struct sl_lane *lane;
+    struct sl_counters *counters;
+    struct sl_input *spare; /* never NULL while the thread runs */
+    uint16_t ethdev_id;
+    uint16_t queue;
+    struct sl_usual usual;
+    struct sl_net_usual net_usual;
+    bool was_usual;       /* the last burst had usual packets */
+    uint16_t freed_count; /* finished packets of this burst */
+    struct rte_mbuf *freed[SL_BURST];
+};
+
+/* A parsed gossip frame, as the fast path takes it. */
+static inline void sl_receiver_frame(struct sl_frame_io *io, const struct rte_mbuf *m,
+                                     const struct sl_net_rx *rx)
+{
+    io->bytes = rx->payload;
+    io->length_bytes = rx->payload_bytes;
+    io->room_bytes = (uint32_t)((uint8_t *)m->buf_addr + m->buf_len - rx->payload);
+    io->from = rx->from;
+}
+
+/* Cache lines that are always prefetched. The checksum reads the whole frame, most frames have at
+ * least three lines, and one prefetch too many is cheaper than a mispredicted jump. */
+#define SL_RECEIVER_LINES 3
+
+static inline void sl_receiver_prefetch(const struct rte_mbuf *m)
+{
+    const uint8_t *at = rte_pktmbuf_mtod(m, const uint8_t *), *end = at + m->data_len;
+    for (uint32_t i = 0; i < SL_RECEIVER_LINES; i++, at += RTE_CACHE_LINE_SIZE)
+        rte_prefetch0(at);
+    for (; __builtin_expect(at < end, 0); at += RTE_CACHE_LINE_SIZE)
+        rte_prefetch0(at);
+}
+
+/* Number of frames that are prefetched ahead of the frame being parsed. */
+#define SL_RECEIVER_AHEAD 4
+
+/* Takes the spare input. 0, or -ENOBUFS: the pool was sized wrong. */
+int sl_receiver_start(struct sl_receiver *r);
+void sl_receiver_stop(struct sl_receiver *r);
+
+/* Receives and handles one burst; answers are left with the transmitter. Returns the number of
+ * packets. */
+unsigned sl_receiver_poll(struct sl_receiver *r, uint64_t now_ns);
+
+/* Handles up to SL_BURST packets that the caller has received. Their order may change. */
+void sl_receiver_take(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
+                      uint64_t now_ns);
+
+/* receiver_usual.c: answers the usual PINGs of a burst. Moves the other packets to the front, and
+ * returns how many there are. */
+unsigned sl_receiver_usual(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
+                           uint64_t now_ns);
+
+/* Answers one decrypted frame if it is a usual PING, and returns whether it was. Call it between
+ * sl_usual_begin() and sl_usual_end(). */
+bool sl_receiver_usual_opened(struct sl_receiver *r, struct sl_frame *frame);
+
+__END_DECLS

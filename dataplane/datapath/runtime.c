@@ -1,0 +1,309 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/datapath/runtime.h"
+
+#include <errno.h>
+#include <rte_launch.h>
+#include <rte_malloc.h>
+#include <string.h>
+
+#include "dataplane/datapath/lcore.h"
+#include "dataplane/datapath/pairs.h"
+#include "dataplane/datapath/runtime_ports.h"
+#include "lib/base/assert.h"
+#include "lib/modules/authority/fact.h"
+#include "ports/os/log.h"
+
+/* Urgent inputs are few: one per answered probe or accusation. The ordinary ring holds what the
+ * engine processes in a few milliseconds; in a larger ring, inputs would only wait longer. */
+#define URGENT_INPUTS    256
+#define ORDINARY_INPUTS  1024
+#define PACKETS          256
+/* Room for what ten thousand sessions of 50 ms send while the engine's core stands still for 20
+ * ms. */
+#define BFD_PACKETS      4095
+/* Room for the claims of some ten thousand members, which take the checker about a second. */
+#define UNCHECKED_INPUTS 2048
+
+#define OTHER_MB 12 /* rings, caches, ethdev, events, malloc's own */
+
+/* 1 ns to 1 s, to 1 %: 24 KB a worker. */
+static const struct sl_histogram_config latency = {1, 1000000000, 2};
+
+/* Members sign, or an authority does. */
+static bool needs_checker(const struct sl_config *config)
+{
+    return config->credentials != NULL || config->authority != NULL;
+}
+
+static unsigned unchecked_inputs(const struct sl_config *config)
+{
+    return needs_checker(config) ? UNCHECKED_INPUTS : 0;
+}
+
+uint32_t sl_runtime_memory_mb(const struct sl_config *config, unsigned workers, unsigned packets,
+                              unsigned payload_bytes)
+{
+    size_t bytes =
+        sl_engine_arena_bytes(config, NULL) + (size_t)packets * sl_packet_bytes(payload_bytes) +
+        (URGENT_INPUTS + ORDINARY_INPUTS + unchecked_inputs(config) + 64 * (size_t)workers) *
+            (sl_input_bytes(config->frame_bytes) + 64) +
+        workers * (sizeof(struct sl_worker) + sl_histogram_bytes(&latency));
+    return OTHER_MB + (uint32_t)(bytes >> 20);
+}
+
+/* Memory on the worker's NUMA node, or elsewhere if that is full. */
+static void *take(const struct sl_runtime_config *c, unsigned worker, size_t bytes)
+{
+    int socket =
+        sl_lcore_socket(c->first_lcore == LCORE_ID_ANY ? c->first_lcore : c->first_lcore + worker);
+    void *memory = rte_zmalloc_socket("starling", bytes, SL_CACHE_LINE, socket);
+    if (memory == NULL && socket != SOCKET_ID_ANY)
+        memory = rte_zmalloc("starling", bytes, SL_CACHE_LINE);
+    return memory;
+}
+
+static int runtime_engine(struct sl_runtime *r, const struct sl_runtime_config *c)
+{
+    struct sl_worker *first = r->workers[0];
+    struct sl_host host = sl_engine_host(&r->host);
+    struct sl_arena arena = {.size_bytes = sl_engine_arena_bytes(c->config, NULL)};
+    r->setup = c->config->setup;
+    r->host.lane = &first->lane;
+    r->host.counters = &first->counters;
+    r->host.feed = r->feed;
+    r->host.handoff = &r->handoff;
+    r->host.reclaim = &r->reclaim;
+    r->host.node_key = c->node_key;
+    r->host.frame_bytes = c->config->frame_bytes;
+    r->host.now_ns = sl_clock_now(&r->clock);
+    r->arena = take(c, 0, arena.size_bytes);
+    if (r->arena == NULL)
+        return -ENOMEM;
+    arena.base = r->arena;
+    r->loop.engine = sl_engine_create(&arena, c->config, NULL, &host, sl_random_key(&r->random),
+                                      c->wall_s, r->host.now_ns);
+    SL_ASSERT(r->loop.engine != NULL);
+    r->host.view = sl_engine_view(r->loop.engine);
+    r->host.self_id = sl_engine_self_id(r->loop.engine);
+    return 0;
+}
+
+static void runtime_alone_check(struct sl_runtime *r, uint32_t plane, struct sl_ping *ping)
+{
+    const struct sl_engine_port *p = &r->host.ports[plane];
+    /* If another program resolves MAC addresses, this node cannot query hosts by ARP or neighbour
+     * discovery. */
+    if (p->resolve != NULL && ping == NULL)
+        return;
+    r->loop.alone_checks[plane] =
+        (struct sl_alone_check){.engine = r->loop.engine,
+                                .plane = plane,
+                                .way = ping != NULL ? &sl_alone_by_ping : &sl_alone_by_neighbours,
+                                .neighbours = p->neighbours,
+                                .net = p->net,
+                                .ping = ping,
+                                .port = p->port,
+                                .wait_ns = 2 * r->loop.watch.every_ns};
+}
+
+static void runtime_watch(struct sl_runtime *r, const struct sl_runtime_config *c)
+{
+    struct sl_self_watch *w = &r->loop.watch;
+    w->engine = r->loop.engine;
+    w->host = &r->host;
+    w->worker_count = r->worker_count;
+    w->every_ns = sl_self_watch_interval_ns(c->config);
+    for (unsigned i = 0; i < r->worker_count; i++) {
+        w->counters[i] = &r->workers[i]->counters;
+        w->loads[i] = &r->workers[i]->load;
+    }
+    for (uint32_t plane = 0; plane < r->host.port_count; plane++)
+        runtime_alone_check(r, plane, plane == 0 ? c->ping : c->second.ping);
+}
+
+static void runtime_checker(struct sl_runtime *r, const struct sl_runtime_config *c)
+{
+    struct sl_origin_check *check = &r->checker.check;
+    check->cluster = sl_cluster_from_name(c->config->cluster_name);
+    check->view = sl_engine_view(r->loop.engine);
+    check->credentials = c->config->credentials;
+    check->takes_unsigned = c->config->unsigned_for_ns != 0;
+    check->verify = sl_ed25519_verify;
+    check->authority = c->config->authority;
+    r->checker.handoff = &r->handoff;
+    check->secret = sl_random_key(&r->random);
+}
+
+static int runtime_bfd(struct sl_runtime *r, const struct sl_runtime_config *c)
+{
+    if (c->bfd == NULL)
+        return 0;
+    r->loop.bfd = &r->bfd;
+    int rc = sl_bfd_speaker_create(&r->bfd, c->bfd, c->bfd_sessions, &r->host,
+                                   sl_random_key(&r->random));
+    if (rc == 0)
+        r->handoff.bfd_filter = sl_bfd_filter(r->bfd.sessions);
+    /* A single worker does not hand over more than it takes in the same turn. */
+    for (unsigned i = 0; r->worker_count > 1 && i < r->worker_count; i++)
+        r->bfd.sources[r->bfd.source_count++] =
+            (struct sl_bfd_source){.load = &r->workers[i]->load};
+    return rc;
+}
+
+static void runtime_loop(struct sl_runtime *r)
+{
+    r->loop.clock = &r->clock;
+    r->loop.host = &r->host;
+    r->loop.handoff = &r->handoff;
+    r->loop.commands = &r->commands;
+    r->loop.worker_count = r->worker_count;
+    for (unsigned i = 0; i < r->worker_count; i++)
+        r->loop.workers[i] = &r->workers[i]->counters;
+    r->workers[0]->loop = &r->loop;
+}
+
+/* What the lane seals and opens frames with. The memory is apart from the others', because it
+ * contains keys. */
+static int runtime_seal(struct sl_runtime *r, unsigned index, const struct sl_runtime_config *c)
+{
+    struct sl_seal dry;
+    struct sl_arena arena = sl_arena_dry();
+    sl_arena_take(&arena, 1, sizeof(struct sl_seal));
+    (void)sl_seal_create(&dry, &arena, c->sealing, c->config->max_members, 0);
+    int rc = sl_secret_memory_take(&r->secrets[index], arena.used_bytes);
+    if (rc != 0)
+        return rc;
+    arena = (struct sl_arena){r->secrets[index].at, arena.used_bytes, 0};
+    struct sl_seal *seal = sl_arena_take(&arena, 1, sizeof(*seal));
+    SL_ASSERT(sl_seal_create(seal, &arena, c->sealing, c->config->max_members, (uint8_t)index));
+    r->workers[index]->lane.seal = seal;
+    return 0;
+}
+
+static void runtime_worker(struct sl_runtime *r, unsigned index, const struct sl_runtime_config *c)
+{
+    struct sl_worker *w = r->workers[index];
+    w->clock = &r->clock;
+    w->busy = c->busy;
+    sl_lane_init(&w->lane, (uint8_t)index, (uint8_t)c->workers, &w->counters);
+    sl_runtime_ports_give(r, index);
+}
+
+static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c)
+{
+    struct sl_handoff_config handoff = {
+        .name = c->name,
+        .frame_bytes = c->config->frame_bytes,
+        .workers = c->workers,
+        .urgent_inputs = URGENT_INPUTS,
+        .ordinary_inputs = ORDINARY_INPUTS,
+        .packets = PACKETS,
+        .unchecked_inputs = unchecked_inputs(c->config),
+        .bfd_packets = c->bfd != NULL ? BFD_PACKETS : 0,
+    };
+    void *feed = take(c, 0, sl_broadcast_bytes(SL_FEED_BITS));
+    if (feed == NULL)
+        return -ENOMEM;
+    r->feed = sl_broadcast_init(feed, SL_FEED_BITS, c->wake);
+    r->commands.wake = c->wake;
+    r->random.key = c->secret;
+    for (unsigned i = 0; i < c->workers; i++) {
+        const size_t bytes = sl_histogram_bytes(&latency);
+        r->workers[i] = take(c, i, sizeof(*r->workers[i]) + bytes);
+        if (r->workers[i] == NULL)
+            return -ENOMEM;
+        struct sl_arena behind = {(uint8_t *)(r->workers[i] + 1), bytes, 0};
+        r->workers[i]->latency_ns = sl_histogram_create(&behind, &latency);
+    }
+    int rc = sl_handoff_create(&r->handoff, &handoff);
+    if (rc == 0)
+        rc = sl_reclaim_start(&r->reclaim, c->busy);
+    if (rc == 0)
+        rc = runtime_engine(r, c);
+    if (rc == 0)
+        rc = sl_runtime_ports_open(r, c);
+    if (rc == 0)
+        runtime_checker(r, c);
+    if (rc == 0)
+        rc = sl_runtime_pairs(r, c);
+    if (rc == 0)
+        rc = runtime_bfd(r, c);
+    if (rc != 0)
+        return rc;
+    runtime_loop(r);
+    runtime_watch(r, c);
+    for (unsigned i = 0; i < c->workers && rc == 0; i++) {
+        runtime_worker(r, i, c);
+        if (c->sealing != NULL)
+            rc = runtime_seal(r, i, c);
+    }
+    return rc;
+}
+
+int sl_runtime_open(struct sl_runtime *r, const struct sl_runtime_config *c)
+{
+    SL_ASSERT(c->workers >= 1 && c->workers <= SL_WORKERS_MAX);
+    memset(r, 0, sizeof(*r));
+    r->clock = sl_clock_start();
+    r->first_lcore = c->first_lcore;
+    r->worker_count = c->workers;
+    int rc = runtime_build(r, c);
+    if (rc != 0)
+        sl_runtime_close(r);
+    return rc;
+}
+
+int sl_runtime_start_checker(struct sl_runtime *r)
+{
+    const struct sl_origin_check *check = &r->checker.check;
+    bool has_work = check->credentials != NULL || check->authority != NULL;
+    return has_work ? sl_checker_start(&r->checker) : 0;
+}
+
+int sl_runtime_launch(struct sl_runtime *r)
+{
+    int error = sl_runtime_start_checker(r);
+    if (error != 0) {
+        SL_LOG(SL_LOG_ERROR, "the thread that checks signatures does not start: %s",
+               strerror(-error));
+        return error;
+    }
+    for (unsigned i = 0; i < r->worker_count; i++) {
+        unsigned lcore = r->first_lcore + i;
+        r->workers[i]->stop = false;
+        int rc = rte_eal_remote_launch(sl_worker_main, r->workers[i], lcore);
+        if (rc != 0) {
+            SL_LOG(SL_LOG_ERROR, "worker %u: lcore %u does not start: %s", i, lcore, strerror(-rc));
+            return rc;
+        }
+        r->launched++;
+    }
+    return 0;
+}
+
+void sl_runtime_stop(struct sl_runtime *r)
+{
+    for (unsigned i = 0; i < r->launched; i++)
+        sl_worker_stop(r->workers[i]);
+    for (unsigned i = 0; i < r->launched; i++)
+        SL_ASSERT(rte_eal_wait_lcore(r->first_lcore + i) == 0);
+    r->launched = 0;
+    sl_checker_stop(&r->checker);
+}
+
+void sl_runtime_close(struct sl_runtime *r)
+{
+    SL_ASSERT(r->launched == 0);
+    sl_reclaim_stop(&r->reclaim);
+    sl_runtime_ports_close(r);
+    sl_handoff_destroy(&r->handoff);
+    sl_bfd_speaker_destroy(&r->bfd);
+    for (unsigned i = 0; i < r->worker_count; i++) {
+        rte_free(r->workers[i]);
+        sl_secret_memory_free(&r->secrets[i]);
+    }
+    sl_secret_memory_free(&r->pairs);
+    rte_free(r->arena);
+    rte_free(r->feed);
+    memset(r, 0, sizeof(*r));
+}

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* One TX queue and the packets gathered for it. Owner: one thread. */
+#include <rte_branch_prediction.h>
+#include <rte_mbuf.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "dataplane/datapath/packet_pool.h"
+#include "lib/api/counters.h"
+
+__BEGIN_DECLS
+
+#define SL_TX_ROOM  (2 * SL_BURST) /* the second half is for urgent packets */
+#define SL_TX_TRIES 4 /* bursts offered to a full queue; the rest waits for the next flush */
+
+struct sl_transmitter {
+    struct sl_counters *counters;
+    /* Replaces rte_eth_tx_burst(); may be NULL. */
+    uint16_t (*transmit)(void *context, uint16_t queue, struct rte_mbuf **packets, uint16_t count);
+    void *context;
+    uint16_t ethdev_id;
+    uint16_t queue;
+    bool prepare;   /* the port fills in checksums, so drivers must prepare the packets first */
+    bool backed_up; /* the last flush left packets: nobody should write new ones */
+    uint16_t count;
+    struct rte_mbuf *packets[SL_TX_ROOM];
+};
+
+void sl_transmitter_init(struct sl_transmitter *t, uint16_t ethdev_id, uint16_t queue, bool prepare,
+                         struct sl_counters *counters);
+
+/* Offers all gathered packets to the queue. Those that a full queue refuses wait for the next
+ * flush. */
+void sl_transmitter_flush(struct sl_transmitter *t);
+
+/* The last flush: what the queue refuses is freed and counted (TX_FULL). */
+void sl_transmitter_stop(struct sl_transmitter *t);
+
+/* Frees the packet and counts it as TX_FULL. */
+void sl_transmitter_refuse(struct sl_transmitter *t, struct rte_mbuf *m);
+
+/* Takes the mbuf; drops it if a whole burst already waits behind a full queue. */
+static inline void sl_transmitter_add(struct sl_transmitter *t, struct rte_mbuf *m)
+{
+    if (unlikely(t->count >= SL_BURST)) {
+        sl_transmitter_refuse(t, m);
+        return;
+    }
+    t->packets[t->count++] = m;
+    if (t->count == SL_BURST)
+        sl_transmitter_flush(t);
+}
+
+/* Whether there is room for an urgent packet, which must get out even under overload. */
+static inline bool sl_transmitter_has_urgent_room(const struct sl_transmitter *t)
+{
+    return t->count < SL_TX_ROOM;
+}
+
+/* Takes the mbuf, for which there is room. */
+static inline void sl_transmitter_add_urgent(struct sl_transmitter *t, struct rte_mbuf *m)
+{
+    t->packets[t->count++] = m;
+    if (t->count == SL_BURST || t->count == SL_TX_ROOM)
+        sl_transmitter_flush(t);
+}
+
+__END_DECLS

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * The node's key ring. It follows the key file, and publishes each change to the workers and, as a
+ * key note, to the members. Control thread, registered with RCU and offline.
+ */
+#include <limits.h>
+#include <stdint.h>
+
+#include "dataplane/config/options.h"
+#include "dataplane/datapath/runtime.h"
+#include "dataplane/datapath/secret_memory.h"
+#include "dataplane/monitor/troubles.h"
+#include "lib/api/node_access.h"
+#include "lib/crypto/seal/seal.h"
+#include "ports/os/disk_thread.h"
+#include "ports/os/key_file.h"
+
+__BEGIN_DECLS
+
+struct sl_key_keeper {
+    char path[PATH_MAX]; /* empty: frames are in the clear */
+    struct sl_key_follower file;
+    bool is_noted; /* the engine has the note of the ring in force, or is about to get it */
+    struct sl_seal_node node;
+    struct sl_aead aeads[SL_SUITE_COUNT];
+    struct sl_key_ring *rings; /* the one that workers read, the next, and the file's */
+    struct sl_secret_memory memory;
+    struct sl_disk_thread disk; /* reads the file into the third ring, with the reason in `why` */
+    char why[SL_KEY_FILE_WHY];
+    bool hangs; /* that read is late */
+};
+
+/* Writes the path that security.keys = `name` stands for. false: systemd has given no such
+ * credential. */
+bool sl_key_keeper_find_file(const char *name, char path[PATH_MAX]);
+
+/* Loads the keys that the options name, and sets options->config.keys. group: the node's own once
+ * it is up. wall_s: seconds since 1970. 0, or -errno after logging one line. */
+int sl_key_keeper_open(struct sl_key_keeper *keeper, struct sl_options *options, gid_t group,
+                       uint64_t wall_s);
+void sl_key_keeper_close(struct sl_key_keeper *keeper);
+
+/* Logs how frames are sealed, or that they are not. */
+void sl_key_keeper_announce(const struct sl_key_keeper *keeper);
+
+/* What the lanes seal with; NULL: nothing. */
+struct sl_seal_node *sl_key_keeper_node(struct sl_key_keeper *keeper);
+
+/* One line for people, such as "sealed, key 52e2, AES-128-GCM by intel-ipsec-mb". */
+void sl_key_keeper_describe(const struct sl_key_keeper *keeper, char *out, size_t out_bytes);
+
+struct sl_key_stats sl_key_keeper_stats(const struct sl_key_keeper *keeper);
+
+/* Opens keeper->disk, which the caller must close. 0, or -errno after logging one line. */
+int sl_key_keeper_follow(struct sl_key_keeper *keeper);
+
+/* Call it every SL_KEY_FILE_LOOK_MS. It puts the keys that the last look has found in force, wipes
+ * the old ones, and begins the next look. A bad file is a trouble, and changes nothing. */
+void sl_key_keeper_poll(struct sl_key_keeper *keeper, struct sl_runtime *runtime,
+                        struct sl_troubles *troubles);
+
+/* Reads the file now, unless its disk is known to hang. Returns whether it is good, and has the
+ * keys that are in force. */
+bool sl_key_keeper_has_file(struct sl_key_keeper *keeper);
+
+__END_DECLS

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/modules/authority/authority_keeper.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/modules/authority/fact.h"
+#include "ports/modules/authority/store.h"
+#include "ports/os/log.h"
+
+/* Leaves room in the command ring for other submitters. */
+#define UNDER_WAY_MAX 16
+
+/* A fact is retried for this many turns. A grace period ends much sooner, so after that the table
+ * is really full. */
+#define PATIENCE_TURNS 10
+
+/* Time until refused facts are read again. They may fit then, because newer facts can be shorter or
+ * replace old ones. */
+#define AGAIN_NS 60000000000ull
+
+struct sl_waiting_fact {
+    struct sl_waiting_fact *next;
+    uint32_t turn; /* when the fact arrived */
+    uint32_t bytes;
+    uint8_t record[];
+};
+
+/* ---- to the engine ---- */
+
+static void append(struct sl_authority_keeper *k, struct sl_waiting_fact *fact)
+{
+    fact->next = NULL;
+    *k->end = fact;
+    k->end = &fact->next;
+}
+
+static void refuse(struct sl_authority_keeper *k, int error)
+{
+    const char *why = strerror(error), *advice = "check the node's memory limits";
+    if (error == ENOSPC) {
+        why = "there is no room for more";
+        advice = "raise protocol.max_facts of all members";
+    } else if (error == EMSGSIZE) {
+        why = "one is longer than a frame";
+        advice = "raise protocol.frame_bytes of all members, or write a shorter one";
+    }
+    k->is_refused = true;
+    sl_troubles_raise(k->troubles, SL_TROUBLE_FACTS_REFUSED, "", 0, advice,
+                      "facts of the authority are missing here: %s", why);
+}
+
+static void pump(struct sl_authority_keeper *k);
+
+/* A fact that finds room only after a grace period is retried in the next turn. */
+static void finish(void *context, uint64_t token, int result)
+{
+    struct sl_authority_keeper *k = context;
+    struct sl_waiting_fact *fact = (struct sl_waiting_fact *)(uintptr_t)token;
+    k->under_way--;
+    if (result == -EAGAIN && k->turn - fact->turn < PATIENCE_TURNS) {
+        append(k, fact);
+        return;
+    }
+    free(fact);
+    if (result == -EAGAIN)
+        result = -ENOSPC;
+    if (result == -ESHUTDOWN)
+        return;
+    if (result != 0)
+        refuse(k, -result);
+    pump(k);
+}
+
+static bool submit_first(struct sl_authority_keeper *k)
+{
+    struct sl_waiting_fact *fact = k->first;
+    const struct sl_command command = {.run = sl_facts_put,
+                                       .arguments = fact->record,
+                                       .bytes = fact->bytes,
+                                       .done = finish,
+                                       .context = k,
+                                       .token = (uintptr_t)fact};
+    if (k->node->submit(k->node->context, &command) != 0)
+        return false;
+    k->under_way++;
+    k->first = fact->next;
+    if (k->first == NULL)
+        k->end = &k->first;
+    return true;
+}
+
+/* Submits the queued facts, then the proof that they were handed over. The proof is submitted even
+ * if a fact was refused: otherwise a single fact too many would in time stop the whole cluster. */
+static void pump(struct sl_authority_keeper *k)
+{
+    while (k->first != NULL && k->under_way < UNDER_WAY_MAX && submit_first(k))
+        continue;
+    if (k->first != NULL || k->under_way > 0 || !k->has_proof)
+        return;
+    const struct sl_command command = {
+        .run = sl_facts_prove, .arguments = &k->proof, .bytes = sizeof(k->proof)};
+    k->has_proof = k->node->submit(k->node->context, &command) != 0;
+    if (!k->is_refused && k->proof.is_complete)
+        sl_troubles_clear(k->troubles, SL_TROUBLE_FACTS_REFUSED, NULL);
+}
+
+/* ---- from the store ---- */
+
+void sl_authority_keeper_take(struct sl_authority_keeper *k, const struct sl_fact *fact)
+{
+    uint8_t record[SL_STATE_BYTES_MAX];
+    uint32_t bytes = sl_fact_write(record, sizeof(record), &k->cluster, fact);
+    struct sl_waiting_fact *waiting = bytes > 0 ? malloc(sizeof(*waiting) + bytes) : NULL;
+    if (waiting == NULL) {
+        refuse(k, bytes > 0 ? ENOMEM : EINVAL);
+        return;
+    }
+    waiting->bytes = bytes;
+    waiting->turn = k->turn;
+    memcpy(waiting->record, record, bytes);
+    append(k, waiting);
+    pump(k);
+}
+
+static void take_fact(void *context, const struct sl_fact *fact)
+{
+    sl_authority_keeper_take(context, fact);
+}
+
+static void take_proof(void *context, const struct sl_authority_proof *proof)
+{
+    struct sl_authority_keeper *k = context;
+    k->proof = *proof;
+    k->has_proof = true;
+    pump(k);
+}
+
+static const enum sl_trouble_kind kinds[SL_AUTHORITY_TROUBLES] = {
+    [SL_AUTHORITY_UNREACHABLE] = SL_TROUBLE_AUTHORITY,
+    [SL_AUTHORITY_BAD_FACT] = SL_TROUBLE_BAD_FACT,
+    [SL_AUTHORITY_LOST] = SL_TROUBLE_FACTS_LOST,
+    [SL_AUTHORITY_APART] = SL_TROUBLE_STORES_DIFFER,
+};
+
+static void take_trouble(void *context, enum sl_authority_trouble trouble, const char *text,
+                         const char *advice)
+{
+    struct sl_authority_keeper *k = context;
+    if (text != NULL)
+        sl_troubles_raise(k->troubles, kinds[trouble], "", 0, advice, "%s", text);
+    else
+        sl_troubles_clear(k->troubles, kinds[trouble], NULL);
+}
+
+/* ---- turns ---- */
+
+static void begin(struct sl_authority_keeper *k)
+{
+    const struct sl_authority_news news = {
+        .context = k, .fact = take_fact, .proof = take_proof, .trouble = take_trouble};
+    k->is_refused = k->has_proof = false;
+    k->again_ns = sl_loop_now_ns() + AGAIN_NS;
+    int error = sl_authority_source_open(&k->source, k->loop, k->store, &news);
+    if (error != 0)
+        sl_troubles_raise(k->troubles, SL_TROUBLE_AUTHORITY, "", 0,
+                          error == -ELIBACC ? "install libcurl4"
+                                            : "see the limits of memory and open files",
+                          "cannot read the authority's facts: %s", strerror(-error));
+    else
+        SL_LOG(SL_LOG_INFO, "reads the authority's facts from %s", k->store->place);
+}
+
+static void end(struct sl_authority_keeper *k)
+{
+    sl_authority_source_close(k->source);
+    k->source = NULL;
+    for (int i = 0; i < SL_AUTHORITY_TROUBLES; i++)
+        sl_troubles_clear(k->troubles, kinds[i], NULL);
+}
+
+void sl_authority_keeper_open(struct sl_authority_keeper *k, struct sl_loop *loop,
+                              const struct sl_node_access *node, struct sl_troubles *troubles,
+                              const struct sl_authority_store *store)
+{
+    *k = (struct sl_authority_keeper){
+        .loop = loop, .node = node, .troubles = troubles, .store = store};
+    k->end = &k->first;
+    k->cluster = sl_cluster_from_name(store->cluster);
+}
+
+void sl_authority_keeper_poll(struct sl_authority_keeper *k)
+{
+    struct sl_node_authority now;
+    k->turn++;
+    if (k->store->place[0] == '\0' || k->node->authority(k->node->context, &now) != 0)
+        return;
+    bool should_read = now.status.is_relay || sl_store_path(k->store->place) != NULL;
+    bool is_due = k->is_refused && sl_loop_now_ns() >= k->again_ns;
+    if (k->source != NULL && (!should_read || is_due))
+        end(k);
+    if (should_read && k->source == NULL)
+        begin(k);
+    else if (!should_read)
+        sl_troubles_clear(k->troubles, SL_TROUBLE_FACTS_REFUSED, NULL);
+    if (k->source != NULL)
+        sl_authority_source_know(k->source, now.status.revision, now.status.facts);
+    pump(k);
+}
+
+void sl_authority_keeper_close(struct sl_authority_keeper *k)
+{
+    sl_authority_source_close(k->source);
+    k->source = NULL;
+    while (k->first != NULL) {
+        struct sl_waiting_fact *next = k->first->next;
+        free(k->first);
+        k->first = next;
+    }
+}

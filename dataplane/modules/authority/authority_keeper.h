@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Reads the authority's store while this node should, and hands what it brings to the engine. Few
+ * members read a store that all can reach; a file is this machine's own, so it is always read.
+ * Control thread.
+ */
+#include <stdbool.h>
+
+#include "dataplane/monitor/troubles.h"
+#include "lib/api/node_access.h"
+#include "lib/base/hash.h"
+#include "ports/modules/authority/source.h"
+#include "ports/os/loop.h"
+
+__BEGIN_DECLS
+
+struct sl_waiting_fact;
+
+struct sl_authority_keeper {
+    struct sl_loop *loop;
+    const struct sl_node_access *node;
+    struct sl_troubles *troubles;
+    const struct sl_authority_store *store;
+    struct sl_cluster cluster;
+    struct sl_authority_source *source; /* NULL: others read the store */
+    /* Facts on their way to the engine, oldest first. */
+    struct sl_waiting_fact *first, **end;
+    uint32_t under_way;
+    uint32_t turn;                   /* counts the polls */
+    bool is_refused;                 /* a fact found no room since the source was opened */
+    uint64_t again_ns;               /* when all facts are read again after a refusal */
+    bool has_proof;                  /* a proof waits behind the queued facts */
+    struct sl_authority_proof proof; /* the latest proof */
+};
+
+/* All arguments must outlive the keeper. If the store's `place` is empty, nothing is read. */
+void sl_authority_keeper_open(struct sl_authority_keeper *keeper, struct sl_loop *loop,
+                              const struct sl_node_access *node, struct sl_troubles *troubles,
+                              const struct sl_authority_store *store);
+
+/* Hands a fact of another source to the engine; its signature is good. */
+void sl_authority_keeper_take(struct sl_authority_keeper *keeper, const struct sl_fact *fact);
+/* Has the engine taken all facts that it was given? */
+static inline bool sl_authority_keeper_is_idle(const struct sl_authority_keeper *keeper)
+{
+    return keeper->first == NULL && keeper->under_way == 0;
+}
+
+/* Call it once a second: starts or stops reading the store. */
+void sl_authority_keeper_poll(struct sl_authority_keeper *keeper);
+
+/* After the engine has ended. */
+void sl_authority_keeper_close(struct sl_authority_keeper *keeper);
+
+__END_DECLS

@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/modules/bfd/bfd_keeper.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "dataplane/modules/bfd/bfd_password.h"
+#include "dataplane/monitor/inspection.h"
+#include "ports/modules/bfd/bfd.h"
+#include "ports/modules/bfd/wanted.h"
+#include "ports/os/log.h"
+
+int sl_bfd_keeper_open(struct sl_bfd_keeper *k, const struct sl_options *options,
+                       struct sl_wake *wake)
+{
+    bool has_bfdd = options->bfd.bfdd[0] != '\0';
+    uint32_t capacity = has_bfdd || options->bfd.peers.count > 0 ? SL_PREFIXES_MAX : 0;
+    if (has_bfdd)
+        capacity += SL_BFD_WANTED_MAX;
+    *k = (struct sl_bfd_keeper){.options = options, .dialled = -1};
+    if (has_bfdd)
+        k->dialled = sl_bfdd_dial(options->bfd.bfdd);
+    return sl_bfd_judges_open(&k->judges, &options->bfd.by_gossip, capacity, wake);
+}
+
+void sl_bfd_keeper_close(struct sl_bfd_keeper *k)
+{
+    sl_bfd_judges_close(&k->judges);
+    explicit_bzero(&k->auth, sizeof(k->auth));
+    if (k->dialled >= 0)
+        close(k->dialled);
+}
+
+/* ---- sessions of the configuration ---- */
+
+static bool is_own(const struct sl_bfd_keeper *k, uint32_t discriminator)
+{
+    uint32_t i = 0;
+    while (i < k->options->bfd.peers.count && k->own[i] != discriminator)
+        i++;
+    return i < k->options->bfd.peers.count;
+}
+
+/* Random, so that nobody who does not see the packets can guess it (RFC 5880, 6.8.1). 0: the kernel
+ * gives none. */
+static uint32_t new_discriminator(const struct sl_bfd_keeper *k)
+{
+    uint32_t number;
+    do {
+        if (getrandom(&number, sizeof(number), 0) != (ssize_t)sizeof(number))
+            return 0;
+    } while (number == 0 || is_own(k, number));
+    return number;
+}
+
+/* The node's address on the neighbour's side. */
+static void set_local(const struct sl_net *net, struct sl_bfd_path *path)
+{
+    const struct sl_endpoint remote = sl_endpoint_v6(path->remote, 0);
+    const struct sl_endpoint v4 = sl_endpoint_v4(net->v4.address, 0);
+    const uint8_t *v6 = sl_ip_is_link_local(remote.ip) ? net->link_local : net->v6.address;
+    memcpy(path->local, sl_endpoint_is_v4(&remote) ? v4.ip : v6, sizeof(path->local));
+}
+
+static struct sl_bfd_config own_config(const struct sl_options_bfd *bfd, const uint8_t remote[16])
+{
+    const uint32_t interval_us = (uint32_t)(bfd->interval_ns / 1000);
+    const uint32_t echo_us = (uint32_t)(bfd->echo_interval_ns / 1000);
+    struct sl_bfd_config config = {
+        .min_tx_us = interval_us,
+        .min_rx_us = interval_us,
+        .echo_tx_us = echo_us,
+        .min_echo_rx_us = echo_us,
+        .detect_multiplier = (uint8_t)bfd->multiplier,
+        .min_ttl = SL_BFD_TTL_DIRECT,
+    };
+    memcpy(config.path.remote, remote, sizeof(config.path.remote));
+    return config;
+}
+
+static uint32_t interface_of(const struct sl_bfd_keeper *k, uint32_t plane)
+{
+    return sl_options_has_planes(k->options) ? sl_net_bfd_interface(plane) : 0;
+}
+
+/* Begins or changes the session with neighbour `i` of the configuration. */
+static int set_own(struct sl_bfd_keeper *k, uint32_t i)
+{
+    const struct sl_options_bfd *bfd = &k->options->bfd;
+    struct sl_bfd_config config = own_config(bfd, bfd->peers.all[i].ip);
+    config.discriminator = k->own[i];
+    config.auth = k->auth;
+    const uint32_t plane = sl_options_is_on_second(k->options, config.path.remote);
+    config.path.interface = interface_of(k, plane);
+    set_local(plane == 0 ? &k->runtime->net : k->runtime->host.ports[plane].net, &config.path);
+    int error = sl_bfd_judges_set(&k->judges, &config);
+    if (error != 0)
+        SL_LOG(SL_LOG_ERROR, "BFD session %u does not start: %s", i + 1, strerror(-error));
+    return error;
+}
+
+int sl_bfd_keeper_start(struct sl_bfd_keeper *k, struct sl_runtime *runtime)
+{
+    k->runtime = runtime;
+    int error = sl_bfd_password_read(&k->options->bfd, &k->auth);
+    if (error == 0)
+        error = sl_bfd_judges_start(&k->judges, runtime);
+    for (uint32_t i = 0; i < k->options->bfd.peers.count && error == 0; i++) {
+        k->own[i] = new_discriminator(k);
+        error = set_own(k, i);
+    }
+    return error;
+}
+
+/* ---- another configuration ---- */
+
+static uint32_t find_peer(const struct sl_prefixes *peers, const struct sl_prefix *peer)
+{
+    uint32_t i = 0;
+    while (i < peers->count && memcmp(peers->all[i].ip, peer->ip, sizeof(peer->ip)) != 0)
+        i++;
+    return i;
+}
+
+/* Neighbours that stay keep their discriminators, and with them their sessions. */
+static void change_peers(struct sl_bfd_keeper *k, const struct sl_prefixes *fresh)
+{
+    const struct sl_prefixes *before = &k->options->bfd.peers;
+    uint32_t own[SL_PREFIXES_MAX];
+    for (uint32_t i = 0; i < fresh->count; i++) {
+        uint32_t at = find_peer(before, &fresh->all[i]);
+        own[i] = at < before->count ? k->own[at] : new_discriminator(k);
+    }
+    for (uint32_t i = 0; i < before->count; i++) {
+        if (find_peer(fresh, &before->all[i]) == fresh->count)
+            sl_bfd_judges_remove(&k->judges, k->own[i]);
+    }
+    memcpy(k->own, own, fresh->count * sizeof(own[0]));
+}
+
+/* Returns 0, or -errno; after an error the former password stays. */
+static int change_password(struct sl_bfd_keeper *k, struct sl_options_bfd *running,
+                           const struct sl_options_bfd *fresh)
+{
+    int error = sl_bfd_password_read(fresh, &k->auth);
+    if (error != 0)
+        return error;
+    running->auth = fresh->auth;
+    running->key_id = fresh->key_id;
+    memcpy(running->password_file, fresh->password_file, sizeof(running->password_file));
+    return 0;
+}
+
+int sl_bfd_keeper_reload(struct sl_bfd_keeper *k, struct sl_options_bfd *running,
+                         const struct sl_options_bfd *fresh)
+{
+    struct sl_bfd_config config;
+    uint64_t after = 0;
+    int error = change_password(k, running, fresh);
+    change_peers(k, &fresh->peers);
+    running->peers = fresh->peers;
+    running->interval_ns = fresh->interval_ns;
+    running->multiplier = fresh->multiplier;
+    running->echo_interval_ns = fresh->echo_interval_ns;
+    running->by_gossip = fresh->by_gossip;
+    while (sl_bfd_judges_next(&k->judges, &after, &config)) {
+        if (!is_own(k, config.discriminator))
+            (void)sl_bfd_judges_set(&k->judges, &config); /* it may have another judge now */
+    }
+    for (uint32_t i = 0; i < running->peers.count; i++)
+        (void)set_own(k, i);
+    return error;
+}
+
+/* ---- sessions of bfdd ---- */
+
+static int set(void *context, const struct sl_bfd_config *wanted)
+{
+    struct sl_bfd_keeper *k = context;
+    struct sl_bfd_config config = *wanted;
+    if (is_own(k, wanted->discriminator))
+        return -EEXIST;
+    int error = sl_bfd_refusals_check(&k->refusals, k->options, wanted);
+    if (error != 0)
+        return error;
+    config.path.interface = interface_of(k, sl_bfd_plane_of(k->options, &wanted->path));
+    return sl_bfd_judges_set(&k->judges, &config);
+}
+
+static void remove_session(void *context, uint32_t discriminator)
+{
+    struct sl_bfd_keeper *k = context;
+    sl_bfd_refusals_remove(&k->refusals, discriminator);
+    if (!is_own(k, discriminator))
+        sl_bfd_judges_remove(&k->judges, discriminator);
+}
+
+static bool status(void *context, uint32_t discriminator, struct sl_bfd_status *out)
+{
+    const struct sl_bfd_keeper *k = context;
+    struct sl_bfd_report report;
+    if (!sl_bfd_judges_read(&k->judges, discriminator, &report))
+        return false;
+    *out = report.status;
+    return true;
+}
+
+static bool next_changed(void *context, uint32_t *discriminator)
+{
+    struct sl_bfd_keeper *k = context;
+    while (sl_bfd_judges_next_changed(&k->judges, discriminator)) {
+        if (!is_own(k, *discriminator))
+            return true;
+    }
+    return false;
+}
+
+int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop)
+{
+    const char *path = k->options->bfd.bfdd;
+    k->judge = (struct sl_bfd_judge){.context = k,
+                                     .set = set,
+                                     .remove = remove_session,
+                                     .status = status,
+                                     .next_changed = next_changed};
+    int error = 0;
+    if (path[0] != '\0')
+        error = sl_bfdd_open(&k->bfdd, loop, path, k->dialled, &k->judge);
+    if (error != 0)
+        SL_LOG(SL_LOG_ERROR, "bfdd at %s: %s", path, strerror(-error));
+    else
+        k->dialled = -1; /* k->bfdd owns the connection now */
+    return error;
+}
+
+/* If there is a bfdd, its loop source consumes the changes. Otherwise they are discarded here. */
+void sl_bfd_keeper_poll(struct sl_bfd_keeper *k)
+{
+    uint32_t discriminator;
+    if (k->judges.packets == NULL)
+        return;
+    sl_bfd_judges_turn(&k->judges);
+    while (k->bfdd == NULL && next_changed(k, &discriminator))
+        continue;
+}
+
+void sl_bfd_keeper_leave(struct sl_bfd_keeper *k)
+{
+    struct sl_bfd_config config;
+    uint64_t after = 0;
+    while (k->judges.packets != NULL && sl_bfd_judges_next(&k->judges, &after, &config)) {
+        config.is_admin_down = true;
+        if (is_own(k, config.discriminator))
+            (void)sl_bfd_judges_set(&k->judges, &config); /* there is room for it */
+    }
+}
+
+/* ---- what others see ---- */
+
+static struct sl_node_bfd describe(const struct sl_bfd_keeper *k,
+                                   const struct sl_bfd_config *config)
+{
+    struct sl_bfd_report report;
+    if (!sl_bfd_judges_read(&k->judges, config->discriminator, &report))
+        report = (struct sl_bfd_report){.status = {.state = SL_BFD_DOWN}};
+    struct sl_node_bfd out = sl_inspection_bfd(config, &report, sl_clock_now(&k->runtime->clock));
+    out.by_gossip = sl_bfd_judges_by_gossip(&k->judges, config->path.remote);
+    out.has_no_member =
+        out.by_gossip && !sl_bfd_gossip_has_member(&k->judges.gossip, config->place);
+    out.is_bfdd = !is_own(k, config->discriminator);
+    return out;
+}
+
+uint32_t sl_bfd_keeper_list(const struct sl_bfd_keeper *k, uint64_t *after, struct sl_node_bfd *out,
+                            uint32_t count)
+{
+    struct sl_bfd_config config;
+    uint32_t found = 0;
+    while (found < count && sl_bfd_judges_next(&k->judges, after, &config))
+        out[found++] = describe(k, &config);
+    return found;
+}

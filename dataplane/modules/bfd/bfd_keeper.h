@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * BFD as the control thread sees it: sessions that the configuration names, and those of FRR's bfdd
+ * (ports/modules/bfd/bfdd.h). The engine's core has them (modules/bfd/bfd_speaker.h).
+ */
+#include "dataplane/config/options.h"
+#include "dataplane/datapath/runtime.h"
+#include "dataplane/modules/bfd/bfd_judges.h"
+#include "dataplane/modules/bfd/bfd_refusals.h"
+#include "lib/modules/bfd/judge.h"
+#include "lib/modules/bfd/node_bfd.h"
+#include "ports/modules/bfd/bfdd.h"
+
+__BEGIN_DECLS
+
+struct sl_bfd_keeper {
+    const struct sl_options *options;
+    struct sl_runtime *runtime;
+    struct sl_bfd_judges judges;
+    struct sl_bfd_judge judge; /* the judge that bfdd uses */
+    struct sl_bfdd *bfdd;
+    struct sl_bfd_refusals refusals; /* sessions of bfdd that the port cannot serve */
+    int dialled;                     /* connection to bfdd until `bfdd` is there; negative: none */
+    struct sl_bfd_auth auth;         /* authentication with the configuration's neighbours */
+    uint32_t own[SL_PREFIXES_MAX];   /* discriminators of the configuration's neighbours */
+};
+
+/* Connects to bfdd, if it listens. Before the runtime opens, which gets `judges.packets` and
+ * `judges.capacity`. 0, or -errno after logging one line.
+ */
+int sl_bfd_keeper_open(struct sl_bfd_keeper *k, const struct sl_options *options,
+                       struct sl_wake *wake);
+void sl_bfd_keeper_close(struct sl_bfd_keeper *k);
+
+/* Begins the sessions of the configuration. 0, or -errno after logging one line. */
+int sl_bfd_keeper_start(struct sl_bfd_keeper *k, struct sl_runtime *runtime);
+
+/* Takes over a new configuration, except for bfdd's socket. running: the [bfd] part of `options`.
+ * Call it only if `judges.packets` is set. 0, or -errno after logging one line: the former password
+ * stays. */
+int sl_bfd_keeper_reload(struct sl_bfd_keeper *k, struct sl_options_bfd *running,
+                         const struct sl_options_bfd *fresh);
+
+/* Connects to bfdd, if the configuration names one. 0, or -errno after
+ * logging one line. */
+int sl_bfd_keeper_serve(struct sl_bfd_keeper *k, struct sl_loop *loop);
+
+/* Call it for news, and once a second. */
+void sl_bfd_keeper_poll(struct sl_bfd_keeper *k);
+
+/* Sets the configured sessions to AdminDown before an orderly end, which notifies their neighbours.
+ * Sessions of bfdd get no notice: a node that restarts in time resumes them, and otherwise bfdd
+ * takes them over. */
+void sl_bfd_keeper_leave(struct sl_bfd_keeper *k);
+
+/* Copies up to `count` sessions; *after: 0, and then what the last call left there. Returns how
+ * many. */
+uint32_t sl_bfd_keeper_list(const struct sl_bfd_keeper *k, uint64_t *after, struct sl_node_bfd *out,
+                            uint32_t count);
+
+__END_DECLS

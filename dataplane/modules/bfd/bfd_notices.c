@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/modules/bfd/bfd_notices.h"
+
+#include "dataplane/modules/bfd/bfd_event.h"
+
+_Static_assert(sizeof(struct sl_bfd_notices) <= SL_COMMAND_BYTES_MAX, "a command carries them");
+
+static int notify(struct sl_engine *engine, uint64_t now_ns, const void *arguments, uint32_t bytes)
+{
+    const struct sl_bfd_notices *notices = arguments;
+    const struct sl_view *view = sl_engine_view(engine);
+    (void)now_ns;
+    (void)bytes;
+    for (uint64_t i = 0; i < notices->count; i++) {
+        const struct sl_bfd_notice *notice = &notices->all[i];
+        uint32_t slot = sl_view_find(view, notice->member_id, NULL);
+        sl_bfd_notify(notices->host, &notice->turn, notice->member_id,
+                      slot != SL_SLOT_NONE ? sl_view_cold(view, slot) : NULL);
+    }
+    return 0;
+}
+
+void sl_bfd_notices_send(struct sl_bfd_notices *n, struct sl_command_ring *commands)
+{
+    const struct sl_command command = {.run = notify, .arguments = n, .bytes = sizeof(*n)};
+    if (n->count > 0 && sl_command_submit(commands, &command) == 0)
+        n->count = 0;
+}
+
+bool sl_bfd_notices_add(struct sl_bfd_notices *n, struct sl_command_ring *commands,
+                        const struct sl_bfd_notice *notice)
+{
+    if (n->count == SL_BFD_NOTICES_MAX)
+        sl_bfd_notices_send(n, commands);
+    if (n->count == SL_BFD_NOTICES_MAX)
+        return false;
+    n->all[n->count++] = *notice;
+    return true;
+}

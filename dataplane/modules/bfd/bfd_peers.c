@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/modules/bfd/bfd_peers.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/random.h"
+#include "lib/embed/node_options.h"
+#include "ports/modules/bfd/bfd.h"
+#include "ports/os/allocate.h"
+
+#define INTERVAL_NS     50000000
+#define INTERVAL_NS_MIN 1000000
+#define INTERVAL_NS_MAX 10000000000ull
+#define MULTIPLIER      3
+
+static int check(const struct sl_dpdk_options *o, char *why)
+{
+    if (o->bfd_peer_count > SL_DPDK_BFD_PEERS_MAX || o->bfd_peers == NULL)
+        return sl_node_refuse(why, "options.bfd_peers is NULL, or has more than 64 routers");
+    if (o->bfd_multiplier > UINT8_MAX)
+        return sl_node_refuse(why, "options.bfd_multiplier is more than 255");
+    if (o->bfd_interval_ns != 0 &&
+        (o->bfd_interval_ns < INTERVAL_NS_MIN || o->bfd_interval_ns > INTERVAL_NS_MAX))
+        return sl_node_refuse(why, "options.bfd_interval_ns is not within 1 ms and 10 s");
+    for (uint32_t i = 0; i < o->bfd_peer_count; i++) {
+        if (o->bfd_peers[i].name == NULL)
+            return sl_node_refuse(why, "options.bfd_peers has a router without a name");
+    }
+    return 0;
+}
+
+/* The lowest bits of a discriminator are the router's index. The others are random, so that nobody
+ * who does not see the packets can guess them (RFC 5880, 6.8.1). */
+static struct sl_bfd_config session(const struct sl_dpdk_options *o, uint32_t i,
+                                    struct sl_random *random)
+{
+    const uint32_t interval_us =
+        (uint32_t)((o->bfd_interval_ns != 0 ? o->bfd_interval_ns : INTERVAL_NS) / 1000);
+    struct sl_bfd_config config = {
+        .discriminator = ((uint32_t)sl_random_next(random) | 1) * SL_DPDK_BFD_PEERS_MAX + i,
+        .min_tx_us = interval_us,
+        .min_rx_us = interval_us,
+        .detect_multiplier = (uint8_t)(o->bfd_multiplier != 0 ? o->bfd_multiplier : MULTIPLIER),
+        .min_ttl = SL_BFD_TTL_DIRECT,
+    };
+    memcpy(config.path.remote, o->bfd_peers[i].address.ip, sizeof(config.path.remote));
+    if (o->second != NULL)
+        config.path.interface = sl_net_bfd_interface(o->bfd_peers[i].address.plane != 0);
+    return config;
+}
+
+int sl_bfd_peers_create(struct sl_bfd_peers *p, const struct sl_dpdk_options *o,
+                        const struct sl_cluster *cluster, struct sl_hash_key secret, char *why)
+{
+    struct sl_random random = {.key = secret};
+    struct sl_arena arena = sl_arena_dry();
+    int rc = o->bfd_peer_count > 0 ? check(o, why) : 0;
+    if (rc != 0 || o->bfd_peer_count == 0)
+        return rc;
+    (void)sl_bfd_board_create(&arena, o->bfd_peer_count, NULL);
+    p->memory = sl_arena_allocate(&arena);
+    p->board = sl_bfd_board_create(&arena, o->bfd_peer_count, NULL);
+    if (p->board == NULL)
+        return -ENOMEM;
+    for (; p->count < o->bfd_peer_count && rc == 0; p->count++) {
+        const struct sl_bfd_config config = session(o, p->count, &random);
+        const char *name = o->bfd_peers[p->count].name;
+        p->ids[p->count] = sl_member_id(cluster, name, strlen(name));
+        rc = sl_bfd_board_set(p->board, &config);
+    }
+    return rc;
+}
+
+void sl_bfd_peers_destroy(struct sl_bfd_peers *p)
+{
+    free(p->memory);
+}
+
+bool sl_bfd_peers_look(struct sl_bfd_peers *p)
+{
+    struct sl_bfd_report report;
+    uint32_t discriminator;
+    uint64_t up = p->up;
+    while (sl_bfd_board_next_changed(p->board, &discriminator)) {
+        const uint64_t bit = 1ull << discriminator % SL_DPDK_BFD_PEERS_MAX;
+        const bool is_up =
+            sl_bfd_board_read(p->board, discriminator, &report) && report.status.state == SL_BFD_UP;
+        up = is_up ? up | bit : up & ~bit;
+    }
+    if (up == p->up)
+        return false;
+    __atomic_store_n(&p->up, up, __ATOMIC_RELAXED);
+    return true;
+}
+
+bool sl_bfd_peers_is_up(const struct sl_bfd_peers *p, uint64_t id)
+{
+    const uint64_t up = __atomic_load_n(&p->up, __ATOMIC_RELAXED);
+    for (uint32_t i = 0; i < p->count; i++) {
+        if (p->ids[i] == id && (up >> i & 1) != 0)
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/modules/bfd/bfd_speaker.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "dataplane/modules/bfd/bfd_event.h"
+#include "dataplane/modules/bfd/bfd_slots.h"
+#include "ports/os/allocate.h"
+
+/* ---- the table's host ---- */
+
+static struct sl_engine_port *port_of(const struct sl_bfd_speaker *s, uint32_t interface)
+{
+    return &s->host->ports[s->host->port_count > 1 ? sl_net_bfd_plane(interface) : 0];
+}
+
+static bool takes_urgent(const struct sl_engine_port *p)
+{
+    return !sl_port_is_lost(p->port) && sl_transmitter_has_urgent_room(p->transmitter);
+}
+
+/* Lends a buffer even while the TX queue is full and gossip waits, because three missing packets
+ * end a session. */
+static bool lend(void *context, struct sl_buffer *buffer)
+{
+    const struct sl_bfd_speaker *s = context;
+    const struct sl_engine_port *p = s->host->ports, *end = p + s->host->port_count;
+    while (p < end && !takes_urgent(p))
+        p++;
+    if (p == end)
+        return false;
+    struct rte_mbuf *m = rte_pktmbuf_alloc(p->pool);
+    if (m == NULL) {
+        sl_count(&s->host->counters->drops[SL_DROP_MBUF_EMPTY], 1);
+        return false;
+    }
+    buffer->bytes = rte_pktmbuf_mtod(m, uint8_t *);
+    buffer->room_bytes = rte_pktmbuf_tailroom(m);
+    buffer->host = m;
+    return true;
+}
+
+/* Returns the packet without headers, or NULL if it was dropped. A packet for an unresolved next
+ * hop is not held back, because the next packet has the same contents. */
+static struct rte_mbuf *begin_packet(struct sl_bfd_speaker *s, const struct sl_buffer *buffer,
+                                     uint32_t length_bytes, const struct sl_bfd_path *path,
+                                     struct rte_ether_addr *mac)
+{
+    struct sl_engine_port *p = port_of(s, path->interface);
+    struct rte_mbuf *m = buffer->host;
+    uint8_t next_hop[16];
+    m->data_len = (uint16_t)length_bytes;
+    m->pkt_len = length_bytes;
+    if (!takes_urgent(p)) { /* the other port has lent the buffer */
+        sl_count(&s->host->counters->drops[SL_DROP_PLANE_DOWN], 1);
+        rte_pktmbuf_free(m);
+        return NULL;
+    }
+    bool has_next = sl_net_bfd_next_hop(p->net, path, next_hop);
+    if (has_next && sl_neighbour_find(p->neighbours, next_hop, mac))
+        return sl_engine_port_own(p, m);
+    sl_count(&s->host->counters->drops[SL_DROP_NEIGHBOUR_UNRESOLVED], 1);
+    rte_pktmbuf_free(m);
+    if (has_next)
+        sl_neighbour_resolve(p->neighbours, next_hop, s->now_ns);
+    return NULL;
+}
+
+static void send_packet(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
+                        const struct sl_bfd_path *path, uint16_t source_port)
+{
+    struct sl_bfd_speaker *s = context;
+    struct rte_ether_addr mac;
+    struct rte_mbuf *m = begin_packet(s, buffer, length_bytes, path, &mac);
+    if (m == NULL)
+        return;
+    const struct sl_engine_port *p = port_of(s, path->interface);
+    sl_net_bfd_wrap(p->net, m, path, &mac, source_port);
+    sl_transmitter_add_urgent(p->transmitter, m);
+}
+
+static void send_echo(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
+                      const uint8_t remote[16], const struct sl_bfd_echo_head *head)
+{
+    struct sl_bfd_speaker *s = context;
+    struct sl_bfd_path path = {.interface = head->interface};
+    struct rte_ether_addr mac;
+    memcpy(path.remote, remote, sizeof(path.remote));
+    struct rte_mbuf *m = begin_packet(s, buffer, length_bytes, &path, &mac);
+    if (m == NULL)
+        return;
+    const struct sl_engine_port *p = port_of(s, path.interface);
+    sl_net_bfd_wrap_echo(p->net, m, head, &mac);
+    sl_transmitter_add_urgent(p->transmitter, m);
+}
+
+static void changed(void *context, const struct sl_bfd_status *status)
+{
+    struct sl_bfd_speaker *s = context;
+    sl_bfd_places_write(s, status, true);
+}
+
+/* A session may be down because its next hop has another MAC address now. */
+static void doubt_next_hop(const struct sl_bfd_speaker *s, const struct sl_bfd_turn *turn)
+{
+    const struct sl_engine_port *p = port_of(s, turn->interface);
+    const struct sl_endpoint *remote = &turn->remote;
+    struct sl_bfd_path path = {.is_multihop = remote->port == SL_BFD_PORT_MULTIHOP};
+    uint8_t next_hop[16];
+    memcpy(path.remote, remote->ip, sizeof(path.remote));
+    if (!sl_port_is_lost(p->port) && sl_net_bfd_next_hop(p->net, &path, next_hop))
+        sl_neighbour_doubt(p->neighbours, next_hop, s->now_ns);
+}
+
+static void turned(void *context, const struct sl_bfd_turn *turn)
+{
+    const struct sl_bfd_speaker *s = context;
+    sl_bfd_notify(s->host, turn, 0, NULL);
+    if (!turn->is_up && turn->diagnostic != SL_BFD_DIAGNOSTIC_ADMIN_DOWN)
+        doubt_next_hop(s, turn);
+}
+
+/* ---- memory ---- */
+
+static bool take_parts(struct sl_bfd_speaker *s, struct sl_arena *arena, struct sl_hash_key secret)
+{
+    const struct sl_bfd_host host = {.context = s,
+                                     .lend = lend,
+                                     .send = send_packet,
+                                     .send_echo = send_echo,
+                                     .changed = changed,
+                                     .turned = turned};
+    s->held = sl_arena_take(arena, s->capacity, sizeof(s->held[0]));
+    s->next = sl_arena_take(arena, s->capacity, sizeof(s->next[0]));
+    s->unwanted = sl_arena_take(arena, s->capacity, sizeof(s->unwanted[0]));
+    s->sessions = sl_bfd_sessions_create(arena, s->capacity, &host, secret);
+    return s->sessions != NULL;
+}
+
+int sl_bfd_speaker_create(struct sl_bfd_speaker *s, struct sl_bfd_board *board, uint32_t capacity,
+                          struct sl_engine_host *host, struct sl_hash_key secret)
+{
+    struct sl_arena arena = sl_arena_dry();
+    *s = (struct sl_bfd_speaker){.board = board, .host = host, .capacity = capacity};
+    (void)take_parts(s, &arena, secret);
+    s->memory = sl_arena_allocate(&arena);
+    return take_parts(s, &arena, secret) ? 0 : -ENOMEM;
+}
+
+void sl_bfd_speaker_destroy(struct sl_bfd_speaker *s)
+{
+    free(s->memory);
+    s->memory = NULL;
+}
+
+/* The session table's time never goes back, whichever caller supplies it. */
+static void note_time(struct sl_bfd_speaker *s, uint64_t now_ns)
+{
+    if (now_ns > s->now_ns)
+        s->now_ns = now_ns;
+}
+
+/* ---- turns ---- */
+
+/* Changes are written when they happen, counters only now and then. */
+static void write_counters(struct sl_bfd_speaker *s)
+{
+    if (s->now_ns < s->report_ns)
+        return;
+    s->report_ns = s->now_ns + SL_BFD_REPORTS_NS;
+    for (uint32_t i = 0; i < SL_BFD_TURN_REPORTS && i < s->capacity; i++) {
+        const struct sl_bfd_status *status = sl_bfd_status(s->sessions, s->held[s->report_at]);
+        if (status != NULL && status->place == s->report_at)
+            sl_bfd_places_write(s, status, false);
+        s->report_at = (s->report_at + 1) % s->capacity;
+    }
+}
+
+static bool has_stood(struct sl_bfd_source *source)
+{
+    uint64_t polls = __atomic_load_n(&source->load->polls, __ATOMIC_RELAXED);
+    bool is_same = polls == source->polls && polls != 0; /* 0: not launched yet */
+    source->polls = polls;
+    return is_same;
+}
+
+/* Extends the sessions' timeouts if their packets may have arrived but were not processed: they
+ * wait in the queue of a stalled worker, or the ring to this core was full. */
+static void look_at_sources(struct sl_bfd_speaker *s)
+{
+    uint64_t lasted_ns = s->now_ns - s->looked_ns;
+    if (lasted_ns < SL_BFD_STOOD_NS)
+        return;
+    uint64_t lost = __atomic_load_n(&s->host->handoff->bfd_lost, __ATOMIC_RELAXED);
+    bool is_excused = lost != s->lost;
+    for (unsigned i = 0; i < s->source_count; i++)
+        is_excused |= has_stood(&s->sources[i]);
+    s->lost = lost;
+    s->looked_ns = s->now_ns;
+    if (is_excused)
+        sl_bfd_excuse(s->sessions, lasted_ns);
+}
+
+static enum sl_bfd_drop receive(struct sl_bfd_speaker *s, const struct sl_net_bfd_rx *rx)
+{
+    if (rx->echo_port == 0)
+        return sl_bfd_receive(s->sessions, rx->payload, rx->payload_bytes, &rx->path, rx->ttl,
+                              s->now_ns);
+    const struct sl_bfd_echo_head head = {
+        .from = sl_endpoint_v6(rx->path.remote, rx->echo_port),
+        .to = sl_endpoint_v6(rx->path.local, SL_BFD_PORT_ECHO),
+        .ttl = rx->ttl,
+    };
+    return sl_bfd_receive_echo(s->sessions, rx->payload, rx->payload_bytes, &head, s->now_ns);
+}
+
+void sl_bfd_speaker_input(struct sl_bfd_speaker *s, const struct sl_net_bfd_rx *rx, uint64_t now_ns)
+{
+    _Static_assert(SL_DROP_BFD_ECHO_OLD - SL_DROP_BFD_VERSION ==
+                       SL_BFD_DROP_ECHO_OLD - SL_BFD_DROP_VERSION,
+                   "a drop reason for each reason of the table, in its order");
+    note_time(s, now_ns);
+    enum sl_bfd_drop drop = receive(s, rx);
+    if (drop != SL_BFD_TAKEN)
+        sl_count(&s->host->counters->drops[SL_DROP_BFD_VERSION + drop - SL_BFD_DROP_VERSION], 1);
+}
+
+static bool fire(struct sl_bfd_speaker *s, bool is_behind)
+{
+    uint64_t due_ns = sl_bfd_deadline_ns(s->sessions);
+    if (s->now_ns < due_ns)
+        return false;
+    if (is_behind && s->now_ns - due_ns <= SL_BFD_LATE_NS) {
+        sl_bfd_note_time(s->sessions, s->now_ns);
+        return false;
+    }
+    sl_bfd_fire(s->sessions, s->now_ns);
+    return true;
+}
+
+bool sl_bfd_speaker_turn(struct sl_bfd_speaker *s, bool is_behind, uint64_t now_ns)
+{
+    note_time(s, now_ns);
+    look_at_sources(s);
+    bool found = sl_bfd_places_fulfil(s);
+    found |= fire(s, is_behind);
+    write_counters(s);
+    return found;
+}
+
+uint64_t sl_bfd_speaker_deadline(const struct sl_bfd_speaker *s)
+{
+    return RTE_MIN(sl_bfd_deadline_ns(s->sessions), sl_bfd_places_deadline(s));
+}

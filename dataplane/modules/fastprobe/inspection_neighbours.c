@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Gives ports access to the fast neighbours. */
+#include <errno.h>
+#include <string.h>
+#include <urcu/urcu-qsbr.h>
+
+#include "dataplane/monitor/inspection_private.h"
+
+int sl_inspection_neighbours(void *context, struct sl_node_neighbour out[SL_NEAR_MAX])
+{
+    const struct sl_inspection *n = context;
+    const struct sl_engine *engine = n->runtime->loop.engine;
+    const struct sl_view *view = sl_engine_view(engine);
+    struct sl_near_figures figures[SL_NEAR_MAX];
+    if (n->config->near == NULL)
+        return -EOPNOTSUPP;
+    urcu_qsbr_thread_online();
+    uint32_t count = sl_near_list(engine, figures);
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t slot = sl_view_find(view, figures[i].id, NULL);
+        const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(view, slot) : NULL;
+        out[i] = (struct sl_node_neighbour){.figures = figures[i],
+                                            .interval_ns = n->config->near->interval_ns};
+        if (cold != NULL)
+            memcpy(out[i].name, cold->text, cold->name_bytes);
+    }
+    urcu_qsbr_thread_offline();
+    return (int)count;
+}

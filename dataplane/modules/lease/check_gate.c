@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The gate that silences the groups' addresses (ports/modules/lease/gate/), as this machine's
+ * kernel has it. */
+#include <net/if.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "dataplane/doctor/checks_private.h"
+#include "dataplane/modules/lease/mover/mover.h"
+#include "ports/device/address_lock.h"
+#include "ports/modules/lease/gate/filter.h"
+#include "ports/modules/lease/gate/netlink.h"
+
+static bool needs_gate(const struct sl_options *o, const char *link)
+{
+    bool needs = false;
+    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
+        const struct sl_options_group *g = &o->groups[i];
+        if (!sl_group_is_gated(g) || !sl_mover_is_candidate(o, i))
+            continue;
+        needs |= strcmp(g->interface, link) == 0;
+        for (uint32_t n = 0; n < g->uplinks.count; n++)
+            needs |= strcmp(g->uplinks.names[n], link) == 0;
+    }
+    return needs;
+}
+
+static void judge(const struct sl_doctor *d, struct sl_findings *f, const char *link,
+                  struct sl_filter_place place)
+{
+    struct sl_process_name holder;
+    const bool is_wanted = (d->has & SL_HAS_NODE) != 0 && needs_gate(&d->options, link);
+    if (place.state == SL_FILTER_MISSING && is_wanted)
+        sl_finding_add(f, SL_LOG_ERROR,
+                       "interface %s has no gate, which a group's address needs; start the node "
+                       "again, and see its log",
+                       link);
+    else if (place.state == SL_FILTER_BEHIND && is_wanted)
+        sl_finding_add(
+            f, SL_LOG_WARNING,
+            "interface %s has the gate (tc priority %u), but another program runs before "
+            "it and may let frames pass it; see `tc filter show dev %s ingress`",
+            link, place.priority, link);
+    else if (is_wanted)
+        sl_finding_add(f, SL_LOG_NOTICE,
+                       "interface %s has the gate (tc priority %u): a group's address is silent "
+                       "there unless this node owns it; nothing to do",
+                       link, place.priority);
+    else if (place.state != SL_FILTER_MISSING && !sl_address_lock_has_gate(&holder))
+        sl_finding_add(f, SL_LOG_WARNING,
+                       "interface %s has the gate of a node that no longer runs, so the addresses "
+                       "of its groups are silent here; start the node, or run `starling owners "
+                       "remove-gate` if no other machine can have these addresses",
+                       link);
+}
+
+void sl_check_gate(const struct sl_doctor *d, struct sl_findings *f)
+{
+    const int netlink = d->root[0] == '\0' ? sl_netlink_open(0) : -1;
+    if (netlink < 0)
+        return;
+    struct if_nameindex *all = if_nameindex();
+    for (const struct if_nameindex *one = all; one != NULL && one->if_index != 0; one++)
+        judge(d, f, one->if_name, sl_filter_find(netlink, one->if_index, NULL));
+    if (all != NULL)
+        if_freenameindex(all);
+    close(netlink);
+}

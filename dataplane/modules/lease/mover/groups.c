@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The addresses and files of the groups. */
+#include "dataplane/modules/lease/mover/mover_private.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <net/if.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "ports/modules/lease/gate/address.h"
+#include "ports/os/clocks.h"
+#include "ports/os/log.h"
+#include "ports/os/privilege.h"
+
+#define RENEW_NS (SL_ADDRESS_LIFETIME_S * 1000000000ull / 3)
+#define HELD_NS  (5 * SL_MOVER_TICK_NS) /* how long a failure keeps the node from its group */
+
+/* Pauses after each announcement, because any one may be lost. The last pause repeats, because
+ * a host that was cut off during a move may keep the old MAC address for hours. */
+static const uint32_t ANNOUNCE_MS[] = {2, 10, 100, 1000, 4000};
+#define ANNOUNCE_PAUSES (sizeof(ANNOUNCE_MS) / sizeof(ANNOUNCE_MS[0]))
+
+/* Writes the group's addresses in the kernel, and returns how many. */
+static uint32_t addresses_of(const struct sl_mover_group *g, struct sl_link_address out[2])
+{
+    uint32_t count = 0;
+    for (int is_v6 = 0; is_v6 < 2 && g->link_count > 0; is_v6++) {
+        const struct sl_options_family *f = is_v6 ? &g->options->v6 : &g->options->v4;
+        const struct sl_endpoint at = sl_options_endpoint(f->address, is_v6);
+        out[count] =
+            (struct sl_link_address){.prefix_bits = f->prefix_bits, .link = g->links[0]->is.index};
+        memcpy(out[count].ip, at.ip, sizeof(at.ip));
+        count += f->set;
+    }
+    return count;
+}
+
+/* ---- the start ---- */
+
+/* The gate would silence an address that the machine needs for itself. */
+static int refuse_foreign(const struct sl_mover_process *p, uint32_t group, const uint8_t ip[16])
+{
+    char name[IF_NAMESIZE] = "?";
+    const uint32_t link = sl_address_find_foreign(p->netlink, ip);
+    if (link == 0)
+        return 0;
+    if_indextoname(link, name);
+    SL_LOG(SL_LOG_ERROR,
+           "[owner %s]: interface %s has the group's address already, and not from this node; "
+           "choose an address that can move, or set assign = no if another program moves it",
+           p->options->leases[group].name, name);
+    return -EEXIST;
+}
+
+static int guard(const struct sl_mover_process *p, uint32_t group)
+{
+    const struct sl_mover_group *g = &p->groups[group];
+    struct sl_link_address addresses[2];
+    const uint32_t count = addresses_of(g, addresses);
+    for (uint32_t i = 0; i < count; i++) {
+        int error = g->options->assign ? refuse_foreign(p, group, addresses[i].ip) : 0;
+        if (error != 0)
+            return error;
+        error = sl_gate_guard(&p->gate, addresses[i].ip, group);
+        if (error != 0)
+            return sl_mover_refuse_gate(error);
+    }
+    return 0;
+}
+
+static void read_group(struct sl_mover_process *p, struct sl_mover_group *g)
+{
+    const struct sl_options_group *o = g->options;
+    for (uint32_t i = 0; o->interface[0] != '\0' && i <= o->uplinks.count; i++)
+        g->links[g->link_count++] = sl_mover_links_add(
+            p, i == 0 ? o->interface : o->uplinks.names[i - 1], sl_group_is_gated(o));
+    if (o->check[0] != '\0')
+        g->checks[g->check_count++] = sl_mover_checks_add(p, g, o->check, NULL);
+    for (int is_v6 = 0; is_v6 < 2; is_v6++) {
+        const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
+        const struct sl_endpoint gateway = sl_options_endpoint(f->gateway, is_v6);
+        if (f->has_gateway)
+            g->checks[g->check_count++] = sl_mover_checks_add(p, g, NULL, &gateway);
+    }
+}
+
+int sl_mover_groups_open(struct sl_mover_process *p)
+{
+    int error = 0;
+    for (uint32_t i = 0; i < p->options->ownership.group_count && error == 0; i++) {
+        if (!sl_mover_has_group(p->options, i))
+            continue;
+        p->groups[i].options = &p->options->groups[i];
+        read_group(p, &p->groups[i]);
+        error = guard(p, i);
+    }
+    return error;
+}
+
+/* ---- serving ---- */
+
+static int open_file(const struct sl_mover_group *g, int flags)
+{
+    const mode_t mask = umask(022); /* the unit's mask would leave the file to root alone */
+    const int fd = sl_privilege_open(g->options->file, flags, SL_ANY_USER);
+    umask(mask);
+    return fd;
+}
+
+/* The file is never empty, so that a reader always finds a number. 0 or -errno. */
+static int write_file(const struct sl_mover_group *g)
+{
+    struct stat file;
+    if (g->options->file[0] == '\0')
+        return 0;
+    const int fd = open_file(g, O_WRONLY | O_CREAT);
+    if (fd < 0)
+        return fd;
+    errno = EMLINK; /* another name may be that of a file of root's */
+    const bool is_written = fstat(fd, &file) == 0 && file.st_nlink <= 1 &&
+                            write(fd, g->serves ? "1\n" : "0\n", 2) == 2 && ftruncate(fd, 2) == 0;
+    const int error = is_written ? 0 : -errno;
+    close(fd);
+    return error;
+}
+
+/* Another program may have changed or removed the file. One that is right is not written, because
+ * that would wake those who watch it. 0 or -errno. */
+static int keep_file(const struct sl_mover_group *g)
+{
+    char text[4] = "";
+    const int fd = open_file(g, O_RDONLY);
+    if (fd >= 0) {
+        (void)!read(fd, text, sizeof(text) - 1);
+        close(fd);
+    }
+    return strcmp(text, g->serves ? "1\n" : "0\n") == 0 ? 0 : write_file(g);
+}
+
+static void note(const struct sl_mover_process *p, struct sl_mover_group *g,
+                 enum sl_mover_problem problem, int error)
+{
+    if (error == 0)
+        return;
+    g->problem = problem;
+    g->error = -error;
+    g->held_ns = p->now_ns + HELD_NS;
+}
+
+/* Adds or renews the addresses while the group serves, and else removes them. */
+static void set_addresses(const struct sl_mover_process *p, struct sl_mover_group *g)
+{
+    struct sl_link_address addresses[2];
+    const uint32_t count = g->options->assign ? addresses_of(g, addresses) : 0;
+    for (uint32_t i = 0; i < count && addresses[i].link != 0; i++)
+        note(p, g, SL_MOVER_ADDRESS_REFUSED,
+             (g->serves ? sl_address_add : sl_address_remove)(p->netlink, &addresses[i]));
+    g->renew_ns = p->now_ns + RENEW_NS;
+}
+
+static void announce(const struct sl_mover_process *p, struct sl_mover_group *g)
+{
+    struct sl_link_address addresses[2];
+    const uint32_t count = g->options->assign ? addresses_of(g, addresses) : 0;
+    for (uint32_t i = 0; i < count; i++)
+        sl_served_link_announce(&g->links[0]->is, p->announcer, addresses[i].ip);
+    g->announce_ns = p->now_ns + ANNOUNCE_MS[g->announcements] * 1000000ull;
+    g->announcements += g->announcements + 1 < ANNOUNCE_PAUSES;
+}
+
+/* The kernel never uses an IPv6 address that somebody has added by hand while the last owner had
+ * it, not even after it is replaced. */
+static void remove_duplicate(const struct sl_mover_process *p, const struct sl_mover_group *g)
+{
+    struct sl_link_address addresses[2];
+    const uint32_t count =
+        g->options->assign && g->options->v6.set ? addresses_of(g, addresses) : 0;
+    if (count > 0)
+        (void)sl_address_remove(p->netlink, &addresses[count - 1]);
+}
+
+static void change(const struct sl_mover_process *p, struct sl_mover_group *g, bool serves)
+{
+    if (serves && !g->serves)
+        remove_duplicate(p, g);
+    g->serves = serves;
+    g->announcements = 0;
+    set_addresses(p, g);
+    if (serves)
+        announce(p, g);
+    note(p, g, SL_MOVER_FILE_REFUSED, write_file(g));
+}
+
+int sl_mover_groups_start(struct sl_mover_process *p)
+{
+    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
+        struct sl_mover_group *g = &p->groups[i];
+        if (g->options != NULL)
+            change(p, g, false);
+        if (g->problem != SL_MOVER_FILE_REFUSED)
+            continue;
+        SL_LOG(SL_LOG_ERROR, "[owner %s] file: cannot write %s: %s; choose a file in /run",
+               p->options->leases[i].name, g->options->file,
+               g->error == ELOOP ? "another user controls a symbolic link on the way"
+                                 : strerror(g->error));
+        return -g->error;
+    }
+    return 0;
+}
+
+static void keep(struct sl_mover_process *p, struct sl_mover_group *g)
+{
+    if (p->now_ns >= g->renew_ns)
+        set_addresses(p, g);
+    if (p->now_ns >= g->announce_ns)
+        announce(p, g);
+    sl_mover_wake_at(p, g->renew_ns);
+    sl_mover_wake_at(p, g->announce_ns);
+}
+
+/* A deadline beyond the longest promise is false, and is cleared before it can open the gate. */
+static uint64_t read_deadline(const struct sl_mover_process *p, uint32_t group)
+{
+    uint64_t *shared = &p->node.until_ns[group];
+    uint64_t until_ns = __atomic_load_n(shared, __ATOMIC_SEQ_CST);
+    if (until_ns < sl_time_ns(CLOCK_BOOTTIME) + SL_GATE_AHEAD_NS)
+        return until_ns;
+    __atomic_compare_exchange_n(shared, &until_ns, 0, false, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST);
+    return 0;
+}
+
+uint32_t sl_mover_groups_turn(struct sl_mover_process *p, bool may_add)
+{
+    uint32_t served = 0;
+    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
+        struct sl_mover_group *g = &p->groups[i];
+        if (g->options == NULL)
+            continue;
+        const uint64_t until_ns = read_deadline(p, i);
+        const bool serves = until_ns > p->now_ns && (may_add || g->serves) &&
+                            sl_mover_group_state(p, g).problem <= SL_MOVER_BEHIND;
+        /* Another node may have served between two turns, so each opening is announced. */
+        const uint64_t openings = __atomic_load_n(&p->node.board->openings[i], __ATOMIC_ACQUIRE);
+        if (serves != g->serves || (serves && may_add && openings != g->openings))
+            change(p, g, serves);
+        g->openings = openings;
+        if (serves && may_add)
+            keep(p, g);
+        if (may_add)
+            note(p, g, SL_MOVER_FILE_REFUSED, keep_file(g));
+        if (serves)
+            sl_mover_wake_at(p, until_ns);
+        served += serves;
+    }
+    return served;
+}
+
+/* ---- obstacles ---- */
+
+static bool has_carrier(const struct sl_mover_group *g)
+{
+    bool has_uplink = g->link_count <= 1;
+    for (uint32_t i = 1; i < g->link_count; i++)
+        has_uplink |= g->links[i]->is.has_carrier;
+    return has_uplink && (g->link_count == 0 || g->links[0]->is.has_carrier);
+}
+
+union sl_mover_state sl_mover_group_state(const struct sl_mover_process *p,
+                                          const struct sl_mover_group *g)
+{
+    union sl_mover_state state = {.word = 0};
+    if (p->now_ns < g->held_ns) {
+        state.problem = (uint8_t)g->problem;
+        state.error = (uint16_t)g->error;
+    }
+    for (uint32_t i = 0; i < g->link_count && sl_group_is_gated(g->options); i++) {
+        if (g->links[i]->problem <= state.problem)
+            continue;
+        state.problem = (uint8_t)g->links[i]->problem;
+        state.error = (uint16_t)g->links[i]->error;
+        state.link = (uint8_t)i;
+    }
+    if (state.problem > SL_MOVER_BEHIND)
+        state.obstacles |= 1u << SL_OWNER_NO_GATE;
+    if (!has_carrier(g))
+        state.obstacles |= 1u << SL_OWNER_NO_CARRIER;
+    for (uint32_t i = 0; i < g->check_count; i++) {
+        const struct sl_mover_check *c = g->checks[i];
+        if (c->failures >= c->failures_max)
+            state.obstacles |= 1u << (c->command ? SL_OWNER_CHECK_FAILED : SL_OWNER_NO_GATEWAY);
+    }
+    return state;
+}

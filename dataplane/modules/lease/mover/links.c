@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The interfaces of the groups, and the gate on them. */
+#include "dataplane/modules/lease/mover/mover_private.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "ports/modules/lease/gate/address.h"
+#include "ports/modules/lease/gate/filter.h"
+#include "ports/modules/lease/gate/netlink.h"
+#include "ports/modules/lease/gate/sweep.h"
+#include "ports/os/log.h"
+
+/* The kernel reports most changes at once. Programs on the tcx hook come without news. */
+#define LOOK_EVERY_NS    (10 * SL_MOVER_TICK_NS)
+/* `ip address flush`, which ifdown runs, fails if addresses come back while it works. */
+#define RESTORE_AFTER_NS 100000000ull
+
+struct sl_mover_link *sl_mover_links_add(struct sl_mover_process *p, const char *name,
+                                         bool needs_gate)
+{
+    struct sl_mover_link *l = p->links;
+    while (l < p->links + p->link_count && strcmp(l->is.name, name) != 0)
+        l++;
+    p->link_count += l == p->links + p->link_count;
+    memcpy(l->is.name, name, sizeof(l->is.name));
+    l->needs_gate |= needs_gate;
+    return l;
+}
+
+static void hold(const struct sl_mover_process *p, struct sl_mover_link *l,
+                 enum sl_mover_problem problem, int error)
+{
+    l->problem = problem;
+    l->error = -error;
+    l->held_ns = p->now_ns + SL_MOVER_TICK_NS;
+}
+
+/* A gate that has vanished is back at once. The node still gives its groups up, because whatever
+ * removed the gate may do so again. */
+static void keep_gate(struct sl_mover_process *p, struct sl_mover_link *l)
+{
+    enum sl_filter_state state = sl_filter_find(p->netlink, l->is.index, &p->gate).state;
+    if (state == SL_FILTER_MISSING && l->has_gate)
+        hold(p, l, SL_MOVER_GATE_LOST, 0);
+    if (state != SL_FILTER_FIRST) {
+        int error = sl_filter_attach(p->netlink, l->is.index, &p->gate);
+        state = sl_filter_find(p->netlink, l->is.index, &p->gate).state;
+        if (error != 0 || state == SL_FILTER_MISSING)
+            hold(p, l, SL_MOVER_GATE_REFUSED, error != 0 ? error : -ENOENT);
+    }
+    l->has_gate = state != SL_FILTER_MISSING;
+    if (p->now_ns >= l->held_ns)
+        l->problem = state == SL_FILTER_BEHIND ? SL_MOVER_BEHIND : SL_MOVER_FINE;
+}
+
+/* The interface is new, or has another MAC address, as after a bond's change of its active port. */
+static void follow_change(struct sl_mover_process *p, const struct sl_mover_link *l)
+{
+    bool gets_v4 = false;
+    for (struct sl_mover_group *g = p->groups; g < p->groups + SL_OWNER_GROUPS_MAX; g++) {
+        if (g->links[0] != l)
+            continue;
+        gets_v4 |= g->options->assign && g->options->v4.set;
+        g->renew_ns = g->announce_ns = 0;
+        g->announcements = 0;
+    }
+    if (gets_v4 && l->is.is_ethernet)
+        (void)sl_address_spare_others(p->netlink, l->is.index);
+}
+
+static void look(struct sl_mover_process *p, struct sl_mover_link *l)
+{
+    const struct sl_served_link before = l->is;
+    sl_served_link_read(&l->is, p->netlink);
+    l->has_gate &= l->is.index == before.index;
+    if (l->is.index != before.index || memcmp(l->is.mac, before.mac, sizeof(before.mac)) != 0)
+        follow_change(p, l);
+    /* An attempt that fails causes news itself, which must not start the next one. */
+    const bool may_try = l->problem != SL_MOVER_GATE_REFUSED || p->now_ns >= l->held_ns;
+    if (l->is.index == 0 || !l->needs_gate)
+        l->problem = SL_MOVER_FINE;
+    else if (!l->is.is_ethernet && !l->is.is_loopback)
+        hold(p, l, SL_MOVER_NOT_ETHERNET, 0);
+    else if (may_try)
+        keep_gate(p, l);
+    l->due_ns = l->held_ns > p->now_ns ? l->held_ns : p->now_ns + LOOK_EVERY_NS;
+}
+
+static int refuse(const struct sl_mover_link *l)
+{
+    if (l->problem == SL_MOVER_NOT_ETHERNET)
+        SL_LOG(SL_LOG_ERROR,
+               "[owner]: interface %s has no Ethernet frames, which the gate needs; name another "
+               "interface",
+               l->is.name);
+    else
+        SL_LOG(SL_LOG_ERROR,
+               "[owner]: cannot put the gate on interface %s: %s; it needs the kernel's modules "
+               "sch_ingress and cls_bpf, and no discipline `ingress` (`tc qdisc show dev %s`)",
+               l->is.name, strerror(l->error), l->is.name);
+    return -EIO;
+}
+
+int sl_mover_links_start(struct sl_mover_process *p)
+{
+    uint32_t gated[SL_MOVER_LINKS_MAX], count = 0;
+    /* The new gate may not know an earlier life's addresses, so they go before the old gate. */
+    if (sl_mover_has_gate(p->options))
+        (void)sl_address_remove_all(p->netlink);
+    for (struct sl_mover_link *l = p->links; l < p->links + p->link_count; l++) {
+        look(p, l);
+        if (l->problem > SL_MOVER_BEHIND)
+            return refuse(l);
+        if (l->has_gate)
+            gated[count++] = l->is.index;
+    }
+    int result = sl_mover_has_gate(p->options) ? sl_gate_sweep(gated, count) : 0;
+    return result < 0 ? sl_mover_refuse_gate(result) : 0;
+}
+
+static void renew_addresses(struct sl_mover_process *p, uint64_t after_ns)
+{
+    for (struct sl_mover_group *g = p->groups; g < p->groups + SL_OWNER_GROUPS_MAX; g++) {
+        if (g->renew_ns > p->now_ns + after_ns)
+            g->renew_ns = p->now_ns + after_ns;
+    }
+}
+
+/* The messages about links, addresses and filters all have the interface's index at one offset. */
+_Static_assert(offsetof(struct ifinfomsg, ifi_index) == offsetof(struct tcmsg, tcm_ifindex) &&
+                   offsetof(struct ifinfomsg, ifi_index) == offsetof(struct ifaddrmsg, ifa_index),
+               "one offset");
+
+static void note(void *context, const struct nlmsghdr *message)
+{
+    struct sl_mover_process *p = context;
+    const struct ifaddrmsg *fixed = (const struct ifaddrmsg *)(const void *)(message + 1);
+    if (message->nlmsg_type == RTM_NEWADDR && sl_mover_has_gate(p->options) &&
+        sl_address_make_way(p->netlink, message))
+        renew_addresses(p, 0);
+    if (message->nlmsg_type == RTM_NEWADDR || message->nlmsg_len < NLMSG_LENGTH(sizeof(*fixed)))
+        return;
+    for (struct sl_mover_link *l = p->links; l < p->links + p->link_count; l++) {
+        if (message->nlmsg_type == RTM_DELADDR && l->is.index == fixed->ifa_index)
+            renew_addresses(p, RESTORE_AFTER_NS);
+        else if (l->is.index == fixed->ifa_index || l->is.index == 0)
+            l->due_ns = 0;
+    }
+}
+
+void sl_mover_links_take_news(struct sl_mover_process *p)
+{
+    if (sl_netlink_take_news(p->news, note, p) == 0)
+        return;
+    renew_addresses(p, 0);
+    for (uint32_t i = 0; i < p->link_count; i++)
+        p->links[i].due_ns = 0;
+}
+
+void sl_mover_links_turn(struct sl_mover_process *p)
+{
+    for (struct sl_mover_link *l = p->links; l < p->links + p->link_count; l++) {
+        if (p->now_ns >= l->due_ns)
+            look(p, l);
+        sl_mover_wake_at(p, l->due_ns);
+    }
+}

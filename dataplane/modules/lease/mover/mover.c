@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The node's side of the mover. */
+#include "dataplane/modules/lease/mover/mover_private.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "lib/base/hash.h"
+#include "ports/os/clocks.h"
+#include "ports/os/log.h"
+
+#define STOP_MS 2000
+
+_Static_assert(SL_OWNER_GROUPS_MAX <= SL_GATE_DEADLINES, "the gate has a deadline for each group");
+_Static_assert(SL_OWNER_PROMISE_NS_MAX < SL_GATE_AHEAD_NS, "the gate accepts each true deadline");
+
+bool sl_mover_is_candidate(const struct sl_options *o, uint32_t group)
+{
+    const struct sl_owner_group *g = &o->leases[group];
+    for (uint32_t i = 0; i < g->candidate_count; i++) {
+        if (strcmp(g->candidates[i].name, o->config.name) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool sl_mover_has_group(const struct sl_options *o, uint32_t group)
+{
+    const struct sl_options_group *g = &o->groups[group];
+    return sl_mover_is_candidate(o, group) &&
+           (g->interface[0] != '\0' || g->file[0] != '\0' || g->check[0] != '\0' ||
+            g->v4.has_gateway || g->v6.has_gateway);
+}
+
+bool sl_mover_has_gate(const struct sl_options *o)
+{
+    bool has = false;
+    for (uint32_t i = 0; i < o->ownership.group_count; i++)
+        has |= sl_mover_is_candidate(o, i) && sl_group_is_gated(&o->groups[i]);
+    return has;
+}
+
+uint32_t sl_mover_mark(const struct sl_options *o)
+{
+    const struct sl_cluster cluster = sl_cluster_from_name(o->config.cluster_name);
+    return (uint32_t)sl_member_id(&cluster, o->config.name, strlen(o->config.name)) & SL_GATE_MARKS;
+}
+
+static bool is_needed(const struct sl_options *o)
+{
+    bool is = false;
+    for (uint32_t i = 0; i < o->ownership.group_count; i++)
+        is |= sl_mover_has_group(o, i);
+    return is;
+}
+
+int sl_mover_refuse_gate(int error)
+{
+    SL_LOG(
+        SL_LOG_ERROR,
+        "[owner]: the kernel refuses the gate for the groups' addresses: %s; it needs Linux 5.8, "
+        "and root or CAP_BPF, CAP_NET_ADMIN and CAP_NET_RAW",
+        strerror(-error));
+    return error;
+}
+
+static int fail(const char *what)
+{
+    const int error = errno;
+    SL_LOG(SL_LOG_ERROR, "[owner]: %s: %s; see the limits of this process", what, strerror(error));
+    return -error;
+}
+
+/* The gate reads the host's clock, from which that of a time namespace may differ. */
+static int check_clock(void)
+{
+    char line[64];
+    long long s = 0, ns = 0;
+    FILE *offsets = fopen("/proc/self/timens_offsets", "re");
+    while (offsets != NULL && fgets(line, sizeof(line), offsets) != NULL)
+        sscanf(line, "boottime %lld %lld", &s, &ns);
+    if (offsets != NULL)
+        fclose(offsets);
+    if (s == 0 && ns == 0)
+        return 0;
+    SL_LOG(SL_LOG_ERROR,
+           "[owner]: this time namespace shifts CLOCK_BOOTTIME by %lld s, so the gate would close "
+           "at the wrong "
+           "time; start the node in the host's time namespace",
+           s);
+    return -EINVAL;
+}
+
+/* fd: -1 for memory that is no map of the kernel. */
+static void *share(int fd, size_t bytes)
+{
+    void *at =
+        mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | (fd < 0 ? MAP_ANONYMOUS : 0), fd, 0);
+    return at != MAP_FAILED ? at : NULL;
+}
+
+/* The process sends its first byte when the gate stands. If it fails, it logs why and ends. */
+static int fork_process(struct sl_mover *m, const struct sl_options *o, int deadlines)
+{
+    int ends[2];
+    char byte;
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+        return fail("socketpair");
+    const pid_t child = fork();
+    if (child == 0) {
+        m->socket = ends[1];
+        sl_mover_run(m, o, deadlines);
+    }
+    int error = child < 0 ? fail("fork") : 0;
+    close(ends[1]);
+    m->socket = ends[0];
+    return error != 0 || recv(m->socket, &byte, 1, 0) == 1 ? error : -ECHILD;
+}
+
+int sl_mover_start(struct sl_mover *m, const struct sl_options *o)
+{
+    const bool has_gate = sl_mover_has_gate(o);
+    *m = (struct sl_mover){.socket = -1};
+    if (has_gate && check_clock() != 0)
+        return -EINVAL;
+    const int deadlines = has_gate ? sl_gate_create_deadlines() : -1;
+    if (has_gate && deadlines < 0)
+        return sl_mover_refuse_gate(deadlines);
+    m->until_ns = share(deadlines, SL_GATE_BYTES);
+    m->board = share(-1, sizeof(*m->board));
+    int error = m->until_ns == NULL || m->board == NULL ? fail("mmap") : 0;
+    if (error == 0 && is_needed(o))
+        error = fork_process(m, o, deadlines);
+    if (has_gate)
+        close(deadlines);
+    return error;
+}
+
+/* A full socket already holds a byte that wakes the other side. */
+void sl_mover_ring(const struct sl_mover *m)
+{
+    if (m->socket >= 0)
+        (void)send(m->socket, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+/* The clock is read after the store: if the mover has seen the old deadline pass, so does this. */
+bool sl_mover_set_deadline(const struct sl_mover *m, uint32_t group, uint64_t until_ns)
+{
+    const uint64_t before_ns = __atomic_exchange_n(&m->until_ns[group], until_ns, __ATOMIC_SEQ_CST);
+    const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
+    const bool opens = before_ns <= now_ns && until_ns > now_ns;
+    if (opens)
+        __atomic_fetch_add(&m->board->openings[group], 1, __ATOMIC_RELEASE);
+    if (opens || until_ns < before_ns)
+        sl_mover_ring(m);
+    return opens;
+}
+
+bool sl_mover_take_news(const struct sl_mover *m)
+{
+    char bytes[256];
+    ssize_t got;
+    while ((got = recv(m->socket, bytes, sizeof(bytes), MSG_DONTWAIT)) > 0)
+        continue;
+    return got < 0 && (errno == EAGAIN || errno == EINTR);
+}
+
+void sl_mover_stop(struct sl_mover *m)
+{
+    struct pollfd ended = {.fd = m->socket, .events = POLLIN};
+    if (m->socket < 0)
+        return;
+    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++)
+        __atomic_store_n(&m->until_ns[i], 0, __ATOMIC_SEQ_CST);
+    __atomic_store_n(&m->board->is_ending, 1, __ATOMIC_RELEASE);
+    shutdown(m->socket, SHUT_WR);
+    while (poll(&ended, 1, STOP_MS) > 0 && sl_mover_take_news(m))
+        continue;
+    close(m->socket);
+    m->socket = -1;
+}

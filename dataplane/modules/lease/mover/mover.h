@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * The mover: a small process that makes the machine follow the node's leases. It puts the gate on
+ * the interfaces, adds and removes the groups' addresses, announces them, writes the groups' files,
+ * and runs their checks. The node forks it before it enters the sandbox.
+ *
+ * The node can only write deadlines. What they stand for is in the mover's own copy of the
+ * configuration, so a node that was taken over moves no other address, and keeps none for longer
+ * than a promise after its end. The mover reads no frame. If the node hangs or is killed, the mover
+ * removes each address at its deadline.
+ */
+#include "dataplane/config/options.h"
+
+__BEGIN_DECLS
+
+#define SL_MOVER_TICK_NS 1000000000ull /* longest time between two signs of life */
+
+/* Why a group has the obstacle SL_OWNER_NO_GATE; only BEHIND is no obstacle. */
+enum sl_mover_problem {
+    SL_MOVER_FINE,
+    SL_MOVER_BEHIND, /* another program runs before the gate */
+    SL_MOVER_GATE_LOST,
+    SL_MOVER_GATE_REFUSED,
+    SL_MOVER_NOT_ETHERNET,
+    SL_MOVER_ADDRESS_REFUSED,
+    SL_MOVER_FILE_REFUSED,
+};
+
+union sl_mover_state {
+    uint64_t word; /* for atomic access */
+    struct {
+        uint32_t obstacles; /* as in struct sl_owner_group */
+        uint16_t error;     /* the problem's errno, or 0 */
+        uint8_t problem;    /* enum sl_mover_problem */
+        uint8_t link;       /* where the problem is: 0 is `interface`, 1 the first uplink */
+    };
+};
+
+/* Memory that both processes share. */
+struct sl_mover_board {
+    /* The mover writes these. */
+    uint64_t alive_ns; /* CLOCK_MONOTONIC */
+    union sl_mover_state groups[SL_OWNER_GROUPS_MAX];
+    /* The node writes these. */
+    uint64_t is_ending;                     /* the node ends on purpose */
+    uint64_t openings[SL_OWNER_GROUPS_MAX]; /* times that each group has opened */
+};
+
+struct sl_mover {
+    /* Each side sends a byte to wake the other, and learns of the other's end. -1: no process. */
+    int socket;
+    /* The end of each group's lease, by CLOCK_BOOTTIME. The engine's thread writes; the
+     * kernel, the mover and workers read. */
+    uint64_t *until_ns;
+    struct sl_mover_board *board;
+};
+
+/* Whether this node is one of the group's candidates. Only then does it act on the group. */
+bool sl_mover_is_candidate(const struct sl_options *options, uint32_t group);
+
+/* Whether the group needs the mover. */
+bool sl_mover_has_group(const struct sl_options *options, uint32_t group);
+
+/* Whether any group needs the gate. */
+bool sl_mover_has_gate(const struct sl_options *options);
+
+/* The mark that this node's gate has in each life. */
+uint32_t sl_mover_mark(const struct sl_options *options);
+
+/* Maps the deadlines, and starts the process if a group needs it. When this returns, the gate of an
+ * earlier life is replaced by a closed one. Call it before the process has threads or secrets. 0,
+ * or -errno after logging one line. */
+int sl_mover_start(struct sl_mover *mover, const struct sl_options *options);
+
+/* Sets a group's deadline. It makes a system call only if the group opens or closes. Engine's
+ * thread. Returns true if the group was closed, and is open now. */
+bool sl_mover_set_deadline(const struct sl_mover *mover, uint32_t group, uint64_t until_ns);
+
+/* Reads what has woken the node. Returns false if the process has ended. */
+bool sl_mover_take_news(const struct sl_mover *mover);
+
+/* Closes all groups, and waits until the process has removed their addresses and the gate. */
+void sl_mover_stop(struct sl_mover *mover);
+
+__END_DECLS

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The state of the mover's process. All times are of CLOCK_BOOTTIME. */
+#include <poll.h>
+#include <sys/types.h>
+
+#include "dataplane/modules/lease/mover/mover.h"
+#include "ports/device/ping.h"
+#include "ports/modules/lease/gate/link.h"
+#include "ports/modules/lease/gate/program.h"
+
+#define SL_MOVER_GROUP_LINKS  (1 + SL_GROUP_UPLINKS)
+#define SL_MOVER_GROUP_CHECKS 3 /* a command and two gateways */
+#define SL_MOVER_LINKS_MAX    (SL_OWNER_GROUPS_MAX * SL_MOVER_GROUP_LINKS)
+#define SL_MOVER_CHECKS_MAX   (SL_OWNER_GROUPS_MAX * SL_MOVER_GROUP_CHECKS)
+
+struct sl_mover_link {
+    struct sl_served_link is;
+    bool needs_gate, has_gate;
+    enum sl_mover_problem problem;
+    int error;
+    uint64_t held_ns; /* the problem stands until then, and nothing is tried again */
+    uint64_t due_ns;  /* when to look at the link again */
+};
+
+/* Groups with equal settings share a check. */
+struct sl_mover_check {
+    const char *command; /* NULL: it pings `gateway` */
+    struct sl_endpoint gateway;
+    const struct sl_mover_link *link; /* where a link-local gateway is; or NULL */
+    uint64_t interval_ns, due_ns;
+    uint32_t failures, failures_max; /* in a row */
+    bool is_open;                    /* the last run or ping has no result yet */
+    pid_t child;                     /* 0: no command runs */
+    bool is_killed;                  /* `child` has run for too long */
+    struct sl_ping ping;
+};
+
+struct sl_mover_group {
+    const struct sl_options_group *options; /* NULL: the mover has nothing to do with it */
+    uint32_t link_count, check_count;
+    struct sl_mover_link *links[SL_MOVER_GROUP_LINKS]; /* `interface` comes first */
+    struct sl_mover_check *checks[SL_MOVER_GROUP_CHECKS];
+    bool serves;
+    uint64_t openings;      /* as last seen on the board */
+    uint32_t announcements; /* since it serves, until the pauses stop growing */
+    uint64_t renew_ns, announce_ns;
+    enum sl_mover_problem problem; /* with its address or file */
+    int error;
+    uint64_t held_ns; /* the problem stands until then */
+};
+
+struct sl_mover_process {
+    struct sl_mover node;
+    const struct sl_options *options;
+    struct sl_gate gate;
+    int netlink, news, announcer;
+    int children; /* a signalfd */
+    uint64_t now_ns;
+    uint64_t next_ns; /* the earliest time at which a part of this turn wants the next */
+    uint32_t link_count, check_count;
+    struct sl_mover_link links[SL_MOVER_LINKS_MAX];
+    struct sl_mover_check checks[SL_MOVER_CHECKS_MAX];
+    struct sl_mover_group groups[SL_OWNER_GROUPS_MAX];
+};
+
+static inline void sl_mover_wake_at(struct sl_mover_process *p, uint64_t at_ns)
+{
+    if (at_ns < p->next_ns)
+        p->next_ns = at_ns;
+}
+
+/* mover.c */
+void sl_mover_ring(const struct sl_mover *mover);
+int sl_mover_refuse_gate(int error); /* logs one line, and returns `error` */
+
+/* process.c. deadlines: the gate's map; -1: no group needs the gate. */
+void sl_mover_run(const struct sl_mover *node, const struct sl_options *options, int deadlines)
+    __attribute__((noreturn));
+
+/* links.c */
+struct sl_mover_link *sl_mover_links_add(struct sl_mover_process *p, const char *name,
+                                         bool needs_gate);
+/* Puts the gate on all links that exist, and removes what an earlier life has left. 0, or -errno
+ * after logging one line. */
+int sl_mover_links_start(struct sl_mover_process *p);
+void sl_mover_links_take_news(struct sl_mover_process *p);
+void sl_mover_links_turn(struct sl_mover_process *p);
+
+/* checks.c. Exactly one of `command` and `gateway` is not NULL. */
+struct sl_mover_check *sl_mover_checks_add(struct sl_mover_process *p,
+                                           const struct sl_mover_group *group, const char *command,
+                                           const struct sl_endpoint *gateway);
+/* Writes the descriptors on which answers to pings are awaited, and returns how many. */
+uint32_t sl_mover_checks_fds(const struct sl_mover_process *p, struct pollfd *fds);
+void sl_mover_checks_turn(struct sl_mover_process *p);
+void sl_mover_checks_stop(struct sl_mover_process *p);
+
+/* groups.c */
+/* Reads the groups, and gives their addresses to the gate. 0, or -errno after logging one line. */
+int sl_mover_groups_open(struct sl_mover_process *p);
+/* Removes the addresses of an earlier life, and writes the files. Returns like the above. */
+int sl_mover_groups_start(struct sl_mover_process *p);
+/* Makes addresses and files follow the deadlines. Without `may_add` it only removes addresses.
+ * Returns the number of groups that are served. */
+uint32_t sl_mover_groups_turn(struct sl_mover_process *p, bool may_add);
+union sl_mover_state sl_mover_group_state(const struct sl_mover_process *p,
+                                          const struct sl_mover_group *group);

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The start, the loop and the end of the mover's process. */
+#include "dataplane/modules/lease/mover/mover_private.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include "ports/modules/lease/gate/netlink.h"
+#include "ports/modules/lease/gate/sweep.h"
+#include "ports/os/clocks.h"
+#include "ports/os/privilege.h"
+
+/* The signals that end the node stay blocked: the mover ends after the node, never before it. */
+static int open_descriptors(struct sl_mover_process *p, int deadlines)
+{
+    sigset_t child;
+    sigemptyset(&child);
+    sigaddset(&child, SIGCHLD);
+    sigprocmask(SIG_BLOCK, &child, NULL);
+    signal(SIGCHLD, SIG_DFL);
+    p->children = signalfd(-1, &child, SFD_CLOEXEC | SFD_NONBLOCK);
+    if (p->children < 0)
+        return -errno;
+    p->netlink = sl_netlink_open(0);
+    p->news = sl_netlink_open(RTMGRP_LINK | RTMGRP_TC | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
+    if (p->netlink < 0 || p->news < 0)
+        return p->netlink < 0 ? p->netlink : p->news;
+    if (deadlines < 0)
+        return 0;
+    p->announcer = sl_served_link_open_announcer();
+    return p->announcer < 0 ? p->announcer : sl_gate_load(&p->gate, deadlines);
+}
+
+/* Commands of checks inherit these rights. Theirs let them ping, use a service's sockets and files,
+ * and look for its processes. */
+static uint64_t needed_rights(const struct sl_mover_process *p)
+{
+    uint64_t needed = sl_mover_has_gate(p->options) ? SL_CAN(NET_ADMIN) : 0;
+    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
+        const struct sl_options_group *o = p->groups[i].options;
+        if (o != NULL && o->file[0] != '\0')
+            needed |= SL_CAN(DAC_OVERRIDE);
+        if (o != NULL && o->check[0] != '\0')
+            needed |= SL_CAN(NET_RAW) | SL_CAN(DAC_OVERRIDE) | SL_CAN(KILL);
+    }
+    return needed;
+}
+
+static void begin_turn(struct sl_mover_process *p)
+{
+    p->now_ns = sl_time_ns(CLOCK_BOOTTIME);
+    p->next_ns = p->now_ns + SL_MOVER_TICK_NS;
+}
+
+/* Returns whether a group's state has changed. */
+static bool publish(const struct sl_mover_process *p)
+{
+    struct sl_mover_board *board = p->node.board;
+    bool is_news = false;
+    __atomic_store_n(&board->alive_ns, sl_time_ns(CLOCK_MONOTONIC), __ATOMIC_RELAXED);
+    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
+        if (p->groups[i].options == NULL)
+            continue;
+        const uint64_t word = sl_mover_group_state(p, &p->groups[i]).word;
+        is_news |= __atomic_exchange_n(&board->groups[i].word, word, __ATOMIC_RELEASE) != word;
+    }
+    return is_news;
+}
+
+static int start(struct sl_mover_process *p, int deadlines)
+{
+    int error = open_descriptors(p, deadlines);
+    if (error != 0)
+        return sl_mover_refuse_gate(error);
+    begin_turn(p);
+    error = sl_mover_groups_open(p);
+    if (error == 0)
+        error = sl_mover_links_start(p);
+    return error != 0 ? error : sl_mover_groups_start(p);
+}
+
+static void sleep_until_next(const struct sl_mover_process *p, struct pollfd *fds, uint32_t count)
+{
+    const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
+    const uint64_t left_ns = p->next_ns > now_ns ? p->next_ns - now_ns : 0;
+    const struct timespec left = {(time_t)(left_ns / 1000000000u), (long)(left_ns % 1000000000u)};
+    ppoll(fds, count, &left, NULL);
+}
+
+/* The node's end is noticed first, because its next life may have put another gate in place. */
+static void follow_node(struct sl_mover_process *p)
+{
+    struct pollfd fds[3 + SL_MOVER_CHECKS_MAX] = {
+        {p->node.socket, POLLIN, 0}, {p->news, POLLIN, 0}, {p->children, POLLIN, 0}};
+    while (sl_mover_take_news(&p->node)) {
+        begin_turn(p);
+        sl_mover_links_take_news(p);
+        sl_mover_links_turn(p);
+        sl_mover_groups_turn(p, true);
+        sl_mover_checks_turn(p);
+        if (publish(p))
+            sl_mover_ring(&p->node);
+        sleep_until_next(p, fds, 3 + sl_mover_checks_fds(p, fds + 3));
+    }
+}
+
+/* The gate stays after a crash, and if another program assigns an address that it guards. Otherwise
+ * it would silence an address that somebody adds by hand while no node runs. */
+static bool may_remove_gate(const struct sl_mover_process *p)
+{
+    bool may = __atomic_load_n(&p->node.board->is_ending, __ATOMIC_ACQUIRE) != 0;
+    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++)
+        may &= p->groups[i].options == NULL || p->groups[i].options->assign;
+    return may && sl_mover_has_gate(p->options);
+}
+
+/* After a crash the addresses stay until their leases end, because nobody else may serve before. */
+static void outlive_node(struct sl_mover_process *p)
+{
+    sl_mover_checks_stop(p);
+    for (begin_turn(p); sl_mover_groups_turn(p, false) > 0; begin_turn(p))
+        sleep_until_next(p, NULL, 0);
+    if (may_remove_gate(p))
+        sl_gate_sweep(NULL, 0);
+}
+
+void sl_mover_run(const struct sl_mover *node, const struct sl_options *options, int deadlines)
+{
+    static struct sl_mover_process p; /* larger than a stack should hold */
+    p.node = *node;
+    p.options = options;
+    p.gate.mark = sl_mover_mark(options);
+    sl_privilege_close_others(node->socket, deadlines);
+    prctl(PR_SET_NAME, "starling-mover");
+    if (start(&p, deadlines) != 0)
+        _exit(1);
+    (void)sl_privilege_keep(needed_rights(&p));
+    publish(&p);
+    sl_mover_ring(&p.node);
+    follow_node(&p);
+    outlive_node(&p);
+    _exit(0);
+}

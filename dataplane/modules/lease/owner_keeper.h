@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Connects the engine's leases (lib/modules/lease/ownership.h) with the machine: deadlines go to
+ * the gate and the mover, and the mover's obstacles go to the engine. Control thread, unless a
+ * field says otherwise. */
+#include "dataplane/datapath/runtime.h"
+#include "dataplane/modules/lease/mover/mover.h"
+#include "dataplane/monitor/troubles.h"
+#include "ports/device/address_lock.h"
+#include "ports/modules/lease/served.h"
+#include "ports/os/loop.h"
+
+__BEGIN_DECLS
+
+struct sl_owner_keeper {
+    const struct sl_options *options;
+    struct sl_runtime *runtime;
+    struct sl_troubles *troubles;
+    struct sl_address_lock lock;
+    struct sl_mover mover;
+    bool has_mover_ended;
+    struct sl_source source;
+    struct sl_owner_witnesses witnesses;     /* the list that the engine uses */
+    uint32_t obstacles[SL_OWNER_GROUPS_MAX]; /* as the engine has them */
+    uint32_t commands;                       /* obstacles that the engine has not taken yet */
+    uint64_t started_ns;                     /* CLOCK_BOOTTIME, like the next two fields */
+    uint64_t asks_ns;                        /* since when this node asks the witnesses */
+    uint64_t stuck_ns;                       /* since when witnesses fail a group; 0: they do not */
+    int vm_clock;                            /* platform/vm_clock.h; or -errno */
+    uint64_t vm_generation;
+    struct sl_served served;
+    struct { /* the engine's core */
+        uint32_t left;
+        uint64_t next_ns;
+    } announcements[SL_OWNER_GROUPS_MAX];
+};
+
+/* Closes the gate of an earlier life, or removes it if no group needs it, starts the mover, and
+ * completes options->ownership. Call it before the process has threads or secrets, and after it has
+ * forked its other children. 0, or -errno after logging one line; -EADDRINUSE: another node has the
+ * gate or the files. */
+int sl_owner_keeper_open(struct sl_owner_keeper *keeper, struct sl_options *options);
+
+/* Call it before the workers start. 0 or -errno. */
+int sl_owner_keeper_serve(struct sl_owner_keeper *keeper, struct sl_runtime *runtime,
+                          struct sl_loop *loop, struct sl_troubles *troubles);
+
+/* Call it after the workers have stopped, also if opening has failed. */
+void sl_owner_keeper_close(struct sl_owner_keeper *keeper);
+
+/* Whether the mover has ended, or has not run for some seconds. */
+bool sl_owner_keeper_lacks_mover(const struct sl_owner_keeper *keeper);
+
+__END_DECLS

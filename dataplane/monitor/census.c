@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/monitor/census.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <urcu/urcu-qsbr.h>
+
+#include "lib/api/service.h"
+#include "lib/base/mix.h"
+#include "lib/modules/authority/hard_facts.h"
+
+_Static_assert(SL_STATUS_COUNT == SL_NODE_STATUSES, "a count for each status");
+
+/* ---- one member ---- */
+
+static bool is_joining(const struct sl_engine *engine)
+{
+    return __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED) == SL_PHASE_JOINING;
+}
+
+enum sl_member_status sl_census_status(const struct sl_engine *engine,
+                                       const struct sl_view_item *member)
+{
+    if (member->removed)
+        return SL_STATUS_REMOVED;
+    if (sl_is_denied(engine, member->id))
+        return SL_STATUS_REVOKED;
+    if (!sl_word_is_live(member->word) || sl_engine_member_is_up(engine, member->id))
+        return (enum sl_member_status)sl_word_status(member->word);
+    if (sl_engine_is_pending(engine, member->slot))
+        return SL_STATUS_PENDING;
+    switch (sl_service_of(engine, member->id)) {
+    case SL_SERVICE_MAINTENANCE:
+        return SL_STATUS_MAINTENANCE;
+    case SL_SERVICE_DRAINING:
+        return SL_STATUS_DRAINING;
+    default: /* while this node joins, no member is up, but that says nothing about the member */
+        return is_joining(engine) ? (enum sl_member_status)sl_word_status(member->word)
+                                  : SL_STATUS_UNREACHABLE;
+    }
+}
+
+static uint64_t mix_endpoint(uint64_t seed, const struct sl_endpoint *endpoint)
+{
+    uint64_t ip[2];
+    memcpy(ip, endpoint->ip, sizeof(ip));
+    return sl_mix(seed ^ endpoint->port, sl_mix(ip[0], ip[1]));
+}
+
+/* ---- all members ---- */
+
+static void name_overdue(struct sl_census *c, const struct sl_cold *cold)
+{
+    const size_t at = strlen(c->overdue);
+    if (at + sizeof(", ") + cold->name_bytes <= sizeof(c->overdue))
+        snprintf(c->overdue + at, sizeof(c->overdue) - at, "%s%.*s", at > 0 ? ", " : "",
+                 cold->name_bytes, cold->text);
+}
+
+static void count(struct sl_census *c, const struct sl_engine *engine,
+                  const struct sl_setup_note *own)
+{
+    struct sl_view_range range;
+    struct sl_view_item item;
+    uint64_t up = sl_engine_tag_changes(engine);
+    c->overdue[0] = '\0';
+    memset(c->by_status, 0, sizeof(c->by_status));
+    memset(&c->setup, 0, sizeof(c->setup));
+    sl_view_range_begin(&range, sl_engine_view(engine), 0, UINT64_MAX);
+    while (sl_view_range_next(&range, &item)) {
+        const enum sl_member_status status = sl_census_status(engine, &item);
+        const struct sl_identity identity = sl_cold_identity(item.cold);
+        c->by_status[status]++;
+        if (status == SL_STATUS_PENDING && sl_engine_is_overdue(engine, item.slot))
+            name_overdue(c, item.cold);
+        if (sl_word_is_live(item.word))
+            sl_setup_watch_compare(&c->setup, own, &identity);
+        if (status > SL_STATUS_SUSPECT)
+            continue;
+        const struct sl_endpoint second = sl_cold_second(item.cold);
+        up +=
+            mix_endpoint(mix_endpoint(mix_endpoint(item.id, &identity.v4), &identity.v6), &second);
+    }
+    c->has_changed |= up != c->up;
+    c->up = up;
+}
+
+void sl_census_take(struct sl_census *c, struct sl_runtime *runtime)
+{
+    const struct sl_engine *engine = runtime->loop.engine;
+    const uint64_t generation = sl_engine_generation(engine);
+    const uint64_t now_ns = sl_clock_now(&runtime->clock);
+    if (now_ns < c->due_ns || (c->due_ns != 0 && generation == c->generation))
+        return;
+    c->generation = generation;
+    urcu_qsbr_thread_online();
+    count(c, engine, &runtime->setup);
+    urcu_qsbr_thread_offline();
+    c->due_ns = now_ns + 1 + sl_clock_rest_ns(sl_clock_now(&runtime->clock) - now_ns);
+}
+
+/* ---- the event ---- */
+
+struct notice {
+    struct sl_engine_host *host;
+    uint64_t self_id;
+    uint32_t up_count;
+    uint32_t reserved;
+};
+
+static int notify(struct sl_engine *engine, uint64_t now_ns, const void *arguments, uint32_t bytes)
+{
+    const struct notice *notice = arguments;
+    char text[SL_NAME_BYTES_MAX];
+    const int text_bytes = snprintf(text, sizeof(text), "%u %s up", notice->up_count,
+                                    notice->up_count == 1 ? "member is" : "members are");
+    const struct sl_event event = {.type = SL_EVENT_TRAFFIC,
+                                   .id = notice->self_id,
+                                   .user = {.name = text, .name_bytes = (uint8_t)text_bytes}};
+    (void)engine;
+    (void)now_ns;
+    (void)bytes;
+    sl_engine_host_notify(notice->host, &event);
+    return 0;
+}
+
+void sl_census_poll(struct sl_census *c, struct sl_runtime *runtime, sl_census_submit_fn submit,
+                    void *context)
+{
+    const struct sl_engine *engine = runtime->loop.engine;
+    const uint64_t now_ns = sl_clock_now(&runtime->clock);
+    const uint64_t phase = __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED);
+    const uint32_t link_ups = __atomic_load_n(&runtime->loop.watch.link_ups, __ATOMIC_RELAXED);
+    sl_census_take(c, runtime);
+    /* While a node joins it finds one member after the other. */
+    if (phase != SL_PHASE_MEMBER)
+        return;
+    const struct notice notice = {&runtime->host, sl_engine_self_id(engine),
+                                  c->by_status[SL_STATUS_ALIVE] + c->by_status[SL_STATUS_SUSPECT],
+                                  0};
+    const struct sl_command command = {
+        .run = notify, .arguments = &notice, .bytes = sizeof(notice)};
+    if ((!c->has_changed && link_ups == c->link_ups) || now_ns < c->event_ns ||
+        submit(context, &command) != 0)
+        return;
+    c->has_changed = false;
+    c->link_ups = link_ups;
+    c->event_ns = now_ns + SL_CENSUS_EVENT_NS;
+}

@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/monitor/inspection_private.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <urcu/urcu-qsbr.h>
+
+#include "lib/api/service.h"
+#include "lib/api/tags.h"
+#include "lib/base/metrics.h"
+#include "lib/gossip/detect/indirect.h"
+#include "ports/control/times.h"
+#include "ports/os/clocks.h"
+
+#define BRIDGE_EVERY_NS 1000000000ull
+
+static void copy_text(char *out, size_t out_bytes, const char *text, size_t bytes)
+{
+    if (bytes >= out_bytes)
+        bytes = out_bytes - 1;
+    memcpy(out, text, bytes);
+    out[bytes] = '\0';
+}
+
+static bool has_both(const struct sl_identity *identity)
+{
+    return sl_endpoint_is_set(&identity->v4) && sl_endpoint_is_set(&identity->v6);
+}
+
+/* Whether a live member has addresses of both families. Searches at most once a second, because it
+ * may have to read all of a large table. */
+static bool has_bridge(struct sl_inspection *n)
+{
+    struct sl_view_range range;
+    struct sl_view_item item;
+    uint64_t now_ns = sl_clock_now(&n->runtime->clock);
+    if (now_ns < n->bridge_due_ns)
+        return n->has_bridge;
+    n->bridge_due_ns = now_ns + BRIDGE_EVERY_NS;
+    n->has_bridge = false;
+    sl_view_range_begin(&range, sl_engine_view(n->runtime->loop.engine), 0, UINT64_MAX);
+    while (!n->has_bridge && sl_view_range_next(&range, &item)) {
+        struct sl_identity identity = sl_cold_identity(item.cold);
+        n->has_bridge = sl_word_is_live(item.word) && has_both(&identity);
+    }
+    return n->has_bridge;
+}
+
+/* A live member that has no address family in common with this node. */
+static bool is_of_other_family(const struct sl_inspection *n, const struct sl_member_info *m)
+{
+    const struct sl_config *c = n->config;
+    bool shares = (sl_endpoint_is_set(&c->v4) && sl_endpoint_is_set(&m->v4)) ||
+                  (sl_endpoint_is_set(&c->v6) && sl_endpoint_is_set(&m->v6)) ||
+                  m->paths[1] != SL_PATH_NONE;
+    return !m->self && !shares && sl_word_is_live(m->word);
+}
+
+/* The engine judges a path only while the member answers in the other one. A member that only
+ * helpers reach answers in neither. */
+static void paths_fill(const struct sl_engine *engine, struct sl_member_info *m)
+{
+    const bool is_out_of_reach = !m->up && sl_indirect_is_needed(engine, m->id);
+    for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
+        const enum sl_path_state state = sl_engine_path(engine, m->id, plane);
+        m->paths[plane] =
+            (uint8_t)(is_out_of_reach && state != SL_PATH_NONE ? SL_PATH_DOWN : state);
+    }
+}
+
+/* The thread must be RCU-online. */
+static void version_fill(struct sl_member_info *m, const struct sl_identity *identity)
+{
+    const struct sl_setup_note note = sl_identity_setup_note(identity);
+    const uint8_t *v = note.version;
+    if ((v[0] | v[1] | v[2]) != 0)
+        snprintf(m->version, sizeof(m->version), "%u.%u.%u", v[0], v[1], v[2]);
+}
+
+static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
+                        const struct sl_view_item *item)
+{
+    const struct sl_engine *engine = n->runtime->loop.engine;
+    struct sl_identity identity = sl_cold_identity(item->cold);
+    memset(m, 0, sizeof(*m));
+    m->id = item->id;
+    m->word = item->word;
+    m->v4 = identity.v4;
+    m->v6 = identity.v6;
+    m->second = sl_cold_second(item->cold);
+    m->self = item->id == sl_engine_self_id(engine);
+    copy_text(m->name, sizeof(m->name), identity.name, identity.name_bytes);
+    version_fill(m, &identity);
+    m->tags_are_cut =
+        !sl_tags_read(sl_engine_soft(engine), m->id, sl_clock_now(&n->runtime->clock), m->tags);
+    if (identity.zone_bytes > 0)
+        copy_text(m->zone, sizeof(m->zone), identity.zone, identity.zone_bytes);
+    else
+        copy_text(m->zone, sizeof(m->zone), "default", 7);
+    m->status = (uint8_t)sl_census_status(engine, item);
+    m->up = m->status <= SL_STATUS_SUSPECT && sl_engine_member_is_up(engine, m->id);
+    paths_fill(engine, m);
+    /* A member of the other family can be probed only through a member that has both families. */
+    m->indirect = (is_of_other_family(n, m) && has_bridge(n)) ||
+                  (sl_word_is_live(m->word) && sl_indirect_is_needed(engine, m->id));
+    m->revoked = m->status == SL_STATUS_REVOKED;
+    m->service = (uint8_t)sl_service_of(engine, m->id);
+    m->refused = sl_engine_refused(engine, m->id);
+}
+
+static int node_members(void *context, uint64_t after_id, struct sl_member_info *out,
+                        uint32_t count)
+{
+    struct sl_inspection *n = context;
+    const struct sl_engine *engine = n->runtime->loop.engine;
+    struct sl_view_range range;
+    struct sl_view_item item;
+    uint32_t found = 0;
+    if (after_id == UINT64_MAX)
+        return 0;
+    urcu_qsbr_thread_online();
+    sl_view_range_begin(&range, sl_engine_view(engine), after_id + 1, UINT64_MAX);
+    while (found < count && sl_view_range_next(&range, &item))
+        member_fill(n, &out[found++], &item);
+    urcu_qsbr_thread_offline();
+    sl_feed_accusers(n->runtime->feed, out, found);
+    return (int)found;
+}
+
+static void self_fill(struct sl_inspection *n, struct sl_member_info *self)
+{
+    const struct sl_engine *engine = n->runtime->loop.engine;
+    struct sl_view_item item = {.id = sl_engine_self_id(engine)};
+    urcu_qsbr_thread_online();
+    item.slot = sl_view_find(sl_engine_view(engine), item.id, &item.word);
+    if (item.slot != SL_SLOT_NONE)
+        item.cold = sl_view_cold(sl_engine_view(engine), item.slot);
+    if (item.cold != NULL)
+        member_fill(n, self, &item);
+    urcu_qsbr_thread_offline();
+}
+
+void sl_inspection_info(struct sl_inspection *n, struct sl_node_info *info)
+{
+    const struct sl_engine *engine = n->runtime->loop.engine;
+    const struct sl_view_summary *summary = sl_view_summary(sl_engine_view(engine));
+    memset(info, 0, sizeof(*info));
+    self_fill(n, &info->self);
+    sl_census_take(&n->census, n->runtime);
+    memcpy(info->members_by_status, n->census.by_status, sizeof(info->members_by_status));
+    copy_text(info->cluster, sizeof(info->cluster), n->config->cluster_name,
+              strlen(n->config->cluster_name));
+    copy_text(info->version, sizeof(info->version), SL_VERSION, strlen(SL_VERSION));
+    info->uptime_ns = sl_time_ns(CLOCK_MONOTONIC) - n->started_ns;
+    info->phase = (uint32_t)__atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED);
+    info->max_members = n->config->max_members;
+    info->trouble_count = n->troubles->count;
+    for (uint32_t i = 0; i < n->troubles->count; i++)
+        info->troubles[i] = n->troubles->list[i].shown;
+    info->last_event = sl_broadcast_sequence(n->runtime->feed);
+    info->view_hash = __atomic_load_n(&summary->view_hash, __ATOMIC_RELAXED);
+}
+
+static void add_histogram(const struct sl_runtime *r, enum sl_node_histogram which,
+                          struct sl_histogram *into)
+{
+    const struct sl_histogram *engines = sl_metrics_histogram(r->loop.engine, which);
+    if (engines != NULL)
+        sl_histogram_merge(into, engines);
+    for (unsigned i = 0; which == SL_HISTOGRAM_PACKET_LATENCY && i < r->worker_count; i++)
+        sl_histogram_merge(into, r->workers[i]->latency_ns);
+}
+
+static void node_histogram(void *context, enum sl_node_histogram which, struct sl_histogram *into)
+{
+    add_histogram(((const struct sl_inspection *)context)->runtime, which, into);
+}
+
+void sl_inspection_stats(const struct sl_inspection *n, struct sl_node_stats *stats)
+{
+    const struct sl_runtime *r = n->runtime;
+    sl_metrics_read(r->loop.engine, stats);
+    stats->time_ns = sl_clock_now(&r->clock);
+    for (unsigned i = 0; i < r->worker_count; i++) {
+        sl_metrics_add(&stats->counters, &r->workers[i]->counters, sizeof(stats->counters));
+        sl_metrics_add(&stats->workers[i], &r->workers[i]->load, sizeof(stats->workers[i]));
+    }
+    stats->worker_count = r->worker_count;
+    struct sl_histogram *latency_ns = sl_times_histogram();
+    if (latency_ns != NULL) {
+        add_histogram(r, SL_HISTOGRAM_PACKET_LATENCY, latency_ns);
+        stats->times[SL_HISTOGRAM_PACKET_LATENCY] = sl_metrics_times(latency_ns);
+    }
+    free(latency_ns);
+    for (uint32_t i = 0; i < r->host.port_count; i++)
+        stats->counters.drops[SL_DROP_NEIGHBOUR_UNRESOLVED] +=
+            sl_neighbours_unanswered(r->host.ports[i].neighbours);
+}
+
+static int node_refused(void *context, enum sl_drop reason, struct sl_endpoint *from,
+                        uint16_t *key_id)
+{
+    const struct sl_inspection *n = context;
+    int found = 0;
+    for (unsigned i = 0; i < n->runtime->worker_count; i++)
+        found |= sl_refused_take(&n->runtime->workers[i]->lane.refused[reason], from, key_id);
+    return found;
+}
+
+static int node_event(void *context, struct sl_event_cursor *cursor, struct sl_node_event *out)
+{
+    struct sl_inspection *n = context;
+    const char *self_name = n->config->name;
+    if (!sl_feed_next(n->runtime->feed, cursor, out))
+        return 0;
+    if (out->id == sl_engine_self_id(n->runtime->loop.engine) && out->name[0] == '\0')
+        copy_text(out->name, sizeof(out->name), self_name, strlen(self_name));
+    return 1;
+}
+
+struct sl_node_access sl_inspection_access(struct sl_inspection *inspection)
+{
+    return (struct sl_node_access){
+        .context = inspection,
+        .histogram = node_histogram,
+        .refused = node_refused,
+        .members = node_members,
+        .event = node_event,
+        .get = sl_inspection_get,
+        .state = sl_inspection_state,
+        .aggregate = sl_inspection_aggregate,
+        .watch = sl_inspection_watch,
+        .watched = sl_inspection_watched,
+        .unwatch = sl_inspection_unwatch,
+        .neighbours = sl_inspection_neighbours,
+        .capture = sl_inspection_capture,
+        .captured = sl_inspection_captured,
+        .capture_end = sl_inspection_capture_end,
+    };
+}

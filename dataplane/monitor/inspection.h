@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* What ports may ask of any runtime (lib/api/node_access.h), whether starlingd or another program
+ * has it. Control thread, registered with RCU and online only during a call. */
+#include "dataplane/monitor/census.h"
+#include "dataplane/monitor/troubles.h"
+#include "lib/api/node_access.h"
+
+__BEGIN_DECLS
+
+struct sl_inspection {
+    struct sl_runtime *runtime;
+    const struct sl_config *config;
+    const struct sl_troubles *troubles;
+    uint64_t started_ns; /* CLOCK_MONOTONIC */
+    bool shares_port;    /* most packets of the port are another program's */
+    struct sl_census census;
+    /* Internal: whether a live member has addresses of both families, and when to look again. */
+    bool has_bridge;
+    uint64_t bridge_due_ns;
+};
+
+/* Sets the functions for members, events, soft state, fast neighbours and captures. Their context
+ * is `inspection`, so an owner that adds functions makes it the first field of its own struct. */
+struct sl_node_access sl_inspection_access(struct sl_inspection *inspection);
+
+/* Both fill in all except what concerns the port, the profile, keys and a revocation. */
+void sl_inspection_info(struct sl_inspection *inspection, struct sl_node_info *info);
+void sl_inspection_stats(const struct sl_inspection *inspection, struct sl_node_stats *stats);
+
+/* Implements `keys` of struct sl_node_access. sealing: NULL: frames are in the
+ * clear. */
+void sl_inspection_keys(const struct sl_inspection *inspection, const struct sl_seal_node *sealing,
+                        struct sl_node_keys *out);
+
+/* Describes a BFD session that is judged by packets, and that the node's own options name. */
+struct sl_node_bfd sl_inspection_bfd(const struct sl_bfd_config *config,
+                                     const struct sl_bfd_report *report, uint64_t now_ns);
+
+__END_DECLS

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Explains why a node does not join: each seed that does not help is a trouble with its reason. A
+ * seed whose name does not resolve is a trouble at any time. Control thread. */
+#include "dataplane/monitor/troubles.h"
+#include "lib/api/config.h"
+#include "lib/api/engine.h"
+#include "ports/dns/resolver.h"
+
+__BEGIN_DECLS
+
+/* After this time, even a slow seed has answered. */
+#define SL_SEED_WATCH_PATIENCE_NS 3000000000ull
+
+struct sl_seed_watch {
+    const struct sl_options *options;
+    uint64_t joining_since_ns; /* 0: not joining */
+    /* The caller sets this if the node knows no other member, live or dead. A seed then has begun
+     * a cluster by itself, but should have found the other seeds. */
+    bool has_view; /* seeds have answered, and the node waits only for tags and state */
+    bool has_met_nobody;
+    uint16_t key_id; /* the caller sets it to that of the key that seals; 0: there is none */
+};
+
+/* Call it once a second. states: the present state of each seed. */
+void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_troubles *troubles,
+                        enum sl_phase phase, const struct sl_seed_state *states, uint32_t count,
+                        uint64_t now_ns);
+
+__END_DECLS

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/monitor/service_report.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/starling/word.h"
+#include "ports/control/service_manager.h"
+#include "ports/os/character.h"
+#include "ports/os/log_event.h"
+
+#define STATUS_EVERY_NS 1000000000ull
+
+/* Keep-alives per watchdog interval: with several, a late or lost one does not end the node. */
+#define SIGNS_PER_INTERVAL 4
+
+void sl_service_report_open(struct sl_service_report *r, const struct sl_node_access *node,
+                            uint64_t now_ns)
+{
+    *r = (struct sl_service_report){.node = node,
+                                    .began_ns = now_ns,
+                                    .is_managed = sl_service_is_managed(),
+                                    .sign_every_ns = sl_service_watchdog_ns() / SIGNS_PER_INTERVAL};
+    r->sign_due_ns = now_ns + r->sign_every_ns;
+}
+
+static void write_status(char *out, size_t out_bytes, const struct sl_node_info *info)
+{
+    static const char *const phases[] = {
+        [SL_PHASE_ALONE] = "joining", [SL_PHASE_JOINING] = "joining",
+        [SL_PHASE_MEMBER] = "member", [SL_PHASE_LEAVING] = "leaving",
+        [SL_PHASE_LEFT] = "has left",
+    };
+    int used = snprintf(out, out_bytes, "cluster '%s': %s; members: %u of %u up, %u dead",
+                        info->cluster, phases[info->phase], sl_node_up_count(info),
+                        sl_node_live_count(info), info->members_by_status[SL_STATUS_DEAD]);
+    if (info->trouble_count > 0)
+        snprintf(out + used, out_bytes - (size_t)used, "; %u trouble%s: %s", info->trouble_count,
+                 info->trouble_count > 1 ? "s, the first" : "", info->troubles[0].text);
+}
+
+/* READY and the status of that moment are one message, because the manager shows both. */
+static void report_status(struct sl_service_report *r, uint64_t now_ns)
+{
+    static struct sl_node_info info; /* larger than a stack should hold */
+    char status[sizeof(r->status)], message[sizeof(status) + 32];
+    memset(&info, 0, sizeof(info));
+    if (r->node->info(r->node->context, &info) != 0)
+        return;
+    bool joins = info.phase == SL_PHASE_JOINING || info.phase == SL_PHASE_ALONE;
+    bool is_ready = r->is_ready || info.phase == SL_PHASE_MEMBER ||
+                    (joins && now_ns - r->began_ns >= SL_SERVICE_REPORT_PATIENCE_NS);
+    write_status(message, sizeof(status), &info);
+    sl_character_clean(status, sizeof(status), message);
+    if (is_ready == r->is_ready && strcmp(status, r->status) == 0)
+        return;
+    snprintf(message, sizeof(message), "%sSTATUS=%s",
+             is_ready != r->is_ready ? SL_SERVICE_READY "\n" : "", status);
+    if (!sl_service_notify(message))
+        return;
+    memcpy(r->status, status, sizeof(status));
+    r->is_ready = is_ready;
+}
+
+static void report_reload(struct sl_service_report *r)
+{
+    if (r->owes_reloading)
+        r->owes_reloading = !sl_service_notify_reloading();
+    if (r->owes_ready && !r->owes_reloading)
+        r->owes_ready = !sl_service_notify(SL_SERVICE_READY);
+}
+
+/* A core polls at least every few milliseconds, also when it has nothing to do. */
+static bool do_cores_run(struct sl_service_report *r)
+{
+    static const struct sl_log_event event = {.id = SL_LOG_ID_CORE_STANDS};
+    static struct sl_node_stats stats; /* larger than a stack should hold */
+    memset(&stats, 0, sizeof(stats));
+    bool run = r->node->stats(r->node->context, &stats) == 0;
+    for (uint32_t i = 0; run && i < stats.worker_count; i++) {
+        bool stands = stats.workers[i].polls == r->polls[i];
+        if (stands && !r->has_stood)
+            sl_log_event_line(
+                SL_LOG_ERROR, &event,
+                "worker %u has not run for %u ms: if this lasts, the service manager starts the "
+                "node anew; see the load of its CPU (workers.cpus)",
+                i, (unsigned)(r->sign_every_ns / 1000000u));
+        run = !stands;
+    }
+    for (uint32_t i = 0; i < stats.worker_count; i++)
+        r->polls[i] = stats.workers[i].polls;
+    return run;
+}
+
+void sl_service_report_poll(struct sl_service_report *r, uint64_t now_ns)
+{
+    if (!r->is_managed)
+        return;
+    report_reload(r);
+    if (!r->is_ready || now_ns >= r->status_due_ns) {
+        r->status_due_ns = now_ns + STATUS_EVERY_NS;
+        report_status(r, now_ns);
+    }
+    if (r->sign_every_ns == 0 || now_ns < r->sign_due_ns)
+        return;
+    r->sign_due_ns = now_ns + r->sign_every_ns;
+    r->has_stood = !do_cores_run(r);
+    if (!r->has_stood)
+        sl_service_notify(SL_SERVICE_ALIVE);
+}
+
+void sl_service_report_reload(struct sl_service_report *r, bool begins)
+{
+    r->owes_reloading |= begins && r->is_ready;
+    r->owes_ready = !begins && r->is_reloading;
+    r->is_reloading = begins && r->is_ready;
+    report_reload(r);
+}

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/platform/address_keeper.h"
+
+#include <stdio.h>
+
+#include "ports/os/endpoint_text.h"
+
+#define REFUSED_NS 60000000000ull /* how long a trouble shows that another process was refused */
+
+int sl_address_keeper_open(struct sl_address_keeper *k, const struct sl_options *o)
+{
+    uint16_t port = (uint16_t)o->udp_port;
+    *k = (struct sl_address_keeper){.locks = {{-1}, {-1}}, .whole = {-1}};
+    if (o->v4.set)
+        k->addresses[0] = sl_endpoint_v4(o->v4.address, port);
+    if (o->v6.set)
+        k->addresses[1] = sl_endpoint_v6(o->v6.address, port);
+    int rc = sl_address_lock_take_whole(&k->whole, &o->port);
+    for (int i = 0; i < 2 && rc == 0; i++) {
+        if (sl_endpoint_is_set(&k->addresses[i]))
+            rc = sl_address_lock_take(&k->locks[i], &o->port, o->vlan, &k->addresses[i]);
+    }
+    if (rc != 0)
+        sl_address_keeper_close(k);
+    return rc;
+}
+
+struct refusal {
+    struct sl_engine_host *host;
+    struct sl_endpoint address;
+    char rival[32];
+};
+
+static int report_rival(struct sl_engine *engine, uint64_t now_ns, const void *arguments,
+                        uint32_t bytes)
+{
+    const struct refusal *r = arguments;
+    (void)engine;
+    (void)now_ns;
+    (void)bytes;
+    sl_engine_host_notify_rival(r->host, &r->address, r->rival);
+    return 0;
+}
+
+void sl_address_keeper_poll(struct sl_address_keeper *k, struct sl_troubles *troubles,
+                            const struct sl_node_access *node, struct sl_engine_host *host)
+{
+    (void)sl_address_lock_refused(&k->whole); /* makes room in its queue */
+    for (int i = 0; i < 2; i++) {
+        pid_t refused = sl_address_lock_refused(&k->locks[i]);
+        if (refused == 0)
+            continue;
+        /* A service manager restarts the refused process again and again: that counts as one
+         * trouble. */
+        bool is_known = sl_troubles_has(troubles, SL_TROUBLE_ADDRESS_CONFLICT);
+        if (!is_known || k->refused == 0)
+            k->refused = refused;
+        struct refusal refusal = {.host = host, .address = k->addresses[i]};
+        struct sl_command command = {
+            .run = report_rival, .arguments = &refusal, .bytes = sizeof(refusal)};
+        snprintf(refusal.rival, sizeof(refusal.rival), "process %d", (int)k->refused);
+        if (!is_known)
+            node->submit(node->context, &command);
+        sl_troubles_raise(troubles, SL_TROUBLE_ADDRESS_CONFLICT, "local", REFUSED_NS,
+                          "nothing needs to be done if it was started by mistake",
+                          "%s on this host wanted this node's address %s, or its whole "
+                          "interface, and was refused",
+                          refusal.rival, sl_endpoint_text(&k->addresses[i]).text);
+    }
+}
+
+void sl_address_keeper_close(struct sl_address_keeper *k)
+{
+    for (int i = 0; i < 2; i++)
+        sl_address_lock_release(&k->locks[i]);
+    sl_address_lock_release(&k->whole);
+}

@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/platform/eal.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <rte_eal.h>
+#include <rte_errno.h>
+#include <rte_lcore.h>
+#include <rte_log.h>
+#include <rte_memory.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "dataplane/platform/drivers.h"
+#include "dataplane/platform/huge_pages.h"
+#include "dataplane/platform/kernel_file.h"
+#include "lib/base/assert.h"
+#include "ports/os/log.h"
+
+#define ARGUMENTS_MAX  18
+#define ARGUMENT_BYTES 4096
+
+struct arguments {
+    int count;
+    char *value[ARGUMENTS_MAX + 1];
+    char text[ARGUMENTS_MAX][ARGUMENT_BYTES];
+};
+
+static void add(struct arguments *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+static void add(struct arguments *a, const char *format, ...)
+{
+    va_list list;
+    va_start(list, format);
+    vsnprintf(a->text[a->count], ARGUMENT_BYTES, format, list);
+    va_end(list);
+    a->value[a->count] = a->text[a->count];
+    a->count++;
+}
+
+/* Writes the CPUs that `set` holds and `except` does not, as "0,1,4". */
+static void list_cpus(const cpu_set_t *set, const cpu_set_t *except, char *out, size_t out_bytes)
+{
+    size_t at = 0;
+    out[0] = '\0';
+    for (unsigned cpu = 0; cpu < CPU_SETSIZE && at < out_bytes; cpu++) {
+        if (CPU_ISSET(cpu, set) && !CPU_ISSET(cpu, except))
+            at += (size_t)snprintf(out + at, out_bytes - at, at ? ",%u" : "%u", cpu);
+    }
+}
+
+int sl_eal_lcores(const struct sl_eal_config *config, char *out, size_t out_bytes)
+{
+    cpu_set_t allowed, taken;
+    char all[ARGUMENT_BYTES / 2], spare[ARGUMENT_BYTES / 2];
+    CPU_ZERO(&taken);
+    if (sched_getaffinity(0, sizeof(allowed), &allowed) != 0)
+        return -errno;
+    list_cpus(&allowed, &taken, all, sizeof(all));
+    for (uint32_t i = 0; i < config->cpu_count; i++)
+        CPU_SET(config->cpus[i], &taken);
+    list_cpus(&allowed, &taken, spare, sizeof(spare));
+    size_t at = (size_t)snprintf(out, out_bytes, "0@(%s)", spare[0] != '\0' ? spare : all);
+    for (unsigned w = 0; w < config->workers && at < out_bytes; w++) {
+        if (config->cpu_count == 0)
+            at += (size_t)snprintf(out + at, out_bytes - at, ",%u@(%s)", sl_eal_lcore(w), all);
+        else
+            at += (size_t)snprintf(out + at, out_bytes - at, ",%u@%u", sl_eal_lcore(w),
+                                   config->cpus[w % config->cpu_count]);
+    }
+    return at < out_bytes ? 0 : -ENAMETOOLONG;
+}
+
+/* Checked here, because EAL would only print its usage. */
+static int check_cpus(const struct sl_eal_config *config)
+{
+    cpu_set_t allowed, none;
+    char all[ARGUMENT_BYTES / 2];
+    CPU_ZERO(&none);
+    if (sched_getaffinity(0, sizeof(allowed), &allowed) != 0)
+        return -errno;
+    for (uint32_t i = 0; i < config->cpu_count; i++) {
+        if (CPU_ISSET(config->cpus[i], &allowed))
+            continue;
+        list_cpus(&allowed, &none, all, sizeof(all));
+        SL_LOG(SL_LOG_ERROR, "workers.cpus: this process may not use CPU %u; choose from %s",
+               config->cpus[i], all);
+        return -EINVAL;
+    }
+    return 0;
+}
+
+/* Checked here, because EAL touches all of the memory before it can report anything. */
+static int check_memory(const struct sl_eal_config *config)
+{
+    /* What the kernel can give without killing a process. */
+    uint64_t available = sl_kernel_file_number("", "/proc/meminfo", "MemAvailable:") / 1024;
+    if (config->memory_mb <= available)
+        return 0;
+    SL_LOG(
+        SL_LOG_ERROR,
+        "eal.memory_mb: %u MB are more than the %llu MB that this machine has available; lower it",
+        config->memory_mb, (unsigned long long)available);
+    return -ENOMEM;
+}
+
+/* Set in the environment if DPDK found fewer huge pages than this process had seen. */
+#define HUGE_WERE_TAKEN "STARLINGD_HUGE_PAGES_WERE_TAKEN"
+
+/* 1 with huge pages, 0 without, or -errno after logging. */
+static int choose_pages(const struct sl_eal_config *config)
+{
+    if (config->huge == SL_HUGE_NO)
+        return check_memory(config);
+    bool were_taken = config->huge == SL_HUGE_AUTO && getenv(HUGE_WERE_TAKEN) != NULL;
+    if (!were_taken && sl_huge_pages_are_free(config->memory_mb))
+        return 1;
+    if (config->huge == SL_HUGE_AUTO && check_memory(config) != 0)
+        return -ENOMEM;
+    if (config->huge == SL_HUGE_AUTO) {
+        SL_LOG(SL_LOG_NOTICE, "no %u MB of free huge pages: packet memory is in ordinary pages",
+               config->memory_mb);
+        return 0;
+    }
+    SL_LOG(SL_LOG_ERROR,
+           "huge pages: %u MB are not free; reserve them (`starling doctor` says how), lower "
+           "eal.memory_mb or set eal.huge = auto",
+           config->memory_mb);
+    return -ENOMEM;
+}
+
+static int add_ports(struct arguments *a, const struct sl_eal_config *config)
+{
+    char value[ARGUMENT_BYTES - 16];
+    bool has_pci = false;
+    for (uint32_t i = 0; config->specs[i] != NULL; i++) {
+        if (config->is_missing[i])
+            continue;
+        has_pci |= config->specs[i]->kind == SL_PORT_PCI;
+        int rc = sl_port_spec_eal_argument(config->specs[i], config->workers, value, sizeof(value));
+        if (rc != 0)
+            return rc;
+        if (value[0] != '\0')
+            add(a, "%s", value);
+    }
+    if (!has_pci)
+        add(a, "--no-pci");
+    return 0;
+}
+
+static int build(struct arguments *a, const struct sl_eal_config *config, bool huge)
+{
+    char value[ARGUMENT_BYTES - 16];
+    a->count = 0;
+    add(a, "starlingd");
+    int rc = sl_eal_lcores(config, value, sizeof(value));
+    if (rc != 0)
+        return rc;
+    add(a, "--lcores=%s", value);
+    add(a, "--main-lcore=0");
+    add(a, "-m");
+    add(a, "%u", config->memory_mb);
+    add(a, "--file-prefix=starling-%d", (int)getpid());
+    if (!config->telemetry)
+        add(a, "--no-telemetry");
+    add(a, "--log-level=error");
+    if (huge) {
+        add(a, "--in-memory");
+    } else {
+        add(a, "--no-huge");
+        add(a, "--no-shconf");
+    }
+    rc = add_ports(a, config);
+    a->value[a->count] = NULL;
+    return rc;
+}
+
+static int prepare(struct arguments *a, const struct sl_eal_config *config, bool *huge)
+{
+    int rc = check_cpus(config);
+    if (rc != 0)
+        return rc;
+    rc = choose_pages(config);
+    *huge = rc == 1;
+    return rc < 0 ? rc : build(a, config, *huge);
+}
+
+/* The first line that EAL and drivers logged is the cause, the others are consequences. A driver
+ * may fail without EAL failing: then the port will not be found, and this line says why. */
+static void log_outcome(int rc, char *lines)
+{
+    lines[strcspn(lines, "\n")] = '\0';
+    if (rc != 0)
+        SL_LOG(SL_LOG_ERROR, "DPDK did not start (%s): %s", rte_strerror(-rc),
+               lines[0] != '\0' ? lines : "no reason given; run as root, or see eal.memory_mb");
+    else if (lines[0] != '\0')
+        SL_LOG(SL_LOG_WARNING, "DPDK: %s", lines);
+}
+
+/* EAL makes this directory even in the modes used here, which put nothing in it. It is removed at
+ * once, so that a later SIGKILL leaves nothing behind. */
+static void remove_runtime_directory(void)
+{
+    const char *path = rte_eal_get_runtime_dir();
+    if (path != NULL && path[0] != '\0')
+        rmdir(path);
+}
+
+/* stderr is silent meanwhile, because EAL writes fatal errors there again, past its log. */
+static int initialise(struct arguments *a, FILE *log)
+{
+    int quiet = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    int standard_error = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+    rte_log_set_global_level(RTE_LOG_ERR);
+    rte_openlog_stream(log);
+    dup2(quiet, STDERR_FILENO);
+    int rc = rte_eal_init(a->count, a->value) < 0 ? -(rte_errno != 0 ? rte_errno : EIO) : 0;
+    dup2(standard_error, STDERR_FILENO);
+    rte_openlog_stream(NULL);
+    close(standard_error);
+    close(quiet);
+    return rc;
+}
+
+int sl_eal_start(const struct sl_eal_config *config)
+{
+    struct arguments *a = calloc(1, sizeof(*a));
+    char *lines = NULL;
+    size_t lines_bytes = 0;
+    FILE *capture = open_memstream(&lines, &lines_bytes);
+    SL_ASSERT(a != NULL && capture != NULL);
+    /* libxdp would pin its dispatcher in /sys/fs/bpf, where a sandboxed node cannot remove it. */
+    setenv("LIBXDP_SKIP_DISPATCHER", "1", 0);
+    bool huge = false;
+    int rc = prepare(a, config, &huge);
+    if (rc == 0) {
+        sl_drivers_limit(config->specs);
+        rc = initialise(a, capture);
+        sl_drivers_limit(NULL);
+        fflush(capture);
+        remove_runtime_directory();
+        if (rc != 0 && huge && config->huge == SL_HUGE_AUTO) {
+            rc = setenv(HUGE_WERE_TAKEN, "1", 1) == 0 ? -EAGAIN : -ENOMEM;
+        } else {
+            log_outcome(rc, lines);
+            rc = rc == -EAGAIN ? -EIO : rc; /* or the node would start again without end */
+        }
+    }
+    fclose(capture);
+    free(lines);
+    free(a);
+    return rc;
+}
+
+void sl_eal_stop(void)
+{
+    rte_eal_cleanup();
+}

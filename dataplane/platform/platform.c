@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/platform/platform.h"
+
+#include <errno.h>
+#include <rte_common.h>
+#include <rte_errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "dataplane/datapath/lcore.h"
+#include "dataplane/datapath/packet_pool.h"
+#include "dataplane/datapath/runtime.h"
+#include "dataplane/platform/eal.h"
+#include "dataplane/platform/platform_check.h"
+#include "lib/base/assert.h"
+#include "ports/device/memif_socket.h"
+#include "ports/net/nd.h"
+#include "ports/os/log.h"
+#include "ports/os/opener.h"
+#include "ports/os/socket_file.h"
+
+/* Per queue: both descriptor rings of 1,024, bursts under way, one and a half caches, and the
+ * packets that wait for the engine or for a neighbour. The kernel's sockets have buffers of their
+ * own. */
+static unsigned packets_per_queue(const struct sl_options *o)
+{
+    return o->port.kind == SL_PORT_UDP ? 1023 : 4095;
+}
+
+static int platform_check_memory(const struct sl_platform *all, uint32_t count)
+{
+    const struct sl_options *o = all->options;
+    unsigned packets = 0, room = 0;
+    for (const struct sl_platform *s = all; s < all + count; s++) {
+        packets += s->workers * packets_per_queue(s->options);
+        room = RTE_MAX(room, sl_port_spec_room(&s->options->port));
+    }
+    uint32_t needed_mb = sl_runtime_memory_mb(&o->config, all->workers, packets, room);
+    if (needed_mb <= o->memory_mb)
+        return 0;
+    char where[SL_OPTIONS_WHY];
+    sl_options_where(o, "eal", "memory_mb", where, sizeof(where));
+    SL_LOG(SL_LOG_ERROR,
+           "%s: %u MB are too few for %u members and %u queues of packets of %u bytes; set "
+           "memory_mb = %u or more",
+           where, o->memory_mb, o->config.max_members, count * all->workers, o->port.packet_bytes,
+           needed_mb);
+    return -ENOMEM;
+}
+
+/* One of two ports may be missing: it is lost from the start. */
+static int platform_eal(struct sl_platform *all, uint32_t count)
+{
+    const struct sl_options *o = all->options;
+    struct sl_eal_config eal = {
+        .workers = all->workers,
+        .huge = (enum sl_huge)o->huge,
+        .memory_mb = o->memory_mb,
+        .cpus = o->cpus,
+        .cpu_count = o->cpu_count,
+        .telemetry = o->telemetry != 0,
+    };
+    for (uint32_t i = 0; i < count; i++) {
+        const int rc = sl_platform_check(all[i].options);
+        if (rc != 0 && rc != -EAGAIN)
+            return rc;
+        eal.specs[i] = &all[i].options->port;
+        eal.is_missing[i] = all[i].port.is_lost = rc != 0;
+    }
+    return eal.is_missing[0] && eal.is_missing[1] ? -ENODEV : sl_eal_start(&eal);
+}
+
+static bool is_first_with(const struct sl_platform *s, unsigned worker)
+{
+    for (unsigned i = 0; i < worker; i++)
+        if (s->packets[i] == s->packets[worker])
+            return false;
+    return true;
+}
+
+static void platform_free_pools(struct sl_platform *s)
+{
+    for (unsigned i = s->workers; i-- > 0;)
+        if (is_first_with(s, i))
+            rte_mempool_free(s->packets[i]);
+}
+
+/* Creates one pool for all workers on a NUMA node, because one worker may free what another
+ * received. */
+static int platform_pool(struct sl_platform *s, const struct sl_options *o, const int *sockets,
+                         unsigned worker)
+{
+    char name[RTE_MEMPOOL_NAMESIZE];
+    unsigned sharing = 0;
+    for (unsigned i = s->workers; i-- > worker;)
+        sharing += sockets[i] == sockets[worker];
+    snprintf(name, sizeof(name), "packets%u", o->plane * SL_WORKERS_MAX + worker);
+    struct rte_mempool *pool = sl_packet_pool_create(name, sharing * packets_per_queue(o),
+                                                     sl_port_spec_room(&o->port), sockets[worker]);
+    for (unsigned i = worker; i < s->workers; i++)
+        if (sockets[i] == sockets[worker])
+            s->packets[i] = pool;
+    return pool != NULL ? 0 : -ENOMEM;
+}
+
+static int platform_pools(struct sl_platform *s, const struct sl_options *o)
+{
+    int sockets[SL_WORKERS_MAX], rc = 0;
+    for (unsigned i = 0; i < s->workers; i++)
+        sockets[i] = sl_lcore_socket(sl_eal_lcore(i));
+    for (unsigned i = 0; i < s->workers && rc == 0; i++)
+        if (s->packets[i] == NULL)
+            rc = platform_pool(s, o, sockets, i);
+    if (rc != 0) {
+        SL_LOG(SL_LOG_ERROR, "packet pool: %s; raise eal.memory_mb", rte_strerror(rte_errno));
+        platform_free_pools(s);
+    }
+    return rc;
+}
+
+static struct sl_port_config platform_port_config(const struct sl_platform *s,
+                                                  const struct sl_options *o)
+{
+    struct sl_port_config config = {
+        .spec = o->port,
+        .queues = (uint16_t)s->workers,
+        .mtu = (uint16_t)o->mtu,
+        .udp_port = (uint16_t)o->udp_port,
+        .spare_ports = (uint16_t)o->spare_ports,
+    };
+    memcpy(config.pool, s->packets, sizeof(config.pool));
+    memcpy(config.v4.ip, o->v4.address, sizeof(config.v4.ip));
+    memcpy(config.v6.ip, o->v6.address, sizeof(config.v6.ip));
+    config.v4.set = o->v4.set;
+    config.v6.set = o->v6.set;
+    config.dscp = (uint8_t)o->dscp;
+    return config;
+}
+
+static struct sl_net_family family(const struct sl_options_family *from)
+{
+    struct sl_net_family to = {
+        .prefix_bits = from->prefix_bits, .set = from->set, .has_gateway = from->has_gateway};
+    memcpy(to.address, from->address, sizeof(to.address));
+    memcpy(to.gateway, from->gateway, sizeof(to.gateway));
+    return to;
+}
+
+static void platform_net(struct sl_platform *s, const struct sl_options *o)
+{
+    s->net = (struct sl_net){
+        .mac = s->port.mac,
+        .v4 = family(&o->v4),
+        .v6 = family(&o->v6),
+        .vlan_id = (uint16_t)o->vlan,
+        .dscp = (uint8_t)o->dscp,
+        .hop_limit = 64,
+        .udp_port = (uint16_t)o->udp_port,
+        .udp_ports = (uint16_t)RTE_MAX(s->port.spread.known ? s->port.spread.ports : 0u,
+                                       s->workers + o->spare_ports),
+        .spare_ports = (uint8_t)o->spare_ports,
+        .spread = s->port.spread.known ? &s->port.spread : NULL,
+        .mtu = s->port.mtu,
+        .rx_checksum = s->port.rx_checksum,
+        .tx_checksum_ipv4 = s->port.tx_checksum_ipv4,
+        .tx_checksum_udp = s->port.tx_checksum_udp,
+    };
+    if (o->port.is_shared) /* the kernel has the link-local address */
+        memcpy(s->net.link_local, s->net.v6.address, sizeof(s->net.link_local));
+    else
+        sl_nd_link_local(s->net.link_local, &s->port.mac);
+    if (o->port.kind == SL_PORT_UDP) { /* the kernel routes packets and computes checksums */
+        s->net.shares_address = true;
+        s->net.v4.prefix_bits = s->net.v6.prefix_bits = 0;
+        s->net.rx_checksum = s->net.tx_checksum_ipv4 = s->net.tx_checksum_udp = true;
+    }
+}
+
+/* The device's MTU is known only now, if the operator set none. */
+static int platform_check_mtu(const struct sl_platform *s, const struct sl_options *o)
+{
+    uint32_t headers = o->v6.set ? 48 : 28;
+    if (o->config.frame_bytes + headers <= s->port.mtu)
+        return 0;
+    SL_LOG(SL_LOG_ERROR,
+           "port %s: MTU %u is too small for frames of %u bytes; set frame_bytes = %u",
+           o->port.text, s->port.mtu, o->config.frame_bytes, s->port.mtu - headers);
+    return -EMSGSIZE;
+}
+
+/* Afterwards all packets are in the pools again, except with AF_XDP, which is never opened again.
+ */
+static void platform_close_port(struct sl_platform *s)
+{
+    /* The sandboxed driver cannot remove the file, and crashes if a client connects after the
+     * close. */
+    if (s->port.is_open && sl_memif_is_server(&s->options->port))
+        (void)sl_opener_run(sl_socket_file_remove, s->options->port.device, NULL);
+    sl_port_close(&s->port);
+    for (unsigned i = 0; i < s->workers && !s->port.keeps_mbufs; i++)
+        SL_ASSERT(rte_mempool_in_use_count(s->packets[i]) == 0);
+}
+
+static void platform_release(struct sl_platform *s)
+{
+    platform_close_port(s);
+    platform_free_pools(s);
+}
+
+int sl_platform_reopen(struct sl_platform *s, uint64_t missed)
+{
+    const struct sl_options *o = s->options;
+    struct sl_port_config config = platform_port_config(s, o);
+    platform_close_port(s);
+    int rc = o->port.kind == SL_PORT_UDP ? 0 : sl_port_replug(&config);
+    if (rc == 0)
+        rc = sl_port_open(&s->port, &config);
+    if (rc == 0)
+        rc = platform_check_mtu(s, o);
+    if (rc != 0)
+        return rc;
+    s->port.missed_earlier = missed;
+    platform_net(s, o);
+    return 0;
+}
+
+/* After an error nothing is left. */
+static int platform_port(struct sl_platform *s)
+{
+    const struct sl_options *o = s->options;
+    int rc = platform_pools(s, o);
+    if (rc != 0)
+        return rc;
+    const struct sl_port_config config = platform_port_config(s, o);
+    if (!s->port.is_lost)
+        rc = sl_port_open(&s->port, &config);
+    if (rc != 0) {
+        platform_free_pools(s);
+        return rc;
+    }
+    rc = s->port.is_open ? platform_check_mtu(s, o) : 0;
+    if (rc != 0)
+        platform_release(s);
+    else
+        platform_net(s, o);
+    return rc;
+}
+
+int sl_platform_open(struct sl_platform *all, struct sl_options *const *options, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        all[i] = (struct sl_platform){.options = options[i], .workers = options[i]->workers + 1};
+    int rc = platform_check_memory(all, count);
+    if (rc == 0)
+        rc = platform_eal(all, count);
+    for (uint32_t i = 0; i < count && rc == 0; i++) {
+        rc = platform_port(&all[i]);
+        if (rc != 0)
+            sl_platform_close(all, i);
+    }
+    return rc;
+}
+
+void sl_platform_close(struct sl_platform *all, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        platform_release(&all[i]);
+    sl_eal_stop();
+}

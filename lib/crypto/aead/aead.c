@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/crypto/aead/aead.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "lib/base/assert.h"
+#include "lib/crypto/aead/libraries.h"
+
+#define LIBRARIES_MAX 2
+
+/* Room for intel-ipsec-mb's manager; that of 1.3 takes 196 KB. */
+#define MANAGER_BYTES (256u << 10)
+
+/* ---- known answers ---- */
+
+/* Key, head, text and nonce of the tests below: bytes that count up from these values. */
+#define KEY_FROM   0x80
+#define HEAD_FROM  0x20
+#define TEXT_FROM  0x40
+#define NONCE_FROM 0x07
+#define HEAD_BYTES 72
+#define TEXT_BYTES 100 /* no whole number of blocks */
+
+struct suite {
+    const char *name;
+    uint32_t key_bytes;
+    uint8_t tag[SL_AEAD_TAG_BYTES]; /* the expected tag of that text; from OpenSSL */
+    const struct sl_aead_library *libraries[LIBRARIES_MAX]; /* the quickest first */
+};
+
+#ifdef SL_IPSEC_MB
+#include <intel-ipsec-mb.h>
+#define FIRST(library) library,
+#else
+#define FIRST(library)
+#endif
+
+static const struct suite suites[SL_SUITE_COUNT] = {
+    [SL_SUITE_AES_128_GCM] = {"AES-128-GCM",
+                              16,
+                              {0x84, 0x86, 0xdc, 0x27, 0x2a, 0xac, 0xbf, 0xf0, 0xa0, 0x9c, 0x73,
+                               0x6e, 0x36, 0xa1, 0x18, 0xdd},
+                              {FIRST(&sl_ipsec_mb_aes_128_gcm) & sl_nettle_aes_128_gcm}},
+    [SL_SUITE_AES_256_GCM] = {"AES-256-GCM",
+                              32,
+                              {0x19, 0x84, 0x72, 0x6d, 0xb0, 0x4a, 0xb3, 0x9e, 0xc2, 0xec, 0x38,
+                               0x14, 0x0f, 0xb8, 0x31, 0x61},
+                              {FIRST(&sl_ipsec_mb_aes_256_gcm) & sl_nettle_aes_256_gcm}},
+    [SL_SUITE_CHACHA20_POLY1305] = {"ChaCha20-Poly1305",
+                                    32,
+                                    {0xa0, 0x59, 0x26, 0x18, 0x8d, 0x31, 0xea, 0x77, 0x53, 0x17,
+                                     0xec, 0xaa, 0x85, 0x58, 0xc5, 0xf3},
+                                    {&sl_nettle_chacha20_poly1305}},
+};
+
+static void count_up(uint8_t *out, uint32_t bytes, uint8_t from)
+{
+    for (uint32_t i = 0; i < bytes; i++)
+        out[i] = (uint8_t)(from + i);
+}
+
+/* Seals the known text, opens it again, and refuses it with another tag. */
+static bool passes_test(const struct sl_aead *aead, const struct suite *suite)
+{
+    _Alignas(64) uint8_t key[SL_AEAD_PREPARED_BYTES_MAX];
+    uint8_t raw[SL_AEAD_KEY_BYTES_MAX], nonce[SL_AEAD_NONCE_BYTES], head[HEAD_BYTES];
+    uint8_t text[TEXT_BYTES], expected[TEXT_BYTES], tag[SL_AEAD_TAG_BYTES];
+    struct sl_aead_text one = {(const struct sl_aead_key *)(void *)key,
+                               nonce,
+                               head,
+                               text,
+                               tag,
+                               HEAD_BYTES,
+                               TEXT_BYTES,
+                               false};
+    count_up(raw, sizeof(raw), KEY_FROM);
+    count_up(nonce, sizeof(nonce), NONCE_FROM);
+    count_up(head, sizeof(head), HEAD_FROM);
+    count_up(text, sizeof(text), TEXT_FROM);
+    memcpy(expected, text, sizeof(expected));
+    sl_aead_key_set(aead, (struct sl_aead_key *)(void *)key, raw);
+    sl_aead_seal_n(aead, &one, 1);
+    if (memcmp(tag, suite->tag, sizeof(tag)) != 0)
+        return false;
+    sl_aead_open_n(aead, &one, 1);
+    if (!one.is_good || memcmp(text, expected, sizeof(text)) != 0)
+        return false;
+    tag[0] ^= 1;
+    sl_aead_open_n(aead, &one, 1);
+    return !one.is_good;
+}
+
+/* A library's struct has room for the tables of its widest instructions, but on most CPUs it uses
+ * a third of that. Prepares a key over two different fillings: what differs was not written. */
+static uint32_t measure_key(const struct sl_aead *aead)
+{
+    _Alignas(64) uint8_t keys[2][SL_AEAD_PREPARED_BYTES_MAX];
+    uint8_t raw[SL_AEAD_KEY_BYTES_MAX];
+    uint32_t bytes = aead->library->struct_bytes;
+    count_up(raw, sizeof(raw), KEY_FROM);
+    for (int i = 0; i < 2; i++) {
+        memset(keys[i], i, sizeof(keys[i]));
+        sl_aead_key_set(aead, (struct sl_aead_key *)(void *)keys[i], raw);
+    }
+    while (aead->library->has_spare_room && keys[0][bytes - 1] != keys[1][bytes - 1])
+        bytes--;
+    return (bytes + 63) & ~63u;
+}
+
+/* ---- the interface ---- */
+
+const char *sl_suite_name(enum sl_suite suite)
+{
+    SL_ASSERT(suite < SL_SUITE_COUNT);
+    return suites[suite].name;
+}
+
+uint32_t sl_suite_key_bytes(enum sl_suite suite)
+{
+    SL_ASSERT(suite < SL_SUITE_COUNT);
+    return suites[suite].key_bytes;
+}
+
+uint32_t sl_aead_memory_bytes(void)
+{
+    return MANAGER_BYTES;
+}
+
+int sl_aead_init(struct sl_aead *aead, enum sl_suite suite, void *memory)
+{
+    if (suite == SL_SUITE_NONE || suite >= SL_SUITE_COUNT)
+        return -EINVAL;
+    for (uint32_t i = 0; i < LIBRARIES_MAX && suites[suite].libraries[i] != NULL; i++) {
+        const struct sl_aead_library *library = suites[suite].libraries[i];
+        SL_ASSERT(library->struct_bytes <= SL_AEAD_PREPARED_BYTES_MAX);
+        *aead = (struct sl_aead){library, suite, memory, MANAGER_BYTES, library->struct_bytes};
+        if (library->init(aead) && passes_test(aead, &suites[suite])) {
+            aead->prepared_bytes = measure_key(aead);
+            return 0;
+        }
+    }
+    aead->library = NULL;
+    return -EOPNOTSUPP;
+}
+
+/* Before intel-ipsec-mb 1.4 each call writes one global, whose cache line moves between cores. */
+bool sl_aead_threads_contend(void)
+{
+#ifdef SL_IPSEC_MB
+    return imb_get_version() < IMB_VERSION(1, 4, 0);
+#else
+    return false;
+#endif
+}
+
+void sl_aead_close(struct sl_aead *aead)
+{
+    if (aead->manager != NULL)
+        explicit_bzero(aead->manager, aead->manager_bytes);
+    aead->library = NULL;
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The libraries behind aead.h, with one struct per suite. */
+#include "lib/crypto/aead/aead.h"
+
+__BEGIN_DECLS
+
+/* ipsec_mb.c; only where SL_IPSEC_MB is defined */
+extern const struct sl_aead_library sl_ipsec_mb_aes_128_gcm, sl_ipsec_mb_aes_256_gcm;
+/* nettle.c */
+extern const struct sl_aead_library sl_nettle_aes_128_gcm, sl_nettle_aes_256_gcm,
+    sl_nettle_chacha20_poly1305;
+
+__END_DECLS

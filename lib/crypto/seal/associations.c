@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/crypto/seal/associations.h"
+
+#include "lib/crypto/seal/envelope.h"
+#include "lib/starling/word.h"
+
+/* Larger clusters share a table of this size. */
+#define ASSOCIATIONS_MAX 131072u
+#define ASSOCIATIONS_MIN 64u
+
+/* A sender whose clock is ahead advances by at most this many keys between two frames that this
+ * node receives. That is a day of 800,000 frames a second. */
+#define LIFE_GROWS_KEYS (1u << 12)
+/* A member begins a new life just above the latest one that others accepted, even if that was
+ * forged and began at the bound of the far future. So the bound may be exceeded in steps of at most
+ * STEP_S, until they add up to STEPS_S. */
+#define STEP_S          16
+#define STEPS_S         (1u << 14)
+
+static uint32_t count_for(uint32_t max_members)
+{
+    uint32_t count = ASSOCIATIONS_MIN;
+    while (count < 2ull * max_members && count < ASSOCIATIONS_MAX)
+        count *= 2;
+    return count;
+}
+
+bool sl_associations_create(struct sl_associations *table, struct sl_arena *arena,
+                            uint32_t max_members, uint32_t prepared_bytes)
+{
+    uint32_t count = count_for(max_members);
+    table->bucket_mask = count / SL_BUCKET_PLACES - 1;
+    table->slots_used = 0;
+    table->now_s = SL_GENERATION_EPOCH_S;
+    table->key_bytes = prepared_bytes;
+    table->each = sl_arena_take(arena, count, sizeof(table->each[0]));
+    table->replays = sl_arena_take(arena, count, sizeof(table->replays[0]));
+    table->keys = sl_arena_take(arena, count, table->key_bytes);
+    return table->keys != NULL;
+}
+
+/* Finds the places in which a lane's associations may lie; returns how many. */
+static uint32_t places_of(const struct sl_associations *table, uint64_t sender_id, uint8_t lane,
+                          struct sl_association *places[2 * SL_BUCKET_PLACES])
+{
+    uint32_t first = sl_association_bucket(table, sender_id, lane, 0);
+    uint32_t second = sl_association_bucket(table, sender_id, lane, 1);
+    for (uint32_t i = 0; i < SL_BUCKET_PLACES; i++) {
+        places[i] = &table->each[first + i];
+        places[SL_BUCKET_PLACES + i] = &table->each[second + i];
+    }
+    return first == second ? SL_BUCKET_PLACES : 2 * SL_BUCKET_PLACES;
+}
+
+static bool is_of(const struct sl_association *a, const struct sl_header *header)
+{
+    return a->sender_id == header->sender_id && a->lane == header->lane;
+}
+
+static uint64_t newest_of(const struct sl_associations *table, const struct sl_header *header,
+                          bool is_ahead)
+{
+    struct sl_association *places[2 * SL_BUCKET_PLACES];
+    uint32_t count = places_of(table, header->sender_id, header->lane, places);
+    uint64_t newest = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (is_of(places[i], header) && places[i]->is_ahead == is_ahead &&
+            places[i]->accepted.newest > newest)
+            newest = places[i]->accepted.newest;
+    }
+    return newest;
+}
+
+/* Is the header's life from the far future? */
+static bool is_far(const struct sl_associations *table, const struct sl_header *header)
+{
+    const struct sl_association *a = sl_associations_find(table, header);
+    const uint64_t number = sl_key_number(header->counter);
+    const uint64_t bound = table->now_s + SL_LIFE_AHEAD_S;
+    if (a != NULL || number <= bound)
+        return a != NULL && a->is_ahead;
+    return number > bound + STEPS_S ||
+           number > sl_key_number(newest_of(table, header, false)) + STEP_S;
+}
+
+uint64_t sl_associations_newest(const struct sl_associations *table, const struct sl_header *header)
+{
+    return newest_of(table, header, is_far(table, header));
+}
+
+/* Seconds pass faster than a sender counts keys. So a known life stays within the bound at which
+ * such lives may begin, and an attacker cannot move it beyond that in many small steps. */
+bool sl_associations_allow(const struct sl_associations *table, const struct sl_association *a,
+                           const struct sl_header *header)
+{
+    uint64_t most = sl_word_generation(sl_word_most(table->now_s));
+    if (a != NULL) {
+        const uint64_t heard = sl_key_number(a->accepted.newest);
+        const uint64_t grown = (heard > table->now_s ? heard : table->now_s) + LIFE_GROWS_KEYS;
+        if (!a->is_ahead)
+            most = table->now_s + SL_LIFE_AHEAD_S + STEPS_S;
+        most = grown < most ? grown : most;
+    }
+    return sl_key_number(header->counter) <= most;
+}
+
+static struct sl_association *older(struct sl_association *a, struct sl_association *b)
+{
+    return a == NULL || b->accepted.newest < a->accepted.newest ? b : a;
+}
+
+/* Counters begin at the start time, so the oldest honest members have the lowest. Invented members
+ * must not take their places for good, so recent use counts first (the clock algorithm of page
+ * replacement). */
+static struct sl_association *idler(struct sl_association *a, struct sl_association *b)
+{
+    if (a == NULL || a->is_recent == b->is_recent)
+        return older(a, b);
+    return a->is_recent ? b : a;
+}
+
+/* A free place, or else that of the idlest lane. Each lane has two remembered lives. If one of
+ * them is from the far future and the other is not, a new life replaces the one of its own kind. */
+static struct sl_association *place_for(const struct sl_associations *table,
+                                        const struct sl_header *header, bool is_ahead)
+{
+    struct sl_association *places[2 * SL_BUCKET_PLACES], *idlest = NULL;
+    struct sl_association *own_oldest = NULL, *alike_oldest = NULL;
+    uint32_t count = places_of(table, header->sender_id, header->lane, places), own = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        idlest = idler(idlest, places[i]);
+        if (!is_of(places[i], header))
+            continue;
+        own_oldest = older(own_oldest, places[i]);
+        if (places[i]->is_ahead == is_ahead)
+            alike_oldest = older(alike_oldest, places[i]);
+        own++;
+    }
+    if (own >= 2)
+        return alike_oldest != NULL ? alike_oldest : own_oldest;
+    if (idlest->is_recent) { /* all of them are recent */
+        for (uint32_t i = 0; i < count; i++)
+            places[i]->is_recent = false;
+    }
+    return idlest;
+}
+
+struct sl_association *sl_associations_add(struct sl_associations *table,
+                                           const struct sl_header *header)
+{
+    const bool is_ahead = is_far(table, header);
+    struct sl_association *a = place_for(table, header, is_ahead);
+    uint32_t slot = a->sender_id == 0 ? table->slots_used++ : a->slot;
+    *a = (struct sl_association){.sender_id = header->sender_id,
+                                 .boot_salt = header->boot_salt,
+                                 .lane = header->lane,
+                                 .is_ahead = is_ahead,
+                                 .slot = slot};
+    return a;
+}
+
+void sl_associations_forget_keys(struct sl_associations *table)
+{
+    const uint32_t count = table->slots_used == 0 ? 0 : (table->bucket_mask + 1) * SL_BUCKET_PLACES;
+    for (uint32_t i = 0; i < count; i++) {
+        if (table->each[i].key_id != 0) /* leaves unused pages untouched */
+            table->each[i].key_id = 0;
+    }
+}

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Security associations (the term of RFC 4301): what one worker knows of each lane that it has
+ * received frames from. That is the key of the lane's frames, and which frames have been accepted.
+ * A lane and its life (a start of the sender) have their own association, because two nodes may
+ * have one name by mistake. An association is made only for a frame that has proven genuine, so
+ * strangers cannot fill the table.
+ *
+ * A counter that no honest sender can have reached is refused. Any holder of the cluster's key can
+ * seal frames in any member's name, and the greatest counter would make all later frames of the
+ * member look like replays.
+ *
+ * The table is divided into buckets of four, two cache lines, and a lane's associations lie in one
+ * of two buckets. Owner: one thread.
+ */
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/api/arena.h"
+#include "lib/crypto/aead/aead.h"
+#include "lib/crypto/seal/replay.h"
+#include "lib/wire/frame.h"
+
+__BEGIN_DECLS
+
+#define SL_BUCKET_PLACES 4
+
+/* Lives that begin more than this many seconds from now are from the far future: their sender has a
+ * wrong clock, or they are forged. */
+#define SL_LIFE_AHEAD_S (1u << 20)
+
+struct sl_association {
+    uint64_t sender_id; /* 0: free */
+    struct sl_replay_head accepted;
+    uint64_t boot_salt;
+    uint16_t key_id; /* the group key that the prepared key comes from; 0: none is prepared. Its
+                        number is that of the newest frame */
+    uint8_t lane;
+    bool is_ahead : 1;  /* it began in the far future */
+    bool is_recent : 1; /* used since this bucket last had to make room */
+    uint32_t slot;      /* in `replays` and `keys` */
+};
+
+/* The larger parts of an association lie apart, in the order of the senders' first frames, so that
+ * they take as few pages as possible. */
+struct sl_associations {
+    struct sl_association *each;
+    struct sl_replay *replays;
+    uint8_t *keys; /* prepared keys: a struct sl_aead_key every key_bytes bytes */
+    uint32_t slots_used;
+    uint32_t key_bytes;
+    uint32_t bucket_mask;
+    uint64_t now_s; /* since 1970, by this node's clock; the owner refreshes it */
+};
+
+/* Room for all members with two associations each. prepared_bytes: the size of a prepared key. The
+ * memory stays untouched until frames arrive. false: the arena is dry or too small. */
+bool sl_associations_create(struct sl_associations *table, struct sl_arena *arena,
+                            uint32_t max_members, uint32_t prepared_bytes);
+
+static inline struct sl_aead_key *sl_association_key(const struct sl_associations *table,
+                                                     const struct sl_association *a)
+{
+    return (struct sl_aead_key *)(void *)(table->keys + (uint64_t)a->slot * table->key_bytes);
+}
+
+static inline struct sl_replay *sl_association_replay(const struct sl_associations *table,
+                                                      const struct sl_association *a)
+{
+    return &table->replays[a->slot];
+}
+
+/* Ids are hashes already. */
+static inline uint32_t sl_association_bucket(const struct sl_associations *table,
+                                             uint64_t sender_id, uint8_t lane, uint32_t which)
+{
+    uint32_t half = (uint32_t)(which == 0 ? sender_id : sender_id >> 32);
+    return ((half + lane * 0x9e3779b9u) & table->bucket_mask) * SL_BUCKET_PLACES;
+}
+
+static inline void sl_associations_prefetch(const struct sl_associations *table,
+                                            const struct sl_header *header)
+{
+    uint32_t first = sl_association_bucket(table, header->sender_id, header->lane, 0);
+    __builtin_prefetch(&table->each[first]);
+}
+
+/* NULL: no frame of this lane and life has been accepted. */
+static inline struct sl_association *sl_associations_find(const struct sl_associations *table,
+                                                          const struct sl_header *header)
+{
+    for (uint32_t which = 0; which < 2; which++) {
+        uint32_t first = sl_association_bucket(table, header->sender_id, header->lane, which);
+        for (uint32_t i = first; i < first + SL_BUCKET_PLACES; i++) {
+            struct sl_association *a = &table->each[i];
+            if (a->sender_id == header->sender_id && a->boot_salt == header->boot_salt &&
+                a->lane == header->lane)
+                return a;
+        }
+    }
+    return NULL;
+}
+
+/* The greatest counter that was accepted from this lane; 0: none. If the header's life is from
+ * the far future, only such lives count, else only the other lives. So a forged life does not
+ * block a real one. */
+uint64_t sl_associations_newest(const struct sl_associations *table,
+                                const struct sl_header *header);
+
+/* Can an honest sender have reached this counter? `a`: the association of the header's life;
+ * NULL: there is none yet. */
+bool sl_associations_allow(const struct sl_associations *table, const struct sl_association *a,
+                           const struct sl_header *header);
+
+/* Makes an association for the sender of this frame. If there is no room, it replaces one that
+ * was not used lately, preferring the oldest. The caller sets its key. */
+struct sl_association *sl_associations_add(struct sl_associations *table,
+                                           const struct sl_header *header);
+
+/* Marks all keys to be prepared anew: a key of a new ring may have the id of one that is gone,
+ * and a pair may have a new secret. The replay windows stay, so a key that comes back opens no
+ * frame twice. */
+void sl_associations_forget_keys(struct sl_associations *table);
+
+__END_DECLS

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/crypto/seal/key_ring.h"
+
+#include <errno.h>
+#include <stdbool.h>
+#include <string.h>
+
+#include "lib/base/bytes.h"
+
+struct sl_group_key sl_group_key_make(enum sl_suite suite, const uint8_t secret[SL_SECRET_BYTES])
+{
+    static const char label[] = "starling 1 group";
+    uint8_t info[sizeof(label)], out[20];
+    struct sl_group_key key = {.suite = (uint8_t)suite};
+    memcpy(info, label, sizeof(label) - 1);
+    info[sizeof(label) - 1] = (uint8_t)suite;
+    memcpy(key.secret, secret, sizeof(key.secret));
+    sl_derive(secret, info, sizeof(info), out, sizeof(out));
+    key.check[0] = sl_be64_load(out);
+    key.check[1] = sl_be64_load(out + 8) | 1;
+    key.fingerprint = sl_be32_load(out + 16);
+    key.id = sl_key_id(key.fingerprint);
+    return key;
+}
+
+static bool is_same(const struct sl_group_key *a, const struct sl_group_key *b)
+{
+    uint8_t differs = a->suite ^ b->suite;
+    for (uint32_t i = 0; i < SL_SECRET_BYTES; i++)
+        differs |= a->secret[i] ^ b->secret[i];
+    return differs == 0;
+}
+
+bool sl_key_ring_equal(const struct sl_key_ring *a, const struct sl_key_ring *b)
+{
+    bool is_equal = a->count == b->count;
+    for (uint32_t i = 0; i < a->count && is_equal; i++)
+        is_equal = is_same(&a->keys[i], &b->keys[i]);
+    return is_equal;
+}
+
+void sl_key_ring_succeed(struct sl_key_ring *next, const struct sl_key_ring *ring, uint64_t now_ns)
+{
+    const struct sl_group_key *kept = sl_key_ring_find(next, ring->keys[0].id);
+    next->number = ring->number + 1;
+    next->skipped_ns = kept != NULL && is_same(kept, &ring->keys[0]) ? ring->skipped_ns : now_ns;
+}
+
+struct sl_key_note sl_key_ring_note(const struct sl_key_ring *ring)
+{
+    struct sl_key_note note = {.count = ring->count};
+    for (uint32_t i = 0; i < ring->count; i++)
+        note.fingerprints[i] = ring->keys[i].fingerprint;
+    return note;
+}
+
+int sl_key_ring_install(struct sl_key_ring *ring, const struct sl_group_key *key)
+{
+    const struct sl_group_key *held = sl_key_ring_find(ring, key->id);
+    if (held != NULL)
+        return is_same(held, key) ? -EALREADY : -EEXIST;
+    if (ring->count == SL_RING_KEYS_MAX)
+        return -ENOSPC;
+    ring->keys[ring->count++] = *key;
+    ring->number++;
+    return 0;
+}
+
+int sl_key_ring_use(struct sl_key_ring *ring, uint16_t id)
+{
+    const struct sl_group_key *key = sl_key_ring_find(ring, id);
+    if (key == NULL)
+        return -ENOENT;
+    if (key == &ring->keys[0])
+        return -EALREADY;
+    struct sl_group_key moved = *key;
+    memmove(&ring->keys[1], &ring->keys[0], (size_t)(key - ring->keys) * sizeof(moved));
+    ring->keys[0] = moved;
+    explicit_bzero(&moved, sizeof(moved));
+    ring->number++;
+    return 0;
+}
+
+int sl_key_ring_retire(struct sl_key_ring *ring, uint16_t id)
+{
+    const struct sl_group_key *key = sl_key_ring_find(ring, id);
+    if (key == NULL)
+        return -ENOENT;
+    if (key == &ring->keys[0])
+        return -EBUSY;
+    const size_t index = (size_t)(key - ring->keys);
+    ring->count--;
+    memmove(&ring->keys[index], key + 1, (ring->count - index) * sizeof(*key));
+    explicit_bzero(&ring->keys[ring->count], sizeof(*key));
+    ring->number++;
+    return 0;
+}

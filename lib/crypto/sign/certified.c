@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/crypto/sign/certified.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "lib/base/refuse.h"
+
+static int compare(const char *path, const char *what, const char *certified,
+                   const char *configured, char *why, size_t why_bytes)
+{
+    if (strcmp(certified, configured) == 0)
+        return 0;
+    return sl_refuse(EKEYREJECTED, why, why_bytes,
+                     "%s: the certificate is for %s '%s', and this node has '%s'; sign one with "
+                     "`starling cert sign`",
+                     path, what, certified, configured);
+}
+
+static int check_validity(const char *path, const struct sl_certificate *c, uint64_t wall_s,
+                          char *why, size_t why_bytes)
+{
+    if (wall_s > c->until_s)
+        return sl_refuse(
+            EKEYREJECTED, why, why_bytes,
+            "%s: the certificate expired %llu days ago; sign another with `starling cert "
+            "sign`",
+            path, (unsigned long long)((wall_s - c->until_s) / 86400));
+    if (wall_s < c->from_s)
+        return sl_refuse(EKEYREJECTED, why, why_bytes,
+                         "%s: the certificate is not valid yet; is this machine's clock right?",
+                         path);
+    return 0;
+}
+
+static int check(const char *path, const struct sl_credential *c, const struct sl_config *config,
+                 uint64_t wall_s, char *why, size_t why_bytes)
+{
+    const char *zone = config->zone[0] != '\0' ? config->zone : "default";
+    int error = compare(path, "cluster", c->cluster, config->cluster_name, why, why_bytes);
+    if (error == 0)
+        error = compare(path, "name", c->name, config->name, why, why_bytes);
+    if (error == 0)
+        error = compare(path, "zone", c->zone, zone, why, why_bytes);
+    return error != 0 ? error : check_validity(path, &c->certificate, wall_s, why, why_bytes);
+}
+
+static int take_certificate(const struct sl_credential_set *set, const struct sl_config *config,
+                            uint64_t wall_s, struct sl_credentials *out, char *why,
+                            size_t why_bytes)
+{
+    const struct sl_credential *certificate = &set->certificate;
+    const struct sl_credential_names *names = &set->names;
+    out->authority = sl_credential_authority(&set->authority);
+    if (!sl_authority_has_key(&out->authority, certificate->authority) ||
+        !sl_credential_is_signed(certificate))
+        return sl_refuse(EKEYREJECTED, why, why_bytes,
+                         "%s: the authority of %s did not sign this certificate; sign one with "
+                         "`starling cert sign`",
+                         names->certificate, names->authority);
+    if (memcmp(certificate->key, out->key, sizeof(out->key)) != 0)
+        return sl_refuse(EKEYREJECTED, why, why_bytes,
+                         "%s: the certificate is for another key than that of %s; sign one with "
+                         "`starling cert sign`",
+                         names->certificate, names->node_key);
+    out->has_authority = true;
+    out->certificate = certificate->certificate;
+    return check(names->certificate, certificate, config, wall_s, why, why_bytes);
+}
+
+int sl_node_credentials_take(const struct sl_credential_set *set, const struct sl_config *config,
+                             uint64_t wall_s, struct sl_node_credentials *out, char *why,
+                             size_t why_bytes)
+{
+    memset(out, 0, sizeof(*out));
+    if (!sl_ed25519_start())
+        return sl_refuse(EKEYREJECTED, why, why_bytes,
+                         "libsodium does not start; is getrandom() filtered?");
+    sl_ed25519_key(&out->node_key, set->node_key.seed);
+    memcpy(out->known.key, sl_ed25519_public(&out->node_key), sizeof(out->known.key));
+    return set->has_authority ? take_certificate(set, config, wall_s, &out->known, why, why_bytes)
+                              : 0;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* A node's own key, its authority and its certificate, and the check that they fit together.
+ * Set-up, any thread. */
+#include "lib/api/config.h"
+#include "lib/crypto/sign/credential.h"
+
+__BEGIN_DECLS
+
+struct sl_node_credentials {
+    struct sl_credentials known;    /* the public part */
+    struct sl_private_key node_key; /* zeroise it at the end */
+};
+
+/* The source of each credential, for messages. */
+struct sl_credential_names {
+    const char *node_key, *authority, *certificate;
+};
+
+struct sl_credential_set {
+    struct sl_credential_names names;
+    struct sl_credential node_key;
+    /* Without an authority, the first key seen for a name belongs to that name. */
+    bool has_authority;
+    struct sl_credential authority, certificate;
+};
+
+/* The certificate must be the node's: of this cluster, name and zone, and valid now. 0;
+ * -EKEYREJECTED, and one line in `why`: what is wrong, and what to do. */
+int sl_node_credentials_take(const struct sl_credential_set *set, const struct sl_config *config,
+                             uint64_t wall_s, struct sl_node_credentials *out, char *why,
+                             size_t why_bytes);
+
+__END_DECLS

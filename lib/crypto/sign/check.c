@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/crypto/sign/check.h"
+
+#include <string.h>
+
+#include "lib/store/view/view.h"
+#include "lib/wire/input.h"
+#include "lib/wire/record_prefix.h"
+#include "lib/wire/state_record.h"
+
+bool sl_origin_holds_frame(uint8_t frame_type)
+{
+    return frame_type == SL_FRAME_SYNC || frame_type == SL_FRAME_STATE;
+}
+
+bool sl_origin_must_check(const uint8_t *record, bool members_sign)
+{
+    const uint8_t type = *record;
+    bool is_of_member = type < SL_RECORD_SKIPPABLE || sl_record_is_state(type);
+    return type == SL_RECORD_FACT || (members_sign && is_of_member && sl_record_is_signed(record));
+}
+
+/* The next record of any type. 0: there is none. */
+static uint32_t next(struct sl_record_cursor *cursor)
+{
+    size_t left = (size_t)(cursor->end - cursor->at);
+    uint32_t length = left < SL_RECORD_HEAD_BYTES ? 0 : sl_be16_load(cursor->at + 2);
+    if (length < SL_RECORD_HEAD_BYTES || length > left)
+        return 0;
+    cursor->at += length;
+    return length;
+}
+
+bool sl_origin_has_signed(const struct sl_input *input, bool members_sign)
+{
+    struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
+    uint32_t length;
+    while ((length = next(&cursor)) != 0) {
+        if (sl_origin_must_check(cursor.at - length, members_sign))
+            return true;
+    }
+    return false;
+}
+
+static bool verify(struct sl_origin_check *c, const uint8_t *key, const struct sl_message *message,
+                   const uint8_t *signature)
+{
+    struct sl_hash_key second = {c->secret.k0, sl_hash(&c->secret, message->text, message->bytes)};
+    uint8_t proof[SL_PUBLIC_KEY_BYTES + SL_SIGNATURE_BYTES];
+    memcpy(proof, key, SL_PUBLIC_KEY_BYTES);
+    memcpy(proof + SL_PUBLIC_KEY_BYTES, signature, SL_SIGNATURE_BYTES);
+    uint64_t hash = sl_hash(&second, proof, sizeof(proof));
+    uint64_t *place = &c->good[hash % SL_CHECKED_MAX];
+    if (*place == hash && hash != 0)
+        return true;
+    c->verified_count++;
+    if (!c->verify(key, message->text, message->bytes, signature))
+        return false;
+    *place = hash;
+    return true;
+}
+
+/* Did the authority give this key to this name and zone, and is that still valid? */
+static bool is_certified(struct sl_origin_check *c, uint64_t wall_s, const struct sl_record *r)
+{
+    const struct sl_signed *s = &r->identity.signed_last;
+    struct sl_certificate certificate;
+    struct sl_message message;
+    if (s->tail_bytes != SL_TAIL_BYTES_MAX ||
+        !sl_certificate_read(s->tail + SL_PUBLIC_KEY_BYTES, &certificate))
+        return false;
+    const uint8_t *key = sl_authority_key(&c->credentials->authority, certificate.signer_id);
+    if (key == NULL || wall_s < certificate.from_s || wall_s > certificate.until_s)
+        return false;
+    const struct sl_certified certified = {
+        .name = r->identity.name,
+        .zone = r->identity.zone,
+        .name_bytes = r->identity.name_bytes,
+        .zone_bytes = r->identity.zone_bytes,
+        .key = s->tail,
+    };
+    sl_message_of_certificate(&message, &c->cluster, &certificate, &certified);
+    return verify(c, key, &message, certificate.signature);
+}
+
+/* The key that the member's ALIVE brought. NULL: it is not known. */
+static const uint8_t *known_key(const struct sl_origin_check *c, uint64_t id)
+{
+    uint32_t slot = sl_view_find(c->view, id, NULL);
+    const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(c->view, slot);
+    return cold == NULL ? NULL : sl_cold_key(cold);
+}
+
+/* The member that signed this LEFT, accusation or item. 0: it is malformed. */
+static uint64_t author_of(const uint8_t *record, uint32_t length)
+{
+    struct sl_record_cursor cursor = {record, record + length};
+    struct sl_state_record item;
+    struct sl_record r;
+    enum sl_wire_error error;
+    if (sl_record_is_state(*record))
+        return sl_state_record_read(record, length, &item) ? item.owner_id : 0;
+    if (!sl_record_next(&cursor, &r, &error))
+        return 0;
+    return r.accuser_id != 0 ? r.accuser_id : r.id;
+}
+
+/* While the cluster changes to signed claims, members that do not sign pass on an author's claim
+ * without its key. This node then cannot check the author's signatures. Returns the record's length
+ * without its signature; 0: the signature has to be checked. */
+static uint32_t strip(const struct sl_origin_check *c, uint8_t *record, uint32_t length)
+{
+    uint32_t tail_bytes = sl_record_is_state(*record) ? SL_STATE_TAIL_BYTES : SL_SIGNATURE_BYTES;
+    if (!c->takes_unsigned || *record == SL_RECORD_FACT || *record == SL_RECORD_ALIVE)
+        return 0;
+    uint64_t author_id = author_of(record, length);
+    if (author_id == 0 || known_key(c, author_id) != NULL)
+        return 0;
+    record[1] = 0;
+    sl_be16_store(record + 2, (uint16_t)(length - tail_bytes));
+    return length - tail_bytes;
+}
+
+static bool is_signed_with(struct sl_origin_check *c, const uint8_t *key, const uint8_t *record,
+                           uint32_t length)
+{
+    struct sl_message message;
+    if (key == NULL)
+        return false;
+    sl_message_of_record(&message, &c->cluster, record, length);
+    return verify(c, key, &message, record + length - SL_SIGNATURE_BYTES);
+}
+
+static bool is_good_item(struct sl_origin_check *c, uint64_t wall_us, uint8_t *record,
+                         uint32_t length)
+{
+    struct sl_state_record r;
+    if (length > SL_STATE_BYTES_MAX || !sl_state_record_read(record, length, &r) ||
+        r.tail == NULL || !is_signed_with(c, known_key(c, r.owner_id), record, length))
+        return false;
+    return sl_state_record_bound(record, &r, wall_us);
+}
+
+/* Facts are never deleted and never expire, and the authority has no floor: each of these would
+ * take a revocation back. */
+static bool is_good_fact(struct sl_origin_check *c, const uint8_t *record, uint32_t length)
+{
+    struct sl_state_record r;
+    if (c->authority == NULL || length > SL_STATE_BYTES_MAX ||
+        !sl_state_record_read(record, length, &r) || r.tail == NULL || r.key_bytes == 0 ||
+        r.has_ttl || r.value_bytes < SL_FACT_SIGNER_BYTES ||
+        r.owner_id != sl_authority_id(&c->cluster))
+        return false;
+    const uint16_t signer_id = sl_be16_load((const uint8_t *)r.text + r.key_bytes);
+    return is_signed_with(c, sl_authority_key(c->authority, signer_id), record, length);
+}
+
+static bool is_good(struct sl_origin_check *c, uint64_t wall_us, uint8_t *record, uint32_t length)
+{
+    struct sl_record_cursor cursor = {record, record + length};
+    struct sl_record r;
+    enum sl_wire_error error;
+    if (*record == SL_RECORD_FACT)
+        return is_good_fact(c, record, length);
+    if (sl_record_is_state(*record))
+        return is_good_item(c, wall_us, record, length);
+    if (!sl_record_next(&cursor, &r, &error) || r.signature == NULL)
+        return false;
+    if (r.type != SL_RECORD_ALIVE)
+        return is_signed_with(c, known_key(c, r.accuser_id != 0 ? r.accuser_id : r.id), record,
+                              length);
+    return (!c->credentials->has_authority || is_certified(c, wall_us / 1000000, &r)) &&
+           is_signed_with(c, r.identity.signed_last.tail, record, length);
+}
+
+/* Returns the bytes of the record to keep; 0: it is refused. */
+static uint32_t check(struct sl_origin_check *c, uint64_t wall_us, uint8_t *record, uint32_t length)
+{
+    uint32_t stripped = strip(c, record, length);
+    return stripped == 0 && is_good(c, wall_us, record, length) ? length : stripped;
+}
+
+void sl_origin_check_input(struct sl_origin_check *c, uint64_t wall_us, struct sl_input *input)
+{
+    struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
+    bool keeps_others = sl_origin_holds_frame(input->header.type);
+    uint8_t *out = input->records;
+    uint32_t length;
+    input->refused_count = 0;
+    while ((length = next(&cursor)) != 0) {
+        uint8_t *record = input->records + (cursor.at - length - input->records);
+        bool is_checked = sl_origin_must_check(record, c->credentials != NULL);
+        uint32_t kept = keeps_others ? length : 0;
+        if (is_checked)
+            kept = check(c, wall_us, record, length);
+        input->refused_count = (uint16_t)(input->refused_count + (is_checked && kept == 0));
+        memmove(out, record, kept);
+        out += kept;
+    }
+    input->records_bytes = (uint16_t)(out - input->records);
+    input->is_checked = true;
+}

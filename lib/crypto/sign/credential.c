@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/crypto/sign/credential.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/hex.h"
+#include "lib/base/refuse.h"
+#include "lib/wire/identity.h"
+
+static const char *const kinds[] = {
+    [SL_CREDENTIAL_NODE_KEY] = "node key",
+    [SL_CREDENTIAL_AUTHORITY_KEY] = "authority key",
+    [SL_CREDENTIAL_AUTHORITY] = "authority",
+    [SL_CREDENTIAL_CERTIFICATE] = "certificate",
+};
+
+const char *sl_credential_kind_name(enum sl_credential_kind kind)
+{
+    return kinds[kind];
+}
+
+/* ---- fields ---- */
+
+enum form { HEX, TEXT, NUMBER, SHORT_NUMBER };
+
+#define PRIVATE     (1u << SL_CREDENTIAL_NODE_KEY | 1u << SL_CREDENTIAL_AUTHORITY_KEY)
+#define CERTIFICATE (1u << SL_CREDENTIAL_CERTIFICATE)
+#define PUBLIC      (1u << SL_CREDENTIAL_AUTHORITY | CERTIFICATE)
+
+#define FIELD(word, form, kinds, member)                           \
+    {                                                              \
+        word, form, kinds, offsetof(struct sl_credential, member), \
+            sizeof(((struct sl_credential *)0)->member)            \
+    }
+
+static const struct field {
+    const char *word;
+    enum form form;
+    uint32_t kinds; /* a bit for each kind of credential that has this field */
+    size_t at, bytes;
+} fields[] = {
+    FIELD("private", HEX, PRIVATE, seed),
+    FIELD("cluster", TEXT, CERTIFICATE, cluster),
+    FIELD("name", TEXT, CERTIFICATE, name),
+    FIELD("zone", TEXT, CERTIFICATE, zone),
+    FIELD("roles", SHORT_NUMBER, CERTIFICATE, certificate.roles),
+    FIELD("from", NUMBER, CERTIFICATE, certificate.from_s),
+    FIELD("until", NUMBER, CERTIFICATE, certificate.until_s),
+    FIELD("key", HEX, PUBLIC, key),
+    FIELD("authority", HEX, CERTIFICATE, authority),
+    FIELD("signature", HEX, CERTIFICATE, certificate.signature),
+};
+#define FIELDS (sizeof(fields) / sizeof(fields[0]))
+
+static bool has(enum sl_credential_kind kind, const struct field *f)
+{
+    return (f->kinds >> kind & 1) != 0;
+}
+
+/* ---- reading ---- */
+
+static bool take_number(const char *value, size_t length, uint64_t most, uint64_t *out)
+{
+    *out = 0;
+    for (size_t i = 0; i < length; i++) {
+        if (value[i] < '0' || value[i] > '9')
+            return false;
+        *out = *out * 10 + (uint64_t)(value[i] - '0');
+        if (*out > most)
+            return false;
+    }
+    return length > 0;
+}
+
+static bool take_value(const struct field *f, const char *value, size_t length,
+                       struct sl_credential *out)
+{
+    uint8_t *at = (uint8_t *)out + f->at;
+    uint64_t number;
+    switch (f->form) {
+    case HEX:
+        return sl_hex_read(value, length, at, f->bytes);
+    case TEXT:
+        if (!sl_name_is_valid(value, length))
+            return false;
+        memcpy(at, value, length); /* a valid name is shorter than the field, which is zero */
+        return true;
+    case NUMBER:
+        if (!take_number(value, length, UINT32_MAX, &number))
+            return false;
+        memcpy(at, &(uint32_t){(uint32_t)number}, sizeof(uint32_t));
+        return true;
+    case SHORT_NUMBER:
+        if (!take_number(value, length, UINT16_MAX, &number))
+            return false;
+        memcpy(at, &(uint16_t){(uint16_t)number}, sizeof(uint16_t));
+        return true;
+    }
+    return false;
+}
+
+/* The line's kind, with the version behind it. */
+static bool take_kind(const char *line, size_t length, enum sl_credential_kind *kind)
+{
+    char expected[40];
+    for (int i = 0; i < SL_CREDENTIAL_KINDS; i++) {
+        int bytes = snprintf(expected, sizeof(expected), "starling %s 1", kinds[i]);
+        *kind = (enum sl_credential_kind)i;
+        if ((size_t)bytes == length && memcmp(line, expected, length) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Returns the field's bit; 0: wrong. */
+static uint32_t take_field(const char *line, size_t length, struct sl_credential *out)
+{
+    const char *blank = memchr(line, ' ', length);
+    size_t word_bytes = blank != NULL ? (size_t)(blank - line) : length;
+    for (uint32_t i = 0; blank != NULL && i < FIELDS; i++) {
+        const struct field *f = &fields[i];
+        if (has(out->kind, f) && strlen(f->word) == word_bytes &&
+            memcmp(f->word, line, word_bytes) == 0)
+            return take_value(f, blank + 1, length - word_bytes - 1, out) ? 1u << i : 0;
+    }
+    return 0;
+}
+
+static int check_all(const struct sl_credential *c, uint32_t seen, char *why, size_t why_bytes)
+{
+    for (uint32_t i = 0; i < FIELDS; i++) {
+        if (has(c->kind, &fields[i]) && (seen >> i & 1) == 0)
+            return sl_refuse(EBADMSG, why, why_bytes, "there is no line '%s ...' in it",
+                             fields[i].word);
+    }
+    if (sl_public_key_is_set(c->earlier_key) &&
+        sl_signer_id(c->earlier_key) == sl_signer_id(c->key))
+        return sl_refuse(EBADMSG, why, why_bytes,
+                         "both keys begin with the same four digits; remove one, or make another");
+    return 0;
+}
+
+/* Does this line begin the text of a second authority? A third one is malformed. */
+static bool begins_second(const char *line, size_t length, const struct sl_credential *c)
+{
+    enum sl_credential_kind kind;
+    return c->kind == SL_CREDENTIAL_AUTHORITY && !sl_public_key_is_set(c->earlier_key) &&
+           take_kind(line, length, &kind) && kind == SL_CREDENTIAL_AUTHORITY;
+}
+
+int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *out, char *why,
+                        size_t why_bytes)
+{
+    const char *end = text + bytes;
+    bool has_kind = false;
+    uint32_t seen = 0, bit;
+    memset(out, 0, sizeof(*out));
+    for (uint32_t number = 1; text < end; number++) {
+        const char *newline = memchr(text, '\n', (size_t)(end - text));
+        const char *line = text;
+        size_t length = (size_t)((newline != NULL ? newline : end) - line);
+        text += length + 1;
+        if (length == 0 || *line == '#')
+            continue;
+        if (!has_kind) {
+            has_kind = take_kind(line, length, &out->kind);
+            if (!has_kind)
+                return sl_refuse(EBADMSG, why, why_bytes,
+                                 "line %u names no kind of file that this version knows", number);
+            continue;
+        }
+        if (seen != 0 && begins_second(line, length, out)) {
+            memcpy(out->earlier_key, out->key, sizeof(out->key));
+            seen = 0;
+            continue;
+        }
+        bit = take_field(line, length, out);
+        if (bit == 0 || (seen & bit) != 0)
+            return sl_refuse(EBADMSG, why, why_bytes, "line %u is malformed, or there twice",
+                             number);
+        seen |= bit;
+    }
+    out->certificate.signer_id = sl_signer_id(out->authority);
+    return has_kind ? check_all(out, seen, why, why_bytes)
+                    : sl_refuse(EBADMSG, why, why_bytes, "it is empty");
+}
+
+struct sl_authority_keys sl_credential_authority(const struct sl_credential *c)
+{
+    const bool has_two = sl_public_key_is_set(c->earlier_key);
+    struct sl_authority_keys keys;
+    memcpy(keys.first, has_two ? c->earlier_key : c->key, sizeof(keys.first));
+    memcpy(keys.second, has_two ? c->key : c->earlier_key, sizeof(keys.second));
+    return keys;
+}
+
+/* ---- writing ---- */
+
+static void print_value(FILE *out, const struct field *f, const struct sl_credential *c)
+{
+    const uint8_t *at = (const uint8_t *)c + f->at;
+    uint32_t number;
+    uint16_t short_number;
+    switch (f->form) {
+    case HEX:
+        for (size_t i = 0; i < f->bytes; i++)
+            fprintf(out, "%02x", at[i]);
+        return;
+    case TEXT:
+        fputs((const char *)at, out);
+        return;
+    case NUMBER:
+        memcpy(&number, at, sizeof(number));
+        fprintf(out, "%u", number);
+        return;
+    case SHORT_NUMBER:
+        memcpy(&short_number, at, sizeof(short_number));
+        fprintf(out, "%u", short_number);
+        return;
+    }
+}
+
+size_t sl_credential_print(const struct sl_credential *c, char *text, size_t text_bytes)
+{
+    FILE *out = fmemopen(text, text_bytes, "w");
+    if (out == NULL)
+        return 0;
+    setvbuf(out, NULL, _IONBF, 0); /* no copy of a private key stays in memory */
+    fprintf(out, "starling %s 1\n", kinds[c->kind]);
+    for (size_t i = 0; i < FIELDS; i++) {
+        if (!has(c->kind, &fields[i]))
+            continue;
+        fprintf(out, "%s ", fields[i].word);
+        print_value(out, &fields[i], c);
+        fputc('\n', out);
+    }
+    long length = ferror(out) ? 0 : ftell(out);
+    fclose(out);
+    return length > 0 && (size_t)length < text_bytes ? (size_t)length : 0;
+}
+
+/* ---- signatures ---- */
+
+static void message_of(const struct sl_credential *c, struct sl_message *message)
+{
+    const struct sl_cluster cluster = sl_cluster_from_name(c->cluster);
+    const struct sl_certified certified = {
+        .name = c->name,
+        .zone = c->zone,
+        .name_bytes = (uint8_t)strlen(c->name),
+        .zone_bytes = (uint8_t)strlen(c->zone),
+        .key = c->key,
+    };
+    sl_message_of_certificate(message, &cluster, &c->certificate, &certified);
+}
+
+void sl_credential_sign(struct sl_credential *c, const struct sl_private_key *authority)
+{
+    struct sl_message message;
+    memcpy(c->authority, sl_ed25519_public(authority), sizeof(c->authority));
+    c->certificate.signer_id = sl_signer_id(c->authority);
+    message_of(c, &message);
+    sl_ed25519_sign(authority, message.text, message.bytes, c->certificate.signature);
+}
+
+bool sl_credential_is_signed(const struct sl_credential *c)
+{
+    struct sl_message message;
+    message_of(c, &message);
+    return sl_ed25519_verify(c->authority, message.text, message.bytes, c->certificate.signature);
+}

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/crypto/sign/signature.h"
+
+#include <string.h>
+
+#include "lib/base/assert.h"
+#include "lib/base/bytes.h"
+#include "lib/wire/record_prefix.h"
+#include "lib/wire/state_record.h"
+
+static void begin(struct sl_message *out, const char purpose[16], const struct sl_cluster *cluster)
+{
+    memcpy(out->text, purpose, 16);
+    sl_be64_store(out->text + 16, cluster->key.k0);
+    sl_be64_store(out->text + 24, cluster->key.k1);
+    out->bytes = SL_SIGNED_HEAD_BYTES;
+}
+
+static void add(struct sl_message *out, const void *bytes, size_t count)
+{
+    SL_ASSERT(count <= sizeof(out->text) - out->bytes);
+    if (count > 0)
+        memcpy(out->text + out->bytes, bytes, count);
+    out->bytes += count;
+}
+
+/* An accuser signs once: its DEAD is the same accusation as its SUSPECT, only later. */
+static void as_suspicion(uint8_t *accusation)
+{
+    uint64_t word = sl_be64_load(accusation + SL_RECORD_AT_WORD);
+    *accusation = SL_RECORD_SUSPECT;
+    sl_be64_store(accusation + SL_RECORD_AT_WORD, sl_word_with_status(word, SL_SUSPECT));
+}
+
+void sl_message_of_record(struct sl_message *out, const struct sl_cluster *cluster,
+                          const uint8_t *record, uint32_t record_bytes)
+{
+    begin(out, "starling record", cluster);
+    add(out, record, record_bytes - SL_SIGNATURE_BYTES);
+    if (sl_record_is_state(*record))
+        sl_state_record_blank(out->text + SL_SIGNED_HEAD_BYTES);
+    else if (*record == SL_RECORD_DEAD)
+        as_suspicion(out->text + SL_SIGNED_HEAD_BYTES);
+}
+
+/* ---- certificates ---- */
+
+enum { AT_ALGORITHM = 0, AT_SIGNER = 1, AT_FROM = 3, AT_UNTIL = 7, AT_ROLES = 11 };
+
+void sl_certificate_write(uint8_t *out, const struct sl_certificate *c)
+{
+    out[AT_ALGORITHM] = SL_RECORD_SIGNED; /* Ed25519 has one number everywhere */
+    sl_be16_store(out + AT_SIGNER, c->signer_id);
+    sl_be32_store(out + AT_FROM, c->from_s);
+    sl_be32_store(out + AT_UNTIL, c->until_s);
+    sl_be16_store(out + AT_ROLES, c->roles);
+    memcpy(out + SL_CERTIFICATE_HEAD_BYTES, c->signature, SL_SIGNATURE_BYTES);
+}
+
+bool sl_certificate_read(const uint8_t *at, struct sl_certificate *out)
+{
+    out->signer_id = sl_be16_load(at + AT_SIGNER);
+    out->from_s = sl_be32_load(at + AT_FROM);
+    out->until_s = sl_be32_load(at + AT_UNTIL);
+    out->roles = sl_be16_load(at + AT_ROLES);
+    memcpy(out->signature, at + SL_CERTIFICATE_HEAD_BYTES, SL_SIGNATURE_BYTES);
+    return at[AT_ALGORITHM] == SL_RECORD_SIGNED;
+}
+
+void sl_message_of_certificate(struct sl_message *out, const struct sl_cluster *cluster,
+                               const struct sl_certificate *certificate,
+                               const struct sl_certified *c)
+{
+    static const char unnamed[] = "default";
+    const bool is_default = c->zone_bytes == 0;
+    const uint8_t lengths[] = {c->name_bytes, is_default ? sizeof(unnamed) - 1 : c->zone_bytes};
+    uint8_t written[SL_CERTIFICATE_BYTES];
+    sl_certificate_write(written, certificate);
+    begin(out, "starling member", cluster);
+    add(out, written, SL_CERTIFICATE_HEAD_BYTES);
+    add(out, lengths, sizeof(lengths));
+    add(out, c->key, SL_PUBLIC_KEY_BYTES);
+    add(out, c->name, lengths[0]);
+    add(out, is_default ? unnamed : c->zone, lengths[1]);
+}

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/embed/node_options.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+#include <time.h>
+
+#include "lib/api/profile.h"
+#include "lib/api/tags.h"
+#include "lib/base/assert.h"
+#include "lib/modules/lease/ownership.h"
+#include "lib/wire/identity.h"
+
+/* The options of the first release. A smaller size would drop fields, such as the keys, unseen. */
+#define OPTIONS_BYTES_LEAST (offsetof(struct sl_node_options, send_spare) + sizeof(void *))
+
+#define NEIGHBOUR_INTERVAL_NS 10000000
+#define NEIGHBOUR_MULTIPLIER  3
+
+int sl_node_refuse(char *why, const char *sentence)
+{
+    if (why != NULL)
+        snprintf(why, SL_WHY_BYTES, "%s", sentence);
+    return -EINVAL;
+}
+
+int sl_node_lacks_memory(char *why)
+{
+    (void)sl_node_refuse(why, "there is no memory; less is needed with fewer options.max_members");
+    return -ENOMEM;
+}
+
+/* false: it is not there, or too long. */
+static bool take_text(char *out, size_t out_bytes, const char *text)
+{
+    return text != NULL && (size_t)snprintf(out, out_bytes, "%s", text) < out_bytes;
+}
+
+/* Other members would refuse an invalid identity silently. */
+static int check_identity(const struct sl_config *c, char *why)
+{
+    const struct sl_identity identity = {.v4 = c->v4,
+                                         .v6 = c->v6,
+                                         .name = c->name,
+                                         .zone = c->zone,
+                                         .name_bytes = (uint8_t)strlen(c->name),
+                                         .zone_bytes = (uint8_t)strlen(c->zone)};
+    if (sl_identity_is_valid(&identity))
+        return 0;
+    if (!sl_name_is_valid(identity.name, identity.name_bytes))
+        return sl_node_refuse(why, "options.name is not UTF-8, or has control characters");
+    if (identity.zone_bytes > 0 && !sl_name_is_valid(identity.zone, identity.zone_bytes))
+        return sl_node_refuse(why, "options.zone is not UTF-8, or has control characters");
+    return sl_node_refuse(why, "options.v4 or v6 is not the address of one host, IPv4 in v4 and "
+                               "IPv6 in v6");
+}
+
+static bool take_tag(struct sl_near_config *near, const char *tag)
+{
+    const char *equals = strchr(tag, '=');
+    return equals != NULL && equals != tag && equals - tag <= SL_TAG_KEY_BYTES_MAX &&
+           take_text(near->tag, sizeof(near->tag), tag);
+}
+
+static int take_neighbours(const struct sl_node_options *o, struct sl_near_config *near, char *why)
+{
+    const uint64_t multiplier = o->neighbour_multiplier;
+    for (const char *const *name = o->neighbours; name != NULL && *name != NULL; name++) {
+        if (near->name_count == SL_NEAR_MAX ||
+            !take_text(near->names[near->name_count++], sizeof(near->names[0]), *name))
+            return sl_node_refuse(why, "options.neighbours has more than 256 names, or one that is "
+                                       "longer than 63 bytes");
+    }
+    if (o->neighbour_tag != NULL && !take_tag(near, o->neighbour_tag))
+        return sl_node_refuse(why, "options.neighbour_tag is no tag; write key=value");
+    near->interval_ns =
+        o->neighbour_interval_ns != 0 ? o->neighbour_interval_ns : NEIGHBOUR_INTERVAL_NS;
+    near->multiplier = multiplier < UINT32_MAX ? (uint32_t)multiplier : UINT32_MAX;
+    if (multiplier == 0)
+        near->multiplier = NEIGHBOUR_MULTIPLIER;
+    return 0;
+}
+
+/* Takes the address as the other members will read it. */
+static bool take_second(struct sl_config *c, const struct sl_endpoint *second)
+{
+    char fields[SL_FIELDS_BYTES_MAX];
+    c->second = sl_fields_second(fields, sl_fields_write_second(fields, second));
+    return sl_endpoint_is_set(&c->second);
+}
+
+static int configure(const struct sl_node_options *o, struct sl_config *c,
+                     const struct sl_near_config *near, char *why)
+{
+    const char *profile = o->profile != NULL ? o->profile : "lan";
+    if (sl_profile_load(c, profile) != 0)
+        return sl_node_refuse(why, "options.profile is none of lan, wan, edge and metered");
+    if (!take_text(c->cluster_name, sizeof(c->cluster_name), o->cluster))
+        return sl_node_refuse(why, "options.cluster is missing, or longer than 63 bytes");
+    if (!take_text(c->name, sizeof(c->name), o->name))
+        return sl_node_refuse(why, "options.name is missing, or longer than 63 bytes");
+    if (o->zone != NULL && !take_text(c->zone, sizeof(c->zone), o->zone))
+        return sl_node_refuse(why, "options.zone is longer than 63 bytes");
+    c->near = near->name_count > 0 || near->tag[0] != '\0' ? near : NULL;
+    c->v4 = o->v4;
+    c->v6 = o->v6;
+    c->v4.plane = c->v6.plane = 0;
+    if (sl_endpoint_is_set(&o->second) && !take_second(c, &o->second))
+        return sl_node_refuse(why, "options.second is not the address of one host");
+    c->unsigned_for_ns = o->unsigned_for_ns;
+    if (o->max_members != 0)
+        c->max_members = o->max_members;
+    if (o->frame_bytes != 0)
+        c->frame_bytes = o->frame_bytes;
+    if (o->max_pause_ns != 0) {
+        c->max_pause_ns = o->max_pause_ns;
+        sl_config_derive(c);
+    }
+    sl_config_note_setup(c);
+    c->ownership = o->ownership;
+    if (o->ownership != NULL && o->ownership->read_clock == NULL)
+        return sl_node_refuse(why,
+                              "options.ownership->read_clock is NULL; read CLOCK_BOOTTIME there");
+    char unread[SL_WHY_BYTES];
+    int rc = sl_config_check(c, why != NULL ? why : unread, SL_WHY_BYTES);
+    return rc != 0 ? rc : check_identity(c, why);
+}
+
+static uint64_t read_unix_time_ns(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_REALTIME, &t);
+    return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
+}
+
+struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o)
+{
+    struct sl_hash_key secret;
+    if (o->random != NULL)
+        o->random(o->context, &secret, sizeof(secret));
+    else /* has worked before, and is never interrupted for so few bytes */
+        SL_ASSERT(getrandom(&secret, sizeof(secret), 0) == sizeof(secret));
+    return secret;
+}
+
+int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
+                      struct sl_config *config, struct sl_near_config *near, char *why)
+{
+    memset(copy, 0, sizeof(*copy));
+    if (options == NULL)
+        return sl_node_refuse(why, "the options are NULL");
+    if (options->size_bytes < OPTIONS_BYTES_LEAST || options->size_bytes > sizeof(*copy))
+        return sl_node_refuse(why, "options.size_bytes is not sizeof(struct sl_node_options), or "
+                                   "the program was built with a later version");
+    memcpy(copy, options, options->size_bytes);
+    if (copy->unix_time_ns == 0)
+        copy->unix_time_ns = read_unix_time_ns();
+    uint8_t sample;
+    if (copy->random == NULL && getrandom(&sample, sizeof(sample), 0) != sizeof(sample))
+        return sl_node_refuse(why, "getrandom() fails; allow it, or set options.random");
+    const int rc = take_neighbours(copy, near, why);
+    return rc != 0 ? rc : configure(copy, config, near, why);
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Turns an embedder's options into a configuration. Set-up. */
+#include "lib/api/config.h"
+#include "lib/base/hash.h"
+#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/starling/node.h"
+
+/* Copies the options that the embedder's version has, and makes a configuration of them, which may
+ * point to `near`. near->lanes must be set. 0; -EINVAL, and a sentence in `why`, which may be NULL.
+ */
+int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
+                      struct sl_config *config, struct sl_near_config *near, char *why);
+/* Draws a new secret. o: a copy that sl_node_configure() has accepted. */
+struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o);
+/* Returns -EINVAL. */
+int sl_node_refuse(char *why, const char *sentence);
+/* Returns -ENOMEM. */
+int sl_node_lacks_memory(char *why);

@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/fastpath/pass_private.h"
+#include "lib/wire/record.h"
+
+/* Longest frame that reaches the sender. */
+static uint32_t path_bytes(struct sl_pass *pass)
+{
+    const struct sl_fast *fast = pass->fast;
+    uint32_t least = __atomic_load_n(&fast->path_bytes_least, __ATOMIC_RELAXED);
+    if (least == fast->frame_bytes || sl_pass_sender(pass)->standing < SL_STANDING_KNOWN)
+        return least;
+    uint32_t slot = sl_pass_sender(pass)->slot;
+    uint8_t zone = __atomic_load_n(&fast->zone_of_slot[slot], __ATOMIC_RELAXED);
+    return __atomic_load_n(&fast->path_bytes[zone], __ATOMIC_RELAXED);
+}
+
+uint32_t sl_pass_answer_bytes(struct sl_pass *pass)
+{
+    const uint32_t path = path_bytes(pass);
+    const uint32_t limit = pass->io->room_bytes < path ? pass->io->room_bytes : path;
+    return pass->received_bytes < limit && !sl_pass_sender_is_proven(pass) ? pass->received_bytes
+                                                                           : limit;
+}
+
+/* Sixteenths of the byte cap that strangers may be sent in any second. The shares are separate, so
+ * that thousands of joiners find room beside a flood of PINGs. They are small, because requests are
+ * as long as answers and the refused ones must fit the cap as well. SYNCs count from the first
+ * byte, ACKs once a quarter of the cap is used up. */
+#define STRANGER_ACKS_SIXTEENTHS  2
+#define STRANGER_SYNCS_SIXTEENTHS 3
+
+bool sl_pass_may_serve(struct sl_pass *pass, uint32_t bytes, enum sl_class traffic)
+{
+    struct sl_lane *lane = pass->lane;
+    bool is_ack = traffic == SL_CLASS_PROBE;
+    if (is_ack && pass->is_load_low)
+        return true;
+    struct sl_meter *meter = is_ack ? &lane->stranger_acks : &lane->stranger_syncs;
+    uint64_t share = is_ack ? STRANGER_ACKS_SIXTEENTHS : STRANGER_SYNCS_SIXTEENTHS;
+    uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
+    uint64_t sum = sl_meter_sum(meter, pass->now_ns) + bytes;
+    if (sum * lane->lane_count * 16 > cap * share) {
+        sl_count(&lane->counters->drops[SL_DROP_STRANGER_CAP], 1);
+        return false;
+    }
+    sl_meter_add(meter, pass->now_ns, bytes);
+    if (!pass->is_load_low) /* the request, which is as long; the answer counts when it is sent */
+        sl_count(&lane->counters->served_bytes, bytes);
+    return true;
+}
+
+/* Bytes of the whole records at the start of a block that fit into `room_bytes`. */
+static uint32_t block_bytes_that_fit(const struct sl_rumour_block *block, uint32_t room_bytes)
+{
+    if (block->bytes <= room_bytes)
+        return block->bytes;
+    uint32_t fit = 0, next = 0;
+    while (next <= room_bytes) {
+        fit = next;
+        next += sl_be16_load(block->records + next + 2);
+    }
+    return fit;
+}
+
+/* Bytes of rumours that this answer may piggyback. Each peer gets a block once per lane, so a
+ * stranger that pings a lot cannot drain the quota for long. */
+static uint32_t piggyback_limit(struct sl_pass *pass, uint64_t key)
+{
+    struct sl_lane *lane = pass->lane;
+    if (lane->blocks_sent[key >> 54] == key ||
+        !sl_pass_has_room(pass, SL_RUMOUR_BLOCK_BYTES, SL_BLOCKS_SIXTEENTHS))
+        return 0;
+    uint64_t quota = pass->fast->piggyback_bytes_per_second / lane->lane_count;
+    uint64_t sent = sl_meter_sum(&lane->piggybacked, pass->now_ns);
+    return sent < quota ? (uint32_t)(quota - sent) : 0;
+}
+
+_Static_assert(SL_LANE_BLOCKS == 1 << (64 - 54), "the top ten bits are the place");
+
+uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *block,
+                           uint32_t length_bytes)
+{
+    uint64_t key = sl_lane_block_key(pass->frame->header.sender_id, &pass->io->from, block->number);
+    uint32_t quota = piggyback_limit(pass, key);
+    uint32_t limit = sl_pass_answer_bytes(pass);
+    if (limit <= length_bytes)
+        return length_bytes;
+    uint32_t room = limit - length_bytes;
+    uint32_t bytes = block_bytes_that_fit(block, room < quota ? room : quota);
+    if (bytes == 0)
+        return length_bytes;
+    memcpy(pass->io->bytes + length_bytes, block->records, bytes);
+    pass->lane->blocks_sent[key >> 54] = key;
+    sl_meter_add(&pass->lane->piggybacked, pass->now_ns, bytes);
+    return length_bytes + bytes;
+}
+
+/* After a pause the RX queue holds every try of each probe, from the origin and all its helpers.
+ * Once a quarter of the byte cap is used, answer a probe at most once directly and twice through
+ * helpers of each zone. Behind a cut of one direction, the nearest helpers cannot pass an ACK on.
+ * Each plane counts by itself, because the way back may be cut in one of them.
+ */
+#define ACKS_DIRECT    1
+#define ACKS_RELAYED   2
+/* Soft state may keep the load above a quarter for good. So all helpers are answered while ACKs
+ * have taken less than 1/FEW_ACKS_PARTS of the cap; under loss two of them are too few. */
+#define FEW_ACKS_PARTS 32
+/* ACKs to members have a share of the cap of their own, whatever the load, because others would
+ * declare a silent node dead. After a long pause the queue holds probes of all members. Once they
+ * have used up that share, answer each origin once a second, and none that holds this node dead,
+ * because the refutation will reach it. */
+#define ACK_SIXTEENTHS 3
+
+/* A member is modest up to a 32nd of the cap, so three liars leave half of the ACKs' share. */
+#define MODEST_PARTS 32
+
+static enum sl_ping_rank rank_ping(struct sl_pass *pass, uint32_t bytes, uint64_t cap)
+{
+    const struct sl_header *header = &pass->frame->header;
+    if ((header->lane & SL_LANE_PAIR) == 0)
+        return SL_PING_ANY;
+    const bool is_over = sl_share_take(&pass->lane->ping_shares, header->sender_id, pass->now_ns,
+                                       bytes * pass->lane->lane_count,
+                                       cap * 16 / (SL_SHARE_SIXTEENTHS * MODEST_PARTS));
+    return is_over ? SL_PING_PAIRED : SL_PING_MODEST;
+}
+
+static uint32_t zone_of_sender(struct sl_pass *pass)
+{
+    return __atomic_load_n(&pass->fast->zone_of_slot[sl_pass_sender(pass)->slot], __ATOMIC_RELAXED);
+}
+
+/* Returns why the PING gets no ACK, or SL_DROP_COUNT if it gets one. */
+static __attribute__((noinline)) enum sl_drop take_ack(struct sl_pass *pass)
+{
+    const uint32_t bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
+    const struct sl_probe_body *body = &pass->body.probe;
+    struct sl_lane *lane = pass->lane;
+    uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
+    const enum sl_ping_rank rank = rank_ping(pass, bytes, cap);
+    uint64_t acks_bytes = sl_meter_sum(&lane->acks[rank], pass->now_ns) + bytes;
+    bool scarce = acks_bytes * lane->lane_count * 16 > cap * ACK_SIXTEENTHS;
+    if (scarce && sl_word_status(body->target_word) == SL_DEAD)
+        return SL_DROP_BYTE_CAP;
+    bool direct = !scarce && pass->frame->header.sender_id == body->origin_id;
+    uint64_t occasion = scarce ? pass->now_ns >> 30 : pass->frame->header.probe;
+    uint64_t way = (scarce ? 0 : zone_of_sender(pass) << 8) + 2 * rank + direct;
+    way += (uint64_t)pass->io->from.plane << 4;
+    uint64_t key = sl_mix(sl_mix(body->origin_id, occasion), way) & ~255ull;
+    uint64_t *place = &lane->acked[key >> 56];
+    uint64_t acks = (*place & ~255ull) == key ? *place & 255 : 0;
+    const bool are_few = acks_bytes * lane->lane_count * FEW_ACKS_PARTS <= cap;
+    if (acks >= (direct || scarce ? ACKS_DIRECT : are_few ? SL_HELPERS_MAX : ACKS_RELAYED))
+        return scarce ? SL_DROP_BYTE_CAP : SL_DROP_PING_SURPLUS;
+    *place = key | (acks + 1);
+    for (uint32_t i = 0; i <= rank; i++)
+        sl_meter_add(&lane->acks[i], pass->now_ns, bytes);
+    return SL_DROP_COUNT;
+}
+
+bool sl_pass_may_ack_under_load(struct sl_pass *pass)
+{
+    const uint32_t bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
+    if (!sl_pass_sender_is_proven(pass))
+        return sl_pass_may_serve(pass, bytes, SL_CLASS_PROBE);
+    const enum sl_drop refused = take_ack(pass);
+    if (refused == SL_DROP_COUNT)
+        return true;
+    sl_count(&pass->lane->counters->drops[refused], 1);
+    return false;
+}
+
+_Static_assert(SL_LANE_ACKED == 1 << (64 - 56), "the top byte is the place");
+
+/* Without news there is no answer. */
+enum sl_verdict sl_pass_answer_pull(struct sl_pass *pass)
+{
+    const struct sl_rumour_block *block = __atomic_load_n(&pass->fast->block, __ATOMIC_ACQUIRE);
+    if (block == NULL)
+        return SL_VERDICT_DONE;
+    uint32_t length_bytes = sl_pass_piggyback(pass, block, SL_HEADER_BYTES);
+    if (length_bytes == SL_HEADER_BYTES)
+        return SL_VERDICT_DONE;
+    return sl_pass_answer(pass, SL_FRAME_GOSSIP, length_bytes, SL_CLASS_MEMBERSHIP);
+}

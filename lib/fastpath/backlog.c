@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/fastpath/backlog.h"
+
+#include "lib/base/mix.h"
+
+#define ACKS_MAX 2
+
+/* PINGs under a pair's key count by themselves, so no other member can use up their answers. So
+ * does each plane, because the way back may be cut in one of them. */
+bool sl_backlog_may_ack(struct sl_pass *pass)
+{
+    struct sl_lane *lane = pass->lane;
+    const struct sl_header *header = &pass->frame->header;
+    if (header->sender_id != pass->body.probe.origin_id || !sl_pass_sender_is_proven(pass))
+        return true;
+    const uint64_t sender = header->sender_id + ((header->lane & SL_LANE_PAIR) != 0);
+    const uint64_t key = sl_mix(sender, lane->backlog_end_ns + pass->io->from.plane) & ~255ull;
+    uint64_t *place = &lane->acked[key >> 56];
+    const uint64_t acks = (*place & ~255ull) == key ? *place & 255 : 0;
+    if (acks == ACKS_MAX) {
+        sl_count(&lane->counters->drops[SL_DROP_PING_SURPLUS], 1);
+        return false;
+    }
+    *place = key | (acks + 1);
+    return true;
+}

@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/fastpath/pass_private.h"
+#include "lib/modules/aggregate/sample_record.h"
+#include "lib/wire/record_body.h"
+#include "lib/wire/state_record.h"
+
+/* A claim with another address than this node's is another node's, whatever its incarnation. */
+static bool is_foreign_claim(const struct sl_fast *fast, const struct sl_record_prefix *record)
+{
+    struct sl_record_cursor cursor = {record->at, record->at + record->length_bytes};
+    struct sl_record claim;
+    enum sl_wire_error error;
+    if (record->type != SL_RECORD_ALIVE || !sl_record_next(&cursor, &claim, &error))
+        return false;
+    const struct sl_identity *claimed = &claim.identity;
+    const struct sl_endpoint second = sl_fields_second(claimed->fields, claimed->fields_bytes);
+    return (sl_endpoint_is_set(&second) && !sl_ip_and_port_equal(&second, &fast->self_second)) ||
+           (sl_endpoint_is_set(&claimed->v4) && !sl_endpoint_equal(&claimed->v4, &fast->self_v4)) ||
+           (sl_endpoint_is_set(&claimed->v6) && !sl_endpoint_equal(&claimed->v6, &fast->self_v6));
+}
+
+static bool is_news_of_self(struct sl_pass *pass, const struct sl_record_prefix *record)
+{
+    /* The answer to a joiner may show the last life of its name: its death, or a claim with this
+       life's word, if both began in one second. */
+    bool is_gone = record->type == SL_RECORD_DEAD || record->type == SL_RECORD_REMOVED;
+    bool is_predecessor =
+        (is_gone || record->word == pass->self_word) && pass->frame->header.type == SL_FRAME_SYNC;
+    bool is_above = record->word > pass->self_word || is_foreign_claim(pass->fast, record);
+    pass->urgent |= is_above;
+    return is_above || is_predecessor;
+}
+
+/* Is the key new to this lane? Remembers it as handed to the engine. */
+static bool is_first(struct sl_pass *pass, uint64_t key)
+{
+    if (pass->lane->confirmed[key >> 56] == key)
+        return false;
+    if (pass->confirmed_count < SL_STEP_RECORDS_MAX)
+        pass->confirmed[pass->confirmed_count++] = key;
+    return true;
+}
+
+/* The word is held already. A further accuser shortens the suspicion, but each counts once. */
+static bool is_new_confirmation(struct sl_pass *pass, const struct sl_record_prefix *record)
+{
+    uint64_t key = sl_mix(sl_mix(sl_record_accuser_id(record), record->id), record->word);
+    /* A forged signature must not hide the real one. */
+    for (uint32_t at = SL_RECORD_ACCUSATION_BYTES; at < record->length_bytes; at += 8)
+        key = sl_mix(key, sl_be64_load(record->at + at));
+    return is_first(pass, key);
+}
+
+static bool is_removed(const struct sl_view *view, uint64_t id)
+{
+    uint32_t slot = sl_view_find(view, id, NULL);
+    return slot == SL_SLOT_NONE || sl_view_is_removed(view, slot);
+}
+
+/* Is a claim with this word known, but not its signature? */
+static bool lacks_signature(const struct sl_view *view, uint64_t id)
+{
+    uint32_t slot = sl_view_find(view, id, NULL);
+    const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(view, slot);
+    return cold != NULL && cold->tail_bytes == 0;
+}
+
+static bool is_news(struct sl_pass *pass, const struct sl_record_prefix *record, uint64_t held)
+{
+    if (record->id == pass->fast->self_id)
+        return is_news_of_self(pass, record);
+    if (held == 0)
+        return record->type == SL_RECORD_ALIVE; /* an accusation adds no member */
+    if (record->word > held)
+        return true;
+    if (record->type == SL_RECORD_ALIVE)
+        return lacks_signature(pass->fast->view, record->id);
+    if (record->type == SL_RECORD_REMOVED)
+        return !is_removed(pass->fast->view, record->id);
+    return is_new_confirmation(pass, record);
+}
+
+/* Prefetches the cells of the members that these records are about. */
+static void prefetch_cells(const struct sl_view *view, const uint8_t *at, const uint8_t *end)
+{
+    while (end - at >= SL_RECORD_PREFIX_BYTES) {
+        uint32_t length = sl_be16_load(at + 2);
+        if (length < SL_RECORD_HEAD_BYTES || length > (size_t)(end - at))
+            return;
+        sl_view_prefetch(view, sl_be64_load(at + SL_RECORD_AT_ID));
+        at += length;
+    }
+}
+
+void sl_fast_prefetch(const struct sl_fast *fast, const uint8_t *frame, uint32_t length_bytes)
+{
+    if (length_bytes < SL_HEADER_BYTES)
+        return;
+    uint32_t at = sl_frame_records_at(frame[SL_HEADER_TYPE_AT]);
+    if (at > length_bytes)
+        return;
+    prefetch_cells(fast->view, frame + at, frame + length_bytes);
+    if (frame[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC_REQUEST)
+        sl_sync_prefetch(fast, frame);
+}
+
+/* Sorts a record that is not plainly stale. false: malformed. */
+static __attribute__((noinline)) bool
+filter_record(struct sl_pass *pass, const struct sl_record_prefix *record, uint64_t held)
+{
+    if (!sl_record_body_is_good(record))
+        return false;
+    bool room = pass->novel_count < SL_STEP_RECORDS_MAX &&
+                pass->novel_bytes + record->length_bytes <= pass->fast->frame_bytes;
+    if (record->word > __atomic_load_n(&pass->fast->word_most, __ATOMIC_RELAXED)) {
+        pass->ahead_count++;
+    } else if (!room) {
+        pass->over_count++;
+    } else if (is_news(pass, record, held)) {
+        (void)sl_pass_keep(pass, record->at, record->length_bytes);
+        pass->novel_count++;
+    } else if (held == 0 && record->id != pass->fast->self_id) {
+        pass->unknown_count++;
+    } else {
+        pass->stale_count++;
+    }
+    return true;
+}
+
+static bool is_decided(const struct sl_fast *fast, uint64_t zone_id)
+{
+    for (uint32_t i = 0; i < SL_ZONES_MAX; i++) {
+        if (__atomic_load_n(&fast->unreachable_zones[i], __ATOMIC_RELAXED) == zone_id)
+            return true;
+    }
+    return false;
+}
+
+/* A zone report is news until this node itself has found the zone unreachable. */
+static __attribute__((noinline)) void take_zone_reports(struct sl_pass *pass,
+                                                        struct sl_record_cursor cursor)
+{
+    uint64_t zone_id;
+    for (uint32_t i = 0; i < SL_ZONE_REPORTS_MAX && sl_record_next_zone_report(&cursor, &zone_id);
+         i++) {
+        if (is_decided(pass->fast, zone_id))
+            continue;
+        uint8_t *out = pass->input->records + pass->novel_bytes;
+        uint32_t bytes = sl_record_write_zone_report(out, zone_id);
+        pass->novel_bytes = (uint16_t)(pass->novel_bytes + bytes);
+        pass->to_engine = true;
+    }
+}
+
+/* Parcels are passed on only for proven members, so a stranger's one frame never becomes many. */
+static void take_parcel(struct sl_pass *pass, const uint8_t *at, uint32_t length)
+{
+    if (length > SL_PARCEL_BYTES_MAX || pass->novel_bytes + length > pass->fast->frame_bytes ||
+        !sl_pass_sender_is_proven(pass)) {
+        sl_count(&pass->lane->counters->drops[SL_DROP_PARCEL_REFUSED], 1);
+        return;
+    }
+    uint64_t id = sl_be64_load(at + SL_RECORD_AT_ID), word = sl_be64_load(at + SL_RECORD_AT_WORD);
+    if (is_first(pass, sl_mix(sl_mix(*at, id), word)))
+        pass->has_parcels = pass->to_engine = sl_pass_keep(pass, at, length);
+}
+
+/* Takes a record that is not about a member. Returns its length; 0: there is none. */
+static uint32_t take_other(struct sl_pass *pass, const uint8_t *at, size_t left)
+{
+    uint32_t length = sl_record_skippable_bytes(at, left);
+    if (length >= SL_RECORD_PREFIX_BYTES && *at >= SL_RECORD_PARCEL && !sl_record_is_state(*at))
+        take_parcel(pass, at, length);
+    return length;
+}
+
+/* About nine of a frame's hundred records are about members outside their home line if the table is
+ * two thirds full. */
+#define LATE_MAX 24
+
+/* Stale = not greater than the held word, except an equal word of some types. One comparison,
+ * because a branch on the record's type would be mispredicted. */
+static inline bool is_stale_but(uint32_t news_if_equal, uint8_t type, uint64_t word, uint64_t held)
+{
+    return word < held + (~(news_if_equal >> type) & 1);
+}
+
+static inline bool is_stale(uint8_t type, uint64_t word, uint64_t held)
+{
+    return is_stale_but(SL_RECORDS_NEWS_IF_EQUAL, type, word, held);
+}
+
+/* late: records whose look-ups have waited for memory. */
+static bool filter_late(struct sl_pass *pass, const struct sl_record_prefix *late, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        uint64_t held = sl_view_word(pass->fast->view, late[i].id);
+        if (is_stale(late[i].type, late[i].word, held) && late[i].id != pass->fast->self_id)
+            pass->stale_count++;
+        else if (!filter_record(pass, &late[i], held))
+            return false;
+    }
+    return true;
+}
+
+/* Takes records about members up to the first other one. Compiled twice, because deferring look-ups
+ * pays only if the table exceeds the caches. */
+static inline __attribute__((always_inline)) bool
+filter(struct sl_pass *pass, struct sl_record_cursor *cursor, bool is_far)
+{
+    const struct sl_view *view = pass->fast->view;
+    uint64_t self_id = pass->fast->self_id;
+    const uint8_t *at = cursor->at, *end = cursor->end, *next;
+    uint8_t type;
+    uint64_t id, word;
+    struct sl_record_prefix late[LATE_MAX];
+    uint32_t stale_count = 0, late_count = 0, length;
+
+    for (; (length = sl_record_prefix_read(at, (size_t)(end - at), &type, &id, &word)) != 0;
+         at = next) {
+        next = at + length;
+        uint64_t held;
+        if (!is_far || late_count == LATE_MAX) {
+            held = sl_view_word(view, id);
+        } else if (!sl_view_word_or_prefetch(view, id, &held)) {
+            late[late_count++] = (struct sl_record_prefix){at, id, word, length, type};
+            continue;
+        }
+        if (__builtin_expect(is_stale(type, word, held) && id != self_id, 1)) {
+            stale_count++;
+            continue;
+        }
+        /* News seldom comes alone, and merging it evicts even a small table from the caches. */
+        if (!is_far && !pass->has_prefetched) {
+            pass->has_prefetched = true; /* once a frame, because this walks the rest of it */
+            prefetch_cells(view, next, end);
+        }
+        struct sl_record_prefix record = {at, id, word, length, type};
+        if (!filter_record(pass, &record, held))
+            return false;
+    }
+    cursor->at = at;
+    pass->stale_count += stale_count;
+    return !is_far || filter_late(pass, late, late_count);
+}
+
+/* Takes signed records up to the first other record, and moves the cursor there. They are compared
+ * like other records; signatures are checked only if there is news. A refuted death counts as news
+ * once, for the reason in lib/gossip/detect/accusation.c. false: malformed. */
+static __attribute__((noinline)) bool filter_signed(struct sl_pass *pass,
+                                                    struct sl_record_cursor *cursor)
+{
+    const uint32_t news_if_equal = pass->fast->signed_news_if_equal;
+    struct sl_record_prefix r;
+    while ((r.length_bytes = sl_record_signed_read(cursor->at, (size_t)(cursor->end - cursor->at),
+                                                   &r.type, &r.id, &r.word)) != 0) {
+        uint64_t held = sl_view_word(pass->fast->view, r.id);
+        r.at = cursor->at;
+        cursor->at += r.length_bytes;
+        if (is_stale_but(news_if_equal, r.type, r.word, held) && r.id != pass->fast->self_id &&
+            !sl_word_is_refuted_death(r.word, held))
+            pass->stale_count++;
+        else if (!filter_record(pass, &r, held))
+            return false;
+    }
+    return true;
+}
+
+bool sl_pass_filter(struct sl_pass *pass)
+{
+    const struct sl_frame_io *io = pass->io;
+    struct sl_record_cursor cursor = {io->bytes + pass->records_at, io->bytes + io->length_bytes};
+    if (*cursor.at == SL_RECORD_ZONE_REPORT) /* may be read: the frame has records */
+        take_zone_reports(pass, cursor);
+    else if (*cursor.at >= SL_RECORD_SUMMARY && *cursor.at <= SL_RECORD_WANT_ITEMS)
+        sl_pass_take_state_head(pass, cursor);
+    bool is_far = sl_view_is_far(pass->fast->view);
+    while (is_far ? filter(pass, &cursor, true) : filter(pass, &cursor, false)) {
+        if (__builtin_expect(cursor.at == cursor.end, 1))
+            return true;
+        const uint8_t *before = cursor.at;
+        if (*cursor.at < SL_RECORD_SKIPPABLE && !filter_signed(pass, &cursor))
+            return false;
+        if (cursor.at != before)
+            continue;
+        const uint8_t *next = sl_pass_filter_state(pass, cursor.at, cursor.end);
+        if (next != cursor.at) {
+            cursor.at = next;
+            continue;
+        }
+        uint32_t length = take_other(pass, cursor.at, (size_t)(cursor.end - cursor.at));
+        if (length == 0)
+            return false;
+        cursor.at += length;
+    }
+    return false;
+}

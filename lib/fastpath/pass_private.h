@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The context for acting on one frame, shared by this room's files. Not for other rooms. */
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+#include "lib/api/fast.h"
+#include "lib/base/assert.h"
+#include "lib/base/meter.h"
+#include "lib/fastpath/act.h"
+#include "lib/fastpath/lane.h"
+#include "lib/store/view/published.h"
+#include "lib/store/view/view.h"
+#include "lib/wire/frame.h"
+#include "lib/wire/input.h"
+#include "lib/wire/record.h"
+
+struct sl_pass {
+    const struct sl_fast *fast;
+    struct sl_lane *lane;
+    struct sl_frame *frame;
+    struct sl_frame_io *io; /* the frame's buffer */
+    struct sl_input *input;
+    const struct sl_view_summary *own;
+    uint64_t now_ns;
+    uint64_t self_word;
+    union {
+        struct sl_probe_body probe;
+        struct sl_sync_body sync;
+    } body;
+    uint32_t received_bytes;
+    uint32_t records_at; /* first byte behind the body */
+    bool is_load_low;    /* so low that the sender's standing does not matter */
+    /* Zero at first, from here to confirmed_count; side by side, so that few stores clear them. */
+    bool to_engine;
+    bool urgent;
+    bool has_parcels;     /* among the novel records */
+    bool has_prefetched;  /* the cells of the following records were prefetched */
+    uint16_t novel_count; /* records copied to input->records */
+    uint16_t novel_bytes;
+    uint16_t digest_bytes; /* comparison records behind the novel ones, for the engine */
+    uint32_t sent_bytes;
+    uint32_t stale_count;
+    uint32_t over_count;
+    uint32_t unknown_count;
+    uint32_t ahead_count;
+    uint32_t confirmed_count;
+    uint64_t confirmed[SL_STEP_RECORDS_MAX]; /* to be remembered if the frame is not dropped */
+};
+
+/* sender.c: what this node holds of the member `id`, which sent from this address. */
+struct sl_sender sl_sender_find(const struct sl_fast *fast, uint64_t id,
+                                const struct sl_endpoint *from);
+
+/* Looks the frame's sender up in the view, unless that was done before on the frame's way. */
+static inline const struct sl_sender *sl_pass_sender(struct sl_pass *pass)
+{
+    if (pass->frame->sender.standing == SL_STANDING_OPEN)
+        pass->frame->sender =
+            sl_sender_find(pass->fast, pass->frame->header.sender_id, &pass->io->from);
+    return &pass->frame->sender;
+}
+
+static inline bool sl_pass_sender_is_proven(struct sl_pass *pass)
+{
+    return sl_pass_sender(pass)->standing == SL_STANDING_PROVEN;
+}
+
+/* filter.c: sorts the frame's records into novel (copied out) and stale. false: one of them is
+   malformed, and nothing outside the pass was changed. */
+bool sl_pass_filter(struct sl_pass *pass);
+
+/* filter_state.c: sorts records of members' state in the same way, from `at` up to the first other
+ * record. Returns where that begins. */
+const uint8_t *sl_pass_filter_state(struct sl_pass *pass, const uint8_t *at, const uint8_t *end);
+/* Handles the records before state records: hands the summary to the engine, now and then, and
+ * notes of items that this node lacks or is asked for. */
+void sl_pass_take_state_head(struct sl_pass *pass, struct sl_record_cursor cursor);
+
+/* lease.c: takes a GOSSIP whose first record is one of leases. DONE: the engine is to get it. */
+enum sl_verdict sl_pass_take_lease(struct sl_pass *pass);
+
+/* relay.c: relays another node's probe to the member to_id, with this node's header. */
+enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id);
+/* Handles a PING_REQ whose target is another member. */
+enum sl_verdict sl_pass_help(struct sl_pass *pass);
+
+/* answer.c */
+enum sl_verdict sl_pass_answer_pull(struct sl_pass *pass);
+/* Appends rumours to an answer of length_bytes. Returns its new length. */
+uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *block,
+                           uint32_t length_bytes);
+/* May a PING be answered although the load is not low? */
+bool sl_pass_may_ack_under_load(struct sl_pass *pass);
+/* The longest frame that may answer this one. Anybody can forge a source address, so an unproven
+ * one gets no more bytes than came from it. */
+uint32_t sl_pass_answer_bytes(struct sl_pass *pass);
+/* May an unproven sender be sent `bytes` bytes? Once a quarter of the byte cap is used up, traffic
+ * with such senders no longer counts towards it, and a share of its own limits their ACKs. Another
+ * share always limits their SYNCs. */
+bool sl_pass_may_serve(struct sl_pass *pass, uint32_t bytes, enum sl_class traffic);
+
+/* sync.c */
+enum sl_verdict sl_pass_answer_sync(struct sl_pass *pass);
+/* Answers a STATE_REQUEST, but only from a proven member. */
+enum sl_verdict sl_pass_answer_state(struct sl_pass *pass);
+/* Prefetches what the answer to this SYNC_REQUEST, which may be malformed, begins with. */
+void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame);
+/* Copies the frame's comparison records behind the novel ones in the input. Returns their bytes. */
+uint32_t sl_pass_keep_digests(struct sl_pass *pass);
+
+/* Copies a record behind those that the engine gets. false: no room. That can happen with a frame
+ * that is longer than this node's own frames. */
+static inline bool sl_pass_keep(struct sl_pass *pass, const uint8_t *record, uint32_t length_bytes)
+{
+    if (pass->novel_bytes + length_bytes > pass->fast->frame_bytes)
+        return false;
+    memcpy(pass->input->records + pass->novel_bytes, record, length_bytes);
+    pass->novel_bytes = (uint16_t)(pass->novel_bytes + length_bytes);
+    return true;
+}
+
+static inline enum sl_verdict sl_pass_drop(struct sl_pass *pass, enum sl_drop reason)
+{
+    sl_count(&pass->lane->counters->drops[reason], 1);
+    return SL_VERDICT_DROP;
+}
+
+/* Makes the header in the buffer this node's, with this type; the probe number stays. Sealing adds
+ * lane and counter. */
+static inline void sl_pass_write_header(struct sl_pass *pass, uint8_t type)
+{
+    const struct sl_view_summary *own = pass->own;
+    struct sl_header out;
+    out.type = type;
+    out.cluster_id = pass->fast->cluster_id;
+    out.sender_id = pass->fast->self_id;
+    out.boot_salt = pass->fast->boot_salt;
+    out.unsettled = __atomic_load_n(&own->unsettled, __ATOMIC_RELAXED);
+    out.view_hash = __atomic_load_n(&own->view_hash, __ATOMIC_RELAXED);
+    out.authority_revision = __atomic_load_n(&own->authority_revision, __ATOMIC_RELAXED);
+    sl_header_turn(pass->io->bytes, &out);
+}
+
+/* Sets the length of the frame that leaves in the buffer, and counts it. */
+static inline void sl_pass_sent(struct sl_pass *pass, uint32_t length_bytes, enum sl_class traffic)
+{
+    struct sl_counters *counters = pass->lane->counters;
+    pass->io->length_bytes = length_bytes;
+    pass->sent_bytes = length_bytes;
+    sl_count(&counters->tx_frames[traffic], 1);
+    sl_count(&counters->tx_bytes[traffic], length_bytes);
+}
+
+/* Makes the frame in the buffer the answer, which act.c then charges to the byte cap. */
+static inline enum sl_verdict sl_pass_answer(struct sl_pass *pass, uint8_t type,
+                                             uint32_t length_bytes, enum sl_class traffic)
+{
+    SL_ASSERT(length_bytes <= pass->received_bytes || sl_pass_sender_is_proven(pass));
+    sl_pass_write_header(pass, type);
+    sl_pass_sent(pass, length_bytes, traffic);
+    return SL_VERDICT_ANSWER;
+}
+
+/* Does an answer of this many bytes stay within this share of the byte cap? Each lane has an equal
+ * part of the share. Multiplied out, because a division per packet is expensive. */
+static inline bool sl_pass_has_room(struct sl_pass *pass, uint32_t bytes, uint32_t sixteenths)
+{
+    struct sl_lane *lane = pass->lane;
+    uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
+    uint64_t sum = sl_meter_sum(&lane->meter, pass->now_ns) + pass->received_bytes + bytes;
+    return sum * lane->lane_count * 16 <= cap * sixteenths;
+}

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/fastpath/sealed_private.h"
+
+#include "lib/crypto/seal/life.h"
+#include "lib/crypto/seal/open.h"
+#include "lib/fastpath/pass_private.h"
+#include "lib/wire/frame_take.h"
+#include "lib/wire/input.h"
+
+/* ---- members whose counters went back ---- */
+
+#define TELL_INTERVAL_NS 10000000ull
+/* Frames of old lives that are opened per TELL_INTERVAL_NS: several, because not every frame has
+ * room for an answer. */
+#define OLD_LIVES_OPENED 8
+
+static inline void refresh_seal(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns)
+{
+    if (now_ns - lane->old_lives_refilled_ns < TELL_INTERVAL_NS)
+        return;
+    lane->old_lives_refilled_ns = now_ns;
+    lane->seal->old_lives_left = OLD_LIVES_OPENED;
+    lane->seal->heard.now_s = lane->seal->pair_heard.now_s =
+        sl_word_generation(__atomic_load_n(&fast->word_most, __ATOMIC_RELAXED)) -
+        SL_GENERATION_AHEAD_S;
+}
+
+/* The frame is genuine, but this lane has seen greater counters from its sender, because the
+ * sender's clock or memory went back, or because another node had its name meanwhile. An
+ * OLD_COUNTER says which counter was seen. Anybody can replay a frame from any address, so there
+ * are few such answers, and they come from the strangers' share of the byte cap. */
+static void answer_old_counter(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+                               struct sl_frame *frame, uint64_t newest)
+{
+    const uint32_t bytes = sl_frame_records_at(SL_FRAME_OLD_COUNTER);
+    const uint8_t type = frame->header.type;
+    const uint64_t sender_id = frame->header.sender_id;
+    const uint8_t lane_id = frame->header.lane & (uint8_t)~SL_LANE_PAIR;
+    bool has_room = type == SL_FRAME_PING || type == SL_FRAME_ACK || type == SL_FRAME_SYNC_REQUEST;
+    /* Probes between pairs have lanes of their own, so they do not show that gossip is refused. */
+    if (lane->seal->node->pairs != NULL && sl_frame_is_gossip(type))
+        has_room = frame->io->length_bytes >= bytes;
+    if (!has_room || newest == 0 || sender_id == fast->self_id ||
+        now_ns - lane->old_life_told_ns < TELL_INTERVAL_NS)
+        return;
+    struct sl_pass pass = {.fast = fast,
+                           .lane = lane,
+                           .frame = frame,
+                           .io = frame->io,
+                           .own = fast->own,
+                           .now_ns = now_ns,
+                           .received_bytes = frame->io->length_bytes};
+    if (!sl_pass_may_serve(&pass, bytes, SL_CLASS_PROBE))
+        return;
+    lane->old_life_told_ns = now_ns;
+    const struct sl_old_counter_body body = {sender_id, (uint64_t)lane_id << 56 | newest};
+    sl_old_counter_body_write(frame->io->bytes, &body);
+    frame->verdict = sl_pass_answer(&pass, SL_FRAME_OLD_COUNTER, bytes, SL_CLASS_PROBE);
+}
+
+/* Members' clocks usually differ by less than this. */
+#define CLOCKS_DIFFER_S 60
+
+/* Any holder of the cluster's key can send an OLD_COUNTER, so this node moves its counter only to
+ * values that all others accept, even if their clocks are behind. */
+static void take_old_counter(const struct sl_fast *fast, const struct sl_lane *lane,
+                             const uint8_t *frame)
+{
+    struct sl_old_counter_body body;
+    sl_old_counter_body_read(frame, &body);
+    if (body.member_id != fast->self_id)
+        return;
+    const uint64_t sign = sl_be64_load(frame + AT_TAG);
+    const uint64_t from_s = sl_key_number(body.lane_counter & SL_COUNTER_MAX) + 1ull;
+    const uint64_t most_s = sl_word_generation(__atomic_load_n(&fast->word_most, __ATOMIC_RELAXED));
+    if (from_s + CLOCKS_DIFFER_S <= most_s)
+        sl_life_note_heard(lane->seal->node, body.lane_counter, (uint32_t)from_s, sign);
+    else
+        sl_life_note_too_late(lane->seal->node, body.lane_counter, lane->seal->heard.now_s, sign);
+}
+
+/* ---- the stages ---- */
+
+/* Refuses what a member sends beyond its share, before it is opened. */
+static inline bool is_over_share(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+                                 const struct sl_header *header)
+{
+    return header->type > SL_FRAME_PING_REQ && header->type != SL_FRAME_OLD_COUNTER &&
+           sl_share_is_over(&lane->shares, sl_share_id(header), now_ns,
+                            __atomic_load_n(&fast->byte_cap, __ATOMIC_RELAXED));
+}
+
+static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+                       struct sl_frame *frames, uint32_t count)
+{
+    struct sl_sealed sealed[SL_SEAL_GROUP];
+    struct sl_frame *whose[SL_SEAL_GROUP];
+    uint32_t taken = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (frames[i].verdict == SL_VERDICT_DROP)
+            continue;
+        if (__builtin_expect(is_over_share(fast, lane, now_ns, &frames[i].header), 0)) {
+            sl_frame_refuse(lane, &frames[i], SL_DROP_SENDER_OVER);
+            continue;
+        }
+        sealed[taken].frame = frames[i].io->bytes;
+        sealed[taken].length_bytes = frames[i].io->length_bytes;
+        sealed[taken].header = &frames[i].header;
+        whose[taken++] = &frames[i];
+    }
+    sl_seal_open(lane->seal, sealed, taken);
+    for (uint32_t i = 0; i < taken; i++) {
+        const enum sl_drop refused = sealed[i].refused;
+        if (__builtin_expect(refused != SL_DROP_COUNT, 0)) {
+            sl_frame_refuse(lane, whose[i], refused);
+            if (refused == SL_DROP_OLD_BOOT || refused == SL_DROP_REPLAYED)
+                answer_old_counter(fast, lane, now_ns, whose[i], sealed[i].newest);
+        } else if (__builtin_expect(whose[i]->header.type == SL_FRAME_OLD_COUNTER, 0)) {
+            take_old_counter(fast, lane, whose[i]->io->bytes);
+            whose[i]->verdict = SL_VERDICT_DROP;
+        }
+    }
+}
+
+void sl_sealed_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+                    struct sl_frame *frames, uint32_t count)
+{
+    refresh_seal(fast, lane, now_ns);
+    for (uint32_t at = 0; at < count; at += SL_SEAL_GROUP)
+        open_group(fast, lane, now_ns, frames + at,
+                   count - at < SL_SEAL_GROUP ? count - at : SL_SEAL_GROUP);
+}
+
+void sl_sealed_note_key(const struct sl_seal *seal, struct sl_input *input)
+{
+    if (seal->node->pairs != NULL)
+        input->is_by_group = (input->header.lane & SL_LANE_PAIR) == 0;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The stages "open" and "seal" of a lane that has keys. */
+#include "lib/fastpath/act.h"
+#include "lib/fastpath/lane.h"
+
+/* Counts a refused frame, and notes its sender; later stages skip it. */
+static inline void sl_frame_refuse(struct sl_lane *lane, struct sl_frame *frame,
+                                   enum sl_drop reason)
+{
+    frame->verdict = SL_VERDICT_DROP;
+    frame->header.suite = 0; /* no later stage opens it */
+    sl_refused_note(&lane->refused[reason], &frame->io->from,
+                    reason == SL_DROP_KEY_UNKNOWN ? frame->header.key_id : 0);
+    sl_count(&lane->counters->drops[reason], 1);
+}
+
+static inline bool sl_frame_leaves(const struct sl_frame *frame)
+{
+    return frame->verdict == SL_VERDICT_ANSWER || frame->verdict == SL_VERDICT_RELAY;
+}
+
+void sl_sealed_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+                    struct sl_frame *frames, uint32_t count);
+void sl_sealed_close(struct sl_lane *lane, struct sl_frame *frames, uint32_t count);
+
+/* Notes in the input whether the group key alone has opened the frame, though members share keys in
+ * pairs. */
+void sl_sealed_note_key(const struct sl_seal *seal, struct sl_input *input);

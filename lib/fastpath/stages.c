@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Each stage is an inline function for one frame and a loop over the burst. */
+#include "lib/fastpath/stages.h"
+
+#include <string.h>
+
+#include "lib/fastpath/sealed_private.h"
+#include "lib/store/view/published.h"
+#include "lib/wire/frame_take.h"
+
+static const uint8_t drop_of_error[] = {
+    [SL_WIRE_SHORT] = SL_DROP_FRAME_SHORT,       [SL_WIRE_VERSION_UNKNOWN] = SL_DROP_FRAME_VERSION,
+    [SL_WIRE_TYPE_UNKNOWN] = SL_DROP_FRAME_TYPE, [SL_WIRE_FLAGS_UNKNOWN] = SL_DROP_FRAME_FLAGS,
+    [SL_WIRE_FIELD_BAD] = SL_DROP_FRAME_FIELD,
+};
+
+void sl_lane_init(struct sl_lane *lane, uint8_t id, uint8_t lane_count,
+                  struct sl_counters *counters)
+{
+    memset(lane, 0, sizeof(*lane));
+    lane->id = id;
+    lane->lane_count = lane_count;
+    lane->counters = counters;
+}
+
+static inline bool is_denied(const struct sl_fast *fast, uint64_t sender_id)
+{
+    const struct sl_denied *denied = __atomic_load_n(&fast->denied, __ATOMIC_ACQUIRE);
+    return __builtin_expect(denied != NULL, 0) && sl_denied_has(denied, sender_id);
+}
+
+static inline void admit(const struct sl_fast *fast, struct sl_lane *lane, struct sl_frame *frame)
+{
+    const struct sl_frame_io *io = frame->io;
+    enum sl_wire_error error = sl_header_take(io->bytes, io->length_bytes, &frame->header);
+    frame->sender.standing = SL_STANDING_OPEN;
+    frame->verdict = SL_VERDICT_DONE;
+    if (__builtin_expect(error != SL_WIRE_OK, 0))
+        sl_frame_refuse(lane, frame, (enum sl_drop)drop_of_error[error]);
+    else if (__builtin_expect(frame->header.cluster_id != fast->cluster_id, 0))
+        sl_frame_refuse(lane, frame, SL_DROP_CLUSTER_OTHER);
+    else if (__builtin_expect(is_denied(fast, frame->header.sender_id), 0))
+        sl_frame_refuse(lane, frame, SL_DROP_DENIED);
+}
+
+void sl_fast_admit(const struct sl_fast *fast, struct sl_lane *lane, struct sl_frame *frames,
+                   uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        admit(fast, lane, &frames[i]);
+}
+
+static inline void open_plain(struct sl_lane *lane, struct sl_frame *frame)
+{
+    if (__builtin_expect(frame->header.suite != 0, 0))
+        sl_frame_refuse(lane, frame, SL_DROP_KEY_UNKNOWN);
+}
+
+void sl_fast_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+                  struct sl_frame *frames, uint32_t count)
+{
+    if (lane->seal != NULL) {
+        sl_sealed_open(fast, lane, now_ns, frames, count);
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++)
+        open_plain(lane, &frames[i]);
+}
+
+void sl_fast_seal(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
+{
+    if (lane->seal != NULL) {
+        sl_sealed_close(lane, frames, count);
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (sl_frame_leaves(&frames[i]))
+            sl_header_stamp(frames[i].io->bytes, lane->id, ++lane->counter);
+    }
+}
+
+enum sl_verdict sl_fast_frame(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+                              struct sl_frame_io *io, struct sl_input *input)
+{
+    struct sl_frame frame;
+    frame.io = io;
+    admit(fast, lane, &frame);
+    if (lane->seal != NULL)
+        sl_sealed_open(fast, lane, now_ns, &frame, 1);
+    else
+        open_plain(lane, &frame);
+    sl_fast_act(fast, lane, now_ns, &frame, input);
+    sl_fast_seal(lane, &frame, 1);
+    return frame.verdict;
+}

@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Answers to SYNC_REQUESTs, from the view: the records of a range, or a turn of a comparison; and
+ * to STATE_REQUESTs, from the other stores: a turn of a comparison. */
+#include "lib/fastpath/pass_private.h"
+#include "lib/store/diff/compare.h"
+#include "lib/wire/buckets.h"
+
+/* A lane answers only while its traffic is below this share of the byte cap. Repair waits until a
+ * storm is over, because rumours may still bring the changes; the asker tries elsewhere. The rest
+ * of the cap is for a node that returns from a cut: others repair from it, all send long answers to
+ * its probes, and it cannot refuse what they send. */
+#define SL_SYNC_SIXTEENTHS          6
+/* The share for strangers is lower, because thousands of joiners may send padded requests to the
+ * few members that they know. When 1,000 join 1,000, they send up to 35 KB too much before they
+ * notice. */
+#define SL_SYNC_SIXTEENTHS_STRANGER 5
+/* All nodes ask for other state at once after a cut, and engines do not count its bytes when
+ * members need room. The list of keys in one answer may bring six frames of records. */
+#define SL_STATE_SIXTEENTHS         6
+/* A revocation must reach all members, also while a liar keeps them busy with other repairs. */
+#define SL_FACTS_SIXTEENTHS         12
+
+void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
+{
+    const struct sl_store *store = sl_view_store(fast->view);
+    struct sl_sync_body body;
+    sl_sync_body_read(frame, &body);
+    sl_store_prefetch_item(store, sl_be64_load(frame + SL_HEADER_SENDER_AT));
+    sl_table_prefetch_range(&store->table, body.first_id, body.last_id);
+}
+
+static uint32_t length_limit(struct sl_pass *pass)
+{
+    const uint32_t limit = sl_pass_answer_bytes(pass), asked = pass->body.sync.most_bytes;
+    const uint32_t wanted = asked > SL_FRAME_BYTES_MIN ? asked : SL_FRAME_BYTES_MIN;
+    return asked != 0 && wanted < limit ? wanted : limit;
+}
+
+/* Finds the next record of a comparison: of members, or of other state. Returns its bytes; 0: there
+ * is none. */
+static uint32_t next_comparison(struct sl_record_cursor *cursor, bool is_state)
+{
+    struct sl_digest digest;
+    struct sl_buckets buckets;
+    if (is_state)
+        return sl_buckets_next_record(cursor, &buckets) ? buckets.record_bytes : 0;
+    return sl_digest_next(cursor, &digest) ? sl_digest_bytes(&digest) : 0;
+}
+
+uint32_t sl_pass_keep_digests(struct sl_pass *pass)
+{
+    uint8_t *out = pass->input->records + pass->novel_bytes;
+    uint32_t room = pass->fast->frame_bytes - pass->novel_bytes, kept = 0;
+    struct sl_record_cursor cursor = {
+        pass->io->bytes + pass->records_at,
+        pass->io->bytes + pass->io->length_bytes,
+    };
+    bool is_state = sl_frame_is_state(pass->frame->header.type);
+    uint32_t bytes;
+    while ((bytes = next_comparison(&cursor, is_state)) != 0 && bytes <= room - kept) {
+        memcpy(out + kept, cursor.at - bytes, bytes);
+        kept += bytes;
+    }
+    return kept;
+}
+
+static uint32_t compare_work(const struct sl_sync_body *body, bool proven)
+{
+    if (body->kind != SL_STORE_MEMBERS)
+        return SL_COMPARE_WORK_STATE;
+    return proven ? SL_COMPARE_WORK : SL_COMPARE_WORK_STRANGER;
+}
+
+/* Copies the request's records first, because the answer overwrites them. */
+static uint32_t write_comparison(struct sl_pass *pass, const struct sl_store *store,
+                                 uint32_t room_bytes, bool proven, struct sl_sync_body *body)
+{
+    uint32_t kept = sl_pass_keep_digests(pass);
+    struct sl_compare compare = {
+        .store = store,
+        .self_id = pass->fast->self_id,
+        .salt = body->salt,
+        .first_id = body->first_id,
+        .last_id = body->last_id,
+        .live_count = pass->body.sync.live_count > body->live_count ? pass->body.sync.live_count
+                                                                    : body->live_count,
+        .work = compare_work(body, proven),
+        .out = pass->io->bytes + SL_HEADER_BYTES + SL_SYNC_BODY_BYTES,
+        .room_bytes = room_bytes,
+    };
+    const uint8_t *records = pass->input->records + pass->novel_bytes;
+    if (body->kind == SL_STORE_MEMBERS)
+        sl_compare_turn(&compare, records, kept);
+    else
+        sl_compare_buckets_turn(&compare, records, kept);
+    body->last_id = compare.covered_id;
+    /* The records that this answer requests come in frames that cannot be refused, so a stranger is
+     * charged for them now. On average, records take twice the bytes of the lists that bring
+     * them. */
+    if (!proven)
+        sl_meter_add(&pass->lane->stranger_syncs, pass->now_ns, 2ull * compare.asks_bytes);
+    return compare.length_bytes;
+}
+
+/* Traffic with strangers that the lane's meter does not count. Limited, so that a flood always
+ * leaves members a part of what repairs may use. */
+static uint32_t served_bytes(struct sl_pass *pass)
+{
+    struct sl_lane *lane = pass->lane;
+    uint64_t most = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED) /
+                    (2 * SL_SERVED_SHARE) / lane->lane_count;
+    uint64_t served = 2 * (sl_meter_sum(&lane->stranger_acks, pass->now_ns) +
+                           sl_meter_sum(&lane->stranger_syncs, pass->now_ns));
+    return (uint32_t)(served < most ? served : most);
+}
+
+/* Writes the answer over the request. */
+static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store, uint32_t room,
+                              bool proven)
+{
+    const uint32_t records_at = SL_HEADER_BYTES + SL_SYNC_BODY_BYTES;
+    struct sl_sync_body body = pass->body.sync;
+    uint32_t bytes;
+
+    body.live_count = __atomic_load_n(&store->totals.live_count, __ATOMIC_RELAXED);
+    if (body.salt != 0)
+        bytes = write_comparison(pass, store, room, proven, &body);
+    else
+        bytes = sl_view_write_range(pass->fast->view, body.first_id, &body.last_id,
+                                    pass->fast->self_id, pass->io->bytes + records_at, room);
+    bool is_of_members = body.kind == SL_STORE_MEMBERS;
+    /* A comparison may also end early because it has gone through many gone members. */
+    bool stuck = body.salt == 0 && bytes == 0 && body.last_id != pass->body.sync.last_id;
+    if (stuck || body.last_id < body.first_id)
+        return sl_pass_drop(pass, SL_DROP_ANSWER_NO_ROOM);
+    sl_sync_body_write(pass->io->bytes, &body);
+    sl_count(&pass->lane->counters->syncs_answered, 1);
+    return sl_pass_answer(pass, is_of_members ? SL_FRAME_SYNC : SL_FRAME_STATE, records_at + bytes,
+                          SL_CLASS_BULK);
+}
+
+enum sl_verdict sl_pass_answer_sync(struct sl_pass *pass)
+{
+    bool proven = sl_pass_sender_is_proven(pass);
+    uint32_t limit = length_limit(pass);
+    uint32_t sixteenths = proven ? SL_SYNC_SIXTEENTHS : SL_SYNC_SIXTEENTHS_STRANGER;
+    uint32_t served = proven ? served_bytes(pass) : 0;
+    sixteenths += __atomic_load_n(&pass->fast->soft_sixteenths, __ATOMIC_RELAXED);
+    if (!sl_pass_has_room(pass, limit + served, sixteenths))
+        return sl_pass_drop(pass, SL_DROP_BYTE_CAP);
+    if (!proven && !sl_pass_may_serve(pass, limit, SL_CLASS_BULK))
+        return SL_VERDICT_DROP;
+    return answer(pass, sl_view_store(pass->fast->view),
+                  limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, proven);
+}
+
+enum sl_verdict sl_pass_answer_state(struct sl_pass *pass)
+{
+    const uint8_t kind = pass->body.sync.kind;
+    const struct sl_store *store = kind < SL_STORE_KINDS ? pass->fast->stores[kind] : NULL;
+    const enum sl_standing standing = sl_pass_sender(pass)->standing;
+    if (store != NULL && standing == SL_STANDING_KNOWN) {
+        pass->to_engine =
+            true; /* the engine probes the member to prove it; the member asks again */
+        return SL_VERDICT_DONE;
+    }
+    if (store == NULL || standing != SL_STANDING_PROVEN)
+        return sl_pass_drop(pass, SL_DROP_STATE_REFUSED);
+    uint32_t limit = length_limit(pass);
+    uint32_t sixteenths = kind == SL_STORE_FACTS ? SL_FACTS_SIXTEENTHS : SL_STATE_SIXTEENTHS;
+    if (!sl_pass_has_room(pass, limit + served_bytes(pass), sixteenths))
+        return sl_pass_drop(pass, SL_DROP_STATE_REFUSED);
+    return answer(pass, store, limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, true);
+}

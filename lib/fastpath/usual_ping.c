@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/fastpath/usual_ping.h"
+
+#include "lib/base/assert.h"
+#include "lib/base/sum.h"
+#include "lib/fastpath/backlog.h"
+#include "lib/fastpath/pass_private.h"
+
+_Static_assert(SL_USUAL_BYTES % sizeof(sl_usual_chunk) == 0, "templates are whole chunks");
+
+static void must_be(struct sl_usual *u, uint32_t at, uint64_t value, uint32_t bytes)
+{
+    uint8_t field[8];
+    sl_be64_store(field, value << (64 - 8 * bytes));
+    memcpy(u->match + at, field, bytes);
+    memset(u->mask + at, 0xff, bytes);
+}
+
+static void make_match(struct sl_usual *u)
+{
+    memset(u->match, 0, sizeof(u->match));
+    memset(u->mask, 0, sizeof(u->mask));
+    must_be(u, AT_VERSION, SL_WIRE_VERSION, 1);
+    must_be(u, SL_HEADER_TYPE_AT, SL_FRAME_PING, 1);
+    must_be(u, AT_CLUSTER, u->fast->cluster_id, 4);
+    if (u->lane->seal == NULL) {    /* else these fields were checked when the frame was opened */
+        must_be(u, AT_FLAGS, 0, 2); /* and the suite */
+        must_be(u, SL_HEADER_KEY_AT, 0, 4); /* key id and check */
+        u->mask[SL_HEADER_LANE_AT] = SL_LANE_PAIR;
+        must_be(u, AT_TAG, 0, 8);
+        must_be(u, AT_TAG + 8, 0, 8);
+    }
+    must_be(u, AT_TARGET, u->fast->self_id, 8);
+    must_be(u, SL_PROBE_WORD_AT, u->self_word, 8);
+    memcpy(&u->start, u->match, sizeof(u->start));
+}
+
+static void make_ack(struct sl_usual *u)
+{
+    memset(u->ack, 0, sizeof(u->ack));
+    struct sl_header header = {
+        .type = SL_FRAME_ACK,
+        .cluster_id = u->fast->cluster_id,
+        .sender_id = u->fast->self_id,
+        .boot_salt = u->fast->boot_salt,
+        .unsettled = u->unsettled,
+        .view_hash = u->view_hash,
+        .authority_revision = u->authority_revision,
+    };
+    sl_header_turn(u->ack, &header);
+    sl_be64_store(u->ack + AT_TARGET, u->fast->self_id);
+    sl_be64_store(u->ack + SL_PROBE_WORD_AT, u->self_word);
+    u->ack_sum = sl_sum(u->ack, sizeof(u->ack));
+}
+
+static void make_templates(struct sl_usual *u)
+{
+    const struct sl_view_summary *own = u->fast->own;
+    uint64_t view_hash = __atomic_load_n(&own->view_hash, __ATOMIC_RELAXED);
+    uint64_t authority_revision = __atomic_load_n(&own->authority_revision, __ATOMIC_RELAXED);
+    uint64_t self_word = __atomic_load_n(&own->self_word, __ATOMIC_RELAXED);
+    uint32_t unsettled = __atomic_load_n(&own->unsettled, __ATOMIC_RELAXED);
+    if (__builtin_expect(u->is_made && u->view_hash == view_hash && u->self_word == self_word &&
+                             u->unsettled == unsettled &&
+                             u->authority_revision == authority_revision,
+                         1))
+        return;
+    u->view_hash = view_hash;
+    u->authority_revision = authority_revision;
+    u->self_word = self_word;
+    u->unsettled = unsettled;
+    u->is_made = true;
+    make_match(u);
+    make_ack(u);
+}
+
+/* Bytes that this lane may still use of a share of the byte cap. */
+static uint64_t room_of(const struct sl_usual *u, uint32_t sixteenths)
+{
+    uint64_t cap = __atomic_load_n(&u->fast->byte_cap, __ATOMIC_RELAXED);
+    uint64_t share = cap * sixteenths / (16u * u->lane->lane_count);
+    uint64_t sum = sl_meter_sum(&u->lane->meter, u->now_ns);
+    return sum < share ? share - sum : 0;
+}
+
+static void note_block(struct sl_usual *u)
+{
+    u->block = __atomic_load_n(&u->fast->block, __ATOMIC_ACQUIRE);
+    if (u->block == NULL)
+        return;
+    uint64_t quota = u->fast->piggyback_bytes_per_second / u->lane->lane_count;
+    uint64_t sent = sl_meter_sum(&u->lane->piggybacked, u->now_ns);
+    u->blocks_room_bytes = quota > sent ? quota - sent : 0;
+    u->blocks_load_bytes = room_of(u, SL_BLOCKS_SIXTEENTHS);
+    if (u->block->number == u->block_number)
+        return;
+    u->block_number = u->block->number;
+    u->block_sum = sl_sum(u->block->records, u->block->bytes);
+}
+
+void sl_usual_begin(struct sl_usual *u, const struct sl_fast *fast, struct sl_lane *lane,
+                    uint64_t now_ns)
+{
+    u->fast = fast;
+    u->lane = lane;
+    u->now_ns = now_ns;
+    u->frames = u->received_bytes = u->sent_bytes = u->stale_count = u->settled_count = 0;
+    sl_backlog_note_frame(lane, now_ns);
+    const uint64_t room_bytes = room_of(u, SL_LOW_LOAD_SIXTEENTHS);
+    u->room_bytes = sl_backlog_is_read(lane, now_ns) ? 0 : room_bytes;
+    u->denied = lane->seal == NULL ? __atomic_load_n(&fast->denied, __ATOMIC_ACQUIRE) : NULL;
+    make_templates(u);
+    note_block(u);
+}
+
+void sl_usual_end(struct sl_usual *u)
+{
+    struct sl_counters *counters = u->lane->counters;
+    if (u->frames == 0)
+        return;
+    sl_meter_add(&u->lane->meter, u->now_ns, u->received_bytes + u->sent_bytes);
+    sl_count(&counters->charged_bytes, u->received_bytes + u->sent_bytes);
+    sl_count(&counters->rx_frames[SL_CLASS_PROBE], u->frames);
+    sl_count(&counters->rx_bytes[SL_CLASS_PROBE], u->received_bytes);
+    sl_count(&counters->tx_frames[SL_CLASS_PROBE], u->frames);
+    sl_count(&counters->tx_bytes[SL_CLASS_PROBE], u->sent_bytes);
+    sl_count(&counters->pings_answered, u->frames);
+    sl_count(&counters->pings_fastpath, u->frames);
+    sl_count(&counters->records_stale, u->stale_count);
+    sl_count(&counters->settled_frames, u->settled_count);
+}
+
+void sl_usual_prefetch_senders(const struct sl_usual *u, const uint64_t *ids, uint32_t count)
+{
+    const struct sl_store *store = sl_view_store(u->fast->view);
+    uint32_t slots[SL_USUAL_GROUP];
+    SL_ASSERT(count <= SL_USUAL_GROUP);
+    for (uint32_t i = 0; i < count; i++)
+        sl_store_prefetch_item(store, ids[i]);
+    for (uint32_t i = 0; i < count; i++) {
+        slots[i] = sl_store_find(store, ids[i], NULL);
+        sl_store_prefetch_slot(store, slots[i]);
+    }
+    for (uint32_t i = 0; i < count; i++)
+        sl_store_prefetch_cold(store, slots[i]);
+}
+
+bool sl_usual_take_block(struct sl_usual *u, uint64_t sender_id, const struct sl_frame_io *io,
+                         uint64_t key)
+{
+    uint32_t length_bytes = SL_USUAL_BYTES + u->block->bytes;
+    uint64_t load_bytes = u->received_bytes + u->sent_bytes + io->length_bytes;
+    if (length_bytes > __atomic_load_n(&u->fast->path_bytes_least, __ATOMIC_RELAXED) ||
+        length_bytes > io->room_bytes || u->block->bytes > u->blocks_room_bytes ||
+        load_bytes + SL_RUMOUR_BLOCK_BYTES > u->blocks_load_bytes ||
+        (io->length_bytes < length_bytes &&
+         sl_sender_find(u->fast, sender_id, &io->from).standing != SL_STANDING_PROVEN))
+        return false;
+    u->lane->blocks_sent[key >> 54] = key;
+    u->blocks_room_bytes -= u->block->bytes;
+    sl_meter_add(&u->lane->piggybacked, u->now_ns, u->block->bytes);
+    return true;
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Room in a full table: members that never answered are probed, and forgotten if silent. */
+#include "lib/gossip/detect/detect_state.h"
+
+/* Most random picks to find a member that never answered. */
+#define DRAWS 8
+
+/* Silent members are forgotten for this long after a claim was refused. */
+#define WANTED_NS 10000000000ull
+
+/* Only this node may know an invented member, so it must probe it. Real members answer and are then
+ * proven. */
+void sl_evict_silent(struct sl_engine *e)
+{
+    struct sl_admission *a = &e->member->admission;
+    a->wants_room = false;
+    a->refused_ns = e->now_ns;
+    if (a->asked_ns != 0 && e->now_ns - a->asked_ns < e->config.gossip_interval_ns / 4)
+        return;
+    for (uint32_t i = 0; i < DRAWS && e->peers.count > 0; i++) {
+        uint32_t slot = sl_peers_at(&e->peers, sl_random_below(&e->random, e->peers.count));
+        if (sl_view_is_proven(e->view, slot) || !sl_zones_is_open(&e->zones, slot))
+            continue;
+        a->asked_ns = e->now_ns;
+        /* One PING a second would not be enough for all members at a crowded address. */
+        const struct sl_endpoint at = sl_engine_endpoint(e, slot);
+        if (sl_silent_addresses_is_crowded(&e->silent, &at, e->now_ns))
+            sl_retention_forget(e, slot);
+        else
+            (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
+        return;
+    }
+}
+
+void sl_room_silent(struct sl_engine *e, const struct sl_probe *p)
+{
+    uint64_t refused_ns = e->member->admission.refused_ns;
+    if (refused_ns == 0 || e->now_ns - refused_ns > WANTED_NS ||
+        sl_view_slot_id(e->view, p->slot) != p->target_id || sl_view_is_proven(e->view, p->slot) ||
+        !sl_word_is_live(sl_view_slot_word(e->view, p->slot)))
+        return;
+    sl_retention_forget(e, p->slot);
+}

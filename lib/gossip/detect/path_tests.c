@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/detect/path_tests.h"
+
+#include "lib/gossip/detect/detect_state.h"
+
+/* PINGs without an answer that make a strike, beside those of a probe. */
+#define PINGS_ALONE       3
+#define PINGS_AFTER_PROBE 2
+/* Members that are probed out of their turn when a path falls silent. */
+#define SAMPLE            4
+/* An address that has not answered gets one PING a second. */
+#define UNPROVEN_PAUSE_NS 1000000000ull
+
+void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena)
+{
+    if (sl_endpoint_is_set(&e->config.second))
+        e->detect->tests.all = sl_arena_take(arena, SL_PATH_TESTS, sizeof(struct sl_path_test));
+}
+
+bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
+{
+    if (e->is_revoked || e->phase >= SL_PHASE_LEAVING || !sl_endpoint_is_set(at) ||
+        sl_paths_state(&e->planes->paths, at->plane) == SL_PLANE_NO_LINK || !sl_budget_ping(e))
+        return false;
+    return slot == SL_SLOT_NONE || sl_engine_is_proven_at(e, slot, at) ||
+           (sl_silent_addresses_probe(&e->silent, at, sl_view_slot_id(e->view, slot), e->now_ns,
+                                      SL_URGENCY_NONE) &&
+            sl_silent_addresses_ping(&e->silent, at, e->now_ns, false));
+}
+
+/* ---- steps ---- */
+
+/* Is the member still live, and at the tested address? */
+static bool is_current(const struct sl_engine *e, const struct sl_path_test *t)
+{
+    uint64_t word;
+    return sl_view_slot_is_of(e->view, t->slot, t->id, &word) && sl_word_is_live(word) &&
+           !sl_engine_denies(e, t->id) && sl_engine_is_at(e, t->slot, &t->at);
+}
+
+static void plan_next(struct sl_engine *e, struct sl_path_test *t)
+{
+    struct sl_timer *timer = &e->detect->tests.timer;
+    uint64_t wait_ns = sl_round_trip_timeout_ns(sl_probe_path(e, t->slot));
+    if (wait_ns < e->config.probe_try_interval_ns)
+        wait_ns = e->config.probe_try_interval_ns;
+    if (t->pings_left > 0)
+        wait_ns = sl_engine_is_proven_at(e, t->slot, &t->at) ? wait_ns / 2 : UNPROVEN_PAUSE_NS;
+    t->due_ns = e->now_ns + wait_ns;
+    if (!sl_timer_is_set(timer) || t->due_ns < timer->deadline_ns)
+        sl_timer_set(&e->timers, timer, t->due_ns);
+}
+
+static bool is_turn(enum sl_path_test_kind kind)
+{
+    return kind == SL_TEST_TURN || kind == SL_TEST_DRAW;
+}
+
+static bool send_ping(struct sl_engine *e, const struct sl_path_test *t)
+{
+    struct sl_buffer buffer;
+    uint32_t length;
+    if (!sl_path_tests_may_ping(e, t->slot, &t->at) ||
+        !sl_engine_begin(e, SL_FRAME_PING, t->number | sl_answers_way(e, t->slot), &buffer,
+                         &length))
+        return false;
+    const struct sl_probe_body body = {t->id, e->self_id, sl_view_slot_word(e->view, t->slot)};
+    sl_probe_body_write(buffer.bytes, &body);
+    buffer.flow =
+        t->pings_left + (is_turn(t->kind) ? e->detect->tests.turns[t->at.plane].count : 0);
+    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, &t->at, t->id);
+    sl_meter_add(&e->ping_meter, e->now_ns, length);
+    SL_STAT(e, path_tests);
+    return true;
+}
+
+/* In its turn a member is asked in one plane only, so its silence cannot be the first strike. If
+ * this node has stalled, the answer may be waiting in its own queue. */
+static bool is_strike(const struct sl_engine *e, const struct sl_path_test *t)
+{
+    const bool is_silent = sl_paths_strikes(&e->planes->paths, t->slot, t->at.plane) != 0;
+    return (t->kind == SL_TEST_DOUBT || is_silent) && t->judged_ns > e->detect->stalled_ns;
+}
+
+/* If nobody has answered in the plane since, some more members are probed at once. Their probes
+ * begin in that plane, and show whether it is silent for many. That verdict is checked at once,
+ * because a few members can bring it about by falling silent together. */
+static void strike(struct sl_engine *e, const struct sl_path_test *t)
+{
+    const struct sl_plane *plane = &e->planes->all[t->at.plane];
+    const bool is_first = t->kind == SL_TEST_DOUBT && plane->is_doubted && (plane->recent & 1) == 0;
+    const bool was_down = sl_paths_are_all_down(&e->planes->paths, t->at.plane);
+    uint32_t slots[SAMPLE];
+    sl_planes_missed(e, t->slot, t->at.plane);
+    const bool is_down = sl_paths_are_all_down(&e->planes->paths, t->at.plane);
+    if (is_down && !was_down)
+        sl_path_turns_draw(e, t->at.plane);
+    if (!is_first || is_down)
+        return;
+    const uint32_t count = sl_peers_pick(&e->peers, &e->random, t->slot, slots, SAMPLE);
+    for (uint32_t i = 0; i < count; i++)
+        (void)sl_probe_start(e, slots[i], SL_PROBE_ROUND, sl_view_slot_word(e->view, slots[i]));
+}
+
+/* A test whose PING cannot be sent ends without a result. */
+static void step(struct sl_engine *e, struct sl_path_test *t)
+{
+    t->due_ns = 0;
+    if (!is_current(e, t))
+        return;
+    if (t->pings_left == 0) {
+        if (is_strike(e, t))
+            strike(e, t);
+    } else if (send_ping(e, t)) {
+        /* This test takes seconds, and a busy node stalls more often than that. Answers to the
+         * earlier PINGs have long been read. */
+        if (!sl_engine_is_proven_at(e, t->slot, &t->at))
+            t->judged_ns = e->now_ns;
+        t->pings_left--;
+        plan_next(e, t);
+    }
+}
+
+void sl_path_tests_fire(struct sl_engine *e)
+{
+    struct sl_path_tests *tests = &e->detect->tests;
+    uint64_t next_ns = UINT64_MAX;
+    for (struct sl_path_test *t = tests->all; t < tests->all + SL_PATH_TESTS; t++) {
+        if (t->due_ns != 0 && t->due_ns <= e->now_ns)
+            step(e, t);
+    }
+    /* A step may have begun a test in any entry. */
+    for (struct sl_path_test *t = tests->all; t < tests->all + SL_PATH_TESTS; t++) {
+        if (t->due_ns != 0 && t->due_ns < next_ns)
+            next_ns = t->due_ns;
+    }
+    if (next_ns != UINT64_MAX)
+        sl_timer_set(&e->timers, &tests->timer, next_ns);
+}
+
+/* ---- beginning ---- */
+
+static bool is_under_way(const struct sl_engine *e, uint32_t slot, uint32_t plane)
+{
+    const struct sl_path_test *all = e->detect->tests.all;
+    for (uint32_t i = 0; i < SL_PATH_TESTS; i++) {
+        if (all[i].due_ns != 0 && all[i].slot == slot && all[i].at.plane == plane)
+            return true;
+    }
+    return false;
+}
+
+/* NULL: all entries are under way. */
+static struct sl_path_test *take(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at,
+                                 enum sl_path_test_kind kind)
+{
+    struct sl_path_tests *tests = &e->detect->tests;
+    for (uint32_t i = 0; i < SL_PATH_TESTS; i++) {
+        struct sl_path_test *t = &tests->all[tests->next++ % SL_PATH_TESTS];
+        if (t->due_ns != 0)
+            continue;
+        *t = (struct sl_path_test){.id = sl_view_slot_id(e->view, slot),
+                                   .judged_ns = e->now_ns,
+                                   .slot = slot,
+                                   .kind = kind,
+                                   .at = *at};
+        return t;
+    }
+    return NULL;
+}
+
+void sl_path_tests_begin(struct sl_engine *e, uint32_t slot, uint32_t plane,
+                         enum sl_path_test_kind kind)
+{
+    const struct sl_endpoint at = sl_engine_endpoint_in(e, slot, plane);
+    struct sl_path_test *t =
+        sl_endpoint_is_set(&at) && !is_under_way(e, slot, plane) ? take(e, slot, &at, kind) : NULL;
+    if (t == NULL)
+        return;
+    t->number = sl_answers_number(e, SL_TRIES_MAX, 0);
+    t->pings_left = is_turn(kind) ? 1 : PINGS_ALONE;
+    step(e, t);
+}
+
+/* Paths that are known to be down are left to their turns. */
+void sl_path_tests_prove(struct sl_engine *e, uint32_t slot, uint32_t plane)
+{
+    if (!sl_view_is_proven_in(e->view, slot, plane) &&
+        !sl_paths_is_down(&e->planes->paths, slot, plane))
+        sl_path_tests_begin(e, slot, plane, SL_TEST_DOUBT);
+}
+
+void sl_path_tests_adopt(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at,
+                         uint32_t number)
+{
+    const bool is_known =
+        sl_paths_is_down(&e->planes->paths, slot, at->plane) || is_under_way(e, slot, at->plane);
+    struct sl_path_test *t = take(e, slot, at, is_known ? SL_TEST_LISTEN : SL_TEST_DOUBT);
+    if (t == NULL)
+        return;
+    t->number = number;
+    if (is_known)
+        return;
+    e->planes->all[at->plane].is_doubted = true;
+    t->pings_left = PINGS_AFTER_PROBE;
+    plan_next(e, t);
+}
+
+/* ---- answers ---- */
+
+static struct sl_path_test *asked(const struct sl_engine *e, const struct sl_input *input)
+{
+    const uint32_t number = sl_answers_asked(e, input) / SL_TRIES_MAX * SL_TRIES_MAX;
+    struct sl_path_test *all = e->detect->tests.all;
+    for (struct sl_path_test *t = all; number != 0 && t < all + SL_PATH_TESTS; t++) {
+        if (t->number == number && t->id == input->header.sender_id &&
+            t->id == input->body.probe.target_id && sl_ip_equal(&t->at, &input->from))
+            return t;
+    }
+    return NULL;
+}
+
+bool sl_path_tests_answered(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_path_test *t = e->planes != NULL ? asked(e, input) : NULL;
+    if (t == NULL)
+        return false;
+    sl_budget_answered(e, input);
+    if (sl_view_slot_id(e->view, t->slot) != t->id || !sl_answers_count(e, t->slot, input))
+        return true;
+    const uint32_t plane = t->at.plane;
+    t->number = 0;
+    t->due_ns = 0;
+    sl_proof_note(e, t->id, &t->at);
+    /* What has repaired this path may have repaired the others. */
+    if (is_turn(t->kind) && e->planes->all[plane].fresh > 0)
+        sl_path_turns_hurry(e, plane);
+    if (t->kind == SL_TEST_DRAW)
+        sl_path_turns_draw_next(e, plane);
+    return true;
+}

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Probes find out whether a member answers. One thread. */
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/api/limits.h"
+#include "lib/base/timers.h"
+#include "lib/gossip/detect/bridges.h"
+#include "lib/gossip/detect/probe_plan.h"
+#include "lib/gossip/node/round_trip.h"
+#include "lib/starling/endpoint.h"
+
+__BEGIN_DECLS
+
+struct sl_engine;
+struct sl_input;
+
+enum sl_probe_purpose {
+    SL_PROBE_FREE = 0,  /* no probe */
+    SL_PROBE_ROUND,     /* it is the member's turn */
+    SL_PROBE_FINAL,     /* the last probe before DEAD */
+    SL_PROBE_CHECK,     /* it is dead in another view */
+    SL_PROBE_RECONNECT, /* one PING: is a dead member back, or a broken path? */
+    SL_PROBE_CONFLICT,  /* does another node have this node's name? */
+    SL_PROBE_WITNESS,   /* does its zone answer? */
+};
+
+/* A probe's PINGs to its target's address in the other plane (PLANES.md). */
+struct sl_probe_other {
+    struct sl_endpoint at; /* port 0: there is none */
+    uint32_t number;       /* not the probe's, because an answer with it proves this address */
+    uint32_t tries;
+};
+
+struct sl_probe {
+    struct sl_timer timer;
+    enum sl_probe_purpose purpose;
+    uint32_t number; /* the first try's, on the wire; its low bits are the try and the index */
+    uint32_t slot;   /* CONFLICT: SL_SLOT_NONE */
+    uint64_t target_id;
+    uint64_t
+        word; /* the target's word when the probe began; the probe accuses only this incarnation */
+    struct sl_endpoint endpoint;
+    struct sl_probe_other other;
+    struct sl_probe_plan plan;
+    uint64_t started_ns;
+    uint64_t first_try_ns;
+    uint32_t sent_us[SL_TRIES_MAX]; /* when each try was sent, after the first */
+    uint32_t zone;                  /* the target's zone when the probe began */
+    uint32_t first_bytes;           /* length of the first try's frame */
+    bool is_bare;                   /* the target has not answered from its address:
+                                       lib/gossip/node/silent_addresses.h */
+    bool cheap; /* to a dead member or a silent zone: it has one try, and accuses nobody */
+    struct sl_bridge_search bridges; /* only if `endpoint` is not set */
+    uint32_t tries;
+    uint32_t helper_rounds;
+    uint32_t helper_count;
+    uint16_t near_helpers;               /* one bit per helper: it is in this node's own zone */
+    uint16_t receipts;                   /* one bit per helper: it has sent a NACK */
+    uint16_t second_helpers;             /* one bit per helper: it was asked in the second plane */
+    uint64_t helper_ids[SL_HELPERS_MAX]; /* helpers of all rounds; only these may relay an ACK */
+};
+
+/* ---- probe.c and probe_answer.c ---- */
+
+void sl_probe_answered(struct sl_engine *e, const struct sl_input *input);
+/* Starts a probe of a known member. false: one for this purpose is under way, or no probe is
+ * free. */
+bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
+                    uint64_t word);
+/* Probes the address in another claim with this node's name. word: the claim's, which this node
+ * overtakes if no node answers there. */
+bool sl_probe_start_conflict(struct sl_engine *e, const struct sl_endpoint *endpoint, uint64_t word,
+                             uint64_t wait_ns);
+bool sl_probe_is_under_way(const struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose);
+/* A helper sent its receipt. */
+void sl_probe_helper_heard(struct sl_engine *e, const struct sl_input *input);
+/* Time until a probe of this member would fail. */
+uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose);
+/* PINGs that a silent member gets from this node and its helpers during a check of its zone. */
+uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone);
+/* The measured path to a member; SL_SLOT_NONE: within the own zone. */
+struct sl_round_trip *sl_probe_path(struct sl_engine *e, uint32_t slot);
+/* Gives the probes under way more time, or restarts them if answers were lost. Those that began
+ * more than `patience_ns` ago get none. */
+void sl_probe_put_off_all(struct sl_engine *e, uint64_t by_ns, bool answers_lost,
+                          uint64_t patience_ns);
+
+struct sl_probe *sl_probe_by_number(struct sl_engine *e, uint32_t number);
+void sl_probe_release(struct sl_engine *e, struct sl_probe *p);
+/* Does the result count for this node's health? Not if the target was dead, in a silent zone, or
+ * another node with this name. */
+bool sl_probe_measures_health(const struct sl_probe *p);
+
+/* ---- probe_fire.c ---- */
+
+void sl_probe_fire(struct sl_engine *e, uint32_t index);
+
+/* ---- probe_planes.c ---- */
+/* The address at which the next probe of a member begins; port 0: none. */
+struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot);
+/* Is the next try to go by both planes? */
+bool sl_probe_wants_both(const struct sl_probe *p);
+/* Sends a PING by the other plane, unless that has had all its tries. */
+void sl_probe_try_other(struct sl_engine *e, struct sl_probe *p);
+/* Must a probe that nobody has answered go on in the other plane? */
+bool sl_probe_awaits_other(const struct sl_engine *e, const struct sl_probe *p);
+/* Does the frame answer a PING by the other plane? */
+bool sl_probe_is_by_other(const struct sl_engine *e, const struct sl_probe *p,
+                          const struct sl_input *input);
+/* The target has answered in one plane: leaves its other path to a test. */
+void sl_probe_hand_over(struct sl_engine *e, const struct sl_probe *p, bool is_by_other);
+
+/* ---- probe_turn.c ---- */
+
+void sl_probe_period_fire(struct sl_engine *e);
+/* There was no room for the suspicion of this member, whose word is `word`. */
+void sl_probe_note_forgotten(struct sl_engine *e, uint32_t slot, uint64_t word);
+/* Sends a PING to an unproven member, because its answer proves it. At most one per gossip
+ * interval. */
+void sl_probe_prove(struct sl_engine *e, uint32_t slot);
+
+/* ---- probe_ask.c ---- */
+
+/* Sends a PING of the probe to one of its addresses. Only with `may_be_long` does it carry rumours.
+ * Returns its length; 0: there is no buffer. */
+uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
+                       uint32_t number, bool may_be_long);
+/* Sends the next PING, which was due at `due_ns`, and sets the time of the probe's next step. */
+void sl_probe_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns);
+/* Asks the next round of helpers. Returns the time to wait for them, or for a buffer; 0: no helper
+ * is left. */
+uint64_t sl_probe_ask_helpers(struct sl_engine *e, struct sl_probe *p);
+bool sl_probe_is_from_target(const struct sl_probe *p, const struct sl_endpoint *asked,
+                             const struct sl_input *input);
+/* The sender's index among the helpers that were asked; SL_HELPERS_MAX: it is none of them, or sent
+ * from another address. */
+uint32_t sl_probe_helper_of(const struct sl_engine *e, const struct sl_probe *p,
+                            const struct sl_input *input);
+/* Called in a helper: sends the prober a receipt. */
+void sl_probe_receipt(struct sl_engine *e, const struct sl_input *input);
+
+__END_DECLS

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Stalls of this node. A node that stood still, lost received frames, or receives nothing must not
+ * blame the others for their silence. So it puts off its probes and accusations, and lowers its
+ * health. Lifeguard's health alone only makes a cut-off node slower in declaring all others dead;
+ * DAOS calls this glitch detection.
+ */
+#include "lib/gossip/detect/detect_state.h"
+
+/* Longest time by which stalls put off probes and accusations: as long as Lifeguard lets the least
+ * healthy node wait. Without this limit, a last survivor would never notice that it is alone. */
+static uint64_t patience_ns(const struct sl_engine *e)
+{
+    return (SL_HEALTH_MAX + 1) * e->config.suspicion_max_ns;
+}
+
+void sl_stall_note_health(struct sl_engine *e, int32_t delta)
+{
+    sl_health_add(&e->health, delta);
+    __atomic_store_n(&e->stats.health, (uint64_t)e->health.score, __ATOMIC_RELAXED);
+}
+
+void sl_engine_contradicted(struct sl_engine *e)
+{
+    sl_health_contradicted(&e->health);
+    sl_stall_note_health(e, 1);
+}
+
+void sl_engine_publish_paths(struct sl_engine *e)
+{
+    uint64_t slowest_ns = 0, lost = 0;
+    for (uint32_t i = 0; i < e->zones.count; i++) {
+        const struct sl_round_trip *path = &e->detect->paths[i];
+        slowest_ns = path->smoothed_ns > slowest_ns ? path->smoothed_ns : slowest_ns;
+        lost = path->lost > lost ? path->lost : lost;
+    }
+    __atomic_store_n(&e->stats.path_round_trip_ns, slowest_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.path_lost_permille, lost * 1000 >> 16, __ATOMIC_RELAXED);
+}
+
+void sl_stall_late_step(struct sl_engine *e)
+{
+    if (e->detect->step_deadline_ns == UINT64_MAX || e->now_ns <= e->detect->step_deadline_ns)
+        return;
+    uint64_t late_ns = e->now_ns - e->detect->step_deadline_ns;
+    if (late_ns >= e->config.probe_try_interval_ns / 2)
+        sl_engine_note_stall(e, e->now_ns, SL_STALL_LATE_STEP, late_ns);
+}
+
+void sl_engine_note_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall evidence,
+                          uint64_t lasted_ns)
+{
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    /* Answers to a node that stood still wait in its queues. Those that overflowed, or came while
+     * the link was down, are lost. */
+    bool lost = evidence == SL_STALL_RX_OVERFLOW || evidence == SL_STALL_LINK_DOWN;
+    /* A link that is down is a certain cause, so all of its time counts. */
+    uint64_t most_ns = evidence == SL_STALL_LINK_DOWN ? UINT64_MAX : patience_ns(e);
+    SL_STAT(e, stalls);
+    e->detect->stalled_ns = now_ns;
+    if (evidence == SL_STALL_LATE_STEP || evidence == SL_STALL_MISSED_POLLS) {
+        e->resumed_ns = now_ns;
+        e->stood_ns = lasted_ns;
+    }
+    sl_engine_contradicted(e);
+    sl_probe_put_off_all(e, lasted_ns, lost, most_ns);
+    sl_suspicion_put_off_all(e, lasted_ns, most_ns);
+    sl_zone_rule_put_off_all(e, lasted_ns);
+}
+
+/* While this node's frames did not arrive, those of others may not have arrived either. So its
+ * suspicions start over, and it stops spreading the deaths that it declared. Syncs still spread
+ * them, but their receivers probe first. Where members sign, this is limited: otherwise any holder
+ * of the cluster's key could keep all suspicions from ending. */
+void sl_stall_held_dead(struct sl_engine *e)
+{
+    const uint64_t last_ns = e->detect->held_dead_ns;
+    if (e->evidence.is_signed && last_ns != 0 && e->now_ns - last_ns < patience_ns(e))
+        return;
+    e->detect->held_dead_ns = e->now_ns;
+    SL_STAT(e, stalls);
+    e->detect->stalled_ns = e->now_ns;
+    sl_probe_put_off_all(e, 0, true, patience_ns(e));
+    sl_suspicion_restart(e, SL_ZONES_MAX);
+    sl_rumours_remove_class(&e->spread->rumours, SL_CLASS_SUSPICION);
+    sl_block_publish(e); /* answers still carry the old block */
+}

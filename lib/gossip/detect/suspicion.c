@@ -1,0 +1,300 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Suspicions: from a failed probe to DEAD. Only a node whose own probe failed turns a suspicion
+ * into DEAD, and only after one more probe fails at the end of the suspicion time. Other nodes wait
+ * for that DEAD, and probe much later, in turns. So a refutation need not reach every node in time.
+ * The suspicion time shrinks from its maximum to its minimum as distinct accusers agree (Lifeguard,
+ * section IV.B).
+ *
+ * A DEAD becomes a suspicion first, unless the member has been suspected here for as long as a
+ * refutation takes. Otherwise members could be declared dead before they learn of the suspicion,
+ * because most frames of a faulty node are lost, including its suspicions. The suspicion ends by
+ * itself, so that views reach the same word whatever the order of records.
+ *
+ * An operator's removal does not show that a member is dead. For a member that is live here it
+ * becomes a suspicion like any other, and the member is removed only if this ends in its death.
+ */
+#include "lib/gossip/detect/detect_state.h"
+
+static void set_timer(struct sl_engine *e, struct sl_suspicion *s, uint64_t at_ns)
+{
+    uint64_t death_ns = sl_suspicion_death_ns(e, s);
+    at_ns = at_ns < death_ns ? at_ns : death_ns;
+    sl_timer_set(&e->timers, &s->timer, at_ns > e->now_ns ? at_ns : e->now_ns);
+}
+
+static void arm(struct sl_engine *e, struct sl_suspicion *s, uint32_t slot)
+{
+    set_timer(e, s, sl_suspicion_probe_ns(e, s, slot));
+}
+
+struct sl_suspicion *sl_suspicion_of(const struct sl_engine *e, uint32_t slot)
+{
+    uint32_t entry = sl_slot_map_find(&e->detect->suspicion_map, slot);
+    return entry == SL_ENTRY_NONE ? NULL : &e->detect->suspicions[entry];
+}
+
+static struct sl_suspicion *begin(struct sl_engine *e, uint32_t slot, uint64_t word)
+{
+    uint32_t entry = sl_slot_map_add(&e->detect->suspicion_map, slot);
+    if (entry == SL_ENTRY_NONE) {
+        sl_engine_drop(e, SL_DROP_SUSPICIONS_FULL);
+        sl_probe_note_forgotten(e, slot, word);
+        return NULL;
+    }
+    struct sl_suspicion *s = &e->detect->suspicions[entry];
+    SL_ASSERT(!sl_timer_is_set(&s->timer));
+    *s = (struct sl_suspicion){
+        .timer = s->timer, .word = word, .raised_ns = e->now_ns, .started_ns = e->now_ns};
+    return s;
+}
+
+/* Merges an accusation: raises the word if it is news, counts the accuser, and spreads the record
+ * if that is useful. */
+static struct sl_suspicion *accuse(struct sl_engine *e, uint32_t slot, uint64_t word,
+                                   struct sl_accuser accuser)
+{
+    if (word > sl_view_slot_word(e->view, slot))
+        sl_merge_word(e, slot, word, accuser.id, SL_RUMOUR);
+    struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    if (s == NULL)
+        s = begin(e, slot, word);
+    if (s == NULL)
+        return NULL;
+    bool are_few = !sl_witnesses_are_enough(e, s);
+    if (sl_witnesses_add(e, s, accuser)) {
+        /* Confirmations are spread only as long as they shorten the suspicion time. */
+        if (s->accuser_count > 1)
+            SL_STAT(e, confirmations);
+        if (are_few)
+            sl_gossip_spread(e, slot, SL_RECORD_SUSPECT, sl_record_class(SL_RECORD_SUSPECT),
+                             accuser.id);
+    }
+    return s;
+}
+
+bool sl_suspicion_is_long(const struct sl_engine *e, uint32_t slot, uint64_t word)
+{
+    const struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    return s != NULL && s->word == sl_word_with_status(word, SL_SUSPECT) &&
+           e->now_ns - s->started_ns >= 2 * e->config.suspicion_max_ns;
+}
+
+bool sl_suspicion_is_lone(const struct sl_engine *e, uint32_t slot)
+{
+    const struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    return s != NULL && s->accuser_count <= 1 && !s->is_gone_elsewhere;
+}
+
+void sl_suspicion_heard(struct sl_engine *e, uint32_t slot, uint64_t word,
+                        struct sl_accuser accuser)
+{
+    bool news = word > sl_view_slot_word(e->view, slot);
+    struct sl_suspicion *s = accuse(e, slot, word, accuser);
+    if (news)
+        SL_STAT(e, suspicions_heard);
+    if (s != NULL)
+        arm(e, s, slot);
+}
+
+bool sl_suspicion_holds_death(struct sl_engine *e, uint32_t slot, uint64_t word,
+                              struct sl_accuser accuser, bool first_hand, bool *news)
+{
+    uint64_t suspected = sl_word_with_status(word, SL_SUSPECT);
+    *news = suspected > sl_view_slot_word(e->view, slot);
+    struct sl_suspicion *s = accuse(e, slot, suspected, accuser);
+    if (s == NULL)
+        return e->evidence.witnesses != 0; /* without room, no witnesses can be collected */
+    if (s->death_accuser_id == 0)
+        sl_witnesses_seek(e, s, slot, first_hand);
+    s->death_accuser_id = accuser.id;
+    s->death_accuser_word = sl_view_word(e->view, accuser.id);
+    s->death_passed_on |= !first_hand;
+    if (sl_suspicion_death_ns(e, s) <= e->now_ns)
+        return false;
+    arm(e, s, slot);
+    return true;
+}
+
+bool sl_suspicion_holds_removal(struct sl_engine *e, uint32_t slot, uint64_t word,
+                                uint64_t remover_id)
+{
+    uint64_t suspected = sl_word_with_status(word, SL_SUSPECT);
+    bool news = suspected > sl_view_slot_word(e->view, slot);
+    struct sl_suspicion *s =
+        accuse(e, slot, suspected, (struct sl_accuser){remover_id, NULL, !e->evidence.is_signed});
+    if (s == NULL)
+        return news;
+    s->removed_word = word;
+    s->remover_id = remover_id;
+    arm(e, s, slot);
+    return news;
+}
+
+/* Suspects are many if they exceed 1/MANY_SUSPECTS_SHARE of the peers. */
+#define MANY_SUSPECTS_SHARE 4
+
+/* All accusers probe their suspect a last time at the same moment, and too many would overload it.
+ * The accusers that shorten the suspicion time are enough. Other nodes wait for their verdict,
+ * unless suspects are many, because the accusers may then be among them. */
+static bool is_left_to_accusers(const struct sl_engine *e, uint32_t slot)
+{
+    const struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    bool are_many = e->detect->suspicion_map.count > e->peers.count / MANY_SUSPECTS_SHARE;
+    return s != NULL && !s->mine && !are_many && sl_suspicion_confirmations(e) > 0 &&
+           sl_witnesses_are_enough(e, s);
+}
+
+void sl_suspicion_raise_own(struct sl_engine *e, uint32_t slot, uint64_t asked)
+{
+    uint64_t word = sl_word_with_status(sl_view_slot_word(e->view, slot), SL_SUSPECT);
+    /* The greatest incarnation leaves no room for a refutation, and receivers would refuse it. */
+    if (!sl_word_is_acceptable(word) || is_left_to_accusers(e, slot) ||
+        sl_engine_is_excused(e, slot))
+        return;
+    struct sl_suspicion *s = accuse(e, slot, word, (struct sl_accuser){e->self_id, NULL, true});
+    if (s == NULL)
+        return;
+    if (!s->mine)
+        SL_STAT(e, suspicions_raised);
+    s->mine = true;
+    s->is_gone_elsewhere |= !sl_word_is_live(asked);
+    if (sl_word_status(asked) == SL_LEFT) {
+        s->removed_word = asked;
+        s->remover_id = e->self_id; /* the other view may not know the operator's node */
+    }
+    arm(e, s, slot);
+}
+
+void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+{
+    (void)previous;
+    struct sl_suspicion *s = e->detect->suspicion_map.count > 0 ? sl_suspicion_of(e, slot) : NULL;
+    if (s == NULL)
+        return;
+    /* The member lives on: its accusers were wrong. */
+    if (word != 0 && sl_word_status(word) == SL_ALIVE && s->mine)
+        sl_health_contradicted(&e->health);
+    if (sl_word_status(word) == SL_DEAD)
+        sl_witnesses_keep(e, s, slot);
+    sl_timer_cancel(&e->timers, &s->timer);
+    sl_slot_map_remove(&e->detect->suspicion_map, s->timer.index);
+}
+
+void sl_merge_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
+                   enum sl_merge_rumour rumour)
+{
+    SL_ASSERT(!sl_word_is_live(word));
+    const struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    /* A removal carries no witnesses, so where a death needs them, the death is spread first. */
+    const bool has_witnesses = e->evidence.witnesses != 0 && sl_word_status(word) == SL_DEAD;
+    if (s != NULL && s->removed_word >= word && !has_witnesses) {
+        word = s->removed_word;
+        accuser_id = s->remover_id;
+    }
+    sl_merge_word(e, slot, word, accuser_id, rumour);
+}
+
+void sl_suspicion_fire(struct sl_engine *e, uint32_t entry)
+{
+    struct sl_suspicion *s = &e->detect->suspicions[entry];
+    uint32_t slot = e->detect->suspicion_map.slots[entry];
+    if (e->phase >= SL_PHASE_LEAVING)
+        return;
+    if (sl_suspicion_death_ns(e, s) <= e->now_ns) {
+        sl_merge_gone(e, slot, sl_word_with_status(s->word, SL_DEAD), s->death_accuser_id,
+                      SL_RUMOUR);
+        return;
+    }
+    if (s->death_accuser_id != 0 && sl_suspicion_probe_ns(e, s, slot) > e->now_ns) {
+        arm(e, s, slot); /* the accuser has died since, so its DEAD is held back for longer */
+        return;
+    }
+    /* If no probe is free, try again soon. The timer also guards against a lost final probe. */
+    bool asked = sl_probe_is_under_way(e, slot, SL_PROBE_FINAL) ||
+                 sl_probe_start(e, slot, SL_PROBE_FINAL, s->word);
+    uint64_t wait_ns = asked ? 2 * e->config.suspicion_max_ns : e->config.probe_try_interval_ns;
+    set_timer(e, s, e->now_ns + wait_ns);
+}
+
+static void accuse_too(struct sl_engine *e, struct sl_suspicion *s)
+{
+    (void)sl_witnesses_add(e, s, (struct sl_accuser){e->self_id, NULL, true});
+}
+
+/* Restarts the suspicion, because it was an error, or because there can be no verdict now. accuses:
+ * this node remains an accuser. */
+static void begin_again(struct sl_engine *e, struct sl_suspicion *s, uint32_t slot, bool mine,
+                        bool accuses)
+{
+    s->started_ns = e->now_ns;
+    s->accuser_count = 0;
+    s->death_passed_on = false;
+    s->mine = mine;
+    if (accuses)
+        accuse_too(e, s);
+    arm(e, s, slot);
+}
+
+/* Where a death needs witnesses, one DEAD makes others probe at once, and its sender may know that
+ * the member is pausing. So a failure that early is only this node's own accusation. */
+static bool is_early(const struct sl_engine *e, const struct sl_suspicion *s)
+{
+    return e->evidence.witnesses != 0 && e->now_ns - s->started_ns < e->config.suspicion_min_ns;
+}
+
+void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t began_ns, bool answered)
+{
+    struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    bool needs_witnesses = e->evidence.witnesses != 0;
+    if (s == NULL)
+        return;
+    if (answered) {
+        /* The member is alive. It will refute, because the probe showed it the suspicion. */
+        begin_again(e, s, slot, false, !needs_witnesses);
+    } else if (sl_engine_is_cut_off(e, began_ns) || sl_engine_is_excused(e, slot)) {
+        begin_again(e, s, slot, s->mine, s->mine || !needs_witnesses);
+    } else if (is_early(e, s)) {
+        s->mine = true;
+        accuse_too(e, s);
+        arm(e, s, slot);
+    } else {
+        SL_STAT(e, deaths_declared);
+        accuse_too(e, s);
+        sl_merge_gone(e, slot, sl_word_with_status(s->word, SL_DEAD), e->self_id, SL_RUMOUR);
+    }
+}
+
+void sl_suspicion_withdraw(struct sl_engine *e, uint32_t slot)
+{
+    struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    if (s == NULL)
+        return;
+    s->started_ns = e->now_ns;
+    s->mine = false;
+    arm(e, s, slot);
+}
+
+void sl_suspicion_restart(struct sl_engine *e, uint32_t zone)
+{
+    for (uint32_t i = 0; e->detect->suspicion_map.count > 0 && i < e->config.max_suspicions; i++) {
+        struct sl_suspicion *s = &e->detect->suspicions[i];
+        uint32_t slot = e->detect->suspicion_map.slots[i];
+        bool is_meant = zone == SL_ZONES_MAX || sl_zones_of(&e->zones, slot) == zone;
+        if (sl_timer_is_set(&s->timer) && is_meant)
+            begin_again(e, s, slot, false, false); /* this node's next accusation is news */
+    }
+}
+
+void sl_suspicion_put_off_all(struct sl_engine *e, uint64_t by_ns, uint64_t patience_ns)
+{
+    for (uint32_t i = 0; e->detect->suspicion_map.count > 0 && i < e->config.max_suspicions; i++) {
+        struct sl_suspicion *s = &e->detect->suspicions[i];
+        bool may_err = s->mine || s->death_accuser_id != 0;
+        if (!sl_timer_is_set(&s->timer) || !may_err || e->now_ns - s->raised_ns >= patience_ns)
+            continue;
+        uint64_t later_ns = s->started_ns + by_ns;
+        s->started_ns = later_ns < e->now_ns ? later_ns : e->now_ns;
+        set_timer(e, s, s->timer.deadline_ns + by_ns);
+    }
+}

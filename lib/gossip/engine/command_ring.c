@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/engine/command_ring.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "lib/base/assert.h"
+
+static struct sl_command_place *place_of(struct sl_command_ring *ring, uint64_t number)
+{
+    return &ring->places[number & (SL_COMMANDS_MAX - 1)];
+}
+
+int sl_command_submit(struct sl_command_ring *ring, const struct sl_command *command)
+{
+    SL_ASSERT(command->bytes <= SL_COMMAND_BYTES_MAX);
+    if (ring->submitted - ring->delivered == SL_COMMANDS_MAX)
+        return -EAGAIN;
+    struct sl_command_place *place = place_of(ring, ring->submitted);
+    place->run = command->run;
+    place->done = command->done;
+    place->context = command->context;
+    place->token = command->token;
+    place->bytes = command->bytes;
+    if (command->bytes > 0)
+        memcpy(place->arguments, command->arguments, command->bytes);
+    __atomic_store_n(&ring->submitted, ring->submitted + 1, __ATOMIC_RELEASE);
+    return 0;
+}
+
+static void finish(struct sl_command_ring *ring, int result)
+{
+    place_of(ring, ring->finished)->result = result;
+    __atomic_store_n(&ring->finished, ring->finished + 1, __ATOMIC_RELEASE);
+}
+
+bool sl_command_run_next(struct sl_command_ring *ring, struct sl_engine *engine, uint64_t now_ns)
+{
+    if (ring->finished == __atomic_load_n(&ring->submitted, __ATOMIC_ACQUIRE))
+        return false;
+    const struct sl_command_place *place = place_of(ring, ring->finished);
+    finish(ring, place->run(engine, now_ns, place->arguments, place->bytes));
+    sl_wake_call(ring->wake);
+    return true;
+}
+
+void sl_command_deliver(struct sl_command_ring *ring)
+{
+    while (ring->delivered != __atomic_load_n(&ring->finished, __ATOMIC_ACQUIRE)) {
+        const struct sl_command_place *place = place_of(ring, ring->delivered);
+        sl_command_done_fn done = place->done;
+        void *context = place->context;
+        uint64_t token = place->token;
+        int result = place->result;
+        ring->delivered++; /* before the call, which may submit into this place */
+        if (done != NULL)
+            done(context, token, result);
+    }
+}
+
+void sl_command_ring_end(struct sl_command_ring *ring)
+{
+    while (ring->finished != ring->submitted)
+        finish(ring, -ESHUTDOWN);
+    sl_command_deliver(ring);
+}

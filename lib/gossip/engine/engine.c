@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/engine/engine_state.h"
+#include "lib/gossip/engine/leave.h"
+#include "lib/gossip/engine/records.h"
+#include "lib/modules/lease/frames.h"
+#include "lib/modules/lease/lease_record.h"
+
+static void (*const take_by_type[SL_FRAME_TYPE_END])(struct sl_engine *e,
+                                                     const struct sl_input *input) = {
+#define TAKE(number, name, body, traffic, take) [number] = take,
+    SL_FRAME_TYPES(TAKE)
+#undef TAKE
+};
+
+/* Frames of state carry a summary of their sender's store. */
+static void compare_summary(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_summary summary;
+    struct sl_owned *o;
+    if (sl_summary_read(input->records, input->records + input->records_bytes, &summary) &&
+        summary.kind > SL_STORE_MEMBERS && summary.kind < SL_STORE_KINDS &&
+        (o = sl_owned_of(e, (enum sl_store_kind)summary.kind)) != NULL)
+        sl_sync_note_state(e, (enum sl_store_kind)summary.kind, input->header.sender_id,
+                           &input->from, summary.hash,
+                           summary.unsettled + (uint32_t)sl_meter_sum(&o->changes, e->now_ns));
+}
+
+/* Does this node receive records whose signatures must be checked? */
+static bool has_signed_records(const struct sl_engine *e)
+{
+    return e->evidence.keeps_signatures || e->stores[SL_STORE_FACTS] != NULL;
+}
+
+/* The host checks signatures. Meanwhile the rest of most frames is handled. true: nothing more is
+ * to be done with this input. */
+static bool is_checked_apart(struct sl_engine *e, const struct sl_input *input)
+{
+    bool is_held = sl_origin_holds_frame(input->header.type);
+    if (!input->is_checked && sl_origin_has_signed(input, e->evidence.keeps_signatures)) {
+        e->host.check(e->host.context, input);
+        return is_held;
+    }
+    sl_count(&e->counters.drops[SL_DROP_UNPROVEN_CLAIM],
+             input->is_checked ? input->refused_count : 0);
+    if (!input->is_checked || is_held)
+        return false;
+    sl_records_merge(e, input);
+    if (input->has_parcels)
+        sl_records_take_others(e, input);
+    return true;
+}
+
+/* Only an answer shows that this node's own frames arrive. */
+static void note_heard(struct sl_engine *e, uint8_t type)
+{
+    if (type == SL_FRAME_ACK || type == SL_FRAME_NACK || type == SL_FRAME_SYNC ||
+        type == SL_FRAME_STATE)
+        __atomic_store_n(&e->detect->answered_ns, e->now_ns, __ATOMIC_RELAXED);
+    sl_stall_heard(e);
+}
+
+/* Only a proven candidate gets whole GRANTs under any load, so it must not wait for its probe. */
+static void take_lease(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    if (sl_lease_take(e, input) && slot != SL_SLOT_NONE)
+        sl_probe_prove(e, slot);
+}
+
+static void take_input(struct sl_engine *e, const struct sl_input *input)
+{
+    /* The copy crossed cores: its bounds are checked as if it came from the wire. */
+    if (input->records_bytes > e->config.frame_bytes || input->record_count > SL_STEP_RECORDS_MAX ||
+        input->header.type >= SL_FRAME_TYPE_END) {
+        sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
+        return;
+    }
+    e->answered_bytes = 0;
+    if (sl_lease_record_is(input->records, input->records_bytes)) {
+        take_lease(e, input);
+        return;
+    }
+    if (has_signed_records(e) && is_checked_apart(e, input))
+        return;
+    sl_records_merge(e, input);
+    if (input->has_parcels)
+        sl_records_take_others(e, input);
+    sl_zone_reports_heard(e, input);
+    /* Records about other state stand before all records of members. */
+    bool is_of_state = input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE;
+    if (is_of_state)
+        sl_aggregates_heard(e, input);
+    if (input->header.sender_id == e->self_id)
+        sl_name_conflict_frame(e, input);
+    else
+        note_heard(e, input->header.type);
+    if (take_by_type[input->header.type] != NULL)
+        take_by_type[input->header.type](e, input);
+    sl_sync_note_hash(e, input);
+    if (is_of_state) {
+        compare_summary(e, input);
+        sl_notes_heard(e, input);
+    }
+    if (e->facts != NULL)
+        sl_relays_heard(e, input);
+}
+
+struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct sl_input *input)
+{
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    sl_stall_late_step(e);
+    if (input != NULL && e->phase != SL_PHASE_LEFT)
+        take_input(e, input);
+    if (e->evidence.keeps_signatures)
+        sl_signing_begin_step(e);
+
+    struct sl_timer *timer;
+    uint32_t fired = 0;
+    while (fired < SL_STEP_TIMERS_MAX && (timer = sl_timers_pop(&e->timers, now_ns)) != NULL) {
+        sl_engine_fire(e, timer);
+        fired++;
+    }
+    bool more = sl_view_maintain(e->view, SL_STEP_RETURNS_MAX, SL_STEP_CELLS_MAX);
+    for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
+        more |=
+            sl_owned_has_work(e->stores[kind]) && sl_owned_maintain(e, (enum sl_store_kind)kind);
+    if (e->has_changed && e->lease != NULL) /* this node may no longer be eligible */
+        sl_lease_turn(e);
+    if (e->has_changed)
+        __atomic_store_n(&e->generation, e->generation + 1, __ATOMIC_RELEASE);
+    e->has_changed = false;
+    struct sl_step step = {
+        .next_deadline_ns = sl_timers_next_ns(&e->timers),
+        .more = more || sl_timers_next_ns(&e->timers) <= now_ns,
+    };
+    e->detect->step_deadline_ns = step.more ? now_ns : step.next_deadline_ns;
+    return step;
+}
+
+void sl_engine_note_traffic(struct sl_engine *e, uint64_t now_ns, uint64_t charged_bytes,
+                            uint64_t served_bytes)
+{
+    sl_meter_add(&e->meter, now_ns, charged_bytes);
+    sl_meter_add(&e->stranger_meter, now_ns, served_bytes);
+}
+
+int sl_engine_set_wall(struct sl_engine *e, uint64_t now_ns, const void *zero_us, uint32_t bytes)
+{
+    (void)now_ns;
+    SL_ASSERT(bytes == sizeof(e->wall_us));
+    memcpy(&e->wall_us, zero_us, sizeof(e->wall_us));
+    return 0;
+}
+
+const struct sl_fast *sl_engine_fast(const struct sl_engine *e)
+{
+    return &e->fast;
+}
+
+const struct sl_view *sl_engine_view(const struct sl_engine *e)
+{
+    return e->view;
+}
+
+const struct sl_engine_stats *sl_engine_stats(const struct sl_engine *e)
+{
+    return &e->stats;
+}
+
+const struct sl_counters *sl_engine_counters(const struct sl_engine *e)
+{
+    return &e->counters;
+}
+
+uint64_t sl_engine_generation(const struct sl_engine *e)
+{
+    return __atomic_load_n(&e->generation, __ATOMIC_ACQUIRE);
+}
+
+uint64_t sl_engine_self_word(const struct sl_engine *e)
+{
+    return e->self_word;
+}
+
+uint64_t sl_engine_self_id(const struct sl_engine *e)
+{
+    return e->self_id;
+}
+
+const struct sl_histogram *sl_engine_probe_rtt(const struct sl_engine *e)
+{
+    return e->detect->probe_rtt;
+}
+
+struct sl_probe_counts sl_engine_probe_counts(const struct sl_engine *e)
+{
+    const struct sl_probe_counts *c = &e->detect->counts;
+    return (struct sl_probe_counts){__atomic_load_n(&c->started_v4, __ATOMIC_RELAXED),
+                                    __atomic_load_n(&c->answered_v4, __ATOMIC_RELAXED),
+                                    __atomic_load_n(&c->answered, __ATOMIC_RELAXED)};
+}
+
+const struct sl_histogram *sl_engine_convergence(const struct sl_engine *e)
+{
+    return e->detect->convergence;
+}

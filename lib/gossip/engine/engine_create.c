@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Creating an engine: its memory, its timers, its first word. */
+#include "lib/gossip/engine/engine_state.h"
+
+#define NS_PER_S 1000000000ull
+
+/* Probe round trips and convergence times: 1 us to 100 s. Two digits keep each histogram at a few
+ * KiB. */
+static const struct sl_histogram_config latency_histogram = {
+    .lowest = 1000, .highest = 100 * NS_PER_S, .decimal_digits = 2};
+
+/* At a load of 35 % a lookup reads two cells on one line. If the table fits a cache, that takes 3
+ * ns instead of 6 at 65 %. If not, loading the line takes most of the time, 21 ns instead of 25,
+ * and it is better to save memory. */
+static uint32_t load_percent(const struct sl_config *c)
+{
+    if (c->table_load_percent != 0)
+        return c->table_load_percent;
+    return c->max_members > SL_MEMBERS_MANY ? 65 : 35;
+}
+
+/* What the longest key note adds to a cold record. While keys change, all members have a note. */
+#define KEY_NOTE_BYTES   24u
+/* What the note of three tags adds. */
+#define TAG_NOTE_BYTES   18u
+/* What a setup note adds. */
+#define SETUP_NOTE_BYTES 8u
+
+/* Room for any name and an IPv6 address; with many members, for a name of 16 bytes and an IPv4
+ * address. Signatures and notes come on top. */
+static uint32_t member_record_bytes(const struct sl_engine *e)
+{
+    const struct sl_config *c = &e->config;
+    const uint32_t more_bytes = (e->evidence.keeps_signatures ? SL_COLD_SIGNED_BYTES : 0) +
+                                (c->keys.count > 0 ? KEY_NOTE_BYTES : 0) +
+                                (c->max_keys > 0 ? TAG_NOTE_BYTES : 0) +
+                                (c->setup.digests[SL_SETUP_PROFILE] != 0 ? SETUP_NOTE_BYTES : 0);
+    if (c->member_record_bytes != 0)
+        return c->member_record_bytes + more_bytes;
+    return (c->max_members > SL_MEMBERS_MANY ? 40 : 128) + more_bytes;
+}
+
+static bool carve(struct sl_engine *e, struct sl_arena *arena,
+                  const struct sl_engine_layout *layout)
+{
+    static const struct sl_engine_layout own = {.compacting = true};
+    const struct sl_config *c = &e->config;
+    if (layout == NULL)
+        layout = &own;
+    struct sl_view_config view = {
+        .cluster = e->cluster,
+        .max_members = c->max_members,
+        .load_percent = load_percent(c),
+        .member_record_bytes = member_record_bytes(e),
+        .keeps_signatures = e->evidence.keeps_signatures,
+        .has_two_planes = sl_endpoint_is_set(&c->second),
+        .compacting = layout->compacting,
+        .retire = e->host.retire,
+        .retire_host = e->host.context,
+        .shared_cold = layout->shared_cold,
+        .shared_cold_host = layout->shared_cold_host,
+        .array_arena = layout->array_arena,
+    };
+    struct sl_arena *arrays = layout->array_arena != NULL ? layout->array_arena : arena;
+    e->view = sl_view_create(arena, &view);
+    e->stores[SL_STORE_MEMBERS] = sl_view_store(e->view);
+    sl_timers_create(&e->timers, arena, sl_engine_timer_count(e));
+    sl_peers_create(&e->peers, arrays, c->max_members);
+    sl_zones_create(&e->zones, arrays, c->max_members);
+    e->detect->zone_watches =
+        sl_arena_take(arrays, SL_ZONES_MAX, sizeof(e->detect->zone_watches[0]));
+    sl_slot_map_create(&e->detect->suspicion_map, arrays, c->max_suspicions);
+    e->detect->suspicions =
+        sl_arena_take(arrays, c->max_suspicions, sizeof(e->detect->suspicions[0]));
+    e->detect->signatures =
+        sl_arena_take(arrays, e->evidence.keeps_signatures ? c->max_suspicions : 0,
+                      sizeof(e->detect->signatures[0]));
+    e->detect->witnesses =
+        sl_arena_take(arrays, e->evidence.keeps_signatures ? SL_WITNESSED_MAX : 0,
+                      sizeof(e->detect->witnesses[0]));
+    sl_answers_create(e, arrays);
+    sl_rumours_create(&e->spread->rumours, arrays, c->max_rumours);
+    e->detect->probe_rtt = sl_histogram_create(arrays, &latency_histogram);
+    e->detect->convergence = sl_histogram_create(arrays, &latency_histogram);
+    sl_admission_create(&e->member->admission, arrays, c->max_members,
+                        (uint64_t)c->max_members * view.member_record_bytes);
+    (void)sl_ages_create(&e->member->ages, arrays, c->max_members);
+    sl_parcels_create(&e->spread->parcels, arrays);
+    sl_planes_create(e, arena, arrays);
+    sl_path_tests_create(e, arena);
+    bool whole = sl_soft_create(e, arena, layout->shared_items);
+    whole &= sl_events_create(e, arena, layout->shared_items); /* also in a dry run */
+    whole &= sl_facts_create(e, arena, layout->shared_items);
+    sl_aggregates_create(e, arena);
+    sl_near_create(e, arena);
+    sl_lease_create(e, arena);
+    whole &= c->ownership == NULL || e->lease != NULL;
+    whole &= !sl_endpoint_is_set(&c->second) || (e->planes != NULL && e->detect->tests.all != NULL);
+    return whole;
+}
+
+static struct sl_engine *begin(struct sl_whole_engine *whole, const struct sl_config *config)
+{
+    struct sl_engine *e = &whole->head;
+    e->spread = &whole->spread;
+    e->member = &whole->member;
+    e->detect = &whole->detect;
+    e->sync = &whole->sync;
+    e->leave = &whole->leave;
+    e->signing_change = &whole->signing_change;
+    e->config = *config;
+    sl_evidence_set(&e->evidence, config->credentials, config->unsigned_for_ns != 0);
+    return e;
+}
+
+static void retire_nothing(void *host, struct sl_retire_ticket *ticket)
+{
+    (void)host;
+    sl_retire_done(ticket);
+}
+
+size_t sl_engine_arena_bytes(const struct sl_config *config, const struct sl_engine_layout *layout)
+{
+    struct sl_arena arena = sl_arena_dry();
+    struct sl_whole_engine whole = {.leave.started_ns = 0};
+    struct sl_engine *e = begin(&whole, config);
+    e->host.retire = retire_nothing;
+    sl_arena_take(&arena, 1, sizeof(struct sl_whole_engine));
+    (void)carve(e, &arena, layout);
+    return arena.used_bytes;
+}
+
+/* First deadlines are spread over a whole period, so that nodes do not act in step. */
+static void start_timers(struct sl_engine *e)
+{
+    const struct sl_config *c = &e->config;
+    uint64_t now = e->now_ns;
+    sl_timer_set(&e->timers, &e->detect->probe_timer,
+                 now + sl_random_next(&e->random) % c->probe_period_ns);
+    sl_timer_set(&e->timers, &e->spread->gossip_timer,
+                 now + sl_random_next(&e->random) % c->gossip_interval_ns);
+    sl_reconnect_start(e);
+    if (e->planes != NULL)
+        sl_path_turns_start(e);
+    if (e->near != NULL)
+        sl_timer_set(&e->timers, &e->near->seek_timer, now);
+    if (e->lease != NULL)
+        sl_lease_start(e);
+    if (e->facts != NULL)
+        sl_timer_set(&e->timers, &e->facts->timer, now + sl_random_next(&e->random) % NS_PER_S);
+}
+
+struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_config *config,
+                                   const struct sl_engine_layout *layout,
+                                   const struct sl_host *host, struct sl_hash_key secret,
+                                   uint64_t wall_s, uint64_t now_ns)
+{
+    struct sl_whole_engine *parts = sl_arena_take(arena, 1, sizeof(*parts));
+    if (parts == NULL)
+        return NULL;
+    struct sl_engine *e = begin(parts, config);
+    e->host = *host;
+    e->cluster = sl_cluster_from_name(config->cluster_name);
+    e->random.key = secret;
+    e->member->admission.secret = sl_random_key(&e->random);
+    e->now_ns = now_ns;
+    e->started_ns = now_ns;
+    e->wall_us = wall_s * 1000000 - now_ns / 1000;
+    e->detect->heard_ns = e->detect->answered_ns = now_ns;
+    e->detect->step_deadline_ns = UINT64_MAX;
+    e->spread->published_block = SL_BLOCKS;
+    bool whole = carve(e, arena, layout);
+    if (!whole || e->view == NULL || e->timers.heap == NULL ||
+        e->member->admission.secondhand == NULL || e->member->ages.since_s == NULL)
+        return NULL;
+    sl_sync_create(e);
+    sl_engine_name_timers(e);
+    sl_self_create(e, wall_s);
+    sl_engine_set_phase(e, SL_PHASE_ALONE);
+    e->spread->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
+    sl_path_create(e);
+    start_timers(e);
+    sl_signing_change_start(e);
+    return e;
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The whole engine: the state of all rooms. */
+#include <stdint.h>
+
+#include "lib/crypto/sign/check.h"
+#include "lib/gossip/engine/leave.h"
+#include "lib/gossip/engine/records.h"
+#include "lib/gossip/engine/signing_change.h"
+#include "lib/gossip/engine/timer_table.h"
+#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/kv/change.h"
+#include "lib/gossip/kv/events.h"
+#include "lib/gossip/kv/pending.h"
+#include "lib/gossip/kv/services.h"
+#include "lib/gossip/kv/soft.h"
+#include "lib/gossip/sync/sync_state.h"
+#include "lib/modules/aggregate/aggregates.h"
+#include "lib/modules/authority/facts_state.h"
+#include "lib/modules/fastprobe/near_state.h"
+#include "lib/modules/lease/lease.h"
+
+/* An engine in memory. Its head's pointers lead to the other parts. */
+struct sl_whole_engine {
+    struct sl_engine head; /* first, so that a pointer to it is one to this struct */
+    struct sl_spread_state spread;
+    struct sl_member_state member;
+    struct sl_detect_state detect;
+    struct sl_sync_state sync;
+    struct sl_leave leave;
+    struct sl_signing_change signing_change;
+};

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Leaving: a node spreads LEFT, for a bounded time, and finds out whether others receive it. */
+#include <errno.h>
+
+#include "lib/api/command.h"
+#include "lib/gossip/engine/engine_state.h"
+#include "lib/gossip/engine/leave.h"
+
+/* Spreading LEFT may take this long at most before the node stops anyway. */
+#define LEAVE_NS_MAX 1000000000ull
+
+/* A LEFT gets no answer, but the PING at the start of a leave does. A node in reach receives frames
+ * at least as often as it probes. */
+#define HEARD_PERIODS 2
+
+static uint64_t leave_told(const struct sl_engine *e)
+{
+    uint64_t lasted_ns = e->now_ns - e->leave->started_ns;
+    if (e->now_ns - e->detect->heard_ns > lasted_ns + HEARD_PERIODS * e->config.probe_period_ns)
+        return 0;
+    return e->spread->leave_sends < e->peers.count ? e->spread->leave_sends : e->peers.count;
+}
+
+static void ask_whether_heard(struct sl_engine *e)
+{
+    uint32_t slot;
+    if (sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 1)
+        (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
+}
+
+/* Nobody else can spread an event that has not left its sender. */
+static bool has_unsent_events(const struct sl_engine *e)
+{
+    const struct sl_owned *o = sl_owned_of(e, SL_STORE_EVENTS);
+    return o != NULL &&
+           ((o->rumours.used_lists[SL_CLASS_SOFT] | o->rumours.used_lists[SL_CLASS_BULK]) & 1) != 0;
+}
+
+static void finish_leaving(struct sl_engine *e)
+{
+    __atomic_store_n(&e->stats.leave_told, leave_told(e), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.leave_lost, e->peers.count > 0 && has_unsent_events(e),
+                     __ATOMIC_RELAXED);
+    sl_engine_set_phase(e, SL_PHASE_LEFT);
+    sl_member_notify(e, SL_EVENT_SELF_LEFT, SL_SLOT_NONE, e->self_word, 0, 0);
+}
+
+int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
+{
+    if (e->phase >= SL_PHASE_LEAVING)
+        return -EALREADY;
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    e->leave->started_ns = now_ns;
+    sl_engine_set_phase(e, SL_PHASE_LEAVING);
+    if (e->lease != NULL) /* groups move first */
+        sl_lease_turn(e);
+    sl_self_publish_word(e, sl_word_with_status(e->self_word, SL_LEFT));
+    sl_view_raise(e->view, e->self_slot, e->self_word);
+    sl_settle_note(e);
+    sl_engine_note_change(e);
+    if (sl_word_is_acceptable(e->self_word)) /* else receivers refuse it */
+        sl_gossip_spread(e, e->self_slot, SL_RECORD_LEFT, SL_CLASS_REFUTATION, 0);
+    ask_whether_heard(e);
+    sl_timer_set(&e->timers, &e->leave->timer, now_ns);
+    return 0;
+}
+
+int sl_command_leave(struct sl_engine *e, uint64_t now_ns, const void *none, uint32_t bytes)
+{
+    (void)none;
+    (void)bytes;
+    return sl_engine_leave(e, now_ns);
+}
+
+void sl_leave_fire(struct sl_engine *e)
+{
+    bool is_spread = sl_rumours_class(&e->spread->rumours, e->self_slot) == SL_CLASS_COUNT;
+    bool is_done = ((is_spread && !has_unsent_events(e)) || e->peers.count == 0) &&
+                   (e->lease == NULL || !sl_lease_hands_over(e));
+    if (is_done || e->now_ns - e->leave->started_ns >= LEAVE_NS_MAX) {
+        finish_leaving(e);
+        return;
+    }
+    sl_timer_set(&e->timers, &e->leave->timer, e->now_ns + e->config.gossip_interval_ns);
+}

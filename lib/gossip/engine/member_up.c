@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The one answer to "may this member get traffic?", from all that the engine knows of it. */
+#include "lib/api/service.h"
+#include "lib/gossip/engine/engine_state.h"
+#include "lib/modules/fastprobe/fast_neighbours.h"
+
+static bool is_in_reachable_zone(const struct sl_engine *e, const struct sl_cold *cold)
+{
+    struct sl_identity identity = sl_cold_identity(cold);
+    return !sl_engine_zone_is_unreachable(e, identity.zone, identity.zone_bytes);
+}
+
+/* Does every member have an address of a family that this node has, too? */
+static bool is_one_family(const struct sl_engine *e)
+{
+    const struct sl_view_summary *all = sl_view_summary(e->view);
+    const bool has_v4 = sl_endpoint_is_set(&e->config.v4);
+    const bool has_v6 = sl_endpoint_is_set(&e->config.v6);
+    return (has_v4 && has_v6) ||
+           !__atomic_load_n(has_v4 ? &all->some_lack_v4 : &all->some_lack_v6, __ATOMIC_RELAXED);
+}
+
+static bool shares_family(const struct sl_engine *e, const struct sl_cold *cold)
+{
+    struct sl_endpoint endpoint = sl_paths_address(&e->fast, cold, 0);
+    if (!sl_endpoint_is_set(&endpoint))
+        endpoint = sl_paths_address(&e->fast, cold, 1);
+    return sl_endpoint_is_set(&endpoint);
+}
+
+/* The PINGs to a fast neighbour are the best test of its path. */
+static bool is_on_good_path(const struct sl_engine *e, uint64_t id)
+{
+    enum sl_near_state state = sl_near_state(e, id);
+    return state == SL_NEAR_NONE ? !sl_indirect_is_needed(e, id) : state != SL_NEAR_DOWN;
+}
+
+/* Are all zones and all paths good? Then nothing more is looked up. */
+static bool is_all_well(const struct sl_engine *e)
+{
+    const struct sl_engine_stats *stats = &e->stats;
+    return (__atomic_load_n(&stats->detours, __ATOMIC_RELAXED) |
+            __atomic_load_n(&stats->zones_unreachable, __ATOMIC_RELAXED) |
+            __atomic_load_n(&stats->near_down, __ATOMIC_RELAXED)) == 0 &&
+           is_one_family(e);
+}
+
+/* Not inlined, because the usual case needs none of the registers and memory that this takes. */
+static __attribute__((noinline)) bool is_well(const struct sl_engine *e, uint64_t id, uint32_t slot)
+{
+    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    return cold != NULL && shares_family(e, cold) && is_on_good_path(e, id) &&
+           is_in_reachable_zone(e, cold);
+}
+
+static bool is_serving(const struct sl_engine *e, uint32_t slot)
+{
+    return e->services == NULL ||
+           __atomic_load_n(&e->services[slot], __ATOMIC_RELAXED) == SL_SERVICE_SERVING;
+}
+
+/* A joining node learns of members before it learns which of them drain. */
+static bool knows_enough(const struct sl_engine *e, uint32_t slot)
+{
+    return __atomic_load_n(&e->stats.phase, __ATOMIC_RELAXED) != SL_PHASE_JOINING ||
+           slot == e->self_slot;
+}
+
+static enum sl_pending_state pending_state(const struct sl_engine *e, uint32_t slot)
+{
+    return e->pending.states == NULL ? SL_PENDING_NOT
+                                     : __atomic_load_n(&e->pending.states[slot], __ATOMIC_RELAXED);
+}
+
+bool sl_engine_is_pending(const struct sl_engine *e, uint32_t slot)
+{
+    return pending_state(e, slot) != SL_PENDING_NOT;
+}
+
+bool sl_engine_is_overdue(const struct sl_engine *e, uint32_t slot)
+{
+    return pending_state(e, slot) == SL_PENDING_OVERDUE;
+}
+
+uint64_t sl_engine_tag_changes(const struct sl_engine *e)
+{
+    return __atomic_load_n(&e->pending.tag_changes, __ATOMIC_RELAXED);
+}
+
+bool sl_engine_member_is_up(const struct sl_engine *e, uint64_t id)
+{
+    uint64_t word;
+    const uint32_t slot = sl_view_find(e->view, id, &word);
+    return slot != SL_SLOT_NONE && sl_word_is_live(word) && is_serving(e, slot) &&
+           knows_enough(e, slot) && !sl_engine_is_pending(e, slot) && !sl_engine_denies(e, id) &&
+           (is_all_well(e) || is_well(e, id, slot));
+}

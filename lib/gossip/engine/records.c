@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Merging a frame's records, one by one. */
+#include "lib/gossip/engine/records.h"
+#include "lib/gossip/engine/engine_state.h"
+#include "lib/wire/record_prefix.h"
+#include "lib/wire/stand_in.h"
+
+static bool is_my_identity(const struct sl_engine *e, const struct sl_record *r)
+{
+    const struct sl_cold *mine = sl_view_cold(e->view, e->self_slot);
+    return mine == NULL || sl_cold_equal(mine, &r->identity);
+}
+
+/* All nodes of one name have the same stand-in, so only their other addresses tell them apart. */
+static bool is_at_my_address(const struct sl_engine *e, const struct sl_identity *claimed)
+{
+    if (!sl_is_stand_in(&claimed->v4, e->self_id))
+        return sl_self_has_endpoint(e, &claimed->v4) || sl_self_has_endpoint(e, &claimed->v6);
+    const struct sl_endpoint second = sl_fields_second(claimed->fields, claimed->fields_bytes);
+    return sl_self_has_endpoint(e, &second);
+}
+
+static void merge_about_self(struct sl_engine *e, const struct sl_record *r)
+{
+    if (sl_record_is_accusation(r->type) && !sl_refute_heeds(e, r->word))
+        return;
+    bool mine = r->type != SL_RECORD_ALIVE || is_at_my_address(e, &r->identity);
+    if (r->type == SL_RECORD_ALIVE && !sl_merge_is_of_its_name(e, r, e->self_slot)) {
+        sl_engine_drop(e, SL_DROP_FRAME_FIELD);
+        return;
+    }
+    /* A new node may be the one that has no right to the name, and must find that out. */
+    if (r->type == SL_RECORD_ALIVE && !sl_name_conflict_is_new(e) &&
+        !sl_signing_admits(e, e->self_slot, r))
+        return;
+    if (r->type == SL_RECORD_DEAD || r->type == SL_RECORD_REMOVED)
+        sl_self_heard_dead(e, r->word);
+    if (!mine)
+        sl_name_conflict_claimed(e, r);
+    else if (r->type == SL_RECORD_ALIVE && !is_my_identity(e, r))
+        sl_refute_claim(e, r->word);
+    else
+        sl_refute(e, r->word);
+}
+
+static void (*const merge_by_type[])(struct sl_engine *e, const struct sl_member_source *source,
+                                     const struct sl_record *r) = {
+#define MERGE(number, name, writer, least, most, status, traffic, equal, merge) [number] = merge,
+    SL_MEMBER_RECORDS(MERGE)
+#undef MERGE
+};
+
+/* Reads the prefixes up to a bad record; a record beyond SL_STEP_RECORDS_MAX counts as bad. Returns
+ * how many. */
+static uint32_t walk(const struct sl_input *input, struct sl_record_prefix *records,
+                     enum sl_wire_error *error)
+{
+    struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
+    struct sl_record_prefix r;
+    uint32_t count = 0;
+    while ((r.length_bytes = sl_record_prefix_find(&cursor, &r.type, &r.id, &r.word, error)) != 0) {
+        if (count == SL_STEP_RECORDS_MAX) {
+            *error = SL_WIRE_RECORD_BAD;
+            break;
+        }
+        r.at = cursor.at;
+        cursor.at += r.length_bytes;
+        records[count++] = r;
+    }
+    return count;
+}
+
+/* The host checks the record's signature and passes it in again. An accusation of this node does
+ * not wait, because it is refuted in any case. */
+static bool must_wait(const struct sl_engine *e, const struct sl_record_prefix *r)
+{
+    return sl_origin_must_check(r->at, e->evidence.keeps_signatures) &&
+           (!sl_record_is_accusation(r->type) || r->id != e->self_id);
+}
+
+/* Is this an unsigned claim where claims must be signed? It may be forged. */
+static bool is_unproven_claim(const struct sl_engine *e, const struct sl_record_prefix *r)
+{
+    return e->evidence.is_signed && !sl_record_is_accusation(r->type) &&
+           !sl_record_is_signed(r->at);
+}
+
+/* Only a node that keeps signatures has them checked, so other nodes drop them. */
+static void strip(struct sl_record *r)
+{
+    r->signature = NULL;
+    r->identity.signed_last = (struct sl_signed){.tail_bytes = 0};
+}
+
+/* false: malformed. */
+static bool merge(struct sl_engine *e, const struct sl_member_source *source,
+                  const struct sl_record_prefix *prefix)
+{
+    struct sl_record_cursor cursor = {prefix->at, prefix->at + prefix->length_bytes};
+    struct sl_record record;
+    enum sl_wire_error error;
+    if (!source->input->is_checked && must_wait(e, prefix))
+        return true;
+    if (is_unproven_claim(e, prefix)) {
+        sl_engine_drop(e, SL_DROP_UNPROVEN_CLAIM);
+        return true;
+    }
+    if (prefix->id != e->self_id && sl_merge_known_claim(e, source, prefix))
+        return true;
+    if (!sl_record_next(&cursor, &record, &error))
+        return false;
+    if (!e->evidence.keeps_signatures)
+        strip(&record);
+    if (record.id == e->self_id)
+        merge_about_self(e, &record);
+    else
+        merge_by_type[record.type](e, source, &record);
+    if (e->member->admission.wants_room)
+        sl_evict_silent(e);
+    return true;
+}
+
+static void merge_all(struct sl_engine *e, struct sl_member_source *source)
+{
+    struct sl_record_prefix records[SL_STEP_RECORDS_MAX];
+    uint32_t slots[SL_STEP_RECORDS_MAX];
+    enum sl_wire_error error;
+    const uint64_t word_most = sl_self_word_most(e);
+    uint32_t count = walk(source->input, records, &error);
+    sl_merge_ahead(e, records, count, slots);
+    for (uint32_t i = 0; i < count; i++) {
+        source->seen_slot = slots[i];
+        if (records[i].word > word_most) {
+            sl_engine_drop(e, SL_DROP_WORD_AHEAD);
+        } else if (!merge(e, source, &records[i])) {
+            error = SL_WIRE_RECORD_BAD;
+            break;
+        }
+    }
+    if (error != SL_WIRE_OK)
+        sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
+}
+
+static bool is_by_sync(const struct sl_input *input)
+{
+    return input->header.type >= SL_FRAME_SYNC_REQUEST && input->header.type != SL_FRAME_PULL;
+}
+
+void sl_records_take_others(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
+    uint32_t length;
+    const struct sl_merge_source source = {input->is_checked, is_by_sync(input)};
+    sl_owned_merge(e, input->records, input->records_bytes, source);
+    while ((length = sl_record_next_parcel(&cursor)) != 0) {
+        if (!sl_record_is_state(cursor.at[-(int)length]))
+            sl_parcels_put(e, cursor.at - length, length);
+    }
+}
+
+void sl_records_merge(struct sl_engine *e, const struct sl_input *input)
+{
+    bool is_answer = input->header.type == SL_FRAME_SYNC;
+    struct sl_member_source source = {
+        .input = input,
+        .by_sync = is_by_sync(input),
+        .asked_for = is_answer && sl_sync_is_asked(e, input),
+        .by_asked_member = is_answer && e->evidence.is_signed && sl_sync_is_by_asked(e, input),
+    };
+    const uint32_t changes_before = e->member->settle.changes;
+    merge_all(e, &source);
+    if (source.by_sync)
+        e->learned[SL_STORE_MEMBERS] += e->member->settle.changes - changes_before;
+}

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* All timers of an engine, and what each does. */
+#include "lib/gossip/engine/timer_table.h"
+
+#include <stddef.h>
+
+#include "lib/gossip/engine/engine_state.h"
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+/* The greatest word that workers let pass grows with the clock, so each round publishes it. */
+static void gossip(struct sl_engine *e)
+{
+    sl_self_publish_most(e);
+    sl_gossip_fire(e);
+}
+
+#define AT(timer) offsetof(struct sl_whole_engine, timer)
+
+static const struct {
+    size_t at;
+    void (*fire)(struct sl_engine *e);
+} single[] = {
+    {AT(detect.probe_timer), sl_probe_period_fire},
+    {AT(spread.gossip_timer), gossip},
+    {AT(member.settle.timer), sl_settle_fire},
+    {AT(head.join_timer), sl_join_fire},
+    {AT(sync.reconnect.timer), sl_reconnect_fire},
+    {AT(member.retention_timer), sl_retention_fire},
+    {AT(leave.timer), sl_leave_fire},
+    {AT(signing_change.timer), sl_signing_change_fire},
+    {AT(detect.zone_timer), sl_zone_rule_fire},
+    {AT(head.service_timer), sl_service_fire},
+    {AT(head.pending.timer), sl_pending_fire},
+    {AT(head.pending.claim_timer), sl_pending_claim_fire},
+    {AT(detect.tests.timer), sl_path_tests_fire},
+    {AT(detect.tests.turn_timer), sl_path_turns_fire},
+};
+
+/* Kinds with many timers each; their numbers follow those of the single timers. */
+enum { PROBE, SESSION, PULL, SUSPICION, ROUND, SWEEP, FACTS, NEAR, NEAR_SEEK, LEASE };
+
+static void fire_round(struct sl_engine *e, uint32_t kind)
+{
+    sl_rounds_fire(e, sl_owned_of(e, (enum sl_store_kind)kind));
+}
+
+static void fire_sweep(struct sl_engine *e, uint32_t kind)
+{
+    sl_sweep_fire(e, sl_owned_of(e, (enum sl_store_kind)kind));
+}
+
+static void fire_facts(struct sl_engine *e, uint32_t index)
+{
+    (void)index;
+    sl_facts_fire(e);
+}
+
+static void seek_near(struct sl_engine *e, uint32_t index)
+{
+    (void)index;
+    sl_near_seek(e);
+}
+
+static void fire_lease(struct sl_engine *e, uint32_t index)
+{
+    (void)index;
+    sl_lease_turn(e);
+}
+
+static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
+    [PROBE] = sl_probe_fire, [SESSION] = sl_sync_session_fire,
+    [PULL] = sl_sync_fire,   [SUSPICION] = sl_suspicion_fire,
+    [ROUND] = fire_round,                             /* indexed by kind of store, like SWEEP */
+    [SWEEP] = fire_sweep,    [FACTS] = fire_facts,    /* a single timer */
+    [NEAR] = sl_near_fire,   [NEAR_SEEK] = seek_near, /* a single timer */
+    [LEASE] = fire_lease,                             /* a single timer */
+};
+
+uint32_t sl_engine_timer_count(const struct sl_engine *e)
+{
+    uint32_t near = e->config.near != NULL ? SL_NEAR_MAX + 1 : 0;
+    return (uint32_t)COUNT(single) + 1 + SL_PROBES_MAX + SL_STORE_KINDS * (3 + SL_PULLS_MAX) +
+           e->config.max_suspicions + near + (e->config.ownership != NULL);
+}
+
+static void name(struct sl_timer *timer, uint32_t which, uint32_t index)
+{
+    timer->kind = (uint16_t)(COUNT(single) + which);
+    timer->index = index;
+}
+
+void sl_engine_name_timers(struct sl_engine *e)
+{
+    for (uint32_t i = 0; i < COUNT(single); i++)
+        ((struct sl_timer *)(void *)((uint8_t *)e + single[i].at))->kind = (uint16_t)i;
+    for (uint32_t i = 0; i < SL_PROBES_MAX; i++)
+        name(&e->detect->probes[i].timer, PROBE, i);
+    for (uint32_t i = 0; i < SL_STORE_KINDS; i++)
+        name(&e->sync->rows[i].timer, SESSION, i);
+    for (uint32_t i = 0; i < SL_STORE_KINDS * SL_PULLS_MAX; i++)
+        name(&e->sync->rows[i / SL_PULLS_MAX].pulls[i % SL_PULLS_MAX].timer, PULL, i);
+    for (uint32_t i = 0; i < e->config.max_suspicions; i++)
+        name(&e->detect->suspicions[i].timer, SUSPICION, i);
+    for (uint32_t kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++) {
+        struct sl_owned *o = sl_owned_of(e, (enum sl_store_kind)kind);
+        if (o == NULL)
+            continue;
+        name(&o->round_timer, ROUND, kind);
+        name(&o->sweep_timer, SWEEP, kind);
+    }
+    if (e->facts != NULL)
+        name(&e->facts->timer, FACTS, 0);
+    for (uint32_t i = 0; e->near != NULL && i < SL_NEAR_MAX; i++)
+        name(&e->near->peers[i].timer, NEAR, i);
+    if (e->near != NULL)
+        name(&e->near->seek_timer, NEAR_SEEK, 0);
+    if (e->lease != NULL)
+        name(sl_lease_timer(e), LEASE, 0);
+}
+
+void sl_engine_fire(struct sl_engine *e, const struct sl_timer *timer)
+{
+    if (timer->kind < COUNT(single)) {
+        single[timer->kind].fire(e);
+        return;
+    }
+    SL_ASSERT(timer->kind < COUNT(single) + COUNT(indexed));
+    indexed[timer->kind - COUNT(single)](e, timer->index);
+}

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/feed/feed.h"
+
+#include <string.h>
+
+#include "lib/base/assert.h"
+#include "lib/base/bytes.h"
+#include "lib/starling/word.h"
+#include "lib/store/view/cold.h"
+#include "lib/wire/stand_in.h"
+
+/* An event as a message: names take only the bytes that they have. */
+struct packed {
+    uint64_t time_ns, id, word, previous_word, accuser_id, lasted_ns, lamport_time;
+    struct sl_endpoint endpoint;
+    uint16_t type, payload_bytes;
+    uint8_t name_bytes, accuser_bytes, user_bytes;
+    char text[3 * SL_NAME_BYTES_MAX +
+              SL_USER_EVENT_BYTES_MAX]; /* the names of member and accuser; for a user event, its
+                                           name and payload */
+};
+
+/* Users are promised that the feed remembers at least 4,096 events. */
+_Static_assert((8 + sizeof(struct packed)) * 4096 <= 8ull << SL_FEED_BITS, "raise SL_FEED_BITS");
+_Static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX, "it fits a message");
+
+static void put_name(struct packed *p, const char *name, size_t bytes)
+{
+    p->name_bytes = (uint8_t)bytes;
+    sl_copy_short(p->text, name, bytes);
+}
+
+static void pack_name(struct packed *p, const struct sl_event *event)
+{
+    const struct sl_cold *cold = event->cold;
+    if (cold != NULL && sl_event_names_zone(event->type))
+        put_name(p, cold->text + cold->name_bytes, cold->zone_bytes);
+    else if (cold != NULL)
+        put_name(p, cold->text, cold->name_bytes);
+    else if (event->text != NULL)
+        put_name(p, event->text, strnlen(event->text, SL_NAME_BYTES_MAX));
+}
+
+/* Programs that follow a member want its address. */
+static struct sl_endpoint endpoint_of(const struct sl_event *event)
+{
+    bool is_of_member = event->cold != NULL && !sl_event_names_zone(event->type);
+    if (sl_endpoint_is_set(&event->endpoint) || !is_of_member)
+        return event->endpoint;
+    const struct sl_endpoint first = sl_cold_endpoint(event->cold, true, true);
+    return sl_is_stand_in(&first, event->cold->id) ? sl_cold_second(event->cold) : first;
+}
+
+/* Returns the bytes of text that it takes. */
+static size_t pack_user(struct packed *p, const struct sl_event_of_user *user)
+{
+    char *text = p->text + p->name_bytes + p->accuser_bytes;
+    p->lamport_time = user->lamport_time;
+    p->user_bytes = user->name_bytes;
+    p->payload_bytes = user->payload_bytes;
+    sl_copy_short(text, user->name, user->name_bytes);
+    sl_copy_short(text + user->name_bytes, user->payload, user->payload_bytes);
+    return (size_t)user->name_bytes + user->payload_bytes;
+}
+
+void sl_feed_add(struct sl_broadcast *feed, const struct sl_event *event, uint64_t time_ns)
+{
+    struct packed p; /* not zeroed as a whole: most of its text is not used */
+    p.time_ns = time_ns;
+    p.id = event->id;
+    p.word = event->word;
+    p.previous_word = event->previous_word;
+    p.accuser_id = event->accuser_id;
+    p.lasted_ns = event->lasted_ns;
+    p.endpoint = endpoint_of(event);
+    p.type = (uint16_t)event->type;
+    p.name_bytes = p.accuser_bytes = 0;
+    pack_name(&p, event);
+    if (event->accuser != NULL) {
+        p.accuser_bytes = event->accuser->name_bytes;
+        sl_copy_short(p.text + p.name_bytes, event->accuser->text, p.accuser_bytes);
+    }
+    size_t bytes = offsetof(struct packed, text) + p.name_bytes + p.accuser_bytes;
+    bytes += pack_user(&p, &event->user);
+    sl_broadcast_add(feed, &p, (uint32_t)bytes);
+}
+
+static bool next(const struct sl_broadcast *feed, struct sl_event_cursor *cursor, struct packed *p)
+{
+    uint64_t message[SL_BROADCAST_MESSAGE_BYTES_MAX / 8];
+    uint32_t bytes = sl_broadcast_read(feed, cursor, message);
+    SL_ASSERT(bytes <= sizeof(*p));
+    memcpy(p, message, bytes);
+    return bytes > 0;
+}
+
+bool sl_feed_next(const struct sl_broadcast *feed, struct sl_event_cursor *cursor,
+                  struct sl_node_event *out)
+{
+    struct packed p;
+    if (!next(feed, cursor, &p))
+        return false;
+    memset(out, 0, sizeof(*out));
+    out->sequence = cursor->sequence;
+    out->time_ns = p.time_ns;
+    out->type = p.type;
+    out->id = p.id;
+    out->word = p.word;
+    out->previous_word = p.previous_word;
+    out->accuser_id = p.accuser_id;
+    out->lasted_ns = p.lasted_ns;
+    out->endpoint = p.endpoint;
+    memcpy(out->name, p.text, p.name_bytes);
+    memcpy(out->accuser, p.text + p.name_bytes, p.accuser_bytes);
+    const char *user = p.text + p.name_bytes + p.accuser_bytes;
+    out->lamport_time = p.lamport_time;
+    out->payload_bytes = p.payload_bytes;
+    memcpy(out->detail, user, p.user_bytes);
+    memcpy(out->payload, user + p.user_bytes, p.payload_bytes);
+    return true;
+}
+
+static bool is_accused(const struct sl_member_info *member)
+{
+    return sl_word_status(member->word) == SL_SUSPECT || member->status == SL_STATUS_DEAD ||
+           member->status == SL_STATUS_REMOVED;
+}
+
+/* Fills in the accuser, if the event is the accusation that set the member's word. */
+static void take_accuser(struct sl_member_info *members, uint32_t count, const struct packed *p)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        struct sl_member_info *m = &members[i];
+        if (m->id != p->id || m->word != p->word || !is_accused(m))
+            continue;
+        memset(m->accuser, 0, sizeof(m->accuser));
+        m->accuser_id = p->accuser_id;
+        memcpy(m->accuser, p->text + p->name_bytes, p->accuser_bytes);
+    }
+}
+
+void sl_feed_accusers(const struct sl_broadcast *feed, struct sl_member_info *members,
+                      uint32_t count)
+{
+    struct sl_event_cursor cursor = {0};
+    struct packed p;
+    bool any = false;
+    for (uint32_t i = 0; i < count; i++)
+        any |= is_accused(&members[i]);
+    while (any && next(feed, &cursor, &p)) {
+        /* Most events are about members of other pages. */
+        if (p.accuser_id != 0 && p.id >= members[0].id && p.id <= members[count - 1].id)
+            take_accuser(members, count, &p);
+    }
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* An item's cold record (lib/store/table/cold_pool.h): everything except its word. Immutable once
+ * published. */
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/wire/state_record.h"
+
+__BEGIN_DECLS
+
+struct sl_owned_cold {
+    uint64_t id;
+    uint32_t link;        /* used by the pool */
+    uint32_t version_low; /* lowest bits of this record's version, because readers see word and
+                             record change one after the other */
+    uint64_t owner_id;
+    uint32_t expires_ms; /* on the engine's clock, modulo 2^32; meaningless unless has_ttl */
+    uint8_t hops;
+    uint8_t key_bytes : 6;
+    uint8_t has_ttl : 1;
+    uint8_t is_number : 1;
+    uint16_t value_bytes : 15;
+    uint16_t is_signed : 1;
+    char text[]; /* key, value; then SL_STATE_TAIL_BYTES if it is signed */
+};
+
+#define SL_OWNED_COLD_BYTES_MAX \
+    (sizeof(struct sl_owned_cold) + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX)
+
+/* Bytes of the cold record for this record. */
+static inline size_t sl_owned_cold_bytes(const struct sl_state_record *r)
+{
+    return sizeof(struct sl_owned_cold) + r->key_bytes + r->value_bytes +
+           (r->tail != NULL ? SL_STATE_TAIL_BYTES : 0);
+}
+
+/* Bytes of a written cold record. */
+static inline size_t sl_owned_cold_record_bytes(const struct sl_owned_cold *cold)
+{
+    return sizeof(struct sl_owned_cold) + cold->key_bytes + cold->value_bytes +
+           (cold->is_signed ? SL_STATE_TAIL_BYTES : 0);
+}
+
+__END_DECLS

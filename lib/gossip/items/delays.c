@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/items/delays.h"
+
+#define UNIT_US    64
+#define STEPS_BITS 3
+#define STEPS      (1u << STEPS_BITS) /* buckets for each doubling */
+
+/* A new delay has this weight, so that it outlasts some halvings. */
+#define WEIGHT 16
+
+/* Weights are halved every SOON_NS while they add up to ENOUGH delays, and otherwise every
+ * LATE_NS. */
+#define ENOUGH  1024
+#define SOON_NS 4000000000ull
+#define LATE_NS 60000000000ull
+
+static uint32_t bucket_of(uint64_t delay_us)
+{
+    const uint64_t units = delay_us / UNIT_US;
+    if (units < STEPS)
+        return (uint32_t)units;
+    const uint32_t shift = 63 - (uint32_t)__builtin_clzll(units) - STEPS_BITS;
+    const uint32_t bucket = shift * STEPS + (uint32_t)(units >> shift);
+    return bucket < SL_DELAY_BUCKETS ? bucket : SL_DELAY_BUCKETS - 1;
+}
+
+static uint64_t least_us(uint32_t bucket)
+{
+    if (bucket < STEPS)
+        return bucket * UNIT_US;
+    return (uint64_t)(STEPS + bucket % STEPS) * UNIT_US << (bucket / STEPS - 1);
+}
+
+static void fade(struct sl_delays *delays, uint64_t now_ns)
+{
+    const uint64_t period_ns = delays->sum >= ENOUGH * WEIGHT ? SOON_NS : LATE_NS;
+    if (now_ns - delays->halved_ns < period_ns)
+        return;
+    const uint64_t halvings = (now_ns - delays->halved_ns) / period_ns;
+    delays->halved_ns = now_ns;
+    delays->sum = 0;
+    for (uint32_t i = 0; i < SL_DELAY_BUCKETS; i++) {
+        delays->weights[i] = halvings < 32 ? delays->weights[i] >> halvings : 0;
+        delays->sum += delays->weights[i];
+    }
+}
+
+void sl_delays_note(struct sl_delays *delays, uint64_t now_ns, uint64_t delay_us)
+{
+    fade(delays, now_ns);
+    delays->weights[bucket_of(delay_us)] += WEIGHT;
+    delays->sum += WEIGHT;
+}
+
+uint64_t sl_delays_p99_ns(const struct sl_delays *delays)
+{
+    uint64_t above = delays->sum / 100; /* weight that may lie above the result */
+    for (uint32_t i = SL_DELAY_BUCKETS; i-- > 0;) {
+        const uint32_t weight = delays->weights[i];
+        if (weight > above)
+            return (least_us(i + 1) - (least_us(i + 1) - least_us(i)) * above / weight) * 1000;
+        above -= weight;
+    }
+    return 0;
+}

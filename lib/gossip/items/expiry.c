@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/items/expiry.h"
+
+#include "lib/gossip/items/owned_state.h"
+
+#define SECOND_NS 1000000000ull
+#define LAST      UINT32_MAX  /* ends a list in next_to_expire */
+#define FIRST     0x80000000u /* in previous_to_expire, plus the number of the list */
+
+void sl_expiry_set_sweep(struct sl_engine *e, struct sl_owned *o)
+{
+    uint64_t next_ns = o->expired_s * SECOND_NS;
+    bool is_later = sl_timer_is_set(&o->sweep_timer) && o->sweep_timer.deadline_ns <= next_ns;
+    if (o->expiring_count > 0 && !is_later)
+        sl_timer_set(&e->timers, &o->sweep_timer, next_ns);
+}
+
+/* Lists the item for the second after it expires, or for the latest second that has a list. */
+void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_t left_ms)
+{
+    if (o->next_to_expire[slot] != 0) /* the search will notice its new time */
+        return;
+    uint64_t now_s = e->now_ns / SECOND_NS;
+    uint64_t due_s = (e->now_ns + left_ms * 1000000ull) / SECOND_NS + 1;
+    if (o->expiring_count == 0)
+        o->expired_s = now_s;
+    if (due_s >= o->expired_s + SL_EXPIRY_PARTS)
+        due_s = o->expired_s + SL_EXPIRY_PARTS - 1;
+    uint32_t *first = &o->expiring[due_s % SL_EXPIRY_PARTS];
+    o->next_to_expire[slot] = *first == 0 ? LAST : *first;
+    o->previous_to_expire[slot] = FIRST | (uint32_t)(due_s % SL_EXPIRY_PARTS);
+    if (*first != 0)
+        o->previous_to_expire[*first - 1] = slot + 1;
+    *first = slot + 1;
+    o->expiring_count++;
+    sl_expiry_set_sweep(e, o);
+}
+
+void sl_expiry_remove(struct sl_owned *o, uint32_t slot)
+{
+    const uint32_t next = o->next_to_expire[slot];
+    if (next == 0)
+        return;
+    const uint32_t previous = o->previous_to_expire[slot];
+    if (previous & FIRST)
+        o->expiring[previous & ~FIRST] = next == LAST ? 0 : next;
+    else
+        o->next_to_expire[previous - 1] = next;
+    if (next != LAST)
+        o->previous_to_expire[next - 1] = previous;
+    o->next_to_expire[slot] = 0;
+    o->expiring_count--;
+}
+
+static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
+{
+    uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
+    const struct sl_owned_cold *cold = word == 0 ? NULL : sl_owned_cold(o, slot, id, word);
+    if (cold == NULL || !cold->has_ttl)
+        return;
+    uint32_t left_ms = sl_owned_left_ms(cold, e->now_ns);
+    if (left_ms > 0) {
+        sl_expiry_add(e, o, slot, left_ms);
+    } else if (!(word & SL_ITEM_DELETED)) {
+        sl_owned_expire(e, o, slot);
+        if (o->config.kept_ms != 0)
+            sl_expiry_add(e, o, slot, o->config.kept_ms);
+    } else if (sl_owned_is_over(o, cold, word, e->now_ns)) {
+        sl_owners_note(e, o, sl_owned_owner(o, cold->owner_id));
+    } else if (o->config.kept_ms != 0) {
+        sl_expiry_add(e, o, slot, o->config.kept_ms);
+    }
+}
+
+bool sl_expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
+{
+    uint64_t now_s = e->now_ns / SECOND_NS;
+    while (o->expiring_count > 0 && o->expired_s <= now_s) {
+        uint32_t *first = &o->expiring[o->expired_s % SL_EXPIRY_PARTS];
+        for (; *first != 0 && *items > 0; --*items) {
+            const uint32_t slot = *first - 1;
+            sl_expiry_remove(o, slot);
+            look_at(e, o, slot);
+        }
+        if (*first != 0)
+            return true;
+        o->expired_s++;
+    }
+    return false;
+}

@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/items/merge.h"
+
+#include "lib/crypto/sign/check.h"
+#include "lib/gossip/items/owned_state.h"
+
+/* Records that are looked up at once; a frame has a dozen with short values. */
+#define AHEAD 16
+
+/* Values reach most members within this many times spread_ns. */
+#define NEWS_SPREADS 4
+
+static enum sl_store_kind kind_of(uint8_t type)
+{
+    switch (type) {
+#define KIND(number, name, kind) \
+    case number:                 \
+        return kind;
+        SL_STATE_RECORDS(KIND)
+#undef KIND
+    default:
+        return SL_STORE_MEMBERS;
+    }
+}
+
+/* An item's id is the hash of its owner and key. An expired record does not show whose id it has,
+ * so it cannot add an item: a member could take the id of another one's key that way. */
+static bool is_of_its_key(const struct sl_engine *e, const struct sl_state_record *r)
+{
+    if (sl_state_record_is_floor(r))
+        return r->id == sl_floor_part_id(&e->cluster, r->owner_id, sl_floor_part_index(r));
+    return r->key_bytes != 0 &&
+           r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes);
+}
+
+/* Some stores have only items that expire soon. Their owners write no floors, so nothing would ever
+ * take any other record back. */
+static bool fits_its_store(const struct sl_owned *o, const struct sl_state_record *r)
+{
+    return o->config.kept_ms == 0 || (r->has_ttl && r->left_ms <= o->config.kept_ms);
+}
+
+static enum sl_drop drop_of(enum sl_owned_result result)
+{
+    return result == SL_OWNED_FOREIGN ? SL_DROP_RECORD_MALFORMED : SL_DROP_STATE_FULL;
+}
+
+/* Values from the future reveal clocks that disagree. Hops measure the distance without any
+ * clock. */
+static void note_age(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r)
+{
+    uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(r->word);
+    if (o->age_ns == NULL)
+        return;
+    SL_STAT(e, state_taken);
+    sl_count(&e->stats.state_hops, r->hops);
+    if (written_us <= now_us)
+        sl_histogram_record(o->age_ns, (now_us - written_us) * 1000);
+    else
+        SL_STAT(e, state_ahead);
+}
+
+/* Changes from before this node's start say nothing about how fast changes spread. */
+static void note_delay(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r)
+{
+    const uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(r->word);
+    if (o->config.kind == SL_STORE_SOFT && e->phase == SL_PHASE_MEMBER &&
+        written_us >= e->wall_us + e->started_ns / 1000)
+        sl_delays_note(&o->delays, e->now_ns, written_us < now_us ? now_us - written_us : 0);
+}
+
+/* What a repair or an answer brings is known to most members, unless it was written just now and
+ * there is little news. A fact has no time of writing, so only facts that arrive while this node
+ * joins count as old. */
+static bool is_old(const struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r)
+{
+    uint64_t news_us = NEWS_SPREADS * e->config.spread_ns / 1000;
+    if (sl_owned_is_hard(o))
+        return e->now_ns - e->started_ns < e->config.join_grace_ns;
+    return sl_owned_is_busy(e, o) || sl_item_version(r->word) + news_us < sl_engine_wall_us(e);
+}
+
+/* How a record came to this node. */
+enum way { BY_ROUND, BY_ANSWER, BY_REPAIR };
+
+/* A repair also finds changes that wait for their owner's turn. They would take the room that the
+ * wait is to save, so they are not passed on. */
+static void spread(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *place,
+                   const struct sl_state_record *r, enum way way)
+{
+    if (way == BY_REPAIR && o->pace.gap_ns != 0)
+        return;
+    if (way != BY_REPAIR)
+        sl_pace_count(e, &o->pace,
+                      sl_state_record_bytes(r->key_bytes, r->value_bytes, r->tail != NULL));
+    /* Members that hold a version of the same 65 ms would not ask for this one. */
+    const bool is_nameable = sl_owned_is_hard(o) || place->held == 0 ||
+                             sl_note_ahead(sl_note_of(r->id, r->word), place->held) != 0;
+    if (way != BY_ROUND && is_nameable && is_old(e, o, r))
+        sl_news_name(e, o, place);
+    else
+        sl_news_pass_on(e, o, place, r->hops, is_nameable);
+}
+
+static void put(struct sl_engine *e, struct sl_owned *o, struct sl_owned_place *place,
+                const struct sl_state_record *r, enum way way)
+{
+    enum sl_owned_result result = sl_owned_put(e, o, place, r);
+    if (result != SL_OWNED_TAKEN) {
+        sl_engine_drop(e, drop_of(result));
+        e->refused[o->config.kind]++;
+        sl_owners_refuse(o, place->owner_slot);
+        return;
+    }
+    e->learned[o->config.kind] += way == BY_REPAIR;
+    if (way != BY_REPAIR)
+        note_age(e, o, r);
+    note_delay(e, o, r);
+    if (sl_state_record_is_floor(r))
+        sl_owners_note(e, o, place->owner_slot);
+    spread(e, o, place, r, way);
+}
+
+/* A record on its way into a store. */
+struct incoming {
+    struct sl_owned *o;
+    struct sl_state_record record;
+    uint32_t owner_slot, slot; /* SL_SLOT_NONE: not known */
+};
+
+static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
+{
+    const struct sl_state_record *r = &in->record;
+    const bool is_answer = sl_questions_close(&in->o->questions, r);
+    const enum way way = is_repair ? BY_REPAIR : is_answer ? BY_ANSWER : BY_ROUND;
+    if (in->owner_slot == SL_SLOT_NONE) {
+        sl_engine_drop(e, SL_DROP_MEMBER_UNKNOWN);
+        return;
+    }
+    struct sl_owned_place place = sl_owned_find(in->o, r->id, in->owner_slot, in->slot);
+    const bool is_new = place.held == 0;
+    /* A held item is not void, unless the sweep after a new floor is still due. */
+    const bool may_be_void = is_new || sl_owners_is_due(in->o, in->owner_slot);
+    if (r->word <= place.held || (may_be_void && sl_floor_voids(in->o, r)))
+        return;
+    if (r->owner_id == e->self_id && in->o->config.kept_ms == 0)
+        sl_floor_heard(e, in->o, r);
+    else if ((is_new || sl_state_record_is_floor(r)) && !is_of_its_key(e, r))
+        sl_engine_drop(e, r->key_bytes == 0 ? SL_DROP_MEMBER_UNKNOWN : SL_DROP_RECORD_MALFORMED);
+    else if (fits_its_store(in->o, r))
+        put(e, in->o, &place, r, way);
+}
+
+/* ---- reading ahead ---- */
+
+/* After a node stood still, it empties its queues within this time. */
+#define QUEUES_NS 1000000000ull
+
+/* A record may have waited for as long as this node stood still. false: it has expired since. */
+static bool shorten(const struct sl_engine *e, struct sl_state_record *r)
+{
+    if (!r->has_ttl || e->resumed_ns == 0 || e->now_ns - e->resumed_ns > QUEUES_NS)
+        return true;
+    uint64_t stood_ms = e->stood_ns / 1000000;
+    r->left_ms = r->left_ms > stood_ms ? r->left_ms - (uint32_t)stood_ms : 0;
+    return r->left_ms > 0;
+}
+
+/* The greatest version that is accepted now. A node without a clock would refuse what all others
+ * write, and its own earlier versions, which it must exceed. So it counts from the epoch, as it
+ * does for generations. */
+static uint64_t version_most(const struct sl_engine *e)
+{
+    const uint64_t epoch_us = SL_GENERATION_EPOCH_S * 1000000, now_us = sl_engine_wall_us(e);
+    return (now_us > epoch_us ? now_us : epoch_us) + SL_ITEM_AHEAD_US;
+}
+
+/* false: the record is no news here, whatever its contents. */
+static bool read(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes, bool is_checked,
+                 struct incoming *in)
+{
+    in->o = sl_owned_of(e, kind_of(*record));
+    /* The host checks signatures, and passes the record in again. */
+    if (in->o == NULL ||
+        (!is_checked && sl_origin_must_check(record, e->evidence.keeps_signatures)))
+        return false;
+    if (e->evidence.is_signed && !sl_record_is_signed(record)) {
+        sl_engine_drop(e, SL_DROP_UNPROVEN_CLAIM);
+        return false;
+    }
+    if (!sl_state_record_read(record, length_bytes, &in->record)) {
+        sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
+        return false;
+    }
+    if (!in->o->keeps_signatures)
+        in->record.tail = NULL;
+    if (sl_item_version(in->record.word) > version_most(e)) {
+        sl_engine_drop(e, SL_DROP_WORD_AHEAD);
+        return false;
+    }
+    in->record.hops = (uint8_t)(in->record.hops + (in->record.hops < UINT8_MAX));
+    return shorten(e, &in->record);
+}
+
+/* Prefetches for all records at once. Each concerns another place in memory, so look-ups in
+ * sequence would wait once for each. */
+static void look_ahead(const struct sl_engine *e, struct incoming *in, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        sl_store_prefetch_item(&in[i].o->store, in[i].record.id);
+        sl_store_prefetch_item(sl_view_store(e->view), in[i].record.owner_id);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        in[i].owner_slot = sl_owned_owner(in[i].o, in[i].record.owner_id);
+        in[i].slot = sl_store_find(&in[i].o->store, in[i].record.id, NULL);
+        if (in[i].owner_slot != SL_SLOT_NONE)
+            __builtin_prefetch(&in[i].o->owners[in[i].owner_slot]);
+        if (in[i].slot != SL_SLOT_NONE)
+            sl_store_prefetch_slot(&in[i].o->store, in[i].slot);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (in[i].slot != SL_SLOT_NONE)
+            sl_store_prefetch_cold(&in[i].o->store, in[i].slot);
+    }
+}
+
+void sl_owned_merge(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
+                    struct sl_merge_source source)
+{
+    struct incoming in[AHEAD];
+    struct sl_record_cursor cursor = {records, records + bytes};
+    uint32_t length;
+    do {
+        uint32_t count = 0;
+        while (count < AHEAD && (length = sl_record_next_parcel(&cursor)) != 0) {
+            const uint8_t *record = cursor.at - length;
+            count += sl_record_is_state(*record) &&
+                     read(e, record, length, source.is_checked, &in[count]);
+        }
+        look_ahead(e, in, count);
+        for (uint32_t i = 0; i < count; i++)
+            take(e, &in[i], source.is_repair);
+    } while (length != 0);
+}

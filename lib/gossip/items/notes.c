@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/items/notes.h"
+
+#include "lib/gossip/items/owned_state.h"
+#include "lib/store/diff/lacking.h"
+
+/* Sends one frame with the items that a proven member asks for; no other one learns their names. It
+ * asks again for what does not fit. */
+static void answer(struct sl_engine *e, struct sl_owned *o, const struct sl_input *input,
+                   const struct sl_notes *notes)
+{
+    struct sl_buffer buffer;
+    uint32_t length, limit = sl_engine_answer_bytes(e, input, sl_owned_class(o));
+    const bool has_room =
+        limit > 0 && (sl_owned_is_hard(o) ? sl_budget_hard(e) > 0 : sl_budget_soft_answer(e));
+    o->pace.lacked_room |= !has_room;
+    if (!has_room || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+        return;
+    for (uint32_t i = 0; i < notes->count; i++) {
+        struct sl_table_item item;
+        if (sl_lacking_find(&o->store, notes->all[i], &item))
+            length += sl_owned_write_slot(e, o, item.slot, buffer.bytes + length, limit - length);
+    }
+    sl_owned_charge(e, o, length);
+    sl_engine_answer(e, input, &buffer, length, sl_owned_class(o), 0);
+}
+
+/* After a pause the queue holds all questions of that time, with their repetitions. The answers
+ * would overrun the askers' byte caps, and a member that still lacks an item asks again. */
+static bool may_have_waited(const struct sl_engine *e)
+{
+    const uint64_t round_ns = e->config.gossip_interval_ns;
+    return e->stood_ns > round_ns && e->now_ns - e->resumed_ns < round_ns / 2;
+}
+
+void sl_notes_heard(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
+    struct sl_notes notes;
+    uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    while (slot != SL_SLOT_NONE && sl_notes_next(&cursor, &notes)) {
+        bool is_kind = notes.kind > SL_STORE_MEMBERS && notes.kind < SL_STORE_KINDS;
+        struct sl_owned *o = is_kind ? sl_owned_of(e, (enum sl_store_kind)notes.kind) : NULL;
+        if (o == NULL)
+            continue;
+        if (notes.type == SL_RECORD_HAVE)
+            sl_questions_ask(e, o, slot, input, &notes);
+        else if (!sl_engine_is_from_proven(e, input))
+            sl_owned_prove(e, slot); /* a joiner asks again, and then gets an answer */
+        else if (!may_have_waited(e))
+            answer(e, o, input, &notes);
+    }
+}

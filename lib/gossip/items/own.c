@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/items/own.h"
+
+#include <errno.h>
+
+#include "lib/crypto/sign/signature.h"
+#include "lib/gossip/items/owned_state.h"
+
+uint64_t sl_own_version(const struct sl_engine *e, struct sl_owned *o)
+{
+    uint64_t clock = sl_engine_wall_us(e);
+    o->version = clock > o->version ? clock : o->version + 1;
+    return o->version;
+}
+
+/* Signs the record as its owner. tail: SL_STATE_TAIL_BYTES, which the record keeps. */
+static void sign(const struct sl_engine *e, const struct sl_owned *o, struct sl_state_record *r,
+                 uint8_t *tail)
+{
+    uint8_t record[SL_STATE_BYTES_MAX];
+    struct sl_message message;
+    sl_be32_store(tail, r->has_ttl ? r->left_ms : 0);
+    r->tail = tail;
+    uint32_t length = sl_state_record_write(record, sizeof(record), o->config.record_type, r);
+    sl_message_of_record(&message, &e->cluster, record, length);
+    e->host.sign(e->host.context, message.text, message.bytes, tail + 4);
+}
+
+/* Other nodes of a simulator will look this record up. */
+static void keep(const struct sl_engine *e, const struct sl_owned *o,
+                 const struct sl_state_record *record)
+{
+    const struct sl_owned_shared *shared = o->config.shared;
+    uint64_t room[SL_OWNED_COLD_BYTES_MAX / 8 + 1];
+    struct sl_owned_cold *cold = (struct sl_owned_cold *)(void *)room;
+    sl_owned_fill(cold, record, e->now_ns);
+    shared->keep(shared->host, o->config.kind, record->word, cold);
+}
+
+uint32_t sl_own_write_items(const struct sl_engine *e)
+{
+    return e->evidence.keeps_signatures ? 16 : 1;
+}
+
+static enum sl_owned_result put(struct sl_engine *e, struct sl_owned *o,
+                                struct sl_owned_place *place, const struct sl_state_record *record)
+{
+    if (record->word <= place->held) /* only a forged item can have this id and a greater word */
+        return SL_OWNED_FOREIGN;
+    if (o->config.shared != NULL)
+        keep(e, o, record);
+    enum sl_owned_result result = sl_owned_put(e, o, place, record);
+    if (result == SL_OWNED_TAKEN)
+        sl_news_add_own(e, o, place);
+    return result;
+}
+
+enum sl_owned_result sl_own_write(struct sl_engine *e, struct sl_owned *o,
+                                  const struct sl_state_record *unsigned_record)
+{
+    struct sl_state_record record = *unsigned_record;
+    uint8_t tail[SL_STATE_TAIL_BYTES] = {0};
+    if (e->evidence.keeps_signatures)
+        sign(e, o, &record, tail);
+    struct sl_owned_place place = sl_owned_find(o, record.id, e->self_slot, SL_SLOT_NONE);
+    return put(e, o, &place, &record);
+}
+
+static int error_of(enum sl_owned_result result)
+{
+    static const int errors[] = {
+        [SL_OWNED_TAKEN] = 0,         [SL_OWNED_FOREIGN] = -EINVAL, [SL_OWNED_OWNER_FULL] = -EDQUOT,
+        [SL_OWNED_NO_ROOM] = -EAGAIN, [SL_OWNED_FULL] = -ENOSPC,
+    };
+    return errors[result];
+}
+
+/* A comparison's answer has the longest head. */
+static bool fits_a_frame(const struct sl_engine *e, const struct sl_owned *o,
+                         const struct sl_state_record *r)
+{
+    uint8_t record[SL_STATE_BYTES_MAX];
+    uint32_t room = e->config.frame_bytes - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES;
+    if (o->keeps_signatures && r->tail == NULL)
+        room -= SL_STATE_TAIL_BYTES;
+    return sl_state_record_write(record, room, o->config.record_type, r) != 0;
+}
+
+int sl_own_set(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *record)
+{
+    return fits_a_frame(e, o, record) ? error_of(sl_own_write(e, o, record)) : -EMSGSIZE;
+}
+
+int sl_own_bring(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *record)
+{
+    SL_ASSERT(o->config.sole_owner_id == record->owner_id);
+    struct sl_owned_place place = sl_owned_find(o, record->id, 0, SL_SLOT_NONE);
+    if (record->word <= place.held)
+        return 0;
+    return fits_a_frame(e, o, record) ? error_of(put(e, o, &place, record)) : -EMSGSIZE;
+}

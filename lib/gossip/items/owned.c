@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/items/owned.h"
+
+#include "lib/gossip/items/owned_state.h"
+
+/* Other work has its turn between two steps of a sweep. */
+#define SWEEP_PAUSE_NS 50000ull
+
+/* ---- the kind of store ---- */
+
+static size_t cold_bytes(const void *cold)
+{
+    return sl_owned_cold_record_bytes(cold);
+}
+
+static const struct sl_kind owned_items = {
+    .gone_bits = SL_ITEM_STATUS,
+    .status_bits = SL_ITEM_STATUS_BITS,
+    .local_bits = SL_ITEM_HIDDEN,
+    .cold_bytes = cold_bytes,
+    .write = sl_owned_write_item,
+};
+
+/* ---- set-up ---- */
+
+/* Items that the store has memory for. */
+static uint32_t most_items(const struct sl_owned_config *config)
+{
+    const uint32_t more =
+        config->sole_owner_id == 0 ? config->max_items / SL_OWNED_LITTLE_SHARE : 0;
+    return config->max_items + config->urgent_items + more;
+}
+
+static bool is_shared(const struct sl_owned_config *config)
+{
+    return config->shared != NULL && config->shared->find != NULL;
+}
+
+/* A simulator may choose a denser table, to save memory. */
+static uint32_t load_percent(const struct sl_config *c, const struct sl_owned_config *config)
+{
+    return config->shared != NULL && c->table_load_percent != 0 ? c->table_load_percent : 60;
+}
+
+bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
+                     const struct sl_owned_config *config)
+{
+    bool keeps_signatures = config->sole_owner_id != 0 || e->evidence.keeps_signatures;
+    uint32_t owner_count = config->sole_owner_id != 0 ? 1 : e->config.max_members;
+    uint32_t tail_bytes = keeps_signatures ? SL_STATE_TAIL_BYTES : 0;
+    if (config->max_items == 0)
+        return true;
+    const struct sl_store_config of_store = {
+        .kind = &owned_items,
+        .cluster = e->cluster,
+        .max_items = most_items(config),
+        .load_percent = load_percent(&e->config, config),
+        .cold_bytes_mean = is_shared(config) ? 0 : config->bytes / config->max_items + tail_bytes,
+        .cold_bytes_most = SL_OWNED_COLD_BYTES_MAX + tail_bytes,
+        .cold_bytes_spare = config->spare_bytes,
+        .recycling = true,
+        .retire = e->host.retire,
+        .retire_host = e->host.context,
+    };
+    struct sl_owned dry, *taken = sl_arena_take(arena, 1, sizeof(*taken));
+    struct sl_owned *o = taken != NULL ? taken : &dry;
+    bool whole = sl_store_create(&o->store, arena, &of_store);
+    o->config = *config;
+    o->members = e->view != NULL ? sl_view_store(e->view) : NULL;
+    o->keeps_signatures = keeps_signatures;
+    o->owner_count = owner_count;
+    o->walk.owner_slot = SL_SLOT_NONE;
+    sl_questions_create(&o->questions);
+    o->next_of_owner = sl_arena_take(arena, of_store.max_items, sizeof(*o->next_of_owner));
+    o->next_to_expire = sl_arena_take(arena, of_store.max_items, sizeof(*o->next_to_expire));
+    o->previous_to_expire = sl_arena_take(arena, of_store.max_items, sizeof(uint32_t));
+    o->owners = sl_arena_take(arena, owner_count, sizeof(*o->owners));
+    o->due_owners = sl_arena_take(arena, (owner_count + 63) / 64, sizeof(*o->due_owners));
+    o->gone.bits = sl_arena_take(arena, (owner_count + 63) / 64, sizeof(*o->gone.bits));
+    if (config->kept_ms == 0 && config->sole_owner_id == 0) {
+        const uint32_t each = config->max_items_each + config->urgent_items;
+        o->floor.parts_most =
+            1u << sl_floor_bits(each < of_store.max_items ? each : of_store.max_items);
+        o->floor.parts = sl_arena_take(arena, o->floor.parts_most, sizeof(*o->floor.parts));
+    }
+    sl_rumours_create(&o->rumours, arena, config->max_rumours);
+    whole &= o->due_owners != NULL && o->rumours.all != NULL;
+    e->stores[config->kind] = whole && taken != NULL ? &o->store : NULL;
+    return e->stores[config->kind] != NULL;
+}
+
+struct sl_owned *sl_owned_of(const struct sl_engine *e, enum sl_store_kind kind)
+{
+    SL_ASSERT(kind != SL_STORE_MEMBERS);
+    return (struct sl_owned *)(uintptr_t)e->stores[kind];
+}
+
+bool sl_owned_maintain(const struct sl_engine *e, enum sl_store_kind kind)
+{
+    struct sl_owned *o = sl_owned_of(e, kind);
+    return o != NULL && sl_store_maintain(&o->store, SL_STEP_RETURNS_MAX, SL_STEP_CELLS_MAX);
+}
+
+const struct sl_owned_cold *sl_owned_cold(const struct sl_owned *o, uint32_t slot, uint64_t id,
+                                          uint64_t word)
+{
+    const struct sl_owned_shared *shared = o->config.shared;
+    return is_shared(&o->config) ? shared->find(shared->host, id, word)
+                                 : sl_store_cold(&o->store, slot);
+}
+
+void sl_owned_hasten_sweep(struct sl_engine *e, struct sl_owned *o)
+{
+    uint64_t soon_ns = e->now_ns + SWEEP_PAUSE_NS;
+    if (!sl_timer_is_set(&o->sweep_timer) || o->sweep_timer.deadline_ns > soon_ns)
+        sl_timer_set(&e->timers, &o->sweep_timer, soon_ns);
+}
+
+/* ---- the byte budget ---- */
+
+/* Events share the budget of soft state. While they are few, they also have room when soft state
+ * has used all that it may. */
+static bool goes_first(const struct sl_engine *e, struct sl_owned *o)
+{
+    return o->config.kind == SL_STORE_EVENTS && !sl_owned_is_busy(e, o);
+}
+
+uint32_t sl_owned_round_bytes(struct sl_engine *e, struct sl_owned *o)
+{
+    if (sl_owned_is_hard(o))
+        return sl_budget_hard(e);
+    return goes_first(e, o) || sl_owned_has_urgent(o) ? sl_budget_soft_first(e) : sl_budget_soft(e);
+}
+
+uint32_t sl_owned_asked_bytes(struct sl_engine *e, struct sl_owned *o)
+{
+    return sl_owned_is_hard(o) || goes_first(e, o) ? sl_owned_round_bytes(e, o)
+                                                   : sl_budget_soft_asked(e);
+}
+
+void sl_owned_charge(struct sl_engine *e, const struct sl_owned *o, uint64_t bytes)
+{
+    if (sl_owned_is_hard(o))
+        sl_budget_hard_sent(e, bytes);
+    else
+        sl_budget_soft_sent(e, bytes);
+}

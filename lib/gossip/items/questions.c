@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/items/questions.h"
+
+#include "lib/gossip/items/owned_state.h"
+#include "lib/store/diff/lacking.h"
+
+/* After this many tries a comparison has to find the item. */
+#define TRIES_MAX 8
+
+/* Most members that are asked again in one round. */
+#define REPEATS_MAX 4
+
+/* One frame's fate changes the share of unanswered ones by 1/SMOOTHING. */
+#define SMOOTHING 32
+
+#define WORDS (SL_QUESTIONS_MAX / 64)
+
+/* An item's question lies in one of this many places. */
+#define PLACES 8
+#define NONE   UINT32_MAX
+
+static bool is_open(const struct sl_questions *questions, uint32_t place)
+{
+    return (questions->open[place / 64] >> place % 64 & 1) != 0;
+}
+
+static void shut(struct sl_questions *questions, uint32_t place)
+{
+    questions->open[place / 64] &= ~(1ull << place % 64);
+}
+
+static uint32_t first_place(uint32_t id_high)
+{
+    return id_high % (SL_QUESTIONS_MAX / PLACES) * PLACES;
+}
+
+/* Returns the place of the open question for an item, or NONE. */
+static uint32_t find(const struct sl_questions *questions, uint32_t id_high)
+{
+    const uint32_t first = first_place(id_high);
+    for (uint32_t place = first; place < first + PLACES; place++) {
+        if (is_open(questions, place) && questions->all[place].id_high == id_high)
+            return place;
+    }
+    return NONE;
+}
+
+/* A member that leaves all repetitions unanswered is down, or names items that do not exist. Until
+ * it answers, it gets one question for each of its notes, and displaces no other member. */
+static bool is_silent(const struct sl_questions *questions, uint32_t member_slot)
+{
+    return questions->silences[member_slot % SL_QUESTIONS_SILENCES] >= TRIES_MAX - 1;
+}
+
+/* Returns the first free one of an item's places, or else the last one. */
+static uint32_t new_place(const struct sl_questions *questions, uint32_t id_high)
+{
+    uint32_t place = first_place(id_high);
+    while (place % PLACES != PLACES - 1 && is_open(questions, place))
+        place++;
+    return place;
+}
+
+static bool would_displace(const struct sl_questions *questions, uint32_t id_high)
+{
+    return find(questions, id_high) != NONE || is_open(questions, new_place(questions, id_high));
+}
+
+/* If all of an item's places are in use, it takes one. A comparison finds what is lost that way. */
+static struct sl_question *open_question(struct sl_questions *questions, struct sl_note note)
+{
+    uint32_t place = find(questions, note.id_high);
+    if (place != NONE && questions->all[place].time == note.time)
+        return &questions->all[place];
+    if (place == NONE)
+        place = new_place(questions, note.id_high);
+    questions->all[place] = (struct sl_question){.id_high = note.id_high, .time = note.time};
+    questions->open[place / 64] |= 1ull << place % 64;
+    return &questions->all[place];
+}
+
+static void note_fate(struct sl_questions *questions, struct sl_question *q, bool is_answered)
+{
+    if (!q->is_sample)
+        return;
+    q->is_sample = false;
+    questions->unanswered -= questions->unanswered / SMOOTHING;
+    questions->unanswered += is_answered ? 0 : SL_QUESTIONS_ALL / SMOOTHING;
+}
+
+bool sl_questions_close(struct sl_questions *questions, const struct sl_state_record *record)
+{
+    const struct sl_note note = sl_note_of(record->id, record->word);
+    const uint32_t place = find(questions, note.id_high);
+    if (place == NONE)
+        return false;
+    struct sl_question *q = &questions->all[place];
+    if (q->member_slot != SL_SLOT_NONE && (int16_t)(q->time - note.time) > 0)
+        return false;
+    note_fate(questions, q, true);
+    shut(questions, place);
+    if (q->tries > 0 && questions->awaited > 0)
+        questions->awaited--;
+    if (q->tries > 0)
+        questions->silences[q->member_slot % SL_QUESTIONS_SILENCES] = 0;
+    return q->tries > 0;
+}
+
+/* ---- sending ---- */
+
+static uint32_t now_us(const struct sl_engine *e)
+{
+    return (uint32_t)(e->now_ns / 1000);
+}
+
+/* The wait for an answer is a little shorter than a round, unless paths are slower. */
+static bool is_due(const struct sl_engine *e, const struct sl_question *q)
+{
+    const uint64_t round_ns = e->config.gossip_interval_ns * 3 / 4;
+    const uint64_t path_ns = e->stats.path_round_trip_ns * 5 / 4;
+    return q->tries == 0 ||
+           (now_us(e) - q->sent_us) * 1000ull >= (round_ns > path_ns ? round_ns : path_ns);
+}
+
+/* Answers cannot be refused, so a node asks only for as many items as it has room for, beside
+ * those that are on their way. */
+static uint32_t affordable_items(struct sl_engine *e, struct sl_owned *o)
+{
+    const uint64_t mean_bytes = o->text_bytes / (o->store.totals.item_count + 1);
+    const uint32_t each = sl_state_record_bytes(0, (uint32_t)mean_bytes, o->keeps_signatures);
+    const uint32_t items = (sl_owned_asked_bytes(e, o) + each - 1) / each;
+    return items > o->questions.awaited ? items - o->questions.awaited : 0;
+}
+
+/* Writes a frame with the open questions of these notes, as far as *affordable allows, and lowers
+ * that. Returns the frame's length; 0: there is none. */
+static uint32_t write_questions(struct sl_engine *e, struct sl_owned *o, struct sl_buffer *buffer,
+                                struct sl_notes *notes, uint32_t *affordable)
+{
+    uint32_t length;
+    if (notes->count > *affordable) {
+        notes->count = (uint8_t)*affordable;
+        o->pace.lacked_room = true;
+    }
+    if (notes->count == 0 || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, buffer, &length))
+        return 0;
+    *affordable -= notes->count;
+    o->questions.awaited += notes->count;
+    for (uint32_t i = 0; i < notes->count; i++) {
+        const uint32_t place = find(&o->questions, notes->all[i].id_high);
+        if (place == NONE) /* a later note has taken its place */
+            continue;
+        struct sl_question *q = &o->questions.all[place];
+        note_fate(&o->questions, q, false);
+        /* An answer may lack room for the later notes. A silent member says nothing about loss. */
+        q->is_sample = i == 0 && q->tries == 0 && q->member_slot != SL_SLOT_NONE &&
+                       !is_silent(&o->questions, q->member_slot);
+        q->sent_us = now_us(e);
+        if (++q->tries == TRIES_MAX)
+            shut(&o->questions, place);
+    }
+    notes->type = SL_RECORD_WANT_ITEMS;
+    return length + sl_notes_write(buffer->bytes + length, e->config.frame_bytes - length, notes);
+}
+
+void sl_questions_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_slot,
+                      const struct sl_input *input, struct sl_notes *named)
+{
+    struct sl_buffer buffer;
+    uint32_t affordable = affordable_items(e, o);
+    uint8_t due = 0;
+    sl_lacking_filter(&o->store, named);
+    if (named->count == 0)
+        return;
+    const bool is_doubted = is_silent(&o->questions, member_slot);
+    for (uint32_t i = 0; i < named->count; i++) {
+        if (is_doubted && would_displace(&o->questions, named->all[i].id_high))
+            continue;
+        struct sl_question *q = open_question(&o->questions, named->all[i]);
+        q->member_slot = member_slot;
+        if (is_due(e, q))
+            named->all[due++] = named->all[i];
+    }
+    const uint32_t bytes = SL_HEADER_BYTES + SL_NOTES_HEAD + (uint32_t)due * SL_NOTE_BYTES;
+    named->count = bytes <= sl_engine_answer_bytes(e, input, sl_owned_class(o)) ? due : 0;
+    const uint32_t length = write_questions(e, o, &buffer, named, &affordable);
+    if (length > 0)
+        sl_engine_answer(e, input, &buffer, length, sl_owned_class(o), 0);
+    sl_news_hasten(e, o);
+}
+
+void sl_questions_ask_once(struct sl_engine *e, struct sl_owned *o, const struct sl_endpoint *to,
+                           struct sl_notes *wanted)
+{
+    struct sl_buffer buffer;
+    uint32_t affordable = affordable_items(e, o);
+    for (uint32_t i = 0; i < wanted->count; i++)
+        open_question(&o->questions, wanted->all[i])->member_slot = SL_SLOT_NONE;
+    const uint32_t length = write_questions(e, o, &buffer, wanted, &affordable);
+    if (length > 0)
+        sl_engine_send(e, &buffer, length, sl_owned_class(o), to, 1);
+    sl_news_hasten(e, o);
+}
+
+/* ---- repeating ---- */
+
+struct repeat {
+    uint32_t member_slot;
+    struct sl_notes notes;
+};
+
+struct repeats {
+    struct repeat all[REPEATS_MAX];
+    uint32_t count;
+};
+
+static void add_repeat(const struct sl_owned *o, struct repeats *repeats,
+                       const struct sl_question *q)
+{
+    uint32_t i = 0;
+    while (i < repeats->count && repeats->all[i].member_slot != q->member_slot)
+        i++;
+    if (i == REPEATS_MAX)
+        return;
+    if (i == repeats->count)
+        repeats->all[repeats->count++] =
+            (struct repeat){q->member_slot, {.kind = (uint8_t)o->config.kind}};
+    struct sl_notes *notes = &repeats->all[i].notes;
+    if (notes->count < SL_NOTES_MAX)
+        notes->all[notes->count++] = (struct sl_note){q->id_high, q->time};
+}
+
+/* An unproven member gets one question for each of its notes, and no repetition. */
+static bool may_repeat(const struct sl_engine *e, const struct sl_question *q)
+{
+    return q->member_slot != SL_SLOT_NONE &&
+           sl_word_is_live(sl_view_slot_word(e->view, q->member_slot)) &&
+           sl_view_is_proven(e->view, q->member_slot);
+}
+
+/* Returns whether any question is open. */
+static bool list_due(const struct sl_engine *e, struct sl_owned *o, struct repeats *repeats)
+{
+    struct sl_questions *questions = &o->questions;
+    uint64_t any = 0;
+    questions->awaited = 0;
+    questions->next_word = (questions->next_word + 1) % WORDS;
+    for (uint32_t i = 0; i < WORDS; i++) {
+        const uint32_t word = (questions->next_word + i) % WORDS;
+        any |= questions->open[word];
+        for (uint64_t bits = questions->open[word]; bits != 0; bits &= bits - 1) {
+            const uint32_t place = word * 64 + (uint32_t)__builtin_ctzll(bits);
+            const struct sl_question *q = &questions->all[place];
+            if (!is_due(e, q))
+                questions->awaited++;
+            else if (may_repeat(e, q) && !is_silent(questions, q->member_slot))
+                add_repeat(o, repeats, q);
+            else
+                shut(questions, place);
+        }
+    }
+    return any != 0;
+}
+
+bool sl_questions_repeat(struct sl_engine *e, struct sl_owned *o)
+{
+    struct repeats repeats;
+    repeats.count = 0;
+    if (!list_due(e, o, &repeats))
+        return false;
+    uint32_t affordable = affordable_items(e, o);
+    for (uint32_t i = 0; i < repeats.count; i++) {
+        struct repeat *repeat = &repeats.all[i];
+        const struct sl_endpoint to = sl_engine_endpoint(e, repeat->member_slot);
+        uint8_t *silences = &o->questions.silences[repeat->member_slot % SL_QUESTIONS_SILENCES];
+        struct sl_buffer buffer;
+        const uint32_t length = write_questions(e, o, &buffer, &repeat->notes, &affordable);
+        if (length > 0)
+            sl_engine_send(e, &buffer, length, sl_owned_class(o), &to, 1);
+        *silences = (uint8_t)(*silences + (repeat->notes.count > 0));
+    }
+    return true;
+}

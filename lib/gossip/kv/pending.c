@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/kv/pending.h"
+
+#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/member/member_state.h"
+#include "lib/store/diff/lacking.h"
+
+/* Members that are asked in one round, each for other tags. */
+#define ASKED_MAX 4
+
+/* A claim goes to all members, so the changes of this long are claimed together. */
+#define CLAIM_AFTER_NS 1000000000ull
+
+/* ---- this node's note ---- */
+
+/* A tag that expires comes and goes, and one that is longer than configured ones may not pass a
+ * short path. */
+static bool is_named(const struct sl_owned_cold *cold, uint64_t word)
+{
+    return sl_owned_is_kept(word) && !cold->has_ttl && cold->value_bytes <= SL_TAGS_BYTES_MAX &&
+           cold->key_bytes > SL_TAG_PREFIX_BYTES &&
+           memcmp(cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) == 0;
+}
+
+/* The list ends with the oldest items, which are the configured tags. They replace later ones. */
+static struct sl_tag_note own_note(const struct sl_engine *e)
+{
+    const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
+    struct sl_tag_note note = {.since = UINT32_MAX};
+    uint32_t found = 0;
+    for (uint32_t next = o->owners[e->self_slot].first; next != 0;
+         next = o->next_of_owner[next - 1]) {
+        const uint64_t id = sl_store_slot_id(&o->store, next - 1);
+        const uint64_t word = sl_store_slot_word(&o->store, next - 1);
+        if (!is_named(sl_owned_cold(o, next - 1, id, word), word))
+            continue;
+        note.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_note_of(id, word).id_high;
+        note.since = sl_owned_moment(word) < note.since ? sl_owned_moment(word) : note.since;
+    }
+    note.count = found < SL_TAGS_NAMED_MAX ? found : SL_TAGS_NAMED_MAX;
+    return note;
+}
+
+/* Another value of a named tag needs no new claim. */
+void sl_pending_claim_fire(struct sl_engine *e)
+{
+    const struct sl_tag_note note = own_note(e);
+    if (e->phase >= SL_PHASE_LEAVING ||
+        memcmp(note.ids_high, e->member->tags.ids_high, sizeof(note.ids_high)) == 0)
+        return;
+    if (!sl_self_claim_tags(e, &note))
+        sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns + CLAIM_AFTER_NS);
+}
+
+/* ---- other members' notes ---- */
+
+/* Adds the member's named tags that this node lacks, as far as they fit. false: it lacks none. A
+ * tag from before the note's time is of an earlier life. */
+static bool find_missing(const struct sl_engine *e, uint32_t slot, struct sl_notes *missing)
+{
+    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    if (cold == NULL || cold->fields_bytes == 0)
+        return false;
+    const struct sl_identity identity = sl_cold_identity(cold);
+    const struct sl_tag_note note = sl_identity_tag_note(&identity);
+    bool lacks = false;
+    for (uint32_t i = 0; i < note.count; i++) {
+        const struct sl_note tag = {.id_high = note.ids_high[i]};
+        struct sl_table_item held;
+        if (sl_lacking_find(e->stores[SL_STORE_SOFT], tag, &held) &&
+            sl_owned_moment(held.word) >= note.since)
+            continue;
+        lacks = true;
+        if (missing != NULL && missing->count < SL_NOTES_MAX)
+            missing->all[missing->count++] = tag;
+    }
+    return lacks;
+}
+
+static void end_wait(struct sl_engine *e)
+{
+    e->pending.has_waited = true;
+    if (e->has_view)
+        sl_timer_set(&e->timers, &e->join_timer, e->now_ns);
+}
+
+static void set_state(struct sl_engine *e, uint32_t slot, enum sl_pending_state state)
+{
+    struct sl_pending *p = &e->pending;
+    const enum sl_pending_state before = p->states[slot];
+    __atomic_store_n(&p->states[slot], (uint8_t)state, __ATOMIC_RELAXED);
+    p->count += (uint32_t)(state != SL_PENDING_NOT) - (before != SL_PENDING_NOT);
+    p->awaited += (uint32_t)(state == SL_PENDING_AWAITED) - (before == SL_PENDING_AWAITED);
+    sl_engine_note_change(e);
+    if (state == SL_PENDING_AWAITED || before == SL_PENDING_AWAITED)
+        p->progress_ns = e->now_ns;
+    if (before == SL_PENDING_AWAITED && p->awaited == 0)
+        end_wait(e);
+}
+
+/* Tags travel beside the claim, so they get a round before this node asks for them. */
+static void ask_soon(struct sl_engine *e)
+{
+    struct sl_timer *timer = &e->pending.timer;
+    const uint64_t soon_ns = e->now_ns + e->config.gossip_interval_ns;
+    if (!sl_timer_is_set(timer) || timer->deadline_ns > soon_ns)
+        sl_timer_set(&e->timers, timer, soon_ns);
+}
+
+/* A member that is up stays so when it names a further tag. A suspicion may be of a new life, whose
+ * note only the claim brings. */
+void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+{
+    if (e->pending.states == NULL)
+        return;
+    const bool was_pending = e->pending.states[slot] != SL_PENDING_NOT;
+    const bool goes_on = previous != 0 && sl_word_status(previous) == SL_ALIVE &&
+                         sl_word_generation(previous) == sl_word_generation(word);
+    if (goes_on && !was_pending)
+        return;
+    const bool is_pending = sl_word_is_live(word) && find_missing(e, slot, NULL);
+    if (is_pending != was_pending)
+        set_state(e, slot, is_pending ? SL_PENDING_NEW : SL_PENDING_NOT);
+    if (is_pending)
+        ask_soon(e);
+}
+
+void sl_pending_note_tag(struct sl_engine *e, const struct sl_owned_change *change)
+{
+    const uint32_t slot = sl_view_find(e->view, change->cold->owner_id, NULL);
+    if (slot == SL_SLOT_NONE)
+        return;
+    if (slot == e->self_slot && !sl_timer_is_set(&e->pending.claim_timer))
+        sl_timer_set(&e->timers, &e->pending.claim_timer,
+                     e->now_ns + (e->phase < SL_PHASE_MEMBER ? 0 : CLAIM_AFTER_NS));
+    if (e->pending.states[slot] != SL_PENDING_NOT) {
+        if (!find_missing(e, slot, NULL))
+            set_state(e, slot, SL_PENDING_NOT);
+    } else if (!change->is_same && sl_word_is_live(sl_view_slot_word(e->view, slot))) {
+        sl_count(&e->pending.tag_changes, 1);
+    }
+}
+
+/* ---- waiting and asking ---- */
+
+static void turn_all(struct sl_engine *e, enum sl_pending_state from, enum sl_pending_state to)
+{
+    const uint8_t *states = e->pending.states, *end = states + e->config.max_members;
+    for (const uint8_t *at = states; (at = memchr(at, (int)from, (size_t)(end - at))) != NULL;)
+        set_state(e, (uint32_t)(at - states), to);
+}
+
+/* Goes on where the last frame ended, and looks at no member twice in a round. A deleted tag makes
+ * no change that would end the wait, so that is noticed here. */
+static void fill(struct sl_engine *e, struct sl_notes *missing, uint32_t *members_left)
+{
+    struct sl_pending *p = &e->pending;
+    while (*members_left > 0 && missing->count + SL_TAGS_NAMED_MAX <= SL_NOTES_MAX) {
+        p->next_slot = p->next_slot + 1 < e->config.max_members ? p->next_slot + 1 : 0;
+        if (p->states[p->next_slot] == SL_PENDING_NOT)
+            continue;
+        --*members_left;
+        if (!find_missing(e, p->next_slot, missing))
+            set_state(e, p->next_slot, SL_PENDING_NOT);
+    }
+}
+
+static void ask(struct sl_engine *e)
+{
+    struct sl_gossip_peers peers;
+    uint32_t members_left = e->pending.count;
+    sl_gossip_pick(e, ASKED_MAX, &peers);
+    for (uint32_t i = 0; i < peers.count && members_left > 0; i++) {
+        struct sl_notes missing = {.kind = SL_STORE_SOFT};
+        fill(e, &missing, &members_left);
+        sl_questions_ask_once(e, sl_owned_of(e, SL_STORE_SOFT), &peers.to[i], &missing);
+    }
+}
+
+void sl_pending_fire(struct sl_engine *e)
+{
+    struct sl_pending *p = &e->pending;
+    const bool is_early = e->phase == SL_PHASE_JOINING && !e->has_view;
+    if (p->count == 0 || e->phase >= SL_PHASE_LEAVING)
+        return;
+    if (p->awaited > 0 && e->now_ns - p->progress_ns >= SL_TAGS_PATIENCE_NS)
+        turn_all(e, SL_PENDING_AWAITED, SL_PENDING_OVERDUE);
+    else if (p->awaited == 0 && !is_early)
+        turn_all(e, SL_PENDING_NEW, SL_PENDING_AWAITED);
+    if (p->awaited == 0 && !is_early) /* all are overdue, so a joiner has nobody to wait for */
+        end_wait(e);
+    ask(e);
+    const uint64_t wait_ns = p->awaited > 0 || is_early ? e->config.gossip_interval_ns
+                                                        : e->config.gossip_idle_interval_ns;
+    sl_timer_set(&e->timers, &p->timer, e->now_ns + sl_engine_jitter(e, wait_ns));
+}

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* This node's own tags are replaced. */
+#include "lib/api/tags.h"
+
+#include <errno.h>
+
+#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/kv/soft.h"
+
+struct lines {
+    const char *at, *end;
+};
+
+/* Takes the next line as a write of the tag's key. 1; 0: there is none; -EINVAL: it is no tag. */
+static int next_tag(struct lines *text, struct sl_soft_write *out)
+{
+    if (text->at == text->end)
+        return 0;
+    const char *line = text->at, *end = memchr(line, '\n', (size_t)(text->end - line));
+    text->at = end != NULL ? end + 1 : text->end;
+    end = end != NULL ? end : text->end;
+    const char *equals = memchr(line, '=', (size_t)(end - line));
+    if (equals == NULL || equals - line > SL_TAG_KEY_BYTES_MAX ||
+        !sl_name_is_valid(line, (size_t)(equals - line)) || end - equals > SL_VALUE_BYTES_MAX)
+        return -EINVAL;
+    out->ttl_ns = 0;
+    out->type = SL_VALUE_BYTES;
+    out->key_bytes = (uint8_t)(SL_TAG_PREFIX_BYTES + (equals - line));
+    out->value_bytes = (uint16_t)(end - equals - 1);
+    memcpy(out->bytes, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES);
+    memcpy(out->bytes + SL_TAG_PREFIX_BYTES, line, (size_t)(equals - line));
+    memcpy(out->bytes + out->key_bytes, equals + 1, out->value_bytes);
+    return 1;
+}
+
+/* Does this node have the tag with this value? *slot: its item, or SL_SLOT_NONE. */
+static bool is_set(const struct sl_engine *e, const struct sl_owned *o,
+                   const struct sl_soft_write *tag, uint32_t *slot)
+{
+    uint64_t id = sl_item_id(&e->cluster, e->self_id, tag->bytes, tag->key_bytes), word;
+    *slot = sl_store_find(&o->store, id, &word);
+    if (*slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
+        return false;
+    const struct sl_owned_cold *cold = sl_owned_cold(o, *slot, id, word);
+    return !cold->has_ttl && !cold->is_number && cold->value_bytes == tag->value_bytes &&
+           memcmp(cold->text, tag->bytes, (size_t)tag->key_bytes + tag->value_bytes) == 0;
+}
+
+/* Does the text have the tag with this value? before: NULL for no text. */
+static bool had_tag(const struct lines *before, const struct sl_soft_write *tag)
+{
+    struct lines text = before != NULL ? *before : (struct lines){NULL, NULL};
+    struct sl_soft_write one;
+    while (next_tag(&text, &one) > 0) {
+        if (one.key_bytes == tag->key_bytes && one.value_bytes == tag->value_bytes &&
+            memcmp(one.bytes, tag->bytes, (size_t)one.key_bytes + one.value_bytes) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Is the text valid, and is there room for its tags beside those that they replace? */
+static int check(const struct sl_engine *e, const struct sl_owned *o, struct lines text,
+                 const struct lines *before)
+{
+    const struct sl_owner *owner = &o->owners[e->self_slot];
+    uint32_t items = 0, bytes = 0, slot;
+    struct sl_soft_write tag;
+    int more;
+    while ((more = next_tag(&text, &tag)) > 0) {
+        if (had_tag(before, &tag) || is_set(e, o, &tag, &slot))
+            continue;
+        items += slot == SL_SLOT_NONE || sl_store_slot_word(&o->store, slot) & SL_ITEM_DELETED;
+        bytes += (uint32_t)tag.key_bytes + tag.value_bytes;
+    }
+    if (more < 0)
+        return more;
+    if (items > 0 && o->store.totals.item_count + items > o->config.max_items)
+        return -ENOSPC;
+    bool fits = owner->live_count + items <= o->config.max_items_each &&
+                (uint64_t)owner->bytes + bytes <= o->config.bytes_each;
+    return bytes == 0 || fits ? 0 : -EDQUOT;
+}
+
+static int write_tags(struct sl_engine *e, const struct sl_owned *o, struct lines text,
+                      const struct lines *before)
+{
+    struct sl_soft_write tag;
+    uint32_t slot;
+    int error = 0;
+    while (error == 0 && next_tag(&text, &tag) > 0) {
+        if (!had_tag(before, &tag) && !is_set(e, o, &tag, &slot))
+            error = sl_soft_write(e, e->now_ns, &tag);
+    }
+    return error;
+}
+
+static bool has_key(struct lines text, const struct sl_owned_cold *cold)
+{
+    struct sl_soft_write tag;
+    while (next_tag(&text, &tag) > 0) {
+        if (tag.key_bytes == cold->key_bytes && memcmp(tag.bytes, cold->text, tag.key_bytes) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Deletes this node's tags that are not in the text; with `before`, only those that are in that. */
+static int delete_others(struct sl_engine *e, const struct sl_owned *o, struct lines text,
+                         const struct lines *before)
+{
+    int error = 0;
+    uint32_t next = o->owners[e->self_slot].first; /* slot + 1 */
+    for (; next != 0 && error == 0; next = o->next_of_owner[next - 1]) {
+        uint64_t id = sl_store_slot_id(&o->store, next - 1);
+        uint64_t word = sl_store_slot_word(&o->store, next - 1);
+        const struct sl_owned_cold *cold = sl_owned_cold(o, next - 1, id, word);
+        if (word & SL_ITEM_DELETED || cold->key_bytes <= SL_TAG_PREFIX_BYTES ||
+            memcmp(cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) != 0 || has_key(text, cold) ||
+            (before != NULL && !has_key(*before, cold)))
+            continue;
+        struct sl_soft_write tag = {.key_bytes = cold->key_bytes};
+        memcpy(tag.bytes, cold->text, cold->key_bytes);
+        error = sl_soft_delete(e, e->now_ns, &tag, sizeof(tag));
+    }
+    return error;
+}
+
+/* before: NULL if the lines replace all tags. */
+static int apply(struct sl_engine *e, uint64_t now_ns, struct lines lines,
+                 const struct lines *before)
+{
+    const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
+    if (e->phase >= SL_PHASE_LEAVING)
+        return -ESHUTDOWN;
+    if (o == NULL)
+        return -EOPNOTSUPP;
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    int error = check(e, o, lines, before);
+    if (error == 0)
+        error = write_tags(e, o, lines, before);
+    return error != 0 ? error : delete_others(e, o, lines, before);
+}
+
+int sl_tags_replace(struct sl_engine *e, uint64_t now_ns, const void *text, uint32_t bytes)
+{
+    return apply(e, now_ns, (struct lines){text, (const char *)text + bytes}, NULL);
+}
+
+int sl_tags_reconfigure(struct sl_engine *e, uint64_t now_ns, const void *change, uint32_t bytes)
+{
+    const struct sl_tags_change *c = change;
+    SL_ASSERT(bytes == sizeof(*c));
+    const struct lines before = {c->before, c->before + strlen(c->before)};
+    const struct lines configured = {c->after, c->after + strlen(c->after)};
+    return apply(e, now_ns, configured, &before);
+}

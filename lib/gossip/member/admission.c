@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/member/admission.h"
+
+#include <errno.h>
+
+#include "lib/gossip/member/member_state.h"
+
+void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_t max_members,
+                         uint64_t cold_bytes)
+{
+    a->secondhand = sl_arena_take(arena, (max_members + 63) / 64, sizeof(*a->secondhand));
+    a->cold_bytes_max = cold_bytes;
+}
+
+/* ---- second-hand claims ---- */
+
+enum standing {
+    FIRST_HAND, /* from the member itself, or in answer to this node's request */
+    MEMBER,     /* second-hand, from a proven member */
+    STRANGER,   /* second-hand, from any other node */
+};
+
+static bool is_own(const struct sl_input *input, const struct sl_record *r)
+{
+    if (input->header.sender_id != r->id)
+        return false;
+    if (input->from.plane == 0)
+        return sl_ip_equal(&input->from, &r->identity.v4) ||
+               sl_ip_equal(&input->from, &r->identity.v6);
+    const struct sl_endpoint second =
+        sl_fields_second(r->identity.fields, r->identity.fields_bytes);
+    return sl_ip_equal(&input->from, &second);
+}
+
+static enum standing standing_of(const struct sl_engine *e, const struct sl_member_source *source,
+                                 const struct sl_record *r)
+{
+    if (is_own(source->input, r) || source->asked_for)
+        return FIRST_HAND;
+    return sl_engine_is_from_proven(e, source->input) ? MEMBER : STRANGER;
+}
+
+/* After a restart a node has forgotten which frames it received and which members are gone, so a
+ * replay of older frames could bring gone members back. A claim is new if its life began after this
+ * node's, or if its sender has answered this node, because that sender's older frames are refused
+ * from then on. */
+static bool is_new(const struct sl_engine *e, const struct sl_member_source *source,
+                   const struct sl_record *r)
+{
+    return e->phase != SL_PHASE_MEMBER || source->asked_for ||
+           sl_word_generation(r->word) >= sl_word_generation(e->self_word) ||
+           sl_engine_is_from_proven(e, source->input);
+}
+
+uint32_t sl_admission_question(const struct sl_engine *e, uint64_t id, const struct sl_endpoint *at)
+{
+    const uint64_t asked[] = {id, sl_be64_load(at->ip), sl_be64_load(at->ip + 8)};
+    return (uint32_t)sl_hash(&e->member->admission.secret, asked, sizeof(asked)) | 1;
+}
+
+/* A replay of recorded frames can direct questions to any address, so their rate is limited, and
+ * each takes the place of that address's PING (gossip/node/silent_addresses.h). */
+#define QUESTION_EVERY_NS 10000000ull
+
+/* Asks the frame's sender for its own claim. Its answer is new, and what it sends after that is
+ * accepted. */
+static void ask_sender(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_admission *a = &e->member->admission;
+    const uint64_t id = input->header.sender_id;
+    sl_engine_drop(e, SL_DROP_PERHAPS_RECORDED);
+    if ((a->questioned_ns != 0 && e->now_ns - a->questioned_ns < QUESTION_EVERY_NS) ||
+        !sl_silent_addresses_ping(&e->silent, &input->from, e->now_ns, false))
+        return;
+    a->questioned_ns = e->now_ns;
+    (void)sl_request_range(e, &input->from, id, id, sl_admission_question(e, id, &input->from),
+                           true, SL_CLAIM_QUESTION_BYTES);
+}
+
+static bool has_share(const struct sl_engine *e, enum standing standing, uint64_t cold_bytes)
+{
+    const struct sl_admission *a = &e->member->admission;
+    uint64_t eighths = standing == STRANGER ? SL_STRANGERS_SHARE : SL_SECONDHAND_SHARE;
+    uint64_t members = e->config.max_members * eighths / 8;
+    if (members < SL_SECONDHAND_FEW)
+        members = SL_SECONDHAND_FEW;
+    return a->count < members && a->cold_bytes + cold_bytes <= a->cold_bytes_max * eighths / 16;
+}
+
+/* Each new member costs an event, a rumour and a probe, so invented ones may not come all at once.
+ * Real ones that are refused come with the next repair. */
+static bool is_too_soon(struct sl_engine *e)
+{
+    struct sl_admission *a = &e->member->admission;
+    const uint64_t second = e->now_ns >> 30;
+    uint32_t most = e->config.max_members / SL_NEWCOMERS_SHARE;
+    if (a->second != second) {
+        a->second = second;
+        a->newcomers = 0;
+    }
+    return a->newcomers >= (most > SL_NEWCOMERS_FEW ? most : SL_NEWCOMERS_FEW);
+}
+
+bool sl_admission_is_secondhand(const struct sl_engine *e, uint32_t slot)
+{
+    return (e->member->admission.secondhand[slot / 64] >> slot % 64 & 1) != 0;
+}
+
+bool sl_admission_clear_secondhand(struct sl_engine *e, uint32_t slot)
+{
+    struct sl_admission *a = &e->member->admission;
+    if (!sl_admission_is_secondhand(e, slot))
+        return false;
+    a->secondhand[slot / 64] &= ~(1ull << slot % 64);
+    a->count--;
+    a->cold_bytes -= sl_view_cold_bytes(e->view, slot);
+    return true;
+}
+
+void sl_admission_mark_secondhand(struct sl_engine *e, uint32_t slot)
+{
+    struct sl_admission *a = &e->member->admission;
+    SL_ASSERT(!sl_admission_is_secondhand(e, slot));
+    a->secondhand[slot / 64] |= 1ull << slot % 64;
+    a->count++;
+    a->cold_bytes += sl_view_cold_bytes(e->view, slot);
+}
+
+/* ---- a full table ---- */
+
+void sl_admission_refused(struct sl_engine *e, int error)
+{
+    if (error == -ENOBUFS) {
+        sl_engine_drop(e, SL_DROP_MEMBER_RECORDS_FULL);
+        return;
+    }
+    sl_engine_drop(e, SL_DROP_MEMBERS_FULL);
+    if (e->member->full_notified_ns == 0 ||
+        e->now_ns - e->member->full_notified_ns >= 1000000000ull) {
+        e->member->full_notified_ns = e->now_ns;
+        sl_member_notify(e, SL_EVENT_MEMBERS_FULL, SL_SLOT_NONE, e->self_word, 0, 0);
+    }
+}
+
+static int add_with_room(struct sl_engine *e, const struct sl_record *r, bool first_hand,
+                         uint32_t *slot)
+{
+    int error = sl_view_add(e->view, r->id, r->word, &r->identity, slot);
+    bool is_full = error == -ENOSPC || (error == -ENOBUFS && !sl_view_awaits_room(e->view));
+    if (is_full && sl_retention_make_room(e, first_hand))
+        error = sl_view_add(e->view, r->id, r->word, &r->identity, slot);
+    else if (is_full && first_hand)
+        e->member->admission.wants_room = true;
+    return error;
+}
+
+bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source,
+                      const struct sl_record *r, uint32_t *slot)
+{
+    enum standing standing = standing_of(e, source, r);
+    if (!is_new(e, source, r)) {
+        ask_sender(e, source->input);
+        return false;
+    }
+    if (standing != FIRST_HAND && !has_share(e, standing, sl_cold_bytes(&r->identity))) {
+        sl_engine_drop(e, SL_DROP_UNVERIFIED_FULL);
+        return false;
+    }
+    if (standing != FIRST_HAND && is_too_soon(e)) {
+        sl_engine_drop(e, SL_DROP_NEWCOMERS);
+        return false;
+    }
+    int error = add_with_room(e, r, standing == FIRST_HAND, slot);
+    if (error) {
+        sl_admission_refused(e, error);
+        return false;
+    }
+    /* Where members sign, second-hand members do not count as witnesses at first
+     * (gossip/detect/witnesses.h). An address is easily forged, so a claim that came from its own
+     * address does not show that the member exists. */
+    bool is_known = standing == FIRST_HAND && (!e->evidence.is_signed || source->asked_for);
+    if (!is_known)
+        sl_admission_mark_secondhand(e, *slot);
+    e->member->admission.newcomers += standing != FIRST_HAND;
+    return true;
+}

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Merges records into the view. The greater word wins; everything else depends on whether the word
+ * changed. */
+#include "lib/gossip/member/member_state.h"
+#include "lib/store/view/cold_claim.h"
+
+static bool is_gone(uint64_t word)
+{
+    return word != 0 && !sl_word_is_live(word);
+}
+
+/* SL_RUMOUR_IF_FEW makes a rumour if the last spread time had at most this many changes. */
+#define FEW_CHANGES 32
+
+static void spread(struct sl_engine *e, uint32_t slot, uint8_t record_type, enum sl_class traffic,
+                   uint64_t accuser_id, enum sl_merge_rumour rumour)
+{
+    bool are_few = e->phase == SL_PHASE_MEMBER && e->member->settle.sum <= FEW_CHANGES;
+    if (rumour == SL_RUMOUR ||
+        (rumour == SL_RUMOUR_IF_FEW && (are_few || traffic == SL_CLASS_REFUTATION)))
+        sl_gossip_spread(e, slot, record_type, traffic, accuser_id);
+    else
+        sl_rumours_remove(&e->spread->rumours, slot); /* that rumour is about an earlier word */
+}
+
+/* A member that was there all the time learns that it was declared dead, and refutes that within
+ * seconds. One that comes back later was away: in a long pause, or cut off. */
+#define FALSE_DEATH_S 10
+
+static bool is_false_death(const struct sl_engine *e, uint32_t slot, uint64_t word,
+                           uint64_t previous)
+{
+    uint32_t died_s = e->member->ages.since_s[slot];
+    return sl_word_status(word) == SL_ALIVE && sl_word_status(previous) == SL_DEAD &&
+           sl_word_generation(previous) == sl_word_generation(word) &&
+           (e->now_ns - e->started_ns) / 1000000000u - died_s < FALSE_DEATH_S;
+}
+
+static void became_alive(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous,
+                         enum sl_merge_rumour rumour)
+{
+    bool same_life = sl_word_generation(previous) == sl_word_generation(word);
+    bool was_accused = same_life && sl_word_status(previous) != SL_ALIVE;
+    if (same_life && sl_word_status(previous) == SL_SUSPECT)
+        SL_STAT(e, suspicions_refuted);
+    sl_engine_member_lives(e, slot);
+    spread(e, slot, SL_RECORD_ALIVE,
+           was_accused ? SL_CLASS_REFUTATION : sl_record_class(SL_RECORD_ALIVE), 0, rumour);
+    bool news = !same_life || was_accused;
+    sl_member_notify(e, news ? SL_EVENT_MEMBER_ALIVE : SL_EVENT_MEMBER_UPDATED, slot, word,
+                     previous, 0);
+}
+
+static enum sl_event_type event_of_end(uint64_t word, bool removed)
+{
+    if (sl_word_status(word) == SL_DEAD)
+        return SL_EVENT_MEMBER_DEAD;
+    return removed ? SL_EVENT_MEMBER_REMOVED : SL_EVENT_MEMBER_LEFT;
+}
+
+static void became_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous,
+                        uint64_t accuser_id)
+{
+    bool dead = sl_word_status(word) == SL_DEAD;
+    bool removed = !dead && accuser_id != 0;
+    sl_engine_member_gone(e, slot);
+    if (dead && accuser_id != e->self_id)
+        SL_STAT(e, deaths_heard);
+    if (removed && accuser_id != e->self_id)
+        SL_STAT(e, removals_heard);
+    sl_retention_note(e);
+    sl_member_notify(e, event_of_end(word, removed), slot, word, previous, accuser_id);
+}
+
+/* A LEFT with an accuser is an operator's removal. */
+static void raise_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
+                       enum sl_merge_rumour rumour)
+{
+    struct sl_member_state *m = e->member;
+    uint64_t previous = sl_view_slot_word(e->view, slot);
+    bool removed = sl_word_status(word) == SL_LEFT && accuser_id != 0;
+    SL_ASSERT(slot != e->self_slot && (removed ? word >= previous : word > previous));
+    if (removed)
+        sl_view_remove(e->view, slot, word);
+    else
+        sl_view_raise(e->view, slot, word);
+    sl_settle_note(e);
+    if (is_false_death(e, slot, word, previous))
+        SL_STAT(e, deaths_refuted);
+    sl_ages_note(&m->ages, slot, e->now_ns - e->started_ns);
+    if (is_gone(previous) != is_gone(word))
+        m->gone_count += is_gone(word) ? 1u : -1u;
+
+    sl_member_observe(e, slot, word, previous);
+
+    switch (sl_word_status(word)) {
+    case SL_ALIVE:
+        became_alive(e, slot, word, previous, rumour);
+        return;
+    case SL_SUSPECT:
+        /* This may accuse a newer life than the one known. The member is a peer again, and its
+         * claim will follow. */
+        sl_engine_member_lives(e, slot);
+        sl_rumours_remove(&e->spread->rumours, slot);
+        sl_member_notify(e, SL_EVENT_MEMBER_SUSPECT, slot, word, previous, accuser_id);
+        return;
+    case SL_DEAD:
+    case SL_LEFT:
+        became_gone(e, slot, word, previous, accuser_id);
+        return;
+    }
+}
+
+void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
+                   enum sl_merge_rumour rumour)
+{
+    raise_word(e, slot, word, accuser_id, rumour);
+    if (sl_word_is_live(word))
+        return;
+    uint8_t type = accuser_id != 0 ? SL_RECORD_REMOVED : SL_RECORD_LEFT;
+    if (sl_word_status(word) == SL_DEAD)
+        type = SL_RECORD_DEAD;
+    spread(e, slot, type, sl_record_class(type), accuser_id, rumour);
+}
+
+bool sl_merge_is_of_its_name(const struct sl_engine *e, const struct sl_record *r, uint32_t slot)
+{
+    /* The name in the view was checked against the id when it was added. */
+    const struct sl_cold *held = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot);
+    return (held != NULL && sl_cold_is_named(held, &r->identity)) ||
+           r->id == sl_member_id(&e->cluster, r->identity.name, r->identity.name_bytes);
+}
+
+static void add_claimed(struct sl_engine *e, const struct sl_member_source *source,
+                        const struct sl_record *r)
+{
+    uint32_t slot;
+    if (!sl_admission_add(e, source, r, &slot))
+        return;
+    sl_ages_note(&e->member->ages, slot, e->now_ns - e->started_ns);
+    sl_settle_note(e);
+    sl_member_observe(e, slot, r->word, 0);
+    became_alive(e, slot, r->word, 0, sl_merge_rumour_of(source));
+}
+
+int sl_merge_describe(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity)
+{
+    bool was_secondhand = sl_admission_clear_secondhand(e, slot);
+    int error = sl_view_describe(e->view, slot, identity);
+    if (was_secondhand)
+        sl_admission_mark_secondhand(e, slot);
+    return error;
+}
+
+/* The slot that sl_merge_ahead() found, unless earlier records have changed it. */
+static uint32_t find(const struct sl_engine *e, uint32_t seen_slot, uint64_t id, uint64_t *word)
+{
+    if (seen_slot != SL_SLOT_NONE && sl_view_slot_is_of(e->view, seen_slot, id, word))
+        return seen_slot;
+    return sl_view_find(e->view, id, word);
+}
+
+bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *source,
+                          const struct sl_record_prefix *claim)
+{
+    uint64_t held;
+    uint32_t slot = claim->type == SL_RECORD_ALIVE ? find(e, source->seen_slot, claim->id, &held)
+                                                   : SL_SLOT_NONE;
+    const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot);
+    /* A signature is valid for one word only, so an unsigned claim must replace a signed record. */
+    if (cold == NULL || cold->tail_bytes != 0)
+        return false;
+    struct sl_packed_identity identity = sl_cold_packed(cold);
+    if (!sl_record_body_describes(claim, &identity))
+        return false;
+    if (claim->word > held)
+        sl_merge_word(e, slot, claim->word, 0, sl_merge_rumour_of(source));
+    return true;
+}
+
+void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
+                    const struct sl_record *r)
+{
+    uint64_t held = 0;
+    uint32_t slot = find(e, source->seen_slot, r->id, &held);
+    if (!sl_merge_is_of_its_name(e, r, slot)) {
+        sl_engine_drop(e, SL_DROP_FRAME_FIELD);
+        return;
+    }
+    if (slot == SL_SLOT_NONE) {
+        add_claimed(e, source, r);
+        return;
+    }
+    /* Members that do not sign have passed this claim on without its signature. */
+    bool is_completed = r->word == held && r->signature != NULL && sl_signing_is_missing(e, slot);
+    if ((r->word <= held && !is_completed) || !sl_signing_admits(e, slot, r))
+        return;
+    int error = sl_merge_describe(e, slot, &r->identity);
+    if (error)
+        sl_admission_refused(e, error);
+    else if (!is_completed)
+        sl_merge_word(e, slot, r->word, 0, sl_merge_rumour_of(source));
+}

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Retention: dead and left members are kept until no rumour of their life can be under way, and are
+ * then forgotten. */
+#include "lib/gossip/member/member_state.h"
+
+#define SWEEP_NS        100000000ull
+#define SLOTS_PER_SWEEP 64
+
+void sl_retention_note(struct sl_engine *e)
+{
+    if (!sl_timer_is_set(&e->member->retention_timer))
+        sl_timer_set(&e->timers, &e->member->retention_timer, e->now_ns + SWEEP_NS);
+}
+
+void sl_retention_forget(struct sl_engine *e, uint32_t slot)
+{
+    uint64_t word = sl_view_slot_word(e->view, slot);
+    sl_member_notify(e, SL_EVENT_MEMBER_FORGOTTEN, slot, word, word, 0);
+    sl_rumours_remove(&e->spread->rumours, slot);
+    sl_member_observe(e, slot, 0, word);
+    if (sl_word_is_live(word)) {
+        sl_engine_member_gone(e, slot);
+    } else {
+        e->member->gone_count--;
+    }
+    (void)sl_admission_clear_secondhand(e, slot);
+    sl_view_forget(e->view, slot);
+}
+
+/* ---- a full table ---- */
+
+/* Slots searched for one free place; in a small table that is all of them. */
+#define SLOTS_PER_PLACE 1024
+
+/* Order in which members are forgotten, the highest first; 0: never. LEFT members come first, then
+ * dead ones that never answered this node, because they may be invented, then other dead ones, then
+ * live second-hand ones. */
+static uint32_t readiness(const struct sl_engine *e, uint32_t slot, bool or_secondhand)
+{
+    uint64_t word = sl_view_slot_word(e->view, slot);
+    if (word == 0 || slot == e->self_slot)
+        return 0;
+    if (sl_word_is_live(word))
+        return or_secondhand && sl_admission_is_secondhand(e, slot) ? 1 : 0;
+    if (e->peers.count > 0 && sl_rumours_class(&e->spread->rumours, slot) != SL_CLASS_COUNT)
+        return 0; /* its peers may not know yet */
+    if (sl_word_status(word) == SL_LEFT)
+        return 4;
+    return sl_view_is_proven(e->view, slot) ? 2 : 3;
+}
+
+bool sl_retention_make_room(struct sl_engine *e, bool or_secondhand)
+{
+    uint32_t best = SL_SLOT_NONE, best_readiness = 0;
+    bool any = e->member->gone_count > 0 || (or_secondhand && e->member->admission.count > 0);
+    for (uint32_t i = 0; any && i < SLOTS_PER_PLACE && i < e->config.max_members; i++) {
+        uint32_t slot = e->member->room_cursor;
+        e->member->room_cursor = (e->member->room_cursor + 1) % e->config.max_members;
+        uint32_t r = readiness(e, slot, or_secondhand);
+        if (r > best_readiness || (r != 0 && r == best_readiness &&
+                                   e->member->ages.since_s[slot] < e->member->ages.since_s[best])) {
+            best = slot;
+            best_readiness = r;
+        }
+    }
+    if (best == SL_SLOT_NONE)
+        return false;
+    sl_retention_forget(e, best);
+    return true;
+}
+
+void sl_retention_fire(struct sl_engine *e)
+{
+    const uint64_t keep_ns[] = {
+        [SL_DEAD] = e->config.dead_retention_ns,
+        [SL_LEFT] = e->config.left_retention_ns,
+    };
+    uint32_t slots = SLOTS_PER_SWEEP, slot;
+    while ((slot = sl_ages_next_over(&e->member->ages, sl_view_store(e->view), keep_ns,
+                                     e->now_ns - e->started_ns, &slots)) != SL_SLOT_NONE) {
+        if (slot != e->self_slot)
+            sl_retention_forget(e, slot);
+    }
+    if (e->member->gone_count > 0)
+        sl_timer_set(&e->timers, &e->member->retention_timer, e->now_ns + SWEEP_NS);
+}

@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* This node's own word: no other node may raise its incarnation. */
+#include "lib/gossip/member/member_state.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "lib/wire/record_prefix.h"
+
+bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *endpoint)
+{
+    const struct sl_config *c = &e->config;
+    return sl_endpoint_is_set(endpoint) &&
+           (sl_endpoint_equal(endpoint, &c->v4) || sl_endpoint_equal(endpoint, &c->v6) ||
+            sl_endpoint_equal(endpoint, &c->bound_v4) ||
+            sl_endpoint_equal(endpoint, &c->bound_v6) ||
+            sl_ip_and_port_equal(endpoint, &c->second) ||
+            sl_ip_and_port_equal(endpoint, &c->bound_second));
+}
+
+/* Returns the bytes of this node's fields. */
+static uint8_t write_fields(struct sl_engine *e, bool is_not_serving)
+{
+    char *fields = e->member->fields;
+    uint8_t bytes = sl_fields_write_second(fields, &e->config.second);
+    bytes += sl_fields_write_key_note(fields + bytes, &e->config.keys);
+    bytes += sl_fields_write_tag_note(fields + bytes, &e->member->tags);
+    bytes += sl_fields_write_setup_note(fields + bytes, &e->config.setup);
+    if (SL_ABILITIES != 0) {
+        const char abilities[] = {SL_FIELD_ABILITIES, 1, SL_ABILITIES};
+        memcpy(fields + bytes, abilities, sizeof(abilities));
+        bytes += sizeof(abilities);
+    }
+    fields[bytes] = SL_FIELD_NOT_SERVING;
+    fields[bytes + 1] = 0;
+    return (uint8_t)(bytes + (is_not_serving ? 2 : 0));
+}
+
+static void describe_self(struct sl_engine *e)
+{
+    struct sl_config *c = &e->config;
+    e->member->identity = (struct sl_identity){
+        .v4 = c->v4,
+        .v6 = c->v6,
+        .name = c->name,
+        .zone = c->zone,
+        .fields = e->member->fields,
+        .name_bytes = (uint8_t)strlen(c->name),
+        .zone_bytes = (uint8_t)strlen(c->zone),
+        .fields_bytes = write_fields(e, e->member->is_not_serving),
+    };
+}
+
+void sl_self_publish_word(struct sl_engine *e, uint64_t word)
+{
+    e->self_word = word;
+    __atomic_store_n(&sl_view_summary_mutable(e->view)->self_word, word, __ATOMIC_RELAXED);
+}
+
+uint64_t sl_self_word_most(const struct sl_engine *e)
+{
+    return sl_word_most(e->member->wall_s + (e->now_ns - e->started_ns) / 1000000000ull);
+}
+
+/* Members' clocks usually differ by less than this. */
+#define CLOCKS_DIFFER_S 60
+
+static uint64_t most_less(const struct sl_engine *e, uint64_t seconds)
+{
+    return sl_self_word_most(e) - sl_word(seconds, 0, SL_ALIVE);
+}
+
+uint64_t sl_self_word_answered(const struct sl_engine *e)
+{
+    return most_less(e, CLOCKS_DIFFER_S);
+}
+
+uint64_t sl_self_word_accused(const struct sl_engine *e)
+{
+    return most_less(e, 2 * CLOCKS_DIFFER_S);
+}
+
+void sl_self_publish_most(struct sl_engine *e)
+{
+    __atomic_store_n(&e->fast.word_most, sl_self_word_most(e), __ATOMIC_RELAXED);
+}
+
+static void publish_addresses(struct sl_engine *e)
+{
+    e->fast.self_v4 = e->config.v4;
+    e->fast.self_v6 = e->config.v6;
+    e->fast.self_second = e->config.second;
+    e->fast.bound_v4 = e->config.bound_v4;
+    e->fast.bound_v6 = e->config.bound_v6;
+    e->fast.bound_second = e->config.bound_second;
+}
+
+void sl_self_create(struct sl_engine *e, uint64_t wall_s)
+{
+    const bool takes_unsigned = e->evidence.keeps_signatures && !e->evidence.is_signed;
+    e->member->wall_s = wall_s > SL_GENERATION_EPOCH_S ? wall_s : SL_GENERATION_EPOCH_S;
+    uint64_t generation = wall_s == 0 ? 1 : wall_s;
+    if (generation > SL_GENERATION_START_MAX)
+        generation = SL_GENERATION_START_MAX;
+    describe_self(e);
+    e->self_id =
+        sl_member_id(&e->cluster, e->member->identity.name, e->member->identity.name_bytes);
+    sl_self_publish_word(e, sl_word(generation, 0, SL_ALIVE));
+    e->self_slot = SL_SLOT_NONE;
+    if (e->evidence.keeps_signatures)
+        sl_signing_renew(e);
+    int error = sl_view_add(e->view, e->self_id, e->self_word, &e->member->identity, &e->self_slot);
+    SL_ASSERT(error == 0);
+    sl_zones_put(&e->zones, e->self_slot,
+                 sl_engine_zone(e, e->member->identity.zone, e->member->identity.zone_bytes));
+    e->fast = (struct sl_fast){
+        .view = e->view,
+        .own = sl_view_summary(e->view),
+        .self_id = e->self_id,
+        .birth_word = e->self_word,
+        .paths = e->planes != NULL ? &e->planes->paths : NULL,
+        .cluster_id = e->cluster.id,
+        .signed_news_if_equal =
+            SL_RECORDS_NEWS_IF_EQUAL | (takes_unsigned ? 1u << SL_RECORD_ALIVE : 0),
+        .boot_salt = sl_random_next(&e->random),
+        .frame_bytes = e->config.frame_bytes,
+        .zone_of_slot = e->zones.of_slot,
+        .byte_cap = sl_budget_cap(e),
+        .word_most = sl_self_word_most(e),
+        .piggyback_bytes_per_second = e->config.byte_cap / 16,
+    };
+    memcpy(e->fast.stores, e->stores, sizeof(e->fast.stores));
+    publish_addresses(e);
+}
+
+void sl_self_spread(struct sl_engine *e)
+{
+    sl_gossip_spread(e, e->self_slot, SL_RECORD_ALIVE, SL_CLASS_REFUTATION, 0);
+}
+
+/* The last node with this name was dead in all views when this life began, but it may come back
+ * without knowing that. Of two nodes with one name, the earlier keeps it. So this life gets a birth
+ * before that node's. */
+static void inherit(struct sl_engine *e, uint64_t dead_word)
+{
+    uint64_t generation = sl_word_generation(dead_word);
+    if (generation <= 1 || generation > sl_word_generation(e->fast.birth_word))
+        return;
+    __atomic_store_n(&e->fast.birth_word, sl_word(generation - 1, 0, SL_ALIVE), __ATOMIC_RELAXED);
+}
+
+void sl_self_heard_dead(struct sl_engine *e, uint64_t word)
+{
+    if (e->phase == SL_PHASE_JOINING)
+        inherit(e, word);
+}
+
+/* If a refutation is still spreading, the new claim keeps its class. */
+static void spread_update(struct sl_engine *e)
+{
+    enum sl_class traffic = SL_CLASS_MEMBERSHIP;
+    if (sl_rumours_class(&e->spread->rumours, e->self_slot) == SL_CLASS_REFUTATION)
+        traffic = SL_CLASS_REFUTATION;
+    sl_gossip_spread(e, e->self_slot, SL_RECORD_ALIVE, traffic, 0);
+}
+
+int sl_engine_announce(struct sl_engine *e, uint64_t now_ns)
+{
+    if (e->phase >= SL_PHASE_LEAVING)
+        return -ESHUTDOWN;
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    uint64_t raised = sl_word_refute(e->self_word);
+    if (!sl_word_is_acceptable(raised))
+        return -EOVERFLOW;
+    sl_self_publish_word(e, raised);
+    sl_view_raise(e->view, e->self_slot, raised);
+    sl_settle_note(e);
+    if (e->phase == SL_PHASE_MEMBER || e->name_is_free)
+        spread_update(e);
+    return 0;
+}
+
+/* Claims the fields in a new incarnation. false: there is no room for the new record. */
+static bool claim_fields(struct sl_engine *e, bool is_not_serving)
+{
+    struct sl_identity changed = e->member->identity;
+    changed.fields_bytes = write_fields(e, is_not_serving);
+    /* Workers may send the record at any time, so a signed one changes with its signature. */
+    if (!e->evidence.keeps_signatures && sl_view_describe(e->view, e->self_slot, &changed) != 0)
+        return false;
+    e->member->identity = changed;
+    e->member->is_not_serving = is_not_serving;
+    if (sl_engine_announce(e, e->now_ns) == 0 && e->evidence.keeps_signatures)
+        sl_signing_renew(e);
+    return true;
+}
+
+void sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving)
+{
+    if (is_not_serving != e->member->is_not_serving && e->phase < SL_PHASE_LEAVING)
+        (void)claim_fields(e, is_not_serving);
+}
+
+bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *note)
+{
+    const struct sl_key_note before = e->config.keys;
+    e->config.keys = *note;
+    if (claim_fields(e, e->member->is_not_serving))
+        return true;
+    e->config.keys = before;
+    (void)write_fields(e, e->member->is_not_serving); /* the identity points to them */
+    return false;
+}
+
+bool sl_self_claim_tags(struct sl_engine *e, const struct sl_tag_note *note)
+{
+    const struct sl_tag_note before = e->member->tags;
+    e->member->tags = *note;
+    if (claim_fields(e, e->member->is_not_serving))
+        return true;
+    e->member->tags = before;
+    (void)write_fields(e, e->member->is_not_serving);
+    return false;
+}
+
+int sl_engine_move(struct sl_engine *e, uint64_t now_ns, const void *place, uint32_t bytes)
+{
+    const struct sl_engine_place *to = place;
+    struct sl_config *c = &e->config;
+    if (bytes != sizeof(*to) || (!sl_endpoint_is_set(&to->v4) && !sl_endpoint_is_set(&to->v6)) ||
+        sl_endpoint_is_set(&to->second) != (e->planes != NULL))
+        return -EINVAL;
+    c->v4 = to->v4;
+    c->v6 = to->v6;
+    c->second = to->second;
+    c->bound_v4 = to->bound_v4;
+    c->bound_v6 = to->bound_v6;
+    c->bound_second = to->bound_second;
+    publish_addresses(e);
+    describe_self(e);
+    int error = sl_view_describe(e->view, e->self_slot, &e->member->identity);
+    return error ? error : sl_engine_announce(e, now_ns);
+}

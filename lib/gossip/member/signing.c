@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/member/signing.h"
+
+#include "lib/crypto/sign/signature.h"
+#include "lib/gossip/member/member_state.h"
+
+/* ---- this node's own claim ---- */
+
+uint8_t sl_signing_write_tail(uint8_t *tail, const struct sl_credentials *c)
+{
+    memcpy(tail, c->key, SL_PUBLIC_KEY_BYTES);
+    if (!c->has_authority)
+        return SL_TAIL_BYTES;
+    sl_certificate_write(tail + SL_PUBLIC_KEY_BYTES, &c->certificate);
+    return SL_TAIL_BYTES_MAX;
+}
+
+void sl_signing_renew(struct sl_engine *e)
+{
+    struct sl_signing *s = &e->member->signing;
+    struct sl_identity *identity = &e->member->identity;
+    uint8_t record[SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX];
+    struct sl_message message;
+    if (s->word == e->self_word)
+        return;
+    identity->signed_last = (struct sl_signed){
+        .word = e->self_word,
+        .tail = s->tail,
+        .tail_bytes = sl_signing_write_tail(s->tail, e->config.credentials),
+    };
+    uint32_t length = sl_record_write_signed(record, sizeof(record), e->self_id, identity);
+    sl_message_of_record(&message, &e->cluster, record, length);
+    e->host.sign(e->host.context, message.text, message.bytes,
+                 s->tail + identity->signed_last.tail_bytes - SL_SIGNATURE_BYTES);
+    /* Without room for the record, the next step tries again. */
+    if (e->self_slot == SL_SLOT_NONE || sl_view_describe(e->view, e->self_slot, identity) == 0)
+        s->word = e->self_word;
+}
+
+/* ---- this node's accusations ---- */
+
+void sl_signing_begin_step(struct sl_engine *e)
+{
+    e->member->signing.signed_count = 0;
+    sl_signing_renew(e);
+}
+
+bool sl_signing_accuse(struct sl_engine *e, uint64_t id, uint64_t word,
+                       uint8_t signature[SL_SIGNATURE_BYTES])
+{
+    uint8_t record[SL_RECORD_SIGNED_ACCUSATION_BYTES];
+    struct sl_message message;
+    if (e->member->signing.signed_count == SL_STEP_SIGNATURES_MAX)
+        return false;
+    e->member->signing.signed_count++;
+    uint32_t length =
+        sl_record_write_signed_accusation(record, sizeof(record), id, word, e->self_id, signature);
+    sl_message_of_record(&message, &e->cluster, record, length);
+    e->host.sign(e->host.context, message.text, message.bytes, signature);
+    return true;
+}
+
+/* ---- others' claims ---- */
+
+/* Events are rate-limited, because a second node with the name keeps claiming it. */
+#define NOTIFY_INTERVAL_NS 60000000000ull
+
+static void report(struct sl_engine *e, uint32_t slot, const struct sl_record *claim)
+{
+    struct sl_signing *s = &e->member->signing;
+    sl_engine_drop(e, SL_DROP_KEY_OTHER);
+    if (s->notified_ns != 0 && e->now_ns - s->notified_ns < NOTIFY_INTERVAL_NS)
+        return;
+    s->notified_ns = e->now_ns;
+    bool is_own = slot == e->self_slot;
+    struct sl_event event = {
+        .type = SL_EVENT_KEY_REFUSED,
+        .id = claim->id,
+        .word = sl_view_slot_word(e->view, slot),
+        .previous_word = claim->word,
+        .endpoint =
+            sl_endpoint_is_set(&claim->identity.v4) ? claim->identity.v4 : claim->identity.v6,
+        .cold = is_own ? NULL : sl_view_cold(e->view, slot),
+    };
+    e->host.event(e->host.context, &event);
+}
+
+bool sl_signing_admits(struct sl_engine *e, uint32_t slot, const struct sl_record *claim)
+{
+    if (claim->signature == NULL || e->evidence.is_certified)
+        return true;
+    const uint8_t *pinned = sl_cold_key(sl_view_cold(e->view, slot));
+    if (pinned == NULL ||
+        memcmp(pinned, claim->identity.signed_last.tail, SL_PUBLIC_KEY_BYTES) == 0)
+        return true;
+    report(e, slot, claim);
+    return false;
+}
+
+bool sl_signing_keep_left(struct sl_engine *e, uint32_t slot, const struct sl_record *left)
+{
+    uint8_t tail[SL_TAIL_BYTES_MAX];
+    if (!e->evidence.keeps_signatures)
+        return true;
+    struct sl_identity identity = sl_cold_identity(sl_view_cold(e->view, slot));
+    struct sl_signed *s = &identity.signed_last;
+    if (s->tail_bytes == 0)
+        return true;
+    if (left->signature != NULL) {
+        memcpy(tail, s->tail, s->tail_bytes);
+        memcpy(tail + s->tail_bytes - SL_SIGNATURE_BYTES, left->signature, SL_SIGNATURE_BYTES);
+        *s = (struct sl_signed){left->word, tail, s->tail_bytes};
+    } else {
+        *s = (struct sl_signed){.tail_bytes = 0};
+    }
+    int error = sl_merge_describe(e, slot, &identity);
+    if (error)
+        sl_admission_refused(e, error);
+    return error == 0;
+}
+
+bool sl_signing_is_missing(const struct sl_engine *e, uint32_t slot)
+{
+    return e->evidence.keeps_signatures && sl_view_cold(e->view, slot)->tail_bytes == 0;
+}
+
+bool sl_signing_is_ahead(const struct sl_engine *e, uint64_t held, uint64_t accused)
+{
+    return e->evidence.keeps_signatures && sl_word_incarnation(accused) > sl_word_incarnation(held);
+}

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Functions that all rooms of the engine share: sending frames, and which members count as live. */
+#include "lib/gossip/node/core.h"
+
+#include <string.h>
+
+/* A revoked node may have missed the fact that allows it again. It gets that fact by comparing
+ * facts with a peer, and must first prove the peer's address by a PING. Nodes that still deny it
+ * drop these frames. */
+static bool may_send(const struct sl_engine *e, enum sl_frame_type type)
+{
+    return !sl_engine_is_mute(e) || type == SL_FRAME_STATE_REQUEST || type == SL_FRAME_PING;
+}
+
+bool sl_engine_begin(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
+                     struct sl_buffer *buffer, uint32_t *length_bytes)
+{
+    if (!may_send(e, type) || !e->host.lend(e->host.context, buffer))
+        return false;
+    SL_ASSERT(buffer->room_bytes >= e->config.frame_bytes);
+    buffer->flow = 0;
+    const struct sl_view_summary *summary = sl_view_summary(e->view);
+    struct sl_header header = {
+        .type = (uint8_t)type,
+        .cluster_id = e->cluster.id,
+        .sender_id = e->self_id,
+        .boot_salt = e->fast.boot_salt,
+        .probe = probe,
+        .unsettled = summary->unsettled,
+        .view_hash = summary->view_hash,
+        .authority_revision = summary->authority_revision,
+    };
+    sl_header_write(buffer->bytes, &header);
+    *length_bytes = sl_frame_records_at((uint8_t)type);
+    return true;
+}
+
+static void send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
+                 enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,
+                 uint64_t to_id)
+{
+    SL_ASSERT(length_bytes <= e->config.frame_bytes && to_count > 0);
+    sl_meter_add(&e->meter, e->now_ns, (uint64_t)length_bytes * to_count);
+    sl_count(&e->counters.tx_frames[traffic], to_count);
+    sl_count(&e->counters.tx_bytes[traffic], (uint64_t)length_bytes * to_count);
+    e->host.send(e->host.context, buffer, length_bytes, traffic, to, to_count, to_id);
+}
+
+void sl_engine_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
+                    enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count)
+{
+    send(e, buffer, length_bytes, traffic, to, to_count, 0);
+}
+
+void sl_engine_send_for(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
+                        enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id)
+{
+    send(e, buffer, length_bytes, traffic, to, 1, to_id);
+}
+
+bool sl_engine_is_from_proven(const struct sl_engine *e, const struct sl_input *input)
+{
+    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    return slot != SL_SLOT_NONE && sl_engine_is_proven_at(e, slot, &input->from);
+}
+
+uint32_t sl_engine_answer_bytes(struct sl_engine *e, const struct sl_input *input,
+                                enum sl_class traffic)
+{
+    if (!sl_engine_is_from_proven(e, input))
+        return sl_budget_unproven(e, input->unanswered_bytes - e->answered_bytes);
+    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    return sl_budget_answer(e, traffic) ? sl_path_bytes(e, sl_path_zone(e, slot)) : 0;
+}
+
+void sl_engine_answer(struct sl_engine *e, const struct sl_input *input, struct sl_buffer *buffer,
+                      uint32_t length_bytes, enum sl_class traffic, uint64_t to_id)
+{
+    const bool is_proven = sl_engine_is_from_proven(e, input);
+    SL_ASSERT(length_bytes <= sl_engine_answer_bytes(e, input, traffic));
+    e->answered_bytes += is_proven ? 0 : length_bytes;
+    sl_meter_add(is_proven ? &e->answer_meters[traffic] : &e->unproven_meter, e->now_ns,
+                 length_bytes);
+    send(e, buffer, length_bytes, traffic, &input->from, 1, to_id);
+}
+
+void sl_engine_drop(struct sl_engine *e, enum sl_drop reason)
+{
+    sl_count(&e->counters.drops[reason], 1);
+}
+
+void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes)
+{
+    uint32_t joining = e->phase < SL_PHASE_MEMBER && !e->has_view ? SL_UNSETTLED_JOINING : 0;
+    if (changes >= SL_UNSETTLED_JOINING)
+        changes = SL_UNSETTLED_JOINING - 1;
+    __atomic_store_n(&sl_view_summary_mutable(e->view)->unsettled, changes | joining,
+                     __ATOMIC_RELAXED);
+}
+
+void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase)
+{
+    uint32_t changes = sl_view_summary(e->view)->unsettled & ~SL_UNSETTLED_JOINING;
+    e->phase = phase;
+    sl_engine_note_change(e); /* no member is up while this node joins */
+    sl_engine_set_unsettled(e, changes);
+    __atomic_store_n(&e->stats.phase, (uint64_t)phase, __ATOMIC_RELAXED);
+}
+
+struct sl_endpoint sl_engine_endpoint(const struct sl_engine *e, uint32_t slot)
+{
+    return sl_paths_usual(&e->fast, slot, sl_view_cold(e->view, slot));
+}
+
+struct sl_endpoint sl_engine_endpoint_in(const struct sl_engine *e, uint32_t slot, uint32_t plane)
+{
+    return sl_paths_address(&e->fast, sl_view_cold(e->view, slot), plane);
+}
+
+bool sl_engine_is_at(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
+{
+    const struct sl_endpoint held = sl_engine_endpoint_in(e, slot, at->plane);
+    return sl_endpoint_is_set(&held) && sl_ip_equal(&held, at);
+}
+
+bool sl_engine_is_proven_at(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
+{
+    return sl_view_is_proven(e->view, slot) && sl_engine_is_at(e, slot, at) &&
+           sl_view_is_proven_in(e->view, slot, at->plane);
+}
+
+uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t zone_bytes)
+{
+    static const char unnamed[] = "default";
+    bool is_default = zone_bytes == 0 || (zone_bytes == sizeof(unnamed) - 1 &&
+                                          memcmp(zone, unnamed, sizeof(unnamed) - 1) == 0);
+    return is_default ? 0 : sl_member_id(&e->cluster, zone, zone_bytes);
+}
+
+uint32_t sl_engine_zone(struct sl_engine *e, const char *zone, uint8_t zone_bytes)
+{
+    return sl_zones_enter(&e->zones, sl_engine_zone_id(e, zone, zone_bytes));
+}
+
+void sl_engine_member_lives(struct sl_engine *e, uint32_t slot)
+{
+    if (sl_engine_denies_slot(e, slot))
+        return;
+    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    uint32_t zone = sl_engine_zone(e, cold->text + cold->name_bytes, cold->zone_bytes);
+    sl_peers_add(&e->peers, slot, &e->random);
+    if (!sl_view_is_proven(e->view, slot))
+        e->proven_ns = e->now_ns + 2 * e->peers.count * e->config.probe_period_ns;
+    sl_zones_put(&e->zones, slot, zone);
+}
+
+void sl_engine_member_gone(struct sl_engine *e, uint32_t slot)
+{
+    sl_peers_remove(&e->peers, slot);
+    sl_zones_remove(&e->zones, slot);
+    for (uint32_t plane = 0; e->planes != NULL && plane < SL_PLANES; plane++)
+        sl_planes_forget(e, slot, plane);
+}
+
+uint64_t sl_engine_jitter(struct sl_engine *e, uint64_t duration_ns)
+{
+    uint64_t eighth = duration_ns / 8;
+    return duration_ns - eighth + sl_random_next(&e->random) % (2 * eighth + 1);
+}

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/node/core.h"
+
+/* A plane is silent for many if MANY of the last RECENT findings were paths that fell silent. */
+#define MANY          4
+#define RECENT        5
+/* A patchy plane is known to have many silent paths, so it needs this many in a row. */
+#define MANY_AGAIN    8
+/* Among at most this many peers, a majority in a plane is one of those that have that plane. */
+#define FEW_PEERS     16
+/* A plane that is silent for many is found within this time and this many probe periods. */
+#define FOUND_NS      10000000000ull
+#define FOUND_PERIODS 8
+
+_Static_assert(SL_STRIKES_REPORTED < 1 << SL_STRIKE_BITS, "a member's byte holds the strikes");
+
+void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_arena *arrays)
+{
+    if (!sl_endpoint_is_set(&e->config.second))
+        return;
+    uint8_t *of_slot = sl_arena_take(arrays, e->config.max_members, sizeof(*of_slot));
+    struct sl_planes *planes = sl_arena_take(arena, 1, sizeof(*planes));
+    if (planes == NULL || of_slot == NULL) /* a dry run */
+        return;
+    planes->paths.of_slot = of_slot;
+    e->planes = planes;
+}
+
+uint32_t sl_planes_turn(struct sl_planes *planes)
+{
+    if (!planes->all[planes->turn].is_doubted || planes->all[planes->turn ^ 1].is_doubted)
+        planes->turn ^= 1;
+    return planes->turn;
+}
+
+/* ---- paths ---- */
+
+static void notify_path(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint32_t plane)
+{
+    const struct sl_event event = {
+        .type = type,
+        .id = sl_view_slot_id(e->view, slot),
+        .word = sl_view_slot_word(e->view, slot),
+        .endpoint = sl_engine_endpoint_in(e, slot, plane),
+        .cold = sl_view_cold(e->view, slot),
+        .user = {.name = sl_plane_name(plane), .name_bytes = 1},
+    };
+    e->host.event(e->host.context, &event);
+}
+
+static void count(struct sl_plane *p, uint32_t strikes, uint32_t change)
+{
+    if (strikes == SL_STRIKES_REPORTED)
+        p->reported += change;
+    else if (strikes != 0)
+        p->fresh += change;
+}
+
+static void set_strikes(struct sl_engine *e, uint32_t slot, uint32_t plane, uint32_t strikes)
+{
+    struct sl_plane *p = &e->planes->all[plane];
+    uint8_t *byte = &e->planes->paths.of_slot[slot];
+    const uint32_t before = sl_paths_strikes(&e->planes->paths, slot, plane);
+    if (strikes == before)
+        return;
+    count(p, before, UINT32_MAX);
+    count(p, strikes, 1);
+    __atomic_store_n(byte, (uint8_t)(*byte ^ (before ^ strikes) << plane * SL_STRIKE_BITS),
+                     __ATOMIC_RELAXED);
+    __atomic_store_n(plane == 0 ? &e->stats.paths_a_down : &e->stats.paths_b_down,
+                     p->fresh + p->reported, __ATOMIC_RELAXED);
+    sl_engine_note_change(e);
+}
+
+void sl_planes_forget(struct sl_engine *e, uint32_t slot, uint32_t plane)
+{
+    set_strikes(e, slot, plane, 0);
+}
+
+void sl_planes_prefer(struct sl_planes *planes, uint32_t slot, uint32_t plane)
+{
+    uint8_t *byte = &planes->paths.of_slot[slot];
+    const uint8_t preferring =
+        (uint8_t)((*byte & ~SL_PATHS_LAST_IS_B) | (plane != 0 ? SL_PATHS_LAST_IS_B : 0));
+    if (*byte != preferring)
+        __atomic_store_n(byte, preferring, __ATOMIC_RELAXED);
+}
+
+/* ---- whole planes ---- */
+
+static void set_state(struct sl_engine *e, uint32_t plane, enum sl_plane_state state)
+{
+    const bool was_up = sl_paths_state(&e->planes->paths, plane) == SL_PLANE_UP;
+    const bool is_up = state == SL_PLANE_UP;
+    const struct sl_event event = {
+        .type = is_up ? SL_EVENT_PLANE_UP : SL_EVENT_PLANE_DOWN,
+        .id = e->self_id,
+        .user = {.name = sl_plane_name(plane), .name_bytes = 1},
+    };
+    __atomic_store_n(&e->planes->paths.states[plane], (uint8_t)state, __ATOMIC_RELAXED);
+    e->planes->all[plane].recent = 0;
+    sl_engine_note_change(e);
+    if (is_up == was_up)
+        return;
+    e->planes->all[plane].fresh_most = e->planes->all[plane].fresh;
+    __atomic_store_n(plane == 0 ? &e->stats.plane_a_down : &e->stats.plane_b_down, !is_up,
+                     __ATOMIC_RELAXED);
+    e->host.event(e->host.context, &event);
+}
+
+static bool are_most_silent(const struct sl_engine *e, uint32_t plane)
+{
+    const struct sl_plane *p = &e->planes->all[plane];
+    uint32_t peers = e->peers.count;
+    for (uint32_t i = 0; e->peers.count <= FEW_PEERS && i < e->peers.count; i++) {
+        const struct sl_endpoint at = sl_engine_endpoint_in(e, sl_peers_at(&e->peers, i), plane);
+        peers -= !sl_endpoint_is_set(&at);
+    }
+    return 2 * (p->fresh + p->reported) > peers;
+}
+
+void sl_planes_heard(struct sl_engine *e, uint32_t slot, uint32_t plane)
+{
+    struct sl_paths *paths = &e->planes->paths;
+    struct sl_plane *p = &e->planes->all[plane];
+    __atomic_store_n(&paths->last, (uint8_t)plane, __ATOMIC_RELAXED);
+    p->heard_ns = e->now_ns;
+    p->is_doubted = false;
+    p->recent <<= 1;
+    if (slot != SL_SLOT_NONE) {
+        const bool was_reported = sl_paths_strikes(paths, slot, plane) == SL_STRIKES_REPORTED;
+        set_strikes(e, slot, plane, 0);
+        sl_planes_prefer(e->planes, slot, plane);
+        if (was_reported)
+            notify_path(e, SL_EVENT_PATH_UP, slot, plane);
+    }
+    /* Answers of members that were never silent do not show that the plane is repaired. */
+    const enum sl_plane_state state = sl_paths_state(paths, plane);
+    if ((state == SL_PLANE_SILENT || state == SL_PLANE_PATCHY) && 2 * p->fresh <= p->fresh_most &&
+        !are_most_silent(e, plane))
+        set_state(e, plane, SL_PLANE_UP);
+}
+
+void sl_planes_set_patchy(struct sl_engine *e, uint32_t plane)
+{
+    set_state(e, plane, SL_PLANE_PATCHY);
+}
+
+/* One member may be several of the recent findings, so the paths are counted, too. */
+static bool is_silent_for_many(const struct sl_engine *e, uint32_t plane)
+{
+    const struct sl_plane *p = &e->planes->all[plane];
+    if (sl_paths_state(&e->planes->paths, plane) == SL_PLANE_PATCHY)
+        return (~p->recent & ((1u << MANY_AGAIN) - 1)) == 0;
+    return (__builtin_popcount(p->recent & ((1u << RECENT) - 1)) >= MANY && p->fresh >= MANY) ||
+           are_most_silent(e, plane);
+}
+
+/* Is it clear that no event about the whole plane will come? Either other members answer there, or
+ * too few members have both planes to take it down. */
+static bool is_plane_spared(const struct sl_engine *e, const struct sl_plane *p)
+{
+    return (p->recent & 1) == 0 ||
+           e->now_ns - p->heard_ns >= FOUND_NS + FOUND_PERIODS * e->config.probe_period_ns;
+}
+
+/* A path is not reported by itself if its plane is about to be, or its member to be found dead. */
+static void strike_again(struct sl_engine *e, uint32_t slot, uint32_t plane, uint32_t strikes)
+{
+    const bool is_alone = is_plane_spared(e, &e->planes->all[plane]);
+    if (strikes + 1 < SL_STRIKES_REPORTED) {
+        set_strikes(e, slot, plane, strikes + 1);
+    } else if (strikes < SL_STRIKES_REPORTED && is_alone &&
+               sl_word_status(sl_view_slot_word(e->view, slot)) == SL_ALIVE) {
+        set_strikes(e, slot, plane, SL_STRIKES_REPORTED);
+        notify_path(e, SL_EVENT_PATH_DOWN, slot, plane);
+    }
+}
+
+void sl_planes_missed(struct sl_engine *e, uint32_t slot, uint32_t plane)
+{
+    struct sl_plane *p = &e->planes->all[plane];
+    const uint32_t strikes = sl_paths_strikes(&e->planes->paths, slot, plane);
+    if (strikes == 0) {
+        set_strikes(e, slot, plane, 1);
+        p->recent = p->recent << 1 | 1;
+        p->fresh_most = p->fresh > p->fresh_most ? p->fresh : p->fresh_most;
+    }
+    if (sl_paths_are_all_down(&e->planes->paths, plane))
+        return;
+    if (is_silent_for_many(e, plane))
+        set_state(e, plane, SL_PLANE_SILENT);
+    else if (strikes != 0)
+        strike_again(e, slot, plane, strikes);
+}
+
+void sl_planes_set_link(struct sl_engine *e, uint32_t plane, bool has_link)
+{
+    if (has_link == (sl_paths_state(&e->planes->paths, plane) == SL_PLANE_NO_LINK))
+        set_state(e, plane, has_link ? SL_PLANE_SILENT : SL_PLANE_NO_LINK);
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/node/silent_addresses.h"
+
+#include "lib/base/bytes.h"
+#include "lib/base/mix.h"
+
+#define PAUSE_NS   1000000000ull /* between two PINGs */
+/* The pause between probes of a shared address grows fourfold, this many times. */
+#define GROWTH_MAX 2
+
+static uint64_t hash_of(const struct sl_endpoint *at)
+{
+    return sl_mix(sl_be64_load(at->ip), sl_be64_load(at->ip + 8));
+}
+
+static struct sl_silent_address *place_of(struct sl_silent_addresses *s, uint64_t ip_hash)
+{
+    return &s->all[ip_hash % SL_SILENT_ADDRESSES];
+}
+
+static void forget_probes(struct sl_silent_address *a)
+{
+    a->is_shared = a->was_synced = false;
+    a->probes = 0;
+}
+
+static struct sl_silent_address *enter(struct sl_silent_addresses *s, const struct sl_endpoint *at)
+{
+    const uint64_t ip_hash = hash_of(at);
+    struct sl_silent_address *a = place_of(s, ip_hash);
+    if (a->ip_hash != ip_hash)
+        forget_probes(a);
+    a->ip_hash = ip_hash;
+    return a;
+}
+
+/* Has a probe just sent a PING there, or does one wait to? */
+static bool is_busy(const struct sl_silent_address *a, uint64_t now_ns)
+{
+    return now_ns < a->kept_ns || (a->was_probe && now_ns < a->free_ns);
+}
+
+bool sl_silent_addresses_is_free(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+                                 uint64_t now_ns)
+{
+    const struct sl_silent_address *a = place_of(s, hash_of(to));
+    return now_ns >= a->kept_ns && now_ns >= a->free_ns;
+}
+
+bool sl_silent_addresses_is_crowded(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+                                    uint64_t now_ns)
+{
+    const uint64_t ip_hash = hash_of(to);
+    const struct sl_silent_address *a = place_of(s, ip_hash);
+    return a->ip_hash == ip_hash && a->is_shared && now_ns - a->probed_ns >= PAUSE_NS;
+}
+
+bool sl_silent_addresses_probe(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+                               uint64_t member_id, uint64_t now_ns, enum sl_probe_urgency urgency)
+{
+    struct sl_silent_address *a = enter(s, to);
+    a->is_shared |= a->probes != 0 && a->member_id != member_id;
+    const bool may_queue = urgency == SL_URGENCY_FINAL && !a->is_shared;
+    if (!may_queue && is_busy(a, now_ns))
+        return false;
+    /* Views would stay unequal for long if verdicts had to wait for their turn. */
+    if (a->is_shared && urgency != SL_URGENCY_NONE)
+        return true;
+    const uint32_t growth = a->probes < GROWTH_MAX ? a->probes : GROWTH_MAX;
+    if (a->is_shared && now_ns - a->probed_ns < PAUSE_NS << 2 * growth)
+        return false;
+    a->member_id = member_id;
+    a->probed_ns = now_ns;
+    a->probes++;
+    return true;
+}
+
+bool sl_silent_addresses_ping(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+                              uint64_t now_ns, bool is_probe)
+{
+    const uint64_t ip_hash = hash_of(to);
+    struct sl_silent_address *a = place_of(s, ip_hash);
+    if (!is_probe && now_ns < a->kept_ns)
+        return false;
+    if (now_ns < a->free_ns) {
+        if (is_probe)
+            a->kept_ns = a->free_ns + PAUSE_NS;
+        return false;
+    }
+    a->pinged_hash = ip_hash;
+    a->free_ns = now_ns + PAUSE_NS;
+    a->kept_ns = 0;
+    a->was_probe = is_probe;
+    return true;
+}
+
+bool sl_silent_addresses_sync(struct sl_silent_addresses *s, const struct sl_endpoint *to)
+{
+    struct sl_silent_address *a = enter(s, to);
+    const bool is_first = !a->was_synced && a->probes == 0;
+    a->was_synced = true;
+    return is_first;
+}
+
+void sl_silent_addresses_heard(struct sl_silent_addresses *s, const struct sl_endpoint *from)
+{
+    const uint64_t ip_hash = hash_of(from);
+    struct sl_silent_address *a = place_of(s, ip_hash);
+    if (a->ip_hash == ip_hash)
+        forget_probes(a);
+    if (a->pinged_hash == ip_hash)
+        a->free_ns = a->kept_ns = 0;
+}

@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Dissemination: gossip rounds to random peers while there are rumours (Demers et al. 1987; SWIM,
+ * section 4.1). */
+#include "lib/gossip/rumour/spread_state.h"
+
+/* Sends per rumour: multiplier * ceil(log10(n + 1)), memberlist's retransmit limit, but at least
+ * two rounds, because in a small cluster one round may miss its only peers. */
+static uint32_t sends_limit(const struct sl_engine *e)
+{
+    uint32_t digits = 0;
+    for (uint32_t n = e->peers.count + 1; n > 0; n /= 10)
+        digits++;
+    uint32_t limit = e->config.transmit_multiplier * digits;
+    uint32_t least = 2 * e->config.gossip_fanout;
+    limit = limit > least ? limit : least;
+    return limit < SL_SENDS_MAX ? limit : SL_SENDS_MAX;
+}
+
+/* A suspicion is sent for one round, behind the deaths, because it need not reach all members. The
+ * suspect also learns of it from the accuser's probes, and a few accusers are enough to confirm it.
+ * After many deaths, suspicions go first, because a node holds back the death of a member that it
+ * has not suspected before. */
+static uint32_t limit_of(const struct sl_engine *e, uint32_t entry)
+{
+    bool once = e->spread->rumours.all[entry].record_type == SL_RECORD_SUSPECT &&
+                sl_health_is_mass_death(&e->health);
+    return once ? e->config.gossip_fanout : sends_limit(e);
+}
+
+void sl_gossip_spread(struct sl_engine *e, uint32_t item, uint8_t record_type,
+                      enum sl_class traffic, uint64_t accuser_id)
+{
+    struct sl_rumours *rumours = &e->spread->rumours;
+    bool behind = record_type == SL_RECORD_SUSPECT && !sl_health_is_mass_death(&e->health);
+    uint32_t sends = behind ? sends_limit(e) - e->config.gossip_fanout : 0;
+    if (!sl_rumours_add(rumours, item, record_type, traffic, accuser_id, sends)) {
+        sl_engine_drop(e, SL_DROP_RUMOURS_FULL);
+        return;
+    }
+    /* A leaving node cannot wait until others pull. */
+    if (e->config.gossip_mode == SL_GOSSIP_PULL && e->phase < SL_PHASE_LEAVING)
+        sl_rumours_make_pull_only(rumours, item, e->now_ns + e->config.repair_patience_ns);
+    __atomic_store_n(&e->stats.rumours_waiting, sl_rumours_count(rumours), __ATOMIC_RELAXED);
+    sl_gossip_hasten(e);
+}
+
+void sl_gossip_hasten(struct sl_engine *e)
+{
+    struct sl_spread_state *s = e->spread;
+    uint64_t next_ns = s->last_round_ns + e->config.gossip_interval_ns;
+    if (next_ns < e->now_ns)
+        next_ns = e->now_ns;
+    if (next_ns < s->gossip_timer.deadline_ns)
+        sl_timer_set(&e->timers, &s->gossip_timer, next_ns);
+}
+
+/* ---- riders ---- */
+
+static uint32_t write_riders(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes)
+{
+    for (const struct sl_rider *r = sl_riders; r->write != NULL; r++)
+        length_bytes = r->write(e, frame, length_bytes);
+    return length_bytes;
+}
+
+static bool are_riders_news(const struct sl_engine *e)
+{
+    for (const struct sl_rider *r = sl_riders; r->write != NULL; r++) {
+        if (r->is_news(e))
+            return true;
+    }
+    return false;
+}
+
+static uint32_t budget_of(struct sl_engine *e)
+{
+    const uint64_t *used = e->spread->rumours.used_lists;
+    return sl_budget_rumours(e, used[SL_CLASS_REFUTATION] != 0 || (used[SL_CLASS_SUSPICION] != 0 &&
+                                                                   sl_pack_puts_deaths_first(e)));
+}
+
+uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
+                        uint32_t limit_bytes, struct sl_payload *payload)
+{
+    length_bytes = write_riders(e, frame, length_bytes);
+    if (sl_rumours_count(&e->spread->rumours) == 0)
+        return length_bytes;
+    /* The share of one peer of a gossip round. */
+    uint32_t limit = length_bytes + budget_of(e) / e->config.gossip_fanout;
+    if (limit > limit_bytes)
+        limit = limit_bytes;
+    uint32_t loaded_bytes = sl_pack_rumours(e, frame, length_bytes, limit, payload);
+    sl_meter_add(&e->rumour_meter, e->now_ns, loaded_bytes - length_bytes);
+    return loaded_bytes;
+}
+
+void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends)
+{
+    struct sl_spread_state *s = e->spread;
+    /* Answers carry the rumour until repair takes over. */
+    uint64_t pull_only_until_ns = e->now_ns + e->config.repair_patience_ns;
+    for (uint32_t i = 0; i < payload->count; i++) {
+        if (e->phase == SL_PHASE_LEAVING &&
+            sl_rumour_item(&s->rumours, payload->entries[i]) == s->own_item)
+            s->leave_sends += sends;
+        uint32_t limit = limit_of(e, payload->entries[i]);
+        sl_rumours_charge(&s->rumours, payload->entries[i], sends, limit, pull_only_until_ns);
+    }
+    sl_meter_add(&s->parcels.meter, e->now_ns, payload->parcel_bytes * (uint64_t)sends);
+    sl_count(&e->stats.rumours_sent, (uint64_t)payload->count * sends);
+    __atomic_store_n(&e->stats.rumours_waiting, sl_rumours_count(&s->rumours), __ATOMIC_RELAXED);
+}
+
+/* ---- rounds ---- */
+
+/* A member that has not answered this node may have claimed a false address, so it gets only PINGs.
+ * A member that answered lately replaces it. Returns how many peers are left. */
+static uint32_t choose_proven(struct sl_engine *e, uint32_t *slots, uint32_t count)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t slot = slots[i];
+        if (!sl_view_is_proven(e->view, slot))
+            slot = sl_choice_responder(e);
+        bool is_new = slot != SL_SLOT_NONE;
+        for (uint32_t k = 0; k < kept; k++)
+            is_new &= slots[k] != slot;
+        if (is_new)
+            slots[kept++] = slot;
+    }
+    return kept;
+}
+
+void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers *out)
+{
+    out->path_bytes = e->config.frame_bytes;
+    out->count = 0;
+    /* Nodes that join at the same time know the same few members, and would flood them. Their sync
+     * sessions spread more than gossip would. */
+    if (e->phase == SL_PHASE_JOINING && !e->has_view)
+        return;
+    uint32_t slots[SL_FANOUT_MAX];
+    uint32_t picked = choose_proven(e, slots, sl_choice_gossip(e, slots, fanout));
+    for (uint32_t i = 0; i < picked; i++) {
+        uint32_t bytes = sl_path_bytes(e, sl_path_zone(e, slots[i]));
+        out->to[out->count] = sl_engine_endpoint(e, slots[i]);
+        if (!sl_endpoint_is_set(&out->to[out->count]))
+            continue;
+        out->path_bytes = bytes < out->path_bytes ? bytes : out->path_bytes;
+        out->count++;
+    }
+}
+
+struct round {
+    uint32_t budget;
+    uint32_t path_bytes; /* longest frame that reaches all of its peers */
+};
+
+/* Fills a frame for `count` peers: an equal share of the budget for each, but at least enough for
+ * any claim. If the budget is too small for that, fewer peers get the frame. Returns how many. */
+static uint32_t fill_round(struct sl_engine *e, const struct round *round, uint8_t *frame,
+                           uint32_t *length_bytes, uint32_t count, struct sl_payload *payload)
+{
+    uint32_t budget = round->budget;
+    uint32_t limit = budget / count > SL_FRAME_BYTES_MIN ? budget / count : SL_FRAME_BYTES_MIN;
+    if (limit > budget)
+        limit = budget;
+    if (limit > round->path_bytes)
+        limit = round->path_bytes;
+    uint32_t length = write_riders(e, frame, *length_bytes);
+    length = sl_pack_rumours(e, frame, length, limit > length ? limit : length, payload);
+    *length_bytes = length;
+    uint32_t affordable = budget > length ? budget / length : 1;
+    count = affordable < count ? affordable : count;
+    sl_meter_add(&e->rumour_meter, e->now_ns, (uint64_t)length * count);
+    return count;
+}
+
+static void send_round(struct sl_engine *e, enum sl_frame_type type, uint32_t fanout)
+{
+    struct sl_gossip_peers peers;
+    struct sl_buffer buffer;
+    uint32_t length;
+    struct round round = {.budget = budget_of(e)};
+    sl_gossip_pick(e, fanout, &peers);
+    round.path_bytes = peers.path_bytes;
+    uint32_t count = peers.count;
+    if (round.budget < SL_HEADER_BYTES + SL_RECORD_ACCUSATION_BYTES) {
+        sl_engine_drop(e, SL_DROP_BYTE_CAP);
+        return;
+    }
+    if (count == 0 || !sl_engine_begin(e, type, 0, &buffer, &length))
+        return;
+    struct sl_payload payload = {.count = 0};
+    count = fill_round(e, &round, buffer.bytes, &length, count, &payload);
+    sl_engine_send(e, &buffer, length, SL_CLASS_MEMBERSHIP, peers.to, count);
+    sl_gossip_charge(e, &payload, count);
+    SL_STAT(e, gossip_rounds);
+}
+
+void sl_gossip_fire(struct sl_engine *e)
+{
+    if (e->phase == SL_PHASE_LEFT)
+        return;
+    e->spread->last_round_ns = e->now_ns;
+    sl_budget_publish(e);
+    sl_rumours_expire(&e->spread->rumours, e->now_ns, SL_STEP_RECORDS_MAX);
+    sl_parcels_expire(e);
+    sl_block_publish(e);
+    bool pushing = sl_rumours_count(&e->spread->rumours) > 0;
+    /* A node that only pulls cannot know when there is something to pull. */
+    bool busy = pushing || e->config.gossip_mode == SL_GOSSIP_PULL;
+    bool asks = e->config.gossip_mode != SL_GOSSIP_PUSH && !pushing;
+    /* Without news one peer still gets the view hash, so that a difference is noticed. */
+    bool news = busy || are_riders_news(e);
+    send_round(e, asks ? SL_FRAME_PULL : SL_FRAME_GOSSIP, news ? e->config.gossip_fanout : 1);
+    uint64_t wait_ns = news && e->peers.count > 0 ? e->config.gossip_interval_ns
+                                                  : e->config.gossip_idle_interval_ns;
+    sl_timer_set(&e->timers, &e->spread->gossip_timer, e->now_ns + sl_engine_jitter(e, wait_ns));
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Riders are records of higher rooms, such as zone reports. They precede the rumours in every frame
+ * that carries rumours. */
+#include <stdbool.h>
+#include <stdint.h>
+
+__BEGIN_DECLS
+
+struct sl_engine;
+
+struct sl_rider {
+    /* Writes its records into a frame that has none yet. Returns the frame's new length. */
+    uint32_t (*write)(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes);
+    /* Are its records worth gossip rounds of their own? */
+    bool (*is_news)(const struct sl_engine *e);
+};
+
+/* Defined in gossip/engine/upcalls.c. The last one's `write` is NULL. */
+extern const struct sl_rider sl_riders[];
+
+__END_DECLS

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/rumour/rumours.h"
+
+#include "lib/base/assert.h"
+
+_Static_assert(SL_SENDS_MAX == 64, "a bit of used_lists each");
+
+static const struct sl_rumour_list empty_list = {SL_ENTRY_NONE, SL_ENTRY_NONE};
+
+void sl_rumours_create(struct sl_rumours *r, struct sl_arena *arena, uint32_t capacity)
+{
+    sl_slot_map_create(&r->map, arena, capacity);
+    r->all = sl_arena_take(arena, capacity, sizeof(r->all[0]));
+    r->version = 0;
+    r->pushed_count = 0;
+    r->pull_only = empty_list;
+    for (int c = 0; c < SL_CLASS_COUNT; c++) {
+        r->used_lists[c] = 0;
+        for (int s = 0; s < SL_SENDS_MAX; s++)
+            r->lists[c][s] = empty_list;
+    }
+}
+
+static struct sl_rumour_list *list_of(struct sl_rumours *r, const struct sl_rumour *rumour)
+{
+    return rumour->pushed ? &r->lists[rumour->traffic][rumour->sends] : &r->pull_only;
+}
+
+static void prepend(struct sl_rumours *r, uint32_t entry)
+{
+    struct sl_rumour *rumour = &r->all[entry];
+    struct sl_rumour_list *list = list_of(r, rumour);
+    rumour->previous = SL_ENTRY_NONE;
+    rumour->next = list->head;
+    *(list->head == SL_ENTRY_NONE ? &list->tail : &r->all[list->head].previous) = entry;
+    list->head = entry;
+    r->pushed_count += rumour->pushed;
+    r->used_lists[rumour->traffic] |= (uint64_t)rumour->pushed << rumour->sends;
+}
+
+static void unlink_entry(struct sl_rumours *r, uint32_t entry)
+{
+    struct sl_rumour *rumour = &r->all[entry];
+    struct sl_rumour_list *list = list_of(r, rumour);
+    uint32_t previous = rumour->previous, next = rumour->next;
+    *(previous == SL_ENTRY_NONE ? &list->head : &r->all[previous].next) = next;
+    *(next == SL_ENTRY_NONE ? &list->tail : &r->all[next].previous) = previous;
+    r->pushed_count -= rumour->pushed;
+    if (rumour->pushed && list->head == SL_ENTRY_NONE)
+        r->used_lists[rumour->traffic] &= ~(1ull << rumour->sends);
+}
+
+static void remove_entry(struct sl_rumours *r, uint32_t entry)
+{
+    unlink_entry(r, entry);
+    sl_slot_map_remove(&r->map, entry);
+    r->version++;
+}
+
+/* A held rumour is known to no other member, so any that has been sent gives way before it. */
+static uint32_t most_sends(const struct sl_rumours *r, int traffic)
+{
+    const uint64_t used = r->used_lists[traffic], sent = used & ~(1ull << SL_SENDS_HELD | 1);
+    return 63 - (uint32_t)__builtin_clzll(traffic == SL_CLASS_BULK && sent != 0 ? sent : used);
+}
+
+/* The most sent rumour of the least urgent class. News of members never replaces other such news.
+ * Other kinds may replace their own, because one member could otherwise fill the table with
+ * them. */
+static uint32_t find_lesser(const struct sl_rumours *r, enum sl_class traffic, uint32_t sends)
+{
+    for (int c = SL_CLASS_COUNT - 1; c >= (int)traffic; c--) {
+        if (r->used_lists[c] == 0)
+            continue;
+        const uint32_t most = most_sends(r, c);
+        const uint32_t own = sends == SL_SENDS_HELD && most != SL_SENDS_HELD ? 0 : sends;
+        if (c > (int)traffic || (c > SL_CLASS_MEMBERSHIP && most > own))
+            return r->lists[c][most].tail;
+    }
+    return SL_ENTRY_NONE;
+}
+
+/* The oldest pull-only rumour, unless it is of a member and the new one is not. */
+static uint32_t find_pull_only(const struct sl_rumours *r, enum sl_class traffic)
+{
+    uint32_t oldest = r->pull_only.tail;
+    bool may_give_way = traffic <= SL_CLASS_MEMBERSHIP || oldest == SL_ENTRY_NONE ||
+                        r->all[oldest].traffic > SL_CLASS_MEMBERSHIP;
+    return may_give_way ? oldest : SL_ENTRY_NONE;
+}
+
+static uint32_t make_room(struct sl_rumours *r, uint32_t item, enum sl_class traffic,
+                          uint32_t sends)
+{
+    if (r->map.count == r->map.capacity) {
+        uint32_t least = find_pull_only(r, traffic);
+        if (least == SL_ENTRY_NONE)
+            least = find_lesser(r, traffic, sends);
+        if (least == SL_ENTRY_NONE)
+            return SL_ENTRY_NONE;
+        remove_entry(r, least);
+    }
+    return sl_slot_map_add(&r->map, item);
+}
+
+bool sl_rumours_add(struct sl_rumours *r, uint32_t item, uint8_t record_type, enum sl_class traffic,
+                    uint64_t accuser_id, uint32_t sends)
+{
+    SL_ASSERT(sends < SL_SENDS_MAX);
+    uint32_t entry = sl_slot_map_find(&r->map, item);
+    if (entry != SL_ENTRY_NONE)
+        unlink_entry(r, entry);
+    else
+        entry = make_room(r, item, traffic, sends);
+    if (entry == SL_ENTRY_NONE)
+        return false;
+    struct sl_rumour *rumour = &r->all[entry];
+    rumour->accuser_id = accuser_id;
+    rumour->record_type = record_type;
+    rumour->traffic = (uint8_t)traffic;
+    rumour->sends = (uint8_t)sends;
+    rumour->pushed = true;
+    prepend(r, entry);
+    r->version++;
+    return true;
+}
+
+void sl_rumours_remove(struct sl_rumours *r, uint32_t item)
+{
+    uint32_t entry = sl_slot_map_find(&r->map, item);
+    if (entry != SL_ENTRY_NONE)
+        remove_entry(r, entry);
+}
+
+void sl_rumours_remove_class(struct sl_rumours *r, enum sl_class traffic)
+{
+    while (r->used_lists[traffic] != 0)
+        remove_entry(r, r->lists[traffic][__builtin_ctzll(r->used_lists[traffic])].head);
+    for (uint32_t entry = r->pull_only.head, next; entry != SL_ENTRY_NONE; entry = next) {
+        next = r->all[entry].next;
+        if (r->all[entry].traffic == traffic)
+            remove_entry(r, entry);
+    }
+}
+
+uint32_t sl_rumours_walk_from(const struct sl_rumours *r, enum sl_class traffic, uint32_t sends)
+{
+    uint64_t used = sends < SL_SENDS_MAX ? r->used_lists[traffic] >> sends : 0;
+    return used == 0 ? SL_ENTRY_NONE
+                     : r->lists[traffic][sends + (uint32_t)__builtin_ctzll(used)].head;
+}
+
+uint32_t sl_rumours_walk(const struct sl_rumours *r, enum sl_class traffic, uint32_t entry)
+{
+    if (entry == SL_ENTRY_NONE)
+        return sl_rumours_walk_from(r, traffic, 0);
+    const struct sl_rumour *rumour = &r->all[entry];
+    if (rumour->next != SL_ENTRY_NONE)
+        return rumour->next;
+    return sl_rumours_walk_from(r, traffic, rumour->sends + 1u);
+}
+
+uint32_t sl_rumours_walk_pull_only(const struct sl_rumours *r, uint32_t entry)
+{
+    return entry == SL_ENTRY_NONE ? r->pull_only.head : r->all[entry].next;
+}
+
+static void make_pull_only(struct sl_rumours *r, uint32_t entry, uint64_t pull_only_until_ns)
+{
+    unlink_entry(r, entry);
+    r->all[entry].pushed = false;
+    r->all[entry].pull_only_until_ns = pull_only_until_ns;
+    prepend(r, entry);
+    r->version++;
+}
+
+void sl_rumours_charge(struct sl_rumours *r, uint32_t entry, uint32_t sends, uint32_t limit,
+                       uint64_t pull_only_until_ns)
+{
+    struct sl_rumour *rumour = &r->all[entry];
+    uint32_t total = rumour->sends + sends;
+    SL_ASSERT(rumour->pushed);
+    if (total >= limit || total >= SL_SENDS_MAX) {
+        make_pull_only(r, entry, pull_only_until_ns);
+        return;
+    }
+    unlink_entry(r, entry);
+    rumour->sends = (uint8_t)total;
+    prepend(r, entry);
+}
+
+void sl_rumours_make_pull_only(struct sl_rumours *r, uint32_t item, uint64_t pull_only_until_ns)
+{
+    uint32_t entry = sl_slot_map_find(&r->map, item);
+    if (entry != SL_ENTRY_NONE && r->all[entry].pushed)
+        make_pull_only(r, entry, pull_only_until_ns);
+}
+
+void sl_rumours_expire(struct sl_rumours *r, uint64_t now_ns, uint32_t most)
+{
+    while (most-- > 0 && r->pull_only.tail != SL_ENTRY_NONE &&
+           r->all[r->pull_only.tail].pull_only_until_ns <= now_ns)
+        remove_entry(r, r->pull_only.tail);
+}

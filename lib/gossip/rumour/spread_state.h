@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The state of spread/ in an engine, and the includes of all its files. */
+#include <stdint.h>
+
+#include "lib/gossip/node/core.h"
+#include "lib/gossip/rumour/gossip.h"
+#include "lib/gossip/rumour/item.h"
+#include "lib/gossip/rumour/pack.h"
+#include "lib/gossip/rumour/parcels.h"
+#include "lib/gossip/rumour/rider.h"
+#include "lib/gossip/rumour/rumour_block.h"
+#include "lib/gossip/rumour/rumours.h"
+
+struct sl_spread_state {
+    struct sl_rumours rumours;
+    struct sl_parcels parcels;
+    uint32_t own_item; /* this node itself, whose rumour goes first */
+    struct sl_timer gossip_timer;
+    uint64_t last_round_ns;
+    uint64_t leave_sends; /* sends of `own_item`, while leaving */
+    struct sl_block_slot blocks[SL_BLOCKS];
+    uint32_t published_block; /* index; SL_BLOCKS = none */
+    uint64_t block_number, block_version;
+};

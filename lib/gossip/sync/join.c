@@ -1,0 +1,352 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Joining. A node first asks seeds for the member with its own name, and then for the view. It gets
+ * most of the view from the members in the first answers, so seeds send only a little. */
+#include "lib/gossip/sync/sync_state.h"
+
+#include <errno.h>
+
+/* Thousands of nodes may start at once, and a seed can answer some 2,000 a second. So each asks one
+ * seed after another, and several at once only after ONE_BY_ONE_TRIES tries have failed. */
+#define ASKED_AT_ONCE    3
+#define ONE_BY_ONE_TRIES 3
+
+/* May this node be the first one of a cluster? Else it waits for one of its seeds. */
+static bool may_begin(const struct sl_engine *e)
+{
+    return e->is_seed || e->sync->join.seed_count == 0;
+}
+
+/* How long a node looks for a member that has joined, in units of join_retry_min_ns. All others may
+ * start at the same time: then they answer, but have not joined either. A node that knew members in
+ * its last life waits longer if nobody answers, because its network may start late. */
+#define PATIENCE_NEW    5
+#define PATIENCE        25
+#define PATIENCE_SILENT 150
+
+static bool is_new(const struct sl_engine *e)
+{
+    return e->sync->join.former_count == 0 && may_begin(e);
+}
+
+bool sl_join_may_end(const struct sl_engine *e)
+{
+    const struct sl_join *join = &e->sync->join;
+    uint64_t tries = is_new(e) ? PATIENCE_NEW : PATIENCE;
+    bool are_all_here =
+        join->former_count > 0 && join->former_seen == (1u << join->former_count) - 1;
+    return are_all_here || e->now_ns - join->began_ns >= tries * e->config.join_retry_min_ns;
+}
+
+static uint64_t alone_from_ns(const struct sl_engine *e)
+{
+    uint64_t tries = is_new(e) ? PATIENCE_NEW : PATIENCE_SILENT;
+    return e->sync->join.began_ns + tries * e->config.join_retry_min_ns;
+}
+
+void sl_join_done(struct sl_engine *e)
+{
+    sl_timer_cancel(&e->timers, &e->join_timer);
+    e->name_is_free = true;
+    e->has_view = false;
+    if (e->phase >= SL_PHASE_MEMBER)
+        return;
+    sl_engine_set_phase(e, SL_PHASE_MEMBER);
+    sl_name_conflict_joined(e);
+    sl_budget_publish(e);
+    sl_self_spread(e);
+    struct sl_event joined = {.type = SL_EVENT_SELF_JOINED, .id = e->self_id, .word = e->self_word};
+    if (sl_sync_row(e, SL_STORE_MEMBERS)->joining)
+        joined.endpoint = sl_sync_row(e, SL_STORE_MEMBERS)->origin;
+    e->host.event(e->host.context, &joined);
+}
+
+/* Most clusters have little state, which takes a few round trips. */
+#define PATIENCE_STATE 5
+
+static bool awaits_state(struct sl_engine *e)
+{
+    bool is_active = false;
+    for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
+        is_active |= sl_sync_row(e, (enum sl_store_kind)kind)->active;
+    return is_active && e->now_ns < e->sync->join.state_until_ns;
+}
+
+void sl_join_state_ended(struct sl_engine *e)
+{
+    if (e->phase != SL_PHASE_JOINING || !e->has_view || !e->name_is_free)
+        return;
+    if (awaits_state(e) || (e->pending.count > 0 && !e->pending.has_waited))
+        sl_timer_set(&e->timers, &e->join_timer, e->now_ns + e->config.join_retry_min_ns);
+    else
+        sl_join_done(e);
+}
+
+/* Called when the view is complete. */
+static void ask_for_state(struct sl_engine *e)
+{
+    e->has_view = true;
+    sl_engine_set_phase(e, SL_PHASE_JOINING); /* shows other joiners that this view will do */
+    e->pending.has_waited = false;
+    e->sync->join.state_until_ns = e->now_ns + PATIENCE_STATE * e->config.join_retry_min_ns;
+    sl_timer_set(&e->timers, &e->join_timer, e->sync->join.state_until_ns);
+    for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
+        sl_sync_state_start(e, (enum sl_store_kind)kind);
+    sl_join_state_ended(e);
+}
+
+static uint64_t seed_id(const struct sl_join *join, const struct sl_endpoint *endpoint)
+{
+    for (uint32_t i = 0; i < join->seed_count; i++) {
+        if (sl_ip_and_port_equal(&join->seeds[i], endpoint))
+            return join->seed_ids[i];
+    }
+    return 0;
+}
+
+/* Replaces the seeds, also after each new lookup of their names. Keeps the ids that answered at the
+ * same addresses. */
+static void take_seeds(struct sl_engine *e, const struct sl_endpoint *seeds, uint32_t seed_count)
+{
+    const struct sl_join before = e->sync->join;
+    struct sl_join *join = &e->sync->join;
+    join->seed_count = 0;
+    e->is_seed = false;
+    for (uint32_t i = 0; i < seed_count; i++) {
+        if (sl_self_has_endpoint(e, &seeds[i])) {
+            e->is_seed = true;
+            continue;
+        }
+        join->seeds[join->seed_count] = sl_seed_in_its_plane(e, &seeds[i]);
+        join->seed_ids[join->seed_count] = seed_id(&before, &seeds[i]);
+        join->seed_count++;
+    }
+    sl_budget_publish(e);
+}
+
+/* A seed whose member is known needs no reconnecting. */
+static void note_seed_member(struct sl_engine *e, struct sl_join *join, uint32_t slot)
+{
+    for (uint32_t i = 0; i < join->seed_count; i++) {
+        if (join->seed_ids[i] == 0 && sl_seed_is_of(e, &join->seeds[i], slot))
+            join->seed_ids[i] = sl_view_slot_id(e->view, slot);
+    }
+}
+
+static void note_former(struct sl_engine *e, struct sl_join *join, uint32_t slot)
+{
+    for (uint32_t i = 0; i < join->former_count; i++)
+        join->former_seen |= (uint32_t)sl_seed_is_of(e, &join->former[i], slot) << i;
+}
+
+void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+{
+    (void)previous;
+    struct sl_join *join = &e->sync->join;
+    if (e->phase < SL_PHASE_MEMBER && join->former_count > 0 && sl_word_is_live(word))
+        note_former(e, join, slot);
+    if (join->seed_count > 0 && word != 0 && sl_word_status(word) == SL_ALIVE)
+        note_seed_member(e, join, slot);
+}
+
+int sl_engine_recall(struct sl_engine *e, uint64_t now_ns, const void *endpoints, uint32_t bytes)
+{
+    const struct sl_endpoint *members = endpoints;
+    struct sl_join *join = &e->sync->join;
+    uint32_t count = bytes / sizeof(*members);
+    (void)now_ns;
+    if (count > SL_FORMER_MAX)
+        return -EINVAL;
+    join->former_count = 0;
+    join->former_seen = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (!sl_self_has_endpoint(e, &members[i]))
+            join->former[join->former_count++] = sl_seed_in_its_plane(e, &members[i]);
+    }
+    return 0;
+}
+
+int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoint *seeds,
+                   uint32_t seed_count)
+{
+    if (seed_count > SL_SEEDS_MAX)
+        return -EINVAL;
+    if (e->phase >= SL_PHASE_LEAVING)
+        return -ESHUTDOWN;
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    struct sl_join *join = &e->sync->join;
+    take_seeds(e, seeds, seed_count);
+    /* Joiners start at different seeds. */
+    join->next_seed = join->seed_count ? sl_random_below(&e->random, join->seed_count) : 0;
+    if (e->phase == SL_PHASE_MEMBER || e->has_view)
+        return 0;
+    if (join->seed_count + join->former_count == 0) {
+        sl_join_done(e);
+        return 0;
+    }
+    if (e->phase == SL_PHASE_ALONE)
+        join->began_ns = now_ns;
+    sl_engine_set_phase(e, SL_PHASE_JOINING);
+    sl_budget_publish(e);
+    join->asked = 0;
+    join->wait_ns = e->config.join_retry_min_ns;
+    sl_timer_set(&e->timers, &e->join_timer, now_ns);
+    return 0;
+}
+
+static void ask_one(struct sl_engine *e, const struct sl_endpoint *at)
+{
+    if (sl_endpoint_is_set(at))
+        sl_request_range(e, at, e->self_id, e->self_id, e->sync->join.ask_number, false,
+                         SL_CLAIM_QUESTION_BYTES);
+}
+
+/* Asks the next addresses of a list, at most `most`. Returns how many. */
+static uint32_t ask(struct sl_engine *e, const struct sl_endpoint *list, uint32_t list_count,
+                    uint32_t *next, uint32_t most)
+{
+    uint32_t count = list_count < most ? list_count : most;
+    for (uint32_t i = 0; i < count; i++) {
+        ask_one(e, &list[*next]);
+        if (e->planes != NULL) {
+            const struct sl_endpoint beside = sl_seed_beside(list, list_count, *next, most > 1);
+            ask_one(e, &beside);
+        }
+        *next = (*next + 1) % list_count;
+    }
+    return count;
+}
+
+/* Members that knew this node's last life contact it, and so it may know members although all of
+ * its seeds are dead. */
+static void ask_a_member(struct sl_engine *e)
+{
+    uint32_t slot;
+    if (sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 0)
+        return;
+    const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
+    ask_one(e, &endpoint);
+}
+
+static void ask_seeds(struct sl_engine *e)
+{
+    struct sl_join *join = &e->sync->join;
+    uint32_t most = join->asked < ONE_BY_ONE_TRIES ? 1 : ASKED_AT_ONCE;
+    join->ask_number = sl_next_number(&e->random, SL_PULLS_MAX, 0);
+    if (join->asked >= join->seed_count + join->former_count)
+        ask_a_member(e);
+    join->asked += ask(e, join->seeds, join->seed_count, &join->next_seed, most);
+    join->asked += ask(e, join->former, join->former_count, &join->next_former, most);
+}
+
+static bool conflict_is_open(const struct sl_engine *e)
+{
+    for (uint32_t i = 0; i < SL_PROBES_MAX; i++) {
+        if (e->detect->probes[i].purpose == SL_PROBE_CONFLICT)
+            return true;
+    }
+    return false;
+}
+
+/* Is this node the first of its cluster, because nobody else answers? A node without anybody to ask
+ * gets here only because it had to give up its name. */
+static bool is_first(const struct sl_engine *e)
+{
+    const struct sl_join *join = &e->sync->join;
+    bool has_others = join->seed_count + join->former_count > 0;
+    return may_begin(e) && (!has_others || e->now_ns >= alone_from_ns(e)) && !conflict_is_open(e);
+}
+
+/* Sets the timer to the next try, or to the time when the node begins alone if that is earlier. */
+static void set_next(struct sl_engine *e)
+{
+    uint64_t next_ns = e->now_ns + sl_engine_jitter(e, e->sync->join.wait_ns);
+    uint64_t alone_ns = alone_from_ns(e);
+    if (e->now_ns < alone_ns && alone_ns < next_ns)
+        next_ns = alone_ns;
+    sl_timer_set(&e->timers, &e->join_timer, next_ns);
+}
+
+void sl_join_fire(struct sl_engine *e)
+{
+    struct sl_join *join = &e->sync->join;
+    if (e->phase != SL_PHASE_JOINING)
+        return;
+    if (e->has_view && e->name_is_free) {
+        sl_join_state_ended(e);
+        return;
+    }
+    e->has_view = false;
+    /* A node that began without seeds has never waited. It gets here by giving up its name. */
+    if (join->wait_ns == 0)
+        join->wait_ns = e->config.join_retry_min_ns;
+    set_next(e);
+    /* A session follows an answer, so no further seed is asked while it lasts. */
+    if (sl_sync_row(e, SL_STORE_MEMBERS)->active)
+        return;
+    if (is_first(e)) {
+        sl_join_done(e);
+        return;
+    }
+    ask_seeds(e);
+    /* Most seeds may be dead, so the wait grows only after all of them have been asked. */
+    if (join->asked >= join->seed_count + join->former_count)
+        join->wait_ns *= 2;
+    if (join->wait_ns > e->config.join_retry_max_ns)
+        join->wait_ns = e->config.join_retry_max_ns;
+}
+
+void sl_join_session_ended(struct sl_engine *e, struct sl_sync *sync, bool is_done)
+{
+    struct sl_join *join = &e->sync->join;
+    if (is_done && sync->joining && e->phase == SL_PHASE_JOINING)
+        ask_for_state(e);
+    if (is_done || e->phase != SL_PHASE_JOINING)
+        return;
+    join->asked = 0;
+    join->wait_ns = e->config.join_retry_min_ns;
+    sl_timer_set(&e->timers, &e->join_timer, e->now_ns + sl_engine_jitter(e, join->wait_ns));
+}
+
+/* true: the answer comes from a seed */
+static bool note_seed(struct sl_engine *e, const struct sl_input *input)
+{
+    bool is_seed = false;
+    for (uint32_t i = 0; i < e->sync->join.seed_count; i++) {
+        if (!sl_ip_and_port_equal(&e->sync->join.seeds[i], &input->from))
+            continue;
+        e->sync->join.seed_ids[i] = input->header.sender_id;
+        is_seed = true;
+    }
+    return is_seed;
+}
+
+/* Does the answer concern the join or a reconnect, and not an open session? */
+static bool is_of_join(struct sl_engine *e, const struct sl_input *input)
+{
+    bool is_seed = note_seed(e, input);
+    /* A seed answered a reconnect but is not in this view, so these are two clusters that never
+     * met. */
+    if (is_seed && e->phase == SL_PHASE_MEMBER && !sl_sync_row(e, SL_STORE_MEMBERS)->active &&
+        sl_view_find(e->view, input->header.sender_id, NULL) == SL_SLOT_NONE) {
+        sl_sync_start(e, &input->from, SL_SLOT_NONE, false);
+        return true;
+    }
+    if (input->header.probe == 0 || input->header.probe != e->sync->join.ask_number)
+        return false;
+    sl_budget_answered(e, input);
+    if (e->phase != SL_PHASE_JOINING || e->has_view || sl_sync_row(e, SL_STORE_MEMBERS)->active)
+        return true;
+    /* Another node may have this node's name: wait for the probe of its address. */
+    if (conflict_is_open(e))
+        return true;
+    e->name_is_free = true;
+    sl_sync_start(e, &input->from, sl_view_find(e->view, input->header.sender_id, NULL), true);
+    return true;
+}
+
+void sl_join_answer(struct sl_engine *e, const struct sl_input *input)
+{
+    if (!is_of_join(e, input))
+        sl_sync_answer(e, input);
+}

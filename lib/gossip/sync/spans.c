@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The first exchange compares the whole store. If more differs than fits its frames, it covers only
+ * the first part of the ids. The other ids follow in spans of that width, a few at once. So a
+ * session costs what differs, and leaves nothing out.
+ */
+#include "lib/gossip/sync/sync_private.h"
+#include "lib/wire/buckets.h"
+
+/* The whole store begins with 2^4 buckets, a span with 2 to 4: more is known about a span. */
+#define BUCKETS_BITS      4
+#define BUCKETS_BITS_SPAN 2
+/* Lists are shorter than sums if at least one in LARGE_SHARE items differs. */
+#define LARGE_SHARE       6
+/* Parts of the store that exchanges go through at the same time, one after the other. */
+#define REGIONS           32
+/* A region takes at least this many exchanges, because its last one has little to do. */
+#define REGION_SPANS      4
+/* More fruitless exchanges end the session: the other side may do this on purpose. */
+#define FRUITLESS_MAX     8
+/* Turns of one exchange: down to 2^-32 of all ids, items, records. */
+#define TURNS_MAX         12
+/* Frames of one turn: the records that one frame can ask for. */
+#define TURN_FRAMES_MAX   6
+
+void sl_spans_begin(struct sl_engine *e, struct sl_sync *sync)
+{
+    sync->spans = (struct sl_spans){.width = UINT64_MAX};
+    sync->pulls[0].span.region_last_id = UINT64_MAX;
+    sl_sync_open(e, sync, &sync->pulls[0], SL_PULL_SPAN, 0, UINT64_MAX);
+}
+
+/* Begins the next exchange of a region. */
+static void open_span(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+                      uint64_t first_id)
+{
+    uint64_t last_id = pull->span.region_last_id;
+    if (last_id - first_id > sync->spans.width)
+        last_id = first_id + sync->spans.width;
+    sl_sync_open(e, sync, pull, SL_PULL_SPAN, first_id, last_id);
+}
+
+void sl_spans_go_on(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
+{
+    struct sl_spans *s = &sync->spans;
+    uint64_t first = s->next_id, last = s->last_id;
+    if (last - first > s->region)
+        last = first + s->region;
+    s->next_id = last + 1;
+    if (last == s->last_id) {
+        s->active = s->then_id != 0;
+        s->next_id = s->then_id;
+        s->last_id = s->begin_id - 1;
+        s->then_id = 0;
+    }
+    pull->span.region_last_id = last;
+    open_span(e, sync, pull, first);
+}
+
+void sl_spans_ask(const struct sl_sync *sync, struct sl_pull *pull, struct sl_compare *compare)
+{
+    uint64_t width = pull->last_id - pull->first_id;
+    uint32_t depth = width == 0 ? SL_BUCKETS_DEPTH_MAX : (uint32_t)__builtin_clzll(width);
+    depth += width == UINT64_MAX ? BUCKETS_BITS : BUCKETS_BITS_SPAN;
+    if (depth > SL_BUCKETS_DEPTH_MAX)
+        depth = SL_BUCKETS_DEPTH_MAX;
+    pull->span.first_id = pull->first_id;
+    pull->span.last_id = pull->last_id;
+    pull->span.found = 0;
+    sl_compare_buckets_ask(compare, depth, sync->spans.is_share_large);
+    pull->last_id = compare->covered_id;
+}
+
+/* The first exchange leaves the ids from here on to other exchanges. These begin at random places,
+ * so that members that repair from each other do not all learn the same items first. */
+static void divide(struct sl_engine *e, struct sl_sync *sync, uint64_t first_id)
+{
+    struct sl_spans *s = &sync->spans;
+    uint64_t left = UINT64_MAX - first_id;
+    s->active = true;
+    s->is_behind = sync->their_count / 2 > sl_sync_totals(e, sync)->live_count;
+    s->begin_id =
+        first_id + (uint64_t)(((unsigned __int128)sl_random_next(&e->random) * left) >> 64);
+    s->next_id = s->begin_id;
+    s->last_id = UINT64_MAX;
+    s->then_id = s->begin_id == first_id ? 0 : first_id;
+    s->region = left / REGIONS;
+    if (s->region / REGION_SPANS < s->width)
+        s->region = s->width < left / REGION_SPANS ? REGION_SPANS * s->width : left;
+}
+
+/* Learns from an exchange how many ids fit into one, and what share of the items differs. */
+static void adapt(struct sl_engine *e, struct sl_sync *sync, const struct sl_pull *pull)
+{
+    struct sl_spans *s = &sync->spans;
+    bool is_cut = pull->last_id != pull->span.last_id;
+    s->fruitless = is_cut && pull->span.found == 0 ? s->fruitless + 1 : 0;
+    if (pull->last_id + 1 == pull->span.first_id)
+        return;
+    uint32_t mine = sl_sync_totals(e, sync)->live_count;
+    uint64_t all = mine > sync->their_count ? mine : sync->their_count;
+    uint64_t covered = pull->last_id - pull->span.first_id;
+    uint64_t items = all * (covered >> 32) >> 32;
+    s->is_share_large = (uint64_t)pull->span.found * LARGE_SHARE > items;
+    if (is_cut)
+        s->width = covered;
+    else if (s->width <= UINT64_MAX / 2)
+        s->width += s->width / 8;
+}
+
+static bool has_buckets(const struct sl_input *input)
+{
+    struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
+    struct sl_buckets buckets;
+    return sl_buckets_next_record(&cursor, &buckets);
+}
+
+/* Sends one frame of this side's turn. false: it could not. */
+static bool send_turn(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+                      const struct sl_input *input, struct sl_compare *compare)
+{
+    struct sl_buffer buffer;
+    uint32_t length = sl_sync_begin_request(e, sync, pull, &buffer, false);
+    if (length == 0)
+        return false;
+    *compare = sl_sync_comparison(e, sync, pull, buffer.bytes, length);
+    sl_compare_buckets_turn(compare, input->records, input->records_bytes);
+    length += compare->length_bytes;
+    if (compare->asks_bytes == 0)
+        sl_sync_end_turn(e, sync, pull, buffer.bytes, length);
+    sl_engine_send(e, &buffer, length, SL_CLASS_BULK, &pull->to, 1);
+    sl_budget_repair_sent(e, length);
+    sync->records_sent += compare->written;
+    pull->span.found += compare->written;
+    sync->failed |= compare->left_out;
+    return true;
+}
+
+/* Takes this side's turn. true: an answer will follow. */
+static bool take_turn(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+                      const struct sl_input *input)
+{
+    struct sl_compare compare;
+    uint64_t last_id = pull->last_id;
+    for (uint32_t i = 0; i < TURN_FRAMES_MAX; i++) {
+        if (!send_turn(e, sync, pull, input, &compare)) {
+            sync->failed = true;
+            break;
+        }
+        pull->last_id = compare.covered_id;
+        if (compare.asks_bytes != 0)
+            return true;
+        if (pull->last_id == last_id)
+            return false;
+        pull->first_id = pull->last_id + 1;
+        pull->last_id = last_id;
+    }
+    pull->last_id = pull->first_id - 1;
+    return false;
+}
+
+void sl_spans_answer(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+                     const struct sl_input *input)
+{
+    if (input->body.sync.last_id < pull->last_id)
+        pull->last_id = input->body.sync.last_id;
+    pull->span.found += input->record_count;
+    if (pull->turns++ == 0 && sync->spans.width == UINT64_MAX && pull->last_id != UINT64_MAX) {
+        pull->span.region_last_id = pull->last_id;
+        sync->spans.width = pull->last_id;
+        divide(e, sync, pull->last_id + 1);
+    }
+    if (has_buckets(input) && take_turn(e, sync, pull, input)) {
+        if (pull->turns < TURNS_MAX) {
+            sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_sync_patience_ns(e, sync));
+            return;
+        }
+        sync->failed = true;
+    }
+    adapt(e, sync, pull);
+    sync->failed |= sync->spans.fruitless > FRUITLESS_MAX;
+    if (pull->last_id == pull->span.region_last_id || sync->spans.fruitless > FRUITLESS_MAX)
+        sl_sync_release(e, pull);
+    else
+        open_span(e, sync, pull, pull->last_id + 1);
+}

@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Sync sessions make this node's store and another's equal. A session begins with digests of the
+ * whole store. Parts that differ are compared in ever smaller parts, turn by turn (compare.h), in a
+ * few exchanges at once. If more than half of the parts differ, or the store is too small to be
+ * worth digests, a range walk takes their place (range_walk.c). Stores of other state than members
+ * use another method (spans.c).
+ *
+ * One session is seldom enough. After a session with many changes, another one follows with another
+ * member, until a session brings few. A joiner becomes a member after two sessions in a row with
+ * few changes.
+ */
+#include "lib/gossip/sync/sync_private.h"
+
+/* Stores up to this size are compared by item: the hashes are shorter than digests. */
+#define SMALL_STORE            64
+/* Stores agree, apart from churn, if a session changed at most one in AGREEMENT_SHARE items. */
+#define AGREEMENT_SHARE        1024
+/* A joiner uses this share while most members are silent. They die by the hundred or were invented,
+ * and such churn continues. */
+#define AGREEMENT_SHARE_SILENT 4
+/* Stores of other state still agree if at most this many items changed. A session costs little if
+ * little differs, and some values always change meanwhile. */
+#define FEW_ITEMS              2
+/* Sessions in a row that must agree: for a joiner, and for a member that repairs. */
+#define AGREEMENTS_JOINING     2
+#define AGREEMENTS_REPAIRING   1
+/* Most sessions in a row. After them, a joiner's view is as current as the churn allows. */
+#define SESSIONS_MAX_JOINING   64
+#define SESSIONS_MAX_REPAIRING 8
+/* Retries of one request, each with another member if possible. */
+#define FAILURES_MAX           5
+/* Retries for a joiner that knows only seeds, because this seed may be dead and another one
+ * alive. */
+#define FAILURES_MAX_ALONE     1
+/* Longest wait before a retry. A missing answer may be a loss or a refusal, and a member that
+ * refuses has room again within a second or so. The wait is random; its bound doubles each time. */
+#define WAIT_NS_MAX            2000000000ull
+
+static void open_session(struct sl_engine *e, struct sl_sync *sync)
+{
+    sync->salt = sl_random_next(&e->random) | 1; /* 0 means a pull without a session */
+    sync->sessions++;
+    sync->learned_before = e->learned[sync->subject->kind];
+    sync->records_sent = 0;
+    sync->failed = false;
+    sync->has_settled = false;
+    sync->their_count = 0;
+    sync->part_bits = 0;
+    sync->next_part = 1;
+    sync->walk.active = false;
+    SL_STAT(e, syncs_started);
+    if (!sl_sync_is_of_members(sync))
+        sl_spans_begin(e, sync);
+    else if (sl_sync_totals(e, sync)->live_count <= SMALL_STORE)
+        sl_walk_begin(e, sync);
+    else
+        sl_sync_open(e, sync, &sync->pulls[0], SL_PULL_OPENING, 0, UINT64_MAX);
+}
+
+void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *origin,
+                   uint32_t zone, bool joining)
+{
+    SL_ASSERT(!sync->active);
+    sync->active = true;
+    sync->joining = joining;
+    sync->is_quiet = false;
+    sync->agreed = 0;
+    sync->sessions = 0;
+    sync->learned_first = e->learned[sync->subject->kind];
+    sync->origin = *origin;
+    sync->origin_zone = zone;
+    sync->window = 1;
+    sync->unequal_count = 0;
+    sync->slowest_ns = 0;
+    sync->is_known = e->now_ns >= e->proven_ns;
+    open_session(e, sync);
+}
+
+static void end(struct sl_engine *e, struct sl_sync *sync, bool is_done)
+{
+    sync->active = false;
+    sync->mismatch.peer_id = 0;
+    sync->subject->ended(e, sync, is_done);
+}
+
+void sl_sync_session_fire(struct sl_engine *e, uint32_t kind)
+{
+    struct sl_sync *sync = sl_sync_row(e, (enum sl_store_kind)kind);
+    if (!sync->active || e->phase >= SL_PHASE_LEAVING)
+        return;
+    if (sl_sync_pick_peer(e, sync, 0, &sync->origin, &sync->origin_zone))
+        open_session(e, sync);
+    else
+        end(e, sync, false);
+}
+
+/* Changes of the store by syncs in this session. */
+static uint32_t learned(const struct sl_engine *e, const struct sl_sync *sync)
+{
+    return e->learned[sync->subject->kind] - sync->learned_before;
+}
+
+static void count_session(struct sl_engine *e, struct sl_sync *sync)
+{
+    SL_STAT(e, syncs_ended);
+    sl_count(&e->stats.syncs_failed, sync->failed);
+    sl_count(&e->stats.sync_learned, learned(e, sync));
+}
+
+/* Two joiners may agree on a view that has nobody but them: for a joiner, only an agreement with
+ * a member that has its view counts. */
+static bool counts(const struct sl_engine *e, const struct sl_sync *sync)
+{
+    return !sync->joining || sync->has_settled || sl_join_may_end(e);
+}
+
+static void close_session(struct sl_engine *e, struct sl_sync *sync)
+{
+    count_session(e, sync);
+    bool is_churning = sync->joining && sl_health_is_mostly_silent(&e->health);
+    uint32_t share = is_churning ? AGREEMENT_SHARE_SILENT : AGREEMENT_SHARE;
+    uint32_t few =
+        sl_sync_is_of_members(sync) ? 1 + sl_sync_totals(e, sync)->live_count / share : FEW_ITEMS;
+    uint32_t wanted = sync->joining ? AGREEMENTS_JOINING : AGREEMENTS_REPAIRING;
+    uint32_t most = sync->joining || !sl_sync_is_of_members(sync) ? SESSIONS_MAX_JOINING
+                                                                  : SESSIONS_MAX_REPAIRING;
+    if (wanted > e->peers.count)
+        wanted = e->peers.count;
+    /* Records that a joiner sent do not count, because others will spread them; nor do those of
+     * other state, which the other side may have no room for. Otherwise, a repair is over when
+     * neither side lacks much. */
+    bool counts_sent = sl_sync_is_of_members(sync) && !sync->joining;
+    bool much = learned(e, sync) > few || (counts_sent && sync->records_sent > few);
+    sync->is_quiet = !sync->failed && !much;
+    sync->agreed = sync->is_quiet ? sync->agreed + counts(e, sync) : 0;
+    if (sync->failed && e->peers.count == 0)
+        end(e, sync, false);
+    else if ((sync->agreed >= wanted && counts(e, sync)) || sync->sessions >= most)
+        end(e, sync, true);
+    else if (sync->agreed > 0 && sync->agreed < wanted)
+        sl_timer_set(&e->timers, &sync->timer, e->now_ns);
+    else /* the next session begins after a pause, in which other members learn as well */
+        sl_timer_set(&e->timers, &sync->timer,
+                     e->now_ns + sl_engine_jitter(e, e->config.gossip_interval_ns));
+}
+
+/* Does an exchange wait for the byte cap? Further ones would only wait, too. */
+static bool lacks_room(const struct sl_sync *sync)
+{
+    for (uint32_t i = 0; i < SL_PULLS_MAX; i++) {
+        if (sync->pulls[i].kind == SL_PULL_SPAN && sync->pulls[i].waits_to_ask)
+            return true;
+    }
+    return false;
+}
+
+static uint32_t busy_pulls(const struct sl_sync *sync)
+{
+    uint32_t busy = 0;
+    for (uint32_t i = 0; i < SL_PULLS_MAX; i++)
+        busy += sync->pulls[i].kind != SL_PULL_FREE;
+    return busy;
+}
+
+void sl_sync_assign(struct sl_engine *e, struct sl_sync *sync)
+{
+    uint32_t busy = busy_pulls(sync);
+    for (uint32_t i = 0; i < SL_PULLS_MAX && busy < sync->window && !lacks_room(sync); i++) {
+        struct sl_pull *pull = &sync->pulls[i];
+        if (pull->kind != SL_PULL_FREE)
+            continue;
+        if (sync->walk.active)
+            sl_walk_go_on(e, sync, pull);
+        else if (sync->spans.active)
+            sl_spans_go_on(e, sync, pull);
+        else if (sl_sync_find_part(sync))
+            sl_sync_open(e, sync, pull, SL_PULL_FOLLOW, 0, UINT64_MAX);
+        busy += pull->kind != SL_PULL_FREE;
+    }
+    if (busy == 0)
+        close_session(e, sync);
+}
+
+void sl_sync_release(struct sl_engine *e, struct sl_pull *pull)
+{
+    sl_timer_cancel(&e->timers, &pull->timer);
+    pull->kind = SL_PULL_FREE;
+}
+
+/* All other requests are answered, so there is room, and only this range keeps the session open. */
+static bool is_last(const struct sl_sync *sync, const struct sl_pull *pull)
+{
+    return pull->kind == SL_PULL_WALK && !sync->walk.active && busy_pulls(sync) == 1;
+}
+
+/* Retries later, with another member of this view. A repair's first retry goes to the same address:
+ * that may be a seed of another cluster, which is not in this view. */
+static void put_off(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
+{
+    bool is_span = pull->kind == SL_PULL_SPAN;
+    uint64_t most_ns = sl_sync_patience_ns(e, sync);
+    /* The other side of a span changes, and the byte budget limits the retries. */
+    if (is_span)
+        most_ns /= 4;
+    for (uint32_t i = 1; i < pull->failures && most_ns < WAIT_NS_MAX && !is_span; i++)
+        most_ns *= 2;
+    uint64_t bound_ns = is_last(sync, pull) ? 2 * sl_sync_patience_ns(e, sync) : WAIT_NS_MAX;
+    if (most_ns > bound_ns)
+        most_ns = bound_ns;
+    if (sync->joining || pull->failures > 1 || is_span)
+        (void)sl_sync_pick_peer(e, sync, pull->failures, &pull->to, &pull->zone);
+    if (pull->kind == SL_PULL_OPENING) {
+        sync->origin = pull->to;
+        sync->origin_zone = pull->zone;
+    }
+    pull->waits_to_ask = true;
+    sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_random_next(&e->random) % most_ns);
+}
+
+void sl_sync_fire(struct sl_engine *e, uint32_t index)
+{
+    struct sl_sync *sync = sl_sync_row(e, (enum sl_store_kind)(index / SL_PULLS_MAX));
+    struct sl_pull *pull = &sync->pulls[index % SL_PULLS_MAX];
+    if (!sync->active || pull->kind == SL_PULL_FREE || e->phase >= SL_PHASE_LEAVING)
+        return;
+    if (pull->waits_to_ask) {
+        sl_sync_ask_now(e, sync, pull);
+        return;
+    }
+    sync->window = (sync->window + 1) / 2;
+    /* The member may be silent, or the path may drop long frames. Only a probe shows which, because
+     * it sends both lengths to one member. */
+    if (pull->most_bytes > SL_FRAME_BYTES_MIN)
+        sl_path_doubt(e, pull->zone);
+    /* An exchange that broke off in the middle is not repeated: the next session finds the rest.
+     * A span begins again. */
+    bool is_span = pull->kind == SL_PULL_SPAN;
+    bool over = pull->kind == SL_PULL_FOLLOW || (pull->turns > 0 && !is_span);
+    pull->turns = 0;
+    bool alone = sync->joining && e->peers.count == 0 && e->sync->join.seed_count > 1;
+    if (over || ++pull->failures > (alone ? FAILURES_MAX_ALONE : FAILURES_MAX)) {
+        sync->failed = true;
+        sl_sync_release(e, pull);
+        sl_sync_assign(e, sync);
+        return;
+    }
+    put_off(e, sync, pull);
+}

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The functions that sync*.c share. Not for other rooms. */
+#include "lib/gossip/sync/sync_state.h"
+
+__BEGIN_DECLS
+
+/* sync.c */
+/* Starts a row of sessions, as sl_sync_start() does for members. */
+void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *origin,
+                   uint32_t zone, bool joining);
+/* Assigns the parts or ranges that are left to free exchanges, up to the window. The window grows
+ * by one with each answer, and halves after a missing one (Jacobson 1988). It begins with one,
+ * because thousands of joiners that start at once know the same few members and would overload
+ * them. */
+void sl_sync_assign(struct sl_engine *e, struct sl_sync *sync);
+void sl_sync_release(struct sl_engine *e, struct sl_pull *pull);
+
+/* sync_ask.c */
+/* How long an answer may take. */
+uint64_t sl_sync_patience_ns(const struct sl_engine *e, const struct sl_sync *sync);
+struct sl_compare sl_sync_comparison(const struct sl_engine *e, const struct sl_sync *sync,
+                                     const struct sl_pull *pull, uint8_t *frame,
+                                     uint32_t length_bytes);
+/* Begins a frame of an exchange: its header and body. Returns their length, 0: no buffer. */
+uint32_t sl_sync_begin_request(struct sl_engine *e, const struct sl_sync *sync,
+                               const struct sl_pull *pull, struct sl_buffer *buffer,
+                               bool with_claim);
+/* Makes this an answer: the frame only brings items, and is not acknowledged. */
+void sl_sync_end_turn(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull,
+                      uint8_t *frame, uint32_t length_bytes);
+/* Finds the next part that differs and that no exchange compares yet. false: there is none. */
+bool sl_sync_find_part(struct sl_sync *sync);
+/* Sends the exchange's request, or waits for the byte cap. */
+void sl_sync_ask_now(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull);
+/* Picks a random member, if possible not a seed, because all nodes use the seeds. A joiner that
+ * knows few members picks a seed, unless too many requests (`silences`) got no answer. */
+bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t silences,
+                       struct sl_endpoint *out, uint32_t *zone);
+
+static inline bool sl_sync_is_of_members(const struct sl_sync *sync)
+{
+    return sync->subject->kind == SL_STORE_MEMBERS;
+}
+
+static inline const struct sl_store_totals *sl_sync_totals(const struct sl_engine *e,
+                                                           const struct sl_sync *sync)
+{
+    return &e->stores[sync->subject->kind]->totals;
+}
+
+__END_DECLS

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The state of sync/ in an engine, and the includes of all its files. */
+#include <stdint.h>
+
+#include "lib/gossip/detect/detect_state.h"
+#include "lib/gossip/sync/join.h"
+#include "lib/gossip/sync/range_walk.h"
+#include "lib/gossip/sync/reconnect.h"
+#include "lib/gossip/sync/repair.h"
+#include "lib/gossip/sync/seed_planes.h"
+#include "lib/gossip/sync/sync.h"
+#include "lib/store/diff/compare.h"
+
+struct sl_sync_state {
+    struct sl_join join;
+    struct sl_sync rows[SL_STORE_KINDS];
+    struct sl_reconnect reconnect;
+};
+
+/* The sessions about one kind of state. */
+static inline struct sl_sync *sl_sync_row(const struct sl_engine *e, enum sl_store_kind kind)
+{
+    return &e->sync->rows[kind];
+}

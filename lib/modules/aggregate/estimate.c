@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Gossip prefers peers of the own zone, so a node has more samples of its zone than of others.
+ * Therefore a sample stands for several members. Their number is its weight: the zone's members
+ * divided by the zone's samples. Errors follow from the weights (Horvitz and Thompson, 1952): the
+ * part of a sample of weight w in the variance is w (w - 1) times its squared distance from the
+ * mean.
+ */
+#include "lib/modules/aggregate/estimate.h"
+
+#include <math.h>
+#include <string.h>
+
+/* 99 % of a normal distribution lie within this many standard deviations of its mean. */
+#define DEVIATIONS 2.576
+
+struct weighted {
+    int64_t value;
+    double weight;
+    bool has_value;
+};
+
+/* Copies the samples of a zone with their weights. Returns how many. */
+static uint32_t weigh(const struct sl_samples *s, uint32_t zone, struct weighted *out,
+                      uint32_t *member_count)
+{
+    uint32_t samples[SL_ZONES_MAX] = {0}, sampled_members = 0, count = 0;
+    for (uint32_t i = 0; i < s->count; i++)
+        samples[s->all[i].zone]++;
+    *member_count = 0;
+    for (uint32_t z = 0; z < s->zone_count; z++) {
+        if (zone != SL_ZONE_ALL && zone != z)
+            continue;
+        *member_count += s->zone_members[z];
+        sampled_members += samples[z] > 0 ? s->zone_members[z] : 0;
+    }
+    /* Members of zones without any sample are taken to be like the others. */
+    double scale = sampled_members > 0 ? (double)*member_count / sampled_members : 1;
+    for (uint32_t i = 0; i < s->count; i++) {
+        uint32_t z = s->all[i].zone;
+        if (zone != SL_ZONE_ALL && zone != z)
+            continue;
+        double weight = scale * s->zone_members[z] / samples[z];
+        out[count++] =
+            (struct weighted){s->all[i].value, weight < 1 ? 1 : weight, s->all[i].has_value};
+    }
+    return count;
+}
+
+/* If all of n samples are alike, then with 99 % certainty at most 4.6 / n of the members are not:
+ * (1 - 4.6 / n)^n = 1 %. Returns how many members without a sample may differ. */
+static double count_of_others(uint32_t samples, uint32_t member_count)
+{
+    return samples < member_count ? (member_count - samples) * fmin(1, 4.6 / samples) : 0;
+}
+
+static void estimate_sums(const struct weighted *all, uint32_t count, struct sl_aggregate *out)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        out->count += all[i].has_value ? all[i].weight : 0;
+        out->sum += all[i].has_value ? all[i].weight * (double)all[i].value : 0;
+    }
+    out->mean = out->count > 0 ? out->sum / out->count : 0;
+
+    double share = out->count / out->member_count, each = out->sum / out->member_count;
+    double of_count = 0, of_sum = 0, of_mean = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        double has = all[i].has_value, value = has * (double)all[i].value;
+        double part = all[i].weight * (all[i].weight - 1);
+        of_count += part * (has - share) * (has - share);
+        of_sum += part * (value - each) * (value - each);
+        of_mean += part * (value - has * out->mean) * (value - has * out->mean);
+    }
+    double other = count_of_others(count, out->member_count);
+    out->count_error = fmax(DEVIATIONS * sqrt(of_count), other);
+    out->sum_error = fmax(DEVIATIONS * sqrt(of_sum), other * fabs(out->mean));
+    out->mean_error = out->count > 0 ? DEVIATIONS * sqrt(of_mean) / out->count : 0;
+}
+
+static uint32_t digit(const struct weighted *one, uint32_t shift)
+{
+    return ((uint64_t)one->value ^ 1ull << 63) >> shift & 0xff;
+}
+
+/* Sorts by value, byte for byte from the lowest one (radix sort), because the engine sorts in a
+ * step. Bytes that all values share cost little. */
+static void sort(struct weighted *all, uint32_t count)
+{
+    struct weighted other[SL_SAMPLES_MAX], *from = all, *to = other;
+    for (uint32_t shift = 0; shift < 64; shift += 8) {
+        uint32_t counts[256] = {0}, before = 0;
+        for (uint32_t i = 0; i < count; i++)
+            counts[digit(&from[i], shift)]++;
+        if (counts[digit(&from[0], shift)] == count)
+            continue;
+        for (uint32_t d = 0; d < 256; d++) {
+            uint32_t here = counts[d];
+            counts[d] = before;
+            before += here;
+        }
+        for (uint32_t i = 0; i < count; i++)
+            to[counts[digit(&from[i], shift)]++] = from[i];
+        struct weighted *sorted = to;
+        to = from;
+        from = sorted;
+    }
+    if (from != all)
+        memcpy(all, from, count * sizeof(*all));
+}
+
+/* Sorts the samples. */
+static void estimate_percentiles(struct weighted *all, uint32_t count, struct sl_aggregate *out)
+{
+    uint32_t with_value = 0;
+    double parts = 0, below = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (!all[i].has_value)
+            continue;
+        parts += all[i].weight * (all[i].weight - 1);
+        all[with_value++] = all[i];
+    }
+    if (with_value == 0)
+        return;
+    sort(all, with_value);
+    for (uint32_t i = 0, p = 0; i < with_value; i++) {
+        below += all[i].weight;
+        bool is_last = i == with_value - 1;
+        for (; p <= 100 && (is_last || below * 100 >= p * out->count); p++)
+            out->percentiles[p] = all[i].value;
+    }
+    /* The error is greatest at the median, where half of the values are on either side. */
+    out->rank_error = DEVIATIONS * 50 * sqrt(parts) / out->count;
+}
+
+bool sl_estimate_own(const struct sl_samples *s, uint32_t zone, struct sl_aggregate *out)
+{
+    struct weighted all[SL_SAMPLES_MAX];
+    memset(out, 0, sizeof(*out));
+    out->sample_count = weigh(s, zone, all, &out->member_count);
+    if (out->sample_count == 0 || out->member_count == 0)
+        return false;
+    estimate_sums(all, out->sample_count, out);
+    estimate_percentiles(all, out->sample_count, out);
+    return true;
+}
+
+bool sl_estimate(const struct sl_samples *s, uint32_t zone, struct sl_aggregate *out)
+{
+    if (!sl_estimate_own(s, zone, out))
+        return false;
+    if (zone != SL_ZONE_ALL || out->sample_count == out->member_count)
+        return true;
+    /* The extremes of all members are seldom among the samples. */
+    if (s->least.count > 0 && s->least.all[0].value < out->percentiles[0])
+        out->percentiles[0] = s->least.all[0].value;
+    if (s->greatest.count > 0 && s->greatest.all[0].value > out->percentiles[100])
+        out->percentiles[100] = s->greatest.all[0].value;
+    sl_outline_apply(&s->outline, out);
+    return true;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Estimates from samples. The functions are pure. They use floating point, because no decision
+ * depends on them. */
+#include "lib/modules/aggregate/aggregate.h"
+#include "lib/modules/aggregate/samples.h"
+
+__BEGIN_DECLS
+
+#define SL_ZONE_ALL UINT32_MAX
+
+/* Estimates from the samples alone. zone: an index, or SL_ZONE_ALL. false: there is no sample, or
+ * no member. */
+bool sl_estimate_own(const struct sl_samples *samples, uint32_t zone, struct sl_aggregate *out);
+/* Estimates with the outline too, which covers all members. */
+bool sl_estimate(const struct sl_samples *samples, uint32_t zone, struct sl_aggregate *out);
+
+__END_DECLS

@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/modules/aggregate/samples.h"
+
+#include <string.h>
+
+/* An extreme value reaches 99 % of 10,000 members in less than two seconds. */
+#define EXTREME_MS 3000
+
+static bool is_younger(const struct sl_sample *a, const struct sl_sample *b)
+{
+    return (int32_t)(a->born_ms - b->born_ms) > 0;
+}
+
+/* A member of a small cluster sends samples to each other one several times in this time. */
+#define DIRECT_MS 5000
+
+/* Second-hand samples from one member fill at most a 16th of all places. */
+#define SECONDHAND_SHARE 16
+
+static bool is_direct(const struct sl_sample *sample)
+{
+    return sample->by_slot == sample->slot;
+}
+
+static bool may_replace(const struct sl_sample *sample, const struct sl_sample *held)
+{
+    if (is_direct(held) && !is_direct(sample) &&
+        (int32_t)(sample->born_ms - held->born_ms) < DIRECT_MS)
+        return false;
+    return is_younger(sample, held);
+}
+
+static uint32_t secondhand_most(const struct sl_samples *s)
+{
+    uint32_t members = 0;
+    for (uint32_t zone = 0; zone < s->zone_count; zone++)
+        members += s->zone_members[zone];
+    const uint32_t most = (members < SL_SAMPLES_MAX ? members : SL_SAMPLES_MAX) / SECONDHAND_SHARE;
+    return most == 0 ? 1 : most;
+}
+
+/* Where a sample of a member without one may go: a free place, or that of the oldest one. If its
+ * sender has used up its share, only that sender's samples may be replaced. */
+static struct sl_sample *place_for(struct sl_samples *s, const struct sl_sample *sample)
+{
+    struct sl_sample *oldest = NULL, *oldest_alike = NULL;
+    uint32_t alike = 0;
+    for (uint32_t i = 0; i < s->count; i++) {
+        struct sl_sample *held = &s->all[i];
+        if (oldest == NULL || is_younger(oldest, held))
+            oldest = held;
+        if (is_direct(sample) || is_direct(held) || held->by_slot != sample->by_slot)
+            continue;
+        alike++;
+        if (oldest_alike == NULL || is_younger(oldest_alike, held))
+            oldest_alike = held;
+    }
+    if (alike != 0 && alike >= secondhand_most(s))
+        return oldest_alike;
+    return s->count < SL_SAMPLES_MAX ? &s->all[s->count] : oldest;
+}
+
+void sl_samples_put(struct sl_samples *s, const struct sl_sample *sample)
+{
+    for (uint32_t i = 0; i < s->count; i++) {
+        if (s->all[i].slot != sample->slot)
+            continue;
+        if (may_replace(sample, &s->all[i]))
+            s->all[i] = *sample;
+        return;
+    }
+    struct sl_sample *place = place_for(s, sample);
+    const bool is_free = place == &s->all[s->count];
+    if (is_free || is_younger(sample, place))
+        *place = *sample;
+    s->count += is_free;
+}
+
+/* ---- extremes ---- */
+
+static void remove_at(struct sl_extremes *x, uint64_t at)
+{
+    x->count--;
+    memmove(&x->all[at], &x->all[at + 1], (x->count - at) * sizeof(x->all[0]));
+}
+
+static void remove_slot(struct sl_extremes *x, uint32_t slot)
+{
+    for (uint64_t i = 0; i < x->count; i++) {
+        if (x->all[i].slot == slot) {
+            remove_at(x, i);
+            return;
+        }
+    }
+}
+
+static bool has_younger(const struct sl_extremes *x, const struct sl_sample *sample)
+{
+    for (uint64_t i = 0; i < x->count; i++) {
+        if (x->all[i].slot == sample->slot)
+            return !is_younger(sample, &x->all[i]);
+    }
+    return false;
+}
+
+static void insert(struct sl_extremes *x, const struct sl_sample *sample, bool greatest)
+{
+    if (has_younger(x, sample))
+        return;
+    remove_slot(x, sample->slot);
+    uint64_t at = 0;
+    while (at < x->count &&
+           (greatest ? x->all[at].value >= sample->value : x->all[at].value <= sample->value))
+        at++;
+    if (!sample->has_value || at == SL_EXTREMES_MAX)
+        return;
+    if (x->count == SL_EXTREMES_MAX)
+        x->count--;
+    memmove(&x->all[at + 1], &x->all[at], (x->count - at) * sizeof(x->all[0]));
+    x->all[at] = *sample;
+    x->count++;
+}
+
+void sl_samples_put_extreme(struct sl_samples *s, const struct sl_sample *sample)
+{
+    insert(&s->least, sample, false);
+    insert(&s->greatest, sample, true);
+}
+
+static void expire(struct sl_extremes *x, uint32_t now_ms)
+{
+    for (uint64_t i = x->count; i-- > 0;) {
+        if ((int32_t)(now_ms - x->all[i].born_ms) > EXTREME_MS)
+            remove_at(x, i);
+    }
+}
+
+void sl_samples_expire(struct sl_samples *s, uint32_t now_ms)
+{
+    expire(&s->least, now_ms);
+    expire(&s->greatest, now_ms);
+}
+
+/* ---- all ---- */
+
+void sl_samples_remove(struct sl_samples *s, uint32_t slot)
+{
+    remove_slot(&s->least, slot);
+    remove_slot(&s->greatest, slot);
+    for (uint32_t i = 0; i < s->count; i++) {
+        if (s->all[i].slot == slot) {
+            s->all[i] = s->all[--s->count];
+            return;
+        }
+    }
+}
+
+uint32_t sl_samples_youngest(const struct sl_samples *s, struct sl_sample *out, uint32_t count)
+{
+    uint32_t found = 0;
+    for (uint32_t i = 0; i < s->count && count > 0; i++) {
+        const struct sl_sample *sample = &s->all[i];
+        uint32_t at = found;
+        if (!is_direct(sample))
+            continue;
+        if (found == count && !is_younger(sample, &out[--at]))
+            continue;
+        for (; at > 0 && is_younger(sample, &out[at - 1]); at--)
+            out[at] = out[at - 1];
+        out[at] = *sample;
+        found += found < count;
+    }
+    return found;
+}

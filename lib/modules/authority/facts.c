@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/modules/authority/facts.h"
+
+#include <errno.h>
+
+#include "lib/modules/authority/facts_state.h"
+
+/* Room for a key and a short value or reason, and for some long ones. */
+#define BYTES_MEAN 128
+#define LONG_BYTES (1u << 15)
+
+/* Room for facts that are replaced within a grace period. */
+#define SPARE_BYTES (1u << 16)
+
+#define LOOK_NS 1000000000ull /* between two checks of what changes with time */
+#define SOON_NS 50000ull      /* the pause if one look could not finish */
+
+/* The sl_owned_changed_fn of facts. A fact that this version does not understand leaves the former
+ * fact in force. */
+static void changed(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_change *change)
+{
+    uint64_t revision = sl_fact_revision(change->word);
+    struct sl_state_record record = sl_owned_record(change->cold, change->word, e->now_ns);
+    struct sl_fact fact;
+    SL_ASSERT(change->type == SL_OWNED_SET);
+    if (revision > sl_facts_revision(e))
+        __atomic_store_n(&sl_view_summary_mutable(e->view)->authority_revision, revision,
+                         __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.facts, o->store.totals.live_count, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->facts->digest, o->store.totals.hash, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.facts_revision, sl_facts_revision(e), __ATOMIC_RELAXED);
+    if (sl_fact_of_record(&record, &fact))
+        sl_revocations_note(e, sl_store_find(&o->store, record.id, NULL), &fact);
+}
+
+bool sl_facts_create(struct sl_engine *e, struct sl_arena *arena,
+                     const struct sl_owned_shared *shared)
+{
+    const struct sl_config *c = &e->config;
+    if (c->authority == NULL)
+        return true;
+    const struct sl_owned_config config = {
+        .kind = SL_STORE_FACTS,
+        .record_type = SL_RECORD_FACT,
+        .sole_owner_id = sl_authority_id(&e->cluster),
+        .max_items = c->max_facts,
+        .urgent_items = sl_revocations_reserve(c->max_facts),
+        .max_items_each = SL_KEYS_MAX, /* the authority may fill the store */
+        .bytes = c->max_facts * BYTES_MEAN + LONG_BYTES,
+        .bytes_each = UINT32_MAX,
+        .spare_bytes = SPARE_BYTES,
+        .max_rumours = c->max_facts + sl_revocations_reserve(c->max_facts),
+        .changed = changed,
+        .is_urgent = sl_fact_names_member,
+        .shared = shared,
+    };
+    e->facts = sl_arena_take(arena, 1, sizeof(*e->facts));
+    bool whole = sl_revocations_create(e, arena);
+    return sl_owned_create(e, arena, &config) && whole;
+}
+
+void sl_facts_fire(struct sl_engine *e)
+{
+    bool goes_on = e->facts->revocations.next_slot != 0; /* the second is not over */
+    bool more = sl_revocations_look(e);
+    if (!goes_on) {
+        sl_relays_look(e);
+        sl_freshness_look(e);
+    }
+    sl_timer_set(&e->timers, &e->facts->timer, e->now_ns + (more ? SOON_NS : LOOK_NS));
+}
+
+/* ---- commands ---- */
+
+/* Returns 0 or -errno. */
+static int check_phase(const struct sl_engine *e)
+{
+    if (e->phase >= SL_PHASE_LEAVING)
+        return -ESHUTDOWN;
+    return e->facts == NULL ? -EOPNOTSUPP : 0;
+}
+
+static bool is_of_authority(const struct sl_engine *e, const struct sl_owned *o,
+                            const struct sl_state_record *r)
+{
+    return r->owner_id == o->config.sole_owner_id &&
+           r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes);
+}
+
+int sl_facts_put(struct sl_engine *e, uint64_t now_ns, const void *record, uint32_t bytes)
+{
+    struct sl_state_record r;
+    struct sl_fact fact;
+    int error = check_phase(e);
+    if (error)
+        return error;
+    struct sl_owned *o = sl_owned_of(e, SL_STORE_FACTS);
+    if (!sl_fact_read(record, bytes, &fact) || !sl_state_record_read(record, bytes, &r) ||
+        !is_of_authority(e, o, &r) || sl_authority_key(e->config.authority, fact.signer_id) == NULL)
+        return -EINVAL;
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    bool is_news = r.word > sl_table_word(&o->store.table, r.id);
+    error = sl_own_bring(e, o, &r);
+    if (error == 0 && is_news)
+        sl_revocations_tell(e, sl_fact_member_id(&fact, &e->cluster), record, bytes);
+    return error;
+}
+
+int sl_facts_prove(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
+{
+    const struct sl_authority_proof *proof = arguments;
+    int error = check_phase(e);
+    if (error)
+        return error;
+    if (bytes != sizeof(*proof))
+        return -EINVAL;
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    if (proof->is_complete)
+        sl_freshness_prove(e, proof->revision);
+    return 0;
+}

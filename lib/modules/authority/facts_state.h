@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The state of facts/, and the includes of all its files. */
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/gossip/items/owned_state.h"
+#include "lib/modules/authority/fact.h"
+#include "lib/modules/authority/facts.h"
+#include "lib/modules/authority/freshness.h"
+#include "lib/modules/authority/hard_facts.h"
+#include "lib/modules/authority/relays.h"
+#include "lib/modules/authority/revocations.h"
+
+/* Other threads load fields relaxed, if sl_facts_status() reads them. */
+struct sl_facts {
+    struct sl_timer timer; /* once a second */
+    struct sl_revocations revocations;
+    struct sl_relays relays;
+    struct sl_freshness_state freshness;
+    uint64_t digest; /* hash of all facts */
+};
+
+/* The greatest revision held. */
+static inline uint64_t sl_facts_revision(const struct sl_engine *e)
+{
+    return __atomic_load_n(&sl_view_summary(e->view)->authority_revision, __ATOMIC_RELAXED);
+}

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/modules/authority/freshness.h"
+
+#include "lib/gossip/kv/services.h"
+#include "lib/modules/authority/facts_state.h"
+#include "lib/modules/authority/proofs.h"
+
+/* Thousands of members may lose the store at the same time: this many per second announce it. */
+#define TOLD_PER_SECOND 200
+
+uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns)
+{
+    uint64_t at_ns = __atomic_load_n(&e->proof.at_ns, __ATOMIC_RELAXED);
+    if (at_ns == 0)
+        return UINT64_MAX;
+    return now_ns > at_ns ? now_ns - at_ns : 0;
+}
+
+enum sl_freshness sl_freshness_of(const struct sl_engine *e, uint64_t age_ns)
+{
+    if (age_ns <= e->config.fresh_ns)
+        return SL_FRESH;
+    return age_ns <= e->config.stale_ns ? SL_DEGRADED : SL_STALE;
+}
+
+/* A node's start counts as a proof, unless the node needs a real proof to serve. */
+static uint64_t missed_ns(const struct sl_engine *e, uint64_t now_ns)
+{
+    uint64_t age_ns = sl_freshness_age_ns(e, now_ns);
+    return age_ns < now_ns - e->started_ns ? age_ns : now_ns - e->started_ns;
+}
+
+bool sl_freshness_is_closed(const struct sl_engine *e, uint64_t now_ns)
+{
+    if (e->config.on_stale == SL_STALE_STOP)
+        return sl_freshness_age_ns(e, now_ns) > e->config.stale_ns;
+    return e->config.on_stale == SL_STALE_GRACE && missed_ns(e, now_ns) > e->config.grace_ns;
+}
+
+/* ---- proofs ---- */
+
+static bool must_tell(const struct sl_engine *e)
+{
+    bool is_elected = e->facts->relays.is_elected;
+    return e->now_ns - e->proof.told_ns > (is_elected ? SL_PROOF_SILENCE_NS : SL_PROOF_MISSED_NS);
+}
+
+void sl_freshness_prove(struct sl_engine *e, uint64_t revision)
+{
+    __atomic_store_n(&e->proof.revision, revision, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->proof.at_ns, e->now_ns, __ATOMIC_RELAXED);
+    if (must_tell(e))
+        sl_proofs_write(e, revision);
+}
+
+/* ---- what follows from their age ---- */
+
+static void report(struct sl_engine *e, bool is_stale)
+{
+    const struct sl_event event = {
+        .type = is_stale ? SL_EVENT_AUTHORITY_STALE : SL_EVENT_AUTHORITY_FRESH,
+        .id = e->self_id,
+        .word = e->self_word,
+    };
+    e->host.event(e->host.context, &event);
+}
+
+/* A service that an operator announced stays. false: there is no room for the announcement now. */
+static bool announce_service(struct sl_engine *e, bool is_closed)
+{
+    const struct sl_service_command command = {.service = is_closed ? SL_SERVICE_DRAINING
+                                                                    : SL_SERVICE_SERVING};
+    bool is_due = is_closed ? sl_service_of(e, e->self_id) == SL_SERVICE_SERVING : e->is_drained;
+    if (!is_due)
+        return true;
+    if (sl_service_write(e, e->now_ns, &command) != 0)
+        return false;
+    e->is_drained = is_closed;
+    return true;
+}
+
+/* An announcement that finds no room is repeated later. */
+static void tell(struct sl_engine *e, struct sl_freshness_state *f)
+{
+    if (f->told_stale != f->is_stale && sl_freshness_write(e, f->is_stale ? "stale" : "fresh"))
+        f->told_stale = f->is_stale;
+    if (f->told_closed != f->is_closed && announce_service(e, f->is_closed))
+        f->told_closed = f->is_closed;
+}
+
+static void plan_telling(struct sl_engine *e, struct sl_freshness_state *f)
+{
+    bool is_known = f->told_stale == f->is_stale && f->told_closed == f->is_closed;
+    if (is_known || e->phase != SL_PHASE_MEMBER) {
+        f->announce_ns = 0;
+    } else if (f->announce_ns == 0) {
+        uint64_t span_ns = e->peers.count * 1000000000ull / TOLD_PER_SECOND;
+        f->announce_ns = e->now_ns + 1 + sl_random_next(&e->random) % (span_ns + 1);
+    } else if (e->now_ns >= f->announce_ns) {
+        f->announce_ns = 0;
+        tell(e, f);
+    }
+}
+
+void sl_freshness_look(struct sl_engine *e)
+{
+    struct sl_freshness_state *f = &e->facts->freshness;
+    enum sl_freshness level = sl_freshness_of(e, sl_freshness_age_ns(e, e->now_ns));
+    bool is_stale = missed_ns(e, e->now_ns) > e->config.stale_ns;
+    __atomic_store_n(&e->stats.facts_freshness, (uint64_t)level, __ATOMIC_RELAXED);
+    sl_count(&e->stats.facts_stale_s, is_stale);
+    if (is_stale != f->is_stale)
+        report(e, is_stale);
+    f->is_stale = is_stale;
+    f->is_closed = e->is_revoked || sl_freshness_is_closed(e, e->now_ns);
+    plan_telling(e, f);
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Two keys about the authority's store (lib/modules/authority/hard_facts.h). A proof says that a
+ * member has just reached the store; its value is the store's greatest revision. The other key says
+ * how fresh the member's facts are. A proof expires, and its remaining time gives its age, whatever
+ * members' clocks show. The engine's thread.
+ */
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/gossip/items/owned.h"
+
+__BEGIN_DECLS
+
+/* Users cannot set these keys themselves. */
+#define SL_PROOF_KEY     "starling/proof"
+#define SL_FRESHNESS_KEY "starling/freshness"
+
+#define SL_PROOF_TTL_NS (60ull * 1000000000)
+
+bool sl_proofs_is_key(const char *key, uint32_t key_bytes);
+bool sl_freshness_is_key(const char *key, uint32_t key_bytes);
+/* The value of a proof's key has changed. */
+void sl_proofs_note(struct sl_engine *e, const struct sl_owned_change *change);
+
+/* Announces that this node has just reached the store. */
+void sl_proofs_write(struct sl_engine *e, uint64_t revision);
+/* Announces how fresh this node's facts are: the name of a level. false: there is no room now. */
+bool sl_freshness_write(struct sl_engine *e, const char *level);
+
+__END_DECLS

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/modules/authority/revocations.h"
+
+#include "lib/modules/authority/facts_state.h"
+
+#define DENIED_MIN 4u
+
+/* Most changes in one check, because each change may read all revocations. */
+#define CHANGES_MAX 8
+
+/* Slots of facts. */
+static uint32_t slots(const struct sl_engine *e)
+{
+    return e->config.max_facts + sl_revocations_reserve(e->config.max_facts);
+}
+
+bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena)
+{
+    struct sl_revocations r = {.next_change_s = UINT64_MAX};
+    uint32_t max_denied = DENIED_MIN;
+    while (max_denied < slots(e))
+        max_denied *= 2;
+    r.all = sl_arena_take(arena, slots(e), sizeof(*r.all));
+    bool whole = sl_denied_create(&r.denied, arena, max_denied);
+    if (e->facts == NULL || r.all == NULL || !whole)
+        return false;
+    e->facts->revocations = r;
+    return true;
+}
+
+/* ---- enforcement ---- */
+
+static void report(struct sl_engine *e, uint64_t id, uint32_t fact_slot, bool is_revoked)
+{
+    static const char prefix[] = "member/";
+    const struct sl_owned *o = sl_owned_of(e, SL_STORE_FACTS);
+    uint64_t fact_id = sl_store_slot_id(&o->store, fact_slot), word;
+    const struct sl_owned_cold *fact = sl_owned_read(o, fact_id, &word);
+    char name[SL_KEY_BYTES_MAX + 1] = "";
+    uint32_t slot = sl_view_find(e->view, id, &word);
+    if (memcmp(fact->text, prefix, sizeof(prefix) - 1) == 0)
+        memcpy(name, fact->text + sizeof(prefix) - 1, fact->key_bytes - (sizeof(prefix) - 1));
+    const struct sl_event event = {
+        .type = is_revoked ? SL_EVENT_REVOKED : SL_EVENT_ALLOWED,
+        .id = id,
+        .word = word,
+        .previous_word = word,
+        .cold = slot == SL_SLOT_NONE || id == e->self_id ? NULL : sl_view_cold(e->view, slot),
+        .text = name,
+    };
+    e->host.event(e->host.context, &event);
+}
+
+static void enforce(struct sl_engine *e, uint64_t id, bool is_revoked)
+{
+    uint64_t word;
+    uint32_t slot = sl_view_find(e->view, id, &word);
+    bool has_room = sl_denied_set(&e->facts->revocations.denied, id, is_revoked);
+    SL_ASSERT(has_room); /* there is a place for each fact */
+    __atomic_store_n(&e->fast.denied, &e->facts->revocations.denied, __ATOMIC_RELEASE);
+    uint64_t revoked = e->facts->revocations.denied.count;
+    __atomic_store_n(&e->stats.facts_revoked, revoked, __ATOMIC_RELAXED);
+    sl_engine_note_change(e);
+    if (id == e->self_id)
+        e->is_revoked = is_revoked;
+    else if (slot != SL_SLOT_NONE && is_revoked)
+        sl_engine_member_gone(e, slot);
+    else if (slot != SL_SLOT_NONE && sl_word_is_live(word))
+        sl_engine_member_lives(e, slot);
+}
+
+/* Two facts may be about one member: by its name, and by its id. */
+static bool is_revoked_by_any(const struct sl_engine *e, uint64_t member_id)
+{
+    const struct sl_revocation *all = e->facts->revocations.all;
+    for (uint32_t i = 0; i < slots(e); i++) {
+        if (all[i].member_id == member_id && all[i].is_in_force)
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether something changed. */
+static bool look_at(struct sl_engine *e, uint32_t slot, uint64_t wall_s)
+{
+    struct sl_revocation *r = &e->facts->revocations.all[slot];
+    bool is_in_force =
+        r->is_revocation && wall_s >= r->from_s && (r->until_s == 0 || wall_s < r->until_s);
+    if (r->is_in_force == is_in_force)
+        return false;
+    bool was_revoked = sl_denied_has(&e->facts->revocations.denied, r->member_id);
+    r->is_in_force = is_in_force;
+    bool is_revoked = is_in_force || is_revoked_by_any(e, r->member_id);
+    if (is_revoked == was_revoked)
+        return false;
+    enforce(e, r->member_id, is_revoked);
+    report(e, r->member_id, slot, is_revoked);
+    return true;
+}
+
+/* ---- times ---- */
+
+/* After the clock went back, what has ended may be in force again. */
+static bool has_gone_back(struct sl_revocations *revocations, uint64_t wall_s)
+{
+    bool is_back = wall_s < revocations->latest_s;
+    revocations->latest_s = wall_s;
+    return is_back;
+}
+
+static void note_times(struct sl_revocations *revocations, const struct sl_revocation *r,
+                       uint64_t wall_s)
+{
+    uint64_t next_s = r->from_s > wall_s ? r->from_s : r->until_s;
+    if (r->is_revocation && next_s > wall_s && next_s < revocations->next_change_s)
+        revocations->next_change_s = next_s;
+}
+
+void sl_revocations_note(struct sl_engine *e, uint32_t slot, const struct sl_fact *fact)
+{
+    struct sl_revocation *r = &e->facts->revocations.all[slot];
+    uint64_t wall_s = sl_engine_wall_us(e) / 1000000;
+    uint64_t member_id = sl_fact_member_id(fact, &e->cluster);
+    if (member_id == 0)
+        return;
+    if (has_gone_back(&e->facts->revocations, wall_s))
+        e->facts->revocations.next_change_s = 0;
+    r->member_id = member_id;
+    r->from_s = fact->from_s;
+    r->until_s = fact->until_s;
+    r->is_revocation = fact->operation == SL_FACT_REVOKE;
+    note_times(&e->facts->revocations, r, wall_s);
+    (void)look_at(e, slot, wall_s);
+}
+
+bool sl_revocations_look(struct sl_engine *e)
+{
+    struct sl_revocations *revocations = &e->facts->revocations;
+    uint64_t wall_s = sl_engine_wall_us(e) / 1000000;
+    uint32_t changes = 0;
+    if (has_gone_back(revocations, wall_s)) {
+        revocations->next_slot = 0;
+        revocations->next_change_s = 0;
+    }
+    if (revocations->next_slot == 0) {
+        if (wall_s < revocations->next_change_s)
+            return false;
+        revocations->next_change_s = UINT64_MAX;
+    }
+    while (revocations->next_slot < slots(e) && changes < CHANGES_MAX) {
+        uint32_t slot = revocations->next_slot++;
+        note_times(revocations, &revocations->all[slot], wall_s);
+        changes += look_at(e, slot, wall_s);
+    }
+    if (revocations->next_slot < slots(e))
+        return true;
+    revocations->next_slot = 0;
+    return false;
+}
+
+/* ---- notifying the member ---- */
+
+void sl_revocations_tell(struct sl_engine *e, uint64_t member_id, const void *record,
+                         uint32_t bytes)
+{
+    struct sl_buffer buffer;
+    uint32_t length, slot = sl_view_find(e->view, member_id, NULL);
+    struct sl_endpoint to = {0};
+    if (slot != SL_SLOT_NONE && slot != e->self_slot)
+        to = sl_engine_endpoint(e, slot);
+    if (!sl_endpoint_is_set(&to) || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+        return;
+    memcpy(buffer.bytes + length, record, bytes);
+    sl_engine_send(e, &buffer, length + bytes, SL_CLASS_HARD, &to, 1);
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/modules/bfd/packet.h"
+
+#include "lib/base/bytes.h"
+
+#define DIAGNOSTIC_MASK 0x1f
+#define AUTH_HEAD_BYTES 2 /* type and length */
+
+/* Flags of the second byte; the state is above them. */
+enum {
+    FLAG_MULTIPOINT = 0x01,
+    FLAG_DEMAND = 0x02,
+    FLAG_AUTH = 0x04,
+    FLAG_INDEPENDENT = 0x08,
+    FLAG_FINAL = 0x10,
+    FLAG_POLL = 0x20,
+};
+
+const char *sl_bfd_diagnostic_name(uint8_t number)
+{
+    static const char *const names[] = {"none",
+                                        "control-expiry",
+                                        "echo-failed",
+                                        "neighbor-down",
+                                        "forwarding-reset",
+                                        "path-down",
+                                        "concatenated-path-down",
+                                        "admin-down",
+                                        "reverse-concatenated-path-down"};
+    return number < sizeof(names) / sizeof(names[0]) ? names[number] : "?";
+}
+
+/* Lengths must match exactly, although 6.8.6 only bounds them. */
+static bool lengths_match(const uint8_t *bytes, uint32_t length_bytes)
+{
+    uint32_t own_bytes = bytes[3];
+    if (own_bytes > length_bytes || own_bytes < SL_BFD_PACKET_BYTES)
+        return false;
+    if ((bytes[1] & FLAG_AUTH) == 0)
+        return own_bytes == SL_BFD_PACKET_BYTES;
+    return own_bytes >= SL_BFD_PACKET_BYTES + AUTH_HEAD_BYTES &&
+           own_bytes - SL_BFD_PACKET_BYTES == bytes[SL_BFD_PACKET_BYTES + 1];
+}
+
+/* Checks the fields as in 6.8.6. P and F exclude each other (6.5). */
+static bool fields_are_allowed(const struct sl_bfd_packet *p, uint8_t flags)
+{
+    return p->detect_multiplier != 0 && p->my_discriminator != 0 &&
+           (flags & FLAG_MULTIPOINT) == 0 && !(p->poll && p->final) &&
+           (p->your_discriminator != 0 || p->state <= SL_BFD_DOWN);
+}
+
+enum sl_bfd_drop sl_bfd_packet_read(const uint8_t *bytes, uint32_t length_bytes,
+                                    struct sl_bfd_packet *out)
+{
+    if (length_bytes < SL_BFD_PACKET_BYTES)
+        return SL_BFD_DROP_LENGTH;
+    if (bytes[0] >> 5 != SL_BFD_VERSION)
+        return SL_BFD_DROP_VERSION;
+    if (!lengths_match(bytes, length_bytes))
+        return SL_BFD_DROP_LENGTH;
+    uint8_t flags = bytes[1];
+    *out = (struct sl_bfd_packet){
+        .my_discriminator = sl_be32_load(bytes + 4),
+        .your_discriminator = sl_be32_load(bytes + 8),
+        .desired_min_tx_us = sl_be32_load(bytes + 12),
+        .required_min_rx_us = sl_be32_load(bytes + 16),
+        .required_min_echo_rx_us = sl_be32_load(bytes + 20),
+        .state = flags >> 6,
+        .diagnostic = bytes[0] & DIAGNOSTIC_MASK,
+        .detect_multiplier = bytes[2],
+        .auth_bytes = (uint8_t)(bytes[3] - SL_BFD_PACKET_BYTES),
+        .poll = (flags & FLAG_POLL) != 0,
+        .final = (flags & FLAG_FINAL) != 0,
+        .demand = (flags & FLAG_DEMAND) != 0,
+        .control_plane_independent = (flags & FLAG_INDEPENDENT) != 0,
+    };
+    return fields_are_allowed(out, flags) ? SL_BFD_TAKEN : SL_BFD_DROP_FIELD;
+}
+
+void sl_bfd_packet_write(uint8_t *out, const struct sl_bfd_packet *p)
+{
+    out[0] = (uint8_t)(SL_BFD_VERSION << 5 | p->diagnostic);
+    out[1] = (uint8_t)(p->state << 6 | (p->poll ? FLAG_POLL : 0) | (p->final ? FLAG_FINAL : 0) |
+                       (p->control_plane_independent ? FLAG_INDEPENDENT : 0) |
+                       (p->auth_bytes != 0 ? FLAG_AUTH : 0) | (p->demand ? FLAG_DEMAND : 0));
+    out[2] = p->detect_multiplier;
+    out[3] = (uint8_t)(SL_BFD_PACKET_BYTES + p->auth_bytes);
+    sl_be32_store(out + 4, p->my_discriminator);
+    sl_be32_store(out + 8, p->your_discriminator);
+    sl_be32_store(out + 12, p->desired_min_tx_us);
+    sl_be32_store(out + 16, p->required_min_rx_us);
+    sl_be32_store(out + 20, p->required_min_echo_rx_us);
+}

@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Echo packets (RFC 5880, 6.4, 6.8.5 and 6.8.9; RFC 5881, 4). */
+#include "lib/base/bytes.h"
+#include "lib/modules/bfd/sessions_private.h"
+
+/* This side's packets: the session's discriminator, a number, and a hash of both that nobody else
+ * can make. */
+#define NUMBER_AT  4
+#define TAG_AT     8
+#define ECHO_BYTES 16
+
+/* Echo packets come back through one router, or through a device that leaves the TTL unchanged. */
+#define TTL_BACK_MIN (SL_BFD_TTL_DIRECT - 1)
+
+/* This many of the other side's echo packets may come at once, after a delay on the path. */
+#define THEIRS_AT_ONCE 8
+
+/* ---- this side's echo packets ---- */
+
+/* Echo packets must go to this host and pass the neighbour, which forwards no link-local
+ * addresses. */
+static uint32_t allowed_us(const struct sl_bfd_sessions *t, const struct sl_bfd_session *s)
+{
+    const struct sl_bfd_path path = sl_bfd_path_out(s);
+    uint32_t own_us = s->config.echo_tx_us, other_us = s->status.remote.min_echo_rx_us;
+    if (t->host.send_echo == NULL || path.is_multihop || s->status.state != SL_BFD_UP ||
+        own_us == 0 || other_us == 0 || sl_ip_is_link_local(path.local))
+        return 0;
+    return own_us > other_us ? own_us : other_us;
+}
+
+/* Until an echo packet has come back, they are sent slowly, only to find out whether any does. */
+bool sl_bfd_plan_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
+{
+    uint32_t allowed = allowed_us(t, s), interval = allowed;
+    if (allowed == 0 || s->status.echo_us != 0)
+        s->status.echo_us = allowed;
+    else if (interval < SL_BFD_SLOW_US)
+        interval = SL_BFD_SLOW_US;
+    if (interval != s->echo.interval_us) {
+        s->echo.interval_us = interval;
+        s->echo.due_ns = now_ns; /* one extra packet is allowed at a change */
+        if (interval == 0)
+            sl_timer_cancel(&t->timers, &s->echo.timer);
+        else
+            sl_timer_set(&t->timers, &s->echo.timer, now_ns);
+    }
+    return s->status.echo_us != 0;
+}
+
+static uint64_t tag_of(const struct sl_bfd_sessions *t, const uint8_t *packet)
+{
+    return sl_hash(&t->filter.key, packet, TAG_AT);
+}
+
+static void send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
+{
+    const struct sl_bfd_path path = sl_bfd_path_out(s);
+    const struct sl_endpoint own = sl_endpoint_v6(path.local, SL_BFD_PORT_ECHO);
+    const struct sl_bfd_echo_head head = {
+        .from = own, .to = own, .ttl = SL_BFD_TTL_DIRECT, .interface = s->config.path.interface};
+    struct sl_buffer buffer;
+    if (!t->host.lend(t->host.context, &buffer)) {
+        s->echo.due_ns = now_ns + SL_BFD_RETRY_NS;
+        s->echo.heard_ns += SL_BFD_RETRY_NS; /* the neighbour is not to blame for this gap */
+        return;
+    }
+    s->echo.due_ns = now_ns + sl_bfd_jittered_ns(t, s->echo.interval_us);
+    sl_be32_store(buffer.bytes, s->status.discriminator);
+    sl_be32_store(buffer.bytes + NUMBER_AT, ++s->echo.sent);
+    sl_be64_store(buffer.bytes + TAG_AT, tag_of(t, buffer.bytes));
+    s->status.echo_sent.packets++;
+    s->status.echo_sent.bytes += ECHO_BYTES;
+    t->host.send_echo(t->host.context, &buffer, ECHO_BYTES, path.remote, &head);
+}
+
+/* The time at which too many echo packets are missing; UINT64_MAX: they do not decide the session's
+ * state. */
+static uint64_t silent_ns(const struct sl_bfd_sessions *t, const struct sl_bfd_session *s)
+{
+    const struct sl_bfd_echo *e = &s->echo;
+    uint64_t detection_ns = 1000ull * s->config.detect_multiplier * s->status.echo_us;
+    return detection_ns != 0 ? e->heard_ns + detection_ns + t->stood_still_ns - e->stood_still_ns
+                             : UINT64_MAX;
+}
+
+void sl_bfd_fire_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
+{
+    if (now_ns >= silent_ns(t, s)) {
+        sl_bfd_enter(t, s, SL_BFD_DOWN, SL_BFD_DIAGNOSTIC_ECHO_FAILED, now_ns);
+        sl_bfd_send(t, s, now_ns);
+        return;
+    }
+    if (now_ns >= s->echo.due_ns)
+        send(t, s, now_ns);
+    uint64_t end_ns = silent_ns(t, s);
+    sl_timer_set(&t->timers, &s->echo.timer, end_ns < s->echo.due_ns ? end_ns : s->echo.due_ns);
+}
+
+static struct sl_bfd_session *own_session(const struct sl_bfd_sessions *t, const uint8_t *bytes,
+                                          uint32_t length_bytes)
+{
+    if (length_bytes != ECHO_BYTES || sl_be64_load(bytes + TAG_AT) != tag_of(t, bytes))
+        return NULL;
+    uint32_t place = sl_slot_map_find(&t->by_discriminator, sl_be32_load(bytes));
+    return place != SL_ENTRY_NONE ? &t->all[place] : NULL;
+}
+
+static enum sl_bfd_drop take_own(struct sl_bfd_sessions *t, struct sl_bfd_session *s,
+                                 uint32_t number, uint64_t now_ns)
+{
+    struct sl_bfd_echo *e = &s->echo;
+    uint32_t ahead = number - e->heard; /* modulo 2^32 */
+    if (e->interval_us == 0 || ahead == 0 || ahead > e->sent - e->heard)
+        return SL_BFD_DROP_ECHO_OLD;
+    sl_bfd_note_time(t, now_ns);
+    e->heard = number;
+    e->heard_ns = now_ns;
+    e->stood_still_ns = t->stood_still_ns;
+    s->status.echo_received.packets++;
+    s->status.echo_received.bytes += ECHO_BYTES;
+    if (s->status.echo_us == 0) {
+        s->status.echo_us = allowed_us(t, s);
+        sl_bfd_set_intervals(t, s, now_ns);
+    }
+    return SL_BFD_TAKEN;
+}
+
+/* ---- the other side's echo packets ---- */
+
+/* The other side's packets may come a quarter faster than this side allows (6.8.9). */
+static bool has_share(struct sl_bfd_session *s, uint64_t now_ns)
+{
+    uint64_t each_ns = 750ull * s->config.min_echo_rx_us, *used_ns = &s->echo.theirs_ns;
+    if (*used_ns < now_ns)
+        *used_ns = now_ns;
+    if (*used_ns - now_ns >= THEIRS_AT_ONCE * each_ns)
+        return false;
+    *used_ns += each_ns;
+    return true;
+}
+
+/* Most echo packets are addressed to their sender, and go on to it. Those of FRR over IPv6 are
+ * addressed to this host, which is to answer. */
+static struct sl_bfd_session *find_sender(const struct sl_bfd_sessions *t,
+                                          struct sl_bfd_echo_head *head)
+{
+    struct sl_bfd_session *s = sl_bfd_find_neighbour(t, head->to.ip);
+    if (s != NULL)
+        return s;
+    s = sl_bfd_find_neighbour(t, head->from.ip);
+    if (s == NULL || !sl_bfd_is_local(&s->config.path, head->to.ip))
+        return NULL;
+    const struct sl_endpoint from = head->from;
+    head->from = head->to;
+    head->to = from;
+    return s;
+}
+
+static enum sl_bfd_drop give_back(struct sl_bfd_sessions *t, const uint8_t *bytes,
+                                  uint32_t length_bytes, struct sl_bfd_echo_head head,
+                                  uint64_t now_ns)
+{
+    struct sl_buffer buffer;
+    struct sl_bfd_session *s = find_sender(t, &head);
+    if (s == NULL)
+        return SL_BFD_DROP_NO_SESSION;
+    if (head.ttl != SL_BFD_TTL_DIRECT)
+        return SL_BFD_DROP_TTL;
+    if (s->status.state == SL_BFD_ADMIN_DOWN)
+        return SL_BFD_DROP_ADMIN_DOWN;
+    if (s->config.min_echo_rx_us == 0 || t->host.send_echo == NULL)
+        return SL_BFD_DROP_ECHO_OFF;
+    if (!has_share(s, now_ns))
+        return SL_BFD_DROP_ECHO_FAST;
+    if (!t->host.lend(t->host.context, &buffer))
+        return SL_BFD_TAKEN; /* the host has counted that */
+    head.ttl--;              /* FRR recognises returned packets by their TTL */
+    head.interface = s->config.path.interface;
+    memcpy(buffer.bytes, bytes, length_bytes);
+    t->host.send_echo(t->host.context, &buffer, length_bytes, s->config.path.remote, &head);
+    return SL_BFD_TAKEN;
+}
+
+enum sl_bfd_drop sl_bfd_receive_echo(struct sl_bfd_sessions *t, const uint8_t *bytes,
+                                     uint32_t length_bytes, const struct sl_bfd_echo_head *head,
+                                     uint64_t now_ns)
+{
+    if (length_bytes > SL_BFD_PACKET_BYTES_MAX)
+        return SL_BFD_DROP_LENGTH;
+    struct sl_bfd_session *s = own_session(t, bytes, length_bytes);
+    if (s == NULL)
+        return give_back(t, bytes, length_bytes, *head, now_ns);
+    return head->ttl >= TTL_BACK_MIN ? take_own(t, s, sl_be32_load(bytes + NUMBER_AT), now_ns)
+                                     : SL_BFD_DROP_TTL;
+}

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * PINGs to fast neighbours. Intervals are shortened by up to a quarter at random (RFC 5880, section
+ * 6.8.7). PINGs leave at MOMENTS fixed moments of an interval. With 256 neighbours, one step of the
+ * engine then sends about nine, which costs less than a step for each.
+ *
+ * A neighbour that misses an answer, or whose path has lost a frame, gets ten times as many PINGs
+ * for a while. So a random loss does not bring it down, and a loss of 1 % is confirmed soon. The
+ * extra PINGs of a second are at most EXTRA times the usual ones: a neighbour that often pauses
+ * gets them from all its probers, and the least byte cap (sl_near_cap_bytes) lets it answer no
+ * more.
+ */
+#include "lib/modules/fastprobe/near.h"
+
+#include "lib/modules/fastprobe/near_state.h"
+
+#define NUMBERS (SL_NEAR_MAX * SL_QUALITY_PINGS) /* on the wire: index, then the PING's place */
+#define HURRY   10
+#define MOMENTS 32
+#define EXTRA   3
+
+_Static_assert((NUMBERS & (NUMBERS - 1)) == 0, "the low bits of a number say which PING it is");
+
+/* At most about one neighbour in HURRY is hurried, so the hurried ones get no more PINGs than all
+ * neighbours usually do. A far neighbour is never hurried, because its answers would come after
+ * their PINGs were forgotten. When a plane fails, all neighbours need the other one at once. */
+static bool may_hurry(const struct sl_near *near, const struct sl_near_peer *p)
+{
+    const bool has_room =
+        p->is_hurried || p->has_switched || near->hurried <= near->map.count / HURRY;
+    bool is_far = p->round_trip.smoothed_ns > 3 * near->config->interval_ns;
+    return !is_far && p->extra > 0 && has_room;
+}
+
+/* Each usual PING allows EXTRA more later; the credit is limited to one second. */
+static void count_extra(const struct sl_near *near, struct sl_near_peer *p)
+{
+    if (p->is_hurried)
+        p->extra -= p->extra > 0;
+    else if (p->extra < EXTRA * 1000000000ull / near->config->interval_ns)
+        p->extra += EXTRA;
+}
+
+static void set_hurried(struct sl_near *near, struct sl_near_peer *p, bool is_hurried)
+{
+    near->hurried += (uint32_t)is_hurried - (uint32_t)p->is_hurried;
+    p->is_hurried = is_hurried;
+}
+
+void sl_near_create(struct sl_engine *e, struct sl_arena *arena)
+{
+    const struct sl_near_config *c = e->config.near;
+    if (c == NULL)
+        return;
+    struct sl_near *near = sl_arena_take(arena, 1, sizeof(*near));
+    struct sl_slot_map map;
+    sl_slot_map_create(&map, arena, SL_NEAR_MAX);
+    if (near == NULL) /* a dry run */
+        return;
+    e->near = near;
+    near->config = c;
+    near->map = map;
+    sl_near_choose(e);
+}
+
+void sl_near_start(struct sl_engine *e, struct sl_near_peer *p)
+{
+    uint64_t interval_ns = e->near->config->interval_ns;
+    p->next_ns = e->now_ns + sl_random_next(&e->random) % interval_ns;
+    sl_timer_set(&e->timers, &p->timer, p->next_ns);
+}
+
+void sl_near_stop(struct sl_engine *e, struct sl_near_peer *p)
+{
+    set_hurried(e->near, p, false);
+    sl_timer_cancel(&e->timers, &p->timer);
+}
+
+/* The PINGs take turns between the planes in which the neighbour answers, so both paths are
+ * watched. */
+static struct sl_endpoint next_address(struct sl_engine *e, struct sl_near_peer *p)
+{
+    const uint32_t other = p->endpoint.plane ^ 1u;
+    if (e->planes == NULL || !sl_view_is_proven_in(e->view, p->slot, other) ||
+        sl_paths_is_down(&e->planes->paths, p->slot, other))
+        return sl_engine_endpoint(e, p->slot);
+    if (!p->has_switched && sl_near_has_missed(e, p)) {
+        p->has_switched = true;
+        p->missed_plane = (uint8_t)p->endpoint.plane;
+    }
+    const struct sl_endpoint at = sl_engine_endpoint_in(e, p->slot, other);
+    return sl_endpoint_is_set(&at) ? at : sl_engine_endpoint(e, p->slot);
+}
+
+/* A neighbour that has moved knows the numbers of earlier PINGs, and could send their answers in
+ * the name of its new address. */
+static void choose_address(struct sl_engine *e, struct sl_near_peer *p)
+{
+    const struct sl_endpoint before = p->endpoint;
+    p->endpoint = next_address(e, p);
+    if (sl_view_is_proven(e->view, p->slot) || sl_endpoint_equal(&before, &p->endpoint))
+        return;
+    for (uint32_t i = 0; i < SL_QUALITY_PINGS; i++)
+        p->pings[i].number = 0;
+}
+
+/* false: this node could not send the PING. An address that has not answered gets only one a
+ * second, which is no excuse for its silence. */
+static bool send_ping(struct sl_engine *e, struct sl_near_peer *p)
+{
+    struct sl_buffer buffer;
+    uint32_t length, index = (uint32_t)(p - e->near->peers);
+    choose_address(e, p);
+    if (e->is_revoked || !sl_endpoint_is_set(&p->endpoint))
+        return false;
+    if (!sl_view_is_proven(e->view, p->slot) &&
+        (sl_silent_addresses_is_crowded(&e->silent, &p->endpoint, e->now_ns) ||
+         !sl_silent_addresses_ping(&e->silent, &p->endpoint, e->now_ns, false)))
+        return true;
+    struct sl_near_ping *ping = &p->pings[p->quality.sent % SL_QUALITY_PINGS];
+    uint32_t place = (uint32_t)(ping - p->pings);
+    uint32_t number = sl_answers_number(e, NUMBERS, index * SL_QUALITY_PINGS + place);
+    if (!sl_engine_begin(e, SL_FRAME_PING, number | sl_answers_way(e, p->slot), &buffer, &length))
+        return false;
+    const struct sl_probe_body body = {p->id, e->self_id, sl_view_slot_word(e->view, p->slot)};
+    sl_probe_body_write(buffer.bytes, &body);
+    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, &p->endpoint, p->id);
+    *ping = (struct sl_near_ping){e->now_ns, number, p->is_hurried, (uint8_t)p->endpoint.plane};
+    sl_quality_sent(&p->quality);
+    count_extra(e->near, p);
+    SL_STAT(e, near_pings);
+    return true;
+}
+
+/* When the PING after one at from_ns is due. */
+static uint64_t next_ns(struct sl_engine *e, struct sl_near_peer *p, uint64_t from_ns)
+{
+    uint64_t interval_ns = e->near->config->interval_ns, moment_ns = interval_ns / MOMENTS;
+    bool is_doubtful = sl_near_is_up(e->near, p) &&
+                       (sl_near_has_missed(e, p) || sl_quality_is_in_doubt(&p->quality, e->now_ns));
+    set_hurried(e->near, p, is_doubtful && may_hurry(e->near, p));
+    if (p->is_hurried) {
+        interval_ns /= HURRY;
+        moment_ns = 1;
+    }
+    uint64_t shorter_ns = sl_random_next(&e->random) % (interval_ns / 4 - moment_ns);
+    uint64_t at_ns = from_ns + interval_ns - shorter_ns;
+    return at_ns - at_ns % moment_ns;
+}
+
+void sl_near_fire(struct sl_engine *e, uint32_t index)
+{
+    struct sl_near_peer *p = &e->near->peers[index];
+    if (e->phase >= SL_PHASE_LEAVING)
+        return;
+    sl_near_look(e, p);
+    if (p->id == 0) /* its accusation caused a new check, and it is no longer a neighbour */
+        return;
+    if (e->now_ns >= p->next_ns) {
+        if (!send_ping(e, p))
+            sl_near_excuse(e, p, e->now_ns);
+        /* PINGs that a stall has prevented are not sent later. */
+        p->next_ns = next_ns(e, p, p->next_ns);
+        if (p->next_ns <= e->now_ns)
+            p->next_ns = next_ns(e, p, e->now_ns);
+    }
+    uint64_t down_ns = sl_near_down_ns(e, p);
+    sl_timer_set(&e->timers, &p->timer, down_ns < p->next_ns ? down_ns : p->next_ns);
+}
+
+/* The PING that the frame answers; NULL: this room did not send it. */
+static struct sl_near_ping *asked(struct sl_engine *e, const struct sl_input *input,
+                                  struct sl_near_peer **whose)
+{
+    uint32_t number = sl_answers_asked(e, input), entry = number % NUMBERS;
+    if (e->near == NULL || number == 0)
+        return NULL;
+    struct sl_near_peer *p = &e->near->peers[entry / SL_QUALITY_PINGS];
+    struct sl_near_ping *ping = &p->pings[entry % SL_QUALITY_PINGS];
+    *whose = p;
+    if (ping->number != number || input->body.probe.target_id != p->id ||
+        input->header.sender_id != p->id)
+        return NULL;
+    if (ping->plane == p->endpoint.plane)
+        return sl_ip_equal(&input->from, &p->endpoint) ? ping : NULL;
+    return input->from.plane == ping->plane && sl_engine_is_proven_at(e, p->slot, &input->from)
+               ? ping
+               : NULL;
+}
+
+/* The neighbour has answered in this plane. Its other path is tested if an answer was missing
+ * there, or if it is not proven yet. */
+static void note_plane(struct sl_engine *e, struct sl_near_peer *p, uint32_t plane)
+{
+    sl_planes_heard(e, p->slot, plane);
+    if (p->has_switched && p->missed_plane != plane &&
+        !sl_paths_is_down(&e->planes->paths, p->slot, p->missed_plane))
+        sl_path_tests_begin(e, p->slot, p->missed_plane, SL_TEST_DOUBT);
+    else
+        sl_path_tests_prove(e, p->slot, plane ^ 1);
+    p->has_switched = false;
+}
+
+void sl_near_answered(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_near_peer *p;
+    struct sl_near_ping *ping = asked(e, input, &p);
+    if (ping == NULL) {
+        sl_probe_answered(e, input);
+        return;
+    }
+    sl_budget_answered(e, input);
+    if (!sl_answers_count(e, p->slot, input))
+        return;
+    if (!sl_view_is_proven(e->view, p->slot))
+        sl_proof_note(e, p->id, &p->endpoint);
+    if (e->planes != NULL)
+        note_plane(e, p, ping->plane);
+    uint64_t took_ns = input->received_ns > ping->sent_ns ? input->received_ns - ping->sent_ns : 0;
+    uint64_t age = (p->quality.sent - 1 - (uint64_t)(ping - p->pings)) % SL_QUALITY_PINGS;
+    ping->number = 0;
+    sl_round_trip_note(&p->round_trip, took_ns);
+    if (sl_quality_answered(&p->quality, p->quality.sent - 1 - age, ping->is_hurried ? 0 : took_ns,
+                            e->now_ns))
+        SL_STAT(e, near_lost);
+    sl_near_heard(e, p, took_ns);
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Whether a fast neighbour is up, and whether its path is good. One thread. */
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/modules/fastprobe/fast_neighbours.h"
+
+__BEGIN_DECLS
+
+struct sl_engine;
+struct sl_near_peer;
+
+/* Checks the neighbour's silence, and stalls of this node, which excuse it. */
+void sl_near_look(struct sl_engine *e, struct sl_near_peer *p);
+/* A PING was answered after `took_ns`. */
+void sl_near_heard(struct sl_engine *e, struct sl_near_peer *p, uint64_t took_ns);
+/* The neighbour's silence counts from from_ns on, because this node could not send or receive
+ * before. */
+void sl_near_excuse(struct sl_engine *e, struct sl_near_peer *p, uint64_t from_ns);
+/* An answer is overdue. */
+bool sl_near_has_missed(const struct sl_engine *e, const struct sl_near_peer *p);
+/* When the neighbour will be down if it stays silent; UINT64_MAX: it is not up. */
+uint64_t sl_near_down_ns(const struct sl_engine *e, const struct sl_near_peer *p);
+/* The member is dead, has left or is forgotten. */
+void sl_near_gone(struct sl_engine *e, struct sl_near_peer *p);
+/* Sets the state that others see, and the counts of each. */
+void sl_near_set_state(struct sl_engine *e, struct sl_near_peer *p, enum sl_near_state state);
+
+__END_DECLS

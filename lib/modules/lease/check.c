@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Which configurations of groups and witnesses are allowed. */
+#include <errno.h>
+
+#include "lib/base/refuse.h"
+#include "lib/modules/lease/lease_private.h"
+
+#define WITNESSES_FOR_ONE 3
+#define HOST_OBSTACLES    ((2u << SL_OWNER_NO_GATE) - (1u << SL_OWNER_NO_CARRIER))
+
+/* A renewal is due every quarter of the promise, and counts for 0.8 of it. So an owner survives a
+ * pause of 0.55 promises. Hosts that promise short pauses get more room for the unexpected. */
+uint64_t sl_ownership_usual_promise_ns(uint64_t max_pause_ns)
+{
+    const uint64_t twice_ns = 2 * max_pause_ns / SL_LEASE_MS * SL_LEASE_MS;
+    return sl_lease_least(sl_lease_most(twice_ns, 300 * SL_LEASE_MS), SL_OWNER_PROMISE_NS_MAX);
+}
+
+static bool is_name(const char name[SL_NAME_BYTES_MAX + 1])
+{
+    const size_t bytes = strnlen(name, SL_NAME_BYTES_MAX + 1);
+    return bytes > 0 && bytes <= SL_NAME_BYTES_MAX && sl_name_is_valid(name, bytes);
+}
+
+/* A field of a later version must not be ignored. */
+static bool is_zero(const uint64_t reserved[8])
+{
+    static const uint64_t zeros[8];
+    return memcmp(reserved, zeros, sizeof(zeros)) == 0;
+}
+
+static int check_witnesses(const struct sl_owner_witnesses *w, char *why, size_t why_bytes)
+{
+    if (w->count == 0 || w->count > SL_OWNER_WITNESSES_MAX)
+        return sl_refuse(EINVAL, why, why_bytes, "%u witnesses are named, must be 1 to %d",
+                         w->count, SL_OWNER_WITNESSES_MAX);
+    if (w->version == 0 || w->version > UINT16_MAX)
+        return sl_refuse(EINVAL, why, why_bytes,
+                         "the version of the list of witnesses is %u, must be 1 to 65535",
+                         w->version);
+    for (uint32_t i = 0; i < w->count; i++) {
+        if (!is_name(w->names[i]))
+            return sl_refuse(EINVAL, why, why_bytes, "witness %u has no valid name", i + 1);
+        for (uint32_t k = 0; k < i; k++) {
+            if (strcmp(w->names[i], w->names[k]) == 0)
+                return sl_refuse(EINVAL, why, why_bytes, "witness '%s' is named twice",
+                                 w->names[i]);
+        }
+    }
+    return 0;
+}
+
+static int check_candidates(const struct sl_owner_group *g, char *why, size_t why_bytes)
+{
+    if (g->candidate_count == 0 || g->candidate_count > SL_OWNER_CANDIDATES_MAX)
+        return sl_refuse(EINVAL, why, why_bytes, "group '%s' has %u candidates, must have 1 to %d",
+                         g->name, g->candidate_count, SL_OWNER_CANDIDATES_MAX);
+    for (uint32_t i = 0; i < g->candidate_count; i++) {
+        if (!is_name(g->candidates[i].name))
+            return sl_refuse(EINVAL, why, why_bytes,
+                             "group '%s' has no valid name for candidate %u", g->name, i + 1);
+        for (uint32_t k = 0; k < i; k++) {
+            if (strcmp(g->candidates[i].name, g->candidates[k].name) == 0)
+                return sl_refuse(EINVAL, why, why_bytes, "group '%s' names candidate '%s' twice",
+                                 g->name, g->candidates[i].name);
+        }
+    }
+    return 0;
+}
+
+static bool share_address(const struct sl_owner_group *a, const struct sl_owner_group *b)
+{
+    return (sl_be32_load(a->address4) != 0 &&
+            memcmp(a->address4, b->address4, sizeof(a->address4)) == 0) ||
+           (sl_group_has_v6(a) && memcmp(a->address6, b->address6, sizeof(a->address6)) == 0);
+}
+
+static int check_group(const struct sl_ownership_config *c, uint32_t index, char *why,
+                       size_t why_bytes)
+{
+    const struct sl_owner_group *g = &c->groups[index];
+    if (!is_name(g->name))
+        return sl_refuse(EINVAL, why, why_bytes, "group %u has no valid name", index + 1);
+    for (uint32_t k = 0; k < index; k++) {
+        if (strcmp(g->name, c->groups[k].name) == 0)
+            return sl_refuse(EINVAL, why, why_bytes, "group '%s' is there twice", g->name);
+        if (share_address(g, &c->groups[k]))
+            return sl_refuse(EINVAL, why, why_bytes, "group '%s' has an address of group '%s'",
+                             g->name, c->groups[k].name);
+    }
+    if (g->prefer > SL_PREFER_ANY || (g->obstacles & ~HOST_OBSTACLES) != 0 || !is_zero(g->reserved))
+        return sl_refuse(EINVAL, why, why_bytes,
+                         "group '%s' has an unknown preference, obstacle or reserved field",
+                         g->name);
+    if (g->prefer == SL_PREFER_ONE && c->witnesses.count < WITNESSES_FOR_ONE)
+        return sl_refuse(EINVAL, why, why_bytes,
+                         "group '%s' prefers one owner, which needs 3 witnesses or more, so that "
+                         "one may fail: name a third member, or set prefer to any",
+                         g->name);
+    return check_candidates(g, why, why_bytes);
+}
+
+int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes, char *why,
+                       size_t why_bytes)
+{
+    const uint64_t ask_bytes =
+        SL_HEADER_BYTES + SL_ASK_BYTES + (uint64_t)SL_GROUP_ID_BYTES * c->group_count;
+    if (!is_zero(c->reserved))
+        return sl_refuse(EINVAL, why, why_bytes, "the reserved fields must be zero");
+    if (c->promise_ns != 0 &&
+        (c->promise_ns < SL_OWNER_PROMISE_NS_MIN || c->promise_ns > SL_OWNER_PROMISE_NS_MAX ||
+         c->promise_ns % SL_LEASE_MS != 0))
+        return sl_refuse(EINVAL, why, why_bytes, "promise must be 100 ms to 4 s, in whole ms");
+    if (c->group_count > SL_OWNER_GROUPS_MAX)
+        return sl_refuse(EINVAL, why, why_bytes, "there are %u groups, must be at most %d",
+                         c->group_count, SL_OWNER_GROUPS_MAX);
+    if (c->group_count > 0 && c->groups == NULL)
+        return sl_refuse(EINVAL, why, why_bytes, "the array of groups is NULL");
+    if (ask_bytes > frame_bytes)
+        return sl_refuse(EINVAL, why, why_bytes,
+                         "frame_bytes is %u, must be at least %u for %u groups", frame_bytes,
+                         (uint32_t)ask_bytes, c->group_count);
+    int error = check_witnesses(&c->witnesses, why, why_bytes);
+    for (uint32_t i = 0; error == 0 && i < c->group_count; i++)
+        error = check_group(c, i, why, why_bytes);
+    return error;
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/starling/owner.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/embed/embedded.h"
+#include "lib/modules/lease/ownership.h"
+
+const uint64_t *sl_owner_deadline(const struct sl_node *node, uint32_t group)
+{
+    static const uint64_t never = 0;
+    const struct sl_engine *engine = sl_node_engine(node);
+    return engine != NULL && group < sl_owner_list(node, NULL, 0)
+               ? sl_ownership_deadline(engine, group)
+               : &never;
+}
+
+unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, unsigned count)
+{
+    struct sl_owner_report all[SL_OWNER_GROUPS_MAX];
+    const struct sl_engine *engine = sl_node_engine(node);
+    const unsigned groups = engine != NULL ? sl_ownership_list(engine, all) : 0;
+    for (unsigned i = 0; out != NULL && i < count && i < groups; i++)
+        out[i] = all[i];
+    return groups;
+}
+
+int sl_owner_set_obstacle(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t why,
+                          bool is_present)
+{
+    const struct sl_owner_obstacle obstacle = {group, why, is_present};
+    return sl_node_run(node, now_ns, sl_ownership_set_obstacle, &obstacle, sizeof(obstacle));
+}
+
+int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to)
+{
+    struct sl_owner_move move = {.group = group};
+    if (to == NULL)
+        return -EINVAL;
+    if ((size_t)snprintf(move.to, sizeof(move.to), "%s", to) >= sizeof(move.to))
+        return -ENOENT;
+    return sl_node_run(node, now_ns, sl_ownership_move, &move, sizeof(move));
+}
+
+int sl_owner_set_witnesses(struct sl_node *node, uint64_t now_ns,
+                           const struct sl_owner_witnesses *witnesses)
+{
+    if (witnesses == NULL)
+        return -EINVAL;
+    return sl_node_run(node, now_ns, sl_ownership_set_witnesses, witnesses, sizeof(*witnesses));
+}
+
+int sl_owner_note_snapshot(struct sl_node *node, uint64_t now_ns)
+{
+    return sl_node_run(node, now_ns, sl_ownership_note_snapshot, NULL, 0);
+}

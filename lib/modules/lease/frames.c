@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/modules/lease/frames.h"
+
+#include "lib/modules/lease/lease_private.h"
+
+bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_endpoint *endpoint)
+{
+    const uint32_t slot = sl_view_find(e->view, id, NULL);
+    if (slot != SL_SLOT_NONE && sl_view_cold(e->view, slot) != NULL)
+        *endpoint = sl_engine_endpoint(e, slot);
+    return sl_endpoint_is_set(endpoint);
+}
+
+static void send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
+                 const struct sl_endpoint *to)
+{
+    struct sl_buffer buffer;
+    uint32_t length;
+    if (sl_engine_denies(e, id) || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+        return;
+    SL_ASSERT(length + bytes <= e->config.frame_bytes);
+    memcpy(buffer.bytes + length, record, bytes);
+    length += bytes;
+    sl_count(&e->counters.tx_frames[SL_CLASS_MEMBERSHIP], 1);
+    sl_count(&e->counters.tx_bytes[SL_CLASS_MEMBERSHIP], length);
+    sl_count(&e->stats.owners_tx_bytes, length);
+    e->host.send(e->host.context, &buffer, length, SL_CLASS_MEMBERSHIP, to, 1, id);
+}
+
+void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
+                   const struct sl_endpoint *to)
+{
+    const uint32_t slot = e->planes != NULL ? sl_view_find(e->view, id, NULL) : SL_SLOT_NONE;
+    send(e, record, bytes, id, to);
+    if (slot == SL_SLOT_NONE)
+        return;
+    const struct sl_endpoint other = sl_engine_endpoint_in(e, slot, to->plane ^ 1u);
+    if (sl_endpoint_is_set(&other))
+        send(e, record, bytes, id, &other);
+}
+
+/* An unproven address gets a GRANT like any other answer: a short one, within the byte cap. */
+static void answer_unproven(struct sl_engine *e, const struct sl_input *input,
+                            struct sl_grant *grant)
+{
+    struct sl_buffer buffer;
+    uint32_t length;
+    sl_witness_sum_up(grant);
+    if (sl_engine_answer_bytes(e, input, SL_CLASS_MEMBERSHIP) < SL_HEADER_BYTES + SL_ASK_BYTES ||
+        !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+        return;
+    length += sl_grant_write(buffer.bytes + length, grant);
+    sl_count(&e->stats.owners_tx_bytes, length);
+    sl_engine_answer(e, input, &buffer, length, SL_CLASS_MEMBERSHIP, input->header.sender_id);
+}
+
+static void answer(struct sl_engine *e, const struct sl_input *input, const struct sl_ask *ask)
+{
+    struct sl_grant grant;
+    uint8_t record[SL_GRANT_BYTES + SL_HOLDERS_MAX * SL_HOLDER_BYTES];
+    const uint64_t id = input->header.sender_id;
+    if (!sl_witness_answer(e, id, ask, &grant))
+        return;
+    if (sl_engine_is_from_proven(e, input))
+        send(e, record, sl_grant_write(record, &grant), id, &input->from);
+    else
+        answer_unproven(e, input, &grant);
+}
+
+/* Returns why the record is dropped, or SL_DROP_COUNT. A GRANT names its receiver by its life. */
+static enum sl_drop take_record(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint64_t id = input->header.sender_id;
+    union {
+        struct sl_ask ask;
+        struct sl_grant grant;
+        struct sl_handover handover;
+    } record;
+    if (sl_ask_read(input->records, input->records_bytes, &record.ask)) {
+        if (record.ask.witness_id != e->self_id)
+            return SL_DROP_TARGET_OTHER;
+        answer(e, input, &record.ask);
+    } else if (sl_grant_read(input->records, input->records_bytes, &record.grant)) {
+        sl_asking_take(e, id, &record.grant);
+    } else if (sl_handover_read(input->records, input->records_bytes, &record.handover)) {
+        if (record.handover.candidate_id != e->self_id)
+            return SL_DROP_TARGET_OTHER;
+        sl_handover_take(e, id, &record.handover);
+    } else {
+        return SL_DROP_RECORD_MALFORMED;
+    }
+    return SL_DROP_COUNT;
+}
+
+bool sl_lease_take(struct sl_engine *e, const struct sl_input *input)
+{
+    /* Any holder of the group key can seal a frame in another member's name. */
+    if (e->lease == NULL || input->header.sender_id == e->self_id ||
+        (input->is_by_group && e->evidence.is_signed)) {
+        sl_engine_drop(e, SL_DROP_LEASE_REFUSED);
+        return false;
+    }
+    sl_count(&e->stats.owners_rx_bytes, SL_HEADER_BYTES + input->records_bytes);
+    sl_lease_read_clock(e->lease);
+    const enum sl_drop refused = take_record(e, input);
+    if (refused != SL_DROP_COUNT) {
+        sl_engine_drop(e, refused);
+        return false;
+    }
+    /* Another node's ASK changes only reports, and a candidate has its next turn within a promise.
+     */
+    const bool is_ask = input->records[0] == SL_RECORD_ASK;
+    if (!is_ask || !e->lease->is_candidate)
+        sl_lease_turn(e);
+    return is_ask;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Frames of leases go to the engine at once. They do not count towards the byte cap, so no other
+ * traffic delays a renewal, and a witness of many candidates has as many bytes left as any member.
+ * Only their sender's share limits them. */
+#include "lib/fastpath/pass_private.h"
+
+enum sl_verdict sl_pass_take_lease(struct sl_pass *pass)
+{
+    const uint8_t *record = pass->io->bytes + pass->records_at;
+    const uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
+    if (sl_pass_sender(pass)->standing == SL_STANDING_STRANGER)
+        return sl_pass_drop(pass, SL_DROP_LEASE_REFUSED);
+    if (sl_share_take(&pass->lane->shares, sl_share_id(&pass->frame->header), pass->now_ns,
+                      pass->received_bytes, cap))
+        return sl_pass_drop(pass, SL_DROP_SENDER_OVER);
+    if (!sl_pass_keep(pass, record, sl_be16_load(record + 2)))
+        return sl_pass_drop(pass, SL_DROP_LEASE_REFUSED);
+    pass->urgent = true;
+    pass->is_load_low = true; /* the engine has no bytes to charge for it */
+    return SL_VERDICT_DONE;
+}

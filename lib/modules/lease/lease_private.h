@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The state of lease/, and the functions that its files share. All times are of the leases' clock.
+ */
+#include "lib/gossip/node/core.h"
+#include "lib/modules/lease/frames.h"
+#include "lib/modules/lease/lease.h"
+#include "lib/modules/lease/lease_record.h"
+#include "lib/modules/lease/ownership.h"
+
+__BEGIN_DECLS
+
+#define SL_LEASE_MS       1000000ull
+#define SL_LEASE_NEVER    UINT64_MAX
+#define SL_LEASE_ASKS     64 /* the latest ASKs, whose answers count */
+#define SL_LEASE_SENDS    3  /* copies of what hands a group over, and ASKs of one try */
+#define SL_LEASE_NOBODY   SL_OWNER_CANDIDATES_MAX
+#define SL_LEASE_ELIGIBLE SL_OWNER_MAJORITY /* in the place of an obstacle: there is none */
+/* No promise of an earlier life or list lasts longer. */
+#define SL_LEASE_WAIT_NS  SL_OWNER_PROMISE_NS_MAX
+
+/* ---- this node as a witness ---- */
+
+/* One life of a candidate. */
+struct sl_asker {
+    uint64_t id; /* 0: the entry is free */
+    uint64_t life;
+    uint64_t until_ns; /* end of all promises to it */
+    uint32_t number;   /* of its newest ASK */
+    uint32_t count;
+    uint16_t promises[SL_OWNER_GROUPS_MAX]; /* by place in its list of groups */
+};
+
+/* One group. The first entries are those of the configured groups, in their order. Entries whose
+ * ids overlap are never promised to different askers at once. */
+struct sl_promise {
+    struct sl_group_id group_id;
+    bool has_overlap; /* false: no other entry's id overlaps, so no search is needed */
+    uint16_t holder;  /* 1 + index of the asker; 0: none */
+    uint16_t users;   /* askers that list it, and the configuration; 0: the entry is free */
+};
+
+struct sl_promises {
+    uint64_t ready_ns; /* end of the silence after a start */
+    uint32_t count;    /* later entries of `all` have never been used */
+    struct sl_asker askers[SL_OWNER_ASKERS_MAX];
+    struct sl_promise all[SL_OWNER_PROMISES_MAX];
+};
+
+/* ---- this node as a candidate ---- */
+
+/* What this node knows of one witness. */
+struct sl_voter {
+    uint64_t id;
+    struct sl_endpoint endpoint; /* stays when the view forgets the member */
+    bool lacks_groups, refuses_list;
+    bool has_agreed;       /* it has had this node's list, or the list came by a checked step */
+    uint64_t heard_ns;     /* when its newest answer came, also one with flags */
+    struct sl_grant grant; /* its newest answer without flags */
+    uint64_t asked_ns;     /* when the ASK of `grant` was sent; 0: there is no answer */
+    uint64_t answered_ns;  /* when `grant` came */
+    uint64_t round_trip_ns;
+    uint64_t has_list_ns; /* since when it is known to have this node's list; 0: it is not */
+    uint16_t version;
+    uint8_t holders[SL_OWNER_GROUPS_MAX];   /* by group: 1 + index in `grant`; 0: it is free */
+    uint64_t valid_ns[SL_OWNER_GROUPS_MAX]; /* how long its promise of each group counts */
+};
+
+struct sl_group {
+    const struct sl_owner_group *config;
+    struct sl_group_id id;
+    uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
+    uint32_t self;                                /* this node's index there, or SL_LEASE_NOBODY */
+    uint32_t obstacles;                           /* the host's */
+
+    bool is_wanted;        /* ASKs ask for it */
+    uint32_t first_number; /* answers to earlier ASKs do not count */
+    uint64_t until_ns;     /* the host's deadline; 0: not served. Any thread loads it */
+    uint64_t try_ns;       /* while it is not wanted: when to ask for it; 0: not planned */
+    uint64_t try_end_ns;   /* while it is wanted and not served: when to give the votes back */
+    uint64_t rest_ns;      /* no try is planned for an earlier time */
+    uint64_t take_back_ns; /* when to request it from a worse owner */
+    uint64_t last_owner_id;
+
+    /* The HANDOVER that is being sent. */
+    uint8_t note_step, note_sends;
+    uint8_t note_to; /* a bit for each candidate */
+
+    struct sl_owner_report report;
+};
+
+struct sl_lease {
+    const struct sl_ownership_config *config;
+    struct sl_timer timer;
+    uint64_t now_ns, started_ns, promise_ns, life;
+
+    uint16_t version; /* of the list of witnesses */
+    uint64_t witnesses_hash;
+    uint64_t list_ns; /* since when this node has the list */
+    uint32_t voter_count;
+    struct sl_voter voters[SL_OWNER_WITNESSES_MAX];
+    uint32_t report_count; /* any thread loads it */
+    struct sl_owner_witness_report reports[SL_OWNER_WITNESSES_MAX];
+
+    struct sl_group groups[SL_OWNER_GROUPS_MAX];
+    bool is_candidate, is_witness;
+
+    uint32_t number;                 /* of the latest ASK */
+    uint64_t sent_ns[SL_LEASE_ASKS]; /* by number; 0: not sent */
+    uint64_t renew_ns;               /* when an owner sends the next ASK */
+    uint64_t step_ns;                /* longer than a round trip to any witness that answers */
+    uint64_t short_ns; /* since when too few witnesses answer; 0: a majority answers */
+    uint32_t retries;  /* waits in a row after which the ASK was not enough */
+    uint32_t repeats;  /* ASKs still to be sent because a group was given up */
+    bool must_ask;
+    uint64_t notes_ns; /* when to send HANDOVERs; 0: there are none */
+
+    struct sl_promises promises;
+};
+
+/* What the witnesses that answer say of one group. */
+struct sl_votes {
+    uint32_t answers;
+    uint32_t free;     /* witnesses at which the group is free, or this node's */
+    uint64_t free_ns;  /* when a majority will be free; SL_LEASE_NEVER: too few answers */
+    uint64_t rival_id; /* the other member with the most votes; 0: there is none */
+    uint32_t rival_votes;
+    uint64_t rival_ns; /* when the last of these votes ends */
+};
+
+static inline uint64_t sl_lease_least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static inline uint64_t sl_lease_most(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static inline uint32_t sl_lease_majority(const struct sl_lease *l)
+{
+    return l->voter_count / 2 + 1;
+}
+
+/* How long a promise counts, from the sending of its ASK. One clock may run at 0.9 and the other at
+ * 1.1 of true time, and 0.8 is less than 0.9 / 1.1. */
+static inline uint64_t sl_lease_length_ns(const struct sl_lease *l)
+{
+    return l->promise_ns / 5 * 4;
+}
+
+static inline uint64_t sl_lease_asked_ns(const struct sl_lease *l)
+{
+    return l->sent_ns[l->number % SL_LEASE_ASKS];
+}
+
+/* Numbers of ASKs wrap around. */
+static inline bool sl_lease_is_newer(uint32_t number, uint32_t than)
+{
+    return (int32_t)(number - than) > 0;
+}
+
+/* Have too few witnesses answered for this time? */
+static inline bool sl_lease_has_been_short(const struct sl_lease *l, uint64_t for_ns)
+{
+    return l->short_ns != 0 && l->now_ns - l->short_ns >= for_ns;
+}
+
+/* Answers are missing for longer than a loss of frames explains. */
+static inline bool sl_lease_is_cut_off(const struct sl_lease *l)
+{
+    return sl_lease_has_been_short(l, l->promise_ns / 2);
+}
+
+static inline uint32_t sl_lease_index(const struct sl_lease *l, const struct sl_group *g)
+{
+    return (uint32_t)(g - l->groups);
+}
+
+/* lease.c */
+void sl_lease_read_clock(struct sl_lease *l);
+/* Begins a command. false: this node has no `ownership`. */
+bool sl_lease_enter(struct sl_engine *e, uint64_t now_ns);
+
+/* witness.c */
+void sl_witness_start(struct sl_lease *l);
+/* The GRANT may name up to SL_HOLDERS_MAX holders. false: the ASK gets no answer. */
+bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
+                       struct sl_grant *grant);
+/* Shortens a GRANT to one holder: several become the holder 0, until the first promise ends. */
+void sl_witness_sum_up(struct sl_grant *grant);
+/* The asker to which a group, or one that overlaps with it, is promised now; NULL: none but
+ * `except`. */
+const struct sl_asker *sl_witness_holder(const struct sl_lease *l, uint32_t group,
+                                         const struct sl_asker *except);
+
+/* voters.c */
+void sl_voters_set(struct sl_engine *e, const struct sl_owner_witnesses *list);
+/* NULL: the member is no witness. */
+struct sl_voter *sl_voters_find(struct sl_lease *l, uint64_t id);
+/* Updates step_ns and short_ns. */
+void sl_voters_review(struct sl_engine *e);
+struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group);
+/* Does a witness give reason to fear that another majority, of another list, promises the group? */
+bool sl_voters_object(const struct sl_lease *l, uint32_t group);
+/* When the promises of a majority end. *votes: the promises that count now. */
+uint64_t sl_voters_promised_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes);
+
+/* asking.c */
+void sl_asking_send(struct sl_engine *e);
+/* Have many ASKs in a row had no answers of a majority? */
+bool sl_asking_is_unanswered(const struct sl_lease *l);
+void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *grant);
+/* When the next ASK is due, apart from the needs of single groups. */
+uint64_t sl_asking_due_ns(const struct sl_lease *l);
+
+/* group.c */
+void sl_group_start(struct sl_engine *e, struct sl_group *g, const struct sl_owner_group *config);
+/* Index of the member among the candidates, or SL_LEASE_NOBODY. */
+uint32_t sl_group_candidate(const struct sl_group *g, uint64_t id);
+bool sl_group_is_better(const struct sl_group *g, uint32_t candidate, uint32_t than);
+/* Plans a try for this node's turn: each better candidate that is up asks one step earlier. */
+void sl_group_plan_try(struct sl_engine *e, struct sl_group *g);
+/* Why this node is not eligible; SL_LEASE_ELIGIBLE: it is. */
+enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_group *g);
+void sl_group_want(struct sl_lease *l, struct sl_group *g);
+/* Opens the host's gate until until_ns, unless it is open for longer. */
+void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
+                    enum sl_owner_why why);
+/* Closes the host's gate. */
+void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why);
+/* Closes the gate, and then gives the witnesses' promises back. */
+void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why);
+
+/* candidate.c */
+struct sl_lease_due {
+    uint64_t ask_ns, turn_ns;
+};
+/* Decides about one group, and lowers the times in `due` to the group's needs. */
+void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due);
+
+/* handover.c */
+/* Sends a HANDOVER at the end of this turn, and repeats it. to: a candidate's index, or
+ * SL_LEASE_NOBODY: all others. */
+void sl_handover_note(struct sl_lease *l, struct sl_group *g, enum sl_handover_step step,
+                      uint32_t to);
+void sl_handover_send(struct sl_engine *e);
+void sl_handover_take(struct sl_engine *e, uint64_t id, const struct sl_handover *handover);
+
+/* report.c */
+void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id, uint32_t votes,
+                     uint64_t until_ns);
+void sl_report_why(struct sl_group *g, enum sl_owner_why why);
+void sl_report_event(struct sl_engine *e, const struct sl_group *g, enum sl_event_type type,
+                     uint64_t id, enum sl_owner_why why);
+void sl_report_voters(struct sl_lease *l);
+
+__END_DECLS

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/modules/lease/lease_record.h"
+
+#define NS_PER_MS 1000000u
+
+_Static_assert(SL_OWNER_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
+_Static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");
+
+_Static_assert(SL_ASK_BYTES >= SL_GRANT_BYTES + SL_HOLDER_BYTES, "an unproven asker gets a GRANT");
+
+static uint32_t write_head(uint8_t *out, uint8_t type, uint8_t flags, uint32_t bytes)
+{
+    out[0] = type;
+    out[1] = flags;
+    sl_be16_store(out + 2, (uint16_t)bytes);
+    return bytes;
+}
+
+static bool read_ids(const uint8_t *at, uint32_t bytes, struct sl_group_ids *out)
+{
+    out->count = bytes / SL_GROUP_ID_BYTES;
+    if (bytes % SL_GROUP_ID_BYTES != 0 || out->count > SL_OWNER_GROUPS_MAX)
+        return false;
+    for (uint32_t i = 0; i < out->count; i++, at += SL_GROUP_ID_BYTES) {
+        out->all[i] =
+            (struct sl_group_id){sl_be32_load(at), sl_be32_load(at + 4), sl_be32_load(at + 8)};
+        if (out->all[i].name == 0)
+            return false;
+    }
+    return true;
+}
+
+static uint32_t write_ids(uint8_t *out, const struct sl_group_ids *ids)
+{
+    for (uint32_t i = 0; i < ids->count; i++, out += SL_GROUP_ID_BYTES) {
+        sl_be32_store(out, ids->all[i].name);
+        sl_be32_store(out + 4, ids->all[i].v4);
+        sl_be32_store(out + 8, ids->all[i].v6);
+    }
+    return SL_GROUP_ID_BYTES * ids->count;
+}
+
+bool sl_ask_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
+{
+    if (bytes < SL_ASK_BYTES || at[0] != SL_RECORD_ASK)
+        return false;
+    out->witness_id = sl_be64_load(at + 4);
+    out->life = sl_be64_load(at + 12);
+    out->number = sl_be32_load(at + 20);
+    out->version = sl_be16_load(at + 24);
+    out->promise_ms = sl_be16_load(at + 26);
+    out->witnesses_hash = sl_be64_load(at + 28);
+    memcpy(&out->wanted, at + 36, sizeof(out->wanted));
+    return out->promise_ms >= SL_OWNER_PROMISE_NS_MIN / NS_PER_MS &&
+           out->promise_ms <= SL_OWNER_PROMISE_NS_MAX / NS_PER_MS &&
+           read_ids(at + SL_ASK_BYTES, bytes - SL_ASK_BYTES, &out->groups);
+}
+
+uint32_t sl_ask_write(uint8_t *out, const struct sl_ask *ask)
+{
+    sl_be64_store(out + 4, ask->witness_id);
+    sl_be64_store(out + 12, ask->life);
+    sl_be32_store(out + 20, ask->number);
+    sl_be16_store(out + 24, ask->version);
+    sl_be16_store(out + 26, ask->promise_ms);
+    sl_be64_store(out + 28, ask->witnesses_hash);
+    memcpy(out + 36, &ask->wanted, sizeof(ask->wanted));
+    sl_be32_store(out + 48, 0);
+    return write_head(out, SL_RECORD_ASK, 0,
+                      SL_ASK_BYTES + write_ids(out + SL_ASK_BYTES, &ask->groups));
+}
+
+bool sl_grant_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out)
+{
+    if (bytes < SL_GRANT_BYTES || at[0] != SL_RECORD_GRANT ||
+        (bytes - SL_GRANT_BYTES) % SL_HOLDER_BYTES != 0 ||
+        bytes > SL_GRANT_BYTES + SL_HOLDERS_MAX * SL_HOLDER_BYTES)
+        return false;
+    out->flags = at[1] & (SL_GRANT_SEND_GROUPS | SL_GRANT_OTHER_LIST);
+    out->life = sl_be64_load(at + 4);
+    out->number = sl_be32_load(at + 12);
+    out->version = sl_be16_load(at + 16);
+    memcpy(&out->granted, at + 18, sizeof(out->granted));
+    out->holder_count = (uint8_t)((bytes - SL_GRANT_BYTES) / SL_HOLDER_BYTES);
+    for (uint32_t i = 0; i < out->holder_count; i++) {
+        const uint8_t *from = at + SL_GRANT_BYTES + i * SL_HOLDER_BYTES;
+        struct sl_holder *holder = &out->holders[i];
+        holder->id = sl_be64_load(from);
+        holder->left_ms = sl_be16_load(from + 8);
+        memcpy(&holder->groups, from + 10, sizeof(holder->groups));
+    }
+    return true;
+}
+
+uint32_t sl_grant_write(uint8_t *out, const struct sl_grant *grant)
+{
+    uint32_t bytes = SL_GRANT_BYTES;
+    sl_be64_store(out + 4, grant->life);
+    sl_be32_store(out + 12, grant->number);
+    sl_be16_store(out + 16, grant->version);
+    memcpy(out + 18, &grant->granted, sizeof(grant->granted));
+    for (uint32_t i = 0; i < grant->holder_count; i++, bytes += SL_HOLDER_BYTES) {
+        const struct sl_holder *holder = &grant->holders[i];
+        sl_be64_store(out + bytes, holder->id);
+        sl_be16_store(out + bytes + 8, holder->left_ms);
+        memcpy(out + bytes + 10, &holder->groups, sizeof(holder->groups));
+    }
+    return write_head(out, SL_RECORD_GRANT, grant->flags, bytes);
+}
+
+bool sl_handover_read(const uint8_t *at, uint32_t bytes, struct sl_handover *out)
+{
+    if (bytes <= SL_HANDOVER_BYTES || at[0] != SL_RECORD_HANDOVER)
+        return false;
+    const uint32_t step = sl_be32_load(at + 12);
+    out->candidate_id = sl_be64_load(at + 4);
+    out->step = (uint8_t)step;
+    return step >= SL_HANDOVER_INVITE && step <= SL_HANDOVER_FREE &&
+           read_ids(at + SL_HANDOVER_BYTES, bytes - SL_HANDOVER_BYTES, &out->groups);
+}
+
+uint32_t sl_handover_write(uint8_t *out, const struct sl_handover *handover)
+{
+    sl_be64_store(out + 4, handover->candidate_id);
+    sl_be32_store(out + 12, handover->step);
+    return write_head(out, SL_RECORD_HANDOVER, 0,
+                      SL_HANDOVER_BYTES + write_ids(out + SL_HANDOVER_BYTES, &handover->groups));
+}

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/store/table/store.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "lib/api/limits.h"
+#include "lib/base/assert.h"
+
+/* Free records returned to an empty pool to make room for one new record. A frame brings about
+   twenty new ones: returning more for each would not fit a step. */
+#define RETURNED_IN_NEED 4
+
+_Static_assert(offsetof(struct sl_store, table) == 0, "sl_view_word() relies on it");
+
+/* ---- set-up ---- */
+
+static bool create_cold(struct sl_store *store, struct sl_arena *arena)
+{
+    const struct sl_store_config *config = &store->config;
+    uint32_t most = config->cold_bytes_most;
+    most = most != 0 ? most : SL_STORE_COLD_BYTES_MOST;
+    uint32_t spare = config->cold_bytes_spare;
+    spare = spare != 0 ? spare : SL_STEP_RECORDS_MAX * most;
+    uint64_t bytes = (uint64_t)config->max_items * config->cold_bytes_mean + spare;
+    store->cold = sl_arena_take(arena, config->max_items, sizeof(*store->cold));
+    return sl_cold_pool_create(&store->pool, arena, bytes, most) && store->cold != NULL;
+}
+
+bool sl_store_create(struct sl_store *store, struct sl_arena *arena,
+                     const struct sl_store_config *config)
+{
+    SL_ASSERT(config->retire != NULL);
+    memset(store, 0, sizeof(*store));
+    store->config = *config;
+    SL_ASSERT(!config->compacting || !config->recycling);
+    enum sl_table_renewal renewal = config->compacting  ? SL_TABLE_COMPACTS
+                                    : config->recycling ? SL_TABLE_RECYCLES
+                                                        : SL_TABLE_KEEPS;
+    bool whole =
+        sl_table_create(&store->table, arena, config->max_items, config->load_percent, renewal);
+    whole &= sl_hash_tree_create(&store->tree, arena, config->max_items);
+    if (config->cold_bytes_mean != 0)
+        whole &= create_cold(store, arena);
+    store->retired.table = &store->table;
+    store->retired.pool = &store->pool;
+    store->retired.kind = config->kind;
+    store->retired.retire = config->retire;
+    store->retired.retire_host = config->retire_host;
+    return whole;
+}
+
+void sl_store_adopt(struct sl_store *store, const struct sl_store *from)
+{
+    SL_ASSERT(store->cold == NULL && from->cold == NULL);
+    SL_ASSERT(store->config.max_items == from->config.max_items);
+    sl_table_adopt(&store->table, &from->table);
+    store->used_slots = from->used_slots;
+    store->totals = from->totals;
+}
+
+/* ---- maintenance ---- */
+
+bool sl_store_maintain(struct sl_store *store, uint32_t max_records, uint32_t max_cells)
+{
+    bool was_retired = store->table.phase == SL_TABLE_RETIRED;
+    sl_retired_turn(&store->retired);
+    (void)sl_retired_return_colds(&store->retired, max_records);
+    bool more = sl_table_work(&store->table, max_cells);
+    if (!was_retired && store->table.phase == SL_TABLE_RETIRED) {
+        sl_retired_table(&store->retired);
+        sl_retired_turn(&store->retired);
+    }
+    store->retired.has_work = sl_retired_has_any(&store->retired);
+    return more || store->table.phase == SL_TABLE_CLEARING || sl_retired_has_idle(&store->retired);
+}
+
+/* ---- sums ---- */
+
+static void account(struct sl_store *store, uint64_t id, uint64_t hash_change, uint32_t live_change)
+{
+    store->totals.hash += hash_change;
+    __atomic_store_n(&store->totals.live_count, store->totals.live_count + live_change,
+                     __ATOMIC_RELAXED);
+    sl_hash_tree_add(&store->tree, id, hash_change);
+}
+
+/* Word 0: not known. */
+static void account_change(struct sl_store *store, uint64_t id, uint64_t before, uint64_t after)
+{
+    const struct sl_kind *kind = store->config.kind;
+    bool was_live = sl_kind_is_live(kind, before), is_live = sl_kind_is_live(kind, after);
+    if (was_live && is_live) {
+        uint64_t from = sl_kind_version(kind, before), to = sl_kind_version(kind, after);
+        if (from != to)
+            account(store, id, sl_item_hash_change(&store->config.cluster, id, from, to), 0);
+    } else if (is_live) {
+        uint64_t to = sl_kind_version(kind, after);
+        account(store, id, sl_item_hash(&store->config.cluster, id, to), 1);
+    } else if (was_live) {
+        uint64_t from = sl_kind_version(kind, before);
+        account(store, id, 0 - sl_item_hash(&store->config.cluster, id, from), UINT32_MAX);
+    }
+}
+
+/* ---- cold records ---- */
+
+uint32_t sl_store_cold_take(struct sl_store *store, size_t bytes)
+{
+    uint32_t reference = sl_cold_pool_take(&store->pool, bytes);
+    if (reference == 0)
+        sl_retired_turn(&store->retired);
+    /* The first one returned is usually large enough. */
+    for (uint32_t i = 0; i < RETURNED_IN_NEED && reference == 0; i++) {
+        if (sl_retired_return_colds(&store->retired, 1) == 0)
+            break;
+        reference = sl_cold_pool_take(&store->pool, bytes);
+    }
+    return reference;
+}
+
+void sl_store_cold_put(struct sl_store *store, uint32_t slot, uint32_t reference)
+{
+    uint32_t before = store->cold[slot];
+    __atomic_store_n(&store->cold[slot], reference, __ATOMIC_RELEASE);
+    sl_retired_cold(&store->retired, before);
+}
+
+/* ---- items ---- */
+
+static bool slot_take(struct sl_store *store, uint32_t *slot)
+{
+    if (sl_retired_take_slot(&store->retired, slot))
+        return true;
+    sl_retired_turn(&store->retired);
+    if (sl_retired_take_slot(&store->retired, slot))
+        return true;
+    if (store->used_slots == store->config.max_items)
+        return false;
+    *slot = store->used_slots++;
+    return true;
+}
+
+int sl_store_reserve(struct sl_store *store, uint64_t id, size_t cold_bytes,
+                     struct sl_store_place *place)
+{
+    SL_ASSERT(id != 0 && sl_table_word(&store->table, id) == 0);
+    if (store->totals.item_count == store->config.max_items)
+        return -ENOSPC;
+    place->cell = sl_table_claim(&store->table, id);
+    if (place->cell == SL_CELL_NONE)
+        return -EXFULL;
+    if (!slot_take(store, &place->slot))
+        return -ENOBUFS;
+    place->cold = store->cold == NULL ? 0 : sl_store_cold_take(store, cold_bytes);
+    if (store->cold != NULL && place->cold == 0) {
+        sl_retired_return_slot(&store->retired, place->slot);
+        return -ENOBUFS;
+    }
+    return 0;
+}
+
+void sl_store_add(struct sl_store *store, const struct sl_store_place *place, uint64_t id,
+                  uint64_t word)
+{
+    SL_ASSERT(word != 0);
+    if (store->cold != NULL)
+        __atomic_store_n(&store->cold[place->slot], place->cold, __ATOMIC_RELEASE);
+    sl_table_put(&store->table, place->cell, id, word, place->slot);
+    account_change(store, id, 0, word);
+    store->totals.item_count++;
+}
+
+static void set_word(struct sl_store *store, uint32_t slot, const struct sl_cell *cell,
+                     uint64_t word)
+{
+    uint64_t id = cell->id, held = cell->word;
+    sl_table_set(&store->table, slot, word);
+    account_change(store, id, held, word);
+}
+
+void sl_store_raise(struct sl_store *store, uint32_t slot, uint64_t word)
+{
+    const struct sl_cell *cell = sl_table_cell(&store->table, slot);
+    SL_ASSERT(cell != NULL && word > cell->word);
+    set_word(store, slot, cell, word);
+}
+
+void sl_store_mark(struct sl_store *store, uint32_t slot, uint64_t word)
+{
+    const struct sl_kind *kind = store->config.kind;
+    const struct sl_cell *cell = sl_table_cell(&store->table, slot);
+    SL_ASSERT(cell != NULL && word != 0);
+    SL_ASSERT(sl_kind_version(kind, word) == sl_kind_version(kind, cell->word));
+    set_word(store, slot, cell, word);
+}
+
+void sl_store_forget(struct sl_store *store, uint32_t slot)
+{
+    const struct sl_cell *cell = sl_table_cell(&store->table, slot);
+    SL_ASSERT(cell != NULL);
+    account_change(store, cell->id, cell->word, 0);
+    sl_table_erase(&store->table, slot);
+    sl_retired_slot(&store->retired, slot);
+    if (store->cold != NULL)
+        sl_store_cold_put(store, slot, 0);
+    store->totals.item_count--;
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* A member's cold record as the parts of its claim. */
+#include "lib/store/view/cold.h"
+#include "lib/wire/record_packed.h"
+
+static inline struct sl_packed_identity sl_cold_packed(const struct sl_cold *cold)
+{
+    return (struct sl_packed_identity){
+        .v4_ip = cold->v4_ip,
+        .v6_ip = (const uint8_t *)cold->text + sl_cold_text_bytes(cold),
+        .v4_port = cold->v4_port,
+        .v6_port = cold->v6_port,
+        .name_bytes = cold->name_bytes,
+        .zone_bytes = cold->zone_bytes,
+        .fields_bytes = cold->fields_bytes,
+        .text = cold->text,
+    };
+}
+
+/* Like sl_record_write_left(), but signed if the cold record is. */
+static inline uint32_t sl_cold_write_left(const struct sl_cold *cold, uint8_t *out,
+                                          uint32_t room_bytes, uint64_t id, uint64_t word)
+{
+    return cold != NULL && cold->tail_bytes != 0 ? sl_cold_write_signed(cold, out, room_bytes)
+                                                 : sl_record_write_left(out, room_bytes, id, word);
+}
+
+/* Like sl_record_write_alive(), but signed if the cold record is. */
+static inline uint32_t sl_cold_write_claim(const struct sl_cold *cold, uint8_t *out,
+                                           uint32_t room_bytes, uint64_t id, uint64_t word)
+{
+    if (__builtin_expect(cold->tail_bytes != 0, 0))
+        return sl_cold_write_signed(cold, out, room_bytes);
+    const struct sl_packed_identity packed = sl_cold_packed(cold);
+    return sl_record_write_packed(out, room_bytes, id, sl_word_with_status(word, SL_ALIVE),
+                                  &packed);
+}

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Data that the engine publishes for the fast path, beside the view: the engine writes, workers
+ * read. */
+#include <stdint.h>
+
+#include "lib/api/limits.h"
+#include "lib/starling/endpoint.h"
+#include "lib/store/view/denied.h"
+#include "lib/store/view/view.h"
+
+/* Rumours that answers piggyback. Immutable once published; freed by the engine after a grace
+ * period. */
+struct sl_rumour_block {
+    uint64_t number; /* grows by one per block; 0 = never published */
+    uint16_t bytes;
+    uint16_t record_count;
+    uint8_t records[SL_RUMOUR_BLOCK_BYTES]; /* most urgent first */
+};
+
+struct sl_paths; /* paths.h */
+
+/* The fast path's knowledge of its node. Written by the engine; everything except `block`,
+ * `denied`, `birth_word`, `path_bytes`, `path_bytes_least`, `byte_cap`, `word_most`,
+ * `soft_sixteenths` and `unreachable_zones` is fixed after creation. */
+struct sl_fast {
+    const struct sl_view *view;
+    const struct sl_store
+        *stores[SL_STORE_KINDS];         /* by kind, the view's first; NULL: none of this kind */
+    const struct sl_view_summary *own;   /* the view's summary */
+    const struct sl_rumour_block *block; /* RCU-published; load with acquire; NULL = no rumours */
+    const struct sl_denied *denied; /* load with acquire; NULL = nobody has been denied so far */
+    uint64_t self_id;
+    uint64_t birth_word; /* this life's first word, or one generation below the name's last holder
+                            if that was dead at the join; load relaxed */
+    struct sl_endpoint self_v4, self_v6;   /* the addresses that this node claims */
+    struct sl_endpoint bound_v4, bound_v6; /* the local addresses, see struct sl_config */
+    uint32_t signed_news_if_equal; /* a bit for each type of signed records that may be news even if
+                                      its word is held already */
+    uint32_t cluster_id;
+    uint64_t boot_salt;
+    uint32_t frame_bytes;
+    uint32_t path_bytes_least; /* longest frame to be sent to any zone; at most frame_bytes; load
+                                  relaxed */
+    uint64_t byte_cap;  /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
+    uint64_t word_most; /* greatest word that is accepted now; load relaxed */
+    uint32_t piggyback_bytes_per_second; /* rumours that all lanes' answers may carry */
+    uint32_t soft_sixteenths; /* of the cap: soft state that gives way to repairs; load relaxed */
+    uint64_t unreachable_zones[SL_ZONES_MAX]; /* ids; 0 = none here. Relaxed loads and stores */
+    uint16_t path_bytes[SL_ZONES_MAX]; /* longest frame to each zone, by its index; load relaxed */
+    const uint8_t *zone_of_slot;       /* load relaxed */
+    const struct sl_paths *paths;      /* NULL: this node has one plane */
+    struct sl_endpoint self_second, bound_second;
+};

@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/store/view/view_private.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "lib/base/assert.h"
+
+_Static_assert(offsetof(struct sl_view, store) == 0, "sl_view_store() relies on it");
+
+/* ---- members as a kind ---- */
+
+static size_t cold_bytes(const void *cold)
+{
+    return sl_cold_record_bytes(cold);
+}
+
+/* DEAD and LEFT are the two statuses with this bit. */
+static const struct sl_kind members = {
+    .gone_bits = SL_DEAD,
+    .status_bits = 2,
+    .cold_bytes = cold_bytes,
+    .write = sl_view_write_item,
+    .is_withheld = sl_view_is_withheld,
+};
+
+/* ---- set-up ---- */
+
+struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_config *config)
+{
+    struct sl_store_config of_store = {
+        .kind = &members,
+        .cluster = config->cluster,
+        .max_items = config->max_members,
+        .load_percent = config->load_percent,
+        .cold_bytes_mean = config->shared_cold == NULL ? config->member_record_bytes : 0,
+        .cold_bytes_most = config->keeps_signatures ? SL_COLD_BYTES_MAX + SL_COLD_SIGNED_BYTES : 0,
+        .compacting = config->compacting,
+        .retire = config->retire,
+        .retire_host = config->retire_host,
+    };
+    struct sl_view dry, *view = sl_arena_take(arena, 1, sizeof(*view));
+    struct sl_view *v = view != NULL ? view : &dry;
+    struct sl_arena *arrays = config->array_arena != NULL ? config->array_arena : arena;
+    bool whole = sl_store_create(&v->store, arrays, &of_store);
+    v->proven = sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->proven));
+    v->proven_in[0] = v->proven;
+    for (uint32_t plane = 0; config->has_two_planes && plane < SL_PLANES; plane++)
+        v->proven_in[plane] =
+            sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->proven));
+    v->removed = sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->removed));
+    v->shared_cold = config->shared_cold;
+    v->shared_cold_host = config->shared_cold_host;
+    return whole && v->proven != NULL && v->removed != NULL ? view : NULL;
+}
+
+/* Workers read the totals beside the summary's other fields, in one cache line. */
+static void publish(struct sl_view *view)
+{
+    const struct sl_store_totals *totals = &view->store.totals;
+    struct sl_view_summary *s = &view->summary;
+    __atomic_store_n(&s->view_hash, totals->hash, __ATOMIC_RELAXED);
+    __atomic_store_n(&s->live_count, totals->live_count, __ATOMIC_RELAXED);
+    __atomic_store_n(&s->member_count, totals->item_count, __ATOMIC_RELAXED);
+}
+
+void sl_view_adopt(struct sl_view *view, const struct sl_view *from)
+{
+    sl_store_adopt(&view->store, &from->store);
+    publish(view);
+    memcpy(view->summary.count_by_status, from->summary.count_by_status,
+           sizeof(view->summary.count_by_status));
+    view->summary.some_lack_v4 = from->summary.some_lack_v4;
+    view->summary.some_lack_v6 = from->summary.some_lack_v6;
+}
+
+/* ---- maintenance ---- */
+
+bool sl_view_maintain(struct sl_view *view, uint32_t max_records, uint32_t max_cells)
+{
+    return sl_store_maintain(&view->store, max_records, max_cells);
+}
+
+struct sl_maintenance sl_view_maintenance(const struct sl_view *view)
+{
+    return (struct sl_maintenance){view->store.table.worked, view->store.retired.returned_count};
+}
+
+bool sl_view_awaits_room(const struct sl_view *view)
+{
+    return sl_retired_is_awaited(&view->store.retired);
+}
+
+/* ---- the writer ---- */
+
+static void count_status(struct sl_view *view, uint64_t word, uint32_t change)
+{
+    uint32_t *count = &view->summary.count_by_status[sl_word_status(word)];
+    __atomic_store_n(count, *count + change, __ATOMIC_RELAXED);
+}
+
+static void raise_word(struct sl_view *view, uint32_t slot, uint64_t held, uint64_t word)
+{
+    sl_store_raise(&view->store, slot, word);
+    if (sl_word_status(held) != sl_word_status(word)) {
+        count_status(view, held, UINT32_MAX);
+        count_status(view, word, 1);
+    }
+    publish(view);
+}
+
+/* Call it before readers can see the member. */
+static void note_families(struct sl_view *view, const struct sl_identity *identity)
+{
+    if (!sl_endpoint_is_set(&identity->v4))
+        __atomic_store_n(&view->summary.some_lack_v4, true, __ATOMIC_RELAXED);
+    if (!sl_endpoint_is_set(&identity->v6))
+        __atomic_store_n(&view->summary.some_lack_v6, true, __ATOMIC_RELAXED);
+}
+
+int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
+                const struct sl_identity *identity, uint32_t *slot)
+{
+    bool is_shared = view->shared_cold != NULL;
+    struct sl_store_place place;
+    int error = sl_store_reserve(&view->store, id, is_shared ? 0 : sl_cold_bytes(identity), &place);
+    if (error)
+        return error;
+    if (!is_shared)
+        sl_cold_write(sl_cold_at(&view->store.pool, place.cold), id, identity);
+    if (identity != NULL) /* NULL is possible with shared records */
+        note_families(view, identity);
+    sl_store_add(&view->store, &place, id, word);
+    count_status(view, word, 1);
+    publish(view);
+    *slot = place.slot;
+    return 0;
+}
+
+static uint64_t held_word(const struct sl_view *view, uint32_t slot)
+{
+    const struct sl_cell *cell = sl_table_cell(&view->store.table, slot);
+    SL_ASSERT(cell != NULL);
+    return cell->word;
+}
+
+/* bits: one per slot. */
+static void set_bit(uint64_t *bits, uint32_t slot, bool is_set)
+{
+    uint64_t *word = &bits[slot / 64], bit = 1ull << slot % 64;
+    __atomic_store_n(word, is_set ? *word | bit : *word & ~bit, __ATOMIC_RELAXED);
+}
+
+static bool is_removed(const struct sl_view *view, uint32_t slot, uint64_t word)
+{
+    return sl_word_status(word) == SL_LEFT && sl_view_is_removed(view, slot);
+}
+
+static void count_removed(struct sl_view *view, bool before, bool after)
+{
+    uint32_t *count = &view->summary.removed_count;
+    if (before != after)
+        __atomic_store_n(count, *count + (after ? 1u : UINT32_MAX), __ATOMIC_RELAXED);
+}
+
+void sl_view_remove(struct sl_view *view, uint32_t slot, uint64_t word)
+{
+    uint64_t held = held_word(view, slot);
+    SL_ASSERT(word >= held && sl_word_status(word) == SL_LEFT);
+    count_removed(view, is_removed(view, slot, held), true);
+    set_bit(view->removed, slot, true);
+    if (word > held)
+        raise_word(view, slot, held, word);
+}
+
+void sl_view_raise(struct sl_view *view, uint32_t slot, uint64_t word)
+{
+    uint64_t held = held_word(view, slot);
+    count_removed(view, is_removed(view, slot, held), false);
+    if (sl_word_status(word) == SL_LEFT)
+        set_bit(view->removed, slot, false);
+    raise_word(view, slot, held, word);
+}
+
+uint32_t sl_view_cold_bytes(const struct sl_view *view, uint32_t slot)
+{
+    return view->shared_cold != NULL ? 0 : (uint32_t)cold_bytes(sl_view_cold(view, slot));
+}
+
+void sl_view_prove_in(struct sl_view *view, uint32_t slot, uint32_t plane)
+{
+    SL_ASSERT(held_word(view, slot) != 0);
+    if (sl_view_is_proven_in(view, slot, plane)) /* usually it is: saves the write */
+        return;
+    set_bit(view->proven_in[plane], slot, true);
+    set_bit(view->proven, slot, true);
+}
+
+static uint32_t plane_count(const struct sl_view *view)
+{
+    return view->proven_in[1] != NULL ? SL_PLANES : 1;
+}
+
+void sl_view_prove(struct sl_view *view, uint32_t slot)
+{
+    for (uint32_t plane = 0; plane < plane_count(view); plane++)
+        sl_view_prove_in(view, slot, plane);
+}
+
+static void disprove(struct sl_view *view, uint32_t slot, uint32_t plane)
+{
+    const bool is_left = plane_count(view) > 1 && sl_view_is_proven_in(view, slot, plane ^ 1);
+    set_bit(view->proven, slot, is_left);
+    set_bit(view->proven_in[plane], slot, false);
+}
+
+static bool has_moved(const struct sl_cold *held, const struct sl_identity *identity,
+                      uint32_t plane)
+{
+    if (plane != 0) {
+        const struct sl_endpoint before = sl_cold_second(held);
+        const struct sl_endpoint now = sl_fields_second(identity->fields, identity->fields_bytes);
+        return !sl_endpoint_equal(&before, &now);
+    }
+    struct sl_identity before = sl_cold_identity(held);
+    return !sl_endpoint_equal(&before.v4, &identity->v4) ||
+           !sl_endpoint_equal(&before.v6, &identity->v6);
+}
+
+int sl_view_describe(struct sl_view *view, uint32_t slot, const struct sl_identity *identity)
+{
+    if (view->shared_cold != NULL)
+        return 0;
+    const struct sl_cold *held = sl_view_cold(view, slot);
+    SL_ASSERT(held != NULL);
+    if (sl_cold_equal(held, identity) && sl_cold_is_signed_so(held, &identity->signed_last))
+        return 0;
+    uint32_t reference = sl_store_cold_take(&view->store, sl_cold_bytes(identity));
+    if (reference == 0)
+        return -ENOBUFS;
+    sl_cold_write(sl_cold_at(&view->store.pool, reference), held->id, identity);
+    for (uint32_t plane = 0; plane < plane_count(view); plane++) {
+        if (has_moved(held, identity, plane))
+            disprove(view, slot, plane);
+    }
+    note_families(view, identity);
+    sl_store_cold_put(&view->store, slot, reference);
+    return 0;
+}
+
+void sl_view_forget(struct sl_view *view, uint32_t slot)
+{
+    uint64_t word = held_word(view, slot);
+    for (uint32_t plane = 0; plane < plane_count(view); plane++)
+        disprove(view, slot, plane);
+    count_removed(view, is_removed(view, slot, word), false);
+    set_bit(view->removed, slot, false);
+    sl_store_forget(&view->store, slot);
+    count_status(view, word, UINT32_MAX);
+    publish(view);
+}
+
+struct sl_view_summary *sl_view_summary_mutable(struct sl_view *view)
+{
+    return &view->summary;
+}

@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/cli/top/draw.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/starling/word.h"
+#include "ports/cli/event_show.h"
+#include "ports/cli/member.h"
+#include "ports/cli/text.h"
+#include "ports/cli/top/figures.h"
+#include "ports/cli/top/screen.h"
+#include "ports/cli/top/verdict.h"
+#include "ports/os/clocks.h"
+
+#define LABEL_COLUMNS    9
+#define NAME_COLUMNS_MAX 64
+
+/* ---- what is wrong ---- */
+
+/* Returns the rows that were taken, which are at least one. */
+static int draw_problems(const struct sl_top_node *node, int rows)
+{
+    struct sl_top_problem problems[SL_TOP_PROBLEMS];
+    size_t count = sl_top_problems(node, problems);
+    int row = 0;
+    if (count == 0)
+        return sl_screen_wrap(0, rows, SL_LOOK_GOOD, "Nothing is wrong.");
+    for (size_t i = 0; i < count; i++) {
+        bool is_last = i + 1 == count;
+        if (!is_last && i > 0 && row == rows - 1) {
+            char text[80];
+            snprintf(text, sizeof(text), "%zu more problems; a larger screen shows them",
+                     count - i);
+            return row + sl_screen_wrap(row, 1, SL_LOOK_STRONG, text);
+        }
+        /* One row stays free to say that there are more. */
+        int room = is_last || rows == 1 ? rows - row : rows - row - 1;
+        row += sl_screen_wrap(row, room, problems[i].is_grave ? SL_LOOK_BAD : SL_LOOK_DOUBT,
+                              problems[i].text);
+        if (row >= rows)
+            break;
+    }
+    return row;
+}
+
+/* ---- the node ---- */
+
+/* The numbers stand first, because a narrow screen cuts the end. */
+static int draw_node(const struct sl_node_info *info, int row)
+{
+    char counts[SL_MEMBER_COUNTS_BYTES], text[768];
+    sl_member_counts_text(counts, info);
+    snprintf(text, sizeof(text), "%s; %s (%s) in %s, zone %s", counts, info->self.name,
+             sl_phase_name(info->phase), info->cluster, info->self.zone);
+    sl_screen_put(row, 0, sl_screen_columns(), SL_LOOK_STRONG, text);
+    return 1;
+}
+
+static int draw_figures(const struct sl_top_node *node, int row)
+{
+    int taken = 0;
+    for (size_t i = 0; i < SL_TOP_FIGURES; i++) {
+        char text[SL_TOP_LINE_BYTES];
+        const char *label = sl_top_figure(node, i, text);
+        if (label == NULL)
+            continue;
+        sl_screen_put(row + taken, 0, LABEL_COLUMNS, SL_LOOK_STRONG, label);
+        sl_screen_put(row + taken, LABEL_COLUMNS, sl_screen_columns() - LABEL_COLUMNS,
+                      SL_LOOK_PLAIN, text);
+        taken++;
+    }
+    return taken;
+}
+
+/* ---- members ---- */
+
+static const struct {
+    const char *heading;
+    int least; /* columns; what is left goes to names and zones */
+} columns[SL_TOP_COLUMNS] = {
+    {"STATUS", 12}, {"NAME", 18}, {"ZONE", 12}, {"SINCE", 11}, {"ADDRESS", 22},
+};
+
+static void set_widths(int widths[SL_TOP_COLUMNS])
+{
+    int left = sl_screen_columns();
+    for (int i = 0; i < SL_TOP_COLUMNS; i++) {
+        widths[i] = columns[i].least;
+        left -= widths[i];
+    }
+    if (left <= 0)
+        return;
+    int for_names = left * 2 / 3 < NAME_COLUMNS_MAX ? left * 2 / 3 : NAME_COLUMNS_MAX;
+    widths[SL_TOP_NAME] += for_names;
+    widths[SL_TOP_ZONE] += (left - for_names) / 2;
+    widths[SL_TOP_ADDRESS] += left; /* cut at the edge */
+}
+
+static void draw_headings(int row, enum sl_top_column order, const int widths[SL_TOP_COLUMNS])
+{
+    for (int i = 0, at = 0; i < SL_TOP_COLUMNS; at += widths[i++]) {
+        char text[16];
+        snprintf(text, sizeof(text), "%s%s", columns[i].heading, i == (int)order ? " v" : "");
+        sl_screen_put(row, at, widths[i], SL_LOOK_BAR, text);
+    }
+}
+
+static enum sl_look look_of(const struct sl_member_info *m)
+{
+    static const enum sl_look looks[] = {[SL_TEXT_GREEN] = SL_LOOK_GOOD,
+                                         [SL_TEXT_YELLOW] = SL_LOOK_DOUBT,
+                                         [SL_TEXT_RED] = SL_LOOK_BAD,
+                                         [SL_TEXT_FAINT] = SL_LOOK_PLAIN};
+    return looks[sl_member_colour(m)];
+}
+
+static void draw_member(int row, const struct sl_top_row *r, const int widths[SL_TOP_COLUMNS],
+                        bool is_chosen, uint64_t now_ns)
+{
+    const struct sl_member_info *m = r->member;
+    char since[16], endpoint[SL_ENDPOINT_TEXT_BYTES], name[SL_NAME_BYTES_MAX + 3];
+    sl_top_moment(since, r->since_ns, now_ns);
+    sl_text_endpoint(endpoint, sl_member_endpoint(m));
+    snprintf(name, sizeof(name), "%s%s", m->name, m->self ? " *" : "");
+    const char *texts[SL_TOP_COLUMNS] = {sl_member_status(m), name, m->zone, since, endpoint};
+    for (int i = 0, at = 0; i < SL_TOP_COLUMNS; at += widths[i++]) {
+        enum sl_look look = i == SL_TOP_STATUS ? look_of(m) : SL_LOOK_PLAIN;
+        sl_screen_put(row, at, widths[i] - 1, is_chosen ? SL_LOOK_BAR : look, texts[i]);
+    }
+}
+
+/* Keeps the selection on its member, and scrolls it into view. */
+static void choose(struct sl_top_view *view, const struct sl_top_row *rows, size_t count,
+                   size_t page)
+{
+    for (size_t i = 0; view->chosen > 0 && view->id != 0 && i < count; i++) {
+        if (rows[i].member->id == view->id) {
+            view->chosen = i;
+            break;
+        }
+    }
+    if (view->chosen >= count)
+        view->chosen = count > 0 ? count - 1 : 0;
+    view->id = count > 0 ? rows[view->chosen].member->id : 0;
+    view->page = page > 0 ? page : 1;
+    if (view->first > view->chosen)
+        view->first = view->chosen;
+    if (view->first + view->page <= view->chosen)
+        view->first = view->chosen - view->page + 1;
+    if (view->first + view->page > count)
+        view->first = count > view->page ? count - view->page : 0;
+}
+
+/* More about the member that is chosen. */
+static void draw_chosen(int row, const struct sl_top_row *r)
+{
+    const struct sl_member_info *m = r->member;
+    char text[640], incarnation[SL_INCARNATION_TEXT_BYTES];
+    sl_text_incarnation(incarnation, m->word);
+    int at = snprintf(text, sizeof(text), "%s: incarnation %s", m->name, incarnation);
+    if (m->accuser[0] != '\0')
+        at += snprintf(text + at, sizeof(text) - (size_t)at, ", accused by %s", m->accuser);
+    if (m->tags[0] != '\0')
+        snprintf(text + at, sizeof(text) - (size_t)at, ", tags %s", m->tags);
+    for (char *end = text; (end = strchr(end, '\n')) != NULL;)
+        *end = ',';
+    sl_screen_put(row, 0, sl_screen_columns(), SL_LOOK_PLAIN, text);
+}
+
+static void draw_members(const struct sl_top_node *node, struct sl_top_view *view, int row,
+                         int lines)
+{
+    int widths[SL_TOP_COLUMNS];
+    struct sl_top_row *rows = calloc(node->roster.members.count + 1, sizeof(*rows));
+    if (rows == NULL || lines < 2)
+        return free(rows);
+    size_t count = sl_top_roster_rows(&node->roster, view->filter, view->order, rows);
+    uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
+    choose(view, rows, count, (size_t)lines - 2);
+    set_widths(widths);
+    draw_headings(row, view->order, widths);
+    for (size_t i = 0; i < view->page && view->first + i < count; i++)
+        draw_member(row + 1 + (int)i, &rows[view->first + i], widths,
+                    view->first + i == view->chosen, now_ns);
+    if (count > 0)
+        draw_chosen(row + lines - 1, &rows[view->chosen]);
+    else
+        sl_screen_put(row + 1, 0, sl_screen_columns(), SL_LOOK_PLAIN,
+                      "No member matches the filter.");
+    free(rows);
+}
+
+/* ---- events and keys ---- */
+
+static void draw_events(const struct sl_top_events *events, int row, int lines)
+{
+    const struct sl_node_event *event;
+    uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
+    sl_screen_put(row, 0, sl_screen_columns(), SL_LOOK_BAR, "EVENTS, the latest first");
+    for (int i = 0; i + 1 < lines; i++) {
+        char when[16], *text = NULL;
+        size_t bytes;
+        event = sl_top_events_back(events, (size_t)i);
+        FILE *out = event != NULL ? open_memstream(&text, &bytes) : NULL;
+        if (out == NULL)
+            return;
+        sl_top_moment(when, event->time_ns, now_ns);
+        fprintf(out, "%-10s ", when);
+        sl_event_write(out, event);
+        fclose(out);
+        sl_screen_put_safe(row + 1 + i, 0, sl_screen_columns(), SL_LOOK_PLAIN, text);
+        free(text);
+    }
+}
+
+static void draw_footer(const struct sl_top_view *view, int row)
+{
+    char text[SL_TOP_FILTER_BYTES + 64];
+    if (view->is_typing)
+        snprintf(text, sizeof(text), "Filter: %s_   Enter: keep   Esc: all members", view->filter);
+    else if (view->filter[0] != '\0')
+        snprintf(text, sizeof(text), "Only members with '%s'   Esc: all   /: change", view->filter);
+    else
+        snprintf(text, sizeof(text), "q: end   ?: keys   /: filter   left, right: sort");
+    sl_screen_put(row, 0, sl_screen_columns(), SL_LOOK_STRONG, text);
+}
+
+static void draw_keys(void)
+{
+    static const char *const lines[] = {
+        "up, down, page up, page down   choose a member; the line below the list shows its details",
+        "home                           the first member",
+        "left, right                    sort by another column; v marks it",
+        "/                              show only members with this text in name, zone, status,",
+        "                               address or tags; Enter keeps it, Esc shows all",
+        "q                              end",
+        "",
+        "Any key goes back.",
+    };
+    for (int i = 0; i < (int)(sizeof(lines) / sizeof(lines[0])); i++)
+        sl_screen_put(i, 0, sl_screen_columns(), SL_LOOK_PLAIN, lines[i]);
+}
+
+void sl_top_draw(const struct sl_top_node *node, struct sl_top_view *view)
+{
+    int rows = sl_screen_rows(), events = rows / 5 > 2 ? rows / 5 + 1 : 0;
+    sl_screen_clear();
+    if (view->shows_keys) {
+        draw_keys();
+    } else {
+        /* Before the first answer, nobody knows whether something is wrong. */
+        bool is_known = node->read_ns != 0 || node->failure[0] != '\0';
+        int row = is_known ? draw_problems(node, rows / 6 > 1 ? rows / 6 : 1) : 0;
+        if (node->read_ns != 0) {
+            row += draw_node(&node->info, row);
+            row += draw_figures(node, row);
+            draw_members(node, view, row, rows - row - events - 1);
+            if (events > 0)
+                draw_events(&node->events, rows - events - 1, events);
+        }
+        draw_footer(view, rows - 1);
+    }
+    sl_screen_show();
+}

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/cli/top/figures.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "ports/cli/text.h"
+
+#define DAY_S 86400
+
+/* "12.3 k" */
+static void write_rate(FILE *out, double rate, const char *unit)
+{
+    static const char *const prefixes[] = {"", "k", "M", "G"};
+    size_t i = 0;
+    for (; rate >= 10000 && i < 3; i++)
+        rate /= 1000;
+    const char *blank = i > 0 || unit[0] != '\0' ? " " : "";
+    fprintf(out, "%.*f%s%s%s/s", i > 0, rate, blank, prefixes[i], unit);
+}
+
+static double rate_of_all(const struct sl_stats_view *v, const char *name)
+{
+    double sum = 0;
+    for (uint32_t i = 0; i < v->after->count; i++) {
+        const struct sl_control_metric *m = &v->after->metrics[i];
+        if (strcmp(m->name, name) == 0)
+            sum += sl_stats_rate(v, name, m->item);
+    }
+    return sum;
+}
+
+static void write_traffic(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
+{
+    (void)node;
+    fputs("received ", out);
+    write_rate(out, rate_of_all(v, "classes.rx_frames"), "frames");
+    fputs(", ", out);
+    write_rate(out, rate_of_all(v, "classes.rx_bytes"), "B");
+    fputs("; sent ", out);
+    write_rate(out, rate_of_all(v, "classes.tx_frames"), "frames");
+    fputs(", ", out);
+    write_rate(out, rate_of_all(v, "classes.tx_bytes"), "B");
+}
+
+/* Returns the drop reason with the next lower rate after `last`, or the highest if `last` is NULL.
+ * Returns NULL if none is left. */
+static const struct sl_control_metric *next_drop(const struct sl_stats_view *v,
+                                                 const struct sl_control_metric *last)
+{
+    const struct sl_control_metric *best = NULL;
+    double last_rate = last != NULL ? sl_stats_rate(v, last->name, last->item) : 0, best_rate = 0;
+    for (uint32_t i = 0; i < v->after->count; i++) {
+        const struct sl_control_metric *m = &v->after->metrics[i];
+        double rate = strcmp(m->name, "drops.count") == 0 ? sl_stats_rate(v, m->name, m->item) : 0;
+        bool is_behind = last == NULL || rate < last_rate || (rate == last_rate && m > last);
+        if (is_behind && rate > best_rate) {
+            best = m;
+            best_rate = rate;
+        }
+    }
+    return best;
+}
+
+static void write_drops(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
+{
+    const struct sl_control_metric *drop = next_drop(v, NULL);
+    (void)node;
+    if (drop == NULL)
+        fputs("none now", out);
+    for (const char *comma = ""; drop != NULL; drop = next_drop(v, drop), comma = ", ") {
+        fprintf(out, "%s%s ", comma, drop->help);
+        write_rate(out, sl_stats_rate(v, drop->name, drop->item), "");
+    }
+}
+
+static void write_workers(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
+{
+    const char *comma = "load ";
+    (void)node;
+    for (uint32_t i = 0; i < v->after->count; i++) {
+        const struct sl_control_metric *m = &v->after->metrics[i];
+        if (strcmp(m->name, "workers.busy_ns") != 0)
+            continue;
+        fprintf(out, "%s%s: %.1f %%", comma, m->item, sl_stats_rate(v, m->name, m->item) / 1e7);
+        comma = ", ";
+    }
+}
+
+static void write_latency(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
+{
+    static const struct {
+        const char *label, *half, *most;
+    } times[] = {
+        {"answers usually after", "probe_rtt_ns.p50", "probe_rtt_ns.p99"},
+        {"; news after", "convergence_lag_ns.p50", "convergence_lag_ns.p99"},
+    };
+    (void)node;
+    for (size_t i = 0; i < sizeof(times) / sizeof(times[0]); i++) {
+        char half[32], most[32];
+        sl_text_duration(half, sizeof(half), sl_stats_value(v->after, times[i].half, ""));
+        sl_text_duration(most, sizeof(most), sl_stats_value(v->after, times[i].most, ""));
+        fprintf(out, "%s %s, 99 %% within %s", times[i].label, half, most);
+    }
+}
+
+/* Neighbours that are not up come first. */
+static void write_neighbours(FILE *out, const struct sl_top_node *node,
+                             const struct sl_stats_view *v)
+{
+    const char *comma = "";
+    (void)v;
+    for (int pass = 0; pass < 2; pass++) {
+        for (uint32_t i = 0; i < node->neighbours.count; i++) {
+            const struct sl_node_neighbour *n = &node->neighbours.all[i];
+            if ((n->figures.state == SL_NEAR_UP) != (pass == 1))
+                continue;
+            fprintf(out, "%s%s %s", comma, n->name,
+                    sl_near_state_name((enum sl_near_state)n->figures.state));
+            if (n->figures.round_trip_ns != 0)
+                fprintf(out, " %.2f ms", (double)n->figures.round_trip_ns / 1e6);
+            comma = ", ";
+        }
+    }
+}
+
+static void write_sessions(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
+{
+    const char *comma = "";
+    const uint8_t up = 3; /* RFC 5880, 4.1 */
+    (void)v;
+    for (int pass = 0; pass < 2; pass++) {
+        for (size_t i = 0; i < node->sessions.count; i++) {
+            const struct sl_node_bfd *s = &node->sessions.all[i];
+            char address[SL_ENDPOINT_TEXT_BYTES], lasted[32];
+            if ((s->state == up) != (pass == 1))
+                continue;
+            sl_text_address(address, &s->remote);
+            sl_text_duration(lasted, sizeof(lasted), s->state_ns);
+            fprintf(out, "%s%s %s for %s", comma, address, sl_bfd_state_text(s->state), lasted);
+            comma = ", ";
+        }
+    }
+}
+
+static const struct {
+    const char *label;
+    bool has_rates; /* needs two reads */
+    void (*write)(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *view);
+} figures[SL_TOP_FIGURES] = {
+    {"traffic", true, write_traffic},  {"drops", true, write_drops},
+    {"workers", true, write_workers},  {"latency", false, write_latency},
+    {"near", false, write_neighbours}, {"BFD", false, write_sessions},
+};
+
+const char *sl_top_figure(const struct sl_top_node *node, size_t number,
+                          char text[SL_TOP_LINE_BYTES])
+{
+    struct sl_stats_view view = {
+        .before = &node->before,
+        .after = &node->after,
+        .seconds = (double)(node->after.time_ns - node->before.time_ns) / 1e9,
+    };
+    memset(text, 0, SL_TOP_LINE_BYTES);
+    if (figures[number].has_rates && node->before.count == 0) {
+        snprintf(text, SL_TOP_LINE_BYTES, "...");
+        return figures[number].label;
+    }
+    FILE *out = fmemopen(text, SL_TOP_LINE_BYTES - 1, "w");
+    if (out == NULL)
+        return NULL;
+    figures[number].write(out, node, &view);
+    fclose(out);
+    return text[0] != '\0' ? figures[number].label : NULL;
+}
+
+void sl_top_moment(char out[16], uint64_t time_ns, uint64_t now_ns)
+{
+    time_t seconds = (time_t)(time_ns / 1000000000u), now = (time_t)(now_ns / 1000000000u);
+    struct tm local;
+    localtime_r(&seconds, &local);
+    if (time_ns == 0)
+        snprintf(out, 16, "-");
+    else
+        strftime(out, 16, now - seconds < DAY_S ? "%T" : "%F", &local);
+}

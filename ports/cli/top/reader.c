@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/cli/top/reader.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "ports/cli/fail.h"
+#include "ports/control/sanitize.h"
+#include "ports/os/clocks.h"
+
+/* Members are many, so they are read only after an event, and otherwise every MEMBERS_EVERY reads,
+ * because changes of tags cause no events. */
+#define MEMBERS_EVERY 10
+
+/* State that only the reader's thread uses. */
+struct work {
+    struct sl_top_reader *reader;
+    struct sl_cli cli;
+    char failure[SL_CLI_FAILURE_BYTES];
+    uint32_t life;          /* identifies the daemon that was read last */
+    uint64_t last_event;    /* its sequence number */
+    uint32_t members_after; /* reads until members are read again; 0: now */
+    uint64_t view_hash;     /* when members were read */
+    struct sl_node_info info;
+    struct sl_stats_read stats;
+    struct sl_member_list members;
+    struct sl_top_events events;
+    struct sl_neighbour_list neighbours;
+    struct sl_bfd_list sessions;
+};
+
+static int ask_info(struct work *w)
+{
+    bool more;
+    int code = sl_cli_send(&w->cli, SL_CONTROL_INFO, NULL, 0);
+    if (code == SL_CLI_OK)
+        code = sl_cli_receive(&w->cli, &w->info, sizeof(w->info), &more);
+    sl_control_sanitize_info(&w->info);
+    return code;
+}
+
+static int ask_events(struct work *w)
+{
+    struct sl_control_events request = {.after = w->last_event};
+    bool more = true;
+    int code = sl_cli_send(&w->cli, SL_CONTROL_EVENTS, &request, sizeof(request));
+    while (code == SL_CLI_OK && more) {
+        struct sl_node_event event;
+        code = sl_cli_receive(&w->cli, &event, sizeof(event), &more);
+        if (code != SL_CLI_OK || !more)
+            break;
+        sl_control_sanitize_event(&event);
+        w->last_event = event.sequence;
+        w->members_after = 0;
+        sl_top_events_add(&w->events, &event);
+    }
+    return code;
+}
+
+/* Leaves w->members.all NULL if the members are the same. */
+static int ask_members(struct work *w)
+{
+    static const struct sl_query all = {0};
+    if (w->members_after > 0 && w->view_hash == w->info.view_hash) {
+        w->members_after--;
+        return SL_CLI_OK;
+    }
+    w->members_after = MEMBERS_EVERY;
+    w->view_hash = w->info.view_hash;
+    return sl_member_list_fetch(&w->cli, &all, &w->members);
+}
+
+static int ask_neighbours(struct work *w)
+{
+    int status;
+    int code = sl_neighbour_list_fetch(&w->cli, &w->neighbours, &status);
+    w->sessions.count = 0;
+    return code == SL_CLI_OK ? sl_bfd_list_fetch(&w->cli, &w->sessions, &status) : code;
+}
+
+/* A new process counts events and figures anew. */
+static void greet(struct work *w)
+{
+    if (w->life == w->cli.client.server.life)
+        return;
+    w->life = w->cli.client.server.life;
+    w->last_event = 0;
+    w->members_after = 0;
+}
+
+static int ask(struct work *w)
+{
+    int code = SL_CLI_OK;
+    if (w->cli.client.fd < 0) {
+        code = sl_cli_open(&w->cli);
+        if (code != SL_CLI_OK)
+            return code;
+        greet(w);
+    }
+    code = ask_info(w);
+    w->stats.count = 0;
+    if (code == SL_CLI_OK)
+        code = sl_stats_fetch(&w->cli, &w->stats);
+    if (code == SL_CLI_OK)
+        code = ask_events(w);
+    if (code == SL_CLI_OK)
+        code = ask_members(w);
+    return code == SL_CLI_OK ? ask_neighbours(w) : code;
+}
+
+/* Builds the new roster before taking the lock, because building is slow with many members. */
+static int publish(struct work *w, bool is_same_process)
+{
+    struct sl_top_node *node = &w->reader->node;
+    struct sl_top_roster roster = {0}, old = {0};
+    bool has_members = w->members.all != NULL;
+    uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
+    if (has_members &&
+        sl_top_roster_make(&roster, &w->members, &node->roster, &w->events, now_ns) != 0)
+        return sl_cli_fail(&w->cli, SL_CLI_REFUSED, "no memory for all members");
+    pthread_mutex_lock(&w->reader->lock);
+    node->failure[0] = '\0';
+    node->read_ns = now_ns;
+    node->info = w->info;
+    node->before = node->after;
+    if (!is_same_process)
+        node->before.count = 0;
+    node->after = w->stats;
+    node->events = w->events;
+    node->neighbours = w->neighbours;
+    struct sl_bfd_list sessions = node->sessions;
+    node->sessions = w->sessions;
+    w->sessions = sessions;
+    if (has_members) {
+        old = node->roster;
+        node->roster = roster;
+    }
+    pthread_mutex_unlock(&w->reader->lock);
+    sl_top_roster_free(&old);
+    return SL_CLI_OK;
+}
+
+static void read_once(struct work *w)
+{
+    uint32_t life = w->life;
+    int code = ask(w);
+    if (code == SL_CLI_OK)
+        code = publish(w, life == w->life);
+    if (code != SL_CLI_OK) {
+        sl_control_client_close(&w->cli.client);
+        free(w->members.all);
+        w->members = (struct sl_member_list){0};
+        w->members_after = 0;
+        pthread_mutex_lock(&w->reader->lock);
+        memcpy(w->reader->node.failure, w->failure, sizeof(w->failure));
+        pthread_mutex_unlock(&w->reader->lock);
+    }
+    eventfd_write(w->reader->news_fd, 1);
+}
+
+static void *read_for_ever(void *context)
+{
+    struct work *w = context;
+    struct timespec next;
+    clock_gettime(CLOCK_MONOTONIC, &next);
+    for (;;) {
+        read_once(w);
+        struct timespec now;
+        clock_gettime(CLOCK_MONOTONIC, &now);
+        /* After a long wait for the daemon, seconds that have passed are not made up for. */
+        next.tv_sec = now.tv_sec > next.tv_sec ? now.tv_sec + 1 : next.tv_sec + 1;
+        clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &next, NULL);
+    }
+    return NULL;
+}
+
+int sl_top_reader_start(struct sl_top_reader *reader, const struct sl_cli *cli)
+{
+    static struct work work; /* larger than a stack should hold */
+    pthread_t thread;
+    work.reader = reader;
+    work.cli = *cli;
+    work.cli.failure = work.failure;
+    pthread_mutex_init(&reader->lock, NULL);
+    reader->news_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (reader->news_fd < 0)
+        return -errno;
+    return -pthread_create(&thread, NULL, read_for_ever, &work);
+}

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* `starling top`: the cluster in a terminal. */
+#include <curses.h>
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "ports/cli/fail.h"
+#include "ports/cli/top/draw.h"
+#include "ports/cli/top/screen.h"
+
+/* Returns when the user wants to end, or the terminal has gone. */
+static void watch(struct sl_top_reader *reader)
+{
+    struct pollfd sources[] = {{.fd = STDIN_FILENO, .events = POLLIN},
+                               {.fd = reader->news_fd, .events = POLLIN}};
+    struct sl_top_view view = {.order = SL_TOP_STATUS};
+    for (;;) {
+        eventfd_t news;
+        int key;
+        /* A resize interrupts poll(); ncurses then reports it as a key. */
+        if (poll(sources, 2, -1) < 0 && errno != EINTR)
+            return;
+        if ((sources[0].revents & (POLLHUP | POLLERR | POLLNVAL)) != 0)
+            return;
+        eventfd_read(reader->news_fd, &news);
+        while ((key = getch()) != ERR) {
+            if (!sl_top_key(&view, key))
+                return;
+        }
+        pthread_mutex_lock(&reader->lock);
+        sl_top_draw(&reader->node, &view);
+        pthread_mutex_unlock(&reader->lock);
+    }
+}
+
+static int run(struct sl_cli *cli, int argc, char **argv)
+{
+    static struct sl_top_reader reader; /* its thread lasts until the process ends */
+    sl_cli_no_arguments(cli, argc, argv);
+    if (cli->json)
+        sl_cli_usage(cli, "a screen has no JSON; use `starling --json info` or another command");
+    /* A mistyped socket is an error at once; later the daemon may go and come back. */
+    int code = sl_cli_open(cli);
+    sl_control_client_close(&cli->client);
+    if (code != SL_CLI_OK)
+        return code;
+    int error = sl_screen_open();
+    if (error == -ENOTTY)
+        return sl_cli_fail(cli, SL_CLI_USAGE,
+                           "this is not a terminal; use `starling info` instead");
+    if (error != 0)
+        return sl_cli_fail(cli, SL_CLI_USAGE,
+                           "the type of this terminal is not known; try "
+                           "`TERM=vt100 starling top`");
+    error = sl_top_reader_start(&reader, cli);
+    if (error == 0)
+        watch(&reader);
+    sl_screen_close();
+    return error == 0 ? SL_CLI_OK
+                      : sl_cli_fail(cli, SL_CLI_REFUSED, "cannot start: %s", strerror(-error));
+}
+
+const struct sl_cli_command sl_cli_top = {
+    .name = "top",
+    .arguments = "",
+    .summary = "Shows what is wrong now, members, events and figures in the terminal.",
+    .help = "  The key ? shows its keys, q ends it. NO_COLOR=1 turns colours off.\n",
+    .run = run,
+};

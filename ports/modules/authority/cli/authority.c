@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/modules/authority/cli/authority.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "ports/cli/fail.h"
+#include "ports/control/sanitize.h"
+#include "ports/os/credential_file.h"
+
+/* ---- options ---- */
+
+bool sl_authority_take_option(const struct sl_cli *cli, int letter, struct sl_authority_wish *w)
+{
+    const struct {
+        int letter;
+        char *field;
+        size_t bytes;
+    } fields[] = {
+        {'S', w->store.place, sizeof(w->store.place)},
+        {'c', w->store.cluster, sizeof(w->store.cluster)},
+        {'p', w->store.prefix, sizeof(w->store.prefix)},
+        {'A', w->store.ca, sizeof(w->store.ca)},
+        {'C', w->store.certificate, sizeof(w->store.certificate)},
+        {'k', w->store.key, sizeof(w->store.key)},
+        {'u', w->store.user, sizeof(w->store.user)},
+        {'P', w->store.password_file, sizeof(w->store.password_file)},
+    };
+    if (letter == 'a')
+        w->authority = optarg;
+    if (letter == 'S' && !sl_store_is_valid(optarg))
+        sl_cli_usage(cli,
+                     "--store '%.80s' is neither file:/PATH nor https://HOST:PORT[,...], as in "
+                     "https://10.0.0.1:2379",
+                     optarg);
+    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
+        if (letter != fields[i].letter)
+            continue;
+        if (optarg[0] == '\0' || strlen(optarg) >= fields[i].bytes)
+            sl_cli_usage(cli, "'%.80s' must have 1 to %zu bytes", optarg, fields[i].bytes - 1);
+        strcpy(fields[i].field, optarg);
+        return true;
+    }
+    return letter == 'a';
+}
+
+/* ---- what the node knows ---- */
+
+static void complete(char *field, const char *known)
+{
+    if (field[0] == '\0')
+        strcpy(field, known);
+}
+
+/* Code in a node that was broken into could give any answer. So the node chooses no file that this
+ * command writes or sends, and no server that gets a password. */
+static int complete_store(const struct sl_cli *cli, struct sl_authority_store *store,
+                          const struct sl_authority_store *known)
+{
+    if (store->place[0] == '\0' && (sl_store_path(known->place) != NULL || store->user[0] != '\0'))
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "a node may not choose a file to write, or who gets a password; give "
+                           "--store as in its configuration (authority.store), on its machine");
+    complete(store->cluster, known->cluster);
+    complete(store->prefix, known->prefix);
+    complete(store->prefix, SL_ETCD_PREFIX);
+    complete(store->place, known->place);
+    if (strcmp(store->place, known->place) == 0)
+        complete(store->ca, known->ca);
+    return SL_CLI_OK;
+}
+
+const char *sl_authority_refusal(int error)
+{
+    return error == EOPNOTSUPP
+               ? "it knows no authority; name the file with its public key in the configuration "
+                 "(security.authority)"
+               : NULL;
+}
+
+/* Without a node, the options must name the store and the cluster. */
+static int ask_node(struct sl_cli *cli, const struct sl_authority_wish *wish,
+                    struct sl_cli_writer *w)
+{
+    bool more;
+    int status = 0;
+    int error = sl_control_client_open(&cli->client, cli->socket, cli->timeout_ms);
+    if (error == 0)
+        error = sl_control_send(&cli->client, SL_CONTROL_AUTHORITY, NULL, 0);
+    if (error == 0)
+        error = sl_control_receive(&cli->client, &w->node, sizeof(w->node), &status, &more);
+    sl_control_client_close(&cli->client);
+    w->has_node = error == 0 && status == 0;
+    if (!w->has_node)
+        memset(&w->node, 0, sizeof(w->node));
+    sl_control_sanitize_authority(&w->node);
+    if (w->has_node || (wish->store.place[0] != '\0' && wish->store.cluster[0] != '\0'))
+        return SL_CLI_OK;
+    if (error == -ENOENT || error == -ECONNREFUSED)
+        return sl_cli_fail(cli, SL_CLI_UNREACHABLE,
+                           "no daemon at %s says where the authority's store is, so this needs "
+                           "--store, --cluster and, for https, --ca; or run it at a member",
+                           cli->socket);
+    return error != 0 ? sl_cli_fail_connection(cli, error) : sl_cli_fail_refused(cli, status);
+}
+
+/* ---- the key ---- */
+
+static int load_key(const struct sl_cli *cli, const char *path, struct sl_private_key *out)
+{
+    struct sl_credential key;
+    char why[SL_CREDENTIAL_WHY];
+    if (path == NULL)
+        sl_cli_usage(cli, "who decides? --authority FILE names the authority's private key");
+    if (access(path, F_OK) != 0)
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "cannot read the authority's key %s: %s; name the file that `starling "
+                           "cert authority` made, where it is kept",
+                           path, strerror(errno));
+    if (!sl_ed25519_start())
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "libsodium does not start");
+    if (sl_credential_load(path, SL_CREDENTIAL_AUTHORITY_KEY, &key, why, sizeof(why)) != 0)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", why);
+    sl_ed25519_key(out, key.seed);
+    explicit_bzero(&key, sizeof(key));
+    return SL_CLI_OK;
+}
+
+static int check_key(const struct sl_cli *cli, const struct sl_cli_writer *w)
+{
+    const struct sl_authority_keys *known = &w->node.store.authority;
+    if (!sl_public_key_is_set(known->first) ||
+        sl_authority_has_key(known, sl_ed25519_public(&w->key)) ||
+        strcmp(w->node.store.cluster, w->wish->store.cluster) != 0)
+        return SL_CLI_OK;
+    return sl_cli_fail(cli, SL_CLI_REFUSED,
+                       "%s is the key of another authority than cluster '%s' has, so its members "
+                       "would refuse the fact; use the key whose .pub file they have "
+                       "(security.authority)",
+                       w->wish->authority, w->node.store.cluster);
+}
+
+/* ---- the writer ---- */
+
+bool sl_cli_writer_uses_node(const struct sl_cli_writer *w)
+{
+    const struct sl_authority_store *store = &w->wish->store;
+    return w->has_node && strcmp(store->place, w->node.store.place) == 0 &&
+           strcmp(store->cluster, w->node.store.cluster) == 0 &&
+           strcmp(store->prefix, w->node.store.prefix) == 0;
+}
+
+int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_authority_wish *wish,
+                       bool signs)
+{
+    struct sl_authority_store *store = &wish->store;
+    *w = (struct sl_cli_writer){.wish = wish};
+    int code = signs ? load_key(cli, wish->authority, &w->key) : SL_CLI_OK;
+    if (code == SL_CLI_OK)
+        code = ask_node(cli, wish, w);
+    if (code == SL_CLI_OK)
+        code = complete_store(cli, store, &w->node.store);
+    if (code != SL_CLI_OK)
+        return code;
+    store->authority = w->node.store.authority;
+    if (signs && !sl_authority_has_key(&store->authority, sl_ed25519_public(&w->key))) {
+        memset(&store->authority, 0, sizeof(store->authority));
+        memcpy(store->authority.first, sl_ed25519_public(&w->key), SL_PUBLIC_KEY_BYTES);
+    }
+    code = sl_authority_check_store(cli, store);
+    if (code == SL_CLI_OK && signs)
+        code = check_key(cli, w);
+    w->writer = (struct sl_writer){
+        .store = store,
+        .authority = signs ? &w->key : NULL,
+        .known = w->node.status.revision, /* it is signed; members' reports may be false */
+        .timeout_ms = cli->timeout_ms,
+        .is_right_key = sl_cli_writer_uses_node(w),
+    };
+    return code;
+}
+
+void sl_cli_writer_close(struct sl_cli_writer *w)
+{
+    explicit_bzero(&w->key, sizeof(w->key));
+}
+
+/* Members refuse a fact that does not fit into a frame, and a signature cannot be taken back. */
+static bool is_too_long(const struct sl_cli_writer *w, const struct sl_fact *fact)
+{
+    size_t bytes = SL_STATE_HEAD_BYTES + SL_FACT_HEAD_BYTES + SL_STATE_TAIL_BYTES +
+                   (size_t)fact->key_bytes + fact->value_bytes;
+    return w->node.status.bytes_max != 0 && bytes > w->node.status.bytes_max;
+}
+
+int sl_cli_writer_put(const struct sl_cli *cli, struct sl_cli_writer *w, struct sl_fact *fact)
+{
+    if (is_too_long(w, fact))
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "the fact is longer than a frame of the cluster; shorten its value, or "
+                           "raise protocol.frame_bytes of all members");
+    if (sl_writer_put(&w->writer, fact) != 0)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", w->writer.why);
+    return SL_CLI_OK;
+}

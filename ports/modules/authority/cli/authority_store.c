@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Checks a store's options before the store is contacted. */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "ports/cli/fail.h"
+#include "ports/modules/authority/cli/authority.h"
+
+static int check_files(const struct sl_cli *cli, const struct sl_authority_store *store)
+{
+    const struct {
+        const char *option, *path;
+    } files[] = {{"--ca", store->ca},
+                 {"--certificate", store->certificate},
+                 {"--key", store->key},
+                 {"--password-file", store->password_file}};
+    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+        if (files[i].path[0] != '\0' && access(files[i].path, R_OK) != 0)
+            return sl_cli_fail(cli, SL_CLI_REFUSED,
+                               "cannot read %s: %s; name the right file with %s, or run as a user "
+                               "who may read it",
+                               files[i].path, strerror(errno), files[i].option);
+    }
+    return SL_CLI_OK;
+}
+
+int sl_authority_check_store(const struct sl_cli *cli, const struct sl_authority_store *store)
+{
+    if (store->place[0] == '\0')
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "the node knows no store of its authority; name it with --store, or in "
+                           "its configuration (authority.store)");
+    if (sl_store_path(store->place) != NULL)
+        return SL_CLI_OK;
+    if ((store->certificate[0] == '\0') != (store->key[0] == '\0'))
+        sl_cli_usage(cli, "--certificate and --key belong together, and one is missing");
+    if ((store->user[0] == '\0') != (store->password_file[0] == '\0'))
+        sl_cli_usage(cli, "--user and --password-file belong together, and one is missing");
+    return check_files(cli, store);
+}

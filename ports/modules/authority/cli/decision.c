@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The output includes hints that the command may have been a mistake. */
+#include "ports/modules/authority/cli/decision.h"
+
+#include <stdio.h>
+
+#include "ports/cli/text.h"
+#include "ports/modules/authority/fact_json.h"
+
+static int print_json(const struct sl_cli *cli, const struct sl_writer *writer,
+                      const struct sl_fact *fact, const struct sl_member_match *member)
+{
+    bool has_replaced = writer->replaced < SL_FACT_OPERATIONS;
+    /* Nodes' events have a time_ns, too; the difference is how long the fact took to arrive. */
+    json_t *object = json_pack(
+        "{s:o, s:I, s:b, s:o}", "fact", sl_fact_to_json(fact), "time_ns",
+        (json_int_t)writer->sent_ns, "is_first", writer->is_first, "replaced",
+        has_replaced ? json_string(sl_fact_operation_name(writer->replaced)) : json_null());
+    if (member != NULL) {
+        json_object_set_new(object, "is_member", json_boolean(member->is_known));
+        json_object_set_new(object, "closest_member",
+                            member->closest[0] != '\0' ? sl_text_json(member->closest)
+                                                       : json_null());
+    }
+    return sl_cli_print_json(cli, object, 0);
+}
+
+static void print_member(const struct sl_member_match *member)
+{
+    char clean[SL_TEXT_CLEAN_BYTES];
+    sl_text_sanitize(clean, sizeof(clean), member->closest);
+    if (clean[0] != '\0')
+        printf("But the node knows no member with this name: did you mean '%s'?\n", clean);
+    else if (!member->is_known)
+        puts("But the node knows no member with this name; `starling members` lists those it "
+             "knows.");
+}
+
+int sl_cli_print_decision(const struct sl_cli *cli, const struct sl_cli_writer *w,
+                          const struct sl_fact *fact, const char *done,
+                          const struct sl_member_match *member)
+{
+    const struct sl_authority_store *store = &w->wish->store;
+    char cluster[SL_TEXT_CLEAN_BYTES];
+    if (cli->json)
+        return print_json(cli, &w->writer, fact, member);
+    printf("%s (revision %llu of %s).\n", done, (unsigned long long)fact->revision, store->place);
+    if (member != NULL)
+        print_member(member);
+    if (fact->operation == SL_FACT_ALLOW && w->writer.replaced != SL_FACT_REVOKE)
+        puts("It was not revoked in this store.");
+    if (fact->until_s == SL_FACT_UNSET_S && w->writer.replaced == SL_FACT_OPERATIONS)
+        puts("It had no value in this store; `starling facts` lists all keys.");
+    sl_text_sanitize(cluster, sizeof(cluster), store->cluster);
+    if (w->writer.is_first)
+        printf("It is the first fact of cluster '%s' in this store. If there were others, see "
+               "--store, --cluster and --prefix, or write them back with `starling facts "
+               "restore`.\n",
+               cluster);
+    return SL_CLI_OK;
+}

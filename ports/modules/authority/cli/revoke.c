@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* `revoke` and `allow`: what an authority decides about a member. */
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "ports/cli/fail.h"
+#include "ports/cli/text.h"
+#include "ports/modules/authority/cli/authority.h"
+#include "ports/modules/authority/cli/decision.h"
+#include "ports/os/quantity.h"
+
+struct wish {
+    struct sl_authority_wish authority;
+    struct sl_fact fact;
+};
+
+/* "2h" from now, or a local time such as "2026-12-24" or "2026-12-24 18:00". */
+static uint32_t take_time(const struct sl_cli *cli, const char *text)
+{
+    static const char *const forms[] = {"%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M"};
+    time_t now = time(NULL), at = 0;
+    uint64_t duration_ns = 0;
+    if (sl_quantity_parse(text, sl_time_units, &duration_ns))
+        at = now + (time_t)(duration_ns / 1000000000u);
+    for (size_t i = 0; at == 0 && i < sizeof(forms) / sizeof(forms[0]); i++) {
+        struct tm local = {.tm_isdst = -1};
+        const char *end = strptime(text, forms[i], &local);
+        if (end != NULL && *end == '\0')
+            at = mktime(&local);
+    }
+    if (at <= now || at > (time_t)UINT32_MAX)
+        sl_cli_usage(cli, "--until '%.80s' is not a future time, such as 2h or '2026-12-24 18:00'",
+                     text);
+    return (uint32_t)at;
+}
+
+static void take_reason(const struct sl_cli *cli, const char *text, struct sl_fact *fact)
+{
+    size_t bytes = strlen(text);
+    if (bytes > sizeof(fact->value))
+        sl_cli_usage(cli, "--reason has more than %zu bytes", sizeof(fact->value));
+    memcpy(fact->value, text, bytes);
+    fact->value_bytes = (uint16_t)bytes;
+}
+
+static const struct option options[] = {{"until", required_argument, NULL, 'U'},
+                                        {"reason", required_argument, NULL, 'r'},
+                                        SL_AUTHORITY_OPTIONS,
+                                        SL_CLI_OPTIONS};
+
+/* Returns the member's name. */
+static const char *take_words(struct sl_cli *cli, int argc, char **argv, struct wish *wish)
+{
+    int letter;
+    while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
+        if (letter == 'r')
+            take_reason(cli, optarg, &wish->fact);
+        else if (letter == 'U')
+            wish->fact.until_s = take_time(cli, optarg);
+        else
+            sl_authority_take_option(cli, letter, &wish->authority);
+    }
+    if (optind == argc)
+        sl_cli_usage(cli, "which member? Its name is missing");
+    if (argc - optind > 1)
+        sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 1]);
+    return argv[optind];
+}
+
+static bool has_blank_end(const char *name)
+{
+    return name[0] == ' ' || name[strlen(name) - 1] == ' ';
+}
+
+/* Members refuse everything from a revoked node, including the facts from its file, so they would
+ * never receive the fact that allows it again. */
+static int refuse_reader(const struct sl_cli *cli, const struct sl_cli_writer *w, const char *name)
+{
+    return sl_cli_fail(cli, SL_CLI_REFUSED,
+                       "only this node brings the facts of %s, and all members would ignore it, so "
+                       "'%s' could never be allowed again; run this at another member that has a "
+                       "copy of the file (authority.store), or name another store with --store",
+                       w->wish->store.place, name);
+}
+
+/* Sets *member to NULL if there is no node of this cluster to ask. */
+static int check_member(struct sl_cli *cli, const struct sl_cli_writer *w, const char *name,
+                        uint8_t operation, struct sl_member_match **member)
+{
+    bool is_file = sl_store_path(w->wish->store.place) != NULL;
+    int code = SL_CLI_OK;
+    if (!w->has_node || strcmp(w->node.store.cluster, w->wish->store.cluster) != 0)
+        *member = NULL;
+    else
+        code = sl_member_match(cli, name, *member);
+    if (code != SL_CLI_OK)
+        return code;
+    if (has_blank_end(name) && (*member == NULL || !(*member)->is_known))
+        sl_cli_usage(cli, "'%.80s' begins or ends with a blank, and no known member has this name",
+                     name);
+    if (operation == SL_FACT_REVOKE && is_file && *member != NULL && (*member)->is_self &&
+        sl_cli_writer_uses_node(w))
+        return refuse_reader(cli, w, name);
+    return SL_CLI_OK;
+}
+
+static int write_decision(struct sl_cli *cli, struct sl_cli_writer *w, const char *name,
+                          struct sl_fact *fact)
+{
+    const struct sl_cluster cluster = sl_cluster_from_name(w->wish->store.cluster);
+    struct sl_member_match match, *member = &match;
+    char clean[SL_TEXT_CLEAN_BYTES], done[SL_TEXT_CLEAN_BYTES + 40];
+    if (!sl_fact_name_member(fact, &cluster, name, strlen(name)))
+        sl_cli_usage(cli, "'%.80s' is not a valid member name", name);
+    int code = check_member(cli, w, name, fact->operation, &member);
+    if (code == SL_CLI_OK)
+        code = sl_cli_writer_put(cli, w, fact);
+    if (code != SL_CLI_OK)
+        return code;
+    sl_text_sanitize(clean, sizeof(clean), name);
+    snprintf(done, sizeof(done), "Member '%s' is %s", clean,
+             fact->operation == SL_FACT_REVOKE ? "revoked" : "allowed again");
+    return sl_cli_print_decision(cli, w, fact, done, member);
+}
+
+static int decide(struct sl_cli *cli, int argc, char **argv, enum sl_fact_operation operation)
+{
+    static struct wish wish; /* larger than a stack should hold */
+    struct sl_cli_writer writer;
+    const char *name = take_words(cli, argc, argv, &wish);
+    if (operation == SL_FACT_ALLOW && wish.fact.until_s != 0)
+        sl_cli_usage(cli, "--until does not apply: a member stays allowed until the next `revoke`");
+    wish.fact.operation = (uint8_t)operation;
+    int code = sl_cli_writer_open(cli, &writer, &wish.authority, true);
+    if (code == SL_CLI_OK)
+        code = write_decision(cli, &writer, name, &wish.fact);
+    sl_cli_writer_close(&writer);
+    return code;
+}
+
+static int run_revoke(struct sl_cli *cli, int argc, char **argv)
+{
+    return decide(cli, argc, argv, SL_FACT_REVOKE);
+}
+
+static int run_allow(struct sl_cli *cli, int argc, char **argv)
+{
+    return decide(cli, argc, argv, SL_FACT_ALLOW);
+}
+
+#define REASON_HELP "  --reason TEXT  a note that `starling facts` shows\n"
+
+const struct sl_cli_command sl_cli_revoke = {
+    .name = "revoke",
+    .arguments = "NAME",
+    .summary = "Makes all members refuse a member until it is allowed again.",
+    .help = "  The revocation is written to the authority's store, and reaches all members from "
+            "there.\n"
+            "  They drop all frames from the revoked node, even if it is not a member now.\n"
+            "  --until TIME   when the revocation ends: 2h from now, or '2026-12-24 "
+            "18:00'\n" REASON_HELP SL_AUTHORITY_HELP,
+    .refusal = sl_authority_refusal,
+    .options = options,
+    .members = "any",
+    .run = run_revoke,
+};
+
+const struct sl_cli_command sl_cli_allow = {
+    .name = "allow",
+    .arguments = "NAME",
+    .summary = "Takes a revocation back.",
+    .help = REASON_HELP SL_AUTHORITY_HELP,
+    .refusal = sl_authority_refusal,
+    .options = options,
+    .members = "revoked",
+    .run = run_allow,
+};

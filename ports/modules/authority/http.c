@@ -1,0 +1,328 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/modules/authority/http.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
+#include <unistd.h>
+
+#include "ports/modules/authority/curl_library.h"
+#include "ports/os/opener.h"
+
+#define COPY_BYTES_MAX     (16u << 20)
+#define SOCKETS_MAX        16
+#define CONNECT_TIMEOUT_MS 3000l
+
+struct sl_http {
+    struct sl_loop *loop;
+    CURLM *multi;
+    struct sl_http_identity by;
+    int copies[3]; /* of the files in `by`, if this process may not read them; 0: none */
+    struct sl_source timer;
+    struct sl_source sockets[SOCKETS_MAX]; /* context NULL: free */
+};
+
+/* ---- between libcurl and the loop ---- */
+
+/* libcurl's detailed text is more precise, but it contains varying times if no server answers. */
+static const char *reason(const struct sl_http_request *request, CURLcode result)
+{
+    bool is_silent = result == CURLE_COULDNT_CONNECT || result == CURLE_OPERATION_TIMEDOUT;
+    if (result == CURLE_OK)
+        return NULL;
+    return is_silent || request->error[0] == '\0' ? sl_curl.easy_strerror(result) : request->error;
+}
+
+static void report_ends(const struct sl_http *http)
+{
+    const CURLMsg *message;
+    int left;
+    while ((message = sl_curl.multi_info_read(http->multi, &left)) != NULL) {
+        struct sl_http_request *request;
+        CURLcode result = message->data.result;
+        long status = 0;
+        sl_curl.easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &request);
+        sl_curl.easy_getinfo(message->easy_handle, CURLINFO_RESPONSE_CODE, &status);
+        sl_http_cancel(request);
+        request->end(request->context, status, reason(request, result));
+    }
+}
+
+static void run_socket(struct sl_source *source, short ready)
+{
+    const struct sl_http *http = source->context;
+    int events = ((ready & (POLLIN | POLLHUP)) != 0 ? CURL_CSELECT_IN : 0) |
+                 ((ready & POLLOUT) != 0 ? CURL_CSELECT_OUT : 0) |
+                 ((ready & (POLLERR | POLLNVAL)) != 0 ? CURL_CSELECT_ERR : 0);
+    int running;
+    sl_curl.multi_socket_action(http->multi, source->fd, events, &running);
+    report_ends(http);
+}
+
+static void run_timer(struct sl_source *source, short ready)
+{
+    const struct sl_http *http = source->context;
+    int running;
+    (void)ready;
+    source->due_ns = UINT64_MAX;
+    sl_curl.multi_socket_action(http->multi, CURL_SOCKET_TIMEOUT, 0, &running);
+    report_ends(http);
+}
+
+static int set_timer(CURLM *multi, long timeout_ms, void *context)
+{
+    struct sl_http *http = context;
+    (void)multi;
+    http->timer.due_ns =
+        timeout_ms < 0 ? UINT64_MAX : sl_loop_now_ns() + (uint64_t)timeout_ms * 1000000u;
+    return 0;
+}
+
+/* NULL: there are too many. */
+static struct sl_source *add_socket(struct sl_http *http, curl_socket_t fd)
+{
+    struct sl_source *source = http->sockets;
+    while (source < http->sockets + SOCKETS_MAX && source->context != NULL)
+        source++;
+    if (source == http->sockets + SOCKETS_MAX)
+        return NULL;
+    *source =
+        (struct sl_source){.fd = fd, .due_ns = UINT64_MAX, .run = run_socket, .context = http};
+    if (sl_loop_add(http->loop, source) != 0) {
+        source->context = NULL;
+        return NULL;
+    }
+    sl_curl.multi_assign(http->multi, fd, source);
+    return source;
+}
+
+/* libcurl calls this with a socket and the events that it waits for. */
+static int watch_socket(CURL *handle, curl_socket_t fd, int what, void *context, void *assigned)
+{
+    struct sl_http *http = context;
+    struct sl_source *source = assigned;
+    (void)handle;
+    if (source == NULL && what != CURL_POLL_REMOVE)
+        source = add_socket(http, fd);
+    if (source == NULL)
+        return what == CURL_POLL_REMOVE ? 0 : -1;
+    source->events = (short)(((what & CURL_POLL_IN) != 0 ? POLLIN : 0) |
+                             ((what & CURL_POLL_OUT) != 0 ? POLLOUT : 0));
+    if (what == CURL_POLL_REMOVE) {
+        sl_loop_remove(http->loop, source);
+        source->context = NULL;
+    }
+    return 0;
+}
+
+int sl_http_open(struct sl_http **out, struct sl_loop *loop, const struct sl_http_identity *by)
+{
+    if (!sl_curl_load())
+        return -ELIBACC;
+    struct sl_http *http = calloc(1, sizeof(*http));
+    if (http == NULL)
+        return -ENOMEM;
+    http->loop = loop;
+    http->by = *by;
+    http->multi = sl_curl.multi_init();
+    http->timer =
+        (struct sl_source){.fd = -1, .due_ns = UINT64_MAX, .run = run_timer, .context = http};
+    int error = http->multi == NULL ? -ENOMEM : sl_loop_add(loop, &http->timer);
+    if (error != 0) {
+        sl_curl.multi_cleanup(http->multi);
+        free(http);
+        return error;
+    }
+    sl_curl.multi_setopt(http->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
+    sl_curl.multi_setopt(http->multi, CURLMOPT_SOCKETDATA, http);
+    sl_curl.multi_setopt(http->multi, CURLMOPT_TIMERFUNCTION, set_timer);
+    sl_curl.multi_setopt(http->multi, CURLMOPT_TIMERDATA, http);
+    *out = http;
+    return 0;
+}
+
+void sl_http_close(struct sl_http *http)
+{
+    if (http == NULL)
+        return;
+    sl_curl.multi_cleanup(http->multi);
+    sl_loop_remove(http->loop, &http->timer);
+    for (size_t i = 0; i < sizeof(http->copies) / sizeof(http->copies[0]); i++) {
+        if (http->copies[i] != 0)
+            close(http->copies[i]);
+    }
+    free(http);
+}
+
+/* ---- requests ---- */
+
+static size_t take_data(char *bytes, size_t size, size_t count, void *context)
+{
+    const struct sl_http_request *request = context;
+    return request->data(request->context, bytes, size * count) ? size * count : 0;
+}
+
+static size_t give_upload(char *out, size_t size, size_t count, void *context)
+{
+    struct sl_http_request *request = context;
+    size_t left = request->upload_bytes - request->upload_at;
+    size_t bytes = left < size * count ? left : size * count;
+    request->is_paused = bytes == 0;
+    if (bytes == 0)
+        return CURL_READFUNC_PAUSE;
+    memcpy(out, request->upload + request->upload_at, bytes);
+    request->upload_at += bytes;
+    return bytes;
+}
+
+static const char *unless_empty(const char *text)
+{
+    return text != NULL && text[0] != '\0' ? text : NULL;
+}
+
+/* An HTTP/1.1 server answers before the request has ended only after "Expect: 100-continue". */
+static int set_headers(struct sl_http_request *request, const struct sl_http_post *post)
+{
+    char token[600];
+    struct curl_slist *list = sl_curl.slist_append(NULL, "Content-Type: application/json");
+    if (post->stays_open) {
+        list = sl_curl.slist_append(list, "Transfer-Encoding: chunked");
+        list = sl_curl.slist_append(list, "Expect: 100-continue");
+        /* The gateway passes it on: a server without a leader then ends the request. */
+        list = sl_curl.slist_append(list, "Grpc-Metadata-hasleader: true");
+    } else {
+        list = sl_curl.slist_append(list, "Expect:");
+    }
+    if (unless_empty(post->token) != NULL) {
+        snprintf(token, sizeof(token), "Authorization: %s", post->token);
+        list = sl_curl.slist_append(list, token);
+    }
+    request->headers = list;
+    sl_curl.easy_setopt(request->handle, CURLOPT_HTTPHEADER, list);
+    return list != NULL ? 0 : -ENOMEM;
+}
+
+int sl_http_copy_file(const char *path, const void *none)
+{
+    const int file = sl_opener_file(path, none);
+    if (file < 0)
+        return file;
+    const int copy = memfd_create("copy", MFD_CLOEXEC);
+    const int error = copy < 0 || sendfile(copy, file, NULL, COPY_BYTES_MAX) < 0 ? -errno : 0;
+    close(file);
+    if (error != 0 && copy >= 0)
+        close(copy);
+    return error != 0 ? error : copy;
+}
+
+/* libcurl opens the file by itself, so it gets a copy of one that only the opener may read. Each
+ * copy takes the last one's descriptor, because libcurl reuses a connection only if the paths are
+ * equal. */
+static void set_file(CURL *handle, CURLoption option, const char *path, int *copy)
+{
+    char name[32];
+    if (unless_empty(path) == NULL)
+        return;
+    const bool needs_copy = sl_opener_has(sl_http_copy_file, path) && access(path, R_OK) != 0;
+    const int fresh = needs_copy ? sl_opener_run(sl_http_copy_file, path, NULL) : -1;
+    if (fresh > 0 && *copy != 0) {
+        dup2(fresh, *copy);
+        close(fresh);
+    } else if (fresh > 0) {
+        *copy = fresh;
+    }
+    snprintf(name, sizeof(name), "/proc/self/fd/%d", *copy);
+    sl_curl.easy_setopt(handle, option, fresh > 0 ? name : path);
+}
+
+static void set_identity(CURL *handle, struct sl_http *http)
+{
+    set_file(handle, CURLOPT_CAINFO, http->by.ca, &http->copies[0]);
+    set_file(handle, CURLOPT_SSLCERT, http->by.certificate, &http->copies[1]);
+    set_file(handle, CURLOPT_SSLKEY, http->by.key, &http->copies[2]);
+}
+
+static int set_body(struct sl_http_request *request, const struct sl_http_post *post)
+{
+    CURL *handle = request->handle;
+    size_t bytes = strlen(post->body);
+    sl_curl.easy_setopt(handle, CURLOPT_POST, 1l);
+    if (!post->stays_open) {
+        sl_curl.easy_setopt(handle, CURLOPT_POSTFIELDSIZE, (long)bytes);
+        return sl_curl.easy_setopt(handle, CURLOPT_COPYPOSTFIELDS, post->body) == CURLE_OK
+                   ? 0
+                   : -ENOMEM;
+    }
+    sl_curl.easy_setopt(handle, CURLOPT_READFUNCTION, give_upload);
+    sl_curl.easy_setopt(handle, CURLOPT_READDATA, request);
+    request->upload_at = request->upload_bytes = 0;
+    return sl_http_send(request, post->body) ? 0 : -EMSGSIZE;
+}
+
+static void set_way(struct sl_http_request *request, const struct sl_http_post *post)
+{
+    CURL *handle = request->handle;
+    sl_curl.easy_setopt(handle, CURLOPT_URL, post->url);
+    sl_curl.easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
+    sl_curl.easy_setopt(handle, CURLOPT_PROXY, ""); /* whatever the environment says */
+    sl_curl.easy_setopt(handle, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_2TLS);
+    sl_curl.easy_setopt(handle, CURLOPT_NOSIGNAL, 1l);
+    sl_curl.easy_setopt(handle, CURLOPT_QUICK_EXIT, 1l); /* does not wait for the resolver */
+    sl_curl.easy_setopt(handle, CURLOPT_TCP_KEEPALIVE, 1l);
+    sl_curl.easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
+    sl_curl.easy_setopt(handle, CURLOPT_TIMEOUT_MS, post->timeout_ms);
+    sl_curl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, take_data);
+    sl_curl.easy_setopt(handle, CURLOPT_WRITEDATA, request);
+    sl_curl.easy_setopt(handle, CURLOPT_ERRORBUFFER, request->error);
+    sl_curl.easy_setopt(handle, CURLOPT_PRIVATE, request);
+}
+
+int sl_http_begin(struct sl_http *http, struct sl_http_request *request,
+                  const struct sl_http_post *post)
+{
+    request->http = http;
+    request->handle = sl_curl.easy_init();
+    request->headers = NULL;
+    request->stays_open = post->stays_open;
+    request->is_paused = false;
+    request->error[0] = '\0';
+    if (request->handle == NULL)
+        return -ENOMEM;
+    set_way(request, post);
+    set_identity(request->handle, http);
+    int error = set_headers(request, post);
+    if (error == 0)
+        error = set_body(request, post);
+    if (error == 0 && sl_curl.multi_add_handle(http->multi, request->handle) != CURLM_OK)
+        error = -ENOMEM;
+    if (error != 0)
+        sl_http_cancel(request);
+    return error;
+}
+
+bool sl_http_send(struct sl_http_request *request, const char *text)
+{
+    size_t bytes = strlen(text);
+    if (request->upload_at != request->upload_bytes || bytes > sizeof(request->upload))
+        return false;
+    memcpy(request->upload, text, bytes);
+    request->upload_at = 0;
+    request->upload_bytes = bytes;
+    if (request->is_paused)
+        sl_curl.easy_pause(request->handle, CURLPAUSE_CONT);
+    return true;
+}
+
+void sl_http_cancel(struct sl_http_request *request)
+{
+    if (request->handle == NULL)
+        return;
+    sl_curl.multi_remove_handle(request->http->multi, request->handle);
+    sl_curl.easy_cleanup(request->handle);
+    sl_curl.slist_free_all(request->headers);
+    request->handle = NULL;
+}

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/modules/authority/intake.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "lib/modules/authority/fact.h"
+#include "ports/modules/authority/fact_json.h"
+
+#define SEEN_LEAST 256u
+#define SEEN_MOST  (1u << 20) /* at this size the cache is cleared */
+
+int sl_intake_open(struct sl_intake *in, const struct sl_authority_store *store,
+                   const struct sl_authority_news *news)
+{
+    *in = (struct sl_intake){
+        .store = store, .news = *news, .cluster = sl_cluster_from_name(store->cluster)};
+    if (!sl_ed25519_start() ||
+        getrandom(&in->secret, sizeof(in->secret), 0) != (ssize_t)sizeof(in->secret))
+        return -EIO;
+    return 0;
+}
+
+void sl_intake_close(struct sl_intake *in)
+{
+    free(in->seen);
+    in->seen = NULL;
+}
+
+/* ---- troubles ---- */
+
+static void raise_trouble(struct sl_intake *in, enum sl_authority_trouble trouble, const char *text,
+                          const char *advice)
+{
+    in->raised[trouble] = true;
+    in->news.trouble(in->news.context, trouble, text, advice);
+}
+
+static void end_trouble(struct sl_intake *in, enum sl_authority_trouble trouble)
+{
+    if (in->raised[trouble])
+        in->news.trouble(in->news.context, trouble, NULL, NULL);
+    in->raised[trouble] = false;
+}
+
+void sl_intake_fail(struct sl_intake *in, const char *why, const char *advice)
+{
+    char text[SL_STORE_PLACE_BYTES + 400], whole[300];
+    snprintf(text, sizeof(text), "cannot read the authority's facts: %s: %s", in->store->place,
+             why);
+    snprintf(whole, sizeof(whole), "%s; what is known stays in force meanwhile", advice);
+    raise_trouble(in, SL_AUTHORITY_UNREACHABLE, text, whole);
+}
+
+void sl_intake_recover(struct sl_intake *in)
+{
+    end_trouble(in, SL_AUTHORITY_UNREACHABLE);
+}
+
+void sl_intake_compare(struct sl_intake *in, bool are_apart)
+{
+    char text[SL_STORE_PLACE_BYTES + 100];
+    if (!are_apart) {
+        end_trouble(in, SL_AUTHORITY_APART);
+        return;
+    }
+    snprintf(text, sizeof(text), "the authority's servers belong to different clusters of etcd: %s",
+             in->store->place);
+    raise_trouble(in, SL_AUTHORITY_APART, text,
+                  "name the servers of only one store (authority.store), restart the node, and run "
+                  "`starling facts restore`, which copies the missing facts to that store");
+}
+
+static void refuse_fact(struct sl_intake *in, const char *where, const char *why)
+{
+    char text[400];
+    in->list_has_bad = true;
+    snprintf(text, sizeof(text), "%.120s in the authority's store has no effect: %s", where, why);
+    raise_trouble(in, SL_AUTHORITY_BAD_FACT, text,
+                  "find out who wrote it there; `starling revoke`, `allow` and `facts set` write "
+                  "good ones over it");
+}
+
+/* ---- facts that were checked before ---- */
+
+/* Returns the fact's slot, or the free slot where it belongs. */
+static struct sl_intake_seen *find_seen(struct sl_intake_seen *seen, uint32_t room, uint64_t digest)
+{
+    uint32_t at = (uint32_t)digest & (room - 1);
+    while (seen[at].digest != 0 && seen[at].digest != digest)
+        at = (at + 1) & (room - 1);
+    return &seen[at];
+}
+
+/* Makes room for one more. false: no memory, so facts are checked each time. */
+static bool reserve_seen(struct sl_intake *in)
+{
+    if (2 * in->seen_count < in->seen_room)
+        return true;
+    if (in->seen_room == SEEN_MOST) {
+        memset(in->seen, 0, SEEN_MOST * sizeof(*in->seen));
+        in->seen_count = 0;
+        return true;
+    }
+    uint32_t room = in->seen_room != 0 ? 2 * in->seen_room : SEEN_LEAST;
+    struct sl_intake_seen *grown = calloc(room, sizeof(*grown));
+    if (grown == NULL)
+        return false;
+    for (uint32_t i = 0; i < in->seen_room; i++) {
+        if (in->seen[i].digest != 0)
+            *find_seen(grown, room, in->seen[i].digest) = in->seen[i];
+    }
+    free(in->seen);
+    in->seen = grown;
+    in->seen_room = room;
+    return true;
+}
+
+/* ---- facts ---- */
+
+static bool check(struct sl_intake *in, const char *where, const char *text, size_t bytes,
+                  struct sl_fact *fact)
+{
+    json_error_t wrong;
+    char why[SL_FACT_WHY];
+    json_t *json = json_loadb(text, bytes, 0, &wrong);
+    int error = sl_fact_from_json(json, fact, why, sizeof(why));
+    json_decref(json);
+    if (error == 0 && sl_fact_is_good(fact, &in->cluster, &in->store->authority))
+        return true;
+    refuse_fact(in, where,
+                error != 0 ? why : "this cluster's authority did not sign it, or not for its name");
+    return false;
+}
+
+uint64_t sl_intake_take(struct sl_intake *in, const char *where, const char *text, size_t bytes)
+{
+    struct sl_fact fact;
+    uint64_t digest = sl_hash(&in->secret, text, bytes) | 1; /* 0 marks a free slot */
+    struct sl_intake_seen *seen =
+        reserve_seen(in) ? find_seen(in->seen, in->seen_room, digest) : NULL;
+    if (seen != NULL && seen->digest == digest)
+        return seen->revision;
+    if (!check(in, where, text, bytes, &fact))
+        return 0;
+    if (seen != NULL) {
+        *seen = (struct sl_intake_seen){digest, fact.revision};
+        in->seen_count++;
+    }
+    if (fact.revision > in->greatest)
+        in->greatest = fact.revision;
+    in->news.fact(in->news.context, &fact);
+    return fact.revision;
+}
+
+void sl_intake_begin_list(struct sl_intake *in)
+{
+    in->list_has_bad = false;
+    in->list_least = in->greatest;
+    in->list_fewest = in->most;
+}
+
+/* Facts that the store has lost stay in force, because only a newer fact replaces a fact. Such a
+ * store does not count as unreachable either: otherwise anybody who can write to it could stop the
+ * cluster by deleting one key, without the authority's private key. */
+void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
+{
+    char text[400];
+    if (!in->list_has_bad)
+        end_trouble(in, SL_AUTHORITY_BAD_FACT);
+    if (count > in->most)
+        in->most = count;
+    if (revision >= in->list_least && revision <= in->greatest && count >= in->list_fewest) {
+        end_trouble(in, SL_AUTHORITY_LOST);
+        return;
+    }
+    if (revision > in->greatest)
+        snprintf(text, sizeof(text),
+                 "the authority's store says that there is a revision %" PRIu64
+                 ", and the last one of a signed fact is %" PRIu64
+                 ": somebody deleted facts there, or changed the revision",
+                 revision, in->greatest);
+    else if (revision < in->list_least)
+        snprintf(text, sizeof(text),
+                 "the authority's store ends at revision %" PRIu64
+                 ", and there was a revision %" PRIu64
+                 ": it was restored from an old copy, or another one has taken its place",
+                 revision, in->list_least);
+    else
+        snprintf(text, sizeof(text),
+                 "the authority's store has %" PRIu32 " signed facts, and there were %" PRIu32
+                 ": some were deleted or replaced there, or it began anew",
+                 count, in->list_fewest);
+    raise_trouble(in, SL_AUTHORITY_LOST, text,
+                  "all known facts stay in force; `starling facts restore` writes them back");
+}
+
+void sl_intake_prove(struct sl_intake *in, uint64_t revision, bool is_complete)
+{
+    const struct sl_authority_proof proof = {.revision = revision, .is_complete = is_complete};
+    in->news.proof(in->news.context, &proof);
+}

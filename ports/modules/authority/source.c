@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/modules/authority/source.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "ports/modules/authority/etcd.h"
+#include "ports/modules/authority/intake.h"
+#include "ports/modules/authority/watched_file.h"
+
+struct sl_authority_source {
+    struct sl_authority_store store;
+    struct sl_intake intake;
+    struct sl_etcd *etcd; /* only this or `file` is set */
+    struct sl_watched_file *file;
+};
+
+int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *loop,
+                             const struct sl_authority_store *store,
+                             const struct sl_authority_news *news)
+{
+    struct sl_authority_source *source = calloc(1, sizeof(*source));
+    if (source == NULL)
+        return -ENOMEM;
+    source->store = *store;
+    int error = sl_intake_open(&source->intake, &source->store, news);
+    if (error == 0 && sl_store_path(store->place) != NULL)
+        error = sl_watched_file_open(&source->file, loop, &source->intake);
+    else if (error == 0)
+        error = sl_etcd_open(&source->etcd, loop, &source->intake);
+    if (error != 0) {
+        sl_authority_source_close(source);
+        return error;
+    }
+    *out = source;
+    return 0;
+}
+
+/* A file is one machine's copy, and may be older than the facts of other members. */
+void sl_authority_source_know(struct sl_authority_source *source, uint64_t revision, uint32_t count)
+{
+    struct sl_intake *in = &source->intake;
+    if (source->etcd != NULL && revision > in->greatest)
+        in->greatest = revision;
+    if (source->etcd != NULL && count > in->most)
+        in->most = count;
+}
+
+void sl_authority_source_close(struct sl_authority_source *source)
+{
+    if (source == NULL)
+        return;
+    sl_watched_file_close(source->file);
+    sl_etcd_close(source->etcd);
+    sl_intake_close(&source->intake);
+    free(source);
+}

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/modules/authority/watched_file.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "ports/modules/authority/fact_file.h"
+#include "ports/os/opener.h"
+
+/* How often the file is polled, because inotify misses changes on network file systems. */
+#define LOOK_NS 1000000000ull
+
+struct sl_watched_file {
+    struct sl_intake *in;
+    struct sl_loop *loop;
+    const char *path;
+    struct sl_source source;
+    int watch; /* inotify watch on the file's folder; -1: none */
+    struct stat seen;
+    bool is_good;
+    uint64_t revision;
+};
+
+/* A file that is replaced is another inode, so its folder is watched. */
+static void watch_folder(struct sl_watched_file *f)
+{
+    char path[SL_STORE_PLACE_BYTES];
+    strcpy(path, f->path);
+    if (f->watch < 0)
+        f->watch = inotify_add_watch(f->source.fd, dirname(path),
+                                     IN_MOVED_TO | IN_CLOSE_WRITE | IN_ONLYDIR);
+}
+
+/* true: the folder itself has gone. */
+static bool drain_events(const struct sl_watched_file *f)
+{
+    char events[4096] __attribute__((aligned(__alignof__(struct inotify_event))));
+    bool has_gone = false;
+    ssize_t bytes;
+    while ((bytes = read(f->source.fd, events, sizeof(events))) > 0) {
+        for (const char *at = events; at < events + bytes;) {
+            const struct inotify_event *event = (const struct inotify_event *)at;
+            has_gone |= (event->mask & IN_IGNORED) != 0;
+            at += sizeof(*event) + event->len;
+        }
+    }
+    return has_gone;
+}
+
+static bool has_changed(struct sl_watched_file *f)
+{
+    struct stat now = {0};
+    const int fd = sl_opener_read(f->path);
+    bool is_there = fd >= 0 && fstat(fd, &now) == 0;
+    if (fd >= 0)
+        close(fd);
+    bool is_same = is_there && now.st_ino == f->seen.st_ino && now.st_size == f->seen.st_size &&
+                   now.st_mtim.tv_sec == f->seen.st_mtim.tv_sec &&
+                   now.st_mtim.tv_nsec == f->seen.st_mtim.tv_nsec;
+    f->seen = now;
+    return !is_same;
+}
+
+static void take_facts(struct sl_watched_file *f, const json_t *whole)
+{
+    const json_t *fact;
+    size_t i;
+    uint32_t count = 0;
+    uint64_t greatest = (uint64_t)json_integer_value(json_object_get(whole, "revision"));
+    if (greatest > SL_REVISION_MAX) /* somebody else wrote it */
+        greatest = 0;
+    sl_intake_begin_list(f->in);
+    json_array_foreach(json_object_get(whole, "facts"), i, fact)
+    {
+        char where[SL_STORE_PLACE_BYTES + 32];
+        char *text = json_dumps(fact, JSON_COMPACT | JSON_ENCODE_ANY);
+        snprintf(where, sizeof(where), "fact %zu of %s", i + 1, f->path);
+        uint64_t revision = text != NULL ? sl_intake_take(f->in, where, text, strlen(text)) : 0;
+        greatest = revision > greatest ? revision : greatest;
+        count += revision != 0;
+        free(text);
+    }
+    f->revision = greatest;
+    sl_intake_end_list(f->in, greatest, count);
+}
+
+static const char *advice_of(int error)
+{
+    if (error == -ENOENT)
+        return "`starling revoke` and `facts set` make it";
+    if (error == -EBADMSG)
+        return "move it away, and write what this node knows into a new one with `starling facts "
+               "restore`";
+    return "let this node read it";
+}
+
+/* The known facts stay in force if the new file is bad. */
+static void read_file(struct sl_watched_file *f)
+{
+    char why[SL_FACT_FILE_WHY];
+    int error;
+    json_t *whole = sl_fact_file_read(f->path, &error, why, sizeof(why));
+    f->is_good = whole != NULL;
+    if (whole == NULL) {
+        sl_intake_fail(f->in, why, advice_of(error));
+        return;
+    }
+    sl_intake_recover(f->in);
+    take_facts(f, whole);
+    json_decref(whole);
+}
+
+static void run(struct sl_source *source, short ready)
+{
+    struct sl_watched_file *f = source->context;
+    if (ready != 0 && drain_events(f))
+        f->watch = -1;
+    watch_folder(f);
+    /* A read error may go away without a change of the file. */
+    if (has_changed(f) || !f->is_good)
+        read_file(f);
+    if (f->is_good)
+        sl_intake_prove(f->in, f->revision, true);
+    source->due_ns = sl_loop_now_ns() + LOOK_NS;
+}
+
+int sl_watched_file_open(struct sl_watched_file **out, struct sl_loop *loop, struct sl_intake *in)
+{
+    struct sl_watched_file *f = calloc(1, sizeof(*f));
+    int fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK), error = fd < 0 ? -errno : 0;
+    if (f == NULL)
+        error = -ENOMEM;
+    if (error == 0) {
+        *f = (struct sl_watched_file){
+            .in = in, .loop = loop, .path = sl_store_path(in->store->place), .watch = -1};
+        f->source = (struct sl_source){.fd = fd, .events = POLLIN, .run = run, .context = f};
+        error = sl_loop_add(loop, &f->source);
+    }
+    if (error != 0) {
+        free(f);
+        if (fd >= 0)
+            close(fd);
+        return error;
+    }
+    watch_folder(f); /* a sandboxed node may lack the right */
+    *out = f;
+    return 0;
+}
+
+void sl_watched_file_close(struct sl_watched_file *f)
+{
+    if (f == NULL)
+        return;
+    sl_loop_remove(f->loop, &f->source);
+    close(f->source.fd);
+    free(f);
+}

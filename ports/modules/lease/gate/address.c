@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/modules/lease/gate/address.h"
+
+#include <errno.h>
+#include <linux/ip.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "lib/base/bytes.h"
+#include "lib/starling/endpoint.h"
+#include "ports/modules/lease/gate/netlink.h"
+
+#define OUR_PROTOCOL 83 /* the value of IFA_PROTO; the kernel's own are below 4 */
+#define OURS_MAX     256
+
+static void begin(struct sl_netlink_request *request, uint16_t type, uint16_t flags,
+                  const struct sl_link_address *a, bool *is_v4)
+{
+    const struct sl_endpoint at = sl_endpoint_v6(a->ip, 0);
+    *is_v4 = sl_endpoint_is_v4(&at);
+    const size_t bytes = *is_v4 ? 4 : 16;
+    /* The lease has shown that the address is free, and detecting duplicates takes a second. */
+    const struct ifaddrmsg fixed = {.ifa_family = *is_v4 ? AF_INET : AF_INET6,
+                                    .ifa_prefixlen = a->prefix_bits,
+                                    .ifa_flags = *is_v4 ? 0 : IFA_F_NODAD,
+                                    .ifa_index = a->link};
+    sl_netlink_begin(request, type, flags, &fixed, sizeof(fixed));
+    sl_netlink_put(request, IFA_LOCAL, a->ip + 16 - bytes, bytes);
+}
+
+int sl_address_add(int netlink, const struct sl_link_address *a)
+{
+    struct sl_netlink_request request;
+    const uint8_t protocol = OUR_PROTOCOL;
+    bool is_v4;
+    begin(&request, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, a, &is_v4);
+    /* The machine's own connections must not start from an address that moves. IPv6 avoids an
+     * address that is not preferred, and IPv4 takes the first one of a network. */
+    const struct ifa_cacheinfo lifetime = {.ifa_prefered = is_v4 ? SL_ADDRESS_LIFETIME_S : 0,
+                                           .ifa_valid = SL_ADDRESS_LIFETIME_S};
+    sl_netlink_put(&request, IFA_CACHEINFO, &lifetime, sizeof(lifetime));
+    sl_netlink_put(&request, IFA_PROTO, &protocol, sizeof(protocol));
+    return sl_netlink_ask(netlink, &request, NULL, NULL);
+}
+
+int sl_address_remove(int netlink, const struct sl_link_address *a)
+{
+    struct sl_netlink_request request;
+    bool is_v4;
+    begin(&request, RTM_DELADDR, 0, a, &is_v4);
+    int error = sl_netlink_ask(netlink, &request, NULL, NULL);
+    return error == -EADDRNOTAVAIL || error == -ENODEV || error == -ENXIO ? 0 : error;
+}
+
+int sl_address_spare_others(int netlink, uint32_t link)
+{
+    struct sl_netlink_request request;
+    const struct ifinfomsg fixed = {.ifi_index = (int)link};
+    const uint32_t on = 1;
+    sl_netlink_begin(&request, RTM_SETLINK, 0, &fixed, sizeof(fixed));
+    struct rtattr *families = sl_netlink_put(&request, IFLA_AF_SPEC, NULL, 0);
+    struct rtattr *v4 = sl_netlink_put(&request, AF_INET, NULL, 0);
+    struct rtattr *settings = sl_netlink_put(&request, IFLA_INET_CONF, NULL, 0);
+    sl_netlink_put(&request, IPV4_DEVCONF_PROMOTE_SECONDARIES, &on, sizeof(on));
+    sl_netlink_enclose(&request, settings);
+    sl_netlink_enclose(&request, v4);
+    sl_netlink_enclose(&request, families);
+    return sl_netlink_ask(netlink, &request, NULL, NULL);
+}
+
+/* An address as the kernel describes it. */
+struct described {
+    struct sl_link_address is;
+    bool is_v4, is_secondary, is_brief, is_ours;
+};
+
+static bool describe(const struct nlmsghdr *message, struct described *out)
+{
+    const struct ifaddrmsg *fixed = (const struct ifaddrmsg *)(const void *)(message + 1);
+    const struct sl_netlink_attributes all = sl_netlink_attributes_of(message, sizeof(*fixed));
+    struct ifa_cacheinfo lifetime = {.ifa_valid = UINT32_MAX};
+    uint8_t protocol = 0;
+    if (all.at == NULL || (fixed->ifa_family != AF_INET && fixed->ifa_family != AF_INET6))
+        return false;
+    *out = (struct described){.is = {.prefix_bits = fixed->ifa_prefixlen, .link = fixed->ifa_index},
+                              .is_v4 = fixed->ifa_family == AF_INET};
+    const size_t bytes = out->is_v4 ? 4 : 16;
+    uint8_t *ip = out->is.ip + 16 - bytes;
+    memcpy(out->is.ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
+    sl_netlink_get(all, IFA_ADDRESS, ip, bytes);
+    sl_netlink_get(all, IFA_LOCAL, ip, bytes); /* differs on a link to a peer */
+    sl_netlink_get(all, IFA_CACHEINFO, &lifetime, sizeof(lifetime));
+    sl_netlink_get(all, IFA_PROTO, &protocol, sizeof(protocol));
+    out->is_secondary = out->is_v4 && (fixed->ifa_flags & IFA_F_SECONDARY) != 0;
+    out->is_brief = lifetime.ifa_valid <= SL_ADDRESS_LIFETIME_S;
+    out->is_ours = out->is_brief && protocol == OUR_PROTOCOL;
+    return true;
+}
+
+/* With neither `ip` nor `behind`, the search is for all our addresses. */
+struct search {
+    const uint8_t *ip;                    /* for somebody else's address with these bytes */
+    const struct sl_link_address *behind; /* for our address that is first in this one's network */
+    uint32_t count;
+    struct sl_link_address found[OURS_MAX];
+};
+
+static bool is_first_before(const struct described *one, const struct sl_link_address *behind)
+{
+    const uint64_t difference = sl_be32_load(one->is.ip + 12) ^ sl_be32_load(behind->ip + 12);
+    return one->is_v4 && !one->is_secondary && one->is.link == behind->link &&
+           one->is.prefix_bits == behind->prefix_bits &&
+           difference >> (32 - behind->prefix_bits) == 0;
+}
+
+static void note(void *context, const struct nlmsghdr *message)
+{
+    struct search *s = context;
+    struct described one;
+    if (s->count == OURS_MAX || !describe(message, &one))
+        return;
+    if (s->ip != NULL ? !one.is_brief && memcmp(one.is.ip, s->ip, sizeof(one.is.ip)) == 0
+                      : one.is_ours && (s->behind == NULL || is_first_before(&one, s->behind)))
+        s->found[s->count++] = one.is;
+}
+
+static int search(int netlink, struct search *s)
+{
+    struct sl_netlink_request request;
+    const struct ifaddrmsg any = {.ifa_family = AF_UNSPEC};
+    sl_netlink_begin(&request, RTM_GETADDR, NLM_F_DUMP, &any, sizeof(any));
+    return sl_netlink_ask(netlink, &request, note, s);
+}
+
+/* Each removal makes the next address the first, and that may be ours again. */
+bool sl_address_make_way(int netlink, const struct nlmsghdr *news)
+{
+    struct described other;
+    uint32_t removed = 0;
+    if (!describe(news, &other) || !other.is_secondary || other.is_brief)
+        return false;
+    for (; removed < OURS_MAX; removed++) {
+        struct search s = {.behind = &other.is};
+        if (search(netlink, &s) != 0 || s.count == 0 ||
+            sl_address_spare_others(netlink, other.is.link) != 0 ||
+            sl_address_remove(netlink, &s.found[0]) != 0)
+            break;
+    }
+    return removed > 0;
+}
+
+uint32_t sl_address_find_foreign(int netlink, const uint8_t ip[16])
+{
+    struct search s = {.ip = ip};
+    search(netlink, &s);
+    return s.found[0].link;
+}
+
+int sl_address_remove_all(int netlink)
+{
+    struct search s = {.ip = NULL};
+    int error = search(netlink, &s);
+    for (uint32_t i = 0; i < s.count && error == 0; i++)
+        error = sl_address_remove(netlink, &s.found[i]);
+    return error;
+}

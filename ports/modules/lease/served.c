@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/modules/lease/served.h"
+
+#include "ports/net/arp.h"
+#include "ports/net/icmp.h"
+#include "ports/net/mine.h"
+#include "ports/os/clocks.h"
+
+/* Returns the port as it would be with this address. */
+static struct sl_net with_address(const struct sl_net *net, const struct sl_endpoint *at)
+{
+    struct sl_net other = *net;
+    const bool is_v4 = sl_endpoint_is_v4(at);
+    struct sl_net_family *family = is_v4 ? &other.v4 : &other.v6;
+    family->set = true;
+    memcpy(family->address, at->ip + (is_v4 ? sizeof(SL_V4_PREFIX) : 0), is_v4 ? 4 : 16);
+    return other;
+}
+
+/* Returns the address that the packet is for, or asks for. The classification has found that its IP
+ * header or ARP message is complete. */
+static struct sl_endpoint target_of(const uint8_t *l3, uint32_t bytes)
+{
+    const uint16_t type = sl_net_type_before(l3);
+    if (type == RTE_BE16(RTE_ETHER_TYPE_ARP))
+        return sl_endpoint_v4(l3 + offsetof(struct rte_arp_hdr, arp_data.arp_tip), 0);
+    if (type == RTE_BE16(RTE_ETHER_TYPE_IPV4))
+        return sl_endpoint_v4(l3 + offsetof(struct rte_ipv4_hdr, dst_addr), 0);
+    const struct rte_ipv6_hdr *ip = (const struct rte_ipv6_hdr *)l3;
+    const struct sl_nd_message *nd = (const struct sl_nd_message *)(ip + 1);
+    const bool asks =
+        bytes >= SL_NET_MINE_BYTES && ip->proto == IPPROTO_ICMPV6 && nd->type == SL_ND_SOLICITATION;
+    return sl_endpoint_v6(asks ? nd->target : sl_ipv6_destination(ip), 0);
+}
+
+static bool is_served(const struct sl_served *s, const struct sl_endpoint *at)
+{
+    for (uint32_t i = 0; i < s->count; i++) {
+        if (sl_ip_equal(&s->all[i].at, at))
+            return __atomic_load_n(s->all[i].until_ns, __ATOMIC_ACQUIRE) >
+                   sl_time_ns(CLOCK_BOOTTIME);
+    }
+    return false;
+}
+
+bool sl_served_answer(const struct sl_served *s, const struct sl_net *net, struct rte_mbuf *m,
+                      const struct sl_net_l3 *l3)
+{
+    const struct sl_endpoint at = target_of(rte_pktmbuf_mtod_offset(m, const uint8_t *, l3->at),
+                                            (uint32_t)m->data_len - l3->at);
+    if (!is_served(s, &at))
+        return false;
+    const struct sl_net other = with_address(net, &at);
+    struct sl_net_rx rx;
+    const enum sl_net_kind kind = sl_net_classify(&other, m, &rx);
+    if (kind == SL_NET_ECHO)
+        sl_net_echo_reply(&other, m, &rx);
+    else if (kind == SL_NET_NEIGHBOUR && rx.l3.is_v6 && sl_nd_read(m, &rx.l3).asks_me)
+        sl_nd_answer(&other, m, &rx.l3);
+    else if (kind == SL_NET_NEIGHBOUR && !rx.l3.is_v6 && sl_arp_read(&other, m, &rx.l3).asks_me)
+        sl_arp_answer(&other, m, &rx.l3);
+    else
+        return false;
+    return true;
+}
+
+void sl_served_announce(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *at)
+{
+    const struct sl_net other = with_address(net, at);
+    if (sl_endpoint_is_v4(at))
+        sl_arp_ask(&other, m, other.v4.address, NULL);
+    else
+        sl_nd_announce(&other, m, at->ip);
+}

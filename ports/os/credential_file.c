@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "lib/base/refuse.h"
+
+#include "ports/os/credential_file.h"
+#include "ports/os/folder.h"
+
+/* Nobody else may read a private key, or write a file that decides which keys this node trusts. */
+static int check_file(const char *path, enum sl_credential_kind kind, int fd, char *why,
+                      size_t why_bytes)
+{
+    struct stat file;
+    bool is_private = sl_credential_is_private(kind);
+    if (fstat(fd, &file) != 0)
+        return sl_refuse(errno, why, why_bytes, "%s: %s", path, strerror(errno));
+    if (S_ISDIR(file.st_mode))
+        return sl_refuse(EISDIR, why, why_bytes, "%s: " SL_IS_A_FOLDER, path);
+    if (!S_ISREG(file.st_mode) || file.st_size > SL_CREDENTIAL_BYTES)
+        return sl_refuse(EINVAL, why, why_bytes,
+                         "%s: this is not a valid %s; `starling cert` makes one", path,
+                         sl_credential_kind_name(kind));
+    if ((file.st_mode & (is_private ? 077 : 022)) != 0)
+        return sl_refuse(EPERM, why, why_bytes,
+                         "%s: others may %s it (mode %04o); run `chmod %s %s`%s", path,
+                         is_private ? "read or write" : "write", file.st_mode & 07777,
+                         is_private ? "600" : "644", path,
+                         is_private ? ", and make another key if somebody may have read it" : "");
+    return 0;
+}
+
+static int read_file(const char *path, enum sl_credential_kind kind, int fd,
+                     struct sl_credential *out, char *why, size_t why_bytes)
+{
+    char text[SL_CREDENTIAL_BYTES], wrong[SL_CREDENTIAL_WHY / 2];
+    int error = check_file(path, kind, fd, why, why_bytes);
+    if (error != 0)
+        return error;
+    ssize_t bytes = read(fd, text, sizeof(text));
+    if (bytes < 0)
+        return sl_refuse(errno, why, why_bytes, "%s: %s", path, strerror(errno));
+    error = sl_credential_parse(text, (size_t)bytes, out, wrong, sizeof(wrong));
+    explicit_bzero(text, sizeof(text));
+    if (error != 0)
+        return sl_refuse(-error, why, why_bytes, "%s: %s; `starling cert` makes such files", path,
+                         wrong);
+    if (out->kind != kind)
+        return sl_refuse(EBADMSG, why, why_bytes, "%s: this is a file of kind '%s', and not '%s'",
+                         path, sl_credential_kind_name(out->kind), sl_credential_kind_name(kind));
+    return 0;
+}
+
+int sl_credential_load(const char *path, enum sl_credential_kind kind, struct sl_credential *out,
+                       char *why, size_t why_bytes)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0)
+        return sl_refuse(errno, why, why_bytes,
+                         "%s: %s; `starling help cert` says how to make the %s", path,
+                         strerror(errno), sl_credential_kind_name(kind));
+    int error = read_file(path, kind, fd, out, why, why_bytes);
+    close(fd);
+    return error;
+}
+
+int sl_credential_save(const char *path, const struct sl_credential *credential)
+{
+    char text[SL_CREDENTIAL_BYTES];
+    size_t bytes = sl_credential_print(credential, text, sizeof(text));
+    mode_t mode = sl_credential_is_private(credential->kind) ? 0600 : 0644;
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    if (fd < 0) {
+        explicit_bzero(text, sizeof(text));
+        return -errno;
+    }
+    bool is_written = bytes > 0 && write(fd, text, bytes) == (ssize_t)bytes && fsync(fd) == 0;
+    int error = is_written ? 0 : errno != 0 ? -errno : -EIO;
+    explicit_bzero(text, sizeof(text));
+    close(fd);
+    if (error != 0)
+        unlink(path);
+    return error;
+}

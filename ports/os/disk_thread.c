@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/os/disk_thread.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "ports/os/log.h"
+#include "ports/os/loop.h"
+
+/* The bell without a job ends the thread. */
+static void *serve(void *thread)
+{
+    struct sl_disk_thread *t = thread;
+    while (TEMP_FAILURE_RETRY(sem_wait(&t->bell)) == 0 &&
+           __atomic_load_n(&t->is_asked, __ATOMIC_ACQUIRE)) {
+        t->result = t->job(t->context);
+        __atomic_store_n(&t->is_asked, false, __ATOMIC_RELEASE);
+        sl_wake_call(t->wake);
+    }
+    return NULL;
+}
+
+int sl_disk_thread_open(struct sl_disk_thread *t)
+{
+    sem_init(&t->bell, 0, 0);
+    const int error = pthread_create(&t->thread, NULL, serve, t);
+    if (error != 0)
+        SL_LOG(SL_LOG_ERROR, "cannot start a thread for files: %s; see the limits of this process",
+               strerror(error));
+    return -error;
+}
+
+void sl_disk_thread_begin(struct sl_disk_thread *t)
+{
+    t->began_ns = sl_loop_now_ns();
+    __atomic_store_n(&t->is_asked, true, __ATOMIC_RELEASE);
+    sem_post(&t->bell);
+}
+
+bool sl_disk_thread_take(struct sl_disk_thread *t, int *result)
+{
+    const bool runs = __atomic_load_n(&t->is_asked, __ATOMIC_ACQUIRE);
+    if (t->began_ns == 0 || (runs && sl_loop_now_ns() - t->began_ns < SL_DISK_PATIENCE_NS))
+        return false;
+    *result = runs ? -ETIMEDOUT : t->result;
+    if (!runs)
+        t->began_ns = 0;
+    return true;
+}
+
+void sl_disk_thread_close(struct sl_disk_thread *t)
+{
+    sem_post(&t->bell);
+    pthread_join(t->thread, NULL);
+}

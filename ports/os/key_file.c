@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/os/key_file.h"
+#include "lib/base/hex.h"
+#include "lib/base/refuse.h"
+#include "lib/crypto/seal/key_text.h"
+#include "ports/os/folder.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* ---- reading ---- */
+
+struct sl_key_user sl_key_user_of_process(void)
+{
+    struct sl_key_user user = {.uid = geteuid(), .groups = {getegid()}};
+    const int more = getgroups(SL_KEY_USER_GROUPS_MAX - 1, &user.groups[1]);
+    user.group_count = 1 + (more > 0 ? (uint32_t)more : 0);
+    return user;
+}
+
+/* The bits of the mode that a file must not have. */
+static mode_t forbidden_mode(const struct stat *file, const struct sl_key_user *user)
+{
+    bool is_own_group = user == NULL;
+    for (uint32_t i = 0; user != NULL && i < user->group_count; i++)
+        is_own_group |= user->groups[i] == file->st_gid;
+    return file->st_uid == 0 && is_own_group ? 037 : 077;
+}
+
+static int refuse_unread(const char *path, int error, char *why)
+{
+    if (error == ENOENT)
+        return sl_refuse(
+            ENOENT, why, SL_KEY_FILE_WHY,
+            "key file %s: there is none; copy it from another member, or make the first "
+            "with `starling keygen %s`",
+            path, path);
+    if (error == EACCES)
+        return sl_refuse(EACCES, why, SL_KEY_FILE_WHY,
+                         "key file %s: user %u may not read it; give this user the file and its "
+                         "folder (`chown %u`)",
+                         path, geteuid(), geteuid());
+    const char *reason =
+        error == EISDIR      ? SL_IS_A_FOLDER
+        : error == EINVAL    ? "this is not a key file; replace it with a copy from another member"
+        : error == ELOOP     ? "a link to it loops, or the node's user could change it; use no link"
+        : error == ETIMEDOUT ? "its file system or the process starling-opener does not answer"
+                             : strerror(error);
+    return sl_refuse(error, why, SL_KEY_FILE_WHY, "key file %s: %s", path, reason);
+}
+
+static int check_file(const char *path, const struct stat *file, const struct sl_key_user *user,
+                      char *why)
+{
+    if (!S_ISREG(file->st_mode) || file->st_size > SL_KEY_FILE_BYTES)
+        return refuse_unread(path, S_ISDIR(file->st_mode) ? EISDIR : EINVAL, why);
+    if (user != NULL && file->st_uid != user->uid && file->st_uid != 0)
+        return sl_refuse(
+            EPERM, why, SL_KEY_FILE_WHY,
+            "key file %s: it belongs to another user (%u); run `chown %u %s`, and change "
+            "the key if that user should not have it",
+            path, file->st_uid, user->uid, path);
+    if ((file->st_mode & forbidden_mode(file, user)) != 0)
+        return sl_refuse(
+            EPERM, why, SL_KEY_FILE_WHY,
+            "key file %s: others may read or write it (mode %04o); run `chmod 600 %s`, "
+            "and change the key if somebody may have read it",
+            path, file->st_mode & 07777, path);
+    return 0;
+}
+
+static int read_keys(const char *path, int fd, struct sl_key_ring *ring, char *why)
+{
+    char text[SL_KEY_FILE_BYTES], wrong[SL_KEY_FILE_WHY / 2];
+    const ssize_t bytes = read(fd, text, sizeof(text));
+    if (bytes < 0)
+        return refuse_unread(path, errno, why);
+    const int error = sl_key_text_read(text, (size_t)bytes, ring, wrong, sizeof(wrong));
+    explicit_bzero(text, sizeof(text));
+    if (error == 0)
+        return 0;
+    explicit_bzero(ring, sizeof(*ring));
+    return sl_refuse(-error, why, SL_KEY_FILE_WHY, "key file %s: %s", path, wrong);
+}
+
+/* Reads and closes a file. fd: or -errno. Sets *file to its state after the reading, which shows a
+ * write that came in between. */
+static int take_file(const char *path, int fd, const struct sl_key_user *user, struct stat *file,
+                     struct sl_key_ring *ring, char *why)
+{
+    memset(file, 0, sizeof(*file));
+    memset(ring, 0, sizeof(*ring));
+    if (fd < 0)
+        return refuse_unread(path, -fd, why);
+    int error =
+        fstat(fd, file) == 0 ? check_file(path, file, user, why) : refuse_unread(path, errno, why);
+    if (error == 0)
+        error = read_keys(path, fd, ring, why);
+    (void)fstat(fd, file);
+    close(fd);
+    return error;
+}
+
+int sl_key_file_load(const char *path, const struct sl_key_user *user, struct sl_key_ring *ring,
+                     char why[SL_KEY_FILE_WHY])
+{
+    struct stat file;
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    return take_file(path, fd < 0 ? -errno : fd, user, &file, ring, why);
+}
+
+/* ---- following ---- */
+
+int sl_key_follower_read(const struct sl_key_follower *f, struct sl_key_ring *ring,
+                         char why[SL_KEY_FILE_WHY])
+{
+    struct stat file;
+    return take_file(f->path, f->open(f->context), &f->user, &file, ring, why);
+}
+
+/* The time of the last change of status also moves with the mode, the owner and every write. */
+static bool is_unchanged(const struct stat *a, const struct stat *b)
+{
+    return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size &&
+           a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
+}
+
+int sl_key_follower_look(struct sl_key_follower *f, uint64_t now_ns, struct sl_key_ring *ring,
+                         char why[SL_KEY_FILE_WHY])
+{
+    struct stat file;
+    const int error = take_file(f->path, f->open(f->context), &f->user, &file, ring, why);
+    /* The keys are compared, too, because some file systems have coarse times. */
+    const struct sl_key_note keys = sl_key_ring_note(ring);
+    if (error != f->error || !is_unchanged(&file, &f->file) ||
+        memcmp(&keys, &f->keys, sizeof(keys)) != 0)
+        f->since_ns = now_ns;
+    f->error = error;
+    f->file = file;
+    f->keys = keys;
+    if (now_ns - f->since_ns >= SL_KEY_FILE_SETTLE_NS)
+        return error;
+    explicit_bzero(ring, sizeof(*ring));
+    return -EINPROGRESS;
+}
+
+/* ---- writing ---- */
+
+static size_t print_key(char *out, size_t room_bytes, const struct sl_group_key *key)
+{
+    char digits[2 * SL_SECRET_BYTES + 1];
+    const int length =
+        snprintf(out, room_bytes, "%s %s\n", sl_suite_name((enum sl_suite)key->suite),
+                 sl_hex_write(digits, key->secret, SL_SECRET_BYTES));
+    explicit_bzero(digits, sizeof(digits));
+    return (size_t)length;
+}
+
+/* Fills an empty file. 0 or -errno. */
+static int write_keys(int fd, const struct sl_key_ring *ring)
+{
+    char text[SL_KEY_FILE_BYTES] =
+        "# Keys of a Starling cluster. The first one seals frames; all are accepted.\n";
+    size_t length = strlen(text);
+    for (uint32_t i = 0; i < ring->count; i++)
+        length += print_key(text + length, sizeof(text) - length, &ring->keys[i]);
+    errno = ENOSPC; /* a short write sets none */
+    const int error = write(fd, text, length) == (ssize_t)length && fsync(fd) == 0 ? 0 : -errno;
+    explicit_bzero(text, sizeof(text));
+    return error;
+}
+
+int sl_key_file_create(const char *path, enum sl_suite suite, struct sl_group_key *made)
+{
+    uint8_t secret[SL_SECRET_BYTES];
+    struct sl_key_ring ring = {.count = 1};
+    if (getrandom(secret, sizeof(secret), 0) != (ssize_t)sizeof(secret))
+        return -EIO;
+    ring.keys[0] = *made = sl_group_key_make(suite, secret);
+    explicit_bzero(secret, sizeof(secret));
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    int error = fd < 0 ? -errno : write_keys(fd, &ring);
+    if (fd >= 0 && error != 0)
+        unlink(path);
+    if (fd >= 0)
+        close(fd);
+    explicit_bzero(&ring, sizeof(ring));
+    return error;
+}
+
+int sl_key_file_replace(const char *path, const struct sl_key_ring *ring)
+{
+    char fresh[PATH_MAX];
+    struct stat old;
+    if (lstat(path, &old) != 0)
+        return -errno;
+    /* The link may be a node's, which must not choose where root writes. */
+    if (S_ISLNK(old.st_mode))
+        return -ELOOP;
+    if (snprintf(fresh, sizeof(fresh), "%s.XXXXXX", path) >= (int)sizeof(fresh))
+        return -ENAMETOOLONG;
+    const int fd = mkostemp(fresh, O_CLOEXEC);
+    if (fd < 0)
+        return -errno;
+    const bool is_alike =
+        fchown(fd, old.st_uid, old.st_gid) == 0 && fchmod(fd, old.st_mode & 0740) == 0;
+    int error = is_alike ? write_keys(fd, ring) : -errno;
+    close(fd);
+    if (error == 0 && rename(fresh, path) != 0)
+        error = -errno;
+    if (error != 0)
+        unlink(fresh);
+    return error;
+}

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/os/lock_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdbool.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#define TRY_MS 20
+
+/* Refuses another user's file, because that user could hold the lock. */
+static int open_own(const char *path)
+{
+    struct stat file;
+    int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return -errno;
+    int error = fstat(fd, &file) != 0 ? errno : 0;
+    if (error == 0 && ((file.st_uid != 0 && file.st_uid != geteuid()) || (file.st_mode & 077) != 0))
+        error = EPERM;
+    if (error == 0)
+        return fd;
+    close(fd);
+    return -error;
+}
+
+/* The previous holder may have removed the file after this process opened it. */
+static bool is_there(const char *path, int fd)
+{
+    struct stat ours, there;
+    return fstat(fd, &ours) == 0 && stat(path, &there) == 0 && ours.st_ino == there.st_ino &&
+           ours.st_dev == there.st_dev;
+}
+
+/* The file names its holder, because the kernel does not identify processes of other containers. */
+static void write_holder(int fd)
+{
+    const struct sl_process_name self = sl_process_name(getpid());
+    ssize_t written = pwrite(fd, &self, sizeof(self), 0);
+    (void)written; /* on a full disk, others cannot name this process */
+}
+
+static struct sl_process_name read_holder(int fd)
+{
+    struct sl_process_name holder;
+    bool is_named = pread(fd, &holder, sizeof(holder), 0) == sizeof(holder);
+    holder.text[sizeof(holder.text) - 1] = '\0';
+    return is_named ? holder : sl_process_name(0);
+}
+
+int sl_lock_file_take(const char *path, int patience_ms, struct sl_process_name *holder)
+{
+    const struct timespec pause = {.tv_nsec = TRY_MS * 1000000};
+    for (;; patience_ms -= TRY_MS) {
+        int fd = open_own(path);
+        if (fd < 0)
+            return fd;
+        if (flock(fd, LOCK_EX | LOCK_NB) == 0 && is_there(path, fd)) {
+            write_holder(fd);
+            return fd;
+        }
+        *holder = read_holder(fd);
+        close(fd);
+        if (patience_ms <= 0)
+            return -EBUSY;
+        nanosleep(&pause, NULL);
+    }
+}
+
+void sl_lock_file_release(const char *path, int fd)
+{
+    unlink(path);
+    close(fd);
+}

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/os/log.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include "ports/os/log_format.h"
+
+static const char *const level_names[] = {"error", "warning", "notice", "info", "debug"};
+
+/* Written by the control thread while it reads the configuration, read by every thread. */
+static int least_urgent = SL_LOG_NOTICE;
+static bool is_journal;
+static enum sl_log_form form;
+static char host[65] = "-"; /* unknown, as RFC 5424 writes it */
+
+/* Guarded by one_writer, which no thread holds while it waits. */
+static pthread_mutex_t one_writer = PTHREAD_MUTEX_INITIALIZER;
+static uint64_t lost, lost_and_said;
+static bool torn; /* the last line was only written in part */
+
+static __thread const struct sl_log_sink *sink;
+
+const struct sl_log_sink *sl_log_divert(const struct sl_log_sink *to)
+{
+    const struct sl_log_sink *before = sink;
+    sink = to;
+    return before;
+}
+
+void sl_log_set_level(enum sl_log_level level)
+{
+    __atomic_store_n(&least_urgent, (int)level, __ATOMIC_RELAXED);
+}
+
+bool sl_log_shows(enum sl_log_level level)
+{
+    return (int)level <= __atomic_load_n(&least_urgent, __ATOMIC_RELAXED);
+}
+
+const char *sl_log_level_name(enum sl_log_level level)
+{
+    return level_names[level];
+}
+
+void sl_log_find_journal(void)
+{
+    const char *stream = getenv("JOURNAL_STREAM");
+    unsigned long long device, inode;
+    struct stat file;
+    bool is_it = stream != NULL && sscanf(stream, "%llu:%llu", &device, &inode) == 2 &&
+                 fstat(STDERR_FILENO, &file) == 0 && file.st_dev == device && file.st_ino == inode;
+    __atomic_store_n(&is_journal, is_it, __ATOMIC_RELAXED);
+}
+
+void sl_log_set_form(enum sl_log_form chosen)
+{
+    struct utsname names;
+    form = chosen;
+    if (uname(&names) == 0 && names.nodename[0] != '\0')
+        snprintf(host, sizeof(host), "%s", names.nodename);
+}
+
+static size_t compose(char line[SL_LOG_LINE_ROOM], enum sl_log_level level,
+                      const struct sl_log_event *event, const char *text)
+{
+    struct sl_log_entry entry = {.form = form,
+                                 .level = level,
+                                 .is_for_journal = __atomic_load_n(&is_journal, __ATOMIC_RELAXED),
+                                 .event = event,
+                                 .host = host,
+                                 .pid = getpid(),
+                                 .text = text};
+    clock_gettime(CLOCK_REALTIME, &entry.when);
+    return sl_log_entry_format(line, &entry);
+}
+
+/* A pipe, socket or terminal that is writable takes a whole line at once. */
+static bool write_line(const char *line, size_t bytes)
+{
+    struct pollfd fd = {.fd = STDERR_FILENO, .events = POLLOUT};
+    if (poll(&fd, 1, 0) != 1 || (fd.revents & POLLOUT) == 0)
+        return false;
+    ssize_t written = write(STDERR_FILENO, line, bytes);
+    if (written > 0)
+        torn = written < (ssize_t)bytes;
+    return written == (ssize_t)bytes;
+}
+
+/* Ends a line that a full disk has cut, so that the next one begins on its own. */
+static bool end_torn_line(void)
+{
+    return !torn || write_line("\n", 1);
+}
+
+/* Once stderr takes lines again, the first one says how many were lost. */
+static bool say_what_was_lost(void)
+{
+    static const struct sl_log_event event = {.id = SL_LOG_ID_LINES_LOST};
+    char line[SL_LOG_LINE_ROOM], text[128];
+    if (lost == lost_and_said)
+        return true;
+    snprintf(text, sizeof(text), "%llu lines of log are missing here: stderr did not take them",
+             (unsigned long long)(lost - lost_and_said));
+    bool written = write_line(line, compose(line, SL_LOG_WARNING, &event, text));
+    if (written)
+        lost_and_said = lost;
+    return written;
+}
+
+uint64_t sl_log_lost(void)
+{
+    return __atomic_load_n(&lost, __ATOMIC_RELAXED);
+}
+
+bool sl_log_recover(void)
+{
+    pthread_mutex_lock(&one_writer);
+    bool takes_lines = end_torn_line() && say_what_was_lost();
+    pthread_mutex_unlock(&one_writer);
+    return takes_lines;
+}
+
+static void write_event(enum sl_log_level level, const struct sl_log_event *event,
+                        const char *format, va_list arguments)
+{
+    char text[SL_LOG_LINE_BYTES_MAX], line[SL_LOG_LINE_ROOM];
+    if (!sl_log_shows(level) || vsnprintf(text, sizeof(text), format, arguments) < 0)
+        return;
+    if (sink != NULL) {
+        sink->take(sink->context, level, text);
+        return;
+    }
+    size_t bytes = compose(line, level, event, text);
+    pthread_mutex_lock(&one_writer);
+    if (!end_torn_line() || !say_what_was_lost() || !write_line(line, bytes))
+        __atomic_store_n(&lost, lost + 1, __ATOMIC_RELAXED);
+    pthread_mutex_unlock(&one_writer);
+}
+
+void sl_log_line(enum sl_log_level level, const char *format, ...)
+{
+    static const struct sl_log_event event = {.id = SL_LOG_ID_MESSAGE};
+    va_list arguments;
+    va_start(arguments, format);
+    write_event(level, &event, format, arguments);
+    va_end(arguments);
+}
+
+void sl_log_event_line(enum sl_log_level level, const struct sl_log_event *event,
+                       const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    write_event(level, event, format, arguments);
+    va_end(arguments);
+}

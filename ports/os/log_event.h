@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Describes a log line for programs that read the log: an id that stays the same in all
+ * versions, and fields such as the member's name. Lines of form SL_LOG_TEXT show neither.
+ *
+ *   struct sl_log_event event = {.id = SL_LOG_ID_MEMBER_LEFT};
+ *   sl_log_field(&event, "member", "%s", name);
+ *   sl_log_event_line(SL_LOG_NOTICE, &event, "member '%s' has left", name);
+ */
+#include <stdint.h>
+
+#include "ports/os/log.h"
+
+__BEGIN_DECLS
+
+/* Name, number, and the name that users see. From 101 on they are events of the engine
+ * (lib/api/engine_event.h), from 201 on troubles (dataplane/monitor/troubles.h). New rows get new
+ * numbers; a number or name that was once released is never changed, nor used again for something
+ * else. */
+#define SL_LOG_EVENTS(X)                                                                    \
+    X(MESSAGE, 1, "message")             /* all lines that have no id of their own */       \
+    X(UP, 2, "up")                       /* the node runs */                                \
+    X(ENDING, 3, "ending")               /* a signal asked it to leave and end */           \
+    X(REVOKED_END, 4, "revoked-end")     /* it ends because the authority has revoked it */ \
+    X(RELOAD, 5, "reload")               /* the configuration was read again */             \
+    X(RELOAD_FAILED, 6, "reload-failed") /* the new configuration has an error */           \
+    X(COMMAND, 7, "command")             /* a client of the control socket sent it */       \
+    X(DROPS, 8, "drops")                 /* frames that were dropped for one reason */      \
+    X(CORE_STANDS, 9, "core-stands")     /* a packet core does not run */                   \
+    X(LINES_LOST, 10, "lines-lost")      /* stderr did not take lines before this one */    \
+    X(EVENTS_LOST, 11, "events-lost")    /* events came too fast to be logged */            \
+    X(MEMBER_ALIVE, 101, "alive")                                                           \
+    X(MEMBER_SUSPECT, 102, "suspect")                                                       \
+    X(MEMBER_DEAD, 103, "dead")                                                             \
+    X(MEMBER_LEFT, 104, "left")                                                             \
+    X(MEMBER_UPDATED, 105, "updated")                                                       \
+    X(MEMBER_FORGOTTEN, 106, "forgotten")                                                   \
+    X(SELF_ACCUSED, 107, "accused")                                                         \
+    X(SELF_JOINED, 108, "joined")                                                           \
+    X(SELF_LEFT, 109, "self-left")                                                          \
+    X(CONFLICT, 110, "conflict")                                                            \
+    X(CONFLICT_YIELD, 111, "conflict-yield")                                                \
+    X(MEMBERS_FULL, 112, "members-full")                                                    \
+    X(ZONE_UNREACHABLE, 113, "zone-unreachable")                                            \
+    X(ZONE_REACHABLE, 114, "zone-reachable")                                                \
+    X(LINK_DOWN, 115, "link-down")                                                          \
+    X(LINK_UP, 116, "link-up")                                                              \
+    X(ADDRESS_CONFLICT, 117, "address-conflict")                                            \
+    X(PATH_SHORT, 119, "path-short")                                                        \
+    X(PATH_LONG, 120, "path-long")                                                          \
+    X(MEMBER_REMOVED, 121, "removed")                                                       \
+    X(SERVICE, 122, "service")                                                              \
+    X(USER, 123, "user")                                                                    \
+    X(KEY_REFUSED, 124, "key-refused")                                                      \
+    X(REVOKED, 125, "revoked")                                                              \
+    X(ALLOWED, 126, "allowed")                                                              \
+    X(AUTHORITY_STALE, 127, "authority-stale")                                              \
+    X(AUTHORITY_FRESH, 128, "authority-fresh")                                              \
+    X(NEIGHBOUR_DOWN, 129, "neighbour-down")                                                \
+    X(NEIGHBOUR_UP, 130, "neighbour-up")                                                    \
+    X(NEIGHBOUR_DEGRADED, 131, "neighbour-degraded")                                        \
+    X(NEIGHBOUR_OK, 132, "neighbour-ok")                                                    \
+    X(BFD_DOWN, 133, "bfd-down")                                                            \
+    X(BFD_UP, 134, "bfd-up")                                                                \
+    X(CUT_OFF, 135, "cut-off")                                                              \
+    X(IN_REACH, 136, "in-reach")                                                            \
+    X(TRAFFIC, 137, "traffic")                                                              \
+    X(PLANE_DOWN, 140, "plane-down")                                                        \
+    X(PLANE_UP, 141, "plane-up")                                                            \
+    X(PATH_DOWN, 142, "path-down")                                                          \
+    X(PATH_UP, 143, "path-up")                                                              \
+    X(OWNER_TAKEN, 150, "owner-taken")                                                      \
+    X(OWNER_GIVEN, 151, "owner-given")                                                      \
+    X(OWNER_OTHER, 152, "owner-other")                                                      \
+    X(TROUBLE_JOINING, 201, "trouble-joining")                                              \
+    X(TROUBLE_SEED, 202, "trouble-seed")                                                    \
+    X(TROUBLE_NAME_CONFLICT, 203, "trouble-name-conflict")                                  \
+    X(TROUBLE_TABLE_FULL, 204, "trouble-table-full")                                        \
+    X(TROUBLE_LINK, 205, "trouble-link")                                                    \
+    X(TROUBLE_KERNEL_ADDRESS, 206, "trouble-kernel-address")                                \
+    X(TROUBLE_ADDRESS_CONFLICT, 207, "trouble-address-conflict")                            \
+    X(TROUBLE_UNREACHED, 208, "trouble-unreached")                                          \
+    X(TROUBLE_OFF, 260, "trouble-switched-off")                                             \
+    X(TROUBLE_FIREWALL, 243, "trouble-port-closed")                                         \
+    X(TROUBLE_ZONE, 209, "trouble-zone-unreachable")                                        \
+    X(TROUBLE_PATH, 210, "trouble-path-short")                                              \
+    X(TROUBLE_OTHER_CLUSTER, 211, "trouble-other-cluster")                                  \
+    X(TROUBLE_SETTINGS, 272, "trouble-settings-differ")                                     \
+    X(TROUBLE_BYTE_CAP, 212, "trouble-byte-cap")                                            \
+    X(TROUBLE_STATE_RATE, 270, "trouble-state-rate")                                        \
+    X(TROUBLE_STATE_FULL, 271, "trouble-state-full")                                        \
+    X(TROUBLE_OVERLOAD, 213, "trouble-overload")                                            \
+    X(TROUBLE_LOG_LOST, 214, "trouble-log-lost")                                            \
+    X(TROUBLE_ALONE, 215, "trouble-alone")                                                  \
+    X(TROUBLE_CLOCK, 216, "trouble-clock")                                                  \
+    X(TROUBLE_NOT_SEALED, 217, "trouble-not-sealed")                                        \
+    X(TROUBLE_NOT_SIGNED, 241, "trouble-not-signed")                                        \
+    X(TROUBLE_KEY_UNKNOWN, 218, "trouble-key-unknown")                                      \
+    X(TROUBLE_FORGED, 219, "trouble-forged")                                                \
+    X(TROUBLE_MERGED, 240, "trouble-merged-frames")                                         \
+    X(TROUBLE_KEY_FILE, 221, "trouble-key-file")                                            \
+    X(TROUBLE_CERTIFICATE, 222, "trouble-certificate")                                      \
+    X(TROUBLE_AUTHORITY, 223, "trouble-authority")                                          \
+    X(TROUBLE_BAD_FACT, 224, "trouble-bad-fact")                                            \
+    X(TROUBLE_FACTS_LOST, 225, "trouble-facts-lost")                                        \
+    X(TROUBLE_STORES_DIFFER, 226, "trouble-stores-differ")                                  \
+    X(TROUBLE_FACTS_REFUSED, 227, "trouble-facts-refused")                                  \
+    X(TROUBLE_FACTS_UNSAVED, 228, "trouble-facts-unsaved")                                  \
+    X(TROUBLE_HEALTH_UNSAVED, 242, "trouble-health-unsaved")                                \
+    X(TROUBLE_HOOK, 229, "trouble-hook")                                                    \
+    X(TROUBLE_PLANE, 280, "trouble-plane-down")                                             \
+    X(TROUBLE_SWAPPED, 281, "trouble-planes-swapped")                                       \
+    X(TROUBLE_GATE, 250, "trouble-gate")                                                    \
+    X(TROUBLE_NOT_ELIGIBLE, 251, "trouble-not-eligible")                                    \
+    X(TROUBLE_NO_MAJORITY, 252, "trouble-no-majority")                                      \
+    X(TROUBLE_WITNESS, 253, "trouble-witness")                                              \
+    X(TROUBLE_NO_MEMBER, 254, "trouble-no-such-member")                                     \
+    X(TROUBLE_STALE, 230, "trouble-stale-facts")                                            \
+    X(TROUBLE_REVOKED, 231, "trouble-revoked")                                              \
+    X(TROUBLE_TAGS_MISSING, 275, "trouble-tags-missing")                                    \
+    X(TROUBLE_BFD, 232, "trouble-bfd-refused")
+
+enum sl_log_id {
+#define SL_LOG_EVENT_ENUM(name, number, text) SL_LOG_ID_##name = number,
+    SL_LOG_EVENTS(SL_LOG_EVENT_ENUM)
+#undef SL_LOG_EVENT_ENUM
+};
+
+#define SL_LOG_FIELDS_BYTES 384
+
+struct sl_log_event {
+    enum sl_log_id id;
+    uint32_t bytes;                   /* bytes of `fields` that are in use */
+    char fields[SL_LOG_FIELDS_BYTES]; /* "name\0value\0" each; a number's name begins with '#' */
+};
+
+const char *sl_log_event_name(enum sl_log_id id);
+
+/* Adds a field; one that does not fit is left out. name: a constant of a-z and '_', once in an
+ * event, and none of those that each line has: time, level, id, event, text. */
+void sl_log_field(struct sl_log_event *event, const char *name, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+void sl_log_field_number(struct sl_log_event *event, const char *name, uint64_t value);
+
+__END_DECLS

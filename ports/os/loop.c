@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/os/loop.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "ports/os/clocks.h"
+
+uint64_t sl_loop_now_ns(void)
+{
+    return sl_time_ns(CLOCK_MONOTONIC);
+}
+
+/* The write fails only if 2^64 - 2 calls are pending, and the descriptor is readable then, too. */
+static void wake(void *context)
+{
+    const struct sl_loop *loop = context;
+    uint64_t one = 1;
+    if (write(loop->news_fd, &one, sizeof(one)) < 0)
+        return;
+}
+
+int sl_loop_open(struct sl_loop *loop)
+{
+    memset(loop, 0, sizeof(*loop));
+    loop->news_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    loop->news_due_ns = UINT64_MAX;
+    loop->wake = (struct sl_wake){.armed = 1, .wake = wake, .context = loop};
+    return loop->news_fd >= 0 ? 0 : -errno;
+}
+
+int sl_loop_add(struct sl_loop *loop, struct sl_source *source)
+{
+    if (loop->count == SL_LOOP_SOURCES_MAX)
+        return -EMFILE;
+    loop->sources[loop->count++] = source;
+    return 0;
+}
+
+void sl_loop_remove(struct sl_loop *loop, struct sl_source *source)
+{
+    for (uint32_t i = 0; i < loop->count; i++) {
+        if (loop->sources[i] == source)
+            loop->sources[i] = NULL;
+    }
+}
+
+/* Slots do not move during a turn, so that no source gets another's poll result. */
+static void close_gaps(struct sl_loop *loop)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < loop->count; i++) {
+        if (loop->sources[i] != NULL)
+            loop->sources[kept++] = loop->sources[i];
+    }
+    loop->count = kept;
+}
+
+static uint64_t first_deadline(const struct sl_loop *loop, int timeout_ms)
+{
+    uint64_t first_ns = loop->news_due_ns;
+    for (uint32_t i = 0; i < loop->count; i++) {
+        if (loop->sources[i]->due_ns < first_ns)
+            first_ns = loop->sources[i]->due_ns;
+    }
+    uint64_t end_ns =
+        timeout_ms < 0 ? UINT64_MAX : sl_loop_now_ns() + (uint64_t)timeout_ms * 1000000u;
+    return first_ns < end_ns ? first_ns : end_ns;
+}
+
+static void wait_until(struct pollfd *fds, uint32_t count, uint64_t deadline_ns)
+{
+    uint64_t now_ns = sl_loop_now_ns(), left_ns = deadline_ns > now_ns ? deadline_ns - now_ns : 0;
+    struct timespec t = {(time_t)(left_ns / 1000000000u), (long)(left_ns % 1000000000u)};
+    if (ppoll(fds, count, deadline_ns == UINT64_MAX ? NULL : &t, NULL) <= 0) {
+        for (uint32_t i = 0; i < count; i++)
+            fds[i].revents = 0; /* a call that failed leaves them as they were */
+    }
+}
+
+/* After a wake-up, other threads need not wake the loop again for SL_LOOP_NEWS_NS. The loop then
+ * checks for news by itself, and arms the wake-up again. */
+static bool take_news(struct sl_loop *loop, bool called, uint64_t now_ns)
+{
+    uint64_t calls;
+    if (called && read(loop->news_fd, &calls, sizeof(calls)) > 0) {
+        loop->news_due_ns = now_ns + SL_LOOP_NEWS_NS;
+        return true;
+    }
+    if (now_ns < loop->news_due_ns)
+        return false;
+    loop->news_due_ns = UINT64_MAX;
+    sl_wake_arm(&loop->wake);
+    return true;
+}
+
+void sl_loop_turn(struct sl_loop *loop, int timeout_ms)
+{
+    struct pollfd fds[SL_LOOP_SOURCES_MAX + 1];
+    close_gaps(loop);
+    uint32_t count = loop->count; /* sources that are added now run in the next turn */
+    for (uint32_t i = 0; i < count; i++)
+        fds[i] = (struct pollfd){.fd = loop->sources[i]->fd, .events = loop->sources[i]->events};
+    fds[count] = (struct pollfd){.fd = loop->news_fd, .events = POLLIN};
+    wait_until(fds, count + 1, first_deadline(loop, timeout_ms));
+    uint64_t now_ns = sl_loop_now_ns();
+    bool news = take_news(loop, fds[count].revents != 0, now_ns);
+    for (uint32_t i = 0; i < count; i++) {
+        struct sl_source *source = loop->sources[i];
+        if (source != NULL &&
+            (fds[i].revents != 0 || now_ns >= source->due_ns || (news && source->wants_news)))
+            source->run(source, fds[i].revents);
+    }
+}
+
+void sl_loop_close(struct sl_loop *loop)
+{
+    while (loop->count > 0) {
+        struct sl_source *source = loop->sources[--loop->count];
+        if (source != NULL && source->close != NULL)
+            source->close(source);
+    }
+    if (loop->news_fd >= 0)
+        close(loop->news_fd);
+    loop->news_fd = -1;
+}

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/os/saved_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "ports/os/privilege.h"
+
+int sl_saved_file_open(const char *path)
+{
+    const mode_t mask = umask(077); /* whoever may read it could lock it */
+    int fd = sl_privilege_open(path, O_RDWR | O_CREAT, SL_ANY_USER);
+    umask(mask);
+    if (fd == -EROFS) /* its contents are still valid */
+        fd = sl_privilege_open(path, O_RDONLY, SL_ANY_USER);
+    if (fd < 0)
+        return fd;
+    (void)fchmod(fd, 0600); /* it may be older */
+    if (flock(fd, LOCK_EX | LOCK_NB) == 0)
+        return fd;
+    int error = errno;
+    close(fd);
+    return -error;
+}
+
+static int write_at(int fd, const char *text, size_t bytes, off_t at)
+{
+    while (bytes > 0) {
+        ssize_t written = pwrite(fd, text, bytes, at);
+        if (written < 0) /* EBADF: it was opened on a read-only file system */
+            return errno == EBADF ? -EROFS : -errno;
+        text += written;
+        bytes -= (size_t)written;
+        at += written;
+    }
+    return fsync(fd) == 0 ? 0 : -errno;
+}
+
+/* Writes the text twice: first after the old text, on a new line, then over it. The second write
+ * needs no more disk space. */
+int sl_saved_file_write(int fd, const char *text, size_t bytes)
+{
+    struct stat old;
+    if (fstat(fd, &old) != 0)
+        return -errno;
+    if (old.st_nlink == 0)
+        return -ENOENT;
+    off_t behind = old.st_size > (off_t)bytes ? old.st_size : (off_t)bytes;
+    int error = write_at(fd, "\n", 1, behind);
+    if (error == 0)
+        error = write_at(fd, text, bytes, behind + 1);
+    if (error != 0) { /* a full disk: removes the partial text */
+        (void)!ftruncate(fd, old.st_size);
+        return error;
+    }
+    error = write_at(fd, text, bytes, 0);
+    if (error == 0 && (ftruncate(fd, (off_t)bytes) != 0 || fsync(fd) != 0))
+        error = -errno;
+    return error;
+}
+
+const char *sl_saved_file_reason(int error)
+{
+    if (error == -ETIMEDOUT)
+        return "its disk does not answer";
+    return error == -EWOULDBLOCK ? "another node uses it" : strerror(-error);
+}

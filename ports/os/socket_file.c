@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/os/socket_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "ports/os/process_name.h"
+
+int sl_socket_file_dial(const char *path, int type)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    if (strlen(path) >= sizeof(address.sun_path))
+        return -ENAMETOOLONG;
+    strcpy(address.sun_path, path);
+    const int fd = socket(AF_UNIX, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
+        return fd < 0 ? -errno : fd;
+    const int error = -errno;
+    close(fd);
+    return error;
+}
+
+/* Returns 0 if a process serves the socket; -ECONNREFUSED: none does. */
+static int find_server(const char *path, struct sl_process_name *server)
+{
+    struct ucred peer = {0};
+    socklen_t bytes = sizeof(peer);
+    const int fd = sl_socket_file_dial(path, SOCK_STREAM);
+    if (fd >= 0) {
+        getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes);
+        close(fd);
+    }
+    *server = sl_process_name(peer.pid);
+    /* A full backlog, and a socket of another type, such as a memif's. */
+    return fd >= 0 || fd == -EAGAIN || fd == -EPROTOTYPE ? 0 : fd;
+}
+
+int sl_socket_file_clear(const char *path, char why[SL_SOCKET_FILE_WHY])
+{
+    struct stat file;
+    struct sl_process_name server;
+    int error = lstat(path, &file) == 0 ? 0 : -errno;
+    if (error == -ENOENT)
+        return 0;
+    if (error == 0 && !S_ISSOCK(file.st_mode)) { /* connect() refuses it like a dead socket */
+        snprintf(why, SL_SOCKET_FILE_WHY, "a file that is not a socket is there");
+        return -EADDRINUSE;
+    }
+    if (error == 0)
+        error = find_server(path, &server);
+    if (error == 0) {
+        snprintf(why, SL_SOCKET_FILE_WHY, "%s listens there", server.text);
+        return -EADDRINUSE;
+    }
+    if (error == -ECONNREFUSED)
+        error = unlink(path) == 0 ? 0 : -errno;
+    snprintf(why, SL_SOCKET_FILE_WHY, "%s", strerror(-error));
+    return error;
+}
+
+int sl_socket_file_find(const char *path, const void *none)
+{
+    struct stat file;
+    const int fd = open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    (void)none;
+    if (fd < 0 || (fstat(fd, &file) == 0 && S_ISSOCK(file.st_mode)))
+        return fd < 0 ? -errno : fd;
+    close(fd);
+    return -ENOTSOCK;
+}
+
+int sl_socket_file_remove(const char *path, const void *none)
+{
+    const int fd = sl_socket_file_find(path, none);
+    if (fd < 0)
+        return fd;
+    close(fd);
+    return unlink(path) == 0 ? 0 : -errno;
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Answers, each a file in memory that one reader (reader.h) writes for any number of clients.
+ * Clients that ask within a second, or while the reader runs, share one answer. So the daemon's
+ * load does not depend on the number of clients, and a slow client costs only its connection. */
+#include <stdint.h>
+
+#include "ports/os/loop.h"
+#include "ports/web/reader.h"
+
+#define SL_HTTP_FRESH_NS     1000000000ull
+#define SL_HTTP_ANSWER_NS    30000000000ull /* a reader that takes longer is ended */
+#define SL_HTTP_ANSWER_BYTES (64u << 20)    /* total size; beyond it, the oldest are dropped */
+
+struct sl_http_answers;
+
+struct sl_http_answer {
+    struct sl_source source; /* waits for the reader, then for expiry */
+    struct sl_http_answers *owner;
+    struct sl_http_answer *older;
+    const struct sl_http_resource *resource;
+    struct sl_http_reader reader;
+    int status; /* the HTTP status; 0: not complete */
+    int fd;
+    uint64_t bytes;
+    uint64_t fresh_until_ns;
+    uint32_t clients;
+};
+
+struct sl_http_answers {
+    struct sl_loop *loop;
+    const struct sl_cli *cli;
+    struct sl_http_answer *newest;
+    /* Called when an answer is complete, or is dropped (status 0). */
+    void (*changed)(void *context, struct sl_http_answer *answer);
+    void *context;
+};
+
+/* The client gives it back by sl_http_answer_leave(). NULL: no process or memory for it. */
+struct sl_http_answer *sl_http_answers_get(struct sl_http_answers *answers,
+                                           const struct sl_http_resource *resource);
+void sl_http_answer_leave(struct sl_http_answer *answer);

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include <errno.h>
+#include <getopt.h>
+#include <locale.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "ports/os/standard_files.h"
+#include "ports/web/host.h"
+#include "ports/web/listen.h"
+#include "ports/web/server.h"
+
+static const char help[] =
+    "Usage: starling-web [OPTION...]\n\n"
+    "Shows a starlingd on this machine over HTTP, read-only: /metrics for Prometheus, /v1/... as\n"
+    "JSON, and a page for browsers at /.\n\n"
+    "  --listen PLACE  where it listens: 127.0.0.1:7980, [::1]:7980, or the path of a UNIX socket\n"
+    "                  (" SL_HTTP_LISTEN "). There is no password and no encryption: on an\n"
+    "                  address other than loopback, anybody who reaches it can read everything\n"
+    "  --name NAME     a host name by which browsers and Prometheus may call it, besides its\n"
+    "                  addresses and localhost; may be repeated\n"
+    "  --socket PATH   the daemon's control socket (" SL_CONTROL_SOCKET ")\n"
+    "  -V, --version   this program's version\n"
+    "  -h, --help      this text\n\n"
+    "Exit codes: 1 it cannot listen, 2 wrong usage.\n";
+
+struct wishes {
+    const char *listen;
+    const char *names[SL_HTTP_NAMES_MAX + 1]; /* ended by NULL */
+    struct sl_cli cli;
+};
+
+static int refuse(const char *what, const char *word)
+{
+    fprintf(stderr, "starling-web: %s '%.80s'; `starling-web --help` shows how\n", what, word);
+    return SL_CLI_USAGE;
+}
+
+static bool add_name(struct wishes *w, const char *name)
+{
+    size_t i = 0;
+    while (w->names[i] != NULL)
+        i++;
+    if (i < SL_HTTP_NAMES_MAX)
+        w->names[i] = name;
+    return i < SL_HTTP_NAMES_MAX;
+}
+
+/* Returns -1 to go on, else the exit code. */
+static int take_options(struct wishes *w, int argc, char **argv)
+{
+    static const struct option options[] = {
+        {"listen", required_argument, NULL, 'l'}, {"name", required_argument, NULL, 'n'},
+        {"socket", required_argument, NULL, 's'}, {"version", no_argument, NULL, 'V'},
+        {"help", no_argument, NULL, 'h'},         {NULL, 0, NULL, 0}};
+    int letter;
+    opterr = 0;
+    while ((letter = getopt_long(argc, argv, ":hV", options, NULL)) != -1) {
+        if (letter == 'l')
+            w->listen = optarg;
+        else if (letter == 'n' && !add_name(w, optarg))
+            return refuse("at most 8 names are allowed; cannot add", optarg);
+        else if (letter == 's')
+            w->cli.socket = optarg;
+        else if (letter == 'V')
+            return puts("starling-web " SL_VERSION) < 0;
+        else if (letter == 'h')
+            return fputs(help, stdout) < 0;
+        else if (letter == ':')
+            return refuse("a value is missing after", argv[optind - 1]);
+        else if (letter == '?')
+            return refuse("unexpected option", argv[optind - 1]);
+    }
+    return optind < argc ? refuse("unexpected argument", argv[optind]) : -1;
+}
+
+static int fail_listen(const char *place, const char *why)
+{
+    fprintf(stderr,
+            "starling-web: cannot listen at %.108s: %s; choose another place with --listen\n",
+            place, why);
+    return SL_CLI_REFUSED;
+}
+
+int main(int argc, char **argv)
+{
+    static struct wishes wishes = {.listen = SL_HTTP_LISTEN,
+                                   .cli = {.socket = SL_CONTROL_SOCKET,
+                                           .timeout_ms = SL_CLI_TIMEOUT_MS,
+                                           .client = {.fd = -1}}};
+    static struct sl_http_server server;
+    static struct sl_loop loop;
+    char why[SL_SOCKET_FILE_WHY];
+    bool is_local;
+    sl_standard_files_fill();
+    /* Text from other nodes is UTF-8, whatever the user's locale is. */
+    setlocale(LC_CTYPE, "C.UTF-8");
+    int code = take_options(&wishes, argc, argv);
+    if (code >= 0)
+        return code;
+    signal(SIGPIPE, SIG_IGN);
+    int fd = sl_http_listen(wishes.listen, &is_local, why);
+    if (fd == -EINVAL)
+        return refuse("--listen needs ADDRESS:PORT or the path of a UNIX socket, and not",
+                      wishes.listen);
+    if (fd < 0)
+        return fail_listen(wishes.listen, why);
+    int error = sl_loop_open(&loop);
+    if (error == 0)
+        error =
+            sl_http_server_open(&server, &loop, fd, &wishes.cli, is_local ? NULL : wishes.names);
+    if (error != 0)
+        return fail_listen(wishes.listen, strerror(-error));
+    for (;;)
+        sl_loop_turn(&loop, -1);
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/web/reader.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/pidfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* An endless resource first connects to the daemon and writes an empty line, so that the server can
+ * answer its clients at once. */
+static int run(struct sl_cli *cli, const struct sl_http_resource *resource)
+{
+    char *argv[SL_HTTP_ARGUMENTS_MAX + 2] = {(char *)(uintptr_t)cli->command->name};
+    int argc = 1;
+    while (argc <= SL_HTTP_ARGUMENTS_MAX && resource->arguments[argc - 1] != NULL) {
+        argv[argc] = (char *)(uintptr_t)resource->arguments[argc - 1];
+        argc++;
+    }
+    if (resource->is_endless) {
+        int code = sl_cli_open(cli);
+        if (code != SL_CLI_OK)
+            return code;
+        sl_control_client_close(&cli->client);
+        /* Avoids stdio, because the command still has to choose its buffering. */
+        if (write(STDOUT_FILENO, "\n", 1) != 1)
+            return SL_CLI_REFUSED;
+    }
+    optind = 0; /* getopt starts anew */
+    return cli->command->run(cli, argc, argv);
+}
+
+static void be_reader(const struct sl_cli *from, const struct sl_http_resource *resource,
+                      int out_fd, int error_fd)
+{
+    struct sl_cli cli = *from;
+    cli.command = resource->command;
+    cli.json = true;
+    signal(SIGPIPE, SIG_DFL);
+    if (dup2(out_fd, STDOUT_FILENO) < 0 || dup2(error_fd, STDERR_FILENO) < 0 ||
+        close_range(STDERR_FILENO + 1, ~0u, 0) != 0)
+        _exit(SL_CLI_REFUSED);
+    exit(sl_cli_end(&cli, run(&cli, resource)));
+}
+
+int sl_http_reader_start(struct sl_http_reader *reader, const struct sl_cli *cli,
+                         const struct sl_http_resource *resource, int out_fd)
+{
+    int error_fd = memfd_create("error", MFD_CLOEXEC);
+    if (error_fd < 0)
+        return -errno;
+    pid_t pid = fork();
+    if (pid == 0)
+        be_reader(cli, resource, out_fd, error_fd);
+    int end_fd = pid > 0 ? pidfd_open(pid, 0) : -1;
+    int error = end_fd < 0 ? -errno : 0;
+    *reader = (struct sl_http_reader){.pid = pid, .end_fd = end_fd, .error_fd = error_fd};
+    if (error != 0 && pid > 0)
+        sl_http_reader_finish(reader, &error_fd);
+    if (error != 0)
+        close(error_fd);
+    return error;
+}
+
+/* Maps an enum sl_cli_exit to an HTTP status. `code` is -1 if the reader was killed. */
+static int status_of(int code)
+{
+    switch (code) {
+    case SL_CLI_OK:
+        return 200;
+    case SL_CLI_REFUSED: /* the node has no such thing, and its text says how to get it */
+        return 404;
+    case SL_CLI_UNREACHABLE:
+        return 503;
+    default:
+        return 500;
+    }
+}
+
+int sl_http_reader_finish(struct sl_http_reader *reader, int *error_fd)
+{
+    int status = 0;
+    kill(reader->pid, SIGKILL); /* has no effect if it has exited */
+    while (waitpid(reader->pid, &status, 0) < 0 && errno == EINTR)
+        continue;
+    if (reader->end_fd >= 0)
+        close(reader->end_fd);
+    *error_fd = reader->error_fd;
+    *reader = (struct sl_http_reader){.pid = 0};
+    return status_of(WIFEXITED(status) ? WEXITSTATUS(status) : -1);
+}

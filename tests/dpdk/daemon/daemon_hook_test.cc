@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Hooks that a daemon's events start. */
+#include "tests/dpdk/daemon/daemon_fixture.h"
+
+TEST_F(Daemon, AHookThatCannotBeRunIsRefusedAtTheStart)
+{
+    std::string program = hook("true");
+    chmod(program.c_str(), 0644);
+    start({"--hook.program", program});
+    EXPECT_EQ(ends(), 2);
+    EXPECT_NE(said.find("[hook] program: '" + program + "' cannot be run"), std::string::npos)
+        << said;
+}
+
+/* Only a follower that waits for its program has noted whom to end with it. */
+TEST_F(Daemon, AHookGoesOnAfterItsFollowerWasKilled)
+{
+    start({"--hook.program", hook("until grep -q '^State:.S' /proc/$PPID/status; do :; done\n"
+                                  "echo \"$STARLING_EVENT for $PPID\"; exec sleep 1000")});
+    pid_t follower = says_pid(" for ");
+    ASSERT_GT(follower, 1) << said;
+    said.clear();
+    kill(follower, SIGKILL);
+    pid_t next = says_pid(" for ");
+    ASSERT_GT(next, 1) << said;
+    EXPECT_NE(next, follower);
+    said.clear();
+    kill(next, SIGKILL); /* the next one comes after two seconds */
+    EXPECT_TRUE(says("events do not reach the program")) << said;
+    kill(child, SIGTERM);
+    EXPECT_EQ(ends(), 0) << "programs that go on would keep the pipe open: " << said;
+}
+
+TEST_F(Daemon, AHookGetsTheEventsThatItIsFor)
+{
+    const std::string program = hook("echo \"got $STARLING_EVENT\"");
+    start({"--hook.program", program, "--hook.events", "users"});
+    ASSERT_TRUE(says("begins cluster")) << said;
+    ask("event deploy");
+    ASSERT_TRUE(says("got user\n")) << said;
+    EXPECT_EQ(said.find("got "), said.find("got user")) << said;
+    kill(child, SIGTERM);
+    EXPECT_EQ(ends(), 0) << said;
+}
+
+TEST_F(Daemon, AHookOutlastsSighupAndIsATroubleWithoutItsKeeper)
+{
+    start({"--hook.program", hook("echo \"$STARLING_EVENT for $PPID\"")});
+    pid_t follower = says_pid(" for ");
+    ASSERT_GT(follower, 1) << said;
+    std::ifstream status("/proc/" + std::to_string(follower) + "/status");
+    pid_t keeper = 0;
+    for (std::string line; std::getline(status, line);)
+        if (line.rfind("PPid:", 0) == 0)
+            keeper = (pid_t)std::stoi(line.substr(5));
+    ASSERT_GT(keeper, 1);
+    ASSERT_NE(keeper, child);
+    said.clear();
+    kill(keeper, SIGHUP);
+    kill(follower, SIGHUP);
+    ASSERT_GT(says_pid(" for "), 1) << said;
+    kill(keeper, SIGKILL);
+    EXPECT_TRUE(says("events no longer reach the program")) << said;
+    kill(child, SIGTERM);
+    EXPECT_EQ(ends(), 0) << "its follower ends with it: " << said;
+}
+
+TEST_F(Daemon, AHookThatIsDeletedLaterIsATroubleUntilItIsThereAgain)
+{
+    std::string program = hook("echo \"$STARLING_EVENT for $PPID\"");
+    start({"--hook.program", program, "--hook.events", "all"});
+    pid_t follower = says_pid("compare for ");
+    ASSERT_GT(follower, 1) << said;
+    std::filesystem::remove(program);
+    kill(follower, SIGKILL);
+    EXPECT_TRUE(says("(hook.program) cannot be started: No such file")) << said;
+    hook("echo \"got $STARLING_EVENT\"");
+    ask("event deploy");
+    EXPECT_TRUE(says("got user")) << said;
+    EXPECT_TRUE(says("over (hook)")) << said;
+    kill(child, SIGTERM);
+    EXPECT_EQ(ends(), 0) << said;
+}

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Troubles of a daemon's own files and of its log, each ended as its advice says. tests/REMEDIES.md
+ * lists them. */
+#include <fcntl.h>
+
+#include "tests/dpdk/daemon/daemon_fixture.h"
+
+namespace
+{
+class DaemonRemedy : public Daemon
+{
+  protected:
+    /* Starts again, and returns the troubles once it is a member. */
+    std::string troubles_after_restart(const std::vector<std::string> &flags)
+    {
+        kill(child, SIGTERM);
+        EXPECT_EQ(ends(), 0) << said;
+        said.clear();
+        start(flags);
+        EXPECT_TRUE(says("begins cluster")) << said;
+        std::string info = ask("info");
+        size_t at = info.find("trouble ");
+        return at != std::string::npos ? info.substr(at) : "";
+    }
+};
+
+TEST_F(DaemonRemedy, FactsAreSavedOnceTheFileCanBeWritten)
+{
+    ask("cert authority " + folder + "/ca.key");
+    const std::vector<std::string> authority = {"--security.authority", folder + "/ca.key.pub",
+                                                "--authority.saved"};
+    auto flags = authority;
+    flags.push_back(folder + "/no/where/facts");
+    start(flags);
+    EXPECT_TRUE(says("facts-unsaved: ")) << said;
+    flags.back() = folder + "/facts";
+    EXPECT_EQ(troubles_after_restart(flags), "");
+}
+
+TEST_F(DaemonRemedy, ACertificateThatEndsSoonIsReplacedByANewOne)
+{
+    const std::string authority = folder + "/ca.key", own = folder + "/node.key";
+    ask("cert authority " + authority);
+    std::string made = ask("cert key " + own), public_key = made.substr(made.find('\n') + 1, 64);
+    auto sign = [&](const std::string &file, const std::string &days) {
+        return ask("cert sign " + folder + "/" + file + " --authority " + authority +
+                   " --cluster test --name self --days " + days + " --key " + public_key);
+    };
+    std::vector<std::string> flags = {"--security.signed_claims", "yes",
+                                      "--security.node_key",      own,
+                                      "--security.authority",     authority + ".pub",
+                                      "--authority.saved",        "",
+                                      "--security.certificate",   folder + "/node.cert"};
+    sign("node.cert", "1");
+    start(flags);
+    EXPECT_TRUE(says("certificate: this node's certificate ends within 1 day")) << said;
+    EXPECT_NE(sign("node.cert", "365").find("choose another name"), std::string::npos);
+    sign("new.cert", "365");
+    std::filesystem::rename(folder + "/new.cert", folder + "/node.cert");
+    EXPECT_EQ(troubles_after_restart(flags), "");
+}
+
+/* A full pipe stands for a journal on a full disk. */
+TEST_F(DaemonRemedy, TheLogGoesOnAndSaysWhatIsMissingOnceItsReaderReads)
+{
+    start();
+    ASSERT_TRUE(says("begins cluster")) << said;
+    ASSERT_GT(fcntl(out, F_SETPIPE_SZ, 4096), 0);
+    while (ask("info").find("trouble      log-lost") == std::string::npos)
+        ask("reload");
+    EXPECT_TRUE(says("lines of log are missing here")) << said;
+    EXPECT_TRUE(says("over (log-lost)")) << said;
+    EXPECT_EQ(ask("info").find("log-lost"), std::string::npos);
+}
+} // namespace

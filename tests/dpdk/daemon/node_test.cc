@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What a node reports to ports: itself, members and counters. */
+#include "tests/dpdk/daemon/node_fixture.h"
+
+namespace node_test
+{
+TEST_F(Node, InfoCountsMembersByStatusAndKnowsItself)
+{
+    fill(MEMBERS - 1);
+    auto *view = const_cast<sl_view *>(sl_engine_view(node->runtime.loop.engine));
+    for (uint64_t i : {3, 7, 11}) { // that left
+        uint64_t word, id = 0x9e3779b97f4a7c15ull * (i + 1);
+        uint32_t slot = sl_view_find(view, id, &word);
+        sl_view_remove(view, slot, word);
+    }
+    sl_node_info info;
+    ASSERT_EQ(asked.info(asked.context, &info), 0);
+    EXPECT_STREQ(info.self.name, "n0");
+    EXPECT_EQ(info.self.id, node->id());
+    EXPECT_TRUE(info.self.self);
+    EXPECT_EQ(info.members_by_status[SL_ALIVE], MEMBERS / 4 + 1);
+    EXPECT_EQ(info.members_by_status[SL_SUSPECT], MEMBERS / 4);
+    EXPECT_EQ(info.members_by_status[SL_DEAD], MEMBERS / 4);
+    EXPECT_EQ(info.members_by_status[SL_LEFT], MEMBERS / 4 - 1 - 3);
+    EXPECT_EQ(info.members_by_status[SL_STATUS_REMOVED], 3u) << "removed";
+}
+
+TEST_F(Node, StatsHaveEveryNumberOfAWorkersLoad)
+{
+    sl_worker_load &load = node->runtime.workers[0]->load;
+    load = {.polls = 11, .empty_polls = 12, .busy_ns = 13, .asleep_ns = 14, .cpu = 15, .lcore = 16};
+    auto stats = std::make_unique<sl_node_stats>();
+    ASSERT_EQ(asked.stats(asked.context, stats.get()), 0);
+    EXPECT_EQ(stats->worker_count, 1u);
+    const sl_worker_load &told = stats->workers[0];
+    EXPECT_EQ(told.polls, 11u);
+    EXPECT_EQ(told.empty_polls, 12u);
+    EXPECT_EQ(told.busy_ns, 13u);
+    EXPECT_EQ(told.asleep_ns, 14u);
+    EXPECT_EQ(told.cpu, 15u);
+    EXPECT_EQ(told.lcore, 16u);
+}
+
+TEST_F(Node, StatsCountWhatTheNeighbourTableGaveUp)
+{
+    auto stats = std::make_unique<sl_node_stats>();
+    node->runtime.workers[0]->counters.drops[SL_DROP_NEIGHBOUR_UNRESOLVED] = 2;
+    node->runtime.neighbours->unanswered = 5;
+    ASSERT_EQ(asked.stats(asked.context, stats.get()), 0);
+    EXPECT_EQ(stats->counters.drops[SL_DROP_NEIGHBOUR_UNRESOLVED], 7u);
+}
+
+TEST_F(Node, PagesOfMembersHaveEachMemberOnce)
+{
+    fill(MEMBERS - 1);
+    std::vector<sl_member_info> page(96);
+    std::set<std::string> names;
+    uint64_t after = 0;
+    uint32_t selves = 0, pages = 0;
+    for (int count = 96; count == 96; pages++) {
+        count = asked.members(asked.context, after, page.data(), 96);
+        ASSERT_GE(count, 0);
+        ASSERT_LE(count, 96);
+        for (int i = 0; i < count; i++) {
+            ASSERT_GT(page[(size_t)i].id, after);
+            after = page[(size_t)i].id;
+            selves += page[(size_t)i].self;
+            names.insert(page[(size_t)i].name);
+        }
+    }
+    EXPECT_EQ(names.size(), (size_t)MEMBERS);
+    EXPECT_EQ(selves, 1u);
+    EXPECT_EQ(pages, MEMBERS / 96 + 1);
+    EXPECT_EQ(asked.members(asked.context, UINT64_MAX, page.data(), 96), 0);
+}
+
+TEST_F(Node, MembersOfTheOtherFamilyAreOutOfReachAndSomebodyMayReachBoth)
+{
+    using Names = std::set<std::string>;
+    add("a", true, false);
+    add("b", false, true);
+    EXPECT_EQ(unreachable(), (std::pair<Names, Names>{{"b"}, {}}));
+    add("c", true, true);
+    EXPECT_EQ(unreachable(), (std::pair<Names, Names>{{"b"}, {"b"}}));
+}
+
+// Events that report a change in the members that traffic may go to.
+class Traffic : public Node
+{
+  protected:
+    unsigned events()
+    {
+        unsigned found = 0;
+        sl_node_event event;
+        sl_engine_loop_commands(&node->runtime.loop, sl_clock_now(&node->runtime.clock));
+        while (asked.event(asked.context, &cursor_, &event) > 0)
+            found += event.type == SL_EVENT_TRAFFIC;
+        return found;
+    }
+    // Two turns of the control thread that wait for nothing; returns how many events they make.
+    unsigned turn()
+    {
+        for (int i = 0; i < 2; i++) {
+            context.inspection.census.due_ns = context.inspection.census.event_ns = 0;
+            sl_census_poll(&context.inspection.census, &node->runtime, asked.submit, asked.context);
+        }
+        return events();
+    }
+    void leave(uint64_t number)
+    {
+        const uint32_t slot = slot_of(number);
+        sl_view_remove(view(), slot, sl_word_with_status(sl_view_slot_word(view(), slot), SL_LEFT));
+    }
+    void raise(uint64_t number, sl_status status)
+    {
+        const uint32_t slot = slot_of(number);
+        const uint64_t generation = sl_word_generation(sl_view_slot_word(view(), slot));
+        sl_view_raise(view(), slot, sl_word(generation + 1, 0, status));
+    }
+    void set_second(uint64_t number, const std::vector<uint8_t> &address)
+    {
+        char fields[SL_FIELDS_BYTES_MAX];
+        const sl_endpoint second = sl_endpoint_v4(address.data(), 7947);
+        sl_identity identity = sl_cold_identity(sl_view_cold(view(), slot_of(number)));
+        identity.fields = fields;
+        identity.fields_bytes = sl_fields_write_second(fields, &second);
+        ASSERT_EQ(sl_view_describe(view(), slot_of(number), &identity), 0);
+    }
+
+  private:
+    sl_view *view()
+    {
+        return const_cast<sl_view *>(sl_engine_view(node->runtime.loop.engine));
+    }
+    uint32_t slot_of(uint64_t number)
+    {
+        return sl_view_find(view(), 0x9e3779b97f4a7c15ull * (number + 1), nullptr);
+    }
+
+    sl_event_cursor cursor_ = {};
+};
+
+TEST_F(Traffic, IsOneEventForAllThatChangedTogether)
+{
+    fill(1000);
+    EXPECT_EQ(turn(), 1u) << "for all that it found when it joined";
+    EXPECT_EQ(turn(), 0u);
+    for (uint64_t i = 0; i < 1000; i += 4) // these are alive
+        leave(i);
+    EXPECT_EQ(turn(), 1u);
+    EXPECT_EQ(turn(), 0u);
+    leave(2); // was dead
+    EXPECT_EQ(turn(), 0u);
+}
+
+TEST_F(Traffic, FollowsAChangeThatWasUndoneBeforeAnEventWasDue)
+{
+    fill(4);
+    ASSERT_EQ(turn(), 1u);
+    for (sl_status status : {SL_DEAD, SL_ALIVE}) { // a program may list the members in between
+        raise(0, status);
+        context.inspection.census.due_ns = 0;
+        sl_census_take(&context.inspection.census, &node->runtime);
+    }
+    EXPECT_EQ(turn(), 1u);
+    EXPECT_EQ(turn(), 0u);
+}
+
+TEST_F(Traffic, FollowsANewAddressInTheSecondPlane)
+{
+    fill(4);
+    ASSERT_EQ(turn(), 1u);
+    for (uint8_t last : {1, 2}) {
+        set_second(0, {10, 3, 0, last});
+        EXPECT_EQ(turn(), 1u);
+    }
+}
+} // namespace node_test

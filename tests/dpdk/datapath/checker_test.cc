@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The thread that checks signatures: its input and its results. */
+#include "dataplane/datapath/checker.h"
+
+#include <urcu/urcu-qsbr.h>
+
+#include <cstdlib>
+#include <cstring>
+
+#include "lib/store/view/view.h"
+#include "lib/wire/record.h"
+#include "tests/dpdk/eal_environment.h"
+
+namespace
+{
+constexpr unsigned ROOM = 4;
+
+/* Stands for a signature whose first byte is right. */
+bool verify(const uint8_t *, const uint8_t *, size_t, const uint8_t *signature)
+{
+    return signature[0] == 1;
+}
+
+class Checker : public testing::Test
+{
+  protected:
+    Checker()
+    {
+        sl_handoff_config config = {"checker", 1232, 1, ROOM, ROOM, ROOM, ROOM, 0};
+        EXPECT_EQ(sl_handoff_create(&handoff, &config), 0);
+        sl_view_config of_view = {};
+        of_view.max_members = 16;
+        of_view.load_percent = 35;
+        of_view.member_record_bytes = 128;
+        of_view.retire = [](void *, sl_retire_ticket *ticket) { sl_retire_done(ticket); };
+        sl_arena dry = sl_arena_dry();
+        sl_view_create(&dry, &of_view);
+        memory = aligned_alloc(64, (dry.used_bytes + 127) & ~(size_t)63);
+        memset(memory, 0, dry.used_bytes);
+        sl_arena arena = {(uint8_t *)memory, dry.used_bytes + 64, 0};
+        checker.check.view = sl_view_create(&arena, &of_view);
+        checker.check.credentials = &credentials;
+        checker.check.verify = verify;
+        checker.handoff = &handoff;
+    }
+
+    ~Checker() override
+    {
+        sl_checker_stop(&checker);
+        sl_handoff_destroy(&handoff);
+        free(memory);
+    }
+
+    /* An input with one claim, signed well or badly. */
+    void give(uint32_t mark, uint8_t signature)
+    {
+        alignas(8) uint8_t bytes[sizeof(sl_input) + 512] = {};
+        auto *input = (sl_input *)(void *)bytes;
+        uint8_t tail[SL_TAIL_BYTES] = {};
+        tail[SL_PUBLIC_KEY_BYTES] = signature;
+        sl_identity identity = {};
+        const uint8_t ip[4] = {10, 0, 0, 1};
+        identity.v4 = sl_endpoint_v4(ip, 7947);
+        identity.name = "n";
+        identity.name_bytes = 1;
+        identity.signed_last = {sl_word(1000, 0, SL_ALIVE), tail, SL_TAIL_BYTES};
+        input->header.type = SL_FRAME_GOSSIP;
+        input->header.probe = mark;
+        input->header.sender_id = mark;
+        input->records_bytes = (uint16_t)sl_record_write_signed(input->records, 512, 5, &identity);
+        sl_handoff_give_unchecked(&handoff, input, &counters);
+    }
+
+    /* Waits for the next one that comes back. */
+    sl_input take()
+    {
+        sl_input *input;
+        while (sl_handoff_take(&handoff, &input, 1) == 0)
+            sched_yield();
+        sl_input copy = *input;
+        sl_handoff_done(&handoff, &input, 1);
+        return copy;
+    }
+
+    sl_handoff handoff = {};
+    sl_counters counters = {};
+    sl_credentials credentials = {};
+    sl_checker checker = {};
+    void *memory;
+};
+
+TEST_F(Checker, GoodClaimsComeBackAndBadOnesAreCounted)
+{
+    ASSERT_EQ(sl_checker_start(&checker), 0);
+    give(1, 1);
+    give(2, 0);
+    sl_input good = take(), bad = take();
+    EXPECT_EQ(good.header.probe, 1u);
+    EXPECT_TRUE(good.is_checked);
+    EXPECT_NE(good.records_bytes, 0);
+    EXPECT_EQ(bad.records_bytes, 0);
+    EXPECT_EQ(bad.refused_count, 1);
+}
+
+TEST_F(Checker, WhatFindsNoRoomIsCounted)
+{
+    for (uint32_t i = 0; i < ROOM + 3; i++)
+        give(i, 1);
+    EXPECT_EQ(counters.drops[SL_DROP_CHECKS_FULL], 3u);
+    ASSERT_EQ(sl_checker_start(&checker), 0);
+    for (uint32_t i = 0; i < ROOM; i++)
+        EXPECT_EQ(take().header.probe, i);
+}
+
+TEST_F(Checker, ItEndsWhileNobodyTakesWhatItChecked)
+{
+    ASSERT_EQ(sl_checker_start(&checker), 0);
+    for (uint32_t i = 0; i < 4 * ROOM; i++)
+        give(i, 1);
+    sl_checker_stop(&checker);
+}
+} // namespace

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Changes that a program makes to its node, and the results that it gets. */
+#include <starling/state.h>
+
+#include <atomic>
+#include <thread>
+
+#include "dataplane/embed/state.h"
+#include "tests/dpdk/embed/attach_fixture.h"
+
+using namespace attach_test;
+
+namespace
+{
+class AttachChange : public Attach
+{
+  protected:
+    sl_node *a()
+    {
+        return sl_dpdk_node(dpdk[0]);
+    }
+
+    int set(const char *key)
+    {
+        return sl_node_set_number(a(), 0, key, 42, 0);
+    }
+
+    bool has(const char *key)
+    {
+        int64_t value;
+        return sl_node_get_number(a(), sl_node_member_id(a(), "a"), key, &value) == 0 &&
+               value == 42;
+    }
+
+    /* Retries the change, however long worker 0 was without a CPU. */
+    static int patiently(const std::function<int()> &change)
+    {
+        int rc;
+        while ((rc = change()) == -ETIMEDOUT)
+            continue;
+        return rc;
+    }
+
+    /* Runs in another thread, while this one is worker 0. */
+    int elsewhere(const std::function<int()> &change)
+    {
+        std::atomic<bool> is_done{false};
+        int rc = 0;
+        std::thread other([&] {
+            rc = patiently(change);
+            is_done = true;
+        });
+        EXPECT_TRUE(until([&] { return is_done.load(); }));
+        other.join();
+        return rc;
+    }
+};
+
+TEST_F(AttachChange, ByTheFirstWorkerIsMadeAtOnce)
+{
+    start(0);
+    EXPECT_EQ(set("load"), 0);
+    EXPECT_TRUE(has("load"));
+    EXPECT_EQ(sl_node_unset(a(), 0, "none"), -ENOENT);
+    int rc = 0, count = 0;
+    for (; rc == 0 && count < 100000; count++)
+        rc = set(std::to_string(count).c_str());
+    EXPECT_EQ(rc, -EDQUOT);
+    EXPECT_TRUE(has(std::to_string(count - 2).c_str())) << "each that was promised is there";
+    EXPECT_EQ(sl_node_leave(a(), 0), 0);
+    EXPECT_EQ(sl_node_leave(a(), 0), -EALREADY);
+}
+
+TEST_F(AttachChange, BeforeAWorkerBeginsIsMadeByTheCaller)
+{
+    ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
+    EXPECT_EQ(set("load"), 0);
+    EXPECT_EQ(sl_node_unset(a(), 0, "none"), -ENOENT);
+    EXPECT_EQ(sl_node_join(a(), 0, &endpoint[1], 1), 0);
+    ASSERT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
+    EXPECT_TRUE(has("load"));
+    start(1);
+    EXPECT_TRUE(until([&] { return sees(0, "b") && sees(1, "a"); }));
+}
+
+/* Packets that the node would send are dropped, and none leaks (~MbufPool). */
+TEST_F(AttachChange, AfterTheWorkersEndedIsMadeByTheCaller)
+{
+    meet();
+    sl_dpdk_end(dpdk[0], 0);
+    EXPECT_EQ(sl_node_leave(a(), 0), 0);
+    EXPECT_EQ(sl_node_leave(a(), 0), -EALREADY);
+    ASSERT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
+}
+
+TEST_F(AttachChange, ByAnotherThreadWaitsForItsResult)
+{
+    start(0);
+    EXPECT_EQ(elsewhere([&] { return set("load"); }), 0);
+    EXPECT_TRUE(has("load"));
+    EXPECT_EQ(elsewhere([&] { return sl_node_unset(a(), 0, "none"); }), -ENOENT);
+}
+
+TEST_F(AttachChange, IsMadeForSeveralThreadsAtATime)
+{
+    constexpr int THREADS = 4, KEYS = 50;
+    start(0);
+    std::atomic<int> good{0}, ended{0};
+    std::vector<std::thread> threads;
+    for (int t = 0; t < THREADS; t++)
+        threads.emplace_back([&, t] {
+            for (int i = 0; i < KEYS; i++)
+                good += patiently([&] {
+                            return set((std::to_string(t) + "/" + std::to_string(i)).c_str());
+                        }) == 0;
+            ended++;
+        });
+    EXPECT_TRUE(until([&] { return ended == THREADS; }));
+    for (std::thread &thread : threads)
+        thread.join();
+    EXPECT_EQ(good, THREADS * KEYS);
+    EXPECT_TRUE(has("3/49"));
+}
+
+TEST_F(AttachChange, ThatTheFirstWorkerDoesNotAnswerMayBeMadeLater)
+{
+    start(0); /* this thread does not poll meanwhile */
+    std::atomic<int> late{0}, refused{0};
+    std::vector<std::thread> threads;
+    for (int i = 0; i < SL_COMMANDS_MAX; i++)
+        threads.emplace_back([&] { late += set("load") == -ETIMEDOUT; });
+    for (std::thread &thread : threads)
+        thread.join();
+    EXPECT_EQ(late, SL_COMMANDS_MAX);
+    std::thread([&] { refused = set("load"); }).join();
+    EXPECT_EQ(refused, -EAGAIN);
+    EXPECT_FALSE(has("load"));
+    EXPECT_TRUE(until([&] { return has("load"); }));
+    EXPECT_EQ(elsewhere([&] { return sl_node_unset(a(), 0, "none"); }), -ENOENT) << "not the old 0";
+}
+
+/* That function runs while the node sends; a change is refused there. */
+TEST_F(AttachChange, IsNotForTheFunctionThatTransmits)
+{
+    static unsigned calls;
+    calls = 0;
+    options[0].context = &dpdk[0];
+    options[0].transmit = [](void *context, uint16_t, rte_mbuf **packets, uint16_t count) {
+        EXPECT_TRUE((*static_cast<sl_dpdk **>(context))->runtime.workers[0]->is_inside);
+        rte_pktmbuf_free_bulk(packets, count);
+        calls++;
+        return count;
+    };
+    start(0);
+    EXPECT_TRUE(until([] { return calls > 0; }));
+    EXPECT_FALSE(dpdk[0]->runtime.workers[0]->is_inside);
+    std::vector<rte_mbuf *> burst;
+    for (unsigned i = 0; i < 32; i++)
+        burst.push_back(pool.allocate(ping(0)));
+    calls = 0;
+    EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, burst.data(), 32), 0);
+    EXPECT_GT(calls, 0u) << "a whole burst of answers leaves at once";
+    rte_mbuf *m = pool.allocate(ping(0));
+    EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, &m, 1), 0); /* its answer leaves at the end */
+}
+
+TEST_F(AttachChange, ThatWaitsIsMadeWhenTheFirstWorkerEnds)
+{
+    start(0);
+    std::atomic<int> rc{1};
+    std::thread other([&] { rc = patiently([&] { return set("load"); }); });
+    const uint64_t *submitted = &dpdk[0]->runtime.commands.submitted;
+    while (__atomic_load_n(submitted, __ATOMIC_ACQUIRE) == 0)
+        std::this_thread::yield();
+    sl_dpdk_end(dpdk[0], 0);
+    other.join();
+    EXPECT_EQ(rc, 0);
+    ASSERT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
+    EXPECT_TRUE(has("load"));
+}
+} // namespace

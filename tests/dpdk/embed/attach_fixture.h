@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Nodes inside a DPDK program: two of them on crossed ports, polled in turns by this thread. */
+#include <starling/dpdk.h>
+#include <starling/members.h>
+#include <urcu/urcu-qsbr.h>
+
+#include <chrono>
+#include <functional>
+
+#include "tests/dpdk/eal_environment.h"
+#include "tests/dpdk/embed/crossed_ports.h"
+#include "tests/dpdk/frames.h"
+
+namespace attach_test
+{
+using namespace frames;
+
+constexpr auto PATIENCE = std::chrono::seconds(60);
+
+/* An IP header from a node's peer to the node. */
+inline Ip from_peer(const std::string &to, unsigned proto = 17)
+{
+    Ip out;
+    out.from = to.find(':') == std::string::npos ? PEER_V4 : PEER_V6;
+    out.to = to;
+    out.proto = proto;
+    return out;
+}
+
+class Attach : public testing::Test
+{
+  protected:
+    explicit Attach(uint16_t queues = 1) : ports(pool.get(), queues)
+    {
+        urcu_qsbr_register_thread();
+        for (int i = 0; i < 2; i++) {
+            names_[i] = std::string(1, (char)('a' + i));
+            endpoint[i] = frames::endpoint(i == 0 ? MY_V4 : PEER_V4, SL_UDP_PORT);
+            node[i].size_bytes = sizeof(node[i]);
+            node[i].cluster = "test";
+            node[i].name = names_[i].c_str();
+            node[i].profile = "edge";
+            node[i].max_members = 64;
+            node[i].v4 = endpoint[i];
+            options[i].size_bytes = sizeof(options[i]);
+            options[i].node = &node[i];
+            options[i].v4.prefix_bits = 24;
+            options[i].packets = pool.get();
+            options[i].port_id = ports.port[i].ethdev_id;
+            options[i].workers = 1;
+            options[i].has_rcu = true;
+        }
+    }
+
+    ~Attach() override
+    {
+        for (sl_dpdk *one : dpdk) {
+            if (one != nullptr)
+                sl_dpdk_end(one, 0);
+        }
+        urcu_qsbr_unregister_thread();
+        for (sl_dpdk *one : dpdk) {
+            if (one != nullptr)
+                sl_dpdk_detach(one);
+        }
+    }
+
+    void start(int i)
+    {
+        char why[SL_WHY_BYTES] = "";
+        ASSERT_EQ(sl_dpdk_attach(&options[i], &dpdk[i], why), 0) << why;
+        ASSERT_EQ(sl_dpdk_begin(dpdk[i], 0), 0);
+    }
+
+    /* A program receives from all queues, and keeps what is its own. */
+    void receive(int i, uint16_t worker)
+    {
+        for (uint16_t queue = 0; queue < ports.port[i].queues; queue++) {
+            rte_mbuf *packets[32];
+            uint16_t n = rte_eth_rx_burst(options[i].port_id, queue, packets, 32);
+            n = sl_dpdk_rx(dpdk[i], worker, packets, n);
+            for (uint16_t p = 0; p < n; p++) {
+                left[i].push_back(mbuf_bytes(packets[p]));
+                rte_pktmbuf_free(packets[p]);
+            }
+        }
+    }
+
+    /* A turn of both programs. */
+    void turn()
+    {
+        for (int i = 0; i < 2; i++) {
+            if (dpdk[i] == nullptr || rests[i])
+                continue;
+            receive(i, 0);
+            sl_dpdk_poll(dpdk[i], 0);
+        }
+        urcu_qsbr_quiescent_state();
+    }
+
+    bool until(const std::function<bool()> &is_so)
+    {
+        auto end = std::chrono::steady_clock::now() + PATIENCE;
+        while (!is_so()) {
+            if (std::chrono::steady_clock::now() > end)
+                return false;
+            turn();
+        }
+        return true;
+    }
+
+    Bytes mac_of(int i) const
+    {
+        rte_ether_addr mac;
+        rte_eth_macaddr_get(options[i].port_id, &mac);
+        return Bytes(mac.addr_bytes, mac.addr_bytes + sizeof(mac.addr_bytes));
+    }
+
+    /* An echo request of the peer. */
+    Bytes ping(int i) const
+    {
+        return ethernet(mac_of(i), PEER_MAC, 0x0800,
+                        packet(from_peer(MY_V4, 1), icmp_echo(8, {1})));
+    }
+
+    bool sees(int i, const char *name)
+    {
+        sl_node *of = sl_dpdk_node(dpdk[i]);
+        return sl_node_is_up(of, sl_node_member_id(of, name));
+    }
+
+    void meet()
+    {
+        start(0);
+        start(1);
+        join();
+        ASSERT_TRUE(until([&] { return sees(0, "b") && sees(1, "a"); }));
+    }
+
+    void join()
+    {
+        ASSERT_EQ(sl_node_join(sl_dpdk_node(dpdk[1]), 0, &endpoint[0], 1), 0);
+    }
+
+    MbufPool pool; /* the program's, without a private area */
+    CrossedPorts ports;
+    sl_endpoint endpoint[2];
+    sl_node_options node[2] = {};
+    sl_dpdk_options options[2] = {};
+    sl_dpdk *dpdk[2] = {};
+    bool rests[2] = {}; /* dead, or run by other threads */
+    std::vector<Bytes> left[2];
+
+  private:
+    std::string names_[2];
+};
+} // namespace attach_test

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The control socket of a node that lives in another program. */
+#include <sys/stat.h>
+#include <sys/syscall.h>
+
+#include <atomic>
+#include <thread>
+
+#include "lib/gossip/feed/feed.h"
+#include "ports/control/client.h"
+#include "tests/dpdk/embed/attach_guest_fixture.h"
+
+using namespace attach_test;
+
+static std::atomic<unsigned> umask_calls;
+
+extern "C" mode_t umask(mode_t mask) noexcept
+{
+    umask_calls++;
+    return (mode_t)syscall(SYS_umask, mask);
+}
+
+namespace
+{
+class AttachOperator : public AttachGuest, public testing::WithParamInterface<bool>
+{
+  protected:
+    AttachOperator()
+    {
+        options[0].control_socket = path.c_str();
+        options[0].has_control_loop = GetParam();
+    }
+
+    /* Runs a client in another thread, while this one is the program. */
+    void as_operator(const std::function<void()> &use)
+    {
+        std::atomic<bool> is_done{false};
+        std::thread other([&] {
+            EXPECT_EQ(sl_control_client_open(&client, path.c_str(), 60000), 0);
+            use();
+            sl_control_client_close(&client);
+            is_done = true;
+        });
+        until([&] { return (GetParam() && sl_dpdk_control(dpdk[0], 0) != 0) || is_done; });
+        other.join();
+    }
+
+    /* Returns the status of the first response. */
+    int ask(sl_control_type type, void *answer = nullptr, size_t answer_bytes = 0,
+            const std::string &payload = "")
+    {
+        int status = -1;
+        bool more;
+        EXPECT_EQ(sl_control_send(&client, type, payload.data(), (uint32_t)payload.size()), 0);
+        EXPECT_EQ(sl_control_receive(&client, answer, answer_bytes, &status, &more), 0);
+        return status;
+    }
+
+    const std::string path = testing::TempDir() + "guest" + std::to_string(getpid()) + ".sock";
+    sl_control_client client;
+    sl_node_info info;
+};
+
+INSTANTIATE_TEST_SUITE_P(InItsThreadOrTheProgram, AttachOperator, testing::Bool());
+
+TEST_P(AttachOperator, SeesWhichMemberLacksAKeyThatTheProgramHasSet)
+{
+    const std::string one = "AES-128-GCM " + std::string(64, '1') + "\n";
+    const std::string both = one + "AES-128-GCM " + std::string(64, '2');
+    sl_node_keys keys = {};
+    const auto await_having = [&](uint32_t count) {
+        as_operator([&] {
+            const time_t end = time(nullptr) + 30;
+            while (ask(SL_CONTROL_KEY_LIST, &keys, sizeof(keys)) == 0 &&
+                   keys.keys[1].accepting_count != count && time(nullptr) < end)
+                continue;
+        });
+    };
+    node[0].keys = both.c_str();
+    node[1].keys = one.c_str();
+    meet();
+    await_having(1);
+    ASSERT_EQ(keys.behind_count, 1u);
+    EXPECT_STREQ(keys.behind[0].name, "b");
+    ASSERT_EQ(sl_node_set_keys(sl_dpdk_node(dpdk[1]), both.c_str(), nullptr), 0);
+    await_having(2);
+    EXPECT_EQ(keys.behind_count, 0u);
+}
+
+TEST_P(AttachOperator, SeesMembersAndSetsTagsButCannotReload)
+{
+    meet();
+    as_operator([&] {
+        ASSERT_EQ(ask(SL_CONTROL_UPDATE, nullptr, 0, "role=edge\n"), 0);
+        ASSERT_EQ(ask(SL_CONTROL_INFO, &info, sizeof(info)), 0);
+        EXPECT_EQ(ask(SL_CONTROL_RELOAD), -ENOSYS);
+    });
+    EXPECT_STREQ(info.self.name, "a");
+    EXPECT_NE(strstr(info.self.tags, "role=edge"), nullptr);
+    EXPECT_EQ(strstr(info.port, "embedded:"), info.port);
+    EXPECT_NE(urcu_qsbr_read_ongoing(), 0) << "this thread is still a reader";
+    EXPECT_EQ(sl_dpdk_detach(dpdk[0]), 0);
+    EXPECT_NE(access(path.c_str(), F_OK), 0);
+}
+
+TEST_P(AttachOperator, GetsAnEventWhenOtherMembersMayGetTraffic)
+{
+    meet();
+    sl_event_cursor cursor = {};
+    const auto has_come = [&](const char *text) {
+        sl_node_event event;
+        if (GetParam())
+            sl_dpdk_control(dpdk[0], 0);
+        return sl_feed_next(dpdk[0]->runtime.feed, &cursor, &event) &&
+               event.type == SL_EVENT_TRAFFIC && strcmp(event.detail, text) == 0;
+    };
+    ASSERT_TRUE(until([&] { return has_come("2 members are up"); }));
+    ASSERT_EQ(sl_node_leave(sl_dpdk_node(dpdk[1]), 0), 0);
+    EXPECT_TRUE(until([&] { return has_come("1 member is up"); }));
+}
+
+TEST_P(AttachOperator, LearnsWhyTheNodeIsOff)
+{
+    start(0);
+    break_engine();
+    as_operator([&] {
+        while (ask(SL_CONTROL_INFO, &info, sizeof(info)) == 0 && info.trouble_count == 0)
+            continue;
+    });
+    EXPECT_STREQ(info.troubles[0].kind, "switched-off");
+    EXPECT_NE(strstr(info.troubles[0].text, "assertion failed"), nullptr);
+}
+
+TEST_P(AttachOperator, LogCannotDetachTheNode)
+{
+    static std::atomic<int> result;
+    result = 1;
+    options[0].context = &dpdk[0];
+    options[0].log = [](void *one, int, const char *line) {
+        if (strstr(line, "switched off") != nullptr)
+            result = sl_dpdk_detach(*(sl_dpdk **)one);
+    };
+    ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
+    break_engine();
+    EXPECT_EQ(sl_node_leave(sl_dpdk_node(dpdk[0]), 0), -ENOTRECOVERABLE);
+    rests[0] = true;
+    until([&] { return (GetParam() && sl_dpdk_control(dpdk[0], 0) != 0) || result != 1; });
+    EXPECT_EQ(result, -EDEADLK);
+}
+
+/* The mask belongs to the process, whose other threads may create files at the same time. */
+TEST_P(AttachOperator, SocketHasItsModeWithoutAChangeOfTheUmask)
+{
+    struct stat file;
+    const unsigned before = umask_calls;
+    start(0);
+    EXPECT_EQ(umask_calls, before);
+    ASSERT_EQ(stat(path.c_str(), &file), 0);
+    EXPECT_EQ(file.st_mode & 0777, 0660u);
+}
+
+TEST_P(AttachOperator, CapturesOnlyThePacketsOfTheNode)
+{
+    const Bytes theirs = datagram(from_peer("10.0.0.9"), 1, 80, {2});
+    meet();
+    sl_capture *capture;
+    const sl_node_access &access = dpdk[0]->control->node;
+    ASSERT_EQ(access.capture(access.context, &capture), 0);
+    rte_mbuf *m = pool.allocate(theirs);
+    rte_pktmbuf_free_bulk(&m, sl_dpdk_rx(dpdk[0], 0, &m, 1));
+    EXPECT_EQ(access.captured(access.context, capture), nullptr);
+    bool has_seen[2] = {};
+    EXPECT_TRUE(until([&] {
+        if (const sl_node_packet *packet = access.captured(access.context, capture))
+            has_seen[packet->is_sent] = true;
+        return has_seen[0] && has_seen[1];
+    }));
+    access.capture_end(access.context, capture);
+}
+
+TEST_P(AttachOperator, SocketThatCannotBeMadeFailsTheAttachWithItsReason)
+{
+    char why[SL_WHY_BYTES] = "";
+    start(0);
+    options[1].control_socket = path.c_str();
+    testing::internal::CaptureStderr();
+    EXPECT_EQ(sl_dpdk_attach(&options[1], &dpdk[1], why), -EADDRINUSE);
+    EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
+    EXPECT_NE(strstr(why, path.c_str()), nullptr) << why;
+}
+} // namespace

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A port's properties: as the program declares them, and as the driver reports them. */
+#include <rte_malloc.h>
+
+#include "dataplane/embed/state.h"
+#include "tests/dpdk/embed/attach_fixture.h"
+
+using namespace attach_test;
+
+/* The queue information that a driver reports; DPDK's ring ports report none. */
+static struct {
+    bool is_known;
+    uint64_t rx_offloads, tx_offloads;
+    rte_mempool *rx_pool;
+} queue;
+
+extern "C" int rte_eth_rx_queue_info_get(uint16_t, uint16_t, rte_eth_rxq_info *info)
+{
+    info->mp = queue.rx_pool;
+    info->conf.offloads = queue.rx_offloads;
+    return queue.is_known ? 0 : -ENOTSUP;
+}
+
+extern "C" int rte_eth_tx_queue_info_get(uint16_t, uint16_t, rte_eth_txq_info *info)
+{
+    info->conf.offloads = queue.tx_offloads;
+    return queue.is_known ? 0 : -ENOTSUP;
+}
+
+namespace
+{
+class AttachPort : public Attach
+{
+  protected:
+    AttachPort()
+    {
+        queue = {true, 0, 0, pool.get()};
+    }
+
+    ~AttachPort() override
+    {
+        queue = {};
+    }
+
+    const sl_port &read()
+    {
+        start(0);
+        return dpdk[0]->runtime.port;
+    }
+};
+
+constexpr uint64_t SUMS_RX = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM;
+constexpr uint64_t SUMS_TX = RTE_ETH_TX_OFFLOAD_IPV4_CKSUM | RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
+
+TEST_F(AttachPort, HasTheNodesChecksumsIfItWasSetUpForThat)
+{
+    queue.rx_offloads = SUMS_RX | RTE_ETH_RX_OFFLOAD_VLAN_STRIP;
+    queue.tx_offloads = SUMS_TX;
+    const sl_port &port = read();
+    EXPECT_TRUE(port.rx_checksum && port.tx_checksum_ipv4 && port.tx_checksum_udp);
+}
+
+TEST_F(AttachPort, ThatChecksOnlyOneOfBothSumsChecksNone)
+{
+    queue.rx_offloads = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM;
+    const sl_port &port = read();
+    EXPECT_FALSE(port.rx_checksum || port.tx_checksum_ipv4 || port.tx_checksum_udp);
+}
+
+/* The node cannot know what the program's transmit function does with offloads. */
+TEST_F(AttachPort, OfAProgramThatSendsItselfGetsWholePackets)
+{
+    queue.tx_offloads = SUMS_TX;
+    options[0].workers = 2; /* and one queue */
+    options[0].context = &options[0].port_id;
+    options[0].transmit = [](void *port, uint16_t, rte_mbuf **packets, uint16_t count) {
+        return rte_eth_tx_burst(*static_cast<uint16_t *>(port), 0, packets, count);
+    };
+    const sl_port &port = read();
+    EXPECT_FALSE(port.tx_checksum_ipv4 || port.tx_checksum_udp);
+}
+
+TEST_F(Attach, RegistersTheThreadOfAProgramThatHasNoRcu)
+{
+    options[0].has_rcu = false;
+    urcu_qsbr_unregister_thread();
+    start(0);
+    for (int i = 0; i < 1000; i++)
+        (void)sl_dpdk_poll(dpdk[0], 0);
+    sl_dpdk_end(dpdk[0], 0);
+    sl_dpdk_detach(dpdk[0]);
+    dpdk[0] = nullptr;
+    urcu_qsbr_register_thread();
+}
+
+/* A program has one way to clean up, however far it came. */
+TEST_F(Attach, CanBeDetachedWhenItFailed)
+{
+    options[0].workers = 0;
+    dpdk[0] = reinterpret_cast<sl_dpdk *>(this);
+    EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), -EINVAL);
+    ASSERT_EQ(dpdk[0], nullptr);
+    sl_dpdk_detach(dpdk[0]);
+}
+
+TEST_F(Attach, CanBeDetachedWhenEalHasEnded)
+{
+    GTEST_FLAG_SET(death_test_style, "threadsafe"); /* with an EAL of its own */
+    start(0);
+    EXPECT_EXIT((rte_eal_cleanup(), sl_dpdk_detach(dpdk[0]), _exit(0)), testing::ExitedWithCode(0),
+                "");
+}
+
+TEST_F(AttachPort, TakesFramesAsLongAsItsMtuAllows)
+{
+    node[0].frame_bytes = 1472;
+    start(0);
+}
+
+TEST_F(AttachPort, SaysThatMemoryIsMissingAndPrintsNothing)
+{
+    char why[SL_WHY_BYTES] = "";
+    void *taken = rte_malloc(nullptr, 160 << 20, 0); /* of EAL's 256 MB */
+    ASSERT_NE(taken, nullptr);
+    node[0].max_members = 1000000;
+    testing::internal::CaptureStderr();
+    EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], why), -ENOMEM);
+    EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
+    EXPECT_NE(std::string(why).find("max_members"), std::string::npos) << why;
+    rte_free(taken);
+}
+
+TEST_F(AttachPort, SaysWhichOptionIsWrong)
+{
+    const MbufPool other, small(64, RTE_PKTMBUF_HEADROOM + SL_FRAME_BYTES - 1);
+    struct Wrong {
+        const char *why;
+        std::function<void()> change;
+    };
+    const sl_dpdk_options good = options[0];
+    const sl_node_options good_node = node[0];
+    const sl_endpoint v6 = frames::endpoint(MY_V6, SL_UDP_PORT);
+    const Wrong wrongs[] = {
+        {"size_bytes", [&] { options[0].size_bytes++; }},
+        {"size_bytes", [&] { options[0].size_bytes = offsetof(sl_dpdk_options, second); }},
+        {"workers", [&] { options[0].workers = 0; }},
+        {"workers", [&] { options[0].workers = 33; }},
+        {"packets is NULL", [&] { options[0].packets = nullptr; }},
+        {"no room for a frame", [&] { node[0].frame_bytes = 8000; }},
+        {"no room for a frame", [&] { options[0].packets = small.get(); }},
+        {"the port's MTU", [&] { node[0].frame_bytes = 1473; }},
+        {"the port's MTU",
+         [&] {
+             node[0].frame_bytes = 1453;
+             node[0].v6 = v6;
+             options[0].v6.prefix_bits = 64;
+         }},
+        {"v4.prefix_bits", [&] { options[0].v4.prefix_bits = 0; }},
+        {"v4.prefix_bits", [&] { options[0].v4.prefix_bits = 33; }},
+        {"v6.prefix_bits", [&] { node[0].v6 = v6; }},
+        {"different ports",
+         [&] {
+             node[0].v6 = frames::endpoint(MY_V6, 1);
+             options[0].v6.prefix_bits = 64;
+         }},
+        {"vlan_id is more", [&] { options[0].vlan_id = 4095; }},
+        {"a TX queue for each", [&] { options[0].workers = 2; }},
+        {"FAST_FREE",
+         [&] {
+             options[0].packets = other.get();
+             queue.tx_offloads = RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE;
+         }},
+        {"node is NULL", [&] { options[0].node = nullptr; }},
+        {"port_id", [&] { options[0].port_id = 31; }},
+        {"options.cluster", [&] { node[0].cluster = nullptr; }},
+    };
+    for (const Wrong &wrong : wrongs) {
+        char why[SL_WHY_BYTES] = "";
+        options[0] = good;
+        node[0] = good_node;
+        queue.rx_offloads = queue.tx_offloads = 0;
+        wrong.change();
+        EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], why), -EINVAL) << wrong.why;
+        EXPECT_NE(std::string(why).find(wrong.why), std::string::npos) << why;
+        EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), -EINVAL) << wrong.why;
+    }
+}
+} // namespace

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Which packets of a program's bursts are the node's. */
+#include "tests/dpdk/embed/attach_fixture.h"
+
+using namespace attach_test;
+
+namespace
+{
+TEST_F(Attach, LeavesTheProgramItsPacketsInTheirOrder)
+{
+    node[0].v6 = frames::endpoint(MY_V6, SL_UDP_PORT);
+    options[0].v6.prefix_bits = 64;
+    start(0);
+    const Bytes payload = {1, 2, 3};
+    const Bytes theirs[] = {
+        datagram(from_peer("10.0.0.9"), 1, 2, payload),
+        datagram(from_peer("10.0.0.9"), 1, SL_UDP_PORT, payload),
+        datagram(from_peer("fd00::9"), 1, SL_UDP_PORT, payload),
+        ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, PEER_V4, Bytes(6), "10.0.0.9")),
+        ethernet(MY_MAC, PEER_MAC, 0x88cc, Bytes(46)),
+        tagged(MY_MAC, PEER_MAC, 7, 0x0800,
+               packet(from_peer(MY_V4), udp(from_peer(MY_V4), 1, 2, payload))),
+        Bytes(14),
+        Bytes(3),
+    };
+    const Bytes mine[] = {
+        datagram(from_peer(MY_V4), 1, SL_UDP_PORT, payload),
+        datagram(from_peer(MY_V4), 1, 80, payload),
+        datagram(from_peer(MY_V6), 1, SL_UDP_PORT, payload),
+        ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4)),
+    };
+    std::vector<rte_mbuf *> burst;
+    for (unsigned i = 0; i < std::size(theirs); i++) {
+        burst.push_back(pool.allocate(theirs[i]));
+        burst.push_back(pool.allocate(mine[i % std::size(mine)]));
+    }
+    const uint16_t n = sl_dpdk_rx(dpdk[0], 0, burst.data(), (uint16_t)burst.size());
+    EXPECT_EQ(n, std::size(theirs));
+    for (uint16_t i = 0; i < n; i++) {
+        EXPECT_EQ(mbuf_bytes(burst[i]), theirs[i]) << i;
+        rte_pktmbuf_free(burst[i]);
+    }
+}
+
+TEST_F(Attach, TakesMoreThanABurstAtOnce)
+{
+    start(0);
+    std::vector<rte_mbuf *> burst;
+    for (unsigned i = 0; i < 100; i++)
+        burst.push_back(pool.allocate(datagram(from_peer(MY_V4), 1, 80, {1})));
+    EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, burst.data(), 100), 0);
+    EXPECT_TRUE(sl_dpdk_poll(dpdk[0], 0)) << "there was something to do";
+    EXPECT_TRUE(until([&] { return !sl_dpdk_poll(dpdk[0], 0); }));
+}
+
+TEST_F(Attach, WithAVlanTakesOnlyPacketsWithItsTag)
+{
+    options[0].vlan_id = 4094;
+    start(0);
+    const Bytes inner = packet(from_peer(MY_V4), udp(from_peer(MY_V4), 1, 80, {1}));
+    rte_mbuf *burst[] = {pool.allocate(tagged(MY_MAC, PEER_MAC, 4094, 0x0800, inner)),
+                         pool.allocate(tagged(MY_MAC, PEER_MAC, 4093, 0x0800, inner)),
+                         pool.allocate(ethernet(MY_MAC, PEER_MAC, 0x0800, inner))};
+    ASSERT_EQ(sl_dpdk_rx(dpdk[0], 0, burst, 3), 2);
+    EXPECT_EQ(mbuf_bytes(burst[0]), tagged(MY_MAC, PEER_MAC, 4093, 0x0800, inner));
+    EXPECT_EQ(mbuf_bytes(burst[1]), ethernet(MY_MAC, PEER_MAC, 0x0800, inner));
+    rte_pktmbuf_free_bulk(burst, 2);
+}
+
+TEST_F(Attach, AnswersInItsVlanIfThePortTakesTagsOff)
+{
+    options[0].vlan_id = 7;
+    start(0);
+    rte_mbuf *m = pool.allocate(ping(0));
+    m->ol_flags |= RTE_MBUF_F_RX_VLAN | RTE_MBUF_F_RX_VLAN_STRIPPED;
+    m->vlan_tci = 7;
+    EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, &m, 1), 0);
+    sl_dpdk_poll(dpdk[0], 0);
+    ASSERT_EQ(rte_eth_rx_burst(options[1].port_id, 0, &m, 1), 1);
+    const Bytes answer = mbuf_bytes(m);
+    rte_pktmbuf_free(m);
+    EXPECT_EQ(answer.size(), ping(0).size() + 4);
+    EXPECT_EQ(Bytes(&answer[12], &answer[14]), u16(0x8100));
+    EXPECT_EQ(answer[15], 7);
+}
+
+/* Some drivers attach a packet's buffer, and want it back. */
+TEST_F(Attach, GivesBackAttachedBuffersOfPacketsThatItAnswers)
+{
+    start(0);
+    const Bytes question = ping(0);
+    uint8_t buffer[2048];
+    bool is_back = false;
+    rte_mbuf_ext_shared_info shared = {};
+    shared.free_cb = [](void *, void *back) { *static_cast<bool *>(back) = true; };
+    shared.fcb_opaque = &is_back;
+    rte_mbuf_ext_refcnt_set(&shared, 1);
+    rte_mbuf *m = pool.allocate();
+    rte_pktmbuf_attach_extbuf(m, buffer, 0, sizeof(buffer), &shared);
+    memcpy(rte_pktmbuf_append(m, (uint16_t)question.size()), question.data(), question.size());
+    EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, &m, 1), 0);
+    sl_dpdk_poll(dpdk[0], 0);
+    ASSERT_EQ(rte_eth_rx_burst(options[1].port_id, 0, &m, 1), 1);
+    EXPECT_EQ(mbuf_bytes(m).size(), question.size());
+    rte_pktmbuf_free(m);
+    EXPECT_TRUE(is_back);
+}
+
+TEST_F(Attach, SharesTheAddressOfAProgramThatHasAStack)
+{
+    for (int i = 0; i < 2; i++) {
+        options[i].v4.prefix_bits = 32; /* the program decides who is a neighbour */
+        options[i].context = &ports.port[!i].ethdev_id;
+        options[i].resolve = [](void *context, const uint8_t *, uint8_t *mac) {
+            const uint8_t other[6] = {2, 0, 0, 0, 1, (uint8_t) * static_cast<uint16_t *>(context)};
+            memcpy(mac, other, sizeof(other));
+            return true;
+        };
+    }
+    meet();
+    EXPECT_TRUE(left[0].empty() && left[1].empty()) << "nobody asked for addresses";
+    const Bytes inner = udp(from_peer(MY_V4), 1, SL_UDP_PORT, {1});
+    Ip fragment = from_peer(MY_V4);
+    fragment.fragment = 0x2000;
+    const Bytes theirs[] = {
+        datagram(from_peer(MY_V4), 1, 80, {1}),
+        ethernet(MY_MAC, PEER_MAC, 0x0800, packet(from_peer(MY_V4, 1), icmp_echo(8, {1}))),
+        ethernet(MY_MAC, PEER_MAC, 0x0800, packet(fragment, inner)),
+        ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4)),
+    };
+    for (const Bytes &packet : theirs) {
+        rte_mbuf *m = pool.allocate(packet);
+        EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, &m, 1), 1);
+        rte_pktmbuf_free(m);
+    }
+    rte_mbuf *gossip = pool.allocate(datagram(from_peer(MY_V4), 1, SL_UDP_PORT, {1}));
+    EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, &gossip, 1), 0);
+}
+} // namespace

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Threads that read what nodes replace, and programs that use liburcu themselves. */
+#include <starling/pool.h>
+
+#include <atomic>
+#include <thread>
+
+#include "dataplane/embed/state.h"
+#include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/embed/pools.h"
+
+using namespace attach_test;
+
+namespace
+{
+/* A thread that is registered with liburcu and not quiescent until the test releases it. */
+class SlowReader
+{
+  public:
+    SlowReader()
+    {
+        while (!has_begun_)
+            std::this_thread::yield();
+    }
+
+    ~SlowReader()
+    {
+        end();
+    }
+
+    void end()
+    {
+        must_end_ = true;
+        if (thread_.joinable())
+            thread_.join();
+    }
+
+  private:
+    std::atomic<bool> has_begun_{false}, must_end_{false};
+    std::thread thread_{[this] {
+        urcu_qsbr_register_thread();
+        has_begun_ = true;
+        while (!must_end_)
+            std::this_thread::yield();
+        urcu_qsbr_unregister_thread();
+    }};
+};
+
+TEST_F(Attach, ARefreshNeverWaitsForReaders)
+{
+    meet();
+    sl_pool *pool_of_b;
+    ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[1]), nullptr, nullptr, &pool_of_b), 0);
+    SlowReader reader;
+    EXPECT_EQ(Refresh(pool_of_b), 1);
+    const sl_pool_member *held = sl_pool_pick(pool_of_b, 1);
+    sl_pool_include_self(pool_of_b);
+    EXPECT_EQ(Refresh(pool_of_b), -EAGAIN) << "the reader may hold the one before";
+    EXPECT_EQ(sl_pool_pick(pool_of_b, 1), held);
+    reader.end();
+    EXPECT_TRUE(until([&] { return Refresh(pool_of_b) == 1; }));
+    sl_pool_destroy(pool_of_b);
+}
+
+/* AddressSanitizer sees it if the callback comes after the pool's end. */
+TEST_F(Attach, APoolMayEndRightAfterARefresh)
+{
+    meet();
+    for (int i = 0; i < 10; i++) {
+        sl_pool *pool_of_b;
+        ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[1]), nullptr, nullptr, &pool_of_b), 0);
+        EXPECT_EQ(Refresh(pool_of_b), 1);
+        sl_pool_destroy(pool_of_b);
+    }
+}
+
+TEST_F(Attach, SeveralNodesMayWorkInOneThread)
+{
+    urcu_qsbr_unregister_thread();
+    options[0].has_rcu = options[1].has_rcu = false;
+    meet();
+    rests[1] = true;
+    sl_dpdk_end(dpdk[1], 0);
+    EXPECT_TRUE(until([&] { return !sees(0, "b"); })) << "the other goes on";
+    sl_dpdk_end(dpdk[0], 0);
+    EXPECT_EQ(urcu_qsbr_read_ongoing(), 0) << "the thread is no reader any more";
+    for (sl_dpdk *&one : dpdk) {
+        sl_dpdk_detach(one);
+        one = nullptr;
+    }
+    urcu_qsbr_register_thread();
+}
+
+class AttachTwoWorkers : public Attach
+{
+  protected:
+    AttachTwoWorkers() : Attach(2)
+    {
+        options[0].workers = 2;
+        options[0].has_rcu = false;
+    }
+};
+
+TEST_F(AttachTwoWorkers, ThatPauseHoldNobodyUp)
+{
+    urcu_qsbr_unregister_thread(); /* the node does that itself */
+    ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
+    std::atomic<bool> sleeps{false}, must_end{false};
+    std::thread other([&] {
+        EXPECT_EQ(sl_dpdk_begin(dpdk[0], 1), 0);
+        sl_dpdk_poll(dpdk[0], 1);
+        sl_dpdk_pause(dpdk[0], 1);
+        sleeps = true;
+        while (!must_end)
+            std::this_thread::yield();
+        sl_dpdk_resume(dpdk[0]);
+        EXPECT_NE(urcu_qsbr_read_ongoing(), 0);
+        sl_dpdk_end(dpdk[0], 1);
+    });
+    while (!sleeps)
+        std::this_thread::yield();
+    urcu_qsbr_synchronize_rcu();
+    EXPECT_EQ(dpdk[0]->runtime.workers[1]->load.polls, 0u) << "nor is it taken to stand still";
+    must_end = true;
+    other.join();
+    sl_dpdk_detach(dpdk[0]);
+    dpdk[0] = nullptr;
+    urcu_qsbr_register_thread();
+}
+
+TEST_F(Attach, LeavesTheProgramItsCallRcuHelper)
+{
+    call_rcu_data *own = urcu_qsbr_create_call_rcu_data(0, -1);
+    urcu_qsbr_set_thread_call_rcu_data(own);
+    meet();
+    EXPECT_EQ(urcu_qsbr_get_thread_call_rcu_data(), own);
+    sl_dpdk_end(dpdk[1], 0);
+    EXPECT_EQ(urcu_qsbr_get_thread_call_rcu_data(), own);
+    ASSERT_EQ(sl_dpdk_begin(dpdk[1], 0), 0);
+    urcu_qsbr_set_thread_call_rcu_data(nullptr);
+    urcu_qsbr_call_rcu_data_free(own);
+}
+} // namespace

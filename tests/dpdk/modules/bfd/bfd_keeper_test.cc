@@ -1,0 +1,321 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* How the control thread handles BFD sessions: whose they are, and what judges them. The lab tests
+ * this with real neighbours (tests/lab/modules/bfd/bfd_node_test.cc). */
+#include "dataplane/modules/bfd/bfd_keeper.h"
+
+#include <net/if.h>
+#include <urcu/urcu-qsbr.h>
+
+#include <memory>
+
+#include "lib/api/tags.h"
+#include "lib/gossip/engine/preload.h"
+#include "tests/dpdk/eal_environment.h"
+#include "tests/dpdk/test_node.h"
+
+namespace
+{
+/* The node is 10.0.0.1; 10.0.0.2 is judged by packets, 10.0.0.9 by gossip. */
+class BfdKeeper : public testing::Test
+{
+  protected:
+    BfdKeeper()
+    {
+        urcu_qsbr_register_thread();
+        urcu_qsbr_thread_offline();
+        snprintf(options.port.device, sizeof(options.port.device), "lo");
+        options.v4.set = true;
+        options.bfd.interval_ns = 50000000;
+        options.bfd.multiplier = 3;
+        add(options.bfd.peers, "10.0.0.2 10.0.0.9");
+        add(options.bfd.by_gossip, "10.0.0.8/30");
+        EXPECT_EQ(sl_bfd_keeper_open(&keeper, &options, &wake), 0);
+        ports = std::make_unique<CrossedPorts>(pool.get(), 1);
+        node = std::make_unique<TestNode>("keeper", ports->port[0], pool.get(), 1);
+        EXPECT_EQ(sl_bfd_keeper_start(&keeper, &node->runtime), 0);
+        EXPECT_EQ(sl_bfd_keeper_serve(&keeper, nullptr), 0);
+    }
+
+    ~BfdKeeper() override
+    {
+        node.reset();
+        ports.reset();
+        sl_bfd_keeper_close(&keeper);
+        urcu_qsbr_unregister_thread();
+    }
+
+    static void add(sl_prefixes &list, const char *text)
+    {
+        char why[256];
+        EXPECT_EQ(sl_prefixes_parse(text, &list, why, sizeof(why)), 0) << why;
+    }
+
+    /* A member at 10.0.0.HOST. */
+    void know(uint8_t host, sl_status status)
+    {
+        const uint8_t address[4] = {10, 0, 0, host};
+        std::string name = "m" + std::to_string(host);
+        sl_identity identity = {};
+        identity.v4 = sl_endpoint_v4(address, 7947);
+        identity.name = name.c_str();
+        identity.name_bytes = (uint8_t)name.size();
+        sl_preload_member m = {};
+        m.id = host;
+        m.word = sl_word(1700000000, 1, status);
+        m.identity = &identity;
+        ASSERT_EQ(sl_engine_preload(node->runtime.loop.engine, &m, 1), 0);
+    }
+    void becomes(uint8_t host, sl_status status)
+    {
+        auto *view = const_cast<sl_view *>(sl_engine_view(node->runtime.loop.engine));
+        uint32_t slot = sl_view_find(view, host, nullptr);
+        sl_view_raise(view, slot, sl_word(1700000000, 1, status));
+    }
+
+    /* The session with that neighbour, as clients see it. */
+    sl_node_bfd session(uint8_t host)
+    {
+        sl_node_bfd all[4];
+        uint64_t after = 0;
+        sl_bfd_keeper_poll(&keeper);
+        uint32_t count = sl_bfd_keeper_list(&keeper, &after, all, 4);
+        for (uint32_t i = 0; i < count; i++) {
+            if (all[i].remote.ip[15] == host)
+                return all[i];
+        }
+        ADD_FAILURE() << "no session with " << (int)host;
+        return {};
+    }
+
+    /* The next event of a BFD session, and its cause. */
+    std::string event()
+    {
+        sl_node_event next;
+        while (sl_command_run_next(&node->runtime.commands, node->runtime.loop.engine,
+                                   sl_clock_now(&node->runtime.clock)))
+            continue;
+        while (sl_feed_next(node->runtime.feed, &cursor, &next)) {
+            if (next.type == SL_EVENT_BFD_UP || next.type == SL_EVENT_BFD_DOWN)
+                return std::string(sl_event_name(next.type)) + " " + next.name + " " +
+                       std::to_string(next.endpoint.ip[15]) + " " + next.detail;
+        }
+        return "";
+    }
+
+    /* Requests a session as bfdd does. */
+    int want(uint8_t host, uint32_t discriminator, uint32_t interface = 0)
+    {
+        const uint8_t address[4] = {10, 0, 0, host};
+        sl_bfd_config config = {};
+        memcpy(config.path.remote, sl_endpoint_v4(address, 0).ip, 16);
+        config.path.interface = interface;
+        config.discriminator = discriminator;
+        config.min_tx_us = config.min_rx_us = 50000;
+        config.detect_multiplier = 3;
+        return keeper.judge.set(keeper.judge.context, &config);
+    }
+
+    /* The control thread's loop is woken, so that bfdd learns of changes. */
+    sl_wake wake = {1, [](void *count) { ++*static_cast<int *>(count); }, &woken};
+    int woken = 0;
+    PacketPool pool;
+    std::unique_ptr<CrossedPorts> ports;
+    std::unique_ptr<TestNode> node;
+    sl_options options = {};
+    sl_bfd_keeper keeper = {};
+    sl_event_cursor cursor = {};
+};
+
+TEST_F(BfdKeeper, EachNeighbourHasItsJudge)
+{
+    EXPECT_FALSE(session(2).by_gossip);
+    EXPECT_TRUE(session(9).by_gossip);
+    EXPECT_FALSE(session(9).is_bfdd);
+    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
+}
+
+TEST_F(BfdKeeper, ByGossipANeighbourIsUpWhileItIsALiveMember)
+{
+    know(9, SL_ALIVE);
+    keeper.judges.gossip.search_ns = 0;
+    EXPECT_EQ(session(9).state, SL_BFD_UP);
+    becomes(9, SL_SUSPECT);
+    EXPECT_EQ(session(9).state, SL_BFD_UP) << "it may only be slow";
+    woken = 0;
+    sl_wake_arm(&wake);
+    becomes(9, SL_DEAD);
+    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
+    EXPECT_EQ(session(9).diagnostic, SL_BFD_DIAGNOSTIC_EXPIRED);
+    EXPECT_EQ(session(9).downs, 1u);
+    EXPECT_EQ(woken, 1);
+}
+
+/* Its tag named the address for a while. */
+TEST_F(BfdKeeper, AnAddressThatItsMemberGaveUpIsDown)
+{
+    know(3, SL_ALIVE);
+    EXPECT_TRUE(session(9).has_no_member);
+    sl_bfd_gossip &gossip = keeper.judges.gossip;
+    sl_bfd_follow &follow = gossip.all[gossip.order[0]];
+    follow.member_id = 3;
+    follow.claimed_ns = sl_clock_now(&node->runtime.clock);
+    gossip.search_ns = 0;
+    EXPECT_EQ(session(9).state, SL_BFD_UP) << "after a restart, tags come later";
+    follow.claimed_ns -= SL_BFD_UNCLAIMED_NS;
+    gossip.search_ns = 0;
+    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
+    EXPECT_TRUE(session(9).has_no_member);
+}
+
+/* This node's tag names the other's address, perhaps by mistake. */
+TEST_F(BfdKeeper, AMemberThatGossipsAtAnAddressGoesBeforeOneThatOnlyClaimsIt)
+{
+    sl_engine *engine = node->runtime.loop.engine;
+    uint64_t now_ns = sl_clock_now(&node->runtime.clock);
+    ASSERT_EQ(sl_tags_replace(engine, now_ns, "bfd=10.0.0.9", 12), 0);
+    know(9, SL_ALIVE);
+    keeper.judges.gossip.search_ns = 0;
+    EXPECT_EQ(session(9).state, SL_BFD_UP);
+    EXPECT_EQ(event(), "bfd-up m9 9 ");
+    becomes(9, SL_DEAD);
+    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
+    EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
+    keeper.judges.gossip.search_ns = 0;
+    EXPECT_EQ(session(9).state, SL_BFD_DOWN) << "a claim does not bring a dead neighbour to life";
+    EXPECT_EQ(event(), "");
+    auto *view = const_cast<sl_view *>(sl_engine_view(engine));
+    sl_view_remove(view, sl_view_find(view, 9, nullptr), sl_word(1700000000, 1, SL_LEFT));
+    keeper.judges.gossip.search_ns = 0;
+    EXPECT_EQ(session(9).state, SL_BFD_UP) << "an operator removed the dead one";
+    EXPECT_EQ(event(), "bfd-up keeper 9 ");
+}
+
+TEST_F(BfdKeeper, GossipBringsNoSessionUpBeforeTheNodeHasJoined)
+{
+    const uint64_t now_ns = sl_clock_now(&node->runtime.clock);
+    ASSERT_EQ(sl_tags_replace(node->runtime.loop.engine, now_ns, "bfd=10.0.0.9", 12), 0);
+    keeper.judges.gossip.search_ns = 0;
+    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
+    know(10, SL_ALIVE); /* this also makes the node a member */
+    EXPECT_EQ(session(9).state, SL_BFD_UP);
+}
+
+TEST_F(BfdKeeper, WhatGossipSaysIsAnEvent)
+{
+    know(9, SL_ALIVE);
+    keeper.judges.gossip.search_ns = 0;
+    EXPECT_EQ(session(9).state, SL_BFD_UP);
+    EXPECT_EQ(event(), "bfd-up m9 9 ");
+    EXPECT_EQ(session(9).state, SL_BFD_UP);
+    EXPECT_EQ(event(), "") << "it is no news";
+    becomes(9, SL_DEAD);
+    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
+    EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
+}
+
+TEST_F(BfdKeeper, ASessionThatBfddNoLongerWantsGoesDownFirst)
+{
+    know(10, SL_ALIVE);
+    ASSERT_EQ(want(10, 77), 0);
+    EXPECT_EQ(session(10).state, SL_BFD_UP);
+    EXPECT_EQ(event(), "bfd-up m10 10 ");
+    keeper.judge.remove(keeper.judge.context, 77);
+    sl_bfd_keeper_poll(&keeper);
+    EXPECT_EQ(event(), "bfd-down m10 10 admin-down");
+}
+
+TEST_F(BfdKeeper, AnotherConfigurationKeepsTheSessionsThatAreInBoth)
+{
+    sl_options_bfd fresh = {};
+    uint64_t after = 0;
+    uint32_t kept = session(9).discriminator;
+    ASSERT_EQ(want(3, 77), 0);
+    add(fresh.peers, "10.0.0.4 10.0.0.9");
+    add(fresh.by_gossip, "10.0.0.3 10.0.0.4");
+    fresh.interval_ns = 70000000;
+    fresh.multiplier = 5;
+    fresh.echo_interval_ns = 20000000;
+    sl_bfd_keeper_reload(&keeper, &options.bfd, &fresh);
+    EXPECT_EQ(session(9).discriminator, kept);
+    EXPECT_EQ(session(9).min_tx_us, 70000u);
+    EXPECT_EQ(session(9).multiplier, 5);
+    sl_bfd_config config;
+    after = 0;
+    ASSERT_TRUE(sl_bfd_judges_next(&keeper.judges, &after, &config));
+    EXPECT_EQ(config.echo_tx_us, 20000u);
+    EXPECT_EQ(config.min_echo_rx_us, 20000u);
+    EXPECT_FALSE(session(9).by_gossip);
+    EXPECT_TRUE(session(4).by_gossip);
+    EXPECT_FALSE(session(4).is_bfdd);
+    EXPECT_TRUE(session(3).by_gossip) << "bfdd's sessions may have another judge as well";
+    sl_node_bfd all[4];
+    after = 0;
+    EXPECT_EQ(sl_bfd_keeper_list(&keeper, &after, all, 4), 3u) << "10.0.0.2 is gone";
+    know(3, SL_ALIVE);
+    keeper.judges.gossip.search_ns = 0;
+    EXPECT_EQ(session(3).state, SL_BFD_UP);
+}
+
+TEST_F(BfdKeeper, ADeadLinkTakesAllDown)
+{
+    know(9, SL_ALIVE);
+    keeper.judges.gossip.search_ns = 0;
+    EXPECT_EQ(session(9).state, SL_BFD_UP);
+    node->runtime.port.trusts_kernel = true;
+    node->runtime.port.kernel_link = SL_LINK_DOWN;
+    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
+}
+
+TEST_F(BfdKeeper, RefusesWhatThePortCannotDo)
+{
+    EXPECT_EQ(want(3, 77, if_nametoindex("lo")), 0);
+    EXPECT_EQ(want(4, 78, if_nametoindex("lo") + 1000), -ENODEV);
+    options.v4.set = false;
+    EXPECT_EQ(want(4, 78), -EAFNOSUPPORT);
+}
+
+/* bfdd hands it over again and again, and may then want it no more. */
+TEST_F(BfdKeeper, RefusedSessionsAreATroubleAsLongAsBfddWantsThem)
+{
+    const uint32_t other = if_nametoindex("lo") + 1000;
+    auto troubles = std::make_unique<sl_troubles>();
+    auto said = [&] {
+        sl_bfd_refusals_report(&keeper.refusals, &options, troubles.get());
+        return std::string(troubles->count == 1 ? troubles->list[0].shown.text : "");
+    };
+    EXPECT_EQ(said(), "");
+    for (int i = 0; i < 2; i++) {
+        EXPECT_EQ(want(4, 78, other), -ENODEV);
+        EXPECT_EQ(want(5, 79, other), -ENODEV);
+    }
+    EXPECT_NE(said().find("10.0.0.4:3784 (and 1 more)"), std::string::npos) << said();
+    keeper.judge.remove(keeper.judge.context, 78);
+    EXPECT_NE(said().find("10.0.0.5:3784 has no BFD"), std::string::npos) << said();
+    EXPECT_EQ(want(5, 79), 0) << "it is on the port's interface now";
+    EXPECT_EQ(said(), "");
+}
+
+TEST_F(BfdKeeper, BfddCannotTakeASessionOfTheConfiguration)
+{
+    uint32_t own = session(2).discriminator, changed;
+    EXPECT_EQ(want(3, own), -EEXIST);
+    keeper.judge.remove(keeper.judge.context, own);
+    EXPECT_EQ(session(2).discriminator, own);
+    while (keeper.judge.next_changed(keeper.judge.context, &changed))
+        EXPECT_NE(changed, own);
+}
+
+TEST_F(BfdKeeper, BfddHearsAtOnceWhatGossipSays)
+{
+    struct sl_bfd_status status;
+    uint32_t changed;
+    know(10, SL_ALIVE);
+    ASSERT_EQ(want(10, 77), 0);
+    ASSERT_TRUE(keeper.judge.next_changed(keeper.judge.context, &changed));
+    EXPECT_EQ(changed, 77u);
+    ASSERT_TRUE(keeper.judge.status(keeper.judge.context, 77, &status));
+    EXPECT_EQ(status.state, SL_BFD_UP);
+    keeper.judge.remove(keeper.judge.context, 77);
+    EXPECT_FALSE(keeper.judge.status(keeper.judge.context, 77, &status));
+}
+} // namespace

@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Two nodes with a BFD session between them, over crossed ports. Both run only when the test says
+ * so. */
+#include <urcu/urcu-qsbr.h>
+
+#include "dataplane/datapath/worker.h"
+#include "tests/dpdk/eal_environment.h"
+#include "tests/dpdk/test_node.h"
+#include "tests/unit/modules/bfd/bfd_board.h"
+
+namespace
+{
+constexpr uint64_t MS = 1000000;
+constexpr uint32_t SESSIONS = 4;
+constexpr uint64_t UNWANTED_MS = SL_BFD_UNWANTED_NS / MS + 2; /* until the other side is notified */
+
+/* A node at 10.0.0.HOST. */
+class Side
+{
+  public:
+    Side(const sl_port &port, rte_mempool *pool, uint8_t host)
+        : board(SESSIONS), node("bfd" + std::to_string(host), port, pool, host, 1, 1, {}, false,
+                                board.board, SESSIONS),
+          worker(node.runtime.workers[0])
+    {
+        EXPECT_EQ(sl_receiver_start(&worker->receiver), 0);
+    }
+    ~Side()
+    {
+        sl_transmitter_stop(&worker->transmitter);
+        sl_receiver_stop(&worker->receiver);
+    }
+
+    /* Requests a session at 3 x 50 ms, with echo packets unless `echo_us` is 0. */
+    void want(uint32_t discriminator, uint8_t own, uint8_t other, uint32_t echo_us = 0)
+    {
+        sl_bfd_config config = Board::config(discriminator);
+        const uint8_t local[4] = {10, 0, 0, own}, remote[4] = {10, 0, 0, other};
+        memcpy(config.path.local, sl_endpoint_v4(local, 0).ip, 16);
+        memcpy(config.path.remote, sl_endpoint_v4(remote, 0).ip, 16);
+        config.min_ttl = SL_BFD_TTL_DIRECT;
+        config.echo_tx_us = config.min_echo_rx_us = echo_us;
+        EXPECT_EQ(sl_bfd_board_set(board.board, &config), 0);
+    }
+
+    void turn(uint64_t now)
+    {
+        unsigned n = sl_receiver_poll(&worker->receiver, now);
+        node.runtime.loop.rx_is_behind = n == SL_BURST;
+        sl_engine_loop_turn(&node.runtime.loop, now);
+        sl_transmitter_flush(&worker->transmitter);
+    }
+
+    sl_bfd_report report(uint32_t discriminator) const
+    {
+        sl_bfd_report found = {};
+        sl_bfd_board_read(board.board, discriminator, &found);
+        return found;
+    }
+    uint64_t dropped(sl_drop reason) const
+    {
+        return worker->counters.drops[reason];
+    }
+
+    Board board;
+    TestNode node;
+    sl_worker *worker;
+};
+
+class BfdSpeaker : public testing::Test
+{
+  protected:
+    BfdSpeaker()
+        : ports(pool.get(), 1), a(ports.port[0], pool.get(), 1), b(ports.port[1], pool.get(), 2)
+    {
+        urcu_qsbr_register_thread();
+        now = sl_clock_now(&a.node.runtime.clock) + 1000 * MS;
+    }
+    ~BfdSpeaker() override
+    {
+        urcu_qsbr_unregister_thread();
+    }
+
+    void run(uint64_t for_ms, bool b_runs = true)
+    {
+        for (uint64_t i = 0; i < 2 * for_ms; i++) {
+            now += MS / 2;
+            a.turn(now);
+            if (b_runs)
+                b.turn(now);
+            urcu_qsbr_quiescent_state();
+        }
+    }
+
+    void come_up()
+    {
+        a.want(7, 1, 2);
+        b.want(8, 2, 1);
+        run(3000);
+        ASSERT_EQ(a.report(7).status.state, SL_BFD_UP);
+        ASSERT_EQ(b.report(8).status.state, SL_BFD_UP);
+    }
+
+    PacketPool pool{1023};
+    CrossedPorts ports;
+    Side a, b;
+    uint64_t now;
+};
+
+TEST_F(BfdSpeaker, TwoNodesAgreeAndOneNoticesTheOthersSilence)
+{
+    come_up();
+    EXPECT_EQ(a.report(7).status.remote.discriminator, 8u);
+    EXPECT_GT(a.report(7).status.received.packets, 20u);
+    run(99, false);
+    EXPECT_EQ(a.report(7).status.state, SL_BFD_UP);
+    run(52, false);
+    EXPECT_EQ(a.report(7).status.state, SL_BFD_DOWN);
+    EXPECT_EQ(a.report(7).status.diagnostic, SL_BFD_DIAGNOSTIC_EXPIRED);
+    EXPECT_EQ(a.report(7).downs, 1u);
+}
+
+/* Each side returns the other's echo packets. */
+TEST_F(BfdSpeaker, EchoPacketsComeBackAndNoticeSilenceFirst)
+{
+    a.want(7, 1, 2, 10000);
+    b.want(8, 2, 1, 10000);
+    run(4000);
+    for (const auto &report : {a.report(7), b.report(8)}) {
+        EXPECT_EQ(report.status.state, SL_BFD_UP);
+        EXPECT_EQ(report.status.echo_us, 10000u);
+        EXPECT_GT(report.status.echo_received.packets, 100u);
+        EXPECT_LE(report.status.echo_sent.packets - report.status.echo_received.packets, 1u);
+    }
+    run(32, false);
+    EXPECT_EQ(a.report(7).status.state, SL_BFD_DOWN);
+    EXPECT_EQ(a.report(7).status.diagnostic, SL_BFD_DIAGNOSTIC_ECHO_FAILED);
+}
+
+/* bfdd hands over all sessions again when its configuration changes. */
+TEST_F(BfdSpeaker, ASessionThatIsWantedAgainInItsPlaceKeepsItsCounts)
+{
+    come_up();
+    run(160, false);
+    run(3000);
+    a.want(7, 1, 2);
+    run(10);
+    EXPECT_EQ(a.report(7).downs, 1u);
+    EXPECT_EQ(a.report(7).ups, 2u);
+}
+
+TEST_F(BfdSpeaker, ASessionGoesOnUnderANewDiscriminator)
+{
+    come_up();
+    a.want(9, 1, 2);
+    run(10);
+    EXPECT_EQ(a.report(9).status.state, SL_BFD_UP);
+    EXPECT_EQ(a.report(9).ups, 1u);
+    sl_bfd_board_remove(a.board.board, 7); /* as bfdd's old one, a minute later */
+    run(1000);
+    EXPECT_EQ(a.report(9).status.state, SL_BFD_UP);
+    EXPECT_EQ(b.report(8).downs, 0u);
+}
+
+/* Several users may want one session, such as BGP and a static route. */
+TEST_F(BfdSpeaker, AllWhoWantASessionHearOfItsEnd)
+{
+    come_up();
+    a.want(9, 1, 2);
+    a.want(10, 1, 2);
+    run(10);
+    run(160, false);
+    for (uint32_t one : {7u, 9u, 10u}) {
+        EXPECT_EQ(a.report(one).status.state, SL_BFD_DOWN) << one;
+        EXPECT_EQ(a.report(one).downs, 1u) << one;
+    }
+}
+
+TEST_F(BfdSpeaker, ASessionGoesOnWhileAnybodyWantsIt)
+{
+    come_up();
+    a.want(9, 1, 2);
+    run(10);
+    sl_bfd_board_remove(a.board.board, 9);
+    run(1000);
+    EXPECT_EQ(a.report(7).status.state, SL_BFD_UP);
+    EXPECT_EQ(b.report(8).downs, 0u);
+    sl_bfd_board_remove(a.board.board, 7);
+    run(UNWANTED_MS);
+    EXPECT_EQ(b.report(8).status.state, SL_BFD_DOWN);
+}
+
+/* Free places are given out again in reverse, so each session finds the other one in its place. */
+TEST_F(BfdSpeaker, SessionsGoOnIfAConfigurationIsReadAgain)
+{
+    come_up();
+    a.want(9, 1, 3);
+    run(10);
+    sl_bfd_board_remove(a.board.board, 7);
+    sl_bfd_board_remove(a.board.board, 9);
+    a.want(17, 1, 2);
+    a.want(19, 1, 3);
+    run(1000);
+    EXPECT_EQ(a.report(17).status.state, SL_BFD_UP);
+    EXPECT_EQ(b.report(8).downs, 0u);
+}
+
+/* bfdd does so when a peer gets another profile. */
+TEST_F(BfdSpeaker, ASessionThatIsWantedAgainAMomentLaterGoesOn)
+{
+    come_up();
+    sl_bfd_board_remove(a.board.board, 7);
+    run(UNWANTED_MS / 2);
+    a.want(9, 1, 2);
+    run(1000);
+    EXPECT_EQ(a.report(9).status.state, SL_BFD_UP);
+    EXPECT_EQ(b.report(8).downs, 0u);
+}
+
+/* The engine's core reads the new place before it learns that the old one is free. */
+TEST_F(BfdSpeaker, ASessionGoesOnInAnotherPlace)
+{
+    come_up();
+    a.want(9, 1, 3);
+    run(10);
+    a.want(9, 1, 3); /* so its place is read first */
+    sl_bfd_board_remove(a.board.board, 7);
+    sl_bfd_board_remove(a.board.board, 9);
+    a.want(7, 1, 2);
+    run(1000);
+    EXPECT_EQ(a.report(7).status.state, SL_BFD_UP);
+    EXPECT_EQ(b.report(8).downs, 0u);
+}
+
+TEST_F(BfdSpeaker, SessionsThatNobodyWantsMakeRoomForOthers)
+{
+    for (uint8_t i = 0; i < SESSIONS; i++)
+        a.want(10u + i, 1, uint8_t(10 + i));
+    run(10);
+    for (uint32_t i = 0; i < SESSIONS; i++)
+        sl_bfd_board_remove(a.board.board, 10 + i);
+    for (uint8_t i = 0; i < SESSIONS; i++)
+        a.want(20u + i, 1, uint8_t(20 + i));
+    run(10);
+    for (uint32_t i = 0; i < SESSIONS; i++)
+        EXPECT_EQ(a.report(20 + i).status.discriminator, 20 + i);
+}
+
+TEST_F(BfdSpeaker, ASessionThatEndsSaysSo)
+{
+    come_up();
+    sl_bfd_board_remove(a.board.board, 7);
+    EXPECT_LE(sl_bfd_speaker_deadline(&a.node.runtime.bfd), now + UNWANTED_MS * MS);
+    run(UNWANTED_MS);
+    EXPECT_EQ(b.report(8).status.state, SL_BFD_DOWN);
+    EXPECT_EQ(b.report(8).status.remote.diagnostic, SL_BFD_DIAGNOSTIC_ADMIN_DOWN);
+    run(1000);
+    EXPECT_GT(a.dropped(SL_DROP_BFD_NO_SESSION), 0u);
+}
+
+/* The first packet only starts the resolution of the next hop's MAC address. */
+TEST_F(BfdSpeaker, ANextHopThatIsUnknownIsAskedFor)
+{
+    a.want(7, 1, 3);
+    run(400);
+    EXPECT_EQ(a.dropped(SL_DROP_NEIGHBOUR_UNRESOLVED), 1u);
+    come_up();
+}
+
+/* A replaced network card causes this. Otherwise the old MAC would be used for half a minute. */
+TEST_F(BfdSpeaker, ANeighbourWithANewMacIsFoundWhenItsSessionGoesDown)
+{
+    come_up();
+    b.node.runtime.net.mac.addr_bytes[5] ^= 0x40;
+    run(4000);
+    EXPECT_EQ(a.report(7).downs, 1u);
+    EXPECT_EQ(a.report(7).status.state, SL_BFD_UP);
+    EXPECT_EQ(b.report(8).status.state, SL_BFD_UP);
+}
+
+TEST_F(BfdSpeaker, TheCoreSleepsNoLongerThanASessionAllows)
+{
+    come_up();
+    uint64_t deadline = sl_bfd_speaker_deadline(&a.node.runtime.bfd);
+    EXPECT_LE(deadline, now + 45 * MS);
+    EXPECT_LE(sl_worker_deadline(a.worker, now), deadline);
+}
+
+/* Another worker of the first node, as its engine's core sees it. */
+class BfdSource : public BfdSpeaker
+{
+  protected:
+    BfdSource()
+    {
+        a.node.runtime.bfd.sources[0] = {&load, 0};
+        a.node.runtime.bfd.source_count = 1;
+    }
+
+    /* The neighbour is silent. */
+    void poll_on(int for_ms, bool has_lost)
+    {
+        for (int i = 0; i < for_ms; i++) {
+            load.polls++;
+            a.node.runtime.handoff.bfd_lost += has_lost;
+            run(1, false);
+        }
+    }
+
+    sl_worker_load load = {};
+};
+
+TEST_F(BfdSource, SilenceWhileAnotherWorkerStandsStillDoesNotCount)
+{
+    come_up();
+    load.polls = 1;
+    run(1000, false);
+    EXPECT_EQ(a.report(7).status.state, SL_BFD_UP);
+    poll_on(160, false);
+    EXPECT_EQ(a.report(7).status.state, SL_BFD_DOWN);
+}
+
+TEST_F(BfdSource, SilenceWhilePacketsAreLostOnTheWayDoesNotCount)
+{
+    come_up();
+    poll_on(1000, true);
+    EXPECT_EQ(a.report(7).status.state, SL_BFD_UP);
+    poll_on(160, false);
+    EXPECT_EQ(a.report(7).status.state, SL_BFD_DOWN);
+}
+
+/* More than the ring holds, between any two turns of the engine. */
+TEST_F(BfdSpeaker, AFloodHoldsBackNoVerdict)
+{
+    sl_handoff *handoff = &a.node.runtime.handoff;
+    sl_counters counters = {};
+    sl_net_bfd_rx stranger = {}, greeting = {};
+    come_up();
+    greeting.path.remote[15] = stranger.path.remote[15] = 99;
+    sl_be32_store(&stranger.payload[8], 12345);
+    const uint8_t neighbour[4] = {10, 0, 0, 2};
+    memcpy(greeting.path.remote, sl_endpoint_v4(neighbour, 0).ip, 16);
+    for (int i = 0; i < 170; i++) {
+        for (int j = 0; j < 5000; j++) {
+            sl_handoff_give_bfd(handoff, &stranger, &counters);
+            sl_handoff_give_bfd(handoff, &greeting, &counters);
+        }
+        run(1, false);
+    }
+    EXPECT_EQ(a.report(7).status.state, SL_BFD_DOWN);
+    EXPECT_GT(counters.drops[SL_DROP_BFD_NO_SESSION], 0u);
+    EXPECT_GT(counters.drops[SL_DROP_BFD_RING_FULL], 0u);
+}
+
+TEST_F(BfdSpeaker, PacketsFindRoomBehindAFullQueue)
+{
+    come_up();
+    sl_transmitter *waiting = &a.worker->transmitter;
+    while (waiting->count < SL_BURST) /* nobody takes them */
+        sl_transmitter_add(waiting, rte_pktmbuf_alloc(pool.get()));
+    run(50, false);
+    EXPECT_GT(waiting->count, SL_BURST);
+}
+
+TEST_F(BfdSpeaker, ADownComesInTimeAlsoIfPacketsAlwaysWait)
+{
+    come_up();
+    sl_bfd_speaker *speaker = &a.node.runtime.bfd;
+    const struct sl_bfd_status *status = sl_bfd_status(speaker->sessions, 7);
+    uint64_t heard = status->received.packets;
+    while (status->received.packets == heard)
+        run(1);
+    uint64_t end = now + 150 * MS + 2 * SL_BFD_LATE_NS;
+    for (; now < end; now += MS / 4)
+        sl_bfd_speaker_turn(speaker, true, now);
+    EXPECT_EQ(status->state, SL_BFD_DOWN);
+}
+
+/* Packets that wait in a queue are not received yet, so the timeout is decided a little later. */
+TEST_F(BfdSpeaker, SilenceIsNotJudgedWhilePacketsWait)
+{
+    come_up();
+    sl_bfd_speaker *speaker = &a.node.runtime.bfd;
+    uint64_t due = sl_bfd_speaker_deadline(speaker);
+    EXPECT_FALSE(sl_bfd_speaker_turn(speaker, true, due));
+    EXPECT_EQ(sl_bfd_speaker_deadline(speaker), due);
+    EXPECT_TRUE(sl_bfd_speaker_turn(speaker, true, due + SL_BFD_LATE_NS + 1));
+    EXPECT_GT(sl_bfd_speaker_deadline(speaker), due);
+}
+} // namespace

@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* starlingd as a BFD speaker of its own, and as the data plane of FRR's bfdd on a router. */
+#include <signal.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "tests/lab/fixture/node.h"
+#include "tests/lab/modules/bfd/router.h"
+
+namespace lab
+{
+namespace
+{
+class BfdNode : public RouterTest<Bfdd>
+{
+  protected:
+    struct Peer {
+        std::string state;
+        long long downs, echo_us;
+    };
+
+    /* The only session of a node; "" if there is none. */
+    static Peer peer(const Node &node)
+    {
+        auto process = node.ask({"bfd", "peers", "--json"});
+        json_t *all = json_loads(process->out().c_str(), 0, nullptr);
+        json_t *one = json_array_get(json_object_get(all, "peers"), 0);
+        const char *state = json_string_value(json_object_get(one, "state"));
+        Peer found = {state != nullptr ? state : "",
+                      json_integer_value(json_object_get(one, "downs")),
+                      json_integer_value(json_object_get(one, "echo_us"))};
+        json_decref(all);
+        return found;
+    }
+    static void becomes(const Node &node, const std::string &state)
+    {
+        ASSERT_TRUE(await("the session is " + state, [&] { return peer(node).state == state; }))
+            << peer(node).state;
+    }
+};
+
+class BfdNeighbour : public BfdNode, public testing::WithParamInterface<const char *>
+{
+};
+
+/* Two workers, so that packets may come to the one that has no sessions. */
+TEST_P(BfdNeighbour, OfTheConfigurationComesAndGoes)
+{
+    std::string network = GetParam(), own = network + "1", other = network + "2";
+    bool is_v6 = network.find(':') != std::string::npos;
+    net().bash("ip -n \"${LAB}2\" addr add " + other + (is_v6 ? "/64 nodad" : "/24") + " dev eth0");
+    Bfdd bfdd(net(), "2",
+              "peer " + own + " local-address " + other +
+                  "\n detect-multiplier 20\n transmit-interval 50\n receive-interval 50");
+    Node node(net(), 1);
+    node.start({"--bfd.peers=" + other, "--bfd.interval=50ms", "--bfd.multiplier=20",
+                "--port.address6=fd77::1/64", "--workers.count=1"});
+    becomes(node, "up");
+    EXPECT_EQ(bfdd.field("Status"), "up");
+    net().bash("lab_cut 1");
+    becomes(node, "down");
+    net().bash("lab_cut");
+    becomes(node, "up");
+    EXPECT_EQ(peer(node).downs, 1);
+    std::string events = node.ask({"events"})->out();
+    EXPECT_NE(events.find("bfd-down"), std::string::npos) << events;
+    EXPECT_NE(events.find("control-expiry"), std::string::npos) << events;
+}
+
+INSTANTIATE_TEST_SUITE_P(V4, BfdNeighbour, testing::Values("10.77.0."));
+INSTANTIATE_TEST_SUITE_P(V6, BfdNeighbour, testing::Values("fd77::"));
+
+/* Checksums left to a device, segmentation, IPv6 and a default route, as on any machine. */
+TEST_F(BfdNode, ARouterWhoseInterfaceIsAsLinuxMakesItIsANeighbour)
+{
+    net().bash("LAB_AS_LINUX=yes\n"
+               "for n in 1 2; do lab_unplug $n; lab_plug $n 1500; done\n"
+               "lab_quietly ${LAB}2 sysctl -w net.ipv6.conf.eth0.disable_ipv6=0\n"
+               "ip -n ${LAB}2 addr add 10.77.0.2/24 dev eth0\n"
+               "ip -n ${LAB}2 route add default via 10.77.0.9");
+    Bfdd bfdd(net(), "2",
+              "peer 10.77.0.1\n detect-multiplier 20\n transmit-interval 50\n receive-interval 50");
+    Node node(net(), 1);
+    node.start({"--bfd.peers=10.77.0.2", "--bfd.interval=50ms", "--bfd.multiplier=20"});
+    becomes(node, "up");
+}
+
+class BfdNodeByBird : public RouterTest<Bird>
+{
+};
+
+/* FRR has no authentication. */
+TEST_F(BfdNodeByBird, NeighboursOfTheConfigurationAreAuthenticated)
+{
+    const std::string file = folder() + "/bfd.password";
+    std::ofstream(file) << "starling\n";
+    net().bash("ip -n \"${LAB}2\" addr add 10.77.0.2/24 dev eth0");
+    Bird bird(
+        net(), "2",
+        "  interface \"eth0\" { interval 50 ms; multiplier 20; authentication meticulous keyed "
+        "sha1; password \"starling\" { id 7; }; };\n  neighbor 10.77.0.1 dev \"eth0\" local "
+        "10.77.0.2;\n");
+    Node node(net(), 1);
+    std::ofstream(node.config, std::ios::app) << "[bfd]\npassword_file = " << file << "\n";
+    node.start({"--bfd.peers=10.77.0.2", "--bfd.interval=50ms", "--bfd.multiplier=20",
+                "--bfd.auth=meticulous_sha1", "--bfd.key_id=7"});
+    EXPECT_TRUE(await("BIRD says that the session is up", [&] {
+        return bird.show("bfd sessions").find("Up ") != std::string::npos;
+    })) << bird.show("bfd sessions");
+    net().bash("sed -i s/bfd.password/no.password/ " + node.config);
+    auto reload = node.ask({"reload"});
+    EXPECT_NE(reload->ends(), 0);
+    EXPECT_NE(reload->err().find("password"), std::string::npos) << reload->err();
+    std::filesystem::remove(file);
+}
+
+/* Over IPv6, FRR addresses them to this node. */
+TEST_F(BfdNode, EchoPacketsOverIpv6ComeBackToBothSides)
+{
+    net().bash("ip -n \"${LAB}2\" addr add fd77::2/64 nodad dev eth0;"
+               "ip netns exec ${LAB}2 sysctl -qw net.ipv6.conf.all.forwarding=1");
+    Bfdd bfdd(net(), "2",
+              "peer fd77::1 local-address fd77::2\n detect-multiplier 20\n echo-mode\n"
+              " echo transmit-interval 50\n echo receive-interval 50");
+    Node node(net(), 1);
+    node.start({"--bfd.peers=fd77::2", "--bfd.multiplier=20", "--bfd.echo_interval=50ms",
+                "--port.address6=fd77::1/64"});
+    ASSERT_TRUE(await("the node's come back", [&] { return peer(node).echo_us == 50000; }));
+    EXPECT_TRUE(await("bfdd's come back", [&] {
+        std::string all = bfdd.show("bfd peers counters"), name = "Echo packet input: ";
+        size_t at = all.find(name);
+        return at != std::string::npos && atoi(all.c_str() + at + name.size()) > 10;
+    })) << bfdd.show("bfd peers counters");
+    EXPECT_EQ(peer(node).downs, 0);
+}
+
+/* bfdd does not say which VRF it means, and hands a session over even if there is no such VRF. Both
+ * would be up by the packets of one neighbour. */
+TEST_F(BfdNode, ANeighbourInAnotherVrfIsNotTakenForOneWithTheSameAddress)
+{
+    net().bash("ip -n \"${LAB}2\" addr add 10.77.0.2/24 dev eth0");
+    const std::string peer = "peer 10.9.0.2 multihop local-address 10.9.0.1";
+    Bfdd other(net(), "2", "peer 10.9.0.1 multihop local-address 10.9.0.2");
+    Bfdd bfdd(net(), "1", peer + " vrf red\n!\n" + peer, true);
+    Node node(net(), 1);
+    node.start({"--bfd.bfdd=" + bfdd.data_plane(), "--port.gateway=10.77.0.2"});
+    becomes(node, "up");
+    auto said = [&](const std::string &text) {
+        return node.process().err().find(text) != std::string::npos;
+    };
+    EXPECT_TRUE(await("it is named", [&] { return said("another one has the same addresses"); }));
+    std::string all;
+    ASSERT_TRUE(await("bfdd knows", [&] {
+        all = bfdd.show("bfd peers");
+        return all.find("Status: up") != std::string::npos;
+    })) << all;
+    EXPECT_EQ(all.find("Status: up"), all.rfind("Status: up")) << all;
+    EXPECT_NE(all.find("Status: down"), std::string::npos) << all;
+}
+
+TEST_F(BfdNode, OnABridgeAboveThePortASessionNeedsThePortThatIsAdvised)
+{
+    net().bash("ip -n ${LAB}1 address flush dev eth0\n"
+               "ip -n ${LAB}1 link add lan0 type bridge stp_state 0 forward_delay 0\n"
+               "ip -n ${LAB}1 link set eth0 master lan0\n"
+               "ip -n ${LAB}1 link set lan0 up\n"
+               "ip netns exec ${LAB}1 ethtool -K lan0 tx off >/dev/null\n"
+               "ip -n ${LAB}1 address add 10.9.0.1/24 dev lan0");
+    Frr first(net(), 1, 2, true), second(net(), 2, 1);
+    Node node(net(), 1);
+    node.start({"--bfd.bfdd=" + first.data_plane()});
+    EXPECT_TRUE(await("the bridge is named", [&] {
+        return node.process().err().find("set port.spec = af_packet:lan0") != std::string::npos;
+    }));
+    node.crash();
+    node.start({"--bfd.bfdd=" + first.data_plane(), "--port.spec=af_packet:lan0"});
+    becomes(node, "up");
+}
+
+/* Router 1 has its sessions in starlingd; router 2 knows nothing of that. */
+class BfdRouter : public BfdNode
+{
+  protected:
+    void SetUp() override
+    {
+        BfdNode::SetUp();
+        if (IsSkipped())
+            return;
+        first = std::make_unique<Frr>(net(), 1, 2, true);
+        second = std::make_unique<Frr>(net(), 2, 1);
+        node = std::make_unique<Node>(net(), 1);
+        start();
+        becomes(*node, "up");
+        has_routes();
+    }
+
+    void start()
+    {
+        node->start({"--bfd.bfdd=" + first->data_plane()});
+    }
+    /* Returns the time without a node, once both routers have their routes again. */
+    std::chrono::nanoseconds restart(int signal)
+    {
+        const auto began = std::chrono::steady_clock::now();
+        node->process().signal(signal);
+        node->process().ends();
+        start();
+        EXPECT_TRUE(node->logs("bfdd: connected"));
+        const auto absence = std::chrono::steady_clock::now() - began;
+        becomes(*node, "up");
+        EXPECT_TRUE(await("bfdd knows it", [&] {
+            return first->show("bfd peers").find("Status: up") != std::string::npos;
+        }));
+        has_routes();
+        return absence;
+    }
+    void has_routes()
+    {
+        ASSERT_TRUE(await("both have the other's route", [&] {
+            return first->has_route() && second->has_route();
+        })) << first->show("bfd peers");
+    }
+
+    std::unique_ptr<Frr> first, second;
+    std::unique_ptr<Node> node;
+};
+
+/* The first router's kernel returns nothing, so the node does. FRR sends its packets to itself. */
+TEST_F(BfdRouter, EchoPacketsComeBackToBothSides)
+{
+    auto forward = [&](int router, bool does) {
+        net().bash("ip netns exec ${LAB}" + std::to_string(router) +
+                   " sysctl -qw net.ipv4.ip_forward=" + std::to_string(does));
+    };
+    forward(1, false);
+    forward(2, true);
+    first->change_session("echo-mode");
+    second->change_session("echo-mode");
+    for (const auto &router : {first.get(), second.get()})
+        ASSERT_TRUE(await("they come back", [&] {
+            return router->counted("Echo packet input") > 10;
+        })) << router->show("bfd peers counters");
+    EXPECT_NE(peer(*node).echo_us, 0);
+    EXPECT_EQ(peer(*node).downs, 0);
+    EXPECT_EQ(second->downs(), 0);
+    forward(2, false);
+    EXPECT_TRUE(await("no more come back", [&] {
+        return node->ask({"events"})->out().find("echo-failed") != std::string::npos;
+    }));
+    becomes(*node, "up");
+}
+
+/* BGP alone would keep the route for three minutes. */
+TEST_F(BfdRouter, ACutTakesTheRouteOutOfTheKernel)
+{
+    net().bash("lab_cut 1");
+    ASSERT_TRUE(await("no route", [&] { return !first->has_route() && !second->has_route(); }));
+    net().bash("lab_cut");
+    becomes(*node, "up");
+    has_routes();
+}
+
+/* But bgpd withdraws the route for a moment, as it does without Starling. */
+TEST_F(BfdRouter, TheNeighboursBfdDoesNotNoticeARestartOfBfdd)
+{
+    first->restart_bfdd();
+    ASSERT_TRUE(await("bfdd says so again", [&] {
+        return first->show("bfd peers").find("Status: up") != std::string::npos;
+    }));
+    EXPECT_EQ(second->downs(), 0);
+    has_routes();
+}
+
+/* Neither router's bfdd reports to BGP that the other is down. */
+TEST_F(BfdRouter, ARestartOfTheNodeWithinTheDetectionTimeLosesNoRoute)
+{
+    first->change_session("detect-multiplier 200");
+    ASSERT_TRUE(await("the other router knows the new detection time", [&] {
+        return second->show("bfd peers").find("Detect-multiplier: 200") != std::string::npos;
+    }));
+    for (int signal : {SIGKILL, SIGTERM}) {
+        /* After a second without a node, bfdd itself sends Down. A busy machine may take longer
+         * than that, and then has another try. */
+        ASSERT_TRUE(await("a restart that is unnoticed, or takes less than a second", [&] {
+            const int downs = first->downs() + second->downs();
+            const bool was_quick = restart(signal) < std::chrono::milliseconds(900);
+            const bool was_noticed = first->downs() + second->downs() != downs;
+            EXPECT_FALSE(was_quick && was_noticed) << signal;
+            return was_quick || !was_noticed;
+        }));
+    }
+}
+
+/* Neither sends BFD packets: each is up for the other while it is a live member. */
+class BfdByGossip : public BfdNode
+{
+  protected:
+    void SetUp() override
+    {
+        BfdNode::SetUp();
+        for (int i = 1; i <= 2 && !IsSkipped(); i++) {
+            routers.push_back(std::make_unique<Frr>(net(), i, 3 - i, true));
+            nodes.push_back(std::make_unique<Node>(net(), i));
+            start(i);
+        }
+    }
+
+    void start(int number)
+    {
+        nodes[number - 1]->start({"--bfd.bfdd=" + routers[number - 1]->data_plane(),
+                                  "--bfd.by_gossip=10.9.0.0/24",
+                                  "--node.tags=bfd=fd09::7+10.9.0." + std::to_string(number)});
+    }
+
+    std::vector<std::unique_ptr<Frr>> routers;
+    std::vector<std::unique_ptr<Node>> nodes;
+};
+
+TEST_F(BfdByGossip, ARouteIsThereWhileItsMemberLives)
+{
+    auto has_route = [&] { return routers[0]->has_route(); };
+    becomes(*nodes[0], "up");
+    ASSERT_TRUE(await("a route", has_route)) << routers[0]->show("bfd peers");
+    nodes[1]->crash();
+    becomes(*nodes[0], "down");
+    ASSERT_TRUE(await("no route", [&] { return !has_route(); })) << routers[0]->show("bfd peers");
+    start(2);
+    becomes(*nodes[0], "up");
+    ASSERT_TRUE(await("the route again", has_route));
+}
+} // namespace
+} // namespace lab

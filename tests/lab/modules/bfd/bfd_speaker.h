@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* lib/modules/bfd over the kernel's UDP sockets of a namespace, in a thread of the test. It is also
+ * the judge of a bfdd whose data plane it is. */
+#include <deque>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "lib/modules/bfd/judge.h"
+#include "lib/modules/bfd/sessions.h"
+#include "ports/modules/bfd/bfdd.h"
+#include "ports/os/loop.h"
+
+namespace lab
+{
+/* A second of silence at 50 ms, because a loaded machine holds processes up. Right after its start
+ * a session promises only a packet a second: then it is 20 s, less than AWAIT_SECONDS. */
+constexpr uint8_t BFD_MULTIPLIER = 20;
+
+class BfdSpeaker
+{
+  public:
+    explicit BfdSpeaker(const std::string &name_of_namespace);
+    ~BfdSpeaker();
+    BfdSpeaker(const BfdSpeaker &) = delete;
+    BfdSpeaker &operator=(const BfdSpeaker &) = delete;
+
+    /* The configuration for a neighbour at this address, BFD_MULTIPLIER x 50 ms. */
+    static sl_bfd_config neighbour(const std::string &address, uint32_t discriminator = 1);
+
+    void set(const sl_bfd_config &config);
+    struct sl_bfd_status status(uint32_t discriminator = 1);
+    bool is(uint8_t state, uint32_t discriminator = 1)
+    {
+        return status(discriminator).state == state;
+    }
+    /* How many sessions are up, and how often any went down. */
+    size_t up();
+    size_t downs();
+
+    /* Serves a bfdd that listens there, and counts how many sessions it has handed over. */
+    void serve(const std::string &path);
+    size_t handed_over();
+
+  private:
+    struct Socket {
+        struct sl_source source; /* first */
+        BfdSpeaker *speaker;
+        bool is_v6;
+    };
+
+    void open(bool is_v6);
+    void read(const Socket &from);
+    void send(const uint8_t *bytes, size_t length, const sl_bfd_path &path);
+    void run();
+
+    static uint64_t now()
+    {
+        return sl_loop_now_ns();
+    }
+
+    std::mutex mutex; /* guards the fields below */
+    struct sl_loop loop = {};
+    Socket sockets[2] = {};
+    int senders[2] = {};
+    std::unique_ptr<uint8_t, void (*)(void *)> memory;
+    sl_bfd_sessions *table = nullptr;
+    uint8_t buffer[SL_BFD_PACKET_BYTES_MAX];
+    std::deque<uint32_t> changed;
+    std::map<uint32_t, uint8_t> states;
+    size_t down_count = 0;
+    sl_bfd_judge judge = {};
+    std::string path;
+    bool is_over = false;
+    std::thread thread;
+};
+} // namespace lab

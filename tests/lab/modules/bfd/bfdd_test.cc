@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* FRR's bfdd with our data plane (ports/modules/bfd/) on node 2; node 1 is a neighbour that knows
+ * nothing of it. */
+#include "tests/lab/modules/bfd/bfd_speaker.h"
+#include "tests/lab/modules/bfd/router.h"
+
+namespace lab
+{
+namespace
+{
+class DataPlane : public RouterTest<Bfdd>
+{
+  protected:
+    void SetUp() override
+    {
+        RouterTest::SetUp();
+        if (IsSkipped())
+            return;
+        neighbour = std::make_unique<BfdSpeaker>(net().name_of("1"));
+        neighbour->set(BfdSpeaker::neighbour("10.9.0.2", 1));
+        neighbour->set(BfdSpeaker::neighbour("fd09::2", 2));
+        ours = std::make_unique<BfdSpeaker>(net().name_of("2"));
+    }
+
+    void start(const std::string &peers = PEERS)
+    {
+        bfdd = std::make_unique<Bfdd>(net(), "2", peers, true);
+        ours->serve(bfdd->data_plane());
+    }
+
+    /* Waits for this status in both address families. */
+    void says(const std::string &status)
+    {
+        ASSERT_TRUE(await("bfdd says that both are " + status, [&] {
+            std::string all = bfdd->show("bfd peers");
+            size_t first = all.find("Status: " + status);
+            return first != std::string::npos &&
+                   all.find("Status: " + status, first + 1) != std::string::npos;
+        })) << bfdd->show("bfd peers");
+    }
+
+    static constexpr char PEERS[] =
+        "peer 10.9.0.1 local-address 10.9.0.2\n"
+        " detect-multiplier 20\n transmit-interval 50\n receive-interval 50\n!\n"
+        "peer fd09::1 local-address fd09::2\n"
+        " detect-multiplier 20\n transmit-interval 50\n receive-interval 50\n!\n";
+
+    std::unique_ptr<BfdSpeaker> neighbour, ours;
+    std::unique_ptr<Bfdd> bfdd; /* ends first */
+};
+
+TEST_F(DataPlane, BfddSaysWhatWeSay)
+{
+    start();
+    says("up");
+    EXPECT_EQ(neighbour->up(), 2u);
+    std::string all = bfdd->show("bfd peers");
+    EXPECT_NE(all.find("Remote ID: 1\n"), std::string::npos) << all;
+    net().bash("lab_cut 1");
+    says("down");
+    net().bash("lab_cut");
+    says("up");
+    bfdd->configure("peer 10.9.0.1 local-address 10.9.0.2", "shutdown");
+    ASSERT_TRUE(await("only one is up", [&] { return neighbour->is(SL_BFD_DOWN, 1); }));
+    EXPECT_TRUE(neighbour->is(SL_BFD_UP, 2));
+    bfdd->configure("peer 10.9.0.1 local-address 10.9.0.2", "no shutdown");
+    says("up");
+}
+
+TEST_F(DataPlane, SessionsChangeAndGoAtRunTime)
+{
+    start();
+    says("up");
+    bfdd->configure("peer 10.9.0.1 local-address 10.9.0.2", "transmit-interval 170");
+    ASSERT_TRUE(await("the neighbour knows the interval",
+                      [&] { return neighbour->status(1).remote.min_tx_us == 170000; }));
+    EXPECT_EQ(neighbour->downs(), 0u);
+    bfdd->configure("no peer 10.9.0.1 local-address 10.9.0.2", "end");
+    ASSERT_TRUE(await("the session is gone", [&] { return ours->handed_over() == 1; }));
+    EXPECT_TRUE(neighbour->is(SL_BFD_DOWN, 1));
+    EXPECT_TRUE(neighbour->is(SL_BFD_UP, 2));
+}
+
+TEST_F(DataPlane, CountersAreOurs)
+{
+    start();
+    says("up");
+    std::string all = bfdd->show("bfd peers counters");
+    size_t at = all.find("Control packet input: ");
+    ASSERT_NE(at, std::string::npos) << all;
+    EXPECT_GT(atoi(all.c_str() + at + strlen("Control packet input: ")), 0) << all;
+    says("up");
+}
+
+TEST_F(DataPlane, NeighboursDoNotNoticeARestartOfBfdd)
+{
+    start();
+    says("up");
+    for (int i = 0; i < 3; i++) {
+        bfdd->restart();
+        says("up");
+    }
+    EXPECT_EQ(neighbour->downs(), 0u);
+}
+
+/* bfdd loses the messages that do not fit into its buffer. */
+TEST_F(DataPlane, EverySessionOfALongConfigurationIsHandedOver)
+{
+    std::string peers = PEERS;
+    for (int i = 1; i <= 198; i++)
+        peers += "peer 10.9.1." + std::to_string(i) + " local-address 10.9.0.2\n!\n";
+    start(peers);
+    ASSERT_TRUE(await("200 sessions", [&] { return ours->handed_over() == 200; }))
+        << ours->handed_over();
+    EXPECT_EQ(neighbour->downs(), 0u);
+}
+} // namespace
+} // namespace lab

@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "tests/lab/modules/bfd/router.h"
+
+#include <grp.h>
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+#include <regex>
+
+#include "tests/unit/give_up.h"
+
+namespace lab
+{
+namespace
+{
+namespace fs = std::filesystem;
+constexpr char BFDD[] = "/usr/lib/frr/bfdd", BIRD[] = "/usr/sbin/bird";
+const std::string FRR = "/usr/lib/frr/";
+
+std::string make_folder(const Lab &lab, const std::string &node, const char *kind)
+{
+    std::string made = folder() + "/" + kind + "-" + lab.name_of(node);
+    fs::create_directories(made);
+    return made;
+}
+
+/* bfdd has no such socket since FRR 10, and refuses the option. Before, all would share one. */
+Process::Command control_socket(const std::string &folder)
+{
+    bool has_one = run({BFDD, "--help"}).find("--bfdctl") != std::string::npos;
+    return has_one ? Process::Command{"--bfdctl", folder + "/control"} : Process::Command{};
+}
+
+} // namespace
+
+void give_addresses(const Lab &lab)
+{
+    lab.bash("for n in $(lab_ports); do\n"
+             "    lab_quietly \"$LAB$n\" sysctl -w net.ipv6.conf.eth0.disable_ipv6=0\n"
+             "    ip -n \"$LAB$n\" addr add 10.9.0.$n/24 dev eth0\n"
+             "    ip -n \"$LAB$n\" addr add fd09::$n/64 dev eth0 nodad\n"
+             "done");
+}
+
+/* ---- bfdd ---- */
+
+bool Bfdd::is_installed()
+{
+    return access(BFDD, X_OK) == 0 && getpwnam("frr") != nullptr;
+}
+
+Bfdd::Bfdd(const Lab &lab, const std::string &node, const std::string &neighbours,
+           bool has_data_plane)
+    : folder(make_folder(lab, node, "bfdd"))
+{
+    const passwd *user = getpwnam("frr");
+    if (chown(folder.c_str(), user->pw_uid, user->pw_gid) != 0)
+        give_up("chown " + folder);
+    std::ofstream(folder + "/conf") << "bfd\n" << neighbours << "\n";
+    command = lab.inside(node, {BFDD, "-f", folder + "/conf", "-P", "0", "--vty_socket", folder,
+                                "-i", folder + "/pid", "-z", folder + "/zebra", "--log", "stdout"});
+    for (const std::string &option : control_socket(folder))
+        command.push_back(option);
+    if (has_data_plane)
+        command.insert(command.end(), {"--dplaneaddr", "unix:" + data_plane()});
+    restart();
+}
+
+Bfdd::~Bfdd()
+{
+    stop();
+    fs::remove_all(folder);
+}
+
+void Bfdd::stop()
+{
+    process.reset();
+}
+
+void Bfdd::restart()
+{
+    process.reset();
+    fs::remove(folder + "/bfdd.vty");
+    process = std::make_unique<Process>(command);
+    EXPECT_TRUE(await("bfdd answers", [&] { return fs::exists(folder + "/bfdd.vty"); }))
+        << process->out() << process->err();
+}
+
+void Bfdd::configure(const std::string &neighbour, const std::string &change)
+{
+    run({"vtysh", "--vty_socket", folder, "-c", "configure", "-c", "bfd", "-c", neighbour, "-c",
+         change});
+}
+
+std::string Bfdd::show(const std::string &what) const
+{
+    return run({"vtysh", "--vty_socket", folder, "-c", "show " + what});
+}
+
+std::string Bfdd::field(const std::string &name) const
+{
+    std::string all = show("bfd peers");
+    std::smatch found;
+    return std::regex_search(all, found, std::regex("\\s" + name + ": (.*)")) ? found[1].str() : "";
+}
+
+/* ---- a whole router ---- */
+
+Frr::Frr(const Lab &lab, int number, int neighbour, bool has_data_plane)
+    : lab(lab), node(std::to_string(number)), folder(make_folder(lab, node, "frr")),
+      route("10.20" + std::to_string(neighbour) + ".0.0/16")
+{
+    const passwd *user = getpwnam("frr");
+    if (chown(folder.c_str(), user->pw_uid, user->pw_gid) != 0)
+        give_up("chown " + folder);
+    std::string other = std::to_string(neighbour), peer = " neighbor 10.9.0." + other;
+    write("zebra", "");
+    write("bfdd", "bfd\n profile quick\n  detect-multiplier 20\n  transmit-interval 50\n"
+                  "  receive-interval 50\n");
+    write("bgpd", "router bgp 6500" + node + "\n bgp router-id 1.1.1." + node +
+                      "\n no bgp ebgp-requires-policy\n no bgp network import-check\n" + peer +
+                      " remote-as 6500" + other + "\n" + peer + " bfd\n" + peer +
+                      " bfd profile quick\n" + peer +
+                      " timers connect 1\n address-family ipv4 unicast\n  network 10.20" + node +
+                      ".0.0/16\n exit-address-family\n");
+    bfdd_options = control_socket(folder);
+    if (has_data_plane)
+        bfdd_options.insert(bfdd_options.end(), {"--dplaneaddr", "unix:" + data_plane()});
+    zebra = start("zebra", {});
+    bfdd = start("bfdd", bfdd_options);
+    bgpd = start("bgpd", {});
+}
+
+Frr::~Frr()
+{
+    bgpd.reset();
+    bfdd.reset();
+    zebra.reset();
+    fs::remove_all(folder);
+}
+
+void Frr::write(const std::string &daemon, const std::string &configuration) const
+{
+    std::ofstream(folder + "/" + daemon + ".conf") << configuration << "\n";
+}
+
+std::unique_ptr<Process> Frr::start(const std::string &daemon,
+                                    const Process::Command &options) const
+{
+    std::string vty = folder + "/" + daemon + ".vty";
+    Process::Command command = {FRR + daemon,
+                                "-f",
+                                folder + "/" + daemon + ".conf",
+                                "-P",
+                                "0",
+                                "--vty_socket",
+                                folder,
+                                "-i",
+                                folder + "/" + daemon + ".pid",
+                                "-z",
+                                folder + "/zebra",
+                                "--log",
+                                "stdout"};
+    command.insert(command.end(), options.begin(), options.end());
+    fs::remove(vty);
+    auto process = std::make_unique<Process>(lab.inside(node, command));
+    EXPECT_TRUE(await(daemon + " answers", [&] { return fs::exists(vty); }))
+        << process->out() << process->err();
+    return process;
+}
+
+void Frr::restart_bfdd()
+{
+    bfdd.reset();
+    bfdd = start("bfdd", bfdd_options);
+}
+
+void Frr::change_session(const std::string &change)
+{
+    run({"vtysh", "--vty_socket", folder, "-c", "configure", "-c", "bfd", "-c", "profile quick",
+         "-c", change});
+}
+
+std::string Frr::show(const std::string &what) const
+{
+    return run({"vtysh", "--vty_socket", folder, "-c", "show " + what});
+}
+
+bool Frr::has_route() const
+{
+    return !run({"ip", "-n", lab.name_of(node), "route", "show", route}).empty();
+}
+
+int Frr::counted(const std::string &name) const
+{
+    std::string all = show("bfd peers counters");
+    size_t at = all.find(name + ": ");
+    return at != std::string::npos ? atoi(all.c_str() + at + name.size() + 2) : -1;
+}
+
+/* ---- bird ---- */
+
+bool Bird::is_installed()
+{
+    return access(BIRD, X_OK) == 0;
+}
+
+Bird::Bird(const Lab &lab, const std::string &node, const std::string &bfd)
+    : folder(make_folder(lab, node, "bird"))
+{
+    write(bfd);
+    command = lab.inside(node, {BIRD, "-f", "-c", folder + "/conf", "-s", folder + "/control", "-P",
+                                folder + "/pid"});
+    restart();
+}
+
+Bird::~Bird()
+{
+    stop();
+    fs::remove_all(folder);
+}
+
+void Bird::write(const std::string &bfd) const
+{
+    std::ofstream(folder + "/conf") << "router id 1.1.1.1;\nprotocol device {}\n"
+                                    << "protocol bfd {\n"
+                                    << bfd << "\n}\n";
+}
+
+void Bird::stop()
+{
+    process.reset();
+}
+
+void Bird::restart()
+{
+    process.reset();
+    fs::remove(folder + "/control");
+    process = std::make_unique<Process>(command);
+    EXPECT_TRUE(await("bird answers", [&] { return fs::exists(folder + "/control"); }))
+        << process->err();
+}
+
+void Bird::configure(const std::string &bfd)
+{
+    write(bfd);
+    run({"birdc", "-s", folder + "/control", "configure"});
+}
+
+std::string Bird::show(const std::string &what) const
+{
+    return run({"birdc", "-s", folder + "/control", "show " + what});
+}
+} // namespace lab

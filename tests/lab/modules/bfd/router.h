@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Daemons of FRR and BIRD, each with files of its own. They are started directly, and end with
+ * their objects. */
+#include <memory>
+#include <string>
+
+#include "tests/lab/fixture/lab.h"
+#include "tests/lab/fixture/process.h"
+
+namespace lab
+{
+/* Gives each node 10.9.0.N and fd09::N: here the kernels have addresses, unlike in other labs. */
+void give_addresses(const Lab &lab);
+
+/* Two nodes whose kernels have addresses, if the package with such a daemon is installed. A fixture
+ * on top of it goes on only if the test is not skipped. */
+template <typename Daemon> class RouterTest : public LabTest
+{
+  protected:
+    void prepare() override
+    {
+        if (!Daemon::is_installed())
+            GTEST_SKIP() << "needs Debian's " << Daemon::PACKAGE;
+        build(2);
+        give_addresses(net());
+    }
+};
+
+/* bfdd in a node's namespace. */
+class Bfdd
+{
+  public:
+    /* neighbours: as in its configuration, below `bfd`. */
+    Bfdd(const Lab &lab, const std::string &node, const std::string &neighbours,
+         bool has_data_plane = false);
+    ~Bfdd();
+
+    void restart();
+    void stop();
+    /* Runs a command below `bfd`, or a command of vtysh. */
+    void configure(const std::string &neighbour, const std::string &command);
+    std::string show(const std::string &command) const;
+    /* The value of a field, such as "Status", that `show bfd peers` prints for the only
+     * neighbour. */
+    std::string field(const std::string &name) const;
+    std::string data_plane() const
+    {
+        return folder + "/data-plane";
+    }
+
+    static constexpr char PACKAGE[] = "frr";
+    static bool is_installed();
+
+  private:
+    Process::Command command;
+    std::string folder;
+    std::unique_ptr<Process> process;
+};
+
+/* zebra, bfdd and bgpd of a router N, whose kernel has 10.9.0.N, in the namespace of node N. It has
+ * a session with router `neighbour`, to which it announces 10.20N.0.0/16, and which must send a BFD
+ * packet each 50 ms. */
+class Frr
+{
+  public:
+    Frr(const Lab &lab, int number, int neighbour, bool has_data_plane = false);
+    ~Frr();
+
+    void restart_bfdd();
+    /* Changes the session's settings by a command of bfdd's profiles. */
+    void change_session(const std::string &command);
+    std::string show(const std::string &command) const;
+    std::string data_plane() const
+    {
+        return folder + "/data-plane";
+    }
+    /* Whether the kernel has the neighbour's route. */
+    bool has_route() const;
+    /* A counter of bfdd's session, such as "Session down events"; -1: there is none. */
+    int counted(const std::string &name) const;
+    int downs() const
+    {
+        return counted("Session down events");
+    }
+
+  private:
+    std::unique_ptr<Process> start(const std::string &daemon,
+                                   const Process::Command &options) const;
+    void write(const std::string &daemon, const std::string &configuration) const;
+
+    const Lab &lab;
+    const std::string node, folder, route;
+    Process::Command bfdd_options;
+    std::unique_ptr<Process> zebra, bfdd, bgpd;
+};
+
+/* bird in a node's namespace, with BFD alone. */
+class Bird
+{
+  public:
+    Bird(const Lab &lab, const std::string &node, const std::string &bfd);
+    ~Bird();
+
+    void restart();
+    void stop();
+    void configure(const std::string &bfd);
+    std::string show(const std::string &command) const;
+
+    static constexpr char PACKAGE[] = "bird2";
+    static bool is_installed();
+
+  private:
+    void write(const std::string &bfd) const;
+
+    Process::Command command;
+    std::string folder;
+    std::unique_ptr<Process> process;
+};
+} // namespace lab

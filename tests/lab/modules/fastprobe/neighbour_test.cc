@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: BSD-3-Clause
+/* Fast neighbours of real nodes. `scripts/demo --neighbours` shows how soon a crash is known. */
+#include "tests/lab/fixture/node.h"
+
+namespace lab
+{
+namespace
+{
+const Flags WATCHFUL = {"--protocol.max_pause=500ms", "--neighbours.members=n2",
+                        "--protocol.byte_cap=10MB", "--protocol.byte_cap_joining=10MB"};
+
+class Neighbours : public LabTest
+{
+  protected:
+    static bool is_shown(const Node &node, const std::string &state)
+    {
+        return node.ask({"neighbours"})->out().find("n2    " + state + " ") != std::string::npos;
+    }
+};
+
+TEST_F(Neighbours, ACrashIsReportedAndSoIsTheReturn)
+{
+    build(3);
+    Cluster cluster = start_cluster(net(), 3, WATCHFUL);
+    ASSERT_TRUE(formed(cluster));
+    Node &viewer = *cluster[0], &victim = *cluster[1];
+    EXPECT_TRUE(await("n2 is up", [&] { return is_shown(viewer, "up"); }));
+    victim.crash();
+    EXPECT_TRUE(await("n2 is down", [&] { return is_shown(viewer, "down"); }));
+    EXPECT_TRUE(viewer.reported("neighbour-down", "n2"));
+    EXPECT_TRUE(await("n2 is dead", [&] { return viewer.status_of("n2") == "dead"; }));
+    victim.start(WATCHFUL);
+    EXPECT_TRUE(await("n2 is up again", [&] { return is_shown(viewer, "up"); }));
+    EXPECT_EQ(victim.ask({"neighbours"})->out().find("n2"), std::string::npos)
+        << "a node is no neighbour of itself";
+}
+} // namespace
+} // namespace lab

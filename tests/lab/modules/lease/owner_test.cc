@@ -1,0 +1,393 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Addresses that move between real nodes. `scripts/demo-owner` measures how fast. */
+#include <signal.h>
+#include <sys/stat.h>
+
+#include <fstream>
+#include <regex>
+
+#include "tests/lab/fixture/inside.h"
+
+namespace lab
+{
+namespace
+{
+const std::string V4 = "10.77.0.100", V6 = "fd77::100";
+const std::string GROUP = "[owners]\nwitnesses = n1, n2, n3\npromise = 1s\n"
+                          "[owner vip]\ncandidates = n1, n2\n"
+                          "address = 10.77.0.100/24\naddress6 = fd77::100/64\n";
+constexpr int CLIENT = 4;
+
+class Owners : public LabTest
+{
+  protected:
+    void prepare() override
+    {
+        build(CLIENT);
+        for (int machine : {1, 2, CLIENT})
+            on(machine, "sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0");
+        on(CLIENT, "ip address add 10.77.0.4/24 dev eth0");
+        on(CLIENT, "ip address add fd77::4/64 dev eth0 nodad");
+    }
+
+    void TearDown() override
+    {
+        cluster.clear();
+        EXPECT_TRUE(await("the movers have outlived their nodes' leases", [&] {
+            return net().bash("ip netns pids \"${LAB}1\"; ip netns pids \"${LAB}2\"").empty();
+        }));
+        net().bash("rm -f \"$RUN\"/n?.sick \"$RUN\"/n?.owner");
+        LabTest::TearDown();
+    }
+
+    std::string on(int machine, const std::string &command)
+    {
+        return net().bash("ip netns exec \"${LAB}" + std::to_string(machine) + "\" " + command);
+    }
+
+    /* Each @ in `keys` becomes the beginning of a path of the node's own. */
+    void add_node(const std::string &port, std::string keys, const Flags &flags = {},
+                  const Process::Command &wrapper = {})
+    {
+        cluster.push_back(std::make_unique<Node>(net(), (int)cluster.size() + 1, port));
+        for (size_t at; (at = keys.find('@')) != std::string::npos;)
+            keys.replace(at, 1, folder() + "/" + cluster.back()->name);
+        std::ofstream(cluster.back()->config, std::ios::app) << group << keys;
+        cluster.back()->start(flags, wrapper);
+    }
+
+    void start(const std::string &port, const std::string &keys)
+    {
+        for (int i = 0; i < 3; i++)
+            add_node(port, keys);
+        ASSERT_TRUE(cluster[2]->says({"--json", "owners"}, "\"owner\": \"n"));
+        ASSERT_TRUE(moves_to(1));
+    }
+
+    /* Returns the machine that answers the client's ping, by its neighbour table; 0: none does. */
+    int answerer(const std::string &address)
+    {
+        const std::string entry =
+            on(CLIENT, "sh -c 'ping -c 1 -W 0.2 " + address + " >/dev/null && ip neigh show " +
+                           address + "; :'");
+        const size_t at = entry.find("02:53:4c:00:00:0");
+        return at == std::string::npos ? 0 : entry[at + 16] - '0';
+    }
+
+    testing::AssertionResult serves(int machine)
+    {
+        return await("machine " + std::to_string(machine) + " answers for both addresses",
+                     [&] { return answerer(V4) == machine && answerer(V6) == machine; });
+    }
+
+    testing::AssertionResult moves_to(int machine)
+    {
+        const Process::Command move = {"owners", "move", "vip", "n" + std::to_string(machine)};
+        auto moved = await("the group moves", [&] { return cluster[2]->ask(move)->ends() == 0; });
+        return moved ? serves(machine) : moved;
+    }
+
+    /* The client has another MAC address, as if it had been cut off during a move. */
+    testing::AssertionResult corrects_the_client(int machine)
+    {
+        on(CLIENT, "ip neigh replace " + V4 + " dev eth0 lladdr 02:53:4c:00:00:08 nud stale");
+        return await("the owner announces the address again", [&] {
+            return on(CLIENT, "ip neigh show " + V4).find("00:0" + std::to_string(machine)) !=
+                   std::string::npos;
+        });
+    }
+
+    bool has_address(int machine)
+    {
+        return on(machine, "ip address").find("100/") != std::string::npos;
+    }
+
+    std::string filters(int machine)
+    {
+        return on(machine, "tc filter show dev eth0 ingress");
+    }
+
+    testing::AssertionResult file_says(const std::string &number)
+    {
+        return await("n1's file says " + number,
+                     [&] { return net().bash("cat \"$RUN/n1.owner\" || :") == number + "\n"; });
+    }
+
+    pid_t mover_of(Node &node)
+    {
+        return std::stoi(
+            net().bash("pgrep -P " + std::to_string(node.process().pid()) + " starling-mover"));
+    }
+
+    Cluster cluster;
+    std::string group = GROUP; /* for the next node */
+};
+
+TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
+{
+    /* Another program's filter, at the place that such programs take, accepts every frame. */
+    on(1, "tc qdisc add dev eth0 clsact");
+    on(1, "tc filter add dev eth0 ingress prio 1 handle 1 bpf da bytecode '1,6 0 0 0'");
+    on(1, "tc filter add dev eth0 egress prio 1 handle 1 bpf da bytecode '1,6 0 0 0'");
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
+    EXPECT_NE(filters(1).find("handle 0x1 "), std::string::npos);
+    const pid_t mover = mover_of(*cluster[0]);
+    kill(mover, SIGSTOP);
+    cluster[0]->process().signal(SIGSTOP);
+    on(1, "ip address replace 10.77.0.100/24 dev eth0"); /* without the lifetime */
+    on(1, "ip address replace fd77::100/64 dev eth0 nodad");
+    EXPECT_TRUE(serves(2));
+    net().bash("lab_isolate 2");
+    on(CLIENT, "ip neigh flush all");
+    EXPECT_EQ(answerer(V4), 0);
+    EXPECT_EQ(answerer(V6), 0);
+    EXPECT_EQ(on(CLIENT, "ip neigh").find("02:53:4c:00:00:01"), std::string::npos);
+    on(1, "tc qdisc del dev eth0 clsact");
+    EXPECT_TRUE(serves(1)) << "only the gate has kept the address silent";
+    kill(mover, SIGKILL);
+}
+
+TEST_F(Owners, ANodeHandsOverForEachObstacleAndWhenItStops)
+{
+    const mode_t mask = umask(077); /* as in the unit */
+    start("udp", "interface = eth0\nfile = @.owner\ncheck = test ! -e @.sick\n"
+                 "check_interval = 300ms\ncheck_failures = 2\n");
+    umask(mask);
+    ASSERT_FALSE(HasFatalFailure());
+    EXPECT_EQ(net().bash("stat -c %a \"$RUN/n1.owner\""), "644\n");
+    on(2, "ip address add fd77::100/64 dev eth0");
+    ASSERT_TRUE(await("the kernel finds the duplicate",
+                      [&] { return on(2, "ip address").find("dadfailed") != std::string::npos; }));
+    net().bash("touch \"$RUN/n1.sick\"");
+    EXPECT_TRUE(serves(2));
+    EXPECT_TRUE(
+        await("the files say so", [&] { return net().bash("cat \"$RUN\"/n?.owner") == "0\n1\n"; }));
+    EXPECT_TRUE(cluster[0]->says({"owners"}, "check-failed"));
+    EXPECT_FALSE(has_address(1));
+    EXPECT_TRUE(cluster[0]->suffers("not-eligible"));
+    net().bash("rm \"$RUN/n1.sick\"");
+    EXPECT_TRUE(cluster[0]->recovers("not-eligible"));
+    EXPECT_TRUE(cluster[0]->says({"owners"}, "standby"));
+
+    on(2, "tc qdisc del dev eth0 clsact");
+    EXPECT_TRUE(cluster[1]->says({"events"}, "vip  no-gate"));
+    EXPECT_TRUE(moves_to(1));
+    EXPECT_NE(filters(2).find("starling_gate"), std::string::npos);
+
+    cluster[0]->process().signal(SIGTERM);
+    cluster[0]->expect_clean_end();
+    EXPECT_TRUE(serves(2));
+    EXPECT_FALSE(has_address(1));
+    EXPECT_EQ(filters(1), "");
+
+    kill(mover_of(*cluster[1]), SIGKILL);
+    EXPECT_EQ(cluster[1]->process().ends(), 1);
+}
+
+TEST_F(Owners, ACandidateSaysWhatKeepsItFromAGroupUntilThatIsRepaired)
+{
+    net().bash("mkdir \"$RUN/n1.state\"");
+    add_node("udp", "interface = eth0\nfile = @.state/owner\n");
+    const Node &node = *cluster[0];
+    EXPECT_TRUE(node.suffers("witness"));
+    EXPECT_TRUE(node.suffers("no-majority"));
+    EXPECT_TRUE(node.suffers("no-such-member"));
+    net().bash("rm -r \"$RUN/n1.state\"");
+    add_node("udp", "interface = eth0\ncheck = false\n");
+    add_node("udp", "interface = eth0\n");
+    EXPECT_TRUE(node.suffers("gate"));
+    net().bash("mkdir \"$RUN/n1.state\"");
+    for (const char *trouble : {"gate", "witness", "no-majority", "no-such-member"})
+        EXPECT_TRUE(node.recovers(trouble));
+    EXPECT_TRUE(serves(1));
+    cluster[0]->process().signal(SIGTERM);
+    cluster[0]->expect_clean_end();
+    net().bash("rm -r \"$RUN/n1.state\"");
+}
+
+TEST_F(Owners, AnOwnerFollowsChangesOfItsInterface)
+{
+    on(1, "sysctl -qw net.ipv4.conf.{all,eth0}.promote_secondaries=0");
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
+
+    EXPECT_EQ(on(1, "sh -c 'ip -6 address flush dev eth0 scope global 2>&1; :'"), "");
+    EXPECT_TRUE(serves(1));
+
+    /* A network manager that restarts puts the machine's own address behind the group's. */
+    on(1, "sh -c 'ip address del 10.77.0.1/24 dev eth0; ip address add 10.77.0.1/24 dev eth0'");
+    EXPECT_TRUE(await("the machine's own address is the first again", [&] {
+        return on(1, "ip -br address").find("10.77.0.1/24 10.77.0.100/24") != std::string::npos;
+    }));
+
+    /* The client does not ask again by itself, and the first announcements are over. */
+    on(CLIENT, "sysctl -qw net.ipv4.neigh.eth0.delay_first_probe_time=3600");
+    ASSERT_TRUE(await("the owner has served for 6 s", [&] {
+        return std::regex_search(cluster[0]->ask({"owners"})->out(),
+                                 std::regex(" n1 +([6-9]|[1-9][0-9])[.0-9]* s "));
+    }));
+    EXPECT_TRUE(corrects_the_client(1));
+    on(1, "sysctl -qw net.ipv4.conf.eth0.arp_notify=0");
+    on(1, "ip link set eth0 address 02:53:4c:00:00:09");
+    EXPECT_TRUE(await("the client has the new MAC address", [&] {
+        return on(CLIENT, "ip neigh show " + V4).find(":09") != std::string::npos;
+    }));
+}
+
+TEST_F(Owners, ANodeThatHasAnotherNameForAnAddressStandsBy)
+{
+    add_node("udp", "interface = eth0\n");
+    group = "[owners]\nwitnesses = n1, n2, n3\npromise = 1s\n"
+            "[owner web]\ncandidates = n1, n2, N3\naddress = 10.77.0.100/24\n";
+    add_node("udp", "interface = eth0\n");
+    add_node("udp", "interface = eth0\n");
+    Node &node = *cluster[1];
+    ASSERT_TRUE(node.suffers("no-such-member"));
+    EXPECT_EQ(node.ask({"owners", "move", "web", "n1"})->ends(), 0);
+    ASSERT_TRUE(serves(1));
+    EXPECT_TRUE(node.says({"owners"}, "standby"));
+    EXPECT_FALSE(has_address(2));
+    EXPECT_EQ(node.ask({"owners", "move", "web", "n2"})->ends(), 0);
+    EXPECT_TRUE(await("machine 2 answers", [&] { return answerer(V4) == 2; }));
+
+    /* This test's namespace has no such gate. */
+    const auto doctor = node.ask({"doctor"});
+    EXPECT_NE(doctor->out().find("gate, arp-table; the node is in another network"),
+              std::string::npos)
+        << doctor->out();
+}
+
+TEST_F(Owners, APolledPortAnswersForTheAddressesOfItsGroups)
+{
+    ASSERT_NO_FATAL_FAILURE(start("af_packet", ""));
+    EXPECT_TRUE(moves_to(2));
+    net().bash("lab_isolate 2");
+    EXPECT_TRUE(serves(1));
+    ASSERT_TRUE(await("the first announcements are over", [&] {
+        return std::regex_search(cluster[0]->ask({"owners"})->out(),
+                                 std::regex(" n1 +([2-9]|[1-9][0-9])[.0-9]* s "));
+    }));
+    EXPECT_TRUE(corrects_the_client(1));
+}
+
+TEST_F(Owners, TheGateSparesTheMachinesOwnAddressAndGoesWithItsGroup)
+{
+    on(1, "ip address add 10.77.0.100/16 dev eth0");
+    add_node("udp", "interface = eth0\n");
+    Node &node = *cluster[0];
+    EXPECT_EQ(node.process().ends(), 1);
+    EXPECT_NE(node.process().err().find("has the group's address already"), std::string::npos);
+    EXPECT_EQ(filters(1), "");
+
+    on(1, "ip address del 10.77.0.100/16 dev eth0");
+    Process weak(net().inside("1", {"setpriv", "--bounding-set=-bpf,-sys_admin", SL_DAEMON_PROGRAM,
+                                    "--config", node.config}));
+    EXPECT_EQ(weak.ends(), 1);
+    EXPECT_NE(weak.err().find("CAP_BPF"), std::string::npos) << weak.err();
+
+    node.start();
+    ASSERT_TRUE(node.says({"owners"}, "vip"));
+    EXPECT_EQ(Process(net().inside("1", {SL_CLI_PROGRAM, "owners", "remove-gate"})).ends(), 1);
+    node.crash();
+    EXPECT_NE(filters(1).find("starling_gate"), std::string::npos);
+    on(1, "env PATH=\"$(dirname " SL_CLI_PROGRAM "):$PATH\" sh " SL_SOURCE_ROOT
+          "/scripts/debian/starling.prerm remove");
+    EXPECT_EQ(filters(1), "") << "the package takes the gate along";
+    node.start();
+    ASSERT_TRUE(node.says({"owners"}, "vip"));
+    node.crash();
+    Node other(net(), 2, "udp");
+    other.start({"--port.address=10.77.0.1/24"}, {"ip", "netns", "exec", net().name_of("1")});
+    ASSERT_TRUE(other.logs("is up on"));
+    EXPECT_NE(filters(1).find("starling_gate"), std::string::npos) << "another node leaves it";
+    other.crash();
+    net().bash("sed -i '/^\\[owners\\]/,$d' " + node.config);
+    node.start();
+    EXPECT_TRUE(node.logs("no group needs the gate"));
+    EXPECT_EQ(filters(1), "");
+}
+
+const std::string GROUP_WITHOUT_ADDRESS =
+    "[owners]\nwitnesses = n1, n2, n3\npromise = 1s\n[owner g]\ncandidates = n1\n";
+
+TEST_F(Owners, TheFileSurvivesASecondStartAndIsRepaired)
+{
+    group = GROUP_WITHOUT_ADDRESS;
+    for (int i = 0; i < 3; i++)
+        add_node("udp", "file = @.owner\n");
+    ASSERT_TRUE(file_says("1"));
+    EXPECT_EQ(status_of(mover_of(*cluster[0]), "CapPrm"), "0000000000000002") << "DAC_OVERRIDE";
+    const auto written = std::filesystem::last_write_time(folder() + "/n1.owner");
+    Process second(net().inside("1", {SL_DAEMON_PROGRAM, "--config", cluster[0]->config}));
+    EXPECT_EQ(second.ends(), 4);
+    EXPECT_NE(second.err().find("n1.owner already"), std::string::npos) << second.err();
+    EXPECT_TRUE(std::filesystem::last_write_time(folder() + "/n1.owner") == written);
+    for (const char *damage : {"echo 0 >", "rm "}) {
+        net().bash(damage + folder() + "/n1.owner");
+        EXPECT_TRUE(file_says("1")) << damage;
+    }
+}
+
+TEST_F(Owners, TheFileIsReachedByNoLinkThatAnotherUserControls)
+{
+    group = GROUP_WITHOUT_ADDRESS;
+    add_node("udp", "file = @.tree/service/vip/state\ncheck = true\n", {"--help"});
+    Node &node = *cluster[0];
+    const std::string in_tree = "cd \"$RUN/n1.tree\"; ";
+    for (const char *trap :
+         {"ln -s ../roots service/vip; chown -h nobody service/vip",
+          "ln -s ../roots service/vip; chown nobody service",
+          "ln -s ../further service/vip; ln -s roots further; chown -h nobody further",
+          "mkdir service/vip; ln roots/state service/vip/"}) {
+        net().bash("rm -rf \"$RUN/n1.tree\"; mkdir -p \"$RUN\"/n1.tree/{roots,service}; " +
+                   in_tree + "echo precious >roots/state; " + trap);
+        node.start();
+        EXPECT_EQ(node.process().ends(), 1) << trap;
+        EXPECT_EQ(net().bash(in_tree + "cat roots/state"), "precious\n") << trap;
+    }
+    net().bash(in_tree + "rm -r service/vip; ln -s ../roots service/vip"); /* like /var/run */
+    node.start();
+    ASSERT_TRUE(node.logs("is up on"));
+    EXPECT_EQ(net().bash(in_tree + "cat roots/state; rm -r \"$RUN/n1.tree\""), "0\n");
+    EXPECT_EQ(status_of(mover_of(node), "CapPrm"), "0000000000002022")
+        << "NET_RAW, KILL, DAC_OVERRIDE";
+}
+
+TEST_F(Owners, AGateIsRefusedInATimeNamespaceWithAnotherClock)
+{
+    if (Process({"unshare", "--time", "true"}).ends() != 0)
+        GTEST_SKIP() << "this kernel has no time namespaces";
+    add_node("udp", "interface = eth0\n", {}, {"unshare", "--time", "--boottime=2"});
+    EXPECT_EQ(cluster[0]->process().ends(), 1);
+    EXPECT_TRUE(cluster[0]->logs("start the node in the host's time namespace"));
+    cluster[0]->start({}, {"unshare", "--time", "--monotonic=2"});
+    EXPECT_TRUE(cluster[0]->logs("is up on"));
+}
+
+TEST_F(Owners, AFalseDeadlineOpensNeitherTheGateNorTheFile)
+{
+    if (SL_SANITIZED)
+        GTEST_SKIP() << "a sanitizer must be the first library that is loaded";
+    Inside inside;
+    add_node("udp", "interface = eth0\nfile = @.owner\n", {}, inside.wrapper);
+    for (int i = 0; i < 2; i++)
+        add_node("udp", "interface = eth0\ncheck = false\n");
+    ASSERT_TRUE(serves(1));
+    const pid_t mover = mover_of(*cluster[0]);
+    kill(mover, SIGSTOP);
+    inside.attack("memory", INT64_MAX);
+    EXPECT_EQ(cluster[0]->process().ends(), 0);
+    on(1, "ip address replace 10.77.0.100/24 dev eth0"); /* without the lifetime */
+    EXPECT_EQ(answerer(V4), 0);
+    kill(mover, SIGCONT);
+    EXPECT_TRUE(file_says("0"));
+}
+
+TEST_F(Owners, ANodeDoesNotTakeAGroupsAddressForItsOwn)
+{
+    on(1, "ip address add fd77::100/64 dev eth0 nodad"); /* the machine's only one of IPv6 */
+    add_node("udp", "interface = eth0\nassign = no\n", {"--port.address=", "--join.seeds="});
+    ASSERT_TRUE(cluster[0]->says({"members"}, "10.77.0.1"));
+    EXPECT_EQ(cluster[0]->ask({"--json", "members"})->out().find(V6), std::string::npos);
+}
+} // namespace
+} // namespace lab

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The one list of metrics on its way out: all of a node's figures, each under a name of its own.
+#include "lib/base/metrics.h"
+
+#include <gtest/gtest.h>
+
+#include <cstring>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "ports/control/answers.h"
+#include "ports/control/sanitize.h"
+
+namespace
+{
+
+// No two figures are equal, so that one shown for another is found.
+std::unique_ptr<struct sl_node_stats> numbered()
+{
+    auto stats = std::make_unique<struct sl_node_stats>();
+    uint64_t *words = reinterpret_cast<uint64_t *>(stats.get());
+    for (size_t i = 0; i < sizeof(*stats) / sizeof(*words); i++)
+        words[i] = 1000 + i;
+    stats->worker_count = SL_WORKERS_MAX;
+    return stats;
+}
+
+template <class Fn> void show(const struct sl_node_stats &stats, Fn fn)
+{
+    sl_metrics_show(
+        &stats,
+        [](void *context, const struct sl_metric *metric) {
+            (*static_cast<Fn *>(context))(*metric);
+        },
+        &fn);
+}
+
+std::map<std::string, uint64_t> shown(const struct sl_node_stats &stats)
+{
+    std::map<std::string, uint64_t> all;
+    show(stats, [&](const struct sl_metric &metric) {
+        std::string name = std::string(metric.name) + " " + metric.item;
+        EXPECT_TRUE(all.emplace(name, metric.value).second) << name << " is there twice";
+    });
+    return all;
+}
+
+TEST(Metrics, EveryFigureOfANodeIsShownOnce)
+{
+    auto stats = numbered();
+    std::set<uint64_t> expected, values;
+    auto expect = [&](const void *figures, size_t bytes) {
+        const uint64_t *words = static_cast<const uint64_t *>(figures);
+        expected.insert(words, words + bytes / sizeof(*words));
+    };
+    expect(&stats->engine, sizeof(stats->engine));
+    expect(&stats->keys, sizeof(stats->keys));
+    expect(&stats->counters, sizeof(stats->counters));
+    expect(stats->times, sizeof(stats->times));
+    expect(stats->workers, sizeof(stats->workers));
+    auto all = shown(*stats);
+    for (const auto &[name, value] : all)
+        values.insert(value);
+    EXPECT_EQ(values, expected);
+    EXPECT_EQ(all.size(), expected.size());
+    EXPECT_EQ(all.size(), (size_t)SL_METRICS_MAX);
+}
+
+TEST(Metrics, FiguresOfSeveralSayOfWhichTheyAre)
+{
+    auto stats = numbered();
+    auto all = shown(*stats);
+    EXPECT_EQ(all["probes.started "], stats->engine.probes);
+    EXPECT_EQ(all["view.settled_frames "], stats->counters.settled_frames);
+    EXPECT_EQ(all["convergence_lag_ns.p99.9 "], stats->times[SL_HISTOGRAM_CONVERGENCE].p999_ns);
+    EXPECT_EQ(all["drops.count CHECKSUM"], stats->counters.drops[SL_DROP_CHECKSUM]);
+    EXPECT_EQ(all["classes.tx_bytes soft"], stats->counters.tx_bytes[SL_CLASS_SOFT]);
+    EXPECT_EQ(all["workers.busy_ns 1"], stats->workers[1].busy_ns);
+    EXPECT_EQ(all["probe_rtt_buckets.count 1000"], stats->times[SL_HISTOGRAM_PROBE_RTT].up_to[0]);
+    EXPECT_EQ(all["state_age_buckets.count 60000000000"],
+              stats->times[SL_HISTOGRAM_STATE_AGE].up_to[SL_BUCKETS - 1]);
+}
+
+// The socket's texts have bounds, and a client refuses names that it cannot show.
+TEST(Metrics, EveryFigurePassesTheControlSocketWhole)
+{
+    show(*numbered(), [](const struct sl_metric &metric) {
+        struct sl_control_metric out;
+        sl_control_write_metric(&metric, &out);
+        EXPECT_EQ(sl_control_check_metric(&out), 0) << metric.name;
+        EXPECT_STREQ(out.name, metric.name);
+        EXPECT_STREQ(out.unit, metric.unit);
+        EXPECT_STREQ(out.label, metric.label);
+        EXPECT_STREQ(out.item, metric.item);
+        EXPECT_STREQ(out.help, metric.help);
+        EXPECT_EQ(out.value, metric.value);
+        EXPECT_EQ(out.is_gauge, metric.kind == SL_METRIC_GAUGE ? 1u : 0u);
+    });
+}
+
+} // namespace

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `starling event`, `events --user` and `health`.
+#include "tests/unit/cli/cli_fixture.h"
+
+namespace
+{
+
+using namespace cli_test;
+
+class CliEvent : public Cli
+{
+  protected:
+    void SetUp() override
+    {
+        Cli::SetUp();
+        fake_.add_member("me", SL_ALIVE);
+    }
+    void come(uint64_t lamport_time, const std::string &name, const std::string &payload)
+    {
+        struct sl_node_event e = {};
+        e.type = SL_EVENT_USER;
+        e.time_ns = 1700000000123456789;
+        e.lamport_time = lamport_time;
+        e.payload_bytes = (uint16_t)payload.size();
+        memcpy(e.payload, payload.data(), payload.size());
+        memcpy(e.detail, name.data(), name.size());
+        snprintf(e.name, sizeof(e.name), "sender");
+        fake_.add_event(e);
+    }
+    // The text of the lines after the sender.
+    std::string said()
+    {
+        std::string all;
+        for (size_t at = 0; (at = out_.find("  sender  ", at)) != std::string::npos; at += 10)
+            all += out_.substr(at + 10, out_.find('\n', at) - at - 9);
+        return all;
+    }
+};
+
+TEST_F(CliEvent, IsSentWithItsPayload)
+{
+    serve();
+    ASSERT_EQ(run({"event", "deploy", "v1"}), 0) << err_;
+    EXPECT_EQ(out_, "The node sends the event 'deploy' to all members.\n");
+    ASSERT_EQ(run({"event", "scale", "-2"}), 0) << err_;
+    ASSERT_EQ(run({"event", "bare", "--json"}), 0) << err_;
+    EXPECT_EQ(out_, "{\"schema\": 1, \"sent\": \"bare\"}\n");
+    std::string most(SL_USER_EVENT_BYTES_MAX, '\0');
+    ASSERT_EQ(run({"event", "most", "--file", dir_.write("payload", most)}), 0) << err_;
+    server_.reset();
+    EXPECT_EQ(fake_.sent, (std::vector<std::string>{"deployv1", "scale-2", "bare", "most" + most}));
+}
+
+TEST_F(CliEvent, AWrongOneIsNamedAndNotSent)
+{
+    serve();
+    const std::pair<std::vector<std::string>, std::string> wrong[] = {
+        {{"event"}, "which event?"},
+        {{"event", "a\nb"}, "is not an event name"},
+        {{"event", "a", "b", "c"}, "unexpected argument 'c'"},
+        {{"event", "a", "b", "--file", "/dev/null"}, "'b' and --file both give a payload"},
+        {{"event", "a", std::string(SL_USER_EVENT_BYTES_MAX + 1, 'p')}, "more than 512 bytes"},
+        {{"events", "--wait", "2"}, "--wait '2' is not a time of up to 1h"},
+        {{"health", "--for", "1m"}, "draining or maintenance?"},
+        {{"health", "--check", "serving"}, "--check announces nothing"},
+        {{"health", "well"}, "'well' is not one of serving, draining, maintenance"},
+        {{"health", "serving", "--for", "1m"}, "serving, which has no end"},
+        {{"health", "draining", "--for", "25h"}, "--for '25h' is not a time of up to 24h"},
+    };
+    for (const auto &[arguments, complaint] : wrong) {
+        EXPECT_EQ(run(arguments), 2);
+        expect_one_line_of_error();
+        EXPECT_NE(err_.find(complaint), std::string::npos) << err_;
+    }
+    server_.reset();
+    EXPECT_TRUE(fake_.sent.empty());
+}
+
+TEST_F(CliEvent, ARefusalIsAboutEventsAndNotAboutKeys)
+{
+    const std::pair<int, std::string> refusals[] = {
+        {-EDQUOT, "the most events that one member may send"},
+        {-ENOSPC, "all members together have sent the most events"},
+        {-EMSGSIZE, "send a shorter payload"},
+        {-EOPNOTSUPP, "set protocol.max_events"},
+        {-ESHUTDOWN, "leaving the cluster"},
+    };
+    for (const auto &[status, text] : refusals) {
+        fake_.soft.write_status = status;
+        serve();
+        EXPECT_EQ(run({"event", "deploy"}), 1);
+        expect_one_line_of_error();
+        EXPECT_NE(err_.find(text), std::string::npos) << err_;
+        server_.reset();
+    }
+}
+
+TEST_F(CliEvent, EventsOfUsersAreShownWithTimeAndPayload)
+{
+    fake_.add_event(SL_EVENT_MEMBER_DEAD, "x");
+    come(7, "deploy", "two\nlines");
+    come(8, "bare", "");
+    come(9, "key", std::string("\0\xff", 2));
+    serve();
+    ASSERT_EQ(run({"events", "--user"}), 0) << err_;
+    EXPECT_EQ(said(),
+              "deploy  time 7  two\\u000alines\nbare  time 8\nkey  time 9  (binary, 2 bytes)\n");
+    EXPECT_EQ(std::count(out_.begin(), out_.end(), '\n'), 3) << out_;
+    ASSERT_EQ(run({"events", "--user", "--json"}), 0) << err_;
+    Json first = parse(out_.substr(0, out_.find('\n')));
+    EXPECT_EQ(text_of(first.get(), "event"), "deploy");
+    EXPECT_EQ(text_of(first.get(), "name"), "sender");
+    EXPECT_EQ(text_of(first.get(), "payload"), "two\nlines");
+    EXPECT_EQ(json_integer_value(json_object_get(first.get(), "lamport_time")), 7);
+    EXPECT_NE(out_.find("\"payload\":null,\"base64\":\"AP8=\""), std::string::npos) << out_;
+}
+
+TEST_F(CliEvent, EventsThatAreWaitedForAreInOrder)
+{
+    come(3, "c", "");
+    come(1, "a", "");
+    come(2, "b", "");
+    serve();
+    ASSERT_EQ(run({"events", "--wait", "1ms"}), 0) << err_;
+    EXPECT_EQ(said(), "a  time 1\nb  time 2\nc  time 3\n");
+}
+
+TEST_F(CliEvent, OldEventsAreNotHeldBack)
+{
+    come(2, "b", "");
+    come(1, "a", "");
+    serve();
+    ASSERT_EQ(run({"events", "--wait", "1h"}), 0) << err_;
+    EXPECT_EQ(said(), "a  time 1\nb  time 2\n");
+    start({"--socket", path_, "events", "--follow", "--wait", "1h"});
+    FILE *out = fdopen(dup(out_fd_), "r");
+    char line[1024];
+    for (const char *name : {"a", "b"}) {
+        ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
+        EXPECT_NE(std::string(line).find(std::string("  ") + name + "  time"), std::string::npos)
+            << line;
+    }
+    fclose(out);
+    server_.reset();
+    EXPECT_EQ(finish(), 3);
+}
+
+TEST_F(CliEvent, HealthIsAnnouncedAndMaintenanceEnds)
+{
+    serve();
+    ASSERT_EQ(run({"health", "maintenance"}), 0) << err_;
+    EXPECT_EQ(out_.find("The node announces: maintenance until 20"), 0u) << out_;
+    EXPECT_EQ(fake_.service.service, (uint32_t)SL_SERVICE_MAINTENANCE);
+    EXPECT_EQ(fake_.service.for_ns, 1800000000000u);
+    ASSERT_EQ(run({"health", "draining", "--for", "5m", "--json"}), 0) << err_;
+    EXPECT_GT(json_integer_value(json_object_get(parse(out_).get(), "until_ns")),
+              1700000000000000000);
+    EXPECT_EQ(fake_.service.for_ns, 300000000000u);
+    ASSERT_EQ(run({"health", "serving"}), 0) << err_;
+    EXPECT_EQ(out_, "The node announces: serving.\n");
+    fake_.service.service = SL_SERVICE_MAINTENANCE;
+    ASSERT_EQ(run({"health"}), 0) << err_;
+    EXPECT_EQ(out_, "The node announces: serving.\n");
+    EXPECT_EQ(fake_.service.service, (uint32_t)SL_SERVICE_MAINTENANCE) << "it only asked";
+}
+
+TEST_F(CliEvent, HealthSaysToAProbeWhetherTheNodeTakesWork)
+{
+    fake_.phase = SL_PHASE_JOINING;
+    serve();
+    EXPECT_EQ(run({"health", "--check"}), 1);
+    EXPECT_NE(err_.find("not a member of its cluster now, but joining"), std::string::npos) << err_;
+    server_.reset();
+    fake_.phase = SL_PHASE_MEMBER;
+    serve();
+    ASSERT_EQ(run({"health", "--check"}), 0) << err_;
+    server_.reset();
+    fake_.members[0].service = SL_SERVICE_DRAINING;
+    serve();
+    EXPECT_EQ(run({"health", "--check"}), 1);
+    EXPECT_NE(err_.find("announces: draining"), std::string::npos) << err_;
+}
+
+} // namespace

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `starling events --exec`: a program for each event.
+#include <fstream>
+
+#include "tests/unit/cli/cli_fixture.h"
+
+namespace
+{
+using namespace cli_test;
+
+class CliExec : public Cli
+{
+  protected:
+    std::string program(const std::string &lines)
+    {
+        const std::string path = dir_.file("hook");
+        std::ofstream(path) << "#!/bin/sh\n" << lines << "\n";
+        chmod(path.c_str(), 0755);
+        return path;
+    }
+    // A test that fails is ended by its time limit.
+    static void await_lines(const std::string &path, const std::string &lines)
+    {
+        for (std::string all; all != lines; usleep(10000)) {
+            std::ifstream in(path);
+            all.assign(std::istreambuf_iterator<char>(in), {});
+        }
+    }
+};
+
+TEST_F(CliExec, GetsEachEventInItsEnvironmentAndOnItsInput)
+{
+    fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
+    fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2; reboot");
+    serve();
+    const std::string hook =
+        program("echo \"$STARLING_EVENT,$STARLING_NAME,$STARLING_STATUS,$STARLING_MISSED\"; cat");
+    ASSERT_EQ(run({"events", "--exec", hook}), 0) << err_;
+    std::istringstream lines(out_);
+    for (const char *expected : {"alive,n2,suspect,0", "dead,n2; reboot,suspect,0"}) {
+        std::string line, json;
+        ASSERT_TRUE(std::getline(lines, line) && std::getline(lines, json)) << out_;
+        EXPECT_EQ(line, expected);
+        EXPECT_NE(json.find("\"type\":\"" + line.substr(0, line.find(',')) + "\""),
+                  std::string::npos)
+            << json;
+    }
+    EXPECT_EQ(err_, "");
+}
+
+TEST_F(CliExec, LearnsWhetherTrafficMayGoToTheMember)
+{
+    fake_.add_member("well", SL_ALIVE, 1);
+    fake_.add_member("busy", SL_ALIVE, 2);
+    fake_.members.back().status = SL_STATUS_DRAINING;
+    fake_.add_member("next", SL_ALIVE, 4);
+    for (uint64_t id : {1, 2, 3, 5}) { // the node has forgotten 3 and 5
+        sl_node_event event = {};
+        event.type = SL_EVENT_MEMBER_ALIVE;
+        event.id = id;
+        event.word = sl_word(1700000000, 0, SL_ALIVE);
+        fake_.add_event(event);
+    }
+    serve();
+    ASSERT_EQ(run({"events", "--exec", program("echo $STARLING_UP")}), 0) << err_;
+    EXPECT_EQ(out_, "yes\nno\nno\nno\n");
+}
+
+TEST_F(CliExec, WhetherAMemberIsUpIsLeftOpenWhileTheNodeJoins)
+{
+    fake_.add_member("n1", SL_ALIVE, 1);
+    fake_.add_member("n2", SL_ALIVE, 2);
+    fake_.phase = SL_PHASE_JOINING;
+    sl_node_event event = {};
+    event.type = SL_EVENT_MEMBER_ALIVE;
+    event.id = 2;
+    event.word = sl_word(1700000000, 0, SL_ALIVE);
+    fake_.add_event(event);
+    serve();
+    ASSERT_EQ(run({"events", "--exec", program("echo up=$STARLING_UP")}), 0) << err_;
+    EXPECT_EQ(out_, "up=\n");
+}
+
+TEST_F(CliExec, OneThatFailsIsReportedAndTheNextEventComes)
+{
+    fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
+    fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");
+    serve();
+    ASSERT_EQ(run({"events", "--exec", program("[ $STARLING_EVENT = dead ] && echo yes")}), 0);
+    EXPECT_EQ(out_, "yes\n");
+    EXPECT_NE(err_.find("failed with status 1 at 'alive'"), std::string::npos) << err_;
+}
+
+TEST_F(CliExec, OneThatCannotBeStartedEndsTheCommand)
+{
+    fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
+    serve();
+    EXPECT_EQ(run({"events", "--exec", dir_.file("none")}), 1);
+    expect_one_line_of_error();
+    EXPECT_NE(err_.find("No such file"), std::string::npos) << err_;
+}
+
+TEST_F(CliExec, WaitsForANodeThatHasNotStarted)
+{
+    fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
+    const std::string log = dir_.file("log"), hook = program("echo $STARLING_NAME >>" + log);
+    start({"--socket", path_, "events", "--follow", "--exec", hook}); // before there is a node
+    serve();
+    await_lines(log, "n2\n\n"); // and the event 'compare', which has no name
+    kill(pid_, SIGTERM);
+    EXPECT_EQ(finish(), -SIGTERM);
+}
+
+TEST_F(CliExec, AFollowerIsToldToCompareAfterItBeganOrJoinedOrMissedEvents)
+{
+    const std::string log = dir_.file("log");
+    const std::string hook = program("echo $STARLING_EVENT $STARLING_MISSED >>" + log);
+    fake_.add_member("n1", SL_ALIVE);
+    fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
+    serve();
+    start({"--socket", path_, "events", "--follow", "--exec", hook});
+    std::string lines = "alive 0\ncompare 0\n";
+    await_lines(log, lines);
+    fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");
+    await_lines(log, lines += "dead 0\n");
+    fake_.add_event(SL_EVENT_SELF_JOINED, "n1");
+    await_lines(log, lines += "joined 0\ncompare 0\n");
+    fake_.forget_event();
+    fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
+    await_lines(log, lines += "alive 1\ncompare 0\n");
+    kill(pid_, SIGTERM);
+    finish();
+}
+
+TEST_F(CliExec, TheProgramAsksTheSameNode)
+{
+    fake_.add_member("n1", SL_ALIVE);
+    fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
+    serve();
+    ASSERT_EQ(run({"events", "--exec", program("exec starling members")}), 0) << err_;
+    EXPECT_NE(out_.find("n1 *"), std::string::npos) << out_ << err_;
+}
+
+TEST_F(CliExec, ManyEventsAboutTrafficThatWaitAreOneRun)
+{
+    for (int i = 0; i < 100; i++) {
+        fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");
+        fake_.add_event(SL_EVENT_TRAFFIC, "n1");
+    }
+    serve();
+    const std::string hook = program("echo $STARLING_EVENT $STARLING_MISSED");
+    ASSERT_EQ(run({"events", "--traffic", "--exec", hook}), 0) << err_;
+    EXPECT_EQ(out_, "traffic 0\n");
+    EXPECT_EQ(run({"events", "--traffic", "--members"}), 2);
+}
+
+TEST_F(CliExec, AProgramForTrafficThatFailsRunsAgainUntilItSucceeds)
+{
+    const std::string log = dir_.file("log"); // the second and third run fail
+    const std::string hook =
+        program("echo $STARLING_EVENT >>" + log + "; ! wc -l <" + log + " | grep -qx '[23]'");
+    fake_.add_member("n1", SL_ALIVE);
+    serve();
+    start({"--socket", path_, "events", "--follow", "--traffic", "--exec", hook});
+    await_lines(log, "compare\n");
+    fake_.add_event(SL_EVENT_TRAFFIC, "n1");
+    await_lines(log, "compare\ntraffic\ncompare\ncompare\n");
+    kill(pid_, SIGTERM);
+    finish();
+}
+
+TEST_F(CliExec, ManyEventsOfUsersDoNotDelayAProgramThatWantsNone)
+{
+    for (int i = 0; i < 100; i++)
+        fake_.add_event(SL_EVENT_USER, "n3");
+    fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");
+    serve();
+    const std::string hook = program("echo $STARLING_EVENT $STARLING_MISSED");
+    ASSERT_EQ(run({"events", "--members", "--exec", hook}), 0) << err_;
+    EXPECT_EQ(out_, "dead 0\n");
+    EXPECT_EQ(run({"events", "--members", "--user"}), 2);
+}
+
+TEST_F(CliExec, EndsTheProgramAndWhatThatStartedWhenItIsEnded)
+{
+    fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
+    serve();
+    const std::string log = dir_.file("log");
+    for (int signal : {SIGTERM, SIGINT, SIGHUP}) {
+        unlink(log.c_str());
+        start({"--socket", path_, "events", "--exec",
+               program("echo begun >>" + log + "; sleep 1000; echo over")});
+        await_lines(log, "begun\n");
+        kill(pid_, signal);
+        EXPECT_EQ(finish(), -signal); // which reads until nobody has its output any longer
+    }
+}
+} // namespace

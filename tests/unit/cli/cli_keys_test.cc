@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `starling keygen` and `starling keyring`.
+#include <sys/stat.h>
+
+#include <cerrno>
+
+#include "tests/unit/cli/cli_fixture.h"
+
+namespace
+{
+
+using namespace cli_test;
+
+class CliKeys : public Cli
+{
+  protected:
+    void SetUp() override
+    {
+        Cli::SetUp();
+        for (const char *name : {"me", "east", "west"})
+            fake_.add_member(name, SL_ALIVE);
+        fake_.keys.count = 2;
+        fake_.keys.member_count = 3;
+        fake_.keys.keys[0] = {0x52e2, 0, 3, 3, "AES-128-GCM"};
+        fake_.keys.keys[1] = {0x00a1, 0, 3, 0, "AES-256-GCM"};
+        serve();
+    }
+    // A new key file; returns the key's number.
+    std::string generate(const std::string &path)
+    {
+        EXPECT_EQ(run({"keygen", path, "--json"}), 0) << err_;
+        return text_of(parse(out_).get(), "key");
+    }
+};
+
+TEST_F(CliKeys, SucceedsIfAllMembersHaveTheExpectedKeys)
+{
+    ASSERT_EQ(run({"keyring", "--expect", "52E2,00a1"}), 0) << err_;
+    EXPECT_EQ(out_, "KEY   SUITE        ACCEPTED BY  USED BY\n"
+                    "52e2  AES-128-GCM       3 of 3   3 of 3\n"
+                    "00a1  AES-256-GCM       3 of 3   0 of 3\n\n"
+                    "All members have the same keys, so the next step is safe.\n");
+    ASSERT_EQ(run({"keyring", "--json"}), 0) << err_;
+    EXPECT_TRUE(json_is_true(json_object_get(parse(out_).get(), "safe")));
+    for (const char *other : {"00a1,52e2", "52e2", "52e2,00a1,1234", ""})
+        EXPECT_EQ(run({"keyring", "--expect", other}), 1) << other;
+}
+
+TEST_F(CliKeys, FailsAndNamesTheMembersThatLackAKeyOrDoNotAnswer)
+{
+    fake_.keys.behind_count = 2;
+    fake_.keys.behind[0] = {"east", SL_ALIVE, 1, {0x52e2}};
+    fake_.keys.behind[1] = {"west", SL_DEAD, 0, {}};
+    ASSERT_EQ(run({"keyring"}), 1) << err_;
+    EXPECT_NE(out_.find("east    alive   52e2     00a1\nwest    dead    unknown"),
+              std::string::npos)
+        << out_;
+    ASSERT_EQ(run({"keyring", "--json"}), 1) << err_;
+    Json keys = parse(out_);
+    EXPECT_TRUE(json_is_false(json_object_get(keys.get(), "safe")));
+    EXPECT_EQ(text_of(json_array_get(json_object_get(keys.get(), "first_behind"), 0), "lacks"),
+              "00a1");
+}
+
+TEST_F(CliKeys, FailsWhileTheNodeCannotKnow)
+{
+    for (uint32_t obstacle : {SL_KEYS_FILE_DIFFERS, SL_KEYS_NOT_JOINED, SL_KEYS_STEP_SKIPPED}) {
+        fake_.keys.obstacle = obstacle;
+        EXPECT_EQ(run({"keyring"}), 1) << obstacle;
+    }
+    fake_.keys = {};
+    EXPECT_EQ(run({"keyring"}), 1);
+    EXPECT_NE(out_.find("security.mode = off"), std::string::npos) << out_;
+}
+
+TEST_F(CliKeys, ActionsEditAFileWithoutANode)
+{
+    const std::string path = dir_.file("keys"), other = dir_.file("new.keys");
+    const std::string old_id = generate(path);
+    std::string new_id = old_id;
+    while (new_id == old_id) {
+        unlink(other.c_str());
+        new_id = generate(other);
+    }
+    const auto edit = [&](const std::string &action, const std::string &argument) {
+        const int code =
+            run({"keyring", action, argument, "--keys", path, "--json", "--socket=/nowhere"});
+        return code == 0 ? text_of(parse(out_).get(), "keys") : "refused";
+    };
+    EXPECT_EQ(edit("use", new_id), "refused");
+    EXPECT_EQ(edit("install", other), old_id + "," + new_id);
+    EXPECT_EQ(edit("install", other), old_id + "," + new_id) << "a playbook may run twice";
+    EXPECT_EQ(edit("retire", old_id), "refused");
+    EXPECT_EQ(edit("use", new_id), new_id + "," + old_id);
+    EXPECT_EQ(edit("use", new_id), new_id + "," + old_id);
+    EXPECT_EQ(edit("retire", old_id), new_id);
+    ASSERT_EQ(chmod(other.c_str(), 0644), 0);
+    EXPECT_EQ(edit("install", other), "refused");
+    EXPECT_NE(err_.find("chmod 600"), std::string::npos) << err_;
+}
+
+TEST_F(CliKeys, RefusesOtherWords)
+{
+    for (const std::vector<std::string> &wrong :
+         std::vector<std::vector<std::string>>{{"keyring", "rotate"},
+                                               {"keyring", "install"},
+                                               {"keyring", "--keys", "file"},
+                                               {"keyring", "use", "52e2", "--expect", "52e2"},
+                                               {"keyring", "use", "52e2", "00a1"}}) {
+        EXPECT_EQ(run(wrong), 2);
+        expect_one_line_of_error();
+    }
+}
+
+TEST_F(CliKeys, InfoSaysHowFramesAreSealed)
+{
+    ASSERT_EQ(run({"info"}), 0) << err_;
+    EXPECT_NE(out_.find("security     sealed, key 52e2, AES-128-GCM by nettle\n"),
+              std::string::npos)
+        << out_;
+    ASSERT_EQ(run({"info", "--json"}), 0) << err_;
+    EXPECT_EQ(text_of(parse(out_).get(), "security"), "sealed, key 52e2, AES-128-GCM by nettle");
+}
+
+} // namespace

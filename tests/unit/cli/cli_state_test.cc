@@ -1,0 +1,382 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `starling get`, `set`, `del`, `state` and `watch`.
+#include <pty.h>
+
+#include <sstream>
+
+#include "tests/unit/cli/cli_fixture.h"
+
+namespace
+{
+
+using namespace cli_test;
+
+class CliState : public Cli
+{
+  protected:
+    void SetUp() override
+    {
+        Cli::SetUp();
+        fake_.add_owner("me");
+        fake_.add_owner("other", SL_DEAD);
+    }
+    std::string written(size_t index)
+    {
+        const struct sl_soft_write &write = fake_.soft.writes.at(index);
+        return write.type == SL_VALUE_NUMBER
+                   ? "number " + std::to_string(write.number)
+                   : std::string(write.bytes + write.key_bytes, write.value_bytes);
+    }
+};
+
+const std::string kBinary("\0\xff\x1b", 3);
+
+TEST_F(CliState, GetPrintsAValueAsItIs)
+{
+    fake_.soft.change(FakeSoft::item("me", "load", -42));
+    fake_.soft.change(FakeSoft::item("other", "motd", "a\tb\\\nc"));
+    fake_.soft.change(FakeSoft::item("me", "key", kBinary));
+    serve();
+    ASSERT_EQ(run({"get", "load"}), 0) << err_;
+    EXPECT_EQ(out_, "-42\n");
+    ASSERT_EQ(run({"get", "other", "motd"}), 0) << err_;
+    EXPECT_EQ(out_, "a\tb\\\nc\n");
+    ASSERT_EQ(run({"get", "key"}), 0) << err_;
+    EXPECT_EQ(out_, kBinary);
+    std::string file = dir_.file("value");
+    ASSERT_EQ(run({"get", "other", "motd", "--file", file}), 0) << err_;
+    EXPECT_EQ(out_, "");
+    EXPECT_EQ(drain(open(file.c_str(), O_RDONLY | O_CLOEXEC)), "a\tb\\\nc");
+    ASSERT_EQ(run({"get", "other", "motd", "--file", "-"}), 0) << err_;
+    EXPECT_EQ(out_, "a\tb\\\nc");
+    EXPECT_EQ(err_, "");
+}
+
+TEST_F(CliState, AValueOfADeadOwnerIsMarked)
+{
+    struct sl_soft_item orphan = FakeSoft::item("other", "load", 7);
+    orphan.is_orphan = true;
+    fake_.soft.change(orphan);
+    serve();
+    ASSERT_EQ(run({"get", "other", "load"}), 0) << err_;
+    EXPECT_EQ(out_, "7\n");
+    EXPECT_EQ(err_, "starling get: other is dead or has left; this is its last known value\n");
+    ASSERT_EQ(run({"get", "other", "load", "--json"}), 0) << err_;
+    EXPECT_EQ(err_, "") << "the object says it";
+}
+
+TEST_F(CliState, SetReadsStandardInput)
+{
+    serve();
+    int input = open(dir_.write("input", "from a pipe\n").c_str(), O_RDONLY | O_CLOEXEC);
+    int before = dup(STDIN_FILENO);
+    dup2(input, STDIN_FILENO);
+    EXPECT_EQ(run({"set", "motd", "--file", "-"}), 0) << err_;
+    dup2(before, STDIN_FILENO);
+    close(before);
+    close(input);
+    server_.reset();
+    EXPECT_EQ(written(0), "from a pipe\n");
+}
+
+TEST_F(CliState, GetSaysWhatIsMissing)
+{
+    serve();
+    EXPECT_EQ(run({"get", "load"}), 1);
+    expect_one_line_of_error();
+    EXPECT_NE(err_.find("there is no such key; `starling state`"), std::string::npos) << err_;
+    EXPECT_EQ(run({"get", "stranger", "load"}), 1);
+    EXPECT_NE(err_.find("knows no such member; `starling members`"), std::string::npos) << err_;
+    EXPECT_EQ(run({"get"}), 2);
+    EXPECT_EQ(run({"get", "a", "b", "c"}), 2);
+    EXPECT_EQ(run({"get", ""}), 2);
+    EXPECT_EQ(run({"get", std::string(SL_KEY_BYTES_MAX + 1, 'k')}), 2);
+    EXPECT_NE(err_.find("is not a key, which has 1 to 63 bytes"), std::string::npos) << err_;
+}
+
+TEST_F(CliState, ATerminalGetsOnlyWhatItCanShow)
+{
+    fake_.soft.change(FakeSoft::item("me", "hides",
+                                     "a\xe2\x80\xae"
+                                     "b"));
+    fake_.soft.change(FakeSoft::item("me", "plain",
+                                     "k\xc3\xbc"
+                                     "che"));
+    serve();
+    const std::tuple<const char *, const char *, int> cases[] = {
+        {"hides", nullptr, 1}, {"hides", "--file=-", 1}, {"plain", nullptr, 0}};
+    for (const auto &[key, option, code] : cases) {
+        int terminal;
+        pid_t child = forkpty(&terminal, nullptr, nullptr, nullptr);
+        if (child == 0) {
+            execl(SL_CLI_PROGRAM, SL_CLI_PROGRAM, "--socket", path_.c_str(), "get", key, option,
+                  nullptr);
+            _exit(99);
+        }
+        std::string said = drain(terminal);
+        int status = 0;
+        waitpid(child, &status, 0);
+        EXPECT_EQ(WEXITSTATUS(status), code) << said;
+        EXPECT_EQ(said.find("--file PATH, or use --json") != std::string::npos, code == 1) << said;
+    }
+}
+
+TEST_F(CliState, ValuesAsJsonKeepTheirType)
+{
+    fake_.soft.change(FakeSoft::item("me", "load", INT64_MIN));
+    fake_.soft.change(FakeSoft::item("me", "name", std::string(SL_VALUE_BYTES_MAX, 'v')));
+    fake_.soft.change(FakeSoft::item("me", "key", kBinary));
+    serve();
+    ASSERT_EQ(run({"get", "load", "--json"}), 0) << err_;
+    Json item = parse(out_);
+    EXPECT_EQ(json_integer_value(json_object_get(item.get(), "value")), INT64_MIN);
+    EXPECT_EQ(text_of(item.get(), "type"), "number");
+    EXPECT_EQ(text_of(item.get(), "owner"), "me");
+    EXPECT_EQ(json_integer_value(json_object_get(item.get(), "version")), 1700000000123456);
+    EXPECT_TRUE(json_is_null(json_object_get(item.get(), "left_ns")));
+    ASSERT_EQ(run({"get", "name", "--json"}), 0) << err_;
+    EXPECT_EQ(text_of(parse(out_).get(), "value"), std::string(SL_VALUE_BYTES_MAX, 'v'));
+    ASSERT_EQ(run({"get", "key", "--json"}), 0) << err_;
+    item = parse(out_);
+    EXPECT_EQ(text_of(item.get(), "type"), "binary");
+    EXPECT_EQ(text_of(item.get(), "base64"), "AP8b");
+    EXPECT_TRUE(json_is_null(json_object_get(item.get(), "value")));
+}
+
+TEST_F(CliState, SetKeepsWholeNumbersAsNumbers)
+{
+    serve();
+    const std::pair<std::vector<std::string>, std::string> values[] = {
+        {{"42"}, "number 42"},
+        {{"-5", "--ttl", "30s"}, "number -5"},
+        {{"--", "-5"}, "number -5"},
+        {{"-9223372036854775808"}, "number -9223372036854775808"},
+        {{"9223372036854775808"}, "9223372036854775808"},
+        {{"007"}, "007"},
+        {{"+1"}, "+1"},
+        {{"1.5"}, "1.5"},
+        {{""}, ""},
+        {{"42", "--text"}, "42"},
+        {{"--file", dir_.write("value", kBinary)}, kBinary},
+    };
+    for (const auto &[words, kept] : values) {
+        std::vector<std::string> arguments = {"set", "load"};
+        arguments.insert(arguments.end(), words.begin(), words.end());
+        ASSERT_EQ(run(arguments), 0) << err_;
+        bool is_odd = words[0] == "007" || words[0] == "+1" || words[0] == "1.5" ||
+                      words[0] == "9223372036854775808";
+        EXPECT_EQ(out_.find("The node announces the new value of 'load'"), 0u) << out_;
+        EXPECT_EQ(out_.find(", as text: only whole numbers") != std::string::npos, is_odd) << out_;
+    }
+    ASSERT_EQ(run({"del", "load"}), 0) << err_;
+    EXPECT_EQ(out_, "The node announces that 'load' is deleted.\n");
+    ASSERT_EQ(run({"del", "load", "--json"}), 0) << err_;
+    EXPECT_EQ(out_, "{\"schema\": 1, \"deleted\": \"load\"}\n");
+    server_.reset();
+    for (size_t i = 0; i < std::size(values); i++)
+        EXPECT_EQ(written(i), values[i].second);
+    EXPECT_EQ(fake_.soft.writes[0].ttl_ns, 0u);
+    EXPECT_EQ(fake_.soft.writes[1].ttl_ns, 30000000000u);
+    EXPECT_EQ(fake_.soft.deleted, (std::vector<std::string>{"load", "load"}));
+}
+
+TEST_F(CliState, AWrongSetIsNamedAndNotSent)
+{
+    serve();
+    const std::pair<std::vector<std::string>, std::string> wrong[] = {
+        {{}, "which key?"},
+        {{"k"}, "which value?"},
+        {{"k", "v", "w"}, "unexpected argument 'w'"},
+        {{"k", "v", "--file", "/dev/null"}, "'v' and --file both give a value"},
+        {{"k", "--file", "/no/such"}, "cannot read '/no/such': No such file"},
+        {{"k", "--file", "/dev/zero"}, "the value has more than 1024 bytes"},
+        {{"k", std::string(SL_VALUE_BYTES_MAX + 1, 'v')}, "the value has more than 1024 bytes"},
+        {{"a\nb", "v"}, "is not a key"},
+        {{"k", "v", "--ttl", "30"}, "--ttl '30' is not a time of up to 576h"},
+        {{"k", "v", "--ttl", "0"}, "--ttl '0' is not a time of up to 576h"},
+        {{"k", "v", "--ttl", "577h"}, "--ttl '577h' is not a time of up to 576h"},
+    };
+    for (const auto &[words, complaint] : wrong) {
+        std::vector<std::string> arguments = {"set"};
+        arguments.insert(arguments.end(), words.begin(), words.end());
+        EXPECT_EQ(run(arguments), 2);
+        expect_one_line_of_error();
+        EXPECT_NE(err_.find(complaint), std::string::npos) << err_;
+    }
+    server_.reset();
+    EXPECT_TRUE(fake_.soft.writes.empty());
+}
+
+TEST_F(CliState, ARefusalOfAWriteSaysWhatToDo)
+{
+    const std::pair<int, std::string> refusals[] = {
+        {-ENOENT, "there is no such key; `starling state` lists"},
+        {-EDQUOT, "as many keys or bytes as one member may have; delete some"},
+        {-ENOSPC, "as protocol.max_keys and state_bytes allow; raise these"},
+        {-EMSGSIZE, "do not fit its frames; set a shorter value"},
+        {-EAGAIN, "if that does not help, raise its protocol.state_bytes"},
+        {-EOPNOTSUPP, "keeps no soft state; set protocol.max_keys"},
+        {-ESHUTDOWN, "leaving the cluster"},
+    };
+    for (const auto &[status, text] : refusals) {
+        fake_.soft.write_status = status;
+        serve();
+        EXPECT_EQ(run({"del", "load"}), 1);
+        expect_one_line_of_error();
+        EXPECT_NE(err_.find(text), std::string::npos) << err_;
+        server_.reset();
+    }
+}
+
+TEST_F(CliState, StateIsATableByOwnerAndKey)
+{
+    struct sl_soft_item orphan = FakeSoft::item("other", "load", 7);
+    orphan.is_orphan = true;
+    fake_.soft.change(orphan);
+    fake_.soft.change(FakeSoft::item("me", "load", 42));
+    struct sl_soft_item expires = FakeSoft::item("me", "depth", "\033[1m");
+    expires.left_ns = 90500000000;
+    fake_.soft.change(expires);
+    fake_.soft.change(FakeSoft::item("me", "key", kBinary));
+    serve();
+    ASSERT_EQ(run({"state"}), 0) << err_;
+    const std::pair<std::string, std::string> lines[] = {
+        {"OWNER        KEY    AGE", "  TIME LEFT  VALUE"},
+        {"me           depth  ", "  90s        (binary, 4 bytes)"},
+        {"me           key    ", "  (binary, 3 bytes)"},
+        {"me           load   ", "  42"},
+        {"other, gone  load   ", "  7"},
+    };
+    std::istringstream rest(out_);
+    std::string line;
+    for (const auto &[start, end] : lines) {
+        std::getline(rest, line);
+        EXPECT_EQ(line.find(start), 0u) << out_;
+        EXPECT_EQ(line.rfind(end), line.size() - end.size()) << out_;
+    }
+    EXPECT_FALSE(std::getline(rest, line)) << line;
+    ASSERT_EQ(run({"state", "--owner", "me", "--prefix", "lo"}), 0) << err_;
+    EXPECT_EQ(std::count(out_.begin(), out_.end(), '\n'), 2) << out_;
+    EXPECT_EQ(out_.find("TIME LEFT"), std::string::npos) << out_;
+}
+
+TEST_F(CliState, LongValuesAreCutInTheTableAlone)
+{
+    fake_.soft.change(FakeSoft::item("me", "long", std::string(SL_VALUE_BYTES_MAX, 'v')));
+    serve();
+    ASSERT_EQ(run({"state"}), 0) << err_;
+    EXPECT_NE(out_.find("  " + std::string(63, 'v') + "\xe2\x80\xa6\n"), std::string::npos) << out_;
+    ASSERT_EQ(run({"state", "--json"}), 0) << err_;
+    EXPECT_NE(out_.find(std::string(SL_VALUE_BYTES_MAX, 'v')), std::string::npos);
+}
+
+TEST_F(CliState, KeysThatNodesWriteForEachOtherAreShownOnlyIfAskedFor)
+{
+    fake_.soft.change(FakeSoft::item("me", "load", 1));
+    fake_.soft.change(FakeSoft::item("me", "starling/service", "draining"));
+    serve();
+    const std::pair<std::vector<std::string>, std::string> asked[] = {
+        {{}, "load"},
+        {{"lo"}, "load"},
+        {{"--prefix", "lo"}, "load"},
+        {{"star"}, ""},
+        {{"--all"}, "load starling/service"},
+        {{"starling/"}, "starling/service"},
+    };
+    for (const auto &[words, keys] : asked) {
+        std::vector<std::string> arguments = {"state", "--json"};
+        arguments.insert(arguments.end(), words.begin(), words.end());
+        ASSERT_EQ(run(arguments), 0) << err_;
+        std::string shown;
+        Json whole = parse(out_);
+        size_t index;
+        json_t *item;
+        json_array_foreach(json_object_get(whole.get(), "state"), index, item) shown +=
+            (index > 0 ? " " : "") + text_of(item, "key");
+        EXPECT_EQ(shown, keys);
+    }
+    for (const char *option : {"--all", "starling/"}) {
+        start({"--socket", path_, "watch", option});
+        std::string said;
+        for (char byte; said.find("starling/service  draining\n") == std::string::npos;
+             said += byte)
+            ASSERT_EQ(read(out_fd_, &byte, 1), 1) << said;
+        kill(pid_, SIGKILL);
+        finish();
+    }
+    start({"--socket", path_, "watch"});
+    server_.reset();
+    finish();
+    EXPECT_EQ(out_.find("starling/service"), std::string::npos) << out_;
+}
+
+TEST_F(CliState, StateOfManyKeysAsJsonIsWhole)
+{
+    for (int i = 0; i < 300; i++)
+        fake_.soft.change(FakeSoft::item(i % 2 ? "me" : "other", std::to_string(i), i));
+    serve();
+    ASSERT_EQ(run({"state", "--json"}), 0) << err_;
+    Json whole = parse(out_);
+    EXPECT_EQ(json_array_size(json_object_get(whole.get(), "state")), 300u);
+    ASSERT_EQ(run({"state", "--json", "--prefix", "none"}), 0) << err_;
+    EXPECT_EQ(out_, "{\"schema\": 1, \"state\": []}\n");
+}
+
+TEST_F(CliState, WatchShowsChangesAsTheyComeAndTheDaemonsEnd)
+{
+    fake_.soft.change(FakeSoft::item("me", "load", 1));
+    serve();
+    start({"--socket", path_, "watch", "lo"});
+    FILE *out = fdopen(dup(out_fd_), "r");
+    char line[1024];
+    ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
+    EXPECT_NE(std::string(line).find("  present    me  load  1\n"), std::string::npos) << line;
+    struct sl_soft_item item = FakeSoft::item("other", "lo", "two\nlines");
+    item.left_ns = 5000000000;
+    fake_.soft.change(item);
+    ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
+    EXPECT_NE(std::string(line).find("  set        other  lo  two\\u000alines  for 5s\n"),
+              std::string::npos)
+        << line;
+    fake_.soft.change(item, SL_NODE_CHANGE_DELETED);
+    ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
+    EXPECT_NE(std::string(line).find("  deleted    other  lo\n"), std::string::npos) << line;
+    fclose(out);
+    server_.reset();
+    EXPECT_EQ(finish(), 3);
+    EXPECT_NE(err_.find("the daemon closed the connection"), std::string::npos) << err_;
+    EXPECT_EQ(fake_.soft.watches(), 0u);
+}
+
+TEST_F(CliState, WatchEndsWhenNobodyReadsItsOutput)
+{
+    fake_.soft.change(FakeSoft::item("me", "load", 1));
+    serve();
+    start({"--socket", path_, "watch"});
+    char byte;
+    ASSERT_EQ(read(out_fd_, &byte, 1), 1);
+    close(out_fd_);
+    int status = 0;
+    waitpid(pid_, &status, 0);
+    EXPECT_EQ(WTERMSIG(status), SIGPIPE);
+    close(err_fd_);
+}
+
+TEST_F(CliState, WatchAsJsonIsAnObjectALine)
+{
+    fake_.soft.change(FakeSoft::item("me", "load", 1));
+    serve();
+    start({"--socket", path_, "watch", "--owner", "me", "--json"});
+    FILE *out = fdopen(dup(out_fd_), "r");
+    char line[1024];
+    ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
+    Json change = parse(line);
+    EXPECT_EQ(text_of(change.get(), "change"), "present");
+    EXPECT_EQ(text_of(change.get(), "key"), "load");
+    EXPECT_EQ(json_integer_value(json_object_get(change.get(), "time_ns")), 1700000000123456000);
+    fclose(out);
+    server_.reset();
+    EXPECT_EQ(finish(), 3);
+}
+
+} // namespace

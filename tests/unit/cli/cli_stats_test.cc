@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The node's figures in `starling stats`.
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include <fstream>
+#include <sstream>
+
+#include "ports/control/protocol.h"
+#include "tests/unit/cli/cli_fixture.h"
+
+namespace
+{
+
+using namespace cli_test;
+
+json_int_t number_at(const json_t *object, const std::string &path)
+{
+    size_t dot = path.find('.');
+    const json_t *value = json_object_get(object, path.substr(0, dot).c_str());
+    if (dot != std::string::npos)
+        return number_at(value, path.substr(dot + 1));
+    return json_is_integer(value) ? json_integer_value(value) : -1;
+}
+
+TEST_F(Cli, StatsWriteThePacketsLatencyAsPercentilesOfHdrHistogram)
+{
+    const std::string path = testing::TempDir() + std::to_string(getpid()) + ".hgrm";
+    serve();
+    ASSERT_EQ(run({"stats", "--hdr", path}), 0) << err_;
+    std::stringstream text;
+    text << std::ifstream(path).rdbuf();
+    unlink(path.c_str());
+    EXPECT_EQ(text.str(), "       Value     Percentile TotalCount 1/(1-Percentile)\n\n"
+                          "       0.100 0.250000000000          1           1.33\n"
+                          "       2.047 1.000000000000          4\n"
+                          "#[Mean    =        1.558, StdDeviation   =        0.842]\n"
+                          "#[Max     =        2.047, Total count    =            4]\n"
+                          "#[Buckets =           40, SubBuckets     =          256]\n");
+}
+
+TEST_F(Cli, StatsRefuseAHistogramFileOfUnknownKindOrPlace)
+{
+    serve();
+    EXPECT_EQ(run({"stats", "--hdr", "latency.txt"}), 2);
+    EXPECT_NE(err_.find("must end in .hgrm"), std::string::npos) << err_;
+    EXPECT_EQ(run({"stats", "--hdr", "/nowhere/latency.hlog"}), 1);
+    EXPECT_NE(err_.find("cannot write /nowhere/latency.hlog"), std::string::npos) << err_;
+}
+
+// Programs read these: a key may be added, but none may go or change its place.
+TEST_F(Cli, StatsKeepEveryKeyInItsPlace)
+{
+    struct sl_engine_stats &e = fake_.next_stats.engine;
+    struct sl_counters &c = fake_.next_stats.counters;
+    const std::vector<std::pair<uint64_t *, const char *>> places = {
+        {&e.probes, "probes.started"},
+        {&e.probes_failed, "probes.failed"},
+        {&e.probes_saved, "probes.saved_by_helpers"},
+        {&e.suspicions_raised, "suspicions.raised"},
+        {&e.suspicions_heard, "suspicions.heard"},
+        {&e.suspicions_refuted, "suspicions.refuted"},
+        {&e.confirmations, "suspicions.confirmations"},
+        {&e.deaths_declared, "deaths.declared"},
+        {&e.deaths_heard, "deaths.heard"},
+        {&e.deaths_refuted, "deaths.refuted"},
+        {&e.refutations, "refutations"},
+        {&e.gossip_rounds, "gossip_rounds"},
+        {&e.rumours_sent, "rumours_sent"},
+        {&e.rumours_waiting, "rumours_waiting"},
+        {&e.syncs_started, "syncs_started"},
+        {&e.syncs_ended, "syncs_ended"},
+        {&e.syncs_failed, "syncs_failed"},
+        {&e.sync_learned, "sync_learned"},
+        {&e.stalls, "stalls"},
+        {&e.health, "health"},
+        {&e.path_round_trip_ns, "path.round_trip_ns"},
+        {&e.path_lost_permille, "path.lost_permille"},
+        {&e.zone_doubts, "zones.doubts"},
+        {&e.zones_unreachable, "zones.unreachable"},
+        {&e.path_bytes, "path_bytes"},
+        {&e.paths_swallowed, "paths_swallowed"},
+        {&e.removals_made, "removals_made"},
+        {&e.removals_heard, "removals_heard"},
+        {&c.records_stale, "records.stale"},
+        {&c.records_novel, "records.novel"},
+        {&c.pings_answered, "records.pings_answered"},
+        {&c.relays, "records.relays"},
+        {&c.syncs_answered, "records.syncs_answered"},
+        {&c.gossip_stale, "records.gossip_stale"},
+        {&c.settled_frames, "view.settled_frames"},
+        {&c.settled_unequal, "view.settled_unequal"},
+        {&c.charged_bytes, "budget.charged_bytes"},
+        {&c.stranger_bytes, "budget.stranger_bytes"},
+        {&c.served_bytes, "budget.served_bytes"},
+    };
+    for (size_t i = 0; i < places.size(); i++)
+        *places[i].first = 1001 + i;
+    fake_.plain_stats = true;
+    serve();
+    ASSERT_EQ(run({"stats", "--json", "--interval", "0.001"}), 0) << err_;
+    Json shown = parse(out_);
+    for (size_t i = 0; i < places.size(); i++)
+        EXPECT_EQ(number_at(shown.get(), places[i].second), (json_int_t)(1001 + i))
+            << places[i].second;
+}
+
+TEST_F(Cli, StatsHaveAnObjectForEachClassDropAndWorker)
+{
+    fake_.next_stats.counters.drops[SL_DROP_DUPLICATE_NODE] = 12;
+    serve();
+    ASSERT_EQ(run({"stats", "--json", "--interval", "0.001"}), 0) << err_;
+    Json shown = parse(out_);
+    json_t *classes = json_object_get(shown.get(), "classes");
+    ASSERT_EQ(json_array_size(classes), (size_t)SL_CLASS_COUNT);
+    json_t *soft = json_array_get(classes, SL_CLASS_SOFT);
+    EXPECT_EQ(text_of(soft, "class"), "soft");
+    EXPECT_EQ(number_at(soft, "tx_bytes"), 10000);
+    EXPECT_EQ(json_real_value(json_object_get(soft, "tx_bytes_per_second")), 5000);
+    json_t *twin = json_array_get(json_object_get(shown.get(), "drops"), SL_DROP_DUPLICATE_NODE);
+    EXPECT_EQ(text_of(twin, "reason"), "DUPLICATE_NODE");
+    EXPECT_EQ(text_of(twin, "text"), sl_drop_text(SL_DROP_DUPLICATE_NODE));
+    EXPECT_EQ(number_at(twin, "count"), 12);
+    EXPECT_EQ(json_real_value(json_object_get(twin, "per_second")), 0);
+    json_t *workers = json_object_get(shown.get(), "workers");
+    ASSERT_EQ(json_array_size(workers), 1u);
+    json_t *worker = json_array_get(workers, 0);
+    EXPECT_EQ(number_at(worker, "worker"), 0);
+    EXPECT_EQ(number_at(worker, "cpu"), 1);
+    EXPECT_EQ(number_at(worker, "polls"), 2000);
+    for (const char *key : {"lcore", "load", "busy_share", "asleep_share", "empty_polls"})
+        EXPECT_TRUE(json_is_number(json_object_get(worker, key))) << key;
+}
+
+TEST_F(Cli, StatsAsTextShowFiguresThatAreNotZeroWithTheirMeaning)
+{
+    serve();
+    ASSERT_EQ(run({"stats", "--interval", "0.001"}), 0) << err_;
+    for (const char *row : {
+             " 7         0.0  suspicions.raised ",
+             "1.50 ms              path.round_trip_ns ",
+             " 2.0 %              path.lost_permille ",
+             " 2              health                this node's health: 0 best, 7 worst\n",
+         })
+        EXPECT_NE(out_.find(row), std::string::npos) << row << "\n" << out_;
+    EXPECT_EQ(out_.find("suspicions.heard"), std::string::npos) << out_;
+}
+
+// A daemon that sends arbitrary answers, all prepared in advance.
+class OtherDaemon : public Cli
+{
+  protected:
+    void add(const void *payload, size_t bytes, uint32_t flags)
+    {
+        struct sl_control_response head = {0, 0, flags, (uint32_t)bytes};
+        answers_.append((const char *)&head, sizeof(head));
+        answers_.append((const char *)payload, bytes);
+    }
+    void add_metric(const char *name, const char *label, const char *item, uint64_t value)
+    {
+        struct sl_control_metric metric = {};
+        metric.value = value;
+        snprintf(metric.name, sizeof(metric.name), "%s", name);
+        snprintf(metric.label, sizeof(metric.label), "%s", label);
+        snprintf(metric.item, sizeof(metric.item), "%s", item);
+        snprintf(metric.help, sizeof(metric.help), "new here");
+        add(&metric, sizeof(metric), SL_CONTROL_MORE);
+    }
+    void add_end(uint64_t time_ns)
+    {
+        add(&time_ns, sizeof(struct sl_control_moment), 0);
+    }
+    int ask(std::vector<std::string> arguments)
+    {
+        struct sockaddr_un address = {};
+        address.sun_family = AF_UNIX;
+        memcpy(address.sun_path, path_.c_str(), path_.size());
+        unlink(path_.c_str());
+        int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        EXPECT_EQ(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
+        EXPECT_EQ(listen(listener, 1), 0);
+        arguments.insert(arguments.begin(), {"--socket", path_, "stats", "--interval", "0.001"});
+        start(arguments);
+        int fd = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
+        struct sl_control_hello hello = {SL_CONTROL_MAGIC, SL_CONTROL_VERSION, 1, 0};
+        struct sl_control_response head = {0, 0, 0, sizeof(hello)};
+        std::string all((const char *)&head, sizeof(head));
+        all.append((const char *)&hello, sizeof(hello)).append(answers_);
+        for (size_t sent = 0; sent < all.size();) {
+            ssize_t n = send(fd, all.data() + sent, all.size() - sent, MSG_NOSIGNAL);
+            if (n <= 0)
+                break; // it has had enough
+            sent += (size_t)n;
+        }
+        int code = finish();
+        close(fd);
+        close(listener);
+        return code;
+    }
+
+    std::string answers_;
+};
+
+TEST_F(OtherDaemon, StatsShowFiguresThatTheyDoNotKnow)
+{
+    for (uint64_t second = 1; second <= 2; second++) {
+        add_metric("naps", "", "", 3 * second);
+        add_metric("workers.naps", "worker", "0", 5 * second);
+        add_metric("cats.fed", "cat", "Tom", 7 * second);
+        add_end(second * 1000000000);
+    }
+    ASSERT_EQ(ask({}), 0) << err_;
+    EXPECT_NE(out_.find("    6         3.0  naps            new here\n"), std::string::npos)
+        << out_;
+    EXPECT_NE(out_.find("   10         5.0  workers.naps 0  new here\n"), std::string::npos)
+        << out_;
+    ASSERT_EQ(ask({"--json"}), 0) << err_;
+    Json shown = parse(out_);
+    EXPECT_EQ(number_at(shown.get(), "naps"), 6);
+    json_t *worker = json_array_get(json_object_get(shown.get(), "workers"), 0);
+    EXPECT_EQ(number_at(worker, "naps"), 10);
+    json_t *tom = json_array_get(json_object_get(shown.get(), "cats"), 0);
+    EXPECT_EQ(text_of(tom, "cat"), "Tom");
+    EXPECT_EQ(number_at(tom, "fed"), 14);
+    EXPECT_EQ(json_real_value(json_object_get(tom, "fed_per_second")), 7);
+}
+
+TEST_F(OtherDaemon, AGroupThatChangesItsShapeIsStillJson)
+{
+    for (uint64_t second = 1; second <= 2; second++) {
+        add_metric("cats", "", "", 1);
+        add_metric("cats.fed", "cat", "Tom", 2);
+        add_metric("cats.lost", "", "", 3);
+        add_metric("cats.cat", "cat", "Tom", 4);
+        add_metric("cats.cat", "cat", "Tom", 5);
+        add_end(second * 1000000000);
+    }
+    ASSERT_EQ(ask({"--json"}), 0) << err_;
+    EXPECT_TRUE(json_is_array(json_object_get(parse(out_).get(), "cats"))) << out_;
+}
+
+TEST_F(OtherDaemon, AFigureWithoutAPrintableNameIsRefused)
+{
+    add_metric("\x1b[31mred", "", "", 1);
+    add_end(1);
+    EXPECT_EQ(ask({}), 3);
+    EXPECT_NE(err_.find("it does not speak the control protocol"), std::string::npos) << err_;
+    expect_one_line_of_error();
+}
+
+TEST_F(OtherDaemon, AnAnswerWithoutAnEndIsGivenUp)
+{
+    for (uint32_t i = 0; i <= SL_CONTROL_METRICS; i++)
+        add_metric("again", "", "", i);
+    EXPECT_EQ(ask({}), 3);
+    EXPECT_NE(err_.find("it does not speak the control protocol"), std::string::npos) << err_;
+}
+
+TEST_F(Cli, StateIsSummedUpByInfoAndStats)
+{
+    fake_.add_member("me", SL_ALIVE);
+    serve();
+    ASSERT_EQ(run({"info"}), 0) << err_;
+    EXPECT_EQ(out_.find("wall clocks"), std::string::npos) << "no value has come\n" << out_;
+    server_.reset();
+    fake_.next_stats.engine.state_keys = 12;
+    fake_.next_stats.engine.state_bytes = 340;
+    fake_.next_stats.engine.state_ahead = 2;
+    fake_.next_stats.counters.drops[SL_DROP_STATE_FULL] = 5;
+    fake_.next_stats.times[SL_HISTOGRAM_STATE_AGE] = {9, 3000000, 0, 40000000, 0, 0, 0, {}};
+    const std::string age = "by wall clocks, half came within 3.00 ms and 99 % within 40.00 ms; 2 "
+                            "of 11 had a future time";
+    serve();
+    ASSERT_EQ(run({"info"}), 0) << err_;
+    EXPECT_NE(out_.find("state        12 keys, 340 bytes; 5 values of others refused\n"),
+              std::string::npos)
+        << out_;
+    EXPECT_NE(out_.find("age          " + age + "\n"), std::string::npos) << out_;
+    ASSERT_EQ(run({"info", "--json"}), 0) << err_;
+    Json info = parse(out_);
+    json_t *state = json_object_get(info.get(), "state");
+    EXPECT_EQ(json_integer_value(json_object_get(state, "refused")), 5);
+    EXPECT_EQ(json_integer_value(json_object_get(state, "age_p99_ns")), 40000000);
+    ASSERT_EQ(run({"stats", "--interval", "0.01"}), 0) << err_;
+    EXPECT_NE(out_.find("\nAge of values: " + age + ".\n"), std::string::npos) << out_;
+}
+
+TEST_F(Cli, InfoAndStatsSayHowLongAChangeTakesAndWhy)
+{
+    fake_.add_member("me", SL_ALIVE);
+    fake_.next_stats.engine.state_spread_ns = 9000000000;
+    fake_.next_stats.engine.state_gap_ns = 8000000000;
+    const std::string text = "a change now reaches 99 % of the members within about 9.00 s; the "
+                             "byte cap makes owners wait for up to 8.00 s";
+    serve();
+    ASSERT_EQ(run({"info"}), 0) << err_;
+    EXPECT_NE(out_.find("spread       " + text + "\n"), std::string::npos) << out_;
+    ASSERT_EQ(run({"stats", "--interval", "0.01"}), 0) << err_;
+    EXPECT_NE(out_.find("\nSpread of values: " + text + ".\n"), std::string::npos) << out_;
+}
+
+} // namespace

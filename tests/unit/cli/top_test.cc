@@ -1,0 +1,414 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// How `starling top` shows a node's answers, without a terminal.
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "lib/starling/word.h"
+#include "ports/cli/top/figures.h"
+#include "ports/cli/top/roster.h"
+#include "ports/cli/top/verdict.h"
+#include "ports/cli/top/view.h"
+
+#define NCURSES_NOMACROS /* such as clear and move */
+#include <curses.h>
+
+namespace
+{
+
+constexpr uint64_t SECOND = 1000000000;
+
+sl_member_info member(uint64_t id, const std::string &name, uint8_t status,
+                      const std::string &zone = "z")
+{
+    sl_member_info m = {};
+    m.id = id;
+    m.word = sl_word(1000 + id, 0, (enum sl_status)status);
+    m.status = status;
+    snprintf(m.name, sizeof(m.name), "%s", name.c_str());
+    snprintf(m.zone, sizeof(m.zone), "%s", zone.c_str());
+    return m;
+}
+
+class Top : public testing::Test
+{
+  protected:
+    ~Top() override
+    {
+        sl_top_roster_free(&node_->roster);
+    }
+
+    void read(const std::vector<sl_member_info> &members, uint64_t now_ns)
+    {
+        sl_member_list list = {};
+        sl_top_roster next;
+        list.all = static_cast<sl_member_info *>(calloc(members.size() + 1, sizeof(*list.all)));
+        for (const sl_member_info &m : members)
+            list.all[list.count++] = m;
+        ASSERT_EQ(sl_top_roster_make(&next, &list, &node_->roster, &node_->events, now_ns), 0);
+        sl_top_roster_free(&node_->roster);
+        node_->roster = next;
+    }
+
+    void happens(uint64_t id, uint8_t from, uint8_t to, uint64_t time_ns)
+    {
+        sl_node_event event = {};
+        event.id = id;
+        event.previous_word = from != UINT8_MAX ? sl_word(1, 0, (enum sl_status)from) : 0;
+        event.word = sl_word(1, 0, (enum sl_status)to);
+        event.time_ns = time_ns;
+        sl_top_events_add(&node_->events, &event);
+    }
+
+    uint64_t since_s(size_t member) const
+    {
+        return node_->roster.since_ns[member] / SECOND;
+    }
+
+    std::string names(sl_top_column order, const char *filter = "") const
+    {
+        std::vector<sl_top_row> rows(node_->roster.members.count + 1);
+        std::string all;
+        rows.resize(sl_top_roster_rows(&node_->roster, filter, order, rows.data()));
+        for (const sl_top_row &row : rows)
+            all += std::string(all.empty() ? "" : " ") + row.member->name;
+        return all;
+    }
+
+    std::vector<std::string> problems() const
+    {
+        std::vector<sl_top_problem> out(SL_TOP_PROBLEMS);
+        std::vector<std::string> texts;
+        out.resize(sl_top_problems(node_.get(), out.data()));
+        for (const sl_top_problem &problem : out)
+            texts.emplace_back(problem.text);
+        return texts;
+    }
+
+    std::unique_ptr<sl_top_node> node_{new sl_top_node()};
+};
+
+TEST_F(Top, AStatusIsAsOldAsItsEvent)
+{
+    happens(2, SL_SUSPECT, SL_DEAD, 5000 * SECOND);
+    read({member(1, "n1", SL_ALIVE), member(2, "n2", SL_DEAD), member(3, "n3", SL_LEFT)},
+         9000 * SECOND);
+    EXPECT_EQ(since_s(0), 1001u) << "the start of a member that never changed";
+    EXPECT_EQ(since_s(1), 5000u);
+    EXPECT_EQ(since_s(2), 0u) << "nobody remembers it";
+}
+
+TEST_F(Top, AStatusThatChangesWithoutEventIsAsOldAsTheReadThatShowedIt)
+{
+    happens(1, SL_SUSPECT, SL_DEAD, 5000 * SECOND);
+    happens(1, SL_DEAD, SL_ALIVE, 6000 * SECOND);
+    read({member(1, "n1", SL_ALIVE)}, 7000 * SECOND);
+    EXPECT_EQ(since_s(0), 6000u);
+    read({member(1, "n1", SL_DEAD)}, 8000 * SECOND);
+    EXPECT_EQ(since_s(0), 8000u);
+    read({member(1, "n1", SL_DEAD)}, 9000 * SECOND);
+    EXPECT_EQ(since_s(0), 8000u);
+}
+
+TEST_F(Top, WhoNeedsAttentionStandsFirst)
+{
+    sl_member_info far = member(4, "far", SL_ALIVE);
+    far.status = SL_STATUS_UNREACHABLE;
+    read({member(1, "new", SL_ALIVE), member(2, "dead", SL_DEAD), member(3, "left", SL_LEFT), far,
+          member(5, "newest", SL_ALIVE), member(6, "suspect", SL_SUSPECT)},
+         SECOND);
+    EXPECT_EQ(names(SL_TOP_STATUS), "suspect far dead left newest new");
+    EXPECT_EQ(names(SL_TOP_NAME), "dead far left new newest suspect");
+}
+
+TEST_F(Top, AFilterFindsNameZoneStatusAndTagsInAnyCase)
+{
+    sl_member_info tagged = member(3, "c", SL_ALIVE);
+    snprintf(tagged.tags, sizeof(tagged.tags), "role=cache");
+    read({member(1, "Edge-1", SL_ALIVE), member(2, "b", SL_DEAD, "east"), tagged}, SECOND);
+    EXPECT_EQ(names(SL_TOP_NAME, "edge"), "Edge-1");
+    EXPECT_EQ(names(SL_TOP_NAME, "EAST"), "b");
+    EXPECT_EQ(names(SL_TOP_NAME, "dead"), "b");
+    EXPECT_EQ(names(SL_TOP_NAME, "cache"), "c");
+    EXPECT_EQ(names(SL_TOP_NAME, "nothing"), "");
+}
+
+TEST_F(Top, EachColumnSortsByWhatItShows)
+{
+    sl_member_info a = member(1, "a", SL_ALIVE, "y"), b = member(2, "b", SL_ALIVE, "z"),
+                   c = member(3, "c", SL_ALIVE, "x");
+    const uint8_t last[] = {30, 10, 20};
+    for (sl_member_info *m : {&a, &b, &c}) {
+        m->v4.port = 7947;
+        const uint8_t ip[16] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255, 10, 0, 0, last[m->id - 1]};
+        memcpy(m->v4.ip, ip, sizeof(ip));
+    }
+    read({a, b, c}, SECOND);
+    EXPECT_EQ(names(SL_TOP_NAME), "a b c");
+    EXPECT_EQ(names(SL_TOP_ZONE), "c a b");
+    EXPECT_EQ(names(SL_TOP_SINCE), "c b a") << "who changed last";
+    EXPECT_EQ(names(SL_TOP_ADDRESS), "b c a");
+}
+
+TEST_F(Top, APendingMemberStandsBeforeThoseThatAreWell)
+{
+    sl_member_info pending = member(1, "pending", SL_ALIVE);
+    pending.status = SL_STATUS_PENDING;
+    read({pending, member(2, "newer", SL_ALIVE), member(3, "left", SL_LEFT)}, SECOND);
+    EXPECT_EQ(names(SL_TOP_STATUS), "left pending newer");
+}
+
+TEST_F(Top, OnlyTheLatestEventsAreKept)
+{
+    for (uint64_t i = 1; i <= SL_TOP_EVENTS + 5; i++)
+        happens(i, SL_ALIVE, SL_DEAD, i);
+    EXPECT_EQ(sl_top_events_back(&node_->events, 0)->id, SL_TOP_EVENTS + 5);
+    EXPECT_EQ(sl_top_events_back(&node_->events, SL_TOP_EVENTS - 1)->id, 6u);
+    EXPECT_EQ(sl_top_events_back(&node_->events, SL_TOP_EVENTS), nullptr);
+}
+
+TEST_F(Top, ProblemsAreNamedTheGravestFirst)
+{
+    read({member(1, "n1", SL_ALIVE)}, SECOND);
+    EXPECT_TRUE(problems().empty());
+    read({member(1, "n1", SL_SUSPECT), member(2, "n2", SL_DEAD)}, SECOND);
+    node_->info.trouble_count = 1;
+    snprintf(node_->info.troubles[0].text, sizeof(node_->info.troubles[0].text), "no seed");
+    ASSERT_EQ(problems().size(), 3u);
+    EXPECT_NE(problems()[0].find("no seed"), std::string::npos);
+    EXPECT_EQ(problems()[1].find("n2 is dead"), 0u);
+    EXPECT_EQ(problems()[2].find("n1 does not answer"), 0u);
+    snprintf(node_->failure, sizeof(node_->failure), "cannot reach the daemon");
+    EXPECT_EQ(problems()[0].find("cannot reach the daemon"), 0u);
+}
+
+TEST_F(Top, ALiveMemberThatGetsNoTrafficIsAProblem)
+{
+    for (uint8_t status :
+         {SL_STATUS_UNREACHABLE, SL_STATUS_PENDING, SL_STATUS_MAINTENANCE, SL_STATUS_DRAINING}) {
+        sl_member_info idle = member(2, "n2", SL_ALIVE);
+        idle.status = status;
+        read({member(1, "n1", SL_ALIVE), idle}, SECOND);
+        EXPECT_EQ(problems(), std::vector<std::string>{std::string("n2 gets no traffic: ") +
+                                                       sl_member_status_name(status)});
+    }
+}
+
+TEST_F(Top, NodeThatIsAloneSaysSoBeforeItsLaterTroubles)
+{
+    node_->info.trouble_count = 2;
+    snprintf(node_->info.troubles[0].kind, sizeof(node_->info.troubles[0].kind), "alone");
+    snprintf(node_->info.troubles[1].kind, sizeof(node_->info.troubles[1].kind), "byte-cap");
+    ASSERT_EQ(problems().size(), 2u);
+    EXPECT_EQ(problems()[0].find("alone: "), 0u);
+}
+
+TEST_F(Top, ANodeThatNoLongerAnswersIsShownWithTheTimeOfItsLastAnswer)
+{
+    char when[16];
+    snprintf(node_->failure, sizeof(node_->failure), "its daemon is gone");
+    EXPECT_EQ(problems(), std::vector<std::string>{"its daemon is gone"});
+    node_->read_ns = 5000 * SECOND;
+    sl_top_moment(when, node_->read_ns, node_->read_ns);
+    EXPECT_EQ(problems()[0],
+              "its daemon is gone. The data below are from " + std::string(when) + ".");
+}
+
+TEST_F(Top, ThreeDeadMembersAreNamedAndFourAreCounted)
+{
+    read({member(1, "a", SL_DEAD), member(2, "b", SL_DEAD), member(3, "c", SL_DEAD)}, SECOND);
+    EXPECT_EQ(problems()[0].find("a, b, c are dead"), 0u);
+    read({member(1, "a", SL_DEAD), member(2, "b", SL_DEAD), member(3, "c", SL_DEAD),
+          member(4, "d", SL_DEAD)},
+         SECOND);
+    EXPECT_EQ(problems()[0].find("4 members are dead"), 0u);
+}
+
+TEST_F(Top, ManyDeadMembersAreCounted)
+{
+    std::vector<sl_member_info> members;
+    for (uint64_t i = 1; i <= 400; i++)
+        members.push_back(member(i, "a-name-of-many-bytes-" + std::to_string(i), SL_DEAD));
+    read(members, SECOND);
+    EXPECT_EQ(problems()[0].find("400 members are dead"), 0u);
+}
+
+class Figures : public Top
+{
+  protected:
+    static void add(sl_stats_read &read, const char *name, const char *item, uint64_t value)
+    {
+        sl_control_metric &m = read.metrics[read.count++];
+        snprintf(m.name, sizeof(m.name), "%s", name);
+        snprintf(m.item, sizeof(m.item), "%s", item);
+        snprintf(m.help, sizeof(m.help), "%s", item);
+        m.value = value;
+    }
+
+    /* The line with this label; "-": there is none. */
+    std::string line(const std::string &label) const
+    {
+        char text[SL_TOP_LINE_BYTES];
+        for (size_t i = 0; i < SL_TOP_FIGURES; i++) {
+            const char *its = sl_top_figure(node_.get(), i, text);
+            if (its != nullptr && label == its)
+                return text;
+        }
+        return "-";
+    }
+};
+
+TEST_F(Figures, DropsAreSortedByTheirRates)
+{
+    node_->before.time_ns = SECOND;
+    node_->after.time_ns = 3 * SECOND;
+    for (const char *reason : {"slow", "none", "fast", "also fast"})
+        add(node_->before, "drops.count", reason, 100);
+    add(node_->after, "drops.count", "slow", 102);
+    add(node_->after, "drops.count", "none", 100);
+    add(node_->after, "drops.count", "fast", 50100);
+    add(node_->after, "drops.count", "also fast", 50100);
+    EXPECT_EQ(line("drops"), "fast 25.0 k/s, also fast 25.0 k/s, slow 1/s");
+    node_->after = node_->before;
+    node_->after.time_ns = 2 * SECOND;
+    EXPECT_EQ(line("drops"), "none now");
+}
+
+TEST_F(Figures, TrafficIsTheSumOfAllClassesASecond)
+{
+    node_->before.time_ns = SECOND;
+    node_->after.time_ns = 3 * SECOND;
+    for (const char *traffic : {"probe", "soft"}) {
+        for (const char *name : {"classes.rx_frames", "classes.rx_bytes", "classes.tx_frames"})
+            add(node_->before, name, traffic, 50);
+    }
+    add(node_->after, "classes.rx_frames", "probe", 9050);
+    add(node_->after, "classes.rx_frames", "soft", 1050);
+    add(node_->after, "classes.rx_bytes", "probe", 3000050);
+    add(node_->after, "classes.tx_frames", "soft", 19950 + 50);
+    EXPECT_EQ(line("traffic"), "received 5000 frames/s, 1500.0 kB/s; sent 9975 frames/s, 0 B/s");
+}
+
+TEST_F(Figures, AWorkersLoadIsItsShareOfASecond)
+{
+    node_->before.time_ns = SECOND;
+    node_->after.time_ns = 3 * SECOND;
+    for (const char *worker : {"0", "1"})
+        add(node_->before, "workers.busy_ns", worker, 7);
+    add(node_->after, "workers.busy_ns", "0", SECOND / 2 + 7);
+    add(node_->after, "workers.busy_ns", "1", 2 * SECOND + 7);
+    EXPECT_EQ(line("workers"), "load 0: 25.0 %, 1: 100.0 %");
+}
+
+TEST_F(Figures, LatencyIsTheUsualOneAndThatOfNearlyAll)
+{
+    add(node_->after, "probe_rtt_ns.p50", "", 200000);
+    add(node_->after, "probe_rtt_ns.p99", "", 3000000);
+    add(node_->after, "convergence_lag_ns.p50", "", 40000000);
+    add(node_->after, "convergence_lag_ns.p99", "", 2 * SECOND);
+    EXPECT_EQ(line("latency"), "answers usually after 200.00 us, 99 % within 3.00 ms; news after "
+                               "40.00 ms, 99 % within 2.00 s");
+}
+
+TEST_F(Figures, MomentsOfTheLastDayAreTimesAndOthersAreDates)
+{
+    const uint64_t now_ns = 1800000000 * SECOND, day_ns = 86400 * SECOND;
+    char text[16];
+    sl_top_moment(text, now_ns - day_ns + SECOND, now_ns);
+    EXPECT_EQ(text[2], ':') << text;
+    sl_top_moment(text, now_ns - day_ns, now_ns);
+    EXPECT_EQ(text[4], '-') << text;
+    sl_top_moment(text, 0, now_ns);
+    EXPECT_STREQ(text, "-");
+}
+
+TEST_F(Figures, NeighboursThatAreNotUpStandFirst)
+{
+    EXPECT_EQ(line("near"), "-");
+    node_->neighbours.count = 2;
+    snprintf(node_->neighbours.all[0].name, 8, "n1");
+    node_->neighbours.all[0].figures.state = SL_NEAR_UP;
+    node_->neighbours.all[0].figures.round_trip_ns = 120000;
+    snprintf(node_->neighbours.all[1].name, 8, "n2");
+    node_->neighbours.all[1].figures.state = SL_NEAR_DOWN;
+    EXPECT_EQ(line("near"), "n2 down, n1 up 0.12 ms");
+}
+
+TEST_F(Figures, ALineThatIsTooLongEnds)
+{
+    node_->neighbours.count = 200;
+    for (size_t i = 0; i < 200; i++)
+        snprintf(node_->neighbours.all[i].name, 32, "neighbour-with-long-name");
+    EXPECT_LT(line("near").size(), (size_t)SL_TOP_LINE_BYTES);
+}
+
+class Keys : public testing::Test
+{
+  protected:
+    void press(const std::string &keys)
+    {
+        for (const char key : keys)
+            EXPECT_TRUE(sl_top_key(&view_, (unsigned char)key));
+    }
+
+    sl_top_view view_ = {};
+};
+
+TEST_F(Keys, AFilterIsTypedAndEscapeShowsAllMembersAgain)
+{
+    press("/quiet\r");
+    EXPECT_STREQ(view_.filter, "quiet") << "q is a letter here";
+    EXPECT_FALSE(view_.is_typing);
+    press("\033");
+    EXPECT_STREQ(view_.filter, "");
+    press("/x\033");
+    EXPECT_STREQ(view_.filter, "");
+    EXPECT_FALSE(view_.is_typing);
+    EXPECT_FALSE(sl_top_key(&view_, 'q'));
+}
+
+TEST_F(Keys, BackspaceTakesAWholeCharacter)
+{
+    press("/a\u00fc\u20ac\x7f");
+    EXPECT_STREQ(view_.filter, "a\u00fc");
+    press("\x7f\x7f\x7f");
+    EXPECT_STREQ(view_.filter, "");
+    press(std::string(2 * sizeof(view_.filter), 'x'));
+    EXPECT_EQ(strlen(view_.filter), sizeof(view_.filter) - 1);
+}
+
+TEST_F(Keys, TheChoiceStopsAtTheFirstMember)
+{
+    view_.page = 10;
+    sl_top_key(&view_, KEY_NPAGE);
+    sl_top_key(&view_, KEY_DOWN);
+    EXPECT_EQ(view_.chosen, 11u);
+    sl_top_key(&view_, KEY_PPAGE);
+    EXPECT_EQ(view_.chosen, 1u);
+    sl_top_key(&view_, KEY_PPAGE);
+    EXPECT_EQ(view_.chosen, 0u);
+    sl_top_key(&view_, KEY_UP);
+    EXPECT_EQ(view_.chosen, 0u);
+}
+
+TEST_F(Keys, LeftOfTheFirstColumnIsTheLast)
+{
+    sl_top_key(&view_, KEY_LEFT);
+    EXPECT_EQ(view_.order, SL_TOP_ADDRESS);
+    sl_top_key(&view_, KEY_RIGHT);
+    EXPECT_EQ(view_.order, SL_TOP_STATUS);
+}
+
+TEST_F(Keys, AnyKeyEndsTheHelp)
+{
+    press("?");
+    EXPECT_TRUE(view_.shows_keys);
+    press("/");
+    EXPECT_FALSE(view_.shows_keys);
+    EXPECT_FALSE(view_.is_typing);
+}
+
+} // namespace

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Which addresses of the seeds' names decide a node's own address, and which it tries.
+#include "dataplane/config/machine_address.h"
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <gtest/gtest.h>
+#include <sched.h>
+#include <unistd.h>
+
+#include <memory>
+#include <vector>
+
+namespace
+{
+
+sl_endpoint at(uint8_t first, uint8_t last)
+{
+    const uint8_t ip[4] = {first, 0, 0, last};
+    return sl_endpoint_v4(ip, 7947);
+}
+
+class SeedPlaces : public ::testing::Test
+{
+  protected:
+    // Returns the IPv4 place of the configured name "seed" after a lookup of `name`.
+    sl_seed_place after(const char *name, const std::vector<sl_endpoint> &found)
+    {
+        sl_seed_state state = {};
+        options_->seed_count = 1;
+        strcpy(options_->seeds[0], "seed");
+        strcpy(state.text, name);
+        state.v4 = state.count = (uint32_t)found.size();
+        std::copy(found.begin(), found.end(), state.found);
+        sl_machine_address_note_seeds(&search_, options_.get(), &state, 1);
+        return search_.places[0][0];
+    }
+
+    std::unique_ptr<sl_options> options_{new sl_options()};
+    sl_address_search search_ = {};
+};
+
+TEST_F(SeedPlaces, DoNotDependOnTheOrderOfTheAnswer)
+{
+    EXPECT_EQ(after("seed", {at(10, 1), at(10, 2)}).at.ip[15], 1);
+    EXPECT_EQ(after("seed", {at(10, 2), at(10, 1)}).at.ip[15], 1);
+    EXPECT_FALSE(search_.places[0][1].exists);
+}
+
+TEST_F(SeedPlaces, AreNoLoopbackAddresses)
+{
+    EXPECT_FALSE(after("seed", {at(127, 1)}).exists);
+    EXPECT_EQ(after("seed", {at(127, 1), at(192, 2)}).at.ip[15], 2);
+}
+
+// `starling join` replaces the resolver's seeds, and must not move the node.
+TEST_F(SeedPlaces, StayWhileTheNameIsNotResolvedOrOthersAre)
+{
+    after("seed", {at(10, 1)});
+    EXPECT_EQ(after("seed", {}).at.ip[15], 1);
+    EXPECT_EQ(after("other", {at(10, 2)}).at.ip[15], 1);
+}
+
+// A network namespace with a private card, and a card with the default route.
+class AddressSearch : public SeedPlaces
+{
+  protected:
+    void SetUp() override
+    {
+        if (unshare(CLONE_NEWNET) != 0)
+            GTEST_SKIP() << "a network namespace needs root";
+        ip("link set lo up\n link add in up type veth peer name out\n link set out up\n"
+           "address add 10.77.0.3/24 dev in\n address add fd77::3/64 dev in nodad\n"
+           "address add 10.0.2.15/24 dev out\n route add default via 10.0.2.2");
+        options_->finds_address = true;
+        options_->udp_port = 7947;
+    }
+    ~AddressSearch() override
+    {
+        (void)setns(home_, CLONE_NEWNET);
+        close(home_);
+    }
+
+    static void ip(const std::string &lines)
+    {
+        ASSERT_EQ(system(("echo '" + lines + "' | ip -batch -").c_str()), 0);
+    }
+    void seeds(const std::vector<const char *> &list)
+    {
+        options_->seed_count = 0;
+        for (const char *seed : list)
+            strcpy(options_->seeds[options_->seed_count++], seed);
+    }
+    // The node's addresses after a look at the machine, or after the end of a turn.
+    std::string look(decltype(sl_machine_address_take) *step = sl_machine_address_take)
+    {
+        char v4[INET_ADDRSTRLEN] = "", v6[INET6_ADDRSTRLEN] = "";
+        step(options_.get(), &search_);
+        if (options_->v4.set)
+            inet_ntop(AF_INET, options_->v4.address, v4, sizeof(v4));
+        if (options_->v6.set)
+            inet_ntop(AF_INET6, options_->v6.address, v6, sizeof(v6));
+        return std::string(v4) + (*v4 && *v6 ? " " : "") + v6;
+    }
+    std::string next()
+    {
+        return look(sl_machine_address_try_next);
+    }
+
+    const int home_ = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
+};
+
+TEST_F(AddressSearch, TakesNoFloatingAddress)
+{
+    ip("address add 10.77.0.100/32 dev in\n address add 10.77.0.101/24 dev in\n"
+       "address add 10.77.0.254/24 dev in\n address add 10.96.0.50/32 dev lo\n"
+       "address add fd77::100/64 dev in nodad\n address add fd77::200/128 dev in nodad");
+    for (const char *seed : {"10.77.0.100", "10.77.0.101", "10.77.0.254", "10.77.0.3"}) {
+        seeds({seed});
+        EXPECT_EQ(look(), "10.77.0.3") << seed;
+    }
+    for (const char *seed : {"[fd77::1]", "[fd77::100]", "[fd77::200]", "[fd77::3]"}) {
+        seeds({seed});
+        EXPECT_EQ(look(), "fd77::3") << seed;
+    }
+    seeds({"10.96.0.50"});
+    EXPECT_EQ(look(), "10.0.2.15");
+}
+
+TEST_F(AddressSearch, TriesTheSourceOfEachSeedUntilAMemberAnswers)
+{
+    seeds({"10.66.0.8", "10.66.0.9", "10.77.0.1"});
+    EXPECT_EQ(look(), "10.0.2.15");
+    EXPECT_EQ(next(), "10.77.0.3");
+    EXPECT_STREQ(options_->address_reason, "the machine sends from it to the seed 10.77.0.1");
+    EXPECT_EQ(next(), "10.0.2.15");
+    search_.seen.answered = 1;
+    EXPECT_EQ(next(), "10.0.2.15");
+}
+
+TEST_F(AddressSearch, HoldsAnAnsweredAddressWhileTheMachineHasItButNotTheNextOne)
+{
+    seeds({"10.77.0.1"});
+    look();
+    search_.is_held[0] = true;
+    ip("route delete 10.77.0.0/24");
+    EXPECT_EQ(look(), "10.77.0.3");
+    ip("address delete 10.77.0.3/24 dev in");
+    EXPECT_EQ(look(), "10.0.2.15");
+    ip("address add 10.77.0.4/24 dev in");
+    EXPECT_EQ(look(), "10.77.0.4");
+}
+
+TEST_F(AddressSearch, LeavesAnAnsweredAddressThatIsDeprecated)
+{
+    seeds({"[fd77::1]"});
+    look();
+    search_.is_held[1] = true;
+    ip("address add fd77::4/64 dev in nodad\n address change fd77::3/64 dev in preferred_lft 0");
+    EXPECT_EQ(look(), "fd77::4");
+}
+
+TEST_F(AddressSearch, GivesUpIpv4OnlyIfProbesOverItWereNeverAnswered)
+{
+    seeds({"10.77.0.1", "[fd77::1]"});
+    EXPECT_EQ(look(), "10.77.0.3 fd77::3");
+    EXPECT_EQ(next(), "10.77.0.3 fd77::3") << "silent seeds say nothing about a family";
+    search_.seen = {100, 1, 1};
+    EXPECT_EQ(next(), "10.77.0.3 fd77::3");
+    search_.seen = {100, 0, 0};
+    EXPECT_EQ(next(), "fd77::3");
+    EXPECT_EQ(next(), "10.77.0.3 fd77::3") << "IPv6 was not answered either";
+    search_.seen = {100, 0, 1};
+    EXPECT_EQ(next(), "fd77::3");
+    EXPECT_EQ(next(), "fd77::3");
+}
+
+} // namespace

@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The messages about a wrong configuration.
+#include "dataplane/modules/lease/groups.h"
+#include "tests/unit/config/options_fixture.h"
+
+namespace
+{
+
+using namespace options_test;
+
+TEST_F(Options, UnknownKeysSuggestTheNearest)
+{
+    EXPECT_EQ(complaint("[protocol]\nprob_period = 1s\n"),
+              "FILE:9: unknown key 'prob_period' in [protocol]; did you mean 'probe_period'?");
+    EXPECT_EQ(complaint("[protocol]\nfanout = 5\n"),
+              "FILE:9: unknown key 'fanout' in [protocol]; did you mean 'gossip_fanout'?");
+    EXPECT_EQ(complaint("[protcol]\nprobe_period = 1s\n"),
+              "FILE:9: unknown key 'probe_period' in [protcol]; did you mean [protocol]?");
+    EXPECT_EQ(complaint("[protocol]\njoin_retry_mix = 1s\n"),
+              "FILE:9: unknown key 'join_retry_mix' in [protocol]; did you mean 'join_retry_min'?")
+        << "the first of those that are as near";
+    for (const std::string name : {"port2", "plane.b"})
+        EXPECT_EQ(complaint("[" + name + "]\nspec = udp\n"),
+                  "FILE:9: unknown key 'spec' in [" + name + "]; did you mean [port.b]?");
+    EXPECT_EQ(complaint("[nor]\nmtu = 9000\n"),
+              "FILE:9: unknown key 'mtu' in [nor]; did you mean [node]?")
+        << "and not [port] or [log]";
+    EXPECT_EQ(complaint("[node]\nmtu = 9000\n"),
+              "FILE:9: unknown key 'mtu' in [node]; it belongs to [port]");
+    EXPECT_EQ(complaint("[node]\ncolour = red\n"),
+              "FILE:9: unknown key 'colour' in [node]; `starlingd --print-config` shows all keys");
+    EXPECT_EQ(complaint("[limits]\nmax_keyz = 9\n"),
+              "FILE:9: unknown key 'max_keyz' in [limits]: there is no such section; did you mean "
+              "'max_keys' in [protocol]?");
+    EXPECT_EQ(complaint("[limits]\ncolour = red\n"),
+              "FILE:9: unknown key 'colour' in [limits]: there is no such section; `starlingd "
+              "--print-config` shows all");
+}
+
+TEST_F(Options, MoreTagsThanAClaimNamesAreRefused)
+{
+    const std::string twelve = "[node]\ntags = a=1,b=1,c=1,d=1,e=1,f=1,g=1,h=1,i=1,j=1,k=1,l=1";
+    EXPECT_EQ(complaint(twelve + ",m=1\n"),
+              "FILE:9: [node] tags: 13 tags, but a node may have 12; set further ones with "
+              "`starling set tag/KEY VALUE`");
+}
+
+TEST_F(Options, ADuplicateKeyNamesTheFirst)
+{
+    EXPECT_EQ(complaint("[node]\nname = m\n"),
+              "FILE:9: duplicate key 'name' in [node]: line 4 sets it already; keep one");
+}
+
+TEST_F(Options, ASharedPortIsRefusedWhatOnlyAWholeOneHas)
+{
+    const std::string shared =
+        "[cluster]\nname = c\n[port]\nspec = af_xdp:eth0,shared\naddress = 10.0.0.2/24\n";
+    EXPECT_EQ(load(shared + "vlan = 5\n"), -EINVAL);
+    EXPECT_EQ(why(), "FILE:6: [port] vlan: a shared port knows no VLAN tags; name the VLAN's own "
+                     "interface, such as eth0.5, in port.spec");
+    EXPECT_EQ(load(shared + "[bfd]\nbfdd = /run/bfdd.sock\n"), -EINVAL);
+    EXPECT_EQ(why(), "FILE:7: [bfd] bfdd: its packets are for the kernel's address, and a shared "
+                     "port leaves them to the kernel; set port.spec = af_packet:eth0");
+}
+
+const std::string kWitnesses = "[owners]\nwitnesses = a, b, c\n";
+
+TEST_F(Options, EachGroupHasItsOwnKeysAndDefaults)
+{
+    const std::string groups = kLeast + kWitnesses +
+                               "[owner x]\ncandidates = b, a\n"
+                               "[owner y]\ncandidates = a:7\nprefer = any\naddress6 = fd77::9/64\n";
+    ASSERT_EQ(load(groups), 0) << why();
+    const sl_ownership_config *c = o_->config.ownership;
+    ASSERT_EQ(c->group_count, 2u);
+    EXPECT_GT(c->groups[0].candidates[0].priority, c->groups[0].candidates[1].priority);
+    EXPECT_STREQ(c->groups[1].candidates[0].name, "a");
+    EXPECT_EQ(c->groups[1].candidates[0].priority, 7u);
+    EXPECT_EQ(c->groups[0].prefer, SL_PREFER_ONE);
+    EXPECT_EQ(c->groups[1].prefer, SL_PREFER_ANY);
+    EXPECT_FALSE(o_->groups[0].v6.set);
+    EXPECT_TRUE(o_->groups[1].v6.set);
+    EXPECT_EQ(o_->groups[1].check_failures, 3u);
+    auto before = std::make_unique<sl_options>(*o_);
+    EXPECT_TRUE(sl_groups_are_equal(before.get(), o_.get()));
+    ASSERT_EQ(load(groups + "take_back = 1m\n"), 0) << why();
+    EXPECT_FALSE(sl_groups_are_equal(before.get(), o_.get()));
+}
+
+TEST_F(Options, AWrongGroupIsNamedWithItsLine)
+{
+    const std::string group = kWitnesses + "[owner x]\ncandidates = a\n";
+    const std::pair<std::string, std::string> cases[] = {
+        {"addrezs = 10.0.0.9/24",
+         "FILE:12: [owner x] unknown key 'addrezs'; did you mean 'address'?"},
+        {"candidates = b", "FILE:12: [owner x] duplicate key 'candidates': line 11"},
+        {"promise = 1s", "FILE:12: [owner x] 'promise' belongs to [owners]"},
+        {"assign = no", "FILE:12: [owner x] assign: the gate needs an address"},
+        {"check_interval = 1ms", "FILE:12: [owner x] check_interval: must be within"},
+        {"interface = lo\naddress = 10.0.0.9/24", "FILE:13: [owner x] address: an address on lo"},
+        {"interface = lo\naddress = 10.0.0.9/32", "FILE:11: [owner x] uplinks: name the"},
+        {"[owner y]\nprefer = any", "FILE:13: [owner y] candidates: name the members"},
+        {"[owner y]\ncandidates = a:b", "FILE:13: [owner y] candidates = a:b: write NAME or"},
+        {"[owner y]\ncandidates = a, a", "FILE:13: [owner y] candidates: group 'y' names"},
+        {"[owner]\ncandidates = a", "FILE:13: [owner] a group needs a name"},
+        {"address = 10.0.0.9/24\n[owner y]\ncandidates = a\naddress = 10.0.0.9/8",
+         "FILE:15: [owner y] address: group 'x' has this address already"},
+    };
+    for (const auto &[keys, sentence] : cases)
+        EXPECT_EQ(complaint(group + keys + "\n").substr(0, sentence.size()), sentence);
+    EXPECT_NE(complaint("[owner x]\ncandidates = a\n").find("[owners] witnesses"),
+              std::string::npos);
+}
+
+TEST_F(Options, MoreThanNinetyGroupsAreRefused)
+{
+    std::string groups = kWitnesses;
+    for (int i = 0; i < 90; i++)
+        groups += "[owner g" + std::to_string(i) + "]\ncandidates = a\n";
+    EXPECT_EQ(load(kLeast + groups), 0) << why();
+    EXPECT_EQ(complaint(groups + "[owner more]\ncandidates = a\n"),
+              "FILE:191: [owner more] a node can have at most 90 groups");
+}
+
+TEST_F(Options, MissingKeysSayWhatToAdd)
+{
+    EXPECT_EQ(load("[node]\nname = n\n"), -EINVAL);
+    EXPECT_EQ(why(), "FILE: missing key 'name' in [cluster]; add 'name = example' there or "
+                     "--cluster.name=example");
+    EXPECT_EQ(load("[cluster]\nname = c\n[port]\nspec = ring\n"), -EINVAL);
+    EXPECT_EQ(why(),
+              "FILE: [port] address: the port needs an address; set address or address6, such "
+              "as 192.0.2.1/24");
+    EXPECT_EQ(load_flags({"starlingd", "--spec=ring"}), -EINVAL);
+    EXPECT_EQ(why(),
+              "starlingd: missing --cluster.name=example; add it, or name a file that has it "
+              "with --config: `starlingd --print-config` writes one");
+}
+
+TEST_F(Options, BadValuesSayWhatToWrite)
+{
+    const std::string duration =
+        ": write a whole number and its unit (ns, us, ms, s, m, h), such as 200ms";
+    for (const char *bad : {"200", "ms", "-1s", "1.5s", "200 parsecs", "99999999999999h", ""})
+        EXPECT_EQ(complaint(std::string("[protocol]\nprobe_period = ") + bad + "\n"),
+                  std::string("FILE:9: [protocol] probe_period = ") + bad + duration);
+    EXPECT_EQ(complaint("[protocol]\nbyte_cap = 5GB\n"),
+              "FILE:9: [protocol] byte_cap = 5GB: write a size below 4 GiB, such as 1232, 100KB or "
+              "1MiB");
+    EXPECT_EQ(complaint("[port]\nvlan = 4095\n"),
+              "FILE:9: [port] vlan = 4095: must be within 0 and 4094");
+    EXPECT_EQ(complaint("[port]\nvlan = 0x10\n"),
+              "FILE:9: [port] vlan = 0x10: write a whole number");
+    EXPECT_EQ(complaint("[protocol]\nmax_members = 4294967296\n"),
+              "FILE:9: [protocol] max_members = 4294967296: must be within 0 and 4294967295");
+    EXPECT_EQ(complaint("[eal]\nhuge = maybe\n"),
+              "FILE:9: [eal] huge = maybe: must be one of auto|yes|no");
+    EXPECT_EQ(complaint("[cluster]\nprofile = la\n"),
+              "FILE:9: [cluster] profile = la: must be one of lan|wan|edge|metered");
+    EXPECT_EQ(
+        complaint("[port]\naddress6 = 10.0.0.1/24\n"),
+        "FILE:9: [port] address6 = 10.0.0.1/24: write a unicast address and prefix length, such "
+        "as 2001:db8::1/64");
+    EXPECT_EQ(complaint("[port]\naddress6 = 2001:db8::1\n"),
+              "FILE:9: [port] address6 = 2001:db8::1: write an address and prefix length, such as "
+              "2001:db8::1/64");
+    EXPECT_EQ(
+        complaint("[join]\nseeds = 10.0.0\n"),
+        "FILE:9: [join] seeds = 10.0.0: seed '10.0.0': not a unicast address or DNS name; write "
+        "an address, [IPv6]:port, a DNS name, or name:port");
+    EXPECT_EQ(
+        complaint("[workers]\ncpus = 1,1\n"),
+        "FILE:9: [workers] cpus = 1,1: write up to 33 different CPUs below 1024, such as 2,4-7");
+    EXPECT_EQ(complaint("[bfd]\npeers = 10.0.0.9, 10.0.0.x\n"),
+              "FILE:9: [bfd] peers = 10.0.0.9, 10.0.0.x: '10.0.0.x' is neither an address nor a "
+              "network, such as 192.0.2.9 or 2001:db8::/64");
+    EXPECT_EQ(complaint("[node]\nzone = " + std::string(64, 'z') + "\n"),
+              "FILE:9: [node] zone = " + std::string(60, 'z') + ": must have 1 to 63 bytes");
+}
+
+TEST_F(Options, OneWorkerMoreThanThereMayBeIsRefused)
+{
+    std::string most = std::to_string(SL_WORKERS_MAX - 1);
+    ASSERT_EQ(load(std::string(kLeast) + "[workers]\ncount = " + most + "\n"), 0) << why_;
+    EXPECT_EQ(o_->workers, SL_WORKERS_MAX - 1u);
+    std::string more = std::to_string(SL_WORKERS_MAX);
+    EXPECT_NE(complaint("[workers]\ncount = " + more + "\n").find(most), std::string::npos);
+}
+
+TEST_F(Options, KeysThatDoNotFitTogetherAreFoundWithTheirLine)
+{
+    EXPECT_EQ(complaint("[port]\ngateway = 10.0.1.1\n"),
+              "FILE:9: [port] gateway: not within the network of address; correct one of them");
+    EXPECT_EQ(complaint("[port]\ngateway6 = 2001:db8::1\n"),
+              "FILE:9: [port] gateway6: a gateway needs address6 in [port] as well");
+    EXPECT_EQ(complaint("[port]\nmtu = 1200\n"),
+              "FILE:9: [port] mtu: 1200 is less than frame_bytes 1232 and 28 bytes of headers");
+    EXPECT_EQ(complaint("[port]\nudp_port = 65535\n[workers]\ncount = 2\n"),
+              "FILE:9: [port] udp_port: the engine and each of 2 workers have a port of their own, "
+              "and spare_ports follow; set at most 65531");
+    EXPECT_EQ(complaint("[workers]\ncount = 2\ncpus = 1,2\n"),
+              "FILE:10: [workers] cpus: 2 CPUs for one engine and 2 workers; list 3");
+    EXPECT_EQ(complaint("[protocol]\nprobe_tries = 0\n"),
+              "FILE:9: [protocol] probe_tries: probe_tries is 0, must be within 1 and 16");
+    EXPECT_EQ(
+        complaint("[protocol]\nmax_keys = 100\nmax_member_keys = 101\n"),
+        "FILE:10: [protocol] max_member_keys: 101 is more than all members may have together, "
+        "max_keys 100; correct one of them");
+    EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nmax_keys = 100\n"), 0) << why_;
+}
+
+TEST_F(Options, ABfdPeerIsANeighbour)
+{
+    const std::string refused = "FILE:9: [bfd] peers: entry 2 is not a neighbour's address in a "
+                                "network of the port; sessions over several hops are for FRR's "
+                                "bfdd";
+    for (const char *other : {"10.0.1.9", "10.0.0.0/24", "10.0.0.2", "fe80::9"})
+        EXPECT_EQ(complaint(std::string("[bfd]\npeers = 10.0.0.9 ") + other + "\n"), refused);
+    EXPECT_EQ(complaint("[bfd]\ninterval = 61s\n"),
+              "FILE:9: [bfd] interval: must be within 1ms and 60s");
+    for (const char *wrong : {"999us", "61s"})
+        EXPECT_EQ(complaint(std::string("[bfd]\necho_interval = ") + wrong + "\n"),
+                  "FILE:9: [bfd] echo_interval: must be 0 or within 1ms and 60s");
+}
+
+TEST_F(Options, BadFlagsAreToldByName)
+{
+    EXPECT_EQ(load(kLeast, {"--protocol.prob_period=1s"}), -EINVAL);
+    EXPECT_EQ(why(), "starlingd: unknown flag --protocol.prob_period; did you mean "
+                     "--protocol.probe_period?");
+    const std::pair<std::string, std::string> typos[] = {
+        {"--cluster.names", "--cluster.name"}, {"--nod.name", "--node.name"},
+        {"--node.mtu", "--port.mtu"},          {"--max_keyz", "--protocol.max_keys"},
+        {"--limits.mtu", "--port.mtu"},
+    };
+    for (const auto &[wrong, right] : typos) {
+        EXPECT_EQ(load(kLeast, {wrong + "=x"}), -EINVAL);
+        EXPECT_EQ(why(), "starlingd: unknown flag " + wrong + "; did you mean " + right + "?");
+    }
+    EXPECT_EQ(load(kLeast, {"--name=x"}), -EINVAL);
+    EXPECT_EQ(why(), "starlingd: flag --name is ambiguous; write --cluster.name or --node.name");
+    EXPECT_EQ(load(kLeast, {"--frobnicate=x"}), -EINVAL);
+    EXPECT_EQ(why(), "starlingd: unknown flag --frobnicate; `starlingd --help` lists them");
+    EXPECT_EQ(load(kLeast, {"--port.mtu"}), -EINVAL);
+    EXPECT_EQ(why(), "starlingd: --port.mtu needs a value");
+    EXPECT_EQ(load(kLeast, {"--port.mtu=1500", "--mtu=1500"}), -EINVAL);
+    EXPECT_EQ(why(), "starlingd: --mtu is given twice; keep one");
+    EXPECT_EQ(load(kLeast, {"stray"}), -EINVAL);
+    EXPECT_EQ(why(), "starlingd: unexpected argument 'stray'; `starlingd --help` shows how");
+    EXPECT_EQ(load(kLeast, {"--port.mtu=a\nb"}), -EINVAL);
+    EXPECT_EQ(why(), "--port.mtu: [port] mtu = a?b: write a whole number");
+}
+
+} // namespace

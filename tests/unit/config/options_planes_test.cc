@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+// The section [port.b].
+#include "tests/unit/config/options_fixture.h"
+
+using namespace options_test;
+
+namespace
+{
+using SecondPort = Options;
+
+TEST_F(SecondPort, GivesTheNodeItsSecondAddress)
+{
+    ASSERT_EQ(load(kLeast + std::string("[port.b]\nspec = ring\naddress = 10.1.0.2/24\n"),
+                   {"--port.b.udp_port=99", "--udp_port=88"}),
+              0)
+        << why_;
+    const uint8_t ip[4] = {10, 1, 0, 2};
+    sl_endpoint wanted = sl_endpoint_v4(ip, 99);
+    wanted.plane = 1;
+    EXPECT_TRUE(sl_endpoint_equal(&o_->config.second, &wanted));
+    EXPECT_EQ(o_->config.v4.port, 88);
+    auto second = std::make_unique<sl_options>();
+    sl_options_of_second(o_.get(), second.get());
+    EXPECT_EQ(second->udp_port, 99u);
+    EXPECT_EQ(second->v4.address[1], 1);
+}
+
+TEST_F(SecondPort, ErrorsNameItsOwnLine)
+{
+    const std::pair<const char *, const char *> cases[] = {
+        {"[port.b]\naddress = 10.1.0.2/24\n",
+         ":9: [port.b] address: a second network needs a port"},
+        {"[port.b]\nspec = udp\n", ":9: [port.b] spec: with two networks each port must say"},
+        {"[port.b]\nspec = ring\naddress = 10.0.0.2/24\n",
+         ":10: [port.b] address: [port] has this address"},
+        {"[port.b]\nspec = ring\naddress = 10.1.0.2/24\ngateway = 10.0.0.1\n",
+         ":11: [port.b] gateway: not within"},
+    };
+    for (const auto &[text, words] : cases)
+        EXPECT_NE(complaint(text).find(words), std::string::npos) << why_;
+}
+
+TEST_F(SecondPort, ABfdPeerMayBeOnEitherLink)
+{
+    const std::string both = "[port.b]\nspec = ring\naddress = 10.1.0.2/24\n[bfd]\npeers = ";
+    EXPECT_EQ(load(kLeast + both + "10.0.0.9, 10.1.0.9\n"), 0) << why_;
+    EXPECT_NE(complaint(both + "10.2.0.9\n").find("entry 1 is not a neighbour"), std::string::npos);
+}
+} // namespace

@@ -1,0 +1,350 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include <arpa/inet.h>
+
+#include "tests/unit/config/options_fixture.h"
+
+namespace
+{
+
+using namespace options_test;
+
+TEST_F(Options, TheLeastFileGetsTheDefaults)
+{
+    ASSERT_EQ(load(kLeast), SL_OPTIONS_RUN) << why();
+    EXPECT_STREQ(o_->config.cluster_name, "c");
+    EXPECT_STREQ(o_->config.name, "n");
+    EXPECT_STREQ(o_->config.zone, "default");
+    EXPECT_STREQ(o_->profile, "lan");
+    EXPECT_EQ(o_->port.kind, SL_PORT_RING);
+    EXPECT_EQ(o_->config.probe_period_ns, 200000000u);
+    EXPECT_EQ(o_->config.v4.port, 7947);
+    EXPECT_EQ(o_->config.v6.port, 0);
+    EXPECT_EQ(o_->v4.prefix_bits, 24);
+    EXPECT_EQ(o_->dscp, 48u);
+    EXPECT_EQ(o_->workers, 0u);
+    EXPECT_EQ(o_->huge, (uint32_t)SL_HUGE_AUTO);
+    EXPECT_EQ(o_->idle, (uint32_t)SL_IDLE_ADAPTIVE);
+    EXPECT_EQ(o_->log_level, (uint32_t)SL_LOG_NOTICE);
+    EXPECT_STREQ(o_->control_socket, "/run/starling/starling.sock");
+}
+
+TEST_F(Options, AddressesThatOthersCannotReachAreRefused)
+{
+    const std::pair<const char *, const char *> wrong[] = {
+        {"--port.address=192.0.2.0/24", "network's own address"},
+        {"--port.address=192.0.2.255/24", "broadcast address"},
+        {"--port.address=192.0.2.5/30", ""},
+        {"--port.address=192.0.2.4/30", "network's own address"},
+        {"--port.address=192.0.2.4/31", ""},
+        {"--port.address=192.0.2.4/32", "no neighbours"},
+        {"--port.address6=::ffff:192.0.2.1/64", "IPv4 address in IPv6 form"},
+        {"--port.address6=fe80::1/64", "link-local"},
+        {"--port.address6=::1/64", "unicast"},
+        {"--port.address6=2001:db8::1/128", "no neighbours"},
+        {"--port.address6=2001:db8::1/64", ""},
+    };
+    for (auto [flag, words] : wrong) {
+        int result = load(kLeast, {flag});
+        EXPECT_EQ(result == SL_OPTIONS_RUN, *words == '\0') << flag << ": " << why();
+        EXPECT_NE(why().find(words), std::string::npos) << flag << ": " << why();
+    }
+    EXPECT_LT(load(kLeast, {"--port.address=192.0.2.4/24", "--port.gateway=192.0.2.4"}), 0);
+    EXPECT_NE(why().find("own address"), std::string::npos) << why();
+    EXPECT_LT(load(kLeast, {"--port.address=192.0.2.4/24", "--port.gateway=192.0.3.1"}), 0);
+    EXPECT_NE(why().find("not within"), std::string::npos) << why();
+    EXPECT_EQ(load(kLeast, {"--port.address=192.0.2.4/32", "--port.gateway=192.0.2.254"}), 0)
+        << "a host route to its router: " << why();
+}
+
+TEST_F(Options, WhatIsAdvertisedIsClaimedAndWhatIsBoundIsKept)
+{
+    ASSERT_EQ(load(kLeast, {"--port.advertise=203.0.113.7:17947"}), 0) << why();
+    sl_endpoint bound = sl_endpoint_v4(o_->v4.address, 7947);
+    const uint8_t outside[4] = {203, 0, 113, 7};
+    sl_endpoint claimed = sl_endpoint_v4(outside, 17947);
+    EXPECT_TRUE(sl_endpoint_equal(&o_->config.v4, &claimed));
+    EXPECT_TRUE(sl_endpoint_equal(&o_->config.bound_v4, &bound));
+    ASSERT_EQ(load(kLeast, {"--port.udp_port=9000", "--port.advertise=203.0.113.7"}), 0) << why();
+    EXPECT_EQ(o_->config.v4.port, 9000);
+    EXPECT_EQ(o_->config.bound_v4.port, 9000);
+    for (const char *wrong :
+         {"--port.advertise=name:7947", "--port.advertise=[2001:db8::7]:7947",
+          "--port.advertise=127.0.0.1", "--port.advertise6=203.0.113.7:7947",
+          "--port.advertise6=[fe80::1]:7947", "--port.advertise6=[2001:db8::7]:7947"})
+        EXPECT_LT(load(kLeast, {wrong}), 0) << wrong;
+}
+
+TEST_F(Options, NamesThatOtherNodesRefuseAreRefused)
+{
+    EXPECT_LT(load(kLeast, {"--node.name=K\xf6ln"}), 0);
+    EXPECT_NE(why().find("UTF-8"), std::string::npos) << why();
+    EXPECT_LT(load(kLeast, {"--node.zone=z\xfcrich"}), 0);
+    EXPECT_NE(why().find("[node] zone"), std::string::npos) << why();
+    EXPECT_LT(load(kLeast, {"--node.name=a\xc2\x9b"}), 0) << "a C1 control";
+    EXPECT_EQ(load(kLeast, {"--node.name=Köln"}), 0) << why();
+}
+
+TEST_F(Options, NamesThatDifferInABlankAtAnEndAreRefused)
+{
+    for (const char *wrong : {"--node.name=n3 ", "--node.name= n3",
+                              "--node.name= ", "--node.zone=north ", "--cluster.name=lab "}) {
+        EXPECT_LT(load(kLeast, {wrong}), 0) << wrong;
+        EXPECT_NE(why().find("begins or ends with a blank"), std::string::npos) << why();
+    }
+    EXPECT_EQ(load(kLeast, {"--node.name=a b"}), 0) << why();
+}
+
+TEST_F(Options, QuotesAreTakenOffAndAByteOrderMarkIsSkipped)
+{
+    ASSERT_EQ(load("\xef\xbb\xbf" + std::string(kLeast) + "[node]\nzone = \"north east\"\n"), 0)
+        << why();
+    EXPECT_STREQ(o_->config.zone, "north east");
+    ASSERT_EQ(load(std::string(kLeast) + "[node]\nzone = 'north'\n"), 0) << why();
+    EXPECT_STREQ(o_->config.zone, "north");
+    EXPECT_NE(complaint("[node]\nzone = \"north\n").find("quote"), std::string::npos);
+    EXPECT_NE(complaint("[node]\nzone = \"\n").find("quote"), std::string::npos);
+}
+
+TEST_F(Options, AProfileGivenLastStillComesFirst)
+{
+    ASSERT_EQ(
+        load(std::string(kLeast) + "[protocol]\nmax_pause = 200ms\n[cluster]\nprofile = edge\n"), 0)
+        << why();
+    EXPECT_EQ(o_->config.probe_period_ns, 20000000u);
+    EXPECT_EQ(o_->config.max_pause_ns, 200000000u);
+    EXPECT_EQ(o_->config.suspicion_min_ns, 260000000u); // derived from the new pause
+    ASSERT_EQ(load(std::string(kLeast) + "[protocol]\nsuspicion_min = 500ms\nmax_pause = 200ms\n"),
+              0)
+        << why();
+    EXPECT_EQ(o_->config.suspicion_min_ns, 500000000u);
+}
+
+TEST_F(Options, FlagsWinOverTheFileInEveryForm)
+{
+    ASSERT_EQ(load(std::string(kLeast) + "[protocol]\nprobe_tries = 2\n[workers]\ncount = 1\n",
+                   {"--protocol.probe_tries=5", "--workers.count", "2", "--max_pause=1s"}),
+              0)
+        << why();
+    EXPECT_EQ(o_->config.probe_tries, 5u);
+    EXPECT_EQ(o_->workers, 2u);
+    EXPECT_EQ(o_->config.max_pause_ns, 1000000000u);
+}
+
+TEST_F(Options, AllRequiredKeysMayBeFlags)
+{
+    ASSERT_EQ(load_flags({"starlingd", "--cluster.name=c", "--node.name=n", "--spec=ring",
+                          "--address6=2001:db8::2/64", "--gateway6=2001:db8::1"}),
+              0)
+        << why();
+    EXPECT_EQ(o_->config.v6.port, 7947);
+    EXPECT_TRUE(o_->v6.has_gateway);
+}
+
+TEST_F(Options, ListsAndUnits)
+{
+    ASSERT_EQ(load(std::string(kLeast) +
+                   "[join]\nseeds = 10.0.0.1, [2001:db8::1]:99,seed.example:7000\n"
+                   "[workers]\ncount = 3\ncpus = 9, 2-4\n[protocol]\nbyte_cap = 200KB\n"
+                   "frame_bytes = 1KiB\ndead_retention = 10m\nspread = 300000 us\n"),
+              0)
+        << why();
+    ASSERT_EQ(o_->seed_count, 3u);
+    EXPECT_STREQ(o_->seeds[1], "[2001:db8::1]:99");
+    ASSERT_EQ(o_->cpu_count, 4u);
+    EXPECT_EQ(o_->cpus[0], 9);
+    EXPECT_EQ(o_->cpus[3], 4);
+    EXPECT_EQ(o_->config.byte_cap, 200000u);
+    EXPECT_EQ(o_->config.frame_bytes, 1024u);
+    EXPECT_EQ(o_->config.dead_retention_ns, 600000000000u);
+    EXPECT_EQ(o_->config.spread_ns, 300000000u);
+}
+
+TEST_F(Options, PrefixesHaveTheirAddresses)
+{
+    struct sl_prefixes all;
+    auto has = [&](const std::string &address) {
+        uint8_t ip[16];
+        if (inet_pton(AF_INET6, address.c_str(), ip) != 1)
+            ADD_FAILURE() << address;
+        return sl_prefixes_have(&all, ip);
+    };
+    ASSERT_EQ(
+        sl_prefixes_parse("192.0.2.9, 198.51.100.130/25 2001:db8::/33", &all, why_, sizeof(why_)),
+        0)
+        << why_;
+    EXPECT_TRUE(has("::ffff:192.0.2.9"));
+    EXPECT_FALSE(has("::ffff:192.0.2.8"));
+    EXPECT_TRUE(has("::ffff:198.51.100.128") && has("::ffff:198.51.100.255"));
+    EXPECT_FALSE(has("::ffff:198.51.100.127") || has("::ffff:198.51.101.130"));
+    EXPECT_TRUE(has("2001:db8:7fff::1"));
+    EXPECT_FALSE(has("2001:db8:8000::1"));
+}
+
+TEST_F(Options, TagsBecomeLines)
+{
+    ASSERT_EQ(load(std::string(kLeast) + "[node]\ntags = role=edge, rack=12\n"), 0) << why();
+    EXPECT_STREQ(o_->tags, "role=edge\nrack=12");
+    EXPECT_EQ(complaint("[node]\ntags = a=1, b=2 a=3\n"),
+              "FILE:9: [node] tags = a=1, b=2 a=3: the tag 'a' is there twice; keep one");
+    EXPECT_EQ(complaint("[node]\ntags = role\n"),
+              "FILE:9: [node] tags = role: 'role' is not a tag; write key=value pairs, separated "
+              "by commas");
+}
+
+TEST_F(Options, TagsNeedSoftState)
+{
+    EXPECT_EQ(complaint("[node]\ntags = role=edge\n[protocol]\nmax_keys = 0\n"),
+              "FILE:9: [node] tags: tags are soft state, which this node keeps none of; leave them "
+              "out, or set protocol.max_keys above 0");
+    EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nmax_keys = 0\n"), 0) << why();
+}
+
+TEST_F(Options, AnAuthoritysStoreNeedsItsKeyAndAPlaceThatCanBe)
+{
+    const std::string key = "[security]\nauthority = /ca.pub\n[authority]\n";
+    for (const char *good : {"file:/facts.json", "http://127.0.0.1:2379",
+                             "https://a.example:2379,https://[2001:db8::1]:2379"})
+        EXPECT_EQ(load(kLeast + key + "store = " + good + "\n"), 0) << why();
+    for (const char *bad :
+         {"facts.json", "file:facts.json", "a.example:2379", "ftp://a:1", "https://", "https://a",
+          "https://a:1/path", "https://user@a:1", "http://a:1,", "http://a:1,b:1"})
+        EXPECT_NE(complaint(key + "store = " + bad + "\n").find("neither file:/PATH"),
+                  std::string::npos)
+            << bad;
+    EXPECT_NE(complaint("[authority]\nstore = file:/a\n").find("[security] authority"),
+              std::string::npos);
+    EXPECT_NE(complaint(key + "store = http://a:1\nuser = u\n").find("password_file"),
+              std::string::npos);
+    EXPECT_NE(complaint("[authority]\nstale = 1s\n").find("FILE:9: [authority] stale: "),
+              std::string::npos);
+}
+
+TEST_F(Options, FastNeighboursComeByNameZoneAndTag)
+{
+    const std::string caps = "[protocol]\nbyte_cap = 50MB\nbyte_cap_joining = 50MB\n[neighbours]\n";
+    ASSERT_EQ(load(kLeast), 0) << why();
+    EXPECT_EQ(o_->config.near, nullptr);
+    ASSERT_EQ(load(kLeast + caps + "members = n2, n3\ninterval = 3300us\n"), 0) << why();
+    ASSERT_EQ(o_->config.near, &o_->near);
+    EXPECT_EQ(o_->near.name_count, 2u);
+    EXPECT_STREQ(o_->near.names[1], "n3");
+    EXPECT_EQ(o_->near.interval_ns, 3300000u);
+    EXPECT_EQ(o_->near.multiplier, 3u);
+    for (const char *line : {"own_zone = yes\n", "tag = role=router\n"}) {
+        ASSERT_EQ(load(kLeast + caps + line), 0) << why();
+        EXPECT_EQ(o_->config.near, &o_->near);
+    }
+}
+
+TEST_F(Options, FastNeighboursThatCannotBeAreRefusedWithAReason)
+{
+    EXPECT_EQ(
+        complaint("[neighbours]\nmembers = n2\n"),
+        "FILE: [protocol] byte_cap: byte_cap is 100000, must be at least 175542: PINGs of 1 "
+        "fast neighbours every 10ms and their answers take 43885 bytes a second, and may take "
+        "a quarter");
+    EXPECT_EQ(complaint("[neighbours]\nown_zone = yes\ninterval = 1s\n"),
+              "FILE:10: [neighbours] interval: interval is 1s, must be within 3ms and 50ms");
+    EXPECT_EQ(complaint("[neighbours]\ntag = router\n"),
+              "FILE:9: [neighbours] tag: 'router' is no tag; write key=value");
+}
+
+TEST_F(Options, AListOfNeighboursIsBounded)
+{
+    std::string names = "n", caps = "[protocol]\nbyte_cap = 100MB\nbyte_cap_joining = 100MB\n";
+    for (int i = 1; i < SL_NEAR_MAX; i++)
+        names += ",n";
+    EXPECT_EQ(load(kLeast + caps + "[neighbours]\nmembers = " + names + "\n"), 0) << why();
+    EXPECT_NE(complaint("[neighbours]\nmembers = " + names + ",n\n").find("more than 256 members"),
+              std::string::npos);
+    std::string tag = "k=" + std::string(SL_NEAR_TAG_BYTES_MAX - 2, 'v');
+    EXPECT_EQ(load(kLeast + caps + "[neighbours]\ntag = " + tag + "\n"), 0) << why();
+    EXPECT_NE(complaint("[neighbours]\ntag = " + tag + "v\n").find("must have 0 to 127 bytes"),
+              std::string::npos);
+}
+
+TEST_F(Options, NoNameMeansTheHostName)
+{
+    char host[256];
+    gethostname(host, sizeof(host));
+    ASSERT_EQ(load("[cluster]\nname=c\n[port]\nspec=ring\naddress=10.0.0.2/24\n"), 0) << why();
+    EXPECT_STREQ(o_->config.name, host);
+}
+
+TEST_F(Options, WhereAKeyWasSetIsRemembered)
+{
+    char where[4200];
+    ASSERT_EQ(load(kLeast, {"--port.mtu=1500"}), 0);
+    sl_options_where(o_.get(), "port", "spec", where, sizeof(where));
+    EXPECT_EQ(where, path_ + ":6");
+    sl_options_where(o_.get(), "port", "mtu", where, sizeof(where));
+    EXPECT_STREQ(where, "--port.mtu");
+    sl_options_where(o_.get(), "port", "vlan", where, sizeof(where));
+    EXPECT_EQ(where, path_);
+}
+
+TEST_F(Options, QuestionsAreAnsweredWithoutAConfiguration)
+{
+    EXPECT_EQ(load_flags({"starlingd", "--version"}), SL_OPTIONS_ANSWERED);
+    EXPECT_EQ(answer_, "starlingd " SL_VERSION "\n");
+    EXPECT_EQ(load_flags({"starlingd", "--help"}), SL_OPTIONS_ANSWERED);
+    EXPECT_NE(answer_.find("--protocol.probe_period"), std::string::npos);
+    EXPECT_EQ(load_flags({"starlingd", "--print-config"}), SL_OPTIONS_ANSWERED);
+    EXPECT_EQ(answer_, printed(sl_options_print_example));
+}
+
+TEST_F(Options, TheExampleFileIsWhatPrintConfigWrites)
+{
+    std::ifstream file(SL_SOURCE_ROOT "/scripts/starlingd.conf.example");
+    std::stringstream text;
+    text << file.rdbuf();
+    EXPECT_EQ(text.str(), printed(sl_options_print_example))
+        << "run: starlingd --print-config > scripts/starlingd.conf.example";
+}
+
+TEST_F(Options, TheExampleLoadsAndItsCommentedDefaultsAreTheDefaults)
+{
+    std::string example = printed(sl_options_print_example), all;
+    ASSERT_EQ(load(example), 0) << why();
+    struct sl_options plain = *o_;
+    std::istringstream lines(example);
+    for (std::string line; std::getline(lines, line);) {
+        size_t equals = line.find(" =");
+        bool key = line.compare(0, 2, "# ") == 0 && equals != std::string::npos &&
+                   line.find(' ', 2) == equals;
+        all += (key ? line.substr(2) : line) + "\n";
+    }
+    ASSERT_EQ(load(all), 0) << why();
+    EXPECT_EQ(memcmp(&plain.config, &o_->config, sizeof(plain.config)), 0);
+    for (uint32_t i = 0; i < sl_option_count; i++)
+        EXPECT_NE(o_->origin[i], 0u) << sl_option_table[i].key; // every key is in the example
+}
+
+TEST_F(Options, AKeyIsEqualInBothOnlyIfItsWholeValueIs)
+{
+    ASSERT_EQ(load(kLeast), SL_OPTIONS_RUN) << why();
+    auto before = std::make_unique<sl_options>(*o_);
+    const std::pair<std::string, std::string> changes[] = {
+        {"node.name", "--node.name=n2"},
+        {"node.tags", "--node.tags=a=1"},
+        {"port.address", "--port.address=10.0.0.3/24"},
+        {"port.gateway", "--port.gateway=10.0.0.254"},
+        {"port.advertise", "--port.advertise=10.0.0.9:7948"},
+        {"port.spec", "--port.spec=af_packet:st0"},
+        {"join.seeds", "--join.seeds=10.0.0.7"},
+        {"control.mode", "--control.mode=0600"},
+        {"protocol.probe_period", "--protocol.probe_period=300ms"},
+        {"log.level", "--log.level=debug"},
+    };
+    for (const auto &[key, flag] : changes) {
+        ASSERT_EQ(load(kLeast, {flag}), SL_OPTIONS_RUN) << why();
+        std::string differ;
+        for (uint32_t i = 0; i < sl_option_count; i++) {
+            const sl_option *o = &sl_option_table[i];
+            if (!sl_option_is_equal(o, before.get(), o_.get()))
+                differ += std::string(o->section) + "." + o->key;
+        }
+        EXPECT_EQ(differ, key);
+    }
+}
+} // namespace

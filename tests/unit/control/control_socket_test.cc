@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The control socket as a file and as a descriptor.
+#include <grp.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+
+#include "ports/control/client.h"
+#include "tests/unit/control/control_fixture.h"
+#include "tests/unit/control/server_thread.h"
+
+namespace
+{
+
+using namespace control_test;
+
+int create(struct sl_control_server **server, const std::string &path, const FakeNode &fake,
+           const char *group = "", uint32_t mode = 0660)
+{
+    struct sl_control_place place = {path.c_str(), group, mode, ""};
+    static struct sl_loop loop; // which nobody runs
+    return sl_control_server_create(server, &loop, &place, {60000, 60000}, fake.node());
+}
+
+TEST_F(Control, TheSocketIsForOwnerAndGroupOnly)
+{
+    struct stat file;
+    ASSERT_EQ(stat(path_.c_str(), &file), 0);
+    EXPECT_EQ(file.st_mode & 0777, 0660u);
+}
+
+TEST_F(Control, ALiveSocketIsNotTakenOver)
+{
+    struct sl_control_server *second = nullptr;
+    testing::internal::CaptureStderr();
+    EXPECT_EQ(create(&second), -EADDRINUSE);
+    std::string said = testing::internal::GetCapturedStderr();
+    EXPECT_NE(said.find("process " + std::to_string(getpid()) + " (control-tests) listens there"),
+              std::string::npos)
+        << said;
+    ask(greeted(), SL_CONTROL_INFO);
+    EXPECT_EQ(answer(fds_.back()).head.status, 0);
+}
+
+TEST_F(Control, ASocketWhoseFileWasRemovedIsMadeAgainAndClientsStay)
+{
+    int before = greeted();
+    look_at_file();
+    ASSERT_EQ(unlink(path_.c_str()), 0);
+    testing::internal::CaptureStderr();
+    look_at_file();
+    look_at_file();
+    std::string said = testing::internal::GetCapturedStderr();
+    EXPECT_NE(said.find(path_ + ": its file was removed, and is made again\n"), std::string::npos)
+        << said;
+    EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1);
+    for (int fd : {before, greeted()}) {
+        ask(fd, SL_CONTROL_INFO);
+        EXPECT_EQ(answer(fd).head.status, 0);
+    }
+}
+
+TEST_F(Control, AFileInTheSocketsPlaceIsLeftAloneAndToldOnceInAWhile)
+{
+    ASSERT_EQ(unlink(path_.c_str()), 0);
+    ASSERT_EQ(dir_.write("sock", "precious"), path_);
+    testing::internal::CaptureStderr();
+    look_at_file();
+    look_at_file();
+    std::string said = testing::internal::GetCapturedStderr();
+    EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1) << said;
+    EXPECT_NE(said.find("not a socket is there"), std::string::npos) << said;
+    EXPECT_EQ(access(path_.c_str(), F_OK), 0);
+}
+
+TEST_F(Control, ClosingRemovesTheFileButNotASuccessors)
+{
+    std::string moved = dir_.file("moved");
+    ASSERT_EQ(rename(path_.c_str(), moved.c_str()), 0);
+    struct sl_control_server *second = nullptr;
+    ASSERT_EQ(create(&second), 0);
+    sl_control_server_destroy(server_);
+    EXPECT_EQ(access(path_.c_str(), F_OK), 0);
+    server_ = second;
+    sl_control_server_destroy(server_);
+    EXPECT_NE(access(path_.c_str(), F_OK), 0);
+    server_ = nullptr;
+}
+
+TEST(ControlSocket, GroupAndModeAreThoseAskedForWhateverTheUmask)
+{
+    TempDir dir;
+    FakeNode fake;
+    std::string path = dir.file("sock"), group = std::to_string(getegid());
+    if (geteuid() == 0)
+        group = "daemon";
+    struct sl_control_server *server = nullptr;
+    for (mode_t mask : {0077u, 0u}) {
+        mode_t before = umask(mask);
+        int error = create(&server, path, fake, group.c_str(), 0640);
+        EXPECT_EQ(umask(before), mask) << "the process keeps its own";
+        ASSERT_EQ(error, 0);
+        struct stat file;
+        ASSERT_EQ(stat(path.c_str(), &file), 0);
+        EXPECT_EQ(file.st_mode & 0777, 0640u);
+        gid_t expected = geteuid() == 0 ? getgrnam("daemon")->gr_gid : getegid();
+        EXPECT_EQ(file.st_gid, expected);
+        sl_control_server_destroy(server);
+    }
+}
+
+TEST(ControlSocket, AnUnknownGroupIsRefusedAndLeavesNoFile)
+{
+    TempDir dir;
+    FakeNode fake;
+    std::string path = dir.file("sock");
+    struct sl_control_server *server = nullptr;
+    testing::internal::CaptureStderr();
+    EXPECT_EQ(create(&server, path, fake, "no-such-group"), -EINVAL);
+    std::string said = testing::internal::GetCapturedStderr();
+    EXPECT_NE(said.find("no group 'no-such-group' on this machine; make it (groupadd), or change "
+                        "[control] group"),
+              std::string::npos)
+        << said;
+    EXPECT_NE(access(path.c_str(), F_OK), 0);
+}
+
+TEST(ControlSocket, ADeadProcessesFileIsReplaced)
+{
+    TempDir dir;
+    FakeNode fake;
+    std::string path = dir.file("sock");
+    pid_t child = fork();
+    if (child == 0) { // dies without closing
+        struct sl_control_server *dead;
+        _exit(create(&dead, path, fake) == 0 ? 0 : 1);
+    }
+    int status = -1;
+    waitpid(child, &status, 0);
+    ASSERT_EQ(status, 0);
+    ASSERT_EQ(access(path.c_str(), F_OK), 0);
+    struct sl_control_server *server = nullptr;
+    EXPECT_EQ(create(&server, path, fake), 0);
+    sl_control_server_destroy(server);
+}
+
+TEST(ControlSocket, AFileThatIsNoSocketIsLeftAlone)
+{
+    TempDir dir;
+    FakeNode fake;
+    std::string path = dir.write("sock", "precious");
+    struct sl_control_server *server = nullptr;
+    testing::internal::CaptureStderr();
+    EXPECT_EQ(create(&server, path, fake), -EADDRINUSE);
+    EXPECT_NE(testing::internal::GetCapturedStderr().find(
+                  "not a socket is there; clear the path, or choose another"),
+              std::string::npos);
+    EXPECT_EQ(access(path.c_str(), F_OK), 0);
+}
+
+TEST(ControlSocket, ADirectoryMadeForItGoesWithIt)
+{
+    TempDir dir;
+    FakeNode fake;
+    std::string directory = dir.path() + "/run";
+    struct sl_control_server *server = nullptr;
+    ASSERT_EQ(create(&server, directory + "/sock", fake), 0);
+    EXPECT_EQ(access(directory.c_str(), F_OK), 0);
+    sl_control_server_destroy(server);
+    EXPECT_NE(access(directory.c_str(), F_OK), 0);
+}
+
+constexpr gid_t ADMINS = 54321, OTHERS = 12345;
+
+// The status that a process of this user and these groups gets when it asks the node to leave.
+int status_of_leave(const std::string &path, uid_t user, gid_t group,
+                    const std::vector<gid_t> &more)
+{
+    pid_t child = fork();
+    if (child == 0) {
+        struct sl_control_client client;
+        int status = 99;
+        bool end;
+        if (setgroups(more.size(), more.data()) == 0 && setresgid(group, group, group) == 0 &&
+            setresuid(user, user, user) == 0 &&
+            sl_control_client_open(&client, path.c_str(), 60000) == 0 &&
+            sl_control_send(&client, SL_CONTROL_LEAVE, nullptr, 0) == 0)
+            sl_control_receive(&client, nullptr, 0, &status, &end);
+        _exit(status == 99 ? 99 : -status);
+    }
+    int status = -1;
+    waitpid(child, &status, 0);
+    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+TEST(ControlSocket, OnlyRootTheOwnerAndAdminsChangeSomething)
+{
+    if (geteuid() != 0)
+        GTEST_SKIP() << "only root can become other users";
+    TempDir dir;
+    FakeNode fake;
+    std::string path = dir.file("sock"), admins = std::to_string(ADMINS);
+    ASSERT_EQ(chmod(dir.path().c_str(), 0755), 0);
+    ServerThread server({path.c_str(), "", 0666, admins.c_str()}, fake);
+    std::vector<gid_t> many(300, OTHERS);
+    EXPECT_EQ(status_of_leave(path, 0, OTHERS, {}), 0) << "root";
+    EXPECT_EQ(status_of_leave(path, 4711, OTHERS, {}), EACCES) << "no admin";
+    EXPECT_EQ(status_of_leave(path, 4711, OTHERS, many), EACCES) << "of many groups, none";
+    EXPECT_EQ(status_of_leave(path, 4711, ADMINS, {}), 0) << "by its own group";
+    many.push_back(ADMINS);
+    EXPECT_EQ(status_of_leave(path, 4711, OTHERS, many), 0) << "by one of many groups";
+}
+
+TEST(ControlSocket, WithoutAGroupOfAdminsThoseOfTheSocketsAre)
+{
+    if (geteuid() != 0)
+        GTEST_SKIP() << "only root can become other users";
+    TempDir dir;
+    FakeNode fake;
+    std::string path = dir.file("sock"), group = std::to_string(ADMINS);
+    ASSERT_EQ(chmod(dir.path().c_str(), 0755), 0);
+    ServerThread server({path.c_str(), group.c_str(), 0666, ""}, fake);
+    EXPECT_EQ(status_of_leave(path, 4711, ADMINS, {}), 0);
+    EXPECT_EQ(status_of_leave(path, 4711, OTHERS, {}), EACCES);
+}
+
+TEST(ControlRights, BelongToRootTheOwnerAndAdmins)
+{
+    const struct sl_control_rights rights = {100, ADMINS};
+    const gid_t some[] = {1, 2}, with[] = {1, ADMINS, 2};
+    EXPECT_TRUE(sl_control_rights_allow(&rights, 0, some, 2));
+    EXPECT_TRUE(sl_control_rights_allow(&rights, 100, some, 2));
+    EXPECT_TRUE(sl_control_rights_allow(&rights, 7, with, 3));
+    EXPECT_FALSE(sl_control_rights_allow(&rights, 7, some, 2));
+    EXPECT_FALSE(sl_control_rights_allow(&rights, 7, with, 1));
+    EXPECT_FALSE(sl_control_rights_allow(&rights, 7, nullptr, 0));
+}
+
+} // namespace

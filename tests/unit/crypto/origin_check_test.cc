@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The records of an input that pass the checker, and the cost of checking.
+#include <functional>
+
+#include "lib/wire/input.h"
+#include "lib/wire/record_prefix.h"
+#include "tests/unit/crypto/signed_fixture.h"
+
+namespace
+{
+
+class OriginCheck : public SignedCluster
+{
+  protected:
+    OriginCheck() : memory_(sl_input_bytes(SL_FRAME_BYTES))
+    {
+        cluster.start(1, {});
+        check_->cluster = hash_;
+        check_->view = sl_engine_view(cluster.node(1).engine);
+        check_->credentials = &keys_of(1).credentials;
+        check_->verify = sl_ed25519_verify;
+        input_ = (sl_input *)memory_.data();
+    }
+
+    void check(uint8_t frame_type, const std::vector<Bytes> &records)
+    {
+        input_->header.type = frame_type;
+        input_->records_bytes = 0;
+        for (const Bytes &record : records) {
+            memcpy(input_->records + input_->records_bytes, record.data(), record.size());
+            input_->records_bytes = (uint16_t)(input_->records_bytes + record.size());
+        }
+        sl_origin_check_input(check_.get(), cluster.wall_s * 1000000, input_);
+    }
+
+    Bytes left() const
+    {
+        return Bytes(input_->records, input_->records + input_->records_bytes);
+    }
+
+    // An accusation of some member in the name of `accuser`, signed with the key of `signer`.
+    Bytes accusation(uint64_t word, const std::string &accuser, int signer)
+    {
+        const uint8_t blank[SL_SIGNATURE_BYTES] = {};
+        Bytes out(SL_RECORD_SIGNED_ACCUSATION_BYTES);
+        sl_record_write_signed_accusation(out.data(), (uint32_t)out.size(), 5, word, id_of(accuser),
+                                          blank);
+        return sign(out, signer);
+    }
+
+    const Bytes good_ = claim("n2", sl_word(1000, 0, SL_ALIVE), 2, 2);
+    const Bytes accusation_ = [] {
+        Bytes out(SL_RECORD_ACCUSATION_BYTES);
+        sl_record_write_accusation(out.data(), (uint32_t)out.size(), 5, sl_word(7, 0, SL_DEAD), 6);
+        return out;
+    }();
+    std::unique_ptr<sl_origin_check> check_ = std::make_unique<struct sl_origin_check>();
+    Bytes memory_;
+    sl_input *input_;
+};
+
+TEST_F(OriginCheck, ASecondCopyIsNotVerifiedAgain)
+{
+    check(SL_FRAME_GOSSIP, {good_, good_});
+    check(SL_FRAME_GOSSIP, {good_});
+    EXPECT_EQ(left(), good_);
+    EXPECT_EQ(check_->verified_count, 1u);
+}
+
+TEST_F(OriginCheck, ABadSignatureIsNeverRemembered)
+{
+    Bytes bad = good_;
+    bad.back() ^= 1;
+    for (int i = 0; i < 2; i++) {
+        check(SL_FRAME_GOSSIP, {bad, good_});
+        EXPECT_EQ(left(), good_);
+        EXPECT_EQ(input_->refused_count, 1);
+    }
+    EXPECT_EQ(check_->verified_count, 3u);
+}
+
+TEST_F(OriginCheck, OnlyClaimsAreLeftOfAFrameThatDidNotWait)
+{
+    check(SL_FRAME_ACK, {accusation_, good_});
+    EXPECT_EQ(left(), good_);
+    check(SL_FRAME_SYNC, {accusation_, good_});
+    EXPECT_EQ(left().size(), accusation_.size() + good_.size());
+    EXPECT_TRUE(input_->is_checked);
+}
+
+TEST_F(OriginCheck, WhatIsCutOffIsNotRead)
+{
+    Bytes cut = good_;
+    cut.resize(cut.size() - 1);
+    check(SL_FRAME_GOSSIP, {cut});
+    EXPECT_EQ(left(), Bytes());
+}
+
+// ---- accusations ----
+
+TEST_F(OriginCheck, AnAccusationIsSignedByWhomItNames)
+{
+    const uint64_t word = sl_word(7, 3, SL_SUSPECT);
+    const Bytes good = accusation(word, "n1", 1);
+    check(SL_FRAME_GOSSIP, {good, accusation(word, "n1", 2), accusation(word, "n2", 1)});
+    EXPECT_EQ(left(), good);
+    EXPECT_EQ(input_->refused_count, 2);
+}
+
+TEST_F(OriginCheck, AnAccusationIsOfOneIncarnation)
+{
+    Bytes replayed = accusation(sl_word(7, 3, SL_SUSPECT), "n1", 1);
+    sl_be64_store(&replayed[SL_RECORD_AT_WORD], sl_word(7, 4, SL_SUSPECT));
+    check(SL_FRAME_GOSSIP, {replayed});
+    EXPECT_EQ(left(), Bytes());
+}
+
+TEST_F(OriginCheck, ASuspicionAndItsDeathAreOneAccusation)
+{
+    Bytes death = accusation(sl_word(7, 3, SL_SUSPECT), "n1", 1);
+    death[0] = SL_RECORD_DEAD;
+    sl_be64_store(&death[SL_RECORD_AT_WORD], sl_word(7, 3, SL_DEAD));
+    check(SL_FRAME_GOSSIP, {death});
+    EXPECT_EQ(left(), death);
+}
+
+} // namespace

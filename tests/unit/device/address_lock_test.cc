@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// One process of a host serves an address on a kernel interface.
+#include "ports/device/address_lock.h"
+
+#include <errno.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "ports/device/kernel_address.h"
+#include "ports/os/process_name.h"
+#include "tests/unit/captured_log.h"
+
+namespace
+{
+
+class AddressLock : public CapturedLog
+{
+  protected:
+    AddressLock()
+    {
+        // The device exists on no test machine, and has the pid in its name because other tests may
+        // run.
+        device_ = "no" + std::to_string(getpid());
+    }
+    ~AddressLock() override
+    {
+        for (auto *lock : {&first_, &second_, &whole_})
+            sl_address_lock_release(lock);
+    }
+
+    int take(struct sl_address_lock *lock, const std::string &kind, const uint8_t last = 2,
+             uint32_t vlan = 0, uint16_t udp_port = 7947)
+    {
+        struct sl_port_spec spec;
+        char why[256];
+        const uint8_t address[4] = {10, 77, 0, last};
+        EXPECT_EQ(sl_port_spec_parse((kind + ":" + device_).c_str(), &spec, why, sizeof(why)), 0);
+        struct sl_endpoint endpoint = sl_endpoint_v4(address, udp_port);
+        return sl_address_lock_take(lock, &spec, vlan, &endpoint);
+    }
+
+    int take_whole(struct sl_address_lock *lock, const std::string &kind,
+                   const std::string &device_end = "")
+    {
+        struct sl_port_spec spec;
+        char why[256];
+        EXPECT_EQ(sl_port_spec_parse((kind + ":" + device_ + device_end).c_str(), &spec, why,
+                                     sizeof(why)),
+                  0);
+        return sl_address_lock_take_whole(lock, &spec);
+    }
+
+    static int squat(const std::string &name, bool listens)
+    {
+        struct sockaddr_un at = {};
+        at.sun_family = AF_UNIX;
+        name.copy(at.sun_path + 1, sizeof(at.sun_path) - 1);
+        int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        socklen_t bytes = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + name.size());
+        EXPECT_EQ(bind(fd, (struct sockaddr *)&at, bytes), 0);
+        if (listens) {
+            EXPECT_EQ(listen(fd, 1), 0);
+        }
+        return fd;
+    }
+
+    std::string device_;
+    struct sl_address_lock first_ = {-1}, second_ = {-1}, whole_ = {-1};
+};
+
+TEST_F(AddressLock, OfTwoOnOneInterfaceTheSecondIsRefusedWhateverItsDriver)
+{
+    ASSERT_EQ(take(&first_, "af_packet"), 0);
+    for (const char *kind : {"af_packet", "af_xdp"})
+        EXPECT_EQ(take(&second_, kind), -EADDRINUSE);
+    auto said = lines();
+    ASSERT_EQ(said.size(), 2u);
+    EXPECT_EQ(said[0], "error starlingd: port af_packet:" + device_ +
+                           ": address conflict: " + sl_process_name(getpid()).text +
+                           " on this host serves 10.77.0.2:7947 already: this node ends; end that "
+                           "one, or set another port.address");
+}
+
+TEST_F(AddressLock, TheHolderHearsOnceOfTheProcessThatWasRefused)
+{
+    ASSERT_EQ(take(&first_, "af_packet"), 0);
+    EXPECT_EQ(sl_address_lock_refused(&first_), 0);
+    EXPECT_EQ(take(&second_, "af_packet"), -EADDRINUSE);
+    EXPECT_EQ(sl_address_lock_refused(&first_), getpid());
+    EXPECT_EQ(sl_address_lock_refused(&first_), 0);
+}
+
+TEST_F(AddressLock, ItIsFreeWhenItsHolderHasReleasedIt)
+{
+    ASSERT_EQ(take(&first_, "af_packet"), 0);
+    sl_address_lock_release(&first_);
+    EXPECT_EQ(take(&second_, "af_packet"), 0);
+}
+
+TEST_F(AddressLock, OtherAddressesPortsAndVlansOfAnInterfaceAreFree)
+{
+    ASSERT_EQ(take(&first_, "af_packet"), 0);
+    EXPECT_EQ(take(&second_, "af_packet", 3), 0);
+    sl_address_lock_release(&second_);
+    EXPECT_EQ(take(&second_, "af_packet", 2, 7), 0);
+    sl_address_lock_release(&second_);
+    EXPECT_EQ(take(&second_, "af_packet", 2, 0, 7948), 0);
+}
+
+TEST_F(AddressLock, AnInterfaceWhoseNameEndsOtherwiseIsAnother)
+{
+    ASSERT_EQ(take_whole(&first_, "af_xdp", "0"), 0);
+    EXPECT_EQ(take_whole(&second_, "af_xdp", "1"), 0);
+}
+
+TEST_F(AddressLock, AfXdpHasItsInterfaceAloneWhateverTheAddress)
+{
+    ASSERT_EQ(take_whole(&first_, "af_xdp"), 0);
+    EXPECT_EQ(take_whole(&second_, "af_xdp"), -EADDRINUSE);
+    EXPECT_EQ(take_whole(&second_, "af_packet"), -EADDRINUSE);
+    auto said = lines();
+    ASSERT_EQ(said.size(), 2u);
+    EXPECT_EQ(said[0], "error starlingd: port af_xdp:" + device_ + ": " +
+                           sl_process_name(getpid()).text + " on this host uses interface " +
+                           device_ +
+                           ", which only one process can use with AF_XDP: this node ends; end "
+                           "that one, or set another interface in port.spec");
+    sl_address_lock_release(&first_);
+    EXPECT_EQ(take_whole(&second_, "af_xdp"), 0);
+}
+
+TEST_F(AddressLock, AfXdpIsRefusedWhereAfPacketServesAnAddress)
+{
+    ASSERT_EQ(take_whole(&whole_, "af_packet"), 0);
+    ASSERT_EQ(take(&first_, "af_packet"), 0);
+    EXPECT_EQ(take_whole(&second_, "af_packet"), 0);
+    EXPECT_EQ(take_whole(&second_, "af_xdp"), -EADDRINUSE);
+    sl_address_lock_release(&first_);
+    EXPECT_EQ(take_whole(&second_, "af_xdp"), 0) << "a refusal keeps nothing";
+}
+
+// The kernel lets two processes open a card that uio_pci_generic passes on, and the second resets
+// it.
+TEST_F(AddressLock, APciCardHasOneProcessWhateverTheAddress)
+{
+    char card[16];
+    snprintf(card, sizeof(card), "%04x:ff:1f.7", getpid() & 0xffff);
+    device_ = card;
+    ASSERT_EQ(take_whole(&first_, "pci"), 0);
+    EXPECT_EQ(take_whole(&second_, "pci"), -EADDRINUSE);
+    auto said = lines();
+    ASSERT_EQ(said.size(), 1u);
+    EXPECT_EQ(said[0], "error starlingd: port pci:" + device_ + ": " +
+                           sl_process_name(getpid()).text + " on this host uses " + device_ +
+                           ", which only one process can use: this node ends; end that one, or set "
+                           "another card in port.spec");
+    sl_address_lock_release(&first_);
+    EXPECT_EQ(take_whole(&second_, "pci"), 0);
+}
+
+// Any user can bind such a name.
+TEST_F(AddressLock, AProcessThatIsNoNodeKeepsNobodyFromTheStart)
+{
+    const std::string address = device_ + ".0 10.77.0.2:7947";
+    for (bool listens : {false, true}) {
+        if (listens && geteuid() != 0)
+            GTEST_SKIP() << "only root can listen as another user";
+        for (const std::string &name : {device_, address}) {
+            ASSERT_EQ(seteuid(listens ? 65534 : geteuid()), 0);
+            int squatter = squat("starlingd " + name, listens);
+            ASSERT_EQ(seteuid(getuid()), 0);
+            for (const char *kind : {"af_packet", "af_xdp"}) {
+                EXPECT_EQ(take_whole(&whole_, kind), 0) << name;
+                EXPECT_EQ(take(&first_, kind), 0) << name;
+                sl_address_lock_release(&whole_);
+                sl_address_lock_release(&first_);
+            }
+            close(squatter);
+        }
+    }
+    EXPECT_NE(lines().at(0).find("has taken the name of this node's lock"), std::string::npos);
+}
+
+TEST_F(AddressLock, ADeviceThatOneProcessOpensNeedsNone)
+{
+    first_.fd = 12345; // whatever was there
+    ASSERT_EQ(take(&first_, "udp"), 0);
+    EXPECT_EQ(first_.fd, -1);
+    EXPECT_EQ(take(&second_, "udp"), 0);
+    EXPECT_EQ(sl_address_lock_refused(&first_), 0);
+}
+
+// The loopback interface has an address wherever tests run; the lab has the rest.
+TEST(KernelAddress, TheNodesOwnIsToldFromOthers)
+{
+    const uint8_t there[4] = {127, 0, 0, 1}, elsewhere[4] = {127, 0, 0, 9};
+    char found[INET6_ADDRSTRLEN];
+    struct sockaddr_in address = {};
+    address.sin_family = AF_INET;
+    memcpy(&address.sin_addr, there, sizeof(there));
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    int is_none = bind(fd, (struct sockaddr *)&address, sizeof(address));
+    close(fd);
+    if (is_none)
+        GTEST_SKIP() << "the loopback interface has no address";
+    EXPECT_FALSE(sl_kernel_has_address("lo", elsewhere, nullptr, found));
+    ASSERT_TRUE(sl_kernel_has_address("lo", there, nullptr, found));
+    EXPECT_STREQ(found, "127.0.0.1");
+    EXPECT_FALSE(sl_kernel_has_address("none", there, nullptr, found));
+}
+
+} // namespace

@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `starling doctor` on made-up machines.
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include "tests/unit/doctor/doctor_fixture.h"
+
+#if __has_include(<intel-ipsec-mb.h>)
+#include <intel-ipsec-mb.h>
+#endif
+
+namespace
+{
+
+using namespace doctor_test;
+
+constexpr const char *kMemory = "MemAvailable:    4096000 kB\nHugePages_Total:      20\n"
+                                "HugePages_Free:       12\nHugePages_Rsvd:        2\n"
+                                "Hugepagesize:       2048 kB\n";
+
+TEST_F(Doctor, HugePagesThatAreTooFewComeWithTheNumberToReserve)
+{
+    machine_says("/proc/meminfo", kMemory);
+    configure("ring", "[eal]\nhuge = yes\nmemory_mb = 64\n", SL_HAS_NO_NODE);
+    EXPECT_EQ(findings("huge-pages"),
+              "error: eal.memory_mb = 64 needs 32 huge pages of 2048 kB, and 10 are free; run "
+              "`sysctl vm.nr_hugepages=42`\n");
+    machine_says("/proc/meminfo", "HugePages_Free: 32\nHugepagesize: 2048 kB\n");
+    EXPECT_EQ(findings("huge-pages"), "");
+    machine_says("/proc/meminfo", kMemory);
+    machine_says("/sys/kernel/mm/hugepages/hugepages-1048576kB/free_hugepages", "1\n");
+    EXPECT_EQ(findings("huge-pages"), "") << "one page of another size is enough";
+}
+
+TEST_F(Doctor, HugePagesMatterToAPciPortOnly)
+{
+    machine_says("/proc/meminfo", kMemory);
+    configure("pci:0000:3b:00.0", "[eal]\nmemory_mb = 64\n", SL_HAS_NO_NODE);
+    expect("huge-pages", "notice: ");
+    configure("af_packet:eth1", "[eal]\nmemory_mb = 64\n", SL_HAS_NO_NODE);
+    EXPECT_EQ(findings("huge-pages"), "");
+}
+
+TEST_F(Doctor, ANodeThatRunsHasItsHugePagesAlready)
+{
+    machine_says("/proc/meminfo", "Hugepagesize: 2048 kB\nHugePages_Free: 0\n");
+    configure("pci:0000:3b:00.0", "", SL_HAS_NODE);
+    d_->pid = 7;
+    machine_says("/proc/7/status", "Name:\tstarlingd\nHugetlbPages:\t  131072 kB\n");
+    EXPECT_EQ(findings("huge-pages"), "");
+    machine_says("/proc/7/status", "Name:\tstarlingd\nHugetlbPages:\t       0 kB\n");
+    expect("huge-pages", "ordinary pages");
+}
+
+TEST_F(Doctor, MoreMemoryThanTheMachineHasIsAnError)
+{
+    machine_says("/proc/meminfo", "MemAvailable: 51200 kB\n");
+    configure("ring", "[eal]\nhuge = no\nmemory_mb = 64\n", SL_HAS_NO_NODE);
+    EXPECT_EQ(findings("memory"),
+              "error: eal.memory_mb is 64, but this machine has only 50 MB available; lower it, or "
+              "end other programs\n");
+    machine_says("/proc/meminfo", "MemAvailable: 65536 kB\n");
+    EXPECT_EQ(findings("memory"), "");
+}
+
+TEST_F(Doctor, APortNeedsMemoryThatItsUserMayLock)
+{
+    machine_says("/proc/self/limits",
+                 "Max locked memory         8388608      8388608      bytes\n");
+    configure("pci:0000:3b:00.0", "[eal]\nmemory_mb = 64\n", SL_HAS_NO_NODE);
+    expect("locked-memory", "may lock 8 MB of memory, and the port needs 64");
+    d_->has |= SL_HAS_ITS_USER;
+    EXPECT_EQ(findings("locked-memory"), "");
+    d_->has = SL_HAS_OPTIONS | SL_HAS_NODE;
+    EXPECT_EQ(findings("locked-memory"), "") << "a node that runs has its memory";
+}
+
+TEST_F(Doctor, CpusOfTheNodeMustBeThereAndAlone)
+{
+    machine_says("/sys/devices/system/cpu/online", "0-3\n");
+    machine_says("/sys/devices/system/cpu/isolated", "2\n");
+    machine_says("/sys/devices/system/cpu/cpu3/cpufreq/scaling_governor", "powersave\n");
+    configure("ring", "[workers]\ncount = 2\ncpus = 2,3,9\nidle = busy\n", SL_HAS_NO_NODE);
+    expect("cpus", "error: workers.cpus names CPUs that are not there or switched off: 9; choose "
+                   "from 0-3");
+    expect("isolation", "CPUs 3,9; boot it with isolcpus=3,9");
+    expect("governor", "CPU 3 changes its frequency (powersave)");
+    configure("ring", "[workers]\ncount = 1\ncpus = 2,3\n", SL_HAS_NO_NODE);
+    EXPECT_EQ(findings("cpus") + findings("isolation") + findings("governor"), "");
+}
+
+TEST_F(Doctor, AnOldCipherLibraryIsNamedIfSeveralCoresSeal)
+{
+    configure("af_packet:eth1", "", SL_HAS_NO_NODE);
+    EXPECT_EQ(findings("cipher-library"), "");
+    configure("af_packet:eth1", "[workers]\ncount = 1\n", SL_HAS_NO_NODE);
+#if __has_include(<intel-ipsec-mb.h>) && IMB_VERSION_NUM < 0x10400
+    expect("cipher-library", "notice: intel-ipsec-mb is older than 1.4");
+#else
+    EXPECT_EQ(findings("cipher-library"), "");
+#endif
+}
+
+TEST_F(Doctor, CpusFarFromThePortAreNamed)
+{
+    machine_says("/sys/devices/system/node/node1/cpulist", "4-7\n");
+    for (const char *file :
+         {"/sys/bus/pci/devices/0000:3b:00.0/numa_node", "/sys/class/net/eth1/device/numa_node"})
+        machine_says(file, "1\n");
+    for (const char *port : {"pci:0000:3b:00.0", "af_packet:eth1"}) {
+        configure(port, "[workers]\ncount = 1\ncpus = 3,4\n", SL_HAS_NO_NODE);
+        expect("numa", "notice: CPUs 3 are far from the port, which is on NUMA node 1");
+        configure(port, "[workers]\ncount = 1\ncpus = 4,7\n", SL_HAS_NO_NODE);
+        EXPECT_EQ(findings("numa"), "");
+    }
+}
+
+TEST_F(Doctor, ThreadsOnTheNodesCpusAreNamed)
+{
+    configure("ring", "[workers]\ncpus = 2\n", SL_HAS_NODE);
+    d_->pid = 7;
+    thread(7, 8, "worker", 'R', 2);
+    thread(90, 91, "a (b) c", 'R', 2);
+    thread(90, 92, "sleeper", 'S', 2);
+    thread(95, 95, "elsewhere", 'R', 1);
+    EXPECT_EQ(findings("company"),
+              "warning: 1 other thread runs on CPUs that workers.cpus gives to the node: a (b) c "
+              "(91) on CPU 2; move them (`taskset -pc CPUS THREAD`), or isolate these CPUs\n");
+    for (int id = 100; id < 150; id++)
+        thread(90, id, "crowd", 'R', 2);
+    expect("company", "warning: 51 other threads run on CPUs");
+    expect("company", "or isolate these CPUs\n");
+}
+
+TEST_F(Doctor, APciDeviceNeedsAnIommu)
+{
+    const std::string device = "/sys/bus/pci/devices/0000:3b:00.0/";
+    fs::create_directories(root_ + device);
+    fs::create_symlink("../../drivers/vfio-pci", root_ + device + "driver");
+    configure("pci:0000:3b:00.0", "", SL_HAS_NO_NODE);
+    expect("iommu", "error: port pci:0000:3b:00.0: vfio-pci cannot");
+    fs::remove(root_ + device + "driver");
+    fs::create_symlink("../../drivers/uio_pci_generic", root_ + device + "driver");
+    expect("iommu", "notice: port pci:0000:3b:00.0: no IOMMU keeps");
+    fs::remove(root_ + device + "driver");
+    fs::create_symlink("../../drivers/vfio-pci", root_ + device + "driver");
+    machine_says("/sys/module/vfio/parameters/enable_unsafe_noiommu_mode", "Y\n");
+    expect("iommu", "notice: ");
+    machine_says(device + "iommu_group/type", "DMA\n");
+    EXPECT_EQ(findings("iommu"), "");
+}
+
+TEST_F(Doctor, AnInterfaceMustBeUpAndHaveRoomForFrames)
+{
+    const std::string folder = "/sys/class/net/eth1/";
+    machine_says(folder + "flags", "0x1002\n");
+    machine_says(folder + "operstate", "down\n");
+    machine_says(folder + "mtu", "1200\n");
+    configure("af_packet:eth1", "", SL_HAS_NO_NODE);
+    expect("link-state", "error: interface eth1 is switched off; run `ip link set eth1 up`");
+    expect("mtu", "error: interface eth1 has MTU 1200, and frames of frame_bytes = 1232 need 1260");
+    machine_says(folder + "flags", "0x1003\n");
+    expect("link-state", "error: interface eth1 has no link");
+    machine_says(folder + "operstate", "lowerlayerdown\n");
+    expect("link-state", "error: interface eth1 has no link");
+    machine_says(folder + "operstate", "up\n");
+    configure("af_packet:eth1", "mtu = 1500\n", SL_HAS_NO_NODE);
+    EXPECT_EQ(findings("mtu"), "") << "the node sets it";
+    configure("af_packet:eth1", "", SL_HAS_NO_NODE);
+    machine_says(folder + "mtu", "1260\n");
+    EXPECT_EQ(findings("link-state") + findings("mtu"), "");
+}
+
+TEST_F(Doctor, ThePortIsCheckedAsAtTheStart)
+{
+    configure("af_packet:no-such", "", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
+    expect("port", "error: port af_packet:no-such: no interface no-such");
+    d_->has = SL_HAS_OPTIONS | SL_HAS_NODE | SL_HAS_ITS_USER;
+    EXPECT_EQ(findings("port"), "");
+}
+
+TEST_F(Doctor, PacketsThatTheKernelDropsAreAFinding)
+{
+    configure("af_packet:eth1", "", SL_HAS_NODE);
+    machine_says("/proc/net/softnet_stat", "000f4240 00000000 0 0\n000f4240 00000064 0 0\n");
+    EXPECT_EQ(findings("kernel-drops"), "");
+    machine_says("/proc/net/softnet_stat", "000f4240 00000000 0 0\n000f4240 000000ff 0 0\n");
+    expect("kernel-drops", "dropped 255 of 2000255 packets");
+}
+
+TEST_F(Doctor, AClockThatNobodyKeepsRightIsAFinding)
+{
+    const char *path = "/sys/devices/system/clocksource/clocksource0/current_clocksource";
+    machine_says(path, "tsc\n");
+    EXPECT_EQ(findings("clock-source") + findings("clock-sync"), "");
+    for (const std::string source : {"hpet", "acpi_pm"}) {
+        machine_says(path, source + "\n");
+        expect("clock-source", "warning: the kernel takes its time from " + source);
+    }
+    d_->clock_is_alone = true;
+    expect("clock-sync", "notice: ");
+}
+
+TEST_F(Doctor, KeysAreReadAsAtTheStart)
+{
+    std::string keys = dir_.write("keys", "nonsense\n");
+    chmod(keys.c_str(), 0644);
+    configure("ring", "[security]\nkeys = " + keys + "\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
+    expect("keys", "run `chmod 600 " + keys + "`");
+    configure("ring", "[security]\nkeys = credential\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
+    EXPECT_EQ(findings("keys"), "") << "systemd gives it to the node alone";
+    configure("ring", "[security]\nmode = off\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
+    expect("keys", "notice: security.mode is off");
+    d_->has = SL_HAS_OPTIONS | SL_HAS_NO_NODE;
+    EXPECT_EQ(findings("keys"), "");
+}
+
+TEST_F(Doctor, ASocketForAllIsAFinding)
+{
+    configure("ring", "[control]\nsocket = " + dir_.path() + "/s\nmode = 0666\n", SL_HAS_NO_NODE);
+    expect("control-socket", "every user of this machine");
+    for (const char *mode : {"0660", "0664"}) {
+        configure("ring", "[control]\nsocket = " + dir_.path() + "/s\nmode = " + mode + "\n",
+                  SL_HAS_NO_NODE);
+        EXPECT_EQ(findings("control-socket"), "") << mode;
+    }
+    configure("ring", "[control]\nsocket = " + dir_.write("file", "") + "\n", SL_HAS_NO_NODE);
+    expect("control-socket", "no socket");
+}
+
+TEST_F(Doctor, ASocketThatIsThereCountsWithTheModeThatItHas)
+{
+    const std::string path = dir_.file("s");
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    struct sockaddr_un address = {};
+    address.sun_family = AF_UNIX;
+    snprintf(address.sun_path, sizeof(address.sun_path), "%s", path.c_str());
+    ASSERT_EQ(bind(fd, (struct sockaddr *)&address, sizeof(address)), 0);
+    chmod(path.c_str(), 0600);
+    configure("ring", "[control]\nsocket = " + path + "\nmode = 0666\n", SL_HAS_NODE);
+    EXPECT_EQ(findings("control-socket"), "");
+    chmod(path.c_str(), 0666);
+    expect("control-socket", "(mode 0666)");
+    close(fd);
+}
+
+// The kernel has 127.0.0.1 everywhere, and the configuration's address nowhere.
+TEST_F(Doctor, OtherAddressesOfTheKernelsAreNoFinding)
+{
+    configure("af_packet:lo", "", SL_HAS_NO_NODE);
+    EXPECT_EQ(findings("address"), "");
+}
+
+} // namespace

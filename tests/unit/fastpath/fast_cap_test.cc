@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Answers near the byte cap. */
+#include "lib/base/meter.h"
+#include "lib/fastpath/usual_ping.h"
+#include "tests/unit/fastpath/fast_fixture.h"
+
+namespace
+{
+
+using namespace fast_test;
+
+TEST_F(FastTest, SyncRequestsAreRefusedPastHalfTheCapAndServedASecondLater)
+{
+    fast.byte_cap = 20000;
+    uint32_t answered = 0, bytes = 0;
+    for (int i = 0; i < 100; i++) {
+        Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0) + pad(40);
+        bool yes = run(request) == SL_VERDICT_ANSWER;
+        answered += yes;
+        bytes += yes ? (uint32_t)request.size() + io.length_bytes : 0;
+    }
+    EXPECT_GT(answered, 5u);
+    EXPECT_LE(bytes, 10000u);
+    EXPECT_EQ(counters.drops[SL_DROP_BYTE_CAP], 100 - answered);
+    now += SECOND + SL_METER_PART_NS;
+    EXPECT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0)), SL_VERDICT_ANSWER);
+}
+
+TEST_F(FastTest, StrangersSyncRequestsAreRefusedBeforeThoseOfMembers)
+{
+    fast.byte_cap = 20000;
+    sl_meter_add(&lane.meter, now, 5500);
+    for (uint64_t sender : {A, STRANGER}) {
+        Bytes request = sync(SL_FRAME_SYNC_REQUEST, sender, 0, UINT64_MAX, 0) + pad(500);
+        EXPECT_EQ(run(request) == SL_VERDICT_ANSWER, sender == A);
+    }
+}
+
+TEST_F(FastTest, SoftStateDoesNotKeepSyncRequestsFromBeingAnswered)
+{
+    fast.byte_cap = 20000;
+    sl_meter_add(&lane.meter, now, 13000);
+    for (uint32_t soft_sixteenths : {0, 7}) {
+        fast.soft_sixteenths = soft_sixteenths;
+        for (uint64_t sender : {STRANGER, A}) {
+            Bytes request = sync(SL_FRAME_SYNC_REQUEST, sender, 0, UINT64_MAX, 0) + pad(500);
+            EXPECT_EQ(run(request) == SL_VERDICT_ANSWER, soft_sixteenths != 0);
+        }
+    }
+}
+
+TEST_F(FastTest, WhoIsNearItsCapHelpsNobodyButAnswers)
+{
+    fast.byte_cap = 20000;
+    sl_meter_add(&lane.meter, now, 11500);
+    EXPECT_EQ(run(probe(SL_FRAME_PING_REQ, A, B, A)), SL_VERDICT_RELAY);
+    sl_meter_add(&lane.meter, now, 700);
+    expect_drop(probe(SL_FRAME_PING_REQ, A, B, A), SL_DROP_BYTE_CAP);
+    EXPECT_EQ(run(ping()), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(probe(SL_FRAME_ACK, B, B, A)), SL_VERDICT_RELAY) << "it said that it would help";
+}
+
+/* One member must not use up what all share. */
+TEST_F(FastTest, AMemberThatSendsFarMoreThanItsShareIsRefusedUntilTheNextSecond)
+{
+    fast.byte_cap = 20000;
+    uint32_t taken = 0;
+    for (int i = 0; i < 100; i++)
+        taken += run(gossip() + pad(500)) == SL_VERDICT_DONE;
+    EXPECT_EQ(counters.drops[SL_DROP_SENDER_OVER], 100 - taken);
+    EXPECT_GT(taken, 25u);
+    EXPECT_LT(taken, 40u);
+    EXPECT_EQ(run(ping()), SL_VERDICT_ANSWER) << "its probes are answered";
+    from = v4(2);
+    EXPECT_EQ(run(gossip(B) + pad(500)), SL_VERDICT_DONE);
+    from = v4(1);
+    now += 2 * SECOND;
+    EXPECT_EQ(run(gossip() + pad(500)), SL_VERDICT_DONE);
+}
+
+/* Whoever claims to be the member does not have its address. */
+TEST_F(FastTest, StrangersUseUpNoMembersShare)
+{
+    fast.byte_cap = 20000;
+    from = v4(50);
+    for (int i = 0; i < 100; i++)
+        run(gossip() + pad(500));
+    from = v4(1);
+    EXPECT_EQ(run(gossip() + pad(500)), SL_VERDICT_DONE);
+    EXPECT_EQ(counters.drops[SL_DROP_SENDER_OVER], 0u);
+}
+
+TEST_F(FastTest, LanesShareTheCapEvenly)
+{
+    uint32_t answered[2] = {};
+    for (uint8_t lanes : {1, 4}) {
+        sl_lane_init(&lane, 3, lanes, &counters);
+        fast.byte_cap = 100000;
+        for (int i = 0; i < 200; i++)
+            answered[lanes == 4] +=
+                run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0)) == SL_VERDICT_ANSWER;
+    }
+    EXPECT_GT(answered[1], 0u);
+    EXPECT_LE(4 * answered[1], answered[0]);
+}
+
+TEST_F(FastTest, PastHalfTheCapPingsAreAnsweredWithoutRumours)
+{
+    fast.byte_cap = 20000;
+    for (int i = 0; sl_meter_sum(&lane.meter, now) < 11000; i++) {
+        publish({accuse(B, word(2, SL_SUSPECT), A)});
+        Bytes f = ping();
+        f[SL_HEADER_PROBE_AT + 3] = (uint8_t)i; /* the low byte of the probe number */
+        ASSERT_EQ(run(f), SL_VERDICT_ANSWER);
+    }
+    EXPECT_EQ(io.length_bytes, PROBE_BYTES);
+}
+
+TEST_F(FastTest, EachMemberGetsTwoAnswersToThePingsThatWaitedDuringALongPause)
+{
+    const auto answers = [&](uint64_t sender, uint32_t host) {
+        uint32_t count = 0;
+        from = v4(host);
+        for (uint8_t i = 0; i < 6; i++) {
+            Bytes f = ping(sender);
+            f[SL_HEADER_PROBE_AT + 3] = i; /* the low byte of the probe number */
+            count += run(f) == SL_VERDICT_ANSWER;
+        }
+        return count;
+    };
+    EXPECT_EQ(answers(A, 1), 6u);
+    now += SECOND / 2;
+    EXPECT_EQ(answers(A, 1), 6u) << "the pause was short";
+    now += 2 * SECOND;
+    EXPECT_EQ(answers(A, 1), 2u);
+    EXPECT_EQ(answers(B, 2), 2u);
+    EXPECT_EQ(counters.drops[SL_DROP_BYTE_CAP], 0u) << "that would be a trouble";
+    EXPECT_EQ(counters.drops[SL_DROP_PING_SURPLUS], 8u);
+    now += SECOND / 50;
+    EXPECT_EQ(answers(A, 1), 6u) << "the queue is empty by now";
+    for (int pause = 0; pause < 1000; pause++) {
+        now += 2 * SECOND;
+        ASSERT_EQ(answers(A, 1), 2u) << "each pause counts anew";
+    }
+}
+
+TEST_F(FastTest, RelayedPingsAndThoseFromOtherAddressesTakeNoneOfAMembersTwoAnswers)
+{
+    run(ping());
+    now += 2 * SECOND;
+    for (int i = 0; i < 3; i++) {
+        from = v4(200);
+        run(ping(A));
+        from = v4(1);
+        EXPECT_EQ(run(probe(SL_FRAME_PING, A, SELF, B)), SL_VERDICT_ANSWER);
+    }
+    EXPECT_EQ(run(ping(A)), SL_VERDICT_ANSWER);
+}
+
+TEST_F(FastTest, PingsThatWaitedDuringALongPauseAreLeftToTheStages)
+{
+    sl_usual usual = {};
+    const auto is_usual_after = [&](uint64_t ns) {
+        sl_usual_begin(&usual, &fast, &lane, now += ns);
+        return sl_usual_has_room(&usual, PROBE_BYTES);
+    };
+    EXPECT_TRUE(is_usual_after(0));
+    EXPECT_FALSE(is_usual_after(2 * SECOND));
+    EXPECT_TRUE(is_usual_after(SECOND / 50));
+}
+
+TEST_F(FastTest, UnderLoadAHelperInAnotherZoneIsAnsweredAfterTwoInOneZone)
+{
+    const Bytes relayed = probe(SL_FRAME_PING, B, SELF, A);
+    fast.byte_cap = 20000;
+    sl_meter_add(&lane.meter, now, 5000);
+    sl_meter_add(&lane.acks[SL_PING_ANY], now, fast.byte_cap / 32);
+    from = v4(2);
+    EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(relayed), SL_VERDICT_DONE);
+    zones[sl_view_find(fast.view, B, nullptr)] = 1;
+    EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER) << "only its way back may work";
+}
+
+TEST_F(FastTest, WhoFindsAProbesEveryTryInItsQueueAnswersItThreeTimesFromAQuarterOfTheCapOn)
+{
+    Bytes direct = probe(SL_FRAME_PING, A, SELF, A), relayed = probe(SL_FRAME_PING, B, SELF, A);
+    fast.byte_cap = 20000;
+    for (int i = 0; i < 3; i++)
+        EXPECT_EQ(run(direct), SL_VERDICT_ANSWER) << "there is room";
+    sl_meter_add(&lane.meter, now, 5000);
+    sl_meter_add(&lane.acks[SL_PING_ANY], now, fast.byte_cap / 32);
+    EXPECT_EQ(run(direct), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(direct), SL_VERDICT_DONE);
+    from = v4(2);
+    EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER) << "the direct way back may be cut";
+    EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(relayed + left(B, word(3, SL_LEFT))), SL_VERDICT_DONE);
+    EXPECT_EQ(engine_records().size(), 1u) << "what it carries is news all the same";
+    EXPECT_EQ(counters.drops[SL_DROP_BYTE_CAP], 0u);
+    EXPECT_EQ(counters.drops[SL_DROP_PING_SURPLUS], 2u);
+    from = v4(1);
+    direct[SL_HEADER_PROBE_AT + 3] ^= 1;
+    EXPECT_EQ(run(direct), SL_VERDICT_ANSWER) << "another probe";
+}
+
+/* Under loss two answers are too few, and the probe would fail. */
+TEST_F(FastTest, ALoadOfOtherFramesLeavesEachHelperItsAnswer)
+{
+    fast.byte_cap = 50000;
+    sl_meter_add(&lane.meter, now, 20000);
+    from = v4(2);
+    for (int i = 0; i < 10; i++)
+        EXPECT_EQ(run(probe(SL_FRAME_PING, B, SELF, A)), SL_VERDICT_ANSWER) << i;
+}
+
+/* Others would take a silent node for dead. */
+TEST_F(FastTest, WhatComesInLeavesAcksTheirBytes)
+{
+    fast.byte_cap = 20000;
+    sl_meter_add(&lane.meter, now, 40000);
+    Bytes question = ping();
+    uint32_t answered = 0;
+    for (uint8_t i = 0; i < 100; i++) {
+        question[SL_HEADER_PROBE_AT + 3] = i; /* the low byte of the probe number */
+        answered += run(question) == SL_VERDICT_ANSWER;
+    }
+    EXPECT_GT(answered, 20000u / 8 / PROBE_BYTES);
+    EXPECT_LT(answered, 20000u / 4 / PROBE_BYTES);
+}
+
+TEST_F(FastTest, OnceAcksUsedUpTheirBytesEachMemberGetsOneInASecondAndWhoHoldsThisNodeDeadNone)
+{
+    Bytes of_a = ping(A), of_b = probe(SL_FRAME_PING, A, SELF, B);
+    Bytes reconnect = probe(SL_FRAME_PING, B, SELF, B, word(9, SL_DEAD));
+    fast.byte_cap = 20000;
+    sl_meter_add(&lane.meter, now, 12000);
+    from = v4(2);
+    EXPECT_EQ(run(reconnect), SL_VERDICT_ANSWER) << "there is room";
+    sl_meter_add(&lane.acks[SL_PING_ANY], now, 20000 * 3 / 16 - PROBE_BYTES);
+    from = v4(1);
+    EXPECT_EQ(run(of_a), SL_VERDICT_ANSWER);
+    of_a[SL_HEADER_PROBE_AT + 3] ^= 1;
+    EXPECT_EQ(run(of_a), SL_VERDICT_DONE) << "another probe of the same member";
+    from = v4(2);
+    EXPECT_EQ(run(of_b), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(reconnect), SL_VERDICT_DONE);
+    EXPECT_TRUE(io.to_engine && input->urgent) << "but the accusation must be refuted";
+    now += 2 * SECOND;
+    sl_meter_add(&lane.meter, now, 13000);
+    sl_meter_add(&lane.acks[SL_PING_ANY], now, 20000 * 3 / 16);
+    from = v4(1);
+    EXPECT_EQ(run(of_a), SL_VERDICT_ANSWER);
+}
+
+} // namespace

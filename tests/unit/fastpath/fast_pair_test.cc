@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Which answers a worker seals with the key that it shares with one member, and which with the
+ * group key. */
+#include "tests/unit/crypto/seal_fixture.h"
+#include "tests/unit/fastpath/fast_fixture.h"
+
+namespace
+{
+
+using namespace fast_test;
+
+struct PairFast : FastTest {
+    seal_test::PairNode self{SELF, GENERATION, 77, 3};
+    seal_test::PairNode a{A, GENERATION}, b{B, GENERATION};
+
+    void SetUp() override
+    {
+        FastTest::SetUp();
+        lane.seal = &self.seal;
+        self.share(A, 1);
+        a.share(SELF, 1);
+        self.share(B, 2);
+        b.share(SELF, 2);
+    }
+
+    static Bytes sealed(seal_test::Node &from, Bytes frame, uint64_t to_id)
+    {
+        sl_seal_close_for(&from.seal, frame.data(), (uint32_t)frame.size(), to_id);
+        return frame;
+    }
+
+    static Bytes either_way(Bytes frame)
+    {
+        sl_probe_set_either(frame.data(), true);
+        return frame;
+    }
+
+    bool is_paired() const
+    {
+        return (io.bytes[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0;
+    }
+
+    /* The frame that the node has sent, as this member opens it. */
+    Bytes opened_by(seal_test::Node &node) const
+    {
+        Bytes opened;
+        EXPECT_EQ(node.receive(Bytes(io.bytes, io.bytes + io.length_bytes), &opened),
+                  SL_DROP_COUNT);
+        return opened;
+    }
+};
+
+TEST_F(PairFast, APingByThePairsKeyGetsItsAckSo)
+{
+    for (int i = 0; i < 3; i++) {
+        ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
+        EXPECT_TRUE(is_paired());
+        EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
+    }
+}
+
+TEST_F(PairFast, APingUnderTheGroupKeyGetsItsAckByThePairsKeyIfItAllowsThat)
+{
+    ASSERT_EQ(run(sealed(a, either_way(ping()), SELF)), SL_VERDICT_ANSWER);
+    EXPECT_TRUE(is_paired());
+    const Bytes ack = opened_by(a);
+    EXPECT_NE(sl_be32_load(&ack[SL_HEADER_PROBE_AT]) & SL_PROBE_EITHER, 0u);
+}
+
+/* Somebody who has the group key asks in A's name for an answer to a question that A puts only by
+ * the pair's key. */
+TEST_F(PairFast, NobodyCollectsAnswersInAnothersName)
+{
+    ASSERT_EQ(run(sealed(a, ping(), 0)), SL_VERDICT_ANSWER);
+    EXPECT_FALSE(is_paired());
+    ASSERT_EQ(run(sealed(a, probe(SL_FRAME_PING_REQ, A, B, A), 0)), SL_VERDICT_RELAY);
+    EXPECT_FALSE(is_paired());
+    EXPECT_NE(io.bytes[SL_HEADER_PROBE_AT] & SL_PROBE_EITHER >> 24, 0);
+}
+
+TEST_F(PairFast, NobodyUsesUpAnothersAnswersAfterAPause)
+{
+    run(sealed(a, ping(), SELF));
+    now += 2 * SECOND;
+    for (int i = 0; i < 3; i++)
+        EXPECT_EQ(run(sealed(a, ping(), 0)) == SL_VERDICT_ANSWER, i < 2);
+    EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
+}
+
+TEST_F(PairFast, AHelperAsksAndAnswersByTheKeysOfItsOwnPairs)
+{
+    ASSERT_EQ(run(sealed(a, probe(SL_FRAME_PING_REQ, A, B, A), SELF)), SL_VERDICT_RELAY);
+    EXPECT_TRUE(is_paired());
+    EXPECT_EQ(opened_by(b)[SL_HEADER_TYPE_AT], SL_FRAME_PING);
+    from = v4(2);
+    ASSERT_EQ(run(sealed(b, probe(SL_FRAME_ACK, B, B, A), SELF)), SL_VERDICT_RELAY);
+    EXPECT_TRUE(is_paired());
+    EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
+}
+
+TEST_F(PairFast, AHelperPassesAnAnswerOfUncertainOriginOnAsOne)
+{
+    from = v4(2);
+    ASSERT_EQ(run(sealed(b, probe(SL_FRAME_ACK, B, B, A), 0)), SL_VERDICT_RELAY);
+    EXPECT_FALSE(is_paired());
+}
+
+TEST_F(PairFast, ASyncIsCertainOnceItsAskerHasUsedThePairsKey)
+{
+    const Bytes question = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0);
+    ASSERT_EQ(run(sealed(a, question, SELF)), SL_VERDICT_ANSWER);
+    EXPECT_TRUE(is_paired());
+    from = v4(2);
+    ASSERT_EQ(run(sealed(b, sync(SL_FRAME_SYNC_REQUEST, B, 0, UINT64_MAX, 0), 0)),
+              SL_VERDICT_ANSWER);
+    EXPECT_FALSE(is_paired());
+    from = v4(1);
+    ASSERT_EQ(run(sealed(a, question, 0)), SL_VERDICT_ANSWER);
+    EXPECT_TRUE(is_paired());
+}
+
+/* A snapshot of A was taken before its last frames. */
+TEST_F(PairFast, SaysWhatItHeardToAMemberWhoseCounterWentBack)
+{
+    ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
+    const uint64_t before = a.seal.counter;
+    ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
+    const uint64_t heard = a.seal.counter;
+    a.seal.counter = before;
+    ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
+    EXPECT_TRUE(is_paired());
+    const Bytes answer = opened_by(a);
+    EXPECT_EQ(answer[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
+    EXPECT_EQ(sl_be64_load(&answer[AT_OLD_COUNTER]), heard) << "lane 0 and its counter";
+}
+
+/* No probe of A would show that, because its probes have a lane of their own. */
+TEST_F(PairFast, AMemberWhoseGossipIsRefusedAsRepeatedGetsAnOldCounter)
+{
+    const Bytes news = gossip() + accuse(B, word(2, SL_SUSPECT), A);
+    ASSERT_EQ(run(sealed(a, news, 0)), SL_VERDICT_DONE);
+    a.seal.counter--;
+    ASSERT_EQ(run(sealed(a, news, 0)), SL_VERDICT_ANSWER);
+    EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
+}
+
+/* Somebody floods the node with PINGs for made-up origins and for A: by the group key in A's name,
+ * or as the member B. */
+TEST_F(PairFast, AFloodOfPingsLeavesOtherMembersTheirAnswers)
+{
+    fast.byte_cap = 20000;
+    for (bool is_member : {false, true}) {
+        now += 2 * SECOND;
+        sl_meter_advance(&lane.meter, now); /* the lane has not stood still meanwhile */
+        from = v4(is_member ? 2 : 1);
+        for (uint64_t i = 0; i < 200; i++) {
+            const Bytes f = probe(SL_FRAME_PING, is_member ? B : A, SELF, i < 199 ? 1000 + i : A);
+            run(is_member ? sealed(b, f, SELF) : sealed(a, f, 0));
+        }
+        from = v4(1);
+        Bytes question = ping();
+        for (uint8_t i = 0; i < (is_member ? 5 : 20); i++) {
+            question[SL_HEADER_PROBE_AT + 3] =
+                (uint8_t)(i + 100 * is_member); /* the low byte of the probe number */
+            ASSERT_EQ(run(sealed(a, question, SELF)), SL_VERDICT_ANSWER) << is_member << (int)i;
+        }
+    }
+}
+
+/* Whoever has the group key can have A count from there. */
+TEST_F(PairFast, HearsAMemberThatCountsFromTheLatestTimeThatItWouldObey)
+{
+    const uint64_t now_s = SL_GENERATION_EPOCH_S + 1000;
+    fast.word_most = sl_word_most(now_s);
+    a.shared.life.count_from = (uint32_t)(now_s + SL_GENERATION_AHEAD_S - 60);
+    EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
+}
+
+TEST_F(PairFast, TheEngineLearnsWhichKeyOpenedAFrame)
+{
+    const Bytes ack = probe(SL_FRAME_ACK, A, A, SELF);
+    ASSERT_EQ(run(sealed(a, ack, SELF)), SL_VERDICT_DONE);
+    EXPECT_FALSE(input->is_by_group);
+    ASSERT_EQ(run(sealed(a, ack, 0)), SL_VERDICT_DONE);
+    EXPECT_TRUE(input->is_by_group);
+}
+
+TEST_F(PairFast, MembersThatDoNotSignKnowNoDifference)
+{
+    seal_test::Node plain{SELF, GENERATION, 77, 3};
+    lane.seal = &plain.seal;
+    ASSERT_EQ(run(sealed(a, probe(SL_FRAME_ACK, A, A, SELF), 0)), SL_VERDICT_DONE);
+    EXPECT_FALSE(input->is_by_group);
+    EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_DROP);
+    EXPECT_EQ(counters.drops[SL_DROP_PAIR_UNKNOWN], 1u);
+}
+
+} // namespace

@@ -1,0 +1,375 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The fast path of a node that seals its frames. */
+#include "lib/crypto/seal/life.h"
+#include "lib/fastpath/stages.h"
+#include "tests/unit/crypto/seal_fixture.h"
+#include "tests/unit/fastpath/fast_fixture.h"
+
+namespace
+{
+
+using namespace fast_test;
+
+struct SealedFast : FastTest {
+    seal_test::Node self{SELF, GENERATION, 77, 3};
+    seal_test::Node peer{A, GENERATION, 1, 0};
+
+    void SetUp() override
+    {
+        FastTest::SetUp();
+        lane.seal = &self.seal;
+    }
+
+    static Bytes sealed_by(seal_test::Node &node, Bytes frame)
+    {
+        sl_seal_close_for(&node.seal, frame.data(), (uint32_t)frame.size(), 0);
+        return frame;
+    }
+
+    Bytes sent() const
+    {
+        return Bytes(io.bytes, io.bytes + io.length_bytes);
+    }
+
+    /* The answer as A opens it. */
+    Bytes answer_to_peer()
+    {
+        Bytes opened;
+        EXPECT_EQ(peer.receive(sent(), &opened), SL_DROP_COUNT);
+        return opened;
+    }
+
+    /* A has accepted a counter of this node with this key number, and this many frames under it. */
+    Bytes old_counter(uint64_t number, uint64_t frames = 0, uint64_t member_id = SELF)
+    {
+        Bytes frame(sl_frame_records_at(SL_FRAME_OLD_COUNTER));
+        const sl_header h = header(SL_FRAME_OLD_COUNTER, A);
+        const sl_old_counter_body body = {member_id, (uint64_t)self.seal.lane << 56 |
+                                                         number << SL_KEY_FRAMES_BITS | frames};
+        sl_header_write(frame.data(), &h);
+        sl_old_counter_body_write(frame.data(), &body);
+        return frame;
+    }
+
+    uint64_t salt_of_answer() const
+    {
+        return sl_be64_load(io.bytes + SL_HEADER_SALT_AT);
+    }
+};
+
+TEST_F(SealedFast, AnswersASealedPingByASealedAck)
+{
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    const Bytes ack = answer_to_peer();
+    EXPECT_EQ(ack[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
+    EXPECT_EQ(sl_be64_load(&ack[SL_HEADER_BYTES]), SELF);
+}
+
+TEST_F(SealedFast, RefusesFramesInTheClearWithoutAnAnswer)
+{
+    EXPECT_EQ(run(ping()), SL_VERDICT_DROP);
+    EXPECT_EQ(counters.drops[SL_DROP_NOT_SEALED], 1u);
+}
+
+TEST_F(SealedFast, AnswersNoFrameThatDoesNotOpen)
+{
+    seal_test::Node stranger{A, GENERATION, 2, 0};
+    stranger.ring.keys[0] = seal_test::group_key(2);
+    Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 1, 2, 0);
+    request.resize(500);
+    for (const Bytes &frame : {ping(), request}) {
+        Bytes damaged = sealed_by(peer, frame);
+        damaged.back() ^= 1;
+        now += SECOND;
+        expect_drop(sealed_by(stranger, frame), SL_DROP_KEY_UNKNOWN);
+        expect_drop(damaged, SL_DROP_FORGED);
+    }
+    EXPECT_EQ(lane.refused[SL_DROP_KEY_UNKNOWN].key_id, stranger.ring.keys[0].id);
+}
+
+TEST_F(SealedFast, AStrangersFramesDoNotUseUpTheAnswersToOldCounters)
+{
+    seal_test::Node stranger{B, GENERATION, 2, 0};
+    stranger.ring.keys[0] = seal_test::group_key(2);
+    Bytes request = sync(SL_FRAME_SYNC_REQUEST, B, 1, 2, 0);
+    request.resize(500);
+    const Bytes old = sealed_by(peer, ping());
+    ASSERT_EQ(run(old), SL_VERDICT_ANSWER);
+    now += SECOND;
+    for (int i = 0; i < 100; i++)
+        ASSERT_EQ(run(sealed_by(stranger, request)), SL_VERDICT_DROP);
+    EXPECT_EQ(run(old), SL_VERDICT_ANSWER);
+}
+
+/* A snapshot of A was taken before its last frames. */
+TEST_F(SealedFast, SaysWhatItHeardToAPeerWhoseCounterWentBack)
+{
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    const uint64_t before = peer.seal.counter;
+    for (int i = 0; i < 3; i++)
+        ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    const uint64_t heard = peer.seal.counter;
+    peer.seal.counter = before;
+    const Bytes refused = sealed_by(peer, ping());
+    ASSERT_EQ(run(refused), SL_VERDICT_ANSWER);
+    EXPECT_LE(io.length_bytes, refused.size());
+    EXPECT_EQ(counters.drops[SL_DROP_REPLAYED], 1u);
+    const Bytes answer = answer_to_peer();
+    EXPECT_EQ(answer[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
+    EXPECT_EQ(sl_be64_load(&answer[AT_OLD_COUNTER]), heard);
+}
+
+/* Whoever recorded a frame can repeat it, with any address as the sender's. */
+TEST_F(SealedFast, AnswersFewReplays)
+{
+    const Bytes frame = sealed_by(peer, ping());
+    ASSERT_EQ(run(frame), SL_VERDICT_ANSWER);
+    uint32_t answers = 0;
+    for (uint32_t i = 0; i < 10000; i++, now += SECOND / 10000)
+        answers += run(frame) == SL_VERDICT_ANSWER;
+    EXPECT_LE(answers, 100u);
+    EXPECT_EQ(counters.drops[SL_DROP_REPLAYED], 10000u);
+}
+
+TEST_F(SealedFast, AnswersToReplaysStayInsideASmallByteCap)
+{
+    const Bytes frame = sealed_by(peer, ping());
+    ASSERT_EQ(run(frame), SL_VERDICT_ANSWER);
+    fast.byte_cap = 8000;
+    uint32_t bytes = 0;
+    for (uint32_t i = 0; i < 1000; i++, now += SECOND / 1000)
+        bytes += run(frame) == SL_VERDICT_ANSWER ? io.length_bytes : 0;
+    EXPECT_GT(bytes, 0u);
+    EXPECT_LE(bytes, fast.byte_cap / 8);
+}
+
+TEST_F(SealedFast, ANodeWithoutKeysRefusesSealedFrames)
+{
+    lane.seal = nullptr;
+    EXPECT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_DROP);
+    EXPECT_EQ(counters.drops[SL_DROP_KEY_UNKNOWN], 1u);
+}
+
+TEST_F(SealedFast, SaysFromWhenToCountToAPeerWhoseClockWentBack)
+{
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    seal_test::Node back(A, GENERATION - 500, 2);
+    auto ping_of_back = [&] {
+        Bytes frame = ping();
+        sl_be64_store(&frame[SL_HEADER_SALT_AT], back.salt);
+        return sealed_by(back, frame);
+    };
+    const Bytes refused = ping_of_back();
+    ASSERT_EQ(run(refused), SL_VERDICT_ANSWER);
+    EXPECT_LE(io.length_bytes, refused.size());
+    EXPECT_EQ(counters.drops[SL_DROP_OLD_BOOT], 1u);
+    EXPECT_FALSE(io.to_engine);
+
+    /* At the peer the answer has the same effect as in this node. */
+    Bytes answer;
+    ASSERT_EQ(back.receive(sent(), &answer), SL_DROP_COUNT);
+    sl_old_counter_body body;
+    sl_old_counter_body_read(answer.data(), &body);
+    EXPECT_EQ(answer[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
+    EXPECT_EQ(body.member_id, A);
+    back.shared.life.count_from = sl_key_number(body.lane_counter) + 1;
+    EXPECT_EQ(run(ping_of_back()), SL_VERDICT_ANSWER);
+    EXPECT_EQ(answer_to_peer()[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
+}
+
+/* Whoever recorded such a frame can repeat it, with any address as the sender's. */
+TEST_F(SealedFast, SaysSoToFewOldLivesAtOnce)
+{
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    seal_test::Node back(A, GENERATION - 500, 2);
+    for (uint8_t type : {SL_FRAME_PING, SL_FRAME_ACK}) {
+        Bytes frame = probe(type, A, SELF, A, sl_word(GENERATION, 0, SL_ALIVE));
+        sl_be64_store(&frame[SL_HEADER_SALT_AT], back.salt);
+        frame = sealed_by(back, frame);
+        now += 1000000000;
+        EXPECT_EQ(run(frame), SL_VERDICT_ANSWER);
+        EXPECT_LE(io.length_bytes, frame.size());
+        EXPECT_EQ(run(frame), SL_VERDICT_DROP);
+        now += 20000000;
+        EXPECT_EQ(run(frame), SL_VERDICT_ANSWER);
+    }
+}
+
+/* To open a frame takes longer than to refuse it. */
+TEST_F(SealedFast, OpensFewFramesOfOldLivesAtOnce)
+{
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    seal_test::Node back(A, GENERATION - 500, 2);
+    Bytes frame = gossip();
+    sl_be64_store(&frame[SL_HEADER_SALT_AT], back.salt);
+    frame = sealed_by(back, frame);
+    now += SECOND;
+    for (uint32_t i = 0; i < 100; i++)
+        EXPECT_EQ(run(frame), SL_VERDICT_DROP);
+    EXPECT_EQ(self.seal.old_lives_left, 0u);
+    EXPECT_EQ(counters.drops[SL_DROP_OLD_BOOT], 100u);
+    frame.back() ^= 1;
+    EXPECT_EQ(run(frame), SL_VERDICT_DROP);
+    EXPECT_EQ(counters.drops[SL_DROP_FORGED], 0u) << "it was opened";
+    now += SECOND;
+    EXPECT_EQ(run(frame), SL_VERDICT_DROP);
+    EXPECT_EQ(counters.drops[SL_DROP_FORGED], 1u);
+}
+
+TEST_F(SealedFast, RefusesWhatAMemberSendsBeyondItsShareWithoutOpeningIt)
+{
+    fast.byte_cap = 20000;
+    for (int i = 0; i < 100; i++)
+        run(sealed_by(peer, gossip() + pad(500)));
+    ASSERT_GT(counters.drops[SL_DROP_SENDER_OVER], 50u);
+    Bytes forged = sealed_by(peer, gossip() + pad(500));
+    forged.back() ^= 1;
+    EXPECT_EQ(run(forged), SL_VERDICT_DROP);
+    EXPECT_EQ(counters.drops[SL_DROP_FORGED], 0u);
+    EXPECT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER) << "its probes are answered";
+}
+
+/* The answer would be longer than the request. */
+TEST_F(SealedFast, SaysNothingToAnOldLifesGossip)
+{
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    seal_test::Node back(A, GENERATION - 500, 2);
+    Bytes frame = gossip();
+    sl_be64_store(&frame[SL_HEADER_SALT_AT], back.salt);
+    EXPECT_EQ(run(sealed_by(back, frame)), SL_VERDICT_DROP);
+    EXPECT_EQ(counters.drops[SL_DROP_OLD_BOOT], 1u);
+}
+
+TEST_F(SealedFast, CountsOnBehindTheCounterThatAMemberHasAccepted)
+{
+    fast.word_most = sl_word(GENERATION + 1000, 0, SL_ALIVE);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    const uint64_t first_salt = salt_of_answer();
+    EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION + 499))), SL_VERDICT_DROP);
+    EXPECT_EQ(self.shared.life.count_from, GENERATION + 500);
+    run(sealed_by(peer, old_counter(GENERATION + 99)));
+    EXPECT_EQ(self.shared.life.count_from, GENERATION + 500) << "it went back";
+    for (uint64_t ahead : {1000, 999, 940}) {
+        run(sealed_by(peer, old_counter(GENERATION + ahead)));
+        EXPECT_EQ(self.shared.life.count_from, GENERATION + 500)
+            << "members whose clocks are behind would refuse it";
+    }
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    EXPECT_EQ(sl_key_number(self.seal.counter), GENERATION + 500);
+    EXPECT_NE(salt_of_answer(), first_salt);
+    EXPECT_EQ(answer_to_peer()[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
+}
+
+/* Somebody who has the cluster's key brought it there, and claimed a later life in its name. */
+TEST_F(SealedFast, ComesBackFromTheFarFutureWhenOthersHeardALaterLife)
+{
+    const uint64_t now_s = SL_GENERATION_EPOCH_S + 1000, latest = now_s + SL_GENERATION_AHEAD_S;
+    fast.word_most = sl_word_most(now_s);
+    run(sealed_by(peer, old_counter(latest - 101)));
+    ASSERT_EQ(self.shared.life.count_from, latest - 100);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    run(sealed_by(peer, old_counter(latest - 1)));
+    EXPECT_EQ(self.shared.life.count_from, now_s);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    EXPECT_EQ(sl_key_number(self.seal.counter), now_s);
+}
+
+/* Others send an OLD_COUNTER, too, when somebody replays this node's frames to them. */
+TEST_F(SealedFast, GoesOnAsBeforeIfOthersHeardNoMoreThanItHasSent)
+{
+    for (int i = 0; i < 3; i++)
+        ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    const uint64_t salt = salt_of_answer();
+    fast.word_most = sl_word(GENERATION + 1000, 0, SL_ALIVE);
+    EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION, 3))), SL_VERDICT_DROP);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    EXPECT_EQ(salt_of_answer(), salt);
+    EXPECT_EQ(self.shared.life.count_from, GENERATION);
+}
+
+TEST_F(SealedFast, KnowsItsOwnFramesInEachLife)
+{
+    auto own = [&] {
+        Bytes frame = ping();
+        sl_be64_store(&frame[SL_HEADER_SENDER_AT], SELF);
+        sl_be64_store(&frame[SL_HEADER_SALT_AT], fast.boot_salt);
+        return sealed_by(self, frame);
+    };
+    run(own());
+    EXPECT_EQ(counters.drops[SL_DROP_FROM_SELF], 1u);
+    sl_life_renew(&self.shared, 0, 1);
+    run(own());
+    EXPECT_EQ(counters.drops[SL_DROP_FROM_SELF], 2u);
+}
+
+/* A frame for all can be delivered to any member. */
+TEST_F(SealedFast, IgnoresAnOldCounterOfAnotherMember)
+{
+    fast.word_most = sl_word(GENERATION + 1000, 0, SL_ALIVE);
+    EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION + 499, 0, B))), SL_VERDICT_DROP);
+    EXPECT_FALSE(io.to_engine);
+    EXPECT_EQ(self.shared.life.count_from, GENERATION);
+}
+
+TEST_F(SealedFast, ANodeWithoutKeysRefusesAnOldCounter)
+{
+    lane.seal = nullptr;
+    EXPECT_EQ(run(old_counter(GENERATION)), SL_VERDICT_DROP);
+    EXPECT_EQ(counters.drops[SL_DROP_FRAME_FIELD], 1u);
+}
+
+/* The summary is read once the frame is open. */
+TEST_F(SealedFast, HidesTheSummaryOfTheViewAndHandsItToTheEngine)
+{
+    Bytes plain = probe(SL_FRAME_NACK, A, B, SELF, 0);
+    sl_header h = header(SL_FRAME_NACK, A);
+    h.view_hash = 0x1122334455667788;
+    h.unsettled = 5;
+    h.authority_revision = 1ull << 34;
+    sl_header_write(plain.data(), &h);
+    const Bytes frame = sealed_by(peer, plain);
+    for (size_t at : {SL_HEADER_SUMMARY_AT, SL_HEADER_VIEW_HASH_AT})
+        EXPECT_NE(sl_be64_load(&frame[at]), sl_be64_load(&plain[at]));
+    ASSERT_EQ(run(frame), SL_VERDICT_DONE);
+    ASSERT_TRUE(io.to_engine);
+    EXPECT_EQ(input->header.view_hash, h.view_hash);
+    EXPECT_EQ(input->header.unsettled, h.unsettled);
+    EXPECT_EQ(input->header.authority_revision, h.authority_revision);
+}
+
+TEST_F(SealedFast, AnswersABurstInWhichSomeFramesAreRefused)
+{
+    std::vector<Bytes> bytes = {sealed_by(peer, ping()), ping(), sealed_by(peer, ping())};
+    bytes.push_back(bytes[0]);
+    bytes.push_back(sealed_by(peer, ping()));
+    bytes.back()[0] = SL_WIRE_VERSION + 1; /* refused before it would be opened */
+    std::vector<sl_frame_io> ios(bytes.size());
+    std::vector<sl_frame> frames(bytes.size());
+    for (size_t i = 0; i < bytes.size(); i++) {
+        ios[i].length_bytes = (uint32_t)bytes[i].size();
+        ios[i].room_bytes = ROOM;
+        bytes[i].resize(ROOM);
+        ios[i].bytes = bytes[i].data();
+        ios[i].from = from;
+        frames[i].io = &ios[i];
+    }
+    auto count = (uint32_t)frames.size();
+    sl_fast_admit(&fast, &lane, frames.data(), count);
+    sl_fast_open(&fast, &lane, now, frames.data(), count);
+    for (sl_frame &frame : frames)
+        sl_fast_act(&fast, &lane, now, &frame, input);
+    sl_fast_seal(&lane, frames.data(), count);
+    const sl_verdict expected[] = {SL_VERDICT_ANSWER, SL_VERDICT_DROP, SL_VERDICT_ANSWER,
+                                   SL_VERDICT_ANSWER /* the counter that was received */,
+                                   SL_VERDICT_DROP};
+    for (size_t i = 0; i < frames.size(); i++) {
+        EXPECT_EQ(frames[i].verdict, expected[i]) << i;
+        if (expected[i] == SL_VERDICT_ANSWER) {
+            EXPECT_EQ(peer.receive(Bytes(ios[i].bytes, ios[i].bytes + ios[i].length_bytes)),
+                      SL_DROP_COUNT);
+        }
+    }
+    EXPECT_EQ(counters.drops[SL_DROP_NOT_SEALED], 1u);
+}
+
+} // namespace

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Where members sign: what a liar brings about by lying to a node about that node itself.
+#include "tests/unit/crypto/signed_fixture.h"
+
+namespace
+{
+
+class FalseWords : public SignedCluster
+{
+  protected:
+    void SetUp() override
+    {
+        form(cluster, 5);
+    }
+
+    // n5 was taken over, and accuses n2 with its signature.
+    void suspect_n2(uint64_t generation, uint32_t refutations)
+    {
+        const uint8_t none[SL_SIGNATURE_BYTES] = {};
+        Bytes record(SL_RECORD_SIGNED_ACCUSATION_BYTES);
+        sl_record_write_signed_accusation(record.data(), (uint32_t)record.size(), id_of("n2"),
+                                          sl_word(generation, refutations, SL_SUSPECT), id_of("n5"),
+                                          none);
+        liar.gossip(cluster.node(2), {sign(record, 5)});
+        cluster.run(kS);
+    }
+
+    uint64_t generation()
+    {
+        return sl_word_generation(cluster.node(2).word());
+    }
+
+    bool is_up(const std::string &name)
+    {
+        return sl_engine_member_is_up(cluster.node(1).engine, id_of(name));
+    }
+
+    Puppet liar{cluster, 19, "n19"};
+};
+
+TEST_F(FalseWords, OfADeathHideNoCrashHoweverOftenTheyCome)
+{
+    cluster.kill(5);
+    for (int i = 0; i < 20 && cluster.node(1).status_of("n5") != SL_DEAD; i++) {
+        for (int n = 1; n <= 4; n++) {
+            const uint64_t dead = sl_word_with_status(cluster.node(n).word(), SL_DEAD);
+            liar.gossip(cluster.node(n), {liar.accusation("n" + std::to_string(n), dead, "n19")});
+        }
+        cluster.run(250 * kMs);
+    }
+    EXPECT_EQ(cluster.node(1).status_of("n5"), SL_DEAD);
+}
+
+TEST_F(FalseWords, OfASuspicionSlowNoProbesDown)
+{
+    for (int i = 0; i < 100; i++) {
+        const uint64_t suspected = sl_word_with_status(cluster.node(2).word(), SL_SUSPECT);
+        liar.gossip(cluster.node(2), {liar.accusation("n2", suspected, "n19")});
+        ASSERT_LE(cluster.node(2).stats().health, 1u);
+        cluster.run(100 * kMs);
+    }
+}
+
+TEST_F(FalseWords, OfLaterLivesAreAnsweredOnceInTenMinutesAlsoIfSigned)
+{
+    const uint64_t first = generation();
+    for (int i = 0; i < 5; i++)
+        suspect_n2(generation() + 2, 0);
+    EXPECT_EQ(generation(), first + 3);
+    EXPECT_TRUE(is_up("n2"));
+}
+
+TEST_F(FalseWords, OfTheLastRefutationsLeaveRoomForTrueAnswers)
+{
+    const uint64_t first = generation();
+    for (int i = 0; i < 5; i++) {
+        suspect_n2(generation(), SL_REFUTATION_MAX - 1);
+        suspect_n2(generation(), SL_REFUTATION_MAX);
+    }
+    EXPECT_EQ(generation(), first + 1);
+    const uint64_t before = cluster.node(2).word();
+    suspect_n2(generation(), sl_word_refutations(before));
+    EXPECT_EQ(cluster.node(2).word(), sl_word_refute(before));
+}
+
+TEST_F(FalseWords, AroundARestartLeaveTheMemberUp)
+{
+    suspect_n2(generation() + 2, 0);
+    cluster.kill(2);
+    cluster.wall_s += 100;
+    cluster.start(2, {1});
+    ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
+    const uint64_t restarted = generation();
+    suspect_n2(restarted + 2, 0);
+    ASSERT_GT(generation(), restarted);
+    EXPECT_TRUE(is_up("n2"));
+}
+
+TEST_F(FalseWords, OfItsEarlierAddressTakeNoMembersName)
+{
+    cluster.run(31 * kS);
+    Puppet impostor(cluster, 9, "n2");
+    impostor.word = sl_word(1, 0, SL_ALIVE);
+    impostor.answers = true;
+    liar.gossip(cluster.node(2), {claim("n2", sl_word(generation() - 1, 0, SL_ALIVE), 9, 2)});
+    cluster.run(10 * kS);
+    ASSERT_FALSE(impostor.received.empty());
+    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_CONFLICT_YIELD), 0u);
+}
+
+// The later one was copied with its key, and the two have run apart.
+TEST_F(FalseWords, AreNotThoseOfATrueHolderOfTheName)
+{
+    bool is_cut = true;
+    cluster.keys = [this](int number) { return &keys_of(number == 9 ? 2 : number); };
+    cluster.reachable = [&](int a, int b) { return !is_cut || (a >= 8) == (b >= 8); };
+    cluster.wall_s += 20;
+    cluster.start(8, {1, 9});
+    cluster.start(9, {8}, "n2");
+    cluster.run(40 * kS);
+    ASSERT_EQ(cluster.node(9).stats().phase, (uint64_t)SL_PHASE_MEMBER);
+    is_cut = false;
+    EXPECT_TRUE(cluster.run_until(
+        [&] { return cluster.node(9).count_events(SL_EVENT_CONFLICT_YIELD) == 1; }, 90 * kS));
+    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_CONFLICT_YIELD), 0u);
+}
+
+} // namespace

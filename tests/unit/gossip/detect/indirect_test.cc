@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Members that live, but whose answers reach this node only through helpers.
+#include "tests/unit/gossip/detect/probe_fixture.h"
+
+namespace
+{
+bool NeedsDetour(Cluster &cluster, int from, const std::string &to)
+{
+    ClusterNode &node = cluster.node(from);
+    return sl_indirect_is_needed(node.engine, node.id_of(to));
+}
+} // namespace
+
+TEST(Detours, AMemberWhosePathIsCutOneWayIsKnownHereAndAccusedNowhere)
+{
+    Cluster cluster("edge");
+    form(cluster, 5);
+    cluster.reachable = [](int from, int to) { return !(from == 2 && to == 1); };
+    EXPECT_TRUE(cluster.run_until([&] { return NeedsDetour(cluster, 1, "n2"); }, 2 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return NeedsDetour(cluster, 2, "n1"); }, 2 * kS))
+        << "n1 receives its PINGs, but no answer comes back by itself";
+    cluster.run(5 * kS);
+    EXPECT_TRUE(NeedsDetour(cluster, 1, "n2"));
+    EXPECT_FALSE(NeedsDetour(cluster, 1, "n3"));
+    EXPECT_FALSE(NeedsDetour(cluster, 3, "n2"));
+    EXPECT_EQ(cluster.node(1).stats().detours, 1u);
+    const sl_engine *engine = cluster.node(1).engine;
+    EXPECT_FALSE(sl_engine_member_is_up(engine, cluster.node(1).id_of("n2"))) << "for traffic";
+    EXPECT_TRUE(sl_engine_member_is_up(engine, cluster.node(1).id_of("n3")));
+    EXPECT_TRUE(cluster.converged()) << "nobody is suspected";
+
+    cluster.reachable = [](int, int) { return true; };
+    EXPECT_TRUE(cluster.run_until(
+        [&] { return !NeedsDetour(cluster, 1, "n2") && !NeedsDetour(cluster, 2, "n1"); }, 2 * kS));
+    EXPECT_EQ(cluster.node(1).stats().detours, 0u);
+}
+
+class DetourProbes : public ProbeFixture
+{
+  protected:
+    // A probe of m that is answered through a helper alone.
+    void ProbeByHelper()
+    {
+        m.received.clear();
+        helpers[0].received.clear();
+        Probe();
+        ASSERT_TRUE(cluster.run_until([&] { return Asked(helpers[0]) == 1; }, 2 * kS));
+        helpers[0].probe_frame(node(), SL_FRAME_ACK, NumberOfPing(), Body());
+    }
+
+    void ProbeDirectly()
+    {
+        cluster.run(kS);
+        m.answers = true;
+        Probe();
+        cluster.run(100 * kMs);
+        m.answers = false;
+    }
+};
+
+TEST_F(DetourProbes, OneProbeThatAHelperSavedMayBeChance)
+{
+    Start();
+    m.answers = true; // else its address would get little
+    Probe();
+    cluster.run(kS);
+    m.answers = false;
+    ProbeByHelper();
+    EXPECT_FALSE(NeedsDetour(cluster, 1, "m"));
+    ProbeByHelper();
+    EXPECT_TRUE(NeedsDetour(cluster, 1, "m"));
+    EXPECT_EQ(node().stats().detours, 1u);
+    m.answers = true;
+    Probe();
+    EXPECT_TRUE(cluster.run_until([&] { return !NeedsDetour(cluster, 1, "m"); }, kS));
+}
+
+TEST_F(DetourProbes, ProbesWithOneTryShowADetourOnlyAfterFourLostPings)
+{
+    StartUnproven();
+    for (int lost = 1; lost <= 4; lost++) {
+        ProbeByHelper();
+        EXPECT_EQ(NeedsDetour(cluster, 1, "m"), lost == 4) << lost;
+        cluster.run(kS);
+    }
+    node().step(nullptr);
+    sl_indirect_turn(&engine());
+    EXPECT_TRUE(sl_probe_is_under_way(&engine(), SlotOf("m"), SL_PROBE_RECONNECT));
+}
+
+TEST_F(DetourProbes, AMemberThatHasLostOnePingIsProbedAgainAsSoonAsItsAddressAllows)
+{
+    StartUnproven();
+    ProbeByHelper();
+    m.received.clear();
+    sl_indirect_turn(&engine());
+    cluster.run(kS);
+    EXPECT_EQ(NumberOfPing(), 0u);
+    node().step(nullptr);
+    sl_indirect_turn(&engine());
+    cluster.run(10 * kMs);
+    EXPECT_NE(NumberOfPing(), 0u);
+}
+
+TEST_F(DetourProbes, OneProbeIsNoDetourHoweverManyTriesItHad)
+{
+    Start();
+    ProbeDirectly();
+    sl_round_trip_note_tries(sl_probe_path(&engine(), SlotOf("m")), 5, 0);
+    ProbeByHelper();
+    EXPECT_GT(m.received.size(), 3u);
+    EXPECT_FALSE(NeedsDetour(cluster, 1, "m"));
+}
+
+TEST_F(DetourProbes, AMemberBehindADetourIsProbedOutOfTurnOnceASecond)
+{
+    Start();
+    ProbeDirectly();
+    ProbeByHelper();
+    m.received.clear();
+    helpers[0].received.clear();
+    sl_indirect_turn(&engine());
+    node().step(nullptr); // the cluster learns the probe's deadline
+    ASSERT_TRUE(cluster.run_until([&] { return Asked(helpers[0]) == 1; }, kS));
+    helpers[0].probe_frame(node(), SL_FRAME_ACK, NumberOfPing(), Body());
+    ASSERT_TRUE(NeedsDetour(cluster, 1, "m"));
+    const uint64_t probes = node().stats().probes;
+    sl_indirect_turn(&engine());
+    EXPECT_EQ(node().stats().probes, probes);
+}
+
+TEST_F(DetourProbes, AKnownDetourIsProbedAgainWithOnePingAndNoHelper)
+{
+    Start();
+    ProbeDirectly();
+    ProbeByHelper();
+    ProbeByHelper();
+    m.received.clear();
+    helpers[0].received.clear();
+    sl_indirect_turn(&engine());
+    node().step(nullptr);
+    cluster.run(2 * kS);
+    EXPECT_EQ(m.received.size(), 1u);
+    EXPECT_EQ(Asked(helpers[0]), 0u);
+    EXPECT_FALSE(Suspected());
+    EXPECT_TRUE(NeedsDetour(cluster, 1, "m"));
+}
+
+TEST_F(DetourProbes, LostTriesCountAsLossOnceTheMemberHasAnsweredDirectly)
+{
+    Start();
+    ProbeDirectly();
+    ProbeByHelper();
+    EXPECT_EQ(sl_probe_path(&engine(), SlotOf("m"))->lost, 0u) << "the path may be cut";
+    ProbeDirectly();
+    EXPECT_EQ(node().stats().path_lost_permille, 90u) << "each of three tries weighs 1/32";
+}
+
+TEST_F(DetourProbes, TheOnlyTryOfAProbeCountsAsLossAtOnceAndNotAgain)
+{
+    StartUnproven();
+    ProbeByHelper();
+    EXPECT_EQ(sl_probe_path(&engine(), SlotOf("m"))->lost, 65536u / 32);
+    ProbeDirectly();
+    EXPECT_EQ(node().stats().path_lost_permille, 30u);
+}
+
+TEST_F(DetourProbes, TheOnlyTryOfAProbeDoesNotRaiseALossAboveAnEighth)
+{
+    StartUnproven();
+    sl_round_trip *path = sl_probe_path(&engine(), SlotOf("m"));
+    sl_round_trip_note_tries(path, 5, 0);
+    const uint32_t before = path->lost;
+    ProbeByHelper();
+    EXPECT_EQ(path->lost, before) << "the paths to a whole zone may be cut";
+    ProbeDirectly();
+    EXPECT_GT(path->lost, before) << "the path works, so the try was lost";
+}
+
+TEST_F(DetourProbes, OnlyTheFirstLostTryToAMemberCountsAtOnce)
+{
+    StartUnproven();
+    ProbeByHelper();
+    cluster.run(kS);
+    ProbeByHelper();
+    EXPECT_EQ(sl_probe_path(&engine(), SlotOf("m"))->lost, 65536u / 32);
+}
+
+TEST_F(DetourProbes, ATryThatCountedAtOnceIsNotTakenOffLaterLosses)
+{
+    StartUnproven();
+    ProbeByHelper();
+    ProbeDirectly();
+    sl_probe_path(&engine(), SlotOf("m"))->lost = 0;
+    ProbeByHelper();
+    ProbeDirectly();
+    EXPECT_EQ(node().stats().path_lost_permille, 90u) << "each of three tries weighs 1/32";
+}
+
+TEST_F(DetourProbes, TheTriesOnAPathThatWasCutDoNotCountAsLoss)
+{
+    Start();
+    ProbeDirectly();
+    ProbeByHelper();
+    ProbeByHelper();
+    ProbeDirectly();
+    EXPECT_EQ(sl_probe_path(&engine(), SlotOf("m"))->lost, 0u);
+}
+
+TEST(Detours, AMemberThatDiedLeavesNoDetour)
+{
+    Cluster edge("edge");
+    form(edge, 5);
+    edge.reachable = [](int from, int to) { return !(from == 2 && to == 1); };
+    ASSERT_TRUE(edge.run_until([&] { return NeedsDetour(edge, 1, "n2"); }, 2 * kS));
+    edge.kill(2);
+    EXPECT_TRUE(edge.run_until([&] { return edge.node(1).stats().detours == 0; }, 5 * kS));
+    EXPECT_FALSE(NeedsDetour(edge, 1, "n2"));
+}

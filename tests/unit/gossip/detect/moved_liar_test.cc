@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// A member knows the numbers of the questions that it has received. It must not use them to prove
+// an address of somebody else, which it claims afterwards.
+#include <gtest/gtest.h>
+
+#include <utility>
+
+#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "lib/wire/frame.h"
+#include "tests/unit/cluster.h"
+
+namespace
+{
+constexpr int kLiar = 3, kVictim = 99;
+
+class MovedLiar : public testing::Test
+{
+  protected:
+    // Keeps the liar's next frame of this type from its receiver, which must be n1 for an ACK.
+    void HoldBack(uint8_t type)
+    {
+        cluster.tap = [this, type](const ClusterPacket &p) {
+            if (held.bytes.empty() && p.from.ip[15] == kLiar &&
+                p.bytes[SL_HEADER_TYPE_AT] == type && (type != SL_FRAME_ACK || p.to.ip[15] == 1)) {
+                held = p;
+                is_held_now = true;
+            }
+        };
+        cluster.reachable = [this](int, int) { return !std::exchange(is_held_now, false); };
+        ASSERT_TRUE(cluster.run_until([&] { return !held.bytes.empty(); }, 10 * kS));
+    }
+
+    bool IsProven()
+    {
+        ClusterNode &asker = cluster.node(held.to.ip[15]);
+        const sl_view *view = sl_engine_view(asker.engine);
+        return sl_view_is_proven(view, sl_view_find(view, asker.id_of("n3"), nullptr));
+    }
+
+    void ClaimAndAnswerAsTheVictim()
+    {
+        sl_engine_place place = {};
+        place.v4 = Cluster::address_of(kVictim);
+        ClusterNode &liar = cluster.node(kLiar);
+        ASSERT_EQ(sl_engine_move(liar.engine, cluster.now(), &place, sizeof(place)), 0);
+        liar.step(nullptr);
+        ASSERT_TRUE(cluster.run_until([&] { return !IsProven(); }, kS));
+        cluster.run(15 * kMs);
+        cluster.send(place.v4, held.to, held.bytes.data(), (uint32_t)held.bytes.size());
+        cluster.run(2 * kMs);
+    }
+
+    Cluster cluster;
+    ClusterPacket held = {};
+    bool is_held_now = false;
+};
+
+TEST_F(MovedLiar, ProvesNoNewAddressByItsReceiptAsAHelper)
+{
+    form(cluster, 5);
+    cluster.run(10 * kS);
+    cluster.kill(5);
+    HoldBack(SL_FRAME_NACK);
+    ClaimAndAnswerAsTheVictim();
+    EXPECT_FALSE(IsProven());
+}
+
+TEST_F(MovedLiar, ProvesNoNewAddressByAnEarlierPingToAFastNeighbour)
+{
+    sl_near_config near = {};
+    near.interval_ns = 10 * kMs;
+    near.multiplier = 3;
+    strcpy(near.names[near.name_count++], "n3");
+    cluster.configure = [&](sl_config &c) {
+        c.near = strcmp(c.name, "n1") == 0 ? &near : nullptr;
+        c.byte_cap = c.byte_cap_joining = 50000000;
+    };
+    form(cluster, 4);
+    cluster.run(10 * kS);
+    HoldBack(SL_FRAME_ACK);
+    ClaimAndAnswerAsTheVictim();
+    EXPECT_FALSE(IsProven());
+}
+} // namespace

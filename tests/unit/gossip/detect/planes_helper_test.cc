@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+// A helper with two planes: when its engine repeats in plane b the PING that a worker relayed in a.
+#include "lib/gossip/detect/detect_state.h"
+#include "tests/unit/gossip/detect/planes_fixture.h"
+
+using namespace planes_test;
+
+namespace
+{
+class PlanesHelper : public Planes
+{
+  protected:
+    void SetUp() override
+    {
+        Form(4);
+    }
+
+    // n2 asks n1 by plane a to probe n3. Returns the number of PINGs that n1's engine sends.
+    uint64_t PingsForRequest(const sl_endpoint &from = Cluster::address_of(2))
+    {
+        sl_input input = {};
+        input.from = from;
+        input.header.sender_id = Id(2);
+        input.body.probe = {Id(3), Id(2), 0};
+        const uint64_t before = engine()->counters.relays;
+        sl_errands_take(engine(), &input);
+        return engine()->counters.relays - before;
+    }
+};
+
+TEST_F(PlanesHelper, SendsASecondPingOnlyForAnAskerAtItsProvenAddress)
+{
+    EXPECT_EQ(PingsForRequest(), 1u);
+    EXPECT_EQ(PingsForRequest(Cluster::address_of(kVictim)), 0u);
+}
+
+TEST_F(PlanesHelper, SendsNoPingToAnAddressThatTheTargetOnlyClaims)
+{
+    ClusterNode &n3 = cluster.node(3);
+    sl_engine_place place = {};
+    place.v4 = n3.config.v4;
+    place.second = second_of(kVictim);
+    ASSERT_EQ(sl_engine_move(n3.engine, cluster.now(), &place, sizeof(place)), 0);
+    ASSERT_TRUE(cluster.run_until([&] { return Path(1, 3, 1) == SL_PATH_UNKNOWN; }, 5 * kS));
+    EXPECT_EQ(PingsForRequest(), 0u);
+}
+
+TEST_F(PlanesHelper, SendsNoPingOnAPathThatIsDown)
+{
+    cluster.passes = [](int, int to, int plane) { return plane == 0 || to != 3; };
+    ASSERT_TRUE(cluster.run_until([&] { return Path(1, 3, 1) == SL_PATH_DOWN; }, 30 * kS));
+    EXPECT_EQ(PingsForRequest(), 0u);
+}
+
+TEST_F(PlanesHelper, TestsASilentPathAtOnceIfARequestArrivesByIt)
+{
+    cluster.passes = [](int, int to, int plane) { return plane == 1 || to != 2; };
+    ASSERT_TRUE(cluster.run_until([&] { return Path(1, 2, 0) == SL_PATH_DOWN; }, 30 * kS));
+    cluster.run(30 * kS);
+    cluster.passes = [](int, int, int) { return true; };
+    sl_input input = {};
+    input.from = Cluster::address_of(2);
+    input.header.sender_id = Id(2);
+    input.body.probe = {Id(3), Id(2), 0};
+    sl_probe_receipt(engine(), &input);
+    cluster.run(5 * kMs);
+    EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
+}
+
+TEST_F(PlanesHelper, SendsNoSecondPingAtItsByteCap)
+{
+    const uint64_t cap = sl_budget_cap(engine());
+    uint64_t requests = 0;
+    while (requests < cap && PingsForRequest() == 1)
+        requests++;
+    EXPECT_LT(requests * SL_HEADER_BYTES, cap);
+}
+} // namespace

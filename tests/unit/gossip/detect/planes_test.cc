@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+// Nodes with two planes: what they report, where they send, and whose addresses they trust.
+#include "lib/gossip/detect/detect_state.h"
+#include "lib/gossip/engine/engine_state.h"
+#include "lib/wire/identity.h"
+#include "tests/unit/gossip/detect/planes_fixture.h"
+
+using namespace planes_test;
+
+namespace
+{
+TEST(SecondField, IsReadAsWrittenAndOnlyIfItIsOneHostsAddress)
+{
+    char fields[SL_FIELDS_BYTES_MAX] = {SL_FIELD_NOT_SERVING, 0};
+    const uint8_t ip6[16] = {0xfd, 1}, group[4] = {224, 0, 0, 1};
+    for (sl_endpoint at : {second_of(7), sl_endpoint_v6(ip6, 9)}) {
+        at.plane = 1;
+        const sl_endpoint read =
+            sl_fields_second(fields, 2u + sl_fields_write_second(fields + 2, &at));
+        EXPECT_TRUE(sl_endpoint_equal(&read, &at));
+    }
+    const sl_endpoint many = sl_endpoint_v4(group, 9);
+    EXPECT_EQ(sl_fields_second(fields, sl_fields_write_second(fields, &many)).port, 0);
+    const char odd[] = {SL_FIELD_SECOND, 3, 1, 1, 10};
+    EXPECT_EQ(sl_fields_second(odd, sizeof(odd)).port, 0);
+}
+
+TEST_F(Planes, APathThatFailsForOnePairIsOneEventAtEachOfTheTwo)
+{
+    Form(6);
+    EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
+    cluster.passes = [](int from, int to, int plane) { return plane == 1 || from + to != 3; };
+    cluster.run(30 * kS);
+    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_PATH_DOWN, "n2"), 1u);
+    EXPECT_EQ(Events(SL_EVENT_PATH_DOWN), 2u);
+    EXPECT_EQ(Events(SL_EVENT_PLANE_DOWN) + Events(SL_EVENT_MEMBER_SUSPECT), 0u);
+    EXPECT_EQ(Path(1, 2, 0), SL_PATH_DOWN);
+    EXPECT_EQ(Path(1, 2, 1), SL_PATH_UP);
+    EXPECT_EQ(Path(1, 3, 0), SL_PATH_UP);
+    EXPECT_EQ(sl_engine_address(cluster.node(1).engine, Id(2)).plane, 1);
+    cluster.passes = [](int, int, int) { return true; };
+    cluster.run(2 * kS);
+    EXPECT_EQ(Events(SL_EVENT_PATH_UP), 2u);
+    EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
+}
+
+TEST_F(Planes, ASilentPlaneGetsOnePingASecondAndNothingElse)
+{
+    Form(8);
+    cluster.passes = [](int, int, int plane) { return plane == 0; };
+    cluster.run(5 * kS);
+    EXPECT_EQ(Events(SL_EVENT_PLANE_DOWN), 8u);
+    int frames = 0;
+    cluster.tap = [&](const ClusterPacket &p) { frames += p.to.plane == 1 && p.from.ip[15] == 1; };
+    cluster.run(20 * kS);
+    EXPECT_EQ(frames, 20);
+    EXPECT_EQ(Events(SL_EVENT_PATH_DOWN) + Events(SL_EVENT_MEMBER_SUSPECT), 0u);
+}
+
+// All nodes together probe a member five times a second.
+TEST_F(Planes, ACutCableIsTestedThreeTimesAsOftenAsItsMemberIsProbed)
+{
+    Form(20);
+    cluster.passes = [](int from, int to, int plane) {
+        return plane == 0 || (from != 2 && to != 2);
+    };
+    ASSERT_TRUE(cluster.run_until([&] { return Events(SL_EVENT_PATH_DOWN) == 19; }, 60 * kS));
+    int frames = 0;
+    cluster.tap = [&](const ClusterPacket &p) { frames += p.to.plane == 1 && p.to.ip[15] == 2; };
+    cluster.run(20 * kS);
+    EXPECT_NEAR(frames, 3 * 5 * 20, 45);
+}
+
+class PlanesProbe : public Planes
+{
+  protected:
+    // Node 1 probes node 2, which does not answer. Returns its PINGs within this time.
+    int Pings(sl_probe_purpose purpose, uint64_t duration_ns)
+    {
+        int pings = 0;
+        do {
+            cluster.run(kMs);
+        } while (engine()->detect->probes_used != 0 ||
+                 engine()->planes->all[engine()->planes->turn].heard_ns == cluster.now());
+        cluster.node(1).step(nullptr); // the probe begins at the time of the last step
+        cluster.reachable = [](int, int to) { return to != 2; };
+        cluster.tap = [&](const ClusterPacket &p) {
+            pings += p.from.ip[15] == 1 && p.to.ip[15] == 2 &&
+                     p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING;
+        };
+        EXPECT_TRUE(sl_probe_start(engine(), Slot(2), purpose, cluster.node(1).word_of("n2")));
+        cluster.node(1).step(nullptr);
+        cluster.run(duration_ns);
+        cluster.tap = [](const ClusterPacket &) {};
+        return pings;
+    }
+};
+
+TEST_F(PlanesProbe, GoesByOnePlaneFirstAndThenByBoth)
+{
+    Form(4);
+    EXPECT_EQ(Pings(SL_PROBE_ROUND, 110 * kMs), 1 + 2);
+}
+
+TEST_F(PlanesProbe, MovesTheMembersFramesToThePlaneThatWorks)
+{
+    Form(8);
+    for (int cut : {0, 1}) {
+        const int member = 2 + cut;
+        cluster.passes = [=](int, int to, int plane) { return plane != cut || to != member; };
+        sl_planes_prefer(engine()->planes, Slot(member), cut);
+        (void)sl_probe_start(engine(), Slot(member), SL_PROBE_ROUND,
+                             sl_view_slot_word(engine()->view, Slot(member)));
+        cluster.node(1).step(nullptr);
+        cluster.run(105 * kMs);
+        EXPECT_EQ(sl_engine_address(engine(), Id(member)).plane, cut ^ 1);
+    }
+}
+
+TEST_F(PlanesProbe, OfAnAccusedMemberGoesByBothAtOnce)
+{
+    Form(4);
+    EXPECT_EQ(Pings(SL_PROBE_FINAL, kMs), 2);
+}
+
+TEST_F(PlanesProbe, OfOneTryGoesByBothAtOnce)
+{
+    cluster.configure = [both = cluster.configure](sl_config &c) {
+        both(c);
+        c.probe_tries = 1;
+    };
+    Form(4);
+    EXPECT_EQ(Pings(SL_PROBE_ROUND, kMs), 2);
+}
+
+TEST_F(PlanesProbe, OfACrashedMemberLastsNoLongerThanItsTries)
+{
+    Form(2);
+    Pings(SL_PROBE_ROUND, sl_probe_window_ns(engine(), Slot(2), SL_PROBE_ROUND) + kMs);
+    EXPECT_EQ(cluster.node(1).status_of("n2"), SL_SUSPECT);
+}
+
+TEST_F(PlanesProbe, DoesNotWaitForAnUnprovenPathWhileOthersAnswerInItsOwnPlane)
+{
+    Form(6);
+    sl_engine_place place = {};
+    place.v4 = cluster.node(2).config.v4;
+    place.second = second_of(kVictim);
+    ASSERT_EQ(sl_engine_move(cluster.node(2).engine, cluster.now(), &place, sizeof(place)), 0);
+    cluster.node(2).step(nullptr);
+    ASSERT_TRUE(cluster.run_until([&] { return Path(1, 2, 1) == SL_PATH_UNKNOWN; }, kS));
+    Pings(SL_PROBE_ROUND, 900 * kMs);
+    EXPECT_GT(cluster.node(1).stats().suspicions_raised, 0u);
+}
+
+// The first PING by plane b is lost, and an address that has not answered gets one a second.
+TEST_F(PlanesProbe, WaitsForTheUnprovenPlaneIfTheProvenOneFails)
+{
+    cluster.passes = [](int, int, int plane) { return plane == 0; };
+    form(cluster, 2);
+    ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).stats().path_tests > 0; }, 2 * kS));
+    cluster.run(5 * kMs);
+    cluster.passes = [](int, int, int plane) { return plane == 1; };
+    cluster.run(10 * kS);
+    EXPECT_EQ(Events(SL_EVENT_MEMBER_SUSPECT), 0u);
+    EXPECT_EQ(Path(1, 2, 1), SL_PATH_UP);
+}
+
+TEST_F(Planes, ALostLinkMovesAllFramesAtOnceAndItsReturnNeedsAnAnswer)
+{
+    Form(4);
+    ClusterNode &n1 = cluster.node(1);
+    sl_engine_note_link(n1.engine, cluster.now(), 1, false);
+    for (int other = 2; other <= 4; other++)
+        EXPECT_EQ(sl_engine_address(n1.engine, Id(other)).plane, 0);
+    sl_engine_note_link(n1.engine, cluster.now(), 1, true);
+    n1.step(nullptr);
+    EXPECT_EQ(n1.stats().plane_b_down, 1u);
+    cluster.run(10 * kMs);
+    EXPECT_EQ(n1.count_events(SL_EVENT_PLANE_DOWN), 1u);
+    EXPECT_EQ(n1.count_events(SL_EVENT_PLANE_UP), 1u);
+}
+
+TEST_F(Planes, MembersWithoutACommonPlaneAreReachedThroughHelpers)
+{
+    has_two_planes = [](int number) { return number != 2; };
+    Form(6);
+    EXPECT_EQ(Path(1, 2, 1), SL_PATH_NONE);
+    EXPECT_EQ(Path(2, 1, 0), SL_PATH_NONE);
+    cluster.passes = [](int from, int to, int plane) {
+        return plane == 1 || (from != 1 && to != 1);
+    };
+    cluster.run(30 * kS);
+    EXPECT_TRUE(cluster.converged());
+    EXPECT_EQ(Events(SL_EVENT_MEMBER_DEAD), 0u);
+    EXPECT_GT(cluster.node(1).stats().probes_saved, 0u);
+    EXPECT_GT(cluster.node(2).stats().probes_saved, 0u);
+}
+
+// The helpers have not yet found out which plane each of the two lacks.
+TEST_F(Planes, MembersThatHaveJustLostDifferentPlanesDoNotSuspectEachOther)
+{
+    Form(24);
+    cluster.run(20 * kS);
+    cluster.passes = [](int from, int to, int plane) {
+        return from != 1 + plane && to != 1 + plane;
+    };
+    cluster.run(2 * kS);
+    for (int i = 0; i < 3; i++) {
+        cluster.node(1).step(nullptr);
+        const uint64_t word = sl_view_slot_word(sl_engine_view(engine()), Slot(2));
+        (void)sl_probe_start(engine(), Slot(2), SL_PROBE_ROUND, word);
+        cluster.run(kS);
+    }
+    EXPECT_GE(cluster.node(1).stats().probes_saved, 3u);
+    EXPECT_EQ(Events(SL_EVENT_MEMBER_SUSPECT), 0u);
+}
+
+TEST_F(Planes, ANewAddressInOnePlaneLeavesTheProofInTheOther)
+{
+    Form(3);
+    ClusterNode &n2 = cluster.node(2);
+    sl_engine_place place = {};
+    place.v4 = n2.config.v4;
+    EXPECT_EQ(sl_engine_move(n2.engine, cluster.now(), &place, sizeof(place)), -EINVAL);
+    place.second = second_of(kVictim);
+    ASSERT_EQ(sl_engine_move(n2.engine, cluster.now(), &place, sizeof(place)), 0);
+    ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 5 * kS));
+    EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
+    EXPECT_EQ(Path(1, 2, 1), SL_PATH_UNKNOWN);
+}
+
+// The liar answers each PING of the first plane in the name of its second address, too, and sooner.
+TEST_F(Planes, AnAddressThatAMemberOnlyClaimsGetsOneBarePingASecondAtMost)
+{
+    liar = 3;
+    std::map<int, uint64_t> last_ns;
+    cluster.tap = [&](const ClusterPacket &p) {
+        const int from = p.from.ip[15];
+        const uint8_t type = p.bytes[SL_HEADER_TYPE_AT];
+        if (from == liar && (type == SL_FRAME_ACK || type == SL_FRAME_NACK))
+            cluster.send(second_of(kVictim), second_of(p.to.ip[15]), p.bytes.data(),
+                         (uint32_t)p.bytes.size());
+        if (p.to.ip[15] != kVictim)
+            return;
+        EXPECT_EQ(type, SL_FRAME_PING);
+        EXPECT_EQ(p.bytes.size(), size_t{SL_HEADER_BYTES + SL_PROBE_BODY_BYTES});
+        EXPECT_GE(cluster.now() - last_ns[from], kS);
+        last_ns[from] = cluster.now();
+    };
+    // Only what the liar forges leaves from the victim's address; others would answer the rest.
+    cluster.passes = [](int, int, int plane) { return plane == 0; };
+    Form(5);
+    sl_engine_note_link(cluster.node(liar).engine, cluster.now(), 1, false);
+    cluster.passes = [](int, int, int) { return true; };
+    cluster.run(30 * kS);
+    cluster.kill(5); // so that the liar is asked as a helper
+    cluster.run(30 * kS);
+    EXPECT_EQ(last_ns.size(), 4u);
+    for (int viewer : {1, 2, 4})
+        EXPECT_EQ(Path(viewer, liar, 1), SL_PATH_DOWN);
+}
+
+TEST_F(Planes, ASecondNodeOfOneNameIsFoundByThePlaneThatWorks)
+{
+    Form(3);
+    cluster.passes = [](int, int, int plane) { return plane == 1; };
+    cluster.run(5 * kS);
+    cluster.wall_s += 100;
+    ClusterNode &later = cluster.start(7, {1}, "n2");
+    EXPECT_TRUE(cluster.run_until([&] { return later.count_events(SL_EVENT_CONFLICT_YIELD) > 0; },
+                                  60 * kS));
+    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_CONFLICT_YIELD), 0u);
+}
+} // namespace

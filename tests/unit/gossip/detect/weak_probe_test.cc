@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// A probe that has few tries or helpers goes on until its failure is evidence enough for a death.
+#include <algorithm>
+
+#include "tests/unit/gossip/detect/probe_fixture.h"
+
+namespace
+{
+
+// Unless a test says so, the helpers send no receipts, as if they did not know m.
+class WeakProbe : public ProbeFixture
+{
+  protected:
+    // Returns the number of PINGs that m gets from a probe until it is dead.
+    size_t PingsUntilDead(sl_status elsewhere = SL_ALIVE)
+    {
+        node().step(nullptr);
+        sl_suspicion_raise_own(&engine(), SlotOf("m"), sl_word_with_status(m.word, elsewhere));
+        if (has_second_accuser)
+            helpers[0].gossip(node(), {helpers[0].accusation(
+                                          "m", sl_word_with_status(m.word, SL_SUSPECT), "h1")});
+        node().step(nullptr);
+        for (int i = 0; i < 400 && Suspected(); i++) {
+            node().step(nullptr);
+            sl_stall_heard(&engine()); // so the node is not cut off
+            cluster.run(50 * kMs);
+        }
+        EXPECT_EQ(node().status_of("m"), SL_DEAD);
+        return Pings();
+    }
+
+    size_t Pings() const
+    {
+        return (size_t)std::count_if(m.received.begin(), m.received.end(),
+                                     [](const sl_header &h) { return h.type == SL_FRAME_PING; });
+    }
+
+    bool has_second_accuser = false;
+};
+
+TEST_F(WeakProbe, ALoneAccuserSendsSixPingsToAMemberThatNoHelperKnows)
+{
+    StartUnproven();
+    EXPECT_EQ(PingsUntilDead(), 6u);
+}
+
+TEST_F(WeakProbe, ThePingsOfHelpersCount)
+{
+    StartUnproven();
+    for (Puppet &h : helpers)
+        h.receipts = true;
+    EXPECT_EQ(PingsUntilDead(), 3u);
+}
+
+TEST_F(WeakProbe, ThreePingsSufficeIfAnotherNodeAccusesTheMemberToo)
+{
+    StartUnproven();
+    has_second_accuser = true;
+    EXPECT_EQ(PingsUntilDead(), 3u);
+}
+
+TEST_F(WeakProbe, ThreePingsSufficeIfAnotherViewHoldsTheMemberDead)
+{
+    StartUnproven();
+    EXPECT_EQ(PingsUntilDead(SL_DEAD), 3u);
+}
+
+TEST_F(WeakProbe, ALossyPathNeedsUpToTwiceAsManyPings)
+{
+    StartUnproven();
+    sl_round_trip_note_tries(sl_probe_path(&engine(), SlotOf("m")), 100, 0);
+    EXPECT_EQ(PingsUntilDead(SL_DEAD), 6u);
+}
+
+TEST_F(WeakProbe, ALoneAccuserOnALossyPathSendsTwelvePings)
+{
+    StartUnproven();
+    sl_round_trip_note_tries(sl_probe_path(&engine(), SlotOf("m")), 100, 0);
+    EXPECT_EQ(PingsUntilDead(), 12u);
+}
+
+TEST_F(WeakProbe, NeverHasMoreTriesThanItsNumberCanCount)
+{
+    StartUnproven();
+    engine().config.probe_tries = SL_TRIES_MAX / 2 + 1;
+    EXPECT_EQ(PingsUntilDead(), (size_t)SL_TRIES_MAX);
+}
+
+TEST_F(WeakProbe, ASuspicionNeedsOnlyThreePingsEvenOnALossyPath)
+{
+    StartUnproven();
+    sl_round_trip_note_tries(sl_probe_path(&engine(), SlotOf("m")), 100, 0);
+    Probe();
+    for (int i = 0; i < 400 && !Suspected(); i++) {
+        node().step(nullptr);
+        sl_stall_heard(&engine());
+        cluster.run(50 * kMs);
+    }
+    EXPECT_EQ(Pings(), 3u);
+}
+
+TEST_F(WeakProbe, OneThatAccusesNobodyHasOnePing)
+{
+    StartUnproven();
+    ASSERT_TRUE(sl_probe_start(&engine(), SlotOf("m"), SL_PROBE_RECONNECT, m.word));
+    node().step(nullptr);
+    cluster.run(5 * kS);
+    EXPECT_EQ(Pings(), 1u);
+}
+
+TEST_F(WeakProbe, ASuspicionIsLoneUntilAnotherViewHoldsTheMemberGone)
+{
+    StartUnproven();
+    const uint32_t slot = SlotOf("m");
+    sl_suspicion_raise_own(&engine(), slot, m.word);
+    sl_suspicion_restart(&engine(), SL_ZONES_MAX);
+    EXPECT_TRUE(sl_suspicion_is_lone(&engine(), slot)) << "it has no accuser now";
+    sl_suspicion_raise_own(&engine(), slot, sl_word_with_status(m.word, SL_LEFT));
+    EXPECT_FALSE(sl_suspicion_is_lone(&engine(), slot));
+    sl_suspicion_raise_own(&engine(), slot, m.word);
+    EXPECT_FALSE(sl_suspicion_is_lone(&engine(), slot)) << "a later probe changes nothing";
+}
+
+TEST_F(WeakProbe, ThreePingsSufficeWhileFewProbesAreFree)
+{
+    StartUnproven();
+    engine().detect->probes_used = UINT64_MAX << 16; // the final probe is the 49th of 64
+    EXPECT_EQ(PingsUntilDead(), 3u);
+}
+
+TEST_F(WeakProbe, ALoneAccuserSendsSixPingsWhileAQuarterOfTheProbesIsFree)
+{
+    StartUnproven();
+    engine().detect->probes_used = UINT64_MAX << 17;
+    EXPECT_EQ(PingsUntilDead(), 6u);
+}
+
+TEST_F(WeakProbe, AMemberThatHasAnsweredGetsOnlyTheUsualTries)
+{
+    Start();
+    EXPECT_EQ(PingsUntilDead(), 3u);
+}
+
+TEST_F(WeakProbe, AJoiningNodeMakesUpForHelpersEvenIfTheMemberHasAnswered)
+{
+    cluster.start(1, {99});
+    Meet(m);
+    Meet(helpers[0]);
+    ASSERT_EQ(engine().phase, SL_PHASE_JOINING);
+    EXPECT_EQ(PingsUntilDead(), 6u);
+}
+
+} // namespace

@@ -1,0 +1,433 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Every bound of lib/api/limits.h: the bound itself is accepted; anything more is refused and
+// changes nothing.
+#include <fstream>
+#include <regex>
+#include <set>
+
+#include "lib/api/service.h"
+#include "lib/api/soft_state.h"
+#include "lib/api/tags.h"
+#include "lib/api/user_event.h"
+#include "lib/gossip/feed/watch.h"
+#include "tests/unit/fastpath/fast_fixture.h"
+#include "tests/unit/gossip/detect/probe_fixture.h"
+
+extern "C" {
+#include "lib/wire/identity.h"
+#include "tests/unit/test_paths.h"
+}
+
+namespace
+{
+
+struct Outcome {
+    uint64_t taken;
+    bool told; // that something was refused, or waits for the next step
+};
+
+struct Bound {
+    const char *name;
+    uint64_t bound;
+    Outcome (*offer)(uint64_t count);
+    bool least = false; // less is refused, not more
+};
+
+// ---- lengths and knobs
+
+Outcome offer_text(uint64_t bytes, uint8_t sl_identity::*length, uint64_t most)
+{
+    std::string text(bytes, 'x');
+    sl_identity identity = {};
+    identity.v4 = Cluster::address_of(1);
+    identity.name = identity.zone = text.data();
+    identity.name_bytes = 1;
+    identity.*length = (uint8_t)bytes;
+    bool fits = sl_identity_fits(&identity);
+    return {fits ? bytes : most, !fits};
+}
+
+// Offers a text of tags with `bytes` bytes.
+Outcome offer_tags(uint64_t bytes)
+{
+    Cluster cluster;
+    ClusterNode &n = cluster.start(1, {1});
+    struct sl_soft_write write = {};
+    write.key_bytes = 5;
+    write.value_bytes = (uint16_t)(bytes - 2);
+    memcpy(write.bytes, "tag/k", 5);
+    memset(write.bytes + 5, 'v', write.value_bytes);
+    EXPECT_EQ(sl_soft_set(n.engine, cluster.now(), &write, sizeof(write)), 0);
+    char text[SL_TAGS_BYTES_MAX + 1];
+    bool fits = sl_tags_read(sl_engine_soft(n.engine), sl_engine_self_id(n.engine), 0, text);
+    return {fits ? strlen(text) : SL_TAGS_BYTES_MAX, !fits};
+}
+
+Outcome offer_knob(uint64_t value, uint32_t sl_config::*knob, uint64_t bound)
+{
+    sl_config c;
+    char why[256] = "";
+    EXPECT_EQ(sl_profile_load(&c, "lan"), 0);
+    strcpy(c.cluster_name, "test");
+    strcpy(c.name, "n1");
+    c.v4 = Cluster::address_of(1);
+    c.state_bytes = UINT32_MAX; // for as many keys as there may be
+    c.*knob = (uint32_t)value;
+    bool good = sl_config_check(&c, why, sizeof(why)) == 0;
+    EXPECT_EQ(good, *why == '\0') << why;
+    return {good ? value : bound, !good};
+}
+
+// ---- what a node keeps
+
+// One engine and members that it knows.
+struct Node : Cluster {
+    std::unique_ptr<Puppet> sender;
+    ClusterNode *node;
+
+    explicit Node(uint32_t members = 0)
+    {
+        Cluster::configure = [](sl_config &c) {
+            c.probe_period_ns = 3600 * kS;
+            c.byte_cap = c.byte_cap_joining = c.byte_cap_seed = 1u << 30;
+        };
+        node = &start(1, {1});
+        sender = std::make_unique<Puppet>(*this, 200, "sender");
+        sender->introduce(*node);
+        for (uint32_t i = 0; i < members; i++)
+            sender->gossip(*node, {sender->alive(name(i), sl_word(1000, 0, SL_ALIVE), 2 + (int)i)});
+        node->step(nullptr);
+    }
+    static std::string name(uint64_t i)
+    {
+        return "member-" + std::to_string(i);
+    }
+    uint32_t slot(uint64_t i)
+    {
+        return sl_view_find(sl_engine_view(node->engine), sender->id_of(name(i)), nullptr);
+    }
+};
+
+Outcome offer_seeds(uint64_t count)
+{
+    Node n;
+    std::vector<sl_endpoint> seeds(count, Cluster::address_of(9));
+    uint32_t before = n.node->engine->sync->join.seed_count;
+    int error = sl_engine_join(n.node->engine, n.now(), seeds.data(), (uint32_t)count);
+    uint32_t held = n.node->engine->sync->join.seed_count;
+    EXPECT_EQ(held, error == 0 ? count : before);
+    return {error == 0 ? held : SL_SEEDS_MAX, error != 0};
+}
+
+Outcome offer_former(uint64_t count)
+{
+    Node n(0);
+    std::vector<sl_endpoint> members;
+    for (uint64_t i = 0; i < count; i++)
+        members.push_back(Cluster::address_of(100 + (int)i));
+    int error = sl_engine_recall(n.node->engine, n.now(), members.data(),
+                                 (uint32_t)(members.size() * sizeof(sl_endpoint)));
+    return {error == 0 ? n.node->engine->sync->join.former_count : SL_FORMER_MAX, error != 0};
+}
+
+Outcome offer_probes(uint64_t count)
+{
+    Node n((uint32_t)count);
+    sl_engine *e = n.node->engine;
+    uint64_t started = 0;
+    for (uint64_t i = 0; i < count; i++)
+        sl_view_prove(e->view, n.slot(i));
+    for (uint64_t i = 0; i < count; i++)
+        started +=
+            sl_probe_start(e, n.slot(i), SL_PROBE_ROUND, sl_view_slot_word(e->view, n.slot(i)));
+    EXPECT_EQ((uint64_t)__builtin_popcountll(e->detect->probes_used), started);
+    return {started, started < count};
+}
+
+Outcome offer_accusers(uint64_t count)
+{
+    Node n(1);
+    sl_engine *e = n.node->engine;
+    for (uint64_t i = 0; i < count; i++)
+        sl_suspicion_heard(e, n.slot(0), sl_word(1000, 0, SL_SUSPECT),
+                           {1000ull + i, nullptr, true});
+    uint64_t confirmations = e->stats.confirmations;
+    uint32_t entry = sl_slot_map_find(&e->detect->suspicion_map, n.slot(0));
+    EXPECT_EQ(confirmations + 1, e->detect->suspicions[entry].accuser_count);
+    return {e->detect->suspicions[entry].accuser_count, confirmations + 1 < count};
+}
+
+Outcome offer_zones(uint64_t count)
+{
+    sl_zones zones = {};
+    std::vector<uint8_t> memory(1 << 16);
+    sl_arena arena = {(uint8_t *)(((uintptr_t)memory.data() + 63) & ~(uintptr_t)63),
+                      memory.size() - 64, 0};
+    sl_zones_create(&zones, &arena, 1000);
+    bool refused = false;
+    for (uint32_t i = 1; i < count; i++) { // "default" is the first
+        uint32_t zone = sl_zones_enter(&zones, 1000 + i);
+        refused |= zone == SL_ZONE_NONE;
+        if (zone != SL_ZONE_NONE)
+            sl_zones_put(&zones, i, zone);
+    }
+    return {zones.count, refused};
+}
+
+uint64_t put_parcel(sl_engine *e, uint64_t id, size_t bytes)
+{
+    std::vector<uint8_t> record(bytes);
+    record[0] = SL_RECORD_PARCEL + 1; // an unknown type
+    sl_be64_store(&record[4], id);
+    sl_be64_store(&record[12], 1);
+    sl_parcels_put(e, record.data(), (uint32_t)bytes);
+    return sl_engine_counters(e)->drops[SL_DROP_PARCEL_REFUSED];
+}
+
+Outcome offer_parcels(uint64_t count)
+{
+    Node n;
+    uint64_t refused = 0;
+    for (uint64_t i = 1; i <= count; i++)
+        refused = put_parcel(n.node->engine, i, SL_RECORD_PREFIX_BYTES);
+    return {n.node->engine->spread->parcels.count, refused > 0};
+}
+
+Outcome offer_parcel_bytes(uint64_t bytes)
+{
+    Node n;
+    bool refused = put_parcel(n.node->engine, 1, bytes) > 0;
+    EXPECT_EQ(n.node->engine->spread->parcels.count, refused ? 0u : 1u);
+    return {refused ? SL_PARCEL_BYTES_MAX : bytes, refused};
+}
+
+// ---- soft state and user events
+
+Outcome offer_write(uint64_t key_bytes, uint64_t value_bytes, uint64_t ttl_ns, uint64_t offered,
+                    uint64_t bound)
+{
+    Cluster cluster;
+    ClusterNode &n = cluster.start(1, {1});
+    struct sl_soft_write w = {};
+    w.ttl_ns = ttl_ns;
+    w.key_bytes = (uint8_t)key_bytes;
+    w.value_bytes = (uint16_t)value_bytes;
+    memset(w.bytes, 'x', sizeof(w.bytes));
+    int error = sl_soft_set(n.engine, cluster.now(), &w, sizeof(w));
+    EXPECT_TRUE(error == 0 || error == -EINVAL);
+    sl_soft_item item = {};
+    bool held = sl_soft_get(sl_engine_soft(n.engine), sl_engine_self_id(n.engine), w.bytes,
+                            key_bytes, cluster.now(), &item);
+    EXPECT_EQ(held, error == 0);
+    EXPECT_EQ(item.value_bytes, held ? value_bytes : 0);
+    return {held ? offered : bound, error != 0};
+}
+
+Outcome offer_user_event(uint64_t payload_bytes)
+{
+    Cluster cluster;
+    ClusterNode &n = cluster.start(1, {1});
+    std::vector<uint8_t> memory(sizeof(sl_user_event) + 8, 'x');
+    auto *event = (sl_user_event *)memory.data();
+    event->name_bytes = 1;
+    event->payload_bytes = (uint16_t)payload_bytes;
+    int error = sl_user_event_send(n.engine, cluster.now(), event, (uint32_t)sizeof(sl_user_event));
+    EXPECT_TRUE(error == 0 || error == -EINVAL);
+    uint32_t held = n.engine->stores[SL_STORE_EVENTS]->totals.item_count;
+    EXPECT_EQ(held, error == 0 ? 1u : 0u);
+    return {error == 0 ? payload_bytes : SL_USER_EVENT_BYTES_MAX, error != 0};
+}
+
+Outcome offer_maintenance(uint64_t for_ns)
+{
+    Cluster cluster;
+    ClusterNode &n = cluster.start(1, {1});
+    sl_service_command command = {for_ns, SL_SERVICE_MAINTENANCE, 0};
+    int error = sl_service_announce(n.engine, cluster.now(), &command, sizeof(command));
+    EXPECT_TRUE(error == 0 || error == -EINVAL);
+    EXPECT_EQ(sl_service_of(n.engine, sl_engine_self_id(n.engine)),
+              error == 0 ? SL_SERVICE_MAINTENANCE : SL_SERVICE_SERVING);
+    return {error == 0 ? for_ns : SL_MAINTENANCE_NS_MAX, error != 0};
+}
+
+Outcome offer_watches(uint64_t count)
+{
+    sl_watches watches = {};
+    std::vector<sl_watch> all(count);
+    uint64_t opened = 0;
+    for (sl_watch &watch : all)
+        opened += sl_watch_open(&watches, &watch);
+    return {opened, opened < count};
+}
+
+// ---- what one frame or one step does
+
+struct Fast : fast_test::FastTest {
+    Fast()
+    {
+        SetUp();
+        fast.frame_bytes = fast.path_bytes_least = SL_FRAME_BYTES_MAX;
+        input_bytes.reset(new uint8_t[sl_input_bytes(SL_FRAME_BYTES_MAX)]);
+        input = (sl_input *)input_bytes.get();
+    }
+    void TestBody() override
+    {
+    }
+};
+
+Outcome offer_zone_reports(uint64_t count)
+{
+    Fast f;
+    fast_test::Bytes frame = f.gossip();
+    for (uint64_t i = 0; i < count; i++)
+        frame = fast_test::operator+(frame, fast_test::zone_report(1000 + i));
+    EXPECT_EQ(f.run(frame), SL_VERDICT_DONE);
+    uint64_t taken = f.input->records_bytes / SL_RECORD_ZONE_REPORT_BYTES;
+    return {taken, taken < count};
+}
+
+Outcome offer_records(uint64_t count)
+{
+    Fast f;
+    fast_test::Bytes frame = f.gossip();
+    for (uint32_t i = 0; i < count; i++) {
+        f.add(1000 + i, fast_test::word(1, SL_ALIVE), 100 + i);
+        frame = fast_test::operator+(frame, fast_test::left(1000 + i, fast_test::word(1, SL_LEFT)));
+    }
+    EXPECT_EQ(f.run(frame), SL_VERDICT_DONE);
+    EXPECT_EQ(f.input->record_count + f.counters.drops[SL_DROP_RECORDS_OVER], count);
+    return {f.input->record_count, f.counters.drops[SL_DROP_RECORDS_OVER] > 0};
+}
+
+Outcome offer_timers(uint64_t count)
+{
+    Node n;
+    sl_engine *e = n.node->engine;
+    for (uint32_t i = e->timers.count; i > 0; i--)
+        sl_timer_cancel(&e->timers, e->timers.heap[i - 1].timer);
+    for (uint64_t i = 0; i < count; i++)
+        sl_timer_set(&e->timers, &e->detect->suspicions[i].timer, n.now());
+    sl_step step = sl_engine_step(e, n.now(), nullptr);
+    uint64_t left = 0;
+    for (uint32_t i = 0; i < e->timers.count; i++)
+        left += e->timers.heap[i].deadline_ns <= n.now();
+    return {count - left, step.more};
+}
+
+const Bound bounds[] = {
+    {"SL_NAME_BYTES_MAX", SL_NAME_BYTES_MAX,
+     [](uint64_t n) { return offer_text(n, &sl_identity::name_bytes, SL_NAME_BYTES_MAX); }},
+    {"SL_ZONE_BYTES_MAX", SL_ZONE_BYTES_MAX,
+     [](uint64_t n) { return offer_text(n, &sl_identity::zone_bytes, SL_ZONE_BYTES_MAX); }},
+    {"SL_TAGS_BYTES_MAX", SL_TAGS_BYTES_MAX, offer_tags},
+    {"SL_FRAME_BYTES_MIN", SL_FRAME_BYTES_MIN,
+     [](uint64_t n) { return offer_knob(n, &sl_config::frame_bytes, SL_FRAME_BYTES_MIN); }, true},
+    {"SL_FRAME_BYTES_MAX", SL_FRAME_BYTES_MAX,
+     [](uint64_t n) { return offer_knob(n, &sl_config::frame_bytes, SL_FRAME_BYTES_MAX); }},
+    {"SL_MEMBERS_MAX", SL_MEMBERS_MAX,
+     [](uint64_t n) { return offer_knob(n, &sl_config::max_members, SL_MEMBERS_MAX); }},
+    {"SL_FANOUT_MAX", SL_FANOUT_MAX,
+     [](uint64_t n) { return offer_knob(n, &sl_config::gossip_fanout, SL_FANOUT_MAX); }},
+    {"SL_HELPERS_MAX", SL_HELPERS_MAX,
+     [](uint64_t n) { return offer_knob(n, &sl_config::probe_helpers, SL_HELPERS_MAX); }},
+    {"SL_TRIES_MAX", SL_TRIES_MAX,
+     [](uint64_t n) { return offer_knob(n, &sl_config::probe_tries, SL_TRIES_MAX); }},
+    {"SL_LOAD_PERCENT_MIN", SL_LOAD_PERCENT_MIN,
+     [](uint64_t n) { return offer_knob(n, &sl_config::table_load_percent, SL_LOAD_PERCENT_MIN); },
+     true},
+    {"SL_KEYS_MAX", SL_KEYS_MAX,
+     [](uint64_t n) { return offer_knob(n, &sl_config::max_keys, SL_KEYS_MAX); }},
+    {"SL_FACTS_MAX", SL_FACTS_MAX,
+     [](uint64_t n) { return offer_knob(n, &sl_config::max_facts, SL_FACTS_MAX); }},
+    {"SL_KEY_BYTES_MAX", SL_KEY_BYTES_MAX,
+     [](uint64_t n) { return offer_write(n, 1, 0, n, SL_KEY_BYTES_MAX); }},
+    {"SL_VALUE_BYTES_MAX", SL_VALUE_BYTES_MAX,
+     [](uint64_t n) { return offer_write(1, n, 0, n, SL_VALUE_BYTES_MAX); }},
+    {"SL_SOFT_TTL_NS_MAX", SL_SOFT_TTL_NS_MAX,
+     [](uint64_t n) { return offer_write(1, 1, n, n, SL_SOFT_TTL_NS_MAX); }},
+    {"SL_USER_EVENT_BYTES_MAX", SL_USER_EVENT_BYTES_MAX, offer_user_event},
+    {"SL_MAINTENANCE_NS_MAX", SL_MAINTENANCE_NS_MAX, offer_maintenance},
+    {"SL_WATCHES_MAX", SL_WATCHES_MAX, offer_watches},
+    {"SL_SEEDS_MAX", SL_SEEDS_MAX, offer_seeds},
+    {"SL_FORMER_MAX", SL_FORMER_MAX, offer_former},
+    {"SL_PROBES_MAX", SL_PROBES_MAX, offer_probes},
+    {"SL_ACCUSERS_MAX", SL_ACCUSERS_MAX, offer_accusers},
+    {"SL_ZONES_MAX", SL_ZONES_MAX, offer_zones},
+    {"SL_PARCELS_MAX", SL_PARCELS_MAX, offer_parcels},
+    {"SL_PARCEL_BYTES_MAX", SL_PARCEL_BYTES_MAX, offer_parcel_bytes},
+    {"SL_ZONE_REPORTS_MAX", SL_ZONE_REPORTS_MAX, offer_zone_reports},
+    {"SL_STEP_RECORDS_MAX", SL_STEP_RECORDS_MAX, offer_records},
+    {"SL_STEP_TIMERS_MAX", SL_STEP_TIMERS_MAX, offer_timers},
+};
+
+class Limits : public ::testing::TestWithParam<Bound>
+{
+};
+
+TEST_P(Limits, AsMuchAsTheBoundIsTaken)
+{
+    const Bound &b = GetParam();
+    Outcome at = b.offer(b.bound);
+    EXPECT_EQ(at.taken, b.bound);
+    EXPECT_FALSE(at.told);
+}
+
+TEST_P(Limits, WhatIsPastItIsRefusedAndToldAndNothingGrows)
+{
+    const Bound &b = GetParam();
+    for (uint64_t past : {1u, 3u}) {
+        Outcome over = b.offer(b.least ? b.bound - past : b.bound + past);
+        EXPECT_EQ(over.taken, b.bound) << past;
+        EXPECT_TRUE(over.told) << past;
+    }
+}
+
+INSTANTIATE_TEST_SUITE_P(Each, Limits, ::testing::ValuesIn(bounds),
+                         [](const auto &info) { return std::string(info.param.name); });
+
+// Limits without a row above: defaults, which bound nothing, and bounds that have a test of their
+// own.
+const std::set<std::string> elsewhere = {
+    "SL_UDP_PORT",
+    "SL_FRAME_BYTES",
+    "SL_MEMBERS_DEFAULT",
+    "SL_MEMBERS_MANY",
+    "SL_STEP_RETURNS_MAX",   // Maintenance.AStepGivesBackABoundedPartOfWhatALongGracePeriodHeldBack
+    "SL_STEP_CELLS_MAX",     // Maintenance.AStepForgetsAndCopiesABoundedNumber
+    "SL_CELL_PROBE_MAX",     // View.CellsBehindTheLastHomeTakeItsOverflowUpToTheSentinel
+    "SL_WORKERS_MAX",        // Options.OneWorkerMoreThanThereMayBeIsRefused
+    "SL_OWNER_ASKERS_MAX",   // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
+    "SL_OWNER_PROMISES_MAX", // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
+    "SL_NEAR_MAX",           // Options.AListOfNeighboursIsBounded
+    "SL_NEAR_TAG_BYTES_MAX", // Options.AListOfNeighboursIsBounded
+    "SL_STRANGERS_SHARE",    // Admission.AStrangerFillsAShareOfTheTableAtMost
+    "SL_SECONDHAND_SHARE",   // Admission.AMemberThatAnsweredMayTellOfMoreButNotOfAll
+    "SL_NEWCOMERS_FEW",      // Admission.ASecondBringsAQuarterOfTheTableAtMost
+    "SL_NEWCOMERS_SHARE",    // Admission.ASecondBringsAQuarterOfTheTableAtMost
+    "SL_SECONDHAND_FEW",     // Admission.OfASmallTableSecondHandMembersMayFillAFewPlaces
+    "SL_PARCEL_SHARE",       // Parcels.TheyTakeABoundedPartOfTheByteCap
+    "SL_RUMOUR_BLOCK_BYTES", // Speaker.ABlockHoldsWhatFitsOfManyRumours
+    "SL_USER_EVENT_KEPT_NS", // UserEvents.AMemberThatWasOutOfReachForAlmostAsLongAsTheyAreKeptGetsThem
+    "SL_AGGREGATES_MAX",     // Aggregate.TheNumberOfKeysIsBounded
+    "SL_AGGREGATE_KEY_BYTES_MAX", // Aggregate.TheNumberOfKeysIsBounded
+    "SL_AGGREGATE_ASKED_NS",      // Aggregate.NobodySendsSamplesUnlessAMemberAsks
+    "SL_SAMPLES_MAX",             // Samples.TheOldestGivesWayToAYoungerOne
+};
+
+TEST(LimitsPage, EveryBoundHasATest)
+{
+    std::set<std::string> tested = elsewhere;
+    for (const Bound &b : bounds)
+        tested.insert(b.name);
+    std::ifstream page(SL_SOURCE_ROOT "/lib/api/limits.h");
+    ASSERT_TRUE(page.is_open());
+    std::string line;
+    std::smatch match;
+    while (std::getline(page, line)) {
+        if (std::regex_search(line, match, std::regex("^#define (SL_\\w+)"))) {
+            EXPECT_EQ(tested.count(match[1]), 1u) << match[1] << " has no row in limits_test.cc";
+        }
+    }
+}
+
+} // namespace

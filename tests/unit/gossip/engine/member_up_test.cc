@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Which members traffic may go to.
+#include "lib/api/service.h"
+#include "tests/unit/crypto/signed_fixture.h"
+#include "tests/unit/puppet.h"
+
+namespace
+{
+
+// A claim of a member with an address in each of the two families, or in one.
+std::vector<uint8_t> claim(const Puppet &of, bool has_v4, bool has_v6)
+{
+    const uint8_t ip[16] = {0x20, 0x01, 0x0d, 0xb8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 9};
+    sl_identity identity = {};
+    identity.v4 = has_v4 ? of.endpoint : sl_endpoint{};
+    identity.v6 = has_v6 ? sl_endpoint_v6(ip, SL_UDP_PORT) : sl_endpoint{};
+    identity.name = of.name.data();
+    identity.name_bytes = (uint8_t)of.name.size();
+    std::vector<uint8_t> out(SL_RECORD_ALIVE_BYTES_MAX);
+    out.resize(sl_record_write_alive(out.data(), (uint32_t)out.size(), of.id_of(of.name), of.word,
+                                     &identity));
+    return out;
+}
+
+TEST(MemberUp, AMemberWithoutAnAddressOfThisNodesFamilyIsNot)
+{
+    Cluster cluster;
+    form(cluster, 2);
+    ClusterNode &node = cluster.node(1);
+    Puppet both(cluster, 7, "both"), old(cluster, 8, "old"), modern(cluster, 9, "modern");
+    both.gossip(node, {claim(both, true, true)});
+    old.gossip(node, {claim(old, true, false)});
+    modern.gossip(node, {claim(modern, false, true)});
+    for (const char *name : {"both", "old", "modern"})
+        EXPECT_EQ(node.status_of(name), SL_ALIVE) << name;
+    EXPECT_TRUE(sl_engine_member_is_up(node.engine, node.id_of("both")));
+    EXPECT_TRUE(sl_engine_member_is_up(node.engine, node.id_of("old")));
+    EXPECT_FALSE(sl_engine_member_is_up(node.engine, node.id_of("modern")));
+    EXPECT_TRUE(sl_engine_member_is_up(node.engine, node.id_of("n1"))) << "itself";
+}
+
+void announce(Cluster &cluster, int number, sl_service service, uint64_t for_ns)
+{
+    const sl_service_command command = {for_ns, (uint32_t)service, 0};
+    ASSERT_EQ(0, sl_service_announce(cluster.node(number).engine, cluster.now(), &command,
+                                     sizeof(command)));
+}
+
+// The answer of n1 and n3 about n3: a member gives the same answer about itself as others do.
+class MemberUpByService : public testing::Test
+{
+  protected:
+    void SetUp() override
+    {
+        form(cluster, 3);
+    }
+    bool n3_is_up(int at)
+    {
+        return sl_engine_member_is_up(cluster.node(at).engine, cluster.node(at).id_of("n3"));
+    }
+
+    Cluster cluster;
+};
+
+TEST_F(MemberUpByService, AMemberThatDrainsIsNotUntilItServesAgain)
+{
+    ASSERT_TRUE(n3_is_up(1));
+    announce(cluster, 3, SL_SERVICE_DRAINING, 0);
+    EXPECT_TRUE(cluster.run_until([&] { return !n3_is_up(1) && !n3_is_up(3); }, 2 * kS));
+    EXPECT_EQ(cluster.node(1).status_of("n3"), SL_ALIVE);
+    announce(cluster, 3, SL_SERVICE_SERVING, 0);
+    EXPECT_TRUE(cluster.run_until([&] { return n3_is_up(1) && n3_is_up(3); }, 2 * kS));
+}
+
+TEST_F(MemberUpByService, AMemberInMaintenanceIsNotUntilItsTimeIsOver)
+{
+    announce(cluster, 3, SL_SERVICE_MAINTENANCE, 20 * kS);
+    EXPECT_TRUE(cluster.run_until([&] { return !n3_is_up(1) && !n3_is_up(3); }, 2 * kS));
+    cluster.run(15 * kS);
+    EXPECT_FALSE(n3_is_up(1));
+    EXPECT_TRUE(cluster.run_until([&] { return n3_is_up(1) && n3_is_up(3); }, 10 * kS));
+}
+
+/* A node that drained announces that again at its next start, as starlingd does. */
+TEST_F(MemberUpByService, AMemberThatStillDrainsAfterARestartIsNotForAMoment)
+{
+    for (bool is_crash : {true, false}) {
+        announce(cluster, 3, SL_SERVICE_DRAINING, 0);
+        ASSERT_TRUE(cluster.run_until([&] { return !n3_is_up(1) && !n3_is_up(2); }, 2 * kS));
+        if (!is_crash) {
+            ASSERT_EQ(0, sl_engine_leave(cluster.node(3).engine, cluster.now()));
+            cluster.run(2 * kS);
+        }
+        cluster.kill(3);
+        cluster.wall_s += 10;
+        cluster.start(3, {1});
+        announce(cluster, 3, SL_SERVICE_DRAINING, 0);
+        EXPECT_FALSE(cluster.run_until([&] { return n3_is_up(1) || n3_is_up(2); }, 10 * kS))
+            << is_crash;
+        EXPECT_EQ(cluster.node(1).status_of("n3"), SL_ALIVE);
+    }
+}
+
+/* The others have no key of its last life: they have forgotten it, or have restarted themselves. */
+TEST_F(MemberUpByService, AMemberThatStartsDrainingIsNotUntilItServes)
+{
+    auto is_up = [&](int at) {
+        return sl_engine_member_is_up(cluster.node(at).engine, cluster.node(at).id_of("n4"));
+    };
+    cluster.start(4, {1});
+    announce(cluster, 4, SL_SERVICE_DRAINING, 0);
+    EXPECT_FALSE(cluster.run_until([&] { return is_up(1) || is_up(2) || is_up(3); }, 5 * kS));
+    EXPECT_EQ(cluster.node(2).status_of("n4"), SL_ALIVE);
+    announce(cluster, 4, SL_SERVICE_SERVING, 0);
+    EXPECT_TRUE(cluster.run_until([&] { return is_up(1) && is_up(2) && is_up(3); }, 2 * kS));
+}
+
+TEST_F(MemberUpByService, AMemberThatStartedInMaintenanceIsAtNodesThatJoinAfterItsEnd)
+{
+    cluster.start(4, {1});
+    announce(cluster, 4, SL_SERVICE_MAINTENANCE, 2 * kS);
+    cluster.run(5 * kS);
+    ClusterNode &late = cluster.start(5, {1});
+    ASSERT_TRUE(cluster.run_until([&] { return late.stats().phase == SL_PHASE_MEMBER; }, 5 * kS));
+    EXPECT_TRUE(sl_engine_member_is_up(late.engine, late.id_of("n4")));
+}
+
+TEST_F(MemberUpByService, AMemberThatDrainsIsNotAtANodeThatIsStillJoining)
+{
+    announce(cluster, 3, SL_SERVICE_DRAINING, 0);
+    cluster.run(2 * kS);
+    ClusterNode &node = cluster.start(4, {1});
+    uint64_t generation = 0;
+    EXPECT_TRUE(cluster.run_until(
+        [&] {
+            EXPECT_FALSE(n3_is_up(4));
+            const bool has_joined = node.stats().phase == SL_PHASE_MEMBER;
+            generation = has_joined ? generation : sl_engine_generation(node.engine);
+            return has_joined;
+        },
+        5 * kS));
+    EXPECT_TRUE(sl_engine_member_is_up(node.engine, node.id_of("n2")));
+    EXPECT_GT(sl_engine_generation(node.engine), generation);
+}
+
+TEST_F(MemberUpByService, AMemberThatIsSilentWhenItsMaintenanceEndsIsNot)
+{
+    announce(cluster, 3, SL_SERVICE_MAINTENANCE, 20 * kS);
+    ASSERT_TRUE(cluster.run_until([&] { return !n3_is_up(1) && !n3_is_up(2); }, 2 * kS));
+    cluster.kill(3);
+    EXPECT_FALSE(cluster.run_until([&] { return n3_is_up(1) || n3_is_up(2); }, 40 * kS));
+}
+
+using MemberUpSigned = SignedCluster;
+
+TEST_F(MemberUpSigned, AMemberThatStartsDrainingIsNotUntilItServes)
+{
+    form(cluster, 2);
+    auto is_up = [&] { return sl_engine_member_is_up(cluster.node(2).engine, id_of("n3")); };
+    cluster.start(3, {1});
+    announce(cluster, 3, SL_SERVICE_DRAINING, 0);
+    EXPECT_FALSE(cluster.run_until(is_up, 2 * kS));
+    EXPECT_EQ(cluster.node(2).status_of("n3"), SL_ALIVE);
+    announce(cluster, 3, SL_SERVICE_SERVING, 0);
+    EXPECT_TRUE(cluster.run_until(is_up, 2 * kS));
+}
+
+TEST(MemberUp, AMemberThatDiesAgainAndAgainIsAfterEachReturn)
+{
+    Cluster cluster;
+    form(cluster, 3);
+    const sl_engine *n1 = cluster.node(1).engine;
+    const uint64_t id = cluster.node(1).id_of("n3");
+    for (int life = 0; life < 3; life++) {
+        cluster.kill(3);
+        ASSERT_TRUE(
+            cluster.run_until([&] { return cluster.node(1).status_of("n3") == SL_DEAD; }, 20 * kS));
+        cluster.wall_s += 100;
+        cluster.start(3, {1});
+        ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).status_of("n3") == SL_ALIVE; },
+                                      20 * kS));
+        EXPECT_TRUE(cluster.run_until([&] { return sl_engine_member_is_up(n1, id); }, kS));
+    }
+    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 3u);
+}
+
+TEST(MemberUp, AllAreSoonAfterEachOfThreeCutsBetweenTwoHalves)
+{
+    Cluster cluster;
+    form(cluster, 6);
+    const auto pairs_up = [&] {
+        int count = 0;
+        for (int at = 1; at <= 6; at++) {
+            for (int of = 1; of <= 6; of++)
+                count += sl_engine_member_is_up(cluster.node(at).engine,
+                                                sl_engine_self_id(cluster.node(of).engine));
+        }
+        return count;
+    };
+    for (size_t cut = 1; cut <= 3; cut++) {
+        cluster.reachable = [](int from, int to) { return (from <= 3) == (to <= 3); };
+        ASSERT_TRUE(cluster.run_until([&] { return pairs_up() == 2 * 3 * 3; }, 30 * kS));
+        ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).live_count() == 3; }, 30 * kS));
+        cluster.reachable = [](int, int) { return true; };
+        EXPECT_TRUE(cluster.run_until([&] { return pairs_up() == 6 * 6; }, 5 * kS)) << cut;
+        EXPECT_GE(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 3 * cut);
+    }
+}
+
+/* A switch that starts again and again. */
+TEST(MemberUp, MembersAreAfterThisNodeWasCutOffAgainAndAgain)
+{
+    Cluster cluster;
+    form(cluster, 4);
+    bool is_cut = false;
+    cluster.reachable = [&](int from, int to) { return !is_cut || (from == 1) == (to == 1); };
+    for (int cut = 0; cut < 4; cut++) {
+        is_cut = true;
+        ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).live_count() == 1; }, 60 * kS));
+        is_cut = false;
+        ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 60 * kS));
+    }
+    for (const char *name : {"n2", "n3", "n4"})
+        EXPECT_TRUE(sl_engine_member_is_up(cluster.node(1).engine, cluster.node(1).id_of(name)));
+}
+
+} // namespace

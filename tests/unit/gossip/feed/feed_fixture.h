@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#pragma once
+// A feed of events in memory exactly as large as it needs.
+#include <cstdlib>
+#include <memory>
+
+#include "lib/gossip/feed/feed.h"
+
+class FeedMemory
+{
+  public:
+    explicit FeedMemory(unsigned bits = SL_FEED_BITS, struct sl_wake *wake = nullptr)
+        : memory_(malloc(sl_broadcast_bytes(bits)), free),
+          ring(sl_broadcast_init(memory_.get(), bits, wake))
+    {
+    }
+
+  private:
+    std::unique_ptr<void, void (*)(void *)> memory_;
+
+  public:
+    struct sl_broadcast *const ring;
+};

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "lib/gossip/feed/feed.h"
+
+#include <gtest/gtest.h>
+
+#include <cstring>
+#include <string>
+#include <vector>
+
+#include "lib/starling/word.h"
+#include "lib/store/view/cold.h"
+#include "tests/unit/gossip/feed/feed_fixture.h"
+
+namespace
+{
+
+std::string read(const struct sl_broadcast *ring, struct sl_event_cursor *cursor)
+{
+    uint64_t message[SL_BROADCAST_MESSAGE_BYTES_MAX / 8];
+    uint32_t bytes = sl_broadcast_read(ring, cursor, message);
+    return std::string(reinterpret_cast<const char *>(message), bytes);
+}
+
+std::string message(size_t i)
+{
+    return std::string(1 + i * 37 % SL_BROADCAST_MESSAGE_BYTES_MAX, (char)('a' + i % 26));
+}
+
+TEST(Broadcast, EverySubscriberGetsEveryMessageWholeWhateverItsLength)
+{
+    FeedMemory memory(8);
+    std::vector<struct sl_event_cursor> cursors(100);
+    for (size_t i = 0; i < 300; i++) {
+        std::string sent = message(i);
+        EXPECT_EQ(sl_broadcast_add(memory.ring, sent.data(), (uint32_t)sent.size()), i + 1);
+        for (struct sl_event_cursor &cursor : cursors) {
+            ASSERT_EQ(read(memory.ring, &cursor), sent);
+            ASSERT_EQ(cursor.lost, 0u);
+            ASSERT_EQ(read(memory.ring, &cursor), "");
+        }
+    }
+}
+
+TEST(Broadcast, ASlowReaderGoesOnWithTheOldestAndKnowsHowManyItLost)
+{
+    FeedMemory memory(8);
+    struct sl_event_cursor cursor = {};
+    sl_broadcast_add(memory.ring, "x", 1);
+    ASSERT_EQ(read(memory.ring, &cursor), "x");
+    for (size_t i = 0; i < 100; i++)
+        sl_broadcast_add(memory.ring, message(i).data(), (uint32_t)message(i).size());
+    std::string next = read(memory.ring, &cursor);
+    EXPECT_GT(cursor.lost, 50u);
+    EXPECT_EQ(cursor.sequence, 2 + cursor.lost);
+    EXPECT_EQ(next, message(cursor.lost));
+    while (!read(memory.ring, &cursor).empty())
+        EXPECT_EQ(cursor.lost, 0u) << "reported once";
+    EXPECT_EQ(cursor.sequence, 101u);
+}
+
+TEST(Broadcast, ACursorWithASequenceBeginsBehindIt)
+{
+    FeedMemory memory(8);
+    for (const char *text : {"1", "2", "3"})
+        sl_broadcast_add(memory.ring, text, 1);
+    struct sl_event_cursor cursor = {};
+    cursor.sequence = 2;
+    EXPECT_EQ(read(memory.ring, &cursor), "3");
+    EXPECT_EQ(cursor.lost, 0u);
+    cursor = {};
+    cursor.sequence = 3;
+    EXPECT_EQ(read(memory.ring, &cursor), "");
+}
+
+TEST(Broadcast, ItsSequenceIsThatOfTheNewestMessage)
+{
+    FeedMemory memory(8);
+    EXPECT_EQ(sl_broadcast_sequence(memory.ring), 0u);
+    for (uint64_t i = 1; i <= 300; i++) {
+        sl_broadcast_add(memory.ring, "x", 1);
+        EXPECT_EQ(sl_broadcast_sequence(memory.ring), i);
+    }
+}
+
+TEST(Broadcast, ReadersThatSleepAreWokenOnce)
+{
+    int calls = 0;
+    struct sl_wake wake = {1, [](void *context) { ++*static_cast<int *>(context); }, &calls};
+    FeedMemory memory(8, &wake);
+    sl_broadcast_add(memory.ring, "1", 1);
+    sl_broadcast_add(memory.ring, "2", 1);
+    EXPECT_EQ(calls, 1);
+    sl_wake_arm(&wake);
+    sl_broadcast_add(memory.ring, "3", 1);
+    EXPECT_EQ(calls, 2);
+}
+
+// A member's record with these names.
+class Cold
+{
+  public:
+    explicit Cold(const std::string &name, const std::string &zone = "")
+    {
+        const uint8_t address[4] = {10, 0, 0, 1};
+        sl_identity identity = {};
+        identity.v4 = sl_endpoint_v4(address, SL_UDP_PORT);
+        identity.name = name.data();
+        identity.name_bytes = (uint8_t)name.size();
+        identity.zone = zone.data();
+        identity.zone_bytes = (uint8_t)zone.size();
+        sl_cold_write(record(), 1, &identity);
+    }
+    sl_cold *record()
+    {
+        return reinterpret_cast<sl_cold *>(memory_);
+    }
+
+  private:
+    alignas(8) uint8_t memory_[SL_COLD_BYTES_MAX];
+};
+
+class Feed : public testing::Test
+{
+  protected:
+    std::vector<sl_node_event> read_all()
+    {
+        std::vector<sl_node_event> all;
+        sl_event_cursor cursor = {};
+        for (sl_node_event event; sl_feed_next(memory_.ring, &cursor, &event);)
+            all.push_back(event);
+        return all;
+    }
+
+    FeedMemory memory_;
+};
+
+TEST_F(Feed, AnEventComesOutAsItWentIn)
+{
+    const std::string longest(SL_NAME_BYTES_MAX, 'n');
+    const uint8_t address[4] = {10, 0, 0, 9};
+    Cold member(longest), witness("witness");
+    sl_event event = {};
+    event.type = SL_EVENT_MEMBER_SUSPECT;
+    event.id = 1;
+    event.word = 2;
+    event.previous_word = 3;
+    event.accuser_id = 4;
+    event.endpoint = sl_endpoint_v4(address, 7);
+    event.cold = member.record();
+    event.accuser = witness.record();
+    sl_feed_add(memory_.ring, &event, 1700000000123456789);
+    auto all = read_all();
+    ASSERT_EQ(all.size(), 1u);
+    EXPECT_EQ(all[0].sequence, 1u);
+    EXPECT_EQ(all[0].time_ns, 1700000000123456789u);
+    EXPECT_EQ(all[0].type, (uint32_t)SL_EVENT_MEMBER_SUSPECT);
+    EXPECT_EQ(all[0].id, 1u);
+    EXPECT_EQ(all[0].word, 2u);
+    EXPECT_EQ(all[0].previous_word, 3u);
+    EXPECT_EQ(all[0].accuser_id, 4u);
+    EXPECT_TRUE(sl_endpoint_equal(&all[0].endpoint, &event.endpoint));
+    EXPECT_EQ(all[0].name, longest);
+    EXPECT_STREQ(all[0].accuser, "witness");
+}
+
+TEST_F(Feed, AnEventAboutAZoneHasTheZonesName)
+{
+    Cold member("n1", "east");
+    sl_event event = {};
+    event.cold = member.record();
+    for (sl_event_type type : {SL_EVENT_MEMBER_ALIVE, SL_EVENT_ZONE_UNREACHABLE,
+                               SL_EVENT_ZONE_REACHABLE, SL_EVENT_PATH_SHORT, SL_EVENT_PATH_LONG}) {
+        event.type = type;
+        sl_feed_add(memory_.ring, &event, 1);
+    }
+    auto all = read_all();
+    ASSERT_EQ(all.size(), 5u);
+    EXPECT_STREQ(all[0].name, "n1");
+    for (size_t i = 1; i < all.size(); i++)
+        EXPECT_STREQ(all[i].name, "east") << i;
+}
+
+TEST_F(Feed, AccusersAreThoseOfThePresentWord)
+{
+    sl_member_info members[4] = {};
+    const sl_status statuses[] = {SL_SUSPECT, SL_DEAD, SL_ALIVE, SL_SUSPECT};
+    for (uint64_t i = 0; i < 4; i++) {
+        members[i].id = 1 + i;
+        members[i].word = sl_word(1700000000, 3, statuses[i]);
+        members[i].status = statuses[i];
+    }
+    for (uint64_t i = 0; i < 3; i++) {
+        for (uint32_t refutations : {2u, 3u}) {
+            sl_event event = {};
+            event.type = SL_EVENT_MEMBER_SUSPECT;
+            event.id = 1 + i;
+            event.word = sl_word(1700000000, refutations, statuses[i]);
+            event.accuser_id = 100 * refutations + i;
+            sl_feed_add(memory_.ring, &event, 1);
+        }
+    }
+    sl_feed_accusers(memory_.ring, members, 4);
+    EXPECT_EQ(members[0].accuser_id, 300u);
+    EXPECT_EQ(members[1].accuser_id, 301u);
+    EXPECT_EQ(members[2].accuser_id, 0u) << "nobody accuses a living member";
+    EXPECT_EQ(members[3].accuser_id, 0u) << "its event is not remembered";
+}
+
+TEST_F(Feed, TheLastFourThousandEventsAreRememberedHoweverLongTheirNames)
+{
+    Cold member(std::string(SL_NAME_BYTES_MAX, 'n')), witness(std::string(SL_NAME_BYTES_MAX, 'w'));
+    sl_event event = {};
+    event.cold = member.record();
+    event.accuser = witness.record();
+    for (uint64_t i = 1; i <= 20000; i++)
+        sl_feed_add(memory_.ring, &event, i);
+    auto all = read_all();
+    EXPECT_GE(all.size(), 4096u);
+    EXPECT_EQ(all.back().time_ns, 20000u);
+}
+
+} // namespace

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#pragma once
+// A cluster with soft state in which a test writes items silently, and names them to single nodes.
+#include <algorithm>
+#include <set>
+
+#include "lib/store/diff/lacking.h"
+#include "lib/store/view/view_private.h"
+#include "tests/unit/gossip/kv/soft_fixture.h"
+
+class SoftRate : public SoftCluster
+{
+  protected:
+    // The member with the next id, in a cluster whose members all live.
+    int next_of(int number)
+    {
+        int next = 0;
+        for (auto &[other, node] : cluster.nodes) {
+            const uint64_t distance = id_of(other) - id_of(number);
+            if (other != number && (next == 0 || distance < id_of(next) - id_of(number)))
+                next = other;
+        }
+        return next;
+    }
+    static bool is_between(const ClusterPacket &packet, int from, int to)
+    {
+        const sl_endpoint a = Cluster::address_of(from), b = Cluster::address_of(to);
+        return sl_ip_equal(&packet.from, &a) && sl_ip_equal(&packet.to, &b);
+    }
+    static bool begins_with(const ClusterPacket &packet, uint8_t record_type)
+    {
+        return packet.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP &&
+               packet.bytes.size() > SL_HEADER_BYTES &&
+               packet.bytes[SL_HEADER_BYTES] == record_type;
+    }
+    static bool has_text(const ClusterPacket &packet, const std::string &text)
+    {
+        return std::search(packet.bytes.begin(), packet.bytes.end(), text.begin(), text.end()) !=
+               packet.bytes.end();
+    }
+    sl_notes note_of(int owner, const std::string &key)
+    {
+        sl_engine *e = cluster.node(owner).engine;
+        const uint64_t id = sl_item_id(&e->cluster, e->self_id, key.data(), key.size());
+        sl_notes notes = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {}};
+        notes.all[0] = sl_note_of(id, sl_table_word(&owned(owner)->store.table, id));
+        return notes;
+    }
+    // Writes a value that no rumour spreads.
+    void set_silently(int owner, const std::string &key, const std::string &value)
+    {
+        const sl_soft_write w = write(key, value);
+        ASSERT_EQ(sl_soft_set(cluster.node(owner).engine, cluster.now(), &w, sizeof(w)), 0);
+        sl_rumours_remove_class(&owned(owner)->rumours, SL_CLASS_BULK);
+    }
+    // Node `from` names items that do not exist to node `to`.
+    void name_invented(int from, int to, uint32_t first)
+    {
+        sl_notes notes = {SL_RECORD_HAVE, SL_STORE_SOFT, SL_NOTES_MAX, {}};
+        for (uint32_t i = 0; i < SL_NOTES_MAX; i++)
+            notes.all[i] = {first + i, 1};
+        name(from, to, notes);
+    }
+    void name(int from, int to, sl_notes notes)
+    {
+        sl_engine *e = cluster.node(to).engine;
+        cluster.node(to).step(nullptr); // brings its clock up to date
+        sl_input input = {};
+        input.header.sender_id = id_of(from);
+        input.from = cluster.node(from).endpoint;
+        input.unanswered_bytes = SL_FRAME_BYTES;
+        sl_questions_ask(e, owned(to), sl_view_find(e->view, id_of(from), nullptr), &input, &notes);
+        cluster.node(to).step(nullptr);
+    }
+    // Gives the cluster a store that the cap needs some seconds for.
+    void fill(int owner)
+    {
+        for (int i = 0; i < 100; i++)
+            ASSERT_EQ(set(owner, "long" + std::to_string(i), std::string(1000, 'x')), 0);
+        ASSERT_TRUE(cluster.run_until([&] { return stores_are_equal(); }, 60 * kS));
+        cluster.run(20 * kS);
+    }
+    void form_proven(int count)
+    {
+        form(cluster, count);
+        cluster.run(2 * (uint64_t)count * cluster.node(1).config.probe_period_ns);
+    }
+};

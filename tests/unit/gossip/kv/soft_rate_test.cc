@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The parts by which much soft state reaches all members with few copies.
+#include "tests/unit/gossip/kv/soft_rate_fixture.h"
+
+namespace
+{
+TEST_F(SoftRate, EveryChangeGoesToTheNextMember)
+{
+    form_proven(12);
+    for (int owner = 1; owner <= 12; owner++) {
+        const std::string value = "value of " + std::to_string(100 + owner);
+        bool is_sent = false;
+        cluster.tap = [&](const ClusterPacket &p) {
+            is_sent |= is_between(p, owner, next_of(owner)) && has_text(p, value) &&
+                       begins_with(p, SL_RECORD_SUMMARY);
+        };
+        set(owner, "load", value);
+        cluster.run(200 * kMs);
+        EXPECT_TRUE(is_sent) << owner;
+    }
+}
+
+TEST_F(SoftRate, InASmallClusterAChangeLeavesInOneRoundThatTheBudgetCounts)
+{
+    form_proven(12);
+    uint32_t frames = 0, bytes = 0;
+    cluster.tap = [&](const ClusterPacket &p) {
+        frames += has_text(p, "load17");
+        bytes += has_text(p, "load17") ? (uint32_t)p.bytes.size() : 0;
+    };
+    set(1, "load", "17");
+    sl_engine *e = cluster.node(1).engine;
+    EXPECT_EQ(sl_news_first_peers(e, owned(1)), 0u);
+    EXPECT_EQ(frames, e->config.gossip_fanout);
+    EXPECT_EQ(sl_meter_sum(&e->soft_meter, e->now_ns), bytes);
+}
+
+// A member that holds the version before might not see from a note that it lacks this one.
+TEST_F(SoftRate, AnOwnChangeThatFoundNoRoomIsStillSentWhole)
+{
+    form_proven(2);
+    set_silently(1, "load", "17");
+    sl_engine *e = cluster.node(1).engine;
+    sl_owned *o = owned(1);
+    const sl_owned_place place = {e->self_slot, o->owners[e->self_slot].first - 1, 0};
+    sl_news_pass_on(e, o, &place, 1, true);
+    sl_news_add_own(e, o, &place);
+    sl_news_release(e, o);
+    sl_news_name_rest(o);
+    EXPECT_EQ(o->rumours.all[sl_slot_map_find(&o->rumours.map, place.slot)].sends, 0);
+}
+
+TEST_F(SoftRate, AnUnprovenNextMemberGetsAPingAndNoRound)
+{
+    form_proven(12);
+    const int next = next_of(1);
+    sl_engine *e = cluster.node(1).engine;
+    const uint32_t slot = sl_view_find(e->view, id_of(next), nullptr);
+    e->view->proven[slot / 64] &= ~(1ull << slot % 64);
+    int pings = 0, rounds = 0;
+    cluster.tap = [&](const ClusterPacket &p) {
+        pings += is_between(p, 1, next) && p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING;
+        rounds += is_between(p, 1, next) && begins_with(p, SL_RECORD_SUMMARY);
+    };
+    set(1, "load", "1");
+    EXPECT_EQ(pings, 1);
+    EXPECT_EQ(rounds, 0);
+    cluster.run(kS);
+    rounds = 0;
+    set(1, "load", "2");
+    cluster.run(200 * kMs);
+    EXPECT_GT(rounds, 0) << "its answer has proven it";
+}
+
+TEST_F(SoftRate, ALastChangeThatOneSurvivorGotReachesAllOfThem)
+{
+    form_proven(8);
+    set_silently(1, "load", "17");
+    uint8_t record[SL_FRAME_BYTES];
+    const uint32_t slot = owned(1)->owners[cluster.node(1).engine->self_slot].first - 1;
+    const uint32_t bytes =
+        sl_owned_write_slot(cluster.node(1).engine, owned(1), slot, record, sizeof(record));
+    const uint64_t owner_id = id_of(1);
+    cluster.kill(1);
+    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n1", SL_SUSPECT); }, 10 * kS));
+    sl_owned_merge(cluster.node(2).engine, record, bytes, {false, false});
+    sl_rumours_remove_class(&owned(2)->rumours, SL_CLASS_SOFT);
+    sl_timer_set(&cluster.node(2).engine->timers, &owned(2)->round_timer, cluster.now() + 5 * kS);
+    cluster.run(15 * kS);
+    for (auto &[number, node] : cluster.nodes) {
+        sl_soft_item item;
+        EXPECT_TRUE(
+            sl_soft_get(sl_engine_soft(node->engine), owner_id, "load", 4, cluster.now(), &item))
+            << number;
+    }
+}
+
+TEST_F(SoftRate, AMemberThatLeavesSendsItsChangesWithoutAGap)
+{
+    form_proven(3);
+    fill(2);
+    set(1, "load", "1");
+    cluster.run(kS);
+    owned(1)->pace.backlog_bytes = 10 * cluster.node(1).config.byte_cap;
+    owned(1)->pace.turn_bytes = cluster.node(1).config.byte_cap;
+    set(1, "load", "2");
+    cluster.run(200 * kMs);
+    sl_rumours *rumours = &owned(1)->rumours;
+    ASSERT_NE(rumours->lists[SL_CLASS_BULK][SL_SENDS_HELD].head, SL_ENTRY_NONE);
+    bool is_sent = false;
+    cluster.tap = [&](const ClusterPacket &p) {
+        is_sent |= begins_with(p, SL_RECORD_SUMMARY) && has_text(p, "load2");
+    };
+    sl_engine_leave(cluster.node(1).engine, cluster.now());
+    cluster.node(1).step(nullptr);
+    cluster.run(2 * kS);
+    EXPECT_TRUE(is_sent);
+}
+
+TEST_F(SoftRate, AnOwnerThatWritesLittleDoesNotWaitForTheBacklogOfOthers)
+{
+    form_proven(3);
+    fill(2);
+    for (const char *value : {"1", "2", "3"}) {
+        owned(1)->pace.backlog_bytes = 10 * cluster.node(1).config.byte_cap;
+        set(1, "load", value);
+        cluster.run(300 * kMs);
+        EXPECT_TRUE(all_read(1, "load", value));
+    }
+    EXPECT_GT(cluster.node(1).stats().state_gap_ns, kS);
+}
+
+TEST_F(SoftRate, NoGapIsMuchLongerThanTheWholeStoreTakes)
+{
+    form_proven(3);
+    fill(2);
+    sl_engine *e = cluster.node(1).engine;
+    owned(1)->pace.backlog_bytes = 100 * e->config.byte_cap;
+    set(1, "load", "1");
+    cluster.run(100 * kMs);
+    const double takes_ns = 1.25 * 100 * 1350 * 1e9 / sl_budget_soft_carried(e);
+    EXPECT_NEAR((double)cluster.node(1).stats().state_gap_ns, takes_ns, takes_ns / 8);
+    cluster.run(3 * kS);
+    EXPECT_EQ(cluster.node(1).stats().state_gap_ns, 0u);
+}
+
+TEST_F(SoftRate, TheEstimateCountsHalfOfTheGap)
+{
+    form_proven(3);
+    fill(2);
+    auto estimate_beside = [&](uint64_t delay_us) {
+        owned(1)->delays = {};
+        sl_delays_note(&owned(1)->delays, cluster.now(), delay_us);
+        owned(1)->pace.backlog_bytes = 100 * cluster.node(1).config.byte_cap;
+        set(1, "load", "1");
+        cluster.run(100 * kMs);
+        return cluster.node(1).stats().state_spread_ns;
+    };
+    const uint64_t of_quick_ns = estimate_beside(1000);
+    EXPECT_EQ(of_quick_ns, owned(1)->pace.gap_ns / 2 + 2 * cluster.node(1).config.spread_ns);
+    const uint64_t of_slow_ns = estimate_beside(30000000);
+    EXPECT_EQ(of_slow_ns, sl_delays_p99_ns(&owned(1)->delays) - owned(1)->pace.gap_ns / 2);
+}
+
+TEST_F(SoftRate, TheLongestGapHasRoomForAnItemOfEachMember)
+{
+    form_proven(12);
+    sl_engine *e = cluster.node(1).engine;
+    auto gap_with = [&](uint32_t item_count) {
+        sl_pace pace = {};
+        pace.drained_ns = e->now_ns;
+        pace.backlog_bytes = 100 * e->config.byte_cap;
+        sl_pace_drain(e, &pace, item_count, item_count * 1000);
+        return pace.gap_ns;
+    };
+    EXPECT_EQ(gap_with(2), gap_with(12));
+    EXPECT_LT(gap_with(12), gap_with(13));
+}
+
+TEST_F(SoftRate, AYoungNodeExpectsTheCapToCarryAsMuchAsTheOthersDo)
+{
+    form_proven(3);
+    sl_engine *e = cluster.node(1).engine;
+    ASSERT_GT(sl_budget_cap(e), e->config.byte_cap);
+    const double while_young = sl_budget_soft_carried(e);
+    cluster.run(e->config.join_grace_ns);
+    EXPECT_NEAR(sl_budget_soft_carried(e), while_young, while_young / 20);
+}
+
+TEST_F(SoftRate, AFloodOfOthersChangesDisplacesNoOwnOneThatWaits)
+{
+    form_proven(2);
+    sl_rumours *rumours = &owned(1)->rumours;
+    const uint32_t room = rumours->map.capacity, own = 3 * room;
+    auto add = [&](uint32_t item, sl_class traffic, uint32_t sends) {
+        return sl_rumours_add(rumours, item, SL_RECORD_STATE, traffic, 0, sends);
+    };
+    for (uint32_t item = 0; item < room; item++)
+        ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_WHOLE));
+    EXPECT_TRUE(add(own, SL_CLASS_BULK, SL_SENDS_HELD));
+    EXPECT_TRUE(add(room, SL_CLASS_BULK, 0));
+    EXPECT_TRUE(add(room + 1, SL_CLASS_SOFT, 0));
+    EXPECT_NE(sl_slot_map_find(&rumours->map, own), SL_ENTRY_NONE);
+}
+
+TEST_F(SoftRate, OwnChangesThatFillTheRumoursKeepNoNewsFromBeingPassedOn)
+{
+    form_proven(2);
+    sl_rumours *rumours = &owned(1)->rumours;
+    const uint32_t room = rumours->map.capacity;
+    auto add = [&](uint32_t item, sl_class traffic, uint32_t sends) {
+        return sl_rumours_add(rumours, item, SL_RECORD_STATE, traffic, 0, sends);
+    };
+    for (uint32_t item = 0; item < room; item++)
+        ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_HELD));
+    EXPECT_TRUE(add(room, SL_CLASS_BULK, 0));
+    EXPECT_TRUE(add(room + 1, SL_CLASS_BULK, 0));
+    EXPECT_FALSE(add(room + 2, SL_CLASS_BULK, SL_SENDS_HELD));
+}
+
+TEST(Delays, TheEstimateLeavesOutTheSlowestHundredthAndFollowsTheLatest)
+{
+    sl_delays delays = {};
+    EXPECT_EQ(sl_delays_p99_ns(&delays), 0u);
+    for (uint64_t i = 1; i <= 2000; i++)
+        sl_delays_note(&delays, kS, i > 1990 ? 60000000 : i * 1000);
+    EXPECT_NEAR((double)sl_delays_p99_ns(&delays), 1980e6, 100e6);
+    for (uint64_t i = 0; i < 12000; i++)
+        sl_delays_note(&delays, kS + i * 10 * kMs, 100000);
+    EXPECT_NEAR((double)sl_delays_p99_ns(&delays), 100e6, 10e6);
+}
+
+} // namespace

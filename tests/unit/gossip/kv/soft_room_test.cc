@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// How room in stores and in frames is shared when there is too little for all.
+#include <cerrno>
+
+#include "lib/api/service.h"
+#include "tests/unit/gossip/kv/soft_fixture.h"
+
+namespace
+{
+
+class SoftRoom : public SoftCluster
+{
+  protected:
+    void start(int members, uint32_t max_keys, uint32_t max_member_keys)
+    {
+        cluster.configure = [=](sl_config &c) {
+            c.max_keys = max_keys;
+            c.max_member_keys = max_member_keys;
+        };
+        form(cluster, members);
+    }
+    // Returns how many were taken.
+    int fill(int number, int keys)
+    {
+        int taken = 0;
+        for (int i = 0; i < keys; i++)
+            taken += set(number, "key" + std::to_string(i), "x") == 0;
+        return taken;
+    }
+    // Whether `reader` has `keys` of the owner's keys.
+    bool has(int reader, int owner, int keys)
+    {
+        int found = 0;
+        for (int i = 0; i < 200; i++)
+            found += get(reader, owner, "key" + std::to_string(i)) == "x";
+        return found >= keys;
+    }
+    int announce(int number, sl_service service)
+    {
+        sl_service_command command = {service == SL_SERVICE_MAINTENANCE ? 30 * kS : 0,
+                                      (uint32_t)service, 0};
+        return sl_service_announce(cluster.node(number).engine, cluster.now(), &command,
+                                   sizeof(command));
+    }
+};
+
+TEST_F(SoftRoom, DeadMembersStateMakesRoomForLivingOnes)
+{
+    start(4, 200, 100);
+    EXPECT_EQ(fill(3, 99), 99);
+    EXPECT_EQ(fill(4, 99), 99);
+    ASSERT_TRUE(cluster.run_until([&] { return has(1, 3, 99) && has(1, 4, 99); }, 60 * kS));
+    cluster.pause(3);
+    cluster.pause(4);
+    ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).live_count() == 2; }, 60 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return get(1, 3, "key5") == "x (orphan)"; }, kS));
+    EXPECT_TRUE(cluster.run_until([&] { return fill(1, 50) == 50; }, 10 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return get(2, 1, "key49") == "x"; }, 20 * kS));
+}
+
+// Its state may still be being evicted when the member returns.
+TEST_F(SoftRoom, AMemberThatReturnsWhileItsStateMakesRoomIsCountedRight)
+{
+    start(4, 200, 100);
+    EXPECT_EQ(fill(3, 99), 99);
+    EXPECT_EQ(fill(4, 99), 99);
+    ASSERT_TRUE(cluster.run_until([&] { return has(1, 3, 99) && has(1, 4, 99); }, 60 * kS));
+    cluster.pause(3);
+    ASSERT_TRUE(cluster.run_until([&] { return get(1, 3, "key5") == "x (orphan)"; }, 60 * kS));
+    sl_engine *owner = cluster.node(3).engine, *reader = cluster.node(1).engine;
+    for (int i = 0; i < 99; i++) {
+        uint8_t record[SL_FRAME_BYTES];
+        sl_soft_write w = write("key" + std::to_string(i), "");
+        ASSERT_EQ(sl_soft_delete(owner, cluster.now(), &w, sizeof(w)), 0);
+        uint64_t id = sl_item_id(&owner->cluster, owner->self_id, w.bytes, w.key_bytes);
+        uint32_t slot = sl_store_find(&owned(3)->store, id, nullptr);
+        uint32_t bytes = sl_owned_write_slot(owner, owned(3), slot, record, sizeof(record));
+        if (i == 0)
+            fill(1, 20); // needs room
+        sl_owned_merge(reader, record, bytes, {false, true});
+    }
+    const sl_owner &counted = owned(1)->owners[sl_view_find(reader->view, id_of(3), nullptr)];
+    EXPECT_LE(counted.live_count, 99u);
+    EXPECT_LE(counted.bytes, 99u * 6);
+}
+
+TEST_F(SoftRoom, LivingMembersStateMakesNoRoomForOthers)
+{
+    start(3, 100, 60);
+    EXPECT_EQ(fill(2, 55), 55);
+    ASSERT_TRUE(cluster.run_until([&] { return has(1, 2, 55); }, 60 * kS));
+    EXPECT_LT(fill(1, 55), 50);
+    cluster.run(5 * kS);
+    EXPECT_EQ(set(1, "another", "x"), -ENOSPC);
+    EXPECT_TRUE(has(1, 2, 55));
+}
+
+// Made-up members could fill it.
+TEST_F(SoftRoom, AFullStoreHasRoomForTheFirstKeysOfAMember)
+{
+    start(4, 100, 60);
+    fill(2, 60);
+    fill(3, 60);
+    auto is_full = [&](int number) { return owned(number)->store.totals.item_count >= 100; };
+    ASSERT_TRUE(cluster.run_until([&] { return is_full(1) && is_full(4); }, 60 * kS));
+    int taken = 0;
+    for (int i = 0; i < 10; i++)
+        taken += set(1, "first" + std::to_string(i), "x") == 0;
+    EXPECT_EQ(taken, SL_OWNED_LITTLE_ITEMS);
+    EXPECT_EQ(set(4, "long", std::string(900, 'x')), 0);
+    EXPECT_EQ(set(4, "second", std::string(900, 'x')), 0);
+    EXPECT_EQ(set(4, "third", std::string(900, 'x')), -ENOSPC);
+    EXPECT_TRUE(cluster.run_until(
+        [&] { return get(4, 1, "first3") == "x" && get(1, 4, "long").size() == 900; }, 20 * kS));
+}
+
+TEST_F(SoftRoom, ADeletedKeyMakesRoomForAnotherAtOnce)
+{
+    start(2, 1000, 100);
+    int taken = fill(1, 200);
+    EXPECT_GE(taken, 99);
+    EXPECT_EQ(set(1, "another", "x"), -EDQUOT);
+    for (int i = 0; i < 60; i++) {
+        ASSERT_EQ(del(1, "key" + std::to_string(i)), 0);
+        ASSERT_EQ(set(1, "another" + std::to_string(i), "x"), 0) << i;
+    }
+    EXPECT_TRUE(cluster.run_until(
+        [&] { return get(2, 1, "another59") == "x" && get(2, 1, "key59") == "-"; }, 20 * kS));
+}
+
+TEST_F(SoftRoom, FullStoresDoNotKeepAMemberFromMaintenance)
+{
+    start(3, 100, 60);
+    fill(1, 60);
+    fill(2, 30);
+    ASSERT_TRUE(cluster.run_until([&] { return has(3, 1, 59) && has(3, 2, 30); }, 60 * kS));
+    fill(3, 30);
+    EXPECT_EQ(set(3, "another", "x"), -ENOSPC);
+    EXPECT_EQ(announce(1, SL_SERVICE_MAINTENANCE), 0) << "it has as many keys as one may have";
+    EXPECT_EQ(announce(3, SL_SERVICE_DRAINING), 0) << "its store is full";
+    auto all_know = [&] {
+        for (int reader = 1; reader <= 3; reader++) {
+            const sl_engine *e = cluster.node(reader).engine;
+            if (sl_service_of(e, id_of(1)) != SL_SERVICE_MAINTENANCE ||
+                sl_service_of(e, id_of(3)) != SL_SERVICE_DRAINING)
+                return false;
+        }
+        return true;
+    };
+    EXPECT_TRUE(cluster.run_until(all_know, 20 * kS));
+}
+
+TEST_F(SoftRoom, DeletedKeysAreForgottenOnceThereAreMoreOfThemThanOfOthers)
+{
+    start(2, 1000, 100);
+    fill(1, 90);
+    ASSERT_TRUE(cluster.run_until([&] { return has(2, 1, 90); }, 20 * kS));
+    for (int i = 0; i < 50; i++)
+        del(1, "key" + std::to_string(i));
+    auto holds_few = [&] {
+        return owned(1)->store.totals.item_count < 60 && owned(2)->store.totals.item_count < 60;
+    };
+    EXPECT_TRUE(cluster.run_until(holds_few, 20 * kS));
+    EXPECT_EQ(get(2, 1, "key50"), "x");
+}
+
+TEST_F(SoftRoom, AFloorIsRaisedWhileTheKeysBelowTheLastOneAreForgotten)
+{
+    start(2, 1000, 100);
+    sl_engine *engine = cluster.node(1).engine;
+    for (const char *key : {"first", "second"}) {
+        set(1, key, "x");
+        del(1, key);
+        uint32_t items = 100;
+        sl_floor_renew(engine, owned(1));
+        ASSERT_FALSE(sl_floor_sweep(engine, owned(1), &items));
+        sl_floor_renew(engine, owned(1));
+        cluster.run(5 * kS);
+        EXPECT_EQ(owned(1)->store.totals.item_count, 1u) << "only the floor";
+    }
+}
+
+TEST_F(SoftRoom, WhatAMemberSetInEarlierLivesLeavesRoomForWhatItSetsNow)
+{
+    start(3, 1000, 40);
+    for (int life = 0; life < 4; life++) {
+        for (int i = 0; i < 35; i++)
+            EXPECT_EQ(set(3, std::to_string(life) + "/" + std::to_string(i), "x"), 0);
+        std::string last = std::to_string(life) + "/34";
+        ASSERT_TRUE(cluster.run_until([&] { return get(1, 3, last) == "x"; }, 30 * kS)) << life;
+        cluster.run(5 * kS);
+        cluster.kill(3);
+        cluster.start(3, {1});
+        ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
+    }
+}
+
+// Shorter values that are newer would fill each frame.
+TEST_F(SoftRoom, ALongValueIsNotHeldBackByManyShortOnes)
+{
+    cluster.configure = [](sl_config &c) { c.max_rumours = 4096; };
+    form(cluster, 5);
+    for (int i = 0; i <= 540; i++) { /* 200 a second, more than the byte cap lets through */
+        set(2, "busy" + std::to_string(i % 1000), std::string(100, 'x'));
+        cluster.run(5 * kMs);
+        if (i == 400)
+            set(3, "long", std::string(SL_VALUE_BYTES_MAX, 'y'));
+    }
+    EXPECT_EQ(get(1, 3, "long").size(), SL_VALUE_BYTES_MAX) << "after 700 ms";
+}
+
+} // namespace

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Tags of members, which are soft state. */
+#include "lib/api/tags.h"
+
+#include <cerrno>
+
+#include "tests/unit/gossip/kv/soft_fixture.h"
+
+namespace
+{
+
+class Tags : public SoftCluster
+{
+  protected:
+    int replace(int number, const std::string &text)
+    {
+        int error = sl_tags_replace(cluster.node(number).engine, cluster.now(), text.data(),
+                                    (uint32_t)text.size());
+        cluster.node(number).step(nullptr);
+        return error;
+    }
+    // With " (cut)" if there are more.
+    std::string read(int reader, int owner)
+    {
+        char text[SL_TAGS_BYTES_MAX + 1];
+        bool is_whole = sl_tags_read(sl_engine_soft(cluster.node(reader).engine), id_of(owner),
+                                     cluster.now(), text);
+        return text + std::string(is_whole ? "" : " (cut)");
+    }
+};
+
+TEST_F(Tags, ReachAllMembersAsKeysOfSoftStateInTheOrderOfTheirKeys)
+{
+    form(cluster, 3);
+    ASSERT_EQ(replace(1, "role=cache\nnote=x=y\nempty=\n"), 0);
+    EXPECT_TRUE(cluster.run_until([&] { return all_read(1, "tag/role", "cache"); }, 2 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return all_read(1, "tag/note", "x=y"); }, 2 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return all_read(1, "tag/empty", ""); }, 2 * kS));
+    EXPECT_EQ(read(3, 1), "empty=\nnote=x=y\nrole=cache");
+    EXPECT_EQ(read(3, 2), "") << "another member's";
+}
+
+TEST_F(Tags, ChangeWithTheConfigurationOnlyWhereThatHasChanged)
+{
+    const sl_tags_change change = {"role=db\nrack=7\nold=1\nzone=a\nversion=1",
+                                   "role=db\nrack=7\nzone=a\nversion=2\nnew=1"};
+    cluster.start(1, {});
+    ASSERT_EQ(replace(1, "role=spare\nold=1\nzone=a\nversion=0\nprimary=yes"), 0);
+    ASSERT_EQ(sl_tags_reconfigure(cluster.node(1).engine, cluster.now(), &change, sizeof(change)),
+              0);
+    EXPECT_EQ(read(1, 1), "new=1\nprimary=yes\nrole=spare\nversion=2\nzone=a");
+}
+
+TEST_F(Tags, AreReplacedByOthersWhileEqualOnesAndOtherKeysStayAsTheyAre)
+{
+    cluster.start(1, {});
+    set(1, "load", "7");
+    set(1, "tag/by", "hand");
+    set(1, "tag/brief", "1", 5 * kS);
+    ASSERT_EQ(replace(1, "role=cache\nrack=7"), 0);
+    EXPECT_EQ(read(1, 1), "rack=7\nrole=cache");
+    EXPECT_EQ(get(1, 1, "load"), "7");
+    EXPECT_EQ(get(1, 1, "tag/by"), "-");
+    uint64_t hash = owned(1)->store.totals.hash, version = owned(1)->version;
+    ASSERT_EQ(replace(1, "rack=7\nrole=cache"), 0);
+    EXPECT_EQ(owned(1)->version, version) << "the same tags are not written again";
+    ASSERT_EQ(replace(1, "rack=8\nrole=cache"), 0);
+    EXPECT_NE(owned(1)->store.totals.hash, hash);
+    EXPECT_EQ(read(1, 1), "rack=8\nrole=cache");
+    ASSERT_EQ(replace(1, ""), 0);
+    EXPECT_EQ(read(1, 1), "");
+}
+
+TEST_F(Tags, StayAfterATimeToLiveOfTheSameValueIsReplaced)
+{
+    cluster.start(1, {});
+    set(1, "tag/role", "cache", 1 * kS);
+    ASSERT_EQ(replace(1, "role=cache"), 0);
+    cluster.run(3 * kS);
+    EXPECT_EQ(read(1, 1), "role=cache");
+}
+
+TEST_F(Tags, ThatAreMalformedChangeNothing)
+{
+    cluster.start(1, {});
+    ASSERT_EQ(replace(1, "role=cache"), 0);
+    std::string longest(SL_TAG_KEY_BYTES_MAX, 'k');
+    for (const std::string &bad :
+         {std::string("role"), std::string("=1"), std::string("a=1\n\nb=2"), std::string("a\t=1"),
+          std::string("\xff=1"), longest + "k=1"})
+        EXPECT_EQ(replace(1, "new=1\n" + bad), -EINVAL) << bad;
+    EXPECT_EQ(read(1, 1), "role=cache");
+    EXPECT_EQ(replace(1, longest + "=1"), 0);
+}
+
+TEST_F(Tags, ThatFindNoRoomChangeNothing)
+{
+    cluster.configure = [](sl_config &c) {
+        c.max_member_keys = 3;
+        c.max_keys = 4;
+        c.member_state_bytes = 192;
+    };
+    cluster.start(1, {});
+    ASSERT_EQ(replace(1, "a=1\nb=2"), 0);
+    EXPECT_EQ(replace(1, "a=2\nc=1\nd=1"), -EDQUOT) << "keys of one member";
+    EXPECT_EQ(replace(1, "a=2\nb=" + std::string(200, 'x')), -EDQUOT) << "bytes";
+    EXPECT_EQ(replace(1, "a=2\nc=1\nd=1\ne=1"), -ENOSPC) << "keys of all members";
+    EXPECT_EQ(read(1, 1), "a=1\nb=2");
+    EXPECT_EQ(replace(1, "a=2\nc=1"), 0);
+    EXPECT_EQ(read(1, 1), "a=2\nc=1");
+}
+
+TEST_F(Tags, AreRefusedByANodeWithoutSoftStateAndByOneThatLeaves)
+{
+    cluster.configure = [](sl_config &c) { c.max_keys = 0; };
+    cluster.start(1, {});
+    EXPECT_EQ(replace(1, "a=1"), -EOPNOTSUPP);
+    EXPECT_EQ(read(1, 1), "");
+    ASSERT_EQ(sl_engine_leave(cluster.node(1).engine, cluster.now()), 0);
+    EXPECT_EQ(replace(1, "a=1"), -ESHUTDOWN);
+}
+
+TEST_F(Tags, ThatDoNotFitTheTextAreLeftOutWhichTheReaderLearns)
+{
+    cluster.start(1, {});
+    set(1, "tag/a", std::string(100, 'a'));
+    set(1, "tag/c", std::string(SL_TAGS_BYTES_MAX - 102 - 1 - 2, 'c'));
+    std::string both = "a=" + std::string(100, 'a') + "\nc=";
+    both.resize(SL_TAGS_BYTES_MAX, 'c');
+    EXPECT_EQ(read(1, 1), both) << "exactly as long as it may be";
+    set(1, "tag/b", "1");
+    EXPECT_EQ(read(1, 1), "a=" + std::string(100, 'a') + "\nb=1 (cut)");
+    set(1, "tag/0", std::string(SL_VALUE_BYTES_MAX, '0'));
+    EXPECT_EQ(read(1, 1), "a=" + std::string(100, 'a') + "\nb=1 (cut)");
+}
+
+TEST_F(Tags, OfAnyNumberAreReadInTheOrderOfTheirKeys)
+{
+    cluster.start(1, {});
+    std::string text;
+    for (char c = 'a'; c <= 'z'; c++)
+        text += (text.empty() ? "" : "\n") + std::string(1, c) + "=1";
+    ASSERT_EQ(replace(1, text), 0);
+    EXPECT_EQ(read(1, 1), text);
+}
+
+TEST_F(Tags, WithNumbersAndLineBreaksAreStillOneLineEach)
+{
+    cluster.start(1, {});
+    sl_soft_write number = write("tag/rack", "");
+    number.type = SL_VALUE_NUMBER;
+    number.number = -7;
+    ASSERT_EQ(sl_soft_set(cluster.node(1).engine, cluster.now(), &number, sizeof(number)), 0);
+    set(1, "tag/note", std::string("a\nrole=b\0c", 10));
+    set(1, "tag/", "no key");
+    EXPECT_EQ(read(1, 1), "note=a?role=b?c\nrack=-7");
+}
+
+} // namespace

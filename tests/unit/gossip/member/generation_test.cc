@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The generation count, by which programs notice that the set of members that are up has changed.
+#include <set>
+
+#include "lib/api/service.h"
+#include "lib/gossip/detect/zone.h"
+#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "tests/unit/modules/authority/facts_fixture.h"
+
+namespace
+{
+
+class Generation : public FactsCluster
+{
+  protected:
+    // Looks at n1 after each step: how often did other members come to be up, and did the count
+    // always rise with that?
+    unsigned Changes(uint64_t duration_ns)
+    {
+        unsigned changes = 0;
+        std::set<std::string> before = Up();
+        uint64_t count = sl_engine_generation(cluster.node(1).engine);
+        cluster.run_until(
+            [&] {
+                const std::set<std::string> now = Up();
+                const uint64_t counted = sl_engine_generation(cluster.node(1).engine);
+                EXPECT_GE(counted, count);
+                EXPECT_TRUE(now == before || counted > count) << "at " << cluster.now();
+                changes += now != before;
+                before = now;
+                count = counted;
+                return false;
+            },
+            duration_ns);
+        return changes;
+    }
+
+    std::set<std::string> Up()
+    {
+        std::set<std::string> up;
+        for (const char *name : {"n2", "n3", "n4", "n5"}) {
+            if (sl_engine_member_is_up(cluster.node(1).engine, cluster.node(1).id_of(name)))
+                up.insert(name);
+        }
+        return up;
+    }
+};
+
+TEST_F(Generation, StaysWhileNothingChanges)
+{
+    form(cluster, 5);
+    cluster.run(5 * kS);
+    const uint64_t before = sl_engine_generation(cluster.node(1).engine);
+    cluster.run(20 * kS);
+    EXPECT_EQ(before, sl_engine_generation(cluster.node(1).engine));
+}
+
+TEST_F(Generation, RisesWhenAMemberDiesAndComesBack)
+{
+    form(cluster, 5);
+    cluster.kill(5);
+    EXPECT_EQ(1u, Changes(20 * kS));
+    cluster.wall_s += 100;
+    cluster.start(5, {1});
+    EXPECT_EQ(1u, Changes(5 * kS));
+}
+
+// One of them takes the place of the other, so that as many as before are out of reach.
+TEST_F(Generation, RisesWhenAnotherMemberIsReachedOnlyThroughHelpers)
+{
+    int cut = 2;
+    form(cluster, 5);
+    cluster.reachable = [&](int from, int to) { return from != cut || to != 1; };
+    EXPECT_EQ(1u, Changes(20 * kS));
+    cut = 3;
+    EXPECT_GE(Changes(20 * kS), 1u);
+    EXPECT_EQ((std::set<std::string>{"n2", "n4", "n5"}), Up());
+}
+
+TEST_F(Generation, RisesWhenAFastNeighbourFallsSilent)
+{
+    struct sl_near_config near = {};
+    near.interval_ns = 10 * kMs;
+    near.multiplier = 3;
+    strcpy(near.names[near.name_count++], "n2");
+    cluster.configure = [&](sl_config &c) {
+        c.near = strcmp(c.name, "n1") == 0 ? &near : nullptr;
+        c.byte_cap = c.byte_cap_joining = 50000000;
+    };
+    form(cluster, 5);
+    cluster.run(1 * kS);
+    cluster.reachable = [](int from, int to) { return from != 2 || to != 1; };
+    EXPECT_EQ(1u, Changes(500 * kMs));
+    cluster.reachable = [](int, int) { return true; };
+    EXPECT_EQ(1u, Changes(5 * kS));
+}
+
+TEST_F(Generation, RisesWhenAMemberIsRevokedAndAllowed)
+{
+    form(cluster, 5);
+    ASSERT_EQ(0, put(2, fact(SL_FACT_REVOKE, "member/n4", 1)));
+    EXPECT_EQ(1u, Changes(5 * kS));
+    ASSERT_EQ(0, put(2, fact(SL_FACT_ALLOW, "member/n4", 2)));
+    EXPECT_GE(Changes(5 * kS), 1u) << "n4 drains until it knows that it is allowed";
+    EXPECT_EQ(4u, Up().size());
+}
+
+TEST_F(Generation, RisesWhenAMaintenanceBeginsAndWhenItsTimeIsOver)
+{
+    form(cluster, 5);
+    const sl_service_command command = {20 * kS, SL_SERVICE_MAINTENANCE, 0};
+    ASSERT_EQ(
+        0, sl_service_announce(cluster.node(3).engine, cluster.now(), &command, sizeof(command)));
+    EXPECT_EQ(1u, Changes(10 * kS));
+    EXPECT_EQ(1u, Changes(20 * kS));
+}
+
+TEST_F(Generation, RisesWithEveryDeathAndEveryReturn)
+{
+    cluster.configure = [](sl_config &) {}; // without an authority, whose facts would grow old
+    form(cluster, 5);
+    for (int life = 0; life < 3; life++) {
+        cluster.kill(5);
+        EXPECT_EQ(1u, Changes(20 * kS));
+        cluster.wall_s += 100;
+        cluster.start(5, {1});
+        EXPECT_EQ(1u, Changes(5 * kS));
+    }
+}
+
+TEST_F(Generation, RisesWhenAZoneIsOutOfReach)
+{
+    cluster.configure = [](sl_config &c) {
+        strcpy(c.zone, c.v4.ip[15] <= 3 ? "near" : "far");
+        c.zone_patience_ns = 300 * kS;
+    };
+    form(cluster, 3 + 2 * SL_ZONE_RULE_MEMBERS_MIN);
+    cluster.reachable = [](int from, int to) { return (from <= 3) == (to <= 3); };
+    EXPECT_EQ(1u, Changes(30 * kS)) << "n4 and n5 go at once";
+    cluster.reachable = [](int, int) { return true; };
+    EXPECT_EQ(1u, Changes(30 * kS));
+}
+
+} // namespace

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The greatest value wins in many fields. Each has a bound that moves with time, so that a liar who
+// claims the greatest one leaves room for honest members.
+#include "tests/unit/crypto/seal_fixture.h"
+#include "tests/unit/fastpath/fast_fixture.h"
+#include "tests/unit/gossip/kv/soft_fixture.h"
+#include "tests/unit/puppet.h"
+
+namespace
+{
+
+// A node whose clock shows now_s, and a member that it knows.
+struct Receiver {
+    Cluster cluster;
+    Puppet liar{cluster, 9, "liar"};
+    const sl_cluster hash = sl_cluster_from_name("test");
+
+    explicit Receiver(uint64_t now_s)
+    {
+        cluster.wall_s = now_s;
+        liar.word = sl_word(now_s + 1, 0, SL_ALIVE);
+        cluster.start(1, {});
+        liar.introduce(cluster.node(1));
+    }
+
+    struct sl_owned *take(sl_store_kind kind, uint64_t version, const std::string &key,
+                          const std::string &value)
+    {
+        const std::string text = key + value;
+        sl_state_record r = {};
+        r.owner_id = liar.id_of("liar");
+        r.id = sl_item_id(&hash, r.owner_id, key.data(), key.size());
+        r.word = version << SL_ITEM_STATUS_BITS;
+        r.has_ttl = true;
+        r.left_ms = 1000;
+        r.key_bytes = (uint8_t)key.size();
+        r.value_bytes = (uint16_t)value.size();
+        r.text = text.data();
+        std::vector<uint8_t> record(100);
+        record.resize(sl_state_record_write(
+            record.data(), 100, kind == SL_STORE_SOFT ? SL_RECORD_STATE : SL_RECORD_EVENT, &r));
+        liar.gossip(cluster.node(1), {record});
+        return sl_owned_of(cluster.node(1).engine, kind);
+    }
+};
+
+bool takes_start(uint64_t at_s, uint64_t now_s)
+{
+    Receiver r(now_s);
+    const uint64_t word = sl_word(at_s, 0, SL_ALIVE);
+    r.liar.gossip(r.cluster.node(1), {r.liar.alive("liar", word, 9)});
+    return sl_view_word(sl_engine_view(r.cluster.node(1).engine), r.liar.id_of("liar")) == word;
+}
+
+bool takes_version(uint64_t at_s, uint64_t now_s)
+{
+    Receiver r(now_s);
+    return r.take(SL_STORE_SOFT, at_s * 1000000, "key", "")->store.totals.live_count == 1;
+}
+
+bool takes_lamport_time(uint64_t at_s, uint64_t now_s)
+{
+    Receiver r(now_s);
+    std::string key(12, '\0');
+    sl_be64_store((uint8_t *)key.data(), at_s << 20);
+    return r.take(SL_STORE_EVENTS, now_s * 1000000, key, "\1x")->lamport_time != 0;
+}
+
+struct Worker : fast_test::FastTest {
+    void TestBody() override
+    {
+    }
+
+    bool answers(uint64_t at_s, uint64_t now_s, uint64_t to_id)
+    {
+        using namespace fast_test;
+        seal_test::PairNode self{SELF, now_s, 77, 3}, sender{A, at_s};
+        SetUp();
+        lane.seal = &self.seal;
+        fast.word_most = sl_word_most(now_s);
+        self.share(A, 1);
+        sender.share(SELF, 1);
+        auto frame = ping();
+        sl_seal_close_for(&sender.seal, frame.data(), (uint32_t)frame.size(), to_id);
+        return run(frame) == SL_VERDICT_ANSWER;
+    }
+};
+
+bool takes_counter(uint64_t at_s, uint64_t now_s)
+{
+    return Worker().answers(at_s, now_s, 0);
+}
+
+bool takes_counter_of_pair(uint64_t at_s, uint64_t now_s)
+{
+    return Worker().answers(at_s, now_s, fast_test::SELF);
+}
+
+// `takes` says whether a node accepts, at now_s, the number that belongs to the time at_s.
+struct Number {
+    const char *name;
+    bool (*takes)(uint64_t at_s, uint64_t now_s);
+};
+
+class GreatestNumber : public testing::TestWithParam<Number>
+{
+};
+
+TEST_P(GreatestNumber, HasABoundThatMovesWithTime)
+{
+    const uint64_t now_s = SL_GENERATION_EPOCH_S + 100000000,
+                   bound_s = now_s + SL_GENERATION_AHEAD_S;
+    const auto takes = GetParam().takes;
+    EXPECT_TRUE(takes(bound_s - 1, now_s));
+    EXPECT_FALSE(takes(bound_s + 2, now_s));
+    EXPECT_FALSE(takes(UINT32_MAX - 1, now_s));
+    EXPECT_TRUE(takes(bound_s + 2, now_s + 3)) << "there is no room above the bound";
+}
+
+INSTANTIATE_TEST_SUITE_P(All, GreatestNumber,
+                         testing::Values(Number{"start", takes_start},
+                                         Number{"version", takes_version},
+                                         Number{"lamport_time", takes_lamport_time},
+                                         Number{"counter", takes_counter},
+                                         Number{"counter_of_pair", takes_counter_of_pair}),
+                         [](const auto &number) { return number.param.name; });
+
+} // namespace

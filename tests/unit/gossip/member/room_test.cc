@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// A full table: members that are gone are evicted for live ones.
+#include "tests/unit/puppet.h"
+
+namespace
+{
+
+class Room : public ::testing::Test
+{
+  protected:
+    Room()
+    {
+        cluster.configure = [](sl_config &c) { c.max_members = 8; };
+        node = &cluster.start(1, {});
+    }
+
+    static std::string name_of(int i)
+    {
+        return "m" + std::to_string(i);
+    }
+
+    // The member claims itself, once.
+    void claim(int i)
+    {
+        if (i == 1)
+            listener.introduce(*node);
+        else
+            Puppet(cluster, 100 + i, name_of(i)).introduce(*node);
+    }
+
+    void end(int i, sl_status status)
+    {
+        uint64_t word = sl_word_with_status(puppet.word, status);
+        puppet.gossip(*node, {status == SL_LEFT ? puppet.left(name_of(i), word)
+                                                : puppet.accusation(name_of(i), word, "m1")});
+    }
+
+    // Seven members besides the node. Probes have not yet shown which of them never answer.
+    void fill()
+    {
+        for (int i = 1; i <= 7; i++)
+            claim(i);
+    }
+
+    bool holds(int i)
+    {
+        return node->word_of(name_of(i)) != 0;
+    }
+
+    // Claims until it is known.
+    bool comes_in(int i)
+    {
+        return cluster.run_until(
+            [&] {
+                claim(i);
+                return holds(i);
+            },
+            60 * kS);
+    }
+
+    Cluster cluster;
+    ClusterNode *node;
+    Puppet puppet{cluster, 9, "puppet"};
+    Puppet listener{cluster, 101, name_of(1)}; // if it answers, it receives the node's rumours
+};
+
+TEST_F(Room, TheOldestThatLeftGivesWayFirst)
+{
+    listener.answers = listener.receipts = true;
+    fill();
+    end(3, SL_LEFT);
+    cluster.run(2 * kS);
+    end(5, SL_LEFT);
+    cluster.run(kS / 2);
+    ASSERT_TRUE(comes_in(8));
+    EXPECT_FALSE(holds(3));
+    EXPECT_TRUE(holds(5));
+}
+
+TEST_F(Room, OneThatGivesWayIsEnough)
+{
+    listener.answers = listener.receipts = true;
+    for (int i = 1; i <= 6; i++)
+        claim(i);
+    puppet.gossip(*node, {puppet.alive(name_of(7), puppet.word, 107)});
+    ASSERT_TRUE(holds(7));
+    ASSERT_TRUE(comes_in(8));
+    EXPECT_FALSE(holds(7)) << "known by second-hand reports alone";
+    end(3, SL_LEFT);
+    cluster.run(kS); // for its rumour
+    ASSERT_TRUE(comes_in(9));
+    EXPECT_FALSE(holds(3));
+    EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_DEAD), 0u) << "there was no other";
+}
+
+TEST_F(Room, WhereNobodyLeftTheDeadGiveWay)
+{
+    puppet.answers = puppet.receipts = true; // one member answers and receives the others' deaths
+    puppet.introduce(*node);
+    for (int i = 1; i <= 6; i++)
+        claim(i);
+    ASSERT_TRUE(cluster.run_until([&] { return node->live_count() == 2; }, 300 * kS));
+    ASSERT_TRUE(comes_in(8));
+    EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_FORGOTTEN), 1u);
+    EXPECT_NE(node->word_of("puppet"), 0u);
+}
+
+TEST_F(Room, TheLivingDoNotAndItIsTold)
+{
+    fill();
+    claim(8);
+    EXPECT_FALSE(holds(8));
+    EXPECT_EQ(node->count_events(SL_EVENT_MEMBERS_FULL), 1u);
+    for (int i = 1; i <= 7; i++)
+        EXPECT_TRUE(holds(i));
+}
+
+} // namespace

@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The traffic to an address that has never answered is limited, because it may be anybody's.
+#include "lib/gossip/node/silent_addresses.h"
+
+#include <gtest/gtest.h>
+
+#include "lib/modules/fastprobe/fast_neighbours.h"
+#include "tests/unit/puppet.h"
+
+namespace
+{
+
+constexpr int kVictim = 50;
+
+sl_endpoint at(uint32_t host, uint16_t port = 7947)
+{
+    const uint8_t ip[4] = {198, 18, (uint8_t)(host >> 8), (uint8_t)host};
+    return sl_endpoint_v4(ip, port);
+}
+
+// Seconds at which an address gets a probe, if twice a second some member there is due.
+std::vector<uint64_t> probed_s(uint64_t members)
+{
+    sl_silent_addresses all = {};
+    const sl_endpoint one = at(1);
+    std::vector<uint64_t> seconds;
+    for (uint64_t ms = 0; ms < 40000; ms += 500) {
+        const sl_endpoint to = at(1, (uint16_t)(1 + ms));
+        if (!sl_silent_addresses_probe(&all, &to, 1 + ms % members, ms * kMs, SL_URGENCY_NONE))
+            continue;
+        EXPECT_TRUE(sl_silent_addresses_ping(&all, &to, ms * kMs, true));
+        seconds.push_back(ms / 1000);
+    }
+    sl_silent_addresses_heard(&all, &one);
+    EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 1, 39500 * kMs, SL_URGENCY_NONE));
+    EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, 39500 * kMs, true));
+    return seconds;
+}
+
+TEST(SilentAddresses, GetAProbeASecondOrFewerIfManyMembersClaimThem)
+{
+    EXPECT_EQ(probed_s(1).size(), 40u);
+    EXPECT_EQ(probed_s(7), (std::vector<uint64_t>{0, 4, 20, 36}));
+}
+
+TEST(SilentAddresses, KeepTheNextPingForAProbeThatWaits)
+{
+    sl_silent_addresses all = {};
+    const sl_endpoint one = at(1);
+    EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, 0, false));
+    EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 1, kMs, SL_URGENCY_NONE));
+    EXPECT_FALSE(sl_silent_addresses_ping(&all, &one, kMs, true));
+    EXPECT_FALSE(sl_silent_addresses_ping(&all, &one, kS, false));
+    EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, kS + kMs, true));
+}
+
+TEST(SilentAddresses, GetNoMoreBecauseOfOtherAddressesInTheirPlace)
+{
+    sl_silent_addresses all = {};
+    const sl_endpoint one = at(0);
+    EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, 0, true));
+    for (uint32_t host = 1; host < 20 * SL_SILENT_ADDRESSES; host++) {
+        const sl_endpoint other = at(host);
+        sl_silent_addresses_probe(&all, &other, host, kMs, SL_URGENCY_FINAL);
+        sl_silent_addresses_ping(&all, &other, kMs, true);
+        sl_silent_addresses_heard(&all, &other);
+    }
+    EXPECT_FALSE(sl_silent_addresses_ping(&all, &one, 2 * kMs, true));
+}
+
+TEST(SilentAddresses, AreAskedOnceForTheirView)
+{
+    sl_silent_addresses all = {};
+    const sl_endpoint one = at(1), other = at(2);
+    EXPECT_TRUE(sl_silent_addresses_sync(&all, &one));
+    EXPECT_FALSE(sl_silent_addresses_sync(&all, &one));
+    EXPECT_TRUE(sl_silent_addresses_sync(&all, &other));
+}
+
+// Checks every frame to the victim's address, and counts it.
+void expect_bare_pings(Cluster &cluster, int *count)
+{
+    cluster.tap = [&cluster, count,
+                   last_ns = std::map<int, uint64_t>()](const ClusterPacket &packet) mutable {
+        const sl_endpoint victim = Cluster::address_of(kVictim);
+        if (!sl_endpoint_equal(&packet.to, &victim))
+            return;
+        EXPECT_EQ(packet.bytes[SL_HEADER_TYPE_AT], SL_FRAME_PING);
+        EXPECT_EQ(packet.bytes.size(), SL_HEADER_BYTES + SL_PROBE_BODY_BYTES);
+        EXPECT_GE(cluster.now() - last_ns[packet.from.ip[15]], kS);
+        last_ns[packet.from.ip[15]] = cluster.now();
+        ++*count;
+    };
+}
+
+// Whoever makes up members there sends a few hundred bytes, once.
+TEST(SilentAddresses, GetLittleThoughManyMadeUpMembersClaimThem)
+{
+    Cluster cluster;
+    form(cluster, 3);
+    Puppet liar(cluster, 9, "liar");
+    int count = 0;
+    expect_bare_pings(cluster, &count);
+    for (int i = 0; i < 40; i++)
+        liar.gossip(cluster.node(1 + i % 3),
+                    {liar.alive("m" + std::to_string(i), liar.word, kVictim)});
+    cluster.run(15 * kS);
+    EXPECT_GT(count, 0);
+    EXPECT_LT(count, 3 * 12);
+}
+
+// Else a sync would not make two views equal.
+TEST(SilentAddresses, ThatManyMembersClaimDoNotDelayAVerdict)
+{
+    sl_silent_addresses all = {};
+    const sl_endpoint one = at(1);
+    EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 1, 0, SL_URGENCY_NONE));
+    EXPECT_FALSE(sl_silent_addresses_probe(&all, &one, 2, kS, SL_URGENCY_NONE));
+    EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 2, kS, SL_URGENCY_SAID_DEAD));
+    EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, kS, true));
+    EXPECT_FALSE(sl_silent_addresses_probe(&all, &one, 3, kS, SL_URGENCY_FINAL));
+    EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 3, 2 * kS, SL_URGENCY_FINAL));
+}
+
+// The member is everybody's fast neighbour and refutes all the time, and a liar asks for help.
+TEST(SilentAddresses, GetOneBarePingASecondFromEachNodeWhateverItIsFor)
+{
+    sl_near_config near = {};
+    near.interval_ns = 50 * kMs;
+    near.multiplier = 3;
+    near.own_zone = 1;
+    Cluster cluster;
+    cluster.configure = [&](sl_config &c) {
+        c.near = &near;
+        c.byte_cap = c.byte_cap_joining = 1000000;
+    };
+    form(cluster, 5);
+    Puppet liar(cluster, 9, "liar");
+    liar.answers = liar.receipts = true;
+    liar.introduce(cluster.node(1));
+    int count = 0;
+    expect_bare_pings(cluster, &count);
+    for (uint32_t i = 0; i < 100; i++) {
+        ClusterNode &node = cluster.node(1 + (int)i % 5);
+        liar.gossip(node, {liar.alive("m", sl_word(1000, i / 20, SL_ALIVE), kVictim)});
+        liar.probe_frame(node, SL_FRAME_PING_REQ, i, {liar.id_of("m"), liar.id_of("liar"), 0});
+        cluster.run(100 * kMs);
+    }
+    EXPECT_GT(count, 5 * 5);
+    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "m", SL_DEAD); }, 10 * kS));
+}
+
+// Counts the events of this type at all nodes, if n6 can never reach n2 to n4.
+size_t events_with_a_cut(uint32_t helpers, sl_event_type type)
+{
+    Cluster cluster;
+    cluster.configure = [=](sl_config &c) { c.probe_helpers = helpers; };
+    cluster.reachable = [](int from, int to) {
+        return std::max(from, to) != 6 || std::min(from, to) == 1 || std::min(from, to) == 5;
+    };
+    form(cluster, 5);
+    cluster.run(2 * kS);
+    cluster.start(6, {1});
+    cluster.run(30 * kS);
+    size_t count = 0;
+    for (auto &[number, node] : cluster.nodes)
+        count += node->count_events(type);
+    return count;
+}
+
+// That is why helpers are asked about such addresses, too.
+TEST(SilentAddresses, OfAMemberBehindACutNeedHelpers)
+{
+    EXPECT_EQ(events_with_a_cut(4, SL_EVENT_MEMBER_SUSPECT), 0u);
+    EXPECT_GT(events_with_a_cut(0, SL_EVENT_MEMBER_SUSPECT), 10u);
+}
+
+TEST(SilentAddresses, AreNotAccusedForTwoLostPings)
+{
+    Cluster cluster;
+    form(cluster, 1);
+    Puppet member(cluster, kVictim, "m");
+    member.introduce(cluster.node(1));
+    ASSERT_TRUE(cluster.run_until([&] { return member.received.size() == 2; }, 5 * kS));
+    member.answers = true;
+    cluster.run(5 * kS);
+    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
+}
+
+// ---- members that share no address family with a node ----
+
+sl_endpoint v6_of(int number)
+{
+    const uint8_t ip[16] = {0xfd, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, (uint8_t)number};
+    return sl_endpoint_v6(ip, SL_UDP_PORT);
+}
+
+void claim_only_v6(Puppet &member, ClusterNode &to)
+{
+    sl_identity identity = {};
+    identity.v6 = v6_of(member.number);
+    identity.name = member.name.data();
+    identity.name_bytes = (uint8_t)member.name.size();
+    identity.zone = "";
+    std::vector<uint8_t> claim(SL_RECORD_ALIVE_BYTES_MAX);
+    claim.resize(sl_record_write_alive(claim.data(), (uint32_t)claim.size(),
+                                       member.id_of(member.name), member.word, &identity));
+    member.gossip(to, {claim});
+}
+
+TEST(Bridges, WithoutOneAMemberOfTheOtherFamilyIsFoundDead)
+{
+    Cluster cluster;
+    cluster.configure = [](sl_config &c) { c.max_members = 3000; };
+    form(cluster, 4);
+    Puppet six(cluster, 9, "six");
+    claim_only_v6(six, cluster.node(1));
+    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "six", SL_DEAD); }, 5 * kS));
+}
+
+TEST(Bridges, OneKeepsAMemberOfTheOtherFamilyAliveUntilItEnds)
+{
+    Cluster cluster;
+    cluster.configure = [](sl_config &c) {
+        c.max_members = 3000;
+        if (strcmp(c.name, "n2") == 0)
+            c.v6 = v6_of(2);
+    };
+    form(cluster, 4);
+    Puppet six(cluster, 9, "six");
+    six.endpoint = v6_of(9);
+    six.answers = true;
+    claim_only_v6(six, cluster.node(2));
+    cluster.run(10 * kS);
+    EXPECT_TRUE(all_say(cluster, "six", SL_ALIVE));
+    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
+
+    // n1 asks the bridge before it accepts a suspicion that nobody else pursues.
+    six.gossip(cluster.node(1), {six.accusation("six", sl_word(1000, 0, SL_SUSPECT), "n3")});
+    cluster.run(10 * kS);
+    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 0u);
+
+    six.answers = false;
+    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "six", SL_DEAD); }, 10 * kS));
+}
+
+} // namespace

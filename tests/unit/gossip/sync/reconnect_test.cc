@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Reconnecting to dead members: often enough to find them again, and never all nodes at once.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "lib/wire/frame.h"
+#include "tests/unit/cluster.h"
+
+namespace
+{
+
+const int kLost = 5;
+
+// Twenty nodes that try to reconnect much more often than all of them together may.
+class Reconnect : public ::testing::Test
+{
+  protected:
+    Reconnect() : cluster("lan")
+    {
+        cluster.configure = [](sl_config &c) {
+            c.reconnect_interval_ns = 100 * kMs;
+            c.max_members = 2000;
+        };
+        form(cluster, 20);
+        cluster.tap = [this](const ClusterPacket &p) {
+            if (p.to.ip[15] == kLost && p.bytes[1] == SL_FRAME_PING)
+                pings_ns.push_back(cluster.now());
+            requests += p.bytes[1] == SL_FRAME_PING_REQ;
+        };
+    }
+
+    void lose()
+    {
+        cluster.pause(kLost);
+        ASSERT_TRUE(cluster.run_until([this] { return all_say(cluster, "n5", SL_DEAD); }, 20 * kS));
+        dead_ns = cluster.now();
+        pings_ns.clear();
+        requests = 0;
+    }
+
+    size_t most_in_a_second() const
+    {
+        size_t most = 0;
+        for (size_t i = 0; i < pings_ns.size(); i++) {
+            auto end = std::upper_bound(pings_ns.begin(), pings_ns.end(), pings_ns[i] + kS);
+            most = std::max(most, (size_t)(end - pings_ns.begin()) - i);
+        }
+        return most;
+    }
+
+    Cluster cluster;
+    std::vector<uint64_t> pings_ns;
+    uint64_t dead_ns = 0;
+    size_t requests = 0;
+};
+
+TEST_F(Reconnect, AllNodesTogetherTryADeadMemberEightTimesASecond)
+{
+    lose();
+    cluster.run(60 * kS);
+    EXPECT_GT(pings_ns.size(), 60u * 6);
+    EXPECT_LT(pings_ns.size(), 60u * 10);
+}
+
+TEST_F(Reconnect, NodesThatLearnOfADeathAtTheSameTimeTakeTurns)
+{
+    lose();
+    cluster.run(60 * kS);
+    EXPECT_LE(most_in_a_second(), 32u) << "with the last probes that are under way";
+}
+
+TEST_F(Reconnect, AReconnectIsOnePingWithoutHelpers)
+{
+    lose();
+    cluster.run(2 * kS); // until the last probes of others are over
+    requests = 0;
+    cluster.run(20 * kS);
+    EXPECT_EQ(requests, 0u);
+}
+
+TEST_F(Reconnect, WhoIsBackIsFoundAtOnce)
+{
+    lose();
+    cluster.run(10 * kS);
+    cluster.resume(kLost);
+    EXPECT_TRUE(cluster.run_until([this] { return cluster.converged(); }, 2 * kS));
+}
+
+// The cursor finds the one dead member among many free slots within an interval.
+TEST(ReconnectAlone, AFewNodesReconnectWithinAnInterval)
+{
+    Cluster cluster("lan");
+    form(cluster, 3);
+    cluster.kill(3);
+    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_DEAD); }, 20 * kS));
+    bool tried = false;
+    cluster.tap = [&](const ClusterPacket &p) { tried |= p.to.ip[15] == 3; };
+    EXPECT_TRUE(cluster.run_until([&] { return tried; }, 6 * kS));
+}
+
+// One node is cut off while a member's end becomes known to the others. They spread it only while
+// it is news, and have no reason to spread it again when the node is back.
+class EndWhileAway : public ::testing::Test
+{
+  protected:
+    EndWhileAway() : cluster("lan")
+    {
+        form(cluster, 6);
+        cluster.reachable = [this](int from, int to) {
+            return !is_cut || (from == kAway) == (to == kAway);
+        };
+        is_cut = true;
+    }
+    // Runs until no rumour is left, and the node that is away holds all others dead.
+    void settle()
+    {
+        cluster.run(60 * kS);
+        EXPECT_EQ(cluster.node(kAway).status_of("n5"), SL_DEAD);
+        is_cut = false;
+    }
+
+    static constexpr int kAway = 3;
+    Cluster cluster;
+    bool is_cut = false;
+};
+
+TEST_F(EndWhileAway, ARemovalIsLearnedFromAnyMemberThatIsAskedAboutTheDead)
+{
+    cluster.kill(5);
+    cluster.run(20 * kS);
+    ASSERT_EQ(sl_engine_remove(cluster.node(1).engine, cluster.now(), "n5", 2), 0);
+    cluster.node(1).step(nullptr);
+    settle();
+    EXPECT_TRUE(
+        cluster.run_until([this] { return cluster.node(kAway).is_removed("n5"); }, 30 * kS));
+}
+
+TEST_F(EndWhileAway, ALeaveIsLearnedInTheSameWay)
+{
+    ASSERT_EQ(sl_engine_leave(cluster.node(5).engine, cluster.now()), 0);
+    cluster.node(5).step(nullptr);
+    cluster.run(3 * kS);
+    cluster.kill(5);
+    settle();
+    EXPECT_TRUE(cluster.run_until([this] { return cluster.node(kAway).status_of("n5") == SL_LEFT; },
+                                  30 * kS));
+    EXPECT_FALSE(cluster.node(kAway).is_removed("n5"));
+}
+
+TEST_F(EndWhileAway, WhoLivesIsNeverAskedAbout)
+{
+    settle();
+    ASSERT_TRUE(cluster.run_until([this] { return cluster.converged(); }, 60 * kS));
+    cluster.run(5 * kS);
+    size_t questions = 0;
+    /* Each node asks for its own id now and then, because another one may have its name. */
+    cluster.tap = [&](const ClusterPacket &p) {
+        questions +=
+            p.bytes[1] == SL_FRAME_SYNC_REQUEST &&
+            memcmp(&p.bytes[SL_HEADER_SENDER_AT], &p.bytes[SL_HEADER_BYTES], sizeof(uint64_t)) != 0;
+    };
+    cluster.run(60 * kS);
+    EXPECT_EQ(questions, 0u);
+}
+
+} // namespace

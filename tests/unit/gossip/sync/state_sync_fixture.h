@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#pragma once
+// Nodes that compare other state than members. The items are this file's own kind: an id and a
+// word.
+#include "tests/unit/arena_memory.h"
+#include "tests/unit/cluster.h"
+
+extern "C" {
+#include "lib/gossip/engine/engine_state.h"
+#include "lib/store/view/view_private.h"
+}
+
+constexpr uint8_t kType = 224;
+constexpr uint32_t kRecordBytes = 64; // as a key and a value of 32 bytes take
+
+inline uint32_t write_item(const sl_store *, const struct sl_item *item, uint64_t, uint8_t *out,
+                           uint32_t room)
+{
+    if (room < kRecordBytes)
+        return 0;
+    memset(out, 0, kRecordBytes);
+    sl_be32_store(out, (uint32_t)kType << 24 | kRecordBytes);
+    sl_be64_store(out + 4, item->id);
+    sl_be64_store(out + 12, item->word);
+    return kRecordBytes;
+}
+
+constexpr sl_kind kItems = {2, 2, 0, nullptr, write_item, nullptr};
+
+inline void retire(void *, sl_retire_ticket *ticket)
+{
+    sl_retire_done(ticket);
+}
+
+class Items
+{
+  public:
+    explicit Items(uint32_t max_items)
+    {
+        sl_store_config config{};
+        config.kind = &kItems;
+        config.cluster = sl_cluster_from_name("test");
+        config.max_items = max_items;
+        config.load_percent = 35;
+        config.retire = retire;
+        sl_arena dry = sl_arena_dry();
+        EXPECT_FALSE(sl_store_create(&store, &dry, &config));
+        memory = std::make_unique<ArenaMemory>(dry.used_bytes);
+        EXPECT_TRUE(sl_store_create(&store, memory->arena(), &config));
+    }
+
+    // true: this was news.
+    bool merge(uint64_t id, uint64_t word)
+    {
+        uint64_t held;
+        sl_store_place place;
+        uint32_t slot = sl_store_find(&store, id, &held);
+        if (slot != SL_SLOT_NONE && word <= held)
+            return false;
+        if (slot != SL_SLOT_NONE)
+            sl_store_raise(&store, slot, word);
+        else if (sl_store_reserve(&store, id, 0, &place) == 0)
+            sl_store_add(&store, &place, id, word);
+        else
+            return refused++, false;
+        return true;
+    }
+
+    sl_store store{};
+    uint32_t refused = 0; // ever, because the store was full
+
+  private:
+    std::unique_ptr<ArenaMemory> memory;
+};
+
+inline std::map<const sl_engine *, Items *> held_by;
+
+// Merges the items of a frame, as the module of their kind would, and then takes the engine's step.
+inline sl_step merge_and_step(sl_engine *e, uint64_t now_ns, const sl_input *input)
+{
+    if (input != nullptr && input->has_parcels) {
+        const_cast<sl_input *>(input)->has_parcels = false;
+        const uint8_t *at = input->records, *end = at + input->records_bytes;
+        uint32_t refused = held_by.count(e) != 0 ? held_by[e]->refused : 0;
+        for (; end - at >= 4; at += sl_be16_load(at + 2)) {
+            if (*at == kType && held_by.count(e) != 0)
+                e->learned[SL_STORE_SOFT] +=
+                    held_by[e]->merge(sl_be64_load(at + 4), sl_be64_load(at + 12));
+        }
+        if (held_by.count(e) != 0)
+            e->refused[SL_STORE_SOFT] += held_by[e]->refused - refused;
+    }
+    return sl_engine_step(e, now_ns, input);
+}
+
+class StateSync : public testing::Test
+{
+  protected:
+    void start(int count, uint32_t max_items)
+    {
+        cluster.version = [](int) { return ClusterVersion{sl_engine_create, merge_and_step}; };
+        form(cluster, count);
+        for (int i = 1; i <= count; i++) {
+            sl_engine *e = cluster.node(i).engine;
+            items.push_back(std::make_unique<Items>(max_items));
+            held_by[e] = items.back().get();
+            e->stores[SL_STORE_SOFT] = e->fast.stores[SL_STORE_SOFT] = &items.back()->store;
+        }
+        cluster.run(5 * kS); // all are proven to each other
+        cluster.tap = [this](const ClusterPacket &p) {
+            if (!sl_frame_is_state(p.bytes[SL_HEADER_TYPE_AT]))
+                return;
+            bytes += p.bytes.size();
+            frames++;
+            requests += p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_STATE_REQUEST;
+        };
+    }
+
+    void TearDown() override
+    {
+        held_by.clear();
+    }
+
+    sl_engine *engine(int number)
+    {
+        return cluster.node(number).engine;
+    }
+
+    void add(int number, uint64_t item)
+    {
+        sl_prng prng = {item};
+        items[number - 1]->merge(sl_prng_next(&prng), 4 * 1000);
+    }
+
+    uint64_t hash(int number)
+    {
+        return items[number - 1]->store.totals.hash;
+    }
+
+    // Node `at` receives another's hash as often as gossip would bring it.
+    void hear(int at, int from, uint64_t duration_ns, uint32_t unsettled = 0)
+    {
+        for (uint64_t i = 0; i < duration_ns / (100 * kMs); i++) {
+            sl_sync_note_state(engine(at), SL_STORE_SOFT, sl_engine_self_id(engine(from)),
+                               &cluster.node(from).endpoint, hash(from), unsettled);
+            cluster.node(at).step(nullptr);
+            cluster.run(100 * kMs);
+        }
+    }
+
+    sl_sync *row(int number)
+    {
+        return sl_sync_row(engine(number), SL_STORE_SOFT);
+    }
+
+    Cluster cluster{"lan", 5};
+    std::vector<std::unique_ptr<Items>> items;
+    uint64_t bytes = 0, frames = 0, requests = 0;
+};

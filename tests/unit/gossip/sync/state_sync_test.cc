@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// When nodes compare other state than members, with whom, and what they wait for.
+#include "tests/unit/gossip/sync/state_sync_fixture.h"
+
+namespace
+{
+
+TEST_F(StateSync, AnEmptyStoreGetsEverythingAfterAJoin)
+{
+    start(3, 4000);
+    for (uint64_t i = 0; i < 3000; i++) {
+        add(2, i);
+        add(3, i);
+    }
+    sl_sync_state_start(engine(1), SL_STORE_SOFT);
+    cluster.node(1).step(nullptr);
+    EXPECT_TRUE(cluster.run_until([&] { return hash(1) == hash(2); }, 60 * kS));
+}
+
+TEST_F(StateSync, AMismatchIsRepairedAtOnceIfNoChangeIsUnderWay)
+{
+    start(2, 4000);
+    add(2, 7);
+    hear(1, 2, 100 * kMs); // once
+    cluster.run(100 * kMs);
+    EXPECT_EQ(hash(1), hash(2));
+}
+
+TEST_F(StateSync, YoungChangesAreLeftToRumoursForLonger)
+{
+    start(2, 4000);
+    add(2, 7);
+    const uint64_t patience_ns = engine(1)->config.spread_ns;
+    hear(1, 2, patience_ns * 3 / 2, 1);
+    EXPECT_EQ(frames, 0u);
+    hear(1, 2, 2 * patience_ns, 1);
+    EXPECT_EQ(hash(1), hash(2));
+}
+
+TEST_F(StateSync, AFullStoreAsksLessAndLessOften)
+{
+    start(2, 100);
+    for (uint64_t i = 0; i < 100; i++) {
+        add(1, i);
+        add(2, i + 100);
+    }
+    const uint64_t patience_ns = engine(1)->config.spread_ns;
+    hear(1, 2, 12 * patience_ns);
+    EXPECT_EQ(row(1)->mismatch.futile, 3u) << "after waits of 1, 2 and 4 patiences";
+    cluster.run(5 * engine(1)->config.repair_patience_ns);
+    uint64_t before = frames;
+    hear(1, 2, 3 * patience_ns);
+    EXPECT_GT(frames, before) << "a new difference has nothing to do with the old one";
+}
+
+TEST_F(StateSync, ARowGoesOnUntilASessionFindsLittle)
+{
+    start(4, 4000);
+    for (uint64_t i = 0; i < 30; i++)
+        add(2 + (int)(i % 3), i);
+    sl_sync_state_start(engine(1), SL_STORE_SOFT);
+    cluster.node(1).step(nullptr);
+    ASSERT_TRUE(cluster.run_until([&] { return !row(1)->active; }, 20 * kS));
+    EXPECT_GT(row(1)->sessions, 1u);
+    EXPECT_GE(items[0]->store.totals.live_count, 10u);
+}
+
+TEST_F(StateSync, SessionsAboutMembersGoFirst)
+{
+    start(2, 4000);
+    add(2, 7);
+    sl_sync_row(engine(1), SL_STORE_MEMBERS)->active = true;
+    sl_sync_state_start(engine(1), SL_STORE_SOFT);
+    cluster.node(1).step(nullptr);
+    cluster.run(2 * kS);
+    EXPECT_EQ(frames, 0u);
+    sl_sync_row(engine(1), SL_STORE_MEMBERS)->active = false;
+    cluster.run(kS);
+    EXPECT_EQ(hash(1), hash(2));
+}
+
+TEST_F(StateSync, NothingIsAskedAboveHalfOfTheByteCap)
+{
+    start(2, 4000);
+    add(2, 7);
+    sl_meter_add(&engine(1)->meter, cluster.now(), sl_budget_cap(engine(1)) / 2);
+    sl_budget_soft_sent(engine(1), sl_budget_cap(engine(1)) / 4);
+    EXPECT_TRUE(sl_engine_has_room(engine(1), SL_FRAME_BYTES)) << "state leaves some to members";
+    sl_sync_state_start(engine(1), SL_STORE_SOFT);
+    EXPECT_EQ(frames, 0u);
+    cluster.node(1).step(nullptr);
+    cluster.run(3 * kS);
+    EXPECT_EQ(hash(1), hash(2)) << "later";
+}
+
+TEST_F(StateSync, AMemberThatIsNotProvenIsProbedAndThenAnswered)
+{
+    start(2, 4000);
+    add(2, 7);
+    sl_view *view = engine(2)->view;
+    uint32_t slot = sl_view_find(view, sl_engine_self_id(engine(1)), nullptr);
+    view->proven[slot / 64] &= ~(1ull << slot % 64);
+    sl_sync_state_start(engine(1), SL_STORE_SOFT);
+    cluster.node(1).step(nullptr);
+    cluster.run(5 * kS);
+    EXPECT_EQ(cluster.node(2).counters().drops[SL_DROP_STATE_REFUSED], 0u) << "it may ask again";
+    EXPECT_EQ(hash(1), hash(2));
+}
+
+} // namespace

@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Sessions pace themselves: thousands may begin at once, and nobody can refuse to receive.
+#include "tests/unit/gossip/sync/sync_pair.h"
+
+extern "C" {
+#include "lib/gossip/sync/sync_private.h"
+#include "lib/wire/input.h"
+}
+
+namespace
+{
+
+uint32_t busy(const sl_engine *e)
+{
+    uint32_t count = 0;
+    for (const sl_pull &pull : sl_sync_row(e, SL_STORE_MEMBERS)->pulls)
+        count += pull.kind != SL_PULL_FREE;
+    return count;
+}
+
+// Node 1 knows none of node 2's members and pulls all of them.
+struct Walk : Pair {
+    const sl_engine *e = cluster.node(1).engine;
+    std::vector<uint32_t> asked_bytes; // frame lengths of node 1's requests
+
+    explicit Walk(int members)
+    {
+        for (int i = 0; i < members; i++)
+            know(2, i);
+        cluster.tap = [this](const ClusterPacket &p) {
+            if (p.bytes[1] == SL_FRAME_SYNC_REQUEST && p.from.ip[15] == 1)
+                asked_bytes.push_back((uint32_t)p.bytes.size());
+        };
+    }
+
+    void begin(bool joining)
+    {
+        sl_sync_start(cluster.node(1).engine, &cluster.node(2).endpoint, SL_SLOT_NONE, joining);
+        cluster.node(1).step(nullptr);
+    }
+};
+
+TEST(SyncPace, BeginsWithOneConversationAndAddsOneForEachAnswer)
+{
+    Walk walk(4000);
+    walk.begin(true);
+    EXPECT_EQ(busy(walk.e), 1u);
+    uint32_t answers = 0, most = 0;
+    walk.cluster.tap = [&](const ClusterPacket &p) {
+        answers += p.bytes[1] == SL_FRAME_SYNC && p.from.ip[15] == 2;
+        EXPECT_LE(busy(walk.e), 1 + answers);
+        most = std::max(most, busy(walk.e));
+    };
+    walk.cluster.run(1 * kS);
+    EXPECT_EQ(most, (uint32_t)SL_PULLS_MAX);
+}
+
+TEST(SyncPace, AnswersThatWorkersDidNotChargeCountTowardsTheAskersCap)
+{
+    Walk walk(4000);
+    walk.begin(true);
+    sl_engine *e = walk.cluster.node(1).engine;
+    ASSERT_TRUE(sl_engine_has_room(e, 1));
+    sl_input answer = {};
+    answer.uncharged_bytes = sl_budget_cap(e);
+    answer.header.probe = sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0].number + SL_PULLS_MAX;
+    sl_sync_answer(e, &answer);
+    EXPECT_TRUE(sl_engine_has_room(e, 1)) << "nobody asked for it";
+    answer.header.probe = sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0].number;
+    sl_sync_answer(e, &answer);
+    EXPECT_FALSE(sl_engine_has_room(e, 1));
+}
+
+TEST(SyncPace, SilenceIsAskedLessAndLessOften)
+{
+    Walk walk(4000);
+    walk.begin(true);
+    ASSERT_TRUE(walk.cluster.run_until(
+        [&] { return sl_sync_row(walk.e, SL_STORE_MEMBERS)->window == SL_PULLS_MAX; }, 1 * kS));
+    walk.cluster.reachable = [](int, int) { return false; };
+    walk.asked_bytes.clear();
+    walk.cluster.run(1 * kS);
+    EXPECT_EQ(sl_sync_row(walk.e, SL_STORE_MEMBERS)->window, 1u);
+    size_t first = walk.asked_bytes.size();
+    walk.cluster.run(3 * kS);
+    EXPECT_LE(walk.asked_bytes.size() - first, first * 3 / 2) << "in three times the time";
+}
+
+TEST(SyncPace, TheLastRangeOfAWalkIsAskedForSoonAgain)
+{
+    Walk walk(4000);
+    walk.begin(true);
+    sl_engine *e = walk.cluster.node(1).engine;
+    ASSERT_TRUE(walk.cluster.run_until(
+        [&] { return sl_sync_row(e, SL_STORE_MEMBERS)->window == SL_PULLS_MAX; }, 1 * kS));
+    walk.cluster.reachable = [](int, int) { return false; };
+    walk.cluster.run(10 * kMs); // frames in flight have arrived
+    sl_sync_row(e, SL_STORE_MEMBERS)->walk.active = false;
+    sl_pull *last = &sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0];
+    for (sl_pull &pull : sl_sync_row(e, SL_STORE_MEMBERS)->pulls) {
+        if (&pull != last)
+            sl_sync_release(e, &pull);
+    }
+    ASSERT_EQ(last->kind, SL_PULL_WALK);
+    uint32_t waits = 0;
+    for (int i = 0; i < 60000 && last->kind == SL_PULL_WALK && last->failures < 5; i++) {
+        walk.cluster.run(kMs);
+        if (!last->waits_to_ask)
+            continue;
+        ASSERT_LE(last->timer.deadline_ns,
+                  walk.cluster.now() +
+                      2 * sl_sync_patience_ns(e, sl_sync_row(e, SL_STORE_MEMBERS)));
+        waits++;
+    }
+    EXPECT_GE(waits, 4u);
+}
+
+TEST(SyncPace, AWalkGoesOnWithTheIdBehindWhatWasCovered)
+{
+    Walk walk(4000);
+    std::map<uint64_t, uint64_t> covered; // each answer's first id, and its last
+    walk.cluster.tap = [&](const ClusterPacket &p) {
+        sl_sync_body body;
+        if (p.bytes[1] != SL_FRAME_SYNC || p.from.ip[15] != 2)
+            return;
+        sl_sync_body_read(p.bytes.data(), &body);
+        if (body.last_id - body.first_id != UINT64_MAX) // all ids are compared, not walked through
+            covered[body.first_id] = body.last_id;
+    };
+    walk.begin(false);
+    ASSERT_TRUE(walk.cluster.run_until(
+        [&] { return !sl_sync_row(walk.e, SL_STORE_MEMBERS)->active; }, 20 * kS));
+    ASSERT_GT(covered.size(), 100u);
+    uint64_t next_id = 0;
+    for (const auto &range : covered) {
+        ASSERT_EQ(range.first, next_id);
+        next_id = range.second + 1;
+    }
+    EXPECT_EQ(next_id, 0u) << "up to the last id of all";
+}
+
+TEST(SyncPace, LongAnswersShowThatThePathIsWhole)
+{
+    Walk walk(4000);
+    sl_engine *e = walk.cluster.node(1).engine;
+    uint32_t zone = sl_path_zone(e, SL_SLOT_NONE);
+    for (int i = 0; i < 6; i++) { // more than limit a path, if they come in a row
+        if (i == 3) {
+            walk.begin(false);
+            ASSERT_TRUE(walk.cluster.run_until(
+                [&] { return !sl_sync_row(e, SL_STORE_MEMBERS)->active; }, 20 * kS));
+        }
+        sl_path_long_lost(e, zone);
+    }
+    EXPECT_EQ(sl_path_bytes(e, zone), e->config.frame_bytes);
+}
+
+TEST(SyncPace, QuestionsIntoSilenceAreNoLongerThanAnyClaimNeeds)
+{
+    Walk walk(100);
+    walk.cluster.reachable = [](int, int) { return false; };
+    walk.begin(false);
+    walk.cluster.run(5 * kS);
+    ASSERT_GT(walk.asked_bytes.size(), 2u);
+    EXPECT_EQ(walk.asked_bytes.back(), (uint32_t)SL_FRAME_BYTES_MIN);
+}
+
+TEST(SyncPace, JoinerPadsItsQuestionsBecauseThoseItAsksHaveNotProvenIt)
+{
+    Walk walk(4000);
+    walk.begin(true);
+    walk.cluster.run(1 * kS);
+    ASSERT_GT(walk.asked_bytes.size(), 100u);
+    for (uint32_t bytes : walk.asked_bytes)
+        EXPECT_GE(bytes, (uint32_t)SL_FRAME_BYTES_MIN);
+}
+
+TEST(SyncPace, WhoStaysSilentIsNotAskedForEver)
+{
+    Cluster cluster("lan");
+    form(cluster, 5);
+    cluster.reachable = [](int from, int to) { return from != 2 && to != 2; };
+    uint32_t others = 0;
+    cluster.tap = [&](const ClusterPacket &p) {
+        others += p.bytes[1] == SL_FRAME_SYNC_REQUEST && p.from.ip[15] == 1 && p.to.ip[15] != 2;
+    };
+    sl_sync_start(cluster.node(1).engine, &cluster.node(2).endpoint, SL_SLOT_NONE, false);
+    cluster.node(1).step(nullptr);
+    EXPECT_TRUE(cluster.run_until([&] { return others > 0; }, 10 * kS));
+}
+
+TEST(SyncPace, DeathsToldByTheHundredAreCheckedAsRoomAllows)
+{
+    Pair pair;
+    for (int i = 0; i < 500; i++) {
+        pair.know(1, i);
+        pair.know(2, i, sl_word(1000000, 0, SL_DEAD));
+    }
+    sl_engine *e = pair.cluster.node(1).engine;
+    e->config.byte_cap = e->config.byte_cap_joining = 50000;
+    uint64_t before = pair.cluster.node(1).stats().probes;
+    sl_sync_start(e, &pair.cluster.node(2).endpoint, SL_SLOT_NONE, false);
+    pair.cluster.node(1).step(nullptr);
+    pair.cluster.run(1 * kS);
+    uint64_t checks = pair.cluster.node(1).stats().probes - before;
+    EXPECT_GT(checks, 0u);
+    EXPECT_LE(checks, 25000u / SL_RUMOUR_BLOCK_BYTES) << "each answer may carry a block of rumours";
+}
+
+constexpr uint64_t kRepairPatience = 4 * kS;
+
+/// From the first frame with another view hash until a session begins.
+uint64_t repair_delay_ns(uint16_t unsettled)
+{
+    Pair pair;
+    ClusterNode &n = pair.cluster.node(1);
+    sl_engine *e = n.engine;
+    EXPECT_TRUE(pair.cluster.run_until([&] { return e->phase == SL_PHASE_MEMBER; }, 20 * kS));
+    pair.cluster.run(20 * kS); // nothing is unsettled any more
+    EXPECT_EQ(sl_view_summary(e->view)->unsettled, 0u);
+    e->config.repair_patience_ns = kRepairPatience;
+    sl_input input = {};
+    input.header.type = SL_FRAME_GOSSIP;
+    input.header.sender_id = n.id_of("n2");
+    input.header.view_hash = pair.hash(1) + 1;
+    input.header.unsettled = unsettled;
+    input.from = pair.cluster.node(2).endpoint;
+    uint64_t before = n.stats().syncs_started, began_ns = pair.cluster.now();
+    while (n.stats().syncs_started == before && pair.cluster.now() - began_ns < 30 * kS) {
+        n.step(&input);
+        pair.cluster.run(100 * kMs);
+    }
+    return pair.cluster.now() - began_ns;
+}
+
+void expect_about(uint64_t delay_ns, uint64_t patience_ns)
+{
+    EXPECT_GE(delay_ns, patience_ns * 7 / 8);
+    EXPECT_LE(delay_ns, patience_ns * 9 / 8 + 200 * kMs);
+}
+
+// Rumours that are still spreading will settle most differences.
+TEST(SyncPace, RepairWaitsTwiceAsLongUnderChurn)
+{
+    expect_about(repair_delay_ns(0), kRepairPatience);
+    expect_about(repair_delay_ns(1), 2 * kRepairPatience);
+}
+
+TEST(SyncPace, AnAnswerOfAnEarlierSessionAnswersNothing)
+{
+    Walk walk(100);
+    walk.cluster.reachable = [](int, int) { return false; };
+    walk.begin(false);
+    const sl_pull &pull = sl_sync_row(walk.e, SL_STORE_MEMBERS)->pulls[0];
+    ASSERT_NE(pull.kind, SL_PULL_FREE);
+    sl_input late = {};
+    late.header.type = SL_FRAME_SYNC;
+    late.header.sender_id = walk.cluster.node(1).id_of("n2");
+    late.header.probe = pull.number;
+    late.from = walk.cluster.node(2).endpoint;
+    late.body.sync = {
+        pull.first_id, pull.last_id, sl_sync_row(walk.e, SL_STORE_MEMBERS)->salt + 2, 101, 0, 0};
+    uint64_t due_ns = pull.timer.deadline_ns;
+    walk.cluster.node(1).step(&late);
+    EXPECT_EQ(sl_sync_row(walk.e, SL_STORE_MEMBERS)->window, 1u);
+    EXPECT_EQ(pull.timer.deadline_ns, due_ns);
+    late.body.sync.salt = sl_sync_row(walk.e, SL_STORE_MEMBERS)->salt;
+    walk.cluster.node(1).step(&late);
+    EXPECT_GT(sl_sync_row(walk.e, SL_STORE_MEMBERS)->window, 1u) << "the same of this session does";
+}
+
+} // namespace

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Troubles with keys: frames that are refused because of their seal.
+
+#include "dataplane/monitor/drop_watch.h"
+#include "tests/unit/captured_log.h"
+
+namespace
+{
+
+constexpr uint64_t S = 1000000000, TODAY = 1700000000 * S;
+
+class KeyWatch : public CapturedLog
+{
+  protected:
+    KeyWatch()
+    {
+        d_.refused_ns = 60 * S;
+    }
+    void drop(enum sl_drop reason)
+    {
+        drops_[reason]++;
+        now_ns_ += S;
+        sl_troubles_turn(&t_, now_ns_, TODAY + now_ns_);
+        sl_drop_watch_look(&d_, &t_, drops_, now_ns_);
+    }
+    std::string advice() const
+    {
+        return t_.count == 0 ? "" : t_.list[0].shown.advice;
+    }
+
+    uint64_t now_ns_ = S, drops_[SL_DROP_COUNT] = {};
+    struct sl_troubles t_ = {};
+    struct sl_drop_watch d_ = {};
+};
+
+TEST_F(KeyWatch, FramesInTheClearAndUnderUnknownKeysAreTroublesAtOnce)
+{
+    drop(SL_DROP_NOT_SEALED);
+    EXPECT_TRUE(sl_troubles_has(&t_, SL_TROUBLE_NOT_SEALED));
+    drop(SL_DROP_KEY_UNKNOWN);
+    EXPECT_TRUE(sl_troubles_has(&t_, SL_TROUBLE_KEY_UNKNOWN));
+}
+
+TEST_F(KeyWatch, FramesUnderManyUnknownKeysNameOneKeyAndSender)
+{
+    static uint16_t forged;
+    sl_node_access node = {};
+    node.refused = [](void *, enum sl_drop, sl_endpoint *from, uint16_t *key_id) {
+        const uint8_t ip[4] = {192, 0, 2, 7};
+        *from = sl_endpoint_v4(ip, 7947);
+        *key_id = forged++;
+        return 1;
+    };
+    d_.node = &node;
+    forged = 0x52e2;
+    for (int i = 0; i < 30; i++)
+        drop(SL_DROP_KEY_UNKNOWN);
+    ASSERT_EQ(t_.count, 1u);
+    EXPECT_STREQ(
+        t_.list[0].shown.text,
+        "frames come in under a key that this node does not have (key 52e2, from 192.0.2.7:7947)");
+}
+
+TEST_F(KeyWatch, UnsignedClaimsAreATroubleOnlyOfANodeThatKnowsNobody)
+{
+    drop(SL_DROP_UNPROVEN_CLAIM);
+    EXPECT_FALSE(sl_troubles_has(&t_, SL_TROUBLE_NOT_SIGNED));
+    d_.is_alone = true;
+    drop(SL_DROP_UNPROVEN_CLAIM);
+    EXPECT_TRUE(sl_troubles_has(&t_, SL_TROUBLE_NOT_SIGNED));
+}
+
+TEST_F(KeyWatch, ANodeInTheClearIsToldToSealItsFrames)
+{
+    d_.is_clear = true;
+    drop(SL_DROP_KEY_UNKNOWN);
+    EXPECT_NE(advice().find("security.mode = sealed"), std::string::npos) << advice();
+}
+
+TEST_F(KeyWatch, OneDamagedFrameIsNoTroubleButManyAre)
+{
+    drop(SL_DROP_FORGED);
+    EXPECT_EQ(t_.count, 0u);
+    drop(SL_DROP_FORGED);
+    EXPECT_TRUE(sl_troubles_has(&t_, SL_TROUBLE_FORGED));
+}
+
+} // namespace

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `starling aggregate`.
+#include "tests/unit/cli/cli_fixture.h"
+
+namespace
+{
+
+using namespace cli_test;
+
+class CliAggregate : public Cli
+{
+  protected:
+    void SetUp() override
+    {
+        Cli::SetUp();
+        fake_.add_owner("me");
+        fake_.aggregate.member_count = 5;
+        fake_.aggregate.sample_count = 5;
+        fake_.aggregate.count = 4;
+        fake_.aggregate.sum = 50;
+        fake_.aggregate.mean = 12.5;
+        for (int p = 0; p <= 100; p++)
+            fake_.aggregate.percentiles[p] = 2 * p - 50;
+    }
+};
+
+TEST_F(CliAggregate, OfAllMembersIsShownWithoutErrors)
+{
+    serve();
+    ASSERT_EQ(run({"aggregate", "load", "--wait", "60s"}), 0) << err_;
+    EXPECT_EQ(out_, "5 live members, samples of 5\n"
+                    "  have it  4\n"
+                    "  sum      50\n"
+                    "  mean     12.5\n"
+                    "  least    -50\n"
+                    "  p50      50\n"
+                    "  p90      130\n"
+                    "  p99      148\n"
+                    "  greatest 150\n");
+    ASSERT_EQ(run({"aggregate", "load", "--zone", "west", "--json"}), 0) << err_;
+    Json all = parse(out_);
+    EXPECT_EQ(json_real_value(json_object_get(all.get(), "mean")), 12.5);
+    json_t *percentiles = json_object_get(all.get(), "percentiles");
+    ASSERT_EQ(json_array_size(percentiles), 101u);
+    EXPECT_EQ(json_integer_value(json_array_get(percentiles, 99)), 148);
+    server_.reset();
+    EXPECT_EQ(fake_.asked, (std::vector<std::string>{"load", "load"}));
+    EXPECT_EQ(fake_.read, (std::vector<std::string>{"load@", "load@west"}));
+}
+
+TEST_F(CliAggregate, OfSomeMembersIsShownWithItsErrorsAfterTheWait)
+{
+    fake_.aggregate.member_count = 5000;
+    fake_.aggregate.sum_error = 7.25;
+    serve();
+    ASSERT_EQ(run({"aggregate", "load", "--wait", "250ms"}), 0) << err_;
+    EXPECT_NE(out_.find("  sum      50 +- 7.2\n"), std::string::npos) << out_;
+    server_.reset();
+    EXPECT_EQ(fake_.read.size(), 4u) << "more samples may come in this time";
+}
+
+TEST_F(CliAggregate, WithoutSamplesIsAnError)
+{
+    fake_.aggregate = {};
+    serve();
+    EXPECT_EQ(run({"aggregate", "load", "--wait", "1ms"}), 1);
+    EXPECT_EQ(err_, "starling aggregate: no samples have come\n");
+    EXPECT_EQ(run({"aggregate", "load", "--wait", "1ms", "--zone", "west"}), 1);
+    EXPECT_NE(err_.find("does the zone have live members?"), std::string::npos) << err_;
+}
+
+TEST_F(CliAggregate, OfNoMemberSaysWhetherTheKeyIsNoNumberOrATypo)
+{
+    fake_.aggregate.count = 0;
+    fake_.soft.change(FakeSoft::item("me", "load", "0.75"));
+    fake_.soft.change(FakeSoft::item("me", "load/1m", 3));
+    struct sl_soft_item orphan = FakeSoft::item("other", "depth", 7);
+    orphan.is_orphan = true;
+    fake_.soft.change(orphan);
+    fake_.soft.change(FakeSoft::item("me", "elsewhere", 7));
+    serve();
+    EXPECT_EQ(run({"aggregate", "load"}), 1);
+    expect_one_line_of_error();
+    EXPECT_NE(err_.find("'load' is not a whole number, but '0.75' at me; set whole numbers"),
+              std::string::npos)
+        << err_;
+    for (const char *key : {"loads", "depth"}) {
+        EXPECT_EQ(run({"aggregate", key}), 1);
+        expect_one_line_of_error();
+        EXPECT_NE(err_.find(std::string("no live member has the key '") + key + "'"),
+                  std::string::npos)
+            << err_;
+    }
+    EXPECT_EQ(run({"aggregate", "elsewhere", "--zone", "west"}), 0) << err_;
+    EXPECT_EQ(out_, "5 live members, samples of 5\n  have it  0\n");
+}
+
+TEST_F(CliAggregate, AWrongRequestIsNamedAndNotSent)
+{
+    serve();
+    const std::pair<std::vector<std::string>, std::string> wrong[] = {
+        {{"aggregate"}, "which key?"},
+        {{"aggregate", "a", "b"}, "unexpected argument 'b'"},
+        {{"aggregate", std::string(SL_AGGREGATE_KEY_BYTES_MAX + 1, 'k')},
+         "longer than the 49 bytes"},
+        {{"aggregate", "a", "--zone", ""}, "is not a valid zone name"},
+        {{"aggregate", "a", "--wait", "2m"}, "is not a time of up to 60s"},
+    };
+    for (const auto &[arguments, complaint] : wrong) {
+        EXPECT_EQ(run(arguments), 2);
+        expect_one_line_of_error();
+        EXPECT_NE(err_.find(complaint), std::string::npos) << err_;
+    }
+    server_.reset();
+    EXPECT_TRUE(fake_.asked.empty());
+}
+
+} // namespace

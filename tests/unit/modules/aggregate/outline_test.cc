@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Outlines: nodes' joint estimate of a key.
+#include "lib/modules/aggregate/outline.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cmath>
+#include <vector>
+
+#include "bench/prng.h"
+#include "lib/modules/aggregate/estimate.h"
+
+namespace
+{
+
+// 0..999 at 10,000 members, as a node with `samples` samples sees them.
+sl_aggregate own_estimate(sl_prng *prng, uint32_t samples)
+{
+    auto all = std::make_unique<sl_samples>();
+    sl_aggregate out;
+    all->zone_count = 1;
+    all->zone_members[0] = 10000;
+    for (uint32_t i = 0; i < samples; i++) {
+        sl_sample s = {};
+        s.value = sl_prng_below(prng, 1000);
+        s.slot = i;
+        s.by_slot = s.slot;
+        s.has_value = true;
+        sl_samples_put(all.get(), &s);
+    }
+    EXPECT_TRUE(sl_estimate_own(all.get(), SL_ZONE_ALL, &out));
+    return out;
+}
+
+double spread(const std::vector<double> &errors)
+{
+    double sum = 0;
+    for (double e : errors)
+        sum += e * e;
+    return std::sqrt(sum / (double)errors.size());
+}
+
+TEST(Outline, NodesThatHearEachOtherKnowMoreThanTheirOwnSamplesSay)
+{
+    const uint32_t nodes = 200;
+    sl_prng prng = {7};
+    std::vector<sl_aggregate> own(nodes);
+    std::vector<sl_outline> outlines(nodes, sl_outline{});
+    for (auto &one : own)
+        one = own_estimate(&prng, 300);
+    for (int round = 0; round < 30; round++) {
+        const std::vector<sl_outline> before = outlines;
+        for (uint32_t i = 0; i < nodes; i++) {
+            const sl_outline &heard = before[sl_prng_below(&prng, nodes)];
+            if (heard.weight != 0)
+                sl_outline_add(&outlines[i], &heard);
+            sl_outline_correct(&outlines[i], &own[i]);
+        }
+    }
+    std::vector<double> mean_before, mean_after, median_before, median_after;
+    for (uint32_t i = 0; i < nodes; i++) {
+        mean_before.push_back(own[i].mean - 499.5);
+        median_before.push_back((double)own[i].percentiles[50] - 499.5);
+        sl_outline_apply(&outlines[i], &own[i]);
+        mean_after.push_back(own[i].mean - 499.5);
+        median_after.push_back((double)own[i].percentiles[50] - 499.5);
+    }
+    EXPECT_LT(spread(mean_after), spread(mean_before) / 3);
+    EXPECT_LT(spread(median_after), spread(median_before) / 3);
+}
+
+TEST(Outline, ALiarMovesItNoFurtherThanTheOwnSamplesAllow)
+{
+    sl_prng prng = {7};
+    const sl_aggregate own = own_estimate(&prng, 300);
+    sl_outline outline = {}, lie = {};
+    sl_outline_correct(&outline, &own);
+    std::fill(std::begin(lie.parts), std::end(lie.parts), 1e18);
+    for (int i = 0; i < 20; i++)
+        sl_outline_add(&outline, &lie);
+    sl_outline_correct(&outline, &own);
+    sl_aggregate out = own;
+    sl_outline_apply(&outline, &out);
+    EXPECT_NEAR(out.count, 10000, 1e-6);
+    EXPECT_LE(out.mean, own.mean + own.mean_error);
+    EXPECT_LE(out.percentiles[50], own.percentiles[50 + (int)std::ceil(own.rank_error)]);
+    EXPECT_TRUE(std::is_sorted(std::begin(out.percentiles), std::end(out.percentiles)));
+}
+
+TEST(Outline, FewSamplesMakeNone)
+{
+    sl_prng prng = {7};
+    sl_outline outline = {}, heard = {};
+    const sl_aggregate few = own_estimate(&prng, 20), many = own_estimate(&prng, 500);
+    sl_outline_correct(&outline, &few);
+    EXPECT_EQ(outline.weight, 0);
+    sl_outline_correct(&heard, &many);
+    sl_outline_add(&outline, &heard);
+    sl_outline_correct(&outline, &few);
+    EXPECT_NEAR(outline.parts[SL_OUTLINE_MEAN], many.mean, many.mean_error)
+        << "but others' count at once";
+}
+
+} // namespace

@@ -1,0 +1,304 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The samples that are kept of a key, and the estimates from them.
+#include "lib/modules/aggregate/samples.h"
+
+#include <gtest/gtest.h>
+
+#include <cmath>
+#include <memory>
+
+#include "bench/prng.h"
+#include "lib/modules/aggregate/estimate.h"
+#include "lib/modules/aggregate/sample_record.h"
+
+namespace
+{
+
+sl_sample sample(uint32_t slot, int64_t value, uint32_t born_ms, uint32_t zone = 0)
+{
+    sl_sample s = {};
+    s.value = value;
+    s.born_ms = born_ms;
+    s.slot = slot;
+    s.by_slot = slot;
+    s.zone = zone;
+    s.has_value = true;
+    return s;
+}
+
+class Samples : public ::testing::Test
+{
+  protected:
+    std::unique_ptr<sl_samples> samples = std::make_unique<sl_samples>();
+
+    Samples()
+    {
+        samples->zone_count = 1;
+    }
+
+    void put(const sl_sample &s)
+    {
+        sl_samples_put(samples.get(), &s);
+    }
+
+    void put_extreme(const sl_sample &s)
+    {
+        sl_samples_put_extreme(samples.get(), &s);
+    }
+
+    sl_aggregate estimate(uint32_t zone = SL_ZONE_ALL)
+    {
+        sl_aggregate a;
+        EXPECT_TRUE(sl_estimate(samples.get(), zone, &a));
+        return a;
+    }
+};
+
+TEST_F(Samples, OfEachMemberTheLatestIsKeptInAnyOrder)
+{
+    put(sample(7, 10, 2000));
+    put(sample(7, 20, 3000));
+    put(sample(7, 30, 1000));
+    ASSERT_EQ(samples->count, 1u);
+    EXPECT_EQ(samples->all[0].value, 20);
+}
+
+TEST_F(Samples, TheOldestGivesWayToAYoungerOne)
+{
+    for (uint32_t i = 0; i < SL_SAMPLES_MAX; i++)
+        put(sample(i, i, 1000 + i));
+    put(sample(5000, 1, 500));
+    EXPECT_EQ(samples->all[0].slot, 0u);
+    put(sample(5000, 1, 9000));
+    EXPECT_EQ(samples->count, (uint32_t)SL_SAMPLES_MAX);
+    EXPECT_EQ(samples->all[0].slot, 5000u);
+}
+
+TEST_F(Samples, WhatAMemberSaysOfItselfCountsMoreThanWhatAnotherSaysOfIt)
+{
+    sl_sample lie = sample(7, 1000000, 3000);
+    lie.by_slot = 8;
+    put(sample(7, 10, 2000));
+    put(lie);
+    EXPECT_EQ(samples->all[0].value, 10);
+    lie.born_ms = 9000; // the member itself has been silent since
+    put(lie);
+    EXPECT_EQ(samples->all[0].value, 1000000);
+    put(sample(7, 20, 9001));
+    EXPECT_EQ(samples->all[0].value, 20);
+}
+
+TEST_F(Samples, OneMemberBringsFewSamplesOfOthers)
+{
+    samples->zone_members[0] = 100;
+    for (uint32_t i = 0; i < 100; i++) {
+        sl_sample lie = sample(i, 1000000, 1000 + i);
+        lie.by_slot = 500;
+        put(lie);
+    }
+    EXPECT_EQ(samples->count, 6u);
+    EXPECT_EQ(samples->all[0].slot, 96u) << "of these, the latest are kept";
+    for (uint32_t i = 0; i < 100; i++) {
+        sl_sample true_one = sample(i, 5, 2000);
+        true_one.by_slot = 501 + i % 50;
+        put(true_one);
+    }
+    EXPECT_EQ(samples->count, 100u);
+    EXPECT_EQ(estimate().percentiles[50], 5);
+}
+
+TEST_F(Samples, OnlyWhatMembersSaidOfThemselvesIsPassedOn)
+{
+    sl_sample heard = sample(7, 10, 2000), youngest[2];
+    heard.by_slot = 8;
+    put(heard);
+    put(sample(8, 20, 1000));
+    ASSERT_EQ(sl_samples_youngest(samples.get(), youngest, 2), 1u);
+    EXPECT_EQ(youngest[0].slot, 8u);
+}
+
+TEST_F(Samples, TheYoungestAreFoundInOrderAlsoWhenTheClockWrapsAround)
+{
+    for (uint32_t i = 0; i < 100; i++)
+        put(sample(i, i, (i * 37 % 100) - 50));
+    sl_sample youngest[10];
+    ASSERT_EQ(sl_samples_youngest(samples.get(), youngest, 10), 10u);
+    for (uint32_t i = 0; i < 10; i++)
+        EXPECT_EQ(youngest[i].born_ms, 49 - i);
+}
+
+TEST_F(Samples, ExtremesLastAsLongAsTheirMembersRenewThem)
+{
+    put_extreme(sample(1, 100, 1000));
+    put_extreme(sample(2, 90, 3000));
+    put_extreme(sample(3, 80, 3000));
+    EXPECT_EQ(samples->greatest.all[0].value, 100);
+    EXPECT_EQ(samples->least.all[0].value, 80);
+    sl_samples_expire(samples.get(), 5000);
+    EXPECT_EQ(samples->greatest.all[0].value, 90);
+}
+
+TEST_F(Samples, AMemberWhoseValueIsNoLongerExtremeIsReplaced)
+{
+    put_extreme(sample(1, 100, 1000));
+    put_extreme(sample(2, 90, 1000));
+    put_extreme(sample(1, 50, 2000));
+    put_extreme(sample(1, 100, 1000)); // late
+    EXPECT_EQ(samples->greatest.all[0].value, 90);
+}
+
+TEST_F(Samples, EstimatesAreExactIfAllMembersAreKnown)
+{
+    for (uint32_t i = 1; i <= 100; i++)
+        put(sample(i, i, 1000));
+    sl_sample none = sample(200, 0, 1000);
+    none.has_value = false;
+    put(none);
+    samples->zone_members[0] = 101;
+    samples->outline.weight = 1; // of others, who know less
+    sl_aggregate a = estimate();
+    EXPECT_EQ(a.count, 100);
+    EXPECT_EQ(a.sum, 5050);
+    EXPECT_EQ(a.mean, 50.5);
+    EXPECT_EQ(a.count_error + a.sum_error + a.mean_error + a.rank_error, 0);
+    for (int p = 1; p <= 100; p++)
+        EXPECT_EQ(a.percentiles[p], p);
+    EXPECT_EQ(a.percentiles[0], 1);
+}
+
+// Just after the greatest has expired, a node may know of a small one only.
+TEST_F(Samples, ExtremesAreNeverInsideOfTheSamples)
+{
+    for (uint32_t i = 1; i <= 100; i++)
+        put(sample(i, i, 1000));
+    samples->zone_members[0] = 1000;
+    put_extreme(sample(1, 50, 1000));
+    EXPECT_EQ(estimate().percentiles[0], 1);
+    EXPECT_EQ(estimate().percentiles[100], 100);
+    put_extreme(sample(200, 500, 1000));
+    put_extreme(sample(201, -500, 1000));
+    EXPECT_EQ(estimate().percentiles[0], -500);
+    EXPECT_EQ(estimate().percentiles[100], 500);
+}
+
+TEST_F(Samples, ErrorsAreAsLargeAsTheyAreSaidToBe)
+{
+    sl_prng prng = {5};
+    int outside = 0;
+    samples->zone_members[0] = 10000;
+    for (uint32_t run = 0; run < 400; run++) {
+        samples->count = 0;
+        for (uint32_t i = 0; i < 300; i++)
+            put(sample(i, sl_prng_below(&prng, 1000), 1000));
+        sl_aggregate a = estimate();
+        outside += std::abs(a.mean - 499.5) > a.mean_error;
+        EXPECT_NEAR(a.mean_error, 2.576 * 288.7 / std::sqrt(300), 5);
+    }
+    EXPECT_LT(outside, 12); // 4 are expected
+}
+
+TEST_F(Samples, AZoneWithMoreSamplesThanItsShareDoesNotCountForMore)
+{
+    samples->zone_count = 2;
+    samples->zone_members[0] = 1000;
+    samples->zone_members[1] = 1000;
+    for (uint32_t i = 0; i < 400; i++)
+        put(sample(i, i < 300 ? 10 : 30, 1000, i >= 300));
+    EXPECT_NEAR(estimate().mean, 20, 1e-6);
+    EXPECT_NEAR(estimate(1).mean, 30, 1e-6);
+    EXPECT_NEAR(estimate(1).sum, 30000, 1e-6);
+}
+
+// Writes a record as lib/modules/aggregate does.
+struct Record {
+    uint8_t bytes[300] = {};
+    uint32_t length = SL_SAMPLES_HEAD_BYTES;
+    sl_samples_head head = {};
+
+    void add(const char *key)
+    {
+        head.key_bytes = (uint8_t)strlen(key);
+        memcpy(bytes + length, key, head.key_bytes);
+        length += head.key_bytes;
+    }
+    void add(const sl_wire_outline &outline)
+    {
+        head.outline_bytes = (uint8_t)sl_outline_write(bytes + length, room(), &outline);
+        length += head.outline_bytes;
+    }
+    void add(const sl_wire_sample &s)
+    {
+        length += sl_sample_write(bytes + length, room(), &s);
+    }
+    uint32_t room() const
+    {
+        return (uint32_t)sizeof(bytes) - length;
+    }
+    bool begin(sl_samples_cursor &cursor)
+    {
+        sl_samples_write_head(bytes, length, &head);
+        EXPECT_EQ(sl_samples_bytes(bytes, bytes + length), length);
+        EXPECT_EQ(sl_samples_bytes(bytes, bytes + length - 1), 0u);
+        return sl_samples_begin(&cursor, bytes, length);
+    }
+};
+
+TEST(SampleRecord, GivesBackWhatWasWritten)
+{
+    const int64_t values[] = {0, -1, 200, -70000, INT64_MIN, INT64_MAX};
+    const sl_wire_outline outline = {{1, -1, 0, 1000, INT64_MAX, INT64_MIN, 5}};
+    Record record;
+    record.head.key_hash = 77;
+    record.head.extreme_count = 2;
+    record.head.left_s = 58;
+    record.add("load");
+    record.add(outline);
+    for (int64_t value : values)
+        record.add(sl_wire_sample{0xabcdef12, 320, value, value != 0});
+
+    sl_samples_cursor cursor;
+    sl_wire_sample s;
+    sl_wire_outline read;
+    ASSERT_TRUE(record.begin(cursor));
+    EXPECT_EQ(cursor.head.key_hash, 77u);
+    EXPECT_EQ(cursor.head.extreme_count, 2u);
+    EXPECT_EQ(cursor.head.left_s, 58u);
+    EXPECT_EQ(std::string(cursor.head.key, cursor.head.key_bytes), "load");
+    ASSERT_TRUE(sl_samples_read_outline(&cursor, &read));
+    EXPECT_EQ(memcmp(&read, &outline, sizeof(read)), 0);
+    for (int64_t value : values) {
+        ASSERT_TRUE(sl_samples_next(&cursor, &s));
+        EXPECT_EQ(s.member, 0xabcdef12);
+        EXPECT_EQ(s.age_ms, 320u);
+        EXPECT_EQ(s.value, value);
+        EXPECT_EQ(s.has_value, value != 0);
+    }
+    EXPECT_FALSE(sl_samples_next(&cursor, &s));
+}
+
+TEST(SampleRecord, ACutOffSampleIsNotRead)
+{
+    Record record;
+    record.add(sl_wire_sample{1, 0, 1000, true});
+    record.length--;
+    sl_samples_cursor cursor;
+    sl_wire_sample out;
+    ASSERT_TRUE(record.begin(cursor));
+    EXPECT_FALSE(sl_samples_next(&cursor, &out));
+}
+
+TEST(SampleRecord, LengthsBeyondItsEndAreRefused)
+{
+    Record record;
+    sl_samples_cursor cursor;
+    record.add("load");
+    record.head.key_bytes = 5;
+    EXPECT_FALSE(record.begin(cursor));
+    record.head.key_bytes = 1;
+    record.head.outline_bytes = 3; // "oad" is no outline
+    sl_wire_outline out;
+    ASSERT_TRUE(record.begin(cursor));
+    EXPECT_FALSE(sl_samples_read_outline(&cursor, &out));
+}
+
+} // namespace

@@ -1,0 +1,476 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `starling revoke`, `allow`, `facts` and `authority`: writing to an authority's store, and reading
+// the node's facts.
+#include <cerrno>
+#include <fstream>
+#include <iterator>
+#include <regex>
+
+#include "lib/modules/authority/fact.h"
+#include "ports/os/credential_file.h"
+#include "tests/unit/cli/cli_fixture.h"
+
+namespace
+{
+
+using namespace cli_test;
+
+class CliFacts : public Cli
+{
+  protected:
+    void SetUp() override
+    {
+        Cli::SetUp();
+        key_ = dir_.file("ca");
+        dir_.file("ca.pub");
+        store_ = "file:" + dir_.file("facts.json");
+        EXPECT_EQ(run({"cert", "authority", key_, "--json"}), 0) << err_;
+        std::string hex = text_of(parse(out_).get(), "key");
+        for (size_t i = 0; i < SL_PUBLIC_KEY_BYTES; i++)
+            node().store.authority.first[i] =
+                (uint8_t)std::stoul(hex.substr(2 * i, 2), nullptr, 16);
+        set(node().store.cluster, "test");
+        set(node().store.prefix, "/starling");
+        set(node().store.place, store_);
+        node().status.revision = 6;
+        node().status.heard_revision = 7;
+        node().status.store_revision = 7;
+    }
+    struct sl_node_authority &node()
+    {
+        return fake_.authority;
+    }
+    template <size_t N> static void set(char (&field)[N], const std::string &text)
+    {
+        snprintf(field, N, "%s", text.c_str());
+    }
+    // Runs a command with the authority's key, and by default with the node's store.
+    int decide(std::vector<std::string> arguments)
+    {
+        if (node().store.place[0] != '\0')
+            arguments.insert(arguments.begin() + 1, {"--store", node().store.place});
+        arguments.insert(arguments.end(), {"--authority", key_});
+        return run(arguments);
+    }
+    // Revisions are made from the time.
+    static std::string number(json_int_t revision)
+    {
+        return revision > 1700000000 ? "NOW" : std::to_string(revision);
+    }
+    std::string out_without_time()
+    {
+        return std::regex_replace(out_, std::regex("revision [0-9]{10}"), "revision NOW");
+    }
+    // The store's facts, the latest last: "KEY OPERATION REVISION".
+    std::vector<std::string> stored()
+    {
+        std::ifstream file(store_.substr(5));
+        Json whole = parse({std::istreambuf_iterator<char>(file), {}});
+        std::vector<std::string> all;
+        const json_t *fact;
+        size_t i;
+        json_array_foreach(json_object_get(whole.get(), "facts"), i, fact)
+        {
+            all.push_back(text_of(fact, "key") + " " + text_of(fact, "operation") + " " +
+                          number(json_integer_value(json_object_get(fact, "revision"))));
+        }
+        return all;
+    }
+    void hold(const char *key, uint8_t operation, uint64_t revision, const char *value)
+    {
+        struct sl_fact fact = {};
+        set(fact.key, key);
+        fact.key_bytes = (uint8_t)strlen(key);
+        fact.operation = operation;
+        fact.revision = revision;
+        fact.value_bytes = (uint16_t)strlen(value);
+        memcpy(fact.value, value, strlen(value));
+        fake_.facts.push_back(fact);
+    }
+
+    std::string key_, store_;
+};
+
+TEST_F(CliFacts, AFactThatFitsNoFrameIsNotSigned)
+{
+    node().status.bytes_max = 500;
+    serve();
+    EXPECT_NE(decide({"facts", "set", "limit", std::string(400, '1')}), 0);
+    EXPECT_NE(err_.find("longer than a frame"), std::string::npos) << err_;
+    EXPECT_FALSE(std::ifstream(store_.substr(5)).good());
+    EXPECT_EQ(decide({"facts", "set", "limit", std::string(300, '1')}), 0) << err_;
+}
+
+TEST_F(CliFacts, ADecisionGoesToTheNodesStore)
+{
+    fake_.add_member("me", SL_ALIVE);
+    fake_.add_member("east", SL_ALIVE);
+    serve();
+    ASSERT_EQ(decide({"revoke", "east", "--reason", "stolen", "--until", "2h"}), 0) << err_;
+    EXPECT_EQ(out_without_time(),
+              "Member 'east' is revoked (revision NOW of " + store_ +
+                  ").\nIt is the first fact of cluster 'test' in this store. If there were others, "
+                  "see --store, --cluster and --prefix, or write them back with `starling facts "
+                  "restore`.\n");
+    ASSERT_EQ(decide({"facts", "set", "limit", "12"}), 0) << err_;
+    EXPECT_EQ(out_without_time(), "'limit' is set (revision NOW of " + store_ + ").\n");
+    ASSERT_EQ(decide({"allow", "east", "--json"}), 0) << err_;
+    Json answer = parse(out_);
+    EXPECT_EQ(text_of(json_object_get(answer.get(), "fact"), "key"), "member/east");
+    EXPECT_EQ(stored(), (std::vector<std::string>{"set/limit set NOW", "member/east allow NOW"}));
+}
+
+TEST_F(CliFacts, ADecisionNeedsNoNodeIfItIsGivenAll)
+{
+    ASSERT_EQ(decide({"revoke", "east", "--store", store_, "--cluster", "test"}), 0) << err_;
+    EXPECT_EQ(stored(), (std::vector<std::string>{"member/east revoke NOW"}));
+    EXPECT_EQ(decide({"revoke", "east", "--store", store_}), 3);
+    expect_one_line_of_error();
+    EXPECT_NE(err_.find("this needs --store, --cluster and, for https, --ca"), std::string::npos)
+        << err_;
+}
+
+TEST_F(CliFacts, ANameThatNoMemberHasIsRevokedAndSaidToBeUnknown)
+{
+    for (const char *name : {"me", "east", "west"})
+        fake_.add_member(name, SL_ALIVE);
+    serve();
+    ASSERT_EQ(decide({"revoke", "East"}), 0) << err_;
+    EXPECT_NE(out_.find("\nBut the node knows no member with this name: did you mean 'east'?\n"),
+              std::string::npos)
+        << out_;
+    EXPECT_EQ(stored(), (std::vector<std::string>{"member/East revoke NOW"}));
+    ASSERT_EQ(decide({"revoke", "a-router", "--json"}), 0) << err_;
+    Json answer = parse(out_);
+    EXPECT_TRUE(json_is_false(json_object_get(answer.get(), "is_member")));
+    EXPECT_TRUE(json_is_null(json_object_get(answer.get(), "closest_member")));
+    ASSERT_EQ(decide({"revoke", "west"}), 0) << err_;
+    EXPECT_EQ(std::count(out_.begin(), out_.end(), '\n'), 1) << out_;
+    ASSERT_EQ(decide({"allow", "east"}), 0) << err_;
+    EXPECT_NE(out_.find("\nIt was not revoked in this store.\n"), std::string::npos) << out_;
+}
+
+TEST_F(CliFacts, ABlankAtTheEndOfANameIsATypingErrorUnlessAMemberHasIt)
+{
+    fake_.add_member("me", SL_ALIVE);
+    fake_.add_member("east ", SL_ALIVE);
+    serve();
+    EXPECT_EQ(decide({"revoke", "me "}), 2);
+    EXPECT_NE(err_.find("begins or ends with a blank"), std::string::npos) << err_;
+    EXPECT_EQ(decide({"revoke", "east "}), 0) << err_;
+}
+
+TEST_F(CliFacts, TheOnlyReaderOfAFileCannotBeRevokedThere)
+{
+    const std::string other = "file:" + dir_.file("other.json");
+    fake_.add_member("me", SL_ALIVE);
+    serve();
+    EXPECT_EQ(decide({"revoke", "me"}), 1);
+    expect_one_line_of_error();
+    EXPECT_NE(err_.find("name another store with --store"), std::string::npos) << err_;
+    EXPECT_EQ(decide({"allow", "me"}), 0) << err_;
+    EXPECT_EQ(decide({"revoke", "me", "--store", other}), 0) << err_;
+}
+
+TEST_F(CliFacts, ANodeChoosesNoFileToWriteOrToSendAndNoReceiverOfAPassword)
+{
+    serve();
+    EXPECT_EQ(run({"revoke", "east", "--authority", key_}), 1);
+    EXPECT_NE(err_.find("give --store"), std::string::npos) << err_;
+    EXPECT_FALSE(std::ifstream(store_.substr(5)).is_open());
+    set(node().store.place, "http://127.0.0.1:1");
+    EXPECT_EQ(run({"facts", "restore", "--user", "root", "--password-file", key_}), 1);
+    EXPECT_NE(err_.find("give --store"), std::string::npos) << err_;
+    set(node().store.user, "root");
+    for (auto *path : {&node().store.password_file, &node().store.certificate, &node().store.key})
+        set(*path, "/chosen");
+    EXPECT_EQ(run({"revoke", "east", "--authority", key_}), 1);
+    EXPECT_NE(err_.find("http://127.0.0.1:1: Could"), std::string::npos) << err_;
+}
+
+TEST_F(CliFacts, FilesThatAStoreNeedsAreMissedBeforeItIsAsked)
+{
+    const std::string missing = dir_.path() + "/missing", url = "https://127.0.0.1:1";
+    for (const char *option : {"--ca", "--password-file"}) {
+        std::vector<std::string> words = {"revoke",    "east", "--store", url,
+                                          "--cluster", "test", option,    missing};
+        if (strcmp(option, "--ca") != 0)
+            words.insert(words.end(), {"--user", "root"});
+        EXPECT_EQ(decide(words), 1);
+        expect_one_line_of_error();
+        EXPECT_NE(
+            err_.find(missing + ": No such file or directory; name the right file with " + option),
+            std::string::npos)
+            << err_;
+    }
+}
+
+TEST_F(CliFacts, ANodeThatAnswersForAnotherAuthorityIsNotNeeded)
+{
+    fake_.authority_status = -EOPNOTSUPP;
+    serve();
+    EXPECT_EQ(decide({"revoke", "east", "--store", store_, "--cluster", "test"}), 0) << err_;
+    EXPECT_EQ(decide({"revoke", "east"}), 1);
+    EXPECT_NE(err_.find("security.authority"), std::string::npos) << err_;
+}
+
+TEST_F(CliFacts, AnotherAuthoritysKeyIsRefused)
+{
+    node().store.authority.first[0] ^= 1;
+    serve();
+    EXPECT_EQ(decide({"revoke", "east"}), 1);
+    expect_one_line_of_error();
+    EXPECT_NE(err_.find("security.authority"), std::string::npos) << err_;
+}
+
+TEST_F(CliFacts, AStoreThatCannotBeReachedIsNamed)
+{
+    serve();
+    EXPECT_EQ(decide({"revoke", "east", "--store", "http://127.0.0.1:1"}), 1);
+    expect_one_line_of_error();
+    EXPECT_NE(err_.find("http://127.0.0.1:1: Could"), std::string::npos) << err_;
+    node().store.place[0] = '\0';
+    EXPECT_EQ(decide({"revoke", "east"}), 1);
+    expect_one_line_of_error();
+    EXPECT_NE(err_.find("--store"), std::string::npos) << err_;
+}
+
+TEST_F(CliFacts, WrongWordsAreWrongUsage)
+{
+    serve();
+    for (const std::vector<std::string> &wrong : std::vector<std::vector<std::string>>{
+             {"revoke"},
+             {"revoke", "east", "west"},
+             {"revoke", "a\nb"},
+             {"revoke", "east", "--until", "yesterday"},
+             {"revoke", "east", "--until", "2001-01-01"},
+             {"allow", "east", "--until", "2h"},
+             {"revoke", "east", "--store", "facts.json"},
+             {"revoke", "east", "--store", "https://10.0.0.1"},
+             {"revoke", "east", "--store", "https://10.0.0.1:"},
+             {"revoke", "east", "--store", "https://[::1]"},
+             {"revoke", "east", "--store", "https://a:1", "--certificate", "a"},
+             {"revoke", "east", "--store", "https://a:1", "--user", "a"},
+             {"facts", "set", "limit"},
+             {"facts", "get", "limit"},
+             {"facts", "set", std::string(60, 'k'), "1"},
+             {"authority", "state"}}) {
+        std::vector<std::string> words = wrong;
+        EXPECT_EQ(wrong[0] == "authority" ? run(words) : decide(words), 2) << wrong.back();
+        expect_one_line_of_error();
+    }
+    EXPECT_EQ(run({"revoke", "east", "--authority", "nowhere"}), 1);
+    EXPECT_NE(err_.find("where it is kept"), std::string::npos) << err_;
+    EXPECT_EQ(run({"revoke", "east"}), 2);
+    EXPECT_NE(err_.find("--authority"), std::string::npos) << err_;
+}
+
+TEST_F(CliFacts, TheNodesFactsAreListed)
+{
+    for (int i = 0; i < 100; i++)
+        hold(("set/" + std::to_string(100 + i)).c_str(), SL_FACT_SET, 20 + i, "x");
+    hold("member/east", SL_FACT_REVOKE, 6, "stolen");
+    serve();
+    ASSERT_EQ(run({"facts"}), 0) << err_;
+    EXPECT_EQ(out_.find("KEY          FACT    REVISION  SIGNER  UNTIL  VALUE\n"
+                        "member/east  revoke         6  0000           stolen\n"
+                        "set/100      set           20  0000           x\n"),
+              0u)
+        << out_;
+    ASSERT_EQ(run({"facts", "list", "--json"}), 0) << err_;
+    EXPECT_EQ(json_array_size(json_object_get(parse(out_).get(), "facts")), 101u);
+}
+
+TEST_F(CliFacts, AValueIsTakenAwayByAFactThatIsOver)
+{
+    serve();
+    ASSERT_EQ(decide({"facts", "set", "limit", "12"}), 0) << err_;
+    ASSERT_EQ(decide({"facts", "unset", "limit"}), 0) << err_;
+    EXPECT_EQ(out_without_time(), "'limit' is unset (revision NOW of " + store_ + ").\n");
+    ASSERT_EQ(decide({"facts", "unset", "limits"}), 0) << err_;
+    EXPECT_NE(out_.find("It had no value in this store"), std::string::npos) << out_;
+    std::ifstream file(store_.substr(5));
+    Json whole = parse({std::istreambuf_iterator<char>(file), {}});
+    json_t *fact = json_array_get(json_object_get(whole.get(), "facts"), 0);
+    EXPECT_EQ(json_integer_value(json_object_get(fact, "until")), 1);
+}
+
+TEST_F(CliFacts, FactsThatAreOverAreMarked)
+{
+    hold("member/east", SL_FACT_REVOKE, 6, "stolen");
+    hold("member/west", SL_FACT_REVOKE, 7, "stolen");
+    hold("set/limit", SL_FACT_SET, 8, "");
+    fake_.facts[0].until_s = 1700000000;
+    fake_.facts[1].until_s = UINT32_MAX;
+    fake_.facts[2].until_s = 1;
+    serve();
+    ASSERT_EQ(run({"facts"}), 0) << err_;
+    EXPECT_EQ(std::count(out_.begin(), out_.end(), '\n'), 3) << "what is unset is left out";
+    EXPECT_NE(out_.find(", expired  stolen\nmember/west"), std::string::npos) << out_;
+    EXPECT_EQ(out_.find("expired"), out_.rfind("expired")) << out_;
+    ASSERT_EQ(run({"facts", "--json"}), 0) << err_;
+    Json answer = parse(out_);
+    json_t *facts = json_object_get(answer.get(), "facts");
+    EXPECT_TRUE(json_is_true(json_object_get(json_array_get(facts, 0), "is_expired")));
+    EXPECT_TRUE(json_is_false(json_object_get(json_array_get(facts, 1), "is_expired")));
+}
+
+TEST_F(CliFacts, TheNodesFactsAreWrittenBackToAStoreThatLostThem)
+{
+    hold("member/east", SL_FACT_REVOKE, 6, "stolen");
+    hold("set/limit", SL_FACT_SET, 5, "12");
+    serve();
+    ASSERT_EQ(run({"facts", "restore", "--store", store_}), 0) << err_;
+    EXPECT_EQ(stored(), (std::vector<std::string>{"member/east revoke 6", "set/limit set 5"}));
+}
+
+/* The node holds what the old key has signed, and accepts the new key. */
+class CliNewKey : public CliFacts
+{
+  protected:
+    void SetUp() override
+    {
+        CliFacts::SetUp();
+        next_ = dir_.file("next");
+        both_ = dir_.file("both.pub");
+        dir_.file("next.pub");
+        ASSERT_EQ(run({"cert", "authority", next_}), 0) << err_;
+        std::ofstream(both_) << std::ifstream(key_ + ".pub").rdbuf()
+                             << std::ifstream(next_ + ".pub").rdbuf();
+        sl_credential both;
+        char why[SL_CREDENTIAL_WHY];
+        ASSERT_EQ(
+            sl_credential_load(both_.c_str(), SL_CREDENTIAL_AUTHORITY, &both, why, sizeof(why)), 0);
+        node().store.authority = sl_credential_authority(&both);
+    }
+    void hold_signed(const char *key, uint8_t operation, const std::string &key_file)
+    {
+        const sl_cluster cluster = sl_cluster_from_name("test");
+        sl_credential seed;
+        sl_private_key signer;
+        char why[SL_CREDENTIAL_WHY];
+        ASSERT_EQ(sl_credential_load(key_file.c_str(), SL_CREDENTIAL_AUTHORITY_KEY, &seed, why,
+                                     sizeof(why)),
+                  0);
+        sl_ed25519_key(&signer, seed.seed);
+        hold(key, operation, 6, "");
+        ASSERT_TRUE(sl_fact_sign(&fake_.facts.back(), &cluster, &signer));
+    }
+    int sign()
+    {
+        return run({"facts", "sign", both_, "--authority", next_, "--store", store_});
+    }
+
+    std::string next_, both_;
+};
+
+TEST_F(CliNewKey, SignsTheNodesFactsAgainButTakesNoLaterDecisionBack)
+{
+    hold_signed("member/east", SL_FACT_ALLOW, key_);
+    hold_signed("member/west", SL_FACT_REVOKE, key_);
+    serve();
+    ASSERT_EQ(decide({"revoke", "east"}), 0) << err_;
+    ASSERT_EQ(sign(), 0) << err_;
+    EXPECT_EQ(stored(),
+              (std::vector<std::string>{"member/east revoke NOW", "member/west revoke NOW"}));
+    std::ifstream file(store_.substr(5));
+    Json whole = parse({std::istreambuf_iterator<char>(file), {}});
+    for (size_t i : {0, 1})
+        EXPECT_EQ(
+            std::stoul(text_of(json_array_get(json_object_get(whole.get(), "facts"), i), "signer"),
+                       nullptr, 16),
+            sl_signer_id(node().store.authority.second));
+}
+
+TEST_F(CliNewKey, SignsNothingIfTheNodeHasMadeAFactUp)
+{
+    hold_signed("member/east", SL_FACT_REVOKE, key_);
+    hold_signed("member/west", SL_FACT_REVOKE, key_);
+    fake_.facts.back().operation = SL_FACT_ALLOW;
+    serve();
+    EXPECT_EQ(sign(), 1);
+    expect_one_line_of_error();
+    EXPECT_FALSE(std::ifstream(store_.substr(5)).is_open());
+}
+
+TEST_F(CliFacts, StatusSaysHowOldTheFactsMayBe)
+{
+    node().status.proof_age_ns = 1500000000;
+    node().status.facts = 4;
+    node().status.revoked = 1;
+    node().is_reading = true;
+    serve();
+    ASSERT_EQ(run({"authority", "status"}), 0) << err_;
+    EXPECT_NE(out_.find("freshness    fresh: a member reached the store 1.50 s ago\n"
+                        "revision     6; other members have 7\n"
+                        "facts        4, 1 members revoked\n"),
+              std::string::npos)
+        << out_;
+    ASSERT_EQ(run({"authority", "--json"}), 0) << err_;
+    Json status = parse(out_);
+    EXPECT_EQ(text_of(status.get(), "freshness"), "fresh");
+    EXPECT_EQ(text_of(status.get(), "store"), store_);
+    EXPECT_TRUE(json_is_true(json_object_get(status.get(), "is_reading")));
+}
+
+TEST_F(CliFacts, ANodeWithoutAnAuthoritySaysSo)
+{
+    fake_.authority_status = -EOPNOTSUPP;
+    serve();
+    for (const char *command : {"facts", "authority"}) {
+        EXPECT_EQ(run({command}), 1);
+        expect_one_line_of_error();
+        EXPECT_NE(err_.find("security.authority"), std::string::npos) << err_;
+    }
+}
+
+TEST_F(CliFacts, ARevokedMemberIsShownAsSuch)
+{
+    fake_.add_member("me", SL_ALIVE);
+    fake_.add_member("east", SL_ALIVE);
+    fake_.members[1].revoked = true;
+    serve();
+    ASSERT_EQ(run({"members", "--status", "revoked"}), 0) << err_;
+    EXPECT_NE(out_.find("east  revoked"), std::string::npos) << out_;
+    EXPECT_EQ(out_.find("me"), std::string::npos) << out_;
+}
+
+TEST_F(CliFacts, RevokedMembersAreNotCountedAsAlive)
+{
+    for (const char *name : {"me", "east", "west"})
+        fake_.add_member(name, SL_ALIVE);
+    fake_.members[1].revoked = true;
+    serve();
+    ASSERT_EQ(run({"info"}), 0) << err_;
+    EXPECT_NE(out_.find("members      2 alive, 1 revoked; room"), std::string::npos) << out_;
+    ASSERT_EQ(run({"info", "--json"}), 0) << err_;
+    Json info = parse(out_);
+    EXPECT_EQ(
+        json_integer_value(json_object_get(json_object_get(info.get(), "members"), "revoked")), 1);
+    EXPECT_TRUE(json_is_null(json_object_get(info.get(), "revocation")));
+}
+
+TEST_F(CliFacts, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
+{
+    const std::string why = "by the authority (since revision 1798000007: stolen), so all members "
+                            "ignore this node; `starling allow 'me'` takes it back\n";
+    fake_.add_member("me", SL_ALIVE);
+    fake_.members[0].revoked = true;
+    fake_.revocation = 1798000007;
+    fake_.reason = "stolen";
+    serve();
+    ASSERT_EQ(run({"info"}), 0) << err_;
+    EXPECT_EQ(out_.find("revoked      " + why), 0u) << out_;
+    EXPECT_EQ(out_.find("serving"), std::string::npos) << out_;
+    ASSERT_EQ(run({"info", "--json"}), 0) << err_;
+    Json info = parse(out_);
+    EXPECT_EQ(text_of(json_object_get(info.get(), "revocation"), "reason"), "stolen");
+    for (const std::vector<std::string> &words :
+         std::vector<std::vector<std::string>>{{"health"}, {"health", "serving"}}) {
+        EXPECT_EQ(run(words), 1);
+        expect_one_line_of_error();
+        EXPECT_NE(err_.find("this node is revoked " + why), std::string::npos) << err_;
+    }
+}
+
+} // namespace

@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// How old a member's facts may be, which nodes read the authority's store, and what follows if
+// nobody can.
+#include "lib/api/service.h"
+#include "lib/modules/authority/proofs.h"
+#include "tests/unit/modules/authority/facts_fixture.h"
+
+namespace
+{
+
+class Freshness : public FactsCluster
+{
+  protected:
+    void configure(uint32_t on_stale)
+    {
+        cluster.configure = [=](sl_config &c) {
+            c.authority = &public_keys;
+            c.on_stale = on_stale;
+        };
+    }
+    // These read the store every second.
+    void run_with(const std::vector<int> &readers, int seconds, uint64_t revision = 0)
+    {
+        for (int i = 0; i < seconds; i++) {
+            for (int n : readers)
+                prove(n, revision);
+            cluster.run(kS);
+        }
+    }
+    bool all_are(sl_freshness level)
+    {
+        for (auto &[number, node] : cluster.nodes) {
+            if (status(number).freshness != level)
+                return false;
+        }
+        return true;
+    }
+    int relays()
+    {
+        int count = 0;
+        for (auto &[number, node] : cluster.nodes)
+            count += sl_facts_is_relay(node->engine);
+        return count;
+    }
+};
+
+TEST_F(Freshness, FollowsTheLastProofOfAnyMember)
+{
+    form(cluster, 10);
+    EXPECT_TRUE(all_are(SL_STALE)) << "nobody has ever reached the store";
+    run_with({3}, 20, 5);
+    EXPECT_TRUE(all_are(SL_FRESH));
+    EXPECT_EQ(status(8).store_revision, 5u);
+    cluster.run(8 * kS);
+    EXPECT_TRUE(all_are(SL_DEGRADED));
+    cluster.run(60 * kS);
+    EXPECT_TRUE(all_are(SL_STALE));
+    EXPECT_EQ(cluster.node(8).count_events(SL_EVENT_AUTHORITY_STALE), 1u);
+    run_with({3}, 3);
+    EXPECT_TRUE(all_are(SL_FRESH));
+    EXPECT_EQ(cluster.node(8).count_events(SL_EVENT_AUTHORITY_FRESH), 1u);
+}
+
+// The store has answered, but this node lacks some of its facts.
+TEST_F(Freshness, AStoreThatWasReadInPartProvesNothing)
+{
+    form(cluster, 1);
+    const sl_authority_proof partial = {5, false};
+    EXPECT_EQ(sl_facts_prove(cluster.node(1).engine, cluster.now(), &partial, sizeof(partial)), 0);
+    EXPECT_TRUE(all_are(SL_STALE));
+    run_with({1}, 1, 5);
+    EXPECT_TRUE(all_are(SL_FRESH));
+}
+
+TEST_F(Freshness, AnOldProofMakesNobodyFresh)
+{
+    form(cluster, 3);
+    run_with({1}, 5);
+    cluster.run(30 * kS);
+    cluster.start(4, {2});
+    cluster.run(10 * kS);
+    EXPECT_EQ(status(4).freshness, SL_DEGRADED);
+    EXPECT_GE(status(4).proof_age_ns, 39 * kS);
+}
+
+TEST_F(Freshness, AStaleMemberSaysSoUntilItIsFresh)
+{
+    form(cluster, 4);
+    run_with({1}, 5);
+    cut(4, 4);
+    run_with({1}, 70);
+    EXPECT_EQ(get(4, 4, "starling/freshness"), "stale");
+    heal();
+    run_with({1}, 10);
+    EXPECT_TRUE(all_read(4, "starling/freshness", "fresh"));
+    EXPECT_EQ(set(4, "starling/freshness", "stale"), -EPERM);
+}
+
+TEST_F(Freshness, ThreeMembersReadTheStore)
+{
+    form(cluster, 12);
+    run_with({1}, 20); // the first turns are over
+    EXPECT_EQ(relays(), SL_RELAYS_PER_ZONE);
+    for (int n = 2; n <= 12; n++) {
+        if (sl_facts_is_relay(cluster.node(n).engine))
+            cluster.kill(n);
+    }
+    run_with({1}, 20);
+    EXPECT_EQ(relays(), SL_RELAYS_PER_ZONE);
+}
+
+TEST_F(Freshness, OthersReadTheStoreInPlaceOfRevokedMembers)
+{
+    form(cluster, 12);
+    run_with({1}, 20);
+    uint64_t revision = 0;
+    for (int n = 2; n <= 12; n++) {
+        const std::string name = "member/n" + std::to_string(n);
+        if (sl_facts_is_relay(cluster.node(n).engine)) {
+            EXPECT_EQ(put(1, fact(SL_FACT_REVOKE, name, ++revision)), 0);
+        }
+    }
+    ASSERT_GT(revision, 0u);
+    run_with({1}, 20);
+    int readers = 0;
+    for (auto &[number, node] : cluster.nodes)
+        readers += sl_facts_is_relay(node->engine) && !denies(1, "n" + std::to_string(number));
+    EXPECT_EQ(readers, SL_RELAYS_PER_ZONE);
+}
+
+// It knows nobody yet. After a power cut, thousands would read the store at once.
+TEST_F(Freshness, ANodeThatJoinsReadsTheStoreOnlyIfThatTakesLong)
+{
+    cluster.start(1, {2}); // which does not answer
+    cluster.run(9 * kS);
+    EXPECT_EQ(relays(), 0);
+    cluster.run(25 * kS);
+    EXPECT_EQ(relays(), 1);
+}
+
+TEST_F(Freshness, OthersTakeTurnsWhenTheRelaysCannotReadIt)
+{
+    form(cluster, 12);
+    std::set<int> seen;
+    size_t most = 0;
+    for (int i = 0; i < 300; i++) {
+        std::set<int> now;
+        cluster.run(kS);
+        for (auto &[number, node] : cluster.nodes) {
+            if (sl_facts_is_relay(node->engine))
+                now.insert(number);
+        }
+        seen.insert(now.begin(), now.end());
+        most = std::max(most, now.size());
+    }
+    EXPECT_GT(seen.size(), SL_RELAYS_PER_ZONE + 4u);
+    EXPECT_LE(most, SL_RELAYS_PER_ZONE + 5u);
+}
+
+TEST_F(Freshness, OnlyRelaysTellTheOthersOfTheStore)
+{
+    form(cluster, 12);
+    run_with({1}, 5);
+    std::vector<int> all;
+    for (int n = 1; n <= 12; n++)
+        all.push_back(n);
+    run_with(all, 100); // an authority that is a file on each machine
+    int told = 0;
+    for (int n : all)
+        told += get(1, n, "starling/proof") != "-";
+    EXPECT_GE(told, 1);
+    EXPECT_LE(told, SL_RELAYS_PER_ZONE);
+}
+
+TEST_F(Freshness, AMemberServesOnForALimitedTime)
+{
+    configure(SL_STALE_GRACE);
+    form(cluster, 3);
+    run_with({1}, 5);
+    cluster.run(250 * kS);
+    EXPECT_FALSE(status(2).is_closed);
+    cluster.run(60 * kS);
+    EXPECT_TRUE(status(2).is_closed);
+    EXPECT_EQ(sl_service_of(cluster.node(3).engine, id_of(2)), SL_SERVICE_DRAINING);
+    run_with({1}, 5);
+    EXPECT_FALSE(status(2).is_closed);
+    EXPECT_EQ(sl_service_of(cluster.node(3).engine, id_of(2)), SL_SERVICE_SERVING);
+}
+
+TEST_F(Freshness, AMemberThatAnOperatorDrainedStaysSo)
+{
+    configure(SL_STALE_GRACE);
+    form(cluster, 2);
+    run_with({1}, 5);
+    const sl_service_command command = {0, SL_SERVICE_DRAINING, 0};
+    sl_engine *e = cluster.node(2).engine;
+    EXPECT_EQ(sl_service_announce(e, cluster.now(), &command, sizeof(command)), 0);
+    cluster.run(310 * kS);
+    EXPECT_TRUE(status(2).is_closed);
+    run_with({1}, 5);
+    EXPECT_FALSE(status(2).is_closed);
+    EXPECT_EQ(sl_service_of(e, id_of(2)), SL_SERVICE_DRAINING);
+}
+
+TEST_F(Freshness, AMemberWithoutRoomSaysLaterThatItIsClosed)
+{
+    configure(SL_STALE_GRACE);
+    form(cluster, 2);
+    run_with({1}, 5);
+    cluster.run(290 * kS);
+    cluster.grace_ns = 1000 * kS; // a reader stands still
+    for (size_t bytes : {1000, 100, 10}) {
+        while (set(2, "log", std::string(bytes, 'x')) == 0) {
+        }
+    }
+    cluster.run(20 * kS);
+    EXPECT_TRUE(status(2).is_closed);
+    EXPECT_EQ(sl_service_of(cluster.node(1).engine, id_of(2)), SL_SERVICE_SERVING);
+    cluster.grace_ns = 5 * kMs;
+    cluster.run(5 * kS);
+    EXPECT_EQ(sl_service_of(cluster.node(1).engine, id_of(2)), SL_SERVICE_DRAINING);
+}
+
+TEST_F(Freshness, AClosedMemberStopsAtOnceAndAnOpenOneNever)
+{
+    configure(SL_STALE_STOP);
+    form(cluster, 2);
+    EXPECT_TRUE(status(2).is_closed) << "before the first proof";
+    run_with({1}, 5);
+    EXPECT_FALSE(status(2).is_closed);
+    cluster.run(62 * kS);
+    EXPECT_TRUE(status(2).is_closed);
+    configure(SL_STALE_SERVE);
+    cluster.start(3, {1});
+    cluster.run(400 * kS);
+    EXPECT_FALSE(status(3).is_closed);
+    EXPECT_GT(cluster.node(3).stats().facts_stale_s, 300u);
+}
+
+// A member's proofs from before its revocation stay known for a while.
+TEST_F(Freshness, ARevokedMembersProofCountsForNothing)
+{
+    form(cluster, 4);
+    run_with({2}, 5);
+    ASSERT_EQ(put(1, fact(SL_FACT_REVOKE, "member/n3", 7)), 0);
+    ASSERT_TRUE(cluster.run_until([&] { return all_deny("n3"); }, 2 * kS));
+    cluster.run(10 * kS);
+    EXPECT_EQ(status(1).freshness, SL_DEGRADED);
+    sl_cluster c = sl_cluster_from_name("test");
+    const char key[] = "starling/proof";
+    sl_state_record r = {};
+    r.id = sl_item_id(&c, id_of(3), key, sizeof(key) - 1);
+    r.word = sl_engine_wall_us(cluster.node(1).engine) << SL_ITEM_STATUS_BITS;
+    r.owner_id = id_of(3);
+    r.left_ms = SL_PROOF_TTL_NS / 1000000;
+    r.has_ttl = r.is_number = true;
+    r.key_bytes = sizeof(key) - 1;
+    char text[sizeof(key) + 8] = "starling/proof";
+    r.value_bytes = (uint16_t)sl_number_write((uint8_t *)text + r.key_bytes, 7);
+    r.text = text;
+    Bytes record(SL_STATE_BYTES_MAX);
+    record.resize(
+        sl_state_record_write(record.data(), (uint32_t)record.size(), SL_RECORD_STATE, &r));
+    sl_owned_merge(cluster.node(1).engine, record.data(), (uint32_t)record.size(), {false, false});
+    EXPECT_NE(get(1, 3, key), "-"); // others still pass it on
+    EXPECT_EQ(status(1).freshness, SL_DEGRADED);
+}
+
+TEST_F(Freshness, ARevisionThatNobodyHasDoesNotSpread)
+{
+    form(cluster, 3);
+    sl_view_summary_mutable(cluster.node(1).engine->view)->authority_revision = 1000; // it lies
+    cluster.run(5 * kS);
+    EXPECT_EQ(status(2).heard_revision, 1000u);
+    EXPECT_EQ(status(2).revision, 0u);
+    cluster.kill(1);
+    run_with({2}, 10, 3);
+    EXPECT_EQ(status(3).heard_revision, 3u);
+}
+
+} // namespace

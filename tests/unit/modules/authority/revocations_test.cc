@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// How members treat one that the authority has revoked.
+#include "lib/api/service.h"
+
+#include <algorithm>
+
+#include "tests/unit/modules/authority/facts_fixture.h"
+
+namespace
+{
+
+class Revocations : public FactsCluster
+{
+  protected:
+    int revoke(int number, const std::string &name, uint64_t revision)
+    {
+        return put(number, fact(SL_FACT_REVOKE, "member/" + name, revision, "stolen"));
+    }
+    int allow(int number, const std::string &name, uint64_t revision)
+    {
+        return put(number, fact(SL_FACT_ALLOW, "member/" + name, revision));
+    }
+    size_t events(int number, sl_event_type type)
+    {
+        return cluster.node(number).count_events(type);
+    }
+};
+
+TEST_F(Revocations, AllMembersRefuseTheMemberAndItIsTold)
+{
+    form(cluster, 10);
+    EXPECT_EQ(revoke(1, "n4", 7), 0);
+    EXPECT_TRUE(cluster.run_until([&] { return all_deny("n4"); }, 2 * kS));
+    EXPECT_EQ(status(9).revoked, 1u);
+    EXPECT_EQ(cluster.node(9).count_events(SL_EVENT_REVOKED, "n4"), 1u);
+    EXPECT_EQ(events(4, SL_EVENT_REVOKED), 1u);
+}
+
+TEST_F(Revocations, NobodySendsToTheMemberAndItAsksOnlyForFacts)
+{
+    form(cluster, 10);
+    EXPECT_EQ(revoke(1, "n4", 7), 0);
+    ASSERT_TRUE(cluster.run_until([&] { return all_deny("n4"); }, 2 * kS));
+    cluster.run(kS); // frames in flight
+    int sent = 0, asked = 0, others = 0;
+    const sl_endpoint its = Cluster::address_of(4);
+    cluster.tap = [&](const ClusterPacket &p) {
+        sl_sync_body body;
+        sent += sl_endpoint_equal(&p.to, &its);
+        if (!sl_endpoint_equal(&p.from, &its) || p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING)
+            return;
+        bool is_request = p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_STATE_REQUEST;
+        sl_sync_body_read(p.bytes.data(), &body);
+        (is_request && body.kind == SL_STORE_FACTS ? asked : others)++;
+    };
+    cluster.run(60 * kS);
+    EXPECT_EQ(sent, 0);
+    EXPECT_EQ(others, 0);
+    EXPECT_LT(asked, 300);
+}
+
+TEST_F(Revocations, NobodyIsHeldDeadBecauseOfOne)
+{
+    form(cluster, 10);
+    EXPECT_EQ(revoke(1, "n4", 7), 0);
+    cluster.run(60 * kS);
+    EXPECT_TRUE(cluster.converged());
+    for (auto &[number, node] : cluster.nodes)
+        EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_DEAD), 0u) << number;
+}
+
+TEST_F(Revocations, AGreaterRevisionAllowsTheMemberAgain)
+{
+    form(cluster, 10);
+    EXPECT_EQ(revoke(1, "n4", 7), 0);
+    cluster.run(30 * kS);
+    EXPECT_EQ(allow(2, "n4", 6), 0); // older: it comes too late
+    cluster.run(5 * kS);
+    EXPECT_TRUE(all_deny("n4"));
+    EXPECT_EQ(allow(2, "n4", 8), 0);
+    EXPECT_TRUE(cluster.run_until([&] { return all_deny("n4", false); }, 10 * kS));
+    EXPECT_EQ(events(4, SL_EVENT_ALLOWED), 1u);
+    EXPECT_EQ(set(4, "load", "5"), 0); // it takes part again
+    EXPECT_TRUE(cluster.run_until([&] { return all_read(4, "load", "5"); }, 5 * kS));
+}
+
+TEST_F(Revocations, HoldFromTheirBeginToTheirEnd)
+{
+    form(cluster, 3);
+    sl_fact f = fact(SL_FACT_REVOKE, "member/n2", 7);
+    uint64_t now_s = sl_engine_wall_us(cluster.node(1).engine) / 1000000;
+    f.from_s = (uint32_t)now_s + 10;
+    f.until_s = (uint32_t)now_s + 20;
+    EXPECT_EQ(put(1, f), 0);
+    cluster.run(5 * kS);
+    EXPECT_TRUE(all_hold(7));
+    EXPECT_TRUE(all_deny("n2", false));
+    cluster.run(8 * kS);
+    EXPECT_TRUE(all_deny("n2"));
+    cluster.run(12 * kS);
+    EXPECT_TRUE(all_deny("n2", false));
+}
+
+// Each change costs time, and members wait for answers meanwhile.
+TEST_F(Revocations, ThatEndTogetherAreLiftedAFewAtATime)
+{
+    form(cluster, 1);
+    sl_engine *e = cluster.node(1).engine;
+    for (uint64_t i = 1; i <= 100; i++) {
+        sl_fact f = fact(SL_FACT_REVOKE, "member/x" + std::to_string(i), i);
+        f.until_s = (uint32_t)(sl_engine_wall_us(e) / 1000000) + 1000;
+        EXPECT_EQ(put(1, f), 0);
+    }
+    uint32_t left = status(1).revoked;
+    EXPECT_EQ(left, 100u);
+    e->wall_us += 5000000000ull;
+    uint64_t seconds = cluster.node(1).stats().facts_stale_s;
+    for (int i = 0; i < 100 && left > 0; i++) {
+        sl_facts_fire(e);
+        EXPECT_LE(left - status(1).revoked, 10u);
+        left = status(1).revoked;
+    }
+    EXPECT_EQ(left, 0u);
+    EXPECT_LE(cluster.node(1).stats().facts_stale_s, seconds + 1);
+}
+
+// The clock may be set far ahead by mistake, and then back.
+TEST_F(Revocations, HoldAgainWhenTheClockGoesBack)
+{
+    form(cluster, 1);
+    sl_engine *e = cluster.node(1).engine;
+    sl_fact f = fact(SL_FACT_REVOKE, "member/n2", 7);
+    f.until_s = (uint32_t)(sl_engine_wall_us(e) / 1000000) + 1000;
+    EXPECT_EQ(put(1, f), 0);
+    e->wall_us += 5000000000ull;
+    cluster.run(2 * kS);
+    EXPECT_FALSE(denies(1, "n2"));
+    e->wall_us -= 5000000000ull;
+    cluster.run(2 * kS);
+    EXPECT_TRUE(denies(1, "n2"));
+}
+
+TEST_F(Revocations, AMemberThatMissedThatItIsAllowedLearnsIt)
+{
+    form(cluster, 6);
+    EXPECT_EQ(revoke(1, "n4", 7), 0);
+    cluster.run(10 * kS);
+    cut(4, 4);
+    EXPECT_EQ(allow(1, "n4", 8), 0);
+    cluster.run(60 * kS); // the others hold it dead
+    heal();
+    EXPECT_TRUE(cluster.run_until([&] { return all_deny("n4", false); }, 120 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 60 * kS));
+}
+
+TEST_F(Revocations, TheMemberDrainsUntilItIsAllowed)
+{
+    form(cluster, 3);
+    auto service = [&] { return sl_service_of(cluster.node(2).engine, id_of(2)); };
+    EXPECT_EQ(revoke(1, "n2", 7), 0);
+    EXPECT_TRUE(cluster.run_until([&] { return service() == SL_SERVICE_DRAINING; }, 5 * kS));
+    EXPECT_EQ(allow(1, "n2", 8), 0);
+    EXPECT_TRUE(cluster.run_until([&] { return service() == SL_SERVICE_SERVING; }, 20 * kS));
+}
+
+// It knows by its file that it is revoked.
+TEST_F(Revocations, AMemberThatStartsAnewLearnsThatItIsAllowed)
+{
+    form(cluster, 6);
+    EXPECT_EQ(revoke(1, "n4", 7), 0);
+    cluster.run(10 * kS);
+    cluster.kill(4);
+    cluster.start(4, {1});
+    EXPECT_EQ(revoke(4, "n4", 7), 0);
+    cluster.run(30 * kS);
+    EXPECT_TRUE(all_deny("n4"));
+    EXPECT_EQ(allow(1, "n4", 8), 0);
+    EXPECT_TRUE(cluster.run_until([&] { return all_deny("n4", false); }, 120 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 60 * kS));
+}
+
+TEST_F(Revocations, AreKnownBeforeTheMemberIs)
+{
+    form(cluster, 3);
+    EXPECT_EQ(revoke(1, "n9", 7), 0);
+    ASSERT_TRUE(cluster.run_until([&] { return all_hold(7); }, 2 * kS));
+    cluster.start(9, {1});
+    cluster.run(30 * kS);
+    EXPECT_NE(cluster.node(9).stats().phase, SL_PHASE_MEMBER);
+    EXPECT_EQ(cluster.node(2).word_of("n9"), 0u);
+}
+
+// No node can know whether it still runs, so an operator may remove it.
+TEST_F(Revocations, ARevokedMemberCanBeRemovedAndAllowedAgain)
+{
+    form(cluster, 10);
+    ClusterNode &node = cluster.node(1);
+    EXPECT_EQ(revoke(1, "n4", 7), 0);
+    ASSERT_TRUE(cluster.run_until([&] { return all_deny("n4"); }, 2 * kS));
+    EXPECT_EQ(sl_engine_remove(node.engine, cluster.now(), "n4", 2), 0);
+    node.step(nullptr);
+    auto is_removed = [&](auto &pair) { return pair.first == 4 || pair.second->is_removed("n4"); };
+    auto all_have_it_removed = [&] {
+        return std::all_of(cluster.nodes.begin(), cluster.nodes.end(), is_removed);
+    };
+    EXPECT_TRUE(cluster.run_until(all_have_it_removed, node.config.spread_ns));
+    cluster.run(60 * kS);
+    EXPECT_TRUE(all_have_it_removed());
+    EXPECT_EQ(allow(2, "n4", 8), 0);
+    EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 120 * kS));
+}
+
+// Either may have been written by hand.
+TEST_F(Revocations, ByNameAndByIdAreBothInForce)
+{
+    form(cluster, 3);
+    char key[32];
+    snprintf(key, sizeof(key), "id/%016lx", (unsigned long)id_of(2));
+    EXPECT_EQ(revoke(1, "n2", 7), 0);
+    EXPECT_EQ(put(1, fact(SL_FACT_REVOKE, key, 8)), 0);
+    EXPECT_EQ(status(1).revoked, 1u);
+    EXPECT_EQ(allow(1, "n2", 9), 0);
+    EXPECT_TRUE(denies(1, "n2"));
+    EXPECT_EQ(put(1, fact(SL_FACT_ALLOW, key, 10)), 0);
+    EXPECT_FALSE(denies(1, "n2"));
+    EXPECT_EQ(status(1).revoked, 0u);
+}
+
+TEST_F(Revocations, WhatALaterVersionSaysTakesNoneBack)
+{
+    form(cluster, 1);
+    EXPECT_EQ(revoke(1, "n2", 7), 0);
+    Bytes later = record_of(fact(SL_FACT_REVOKE, "member/n2", 8), authority);
+    later[SL_STATE_HEAD_BYTES + 9] = 77; // its operation
+    sl_state_record r;
+    ASSERT_TRUE(sl_state_record_read(later.data(), (uint32_t)later.size(), &r));
+    sl_engine *e = cluster.node(1).engine;
+    sl_owned_merge(e, later.data(), (uint32_t)later.size(), {true, false});
+    EXPECT_EQ(status(1).revision, 8u);
+    EXPECT_TRUE(denies(1, "n2"));
+}
+
+// A list of denied ids has no place for it.
+TEST_F(Revocations, OfAnIdThatNoMemberHasIsMalformed)
+{
+    form(cluster, 1);
+    sl_cluster c = sl_cluster_from_name("test");
+    sl_fact f = fact(SL_FACT_REVOKE, "id/ffffffffffffffff", 7);
+    EXPECT_FALSE(sl_fact_sign(&f, &c, &authority));
+    EXPECT_EQ(sl_fact_member_id(&f, &c), 0u);
+}
+
+} // namespace

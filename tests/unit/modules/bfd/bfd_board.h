@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#pragma once
+// A board of BFD sessions and its memory.
+#include <gtest/gtest.h>
+
+#include <map>
+
+#include "lib/modules/bfd/board.h"
+#include "tests/unit/arena_memory.h"
+
+class Board
+{
+  public:
+    explicit Board(uint32_t capacity) : memory(bytes_for(capacity))
+    {
+        board = sl_bfd_board_create(memory.arena(), capacity, nullptr);
+        EXPECT_NE(board, nullptr);
+    }
+
+    static sl_bfd_config config(uint32_t discriminator, uint32_t interval_us = 50000)
+    {
+        sl_bfd_config config = {};
+        config.discriminator = discriminator;
+        config.min_tx_us = config.min_rx_us = interval_us;
+        config.detect_multiplier = 3;
+        return config;
+    }
+    int set(uint32_t discriminator, uint32_t interval_us = 50000)
+    {
+        sl_bfd_config wanted = config(discriminator, interval_us);
+        return sl_bfd_board_set(board, &wanted);
+    }
+
+    sl_bfd_board *board;
+
+  private:
+    static size_t bytes_for(uint32_t capacity)
+    {
+        sl_arena dry = sl_arena_dry();
+        EXPECT_EQ(sl_bfd_board_create(&dry, capacity, nullptr), nullptr);
+        return dry.used_bytes;
+    }
+
+    ArenaMemory memory;
+};

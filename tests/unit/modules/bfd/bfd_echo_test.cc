@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Echo packets of a BFD session. Numbers in comments are sections of RFC 5880.
+#include "tests/unit/modules/bfd/bfd_fixture.h"
+
+namespace
+{
+constexpr uint32_t OTHERS_US = 20000; // least interval that the neighbour allows
+
+class BfdEchoes : public BfdSession
+{
+  protected:
+    static sl_bfd_config config(uint32_t tx_us, uint32_t rx_us)
+    {
+        auto made = bfd_config(1, 2, 1);
+        made.echo_tx_us = tx_us;
+        made.min_echo_rx_us = rx_us;
+        return made;
+    }
+
+    // From one host to another one: 10.0.0.N.
+    static sl_bfd_echo_head head(uint8_t from, uint8_t to, uint8_t ttl = SL_BFD_TTL_DIRECT)
+    {
+        return {sl_endpoint_v6(bfd_path(from, to).local, 50000),
+                sl_endpoint_v6(bfd_path(from, to).remote, SL_BFD_PORT_ECHO), ttl, 0};
+    }
+
+    // A session that allows an echo packet each 10 ms, but sends none.
+    void allow()
+    {
+        come_up(config(0, 10000));
+    }
+
+    // One that sends them each 10 ms if the neighbour allows it.
+    void send(uint32_t others_us = OTHERS_US)
+    {
+        other.required_min_echo_rx_us = others_us;
+        come_up(config(10000, 0));
+    }
+
+    sl_bfd_drop give_back(const BfdEcho &echo, uint8_t ttl = SL_BFD_TTL_DIRECT - 1)
+    {
+        sl_bfd_echo_head back = echo.head;
+        back.ttl = ttl;
+        return receive_echo(echo.bytes, back);
+    }
+
+    // Both sides go on; the neighbour's router returns echo packets, or does not.
+    void live(uint64_t for_ms, bool is_forwarding = true)
+    {
+        for (uint64_t i = 1; i <= for_ms; i++) {
+            size_t before = echoes.size();
+            run(BFD_MS);
+            for (size_t j = before; is_forwarding && j < echoes.size(); j++)
+                EXPECT_EQ(give_back(echoes[j]), SL_BFD_TAKEN);
+            if (i % 40 == 0)
+                hear(SL_BFD_UP);
+        }
+    }
+
+    const std::vector<uint8_t> PAYLOAD = {1, 24, 0, 0, 0, 0, 0, 99};
+};
+
+// ---- the neighbour's echo packets
+
+TEST_F(BfdEchoes, ANeighboursComeBackToItAsFromARouter)
+{
+    allow();
+    EXPECT_EQ(sent.back().packet.required_min_echo_rx_us, 10000u);
+    EXPECT_EQ(receive_echo(PAYLOAD, head(2, 2)), SL_BFD_TAKEN);
+    ASSERT_EQ(echoes.size(), 1u);
+    EXPECT_EQ(echoes[0].bytes, PAYLOAD);
+    EXPECT_EQ(echoes[0].neighbour, 2);
+    auto expected = head(2, 2, 254);
+    EXPECT_TRUE(sl_endpoint_equal(&echoes[0].head.from, &expected.from));
+    EXPECT_TRUE(sl_endpoint_equal(&echoes[0].head.to, &expected.to));
+    EXPECT_EQ(echoes[0].head.ttl, 254);
+}
+
+// FRR addresses its echo packets like this over IPv6.
+TEST_F(BfdEchoes, ThoseAddressedToThisHostAreAnswered)
+{
+    allow();
+    EXPECT_EQ(receive_echo(PAYLOAD, head(2, 1)), SL_BFD_TAKEN);
+    ASSERT_EQ(echoes.size(), 1u);
+    auto asked = head(2, 1);
+    EXPECT_TRUE(sl_endpoint_equal(&echoes[0].head.from, &asked.to));
+    EXPECT_TRUE(sl_endpoint_equal(&echoes[0].head.to, &asked.from));
+    EXPECT_EQ(echoes[0].head.ttl, 254);
+}
+
+TEST_F(BfdEchoes, NobodyElseGetsOneBack)
+{
+    allow();
+    EXPECT_EQ(receive_echo(PAYLOAD, head(3, 3)), SL_BFD_DROP_NO_SESSION);
+    EXPECT_EQ(receive_echo(PAYLOAD, head(2, 3)), SL_BFD_DROP_NO_SESSION) << "for a third one";
+    EXPECT_EQ(receive_echo(PAYLOAD, head(2, 2, 254)), SL_BFD_DROP_TTL) << "from further away";
+    EXPECT_EQ(receive_echo(std::vector<uint8_t>(SL_BFD_PACKET_BYTES_MAX + 1), head(2, 2)),
+              SL_BFD_DROP_LENGTH);
+    auto changed = config(0, 10000);
+    changed.is_admin_down = true;
+    set(changed);
+    EXPECT_EQ(receive_echo(PAYLOAD, head(2, 2)), SL_BFD_DROP_ADMIN_DOWN);
+    set(config(0, 0));
+    EXPECT_EQ(receive_echo(PAYLOAD, head(2, 2)), SL_BFD_DROP_ECHO_OFF);
+    EXPECT_EQ(sent.back().packet.required_min_echo_rx_us, 0u);
+    EXPECT_TRUE(echoes.empty());
+}
+
+TEST_F(BfdEchoes, ThereAreNoneOverSeveralHops) // RFC 5883, 3
+{
+    auto multihop = config(10000, 10000);
+    multihop.path.is_multihop = from_neighbour.is_multihop = true;
+    other.required_min_echo_rx_us = OTHERS_US;
+    come_up(multihop);
+    keep(BFD_SECOND);
+    EXPECT_EQ(sent.back().packet.required_min_echo_rx_us, 0u);
+    EXPECT_EQ(receive_echo(PAYLOAD, head(2, 2)), SL_BFD_DROP_NO_SESSION);
+    EXPECT_TRUE(echoes.empty());
+}
+
+TEST_F(BfdEchoes, ANeighbourGetsNoMoreBackThanItMaySend)
+{
+    allow();
+    size_t taken = 0, dropped = 0;
+    for (int i = 0; i < 5000; i++) {
+        if (i % 5 == 0)
+            run(BFD_MS);
+        sl_bfd_drop drop = receive_echo(PAYLOAD, head(2, 2));
+        taken += drop == SL_BFD_TAKEN;
+        dropped += drop == SL_BFD_DROP_ECHO_FAST;
+    }
+    EXPECT_EQ(taken + dropped, 5000u);
+    EXPECT_EQ(taken, echoes.size());
+    EXPECT_NEAR(static_cast<double>(taken), 1000 / 7.5, 10)
+        << "a quarter faster is allowed (6.8.9)";
+}
+
+// ---- this side's echo packets
+
+TEST_F(BfdEchoes, AreAddressedToTheirSenderAndNoFasterThanTheNeighbourAllows) // 6.8.9
+{
+    send();
+    live(1000);
+    ASSERT_GT(echoes.size(), 40u);
+    EXPECT_LT(echoes.size(), 1000 / 15 + 2u);
+    for (const BfdEcho &echo : echoes) {
+        EXPECT_EQ(echo.neighbour, 2);
+        EXPECT_EQ(echo.head.from.ip[15], 1);
+        EXPECT_TRUE(sl_endpoint_equal(&echo.head.from, &echo.head.to));
+        EXPECT_EQ(echo.head.to.port, 3785);
+        EXPECT_EQ(echo.head.ttl, 255);
+    }
+    EXPECT_EQ(status().echo_us, OTHERS_US);
+    EXPECT_EQ(status().echo_sent.packets, echoes.size());
+    EXPECT_EQ(status().echo_received.packets, echoes.size());
+    EXPECT_EQ(status().echo_sent.bytes, 16 * echoes.size());
+    EXPECT_EQ(status().echo_received.bytes, 16 * echoes.size());
+}
+
+TEST_F(BfdEchoes, AreNotSentIfASideWantsNoneOrTheNeighbourCannotForwardThem)
+{
+    other.required_min_echo_rx_us = OTHERS_US;
+    allow();
+    live(2000);
+    EXPECT_TRUE(echoes.empty()) << "not wanted here";
+    sl_bfd_remove(table, 1, now_ns);
+    send(0);
+    live(2000);
+    EXPECT_TRUE(echoes.empty()) << "not allowed there";
+    sl_bfd_remove(table, 1, now_ns);
+    auto link_local = config(10000, 0);
+    memset(link_local.path.local, 0, 16);
+    link_local.path.local[0] = 0xfe;
+    link_local.path.local[1] = 0x80;
+    memcpy(from_neighbour.local, link_local.path.local, 16);
+    other.required_min_echo_rx_us = OTHERS_US;
+    come_up(link_local);
+    live(2000);
+    EXPECT_EQ(status().state, SL_BFD_UP);
+    EXPECT_TRUE(echoes.empty());
+}
+
+TEST_F(BfdEchoes, TooManyThatAreMissingEndTheSession) // 6.8.5
+{
+    send();
+    live(500);
+    EXPECT_EQ(sent.back().packet.required_min_rx_us, 1000000u) << "control packets slow down";
+    EXPECT_EQ(sent.back().packet.desired_min_tx_us, 50000u) << "but not those that it needs";
+    live(41, false);
+    EXPECT_EQ(status().state, SL_BFD_UP);
+    live(20, false);
+    EXPECT_EQ(status().state, SL_BFD_DOWN);
+    EXPECT_EQ(status().diagnostic, SL_BFD_DIAGNOSTIC_ECHO_FAILED);
+    EXPECT_EQ(status().echo_us, 0u);
+    EXPECT_EQ(sent.back().packet.state, SL_BFD_DOWN);
+    EXPECT_EQ(sent.back().packet.diagnostic, 2);
+    EXPECT_EQ(sent.back().packet.required_min_rx_us, 50000u);
+    size_t before = echoes.size();
+    run(BFD_SECOND);
+    EXPECT_EQ(echoes.size(), before) << "none while it is not up";
+}
+
+// FRR allows them always, but a kernel that does not forward returns none.
+TEST_F(BfdEchoes, DecideNothingBeforeOneHasComeBack)
+{
+    send();
+    live(10000, false);
+    EXPECT_EQ(status().state, SL_BFD_UP);
+    EXPECT_EQ(status().echo_us, 0u);
+    EXPECT_LT(echoes.size(), 16u) << "about one a second asks for it";
+    EXPECT_EQ(sent.back().packet.required_min_rx_us, 50000u);
+    live(2000);
+    EXPECT_EQ(status().echo_us, OTHERS_US);
+}
+
+TEST_F(BfdEchoes, EndWhenTheNeighbourWantsNoMore)
+{
+    send();
+    live(500);
+    other.required_min_echo_rx_us = 0;
+    hear(SL_BFD_UP);
+    size_t before = echoes.size();
+    live(1000);
+    EXPECT_EQ(echoes.size(), before);
+    EXPECT_EQ(status().state, SL_BFD_UP);
+    EXPECT_EQ(sent.back().packet.required_min_rx_us, 50000u);
+}
+
+TEST_F(BfdEchoes, NobodyCanMakeOneOrUseItTwice)
+{
+    send();
+    live(500);
+    run(20 * BFD_MS);
+    BfdEcho latest = echoes.back(), forged = latest;
+    forged.bytes[7] ^= 3; // another number
+    EXPECT_EQ(give_back(forged), SL_BFD_DROP_NO_SESSION);
+    EXPECT_EQ(give_back(latest, 253), SL_BFD_DROP_TTL);
+    EXPECT_EQ(give_back(latest, 255), SL_BFD_TAKEN) << "by something that is no router";
+    EXPECT_EQ(give_back(latest), SL_BFD_DROP_ECHO_OLD);
+    EXPECT_EQ(give_back(echoes[0]), SL_BFD_DROP_ECHO_OLD);
+}
+
+TEST_F(BfdEchoes, APauseOfThisNodeIsNoSilence)
+{
+    send();
+    live(500);
+    now_ns += BFD_SECOND; // nobody ran
+    sl_bfd_fire(table, now_ns);
+    live(100);
+    EXPECT_EQ(status().state, SL_BFD_UP);
+    has_buffers = false;
+    live(1000);
+    EXPECT_EQ(status().state, SL_BFD_UP) << "it sent none";
+    has_buffers = true;
+    live(100);
+    live(62, false);
+    EXPECT_EQ(status().state, SL_BFD_DOWN);
+}
+
+TEST_F(BfdEchoes, PassTheFilterOnlyWithASession)
+{
+    send();
+    live(100);
+    auto look = [&](uint8_t from, uint8_t to, const std::vector<uint8_t> &bytes) {
+        return sl_bfd_filter_look_echo(sl_bfd_filter(table), bfd_path(from, to).local,
+                                       bfd_path(from, to).remote, bytes.data());
+    };
+    EXPECT_EQ(look(1, 1, echoes[0].bytes), SL_BFD_SENDER_KNOWS);
+    EXPECT_EQ(look(2, 2, PAYLOAD), SL_BFD_SENDER_GREETS);
+    EXPECT_EQ(look(2, 1, PAYLOAD), SL_BFD_SENDER_GREETS);
+    EXPECT_EQ(look(9, 2, PAYLOAD), SL_BFD_SENDER_GREETS) << "from another address of its own";
+    int passed = 0;
+    for (uint8_t host = 3; host < 253; host++)
+        passed += look(host, host, PAYLOAD) != SL_BFD_SENDER_UNKNOWN;
+    EXPECT_LT(passed, 250 / 8);
+}
+} // namespace

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include <gtest/gtest.h>
+
+extern "C" {
+#include "lib/modules/fastprobe/quality.h"
+}
+
+namespace
+{
+
+constexpr uint64_t kMs = 1000000;
+
+// One PING every 10 ms. Those in `lost` get no answer.
+class Quality : public ::testing::Test
+{
+  protected:
+    void Ping(bool answered, uint64_t took_ns = 100000)
+    {
+        now_ns += 10 * kMs;
+        sl_quality_sent(&q);
+        if (answered)
+            losses += sl_quality_answered(&q, q.sent - 1, took_ns, now_ns);
+        sl_quality_look(&q, now_ns);
+    }
+
+    void Pings(int count, uint64_t took_ns = 100000)
+    {
+        for (int i = 0; i < count; i++)
+            Ping(true, took_ns);
+    }
+
+    sl_quality q = {};
+    uint64_t now_ns = 1000 * kMs;
+    int losses = 0;
+};
+
+TEST_F(Quality, TwoLossesWithinAThirdOfASecondMakeAPathLossy)
+{
+    Pings(10);
+    Ping(false);
+    Pings(10);
+    EXPECT_EQ(losses, 1);
+    EXPECT_FALSE(q.is_lossy);
+    EXPECT_TRUE(sl_quality_is_in_doubt(&q, now_ns));
+    Ping(false);
+    Pings(2);
+    EXPECT_EQ(losses, 2);
+    EXPECT_TRUE(q.is_lossy);
+}
+
+TEST_F(Quality, LossesFarApartAreNotReported)
+{
+    for (int i = 0; i < 20; i++) {
+        Ping(false);
+        Pings(40);
+    }
+    EXPECT_GE(losses, 19);
+    EXPECT_FALSE(q.is_lossy);
+}
+
+TEST_F(Quality, ARunOfLossesIsAPause)
+{
+    for (int i = 0; i < 20; i++) {
+        Pings(5);
+        Ping(false);
+        Ping(false);
+    }
+    EXPECT_EQ(losses, 0);
+    EXPECT_EQ(q.lost, 0u);
+}
+
+TEST_F(Quality, ALossyPathIsGoodAfterHalfAMinuteWithoutLosses)
+{
+    Pings(2);
+    Ping(false);
+    Pings(2);
+    Ping(false);
+    Pings(2);
+    ASSERT_TRUE(q.is_lossy);
+    Pings(2900);
+    EXPECT_TRUE(q.is_lossy);
+    Pings(200);
+    EXPECT_FALSE(q.is_lossy);
+}
+
+TEST_F(Quality, LateAnswersAreNoLosses)
+{
+    for (int round = 0; round < 10; round++) {
+        uint64_t first = q.sent;
+        for (int i = 0; i < 5; i++)
+            sl_quality_sent(&q);
+        for (int i = 0; i < 5; i++)
+            EXPECT_FALSE(sl_quality_answered(&q, first + (uint64_t)i, 50 * kMs, now_ns));
+    }
+}
+
+TEST_F(Quality, TheShareOfLossesIsMeasured)
+{
+    for (int i = 0; i < 100; i++) {
+        Ping(false);
+        Pings(99);
+    }
+    EXPECT_NEAR((double)q.lost / (1 << 24), 0.01, 0.003);
+}
+
+TEST_F(Quality, ARoundTripThatDoublesMakesAPathSlowWithinAThirdOfASecond)
+{
+    Pings(100, 300000);
+    EXPECT_FALSE(q.is_slow);
+    Pings(32, 700000);
+    EXPECT_FALSE(q.is_slow) << "less than 200 us above twice the usual value";
+    Pings(32, 1000000);
+    EXPECT_TRUE(q.is_slow);
+    Pings(32, 320000);
+    EXPECT_FALSE(q.is_slow);
+}
+
+TEST_F(Quality, AFewSlowAnswersAreNoSlowPath)
+{
+    for (int i = 0; i < 50; i++) {
+        Pings(3);
+        Ping(true, 20 * kMs);
+    }
+    EXPECT_FALSE(q.is_slow);
+}
+
+TEST_F(Quality, WhatIsSkippedIsNotJudged)
+{
+    Pings(5);
+    Ping(false);
+    sl_quality_skip(&q);
+    Pings(5);
+    EXPECT_EQ(losses, 0);
+}
+
+} // namespace

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Members say in their claims how they are set up, and a node names those that differ.
+#include <gtest/gtest.h>
+
+#include <set>
+
+#include "dataplane/monitor/setup_watch.h"
+#include "lib/api/profile.h"
+
+namespace
+{
+constexpr uint64_t kMs = 1000000, kS = 1000 * kMs;
+using Names = std::vector<std::string>;
+
+sl_setup_note note_of(const char *profile, uint64_t max_pause_ns = 0, uint32_t frame_bytes = 0)
+{
+    sl_config c;
+    EXPECT_EQ(sl_profile_load(&c, profile), 0);
+    c.max_pause_ns = max_pause_ns != 0 ? max_pause_ns : c.max_pause_ns;
+    c.frame_bytes = frame_bytes != 0 ? frame_bytes : c.frame_bytes;
+    sl_config_note_setup(&c);
+    return c.setup;
+}
+
+std::string field_of(const sl_setup_note &note)
+{
+    char field[SL_FIELDS_BYTES_MAX];
+    return {field, sl_fields_write_setup_note(field, &note)};
+}
+
+// Returns the member that a node of the profile lan names for each key. Members are a, b, and so
+// on.
+Names named(const std::vector<std::string> &fields_of_members)
+{
+    const sl_setup_note own = note_of("lan");
+    sl_setup_watch watch = {};
+    char name = 'a';
+    for (const std::string &fields : fields_of_members) {
+        sl_identity identity = {};
+        identity.name = &name;
+        identity.name_bytes = 1;
+        identity.fields = fields.data();
+        identity.fields_bytes = (uint8_t)fields.size();
+        sl_setup_watch_compare(&watch, &own, &identity);
+        name++;
+    }
+    return {watch.names, watch.names + SL_SETUP_KEYS};
+}
+
+TEST(SetupNote, HasTheBytesThatTheWirePageDescribes)
+{
+    const std::string field = field_of(note_of("wan"));
+    ASSERT_EQ(field.size(), 8u);
+    EXPECT_EQ(field.substr(0, 2), "\6\6");
+    EXPECT_EQ(std::to_string(field[2]) + "." + std::to_string(field[3]) + "." +
+                  std::to_string(field[4]),
+              SL_VERSION);
+    EXPECT_EQ(field.substr(5), std::string({2, char(1 + 2 * kS % 251), char(1 + 1232 % 251)}));
+}
+
+TEST(SetupNote, TellsUsualPausesAndFrameSizesApart)
+{
+    std::set<uint8_t> pauses, frames;
+    for (uint64_t ms : {20, 50, 100, 200, 250, 300, 500, 750, 1000, 1500, 2000, 3000, 5000, 10000})
+        EXPECT_TRUE(pauses.insert(note_of("lan", ms * kMs).digests[SL_SETUP_MAX_PAUSE]).second);
+    for (uint32_t bytes : {576, 900, 1000, 1024, 1200, 1232, 1280, 1400, 1452, 1472})
+        EXPECT_TRUE(frames.insert(note_of("lan", 0, bytes).digests[SL_SETUP_FRAME_BYTES]).second);
+}
+
+TEST(SetupNote, NamesTheFirstMemberThatDiffersInEachKey)
+{
+    const std::string both = field_of(note_of("lan", 2 * kS, 900));
+    EXPECT_EQ(named({field_of(note_of("lan")), both, both}), (Names{"", "b", "b"}));
+}
+
+TEST(SetupNote, OfAnotherProfileNamesNothingThatFollowsFromIt)
+{
+    EXPECT_EQ(named({field_of(note_of("wan"))}), (Names{"a", "", ""}));
+}
+
+TEST(SetupNote, OfAnotherVersionOrLengthOrNoneIsNoDifference)
+{
+    sl_setup_note later = note_of("lan");
+    later.version[0]++;
+    std::string shorter = field_of(later).substr(0, 6), longer = field_of(later) + "more";
+    shorter[1] = 4;
+    longer[1] = 10;
+    EXPECT_EQ(named({field_of(later), shorter + "\x09\x01x", longer, ""}), (Names{"", "", ""}));
+}
+
+} // namespace

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The reports of a node that others cannot reach.
+#include "tests/unit/monitor/reporter_fixture.h"
+
+namespace
+{
+
+// A node behind address translation: the addresses that it sees of itself.
+class UnreachedReporter : public Reporter
+{
+  protected:
+    UnreachedReporter()
+    {
+        fake_.add_member("me", SL_ALIVE);
+        turn(11 * S);
+        stats_.times[SL_HISTOGRAM_PROBE_RTT].count = SL_REACH_WATCH_ANSWERS;
+        stats_.engine.refutations = SL_REACH_WATCH_ACCUSATIONS;
+    }
+    bool unreached()
+    {
+        return sl_troubles_has(&r_.troubles, SL_TROUBLE_UNREACHED);
+    }
+    struct sl_node_stats &stats_ = fake_.next_stats;
+};
+
+TEST_F(UnreachedReporter, IsToldOnceWithItsAddressUntilAProbeArrives)
+{
+    event(SL_EVENT_SELF_ACCUSED, "me");
+    lines();
+    Lines said = turn(12 * S);
+    ASSERT_EQ(said.size(), 2u);
+    EXPECT_NE(said[1].find("unreached: members answer this node, but none of their probes reaches "
+                           "it at 10.0.0.1:7947"),
+              std::string::npos)
+        << said[1];
+    EXPECT_NE(said[1].find("port.advertise"), std::string::npos);
+    event(SL_EVENT_SELF_ACCUSED, "me");
+    EXPECT_TRUE(turn(15 * S).empty());
+    stats_.counters.pings_answered = 1;
+    EXPECT_EQ(turn(18 * S).size(), 1u);
+    EXPECT_FALSE(unreached());
+}
+
+TEST_F(UnreachedReporter, IsNotMeantWhenOwnProbesAreNotAnswered)
+{
+    stats_.times[SL_HISTOGRAM_PROBE_RTT].count--;
+    turn(12 * S);
+    EXPECT_FALSE(unreached());
+}
+
+TEST_F(UnreachedReporter, IsNotMeantWhileNobodyAccusesIt)
+{
+    stats_.engine.refutations--;
+    turn(12 * S);
+    EXPECT_FALSE(unreached());
+}
+
+TEST_F(UnreachedReporter, IsNotMeantWhenAProbeArrivedMeanwhile)
+{
+    stats_.counters.pings_answered = 1;
+    turn(12 * S);
+    stats_.times[SL_HISTOGRAM_PROBE_RTT].count++;
+    turn(13 * S);
+    EXPECT_FALSE(unreached());
+}
+
+} // namespace

@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Files with keys and certificates, and what makes a node refuse its own.
+#include <gtest/gtest.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <string>
+
+#include "ports/os/credential_file.h"
+#include "ports/os/node_credentials.h"
+#include "tests/unit/temp_dir.h"
+
+namespace
+{
+
+constexpr uint32_t kNow = 1800000000;
+
+std::string print(const sl_credential &c)
+{
+    char text[SL_CREDENTIAL_BYTES];
+    return std::string(text, sl_credential_print(&c, text, sizeof(text)));
+}
+
+class Credentials : public ::testing::Test
+{
+  protected:
+    Credentials()
+    {
+        EXPECT_TRUE(sl_ed25519_start());
+        own_.kind = SL_CREDENTIAL_NODE_KEY;
+        own_.seed[0] = 1;
+        sl_private_key own;
+        sl_ed25519_key(&own, own_.seed);
+        const uint8_t seed[SL_PRIVATE_KEY_BYTES] = {2};
+        sl_ed25519_key(&authority_, seed);
+        public_.kind = SL_CREDENTIAL_AUTHORITY;
+        memcpy(public_.key, sl_ed25519_public(&authority_), sizeof(public_.key));
+        certificate_.kind = SL_CREDENTIAL_CERTIFICATE;
+        strcpy(certificate_.cluster, "murmuration");
+        strcpy(certificate_.name, "kestrel of the north");
+        strcpy(certificate_.zone, "default");
+        memcpy(certificate_.key, sl_ed25519_public(&own), sizeof(certificate_.key));
+        certificate_.certificate.from_s = kNow - 10;
+        certificate_.certificate.until_s = kNow + 10;
+        sl_credential_sign(&certificate_, &authority_);
+        strcpy(config_.cluster_name, "murmuration");
+        strcpy(config_.name, "kestrel of the north");
+    }
+
+    // Saves the files and loads them as a node does. Returns the reason why it refuses, or "".
+    std::string refusal(uint64_t now_s = kNow)
+    {
+        std::string key = dir_.file("key"), authority = dir_.file("ca"), cert = dir_.file("cert");
+        for (const std::string &path : {key, authority, cert})
+            unlink(path.c_str());
+        EXPECT_EQ(sl_credential_save(key.c_str(), &own_), 0);
+        EXPECT_EQ(sl_credential_save(authority.c_str(), &public_), 0);
+        EXPECT_EQ(sl_credential_save(cert.c_str(), &certificate_), 0);
+        const sl_credential_names paths = {key.c_str(), authority.c_str(), cert.c_str()};
+        char why[SL_CREDENTIAL_WHY] = "";
+        int error = sl_node_credentials_load(&paths, &config_, now_s, &loaded_, why, sizeof(why));
+        EXPECT_EQ(error == 0, why[0] == '\0') << why;
+        return why;
+    }
+
+    void sign_again()
+    {
+        sl_credential_sign(&certificate_, &authority_);
+    }
+
+    TempDir dir_;
+    sl_credential own_ = {}, public_ = {}, certificate_ = {};
+    sl_private_key authority_ = {};
+    sl_config config_ = {};
+    sl_node_credentials loaded_ = {};
+};
+
+TEST_F(Credentials, WhatIsPrintedIsReadAgain)
+{
+    for (const sl_credential *c : {&own_, &public_, &certificate_}) {
+        sl_credential read;
+        char why[SL_CREDENTIAL_WHY] = "";
+        std::string text = print(*c);
+        ASSERT_EQ(sl_credential_parse(text.data(), text.size(), &read, why, sizeof(why)), 0) << why;
+        EXPECT_EQ(print(read), text);
+        EXPECT_EQ(read.kind, c->kind);
+    }
+}
+
+TEST_F(Credentials, EachLineIsNeededAndOnlyOnce)
+{
+    std::string text = print(certificate_);
+    sl_credential read;
+    char why[SL_CREDENTIAL_WHY];
+    for (size_t at = 0, end; at < text.size(); at = end) {
+        end = text.find('\n', at) + 1;
+        std::string line = text.substr(at, end - at);
+        for (const std::string &instead : {std::string(), line + line}) {
+            std::string wrong = text.substr(0, at) + instead + text.substr(end);
+            EXPECT_EQ(sl_credential_parse(wrong.data(), wrong.size(), &read, why, sizeof(why)),
+                      -EBADMSG)
+                << wrong;
+        }
+    }
+}
+
+TEST_F(Credentials, ALaterVersionIsRefused)
+{
+    std::string text = print(own_);
+    text.replace(text.find(" 1\n"), 3, " 2\n");
+    sl_credential read;
+    char why[SL_CREDENTIAL_WHY];
+    EXPECT_EQ(sl_credential_parse(text.data(), text.size(), &read, why, sizeof(why)), -EBADMSG);
+    EXPECT_EQ(std::string(why).find("00000"), std::string::npos) << "a key in a message";
+}
+
+TEST_F(Credentials, ANodeTakesItsOwn)
+{
+    EXPECT_EQ(refusal(), "");
+    EXPECT_TRUE(loaded_.known.has_authority);
+    EXPECT_EQ(memcmp(loaded_.known.authority.first, public_.key, SL_PUBLIC_KEY_BYTES), 0);
+    EXPECT_EQ(memcmp(loaded_.known.key, certificate_.key, SL_PUBLIC_KEY_BYTES), 0);
+}
+
+TEST_F(Credentials, ANodeRefusesACertificateThatIsNotItsOwnOrNotValid)
+{
+    EXPECT_NE(refusal(kNow + 11).find("expired"), std::string::npos);
+    EXPECT_NE(refusal(kNow - 11).find("not valid yet"), std::string::npos);
+    strcpy(config_.name, "merlin");
+    EXPECT_NE(refusal().find("for name 'kestrel of the north'"), std::string::npos);
+    strcpy(config_.name, certificate_.name);
+    strcpy(config_.zone, "east");
+    EXPECT_NE(refusal().find("for zone 'default'"), std::string::npos);
+    config_.zone[0] = '\0';
+    certificate_.key[0] ^= 1;
+    sign_again();
+    EXPECT_NE(refusal().find("another key"), std::string::npos);
+    certificate_.key[0] ^= 1;
+    EXPECT_NE(refusal().find("did not sign"), std::string::npos);
+}
+
+TEST_F(Credentials, AKeyThatOthersMayReadIsRefused)
+{
+    std::string path = dir_.file("open");
+    sl_credential read;
+    char why[SL_CREDENTIAL_WHY];
+    ASSERT_EQ(sl_credential_save(path.c_str(), &own_), 0);
+    EXPECT_EQ(sl_credential_save(path.c_str(), &own_), -EEXIST);
+    EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_NODE_KEY, &read, why, sizeof(why)), 0);
+    EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_CERTIFICATE, &read, why, sizeof(why)),
+              -EBADMSG);
+    ASSERT_EQ(chmod(path.c_str(), 0640), 0);
+    EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_NODE_KEY, &read, why, sizeof(why)),
+              -EPERM);
+    EXPECT_NE(std::string(why).find("chmod 600"), std::string::npos) << why;
+}
+
+TEST(Credential, OfAnAuthorityMayHaveTwoKeysWithDifferentIds)
+{
+    auto text = [](char digit) {
+        return "starling authority 1\nkey " + std::string(64, digit) + "\n";
+    };
+    sl_credential read;
+    char why[SL_CREDENTIAL_WHY] = "";
+    auto parse = [&](const std::string &all) {
+        return sl_credential_parse(all.data(), all.size(), &read, why, sizeof(why));
+    };
+    ASSERT_EQ(parse(text('1')), 0);
+    sl_authority_keys keys = sl_credential_authority(&read);
+    EXPECT_EQ(sl_authority_key(&keys, 0x1111), keys.first);
+    EXPECT_EQ(sl_authority_key(&keys, 0), nullptr) << "the absent key";
+    ASSERT_EQ(parse(text('1') + text('2')), 0);
+    keys = sl_credential_authority(&read);
+    EXPECT_EQ(sl_authority_key(&keys, 0x1111), keys.first);
+    EXPECT_EQ(sl_authority_key(&keys, 0x2222), keys.second);
+    EXPECT_EQ(parse(text('1') + text('1')), -EBADMSG);
+    EXPECT_EQ(parse(text('1') + text('2') + text('3')), -EBADMSG);
+    EXPECT_EQ(parse(text('1') + "starling authority 1\n"), -EBADMSG);
+}
+
+TEST_F(Credentials, AFolderInAFilesPlaceIsNamed)
+{
+    sl_credential read;
+    char why[SL_CREDENTIAL_WHY] = "";
+    EXPECT_EQ(
+        sl_credential_load(dir_.path().c_str(), SL_CREDENTIAL_NODE_KEY, &read, why, sizeof(why)),
+        -EISDIR);
+    EXPECT_NE(std::string(why).find("this is a folder"), std::string::npos) << why;
+}
+
+} // namespace

@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "lib/crypto/seal/key_text.h"
+#include "ports/os/key_file.h"
+
+#include <fcntl.h>
+#include <gtest/gtest.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "tests/unit/temp_dir.h"
+
+namespace
+{
+
+class KeyFile : public ::testing::Test
+{
+  protected:
+    int parse(const std::string &text)
+    {
+        ring_ = {};
+        return sl_key_text_read(text.data(), text.size(), &ring_, why_, sizeof(why_));
+    }
+    int load(const std::string &path)
+    {
+        return sl_key_file_load(path.c_str(), &user_, &ring_, why_);
+    }
+    static std::string line(char digit, const std::string &suite = "AES-128-GCM")
+    {
+        return suite + " " + std::string(64, digit) + "\n";
+    }
+
+    TempDir dir_;
+    sl_key_user user_ = sl_key_user_of_process();
+    sl_key_ring ring_{};
+    char why_[SL_KEY_FILE_WHY] = "";
+};
+
+TEST_F(KeyFile, HasAKeyInEachLineAndTheFirstIsInUse)
+{
+    ASSERT_EQ(parse("# a comment\n\n" + line('1') + "  chacha20-poly1305\t" + std::string(64, 'A')),
+              0)
+        << why_;
+    EXPECT_EQ(ring_.count, 2u);
+    EXPECT_EQ(ring_.keys[0].secret[31], 0x11);
+    EXPECT_EQ(ring_.keys[1].secret[0], 0xaa);
+    EXPECT_EQ(ring_.keys[1].suite, SL_SUITE_CHACHA20_POLY1305);
+    const sl_key_note note = sl_key_ring_note(&ring_);
+    EXPECT_EQ(note.count, 2u);
+    EXPECT_EQ(note.fingerprints[0], ring_.keys[0].fingerprint);
+    EXPECT_EQ(note.fingerprints[1], ring_.keys[1].fingerprint);
+}
+
+TEST_F(KeyFile, SaysWhichLineIsWrongWithoutItsSecret)
+{
+    const std::string wrong[] = {line('1', "AES-512-GCM"),
+                                 "AES-128-GCM\n",
+                                 "AES-128-GCM 1111\n",
+                                 line('g'),
+                                 "AES-128-GCM " + std::string(65, '1'),
+                                 std::string(64, '1'),
+                                 std::string("AES\0", 4)};
+    for (const std::string &text : wrong) {
+        EXPECT_EQ(parse(line('2') + text), -EBADMSG) << text;
+        EXPECT_EQ(std::string(why_).rfind("line 2: ", 0), 0u) << why_;
+        EXPECT_EQ(std::string(why_).find("1111"), std::string::npos) << why_;
+    }
+    EXPECT_EQ(parse(line('2') + line('2')), -EBADMSG);
+    EXPECT_EQ(parse(""), -EBADMSG);
+    EXPECT_EQ(parse(line('1') + line('2') + line('3') + line('4') + line('5')), -EBADMSG);
+}
+
+TEST_F(KeyFile, ThatIsMissingIsToBeMade)
+{
+    EXPECT_EQ(load(dir_.file("keys")), -ENOENT);
+    EXPECT_NE(std::string(why_).find("starling keygen"), std::string::npos) << why_;
+}
+
+TEST_F(KeyFile, IsRefusedIfOthersMayReadItOrItIsNone)
+{
+    std::string path = dir_.write("keys", line('1'));
+    ASSERT_EQ(chmod(path.c_str(), 0604), 0);
+    EXPECT_EQ(load(path), -EPERM);
+    EXPECT_NE(std::string(why_).find("chmod 600"), std::string::npos) << why_;
+    path = dir_.write("large", std::string(SL_KEY_FILE_BYTES + 1, '#'));
+    ASSERT_EQ(chmod(path.c_str(), 0600), 0);
+    EXPECT_EQ(load(path), -EINVAL);
+}
+
+// `starling keygen` writes over nothing, and a key of its own would keep a node out of its cluster.
+TEST_F(KeyFile, AFolderOrAnEmptyFileInItsPlaceIsNoReasonToMakeAKey)
+{
+    EXPECT_EQ(load(dir_.path()), -EISDIR);
+    EXPECT_NE(std::string(why_).find("this is a folder"), std::string::npos) << why_;
+    std::string path = dir_.write("empty", "");
+    ASSERT_EQ(chmod(path.c_str(), 0600), 0);
+    EXPECT_EQ(load(path), -EBADMSG);
+    EXPECT_NE(std::string(why_).find("that of another member"), std::string::npos) << why_;
+}
+
+TEST_F(KeyFile, IsCreatedOnceWithARandomKey)
+{
+    std::string a = dir_.file("a"), b = dir_.file("b");
+    sl_group_key first, second;
+    ASSERT_EQ(sl_key_file_create(a.c_str(), SL_SUITE_AES_256_GCM, &first), 0);
+    ASSERT_EQ(sl_key_file_create(b.c_str(), SL_SUITE_AES_256_GCM, &second), 0);
+    EXPECT_NE(memcmp(first.secret, second.secret, sizeof(first.secret)), 0);
+    EXPECT_EQ(sl_key_file_create(a.c_str(), SL_SUITE_AES_256_GCM, &second), -EEXIST);
+    ASSERT_EQ(load(a), 0) << why_;
+    EXPECT_EQ(memcmp(ring_.keys[0].secret, first.secret, sizeof(first.secret)), 0);
+}
+
+TEST_F(KeyFile, IsRootsOrTheUsersAndOnlyRootsMayBeReadByAGroupOfTheUser)
+{
+    if (geteuid() != 0)
+        GTEST_SKIP() << "only root can give files away";
+    const std::string path = dir_.write("keys", line('1'));
+    const struct {
+        uid_t owner;
+        gid_t group;
+        mode_t mode;
+        int result;
+    } cases[] = {{0, 0, 0600, 0},         {500, 0, 0600, 0},      {501, 600, 0600, -EPERM},
+                 {0, 600, 0440, 0},       {0, 601, 0640, 0},      {0, 602, 0440, -EPERM},
+                 {0, 0, 0640, -EPERM},    {0, 600, 0660, -EPERM}, {0, 600, 0444, -EPERM},
+                 {500, 600, 0640, -EPERM}};
+    user_ = {500, 2, {600, 601}};
+    for (const auto &c : cases) {
+        ASSERT_EQ(chown(path.c_str(), c.owner, c.group), 0);
+        ASSERT_EQ(chmod(path.c_str(), c.mode), 0);
+        EXPECT_EQ(load(path), c.result) << c.owner << ":" << c.group << " " << std::oct << c.mode;
+    }
+}
+
+TEST_F(KeyFile, IsReplacedWholeWithItsOwnerAndModeButNotThroughALink)
+{
+    const std::string path = dir_.write("keys", line('1')), link = dir_.file("link");
+    struct stat before, after;
+    ASSERT_EQ(chmod(path.c_str(), 0400), 0);
+    if (geteuid() == 0) {
+        ASSERT_EQ(chown(path.c_str(), 500, 600), 0);
+    }
+    ASSERT_EQ(stat(path.c_str(), &before), 0);
+    ASSERT_EQ(parse(line('2') + line('3', "ChaCha20-Poly1305")), 0);
+    const sl_key_ring saved = ring_;
+    ASSERT_EQ(sl_key_file_replace(path.c_str(), &saved), 0);
+    ASSERT_EQ(stat(path.c_str(), &after), 0);
+    EXPECT_NE(after.st_ino, before.st_ino);
+    EXPECT_EQ(std::tie(after.st_uid, after.st_gid, after.st_mode),
+              std::tie(before.st_uid, before.st_gid, before.st_mode));
+    ASSERT_EQ(sl_key_file_load(path.c_str(), nullptr, &ring_, why_), 0) << why_;
+    EXPECT_TRUE(sl_key_ring_equal(&ring_, &saved));
+    ASSERT_EQ(symlink(path.c_str(), link.c_str()), 0);
+    EXPECT_EQ(sl_key_file_replace(link.c_str(), &saved), -ELOOP);
+}
+
+class KeyFollower : public KeyFile
+{
+  protected:
+    KeyFollower()
+    {
+        follower_.open = [](void *path) {
+            const int fd = open(static_cast<std::string *>(path)->c_str(), O_RDONLY);
+            return fd < 0 ? -errno : fd;
+        };
+        follower_.context = &path_;
+        follower_.path = "/no/such/file";
+        follower_.user = user_;
+    }
+    void write(const std::string &text)
+    {
+        ASSERT_EQ(chmod(dir_.write("keys", text).c_str(), 0600), 0);
+    }
+    int look(uint64_t later_ms)
+    {
+        now_ns_ += later_ms * 1000000;
+        return sl_key_follower_look(&follower_, now_ns_, &ring_, why_);
+    }
+
+    std::string path_ = dir_.file("keys");
+    uint64_t now_ns_ = 1000000000;
+    sl_key_follower follower_ = {};
+};
+
+TEST_F(KeyFollower, ReturnsAFileOnlyOnceItHasBeenUnchangedForHalfASecond)
+{
+    write(line('2')); // the first half of a slow copy, and a valid file
+    EXPECT_EQ(look(0), -EINPROGRESS);
+    EXPECT_EQ(look(499), -EINPROGRESS);
+    EXPECT_EQ(ring_.count, 0u);
+    write(line('2') + line('1'));
+    EXPECT_EQ(look(1), -EINPROGRESS);
+    EXPECT_EQ(look(499), -EINPROGRESS);
+    ASSERT_EQ(look(1), 0) << why_;
+    EXPECT_EQ(ring_.count, 2u);
+    write(line('1') + line('2')); // size and time may be equal
+    EXPECT_EQ(look(1), -EINPROGRESS);
+    ASSERT_EQ(look(500), 0) << why_;
+    EXPECT_EQ(ring_.keys[0].secret[0], 0x11);
+}
+
+TEST_F(KeyFollower, ReportsAMissingOrBadFileOnlyIfThatLasts)
+{
+    EXPECT_EQ(look(0), -EINPROGRESS);
+    EXPECT_EQ(look(500), -ENOENT);
+    write(line('1') + "AES");
+    EXPECT_EQ(look(1), -EINPROGRESS);
+    EXPECT_EQ(look(500), -EBADMSG);
+    EXPECT_EQ(ring_.count, 0u) << "no key of a bad file counts";
+}
+
+} // namespace

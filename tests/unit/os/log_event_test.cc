@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Lines of log for programs: ids of events, fields, JSON and RFC 5424.
+#include <jansson.h>
+
+#include <map>
+#include <memory>
+#include <set>
+
+#include "ports/os/log_format.h"
+#include "ports/os/log_rate.h"
+#include "tests/unit/captured_log.h"
+
+namespace
+{
+
+constexpr struct timespec WHEN = {1700000000, 7999999};
+
+std::string line_of(enum sl_log_form form, const struct sl_log_event &event, const char *text,
+                    bool is_for_journal = false)
+{
+    char out[SL_LOG_LINE_ROOM];
+    const struct sl_log_entry entry = {
+        form, SL_LOG_WARNING, is_for_journal, WHEN, &event, "edge-7", 42, text};
+    size_t bytes = sl_log_entry_format(out, &entry);
+    EXPECT_EQ(bytes, strlen(out));
+    return out;
+}
+
+struct sl_log_event death()
+{
+    struct sl_log_event event = {SL_LOG_ID_MEMBER_DEAD, 0, ""};
+    sl_log_field(&event, "member", "%s", "a\"b\\c]\n");
+    sl_log_field(&event, "accuser", "%s", "");
+    sl_log_field_number(&event, "more", 3);
+    return event;
+}
+
+class LogEvent : public CapturedLog
+{
+  protected:
+    LogEvent()
+    {
+        setenv("TZ", "IST-5:30", 1);
+        tzset();
+    }
+    ~LogEvent() override
+    {
+        sl_log_set_form(SL_LOG_TEXT);
+        unsetenv("TZ");
+        tzset();
+    }
+};
+
+// Programs that read logs know events by these. A number stays with its name for good.
+TEST_F(LogEvent, EachHasANumberAndANameOfItsOwn)
+{
+    const std::pair<int, const char *> rows[] = {
+#define ROW(name, number, text) {number, text},
+        SL_LOG_EVENTS(ROW)
+#undef ROW
+    };
+    std::set<int> numbers;
+    std::set<std::string> names;
+    for (const auto &[number, name] : rows) {
+        EXPECT_TRUE(numbers.insert(number).second) << number << " is there twice";
+        EXPECT_TRUE(names.insert(name).second) << name << " is there twice";
+        EXPECT_LE(strlen(name), 32u) << "RFC 5424 allows no longer MSGID than this: " << name;
+        EXPECT_EQ(sl_log_event_name((enum sl_log_id)number), std::string(name));
+    }
+    const std::map<int, std::string> kept = {
+        {1, "message"},        {6, "reload-failed"},     {103, "dead"},
+        {132, "neighbour-ok"}, {201, "trouble-joining"}, {231, "trouble-revoked"}};
+    for (const auto &[number, name] : kept)
+        EXPECT_EQ(sl_log_event_name((enum sl_log_id)number), name) << "a number has moved";
+}
+
+TEST_F(LogEvent, AsJsonIsOneObjectWithItsFields)
+{
+    EXPECT_EQ(line_of(SL_LOG_JSON, death(), "say \"hi\"\n"),
+              "{\"time\":\"2023-11-15T03:43:20.007+05:30\",\"level\":\"warning\",\"id\":103,"
+              "\"event\":\"dead\",\"text\":\"say \\\"hi\\\"?\",\"member\":\"a\\\"b\\\\c]?\","
+              "\"more\":3}\n");
+}
+
+TEST_F(LogEvent, AsSyslogHasItsFieldsAsStructuredData)
+{
+    EXPECT_EQ(line_of(SL_LOG_RFC5424, death(), "say \"hi\"\n"),
+              "<28>1 2023-11-15T03:43:20.007+05:30 edge-7 starlingd 42 dead "
+              "[starling@32473 id=\"103\" member=\"a\\\"b\\\\c\\]?\" more=\"3\"] say \"hi\"?\n");
+}
+
+TEST_F(LogEvent, AsTextHasNeitherIdNorFields)
+{
+    EXPECT_EQ(line_of(SL_LOG_TEXT, death(), "x"),
+              "2023-11-15T03:43:20.007+05:30 warning starlingd: x\n");
+}
+
+TEST_F(LogEvent, TheJournalGetsAPriorityBeforeEachForm)
+{
+    EXPECT_EQ(line_of(SL_LOG_TEXT, death(), "x", true), "<4>starlingd: x\n");
+    EXPECT_EQ(line_of(SL_LOG_JSON, death(), "x", true).substr(0, 12), "<4>{\"time\":\"");
+    EXPECT_EQ(line_of(SL_LOG_RFC5424, death(), "x", true).substr(0, 9), "<4><28>1 ");
+}
+
+TEST_F(LogEvent, TheLongestLineIsWhole)
+{
+    struct sl_log_event event = {SL_LOG_ID_MESSAGE, 0, ""};
+    sl_log_field(&event, "long", "%s", std::string(SL_LOG_FIELDS_BYTES - 7, '"').c_str());
+    sl_log_field(&event, "left_out", "x");
+    std::string text(2 * SL_LOG_LINE_BYTES_MAX, '\\');
+    std::string line = line_of(SL_LOG_JSON, event, text.c_str());
+    std::unique_ptr<json_t, decltype(&json_decref)> json(json_loads(line.c_str(), 0, nullptr),
+                                                         json_decref);
+    ASSERT_NE(json, nullptr) << line;
+    EXPECT_EQ(json_string_length(json_object_get(json.get(), "text")), SL_LOG_LINE_BYTES_MAX - 1u);
+    EXPECT_EQ(json_string_length(json_object_get(json.get(), "long")), SL_LOG_FIELDS_BYTES - 7u);
+    EXPECT_EQ(json_object_get(json.get(), "left_out"), nullptr);
+    EXPECT_EQ(line_of(SL_LOG_RFC5424, event, text.c_str()).back(), '\n');
+}
+
+TEST_F(LogEvent, LinesThatWereHeldBackAreAField)
+{
+    struct sl_log_rate rate = {};
+    struct sl_log_event event = {SL_LOG_ID_DROPS, 0, ""};
+    sl_log_set_form(SL_LOG_JSON);
+    for (uint64_t i = 0; i < 4; i++)
+        sl_log_rate_line(&rate, 1 + i, SL_LOG_ERROR, &event, "x");
+    sl_log_rate_finish(&rate);
+    SL_LOG(SL_LOG_ERROR, "plain");
+    std::vector<std::string> said = lines();
+    ASSERT_EQ(said.size(), 3u);
+    EXPECT_NE(said[0].find("\"id\":8,\"event\":\"drops\",\"text\":\"x\"}"), std::string::npos)
+        << said[0];
+    EXPECT_NE(said[1].find("(and 2 more like it)\",\"more\":2}"), std::string::npos) << said[1];
+    EXPECT_NE(said[2].find("\"id\":1,\"event\":\"message\""), std::string::npos) << said[2];
+}
+
+} // namespace

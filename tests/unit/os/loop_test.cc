@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The order in which a loop handles descriptors, deadlines and news.
+#include "ports/os/loop.h"
+
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <functional>
+#include <memory>
+#include <thread>
+#include <vector>
+
+namespace
+{
+
+class Loop : public testing::Test
+{
+  protected:
+    Loop()
+    {
+        EXPECT_EQ(sl_loop_open(&loop_), 0);
+    }
+    ~Loop() override
+    {
+        sl_loop_close(&loop_);
+    }
+
+    struct Part {
+        struct sl_source source; // first: a source is its part
+        int number;
+        std::function<void(short)> act;
+        Loop *test;
+    };
+
+    Part *add(int number, int fd = -1, uint64_t due_ns = UINT64_MAX, bool wants_news = false)
+    {
+        parts_.emplace_back(new Part());
+        Part *part = parts_.back().get();
+        part->number = number;
+        part->test = this;
+        part->source.fd = fd;
+        part->source.events = POLLIN;
+        part->source.due_ns = due_ns;
+        part->source.wants_news = wants_news;
+        part->source.context = part;
+        part->source.run = [](struct sl_source *source, short ready) {
+            Part *p = static_cast<Part *>(source->context);
+            p->test->ran_.push_back(p->number);
+            if (p->act)
+                p->act(ready);
+        };
+        part->source.close = [](struct sl_source *source) {
+            Part *p = static_cast<Part *>(source->context);
+            p->test->closed_.push_back(p->number);
+        };
+        EXPECT_EQ(sl_loop_add(&loop_, &part->source), 0);
+        return part;
+    }
+
+    std::vector<int> turn(int timeout_ms = 0)
+    {
+        ran_.clear();
+        sl_loop_turn(&loop_, timeout_ms);
+        return ran_;
+    }
+
+    using Numbers = std::vector<int>;
+    struct sl_loop loop_ = {};
+    std::vector<std::unique_ptr<Part>> parts_;
+    Numbers ran_, closed_;
+};
+
+TEST_F(Loop, ADescriptorRunsItsSourceWhenItIsReadyAndWithWhatPollSaid)
+{
+    int ends[2];
+    ASSERT_EQ(pipe(ends), 0);
+    short seen = 0;
+    add(1, ends[0])->act = [&](short ready) { seen = ready; };
+    add(2);
+    EXPECT_EQ(turn(), Numbers{});
+    ASSERT_EQ(write(ends[1], "x", 1), 1);
+    EXPECT_EQ(turn(-1), Numbers{1});
+    EXPECT_EQ(seen, POLLIN);
+    parts_[0]->source.events = 0;
+    EXPECT_EQ(turn(), Numbers{}) << "it waits for nothing";
+    char byte;
+    ASSERT_EQ(read(ends[0], &byte, 1), 1);
+    close(ends[1]);
+    EXPECT_EQ(turn(-1), Numbers{1}) << "but a hang-up is always reported";
+    EXPECT_EQ(seen, POLLHUP);
+    close(ends[0]);
+}
+
+TEST_F(Loop, ADeadlineEndsTheWaitAndRunsOnlyItsSource)
+{
+    uint64_t soon = sl_loop_now_ns() + 2000000;
+    add(1, -1, soon)->act = [&](short ready) {
+        EXPECT_EQ(ready, 0);
+        parts_[0]->source.due_ns = UINT64_MAX;
+    };
+    add(2, -1, soon + 60000000000);
+    EXPECT_EQ(turn(-1), Numbers{1});
+    EXPECT_GE(sl_loop_now_ns(), soon);
+    EXPECT_EQ(turn(), Numbers{});
+}
+
+TEST_F(Loop, ASourceMayRemoveAnotherAndAddOneInItsTurn)
+{
+    Part *second = nullptr;
+    add(1, -1, 0)->act = [&](short) {
+        if (second != nullptr)
+            sl_loop_remove(&loop_, &second->source);
+        second = nullptr;
+        if (parts_.size() == 3)
+            add(4, -1, 0);
+    };
+    second = add(2, -1, 0);
+    add(3, -1, 0);
+    EXPECT_EQ(turn(), (Numbers{1, 3}));
+    EXPECT_EQ(turn(), (Numbers{1, 3, 4}));
+}
+
+TEST_F(Loop, NewsOfAnotherThreadWakeThoseWhoWantThem)
+{
+    add(1, -1, UINT64_MAX, true);
+    add(2);
+    for (int i = 0; i < 20; i++) {
+        std::thread other([&] { sl_wake_call(&loop_.wake); });
+        while (turn(-1).empty()) {
+        }
+        EXPECT_EQ(ran_, Numbers{1});
+        other.join();
+    }
+}
+
+TEST_F(Loop, ManyCallsCostOneSystemCallAndNothingIsMissed)
+{
+    int published = 0, seen = 0, calls = 0;
+    struct {
+        struct sl_wake wake;
+        int *calls;
+    } counted = {loop_.wake, &calls};
+    static void (*wake)(void *);
+    static void *loop;
+    wake = counted.wake.wake;
+    loop = counted.wake.context;
+    loop_.wake.context = &calls;
+    loop_.wake.wake = [](void *context) {
+        ++*static_cast<int *>(context);
+        wake(loop);
+    };
+    add(1, -1, UINT64_MAX, true)->act = [&](short) { seen = published; };
+    for (int i = 0; i < 100; i++, published++)
+        sl_wake_call(&loop_.wake);
+    EXPECT_EQ(turn(-1), Numbers{1});
+    EXPECT_EQ(seen, 100);
+    for (int i = 0; i < 100; i++, published++)
+        sl_wake_call(&loop_.wake);
+    EXPECT_EQ(calls, 1) << "the loop looks by itself for a while";
+    EXPECT_EQ(turn(-1), Numbers{1});
+    EXPECT_EQ(seen, 200);
+    EXPECT_EQ(turn(), Numbers{});
+    sl_wake_call(&loop_.wake);
+    EXPECT_EQ(calls, 2);
+    EXPECT_EQ(turn(-1), Numbers{1});
+}
+
+TEST_F(Loop, OnePastTheLastPlaceIsRefusedAndAPlaceComesFreeInTheNextTurn)
+{
+    for (int i = 0; i < SL_LOOP_SOURCES_MAX; i++)
+        add(i);
+    struct sl_source more = {};
+    EXPECT_EQ(sl_loop_add(&loop_, &more), -EMFILE);
+    sl_loop_remove(&loop_, &parts_[7]->source);
+    turn();
+    add(1000);
+}
+
+TEST_F(Loop, ClosingEndsTheLastSourceFirst)
+{
+    add(1);
+    sl_loop_remove(&loop_, &add(2)->source);
+    add(3);
+    sl_loop_close(&loop_);
+    EXPECT_EQ(closed_, (Numbers{3, 1}));
+}
+
+} // namespace

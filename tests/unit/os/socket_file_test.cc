@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Files that are in the way of a new UNIX socket, and may be removed. */
+#include "ports/os/socket_file.h"
+
+#include <gtest/gtest.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+
+#include "tests/unit/temp_dir.h"
+
+namespace
+{
+
+class SocketFile : public testing::Test
+{
+  protected:
+    int serve(int type, int backlog)
+    {
+        struct sockaddr_un at = {};
+        at.sun_family = AF_UNIX;
+        path_.copy(at.sun_path, sizeof(at.sun_path) - 1);
+        int fd = socket(AF_UNIX, type | SOCK_CLOEXEC, 0);
+        EXPECT_EQ(bind(fd, (struct sockaddr *)&at, sizeof(at)), 0);
+        EXPECT_EQ(listen(fd, backlog), 0);
+        return fd;
+    }
+
+    /* Returns the function's result; `why_` has the reason. */
+    int clear()
+    {
+        return sl_socket_file_clear(path_.c_str(), why_);
+    }
+
+    bool is_there() const
+    {
+        return std::filesystem::is_symlink(path_) || std::filesystem::exists(path_);
+    }
+
+    TempDir dir_;
+    const std::string path_ = dir_.file("it");
+    char why_[SL_SOCKET_FILE_WHY] = "";
+};
+
+TEST_F(SocketFile, ThatNobodyServesIsRemoved)
+{
+    EXPECT_EQ(clear(), 0) << "nothing is there";
+    for (int type : {SOCK_STREAM, SOCK_SEQPACKET}) {
+        close(serve(type, 1));
+        ASSERT_TRUE(is_there());
+        EXPECT_EQ(clear(), 0) << why_;
+        EXPECT_FALSE(is_there());
+    }
+}
+
+TEST_F(SocketFile, ThatAProcessServesStaysAlsoIfTheProcessIsBusy)
+{
+    for (int type : {SOCK_STREAM, SOCK_SEQPACKET}) {
+        int server = serve(type, 0);
+        for (int i = 0; i < 3; i++) {
+            EXPECT_EQ(clear(), -EADDRINUSE);
+            EXPECT_NE(std::string(why_).find("listens there"), std::string::npos) << why_;
+            EXPECT_TRUE(is_there());
+        }
+        close(server);
+        EXPECT_EQ(clear(), 0);
+    }
+}
+
+TEST_F(SocketFile, AnythingElseStays)
+{
+    dir_.write("it", "precious");
+    EXPECT_EQ(clear(), -EADDRINUSE);
+    EXPECT_STREQ(why_, "a file that is not a socket is there");
+    std::filesystem::rename(path_, dir_.file("other"));
+    std::filesystem::create_symlink("other", path_);
+    EXPECT_EQ(clear(), -EADDRINUSE);
+    EXPECT_TRUE(is_there());
+}
+
+} // namespace

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "dataplane/platform/huge_pages.h"
+
+#include <gtest/gtest.h>
+
+#include <fstream>
+#include <iterator>
+#include <string>
+
+namespace
+{
+constexpr uint32_t HALF_A_PAGE_MB = 1;
+
+/* A process that kept them would take them from itself: the kernel gives back only whole pages. */
+TEST(HugePages, AreAllGivenBackAfterTheQuestionWhetherTheyAreFree)
+{
+    if (!sl_huge_pages_are_free(HALF_A_PAGE_MB))
+        GTEST_SKIP() << "needs a free huge page";
+    std::ifstream file("/proc/self/maps");
+    std::string maps((std::istreambuf_iterator<char>(file)), {});
+    EXPECT_EQ(maps.find("hugepage"), std::string::npos) << maps;
+}
+} // namespace

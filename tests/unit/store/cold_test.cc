@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/prng.h"
+#include "tests/unit/arena_memory.h"
+#include "tests/unit/store/view_fixture.h"
+
+namespace
+{
+
+using namespace view_test;
+
+TEST(Cold, RecordGivesBackEveryPartOfAnIdentity)
+{
+    const uint8_t six[16] = {0x20, 1, 0xd, 0xb8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 9};
+    for (int families = 0; families < 4; families++) {
+        Identity in(std::string(SL_NAME_BYTES_MAX, 'n'), "zone-9");
+        if (families & 1)
+            in.c.v6 = sl_endpoint_v6(six, 1234);
+        if (families & 2)
+            in.c.v4 = sl_endpoint{};
+        const std::string fields = {7, 2, '\0', 'x'};
+        in.c.fields = fields.data();
+        in.c.fields_bytes = (uint8_t)fields.size();
+        std::vector<uint64_t> memory(sl_cold_bytes(&in.c) / 8 + 1);
+        sl_cold *cold = reinterpret_cast<sl_cold *>(memory.data());
+        sl_cold_write(cold, 3, &in.c);
+        EXPECT_TRUE(sl_cold_equal(cold, &in.c));
+        sl_identity out = sl_cold_identity(cold);
+        EXPECT_TRUE(sl_endpoint_equal(&out.v4, &in.c.v4));
+        EXPECT_TRUE(sl_endpoint_equal(&out.v6, &in.c.v6));
+        EXPECT_EQ(std::string(out.name, out.name_bytes), in.name);
+        EXPECT_EQ(std::string(out.zone, out.zone_bytes), in.zone);
+        EXPECT_EQ(std::string(out.fields, out.fields_bytes), fields);
+        sl_endpoint both = sl_cold_endpoint(cold, true, true);
+        EXPECT_EQ(both.port, families & 2 ? in.c.v6.port : 7947);
+        EXPECT_EQ(sl_cold_endpoint(cold, false, true).port, in.c.v6.port);
+        EXPECT_EQ(sl_cold_endpoint(cold, false, false).port, 0);
+        in.c.fields = "\x07\x02xx";
+        EXPECT_FALSE(sl_cold_equal(cold, &in.c));
+        in.c.fields = fields.data();
+        in.c.v6.port = 99;
+        EXPECT_FALSE(sl_cold_equal(cold, &in.c));
+    }
+}
+
+/* A record of any kind: it has any length, and stores that length. */
+struct Record {
+    uint64_t id;
+    uint32_t pool;
+    uint32_t bytes;
+    char text[];
+};
+
+/* Gives and takes records at random, and then gives back all: the pool must be as at the start. */
+void churn_pool(uint32_t bytes_most, uint32_t room_bytes)
+{
+    sl_arena arena = sl_arena_dry();
+    sl_cold_pool pool;
+    EXPECT_FALSE(sl_cold_pool_create(&pool, &arena, room_bytes, bytes_most));
+    ArenaMemory memory(arena.used_bytes);
+    ASSERT_TRUE(sl_cold_pool_create(&pool, memory.arena(), room_bytes, bytes_most));
+
+    sl_prng prng = {11};
+    std::map<uint32_t, uint32_t> held; /* record -> bytes */
+    uint32_t refused = 0;
+    const auto give = [&](std::map<uint32_t, uint32_t>::iterator at) {
+        const Record *record = static_cast<Record *>(sl_cold_at(&pool, at->first));
+        ASSERT_EQ(record->bytes, at->second);
+        ASSERT_EQ(std::string(record->text, record->bytes - sizeof(Record)),
+                  std::string(record->bytes - sizeof(Record), static_cast<char>(record->id)));
+        sl_cold_pool_give(&pool, at->first, record->bytes);
+        held.erase(at);
+    };
+    for (uint64_t step = 1; step < 200000; step++) {
+        if (sl_prng_below(&prng, 2) == 0 || held.empty()) {
+            uint32_t text_bytes = sl_prng_below(&prng, bytes_most - sizeof(Record) + 1);
+            uint32_t bytes = static_cast<uint32_t>(sizeof(Record)) + text_bytes;
+            uint32_t reference = sl_cold_pool_take(&pool, bytes);
+            if (reference == 0) {
+                refused++;
+                continue;
+            }
+            Record *record = static_cast<Record *>(sl_cold_at(&pool, reference));
+            *record = {step, 0, bytes};
+            memset(record->text, static_cast<char>(step), text_bytes);
+            ASSERT_TRUE(held.emplace(reference, bytes).second);
+        } else {
+            auto at = held.lower_bound(sl_prng_below(&prng, pool.unit_count));
+            give(at == held.end() ? held.begin() : at);
+        }
+    }
+    EXPECT_GT(refused, 0u);
+    while (!held.empty())
+        give(held.begin());
+    EXPECT_EQ(pool.unused_from, 1u);
+}
+
+TEST(Cold, PoolHandsOutNoUnitTwiceAndLosesNone)
+{
+    churn_pool(424, 60000);
+    churn_pool(1160, 160000);
+    churn_pool(SL_COLD_UNITS_MAX * SL_COLD_UNIT_BYTES, 200000);
+}
+
+} // namespace

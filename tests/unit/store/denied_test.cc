@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Members whose frames are refused before they are parsed. */
+#include <set>
+
+#include "lib/fastpath/usual_ping.h"
+#include "tests/unit/fastpath/fast_fixture.h"
+
+namespace
+{
+
+using namespace fast_test;
+
+constexpr uint32_t ROOM_FOR = 64;
+
+struct Denied : FastTest {
+    std::vector<uint64_t> room = std::vector<uint64_t>(1024);
+    sl_denied denied{};
+
+    void SetUp() override
+    {
+        FastTest::SetUp();
+        sl_arena arena{(uint8_t *)(((uintptr_t)room.data() + 63) & ~(uintptr_t)63),
+                       room.size() * 8 - 64, 0};
+        ASSERT_TRUE(sl_denied_create(&denied, &arena, ROOM_FOR));
+        fast.denied = &denied;
+    }
+};
+
+TEST_F(Denied, OnlyDeniedMembersGetNoAnswer)
+{
+    EXPECT_EQ(run(ping(A)), SL_VERDICT_ANSWER);
+    ASSERT_TRUE(sl_denied_set(&denied, A, true));
+    expect_drop(ping(A), SL_DROP_DENIED);
+    EXPECT_EQ(counters.rx_frames[SL_CLASS_PROBE], 1u);
+    from = v4(2);
+    EXPECT_EQ(run(ping(B)), SL_VERDICT_ANSWER);
+    ASSERT_TRUE(sl_denied_set(&denied, A, false));
+    EXPECT_EQ(run(ping(A)), SL_VERDICT_ANSWER);
+}
+
+TEST_F(Denied, TheShortWayRefusesThemToo)
+{
+    sl_usual usual{};
+    sl_usual_ping taken;
+    const Bytes frame = probe(SL_FRAME_PING, A, SELF, A, word(5, SL_ALIVE));
+    sl_usual_begin(&usual, &fast, &lane, now);
+    ASSERT_TRUE(sl_usual_matches(&usual, frame.data(), (uint32_t)frame.size(), &taken));
+    ASSERT_TRUE(sl_denied_set(&denied, A, true));
+    EXPECT_FALSE(sl_usual_matches(&usual, frame.data(), (uint32_t)frame.size(), &taken));
+}
+
+/* Ids that share bits and places of the list, added and removed in any order. */
+TEST_F(Denied, KnowsExactlyWhoIsDenied)
+{
+    std::set<uint64_t> expected;
+    uint64_t random = 1;
+    for (int i = 0; i < 20000; i++) {
+        random = random * 6364136223846793005ull + 1442695040888963407ull;
+        uint64_t id = 1 + (random >> 33) % 7 + ((random >> 40) % 16 << 32);
+        bool is_denied = (random >> 50 & 1) != 0;
+        ASSERT_EQ(sl_denied_set(&denied, id, is_denied),
+                  !is_denied || expected.count(id) != 0 || expected.size() < ROOM_FOR);
+        if (!is_denied)
+            expected.erase(id);
+        else if (expected.size() < ROOM_FOR)
+            expected.insert(id);
+        ASSERT_EQ(denied.count, expected.size());
+        for (uint64_t high = 0; high < 16; high++)
+            for (uint64_t low = 1; low <= 7; low++)
+                ASSERT_EQ(sl_denied_has(&denied, high << 32 | low),
+                          expected.count(high << 32 | low) != 0);
+    }
+}
+
+TEST_F(Denied, PlacesAreFreeAgainAfterManyChanges)
+{
+    for (uint64_t id = 1; id <= 100 * ROOM_FOR; id++) {
+        ASSERT_TRUE(sl_denied_set(&denied, id * 0x9e3779b97f4a7c15ull, true));
+        ASSERT_TRUE(sl_denied_set(&denied, id * 0x9e3779b97f4a7c15ull, false));
+    }
+    for (uint32_t place = 0; place <= denied.place_mask; place++)
+        EXPECT_EQ(denied.ids[place], 0u);
+}
+
+TEST_F(Denied, RefusesIdsPastItsRoom)
+{
+    for (uint64_t id = 1; id <= ROOM_FOR; id++)
+        ASSERT_TRUE(sl_denied_set(&denied, id, true));
+    EXPECT_FALSE(sl_denied_set(&denied, ROOM_FOR + 1, true));
+    EXPECT_FALSE(sl_denied_has(&denied, ROOM_FOR + 1));
+    EXPECT_TRUE(sl_denied_set(&denied, 1, true)) << "it is there already";
+    ASSERT_TRUE(sl_denied_set(&denied, 1, false));
+    EXPECT_TRUE(sl_denied_set(&denied, ROOM_FOR + 1, true));
+}
+
+} // namespace

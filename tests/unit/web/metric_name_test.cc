@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Names of the node's figures for Prometheus.
+#include "ports/web/metric_name.h"
+
+#include <gtest/gtest.h>
+
+#include <cstring>
+#include <map>
+#include <memory>
+#include <regex>
+#include <string>
+
+#include "lib/base/metrics.h"
+#include "ports/control/answers.h"
+
+namespace
+{
+
+struct sl_control_metric figure(const char *name, const char *unit, const char *label = "")
+{
+    struct sl_control_metric m = {};
+    snprintf(m.name, sizeof(m.name), "%s", name);
+    snprintf(m.unit, sizeof(m.unit), "%s", unit);
+    snprintf(m.label, sizeof(m.label), "%s", label);
+    return m;
+}
+
+std::string family(const char *name, const char *unit, const char *label = "")
+{
+    struct sl_control_metric m = figure(name, unit, label);
+    return sl_metric_name(&m).family;
+}
+
+TEST(MetricName, EndsWithTheBaseUnit)
+{
+    EXPECT_EQ(family("probes.started", ""), "starling_probes_started");
+    EXPECT_EQ(family("path.round_trip_ns", "ns"), "starling_path_round_trip_seconds");
+    EXPECT_EQ(family("path.lost_permille", "permille"), "starling_path_lost_ratio");
+    EXPECT_EQ(family("budget.charged_bytes", "bytes"), "starling_budget_charged_bytes");
+    EXPECT_EQ(family("path_bytes", "bytes"), "starling_path_bytes");
+    struct sl_control_metric m = figure("path.round_trip_ns", "ns");
+    EXPECT_DOUBLE_EQ(sl_metric_name(&m).factor, 1e-9);
+}
+
+TEST(MetricName, SaysOfWhatItemsAre)
+{
+    EXPECT_EQ(family("drops.count", "", "reason"), "starling_drops");
+    EXPECT_EQ(family("classes.tx_bytes", "bytes", "class"), "starling_class_tx_bytes");
+    EXPECT_EQ(family("workers.busy_ns", "ns", "worker"), "starling_worker_busy_seconds");
+}
+
+// A new row in the list of metrics needs no code for Prometheus, but a name that fits.
+TEST(MetricName, EveryFigureOfTheListHasAValidOneOfItsOwn)
+{
+    auto stats = std::make_unique<struct sl_node_stats>();
+    stats->worker_count = 1;
+    std::map<std::string, std::string> of; // family -> the figure's own name
+    sl_metrics_show(
+        stats.get(),
+        [](void *context, const struct sl_metric *metric) {
+            struct sl_control_metric m;
+            sl_control_write_metric(metric, &m);
+            std::string name = sl_metric_name(&m).family;
+            auto [at, is_new] =
+                static_cast<std::map<std::string, std::string> *>(context)->emplace(name, m.name);
+            EXPECT_TRUE(is_new || at->second == m.name) << name << " is " << at->second << " too";
+            EXPECT_TRUE(std::regex_match(name, std::regex("starling(_[a-z0-9]+)+"))) << name;
+        },
+        &of);
+    EXPECT_GT(of.size(), 50u);
+}
+
+} // namespace

@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// starling-web with a fake node.
+#include <list>
+
+#include "tests/unit/web/web_fixture.h"
+
+namespace
+{
+
+using namespace web_test;
+
+TEST_F(Web, AnswersWhatTheCommandPrints)
+{
+    fake_.add_member("n1", SL_ALIVE);
+    fake_.add_member("n2", SL_DEAD);
+    serve();
+    Client client(at_);
+    for (const char *command : {"info", "members", "state", "facts"}) {
+        EXPECT_EQ(run({command, "--json"}), 0);
+        EXPECT_EQ(client.get(std::string("/v1/") + command), 200);
+        EXPECT_EQ(client.body, out_);
+    }
+}
+
+TEST_F(Web, SaysWhatTheNodeDoesNotHave)
+{
+    serve();
+    Client client(at_);
+    EXPECT_EQ(client.get("/v1/neighbours"), 404);
+    Json error = parse(client.body);
+    EXPECT_NE(text_of(json_object_get(error.get(), "error"), "text").find("[neighbours]"),
+              std::string::npos);
+}
+
+TEST_F(Web, WithoutADaemonItSaysSoAndGoesOnOnceThereIsOne)
+{
+    Client client(at_);
+    for (const char *path : {"/metrics", "/v1/info", "/v1/events"}) {
+        EXPECT_EQ(client.get(path), 503) << path;
+        Json error = parse(client.body);
+        EXPECT_NE(text_of(json_object_get(error.get(), "error"), "text").find("start starlingd"),
+                  std::string::npos);
+    }
+    serve();
+    while (client.get("/v1/info") == 503) /* an answer is kept for a second */
+        usleep(10000);
+    EXPECT_NE(client.head.find("200 OK"), std::string::npos);
+}
+
+TEST_F(Web, ManyWhoAskAtOnceShareOneAnswer)
+{
+    const int clients = 60;
+    fake_.add_member("n1", SL_ALIVE);
+    serve();
+    std::list<Client> all;
+    for (int i = 0; i < clients; i++)
+        all.emplace_back(at_).ask("/v1/members");
+    for (Client &client : all)
+        EXPECT_EQ(client.answer(), 200);
+    EXPECT_LT(fake_.pages, clients / 4u);
+}
+
+TEST_F(Web, ARequestMayFollowAnotherAtOnce)
+{
+    serve();
+    Client client(at_);
+    client.ask("/v1/state");
+    client.ask("/nothing");
+    client.ask("/", "Connection: close\r\n");
+    EXPECT_EQ(client.answer(), 200);
+    EXPECT_EQ(client.answer(), 404);
+    EXPECT_EQ(client.answer(), 200);
+    EXPECT_EQ(client.answer(), 0);
+}
+
+TEST_F(Web, AHeadAloneHasNoBody)
+{
+    Client client(at_);
+    client.send("HEAD / HTTP/1.1\r\nHost: test\r\n\r\n");
+    EXPECT_EQ(client.read_to("\r\n\r\n").substr(9, 3), "200");
+    EXPECT_EQ(client.get("/nothing"), 404);
+}
+
+TEST_F(Web, AClientThatSpeaksTlsIsRefusedAtOnce)
+{
+    Client client(at_);
+    client.send(std::string("\x16\x03\x01\x02\x00", 5));
+    EXPECT_EQ(client.answer(), 400);
+    EXPECT_EQ(client.answer(), 0);
+}
+
+TEST_F(Web, CanOnlyBeRead)
+{
+    Client client(at_);
+    client.send("POST /v1/info HTTP/1.1\r\nHost: test\r\nContent-Length: 0\r\n\r\n");
+    EXPECT_EQ(client.answer(), 405);
+    EXPECT_NE(client.head.find("Allow: GET, HEAD"), std::string::npos);
+    EXPECT_EQ(client.answer(), 0);
+}
+
+TEST_F(Web, AClientMaySendAllOfABodyThatIsRefused)
+{
+    Client client(at_);
+    EXPECT_TRUE(
+        client.send("POST /v1/info HTTP/1.1\r\nHost: test\r\nContent-Length: 1000000\r\n\r\n" +
+                    std::string(1000000, 'x')));
+    EXPECT_EQ(client.answer(), 405);
+    EXPECT_EQ(client.answer(), 0);
+}
+
+// Each keeps its place until others need it.
+TEST_F(Web, SlowClientsHoldUpNobody)
+{
+    fake_.add_member("n1", SL_ALIVE);
+    serve();
+    std::list<Client> slow;
+    for (int i = 0; i < 300; i++) {
+        slow.emplace_back(at_).send(i % 2 != 0 ? "GET /v1/mem" : "");
+        if (i % 3 == 0)
+            slow.back().send("GET / HTTP/1.1\r\nHost: test\r\n\r\n"); /* and never reads */
+    }
+    Client client(at_);
+    EXPECT_EQ(client.get("/v1/members"), 200);
+}
+
+class Followed : public Web
+{
+  protected:
+    void add(const char *name)
+    {
+        fake_.add_event(SL_EVENT_MEMBER_DEAD, name);
+    }
+    // An event's id and its data.
+    static std::pair<std::string, std::string> next(Client &client)
+    {
+        std::string id = client.read_to("\n"), data = client.read_to("\n\n");
+        return {id.substr(4, id.size() - 5), data.substr(6, data.size() - 8)};
+    }
+};
+
+TEST_F(Followed, EventsComeAsTheyHappenAndGoOnAfterTheLastOne)
+{
+    add("n1");
+    add("n2");
+    serve();
+    Client first(at_), second(at_);
+    first.ask("/v1/events");
+    EXPECT_NE(first.read_to("retry: 1000\n\n").find("text/event-stream"), std::string::npos);
+    auto n1 = next(first), n2 = next(first);
+    EXPECT_EQ(text_of(parse(n1.second).get(), "name"), "n1");
+    second.ask("/v1/events", "Last-Event-ID: " + n1.first + "\r\n");
+    second.read_to("retry: 1000\n\n");
+    EXPECT_EQ(next(second), n2);
+    add("n3");
+    EXPECT_EQ(text_of(parse(next(first).second).get(), "name"), "n3");
+    EXPECT_EQ(text_of(parse(next(second).second).get(), "name"), "n3");
+}
+
+TEST_F(Followed, AnIdOfAnotherProcessHidesNothing)
+{
+    add("n1");
+    serve();
+    Client first(at_), second(at_);
+    first.ask("/v1/events");
+    first.read_to("retry: 1000\n\n");
+    auto n1 = next(first);
+    second.ask("/v1/events", "Last-Event-ID: 1" + n1.first + "\r\n");
+    second.read_to("retry: 1000\n\n");
+    EXPECT_EQ(next(second), n1);
+}
+
+TEST_F(Followed, AProxyIsAskedNotToHoldEventsBack)
+{
+    serve();
+    Client client(at_);
+    client.ask("/v1/events");
+    EXPECT_NE(client.read_to("\r\n\r\n").find("X-Accel-Buffering: no\r\n"), std::string::npos);
+    EXPECT_EQ(Client(at_).get("/v1/info"), 200);
+}
+
+TEST_F(Followed, ThoseWhoNeverReadKeepNobodyOut)
+{
+    add("n1");
+    serve();
+    std::list<Client> deaf;
+    for (int i = 0; i < 100; i++)
+        deaf.emplace_back(at_).ask("/v1/events");
+    Client client(at_);
+    ASSERT_EQ(client.get("/v1/events"), 200);
+    client.read_to("retry: 1000\n\n");
+    EXPECT_EQ(text_of(parse(next(client).second).get(), "name"), "n1");
+    add("n2");
+    EXPECT_EQ(text_of(parse(next(client).second).get(), "name"), "n2") << "the latest may stay";
+    EXPECT_EQ(Client(at_).get("/v1/info"), 200);
+}
+
+TEST_F(Followed, TheStreamEndsWithTheDaemon)
+{
+    add("n1");
+    serve();
+    Client client(at_);
+    client.ask("/v1/events");
+    client.read_to("retry: 1000\n\n");
+    next(client);
+    server_.reset();
+    EXPECT_EQ(client.read_to("more"), "");
+    EXPECT_EQ(Client(at_).get("/v1/events"), 503);
+}
+
+TEST_F(Web, MetricsAreInTheFormatThatIsAskedFor)
+{
+    fake_.add_member("n1", SL_ALIVE);
+    fake_.add_member("peer-17", SL_DEAD);
+    serve();
+    Client client(at_);
+    EXPECT_EQ(client.get("/metrics"), 200);
+    EXPECT_NE(client.head.find("text/plain; version=0.0.4"), std::string::npos);
+    EXPECT_NE(client.body.find("# TYPE starling_suspicions_raised_total counter\n"),
+              std::string::npos);
+    EXPECT_EQ(client.get("/metrics", "Accept: application/openmetrics-text\r\n"), 200);
+    EXPECT_NE(client.head.find("application/openmetrics-text"), std::string::npos);
+    EXPECT_NE(client.body.find("# TYPE starling_suspicions_raised counter\n"), std::string::npos);
+    EXPECT_NE(client.body.find("starling_suspicions_raised_total 7\n"), std::string::npos);
+    EXPECT_NE(client.body.find("starling_members{status=\"alive\"} 1\n"), std::string::npos);
+    EXPECT_NE(client.body.find("starling_path_round_trip_seconds 0.0015\n"), std::string::npos);
+    EXPECT_NE(client.body.find("starling_probe_rtt_seconds_bucket{le=\"+Inf\"} 9\n"),
+              std::string::npos);
+    EXPECT_EQ(client.body.substr(client.body.size() - 6), "# EOF\n");
+    EXPECT_EQ(client.body.find("peer-17"), std::string::npos) << "10,000 members would be too much";
+}
+
+TEST_F(Web, MetricsAreInBaseUnits)
+{
+    fake_.next_stats.times[SL_HISTOGRAM_PROBE_RTT].up_to[9] = 4; /* 1 ms */
+    serve();
+    Client client(at_);
+    EXPECT_EQ(client.get("/metrics"), 200);
+    for (const char *line :
+         {"starling_uptime_seconds 5\n", "starling_path_lost_ratio 0.02\n",
+          "starling_probe_rtt_seconds_bucket{le=\"0.001\"} 4\n",
+          "starling_probe_rtt_seconds_bucket{le=\"60\"} 0\n", "starling_probe_rtt_seconds_sum "})
+        EXPECT_NE(client.body.find(line), std::string::npos) << line;
+}
+
+// One bad line, and Prometheus takes none of them.
+TEST_F(Web, MetricsStayReadableWithAnyName)
+{
+    fake_.add_member("a\"b\\c\nd", SL_ALIVE);
+    serve();
+    Client client(at_);
+    EXPECT_EQ(client.get("/metrics"), 200);
+    EXPECT_NE(client.body.find(R"(name="a\"b\\c\nd")"), std::string::npos);
+}
+
+TEST_F(Web, MetricsHaveTroublesByKindAlsoThoseThatAreNot)
+{
+    struct sl_trouble trouble = {};
+    for (const char *kind : {"alone", "seed", "seed", "of-a-newer-node"}) {
+        snprintf(trouble.kind, sizeof(trouble.kind), "%s", kind);
+        fake_.troubles.push_back(trouble);
+    }
+    serve();
+    Client client(at_);
+    EXPECT_EQ(client.get("/metrics"), 200);
+    for (const char *line : {"alone\"} 1\n", "seed\"} 2\n", "link\"} 0\n", "other\"} 1\n"})
+        EXPECT_NE(client.body.find(std::string("\nstarling_troubles{kind=\"") + line),
+                  std::string::npos)
+            << line;
+}
+
+} // namespace

@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The vectors of lib/wire/WIRE.md that are derived from keys, or signed. tests/peer writes them. */
+#include <arpa/inet.h>
+#include <gtest/gtest.h>
+
+#include "lib/crypto/sign/credential.h"
+#include "lib/crypto/sign/pairing.h"
+#include "lib/modules/authority/fact.h"
+#include "lib/modules/lease/lease_record.h"
+#include "lib/store/view/view.h"
+#include "lib/wire/buckets.h"
+#include "tests/unit/crypto/seal_fixture.h"
+#include "tests/unit/wire/wire_page.h"
+#include "tests/unit/wire/wire_vectors.h"
+
+namespace
+{
+
+constexpr uint32_t START_S = 1735689600;
+constexpr uint64_t VERSION = START_S * 1000000ull;
+
+Bytes counting(uint8_t first)
+{
+    Bytes bytes(32);
+    for (uint8_t &byte : bytes)
+        byte = first++;
+    return bytes;
+}
+
+/* The bytes in a row of a table; its numbers follow one another. */
+Bytes row(const std::string &what)
+{
+    const std::string page = wire_page(), head = "\n| " + what + " | ";
+    const size_t from = page.find(head);
+    std::string digits;
+    Bytes bytes;
+    for (size_t at = from + head.size(); from != std::string::npos && page[at] != '|'; at++)
+        digits += isxdigit(page[at]) ? std::string(1, page[at]) : "";
+    for (size_t at = 0; at < digits.size(); at += 2)
+        bytes.push_back((uint8_t)std::stoul(digits.substr(at, 2), nullptr, 16));
+    return bytes;
+}
+
+Bytes bytes_of(uint64_t number, size_t count = 8)
+{
+    Bytes bytes(8);
+    sl_be64_store(bytes.data(), number);
+    return Bytes(bytes.end() - (long)count, bytes.end());
+}
+
+Bytes public_of(const sl_private_key &key)
+{
+    return Bytes(sl_ed25519_public(&key), sl_ed25519_public(&key) + SL_PUBLIC_KEY_BYTES);
+}
+
+struct WirePage : ::testing::Test, Vectors {
+    sl_private_key kestrel_key, merlin_key, authority;
+    Bytes out = Bytes(SL_STATE_BYTES_MAX);
+
+    WirePage()
+    {
+        EXPECT_TRUE(sl_ed25519_start());
+        sl_ed25519_key(&kestrel_key, counting(0x40).data());
+        sl_ed25519_key(&merlin_key, counting(0x60).data());
+        sl_ed25519_key(&authority, counting(0x80).data());
+    }
+
+    static struct sl_group_key group(int suite)
+    {
+        return sl_group_key_make((sl_suite)suite, counting(0).data());
+    }
+
+    Bytes sealed(int suite, Bytes frame) const
+    {
+        seal_test::Node node(kestrel, START_S, 0, 2);
+        node.ring.keys[0] = group(suite);
+        sl_seal_close_for(&node.seal, frame.data(), (uint32_t)frame.size(), 0);
+        return frame;
+    }
+
+    /* The first `length` bytes of `out`, signed by kestrel. */
+    Bytes signed_record(uint32_t length)
+    {
+        sl_message message;
+        sl_message_of_record(&message, &cluster, out.data(), length);
+        sl_ed25519_sign(&kestrel_key, message.text, message.bytes,
+                        &out[length - SL_SIGNATURE_BYTES]);
+        return Bytes(out.begin(), out.begin() + length);
+    }
+
+    Bytes signed_item(uint8_t type, const Bytes &key, const Bytes &value, bool is_number)
+    {
+        uint8_t tail[SL_STATE_TAIL_BYTES] = {};
+        Bytes text = key;
+        text.insert(text.end(), value.begin(), value.end());
+        sl_state_record r = {};
+        r.text = (const char *)text.data();
+        r.key_bytes = (uint8_t)key.size();
+        r.value_bytes = (uint16_t)value.size();
+        r.id = sl_item_id(&cluster, kestrel, r.text, r.key_bytes);
+        r.word = VERSION << SL_ITEM_STATUS_BITS;
+        r.owner_id = kestrel;
+        r.has_ttl = true;
+        r.left_ms = 60000;
+        r.is_number = is_number;
+        r.tail = tail;
+        sl_be32_store(tail, r.left_ms);
+        return signed_record(sl_state_record_write(out.data(), (uint32_t)out.size(), type, &r));
+    }
+};
+
+TEST_F(WirePage, ShowsWhatIsDerivedFromAGroupKeyOfEachSuite)
+{
+    /* A library whose prepared key is the raw one. */
+    static const sl_aead_library raw = {
+        "raw",
+        SL_AEAD_KEY_BYTES_MAX,
+        false,
+        nullptr,
+        [](const sl_aead *aead, sl_aead_key *key, const uint8_t *bytes) {
+            memcpy(key, bytes, sl_suite_key_bytes(aead->suite));
+        },
+        nullptr,
+        nullptr};
+    for (int suite = SL_SUITE_NONE + 1; suite < SL_SUITE_COUNT; suite++) {
+        const struct sl_group_key key = group(suite);
+        const std::string number = std::to_string(suite);
+        Bytes derived(20), frame_key(sl_suite_key_bytes((sl_suite)suite));
+        sl_be64_store(&derived[0], key.check[0]);
+        sl_be64_store(&derived[8], key.check[1]);
+        sl_be32_store(&derived[16], key.fingerprint);
+        EXPECT_EQ(derived, row("c0, c1, fingerprint with suite " + number));
+        sl_aead aeads[SL_SUITE_COUNT] = {};
+        aeads[suite] = {&raw, (sl_suite)suite, nullptr, 0, 0};
+        sl_envelope_key(aeads, &key, nullptr, ping().data(), START_S,
+                        (sl_aead_key *)frame_key.data());
+        EXPECT_EQ(frame_key, row("frame key with suite " + number));
+        EXPECT_EQ(sealed(suite, ping()),
+                  vector_on_page(suite == 1 ? "sealed" : "sealed-" + number));
+    }
+}
+
+TEST_F(WirePage, ShowsAnOldCounter)
+{
+    Bytes frame(sl_frame_records_at(SL_FRAME_OLD_COUNTER));
+    const sl_header h = header(SL_FRAME_OLD_COUNTER);
+    const sl_old_counter_body body = {merlin, 1ull << 56 | 0xabcdef012345};
+    sl_header_write(frame.data(), &h);
+    sl_old_counter_body_write(frame.data(), &body);
+    EXPECT_EQ(sealed(SL_SUITE_AES_128_GCM, frame), vector_on_page("old-counter"));
+}
+
+TEST_F(WirePage, ShowsTheSecretOfAPair)
+{
+    EXPECT_EQ(public_of(kestrel_key), row("public key of kestrel"));
+    EXPECT_EQ(public_of(merlin_key), row("public key of merlin"));
+    Bytes secret(SL_SECRET_BYTES), tail = public_of(merlin_key);
+    ASSERT_TRUE(sl_ed25519_agree(&kestrel_key, tail.data(), secret.data()));
+    EXPECT_EQ(secret, row("X of kestrel and merlin"));
+
+    seal_test::Memory memory(1u << 18);
+    sl_view_config config = {};
+    config.max_members = 16;
+    config.load_percent = 35;
+    config.member_record_bytes = 512;
+    config.keeps_signatures = true;
+    config.retire = [](void *, sl_retire_ticket *ticket) { sl_retire_done(ticket); };
+    sl_view *view = sl_view_create(&memory.arena, &config);
+    sl_identity claim = identity();
+    tail.resize(SL_TAIL_BYTES);
+    claim.signed_last = {merlin_alive, tail.data(), SL_TAIL_BYTES};
+    uint32_t slot;
+    ASSERT_EQ(sl_view_add(view, merlin, merlin_alive, &claim, &slot), 0);
+    seal_test::Pairs pairs(kestrel);
+    sl_pairing pairing = {
+        &pairs.all, view, sl_ed25519_agree, &kestrel_key, sl_ed25519_public(&kestrel_key), slot};
+    ASSERT_TRUE(sl_pairing_work(&pairing, true));
+    ASSERT_TRUE(sl_pairs_read(&pairs.all, merlin, secret.data()));
+    EXPECT_EQ(secret, row("secret of kestrel and merlin"));
+}
+
+TEST_F(WirePage, ShowsSignedClaimsWithACertificateAndAKeyNote)
+{
+    sl_credential c = {};
+    strcpy(c.cluster, "murmuration");
+    strcpy(c.name, "kestrel");
+    strcpy(c.zone, "default");
+    memcpy(c.key, sl_ed25519_public(&kestrel_key), sizeof(c.key));
+    c.certificate.from_s = START_S;
+    c.certificate.until_s = START_S + 365 * 86400;
+    sl_credential_sign(&c, &authority);
+    Bytes tail = public_of(kestrel_key);
+    tail.resize(SL_TAIL_BYTES_MAX);
+    sl_certificate_write(&tail[SL_PUBLIC_KEY_BYTES], &c.certificate);
+
+    char fields[SL_FIELDS_BYTES_MAX];
+    const uint8_t ip[4] = {198, 51, 100, 1};
+    const sl_endpoint second = sl_endpoint_v4(ip, 7947);
+    const struct sl_key_note note = {2, {group(1).fingerprint, group(2).fingerprint}};
+    sl_identity claim = identity();
+    claim.v6 = {};
+    claim.zone_bytes = 0;
+    claim.fields = fields;
+    claim.fields_bytes = sl_fields_write_second(fields, &second);
+    claim.fields_bytes += sl_fields_write_key_note(fields + claim.fields_bytes, &note);
+    for (auto [name, status] : {std::pair{"signed-alive", SL_ALIVE}, {"signed-left", SL_LEFT}}) {
+        claim.signed_last = {sl_word_with_status(kestrel_word, status), tail.data(),
+                             SL_TAIL_BYTES_MAX};
+        EXPECT_EQ(signed_record(
+                      sl_record_write_signed(out.data(), (uint32_t)out.size(), kestrel, &claim)),
+                  vector_on_page(name));
+    }
+}
+
+TEST_F(WirePage, ShowsASignedAccusation)
+{
+    const uint8_t blank[SL_SIGNATURE_BYTES] = {};
+    const uint32_t length = sl_record_write_signed_accusation(
+        out.data(), (uint32_t)out.size(), merlin, sl_word_with_status(merlin_suspect, SL_DEAD),
+        kestrel, blank);
+    EXPECT_EQ(signed_record(length), vector_on_page("signed-dead"));
+}
+
+TEST_F(WirePage, ShowsSignedStateAndWhatIsDerivedFromAnItem)
+{
+    const uint64_t id = sl_item_id(&cluster, kestrel, "load", 4);
+    EXPECT_EQ(bytes_of(id), row("id of the item"));
+    EXPECT_EQ(bytes_of(sl_item_hash(&cluster, id, VERSION)), row("item hash of the item"));
+    EXPECT_EQ(bytes_of(sl_bucket_mark(id, 0x1122334455667788), 2), row("mark of the item"));
+    EXPECT_EQ(bytes_of(sl_hash(&cluster.key, "load", 4) >> 32, 4), row("its key in SAMPLES"));
+
+    Bytes number(8), key(12);
+    number.resize(sl_number_write(number.data(), -300));
+    EXPECT_EQ(signed_item(SL_RECORD_STATE, {'l', 'o', 'a', 'd'}, number, true),
+              vector_on_page("signed-state"));
+    sl_be64_store(&key[0], 5);
+    sl_be32_store(&key[8], (uint32_t)VERSION);
+    const std::string value = "\6deployv2";
+    EXPECT_EQ(signed_item(SL_RECORD_EVENT, key, Bytes(value.begin(), value.end()), false),
+              vector_on_page("signed-event"));
+}
+
+TEST_F(WirePage, ShowsAFact)
+{
+    EXPECT_EQ(bytes_of(sl_authority_id(&cluster)), row("id of the authority"));
+    EXPECT_EQ(public_of(authority), row("public key of the authority"));
+    sl_fact fact = {};
+    fact.revision = START_S;
+    fact.operation = SL_FACT_REVOKE;
+    fact.value_bytes = 6;
+    memcpy(fact.value, "stolen", fact.value_bytes);
+    ASSERT_TRUE(sl_fact_name_member(&fact, &cluster, "hobby", 5));
+    ASSERT_TRUE(sl_fact_sign(&fact, &cluster, &authority));
+    out.resize(sl_fact_write(out.data(), (uint32_t)out.size(), &cluster, &fact));
+    EXPECT_EQ(out, vector_on_page("fact"));
+}
+
+TEST_F(WirePage, ShowsTheRecordsOfALease)
+{
+    const auto written = [&](uint32_t length) { return Bytes(out.begin(), out.begin() + length); };
+    sl_owner_group vip = {};
+    strcpy(vip.name, "vip");
+    inet_pton(AF_INET, "192.0.2.100", vip.address4);
+    inet_pton(AF_INET6, "2001:db8::100", vip.address6);
+    const sl_group_ids groups = {1, {sl_group_id_of(&cluster, &vip)}};
+    sl_group_bits first = {};
+    sl_group_bits_add(&first, 0);
+    const sl_ask ask = {merlin, 0x1122334455667788, 3, 2, 1000, merlin + hobby, first, groups};
+    EXPECT_EQ(written(sl_ask_write(out.data(), &ask)), vector_on_page("ask"));
+    const sl_grant grant = {ask.life, 3, 2, 0, 1, {}, {{hobby, 400, first}}};
+    EXPECT_EQ(written(sl_grant_write(out.data(), &grant)), vector_on_page("grant"));
+    const sl_handover handover = {hobby, SL_HANDOVER_REQUEST, groups};
+    EXPECT_EQ(written(sl_handover_write(out.data(), &handover)), vector_on_page("handover"));
+}
+
+} // namespace
