@@ -16,11 +16,8 @@
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/member.h"
-#include "ports/cli/member_list.h"
 #include "ports/cli/stats.h"
 #include "ports/cli/text.h"
-#include "ports/control/sanitize.h"
-#include "ports/control/server.h"
 
 #define ARGUMENTS_MAX 128
 
@@ -74,10 +71,9 @@ static uint64_t sum_frames(const struct sl_stats_read *stats)
 /* Lists the members that are reached only indirectly, until the buffer is full. */
 static int ask_for_indirect(struct sl_doctor *d, struct sl_cli *cli)
 {
-    const struct sl_query any = {.tag_count = 0};
     struct sl_member_list members = {.count = 0};
     size_t at = 0;
-    int code = sl_member_list_fetch(cli, &any, &members);
+    int code = sl_member_list_fetch(cli, NULL, &members);
     for (size_t i = 0; i < members.count; i++) {
         const struct sl_member_info *m = &members.all[i];
         char address[SL_ENDPOINT_TEXT_BYTES], one[SL_NAME_BYTES_MAX + 1 + SL_ENDPOINT_TEXT_BYTES];
@@ -95,9 +91,8 @@ static int ask_for_indirect(struct sl_doctor *d, struct sl_cli *cli)
 /* Takes members from the whole list, because neighbours in it may be in one rack. */
 static int ask_for_sample(struct sl_doctor *d, struct sl_cli *cli)
 {
-    const struct sl_query any = {.tag_count = 0};
     struct sl_member_list members = {.count = 0};
-    int code = sl_member_list_fetch(cli, &any, &members);
+    int code = sl_member_list_fetch(cli, NULL, &members);
     for (size_t i = 0; i < members.count; i++) {
         const struct sl_member_info *m = &members.all[i];
         if (m->self || !sl_word_is_live(m->word) || !sl_endpoint_is_set(&m->second) ||
@@ -121,12 +116,31 @@ static int ask_for_figures(struct sl_doctor *d, struct sl_cli *cli)
     return code;
 }
 
+/* A node without fast neighbours refuses to list them, which is no error. */
+static int ask_for_neighbours(struct sl_doctor *d, struct sl_cli *cli)
+{
+    json_auto_t *list = NULL;
+    const int code = sl_cli_try(cli, "neighbours", NULL, &list);
+    for (size_t i = 0; i < json_array_size(list) && i < SL_NEAR_MAX; i++) {
+        const json_t *json = json_array_get(list, i);
+        struct sl_node_neighbour *n = &d->neighbours.all[d->neighbours.count++];
+        SL_JSON_COPY(n->name, json, "name");
+        n->figures = (struct sl_near_figures){
+            .state = sl_json_is(json, "state", "down")       ? SL_NEAR_DOWN
+                     : sl_json_is(json, "state", "degraded") ? SL_NEAR_DEGRADED
+                                                             : SL_NEAR_UP,
+            .round_trip_ns = sl_json_number(json, "round_trip_ns"),
+            .usual_ns = sl_json_number(json, "usual_round_trip_ns"),
+            .lost_ppm = sl_json_number(json, "lost_ppm"),
+        };
+    }
+    return code;
+}
+
 /* Returns SL_CLI_OK also if no node runs. Other errors are printed, and the checks go on without
  * the node's answers. */
 static int ask_node(struct sl_doctor *d, struct sl_cli *cli)
 {
-    bool more;
-    int refusal; /* a node without fast neighbours refuses to list them, which is no error */
     int error = sl_control_client_open(&cli->client, cli->socket, cli->timeout_ms);
     if (error == -ENOENT || error == -ECONNREFUSED) {
         d->has |= SL_HAS_NO_NODE;
@@ -134,9 +148,7 @@ static int ask_node(struct sl_doctor *d, struct sl_cli *cli)
     }
     if (error != 0)
         return sl_cli_fail_connection(cli, error);
-    int code = sl_cli_send(cli, SL_CONTROL_INFO, NULL, 0);
-    if (code == SL_CLI_OK)
-        code = sl_cli_receive(cli, &d->info, sizeof(d->info), &more);
+    int code = sl_cli_ask_info(cli, &d->info);
     if (code == SL_CLI_OK)
         code = ask_for_figures(d, cli);
     if (code == SL_CLI_OK && d->indirect > 0)
@@ -144,13 +156,12 @@ static int ask_node(struct sl_doctor *d, struct sl_cli *cli)
     if (code == SL_CLI_OK && d->info.second_port[0] != '\0')
         code = ask_for_sample(d, cli);
     if (code == SL_CLI_OK)
-        code = sl_neighbour_list_fetch(cli, &d->neighbours, &refusal);
-    d->pid = cli->client.server.pid;
+        code = ask_for_neighbours(d, cli);
+    d->pid = cli->client.pid;
     sl_control_client_close(&cli->client);
     if (code != SL_CLI_OK)
         return code;
     d->has |= SL_HAS_NODE;
-    sl_control_sanitize_info(&d->info);
     d->is_embedded = strstr(d->info.port, SL_CONTROL_EMBEDDED_PORT) == d->info.port;
     return SL_CLI_OK;
 }

@@ -11,7 +11,6 @@
 
 #include "dataplane/config/options.h"
 #include "ports/control/protocol.h"
-#include "ports/modules/fastprobe/cli/neighbour_list.h"
 #include "ports/os/log.h"
 
 __BEGIN_DECLS
@@ -45,7 +44,10 @@ struct sl_doctor {
     char indirect_names[256];     /* some of them, with their addresses; empty: not known */
     uint32_t sample_count;
     struct sl_doctor_member sample[SL_SAMPLE_MAX]; /* other live members with two planes */
-    struct sl_neighbour_list neighbours;
+    struct {
+        uint32_t count;
+        struct sl_node_neighbour all[SL_NEAR_MAX];
+    } neighbours;
     uint64_t received, missed; /* frames since its start, and packets that its port lost */
     char *firewall;            /* `nft -j list ruleset`; NULL: not known */
     bool is_embedded;    /* the node runs inside another program, so it has no configuration file */

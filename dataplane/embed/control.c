@@ -169,7 +169,7 @@ int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_op
     return 0;
 }
 
-static int open_sources(struct sl_dpdk_control *c, const struct sl_dpdk_options *o, uint64_t types)
+static int open_sources(struct sl_dpdk_control *c, const struct sl_dpdk_options *o)
 {
     const struct sl_control_place place = {c->path, c->group, 0660, ""};
     struct sl_control_server *server = NULL;
@@ -177,8 +177,6 @@ static int open_sources(struct sl_dpdk_control *c, const struct sl_dpdk_options 
     int rc = sl_loop_add(&c->loop, &c->tick);
     if (rc == 0 && o->control_socket != NULL)
         rc = sl_control_server_create(&server, &c->loop, &place, SL_CONTROL_PATIENCE, &c->node);
-    if (server != NULL)
-        sl_control_server_serve_only(server, types);
     return rc == 0 && o->has_telemetry ? sl_telemetry_open(&c->loop, &c->node) : rc;
 }
 
@@ -194,7 +192,6 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
 {
     struct sl_dpdk_control *c = d->control;
     char unread[SL_WHY_BYTES];
-    uint64_t types;
     c->dpdk = d;
     c->joining_since_ns = sl_loop_now_ns();
     c->inspection = (struct sl_inspection){.runtime = &d->runtime,
@@ -202,7 +199,7 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
                                            .troubles = &c->reporter.troubles,
                                            .started_ns = c->joining_since_ns,
                                            .shares_port = true};
-    c->node = sl_dpdk_control_access(c, &types);
+    c->node = sl_dpdk_control_access(c);
     (void)take_text(c->profile, sizeof(c->profile), profile != NULL ? profile : "lan");
     name_port(c->port, sizeof(c->port), o->port_id);
     if (o->second != NULL)
@@ -211,7 +208,7 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
                      sl_time_ns(CLOCK_REALTIME));
     const struct sl_log_sink *before = sl_log_divert(&c->sink);
     c->why = why != NULL ? why : unread;
-    const int rc = open_sources(c, o, types);
+    const int rc = open_sources(c, o);
     c->why = NULL;
     (void)sl_log_divert(before);
     if (rc != 0 || !c->has_thread)

@@ -50,8 +50,7 @@ void sl_dpdk_control_stop(struct sl_dpdk_control *control);
 /* NULL is ignored. */
 void sl_dpdk_control_destroy(struct sl_dpdk_control *control);
 
-/* The functions by which ports query the node. *types gets a bit for each type of request to the
- * control socket that these functions can serve. */
-struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *control, uint64_t *types);
+/* The functions by which ports query the node. */
+struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *control);
 
 __END_DECLS

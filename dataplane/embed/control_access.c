@@ -6,7 +6,6 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/embed/state.h"
-#include "ports/control/protocol.h"
 
 static struct sl_key_stats key_stats(const struct sl_dpdk *d)
 {
@@ -102,16 +101,8 @@ static int bfd(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t
     return (int)found;
 }
 
-struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *c, uint64_t *types)
+struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *c)
 {
-    static const enum sl_control_type served[] = {
-        SL_CONTROL_HELLO,     SL_CONTROL_INFO,       SL_CONTROL_STATS,   SL_CONTROL_MEMBERS,
-        SL_CONTROL_EVENTS,    SL_CONTROL_UPDATE,     SL_CONTROL_REMOVE,  SL_CONTROL_GET,
-        SL_CONTROL_SET,       SL_CONTROL_DELETE,     SL_CONTROL_STATE,   SL_CONTROL_WATCH,
-        SL_CONTROL_SEND,      SL_CONTROL_SERVICE,    SL_CONTROL_ASK,     SL_CONTROL_AGGREGATE,
-        SL_CONTROL_BFD,       SL_CONTROL_NEIGHBOURS, SL_CONTROL_CAPTURE, SL_CONTROL_KEY_LIST,
-        SL_CONTROL_HISTOGRAM,
-    };
     struct sl_node_access access = sl_inspection_access(&c->inspection);
     access.info = info;
     access.stats = stats;
@@ -119,8 +110,5 @@ struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *c, uint64_t
     access.announce = announce;
     access.bfd = bfd;
     access.keys = keys;
-    *types = 0;
-    for (size_t i = 0; i < sizeof(served) / sizeof(served[0]); i++)
-        *types |= 1ull << served[i];
     return access;
 }

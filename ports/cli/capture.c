@@ -6,13 +6,13 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/pcapng.h"
 #include "ports/cli/text.h"
-#include "ports/control/sanitize.h"
 #include "ports/os/clocks.h"
 #include "ports/os/key_file.h"
 #include "ports/os/packet_opener.h"
@@ -67,16 +67,30 @@ static int fail_write(const struct capture *c)
                        is_piped(c) ? "standard output" : c->path, strerror(errno));
 }
 
+/* 0 or -errno. */
+static int receive(const struct capture *c, void *out, size_t bytes)
+{
+    const ssize_t got = bytes > 0 ? recv(c->cli->client.fd, out, bytes, MSG_WAITALL) : 0;
+    return got == (ssize_t)bytes ? 0 : got < 0 && errno == EAGAIN ? -ETIMEDOUT : -ECONNRESET;
+}
+
+static int receive_packet(const struct capture *c, struct sl_node_packet *packet)
+{
+    int error = receive(c, packet, offsetof(struct sl_node_packet, data));
+    if (error == 0)
+        error = packet->bytes <= SL_PACKET_BYTES_MAX ? receive(c, packet->data, packet->bytes)
+                                                     : -EPROTO;
+    return error != 0 ? sl_cli_fail_connection(c->cli, error) : SL_CLI_OK;
+}
+
 static int receive_all(struct capture *c)
 {
-    bool more = true;
     int code = SL_CLI_OK;
-    while (code == SL_CLI_OK && more && await_packet(c)) {
+    while (code == SL_CLI_OK && await_packet(c)) {
         union packet packet;
-        code = sl_cli_receive(c->cli, &packet, sizeof(packet), &more);
+        code = receive_packet(c, &packet.head);
         if (code != SL_CLI_OK)
             continue;
-        sl_control_sanitize_packet(&packet.head);
         c->packets++;
         c->lost += packet.head.lost;
         if (c->opener != NULL &&
@@ -116,29 +130,19 @@ static int report(const struct capture *c)
     return SL_CLI_OK;
 }
 
-/* Asks what the port is, then for its packets. */
+/* Asks what the port is, then for its packets. Their socket takes the place of the connection. */
 static int begin(struct capture *c, struct sl_node_info *info)
 {
-    union packet begun;
-    bool more;
-    int code = sl_cli_send(c->cli, SL_CONTROL_INFO, NULL, 0);
+    int code = sl_cli_ask_info(c->cli, info);
     if (code == SL_CLI_OK)
-        code = sl_cli_receive(c->cli, info, sizeof(*info), &more);
-    sl_control_sanitize_info(info);
-    if (code == SL_CLI_OK)
-        code = sl_cli_send(c->cli, SL_CONTROL_CAPTURE, NULL, 0);
-    if (code == SL_CLI_OK)
-        code = sl_cli_receive(c->cli, &begun, sizeof(begun), &more);
+        code = sl_cli_ask(c->cli, "capture", NULL, NULL);
     return code != SL_CLI_OK ? code : open_file(c);
 }
 
 static int capture(struct capture *c)
 {
     struct sl_node_info info;
-    int code = sl_cli_open(c->cli);
-    if (code != SL_CLI_OK)
-        return code;
-    code = begin(c, &info);
+    int code = begin(c, &info);
     if (code == SL_CLI_OK && !sl_pcapng_begin(c->out, info.port, info.self.name))
         code = fail_write(c);
     if (code == SL_CLI_OK) {

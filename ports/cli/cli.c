@@ -86,42 +86,82 @@ int sl_cli_open(struct sl_cli *cli)
     return error ? sl_cli_fail_connection(cli, error) : SL_CLI_OK;
 }
 
-int sl_cli_send(struct sl_cli *cli, enum sl_control_type type, const void *payload, uint32_t bytes)
+/* error: 0 or -errno of the connection, which is of no use after one. */
+static int check_connection(struct sl_cli *cli, int error)
 {
-    int error = sl_control_send(&cli->client, type, payload, bytes);
-    return error ? sl_cli_fail_connection(cli, error) : SL_CLI_OK;
+    if (error == 0)
+        return SL_CLI_OK;
+    sl_control_client_close(&cli->client);
+    return sl_cli_fail_connection(cli, error);
 }
 
-int sl_cli_receive(struct sl_cli *cli, void *payload, uint32_t bytes, bool *more)
+static int check_refusal(const struct sl_cli *cli, int code)
 {
-    int status = 0;
-    int error = sl_control_receive(&cli->client, payload, bytes, &status, more);
-    if (error)
-        return sl_cli_fail_connection(cli, error);
-    return status ? sl_cli_fail_refused(cli, status) : SL_CLI_OK;
+    return code == SL_CLI_OK && cli->client.refusal != 0 ? sl_cli_fail_refused(cli) : code;
+}
+
+static int exchange(struct sl_cli *cli, const char *request, json_t *arguments, json_t *items,
+                    json_t **result)
+{
+    const int code = cli->client.fd < 0 ? sl_cli_open(cli) : SL_CLI_OK;
+    if (code == SL_CLI_OK)
+        return check_connection(cli,
+                                sl_control_ask(&cli->client, request, arguments, items, result));
+    json_decref(arguments);
+    return code;
+}
+
+int sl_cli_ask(struct sl_cli *cli, const char *request, json_t *arguments, json_t **result)
+{
+    return check_refusal(cli, exchange(cli, request, arguments, NULL, result));
+}
+
+int sl_cli_try(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items)
+{
+    if (items != NULL)
+        *items = json_array();
+    return exchange(cli, request, arguments, items != NULL ? *items : NULL, NULL);
+}
+
+int sl_cli_list(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items)
+{
+    return check_refusal(cli, sl_cli_try(cli, request, arguments, items));
+}
+
+int sl_cli_ask_info(struct sl_cli *cli, struct sl_node_info *info)
+{
+    json_auto_t *result = NULL;
+    const int code = sl_cli_ask(cli, "info", NULL, &result);
+    sl_info_read(result, info);
+    return code;
+}
+
+int sl_cli_send(struct sl_cli *cli, const char *request, json_t *arguments)
+{
+    const int code = cli->client.fd < 0 ? sl_cli_open(cli) : SL_CLI_OK;
+    if (code == SL_CLI_OK)
+        return check_connection(cli, sl_control_send(&cli->client, request, arguments));
+    json_decref(arguments);
+    return code;
+}
+
+int sl_cli_receive(struct sl_cli *cli, json_t **line, bool *more)
+{
+    json_decref(*line);
+    const int status = sl_control_receive(&cli->client, line);
+    *more = status == 1;
+    return *more ? SL_CLI_OK : check_refusal(cli, check_connection(cli, status));
 }
 
 bool sl_cli_await(const struct sl_cli *cli, int timeout_ms)
 {
     struct pollfd ends[] = {{.fd = cli->client.fd, .events = POLLIN}, {.fd = STDOUT_FILENO}};
+    if (sl_control_has_line(&cli->client))
+        return true;
     int ready = poll(ends, 2, timeout_ms);
     if (ready > 0 && (ends[1].revents & POLLERR) != 0)
         raise(SIGPIPE);
     return ready != 0;
-}
-
-int sl_cli_ask(struct sl_cli *cli, enum sl_control_type type, const void *request,
-               uint32_t request_bytes, void *answer, uint32_t answer_bytes)
-{
-    bool more;
-    int code = sl_cli_open(cli);
-    if (code)
-        return code;
-    code = sl_cli_send(cli, type, request, request_bytes);
-    if (code == SL_CLI_OK)
-        code = sl_cli_receive(cli, answer, answer_bytes, &more);
-    sl_control_client_close(&cli->client);
-    return code;
 }
 
 /* Rounds rates and shares to three decimals. Counts are integers and stay as they are. */
@@ -148,6 +188,11 @@ int sl_cli_print_json(const struct sl_cli *cli, json_t *value, size_t flags)
     return sl_cli_print_bare_json(cli, whole, flags);
 }
 
+int sl_cli_print_list(const struct sl_cli *cli, const char *name, json_t *items)
+{
+    return sl_cli_print_json(cli, json_pack("{s:O}", name, items), JSON_INDENT(2));
+}
+
 int sl_cli_print_bare_json(const struct sl_cli *cli, json_t *value, size_t flags)
 {
     int error = value != NULL ? sl_text_json_write(value, flags, stdout) : -1;
@@ -165,8 +210,9 @@ int sl_cli_flush(const struct sl_cli *cli)
     return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot write the answer: %s", strerror(errno));
 }
 
-int sl_cli_end(const struct sl_cli *cli, int code)
+int sl_cli_end(struct sl_cli *cli, int code)
 {
+    sl_control_client_close(&cli->client);
     /* With any other code, an error was printed before. */
     return code == SL_CLI_OK ? sl_cli_flush(cli) : code;
 }

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "ports/control/client.h"
+#include "ports/control/reports.h"
 
 /* Version of all JSON output. Raise it when a field is removed or changes its meaning. */
 #define SL_CLI_SCHEMA 1
@@ -58,10 +59,8 @@ struct sl_cli_command {
 
 extern const struct sl_cli_command sl_cli_members, sl_cli_info, sl_cli_stats, sl_cli_events,
     sl_cli_join, sl_cli_leave, sl_cli_remove, sl_cli_tags, sl_cli_get, sl_cli_set, sl_cli_del,
-    sl_cli_state, sl_cli_watch, sl_cli_event, sl_cli_health, sl_cli_aggregate, sl_cli_keygen,
-    sl_cli_keyring, sl_cli_cert, sl_cli_revoke, sl_cli_allow, sl_cli_facts, sl_cli_authority,
-    sl_cli_show, sl_cli_bfd, sl_cli_neighbours, sl_cli_owners, sl_cli_capture, sl_cli_reload,
-    sl_cli_top;
+    sl_cli_state, sl_cli_watch, sl_cli_event, sl_cli_health, sl_cli_keygen, sl_cli_keyring,
+    sl_cli_cert, sl_cli_show, sl_cli_capture, sl_cli_reload, sl_cli_top;
 
 /* In dataplane/doctor/, because it reads the node's configuration. */
 extern const struct sl_cli_command sl_cli_doctor;
@@ -91,25 +90,37 @@ void sl_cli_print_help(const struct sl_cli_command *command);
  * answers call it after each line, so that they stop when the reader has gone. */
 int sl_cli_flush(const struct sl_cli *cli);
 
-/* The exit code for main(): `code`, or a failure if writing to standard output failed. */
-int sl_cli_end(const struct sl_cli *cli, int code);
+/* Closes the socket. Returns the exit code for main(): `code`, or a failure if writing to standard
+ * output failed. */
+int sl_cli_end(struct sl_cli *cli, int code);
 
-/* Opens the socket. SL_CLI_OK, or an exit code after printing an error with advice. */
+/* The functions below return SL_CLI_OK, or an exit code after printing an error with advice. Those
+ * that send a request open the socket if it is closed, and free `arguments`, which may be NULL. The
+ * caller frees the JSON that it gets, also after a failure. */
 int sl_cli_open(struct sl_cli *cli);
 
-/* Sends a request. */
-int sl_cli_send(struct sl_cli *cli, enum sl_control_type type, const void *payload, uint32_t bytes);
+/* Gets the answer's last line. `result` may be NULL. */
+int sl_cli_ask(struct sl_cli *cli, const char *request, json_t *arguments, json_t **result);
 
-/* Reads one response. SL_CLI_OK, or an exit code after printing why it failed or was refused. */
-int sl_cli_receive(struct sl_cli *cli, void *payload, uint32_t bytes, bool *more);
+/* Gets the answer's items as an array. */
+int sl_cli_list(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items);
 
-/* Waits for the next response of an endless answer. Raises SIGPIPE if the reader of standard output
+/* Like sl_cli_list(), but a refusal only sets client.refusal. `items` may be NULL. */
+int sl_cli_try(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items);
+
+int sl_cli_ask_info(struct sl_cli *cli, struct sl_node_info *info);
+
+/* These two take an answer line by line. sl_cli_receive() frees the line that *line had before.
+ * *more: the new one is an item. */
+int sl_cli_send(struct sl_cli *cli, const char *request, json_t *arguments);
+int sl_cli_receive(struct sl_cli *cli, json_t **line, bool *more);
+
+/* Waits for the next line of an endless answer. Raises SIGPIPE if the reader of standard output
  * has gone. Returns false after `timeout_ms`; -1 waits for ever. */
 bool sl_cli_await(const struct sl_cli *cli, int timeout_ms);
 
-/* Opens the socket, sends one request, reads its answer and closes. */
-int sl_cli_ask(struct sl_cli *cli, enum sl_control_type type, const void *request,
-               uint32_t request_bytes, void *answer, uint32_t answer_bytes);
+/* Prints an array as the field `name` of an object, as sl_cli_print_json() does. */
+int sl_cli_print_list(const struct sl_cli *cli, const char *name, json_t *items);
 
 /* Prints an object with the schema's version first, and frees it. */
 int sl_cli_print_json(const struct sl_cli *cli, json_t *value, size_t flags);

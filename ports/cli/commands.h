@@ -3,4 +3,5 @@
 /* All commands of `starling`, in the order of its help. */
 #include "ports/cli/cli.h"
 
-extern const struct sl_cli_command *const sl_cli_commands[]; /* NULL at the end */
+/* Returns NULL after the last. Those of modules (ports/control/modules.h) follow the others. */
+const struct sl_cli_command *sl_cli_command_at(size_t index);

@@ -10,8 +10,6 @@
 
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
-    struct sl_soft_write write = {0};
-    char clean[SL_TEXT_CLEAN_BYTES];
     while (sl_cli_next_option(cli, argc, argv) != -1)
         continue;
     if (optind == argc)
@@ -20,16 +18,12 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
     const char *key = argv[optind];
     sl_item_check_key(cli, key);
-    write.key_bytes = (uint8_t)strlen(key);
-    memcpy(write.bytes, key, write.key_bytes);
-    size_t bytes = offsetof(struct sl_soft_write, bytes) + write.key_bytes;
-    int code = sl_cli_ask(cli, SL_CONTROL_DELETE, &write, (uint32_t)bytes, NULL, 0);
+    const int code = sl_cli_ask(cli, "del", json_pack("{s:s}", "key", key), NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:o}", "deleted", sl_text_json(key)), 0);
-    sl_text_sanitize(clean, sizeof(clean), key);
-    printf("The node announces that '%s' is deleted.\n", clean);
+    printf("The node announces that '%s' is deleted.\n", sl_text_safe(key).text);
     return SL_CLI_OK;
 }
 

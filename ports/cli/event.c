@@ -59,24 +59,20 @@ static const char *take_arguments(struct sl_cli *cli, int argc, char **argv,
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
     struct sl_payload_source payload = {.what = "payload", .most = SL_USER_EVENT_BYTES_MAX};
-    struct sl_user_event event = {0};
-    char clean[SL_TEXT_CLEAN_BYTES];
+    char data[SL_USER_EVENT_BYTES_MAX + 1] = "";
     size_t bytes;
     const char *name = take_arguments(cli, argc, argv, &payload);
-    event.name_bytes = (uint8_t)strlen(name);
-    memcpy(event.bytes, name, event.name_bytes);
-    int code = sl_payload_take(cli, &payload, event.bytes + event.name_bytes, &bytes);
+    int code = sl_payload_take(cli, &payload, data, &bytes);
     if (code != SL_CLI_OK)
         return code;
-    event.payload_bytes = (uint16_t)bytes;
-    bytes += offsetof(struct sl_user_event, bytes) + event.name_bytes;
-    code = sl_cli_ask(cli, SL_CONTROL_SEND, &event, (uint32_t)bytes, NULL, 0);
+    json_t *event = json_pack("{s:s}", "name", name);
+    sl_json_set_bytes(event, "payload", data, bytes);
+    code = sl_cli_ask(cli, "event", event, NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:o}", "sent", sl_text_json(name)), 0);
-    sl_text_sanitize(clean, sizeof(clean), name);
-    printf("The node sends the event '%s' to all members.\n", clean);
+    printf("The node sends the event '%s' to all members.\n", sl_text_safe(name).text);
     return SL_CLI_OK;
 }
 

@@ -16,10 +16,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "ports/cli/event_show.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
-#include "ports/control/sanitize.h"
 #include "ports/os/clocks.h"
 
 static struct sl_follower own_follower, *follower = &own_follower;
@@ -27,15 +25,13 @@ static struct sl_follower own_follower, *follower = &own_follower;
 static const int end_signals[] = {SIGTERM, SIGINT, SIGHUP};
 
 /* Returns a file in memory that holds the event and is positioned at its start; or -errno. */
-static int write_input(const struct sl_cli *cli, const struct sl_node_event *event)
+static int write_input(const json_t *event)
 {
     int fd = memfd_create("event", MFD_CLOEXEC);
     int copy = fd < 0 ? -1 : dup(fd);
     FILE *file = copy < 0 ? NULL : fdopen(copy, "w");
-    json_t *json = sl_event_to_json(cli, event);
-    bool is_written = file != NULL && json != NULL &&
-                      sl_text_json_write(json, JSON_COMPACT, file) == 0 && fputc('\n', file) != EOF;
-    json_decref(json);
+    bool is_written = file != NULL && sl_text_json_write(event, JSON_COMPACT, file) == 0 &&
+                      fputc('\n', file) != EOF;
     if (file != NULL)
         is_written &= fclose(file) == 0;
     else if (copy >= 0)
@@ -72,38 +68,47 @@ static void set_command(const struct sl_cli *cli)
         setenv("PATH", both, 1);
 }
 
-/* Asks the node, because an event cannot say it: a member that is alive may drain, for example. */
-static const char *up_text(const struct sl_cli *cli, const struct sl_node_event *event)
+/* Asks on a connection of its own, because the first may be following events. */
+static int ask_aside(const struct sl_cli *cli, const char *request, json_t *arguments,
+                     json_t **line)
 {
-    const struct sl_control_page page = {.after = event->id - 1, .most = 1};
-    struct sl_member_info member = {0};
     struct sl_cli other = *cli;
-    if (event->word == 0 || sl_cli_ask(&other, SL_CONTROL_MEMBERS, &page, sizeof(page), &member,
-                                       sizeof(member)) != SL_CLI_OK)
-        return "";
-    sl_control_sanitize_member(&member);
-    if (member.id != event->id)
-        return "no";
-    /* Only a joining node says this. A "no" would make programs drop members that are well. */
-    if (!member.up && member.status <= SL_STATUS_SUSPECT)
-        return "";
-    return member.up ? "yes" : "no";
+    bool more;
+    other.client = (struct sl_control_client){.fd = -1};
+    int code = sl_cli_send(&other, request, arguments);
+    if (code == SL_CLI_OK)
+        code = sl_cli_receive(&other, line, &more);
+    sl_control_client_close(&other.client);
+    return code;
 }
 
-static void set_environment(const struct sl_cli *cli, const struct sl_node_event *event,
-                            uint64_t missed)
+/* Asks the node, because an event cannot say it: a member that is alive may drain, for example. */
+static const char *up_text(const struct sl_cli *cli, const json_t *event)
+{
+    json_auto_t *member = NULL;
+    if (!sl_json_has(event, "status") ||
+        ask_aside(cli, "members", json_pack("{s:s}", "id", sl_json_text(event, "id")), &member) !=
+            SL_CLI_OK)
+        return "";
+    if (sl_json_flag(member, "up"))
+        return "yes";
+    /* Only a joining node says this. A "no" would make programs drop members that are well. */
+    return sl_member_status_of(sl_json_text(member, "status")) <= SL_STATUS_SUSPECT ? "" : "no";
+}
+
+static void set_environment(const struct sl_cli *cli, const json_t *event, uint64_t missed)
 {
     char address[SL_ENDPOINT_TEXT_BYTES], count[24];
-    sl_text_address(address, &event->endpoint);
+    const struct sl_endpoint endpoint = sl_json_endpoint(event, "endpoint");
+    sl_text_address(address, &endpoint);
     snprintf(count, sizeof(count), "%" PRIu64, missed);
-    setenv("STARLING_EVENT", sl_event_text(event), 1);
-    setenv("STARLING_NAME", event->name, 1);
-    setenv("STARLING_STATUS", event->word != 0 ? sl_member_status_name(sl_event_status(event)) : "",
-           1);
+    setenv("STARLING_EVENT", sl_json_text(event, "type"), 1);
+    setenv("STARLING_NAME", sl_json_text(event, "name"), 1);
+    setenv("STARLING_STATUS", sl_json_text(event, "status"), 1);
     setenv("STARLING_UP", up_text(cli, event), 1);
     setenv("STARLING_ADDRESS", address, 1);
-    setenv("STARLING_GROUP", sl_event_is_of_owner(event) ? event->detail : "", 1);
-    setenv("STARLING_PLANE", sl_event_is_of_plane(event) ? event->detail : "", 1);
+    setenv("STARLING_GROUP", sl_json_text(event, "group"), 1);
+    setenv("STARLING_PLANE", sl_json_text(event, "plane"), 1);
     setenv("STARLING_MISSED", count, 1);
 }
 
@@ -176,24 +181,25 @@ static bool await_end(pid_t pid, int *status)
     return !is_late;
 }
 
-static void report(const char *program, const struct sl_node_event *event, bool is_late, int status)
+static void report(const char *program, const json_t *event, bool is_late, int status)
 {
+    const struct sl_text type = sl_text_field(event, "type");
     if (is_late)
         fprintf(stderr, "starling events: %s took more than %d s for '%s', and was killed\n",
-                program, SL_EVENT_EXEC_SECONDS, sl_event_text(event));
+                program, SL_EVENT_EXEC_SECONDS, type.text);
     else if (WIFSIGNALED(status))
         fprintf(stderr, "starling events: %s was ended by signal %d at '%s'\n", program,
-                WTERMSIG(status), sl_event_text(event));
+                WTERMSIG(status), type.text);
     else if (WEXITSTATUS(status) != 0)
         fprintf(stderr, "starling events: %s failed with status %d at '%s'\n", program,
-                WEXITSTATUS(status), sl_event_text(event));
+                WEXITSTATUS(status), type.text);
 }
 
-int sl_event_exec(const struct sl_cli *cli, const char *program, const struct sl_node_event *event,
+int sl_event_exec(const struct sl_cli *cli, const char *program, const json_t *event,
                   uint64_t missed, bool *has_failed)
 {
     pid_t pid;
-    int status, input = write_input(cli, event);
+    int status, input = write_input(event);
     if (input < 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for an event");
     set_environment(cli, event, missed);
@@ -212,12 +218,12 @@ int sl_event_exec(const struct sl_cli *cli, const char *program, const struct sl
 
 int sl_event_exec_compare(const struct sl_cli *cli, const char *program, bool *has_failed)
 {
-    struct sl_cli other = *cli;
-    struct sl_node_info info;
-    struct sl_node_event event = {.type = SL_EVENT_COMPARE};
-    int code = sl_cli_ask(&other, SL_CONTROL_INFO, NULL, 0, &info, sizeof(info));
-    if (code != SL_CLI_OK || info.phase != SL_PHASE_MEMBER)
+    json_auto_t *info = NULL;
+    const int code = ask_aside(cli, "info", NULL, &info);
+    if (code != SL_CLI_OK || !sl_json_is(info, "phase", "member"))
         return code;
-    event.time_ns = sl_time_ns(CLOCK_REALTIME);
-    return sl_event_exec(cli, program, &event, 0, has_failed);
+    const struct sl_node_event blank = {.time_ns = sl_time_ns(CLOCK_REALTIME)};
+    json_auto_t *event = sl_event_json(&blank, cli->client.life);
+    json_object_set_new(event, "type", json_string("compare"));
+    return sl_event_exec(cli, program, event, 0, has_failed);
 }

@@ -17,10 +17,10 @@
  * its children. Returns the position that the previous follower reached, if there was one. */
 struct sl_follower *sl_event_exec_prepare(const struct sl_cli *cli);
 
-/* Waits until the program has ended. The event must be sanitized. A program that fails is reported.
+/* Waits until the program has ended. A program that fails is reported.
  * Sets *has_failed if the program ran. SL_CLI_OK, or an exit code after printing why the program
  * cannot be started. */
-int sl_event_exec(const struct sl_cli *cli, const char *program, const struct sl_node_event *event,
+int sl_event_exec(const struct sl_cli *cli, const char *program, const json_t *event,
                   uint64_t missed, bool *has_failed);
 
 /* Runs the program for the synthetic event "compare", which means that the program's list of

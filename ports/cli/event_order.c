@@ -7,13 +7,15 @@
 
 struct sl_held_event {
     uint64_t due_ns;
-    struct sl_node_event event;
+    uint64_t lamport_time, sender_id;
+    json_t *event;
 };
 
 /* The senders' ids order events with equal Lamport times. */
-static bool is_before(const struct sl_node_event *a, const struct sl_node_event *b)
+static bool is_before(const struct sl_held_event *a, const struct sl_held_event *b)
 {
-    return a->lamport_time != b->lamport_time ? a->lamport_time < b->lamport_time : a->id < b->id;
+    return a->lamport_time != b->lamport_time ? a->lamport_time < b->lamport_time
+                                              : a->sender_id < b->sender_id;
 }
 
 static bool reserve(struct sl_event_order *o)
@@ -29,15 +31,15 @@ static bool reserve(struct sl_event_order *o)
     return true;
 }
 
-bool sl_event_order_add(struct sl_event_order *o, const struct sl_node_event *event,
-                        uint64_t due_ns)
+bool sl_event_order_add(struct sl_event_order *o, json_t *event, uint64_t due_ns)
 {
     struct sl_held_event *held = reserve(o) ? malloc(sizeof(*held)) : NULL;
     if (held == NULL)
         return false;
-    *held = (struct sl_held_event){.due_ns = due_ns, .event = *event};
+    *held = (struct sl_held_event){due_ns, sl_json_number(event, "lamport_time"),
+                                   sl_json_id(event, "id"), json_incref(event)};
     size_t at = o->count++;
-    for (; at > 0 && is_before(event, &o->held[at - 1]->event); at--)
+    for (; at > 0 && is_before(held, o->held[at - 1]); at--)
         o->held[at] = o->held[at - 1];
     o->held[at] = held;
     if (o->count == 1 || due_ns < o->due_ns)
@@ -64,7 +66,8 @@ int sl_event_order_show(struct sl_event_order *o, const struct sl_cli *cli, uint
         due--;
     for (size_t i = 0; i < due; i++) {
         if (code == SL_CLI_OK)
-            code = sl_event_show(cli, &o->held[i]->event);
+            code = sl_event_show(cli, o->held[i]->event);
+        json_decref(o->held[i]->event);
         free(o->held[i]);
     }
     o->count -= due;
@@ -80,7 +83,9 @@ uint64_t sl_event_order_due_ns(const struct sl_event_order *o)
 
 void sl_event_order_free(struct sl_event_order *o)
 {
-    for (size_t i = 0; i < o->count; i++)
+    for (size_t i = 0; i < o->count; i++) {
+        json_decref(o->held[i]->event);
         free(o->held[i]);
+    }
     free(o->held);
 }

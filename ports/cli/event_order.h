@@ -15,8 +15,7 @@ struct sl_event_order {
 };
 
 /* false: no memory. */
-bool sl_event_order_add(struct sl_event_order *order, const struct sl_node_event *event,
-                        uint64_t due_ns);
+bool sl_event_order_add(struct sl_event_order *order, json_t *event, uint64_t due_ns);
 
 /* Shows each event that is due, and all before it. SL_CLI_OK, or an exit code. */
 int sl_event_order_show(struct sl_event_order *order, const struct sl_cli *cli, uint64_t now_ns);

@@ -9,7 +9,6 @@
 #include "ports/cli/event_order.h"
 #include "ports/cli/event_show.h"
 #include "ports/cli/fail.h"
-#include "ports/control/sanitize.h"
 #include "ports/os/clocks.h"
 #include "ports/os/quantity.h"
 
@@ -29,7 +28,6 @@ struct events {
     const char *program;          /* runs for each event; NULL: events are printed */
     struct sl_follower *follower; /* set only if there is a program */
     bool is_followed, only_users, no_users, only_traffic;
-    bool has_traffic;  /* `traffic` has not been passed to the program yet */
     bool may_differ;   /* the program's list of members may be outdated */
     uint64_t wait_ns;  /* 0: each is shown when it comes */
     uint64_t last;     /* sequence number of the last event received */
@@ -37,15 +35,16 @@ struct events {
     uint64_t done_ns;  /* when the last event that is held is due */
     uint64_t rerun_ns; /* when the program runs again because it failed; 0: it did not */
     struct sl_event_order order;
-    struct sl_node_event traffic;
+    json_t *traffic; /* an event that has not been passed to the program yet, or NULL */
 };
 
 /* Holds the event until wait_ns after the node received it. An older event need not wait: its
  * predecessors have arrived. */
-static bool hold(struct events *e, const struct sl_node_event *event)
+static bool hold(struct events *e, json_t *event)
 {
     uint64_t wall_ns = sl_time_ns(CLOCK_REALTIME);
-    uint64_t age_ns = wall_ns > event->time_ns ? wall_ns - event->time_ns : 0;
+    uint64_t time_ns = sl_json_number(event, "time_ns");
+    uint64_t age_ns = wall_ns > time_ns ? wall_ns - time_ns : 0;
     uint64_t due_ns = sl_time_ns(CLOCK_MONOTONIC) + (age_ns < e->wait_ns ? e->wait_ns - age_ns : 0);
     e->done_ns = due_ns > e->done_ns ? due_ns : e->done_ns;
     return sl_event_order_add(&e->order, event, due_ns);
@@ -64,7 +63,7 @@ static void note_result(struct events *e, bool has_failed)
 }
 
 /* A program that cannot be started may be there again at the next event. */
-static int run_program(struct events *e, const struct sl_node_event *event)
+static int run_program(struct events *e, json_t *event)
 {
     bool has_failed = true;
     int code = sl_event_exec(e->cli, e->program, event, e->missed, &has_failed);
@@ -91,32 +90,33 @@ static void settle(struct events *e)
  * several consecutive ones. */
 static int run_for_traffic(struct events *e)
 {
-    const bool is_due = e->has_traffic;
-    e->has_traffic = false;
-    return is_due ? run_program(e, &e->traffic) : SL_CLI_OK;
+    json_auto_t *event = e->traffic;
+    e->traffic = NULL;
+    return event != NULL ? run_program(e, event) : SL_CLI_OK;
 }
 
-static bool is_wanted(const struct events *e, const struct sl_node_event *event)
+static bool is_wanted(const struct events *e, json_t *event)
 {
     if (e->only_traffic)
-        return event->type == SL_EVENT_TRAFFIC;
-    return sl_event_is_of_user(event) ? !e->no_users : !e->only_users;
+        return sl_json_is(event, "type", "traffic");
+    return sl_json_is(event, "type", "user") ? !e->no_users : !e->only_users;
 }
 
 /* Shows the event, or holds it to be shown in order. */
-static int take(struct events *e, const struct sl_node_event *event)
+static int take(struct events *e, json_t *event)
 {
-    uint64_t missed = e->last != 0 ? event->sequence - e->last - 1 : 0;
+    const uint64_t sequence = sl_json_number(event, "sequence");
+    uint64_t missed = e->last != 0 ? sequence - e->last - 1 : 0;
     if (missed != 0)
         fprintf(stderr, "starling events: %" PRIu64 " events are missing here\n", missed);
     e->missed += missed;
-    e->may_differ |= missed != 0 || sl_event_is_of_joining(event);
-    e->last = event->sequence;
+    e->may_differ |= missed != 0 || sl_json_is(event, "type", "joined");
+    e->last = sequence;
     if (!is_wanted(e, event))
         return SL_CLI_OK;
-    if (e->program != NULL && event->type == SL_EVENT_TRAFFIC) {
-        e->traffic = *event;
-        e->has_traffic = true;
+    if (e->program != NULL && sl_json_is(event, "type", "traffic")) {
+        json_decref(e->traffic);
+        e->traffic = json_incref(event);
         return SL_CLI_OK;
     }
     if (e->program != NULL) {
@@ -147,11 +147,11 @@ static bool has_come(const struct events *e)
  * meanwhile only with `follow`, because remembered ones are not sent in order. */
 static int receive(struct events *e, bool follow)
 {
-    struct sl_control_events request = {.after = e->last, .follow = follow};
+    json_auto_t *event = NULL;
     bool more = true;
-    int code = sl_cli_send(e->cli, SL_CONTROL_EVENTS, &request, sizeof(request));
+    int code = sl_cli_send(e->cli, "events",
+                           json_pack("{s:I, s:b}", "after", (json_int_t)e->last, "follow", follow));
     while (code == SL_CLI_OK && more) {
-        struct sl_node_event event;
         if (follow)
             code = sl_event_order_show(&e->order, e->cli, sl_time_ns(CLOCK_MONOTONIC));
         if (code != SL_CLI_OK)
@@ -160,10 +160,9 @@ static int receive(struct events *e, bool follow)
             settle(e);
             continue;
         }
-        code = sl_cli_receive(e->cli, &event, sizeof(event), &more);
-        sl_control_sanitize_event(&event);
+        code = sl_cli_receive(e->cli, &event, &more);
         if (code == SL_CLI_OK && more)
-            code = take(e, &event);
+            code = take(e, event);
         if (code == SL_CLI_OK && (!more || (follow && !sl_cli_await(e->cli, 0))))
             code = run_for_traffic(e);
         if (code == SL_CLI_OK && follow)
@@ -185,7 +184,6 @@ static int receive_all(struct events *e)
     if (code == SL_CLI_OK && e->is_followed) {
         e->may_differ = true;
         settle(e);
-        sl_control_client_wait_forever(&e->cli->client, true);
         code = receive(e, true);
     } else if (code == SL_CLI_OK && e->done_ns > sl_time_ns(CLOCK_MONOTONIC)) {
         sleep_until(e->done_ns);
@@ -210,9 +208,9 @@ static int receive_for_ever(struct events *e)
         if (error != 0)
             continue;
         failures = 0;
-        if (client->server.life != follower->life)
+        if (client->life != follower->life)
             e->last = follower->last = 0;
-        follower->life = client->server.life;
+        follower->life = client->life;
         __atomic_store_n(&follower->is_gone, 0, __ATOMIC_RELAXED);
         int code = receive_all(e);
         sl_control_client_close(client);
@@ -262,17 +260,11 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
     setvbuf(stdout, NULL, _IOLBF, 0); /* so that the reader of a pipe gets each event at once */
-    int code;
     if (events.program != NULL)
         events.follower = sl_event_exec_prepare(cli);
-    if (events.program != NULL && events.is_followed) {
-        code = receive_for_ever(&events);
-    } else {
-        code = sl_cli_open(cli);
-        if (code == SL_CLI_OK)
-            code = receive_all(&events);
-        sl_control_client_close(&cli->client);
-    }
+    const int code = events.program != NULL && events.is_followed ? receive_for_ever(&events)
+                                                                  : receive_all(&events);
+    json_decref(events.traffic);
     sl_event_order_free(&events.order);
     return code;
 }

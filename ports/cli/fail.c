@@ -119,11 +119,6 @@ int sl_cli_fail_connection(const struct sl_cli *cli, int error)
     case EACCES:
     case EPERM:
         return fail_permission(cli);
-    case EPROTONOSUPPORT:
-        advice =
-            "it speaks another version of the control protocol; install both programs from one "
-            "release";
-        break;
     case EUSERS:
         advice = "it has too many clients; try again, or end a client";
         break;
@@ -144,12 +139,13 @@ int sl_cli_fail_connection(const struct sl_cli *cli, int error)
                        advice);
 }
 
-int sl_cli_fail_refused(const struct sl_cli *cli, int status)
+int sl_cli_fail_refused(const struct sl_cli *cli)
 {
-    const char *reason = cli->command->refusal != NULL ? cli->command->refusal(-status) : NULL;
+    const int error = cli->client.refusal;
+    const char *reason = cli->command->refusal != NULL ? cli->command->refusal(error) : NULL;
     if (reason != NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "the node refused: %s", reason);
-    switch (-status) {
+    switch (error) {
     case ENOENT:
         return sl_cli_fail(
             cli, SL_CLI_REFUSED,
@@ -158,6 +154,9 @@ int sl_cli_fail_refused(const struct sl_cli *cli, int status)
         return sl_cli_fail(
             cli, SL_CLI_REFUSED,
             "the node knows no such member; `starling members` lists those it knows");
+    case EINVAL:
+    case ENOTCONN: /* the node's text stands alone */
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", cli->client.why);
     case EACCES:
         reason = "you may only read; run as root, or as a member of the group that may change it "
                  "([control] admin_group in the daemon's configuration, by default the socket's)";
@@ -192,9 +191,6 @@ int sl_cli_fail_refused(const struct sl_cli *cli, int status)
     case EOPNOTSUPP:
         reason = "it keeps no soft state; set protocol.max_keys, and restart it";
         break;
-    case EINVAL:
-        reason = "it does not understand the request; install both programs from one release";
-        break;
     case ESHUTDOWN:
         reason = "it is leaving the cluster";
         break;
@@ -205,7 +201,7 @@ int sl_cli_fail_refused(const struct sl_cli *cli, int status)
         reason = "it is still busy with earlier commands; try again";
         break;
     default:
-        reason = strerror(-status);
+        reason = cli->client.why;
     }
     return sl_cli_fail(cli, SL_CLI_REFUSED, "the node refused: %s", reason);
 }

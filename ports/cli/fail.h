@@ -10,4 +10,4 @@ void sl_cli_usage(const struct sl_cli *cli, const char *format, ...)
 int sl_cli_fail(const struct sl_cli *cli, enum sl_cli_exit code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 int sl_cli_fail_connection(const struct sl_cli *cli, int error);
-int sl_cli_fail_refused(const struct sl_cli *cli, int status);
+int sl_cli_fail_refused(const struct sl_cli *cli); /* explains client.refusal */

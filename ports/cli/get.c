@@ -11,61 +11,60 @@
 #include "ports/cli/item.h"
 #include "ports/cli/payload.h"
 #include "ports/cli/text.h"
-#include "ports/control/sanitize.h"
 
-static void write_value(const struct sl_soft_item *item, FILE *out)
+/* A value's bytes, with a zero behind them; a number's are its digits. */
+struct value {
+    size_t count;
+    char bytes[SL_ITEM_VALUE_BYTES];
+};
+
+static struct value value_of(const json_t *item)
 {
-    if (item->type == SL_VALUE_NUMBER)
-        fprintf(out, "%" PRId64, item->number);
-    else
-        fwrite(item->value, 1, item->value_bytes, out);
+    struct value v = {0};
+    const ssize_t count = sl_json_bytes(item, "value", v.bytes, SL_VALUE_BYTES_MAX);
+    if (count < 0)
+        sl_item_value(v.bytes, item);
+    v.count = count < 0 ? strlen(v.bytes) : (size_t)count;
+    return v;
 }
 
 /* SL_CLI_OK if standard output takes the value as it is. */
-static int check_output(const struct sl_cli *cli, const struct sl_soft_item *item)
+static int check_output(const struct sl_cli *cli, const struct value *value)
 {
-    if (!isatty(STDOUT_FILENO) || sl_payload_is_visible(item->value, item->value_bytes))
+    if (!isatty(STDOUT_FILENO) || sl_payload_is_visible(value->bytes, value->count))
         return SL_CLI_OK;
     return sl_cli_fail(cli, SL_CLI_REFUSED,
-                       "a terminal cannot show this value of %u bytes; write it to a file with "
+                       "a terminal cannot show this value of %zu bytes; write it to a file with "
                        "--file PATH, or use --json",
-                       item->value_bytes);
+                       value->count);
 }
 
-static int write_file(const struct sl_cli *cli, const struct sl_soft_item *item, const char *path)
+static int write_file(const struct sl_cli *cli, const struct value *value, const char *path)
 {
     if (strcmp(path, "-") == 0) {
-        int code = check_output(cli, item);
+        int code = check_output(cli, value);
         if (code == SL_CLI_OK)
-            write_value(item, stdout);
+            fwrite(value->bytes, 1, value->count, stdout);
         return code;
     }
     FILE *file = fopen(path, "we");
     if (file != NULL)
-        write_value(item, file);
+        fwrite(value->bytes, 1, value->count, file);
     bool failed = file == NULL || ferror(file);
     if ((file != NULL && fclose(file) != 0) || failed)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot write '%s': %s", path, strerror(errno));
     return SL_CLI_OK;
 }
 
-static int print(const struct sl_cli *cli, const struct sl_soft_item *item)
+static int print(const struct sl_cli *cli, const struct value *value)
 {
-    int code = check_output(cli, item);
+    int code = check_output(cli, value);
     if (code != SL_CLI_OK)
         return code;
-    write_value(item, stdout);
-    if (sl_item_is_text(item))
+    fwrite(value->bytes, 1, value->count, stdout);
+    if (sl_json_is_text(value->bytes, value->count))
         putchar('\n');
     return SL_CLI_OK;
-}
-
-/* Warns on stderr, because only the value goes to stdout. */
-static void warn_of_orphan(const struct sl_soft_item *item)
-{
-    char clean[SL_TEXT_CLEAN_BYTES];
-    sl_text_sanitize(clean, sizeof(clean), item->owner_name);
-    fprintf(stderr, "starling get: %s is dead or has left; this is its last known value\n", clean);
 }
 
 static const struct option options[] = {{"file", required_argument, NULL, 'f'}, SL_CLI_OPTIONS};
@@ -73,7 +72,7 @@ static const struct option options[] = {{"file", required_argument, NULL, 'f'}, 
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
     const char *path = NULL;
-    struct sl_soft_item item;
+    json_auto_t *item = NULL;
     while (sl_cli_next_option(cli, argc, argv) != -1)
         path = optarg;
     if (optind == argc)
@@ -81,19 +80,20 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     if (argc - optind > 2)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 2]);
     sl_item_check_key(cli, argv[argc - 1]);
-    struct sl_control_state_key key =
-        sl_item_select(cli, argc - optind == 2 ? argv[optind] : NULL, argv[argc - 1]);
-    int code = sl_cli_ask(cli, SL_CONTROL_GET, &key, sizeof(key), &item, sizeof(item));
+    json_t *wanted = sl_item_select(cli, argc - optind == 2 ? argv[optind] : NULL, "");
+    json_object_set_new(wanted, "key", json_string(argv[argc - 1]));
+    int code = sl_cli_ask(cli, "get", wanted, &item);
     if (code != SL_CLI_OK)
         return code;
-    sl_control_sanitize_item(&item);
-    if (item.is_orphan && !cli->json)
-        warn_of_orphan(&item);
+    const struct value value = value_of(item);
+    if (sl_json_flag(item, "orphan") && !cli->json) /* only the value goes to stdout */
+        fprintf(stderr, "starling get: %s is dead or has left; this is its last known value\n",
+                sl_text_field(item, "owner").text);
     if (path != NULL)
-        code = write_file(cli, &item, path);
+        code = write_file(cli, &value, path);
     if (code == SL_CLI_OK && cli->json)
-        return sl_cli_print_json(cli, sl_item_json(&item), 0);
-    return path != NULL ? code : print(cli, &item);
+        return sl_cli_print_json(cli, json_incref(item), 0);
+    return path != NULL ? code : print(cli, &value);
 }
 
 const struct sl_cli_command sl_cli_get = {

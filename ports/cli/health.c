@@ -7,7 +7,7 @@
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/item.h"
-#include "ports/control/sanitize.h"
+#include "ports/cli/text.h"
 #include "ports/modules/authority/cli/revocation.h"
 #include "ports/os/clocks.h"
 #include "ports/os/quantity.h"
@@ -28,10 +28,7 @@ static uint64_t parse_time(const struct sl_cli *cli, const char *text)
 
 static uint32_t parse_service(const struct sl_cli *cli, const char *word)
 {
-    uint32_t service = 0;
-    while (service < SL_SERVICE_COUNT &&
-           strcmp(word, sl_service_name((enum sl_service)service)) != 0)
-        service++;
+    const uint32_t service = sl_service_named(word);
     if (service == SL_SERVICE_COUNT)
         sl_cli_usage(cli, "'%s' is not one of serving, draining, maintenance", word);
     return service;
@@ -71,12 +68,9 @@ static struct sl_service_command take_arguments(struct sl_cli *cli, int argc, ch
 static int check_revocation(struct sl_cli *cli, struct sl_node_info *info)
 {
     char text[SL_REVOCATION_TEXT_BYTES];
-    int code = sl_cli_ask(cli, SL_CONTROL_INFO, NULL, 0, info, sizeof(*info));
-    if (code != SL_CLI_OK)
+    int code = sl_cli_ask_info(cli, info);
+    if (code != SL_CLI_OK || !info->self.revoked)
         return code;
-    sl_control_sanitize_info(info);
-    if (!info->self.revoked)
-        return SL_CLI_OK;
     sl_revocation_text(text, info);
     return sl_cli_fail(cli, SL_CLI_REFUSED, "this node is revoked %s", text);
 }
@@ -107,13 +101,12 @@ static int print_service(const struct sl_cli *cli, const char *name, uint64_t fo
 static void warn_if_unsaved(struct sl_cli *cli)
 {
     struct sl_node_info info;
-    if (sl_cli_ask(cli, SL_CONTROL_INFO, NULL, 0, &info, sizeof(info)) != SL_CLI_OK)
+    if (sl_cli_ask_info(cli, &info) != SL_CLI_OK)
         return;
-    sl_control_sanitize_info(&info);
     for (uint32_t i = 0; i < info.trouble_count; i++) {
         if (strcmp(info.troubles[i].kind, "health-unsaved") == 0)
-            fprintf(stderr, "starling health: %s; %s\n", info.troubles[i].text,
-                    info.troubles[i].advice);
+            fprintf(stderr, "starling health: %s; %s\n", sl_text_safe(info.troubles[i].text).text,
+                    sl_text_safe(info.troubles[i].advice).text);
     }
 }
 
@@ -146,7 +139,11 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         return print_service(cli, present, 0);
     }
     if (code == SL_CLI_OK)
-        code = sl_cli_ask(cli, SL_CONTROL_SERVICE, &service, sizeof(service), NULL, 0);
+        code = sl_cli_ask(cli, "health",
+                          json_pack("{s:s, s:I}", "service",
+                                    sl_service_name((enum sl_service)service.service), "for_ns",
+                                    (json_int_t)service.for_ns),
+                          NULL);
     if (code != SL_CLI_OK)
         return code;
     warn_if_unsaved(cli);

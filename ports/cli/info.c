@@ -8,73 +8,11 @@
 #include "ports/cli/member.h"
 #include "ports/cli/stats.h"
 #include "ports/cli/text.h"
-#include "ports/control/sanitize.h"
 #include "ports/modules/authority/cli/revocation.h"
-
-static json_t *troubles_json(const struct sl_node_info *info)
-{
-    json_t *list = json_array();
-    for (uint32_t i = 0; i < info->trouble_count; i++) {
-        const struct sl_trouble *t = &info->troubles[i];
-        json_array_append_new(
-            list, json_pack("{s:o, s:o, s:o, s:o, s:I}", "kind", sl_text_json(t->kind), "subject",
-                            sl_text_json(t->subject), "text", sl_text_json(t->text), "advice",
-                            sl_text_json(t->advice), "since_ns", (json_int_t)t->since_ns));
-    }
-    return list;
-}
-
-/* null: the node is not revoked. */
-static json_t *revocation_json(const struct sl_node_info *info)
-{
-    if (!info->self.revoked)
-        return json_null();
-    return json_pack("{s:o, s:o}", "revision",
-                     info->revocation != 0 ? json_integer((json_int_t)info->revocation)
-                                           : json_null(),
-                     "reason", sl_text_json(info->revocation_reason));
-}
-
-static json_t *members_json(const struct sl_node_info *info)
-{
-    json_t *members = json_object();
-    json_object_set_new(members, "up", json_integer(sl_node_up_count(info)));
-    for (uint32_t i = 0; i < SL_STATUS_COUNT; i++)
-        json_object_set_new(members, sl_member_status_name(i),
-                            json_integer(info->members_by_status[i]));
-    return members;
-}
-
-static int print_json(const struct sl_cli *cli, const struct sl_node_info *info,
-                      const struct sl_stats_read *stats)
-{
-    json_t *object = sl_member_json(&info->self);
-    json_t *rest = json_pack(
-        "{s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:I, s:I, s:o}", "cluster",
-        sl_text_json(info->cluster), "profile", sl_text_json(info->profile), "phase",
-        json_string(sl_phase_name(info->phase)), "port", sl_text_json(info->port), "link",
-        sl_text_json(info->link), "version", sl_text_json(info->version), "uptime_ns",
-        (json_int_t)info->uptime_ns, "pid", (json_int_t)cli->client.server.pid, "view_hash",
-        sl_text_json_id(info->view_hash), "max_members", (json_int_t)info->max_members, "workers",
-        (json_int_t)info->workers, "members", members_json(info));
-    if (info->second_port[0] != '\0') {
-        json_object_set_new(rest, "port_b", sl_text_json(info->second_port));
-        json_object_set_new(rest, "link_b", sl_text_json(info->second_link));
-    }
-    json_object_set_new(rest, "security", sl_text_json(info->security));
-    json_object_set_new(rest, "state", sl_stats_state_json(stats));
-    json_object_set_new(rest, "revocation", revocation_json(info));
-    json_object_set_new(rest, "troubles", troubles_json(info));
-    json_object_update(object, rest);
-    json_decref(rest);
-    return sl_cli_print_json(cli, object, JSON_INDENT(2));
-}
 
 static void print_line(const char *label, const char *text)
 {
-    char clean[SL_TEXT_CLEAN_BYTES];
-    sl_text_sanitize(clean, sizeof(clean), text);
-    printf("%-12s %s\n", label, clean);
+    printf("%-12s %s\n", label, sl_text_safe(text).text);
 }
 
 static void print_trouble(const struct sl_trouble *t)
@@ -149,7 +87,7 @@ static int print_text(const struct sl_cli *cli, const struct sl_node_info *info,
     print_state(stats);
     printf("%-12s %016" PRIx64 "\n", "view hash", info->view_hash);
     printf("%-12s %u\n", "workers", info->workers);
-    printf("%-12s %s, process %u\n", "running for", uptime, cli->client.server.pid);
+    printf("%-12s %s, process %u\n", "running for", uptime, cli->client.pid);
     print_line("version", info->version);
     for (uint32_t i = 0; i < info->trouble_count; i++)
         print_trouble(&info->troubles[i]);
@@ -161,11 +99,17 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     static struct sl_stats_read stats; /* larger than a stack should hold */
     struct sl_node_info info;
     sl_cli_no_arguments(cli, argc, argv);
-    int code = sl_stats_fetch_with_info(cli, &info, &stats);
+    json_auto_t *answer = NULL;
+    int code = sl_cli_ask(cli, "info", NULL, &answer);
+    if (code == SL_CLI_OK)
+        code = sl_stats_fetch(cli, &stats);
     if (code != SL_CLI_OK)
         return code;
-    sl_control_sanitize_info(&info);
-    return cli->json ? print_json(cli, &info, &stats) : print_text(cli, &info, &stats);
+    sl_info_read(answer, &info);
+    if (!cli->json)
+        return print_text(cli, &info, &stats);
+    json_object_set_new(answer, "state", sl_stats_state_json(&stats));
+    return sl_cli_print_json(cli, json_incref(answer), JSON_INDENT(2));
 }
 
 const struct sl_cli_command sl_cli_info = {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A key of soft state: how arguments select it, and how text and JSON show it. */
+/* A key of soft state: how arguments select it, and how text shows it. */
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -12,10 +12,9 @@
 #define SL_ITEM_VALUE_BYTES (SL_VALUE_BYTES_MAX + 1)
 
 /* Both end the process as wrong usage if an argument is not a valid key, key prefix or member name.
- * `owner` may be NULL. */
+ * `owner` may be NULL. sl_item_select() returns the arguments of a request. */
 void sl_item_check_key(const struct sl_cli *cli, const char *key);
-struct sl_control_state_key sl_item_select(const struct sl_cli *cli, const char *owner,
-                                           const char *key);
+json_t *sl_item_select(const struct sl_cli *cli, const char *owner, const char *prefix);
 
 /* Returns whether the key or prefix is one that nodes write for each other. */
 bool sl_item_is_internal(const char *key);
@@ -23,19 +22,11 @@ bool sl_item_is_internal(const char *key);
 /* A `refusal` function for struct sl_cli_command: explains a write refused for lack of room. */
 const char *sl_item_refusal(int error);
 
-/* Returns whether people can read the value. Numbers count as text. */
-bool sl_item_is_text(const struct sl_soft_item *item);
-
 /* The owner's name or id, and whether it is gone; not sanitized. */
-void sl_item_owner(char out[SL_ITEM_OWNER_BYTES], const struct sl_soft_item *item);
+void sl_item_owner(char out[SL_ITEM_OWNER_BYTES], const json_t *item);
 
 /* Formats the whole value, not sanitized; for a binary value, only its size. */
-void sl_item_value(char out[SL_ITEM_VALUE_BYTES], const struct sl_soft_item *item);
-
-/* Returns the time since the owner set the key. It depends on the clocks of both machines. */
-uint64_t sl_item_age_ns(const struct sl_soft_item *item);
+void sl_item_value(char out[SL_ITEM_VALUE_BYTES], const json_t *item);
 
 /* A time in one short word, such as "90s". */
 void sl_item_time(char out[SL_ITEM_TIME_BYTES], uint64_t ns);
-
-json_t *sl_item_json(const struct sl_soft_item *item);

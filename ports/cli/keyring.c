@@ -2,6 +2,7 @@
 /* `starling keyring` asks a node whether all members have its keys. Its actions edit a key file,
  * and ask no node. */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,172 +10,82 @@
 
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
-#include "ports/cli/member_list.h"
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
-#include "ports/control/sanitize.h"
 #include "ports/os/key_file.h"
-
-/* Ids of keys as people read and write them: "52e2,00a1". */
-struct ids {
-    char text[5 * SL_NODE_KEYS_MAX];
-};
-
-static void add_id(struct ids *ids, uint16_t id)
-{
-    const size_t used = strlen(ids->text);
-    snprintf(ids->text + used, sizeof(ids->text) - used, "%s%04x", used > 0 ? "," : "", id);
-}
 
 /* ---- the members' keys ---- */
 
-static uint32_t shown_behind(const struct sl_node_keys *keys)
-{
-    return keys->behind_count < SL_NODE_KEYS_BEHIND_MAX ? keys->behind_count
-                                                        : SL_NODE_KEYS_BEHIND_MAX;
-}
-
-static struct ids ids_had(const struct sl_node_key_behind *member)
-{
-    struct ids ids = {""};
-    for (uint32_t i = 0; i < member->count; i++)
-        add_id(&ids, member->ids[i]);
-    return ids;
-}
-
-/* The node's keys that a member lacks. None, if the member's keys are not known. */
-static struct ids ids_lacked(const struct sl_node_keys *keys,
-                             const struct sl_node_key_behind *member)
-{
-    struct ids ids = {""};
-    for (uint32_t i = 0; i < keys->count && member->count > 0; i++) {
-        bool has = false;
-        for (uint32_t k = 0; k < member->count; k++)
-            has |= member->ids[k] == keys->keys[i].id;
-        if (!has)
-            add_id(&ids, keys->keys[i].id);
-    }
-    return ids;
-}
-
-/* Returns why the next step is not safe, or NULL. expected: NULL: any keys will do. */
-static const char *why_unsafe(const struct sl_node_keys *keys, const char *expected)
-{
-    struct ids own = {""};
-    for (uint32_t i = 0; i < keys->count; i++)
-        add_id(&own, keys->keys[i].id);
-    if (keys->count == 0)
-        return "frames are in the clear, because the configuration says security.mode = off";
-    if (keys->obstacle == SL_KEYS_FILE_DIFFERS)
-        return "this node does not have the keys of its key file; if this lasts for more than 2 s, "
-               "`starling info` says why";
-    if (expected != NULL && strcasecmp(expected, own.text) != 0)
-        return "this node does not have the keys that --expect names, in that order; see whether "
-               "its key file has arrived";
-    if (keys->obstacle == SL_KEYS_STEP_SKIPPED)
-        return "this node has just lost the key that it sealed with, so the members may not "
-               "answer it any more; ask again in 10 s";
-    if (keys->obstacle != SL_KEYS_NO_OBSTACLE)
-        return "this node has not reached its cluster; `starling info` says why";
-    if (keys->behind_count > 0)
-        return "some members have other keys, or do not answer; give each the same key file and "
-               "start it, or run `starling remove NAME` for a dead one that is gone";
-    return NULL;
-}
-
-static json_t *keys_json(const struct sl_node_keys *keys, const char *unsafe)
-{
-    json_t *list = json_array(), *behind = json_array();
-    for (uint32_t i = 0; i < keys->count; i++) {
-        const struct sl_node_key *key = &keys->keys[i];
-        struct ids id = {""};
-        add_id(&id, key->id);
-        json_array_append_new(list, json_pack("{s:s, s:o, s:I, s:I}", "id", id.text, "suite",
-                                              sl_text_json(key->suite), "accepted_by",
-                                              (json_int_t)key->accepting_count, "used_by",
-                                              (json_int_t)key->sealing_count));
-    }
-    for (uint32_t i = 0; i < shown_behind(keys); i++) {
-        const struct sl_node_key_behind *member = &keys->behind[i];
-        const struct ids had = ids_had(member), lacked = ids_lacked(keys, member);
-        json_array_append_new(behind,
-                              json_pack("{s:o, s:s, s:s, s:s}", "name", sl_text_json(member->name),
-                                        "status", sl_member_status_name(member->status), "keys",
-                                        had.text, "lacks", lacked.text));
-    }
-    return json_pack("{s:b, s:s?, s:o, s:I, s:I, s:I, s:o}", "safe", unsafe == NULL, "why", unsafe,
-                     "keys", list, "members", (json_int_t)keys->member_count, "left",
-                     (json_int_t)keys->left_count, "behind", (json_int_t)keys->behind_count,
-                     "first_behind", behind);
-}
-
-static void print_keys(const struct sl_node_keys *keys)
+static void print_keys(const json_t *keys, uint64_t members)
 {
     static const char *const headings[] = {"KEY", "SUITE", "ACCEPTED BY", "USED BY", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0xc);
     if (table == NULL)
         return;
-    for (uint32_t i = 0; i < keys->count; i++) {
-        const struct sl_node_key *key = &keys->keys[i];
-        sl_cli_table_add(table, NULL, "%04x", key->id);
-        sl_cli_table_add(table, NULL, "%s", key->suite);
-        sl_cli_table_add(table, NULL, "%u of %u", key->accepting_count, keys->member_count);
-        sl_cli_table_add(table, NULL, "%u of %u", key->sealing_count, keys->member_count);
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        const json_t *key = json_array_get(keys, i);
+        sl_cli_table_add_field(table, key, "id");
+        sl_cli_table_add_field(table, key, "suite");
+        sl_cli_table_add(table, NULL, "%" PRIu64 " of %" PRIu64, sl_json_number(key, "accepted_by"),
+                         members);
+        sl_cli_table_add(table, NULL, "%" PRIu64 " of %" PRIu64, sl_json_number(key, "used_by"),
+                         members);
     }
     sl_cli_table_print(table);
     putchar('\n');
 }
 
-static void print_behind(const struct sl_node_keys *keys)
+static void print_behind(const json_t *first, uint64_t count)
 {
     static const char *const headings[] = {"MEMBER", "STATUS", "KEYS", "LACKS", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0);
     if (table == NULL)
         return;
-    for (uint32_t i = 0; i < shown_behind(keys); i++) {
-        const struct sl_node_key_behind *member = &keys->behind[i];
-        const struct ids had = ids_had(member), lacked = ids_lacked(keys, member);
-        sl_cli_table_add(table, NULL, "%s", member->name);
-        sl_cli_table_add(table, NULL, "%s", sl_member_status_name(member->status));
-        sl_cli_table_add(table, NULL, "%s", member->count > 0 ? had.text : "unknown");
-        sl_cli_table_add(table, NULL, "%s", lacked.text);
+    for (size_t i = 0; i < json_array_size(first); i++) {
+        const json_t *member = json_array_get(first, i);
+        const char *had = sl_json_text(member, "keys");
+        sl_cli_table_add_field(table, member, "name");
+        sl_cli_table_add_field(table, member, "status");
+        sl_cli_table_add(table, NULL, "%s", had[0] != '\0' ? had : "unknown");
+        sl_cli_table_add_field(table, member, "lacks");
     }
     sl_cli_table_print(table);
-    if (keys->behind_count > shown_behind(keys))
-        printf("and %u more\n", keys->behind_count - shown_behind(keys));
+    if (count > json_array_size(first))
+        printf("and %" PRIu64 " more\n", count - json_array_size(first));
     putchar('\n');
 }
 
-static void print_text(const struct sl_node_keys *keys, const char *unsafe)
+static void print_text(const json_t *ring)
 {
-    if (keys->count > 0)
-        print_keys(keys);
-    if (keys->behind_count > 0)
-        print_behind(keys);
-    if (keys->left_count > 0)
-        printf("Members that have left do not count (%u). Each needs the key file before it "
+    const json_t *keys = json_object_get(ring, "keys");
+    if (json_array_size(keys) > 0)
+        print_keys(keys, sl_json_number(ring, "members"));
+    if (sl_json_number(ring, "behind") > 0)
+        print_behind(json_object_get(ring, "first_behind"), sl_json_number(ring, "behind"));
+    if (sl_json_number(ring, "left") > 0)
+        printf("Members that have left do not count (%" PRIu64
+               "). Each needs the key file before it "
                "returns.\n",
-               keys->left_count);
-    if (unsafe != NULL)
-        printf("The next step is not safe: %s.\n", unsafe);
+               sl_json_number(ring, "left"));
+    if (!sl_json_flag(ring, "safe"))
+        printf("The next step is not safe: %s.\n", sl_text_field(ring, "why").text);
     else
         printf("All members have the same keys%s.\n",
-               keys->count > 1 ? ", so the next step is safe" : "");
+               json_array_size(keys) > 1 ? ", so the next step is safe" : "");
 }
 
 static int show(struct sl_cli *cli, const char *expected)
 {
-    struct sl_node_keys keys;
-    int code = sl_cli_ask(cli, SL_CONTROL_KEY_LIST, NULL, 0, &keys, sizeof(keys));
+    json_auto_t *ring = NULL;
+    json_t *wish = expected != NULL ? json_pack("{s:o}", "expect", sl_text_json(expected)) : NULL;
+    int code = sl_cli_ask(cli, "keyring", wish, &ring);
     if (code != SL_CLI_OK)
         return code;
-    sl_control_sanitize_keys(&keys);
-    const char *unsafe = why_unsafe(&keys, expected);
     if (cli->json)
-        code = sl_cli_print_json(cli, keys_json(&keys, unsafe), 0);
+        code = sl_cli_print_json(cli, json_incref(ring), 0);
     else
-        print_text(&keys, unsafe);
-    return unsafe != NULL ? SL_CLI_REFUSED : code;
+        print_text(ring);
+    return sl_json_flag(ring, "safe") ? code : SL_CLI_REFUSED;
 }
 
 /* ---- a key file ---- */
@@ -249,7 +160,7 @@ static const struct action {
 
 static int save(const struct sl_cli *cli, const char *path, const struct sl_key_ring *ring)
 {
-    struct ids ids = {""};
+    struct sl_key_ids ids = {""};
     const int error = sl_key_file_replace(path, ring);
     if (error != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
@@ -257,7 +168,7 @@ static int save(const struct sl_cli *cli, const char *path, const struct sl_key_
                            "(--keys), as a user who may write its folder",
                            path, error == -ELOOP ? "it is a symbolic link" : strerror(-error));
     for (uint32_t i = 0; i < ring->count; i++)
-        add_id(&ids, ring->keys[i].id);
+        sl_key_ids_add(&ids, ring->keys[i].id);
     if (cli->json)
         return sl_cli_print_json(
             cli, json_pack("{s:o, s:s}", "file", sl_text_json(path), "keys", ids.text), 0);

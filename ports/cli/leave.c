@@ -6,7 +6,7 @@
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
     sl_cli_no_arguments(cli, argc, argv);
-    int code = sl_cli_ask(cli, SL_CONTROL_LEAVE, NULL, 0, NULL, 0);
+    int code = sl_cli_ask(cli, "leave", NULL, NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)

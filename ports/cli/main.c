@@ -15,9 +15,9 @@ static void print_help(FILE *out)
     fputs("Usage: starling [--socket PATH] [--json] [--timeout S] COMMAND [OPTION...]\n\n"
           "Controls a starlingd on this machine, and shows its state.\n\n",
           out);
-    for (size_t i = 0; sl_cli_commands[i] != NULL; i++)
-        fprintf(out, "  %-9s %-14s %s\n", sl_cli_commands[i]->name, sl_cli_commands[i]->arguments,
-                sl_cli_commands[i]->summary);
+    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
+        fprintf(out, "  %-9s %-14s %s\n", sl_cli_command_at(i)->name,
+                sl_cli_command_at(i)->arguments, sl_cli_command_at(i)->summary);
     fputs("  help      [COMMAND]      Shows this text, or a command's own.\n\n"
           "  -V, --version  this program's version\n" SL_CLI_COMMON_HELP,
           out);
@@ -25,9 +25,9 @@ static void print_help(FILE *out)
 
 static const struct sl_cli_command *find(const char *name)
 {
-    for (size_t i = 0; sl_cli_commands[i] != NULL; i++) {
-        if (strcmp(name, sl_cli_commands[i]->name) == 0)
-            return sl_cli_commands[i];
+    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++) {
+        if (strcmp(name, sl_cli_command_at(i)->name) == 0)
+            return sl_cli_command_at(i);
     }
     return NULL;
 }
@@ -36,11 +36,11 @@ static void refuse_command(const struct sl_cli *cli, const char *name)
 {
     const char *best = NULL;
     uint32_t least = UINT32_MAX;
-    for (size_t i = 0; sl_cli_commands[i] != NULL; i++) {
-        uint32_t distance = sl_typo_distance(name, sl_cli_commands[i]->name);
+    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++) {
+        uint32_t distance = sl_typo_distance(name, sl_cli_command_at(i)->name);
         if (distance < least) {
             least = distance;
-            best = sl_cli_commands[i]->name;
+            best = sl_cli_command_at(i)->name;
         }
     }
     if (least <= sl_typo_tolerance(name))

@@ -2,30 +2,12 @@
 #include "ports/cli/member.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/service.h"
 #include "lib/starling/word.h"
-#include "lib/wire/stand_in.h"
-#include "ports/cli/text.h"
-
-const struct sl_endpoint *sl_member_endpoint_in(const struct sl_member_info *m, uint32_t plane)
-{
-    return plane != 0 ? &m->second : m->v4.port != 0 ? &m->v4 : &m->v6;
-}
-
-const struct sl_endpoint *sl_member_endpoint(const struct sl_member_info *m)
-{
-    return sl_member_endpoint_in(m, sl_is_stand_in(&m->v4, m->id));
-}
-
-const struct sl_endpoint *sl_member_endpoint_of(const struct sl_member_info *m, bool is_v6)
-{
-    static const struct sl_endpoint none;
-    if (!sl_is_stand_in(&m->v4, m->id))
-        return is_v6 ? &m->v6 : &m->v4;
-    return sl_endpoint_is_v4(&m->second) != is_v6 ? &m->second : &none;
-}
+#include "ports/cli/fail.h"
+#include "ports/os/typo.h"
 
 const char *sl_member_status(const struct sl_member_info *m)
 {
@@ -55,62 +37,132 @@ void sl_member_counts_text(char out[SL_MEMBER_COUNTS_BYTES], const struct sl_nod
     }
 }
 
-static json_t *endpoint_json(const struct sl_endpoint *endpoint)
+const char *sl_member_status_word(size_t index)
 {
-    char text[SL_ENDPOINT_TEXT_BYTES];
-    sl_text_endpoint(text, endpoint);
-    return endpoint->port != 0 ? json_string(text) : json_null();
+    return index < SL_STATUS_COUNT ? sl_member_status_name((uint32_t)index) : NULL;
 }
 
-/* A path for each plane in which the member and a node with two planes both have an address. */
-static json_t *paths_json(const struct sl_member_info *m)
+/* ---- orders ---- */
+
+static int by_number(uint64_t a, uint64_t b)
 {
-    json_t *paths = json_array();
-    for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
-        if (m->paths[plane] != SL_PATH_NONE)
-            json_array_append_new(paths, json_pack("{s:s, s:o, s:s}", "plane", sl_plane_name(plane),
-                                                   "address",
-                                                   endpoint_json(sl_member_endpoint_in(m, plane)),
-                                                   "state", sl_path_state_name(m->paths[plane])));
+    return (a > b) - (a < b);
+}
+
+static int by_name(const void *a, const void *b)
+{
+    const struct sl_member_info *x = a, *y = b;
+    int order = strcmp(x->name, y->name);
+    return order != 0 ? order : by_number(x->id, y->id);
+}
+
+static int by_status(const void *a, const void *b)
+{
+    const struct sl_member_info *x = a, *y = b;
+    int order = by_number(x->status, y->status);
+    return order != 0 ? order : by_name(a, b);
+}
+
+static int by_zone(const void *a, const void *b)
+{
+    const struct sl_member_info *x = a, *y = b;
+    int order = strcmp(x->zone, y->zone);
+    return order != 0 ? order : by_name(a, b);
+}
+
+static int by_address(const void *a, const void *b)
+{
+    const struct sl_endpoint *x = sl_member_endpoint(a), *y = sl_member_endpoint(b);
+    int order = memcmp(x->ip, y->ip, sizeof(x->ip));
+    order = order != 0 ? order : by_number(x->port, y->port);
+    return order != 0 ? order : by_name(a, b);
+}
+
+static int by_incarnation(const void *a, const void *b)
+{
+    const struct sl_member_info *x = a, *y = b;
+    int order = by_number(sl_word_incarnation(x->word), sl_word_incarnation(y->word));
+    return order != 0 ? order : by_name(a, b);
+}
+
+static const struct {
+    const char *word;
+    sl_member_order order;
+} orders[] = {
+    {"name", by_name},       {"status", by_status},           {"zone", by_zone},
+    {"address", by_address}, {"incarnation", by_incarnation},
+};
+#define ORDERS (sizeof(orders) / sizeof(orders[0]))
+
+const char *sl_member_order_word(size_t index)
+{
+    return index < ORDERS ? orders[index].word : NULL;
+}
+
+sl_member_order sl_member_order_of(const char *word)
+{
+    for (size_t i = 0; i < ORDERS; i++) {
+        if (strcmp(word, orders[i].word) == 0)
+            return orders[i].order;
     }
-    return paths;
+    return NULL;
 }
 
-json_t *sl_member_tags_json(const char *tags)
+/* ---- the node's list ---- */
+
+static bool add(struct sl_member_list *members, const json_t *member, const char *line)
 {
-    json_t *object = json_object();
-    while (*tags != '\0') {
-        size_t bytes = strcspn(tags, "\n"), key_bytes = strcspn(tags, "=\n");
-        size_t value_at = key_bytes + (key_bytes < bytes);
-        json_t *key = sl_text_json_bytes(tags, key_bytes);
-        json_t *value = sl_text_json_bytes(tags + value_at, bytes - value_at);
-        json_object_set_new(object, json_string_value(key), value);
-        json_decref(key);
-        tags += bytes + (tags[bytes] == '\n');
+    if (members->count == members->room) {
+        const size_t room = members->room != 0 ? 2 * members->room : 64;
+        struct sl_member_info *grown = realloc(members->all, room * sizeof(*grown));
+        if (grown == NULL)
+            return false;
+        members->all = grown;
+        members->room = room;
     }
-    return object;
+    sl_member_read(member, &members->all[members->count++]);
+    return members->lines == NULL ||
+           json_array_append_new(members->lines, json_string_nocheck(line)) == 0;
 }
 
-json_t *sl_member_json(const struct sl_member_info *m)
+int sl_member_list_fetch(struct sl_cli *cli, json_t *filter, struct sl_member_list *members)
 {
-    char incarnation[SL_INCARNATION_TEXT_BYTES];
-    sl_text_incarnation(incarnation, m->word);
-    json_t *member = json_pack(
-        "{s:o, s:o, s:s, s:s, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:I}", "name",
-        sl_text_json(m->name), "id", sl_text_json_id(m->id), "status", sl_member_status(m),
-        "incarnation", incarnation, "generation", (json_int_t)sl_word_generation(m->word),
-        "refutations", (json_int_t)sl_word_refutations(m->word), "address",
-        endpoint_json(sl_member_endpoint(m)), "address4",
-        endpoint_json(sl_member_endpoint_of(m, false)), "address6",
-        endpoint_json(sl_member_endpoint_of(m, true)), "zone", sl_text_json(m->zone), "tags",
-        sl_member_tags_json(m->tags), "tags_text", sl_text_json(m->tags), "accuser",
-        m->accuser_id != 0 ? sl_text_json_id(m->accuser_id) : json_null(), "accuser_name",
-        m->accuser[0] != '\0' ? sl_text_json(m->accuser) : json_null(), "service",
-        sl_service_name((enum sl_service)m->service), "refused_records", (json_int_t)m->refused);
-    json_object_set_new(member, "paths", paths_json(m));
-    json_object_set_new(member, "version", sl_text_json(m->version));
-#define ADD_FLAG(name, help) json_object_set_new(member, #name, json_boolean(m->name));
-    SL_MEMBER_FLAGS(ADD_FLAG)
-#undef ADD_FLAG
-    return member;
+    json_auto_t *line = NULL;
+    bool more = true;
+    int code = sl_cli_send(cli, "members", filter);
+    while (code == SL_CLI_OK && (code = sl_cli_receive(cli, &line, &more)) == SL_CLI_OK && more) {
+        if (!add(members, line, cli->client.line))
+            code = sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for %zu members", members->count);
+    }
+    members->sequence = sl_json_number(line, "sequence");
+    return code;
+}
+
+static void compare(const char *name, const struct sl_member_list *members,
+                    struct sl_member_match *out)
+{
+    uint32_t least = sl_typo_tolerance(name) + 1;
+    for (size_t i = 0; i < members->count; i++) {
+        const struct sl_member_info *member = &members->all[i];
+        uint32_t distance = sl_typo_distance(name, member->name);
+        if (strcmp(name, member->name) == 0) {
+            *out = (struct sl_member_match){.is_known = true, .is_self = member->self};
+            return;
+        }
+        if (distance < least) {
+            least = distance;
+            strcpy(out->closest, member->name);
+        }
+    }
+}
+
+int sl_member_match(struct sl_cli *cli, const char *name, struct sl_member_match *out)
+{
+    struct sl_member_list members = {0};
+    const int code = sl_member_list_fetch(cli, NULL, &members);
+    *out = (struct sl_member_match){0};
+    if (code == SL_CLI_OK)
+        compare(name, &members, out);
+    free(members.all);
+    return code;
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A member as JSON. */
-#include <jansson.h>
+/* The members that a node knows: their list, their orders, and how a status is shown. */
 
+#include "ports/cli/cli.h"
 #include "ports/cli/text.h"
-#include "ports/control/protocol.h"
 
 /* Returns the member's status as text. */
 const char *sl_member_status(const struct sl_member_info *member);
@@ -17,13 +16,34 @@ enum sl_text_colour sl_member_colour(const struct sl_member_info *member);
 #define SL_MEMBER_COUNTS_BYTES 256
 void sl_member_counts_text(char out[SL_MEMBER_COUNTS_BYTES], const struct sl_node_info *info);
 
-json_t *sl_member_json(const struct sl_member_info *member);
-json_t *sl_member_tags_json(const char *tags); /* lines of key=value as an object */
+/* These list the valid words for a status and for an order; NULL after the last. */
+const char *sl_member_status_word(size_t index);
+const char *sl_member_order_word(size_t index);
 
-/* What the member claims in one plane: the IPv4 endpoint if there is one, else the IPv6 one. */
-const struct sl_endpoint *sl_member_endpoint_in(const struct sl_member_info *member,
-                                                uint32_t plane);
-/* Its endpoint in plane a, or that in plane b while it claims a stand-in in plane a. */
-const struct sl_endpoint *sl_member_endpoint(const struct sl_member_info *member);
-/* Like sl_member_endpoint(), for one address family; port 0: none. */
-const struct sl_endpoint *sl_member_endpoint_of(const struct sl_member_info *member, bool is_v6);
+/* Order for qsort() by name, status, zone, address or incarnation, and then by name; NULL: unknown
+ * word. */
+typedef int (*sl_member_order)(const void *a, const void *b);
+sl_member_order sl_member_order_of(const char *word);
+
+/* Members are kept as structs, because the JSON trees of a million would not fit into the memory of
+ * a small machine. */
+struct sl_member_list {
+    struct sl_member_info *all; /* in the order of ids; the caller frees it */
+    size_t count, room;
+    json_t *lines;     /* an array that gets each member's JSON as a string; or NULL */
+    uint64_t sequence; /* the members include the event with this number */
+};
+
+/* Adds the members that match `filter` (PROTOCOL.md), and frees that; NULL: all. SL_CLI_OK, or an
+ * exit code after printing why. */
+int sl_member_list_fetch(struct sl_cli *cli, json_t *filter, struct sl_member_list *members);
+
+/* Whether the node knows a member with a name that somebody typed. */
+struct sl_member_match {
+    bool is_known, is_self;
+    /* The most similar name, if a typing error may explain it; or empty. */
+    char closest[SL_NAME_BYTES_MAX + 1];
+};
+
+/* Asks the node. SL_CLI_OK, or an exit code after printing why. */
+int sl_member_match(struct sl_cli *cli, const char *name, struct sl_member_match *out);

@@ -7,25 +7,40 @@
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/member.h"
-#include "ports/cli/member_list.h"
-#include "ports/cli/member_tags.h"
-#include "ports/cli/query.h"
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
 
-/* Prints a line per member, because the JSON of a million members would not fit into the memory of
- * a small machine. */
-static int print_json(const struct sl_member_list *members, uint32_t life, uint64_t last_event)
+/* A list and its order, for sorting the places of its members. */
+struct sorting {
+    const struct sl_member_info *all;
+    sl_member_order order;
+};
+
+static int by_member(const void *a, const void *b, void *context)
 {
+    const struct sorting *s = context;
+    return s->order(&s->all[*(const size_t *)a], &s->all[*(const size_t *)b]);
+}
+
+/* Prints the node's own lines, which is cheaper than writing them anew. */
+static int print_json(const struct sl_cli *cli, const struct sl_member_list *members,
+                      sl_member_order order)
+{
+    size_t *places = calloc(members->count + 1, sizeof(*places));
+    if (places == NULL)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for %zu members", members->count);
+    for (size_t i = 0; i < members->count; i++)
+        places[i] = i;
+    qsort_r(places, members->count, sizeof(*places), by_member,
+            &(struct sorting){members->all, order});
     printf("{\"schema\": %d, \"life\": %" PRIu32 ", \"sequence\": %" PRIu64 ", \"members\": [",
-           SL_CLI_SCHEMA, life, last_event);
+           SL_CLI_SCHEMA, cli->client.life, members->sequence);
     for (size_t i = 0; i < members->count; i++) {
-        json_t *member = sl_member_json(&members->all[i]);
         fputs(i > 0 ? ",\n  " : "\n  ", stdout);
-        sl_text_json_write(member, 0, stdout);
-        json_decref(member);
+        sl_text_json_put(json_string_value(json_array_get(members->lines, places[i])), stdout);
     }
     puts(members->count > 0 ? "\n]}" : "]}");
+    free(places);
     return SL_CLI_OK;
 }
 
@@ -131,39 +146,39 @@ static int print_table(const struct sl_cli *cli, const struct sl_member_list *me
 }
 
 struct wishes {
-    struct sl_query query;
-    sl_query_order order;
+    json_t *filter;
+    sl_member_order order;
     bool tags, names, paths;
 };
 
 static void take_option(struct sl_cli *cli, int letter, struct wishes *wishes)
 {
-    struct sl_query *query = &wishes->query;
+    json_t *filter = wishes->filter, *tags = json_object_get(filter, "tags");
     switch (letter) {
     case 'S':
-        if (!sl_query_is_status(optarg))
+        if (sl_member_status_of(optarg) == SL_STATUS_COUNT)
             sl_cli_usage(cli,
                          "--status '%s' is not one of alive, suspect, dead, left, removed, "
                          "revoked, unreachable, pending, maintenance, draining",
                          optarg);
-        query->status = optarg;
+        json_object_set_new(filter, "status", sl_text_json(optarg));
         break;
     case 'u':
-        query->is_up = true;
+        json_object_set_new(filter, "up", json_true());
         break;
     case 'z':
-        query->zone = optarg;
+        json_object_set_new(filter, "zone", sl_text_json(optarg));
         break;
     case 'n':
-        query->name = optarg;
+        json_object_set_new(filter, "name", sl_text_json(optarg));
         break;
     case 'T':
-        if (query->tag_count == SL_QUERY_TAGS_MAX)
-            sl_cli_usage(cli, "--tag is given more than %d times", SL_QUERY_TAGS_MAX);
-        query->tags[query->tag_count++] = optarg;
+        if (json_array_size(tags) == SL_CONTROL_TAGS_MAX)
+            sl_cli_usage(cli, "--tag is given more than %d times", SL_CONTROL_TAGS_MAX);
+        json_array_append_new(tags, sl_text_json(optarg));
         break;
     case 'o':
-        wishes->order = sl_query_order_of(optarg);
+        wishes->order = sl_member_order_of(optarg);
         if (wishes->order == NULL)
             sl_cli_usage(cli, "--sort '%s' is not one of name, status, zone, address, incarnation",
                          optarg);
@@ -188,7 +203,8 @@ static const struct option options[] = {
 
 static struct wishes take_options(struct sl_cli *cli, int argc, char **argv)
 {
-    struct wishes wishes = {.order = sl_query_order_of("name")};
+    struct wishes wishes = {.filter = json_pack("{s:[]}", "tags"),
+                            .order = sl_member_order_of("name")};
     int letter;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1)
         take_option(cli, letter, &wishes);
@@ -197,43 +213,19 @@ static struct wishes take_options(struct sl_cli *cli, int argc, char **argv)
     return wishes;
 }
 
-/* Reads the node's info, and then its members, so that they include the info's last event. */
-static int fetch(struct sl_cli *cli, const struct sl_query *query, struct sl_node_info *info,
-                 struct sl_member_list *members)
-{
-    bool more;
-    int code = sl_cli_send(cli, SL_CONTROL_INFO, NULL, 0);
-    if (code == SL_CLI_OK)
-        code = sl_cli_receive(cli, info, sizeof(*info), &more);
-    if (code != SL_CLI_OK)
-        return code;
-    /* A program would take a part of the list for all of it, and drop the other members. */
-    if (query->is_up && info->phase < SL_PHASE_MEMBER)
-        return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "this node has not joined yet, so it does not know which members are "
-                           "up; `starling info` says why");
-    return sl_member_list_fetch(cli, query, members);
-}
-
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
-    struct sl_node_info info;
-    struct sl_member_list members = {0};
-    struct wishes wishes = take_options(cli, argc, argv);
-    int code = sl_cli_open(cli);
-    if (code == SL_CLI_OK)
-        code = fetch(cli, &wishes.query, &info, &members);
-    const uint32_t life = cli->client.server.life;
-    sl_control_client_close(&cli->client);
-    if (code == SL_CLI_OK)
-        code = sl_member_tags_check(cli, &wishes.query, &members);
-    if (code == SL_CLI_OK && members.count > 0)
+    const struct wishes wishes = take_options(cli, argc, argv);
+    struct sl_member_list members = {.lines = cli->json ? json_array() : NULL};
+    int code = sl_member_list_fetch(cli, wishes.filter, &members);
+    if (code == SL_CLI_OK && !cli->json && members.count > 0)
         qsort(members.all, members.count, sizeof(*members.all), wishes.order);
     if (code == SL_CLI_OK)
-        code = cli->json      ? print_json(&members, life, info.last_event)
+        code = cli->json      ? print_json(cli, &members, wishes.order)
                : wishes.names ? print_names(&members)
                               : print_table(cli, &members, wishes.tags, wishes.paths);
     free(members.all);
+    json_decref(members.lines);
     return code;
 }
 

@@ -6,55 +6,18 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/base/base64.h"
 #include "ports/cli/fail.h"
 #include "ports/os/character.h"
 
-/* Returns whether all characters are valid UTF-8 and pass `is_good`. */
-static bool has_only(const char *bytes, size_t count, bool (*is_good)(uint32_t code))
+bool sl_payload_is_visible(const void *bytes, size_t count)
 {
     uint32_t code;
     for (size_t at = 0, taken; at < count; at += taken) {
-        taken = sl_character(bytes + at, &code);
-        if (taken == 0 || !is_good(code))
+        taken = sl_character((const char *)bytes + at, &code);
+        if (taken == 0 || (code != '\t' && code != '\n' && sl_character_is_unsafe(code)))
             return false;
     }
     return true;
-}
-
-static bool is_readable(uint32_t code)
-{
-    return code == '\t' || code == '\n' || code == '\r' ||
-           (code >= 0x20 && (code < 0x7f || code > 0x9f));
-}
-
-static bool is_visible(uint32_t code)
-{
-    return code == '\t' || code == '\n' || !sl_character_is_unsafe(code);
-}
-
-bool sl_payload_is_text(const void *bytes, size_t count)
-{
-    return has_only(bytes, count, is_readable);
-}
-
-bool sl_payload_is_visible(const void *bytes, size_t count)
-{
-    return has_only(bytes, count, is_visible);
-}
-
-json_t *sl_payload_text_json(const void *bytes, size_t count)
-{
-    return sl_payload_is_text(bytes, count) ? json_stringn(bytes, count) : json_null();
-}
-
-json_t *sl_payload_base64_json(const void *bytes, size_t count)
-{
-    char text[(SL_VALUE_BYTES_MAX + 2) / 3 * 4];
-    if (sl_payload_is_text(bytes, count))
-        return json_null();
-    sl_base64_encode(bytes, count, text);
-    return json_stringn(text, sl_base64_length(count));
 }
 
 static int read_file(const struct sl_cli *cli, const char *path, char *out, size_t room,

@@ -7,16 +7,8 @@
 
 #include "ports/cli/cli.h"
 
-/* Returns whether the bytes are UTF-8 without control characters, except tabs and line ends. */
-bool sl_payload_is_text(const void *bytes, size_t count);
-
 /* Returns whether a terminal shows the bytes as they are. */
 bool sl_payload_is_visible(const void *bytes, size_t count);
-
-/* Returns the payload as a JSON string if it is text; else null. */
-json_t *sl_payload_text_json(const void *bytes, size_t count);
-/* Returns the payload in base64 if it is not text; else null. Up to SL_VALUE_BYTES_MAX. */
-json_t *sl_payload_base64_json(const void *bytes, size_t count);
 
 /* Where a payload comes from. */
 struct sl_payload_source {

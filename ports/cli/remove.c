@@ -8,9 +8,9 @@
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
 
-static int fail(const struct sl_cli *cli, const char *name, int status)
+static int fail(const struct sl_cli *cli, const char *name)
 {
-    switch (-status) {
+    switch (cli->client.refusal) {
     case ENOENT:
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "the node knows no member '%s'; `starling members` lists those it knows",
@@ -28,39 +28,30 @@ static int fail(const struct sl_cli *cli, const char *name, int status)
             cli, SL_CLI_REFUSED,
             "'%s' is not a valid member name; `starling members` lists those it knows", name);
     default:
-        return sl_cli_fail_refused(cli, status);
+        return sl_cli_fail_refused(cli);
     }
 }
 
 /* An error with one name does not stop the others. */
 static int remove_one(struct sl_cli *cli, const char *name, json_t *removed)
 {
-    char clean[SL_TEXT_CLEAN_BYTES];
-    bool more;
-    int status = 0;
-    int code = sl_cli_send(cli, SL_CONTROL_REMOVE, name, (uint32_t)strlen(name));
-    if (code != SL_CLI_OK)
-        return code;
-    int error = sl_control_receive(&cli->client, NULL, 0, &status, &more);
-    if (error != 0)
-        return sl_cli_fail_connection(cli, error);
-    if (status != 0)
-        return fail(cli, name, status);
+    const int code =
+        sl_cli_try(cli, "remove", json_pack("{s:o}", "name", sl_text_json(name)), NULL);
+    if (code != SL_CLI_OK || cli->client.refusal != 0)
+        return code != SL_CLI_OK ? code : fail(cli, name);
     json_array_append_new(removed, sl_text_json(name));
-    sl_text_sanitize(clean, sizeof(clean), name);
     if (!cli->json)
-        printf("The node announces that member '%s' is removed.\n", clean);
+        printf("The node announces that member '%s' is removed.\n", sl_text_safe(name).text);
     return SL_CLI_OK;
 }
 
 static int remove_all(struct sl_cli *cli, int count, char **names, json_t *removed)
 {
-    int worst = sl_cli_open(cli);
+    int worst = SL_CLI_OK;
     for (int i = 0; i < count && worst != SL_CLI_UNREACHABLE; i++) {
         int code = remove_one(cli, names[i], removed);
         worst = code > worst ? code : worst;
     }
-    sl_control_client_close(&cli->client);
     return worst;
 }
 

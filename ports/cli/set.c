@@ -90,39 +90,31 @@ static struct wishes take_arguments(struct sl_cli *cli, int argc, char **argv)
     return wishes;
 }
 
-static int fill(const struct sl_cli *cli, const struct wishes *wishes, struct sl_soft_write *write)
-{
-    const struct sl_payload_source source = {
-        .what = "value", .word = wishes->value, .path = wishes->path, .most = SL_VALUE_BYTES_MAX};
-    size_t bytes;
-    write->ttl_ns = wishes->ttl_ns;
-    write->key_bytes = (uint8_t)strlen(wishes->key);
-    memcpy(write->bytes, wishes->key, write->key_bytes);
-    int code = sl_payload_take(cli, &source, write->bytes + write->key_bytes, &bytes);
-    if (wishes->value != NULL && !wishes->is_text && is_number(wishes->value, &write->number))
-        write->type = SL_VALUE_NUMBER;
-    else
-        write->value_bytes = (uint16_t)bytes;
-    return code;
-}
-
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
-    struct wishes wishes = take_arguments(cli, argc, argv);
-    struct sl_soft_write write = {0};
-    char clean[SL_TEXT_CLEAN_BYTES];
-    int code = fill(cli, &wishes, &write);
-    size_t bytes = offsetof(struct sl_soft_write, bytes) + write.key_bytes + write.value_bytes;
-    if (code == SL_CLI_OK)
-        code = sl_cli_ask(cli, SL_CONTROL_SET, &write, (uint32_t)bytes, NULL, 0);
+    const struct wishes wishes = take_arguments(cli, argc, argv);
+    const struct sl_payload_source source = {
+        .what = "value", .word = wishes.value, .path = wishes.path, .most = SL_VALUE_BYTES_MAX};
+    char value[SL_ITEM_VALUE_BYTES] = "";
+    size_t bytes;
+    int64_t number;
+    int code = sl_payload_take(cli, &source, value, &bytes);
+    if (code != SL_CLI_OK)
+        return code;
+    const bool may_be_number = wishes.value != NULL && !wishes.is_text;
+    const bool is_whole = may_be_number && is_number(value, &number);
+    json_t *write = json_pack("{s:s, s:I}", "key", wishes.key, "ttl_ns", (json_int_t)wishes.ttl_ns);
+    if (is_whole)
+        json_object_set_new(write, "value", json_integer(number));
+    else
+        sl_json_set_bytes(write, "value", value, bytes);
+    code = sl_cli_ask(cli, "set", write, NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
-        return sl_cli_print_json(cli, json_pack("{s:o}", "set", sl_text_json(wishes.key)), 0);
-    sl_text_sanitize(clean, sizeof(clean), wishes.key);
-    bool is_odd = wishes.value != NULL && !wishes.is_text && write.type == SL_VALUE_BYTES &&
-                  looks_like_number(wishes.value);
-    printf("The node announces the new value of '%s'%s.\n", clean,
+        return sl_cli_print_json(cli, json_pack("{s:s}", "set", wishes.key), 0);
+    const bool is_odd = may_be_number && !is_whole && looks_like_number(value);
+    printf("The node announces the new value of '%s'%s.\n", sl_text_safe(wishes.key).text,
            is_odd ? ", as text: only whole numbers such as 75 are kept as numbers" : "");
     return SL_CLI_OK;
 }

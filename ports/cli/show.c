@@ -10,11 +10,8 @@
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/member.h"
-#include "ports/cli/member_list.h"
 #include "ports/cli/stats.h"
 #include "ports/cli/text.h"
-#include "ports/control/sanitize.h"
-#include "ports/modules/bfd/cli/bfd_list.h"
 
 static json_t *number_json(uint64_t number)
 {
@@ -76,19 +73,22 @@ static json_t *members_json(const struct sl_member_list *members)
     return list;
 }
 
-static json_t *sessions_json(const struct sl_bfd_list *sessions)
+static json_t *sessions_json(const json_t *sessions)
 {
     json_t *list = json_array();
-    for (size_t i = 0; i < sessions->count; i++) {
-        const struct sl_node_bfd *b = &sessions->all[i];
+    for (size_t i = 0; i < json_array_size(sessions); i++) {
+        const json_t *b = json_array_get(sessions, i);
+        const struct sl_endpoint remote = sl_json_endpoint(b, "neighbour");
         char address[SL_ENDPOINT_TEXT_BYTES];
-        sl_text_address(address, &b->remote);
-        json_array_append_new(list,
-                              json_pack("{s:I, s:s, s:i, s:s, s:s, s:o, s:o}", "discriminator",
-                                        (json_int_t)b->discriminator, "neighbour", address, "port",
-                                        b->remote.port, "state", sl_bfd_state_text(b->state),
-                                        "judge", b->by_gossip ? "gossip" : "packets", "ups",
-                                        number_json(b->ups), "downs", number_json(b->downs)));
+        sl_text_address(address, &remote);
+        json_array_append_new(
+            list,
+            json_pack("{s:I, s:s, s:i, s:s, s:s, s:o, s:o}", "discriminator",
+                      (json_int_t)sl_json_number(json_object_get(b, "local"), "discriminator"),
+                      "neighbour", address, "port", remote.port, "state", sl_json_text(b, "state"),
+                      "judge", sl_json_text(b, "judge"), "ups",
+                      number_json(sl_json_number(b, "ups")), "downs",
+                      number_json(sl_json_number(b, "downs"))));
     }
     return list;
 }
@@ -125,7 +125,7 @@ struct shown {
     struct sl_node_info info;
     struct sl_stats_read stats;
     struct sl_member_list members;
-    struct sl_bfd_list sessions;
+    json_t *sessions;
 };
 
 static int print(const struct sl_cli *cli, const struct shown *s)
@@ -136,7 +136,7 @@ static int print(const struct sl_cli *cli, const struct shown *s)
         "version", sl_text_json(s->info.version), "uptime", number_json(s->info.uptime_ns));
     json_object_set_new(node, "member", members_json(&s->members));
     json_object_set_new(node, "zone", zones_json(&s->members));
-    json_object_set_new(node, "session", sessions_json(&s->sessions));
+    json_object_set_new(node, "session", sessions_json(s->sessions));
     json_object_set_new(node, "counter", counters_json(&s->stats));
     json_object_set_new(node, "trouble", troubles_json(&s->info));
     return sl_cli_print_bare_json(cli, json_pack("{s:o}", "starling:node", node), JSON_INDENT(1));
@@ -144,23 +144,13 @@ static int print(const struct sl_cli *cli, const struct shown *s)
 
 static int fetch(struct sl_cli *cli, struct shown *s)
 {
-    const struct sl_query all = {0};
-    bool more;
-    int status;
-    int code = sl_cli_open(cli);
-    if (code == SL_CLI_OK)
-        code = sl_cli_send(cli, SL_CONTROL_INFO, NULL, 0);
-    if (code == SL_CLI_OK)
-        code = sl_cli_receive(cli, &s->info, sizeof(s->info), &more);
+    int code = sl_cli_ask_info(cli, &s->info);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(cli, &s->stats);
     if (code == SL_CLI_OK)
-        code = sl_member_list_fetch(cli, &all, &s->members);
-    if (code == SL_CLI_OK) /* a refusal means no sessions */
-        code = sl_bfd_list_fetch(cli, &s->sessions, &status);
-    sl_control_client_close(&cli->client);
-    sl_control_sanitize_info(&s->info);
-    return code;
+        code = sl_member_list_fetch(cli, NULL, &s->members);
+    /* A refusal means no sessions. */
+    return code == SL_CLI_OK ? sl_cli_try(cli, "bfd", NULL, &s->sessions) : code;
 }
 
 static const struct option options[] = {{"yang", no_argument, NULL, 'y'}, SL_CLI_OPTIONS};
@@ -179,7 +169,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     if (code == SL_CLI_OK)
         code = print(cli, &shown);
     free(shown.members.all);
-    free(shown.sessions.all);
+    json_decref(shown.sessions);
     return code;
 }
 

@@ -4,7 +4,6 @@
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/item.h"
-#include "ports/cli/items.h"
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
 
@@ -12,41 +11,39 @@
 #define VALUE_COLUMNS 64
 
 /* Prints one line per key, like `starling members` per member. */
-static int print_json(const struct sl_items *items)
+static int print_json(const json_t *items)
 {
     printf("{\"schema\": %d, \"state\": [", SL_CLI_SCHEMA);
-    for (size_t i = 0; i < items->count; i++) {
-        json_t *item = sl_item_json(items->all[i]);
+    for (size_t i = 0; i < json_array_size(items); i++) {
         fputs(i > 0 ? ",\n  " : "\n  ", stdout);
-        sl_text_json_write(item, 0, stdout);
-        json_decref(item);
+        sl_text_json_write(json_array_get(items, i), 0, stdout);
     }
-    puts(items->count > 0 ? "\n]}" : "]}");
+    puts(json_array_size(items) > 0 ? "\n]}" : "]}");
     return SL_CLI_OK;
 }
 
-static void add_row(struct sl_cli_table *table, const struct sl_soft_item *item, bool expire)
+static void add_row(struct sl_cli_table *table, const json_t *item, bool expire)
 {
     char owner[SL_ITEM_OWNER_BYTES], value[SL_ITEM_VALUE_BYTES], time[SL_ITEM_TIME_BYTES];
     sl_item_owner(owner, item);
     sl_item_value(value, item);
     sl_cli_table_add(table, NULL, "%s", owner);
-    sl_cli_table_add(table, NULL, "%s", item->key);
-    sl_item_time(time, sl_item_age_ns(item));
+    sl_cli_table_add_field(table, item, "key");
+    sl_item_time(time, sl_json_number(item, "age_ns"));
     sl_cli_table_add(table, NULL, "%s", time);
-    sl_item_time(time, item->left_ns);
+    sl_item_time(time, sl_json_number(item, "left_ns"));
     if (expire)
-        sl_cli_table_add(table, NULL, "%s", item->left_ns != 0 ? time : "");
+        sl_cli_table_add(table, NULL, "%s", sl_json_has(item, "left_ns") ? time : "");
     sl_cli_table_add(table, NULL, "%s", value);
 }
 
-static int print_table(const struct sl_cli *cli, const struct sl_items *items)
+static int print_table(const struct sl_cli *cli, const json_t *items)
 {
     /* Values come last, because a long one would widen all lines. */
     const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"OWNER", "KEY", "AGE", "VALUE"};
     bool expire = false;
-    for (size_t i = 0; i < items->count; i++)
-        expire |= items->all[i]->left_ns != 0;
+    for (size_t i = 0; i < json_array_size(items); i++)
+        expire |= sl_json_has(json_array_get(items, i), "left_ns");
     if (expire) {
         headings[3] = "TIME LEFT";
         headings[4] = "VALUE";
@@ -54,8 +51,8 @@ static int print_table(const struct sl_cli *cli, const struct sl_items *items)
     struct sl_cli_table *table = sl_cli_table_create(headings, 0);
     if (table == NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
-    for (size_t i = 0; i < items->count; i++)
-        add_row(table, items->all[i], expire);
+    for (size_t i = 0; i < json_array_size(items); i++)
+        add_row(table, json_array_get(items, i), expire);
     sl_cli_table_limit(table, expire ? 4 : 3, VALUE_COLUMNS);
     sl_cli_table_print(table);
     return SL_CLI_OK;
@@ -66,8 +63,7 @@ static const struct option options[] = {{"owner", required_argument, NULL, 'o'},
                                         {"all", no_argument, NULL, 'a'},
                                         SL_CLI_OPTIONS};
 
-static struct sl_control_state_key take_arguments(struct sl_cli *cli, int argc, char **argv,
-                                                  bool *all)
+static json_t *take_arguments(struct sl_cli *cli, int argc, char **argv, bool *all)
 {
     const char *owner = NULL, *prefix = NULL;
     int letter;
@@ -81,22 +77,23 @@ static struct sl_control_state_key take_arguments(struct sl_cli *cli, int argc, 
         prefix = argv[optind++];
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+    *all |= prefix != NULL && sl_item_is_internal(prefix);
     return sl_item_select(cli, owner, prefix != NULL ? prefix : "");
 }
 
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
-    struct sl_items items = {0};
+    json_auto_t *items = NULL, *shown = json_array();
     bool all = false;
-    struct sl_control_state_key key = take_arguments(cli, argc, argv, &all);
-    int code = sl_items_fetch(cli, &key, &items);
-    if (!all && !sl_item_is_internal(key.key))
-        sl_items_hide_internal(&items);
-    sl_items_sort(&items);
-    if (code == SL_CLI_OK)
-        code = cli->json ? print_json(&items) : print_table(cli, &items);
-    sl_items_free(&items);
-    return code;
+    const int code = sl_cli_list(cli, "state", take_arguments(cli, argc, argv, &all), &items);
+    if (code != SL_CLI_OK)
+        return code;
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        if (all || !sl_item_is_internal(sl_json_text(json_array_get(items, i), "key")))
+            json_array_append(shown, json_array_get(items, i));
+    }
+    sl_json_sort(shown, (const char *const[]){"owner", "owner_id", "key", NULL});
+    return cli->json ? print_json(shown) : print_table(cli, shown);
 }
 
 const struct sl_cli_command sl_cli_state = {

@@ -8,7 +8,6 @@
 #include "ports/cli/fail.h"
 #include "ports/cli/hdr_file.h"
 #include "ports/cli/stats.h"
-#include "ports/control/sanitize.h"
 #include "ports/control/times.h"
 
 uint64_t sl_stats_value(const struct sl_stats_read *read, const char *name, const char *item)
@@ -55,35 +54,17 @@ double sl_stats_unequal(const struct sl_stats_read *from, const struct sl_stats_
 
 int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_read *read)
 {
+    json_auto_t *line = NULL;
     bool more = true;
-    int code = sl_cli_send(cli, SL_CONTROL_STATS, NULL, 0);
-    while (code == SL_CLI_OK && more) {
-        struct sl_control_metric metric;
-        code = sl_cli_receive(cli, &metric, sizeof(metric), &more);
-        if (code != SL_CLI_OK)
-            break;
-        if (!more)
-            memcpy(&read->time_ns, &metric, sizeof(struct sl_control_moment));
-        else if (read->count == SL_CONTROL_METRICS || sl_control_check_metric(&metric) != 0)
-            code = sl_cli_fail_connection(cli, -EPROTO);
-        else
-            read->metrics[read->count++] = metric;
+    int code = sl_cli_send(cli, "stats", NULL);
+    read->count = 0;
+    while (code == SL_CLI_OK && (code = sl_cli_receive(cli, &line, &more)) == SL_CLI_OK && more) {
+        if (read->count == SL_STATS_METRICS ||
+            sl_metric_read(line, &read->metrics[read->count]) != 0)
+            return sl_cli_fail_connection(cli, -EPROTO);
+        read->count++;
     }
-    return code;
-}
-
-int sl_stats_fetch_with_info(struct sl_cli *cli, struct sl_node_info *info,
-                             struct sl_stats_read *read)
-{
-    bool more;
-    int code = sl_cli_open(cli);
-    if (code == SL_CLI_OK)
-        code = sl_cli_send(cli, SL_CONTROL_INFO, NULL, 0);
-    if (code == SL_CLI_OK)
-        code = sl_cli_receive(cli, info, sizeof(*info), &more);
-    if (code == SL_CLI_OK)
-        code = sl_stats_fetch(cli, read);
-    sl_control_client_close(&cli->client);
+    read->time_ns = sl_json_number(line, "time_ns");
     return code;
 }
 
@@ -92,15 +73,11 @@ static int read_twice(struct sl_cli *cli, double interval_s, struct sl_stats_rea
 {
     struct timespec pause = {.tv_sec = (time_t)interval_s};
     pause.tv_nsec = (long)((interval_s - (double)pause.tv_sec) * 1e9);
-    int code = sl_cli_open(cli);
-    if (code != SL_CLI_OK)
-        return code;
-    code = sl_stats_fetch(cli, before);
+    int code = sl_stats_fetch(cli, before);
     if (code == SL_CLI_OK) {
         nanosleep(&pause, NULL);
         code = sl_stats_fetch(cli, after);
     }
-    sl_control_client_close(&cli->client);
     if (code == SL_CLI_OK && after->time_ns <= before->time_ns)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "the node's clock stood still between two reads");
     return code;
@@ -108,16 +85,14 @@ static int read_twice(struct sl_cli *cli, double interval_s, struct sl_stats_rea
 
 /* ---- histograms ---- */
 
-static int fetch_histogram(struct sl_cli *cli, uint32_t which, struct sl_histogram *into)
+static int fetch_histogram(struct sl_cli *cli, const char *name, struct sl_histogram *into)
 {
-    const struct sl_control_histogram asked = {which};
-    bool more = true;
-    int code = sl_cli_send(cli, SL_CONTROL_HISTOGRAM, &asked, sizeof(asked));
-    while (code == SL_CLI_OK && more) {
-        struct sl_control_slot slot;
-        code = sl_cli_receive(cli, &slot, sizeof(slot), &more);
-        if (code == SL_CLI_OK && more)
-            sl_histogram_record_n(into, slot.up_to_ns, slot.count);
+    json_auto_t *slots = NULL;
+    const int code = sl_cli_list(cli, "histogram", json_pack("{s:s}", "name", name), &slots);
+    for (size_t i = 0; i < json_array_size(slots); i++) {
+        const json_t *slot = json_array_get(slots, i);
+        sl_histogram_record_n(into, sl_json_number(slot, "up_to_ns"),
+                              sl_json_number(slot, "count"));
     }
     return code;
 }
@@ -128,18 +103,12 @@ static int save_histograms(struct sl_cli *cli, const char *path)
     struct sl_hdr_entry entries[SL_HISTOGRAM_COUNT] = {SL_HISTOGRAMS(ENTRY)};
     struct sl_histogram *all[SL_HISTOGRAM_COUNT] = {NULL};
     struct sl_node_info info;
-    bool more;
-    int code = sl_cli_open(cli);
-    if (code == SL_CLI_OK)
-        code = sl_cli_send(cli, SL_CONTROL_INFO, NULL, 0);
-    if (code == SL_CLI_OK)
-        code = sl_cli_receive(cli, &info, sizeof(info), &more);
+    int code = sl_cli_ask_info(cli, &info);
     for (uint32_t i = 0; code == SL_CLI_OK && i < SL_HISTOGRAM_COUNT; i++) {
         entries[i].histogram = all[i] = sl_times_histogram();
-        code = all[i] != NULL ? fetch_histogram(cli, i, all[i])
+        code = all[i] != NULL ? fetch_histogram(cli, entries[i].tag, all[i])
                               : sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
     }
-    sl_control_client_close(&cli->client);
     const int error = code != SL_CLI_OK ? 0
                                         : sl_hdr_save(path, entries, SL_HISTOGRAM_COUNT,
                                                       (double)info.uptime_ns / 1e9);

@@ -7,11 +7,12 @@
 #include "ports/cli/cli.h"
 
 #define SL_STATS_LINE_BYTES 200
+#define SL_STATS_METRICS    2048 /* most figures of a node; this leaves room for later releases */
 
 struct sl_stats_read {
     uint64_t time_ns; /* monotonic */
     uint32_t count;
-    struct sl_control_metric metrics[SL_CONTROL_METRICS];
+    struct sl_control_metric metrics[SL_STATS_METRICS];
 };
 
 struct sl_stats_view {
@@ -19,12 +20,8 @@ struct sl_stats_view {
     double seconds; /* time between the two reads; > 0 */
 };
 
-/* Asks the node on an open connection. SL_CLI_OK, or an exit code after printing why. */
+/* Asks the node. SL_CLI_OK, or an exit code after printing why. */
 int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_read *read);
-/* Opens the socket, reads both, and closes it. Returns an exit code. */
-int sl_stats_fetch_with_info(struct sl_cli *cli, struct sl_node_info *info,
-                             struct sl_stats_read *read);
-
 /* item: "" if the figure has no items. 0 if the node has no such figure, or `read` is NULL. */
 uint64_t sl_stats_value(const struct sl_stats_read *read, const char *name, const char *item);
 

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/cli/table.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "ports/cli/fail.h"
 #include "ports/cli/text.h"
 
 #define TEXT_BYTES 1088 /* room for the longest value of soft state, and more */
@@ -72,6 +74,14 @@ void sl_cli_table_add(struct sl_cli_table *table, const char *colour, const char
         table->width[column] = width;
 }
 
+void sl_cli_table_add_field(struct sl_cli_table *table, const json_t *object, const char *name)
+{
+    if (json_is_integer(json_object_get(object, name)))
+        sl_cli_table_add(table, NULL, "%" PRIu64, sl_json_number(object, name));
+    else
+        sl_cli_table_add(table, NULL, "%s", sl_json_text(object, name));
+}
+
 static void fit(struct sl_cli_table *table, uint32_t room)
 {
     for (;;) {
@@ -129,4 +139,17 @@ void sl_cli_table_print(struct sl_cli_table *table)
         fputs("starling: no memory for the rest of the table\n", stderr);
     free(table->cells);
     free(table);
+}
+
+int sl_cli_print_table(const struct sl_cli *cli, const char *const *headings, uint32_t right,
+                       const json_t *rows,
+                       void (*add_row)(struct sl_cli_table *table, const json_t *row))
+{
+    struct sl_cli_table *table = sl_cli_table_create(headings, right);
+    if (table == NULL)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        add_row(table, json_array_get(rows, i));
+    sl_cli_table_print(table);
+    return SL_CLI_OK;
 }

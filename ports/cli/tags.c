@@ -5,9 +5,7 @@
 #include "lib/api/tags.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
-#include "ports/cli/member.h"
 #include "ports/cli/text.h"
-#include "ports/control/sanitize.h"
 #include "ports/os/tag_list.h"
 
 static int print(const struct sl_cli *cli, char *tags)
@@ -30,10 +28,9 @@ static int print(const struct sl_cli *cli, char *tags)
 static int show(struct sl_cli *cli)
 {
     struct sl_node_info info;
-    int code = sl_cli_ask(cli, SL_CONTROL_INFO, NULL, 0, &info, sizeof(info));
+    int code = sl_cli_ask_info(cli, &info);
     if (code != SL_CLI_OK)
         return code;
-    sl_control_sanitize_info(&info);
     code = print(cli, info.self.tags);
     if (info.self.tags_are_cut)
         fprintf(stderr, "starling tags: there are more; `starling state --prefix %s` shows all\n",
@@ -63,12 +60,11 @@ static int set(struct sl_cli *cli, int count, char **words)
 {
     char tags[SL_TAGS_BYTES_MAX + 1];
     join_words(cli, count, words, tags);
-    uint32_t bytes = (uint32_t)strlen(tags);
-    int code = sl_cli_ask(cli, SL_CONTROL_UPDATE, tags, bytes, NULL, 0);
+    int code = sl_cli_ask(cli, "tags", json_pack("{s:o}", "tags_text", sl_text_json(tags)), NULL);
     if (code != SL_CLI_OK || cli->json)
         return code != SL_CLI_OK ? code : print(cli, tags);
-    puts(bytes > 0 ? "The node announces its new tags."
-                   : "The node announces that it has no tags.");
+    puts(tags[0] != '\0' ? "The node announces its new tags."
+                         : "The node announces that it has no tags.");
     return SL_CLI_OK;
 }
 

@@ -10,8 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "lib/starling/word.h"
 #include "ports/os/character.h"
+#include "ports/os/endpoint_text.h"
 
 /* Writes a character unchanged, or as an escape that is harmless to a terminal. */
 static size_t write_character(char out[16], const char *text, size_t *taken)
@@ -49,6 +49,18 @@ void sl_text_sanitize(char *out, size_t out_bytes, const char *text)
     out[at] = '\0';
 }
 
+struct sl_text sl_text_safe(const char *text)
+{
+    struct sl_text safe;
+    sl_text_sanitize(safe.text, sizeof(safe.text), text);
+    return safe;
+}
+
+struct sl_text sl_text_field(const json_t *object, const char *name)
+{
+    return sl_text_safe(sl_json_text(object, name));
+}
+
 uint32_t sl_text_width(const char *text)
 {
     uint32_t width = 0, code;
@@ -73,27 +85,6 @@ size_t sl_text_head(const char *text, uint32_t columns, uint32_t *width)
         at += bytes != 0 ? bytes : 1;
     }
     return (size_t)(at - text);
-}
-
-json_t *sl_text_json(const char *text)
-{
-    return sl_text_json_bytes(text, strlen(text));
-}
-
-json_t *sl_text_json_bytes(const char *text, size_t text_bytes)
-{
-    char clean[3 * SL_TEXT_BYTES];
-    size_t at = 0;
-    for (const char *end = text + text_bytes; text < end && *text != '\0';) {
-        uint32_t code;
-        size_t bytes = sl_character(text, &code);
-        if (at + 4 > sizeof(clean))
-            break;
-        memcpy(clean + at, bytes != 0 ? text : "\xef\xbf\xbd", bytes != 0 ? bytes : 3);
-        at += bytes != 0 ? bytes : 3;
-        text += bytes != 0 ? bytes : 1;
-    }
-    return json_stringn(clean, at);
 }
 
 static int write_json(const char *text, size_t bytes, void *out)
@@ -122,9 +113,9 @@ int sl_text_json_write(const json_t *value, size_t flags, FILE *out)
     return json_dump_callback(value, write_json, out, flags | JSON_REAL_PRECISION(15));
 }
 
-json_t *sl_text_json_id(uint64_t id)
+void sl_text_json_put(const char *json, FILE *out)
 {
-    return json_sprintf("%016" PRIx64, id);
+    write_json(json, strlen(json), out);
 }
 
 void sl_text_address(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *e)
@@ -137,18 +128,7 @@ void sl_text_address(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint 
 
 void sl_text_endpoint(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *e)
 {
-    char address[SL_ENDPOINT_TEXT_BYTES];
-    sl_text_address(address, e);
-    out[0] = '\0';
-    if (e->port != 0)
-        snprintf(out, SL_ENDPOINT_TEXT_BYTES, sl_endpoint_is_v4(e) ? "%.45s:%u" : "[%.45s]:%u",
-                 address, e->port);
-}
-
-void sl_text_incarnation(char out[SL_INCARNATION_TEXT_BYTES], uint64_t word)
-{
-    snprintf(out, SL_INCARNATION_TEXT_BYTES, "%" PRIu64 ".%" PRIu32, sl_word_generation(word),
-             sl_word_refutations(word));
+    strcpy(out, sl_endpoint_text(e).text);
 }
 
 void sl_text_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns)

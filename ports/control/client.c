@@ -2,17 +2,14 @@
 #include "ports/control/client.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/time.h>
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "ports/control/sanitize.h"
-
-static int send_all(int fd, const void *data, size_t bytes)
+static int send_all(int fd, const char *at, size_t bytes)
 {
-    const char *at = data;
     while (bytes > 0) {
         ssize_t sent = send(fd, at, bytes, MSG_NOSIGNAL);
         if (sent < 0 && errno == EINTR)
@@ -25,62 +22,116 @@ static int send_all(int fd, const void *data, size_t bytes)
     return 0;
 }
 
-static int receive_all(int fd, void *data, size_t bytes)
+int sl_control_send(struct sl_control_client *client, const char *request, json_t *arguments)
 {
-    char *at = data;
-    while (bytes > 0) {
-        ssize_t got = recv(fd, at, bytes, 0);
-        if (got < 0 && errno == EINTR)
-            continue;
-        if (got < 0)
-            return errno == EAGAIN ? -ETIMEDOUT : -errno;
-        if (got == 0)
-            return -ECONNRESET;
-        at += got;
-        bytes -= (size_t)got;
-    }
-    return 0;
+    char line[SL_CONTROL_REQUEST_BYTES_MAX];
+    json_t *object = json_pack("{s:s}", "request", request);
+    if (arguments != NULL)
+        json_object_update_new(object, arguments);
+    const size_t bytes = json_dumpb(object, line, sizeof(line), JSON_COMPACT);
+    json_decref(object);
+    client->refusal = 0;
+    if (bytes == 0 || bytes >= sizeof(line))
+        return bytes == 0 ? -ENOMEM : -EMSGSIZE;
+    line[bytes] = '\n';
+    return send_all(client->fd, line, bytes + 1);
 }
 
-/* Sets the socket's timeouts to `ms` milliseconds; 0 waits for ever. */
-static int set_patience(struct sl_control_client *client, uint32_t ms)
+/* Makes a socket give up after the client's timeout. 0 or -errno. */
+static int set_patience(const struct sl_control_client *client)
 {
-    struct timeval patience = {.tv_sec = ms / 1000, .tv_usec = ms % 1000 * 1000};
+    const struct timeval patience = {client->timeout_ms / 1000, client->timeout_ms % 1000 * 1000};
     if (setsockopt(client->fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) != 0 ||
         setsockopt(client->fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) != 0)
         return -errno;
     return 0;
 }
 
-int sl_control_client_wait_forever(struct sl_control_client *client, bool forever)
+/* Adds what has arrived to the input. The kernel closes descriptors that find no room. */
+static int receive_more(struct sl_control_client *client)
 {
-    return set_patience(client, forever ? 0 : client->timeout_ms);
+    _Alignas(struct cmsghdr) char room[CMSG_SPACE(sizeof(int))];
+    client->end -= client->at;
+    memmove(client->in, client->in + client->at, client->end);
+    client->at = 0;
+    struct iovec part = {client->in + client->end, SL_CONTROL_LINE_BYTES_MAX - client->end};
+    struct msghdr message = {.msg_iov = &part,
+                             .msg_iovlen = 1,
+                             .msg_control = room,
+                             .msg_controllen = CMSG_LEN(sizeof(int))};
+    if (part.iov_len == 0)
+        return -EPROTO;
+    const ssize_t got = recvmsg(client->fd, &message, MSG_CMSG_CLOEXEC);
+    if (got < 0)
+        return errno == EINTR ? 0 : errno == EAGAIN ? -ETIMEDOUT : -errno;
+    client->end += (size_t)got;
+    const struct cmsghdr *rights = CMSG_FIRSTHDR(&message);
+    if (rights == NULL || rights->cmsg_type != SCM_RIGHTS)
+        return got == 0 ? -ECONNRESET : 0;
+    close(client->fd);
+    memcpy(&client->fd, CMSG_DATA(rights), sizeof(int));
+    return set_patience(client);
 }
 
-int sl_control_send(struct sl_control_client *client, enum sl_control_type type,
-                    const void *payload, uint32_t payload_bytes)
+bool sl_control_has_line(const struct sl_control_client *client)
 {
-    struct sl_control_request request = {
-        .id = ++client->last_id, .type = (uint16_t)type, .payload_bytes = payload_bytes};
-    int error = send_all(client->fd, &request, sizeof(request));
-    return error ? error : send_all(client->fd, payload, payload_bytes);
+    return memchr(client->in + client->at, '\n', client->end - client->at) != NULL;
 }
 
-int sl_control_receive(struct sl_control_client *client, void *payload, uint32_t payload_bytes,
-                       int *status, bool *more)
+static int error_named(const char *name)
 {
-    struct sl_control_response response;
-    int error = receive_all(client->fd, &response, sizeof(response));
-    if (error)
-        return error;
-    error = sl_control_check_response(&response, client->last_id, payload_bytes);
-    if (error)
-        return error;
-    *status = -response.status;
-    *more = (response.flags & SL_CONTROL_MORE) != 0;
-    if (payload_bytes > 0)
-        memset(payload, 0, payload_bytes);
-    return receive_all(client->fd, payload, response.payload_bytes);
+    for (int error = 1; error <= EHWPOISON; error++) {
+        if (strerrorname_np(error) != NULL && strcmp(strerrorname_np(error), name) == 0)
+            return error;
+    }
+    return EREMOTEIO;
+}
+
+int sl_control_receive(struct sl_control_client *client, json_t **line)
+{
+    *line = NULL;
+    while (!sl_control_has_line(client)) {
+        const int error = receive_more(client);
+        if (error != 0)
+            return error;
+    }
+    char *text = client->in + client->at, *end = rawmemchr(text, '\n');
+    const size_t bytes = (size_t)(end - text);
+    *end = '\0';
+    client->at += bytes + 1;
+    client->line = text;
+    /* JSON allows a carriage return between values, but a terminal would obey it. */
+    json_t *object = strcspn(text, "\r") == bytes ? json_loadb(text, bytes, 0, NULL) : NULL;
+    if (!json_is_object(object)) {
+        json_decref(object);
+        return -EPROTO;
+    }
+    *line = object;
+    if (json_object_get(object, "ok") == NULL)
+        return 1;
+    client->refusal = sl_json_flag(object, "ok") ? 0 : error_named(sl_json_text(object, "error"));
+    SL_JSON_COPY(client->why, object, "text");
+    json_object_del(object, "ok");
+    return 0;
+}
+
+int sl_control_ask(struct sl_control_client *client, const char *request, json_t *arguments,
+                   json_t *items, json_t **result)
+{
+    json_t *line = NULL;
+    int status = sl_control_send(client, request, arguments);
+    /* A server with too many clients refuses and closes, perhaps before the request is sent. */
+    if (status == 0 || status == -ECONNRESET) {
+        while ((status = sl_control_receive(client, &line)) == 1) {
+            if (json_array_append_new(items, line) != 0 && items != NULL)
+                return -ENOMEM;
+        }
+    }
+    if (result != NULL)
+        *result = line;
+    else
+        json_decref(line);
+    return status;
 }
 
 static int connect_to(int fd, const char *path)
@@ -94,36 +145,22 @@ static int connect_to(int fd, const char *path)
     return errno == EAGAIN ? -ETIMEDOUT : -errno;
 }
 
-static int greet(struct sl_control_client *client)
-{
-    struct sl_control_hello mine = {.magic = SL_CONTROL_MAGIC, .version = SL_CONTROL_VERSION};
-    int status;
-    bool more;
-    int error = sl_control_send(client, SL_CONTROL_HELLO, &mine, sizeof(mine));
-    /* A server with too many clients sends EUSERS and closes, perhaps before it reads the hello. */
-    if (error == 0 || error == -ECONNRESET) {
-        int received =
-            sl_control_receive(client, &client->server, sizeof(client->server), &status, &more);
-        error = received ? received : status;
-    }
-    if (error == 0 && client->server.magic != SL_CONTROL_MAGIC)
-        error = -EPROTO;
-    return error;
-}
-
 int sl_control_client_open(struct sl_control_client *client, const char *path, uint32_t timeout_ms)
 {
-    memset(client, 0, sizeof(*client));
-    client->timeout_ms = timeout_ms;
+    json_auto_t *hello = NULL;
+    *client = (struct sl_control_client){.timeout_ms = timeout_ms,
+                                         .in = malloc(SL_CONTROL_LINE_BYTES_MAX)};
     client->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (client->fd < 0)
-        return -errno;
-    int error = set_patience(client, timeout_ms);
+    int error = client->fd < 0 ? -errno : client->in == NULL ? -ENOMEM : set_patience(client);
     if (error == 0)
         error = connect_to(client->fd, path);
     if (error == 0)
-        error = greet(client);
-    if (error)
+        error = sl_control_ask(client, "hello", NULL, NULL, &hello);
+    if (error == 0)
+        error = -client->refusal;
+    client->pid = (uint32_t)sl_json_number(hello, "pid");
+    client->life = (uint32_t)sl_json_number(hello, "life");
+    if (error != 0)
         sl_control_client_close(client);
     return error;
 }
@@ -132,5 +169,7 @@ void sl_control_client_close(struct sl_control_client *client)
 {
     if (client->fd >= 0)
         close(client->fd);
+    free(client->in);
     client->fd = -1;
+    client->in = NULL;
 }

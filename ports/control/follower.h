@@ -10,7 +10,7 @@
 struct sl_follower {
     /* Each follower passes these on to the next: */
     uint64_t last; /* sequence number of the last event that the program got */
-    uint32_t life; /* the life of the node that numbered it (struct sl_control_hello); 0: none */
+    uint32_t life; /* the life of the node that numbered it (PROTOCOL.md); 0: none */
     /* The follower writes these, the hook and the node read them: */
     int32_t group;     /* process group of the program; 0: none runs; the hook clears it, too */
     int32_t error;     /* why the program could not be started: an errno value */

@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "ports/control/connection.h"
+#include "ports/control/call.h"
 #include "ports/control/listen.h"
 #include "ports/os/log.h"
 
@@ -21,33 +21,30 @@ struct sl_control_server {
     struct sl_control_listener listener;
     uint64_t restore_ns; /* earliest time to make the file again */
     struct sl_control_patience patience;
-    uint64_t refused_types;
-    struct sl_control_connection *clients[SL_CONTROL_CLIENTS_MAX]; /* NULL = free */
+    struct sl_control_session *clients[SL_CONTROL_CLIENTS_MAX]; /* NULL = free */
     struct sl_control_server_counts counts;
 };
 
-static void close_client(struct sl_control_server *server, struct sl_control_connection *client)
+static void close_client(struct sl_control_server *server, struct sl_control_session *client)
 {
     for (uint32_t i = 0; i < SL_CONTROL_CLIENTS_MAX; i++) {
         if (server->clients[i] == client)
             server->clients[i] = NULL;
     }
-    if (client->session.end == SL_CONTROL_END_PROTOCOL)
+    if (client->end == SL_CONTROL_END_PROTOCOL)
         server->counts.ended_protocol++;
-    if (client->session.end == SL_CONTROL_END_SLOW) {
+    if (client->end == SL_CONTROL_END_SLOW) {
         server->counts.ended_slow++;
         SL_LOG(SL_LOG_WARNING,
                "control socket %s: a reader of events was too slow and was disconnected",
                server->listener.path);
     }
     sl_loop_remove(server->loop, &client->source);
-    close(client->source.fd);
-    sl_control_session_close(&client->session, server->node);
-    explicit_bzero(client->in, client->in_bytes); /* it may hold a part of a secret key */
+    sl_control_session_close(client);
     free(client);
 }
 
-static void end_idle(struct sl_control_server *server, struct sl_control_connection *client)
+static void end_idle(struct sl_control_server *server, struct sl_control_session *client)
 {
     server->counts.ended_idle++;
     close_client(server, client);
@@ -55,34 +52,34 @@ static void end_idle(struct sl_control_server *server, struct sl_control_connect
 
 static void run_client(struct sl_source *source, short ready)
 {
-    struct sl_control_connection *client = (struct sl_control_connection *)source;
+    struct sl_control_session *client = (struct sl_control_session *)source;
     struct sl_control_server *server = source->context;
-    if (!sl_control_connection_serve(client, server->node, ready, server->patience.unread_ms))
+    if (!sl_control_session_serve(client, ready, server->patience.unread_ms))
         close_client(server, client);
-    else if (sl_loop_now_ns() >= source->due_ns)
+    else if (sl_loop_now_ns() >= client->deadline_ns)
         end_idle(server, client);
 }
 
 static void refuse_client(struct sl_control_server *server, int fd)
 {
-    struct sl_control_response full = {.status = EUSERS};
+    static const char full[] =
+        "{\"ok\": false, \"error\": \"EUSERS\", \"text\": \"the daemon has too many clients\"}\n";
     server->counts.refused++;
-    send(fd, &full, sizeof(full), MSG_NOSIGNAL | MSG_DONTWAIT);
+    send(fd, full, sizeof(full) - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     close(fd);
 }
 
 /* Returns a free slot among the first `places`. If there is none, disconnects the oldest client
- * that has sent no hello, and returns its slot. */
+ * that has sent no request, and returns its slot. */
 static uint32_t find_place(struct sl_control_server *server, uint32_t places)
 {
     uint32_t oldest = SL_CONTROL_CLIENTS_MAX;
     for (uint32_t i = 0; i < places; i++) {
-        const struct sl_control_connection *client = server->clients[i];
+        const struct sl_control_session *client = server->clients[i];
         if (client == NULL)
             return i;
-        if (!client->session.greeted &&
-            (oldest == SL_CONTROL_CLIENTS_MAX ||
-             client->source.due_ns < server->clients[oldest]->source.due_ns))
+        if (!client->has_asked && (oldest == SL_CONTROL_CLIENTS_MAX ||
+                                   client->deadline_ns < server->clients[oldest]->deadline_ns))
             oldest = i;
     }
     if (oldest < SL_CONTROL_CLIENTS_MAX)
@@ -98,7 +95,7 @@ static void accept_client(struct sl_control_server *server)
     const uint32_t for_all = SL_CONTROL_CLIENTS_MAX - SL_CONTROL_CLIENTS_RESERVED;
     bool may_change = sl_control_rights_of_peer(&server->listener.rights, fd);
     uint32_t place = find_place(server, may_change ? SL_CONTROL_CLIENTS_MAX : for_all);
-    struct sl_control_connection *client =
+    struct sl_control_session *client =
         place < SL_CONTROL_CLIENTS_MAX ? calloc(1, sizeof(*client)) : NULL;
     if (client == NULL || sl_loop_add(server->loop, &client->source) != 0) {
         free(client);
@@ -108,15 +105,16 @@ static void accept_client(struct sl_control_server *server)
     struct ucred peer = {.pid = 0};
     socklen_t peer_bytes = sizeof(peer);
     getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &peer_bytes);
-    client->session.uid = peer.uid;
-    client->session.pid = (uint32_t)peer.pid;
-    client->session.may_change = may_change;
-    client->session.refused_types = server->refused_types;
-    client->session.is_reserved = place >= for_all;
+    client->uid = peer.uid;
+    client->pid = (uint32_t)peer.pid;
+    client->may_change = may_change;
+    client->node = server->node;
+    client->deadline_ns = sl_loop_now_ns() + server->patience.first_ms * 1000000ull;
+    client->is_reserved = place >= for_all;
     client->source = (struct sl_source){
         .fd = fd,
         .events = POLLIN,
-        .due_ns = sl_loop_now_ns() + server->patience.hello_ms * 1000000ull,
+        .due_ns = client->deadline_ns,
         .run = run_client,
         .context = server,
     };
@@ -189,21 +187,13 @@ int sl_control_server_create(struct sl_control_server **out, struct sl_loop *loo
     return error;
 }
 
-void sl_control_server_serve_only(struct sl_control_server *server, uint64_t types)
-{
-    _Static_assert(SL_CONTROL_TYPES <= 64, "each type has a bit");
-    server->refused_types = ~types;
-}
-
 void sl_control_server_destroy(struct sl_control_server *server)
 {
     if (server == NULL)
         return;
     for (uint32_t i = 0; i < SL_CONTROL_CLIENTS_MAX; i++) {
-        if (server->clients[i] == NULL)
-            continue;
-        sl_control_connection_flush(server->clients[i]);
-        close_client(server, server->clients[i]);
+        if (server->clients[i] != NULL)
+            close_client(server, server->clients[i]);
     }
     sl_loop_remove(server->loop, &server->source);
     sl_control_listener_close(&server->listener);

@@ -9,7 +9,7 @@
  *   drops.count, reason CHECKSUM  -> starling_drops_total{reason="CHECKSUM"}
  *   classes.tx_bytes, class probe -> starling_class_tx_bytes_total{class="probe"}
  */
-#include "ports/control/protocol.h"
+#include "ports/control/reports.h"
 
 __BEGIN_DECLS
 

@@ -6,8 +6,6 @@
 #include <string.h>
 
 #include "ports/cli/stats.h"
-#include "ports/control/sanitize.h"
-#include "ports/modules/lease/cli/owner_list.h"
 #include "ports/os/log_event.h"
 #include "ports/web/metric_name.h"
 #include "ports/web/resource.h"
@@ -227,24 +225,15 @@ static void put_node(struct output *out, const struct sl_node_info *info)
     put_members(out, info);
 }
 
-static void put_owners(struct output *out, const struct sl_owner_list *owners)
+static void put_owners(struct output *out, const json_t *owners)
 {
-    for (uint32_t i = 0; i < owners->count; i++) {
+    for (size_t i = 0; i < json_array_size(owners); i++) {
+        const json_t *group = json_array_get(owners, i);
         put_head(out, "starling_group_served", "gauge", "",
                  "1 if this node serves the group; the sum over all nodes should be 1");
-        put_label("starling_group_served{", "group", owners->all[i].name);
-        printf("} %d\n", owners->all[i].serves != 0);
+        put_label("starling_group_served{", "group", sl_json_text(group, "group"));
+        printf("} %d\n", sl_json_flag(group, "serves"));
     }
-}
-
-static int fetch_owners(struct sl_cli *cli, struct sl_owner_list *owners)
-{
-    int status;
-    int code = sl_cli_open(cli);
-    if (code == SL_CLI_OK)
-        code = sl_owner_list_fetch(cli, owners, &status);
-    sl_control_client_close(&cli->client);
-    return code;
 }
 
 /* ---- the command ---- */
@@ -253,16 +242,17 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 {
     static struct sl_stats_read stats; /* larger than a stack should hold */
     struct sl_node_info info;
-    struct sl_owner_list owners = {.count = 0};
+    json_auto_t *owners = NULL;
     struct output out = {.is_openmetrics = argc > 1 && strcmp(argv[1], "openmetrics") == 0};
-    int code = sl_stats_fetch_with_info(cli, &info, &stats);
+    int code = sl_cli_ask_info(cli, &info);
+    if (code == SL_CLI_OK)
+        code = sl_stats_fetch(cli, &stats);
     if (code == SL_CLI_OK && sl_stats_value(&stats, "owners.groups", "") > 0)
-        code = fetch_owners(cli, &owners);
+        code = sl_cli_try(cli, "owners", NULL, &owners);
     if (code != SL_CLI_OK)
         return code;
-    sl_control_sanitize_info(&info);
     put_node(&out, &info);
-    put_owners(&out, &owners);
+    put_owners(&out, owners);
     put_figures(&out, &stats);
     if (out.is_openmetrics)
         puts("# EOF");

@@ -6,6 +6,9 @@
 #include "ports/web/document.h"
 #include "ports/web/head.h"
 
+extern const struct sl_cli_command sl_cli_facts, sl_cli_neighbours, sl_cli_owners, sl_cli_bfd,
+    sl_cli_authority;
+
 #define JSON(path_, command_)                                              \
     {                                                                      \
         .path = path_, .command = &(command_), .type = "application/json", \

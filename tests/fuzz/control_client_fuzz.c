@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes from a daemon, to a client that waits for an answer of a size of its own. */
+/* Any bytes from a daemon, to a client that reads each line as every kind of report. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -7,84 +7,40 @@
 
 #include "lib/base/assert.h"
 #include "ports/control/client.h"
-#include "ports/control/sanitize.h"
+#include "ports/control/reports.h"
 #include "tests/fuzz/fuzz.h"
 
 #define BYTES_MAX 32768 /* less than a socket holds */
 
-/* An accepted figure has terminated texts, and a name. */
-static void check_metric(void *payload)
-{
-    struct sl_control_metric *metric = payload;
-    if (sl_control_check_metric(metric) != 0)
-        return;
-    SL_ASSERT(strnlen(metric->name, sizeof(metric->name)) - 1 < sizeof(metric->name) - 1);
-    SL_ASSERT(strnlen(metric->help, sizeof(metric->help)) < sizeof(metric->help));
-}
+#define ENDS(text) SL_ASSERT(strnlen(text, sizeof(text)) < sizeof(text))
 
-/* The value lies within the item, and a zero follows it. */
-static void check_change(void *payload)
+static void check(const json_t *line)
 {
-    struct sl_node_change *change = payload;
-    sl_control_sanitize_item(&change->item);
-    SL_ASSERT(strnlen(change->item.key, sizeof(change->item.key)) < sizeof(change->item.key));
-    SL_ASSERT(change->item.value_bytes < sizeof(change->item.value));
-    SL_ASSERT(change->item.value[change->item.value_bytes] == '\0');
-}
-
-/* The payload lies within the event, and a zero follows it. */
-static void check_event(void *payload)
-{
-    struct sl_node_event *event = payload;
-    sl_control_sanitize_event(event);
-    SL_ASSERT(strnlen(event->detail, sizeof(event->detail)) < sizeof(event->detail));
-    SL_ASSERT(event->payload_bytes < sizeof(event->payload));
-    SL_ASSERT(event->payload[event->payload_bytes] == '\0');
-}
-
-/* A fact's value lies within the fact. */
-static void check_fact(void *payload)
-{
-    struct sl_fact *fact = payload;
-    sl_control_sanitize_fact(fact);
-    SL_ASSERT(strnlen(fact->key, sizeof(fact->key)) < sizeof(fact->key));
-    SL_ASSERT(fact->value_bytes <= sizeof(fact->value));
+    struct sl_node_info info;
+    struct sl_control_metric metric;
+    char value[16];
+    sl_info_read(line, &info);
+    ENDS(info.self.name);
+    ENDS(info.self.tags);
+    SL_ASSERT(info.self.status < SL_STATUS_COUNT && info.self.service < SL_SERVICE_COUNT);
+    SL_ASSERT(info.trouble_count <= SL_NODE_TROUBLES_MAX);
+    SL_ASSERT(sl_metric_read(line, &metric) != 0 || metric.name[0] != '\0');
+    ENDS(metric.help);
+    SL_ASSERT(sl_json_bytes(line, "value", value, sizeof(value)) <= (ssize_t)sizeof(value));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const uint32_t wanted[] = {0,
-                                      sizeof(struct sl_control_hello),
-                                      sizeof(struct sl_member_info),
-                                      sizeof(struct sl_node_info),
-                                      sizeof(struct sl_control_metric),
-                                      sizeof(struct sl_node_event),
-                                      sizeof(struct sl_node_seed),
-                                      sizeof(struct sl_node_change),
-                                      sizeof(struct sl_fact)};
-    int ends[2], status;
-    bool more;
-    if (size < 2 || size > BYTES_MAX)
+    int ends[2];
+    if (size > BYTES_MAX)
         return 0;
-    uint32_t bytes = wanted[data[0] % (sizeof(wanted) / sizeof(wanted[0]))];
     SL_ASSERT(socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
-    SL_ASSERT(write(ends[1], data + 1, size - 1) == (ssize_t)(size - 1));
+    SL_ASSERT(write(ends[1], data, size) == (ssize_t)size);
     close(ends[1]);
-    struct sl_control_client client = {.fd = ends[0], .last_id = 1};
-    /* The block has the exact size, so that AddressSanitizer sees a byte written past it. */
-    uint8_t *payload = malloc(bytes + (bytes == 0));
-    SL_ASSERT(payload != NULL);
-    while (sl_control_receive(&client, payload, bytes, &status, &more) == 0) {
-        if (bytes == sizeof(struct sl_control_metric))
-            check_metric(payload);
-        if (bytes == sizeof(struct sl_node_event))
-            check_event(payload);
-        if (bytes == sizeof(struct sl_node_change))
-            check_change(payload);
-        if (bytes == sizeof(struct sl_fact))
-            check_fact(payload);
-    }
-    free(payload);
+    struct sl_control_client client = {.fd = ends[0], .in = malloc(SL_CONTROL_LINE_BYTES_MAX)};
+    SL_ASSERT(client.in != NULL);
+    for (json_t *line; sl_control_receive(&client, &line) >= 0; json_decref(line))
+        check(line);
     sl_control_client_close(&client);
     return 0;
 }

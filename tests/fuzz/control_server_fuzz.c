@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes from a client of the control socket, behind a good HELLO or not. */
+/* Any bytes from a client of the control socket. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +10,6 @@
 
 #include "lib/base/assert.h"
 #include "lib/starling/word.h"
-#include "ports/control/protocol.h"
 #include "ports/control/server.h"
 #include "ports/os/log.h"
 #include "tests/fuzz/fuzz.h"
@@ -143,7 +142,7 @@ static int watched(void *context, struct sl_node_watch *handle, struct sl_node_c
     if (*read == EVENTS || lost > 3)
         return 0;
     memset(out, 0, sizeof(*out));
-    out->type = (uint32_t)(*read)++;
+    out->type = (uint32_t)(*read)++ % (SL_NODE_CHANGE_FORGOTTEN + 1);
     out->item.owner_id = 1;
     out->lost = *read == EVENTS;
     lost += out->lost != 0;
@@ -322,23 +321,14 @@ static void serve(int fd, const uint8_t *data, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct {
-        struct sl_control_request request;
-        struct sl_control_hello hello;
-    } good = {{1, SL_CONTROL_HELLO, 0, sizeof(struct sl_control_hello)},
-              {SL_CONTROL_MAGIC, SL_CONTROL_VERSION, 0, 0}};
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     if (server == NULL)
         begin();
-    if (size == 0)
-        return 0;
     lost = 0;
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     strcpy(address.sun_path, path);
     SL_ASSERT(fd >= 0 && connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0);
-    if (data[0] % 2 == 0)
-        serve(fd, (const uint8_t *)&good, sizeof(good));
-    serve(fd, data + 1, size - 1);
+    serve(fd, data, size);
     close(fd);
     for (int i = 0; i < 2; i++) /* it learns of the end */
         sl_loop_turn(&loop, 0);

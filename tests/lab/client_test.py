@@ -3,21 +3,18 @@
 """scripts/starling_client.py asks real nodes. Arguments: starlingd, starling."""
 import errno
 import json
-import os
 import pathlib
+import re
 import subprocess
 import sys
 import time
 import unittest
-from unittest import mock
 
 from web_cluster import Cluster, run, wait_for
 
 PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "scripts/starling_client.py"
 sys.path.insert(0, str(PROGRAM.parent))
 import starling_client  # noqa: E402
-
-VERSION = starling_client.VERSION
 
 
 class Nodes(Cluster):
@@ -27,7 +24,7 @@ class Nodes(Cluster):
         for number in (1, 2):
             self.start_node(number)
         self.client(2).join("10.77.0.1")
-        wait_for("both nodes are members", lambda: self.statuses() == self.statuses(2) == {"n1": 0, "n2": 0})
+        wait_for("both nodes are members", lambda: self.statuses() == self.statuses(2) == {"n1": "alive", "n2": "alive"})
 
     def client(self, number):
         def connect():
@@ -51,15 +48,15 @@ class Client(unittest.TestCase):
 
     def test_it_reads_what_starling_shows(self):
         info, shown = self.client.info(), json.loads(nodes.starling("--json", "info"))
-        self.assertEqual((info["self"]["name"], info["cluster"], info["alive"]), ("n1", "web", 2))
+        self.assertEqual((info["name"], info["cluster"], info["members"]["alive"]), ("n1", "web", 2))
         self.assertEqual(info["port"], shown["port"])
         self.assertEqual([one["kind"] for one in info["troubles"]], [one["kind"] for one in shown["troubles"]])
-        members = {one["name"]: f"{one['v4_ip']}:{one['v4_port']}" for one in self.client.members()}
+        members = {one["name"]: one["address"] for one in self.client.members()}
         self.assertEqual(members, {"n1": "10.77.0.1:7947", "n2": "10.77.0.2:7947"})
         self.assertIn("probes.started", [one["name"] for one in self.client.stats()])
 
     def test_state_is_read_by_other_members(self):
-        for value, field, expected in (("750", "number", 750), (-3, "number", -3), ("007", "value", b"007"), (b"a\0b\0", "value", b"a\0b\0")):
+        for value, field, expected in (("750", "value", 750), (-3, "value", -3), ("007", "value", "007"), (b"a\0b\0", "base64", "YQBiAA==")):
             self.client.set("load", value, ttl_s=60)
             wait_for(f"n2 reads {value}", lambda field=field, expected=expected: self.read_by_other("load")[field] == expected)
         self.assertGreater(self.read_by_other("load")["left_ns"], 0)
@@ -70,7 +67,7 @@ class Client(unittest.TestCase):
             return nodes.client(2).get(key, "n1")
         except OSError as error:
             assert error.errno == errno.ENOENT, error
-            return {"number": None, "value": None, "left_ns": 0}
+            return {"base64": None, "value": None, "left_ns": 0}
 
     def test_a_refusal_has_its_reason_and_the_connection_goes_on(self):
         with self.assertRaises(OSError) as refused:
@@ -78,29 +75,29 @@ class Client(unittest.TestCase):
         self.assertEqual(refused.exception.errno, errno.ENOENT)
         self.assertEqual(self.client.info()["cluster"], "web")
 
-    def test_another_version_is_refused_in_one_sentence(self):
-        for version in (VERSION - 1, VERSION + 1):
-            with mock.patch.object(starling_client, "VERSION", version), self.assertRaises(OSError) as refused:
-                nodes.client(1)
-            self.assertEqual(refused.exception.errno, errno.EPROTONOSUPPORT)
-            self.assertRegex(str(refused.exception), rf"speaks version {VERSION} .*, not {version}; take both from one release")
+    def test_the_examples_of_the_page_are_answered(self):
+        page = (PROGRAM.parents[1] / "ports/control/PROTOCOL.md").read_text(encoding="utf-8")
+        examples = [json.loads(line) for line in re.findall(r"^\$ ask '(.*)'", page, re.M)]
+        self.assertGreater(len(examples), 3)
+        for example in examples:
+            self.assertTrue(next(nodes.client(1).answers(**example)), example)
 
     def test_events_go_on_after_a_restart(self):
         events = self.client.events()
         before = next(event for event in events if event["name"] == "n2")
-        self.assertEqual((before["type"], before["endpoint_ip"]), ("alive", "10.77.0.2"))
+        self.assertEqual((before["type"], before["endpoint"]), ("alive", "10.77.0.2:7947"))
         nodes.end(1)
         end_ns = time.time_ns()
         nodes.start_node(1, "--join.seeds=10.77.0.2")
         next(event for event in events if event["type"] == "joined" and event["time_ns"] > end_ns)
-        wait_for("both are members again", lambda: nodes.statuses() == {"n1": 0, "n2": 0})
+        wait_for("both are members again", lambda: nodes.statuses() == {"n1": "alive", "n2": "alive"})
 
     def test_a_member_leaves(self):
         nodes.client(2).leave()
-        wait_for("n1 knows", lambda: nodes.statuses()["n2"] == 3)
+        wait_for("n1 knows", lambda: nodes.statuses()["n2"] == "left")
         nodes.end(2)
         nodes.start_node(2, "--join.seeds=10.77.0.1")
-        wait_for("it is back", lambda: nodes.statuses()["n2"] == 0)
+        wait_for("it is back", lambda: nodes.statuses()["n2"] == "alive")
 
     def test_the_command_prints_json_or_one_line(self):
         def command(*words):
@@ -108,7 +105,7 @@ class Client(unittest.TestCase):
         self.assertEqual(command("set", "motto", "fly together").stderr, "")
         self.assertEqual(json.loads(command("get", "motto").stdout)["value"], "fly together")
         self.assertEqual({json.loads(line)["name"] for line in command("members").stdout.splitlines()}, {"n1", "n2"})
-        for words, reason in ((("get", "nothing"), os.strerror(errno.ENOENT)), (("set", "motto"), "missing 1 required")):
+        for words, reason in ((("get", "nothing"), "nothing has this name"), (("set", "motto"), "missing 1 required")):
             failed = command(*words)
             self.assertEqual((failed.returncode, failed.stdout, failed.stderr.count("\n")), (1, "", 1), failed.stderr)
             self.assertIn(reason, failed.stderr)

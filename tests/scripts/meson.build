@@ -23,7 +23,6 @@ test('bind', find_program('python3'), args: files('bind_test.py'), suite: 'scrip
 test('hardening', find_program('python3'), args: [files('hardening_test.py'), starlingd, starling_cli, starling_web], suite: 'scripts')
 test('standard-files', find_program('python3'),
   args: [files('standard_files_test.py'), starlingd, starling_cli, starling_web, starling_sim], suite: 'scripts')
-test('control-protocol', find_program('python3'), args: files('control_protocol_test.py'), suite: 'scripts')
 test('dissector', find_program('python3'), args: files('dissector_test.py'), suite: 'tools', timeout: 120)
 test('examples', find_program('python3'), args: files('examples_test.py'), suite: 'scripts')
 test('installed', find_program('python3'), args: [files('installed_test.py'), meson.project_build_root()], suite: 'tools',

@@ -6,7 +6,7 @@
 
 #include "dataplane/config/option_table.h"
 #include "ports/cli/commands.h"
-#include "ports/cli/query.h"
+#include "ports/cli/member.h"
 
 static void begin(const char *function)
 {
@@ -48,8 +48,8 @@ static void print_values(const char *option, const char *(*word)(size_t index))
 static void print_commands(void)
 {
     printf("    '' | help) echo '");
-    for (size_t i = 0; sl_cli_commands[i] != NULL; i++)
-        printf("%s ", sl_cli_commands[i]->name);
+    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
+        printf("%s ", sl_cli_command_at(i)->name);
     puts("help' ;;");
 }
 
@@ -57,22 +57,23 @@ static void print_client(void)
 {
     begin("__starling_options");
     print_options(NULL);
-    for (size_t i = 0; sl_cli_commands[i] != NULL; i++)
-        print_options(sl_cli_commands[i]);
+    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
+        print_options(sl_cli_command_at(i));
     end();
     begin("__starling_words");
     print_commands();
-    for (size_t i = 0; sl_cli_commands[i] != NULL; i++)
-        print_words(sl_cli_commands[i]);
+    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
+        print_words(sl_cli_command_at(i));
     end();
     begin("__starling_values");
-    print_values("--status", sl_query_status_word);
-    print_values("--sort", sl_query_order_word);
+    print_values("--status", sl_member_status_word);
+    print_values("--sort", sl_member_order_word);
     end();
     begin("__starling_statuses");
-    for (size_t i = 0; sl_cli_commands[i] != NULL; i++) {
-        if (sl_cli_commands[i]->members != NULL)
-            printf("    %s) echo '%s' ;;\n", sl_cli_commands[i]->name, sl_cli_commands[i]->members);
+    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++) {
+        if (sl_cli_command_at(i)->members != NULL)
+            printf("    %s) echo '%s' ;;\n", sl_cli_command_at(i)->name,
+                   sl_cli_command_at(i)->members);
     }
     end();
 }

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "lib/starling/word.h"
-#include "ports/cli/event_show.h"
 #include "ports/cli/member.h"
 #include "ports/cli/text.h"
 #include "ports/cli/top/figures.h"
@@ -197,22 +196,16 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
 
 static void draw_events(const struct sl_top_events *events, int row, int lines)
 {
-    const struct sl_node_event *event;
     uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
     sl_screen_put(row, 0, sl_screen_columns(), SL_LOOK_BAR, "EVENTS, the latest first");
     for (int i = 0; i + 1 < lines; i++) {
-        char when[16], *text = NULL;
-        size_t bytes;
-        event = sl_top_events_back(events, (size_t)i);
-        FILE *out = event != NULL ? open_memstream(&text, &bytes) : NULL;
-        if (out == NULL)
+        const struct sl_top_event *event = sl_top_events_back(events, (size_t)i);
+        char when[16], text[sizeof(when) + sizeof(event->text) + 1];
+        if (event == NULL)
             return;
         sl_top_moment(when, event->time_ns, now_ns);
-        fprintf(out, "%-10s ", when);
-        sl_event_write(out, event);
-        fclose(out);
+        snprintf(text, sizeof(text), "%-10s %s", when, event->text);
         sl_screen_put_safe(row + 1 + i, 0, sl_screen_columns(), SL_LOOK_PLAIN, text);
-        free(text);
     }
 }
 

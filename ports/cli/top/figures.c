@@ -106,43 +106,48 @@ static void write_latency(FILE *out, const struct sl_top_node *node, const struc
     }
 }
 
-/* Neighbours that are not up come first. */
-static void write_neighbours(FILE *out, const struct sl_top_node *node,
-                             const struct sl_stats_view *v)
+/* Writes the entries of a list with commas between them. Those that are not up come first. */
+static void write_list(FILE *out, const json_t *list, void (*write)(FILE *out, const json_t *entry))
 {
     const char *comma = "";
-    (void)v;
     for (int pass = 0; pass < 2; pass++) {
-        for (uint32_t i = 0; i < node->neighbours.count; i++) {
-            const struct sl_node_neighbour *n = &node->neighbours.all[i];
-            if ((n->figures.state == SL_NEAR_UP) != (pass == 1))
+        for (size_t i = 0; i < json_array_size(list); i++) {
+            if (sl_json_is(json_array_get(list, i), "state", "up") != (pass == 1))
                 continue;
-            fprintf(out, "%s%s %s", comma, n->name,
-                    sl_near_state_name((enum sl_near_state)n->figures.state));
-            if (n->figures.round_trip_ns != 0)
-                fprintf(out, " %.2f ms", (double)n->figures.round_trip_ns / 1e6);
+            fputs(comma, out);
+            write(out, json_array_get(list, i));
             comma = ", ";
         }
     }
 }
 
+static void write_neighbour(FILE *out, const json_t *n)
+{
+    fprintf(out, "%s %s", sl_json_text(n, "name"), sl_json_text(n, "state"));
+    if (sl_json_has(n, "round_trip_ns"))
+        fprintf(out, " %.2f ms", (double)sl_json_number(n, "round_trip_ns") / 1e6);
+}
+
+static void write_neighbours(FILE *out, const struct sl_top_node *node,
+                             const struct sl_stats_view *v)
+{
+    (void)v;
+    write_list(out, node->neighbours, write_neighbour);
+}
+
+static void write_session(FILE *out, const json_t *s)
+{
+    const struct sl_endpoint remote = sl_json_endpoint(s, "neighbour");
+    char address[SL_ENDPOINT_TEXT_BYTES], lasted[32];
+    sl_text_address(address, &remote);
+    sl_text_duration(lasted, sizeof(lasted), sl_json_number(s, "state_ns"));
+    fprintf(out, "%s %s for %s", address, sl_json_text(s, "state"), lasted);
+}
+
 static void write_sessions(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
 {
-    const char *comma = "";
-    const uint8_t up = 3; /* RFC 5880, 4.1 */
     (void)v;
-    for (int pass = 0; pass < 2; pass++) {
-        for (size_t i = 0; i < node->sessions.count; i++) {
-            const struct sl_node_bfd *s = &node->sessions.all[i];
-            char address[SL_ENDPOINT_TEXT_BYTES], lasted[32];
-            if ((s->state == up) != (pass == 1))
-                continue;
-            sl_text_address(address, &s->remote);
-            sl_text_duration(lasted, sizeof(lasted), s->state_ns);
-            fprintf(out, "%s%s %s for %s", comma, address, sl_bfd_state_text(s->state), lasted);
-            comma = ", ";
-        }
-    }
+    write_list(out, node->sessions, write_session);
 }
 
 static const struct {

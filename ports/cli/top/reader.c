@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "ports/cli/fail.h"
-#include "ports/control/sanitize.h"
 #include "ports/os/clocks.h"
 
 /* Members are many, so they are read only after an event, and otherwise every MEMBERS_EVERY reads,
@@ -29,34 +28,20 @@ struct work {
     struct sl_stats_read stats;
     struct sl_member_list members;
     struct sl_top_events events;
-    struct sl_neighbour_list neighbours;
-    struct sl_bfd_list sessions;
+    json_t *neighbours, *sessions;
 };
-
-static int ask_info(struct work *w)
-{
-    bool more;
-    int code = sl_cli_send(&w->cli, SL_CONTROL_INFO, NULL, 0);
-    if (code == SL_CLI_OK)
-        code = sl_cli_receive(&w->cli, &w->info, sizeof(w->info), &more);
-    sl_control_sanitize_info(&w->info);
-    return code;
-}
 
 static int ask_events(struct work *w)
 {
-    struct sl_control_events request = {.after = w->last_event};
+    json_auto_t *event = NULL;
     bool more = true;
-    int code = sl_cli_send(&w->cli, SL_CONTROL_EVENTS, &request, sizeof(request));
-    while (code == SL_CLI_OK && more) {
-        struct sl_node_event event;
-        code = sl_cli_receive(&w->cli, &event, sizeof(event), &more);
-        if (code != SL_CLI_OK || !more)
-            break;
-        sl_control_sanitize_event(&event);
-        w->last_event = event.sequence;
+    int code =
+        sl_cli_send(&w->cli, "events", json_pack("{s:I}", "after", (json_int_t)w->last_event));
+    while (code == SL_CLI_OK && (code = sl_cli_receive(&w->cli, &event, &more)) == SL_CLI_OK &&
+           more) {
+        w->last_event = sl_json_number(event, "sequence");
         w->members_after = 0;
-        sl_top_events_add(&w->events, &event);
+        sl_top_events_add(&w->events, event);
     }
     return code;
 }
@@ -64,30 +49,31 @@ static int ask_events(struct work *w)
 /* Leaves w->members.all NULL if the members are the same. */
 static int ask_members(struct work *w)
 {
-    static const struct sl_query all = {0};
     if (w->members_after > 0 && w->view_hash == w->info.view_hash) {
         w->members_after--;
         return SL_CLI_OK;
     }
     w->members_after = MEMBERS_EVERY;
     w->view_hash = w->info.view_hash;
-    return sl_member_list_fetch(&w->cli, &all, &w->members);
+    return sl_member_list_fetch(&w->cli, NULL, &w->members);
 }
 
+/* A node that has none refuses, which is no error. */
 static int ask_neighbours(struct work *w)
 {
-    int status;
-    int code = sl_neighbour_list_fetch(&w->cli, &w->neighbours, &status);
-    w->sessions.count = 0;
-    return code == SL_CLI_OK ? sl_bfd_list_fetch(&w->cli, &w->sessions, &status) : code;
+    json_decref(w->neighbours);
+    json_decref(w->sessions);
+    w->sessions = NULL;
+    const int code = sl_cli_try(&w->cli, "neighbours", NULL, &w->neighbours);
+    return code == SL_CLI_OK ? sl_cli_try(&w->cli, "bfd", NULL, &w->sessions) : code;
 }
 
 /* A new process counts events and figures anew. */
 static void greet(struct work *w)
 {
-    if (w->life == w->cli.client.server.life)
+    if (w->life == w->cli.client.life)
         return;
-    w->life = w->cli.client.server.life;
+    w->life = w->cli.client.life;
     w->last_event = 0;
     w->members_after = 0;
 }
@@ -101,8 +87,7 @@ static int ask(struct work *w)
             return code;
         greet(w);
     }
-    code = ask_info(w);
-    w->stats.count = 0;
+    code = sl_cli_ask_info(&w->cli, &w->info);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(&w->cli, &w->stats);
     if (code == SL_CLI_OK)
@@ -131,8 +116,9 @@ static int publish(struct work *w, bool is_same_process)
         node->before.count = 0;
     node->after = w->stats;
     node->events = w->events;
+    json_t *neighbours = node->neighbours, *sessions = node->sessions;
     node->neighbours = w->neighbours;
-    struct sl_bfd_list sessions = node->sessions;
+    w->neighbours = neighbours;
     node->sessions = w->sessions;
     w->sessions = sessions;
     if (has_members) {

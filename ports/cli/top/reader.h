@@ -6,8 +6,6 @@
 
 #include "ports/cli/stats.h"
 #include "ports/cli/top/roster.h"
-#include "ports/modules/bfd/cli/bfd_list.h"
-#include "ports/modules/fastprobe/cli/neighbour_list.h"
 
 /* The node's latest answers. The reader writes them; others read them under the reader's lock. */
 struct sl_top_node {
@@ -17,8 +15,7 @@ struct sl_top_node {
     struct sl_stats_read before, after; /* `before` is empty until there are rates */
     struct sl_top_roster roster;
     struct sl_top_events events;
-    struct sl_neighbour_list neighbours;
-    struct sl_bfd_list sessions;
+    json_t *neighbours, *sessions; /* arrays of fast neighbours and of BFD sessions */
 };
 
 struct sl_top_reader {

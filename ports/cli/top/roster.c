@@ -10,12 +10,23 @@
 #include "ports/cli/member.h"
 #include "ports/cli/text.h"
 
-void sl_top_events_add(struct sl_top_events *events, const struct sl_node_event *event)
+void sl_top_events_add(struct sl_top_events *events, const json_t *event)
 {
-    events->latest[events->count++ % SL_TOP_EVENTS] = *event;
+    const char *status = sl_json_text(event, "status");
+    struct sl_top_event *e = &events->latest[events->count++ % SL_TOP_EVENTS];
+    *e = (struct sl_top_event){
+        .id = sl_json_id(event, "id"),
+        .time_ns = sl_json_number(event, "time_ns"),
+        .status = sl_member_status_of(sl_json_is(event, "previous_status", status) ? "" : status),
+    };
+    FILE *out = fmemopen(e->text, sizeof(e->text) - 1, "w");
+    if (out == NULL)
+        return;
+    sl_event_write(out, event);
+    fclose(out);
 }
 
-const struct sl_node_event *sl_top_events_back(const struct sl_top_events *events, size_t back)
+const struct sl_top_event *sl_top_events_back(const struct sl_top_events *events, size_t back)
 {
     if (back >= SL_TOP_EVENTS || back >= events->count)
         return NULL;
@@ -26,11 +37,9 @@ const struct sl_node_event *sl_top_events_back(const struct sl_top_events *event
 static uint64_t changed_ns(const struct sl_top_events *events, const struct sl_member_info *m,
                            uint64_t after_ns)
 {
-    const struct sl_node_event *e;
+    const struct sl_top_event *e;
     for (size_t back = 0; (e = sl_top_events_back(events, back)) != NULL; back++) {
-        bool has_changed =
-            e->previous_word == 0 || sl_word_status(e->previous_word) != sl_event_status(e);
-        if (e->id == m->id && e->word != 0 && sl_event_status(e) == m->status && has_changed)
+        if (e->id == m->id && e->status == m->status)
             return e->time_ns > after_ns ? e->time_ns : 0;
     }
     return 0;
@@ -115,7 +124,7 @@ static int compare(const void *one, const void *other, void *context)
     int order = column == SL_TOP_STATUS ? rank(a->member) - rank(b->member) : 0;
     if (order == 0 && (column == SL_TOP_STATUS || column == SL_TOP_SINCE))
         order = by_since(a, b);
-    return order != 0 ? order : sl_query_order_of(words[column])(a->member, b->member);
+    return order != 0 ? order : sl_member_order_of(words[column])(a->member, b->member);
 }
 
 size_t sl_top_roster_rows(const struct sl_top_roster *roster, const char *filter,

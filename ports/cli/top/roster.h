@@ -6,23 +6,29 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "ports/cli/member_list.h"
+#include "ports/cli/member.h"
 
 __BEGIN_DECLS
 
 #define SL_TOP_EVENTS       256u
 #define SL_TOP_FILTER_BYTES 64
 
+struct sl_top_event {
+    uint64_t id, time_ns;
+    uint32_t status; /* the member's, if the event has changed it; else SL_STATUS_COUNT */
+    char text[512];  /* sanitized */
+};
+
 /* The latest events; number N since the start is at N modulo the room. */
 struct sl_top_events {
     uint64_t count;
-    struct sl_node_event latest[SL_TOP_EVENTS];
+    struct sl_top_event latest[SL_TOP_EVENTS];
 };
 
-void sl_top_events_add(struct sl_top_events *events, const struct sl_node_event *event);
+void sl_top_events_add(struct sl_top_events *events, const json_t *event);
 
 /* back: 0 is the latest. NULL: it is not there. */
-const struct sl_node_event *sl_top_events_back(const struct sl_top_events *events, size_t back);
+const struct sl_top_event *sl_top_events_back(const struct sl_top_events *events, size_t back);
 
 struct sl_top_roster {
     struct sl_member_list members; /* in the order of ids */

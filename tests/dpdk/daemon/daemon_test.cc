@@ -7,7 +7,6 @@
 
 #include <algorithm>
 
-#include "ports/control/protocol.h"
 #include "tests/dpdk/daemon/daemon_fixture.h"
 
 TEST_F(Daemon, SigtermToAMemberLeavesNothing)
@@ -178,32 +177,20 @@ TEST_F(Daemon, SigtermInTheMiddleOfCommands)
     snprintf(address.sun_path, sizeof(address.sun_path), "%s/socket", folder.c_str());
     int client = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     ASSERT_EQ(connect(client, (struct sockaddr *)&address, sizeof(address)), 0);
-    struct {
-        sl_control_request request;
-        sl_control_hello hello;
-    } greeting = {{0, SL_CONTROL_HELLO, 0, sizeof(sl_control_hello)},
-                  {SL_CONTROL_MAGIC, SL_CONTROL_VERSION, 0, 0}};
-    ASSERT_EQ(send(client, &greeting, sizeof(greeting), 0), (ssize_t)sizeof(greeting));
-    constexpr uint32_t COMMANDS = 500;
-    for (uint32_t id = 1; id <= COMMANDS; id++) {
-        sl_control_request update = {id, SL_CONTROL_UPDATE, 0, 0};
-        ASSERT_EQ(send(client, &update, sizeof(update), 0), (ssize_t)sizeof(update));
-    }
+    std::string commands;
+    for (int i = 0; i < 500; i++)
+        commands += "{\"request\": \"tags\", \"tags_text\": \"\"}\n";
+    ASSERT_EQ(send(client, commands.data(), commands.size(), 0), (ssize_t)commands.size());
     ASSERT_TRUE(says("control socket: tags by")) << said;
     kill(child, SIGTERM);
     EXPECT_EQ(ends(), 0) << said;
-    sl_control_hello theirs;
-    sl_control_response response;
-    ASSERT_EQ(recv(client, &response, sizeof(response), MSG_WAITALL), (ssize_t)sizeof(response));
-    ASSERT_EQ(recv(client, &theirs, response.payload_bytes, MSG_WAITALL),
-              (ssize_t)response.payload_bytes);
+    FILE *answers = fdopen(client, "r");
     uint32_t answered = 0;
-    while (recv(client, &response, sizeof(response), MSG_WAITALL) == (ssize_t)sizeof(response)) {
-        EXPECT_EQ(response.for_id, ++answered);
-        EXPECT_TRUE(response.status == 0 || response.status == ESHUTDOWN) << response.status;
-    }
+    for (char line[256]; fgets(line, sizeof(line), answers) != nullptr; answered++)
+        EXPECT_TRUE(strcmp(line, "{\"ok\": true}\n") == 0 || strstr(line, "ESHUTDOWN") != nullptr)
+            << line;
     EXPECT_GT(answered, 0u);
-    close(client);
+    fclose(answers);
 }
 
 TEST_F(Daemon, KeepsNoRightThatItsPortDoesNotNeed)

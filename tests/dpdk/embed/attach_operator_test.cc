@@ -8,6 +8,7 @@
 
 #include "lib/gossip/feed/feed.h"
 #include "ports/control/client.h"
+#include "ports/control/reports.h"
 #include "tests/dpdk/embed/attach_guest_fixture.h"
 
 using namespace attach_test;
@@ -45,15 +46,19 @@ class AttachOperator : public AttachGuest, public testing::WithParamInterface<bo
         other.join();
     }
 
-    /* Returns the status of the first response. */
-    int ask(sl_control_type type, void *answer = nullptr, size_t answer_bytes = 0,
-            const std::string &payload = "")
+    /* Returns the errno of a refusal, or 0. `result` may be null. */
+    int ask(const char *request, json_t *arguments = nullptr, json_t **result = nullptr)
     {
-        int status = -1;
-        bool more;
-        EXPECT_EQ(sl_control_send(&client, type, payload.data(), (uint32_t)payload.size()), 0);
-        EXPECT_EQ(sl_control_receive(&client, answer, answer_bytes, &status, &more), 0);
-        return status;
+        EXPECT_EQ(sl_control_ask(&client, request, arguments, nullptr, result), 0);
+        return client.refusal;
+    }
+
+    int ask_info()
+    {
+        json_auto_t *result = nullptr;
+        const int refusal = ask("info", nullptr, &result);
+        sl_info_read(result, &info);
+        return refusal;
     }
 
     const std::string path = testing::TempDir() + "guest" + std::to_string(getpid()) + ".sock";
@@ -67,33 +72,39 @@ TEST_P(AttachOperator, SeesWhichMemberLacksAKeyThatTheProgramHasSet)
 {
     const std::string one = "AES-128-GCM " + std::string(64, '1') + "\n";
     const std::string both = one + "AES-128-GCM " + std::string(64, '2');
-    sl_node_keys keys = {};
+    json_auto_t *keys = nullptr;
     const auto await_having = [&](uint32_t count) {
         as_operator([&] {
             const time_t end = time(nullptr) + 30;
-            while (ask(SL_CONTROL_KEY_LIST, &keys, sizeof(keys)) == 0 &&
-                   keys.keys[1].accepting_count != count && time(nullptr) < end)
-                continue;
+            do {
+                json_decref(keys);
+            } while (ask("keyring", nullptr, &keys) == 0 &&
+                     sl_json_number(json_array_get(json_object_get(keys, "keys"), 1),
+                                    "accepted_by") != count &&
+                     time(nullptr) < end);
         });
     };
     node[0].keys = both.c_str();
     node[1].keys = one.c_str();
     meet();
     await_having(1);
-    ASSERT_EQ(keys.behind_count, 1u);
-    EXPECT_STREQ(keys.behind[0].name, "b");
+    ASSERT_EQ(sl_json_number(keys, "behind"), 1u);
+    EXPECT_STREQ(sl_json_text(json_array_get(json_object_get(keys, "first_behind"), 0), "name"),
+                 "b");
     ASSERT_EQ(sl_node_set_keys(sl_dpdk_node(dpdk[1]), both.c_str(), nullptr), 0);
     await_having(2);
-    EXPECT_EQ(keys.behind_count, 0u);
+    EXPECT_EQ(sl_json_number(keys, "behind"), 0u);
 }
 
 TEST_P(AttachOperator, SeesMembersAndSetsTagsButCannotReload)
 {
     meet();
     as_operator([&] {
-        ASSERT_EQ(ask(SL_CONTROL_UPDATE, nullptr, 0, "role=edge\n"), 0);
-        ASSERT_EQ(ask(SL_CONTROL_INFO, &info, sizeof(info)), 0);
-        EXPECT_EQ(ask(SL_CONTROL_RELOAD), -ENOSYS);
+        ASSERT_EQ(ask("tags", json_pack("{s:s}", "tags_text", "role=edge\n")), 0);
+        ASSERT_EQ(ask_info(), 0);
+        for (const char *request :
+             {"reload", "join", "seeds", "leave", "facts", "authority", "owners", "move"})
+            EXPECT_EQ(ask(request), ENOSYS) << request;
     });
     EXPECT_STREQ(info.self.name, "a");
     EXPECT_NE(strstr(info.self.tags, "role=edge"), nullptr);
@@ -124,7 +135,7 @@ TEST_P(AttachOperator, LearnsWhyTheNodeIsOff)
     start(0);
     break_engine();
     as_operator([&] {
-        while (ask(SL_CONTROL_INFO, &info, sizeof(info)) == 0 && info.trouble_count == 0)
+        while (ask_info() == 0 && info.trouble_count == 0)
             continue;
     });
     EXPECT_STREQ(info.troubles[0].kind, "switched-off");

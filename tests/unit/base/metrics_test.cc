@@ -10,8 +10,7 @@
 #include <set>
 #include <string>
 
-#include "ports/control/answers.h"
-#include "ports/control/sanitize.h"
+#include "ports/control/reports.h"
 
 namespace
 {
@@ -83,20 +82,20 @@ TEST(Metrics, FiguresOfSeveralSayOfWhichTheyAre)
               stats->times[SL_HISTOGRAM_STATE_AGE].up_to[SL_BUCKETS - 1]);
 }
 
-// The socket's texts have bounds, and a client refuses names that it cannot show.
+// A client's texts have bounds, and it refuses names that it cannot show.
 TEST(Metrics, EveryFigurePassesTheControlSocketWhole)
 {
     show(*numbered(), [](const struct sl_metric &metric) {
         struct sl_control_metric out;
-        sl_control_write_metric(&metric, &out);
-        EXPECT_EQ(sl_control_check_metric(&out), 0) << metric.name;
+        json_auto_t *json = sl_metric_json(&metric);
+        EXPECT_EQ(sl_metric_read(json, &out), 0) << metric.name;
         EXPECT_STREQ(out.name, metric.name);
         EXPECT_STREQ(out.unit, metric.unit);
         EXPECT_STREQ(out.label, metric.label);
         EXPECT_STREQ(out.item, metric.item);
         EXPECT_STREQ(out.help, metric.help);
         EXPECT_EQ(out.value, metric.value);
-        EXPECT_EQ(out.is_gauge, metric.kind == SL_METRIC_GAUGE ? 1u : 0u);
+        EXPECT_EQ(out.is_gauge, metric.kind == SL_METRIC_GAUGE);
     });
 }
 

@@ -250,7 +250,7 @@ TEST_F(Cli, HostileNamesNeitherCommandTheTerminalNorBreakJson)
     serve();
     ASSERT_EQ(run({"members"}), 0);
     EXPECT_EQ(out_.find('\033'), std::string::npos);
-    EXPECT_NE(out_.find("a\\u001b[2Jb\\xff\\\\ *"), std::string::npos) << out_;
+    EXPECT_NE(out_.find("a\\u001b[2Jb\xef\xbf\xbd\\\\ *"), std::string::npos) << out_;
     ASSERT_EQ(run({"members", "--json"}), 0);
     Json answer = parse(out_);
     EXPECT_EQ(text_of(json_array_get(json_object_get(answer.get(), "members"), 0), "name"),

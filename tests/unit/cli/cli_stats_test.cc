@@ -6,7 +6,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "ports/control/protocol.h"
+#include "ports/cli/stats.h"
 #include "tests/unit/cli/cli_fixture.h"
 
 namespace
@@ -150,26 +150,20 @@ TEST_F(Cli, StatsAsTextShowFiguresThatAreNotZeroWithTheirMeaning)
 class OtherDaemon : public Cli
 {
   protected:
-    void add(const void *payload, size_t bytes, uint32_t flags)
-    {
-        struct sl_control_response head = {0, 0, flags, (uint32_t)bytes};
-        answers_.append((const char *)&head, sizeof(head));
-        answers_.append((const char *)payload, bytes);
-    }
     void add_metric(const char *name, const char *label, const char *item, uint64_t value)
     {
-        struct sl_control_metric metric = {};
-        metric.value = value;
-        snprintf(metric.name, sizeof(metric.name), "%s", name);
-        snprintf(metric.label, sizeof(metric.label), "%s", label);
-        snprintf(metric.item, sizeof(metric.item), "%s", item);
-        snprintf(metric.help, sizeof(metric.help), "new here");
-        add(&metric, sizeof(metric), SL_CONTROL_MORE);
+        json_auto_t *metric =
+            json_pack("{s:s, s:s, s:s, s:I, s:s, s:b}", "name", name, "label", label, "item", item,
+                      "value", (json_int_t)value, "help", "new here", "of_a_later_release", 1);
+        char line[256];
+        answers_.append(line, json_dumpb(metric, line, sizeof(line), 0)) += '\n';
     }
+
     void add_end(uint64_t time_ns)
     {
-        add(&time_ns, sizeof(struct sl_control_moment), 0);
+        answers_ += R"({"ok": true, "time_ns": )" + std::to_string(time_ns) + "}\n";
     }
+
     int ask(std::vector<std::string> arguments)
     {
         struct sockaddr_un address = {};
@@ -179,13 +173,11 @@ class OtherDaemon : public Cli
         int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
         EXPECT_EQ(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
         EXPECT_EQ(listen(listener, 1), 0);
-        arguments.insert(arguments.begin(), {"--socket", path_, "stats", "--interval", "0.001"});
+        arguments.insert(arguments.begin(), command_.begin(), command_.end());
+        arguments.insert(arguments.begin(), {"--socket", path_});
         start(arguments);
         int fd = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
-        struct sl_control_hello hello = {SL_CONTROL_MAGIC, SL_CONTROL_VERSION, 1, 0};
-        struct sl_control_response head = {0, 0, 0, sizeof(hello)};
-        std::string all((const char *)&head, sizeof(head));
-        all.append((const char *)&hello, sizeof(hello)).append(answers_);
+        const std::string all = "{\"ok\": true}\n" + answers_;
         for (size_t sent = 0; sent < all.size();) {
             ssize_t n = send(fd, all.data() + sent, all.size() - sent, MSG_NOSIGNAL);
             if (n <= 0)
@@ -199,6 +191,7 @@ class OtherDaemon : public Cli
     }
 
     std::string answers_;
+    std::vector<std::string> command_ = {"stats", "--interval", "0.001"};
 };
 
 TEST_F(OtherDaemon, StatsShowFiguresThatTheyDoNotKnow)
@@ -250,10 +243,44 @@ TEST_F(OtherDaemon, AFigureWithoutAPrintableNameIsRefused)
 
 TEST_F(OtherDaemon, AnAnswerWithoutAnEndIsGivenUp)
 {
-    for (uint32_t i = 0; i <= SL_CONTROL_METRICS; i++)
+    for (uint32_t i = 0; i <= SL_STATS_METRICS; i++)
         add_metric("again", "", "", i);
     EXPECT_EQ(ask({}), 3);
     EXPECT_NE(err_.find("it does not speak the control protocol"), std::string::npos) << err_;
+}
+
+TEST_F(OtherDaemon, WhatALaterReleaseAddsIsPassedOn)
+{
+    command_ = {};
+    answers_ = R"({"type": "moulted", "name": "n1", "feathers": 3, "sequence": 1})"
+               "\n{\"ok\": true}\n";
+    ASSERT_EQ(ask({"events"}), 0) << err_;
+    EXPECT_NE(out_.find("moulted           n1\n"), std::string::npos) << out_;
+    for (const char *command : {"events", "members", "state", "owners"}) {
+        ASSERT_EQ(ask({command, "--json"}), 0) << err_;
+        EXPECT_NE(out_.find("\"feathers\":"), std::string::npos) << out_;
+    }
+}
+
+TEST_F(OtherDaemon, NoTextOfItsAnswersCommandsTheTerminal)
+{
+    std::string fields;
+    for (const char *name :
+         {"name", "type", "status", "state", "why", "text", "key", "value", "owner", "change",
+          "group", "judge", "freshness", "authority", "store", "zone", "phase", "tags_text"})
+        fields += '"' + std::string(name) + R"(": "\u001b[2J\u009b", )";
+    command_ = {};
+    for (const char *end : {"true", "false"}) {
+        answers_ = "{" + fields + "\"raw\": \"\xc2\x9b\"}\n{" + fields + "\"ok\": " + end + "}\n";
+        for (const char *command : {"members", "events", "state", "watch", "bfd", "neighbours",
+                                    "owners", "authority", "keyring", "tags", "reload"}) {
+            for (const char *form : {"--json", "--timeout=5"}) {
+                EXPECT_GE(ask({command, form}), 0) << command;
+                EXPECT_NE(out_ + err_, "") << command;
+                EXPECT_EQ((out_ + err_).find_first_of("\x1b\x9b"), std::string::npos) << command;
+            }
+        }
+    }
 }
 
 TEST_F(Cli, StateIsSummedUpByInfoAndStats)

@@ -4,7 +4,6 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include "ports/control/protocol.h"
 #include "tests/unit/cli/cli_fixture.h"
 
 namespace
@@ -216,7 +215,7 @@ TEST_F(Cli, APathThatIsNoSocketIsNamedForWhatItIs)
                     "a socket; name starlingd's socket with --socket\n");
 }
 
-TEST_F(Cli, AnotherProtocolVersionIsExitCodeThree)
+TEST_F(Cli, AnotherProtocolIsExitCodeThree)
 {
     struct sockaddr_un address = {};
     address.sun_family = AF_UNIX;
@@ -226,13 +225,9 @@ TEST_F(Cli, AnotherProtocolVersionIsExitCodeThree)
     ASSERT_EQ(listen(listener, 1), 0);
     start({"--socket", path_, "info"});
     int fd = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
-    struct {
-        struct sl_control_response head;
-        struct sl_control_hello hello;
-    } answer = {{1, EPROTONOSUPPORT, 0, sizeof(answer.hello)}, {SL_CONTROL_MAGIC, 9, 1, 0}};
-    ASSERT_EQ(write(fd, &answer, sizeof(answer)), (ssize_t)sizeof(answer));
+    ASSERT_EQ(write(fd, "220 ready\n", 10), 10);
     EXPECT_EQ(finish(), 3);
-    EXPECT_NE(err_.find("another version of the control protocol"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("it does not speak the control protocol"), std::string::npos) << err_;
     close(fd);
     close(listener);
 }

@@ -39,6 +39,7 @@ class Top : public testing::Test
     ~Top() override
     {
         sl_top_roster_free(&node_->roster);
+        json_decref(node_->neighbours);
     }
 
     void read(const std::vector<sl_member_info> &members, uint64_t now_ns)
@@ -60,7 +61,8 @@ class Top : public testing::Test
         event.previous_word = from != UINT8_MAX ? sl_word(1, 0, (enum sl_status)from) : 0;
         event.word = sl_word(1, 0, (enum sl_status)to);
         event.time_ns = time_ns;
-        sl_top_events_add(&node_->events, &event);
+        json_auto_t *json = sl_event_json(&event, 1);
+        sl_top_events_add(&node_->events, json);
     }
 
     uint64_t since_s(size_t member) const
@@ -328,20 +330,17 @@ TEST_F(Figures, MomentsOfTheLastDayAreTimesAndOthersAreDates)
 TEST_F(Figures, NeighboursThatAreNotUpStandFirst)
 {
     EXPECT_EQ(line("near"), "-");
-    node_->neighbours.count = 2;
-    snprintf(node_->neighbours.all[0].name, 8, "n1");
-    node_->neighbours.all[0].figures.state = SL_NEAR_UP;
-    node_->neighbours.all[0].figures.round_trip_ns = 120000;
-    snprintf(node_->neighbours.all[1].name, 8, "n2");
-    node_->neighbours.all[1].figures.state = SL_NEAR_DOWN;
+    node_->neighbours = json_pack("[{s:s, s:s, s:i}, {s:s, s:s}]", "name", "n1", "state", "up",
+                                  "round_trip_ns", 120000, "name", "n2", "state", "down");
     EXPECT_EQ(line("near"), "n2 down, n1 up 0.12 ms");
 }
 
 TEST_F(Figures, ALineThatIsTooLongEnds)
 {
-    node_->neighbours.count = 200;
+    node_->neighbours = json_array();
     for (size_t i = 0; i < 200; i++)
-        snprintf(node_->neighbours.all[i].name, 32, "neighbour-with-long-name");
+        json_array_append_new(node_->neighbours,
+                              json_pack("{s:s}", "name", "neighbour-with-long-name"));
     EXPECT_LT(line("near").size(), (size_t)SL_TOP_LINE_BYTES);
 }
 

@@ -2,7 +2,7 @@
 // Commands of clients, on their way to the node and back.
 #include <cstddef>
 
-#include "ports/control/session.h"
+#include "ports/control/call.h"
 #include "tests/unit/control/control_fixture.h"
 
 namespace
@@ -14,82 +14,67 @@ TEST_F(Control, TheNodesRefusalBecomesTheStatus)
 {
     int fd = greeted();
     fake_.members_status = -EIO;
-    struct sl_control_page page = {};
-    ask(fd, SL_CONTROL_MEMBERS, &page, sizeof(page));
-    Answer refused = answer(fd);
-    EXPECT_EQ(refused.head.status, EIO);
-    EXPECT_EQ(refused.head.flags, 0u);
-    EXPECT_EQ(refused.head.payload_bytes, 0u);
+    EXPECT_EQ(status_of(fd, "members"), EIO);
     fake_.leave_status = -EALREADY;
     fake_.join_status = -ESHUTDOWN;
     fake_.info_status = -EIO;
-    ask(fd, SL_CONTROL_LEAVE);
-    EXPECT_EQ(answer(fd).head.status, EALREADY);
-    ask(fd, SL_CONTROL_JOIN, "10.0.0.1", 9);
-    EXPECT_EQ(answer(fd).head.status, ESHUTDOWN);
-    ask(fd, SL_CONTROL_INFO);
-    Answer a = answer(fd);
-    EXPECT_EQ(a.head.status, EIO);
-    EXPECT_EQ(a.head.payload_bytes, 0u);
+    EXPECT_EQ(status_of(fd, "join", R"("seeds": ["10.0.0.1"])"), ESHUTDOWN);
+    EXPECT_EQ(status_of(fd, "info"), EIO);
+    ask(fd, "leave");
+    Answer refused = answer(fd);
+    EXPECT_EQ(refused.text("error"), "EALREADY");
+    EXPECT_EQ(refused.text("text"), "the node is leaving already");
+    EXPECT_EQ(json_object_size(refused.json.get()), 3u);
 }
 
 TEST_F(Control, EventsAndServicesAreCheckedBeforeTheNodeSeesThem)
 {
     int fd = greeted();
-    const auto send_event = [&](uint16_t payload_bytes, uint8_t name_bytes, const char *bytes) {
-        struct sl_user_event event = {payload_bytes, name_bytes, {}};
-        memcpy(event.bytes, bytes, strlen(bytes));
-        ask(fd, SL_CONTROL_SEND, &event,
-            (uint32_t)(offsetof(struct sl_user_event, bytes) + strlen(bytes)));
-        return answer(fd).head.status;
+    const auto send_event = [&](const char *name, const std::string &payload) {
+        return status_of(fd, "event", field("name", name) + "," + field("payload", payload));
     };
-    EXPECT_EQ(send_event(2, 1, "abc"), 0);
-    EXPECT_EQ(send_event(3, 1, "abc"), EBADMSG);
-    EXPECT_EQ(send_event(3, 0, "abc"), EILSEQ);
-    EXPECT_EQ(send_event(0, 3, "a\nc"), EILSEQ);
-    EXPECT_EQ(send_event(SL_USER_EVENT_BYTES_MAX + 1, 1,
-                         std::string(SL_USER_EVENT_BYTES_MAX + 2, 'a').c_str()),
-              EINVAL);
+    EXPECT_EQ(send_event("a", "bc"), 0);
+    EXPECT_EQ(send_event("", "abc"), EILSEQ);
+    EXPECT_EQ(send_event("a\\nc", ""), EILSEQ);
+    EXPECT_EQ(send_event("a", std::string(SL_USER_EVENT_BYTES_MAX + 1, 'a')), EINVAL);
     EXPECT_EQ(fake_.sent, std::vector<std::string>{"abc"});
-    const std::pair<struct sl_service_command, int> services[] = {
-        {{0, SL_SERVICE_DRAINING, 0}, 0},
-        {{1, SL_SERVICE_MAINTENANCE, 0}, 0},
-        {{0, SL_SERVICE_MAINTENANCE, 0}, EINVAL},
-        {{SL_MAINTENANCE_NS_MAX + 1, SL_SERVICE_DRAINING, 0}, EINVAL},
-        {{0, SL_SERVICE_COUNT, 0}, EINVAL},
-        {{0, SL_SERVICE_DRAINING, 1}, EINVAL},
+
+    const std::tuple<const char *, int64_t, int> services[] = {
+        {"draining", 0, 0},         {"maintenance", 1, 0},
+        {"maintenance", 0, EINVAL}, {"draining", SL_MAINTENANCE_NS_MAX + 1, EINVAL},
+        {"draining", -1, EINVAL},   {"napping", 0, EINVAL},
     };
-    for (const auto &[service, status] : services) {
-        ask(fd, SL_CONTROL_SERVICE, &service, sizeof(service));
-        EXPECT_EQ(answer(fd).head.status, status);
-    }
+    for (const auto &[service, for_ns, status] : services)
+        EXPECT_EQ(status_of(fd, "health",
+                            field("service", service) + ", \"for_ns\": " + std::to_string(for_ns)),
+                  status);
 }
 
 TEST_F(Control, ACommandHoldsUpItsClientAndNobodyElse)
 {
     fake_.holds_results = true;
     int waits = greeted(), other = greeted();
-    std::string both = request(SL_CONTROL_LEAVE, nullptr, 0, 8) + request(SL_CONTROL_INFO);
+    std::string both = request("leave") + request("info");
     ASSERT_EQ(send(waits, both.data(), both.size(), 0), (ssize_t)both.size());
     while (fake_.submitted == 0)
         run(1000);
     for (int i = 0; i < 3; i++) {
-        ask(other, SL_CONTROL_INFO);
-        EXPECT_EQ(answer(other).head.status, 0);
+        ask(other, "info");
+        EXPECT_EQ(answer(other).status, 0);
     }
     char byte;
     EXPECT_EQ(recv(waits, &byte, 1, MSG_DONTWAIT), -1) << "its second request waits, too";
     fake_.holds_results = false;
     sl_wake_call(&loop_.wake);
-    EXPECT_EQ(answer(waits).head.for_id, 8u);
-    EXPECT_EQ(answer(waits).head.for_id, 1u);
+    EXPECT_EQ(answer(waits).text("cluster"), "");
+    EXPECT_EQ(answer(waits).text("cluster"), "test");
 }
 
 TEST_F(Control, ACommandGoesOnAfterItsClientHasGone)
 {
     fake_.holds_results = true;
     int gone = greeted();
-    ask(gone, SL_CONTROL_UPDATE, "a", 1);
+    ask(gone, "tags", field("tags_text", "a"));
     while (fake_.submitted == 0)
         run(1000);
     uint32_t sources = loop_.count;
@@ -100,8 +85,8 @@ TEST_F(Control, ACommandGoesOnAfterItsClientHasGone)
     testing::internal::CaptureStderr();
     fake_.holds_results = false;
     sl_wake_call(&loop_.wake);
-    ask(greeted(), SL_CONTROL_INFO);
-    EXPECT_EQ(answer(fds_.back()).head.status, 0);
+    ask(greeted(), "info");
+    EXPECT_EQ(answer(fds_.back()).status, 0);
     std::string said = testing::internal::GetCapturedStderr();
     EXPECT_NE(said.find("control socket: tags by uid"), std::string::npos) << said;
     EXPECT_EQ(fake_.tags, "a");
@@ -109,7 +94,6 @@ TEST_F(Control, ACommandGoesOnAfterItsClientHasGone)
 
 TEST_F(Control, TheLogSaysOfAFullNodeNothingThatReadsLikeAFullDisk)
 {
-    struct sl_service_command service = {};
     const std::pair<int, std::string> refusals[] = {
         {-ENOSPC, "this node's room for the state of all members is full ([protocol] max_keys"},
         {-EDQUOT, "as much state as one member may have ([protocol] max_member_keys"},
@@ -118,8 +102,8 @@ TEST_F(Control, TheLogSaysOfAFullNodeNothingThatReadsLikeAFullDisk)
         fake_.soft.write_status = status;
         testing::internal::CaptureStderr();
         int fd = greeted();
-        ask(fd, SL_CONTROL_SERVICE, &service, sizeof(service));
-        EXPECT_EQ(answer(fd).head.status, -status);
+        ask(fd, "health", field("service", "serving"));
+        EXPECT_EQ(answer(fd).status, -status);
         std::string said = testing::internal::GetCapturedStderr();
         EXPECT_NE(said.find("control socket: health by uid"), std::string::npos) << said;
         EXPECT_NE(said.find(text), std::string::npos) << said;
@@ -130,102 +114,93 @@ TEST_F(Control, ACommandThatTheNodeHasNoPlaceForIsRefused)
 {
     int fd = greeted();
     fake_.submit_status = -EAGAIN;
-    ask(fd, SL_CONTROL_LEAVE);
-    EXPECT_EQ(answer(fd).head.status, EAGAIN);
+    ask(fd, "leave");
+    EXPECT_EQ(answer(fd).status, EAGAIN);
     fake_.submit_status = 0;
-    ask(fd, SL_CONTROL_LEAVE);
-    EXPECT_EQ(answer(fd).head.status, 0);
+    ask(fd, "leave");
+    EXPECT_EQ(answer(fd).status, 0);
 }
 
 TEST_F(Control, AResultThatComesAsTheServerEndsIsStillSent)
 {
     fake_.holds_results = true;
     int fd = greeted();
-    ask(fd, SL_CONTROL_LEAVE);
+    ask(fd, "leave");
     while (fake_.submitted == 0)
         run(1000);
     fake_.end(-ESHUTDOWN);
     sl_control_server_destroy(server_);
     server_ = nullptr;
-    EXPECT_EQ(answer(fd).head.status, ESHUTDOWN);
+    EXPECT_EQ(answer(fd).status, ESHUTDOWN);
     EXPECT_TRUE(closed(fd));
 }
 
 // Status of the answer to a client that may only read; 0 if the node has begun what it asks.
-// Without a socket, because the test's own user may do everything.
+// Without the server, because the test's own user may do everything.
 int status_for_reader(const struct sl_node_access *node, const std::string &request)
 {
-    struct sl_control_response response = {};
+    int ends[2];
+    char line[8192] = "";
     struct sl_control_session session = {};
+    EXPECT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+    session.source.fd = ends[0];
+    session.node = node;
     session.uid = 12345;
-    session.greeted = true;
-    EXPECT_EQ(sl_control_session_take(&session, node, request.data(), request.size()),
-              request.size());
-    if (session.pending == nullptr)
-        memcpy(&response, session.output.bytes, sizeof(response));
-    sl_control_session_close(&session, node);
-    return response.status;
+    EXPECT_EQ(send(ends[1], request.data(), request.size(), 0), (ssize_t)request.size());
+    EXPECT_TRUE(sl_control_session_serve(&session, 0, 1000));
+    sl_control_session_close(&session);
+    const ssize_t got = recv(ends[1], line, sizeof(line) - 1, 0);
+    close(ends[1]);
+    return got > 0 ? Answer(line).status : 0;
 }
 
 TEST_F(Control, AClientThatMayOnlyReadIsRefusedEveryChangeAndNamedInTheLog)
 {
-    const char payload[32] = "10.0.0.1"; // of a size that all these take
-    const std::pair<uint16_t, uint32_t> changes[] = {
-        {SL_CONTROL_JOIN, 9},     {SL_CONTROL_LEAVE, 0}, {SL_CONTROL_UPDATE, 8},
-        {SL_CONTROL_REMOVE, 8},   {SL_CONTROL_SET, 32},  {SL_CONTROL_DELETE, 32},
-        {SL_CONTROL_SERVICE, 16}, {SL_CONTROL_SEND, 32}, {SL_CONTROL_CAPTURE, 0},
-        {SL_CONTROL_RELOAD, 0},
-    };
     testing::internal::CaptureStderr();
-    for (const auto &[type, bytes] : changes)
-        EXPECT_EQ(status_for_reader(fake_.node(), request(type, payload, bytes)), EACCES) << type;
+    for (const char *name : {"join", "leave", "tags", "remove", "set", "del", "health", "event",
+                             "capture", "reload", "move"})
+        EXPECT_EQ(status_for_reader(fake_.node(), request(name)), EACCES) << name;
     std::string said = testing::internal::GetCapturedStderr();
     EXPECT_NE(said.find("leave by uid 12345, process 0: this user may only read"),
               std::string::npos)
         << said;
     EXPECT_EQ(fake_.submitted, 0u);
     EXPECT_TRUE(fake_.seeds.empty());
-    EXPECT_EQ(status_for_reader(fake_.node(), request(SL_CONTROL_INFO)), 0);
+    EXPECT_EQ(status_for_reader(fake_.node(), request("info")), 0);
     // `starling aggregate` reads, too.
-    EXPECT_EQ(status_for_reader(fake_.node(), request(SL_CONTROL_ASK, "load", 4)), 0);
+    EXPECT_EQ(status_for_reader(fake_.node(), request("sample", field("key", "load"))), 0);
     EXPECT_TRUE(fake_.asked_as_reader);
     fake_.end(-ESHUTDOWN);
 }
 
-TEST_F(Control, SeedsMustEachBeTerminatedAndNotEmpty)
+TEST_F(Control, SeedsAreAFewTextsThatAreNotEmpty)
 {
     int fd = greeted();
-    ask(fd, SL_CONTROL_JOIN, "a\0b", 3); // "b" is not terminated
-    EXPECT_EQ(answer(fd).head.status, EINVAL);
-    ask(fd, SL_CONTROL_JOIN, "a\0\0b", 5);
-    EXPECT_EQ(answer(fd).head.status, EINVAL);
+    std::string many = "[\"s\"";
+    for (int i = 0; i < SL_SEEDS_MAX; i++)
+        many += ", \"s\"";
+    for (const std::string &seeds :
+         std::vector<std::string>{"[]", "\"a\"", "[\"a\", \"\"]", "[\"a\", 1]", many + "]"})
+        EXPECT_EQ(status_of(fd, "join", "\"seeds\": " + seeds), EINVAL) << seeds;
     EXPECT_TRUE(fake_.seeds.empty());
-    ask(fd, SL_CONTROL_JOIN, "a\0b", 4);
-    EXPECT_EQ(answer(fd).head.status, 0);
+    EXPECT_EQ(status_of(fd, "join", R"("seeds": ["a", "b"])"), 0);
     EXPECT_EQ(fake_.seeds, (std::vector<std::string>{"a", "b"}));
-    std::string many;
-    for (int i = 0; i <= SL_SEEDS_MAX; i++)
-        many += std::string("s\0", 2);
-    ask(fd, SL_CONTROL_JOIN, many.data(), (uint32_t)many.size());
-    EXPECT_EQ(answer(fd).head.status, EINVAL);
 }
 
 TEST_F(Control, TagsReachTheNodeWholeOrEmptyButNotWithAZero)
 {
     int fd = greeted();
-    ask(fd, SL_CONTROL_UPDATE, "a\0b", 3);
-    EXPECT_EQ(answer(fd).head.status, EINVAL);
+    const std::string longest(SL_TAGS_BYTES_MAX, 'a');
+    EXPECT_EQ(status_of(fd, "tags", field("tags_text", "a\\u0000b")), EBADMSG);
+    EXPECT_EQ(status_of(fd, "tags", field("tags_text", longest + "a")), EINVAL);
+    EXPECT_EQ(status_of(fd, "tags"), EBADMSG) << "a forgotten field must not remove all tags";
     EXPECT_EQ(fake_.tags, "unset");
-    std::string longest(SL_TAGS_BYTES_MAX, 'a');
-    ask(fd, SL_CONTROL_UPDATE, longest.data(), (uint32_t)longest.size());
-    EXPECT_EQ(answer(fd).head.status, 0);
-    EXPECT_EQ(fake_.tags, longest);
-    ask(fd, SL_CONTROL_UPDATE);
-    EXPECT_EQ(answer(fd).head.status, 0);
-    EXPECT_EQ(fake_.tags, "");
+    for (const std::string &tags : {longest, std::string()}) {
+        EXPECT_EQ(status_of(fd, "tags", field("tags_text", tags)), 0);
+        EXPECT_EQ(fake_.tags, tags);
+    }
     fake_.update_status = -ENOBUFS;
-    ask(fd, SL_CONTROL_UPDATE);
-    EXPECT_EQ(answer(fd).head.status, ENOBUFS);
+    EXPECT_EQ(status_of(fd, "tags", field("tags_text", "")), ENOBUFS);
 }
 
 TEST_F(Control, ARemovalReachesTheNodeByNameIfItCanBeAMembers)
@@ -235,22 +210,17 @@ TEST_F(Control, ARemovalReachesTheNodeByNameIfItCanBeAMembers)
                              "che 7",
                       longest(SL_NAME_BYTES_MAX, 'a');
     for (const std::string &good : {name, longest}) {
-        ask(fd, SL_CONTROL_REMOVE, good.data(), (uint32_t)good.size());
-        EXPECT_EQ(answer(fd).head.status, 0);
+        ask(fd, "remove", field("name", good));
+        EXPECT_EQ(answer(fd).status, 0);
     }
     EXPECT_EQ(fake_.removed, (std::vector<std::string>{name, longest}));
     fake_.remove_status = -EBUSY;
-    ask(fd, SL_CONTROL_REMOVE, "a", 1);
-    EXPECT_EQ(answer(fd).head.status, EBUSY);
-    for (const std::string &bad :
-         {std::string("a\nb"), std::string("a\0b", 3), std::string("\xff")}) {
-        ask(fd, SL_CONTROL_REMOVE, bad.data(), (uint32_t)bad.size());
-        EXPECT_EQ(answer(fd).head.status, EILSEQ);
-    }
-    ask(fd, SL_CONTROL_REMOVE);
-    EXPECT_EQ(answer(fd).head.status, EBADMSG);
-    ask(fd, SL_CONTROL_REMOVE, (longest + "a").data(), SL_NAME_BYTES_MAX + 1);
-    EXPECT_EQ(answer(fd).head.status, EBADMSG);
+    ask(fd, "remove", field("name", "a"));
+    EXPECT_EQ(answer(fd).status, EBUSY);
+    for (const std::string &bad : {std::string("a\\nb"), std::string(), longest + "a"})
+        EXPECT_EQ(status_of(fd, "remove", field("name", bad)), EILSEQ);
+    for (const char *bad : {"a\\u0000b", "\xff"})
+        EXPECT_EQ(status_of(fd, "remove", field("name", bad)), EBADMSG);
     EXPECT_EQ(fake_.removed.size(), 3u);
 }
 

@@ -6,8 +6,9 @@
 #include <sys/un.h>
 
 #include <cerrno>
+#include <memory>
 
-#include "ports/control/protocol.h"
+#include "ports/control/json.h"
 #include "ports/control/server.h"
 #include "tests/unit/fake_node.h"
 #include "tests/unit/temp_dir.h"
@@ -15,17 +16,46 @@
 namespace control_test
 {
 
+constexpr char FOLLOW[] = R"("follow": true)";
+
+// A line of an answer.
 struct Answer {
     bool closed = true; // the connection ended instead
-    struct sl_control_response head = {};
-    std::string payload;
-    template <class T> T as() const
+    bool more = false;  // it is an item
+    int status = -1;    // of a last line: 0 or an errno
+    std::shared_ptr<json_t> json;
+
+    Answer() = default;
+    explicit Answer(const std::string &line)
+        : closed(false), json(json_loads(line.c_str(), 0, nullptr), json_decref)
     {
-        T value = {};
-        memcpy(&value, payload.data(), std::min(payload.size(), sizeof(value)));
-        return value;
+        EXPECT_TRUE(json_is_object(json.get())) << line;
+        more = !sl_json_has(json.get(), "ok");
+        status = flag("ok") ? 0 : -1;
+        for (int error = 1; error <= EHWPOISON; error++) {
+            if (strerrorname_np(error) != nullptr && text("error") == strerrorname_np(error))
+                status = error;
+        }
+    }
+    std::string text(const char *name) const
+    {
+        return sl_json_text(json.get(), name);
+    }
+    uint64_t number(const char *name) const
+    {
+        return sl_json_number(json.get(), name);
+    }
+    bool flag(const char *name) const
+    {
+        return sl_json_flag(json.get(), name);
     }
 };
+
+// "name": "text", for a request's fields. The text needs no escapes.
+inline std::string field(const std::string &name, const std::string &text)
+{
+    return '"' + name + "\": \"" + text + '"';
+}
 
 // Server and clients in one thread: the server runs only where the test lets it.
 class Control : public ::testing::Test
@@ -81,52 +111,56 @@ class Control : public ::testing::Test
     int greeted()
     {
         int fd = connect_client();
-        struct sl_control_hello hello = {SL_CONTROL_MAGIC, SL_CONTROL_VERSION, 0, 0};
-        ask(fd, SL_CONTROL_HELLO, &hello, sizeof(hello));
-        EXPECT_EQ(answer(fd).head.status, 0);
+        EXPECT_EQ(status_of(fd, "hello"), 0);
         return fd;
     }
-    static std::string request(uint16_t type, const void *payload = nullptr, uint32_t bytes = 0,
-                               uint32_t id = 1)
+
+    static std::string request(const std::string &name, const std::string &fields = "")
     {
-        struct sl_control_request head = {id, type, 0, bytes};
-        std::string all((const char *)&head, sizeof(head));
-        return all.append((const char *)payload, payload != nullptr ? bytes : 0);
+        return '{' + field("request", name) + (fields.empty() ? "" : ", ") + fields + "}\n";
     }
-    static void ask(int fd, uint16_t type, const void *payload = nullptr, uint32_t bytes = 0,
-                    uint32_t id = 1)
+
+    static void say(int fd, const std::string &text)
     {
-        std::string all = request(type, payload, bytes, id);
-        ASSERT_EQ(send(fd, all.data(), all.size(), MSG_NOSIGNAL), (ssize_t)all.size());
+        ASSERT_EQ(send(fd, text.data(), text.size(), MSG_NOSIGNAL), (ssize_t)text.size());
     }
-    // Lets the server run until `bytes` have come or it has closed.
-    bool receive(int fd, void *out, size_t bytes)
+
+    static void ask(int fd, const std::string &name, const std::string &fields = "")
     {
-        for (size_t got = 0; got < bytes;) {
-            ssize_t n = recv(fd, (char *)out + got, bytes - got, MSG_DONTWAIT);
-            if (n == 0 || (n < 0 && errno != EAGAIN))
-                return false;
-            if (n > 0)
-                got += (size_t)n;
-            else
-                run(1000);
-        }
-        return true;
+        say(fd, request(name, fields));
     }
+
+    // Returns the status of an answer without items.
+    int status_of(int fd, const std::string &name, const std::string &fields = "")
+    {
+        ask(fd, name, fields);
+        return answer(fd).status;
+    }
+
+    // Lets the server run until a line has come or it has closed.
     Answer answer(int fd)
     {
-        Answer a;
-        if (!receive(fd, &a.head, sizeof(a.head)))
-            return a;
-        a.payload.resize(a.head.payload_bytes);
-        a.closed = !receive(fd, &a.payload[0], a.payload.size());
-        return a;
+        std::string line;
+        while (line.empty() || line.back() != '\n') {
+            char bytes[1024];
+            const ssize_t n = recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT | MSG_PEEK);
+            if (n == 0 || (n < 0 && errno != EAGAIN))
+                return {};
+            if (n < 0) {
+                run(1000);
+                continue;
+            }
+            const char *end = (const char *)memchr(bytes, '\n', (size_t)n);
+            line.append(bytes, (size_t)recv(fd, bytes, end != nullptr ? end + 1 - bytes : n, 0));
+        }
+        return Answer(line);
     }
+
     bool closed(int fd)
     {
-        char byte;
-        return !receive(fd, &byte, 1);
+        return answer(fd).closed;
     }
+
     struct sl_control_server_counts counts() const
     {
         return sl_control_server_counts(server_);

@@ -39,8 +39,8 @@ TEST_F(Control, ALiveSocketIsNotTakenOver)
     EXPECT_NE(said.find("process " + std::to_string(getpid()) + " (control-tests) listens there"),
               std::string::npos)
         << said;
-    ask(greeted(), SL_CONTROL_INFO);
-    EXPECT_EQ(answer(fds_.back()).head.status, 0);
+    ask(greeted(), "info");
+    EXPECT_EQ(answer(fds_.back()).status, 0);
 }
 
 TEST_F(Control, ASocketWhoseFileWasRemovedIsMadeAgainAndClientsStay)
@@ -56,8 +56,8 @@ TEST_F(Control, ASocketWhoseFileWasRemovedIsMadeAgainAndClientsStay)
         << said;
     EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1);
     for (int fd : {before, greeted()}) {
-        ask(fd, SL_CONTROL_INFO);
-        EXPECT_EQ(answer(fd).head.status, 0);
+        ask(fd, "info");
+        EXPECT_EQ(answer(fd).status, 0);
     }
 }
 
@@ -181,13 +181,12 @@ int status_of_leave(const std::string &path, uid_t user, gid_t group,
     if (child == 0) {
         struct sl_control_client client;
         int status = 99;
-        bool end;
         if (setgroups(more.size(), more.data()) == 0 && setresgid(group, group, group) == 0 &&
             setresuid(user, user, user) == 0 &&
             sl_control_client_open(&client, path.c_str(), 60000) == 0 &&
-            sl_control_send(&client, SL_CONTROL_LEAVE, nullptr, 0) == 0)
-            sl_control_receive(&client, nullptr, 0, &status, &end);
-        _exit(status == 99 ? 99 : -status);
+            sl_control_ask(&client, "leave", nullptr, nullptr, nullptr) == 0)
+            status = client.refusal;
+        _exit(status);
     }
     int status = -1;
     waitpid(child, &status, 0);

@@ -9,12 +9,9 @@ namespace
 
 using namespace control_test;
 
-struct sl_control_state_key key_of(const char *owner, const char *key)
+std::string key_of(const char *owner, const char *key, const char *name = "prefix")
 {
-    struct sl_control_state_key out = {};
-    snprintf(out.owner, sizeof(out.owner), "%s", owner);
-    snprintf(out.key, sizeof(out.key), "%s", key);
-    return out;
+    return field("owner", owner) + ", " + field(name, key);
 }
 
 class ControlState : public Control
@@ -26,38 +23,36 @@ class ControlState : public Control
         fake_.add_owner("me");
         fake_.add_owner("other", SL_DEAD);
     }
-    Answer get(int fd, const struct sl_control_state_key &key)
+    Answer get(int fd, const char *owner, const char *key)
     {
-        ask(fd, SL_CONTROL_GET, &key, sizeof(key));
+        ask(fd, "get", key_of(owner, key, "key"));
         return answer(fd);
     }
-    // The status of a set with these fields, behind which the bytes follow.
-    int set(int fd, struct sl_soft_write write, const std::string &bytes,
-            uint16_t type = SL_CONTROL_SET)
+
+    int set(int fd, const std::string &key, const std::string &fields)
     {
-        memcpy(write.bytes, bytes.data(), bytes.size());
-        ask(fd, type, &write, (uint32_t)(offsetof(struct sl_soft_write, bytes) + bytes.size()));
-        return answer(fd).head.status;
+        return status_of(fd, "set", field("key", key) + ", " + fields);
     }
-    int watching(const struct sl_control_state_key &key)
+
+    int watching(const std::string &fields)
     {
         int fd = greeted();
-        ask(fd, SL_CONTROL_WATCH, &key, sizeof(key));
+        ask(fd, "watch", fields);
         return fd;
     }
+
     void wait_for_watches(size_t count)
     {
         while (fake_.soft.watches() < count)
             run(1000);
+        run(0); // for the items that are present
     }
     // "set load" and the like.
     std::string next_change(int fd)
     {
         Answer a = answer(fd);
-        EXPECT_EQ(a.head.flags, (uint32_t)SL_CONTROL_MORE);
-        auto change = a.as<struct sl_node_change>();
-        const char *const types[] = {"present", "set", "deleted", "expired", "forgotten"};
-        return std::string(change.lost > 0 ? "lost" : types[change.type]) + " " + change.item.key;
+        EXPECT_TRUE(a.more);
+        return a.text("change") + " " + a.text("key");
     }
 };
 
@@ -69,32 +64,30 @@ TEST_F(ControlState, AKeyIsFoundByItsOwnersName)
     fake_.soft.change(orphan);
     fake_.soft.change(FakeSoft::item("me", "load", std::string("a\0b", 3)));
     int fd = greeted();
-    auto item = get(fd, key_of("", "load")).as<struct sl_soft_item>();
-    EXPECT_STREQ(item.owner_name, "me");
-    EXPECT_EQ(std::string((const char *)item.value, item.value_bytes), std::string("a\0b", 3));
-    EXPECT_EQ(item.version, 1700000000123456u);
-    item = get(fd, key_of("other", "load")).as<struct sl_soft_item>();
-    EXPECT_STREQ(item.owner_name, "other");
-    EXPECT_STREQ(item.key, "load");
-    EXPECT_EQ(item.number, 7);
-    EXPECT_EQ(item.type, SL_VALUE_NUMBER);
-    EXPECT_EQ(item.left_ns, 5u);
-    EXPECT_EQ(item.is_orphan, 1);
+    Answer item = get(fd, "", "load");
+    EXPECT_EQ(item.text("owner"), "me");
+    EXPECT_EQ(item.text("base64"), "YQBi");
+    EXPECT_EQ(item.number("version"), 1700000000123456u);
+    item = get(fd, "other", "load");
+    EXPECT_EQ(item.text("owner"), "other");
+    EXPECT_EQ(item.text("key"), "load");
+    EXPECT_EQ(item.number("value"), 7u);
+    EXPECT_EQ(item.text("type"), "number");
+    EXPECT_EQ(item.number("left_ns"), 5u);
+    EXPECT_TRUE(item.flag("orphan"));
 }
 
 TEST_F(ControlState, AQuestionThatNamesNoKeyIsRefused)
 {
     int fd = greeted();
-    EXPECT_EQ(get(fd, key_of("", "load")).head.status, ENOENT);
-    EXPECT_EQ(get(fd, key_of("stranger", "load")).head.status, ENXIO);
-    EXPECT_EQ(get(fd, key_of("", "")).head.status, EILSEQ);
-    EXPECT_EQ(get(fd, key_of("", "a\nb")).head.status, EILSEQ);
-    struct sl_control_state_key endless = key_of("me", "load");
-    memset(endless.key, 'x', sizeof(endless.key));
-    EXPECT_EQ(get(fd, endless).head.status, EBADMSG);
-    endless = key_of("me", "load");
-    memset(endless.owner, 'x', sizeof(endless.owner));
-    EXPECT_EQ(get(fd, endless).head.status, EBADMSG);
+    const std::string endless(SL_KEY_BYTES_MAX + 1, 'x');
+    EXPECT_EQ(get(fd, "", "load").status, ENOENT);
+    EXPECT_EQ(get(fd, "stranger", "load").status, ENXIO);
+    EXPECT_EQ(get(fd, "", "").status, EILSEQ);
+    EXPECT_EQ(get(fd, "", "a\\nb").status, EILSEQ);
+    EXPECT_EQ(get(fd, "me", endless.c_str()).status, EILSEQ);
+    EXPECT_EQ(get(fd, endless.c_str(), "load").status, ENXIO);
+    EXPECT_EQ(status_of(fd, "state", field("prefix", endless)), EILSEQ);
 }
 
 TEST_F(ControlState, PagesJoinToAllKeysThatAreWantedOnceEach)
@@ -105,30 +98,24 @@ TEST_F(ControlState, PagesJoinToAllKeysThatAreWantedOnceEach)
         fake_.soft.change(FakeSoft::item("me", "depth" + std::to_string(i), i));
     }
     int fd = greeted();
-    struct sl_control_state state = {{0, 0, 0}, key_of("me", "load")};
     int64_t count = 0, sum = 0;
-    do {
-        ask(fd, SL_CONTROL_STATE, &state, sizeof(state));
-        Answer a = answer(fd);
-        for (; a.head.flags == SL_CONTROL_MORE; a = answer(fd), count++)
-            sum += a.as<struct sl_soft_item>().number;
-        ASSERT_FALSE(a.closed);
-        state.page = a.as<struct sl_control_page>();
-    } while (state.page.most != 0);
+    ask(fd, "state", key_of("me", "load"));
+    for (Answer a = answer(fd); a.more; a = answer(fd), count++)
+        sum += (int64_t)a.number("value");
     EXPECT_EQ(count, 200);
     EXPECT_EQ(sum, 199 * 200 / 2);
     fake_.soft.status = -EOPNOTSUPP;
-    ask(fd, SL_CONTROL_STATE, &state, sizeof(state));
-    EXPECT_EQ(answer(fd).head.status, EOPNOTSUPP);
+    ask(fd, "state");
+    EXPECT_EQ(answer(fd).status, EOPNOTSUPP);
 }
 
 TEST_F(ControlState, AWriteReachesTheNodeWhole)
 {
     int fd = greeted();
-    const std::string longest(SL_KEY_BYTES_MAX, 'k'), value(SL_VALUE_BYTES_MAX, '\0');
-    EXPECT_EQ(set(fd, {9, 0, 0, SL_KEY_BYTES_MAX, SL_VALUE_BYTES_MAX, {}}, longest + value), 0);
-    EXPECT_EQ(set(fd, {0, -5, SL_VALUE_NUMBER, 1, 0, {}}, "n"), 0);
-    EXPECT_EQ(set(fd, {0, 0, 0, 1, 0, {}}, "n", SL_CONTROL_DELETE), 0);
+    const std::string longest(SL_KEY_BYTES_MAX, 'k'), zeros = std::string(1366, 'A') + "==";
+    EXPECT_EQ(set(fd, longest, R"("ttl_ns": 9, )" + field("base64", zeros)), 0);
+    EXPECT_EQ(set(fd, "n", R"("value": -5)"), 0);
+    EXPECT_EQ(status_of(fd, "del", field("key", "n")), 0);
     ASSERT_EQ(fake_.soft.writes.size(), 2u);
     EXPECT_EQ(fake_.soft.writes[0].ttl_ns, 9u);
     EXPECT_EQ(fake_.soft.writes[0].value_bytes, SL_VALUE_BYTES_MAX);
@@ -136,27 +123,23 @@ TEST_F(ControlState, AWriteReachesTheNodeWhole)
     EXPECT_EQ(fake_.soft.writes[1].number, -5);
     EXPECT_EQ(fake_.soft.deleted, std::vector<std::string>{"n"});
     fake_.soft.write_status = -EDQUOT;
-    EXPECT_EQ(set(fd, {0, 1, SL_VALUE_NUMBER, 1, 0, {}}, "n"), EDQUOT);
+    EXPECT_EQ(set(fd, "n", R"("value": 1)"), EDQUOT);
 }
 
 TEST_F(ControlState, EveryFieldOfAWriteIsChecked)
 {
     int fd = greeted();
     const std::string many(SL_VALUE_BYTES_MAX + 1, 'v');
-    EXPECT_EQ(set(fd, {0, 0, 0, 0, 1, {}}, "v"), EILSEQ) << "no key";
-    EXPECT_EQ(set(fd, {0, 0, 0, 1, 1, {}}, "\nv"), EILSEQ);
-    EXPECT_EQ(set(fd, {0, 0, 0, 1, 1, {}}, "kvv"), EBADMSG) << "a byte too many";
-    EXPECT_EQ(set(fd, {0, 0, 0, 1, 2, {}}, "kv"), EBADMSG) << "a byte too few";
-    EXPECT_EQ(set(fd, {0, 0, 0, 200, 0, {}}, std::string(200, 'k')), EILSEQ);
-    EXPECT_EQ(set(fd, {0, 0, 2, 1, 0, {}}, "k"), EINVAL) << "no such type";
-    EXPECT_EQ(set(fd, {0, 0, SL_VALUE_NUMBER, 1, 1, {}}, "kv"), EINVAL);
-    EXPECT_EQ(set(fd, {0, 1, SL_VALUE_BYTES, 1, 1, {}}, "kv"), EINVAL);
-    EXPECT_EQ(set(fd, {SL_SOFT_TTL_NS_MAX + 1, 0, 0, 1, 1, {}}, "kv"), EINVAL);
-    EXPECT_EQ(set(fd, {0, 0, 0, 1, SL_VALUE_BYTES_MAX + 1, {}}, "k" + many), EINVAL);
-    EXPECT_EQ(set(fd, {0, 0, 0, 1, 1, {}}, "kv", SL_CONTROL_DELETE), EINVAL);
-    EXPECT_EQ(set(fd, {1, 0, 0, 1, 0, {}}, "k", SL_CONTROL_DELETE), EINVAL);
-    ask(fd, SL_CONTROL_SET, "short", 5);
-    EXPECT_EQ(answer(fd).head.status, EBADMSG);
+    for (const std::string &key : {std::string(), std::string("\\n"), std::string(200, 'k')}) {
+        EXPECT_EQ(set(fd, key, field("value", "v")), EILSEQ);
+        EXPECT_EQ(status_of(fd, "del", field("key", key)), EILSEQ);
+    }
+    for (const std::string &wrong : std::vector<std::string>{
+             R"("value": 0.5)", R"("value": "v", "base64": "YQBi")", R"("ttl_ns": -1)",
+             "\"ttl_ns\": " + std::to_string(SL_SOFT_TTL_NS_MAX + 1), field("value", many),
+             field("base64", "?"), field("base64", std::string(1368, 'A'))})
+        EXPECT_EQ(set(fd, "k", wrong), EINVAL) << wrong;
+    EXPECT_EQ(set(fd, "k", field("ttl_ns", "1s")), EBADMSG);
     EXPECT_TRUE(fake_.soft.writes.empty());
     EXPECT_TRUE(fake_.soft.deleted.empty());
 }
@@ -165,8 +148,8 @@ TEST_F(ControlState, WritesAreNotLogged)
 {
     int fd = greeted();
     testing::internal::CaptureStderr();
-    EXPECT_EQ(set(fd, {0, 0, 0, 1, 1, {}}, "kv"), 0);
-    EXPECT_EQ(set(fd, {0, 0, 0, 1, 0, {}}, "k", SL_CONTROL_DELETE), 0);
+    EXPECT_EQ(set(fd, "k", field("value", "v")), 0);
+    EXPECT_EQ(status_of(fd, "del", field("key", "k")), 0);
     EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
 }
 
@@ -202,8 +185,8 @@ TEST_F(ControlState, AWatchThatLostChangesBeginsAnew)
     fake_.soft.change(FakeSoft::item("me", "load", 10));
     EXPECT_EQ(next_change(fd), "lost ");
     Answer a = answer(fd);
-    EXPECT_EQ(a.as<struct sl_node_change>().type, SL_NODE_CHANGE_PRESENT);
-    EXPECT_EQ(a.as<struct sl_node_change>().item.number, 10);
+    EXPECT_EQ(a.text("change"), "present");
+    EXPECT_EQ(a.number("value"), 10u);
     fake_.soft.change(FakeSoft::item("me", "load", 11));
     EXPECT_EQ(next_change(fd), "set load");
     EXPECT_EQ(fake_.soft.watches(), 1u);
@@ -225,34 +208,29 @@ TEST_F(ControlState, AWatchOfMoreThanTheSocketHoldsComesWhole)
 
 TEST_F(ControlState, AWatchEndsWithItsConnection)
 {
-    int hangs_up = watching(key_of("", "")), speaks = watching(key_of("", ""));
-    wait_for_watches(2);
-    shutdown(hangs_up, SHUT_WR);
-    EXPECT_TRUE(closed(hangs_up));
-    EXPECT_EQ(fake_.soft.watches(), 1u);
-    ask(speaks, SL_CONTROL_INFO);
-    EXPECT_TRUE(closed(speaks));
-    EXPECT_EQ(fake_.soft.watches(), 0u);
+    int fd = watching(key_of("", ""));
+    wait_for_watches(1);
+    shutdown(fd, SHUT_RDWR);
+    while (fake_.soft.watches() > 0)
+        run(1000);
 }
 
 TEST_F(ControlState, AWatchThatTheNodeRefusesLeavesTheClientFree)
 {
     fake_.soft.watches_most = 0;
     int fd = watching(key_of("", ""));
-    EXPECT_EQ(answer(fd).head.status, EMFILE);
-    struct sl_control_state_key stranger = key_of("stranger", "");
-    ask(fd, SL_CONTROL_WATCH, &stranger, sizeof(stranger));
-    EXPECT_EQ(answer(fd).head.status, ENXIO);
-    ask(fd, SL_CONTROL_INFO);
-    EXPECT_EQ(answer(fd).head.status, 0);
+    EXPECT_EQ(answer(fd).status, EMFILE);
+    ask(fd, "watch", key_of("stranger", ""));
+    EXPECT_EQ(answer(fd).status, ENXIO);
+    ask(fd, "info");
+    EXPECT_EQ(answer(fd).status, 0);
     fake_.soft.watches_most = 1;
     fake_.soft.status = -EIO;
-    struct sl_control_state_key all = key_of("", "");
-    ask(fd, SL_CONTROL_WATCH, &all, sizeof(all));
-    EXPECT_EQ(answer(fd).head.status, EIO);
+    ask(fd, "watch", key_of("", ""));
+    EXPECT_EQ(answer(fd).status, EIO);
     EXPECT_EQ(fake_.soft.watches(), 0u);
-    ask(fd, SL_CONTROL_INFO);
-    EXPECT_EQ(answer(fd).head.status, 0);
+    ask(fd, "info");
+    EXPECT_EQ(answer(fd).status, 0);
 }
 
 } // namespace

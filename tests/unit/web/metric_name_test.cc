@@ -11,7 +11,7 @@
 #include <string>
 
 #include "lib/base/metrics.h"
-#include "ports/control/answers.h"
+#include "ports/control/reports.h"
 
 namespace
 {
@@ -59,7 +59,8 @@ TEST(MetricName, EveryFigureOfTheListHasAValidOneOfItsOwn)
         stats.get(),
         [](void *context, const struct sl_metric *metric) {
             struct sl_control_metric m;
-            sl_control_write_metric(metric, &m);
+            json_auto_t *json = sl_metric_json(metric);
+            sl_metric_read(json, &m);
             std::string name = sl_metric_name(&m).family;
             auto [at, is_new] =
                 static_cast<std::map<std::string, std::string> *>(context)->emplace(name, m.name);

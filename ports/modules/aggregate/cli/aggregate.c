@@ -10,7 +10,6 @@
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/item.h"
-#include "ports/cli/items.h"
 #include "ports/cli/text.h"
 #include "ports/os/quantity.h"
 
@@ -21,7 +20,7 @@ _Static_assert(SL_AGGREGATES_MAX == 4 && SL_AGGREGATE_KEY_BYTES_MAX == 49,
                "the texts below name these limits");
 
 struct wishes {
-    struct sl_control_sampled sampled;
+    const char *key, *zone; /* zone empty: all members */
     uint64_t wait_ns;
 };
 
@@ -36,9 +35,9 @@ static void take_option(const struct sl_cli *cli, int letter, struct wishes *wis
                          optarg, SL_AGGREGATE_ASKED_NS / 1000000000);
         return;
     }
-    if (optarg[0] == '\0' || strlen(optarg) >= sizeof(wishes->sampled.zone))
+    if (optarg[0] == '\0' || strlen(optarg) > SL_ZONE_BYTES_MAX)
         sl_cli_usage(cli, "--zone '%.80s' is not a valid zone name", optarg);
-    strcpy(wishes->sampled.zone, optarg);
+    wishes->zone = optarg;
 }
 
 static const struct option options[] = {
@@ -46,7 +45,7 @@ static const struct option options[] = {
 
 static struct wishes take_arguments(struct sl_cli *cli, int argc, char **argv)
 {
-    struct wishes wishes = {.wait_ns = WAIT_NS};
+    struct wishes wishes = {.zone = "", .wait_ns = WAIT_NS};
     int letter;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1)
         take_option(cli, letter, &wishes);
@@ -58,27 +57,30 @@ static struct wishes take_arguments(struct sl_cli *cli, int argc, char **argv)
     if (strlen(argv[optind]) > SL_AGGREGATE_KEY_BYTES_MAX)
         sl_cli_usage(cli, "'%s' is longer than the %d bytes that a key of an aggregate may have",
                      argv[optind], SL_AGGREGATE_KEY_BYTES_MAX);
-    strcpy(wishes.sampled.key, argv[optind]);
+    wishes.key = argv[optind];
     return wishes;
 }
 
 /* Waits until the samples have all members, or for wait_ns. */
-static int gather(struct sl_cli *cli, const struct wishes *wishes, struct sl_aggregate *out)
+static int gather(struct sl_cli *cli, const struct wishes *wishes, json_t **out)
 {
     const struct timespec pause = {.tv_nsec = AGAIN_NS};
-    const struct sl_control_sampled *sampled = &wishes->sampled;
-    int code =
-        sl_cli_ask(cli, SL_CONTROL_ASK, sampled->key, (uint32_t)strlen(sampled->key), NULL, 0);
+    json_auto_t *wanted =
+        json_pack("{s:s, s:o}", "key", wishes->key, "zone", sl_text_json(wishes->zone));
+    int code = sl_cli_ask(cli, "sample", json_incref(wanted), NULL);
+    uint64_t samples = 0;
     for (uint64_t at_ns = 0; code == SL_CLI_OK; at_ns += AGAIN_NS) {
-        code = sl_cli_ask(cli, SL_CONTROL_AGGREGATE, sampled, sizeof(*sampled), out, sizeof(*out));
-        bool is_whole = out->sample_count != 0 && out->sample_count == out->member_count;
-        if (is_whole || at_ns >= wishes->wait_ns)
+        json_decref(*out);
+        code = sl_cli_ask(cli, "aggregate", json_incref(wanted), out);
+        samples = sl_json_number(*out, "samples");
+        if ((samples != 0 && samples == sl_json_number(*out, "members")) ||
+            at_ns >= wishes->wait_ns)
             break;
         nanosleep(&pause, NULL);
     }
-    if (code == SL_CLI_OK && out->sample_count == 0)
+    if (code == SL_CLI_OK && samples == 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "no samples have come%s",
-                           sampled->zone[0] != '\0' ? "; does the zone have live members?" : "");
+                           wishes->zone[0] != '\0' ? "; does the zone have live members?" : "");
     return code;
 }
 
@@ -87,16 +89,15 @@ static int gather(struct sl_cli *cli, const struct wishes *wishes, struct sl_agg
  */
 static int explain_none(struct sl_cli *cli, const char *key)
 {
-    const struct sl_control_state_key wanted = sl_item_select(cli, NULL, key);
-    const struct sl_soft_item *text = NULL;
-    struct sl_items items = {0};
+    json_auto_t *items = NULL;
+    const json_t *text = NULL;
     char value[SL_ITEM_VALUE_BYTES], owner[SL_ITEM_OWNER_BYTES];
     bool has_number = false;
-    int code = sl_items_fetch(cli, &wanted, &items);
-    for (size_t i = 0; i < items.count; i++) {
-        const struct sl_soft_item *item = items.all[i];
-        bool counts = !item->is_orphan && strcmp(item->key, key) == 0;
-        has_number |= counts && item->type == SL_VALUE_NUMBER;
+    int code = sl_cli_list(cli, "state", sl_item_select(cli, NULL, key), &items);
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *item = json_array_get(items, i);
+        bool counts = !sl_json_flag(item, "orphan") && sl_json_is(item, "key", key);
+        has_number |= counts && sl_json_is(item, "type", "number");
         text = counts ? item : text;
     }
     if (code == SL_CLI_OK && !has_number && text == NULL)
@@ -110,8 +111,12 @@ static int explain_none(struct sl_cli *cli, const char *key)
                            "as percent or per mille",
                            key, value, owner);
     }
-    sl_items_free(&items);
     return code;
+}
+
+static double real_of(const json_t *a, const char *name)
+{
+    return json_number_value(json_object_get(a, name));
 }
 
 static void print_estimate(const char *name, double value, double error)
@@ -122,46 +127,37 @@ static void print_estimate(const char *name, double value, double error)
     putchar('\n');
 }
 
-static void print(const struct sl_aggregate *a)
+static void print(const json_t *a)
 {
     static const struct {
         const char *name;
         uint32_t percent;
     } rows[] = {{"least", 0}, {"p50", 50}, {"p90", 90}, {"p99", 99}, {"greatest", 100}};
-    printf("%u live members, samples of %u\n", a->member_count, a->sample_count);
-    print_estimate("have it", a->count, a->count_error);
-    if (a->count == 0)
+    printf("%" PRIu64 " live members, samples of %" PRIu64 "\n", sl_json_number(a, "members"),
+           sl_json_number(a, "samples"));
+    print_estimate("have it", real_of(a, "count"), real_of(a, "count_error"));
+    if (real_of(a, "count") == 0)
         return;
-    print_estimate("sum", a->sum, a->sum_error);
-    print_estimate("mean", a->mean, a->mean_error);
+    print_estimate("sum", real_of(a, "sum"), real_of(a, "sum_error"));
+    print_estimate("mean", real_of(a, "mean"), real_of(a, "mean_error"));
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
-        printf("  %-8s %" PRId64 "\n", rows[i].name, a->percentiles[rows[i].percent]);
-}
-
-static json_t *to_json(const struct sl_aggregate *a)
-{
-    json_t *percentiles = json_array();
-    for (size_t i = 0; a->count != 0 && i < sizeof(a->percentiles) / sizeof(a->percentiles[0]); i++)
-        json_array_append_new(percentiles, json_integer(a->percentiles[i]));
-    return json_pack("{s:i, s:i, s:f, s:f, s:f, s:f, s:f, s:f, s:f, s:o}", "members",
-                     (int)a->member_count, "samples", (int)a->sample_count, "count", a->count,
-                     "count_error", a->count_error, "sum", a->sum, "sum_error", a->sum_error,
-                     "mean", a->mean, "mean_error", a->mean_error, "rank_error", a->rank_error,
-                     "percentiles", percentiles);
+        printf(
+            "  %-8s %lld\n", rows[i].name,
+            json_integer_value(json_array_get(json_object_get(a, "percentiles"), rows[i].percent)));
 }
 
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
     struct wishes wishes = take_arguments(cli, argc, argv);
-    struct sl_aggregate aggregate = {0};
+    json_auto_t *aggregate = NULL;
     int code = gather(cli, &wishes, &aggregate);
-    if (code == SL_CLI_OK && aggregate.count == 0)
-        code = explain_none(cli, wishes.sampled.key);
+    if (code == SL_CLI_OK && real_of(aggregate, "count") == 0)
+        code = explain_none(cli, wishes.key);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
-        return sl_cli_print_json(cli, to_json(&aggregate), 0);
-    print(&aggregate);
+        return sl_cli_print_json(cli, json_incref(aggregate), 0);
+    print(aggregate);
     return SL_CLI_OK;
 }
 
@@ -189,3 +185,5 @@ const struct sl_cli_command sl_cli_aggregate = {
     .options = options,
     .run = run,
 };
+
+const struct sl_cli_command *const sl_aggregate_commands[] = {&sl_cli_aggregate, NULL};

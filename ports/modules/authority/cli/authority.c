@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/hex.h"
 #include "ports/cli/fail.h"
-#include "ports/control/sanitize.h"
 #include "ports/os/credential_file.h"
 
 /* ---- options ---- */
@@ -80,22 +80,38 @@ const char *sl_authority_refusal(int error)
                : NULL;
 }
 
+static void read_key(const json_t *json, const char *name, uint8_t out[SL_PUBLIC_KEY_BYTES])
+{
+    const char *digits = sl_json_text(json, name);
+    if (!sl_hex_read(digits, strlen(digits), out, SL_PUBLIC_KEY_BYTES))
+        memset(out, 0, SL_PUBLIC_KEY_BYTES);
+}
+
+/* Reads the part of the node's answer that a writer needs. */
+static void read_node(const json_t *json, struct sl_node_authority *node)
+{
+    SL_JSON_COPY(node->store.place, json, "store");
+    SL_JSON_COPY(node->store.cluster, json, "cluster");
+    SL_JSON_COPY(node->store.prefix, json, "prefix");
+    SL_JSON_COPY(node->store.ca, json, "ca");
+    read_key(json, "authority", node->store.authority.first);
+    read_key(json, "second_authority", node->store.authority.second);
+    node->status.revision = sl_json_number(json, "revision");
+    node->status.bytes_max = (uint32_t)sl_json_number(json, "fact_bytes_max");
+}
+
 /* Without a node, the options must name the store and the cluster. */
 static int ask_node(struct sl_cli *cli, const struct sl_authority_wish *wish,
                     struct sl_cli_writer *w)
 {
-    bool more;
-    int status = 0;
+    json_auto_t *answer = NULL;
     int error = sl_control_client_open(&cli->client, cli->socket, cli->timeout_ms);
     if (error == 0)
-        error = sl_control_send(&cli->client, SL_CONTROL_AUTHORITY, NULL, 0);
-    if (error == 0)
-        error = sl_control_receive(&cli->client, &w->node, sizeof(w->node), &status, &more);
+        error = sl_control_ask(&cli->client, "authority", NULL, NULL, &answer);
     sl_control_client_close(&cli->client);
-    w->has_node = error == 0 && status == 0;
-    if (!w->has_node)
-        memset(&w->node, 0, sizeof(w->node));
-    sl_control_sanitize_authority(&w->node);
+    w->has_node = error == 0 && cli->client.refusal == 0;
+    if (w->has_node)
+        read_node(answer, &w->node);
     if (w->has_node || (wish->store.place[0] != '\0' && wish->store.cluster[0] != '\0'))
         return SL_CLI_OK;
     if (error == -ENOENT || error == -ECONNREFUSED)
@@ -103,7 +119,7 @@ static int ask_node(struct sl_cli *cli, const struct sl_authority_wish *wish,
                            "no daemon at %s says where the authority's store is, so this needs "
                            "--store, --cluster and, for https, --ca; or run it at a member",
                            cli->socket);
-    return error != 0 ? sl_cli_fail_connection(cli, error) : sl_cli_fail_refused(cli, status);
+    return error != 0 ? sl_cli_fail_connection(cli, error) : sl_cli_fail_refused(cli);
 }
 
 /* ---- the key ---- */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* A command's output after it has written a fact. */
-#include "ports/cli/member_match.h"
+#include "ports/cli/member.h"
 #include "ports/modules/authority/cli/authority.h"
 
 /* Prints a fact that was written. `done` describes its effect. `member` is the member that the fact

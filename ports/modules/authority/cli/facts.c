@@ -7,7 +7,6 @@
 #include "ports/cli/fail.h"
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
-#include "ports/control/sanitize.h"
 #include "ports/modules/authority/cli/authority.h"
 #include "ports/modules/authority/cli/decision.h"
 #include "ports/modules/authority/fact_json.h"
@@ -18,55 +17,30 @@ static const char OF_SET[] = "set/";
 /* ---- what the node holds ---- */
 
 struct facts {
-    struct sl_fact *all;
-    size_t count, room;
+    struct sl_fact *all; /* sorted by key; the caller frees it */
+    size_t count;
 };
-
-static bool add(struct facts *facts, const struct sl_fact *fact)
-{
-    if (facts->count == facts->room) {
-        size_t room = facts->room != 0 ? 2 * facts->room : 64;
-        struct sl_fact *grown = realloc(facts->all, room * sizeof(*grown));
-        if (grown == NULL)
-            return false;
-        facts->all = grown;
-        facts->room = room;
-    }
-    facts->all[facts->count++] = *fact;
-    return true;
-}
-
-static int fetch_page(struct sl_cli *cli, struct facts *facts, struct sl_control_page *page)
-{
-    bool more = true;
-    int code = sl_cli_send(cli, SL_CONTROL_FACTS, page, sizeof(*page));
-    while (code == SL_CLI_OK && more) {
-        struct sl_fact fact;
-        code = sl_cli_receive(cli, &fact, sizeof(fact), &more);
-        if (code == SL_CLI_OK && !more)
-            memcpy(page, &fact, sizeof(*page));
-        sl_control_sanitize_fact(&fact);
-        if (code == SL_CLI_OK && more && !add(facts, &fact))
-            code = sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for %zu facts", facts->count);
-    }
-    return code;
-}
-
-static int by_key(const void *a, const void *b)
-{
-    return strcmp(((const struct sl_fact *)a)->key, ((const struct sl_fact *)b)->key);
-}
 
 static int fetch(struct sl_cli *cli, struct facts *facts)
 {
-    struct sl_control_page page = {.most = SL_CONTROL_PAGE_FACTS};
-    int code = sl_cli_open(cli);
-    while (code == SL_CLI_OK && page.most > 0)
-        code = fetch_page(cli, facts, &page);
-    sl_control_client_close(&cli->client);
-    if (facts->count > 0)
-        qsort(facts->all, facts->count, sizeof(*facts->all), by_key);
-    return code;
+    json_auto_t *list = NULL;
+    char why[SL_FACT_WHY];
+    const int code = sl_cli_list(cli, "facts", NULL, &list);
+    if (code != SL_CLI_OK)
+        return code;
+    sl_json_sort(list, (const char *const[]){"key", NULL});
+    facts->all = calloc(json_array_size(list) + 1, sizeof(*facts->all));
+    if (facts->all == NULL)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for %zu facts", json_array_size(list));
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (sl_fact_from_json(json_array_get(list, i), &facts->all[facts->count++], why,
+                              sizeof(why)) != 0)
+            return sl_cli_fail(cli, SL_CLI_REFUSED,
+                               "the node sent a fact that cannot be read: %s; use a `starling` of "
+                               "the node's release",
+                               why);
+    }
+    return SL_CLI_OK;
 }
 
 /* ---- list ---- */
@@ -321,3 +295,6 @@ const struct sl_cli_command sl_cli_facts = {
     .word = word,
     .run = run,
 };
+
+const struct sl_cli_command *const sl_authority_commands[] = {
+    &sl_cli_revoke, &sl_cli_allow, &sl_cli_facts, &sl_cli_authority, NULL};

@@ -9,7 +9,6 @@
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
 #include "ports/device/address_lock.h"
-#include "ports/modules/lease/cli/owner_list.h"
 #include "ports/modules/lease/gate/sweep.h"
 #include "ports/os/clocks.h"
 
@@ -31,136 +30,88 @@ static const char *explain(int error)
     }
 }
 
-static int fetch(struct sl_cli *cli, struct sl_owner_list *list)
-{
-    int status;
-    int code = sl_owner_list_fetch(cli, list, &status);
-    return code == SL_CLI_OK && status != 0 ? sl_cli_fail_refused(cli, status) : code;
-}
-
 /* ---- the list ---- */
 
-static json_t *text_or_null(const char *text)
+static void add_candidates(struct sl_cli_table *table, const json_t *names)
 {
-    return text[0] != '\0' ? sl_text_json(text) : json_null();
+    char text[SL_NODE_CANDIDATES_BYTES] = "";
+    for (size_t i = 0, at = 0; at < sizeof(text) && json_is_string(json_array_get(names, i)); i++)
+        at += (size_t)snprintf(text + at, sizeof(text) - at, "%s%s", i > 0 ? " " : "",
+                               json_string_value(json_array_get(names, i)));
+    sl_cli_table_add(table, NULL, "%s", text);
 }
 
-static json_t *to_json(const struct sl_node_owner *o)
+static void add_row(struct sl_cli_table *table, const json_t *o)
 {
-    json_t *candidates = json_array();
-    for (const char *at = o->candidates; *at != '\0'; at += strspn(at, " ")) {
-        const size_t bytes = strcspn(at, " ");
-        json_array_append_new(
-            candidates,
-            sl_text_json_bytes(at, bytes < SL_NAME_BYTES_MAX ? bytes : SL_NAME_BYTES_MAX));
-        at += bytes;
-    }
-    return json_pack("{s:o, s:o, s:b, s:s, s:o, s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I}", "group",
-                     sl_text_json(o->name), "owner", text_or_null(o->owner), "serves",
-                     o->serves != 0, "why", sl_owner_why_name(o->why), "address4",
-                     text_or_null(o->address4), "address6", text_or_null(o->address6), "prefer",
-                     o->prefer == SL_PREFER_ANY ? "any" : "one", "candidates", candidates, "votes",
-                     (json_int_t)o->votes, "witnesses", (json_int_t)o->witnesses, "for_ns",
-                     (json_int_t)o->for_ns, "left_ns", (json_int_t)o->left_ns, "changes",
-                     (json_int_t)o->changes);
-}
-
-static int print_json(const struct sl_cli *cli, const struct sl_owner_list *list)
-{
-    json_t *array = json_array();
-    for (uint32_t i = 0; i < list->count; i++)
-        json_array_append_new(array, to_json(&list->all[i]));
-    return sl_cli_print_json(cli, json_pack("{s:o}", "owners", array), JSON_INDENT(2));
-}
-
-static void add_row(struct sl_cli_table *table, const struct sl_node_owner *o)
-{
-    const bool has_owner = o->owner[0] != '\0', has_both = o->address4[0] && o->address6[0];
+    const char *v4 = sl_json_text(o, "address4"), *v6 = sl_json_text(o, "address6");
+    const bool has_owner = sl_json_has(o, "owner");
     char age[32], left[32] = "-";
-    sl_text_duration(age, sizeof(age), o->for_ns);
-    if (o->left_ns != 0)
-        sl_text_duration(left, sizeof(left), o->left_ns);
-    sl_cli_table_add(table, NULL, "%s", o->name);
-    sl_cli_table_add(table, NULL, "%s%s%s", o->address4, has_both ? " " : "",
-                     o->address4[0] || o->address6[0] ? o->address6 : "-");
+    sl_text_duration(age, sizeof(age), sl_json_number(o, "for_ns"));
+    if (sl_json_number(o, "left_ns") != 0)
+        sl_text_duration(left, sizeof(left), sl_json_number(o, "left_ns"));
+    sl_cli_table_add_field(table, o, "group");
+    sl_cli_table_add(table, NULL, "%s%s%s", v4, v4[0] && v6[0] ? " " : "",
+                     v4[0] || v6[0] ? v6 : "-");
     sl_cli_table_add(table, sl_text_escape(has_owner ? SL_TEXT_GREEN : SL_TEXT_RED), "%s",
-                     has_owner ? o->owner : "-");
+                     has_owner ? sl_json_text(o, "owner") : "-");
     sl_cli_table_add(table, NULL, "%s", age);
     sl_cli_table_add(table, NULL, "%s", left);
-    sl_cli_table_add(table, NULL, "%" PRIu32 "/%" PRIu32, o->votes, o->witnesses);
-    sl_cli_table_add(table, NULL, "%s%s", o->serves ? "serves: " : "", sl_owner_why_name(o->why));
-    sl_cli_table_add(table, NULL, "%s", o->candidates);
-}
-
-static int print_table(const struct sl_cli *cli, const struct sl_owner_list *list)
-{
-    static const char *const headings[] = {"GROUP", "ADDRESS",   "OWNER",      "FOR", "LEASE",
-                                           "VOTES", "THIS NODE", "CANDIDATES", NULL};
-    struct sl_cli_table *table = sl_cli_table_create(headings, 0x38);
-    if (table == NULL)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "no memory for a table");
-    for (uint32_t i = 0; i < list->count; i++)
-        add_row(table, &list->all[i]);
-    sl_cli_table_print(table);
-    return SL_CLI_OK;
+    sl_cli_table_add(table, NULL, "%" PRIu64 "/%" PRIu64, sl_json_number(o, "votes"),
+                     sl_json_number(o, "witnesses"));
+    sl_cli_table_add(table, NULL, "%s%s", sl_json_flag(o, "serves") ? "serves: " : "",
+                     sl_json_text(o, "why"));
+    add_candidates(table, json_object_get(o, "candidates"));
 }
 
 static int show(struct sl_cli *cli)
 {
-    struct sl_owner_list list;
-    int code = sl_cli_open(cli);
-    if (code == SL_CLI_OK)
-        code = fetch(cli, &list);
-    sl_control_client_close(&cli->client);
+    static const char *const headings[] = {"GROUP", "ADDRESS",   "OWNER",      "FOR", "LEASE",
+                                           "VOTES", "THIS NODE", "CANDIDATES", NULL};
+    json_auto_t *groups = NULL;
+    const int code = sl_cli_list(cli, "owners", NULL, &groups);
     if (code != SL_CLI_OK)
         return code;
-    return cli->json ? print_json(cli, &list) : print_table(cli, &list);
+    return cli->json ? sl_cli_print_list(cli, "owners", groups)
+                     : sl_cli_print_table(cli, headings, 0x38, groups, add_row);
 }
 
 /* ---- a move ---- */
 
-static bool has_moved(const struct sl_owner_list *list, const struct sl_node_move *move)
+static bool has_moved(const json_t *groups, const char *group, const char *to)
 {
-    for (uint32_t i = 0; i < list->count; i++) {
-        if (strcmp(list->all[i].name, move->group) == 0)
-            return strcmp(list->all[i].owner, move->to) == 0;
+    for (size_t i = 0; i < json_array_size(groups); i++) {
+        if (sl_json_is(json_array_get(groups, i), "group", group))
+            return sl_json_is(json_array_get(groups, i), "owner", to);
     }
     return false;
 }
 
-static int await_move(struct sl_cli *cli, const struct sl_node_move *move)
+static int await_move(struct sl_cli *cli, const char *group, const char *to)
 {
     const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + cli->timeout_ms * 1000000ull;
-    struct sl_owner_list list;
-    int code;
-    while ((code = fetch(cli, &list)) == SL_CLI_OK && !has_moved(&list, move)) {
+    for (;; poll(NULL, 0, LOOK_EVERY_MS)) {
+        json_auto_t *groups = NULL;
+        const int code = sl_cli_list(cli, "owners", NULL, &groups);
+        if (code != SL_CLI_OK || has_moved(groups, group, to))
+            return code;
         if (sl_time_ns(CLOCK_MONOTONIC) > end_ns)
-            return sl_cli_fail(cli, SL_CLI_REFUSED,
-                               "'%s' has not taken group '%s'; `starling owners` at that node "
-                               "shows why",
-                               move->to, move->group);
-        poll(NULL, 0, LOOK_EVERY_MS);
+            return sl_cli_fail(
+                cli, SL_CLI_REFUSED,
+                "'%s' has not taken group '%s'; `starling owners` at that node shows why", to,
+                group);
     }
-    return code;
 }
 
 static int move_group(struct sl_cli *cli, const char *group, const char *to)
 {
-    struct sl_node_move move = {.group = ""};
-    bool more;
-    if (strlen(group) >= sizeof(move.group) || strlen(to) >= sizeof(move.to))
+    if (strlen(group) > SL_NAME_BYTES_MAX || strlen(to) > SL_NAME_BYTES_MAX)
         sl_cli_usage(cli, "the name of a group or a member has at most %d bytes",
                      SL_NAME_BYTES_MAX);
-    strcpy(move.group, group);
-    strcpy(move.to, to);
-    int code = sl_cli_open(cli);
+    int code = sl_cli_ask(
+        cli, "move", json_pack("{s:o, s:o}", "group", sl_text_json(group), "to", sl_text_json(to)),
+        NULL);
     if (code == SL_CLI_OK)
-        code = sl_cli_send(cli, SL_CONTROL_MOVE, &move, sizeof(move));
-    if (code == SL_CLI_OK)
-        code = sl_cli_receive(cli, NULL, 0, &more);
-    if (code == SL_CLI_OK)
-        code = await_move(cli, &move);
-    sl_control_client_close(&cli->client);
+        code = await_move(cli, group, to);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
@@ -220,3 +171,5 @@ const struct sl_cli_command sl_cli_owners = {
     .word = word,
     .run = run,
 };
+
+const struct sl_cli_command *const sl_lease_commands[] = {&sl_cli_owners, NULL};

@@ -1,0 +1,420 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Requests about the node itself, its members and its events. */
+#include <errno.h>
+#include <fnmatch.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "lib/api/tags.h"
+#include "lib/wire/identity.h"
+#include "ports/control/call.h"
+#include "ports/control/reports.h"
+#include "ports/control/times.h"
+
+#define PATTERN_BYTES_MAX 320   /* of a filter, because a longer one could take long to match */
+#define CAPTURED_BYTES    32768 /* of packets in one run */
+
+/* ---- the node ---- */
+
+static int hello(struct sl_call *call)
+{
+    return sl_call_answer(call, json_pack("{s:s, s:i, s:I}", "version", SL_VERSION, "pid", getpid(),
+                                          "life", (json_int_t)sl_control_life()));
+}
+
+static int info(struct sl_call *call)
+{
+    struct sl_node_info node = {0};
+    const int error = call->node->info(call->node->context, &node);
+    return error != 0 ? error : sl_call_answer(call, sl_info_json(&node));
+}
+
+static void put_metric(void *call, const struct sl_metric *metric)
+{
+    sl_call_put(call, sl_metric_json(metric));
+}
+
+static int stats(struct sl_call *call)
+{
+    struct sl_node_stats all = {0};
+    const int error = call->node->stats(call->node->context, &all);
+    if (error != 0)
+        return error;
+    sl_metrics_show(&all, put_metric, call);
+    return sl_call_answer(call, json_pack("{s:I}", "time_ns", (json_int_t)all.time_ns));
+}
+
+static int histogram(struct sl_call *call)
+{
+#define NAME(constant, name, help) name,
+    static const char *const names[] = {SL_HISTOGRAMS(NAME)};
+    uint32_t which = 0;
+    while (which < SL_HISTOGRAM_COUNT && !sl_json_is(call->arguments, "name", names[which]))
+        which++;
+    if (which == SL_HISTOGRAM_COUNT)
+        return -ENOENT;
+    struct sl_histogram *h = sl_times_histogram();
+    if (h == NULL)
+        return -ENOMEM;
+    call->node->histogram(call->node->context, (enum sl_node_histogram)which, h);
+    for (uint32_t i = 0; i < h->slots; i++) {
+        if (sl_histogram_count(h, i) > 0)
+            sl_call_put(call, json_pack("{s:I, s:I}", "up_to_ns",
+                                        (json_int_t)sl_histogram_slot_high(h, i), "count",
+                                        (json_int_t)sl_histogram_count(h, i)));
+    }
+    free(h);
+    return 0;
+}
+
+static int health(struct sl_call *call)
+{
+    const char *name;
+    json_int_t for_ns = 0;
+    if (sl_call_unpack(call, "{s:s, s?I}", "service", &name, "for_ns", &for_ns) != 0)
+        return -EBADMSG;
+    const struct sl_service_command service = {(uint64_t)for_ns, sl_service_named(name), 0};
+    if (service.service == SL_SERVICE_COUNT || service.for_ns > SL_MAINTENANCE_NS_MAX ||
+        (service.service == SL_SERVICE_MAINTENANCE && for_ns == 0))
+        return sl_call_refuse(call, EINVAL,
+                              "there is no such service, or for_ns is too long or missing");
+    const int error = call->node->announce(call->node->context, &service, sl_call_done, call);
+    return error != 0 ? error : SL_CALL_PENDING;
+}
+
+/* keys: separated by ", ". */
+static json_t *list_of(const char *keys)
+{
+    json_t *list = json_array();
+    for (size_t bytes; (bytes = strcspn(keys, ", ")) > 0;
+         keys += bytes + strspn(keys + bytes, ", "))
+        json_array_append_new(list, sl_text_json_bytes(keys, bytes));
+    return list;
+}
+
+static void end_reload(void *call, const struct sl_node_reloaded *r)
+{
+    sl_call_done(call, 0,
+                 r->error[0] != '\0'
+                     ? sl_call_refuse(call, EINVAL, "%s", r->error)
+                     : sl_call_answer(call, json_pack("{s:o, s:o}", "taken", list_of(r->taken),
+                                                      "needs_restart", list_of(r->waiting))));
+}
+
+static int reload(struct sl_call *call)
+{
+    if (sl_call_is_embedded(call))
+        return -ENOSYS;
+    const int error = call->node->reload(call->node->context, end_reload, call);
+    return error != 0 ? error : SL_CALL_PENDING;
+}
+
+/* ---- joining and leaving ---- */
+
+static int join(struct sl_call *call)
+{
+    const char *texts[SL_SEEDS_MAX];
+    const json_t *list = json_object_get(call->arguments, "seeds");
+    uint32_t count = 0;
+    if (sl_call_is_embedded(call))
+        return -ENOSYS;
+    for (; count < SL_SEEDS_MAX && json_string_length(json_array_get(list, count)) > 0; count++)
+        texts[count] = json_string_value(json_array_get(list, count));
+    if (count == 0 || count != json_array_size(list))
+        return sl_call_refuse(call, EINVAL, "seeds must be 1 to %d texts", SL_SEEDS_MAX);
+    return call->node->join(call->node->context, texts, count);
+}
+
+static int seeds(struct sl_call *call)
+{
+    static const char *const states[] = {"looking-up", "asked", "left-out"};
+    struct sl_node_seed all[SL_SEEDS_MAX] = {0};
+    const int count =
+        sl_call_is_embedded(call) ? -ENOSYS : call->node->seeds(call->node->context, all);
+    for (int i = 0; i < count; i++)
+        sl_call_put(call,
+                    json_pack("{s:o, s:s, s:i, s:o}", "seed", sl_text_json(all[i].text), "state",
+                              states[all[i].state], "addresses", (int)all[i].addresses, "why",
+                              sl_text_json_or_null(all[i].why)));
+    return count < 0 ? count : 0;
+}
+
+static int leave(struct sl_call *call)
+{
+    return sl_call_is_embedded(call) ? -ENOSYS : sl_call_submit(call, sl_command_leave, NULL, 0);
+}
+
+static int run_removal(struct sl_engine *engine, uint64_t now_ns, const void *name, uint32_t bytes)
+{
+    return sl_engine_remove(engine, now_ns, name, bytes);
+}
+
+static int remove_member(struct sl_call *call)
+{
+    const char *name = sl_json_text(call->arguments, "name");
+    if (!sl_name_is_valid(name, strlen(name))) /* keeps such a name out of the log */
+        return -EILSEQ;
+    snprintf(call->text, sizeof(call->text), "remove '%s'", name);
+    return sl_call_submit(call, run_removal, name, strlen(name));
+}
+
+/* ---- members ---- */
+
+struct filter {
+    const char *id, *name, *status, *zone; /* NULL: any */
+    json_t *tags;                          /* texts "key" or "key=pattern" */
+    int is_up;
+};
+
+static int take_filter(struct sl_call *call, struct filter *f)
+{
+    if (sl_call_unpack(call, "{s?s, s?s, s?s, s?s, s?o, s?b}", "id", &f->id, "name", &f->name,
+                       "status", &f->status, "zone", &f->zone, "tags", &f->tags, "up",
+                       &f->is_up) != 0)
+        return -EBADMSG;
+    if (f->status != NULL && sl_member_status_of(f->status) == SL_STATUS_COUNT)
+        return sl_call_refuse(call, EINVAL, "no member can have the status '%.40s'", f->status);
+    bool fits = (f->name == NULL || strlen(f->name) <= PATTERN_BYTES_MAX) &&
+                (f->tags == NULL || json_is_array(f->tags)) &&
+                json_array_size(f->tags) <= SL_CONTROL_TAGS_MAX;
+    for (size_t i = 0; i < json_array_size(f->tags); i++) {
+        const json_t *tag = json_array_get(f->tags, i);
+        fits &= json_is_string(tag) && json_string_length(tag) <= PATTERN_BYTES_MAX;
+    }
+    return fits ? 0
+                : sl_call_refuse(call, EINVAL,
+                                 "a filter has a name and up to %d tags, each of up to %d bytes",
+                                 SL_CONTROL_TAGS_MAX, PATTERN_BYTES_MAX);
+}
+
+/* A member's record may have only its first tags; soft state has all. */
+static bool has_tag(const struct sl_node_access *node, const struct sl_member_info *m,
+                    const char *wanted)
+{
+    const size_t key_bytes = strcspn(wanted, "=");
+    const char *pattern = wanted[key_bytes] == '=' ? wanted + key_bytes + 1 : "*";
+    char lines[sizeof(m->tags)], *rest = strcpy(lines, m->tags), key[SL_KEY_BYTES_MAX + 1];
+    for (const char *line; (line = strsep(&rest, "\n")) != NULL;) {
+        if (strncmp(line, wanted, key_bytes) == 0 && line[key_bytes] == '=')
+            return fnmatch(pattern, line + key_bytes + 1, 0) == 0;
+    }
+    if (!m->tags_are_cut || key_bytes > SL_TAG_KEY_BYTES_MAX)
+        return false;
+    struct sl_soft_item item = {0};
+    snprintf(key, sizeof(key), SL_TAG_PREFIX "%.*s", (int)key_bytes, wanted);
+    if (node->get(node->context, m->id, key, &item) != 0)
+        return false;
+    if (item.type == SL_VALUE_NUMBER)
+        snprintf((char *)item.value, sizeof(item.value), "%lld", (long long)item.number);
+    return fnmatch(pattern, (const char *)item.value, 0) == 0;
+}
+
+static bool matches(const struct sl_node_access *node, const struct filter *f,
+                    const struct sl_member_info *m)
+{
+    bool is_match = (f->status != NULL ? strcmp(f->status, sl_member_status_name(m->status)) == 0
+                                       : m->status != SL_STATUS_REMOVED) &&
+                    (!f->is_up || m->up) && (f->zone == NULL || strcmp(f->zone, m->zone) == 0) &&
+                    (f->name == NULL || fnmatch(f->name, m->name, 0) == 0);
+    for (size_t i = 0; is_match && i < json_array_size(f->tags); i++)
+        is_match = has_tag(node, m, json_string_value(json_array_get(f->tags, i)));
+    return is_match;
+}
+
+/* Notes the last event before any member is read, so that the members include that event. */
+static int begin_members(struct sl_call *call, const struct filter *filter)
+{
+    struct sl_node_info node = {0};
+    const int error = call->node->info(call->node->context, &node);
+    if (error != 0)
+        return error;
+    /* A program would take a part of the list for all of it, and drop the other members. */
+    if (filter->is_up && node.phase < SL_PHASE_MEMBER)
+        return sl_call_refuse(call, ENOTCONN,
+                              "this node has not joined yet, so it does not know which members are "
+                              "up; `starling info` says why");
+    return sl_call_answer(call, json_pack("{s:I, s:I}", "life", (json_int_t)sl_control_life(),
+                                          "sequence", (json_int_t)node.last_event));
+}
+
+static int members(struct sl_call *call)
+{
+    struct sl_member_info page[SL_CALL_ITEMS] = {0};
+    struct filter filter = {0};
+    const uint64_t id = sl_json_id(call->arguments, "id");
+    int error = take_filter(call, &filter);
+    if (error == 0 && call->is_first && filter.id == NULL)
+        error = begin_members(call, &filter);
+    if (error != 0)
+        return error;
+    const int count = filter.id != NULL ? call->node->members(call->node->context, id - 1, page, 1)
+                                        : call->node->members(call->node->context, call->after,
+                                                              page, SL_CALL_ITEMS);
+    for (int i = 0; i < count; i++) {
+        call->after = page[i].id;
+        if ((filter.id == NULL || page[i].id == id) && matches(call->node, &filter, &page[i]))
+            sl_call_put(call, sl_member_json(&page[i]));
+    }
+    return sl_call_page(count);
+}
+
+/* ---- the members' keys ---- */
+
+static uint32_t shown_behind(const struct sl_node_keys *keys)
+{
+    return keys->behind_count < SL_NODE_KEYS_BEHIND_MAX ? keys->behind_count
+                                                        : SL_NODE_KEYS_BEHIND_MAX;
+}
+
+static struct sl_key_ids ids_had(const struct sl_node_key_behind *member)
+{
+    struct sl_key_ids ids = {""};
+    for (uint32_t i = 0; i < member->count; i++)
+        sl_key_ids_add(&ids, member->ids[i]);
+    return ids;
+}
+
+/* The node's keys that a member lacks. None, if the member's keys are not known. */
+static struct sl_key_ids ids_lacked(const struct sl_node_keys *keys,
+                                    const struct sl_node_key_behind *member)
+{
+    struct sl_key_ids ids = {""};
+    for (uint32_t i = 0; i < keys->count && member->count > 0; i++) {
+        bool has = false;
+        for (uint32_t k = 0; k < member->count; k++)
+            has |= member->ids[k] == keys->keys[i].id;
+        if (!has)
+            sl_key_ids_add(&ids, keys->keys[i].id);
+    }
+    return ids;
+}
+
+/* Returns why the next step is not safe, or NULL. expected: NULL: any keys will do. */
+static const char *why_unsafe(const struct sl_node_keys *keys, const char *expected)
+{
+    struct sl_key_ids own = {""};
+    for (uint32_t i = 0; i < keys->count; i++)
+        sl_key_ids_add(&own, keys->keys[i].id);
+    if (keys->count == 0)
+        return "frames are in the clear, because the configuration says security.mode = off";
+    if (keys->obstacle == SL_KEYS_FILE_DIFFERS)
+        return "this node does not have the keys of its key file; if this lasts for more than 2 s, "
+               "`starling info` says why";
+    if (expected != NULL && strcasecmp(expected, own.text) != 0)
+        return "this node does not have the keys that --expect names, in that order; see whether "
+               "its key file has arrived";
+    if (keys->obstacle == SL_KEYS_STEP_SKIPPED)
+        return "this node has just lost the key that it sealed with, so the members may not "
+               "answer it any more; ask again in 10 s";
+    if (keys->obstacle != SL_KEYS_NO_OBSTACLE)
+        return "this node has not reached its cluster; `starling info` says why";
+    if (keys->behind_count > 0)
+        return "some members have other keys, or do not answer; give each the same key file and "
+               "start it, or run `starling remove NAME` for a dead one that is gone";
+    return NULL;
+}
+
+static json_t *keys_json(const struct sl_node_keys *keys, const char *unsafe)
+{
+    json_t *list = json_array(), *behind = json_array();
+    for (uint32_t i = 0; i < keys->count; i++) {
+        const struct sl_node_key *key = &keys->keys[i];
+        struct sl_key_ids id = {""};
+        sl_key_ids_add(&id, key->id);
+        json_array_append_new(list, json_pack("{s:s, s:o, s:I, s:I}", "id", id.text, "suite",
+                                              sl_text_json(key->suite), "accepted_by",
+                                              (json_int_t)key->accepting_count, "used_by",
+                                              (json_int_t)key->sealing_count));
+    }
+    for (uint32_t i = 0; i < shown_behind(keys); i++) {
+        const struct sl_node_key_behind *member = &keys->behind[i];
+        const struct sl_key_ids had = ids_had(member), lacked = ids_lacked(keys, member);
+        json_array_append_new(behind,
+                              json_pack("{s:o, s:s, s:s, s:s}", "name", sl_text_json(member->name),
+                                        "status", sl_member_status_name(member->status), "keys",
+                                        had.text, "lacks", lacked.text));
+    }
+    return json_pack("{s:b, s:s?, s:o, s:I, s:I, s:I, s:o}", "safe", unsafe == NULL, "why", unsafe,
+                     "keys", list, "members", (json_int_t)keys->member_count, "left",
+                     (json_int_t)keys->left_count, "behind", (json_int_t)keys->behind_count,
+                     "first_behind", behind);
+}
+
+static int keyring(struct sl_call *call)
+{
+    struct sl_node_keys keys = {0};
+    const char *expected = NULL;
+    int error = sl_call_unpack(call, "{s?s}", "expect", &expected);
+    if (error == 0)
+        error = call->node->keys(call->node->context, &keys);
+    return error != 0 ? error : sl_call_answer(call, keys_json(&keys, why_unsafe(&keys, expected)));
+}
+
+/* ---- streams ---- */
+
+static int events(struct sl_call *call)
+{
+    json_int_t after = 0;
+    int follows = 0;
+    int error = sl_call_unpack(call, "{s?I, s?b}", "after", &after, "follow", &follows);
+    if (error == 0 && follows)
+        error = sl_call_follow(call);
+    if (error != 0)
+        return error;
+    if (call->is_first)
+        call->cursor.sequence = (uint64_t)after;
+    for (int i = 0; i < SL_CALL_ITEMS; i++) {
+        struct sl_node_event event = {0};
+        const int found = call->node->event(call->node->context, &call->cursor, &event);
+        if (found <= 0)
+            return found == 0 && follows ? SL_CALL_WAIT : found;
+        if (call->has_event && call->cursor.lost > 0)
+            break; /* the session sees the gap, and ends */
+        call->cursor.lost = 0;
+        call->has_event = true;
+        sl_call_put(call, sl_event_json(&event, sl_control_life()));
+    }
+    return SL_CALL_MORE;
+}
+
+static int capture(struct sl_call *call)
+{
+    const struct sl_node_access *node = call->node;
+    if (call->is_first) {
+        struct sl_capture *begun;
+        int error = sl_call_follow(call);
+        if (error == 0 && (error = node->capture(node->context, &begun)) == 0) {
+            call->capture = begun;
+            error = sl_call_hand_over(call);
+        }
+        if (error != 0)
+            return error;
+    }
+    for (size_t sum = 0, bytes; sum < CAPTURED_BYTES; sum += bytes) {
+        const struct sl_node_packet *packet = node->captured(node->context, call->capture);
+        if (packet == NULL)
+            return SL_CALL_WAIT;
+        bytes = offsetof(struct sl_node_packet, data) + packet->bytes;
+        sl_call_write(call, packet, bytes);
+    }
+    return SL_CALL_MORE;
+}
+
+const struct sl_request sl_node_requests[] = {
+    {"hello", .run = hello},
+    {"info", .run = info},
+    {"stats", .run = stats},
+    {"histogram", .run = histogram},
+    {"seeds", .run = seeds},
+    {"members", .run = members},
+    {"keyring", .run = keyring},
+    {"events", .run = events},
+    {"health", .needs_admin = true, .run = health},
+    {"reload", .needs_admin = true, .run = reload},
+    {"join", .needs_admin = true, .run = join},
+    {"leave", .needs_admin = true, .run = leave},
+    {"remove", .needs_admin = true, .run = remove_member},
+    {"capture", .needs_admin = true, .run = capture},
+    {.name = NULL},
+};

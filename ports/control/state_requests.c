@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Requests that read, write and watch soft state, and that send a user's event. */
+#include <errno.h>
+#include <string.h>
+
+#include "lib/api/tags.h"
+#include "lib/api/user_event.h"
+#include "lib/base/hash.h"
+#include "lib/wire/identity.h"
+#include "ports/control/call.h"
+#include "ports/control/reports.h"
+
+_Static_assert(SL_KEY_BYTES_MAX == SL_NAME_BYTES_MAX, "sl_name_is_valid() checks keys too");
+
+/* Copies the argument `field`, a key or a name, without its zero. Returns its bytes or -EILSEQ. */
+static int take_name(const struct sl_call *call, const char *field, char out[SL_KEY_BYTES_MAX])
+{
+    const char *name = sl_json_text(call->arguments, field);
+    const size_t bytes = strlen(name);
+    if (!sl_name_is_valid(name, bytes))
+        return -EILSEQ;
+    memcpy(out, name, bytes);
+    return (int)bytes;
+}
+
+/* ---- reading ---- */
+
+static bool find_member(const struct sl_node_access *node, uint64_t id,
+                        struct sl_member_info *member)
+{
+    return node->members(node->context, id - 1, member, 1) == 1 && member->id == id;
+}
+
+/* Sets call->query from the arguments "owner" and "prefix". */
+static int take_query(struct sl_call *call)
+{
+    const char *owner = "", *prefix = "";
+    struct sl_node_info info = {0};
+    struct sl_member_info member;
+    if (sl_call_unpack(call, "{s?s, s?s}", "owner", &owner, "prefix", &prefix) != 0)
+        return -EBADMSG;
+    const int bytes = prefix[0] != '\0' ? take_name(call, "prefix", call->query.prefix) : 0;
+    if (bytes < 0)
+        return bytes;
+    call->query.prefix_bytes = (uint8_t)bytes;
+    if (owner[0] == '\0')
+        return 0;
+    const int error = call->node->info(call->node->context, &info);
+    if (error != 0)
+        return error;
+    if (!sl_name_is_valid(owner, strlen(owner)))
+        return -ENXIO;
+    const struct sl_cluster cluster = sl_cluster_from_name(info.cluster);
+    call->query.owner_id = sl_member_id(&cluster, owner, strlen(owner));
+    return find_member(call->node, call->query.owner_id, &member) ? 0 : -ENXIO;
+}
+
+/* owner: the previous item's owner, because consecutive items often have the same one. */
+static json_t *item_json(const struct sl_call *call, struct sl_soft_item *item,
+                         struct sl_member_info *owner)
+{
+    if (owner->id != item->owner_id && !find_member(call->node, item->owner_id, owner))
+        *owner = (struct sl_member_info){.id = item->owner_id};
+    strcpy(item->owner_name, owner->name);
+    item->value[item->value_bytes] = '\0';
+    return sl_item_json(item);
+}
+
+/* item: NULL: the change has none. */
+static void put_change(struct sl_call *call, const char *type, uint64_t time_ns, json_t *item)
+{
+    json_t *line = json_pack("{s:s, s:I}", "change", type, "time_ns", (json_int_t)time_ns);
+    json_object_update_new(line, item);
+    sl_call_put(call, line);
+}
+
+static int get(struct sl_call *call)
+{
+    char key[SL_KEY_BYTES_MAX + 1] = "";
+    struct sl_soft_item item = {0};
+    struct sl_member_info owner = {0};
+    int error = take_name(call, "key", key) < 0 ? -EILSEQ : take_query(call);
+    if (error == 0)
+        error = call->node->get(call->node->context, call->query.owner_id, key, &item);
+    return error != 0 ? error : sl_call_answer(call, item_json(call, &item, &owner));
+}
+
+/* Puts the query's next items; for a watch, as changes of the type "present". */
+static int put_page(struct sl_call *call)
+{
+    struct sl_soft_item items[SL_CALL_ITEMS] = {0};
+    struct sl_member_info owner = {0};
+    const int count = call->node->state(call->node->context, &call->query, items, SL_CALL_ITEMS);
+    for (int i = 0; i < count; i++) {
+        json_t *item = item_json(call, &items[i], &owner);
+        call->query.after_id = items[i].id;
+        if (call->watch != NULL)
+            put_change(call, "present", items[i].version * 1000, item);
+        else
+            sl_call_put(call, item);
+    }
+    return sl_call_page(count);
+}
+
+static int state(struct sl_call *call)
+{
+    const int error = call->is_first ? take_query(call) : 0;
+    return error != 0 ? error : put_page(call);
+}
+
+/* Watches first and lists then, so that no change is missed between the two. While the list is
+ * under way, call->after is 0. */
+static int begin_watch(struct sl_call *call)
+{
+    const struct sl_node_access *node = call->node;
+    struct sl_node_watch *begun = NULL;
+    if (call->watch != NULL)
+        node->unwatch(node->context, call->watch);
+    call->after = call->query.after_id = 0;
+    const int error = node->watch(node->context, &call->query, &begun);
+    call->watch = error == 0 ? begun : NULL;
+    return error != 0 ? error : SL_CALL_MORE;
+}
+
+static int put_changes(struct sl_call *call)
+{
+    static const char *const types[] = {"present", "set", "deleted", "expired", "forgotten"};
+    struct sl_member_info owner = {0};
+    for (int i = 0; i < SL_CALL_ITEMS; i++) {
+        struct sl_node_change change = {0};
+        const int found = call->node->watched(call->node->context, call->watch, &change);
+        if (found <= 0)
+            return found < 0 ? found : SL_CALL_WAIT;
+        if (change.lost > 0) {
+            put_change(call, "lost", change.time_ns, NULL);
+            return begin_watch(call);
+        }
+        put_change(call, types[change.type], change.time_ns, item_json(call, &change.item, &owner));
+    }
+    return SL_CALL_MORE;
+}
+
+static int watch(struct sl_call *call)
+{
+    if (call->is_first) {
+        const int error = sl_call_follow(call) != 0 ? -EUSERS : take_query(call);
+        return error != 0 ? error : begin_watch(call);
+    }
+    if (call->after != 0)
+        return put_changes(call);
+    const int status = put_page(call);
+    call->after = status == 0;
+    return status < 0 ? status : SL_CALL_MORE;
+}
+
+/* ---- writing ---- */
+
+static int set(struct sl_call *call)
+{
+    const json_t *value = json_object_get(call->arguments, "value");
+    struct sl_soft_write write = {.number = json_integer_value(value),
+                                  .type =
+                                      json_is_integer(value) ? SL_VALUE_NUMBER : SL_VALUE_BYTES};
+    json_int_t ttl_ns = 0;
+    if (sl_call_unpack(call, "{s?I}", "ttl_ns", &ttl_ns) != 0)
+        return -EBADMSG;
+    const int key_bytes = take_name(call, "key", write.bytes);
+    if (key_bytes < 0)
+        return key_bytes;
+    const ssize_t bytes =
+        json_is_integer(value)
+            ? 0
+            : sl_json_bytes(call->arguments, "value", write.bytes + key_bytes, SL_VALUE_BYTES_MAX);
+    if (bytes < 0 || (uint64_t)ttl_ns > SL_SOFT_TTL_NS_MAX)
+        return sl_call_refuse(call, EINVAL,
+                              "the value must be a whole number or up to %d bytes, and ttl_ns 0 to "
+                              "%llu",
+                              SL_VALUE_BYTES_MAX, SL_SOFT_TTL_NS_MAX);
+    write.ttl_ns = (uint64_t)ttl_ns;
+    write.key_bytes = (uint8_t)key_bytes;
+    write.value_bytes = (uint16_t)bytes;
+    return sl_call_submit(call, sl_soft_set, &write,
+                          offsetof(struct sl_soft_write, bytes) + (size_t)(key_bytes + bytes));
+}
+
+static int del(struct sl_call *call)
+{
+    struct sl_soft_write write = {0};
+    const int key_bytes = take_name(call, "key", write.bytes);
+    if (key_bytes < 0)
+        return key_bytes;
+    write.key_bytes = (uint8_t)key_bytes;
+    return sl_call_submit(call, sl_soft_delete, &write,
+                          offsetof(struct sl_soft_write, bytes) + write.key_bytes);
+}
+
+static int tags(struct sl_call *call)
+{
+    const char *text;
+    size_t bytes;
+    if (sl_call_unpack(call, "{s:s%}", "tags_text", &text, &bytes) != 0)
+        return -EBADMSG;
+    if (bytes > SL_TAGS_BYTES_MAX)
+        return sl_call_refuse(call, EINVAL, "the tags have more than %d bytes", SL_TAGS_BYTES_MAX);
+    return sl_call_submit(call, sl_tags_replace, text, bytes);
+}
+
+static int event(struct sl_call *call)
+{
+    struct sl_user_event sent = {0};
+    const int name_bytes = take_name(call, "name", sent.bytes);
+    if (name_bytes < 0)
+        return name_bytes;
+    const ssize_t bytes =
+        sl_json_bytes(call->arguments, "payload", sent.bytes + name_bytes, SL_USER_EVENT_BYTES_MAX);
+    if (bytes < 0)
+        return sl_call_refuse(call, EINVAL, "the payload must be text or base64 of up to %d bytes",
+                              SL_USER_EVENT_BYTES_MAX);
+    sent.name_bytes = (uint8_t)name_bytes;
+    sent.payload_bytes = (uint16_t)bytes;
+    return sl_call_submit(call, sl_user_event_send, &sent,
+                          offsetof(struct sl_user_event, bytes) + (size_t)(name_bytes + bytes));
+}
+
+const struct sl_request sl_state_requests[] = {
+    {"get", .run = get},
+    {"state", .run = state},
+    {"watch", .run = watch},
+    {"tags", .needs_admin = true, .run = tags},
+    {"set", .needs_admin = true, .run = set, .is_routine = true},
+    {"del", .needs_admin = true, .run = del, .is_routine = true},
+    {"event", .needs_admin = true, .run = event, .is_routine = true},
+    {.name = NULL},
+};

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The requests `sample` and `aggregate` of the control socket. */
+#include <errno.h>
+#include <string.h>
+
+#include "lib/wire/identity.h"
+#include "ports/control/call.h"
+
+static bool is_key(const char *key)
+{
+    return strlen(key) <= SL_AGGREGATE_KEY_BYTES_MAX && sl_name_is_valid(key, strlen(key));
+}
+
+/* Makes the members exchange samples of a key for a minute. */
+static int sample(struct sl_call *call)
+{
+    const char *key = sl_json_text(call->arguments, "key");
+    if (!is_key(key))
+        return -EILSEQ;
+    return sl_call_submit(call, call->may_change ? sl_aggregate_ask : sl_aggregate_ask_as_reader,
+                          key, strlen(key));
+}
+
+static json_t *to_json(const struct sl_aggregate *a)
+{
+    json_t *percentiles = json_array();
+    for (size_t i = 0; a->count != 0 && i < sizeof(a->percentiles) / sizeof(a->percentiles[0]); i++)
+        json_array_append_new(percentiles, json_integer(a->percentiles[i]));
+    return json_pack("{s:i, s:i, s:f, s:f, s:f, s:f, s:f, s:f, s:f, s:o}", "members",
+                     (int)a->member_count, "samples", (int)a->sample_count, "count", a->count,
+                     "count_error", a->count_error, "sum", a->sum, "sum_error", a->sum_error,
+                     "mean", a->mean, "mean_error", a->mean_error, "rank_error", a->rank_error,
+                     "percentiles", percentiles);
+}
+
+static int aggregate(struct sl_call *call)
+{
+    const char *key = sl_json_text(call->arguments, "key");
+    const char *zone = sl_json_text(call->arguments, "zone");
+    struct sl_aggregate found = {0};
+    if (!is_key(key) || strlen(zone) > SL_ZONE_BYTES_MAX)
+        return -EILSEQ;
+    const int error = call->node->aggregate(call->node->context, key, zone, &found);
+    return error != 0 ? error : sl_call_answer(call, to_json(&found));
+}
+
+const struct sl_request sl_aggregate_requests[] = {
+    {"sample", .run = sample}, {"aggregate", .run = aggregate}, {.name = NULL}};

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The requests `authority` and `facts` of the control socket. */
+#include <errno.h>
+
+#include "lib/base/hex.h"
+#include "ports/control/call.h"
+#include "ports/modules/authority/fact_json.h"
+
+static json_t *key_json(const uint8_t key[SL_PUBLIC_KEY_BYTES])
+{
+    char text[2 * SL_PUBLIC_KEY_BYTES + 1];
+    return json_string(sl_hex_write(text, key, SL_PUBLIC_KEY_BYTES));
+}
+
+static json_t *to_json(const struct sl_node_authority *a)
+{
+    static const char *const freshness[] = {
+        [SL_FRESH] = "fresh", [SL_DEGRADED] = "degraded", [SL_STALE] = "stale"};
+    const struct sl_authority_store *store = &a->store;
+    const struct sl_authority_status *s = &a->status;
+    const uint8_t *second = store->authority.second;
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:b, s:b}",
+        "authority", key_json(store->authority.first), "second_authority",
+        sl_public_key_is_set(second) ? key_json(second) : json_null(), "store",
+        sl_text_json_or_null(store->place), "cluster", sl_text_json(store->cluster), "prefix",
+        sl_text_json(store->prefix), "ca", sl_text_json_or_null(store->ca), "freshness",
+        freshness[s->freshness], "proof_age_ns",
+        s->proof_age_ns != UINT64_MAX ? json_integer((json_int_t)s->proof_age_ns) : json_null(),
+        "revision", (json_int_t)s->revision, "heard_revision", (json_int_t)s->heard_revision,
+        "store_revision", (json_int_t)s->store_revision, "facts", (json_int_t)s->facts, "revoked",
+        (json_int_t)s->revoked, "fact_bytes_max", (json_int_t)s->bytes_max, "is_relay", s->is_relay,
+        "is_reading", a->is_reading, "is_closed", s->is_closed);
+}
+
+static int authority(struct sl_call *call)
+{
+    struct sl_node_authority found = {0};
+    if (sl_call_is_embedded(call))
+        return -ENOSYS;
+    const int error = call->node->authority(call->node->context, &found);
+    return error != 0 ? error : sl_call_answer(call, to_json(&found));
+}
+
+static int facts(struct sl_call *call)
+{
+    struct sl_fact page[SL_CALL_ITEMS] = {0};
+    if (sl_call_is_embedded(call))
+        return -ENOSYS;
+    const int count = call->node->facts(call->node->context, &call->after, page, SL_CALL_ITEMS);
+    for (int i = 0; i < count; i++)
+        sl_call_put(call, sl_fact_to_json(&page[i]));
+    return sl_call_page(count);
+}
+
+const struct sl_request sl_authority_requests[] = {
+    {"authority", .run = authority}, {"facts", .run = facts}, {.name = NULL}};

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The request `bfd` of the control socket. */
+#include "lib/modules/bfd/packet.h"
+#include "ports/control/call.h"
+
+/* The detection time (RFC 5880, 6.8.4); 0: nothing was received yet. With echo, missing echo
+ * packets are noticed first. */
+static uint64_t detection_us(const struct sl_node_bfd *b)
+{
+    if (b->echo_us != 0)
+        return (uint64_t)b->multiplier * b->echo_us;
+    uint32_t interval_us = b->min_rx_us > b->remote_min_tx_us ? b->min_rx_us : b->remote_min_tx_us;
+    return (uint64_t)b->remote_multiplier * interval_us;
+}
+
+static json_t *side(uint32_t discriminator, uint8_t diagnostic, uint32_t min_tx_us,
+                    uint32_t min_rx_us, uint8_t multiplier)
+{
+    return json_pack("{s:I, s:s, s:I, s:I, s:i}", "discriminator", (json_int_t)discriminator,
+                     "diagnostic", sl_bfd_diagnostic_name(diagnostic), "min_tx_us",
+                     (json_int_t)min_tx_us, "min_rx_us", (json_int_t)min_rx_us, "multiplier",
+                     multiplier);
+}
+
+static json_t *to_json(const struct sl_node_bfd *b)
+{
+    static const char *const states[] = {"admin-down", "down", "init", "up"};
+    return json_pack(
+        "{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:s, s:o, s:o}", "neighbour",
+        sl_text_json_endpoint(&b->remote), "state", b->state < 4 ? states[b->state] : "?", "why",
+        b->has_no_member ? "no member has this address" : sl_bfd_diagnostic_name(b->diagnostic),
+        "state_ns", (json_int_t)b->state_ns, "detection_us", (json_int_t)detection_us(b), "echo_us",
+        (json_int_t)b->echo_us, "ups", (json_int_t)b->ups, "downs", (json_int_t)b->downs,
+        "packets_received", (json_int_t)b->received, "packets_sent", (json_int_t)b->sent, "judge",
+        b->by_gossip ? "gossip" : "packets", "wanted_by", b->is_bfdd ? "bfdd" : "configuration",
+        "local", side(b->discriminator, b->diagnostic, b->min_tx_us, b->min_rx_us, b->multiplier),
+        "remote",
+        side(b->remote_discriminator, b->remote_diagnostic, b->remote_min_tx_us,
+             b->remote_min_rx_us, b->remote_multiplier));
+}
+
+static int bfd(struct sl_call *call)
+{
+    struct sl_node_bfd page[SL_CALL_ITEMS] = {0};
+    const int count = call->node->bfd(call->node->context, &call->after, page, SL_CALL_ITEMS);
+    for (int i = 0; i < count; i++)
+        sl_call_put(call, to_json(&page[i]));
+    return sl_call_page(count);
+}
+
+const struct sl_request sl_bfd_requests[] = {{"bfd", .run = bfd}, {.name = NULL}};

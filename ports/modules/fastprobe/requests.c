@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The request `neighbours` of the control socket. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "ports/control/call.h"
+
+static json_t *to_json(const struct sl_node_neighbour *one)
+{
+    const struct sl_near_figures *f = &one->figures;
+    const bool is_measured = f->round_trip_ns != 0;
+    return json_pack(
+        "{s:o, s:o, s:s, s:I, s:o, s:o, s:I, s:I}", "name", sl_text_json(one->name), "id",
+        sl_text_json_id(f->id), "state", sl_near_state_name((enum sl_near_state)f->state),
+        "interval_ns", (json_int_t)one->interval_ns, "round_trip_ns",
+        is_measured ? json_integer((json_int_t)f->round_trip_ns) : json_null(),
+        "usual_round_trip_ns", is_measured ? json_integer((json_int_t)f->usual_ns) : json_null(),
+        "lost_ppm", (json_int_t)f->lost_ppm, "flaps", (json_int_t)f->flaps);
+}
+
+static int by_name(const void *one, const void *other)
+{
+    const struct sl_node_neighbour *a = one, *b = other;
+    return strcmp(a->name, b->name);
+}
+
+static int neighbours(struct sl_call *call)
+{
+    struct sl_node_neighbour all[SL_NEAR_MAX] = {0};
+    const int count = call->node->neighbours(call->node->context, all);
+    if (count < 0)
+        return count;
+    qsort(all, (size_t)count, sizeof(all[0]), by_name);
+    for (int i = 0; i < count; i++)
+        sl_call_put(call, to_json(&all[i]));
+    return 0;
+}
+
+const struct sl_request sl_fastprobe_requests[] = {{"neighbours", .run = neighbours},
+                                                   {.name = NULL}};

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The requests `owners` and `move` of the control socket. */
+#include <errno.h>
+#include <string.h>
+
+#include "lib/wire/identity.h"
+#include "ports/control/call.h"
+
+static json_t *to_json(const struct sl_node_owner *o)
+{
+    json_t *candidates = json_array();
+    for (const char *at = o->candidates; *at != '\0'; at += strspn(at, " ")) {
+        const size_t bytes = strcspn(at, " ");
+        json_array_append_new(candidates, sl_text_json_bytes(at, bytes));
+        at += bytes;
+    }
+    return json_pack(
+        "{s:o, s:o, s:b, s:s, s:o, s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I}", "group",
+        sl_text_json(o->name), "owner", sl_text_json_or_null(o->owner), "serves", o->serves != 0,
+        "why", sl_owner_why_name(o->why), "address4", sl_text_json_or_null(o->address4), "address6",
+        sl_text_json_or_null(o->address6), "prefer", o->prefer == SL_PREFER_ANY ? "any" : "one",
+        "candidates", candidates, "votes", (json_int_t)o->votes, "witnesses",
+        (json_int_t)o->witnesses, "for_ns", (json_int_t)o->for_ns, "left_ns",
+        (json_int_t)o->left_ns, "changes", (json_int_t)o->changes);
+}
+
+static int owners(struct sl_call *call)
+{
+    struct sl_node_owner all[SL_OWNER_GROUPS_MAX] = {0};
+    if (call->node->owners == NULL)
+        return sl_call_is_embedded(call) ? -ENOSYS : -EOPNOTSUPP;
+    const int count = call->node->owners(call->node->context, all);
+    for (int i = 0; i < count; i++)
+        sl_call_put(call, to_json(&all[i]));
+    return count < 0 ? count : 0;
+}
+
+/* A group that is already where it shall go is no error. */
+static void end_move(void *call, uint64_t token, int status)
+{
+    sl_call_done(call, token, status == -EALREADY ? 0 : status == -EPERM ? -ENOLINK : status);
+}
+
+static int move(struct sl_call *call)
+{
+    const char *group = sl_json_text(call->arguments, "group");
+    const char *to = sl_json_text(call->arguments, "to");
+    struct sl_node_move wish = {.group = ""};
+    if (call->node->move == NULL)
+        return sl_call_is_embedded(call) ? -ENOSYS : -EOPNOTSUPP;
+    if (!sl_name_is_valid(group, strlen(group)) || !sl_name_is_valid(to, strlen(to)))
+        return -EILSEQ;
+    strcpy(wish.group, group);
+    strcpy(wish.to, to);
+    snprintf(call->text, sizeof(call->text), "owners move '%s' '%s'", wish.group, wish.to);
+    const int error = call->node->move(call->node->context, &wish, end_move, call);
+    return error != 0 ? error : SL_CALL_PENDING;
+}
+
+const struct sl_request sl_lease_requests[] = {
+    {"owners", .run = owners}, {"move", .needs_admin = true, .run = move}, {.name = NULL}};
