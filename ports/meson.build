@@ -18,7 +18,6 @@ ports_plain_sources = files(
   'control/listen.c',
   'control/node_requests.c',
   'control/reports.c',
-  'control/rights.c',
   'control/server.c',
   'control/service_manager.c',
   'control/call.c',

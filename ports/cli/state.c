@@ -1,11 +1,278 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The commands for soft state: `get`, `set`, `del`, `state` and `watch`. */
+#include <ctype.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
+#include "lib/api/soft_state.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/item.h"
+#include "ports/cli/payload.h"
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
+#include "ports/os/quantity.h"
+
+/* ---- get ---- */
+
+/* A value's bytes, with a zero behind them; a number's are its digits. */
+struct value {
+    size_t count;
+    char bytes[SL_ITEM_VALUE_BYTES];
+};
+
+static struct value value_of(const json_t *item)
+{
+    struct value v = {0};
+    const ssize_t count = sl_json_bytes(item, "value", v.bytes, SL_VALUE_BYTES_MAX);
+    if (count < 0)
+        sl_item_value(v.bytes, item);
+    v.count = count < 0 ? strlen(v.bytes) : (size_t)count;
+    return v;
+}
+
+/* SL_CLI_OK if standard output takes the value as it is. */
+static int check_output(const struct sl_cli *cli, const struct value *value)
+{
+    if (!isatty(STDOUT_FILENO) || sl_payload_is_visible(value->bytes, value->count))
+        return SL_CLI_OK;
+    return sl_cli_fail(cli, SL_CLI_REFUSED,
+                       "a terminal cannot show this value of %zu bytes; write it to a file with "
+                       "--file PATH, or use --json",
+                       value->count);
+}
+
+static int write_file(const struct sl_cli *cli, const struct value *value, const char *path)
+{
+    if (strcmp(path, "-") == 0) {
+        int code = check_output(cli, value);
+        if (code == SL_CLI_OK)
+            fwrite(value->bytes, 1, value->count, stdout);
+        return code;
+    }
+    FILE *file = fopen(path, "we");
+    if (file != NULL)
+        fwrite(value->bytes, 1, value->count, file);
+    bool failed = file == NULL || ferror(file);
+    if ((file != NULL && fclose(file) != 0) || failed)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot write '%s': %s", path, strerror(errno));
+    return SL_CLI_OK;
+}
+
+static int print_value(const struct sl_cli *cli, const struct value *value)
+{
+    int code = check_output(cli, value);
+    if (code != SL_CLI_OK)
+        return code;
+    fwrite(value->bytes, 1, value->count, stdout);
+    if (sl_json_is_text(value->bytes, value->count))
+        putchar('\n');
+    return SL_CLI_OK;
+}
+
+static const struct option get_options[] = {{"file", required_argument, NULL, 'f'}, SL_CLI_OPTIONS};
+
+static int run_get(struct sl_cli *cli, int argc, char **argv)
+{
+    const char *path = NULL;
+    json_auto_t *item = NULL;
+    while (sl_cli_next_option(cli, argc, argv) != -1)
+        path = optarg;
+    if (optind == argc)
+        sl_cli_usage(cli, "which key?");
+    if (argc - optind > 2)
+        sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 2]);
+    sl_item_check_key(cli, argv[argc - 1]);
+    json_t *wanted = sl_item_select(cli, argc - optind == 2 ? argv[optind] : NULL, "");
+    json_object_set_new(wanted, "key", json_string(argv[argc - 1]));
+    int code = sl_cli_ask(cli, "get", wanted, &item);
+    if (code != SL_CLI_OK)
+        return code;
+    const struct value value = value_of(item);
+    if (sl_json_flag(item, "orphan") && !cli->json) /* only the value goes to stdout */
+        fprintf(stderr, "starling get: %s is dead or has left; this is its last known value\n",
+                sl_text_field(item, "owner").text);
+    if (path != NULL)
+        code = write_file(cli, &value, path);
+    if (code == SL_CLI_OK && cli->json)
+        return sl_cli_print_json(cli, json_incref(item), 0);
+    return path != NULL ? code : print_value(cli, &value);
+}
+
+const struct sl_cli_command sl_cli_get = {
+    .name = "get",
+    .arguments = "[OWNER] KEY",
+    .summary = "Prints the value that a member, or else this node, has set for a key.",
+    .help = "  --file PATH    writes the value to a file, as it is; - is standard output\n"
+            "  --json has a binary value as \"base64\", any other as \"value\", and says with "
+            "\"orphan\"\n"
+            "  whether the owner is dead or has left.\n",
+    .options = get_options,
+    .members = "any",
+    .run = run_get,
+};
+
+/* ---- set ---- */
+
+struct wishes {
+    const char *key, *value;
+    const char *path; /* the file with the value, if `value` is NULL */
+    uint64_t ttl_ns;
+    bool is_text;
+};
+
+/* A whole number as `starling get` prints it; "007" or "+1" would not come back as written. */
+static bool is_number(const char *text, int64_t *number)
+{
+    char again[24];
+    int64_t value = strtoll(text, NULL, 10);
+    snprintf(again, sizeof(again), "%" PRId64, value);
+    bool is_same = strcmp(again, text) == 0;
+    if (is_same)
+        *number = value;
+    return is_same;
+}
+
+/* Detects text such as "0.75" or "007", so that the user can be warned that it cannot be summed
+ * up. */
+static bool looks_like_number(const char *text)
+{
+    char *end;
+    size_t bytes = strlen(text);
+    (void)strtod(text, &end);
+    return bytes > 0 && *end == '\0' && isdigit((unsigned char)text[bytes - 1]);
+}
+
+static uint64_t parse_ttl(const struct sl_cli *cli, const char *text)
+{
+    uint64_t ttl_ns;
+    if (!sl_quantity_parse(text, sl_time_units, &ttl_ns) || ttl_ns == 0 ||
+        ttl_ns > SL_SOFT_TTL_NS_MAX)
+        sl_cli_usage(cli,
+                     "--ttl '%s' is not a time of up to %lluh; write a whole number and its unit "
+                     "(ns, us, ms, s, m, h), such as 30s",
+                     text, SL_SOFT_TTL_NS_MAX / 3600000000000);
+    return ttl_ns;
+}
+
+static const struct option set_options[] = {{"ttl", required_argument, NULL, 'l'},
+                                            {"text", no_argument, NULL, 'x'},
+                                            {"file", required_argument, NULL, 'f'},
+                                            SL_CLI_OPTIONS};
+
+static void take_options(struct sl_cli *cli, int argc, char **argv, struct wishes *wishes)
+{
+    int letter;
+    while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
+        if (letter == 'l')
+            wishes->ttl_ns = parse_ttl(cli, optarg);
+        else if (letter == 'f')
+            wishes->path = optarg;
+        else
+            wishes->is_text = true;
+    }
+}
+
+static struct wishes take_write(struct sl_cli *cli, int argc, char **argv)
+{
+    struct wishes wishes = {.value = sl_payload_take_negative(&argc, argv)};
+    take_options(cli, argc, argv, &wishes);
+    if (optind == argc)
+        sl_cli_usage(cli, "which key?");
+    wishes.key = argv[optind++];
+    sl_item_check_key(cli, wishes.key);
+    if (wishes.value == NULL && optind < argc)
+        wishes.value = argv[optind++];
+    if (optind < argc)
+        sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+    if (wishes.value == NULL && wishes.path == NULL)
+        sl_cli_usage(cli, "which value? '' is an empty one; --file PATH reads it from a file");
+    return wishes;
+}
+
+static int run_set(struct sl_cli *cli, int argc, char **argv)
+{
+    const struct wishes wishes = take_write(cli, argc, argv);
+    const struct sl_payload_source source = {
+        .what = "value", .word = wishes.value, .path = wishes.path, .most = SL_VALUE_BYTES_MAX};
+    char value[SL_ITEM_VALUE_BYTES] = "";
+    size_t bytes;
+    int64_t number;
+    int code = sl_payload_take(cli, &source, value, &bytes);
+    if (code != SL_CLI_OK)
+        return code;
+    const bool may_be_number = wishes.value != NULL && !wishes.is_text;
+    const bool is_whole = may_be_number && is_number(value, &number);
+    json_t *write = json_pack("{s:s, s:I}", "key", wishes.key, "ttl_ns", (json_int_t)wishes.ttl_ns);
+    if (is_whole)
+        json_object_set_new(write, "value", json_integer(number));
+    else
+        sl_json_set_bytes(write, "value", value, bytes);
+    code = sl_cli_ask(cli, "set", write, NULL);
+    if (code != SL_CLI_OK)
+        return code;
+    if (cli->json)
+        return sl_cli_print_json(cli, json_pack("{s:s}", "set", wishes.key), 0);
+    const bool is_odd = may_be_number && !is_whole && looks_like_number(value);
+    printf("The node announces the new value of '%s'%s.\n", sl_text_safe(wishes.key).text,
+           is_odd ? ", as text: only whole numbers such as 75 are kept as numbers" : "");
+    return SL_CLI_OK;
+}
+
+const struct sl_cli_command sl_cli_set = {
+    .name = "set",
+    .arguments = "KEY VALUE",
+    .summary = "Sets a key of this node, whose value all members can read.",
+    .help =
+        "  --ttl TIME     forgets the value after this time, such as 30s, unless it is set again\n"
+        "  --text         keeps a whole number as text\n"
+        "  --file PATH    takes the value from a file, as it is; - is standard input\n"
+        "  A VALUE such as 42 or -7 is kept as a number, which `starling aggregate` can sum up.\n"
+        "  Anything else is text, also 0.75, +1, 007, 42 with a blank or a newline, and\n"
+        "  anything from a file. Write shares as percent or per mille.\n"
+        "  Keys have up to 63 bytes, values up to 1,024. A new value replaces the old one and its\n"
+        "  TTL. After a restart the node has no keys.\n",
+    .refusal = sl_item_refusal,
+    .options = set_options,
+    .run = run_set,
+};
+
+/* ---- del ---- */
+
+static int run_del(struct sl_cli *cli, int argc, char **argv)
+{
+    while (sl_cli_next_option(cli, argc, argv) != -1)
+        continue;
+    if (optind == argc)
+        sl_cli_usage(cli, "which key?");
+    if (argc - optind > 1)
+        sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
+    const char *key = argv[optind];
+    sl_item_check_key(cli, key);
+    const int code = sl_cli_ask(cli, "del", json_pack("{s:s}", "key", key), NULL);
+    if (code != SL_CLI_OK)
+        return code;
+    if (cli->json)
+        return sl_cli_print_json(cli, json_pack("{s:o}", "deleted", sl_text_json(key)), 0);
+    printf("The node announces that '%s' is deleted.\n", sl_text_safe(key).text);
+    return SL_CLI_OK;
+}
+
+const struct sl_cli_command sl_cli_del = {
+    .name = "del",
+    .arguments = "KEY",
+    .summary = "Deletes a key of this node.",
+    .help = "  A member can delete only its own keys.\n",
+    .refusal = sl_item_refusal,
+    .run = run_del,
+};
+
+/* ---- state ---- */
 
 /* A value's greatest width in columns, so that a long one does not tear the table apart. */
 #define VALUE_COLUMNS 64
@@ -58,12 +325,12 @@ static int print_table(const struct sl_cli *cli, const json_t *items)
     return SL_CLI_OK;
 }
 
-static const struct option options[] = {{"owner", required_argument, NULL, 'o'},
-                                        {"prefix", required_argument, NULL, 'p'},
-                                        {"all", no_argument, NULL, 'a'},
-                                        SL_CLI_OPTIONS};
+static const struct option state_options[] = {{"owner", required_argument, NULL, 'o'},
+                                              {"prefix", required_argument, NULL, 'p'},
+                                              {"all", no_argument, NULL, 'a'},
+                                              SL_CLI_OPTIONS};
 
-static json_t *take_arguments(struct sl_cli *cli, int argc, char **argv, bool *all)
+static json_t *take_selection(struct sl_cli *cli, int argc, char **argv, bool *all)
 {
     const char *owner = NULL, *prefix = NULL;
     int letter;
@@ -81,11 +348,11 @@ static json_t *take_arguments(struct sl_cli *cli, int argc, char **argv, bool *a
     return sl_item_select(cli, owner, prefix != NULL ? prefix : "");
 }
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_state(struct sl_cli *cli, int argc, char **argv)
 {
     json_auto_t *items = NULL, *shown = json_array();
     bool all = false;
-    const int code = sl_cli_list(cli, "state", take_arguments(cli, argc, argv, &all), &items);
+    const int code = sl_cli_list(cli, "state", take_selection(cli, argc, argv, &all), &items);
     if (code != SL_CLI_OK)
         return code;
     for (size_t i = 0; i < json_array_size(items); i++) {
@@ -106,6 +373,88 @@ const struct sl_cli_command sl_cli_state = {
             "                 starling/ (for `health` and `aggregate`)\n"
             "  An owner that is dead or has left is marked as gone. Long values are cut short;\n"
             "  `starling get` and --json show them whole.\n",
-    .options = options,
-    .run = run,
+    .options = state_options,
+    .run = run_state,
+};
+
+/* ---- watch ---- */
+
+static int print_text(const struct sl_cli *cli, const json_t *change)
+{
+    const bool has_value =
+        sl_json_is(change, "change", "present") || sl_json_is(change, "change", "set");
+    char when[SL_TIME_TEXT_BYTES], left[SL_ITEM_TIME_BYTES];
+    char owner[SL_ITEM_OWNER_BYTES], value[SL_ITEM_VALUE_BYTES], clean[10 * SL_ITEM_VALUE_BYTES];
+    sl_text_time(when, sl_json_number(change, "time_ns"));
+    sl_item_owner(owner, change);
+    sl_item_value(value, change);
+    sl_text_sanitize(clean, sizeof(clean), value);
+    printf("%s  %-9s  %s  %s", when, sl_text_field(change, "change").text, sl_text_safe(owner).text,
+           sl_text_field(change, "key").text);
+    if (has_value)
+        printf("  %s", clean);
+    sl_item_time(left, sl_json_number(change, "left_ns"));
+    if (has_value && sl_json_has(change, "left_ns"))
+        printf("  for %s", left);
+    putchar('\n');
+    return sl_cli_flush(cli);
+}
+
+static int print_change(const struct sl_cli *cli, json_t *change)
+{
+    if (cli->json)
+        return sl_cli_print_json(cli, json_incref(change), JSON_COMPACT);
+    if (!sl_json_is(change, "change", "lost"))
+        return print_text(cli, change);
+    fputs("starling watch: changes are missing here, because they came faster than they were read; "
+          "all present keys follow\n",
+          stderr);
+    return SL_CLI_OK;
+}
+
+static int print_all(struct sl_cli *cli, bool all)
+{
+    json_auto_t *change = NULL;
+    bool more = true;
+    int code = SL_CLI_OK;
+    while (code == SL_CLI_OK && more) {
+        sl_cli_await(cli, -1);
+        code = sl_cli_receive(cli, &change, &more);
+        if (more && (all || !sl_item_is_internal(sl_json_text(change, "key"))))
+            code = print_change(cli, change);
+    }
+    return code;
+}
+
+static const struct option watch_options[] = {
+    {"owner", required_argument, NULL, 'o'}, {"all", no_argument, NULL, 'a'}, SL_CLI_OPTIONS};
+
+static int run_watch(struct sl_cli *cli, int argc, char **argv)
+{
+    const char *owner = NULL;
+    bool all = false;
+    int letter;
+    while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
+        all |= letter == 'a';
+        owner = letter == 'o' ? optarg : owner;
+    }
+    if (argc - optind > 1)
+        sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
+    const char *prefix = optind < argc ? argv[optind] : "";
+    setvbuf(stdout, NULL, _IOLBF, 0); /* so that the reader of a pipe gets each change at once */
+    const int code = sl_cli_send(cli, "watch", sl_item_select(cli, owner, prefix));
+    return code != SL_CLI_OK ? code : print_all(cli, all || sl_item_is_internal(prefix));
+}
+
+const struct sl_cli_command sl_cli_watch = {
+    .name = "watch",
+    .arguments = "[PREFIX]",
+    .summary = "Shows the keys that begin with PREFIX, then each change as it comes.",
+    .help = "  --owner NAME   only keys of this member\n"
+            "  --all          also the keys that nodes write for each other, which begin with\n"
+            "                 starling/ (for `health` and `aggregate`)\n"
+            "  It goes on until it is interrupted. If changes come faster than they are read, it\n"
+            "  says so, and shows all keys again.\n",
+    .options = watch_options,
+    .run = run_watch,
 };

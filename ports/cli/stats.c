@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/cli/stats.h"
+
 #include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -7,7 +11,8 @@
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/hdr_file.h"
-#include "ports/cli/stats.h"
+#include "ports/cli/table.h"
+#include "ports/cli/text.h"
 #include "ports/control/times.h"
 
 uint64_t sl_stats_value(const struct sl_stats_read *read, const char *name, const char *item)
@@ -37,7 +42,9 @@ static double share(uint64_t part, uint64_t whole)
     return whole != 0 ? (double)part / (double)whole : -1;
 }
 
-double sl_stats_load(const struct sl_stats_view *view, const char *worker)
+/* Share of a worker's polls between the reads that found something: 0 idle, 1 saturated; -1 none.
+ */
+static double stats_load(const struct sl_stats_view *view, const char *worker)
 {
     uint64_t polls = growth(view->before, view->after, "workers.polls", worker);
     uint64_t empty = growth(view->before, view->after, "workers.empty_polls", worker);
@@ -46,7 +53,9 @@ double sl_stats_load(const struct sl_stats_view *view, const char *worker)
     return share(polls > empty ? polls - empty : 0, polls);
 }
 
-double sl_stats_unequal(const struct sl_stats_read *from, const struct sl_stats_read *to)
+/* Share of settled frames whose sender's view differed; -1: there was no such frame. from: NULL =
+   the node's start. */
+static double stats_unequal(const struct sl_stats_read *from, const struct sl_stats_read *to)
 {
     return share(growth(from, to, "view.settled_unequal", ""),
                  growth(from, to, "view.settled_frames", ""));
@@ -119,6 +128,317 @@ static int save_histograms(struct sl_cli *cli, const char *path)
                : sl_cli_fail(cli, SL_CLI_REFUSED, "cannot write %s: %s", path, strerror(-error));
 }
 
+/* ---- JSON ---- */
+
+static json_t *share_json(double share)
+{
+    return share < 0 ? json_null() : json_real(share);
+}
+
+/* Finds or adds a value of this name and type. A value of another type is replaced. */
+static json_t *place_of(json_t *object, const char *name, json_type type)
+{
+    json_t *place = json_object_get(object, name);
+    if (place != NULL && json_typeof(place) == type)
+        return place;
+    json_object_set_new(object, name, type == JSON_ARRAY ? json_array() : json_object());
+    return json_object_get(object, name);
+}
+
+/* Workers are numbered, other items have names. */
+static json_t *item_json(const char *item)
+{
+    char *end;
+    json_int_t number = (json_int_t)strtoul(item, &end, 10);
+    return *end == '\0' ? json_integer(number) : sl_text_json(item);
+}
+
+/* Returns the array's last object if it belongs to the metric's item; otherwise appends one. */
+static json_t *item_of(json_t *array, const struct sl_control_metric *metric)
+{
+    json_t *item = item_json(metric->item);
+    json_t *last = json_array_get(array, json_array_size(array) - 1);
+    if (!json_equal(json_object_get(last, metric->label), item)) {
+        json_array_append_new(array, json_object());
+        last = json_array_get(array, json_array_size(array) - 1);
+        json_object_set(last, metric->label, item);
+    }
+    json_decref(item);
+    return last;
+}
+
+/* The rate of a counter in nanoseconds is shown as a share of time. */
+static void add_rate(json_t *item, const struct sl_stats_view *view,
+                     const struct sl_control_metric *metric, const char *key)
+{
+    char name[sizeof(metric->name) + sizeof("_per_second")];
+    double rate = sl_stats_rate(view, metric->name, metric->item);
+    size_t bytes = strlen(key);
+    if (strcmp(key, "count") == 0) {
+        json_object_set_new(item, "text", sl_text_json(metric->help));
+        json_object_set_new(item, "per_second", json_real(rate));
+    } else if (bytes > 3 && strcmp(key + bytes - 3, "_ns") == 0) {
+        snprintf(name, sizeof(name), "%.*s_share", (int)bytes - 3, key);
+        json_object_set_new(item, name, json_real(rate / 1e9));
+    } else {
+        snprintf(name, sizeof(name), "%s_per_second", key);
+        json_object_set_new(item, name, json_real(rate));
+    }
+}
+
+/* "probes.started" becomes `started` in the object `probes`. Figures with items become an array of
+ * objects, one per item. */
+static void add_metric(json_t *object, const struct sl_stats_view *view,
+                       const struct sl_control_metric *metric)
+{
+    char group[sizeof(metric->name)];
+    const char *dot = strchr(metric->name, '.');
+    const char *key = dot != NULL ? dot + 1 : metric->name;
+    bool is_item = metric->label[0] != '\0';
+    json_t *place = object;
+    if (dot != NULL) {
+        snprintf(group, sizeof(group), "%.*s", (int)(dot - metric->name), metric->name);
+        place = place_of(object, group, is_item ? JSON_ARRAY : JSON_OBJECT);
+    }
+    if (is_item)
+        place = item_of(place, metric);
+    json_object_set_new(place, key, json_integer((json_int_t)metric->value));
+    if (is_item && !metric->is_gauge)
+        add_rate(place, view, metric, key);
+    if (strcmp(metric->name, "workers.polls") == 0)
+        json_object_set_new(place, "load", share_json(stats_load(view, metric->item)));
+}
+
+static json_t *stats_json(const struct sl_stats_view *v)
+{
+    json_t *object = json_pack("{s:f}", "interval_s", v->seconds);
+    for (uint32_t i = 0; i < v->after->count; i++)
+        add_metric(object, v, &v->after->metrics[i]);
+    json_t *view = place_of(object, "view", JSON_OBJECT);
+    json_object_set_new(view, "unequal_share", share_json(stats_unequal(v->before, v->after)));
+    json_object_set_new(view, "unequal_share_since_start",
+                        share_json(stats_unequal(NULL, v->after)));
+    return object;
+}
+
+/* ---- soft state ---- */
+
+static uint64_t refused(const struct sl_stats_read *read)
+{
+    return sl_stats_value(read, "drops.count", "STATE_FULL");
+}
+
+json_t *sl_stats_state_json(const struct sl_stats_read *read)
+{
+    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "keys",
+                     (json_int_t)sl_stats_value(read, "state.keys", ""), "bytes",
+                     (json_int_t)sl_stats_value(read, "state.bytes", ""), "refused",
+                     (json_int_t)refused(read), "ages",
+                     (json_int_t)sl_stats_value(read, "state_age_ns.count", ""), "age_p50_ns",
+                     (json_int_t)sl_stats_value(read, "state_age_ns.p50", ""), "age_p99_ns",
+                     (json_int_t)sl_stats_value(read, "state_age_ns.p99", ""), "ahead",
+                     (json_int_t)sl_stats_value(read, "state.ahead", ""), "spread_ns",
+                     (json_int_t)sl_stats_value(read, "state.spread_ns", ""), "gap_ns",
+                     (json_int_t)sl_stats_value(read, "state.gap_ns", ""));
+}
+
+void sl_stats_state_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read)
+{
+    snprintf(out, SL_STATS_LINE_BYTES,
+             "%" PRIu64 " keys, %" PRIu64 " bytes; %" PRIu64 " values of others refused",
+             sl_stats_value(read, "state.keys", ""), sl_stats_value(read, "state.bytes", ""),
+             refused(read));
+}
+
+bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read)
+{
+    char half[24], most[24];
+    uint64_t count = sl_stats_value(read, "state_age_ns.count", "");
+    uint64_t ahead = sl_stats_value(read, "state.ahead", "");
+    sl_text_duration(half, sizeof(half), sl_stats_value(read, "state_age_ns.p50", ""));
+    sl_text_duration(most, sizeof(most), sl_stats_value(read, "state_age_ns.p99", ""));
+    snprintf(out, SL_STATS_LINE_BYTES,
+             "by wall clocks, half came within %s and 99 %% within %s; %" PRIu64 " of %" PRIu64
+             " had a future time",
+             half, most, ahead, count + ahead);
+    return count + ahead > 0;
+}
+
+bool sl_stats_spread_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *read)
+{
+    char spread[24], gap[24];
+    const uint64_t spread_ns = sl_stats_value(read, "state.spread_ns", "");
+    const uint64_t gap_ns = sl_stats_value(read, "state.gap_ns", "");
+    sl_text_duration(spread, sizeof(spread), spread_ns);
+    sl_text_duration(gap, sizeof(gap), gap_ns);
+    snprintf(out, SL_STATS_LINE_BYTES,
+             "a change now reaches 99 %% of the members within about %s%s%s", spread,
+             gap_ns == 0 ? "" : "; the byte cap makes owners wait for up to ",
+             gap_ns == 0 ? "" : gap);
+    return spread_ns > 0;
+}
+
+/* ---- text ---- */
+
+/* Figures that have tables of their own; the last table shows all others. The first CLASS_COLUMNS
+ * are the columns of classes. */
+#define CLASS_COLUMNS 4
+static const char *const in_tables[] = {
+    "classes.rx_frames", "classes.rx_bytes",    "classes.tx_frames", "classes.tx_bytes",
+    "drops.count",       "workers.cpu",         "workers.lcore",     "workers.polls",
+    "workers.busy_ns",   "workers.empty_polls", "workers.asleep_ns"};
+
+/* Histogram buckets are left out of the text, because percentiles are shorter. */
+static bool is_bucket(const struct sl_control_metric *m)
+{
+    return strcmp(m->label, "up_to_ns") == 0;
+}
+
+static bool has_table(const char *name)
+{
+    for (size_t i = 0; i < sizeof(in_tables) / sizeof(in_tables[0]); i++) {
+        if (strcmp(in_tables[i], name) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* The next figure of this name; NULL: none is left. */
+static const struct sl_control_metric *next(const struct sl_stats_read *read, const char *name,
+                                            uint32_t *at)
+{
+    while (*at < read->count) {
+        const struct sl_control_metric *metric = &read->metrics[(*at)++];
+        if (strcmp(metric->name, name) == 0)
+            return metric;
+    }
+    return NULL;
+}
+
+/* A table is left out if there is no memory for it, because the rest is still worth reading. */
+static void print_classes(const struct sl_stats_view *v)
+{
+    static const char *const headings[] = {"CLASS",       "RX FRAMES/S", "RX BYTES/S",
+                                           "TX FRAMES/S", "TX BYTES/S",  NULL};
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x1e);
+    const struct sl_control_metric *class;
+    uint32_t at = 0;
+    while (table != NULL && (class = next(v->after, in_tables[0], &at)) != NULL) {
+        sl_cli_table_add(table, NULL, "%s", class->item);
+        for (size_t i = 0; i < CLASS_COLUMNS; i++)
+            sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, in_tables[i], class->item));
+    }
+    if (table != NULL)
+        sl_cli_table_print(table);
+}
+
+static void print_drops(const struct sl_stats_view *v)
+{
+    static const char *const headings[] = {"DROPPED", "PER SECOND", "REASON", NULL};
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x3);
+    const struct sl_control_metric *drop;
+    uint32_t at = 0, shown = 0;
+    while (table != NULL && (drop = next(v->after, "drops.count", &at)) != NULL) {
+        if (drop->value == 0)
+            continue;
+        shown++;
+        sl_cli_table_add(table, NULL, "%" PRIu64, drop->value);
+        sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, drop->name, drop->item));
+        sl_cli_table_add(table, NULL, "%s", drop->help);
+    }
+    for (int i = 0; table != NULL && shown == 0 && i < 3; i++)
+        sl_cli_table_add(table, NULL, "%s", i == 2 ? "none" : "");
+    if (table != NULL)
+        sl_cli_table_print(table);
+}
+
+static void print_workers(const struct sl_stats_view *v)
+{
+    static const char *const headings[] = {"WORKER", "CPU",      "LCORE", "LOAD %",
+                                           "BUSY %", "ASLEEP %", NULL};
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x3f);
+    const struct sl_control_metric *polls;
+    uint32_t at = 0;
+    while (table != NULL && (polls = next(v->after, "workers.polls", &at)) != NULL) {
+        const char *worker = polls->item;
+        double load = stats_load(v, worker);
+        sl_cli_table_add(table, NULL, "%s", worker);
+        sl_cli_table_add(table, NULL, "%" PRIu64, sl_stats_value(v->after, "workers.cpu", worker));
+        sl_cli_table_add(table, NULL, "%" PRIu64,
+                         sl_stats_value(v->after, "workers.lcore", worker));
+        sl_cli_table_add(table, NULL, "%.1f", load < 0 ? 0 : 100 * load);
+        sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, "workers.busy_ns", worker) / 1e7);
+        sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, "workers.asleep_ns", worker) / 1e7);
+    }
+    if (table != NULL)
+        sl_cli_table_print(table);
+}
+
+static void add_value(struct sl_cli_table *table, const struct sl_control_metric *metric)
+{
+    char text[32];
+    if (strcmp(metric->unit, "ns") == 0) {
+        sl_text_duration(text, sizeof(text), metric->value);
+        sl_cli_table_add(table, NULL, "%s", text);
+    } else if (strcmp(metric->unit, "permille") == 0) {
+        sl_cli_table_add(table, NULL, "%.1f %%", (double)metric->value / 10);
+    } else {
+        sl_cli_table_add(table, NULL, "%" PRIu64, metric->value);
+    }
+}
+
+static void print_figures(const struct sl_stats_view *v)
+{
+    static const char *const headings[] = {"VALUE", "PER SECOND", "FIGURE", "MEANING", NULL};
+    struct sl_cli_table *table = sl_cli_table_create(headings, 0x3);
+    for (uint32_t i = 0; table != NULL && i < v->after->count; i++) {
+        const struct sl_control_metric *m = &v->after->metrics[i];
+        if (m->value == 0 || has_table(m->name) || is_bucket(m))
+            continue;
+        add_value(table, m);
+        if (m->is_gauge)
+            sl_cli_table_add(table, NULL, "%s", "");
+        else
+            sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, m->name, m->item));
+        sl_cli_table_add(table, NULL, "%s%s%s", m->name, m->item[0] != '\0' ? " " : "", m->item);
+        sl_cli_table_add(table, NULL, "%s", m->help);
+    }
+    if (table != NULL)
+        sl_cli_table_print(table);
+}
+
+static void print_share(double share)
+{
+    if (share < 0)
+        printf("-");
+    else
+        printf("%.3f %%", 100 * share);
+}
+
+static void stats_print(const struct sl_stats_view *v)
+{
+    char ages[SL_STATS_LINE_BYTES];
+    printf("Rates over %.1f s; counts since the node's start. --json also has the figures that are "
+           "0.\n\n",
+           v->seconds);
+    print_classes(v);
+    putchar('\n');
+    print_drops(v);
+    putchar('\n');
+    print_workers(v);
+    putchar('\n');
+    print_figures(v);
+    if (sl_stats_ages_text(ages, v->after))
+        printf("\nAge of values: %s.", ages);
+    if (sl_stats_spread_text(ages, v->after))
+        printf("\nSpread of values: %s.", ages);
+    printf("\nUnequal view: ");
+    print_share(stats_unequal(v->before, v->after));
+    printf(" of settled frames; since start ");
+    print_share(stats_unequal(NULL, v->after));
+    putchar('\n');
+}
+
 /* ---- the command ---- */
 
 static const struct option options[] = {{"interval", required_argument, NULL, 'i'},
@@ -152,8 +472,8 @@ static int run(struct sl_cli *cli, int argc, char **argv)
                                  .after = &after,
                                  .seconds = (double)(after.time_ns - before.time_ns) / 1e9};
     if (cli->json)
-        return sl_cli_print_json(cli, sl_stats_json(&view), JSON_INDENT(2));
-    sl_stats_print(&view);
+        return sl_cli_print_json(cli, stats_json(&view), JSON_INDENT(2));
+    stats_print(&view);
     return SL_CLI_OK;
 }
 

@@ -28,17 +28,6 @@ uint64_t sl_stats_value(const struct sl_stats_read *read, const char *name, cons
 /* Growth of a counter per second. */
 double sl_stats_rate(const struct sl_stats_view *view, const char *name, const char *item);
 
-/* Share of a worker's polls between the reads that found something: 0 idle, 1 saturated; -1 none.
- */
-double sl_stats_load(const struct sl_stats_view *view, const char *worker);
-
-/* Share of settled frames whose sender's view differed; -1: there was no such frame. from: NULL =
-   the node's start. */
-double sl_stats_unequal(const struct sl_stats_read *from, const struct sl_stats_read *to);
-
-json_t *sl_stats_json(const struct sl_stats_view *view);
-void sl_stats_print(const struct sl_stats_view *view);
-
 /* These describe the node's soft state: its size, and the age of values when they arrived.
  * sl_stats_ages_text() returns false if no value has arrived. */
 json_t *sl_stats_state_json(const struct sl_stats_read *read);

@@ -2,12 +2,30 @@
 #pragma once
 /* A listening UNIX socket and its file. Control thread. */
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "ports/control/rights.h"
-
 __BEGIN_DECLS
+
+/* ---- rights ---- */
+
+/* Which clients of the control socket may change the node. The others may only read. Control
+ * thread. */
+
+struct sl_control_rights {
+    uid_t owner;  /* the user who started the node */
+    gid_t admins; /* members of this group may change the node */
+};
+
+/* Returns whether a user in these groups may change the node: root, the owner, or an admin. */
+bool sl_control_rights_allow(const struct sl_control_rights *rights, uid_t user,
+                             const gid_t *groups, size_t count);
+
+/* Returns whether the socket's peer may change the node, by its credentials when it connected. */
+bool sl_control_rights_of_peer(const struct sl_control_rights *rights, int fd);
+
+/* ---- listen ---- */
 
 /* The socket's file, and which processes may connect. */
 struct sl_control_place {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* `starling keyring` asks a node whether all members have its keys. Its actions edit a key file,
- * and ask no node. */
+/* The commands for the keys that seal frames: `keygen` and `keyring`. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
@@ -14,7 +14,75 @@
 #include "ports/cli/text.h"
 #include "ports/os/key_file.h"
 
-/* ---- the members' keys ---- */
+/* ---- keygen ---- */
+
+static enum sl_suite parse_suite(const struct sl_cli *cli, const char *text)
+{
+    for (int suite = SL_SUITE_NONE + 1; suite < SL_SUITE_COUNT; suite++) {
+        if (strcasecmp(text, sl_suite_name((enum sl_suite)suite)) == 0)
+            return (enum sl_suite)suite;
+    }
+    sl_cli_usage(cli, "--suite '%.80s' is not one of AES-128-GCM, AES-256-GCM, ChaCha20-Poly1305",
+                 text);
+}
+
+static int fail(const struct sl_cli *cli, const char *path, int error)
+{
+    if (error == -EEXIST)
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "%s: the file exists, and is left as it is; to change the keys of a "
+                           "running cluster, see `starling help keyring`",
+                           path);
+    if (error == -ENOENT)
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "%s: there is no such folder; make it (install -d -m 700 ...)", path);
+    return sl_cli_fail(cli, SL_CLI_REFUSED, "%s: %s", path, strerror(-error));
+}
+
+static const struct option keygen_options[] = {{"suite", required_argument, NULL, 'u'},
+                                               SL_CLI_OPTIONS};
+
+static int run_keygen(struct sl_cli *cli, int argc, char **argv)
+{
+    enum sl_suite suite = SL_SUITE_AES_128_GCM;
+    struct sl_group_key key;
+    char clean[SL_TEXT_CLEAN_BYTES], id[8];
+    while (sl_cli_next_option(cli, argc, argv) != -1)
+        suite = parse_suite(cli, optarg);
+    if (argc - optind > 1)
+        sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 1]);
+    const char *path = optind < argc ? argv[optind] : SL_KEY_FILE;
+    if (optind == argc) /* systemd creates the same folder for the daemon */
+        (void)mkdir(SL_KEY_FOLDER, 0700);
+    int error = sl_key_file_create(path, suite, &key);
+    snprintf(id, sizeof(id), "%04x", key.id);
+    explicit_bzero(&key, sizeof(key));
+    if (error != 0)
+        return fail(cli, path, error);
+    if (cli->json)
+        return sl_cli_print_json(cli,
+                                 json_pack("{s:o, s:s}", "file", sl_text_json(path), "key", id), 0);
+    sl_text_sanitize(clean, sizeof(clean), path);
+    printf("Key %s (%s) is in %s, which only you can read.\n"
+           "Copy the file to every member of the cluster, over a secure channel.\n",
+           id, sl_suite_name(suite), clean);
+    return SL_CLI_OK;
+}
+
+const struct sl_cli_command sl_cli_keygen = {
+    .name = "keygen",
+    .arguments = "[FILE]",
+    .summary = "Makes a new key for a cluster, in a file (" SL_KEY_FILE ").",
+    .help = "  --suite NAME   AES-128-GCM (default), AES-256-GCM, or ChaCha20-Poly1305 for\n"
+            "                 processors without AES instructions\n",
+    .options = keygen_options,
+    .run = run_keygen,
+};
+
+/* ---- keyring: the members' keys ---- */
+
+/* `starling keyring` asks a node whether all members have its keys. Its actions edit a key file,
+ * and ask no node. */
 
 static void print_keys(const json_t *keys, uint64_t members)
 {
@@ -88,7 +156,7 @@ static int show(struct sl_cli *cli, const char *expected)
     return sl_json_flag(ring, "safe") ? code : SL_CLI_REFUSED;
 }
 
-/* ---- a key file ---- */
+/* ---- keyring: a key file ---- */
 
 /* These change the ring, and return an exit code. A change that is made already is no error. */
 
@@ -192,13 +260,13 @@ static int edit(const struct sl_cli *cli, const char *path, const struct action 
     return code;
 }
 
-/* ---- the command ---- */
+/* ---- keyring: the command ---- */
 
-static const struct option options[] = {{"expect", required_argument, NULL, 'e'},
-                                        {"keys", required_argument, NULL, 'k'},
-                                        SL_CLI_OPTIONS};
+static const struct option keyring_options[] = {{"expect", required_argument, NULL, 'e'},
+                                                {"keys", required_argument, NULL, 'k'},
+                                                SL_CLI_OPTIONS};
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_keyring(struct sl_cli *cli, int argc, char **argv)
 {
     const char *expected = NULL, *path = NULL;
     for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;)
@@ -236,7 +304,7 @@ const struct sl_cli_command sl_cli_keyring = {
             "    use ID        puts this key first, so that it seals frames\n"
             "    retire ID     removes this key\n"
             "  --keys FILE    the file to edit (" SL_KEY_FILE ")\n",
-    .options = options,
+    .options = keyring_options,
     .word = word,
-    .run = run,
+    .run = run_keyring,
 };
