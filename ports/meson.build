@@ -17,6 +17,7 @@ ports_plain_sources = files(
   'control/json.c',
   'control/listen.c',
   'control/node_requests.c',
+  'control/problems.c',
   'control/reports.c',
   'control/server.c',
   'control/service_manager.c',

@@ -6,6 +6,7 @@
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/monitor/troubles.h"
 #include "lib/starling/word.h"
+#include "ports/cli/text.h"
 #include "ports/dns/lookup.h"
 
 /* A loss of more than one in MANY packets is a finding. */
@@ -44,6 +45,20 @@ void sl_check_founder(const struct sl_doctor *d, struct sl_findings *f)
                        "this node is the only member of its cluster, because join.seeds names no "
                        "other; if others run already, name one there, and run `starling join` with "
                        "its address");
+}
+
+/* Leaves out what other checks say: the node's own troubles, and members that it does not reach. */
+void sl_check_members(const struct sl_doctor *d, struct sl_findings *f)
+{
+    const json_t *problems = json_object_get(d->verdict, "problems");
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        const json_t *problem = json_array_get(problems, i);
+        char text[sizeof(f->list[0].text)];
+        sl_text_problem(text, sizeof(text), problem);
+        if (!sl_json_has(problem, "kind") && !sl_json_is(problem, "status", "unreachable") &&
+            json_array_size(json_object_get(problem, "advice")) > 0)
+            sl_finding_add(f, SL_LOG_WARNING, "%s", text);
+    }
 }
 
 void sl_check_paths(const struct sl_doctor *d, struct sl_findings *f)

@@ -35,5 +35,5 @@ sl_doctor_check_fn sl_check_configuration, sl_check_key_file, sl_check_credentia
     sl_check_control_socket;
 
 /* check_node.c */
-sl_doctor_check_fn sl_check_seeds, sl_check_troubles, sl_check_founder, sl_check_paths,
-    sl_check_neighbours, sl_check_missed;
+sl_doctor_check_fn sl_check_seeds, sl_check_troubles, sl_check_founder, sl_check_members,
+    sl_check_paths, sl_check_neighbours, sl_check_missed;

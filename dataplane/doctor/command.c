@@ -151,6 +151,8 @@ static int ask_node(struct sl_doctor *d, struct sl_cli *cli)
     int code = sl_cli_ask_info(cli, &d->info);
     if (code == SL_CLI_OK)
         code = ask_for_figures(d, cli);
+    if (code == SL_CLI_OK)
+        code = sl_cli_ask(cli, "problems", NULL, &d->verdict);
     if (code == SL_CLI_OK && d->indirect > 0)
         code = ask_for_indirect(d, cli);
     if (code == SL_CLI_OK && d->info.second_port[0] != '\0')

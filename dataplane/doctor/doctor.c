@@ -42,6 +42,7 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"seed-names", STOPPED, sl_check_seeds},
     {"troubles", RUNNING, sl_check_troubles},
     {"seeds", CONFIGURED | RUNNING, sl_check_founder},
+    {"members", RUNNING, sl_check_members},
     {"paths", RUNNING, sl_check_paths},
     {"neighbours", RUNNING, sl_check_neighbours},
     {"missed", RUNNING, sl_check_missed},

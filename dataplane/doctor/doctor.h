@@ -48,6 +48,7 @@ struct sl_doctor {
         uint32_t count;
         struct sl_node_neighbour all[SL_NEAR_MAX];
     } neighbours;
+    struct json_t *verdict;    /* its answer to `problems` */
     uint64_t received, missed; /* frames since its start, and packets that its port lost */
     char *firewall;            /* `nft -j list ruleset`; NULL: not known */
     bool is_embedded;    /* the node runs inside another program, so it has no configuration file */

@@ -61,6 +61,29 @@ struct sl_text sl_text_field(const json_t *object, const char *name)
     return sl_text_safe(sl_json_text(object, name));
 }
 
+static void write_parts(FILE *out, const char *before, const json_t *parts)
+{
+    for (size_t i = 0; i < json_array_size(parts); i++) {
+        const json_t *part = json_array_get(parts, i);
+        fputs(i == 0 ? before : "", out);
+        if (sl_json_has(part, "code"))
+            fprintf(out, "`%s`", sl_json_text(part, "code"));
+        else
+            fputs(json_is_string(part) ? json_string_value(part) : sl_json_text(part, "name"), out);
+    }
+}
+
+void sl_text_problem(char *line, size_t line_bytes, const json_t *problem)
+{
+    FILE *out = fmemopen(memset(line, 0, line_bytes), line_bytes - 1, "w");
+    if (out == NULL)
+        return;
+    fputs(sl_json_text(problem, "kind"), out);
+    write_parts(out, sl_json_has(problem, "kind") ? ": " : "", json_object_get(problem, "text"));
+    write_parts(out, "; ", json_object_get(problem, "advice"));
+    fclose(out);
+}
+
 uint32_t sl_text_width(const char *text)
 {
     uint32_t width = 0, code;

@@ -31,6 +31,9 @@ struct sl_text sl_text_safe(const char *text);
 /* Returns the field of an object, sanitized. */
 struct sl_text sl_text_field(const json_t *object, const char *name);
 
+/* Writes one of the node's problems (ports/control/problems.c) with its advice; not sanitized. */
+void sl_text_problem(char *line, size_t line_bytes, const json_t *problem);
+
 /* Columns of a sanitized text. */
 uint32_t sl_text_width(const char *text);
 

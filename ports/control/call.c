@@ -138,6 +138,7 @@ static void free_call(struct sl_call *call)
         call->node->capture_end(call->node->context, call->capture);
     json_decref(call->arguments);
     json_decref(call->result);
+    free(call->memory);
     free(call);
 }
 

@@ -32,6 +32,7 @@ struct sl_call {
 
     /* The function keeps its position in these, which are zero at first: */
     uint64_t after;
+    void *memory; /* is freed with the call */
     struct sl_event_cursor cursor;
     bool has_event; /* an event was put, so a later gap shows that the client is too slow */
     struct sl_soft_query query;

@@ -9,6 +9,7 @@
 #include "lib/api/tags.h"
 #include "lib/wire/identity.h"
 #include "ports/control/call.h"
+#include "ports/control/problems.h"
 #include "ports/control/reports.h"
 #include "ports/control/times.h"
 
@@ -408,6 +409,7 @@ const struct sl_request sl_node_requests[] = {
     {"histogram", .run = histogram},
     {"seeds", .run = seeds},
     {"members", .run = members},
+    {"problems", .run = sl_problems_answer},
     {"keyring", .run = keyring},
     {"events", .run = events},
     {"health", .needs_admin = true, .run = health},

@@ -9,6 +9,16 @@
 extern const struct sl_cli_command sl_cli_facts, sl_cli_neighbours, sl_cli_owners, sl_cli_bfd,
     sl_cli_authority;
 
+static int print_problems(struct sl_cli *cli, int argc, char **argv)
+{
+    json_auto_t *verdict = NULL;
+    sl_cli_no_arguments(cli, argc, argv);
+    const int code = sl_cli_ask(cli, "problems", NULL, &verdict);
+    return code != SL_CLI_OK ? code : sl_cli_print_json(cli, json_incref(verdict), 0);
+}
+
+static const struct sl_cli_command problems = {.name = "problems", .run = print_problems};
+
 #define JSON(path_, command_)                                              \
     {                                                                      \
         .path = path_, .command = &(command_), .type = "application/json", \
@@ -45,6 +55,7 @@ static const struct sl_http_resource resources[] = {
      .is_endless = true},
     JSON("/v1/info", sl_cli_info),
     JSON("/v1/members", sl_cli_members),
+    JSON("/v1/problems", problems),
     JSON("/v1/state", sl_cli_state),
     JSON("/v1/stats", sl_cli_stats),
     JSON("/v1/facts", sl_cli_facts),

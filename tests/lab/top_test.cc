@@ -74,7 +74,7 @@ TEST_F(Top, ShowsACrashAndTheReturn)
     ASSERT_TRUE(shows("Nothing is wrong."));
     ASSERT_TRUE(shows("3 alive; "));
     cluster[2]->crash();
-    ASSERT_TRUE(shows("n3 is dead;"));
+    ASSERT_TRUE(shows("n3 is dead, in zone"));
     EXPECT_TRUE(shows("\ndead        n3 "));
     EXPECT_TRUE(shows("  dead              n3  ")) << "the event";
     cluster[2]->start();

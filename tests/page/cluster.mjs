@@ -40,6 +40,7 @@ const GROUP = { group: "vip", address4: "192.0.2.100/24", why: "standby", votes:
 
 export class Cluster {
   troubles = [];
+  verdict = null; // the answer to v1/problems, if it shall not follow the members
   events = [];
   state = [];
   #followers = new Set();
@@ -48,6 +49,7 @@ export class Cluster {
   #answers = {
     "v1/info": () => this.#info(),
     "v1/members": () => ({ schema: 1, life: LIFE, sequence: this.events.length, members: this.members }),
+    "v1/problems": () => this.verdict ?? this.#problems(),
     "v1/stats": () => this.#stats(),
     "v1/neighbours": () => ({ schema: 1, neighbours: this.#neighbours() }),
     "v1/owners": () => ({ schema: 1, owners: [{ ...GROUP, owner: this.members[1].name }] }),
@@ -135,6 +137,19 @@ export class Cluster {
       ...{ link: "up", version: "0.1.0", uptime_ns: 90_061e9, view_hash: "5b45a057ff48373a", members, workers: 2 },
       ...{ security: "sealed, key f447, AES-128-GCM by intel-ipsec-mb", revocation: null, troubles: this.troubles },
     };
+  }
+
+  /** Stands in for the node's judgement, which tests/unit/control/control_problems_test.cc tests. */
+  #problems() {
+    const dead = this.members.filter(({ status }) => status === "dead");
+    const who = dead.length === 1 ? [{ name: dead[0].name }, " is"] : [`${dead.length} members are`];
+    const problems = this.troubles.map(({ kind, text, advice, since_ns }) => ({
+      ...{ status: "trouble", kind, text: [text], advice: [advice], since_ns, member: null },
+    }));
+    if (dead.length === 0) return { level: "good", title: [`All ${this.members.length} members are alive.`], problems };
+    const advice = ["look at the machine. If it will not come back: ", { code: "starling remove NAME" }];
+    problems.push({ status: "dead", kind: null, text: [...who, " dead"], advice, since_ns: null, member: dead[0].id });
+    return { level: "bad", title: [...who, " dead."], problems };
   }
 
   #neighbours() {

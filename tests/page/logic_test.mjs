@@ -7,7 +7,6 @@ import { cellAt, cornerOf, layOut } from "../../ports/web/page/layout.js";
 import { Members } from "../../ports/web/page/members.js";
 import { List } from "../../ports/web/page/source.js";
 import { Suspicions } from "../../ports/web/page/suspicions.js";
-import { judge } from "../../ports/web/page/verdict.js";
 
 const member = (id, more) => ({
   ...{ id, name: id, zone: "east", status: "alive", service: "serving", generation: 10, refutations: 0, address: null },
@@ -177,57 +176,6 @@ test("many of a zone that fall silent together are one line", () => {
     suspicions.grouped(() => "east").map((group) => group.stories.length),
     [1, 9],
   );
-});
-
-test("the worst comes first in the headline and in the list", () => {
-  const list = [
-    member("a", { zone: "far", status: "unreachable" }),
-    member("b", { status: "dead" }),
-    member("c", { status: "suspect" }),
-  ];
-  const troubles = [
-    { kind: "seed", text: "a seed", advice: "", since_ns: 0 },
-    { kind: "zone-unreachable", text: "a zone", advice: "", since_ns: 0 },
-  ];
-  const { level, title, items } = judge(list, { name: "a", troubles }, () => undefined);
-  assert.equal(title.map((part) => part.name ?? part).join(""), "Zone far cannot be reached. b is dead.");
-  assert.deepEqual(
-    items.map((item) => item.status),
-    ["unreachable", "dead", "trouble"],
-  );
-  assert.equal(level, "bad");
-});
-
-test("the headline counts members that get traffic, and names the others", () => {
-  const titleOf = (...list) => {
-    const { title } = judge(list, { name: "a", troubles: [] }, () => undefined);
-    return title.map((part) => part.name ?? part).join("");
-  };
-  const [a, b] = [member("a"), member("b")];
-  assert.equal(titleOf(a, b), "All 2 members are alive.");
-  for (const status of ["draining", "maintenance", "pending"]) {
-    assert.equal(titleOf(a, b, member("c", { status })), "2 of 3 members are up: c gets no traffic.");
-  }
-  assert.equal(titleOf(a, b, member("c", { status: "unreachable" })), "c cannot be reached from here.");
-});
-
-test("a node that is cut off says so before its view of the others", () => {
-  const alone = { kind: "alone", text: "no other member answers this node", advice: "see its switch", since_ns: 0 };
-  const list = [member("a"), member("b", { status: "dead" }), member("c")];
-  const { level, title, items } = judge(list, { name: "a", troubles: [alone] }, () => undefined);
-  assert.equal(title.map((part) => part.name ?? part).join(""), "a is cut off: no other member answers it.");
-  assert.deepEqual(
-    items.map((item) => item.status),
-    ["trouble", "dead"],
-  );
-  assert.equal(level, "bad");
-});
-
-test("a name that a shell would not take as it is stands in no command", () => {
-  for (const name of ["$(reboot)", "--socket", "a b"]) {
-    const { items } = judge([member(name, { status: "dead" })], { troubles: [] }, () => undefined);
-    assert.equal(items[0].advice.at(-1).code, "starling remove NAME");
-  }
 });
 
 test("each cell has a place of its own, within the width, and is found there", () => {

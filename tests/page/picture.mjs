@@ -13,11 +13,17 @@ cluster.change(1503, "dead", 896);
 cluster.send({ type: "zone-unreachable", name: FAR, id: FAR });
 cluster.events.forEach((event, i) => (event.time_ns = (since_ms + [0, 1900, 15_000][i]) * 1e6));
 for (const member of cluster.members) if (member.zone === FAR) member.status = "unreachable";
-const trouble = {
-  text: `nobody in zone '${FAR}' answers`,
-  advice: "see whether the zone has power and a route to this node",
+const dead = cluster.members[1503];
+const zone = {
+  ...{ status: "unreachable", since_ns: (since_ms + 15_000) * 1e6, text: [`nobody in zone '${FAR}' answers`] },
+  advice: ["see whether the zone has power and a route to this node"],
 };
-cluster.troubles = [{ kind: "zone-unreachable", ...trouble, since_ns: (since_ms + 15_000) * 1e6 }];
+const death = {
+  ...{ status: "dead", member: dead.id, text: [dead, " is dead, in zone ", { name: dead.zone }, ", at ", dead.address] },
+  advice: ["look at the machine. If it will not come back: ", { code: `starling remove ${dead.name}` }],
+};
+const title = ["Zone ", { name: FAR }, " cannot be reached. ", dead, " is dead."];
+cluster.verdict = { level: "bad", title, problems: [zone, death] };
 
 const browser = await launch();
 const page = await open(browser, await cluster.start(file));

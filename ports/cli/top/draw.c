@@ -11,7 +11,6 @@
 #include "ports/cli/text.h"
 #include "ports/cli/top/figures.h"
 #include "ports/cli/top/screen.h"
-#include "ports/cli/top/verdict.h"
 #include "ports/os/clocks.h"
 
 #define LABEL_COLUMNS    9
@@ -22,25 +21,30 @@
 /* Returns the rows that were taken, which are at least one. */
 static int draw_problems(const struct sl_top_node *node, int rows)
 {
-    struct sl_top_problem problems[SL_TOP_PROBLEMS];
-    size_t count = sl_top_problems(node, problems);
+    char text[SL_CLI_FAILURE_BYTES + 64], when[16];
+    const json_t *problems = json_object_get(node->verdict, "problems");
+    const size_t count = json_array_size(problems);
     int row = 0;
-    if (count == 0)
+    if (node->failure[0] != '\0') {
+        sl_top_moment(when, node->read_ns, node->read_ns);
+        snprintf(text, sizeof(text), "%s. The data below are from %s.", node->failure, when);
+        row = sl_screen_wrap(0, rows, SL_LOOK_BAD, node->read_ns != 0 ? text : node->failure);
+    } else if (count == 0) {
         return sl_screen_wrap(0, rows, SL_LOOK_GOOD, "Nothing is wrong.");
-    for (size_t i = 0; i < count; i++) {
-        bool is_last = i + 1 == count;
-        if (!is_last && i > 0 && row == rows - 1) {
-            char text[80];
+    }
+    for (size_t i = 0; i < count && row < rows; i++) {
+        const json_t *problem = json_array_get(problems, i);
+        const bool is_last = i + 1 == count;
+        if (!is_last && row > 0 && row == rows - 1) {
             snprintf(text, sizeof(text), "%zu more problems; a larger screen shows them",
                      count - i);
             return row + sl_screen_wrap(row, 1, SL_LOOK_STRONG, text);
         }
         /* One row stays free to say that there are more. */
-        int room = is_last || rows == 1 ? rows - row : rows - row - 1;
-        row += sl_screen_wrap(row, room, problems[i].is_grave ? SL_LOOK_BAD : SL_LOOK_DOUBT,
-                              problems[i].text);
-        if (row >= rows)
-            break;
+        const int room = is_last || rows == 1 ? rows - row : rows - row - 1;
+        const bool is_grave = json_array_size(json_object_get(problem, "advice")) > 0;
+        sl_text_problem(text, sizeof(text), problem);
+        row += sl_screen_wrap(row, room, is_grave ? SL_LOOK_BAD : SL_LOOK_DOUBT, text);
     }
     return row;
 }

@@ -6,7 +6,6 @@ top_sources = files(
   'screen.c',
   'terminal.c',
   'top.c',
-  'verdict.c',
   'view.c',
 )
 libsl_top = static_library('sl_top', top_sources, include_directories: root_inc, dependencies: [dep_cli, dep_ncurses])

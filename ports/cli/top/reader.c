@@ -28,7 +28,7 @@ struct work {
     struct sl_stats_read stats;
     struct sl_member_list members;
     struct sl_top_events events;
-    json_t *neighbours, *sessions;
+    json_t *verdict, *neighbours, *sessions;
 };
 
 static int ask_events(struct work *w)
@@ -56,6 +56,18 @@ static int ask_members(struct work *w)
     w->members_after = MEMBERS_EVERY;
     w->view_hash = w->info.view_hash;
     return sl_member_list_fetch(&w->cli, NULL, &w->members);
+}
+
+/* The node reads all members to answer, so it is asked only when they or its troubles change. */
+static int ask_verdict(struct work *w)
+{
+    const struct sl_node_info *before = &w->reader->node.info;
+    if (w->members.all == NULL &&
+        memcmp(before->troubles, w->info.troubles, sizeof(before->troubles)) == 0)
+        return SL_CLI_OK;
+    json_decref(w->verdict);
+    w->verdict = NULL;
+    return sl_cli_ask(&w->cli, "problems", NULL, &w->verdict);
 }
 
 /* A node that has none refuses, which is no error. */
@@ -94,6 +106,8 @@ static int ask(struct work *w)
         code = ask_events(w);
     if (code == SL_CLI_OK)
         code = ask_members(w);
+    if (code == SL_CLI_OK)
+        code = ask_verdict(w);
     return code == SL_CLI_OK ? ask_neighbours(w) : code;
 }
 
@@ -121,6 +135,11 @@ static int publish(struct work *w, bool is_same_process)
     w->neighbours = neighbours;
     node->sessions = w->sessions;
     w->sessions = sessions;
+    if (w->verdict != NULL) {
+        json_decref(node->verdict);
+        node->verdict = w->verdict;
+        w->verdict = NULL;
+    }
     if (has_members) {
         old = node->roster;
         node->roster = roster;

@@ -20,9 +20,9 @@ import { Table } from "./table.js";
 import { drawTimeline } from "./timeline.js";
 import { timesTaken } from "./times.js";
 import { Troubles } from "./troubles.js";
-import { judge } from "./verdict.js";
 
 const EVENTS_MAX = 5000;
+const VERDICT_PAUSE_MS = 50;
 
 const at = (id) => document.getElementById(id);
 
@@ -31,6 +31,9 @@ const suspicions = new Suspicions();
 const figures = new Figures();
 const events = []; // the latest, oldest first
 const list = new List();
+const problems = new List("problems", VERDICT_PAUSE_MS, () => members.byId.size);
+let verdict = null;
+let judged = ""; // the counts and troubles for which a verdict was last wanted
 
 const details = new Details(at("details"));
 const open = (member) => details.open(member, events);
@@ -51,10 +54,10 @@ const table = new Table({
 });
 
 function drawWatched() {
-  if (members.byId.size === 0 || node.info === null) return false;
+  if (members.byId.size === 0 || node.info === null || verdict === null) return false;
   members.settle();
-  const lastStory = (member) => suspicions.stories.findLast((story) => story.id === member.id);
-  troubles.draw(judge(members.sorted, node.info, lastStory));
+  const diedAt = (id) => suspicions.stories.findLast((story) => story.id === id)?.diedAt;
+  troubles.draw(verdict, (id) => members.byId.get(id), diedAt);
   if (!node.isLost) document.title = at("title").textContent;
   map.draw(members, filters.test());
   return true;
@@ -83,11 +86,15 @@ function takeEvent(event) {
   events.push(event);
   if (events.length > EVENTS_MAX) events.shift();
   suspicions.add(event);
+  if (event.type !== "user") problems.want();
   if (!members.apply(event)) list.want();
   frames.ask();
 }
 
 function takeInfo(info) {
+  const now = JSON.stringify([info.members, info.troubles]);
+  if (now !== judged) problems.want();
+  judged = now;
   node.take(info);
   if (members.byId.size > 0 && !members.agreesWith(info.members)) list.want();
   frames.ask();
@@ -114,6 +121,10 @@ matchMedia("(prefers-color-scheme: dark)").addEventListener("change", refit);
 follow(takeEvent, () => list.want());
 repeat("info", takeInfo, (error) => node.lose(error));
 repeat("stats", takeStats);
+problems.run((answer) => {
+  verdict = answer;
+  frames.ask();
+});
 list.run((answer) => {
   members.replace(answer.members);
   if (!members.catchUp(answer, events)) list.want();

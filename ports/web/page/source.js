@@ -46,27 +46,32 @@ export async function repeat(what, take, lost = () => {}) {
   }
 }
 
-/* The list of members, read again on request, with pauses in between. */
+/* An answer for which the node reads all members. It is read again on request, with pauses in between. */
 export class List {
   #isWanted = true;
+
+  constructor(what = "members", pause_ms = LIST_PAUSE_MS, sizeOf = (answer) => answer.members.length) {
+    Object.assign(this, { what, pause_ms, sizeOf });
+  }
 
   want() {
     this.#isWanted = true;
   }
 
   async run(take) {
-    for (let age = 0; ; age += LIST_PAUSE_MS) {
-      await pause(LIST_PAUSE_MS);
+    for (let age = 0; ; age += this.pause_ms) {
+      await pause(this.pause_ms);
       if (!this.#isWanted && age < LIST_AGE_MS) continue;
       this.#isWanted = false;
       const start = performance.now();
       try {
-        const answer = await read("members");
+        const answer = await read(this.what);
         hand(take, answer);
         age = 0;
-        await pause(Math.min(LIST_COST * (performance.now() - start), MEMBER_PAUSE_MS * answer.members.length));
+        await pause(Math.min(LIST_COST * (performance.now() - start), MEMBER_PAUSE_MS * this.sizeOf(answer)));
       } catch {
         this.#isWanted = true;
+        if (this.pause_ms < LIST_PAUSE_MS) await pause(LIST_PAUSE_MS);
       }
     }
   }

@@ -90,8 +90,3 @@ export function time(ms) {
   const isToday = new Date(ms).toDateString() === new Date().toDateString();
   return isToday ? TIME.format(ms) : `${DAY.format(ms)}, ${TIME.format(ms)}`;
 }
-
-/** "a and b" or "a, b and c", as a list of its parts. */
-export function listed(items) {
-  return items.flatMap((item, i) => (i === 0 ? [item] : [i === items.length - 1 ? " and " : ", ", item]));
-}

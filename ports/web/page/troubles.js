@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The top of the page: what is wrong now, and what to do.
+// The top of the page: what is wrong now, and what to do, as the node judges it (ports/control/problems.c).
 
 import { mark } from "./status.js";
 import { element, name, time, visible } from "./text.js";
@@ -7,9 +7,10 @@ import { element, name, time, visible } from "./text.js";
 const SHOWN_MAX = 6;
 
 function written(parts) {
-  return parts.map((part) => {
+  return parts.map((part, i) => {
     if (part.code !== undefined) return element("code", {}, part.code);
-    return part.name === undefined ? visible(part) : name(part.name);
+    if (part.name !== undefined) return name(part.name);
+    return visible(i === 0 ? part.charAt(0).toUpperCase() + part.slice(1) : part);
   });
 }
 
@@ -39,14 +40,23 @@ export class Troubles {
     Object.assign(this, { title, list, open });
   }
 
-  draw(verdict) {
-    const now = JSON.stringify(verdict, (key, value) => (key === "member" ? value?.id : value));
+  /** memberOf(id) is that member; diedAt(id) is the time of its last death, in ms. Both may be undefined. */
+  draw(verdict, memberOf, diedAt) {
+    // The title covers the problems that have no advice.
+    const items = verdict.problems
+      .filter(({ advice }) => advice.length > 0)
+      .map((item) => ({
+        ...item,
+        member: memberOf(item.member),
+        since: item.status === "dead" ? diedAt(item.member) : item.since_ns / 1e6,
+      }));
+    const now = JSON.stringify([verdict.level, verdict.title, items], (key, value) => (key === "member" ? value?.id : value));
     if (now === this.#shown) return;
     this.#shown = now;
     document.body.dataset.level = verdict.level;
     this.title.replaceChildren(...written(verdict.title));
-    const lines = verdict.items.slice(0, SHOWN_MAX).map((item) => line(item, this.open));
-    const more = verdict.items.length - SHOWN_MAX;
+    const lines = items.slice(0, SHOWN_MAX).map((item) => line(item, this.open));
+    const more = items.length - SHOWN_MAX;
     if (more > 0) lines.push(element("li", { class: "more" }, `and ${more} more`));
     this.list.replaceChildren(...lines);
   }

@@ -196,6 +196,21 @@ TEST_F(Cli, TheNodesRefusalIsExitCodeOne)
     EXPECT_EQ(out_, "{\"schema\": 1, \"leaving\": true}\n");
 }
 
+TEST_F(Cli, TheDoctorNamesDeadMembersButNoSuspects)
+{
+    fake_.add_member("me", SL_ALIVE);
+    fake_.add_member("gone", SL_DEAD);
+    fake_.add_member("slow", SL_SUSPECT);
+    serve();
+    EXPECT_EQ(run({"doctor"}), 1);
+    EXPECT_NE(
+        out_.find("warning: members: gone is dead, in zone west, at 10.0.0.2:7947; look at the "
+                  "machine. If it will not come back: `starling remove gone`\n"),
+        std::string::npos)
+        << out_;
+    EXPECT_EQ(out_.find("slow does"), std::string::npos) << out_;
+}
+
 TEST_F(Cli, WithoutADaemonTheMessageSaysWhereAndWhatToDo)
 {
     EXPECT_EQ(run({"members"}), 3);

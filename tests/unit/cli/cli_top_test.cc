@@ -26,6 +26,8 @@ TEST_F(CliTop, NamesCannotControlTheTerminal)
     EXPECT_TRUE(terminal.shows("de\\u001b[2Jad is dead"));
     EXPECT_TRUE(terminal.shows("self *"));
     EXPECT_EQ(terminal.shown().find("de\033"), std::string::npos);
+    server_.reset();
+    EXPECT_TRUE(terminal.shows("below are from"));
     terminal.type("q");
     EXPECT_EQ(terminal.ends(), 0);
 }

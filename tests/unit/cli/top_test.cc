@@ -10,7 +10,6 @@
 #include "lib/starling/word.h"
 #include "ports/cli/top/figures.h"
 #include "ports/cli/top/roster.h"
-#include "ports/cli/top/verdict.h"
 #include "ports/cli/top/view.h"
 
 #define NCURSES_NOMACROS /* such as clear and move */
@@ -78,16 +77,6 @@ class Top : public testing::Test
         for (const sl_top_row &row : rows)
             all += std::string(all.empty() ? "" : " ") + row.member->name;
         return all;
-    }
-
-    std::vector<std::string> problems() const
-    {
-        std::vector<sl_top_problem> out(SL_TOP_PROBLEMS);
-        std::vector<std::string> texts;
-        out.resize(sl_top_problems(node_.get(), out.data()));
-        for (const sl_top_problem &problem : out)
-            texts.emplace_back(problem.text);
-        return texts;
     }
 
     std::unique_ptr<sl_top_node> node_{new sl_top_node()};
@@ -170,72 +159,6 @@ TEST_F(Top, OnlyTheLatestEventsAreKept)
     EXPECT_EQ(sl_top_events_back(&node_->events, 0)->id, SL_TOP_EVENTS + 5);
     EXPECT_EQ(sl_top_events_back(&node_->events, SL_TOP_EVENTS - 1)->id, 6u);
     EXPECT_EQ(sl_top_events_back(&node_->events, SL_TOP_EVENTS), nullptr);
-}
-
-TEST_F(Top, ProblemsAreNamedTheGravestFirst)
-{
-    read({member(1, "n1", SL_ALIVE)}, SECOND);
-    EXPECT_TRUE(problems().empty());
-    read({member(1, "n1", SL_SUSPECT), member(2, "n2", SL_DEAD)}, SECOND);
-    node_->info.trouble_count = 1;
-    snprintf(node_->info.troubles[0].text, sizeof(node_->info.troubles[0].text), "no seed");
-    ASSERT_EQ(problems().size(), 3u);
-    EXPECT_NE(problems()[0].find("no seed"), std::string::npos);
-    EXPECT_EQ(problems()[1].find("n2 is dead"), 0u);
-    EXPECT_EQ(problems()[2].find("n1 does not answer"), 0u);
-    snprintf(node_->failure, sizeof(node_->failure), "cannot reach the daemon");
-    EXPECT_EQ(problems()[0].find("cannot reach the daemon"), 0u);
-}
-
-TEST_F(Top, ALiveMemberThatGetsNoTrafficIsAProblem)
-{
-    for (uint8_t status :
-         {SL_STATUS_UNREACHABLE, SL_STATUS_PENDING, SL_STATUS_MAINTENANCE, SL_STATUS_DRAINING}) {
-        sl_member_info idle = member(2, "n2", SL_ALIVE);
-        idle.status = status;
-        read({member(1, "n1", SL_ALIVE), idle}, SECOND);
-        EXPECT_EQ(problems(), std::vector<std::string>{std::string("n2 gets no traffic: ") +
-                                                       sl_member_status_name(status)});
-    }
-}
-
-TEST_F(Top, NodeThatIsAloneSaysSoBeforeItsLaterTroubles)
-{
-    node_->info.trouble_count = 2;
-    snprintf(node_->info.troubles[0].kind, sizeof(node_->info.troubles[0].kind), "alone");
-    snprintf(node_->info.troubles[1].kind, sizeof(node_->info.troubles[1].kind), "byte-cap");
-    ASSERT_EQ(problems().size(), 2u);
-    EXPECT_EQ(problems()[0].find("alone: "), 0u);
-}
-
-TEST_F(Top, ANodeThatNoLongerAnswersIsShownWithTheTimeOfItsLastAnswer)
-{
-    char when[16];
-    snprintf(node_->failure, sizeof(node_->failure), "its daemon is gone");
-    EXPECT_EQ(problems(), std::vector<std::string>{"its daemon is gone"});
-    node_->read_ns = 5000 * SECOND;
-    sl_top_moment(when, node_->read_ns, node_->read_ns);
-    EXPECT_EQ(problems()[0],
-              "its daemon is gone. The data below are from " + std::string(when) + ".");
-}
-
-TEST_F(Top, ThreeDeadMembersAreNamedAndFourAreCounted)
-{
-    read({member(1, "a", SL_DEAD), member(2, "b", SL_DEAD), member(3, "c", SL_DEAD)}, SECOND);
-    EXPECT_EQ(problems()[0].find("a, b, c are dead"), 0u);
-    read({member(1, "a", SL_DEAD), member(2, "b", SL_DEAD), member(3, "c", SL_DEAD),
-          member(4, "d", SL_DEAD)},
-         SECOND);
-    EXPECT_EQ(problems()[0].find("4 members are dead"), 0u);
-}
-
-TEST_F(Top, ManyDeadMembersAreCounted)
-{
-    std::vector<sl_member_info> members;
-    for (uint64_t i = 1; i <= 400; i++)
-        members.push_back(member(i, "a-name-of-many-bytes-" + std::to_string(i), SL_DEAD));
-    read(members, SECOND);
-    EXPECT_EQ(problems()[0].find("400 members are dead"), 0u);
 }
 
 class Figures : public Top

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What the node says is wrong now.
+#include "tests/unit/control/control_fixture.h"
+
+namespace
+{
+
+using namespace control_test;
+using Texts = std::vector<std::string>;
+
+class Problems : public Control
+{
+  protected:
+    void SetUp() override
+    {
+        Control::SetUp();
+        add("me", SL_STATUS_ALIVE);
+    }
+
+    struct sl_member_info &add(const std::string &name, uint8_t status, const char *zone = "east")
+    {
+        fake_.add_member(name.c_str(), SL_ALIVE);
+        fake_.members.back().status = status;
+        strcpy(fake_.members.back().zone, zone);
+        return fake_.members.back();
+    }
+
+    void add_trouble(const char *kind, const char *subject = "")
+    {
+        struct sl_trouble t = {};
+        strcpy(t.kind, kind);
+        strcpy(t.text, kind);
+        strcpy(t.subject, subject);
+        fake_.troubles.push_back(t);
+    }
+
+    // Names are in angle brackets, commands in square ones.
+    static std::string flat(const json_t *object, const char *field)
+    {
+        std::string text;
+        for (size_t i = 0; const json_t *part = json_array_get(json_object_get(object, field), i);
+             i++)
+            text += json_is_string(part) ? json_string_value(part)
+                    : sl_json_has(part, "code")
+                        ? std::string("[") + sl_json_text(part, "code") + "]"
+                        : std::string("<") + sl_json_text(part, "name") + ">";
+        return text;
+    }
+
+    // Returns the level and the title, and keeps the problems' texts and advice.
+    std::string judge()
+    {
+        const int fd = connect_client();
+        ask(fd, "problems");
+        const Answer a = answer(fd);
+        texts_ = advice_ = {};
+        for (size_t i = 0;
+             const json_t *one = json_array_get(json_object_get(a.json.get(), "problems"), i);
+             i++) {
+            texts_.push_back(flat(one, "text"));
+            advice_.push_back(flat(one, "advice"));
+        }
+        return a.text("level") + ": " + flat(a.json.get(), "title");
+    }
+
+    Texts texts_, advice_;
+};
+
+TEST_F(Problems, AreNoneWhileAllMembersAreAliveOrHaveLeft)
+{
+    add("gone", SL_STATUS_LEFT);
+    EXPECT_EQ(judge(), "good: The only member is alive.");
+    for (int i = 0; i < 1004; i++)
+        add("n", SL_STATUS_ALIVE);
+    EXPECT_EQ(judge(), "good: All 1,005 members are alive.");
+    EXPECT_EQ(texts_, Texts{});
+}
+
+TEST_F(Problems, TheWorstComesFirstInTheTitleAndInTheList)
+{
+    add("c", SL_STATUS_SUSPECT);
+    EXPECT_EQ(judge(), "warn: <c> does not answer.");
+    add("a", SL_STATUS_UNREACHABLE, "far");
+    add("b", SL_STATUS_DEAD);
+    add_trouble("seed");
+    add_trouble("zone-unreachable", "far");
+    EXPECT_EQ(judge(), "bad: Zone <far> cannot be reached. <b> is dead.");
+    EXPECT_EQ(texts_, (Texts{"zone-unreachable", "<b> is dead, in zone <east>, at 10.0.0.4:7947",
+                             "seed", "<c> does not answer"}));
+}
+
+TEST_F(Problems, ANodeThatIsCutOffSaysSoBeforeAllElse)
+{
+    add_trouble("byte-cap");
+    EXPECT_EQ(judge(), "warn: <me> has 1 trouble.");
+    add("b", SL_STATUS_DEAD);
+    add_trouble("alone");
+    add_trouble("seed");
+    EXPECT_EQ(judge(), "bad: <me> is cut off: no other member answers it.");
+    ASSERT_EQ(texts_.size(), 4u);
+    EXPECT_EQ(texts_, (Texts{"alone", texts_[1], "seed", "byte-cap"}));
+}
+
+TEST_F(Problems, ALiveMemberThatGetsNoTrafficIsNamed)
+{
+    struct sl_member_info &c = add("c", SL_STATUS_UNREACHABLE);
+    EXPECT_EQ(judge(), "warn: <c> cannot be reached from here.");
+    for (uint8_t status : {SL_STATUS_PENDING, SL_STATUS_MAINTENANCE, SL_STATUS_DRAINING}) {
+        c.status = status;
+        EXPECT_EQ(judge(), "good: 1 of 2 members are up: <c> gets no traffic.");
+        EXPECT_EQ(texts_,
+                  Texts{std::string("<c> gets no traffic: ") + sl_member_status_name(status)});
+        EXPECT_EQ(advice_, Texts{""});
+    }
+}
+
+TEST_F(Problems, ThreeDeadMembersAreNamedAndFourAreCounted)
+{
+    for (const char *name : {"c", "a", "b"})
+        add(name, SL_STATUS_DEAD);
+    EXPECT_EQ(judge(), "bad: <a>, <b> and <c> are dead.");
+    EXPECT_NE(advice_.at(0).find("[starling remove a b c]"), std::string::npos);
+    add("d", SL_STATUS_DEAD);
+    EXPECT_EQ(judge(), "bad: 4 members are dead.");
+    EXPECT_NE(advice_.at(0).find("one cause"), std::string::npos);
+}
+
+TEST_F(Problems, TheDeadOfManyZonesAreAFewProblems)
+{
+    for (int i = 0; i < 400; i++)
+        add("n", SL_STATUS_DEAD, std::to_string(i % 100).c_str());
+    EXPECT_EQ(judge(), "bad: 400 members are dead.");
+    ASSERT_EQ(texts_.size(), 7u);
+    EXPECT_EQ(texts_[0], "4 members are dead, in zone <0>");
+    EXPECT_EQ(texts_[6], "376 members are dead, in further zones");
+}
+
+TEST_F(Problems, ANameThatAShellWouldNotTakeAsItIsStandsInNoCommand)
+{
+    struct sl_member_info &dead = add("", SL_STATUS_DEAD);
+    for (const char *name : {"$(reboot)", "--socket", "a b"}) {
+        strcpy(dead.name, name);
+        judge();
+        EXPECT_NE(advice_.at(0).find("[starling remove NAME]"), std::string::npos) << name;
+    }
+}
+
+TEST_F(Problems, ASilentPathIsNamedUnlessItsWholePlaneIsDown)
+{
+    add("b", SL_STATUS_ALIVE).paths[1] = SL_PATH_DOWN;
+    EXPECT_EQ(judge(), "warn: All 2 members are alive.");
+    EXPECT_EQ(texts_, Texts{"<b> does not answer in plane b"});
+    add_trouble("plane-down", "b");
+    judge();
+    EXPECT_EQ(texts_, Texts{"plane-down"});
+}
+
+} // namespace
