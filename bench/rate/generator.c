@@ -20,7 +20,7 @@
 #include "ports/net/link.h"
 #include "ports/net/nd.h"
 #include "ports/os/clocks.h"
-#include "ports/os/endpoint_text.h"
+#include "ports/os/plain_text.h"
 
 #define MS      1000000ull
 #define PACKETS 8191 /* of each queue */

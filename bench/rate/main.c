@@ -5,7 +5,7 @@
 
 #include "bench/output.h"
 #include "bench/rate/commands.h"
-#include "ports/os/standard_files.h"
+#include "ports/os/process.h"
 
 static const struct bench_command *const commands[] = {
     &bench_packet, &bench_sealed, &bench_generate, &bench_library, &bench_compare, &bench_bfd};

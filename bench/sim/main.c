@@ -11,7 +11,7 @@
 #include "bench/sim/plot.h"
 #include "bench/sim/report.h"
 #include "bench/sim/swarm.h"
-#include "ports/os/standard_files.h"
+#include "ports/os/process.h"
 
 static const char usage[] =
     "usage: starling-sim run FILE [--seed N] [--json] [--capture FILE]\n"

@@ -8,7 +8,7 @@
 #include "bench/sim/arguments.h"
 #include "bench/sim/plan.h"
 #include "bench/sim/words.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 static const char usage[] =
     "usage: starling-sim plan --members N [--zones N] [--rtt TIME] [--loss SHARE] [--pause TIME]\n"

@@ -10,7 +10,7 @@
 #include "lib/base/assert.h"
 #include "lib/gossip/detect/probe_plan.h"
 #include "lib/wire/frame.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 #define SECOND_NS 1000000000ull
 

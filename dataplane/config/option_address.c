@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "dataplane/config/option_private.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 static bool is_unicast(int family, const uint8_t *address)
 {

@@ -5,8 +5,7 @@
 
 #include "dataplane/config/option_private.h"
 #include "lib/wire/identity.h"
-#include "ports/os/quantity.h"
-#include "ports/os/tag_list.h"
+#include "ports/os/plain_text.h"
 
 /* The next word of a list separated by commas or blanks; NULL at the end. */
 static const char *next_word(const char **text, size_t *length)

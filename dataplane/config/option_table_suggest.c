@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "dataplane/config/option_table.h"
-#include "ports/os/typo.h"
+#include "ports/os/plain_text.h"
 
 static bool is_section(const char *section)
 {

@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 
 #include "dataplane/config/option_private.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 int sl_option_refuse(char *why, size_t why_bytes, const char *format, ...)
 {

@@ -6,7 +6,7 @@
 
 #include "dataplane/config/option_private.h"
 #include "lib/starling/endpoint.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 #define V4_BITS 32
 

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "dataplane/platform/shared_subnet.h"
+#include "dataplane/platform/machine.h"
 #include "ports/device/share.h"
 #include "ports/os/log.h"
 

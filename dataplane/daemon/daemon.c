@@ -13,9 +13,9 @@
 #include "dataplane/daemon/opener_jobs.h"
 #include "ports/control/service_manager.h"
 #include "ports/os/credential_file.h"
-#include "ports/os/endpoint_text.h"
 #include "ports/os/log_event.h"
 #include "ports/os/opener.h"
+#include "ports/os/plain_text.h"
 
 uint64_t sl_daemon_realtime_ns(void)
 {

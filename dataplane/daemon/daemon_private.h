@@ -11,7 +11,6 @@
 #include "dataplane/keys/life_keeper.h"
 #include "dataplane/keys/signing_keeper.h"
 #include "dataplane/modules/authority/authority_keeper.h"
-#include "dataplane/modules/authority/fact_saver.h"
 #include "dataplane/modules/bfd/bfd_keeper.h"
 #include "dataplane/modules/lease/owner_keeper.h"
 #include "dataplane/monitor/reporter.h"
@@ -24,8 +23,8 @@
 #include "dataplane/platform/sandbox.h"
 #include "ports/control/server.h"
 #include "ports/device/ping.h"
+#include "ports/os/credential_file.h"
 #include "ports/os/loop.h"
-#include "ports/os/node_credentials.h"
 
 struct sl_daemon {
     struct sl_options *options;

@@ -9,9 +9,9 @@
 #include "dataplane/daemon/daemon.h"
 #include "dataplane/daemon/signals.h"
 #include "ports/control/service_manager.h"
-#include "ports/os/character.h"
 #include "ports/os/log_event.h"
-#include "ports/os/standard_files.h"
+#include "ports/os/plain_text.h"
+#include "ports/os/process.h"
 
 #define LOOK_EVERY_MS 250
 #define MORE_TIME     "EXTEND_TIMEOUT_USEC=90000000"

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "dataplane/monitor/seed_verdict.h"
+#include "dataplane/monitor/seed_watch.h"
 
 static void copy_text(char *out, size_t out_bytes, const char *text)
 {

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "dataplane/modules/bfd/bfd_password.h"
+#include "dataplane/modules/bfd/bfd_keeper.h"
 #include "ports/device/memif_socket.h"
 #include "ports/modules/authority/http.h"
 #include "ports/os/log.h"

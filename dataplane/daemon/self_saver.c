@@ -2,6 +2,7 @@
 #include "dataplane/daemon/self_saver.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,11 +11,94 @@
 
 #include "lib/api/engine.h"
 #include "lib/starling/word.h"
+#include "ports/dns/seed.h"
 #include "ports/os/clocks.h"
 #include "ports/os/key_file.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
+#include "ports/os/plain_text.h"
 #include "ports/os/saved_file.h"
+
+/* ---- the file's text ---- */
+
+#define LINE_BYTES 128
+
+static void read_service(struct sl_self_kept *kept, const char *line)
+{
+    char name[16];
+    uint64_t for_s = 0, until_s = 0;
+    int fields = sscanf(line, "service %15s %" SCNu64 " %" SCNu64, name, &for_s, &until_s);
+    for (uint32_t s = 0; s < SL_SERVICE_COUNT && (fields == 1 || fields == 3); s++) {
+        bool needs_end = s == SL_SERVICE_MAINTENANCE;
+        if (strcmp(name, sl_service_name((enum sl_service)s)) != 0 || (needs_end && for_s == 0))
+            continue;
+        kept->service = s;
+        kept->for_s = for_s;
+        kept->until_s = until_s;
+    }
+}
+
+static void read_member(struct sl_self_kept *kept, const char *line)
+{
+    char text[LINE_BYTES], why[256];
+    struct sl_seed seed;
+    if (sscanf(line, "member %127s", text) != 1 ||
+        sl_seed_parse(text, 0, &seed, why, sizeof(why)) != 0 || !seed.numeric)
+        return;
+    if (kept->member_count == SL_FORMER_MAX) {
+        memmove(kept->members, kept->members + 1, (SL_FORMER_MAX - 1) * sizeof(kept->members[0]));
+        kept->member_count--;
+    }
+    kept->members[kept->member_count++] = seed.endpoint;
+}
+
+/* Reads a text, and skips lines that it does not know. The last of several services counts, and an
+ * unterminated line is ignored, because a crash may have left parts of an older text. */
+static struct sl_self_kept self_text_read(const char *text, size_t bytes)
+{
+    struct sl_self_kept kept = {.service = SL_SERVICE_SERVING};
+    const char *end;
+    for (const char *at = text; (end = memchr(at, '\n', bytes - (size_t)(at - text))) != NULL;
+         at = end + 1) {
+        char line[LINE_BYTES];
+        if (snprintf(line, sizeof(line), "%.*s", (int)(end - at), at) >= (int)sizeof(line))
+            continue;
+        read_service(&kept, line);
+        read_member(&kept, line);
+    }
+    return kept;
+}
+
+/* Returns the length. */
+static size_t self_text_write(const struct sl_self_kept *kept, char out[SL_SELF_TEXT_BYTES])
+{
+    int used = snprintf(out, SL_SELF_TEXT_BYTES, "service %s",
+                        sl_service_name((enum sl_service)kept->service));
+    if (kept->for_s != 0)
+        used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used, " %" PRIu64 " %" PRIu64,
+                         kept->for_s, kept->until_s);
+    out[used++] = '\n';
+    for (uint32_t i = 0; i < kept->member_count; i++)
+        used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used, "member %s\n",
+                         sl_endpoint_text(&kept->members[i]).text);
+    return (size_t)used;
+}
+
+/* What is to be announced at this time. The time left is never longer than the announced one,
+ * whatever the clock shows. */
+static struct sl_service_command self_text_service(const struct sl_self_kept *kept, uint64_t now_s)
+{
+    uint64_t left_s = kept->until_s > now_s ? kept->until_s - now_s : 0;
+    if (left_s > kept->for_s)
+        left_s = kept->for_s;
+    if (left_s > SL_MAINTENANCE_NS_MAX / 1000000000u)
+        left_s = SL_MAINTENANCE_NS_MAX / 1000000000u;
+    if (kept->for_s != 0 && left_s == 0)
+        return (struct sl_service_command){.service = SL_SERVICE_SERVING};
+    return (struct sl_service_command){.service = kept->service, .for_ns = left_s * 1000000000u};
+}
+
+/* ---- self saver ---- */
 
 #define REST_NS 10000000000ull /* between two writes of members' addresses, and after an error */
 
@@ -55,8 +139,8 @@ static void find_path(struct sl_self_saver *s, const struct sl_options *o)
 /* Raises a trouble if a restart would change the present announcement. */
 static void look_at_error(const struct sl_self_saver *s)
 {
-    const struct sl_service_command now = sl_self_text_service(&s->kept, now_s());
-    const struct sl_service_command next = sl_self_text_service(&s->saved, now_s());
+    const struct sl_service_command now = self_text_service(&s->kept, now_s());
+    const struct sl_service_command next = self_text_service(&s->saved, now_s());
     if (now.service == next.service && now.for_ns == next.for_ns)
         sl_troubles_clear(s->troubles, SL_TROUBLE_HEALTH_UNSAVED, "");
     else
@@ -75,7 +159,7 @@ static int write_file(void *saver)
 {
     const struct sl_self_saver *s = saver;
     char text[SL_SELF_TEXT_BYTES];
-    size_t bytes = sl_self_text_write(&s->writing, text);
+    size_t bytes = self_text_write(&s->writing, text);
     return s->fd < 0 ? s->fd : sl_saved_file_write(s->fd, text, bytes);
 }
 
@@ -96,7 +180,7 @@ static void read_file(struct sl_self_saver *s)
     if (s->fd < 0 && access(s->path, F_OK) == 0)
         SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling health draining`",
                s->path, sl_saved_file_reason(s->fd));
-    s->kept = s->saved = sl_self_text_read(text, bytes > 0 ? (size_t)bytes : 0);
+    s->kept = s->saved = self_text_read(text, bytes > 0 ? (size_t)bytes : 0);
 }
 
 /* ---- service ---- */
@@ -175,7 +259,7 @@ int sl_self_saver_announce(struct sl_self_saver *s, const struct sl_service_comm
 
 static int announce_again(const struct sl_self_saver *s)
 {
-    const struct sl_service_command service = sl_self_text_service(&s->kept, now_s());
+    const struct sl_service_command service = self_text_service(&s->kept, now_s());
     const struct sl_command command = {
         .run = sl_service_announce, .arguments = &service, .bytes = sizeof(service)};
     if (service.service == SL_SERVICE_SERVING)

@@ -1,19 +1,47 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Keeps on disk what this node needs to know of itself at its next start (self_text.h), and gives
+ * Keeps on disk what this node needs to know of itself at its next start, and gives
  * it back to the engine before the node joins. The file is in the service's state directory, which
  * systemd names in STATE_DIRECTORY, or else beside the key file. Control thread; the file is
  * written in a thread of its own.
  */
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
 #include "dataplane/config/options.h"
-#include "dataplane/daemon/self_text.h"
 #include "dataplane/monitor/troubles.h"
 #include "lib/api/command.h"
+#include "lib/api/limits.h"
 #include "lib/api/node_access.h"
+#include "lib/api/service.h"
+#include "lib/starling/endpoint.h"
 #include "ports/os/disk_thread.h"
 
 __BEGIN_DECLS
+
+/* ---- the file's text ---- */
+
+/*
+ * What a node keeps for its next start, as text: what an operator announced by `starling health`,
+ * and addresses of members, by which the node finds its cluster again. Pure functions.
+ *
+ *     service maintenance 600 1797570824    for 600 seconds, until then (seconds since 1970)
+ *     member 192.0.2.1:7947
+ */
+
+struct sl_self_kept {
+    uint32_t service; /* enum sl_service */
+    uint64_t for_s;   /* the announced time; 0: without an end */
+    uint64_t until_s; /* its end, in seconds since 1970 */
+    uint32_t member_count;
+    struct sl_endpoint members[SL_FORMER_MAX];
+};
+
+#define SL_SELF_TEXT_BYTES (64 + SL_FORMER_MAX * 64)
+
+/* ---- self saver ---- */
 
 struct sl_self_saver {
     const struct sl_node_access *node;

@@ -2,9 +2,9 @@
 /* The sources that the control thread serves, one row each. */
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/daemon/signals.h"
-#include "dataplane/keys/certificate_watch.h"
+#include "dataplane/keys/signing_watch.h"
 #include "dataplane/modules/authority/authority_watch.h"
-#include "dataplane/platform/vm_clock.h"
+#include "dataplane/platform/machine.h"
 #include "ports/os/log.h"
 #include "ports/telemetry/telemetry.h"
 

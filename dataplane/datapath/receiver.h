@@ -75,13 +75,9 @@ unsigned sl_receiver_poll(struct sl_receiver *r, uint64_t now_ns);
 void sl_receiver_take(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
                       uint64_t now_ns);
 
-/* receiver_usual.c: answers the usual PINGs of a burst. Moves the other packets to the front, and
+/* Answers the usual PINGs of a burst. Moves the other packets to the front, and
  * returns how many there are. */
 unsigned sl_receiver_usual(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
                            uint64_t now_ns);
-
-/* Answers one decrypted frame if it is a usual PING, and returns whether it was. Call it between
- * sl_usual_begin() and sl_usual_end(). */
-bool sl_receiver_usual_opened(struct sl_receiver *r, struct sl_frame *frame);
 
 __END_DECLS

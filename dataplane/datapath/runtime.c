@@ -2,16 +2,203 @@
 #include "dataplane/datapath/runtime.h"
 
 #include <errno.h>
-#include <rte_launch.h>
-#include <rte_malloc.h>
 #include <string.h>
 
-#include "dataplane/datapath/lcore.h"
-#include "dataplane/datapath/pairs.h"
-#include "dataplane/datapath/runtime_ports.h"
+#include <rte_launch.h>
+#include <rte_lcore.h>
+#include <rte_malloc.h>
+#include <rte_memory.h>
+
 #include "lib/base/assert.h"
 #include "lib/modules/authority/fact.h"
 #include "ports/os/log.h"
+
+/* ---- ports ---- */
+
+/* The ports of a runtime, one for each plane. Control thread. */
+
+static struct sl_net *net_of(struct sl_runtime *r, uint32_t plane)
+{
+    return plane == 0 ? &r->net : &r->second_net;
+}
+
+static int open_one(struct sl_runtime *r, const struct sl_runtime_config *c,
+                    const struct sl_runtime_port *given)
+{
+    const uint32_t plane = r->host.port_count++;
+    struct sl_engine_port *p = &r->host.ports[plane];
+    struct sl_net *net = net_of(r, plane);
+    *net = *given->net;
+    net->plane = (uint16_t)plane;
+    net->is_sealed = c->sealing != NULL;
+    net->takes_bfd = c->bfd != NULL;
+    *p = (struct sl_engine_port){
+        .host = &r->host,
+        .port = plane == 0 ? &r->port : &r->second_port,
+        .net = net,
+        .pool = given->packets,
+        .transmitter = sl_worker_transmitter(r->workers[0], plane),
+        .resolve = given->resolve,
+        .resolve_context = given->resolve_context,
+    };
+    *p->port = *given->port;
+    const struct sl_neighbour_host host = sl_engine_port_neighbours(p);
+    p->neighbours = sl_neighbours_create(net, &host);
+    return p->neighbours != NULL ? 0 : -ENOMEM;
+}
+
+/* Takes the ports of the configuration, and creates their tables of neighbours. 0 or -ENOMEM. */
+static int ports_open(struct sl_runtime *r, const struct sl_runtime_config *c)
+{
+    const struct sl_runtime_port first = {
+        c->net, c->port, c->packets, c->resolve, c->resolve_context, c->ping};
+    SL_ASSERT(sl_endpoint_is_set(&c->config->second) == (c->second.net != NULL));
+    const int rc = open_one(r, c, &first);
+    r->neighbours = r->host.ports[0].neighbours;
+    return rc == 0 && c->second.net != NULL ? open_one(r, c, &c->second) : rc;
+}
+
+/* Several workers cannot use doorbells: only frames ring them, not what workers hand to each other.
+ * Nor can one worker, if an open port has none. */
+static void give_doorbells(struct sl_runtime *r, struct sl_worker *w)
+{
+    uint32_t count = 0;
+    bool are_enough = r->worker_count == 1;
+    w->doorbell_fds[0] = w->doorbell_fds[1] = 0;
+    for (uint32_t plane = 0; plane < r->host.port_count; plane++) {
+        const struct sl_port *port = r->host.ports[plane].port;
+        w->is_lost[plane] = port->is_lost;
+        if (port->is_lost)
+            continue;
+        are_enough &= port->doorbell_fd != 0;
+        w->doorbell_fds[count++] = port->doorbell_fd;
+    }
+    if (!are_enough)
+        w->doorbell_fds[0] = 0;
+}
+
+/* Sets what a worker knows of the device. */
+static void give_device(struct sl_runtime *r, unsigned index, uint32_t plane)
+{
+    struct sl_worker *w = r->workers[index];
+    const struct sl_port *port = r->host.ports[plane].port;
+    sl_transmitter_init(sl_worker_transmitter(w, plane), port->ethdev_id, (uint16_t)index,
+                        port->tx_checksum_ipv4 || port->tx_checksum_udp, &w->counters);
+    sl_worker_receiver(w, plane)->ethdev_id = port->ethdev_id;
+    give_doorbells(r, w);
+}
+
+/* Sets up the receivers and transmitters of a worker. */
+static void ports_give(struct sl_runtime *r, unsigned index)
+{
+    struct sl_worker *w = r->workers[index];
+    w->has_planes = r->host.port_count > 1;
+    for (uint32_t plane = 0; plane < r->host.port_count; plane++) {
+        *sl_worker_receiver(w, plane) = (struct sl_receiver){
+            .fast = sl_engine_fast(r->loop.engine),
+            .net = net_of(r, plane),
+            .neighbours = r->host.ports[plane].neighbours,
+            .handoff = &r->handoff,
+            .transmitter = sl_worker_transmitter(w, plane),
+            .lane = &w->lane,
+            .counters = &w->counters,
+            .queue = (uint16_t)index,
+        };
+        give_device(r, index, plane);
+    }
+}
+
+void sl_runtime_drop_packets(struct sl_runtime *r)
+{
+    SL_ASSERT(r->launched == 0);
+    for (uint32_t plane = 0; plane < r->host.port_count; plane++)
+        sl_neighbours_drop_held(r->host.ports[plane].neighbours);
+    sl_handoff_drop_packets(&r->handoff);
+}
+
+void sl_runtime_lose_port(struct sl_runtime *r, uint32_t plane)
+{
+    struct sl_port *port = r->host.ports[plane].port;
+    SL_ASSERT(r->launched == 0);
+    port->missed_earlier = sl_port_counts(port).missed;
+    port->is_lost = true;
+    for (unsigned i = 0; i < r->worker_count; i++)
+        give_doorbells(r, r->workers[i]);
+}
+
+void sl_runtime_use_port(struct sl_runtime *r, uint32_t plane, const struct sl_port *port,
+                         const struct sl_net *net)
+{
+    struct sl_net *own = net_of(r, plane);
+    const struct sl_net before = *own;
+    SL_ASSERT(r->launched == 0 && port->queues == r->worker_count);
+    *r->host.ports[plane].port = *port;
+    *own = *net;
+    own->plane = before.plane;
+    own->served = before.served;
+    own->is_sealed = before.is_sealed;
+    own->takes_bfd = before.takes_bfd;
+    for (unsigned i = 0; i < r->worker_count; i++)
+        give_device(r, i, plane);
+}
+
+static void ports_close(struct sl_runtime *r)
+{
+    for (uint32_t plane = 0; plane < r->host.port_count; plane++) {
+        if (r->host.ports[plane].neighbours != NULL)
+            sl_neighbours_destroy(r->host.ports[plane].neighbours);
+    }
+}
+
+/* ---- pairs ---- */
+
+/* Makes room for the secrets that the node shares with each other member, if members sign and their
+ * frames are sealed. After the engine, before the workers' keys. 0 or -ENOMEM. */
+static int runtime_pairs(struct sl_runtime *r, const struct sl_runtime_config *c)
+{
+    struct sl_pairs *pairs, dry;
+    struct sl_arena arena = sl_arena_dry();
+    const uint64_t self_id = sl_engine_self_id(r->loop.engine);
+    if (c->sealing == NULL || c->config->credentials == NULL)
+        return 0;
+    sl_arena_take(&arena, 1, sizeof(*pairs));
+    (void)sl_pairs_create(&dry, &arena, self_id, c->config->max_members);
+    int rc = sl_secret_memory_take(&r->pairs, arena.used_bytes);
+    if (rc != 0)
+        return rc;
+    arena = (struct sl_arena){r->pairs.at, arena.used_bytes, 0};
+    pairs = sl_arena_take(&arena, 1, sizeof(*pairs));
+    SL_ASSERT(sl_pairs_create(pairs, &arena, self_id, c->config->max_members));
+    c->sealing->pairs = pairs;
+    r->checker.pairing = (struct sl_pairing){.pairs = pairs,
+                                             .view = sl_engine_view(r->loop.engine),
+                                             .agree = sl_ed25519_agree,
+                                             .own = c->node_key,
+                                             .public_key = c->config->credentials->key};
+    return 0;
+}
+
+/* ---- lcores ---- */
+
+int sl_lcore_socket(unsigned lcore)
+{
+    if (lcore == LCORE_ID_ANY)
+        return SOCKET_ID_ANY;
+    rte_cpuset_t cpus = rte_lcore_cpuset(lcore);
+    int socket = SOCKET_ID_ANY;
+    for (unsigned cpu = 0; cpu < RTE_MAX_LCORE; cpu++) {
+        if (!CPU_ISSET(cpu, &cpus))
+            continue;
+        /* EAL keeps the node of CPU n under number n, not that of lcore n. */
+        int here = (int)rte_lcore_to_socket_id(cpu);
+        if (socket != SOCKET_ID_ANY && socket != here)
+            return SOCKET_ID_ANY;
+        socket = here;
+    }
+    return socket;
+}
+
+/* ---- runtime ---- */
 
 /* Urgent inputs are few: one per answered probe or accusation. The ordinary ring holds what the
  * engine processes in a few milliseconds; in a larger ring, inputs would only wait longer. */
@@ -186,7 +373,7 @@ static void runtime_worker(struct sl_runtime *r, unsigned index, const struct sl
     w->clock = &r->clock;
     w->busy = c->busy;
     sl_lane_init(&w->lane, (uint8_t)index, (uint8_t)c->workers, &w->counters);
-    sl_runtime_ports_give(r, index);
+    ports_give(r, index);
 }
 
 static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c)
@@ -221,11 +408,11 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
     if (rc == 0)
         rc = runtime_engine(r, c);
     if (rc == 0)
-        rc = sl_runtime_ports_open(r, c);
+        rc = ports_open(r, c);
     if (rc == 0)
         runtime_checker(r, c);
     if (rc == 0)
-        rc = sl_runtime_pairs(r, c);
+        rc = runtime_pairs(r, c);
     if (rc == 0)
         rc = runtime_bfd(r, c);
     if (rc != 0)
@@ -295,7 +482,7 @@ void sl_runtime_close(struct sl_runtime *r)
 {
     SL_ASSERT(r->launched == 0);
     sl_reclaim_stop(&r->reclaim);
-    sl_runtime_ports_close(r);
+    ports_close(r);
     sl_handoff_destroy(&r->handoff);
     sl_bfd_speaker_destroy(&r->bfd);
     for (unsigned i = 0; i < r->worker_count; i++) {

@@ -4,9 +4,11 @@
  * Engine, workers and the rings between them, over a port that is already open. Control thread,
  * registered with RCU and offline. Several may live in one process.
  */
-#include <rte_mempool.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/cdefs.h>
+
+#include <rte_mempool.h>
 
 #include "dataplane/datapath/checker.h"
 #include "dataplane/datapath/secret_memory.h"
@@ -114,5 +116,11 @@ void sl_runtime_close(struct sl_runtime *r);
  * payloads of up to `payload_bytes`. */
 uint32_t sl_runtime_memory_mb(const struct sl_config *config, unsigned workers, unsigned packets,
                               unsigned payload_bytes);
+
+/* ---- lcores ---- */
+
+/* The NUMA node of the CPUs that an lcore may run on; SOCKET_ID_ANY if they are of several, or for
+ * LCORE_ID_ANY. EAL must run. */
+int sl_lcore_socket(unsigned lcore);
 
 __END_DECLS

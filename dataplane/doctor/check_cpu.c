@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "dataplane/doctor/checks_private.h"
-#include "dataplane/platform/kernel_file.h"
+#include "dataplane/platform/machine.h"
 #include "lib/crypto/aead/aead.h"
 
 #define CPUS_TEXT_BYTES 256

@@ -5,8 +5,8 @@
 #include <time.h>
 
 #include "dataplane/doctor/checks_private.h"
+#include "ports/os/credential_file.h"
 #include "ports/os/key_file.h"
-#include "ports/os/node_credentials.h"
 
 void sl_check_configuration(const struct sl_doctor *d, struct sl_findings *f)
 {

@@ -5,8 +5,7 @@
 #include <string.h>
 
 #include "dataplane/doctor/checks_private.h"
-#include "dataplane/platform/huge_pages.h"
-#include "dataplane/platform/kernel_file.h"
+#include "dataplane/platform/machine.h"
 
 static uint64_t meminfo(const struct sl_doctor *d, const char *field)
 {

@@ -6,7 +6,7 @@
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/monitor/troubles.h"
 #include "lib/starling/word.h"
-#include "ports/dns/lookup.h"
+#include "ports/dns/resolver.h"
 
 /* A loss of more than one in MANY packets is a finding. */
 #define MANY 10000

@@ -7,8 +7,7 @@
 #include <unistd.h>
 
 #include "dataplane/doctor/checks_private.h"
-#include "dataplane/platform/kernel_file.h"
-#include "dataplane/platform/shared_subnet.h"
+#include "dataplane/platform/machine.h"
 #include "ports/modules/lease/gate/netlink.h"
 
 /* ---- routes ---- */

@@ -10,8 +10,8 @@
 #include "dataplane/config/machine_address.h"
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/platform/firewall.h"
-#include "dataplane/platform/kernel_file.h"
-#include "ports/device/kernel_address.h"
+#include "dataplane/platform/machine.h"
+#include "ports/device/interface.h"
 
 /* A loss of more than one in MANY packets is a finding. */
 #define MANY 10000

@@ -11,7 +11,7 @@
 
 #include "dataplane/doctor/doctor.h"
 #include "dataplane/platform/firewall.h"
-#include "dataplane/platform/kernel_file.h"
+#include "dataplane/platform/machine.h"
 #include "lib/starling/word.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"

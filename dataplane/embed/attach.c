@@ -1,19 +1,451 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Makes a node on a port that belongs to another program. */
+#include "dataplane/embed/attach.h"
+
 #include <errno.h>
-#include <rte_ethdev.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <rte_ethdev.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "dataplane/embed/detach.h"
-#include "dataplane/embed/place.h"
+#include "dataplane/datapath/capture.h"
 #include "dataplane/embed/state.h"
-#include "dataplane/embed/tx_queues.h"
 #include "lib/base/metrics.h"
 #include "lib/crypto/seal/life.h"
-#include "lib/embed/handle.h"
+#include "lib/embed/embedded.h"
+#include "lib/embed/node_options.h"
+#include "lib/embed/spare.h"
+
+/* ---- the program's port ---- */
+
+/* A port as another program has set it up. */
+
+/* An offload that the driver does not report counts as absent: the node then computes checksums
+ * itself. */
+static void read_offloads(struct sl_port *port, bool sends, uint16_t tx_queue)
+{
+    const uint64_t checksums = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM;
+    struct rte_eth_rxq_info rx;
+    struct rte_eth_txq_info tx;
+    if (rte_eth_rx_queue_info_get(port->ethdev_id, 0, &rx) == 0)
+        port->rx_checksum = (rx.conf.offloads & checksums) == checksums;
+    /* Packets that the program sends itself are whole. */
+    if (!sends || rte_eth_tx_queue_info_get(port->ethdev_id, tx_queue, &tx) != 0)
+        return;
+    port->tx_checksum_ipv4 = (tx.conf.offloads & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) != 0;
+    port->tx_checksum_udp = (tx.conf.offloads & RTE_ETH_TX_OFFLOAD_UDP_CKSUM) != 0;
+}
+
+/* With MBUF_FAST_FREE a driver returns all packets of a queue to one pool. */
+static bool mixes_pools(const struct sl_dpdk_options *o, uint16_t worker)
+{
+    struct rte_eth_rxq_info rx;
+    struct rte_eth_txq_info tx;
+    return rte_eth_tx_queue_info_get(o->port_id, (uint16_t)(o->first_queue + worker), &tx) == 0 &&
+           (tx.conf.offloads & RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE) != 0 &&
+           rte_eth_rx_queue_info_get(o->port_id, worker, &rx) == 0 && rx.mp != NULL &&
+           rx.mp != o->packets;
+}
+
+static int check_port(const struct sl_dpdk_options *o, uint16_t tx_queues, char *why)
+{
+    if (o->transmit != NULL)
+        return 0;
+    if (o->first_queue + o->workers > tx_queues)
+        return sl_node_refuse(
+            why,
+            "options.workers: the port needs a TX queue for each, from options.first_queue on");
+    for (uint16_t worker = 0; worker < o->workers; worker++) {
+        if (mixes_pools(o, worker))
+            return sl_node_refuse(why, "options.packets is not the RX queues' pool, but the port "
+                                       "has RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE");
+    }
+    return 0;
+}
+
+/* 0; -EINVAL, and a sentence in `why`: a node with these options cannot work there. */
+static int dpdk_port_read(struct sl_port *port, const struct sl_dpdk_options *o, uint16_t udp_port,
+                          char *why)
+{
+    struct rte_eth_dev_info info;
+    *port = (struct sl_port){.is_open = true, .ethdev_id = o->port_id, .queues = o->workers};
+    if (!rte_eth_dev_is_valid_port(o->port_id) || rte_eth_dev_info_get(o->port_id, &info) != 0 ||
+        rte_eth_macaddr_get(o->port_id, &port->mac) != 0 ||
+        rte_eth_dev_get_mtu(o->port_id, &port->mtu) != 0)
+        return sl_node_refuse(why, "options.port_id: there is no such port");
+    const int rc = check_port(o, info.nb_tx_queues, why);
+    if (rc != 0)
+        return rc;
+    read_offloads(port, o->transmit == NULL, o->first_queue);
+    if (o->workers > 1)
+        sl_spread_read(&port->spread, o->port_id, o->workers, udp_port);
+    return 0;
+}
+
+/* ---- the node's addresses ---- */
+
+#define IPV4_HEADERS_BYTES 28 /* including the UDP header */
+#define IPV6_HEADERS_BYTES 48
+#define VLAN_ID_MAX        4094
+
+static struct sl_net_family family(const struct sl_endpoint *address,
+                                   const struct sl_dpdk_route *route)
+{
+    static const uint8_t none[16];
+    const bool is_v4 = sl_endpoint_is_v4(address);
+    struct sl_net_family f = {.prefix_bits = route->prefix_bits,
+                              .set = sl_endpoint_is_set(address),
+                              .has_gateway = memcmp(route->gateway, none, sizeof(none)) != 0};
+    memcpy(f.address, address->ip + (is_v4 ? 12 : 0), is_v4 ? 4 : 16);
+    memcpy(f.gateway, route->gateway, sizeof(f.gateway));
+    return f;
+}
+
+static int place(struct sl_net *net, const struct sl_port *port, const struct sl_dpdk_options *o,
+                 const struct sl_config *config, char *why)
+{
+    const bool has_v6 = sl_endpoint_is_set(&config->v6);
+    const uint32_t headers = has_v6 ? IPV6_HEADERS_BYTES : IPV4_HEADERS_BYTES;
+    *net = (struct sl_net){
+        .mac = port->mac,
+        .v4 = family(&config->v4, &o->v4),
+        .v6 = family(&config->v6, &o->v6),
+        .vlan_id = o->vlan_id,
+        .dscp = 48,
+        .hop_limit = 64,
+        .udp_port = has_v6 ? config->v6.port : config->v4.port,
+        .udp_ports = port->spread.known ? port->spread.ports : o->workers + SL_SPARE_PORTS,
+        .spare_ports = SL_SPARE_PORTS,
+        .mtu = port->mtu,
+        .shares_address = o->resolve != NULL,
+        .rx_checksum = port->rx_checksum,
+        .tx_checksum_ipv4 = port->tx_checksum_ipv4,
+        .tx_checksum_udp = port->tx_checksum_udp,
+    };
+    if (o->resolve != NULL) /* the program knows the routes to all addresses */
+        net->v4.prefix_bits = net->v6.prefix_bits = 0;
+    /* The link-local address of this MAC is the program's. */
+    memcpy(net->link_local, net->v6.address, sizeof(net->link_local));
+    if (config->frame_bytes + headers > port->mtu)
+        return sl_node_refuse(why, "options.node->frame_bytes is more than the port's MTU allows");
+    return 0;
+}
+
+/* With `resolve`, the program knows the routes. */
+static bool has_prefix(const struct sl_dpdk_options *o, const struct sl_endpoint *address,
+                       const struct sl_dpdk_route *route, unsigned bits_max)
+{
+    return !sl_endpoint_is_set(address) || o->resolve != NULL ||
+           (route->prefix_bits >= 1 && route->prefix_bits <= bits_max);
+}
+
+static int check_place(const struct sl_dpdk_options *o, const struct sl_config *config, char *why)
+{
+    if (!has_prefix(o, &config->v4, &o->v4, 32))
+        return sl_node_refuse(why, "options.v4.prefix_bits is not within 1 and 32");
+    if (!has_prefix(o, &config->v6, &o->v6, 128))
+        return sl_node_refuse(why, "options.v6.prefix_bits is not within 1 and 128");
+    if (o->vlan_id > VLAN_ID_MAX)
+        return sl_node_refuse(why, "options.vlan_id is more than 4094");
+    if (sl_endpoint_is_set(&config->v4) && sl_endpoint_is_set(&config->v6) &&
+        config->v4.port != config->v6.port)
+        return sl_node_refuse(why, "options.node->v4 and v6 have different ports");
+    return 0;
+}
+
+int sl_dpdk_place_check(const struct sl_dpdk_options *o, char *why)
+{
+    if (rte_eth_dev_count_total() == 0)
+        return sl_node_refuse(why,
+                              "options.port_id: there is no port; start EAL and the port first");
+    if (o->node == NULL)
+        return sl_node_refuse(why, "options.node is NULL: the node needs a name and an address");
+    if (o->workers == 0 || o->workers > SL_DPDK_WORKERS_MAX)
+        return sl_node_refuse(why, "options.workers is not within 1 and 32");
+    if (o->packets == NULL)
+        return sl_node_refuse(why, "options.packets is NULL: the node needs packets to send");
+    const uint32_t room = rte_pktmbuf_data_room_size(o->packets);
+    const uint32_t frame = o->node->frame_bytes != 0 ? o->node->frame_bytes : SL_FRAME_BYTES;
+    if (room < RTE_PKTMBUF_HEADROOM + frame)
+        return sl_node_refuse(why, "options.packets: its packets have no room for a frame");
+    return 0;
+}
+
+static int read_one(struct sl_dpdk_place *p, const struct sl_config *config, char *why)
+{
+    const uint16_t udp_port = sl_endpoint_is_set(&config->v6) ? config->v6.port : config->v4.port;
+    int rc = check_place(&p->options, config, why);
+    if (rc == 0)
+        rc = dpdk_port_read(&p->port, &p->options, udp_port, why);
+    return rc != 0 ? rc : place(&p->net, &p->port, &p->options, config, why);
+}
+
+/* Reads the second port like a first one, whose only address is the node's second. */
+static int read_second(struct sl_dpdk_place *p, const struct sl_dpdk_options *o,
+                       const struct sl_config *config, char *why)
+{
+    const struct sl_dpdk_second_port *second = o->second;
+    struct sl_config own = {.frame_bytes = config->frame_bytes};
+    *(sl_endpoint_is_v4(&config->second) ? &own.v4 : &own.v6) = config->second;
+    p->options = *o;
+    p->options.v4 = p->options.v6 = second->route;
+    p->options.packets = second->packets;
+    p->options.port_id = second->port_id;
+    p->options.vlan_id = second->vlan_id;
+    p->options.first_queue = second->first_queue;
+    p->options.transmit = second->transmit;
+    p->options.resolve = second->resolve;
+    p->options.context = second->context;
+    const int rc = sl_dpdk_place_check(&p->options, why);
+    return rc != 0 ? rc : read_one(p, &own, why);
+}
+
+/* Fills a place for each plane of the node. Returns like sl_dpdk_place_check(). */
+static int dpdk_places_read(struct sl_dpdk_place places[SL_PLANES], const struct sl_dpdk_options *o,
+                            const struct sl_config *config, char *why)
+{
+    char of_second[SL_WHY_BYTES];
+    places[0].options = *o;
+    if (sl_endpoint_is_set(&config->second) != (o->second != NULL))
+        return sl_node_refuse(why, "options.second and options.node->second need each other");
+    int rc = read_one(&places[0], config, why);
+    if (rc != 0 || o->second == NULL)
+        return rc;
+    rc = read_second(&places[1], o, config, of_second);
+    if (rc != 0 && why != NULL)
+        snprintf(why, SL_WHY_BYTES, "for options.second: %.230s", of_second);
+    return rc;
+}
+
+/* ---- queues for sending ---- */
+
+/* The way of a node's packets into the program's port. */
+
+/* A node that is off leaves the queue alone. */
+static uint16_t transmit(void *context, uint16_t queue, struct rte_mbuf **packets, uint16_t count)
+{
+    const struct sl_dpdk_outlet *out = context;
+    struct sl_dpdk *d = out->dpdk;
+    const uint16_t worker = (uint16_t)(queue - out->first_queue);
+    struct sl_capture *capture = __atomic_load_n(&d->runtime.capture, __ATOMIC_ACQUIRE);
+    if (sl_guard_is_off(&d->node.guard))
+        return 0;
+    if (unlikely(sl_port_is_lost(out->port))) {
+        rte_pktmbuf_free_bulk(packets, count);
+        return count;
+    }
+    /* A thread that runs commands in place of worker 0 is no reader that a capture waits for. */
+    if (capture != NULL && __atomic_load_n(&d->seats[worker].thread, __ATOMIC_RELAXED) != 0)
+        sl_capture_copy(capture, worker, packets, count, true);
+    if (out->transmit != NULL)
+        return out->transmit(out->context, worker, packets, count);
+    return rte_eth_tx_burst(out->port->ethdev_id, queue, packets, count);
+}
+
+static __attribute__((noinline)) void refuse(const struct sl_dpdk_seat *seat, uint16_t port,
+                                             uint16_t queue)
+{
+    struct sl_dpdk *d = seat->dpdk;
+    char why[SL_WHY_BYTES];
+    snprintf(why, sizeof(why),
+             "another thread sends through TX queue %u of port %u, which belongs to worker %d; set "
+             "options.first_queue to a queue that only the worker's thread uses",
+             queue, port, (int)(seat - d->seats));
+    sl_guard_switch_off(&d->node.guard, why);
+}
+
+/* Runs in each thread that sends through the queue. */
+static uint16_t watch(uint16_t port, uint16_t queue, struct rte_mbuf **packets, uint16_t count,
+                      void *context)
+{
+    const struct sl_dpdk_seat *seat = context;
+    const uintptr_t owner = __atomic_load_n(&seat->thread, __ATOMIC_RELAXED);
+    (void)packets;
+    if (unlikely(owner != sl_dpdk_thread()) && owner != 0 && count > 0 &&
+        !sl_guard_is_off(&seat->dpdk->node.guard))
+        refuse(seat, port, queue);
+    return count;
+}
+
+static bool is_for_many_threads(uint16_t port)
+{
+    struct rte_eth_dev_info info;
+    return rte_eth_dev_info_get(port, &info) == 0 &&
+           (info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_MT_LOCKFREE) != 0;
+}
+
+/* Has the workers send as the options say, and watches their TX queues for other threads. A DPDK
+ * that was built without callbacks leaves the queues unwatched. */
+static void tx_queues_take(struct sl_dpdk *d, uint32_t plane, const struct sl_dpdk_options *o)
+{
+    const bool is_watched = o->transmit == NULL && !is_for_many_threads(o->port_id);
+    struct sl_dpdk_outlet *out = &d->outlets[plane];
+    *out = (struct sl_dpdk_outlet){
+        .dpdk = d,
+        .port = d->runtime.host.ports[plane].port,
+        .first_queue = o->transmit == NULL ? o->first_queue : 0,
+        .transmit = o->transmit,
+        .context = o->context,
+    };
+    for (uint16_t i = 0; i < o->workers; i++) {
+        struct sl_transmitter *t = sl_worker_transmitter(d->runtime.workers[i], plane);
+        struct sl_dpdk_seat *seat = &d->seats[i];
+        t->queue = (uint16_t)(out->first_queue + i);
+        t->transmit = transmit;
+        t->context = out;
+        seat->dpdk = d;
+        if (is_watched)
+            seat->queue_watches[plane] = rte_eth_add_tx_callback(o->port_id, t->queue, watch, seat);
+    }
+}
+
+/* Ends the watch. Does nothing the second time. The 64 bytes of each callback are never freed,
+ * because a thread of the program may be in it. */
+static void tx_queues_leave(struct sl_dpdk *d, uint32_t plane)
+{
+    const struct sl_dpdk_outlet *out = &d->outlets[plane];
+    for (uint16_t i = 0; i < SL_DPDK_WORKERS_MAX; i++) {
+        const struct rte_eth_rxtx_callback **watching = &d->seats[i].queue_watches[plane];
+        if (*watching != NULL)
+            (void)rte_eth_remove_tx_callback(out->port->ethdev_id, (uint16_t)(out->first_queue + i),
+                                             *watching);
+        *watching = NULL;
+    }
+}
+
+/* ---- detach ---- */
+
+__thread const struct sl_dpdk *sl_dpdk_in_hook;
+
+bool sl_dpdk_has_lost_memory(const struct sl_dpdk *d)
+{
+    const uintptr_t at = (uintptr_t)d->runtime.arena;
+    const uintptr_t page = at - at % (uintptr_t)sysconf(_SC_PAGESIZE);
+    return at != 0 && msync((void *)page, 1, MS_ASYNC) != 0 && errno == ENOMEM;
+}
+
+bool sl_dpdk_go_offline(void)
+{
+    const bool is_online = urcu_qsbr_read_ongoing() != 0;
+    if (is_online)
+        urcu_qsbr_thread_offline();
+    return is_online;
+}
+
+void sl_dpdk_go_back(bool was_online)
+{
+    if (was_online)
+        urcu_qsbr_thread_online();
+}
+
+static bool has_worker_except(const struct sl_dpdk *d, uintptr_t thread)
+{
+    for (unsigned i = 0; i < SL_DPDK_WORKERS_MAX; i++) {
+        const uintptr_t other = __atomic_load_n(&d->seats[i].thread, __ATOMIC_ACQUIRE);
+        if (other != 0 && other != thread)
+            return true;
+    }
+    return false;
+}
+
+/* Afterwards neither the program's calls nor the node's threads use EAL's memory. */
+static void stop(struct sl_dpdk *d)
+{
+    const bool was_online = sl_dpdk_go_offline();
+    __atomic_store_n(&d->node.guard.is_off, true, __ATOMIC_RELAXED);
+    __atomic_store_n(&d->node.engine, NULL, __ATOMIC_RELAXED);
+    if (d->control != NULL)
+        sl_dpdk_control_stop(d->control);
+    sl_checker_stop(&d->runtime.checker);
+    if (!has_worker_except(d, sl_dpdk_thread())) /* such a worker may never report again */
+        urcu_qsbr_barrier();
+    sl_dpdk_go_back(was_online);
+}
+
+/* A port that is being closed has no queues any more, so its callbacks stay. They do nothing.
+ * Returns whether it was the node's last port. */
+static bool lose_port(struct sl_dpdk *d, uint16_t ethdev_id)
+{
+    uint32_t left = 0;
+    for (uint32_t plane = 0; plane < d->runtime.host.port_count; plane++) {
+        struct sl_port *port = d->runtime.host.ports[plane].port;
+        if (port->ethdev_id == ethdev_id) {
+            __atomic_store_n(&port->is_lost, true, __ATOMIC_RELAXED);
+            for (unsigned i = 0; i < SL_DPDK_WORKERS_MAX; i++)
+                d->seats[i].queue_watches[plane] = NULL;
+        }
+        left += !sl_port_is_lost(port);
+    }
+    return left == 0;
+}
+
+static int note_port_end(uint16_t port, enum rte_eth_event_type type, void *context, void *result)
+{
+    struct sl_dpdk *d = context;
+    (void)type;
+    (void)result;
+    if (sl_node_engine(&d->node) == NULL || !lose_port(d, port))
+        return 0;
+    if (has_worker_except(d, 0))
+        sl_guard_switch_off(&d->node.guard, "its port was closed; call sl_dpdk_detach() first");
+    stop(d);
+    return 0;
+}
+
+/* Stops the node when its port is closed, which rte_eal_cleanup() does, too. 0 or -errno. A
+ * callback for one port cannot be removed after that port has ended, but one for all ports can. */
+static int dpdk_watch_port(struct sl_dpdk *d)
+{
+    d->watches_port = true;
+    return rte_eth_dev_callback_register(RTE_ETH_ALL, RTE_ETH_EVENT_DESTROY, note_port_end, d);
+}
+
+static int close_runtime(void *argument)
+{
+    struct sl_dpdk *d = argument;
+    if (d->watches_port)
+        (void)rte_eth_dev_callback_unregister(RTE_ETH_ALL, RTE_ETH_EVENT_DESTROY, note_port_end, d);
+    for (uint32_t plane = 0; plane < SL_PLANES; plane++)
+        tx_queues_leave(d, plane);
+    if (d->runtime.worker_count > 0)
+        sl_runtime_close(&d->runtime);
+    return 0;
+}
+
+int sl_dpdk_detach(struct sl_dpdk *d)
+{
+    const struct sl_node_options none = {.size_bytes = sizeof(none)};
+    if (d == NULL || !d->exists)
+        return d == NULL ? 0 : -EBADF;
+    if (sl_dpdk_in_hook == d)
+        return -EDEADLK;
+    if (has_worker_except(d, sl_dpdk_thread()))
+        return -EBUSY;
+    for (uint16_t i = 0; i < SL_DPDK_WORKERS_MAX; i++)
+        sl_dpdk_end(d, i);
+    if (has_worker_except(d, 0))
+        return -EDEADLK;
+    stop(d);
+    struct sl_guard guard = {false, d->node.guard.failed, d};
+    const bool was_online = sl_dpdk_go_offline();
+    if (!sl_dpdk_has_lost_memory(d))
+        (void)sl_guard_run(&guard, close_runtime, d);
+    sl_dpdk_go_back(was_online);
+    sl_dpdk_control_destroy(d->control);
+    sl_bfd_peers_destroy(&d->peers);
+    if (d->sealing != NULL)
+        sl_node_sealing_destroy(&none, d->sealing);
+    if (d->trust != NULL)
+        sl_node_trust_destroy(&none, d->trust);
+    sl_handle_end(d, sizeof(*d));
+    return 0;
+}
+
+/* ---- attach ---- */
 
 /* Frees the old tables of member pools after a grace period. */
 static void retire(void *context, struct sl_retire_ticket *ticket)
@@ -93,7 +525,7 @@ static void take_ports(struct sl_dpdk *d, const struct sl_dpdk_place *places)
     if (r->second_port.spread.known)
         r->second_net.spread = &r->second_port.spread;
     for (uint32_t plane = 0; plane < r->host.port_count; plane++)
-        sl_tx_queues_take(d, plane, &places[plane].options);
+        tx_queues_take(d, plane, &places[plane].options);
 }
 
 static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
@@ -102,7 +534,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
 {
     struct sl_dpdk_place places[SL_PLANES], *b = &places[1];
     char name[16];
-    int rc = sl_dpdk_places_read(places, o, config, why);
+    int rc = dpdk_places_read(places, o, config, why);
     if (rc != 0)
         return rc;
     snprintf(name, sizeof(name), "sl%p", (void *)d);
@@ -171,7 +603,7 @@ static int build(void *argument)
     if (rc != 0)
         return rc;
     describe(d, &a->node);
-    rc = sl_dpdk_watch_port(d);
+    rc = dpdk_watch_port(d);
     if (rc == 0)
         rc = sl_runtime_start_checker(&d->runtime);
     if (rc != 0)

@@ -11,7 +11,7 @@
 #include <syslog.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "dataplane/embed/detach.h"
+#include "dataplane/embed/attach.h"
 #include "dataplane/embed/state.h"
 #include "dataplane/monitor/seed_watch.h"
 #include "ports/control/server.h"

@@ -6,7 +6,7 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/datapath/capture.h"
-#include "dataplane/embed/detach.h"
+#include "dataplane/embed/attach.h"
 #include "dataplane/embed/state.h"
 #include "ports/net/mine.h"
 #include "ports/net/next_hop.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A node on another program's port. It lies in a handle (lib/embed/handle.h), so it is all zero
+/* A node on another program's port. It lies in a handle (lib/embed/embedded.h), so it is all zero
  * after its end. */
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/embed/changes.h"

@@ -3,7 +3,7 @@
 
 #include <unistd.h>
 
-#include "dataplane/platform/vm_clock.h"
+#include "dataplane/platform/machine.h"
 #include "lib/crypto/seal/life.h"
 #include "ports/os/log.h"
 

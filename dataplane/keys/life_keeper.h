@@ -8,7 +8,7 @@
 __BEGIN_DECLS
 
 struct sl_life_keeper {
-    int vm_clock;        /* platform/vm_clock.h; or -errno */
+    int vm_clock;        /* platform/machine.h; or -errno */
     uint64_t generation; /* the virtual machine's generation at the last check */
     uint32_t salt;       /* the boot salt at the last poll */
 };

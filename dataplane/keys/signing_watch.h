@@ -3,6 +3,7 @@
 /* Says what is left to do while a cluster changes to signed claims (security.signed_claims =
  * change). Control thread. */
 #include "dataplane/monitor/troubles.h"
+#include "lib/api/credentials.h"
 
 __BEGIN_DECLS
 
@@ -22,5 +23,17 @@ struct sl_signing_watch {
  * whether it still does. */
 bool sl_signing_watch_look(struct sl_signing_watch *watch, struct sl_troubles *troubles,
                            const struct sl_signing_survey *survey, uint64_t lasts_ns);
+
+/* ---- certificates ---- */
+
+/* Warns before this node's certificate ends, because after its end all others refuse the node's
+ * claims. Control thread. */
+
+/* The warning comes early enough for people who change certificates once a month. */
+#define SL_CERTIFICATE_WARNING_S (30u * 86400)
+
+/* Call it once a second. credentials: NULL: members do not sign. */
+void sl_certificate_watch_poll(struct sl_troubles *troubles,
+                               const struct sl_credentials *credentials);
 
 __END_DECLS

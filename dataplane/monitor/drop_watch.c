@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "ports/os/endpoint_text.h"
+#include "ports/os/plain_text.h"
 
 /* Frames that the node itself lost or held back are a trouble for this long. */
 #define LOSS_NS 10000000000ull

@@ -4,7 +4,7 @@
  * thread. */
 #include "dataplane/monitor/troubles.h"
 #include "lib/api/node_access.h"
-#include "ports/os/endpoint_text.h"
+#include "ports/os/plain_text.h"
 
 struct sl_event_line {
     enum sl_log_level level;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/monitor/reach_watch.h"
 
-#include "ports/os/endpoint_text.h"
+#include "ports/os/plain_text.h"
 
 static void raise_unreached(struct sl_troubles *t, const struct sl_member_info *self)
 {

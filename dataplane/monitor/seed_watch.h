@@ -2,9 +2,11 @@
 #pragma once
 /* Explains why a node does not join: each seed that does not help is a trouble with its reason. A
  * seed whose name does not resolve is a trouble at any time. Control thread. */
+#include "dataplane/config/options.h"
 #include "dataplane/monitor/troubles.h"
 #include "lib/api/config.h"
 #include "lib/api/engine.h"
+#include "lib/api/node_access.h"
 #include "ports/dns/resolver.h"
 
 __BEGIN_DECLS
@@ -26,5 +28,23 @@ struct sl_seed_watch {
 void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_troubles *troubles,
                         enum sl_phase phase, const struct sl_seed_state *states, uint32_t count,
                         uint64_t now_ns);
+
+/* ---- verdicts ---- */
+
+/* Decides whether this node can use a seed, with the reason if not. `starling join` and the node's
+ * troubles show the same reason. */
+
+struct sl_seed_verdict {
+    enum sl_node_seed_state state;
+    uint32_t addresses;       /* addresses that this node asks in order to join */
+    struct sl_endpoint asked; /* one of them */
+    char what[96];            /* what is wrong; empty if nothing is known to be */
+    const char *advice;       /* what to do about it */
+    bool is_self;             /* the seed is left out because it is this node */
+};
+
+/* options: the node's own addresses and gateways. */
+struct sl_seed_verdict sl_seed_verdict(const struct sl_options *options,
+                                       const struct sl_seed_state *seed);
 
 __END_DECLS

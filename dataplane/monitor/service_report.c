@@ -6,8 +6,8 @@
 
 #include "lib/starling/word.h"
 #include "ports/control/service_manager.h"
-#include "ports/os/character.h"
 #include "ports/os/log_event.h"
+#include "ports/os/plain_text.h"
 
 #define STATUS_EVERY_NS 1000000000ull
 

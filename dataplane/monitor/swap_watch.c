@@ -2,7 +2,7 @@
 #include "dataplane/monitor/swap_watch.h"
 
 #include "lib/base/common_bits.h"
-#include "ports/os/endpoint_text.h"
+#include "ports/os/plain_text.h"
 
 #define SAMPLE 8 /* members that are compared */
 

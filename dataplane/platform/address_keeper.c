@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "ports/os/endpoint_text.h"
+#include "ports/os/plain_text.h"
 
 #define REFUSED_NS 60000000000ull /* how long a trouble shows that another process was refused */
 

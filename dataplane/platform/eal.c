@@ -1,24 +1,76 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/platform/eal.h"
 
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <rte_eal.h>
-#include <rte_errno.h>
-#include <rte_lcore.h>
-#include <rte_log.h>
-#include <rte_memory.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "dataplane/platform/drivers.h"
-#include "dataplane/platform/huge_pages.h"
-#include "dataplane/platform/kernel_file.h"
+#include <rte_eal.h>
+#include <rte_errno.h>
+#include <rte_lcore.h>
+#include <rte_log.h>
+#include <rte_memory.h>
+
+#include "dataplane/platform/machine.h"
 #include "lib/base/assert.h"
 #include "ports/os/log.h"
+
+/* ---- drivers ---- */
+
+/*
+ * Keeps DPDK from loading drivers that the port does not need. rte_eal_init() loads every driver
+ * that is installed, some 200, and has no option against that. They cost memory and time at each
+ * start, and their code runs before the sandbox closes.
+ */
+
+#define LIBRARY_PREFIX "/librte_"
+
+static const struct sl_port_spec *const *limited_to;
+
+/* From now on this process loads only the drivers for `specs`, which end with NULL and must stay
+ * valid; all drivers if `specs` is NULL. Call it while the process has one thread that loads
+ * libraries. */
+static void drivers_limit(const struct sl_port_spec *const *specs)
+{
+    limited_to = specs;
+}
+
+/* `file` is a library's file name without the prefix, such as "net_memif.so.23.0". */
+static bool is_driver(const char *file, const char *driver)
+{
+    return driver != NULL && strncmp(file, driver, strlen(driver)) == 0 &&
+           file[strlen(driver)] == '.';
+}
+
+/* Only DPDK knows which driver fits a PCI card. A driver's bus is loaded with the driver. */
+static bool is_needed(const char *path)
+{
+    const char *name = strrchr(path, '/');
+    if (limited_to == NULL || name == NULL ||
+        strncmp(name, LIBRARY_PREFIX, strlen(LIBRARY_PREFIX)) != 0)
+        return true;
+    name += strlen(LIBRARY_PREFIX);
+    for (const struct sl_port_spec *const *spec = limited_to; *spec != NULL; spec++) {
+        if ((*spec)->kind == SL_PORT_PCI || is_driver(name, sl_port_spec_driver(*spec)))
+            return true;
+    }
+    return is_driver(name, "mempool_ring");
+}
+
+/* DPDK calls this function instead of the C library's. For a driver that is not needed it gets the
+ * handle of the program itself, because it would take NULL for a fatal error. */
+void *dlopen(const char *path, int flags)
+{
+    void *(*next)(const char *, int) = dlsym(RTLD_NEXT, "dlopen");
+    return next(path != NULL && is_needed(path) ? path : NULL, flags);
+}
+
+/* ---- eal ---- */
 
 #define ARGUMENTS_MAX  18
 #define ARGUMENT_BYTES 4096
@@ -52,7 +104,8 @@ static void list_cpus(const cpu_set_t *set, const cpu_set_t *except, char *out, 
     }
 }
 
-int sl_eal_lcores(const struct sl_eal_config *config, char *out, size_t out_bytes)
+/* Writes EAL's --lcores value. Returns 0, or -errno (-ENAMETOOLONG; sched_getaffinity's). */
+static int eal_lcores(const struct sl_eal_config *config, char *out, size_t out_bytes)
 {
     cpu_set_t allowed, taken;
     char all[ARGUMENT_BYTES / 2], spare[ARGUMENT_BYTES / 2];
@@ -156,7 +209,7 @@ static int build(struct arguments *a, const struct sl_eal_config *config, bool h
     char value[ARGUMENT_BYTES - 16];
     a->count = 0;
     add(a, "starlingd");
-    int rc = sl_eal_lcores(config, value, sizeof(value));
+    int rc = eal_lcores(config, value, sizeof(value));
     if (rc != 0)
         return rc;
     add(a, "--lcores=%s", value);
@@ -237,9 +290,9 @@ int sl_eal_start(const struct sl_eal_config *config)
     bool huge = false;
     int rc = prepare(a, config, &huge);
     if (rc == 0) {
-        sl_drivers_limit(config->specs);
+        drivers_limit(config->specs);
         rc = initialise(a, capture);
-        sl_drivers_limit(NULL);
+        drivers_limit(NULL);
         fflush(capture);
         remove_runtime_directory();
         if (rc != 0 && huge && config->huge == SL_HUGE_AUTO) {

@@ -32,7 +32,4 @@ static inline unsigned sl_eal_lcore(unsigned worker)
     return worker + 1;
 }
 
-/* Writes EAL's --lcores value. Returns 0, or -errno (-ENAMETOOLONG; sched_getaffinity's). */
-int sl_eal_lcores(const struct sl_eal_config *config, char *out, size_t out_bytes);
-
 __END_DECLS

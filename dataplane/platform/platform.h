@@ -7,6 +7,8 @@
 #include "ports/device/port.h"
 #include "ports/net/net.h"
 
+__BEGIN_DECLS
+
 /* One plane's part. */
 struct sl_platform {
     const struct sl_options *options;
@@ -27,3 +29,5 @@ int sl_platform_reopen(struct sl_platform *s, uint64_t missed);
 
 /* The runtime must be closed: a packet that did not come back is a leak, and an assertion fails. */
 void sl_platform_close(struct sl_platform *all, uint32_t count);
+
+__END_DECLS

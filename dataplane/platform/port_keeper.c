@@ -7,16 +7,357 @@
 #include <string.h>
 #include <time.h>
 
+#include <rte_random.h>
+
+#include "dataplane/config/machine_address.h"
 #include "dataplane/datapath/capture.h"
-#include "dataplane/platform/link_report.h"
+#include "lib/api/planes.h"
 #include "ports/device/interface.h"
-#include "ports/device/kernel_address.h"
 #include "ports/device/memif_socket.h"
 #include "ports/net/address_guard.h"
 #include "ports/net/mac.h"
-#include "ports/os/endpoint_text.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
+#include "ports/os/plain_text.h"
+
+/* ---- reports ---- */
+
+/* The trouble `link`: why a node's port reaches nobody, and what to do. */
+
+struct cause {
+    char what[128];
+    const char *advice;
+};
+
+static struct cause of_machine(const struct sl_options *o, const struct sl_port *port)
+{
+    struct cause cause = {"the link is down", "see `ip link`, the cable and the switch"};
+    int refusal = sl_port_refusal(port);
+    if (o->lacks_address) {
+        snprintf(cause.what, sizeof(cause.what), "this machine has no address any more");
+        cause.advice = "see `ip address`; the node goes on as soon as there is one";
+    } else if (refusal != 0) {
+        snprintf(cause.what, sizeof(cause.what), "this machine sends none of the node's frames: %s",
+                 strerror(refusal));
+        cause.advice = "see its firewall's rules for outgoing packets (`nft list ruleset`), and "
+                       "`ip route get` with a member's address";
+    }
+    return cause;
+}
+
+static struct cause find_cause(const struct sl_options *o, const struct sl_port *port)
+{
+    if (o->port.kind == SL_PORT_UDP)
+        return of_machine(o, port);
+    if (o->port.kind == SL_PORT_MEMIF)
+        return (struct cause){"the link is down",
+                              "start the program at the other end of its socket"};
+    return (struct cause){"the link is down", o->port.kind == SL_PORT_PCI
+                                                  ? "see the cable and the switch"
+                                                  : "see `ip link`, the cable and the switch"};
+}
+
+/* The subject of a port's troubles: its plane, if there are two. */
+static const char *link_subject(const struct sl_options *o)
+{
+    return sl_options_has_planes(o) ? sl_plane_name(o->plane) : "";
+}
+
+/* What it means for the node if this port does not work. */
+static const char *link_consequence(const struct sl_options *o)
+{
+    return sl_options_has_planes(o) ? "this node depends on its other plane"
+                                    : "this node is cut off";
+}
+
+/* Call it when the link's state has changed to `link`. */
+static void link_report(struct sl_troubles *troubles, const struct sl_options *options,
+                        const struct sl_port *port, enum sl_link link)
+{
+    const char *spec = options->port.text;
+    if (link == SL_LINK_UP) {
+        sl_troubles_clear(troubles, SL_TROUBLE_LINK, link_subject(options));
+        return;
+    }
+    if (link == SL_LINK_GONE && port->is_lost && options->lacks_address) {
+        char lack[128];
+        sl_machine_address_say_lack(options, lack, sizeof(lack));
+        sl_troubles_raise(troubles, SL_TROUBLE_LINK, link_subject(options), 0,
+                          "the node opens the port as soon as the machine has it",
+                          "port %s: this machine does not yet have %s; %s", spec, lack,
+                          link_consequence(options));
+        return;
+    }
+    if (link == SL_LINK_GONE) {
+        sl_troubles_raise(troubles, SL_TROUBLE_LINK, link_subject(options), 0,
+                          "the port is opened again as soon as there is an interface of that name",
+                          "port %s: interface %s %s, %s", spec, options->port.device,
+                          port->is_lost ? "cannot be used yet" : "was deleted",
+                          link_consequence(options));
+        return;
+    }
+    const struct cause cause = find_cause(options, port);
+    sl_troubles_raise(troubles, SL_TROUBLE_LINK, link_subject(options), 0, cause.advice,
+                      "port %s: %s, %s%s", spec, cause.what, link_consequence(options),
+                      sl_options_has_planes(options) ? "" : " and accuses nobody meanwhile");
+}
+
+/* ---- reopening ---- */
+
+/* Opens a port anew: when, and how. */
+
+#define REOPEN_NS_MIN 1000000000ull
+#define REOPEN_NS_MAX 30000000000ull
+
+/* The time that a memif has for its handshake. */
+#define HANDSHAKE_NS 1000000000ull
+/* Time between two tries to reach a memif's server. A server that hangs stops this thread for half
+ * of that time. */
+#define REDIAL_NS    200000000ull
+
+/* The machine's address is also polled, because the kernel does not report when it chooses another
+ * source address. Looks are frequent after a change and without an address, because DHCP clients
+ * and tunnels set their routes after the address. */
+#define ADDRESS_NS_MIN     25000000ull
+#define ADDRESS_NS_LACKING 250000000ull
+#define ADDRESS_NS_MAX     5000000000ull
+
+/* The first node of a cluster may try addresses for days, which must not fill the log. */
+#define TRIES_SHOWN 8
+
+/* A client of memif connects only when its port opens, so the port must open again once the server
+ * is back. A server accepts its clients by itself. */
+static bool keeper_can_redial(struct sl_port_keeper *k)
+{
+    const struct sl_port_spec *spec = &k->options->port;
+    uint64_t now_ns = sl_loop_now_ns();
+    if (spec->kind != SL_PORT_MEMIF || sl_memif_is_server(spec))
+        return false;
+    if (k->reported_link == SL_LINK_UP || now_ns < k->redial_ns)
+        return false;
+    bool is_served = sl_memif_is_served(spec);
+    k->redial_ns = now_ns + (is_served ? HANDSHAKE_NS : REDIAL_NS);
+    return is_served;
+}
+
+static void keeper_note_seeds(struct sl_port_keeper *k, const struct sl_joiner *joiner)
+{
+    static struct sl_seed_state states[SL_SEEDS_MAX]; /* larger than a stack should hold */
+    if (!k->options->finds_address || k->seed_results == joiner->results)
+        return;
+    k->seed_results = joiner->results;
+    sl_machine_address_note_seeds(&k->search, k->options, states,
+                                  sl_resolver_states(joiner->resolver, states));
+    k->address_ns = 0;
+}
+
+/* The engine notices that long frames are lost, but not where. */
+static void keeper_report_mtu(struct sl_port_keeper *k)
+{
+    char why[SL_OPTIONS_WHY];
+    bool is_short = !sl_machine_address_fits_frames(k->options, why, sizeof(why));
+    if (is_short && !k->reported_short)
+        SL_LOG(SL_LOG_WARNING, "port %s: %s", k->options->port.text, why);
+    k->reported_short = is_short;
+}
+
+/* A turn lasts long enough for a try to reconnect. Its length is random, because nodes that take
+ * turns in step might never meet. */
+static void keeper_begin_turn(struct sl_port_keeper *k)
+{
+    const uint64_t least_ns = k->config->reconnect_interval_ns;
+    k->turn_ns = sl_loop_now_ns() + least_ns + rte_rand_max(least_ns);
+}
+
+static void keeper_say_address(const struct sl_port_keeper *k, const char *more)
+{
+    const struct sl_options *o = k->options;
+    const struct sl_config *c = &o->config;
+    const bool has_v4 = sl_endpoint_is_set(&c->v4), has_v6 = sl_endpoint_is_set(&c->v6);
+    SL_LOG(k->tries <= TRIES_SHOWN ? SL_LOG_NOTICE : SL_LOG_INFO,
+           "port %s: %sthe node is at this machine's address %s%s%s now, because %s%s",
+           o->port.text, k->tries > 0 ? "no member has answered at the last address; " : "",
+           has_v4 ? sl_endpoint_text(&c->v4).text : "", has_v4 && has_v6 ? " and " : "",
+           has_v6 ? sl_endpoint_text(&c->v6).text : "",
+           o->finds_address ? o->address_reason : "it is configured", more);
+}
+
+static void reopen_start(struct sl_port_keeper *k)
+{
+    k->redial_ns = sl_loop_now_ns() + HANDSHAKE_NS;
+    k->address_wait_ns = ADDRESS_NS_MIN;
+    k->interface = if_nametoindex(k->options->port.device);
+    keeper_begin_turn(k);
+    if (k->options->finds_address && !k->options->lacks_address)
+        keeper_say_address(k, "");
+}
+
+/* Holds the addresses at which members answer, and tries others until they do. Returns whether the
+ * node's address has changed. */
+static bool keeper_search(struct sl_port_keeper *k)
+{
+    struct sl_address_search *s = &k->search;
+    const struct sl_probe_counts counts = sl_engine_probe_counts(k->runtime->loop.engine);
+    if (counts.answered > s->at_move.answered && !k->own->port->is_lost)
+        s->is_held[0] = s->is_held[1] = true;
+    s->seen = counts;
+    if (sl_machine_address_take(k->options, s))
+        return true;
+    if (k->tries > 0 && counts.answered > 0) {
+        k->tries = 0;
+        keeper_say_address(k, "");
+    }
+    if (sl_loop_now_ns() < k->turn_ns)
+        return false;
+    keeper_begin_turn(k);
+    const bool has_moved = sl_machine_address_try_next(k->options, s);
+    k->tries += has_moved;
+    return has_moved;
+}
+
+/* A node on the machine's own address goes where that goes (DHCP, a moved virtual machine), unless
+ * one is configured. */
+static bool keeper_has_moved(struct sl_port_keeper *k)
+{
+    struct sl_options *o = k->options;
+    uint64_t now_ns = sl_loop_now_ns();
+    bool is_lost = k->own->port->is_lost; /* the last attempt failed */
+    if (o->port.kind != SL_PORT_UDP ||
+        (!is_lost && !k->watch.addresses_changed && now_ns < RTE_MIN(k->address_ns, k->turn_ns)))
+        return false;
+    bool has_moved = keeper_search(k) || if_nametoindex(o->port.device) != k->interface;
+    k->address_wait_ns = k->watch.addresses_changed
+                             ? ADDRESS_NS_MIN
+                             : RTE_MIN(2 * k->address_wait_ns,
+                                       o->lacks_address ? ADDRESS_NS_LACKING : ADDRESS_NS_MAX);
+    k->address_ns = now_ns + k->address_wait_ns;
+    keeper_report_mtu(k);
+    k->watch.addresses_changed = false;
+    __atomic_store_n(&k->own->port->kernel_link,
+                     sl_machine_address_has_link(o) ? SL_LINK_UP : SL_LINK_DOWN, __ATOMIC_RELAXED);
+    return (has_moved || is_lost) && !o->lacks_address;
+}
+
+/* An interface must be there and up first. */
+static bool keeper_can_reopen(struct sl_port_keeper *k)
+{
+    char why[SL_OPTIONS_WHY];
+    if (sl_loop_now_ns() < k->reopen_ns)
+        return false;
+    if (keeper_can_redial(k) || keeper_has_moved(k))
+        return true;
+    const enum sl_port_kind kind = k->options->port.kind;
+    if (kind == SL_PORT_AF_XDP)
+        return k->watch.replaced;
+    const bool is_awaited = k->own->port->is_lost && kind != SL_PORT_UDP && kind != SL_PORT_MEMIF;
+    if (!is_awaited && !k->watch.replaced)
+        return false;
+    return sl_port_spec_check(&k->options->port, why, sizeof(why)) == 0;
+}
+
+/* The interface may have been deleted again meanwhile, or is not yet as the node needs it. */
+static void keeper_try_later(struct sl_port_keeper *k, int error)
+{
+    k->reported_link = SL_LINK_GONE;
+    k->reopen_wait_ns =
+        k->reopen_wait_ns == 0 ? REOPEN_NS_MIN : RTE_MIN(2 * k->reopen_wait_ns, REOPEN_NS_MAX);
+    k->reopen_ns = sl_loop_now_ns() + k->reopen_wait_ns;
+    sl_troubles_raise(k->troubles, SL_TROUBLE_LINK, link_subject(k->options), 0,
+                      "the log's line before this one says what to do; the node tries again",
+                      "port %s: cannot be opened again: %s; %s", k->options->port.text,
+                      strerror(-error), link_consequence(k->options));
+}
+
+/* A command of the engine: takes the addresses of one plane from its options. */
+static int move(struct sl_engine *engine, uint64_t now_ns, const void *keeper, uint32_t bytes)
+{
+    const struct sl_port_keeper *k = keeper;
+    struct sl_config *c = k->config;
+    (void)bytes;
+    sl_options_claim(k->options, c);
+    const struct sl_engine_place place = {c->v4,       c->v6,     c->bound_v4,
+                                          c->bound_v6, c->second, c->bound_second};
+    return sl_engine_move(engine, now_ns, &place, sizeof(place));
+}
+
+/* Moves the node to the machine's new address, while the workers are stopped. */
+static void keeper_move(struct sl_port_keeper *k, struct sl_joiner *joiner)
+{
+    int error = sl_engine_loop_run(&k->runtime->loop, move, k, sizeof(*k));
+    keeper_say_address(k, error == 0 ? "" : ", but cannot announce it yet");
+    k->search.at_move = sl_engine_probe_counts(k->runtime->loop.engine);
+    keeper_begin_turn(k);
+    sl_joiner_note_move(joiner);
+}
+
+/* Takes the port from the workers. Closing and opening may take longer than a member may pause, so
+ * the workers go on meanwhile if there is another plane. */
+static int keeper_take_away(struct sl_port_keeper *k)
+{
+    if (k->own->port->is_lost)
+        return 0;
+    sl_runtime_stop(k->runtime);
+    sl_runtime_drop_packets(k->runtime);
+    if (k->runtime->capture != NULL)
+        sl_capture_detach(k->runtime->capture, k->options->plane);
+    sl_runtime_lose_port(k->runtime, k->options->plane);
+    return sl_options_has_planes(k->options) ? sl_runtime_launch(k->runtime) : 0;
+}
+
+static int keeper_give_back(struct sl_port_keeper *k, struct sl_joiner *joiner)
+{
+    const struct sl_port_spec *spec = &k->options->port;
+    k->reopen_wait_ns = 0;
+    k->interface = if_nametoindex(spec->device);
+    sl_runtime_stop(k->runtime);
+    sl_runtime_use_port(k->runtime, k->options->plane, &k->platform->port, &k->platform->net);
+    if (k->runtime->capture != NULL &&
+        sl_capture_attach(k->runtime->capture, k->options->plane, k->own->port) != 0)
+        SL_LOG(SL_LOG_WARNING, "port %s: no memory to capture its packets; capture them anew",
+               spec->text);
+    sl_link_watch_start(&k->watch, k->own->port);
+    if (spec->kind == SL_PORT_UDP)
+        keeper_move(k, joiner);
+    else if (spec->kind == SL_PORT_MEMIF)
+        SL_LOG(SL_LOG_NOTICE, "port %s: opened again, because there is a server at its socket",
+               spec->text);
+    else
+        SL_LOG(SL_LOG_NOTICE, "port %s: opened again, on interface %s with index %u", spec->text,
+               spec->device, k->watch.index);
+    return sl_runtime_launch(k->runtime);
+}
+
+/* Whether opening the port needs rights that a running node does not keep: CAP_SYS_ADMIN, or root's
+ * files. */
+static bool needs_start(const struct sl_port_spec *spec)
+{
+    return spec->kind == SL_PORT_AF_XDP || spec->kind == SL_PORT_PCI ||
+           (spec->kind == SL_PORT_MEMIF && !sl_memif_may_connect(spec));
+}
+
+static int port_keeper_reopen(struct sl_port_keeper *k, struct sl_joiner *joiner)
+{
+    keeper_note_seeds(k, joiner);
+    if (!keeper_can_reopen(k))
+        return 0;
+    if (needs_start(&k->options->port)) {
+        SL_LOG(SL_LOG_ERROR,
+               "port %s: its device or its server is new, and only a start can open it: this node "
+               "ends; start it again, as systemd does",
+               k->options->port.text);
+        return -ENODEV;
+    }
+    int rc = keeper_take_away(k);
+    if (rc != 0)
+        return rc;
+    rc = sl_platform_reopen(k->platform, k->own->port->missed_earlier);
+    if (rc == 0)
+        return keeper_give_back(k, joiner);
+    keeper_try_later(k, rc);
+    return 0;
+}
+
+/* ---- port keeper ---- */
 
 #define SETTLE_LOOK_NS   5000000l
 #define SETTLE_LOOKS_MAX 200
@@ -32,10 +373,10 @@ int sl_port_keeper_open(struct sl_port_keeper *k, struct sl_options *options,
                                  .own = &runtime->host.ports[options->plane],
                                  .troubles = troubles,
                                  .reported_link = SL_LINK_UP};
-    sl_port_keeper_reopen_start(k);
+    reopen_start(k);
     if (k->own->port->is_lost) {
         k->reported_link = SL_LINK_GONE;
-        sl_link_report(troubles, options, k->own->port, SL_LINK_GONE);
+        link_report(troubles, options, k->own->port, SL_LINK_GONE);
     }
     int rc = sl_link_watch_open(&k->watch, &options->port);
     if (rc == 0)
@@ -77,9 +418,9 @@ static void keeper_report_rival(struct sl_port_keeper *k)
                                     "address and a node.name of its own"
                                   : "give one of the two another (port.address)";
     if (rival == 0)
-        sl_troubles_clear(k->troubles, SL_TROUBLE_ADDRESS_CONFLICT, sl_link_subject(k->options));
+        sl_troubles_clear(k->troubles, SL_TROUBLE_ADDRESS_CONFLICT, link_subject(k->options));
     else
-        sl_troubles_raise(k->troubles, SL_TROUBLE_ADDRESS_CONFLICT, sl_link_subject(k->options), 0,
+        sl_troubles_raise(k->troubles, SL_TROUBLE_ADDRESS_CONFLICT, link_subject(k->options), 0,
                           advice, "port %s: address conflict: the host with MAC address %s %s",
                           k->options->port.text, text,
                           waits
@@ -107,13 +448,13 @@ static void keeper_report_addresses(struct sl_port_keeper *k)
     k->watch.addresses_changed = false;
     if (sl_kernel_has_address(k->watch.name, o->v4.set ? o->v4.address : NULL,
                               o->v6.set ? o->v6.address : NULL, address))
-        sl_troubles_raise(k->troubles, SL_TROUBLE_KERNEL_ADDRESS, sl_link_subject(k->options), 0,
+        sl_troubles_raise(k->troubles, SL_TROUBLE_KERNEL_ADDRESS, link_subject(k->options), 0,
                           SL_OWN_ADDRESS,
                           "port %s: the kernel has this node's address %s on %s, and answers "
                           "beside it",
                           o->port.text, address, k->watch.name);
     else
-        sl_troubles_clear(k->troubles, SL_TROUBLE_KERNEL_ADDRESS, sl_link_subject(k->options));
+        sl_troubles_clear(k->troubles, SL_TROUBLE_KERNEL_ADDRESS, link_subject(k->options));
 }
 
 /* Frames that the kernel merged cannot be told apart any more. DPDK's other drivers get them before
@@ -135,11 +476,11 @@ static void keeper_stop_merging(struct sl_port_keeper *k)
                "off now (rx-udp-gro-forwarding, rx-gro-list), because the node needs each frame",
                spec->text, k->watch.name);
     else if (result == -EPERM)
-        sl_troubles_raise(k->troubles, SL_TROUBLE_MERGED, sl_link_subject(k->options), 0, advice,
+        sl_troubles_raise(k->troubles, SL_TROUBLE_MERGED, link_subject(k->options), 0, advice,
                           "port %s: the kernel merges UDP frames on %s, and merged ones are lost",
                           spec->text, k->watch.name);
     else
-        sl_troubles_clear(k->troubles, SL_TROUBLE_MERGED, sl_link_subject(k->options));
+        sl_troubles_clear(k->troubles, SL_TROUBLE_MERGED, link_subject(k->options));
 }
 
 static void keeper_report_link(struct sl_port_keeper *k)
@@ -148,7 +489,7 @@ static void keeper_report_link(struct sl_port_keeper *k)
     if (link == k->reported_link || k->own->port->is_lost)
         return;
     k->reported_link = link;
-    sl_link_report(k->troubles, k->options, k->own->port, link);
+    link_report(k->troubles, k->options, k->own->port, link);
 }
 
 int sl_port_keeper_poll(struct sl_port_keeper *k, struct sl_joiner *joiner)
@@ -158,7 +499,7 @@ int sl_port_keeper_poll(struct sl_port_keeper *k, struct sl_joiner *joiner)
     keeper_report_rival(k);
     keeper_report_addresses(k);
     keeper_stop_merging(k);
-    return sl_port_keeper_reopen(k, joiner);
+    return port_keeper_reopen(k, joiner);
 }
 
 void sl_port_keeper_close(struct sl_port_keeper *k)

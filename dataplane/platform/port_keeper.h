@@ -7,11 +7,15 @@
  * instead. Control thread.
  */
 #include "dataplane/config/machine_address.h"
+#include "dataplane/config/options.h"
 #include "dataplane/daemon/joiner.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/monitor/troubles.h"
 #include "dataplane/platform/platform.h"
 #include "ports/device/link_watch.h"
+#include "ports/device/port.h"
+
+__BEGIN_DECLS
 
 struct sl_port_keeper {
     struct sl_options *options; /* of its plane */
@@ -58,6 +62,4 @@ int sl_port_keeper_poll(struct sl_port_keeper *keeper, struct sl_joiner *joiner)
 
 void sl_port_keeper_close(struct sl_port_keeper *keeper);
 
-/* port_keeper_reopen.c: parts of sl_port_keeper_open() and sl_port_keeper_poll(). */
-void sl_port_keeper_reopen_start(struct sl_port_keeper *keeper);
-int sl_port_keeper_reopen(struct sl_port_keeper *keeper, struct sl_joiner *joiner);
+__END_DECLS

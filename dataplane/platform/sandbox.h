@@ -2,10 +2,14 @@
 #pragma once
 /* Limits what somebody could do who takes over a running node through a packet or a client. Control
  * thread. */
+#include <stdint.h>
 #include <sys/types.h>
 
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/reclaim.h"
+#include "ports/device/spec.h"
+
+__BEGIN_DECLS
 
 #define SL_NOBODY 65534 /* user and group; an image may have no name for them */
 
@@ -22,3 +26,25 @@ int sl_sandbox_prepare(struct sl_sandbox *sandbox, const struct sl_options *opti
  * on. 0, or -errno after logging one line: the node cannot become the configured user. */
 int sl_sandbox_enter(const struct sl_sandbox *sandbox, const struct sl_options *options,
                      struct sl_reclaim *reclaim);
+
+/* ---- capabilities ---- */
+
+/* Root's rights one by one (capabilities(7)). Control thread. */
+
+/* Gives up all capabilities except those in `keep` (bit n: capability n), for good and in all
+ * threads, also in the helper of `reclaim`. Where the kernel has Landlock, the threads also lose
+ * all access to other processes. The caller is registered with liburcu, and offline. No other
+ * thread may start one meanwhile. 0 or -errno; -ETIMEDOUT: a thread blocks signals, and has kept
+ * its own. */
+int sl_capabilities_keep(uint64_t keep, struct sl_reclaim *reclaim);
+
+/* ---- system calls ---- */
+
+/* Which system calls a node makes once it is up; the kernel refuses all others. Control thread. */
+
+/* Limits all threads for good. Any other call fails with EPERM, and the kernel logs it (audit type
+ * 1326, with the call's number). ports: a bit for the enum sl_port_kind of each port. 0 or -errno.
+ */
+int sl_system_calls_limit(unsigned ports);
+
+__END_DECLS

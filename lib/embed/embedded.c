@@ -1,12 +1,350 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/starling/node.h"
+#include "lib/embed/embedded.h"
 
 #include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
 
 #include "lib/api/fast.h"
 #include "lib/api/planes.h"
+#include "lib/base/assert.h"
+#include "lib/base/metrics.h"
 #include "lib/crypto/seal/life.h"
-#include "lib/embed/embedded.h"
+#include "lib/embed/spare.h"
+#include "lib/starling/node.h"
+
+/* ---- the engine's host ---- */
+
+/* The host functions of the engine, implemented with the embedder's functions. */
+
+static bool host_lend(void *context, struct sl_buffer *buffer)
+{
+    struct sl_node *node = context;
+    uint8_t *frame = node->own->frame;
+    if (frame == NULL)
+        frame = node->options.lend(node->options.context);
+    *buffer = (struct sl_buffer){frame, node->own->frame_bytes, NULL, 0};
+    return frame != NULL;
+}
+
+static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
+                      enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,
+                      uint64_t to_id)
+{
+    struct sl_node *node = context;
+    const struct sl_node_options *o = &node->options;
+    uint8_t copy[SL_SPARE_BYTES_MAX] __attribute__((aligned(8)));
+    const bool has_copy =
+        o->send_spare != NULL &&
+        sl_spare_is_wanted(sl_engine_view(node->engine), buffer, length_bytes, to, to_id);
+    (void)traffic;
+    if (has_copy)
+        memcpy(copy, buffer->bytes, length_bytes);
+    sl_lane_seal(&node->own->lane, buffer->bytes, length_bytes, to_id);
+    for (uint32_t i = 0; i < to_count; i++)
+        o->send(o->context, buffer->bytes, length_bytes, &to[i]);
+    if (o->take_back != NULL)
+        o->take_back(o->context, buffer->bytes);
+    if (!has_copy)
+        return;
+    sl_lane_seal(&node->own->lane, copy, length_bytes, to_id);
+    node->own->spare_bytes += length_bytes;
+    o->send_spare(o->context, copy, length_bytes, to, (buffer->flow - 1) % SL_SPARE_PORTS);
+}
+
+static void host_event(void *context, const struct sl_event *event)
+{
+    struct sl_node *node = context;
+    struct sl_node_own *own = node->own;
+    sl_feed_add(node->feed, event, own->zero_ns + own->now_ns);
+}
+
+void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket)
+{
+    if (node->options.retire != NULL)
+        node->options.retire(node->options.context, ticket);
+    else
+        sl_retire_done(ticket);
+}
+
+static void host_retire(void *context, struct sl_retire_ticket *ticket)
+{
+    const struct sl_node *node = context;
+    const struct sl_retire_ticket **tickets = node->own->tickets;
+    uint32_t i = 0;
+    while (i < SL_EMBED_TICKETS && tickets[i] != NULL && tickets[i] != ticket)
+        i++;
+    SL_ASSERT(i < SL_EMBED_TICKETS);
+    tickets[i] = ticket;
+    sl_node_retire(node, ticket);
+}
+
+static void host_check(void *context, const struct sl_input *input)
+{
+    const struct sl_node *node = context;
+    struct sl_node_trust *trust = node->own->trust;
+    SL_ASSERT(!trust->waits);
+    memcpy(trust->unchecked, input, sizeof(*input) + input->records_bytes);
+    trust->waits = true;
+}
+
+static void host_sign(void *context, const uint8_t *message, size_t bytes,
+                      uint8_t signature[SL_SIGNATURE_BYTES])
+{
+    const struct sl_node *node = context;
+    sl_ed25519_sign(&node->own->trust->credentials.node_key, message, bytes, signature);
+}
+
+/* The functions that the engine calls. */
+static struct sl_host node_host(struct sl_node *node)
+{
+    return (struct sl_host){
+        .context = node,
+        .lend = host_lend,
+        .send = host_send,
+        .event = host_event,
+        .retire = host_retire,
+        .check = host_check,
+        .sign = host_sign,
+    };
+}
+
+const struct sl_node_event *sl_node_next_event(struct sl_node *node)
+{
+    if (sl_node_engine(node) == NULL)
+        return NULL;
+    return sl_feed_next(node->feed, &node->cursor, &node->event) ? &node->event : NULL;
+}
+
+/* Passes events to the embedder's `event`, if there is one, until that destroys the node. */
+static void node_report(struct sl_node *node)
+{
+    const struct sl_node_options *o = &node->options;
+    const struct sl_node_event *event;
+    if (o->event == NULL)
+        return;
+    node->own->is_reporting = true;
+    while (!node->own->must_end && (event = sl_node_next_event(node)) != NULL)
+        o->event(o->context, event);
+    node->own->is_reporting = false;
+}
+
+/* ---- counters ---- */
+
+struct listing {
+    struct sl_counter *out;
+    unsigned room, count;
+};
+
+/* Skips the buckets of histograms, because their `item` texts do not outlast the call. */
+static void take(void *context, const struct sl_metric *metric)
+{
+    struct listing *to = context;
+    if (strcmp(metric->label, "up_to_ns") == 0)
+        return;
+    if (to->count < to->room)
+        to->out[to->count] = (struct sl_counter){metric->name, metric->item, metric->value};
+    to->count++;
+}
+
+unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, unsigned count)
+{
+    struct sl_node_stats stats;
+    struct listing to = {.out = out, .room = out != NULL ? count : 0};
+    const struct sl_engine *engine = sl_node_engine(node);
+    if (engine == NULL)
+        return 0;
+    sl_metrics_read(engine, &stats);
+    if (node->own != NULL)
+        sl_metrics_add(&stats.counters, &node->own->counters, sizeof(stats.counters));
+    else
+        node->add_counters(node, &stats.counters);
+    if (node->sealing != NULL)
+        stats.keys = sl_node_sealing_stats(node->sealing);
+    sl_metrics_show(&stats, take, &to);
+    return to.count;
+}
+
+/* ---- handle ---- */
+
+#define ANONYMOUS (MAP_PRIVATE | MAP_ANONYMOUS)
+
+void *sl_handle_create(size_t bytes)
+{
+    void *handle = mmap(NULL, bytes, PROT_READ | PROT_WRITE, ANONYMOUS, -1, 0);
+    return handle != MAP_FAILED ? handle : NULL;
+}
+
+void sl_handle_end(void *handle, size_t bytes)
+{
+    if (mmap(handle, bytes, PROT_READ, ANONYMOUS | MAP_FIXED, -1, 0) == MAP_FAILED)
+        memset(handle, 0, bytes);
+}
+
+/* ---- creation ---- */
+
+/* A node's memory, its beginning and end. */
+
+static int check_functions(const struct sl_node_options *o, char *why)
+{
+    if (o->send == NULL)
+        return sl_node_refuse(why, "options.send is NULL: the node must be able to send frames");
+    if ((o->lend == NULL) != (o->take_back == NULL))
+        return sl_node_refuse(
+            why, "options.lend and options.take_back belong together: set both or none");
+    if ((o->allocate == NULL) != (o->release == NULL))
+        return sl_node_refuse(
+            why, "options.allocate and options.release belong together: set both or none");
+    return 0;
+}
+
+void *sl_node_allocate(const struct sl_node_options *o, size_t bytes)
+{
+    return o->allocate != NULL ? o->allocate(o->context, bytes) : calloc(1, bytes);
+}
+
+void sl_node_release(const struct sl_node_options *o, void *memory)
+{
+#ifdef SL_ARENA_HAS_RED_ZONES
+    /* The program's `release` may read or reuse the memory, so an arena's red zones go first. */
+    ASAN_UNPOISON_MEMORY_REGION(memory, memory != NULL ? sl_arena_heap_bytes(memory) : 0);
+#endif
+    if (o->release != NULL)
+        o->release(o->context, memory);
+    else
+        free(memory);
+}
+
+/* Takes the parts of a node's memory. With a dry arena it only counts. */
+static void carve(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c)
+{
+    const bool lends = node->options.lend != NULL;
+    struct sl_node_own *own = sl_arena_take(arena, 1, sizeof(*own));
+    struct sl_input *input = sl_arena_take(arena, 1, sl_input_bytes(c->frame_bytes));
+    uint8_t *frame = sl_arena_take(arena, lends ? 0 : 1, c->frame_bytes);
+    void *feed = sl_arena_take(arena, 1, sl_broadcast_bytes(SL_EMBED_FEED_BITS));
+    if (own == NULL)
+        return;
+    *own = (struct sl_node_own){
+        .frame_bytes = c->frame_bytes, .input = input, .frame = lends ? NULL : frame};
+    node->own = own;
+    node->feed = sl_broadcast_init(feed, SL_EMBED_FEED_BITS, NULL);
+}
+
+/* Creates the engine in what is left of the arena. 0 or -errno. */
+static int begin(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c,
+                 uint64_t now_ns)
+{
+    const struct sl_host host = node_host(node);
+    const uint64_t unix_ns = node->options.unix_time_ns, zero_us = sl_node_zero_us(now_ns, unix_ns);
+    struct sl_node_own *own = node->own;
+    node->cluster = sl_cluster_from_name(c->cluster_name);
+    own->now_ns = own->step.next_deadline_ns = now_ns;
+    own->zero_ns = unix_ns - now_ns;
+    sl_lane_init(&own->lane, 0, 1, &own->counters);
+    if (node->sealing != NULL) {
+        own->lane.seal = &node->sealing->seal;
+        sl_life_note_wall(&node->sealing->node, zero_us);
+    }
+    node->engine = sl_engine_create(arena, c, NULL, &host, sl_node_draw_secret(&node->options),
+                                    unix_ns / 1000000000u, now_ns);
+    SL_ASSERT(node->engine != NULL);
+    if (own->trust != NULL)
+        sl_node_trust_begin(own->trust, sl_engine_view(node->engine),
+                            node->sealing != NULL ? node->sealing->node.pairs : NULL);
+    return sl_engine_set_wall(node->engine, now_ns, &zero_us, sizeof(zero_us));
+}
+
+/* 0 or -ENOMEM. */
+static int allocate(struct sl_node *node, const struct sl_config *c, struct sl_arena *arena)
+{
+    *arena = sl_arena_dry();
+    carve(node, arena, c);
+    const size_t bytes = arena->used_bytes + sl_engine_arena_bytes(c, NULL);
+    void *memory = sl_node_allocate(&node->options, bytes + SL_CACHE_LINE);
+    if (memory == NULL)
+        return -ENOMEM;
+    uintptr_t at = ((uintptr_t)memory + SL_CACHE_LINE - 1) & ~(uintptr_t)(SL_CACHE_LINE - 1);
+    *arena = (struct sl_arena){(uint8_t *)at, bytes, 0};
+    carve(node, arena, c);
+    node->own->memory = memory;
+    return 0;
+}
+
+struct creation {
+    struct sl_node *node;
+    struct sl_node_trust *trust;
+    struct sl_config config;
+    uint64_t now_ns;
+    char *why;
+};
+
+static int build(void *argument)
+{
+    struct creation *c = argument;
+    struct sl_node *node = c->node;
+    const struct sl_node_options *o = &node->options;
+    struct sl_arena arena;
+    int rc = sl_node_sealing_create(o, &c->config, &node->sealing, c->why);
+    if (rc == 0)
+        rc = sl_node_trust_create(o, &c->config, &c->trust, c->why);
+    if (rc == 0 && node->sealing != NULL)
+        rc = sl_node_sealing_open(o, node->sealing, &c->config);
+    if (rc == 0 && c->trust != NULL)
+        rc = sl_node_trust_open(o, c->trust, &c->config);
+    if (rc == 0)
+        rc = allocate(node, &c->config, &arena);
+    if (rc != 0)
+        return rc;
+    node->own->trust = c->trust;
+    return begin(node, &arena, &c->config, c->now_ns);
+}
+
+static void end(struct sl_node *node, struct sl_node_trust *trust)
+{
+    if (node->sealing != NULL)
+        sl_node_sealing_destroy(&node->options, node->sealing);
+    if (trust != NULL)
+        sl_node_trust_destroy(&node->options, trust);
+    if (node->own != NULL)
+        sl_node_release(&node->options, node->own->memory);
+    sl_handle_end(node, sizeof(*node));
+}
+
+int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struct sl_node **out,
+                   char why[SL_WHY_BYTES])
+{
+    if (out == NULL)
+        return sl_node_refuse(why, "the place for the node is NULL");
+    *out = NULL;
+    struct sl_node *node = sl_handle_create(sizeof(*node));
+    struct creation c = {.node = node, .now_ns = now_ns, .why = why};
+    if (node == NULL)
+        return sl_node_lacks_memory(why);
+    int rc = sl_node_configure(options, &node->options, &c.config, &node->near, why);
+    node->guard = (struct sl_guard){false, node->options.failed, node->options.context};
+    if (rc == 0)
+        rc = check_functions(&node->options, why);
+    if (rc == 0)
+        rc = sl_guard_run(&node->guard, build, &c);
+    if (rc == 0) {
+        *out = node;
+        return 0;
+    }
+    end(node, c.trust);
+    if (rc == -ENOTRECOVERABLE)
+        (void)sl_node_refuse(why, "an assertion has failed; please report it, with the options");
+    return rc == -ENOMEM ? sl_node_lacks_memory(why) : rc;
+}
+
+/* Gives all memory back. */
+static void node_end(struct sl_node *node)
+{
+    end(node, node->own->trust);
+}
+
+/* ---- embedded ---- */
 
 /* The node calls `send` and others while it works. If one of these called the node, or handed a
  * frame to another node that answers at once, its tables would change in the middle of an
@@ -40,9 +378,9 @@ static void leave(struct sl_node *node)
     own->is_working = false;
     if (own->is_reporting) /* `event` has called the node */
         return;
-    sl_node_report(node);
+    node_report(node);
     if (own->must_end)
-        sl_node_end(node);
+        node_end(node);
 }
 
 uint64_t sl_node_now_ns(const struct sl_node *node)
@@ -254,6 +592,6 @@ int sl_node_destroy(struct sl_node *node)
         return -EBUSY;
     own->must_end = true;
     if (!own->is_reporting) /* else leave() ends it */
-        sl_node_end(node);
+        node_end(node);
     return 0;
 }

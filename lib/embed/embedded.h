@@ -2,6 +2,8 @@
 #pragma once
 /* A node of an embedder. Its engine is called by the functions of node.h, or runs in another thread
  * (dataplane/embed/). */
+#include <stddef.h>
+
 #include "lib/api/engine.h"
 #include "lib/base/guard.h"
 #include "lib/embed/node_options.h"
@@ -10,9 +12,11 @@
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/engine/command_ring.h"
 #include "lib/gossip/feed/feed.h"
-#include "lib/gossip/rumour/rumour_block.h"
+#include "lib/gossip/rumour/gossip.h"
 #include "lib/starling/node.h"
 #include "lib/wire/input.h"
+
+__BEGIN_DECLS
 
 /* 256 KB, which remembers at least 256 events. */
 #define SL_EMBED_FEED_BITS 15
@@ -39,7 +43,7 @@ struct sl_node_own {
     const struct sl_retire_ticket *tickets[SL_EMBED_TICKETS]; /* all that the embedder ever got */
 };
 
-/* It lies in a handle (handle.h), so it is all zero after its end. */
+/* It lies in a handle, so it is all zero after its end. */
 struct sl_node {
     struct sl_node_options options; /* its functions; texts were copied to the configuration */
     struct sl_engine *engine;       /* NULL: the node has ended; any thread loads it */
@@ -77,9 +81,6 @@ static inline uint64_t sl_node_zero_us(uint64_t now_ns, uint64_t unix_time_ns)
 /* The engine's time, any thread. */
 uint64_t sl_node_now_ns(const struct sl_node *node);
 
-/* The functions that the engine calls. */
-struct sl_host sl_node_host(struct sl_node *node);
-
 /* Allocates by the embedder's function, if any: zeroed, and aligned for any type. */
 void *sl_node_allocate(const struct sl_node_options *options, size_t bytes);
 void sl_node_release(const struct sl_node_options *options, void *memory);
@@ -91,8 +92,15 @@ void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket)
 int sl_node_run(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
                 uint32_t bytes);
 
-/* Passes events to the embedder's `event`, if there is one, until that destroys the node. */
-void sl_node_report(struct sl_node *node);
+/* ---- handle ---- */
 
-/* Gives all memory back. */
-void sl_node_end(struct sl_node *node);
+/* Memory for an object whose address a program keeps. After the object's end the address stays
+ * readable and shows only zeros, so a call that comes too late is an error and no crash. An ended
+ * handle takes address space, but no memory. */
+
+/* Returns zeroed memory; NULL: there is none. */
+void *sl_handle_create(size_t bytes);
+
+void sl_handle_end(void *handle, size_t bytes);
+
+__END_DECLS

@@ -1,13 +1,95 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/starling/pool.h"
-
 #include <errno.h>
 #include <string.h>
 
+#include "lib/api/contact.h"
+#include "lib/api/service.h"
 #include "lib/api/tags.h"
 #include "lib/base/mix.h"
-#include "lib/embed/handle.h"
-#include "lib/embed/pool_private.h"
+#include "lib/embed/embedded.h"
+#include "lib/embed/maglev.h"
+#include "lib/starling/members.h"
+#include "lib/starling/pool.h"
+#include "lib/starling/state.h"
+
+#define SL_POOL_BUCKETS_MAX (4 * SL_POOL_MEMBERS_MAX) /* members may have two addresses */
+
+struct sl_pool_list {
+    uint32_t count;
+    struct sl_pool_member members[SL_POOL_MEMBERS_MAX]; /* in the order of ids */
+};
+
+/* What readers see at one time. Does not change once it is published. */
+struct sl_pool_view {
+    const struct sl_pool_list *list;
+    uint32_t bucket_mask;
+    uint16_t places[SL_MAGLEV]; /* numbers of members */
+    /* By address: a member's number plus 1; 0: none. Open addressing. */
+    uint16_t buckets[SL_POOL_BUCKETS_MAX];
+};
+
+struct sl_pool_tables {
+    struct sl_pool_view views[2];
+    struct sl_pool_list lists[3]; /* the published one, the settled one, the next one */
+    struct sl_place_order orders[SL_POOL_MEMBERS_MAX];
+};
+
+/* What becomes of members of the settled list that have fallen silent. */
+enum sl_pool_verdict {
+    SL_POOL_SETTLE,    /* they are gone */
+    SL_POOL_LEAVE_OUT, /* they get no traffic, but return if the node turns out to be cut off */
+    SL_POOL_HOLD,      /* they stay, because their silence may be this node's fault */
+};
+
+struct sl_pool_silence {
+    uint32_t count;    /* members of the settled list that are silent */
+    uint32_t up;       /* members that are up and belong into the pool */
+    bool has_self;     /* this node is one of them */
+    uint64_t grown_ns; /* when `count` last rose */
+    bool had_reason;   /* there was a reason to hold, between the next two times */
+    uint64_t first_ns, last_ns;
+    enum sl_pool_verdict verdict;
+};
+
+enum sl_pool_stage {
+    SL_POOL_IDLE,
+    SL_POOL_COLLECT,
+    SL_POOL_CLEAR,
+    SL_POOL_INDEX,
+    SL_POOL_FILL,
+};
+
+/* A refresh under way. */
+struct sl_pool_work {
+    enum sl_pool_stage stage;
+    struct sl_pool_list *list;
+    uint64_t after_id; /* the last member of the node that was looked at */
+    uint32_t at;       /* position in the settled list, or in the table that the stage writes */
+    uint32_t silent, up;
+    bool has_self;
+    bool differs;      /* `list` is not the published list */
+    bool is_too_small; /* members were left out */
+    struct sl_maglev maglev;
+};
+
+struct sl_pool {
+    const struct sl_pool_view *now; /* the refreshing thread stores, readers load; NULL: ended */
+    bool is_held;                   /* the refreshing thread stores, readers load */
+    struct sl_node *node;
+    struct sl_node_options options; /* the node's, because the node may end first */
+    struct sl_pool_tables *tables;
+    struct sl_retire_ticket ticket; /* retires the view that is not `now` */
+    bool has_self;                  /* this node may be in it */
+    bool is_due;                    /* the next refresh looks at all members in any case */
+    bool was_refreshed;
+    uint64_t generation;                /* sl_node_generation() when the last refresh began */
+    const struct sl_pool_list *settled; /* the members before any silence that is still unproven */
+    struct sl_pool_silence silence;
+    struct sl_pool_work work;
+    char zone[SL_ZONE_BYTES_MAX + 1];
+    char tag_key[SL_KEY_BYTES_MAX + 1]; /* empty: any member */
+    char tag_value[SL_VALUE_BYTES_MAX + 1];
+};
 
 /* ---- beginning and end ---- */
 
@@ -146,7 +228,8 @@ bool sl_pool_is_held(const struct sl_pool *pool)
             sl_guard_is_off(&pool->node->guard) || sl_node_engine(pool->node) == NULL);
 }
 
-uint32_t sl_pool_bucket(const struct sl_pool_view *view, const struct sl_endpoint *address)
+/* The bucket at which the search for an address begins. */
+static uint32_t pool_bucket(const struct sl_pool_view *view, const struct sl_endpoint *address)
 {
     uint64_t words[2];
     memcpy(words, address->ip, sizeof(words));
@@ -164,7 +247,7 @@ const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
     const struct sl_pool_view *view = view_of(pool);
     if (view == NULL || address == NULL)
         return NULL;
-    for (uint32_t at = sl_pool_bucket(view, address); view->buckets[at] != 0;
+    for (uint32_t at = pool_bucket(view, address); view->buckets[at] != 0;
          at = (at + 1) & view->bucket_mask) {
         const struct sl_pool_member *member = &view->list->members[view->buckets[at] - 1];
         if (is_at(&member->v4, address) || is_at(&member->v6, address))
@@ -219,4 +302,306 @@ const struct sl_pool_member *sl_pool_members(const struct sl_pool *pool, unsigne
     if (count != NULL)
         *count = view != NULL ? view->list->count : 0;
     return view != NULL ? view->list->members : NULL;
+}
+
+/* ---- collecting members ---- */
+
+/* Which members belong into a pool: those that are up, and silent ones while the node cannot know
+ * whether the silence is theirs or its own. */
+
+#define STEP_MEMBERS 16 /* each may cost several misses of the cache */
+
+/* ---- silence ---- */
+
+/* A node whose own frames are lost still receives some, so the engine does not call it cut off.
+ * A node that is in the pool itself can do the work, and must if it is the last survivor. */
+static bool has_reason_to_hold(const struct sl_pool_silence *s, const struct sl_contact *contact,
+                               uint64_t now_ns)
+{
+    const bool is_unanswered = now_ns >= contact->answered_ns + contact->patience_ns;
+    const bool is_alone =
+        contact->is_cut_off || is_unanswered || (s->up == 0 && contact->answered_ns <= s->grown_ns);
+    return contact->is_joining || (is_alone && !s->has_self);
+}
+
+/* Members return one by one after a cut, and the longer it was, the more of them must. */
+static bool is_recovering(const struct sl_pool_silence *s, const struct sl_contact *contact,
+                          uint64_t now_ns)
+{
+    const uint64_t lasted_ns = s->last_ns - s->first_ns;
+    return s->had_reason &&
+           now_ns <
+               s->last_ns + (lasted_ns < contact->recovery_ns ? lasted_ns : contact->recovery_ns);
+}
+
+/* Decides on the silent members, of which there must be some. */
+static enum sl_pool_verdict pool_judge(struct sl_pool_silence *s, const struct sl_engine *engine,
+                                       uint64_t now_ns)
+{
+    const struct sl_contact contact = sl_engine_contact(engine);
+    if (contact.are_others_down)
+        return SL_POOL_SETTLE;
+    if (has_reason_to_hold(s, &contact, now_ns)) {
+        if (!s->had_reason)
+            s->first_ns = contact.answered_ns < now_ns ? contact.answered_ns : now_ns;
+        s->had_reason = true;
+        s->last_ns = now_ns;
+        return SL_POOL_HOLD;
+    }
+    if (is_recovering(s, &contact, now_ns))
+        return SL_POOL_HOLD;
+    s->had_reason = false;
+    return contact.answered_ns > s->grown_ns ? SL_POOL_SETTLE : SL_POOL_LEAVE_OUT;
+}
+
+/* ---- one member ---- */
+
+static bool has_tag(const struct sl_pool *pool, uint64_t id)
+{
+    char value[SL_VALUE_BYTES_MAX];
+    if (pool->tag_key[0] == 0)
+        return true;
+    const int bytes = sl_node_get(pool->node, id, pool->tag_key, value, sizeof(value));
+    return bytes >= 0 && (size_t)bytes == strlen(pool->tag_value) &&
+           memcmp(value, pool->tag_value, (size_t)bytes) == 0;
+}
+
+static bool is_wanted(const struct sl_pool *pool, const struct sl_member *member)
+{
+    return member->is_up && (!member->is_self || pool->has_self) &&
+           (pool->zone[0] == 0 || strcmp(pool->zone, member->zone) == 0) &&
+           has_tag(pool, member->id);
+}
+
+/* The member is not up, although neither it nor the authority has said so. */
+static bool is_silent(const struct sl_engine *engine, const struct sl_member *member)
+{
+    return !member->is_up && !member->is_denied && sl_word_status(member->word) != SL_LEFT &&
+           sl_service_of(engine, member->id) == SL_SERVICE_SERVING;
+}
+
+static void add(struct sl_pool *pool, struct sl_pool_member member)
+{
+    struct sl_pool_work *w = &pool->work;
+    const struct sl_pool_list *now = pool->now->list;
+    if (w->list->count == SL_POOL_MEMBERS_MAX) {
+        w->is_too_small = true;
+        return;
+    }
+    member.number = w->list->count++;
+    w->list->members[member.number] = member;
+    w->differs |= member.number >= now->count ||
+                  memcmp(&now->members[member.number], &member, sizeof(member)) != 0;
+}
+
+static void note_silent(struct sl_pool *pool, const struct sl_pool_member *member)
+{
+    pool->work.silent++;
+    if (pool->silence.verdict == SL_POOL_HOLD)
+        add(pool, *member);
+}
+
+static void look_at(struct sl_pool *pool, const struct sl_engine *engine, const struct sl_member *m)
+{
+    struct sl_pool_work *w = &pool->work;
+    const struct sl_pool_member *settled = NULL;
+    if (w->at < pool->settled->count && pool->settled->members[w->at].id == m->id)
+        settled = &pool->settled->members[w->at++];
+    w->after_id = m->id;
+    if (is_wanted(pool, m)) {
+        add(pool, (struct sl_pool_member){m->id, m->v4, m->v6, 0, m->is_self});
+        w->up++;
+        w->has_self |= m->is_self;
+    } else if (settled != NULL && is_silent(engine, m)) {
+        note_silent(pool, settled);
+    }
+}
+
+/* ---- all members ---- */
+
+/* Members of the settled list that the node has forgotten, or does not know yet, are silent. Passes
+ * those with an id below `id`. false: some are left, because `*most` is used up. */
+static bool pass_unknown(struct sl_pool *pool, uint64_t id, uint32_t *most)
+{
+    const struct sl_pool_list *settled = pool->settled;
+    for (uint32_t *at = &pool->work.at; *at < settled->count && settled->members[*at].id < id;) {
+        if (*most == 0)
+            return false;
+        (*most)--;
+        note_silent(pool, &settled->members[(*at)++]);
+    }
+    return true;
+}
+
+/* Looks at some more members, and adds them to the list of `work`. true: there are no more. */
+static bool pool_collect(struct sl_pool *pool, const struct sl_engine *engine)
+{
+    struct sl_member members[STEP_MEMBERS];
+    uint32_t most = 4 * STEP_MEMBERS;
+    const unsigned found = sl_node_members(pool->node, pool->work.after_id, members, STEP_MEMBERS);
+    for (unsigned i = 0; i < found; i++) {
+        if (!pass_unknown(pool, members[i].id, &most))
+            return false;
+        look_at(pool, engine, &members[i]);
+    }
+    return found < STEP_MEMBERS && pass_unknown(pool, UINT64_MAX, &most);
+}
+
+/* ---- refreshing ---- */
+
+/* A pool's next view is built in steps, because the caller may be a packet loop. */
+
+/* Each of these takes about 10 us. */
+#define STEP_CLEARED 16384u /* places, and buckets */
+#define STEP_INDEXED 128u   /* members */
+#define STEP_LOOKS   6000   /* looks at places */
+
+static struct sl_pool_view *next_view(const struct sl_pool *pool)
+{
+    return &pool->tables->views[pool->now == &pool->tables->views[0]];
+}
+
+static int begin(struct sl_pool *pool)
+{
+    struct sl_pool_list *list = pool->tables->lists;
+    if (sl_retire_is_pending(&pool->ticket))
+        return -EAGAIN;
+    while (list == pool->now->list || list == pool->settled)
+        list++;
+    list->count = 0;
+    pool->work = (struct sl_pool_work){.stage = SL_POOL_COLLECT, .list = list};
+    pool->generation = sl_node_generation(pool->node);
+    pool->is_due = false;
+    pool->was_refreshed = true;
+    return -EINPROGRESS;
+}
+
+/* A held list has the silent members, too, so it can be the settled one. Members that come or leave
+ * during a hold then count in the next one. */
+static int finish(struct sl_pool *pool)
+{
+    const struct sl_pool_work *w = &pool->work;
+    if (pool->silence.verdict != SL_POOL_LEAVE_OUT)
+        pool->settled = pool->now->list;
+    if (pool->silence.verdict == SL_POOL_SETTLE)
+        pool->silence = (struct sl_pool_silence){.verdict = SL_POOL_SETTLE};
+    __atomic_store_n(&pool->is_held, pool->silence.verdict == SL_POOL_HOLD, __ATOMIC_RELAXED);
+    pool->work.stage = SL_POOL_IDLE;
+    return w->is_too_small ? -E2BIG : w->differs;
+}
+
+/* The list was collected under the former verdict, so another verdict may need another list. */
+static int collect(struct sl_pool *pool, const struct sl_engine *engine)
+{
+    struct sl_pool_work *w = &pool->work;
+    struct sl_pool_silence *s = &pool->silence;
+    const bool was_held = s->verdict == SL_POOL_HOLD;
+    if (!pool_collect(pool, engine))
+        return -EINPROGRESS;
+    const uint64_t now_ns = w->silent > 0 ? sl_node_now_ns(pool->node) : 0;
+    if (w->silent > s->count)
+        s->grown_ns = now_ns;
+    s->count = w->silent;
+    s->up = w->up;
+    s->has_self = w->has_self;
+    s->verdict = s->count > 0 ? pool_judge(s, engine, now_ns) : SL_POOL_SETTLE;
+    if (s->count > 0 && was_held != (s->verdict == SL_POOL_HOLD))
+        return begin(pool);
+    w->differs |= w->list->count != pool->now->list->count;
+    if (!w->differs)
+        return finish(pool);
+    struct sl_pool_view *view = next_view(pool);
+    view->list = w->list;
+    for (view->bucket_mask = 1; view->bucket_mask + 1 < 4 * w->list->count;)
+        view->bucket_mask = 2 * view->bucket_mask + 1;
+    w->stage = SL_POOL_CLEAR;
+    w->at = 0;
+    return -EINPROGRESS;
+}
+
+static void clear_part(uint16_t *table, uint32_t count, uint32_t from, int byte)
+{
+    if (from < count)
+        memset(table + from, byte,
+               (count - from < STEP_CLEARED ? count - from : STEP_CLEARED) * sizeof(*table));
+}
+
+static void clear(struct sl_pool_work *w, struct sl_pool_view *view)
+{
+    clear_part(view->places, SL_MAGLEV, w->at, SL_MAGLEV_FREE & 0xff);
+    clear_part(view->buckets, view->bucket_mask + 1, w->at, 0);
+    w->at += STEP_CLEARED;
+    if (w->at < SL_MAGLEV)
+        return;
+    w->stage = SL_POOL_INDEX;
+    w->at = 0;
+}
+
+static void add_address(struct sl_pool_view *view, const struct sl_endpoint *address,
+                        uint32_t number)
+{
+    if (!sl_endpoint_is_set(address))
+        return;
+    uint32_t at = pool_bucket(view, address);
+    while (view->buckets[at] != 0)
+        at = (at + 1) & view->bucket_mask;
+    view->buckets[at] = (uint16_t)(number + 1);
+}
+
+static void index_members(struct sl_pool *pool, struct sl_pool_view *view)
+{
+    struct sl_pool_work *w = &pool->work;
+    for (uint32_t i = 0; i < STEP_INDEXED && w->at < w->list->count; i++, w->at++) {
+        const struct sl_pool_member *member = &w->list->members[w->at];
+        add_address(view, &member->v4, w->at);
+        add_address(view, &member->v6, w->at);
+        pool->tables->orders[w->at] = sl_maglev_order(member->id);
+    }
+    if (w->at == w->list->count)
+        w->stage = SL_POOL_FILL;
+}
+
+static int fill(struct sl_pool *pool, struct sl_pool_view *view)
+{
+    struct sl_pool_work *w = &pool->work;
+    if (w->list->count > 0 &&
+        !sl_maglev_fill(&w->maglev, view->places, pool->tables->orders, w->list->count, STEP_LOOKS))
+        return -EINPROGRESS;
+    __atomic_store_n(&pool->now, view, __ATOMIC_RELEASE);
+    pool->ticket.pending = 1;
+    sl_node_retire(pool->node, &pool->ticket);
+    return finish(pool);
+}
+
+/* Answers and time change the verdict on silent members, although no member changes. */
+static bool is_due(struct sl_pool *pool, const struct sl_engine *engine)
+{
+    struct sl_pool_silence *s = &pool->silence;
+    return pool->is_due || pool->generation != sl_node_generation(pool->node) ||
+           (s->count > 0 && pool_judge(s, engine, sl_node_now_ns(pool->node)) != s->verdict);
+}
+
+int sl_pool_refresh(struct sl_pool *pool)
+{
+    const struct sl_engine *engine = sl_node_engine(pool != NULL ? pool->node : NULL);
+    if (engine == NULL)
+        return -EBADF;
+    if (sl_guard_is_off(&pool->node->guard))
+        return -ENOTRECOVERABLE;
+    switch (pool->work.stage) {
+    case SL_POOL_IDLE:
+        if (!is_due(pool, engine))
+            return pool->work.is_too_small ? -E2BIG : 0;
+        return begin(pool) == -EAGAIN ? -EAGAIN : collect(pool, engine);
+    case SL_POOL_COLLECT:
+        return collect(pool, engine);
+    case SL_POOL_CLEAR:
+        clear(&pool->work, next_view(pool));
+        return -EINPROGRESS;
+    case SL_POOL_INDEX:
+        index_members(pool, next_view(pool));
+        return -EINPROGRESS;
+    default:
+        return fill(pool, next_view(pool));
+    }
 }

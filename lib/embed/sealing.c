@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/crypto/seal/key_text.h"
+#include "lib/crypto/seal/key_ring.h"
 #include "lib/crypto/seal/life.h"
 #include "lib/embed/embedded.h"
 #include "lib/embed/node_options.h"

@@ -71,17 +71,10 @@ static inline bool sl_pass_sender_is_proven(struct sl_pass *pass)
    malformed, and nothing outside the pass was changed. */
 bool sl_pass_filter(struct sl_pass *pass);
 
-/* filter_state.c: sorts records of members' state in the same way, from `at` up to the first other
- * record. Returns where that begins. */
-const uint8_t *sl_pass_filter_state(struct sl_pass *pass, const uint8_t *at, const uint8_t *end);
-/* Handles the records before state records: hands the summary to the engine, now and then, and
- * notes of items that this node lacks or is asked for. */
-void sl_pass_take_state_head(struct sl_pass *pass, struct sl_record_cursor cursor);
-
 /* lease.c: takes a GOSSIP whose first record is one of leases. DONE: the engine is to get it. */
 enum sl_verdict sl_pass_take_lease(struct sl_pass *pass);
 
-/* relay.c: relays another node's probe to the member to_id, with this node's header. */
+/* Relays another node's probe to the member to_id, with this node's header. */
 enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id);
 /* Handles a PING_REQ whose target is another member. */
 enum sl_verdict sl_pass_help(struct sl_pass *pass);

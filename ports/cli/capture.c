@@ -16,7 +16,7 @@
 #include "ports/os/clocks.h"
 #include "ports/os/key_file.h"
 #include "ports/os/packet_opener.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 struct capture {
     struct sl_cli *cli;

@@ -11,7 +11,7 @@
 #include "ports/cli/fail.h"
 #include "ports/control/sanitize.h"
 #include "ports/os/clocks.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 #define WAIT_NS_MAX 3600000000000ull
 

@@ -10,7 +10,7 @@
 #include "ports/control/sanitize.h"
 #include "ports/modules/authority/cli/revocation.h"
 #include "ports/os/clocks.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 #define MAINTENANCE_NS (30ull * 60 * 1000000000)
 

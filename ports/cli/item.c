@@ -13,7 +13,7 @@
 #include "ports/cli/payload.h"
 #include "ports/cli/text.h"
 #include "ports/os/clocks.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 void sl_item_check_key(const struct sl_cli *cli, const char *key)
 {

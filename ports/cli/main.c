@@ -7,8 +7,8 @@
 #include "ports/cli/cli.h"
 #include "ports/cli/commands.h"
 #include "ports/cli/fail.h"
-#include "ports/os/standard_files.h"
-#include "ports/os/typo.h"
+#include "ports/os/plain_text.h"
+#include "ports/os/process.h"
 
 static void print_help(FILE *out)
 {

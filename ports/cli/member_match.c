@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "ports/cli/member_list.h"
-#include "ports/os/typo.h"
+#include "ports/os/plain_text.h"
 
 static void compare(const char *name, const struct sl_member_list *members,
                     struct sl_member_match *out)

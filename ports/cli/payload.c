@@ -8,7 +8,7 @@
 
 #include "lib/base/base64.h"
 #include "ports/cli/fail.h"
-#include "ports/os/character.h"
+#include "ports/os/plain_text.h"
 
 /* Returns whether all characters are valid UTF-8 and pass `is_good`. */
 static bool has_only(const char *bytes, size_t count, bool (*is_good)(uint32_t code))

@@ -12,7 +12,7 @@
 #include "ports/cli/item.h"
 #include "ports/cli/payload.h"
 #include "ports/cli/text.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 struct wishes {
     const char *key, *value;

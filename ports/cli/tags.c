@@ -8,7 +8,7 @@
 #include "ports/cli/member.h"
 #include "ports/cli/text.h"
 #include "ports/control/sanitize.h"
-#include "ports/os/tag_list.h"
+#include "ports/os/plain_text.h"
 
 static int print(const struct sl_cli *cli, char *tags)
 {

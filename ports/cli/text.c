@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "lib/starling/word.h"
-#include "ports/os/character.h"
+#include "ports/os/plain_text.h"
 
 /* Writes a character unchanged, or as an escape that is harmless to a terminal. */
 static size_t write_character(char out[16], const char *text, size_t *taken)

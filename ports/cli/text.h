@@ -17,7 +17,7 @@
 #define SL_TEXT_BYTES       272                  /* longest string of the control socket */
 #define SL_TEXT_CLEAN_BYTES (10 * SL_TEXT_BYTES) /* even if all of it is escaped */
 
-/* Copies `text` with escapes: unsafe characters (character.h) such as \u009b, bytes that are not
+/* Copies `text` with escapes: unsafe characters (plain_text.h) such as \u009b, bytes that are not
    UTF-8 such as \xff, backslashes as \\. Text that does not fit ends in an ellipsis. out_bytes >=
    16. */
 void sl_text_sanitize(char *out, size_t out_bytes, const char *text);

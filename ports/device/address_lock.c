@@ -11,9 +11,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "ports/os/endpoint_text.h"
 #include "ports/os/log.h"
-#include "ports/os/process_name.h"
+#include "ports/os/plain_text.h"
+#include "ports/os/process.h"
 
 #define BACKLOG 128 /* most other nodes whose start can be refused while this one hangs */
 #define TRIES   5

@@ -10,7 +10,7 @@
 
 #include "lib/starling/endpoint.h"
 #include "ports/device/spec.h"
-#include "ports/os/process_name.h"
+#include "ports/os/process.h"
 
 __BEGIN_DECLS
 

@@ -6,7 +6,7 @@
 #include "ports/net/arp.h"
 #include "ports/net/mac.h"
 #include "ports/net/nd.h"
-#include "ports/net/neighbour_entry.h"
+#include "ports/net/neighbour_table.h"
 
 static void set_state(struct sl_neighbours *n, enum sl_address_state state)
 {

@@ -7,7 +7,7 @@
 
 #include "ports/net/arp.h"
 #include "ports/net/nd.h"
-#include "ports/net/neighbour_entry.h"
+#include "ports/net/neighbour_table.h"
 #include "ports/net/next_hop.h"
 
 #define REACHABLE_NS     30000000000ull /* RFC 4861's REACHABLE_TIME */

@@ -6,10 +6,13 @@
  * Buckets of eight slots, two to a cache line; a full bucket makes room by forgetting its
  * longest unused entry, so nothing moves and a slot's number is an entry's name for its life.
  */
-#include <rte_ether.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
+#include <rte_ether.h>
+
+#include "ports/net/address_guard.h"
 #include "ports/net/neighbour.h"
 
 __BEGIN_DECLS
@@ -52,5 +55,96 @@ void sl_neighbour_table_ip(const struct sl_neighbour_table *t, uint32_t slot, ui
 
 /* Owner. Returns whether the slot was used since the last call. */
 bool sl_neighbour_table_take_used(struct sl_neighbour_table *t, uint32_t slot);
+
+/* ---- entries ---- */
+
+/* The owner's knowledge of one next hop: open questions, frames that wait for the answer. Internal
+   to neighbour.c; one thread, because workers only read the table. */
+
+#define SL_NEIGHBOUR_TRIES 4 /* questions before a next hop is given up */
+#define SL_NEIGHBOUR_UNICAST                                             \
+    2 /* this many questions go to the known MAC; the rest are broadcast \
+       */
+
+enum sl_neighbour_state {
+    SL_NEIGHBOUR_FREE,
+    SL_NEIGHBOUR_RESOLVING,  /* no MAC, questions under way */
+    SL_NEIGHBOUR_REACHABLE,  /* MAC known; refreshed if used past REACHABLE_NS */
+    SL_NEIGHBOUR_REFRESHING, /* MAC known, questions under way */
+    SL_NEIGHBOUR_CONTESTED,  /* another MAC claims the address: the known one is asked quickly */
+};
+
+struct sl_neighbour_held {
+    struct rte_mbuf *m;
+    struct sl_endpoint to;
+    uint8_t lane;
+};
+
+/* The owner's part of a slot. */
+struct sl_neighbour_entry {
+    TAILQ_ENTRY(sl_neighbour_entry) asking;
+    enum sl_neighbour_state state;
+    uint8_t tries;
+    uint8_t held_count;
+    uint64_t retry_ns;
+    uint64_t confirmed_ns;
+    uint64_t last_used_ns;
+    uint64_t contested_ns;       /* when a claim of another MAC last made us ask */
+    struct rte_ether_addr rival; /* the other MAC; zero: none since the known one was found gone */
+    uint64_t rival_reported_ns;
+    struct sl_neighbour_held held[SL_NEIGHBOUR_HOLD];
+};
+
+/* Sorted by retry_ns. That is also the order of insertion, because all entries wait equally
+ * long. */
+TAILQ_HEAD(sl_neighbour_queue, sl_neighbour_entry);
+
+struct sl_neighbours {
+    struct sl_neighbour_table table;
+    const struct sl_net *net;
+    struct sl_neighbour_host host;
+    struct sl_address_guard guard;
+    struct sl_neighbour_entry *entry;
+    struct sl_neighbour_queue asking, contested;
+    uint32_t known; /* entries not SL_NEIGHBOUR_FREE */
+    uint8_t strangers[SL_STRANGERS_MAX][16];
+    uint32_t stranger_count; /* total so far; the next replaces the oldest */
+    uint32_t sweep_at;
+    uint64_t sweep_ns;
+    uint64_t unanswered; /* owner writes, any thread reads */
+};
+
+struct sl_neighbour_entry *sl_neighbour_entry_find(struct sl_neighbours *n, const uint8_t ip[16]);
+
+/* Takes a free slot of the address's bucket, else its longest unused, and asks. */
+struct sl_neighbour_entry *sl_neighbour_entry_add(struct sl_neighbours *n, const uint8_t ip[16],
+                                                  uint64_t now_ns);
+
+void sl_neighbour_entry_forget(struct sl_neighbours *n, struct sl_neighbour_entry *e);
+
+/* Sends one request, and appends the entry to its retry queue. */
+void sl_neighbour_entry_ask(struct sl_neighbours *n, struct sl_neighbour_entry *e, uint64_t now_ns);
+/* Removes the entry from its retry queue. Call it before changing the entry's state. */
+void sl_neighbour_entry_stop_asking(struct sl_neighbours *n, struct sl_neighbour_entry *e);
+void sl_neighbour_entry_start_asking(struct sl_neighbours *n, struct sl_neighbour_entry *e,
+                                     enum sl_neighbour_state state, uint64_t now_ns);
+
+/* Keeps a frame until the MAC is known, and owns it from here. false: no room, it was dropped. */
+bool sl_neighbour_entry_hold(struct sl_neighbour_entry *e, struct rte_mbuf *m,
+                             const struct sl_endpoint *to, uint8_t lane);
+void sl_neighbour_entry_release_held(struct sl_neighbours *n, struct sl_neighbour_entry *e,
+                                     const struct rte_ether_addr *mac);
+void sl_neighbour_entry_drop_held(struct sl_neighbour_entry *e);
+
+static inline uint32_t sl_neighbour_entry_slot(const struct sl_neighbours *n,
+                                               const struct sl_neighbour_entry *e)
+{
+    return (uint32_t)(e - n->entry);
+}
+
+static inline bool sl_neighbour_entry_is_asking(const struct sl_neighbour_entry *e)
+{
+    return e->state >= SL_NEIGHBOUR_RESOLVING && e->state != SL_NEIGHBOUR_REACHABLE;
+}
 
 __END_DECLS

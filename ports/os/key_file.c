@@ -2,7 +2,7 @@
 #include "ports/os/key_file.h"
 #include "lib/base/hex.h"
 #include "lib/base/refuse.h"
-#include "lib/crypto/seal/key_text.h"
+#include "lib/crypto/seal/key_ring.h"
 #include "ports/os/folder.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The file with the keys of a cluster (lib/crypto/seal/key_text.h): how a node reads and follows
+ * The file with the keys of a cluster (lib/crypto/seal/key_ring.h): how a node reads and follows
  * it, and how tools write it. No function keeps a secret. One thread for each struct.
  */
 #include <stddef.h>

@@ -5,7 +5,7 @@
  * the folder itself. Any thread. */
 #include <sys/cdefs.h>
 
-#include "ports/os/process_name.h"
+#include "ports/os/process.h"
 
 __BEGIN_DECLS
 

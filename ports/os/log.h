@@ -15,6 +15,8 @@
 #include <stdint.h>
 #include <time.h>
 
+#include "ports/os/log_event.h"
+
 __BEGIN_DECLS
 
 enum sl_log_level {
@@ -76,5 +78,26 @@ void sl_log_line(enum sl_log_level level, const char *format, ...)
 struct sl_log_event;
 void sl_log_event_line(enum sl_log_level level, const struct sl_log_event *event,
                        const char *format, ...) __attribute__((format(printf, 3, 4)));
+
+/* ---- formats ---- */
+
+/* The forms of a line of log. No state. */
+
+/* Every line fits, with its newline. A pipe writes 4,096 bytes atomically (PIPE_BUF). */
+#define SL_LOG_LINE_ROOM 4096
+
+struct sl_log_entry {
+    enum sl_log_form form;
+    enum sl_log_level level;
+    bool is_for_journal; /* the journal needs a priority before the line, and no time */
+    struct timespec when;
+    const struct sl_log_event *event;
+    const char *host; /* a name without blanks */
+    int pid;
+    const char *text;
+};
+
+/* Returns the line's length. */
+size_t sl_log_entry_format(char out[SL_LOG_LINE_ROOM], const struct sl_log_entry *entry);
 
 __END_DECLS

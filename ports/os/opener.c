@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
-#include "ports/os/privilege.h"
+#include "ports/os/process.h"
 
 #define JOBS_MAX 24
 #define HOLD_MS  1000

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ports/os/privilege.h"
+#include "ports/os/process.h"
 
 int sl_saved_file_open(const char *path)
 {

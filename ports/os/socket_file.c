@@ -10,7 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "ports/os/process_name.h"
+#include "ports/os/process.h"
 
 int sl_socket_file_dial(const char *path, int type)
 {

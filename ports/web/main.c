@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ports/os/standard_files.h"
+#include "ports/os/process.h"
 #include "ports/web/host.h"
 #include "ports/web/listen.h"
 #include "ports/web/server.h"

@@ -4,7 +4,7 @@
 
 #include <cstring>
 
-#include "ports/modules/authority/fact_json.h"
+#include "ports/modules/authority/fact_file.h"
 #include "tests/authority/etcd_server.h"
 #include "tests/authority/follower.h"
 

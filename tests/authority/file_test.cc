@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "ports/modules/authority/fact_json.h"
+#include "ports/modules/authority/fact_file.h"
 #include "tests/authority/etcd_server.h"
 #include "tests/authority/follower.h"
 

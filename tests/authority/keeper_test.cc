@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How facts get from a store to the engine.
 #include "dataplane/modules/authority/authority_keeper.h"
-#include "dataplane/modules/authority/fact_saver.h"
 
 #include <gtest/gtest.h>
 

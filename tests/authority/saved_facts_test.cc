@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A node's own copy of the facts that it knows.
-#include "ports/modules/authority/saved_facts.h"
+#include "ports/modules/authority/fact_file.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -9,7 +9,6 @@
 #include <fstream>
 #include <sstream>
 
-#include "ports/modules/authority/fact_json.h"
 #include "ports/os/saved_file.h"
 #include "tests/authority/etcd_server.h"
 #include "tests/authority/follower.h"

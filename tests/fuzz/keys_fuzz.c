@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/crypto/seal/key_text.h"
+#include "lib/crypto/seal/key_ring.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

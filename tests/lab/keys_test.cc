@@ -15,7 +15,7 @@
 #include <thread>
 
 #include "lib/base/hash.h"
-#include "lib/crypto/seal/key_text.h"
+#include "lib/crypto/seal/key_ring.h"
 #include "lib/starling/node.h"
 #include "lib/starling/socket.h"
 #include "tests/lab/fixture/node.h"

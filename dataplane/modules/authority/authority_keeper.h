@@ -6,11 +6,13 @@
  * Control thread.
  */
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "dataplane/monitor/troubles.h"
 #include "lib/api/node_access.h"
 #include "lib/base/hash.h"
 #include "ports/modules/authority/source.h"
+#include "ports/os/disk_thread.h"
 #include "ports/os/loop.h"
 
 __BEGIN_DECLS
@@ -39,8 +41,6 @@ void sl_authority_keeper_open(struct sl_authority_keeper *keeper, struct sl_loop
                               const struct sl_node_access *node, struct sl_troubles *troubles,
                               const struct sl_authority_store *store);
 
-/* Hands a fact of another source to the engine; its signature is good. */
-void sl_authority_keeper_take(struct sl_authority_keeper *keeper, const struct sl_fact *fact);
 /* Has the engine taken all facts that it was given? */
 static inline bool sl_authority_keeper_is_idle(const struct sl_authority_keeper *keeper)
 {
@@ -52,5 +52,34 @@ void sl_authority_keeper_poll(struct sl_authority_keeper *keeper);
 
 /* After the engine has ended. */
 void sl_authority_keeper_close(struct sl_authority_keeper *keeper);
+
+/* ---- saving facts ---- */
+
+/* Saves the facts that this node knows, and brings them back at its next start. Control thread;
+ * the file is written in a thread of its own. */
+
+struct sl_fact_saver {
+    struct sl_authority_keeper *keeper; /* NULL: nothing is saved */
+    const char *path;
+    int fd;          /* or -errno */
+    uint64_t digest; /* sl_authority_status.digest of the facts in the file */
+    uint64_t due_ns; /* earliest next save */
+    struct sl_disk_thread disk;
+    char *text; /* what `disk` writes, with its length and its digest */
+    size_t text_bytes;
+    uint64_t text_digest;
+};
+
+/* Hands the saved facts to the keeper. All arguments must outlive the saver. path: empty if nothing
+ * is to be saved. 0, or -errno after logging one line. */
+int sl_fact_saver_open(struct sl_fact_saver *saver, const char *path,
+                       struct sl_authority_keeper *keeper);
+
+/* Takes the result of the last save, and begins the next if the facts have changed and the pause
+ * is over. Call it after each wake of the keeper's loop, and once a second. */
+void sl_fact_saver_poll(struct sl_fact_saver *saver);
+
+/* Saves what is new, while the engine is still there, and waits until it is written. */
+void sl_fact_saver_close(struct sl_fact_saver *saver);
 
 __END_DECLS

@@ -2,16 +2,210 @@
 #include "dataplane/modules/bfd/bfd_keeper.h"
 
 #include <errno.h>
+#include <net/if.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "dataplane/modules/bfd/bfd_password.h"
 #include "dataplane/monitor/inspection.h"
 #include "ports/modules/bfd/bfd.h"
 #include "ports/modules/bfd/wanted.h"
 #include "ports/os/log.h"
+#include "ports/os/opener.h"
+#include "ports/os/plain_text.h"
+
+/* ---- refusals ---- */
+
+/* The plane of a session that bfdd wants. A session without an interface is on the link that has
+ * its neighbour, or its own address. */
+static uint32_t bfd_plane_of(const struct sl_options *o, const struct sl_bfd_path *path)
+{
+    if (!sl_options_has_planes(o))
+        return 0;
+    if (path->interface != 0 && path->interface == if_nametoindex(o->second.port.device))
+        return 1;
+    if (path->interface != 0 && path->interface == if_nametoindex(o->port.device))
+        return 0;
+    return sl_options_is_on_second(o, path->remote) || sl_options_is_on_second(o, path->local);
+}
+
+/* first: the index of the first port's interface; 0: the kernel has none. */
+static int check_port(const struct sl_options *o, uint32_t first, const struct sl_bfd_path *path)
+{
+    const struct sl_endpoint remote = sl_bfd_remote_endpoint(path);
+    const bool is_second = bfd_plane_of(o, path) != 0;
+    const struct sl_port_spec *port = is_second ? &o->second.port : &o->port;
+    const struct sl_options_family *v4 = is_second ? &o->second.v4 : &o->v4;
+    const struct sl_options_family *v6 = is_second ? &o->second.v6 : &o->v6;
+    const uint32_t own = is_second ? if_nametoindex(port->device) : first;
+    if (sl_options_has_planes(o) && port->kind == SL_PORT_UDP)
+        return -ENODEV;
+    if (sl_endpoint_is_v4(&remote) ? !v4->set : !v6->set)
+        return -EAFNOSUPPORT;
+    return own != 0 && path->interface != 0 && own != path->interface ? -ENODEV : 0;
+}
+
+static uint32_t find(const struct sl_bfd_refusals *r, uint32_t discriminator)
+{
+    uint32_t i = 0;
+    while (i < r->count && r->all[i].discriminator != discriminator)
+        i++;
+    return i;
+}
+
+/* Call it when bfdd removes the session. */
+static void bfd_refusals_remove(struct sl_bfd_refusals *r, uint32_t discriminator)
+{
+    uint32_t at = find(r, discriminator);
+    if (at == r->count)
+        return;
+    r->count--;
+    memmove(&r->all[at], &r->all[at + 1], (r->count - at) * sizeof(r->all[0]));
+}
+
+/* Whether the port can have this session. 0; -ENODEV: it is on another interface; -EAFNOSUPPORT:
+ * the node has no address of its family. */
+static int bfd_refusals_check(struct sl_bfd_refusals *r, const struct sl_options *options,
+                              const struct sl_bfd_config *wanted)
+{
+    int error = check_port(options, if_nametoindex(options->port.device), &wanted->path);
+    uint32_t at = find(r, wanted->discriminator);
+    if (error == 0) {
+        bfd_refusals_remove(r, wanted->discriminator);
+    } else if (at < SL_BFD_REFUSALS_MAX) {
+        r->count += at == r->count;
+        r->all[at] = *wanted;
+    }
+    return error;
+}
+
+/* Finds the interface of this index if it is a bridge or a VLAN above the port's. */
+static bool find_above(const char *device, uint32_t index, char name[IF_NAMESIZE])
+{
+    char path[160];
+    if (if_indextoname(index, name) == NULL)
+        return false;
+    snprintf(path, sizeof(path), "/sys/class/net/%s/upper_%s", device, name);
+    return access(path, F_OK) == 0;
+}
+
+/* `who` is the neighbour's address, with the number of further refused neighbours. */
+static void report_place(const struct sl_options *options, uint32_t interface, const char *who,
+                         struct sl_troubles *troubles)
+{
+    char above[IF_NAMESIZE], advice[128];
+    if (!find_above(options->port.device, interface, above)) {
+        sl_troubles_raise(troubles, SL_TROUBLE_BFD, "", 0,
+                          "keep it out of BFD, or start bfdd without --dplaneaddr",
+                          "bfdd's neighbour %s has no BFD, because it is not on the interface of "
+                          "%s %s",
+                          who, sl_options_has_planes(options) ? "a polled port, such as" : "port",
+                          options->port.kind == SL_PORT_UDP && sl_options_has_planes(options)
+                              ? options->second.port.text
+                              : options->port.text);
+        return;
+    }
+    snprintf(advice, sizeof(advice), "set port.spec = af_packet:%s%s, and restart starlingd", above,
+             options->vlan != 0 ? " and port.vlan = 0" : "");
+    sl_troubles_raise(
+        troubles, SL_TROUBLE_BFD, "", 0, advice,
+        "bfdd's neighbour %s has no BFD, because it is on %s, an interface above that "
+        "of port %s",
+        who, above, options->port.text);
+}
+
+void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_options *options,
+                            struct sl_troubles *troubles)
+{
+    const struct sl_bfd_path *first = NULL;
+    uint32_t others = 0, own = r->count > 0 ? if_nametoindex(options->port.device) : 0;
+    char who[96];
+    for (uint32_t i = 0; i < r->count; i++) {
+        bool is_refused = check_port(options, own, &r->all[i].path) != 0;
+        others += is_refused && first != NULL;
+        if (is_refused && first == NULL)
+            first = &r->all[i].path;
+    }
+    if (first == NULL) {
+        sl_troubles_clear(troubles, SL_TROUBLE_BFD, "");
+        return;
+    }
+    const struct sl_endpoint remote = sl_bfd_remote_endpoint(first);
+    int used = snprintf(who, sizeof(who), "%s", sl_endpoint_text(&remote).text);
+    if (others > 0)
+        snprintf(who + used, sizeof(who) - (size_t)used, " (and %u more)", others);
+    if (check_port(options, own, first) == -ENODEV)
+        report_place(options, first->interface, who, troubles);
+    else
+        sl_troubles_raise(troubles, SL_TROUBLE_BFD, "", 0,
+                          "set port.address or port.address6, and restart starlingd",
+                          "bfdd's neighbour %s has no BFD, because this node has no address of "
+                          "its family",
+                          who);
+}
+
+/* ---- the password ---- */
+
+/* In the order of the option's choices. */
+static const uint8_t types[] = {SL_BFD_AUTH_NONE, SL_BFD_AUTH_SHA1, SL_BFD_AUTH_METICULOUS_SHA1};
+
+/* A reload may name another file, so the opener looks it up in the configuration itself. */
+int sl_bfd_password_open(const char *key, const void *arguments)
+{
+    static struct sl_options fresh; /* larger than a stack should hold */
+    char *const *argv = arguments, why[SL_OPTIONS_WHY];
+    int argc = 0;
+    (void)key;
+    while (argv[argc] != NULL)
+        argc++;
+    if (sl_options_load(&fresh, argc, argv, stderr, why, sizeof(why)) != SL_OPTIONS_RUN)
+        return -EINVAL;
+    return sl_opener_file(fresh.bfd.password_file, NULL);
+}
+
+/* Copies the first line. */
+static int read_line(const char *path, uint8_t key[SL_BFD_KEY_BYTES_MAX])
+{
+    /* Has room for a newline, and for one byte too many. */
+    char line[SL_BFD_KEY_BYTES_MAX + 3] = "";
+    int fd = sl_opener_read(path);
+    if (fd == -EACCES && sl_opener_has(sl_bfd_password_open, SL_BFD_PASSWORD_KEY))
+        fd = sl_opener_run(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, NULL);
+    if (fd < 0)
+        return fd;
+    bool is_read = read(fd, line, sizeof(line) - 1) > 0;
+    close(fd);
+    size_t bytes = strcspn(line, "\n");
+    int error = bytes > SL_BFD_KEY_BYTES_MAX ? -EMSGSIZE : 0;
+    if (!is_read || bytes == 0)
+        error = -ENODATA;
+    if (error == 0)
+        memcpy(key, line, bytes);
+    explicit_bzero(line, sizeof(line));
+    return error;
+}
+
+/* Reads the password's file, if there is to be authentication. 0, or -errno after logging one line
+ * that says what to do; `out` is then as before. */
+static int bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd_auth *out)
+{
+    struct sl_bfd_auth auth = {.type = types[options->auth], .key_id = (uint8_t)options->key_id};
+    int error = auth.type == SL_BFD_AUTH_NONE ? 0 : read_line(options->password_file, auth.key);
+    if (error == 0)
+        *out = auth;
+    else
+        SL_LOG(
+            SL_LOG_ERROR,
+            "bfd.password_file: %s: %s; its first line must be the neighbours' password, of 1 to "
+            "%d bytes",
+            options->password_file, strerror(-error), SL_BFD_KEY_BYTES_MAX);
+    explicit_bzero(&auth, sizeof(auth));
+    return error;
+}
+
+/* ---- bfd keeper ---- */
 
 int sl_bfd_keeper_open(struct sl_bfd_keeper *k, const struct sl_options *options,
                        struct sl_wake *wake)
@@ -105,7 +299,7 @@ static int set_own(struct sl_bfd_keeper *k, uint32_t i)
 int sl_bfd_keeper_start(struct sl_bfd_keeper *k, struct sl_runtime *runtime)
 {
     k->runtime = runtime;
-    int error = sl_bfd_password_read(&k->options->bfd, &k->auth);
+    int error = bfd_password_read(&k->options->bfd, &k->auth);
     if (error == 0)
         error = sl_bfd_judges_start(&k->judges, runtime);
     for (uint32_t i = 0; i < k->options->bfd.peers.count && error == 0; i++) {
@@ -145,7 +339,7 @@ static void change_peers(struct sl_bfd_keeper *k, const struct sl_prefixes *fres
 static int change_password(struct sl_bfd_keeper *k, struct sl_options_bfd *running,
                            const struct sl_options_bfd *fresh)
 {
-    int error = sl_bfd_password_read(fresh, &k->auth);
+    int error = bfd_password_read(fresh, &k->auth);
     if (error != 0)
         return error;
     running->auth = fresh->auth;
@@ -183,17 +377,17 @@ static int set(void *context, const struct sl_bfd_config *wanted)
     struct sl_bfd_config config = *wanted;
     if (is_own(k, wanted->discriminator))
         return -EEXIST;
-    int error = sl_bfd_refusals_check(&k->refusals, k->options, wanted);
+    int error = bfd_refusals_check(&k->refusals, k->options, wanted);
     if (error != 0)
         return error;
-    config.path.interface = interface_of(k, sl_bfd_plane_of(k->options, &wanted->path));
+    config.path.interface = interface_of(k, bfd_plane_of(k->options, &wanted->path));
     return sl_bfd_judges_set(&k->judges, &config);
 }
 
 static void remove_session(void *context, uint32_t discriminator)
 {
     struct sl_bfd_keeper *k = context;
-    sl_bfd_refusals_remove(&k->refusals, discriminator);
+    bfd_refusals_remove(&k->refusals, discriminator);
     if (!is_own(k, discriminator))
         sl_bfd_judges_remove(&k->judges, discriminator);
 }

@@ -4,15 +4,40 @@
  * BFD as the control thread sees it: sessions that the configuration names, and those of FRR's bfdd
  * (ports/modules/bfd/bfdd.h). The engine's core has them (modules/bfd/bfd_speaker.h).
  */
+#include <stdint.h>
+
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/bfd/bfd_judges.h"
-#include "dataplane/modules/bfd/bfd_refusals.h"
+#include "dataplane/monitor/troubles.h"
 #include "lib/modules/bfd/judge.h"
 #include "lib/modules/bfd/node_bfd.h"
+#include "lib/modules/bfd/packet.h"
+#include "lib/modules/bfd/session.h"
 #include "ports/modules/bfd/bfdd.h"
 
 __BEGIN_DECLS
+
+/* ---- refusals ---- */
+
+/*
+ * Sessions of FRR's bfdd that this node cannot have: bfdd leaves all to its data plane, which has
+ * one port. They are a trouble as long as bfdd wants them. Control thread.
+ */
+
+#define SL_BFD_REFUSALS_MAX 64 /* further refusals are not counted */
+
+struct sl_bfd_refusals {
+    uint32_t count;
+    struct sl_bfd_config all[SL_BFD_REFUSALS_MAX]; /* the oldest first */
+};
+
+/* Raises or clears the trouble. Call it once a second, because an interface may have a new index.
+ */
+void sl_bfd_refusals_report(const struct sl_bfd_refusals *refusals,
+                            const struct sl_options *options, struct sl_troubles *troubles);
+
+/* ---- bfd keeper ---- */
 
 struct sl_bfd_keeper {
     const struct sl_options *options;
@@ -58,5 +83,15 @@ void sl_bfd_keeper_leave(struct sl_bfd_keeper *k);
  * many. */
 uint32_t sl_bfd_keeper_list(const struct sl_bfd_keeper *k, uint64_t *after, struct sl_node_bfd *out,
                             uint32_t count);
+
+/* ---- the password ---- */
+
+/* The key that authenticates BFD packets between this node and its configured neighbours. Control
+ * thread. */
+
+#define SL_BFD_PASSWORD_KEY "bfd.password_file"
+
+/* The opener's job (ports/os/opener.h) for SL_BFD_PASSWORD_KEY. arguments: those of starlingd. */
+int sl_bfd_password_open(const char *key, const void *arguments);
 
 __END_DECLS

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/modules/bfd/bfd_notices.h"
 
-#include "dataplane/modules/bfd/bfd_event.h"
+#include "dataplane/modules/bfd/bfd_speaker.h"
 
 _Static_assert(sizeof(struct sl_bfd_notices) <= SL_COMMAND_BYTES_MAX, "a command carries them");
 

@@ -5,9 +5,185 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataplane/modules/bfd/bfd_event.h"
-#include "dataplane/modules/bfd/bfd_slots.h"
+#include "lib/base/mix.h"
 #include "ports/os/allocate.h"
+
+/* ---- clients ---- */
+
+/*
+ * Maps the places of the board to sessions. Two clients of a routing daemon may request one session
+ * under two discriminators: both places then share it and get the same status. A session that
+ * nobody wants any more lives for another SL_BFD_UNWANTED_NS, because a routing daemon whose
+ * configuration changes removes sessions and requests them again at once. Owner: the engine's core.
+ */
+
+/* A session carries the discriminator and the place of one client that wants it. The places of its
+ * other clients are linked to that place in a ring. */
+static bool is_wanted(const struct sl_bfd_speaker *s, const struct sl_bfd_status *status)
+{
+    return s->held[status->place] == status->discriminator;
+}
+
+/* Writes a session's status to all its places. */
+static void bfd_places_write(struct sl_bfd_speaker *s, const struct sl_bfd_status *status,
+                             bool is_news)
+{
+    struct sl_bfd_status own = *status;
+    if (!is_wanted(s, status))
+        return;
+    do {
+        own.discriminator = s->held[own.place];
+        sl_bfd_board_write(s->board, &own, s->now_ns, is_news);
+        own.place = s->next[own.place];
+    } while (own.place != status->place);
+}
+
+/* ---- sessions that nobody wants ---- */
+
+static bool end_unwanted(struct sl_bfd_speaker *s)
+{
+    while (s->unwanted_count > 0) {
+        uint32_t discriminator = s->unwanted[--s->unwanted_count];
+        const struct sl_bfd_status *status = sl_bfd_status(s->sessions, discriminator);
+        if (status == NULL || is_wanted(s, status))
+            continue;
+        sl_bfd_remove(s->sessions, discriminator, s->now_ns);
+        return true;
+    }
+    return false;
+}
+
+/* Queues a session for removal. It ends later, if it still has this discriminator and nobody wants
+ * it. */
+static void put_aside(struct sl_bfd_speaker *s, uint32_t discriminator)
+{
+    s->unwanted_ns = s->now_ns;
+    if (s->unwanted_count == s->capacity)
+        (void)end_unwanted(s);
+    s->unwanted[s->unwanted_count++] = discriminator;
+}
+
+/* ---- places ---- */
+
+static void leave(struct sl_bfd_speaker *s, uint32_t place)
+{
+    uint32_t discriminator = s->held[place], other = s->next[place], before = other;
+    const struct sl_bfd_status *status = sl_bfd_status(s->sessions, discriminator);
+    while (s->next[before] != place)
+        before = s->next[before];
+    s->next[before] = other;
+    s->held[place] = 0;
+    sl_bfd_board_clear(s->board, place);
+    if (other != place && status != NULL && status->place == place)
+        sl_bfd_renumber(s->sessions, discriminator, s->held[other], other, s->now_ns);
+    put_aside(s, discriminator);
+}
+
+/* Adds a free place to the ring of the session's places. */
+static void join(struct sl_bfd_speaker *s, uint32_t place, const struct sl_bfd_status *status)
+{
+    s->next[place] = place;
+    if (status == NULL || !is_wanted(s, status))
+        return;
+    s->next[place] = s->next[status->place];
+    s->next[status->place] = place;
+    sl_bfd_board_copy(s->board, status->place, place);
+}
+
+static bool has(const struct sl_bfd_speaker *s, uint32_t place, const struct sl_bfd_status *status)
+{
+    if (status == NULL || !is_wanted(s, status))
+        return false;
+    uint32_t at = status->place;
+    while (at != place && s->next[at] != status->place)
+        at = s->next[at];
+    return at == place;
+}
+
+static int set(struct sl_bfd_speaker *s, const struct sl_bfd_config *wish)
+{
+    int error = sl_bfd_set(s->sessions, wish, s->now_ns);
+    while (error == -ENOSPC && end_unwanted(s))
+        error = sl_bfd_set(s->sessions, wish, s->now_ns);
+    return error;
+}
+
+static void fulfil(struct sl_bfd_speaker *s, const struct sl_bfd_config *wish)
+{
+    uint32_t place = wish->place;
+    const struct sl_bfd_status *same = sl_bfd_status(s->sessions, wish->discriminator);
+    if (same != NULL && same->place != place && is_wanted(s, same))
+        leave(s, same->place); /* the request to free that place is still queued */
+    const struct sl_bfd_status *known =
+        sl_bfd_status(s->sessions, sl_bfd_find(s->sessions, &wish->path));
+    if (s->held[place] != 0 && (wish->discriminator == 0 || !has(s, place, known)))
+        leave(s, place);
+    if (wish->discriminator == 0)
+        return;
+    if (s->held[place] == 0)
+        join(s, place, known);
+    s->held[place] = wish->discriminator;
+    if (set(s, wish) == 0)
+        bfd_places_write(s, sl_bfd_status(s->sessions, wish->discriminator), true);
+    else
+        s->held[place] = 0;
+}
+
+/* Returns when the unwanted sessions end; UINT64_MAX: there are none. */
+static uint64_t bfd_places_deadline(const struct sl_bfd_speaker *s)
+{
+    return s->unwanted_count > 0 ? s->unwanted_ns + SL_BFD_UNWANTED_NS : UINT64_MAX;
+}
+
+/* Carries out up to SL_BFD_TURN_WISHES queued requests. Returns whether there were any. */
+static bool bfd_places_fulfil(struct sl_bfd_speaker *s)
+{
+    struct sl_bfd_config wish;
+    uint32_t done = 0;
+    while (done < SL_BFD_TURN_WISHES && sl_bfd_board_next_wish(s->board, &wish)) {
+        fulfil(s, &wish);
+        done++;
+    }
+    while (done < SL_BFD_TURN_WISHES && s->now_ns >= bfd_places_deadline(s) && end_unwanted(s))
+        done++;
+    return done > 0;
+}
+
+/* ---- events ---- */
+
+/* Derives an event id from the address. The log uses it to keep a neighbour's lines in order. */
+static uint64_t address_id(const struct sl_endpoint *remote)
+{
+    uint64_t high, low;
+    memcpy(&high, remote->ip, sizeof(high));
+    memcpy(&low, remote->ip + sizeof(high), sizeof(low));
+    return sl_mix(high, low);
+}
+
+/* A neighbour that was switched off has not failed, so hooks may want to keep its routes
+ * (RFC 5882, 4.2). */
+static const char *cause_of(const struct sl_bfd_turn *turn)
+{
+    bool is_off = turn->is_off_there && turn->diagnostic != SL_BFD_DIAGNOSTIC_ADMIN_DOWN;
+    if (turn->is_up)
+        return "";
+    return is_off ? "neighbor-admin-down" : sl_bfd_diagnostic_name(turn->diagnostic);
+}
+
+void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_turn *turn, uint64_t id,
+                   const struct sl_cold *member)
+{
+    const char *cause = cause_of(turn);
+    const struct sl_event event = {
+        .type = turn->is_up ? SL_EVENT_BFD_UP : SL_EVENT_BFD_DOWN,
+        .id = id != 0 ? id : address_id(&turn->remote),
+        .endpoint = turn->remote,
+        .cold = member,
+        .lasted_ns = turn->lasted_ns,
+        .user = {.name = cause, .name_bytes = (uint8_t)strlen(cause)},
+    };
+    sl_engine_host_notify(host, &event);
+}
 
 /* ---- the table's host ---- */
 
@@ -99,7 +275,7 @@ static void send_echo(void *context, struct sl_buffer *buffer, uint32_t length_b
 static void changed(void *context, const struct sl_bfd_status *status)
 {
     struct sl_bfd_speaker *s = context;
-    sl_bfd_places_write(s, status, true);
+    bfd_places_write(s, status, true);
 }
 
 /* A session may be down because its next hop has another MAC address now. */
@@ -173,7 +349,7 @@ static void write_counters(struct sl_bfd_speaker *s)
     for (uint32_t i = 0; i < SL_BFD_TURN_REPORTS && i < s->capacity; i++) {
         const struct sl_bfd_status *status = sl_bfd_status(s->sessions, s->held[s->report_at]);
         if (status != NULL && status->place == s->report_at)
-            sl_bfd_places_write(s, status, false);
+            bfd_places_write(s, status, false);
         s->report_at = (s->report_at + 1) % s->capacity;
     }
 }
@@ -244,7 +420,7 @@ bool sl_bfd_speaker_turn(struct sl_bfd_speaker *s, bool is_behind, uint64_t now_
 {
     note_time(s, now_ns);
     look_at_sources(s);
-    bool found = sl_bfd_places_fulfil(s);
+    bool found = bfd_places_fulfil(s);
     found |= fire(s, is_behind);
     write_counters(s);
     return found;
@@ -252,5 +428,5 @@ bool sl_bfd_speaker_turn(struct sl_bfd_speaker *s, bool is_behind, uint64_t now_
 
 uint64_t sl_bfd_speaker_deadline(const struct sl_bfd_speaker *s)
 {
-    return RTE_MIN(sl_bfd_deadline_ns(s->sessions), sl_bfd_places_deadline(s));
+    return RTE_MIN(sl_bfd_deadline_ns(s->sessions), bfd_places_deadline(s));
 }

@@ -4,13 +4,15 @@
  * BFD on the engine's core: what the control thread wants comes over a board
  * (lib/modules/bfd/board.h), packets come from all workers. Owner: the engine's core.
  */
-#include <rte_mbuf.h>
 #include <stdbool.h>
 #include <stdint.h>
+
+#include <rte_mbuf.h>
 
 #include "dataplane/datapath/engine_host.h"
 #include "lib/api/node_access.h"
 #include "lib/modules/bfd/board.h"
+#include "lib/modules/bfd/session.h"
 #include "lib/modules/bfd/sessions.h"
 #include "ports/modules/bfd/bfd.h"
 #include "ports/net/net.h"
@@ -35,7 +37,7 @@ struct sl_bfd_speaker {
     struct sl_engine_host *host;
     uint32_t *held;     /* the discriminator wanted at each place of the board; 0: none */
     uint32_t *next;     /* for each place that holds one: the next place with the same session */
-    uint32_t *unwanted; /* discriminators of sessions that may end (bfd_slots.h) */
+    uint32_t *unwanted; /* discriminators of sessions that may end */
     uint32_t unwanted_count;
     uint64_t unwanted_ns; /* when the last unwanted session was queued */
     uint32_t capacity;
@@ -65,5 +67,14 @@ bool sl_bfd_speaker_turn(struct sl_bfd_speaker *speaker, bool is_behind, uint64_
 
 /* When the next turn is due, even without input. */
 uint64_t sl_bfd_speaker_deadline(const struct sl_bfd_speaker *speaker);
+
+/* ---- events ---- */
+
+/* A BFD session that came up or went down, as an event for the log, clients and hooks. */
+
+/* member: the neighbour's cold record, if the session follows a member; else NULL, and id 0. The
+ * engine's core. */
+void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_turn *turn, uint64_t id,
+                   const struct sl_cold *member);
 
 __END_DECLS

@@ -10,7 +10,7 @@
 #include "dataplane/modules/lease/group_table.h"
 #include "lib/base/assert.h"
 #include "lib/wire/identity.h"
-#include "ports/os/typo.h"
+#include "ports/os/plain_text.h"
 
 #define WORD "owner"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Gives ports access to the groups. */
 #include "dataplane/daemon/node_private.h"
-#include "dataplane/modules/lease/owner_report.h"
+#include "dataplane/modules/lease/owner_keeper.h"
 
 int sl_node_owners(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
 {

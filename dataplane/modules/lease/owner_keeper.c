@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/modules/lease/owner_keeper.h"
 
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "dataplane/modules/lease/owner_report.h"
-#include "dataplane/platform/vm_clock.h"
+#include <urcu/urcu-qsbr.h>
+
+#include "dataplane/platform/machine.h"
+#include "lib/store/view/view.h"
 #include "ports/modules/lease/gate/sweep.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
@@ -57,7 +62,8 @@ static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 
 /* ---- the control thread ---- */
 
-bool sl_owner_keeper_lacks_mover(const struct sl_owner_keeper *k)
+/* Whether the mover has ended, or has not run for some seconds. */
+static bool owner_keeper_lacks_mover(const struct sl_owner_keeper *k)
 {
     if (k->mover.socket < 0)
         return false;
@@ -110,6 +116,8 @@ static void look_for_snapshot(struct sl_owner_keeper *k)
         k->vm_generation = generation;
 }
 
+static void owner_report_troubles(struct sl_owner_keeper *k);
+
 static void run(struct sl_source *source, short ready)
 {
     struct sl_owner_keeper *k = source->context;
@@ -118,13 +126,13 @@ static void run(struct sl_source *source, short ready)
         k->has_mover_ended = true;
         source->fd = -1;
     }
-    const bool lacks_mover = sl_owner_keeper_lacks_mover(k);
+    const bool lacks_mover = owner_keeper_lacks_mover(k);
     for (uint32_t i = 0; i < k->options->ownership.group_count && is_sent; i++)
         is_sent = send_obstacles(k, i, obstacles_of(k, i, lacks_mover));
     source->due_ns = sl_loop_now_ns() + (is_sent ? TICK_NS : SL_LOOP_NEWS_NS);
     look_for_snapshot(k);
     (void)sl_address_lock_refused(&k->lock); /* makes room in its queue */
-    sl_owner_report_troubles(k);
+    owner_report_troubles(k);
 }
 
 /* ---- start and end ---- */
@@ -205,4 +213,243 @@ void sl_owner_keeper_close(struct sl_owner_keeper *k)
     sl_address_lock_release(&k->lock);
     if (k->vm_clock >= 0)
         close(k->vm_clock);
+}
+
+/* ---- troubles ---- */
+
+/* Longer than the silence of a witness that has started, and than the pause between two ASKs. */
+#define PATIENCE_NS (2 * SL_OWNER_PROMISE_NS_MAX)
+
+_Static_assert(SL_NODE_CANDIDATES_BYTES >= SL_OWNER_CANDIDATES_MAX * (SL_NAME_BYTES_MAX + 1),
+               "room for all candidates");
+
+/* ---- the control socket ---- */
+
+static void write_address(char *out, size_t bytes, int family, const struct sl_options_family *f)
+{
+    if (f->set && inet_ntop(family, f->address, out, (socklen_t)bytes) != NULL)
+        snprintf(out + strlen(out), bytes - strlen(out), "/%u", f->prefix_bits);
+}
+
+static void describe(const struct sl_owner_keeper *k, uint32_t group,
+                     const struct sl_owner_report *r, struct sl_node_owner *out)
+{
+    const struct sl_owner_group *lease = &k->options->leases[group];
+    const uint64_t until_ns = __atomic_load_n(&k->mover.until_ns[group], __ATOMIC_ACQUIRE);
+    const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
+    const uint64_t since_ns = r->since_ns != 0 ? r->since_ns : k->started_ns;
+    *out = (struct sl_node_owner){.for_ns = now_ns > since_ns ? now_ns - since_ns : 0,
+                                  .left_ns = r->until_ns > now_ns ? r->until_ns - now_ns : 0,
+                                  .changes = r->changes,
+                                  .why = (uint32_t)r->why,
+                                  .prefer = lease->prefer,
+                                  .votes = (uint32_t)r->votes,
+                                  .witnesses = k->witnesses.count,
+                                  .serves = until_ns > now_ns};
+    strcpy(out->name, lease->name);
+    if (r->owner < lease->candidate_count)
+        strcpy(out->owner, lease->candidates[r->owner].name);
+    write_address(out->address4, sizeof(out->address4), AF_INET, &k->options->groups[group].v4);
+    write_address(out->address6, sizeof(out->address6), AF_INET6, &k->options->groups[group].v6);
+    for (uint32_t i = 0; i < lease->candidate_count; i++)
+        strcat(strcat(out->candidates, i > 0 ? " " : ""), lease->candidates[i].name);
+}
+
+int sl_owner_report_list(const struct sl_owner_keeper *k,
+                         struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
+{
+    struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
+    if (k->options->ownership.group_count == 0)
+        return -EOPNOTSUPP;
+    const uint32_t count = sl_ownership_list(k->runtime->loop.engine, reports);
+    for (uint32_t i = 0; i < count; i++)
+        describe(k, i, &reports[i], &out[i]);
+    return (int)count;
+}
+
+int sl_owner_report_move(const struct sl_owner_keeper *k, const struct sl_node_move *wanted,
+                         sl_command_done_fn done, void *done_context)
+{
+    const uint32_t count = k->options->ownership.group_count;
+    struct sl_owner_move move = {.group = 0};
+    const struct sl_command command = {.run = sl_ownership_move,
+                                       .arguments = &move,
+                                       .bytes = sizeof(move),
+                                       .done = done,
+                                       .context = done_context};
+    while (move.group < count && strcmp(k->options->leases[move.group].name, wanted->group) != 0)
+        move.group++;
+    if (move.group == count)
+        return count == 0 ? -EOPNOTSUPP : -ESRCH;
+    memcpy(move.to, wanted->to, sizeof(move.to));
+    return sl_command_submit(&k->runtime->commands, &command);
+}
+
+/* ---- troubles. Each names only its first group, because all may have the same cause. ---- */
+
+static const struct {
+    const char *text, *advice;
+} PROBLEMS[] = {
+    [SL_MOVER_BEHIND] = {"another program runs before the gate, and may let frames pass it, on",
+                         "see `tc filter show dev INTERFACE ingress` and `egress`, and `bpftool "
+                         "net`; that program must hand frames on to the next filter"},
+    [SL_MOVER_GATE_LOST] = {"somebody has removed the gate, which is back now, from",
+                            "find the program that removes tc filters or the discipline clsact"},
+    [SL_MOVER_GATE_REFUSED] = {"the kernel refuses the gate on",
+                               "see `tc qdisc show`: the gate needs the discipline clsact"},
+    [SL_MOVER_NOT_ETHERNET] = {"the gate cannot read the frames of",
+                               "name an interface with Ethernet frames"},
+    [SL_MOVER_ADDRESS_REFUSED] = {"the kernel refuses a change of the address on",
+                                  "see `ip address`, and the sysctl disable_ipv6 for address6"},
+    [SL_MOVER_FILE_REFUSED] = {"the node cannot write", "see whether its folder is there"},
+};
+
+static void report_gate(const struct sl_owner_keeper *k)
+{
+    union sl_mover_state worst = {.word = 0};
+    uint32_t group = 0;
+    for (uint32_t i = 0; i < k->options->ownership.group_count; i++) {
+        const union sl_mover_state one = {
+            .word = __atomic_load_n(&k->mover.board->groups[i].word, __ATOMIC_ACQUIRE)};
+        if (one.problem > worst.problem) {
+            worst = one;
+            group = i;
+        }
+    }
+    const struct sl_options_group *g = &k->options->groups[group];
+    const char *link = worst.link == 0 ? g->interface : g->uplinks.names[worst.link - 1];
+    if (owner_keeper_lacks_mover(k))
+        sl_troubles_raise(k->troubles, SL_TROUBLE_GATE, "", 0, "start the node again",
+                          "the process starling-mover does not run, so this node takes no "
+                          "group that needs it");
+    else if (worst.problem != SL_MOVER_FINE)
+        sl_troubles_raise(k->troubles, SL_TROUBLE_GATE, "", 0, PROBLEMS[worst.problem].advice,
+                          "group '%s': %s %s%s%s", k->options->leases[group].name,
+                          PROBLEMS[worst.problem].text,
+                          worst.problem == SL_MOVER_FILE_REFUSED ? g->file : link,
+                          worst.error != 0 ? ": " : "", worst.error ? strerror(worst.error) : "");
+    else
+        sl_troubles_clear(k->troubles, SL_TROUBLE_GATE, "");
+}
+
+static const struct {
+    enum sl_owner_why why;
+    const char *text, *advice;
+} OBSTACLES[] = {
+    {SL_OWNER_NO_CARRIER, "its interface is missing or has no carrier",
+     "see `ip link`, and the cable"},
+    {SL_OWNER_NO_GATEWAY, "its gateway does not answer pings",
+     "ping the gateway from this machine"},
+    {SL_OWNER_CHECK_FAILED, "its check fails", "run the group's `check` by hand to see why"},
+};
+
+/* Checks count as failed until their first run has ended, which is no trouble. */
+static void report_obstacles(const struct sl_owner_keeper *k, uint64_t now_ns)
+{
+    const uint32_t count = k->options->ownership.group_count;
+    for (size_t i = 0; i < sizeof(OBSTACLES) / sizeof(OBSTACLES[0]); i++) {
+        const char *subject = sl_owner_why_name(OBSTACLES[i].why);
+        uint32_t group = 0;
+        while (group < count && (k->obstacles[group] & 1u << OBSTACLES[i].why) == 0)
+            group++;
+        if (group == count || now_ns < k->started_ns + SL_OWNER_PROMISE_NS_MAX)
+            sl_troubles_clear(k->troubles, SL_TROUBLE_NOT_ELIGIBLE, subject);
+        else
+            sl_troubles_raise(k->troubles, SL_TROUBLE_NOT_ELIGIBLE, subject, 0, OBSTACLES[i].advice,
+                              "this node cannot own group '%s', because %s",
+                              k->options->leases[group].name, OBSTACLES[i].text);
+    }
+}
+
+static bool is_stuck(uint64_t why)
+{
+    return why == SL_OWNER_NO_MAJORITY || why == SL_OWNER_OTHER_LIST || why == SL_OWNER_WAITING;
+}
+
+/* Returns whether this node asks the witnesses for any group. */
+static bool report_majority(struct sl_owner_keeper *k, uint64_t now_ns)
+{
+    struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
+    const uint32_t count = sl_ownership_list(k->runtime->loop.engine, reports);
+    uint32_t group = 0;
+    bool asks = false;
+    for (uint32_t i = 0; i < count; i++)
+        asks |= reports[i].why < SL_OWNER_NO_CANDIDATE;
+    while (group < count && !is_stuck(reports[group].why))
+        group++;
+    k->stuck_ns = group == count ? 0 : k->stuck_ns != 0 ? k->stuck_ns : now_ns;
+    if (k->stuck_ns == 0 || now_ns < k->stuck_ns + PATIENCE_NS)
+        sl_troubles_clear(k->troubles, SL_TROUBLE_NO_MAJORITY, "");
+    else
+        sl_troubles_raise(k->troubles, SL_TROUBLE_NO_MAJORITY, "", 0,
+                          "see whether the witnesses run, and whether all have the same [owners]",
+                          "this node cannot get group '%s' from a majority of the witnesses (%s)",
+                          k->options->leases[group].name, sl_owner_why_name(reports[group].why));
+    return asks;
+}
+
+static void report_witnesses(struct sl_owner_keeper *k, bool asks, uint64_t now_ns)
+{
+    struct sl_owner_witness_report reports[SL_OWNER_WITNESSES_MAX];
+    const uint32_t count = sl_ownership_witnesses(k->runtime->loop.engine, reports);
+    uint32_t i = 0;
+    if (!asks || k->asks_ns == 0)
+        k->asks_ns = now_ns;
+    while (i < count && now_ns < reports[i].answered_ns + PATIENCE_NS)
+        i++;
+    if (i == count || now_ns < k->asks_ns + PATIENCE_NS)
+        sl_troubles_clear(k->troubles, SL_TROUBLE_WITNESS, "");
+    else
+        sl_troubles_raise(k->troubles, SL_TROUBLE_WITNESS, "", 0,
+                          "see whether it runs, and has [owners] witnesses; without a majority of "
+                          "the witnesses, groups have no owner",
+                          "witness '%s' does not answer", k->witnesses.names[i]);
+}
+
+static bool is_member(const struct sl_owner_keeper *k, const struct sl_cluster *cluster,
+                      const char *name)
+{
+    const struct sl_view *view = sl_engine_view(k->runtime->loop.engine);
+    urcu_qsbr_thread_online();
+    const uint32_t slot = sl_view_find(view, sl_member_id(cluster, name, strlen(name)), NULL);
+    urcu_qsbr_thread_offline();
+    return slot != SL_SLOT_NONE;
+}
+
+/* Returns whether it has found a name that no member has. */
+static bool report_name(const struct sl_owner_keeper *k)
+{
+    static const char advice[] = "compare the name with `starling members`, or start that member";
+    const struct sl_cluster cluster = sl_cluster_from_name(k->options->config.cluster_name);
+    for (uint32_t i = 0; i < k->witnesses.count; i++) {
+        if (is_member(k, &cluster, k->witnesses.names[i]))
+            continue;
+        sl_troubles_raise(k->troubles, SL_TROUBLE_NO_MEMBER, "", 0, advice,
+                          "[owners] witnesses has '%s', but no member has this name",
+                          k->witnesses.names[i]);
+        return true;
+    }
+    for (uint32_t group = 0; group < k->options->ownership.group_count; group++) {
+        const struct sl_owner_group *g = &k->options->leases[group];
+        for (uint32_t i = 0; i < g->candidate_count; i++) {
+            if (is_member(k, &cluster, g->candidates[i].name))
+                continue;
+            sl_troubles_raise(k->troubles, SL_TROUBLE_NO_MEMBER, "", 0, advice,
+                              "[owner %s] candidates has '%s', but no member has this name",
+                              g->name, g->candidates[i].name);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Raises and clears the troubles of the groups. */
+static void owner_report_troubles(struct sl_owner_keeper *k)
+{
+    const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
+    report_gate(k);
+    report_obstacles(k, now_ns);
+    report_witnesses(k, report_majority(k, now_ns), now_ns);
+    if (now_ns < k->started_ns + PATIENCE_NS || !report_name(k))
+        sl_troubles_clear(k->troubles, SL_TROUBLE_NO_MEMBER, "");
 }

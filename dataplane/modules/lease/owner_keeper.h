@@ -26,7 +26,7 @@ struct sl_owner_keeper {
     uint64_t started_ns;                     /* CLOCK_BOOTTIME, like the next two fields */
     uint64_t asks_ns;                        /* since when this node asks the witnesses */
     uint64_t stuck_ns;                       /* since when witnesses fail a group; 0: they do not */
-    int vm_clock;                            /* platform/vm_clock.h; or -errno */
+    int vm_clock;                            /* platform/machine.h; or -errno */
     uint64_t vm_generation;
     struct sl_served served;
     struct { /* the engine's core */
@@ -48,7 +48,14 @@ int sl_owner_keeper_serve(struct sl_owner_keeper *keeper, struct sl_runtime *run
 /* Call it after the workers have stopped, also if opening has failed. */
 void sl_owner_keeper_close(struct sl_owner_keeper *keeper);
 
-/* Whether the mover has ended, or has not run for some seconds. */
-bool sl_owner_keeper_lacks_mover(const struct sl_owner_keeper *keeper);
+/* ---- troubles ---- */
+
+/* What the node shows of its groups, and what is wrong with them. Control thread. */
+
+/* These two are the functions `owners` and `move` of struct sl_node_access. */
+int sl_owner_report_list(const struct sl_owner_keeper *keeper,
+                         struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
+int sl_owner_report_move(const struct sl_owner_keeper *keeper, const struct sl_node_move *move,
+                         sl_command_done_fn done, void *done_context);
 
 __END_DECLS

@@ -14,7 +14,6 @@
 
 #include "lib/api/key_note.h"
 #include "lib/crypto/aead/aead.h"
-#include "lib/crypto/aead/derive.h"
 
 __BEGIN_DECLS
 
@@ -63,5 +62,17 @@ int sl_key_ring_install(struct sl_key_ring *ring, const struct sl_group_key *key
 int sl_key_ring_use(struct sl_key_ring *ring, uint16_t id);
 /* Forgets a key. 0; -EBUSY: it is the first one; -ENOENT. */
 int sl_key_ring_retire(struct sl_key_ring *ring, uint16_t id);
+
+/* ---- keys as text ---- */
+
+/*
+ * A cluster's keys as text (WIRE.md, Keys): one line per key, with its suite and its secret in
+ * hexadecimal. Lines that begin with # are not keys. The first key seals. Pure, any thread.
+ */
+
+/* 0; -EBADMSG, and in `why` which line is wrong and how, without the line's contents. The ring must
+ * be zero. */
+int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, char *why,
+                     size_t why_bytes);
 
 __END_DECLS

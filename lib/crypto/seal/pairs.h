@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "lib/api/arena.h"
-#include "lib/crypto/aead/derive.h"
+#include "lib/crypto/aead/aead.h"
 
 __BEGIN_DECLS
 

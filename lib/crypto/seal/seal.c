@@ -173,3 +173,249 @@ bool sl_seal_has_met(const struct sl_seal *s, uint64_t member_id, uint64_t boot_
     const uint32_t slot = sl_pair_keys_met(&s->pair_keys, member_id);
     return slot != SL_PAIR_SLOT_NONE && s->pair_keys.each[slot].boot_salt == boot_salt;
 }
+
+/* ---- opening ---- */
+
+/* Checks the headers first, then decrypts all texts together, and updates the replay windows
+ * last. */
+
+/* A frame whose header is good. */
+struct candidate {
+    struct sl_sealed *frame;
+    const struct sl_group_key *group;
+    struct sl_associations *heard;      /* the table for the frame's kind of lane */
+    struct sl_association *association; /* NULL: this life is not known */
+};
+
+/* Frames that are opened together: those of known senders, under one suite. */
+struct batch {
+    struct sl_aead_text texts[SL_SEAL_GROUP];
+    struct candidate *candidates[SL_SEAL_GROUP];
+    uint32_t count;
+    uint8_t suite;
+    bool has_changed; /* the table of associations changed since they were looked up */
+};
+
+static inline bool is_of_pair(const struct sl_sealed *f)
+{
+    return (f->header->lane & SL_LANE_PAIR) != 0;
+}
+
+static inline enum sl_drop note(const struct candidate *c, struct sl_association *a)
+{
+    struct sl_sealed *f = c->frame;
+    if (__builtin_expect(
+            sl_replay_note(sl_association_replay(c->heard, a), &a->accepted, f->header->counter),
+            1)) {
+        a->is_recent = true;
+        return SL_DROP_COUNT;
+    }
+    f->newest = 0; /* the network duplicated it within one burst */
+    return SL_DROP_REPLAYED;
+}
+
+static bool opens(const struct sl_aead *aead, const struct sl_aead_key *key,
+                  const struct sl_sealed *f)
+{
+    struct sl_aead_text text;
+    sl_envelope_text(&text, key, f->frame, f->length_bytes);
+    sl_aead_open_n(aead, &text, 1);
+    return text.is_good;
+}
+
+/* Prepares the frame's key in s->unproven. false: the pair's secret is not there. */
+static bool prepare_key(struct sl_seal *s, const struct candidate *c)
+{
+    const struct sl_header *header = c->frame->header;
+    const bool is_pair = is_of_pair(c->frame);
+    uint8_t secret[SL_SECRET_BYTES];
+    if (is_pair && !sl_pairs_read(s->node->pairs, header->sender_id, secret))
+        return false;
+    sl_envelope_key(s->node->aeads, c->group, is_pair ? secret : NULL, c->frame->frame,
+                    sl_key_number(header->counter), s->unproven);
+    explicit_bzero(secret, sizeof(secret));
+    return true;
+}
+
+static void keep_key(struct sl_seal *s, const struct candidate *c, struct sl_association *a)
+{
+    const struct sl_header *header = c->frame->header;
+    if (sl_key_number(header->counter) < sl_key_number(a->accepted.newest))
+        return; /* a late frame: its sender has gone on to the next key */
+    a->key_id = c->group->id;
+    memcpy(sl_association_key(c->heard, a), s->unproven, c->heard->key_bytes);
+    if (is_of_pair(c->frame)) {
+        const uint32_t slot = sl_pair_keys_meet(&s->pair_keys, header->sender_id);
+        s->pair_keys.each[slot].boot_salt = header->boot_salt;
+    }
+}
+
+/* Opens a frame of a life that is new to this lane, or under a key that is not prepared. Nothing is
+ * changed before it has proven genuine. */
+static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
+                                                         const struct candidate *c)
+{
+    const struct sl_header *header = c->frame->header;
+    struct sl_association *a = c->association;
+    uint64_t newest = a != NULL ? 0 : sl_associations_newest(c->heard, header);
+    bool is_old = header->counter <= newest;
+    c->frame->newest = 0;
+    if (!sl_associations_allow(c->heard, a, header))
+        return SL_DROP_WORD_AHEAD;
+    if (is_old && s->old_lives_left == 0)
+        return SL_DROP_OLD_BOOT;
+    s->old_lives_left -= is_old;
+    if (!prepare_key(s, c))
+        return SL_DROP_PAIR_UNKNOWN;
+    if (!opens(&s->node->aeads[c->group->suite], s->unproven, c->frame))
+        return SL_DROP_FORGED;
+    if (is_old) {
+        c->frame->newest = newest;
+        return SL_DROP_OLD_BOOT;
+    }
+    if (a == NULL)
+        a = sl_associations_add(c->heard, header);
+    keep_key(s, c, a);
+    return note(c, a);
+}
+
+/* A frame whose counter was accepted before. It may still be a new one, of a sender that was
+ * restored from a snapshot; if it proves genuine, that sender learns where it had counted to. */
+static __attribute__((noinline)) enum sl_drop open_replayed(struct sl_seal *s,
+                                                            const struct candidate *c)
+{
+    c->frame->newest = 0;
+    if (s->old_lives_left == 0)
+        return SL_DROP_REPLAYED;
+    s->old_lives_left--;
+    if (prepare_key(s, c) && opens(&s->node->aeads[c->group->suite], s->unproven, c->frame))
+        c->frame->newest = sl_associations_newest(c->heard, c->frame->header);
+    return SL_DROP_REPLAYED;
+}
+
+/* The checks that need only the header. */
+static inline enum sl_drop judge(const struct sl_seal *s, const struct sl_key_ring *ring,
+                                 const struct sl_sealed *f, const struct sl_group_key **group)
+{
+    const struct sl_header *header = f->header;
+    uint64_t lane_counter = sl_be64_load(f->frame + SL_HEADER_LANE_AT);
+    if (__builtin_expect(header->suite == 0, 0))
+        return SL_DROP_NOT_SEALED;
+    const struct sl_group_key *key = sl_key_ring_find(ring, header->key_id);
+    if (__builtin_expect(key == NULL || key->suite != header->suite, 0))
+        return SL_DROP_KEY_UNKNOWN;
+    if (is_of_pair(f) && (s->node->pairs == NULL || header->sender_id == s->node->pairs->self_id))
+        return SL_DROP_PAIR_UNKNOWN;
+    *group = key;
+    uint16_t check = sl_be16_load(f->frame + AT_CHECK);
+    return sl_envelope_check(key, header->sender_id, lane_counter) == check ? SL_DROP_COUNT
+                                                                            : SL_DROP_FORGED;
+}
+
+static void open_batch(struct sl_seal *s, struct batch *b)
+{
+    if (b->count == 0)
+        return;
+    sl_aead_open_n(&s->node->aeads[b->suite], b->texts, b->count);
+    for (uint32_t i = 0; i < b->count; i++) {
+        const struct candidate *c = b->candidates[i];
+        c->frame->refused = b->texts[i].is_good ? note(c, c->association) : SL_DROP_FORGED;
+    }
+    b->count = 0;
+}
+
+/* NULL: the frame's key is not prepared. */
+static inline const struct sl_aead_key *prepared_key(const struct candidate *c)
+{
+    const struct sl_association *a = c->association;
+    return a != NULL && a->key_id == c->group->id &&
+                   sl_key_number(a->accepted.newest) == sl_key_number(c->frame->header->counter)
+               ? sl_association_key(c->heard, a)
+               : NULL;
+}
+
+static inline __attribute__((always_inline)) void
+open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
+{
+    const uint64_t counter = c->frame->header->counter;
+    if (__builtin_expect(b->has_changed, 0))
+        c->association = sl_associations_find(c->heard, c->frame->header);
+    const struct sl_association *a = c->association;
+    if (a != NULL && !sl_replay_is_new(sl_association_replay(c->heard, a), a->accepted, counter)) {
+        c->frame->refused = open_replayed(s, c);
+        return;
+    }
+    const struct sl_aead_key *key = prepared_key(c);
+    bool is_first = key == NULL;
+    if (__builtin_expect(is_first || b->suite != c->group->suite, 0))
+        open_batch(s, b); /* the batch may use an association that this frame changes */
+    if (__builtin_expect(is_first, 0)) {
+        b->has_changed = true;
+        c->frame->refused = open_first(s, c);
+        return;
+    }
+    b->suite = c->group->suite;
+    sl_envelope_text(&b->texts[b->count], key, c->frame->frame, c->frame->length_bytes);
+    b->candidates[b->count++] = c;
+}
+
+/* Senders are in random order, and what is known of them exceeds the near caches: so each part is
+ * loaded for all frames before it is read for the first. */
+static inline __attribute__((always_inline)) uint32_t
+find_candidates(struct sl_seal *s, const struct sl_key_ring *ring, struct sl_sealed *frames,
+                uint32_t count, struct candidate *candidates, bool has_pairs)
+{
+    uint32_t found = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct candidate *c = &candidates[found];
+        frames[i].refused = judge(s, ring, &frames[i], &c->group);
+        if (__builtin_expect(frames[i].refused != SL_DROP_COUNT, 0))
+            continue;
+        c->frame = &frames[i];
+        c->heard = has_pairs && is_of_pair(c->frame) ? &s->pair_heard : &s->heard;
+        sl_associations_prefetch(c->heard, frames[i].header);
+        found++;
+    }
+    for (uint32_t i = 0; i < found; i++) {
+        struct candidate *c = &candidates[i];
+        const uint64_t counter = c->frame->header->counter;
+        const struct sl_associations *heard = has_pairs ? c->heard : &s->heard;
+        struct sl_association *a = sl_associations_find(heard, c->frame->header);
+        c->association = a;
+        if (a != NULL && !sl_replay_jumps(a->accepted, counter))
+            __builtin_prefetch(sl_replay_word(sl_association_replay(heard, a), counter), 1);
+    }
+    return found;
+}
+
+/* Compiled twice, so that a node without pairs pays nothing for them. */
+static inline __attribute__((always_inline)) void
+open_all(struct sl_seal *s, struct sl_sealed *frames, uint32_t count, bool has_pairs)
+{
+    const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
+    struct candidate candidates[SL_SEAL_GROUP];
+    struct batch b; /* not zeroed as a whole, because it is large */
+    SL_ASSERT(count <= SL_SEAL_GROUP);
+    b.count = 0;
+    b.suite = SL_SUITE_NONE;
+    b.has_changed = false;
+    if (__builtin_expect(s->heard_ring_number != ring->number, 0)) {
+        s->heard_ring_number = ring->number;
+        sl_associations_forget_keys(&s->heard);
+        sl_associations_forget_keys(&s->pair_heard);
+    }
+    if (has_pairs)
+        sl_seal_refresh_pairs(s);
+    uint32_t found = find_candidates(s, ring, frames, count, candidates, has_pairs);
+    for (uint32_t i = 0; i < found; i++)
+        open_candidate(s, &candidates[i], &b);
+    open_batch(s, &b);
+}
+
+void sl_seal_open(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
+{
+    if (s->node->pairs != NULL)
+        open_all(s, frames, count, true);
+    else
+        open_all(s, frames, count, false);
+}

@@ -87,7 +87,7 @@ struct sl_seal {
     uint32_t old_lives_left;
 };
 
-/* A frame on its way through sl_seal_close() or sl_seal_open() (open.h). */
+/* A frame on its way through sl_seal_close() or sl_seal_open(). */
 struct sl_sealed {
     uint8_t *frame;
     uint32_t length_bytes;
@@ -130,5 +130,13 @@ void sl_seal_close_for(struct sl_seal *seal, uint8_t *frame, uint32_t length_byt
 /* Has this life of a member sent this lane frames under the pair's key? Then it can open such
  * frames. */
 bool sl_seal_has_met(const struct sl_seal *seal, uint64_t member_id, uint64_t boot_salt);
+
+/* ---- opening ---- */
+
+/* Opens received frames; seal.h seals those that are sent. */
+
+/* Opens frames in place; after that their flags, key, and tag are still those of the sealed frame.
+ * A refused one may be garbage. Inside a read-side critical section. */
+void sl_seal_open(struct sl_seal *seal, struct sl_sealed *frames, uint32_t count);
 
 __END_DECLS

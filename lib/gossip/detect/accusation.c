@@ -4,7 +4,7 @@
  *
  * Each node decides for itself that a member is dead, on one of three grounds: its own final probe
  * failed (sl_suspicion_final), another node says so and the rules below let that count, or the
- * member's whole zone was silent for zone_patience_ns (zone_rule.c). README.md shows the whole way.
+ * member's whole zone was silent for zone_patience_ns (zone.c). README.md shows the whole way.
  */
 #include "lib/gossip/detect/detect_state.h"
 

@@ -113,3 +113,135 @@ bool sl_indirect_is_needed(const struct sl_engine *e, uint64_t id)
     }
     return false;
 }
+
+/* ---- members of another address family ---- */
+
+#define SLOTS_PER_STEP 1024
+
+/* A bit for each plane and address family in which a node has an address. */
+static uint8_t networks(bool has_v4, bool has_v6, struct sl_endpoint second)
+{
+    const int in_second = !sl_endpoint_is_set(&second) ? 0 : sl_endpoint_is_v4(&second) ? 4 : 8;
+    return (uint8_t)(has_v4 | has_v6 << 1 | in_second);
+}
+
+static uint8_t networks_of(const struct sl_engine *e, uint32_t slot)
+{
+    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    return networks(cold->v4_port != 0, cold->v6_port != 0, sl_cold_second(cold));
+}
+
+static bool is_bridge(const struct sl_engine *e, const struct sl_bridge_search *s, uint32_t slot)
+{
+    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_denies_slot(e, slot))
+        return false;
+    const uint8_t its = networks_of(e, slot);
+    return (its & s->own_networks) != 0 && (its & s->target_networks) != 0;
+}
+
+void sl_bridges_begin(struct sl_engine *e, struct sl_bridge_search *s, uint32_t target_slot)
+{
+    const struct sl_config *c = &e->config;
+    *s = (struct sl_bridge_search){.slot = sl_random_below(&e->random, e->config.max_members),
+                                   .slots_left = e->config.max_members,
+                                   .own_networks =
+                                       networks(c->v4.port != 0, c->v6.port != 0, c->second),
+                                   .target_networks = networks_of(e, target_slot)};
+}
+
+bool sl_bridges_search(struct sl_engine *e, struct sl_bridge_search *s, bool needs_help)
+{
+    for (uint32_t i = 0; i < SLOTS_PER_STEP && s->slots_left > 0; i++, s->slots_left--) {
+        if (is_bridge(e, s, s->slot)) {
+            s->has_found = true;
+            if (!needs_help || sl_view_is_proven(e->view, s->slot))
+                return true;
+            sl_probe_prove(e, s->slot);
+        }
+        s->slot = (s->slot + 1) % e->config.max_members;
+    }
+    return s->slots_left == 0;
+}
+
+uint32_t sl_bridges_pick(const struct sl_engine *e, const struct sl_bridge_search *s, uint32_t *out,
+                         uint32_t count)
+{
+    uint32_t picked = 0;
+    for (uint32_t i = 0; i < SLOTS_PER_STEP && i < s->slots_left && picked < count; i++) {
+        const uint32_t slot = (s->slot + i) % e->config.max_members;
+        if (is_bridge(e, s, slot) && sl_view_is_proven(e->view, slot))
+            out[picked++] = slot;
+    }
+    return picked;
+}
+
+/* ---- relays that wait for the engine ---- */
+
+/* The PING, and its ACK in and out. */
+#define ERRAND_BYTES (3 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
+
+static struct sl_errand errand_of(const struct sl_engine *e, const struct sl_input *input)
+{
+    return (struct sl_errand){
+        .body = input->body.probe,
+        .until_ns = e->now_ns + SL_WAIT_STRETCH_MAX * e->config.probe_helper_wait_ns,
+        /* The PING is sealed as a worker would seal it: see answers.h. */
+        .number = input->header.probe | (input->is_by_group ? SL_PROBE_EITHER : 0),
+    };
+}
+
+static bool relay(struct sl_engine *e, const struct sl_errand *errand, const struct sl_endpoint *to)
+{
+    struct sl_buffer buffer;
+    uint32_t length;
+    if (!sl_engine_begin(e, SL_FRAME_PING, errand->number, &buffer, &length))
+        return false;
+    sl_probe_body_write(buffer.bytes, &errand->body);
+    sl_count(&e->counters.relays, 1);
+    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, to, errand->body.target_id);
+    return true;
+}
+
+/* A worker has relayed the PING in one plane. Asker and target may have lost different planes, and
+ * this node may not know that yet. An asker that is not proven must not get two ACKs. */
+static void relay_in_other_plane(struct sl_engine *e, const struct sl_input *input, uint32_t slot)
+{
+    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    const uint32_t plane =
+        sl_paths_choose(&e->fast, slot, cold, input->from.plane, false).plane ^ 1u;
+    const struct sl_endpoint to = sl_engine_endpoint_in(e, slot, plane);
+    if (!sl_endpoint_is_set(&to) || !sl_view_is_proven_in(e->view, slot, plane) ||
+        sl_paths_is_down(&e->planes->paths, slot, plane) || !sl_engine_is_from_proven(e, input) ||
+        !sl_engine_has_room(e, ERRAND_BYTES))
+        return;
+    const struct sl_errand errand = errand_of(e, input);
+    (void)relay(e, &errand, &to);
+}
+
+void sl_errands_take(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_errands *errands = &e->detect->errands;
+    const uint32_t slot = sl_view_find(e->view, input->body.probe.target_id, NULL);
+    if (slot == SL_SLOT_NONE || slot == e->self_slot)
+        return;
+    if (sl_view_is_proven(e->view, slot)) {
+        if (e->planes != NULL)
+            relay_in_other_plane(e, input, slot);
+        return;
+    }
+    const struct sl_endpoint at = sl_engine_endpoint(e, slot);
+    if (sl_silent_addresses_is_crowded(&e->silent, &at, e->now_ns))
+        return;
+    errands->all[errands->next++ % SL_ERRANDS_MAX] = errand_of(e, input);
+    (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
+}
+
+void sl_errands_run(struct sl_engine *e, uint64_t member_id, const struct sl_endpoint *at)
+{
+    for (uint32_t i = 0; i < SL_ERRANDS_MAX; i++) {
+        struct sl_errand *errand = &e->detect->errands.all[i];
+        if (errand->body.target_id == member_id && e->now_ns < errand->until_ns &&
+            relay(e, errand, at))
+            errand->until_ns = 0;
+    }
+}

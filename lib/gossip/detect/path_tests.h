@@ -67,14 +67,8 @@ void sl_path_tests_adopt(struct sl_engine *e, uint32_t slot, const struct sl_end
 bool sl_path_tests_answered(struct sl_engine *e, const struct sl_input *input);
 void sl_path_tests_fire(struct sl_engine *e);
 
-/* ---- path_tests_turns.c ---- */
+/* ---- turns ---- */
 void sl_path_turns_start(struct sl_engine *e);
-/* Gives a plane its next turn at once. */
-void sl_path_turns_hurry(struct sl_engine *e, uint32_t plane);
-/* Begins to test members of a silent plane at random, for as long as they answer. */
-void sl_path_turns_draw(struct sl_engine *e, uint32_t plane);
-/* A drawn member has answered. */
-void sl_path_turns_draw_next(struct sl_engine *e, uint32_t plane);
 void sl_path_turns_fire(struct sl_engine *e);
 
 __END_DECLS

@@ -6,7 +6,7 @@
 
 #include "lib/api/limits.h"
 #include "lib/base/timers.h"
-#include "lib/gossip/detect/bridges.h"
+#include "lib/gossip/detect/indirect.h"
 #include "lib/gossip/detect/probe_plan.h"
 #include "lib/gossip/node/round_trip.h"
 #include "lib/starling/endpoint.h"
@@ -62,7 +62,7 @@ struct sl_probe {
     uint64_t helper_ids[SL_HELPERS_MAX]; /* helpers of all rounds; only these may relay an ACK */
 };
 
-/* ---- probe.c and probe_answer.c ---- */
+/* ---- probe.c ---- */
 
 void sl_probe_answered(struct sl_engine *e, const struct sl_input *input);
 /* Starts a probe of a known member. false: one for this purpose is under way, or no probe is
@@ -87,13 +87,12 @@ struct sl_round_trip *sl_probe_path(struct sl_engine *e, uint32_t slot);
 void sl_probe_put_off_all(struct sl_engine *e, uint64_t by_ns, bool answers_lost,
                           uint64_t patience_ns);
 
-struct sl_probe *sl_probe_by_number(struct sl_engine *e, uint32_t number);
 void sl_probe_release(struct sl_engine *e, struct sl_probe *p);
 /* Does the result count for this node's health? Not if the target was dead, in a silent zone, or
  * another node with this name. */
 bool sl_probe_measures_health(const struct sl_probe *p);
 
-/* ---- probe_fire.c ---- */
+/* ---- steps ---- */
 
 void sl_probe_fire(struct sl_engine *e, uint32_t index);
 
@@ -121,23 +120,15 @@ void sl_probe_note_forgotten(struct sl_engine *e, uint32_t slot, uint64_t word);
  * interval. */
 void sl_probe_prove(struct sl_engine *e, uint32_t slot);
 
-/* ---- probe_ask.c ---- */
+/* ---- PINGs and requests to helpers ---- */
 
 /* Sends a PING of the probe to one of its addresses. Only with `may_be_long` does it carry rumours.
  * Returns its length; 0: there is no buffer. */
 uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
                        uint32_t number, bool may_be_long);
-/* Sends the next PING, which was due at `due_ns`, and sets the time of the probe's next step. */
-void sl_probe_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns);
 /* Asks the next round of helpers. Returns the time to wait for them, or for a buffer; 0: no helper
  * is left. */
 uint64_t sl_probe_ask_helpers(struct sl_engine *e, struct sl_probe *p);
-bool sl_probe_is_from_target(const struct sl_probe *p, const struct sl_endpoint *asked,
-                             const struct sl_input *input);
-/* The sender's index among the helpers that were asked; SL_HELPERS_MAX: it is none of them, or sent
- * from another address. */
-uint32_t sl_probe_helper_of(const struct sl_engine *e, const struct sl_probe *p,
-                            const struct sl_input *input);
 /* Called in a helper: sends the prober a receipt. */
 void sl_probe_receipt(struct sl_engine *e, const struct sl_input *input);
 

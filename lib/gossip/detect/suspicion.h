@@ -78,7 +78,7 @@ void sl_suspicion_put_off_all(struct sl_engine *e, uint64_t by_ns, uint64_t pati
  * node, was out of reach. */
 void sl_suspicion_restart(struct sl_engine *e, uint32_t zone);
 
-/* ---- suspicion_time.c: how long a suspicion lasts ---- */
+/* ---- how long a suspicion lasts ---- */
 
 /* Suspicion time after `confirmations` of `wanted` (Lifeguard, section IV.B), in ns. */
 uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirmations,
@@ -87,8 +87,6 @@ uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirm
  * has too few members to confirm (memberlist, state.go), and in a mass death, where confirmations
  * would fill all rounds. */
 uint32_t sl_suspicion_confirmations(const struct sl_engine *e);
-/* When a death that is held back takes effect; UINT64_MAX: only after this node's own probe. */
-uint64_t sl_suspicion_death_ns(const struct sl_engine *e, const struct sl_suspicion *s);
 /* When the final probe begins: early enough to fail at the end of the suspicion time. */
 uint64_t sl_suspicion_probe_ns(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot);
 

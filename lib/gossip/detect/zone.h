@@ -63,16 +63,12 @@ struct sl_zone_watch {
 void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone);
 /* A member of the zone answers again, or the zone has no live members any more. */
 void sl_zone_reopen(struct sl_engine *e, uint32_t zone);
-/* Another member reports that the zone does not answer it. */
-void sl_zone_rule_reported(struct sl_engine *e, uint32_t zone, uint64_t reporter_id);
 void sl_zone_rule_fire(struct sl_engine *e);
 void sl_zone_rule_put_off_all(struct sl_engine *e, uint64_t by_ns);
 
-/* ---- zone_check.c: does a zone answer? ---- */
+/* ---- does a zone answer? ---- */
 
 struct sl_zone_watch *sl_zone_watch_of(struct sl_engine *e, uint32_t zone);
-/* false: the zone is this node's own, or too small, or has no name. */
-bool sl_zone_rule_applies(struct sl_engine *e, uint32_t zone);
 /* How many other nodes have reported lately that the zone is silent; SL_ZONE_REPORTS_WANTED at
  * most. */
 uint32_t sl_zone_reports(const struct sl_engine *e, const struct sl_zone_watch *watch);
@@ -81,8 +77,6 @@ bool sl_zone_probe(struct sl_engine *e, uint32_t zone, uint32_t slot);
 /* Begins a check, which probes a few members except `except`, unless one is under way or was
  * recent. */
 void sl_zone_check(struct sl_engine *e, uint32_t zone, uint32_t except);
-/* Begins a check after another node's report. All nodes get the report, so they take turns. */
-void sl_zone_check_in_turn(struct sl_engine *e, uint32_t zone);
 /* Pause before this node probes the zone again, if each time causes this many PINGs. */
 uint64_t sl_zone_pause_ns(const struct sl_engine *e, uint32_t zone, uint32_t pings);
 /* The direct tries of a probe that began at `began_ns` got no answer. Checks the target's zone
@@ -99,7 +93,7 @@ void sl_zone_rule_answered(struct sl_engine *e, uint32_t slot);
 /* A probe of a witness of this zone has ended. An answer was handled before. */
 void sl_zone_rule_probe_ended(struct sl_engine *e, uint32_t zone);
 
-/* ---- zone_reports.c: which zones are silent for this node ---- */
+/* ---- which zones are silent for this node ---- */
 
 void sl_zone_reports_heard(struct sl_engine *e, const struct sl_input *input);
 /* Writes this node's reports into a frame that has no records yet. Returns its new length. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/api/contact.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/engine/leave.h"
 #include "lib/gossip/engine/records.h"
@@ -204,4 +205,57 @@ struct sl_probe_counts sl_engine_probe_counts(const struct sl_engine *e)
 const struct sl_histogram *sl_engine_convergence(const struct sl_engine *e)
 {
     return e->detect->convergence;
+}
+
+/* ---- prefetching ---- */
+
+static void prefetch(const void *from, size_t bytes)
+{
+    for (size_t at = 0; at < bytes; at += SL_CACHE_LINE)
+        __builtin_prefetch((const uint8_t *)from + at);
+}
+
+/* Finds the parts by their offsets, because a pointer in the head would have to be loaded first. */
+static const struct sl_whole_engine *parts(const struct sl_engine *e)
+{
+    return (const struct sl_whole_engine *)(const void *)e;
+}
+
+void sl_engine_prefetch(const struct sl_engine *e)
+{
+    const size_t knobs = offsetof(struct sl_config, max_members);
+    prefetch((const uint8_t *)&e->config + knobs, sizeof(e->config) - knobs);
+    prefetch(&e->random, offsetof(struct sl_engine, zones) - offsetof(struct sl_engine, random));
+    prefetch(&parts(e)->detect.probe_timer, sizeof(e->detect->probe_timer));
+    prefetch(&parts(e)->spread.gossip_timer, sizeof(e->spread->gossip_timer));
+    prefetch(&parts(e)->member.settle, sizeof(e->member->settle));
+    prefetch(&parts(e)->sync.reconnect.timer, sizeof(e->sync->reconnect.timer));
+    prefetch(&e->meter, sizeof(e->meter));
+    prefetch(&e->counters, SL_CACHE_LINE);
+}
+
+void sl_engine_prefetch_deep(const struct sl_engine *e)
+{
+    const struct sl_timers *t = &e->timers;
+    sl_view_prefetch_head(e->view);
+    prefetch(t->heap, sizeof(t->heap[0]) * 8);
+    prefetch(&parts(e)->detect.probes[0], sizeof(e->detect->probes[0]));
+}
+
+/* ---- contact ---- */
+
+/* After a cut, members learn in reconnects that they were declared dead, and refute that. */
+#define RECOVERY_RECONNECTS 5
+
+struct sl_contact sl_engine_contact(const struct sl_engine *e)
+{
+    const uint64_t heard_ns = __atomic_load_n(&e->detect->heard_ns, __ATOMIC_RELAXED);
+    return (struct sl_contact){
+        .answered_ns = __atomic_load_n(&e->detect->answered_ns, __ATOMIC_RELAXED),
+        .patience_ns = e->config.probe_period_ns + e->config.suspicion_min_ns,
+        .recovery_ns = RECOVERY_RECONNECTS * e->config.reconnect_interval_ns,
+        .is_joining = __atomic_load_n(&e->stats.phase, __ATOMIC_RELAXED) < SL_PHASE_MEMBER,
+        .is_cut_off = __atomic_load_n(&e->stats.cut_off, __ATOMIC_RELAXED) != 0,
+        .are_others_down = __atomic_load_n(&e->detect->others_down_ns, __ATOMIC_RELAXED) > heard_ns,
+    };
 }

@@ -7,7 +7,8 @@
 #define LAST      UINT32_MAX  /* ends a list in next_to_expire */
 #define FIRST     0x80000000u /* in previous_to_expire, plus the number of the list */
 
-void sl_expiry_set_sweep(struct sl_engine *e, struct sl_owned *o)
+/* Sets the sweep's timer (sweep.h) to the time at which the next items are due. */
+static void set_sweep(struct sl_engine *e, struct sl_owned *o)
 {
     uint64_t next_ns = o->expired_s * SECOND_NS;
     bool is_later = sl_timer_is_set(&o->sweep_timer) && o->sweep_timer.deadline_ns <= next_ns;
@@ -33,7 +34,7 @@ void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint3
         o->previous_to_expire[*first - 1] = slot + 1;
     *first = slot + 1;
     o->expiring_count++;
-    sl_expiry_set_sweep(e, o);
+    set_sweep(e, o);
 }
 
 void sl_expiry_remove(struct sl_owned *o, uint32_t slot)
@@ -72,7 +73,9 @@ static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
     }
 }
 
-bool sl_expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
+/* Looks at items that are due, at most *items of them, and subtracts them from *items. true: more
+ * are due. */
+static bool expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
 {
     uint64_t now_s = e->now_ns / SECOND_NS;
     while (o->expiring_count > 0 && o->expired_s <= now_s) {
@@ -87,4 +90,23 @@ bool sl_expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
         o->expired_s++;
     }
     return false;
+}
+
+/* ---- sweep ---- */
+
+/* Each item takes up to 0.8 us. */
+#define ITEMS_PER_STEP 32
+
+void sl_sweep_fire(struct sl_engine *e, struct sl_owned *o)
+{
+    uint32_t items = ITEMS_PER_STEP;
+    bool more = sl_eviction_sweep(e, o, &items);
+    more |= sl_owners_sweep(e, o, &items);
+    more |= expiry_sweep(e, o, &items);
+    sl_floor_check(e, o);
+    more |= sl_floor_sweep(e, o, &items);
+    if (more)
+        sl_owned_hasten_sweep(e, o);
+    else
+        set_sweep(e, o);
 }

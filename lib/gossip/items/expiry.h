@@ -7,6 +7,7 @@
  */
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/cdefs.h>
 
 __BEGIN_DECLS
 
@@ -17,10 +18,16 @@ struct sl_owned;
 void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_t left_ms);
 /* Takes the slot out of its list, if it is in one. */
 void sl_expiry_remove(struct sl_owned *o, uint32_t slot);
-/* Looks at items that are due, at most *items of them, and subtracts them from *items. true: more
- * are due. */
-bool sl_expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items);
-/* Sets the sweep's timer (sweep.h) to the time at which the next items are due. */
-void sl_expiry_set_sweep(struct sl_engine *e, struct sl_owned *o);
+
+/* ---- sweep ---- */
+
+/* Work on many items, done a few per step: expiry, items of owners that changed, floors. One
+ * thread. */
+
+struct sl_engine;
+struct sl_owned;
+
+/* The sweep's timer fired: does a step, and sets the timer again. */
+void sl_sweep_fire(struct sl_engine *e, struct sl_owned *o);
 
 __END_DECLS

@@ -3,6 +3,7 @@
 /* The life of an item in its store: written, expired, forgotten. All counts of items and bytes, and
  * the reports to the kind, follow from here. One thread. */
 #include "lib/gossip/items/owned.h"
+#include "lib/gossip/rumour/gossip.h"
 
 __BEGIN_DECLS
 
@@ -39,8 +40,8 @@ static inline uint32_t sl_owned_text_bytes(const struct sl_owned_cold *cold, uin
 /* Writes a cold record. */
 void sl_owned_fill(struct sl_owned_cold *cold, const struct sl_state_record *r, uint64_t now_ns);
 
-/* Writes an item for which its owner has room (put.h). A new one gets its slot. before: the record
- * that it replaces, or NULL. */
+/* Writes an item for which its owner has room (merge.h). A new one gets its slot. before: the
+ * record that it replaces, or NULL. */
 enum sl_owned_result sl_owned_write(struct sl_engine *e, struct sl_owned *o,
                                     struct sl_owned_place *place,
                                     const struct sl_state_record *record,
@@ -49,5 +50,51 @@ enum sl_owned_result sl_owned_write(struct sl_engine *e, struct sl_owned *o,
 void sl_owned_expire(struct sl_engine *e, struct sl_owned *o, uint32_t slot);
 /* Forgets an item, which its owner's list no longer has. */
 void sl_owned_forget(struct sl_engine *e, struct sl_owned *o, uint32_t slot);
+
+/* ---- records ---- */
+
+/* Records of what this node holds of an item. */
+
+/* Its text points into the cold record. */
+struct sl_state_record sl_owned_record(const struct sl_owned_cold *cold, uint64_t word,
+                                       uint64_t now_ns);
+
+/* The cold record of an item, and its word. NULL: it is not known, or deleted. Any thread inside a
+ * read-side critical section. */
+const struct sl_owned_cold *sl_owned_read(const struct sl_owned *o, uint64_t id, uint64_t *word);
+
+/* Writes the record of a known item. Returns its bytes; 0: no room. The engine's thread. */
+uint32_t sl_owned_write_slot(const struct sl_engine *e, const struct sl_owned *o, uint32_t slot,
+                             uint8_t *out, uint32_t room_bytes);
+/* The `write` of struct sl_kind. */
+uint32_t sl_owned_write_item(const struct sl_store *store, const struct sl_item *item,
+                             uint64_t self_id, uint8_t *out, uint32_t room_bytes);
+
+/* ---- filling frames ---- */
+
+/* Fills the frame of a round with notes and records (rounds.h). One thread. */
+
+/* Most notes in a frame. */
+#define SL_LOAD_NOTES_MAX (3 * SL_NOTES_MAX)
+
+struct sl_load {
+    uint8_t *frame;
+    uint32_t length_bytes;
+    uint32_t first;            /* the entry that began the frame out of turn */
+    struct sl_payload records; /* entries of the rumours whose records it has */
+    uint32_t named[SL_LOAD_NOTES_MAX];
+    uint32_t named_count;
+};
+
+/* Appends notes and records, up to a frame of limit_bytes. is_whole_frame: no later round has a
+ * higher limit. */
+void sl_load_news(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
+                  uint32_t limit_bytes, bool is_whole_frame);
+/* Appends only records of own changes that no other member has. */
+void sl_load_own(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
+                 uint32_t limit_bytes);
+/* Counts `sends` for each rumour in the frame. */
+void sl_load_charge(struct sl_engine *e, struct sl_owned *o, const struct sl_load *load,
+                    uint32_t sends);
 
 __END_DECLS

@@ -99,7 +99,7 @@ struct sl_owner {
     uint32_t live_count;  /* live keys; the parts of a floor count neither here nor in `bytes` */
     uint32_t bytes;       /* bytes of keys and values */
     uint32_t refused;     /* records that found no room; any thread reads it */
-    bool is_evicted;      /* all of its items are dropped, unless it lives again (eviction.h) */
+    bool is_evicted;      /* all of its items are dropped, unless it lives again (owners.h) */
     bool is_recalled;     /* it is gone, and its last changes are to be named once more */
     uint16_t second, changes; /* rumours about its items in that second */
     uint32_t latest;          /* sl_owned_moment() of its latest change */

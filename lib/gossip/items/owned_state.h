@@ -3,19 +3,13 @@
 /* The includes of all files of owned/. Its state is found by sl_owned_of(). No file calls one that
  * comes later in this list: delays, pace, owned, record, item, news, owners, eviction, expiry, put,
  * ring, questions, load, rounds, own, floor, notes, merge, sweep. */
-#include "lib/gossip/items/eviction.h"
 #include "lib/gossip/items/expiry.h"
 #include "lib/gossip/items/floor.h"
 #include "lib/gossip/items/item.h"
-#include "lib/gossip/items/load.h"
 #include "lib/gossip/items/merge.h"
-#include "lib/gossip/items/news.h"
 #include "lib/gossip/items/notes.h"
 #include "lib/gossip/items/own.h"
 #include "lib/gossip/items/owned.h"
 #include "lib/gossip/items/owners.h"
-#include "lib/gossip/items/put.h"
-#include "lib/gossip/items/record.h"
 #include "lib/gossip/items/rounds.h"
-#include "lib/gossip/items/sweep.h"
 #include "lib/gossip/rumour/spread_state.h"

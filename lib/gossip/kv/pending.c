@@ -3,7 +3,7 @@
 
 #include "lib/gossip/items/owned_state.h"
 #include "lib/gossip/member/member_state.h"
-#include "lib/store/diff/lacking.h"
+#include "lib/store/diff/compare.h"
 
 /* Members that are asked in one round, each for other tags. */
 #define ASKED_MAX 4

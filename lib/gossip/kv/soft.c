@@ -3,12 +3,75 @@
 #include "lib/gossip/kv/soft.h"
 
 #include <errno.h>
+#include <string.h>
 
+#include "lib/api/tags.h"
+#include "lib/gossip/feed/watch.h"
 #include "lib/gossip/items/owned_state.h"
-#include "lib/gossip/kv/change.h"
 #include "lib/gossip/kv/interest.h"
+#include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/modules/authority/proofs.h"
+
+/* ---- changes ---- */
+
+/* Copies everything except the value, which stands behind the key in the cold record. Any
+ * thread. */
+static void soft_describe(const struct sl_owned_cold *cold, uint64_t word, uint64_t now_ns,
+                          struct sl_soft_item *out)
+{
+    out->id = cold->id;
+    out->owner_id = cold->owner_id;
+    out->version = sl_item_version(word);
+    out->left_ns = cold->has_ttl ? sl_owned_left_ms(cold, now_ns) * 1000000ull : 0;
+    out->type = cold->is_number ? SL_VALUE_NUMBER : SL_VALUE_BYTES;
+    out->is_orphan = (word & SL_ITEM_HIDDEN) != 0;
+    out->key_bytes = cold->key_bytes;
+    sl_copy_short(out->key, cold->text, cold->key_bytes);
+    out->key[cold->key_bytes] = '\0';
+    const uint8_t *value = (const uint8_t *)cold->text + cold->key_bytes;
+    out->number = cold->is_number ? sl_number_read(value, cold->value_bytes) : 0;
+    out->value_bytes = cold->is_number ? 0 : cold->value_bytes;
+}
+
+static void tell_watches(const struct sl_engine *e, const struct sl_owned_change *change)
+{
+    static const enum sl_node_change_type types[] = {
+        [SL_OWNED_SET] = SL_NODE_CHANGE_SET,
+        [SL_OWNED_DELETED] = SL_NODE_CHANGE_DELETED,
+        [SL_OWNED_EXPIRED] = SL_NODE_CHANGE_EXPIRED,
+        [SL_OWNED_FORGOTTEN] = SL_NODE_CHANGE_FORGOTTEN,
+    };
+    struct sl_soft_item item;
+    soft_describe(change->cold, change->word, e->now_ns, &item);
+    if (change->type != SL_OWNED_SET)
+        item.value_bytes = 0;
+    sl_watch_add(&e->watches, types[change->type], sl_engine_wall_us(e) * 1000, &item,
+                 change->cold->text + change->cold->key_bytes);
+}
+
+/* The sl_owned_changed_fn of soft state. */
+static void soft_changed(struct sl_engine *e, struct sl_owned *o,
+                         const struct sl_owned_change *change)
+{
+    (void)o;
+    if (sl_service_is_key(change->cold->text, change->cold->key_bytes))
+        sl_service_note(e, change);
+    else if (sl_interest_is_key(change->cold->text, change->cold->key_bytes))
+        sl_interest_note(e, change);
+    else if (sl_proofs_is_key(change->cold->text, change->cold->key_bytes))
+        sl_proofs_note(e, change);
+    else if (change->cold->key_bytes > SL_TAG_PREFIX_BYTES &&
+             memcmp(change->cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) == 0) {
+        sl_engine_note_change(e);
+        sl_pending_note_tag(e, change);
+        sl_tag_observer(e, change->cold->owner_id);
+    }
+    if (!change->is_same && !sl_watches_are_none(&e->watches))
+        tell_watches(e, change);
+}
+
+/* ---- soft ---- */
 
 /* Room for a few thousand records, which a million updates a second replace within milliseconds. */
 #define SPARE_BYTES (1u << 20)
@@ -54,7 +117,7 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
         .bytes_each = c->member_state_bytes,
         .spare_bytes = SPARE_BYTES,
         .max_rumours = c->max_rumours,
-        .changed = sl_soft_changed,
+        .changed = soft_changed,
         .is_urgent = is_urgent, /* else users' endless writes could crowd such keys out */
         .urgent_items = URGENT_ITEMS + c->max_keys / URGENT_SHARE,
         .shared = shared,
@@ -156,4 +219,129 @@ int sl_soft_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, 
     };
     sl_owned_hasten_sweep(e, o); /* the floor may have to rise */
     return sl_own_set(e, o, &r);
+}
+
+/* ---- reading ---- */
+
+/* Reads of soft state from any thread: no lock, nothing written. */
+
+static const struct sl_owned *owned_of(const struct sl_soft *soft)
+{
+    return (const struct sl_owned *)(const void *)soft;
+}
+
+const struct sl_soft *sl_engine_soft(const struct sl_engine *e)
+{
+    return (const struct sl_soft *)(const void *)e->stores[SL_STORE_SOFT];
+}
+
+struct sl_watches *sl_engine_watches(struct sl_engine *e)
+{
+    return &e->watches;
+}
+
+static bool is_over(const struct sl_owned_cold *cold, uint64_t now_ns)
+{
+    return cold->has_ttl && sl_owned_left_ms(cold, now_ns) == 0;
+}
+
+/* false: it has expired. */
+static bool copy(const struct sl_owned_cold *cold, uint64_t word, uint64_t now_ns,
+                 struct sl_soft_item *out)
+{
+    if (is_over(cold, now_ns))
+        return false;
+    soft_describe(cold, word, now_ns, out);
+    sl_copy_short(out->value, cold->text + cold->key_bytes, out->value_bytes);
+    return true;
+}
+
+uint64_t sl_soft_id(const struct sl_soft *soft, uint64_t owner_id, const char *key,
+                    size_t key_bytes)
+{
+    return sl_item_id(&owned_of(soft)->store.config.cluster, owner_id, key, key_bytes);
+}
+
+bool sl_soft_get_by_id(const struct sl_soft *soft, uint64_t id, uint64_t now_ns,
+                       struct sl_soft_item *out)
+{
+    uint64_t word;
+    const struct sl_owned_cold *cold = sl_owned_read(owned_of(soft), id, &word);
+    return cold != NULL && cold->key_bytes > 0 && copy(cold, word, now_ns, out);
+}
+
+bool sl_soft_get(const struct sl_soft *soft, uint64_t owner_id, const char *key, size_t key_bytes,
+                 uint64_t now_ns, struct sl_soft_item *out)
+{
+    return key_bytes > 0 && key_bytes <= SL_KEY_BYTES_MAX &&
+           sl_soft_get_by_id(soft, sl_soft_id(soft, owner_id, key, key_bytes), now_ns, out);
+}
+
+/* ---- lists ---- */
+
+/* Keeps the `count` smallest ids of those that it is given, in order. Returns how many it has. */
+static uint32_t keep_smallest(struct sl_soft_item *out, uint32_t found, uint32_t count, uint64_t id)
+{
+    uint32_t at = found < count ? found : count - 1;
+    if (found == count && id > out[at].id)
+        return found;
+    for (; at > 0 && out[at - 1].id > id; at--)
+        out[at].id = out[at - 1].id;
+    out[at].id = id;
+    return found < count ? found + 1 : found;
+}
+
+/* Goes through the owner's links. If the owner is forgotten meanwhile, the links lead to those of
+ * other forgotten members, and end there. */
+static uint32_t choose_of_owner(const struct sl_owned *o, const struct sl_soft_query *query,
+                                uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
+{
+    uint32_t owner_slot = sl_store_find(o->members, query->owner_id, NULL), found = 0;
+    if (owner_slot == SL_SLOT_NONE)
+        return 0;
+    uint32_t next = __atomic_load_n(&o->owners[owner_slot].first, __ATOMIC_ACQUIRE);
+    for (; next != 0; next = __atomic_load_n(&o->next_of_owner[next - 1], __ATOMIC_ACQUIRE)) {
+        uint64_t word, id = sl_store_slot_id(&o->store, next - 1);
+        const struct sl_owned_cold *cold =
+            id > query->after_id ? sl_owned_read(o, id, &word) : NULL;
+        if (cold != NULL && !is_over(cold, now_ns) &&
+            sl_soft_query_wants(query, cold->owner_id, cold->text, cold->key_bytes))
+            found = keep_smallest(out, found, count, id);
+    }
+    return found;
+}
+
+static uint32_t list_of_owner(const struct sl_soft *soft, const struct sl_soft_query *query,
+                              uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
+{
+    uint32_t found, copied;
+    do { /* repeats if an item goes meanwhile, because a short page would mean the last page */
+        found = choose_of_owner(owned_of(soft), query, now_ns, out, count);
+        for (copied = 0; copied < found; copied++) {
+            if (!sl_soft_get_by_id(soft, out[copied].id, now_ns, &out[copied]))
+                break;
+        }
+    } while (copied < found);
+    return found;
+}
+
+uint32_t sl_soft_list(const struct sl_soft *soft, const struct sl_soft_query *query,
+                      uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
+{
+    const struct sl_owned *o = owned_of(soft);
+    struct sl_store_range range;
+    struct sl_item item;
+    uint32_t found = 0;
+    if (query->after_id == UINT64_MAX || count == 0)
+        return 0;
+    if (query->owner_id != 0)
+        return list_of_owner(soft, query, now_ns, out, count);
+    sl_store_range_begin(&range, &o->store, query->after_id + 1, UINT64_MAX);
+    while (found < count && sl_store_range_next(&range, &item)) {
+        uint64_t word;
+        const struct sl_owned_cold *cold = sl_owned_read(o, item.id, &word);
+        if (cold != NULL && sl_soft_query_wants(query, cold->owner_id, cold->text, cold->key_bytes))
+            found += copy(cold, word, now_ns, &out[found]);
+    }
+    return found;
 }

@@ -4,14 +4,10 @@
 #include <stdint.h>
 
 #include "lib/gossip/member/admission.h"
-#include "lib/gossip/member/claim.h"
 #include "lib/gossip/member/merge.h"
-#include "lib/gossip/member/notify.h"
 #include "lib/gossip/member/observer.h"
-#include "lib/gossip/member/proof.h"
 #include "lib/gossip/member/retention.h"
 #include "lib/gossip/member/self.h"
-#include "lib/gossip/member/settle.h"
 #include "lib/gossip/member/signing.h"
 #include "lib/gossip/rumour/spread_state.h"
 #include "lib/store/table/ages.h"

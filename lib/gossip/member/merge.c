@@ -1,8 +1,57 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Merges records into the view. The greater word wins; everything else depends on whether the word
  * changed. */
+#include <errno.h>
+
 #include "lib/gossip/member/member_state.h"
 #include "lib/store/view/cold_claim.h"
+#include "lib/wire/record_prefix.h"
+
+/* ---- prefetching ---- */
+
+/* Prefetching for merges. Merging a record waits for memory some ten times in a row; these waits
+ * overlap if all records of an input load at once: cells, then data per slot, then cold records. */
+
+void sl_merge_ahead(const struct sl_engine *e, const struct sl_record_prefix *records,
+                    uint32_t count, uint32_t *slots)
+{
+    const struct sl_store *store = sl_view_store(e->view);
+    for (uint32_t i = 0; i < count; i++)
+        sl_store_prefetch_item(store, records[i].id);
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t slot = slots[i] = sl_store_find(store, records[i].id, NULL);
+        if (slot == SL_SLOT_NONE)
+            continue;
+        sl_store_prefetch_slot(store, slot);
+        sl_peers_prefetch(&e->peers, slot);
+        __builtin_prefetch(&e->zones.of_slot[slot]);
+        __builtin_prefetch(&e->member->ages.since_s[slot], 1);
+    }
+    for (uint32_t i = 0; i < count; i++)
+        sl_store_prefetch_cold(store, slots[i]);
+}
+
+/* ---- events ---- */
+
+/* Sends events about members to the host. */
+
+void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,
+                      uint64_t previous_word, uint64_t accuser_id)
+{
+    uint32_t accuser = accuser_id == 0 ? SL_SLOT_NONE : sl_view_find(e->view, accuser_id, NULL);
+    struct sl_event event = {
+        .type = type,
+        .id = slot == SL_SLOT_NONE ? e->self_id : sl_view_slot_id(e->view, slot),
+        .word = word,
+        .previous_word = previous_word,
+        .accuser_id = accuser_id,
+        .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot),
+        .accuser = accuser == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, accuser),
+    };
+    e->host.event(e->host.context, &event);
+}
+
+/* ---- merge ---- */
 
 static bool is_gone(uint64_t word)
 {
@@ -200,4 +249,51 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
         sl_admission_refused(e, error);
     else if (!is_completed)
         sl_merge_word(e, slot, r->word, 0, sl_merge_rumour_of(source));
+}
+
+/* ---- proven addresses ---- */
+
+/* Proven members: those that have answered this node at their address. */
+
+void sl_proof_note(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from)
+{
+    const uint32_t slot = sl_view_find(e->view, id, NULL);
+    const bool is_there = slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, from);
+    sl_silent_addresses_heard(&e->silent, from);
+    if (slot == SL_SLOT_NONE || is_there)
+        sl_responders_note(&e->responders, id, from);
+    if (e->planes != NULL)
+        sl_planes_heard(e, is_there ? slot : SL_SLOT_NONE, from->plane);
+    if (!is_there)
+        return;
+    sl_view_prove_in(e->view, slot, from->plane);
+    (void)sl_admission_clear_secondhand(e, slot);
+}
+
+/* ---- removal ---- */
+
+/* Removal of a member by an operator. A member that is revoked or in maintenance may be removed
+ * while it counts as live, because no node would ever declare it dead. */
+
+int sl_engine_remove(struct sl_engine *e, uint64_t now_ns, const char *name, uint32_t name_bytes)
+{
+    uint64_t id = sl_member_id(&e->cluster, name, name_bytes), held = 0;
+    uint32_t slot = sl_view_find(e->view, id, &held);
+    if (e->phase >= SL_PHASE_LEAVING)
+        return -ESHUTDOWN;
+    if (id == e->self_id)
+        return -EINVAL;
+    if (slot == SL_SLOT_NONE)
+        return -ENOENT;
+    if (sl_word_is_live(held) && !sl_engine_is_excused(e, slot))
+        return -EBUSY;
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    SL_STAT(e, removals_made);
+    if (sl_word_status(held) == SL_LEFT && sl_view_is_removed(e->view, slot))
+        sl_gossip_spread(e, slot, SL_RECORD_REMOVED, sl_record_class(SL_RECORD_REMOVED),
+                         e->self_id);
+    else
+        sl_merge_word(e, slot, sl_word_with_status(held, SL_LEFT), e->self_id, SL_RUMOUR);
+    return 0;
 }

@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/api/engine_event.h"
+
 __BEGIN_DECLS
 
 struct sl_engine;
@@ -53,5 +55,26 @@ void sl_merge_ahead(const struct sl_engine *e, const struct sl_record_prefix *re
  * means REMOVED, which may follow a LEFT with the same word. */
 void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
                    enum sl_merge_rumour rumour);
+
+/* ---- events ---- */
+
+/* Sends events about members to the host. One thread. */
+
+struct sl_engine;
+
+/* slot: the member's; SL_SLOT_NONE: this node itself. */
+void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,
+                      uint64_t previous_word, uint64_t accuser_id);
+
+/* ---- proven addresses ---- */
+
+/* Proven members: those that have answered this node at their address. One thread. */
+
+struct sl_endpoint;
+struct sl_engine;
+
+/* Notes an answer by this member that proves its address, because only the receiver of this node's
+ * request can have sent it. */
+void sl_proof_note(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from);
 
 __END_DECLS

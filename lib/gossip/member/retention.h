@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/base/timers.h"
+
 __BEGIN_DECLS
 
 struct sl_engine;
@@ -16,5 +18,30 @@ void sl_retention_forget(struct sl_engine *e, uint32_t slot);
  * or_secondhand, a second-hand one. Members with a rumour are kept. The place is free after a grace
  * period. false: there is no such member. */
 bool sl_retention_make_room(struct sl_engine *e, bool or_secondhand);
+
+/* ---- settling ---- */
+
+/* Counts recent changes of the view: those younger than the spread time. One thread. */
+
+struct sl_engine;
+
+#define SL_SETTLE_PARTS 8 /* resolution of "younger than the spread time" */
+
+/* Changes of the view in the last spread time. */
+struct sl_settle {
+    struct sl_timer timer;
+    uint32_t parts[SL_SETTLE_PARTS];
+    uint32_t sum;
+    uint32_t changes; /* since the engine was created */
+    uint64_t part_number;
+    uint64_t changed_ns;     /* time of the last change */
+    bool awaiting_agreement; /* no member with an equal hash has answered since the last change */
+    uint64_t agreed_ns;      /* last answer by a member with an equal view */
+    uint64_t differed_ns;    /* last answer by a member with another view */
+};
+
+/* The view has changed. */
+void sl_settle_note(struct sl_engine *e);
+void sl_settle_fire(struct sl_engine *e);
 
 __END_DECLS

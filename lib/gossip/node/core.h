@@ -23,7 +23,6 @@
 #include "lib/gossip/node/peers.h"
 #include "lib/gossip/node/pending_state.h"
 #include "lib/gossip/node/plane_state.h"
-#include "lib/gossip/node/responders.h"
 #include "lib/gossip/node/silent_addresses.h"
 #include "lib/gossip/node/zones.h"
 #include "lib/starling/word.h"

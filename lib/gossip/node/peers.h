@@ -5,10 +5,12 @@
  * shuffled round-robin (section 4.3 of the paper): each member once per pass, so detection time is
  * bounded. The shuffle is done one swap per step, so that all steps cost the same. One thread.
  */
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/api/arena.h"
 #include "lib/base/random.h"
+#include "lib/starling/endpoint.h"
 
 __BEGIN_DECLS
 
@@ -58,5 +60,32 @@ uint32_t sl_peers_next(struct sl_peers *peers, struct sl_random *random);
  * SL_SLOT_NONE). Returns how many. */
 uint32_t sl_peers_pick(const struct sl_peers *peers, struct sl_random *random, uint32_t except,
                        uint32_t *out, uint32_t count);
+
+/* ---- responders ---- */
+
+/*
+ * Responders: the members that answered this node last, with their addresses. If most members are
+ * dead or were invented, random picks reach no live one, but these probably answer. Pure; one
+ * thread.
+ */
+
+#define SL_RESPONDERS_MAX 16
+
+struct sl_responder {
+    uint64_t id;
+    struct sl_endpoint endpoint;
+};
+
+struct sl_responders {
+    struct sl_responder all[SL_RESPONDERS_MAX];
+    uint32_t count;
+    uint32_t next; /* index of the oldest, which the next new one replaces */
+};
+
+void sl_responders_note(struct sl_responders *a, uint64_t id, const struct sl_endpoint *endpoint);
+
+/* A random one; NULL: there is none. */
+const struct sl_responder *sl_responders_pick(const struct sl_responders *a,
+                                              struct sl_random *random);
 
 __END_DECLS

@@ -7,6 +7,8 @@
 #include "lib/api/counters.h"
 #include "lib/api/limits.h"
 #include "lib/starling/endpoint.h"
+#include "lib/starling/retire.h"
+#include "lib/store/view/published.h"
 
 __BEGIN_DECLS
 
@@ -33,5 +35,38 @@ void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers
 uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                         uint32_t limit_bytes, struct sl_payload *payload);
 void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends);
+
+/* ---- packing frames ---- */
+
+/* Packs rumours into frames, the most urgent first. One thread. */
+
+struct sl_engine;
+
+/* The packed rumours, for sl_gossip_charge(). */
+struct sl_payload {
+    uint32_t entries[SL_STEP_RECORDS_MAX];
+    uint32_t count;
+    uint32_t parcel_bytes; /* bytes of the parcels among them */
+};
+
+/* Appends rumours to a frame of length_bytes, up to limit_bytes; each returns the new length. */
+uint32_t sl_pack_rumours(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
+                         uint32_t limit_bytes, struct sl_payload *payload);
+
+/* ---- the block that answers carry ---- */
+
+/* The rumour block: rumours that workers append to answers. One thread. */
+
+struct sl_engine;
+
+#define SL_BLOCKS 4 /* rumour blocks: one published, the others waiting for a grace period */
+
+struct sl_block_slot {
+    struct sl_rumour_block block;
+    struct sl_retire_ticket ticket;
+};
+
+/* Publishes a block of the current rumours, if they have changed. */
+void sl_block_publish(struct sl_engine *e);
 
 __END_DECLS

@@ -23,7 +23,7 @@ __BEGIN_DECLS
 #define SL_SENDS_MAX 64 /* sends per rumour at most */
 
 /* In SL_CLASS_BULK, this number of sends marks a rumour that waits for its first
- * (gossip/items/news.h). */
+ * (gossip/items/rounds.h). */
 #define SL_SENDS_HELD (SL_SENDS_MAX - 1)
 
 struct sl_rumour {

@@ -6,10 +6,8 @@
 #include "lib/gossip/node/core.h"
 #include "lib/gossip/rumour/gossip.h"
 #include "lib/gossip/rumour/item.h"
-#include "lib/gossip/rumour/pack.h"
 #include "lib/gossip/rumour/parcels.h"
 #include "lib/gossip/rumour/rider.h"
-#include "lib/gossip/rumour/rumour_block.h"
 #include "lib/gossip/rumour/rumours.h"
 
 struct sl_spread_state {

@@ -1,9 +1,70 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Joining. A node first asks seeds for the member with its own name, and then for the view. It gets
  * most of the view from the members in the first answers, so seeds send only a little. */
-#include "lib/gossip/sync/sync_state.h"
+#include "lib/gossip/sync/join.h"
 
 #include <errno.h>
+
+#include "lib/base/common_bits.h"
+#include "lib/gossip/node/core.h"
+#include "lib/gossip/sync/sync_state.h"
+
+/* ---- seeds in two planes ---- */
+
+/* Leading bits in which a local address equals the seed's; 0 if they are of different families. */
+static uint32_t common_bits(const struct sl_endpoint *own, const struct sl_endpoint *bound,
+                            const struct sl_endpoint *seed)
+{
+    const uint8_t *ip = sl_endpoint_is_set(bound) ? bound->ip : own->ip;
+    if (!sl_endpoint_is_set(own) || sl_endpoint_is_v4(own) != sl_endpoint_is_v4(seed))
+        return 0;
+    return sl_common_bits(ip, seed->ip) + 1;
+}
+
+struct sl_endpoint sl_seed_in_its_plane(const struct sl_engine *e, const struct sl_endpoint *seed)
+{
+    const struct sl_config *c = &e->config;
+    const uint32_t first = sl_endpoint_is_v4(seed) ? common_bits(&c->v4, &c->bound_v4, seed)
+                                                   : common_bits(&c->v6, &c->bound_v6, seed);
+    struct sl_endpoint placed = *seed;
+    placed.plane = e->planes != NULL &&
+                   (seed->plane != 0 || common_bits(&c->second, &c->bound_second, seed) > first);
+    return placed;
+}
+
+/* Does the member have this address and port, in any plane? */
+static bool seed_is_of(const struct sl_engine *e, const struct sl_endpoint *seed, uint32_t slot)
+{
+    const struct sl_endpoint first = sl_engine_endpoint_in(e, slot, 0);
+    /* A node with one plane may have the same list of seeds as the others. */
+    const struct sl_endpoint second = sl_cold_second(sl_view_cold(e->view, slot));
+    return sl_ip_and_port_equal(seed, &first) || sl_ip_and_port_equal(seed, &second);
+}
+
+/* What to ask in the other plane, beside list[asked]: the next seed of that plane. is_late: no seed
+ * has answered, maybe because it was asked in the wrong plane, so the same one is asked there. Port
+ * 0: nothing. */
+static struct sl_endpoint seed_beside(const struct sl_endpoint *list, uint32_t count,
+                                      uint32_t asked, bool is_late)
+{
+    struct sl_endpoint beside = list[asked];
+    uint32_t rank = 0, others = 0;
+    beside.plane ^= 1;
+    if (is_late)
+        return beside;
+    for (uint32_t i = 0; i < count; i++) {
+        rank += i < asked && list[i].plane != beside.plane;
+        others += list[i].plane == beside.plane;
+    }
+    rank = others > 0 ? rank % others : 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (list[i].plane == beside.plane && rank-- == 0)
+            return list[i];
+    }
+    return (struct sl_endpoint){.port = 0};
+}
+
+/* ---- join ---- */
 
 /* Thousands of nodes may start at once, and a seed can answer some 2,000 a second. So each asks one
  * seed after another, and several at once only after ONE_BY_ONE_TRIES tries have failed. */
@@ -43,7 +104,7 @@ static uint64_t alone_from_ns(const struct sl_engine *e)
     return e->sync->join.began_ns + tries * e->config.join_retry_min_ns;
 }
 
-void sl_join_done(struct sl_engine *e)
+static void join_done(struct sl_engine *e)
 {
     sl_timer_cancel(&e->timers, &e->join_timer);
     e->name_is_free = true;
@@ -78,7 +139,7 @@ void sl_join_state_ended(struct sl_engine *e)
     if (awaits_state(e) || (e->pending.count > 0 && !e->pending.has_waited))
         sl_timer_set(&e->timers, &e->join_timer, e->now_ns + e->config.join_retry_min_ns);
     else
-        sl_join_done(e);
+        join_done(e);
 }
 
 /* Called when the view is complete. */
@@ -127,7 +188,7 @@ static void take_seeds(struct sl_engine *e, const struct sl_endpoint *seeds, uin
 static void note_seed_member(struct sl_engine *e, struct sl_join *join, uint32_t slot)
 {
     for (uint32_t i = 0; i < join->seed_count; i++) {
-        if (join->seed_ids[i] == 0 && sl_seed_is_of(e, &join->seeds[i], slot))
+        if (join->seed_ids[i] == 0 && seed_is_of(e, &join->seeds[i], slot))
             join->seed_ids[i] = sl_view_slot_id(e->view, slot);
     }
 }
@@ -135,7 +196,7 @@ static void note_seed_member(struct sl_engine *e, struct sl_join *join, uint32_t
 static void note_former(struct sl_engine *e, struct sl_join *join, uint32_t slot)
 {
     for (uint32_t i = 0; i < join->former_count; i++)
-        join->former_seen |= (uint32_t)sl_seed_is_of(e, &join->former[i], slot) << i;
+        join->former_seen |= (uint32_t)seed_is_of(e, &join->former[i], slot) << i;
 }
 
 void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
@@ -181,7 +242,7 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     if (e->phase == SL_PHASE_MEMBER || e->has_view)
         return 0;
     if (join->seed_count + join->former_count == 0) {
-        sl_join_done(e);
+        join_done(e);
         return 0;
     }
     if (e->phase == SL_PHASE_ALONE)
@@ -209,7 +270,7 @@ static uint32_t ask(struct sl_engine *e, const struct sl_endpoint *list, uint32_
     for (uint32_t i = 0; i < count; i++) {
         ask_one(e, &list[*next]);
         if (e->planes != NULL) {
-            const struct sl_endpoint beside = sl_seed_beside(list, list_count, *next, most > 1);
+            const struct sl_endpoint beside = seed_beside(list, list_count, *next, most > 1);
             ask_one(e, &beside);
         }
         *next = (*next + 1) % list_count;
@@ -285,7 +346,7 @@ void sl_join_fire(struct sl_engine *e)
     if (sl_sync_row(e, SL_STORE_MEMBERS)->active)
         return;
     if (is_first(e)) {
-        sl_join_done(e);
+        join_done(e);
         return;
     }
     ask_seeds(e);

@@ -3,6 +3,7 @@
 /* Joining a cluster through its seeds. One thread. */
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/cdefs.h>
 
 #include "lib/api/limits.h"
 #include "lib/base/timers.h"
@@ -45,10 +46,19 @@ void sl_join_answer(struct sl_engine *e, const struct sl_input *input);
 /* The `ended` of struct sl_sync_subject for members. A joiner has joined, or soon asks the next
  * seed. */
 void sl_join_session_ended(struct sl_engine *e, struct sl_sync *sync, bool is_done);
-void sl_join_done(struct sl_engine *e);
 /* A session about other state than members has ended. */
 void sl_join_state_ended(struct sl_engine *e);
 /* A member observer: notes which member has a seed's address. */
 void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
+
+/* ---- seeds in two planes ---- */
+
+/* Seeds at a node with two planes. An operator names a seed by its address alone, so the node has
+ * to find out which plane that is in. One thread. */
+
+struct sl_engine;
+
+/* The seed, in the plane in which this node's own address is more like the seed's. */
+struct sl_endpoint sl_seed_in_its_plane(const struct sl_engine *e, const struct sl_endpoint *seed);
 
 __END_DECLS

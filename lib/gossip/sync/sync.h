@@ -115,7 +115,7 @@ struct sl_sync {
     struct sl_pull pulls[SL_PULLS_MAX];
 };
 
-/* ---- sync.c, sync_ask.c, sync_answer.c ---- */
+/* ---- sync.c ---- */
 
 /* Does this SYNC (of members) answer an open request of this node? */
 bool sl_sync_is_asked(const struct sl_engine *e, const struct sl_input *input);

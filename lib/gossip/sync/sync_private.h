@@ -16,7 +16,7 @@ void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_en
 void sl_sync_assign(struct sl_engine *e, struct sl_sync *sync);
 void sl_sync_release(struct sl_engine *e, struct sl_pull *pull);
 
-/* sync_ask.c */
+/* sync.c */
 /* How long an answer may take. */
 uint64_t sl_sync_patience_ns(const struct sl_engine *e, const struct sl_sync *sync);
 struct sl_compare sl_sync_comparison(const struct sl_engine *e, const struct sl_sync *sync,
@@ -29,10 +29,6 @@ uint32_t sl_sync_begin_request(struct sl_engine *e, const struct sl_sync *sync,
 /* Makes this an answer: the frame only brings items, and is not acknowledged. */
 void sl_sync_end_turn(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull,
                       uint8_t *frame, uint32_t length_bytes);
-/* Finds the next part that differs and that no exchange compares yet. false: there is none. */
-bool sl_sync_find_part(struct sl_sync *sync);
-/* Sends the exchange's request, or waits for the byte cap. */
-void sl_sync_ask_now(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull);
 /* Picks a random member, if possible not a seed, because all nodes use the seeds. A joiner that
  * knows few members picks a seed, unless too many requests (`silences`) got no answer. */
 bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t silences,

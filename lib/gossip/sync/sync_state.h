@@ -5,10 +5,9 @@
 
 #include "lib/gossip/detect/detect_state.h"
 #include "lib/gossip/sync/join.h"
-#include "lib/gossip/sync/range_walk.h"
 #include "lib/gossip/sync/reconnect.h"
 #include "lib/gossip/sync/repair.h"
-#include "lib/gossip/sync/seed_planes.h"
+#include "lib/gossip/sync/spans.h"
 #include "lib/gossip/sync/sync.h"
 #include "lib/store/diff/compare.h"
 

@@ -1,14 +1,208 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/aggregate/aggregates.h"
 
+#include <math.h>
+#include <string.h>
+
 #include "lib/api/soft_state.h"
 #include "lib/gossip/items/rounds.h"
 #include "lib/gossip/kv/interest.h"
 #include "lib/gossip/node/core.h"
 #include "lib/modules/aggregate/estimate.h"
-#include "lib/modules/aggregate/published.h"
-#include "lib/modules/aggregate/record.h"
 #include "lib/wire/state_record.h"
+
+/* ---- the exchange ---- */
+
+/* This time is added to a sample's age at each hop. Without it, an extreme that all nodes pass on
+ * at once would hardly age, and outlive its member's value by far. */
+#define HOP_MS 64
+
+#define SAMPLES_SENT_MAX 64
+#define NUMBER_MAX       0x1p62 /* greater numbers are clamped in outlines */
+
+/* A node that receives samples of a key learns that members ask for it, for LESS_S seconds less
+ * than the sender. Otherwise nodes would keep a question alive among themselves. */
+#define LESS_S 2
+
+_Static_assert(SL_OUTLINE_PARTS == SL_WIRE_OUTLINE_PARTS, "all parts are sent");
+
+/* Numbers in an outline are whole: a share in 32,767ths, a mean in 256ths. */
+static const double units[SL_OUTLINE_PARTS] = {1.0 / INT16_MAX, 1.0 / 256, 1, 1, 1, 1, 1};
+
+static uint32_t now_ms(const struct sl_engine *e)
+{
+    return (uint32_t)(e->now_ns / 1000000);
+}
+
+/* ---- writing ---- */
+
+struct writer {
+    uint8_t *record;
+    uint32_t length_bytes, room_bytes;
+    uint32_t count;
+};
+
+/* Writes samples as far as there is room. */
+static void write_samples(const struct sl_engine *e, struct writer *w,
+                          const struct sl_sample *samples, uint64_t count)
+{
+    for (uint64_t i = 0; i < count; i++) {
+        const struct sl_wire_sample sample = {
+            .member = (uint32_t)(sl_view_slot_id(e->view, samples[i].slot) >> 32),
+            .age_ms = now_ms(e) - samples[i].born_ms + HOP_MS,
+            .value = samples[i].value,
+            .has_value = samples[i].has_value,
+        };
+        uint32_t bytes =
+            sl_sample_write(w->record + w->length_bytes, w->room_bytes - w->length_bytes, &sample);
+        if (bytes == 0)
+            return;
+        w->length_bytes += bytes;
+        w->count++;
+    }
+}
+
+static void write_extremes(const struct sl_engine *e, struct writer *w, const struct sl_samples *s,
+                           uint64_t most)
+{
+    for (uint64_t i = 0; i < most; i++) {
+        write_samples(e, w, &s->greatest.all[i], i < s->greatest.count);
+        write_samples(e, w, &s->least.all[i], i < s->least.count);
+    }
+}
+
+static void write_key(const struct sl_engine *e, struct writer *w,
+                      const struct sl_interest *interest, struct sl_samples_head *head)
+{
+    uint64_t left_s = (interest->until_ns - e->now_ns) / 1000000000;
+    if (left_s <= LESS_S)
+        return;
+    head->left_s = (uint8_t)(left_s - LESS_S);
+    head->key_bytes = interest->key_bytes;
+    memcpy(w->record + w->length_bytes, interest->key, interest->key_bytes);
+    w->length_bytes += interest->key_bytes;
+}
+
+static void write_outline(struct writer *w, const struct sl_outline *outline,
+                          struct sl_samples_head *head)
+{
+    struct sl_wire_outline whole;
+    if (outline->weight == 0)
+        return;
+    for (int i = 0; i < SL_OUTLINE_PARTS; i++)
+        whole.parts[i] = llround(fmin(fmax(outline->parts[i] / units[i], -NUMBER_MAX), NUMBER_MAX));
+    uint32_t bytes =
+        sl_outline_write(w->record + w->length_bytes, w->room_bytes - w->length_bytes, &whole);
+    head->outline_bytes = (uint8_t)bytes;
+    w->length_bytes += bytes;
+}
+
+/* number: counts the key's records, which take turns in what they carry besides samples. Returns
+ * the record's length. */
+static uint32_t samples_write_record(const struct sl_engine *e, const struct sl_interest *interest,
+                                     const struct sl_samples *s, uint32_t number, uint8_t *out,
+                                     uint32_t room_bytes)
+{
+    struct sl_sample youngest[SAMPLES_SENT_MAX];
+    struct writer w = {out, SL_SAMPLES_HEAD_BYTES, room_bytes, 0};
+    struct sl_samples_head head = {.key_hash = interest->key_hash};
+    bool are_many = e->peers.count >= SL_SAMPLES_MAX; /* else readers have all members' samples */
+    bool has_more_extremes = number % 4 == 2;
+    if (number % 4 == 0)
+        write_key(e, &w, interest, &head);
+    else if (!has_more_extremes)
+        write_outline(&w, &s->outline, &head);
+    if (are_many)
+        write_extremes(e, &w, s, has_more_extremes ? SL_EXTREMES_MAX : 1);
+    head.extreme_count = (uint8_t)w.count;
+    write_samples(e, &w, youngest, sl_samples_youngest(s, youngest, SAMPLES_SENT_MAX));
+    sl_samples_write_head(out, w.length_bytes, &head);
+    return w.length_bytes;
+}
+
+/* ---- taking ---- */
+
+/* The live member whose id has this upper half; SL_SLOT_NONE if there is none. */
+static uint32_t find_member(const struct sl_engine *e, uint32_t upper_half)
+{
+    struct sl_view_range range;
+    struct sl_view_item item;
+    uint64_t first_id = (uint64_t)upper_half << 32;
+    sl_view_range_begin(&range, e->view, first_id, first_id | UINT32_MAX);
+    while (sl_view_range_next(&range, &item)) {
+        if (sl_word_is_live(item.word))
+            return item.slot;
+    }
+    return SL_SLOT_NONE;
+}
+
+static void take_outline(struct sl_samples *s, const struct sl_samples_cursor *cursor)
+{
+    struct sl_wire_outline whole;
+    struct sl_outline heard;
+    if (!sl_samples_read_outline(cursor, &whole))
+        return;
+    for (int i = 0; i < SL_OUTLINE_PARTS; i++)
+        heard.parts[i] = (double)whole.parts[i] * units[i];
+    sl_outline_add(&s->outline, &heard);
+}
+
+/* by_slot: the frame's sender. */
+static void samples_take_record(struct sl_engine *e, struct sl_samples *s,
+                                struct sl_samples_cursor *cursor, uint32_t by_slot)
+{
+    struct sl_wire_sample sample;
+    take_outline(s, cursor);
+    for (uint32_t i = 0; i < 2 * SAMPLES_SENT_MAX && sl_samples_next(cursor, &sample); i++) {
+        uint32_t slot = find_member(e, sample.member);
+        if (slot == SL_SLOT_NONE || slot == e->self_slot)
+            continue;
+        const struct sl_sample one = {
+            .value = sample.value,
+            .born_ms = now_ms(e) - sample.age_ms,
+            .slot = slot & 0xffffff,
+            .zone = sl_zones_of(&e->zones, slot) & 0x7f,
+            .has_value = sample.has_value,
+            .by_slot = by_slot & 0xffffff,
+        };
+        if (i >= cursor->head.extreme_count)
+            sl_samples_put(s, &one);
+        sl_samples_put_extreme(s, &one);
+    }
+}
+
+/* ---- published estimates ---- */
+
+_Static_assert(sizeof(struct sl_samples) % sizeof(uint64_t) == 0, "copied by words");
+
+/* Words are stored with release and loaded with acquire order, which costs nothing on x86. So a
+ * reader that sees one of the writer's words also sees its odd sequence number. */
+static void published_write(struct sl_published_samples *p, const struct sl_samples *samples)
+{
+    const uint8_t *from = (const uint8_t *)samples;
+    uint64_t word;
+    __atomic_store_n(&p->sequence, p->sequence + 1, __ATOMIC_RELAXED);
+    for (size_t i = 0; i < SL_SAMPLES_WORDS; i++) {
+        memcpy(&word, from + i * sizeof(word), sizeof(word));
+        __atomic_store_n(&p->words[i], word, __ATOMIC_RELEASE);
+    }
+    __atomic_store_n(&p->sequence, p->sequence + 1, __ATOMIC_RELEASE);
+}
+
+static void published_read(const struct sl_published_samples *p, struct sl_samples *out)
+{
+    uint8_t *to = (uint8_t *)out;
+    uint64_t before, word;
+    do {
+        before = __atomic_load_n(&p->sequence, __ATOMIC_ACQUIRE);
+        for (size_t i = 0; i < SL_SAMPLES_WORDS; i++) {
+            word = __atomic_load_n(&p->words[i], __ATOMIC_ACQUIRE);
+            memcpy(to + i * sizeof(word), &word, sizeof(word));
+        }
+    } while (before % 2 != 0 || __atomic_load_n(&p->sequence, __ATOMIC_RELAXED) != before);
+}
+
+/* ---- aggregates ---- */
 
 /* Bytes of all copies of the samples that a node usually sends in a turn. Five turns a second make
  * 1,900 bytes; a longer turn delays the next. */
@@ -54,11 +248,6 @@ static struct sl_samples *samples_of(struct sl_engine *e, uint32_t index)
         memcpy(s->key, interest->key, s->key_bytes);
     }
     return s;
-}
-
-static uint32_t now_ms(const struct sl_engine *e)
-{
-    return (uint32_t)(e->now_ns / 1000000);
 }
 
 /* ---- sending ---- */
@@ -108,7 +297,7 @@ static void end_old(struct sl_engine *e)
         if (s->key_bytes == 0 || is_asked(e, i))
             continue;
         memset(s, 0, sizeof(*s));
-        sl_published_write(&e->aggregates->published[i], s);
+        published_write(&e->aggregates->published[i], s);
     }
 }
 
@@ -145,7 +334,7 @@ uint32_t sl_aggregates_write(struct sl_engine *e, uint8_t *frame, uint32_t lengt
     add_own(e, s);
     count_members(e, s);
     correct_outline(s);
-    sl_published_write(&a->published[a->turn], s);
+    published_write(&a->published[a->turn], s);
 
     uint32_t room = TURN_BYTES / copies > SL_SAMPLES_RECORD_BYTES_MIN ? TURN_BYTES / copies
                                                                       : SL_SAMPLES_RECORD_BYTES_MIN;
@@ -154,8 +343,8 @@ uint32_t sl_aggregates_write(struct sl_engine *e, uint8_t *frame, uint32_t lengt
         room -= alone;
     if (length_bytes + room > limit_bytes || !sl_budget_samples(e, (uint64_t)room * copies))
         return length_bytes;
-    uint32_t written = sl_samples_write_record(e, &e->interests->all[a->turn], s,
-                                               a->records[a->turn]++, frame + length_bytes, room);
+    uint32_t written = samples_write_record(e, &e->interests->all[a->turn], s,
+                                            a->records[a->turn]++, frame + length_bytes, room);
     charge(e, (written + alone) * copies);
     return length_bytes + written;
 }
@@ -180,7 +369,7 @@ void sl_aggregates_heard(struct sl_engine *e, const struct sl_input *input)
     const uint32_t by_slot = sl_view_find(e->view, input->header.sender_id, NULL);
     for (uint32_t i = 0; i < SL_AGGREGATES_MAX && by_slot != SL_SLOT_NONE; i++) {
         if (is_asked(e, i) && e->interests->all[i].key_hash == cursor.head.key_hash)
-            sl_samples_take_record(e, samples_of(e, i), &cursor, by_slot);
+            samples_take_record(e, samples_of(e, i), &cursor, by_slot);
     }
 }
 
@@ -209,7 +398,7 @@ bool sl_aggregate_read(const struct sl_engine *e, const char *key, size_t key_by
 {
     for (uint32_t i = 0; e->aggregates != NULL && i < SL_AGGREGATES_MAX; i++) {
         struct sl_samples s;
-        sl_published_read(&e->aggregates->published[i], &s);
+        published_read(&e->aggregates->published[i], &s);
         if (key_bytes != 0 && s.key_bytes == key_bytes && memcmp(s.key, key, key_bytes) == 0)
             return sl_estimate(&s, zone == NULL ? SL_ZONE_ALL : find_zone(e, &s, zone), out);
     }

@@ -9,7 +9,6 @@
 #include "lib/modules/authority/facts.h"
 #include "lib/modules/authority/freshness.h"
 #include "lib/modules/authority/hard_facts.h"
-#include "lib/modules/authority/relays.h"
 #include "lib/modules/authority/revocations.h"
 
 /* Other threads load fields relaxed, if sl_facts_status() reads them. */

@@ -5,7 +5,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/modules/bfd/auth.h"
 #include "lib/modules/bfd/packet.h"
 #include "lib/starling/endpoint.h"
 

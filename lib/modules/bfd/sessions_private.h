@@ -77,10 +77,6 @@ static inline bool sl_bfd_is_local(const struct sl_bfd_path *own, const uint8_t 
     return sl_bfd_has_any_local(own) || memcmp(own->local, address, sizeof(own->local)) == 0;
 }
 
-/* The session of a packet that names none; NULL: there is none. */
-struct sl_bfd_session *sl_bfd_find_path(const struct sl_bfd_sessions *t,
-                                        const struct sl_bfd_path *path);
-
 /* The session with the neighbour at this address, over one hop; NULL: there is none. */
 struct sl_bfd_session *sl_bfd_find_neighbour(const struct sl_bfd_sessions *t,
                                              const uint8_t remote[16]);
@@ -92,15 +88,6 @@ void sl_bfd_enter(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_b
 
 /* Applies the configured intervals, as far as the state allows it. */
 void sl_bfd_set_intervals(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
-
-/* Recalculates when the next packet is due, and the Detection Time. */
-void sl_bfd_pace(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
-
-/* A packet came, with or without the Final bit. */
-void sl_bfd_poll_heard(struct sl_bfd_session *s, bool is_final);
-
-/* Sends the answer to a Poll; it does not change the times of periodic packets. */
-void sl_bfd_send_final(struct sl_bfd_sessions *t, struct sl_bfd_session *s);
 
 /* Sends a periodic packet now instead of later. */
 void sl_bfd_send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);

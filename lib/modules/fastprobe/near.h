@@ -18,8 +18,18 @@ void sl_near_create(struct sl_engine *e, struct sl_arena *arena);
 void sl_near_fire(struct sl_engine *e, uint32_t index);
 /* Takes an ACK. Those that answer no PING of this room are for detect/. */
 void sl_near_answered(struct sl_engine *e, const struct sl_input *input);
-/* Begins to probe a neighbour. */
-void sl_near_start(struct sl_engine *e, struct sl_near_peer *p);
-void sl_near_stop(struct sl_engine *e, struct sl_near_peer *p);
+
+/* ---- the choice of neighbours ---- */
+
+/* Which members are fast neighbours. One thread. */
+
+struct sl_engine;
+
+/* A member observer (lib/gossip/member/observer.h). */
+void sl_near_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
+/* The sl_tag_observer_fn: a tag of the member with this id has changed. */
+void sl_near_observe_tag(struct sl_engine *e, uint64_t id);
+/* Looks through the table for members without an entry, a part at a time. */
+void sl_near_seek(struct sl_engine *e);
 
 __END_DECLS

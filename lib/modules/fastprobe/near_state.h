@@ -7,7 +7,6 @@
 #include "lib/base/slot_map.h"
 #include "lib/gossip/detect/detect_state.h"
 #include "lib/gossip/node/round_trip.h"
-#include "lib/modules/fastprobe/choice.h"
 #include "lib/modules/fastprobe/fast_neighbours.h"
 #include "lib/modules/fastprobe/near.h"
 #include "lib/modules/fastprobe/quality.h"

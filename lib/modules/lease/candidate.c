@@ -1,7 +1,320 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* What a candidate does about one group: it stands by, tries to get the group, or serves it. Only
  * count_lease() opens the gate. */
+#include <errno.h>
+
 #include "lib/modules/lease/lease_private.h"
+
+/* ---- asking ---- */
+
+/* A candidate's ASKs, and the GRANTs that answer them. One ASK is about all its groups. */
+
+#define DOUBLINGS_MAX  10
+/* Losses seldom leave this many ASKs in a row without a majority's answers. */
+#define UNANSWERED_MAX 8
+
+static void describe(const struct sl_lease *l, struct sl_ask *ask)
+{
+    *ask = (struct sl_ask){
+        .life = l->life,
+        .number = l->number,
+        .version = l->version,
+        .promise_ms = (uint16_t)(l->promise_ns / SL_LEASE_MS),
+        .witnesses_hash = l->witnesses_hash,
+    };
+    for (uint32_t i = 0; i < l->config->group_count; i++) {
+        ask->groups.all[i] = l->groups[i].id;
+        if (l->groups[i].is_wanted)
+            sl_group_bits_add(&ask->wanted, i);
+    }
+}
+
+/* Has a majority answered the latest ASK, and has that renewed each lease? A witness that has just
+ * started answers without a promise, so it does not make up for an answer that was lost. */
+static bool was_ask_enough(const struct sl_lease *l)
+{
+    const uint64_t renewed_ns = sl_lease_asked_ns(l) + sl_lease_length_ns(l);
+    uint32_t answers = 0;
+    for (const struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
+        if (g->until_ns != 0 && g->until_ns < renewed_ns && g->config->prefer == SL_PREFER_ONE)
+            return false;
+    }
+    for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++)
+        answers += v->asked_ns != 0 && v->grant.number == l->number;
+    return answers >= sl_lease_majority(l);
+}
+
+/* Have many ASKs in a row had no answers of a majority? Late answers count, because on a long path
+ * the next ASK leaves before they come. */
+static bool asking_is_unanswered(const struct sl_lease *l)
+{
+    uint32_t answers = 0;
+    for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++)
+        answers += v->asked_ns != 0 && l->number - v->grant.number <= UNANSWERED_MAX;
+    return answers < sl_lease_majority(l);
+}
+
+static void ask_one(struct sl_engine *e, struct sl_voter *v, struct sl_ask *ask)
+{
+    struct sl_grant grant;
+    uint8_t record[SL_ASK_BYTES + sizeof(ask->groups.all)];
+    const bool is_self = v->id == e->self_id;
+    ask->witness_id = v->id;
+    ask->groups.count = is_self || v->lacks_groups ? e->lease->config->group_count : 0;
+    v->lacks_groups = false;
+    if (is_self && sl_witness_answer(e, v->id, ask, &grant))
+        sl_asking_take(e, v->id, &grant);
+    else if (!is_self && sl_lease_find_endpoint(e, v->id, &v->endpoint))
+        sl_lease_send(e, record, sl_ask_write(record, ask), v->id, &v->endpoint);
+}
+
+static uint64_t retry_ns(const struct sl_lease *l)
+{
+    return sl_lease_asked_ns(l) + (2 * l->step_ns << l->retries);
+}
+
+/* Only a wait that has passed doubles the next one: tries of groups send many ASKs at once. */
+static void count_retry(struct sl_lease *l)
+{
+    if (was_ask_enough(l))
+        l->retries = 0;
+    else if (l->now_ns >= retry_ns(l) && l->retries < DOUBLINGS_MAX)
+        l->retries++;
+}
+
+/* Numbers wrap, so a group's first number would seem to be a later one after 2^31 ASKs. */
+static void advance_first_numbers(struct sl_lease *l)
+{
+    const uint32_t oldest = l->number - SL_LEASE_ASKS;
+    for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
+        if (sl_lease_is_newer(oldest, g->first_number))
+            g->first_number = oldest;
+    }
+}
+
+void sl_asking_send(struct sl_engine *e)
+{
+    struct sl_lease *l = e->lease;
+    struct sl_ask ask;
+    count_retry(l);
+    l->repeats -= l->repeats > 0;
+    l->must_ask = false;
+    l->sent_ns[++l->number % SL_LEASE_ASKS] = l->now_ns;
+    advance_first_numbers(l);
+    l->renew_ns =
+        l->now_ns + l->promise_ns / 4 - sl_random_next(&e->random) % (l->promise_ns / 100);
+    describe(l, &ask);
+    for (uint32_t i = 0; i < l->voter_count; i++)
+        ask_one(e, &l->voters[i], &ask);
+    SL_STAT(e, owners_asks);
+}
+
+uint64_t sl_asking_due_ns(const struct sl_lease *l)
+{
+    const uint64_t asked_ns = sl_lease_asked_ns(l);
+    if (l->must_ask)
+        return 0;
+    if (l->repeats > 0)
+        return asked_ns + l->step_ns;
+    if (!was_ask_enough(l))
+        return sl_lease_least(retry_ns(l), l->renew_ns);
+    return asked_ns + l->promise_ns;
+}
+
+/* A pause makes one round trip long, so the estimate rises slowly and falls at once. */
+static void note_round_trip(struct sl_voter *v, uint64_t taken_ns)
+{
+    const bool is_shorter = v->asked_ns == 0 || taken_ns < v->round_trip_ns;
+    v->round_trip_ns = is_shorter ? taken_ns : (3 * v->round_trip_ns + taken_ns) / 4;
+}
+
+static void note_holders(const struct sl_lease *l, struct sl_voter *v)
+{
+    memset(v->holders, 0, sizeof(v->holders));
+    for (uint8_t h = 0; h < v->grant.holder_count; h++) {
+        for (uint32_t i = 0; i < l->config->group_count; i++)
+            v->holders[i] = sl_group_bits_has(&v->grant.holders[h].groups, i) ? (uint8_t)(h + 1)
+                                                                              : v->holders[i];
+    }
+}
+
+static void count_promises(struct sl_lease *l, struct sl_voter *v)
+{
+    for (uint32_t i = 0; i < l->config->group_count; i++) {
+        const struct sl_group *g = &l->groups[i];
+        if (g->is_wanted && !sl_lease_is_newer(g->first_number, v->grant.number) &&
+            sl_group_bits_has(&v->grant.granted, i))
+            v->valid_ns[i] = v->asked_ns + sl_lease_length_ns(l);
+    }
+}
+
+void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *grant)
+{
+    struct sl_lease *l = e->lease;
+    struct sl_voter *v = sl_voters_find(l, id);
+    const uint64_t sent_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
+    if (v == NULL || grant->life != l->life || l->number - grant->number >= SL_LEASE_ASKS ||
+        sent_ns == 0) {
+        sl_engine_drop(e, SL_DROP_UNSOLICITED);
+        return;
+    }
+    if (sent_ns < v->asked_ns || (v->asked_ns != 0 && grant->number == v->grant.number))
+        return;
+    v->version = grant->version;
+    v->lacks_groups = (grant->flags & SL_GRANT_SEND_GROUPS) != 0;
+    v->refuses_list = (grant->flags & SL_GRANT_OTHER_LIST) != 0;
+    v->has_agreed |= !v->refuses_list && grant->version == l->version;
+    v->heard_ns = l->now_ns;
+    if (v->has_list_ns == 0 && grant->version >= l->version + v->refuses_list)
+        v->has_list_ns = l->now_ns;
+    if (grant->flags != 0)
+        return;
+    note_round_trip(v, l->now_ns - sent_ns);
+    v->grant = *grant;
+    v->asked_ns = sent_ns;
+    v->answered_ns = l->now_ns;
+    note_holders(l, v);
+    count_promises(l, v);
+}
+
+/* ---- handover ---- */
+
+/* Moves on purpose. HANDOVERs only say when to give and when to ask; the witnesses decide as
+ * always. */
+
+_Static_assert(SL_OWNER_CANDIDATES_MAX <= 8, "note_to has a bit for each candidate");
+
+/* Steps for which an owner that has handed a group over leaves it to the next one. */
+#define REST_STEPS 8
+
+/* Sends a HANDOVER at the end of this turn, and repeats it. to: a candidate's index, or
+ * SL_LEASE_NOBODY: all others. */
+static void handover_note(struct sl_lease *l, struct sl_group *g, enum sl_handover_step step,
+                          uint32_t to)
+{
+    const uint32_t others = ((1u << g->config->candidate_count) - 1) & ~(1u << g->self);
+    g->note_step = (uint8_t)step;
+    g->note_to = (uint8_t)(to == SL_LEASE_NOBODY ? others : 1u << to);
+    g->note_sends = SL_LEASE_SENDS;
+    l->notes_ns = l->now_ns;
+}
+
+/* Sends one frame with all groups that have this step for the member `id`. */
+static void send_to(struct sl_engine *e, uint8_t step, uint64_t id, uint8_t *waiting)
+{
+    const struct sl_lease *l = e->lease;
+    struct sl_handover handover = {.candidate_id = id, .step = step};
+    uint8_t record[SL_HANDOVER_BYTES + sizeof(handover.groups.all)];
+    struct sl_endpoint to = {.port = 0};
+    for (uint32_t i = 0; i < l->config->group_count; i++) {
+        const uint32_t bit = 1u << sl_group_candidate(&l->groups[i], id);
+        if (l->groups[i].note_step != step || (waiting[i] & bit) == 0)
+            continue;
+        waiting[i] &= (uint8_t)~bit;
+        handover.groups.all[handover.groups.count++] = l->groups[i].id;
+    }
+    if (sl_lease_find_endpoint(e, id, &to))
+        sl_lease_send(e, record, sl_handover_write(record, &handover), id, &to);
+}
+
+void sl_handover_send(struct sl_engine *e)
+{
+    struct sl_lease *l = e->lease;
+    uint8_t waiting[SL_OWNER_GROUPS_MAX];
+    l->notes_ns = 0;
+    for (uint32_t i = 0; i < l->config->group_count; i++) {
+        struct sl_group *g = &l->groups[i];
+        waiting[i] = g->note_sends > 0 ? g->note_to : 0;
+        if (g->note_sends > 0 && --g->note_sends > 0)
+            l->notes_ns = l->now_ns + l->step_ns;
+    }
+    for (uint32_t i = 0; i < l->config->group_count; i++) {
+        const struct sl_group *g = &l->groups[i];
+        while (waiting[i] != 0)
+            send_to(e, g->note_step, g->candidates[__builtin_ctz(waiting[i])], waiting);
+    }
+}
+
+/* A candidate that lacks a majority would leave the group without an owner. */
+static void accept_invitation(struct sl_engine *e, struct sl_group *g)
+{
+    struct sl_lease *l = e->lease;
+    const bool is_short = sl_lease_has_been_short(l, l->step_ns);
+    if (!g->is_wanted && (!is_short || g->config->prefer == SL_PREFER_ANY))
+        handover_note(l, g, SL_HANDOVER_REQUEST, SL_LEASE_NOBODY);
+}
+
+static void hand_over(struct sl_engine *e, struct sl_group *g, uint32_t to)
+{
+    struct sl_lease *l = e->lease;
+    sl_group_give(e, g, SL_OWNER_MOVED);
+    g->rest_ns = l->now_ns + REST_STEPS * l->step_ns;
+    g->take_back_ns = l->now_ns + g->config->take_back_ns;
+    handover_note(l, g, SL_HANDOVER_YOURS, to);
+}
+
+static void take_step(struct sl_engine *e, struct sl_group *g, uint64_t id, uint8_t step)
+{
+    const uint32_t from = sl_group_candidate(g, id);
+    if (step == SL_HANDOVER_INVITE) {
+        if (from != SL_LEASE_NOBODY || sl_voters_find(e->lease, id) != NULL)
+            accept_invitation(e, g);
+    } else if (from == SL_LEASE_NOBODY) {
+        sl_engine_drop(e, SL_DROP_LEASE_REFUSED);
+    } else if (step == SL_HANDOVER_REQUEST) {
+        if (g->until_ns != 0)
+            hand_over(e, g, from);
+    } else if (step == SL_HANDOVER_YOURS && !g->is_wanted) {
+        g->note_sends = 0;
+        sl_group_want(e->lease, g);
+    } else if (!g->is_wanted && g->try_ns == 0) {
+        g->last_owner_id = id;
+        sl_group_plan_try(e, g);
+    }
+}
+
+void sl_handover_take(struct sl_engine *e, uint64_t id, const struct sl_handover *handover)
+{
+    struct sl_lease *l = e->lease;
+    for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
+        bool is_meant = false;
+        for (uint32_t i = 0; i < handover->groups.count; i++)
+            is_meant |= sl_group_ids_overlap(&handover->groups.all[i], &g->id);
+        if (is_meant && g->self != SL_LEASE_NOBODY && sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE)
+            take_step(e, g, id, handover->step);
+    }
+}
+
+int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
+{
+    const struct sl_owner_move *move = arguments;
+    if (!sl_lease_enter(e, now_ns))
+        return -ENOTSUP;
+    struct sl_lease *l = e->lease;
+    if (bytes != sizeof(*move) || move->group >= l->config->group_count)
+        return -EINVAL;
+    struct sl_group *g = &l->groups[move->group];
+    const uint64_t id = sl_member_id(&e->cluster, move->to, strnlen(move->to, sizeof(move->to)));
+    const uint32_t to = sl_group_candidate(g, id);
+    if (to == SL_LEASE_NOBODY)
+        return -ENOENT;
+    if (g->self == SL_LEASE_NOBODY && !l->is_witness)
+        return -EPERM;
+    if (to == g->self && g->until_ns != 0)
+        return -EALREADY;
+    if (!sl_word_is_live(sl_view_word(e->view, id)))
+        return -EHOSTUNREACH;
+    /* The report may be older than another node's move, so the invitation is sent in any case. */
+    const int result = id == g->report.owner_id ? -EALREADY : 0;
+    if (to == g->self)
+        accept_invitation(e, g);
+    else
+        handover_note(l, g, SL_HANDOVER_INVITE, to);
+    sl_lease_turn(e);
+    return result;
+}
+
+/* ---- candidate ---- */
 
 static void lower(uint64_t *due_ns, uint64_t at_ns)
 {
@@ -116,7 +429,7 @@ static void take_back(struct sl_lease *l, struct sl_group *g)
         owner == SL_LEASE_NOBODY || all[owner].priority >= all[g->self].priority)
         return;
     g->take_back_ns = l->now_ns + l->promise_ns;
-    sl_handover_note(l, g, SL_HANDOVER_REQUEST, owner);
+    handover_note(l, g, SL_HANDOVER_REQUEST, owner);
 }
 
 /* Old answers may show the group free when the witnesses are gone. Each group would then be tried
@@ -124,7 +437,7 @@ static void take_back(struct sl_lease *l, struct sl_group *g)
 static void stand_by(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes)
 {
     struct sl_lease *l = e->lease;
-    const bool is_free = votes->free >= sl_lease_majority(l) && !sl_asking_is_unanswered(l);
+    const bool is_free = votes->free >= sl_lease_majority(l) && !asking_is_unanswered(l);
     if (g->try_ns == 0 && (is_free || is_unopposed(l, g, votes)))
         sl_group_plan_try(e, g);
     if (g->try_ns != 0 && g->try_ns <= l->now_ns)
@@ -136,7 +449,7 @@ static void stand_by(struct sl_engine *e, struct sl_group *g, const struct sl_vo
 static void step_aside(struct sl_engine *e, struct sl_group *g, enum sl_owner_why obstacle)
 {
     if (g->until_ns != 0)
-        sl_handover_note(e->lease, g, SL_HANDOVER_FREE, SL_LEASE_NOBODY);
+        handover_note(e->lease, g, SL_HANDOVER_FREE, SL_LEASE_NOBODY);
     else if (g->note_step == SL_HANDOVER_REQUEST)
         g->note_sends = 0;
     if (g->is_wanted)

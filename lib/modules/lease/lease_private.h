@@ -195,7 +195,6 @@ void sl_witness_sum_up(struct sl_grant *grant);
 const struct sl_asker *sl_witness_holder(const struct sl_lease *l, uint32_t group,
                                          const struct sl_asker *except);
 
-/* voters.c */
 void sl_voters_set(struct sl_engine *e, const struct sl_owner_witnesses *list);
 /* NULL: the member is no witness. */
 struct sl_voter *sl_voters_find(struct sl_lease *l, uint64_t id);
@@ -207,16 +206,13 @@ bool sl_voters_object(const struct sl_lease *l, uint32_t group);
 /* When the promises of a majority end. *votes: the promises that count now. */
 uint64_t sl_voters_promised_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes);
 
-/* asking.c */
+/* candidate.c */
 void sl_asking_send(struct sl_engine *e);
-/* Have many ASKs in a row had no answers of a majority? */
-bool sl_asking_is_unanswered(const struct sl_lease *l);
 void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *grant);
 /* When the next ASK is due, apart from the needs of single groups. */
 uint64_t sl_asking_due_ns(const struct sl_lease *l);
 
-/* group.c */
-void sl_group_start(struct sl_engine *e, struct sl_group *g, const struct sl_owner_group *config);
+/* lease.c: groups */
 /* Index of the member among the candidates, or SL_LEASE_NOBODY. */
 uint32_t sl_group_candidate(const struct sl_group *g, uint64_t id);
 bool sl_group_is_better(const struct sl_group *g, uint32_t candidate, uint32_t than);
@@ -240,20 +236,13 @@ struct sl_lease_due {
 /* Decides about one group, and lowers the times in `due` to the group's needs. */
 void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due);
 
-/* handover.c */
-/* Sends a HANDOVER at the end of this turn, and repeats it. to: a candidate's index, or
- * SL_LEASE_NOBODY: all others. */
-void sl_handover_note(struct sl_lease *l, struct sl_group *g, enum sl_handover_step step,
-                      uint32_t to);
 void sl_handover_send(struct sl_engine *e);
 void sl_handover_take(struct sl_engine *e, uint64_t id, const struct sl_handover *handover);
 
-/* report.c */
+/* lease.c: reports */
 void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id, uint32_t votes,
                      uint64_t until_ns);
 void sl_report_why(struct sl_group *g, enum sl_owner_why why);
-void sl_report_event(struct sl_engine *e, const struct sl_group *g, enum sl_event_type type,
-                     uint64_t id, enum sl_owner_why why);
 void sl_report_voters(struct sl_lease *l);
 
 __END_DECLS

@@ -18,6 +18,7 @@
 
 #include "lib/store/table/store.h"
 #include "lib/wire/digest.h"
+#include "lib/wire/notes_record.h"
 
 __BEGIN_DECLS
 
@@ -61,5 +62,21 @@ void sl_compare_buckets_ask(struct sl_compare *c, uint32_t depth, bool is_share_
 /* Write a bucket's digests or items. false: no room, or more than one record can hold. */
 bool sl_compare_write_digests(struct sl_compare *c, uint32_t depth, uint32_t bucket, uint32_t bits);
 bool sl_compare_write_items(struct sl_compare *c, uint32_t depth, uint32_t bucket);
+
+/* Writes an item's record, unless it is withheld or an earlier frame of this turn carried it.
+ * false: no room. */
+bool sl_compare_write_record(struct sl_compare *c, const struct sl_item *item, uint32_t room_bytes);
+
+/* ---- lacking ---- */
+
+/* Which of the items that another node names does a store lack? Any thread inside a read-side
+ * critical section. */
+
+/* Finds the item that a note names; false: there is none. Two items whose ids have the same upper
+ * half are rare, and a comparison finds what is missed. */
+bool sl_lacking_find(const struct sl_store *store, struct sl_note note, struct sl_table_item *out);
+
+/* Keeps only the notes of items that the store lacks, or holds in an earlier version. */
+void sl_lacking_filter(const struct sl_store *store, struct sl_notes *notes);
 
 __END_DECLS

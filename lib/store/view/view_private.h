@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The view's struct, shared by view*.c. Not for other rooms. */
+/* The view's struct, for view.c and tests. */
 #include "lib/store/view/view.h"
 
 __BEGIN_DECLS
@@ -17,14 +17,5 @@ struct sl_view {
     sl_cold_find_fn shared_cold; /* constant; NULL: the store keeps cold records */
     void *shared_cold_host;
 };
-
-/* view_read.c */
-/* `write` of struct sl_kind: a member's own claim while it is live, even if suspected. */
-uint32_t sl_view_write_item(const struct sl_store *store, const struct sl_item *item,
-                            uint64_t self_id, uint8_t *out, uint32_t room_bytes);
-/* `is_withheld` of struct sl_kind: one of few suspects that has never answered this node. Nodes
- * that joined after a death have no notice of it, so they would pass the dead member on to each
- * other faster than each finds it dead. If it lives, the nodes that it has answered pass it on. */
-bool sl_view_is_withheld(const struct sl_store *store, const struct sl_item *item);
 
 __END_DECLS

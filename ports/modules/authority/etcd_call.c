@@ -6,8 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "lib/base/base64.h"
+#include "ports/os/opener.h"
 
 #define CALL_TIMEOUT_MS 3000l
 #define LINE_BYTES_MAX  (16u << 20) /* etcd's own limit for a request is 1.5 MB */
@@ -200,4 +202,40 @@ uint64_t sl_etcd_number(const json_t *object, const char *name)
 json_t *sl_etcd_from_number(uint64_t number)
 {
     return json_sprintf("%" PRIu64, number);
+}
+
+/* ---- login ---- */
+
+#define PASSWORD_BYTES 256
+
+/* Reads the file's first line into `out`, which is all zeros. */
+static int read_password(const char *path, char out[PASSWORD_BYTES])
+{
+    const int fd = sl_opener_read(path);
+    if (fd < 0)
+        return fd;
+    const bool is_read = read(fd, out, PASSWORD_BYTES - 1) > 0;
+    close(fd);
+    out[strcspn(out, "\n")] = '\0';
+    return is_read ? 0 : -ENODATA;
+}
+
+int sl_etcd_login_begin(struct sl_etcd_call *call, struct sl_http *http, const char *server,
+                        const struct sl_authority_store *store)
+{
+    char password[PASSWORD_BYTES] = "";
+    int error = read_password(store->password_file, password);
+    if (error == 0)
+        error =
+            sl_etcd_call_begin(call, http, server, "/v3/auth/authenticate", NULL,
+                               json_pack("{s:s, s:s}", "name", store->user, "password", password));
+    explicit_bzero(password, sizeof(password));
+    return error;
+}
+
+bool sl_etcd_login_take(const json_t *answer, char token[SL_ETCD_TOKEN_BYTES])
+{
+    const char *text = json_string_value(json_object_get(answer, "token"));
+    return text != NULL &&
+           snprintf(token, SL_ETCD_TOKEN_BYTES, "%s", text) < (int)SL_ETCD_TOKEN_BYTES;
 }

@@ -4,11 +4,13 @@
  * Calls of etcd's JSON gateway. A call is answered by one object, or by a stream of them, one a
  * line. Numbers of 64 bits are strings there, and what is zero is absent. One thread.
  */
-#include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
 
+#include <jansson.h>
+
 #include "ports/modules/authority/http.h"
+#include "ports/modules/authority/store.h"
 
 __BEGIN_DECLS
 
@@ -60,5 +62,19 @@ char *sl_etcd_text(const json_t *encoded, size_t *count);
 uint64_t sl_etcd_number(const json_t *object, const char *name);
 
 json_t *sl_etcd_from_number(uint64_t number);
+
+/* ---- login ---- */
+
+/* An etcd user's login, which yields the token for all later calls. */
+
+#define SL_ETCD_TOKEN_BYTES 512
+
+/* Begins the login with the password in the store's password file. Returns 0, or -errno if the file
+ * cannot be read. */
+int sl_etcd_login_begin(struct sl_etcd_call *call, struct sl_http *http, const char *server,
+                        const struct sl_authority_store *store);
+
+/* false: the answer has no token. */
+bool sl_etcd_login_take(const json_t *answer, char token[SL_ETCD_TOKEN_BYTES]);
 
 __END_DECLS

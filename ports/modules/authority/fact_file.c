@@ -11,6 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/base/base64.h"
+#include "lib/base/refuse.h"
+#include "lib/modules/authority/fact.h"
 #include "ports/os/opener.h"
 
 json_t *sl_fact_file_read(const char *path, int *error, char *why, size_t why_bytes)
@@ -62,4 +65,179 @@ int sl_fact_file_write(const char *path, const json_t *whole)
     if (error != 0)
         unlink(fresh);
     return error;
+}
+
+/* ---- JSON ---- */
+
+static const char *const operations[SL_FACT_OPERATIONS] = {
+    [SL_FACT_SET] = "set", [SL_FACT_REVOKE] = "revoke", [SL_FACT_ALLOW] = "allow"};
+
+const char *sl_fact_operation_name(uint8_t operation)
+{
+    return operation < SL_FACT_OPERATIONS ? operations[operation] : "unknown";
+}
+
+/* ---- writing ---- */
+
+static json_t *to_base64(const uint8_t *bytes, size_t count)
+{
+    char text[(SL_FACT_VALUE_BYTES_MAX + 2) / 3 * 4];
+    sl_base64_encode(bytes, count, text);
+    return json_stringn(text, sl_base64_length(count));
+}
+
+/* Only text can be a JSON string, and C programs stop reading at a zero byte. */
+static json_t *to_text(const struct sl_fact *fact)
+{
+    bool has_zero = memchr(fact->value, '\0', fact->value_bytes) != NULL;
+    return has_zero ? NULL : json_stringn((const char *)fact->value, fact->value_bytes);
+}
+
+json_t *sl_fact_to_json(const struct sl_fact *fact)
+{
+    json_t *value = to_text(fact);
+    const char *name = value != NULL ? "value" : "value_base64";
+    if (value == NULL)
+        value = to_base64(fact->value, fact->value_bytes);
+    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o, s:o, s:o}", "key", fact->key, "operation",
+                     sl_fact_operation_name(fact->operation), "revision",
+                     (json_int_t)fact->revision, "from", (json_int_t)fact->from_s, "until",
+                     (json_int_t)fact->until_s, name, value, "signer",
+                     json_sprintf("%04x", fact->signer_id), "signature",
+                     to_base64(fact->signature, sizeof(fact->signature)));
+}
+
+/* ---- reading ---- */
+
+/* An absent number is 0, as in etcd's own JSON. */
+static bool take_number(const json_t *json, const char *name, uint64_t most, uint64_t *out)
+{
+    const json_t *number = json_object_get(json, name);
+    json_int_t value = json_integer_value(number);
+    *out = (uint64_t)value;
+    return number == NULL || (json_is_integer(number) && value >= 0 && *out <= most);
+}
+
+static bool take_key(const json_t *json, struct sl_fact *out)
+{
+    const json_t *key = json_object_get(json, "key");
+    size_t bytes = json_string_length(key);
+    if (!json_is_string(key) || bytes > SL_KEY_BYTES_MAX)
+        return false;
+    memcpy(out->key, json_string_value(key), bytes);
+    out->key_bytes = (uint8_t)bytes;
+    return true;
+}
+
+static bool take_operation(const json_t *json, struct sl_fact *out)
+{
+    const char *name = json_string_value(json_object_get(json, "operation"));
+    for (uint8_t i = 0; name != NULL && i < SL_FACT_OPERATIONS; i++) {
+        out->operation = i;
+        if (strcmp(name, operations[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool take_signer(const json_t *json, struct sl_fact *out)
+{
+    const char *digits = json_string_value(json_object_get(json, "signer"));
+    if (digits == NULL || strlen(digits) != 4 || strspn(digits, "0123456789abcdef") != 4)
+        return false;
+    out->signer_id = (uint16_t)strtoul(digits, NULL, 16);
+    return true;
+}
+
+/* Returns the bytes, or a negative number. */
+static ptrdiff_t take_base64(const json_t *text, uint8_t *out, size_t size)
+{
+    if (!json_is_string(text))
+        return -EBADMSG;
+    return sl_base64_decode(json_string_value(text), json_string_length(text), out, size);
+}
+
+static bool take_value(const json_t *json, struct sl_fact *out)
+{
+    const json_t *text = json_object_get(json, "value");
+    const json_t *encoded = json_object_get(json, "value_base64");
+    size_t bytes = json_string_length(text);
+    if (text != NULL && (!json_is_string(text) || bytes > sizeof(out->value) || encoded != NULL))
+        return false;
+    if (text != NULL)
+        memcpy(out->value, json_string_value(text), bytes);
+    ptrdiff_t decoded = encoded != NULL ? take_base64(encoded, out->value, sizeof(out->value)) : 0;
+    out->value_bytes = (uint16_t)(encoded != NULL ? (size_t)decoded : bytes);
+    return decoded >= 0;
+}
+
+int sl_fact_from_json(const json_t *json, struct sl_fact *out, char *why, size_t why_bytes)
+{
+    uint64_t from_s, until_s;
+    memset(out, 0, sizeof(*out));
+    if (!json_is_object(json))
+        return sl_refuse(EBADMSG, why, why_bytes, "it is not a JSON object");
+    if (!take_key(json, out))
+        return sl_refuse(EBADMSG, why, why_bytes, "it has no \"key\" of at most %d bytes",
+                         SL_KEY_BYTES_MAX);
+    if (!take_operation(json, out))
+        return sl_refuse(EBADMSG, why, why_bytes, "its \"operation\" is not set, revoke or allow");
+    if (!take_number(json, "revision", SL_REVISION_MAX, &out->revision) || out->revision == 0)
+        return sl_refuse(EBADMSG, why, why_bytes, "its \"revision\" is not a number of at least 1");
+    if (!take_number(json, "from", UINT32_MAX, &from_s) ||
+        !take_number(json, "until", UINT32_MAX, &until_s))
+        return sl_refuse(EBADMSG, why, why_bytes,
+                         "\"from\" or \"until\" is not a time in seconds since 1970");
+    if (!take_value(json, out))
+        return sl_refuse(EBADMSG, why, why_bytes, "its value is malformed, or longer than %d bytes",
+                         SL_FACT_VALUE_BYTES_MAX);
+    if (!take_signer(json, out))
+        return sl_refuse(EBADMSG, why, why_bytes, "it has no \"signer\" of 4 hexadecimal digits");
+    out->from_s = (uint32_t)from_s;
+    out->until_s = (uint32_t)until_s;
+    if (take_base64(json_object_get(json, "signature"), out->signature, SL_SIGNATURE_BYTES) !=
+        SL_SIGNATURE_BYTES)
+        return sl_refuse(EBADMSG, why, why_bytes, "it has no \"signature\" of %d bytes in base64",
+                         SL_SIGNATURE_BYTES);
+    return 0;
+}
+
+/* ---- saved facts ---- */
+
+static bool read_line(const char *line, size_t bytes, const struct sl_authority_store *store,
+                      struct sl_fact *fact)
+{
+    const struct sl_cluster cluster = sl_cluster_from_name(store->cluster);
+    char why[SL_FACT_WHY];
+    json_t *json = json_loadb(line, bytes, 0, NULL);
+    bool is_read = sl_fact_from_json(json, fact, why, sizeof(why)) == 0;
+    json_decref(json);
+    return is_read && sl_fact_is_good(fact, &cluster, &store->authority);
+}
+
+int sl_saved_facts_read(int fd, const struct sl_authority_store *store,
+                        void (*take)(void *context, const struct sl_fact *fact), void *context)
+{
+    struct sl_fact fact;
+    char *line = NULL;
+    size_t room = 0;
+    ssize_t bytes;
+    int bad = 0, copy = dup(fd);
+    FILE *file = copy < 0 ? NULL : fdopen(copy, "r");
+    if (file == NULL) {
+        int error = errno;
+        if (copy >= 0)
+            close(copy);
+        return -error;
+    }
+    while ((bytes = getline(&line, &room, file)) > 0) {
+        if (read_line(line, (size_t)bytes, store, &fact))
+            take(context, &fact);
+        else
+            bad += bytes > 1;
+    }
+    bad = ferror(file) != 0 ? -EIO : bad;
+    free(line);
+    fclose(file);
+    return bad;
 }

@@ -4,8 +4,14 @@
  * A store of facts that is a file: {"revision": 1798000007, "facts": [...]}. It is replaced as a
  * whole, so readers see either the old one or the new one.
  */
-#include <jansson.h>
 #include <stddef.h>
+
+#include <jansson.h>
+
+#include "lib/modules/authority/hard_facts.h"
+#include "ports/modules/authority/store.h"
+
+__BEGIN_DECLS
 
 #define SL_FACT_FILE_WHY 400 /* bytes for the longest error message */
 
@@ -15,3 +21,39 @@ json_t *sl_fact_file_read(const char *path, int *error, char *why, size_t why_by
 
 /* Replaces or creates the file. Allows one writer at a time. Returns 0 or -errno. */
 int sl_fact_file_write(const char *path, const json_t *whole);
+
+/* ---- JSON ---- */
+
+/*
+ * The JSON of a fact, the same in every store:
+ *
+ *   {"key": "member/n2", "operation": "revoke", "revision": 7, "from": 0, "until": 0,
+ *    "value": "stolen", "signer": "9f2c", "signature": "<base64>"}
+ *
+ * "signer" is the first four digits of the public key that checks the signature. A value that is
+ * not text is in "value_base64" instead. Pure functions.
+ */
+
+#define SL_FACT_WHY 160 /* bytes for the longest error message */
+
+/* NULL: no memory. */
+json_t *sl_fact_to_json(const struct sl_fact *fact);
+
+/* Reads a fact. 0; -EBADMSG, and in `why` what is wrong. Does not check the signature. */
+int sl_fact_from_json(const json_t *json, struct sl_fact *out, char *why, size_t why_bytes);
+
+/* Returns "set", "revoke" or "allow". */
+const char *sl_fact_operation_name(uint8_t operation);
+
+/* ---- saved facts ---- */
+
+/* A node's own copy of its facts, which keeps them in force after a restart while the store is
+ * unreachable. The file (os/saved_file.h) has one fact per line, as JSON.
+ * One thread. */
+
+/* Calls `take` for each fact that the authority signed for the store's cluster. Returns the number
+ * of invalid lines, or -errno. */
+int sl_saved_facts_read(int fd, const struct sl_authority_store *store,
+                        void (*take)(void *context, const struct sl_fact *fact), void *context);
+
+__END_DECLS

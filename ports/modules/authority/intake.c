@@ -9,7 +9,7 @@
 #include <sys/random.h>
 
 #include "lib/modules/authority/fact.h"
-#include "ports/modules/authority/fact_json.h"
+#include "ports/modules/authority/fact_file.h"
 
 #define SEEN_LEAST 256u
 #define SEEN_MOST  (1u << 20) /* at this size the cache is cleared */

@@ -4,7 +4,7 @@
  * Where an authority keeps its facts, and how to get there. In etcd the keys are
  *
  *   PREFIX/CLUSTER/revision      the greatest revision that any fact was given
- *   PREFIX/CLUSTER/facts/KEY     the latest fact of each key, as JSON (fact_json.h)
+ *   PREFIX/CLUSTER/facts/KEY     the latest fact of each key, as JSON (fact_file.h)
  *
  * A file has the same in one object: {"revision": 1798000007, "facts": [...]}, the latest fact
  * last. Revisions grow with the time (lib/modules/authority/hard_facts.h). Pure functions.

@@ -35,7 +35,4 @@ int sl_bfdd_dial_and_hold(const char *path, const void *none);
 int sl_bfdd_open(struct sl_bfdd **bfdd, struct sl_loop *loop, const char *path, int dialled,
                  const struct sl_bfd_judge *judge);
 
-/* The judge keeps the sessions. NULL is allowed. */
-void sl_bfdd_close(struct sl_bfdd *bfdd);
-
 __END_DECLS

@@ -6,8 +6,8 @@
 #include <sys/socket.h>
 
 #include "ports/os/clocks.h"
-#include "ports/os/endpoint_text.h"
 #include "ports/os/log.h"
+#include "ports/os/plain_text.h"
 
 #define READS_AT_ONCE 16 /* most reads before other sources of the loop have their turn */
 

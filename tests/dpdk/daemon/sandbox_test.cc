@@ -26,8 +26,7 @@
 #include <string>
 #include <thread>
 
-#include "dataplane/platform/capabilities.h"
-#include "dataplane/platform/system_calls.h"
+#include "dataplane/platform/sandbox.h"
 
 namespace
 {

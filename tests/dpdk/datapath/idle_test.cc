@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/datapath/idle.h"
-#include "dataplane/datapath/lcore.h"
+#include "dataplane/datapath/runtime.h"
 
 #include <sys/eventfd.h>
 #include <unistd.h>

@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-#include "ports/device/steer.h"
+#include "ports/device/spread.h"
 #include "ports/os/log.h"
 #include "tests/dpdk/eal_environment.h"
 

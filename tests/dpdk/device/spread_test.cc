@@ -7,7 +7,6 @@
 
 #include "lib/base/bytes.h"
 #include "ports/device/port.h"
-#include "ports/device/steer.h"
 #include "ports/net/net.h"
 #include "tests/dpdk/eal_environment.h"
 

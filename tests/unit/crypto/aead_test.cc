@@ -8,7 +8,6 @@
 #include <memory>
 #include <vector>
 
-#include "lib/crypto/aead/derive.h"
 #include "lib/crypto/aead/libraries.h"
 
 namespace

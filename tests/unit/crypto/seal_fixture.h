@@ -7,7 +7,7 @@
 #include <memory>
 #include <vector>
 
-#include "lib/crypto/seal/open.h"
+#include "lib/crypto/seal/seal.h"
 
 namespace seal_test
 {

@@ -7,8 +7,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "ports/device/kernel_address.h"
-#include "ports/os/process_name.h"
+#include "ports/device/interface.h"
+#include "ports/os/process.h"
 #include "tests/unit/captured_log.h"
 
 namespace

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "dataplane/keys/certificate_watch.h"
+#include "dataplane/keys/signing_watch.h"
 
 #include "tests/unit/captured_log.h"
 

@@ -6,7 +6,6 @@
 
 #include <memory>
 
-#include "dataplane/monitor/seed_verdict.h"
 #include "tests/unit/captured_log.h"
 
 namespace

@@ -7,7 +7,6 @@
 #include <string>
 
 #include "ports/os/credential_file.h"
-#include "ports/os/node_credentials.h"
 #include "tests/unit/temp_dir.h"
 
 namespace

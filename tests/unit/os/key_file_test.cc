@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "lib/crypto/seal/key_text.h"
+#include "lib/crypto/seal/key_ring.h"
 #include "ports/os/key_file.h"
 
 #include <fcntl.h>

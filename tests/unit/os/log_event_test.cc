@@ -6,7 +6,7 @@
 #include <memory>
 #include <set>
 
-#include "ports/os/log_format.h"
+#include "ports/os/log.h"
 #include "ports/os/log_rate.h"
 #include "tests/unit/captured_log.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "dataplane/platform/huge_pages.h"
+#include "dataplane/platform/machine.h"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "dataplane/platform/vm_clock.h"
+#include "dataplane/platform/machine.h"
 #include "tests/unit/temp_dir.h"
 
 namespace

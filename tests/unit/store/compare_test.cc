@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The records that two views exchange about the members that one of them lacks.
-extern "C" {
-#include "lib/store/diff/compare_private.h"
-}
+#include "lib/store/diff/compare.h"
 
 #include "tests/unit/store/view_fixture.h"
 

@@ -12,7 +12,7 @@
 #include "ports/modules/lease/gate/address.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
-#include "ports/os/privilege.h"
+#include "ports/os/process.h"
 
 #define RENEW_NS (SL_ADDRESS_LIFETIME_S * 1000000000ull / 3)
 #define HELD_NS  (5 * SL_MOVER_TICK_NS) /* how long a failure keeps the node from its group */

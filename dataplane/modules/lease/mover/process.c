@@ -13,7 +13,7 @@
 #include "ports/modules/lease/gate/netlink.h"
 #include "ports/modules/lease/gate/sweep.h"
 #include "ports/os/clocks.h"
-#include "ports/os/privilege.h"
+#include "ports/os/process.h"
 
 /* The signals that end the node stay blocked: the mover ends after the node, never before it. */
 static int open_descriptors(struct sl_mover_process *p, int deadlines)

@@ -12,7 +12,7 @@
 #include "ports/cli/item.h"
 #include "ports/cli/items.h"
 #include "ports/cli/text.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 #define WAIT_NS  (5ull * 1000000000)
 #define AGAIN_NS (100ull * 1000000) /* between two polls of the samples */

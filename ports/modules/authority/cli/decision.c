@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "ports/cli/text.h"
-#include "ports/modules/authority/fact_json.h"
+#include "ports/modules/authority/fact_file.h"
 
 static int print_json(const struct sl_cli *cli, const struct sl_writer *writer,
                       const struct sl_fact *fact, const struct sl_member_match *member)

@@ -10,7 +10,7 @@
 #include "ports/control/sanitize.h"
 #include "ports/modules/authority/cli/authority.h"
 #include "ports/modules/authority/cli/decision.h"
-#include "ports/modules/authority/fact_json.h"
+#include "ports/modules/authority/fact_file.h"
 #include "ports/os/credential_file.h"
 
 static const char OF_SET[] = "set/";

@@ -8,7 +8,7 @@
 #include "ports/cli/text.h"
 #include "ports/modules/authority/cli/authority.h"
 #include "ports/modules/authority/cli/decision.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 struct wish {
     struct sl_authority_wish authority;

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <set>
 
-#include "lib/store/diff/lacking.h"
+#include "lib/store/diff/compare.h"
 #include "lib/store/view/view_private.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
 

@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "lib/gossip/node/responders.h"
+#include "lib/gossip/node/peers.h"
 
 namespace
 {

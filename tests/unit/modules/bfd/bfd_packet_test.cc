@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "lib/modules/bfd/auth.h"
 #include "lib/modules/bfd/packet.h"
 
 namespace

@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/platform/machine.h"
+
+#include <dirent.h>
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ifaddrs.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "lib/base/mix.h"
+
+/* ---- the kernel's files ---- */
+
+static FILE *open_file(const char *root, const char *path)
+{
+    char whole[PATH_MAX];
+    snprintf(whole, sizeof(whole), "%s%s", root, path);
+    return fopen(whole, "re");
+}
+
+bool sl_kernel_file_read(const char *root, const char *path, char *out, size_t out_bytes)
+{
+    FILE *file = open_file(root, path);
+    out[0] = '\0';
+    if (file == NULL)
+        return false;
+    size_t bytes = fread(out, 1, out_bytes - 1, file);
+    bool is_read = ferror(file) == 0;
+    fclose(file);
+    if (bytes > 0 && out[bytes - 1] == '\n')
+        bytes--;
+    out[bytes] = '\0';
+    return is_read;
+}
+
+uint64_t sl_kernel_file_number(const char *root, const char *path, const char *field)
+{
+    uint64_t number = UINT64_MAX;
+    char line[256];
+    FILE *file = open_file(root, path);
+    while (file != NULL && number == UINT64_MAX && fgets(line, sizeof(line), file) != NULL) {
+        char *end, *at = line + strlen(field);
+        if (strncmp(line, field, strlen(field)) != 0)
+            continue;
+        uint64_t value = strtoull(at, &end, 10);
+        if (end != at)
+            number = value;
+    }
+    if (file != NULL)
+        fclose(file);
+    return number;
+}
+
+/* ---- huge pages ---- */
+
+uint32_t sl_huge_page_sizes(const char *root, uint64_t sizes_kb[SL_HUGE_PAGE_SIZES_MAX])
+{
+    char path[PATH_MAX];
+    uint32_t count = 0;
+    snprintf(path, sizeof(path), "%s/sys/kernel/mm/hugepages", root);
+    DIR *folder = opendir(path);
+    if (folder == NULL)
+        return 0;
+    for (struct dirent *e = readdir(folder); e != NULL && count < SL_HUGE_PAGE_SIZES_MAX;
+         e = readdir(folder))
+        count += sscanf(e->d_name, "hugepages-%" SCNu64 "kB", &sizes_kb[count]) == 1;
+    closedir(folder);
+    return count;
+}
+
+/* Whole pages, because munmap() refuses a part of one: then the pages would stay taken. */
+static bool are_free(uint64_t bytes, uint64_t page_bytes)
+{
+    size_t whole = (bytes + page_bytes - 1) / page_bytes * page_bytes;
+    int size = __builtin_ctzll(page_bytes) << MAP_HUGE_SHIFT;
+    void *pages = mmap(NULL, whole, PROT_READ | PROT_WRITE,
+                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_HUGETLB | size, -1, 0);
+    return pages != MAP_FAILED && munmap(pages, whole) == 0;
+}
+
+bool sl_huge_pages_are_free(uint32_t memory_mb)
+{
+    uint64_t sizes_kb[SL_HUGE_PAGE_SIZES_MAX];
+    uint32_t count = sl_huge_page_sizes("", sizes_kb);
+    for (uint32_t i = 0; i < count; i++) {
+        if (are_free((uint64_t)memory_mb << 20, sizes_kb[i] << 10))
+            return true;
+    }
+    return false;
+}
+
+/* ---- shared subnets ---- */
+
+struct place {
+    char interface[IFNAMSIZ]; /* empty: the kernel does not have the address */
+    in_addr_t address, mask;
+};
+
+static in_addr_t address_of(const struct sockaddr *address)
+{
+    return ((const struct sockaddr_in *)(const void *)address)->sin_addr.s_addr;
+}
+
+static struct place find(const struct sl_endpoint *claimed, const struct sl_endpoint *bound)
+{
+    const struct sl_endpoint *own = sl_endpoint_is_set(bound) ? bound : claimed;
+    struct place place = {.interface = ""};
+    struct ifaddrs *all = NULL;
+    if (!sl_endpoint_is_v4(own) || getifaddrs(&all) != 0)
+        return place;
+    memcpy(&place.address, own->ip + sizeof(SL_V4_PREFIX), sizeof(place.address));
+    for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
+        if (one->ifa_addr == NULL || one->ifa_addr->sa_family != AF_INET ||
+            address_of(one->ifa_addr) != place.address)
+            continue;
+        place.mask = address_of(one->ifa_netmask);
+        snprintf(place.interface, sizeof(place.interface),
+                 "%.*s", /* without a label, as in eth0:1 */
+                 (int)strcspn(one->ifa_name, ":"), one->ifa_name);
+    }
+    freeifaddrs(all);
+    return place;
+}
+
+/* The kernel takes the greater of the interface's value and that of "all". */
+static long setting(const char *root, const struct place *place, const char *name)
+{
+    const char *const scopes[] = {"all", place->interface};
+    long most = 0;
+    for (int i = 0; i < 2; i++) {
+        char path[96], text[16];
+        snprintf(path, sizeof(path), "/proc/sys/net/ipv4/conf/%s/%s", scopes[i], name);
+        if (sl_kernel_file_read(root, path, text, sizeof(text)) && strtol(text, NULL, 10) > most)
+            most = strtol(text, NULL, 10);
+    }
+    return most;
+}
+
+bool sl_shared_subnet_breaks(const char *root, const struct sl_config *c, char *why,
+                             size_t why_bytes)
+{
+    const struct place a = find(&c->v4, &c->bound_v4), b = find(&c->second, &c->bound_second);
+    if (a.interface[0] == '\0' || b.interface[0] == '\0' || strcmp(a.interface, b.interface) == 0 ||
+        ((a.address ^ b.address) & a.mask & b.mask) != 0)
+        return false;
+    const bool filters = setting(root, &a, "rp_filter") == 1 || setting(root, &b, "rp_filter") == 1;
+    const bool answers =
+        setting(root, &a, "arp_ignore") == 0 || setting(root, &b, "arp_ignore") == 0;
+    snprintf(why, why_bytes,
+             "%s and %s are in one subnet, so the kernel may lose the frames of one plane; give "
+             "each plane a subnet of its own, or run `sysctl%s%s`",
+             a.interface, b.interface, filters ? " net.ipv4.conf.all.rp_filter=2" : "",
+             answers ? " net.ipv4.conf.all.arp_ignore=1" : "");
+    return filters || answers;
+}
+
+/* ---- a hypervisor's clock ---- */
+
+/* The parts of the device's page that matter here (linux/vmclock-abi.h, which many systems lack),
+ * little endian. */
+struct page {
+    uint32_t magic, bytes;
+    uint8_t constant[8];
+    uint64_t disruption; /* changes when the machine is moved or put back */
+    uint64_t flags;
+    uint8_t time[72];
+    uint64_t generation; /* changes when it is put back; later hypervisors only */
+};
+_Static_assert(offsetof(struct page, generation) == 104, "as the kernel has it");
+
+#define MAGIC 0x4b4c4356u
+
+int sl_vm_clock_open(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    return fd < 0 ? -errno : fd;
+}
+
+uint64_t sl_vm_clock_generation(int fd)
+{
+    struct page page;
+    if (fd < 0 || pread(fd, &page, sizeof(page), 0) != (ssize_t)sizeof(page) ||
+        le32toh(page.magic) != MAGIC)
+        return 0;
+    if (le32toh(page.bytes) < sizeof(page)) /* what follows is not the device's */
+        page.generation = 0;
+    return sl_mix(page.disruption, page.generation) | 1;
+}

@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/os/plain_text.h"
+
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <wchar.h>
+
+#include "lib/base/refuse.h"
+#include "lib/wire/identity.h"
+
+/* ---- characters ---- */
+
+struct range {
+    uint32_t first, last;
+};
+
+/* In order. Combining accents are not among these, because they are visible. */
+static const struct range unsafe[] = {
+    {0x0000, 0x001f},   /* C0 */
+    {0x007f, 0x009f},   /* DEL and C1 */
+    {0x00ad, 0x00ad},   /* soft hyphen */
+    {0x034f, 0x034f},   /* combining grapheme joiner */
+    {0x061c, 0x061c},   /* Arabic letter mark */
+    {0x115f, 0x1160},   /* Hangul fillers */
+    {0x17b4, 0x17b5},   /* Khmer inherent vowels */
+    {0x180b, 0x180f},   /* Mongolian selectors */
+    {0x200b, 0x200f},   /* zero-width space and joiners, direction marks */
+    {0x2028, 0x202e},   /* line separators, direction embeddings and overrides */
+    {0x2060, 0x206f},   /* word joiner, invisible operators, direction isolates */
+    {0x3164, 0x3164},   /* Hangul filler */
+    {0xfe00, 0xfe0f},   /* variation selectors */
+    {0xfeff, 0xfeff},   /* byte order mark */
+    {0xffa0, 0xffa0},   /* Hangul filler */
+    {0xfff0, 0xfffb},   /* annotations */
+    {0x1d173, 0x1d17a}, /* musical beams and slurs */
+    {0xe0000, 0xe0fff}, /* tags, more variation selectors */
+};
+
+size_t sl_character(const char *text, uint32_t *code)
+{
+    const unsigned char *at = (const unsigned char *)text;
+    *code = at[0];
+    if (at[0] < 0x80)
+        return 1;
+    if (at[0] < 0xc2 || at[0] > 0xf4)
+        return 0;
+    size_t bytes = at[0] < 0xe0 ? 2 : at[0] < 0xf0 ? 3 : 4;
+    uint32_t least = bytes == 2 ? 0x80 : bytes == 3 ? 0x800 : 0x10000;
+    *code = at[0] & (0x7fu >> bytes);
+    for (size_t i = 1; i < bytes; i++) {
+        if ((at[i] & 0xc0) != 0x80)
+            return 0;
+        *code = *code << 6 | (at[i] & 0x3fu);
+    }
+    bool surrogate = *code >= 0xd800 && *code <= 0xdfff;
+    return *code < least || *code > 0x10ffff || surrogate ? 0 : bytes;
+}
+
+static bool is_listed(uint32_t code)
+{
+    for (size_t i = 0; i < sizeof(unsafe) / sizeof(unsafe[0]); i++) {
+        if (code >= unsafe[i].first && code <= unsafe[i].last)
+            return true;
+    }
+    return false;
+}
+
+bool sl_character_is_unsafe(uint32_t code)
+{
+    return is_listed(code) || (code >= 0x80 && wcwidth((wchar_t)code) < 0);
+}
+
+size_t sl_character_clean(char *out, size_t out_bytes, const char *text)
+{
+    size_t used = 0;
+    while (*text != '\0') {
+        uint32_t code;
+        size_t bytes = sl_character(text, &code);
+        bool is_good = bytes != 0 && !is_listed(code);
+        if (used + (is_good ? bytes : 1) >= out_bytes)
+            break;
+        if (is_good)
+            memmove(out + used, text, bytes);
+        else
+            out[used] = '?';
+        used += is_good ? bytes : 1;
+        text += bytes != 0 ? bytes : 1;
+    }
+    out[used] = '\0';
+    return used;
+}
+
+uint32_t sl_character_columns(uint32_t code)
+{
+    int columns = wcwidth((wchar_t)code);
+    return columns < 0 ? 1 : (uint32_t)columns;
+}
+
+/* ---- numbers with units ---- */
+
+const struct sl_unit sl_time_units[] = {
+    {"h", 3600000000000ull},
+    {"m", 60000000000ull},
+    {"s", 1000000000ull},
+    {"ms", 1000000ull},
+    {"us", 1000ull},
+    {"ns", 1ull},
+    {NULL, 0},
+};
+const struct sl_unit sl_size_units[] = {
+    {"MB", 1000000ull}, {"KB", 1000ull}, {"MiB", 1ull << 20}, {"KiB", 1ull << 10},
+    {"", 1ull},         {"B", 1ull},     {NULL, 0},
+};
+
+bool sl_digits_parse(const char **text, uint64_t *value)
+{
+    char *end;
+    if (!isdigit((unsigned char)**text))
+        return false;
+    errno = 0;
+    *value = strtoull(*text, &end, 10);
+    *text = end;
+    return errno == 0;
+}
+
+bool sl_quantity_parse(const char *text, const struct sl_unit *units, uint64_t *value)
+{
+    if (!sl_digits_parse(&text, value))
+        return false;
+    if (*value == 0 && *text == '\0')
+        return true;
+    while (*text == ' ')
+        text++;
+    for (; units->name != NULL; units++) {
+        if (strcmp(text, units->name) == 0)
+            return !__builtin_mul_overflow(*value, units->factor, value);
+    }
+    return false;
+}
+
+void sl_quantity_format(char *out, size_t out_bytes, uint64_t value, const struct sl_unit *units)
+{
+    while (value % units->factor != 0)
+        units++;
+    snprintf(out, out_bytes, "%" PRIu64 "%s", value / units->factor, value != 0 ? units->name : "");
+}
+
+/* ---- addresses ---- */
+
+struct sl_endpoint_text sl_endpoint_text(const struct sl_endpoint *e)
+{
+    struct sl_endpoint_text out = {.text = ""};
+    char address[INET6_ADDRSTRLEN] = "";
+    bool is_v4 = sl_endpoint_is_v4(e);
+    if (!sl_endpoint_is_set(e))
+        return out;
+    inet_ntop(is_v4 ? AF_INET : AF_INET6, is_v4 ? e->ip + 12 : e->ip, address, sizeof(address));
+    snprintf(out.text, sizeof(out.text), is_v4 ? "%s:%u" : "[%s]:%u", address, e->port);
+    return out;
+}
+
+/* ---- tags ---- */
+
+#define SEPARATORS ", \t"
+
+/* `key` ends with its '='. */
+static bool has_key(const char *tags, const char *key, size_t key_bytes)
+{
+    for (const char *line = tags; *line != '\0';
+         line += strcspn(line, "\n"), line += *line != '\0') {
+        if (strncmp(line, key, key_bytes) == 0)
+            return true;
+    }
+    return false;
+}
+
+static int check_word(const char *tags, const char *word, size_t bytes, char *why, size_t why_bytes)
+{
+    const char *equals = memchr(word, '=', bytes);
+    if (equals == NULL || equals == word)
+        return sl_refuse(EINVAL, why, why_bytes,
+                         "'%.*s' is not a tag; write key=value pairs, separated by commas",
+                         (int)bytes, word);
+    for (size_t i = 0; i < bytes; i++) {
+        if (iscntrl((unsigned char)word[i]))
+            return sl_refuse(EINVAL, why, why_bytes,
+                             "the tag '%.*s' has a control character; leave it out",
+                             (int)(equals - word), word);
+    }
+    if (equals - word > SL_TAG_KEY_BYTES_MAX || !sl_name_is_valid(word, (size_t)(equals - word)))
+        return sl_refuse(EINVAL, why, why_bytes,
+                         "the key of the tag '%.*s' must be UTF-8 of at most %d bytes", (int)bytes,
+                         word, SL_TAG_KEY_BYTES_MAX);
+    if (has_key(tags, word, (size_t)(equals - word) + 1))
+        return sl_refuse(EINVAL, why, why_bytes, "the tag '%.*s' is there twice; keep one",
+                         (int)(equals - word), word);
+    return 0;
+}
+
+int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *why, size_t why_bytes)
+{
+    size_t before = strlen(tags), at = before, bytes;
+    for (const char *word = text + strspn(text, SEPARATORS); *word != '\0'; word += bytes) {
+        bytes = strcspn(word, SEPARATORS);
+        int error = check_word(tags, word, bytes, why, why_bytes);
+        if (error == 0 && at + (at > 0) + bytes > SL_TAGS_BYTES_MAX)
+            error = sl_refuse(EINVAL, why, why_bytes,
+                              "the tags have more than %d bytes; shorten or drop some",
+                              SL_TAGS_BYTES_MAX);
+        if (error) {
+            tags[before] = '\0';
+            return error;
+        }
+        if (at > 0)
+            tags[at++] = '\n';
+        memcpy(tags + at, word, bytes);
+        at += bytes;
+        tags[at] = '\0';
+        word += strspn(word + bytes, SEPARATORS);
+    }
+    return 0;
+}
+
+/* ---- mistyped words ---- */
+
+uint32_t sl_typo_distance(const char *a, const char *b)
+{
+    uint32_t row[64];
+    uint32_t length = (uint32_t)strlen(b);
+    if (length >= 64 || strlen(a) >= 64)
+        return UINT32_MAX;
+    for (uint32_t j = 0; j <= length; j++)
+        row[j] = j;
+    for (uint32_t i = 1; a[i - 1] != '\0'; i++) {
+        uint32_t diagonal = row[0];
+        row[0] = i;
+        for (uint32_t j = 1; j <= length; j++) {
+            uint32_t best = diagonal + (a[i - 1] != b[j - 1]);
+            diagonal = row[j];
+            if (row[j] + 1 < best)
+                best = row[j] + 1;
+            if (row[j - 1] + 1 < best)
+                best = row[j - 1] + 1;
+            row[j] = best;
+        }
+    }
+    return row[length];
+}
+
+uint32_t sl_typo_tolerance(const char *word)
+{
+    uint32_t third = (uint32_t)strlen(word) / 3;
+    return third > 2 ? third : 2;
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Text that people read and write. */
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "lib/api/tags.h"
+#include "lib/starling/endpoint.h"
+
+__BEGIN_DECLS
+
+/* ---- characters ---- */
+
+/* Decides which UTF-8 characters people may see unchanged, in a terminal or a log. */
+
+/* Returns the bytes of the character at `text` (RFC 3629: shortest form, no surrogates); 0: it is
+   not valid. */
+size_t sl_character(const char *text, uint32_t *code);
+
+/* Copies a text, each harmful character (controls, as below) or byte that is not UTF-8 as '?'. What
+   does not fit is left out. Returns the length; out_bytes >= 1; `out` may be `text`. */
+size_t sl_character_clean(char *out, size_t out_bytes, const char *text);
+
+/* Whether a terminal might execute the character, or show the text around it wrongly: controls (C0,
+   DEL, C1), direction marks, characters without width or not assigned by Unicode. */
+bool sl_character_is_unsafe(uint32_t code);
+
+/* Columns of a safe character: 0, 1 or 2. The locale must be a UTF-8 one. */
+uint32_t sl_character_columns(uint32_t code);
+
+/* ---- numbers with units ---- */
+
+/* Whole numbers with a unit, as people write them: "200ms", "1MiB". */
+
+struct sl_unit {
+    const char *name;
+    uint64_t factor;
+};
+
+/* Each list ends with a unit without a name. */
+extern const struct sl_unit sl_time_units[]; /* h, m, s, ms, us, ns; values are nanoseconds */
+extern const struct sl_unit sl_size_units[]; /* MB, KB, MiB, KiB, B or none; values are bytes */
+
+/* Takes the digits at *text and moves it behind them; no signs or blanks, which strtoull() takes.
+ * false: there are none, or the number is too large. */
+bool sl_digits_parse(const char **text, uint64_t *value);
+
+/* false: `text` is not a number and one of the units, or too large. 0 needs no unit. */
+bool sl_quantity_parse(const char *text, const struct sl_unit *units, uint64_t *value);
+
+/* Writes the value in the first unit that divides it. */
+void sl_quantity_format(char *out, size_t out_bytes, uint64_t value, const struct sl_unit *units);
+
+/* ---- addresses ---- */
+
+/* An endpoint as text: 192.0.2.1:7947, [2001:db8::1]:7947. */
+
+#define SL_ENDPOINT_BYTES 56
+
+struct sl_endpoint_text {
+    char text[SL_ENDPOINT_BYTES]; /* empty for an endpoint that is not set */
+};
+
+struct sl_endpoint_text sl_endpoint_text(const struct sl_endpoint *endpoint);
+
+/* ---- tags ---- */
+
+/* Tags as an operator writes them, in the configuration and on the command line: key=value words,
+ * separated by commas or blanks. The engine gets them as lines (lib/api/tags.h). */
+
+/* Adds the words of `text` to `tags`. Returns 0, or -EINVAL with a sentence in `why` and `tags`
+   unchanged. */
+int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *why, size_t why_bytes);
+
+/* ---- mistyped words ---- */
+
+/* Typing errors: compares an unknown word with a known one, for suggestions. */
+
+/* Levenshtein's distance; UINT32_MAX if a word has 64 bytes or more. */
+uint32_t sl_typo_distance(const char *a, const char *b);
+
+/* The largest distance that counts as a typing error: a third of the word, two letters in short
+ * ones. */
+uint32_t sl_typo_tolerance(const char *word);
+
+__END_DECLS

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/os/process.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <linux/capability.h>
+
+#include "ports/os/plain_text.h"
+
+/* ---- its name ---- */
+
+struct sl_process_name sl_process_name(pid_t pid)
+{
+    struct sl_process_name name = {.text = "another process"};
+    char path[32], program[17] = ""; /* the kernel keeps 15 characters */
+    if (pid == 0)
+        return name;
+    snprintf(path, sizeof(path), "/proc/%d/comm", (int)pid);
+    FILE *file = fopen(path, "re");
+    bool has_program = file != NULL && fgets(program, sizeof(program), file) != NULL;
+    if (file != NULL)
+        fclose(file);
+    program[strcspn(program, "\n")] = '\0';
+    sl_character_clean(program, sizeof(program), program);
+    snprintf(name.text, sizeof(name.text), has_program ? "process %d (%s)" : "process %d", (int)pid,
+             program);
+    return name;
+}
+
+/* ---- standard files ---- */
+
+void sl_standard_files_fill(void)
+{
+    /* A closed standard error stays silent. Reading standard input or writing to standard output
+     * still fails, like on a closed descriptor. */
+    static const int ways[] = {O_WRONLY, O_RDONLY, O_WRONLY};
+    for (int fd = 0; fd < 3; fd++) {
+        /* The kernel gives the lowest free number, which is `fd`. A jail may have no /dev. */
+        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", ways[fd]) < 0)
+            open("/", O_RDONLY | O_DIRECTORY);
+    }
+}
+
+/* ---- its rights ---- */
+
+#define DEPTH_MAX 40 /* folders and links on the way to a file */
+
+int sl_privilege_keep(uint64_t keep)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
+    if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 || syscall(SYS_capget, &header, sets) != 0)
+        return -errno;
+    for (unsigned i = 0; i < _LINUX_CAPABILITY_U32S_3; i++) {
+        sets[i].permitted &= (uint32_t)(keep >> 32 * i);
+        sets[i].effective = sets[i].permitted;
+        sets[i].inheritable = 0;
+    }
+    return syscall(SYS_capset, &header, sets) == 0 ? 0 : -errno;
+}
+
+static bool is_trusted(int fd, uid_t suspect)
+{
+    struct stat file;
+    return fstat(fd, &file) == 0 && (file.st_uid == 0 || file.st_uid == geteuid() ||
+                                     (suspect != SL_ANY_USER && file.st_uid != suspect));
+}
+
+static int open_entry(int folder, const char *name, int flags)
+{
+    const int fd = openat(folder, name, flags | O_NOFOLLOW | O_CLOEXEC, 0644);
+    return fd >= 0 ? fd : -errno;
+}
+
+/* Opens the path's folder first, so that the kernel follows no link by itself. openat2() could only
+ * refuse all links, /var/run among them, and systemd's RestrictSUIDSGID forbids it. */
+static int open_path(int from, const char *path, int flags, uid_t suspect, int depth)
+{
+    char head[PATH_MAX], tail[PATH_MAX], target[PATH_MAX] = "";
+    if (strcmp(path, ".") == 0 || path[strspn(path, "/")] == '\0')
+        return open_entry(from, path, flags);
+    if (depth == DEPTH_MAX)
+        return -ELOOP;
+    snprintf(head, sizeof(head), "%s", path);
+    snprintf(tail, sizeof(tail), "%s", path);
+    const int folder = open_path(from, dirname(head), O_PATH | O_DIRECTORY, suspect, depth + 1);
+    if (folder < 0)
+        return folder;
+    const char *name = basename(tail);
+    const int entry = open_entry(folder, name, O_PATH);
+    int fd = -ELOOP;
+    if (entry < 0 || readlinkat(entry, "", target, sizeof(target) - 1) < 0)
+        fd = open_entry(folder, name, flags);
+    else if (is_trusted(entry, suspect) && is_trusted(folder, suspect))
+        fd = open_path(folder, target, flags, suspect, depth + 1);
+    if (entry >= 0)
+        close(entry);
+    close(folder);
+    return fd;
+}
+
+int sl_privilege_open(const char *path, int flags, uid_t suspect)
+{
+    struct stat file = {.st_mode = 0};
+    const int fd = open_path(AT_FDCWD, path, flags | O_NONBLOCK | O_NOCTTY, suspect, 0);
+    if (fd < 0 || (fstat(fd, &file) == 0 && S_ISREG(file.st_mode)))
+        return fd;
+    close(fd);
+    return S_ISDIR(file.st_mode) ? -EISDIR : -EINVAL;
+}
+
+void sl_privilege_close_others(int one, int other)
+{
+    const int last = one > other ? one : other;
+    for (int fd = STDERR_FILENO + 1; fd < last; fd++) {
+        if (fd != one && fd != other)
+            close(fd);
+    }
+    close_range((unsigned)last + 1, ~0u, 0);
+}
