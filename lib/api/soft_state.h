@@ -42,7 +42,7 @@ struct sl_soft_write {
 
 /* Set a key of this node, or delete it. Commands (command.h) with a struct sl_soft_write, which may
  * be cut off after its value. 0; -EINVAL: malformed; -ENOENT: there is no such key to delete;
- * -EPERM: the key is not the user's (service.h, aggregate.h); -EDQUOT: this node has as many keys
+ * -EPERM: the key begins with starling/; -EDQUOT: this node has as many keys
  * or bytes as one member may have; -ENOSPC: the table is full; -EMSGSIZE: longer than a frame of
  * this node; -EAGAIN: no room before a grace period ends; -EOPNOTSUPP: this node keeps no soft
  * state; -ESHUTDOWN: leaving or left. */

@@ -17,9 +17,10 @@ extern "C" {
 #endif
 
 /* Set a key of this node. ttl_ns: the value is forgotten after this time, at most 24 days; 0: it
- * stays. 0; -EINVAL: the key is malformed, or the value or time too long; -EPERM: such keys are
- * reserved for Starling; -EDQUOT, -ENOSPC: this node, or all members, have reached the limit of
- * keys; -EMSGSIZE: longer than a frame; -EAGAIN: there is no room just now; -ESHUTDOWN: leaving. */
+ * stays. 0; -EINVAL: the key is malformed, or the value or time too long; -EPERM: keys that begin
+ * with starling/ are reserved; -EDQUOT, -ENOSPC: this node, or all members, have reached the limit
+ * of keys; -EMSGSIZE: longer than a frame; -EAGAIN: there is no room just now; -ESHUTDOWN: leaving.
+ */
 int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const void *value,
                 size_t value_bytes, uint64_t ttl_ns);
 int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, int64_t value,

@@ -25,7 +25,7 @@ __BEGIN_DECLS
  * it once its records are merged. An older node refuses a frame of a later type. */
 #define SL_FRAME_TYPES(X)                                                                       \
     X(1, PING, PROBE, PROBE, sl_refute_ping)        /* asks whether the target is alive */      \
-    X(2, ACK, PROBE, PROBE, sl_near_answered)       /* the target's answer */                   \
+    X(2, ACK, PROBE, PROBE, take_ack)               /* the target's answer */                   \
     X(3, NACK, PROBE, PROBE, sl_probe_helper_heard) /* a helper's receipt for a PING_REQ */     \
     X(4, PING_REQ, PROBE, PROBE, sl_probe_receipt)  /* asks a helper to probe the target */     \
     X(5, GOSSIP, NONE, MEMBERSHIP, NULL)            /* records */                               \

@@ -83,6 +83,7 @@ TEST(EmbeddedState, RefusesMalformedKeys)
     EXPECT_EQ(-EINVAL,
               sl_node_set(node, network.now_ns, "k", long_value.data(), long_value.size(), 0));
     EXPECT_EQ(-EPERM, sl_node_set(node, network.now_ns, "starling/service", "x", 1, 0));
+    EXPECT_EQ(-EPERM, sl_node_set(node, network.now_ns, "starling/later", "x", 1, 0));
     EXPECT_EQ(-EINVAL, sl_node_set_number(node, network.now_ns, "k", 1, 25 * DAY_NS));
     EXPECT_EQ(0, sl_node_set_number(node, network.now_ns, "k", 1, 24 * DAY_NS));
     EXPECT_EQ(-EINVAL, sl_node_unset(node, network.now_ns, long_key.c_str()));

@@ -3,8 +3,15 @@
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/engine/leave.h"
 #include "lib/gossip/engine/records.h"
-#include "lib/modules/lease/frames.h"
-#include "lib/modules/lease/lease_record.h"
+
+static void take_ack(struct sl_engine *e, const struct sl_input *input)
+{
+    SL_MODULES_WITH (take_ack, m) {
+        if (m->take_ack(e, input))
+            return;
+    }
+    sl_probe_answered(e, input);
+}
 
 static void (*const take_by_type[SL_FRAME_TYPE_END])(struct sl_engine *e,
                                                      const struct sl_input *input) = {
@@ -60,14 +67,6 @@ static void note_heard(struct sl_engine *e, uint8_t type)
     sl_stall_heard(e);
 }
 
-/* Only a proven candidate gets whole GRANTs under any load, so it must not wait for its probe. */
-static void take_lease(struct sl_engine *e, const struct sl_input *input)
-{
-    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (sl_lease_take(e, input) && slot != SL_SLOT_NONE)
-        sl_probe_prove(e, slot);
-}
-
 static void take_input(struct sl_engine *e, const struct sl_input *input)
 {
     /* The copy crossed cores: its bounds are checked as if it came from the wire. */
@@ -77,9 +76,9 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
         return;
     }
     e->answered_bytes = 0;
-    if (sl_lease_record_is(input->records, input->records_bytes)) {
-        take_lease(e, input);
-        return;
+    SL_MODULES_WITH (take_frame, m) {
+        if (m->take_frame(e, input))
+            return;
     }
     if (has_signed_records(e) && is_checked_apart(e, input))
         return;
@@ -87,10 +86,6 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
     if (input->has_parcels)
         sl_records_take_others(e, input);
     sl_zone_reports_heard(e, input);
-    /* Records about other state stand before all records of members. */
-    bool is_of_state = input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE;
-    if (is_of_state)
-        sl_aggregates_heard(e, input);
     if (input->header.sender_id == e->self_id)
         sl_name_conflict_frame(e, input);
     else
@@ -98,12 +93,13 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
     if (take_by_type[input->header.type] != NULL)
         take_by_type[input->header.type](e, input);
     sl_sync_note_hash(e, input);
-    if (is_of_state) {
+    /* Records about other state stand before all records of members. */
+    if (input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE) {
         compare_summary(e, input);
         sl_notes_heard(e, input);
     }
-    if (e->facts != NULL)
-        sl_relays_heard(e, input);
+    SL_MODULES_WITH (after_frame, m)
+        m->after_frame(e, input);
 }
 
 struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct sl_input *input)
@@ -126,10 +122,11 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
         more |=
             sl_owned_has_work(e->stores[kind]) && sl_owned_maintain(e, (enum sl_store_kind)kind);
-    if (e->has_changed && e->lease != NULL) /* this node may no longer be eligible */
-        sl_lease_turn(e);
-    if (e->has_changed)
+    if (e->has_changed) {
+        SL_MODULES_WITH (traffic_changed, m)
+            m->traffic_changed(e);
         __atomic_store_n(&e->generation, e->generation + 1, __ATOMIC_RELEASE);
+    }
     e->has_changed = false;
     struct sl_step step = {
         .next_deadline_ns = sl_timers_next_ns(&e->timers),

@@ -90,11 +90,8 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
     sl_path_tests_create(e, arena);
     bool whole = sl_soft_create(e, arena, layout->shared_items);
     whole &= sl_events_create(e, arena, layout->shared_items); /* also in a dry run */
-    whole &= sl_facts_create(e, arena, layout->shared_items);
-    sl_aggregates_create(e, arena);
-    sl_near_create(e, arena);
-    sl_lease_create(e, arena);
-    whole &= c->ownership == NULL || e->lease != NULL;
+    SL_MODULES_WITH (create, m)
+        whole &= m->create(e, arena, layout->shared_items);
     whole &= !sl_endpoint_is_set(&c->second) || (e->planes != NULL && e->detect->tests.all != NULL);
     return whole;
 }
@@ -142,12 +139,8 @@ static void start_timers(struct sl_engine *e)
     sl_reconnect_start(e);
     if (e->planes != NULL)
         sl_path_turns_start(e);
-    if (e->near != NULL)
-        sl_timer_set(&e->timers, &e->near->seek_timer, now);
-    if (e->lease != NULL)
-        sl_lease_start(e);
-    if (e->facts != NULL)
-        sl_timer_set(&e->timers, &e->facts->timer, now + sl_random_next(&e->random) % NS_PER_S);
+    SL_MODULES_WITH (start, m)
+        m->start(e);
 }
 
 struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_config *config,

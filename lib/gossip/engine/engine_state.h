@@ -14,10 +14,6 @@
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/kv/soft.h"
 #include "lib/gossip/sync/sync_state.h"
-#include "lib/modules/aggregate/aggregates.h"
-#include "lib/modules/authority/facts_state.h"
-#include "lib/modules/fastprobe/near_state.h"
-#include "lib/modules/lease/lease.h"
 
 /* An engine in memory. Its head's pointers lead to the other parts. */
 struct sl_whole_engine {

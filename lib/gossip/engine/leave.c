@@ -53,8 +53,8 @@ int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
     e->now_ns = now_ns;
     e->leave->started_ns = now_ns;
     sl_engine_set_phase(e, SL_PHASE_LEAVING);
-    if (e->lease != NULL) /* groups move first */
-        sl_lease_turn(e);
+    SL_MODULES_WITH (traffic_changed, m) /* what they serve moves first */
+        m->traffic_changed(e);
     sl_self_publish_word(e, sl_word_with_status(e->self_word, SL_LEFT));
     sl_view_raise(e->view, e->self_slot, e->self_word);
     sl_settle_note(e);
@@ -76,8 +76,9 @@ int sl_command_leave(struct sl_engine *e, uint64_t now_ns, const void *none, uin
 void sl_leave_fire(struct sl_engine *e)
 {
     bool is_spread = sl_rumours_class(&e->spread->rumours, e->self_slot) == SL_CLASS_COUNT;
-    bool is_done = ((is_spread && !has_unsent_events(e)) || e->peers.count == 0) &&
-                   (e->lease == NULL || !sl_lease_hands_over(e));
+    bool is_done = (is_spread && !has_unsent_events(e)) || e->peers.count == 0;
+    SL_MODULES_WITH (delays_leave, m)
+        is_done &= !m->delays_leave(e);
     if (is_done || e->now_ns - e->leave->started_ns >= LEAVE_NS_MAX) {
         finish_leaving(e);
         return;

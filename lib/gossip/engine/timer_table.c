@@ -38,7 +38,7 @@ static const struct {
 };
 
 /* Kinds with many timers each; their numbers follow those of the single timers. */
-enum { PROBE, SESSION, PULL, SUSPICION, ROUND, SWEEP, FACTS, NEAR, NEAR_SEEK, LEASE };
+enum { PROBE, SESSION, PULL, SUSPICION, ROUND, SWEEP };
 
 static void fire_round(struct sl_engine *e, uint32_t kind)
 {
@@ -50,38 +50,20 @@ static void fire_sweep(struct sl_engine *e, uint32_t kind)
     sl_sweep_fire(e, sl_owned_of(e, (enum sl_store_kind)kind));
 }
 
-static void fire_facts(struct sl_engine *e, uint32_t index)
-{
-    (void)index;
-    sl_facts_fire(e);
-}
-
-static void seek_near(struct sl_engine *e, uint32_t index)
-{
-    (void)index;
-    sl_near_seek(e);
-}
-
-static void fire_lease(struct sl_engine *e, uint32_t index)
-{
-    (void)index;
-    sl_lease_turn(e);
-}
-
 static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
     [PROBE] = sl_probe_fire, [SESSION] = sl_sync_session_fire,
     [PULL] = sl_sync_fire,   [SUSPICION] = sl_suspicion_fire,
-    [ROUND] = fire_round,                             /* indexed by kind of store, like SWEEP */
-    [SWEEP] = fire_sweep,    [FACTS] = fire_facts,    /* a single timer */
-    [NEAR] = sl_near_fire,   [NEAR_SEEK] = seek_near, /* a single timer */
-    [LEASE] = fire_lease,                             /* a single timer */
+    [ROUND] = fire_round, /* indexed by kind of store, like SWEEP */
+    [SWEEP] = fire_sweep,
 };
 
 uint32_t sl_engine_timer_count(const struct sl_engine *e)
 {
-    uint32_t near = e->config.near != NULL ? SL_NEAR_MAX + 1 : 0;
-    return (uint32_t)COUNT(single) + 1 + SL_PROBES_MAX + SL_STORE_KINDS * (3 + SL_PULLS_MAX) +
-           e->config.max_suspicions + near + (e->config.ownership != NULL);
+    uint32_t count = (uint32_t)COUNT(single) + SL_PROBES_MAX + SL_STORE_KINDS * (3 + SL_PULLS_MAX) +
+                     e->config.max_suspicions;
+    SL_MODULES_WITH (count_timers, m)
+        count += m->count_timers(&e->config);
+    return count;
 }
 
 static void name(struct sl_timer *timer, uint32_t which, uint32_t index)
@@ -109,22 +91,17 @@ void sl_engine_name_timers(struct sl_engine *e)
         name(&o->round_timer, ROUND, kind);
         name(&o->sweep_timer, SWEEP, kind);
     }
-    if (e->facts != NULL)
-        name(&e->facts->timer, FACTS, 0);
-    for (uint32_t i = 0; e->near != NULL && i < SL_NEAR_MAX; i++)
-        name(&e->near->peers[i].timer, NEAR, i);
-    if (e->near != NULL)
-        name(&e->near->seek_timer, NEAR_SEEK, 0);
-    if (e->lease != NULL)
-        name(sl_lease_timer(e), LEASE, 0);
 }
 
 void sl_engine_fire(struct sl_engine *e, const struct sl_timer *timer)
 {
     if (timer->kind < COUNT(single)) {
         single[timer->kind].fire(e);
-        return;
+    } else if (timer->kind < COUNT(single) + COUNT(indexed)) {
+        indexed[timer->kind - COUNT(single)](e, timer->index);
+    } else {
+        const uint32_t module = (uint32_t)timer->kind - SL_TIMER_KIND_MODULES;
+        SL_ASSERT(module < SL_MODULE_COUNT);
+        sl_modules[module]->fire(e, timer->index);
     }
-    SL_ASSERT(timer->kind < COUNT(single) + COUNT(indexed));
-    indexed[timer->kind - COUNT(single)](e, timer->index);
 }

@@ -13,11 +13,10 @@ const struct sl_rider sl_riders[] = {
     {NULL, NULL},
 };
 
-const struct sl_owned_rider sl_soft_rider = {sl_aggregates_write, sl_aggregates_are_asked};
+#define MODULE(name, state) &sl_##name##_module,
+const struct sl_module *const sl_modules[] = {SL_MODULES(MODULE) NULL};
 
 void (*const sl_owned_prove)(struct sl_engine *e, uint32_t slot) = sl_probe_prove;
-
-const sl_tag_observer_fn sl_tag_observer = sl_near_observe_tag;
 
 static void observe_change(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
@@ -27,8 +26,14 @@ static void observe_change(struct sl_engine *e, uint32_t slot, uint64_t word, ui
     sl_engine_note_change(e);
 }
 
+static void tell_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+{
+    SL_MODULES_WITH (member_changed, m)
+        m->member_changed(e, slot, word, previous);
+}
+
 const sl_member_observer_fn sl_member_observers[] = {
-    observe_change,  sl_answers_observe,       sl_suspicion_observe, sl_join_observe,
-    sl_near_observe, sl_service_observe_claim, sl_pending_observe,   NULL};
+    observe_change, sl_answers_observe,       sl_suspicion_observe, sl_join_observe,
+    tell_modules,   sl_service_observe_claim, sl_pending_observe,   NULL};
 const sl_member_observer_fn sl_member_life_observers[] = {sl_owners_observe, sl_service_observe,
-                                                          sl_aggregates_observe, NULL};
+                                                          NULL};

@@ -228,7 +228,11 @@ static void send_first_copies(struct sl_engine *e, struct sl_owned *o)
 
 static bool has_rider(const struct sl_engine *e, const struct sl_owned *o)
 {
-    return o->config.kind == SL_STORE_SOFT && sl_soft_rider.is_due(e);
+    SL_MODULES_WITH (has_piggyback, m) {
+        if (o->config.kind == SL_STORE_SOFT && m->has_piggyback(e))
+            return true;
+    }
+    return false;
 }
 
 /* Returns the bytes written behind length_bytes. */
@@ -237,8 +241,10 @@ static uint32_t write_rider(struct sl_engine *e, const struct sl_owned *o, uint8
 {
     if (o->config.kind != SL_STORE_SOFT)
         return 0;
-    return sl_soft_rider.write(e, frame, length_bytes, peers->path_bytes, peers->count) -
-           length_bytes;
+    uint32_t end_bytes = length_bytes;
+    SL_MODULES_WITH (piggyback, m)
+        end_bytes = m->piggyback(e, frame, end_bytes, peers->path_bytes, peers->count);
+    return end_bytes - length_bytes;
 }
 
 /* Sends one frame to each of these peers. A busy node's round counts as a whole one of three. */

@@ -8,10 +8,8 @@
 #include "lib/api/tags.h"
 #include "lib/gossip/feed/watch.h"
 #include "lib/gossip/items/owned_state.h"
-#include "lib/gossip/kv/interest.h"
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/services.h"
-#include "lib/modules/authority/proofs.h"
 
 /* ---- changes ---- */
 
@@ -55,17 +53,17 @@ static void soft_changed(struct sl_engine *e, struct sl_owned *o,
                          const struct sl_owned_change *change)
 {
     (void)o;
-    if (sl_service_is_key(change->cold->text, change->cold->key_bytes))
+    const struct sl_owned_cold *cold = change->cold;
+    const bool is_tag = sl_soft_is_under(cold->text, cold->key_bytes, SL_TAG_PREFIX);
+    if (sl_service_is_key(cold->text, cold->key_bytes))
         sl_service_note(e, change);
-    else if (sl_interest_is_key(change->cold->text, change->cold->key_bytes))
-        sl_interest_note(e, change);
-    else if (sl_proofs_is_key(change->cold->text, change->cold->key_bytes))
-        sl_proofs_note(e, change);
-    else if (change->cold->key_bytes > SL_TAG_PREFIX_BYTES &&
-             memcmp(change->cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) == 0) {
+    if (is_tag) {
         sl_engine_note_change(e);
         sl_pending_note_tag(e, change);
-        sl_tag_observer(e, change->cold->owner_id);
+    }
+    if (is_tag || sl_soft_is_under(cold->text, cold->key_bytes, SL_RESERVED_PREFIX)) {
+        SL_MODULES_WITH (key_changed, m)
+            m->key_changed(e, change);
     }
     if (!change->is_same && !sl_watches_are_none(&e->watches))
         tell_watches(e, change);
@@ -90,18 +88,19 @@ const struct sl_histogram *sl_engine_state_age(const struct sl_engine *e)
     return o == NULL ? NULL : o->age_ns;
 }
 
-/* Keys that members write for each other, and wait for. */
+/* Keys that members write for each other, and wait for. All nodes pass them on first, whichever
+ * modules they use. Thousands of members may change starling/freshness at once, so it is none. */
 static bool is_urgent(const char *key, uint32_t key_bytes)
 {
-    return sl_service_is_key(key, key_bytes) || sl_interest_is_key(key, key_bytes) ||
-           sl_proofs_is_key(key, key_bytes);
+    static const char proof[] = SL_RESERVED_PREFIX "proof";
+    return sl_service_is_key(key, key_bytes) ||
+           sl_soft_is_under(key, key_bytes, SL_RESERVED_PREFIX "want/") ||
+           (key_bytes == sizeof(proof) - 1 && memcmp(key, proof, key_bytes) == 0);
 }
 
-/* Users cannot write these keys. Thousands of members may lose the authority's store at once, so
- * how fresh their facts are is not urgent. */
 static bool is_reserved(const char *key, uint32_t key_bytes)
 {
-    return is_urgent(key, key_bytes) || sl_freshness_is_key(key, key_bytes);
+    return sl_soft_is_under(key, key_bytes, SL_RESERVED_PREFIX);
 }
 
 bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
@@ -125,7 +124,6 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
     if (c->max_keys != 0) {
         e->services = sl_arena_take(arena, c->max_members, sizeof(*e->services));
         e->pending.states = sl_arena_take(arena, c->max_members, sizeof(*e->pending.states));
-        e->interests = sl_arena_take(arena, 1, sizeof(*e->interests));
     }
     bool whole = sl_owned_create(e, arena, &config);
     if (config.max_items != 0 && shared == NULL) {

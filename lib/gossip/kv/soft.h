@@ -5,6 +5,7 @@
  */
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "lib/api/arena.h"
 #include "lib/api/node_access.h"
@@ -22,14 +23,13 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
 /* sl_soft_set() for any key, also those that users cannot set. */
 int sl_soft_write(struct sl_engine *e, uint64_t now_ns, const struct sl_soft_write *write);
 
-/* ---- changes ---- */
+/* Keys that begin with this are Starling's own (wire/WIRE.md). Users cannot write them. */
+#define SL_RESERVED_PREFIX "starling/"
 
-/* What follows when soft state changes: watches get the change, and a member's announced service is
- * noted. The engine's thread, except where it says otherwise. */
-
-/* Called when a tag (lib/api/tags.h) of a member has changed. Defined in gossip/engine/upcalls.c.
- */
-typedef void (*sl_tag_observer_fn)(struct sl_engine *e, uint64_t owner_id);
-extern const sl_tag_observer_fn sl_tag_observer;
+/* Does the key begin with `prefix`, and go on after it? */
+static inline bool sl_soft_is_under(const char *key, uint32_t key_bytes, const char *prefix)
+{
+    return key_bytes > strlen(prefix) && memcmp(key, prefix, strlen(prefix)) == 0;
+}
 
 __END_DECLS

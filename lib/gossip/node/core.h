@@ -19,6 +19,7 @@
 #include "lib/gossip/node/choice.h"
 #include "lib/gossip/node/evidence.h"
 #include "lib/gossip/node/health.h"
+#include "lib/gossip/node/module.h"
 #include "lib/gossip/node/path.h"
 #include "lib/gossip/node/peers.h"
 #include "lib/gossip/node/pending_state.h"
@@ -32,14 +33,6 @@
 #include "lib/wire/record.h"
 
 __BEGIN_DECLS
-
-/* The latest proof that a member, perhaps this one, reached the authority's store. Other threads
- * may load the fields relaxed. */
-struct sl_proof {
-    uint64_t at_ns;    /* on the engine's clock; 0: there was none */
-    uint64_t told_ns;  /* time of the latest proof that was spread to all members */
-    uint64_t revision; /* greatest revision in the store */
-};
 
 /* The head of an engine, which all rooms use. Each room's own state is in its *_state.h. */
 struct sl_engine {
@@ -75,13 +68,9 @@ struct sl_engine {
                           relaxed */
     struct sl_timer service_timer; /* fires when a maintenance ends */
     struct sl_pending pending;
-    struct sl_watches watches;        /* subscribers of soft state */
-    struct sl_interests *interests;   /* lib/gossip/kv/interest.h; NULL: no soft state */
-    struct sl_aggregates *aggregates; /* lib/modules/aggregate/; NULL: no soft state */
-    struct sl_proof proof;            /* lib/modules/authority/proofs.h */
-    struct sl_facts *facts;   /* lib/modules/authority/; NULL: this node knows no authority */
-    struct sl_near *near;     /* lib/modules/fastprobe/; NULL: no fast neighbours */
-    struct sl_lease *lease;   /* lib/modules/lease/; NULL: no groups and no witnesses */
+    struct sl_watches watches; /* subscribers of soft state */
+#define SL_MODULE_STATE(name, state) struct sl_##state *state;
+    SL_MODULES(SL_MODULE_STATE)
     struct sl_planes *planes; /* NULL: this node has one plane */
     bool is_revoked;          /* this node is revoked, so it only receives, and asks for facts */
     bool is_drained;          /* it announced DRAINING because its facts were too old */

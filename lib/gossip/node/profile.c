@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/modules/fastprobe/fast_neighbours.h"
-#include "lib/modules/lease/ownership.h"
+#include "lib/base/bounds.h"
+#include "lib/gossip/node/module.h"
 #include "lib/wire/frame.h"
 
 #define MS 1000000ull
@@ -154,48 +154,8 @@ void sl_config_note_setup(struct sl_config *c)
     c->setup.digests[SL_SETUP_FRAME_BYTES] = digest(c->frame_bytes);
 }
 
-enum unit { COUNT, TIME };
-
-struct bound {
-    const char *key; /* its name in [protocol] of a configuration file */
-    uint64_t value, least, most;
-    enum unit unit;
-    const char *why; /* reason of a bound that depends on other settings; else NULL */
-};
-
-/* Writes a time as a whole number of the largest unit that fits. */
-static void write_value(char *out, size_t out_bytes, uint64_t value, enum unit unit)
-{
-    static const struct {
-        const char *name;
-        uint64_t ns;
-    } units[] = {{"h", 3600 * S}, {"m", 60 * S}, {"s", S}, {"ms", MS}, {"us", 1000}, {"ns", 1}};
-    size_t i = 0;
-    if (unit == COUNT || value == 0) {
-        snprintf(out, out_bytes, "%" PRIu64, value);
-        return;
-    }
-    while (value % units[i].ns != 0)
-        i++;
-    snprintf(out, out_bytes, "%" PRIu64 "%s", value / units[i].ns, units[i].name);
-}
-
-static int check_bounds(const struct bound *bounds, size_t count, char *why, size_t why_bytes)
-{
-    for (size_t i = 0; i < count; i++) {
-        const struct bound *b = &bounds[i];
-        char value[32], least[32], most[32];
-        if (b->value >= b->least && b->value <= b->most)
-            continue;
-        write_value(value, sizeof(value), b->value, b->unit);
-        write_value(least, sizeof(least), b->least, b->unit);
-        write_value(most, sizeof(most), b->most, b->unit);
-        snprintf(why, why_bytes, "%s is %s, must be within %s and %s%s%s", b->key, value, least,
-                 most, b->why == NULL ? "" : ": ", b->why == NULL ? "" : b->why);
-        return -EINVAL;
-    }
-    return 0;
-}
+#define COUNT SL_BOUND_COUNT
+#define TIME  SL_BOUND_TIME
 
 /* Room for a key with a short value. With less than one unit of memory for each key, a store would
  * keep no records at all. */
@@ -206,7 +166,7 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
     const uint64_t state_bytes = (uint64_t)c->max_keys * KEY_ROOM_BYTES;
     const uint64_t member_state_bytes =
         c->max_keys != 0 ? (uint64_t)c->max_member_keys * KEY_ROOM_BYTES : 0;
-    const struct bound bounds[] = {
+    const struct sl_bound bounds[] = {
         {"max_members", c->max_members, 2, SL_MEMBERS_MAX, COUNT, NULL},
         {"table_load_percent", c->table_load_percent, 0, 95, COUNT, NULL},
         {"member_record_bytes", c->member_record_bytes, 0, 1024, COUNT, NULL},
@@ -239,7 +199,7 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
                  c->table_load_percent, SL_LOAD_PERCENT_MIN);
         return -EINVAL;
     }
-    return check_bounds(bounds, sizeof(bounds) / sizeof(bounds[0]), why, why_bytes);
+    return sl_bounds_check(bounds, sizeof(bounds) / sizeof(bounds[0]), why, why_bytes);
 }
 
 static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
@@ -248,7 +208,7 @@ static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
     const uint64_t longest_cut_ns = c->zone_patience_ns + c->suspicion_max_ns;
     static const char outlives[] = "at least zone_patience + suspicion_max, so that dead and left "
                                    "members are kept beyond the longest cut";
-    const struct bound bounds[] = {
+    const struct sl_bound bounds[] = {
         {"probe_period", c->probe_period_ns, 1 * MS, day, TIME, NULL},
         {"probe_try_interval", c->probe_try_interval_ns, MS / 10, day, TIME, NULL},
         {"probe_helper_wait", c->probe_helper_wait_ns, MS / 10, day, TIME, NULL},
@@ -274,61 +234,7 @@ static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
         {"reconnect_interval", c->reconnect_interval_ns, 10 * MS, day, TIME, NULL},
         {"repair_patience", c->repair_patience_ns, c->spread_ns, day, TIME, "at least spread"},
     };
-    return check_bounds(bounds, sizeof(bounds) / sizeof(bounds[0]), why, why_bytes);
-}
-
-/* A PING and its answer, to the neighbour and from it. */
-#define NEAR_BYTES     (4ull * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
-/* Above a quarter of the cap answers are counted one by one, and above half of it gossip waits. */
-#define NEAR_CAP_SHARE 4
-
-/* The port chooses a worker by addresses and ports, so all neighbours may arrive at one worker. */
-static uint32_t near_share(const struct sl_near_config *near)
-{
-    return near->lanes * 2 > NEAR_CAP_SHARE ? near->lanes * 2 : NEAR_CAP_SHARE;
-}
-
-uint64_t sl_near_cap_bytes(const struct sl_near_config *near, uint32_t count)
-{
-    /* Intervals are shorter by an eighth on average. */
-    return near_share(near) * count * NEAR_BYTES * S / (near->interval_ns * 7 / 8);
-}
-
-static void explain_share(char *out, size_t out_bytes, const struct sl_near_config *near)
-{
-    if (near_share(near) == NEAR_CAP_SHARE)
-        snprintf(out, out_bytes, "may take a quarter");
-    else
-        snprintf(out, out_bytes, "may all come to one of %" PRIu32 " workers", near->lanes);
-}
-
-static int check_near(const struct sl_config *c, char *why, size_t why_bytes)
-{
-    const struct sl_near_config *near = c->near;
-    if (near == NULL)
-        return 0;
-    const struct bound bounds[] = {
-        {"interval", near->interval_ns, 3 * MS, 50 * MS, TIME, NULL},
-        {"multiplier", near->multiplier, 2, 50, COUNT, NULL},
-    };
-    int error = check_bounds(bounds, sizeof(bounds) / sizeof(bounds[0]), why, why_bytes);
-    if (error)
-        return error;
-    uint32_t count = near->name_count > 0 ? near->name_count : 1;
-    uint64_t least = sl_near_cap_bytes(near, count);
-    bool is_joining = c->byte_cap >= least;
-    uint32_t cap = is_joining ? c->byte_cap_joining : c->byte_cap;
-    if (cap >= least || c->byte_cap == SL_BYTE_CAP_NONE)
-        return 0;
-    char interval[32], share[64];
-    write_value(interval, sizeof(interval), near->interval_ns, TIME);
-    explain_share(share, sizeof(share), near);
-    snprintf(why, why_bytes,
-             "%s is %" PRIu32 ", must be at least %" PRIu64 ": PINGs of %" PRIu32
-             " fast neighbours every %s and their answers take %" PRIu64 " bytes a second, and %s",
-             is_joining ? "byte_cap_joining" : "byte_cap", cap, least, count, interval,
-             least / near_share(near), share);
-    return -EINVAL;
+    return sl_bounds_check(bounds, sizeof(bounds) / sizeof(bounds[0]), why, why_bytes);
 }
 
 int sl_config_check(const struct sl_config *c, char *why, size_t why_bytes)
@@ -348,7 +254,7 @@ int sl_config_check(const struct sl_config *c, char *why, size_t why_bytes)
     int error = check_room(c, why, why_bytes);
     if (error == 0)
         error = check_times(c, why, why_bytes);
-    if (error == 0 && c->ownership != NULL)
-        error = sl_ownership_check(c->ownership, c->frame_bytes, why, why_bytes);
-    return error ? error : check_near(c, why, why_bytes);
+    SL_MODULES_WITH (check, m)
+        error = error != 0 ? error : m->check(c, why, why_bytes);
+    return error;
 }

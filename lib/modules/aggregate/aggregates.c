@@ -1,17 +1,38 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/modules/aggregate/aggregates.h"
-
+/*
+ * Sends and receives samples of the keys that members ask for. They ride
+ * in the rounds of soft state, and while nobody asks, there are none. Each node sends the youngest
+ * samples that it has, its own first, so that the copies of a sample double several times within a
+ * second. Then younger samples replace it. The engine's thread.
+ */
+#include <errno.h>
 #include <math.h>
 #include <string.h>
 
 #include "lib/api/soft_state.h"
 #include "lib/gossip/items/rounds.h"
-#include "lib/gossip/kv/interest.h"
+#include "lib/gossip/kv/soft.h"
 #include "lib/gossip/node/core.h"
 #include "lib/modules/aggregate/estimate.h"
+#include "lib/modules/aggregate/sample_record.h"
+#include "lib/modules/aggregate/samples.h"
 #include "lib/wire/state_record.h"
 
+/* A key whose aggregate some member asks for. It asks by setting an expiring key of its own soft
+ * state, which contains the name of the wanted key. */
+struct sl_interest {
+    uint64_t until_ns; /* 0: nobody has asked */
+    uint32_t key_hash; /* the hash that records of samples carry */
+    uint8_t key_bytes;
+    char key[SL_AGGREGATE_KEY_BYTES_MAX];
+};
+
 /* ---- the exchange ---- */
+
+/* Even the smallest record has room for a key, an extreme at either end and this node's own
+ * sample. */
+#define SL_SAMPLES_RECORD_BYTES_MIN \
+    (SL_SAMPLES_HEAD_BYTES + SL_AGGREGATE_KEY_BYTES_MAX + 3 * SL_SAMPLE_BYTES_MAX)
 
 /* This time is added to a sample's age at each hop. Without it, an extreme that all nodes pass on
  * at once would hardly age, and outlive its member's value by far. */
@@ -173,6 +194,16 @@ static void samples_take_record(struct sl_engine *e, struct sl_samples *s,
 
 /* ---- published estimates ---- */
 
+/* Samples as readers see them: a copy under a sequence lock. Readers repeat a copy during which the
+ * writer wrote. One writer, any number of readers. */
+
+#define SL_SAMPLES_WORDS (sizeof(struct sl_samples) / sizeof(uint64_t))
+
+struct sl_published_samples {
+    uint64_t sequence; /* odd: being written */
+    uint64_t words[SL_SAMPLES_WORDS];
+};
+
 _Static_assert(sizeof(struct sl_samples) % sizeof(uint64_t) == 0, "copied by words");
 
 /* Words are stored with release and loaded with acquire order, which costs nothing on x86. So a
@@ -211,6 +242,7 @@ static void published_read(const struct sl_published_samples *p, struct sl_sampl
 #define TURN_EARLY_NS SL_RIDER_INTERVAL_NS
 
 struct sl_aggregates {
+    struct sl_interest interests[SL_AGGREGATES_MAX];
     uint64_t next_turn_ns;
     uint32_t turn;                                /* the key that was last sent */
     uint32_t records[SL_AGGREGATES_MAX];          /* number of records written for each key */
@@ -218,18 +250,91 @@ struct sl_aggregates {
     struct sl_published_samples published[SL_AGGREGATES_MAX];
 };
 
-void sl_aggregates_create(struct sl_engine *e, struct sl_arena *arena)
+static const char prefix[] = SL_RESERVED_PREFIX "want/";
+#define PREFIX_BYTES (sizeof(prefix) - 1)
+
+_Static_assert(PREFIX_BYTES + SL_AGGREGATE_KEY_BYTES_MAX == SL_KEY_BYTES_MAX,
+               "the prefix leaves this room");
+
+/* The entry of a key, or else a free one; NULL: none is free. */
+static struct sl_interest *find_interest(const struct sl_engine *e, const char *key,
+                                         uint32_t key_bytes)
 {
-    if (e->config.max_keys != 0)
-        e->aggregates = sl_arena_take(arena, 1, sizeof(*e->aggregates));
+    struct sl_interest *available = NULL;
+    for (uint32_t i = 0; i < SL_AGGREGATES_MAX; i++) {
+        struct sl_interest *one = &e->aggregates->interests[i];
+        if (one->until_ns <= e->now_ns)
+            available = one;
+        else if (one->key_bytes == key_bytes && memcmp(one->key, key, key_bytes) == 0)
+            return one;
+    }
+    return available;
+}
+
+/* Some member asks for this key for left_ns more. Ignored if the key is malformed. */
+static void add_interest(struct sl_engine *e, const char *key, uint32_t key_bytes, uint64_t left_ns)
+{
+    uint64_t until_ns =
+        e->now_ns + (left_ns < SL_AGGREGATE_ASKED_NS ? left_ns : SL_AGGREGATE_ASKED_NS);
+    if (key_bytes > SL_AGGREGATE_KEY_BYTES_MAX || !sl_name_is_valid(key, key_bytes))
+        return;
+    struct sl_interest *one = find_interest(e, key, key_bytes);
+    if (one == NULL || until_ns <= one->until_ns)
+        return;
+    one->until_ns = until_ns;
+    one->key_hash = (uint32_t)(sl_hash(&e->cluster.key, key, key_bytes) >> 32);
+    one->key_bytes = (uint8_t)key_bytes;
+    memcpy(one->key, key, key_bytes);
+}
+
+static void key_changed(struct sl_engine *e, const struct sl_owned_change *change)
+{
+    const struct sl_owned_cold *cold = change->cold;
+    if (e->aggregates == NULL || !sl_soft_is_under(cold->text, cold->key_bytes, prefix) ||
+        change->type != SL_OWNED_SET || !cold->has_ttl)
+        return;
+    add_interest(e, cold->text + PREFIX_BYTES, cold->key_bytes - (uint32_t)PREFIX_BYTES,
+                 sl_owned_left_ms(cold, e->now_ns) * 1000000ull);
+}
+
+static uint32_t count_free(const struct sl_engine *e)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < SL_AGGREGATES_MAX; i++)
+        count += e->aggregates->interests[i].until_ns <= e->now_ns;
+    return count;
+}
+
+int sl_aggregate_ask_as_reader(struct sl_engine *e, uint64_t now_ns, const void *key,
+                               uint32_t bytes)
+{
+    const struct sl_interest *one = e->aggregates != NULL ? find_interest(e, key, bytes) : NULL;
+    if (one != NULL && one->until_ns <= e->now_ns && count_free(e) == 1)
+        return -EBUSY;
+    return sl_aggregate_ask(e, now_ns, key, bytes);
+}
+
+int sl_aggregate_ask(struct sl_engine *e, uint64_t now_ns, const void *key, uint32_t bytes)
+{
+    if (bytes > SL_AGGREGATE_KEY_BYTES_MAX || !sl_name_is_valid(key, bytes))
+        return -EINVAL;
+    if (e->aggregates != NULL && find_interest(e, key, bytes) == NULL)
+        return -EBUSY;
+    struct sl_soft_write write = {
+        .ttl_ns = SL_AGGREGATE_ASKED_NS,
+        .key_bytes = (uint8_t)(PREFIX_BYTES + bytes),
+    };
+    memcpy(write.bytes, prefix, PREFIX_BYTES);
+    memcpy(write.bytes + PREFIX_BYTES, key, bytes);
+    return sl_soft_write(e, now_ns, &write);
 }
 
 static bool is_asked(const struct sl_engine *e, uint32_t index)
 {
-    return e->interests->all[index].until_ns > e->now_ns;
+    return e->aggregates->interests[index].until_ns > e->now_ns;
 }
 
-bool sl_aggregates_are_asked(const struct sl_engine *e)
+static bool are_asked(const struct sl_engine *e)
 {
     bool any = false;
     for (uint32_t i = 0; i < SL_AGGREGATES_MAX; i++)
@@ -240,7 +345,7 @@ bool sl_aggregates_are_asked(const struct sl_engine *e)
 /* The samples of an interest, which has not ended. */
 static struct sl_samples *samples_of(struct sl_engine *e, uint32_t index)
 {
-    const struct sl_interest *interest = &e->interests->all[index];
+    const struct sl_interest *interest = &e->aggregates->interests[index];
     struct sl_samples *s = &e->aggregates->samples[index];
     if (s->key_bytes != interest->key_bytes || memcmp(s->key, interest->key, s->key_bytes) != 0) {
         memset(s, 0, sizeof(*s));
@@ -316,14 +421,14 @@ static void charge(struct sl_engine *e, uint32_t bytes)
     a->next_turn_ns += SL_RIDER_INTERVAL_NS * bytes / TURN_BYTES;
 }
 
-uint32_t sl_aggregates_write(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
-                             uint32_t limit_bytes, uint32_t copies)
+static uint32_t piggyback(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
+                          uint32_t limit_bytes, uint32_t copies)
 {
     struct sl_aggregates *a = e->aggregates;
     if (e->now_ns < a->next_turn_ns)
         return length_bytes;
     end_old(e);
-    if (!sl_aggregates_are_asked(e))
+    if (!are_asked(e))
         return length_bytes;
     do {
         a->turn = (a->turn + 1) % SL_AGGREGATES_MAX;
@@ -343,7 +448,7 @@ uint32_t sl_aggregates_write(struct sl_engine *e, uint8_t *frame, uint32_t lengt
         room -= alone;
     if (length_bytes + room > limit_bytes || !sl_budget_samples(e, (uint64_t)room * copies))
         return length_bytes;
-    uint32_t written = samples_write_record(e, &e->interests->all[a->turn], s,
+    uint32_t written = samples_write_record(e, &e->aggregates->interests[a->turn], s,
                                             a->records[a->turn]++, frame + length_bytes, room);
     charge(e, (written + alone) * copies);
     return length_bytes + written;
@@ -351,7 +456,7 @@ uint32_t sl_aggregates_write(struct sl_engine *e, uint8_t *frame, uint32_t lengt
 
 /* ---- receiving ---- */
 
-void sl_aggregates_heard(struct sl_engine *e, const struct sl_input *input)
+static void after_frame(struct sl_engine *e, const struct sl_input *input)
 {
     const uint8_t *at = input->records, *end = at + input->records_bytes;
     struct sl_summary summary;
@@ -364,16 +469,15 @@ void sl_aggregates_heard(struct sl_engine *e, const struct sl_input *input)
     if (!sl_samples_begin(&cursor, at, length))
         return;
     if (cursor.head.key_bytes != 0)
-        sl_interest_add(e, cursor.head.key, cursor.head.key_bytes,
-                        cursor.head.left_s * 1000000000ull);
+        add_interest(e, cursor.head.key, cursor.head.key_bytes, cursor.head.left_s * 1000000000ull);
     const uint32_t by_slot = sl_view_find(e->view, input->header.sender_id, NULL);
     for (uint32_t i = 0; i < SL_AGGREGATES_MAX && by_slot != SL_SLOT_NONE; i++) {
-        if (is_asked(e, i) && e->interests->all[i].key_hash == cursor.head.key_hash)
+        if (is_asked(e, i) && e->aggregates->interests[i].key_hash == cursor.head.key_hash)
             samples_take_record(e, samples_of(e, i), &cursor, by_slot);
     }
 }
 
-void sl_aggregates_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+static void member_changed(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     if (e->aggregates == NULL || sl_word_is_live(word) || !sl_word_is_live(previous))
         return;
@@ -404,3 +508,24 @@ bool sl_aggregate_read(const struct sl_engine *e, const char *key, size_t key_by
     }
     return false;
 }
+
+/* ---- the module ---- */
+
+static bool create(struct sl_engine *e, struct sl_arena *arena,
+                   const struct sl_owned_shared *shared)
+{
+    (void)shared;
+    if (e->config.max_keys == 0)
+        return true;
+    e->aggregates = sl_arena_take(arena, 1, sizeof(*e->aggregates));
+    return e->aggregates != NULL;
+}
+
+const struct sl_module sl_aggregate_module = {
+    .create = create,
+    .after_frame = after_frame,
+    .has_piggyback = are_asked,
+    .piggyback = piggyback,
+    .member_changed = member_changed,
+    .key_changed = key_changed,
+};

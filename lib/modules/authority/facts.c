@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/modules/authority/facts.h"
 
 #include <errno.h>
 
@@ -33,8 +32,8 @@ static void changed(struct sl_engine *e, struct sl_owned *o, const struct sl_own
         sl_revocations_note(e, sl_store_find(&o->store, record.id, NULL), &fact);
 }
 
-bool sl_facts_create(struct sl_engine *e, struct sl_arena *arena,
-                     const struct sl_owned_shared *shared)
+static bool create(struct sl_engine *e, struct sl_arena *arena,
+                   const struct sl_owned_shared *shared)
 {
     const struct sl_config *c = &e->config;
     if (c->authority == NULL)
@@ -59,8 +58,10 @@ bool sl_facts_create(struct sl_engine *e, struct sl_arena *arena,
     return sl_owned_create(e, arena, &config) && whole;
 }
 
-void sl_facts_fire(struct sl_engine *e)
+/* Runs once a second, for what changes with time alone. */
+static void fire(struct sl_engine *e, uint32_t index)
 {
+    (void)index;
     bool goes_on = e->facts->revocations.next_slot != 0; /* the second is not over */
     bool more = sl_revocations_look(e);
     if (!goes_on) {
@@ -138,7 +139,7 @@ bool sl_facts_status(const struct sl_engine *e, uint64_t now_ns, struct sl_autho
         return false;
     uint64_t held = sl_facts_revision(e),
              unseen = __atomic_load_n(&f->relays.unseen, __ATOMIC_RELAXED);
-    uint64_t stored = __atomic_load_n(&e->proof.revision, __ATOMIC_RELAXED);
+    uint64_t stored = __atomic_load_n(&e->facts->proof.revision, __ATOMIC_RELAXED);
     uint64_t age_ns = sl_freshness_age_ns(e, now_ns);
     *out = (struct sl_authority_status){
         .revision = held,
@@ -202,3 +203,33 @@ bool sl_facts_get(const struct sl_engine *e, const char *key, uint32_t key_bytes
         return false;
     return copy(o, sl_item_id(&e->cluster, o->config.sole_owner_id, key, key_bytes), out);
 }
+
+/* ---- the module ---- */
+
+static uint32_t count_timers(const struct sl_config *c)
+{
+    return c->authority != NULL;
+}
+
+static void start(struct sl_engine *e)
+{
+    if (e->facts == NULL)
+        return;
+    sl_module_timer(&e->facts->timer, SL_MODULE_authority, 0);
+    sl_timer_set(&e->timers, &e->facts->timer, e->now_ns + sl_random_next(&e->random) % LOOK_NS);
+}
+
+static void after_frame(struct sl_engine *e, const struct sl_input *input)
+{
+    if (e->facts != NULL)
+        sl_relays_heard(e, input);
+}
+
+const struct sl_module sl_authority_module = {
+    .count_timers = count_timers,
+    .create = create,
+    .start = start,
+    .fire = fire,
+    .after_frame = after_frame,
+    .key_changed = sl_proofs_note,
+};

@@ -11,7 +11,7 @@
 
 uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns)
 {
-    uint64_t at_ns = __atomic_load_n(&e->proof.at_ns, __ATOMIC_RELAXED);
+    uint64_t at_ns = __atomic_load_n(&e->facts->proof.at_ns, __ATOMIC_RELAXED);
     if (at_ns == 0)
         return UINT64_MAX;
     return now_ns > at_ns ? now_ns - at_ns : 0;
@@ -43,13 +43,14 @@ bool sl_freshness_is_closed(const struct sl_engine *e, uint64_t now_ns)
 static bool must_tell(const struct sl_engine *e)
 {
     bool is_elected = e->facts->relays.is_elected;
-    return e->now_ns - e->proof.told_ns > (is_elected ? SL_PROOF_SILENCE_NS : SL_PROOF_MISSED_NS);
+    return e->now_ns - e->facts->proof.told_ns >
+           (is_elected ? SL_PROOF_SILENCE_NS : SL_PROOF_MISSED_NS);
 }
 
 void sl_freshness_prove(struct sl_engine *e, uint64_t revision)
 {
-    __atomic_store_n(&e->proof.revision, revision, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->proof.at_ns, e->now_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->facts->proof.revision, revision, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->facts->proof.at_ns, e->now_ns, __ATOMIC_RELAXED);
     if (must_tell(e))
         sl_proofs_write(e, revision);
 }
@@ -201,7 +202,7 @@ void sl_relays_look(struct sl_engine *e)
  * false. */
 static bool is_disproven(const struct sl_engine *e, const struct sl_relays *r)
 {
-    return r->unseen > e->proof.revision && r->unseen_since_ns < e->proof.at_ns;
+    return r->unseen > e->facts->proof.revision && r->unseen_since_ns < e->facts->proof.at_ns;
 }
 
 void sl_relays_heard(struct sl_engine *e, const struct sl_input *input)

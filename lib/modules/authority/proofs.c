@@ -1,37 +1,32 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/authority/proofs.h"
 
-#include "lib/gossip/items/owned_state.h"
 #include "lib/gossip/kv/soft.h"
+#include "lib/modules/authority/facts_state.h"
 
-bool sl_proofs_is_key(const char *key, uint32_t key_bytes)
+static bool is_proof(const char *key, uint32_t key_bytes)
 {
     return key_bytes == sizeof(SL_PROOF_KEY) - 1 && memcmp(key, SL_PROOF_KEY, key_bytes) == 0;
-}
-
-bool sl_freshness_is_key(const char *key, uint32_t key_bytes)
-{
-    return key_bytes == sizeof(SL_FRESHNESS_KEY) - 1 &&
-           memcmp(key, SL_FRESHNESS_KEY, key_bytes) == 0;
 }
 
 void sl_proofs_note(struct sl_engine *e, const struct sl_owned_change *change)
 {
     const struct sl_owned_cold *cold = change->cold;
-    if (change->type != SL_OWNED_SET || !cold->has_ttl || !cold->is_number ||
+    if (e->facts == NULL || !is_proof(cold->text, cold->key_bytes) ||
+        change->type != SL_OWNED_SET || !cold->has_ttl || !cold->is_number ||
         sl_engine_denies(e, cold->owner_id))
         return;
     uint64_t left_ns = sl_owned_left_ms(cold, e->now_ns) * 1000000ull;
     uint64_t age_ns = left_ns < SL_PROOF_TTL_NS ? SL_PROOF_TTL_NS - left_ns : 0;
     uint64_t at_ns = e->now_ns > age_ns ? e->now_ns - age_ns : 1;
-    if (at_ns > e->proof.told_ns)
-        e->proof.told_ns = at_ns;
-    if (at_ns <= e->proof.at_ns)
+    if (at_ns > e->facts->proof.told_ns)
+        e->facts->proof.told_ns = at_ns;
+    if (at_ns <= e->facts->proof.at_ns)
         return;
     const uint8_t *value = (const uint8_t *)cold->text + cold->key_bytes;
-    __atomic_store_n(&e->proof.revision, (uint64_t)sl_number_read(value, cold->value_bytes),
+    __atomic_store_n(&e->facts->proof.revision, (uint64_t)sl_number_read(value, cold->value_bytes),
                      __ATOMIC_RELAXED);
-    __atomic_store_n(&e->proof.at_ns, at_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->facts->proof.at_ns, at_ns, __ATOMIC_RELAXED);
 }
 
 void sl_proofs_write(struct sl_engine *e, uint64_t revision)

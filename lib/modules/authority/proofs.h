@@ -13,15 +13,20 @@
 
 __BEGIN_DECLS
 
-/* Users cannot set these keys themselves. */
 #define SL_PROOF_KEY     "starling/proof"
 #define SL_FRESHNESS_KEY "starling/freshness"
 
 #define SL_PROOF_TTL_NS (60ull * 1000000000)
 
-bool sl_proofs_is_key(const char *key, uint32_t key_bytes);
-bool sl_freshness_is_key(const char *key, uint32_t key_bytes);
-/* The value of a proof's key has changed. */
+/* The latest proof that a member, perhaps this one, reached the authority's store. Other threads
+ * may load the fields relaxed. */
+struct sl_proof {
+    uint64_t at_ns;    /* on the engine's clock; 0: there was none */
+    uint64_t told_ns;  /* time of the latest proof that was spread to all members */
+    uint64_t revision; /* greatest revision in the store */
+};
+
+/* The module's key_changed. */
 void sl_proofs_note(struct sl_engine *e, const struct sl_owned_change *change);
 
 /* Announces that this node has just reached the store. */

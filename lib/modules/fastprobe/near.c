@@ -10,12 +10,16 @@
  * gets them from all its probers, and the least byte cap (sl_near_cap_bytes) lets it answer no
  * more.
  */
-#include "lib/modules/fastprobe/near.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
 
 #include <string.h>
 
 #include "lib/api/tags.h"
+#include "lib/base/bounds.h"
 #include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/kv/soft.h"
 #include "lib/modules/fastprobe/near_state.h"
 
 #define NUMBERS (SL_NEAR_MAX * SL_QUALITY_PINGS) /* on the wire: index, then the PING's place */
@@ -49,24 +53,6 @@ static void set_hurried(struct sl_near *near, struct sl_near_peer *p, bool is_hu
 {
     near->hurried += (uint32_t)is_hurried - (uint32_t)p->is_hurried;
     p->is_hurried = is_hurried;
-}
-
-static void near_choose(struct sl_engine *e);
-
-void sl_near_create(struct sl_engine *e, struct sl_arena *arena)
-{
-    const struct sl_near_config *c = e->config.near;
-    if (c == NULL)
-        return;
-    struct sl_near *near = sl_arena_take(arena, 1, sizeof(*near));
-    struct sl_slot_map map;
-    sl_slot_map_create(&map, arena, SL_NEAR_MAX);
-    if (near == NULL) /* a dry run */
-        return;
-    e->near = near;
-    near->config = c;
-    near->map = map;
-    near_choose(e);
 }
 
 /* Begins to probe a neighbour. */
@@ -155,7 +141,7 @@ static uint64_t next_ns(struct sl_engine *e, struct sl_near_peer *p, uint64_t fr
     return at_ns - at_ns % moment_ns;
 }
 
-void sl_near_fire(struct sl_engine *e, uint32_t index)
+static void fire_peer(struct sl_engine *e, uint32_t index)
 {
     struct sl_near_peer *p = &e->near->peers[index];
     if (e->phase >= SL_PHASE_LEAVING)
@@ -206,31 +192,6 @@ static void note_plane(struct sl_engine *e, struct sl_near_peer *p, uint32_t pla
     else
         sl_path_tests_prove(e, p->slot, plane ^ 1);
     p->has_switched = false;
-}
-
-void sl_near_answered(struct sl_engine *e, const struct sl_input *input)
-{
-    struct sl_near_peer *p;
-    struct sl_near_ping *ping = asked(e, input, &p);
-    if (ping == NULL) {
-        sl_probe_answered(e, input);
-        return;
-    }
-    sl_budget_answered(e, input);
-    if (!sl_answers_count(e, p->slot, input))
-        return;
-    if (!sl_view_is_proven(e->view, p->slot))
-        sl_proof_note(e, p->id, &p->endpoint);
-    if (e->planes != NULL)
-        note_plane(e, p, ping->plane);
-    uint64_t took_ns = input->received_ns > ping->sent_ns ? input->received_ns - ping->sent_ns : 0;
-    uint64_t age = (p->quality.sent - 1 - (uint64_t)(ping - p->pings)) % SL_QUALITY_PINGS;
-    ping->number = 0;
-    sl_round_trip_note(&p->round_trip, took_ns);
-    if (sl_quality_answered(&p->quality, p->quality.sent - 1 - age, ping->is_hurried ? 0 : took_ns,
-                            e->now_ns))
-        SL_STAT(e, near_lost);
-    sl_near_heard(e, p, took_ns);
 }
 
 /* ---- the choice of neighbours ---- */
@@ -395,7 +356,7 @@ static void compare(struct sl_engine *e, uint32_t slot)
     }
 }
 
-void sl_near_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+static void member_changed(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
     if (e->near == NULL)
@@ -415,11 +376,14 @@ void sl_near_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t
     seek_if_left_out(e);
 }
 
-void sl_near_observe_tag(struct sl_engine *e, uint64_t id)
+static void key_changed(struct sl_engine *e, const struct sl_owned_change *change)
 {
+    const struct sl_owned_cold *cold = change->cold;
+    if (e->near == NULL || !sl_soft_is_under(cold->text, cold->key_bytes, SL_TAG_PREFIX))
+        return;
     uint64_t word;
-    uint32_t slot = sl_view_find(e->view, id, &word);
-    if (e->near != NULL && slot != SL_SLOT_NONE && sl_word_is_live(word))
+    uint32_t slot = sl_view_find(e->view, cold->owner_id, &word);
+    if (slot != SL_SLOT_NONE && sl_word_is_live(word))
         compare(e, slot);
 }
 
@@ -430,7 +394,8 @@ static bool lacks_place(struct sl_engine *e, uint32_t slot)
            find(e, slot) == NULL && is_wanted(e, slot) && !add(e, slot);
 }
 
-void sl_near_seek(struct sl_engine *e)
+/* Looks through the table for members without an entry, a part at a time. */
+static void seek(struct sl_engine *e)
 {
     struct sl_near *near = e->near;
     uint32_t end = near->cursor + SEEK_SLOTS;
@@ -488,3 +453,138 @@ uint32_t sl_near_list(const struct sl_engine *e, struct sl_near_figures out[SL_N
     }
     return count;
 }
+
+/* ---- the module ---- */
+
+#define MS         1000000ull
+#define SEEK_TIMER SL_NEAR_MAX /* the indexes below are the peers' */
+
+/* A PING and its answer, to the neighbour and from it. */
+#define NEAR_BYTES     (4ull * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
+/* Above a quarter of the cap answers are counted one by one, and above half of it gossip waits. */
+#define NEAR_CAP_SHARE 4
+
+/* The port chooses a worker by addresses and ports, so all neighbours may arrive at one worker. */
+static uint32_t near_share(const struct sl_near_config *near)
+{
+    return near->lanes * 2 > NEAR_CAP_SHARE ? near->lanes * 2 : NEAR_CAP_SHARE;
+}
+
+uint64_t sl_near_cap_bytes(const struct sl_near_config *near, uint32_t count)
+{
+    /* Intervals are shorter by an eighth on average. */
+    return near_share(near) * count * NEAR_BYTES * 1000 * MS / (near->interval_ns * 7 / 8);
+}
+
+static void explain_share(char *out, size_t out_bytes, const struct sl_near_config *near)
+{
+    if (near_share(near) == NEAR_CAP_SHARE)
+        snprintf(out, out_bytes, "may take a quarter");
+    else
+        snprintf(out, out_bytes, "may all come to one of %" PRIu32 " workers", near->lanes);
+}
+
+static int check(const struct sl_config *c, char *why, size_t why_bytes)
+{
+    const struct sl_near_config *near = c->near;
+    if (near == NULL)
+        return 0;
+    const struct sl_bound bounds[] = {
+        {"interval", near->interval_ns, 3 * MS, 50 * MS, SL_BOUND_TIME, NULL},
+        {"multiplier", near->multiplier, 2, 50, SL_BOUND_COUNT, NULL},
+    };
+    int error = sl_bounds_check(bounds, sizeof(bounds) / sizeof(bounds[0]), why, why_bytes);
+    if (error)
+        return error;
+    uint32_t count = near->name_count > 0 ? near->name_count : 1;
+    uint64_t least = sl_near_cap_bytes(near, count);
+    bool is_joining = c->byte_cap >= least;
+    uint32_t cap = is_joining ? c->byte_cap_joining : c->byte_cap;
+    if (cap >= least || c->byte_cap == SL_BYTE_CAP_NONE)
+        return 0;
+    char interval[32], share[64];
+    sl_bound_write(interval, sizeof(interval), near->interval_ns, SL_BOUND_TIME);
+    explain_share(share, sizeof(share), near);
+    snprintf(why, why_bytes,
+             "%s is %" PRIu32 ", must be at least %" PRIu64 ": PINGs of %" PRIu32
+             " fast neighbours every %s and their answers take %" PRIu64 " bytes a second, and %s",
+             is_joining ? "byte_cap_joining" : "byte_cap", cap, least, count, interval,
+             least / near_share(near), share);
+    return -EINVAL;
+}
+
+static bool create(struct sl_engine *e, struct sl_arena *arena,
+                   const struct sl_owned_shared *shared)
+{
+    (void)shared;
+    const struct sl_near_config *c = e->config.near;
+    if (c == NULL)
+        return true;
+    struct sl_near *near = sl_arena_take(arena, 1, sizeof(*near));
+    struct sl_slot_map map;
+    sl_slot_map_create(&map, arena, SL_NEAR_MAX);
+    if (near == NULL) /* a dry run */
+        return false;
+    e->near = near;
+    near->config = c;
+    near->map = map;
+    for (uint32_t i = 0; i < SL_NEAR_MAX; i++)
+        sl_module_timer(&near->peers[i].timer, SL_MODULE_fastprobe, i);
+    sl_module_timer(&near->seek_timer, SL_MODULE_fastprobe, SEEK_TIMER);
+    near_choose(e);
+    return true;
+}
+
+static uint32_t count_timers(const struct sl_config *c)
+{
+    return c->near != NULL ? SL_NEAR_MAX + 1 : 0;
+}
+
+static void start(struct sl_engine *e)
+{
+    if (e->near != NULL)
+        sl_timer_set(&e->timers, &e->near->seek_timer, e->now_ns);
+}
+
+static void fire(struct sl_engine *e, uint32_t index)
+{
+    if (index == SEEK_TIMER)
+        seek(e);
+    else
+        fire_peer(e, index);
+}
+
+static bool take_ack(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_near_peer *p;
+    struct sl_near_ping *ping = asked(e, input, &p);
+    if (ping == NULL)
+        return false;
+    sl_budget_answered(e, input);
+    if (!sl_answers_count(e, p->slot, input))
+        return true;
+    if (!sl_view_is_proven(e->view, p->slot))
+        sl_proof_note(e, p->id, &p->endpoint);
+    if (e->planes != NULL)
+        note_plane(e, p, ping->plane);
+    uint64_t took_ns = input->received_ns > ping->sent_ns ? input->received_ns - ping->sent_ns : 0;
+    uint64_t age = (p->quality.sent - 1 - (uint64_t)(ping - p->pings)) % SL_QUALITY_PINGS;
+    ping->number = 0;
+    sl_round_trip_note(&p->round_trip, took_ns);
+    if (sl_quality_answered(&p->quality, p->quality.sent - 1 - age, ping->is_hurried ? 0 : took_ns,
+                            e->now_ns))
+        SL_STAT(e, near_lost);
+    sl_near_heard(e, p, took_ns);
+    return true;
+}
+
+const struct sl_module sl_fastprobe_module = {
+    .check = check,
+    .count_timers = count_timers,
+    .create = create,
+    .start = start,
+    .fire = fire,
+    .take_ack = take_ack,
+    .member_changed = member_changed,
+    .key_changed = key_changed,
+};

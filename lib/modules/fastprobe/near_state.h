@@ -8,7 +8,6 @@
 #include "lib/gossip/detect/detect_state.h"
 #include "lib/gossip/node/round_trip.h"
 #include "lib/modules/fastprobe/fast_neighbours.h"
-#include "lib/modules/fastprobe/near.h"
 #include "lib/modules/fastprobe/quality.h"
 #include "lib/modules/fastprobe/verdict.h"
 

@@ -2,6 +2,7 @@
 /* The beginning of a node's leases, their turn, and the host's commands. */
 #include <errno.h>
 
+#include "lib/gossip/detect/probe.h"
 #include "lib/modules/lease/lease_private.h"
 
 /* ---- reports ---- */
@@ -237,17 +238,6 @@ void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_why wh
 
 /* ---- lease ---- */
 
-void sl_lease_create(struct sl_engine *e, struct sl_arena *arena)
-{
-    if (e->config.ownership != NULL)
-        e->lease = sl_arena_take(arena, 1, sizeof(*e->lease));
-}
-
-struct sl_timer *sl_lease_timer(struct sl_engine *e)
-{
-    return &e->lease->timer;
-}
-
 void sl_lease_read_clock(struct sl_lease *l)
 {
     l->now_ns = l->config->read_clock(l->config->context);
@@ -264,9 +254,12 @@ static void begin_life(struct sl_engine *e)
     l->must_ask = true;
 }
 
-void sl_lease_start(struct sl_engine *e)
+static void start(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
+    if (l == NULL)
+        return;
+    sl_module_timer(&l->timer, SL_MODULE_lease, 0);
     const struct sl_ownership_config *c = l->config = e->config.ownership;
     SL_ASSERT(c->read_clock != NULL && c->group_count <= SL_OWNER_GROUPS_MAX);
     sl_lease_read_clock(l);
@@ -341,7 +334,8 @@ void sl_lease_turn(struct sl_engine *e)
                      e->now_ns + (next_ns > l->now_ns ? next_ns - l->now_ns : 1));
 }
 
-bool sl_lease_hands_over(const struct sl_engine *e)
+/* Are frames still to be sent that hand a group over? */
+static bool hands_over(const struct sl_engine *e)
 {
     return e->lease->repeats > 0 || e->lease->notes_ns != 0;
 }
@@ -393,3 +387,66 @@ int sl_ownership_note_snapshot(struct sl_engine *e, uint64_t now_ns, const void 
     sl_lease_turn(e);
     return 0;
 }
+
+/* ---- the module ---- */
+
+static int check(const struct sl_config *c, char *why, size_t why_bytes)
+{
+    return c->ownership == NULL ? 0
+                                : sl_ownership_check(c->ownership, c->frame_bytes, why, why_bytes);
+}
+
+static uint32_t count_timers(const struct sl_config *c)
+{
+    return c->ownership != NULL;
+}
+
+static bool create(struct sl_engine *e, struct sl_arena *arena,
+                   const struct sl_owned_shared *shared)
+{
+    (void)shared;
+    if (e->config.ownership == NULL)
+        return true;
+    e->lease = sl_arena_take(arena, 1, sizeof(*e->lease));
+    return e->lease != NULL;
+}
+
+static void fire(struct sl_engine *e, uint32_t index)
+{
+    (void)index;
+    sl_lease_turn(e);
+}
+
+/* Only a proven candidate gets whole GRANTs under any load, so it must not wait for its probe. */
+static bool take_frame(struct sl_engine *e, const struct sl_input *input)
+{
+    if (!sl_lease_record_is(input->records, input->records_bytes))
+        return false;
+    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    if (sl_lease_take(e, input) && slot != SL_SLOT_NONE)
+        sl_probe_prove(e, slot);
+    return true;
+}
+
+/* This node may no longer be eligible. */
+static void traffic_changed(struct sl_engine *e)
+{
+    if (e->lease != NULL)
+        sl_lease_turn(e);
+}
+
+static bool delays_leave(const struct sl_engine *e)
+{
+    return e->lease != NULL && hands_over(e);
+}
+
+const struct sl_module sl_lease_module = {
+    .check = check,
+    .count_timers = count_timers,
+    .create = create,
+    .start = start,
+    .fire = fire,
+    .take_frame = take_frame,
+    .traffic_changed = traffic_changed,
+    .delays_leave = delays_leave,
+};

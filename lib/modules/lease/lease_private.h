@@ -4,7 +4,6 @@
  */
 #include "lib/gossip/node/core.h"
 #include "lib/modules/lease/frames.h"
-#include "lib/modules/lease/lease.h"
 #include "lib/modules/lease/lease_record.h"
 #include "lib/modules/lease/ownership.h"
 
@@ -179,6 +178,8 @@ static inline uint32_t sl_lease_index(const struct sl_lease *l, const struct sl_
 }
 
 /* lease.c */
+/* Does all that is due or follows from a change of this node, and sets the timer. */
+void sl_lease_turn(struct sl_engine *e);
 void sl_lease_read_clock(struct sl_lease *l);
 /* Begins a command. false: this node has no `ownership`. */
 bool sl_lease_enter(struct sl_engine *e, uint64_t now_ns);

@@ -116,7 +116,7 @@ TEST_F(Revocations, ThatEndTogetherAreLiftedAFewAtATime)
     e->wall_us += 5000000000ull;
     uint64_t seconds = cluster.node(1).stats().facts_stale_s;
     for (int i = 0; i < 100 && left > 0; i++) {
-        sl_facts_fire(e);
+        sl_authority_module.fire(e, 0);
         EXPECT_LE(left - status(1).revoked, 10u);
         left = status(1).revoked;
     }

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/base/bounds.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+#define MS 1000000ull
+#define S  1000000000ull
+
+void sl_bound_write(char *out, size_t out_bytes, uint64_t value, enum sl_bound_unit unit)
+{
+    static const struct {
+        const char *name;
+        uint64_t ns;
+    } units[] = {{"h", 3600 * S}, {"m", 60 * S}, {"s", S}, {"ms", MS}, {"us", 1000}, {"ns", 1}};
+    size_t i = 0;
+    if (unit == SL_BOUND_COUNT || value == 0) {
+        snprintf(out, out_bytes, "%" PRIu64, value);
+        return;
+    }
+    while (value % units[i].ns != 0)
+        i++;
+    snprintf(out, out_bytes, "%" PRIu64 "%s", value / units[i].ns, units[i].name);
+}
+
+int sl_bounds_check(const struct sl_bound *bounds, size_t count, char *why, size_t why_bytes)
+{
+    for (size_t i = 0; i < count; i++) {
+        const struct sl_bound *b = &bounds[i];
+        char value[32], least[32], most[32];
+        if (b->value >= b->least && b->value <= b->most)
+            continue;
+        sl_bound_write(value, sizeof(value), b->value, b->unit);
+        sl_bound_write(least, sizeof(least), b->least, b->unit);
+        sl_bound_write(most, sizeof(most), b->most, b->unit);
+        snprintf(why, why_bytes, "%s is %s, must be within %s and %s%s%s", b->key, value, least,
+                 most, b->why == NULL ? "" : ": ", b->why == NULL ? "" : b->why);
+        return -EINVAL;
+    }
+    return 0;
+}
