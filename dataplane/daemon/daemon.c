@@ -17,6 +17,9 @@
 #include "ports/os/opener.h"
 #include "ports/os/plain_text.h"
 
+#define MODULE(name) &sl_##name##_daemon_module,
+const struct sl_daemon_module *const sl_daemon_modules[] = {SL_DAEMON_MODULES(MODULE) NULL};
+
 uint64_t sl_daemon_realtime_ns(void)
 {
     struct timespec t;
@@ -24,28 +27,6 @@ uint64_t sl_daemon_realtime_ns(void)
     if (t.tv_sec < 0) /* before 1970 */
         return 0;
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
-}
-
-/* Loads the authority's public key, which is needed for facts even if members do not sign. 0, or
- * -errno after logging one line. */
-static int daemon_authority(struct sl_daemon *d)
-{
-    struct sl_options *o = d->options;
-    struct sl_credential authority;
-    char why[SL_CREDENTIAL_WHY];
-    if (o->authority[0] == '\0')
-        return 0;
-    int error = sl_ed25519_start() ? sl_credential_load(o->authority, SL_CREDENTIAL_AUTHORITY,
-                                                        &authority, why, sizeof(why))
-                                   : -EIO;
-    if (error != 0) {
-        SL_LOG(SL_LOG_ERROR, "%s", error == -EIO ? "libsodium does not start" : why);
-        return error;
-    }
-    o->store.authority = sl_credential_authority(&authority);
-    memcpy(o->store.cluster, o->config.cluster_name, sizeof(o->store.cluster));
-    o->config.authority = &o->store.authority;
-    return 0;
 }
 
 /* 0, or -errno after logging one line. */
@@ -83,12 +64,12 @@ static int daemon_runtime(struct sl_daemon *d)
         .wall_s = sl_daemon_realtime_ns() / 1000000000u,
         .sealing = sl_key_keeper_node(&d->keys),
         .node_key = &d->credentials.node_key,
-        .bfd = d->bfd.judges.packets,
-        .bfd_sessions = d->bfd.judges.capacity,
         .wake = &d->loop.wake,
         .resolve = first.resolve,
         .ping = first.ping,
     };
+    SL_DAEMON_MODULES_WITH (configure, m)
+        m->configure(&config);
     if (getrandom(&config.secret, sizeof(config.secret), 0) != (ssize_t)sizeof(config.secret)) {
         SL_LOG(SL_LOG_ERROR, "getrandom: %s; is the system call filtered?", strerror(errno));
         return -EIO;
@@ -142,9 +123,6 @@ static int daemon_serve(struct sl_daemon *d)
                                           .joiner = &d->joiner,
                                           .troubles = &d->reporter.troubles,
                                           .keys = &d->keys,
-                                          .authority = &d->authority,
-                                          .bfd = &d->bfd,
-                                          .owners = &d->owners,
                                           .reload = &d->reload,
                                           .saver = &d->self_saver,
                                           .started_ns = sl_loop_now_ns()};
@@ -179,59 +157,27 @@ void sl_daemon_leave(struct sl_daemon *d)
         sl_log_event_line(SL_LOG_NOTICE, &ending,
                           "signal to end: leaving the cluster; a second signal ends at once");
     sl_service_notify(SL_SERVICE_STOPPING);
-    sl_bfd_keeper_leave(&d->bfd);
+    SL_DAEMON_MODULES_WITH (leave, m)
+        m->leave();
     d->leave_until_ns = sl_loop_now_ns() + SL_DAEMON_LEAVE_MS * 1000000ull;
     d->node.submit(d->node.context, &leave);
 }
 
-/* A revoked node ends after REVOKED_NS, so that programs which follow it can see the revocation. A
- * node that has not joined yet waits STARTED_NS: it knows of the revocation from its saved facts,
- * and needs time to learn from others whether it is allowed again. */
-#define REVOKED_NS 10000000000ull
-#define STARTED_NS 60000000000ull
-
-static void look_at_revocation(struct sl_daemon *d)
+/* Only a new start brings another process, and puts in order what the old one has left. */
+void sl_daemon_lose_child(struct sl_daemon *d, const char *name)
 {
-    static const struct sl_log_event event = {.id = SL_LOG_ID_REVOKED_END};
-    const struct sl_engine *engine = d->runtime.loop.engine;
-    uint64_t now_ns = sl_loop_now_ns();
-    bool is_new = sl_node_phase(&d->runtime) != SL_PHASE_MEMBER;
-    urcu_qsbr_thread_online();
-    bool is_revoked = sl_is_denied(engine, sl_engine_self_id(engine));
-    urcu_qsbr_thread_offline();
-    if (!is_revoked)
-        d->revoked_until_ns = 0;
-    else if (d->revoked_until_ns == 0)
-        d->revoked_until_ns = now_ns + (is_new ? STARTED_NS : REVOKED_NS);
-    else if (now_ns > d->revoked_until_ns) {
-        sl_log_event_line(
-            SL_LOG_ERROR, &event,
-            "the authority has revoked node '%s': it ends (authority.on_revoked); start it "
-            "again after `starling allow %s`",
-            d->options->config.name, d->options->config.name);
-        d->status = SL_EXIT_REVOKED;
-        d->has_ended = true;
-    }
-}
-
-/* Only a new start brings another opener or mover, and puts the addresses and files of the old
- * mover in order. */
-static void look_at_children(struct sl_daemon *d)
-{
-    if ((!d->owners.has_mover_ended && !sl_opener_has_ended()) || d->leave_until_ns != 0)
+    if (d->leave_until_ns != 0)
         return;
     SL_LOG(SL_LOG_ERROR,
-           "the process starling-%s has ended: this node leaves and ends; start it again",
-           d->owners.has_mover_ended ? "mover" : "opener");
+           "the process starling-%s has ended: this node leaves and ends; start it again", name);
     d->status = SL_EXIT_FAILED;
     sl_daemon_leave(d);
 }
 
 void sl_daemon_look_at_end(struct sl_daemon *d)
 {
-    look_at_children(d);
-    if (d->options->on_revoked == SL_REVOKED_STOP)
-        look_at_revocation(d);
+    if (sl_opener_has_ended())
+        sl_daemon_lose_child(d, "opener");
     bool late = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     if (late)
         SL_LOG(SL_LOG_WARNING, "leave timed out: the others will declare this node dead");
@@ -275,23 +221,25 @@ static void daemon_on_platform(struct sl_daemon *d)
 
 static void daemon_with_address(struct sl_daemon *d)
 {
-    if (sl_bfd_keeper_open(&d->bfd, d->options, &d->loop.wake) == 0 && sl_both_ports_open(d) == 0) {
-        urcu_qsbr_register_thread();
-        urcu_qsbr_thread_offline();
-        for (uint32_t i = 0; i < d->plane_count; i++)
-            sl_ping_open(&d->pings[i]);
-        daemon_on_platform(d);
-        for (uint32_t i = 0; i < d->plane_count; i++)
-            sl_ping_close(&d->pings[i]);
-        urcu_qsbr_unregister_thread();
-        sl_platform_close(d->platforms, d->plane_count);
-    }
-    sl_bfd_keeper_close(&d->bfd);
+    int rc = 0;
+    SL_DAEMON_MODULES_WITH (open, m)
+        rc = rc != 0 ? rc : m->open(d);
+    if (rc != 0 || sl_both_ports_open(d) != 0)
+        return;
+    urcu_qsbr_register_thread();
+    urcu_qsbr_thread_offline();
+    for (uint32_t i = 0; i < d->plane_count; i++)
+        sl_ping_open(&d->pings[i]);
+    daemon_on_platform(d);
+    for (uint32_t i = 0; i < d->plane_count; i++)
+        sl_ping_close(&d->pings[i]);
+    urcu_qsbr_unregister_thread();
+    sl_platform_close(d->platforms, d->plane_count);
 }
 
 static void daemon_with_keys(struct sl_daemon *d)
 {
-    if (daemon_credentials(d) != 0 || daemon_authority(d) != 0)
+    if (daemon_credentials(d) != 0)
         return;
     int rc = sl_loop_open(&d->loop);
     if (rc != 0) {
@@ -324,8 +272,6 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
                                   .options = options,
                                   .joiner = &d.joiner,
                                   .node = &d.node,
-                                  .bfd = &d.bfd,
-                                  .witnesses = &d.owners.witnesses,
                                   .service = &d.service};
     d.signals = signals;
     d.control = (struct sl_control_place){.path = options->control_socket,
@@ -339,12 +285,15 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
                   options->control_socket);
     if (sl_opener_jobs_start(&d) != 0)
         return SL_EXIT_FAILED;
-    int rc = sl_owner_keeper_open(&d.owners, options);
+    int rc = 0;
+    SL_DAEMON_MODULES_WITH (prepare, m)
+        rc = rc != 0 ? rc : m->prepare(&d);
     if (rc == 0)
         daemon_with_keys(&d);
     else if (rc == -EADDRINUSE)
         d.status = SL_EXIT_IN_USE;
-    sl_owner_keeper_close(&d.owners);
+    SL_DAEMON_MODULES_WITH (close, m)
+        m->close();
     sl_opener_jobs_finish(&d);
     return d.status;
 }

@@ -4,15 +4,13 @@
 #include "dataplane/daemon/daemon.h"
 #include "dataplane/daemon/hook.h"
 #include "dataplane/daemon/joiner.h"
+#include "dataplane/daemon/module.h"
 #include "dataplane/daemon/node.h"
 #include "dataplane/daemon/reload.h"
 #include "dataplane/daemon/self_saver.h"
 #include "dataplane/keys/key_keeper.h"
 #include "dataplane/keys/life_keeper.h"
 #include "dataplane/keys/signing_keeper.h"
-#include "dataplane/modules/authority/authority_keeper.h"
-#include "dataplane/modules/bfd/bfd_keeper.h"
-#include "dataplane/modules/lease/owner_keeper.h"
 #include "dataplane/monitor/reporter.h"
 #include "dataplane/monitor/seed_watch.h"
 #include "dataplane/monitor/service_report.h"
@@ -33,10 +31,9 @@ struct sl_daemon {
     bool has_ended;
     bool has_seeds; /* the engine joins, because the node's address is its own */
     int signals;
-    unsigned signals_seen;     /* SIGTERM and SIGINT */
-    uint64_t wall_zero_us;     /* wall clock at the engine's time 0, as the engine has it */
-    uint64_t leave_until_ns;   /* 0: not leaving by signal */
-    uint64_t revoked_until_ns; /* when a revoked node ends; 0: it is not revoked */
+    unsigned signals_seen;   /* SIGTERM and SIGINT */
+    uint64_t wall_zero_us;   /* wall clock at the engine's time 0, as the engine has it */
+    uint64_t leave_until_ns; /* 0: not leaving by signal */
     struct sl_reload reload;
     struct sl_seed_watch seeds;
     struct sl_key_keeper keys;
@@ -56,14 +53,10 @@ struct sl_daemon {
     struct sl_sandbox sandbox;
     struct sl_node_credentials credentials; /* unless security.signed_claims = no */
     struct sl_signing_keeper signing;
-    struct sl_authority_keeper authority;
-    struct sl_fact_saver fact_saver;
     struct sl_self_saver self_saver;
-    struct sl_bfd_keeper bfd;
     struct sl_reporter reporter;
     struct sl_service_report service;
     struct sl_hook hook;
-    struct sl_owner_keeper owners;
     struct sl_firewall_report firewall;
 };
 
@@ -75,6 +68,9 @@ int sl_daemon_join(struct sl_daemon *d);
 
 /* Leaves the cluster; the loop ends when others know, or after SL_DAEMON_LEAVE_MS. */
 void sl_daemon_leave(struct sl_daemon *d);
+
+/* Leaves and ends with an error, because the process starling-NAME has ended. */
+void sl_daemon_lose_child(struct sl_daemon *d, const char *name);
 
 /* Checks whether the node has ended, by itself or on request. */
 void sl_daemon_look_at_end(struct sl_daemon *d);

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/daemon/node_private.h"
+#include "dataplane/daemon/node.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "dataplane/daemon/module.h"
 #include "dataplane/monitor/seed_watch.h"
 
 static void copy_text(char *out, size_t out_bytes, const char *text)
@@ -30,7 +31,8 @@ static int node_info(void *context, struct sl_node_info *info)
     struct sl_node_context *n = context;
     const struct sl_options *o = n->options;
     sl_inspection_info(&n->inspection, info);
-    sl_node_explain_revocation(n, info);
+    SL_DAEMON_MODULES_WITH (describe, m)
+        m->describe(n, info);
     copy_text(info->profile, sizeof(info->profile), o->profile);
     copy_text(info->port, sizeof(info->port), o->port.text);
     info->workers = o->workers;
@@ -122,14 +124,6 @@ static int node_announce(void *context, const struct sl_service_command *service
     return sl_self_saver_announce(n->saver, service, done, done_context);
 }
 
-static int node_bfd(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count)
-{
-    const struct sl_node_context *n = context;
-    if (n->bfd->judges.packets == NULL)
-        return -EOPNOTSUPP;
-    return (int)sl_bfd_keeper_list(n->bfd, after, out, count);
-}
-
 static int node_reload(void *context, sl_node_reloaded_fn done, void *done_context)
 {
     const struct sl_node_context *n = context;
@@ -150,11 +144,8 @@ struct sl_node_access sl_node_of(struct sl_node_context *context)
     access.submit = node_submit;
     access.announce = node_announce;
     access.keys = node_keys;
-    access.facts = sl_node_facts;
-    access.authority = sl_node_authority;
-    access.bfd = node_bfd;
-    access.owners = sl_node_owners;
-    access.move = sl_node_move_owner;
     access.reload = node_reload;
+    SL_DAEMON_MODULES_WITH (expose, m)
+        m->expose(&access);
     return access;
 }

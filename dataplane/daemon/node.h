@@ -8,9 +8,6 @@
 #include "dataplane/daemon/self_saver.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/keys/key_keeper.h"
-#include "dataplane/modules/authority/authority_keeper.h"
-#include "dataplane/modules/bfd/bfd_keeper.h"
-#include "dataplane/modules/lease/owner_keeper.h"
 #include "dataplane/monitor/inspection.h"
 #include "dataplane/monitor/troubles.h"
 #include "lib/api/node_access.h"
@@ -24,9 +21,6 @@ struct sl_node_context {
     struct sl_joiner *joiner;
     const struct sl_troubles *troubles;
     struct sl_key_keeper *keys;
-    const struct sl_authority_keeper *authority;
-    const struct sl_bfd_keeper *bfd;
-    const struct sl_owner_keeper *owners;
     struct sl_reload *reload;
     struct sl_self_saver *saver;
     uint64_t started_ns; /* CLOCK_MONOTONIC; the runtime's clock starts at it */

@@ -7,9 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "dataplane/modules/bfd/bfd_keeper.h"
 #include "ports/device/memif_socket.h"
-#include "ports/modules/authority/http.h"
 #include "ports/os/log.h"
 #include "ports/os/opener.h"
 #include "ports/os/socket_file.h"
@@ -44,13 +42,8 @@ int sl_opener_jobs_start(struct sl_daemon *d)
     if (o->security != SL_SECURITY_OFF && sl_key_keeper_find_file(o->key_file, keys))
         sl_opener_add(sl_opener_file, keys, NULL);
     sl_opener_add(sl_opener_file, o->file, NULL);
-    sl_opener_add(sl_opener_file, sl_store_path(o->store.place), NULL);
-    sl_opener_add(sl_opener_file, o->store.password_file, NULL);
-    sl_opener_add(sl_http_copy_file, o->store.ca, NULL);
-    sl_opener_add(sl_http_copy_file, o->store.certificate, NULL);
-    sl_opener_add(sl_http_copy_file, o->store.key, NULL);
-    sl_opener_add(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, d->reload.argv);
-    sl_opener_add(sl_bfdd_dial_and_hold, o->bfd.bfdd, NULL);
+    SL_DAEMON_MODULES_WITH (add_jobs, m)
+        m->add_jobs(d);
     sl_control_listen_add_jobs(&d->control);
     for (uint32_t i = 0; i < d->plane_count; i++) {
         const struct sl_port_spec *port = &d->planes[i]->port;

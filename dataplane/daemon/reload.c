@@ -7,35 +7,21 @@
 #include <string.h>
 
 #include "dataplane/config/option_value.h"
-#include "dataplane/modules/lease/groups.h"
+#include "dataplane/daemon/module.h"
 #include "ports/os/log_event.h"
 
-static bool is_of_sessions(const struct sl_option *o)
-{
-    return strcmp(o->section, "bfd") == 0 && strcmp(o->key, "bfdd") != 0;
-}
-
-static bool is_of_witnesses(const struct sl_option *o)
-{
-    return strcmp(o->section, "owners") == 0 && strcmp(o->key, "promise") != 0;
-}
-
-static bool has_witnesses(const struct sl_reload *r)
-{
-    return r->options->config.ownership != NULL && r->fresh->config.ownership != NULL;
-}
-
-/* A node that has started without BFD has no place for sessions. */
 static bool can_change(const struct sl_reload *r, const struct sl_option *o)
 {
-    return (is_of_witnesses(o) && has_witnesses(r)) ||
-           (is_of_sessions(o) && r->bfd->judges.packets != NULL) ||
-           (strcmp(o->section, "log") == 0 && strcmp(o->key, "level") == 0) ||
+    SL_DAEMON_MODULES_WITH (can_reload, m) {
+        if (m->can_reload(r, o))
+            return true;
+    }
+    return (strcmp(o->section, "log") == 0 && strcmp(o->key, "level") == 0) ||
            (strcmp(o->section, "join") == 0 && strcmp(o->key, "seeds") == 0) ||
            (strcmp(o->section, "node") == 0 && strcmp(o->key, "tags") == 0);
 }
 
-static void add_name(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section, const char *key)
+void sl_reload_name_key(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section, const char *key)
 {
     size_t used = strlen(names);
     snprintf(names + used, SL_NODE_KEYS_TEXT_BYTES - used, "%s%s.%s", used > 0 ? ", " : "", section,
@@ -56,10 +42,8 @@ static void find_waiting(const struct sl_reload *r, char waiting[SL_NODE_KEYS_TE
     for (uint32_t i = 0; i < sl_option_count; i++) {
         const struct sl_option *o = &sl_option_table[i];
         if (!can_change(r, o) && !is_found(r, o) && !sl_option_is_equal(o, r->options, r->fresh))
-            add_name(waiting, o->section, o->key);
+            sl_reload_name_key(waiting, o->section, o->key);
     }
-    if (!sl_groups_are_equal(r->options, r->fresh))
-        add_name(waiting, "owner", "*");
 }
 
 static void take_level(struct sl_reload *r, const struct sl_options *fresh)
@@ -68,7 +52,7 @@ static void take_level(struct sl_reload *r, const struct sl_options *fresh)
         return;
     r->options->log_level = fresh->log_level;
     sl_log_set_level((enum sl_log_level)fresh->log_level);
-    add_name(r->result.taken, "log", "level");
+    sl_reload_name_key(r->result.taken, "log", "level");
 }
 
 static void take_seeds(struct sl_reload *r, const struct sl_options *fresh)
@@ -83,23 +67,7 @@ static void take_seeds(struct sl_reload *r, const struct sl_options *fresh)
         return;
     o->seed_count = fresh->seed_count;
     memcpy(o->seeds, fresh->seeds, sizeof(o->seeds));
-    add_name(r->result.taken, "join", "seeds");
-}
-
-static void take_sessions(struct sl_reload *r, const struct sl_options *fresh)
-{
-    bool is_new = false;
-    for (uint32_t i = 0; i < sl_option_count && r->bfd->judges.packets != NULL; i++) {
-        const struct sl_option *o = &sl_option_table[i];
-        if (!is_of_sessions(o) || sl_option_is_equal(o, r->options, fresh))
-            continue;
-        add_name(r->result.taken, o->section, o->key);
-        is_new = true;
-    }
-    if (is_new && sl_bfd_keeper_reload(r->bfd, &r->options->bfd, &fresh->bfd) != 0)
-        snprintf(
-            r->result.error, sizeof(r->result.error),
-            "the password of [bfd] is not taken over; see bfd.password_file, then reload again");
+    sl_reload_name_key(r->result.taken, "join", "seeds");
 }
 
 static void end_reload(struct sl_reload *r)
@@ -119,10 +87,8 @@ static void take_over(struct sl_reload *r)
 {
     const struct sl_node_reloaded *result = &r->result;
     static const struct sl_log_event event = {.id = SL_LOG_ID_RELOAD};
-    find_waiting(r, r->result.waiting);
     take_seeds(r, r->fresh);
     take_level(r, r->fresh);
-    take_sessions(r, r->fresh);
     sl_log_event_line(SL_LOG_NOTICE, &event,
                       "reload: read %s again; taken over: %s; needs a restart: %s",
                       r->options->file, result->taken[0] != '\0' ? result->taken : "nothing",
@@ -130,38 +96,17 @@ static void take_over(struct sl_reload *r)
     end_reload(r);
 }
 
-static void finish_witnesses(void *context, uint64_t token, int result)
+void sl_reload_continue(struct sl_reload *r)
 {
-    struct sl_reload *r = context;
-    (void)token;
-    if (result == 0) {
-        *r->witnesses = r->fresh->ownership.witnesses;
-        add_name(r->result.taken, "owners", "witnesses");
-    } else {
-        snprintf(r->result.error, sizeof(r->result.error), "the witnesses are not taken over: %s",
-                 result == -EINVAL ? "add or remove one name, and raise witnesses_version by 1"
-                                   : "a majority of them must have had the present list for 4 s; "
-                                     "reload again then");
-        SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
-    }
-    take_over(r);
-}
-
-static void take_witnesses(struct sl_reload *r)
-{
-    const struct sl_owner_witnesses *fresh = &r->fresh->ownership.witnesses;
-    if (!has_witnesses(r) || memcmp(fresh, r->witnesses, sizeof(*fresh)) == 0) {
+    const struct sl_daemon_module *m;
+    while ((m = sl_daemon_modules[r->next_module]) != NULL && m->reload == NULL)
+        r->next_module++;
+    if (m == NULL) {
         take_over(r);
         return;
     }
-    const struct sl_command command = {.run = sl_ownership_set_witnesses,
-                                       .arguments = fresh,
-                                       .bytes = sizeof(*fresh),
-                                       .done = finish_witnesses,
-                                       .context = r};
-    int rc = r->node->submit(r->node->context, &command);
-    if (rc != 0)
-        finish_witnesses(r, 0, rc);
+    r->next_module++;
+    m->reload(r);
 }
 
 static void finish_tags(void *context, uint64_t token, int result)
@@ -170,20 +115,20 @@ static void finish_tags(void *context, uint64_t token, int result)
     (void)token;
     if (result == 0) {
         memcpy(r->options->tags, r->fresh->tags, sizeof(r->fresh->tags));
-        add_name(r->result.taken, "node", "tags");
+        sl_reload_name_key(r->result.taken, "node", "tags");
     } else {
         snprintf(r->result.error, sizeof(r->result.error),
                  "the tags are not taken over: %s; reload again", strerror(-result));
         SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
     }
-    take_witnesses(r);
+    sl_reload_continue(r);
 }
 
 static void take_tags(struct sl_reload *r)
 {
     struct sl_tags_change change;
     if (strcmp(r->options->tags, r->fresh->tags) == 0) {
-        take_witnesses(r);
+        sl_reload_continue(r);
         return;
     }
     memcpy(change.before, r->options->tags, sizeof(change.before));
@@ -225,6 +170,8 @@ void sl_reload(struct sl_reload *r)
     _Static_assert(sizeof(r->result.error) >= SL_OPTIONS_WHY, "room for the longest sentence");
     if (read_again(r, r->result.error) == SL_OPTIONS_RUN) {
         r->result.error[0] = '\0';
+        r->next_module = 0;
+        find_waiting(r, r->result.waiting);
         take_tags(r);
         return;
     }

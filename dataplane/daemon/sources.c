@@ -3,20 +3,10 @@
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/daemon/signals.h"
 #include "dataplane/keys/signing_watch.h"
-#include "dataplane/modules/authority/authority_watch.h"
 #include "dataplane/platform/machine.h"
+#include "lib/base/assert.h"
 #include "ports/os/log.h"
 #include "ports/telemetry/telemetry.h"
-
-struct row {
-    int (*open)(struct sl_daemon *d); /* 0, or -errno after logging one line; may add sources of its
-                                         own; NULL: nothing is to be opened */
-    int (*fd)(const struct sl_daemon *d); /* readable when there is something to do; or NULL */
-    uint32_t every_ms;                    /* longest time between two runs; 0: no timer */
-    bool wants_news;                      /* runs when the engine's thread wakes the loop */
-    void (*run)(struct sl_daemon *d);     /* NULL: `open` has added what runs */
-    void (*close)(struct sl_daemon *d);   /* after the workers have stopped; or NULL */
-};
 
 static void deliver_results(struct sl_daemon *d)
 {
@@ -142,32 +132,6 @@ static void keep_signing(struct sl_daemon *d)
                            d->options->config.unsigned_for_ns);
 }
 
-static int open_authority(struct sl_daemon *d)
-{
-    sl_authority_keeper_open(&d->authority, &d->loop, &d->node, &d->reporter.troubles,
-                             &d->options->store);
-    if (d->options->config.authority == NULL)
-        return 0;
-    return sl_fact_saver_open(&d->fact_saver, d->options->facts_file, &d->authority);
-}
-
-static void keep_authority(struct sl_daemon *d)
-{
-    sl_authority_keeper_poll(&d->authority);
-    sl_authority_watch_poll(&d->reporter.troubles, &d->node);
-}
-
-static void save_facts(struct sl_daemon *d)
-{
-    sl_fact_saver_poll(&d->fact_saver);
-}
-
-static void close_authority(struct sl_daemon *d)
-{
-    sl_fact_saver_close(&d->fact_saver);
-    sl_authority_keeper_close(&d->authority);
-}
-
 static int open_self(struct sl_daemon *d)
 {
     return sl_self_saver_open(&d->self_saver, d->options, &d->node, &d->reporter.troubles,
@@ -195,30 +159,9 @@ static void look_at_hook(struct sl_daemon *d)
         sl_hook_poll(&d->hook, &d->reporter.troubles);
 }
 
-static int open_owners(struct sl_daemon *d)
-{
-    return sl_owner_keeper_serve(&d->owners, &d->runtime, &d->loop, &d->reporter.troubles);
-}
-
 static void look_at_firewall(struct sl_daemon *d)
 {
     sl_firewall_report_poll(&d->firewall, &d->reporter);
-}
-
-static int open_bfd(struct sl_daemon *d)
-{
-    return sl_bfd_keeper_start(&d->bfd, &d->runtime);
-}
-
-static void keep_bfd(struct sl_daemon *d)
-{
-    sl_bfd_keeper_poll(&d->bfd);
-    sl_bfd_refusals_report(&d->bfd.refusals, d->bfd.options, &d->reporter.troubles);
-}
-
-static int open_bfdd(struct sl_daemon *d)
-{
-    return sl_bfd_keeper_serve(&d->bfd, &d->loop);
 }
 
 static void report(struct sl_daemon *d)
@@ -262,8 +205,9 @@ static int open_telemetry(struct sl_daemon *d)
     return d->options->telemetry != 0 ? sl_telemetry_open(&d->loop, &d->node) : 0;
 }
 
-/* Sources run in this order, and close in reverse. To add a source, write its file and a row. */
-static const struct row rows[] = {
+/* Tasks run in this order, and close in reverse. Those of modules run between the two tables, so
+ * that their troubles are logged in the same turn. */
+static const struct sl_task first_tasks[] = {
     {.wants_news = true, .run = deliver_results},
     {.every_ms = SL_DAEMON_TICK_MS, .run = keep_clock},
     {.open = open_life, .every_ms = 1000, .run = keep_wall, .close = close_life},
@@ -277,14 +221,12 @@ static const struct row rows[] = {
     {.every_ms = 1000, .run = keep_addresses},
     {.open = open_keys, .every_ms = SL_KEY_FILE_LOOK_MS, .run = keep_keys, .close = close_keys},
     {.every_ms = 1000, .run = keep_signing},
-    {.open = open_bfd, .every_ms = 1000, .wants_news = true, .run = keep_bfd},
-    {.open = open_bfdd},
+};
+
+static const struct sl_task last_tasks[] = {
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = count_members},
-    {.open = open_authority, .every_ms = 1000, .run = keep_authority, .close = close_authority},
-    {.every_ms = 1000, .wants_news = true, .run = save_facts}, /* a revocation is saved at once */
     {.every_ms = 1000, .run = look_at_hook},
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = report},
-    {.open = open_owners},
     {.every_ms = SL_DAEMON_TICK_MS, .run = inform_service_manager},
     {.every_ms = 1000, .run = look_at_firewall},
     {.open = open_joiner},
@@ -297,45 +239,57 @@ static const struct row rows[] = {
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = sl_daemon_look_at_end},
 };
 
-#define ROWS (sizeof(rows) / sizeof(rows[0]))
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#define TASKS_MAX    64
 
-static struct sl_source sources[ROWS];
+static struct sl_source sources[TASKS_MAX];
+static const struct sl_task *task_of_source[TASKS_MAX];
+static size_t source_count;
 
-static void run_row(struct sl_source *source, short ready)
+static void run_task(struct sl_source *source, short ready)
 {
-    const struct row *row = &rows[source - sources];
+    const struct sl_task *task = task_of_source[source - sources];
     struct sl_daemon *d = source->context;
-    uint64_t now_ns = sl_loop_now_ns(), every_ns = row->every_ms * 1000000ull;
+    uint64_t now_ns = sl_loop_now_ns(), every_ns = task->every_ms * 1000000ull;
     (void)ready;
-    if (every_ns != 0) /* counted from the start, so that one wake-up serves several rows */
+    if (every_ns != 0) /* counted from the start, so that one wake-up serves several tasks */
         source->due_ns = now_ns + every_ns - (now_ns - d->context.started_ns) % every_ns;
-    row->run(d);
+    task->run(d);
 }
 
-static void close_row(struct sl_source *source)
+static void close_task(struct sl_source *source)
 {
-    const struct row *row = &rows[source - sources];
-    if (row->close != NULL)
-        row->close(source->context);
+    const struct sl_task *task = task_of_source[source - sources];
+    if (task->close != NULL)
+        task->close(source->context);
+}
+
+static int open_tasks(struct sl_daemon *d, const struct sl_task *tasks, size_t count)
+{
+    int rc = 0;
+    for (const struct sl_task *task = tasks; task < tasks + count && rc == 0; task++) {
+        if (task->open != NULL)
+            rc = task->open(d);
+        if (rc != 0 || task->run == NULL)
+            continue;
+        SL_ASSERT(source_count < TASKS_MAX);
+        task_of_source[source_count] = task;
+        sources[source_count] = (struct sl_source){.fd = task->fd != NULL ? task->fd(d) : -1,
+                                                   .events = POLLIN,
+                                                   .wants_news = task->wants_news,
+                                                   .due_ns = task->every_ms != 0 ? 0 : UINT64_MAX,
+                                                   .run = run_task,
+                                                   .close = close_task,
+                                                   .context = d};
+        rc = sl_loop_add(&d->loop, &sources[source_count++]);
+    }
+    return rc;
 }
 
 int sl_sources_open(struct sl_daemon *d)
 {
-    int rc = 0;
-    for (size_t i = 0; i < ROWS && rc == 0; i++) {
-        const struct row *row = &rows[i];
-        if (row->open != NULL)
-            rc = row->open(d);
-        if (rc != 0 || row->run == NULL)
-            continue;
-        sources[i] = (struct sl_source){.fd = row->fd != NULL ? row->fd(d) : -1,
-                                        .events = POLLIN,
-                                        .wants_news = row->wants_news,
-                                        .due_ns = row->every_ms != 0 ? 0 : UINT64_MAX,
-                                        .run = run_row,
-                                        .close = close_row,
-                                        .context = d};
-        rc = sl_loop_add(&d->loop, &sources[i]);
-    }
-    return rc;
+    int rc = open_tasks(d, first_tasks, COUNT(first_tasks));
+    SL_DAEMON_MODULES_WITH (tasks, m)
+        rc = rc != 0 ? rc : open_tasks(d, m->tasks, m->task_count);
+    return rc != 0 ? rc : open_tasks(d, last_tasks, COUNT(last_tasks));
 }

@@ -51,6 +51,9 @@ struct sl_bfd_keeper {
     uint32_t own[SL_PREFIXES_MAX];   /* discriminators of the configuration's neighbours */
 };
 
+/* The one of starlingd (module.c). */
+extern struct sl_bfd_keeper sl_daemon_bfd;
+
 /* Connects to bfdd, if it listens. Before the runtime opens, which gets `judges.packets` and
  * `judges.capacity`. 0, or -errno after logging one line.
  */

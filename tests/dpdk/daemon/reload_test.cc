@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "dataplane/modules/bfd/bfd_keeper.h"
 #include "tests/unit/captured_log.h"
 #include "tests/unit/temp_dir.h"
 
@@ -35,7 +36,6 @@ class Reload : public CapturedLog
         reload.options = options.get();
         reload.joiner = &joiner;
         reload.node = &node;
-        reload.bfd = &bfd;
         reload.service = &service;
     }
 
@@ -85,7 +85,7 @@ class Reload : public CapturedLog
     std::unique_ptr<sl_options> options = std::make_unique<sl_options>();
     sl_loop loop = {};
     sl_joiner joiner = {};
-    sl_bfd_keeper bfd = {};
+    sl_bfd_keeper &bfd = sl_daemon_bfd;
     sl_node_access node = {};
     sl_service_report service = {};
     struct sl_reload reload = {};
@@ -110,6 +110,7 @@ TEST_F(Reload, BfdSessionsNeedARestartOnlyIfTheNodeStartedWithoutAny)
     EXPECT_TRUE(said("taken over: bfd.peers; needs a restart: nothing"));
     EXPECT_EQ(options->bfd.peers.count, 1u);
     sl_bfd_keeper_close(&bfd);
+    bfd = {};
 }
 
 TEST_F(Reload, TagsAreTakenOverOnceAndOnlyIfTheyDiffer)

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The authority and its hard facts in starlingd. */
+#include <errno.h>
+#include <string.h>
+#include <urcu/urcu-qsbr.h>
+
+#include "dataplane/daemon/daemon_private.h"
+#include "dataplane/modules/authority/authority_keeper.h"
+#include "dataplane/modules/authority/authority_watch.h"
+#include "lib/modules/authority/fact.h"
+#include "ports/modules/authority/http.h"
+#include "ports/os/log_event.h"
+#include "ports/os/opener.h"
+
+static struct sl_authority_keeper keeper;
+static struct sl_fact_saver saver;
+static uint64_t revoked_until_ns; /* when a revoked node ends; 0: it is not revoked */
+
+static void add_jobs(const struct sl_daemon *d)
+{
+    const struct sl_options *o = d->options;
+    sl_opener_add(sl_opener_file, sl_store_path(o->store.place), NULL);
+    sl_opener_add(sl_opener_file, o->store.password_file, NULL);
+    sl_opener_add(sl_http_copy_file, o->store.ca, NULL);
+    sl_opener_add(sl_http_copy_file, o->store.certificate, NULL);
+    sl_opener_add(sl_http_copy_file, o->store.key, NULL);
+}
+
+/* Loads the authority's public key, which is needed for facts even if members do not sign. */
+static int load_key(struct sl_daemon *d)
+{
+    struct sl_options *o = d->options;
+    struct sl_credential authority;
+    char why[SL_CREDENTIAL_WHY];
+    if (o->authority[0] == '\0')
+        return 0;
+    int error = sl_ed25519_start() ? sl_credential_load(o->authority, SL_CREDENTIAL_AUTHORITY,
+                                                        &authority, why, sizeof(why))
+                                   : -EIO;
+    if (error != 0) {
+        SL_LOG(SL_LOG_ERROR, "%s", error == -EIO ? "libsodium does not start" : why);
+        return error;
+    }
+    o->store.authority = sl_credential_authority(&authority);
+    memcpy(o->store.cluster, o->config.cluster_name, sizeof(o->store.cluster));
+    o->config.authority = &o->store.authority;
+    return 0;
+}
+
+static int list_facts(void *context, uint64_t *after, struct sl_fact *out, uint32_t count)
+{
+    const struct sl_node_context *n = context;
+    if (n->options->config.authority == NULL)
+        return -EOPNOTSUPP;
+    urcu_qsbr_thread_online();
+    uint32_t found = sl_facts_list(n->runtime->loop.engine, after, out, count);
+    urcu_qsbr_thread_offline();
+    return (int)found;
+}
+
+static int read_status(void *context, struct sl_node_authority *out)
+{
+    const struct sl_node_context *n = context;
+    out->store = n->options->store;
+    out->is_reading = keeper.source != NULL;
+    urcu_qsbr_thread_online();
+    bool is_known =
+        sl_facts_status(n->runtime->loop.engine, sl_clock_now(&n->runtime->clock), &out->status);
+    urcu_qsbr_thread_offline();
+    return is_known ? 0 : -EOPNOTSUPP;
+}
+
+static void explain_own(const struct sl_node_context *n, struct sl_node_info *info)
+{
+    const struct sl_cluster cluster = sl_cluster_from_name(n->options->config.cluster_name);
+    struct sl_fact key, fact;
+    if (!sl_fact_name_member(&key, &cluster, info->self.name, strlen(info->self.name)) ||
+        !sl_facts_get(n->runtime->loop.engine, key.key, key.key_bytes, &fact))
+        return;
+    size_t bytes = fact.value_bytes;
+    if (bytes >= sizeof(info->revocation_reason))
+        bytes = sizeof(info->revocation_reason) - 1;
+    info->revocation = fact.revision;
+    memcpy(info->revocation_reason, fact.value, bytes);
+}
+
+/* Says why the authority revoked this node, if it did. */
+static void describe(const struct sl_node_context *n, struct sl_node_info *info)
+{
+    if (!info->self.revoked)
+        return;
+    urcu_qsbr_thread_online();
+    explain_own(n, info);
+    urcu_qsbr_thread_offline();
+}
+
+static void expose(struct sl_node_access *access)
+{
+    access->facts = list_facts;
+    access->authority = read_status;
+}
+
+static int open_authority(struct sl_daemon *d)
+{
+    sl_authority_keeper_open(&keeper, &d->loop, &d->node, &d->reporter.troubles,
+                             &d->options->store);
+    if (d->options->config.authority == NULL)
+        return 0;
+    return sl_fact_saver_open(&saver, d->options->facts_file, &keeper);
+}
+
+static void keep_authority(struct sl_daemon *d)
+{
+    sl_authority_keeper_poll(&keeper);
+    sl_authority_watch_poll(&d->reporter.troubles, &d->node);
+}
+
+static void save_facts(struct sl_daemon *d)
+{
+    (void)d;
+    sl_fact_saver_poll(&saver);
+}
+
+static void close_authority(struct sl_daemon *d)
+{
+    (void)d;
+    sl_fact_saver_close(&saver);
+    sl_authority_keeper_close(&keeper);
+}
+
+/* A revoked node ends after REVOKED_NS, so that programs which follow it can see the revocation. A
+ * node that has not joined yet waits STARTED_NS: it knows of the revocation from its saved facts,
+ * and needs time to learn from others whether it is allowed again. */
+#define REVOKED_NS 10000000000ull
+#define STARTED_NS 60000000000ull
+
+static void look_at_revocation(struct sl_daemon *d)
+{
+    static const struct sl_log_event event = {.id = SL_LOG_ID_REVOKED_END};
+    if (d->options->on_revoked != SL_REVOKED_STOP)
+        return;
+    const struct sl_engine *engine = d->runtime.loop.engine;
+    uint64_t now_ns = sl_loop_now_ns();
+    bool is_new = sl_node_phase(&d->runtime) != SL_PHASE_MEMBER;
+    urcu_qsbr_thread_online();
+    bool is_revoked = sl_is_denied(engine, sl_engine_self_id(engine));
+    urcu_qsbr_thread_offline();
+    if (!is_revoked)
+        revoked_until_ns = 0;
+    else if (revoked_until_ns == 0)
+        revoked_until_ns = now_ns + (is_new ? STARTED_NS : REVOKED_NS);
+    else if (now_ns > revoked_until_ns) {
+        sl_log_event_line(
+            SL_LOG_ERROR, &event,
+            "the authority has revoked node '%s': it ends (authority.on_revoked); start it "
+            "again after `starling allow %s`",
+            d->options->config.name, d->options->config.name);
+        d->status = SL_EXIT_REVOKED;
+        d->has_ended = true;
+    }
+}
+
+static const struct sl_task tasks[] = {
+    {.open = open_authority, .every_ms = 1000, .run = keep_authority, .close = close_authority},
+    {.every_ms = 1000, .wants_news = true, .run = save_facts}, /* a revocation is saved at once */
+    {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = look_at_revocation},
+};
+
+const struct sl_daemon_module sl_authority_daemon_module = {
+    .add_jobs = add_jobs,
+    .open = load_key,
+    .expose = expose,
+    .tasks = tasks,
+    .task_count = sizeof(tasks) / sizeof(tasks[0]),
+    .describe = describe,
+};

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* BFD in starlingd. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "dataplane/config/option_value.h"
+#include "dataplane/daemon/daemon_private.h"
+#include "dataplane/modules/bfd/bfd_keeper.h"
+#include "ports/os/opener.h"
+
+struct sl_bfd_keeper sl_daemon_bfd = {.dialled = -1};
+
+static void add_jobs(const struct sl_daemon *d)
+{
+    sl_opener_add(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, d->reload.argv);
+    sl_opener_add(sl_bfdd_dial_and_hold, d->options->bfd.bfdd, NULL);
+}
+
+static int open_module(struct sl_daemon *d)
+{
+    return sl_bfd_keeper_open(&sl_daemon_bfd, d->options, &d->loop.wake);
+}
+
+static void configure(struct sl_runtime_config *config)
+{
+    config->bfd = sl_daemon_bfd.judges.packets;
+    config->bfd_sessions = sl_daemon_bfd.judges.capacity;
+}
+
+/* A node that has started without BFD has no place for sessions. */
+static bool is_used(void)
+{
+    return sl_daemon_bfd.judges.packets != NULL;
+}
+
+static int list(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count)
+{
+    (void)context;
+    return is_used() ? (int)sl_bfd_keeper_list(&sl_daemon_bfd, after, out, count) : -EOPNOTSUPP;
+}
+
+static void expose(struct sl_node_access *access)
+{
+    access->bfd = list;
+}
+
+static int start(struct sl_daemon *d)
+{
+    return sl_bfd_keeper_start(&sl_daemon_bfd, &d->runtime);
+}
+
+static void poll_sessions(struct sl_daemon *d)
+{
+    sl_bfd_keeper_poll(&sl_daemon_bfd);
+    sl_bfd_refusals_report(&sl_daemon_bfd.refusals, d->options, &d->reporter.troubles);
+}
+
+static int serve_bfdd(struct sl_daemon *d)
+{
+    return sl_bfd_keeper_serve(&sl_daemon_bfd, &d->loop);
+}
+
+static const struct sl_task tasks[] = {
+    {.open = start, .every_ms = 1000, .wants_news = true, .run = poll_sessions},
+    {.open = serve_bfdd},
+};
+
+static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
+{
+    (void)r;
+    return is_used() && strcmp(o->section, "bfd") == 0 && strcmp(o->key, "bfdd") != 0;
+}
+
+static void reload(struct sl_reload *r)
+{
+    bool is_new = false;
+    for (uint32_t i = 0; i < sl_option_count; i++) {
+        const struct sl_option *o = &sl_option_table[i];
+        if (!can_reload(r, o) || sl_option_is_equal(o, r->options, r->fresh))
+            continue;
+        sl_reload_name_key(r->result.taken, o->section, o->key);
+        is_new = true;
+    }
+    if (is_new && sl_bfd_keeper_reload(&sl_daemon_bfd, &r->options->bfd, &r->fresh->bfd) != 0)
+        snprintf(
+            r->result.error, sizeof(r->result.error),
+            "the password of [bfd] is not taken over; see bfd.password_file, then reload again");
+    sl_reload_continue(r);
+}
+
+static void leave(void)
+{
+    sl_bfd_keeper_leave(&sl_daemon_bfd);
+}
+
+static void close_module(void)
+{
+    sl_bfd_keeper_close(&sl_daemon_bfd);
+}
+
+const struct sl_daemon_module sl_bfd_daemon_module = {
+    .add_jobs = add_jobs,
+    .open = open_module,
+    .configure = configure,
+    .expose = expose,
+    .tasks = tasks,
+    .task_count = sizeof(tasks) / sizeof(tasks[0]),
+    .can_reload = can_reload,
+    .reload = reload,
+    .leave = leave,
+    .close = close_module,
+};

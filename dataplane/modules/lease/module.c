@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Leases in starlingd. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "dataplane/config/option_value.h"
+#include "dataplane/daemon/daemon_private.h"
+#include "dataplane/modules/lease/groups.h"
+#include "dataplane/modules/lease/owner_keeper.h"
+#include "ports/os/log.h"
+
+static struct sl_owner_keeper keeper = {.lock.fd = -1, .mover.socket = -1, .vm_clock = -1};
+
+static int prepare(struct sl_daemon *d)
+{
+    return sl_owner_keeper_open(&keeper, d->options);
+}
+
+static int list(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
+{
+    (void)context;
+    return sl_owner_report_list(&keeper, out);
+}
+
+static int move(void *context, const struct sl_node_move *move, sl_command_done_fn done,
+                void *done_context)
+{
+    (void)context;
+    return sl_owner_report_move(&keeper, move, done, done_context);
+}
+
+static void expose(struct sl_node_access *access)
+{
+    access->owners = list;
+    access->move = move;
+}
+
+static int serve(struct sl_daemon *d)
+{
+    return sl_owner_keeper_serve(&keeper, &d->runtime, &d->loop, &d->reporter.troubles);
+}
+
+static void look_at_mover(struct sl_daemon *d)
+{
+    if (keeper.has_mover_ended)
+        sl_daemon_lose_child(d, "mover");
+}
+
+static const struct sl_task tasks[] = {
+    {.open = serve, .every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = look_at_mover},
+};
+
+static bool has_witnesses(const struct sl_reload *r)
+{
+    return r->options->config.ownership != NULL && r->fresh->config.ownership != NULL;
+}
+
+static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
+{
+    return has_witnesses(r) && strcmp(o->section, "owners") == 0 && strcmp(o->key, "promise") != 0;
+}
+
+static void finish_witnesses(void *context, uint64_t token, int result)
+{
+    struct sl_reload *r = context;
+    (void)token;
+    if (result == 0) {
+        keeper.witnesses = r->fresh->ownership.witnesses;
+        sl_reload_name_key(r->result.taken, "owners", "witnesses");
+    } else {
+        snprintf(r->result.error, sizeof(r->result.error), "the witnesses are not taken over: %s",
+                 result == -EINVAL ? "add or remove one name, and raise witnesses_version by 1"
+                                   : "a majority of them must have had the present list for 4 s; "
+                                     "reload again then");
+        SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
+    }
+    sl_reload_continue(r);
+}
+
+static void reload(struct sl_reload *r)
+{
+    const struct sl_owner_witnesses *fresh = &r->fresh->ownership.witnesses;
+    if (!sl_groups_are_equal(r->options, r->fresh))
+        sl_reload_name_key(r->result.waiting, "owner", "*");
+    if (!has_witnesses(r) || memcmp(fresh, &keeper.witnesses, sizeof(*fresh)) == 0) {
+        sl_reload_continue(r);
+        return;
+    }
+    const struct sl_command command = {.run = sl_ownership_set_witnesses,
+                                       .arguments = fresh,
+                                       .bytes = sizeof(*fresh),
+                                       .done = finish_witnesses,
+                                       .context = r};
+    int rc = r->node->submit(r->node->context, &command);
+    if (rc != 0)
+        finish_witnesses(r, 0, rc);
+}
+
+static void close_module(void)
+{
+    sl_owner_keeper_close(&keeper);
+}
+
+const struct sl_daemon_module sl_lease_daemon_module = {
+    .prepare = prepare,
+    .expose = expose,
+    .tasks = tasks,
+    .task_count = sizeof(tasks) / sizeof(tasks[0]),
+    .can_reload = can_reload,
+    .reload = reload,
+    .close = close_module,
+};
