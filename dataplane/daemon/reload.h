@@ -33,9 +33,9 @@ void sl_reload(struct sl_reload *reload);
  * reload is still running. */
 int sl_reload_for(struct sl_reload *reload, sl_node_reloaded_fn done, void *done_context);
 
-/* For modules: adds a key to reload->result.taken or .waiting. */
+/* A module adds a key to reload->result.taken or .waiting. */
 void sl_reload_name_key(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section, const char *key);
-/* For modules: this one is done. */
+/* A module calls this when it has taken over its keys. */
 void sl_reload_continue(struct sl_reload *reload);
 
 __END_DECLS

@@ -22,6 +22,9 @@ void sl_parcels_create(struct sl_parcels *parcels, struct sl_arena *arena)
 
 typedef void read_fn(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes);
 
+#define DECLARE(number, name, read) read_fn read;
+SL_PARCEL_RECORDS(DECLARE)
+
 static read_fn *const readers[UINT8_MAX + 1] = {
 #define READER(number, name, read) [number] = read,
     SL_PARCEL_RECORDS(READER)
