@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Questions of the demo and the soak to a running cluster, through the command line and the event files.
+"""Questions of the demos to a running cluster, through the command line and the event files.
 
   observe.py formed STARLING COUNT SOCKET...       wait until every node sees COUNT members ALIVE
   observe.py incarnation STARLING NAME SOCKET      print what that node holds of NAME
@@ -10,7 +10,6 @@
   observe.py spread TYPES                          the same list as one JSON object of minimum, median, maximum
   observe.py slowest TYPES                         of one such list per line, read from stdin, the slowest node's
                                                    figures as one JSON object of minimum, median, maximum
-  observe.py count TYPES FILE...                   how many events of each type the files hold, as a JSON object
   observe.py bench                                 print the benchmark's JSON object, read from stdin, as text
 """
 import json
@@ -99,11 +98,6 @@ def slowest(types):
     print(json.dumps({kind + "_ms": spread_of(worst, kind) for kind in types.split(",")}))
 
 
-def count(types, *paths):
-    seen = [event["type"] for path in paths for event in events(path)]
-    print(json.dumps({kind: seen.count(kind) for kind in types.split(",")}))
-
-
 def bench():
     run = json.load(sys.stdin)
     latency = ", ".join(f"{name} {value:.0f}" for name, value in run["latency_ns"].items())
@@ -113,4 +107,4 @@ def bench():
 
 
 {"formed": formed, "incarnation": incarnation, "times": times, "table": table, "spread": spread,
- "slowest": slowest, "count": count, "bench": bench}[sys.argv[1]](*sys.argv[2:])
+ "slowest": slowest, "bench": bench}[sys.argv[1]](*sys.argv[2:])

@@ -15,10 +15,6 @@ static void describe(const struct bench_option *option, FILE *out)
     case BENCH_OPTION_NUMBER:
         fprintf(out, "a number from %u to %u", option->min, option->max);
         break;
-    case BENCH_OPTION_LIST:
-        fprintf(out, "up to %d numbers from %u to %u with commas between", BENCH_LIST_MAX,
-                option->min, option->max);
-        break;
     case BENCH_OPTION_WORD:
         for (uint32_t i = 0; option->words[i] != NULL; i++)
             fprintf(out, "%s%s", i > 0 ? "|" : "", option->words[i]);
@@ -38,30 +34,13 @@ static int refuse(const struct bench_option *option, const char *given)
     return -1;
 }
 
-static bool read_number(const struct bench_option *option, const char **at, uint32_t *out)
+static bool read_number(const struct bench_option *option, const char *given)
 {
     char *end;
-    if (!isdigit((unsigned char)**at))
-        return false;
-    unsigned long long value = strtoull(*at, &end, 10);
-    *at = end;
-    *out = (uint32_t)value;
-    return value >= option->min && value <= option->max;
-}
-
-static bool read_list(const struct bench_option *option, const char *at)
-{
-    struct bench_list *list = option->value;
-    for (list->count = 0; list->count < BENCH_LIST_MAX; at++) {
-        if (!read_number(option, &at, &list->values[list->count]))
-            return false;
-        list->count++;
-        if (*at == '\0')
-            return true;
-        if (*at != ',')
-            return false;
-    }
-    return false;
+    unsigned long long value = strtoull(given, &end, 10);
+    *(uint32_t *)option->value = (uint32_t)value;
+    return isdigit((unsigned char)*given) && *end == '\0' && value >= option->min &&
+           value <= option->max;
 }
 
 static bool read_word(const struct bench_option *option, const char *given)
@@ -77,14 +56,11 @@ static bool read_word(const struct bench_option *option, const char *given)
 
 static bool read_value(const struct bench_option *option, const char *given)
 {
-    const char *at = given;
     switch (option->kind) {
     case BENCH_OPTION_FLAG:
         return false;
     case BENCH_OPTION_NUMBER:
-        return read_number(option, &at, option->value) && *at == '\0';
-    case BENCH_OPTION_LIST:
-        return read_list(option, at);
+        return read_number(option, given);
     case BENCH_OPTION_WORD:
         return read_word(option, given);
     case BENCH_OPTION_TEXT:

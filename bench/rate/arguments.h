@@ -4,17 +4,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BENCH_LIST_MAX 16
-
-struct bench_list {
-    uint32_t values[BENCH_LIST_MAX];
-    uint32_t count;
-};
-
 enum bench_option_kind {
     BENCH_OPTION_FLAG,   /* bool; takes no value */
     BENCH_OPTION_NUMBER, /* uint32_t, min..max */
-    BENCH_OPTION_LIST,   /* struct bench_list: numbers min..max with commas between */
     BENCH_OPTION_WORD,   /* uint32_t: index into `words` */
     BENCH_OPTION_TEXT,   /* const char * into argv */
 };

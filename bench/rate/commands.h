@@ -14,4 +14,4 @@ struct bench_command {
 };
 
 extern const struct bench_command bench_packet, bench_sealed, bench_generate, bench_library,
-    bench_compare, bench_bfd;
+    bench_compare;

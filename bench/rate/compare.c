@@ -12,17 +12,15 @@
 #include "bench/rate/session.h"
 #include "bench/rate/trial.h"
 
-enum system { STARLING, FLOOR, STARLING_UDP, KERNEL, MEMBERLIST, MEMBERLIST_UNCOMPRESSED, SYSTEMS };
+enum system { STARLING, FLOOR, STARLING_UDP, KERNEL, MEMBERLIST, SYSTEMS };
 
-static const char *const names[SYSTEMS] = {"starling",   "floor",      "starling_udp",
-                                           "kernel_udp", "memberlist", "memberlist_uncompressed"};
+static const char *const names[SYSTEMS] = {"starling", "floor", "starling_udp", "kernel_udp",
+                                           "memberlist"};
 static const char *const texts[SYSTEMS] = {
-    "one worker over a ring",
-    "a floor over the same ring (`packet` says what it does)",
+    "one worker over a ring", "a floor over the same ring (`packet` says what it does)",
     "the same worker over a kernel socket (port.spec = udp)",
     "one socket, recvmmsg and sendmmsg of 32, a ready answer",
-    "HashiCorp memberlist, its defaults",
-    "memberlist without compression"};
+    "HashiCorp memberlist, its defaults"};
 
 struct row {
     double acks_per_s[BENCH_TRIALS_MAX], cpu_ns[BENCH_TRIALS_MAX];
@@ -33,7 +31,7 @@ struct comparison {
     struct bench_places places;
     struct bench_node *node;
     struct bench_kernel_peer *kernel;
-    struct bench_memberlist_peer *memberlist[2]; /* with and without compression; NULL: skipped */
+    struct bench_memberlist_peer *memberlist; /* NULL: skipped */
     struct bench_node_ping ping;
     struct row rows[SYSTEMS];
 };
@@ -93,12 +91,10 @@ static int run_once(struct comparison *c)
     if (bench_kernel_peer_run(c->kernel, options.trial_ms, &figure) != 0)
         return -1;
     note(&c->rows[KERNEL], figure.acks_per_s, figure.cpu_ns_per_ack);
-    for (int i = 0; i < 2; i++) {
-        bench_progress("compare: %s", names[MEMBERLIST + i]);
-        if (c->memberlist[i] != NULL &&
-            bench_memberlist_peer_run(c->memberlist[i], options.trial_ms, &figure) == 0)
-            note(&c->rows[MEMBERLIST + i], figure.acks_per_s, figure.cpu_ns_per_ack);
-    }
+    bench_progress("compare: %s", names[MEMBERLIST]);
+    if (c->memberlist != NULL &&
+        bench_memberlist_peer_run(c->memberlist, options.trial_ms, &figure) == 0)
+        note(&c->rows[MEMBERLIST], figure.acks_per_s, figure.cpu_ns_per_ack);
     return 0;
 }
 
@@ -203,7 +199,7 @@ static int measure(struct comparison *c, char **argv)
                                     .suite = !options.clear ? SL_SUITE_AES_128_GCM : 0,
                                     .workers = 1};
     bool hugepages = !options.no_huge;
-    if (bench_session_start(argv, &load, 1, &hugepages) != 0)
+    if (bench_session_start(argv, &load, &hugepages) != 0)
         return -1;
     int rc = bench_node_create(c->node, &load);
     if (rc == 0)
@@ -219,12 +215,9 @@ static int run(char **argv)
     if (c == NULL || (c->node = calloc(1, sizeof(*c->node))) == NULL)
         return 1;
     c->places = bench_places_find();
-    c->memberlist[0] = bench_memberlist_peer_start(c->places.cpu, true, !options.clear);
-    if (c->memberlist[0] != NULL)
-        c->memberlist[1] = bench_memberlist_peer_start(c->places.cpu, false, !options.clear);
+    c->memberlist = bench_memberlist_peer_start(c->places.cpu, !options.clear);
     int rc = measure(c, argv);
-    for (int i = 0; i < 2; i++)
-        bench_memberlist_peer_stop(c->memberlist[i]);
+    bench_memberlist_peer_stop(c->memberlist);
     if (rc == 0)
         (options.json ? report : print)(c);
     free(c->node);

@@ -91,10 +91,6 @@ static __rte_always_inline void write_answer(const struct bench_worker *worker, 
     else
         memcpy(v->payload, frames->starts[SL_FRAME_SYNC] + v->header_bytes,
                sl_frame_records_at(SL_FRAME_SYNC));
-    if (unlikely(is_ack && frames->rumour_bytes > 0)) {
-        memcpy(v->payload + bytes, frames->rumours, frames->rumour_bytes);
-        bytes += frames->rumour_bytes;
-    }
     m->data_len = (uint16_t)(v->header_bytes + bytes);
     m->pkt_len = m->data_len;
     turn_headers(v, (uint16_t)(bytes + sizeof(struct rte_udp_hdr)));
@@ -247,7 +243,7 @@ static __rte_always_inline unsigned respond_without_sums(struct bench_worker *wo
 unsigned bench_floor(struct bench_worker *worker)
 {
     const struct bench_load *load = &worker->node->load;
-    if (load->suite != 0 && load->strangers == 0) /* a flood need not be opened */
+    if (load->suite != 0)
         return load->v6 ? respond_sealed(worker, true) : respond_sealed(worker, false);
     if (load->offload)
         return load->v6 ? respond_without_sums(worker, true) : respond_without_sums(worker, false);

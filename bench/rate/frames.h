@@ -25,7 +25,6 @@ struct bench_frame {
     uint16_t ip_checksum, udp_checksum; /* as stored */
     uint8_t type;                       /* enum sl_frame_type */
     bool has_news;                      /* the node may see it only once */
-    bool is_strange;                    /* from outside the cluster */
 };
 
 struct bench_frames {
@@ -39,9 +38,6 @@ struct bench_frames {
     uint32_t place;       /* of the next sender */
     uint64_t range_ids;   /* ids that a sync request asks for */
     uint8_t starts[SL_FRAME_TYPE_END][BENCH_START_BYTES_MAX];
-    uint8_t (*overwritten)[SL_RUMOUR_BLOCK_BYTES]; /* records, by the frame's number; or NULL */
-    uint16_t rumour_bytes;                         /* length of the rumours in the floor's ACKs */
-    uint8_t rumours[SL_RUMOUR_BLOCK_BYTES];
 };
 
 /* Common to all frames of a set. */
@@ -52,7 +48,6 @@ struct bench_frames_config {
     const struct sl_net *net;       /* the node's addresses */
     struct rte_ether_addr peer_mac; /* the sender's MAC address */
     uint64_t target_id;             /* the target that PINGs name */
-    uint32_t unsettled;             /* 0: views are to be compared */
     uint64_t self_word, view_hash;
     uint32_t count;
     uint32_t first, step;
@@ -64,10 +59,6 @@ void bench_frames_destroy(struct bench_frames *f);
 
 /* Draws frame `number` anew in an mbuf of its own. */
 void bench_frames_draw(struct bench_frames *f, uint32_t number, struct rte_mbuf *m);
-
-/* Writes a gossip frame with claims that nobody has seen, about the first members, into any mbuf.
- */
-void bench_frames_write_news(struct bench_frames *f, struct rte_mbuf *m, uint32_t records);
 
 /* Repairs the frame in the mbuf, because an answer overwrites its start and its lengths. A PING
    gets a new probe number, like every PING that a node receives. */

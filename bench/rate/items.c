@@ -14,7 +14,7 @@ uint32_t bench_item_put_stale(const struct bench_members *m, uint32_t number, ui
 {
     char text[KEY_BYTES + VALUE_BYTES];
     memcpy(text, BENCH_ITEM_KEY, KEY_BYTES);
-    memset(text + KEY_BYTES, bench_item_letter(m->versions[number]), VALUE_BYTES);
+    memset(text + KEY_BYTES, 'a' + (int)(m->versions[number] % 26), VALUE_BYTES);
     const struct sl_state_record record = {
         .id = sl_item_id(&m->cluster, m->ids[number], BENCH_ITEM_KEY, KEY_BYTES),
         .word = m->versions[number] << SL_ITEM_STATUS_BITS,

@@ -8,12 +8,6 @@ struct sl_engine;
 
 #define BENCH_ITEM_KEY "load"
 
-/* The letter that fills the value of `version`. */
-static inline uint8_t bench_item_letter(uint64_t version)
-{
-    return (uint8_t)('a' + version % 26);
-}
-
 /* Write a record of a member's value and return its bytes, 0 if there is no room. Stale: the
  * version that the node holds. Novel: one that nobody has seen. */
 uint32_t bench_item_put_stale(const struct bench_members *m, uint32_t number, uint8_t *at,

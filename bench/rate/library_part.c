@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "bench/rate/others.h"
-#include "dataplane/datapath/reclaim.h"
 #include "lib/api/fast.h"
 #include "lib/api/profile.h"
 #include "lib/gossip/engine/preload.h"
@@ -19,9 +18,9 @@
 
 #define BURST 32 /* packets that a packet loop takes at once */
 
-const char *const bench_part_names[] = {"ping",   "ping-records", "decode",    "look-up",
-                                        "is-up",  "pick",         "pass",      "merge",
-                                        "encode", "stranger",     "may-serve", NULL};
+const char *const bench_part_names[] = {"ping",   "ping-records", "decode", "look-up",
+                                        "is-up",  "pick",         "pass",   "merge",
+                                        "encode", "may-serve",    NULL};
 const char *const bench_part_texts[] = {
     "a PING answered in place (sl_fast_frame), no records",
     "a PING with 4 known records answered in place",
@@ -32,7 +31,6 @@ const char *const bench_part_texts[] = {
     "another program's packet passed on (sl_dpdk_rx)",
     "one new claim merged (sl_engine_step)",
     "a PING with 4 claims written (sl_header_write, sl_record_write_alive)",
-    "a forged sealed PING refused, before anything is decrypted (sl_fast_frame)",
     "whether this node may serve one of 90 groups (sl_owner_may_serve)",
 };
 
@@ -66,11 +64,8 @@ static void host_event(void *context, const struct sl_event *event)
 
 static void host_retire(void *context, struct sl_retire_ticket *ticket)
 {
-    const struct bench_library *l = context;
-    if (l->reclaim != NULL)
-        sl_reclaim_retire(l->reclaim, ticket);
-    else
-        sl_retire_done(ticket);
+    (void)context;
+    sl_retire_done(ticket); /* no other thread reads */
 }
 
 static void *take(size_t bytes)
@@ -114,20 +109,6 @@ static int create_engine(struct bench_library *l, uint32_t members)
     return l->engine != NULL ? 0 : -1;
 }
 
-static int create_sealed_lane(struct bench_library *l, uint32_t members)
-{
-    struct sl_arena arena = sl_arena_dry();
-    struct sl_seal *seal = take(sizeof(*seal));
-    const struct sl_group_key key = bench_sealing_key(SL_SUITE_AES_128_GCM);
-    if (seal == NULL || bench_sealing_create(&l->sealing, &key) != 0)
-        return -1;
-    (void)sl_seal_create(seal, &arena, &l->sealing.node, members, 0);
-    arena = (struct sl_arena){l->sealed_arena = take(arena.used_bytes), arena.used_bytes, 0};
-    sl_lane_init(&l->sealed_lane, 0, 1, &l->counters);
-    l->sealed_lane.seal = seal;
-    return sl_seal_create(seal, &arena, &l->sealing.node, members, 0) ? 0 : -1;
-}
-
 /* false: no memory. */
 static bool create_pool(struct bench_library *l)
 {
@@ -147,8 +128,7 @@ int bench_library_create(struct bench_library *l, uint32_t members)
     l->random.state = 1;
     sl_lane_init(&l->lane, 0, 1, &l->counters);
     l->spare = take(sl_input_bytes(SL_FRAME_BYTES));
-    bool good =
-        l->spare != NULL && create_engine(l, members) == 0 && create_sealed_lane(l, members) == 0;
+    bool good = l->spare != NULL && create_engine(l, members) == 0;
     for (uint32_t i = 0; good && i < BENCH_BATCH; i++)
         good = (l->inputs[i] = take(sl_input_bytes(SL_FRAME_BYTES))) != NULL;
     if (good) {
@@ -171,9 +151,6 @@ void bench_library_destroy(struct bench_library *l)
     if (l->pool != NULL)
         sl_pool_destroy(l->pool);
     free(l->arena);
-    free(l->sealed_lane.seal);
-    free(l->sealed_arena);
-    bench_sealing_destroy(&l->sealing);
     bench_members_destroy(&l->members);
 }
 
@@ -217,18 +194,6 @@ static void prepare_frames(struct bench_library *l, uint32_t records)
     memcpy(l->frames, l->masters, sizeof(l->frames));
 }
 
-/* Forges PINGs with members' ids and the right key id, both of which a stranger may know. */
-static void prepare_forged(struct bench_library *l)
-{
-    prepare_frames(l, 0);
-    for (uint32_t i = 0; i < BENCH_BATCH; i++) {
-        uint8_t *frame = l->frames[i].bytes;
-        sl_envelope_stamp(frame, &l->sealing.ring.keys[0], sl_be64_load(frame + SL_HEADER_SALT_AT),
-                          0, 1 + sl_prng_next(&l->random) % 1000);
-        frame[AT_CHECK] ^= 0xff;
-    }
-}
-
 static void prepare_claims(struct bench_library *l)
 {
     for (uint32_t i = 0; i < BENCH_BATCH; i++) {
@@ -262,16 +227,15 @@ void bench_part_prepare(struct bench_library *l, enum bench_part part)
         prepare_frames(l, part == BENCH_PART_PING ? 0 : BENCH_BATCH_RECORDS);
     else if (part == BENCH_PART_MERGE)
         prepare_inputs(l);
-    else if (part == BENCH_PART_STRANGER)
-        prepare_forged(l);
     else
         prepare_claims(l);
 }
 
 /* ---- the batches ---- */
 
-static void run_pings(struct bench_library *l, struct sl_lane *lane, enum sl_verdict expected)
+static void run_pings(struct bench_library *l)
 {
+    struct sl_lane *lane = &l->lane;
     const struct sl_fast *fast = sl_engine_fast(l->engine);
     memset(&lane->meter, 0, sizeof(lane->meter)); /* all bytes fall into one second */
     for (uint32_t i = 0; i < BENCH_BATCH; i++) {
@@ -280,7 +244,8 @@ static void run_pings(struct bench_library *l, struct sl_lane *lane, enum sl_ver
                                  .length_bytes = f->length_bytes,
                                  .room_bytes = sizeof(f->bytes),
                                  .from = f->from};
-        l->sum += sl_fast_frame(fast, lane, BENCH_LIBRARY_NOW_NS, &io, l->spare) == expected;
+        l->sum +=
+            sl_fast_frame(fast, lane, BENCH_LIBRARY_NOW_NS, &io, l->spare) == SL_VERDICT_ANSWER;
     }
 }
 
@@ -358,10 +323,7 @@ __attribute__((noinline)) void bench_part_run(struct bench_library *l, enum benc
     switch (part) {
     case BENCH_PART_PING:
     case BENCH_PART_PING_RECORDS:
-        run_pings(l, &l->lane, SL_VERDICT_ANSWER);
-        break;
-    case BENCH_PART_STRANGER:
-        run_pings(l, &l->sealed_lane, SL_VERDICT_DROP);
+        run_pings(l);
         break;
     case BENCH_PART_DECODE:
         run_decode(l);

@@ -5,7 +5,6 @@
 #include <stdint.h>
 
 #include "bench/rate/emulated_members.h"
-#include "bench/rate/sealing.h"
 #include "lib/api/engine.h"
 #include "lib/embed/embedded.h"
 #include "lib/fastpath/lane.h"
@@ -28,7 +27,6 @@ enum bench_part {
     BENCH_PART_PASS,         /* another program's packet passed on */
     BENCH_PART_MERGE,        /* one novel record through an engine step */
     BENCH_PART_ENCODE,       /* a frame written: header, body and records */
-    BENCH_PART_STRANGER,     /* a frame of a host without the cluster's key refused */
     BENCH_PART_MAY_SERVE,    /* a group's deadline compared, as in an embedder's packet loop */
     BENCH_PART_COUNT,
 };
@@ -50,12 +48,8 @@ struct bench_library {
     struct sl_node node; /* an embedder's handle for `engine` */
     struct sl_pool *pool;
     struct bench_others *others; /* others.h */
-    struct sl_reclaim *reclaim;  /* NULL: nobody else reads, so memory is free at once */
     void *arena;
     struct sl_lane lane;
-    struct bench_sealing sealing;
-    struct sl_lane sealed_lane; /* of a node that seals */
-    void *sealed_arena;
     struct sl_counters counters;
     struct sl_input *inputs[BENCH_BATCH];
     struct sl_input *spare;

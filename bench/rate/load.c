@@ -40,37 +40,6 @@ static uint32_t default_records(enum bench_case what)
     }
 }
 
-static int check_case(const struct bench_load *load)
-{
-    const char *only_pings = load->rumours > 0     ? "--rumours"
-                             : load->churn > 0     ? "--churn"
-                             : load->strangers > 0 ? "--strangers"
-                             : load->real_clock    ? "--real-clock"
-                                                   : NULL;
-    if (only_pings != NULL && load->what != BENCH_PING_ACK) {
-        fprintf(stderr, "starling-bench: %s: expected --case ping-ack\n", only_pings);
-        return -1;
-    }
-    if (load->pairs && (load->suite == 0 || load->what != BENCH_PING_ACK || load->real_clock)) {
-        fprintf(stderr, "starling-bench: --pairs: expected --case ping-ack, sealed frames, and no "
-                        "--real-clock\n");
-        return -1;
-    }
-    if (load->churn > 0 && load->records == 0) {
-        fprintf(stderr, "starling-bench: --churn: expected --records 1 or more, to bring news\n");
-        return -1;
-    }
-    if (load->neighbours > load->in_flight / 2) {
-        fprintf(stderr, "starling-bench: --neighbours: expected at most half of --in-flight\n");
-        return -1;
-    }
-    if (load->v6 && load->real_clock) {
-        fprintf(stderr, "starling-bench: --ipv6: --real-clock is measured over IPv4 only\n");
-        return -1;
-    }
-    return 0;
-}
-
 int bench_load_complete(struct bench_load *load, bool records_asked)
 {
     if (!records_asked)
@@ -86,5 +55,9 @@ int bench_load_complete(struct bench_load *load, bool records_asked)
                 BENCH_ETHER_BYTES, BENCH_FCS_BYTES);
         return -1;
     }
-    return check_case(load);
+    if (load->pairs && (load->suite == 0 || load->what != BENCH_PING_ACK)) {
+        fprintf(stderr, "starling-bench: --pairs: expected --case ping-ack and sealed frames\n");
+        return -1;
+    }
+    return 0;
 }

@@ -8,7 +8,7 @@
 #include "ports/os/standard_files.h"
 
 static const struct bench_command *const commands[] = {
-    &bench_packet, &bench_sealed, &bench_generate, &bench_library, &bench_compare, &bench_bfd};
+    &bench_packet, &bench_sealed, &bench_generate, &bench_library, &bench_compare};
 
 #define COMMANDS (sizeof(commands) / sizeof(commands[0]))
 

@@ -1,8 +1,6 @@
 bench_sources = files(
   '../output.c',
-  'answer.c',
   'arguments.c',
-  'bfd.c',
   'compare.c',
   'eal.c',
   'floor.c',

@@ -16,7 +16,7 @@ struct bench_packet_result {
     const struct bench_trials *trials;
     struct bench_closed closed;
     /* Rate offered to a worker while latency was measured: half of the node's rate (the floor gets
-     * half of its own). 0: not measured. */
+     * half of its own). */
     double latency_pps;
     double p50_ns, p99_ns, floor_p50_ns, floor_p99_ns;  /* medians over the slices */
     struct sl_histogram *latency_ns, *floor_latency_ns; /* from due to answered, of all slices */

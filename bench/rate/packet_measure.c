@@ -94,10 +94,9 @@ static int measure_on(struct bench_node *node, struct bench_node *clear,
         (clear != NULL && bench_worker_take(&clear->workers[0]) != 0))
         return -1;
     int rc = bench_trial_run(node, clear, &plan->trials, &r->closed);
-    bool paced = r->load->neighbours == 0; /* neighbours' answers would count as PINGs */
-    if (rc == 0 && paced)
+    if (rc == 0)
         take_latency(&node->workers[0], r);
-    if (rc == 0 && paced && plan->search)
+    if (rc == 0 && plan->search)
         search(&node->workers[0], r);
     bench_progress_end();
     for (unsigned w = 0; w < node->load.workers; w++) {

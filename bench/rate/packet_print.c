@@ -28,16 +28,13 @@ static void add_load(json_t *object, const struct bench_packet_result *r)
     const struct bench_load *load = r->load;
     json_object_update_new(
         object,
-        json_pack("{s:s, s:i, s:i, s:i, s:i, s:s, s:b, s:i, s:i, s:i, s:b, s:i, s:i, s:b, s:s}",
-                  "counts", bench_case_counts[load->what], "members", (int)load->members,
-                  "frame_bytes", (int)load->frame_bytes, "in_flight", (int)load->in_flight,
-                  "workers", (int)load->workers, "ip", load->v6 ? "ipv6" : "ipv4", "offload",
+        json_pack("{s:s, s:i, s:i, s:i, s:i, s:s, s:b, s:i, s:i, s:i, s:b, s:s}", "counts",
+                  bench_case_counts[load->what], "members", (int)load->members, "frame_bytes",
+                  (int)load->frame_bytes, "in_flight", (int)load->in_flight, "workers",
+                  (int)load->workers, "ip", load->v6 ? "ipv6" : "ipv4", "offload",
                   (int)load->offload, "trial_ms", (int)r->trials->trial_ms, "trials",
                   (int)r->closed.trials, "bytes_per_member", (int)r->bytes_per_member, "hugepages",
-                  (int)r->hugepages, "rumours", (int)load->rumours, "churn", (int)load->churn,
-                  "real_clock", (int)load->real_clock, "suite", bench_suite_names[load->suite]));
-    json_object_set_new(object, "strangers", json_integer(load->strangers));
-    json_object_set_new(object, "neighbours", json_integer(load->neighbours));
+                  (int)r->hugepages, "suite", bench_suite_names[load->suite]));
     json_object_set_new(object, "pairs", json_boolean(load->pairs));
 }
 
@@ -53,8 +50,6 @@ static void add_reasons(json_t *object, const struct bench_closed *c)
 
 static void add_latency(json_t *object, const struct bench_packet_result *r)
 {
-    if (r->latency_pps <= 0)
-        return;
     json_object_set_new(object, "latency_ns",
                         json_percentiles(r->latency_ns, r->p50_ns, r->p99_ns));
     json_object_set_new(object, "floor_latency_ns",
@@ -79,10 +74,7 @@ json_t *bench_packet_json(const struct bench_packet_result *r)
         "cycles_per_packet", pps.median > 0 ? hz / pps.median : 0, "floor_cycles_per_packet",
         bare.median > 0 ? hz / bare.median : 0, "records_per_frame", c->records_per_frame,
         "mrecords_per_s", c->records_per_frame * pps.median / 1e6, "drops", (json_int_t)c->drops);
-    json_object_set_new(object, "suspicions", json_integer((json_int_t)c->suspicions));
-    json_object_set_new(object, "refused", json_integer((json_int_t)c->refused));
     json_object_set_new(object, "usual_share", json_real(c->usual));
-    json_object_set_new(object, "answer_bytes", json_real(c->answer_bytes));
     json_object_set_new(object, "mpps_trials", json_spread(c->pps[BENCH_NODE], c->trials, 1e6));
     json_object_set_new(object, "floor_mpps_trials",
                         json_spread(c->pps[BENCH_FLOOR], c->trials, 1e6));
@@ -140,16 +132,6 @@ static void print_latency(const char *what, double p50_ns, double p99_ns,
 
 static void print_circumstances(const struct bench_load *load)
 {
-    if (load->rumours > 0)
-        printf("%u rumours to say, ", load->rumours);
-    if (load->churn > 0)
-        printf("news in %u %% of the PINGs, ", load->churn);
-    if (load->strangers > 0)
-        printf("strangers send %u %% of the PINGs, ", load->strangers);
-    if (load->neighbours > 0)
-        printf("%u fast neighbours, ", load->neighbours);
-    if (load->real_clock)
-        printf("running clock, ");
     if (load->suite != 0)
         printf("sealed with %s, ", bench_suite_names[load->suite]);
     else
@@ -176,27 +158,18 @@ void bench_packet_print(const struct bench_packet_result *r)
         printf("  records: %.2f M/s\n",
                c->records_per_frame * bench_spread_of(c->pps[BENCH_NODE], c->trials).median / 1e6);
     if (c->usual > 0)
-        printf("  answered by the fast path: %.1f %% of the PINGs; an ACK has %.0f bytes\n",
-               100 * c->usual, c->answer_bytes);
-    if (r->latency_pps > 0) {
-        printf("  from due to answered, each at half of its rate, ns: p50, p99, p99.9, p99.99\n");
-        print_latency("starling", r->p50_ns, r->p99_ns, r->latency_ns);
-        print_latency("floor", r->floor_p50_ns, r->floor_p99_ns, r->floor_latency_ns);
-        if (r->disturbed > 0)
-            printf("  the kernel gave the CPU away during %llu bursts; each counts as long as the "
-                   "one before\n",
-                   (unsigned long long)r->disturbed);
-    }
+        printf("  answered by the fast path: %.1f %% of the PINGs\n", 100 * c->usual);
+    printf("  from due to answered, each at half of its rate, ns: p50, p99, p99.9, p99.99\n");
+    print_latency("starling", r->p50_ns, r->p99_ns, r->latency_ns);
+    print_latency("floor", r->floor_p50_ns, r->floor_p99_ns, r->floor_latency_ns);
+    if (r->disturbed > 0)
+        printf("  the kernel gave the CPU away during %llu bursts; each counts as long as the "
+               "one before\n",
+               (unsigned long long)r->disturbed);
     if (r->search != NULL) {
         bench_search_print("starling", r->search);
         bench_search_print("floor", r->floor_search);
     }
-    if (load->strangers > 0)
-        printf("  strangers' frames refused: %llu\n", (unsigned long long)c->refused);
-    if (load->real_clock)
-        printf("  members that the node suspected: %llu\n", (unsigned long long)c->suspicions);
-    if (load->neighbours > 0)
-        printf("  PINGs to fast neighbours: %llu\n", (unsigned long long)c->neighbour_pings);
     printf("  drops: %llu%s\n", (unsigned long long)c->drops,
            c->drops > 0 ? "; the rates may be too high: a frame whose news was dropped counts too"
                         : "");

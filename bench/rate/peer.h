@@ -62,7 +62,7 @@ void bench_kernel_peer_stop(struct bench_kernel_peer *peer);
 struct bench_memberlist_peer;
 
 /* Returns NULL after one line on stderr about what is missing. is_sealed: use AES-128-GCM. */
-struct bench_memberlist_peer *bench_memberlist_peer_start(int cpu, bool compress, bool is_sealed);
+struct bench_memberlist_peer *bench_memberlist_peer_start(int cpu, bool is_sealed);
 int bench_memberlist_peer_run(struct bench_memberlist_peer *peer, uint32_t ms,
                               struct bench_peer_figure *out);
 void bench_memberlist_peer_stop(struct bench_memberlist_peer *peer);

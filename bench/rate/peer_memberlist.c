@@ -65,7 +65,7 @@ static int find_program(char *path, size_t path_bytes)
     return access(path, X_OK);
 }
 
-static void run_program(const char *path, int cpu, bool compress, bool is_sealed, const int to[2],
+static void run_program(const char *path, int cpu, bool is_sealed, const int to[2],
                         const int from[2])
 {
     cpu_set_t cpus;
@@ -76,12 +76,11 @@ static void run_program(const char *path, int cpu, bool compress, bool is_sealed
     dup2(from[1], STDOUT_FILENO);
     close(to[1]);
     close(from[0]);
-    execl(path, path, compress ? "-compress=true" : "-compress=false",
-          is_sealed ? "-secret=" SECRET : "-secret=", NULL);
+    execl(path, path, is_sealed ? "-secret=" SECRET : "-secret=", NULL);
     _exit(127);
 }
 
-static int start_program(struct bench_memberlist_peer *p, int cpu, bool compress, bool is_sealed)
+static int start_program(struct bench_memberlist_peer *p, int cpu, bool is_sealed)
 {
     char path[640], line[64];
     int to[2], from[2];
@@ -97,7 +96,7 @@ static int start_program(struct bench_memberlist_peer *p, int cpu, bool compress
         return -1;
     p->pid = fork();
     if (p->pid == 0)
-        run_program(path, cpu, compress, is_sealed, to, from);
+        run_program(path, cpu, is_sealed, to, from);
     close(to[0]);
     close(from[1]);
     p->to = fdopen(to[1], "w");
@@ -110,13 +109,13 @@ static int start_program(struct bench_memberlist_peer *p, int cpu, bool compress
     return -1;
 }
 
-struct bench_memberlist_peer *bench_memberlist_peer_start(int cpu, bool compress, bool is_sealed)
+struct bench_memberlist_peer *bench_memberlist_peer_start(int cpu, bool is_sealed)
 {
     struct bench_memberlist_peer *p = calloc(1, sizeof(*p));
     if (p == NULL)
         return NULL;
     p->asker.fd = -1;
-    if (start_program(p, cpu, compress, is_sealed) == 0)
+    if (start_program(p, cpu, is_sealed) == 0)
         return p;
     bench_memberlist_peer_stop(p);
     return NULL;

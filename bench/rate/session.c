@@ -9,11 +9,9 @@
 #include "bench/rate/eal.h"
 #include "bench/rate/tested_node.h"
 
-int bench_session_start(char **argv, const struct bench_load *loads, int count, bool *hugepages)
+int bench_session_start(char **argv, const struct bench_load *load, bool *hugepages)
 {
-    struct bench_eal eal = {.lcores = loads[0].workers};
-    for (int i = 0; i < count; i++)
-        eal.memory_mb = RTE_MAX(eal.memory_mb, bench_node_memory_mb(&loads[i]));
+    const struct bench_eal eal = {.lcores = load->workers, .memory_mb = bench_node_memory_mb(load)};
     if (bench_eal_start(&eal, argv, hugepages) != 0)
         return -1;
     urcu_qsbr_register_thread();

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Start and end of every command that runs packets: EAL with room for its largest load, and this
+/* Start and end of every command that runs packets: EAL with room for its load, and this
  * thread registered with RCU, offline. */
 #include <jansson.h>
 #include <stdbool.h>
@@ -9,7 +9,7 @@
 
 /* *hugepages: in, whether they may be used; out, whether they are. 0, or -1 after one line on
  * stderr. */
-int bench_session_start(char **argv, const struct bench_load *loads, int count, bool *hugepages);
+int bench_session_start(char **argv, const struct bench_load *load, bool *hugepages);
 
 void bench_session_end(void);
 

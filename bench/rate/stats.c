@@ -27,15 +27,6 @@ double bench_median(float *values, size_t count)
     return count == 0 ? 0 : (double)values[count / 2];
 }
 
-double bench_mean_undisturbed(float *values, size_t count)
-{
-    double most = 1.5 * bench_median(values, count), sum = 0;
-    size_t kept = 0;
-    while (kept < count && (double)values[kept] < most)
-        sum += (double)values[kept++];
-    return kept == 0 ? 0 : sum / (double)kept;
-}
-
 struct bench_spread bench_spread_of(const double *values, uint32_t count)
 {
     double sorted[BENCH_TRIALS_MAX];

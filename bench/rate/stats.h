@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Medians with their spread, and means. */
+/* Medians with their spread. */
 #include <stddef.h>
 #include <stdint.h>
 
@@ -12,9 +12,6 @@ struct bench_spread {
 
 /* The middle value; reorders. 0 if there are none. */
 double bench_median(float *values, size_t count);
-
-/* The mean of the values below one and a half times the median; reorders. 0 if there are none. */
-double bench_mean_undisturbed(float *values, size_t count);
 
 /* Ticks of the TSC between two readings with nothing between them. */
 uint64_t bench_cost_of_reading(void);

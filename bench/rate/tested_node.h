@@ -22,12 +22,9 @@ struct bench_worker {
     struct bench_frames frames;
     struct bench_senders senders; /* if frames are sealed */
     struct bench_keys floor_keys; /* the senders' keys, by their places */
-    struct sl_prng random;
-    uint64_t records_filled; /* records in the frames put onto the wire so far */
+    uint64_t records_filled;      /* records in the frames put onto the wire so far */
     uint64_t frames_filled;
-    uint64_t answered;        /* PINGs from the node that were answered */
-    uint32_t answers_waiting; /* of these, put onto the wire since the last round began */
-    uint64_t drops;           /* frames that a responder did not handle as it should have */
+    uint64_t drops; /* frames that a responder did not handle as it should have */
 };
 
 struct bench_node {
@@ -40,8 +37,7 @@ struct bench_node {
     struct bench_sealing sealing; /* if frames are sealed */
     struct rte_mempool *packets;  /* what the engine sends */
     struct bench_wire wire;
-    struct sl_port second_port; /* with load.planes */
-    bench_sums_fn sums;         /* used by the floor */
+    bench_sums_fn sums; /* used by the floor */
     struct sl_runtime runtime;
     struct bench_worker workers[SL_WORKERS_MAX];
     uint32_t bytes_per_member; /* the engine's whole memory divided by the members that it has room
@@ -65,13 +61,8 @@ void bench_worker_leave(struct bench_worker *worker);
    node may see a frame only once. Returns how many it put. */
 uint32_t bench_worker_fill(struct bench_worker *worker, uint32_t count, bool redraw);
 
-/* Removes what the node sent. Returns how many packets. */
-uint32_t bench_worker_drain(struct bench_worker *worker);
-
-/* If the node's clock is to run, moves it by the length of the engine's turn that began at
-   start_tsc. What happens between turns takes no time, because the node would have a core of its
-   own. */
-void bench_worker_pass_time(struct bench_worker *worker, uint64_t start_tsc);
+/* Removes what the node sent. */
+void bench_worker_drain(struct bench_worker *worker);
 
 /* Packets that the node dropped or could not handle so far, for all reasons. */
 uint64_t bench_node_drops(const struct bench_node *node);

@@ -49,10 +49,7 @@ static double run_round(struct part *part, enum bench_side side, bool redraw)
     struct bench_worker *worker = worker_of(part, side);
     const struct bench_load *load = &worker->node->load;
     bench_responder_fn respond = responder_of(part, side);
-    /* answers to the node's own PINGs, which came after the last round; the bursts stay full */
-    uint32_t waiting = worker->answers_waiting;
-    worker->answers_waiting = 0;
-    uint32_t count = waiting + bench_worker_fill(worker, load->in_flight - waiting, redraw);
+    uint32_t count = bench_worker_fill(worker, load->in_flight, redraw);
     uint32_t done = 0, n = 1;
     uint64_t start = rte_rdtsc_precise();
     for (; done < count && n > 0; done += n)
@@ -61,18 +58,7 @@ static double run_round(struct part *part, enum bench_side side, bool redraw)
     bench_worker_drain(worker);
     part->frames += done;
     part->lost += done < count ? count - done : 0;
-    return done <= waiting ? 0 : (double)cycles / (done - waiting);
-}
-
-/* Lets the node receive the answers to its own PINGs, so that the floor does not get them. */
-static void take_answers(struct bench_worker *worker)
-{
-    while (worker->answers_waiting > 0) {
-        worker->answers_waiting = 0;
-        while (bench_responder_node(&worker->node->load)(worker) > 0)
-            continue;
-        bench_worker_drain(worker);
-    }
+    return done == 0 ? 0 : (double)cycles / done;
 }
 
 static void run_slice(struct part *part, enum bench_side side, uint64_t end_tsc)
@@ -86,7 +72,6 @@ static void run_slice(struct part *part, enum bench_side side, uint64_t end_tsc)
         if (samples->count < SAMPLES_MAX && cycles > 0)
             samples->cycles[samples->count++] = (float)cycles;
     } while (rte_rdtsc() < end_tsc);
-    take_answers(worker_of(part, side));
 }
 
 /* All workers are on the same side at the same time. */
@@ -142,9 +127,7 @@ static void sum_up(const struct bench_node *node, struct part *parts, struct ben
     for (unsigned w = 0; w < node->load.workers; w++) {
         for (int side = 0; side < BENCH_SIDES; side++) {
             struct samples *s = &parts[w].samples[side];
-            /* The node's timer work falls into a few rounds, so a median would miss it. */
-            double cycles = node->load.real_clock ? bench_mean_undisturbed(s->cycles, s->count)
-                                                  : bench_median(s->cycles, s->count);
+            double cycles = bench_median(s->cycles, s->count);
             pps[side] += cycles > 0 ? hz / cycles : 0;
         }
     }
@@ -158,7 +141,7 @@ static void sum_up(const struct bench_node *node, struct part *parts, struct ben
 static void finish(const struct bench_node *node, const struct part *parts, uint64_t drops_before,
                    struct bench_closed *out)
 {
-    uint64_t records = 0, filled = 0, pings = 0, usual = 0, sent = 0, sent_bytes = 0;
+    uint64_t records = 0, filled = 0, pings = 0, usual = 0;
     out->drops = bench_node_drops(node) - drops_before;
     for (unsigned w = 0; w < node->load.workers; w++) {
         out->drops += parts[w].lost + node->workers[w].drops;
@@ -169,15 +152,7 @@ static void finish(const struct bench_node *node, const struct part *parts, uint
         filled += node->workers[w].frames_filled;
         pings += node->runtime.workers[w]->counters.pings_answered;
         usual += node->runtime.workers[w]->counters.pings_fastpath;
-        sent += node->runtime.workers[w]->counters.tx_frames[SL_CLASS_PROBE];
-        sent_bytes += node->runtime.workers[w]->counters.tx_bytes[SL_CLASS_PROBE];
     }
-    if (node->load.strangers > 0)
-        out->refused = out->reasons[SL_DROP_FORGED] + out->reasons[SL_DROP_CLUSTER_OTHER];
-    out->drops -= out->refused;
-    out->suspicions = sl_engine_stats(node->runtime.loop.engine)->suspicions_raised;
-    out->neighbour_pings = sl_engine_stats(node->runtime.loop.engine)->near_pings;
-    out->answer_bytes = sent == 0 ? 0 : (double)sent_bytes / (double)sent;
     out->usual = pings == 0 ? 0 : (double)usual / (double)pings;
     out->records_per_frame = filled == 0 ? 0 : (double)records / (double)filled;
 }
@@ -205,7 +180,7 @@ int bench_trial_run(struct bench_node *node, struct bench_node *clear,
     bench_progress_end();
     if (rc == 0)
         finish(node, parts, drops, out);
-    out->drops += clear != NULL && node->load.strangers == 0 ? bench_node_drops(clear) : 0;
+    out->drops += clear != NULL ? bench_node_drops(clear) : 0;
     free(parts);
     return rc;
 }

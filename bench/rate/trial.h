@@ -29,13 +29,9 @@ struct bench_closed {
     double ratio[BENCH_SIDES][BENCH_TRIALS_MAX];
     uint32_t trials;
     double records_per_frame;
-    double answer_bytes;             /* payload of the node's ACKs, on average */
     uint64_t drops;                  /* frames that node or floor did not handle */
-    uint64_t refused;                /* frames from outside the cluster */
-    uint64_t reasons[SL_DROP_COUNT]; /* the node's drops, refused frames among them */
+    uint64_t reasons[SL_DROP_COUNT]; /* the node's drops */
     uint64_t frames;                 /* frames that node and floor handled */
-    uint64_t suspicions;             /* raised by the node; only with a running clock */
-    uint64_t neighbour_pings;        /* from the node to its fast neighbours */
     double usual; /* share of the PINGs that the fast path answered; 0: no PINGs */
 };
 

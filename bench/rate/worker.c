@@ -9,10 +9,8 @@
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "bench/rate/answer.h"
 #include "dataplane/datapath/packet_pool.h"
 #include "lib/base/assert.h"
-#include "lib/store/view/published.h"
 #include "ports/net/next_hop.h"
 
 /* ---- the node's start ---- */
@@ -62,35 +60,9 @@ static void take_turn(struct bench_worker *worker, uint64_t now_ns)
     urcu_qsbr_quiescent_state();
 }
 
-/* Delivers news of `load.rumours` members, which the node then spreads as rumours. */
-static int bring_rumours(struct bench_worker *worker, uint64_t now_ns)
-{
-    struct bench_node *node = worker->node;
-    const struct sl_fast *fast = sl_engine_fast(worker->core->loop->engine);
-    struct rte_mbuf *m = rte_pktmbuf_alloc(node->packets);
-    if (m != NULL) {
-        bench_frames_write_news(&worker->frames, m, node->load.rumours);
-        bench_wire_give(&node->wire, worker->core->receiver.queue, &m, 1);
-    }
-    for (unsigned turn = 0; turn < SETTLE_TURNS; turn++)
-        take_turn(worker, now_ns);
-    bench_worker_drain(worker);
-    if (fast->block == NULL || fast->block->record_count != node->load.rumours) {
-        fprintf(stderr, "starling-bench: --rumours %u: the node has only %u rumours\n",
-                node->load.rumours, fast->block == NULL ? 0 : fast->block->record_count);
-        return -1;
-    }
-    for (unsigned i = 0; i < node->load.workers; i++) {
-        struct bench_frames *frames = &node->workers[i].frames;
-        frames->rumour_bytes = fast->block->bytes;
-        memcpy(frames->rumours, fast->block->records, fast->block->bytes);
-    }
-    return 0;
-}
-
 /* A packet to any member makes the node ask for the gateway's address. Some turns handle the
    answer, and what a node sends at its start. */
-static int settle(struct bench_worker *worker)
+static void settle(struct bench_worker *worker)
 {
     struct sl_worker *w = worker->core;
     struct sl_host host = sl_engine_host(w->loop->host);
@@ -109,22 +81,9 @@ static int settle(struct bench_worker *worker)
         bench_worker_drain(worker);
     }
     SL_ASSERT(knows_gateway(worker));
-    return worker->node->load.rumours > 0 ? bring_rumours(worker, now_ns) : 0;
 }
 
 /* ---- rounds of frames ---- */
-
-/* With a running clock, packets that the node sends on its own soon disturb the order of the
- * frames, and caches and branch predictor no longer know what follows. A shuffle makes all such
- * loads alike. */
-static void shuffle(struct rte_mbuf **all, uint32_t count, struct sl_prng *random)
-{
-    for (uint32_t left = count; left > 1; left--) {
-        struct rte_mbuf **other = &all[sl_prng_below(random, left)], *last = all[left - 1];
-        all[left - 1] = *other;
-        *other = last;
-    }
-}
 
 /* Gives every mbuf of the pool its frame. */
 static int draw_all(struct bench_worker *worker)
@@ -137,8 +96,6 @@ static int draw_all(struct bench_worker *worker)
         count++;
     }
     bool good = count == worker->frames.count;
-    if (worker->node->load.real_clock)
-        shuffle(all, count, &worker->random);
     while (count > 0)
         rte_pktmbuf_free(all[--count]);
     rte_free(all);
@@ -151,10 +108,8 @@ int bench_worker_take(struct bench_worker *worker)
 {
     if (sl_receiver_start(&worker->core->receiver) != 0 || draw_all(worker) != 0)
         return -1;
-    if (worker->core->has_planes && sl_receiver_start(&worker->core->second_receiver) != 0)
-        return -1;
-    if (worker->core->loop != NULL && settle(worker) != 0)
-        return -1;
+    if (worker->core->loop != NULL)
+        settle(worker);
     return 0;
 }
 
@@ -163,21 +118,6 @@ void bench_worker_leave(struct bench_worker *worker)
     struct sl_worker *w = worker->core;
     sl_transmitter_stop(&w->transmitter);
     sl_receiver_stop(&w->receiver);
-    sl_receiver_stop(&w->second_receiver);
-}
-
-#define TURN_NS_MAX                                                               \
-    20000 /* longer than a turn with a full burst, unless the kernel took the CPU \
-           */
-
-void bench_worker_pass_time(struct bench_worker *worker, uint64_t start_tsc)
-{
-    struct sl_clock *clock = &worker->node->runtime.clock;
-    uint64_t *now_ns = &clock->lines[clock->turn & 1].bend_ns;
-    if (!worker->node->load.real_clock || worker->core->loop == NULL)
-        return;
-    uint64_t took_ns = (rte_rdtsc() - start_tsc) * clock->discipline.rate >> 32;
-    __atomic_store_n(now_ns, *now_ns + RTE_MIN(took_ns, (uint64_t)TURN_NS_MAX), __ATOMIC_RELEASE);
 }
 
 /* The members that the frames in flight name would fit the cache, but the whole table does not. */
@@ -188,28 +128,15 @@ static bool is_for_once(const struct bench_worker *worker, const struct bench_fr
     return frame->has_news || worker->node->load.members > REPLAY_MEMBERS;
 }
 
-/* With the clock stopped all rumours fall into one second, and would soon exceed their quota. Also
- * forgets which peers have had them. */
-static void forget_rumours(struct bench_worker *worker)
-{
-    struct sl_lane *lane = &worker->core->lane;
-    memset(&lane->piggybacked, 0, sizeof(lane->piggybacked));
-    memset(lane->blocks_sent, 0, sizeof(lane->blocks_sent));
-}
-
 uint32_t bench_worker_fill(struct bench_worker *worker, uint32_t count, bool redraw)
 {
     struct rte_mbuf *burst[BENCH_BURST];
     uint16_t queue = worker->core->receiver.queue;
     uint32_t put = 0;
-    if (bench_load_has_rumours(&worker->node->load))
-        forget_rumours(worker);
     while (put < count) {
         uint32_t n = RTE_MIN((uint32_t)BENCH_BURST, count - put);
         if (rte_pktmbuf_alloc_bulk(worker->pool, burst, n) != 0)
             break;
-        if (worker->node->load.real_clock)
-            shuffle(burst, n, &worker->random);
         for (uint32_t i = 0; i < n; i++) {
             const struct bench_frame *frame = bench_frames_of(&worker->frames, burst[i]);
             if (redraw || is_for_once(worker, frame))
@@ -228,35 +155,13 @@ uint32_t bench_worker_fill(struct bench_worker *worker, uint32_t count, bool red
     return put;
 }
 
-/* With a running clock the node probes members and the gateway, which must seem alive. Returns
- * whether the packet went back as an answer. */
-static bool answer(struct bench_worker *worker, struct rte_mbuf *m)
-{
-    const struct rte_ether_hdr *ether = rte_pktmbuf_mtod(m, const struct rte_ether_hdr *);
-    if (ether->ether_type == rte_cpu_to_be_16(RTE_ETHER_TYPE_ARP))
-        answer_for_gateway(worker);
-    if (!bench_answer_ping(m, worker->frames.senders, worker->answered + 1))
-        return false;
-    worker->answered++;
-    worker->answers_waiting++;
-    bench_wire_give(&worker->node->wire, worker->core->receiver.queue, &m, 1);
-    return true;
-}
-
-uint32_t bench_worker_drain(struct bench_worker *worker)
+void bench_worker_drain(struct bench_worker *worker)
 {
     struct rte_mbuf *burst[BENCH_BURST];
     uint16_t queue = worker->core->receiver.queue;
-    uint32_t taken = 0, n;
-    while ((n = bench_wire_take(&worker->node->wire, queue, burst, BENCH_BURST)) > 0) {
-        uint32_t done = 0;
-        for (uint32_t i = 0; i < n; i++)
-            if (!bench_load_has_time(&worker->node->load) || !answer(worker, burst[i]))
-                burst[done++] = burst[i];
-        rte_pktmbuf_free_bulk(burst, done);
-        taken += n;
-    }
-    return taken;
+    uint32_t n;
+    while ((n = bench_wire_take(&worker->node->wire, queue, burst, BENCH_BURST)) > 0)
+        rte_pktmbuf_free_bulk(burst, n);
 }
 
 static unsigned respond(struct bench_worker *worker)
@@ -271,11 +176,10 @@ static unsigned respond(struct bench_worker *worker)
 static unsigned respond_with_engine(struct bench_worker *worker)
 {
     struct sl_worker *w = worker->core;
-    uint64_t start_tsc = rte_rdtsc(), now_ns = sl_clock_now(w->clock);
+    uint64_t now_ns = sl_clock_now(w->clock);
     unsigned count = sl_worker_poll(w, now_ns);
     sl_worker_turn(w, count, now_ns);
     urcu_qsbr_quiescent_state();
-    bench_worker_pass_time(worker, start_tsc);
     return count;
 }
 

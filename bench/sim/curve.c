@@ -5,6 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Latencies from events of one kind until viewers knew of them. */
+struct pool {
+    uint64_t *after_ns;
+    uint64_t count, capacity;
+    uint64_t total, events; /* see struct sim_curve */
+};
+
 static void *enough(void *memory)
 {
     if (memory == NULL)
@@ -12,7 +19,7 @@ static void *enough(void *memory)
     return memory;
 }
 
-static void add(struct sim_curve_pool *p, uint64_t after_ns)
+static void add(struct pool *p, uint64_t after_ns)
 {
     if (p->count == p->capacity) {
         p->capacity = p->capacity == 0 ? 1024 : 2 * p->capacity;
@@ -21,7 +28,7 @@ static void add(struct sim_curve_pool *p, uint64_t after_ns)
     p->after_ns[p->count++] = after_ns;
 }
 
-static void pool_one(struct sim_curve_pool *p, const struct sim_world *w, const struct sim_news *n,
+static void pool_one(struct pool *p, const struct sim_world *w, const struct sim_news *n,
                      uint8_t *counts)
 {
     p->total += sim_mark_viewers(w, n, counts);
@@ -34,7 +41,7 @@ static void pool_one(struct sim_curve_pool *p, const struct sim_world *w, const 
     }
 }
 
-static void pool_news(struct sim_curve_pool *p, const struct sim_world *w, enum sim_news_kind kind)
+static void pool_news(struct pool *p, const struct sim_world *w, enum sim_news_kind kind)
 {
     uint8_t *counts = enough(malloc(w->scenario->node_count));
     for (uint32_t i = 0; i < w->watch.news[kind].count; i++)
@@ -42,7 +49,7 @@ static void pool_news(struct sim_curve_pool *p, const struct sim_world *w, enum 
     free(counts);
 }
 
-static void pool_joins(struct sim_curve_pool *p, const struct sim_world *w)
+static void pool_joins(struct pool *p, const struct sim_world *w)
 {
     for (uint32_t i = 0; i < w->watch.start_count; i++) {
         if (w->watch.starts[i].took_ns != SIM_NEVER)
@@ -58,17 +65,8 @@ static int compare(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-void sim_curve_collect(const struct sim_world *w, enum sim_curve_kind kind,
-                       struct sim_curve_pool *p)
-{
-    if (kind == SIM_CURVE_JOINS)
-        pool_joins(p, w);
-    else
-        pool_news(p, w, kind == SIM_CURVE_DEATHS ? SIM_NEWS_CRASH : SIM_NEWS_UPDATE);
-}
-
 /* Steps of about equal height; always includes the last point. */
-bool sim_curve_draw(const struct sim_curve_pool *p, struct sim_curve *c)
+static bool draw_pool(const struct pool *p, struct sim_curve *c)
 {
     uint64_t step = p->count / (SIM_CURVE_POINTS - 1) + 1;
     memset(c, 0, sizeof(*c));
@@ -87,11 +85,6 @@ bool sim_curve_draw(const struct sim_curve_pool *p, struct sim_curve *c)
         c->points[c->count++] = (struct sim_point){p->after_ns[p->count - 1],
                                                    (uint32_t)(p->count * SIM_MILLION / p->total)};
     return c->count != 0;
-}
-
-void sim_curve_pool_destroy(struct sim_curve_pool *p)
-{
-    free(p->after_ns);
 }
 
 static void draw_views(const struct sim_world *w, struct sim_curve *c)
@@ -123,15 +116,18 @@ const char *sim_curve_name(enum sim_curve_kind kind)
 
 bool sim_curve_make(const struct sim_world *w, enum sim_curve_kind kind, struct sim_curve *c)
 {
-    struct sim_curve_pool pool = {.count = 0};
+    struct pool pool = {.count = 0};
     if (kind == SIM_CURVE_VIEWS) {
         memset(c, 0, sizeof(*c));
         draw_views(w, c);
         return c->count != 0;
     }
-    sim_curve_collect(w, kind, &pool);
-    bool any = sim_curve_draw(&pool, c);
-    sim_curve_pool_destroy(&pool);
+    if (kind == SIM_CURVE_JOINS)
+        pool_joins(&pool, w);
+    else
+        pool_news(&pool, w, kind == SIM_CURVE_DEATHS ? SIM_NEWS_CRASH : SIM_NEWS_UPDATE);
+    bool any = draw_pool(&pool, c);
+    free(pool.after_ns);
     return any;
 }
 

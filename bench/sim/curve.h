@@ -30,21 +30,7 @@ struct sim_curve {
     struct sim_point points[SIM_CURVE_POINTS];
 };
 
-/* Latencies from events of one kind until viewers knew of them, in one run or in several. */
-struct sim_curve_pool {
-    uint64_t *after_ns;
-    uint64_t count, capacity;
-    uint64_t total, events; /* see struct sim_curve */
-};
-
 const char *sim_curve_name(enum sim_curve_kind kind);
-
-/* Adds a finished run; not for SIM_CURVE_VIEWS. */
-void sim_curve_collect(const struct sim_world *world, enum sim_curve_kind kind,
-                       struct sim_curve_pool *pool);
-/* Sorts the pool and makes a curve of it. Returns false if the pool is empty. */
-bool sim_curve_draw(const struct sim_curve_pool *pool, struct sim_curve *curve);
-void sim_curve_pool_destroy(struct sim_curve_pool *pool);
 
 /* Returns false if the run had nothing of this kind. */
 bool sim_curve_make(const struct sim_world *world, enum sim_curve_kind kind,

@@ -7,7 +7,6 @@
 
 #include "bench/output.h"
 #include "bench/sim/arguments.h"
-#include "bench/sim/plan.h"
 #include "bench/sim/plot.h"
 #include "bench/sim/report.h"
 #include "bench/sim/swarm.h"
@@ -17,7 +16,6 @@ static const char usage[] =
     "usage: starling-sim run FILE [--seed N] [--json] [--capture FILE]\n"
     "       starling-sim swarm --help\n"
     "       starling-sim plot --help\n"
-    "       starling-sim plan --help\n"
     "       starling-sim --version\n"
     "\n"
     "  run        runs the scenario; exits with 0 if every expectation and invariant held, 1 if\n"
@@ -143,8 +141,6 @@ int main(int argc, char **argv)
         return run(argc - 1, argv + 1);
     if (strcmp(command, "plot") == 0)
         return sim_plot_main(argc - 1, argv + 1);
-    if (strcmp(command, "plan") == 0)
-        return sim_plan_main(argc - 1, argv + 1);
     if (strcmp(command, "swarm") == 0)
         return sim_swarm_main(argc - 1, argv + 1, argv[0]);
     sim_argument_help(argc, argv, usage);
@@ -153,8 +149,7 @@ int main(int argc, char **argv)
         return 0;
     }
     if (argc > 1)
-        errx(2, "'%s', expected run, plan, plot or swarm; `starling-sim --help` shows how",
-             command);
+        errx(2, "'%s', expected run, plot or swarm; `starling-sim --help` shows how", command);
     fputs(usage, stderr);
     return 2;
 }

@@ -19,6 +19,8 @@ static const char usage[] =
     "drawn, 1 if not,\n"
     "  2 for a bad scenario or wrong usage; whether expectations held is for `run` to say.\n";
 
+#define FOLDER_BYTES 1024
+
 extern char **environ;
 
 struct request {
@@ -51,7 +53,8 @@ static void parse(int argc, char **argv, struct request *r)
         sim_argument_refuse("plot", "no scenario file");
 }
 
-bool sim_plot_draw(const char *folder)
+/* Runs gnuplot on the folder's script. Returns false after a line about what went wrong. */
+static bool run_gnuplot(const char *folder)
 {
     char script[PATH_MAX];
     int status;
@@ -70,16 +73,15 @@ bool sim_plot_draw(const char *folder)
     return WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
-void sim_plot_begin(char folder[SIM_PLOT_FOLDER_BYTES])
+static void make_folder(char folder[FOLDER_BYTES])
 {
     const char *place = getenv("TMPDIR");
-    int length =
-        snprintf(folder, SIM_PLOT_FOLDER_BYTES, "%s/starling-sim-XXXXXX", place ? place : "/tmp");
-    if (length >= SIM_PLOT_FOLDER_BYTES || mkdtemp(folder) == NULL)
+    int length = snprintf(folder, FOLDER_BYTES, "%s/starling-sim-XXXXXX", place ? place : "/tmp");
+    if (length >= FOLDER_BYTES || mkdtemp(folder) == NULL)
         err(1, "%s", folder);
 }
 
-void sim_plot_end(const char *folder)
+static void remove_folder(const char *folder)
 {
     static const char *const names[] = {SIM_PLOT_SCRIPT,   "curve-0.data", "curve-1.data",
                                         "curve-2.data",    "curve-3.data", "detection-0.data",
@@ -105,7 +107,7 @@ static void name_svg(const struct request *r, const struct sim_world *w, const c
 }
 
 /* Prints the whole path, because the current folder may not be the expected one. */
-void sim_plot_say(const char *svg)
+static void print_path(const char *svg)
 {
     char *whole = realpath(svg, NULL);
     printf("wrote %s\n", whole != NULL ? whole : svg);
@@ -118,22 +120,22 @@ static bool draw_all(const struct request *r, const struct sim_world *w)
         const char *what;
         bool (*write)(const struct sim_world *w, const char *folder, const char *svg);
     } plots[] = {{"convergence", sim_plot_convergence}, {"detection", sim_plot_detection}};
-    char folder[SIM_PLOT_FOLDER_BYTES], svg[PATH_MAX];
+    char folder[FOLDER_BYTES], svg[PATH_MAX];
     bool drawn = true;
     uint32_t count = 0;
-    sim_plot_begin(folder);
+    make_folder(folder);
     for (size_t i = 0; drawn && i < sizeof(plots) / sizeof(plots[0]); i++) {
         name_svg(r, w, plots[i].what, svg);
         if (!plots[i].write(w, folder, svg))
             continue;
-        drawn = sim_plot_draw(folder);
+        drawn = run_gnuplot(folder);
         if (drawn)
-            sim_plot_say(svg);
+            print_path(svg);
         count++;
     }
     if (count == 0)
         warnx("%s: nothing to draw: nobody crashed, joined or was updated", w->scenario->path);
-    sim_plot_end(folder);
+    remove_folder(folder);
     return drawn;
 }
 

@@ -72,6 +72,11 @@ static FILE *begin_script(const char *folder, const char *svg, const char *title
 
 /* ---- convergence ---- */
 
+struct line {
+    const struct sim_curve *curve;
+    enum sim_curve_kind kind;
+};
+
 /* The time when each curve has reached all but a thousandth of its final height, and some more: one
    late viewer must not compress the rest. */
 static double interesting_s(const struct sim_curve *c)
@@ -100,8 +105,8 @@ static void write_curve(const struct sim_curve *c, double until_s, FILE *data)
         fprintf(data, "%.6f %.4f\n", until_s, height);
 }
 
-void sim_plot_lines(const struct sim_plot_line *lines, uint32_t count, const char *title,
-                    const char *folder, const char *svg)
+static void write_lines(const struct line *lines, uint32_t count, const char *title,
+                        const char *folder, const char *svg)
 {
     double until_s = 0;
     for (uint32_t i = 0; i < count; i++)
@@ -119,8 +124,8 @@ void sim_plot_lines(const struct sim_plot_line *lines, uint32_t count, const cha
         write_curve(lines[i].curve, until_s, data);
         close_written(data, name);
         fprintf(out, " '%s/%s' with steps linewidth 2.5 linecolor '%s' title ", folder, name,
-                colours[lines[i].colour]);
-        quote(out, lines[i].name);
+                colours[lines[i].kind]);
+        quote(out, sim_curve_name(lines[i].kind));
         fputc(',', out);
     }
     fprintf(out, "\n");
@@ -130,18 +135,18 @@ void sim_plot_lines(const struct sim_plot_line *lines, uint32_t count, const cha
 bool sim_plot_convergence(const struct sim_world *w, const char *folder, const char *svg)
 {
     static struct sim_curve curves[SIM_CURVE_KINDS];
-    struct sim_plot_line lines[SIM_CURVE_KINDS];
+    struct line lines[SIM_CURVE_KINDS];
     uint32_t count = 0;
     char title[512];
     for (int i = 0; i < SIM_CURVE_KINDS; i++) {
         enum sim_curve_kind kind = (enum sim_curve_kind)i;
         if (sim_curve_make(w, kind, &curves[i]))
-            lines[count++] = (struct sim_plot_line){&curves[i], sim_curve_name(kind), (uint32_t)i};
+            lines[count++] = (struct line){&curves[i], kind};
     }
     if (count == 0)
         return false;
     write_title(w, "Who knows, and how soon", title, sizeof(title));
-    sim_plot_lines(lines, count, title, folder, svg);
+    write_lines(lines, count, title, folder, svg);
     return true;
 }
 

@@ -107,7 +107,8 @@ bool sim_report_text(struct sim_world *w, const struct sim_cost *cost, FILE *out
     return good;
 }
 
-json_t *sim_report_json_value(enum sim_unit unit, uint64_t value)
+/* The time of an event that never came is null. */
+static json_t *json_value(enum sim_unit unit, uint64_t value)
 {
     if (unit == SIM_UNIT_NS && value == SIM_NEVER)
         return json_null();
@@ -120,7 +121,7 @@ static json_t *json_metrics(const struct sim_metrics *metrics)
     for (int m = 0; m < SIM_METRIC_COUNT; m++) {
         enum sim_metric metric = (enum sim_metric)m;
         json_object_set_new(all, sim_metric_name(metric),
-                            sim_report_json_value(sim_metric_unit(metric), metrics->values[m]));
+                            json_value(sim_metric_unit(metric), metrics->values[m]));
     }
     return all;
 }
@@ -134,7 +135,7 @@ static void json_add_latencies(const struct sim_world *w, const struct sim_expec
         return;
     json_t *list = json_array();
     for (uint32_t i = 0; i < count; i++)
-        json_array_append_new(list, sim_report_json_value(SIM_UNIT_NS, values[i]));
+        json_array_append_new(list, json_value(SIM_UNIT_NS, values[i]));
     free(values);
     json_object_set_new(one, "percentile", json_integer((json_int_t)x->percentile));
     json_object_set_new(one, "within_ns", json_integer((json_int_t)x->within_ns));
@@ -164,7 +165,7 @@ static json_t *json_expects(struct sim_world *w, bool *good)
         bool held = sim_world_judge(w, x, &measured);
         *good &= held;
         json_t *one = json_pack("{s:s, s:i, s:b, s:o}", "text", x->text, "line", (int)x->line, "ok",
-                                held, "measured", sim_report_json_value(unit_of(x), measured));
+                                held, "measured", json_value(unit_of(x), measured));
         json_add_latencies(w, x, one);
         if (sim_expect_compares(x))
             json_add_metric(x, one);

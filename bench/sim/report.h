@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* A finished run, for people or as one JSON object. */
-#include <jansson.h>
 #include <stdio.h>
 
 #include "bench/sim/world.h"
@@ -17,8 +16,5 @@ struct sim_cost {
 /* Each returns whether all expectations and invariants held. */
 bool sim_report_text(struct sim_world *world, const struct sim_cost *cost, FILE *out);
 bool sim_report_json(struct sim_world *world, const struct sim_cost *cost, FILE *out);
-
-/* The time of an event that never came is null. */
-json_t *sim_report_json_value(enum sim_unit unit, uint64_t value);
 
 __END_DECLS

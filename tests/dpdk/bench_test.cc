@@ -38,13 +38,6 @@ INSTANTIATE_TEST_SUITE_P(All, BenchCase,
                              return name;
                          });
 
-TEST(Bench, ANodeWithTwoPlanesAnswersPings)
-{
-    Outcome run = bench(std::string("packet --planes --repetitions 1 --case ping-ack") + QUICK);
-    EXPECT_EQ(run.code, 0) << run.output;
-    EXPECT_TRUE(has(run, "\"drops\":0,")) << run.output;
-}
-
 TEST(Bench, AReportThatCannotBeWrittenIsExitCode1)
 {
     for (const char *what : {"--version", "lib --help",
@@ -67,13 +60,12 @@ TEST(Bench, PingsToALargeTableAreAnswered)
 
 TEST(Bench, PingsOverIPv6AndOfAnAskedSizeAreAnswered)
 {
-    Outcome run = bench("packet --repetitions 1 --ipv6 --frame-bytes 512,1518" + QUICK);
-    EXPECT_EQ(run.code, 0) << run.output;
-    EXPECT_TRUE(has(run, "\"frame_bytes\":512,")) << run.output;
-    EXPECT_TRUE(has(run, "\"frame_bytes\":1518,")) << run.output;
-    size_t first = run.output.find("\"drops\":0,");
-    ASSERT_NE(first, std::string::npos) << run.output;
-    EXPECT_NE(run.output.find("\"drops\":0,", first + 1), std::string::npos) << run.output;
+    for (const std::string bytes : {"512", "1518"}) {
+        Outcome run = bench("packet --repetitions 1 --ipv6 --frame-bytes " + bytes + QUICK);
+        EXPECT_EQ(run.code, 0) << run.output;
+        EXPECT_TRUE(has(run, "\"frame_bytes\":" + bytes + ",")) << run.output;
+        EXPECT_TRUE(has(run, "\"drops\":0,")) << run.output;
+    }
 }
 
 TEST(Bench, PingsFullOfRecordsTakeTheShortWay)
@@ -84,68 +76,21 @@ TEST(Bench, PingsFullOfRecordsTakeTheShortWay)
     EXPECT_GT(number(run, "usual_share"), 0.5) << "all but the first burst; " << run.output;
 }
 
-TEST(Bench, EveryAnswerBringsTheRumoursThatTheNodeHasToSay)
+TEST(Bench, PairKeysAreRefusedForOtherCases)
 {
-    const double ack_bytes = number(bench("packet --repetitions 1" + QUICK), "answer_bytes");
-    for (const char *records : {"0", "4"}) {
-        Outcome run =
-            bench(std::string("packet --repetitions 1 --rumours 8 --records ") + records + QUICK);
-        EXPECT_EQ(run.code, 0) << run.output;
-        EXPECT_EQ(number(run, "drops"), 0) << run.output;
-        EXPECT_EQ(number(run, "records_per_frame"), atof(records)) << run.output;
-        EXPECT_GT(number(run, "answer_bytes"), ack_bytes + 8 * 40) << run.output;
-    }
-}
-
-TEST(Bench, NewsInSomePingsReachesTheEngine)
-{
-    Outcome run = bench("packet --repetitions 1 --churn 10 --in-flight 1024 --no-huge "
-                        "--members 2000 --trial-ms 20 --json");
-    EXPECT_EQ(run.code, 0) << run.output;
-    EXPECT_EQ(number(run, "drops"), 0) << run.output;
-    EXPECT_GT(number(run, "usual_share"), 0) << run.output;
-    EXPECT_LE(number(run, "usual_share"), 0.91) << run.output;
-    EXPECT_GT(number(run, "answer_bytes"), 100) << "news becomes rumours; " << run.output;
-}
-
-TEST(Bench, PingsAreMeasuredWithARunningClock)
-{
-    Outcome run = bench("packet --repetitions 1 --real-clock" + QUICK);
-    EXPECT_EQ(run.code, 0) << run.output;
-    EXPECT_TRUE(has(run, "\"real_clock\":true")) << run.output;
-    /* On a busy machine a trial has as few as four rounds, and the first takes the slow path. */
-    EXPECT_GT(number(run, "usual_share"), 0.5) << run.output;
-    EXPECT_EQ(number(run, "drops"), 0) << run.output;
-}
-
-/* Otherwise their answers would fill the wire, and after some rounds nothing would pass. */
-TEST(Bench, FastNeighboursAnswerBesideThePings)
-{
-    Outcome run = bench("packet --repetitions 3 --neighbours 32" + QUICK + "--trial-ms 300");
-    EXPECT_EQ(run.code, 0) << run.output;
-    EXPECT_GT(number(run, "ratio_to_floor"), 0) << run.output;
-    EXPECT_EQ(number(run, "suspicions"), 0) << run.output;
-    EXPECT_EQ(bench("packet --neighbours 256 --in-flight 256").code, 2) << "no room for answers";
-}
-
-TEST(Bench, OptionsOfPingsAreRefusedForOtherCases)
-{
-    for (const char *option : {"--rumours 8", "--churn 1", "--real-clock"}) {
-        Outcome run = bench(std::string("packet --case stale-updates ") + option);
-        EXPECT_EQ(run.code, 2) << option;
-        EXPECT_TRUE(has(run, "expected --case ping-ack")) << run.output;
-    }
-    EXPECT_EQ(bench("packet --churn 1 --records 0").code, 2) << "news is a record";
+    Outcome run = bench("packet --case stale-updates --pairs");
+    EXPECT_EQ(run.code, 2);
+    EXPECT_TRUE(has(run, "expected --case ping-ack")) << run.output;
 }
 
 TEST(Bench, FramesAreSealedUnlessClearOnesAreAskedFor)
 {
-    for (const char *more : {"", " --offload", " --pairs", " --strangers 50"}) {
+    for (const char *more : {"", " --offload", " --pairs"}) {
         Outcome run = bench("packet --repetitions 1" + QUICK + more);
         EXPECT_TRUE(has(run, "\"suite\":\"AES-128-GCM\"")) << run.output;
         EXPECT_EQ(number(run, "drops"), 0) << run.output;
     }
-    for (const char *more : {"", " --offload", " --ipv6", " --real-clock"}) {
+    for (const char *more : {"", " --offload", " --ipv6"}) {
         Outcome run = bench("packet --repetitions 1 --suite none" + QUICK + more);
         EXPECT_TRUE(has(run, "\"suite\":\"none\"")) << run.output;
         EXPECT_GT(number(run, "ratio_to_floor"), 0) << run.output;
@@ -177,8 +122,7 @@ TEST(Bench, ARunBecomesOnePictureWithItsFloorAndMachine)
 
 TEST(Bench, FilesThatCannotBeMadeAreRefusedBeforeTheRun)
 {
-    for (const char *options : {"--svg /nowhere/a.svg", "--hdr a.txt", "--hdr /nowhere/a.hlog",
-                                "--hdr a.hlog --members 1000,2000"})
+    for (const char *options : {"--svg /nowhere/a.svg", "--hdr a.txt", "--hdr /nowhere/a.hlog"})
         EXPECT_EQ(bench(std::string("packet ") + options).code, 2) << options;
     EXPECT_TRUE(has(shell("PATH=/nowhere " SL_BENCH_PROGRAM " packet --svg a.svg"), "gnuplot-nox"));
 }
@@ -241,7 +185,7 @@ TEST(Bench, ComparesWithTheFloorAndAKernelSocketInOneRun)
     EXPECT_TRUE(has(run, "\"sealed\":true")) << run.output;
     EXPECT_TRUE(has(run, "{\"system\":\"starling_udp\",")) << run.output;
     EXPECT_TRUE(has(run, "\"ratios\":{\"floor\":")) << run.output;
-    EXPECT_EQ(has(run, "\"memberlist_uncompressed\":"), SL_BENCH_HAS_MEMBERLIST == 1) << run.output;
+    EXPECT_EQ(has(run, "\"memberlist\":"), SL_BENCH_HAS_MEMBERLIST == 1) << run.output;
 }
 
 TEST(Bench, ThePureLibraryIsMeasuredWithoutDpdk)

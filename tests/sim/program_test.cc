@@ -151,7 +151,7 @@ TEST_F(Program, WrongUsageIsNamedInOneLine)
 
 TEST_F(Program, EveryCommandTellsOfItselfWhenAsked)
 {
-    for (const char *command : {"", "run ", "plan ", "plot ", "swarm "}) {
+    for (const char *command : {"", "run ", "plot ", "swarm "}) {
         for (const char *asked : {"--help", "-h"}) {
             EXPECT_EQ(run(SL_SIM_PROGRAM, std::string(command) + asked), 0) << output;
             EXPECT_EQ(output.find("usage: starling-sim"), 0u) << output;

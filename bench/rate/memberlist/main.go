@@ -16,7 +16,6 @@ import (
 )
 
 func main() {
-	compress := flag.Bool("compress", true, "as memberlist does by default")
 	secret := flag.String("secret", "", "16 bytes: encrypt with AES-128-GCM")
 	flag.Parse()
 	config := memberlist.DefaultLANConfig()
@@ -24,7 +23,6 @@ func main() {
 	config.BindAddr = "127.0.0.1"
 	config.BindPort = 0
 	config.AdvertisePort = 0
-	config.EnableCompression = *compress
 	config.LogOutput = ioutil.Discard
 	if *secret != "" {
 		config.SecretKey = []byte(*secret)
