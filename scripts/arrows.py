@@ -4,13 +4,14 @@
 their README.md. A row `| `room/` | what lives there | rooms |` allows these rooms and all that they may include, except
 their modules. A folder without a row belongs to the room above it.
 
-Files of bench/sim/ have an order, too: each calls only files of its own row and of the rows above it in the README's table.
+Folders of bench/sim/ have an order, too: each calls only those above it in its README's table, and no files call each other in a circle.
 
 Also checks that a header declares only functions of its own file: x.h those of x.c and of x_*.c. Only api/ and starling/, which
 are the interfaces of many files, *_private.h and modules may declare others.
 
 Also checks that no room has or includes two headers of one name, because editors and stack traces show no folders.
 """
+import graphlib
 import re
 import sys
 from pathlib import Path
@@ -98,19 +99,24 @@ def strangers(folder):
             yield header.relative_to(ROOT), function, source.relative_to(ROOT)
 
 
-def climbers(folder):
-    """Yields (file, function, its file) of calls to files in lower rows of the folder's table."""
-    table = re.findall(r"^\| [\w' ]+ \| (`.*`) \|", (ROOT / folder / "README.md").read_text(encoding="utf-8"), re.M)
-    rows = {name: row for row, names in enumerate(table) for name in re.findall(r"`(\w+)`", names)}
-    texts = {path.stem: strip_comments(path.read_text(encoding="utf-8")) for path in sorted((ROOT / folder).glob("*.c"))}
-    row_of = {file: rows.get(file, rows.get(file.split("_")[0])) for file in texts}
-    for file in [file for file, row in row_of.items() if row is None]:
-        sys.exit(f"{folder}/README.md: {file} has no row in the table of files")
+def wrong_calls(folder):
+    """Yields a line for each call to a folder in a lower row of the README's table, and for a circle of calls between files."""
+    top = ROOT / folder
+    order = re.findall(r"^\| `([\w/]+)/` \|", (top / "README.md").read_text(encoding="utf-8"), re.M) + ["."]
+    texts = {path.relative_to(top): strip_comments(path.read_text(encoding="utf-8")) for path in sorted(top.rglob("*.c"))}
+    for room in sorted({str(file.parent) for file in texts} - set(order)):
+        sys.exit(f"{folder}/README.md: {room}/ has no row in the table of folders")
     defined = {name: file for file, text in texts.items() for name in re.findall(DEFINITION, text, re.M)}
-    for file, text in texts.items():
-        for name in sorted(set(re.findall(r"\w+", text)) & set(defined)):
-            if row_of[defined[name]] > row_of[file]:
-                yield file, name, defined[name]
+    called = {file: {name: defined[name] for name in re.findall(r"\w+", text) if defined.get(name, file) != file}
+              for file, text in texts.items()}
+    for file in texts:
+        for name, other in called[file].items():
+            if order.index(str(other.parent)) > order.index(str(file.parent)):
+                yield f"{folder}/{file}: calls {name}() of {other}, which stands in a lower row of README.md's table"
+    try:
+        graphlib.TopologicalSorter({file: called[file].values() for file in texts}).prepare()
+    except graphlib.CycleError as circle:
+        yield f"{folder}: these files call each other in a circle: {' <- '.join(map(str, circle.args[1]))}"
 
 
 def namesakes(folder):
@@ -134,8 +140,8 @@ def main():
         for header, function, source in strangers(folder):
             print(f"{header}: declares {function}() of {source}: it belongs into that file's own header")
             bad += 1
-    for file, function, lower in climbers("bench/sim"):
-        print(f"bench/sim/{file}.c: calls {function}() of {lower}.c, which stands in a lower row of README.md's table")
+    for line in wrong_calls("bench/sim"):
+        print(line)
         bad += 1
     for folder in FOLDERS:
         table = read_table(folder) if folder in ("lib", "ports", "dataplane") else {}

@@ -4,7 +4,7 @@
 writes OUT/build.ninja. pkg-config must find starling-dpdk. Its targets, for each NAME:
 
 NAME.shared, NAME.static   the program with the member, linked both ways
-NAME.with, NAME.without    the program with and without it, for measuring (bench/rate/forwarder_meter.c)
+NAME.with, NAME.without    the program with and without it, for measuring (bench/forwarders/forwarder_meter.c)
 """
 import re
 import subprocess
@@ -109,7 +109,7 @@ def main(sources, out):
              "wrap = -Wl,--wrap=rte_eth_dev_start,--wrap=sl_dpdk_attach",
              "rule compile\n  command = gcc $cflags $more -MD -MF $out.d -c $in -o $out\n  depfile = $out.d\n  description = $out",
              "rule link\n  command = gcc $in -o $out $libraries\n  description = $out",
-             f"build meter.o: compile {ROOT}/bench/rate/forwarder_meter.c"]
+             f"build meter.o: compile {ROOT}/bench/forwarders/forwarder_meter.c"]
     for name in CHANGES:
         lines += add_program(name, Path(sources, name), Path(out))
     write(Path(out, "build.ninja"), "\n".join(lines) + "\n")

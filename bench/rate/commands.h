@@ -2,7 +2,32 @@
 #pragma once
 /* The commands of `starling-bench`, each in the file of its name; `lib` in library.c,
  * and `sealed` in packet.c. */
-#include "bench/rate/arguments.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+__BEGIN_DECLS
+
+/* ---- options ---- */
+
+/* A subcommand's options: one table says what is allowed, what it means, and what errors print. */
+
+enum bench_option_kind {
+    BENCH_OPTION_FLAG,   /* bool; takes no value */
+    BENCH_OPTION_NUMBER, /* uint32_t, min..max */
+    BENCH_OPTION_WORD,   /* uint32_t: index into `words` */
+    BENCH_OPTION_TEXT,   /* const char * into argv */
+};
+
+struct bench_option {
+    const char *name; /* without the dashes */
+    enum bench_option_kind kind;
+    void *value;
+    uint32_t min, max;
+    const char *const *words; /* ends with NULL */
+    const char *help;
+};
+
+/* ---- commands ---- */
 
 struct bench_command {
     const char *name, *about;
@@ -15,3 +40,5 @@ struct bench_command {
 
 extern const struct bench_command bench_packet, bench_sealed, bench_generate, bench_library,
     bench_compare;
+
+__END_DECLS

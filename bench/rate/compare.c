@@ -7,8 +7,8 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "bench/rate/commands.h"
-#include "bench/rate/peer_node.h"
-#include "bench/rate/progress.h"
+#include "bench/rate/peer.h"
+#include "bench/rate/report.h"
 #include "bench/rate/session.h"
 #include "bench/rate/trial.h"
 

@@ -10,6 +10,8 @@
 #include "lib/starling/word.h"
 #include "lib/wire/identity.h"
 
+__BEGIN_DECLS
+
 #define BENCH_MEMBERS_MIN 1000
 #define BENCH_MEMBERS_MAX 1000000
 #define BENCH_NAME_BYTES  16 /* room for "bench-000000" and a zero */
@@ -59,3 +61,23 @@ uint32_t bench_member_put_stale(const struct bench_members *m, uint32_t number,
                                 struct sl_prng *random, uint8_t *at, uint32_t room_bytes);
 uint32_t bench_member_put_novel(struct bench_members *m, uint32_t number, uint8_t *at,
                                 uint32_t room_bytes);
+
+/* ---- soft state ---- */
+
+/* Soft state of the emulated members: one key with a value of 64 bytes each. One thread at a
+ * time. */
+
+struct sl_engine;
+
+#define BENCH_ITEM_KEY "load"
+
+/* Write a record of a member's value and return its bytes, 0 if there is no room. Stale: the
+ * version that the node holds. Novel: one that nobody has seen. */
+uint32_t bench_item_put_stale(const struct bench_members *m, uint32_t number, uint8_t *at,
+                              uint32_t room_bytes);
+uint32_t bench_item_put_novel(struct bench_members *m, uint32_t number, uint8_t *at,
+                              uint32_t room_bytes);
+/* Loads all values into an engine that does not run yet. */
+void bench_items_preload(const struct bench_members *m, struct sl_engine *engine);
+
+__END_DECLS

@@ -2,7 +2,6 @@
 #pragma once
 /*
  * The traffic generator: many senders behind one address, which PING a node elsewhere on the link.
- * generator.c finds the node and prepares it; generator_load.c sends the load.
  *
  * No frame of the load can add a member to a table: its only records are accusations that were
  * refuted since. So that a node knows the accused, they are introduced first: a few at a time join,
@@ -89,7 +88,7 @@ struct bench_generator {
     struct bench_queue queues[BENCH_QUEUES_MAX];
 };
 
-/* ---- generator.c; each int is 0, or -1 after one line on stderr ---- */
+/* ---- the node; each int is 0, or -1 after one line on stderr ---- */
 
 /* Opens the port, finds the node, and fills in `target`. EAL must run; close it in both cases. */
 int bench_generator_open(struct bench_generator *g, const struct bench_generator_config *config);
@@ -101,21 +100,7 @@ int bench_generator_introduce(struct bench_generator *g);
 /* Does the node still answer, in the same life? If not, the figures are worthless. */
 int bench_generator_check(struct bench_generator *g);
 
-/* Sends one PING and waits for its answer, so that the node is awake. */
-void bench_generator_wake(struct bench_generator *g);
-
-/* Begins a frame of a member in an empty mbuf: header and, for a PING, the body. Returns it. */
-uint8_t *bench_generator_begin(const struct bench_generator *g, struct rte_mbuf *m, uint8_t type,
-                               uint32_t member, uint32_t probe);
-/* Seals that frame, and puts Ethernet, IP and UDP before it. A flow has one UDP port. */
-void bench_generator_finish(struct bench_generator *g, struct rte_mbuf *m, uint32_t member,
-                            uint32_t flow, uint32_t frame_bytes);
-
-/* Returns the frame in a received packet if it is of the cluster; then the caller frees the packet.
- * Handles and frees any other. */
-uint8_t *bench_generator_take(struct bench_queue *q, struct rte_mbuf *m);
-
-/* ---- generator_load.c ---- */
+/* ---- the load ---- */
 
 struct bench_flow {
     double seconds;

@@ -7,9 +7,8 @@
 
 #include "bench/rate/commands.h"
 #include "bench/rate/library_part.h"
-#include "bench/rate/progress.h"
+#include "bench/rate/report.h"
 #include "bench/rate/session.h"
-#include "bench/rate/stats.h"
 #include "lib/base/assert.h"
 #include "ports/os/clocks.h"
 

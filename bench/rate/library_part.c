@@ -2,11 +2,13 @@
 #include "bench/rate/library_part.h"
 
 #include <errno.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "bench/rate/others.h"
+#include "bench/rate/emulated_members.h"
+#include "dataplane/embed/state.h"
 #include "lib/api/fast.h"
 #include "lib/api/profile.h"
 #include "lib/gossip/engine/preload.h"
@@ -16,7 +18,62 @@
 #include "lib/wire/record.h"
 #include "ports/os/clocks.h"
 
-#define BURST 32 /* packets that a packet loop takes at once */
+struct bench_others;
+
+/* ---- another program's packets ---- */
+
+#define BURST 32
+
+struct bench_others {
+    struct sl_dpdk dpdk; /* only its addresses are used */
+    struct rte_mbuf packets[BURST];
+    uint8_t bytes[BURST][64];
+};
+
+/* UDP over IPv4, to another address on the port. */
+static void write_packet(uint8_t *at, uint32_t number)
+{
+    struct rte_ether_hdr *ether = (struct rte_ether_hdr *)at;
+    struct rte_ipv4_hdr *ip = (struct rte_ipv4_hdr *)(ether + 1);
+    ether->ether_type = RTE_BE16(RTE_ETHER_TYPE_IPV4);
+    ip->version_ihl = RTE_IPV4_VHL_DEF;
+    ip->next_proto_id = IPPROTO_UDP;
+    ip->dst_addr = rte_cpu_to_be_32(RTE_IPV4(10, 99, 0, 1) + number % 8);
+}
+
+/* Release the result with free(). NULL: no memory. */
+static struct bench_others *others_create(void)
+{
+    struct bench_others *o = aligned_alloc(RTE_CACHE_LINE_SIZE, sizeof(*o));
+    const struct sl_endpoint own = bench_member_v4(0);
+    if (o == NULL)
+        return NULL;
+    memset(o, 0, sizeof(*o));
+    o->dpdk.runtime.net.v4.set = true;
+    memcpy(o->dpdk.runtime.net.v4.address, own.ip + 12, 4);
+    for (uint32_t i = 0; i < BURST; i++) {
+        write_packet(o->bytes[i], i);
+        o->packets[i].buf_addr = o->bytes[i];
+        o->packets[i].data_len = sizeof(o->bytes[i]);
+    }
+    return o;
+}
+
+/* Passes `count` packets through sl_dpdk_rx(). Returns how many it left to the program, which
+ * should be all. */
+static uint64_t others_run(struct bench_others *o, uint32_t count)
+{
+    uint64_t left = 0;
+    for (uint32_t done = 0; done < count; done += BURST) {
+        struct rte_mbuf *burst[BURST];
+        for (uint32_t i = 0; i < BURST; i++)
+            burst[i] = &o->packets[i];
+        left += sl_dpdk_rx(&o->dpdk, 0, burst, BURST);
+    }
+    return left;
+}
+
+/* ---- library part ---- */
 
 const char *const bench_part_names[] = {"ping",   "ping-records", "decode", "look-up",
                                         "is-up",  "pick",         "pass",   "merge",
@@ -133,7 +190,7 @@ int bench_library_create(struct bench_library *l, uint32_t members)
         good = (l->inputs[i] = take(sl_input_bytes(SL_FRAME_BYTES))) != NULL;
     if (good) {
         sl_engine_step(l->engine, BENCH_LIBRARY_NOW_NS, NULL);
-        l->others = bench_others_create();
+        l->others = others_create();
         good = l->others != NULL && create_pool(l);
     }
     if (good)
@@ -338,7 +395,7 @@ __attribute__((noinline)) void bench_part_run(struct bench_library *l, enum benc
         run_picks(l);
         break;
     case BENCH_PART_PASS:
-        l->sum += bench_others_run(l->others, BENCH_BATCH);
+        l->sum += others_run(l->others, BENCH_BATCH);
         break;
     case BENCH_PART_MERGE:
         run_merges(l);

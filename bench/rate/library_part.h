@@ -47,7 +47,7 @@ struct bench_library {
     struct sl_engine *engine;
     struct sl_node node; /* an embedder's handle for `engine` */
     struct sl_pool *pool;
-    struct bench_others *others; /* others.h */
+    struct bench_others *others;
     void *arena;
     struct sl_lane lane;
     struct sl_counters counters;

@@ -11,6 +11,9 @@
 #include <sys/types.h>
 
 #include "bench/rate/sealing.h"
+#include "bench/rate/tested_node.h"
+
+__BEGIN_DECLS
 
 struct bench_peer_figure {
     double acks_per_s;
@@ -26,14 +29,6 @@ struct bench_asker {
     struct bench_senders *senders; /* not NULL: each ping is sealed anew, as one of `member` */
     uint32_t member;
 };
-
-/* 0, or -1 after one line on stderr. */
-int bench_asker_open(struct bench_asker *asker, uint16_t port, const uint8_t *ping,
-                     uint32_t ping_bytes);
-void bench_asker_close(struct bench_asker *asker);
-
-/* Sends pings for `ms`. Returns the number of answers, and the time taken in *elapsed_ns. */
-uint64_t bench_asker_run(struct bench_asker *asker, uint32_t ms, uint64_t *elapsed_ns);
 
 /* The last CPU answers and the others send; a single CPU does both. Find the CPUs before the
  * process pins itself. */
@@ -66,3 +61,22 @@ struct bench_memberlist_peer *bench_memberlist_peer_start(int cpu, bool is_seale
 int bench_memberlist_peer_run(struct bench_memberlist_peer *peer, uint32_t ms,
                               struct bench_peer_figure *out);
 void bench_memberlist_peer_stop(struct bench_memberlist_peer *peer);
+
+/* ---- the node behind a socket ---- */
+
+/* The node under test, reached by UDP on loopback. The thread that owns its worker only sends pings
+ * meanwhile. */
+
+#define BENCH_NODE_PEER_PORT 27949
+
+struct bench_node_ping {
+    uint8_t frame[BENCH_FRAME_MAX];
+    uint32_t bytes;
+    struct sl_endpoint from; /* the member that pings */
+};
+
+/* 0, or -1 after one line on stderr. */
+int bench_node_peer_run(struct bench_node *node, const struct bench_node_ping *ping, int cpu,
+                        uint32_t ms, struct bench_peer_figure *out);
+
+__END_DECLS

@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What a lab hands on: the search for a responder's highest rates, and the files of a run. */
+/* What a run reports: its progress, statistics, a responder's highest rates, and files. */
+#include <stddef.h>
+#include <stdint.h>
+
 #include <jansson.h>
 
-#include "bench/rate/arguments.h"
+#include "bench/rate/commands.h"
 #include "lib/api/histogram.h"
+
+__BEGIN_DECLS
 
 /* Runs one trial at this rate, and returns the share of the frames that were lost. */
 typedef double (*bench_trial_fn)(void *context, double pps);
@@ -50,3 +55,32 @@ struct bench_report {
 
 /* 0, or -1 after one line on stderr. */
 int bench_files_write(const struct bench_files *files, const struct bench_report *report);
+
+/* ---- progress ---- */
+
+/* Shows what is being done as one line on stderr, which the next one replaces. If that is no
+ * terminal, a line is added every ten seconds. */
+
+void bench_progress(const char *format, ...) __attribute__((format(printf, 1, 2)));
+void bench_progress_end(void); /* erases the line */
+
+/* ---- medians with their spread ---- */
+
+#define BENCH_TRIALS_MAX 100
+
+struct bench_spread {
+    double median, least, most;
+};
+
+/* The middle value; reorders. 0 if there are none. */
+double bench_median(float *values, size_t count);
+
+/* Ticks of the TSC between two readings with nothing between them. */
+uint64_t bench_cost_of_reading(void);
+
+struct bench_spread bench_spread_of(const double *values, uint32_t count);
+
+/* Returns an empty histogram of nanoseconds, for free(). Ends the process if there is no memory. */
+struct sl_histogram *bench_histogram_create(void);
+
+__END_DECLS

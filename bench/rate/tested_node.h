@@ -4,13 +4,40 @@
  * The node under test: the daemon's own runtime with a full table, on a wire, its clock stopped so
  * that no timer fires while packets are counted. Each of its workers has frames of its own.
  */
+#include <rte_mbuf.h>
+#include <rte_mempool.h>
+#include <rte_ring.h>
+
 #include "bench/rate/emulated_members.h"
 #include "bench/rate/frames.h"
 #include "bench/rate/load.h"
 #include "bench/rate/sealing.h"
 #include "bench/rate/sums.h"
-#include "bench/rate/wire.h"
 #include "dataplane/datapath/runtime.h"
+#include "ports/device/port.h"
+
+__BEGIN_DECLS
+
+/* ---- the wire ---- */
+
+/* A wire of rings, over DPDK's ring driver, with a port at each end: the node's, and the far one,
+ * which is the generator's. */
+
+struct bench_wire_config {
+    uint16_t queues;          /* queues at each end */
+    uint32_t frames;          /* carried at once each way, per queue */
+    struct rte_mempool *pool; /* the driver asks for one */
+    const char *name;         /* no other wire has it */
+};
+
+struct bench_wire {
+    struct sl_port port;     /* the node's end, started */
+    struct sl_port far_port; /* the generator's end */
+    struct rte_ring *to_node[SL_WORKERS_MAX];
+    struct rte_ring *from_node[SL_WORKERS_MAX];
+};
+
+/* ---- the node ---- */
 
 struct bench_node;
 
@@ -77,3 +104,5 @@ bench_responder_fn bench_responder_node(const struct bench_load *load);
 /* The floor. It opens sealed frames, or verifies the checksums of clear ones. It frees frames that
  * ask nothing, and answers the rest by frames of an answer's size. It reads no records. */
 unsigned bench_floor(struct bench_worker *worker);
+
+__END_DECLS

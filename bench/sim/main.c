@@ -6,10 +6,10 @@
 #include <unistd.h>
 
 #include "bench/output.h"
-#include "bench/sim/arguments.h"
-#include "bench/sim/plot.h"
-#include "bench/sim/report.h"
-#include "bench/sim/swarm.h"
+#include "bench/sim/base/arguments.h"
+#include "bench/sim/report/plot.h"
+#include "bench/sim/report/report.h"
+#include "bench/sim/swarm/swarm.h"
 #include "ports/os/standard_files.h"
 
 static const char usage[] =

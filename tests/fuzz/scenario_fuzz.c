@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bench/sim/scenario.h"
+#include "bench/sim/language/scenario.h"
 #include "lib/base/assert.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -2,7 +2,8 @@
 // Every fault has an effect, ends, and leaves views that agree.
 #include <gtest/gtest.h>
 
-#include "bench/sim/settings.h"
+#include "bench/sim/language/settings.h"
+#include "bench/sim/network/machine.h"
 #include "tests/sim/played.h"
 
 namespace

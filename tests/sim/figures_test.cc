@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "bench/sim/watch.h"
+#include "bench/sim/base/watch.h"
 
 #include <gtest/gtest.h>
 

@@ -2,6 +2,7 @@
 // Members that change their address or zone, and two nodes that claim the same name.
 #include <gtest/gtest.h>
 
+#include "bench/sim/network/machine.h"
 #include "tests/sim/played.h"
 
 namespace

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Every checker reports a violation, and lets correct facts pass.
-#include "bench/sim/invariants.h"
+#include "bench/sim/base/invariants.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How long a life has been gone, without the time in which some node could not learn of it.
-#include "bench/sim/lives.h"
+#include "bench/sim/base/lives.h"
 
 #include "tests/sim/played.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "bench/sim/network.h"
+#include "bench/sim/network/network.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "bench/sim/report.h"
+#include "bench/sim/report/report.h"
 
 class Played
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "bench/sim/replay.h"
+#include "bench/sim/network/packet.h"
 
 #include <gtest/gtest.h>
 

@@ -4,6 +4,7 @@
 
 #include <cstring>
 
+#include "bench/sim/network/machine.h"
 #include "lib/wire/frame.h"
 #include "tests/sim/played.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "bench/sim/scenario.h"
+#include "bench/sim/language/scenario.h"
 #include "tests/sim/test_paths.h"
 
 #include <gtest/gtest.h>

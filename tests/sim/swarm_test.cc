@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "bench/sim/swarm.h"
+#include "bench/sim/swarm/swarm.h"
 
 #include <gtest/gtest.h>
 

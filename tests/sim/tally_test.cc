@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Expectations about some members as some viewers see them, and about one moment.
-#include "bench/sim/tally.h"
+#include "bench/sim/truth/tally.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "bench/sim/wheel.h"
+#include "bench/sim/base/wheel.h"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A liar's frames: when it sends one, in whose name, with which header and body. */
+#include "bench/sim/faults/liar_frame.h"
+#include "lib/wire/record_prefix.h"
+
+#define RECORDS_MAX 8
+
+/* ---- records ---- */
+
+static struct sim_recorded *recorded_of(struct sim_lie *l, uint32_t topic)
+{
+    return &l->world->liars.recorded[topic][sim_lie_below(l, SIM_RECORDED_EACH)];
+}
+
+/* Keeps genuine records in random places, so that some stay for long. */
+static void record(struct sim_lie *l, const struct sim_tapped *t)
+{
+    uint32_t at = sl_frame_records_at(t->bytes[SL_HEADER_TYPE_AT]), length;
+    for (; at + SL_RECORD_HEAD_BYTES <= t->length_bytes; at += length) {
+        const uint8_t type = t->bytes[at];
+        length = sl_be16_load(t->bytes + at + 2);
+        if (length < SL_RECORD_HEAD_BYTES || length > t->length_bytes - at)
+            return;
+        struct sim_recorded *r =
+            recorded_of(l, (uint32_t)(type >= SL_RECORD_SKIPPABLE) + (type >= SL_RECORD_PARCEL));
+        if (length > SIM_RECORDED_BYTES || (r->length_bytes != 0 && sim_lie_chance(l, 90)))
+            continue;
+        r->length_bytes = length;
+        memcpy(r->bytes, t->bytes + at, length);
+    }
+}
+
+/* Repeats a genuine record, perhaps with another byte, type or signature. */
+static void repeat(struct sim_lie *l, uint32_t topic)
+{
+    const struct sim_recorded *r = recorded_of(l, topic);
+    uint8_t *out = sim_lie_end(l);
+    if (r->length_bytes <= SL_RECORD_HEAD_BYTES || r->length_bytes > sim_lie_room(l))
+        return;
+    memcpy(out, r->bytes, r->length_bytes);
+    l->length_bytes += r->length_bytes;
+    if (*out == SL_RECORD_SUSPECT && sim_lie_chance(l, 50)) { /* one signature is good for both */
+        *out = SL_RECORD_DEAD;
+        sl_be64_store(out + SL_RECORD_AT_WORD, sl_be64_load(out + SL_RECORD_AT_WORD) + 1);
+    }
+    if (!sim_lie_is_wild(l))
+        return;
+    uint8_t *changed =
+        out + SL_RECORD_HEAD_BYTES + sim_lie_below(l, r->length_bytes - SL_RECORD_HEAD_BYTES);
+    *changed = (uint8_t)sim_lie_number(l, *changed + 1u, UINT8_MAX);
+    if (topic != 1 && sl_record_is_signed(out) && r->length_bytes > SL_SIGNATURE_BYTES + 20 &&
+        sim_lie_chance(l, 50))
+        sim_origin_sign(l->world, l->plot->node, out, r->length_bytes);
+}
+
+static void add_records(struct sim_lie *l)
+{
+    static void (*const invent[])(struct sim_lie * l) = {sim_lie_of_member, sim_lie_of_notes,
+                                                         sim_lie_of_state};
+    uint32_t topic = (uint32_t)l->plot->topic - SIM_ABOUT_MEMBERS;
+    if (l->plot->topic > SIM_ABOUT_STATE)
+        topic = sim_lie_below(l, 3);
+    for (uint32_t left = sim_lie_below(l, RECORDS_MAX); left > 0; left--) {
+        if (sim_lie_chance(l, 25))
+            repeat(l, topic);
+        else
+            invent[topic](l);
+    }
+}
+
+/* ---- header and body ---- */
+
+static void begin(struct sim_lie *l, uint8_t type, uint32_t probe)
+{
+    struct sim_world *w = l->world;
+    const struct sl_view *view = sl_engine_view(w->nodes[l->to].engine);
+    const struct sl_header header = {
+        .type = type,
+        .cluster_id = w->directory.cluster.id,
+        .sender_id = w->directory.entries[l->sender].id,
+        .boot_salt = sl_engine_fast(w->nodes[l->plot->node].engine)->boot_salt,
+        .probe = probe,
+        .unsettled = (uint32_t)sim_lie_number(l, 0, SL_UNSETTLED_MASK),
+        .view_hash = sim_lie_number(l, sl_view_summary(view)->view_hash, UINT64_MAX),
+        .authority_revision = sim_lie_number(l, 0, 1ull << 34),
+    };
+    l->frame = w->lent;
+    sl_header_write(l->frame, &header);
+    l->length_bytes = sl_frame_records_at(type);
+}
+
+static void write_probe(struct sim_lie *l, uint32_t target, uint32_t origin)
+{
+    const bool is_ack = l->frame[SL_HEADER_TYPE_AT] == SL_FRAME_ACK;
+    const uint32_t status = is_ack && !sim_lie_is_wild(l) ? SL_ALIVE : sim_lie_below(l, 4);
+    const struct sl_probe_body body = {
+        .target_id = sim_lie_id(l, target),
+        .origin_id = sim_lie_id(l, origin),
+        .target_word = sim_lie_word(l, target, (enum sl_status)status),
+    };
+    sl_probe_body_write(l->frame, &body);
+}
+
+/* Writes a body like this one, with some other numbers. */
+static void write_sync(struct sim_lie *l, struct sl_sync_body body)
+{
+    const bool is_of_state = sl_frame_is_state(l->frame[SL_HEADER_TYPE_AT]);
+    body.first_id =
+        sim_lie_chance(l, 30) ? sim_lie_number(l, body.first_id, UINT64_MAX) : body.first_id;
+    body.last_id =
+        sim_lie_number(l, body.last_id, sim_lie_chance(l, 50) ? body.first_id : UINT64_MAX);
+    body.live_count = (uint32_t)sim_lie_number(l, body.live_count, UINT32_MAX);
+    body.most_bytes = (uint16_t)sim_lie_number(l, body.most_bytes, UINT16_MAX);
+    body.kind = is_of_state ? body.kind : 0;
+    sl_sync_body_write(l->frame, &body);
+}
+
+static void write_body(struct sim_lie *l)
+{
+    const uint8_t type = l->frame[SL_HEADER_TYPE_AT];
+    const bool is_answer = type == SL_FRAME_ACK || type == SL_FRAME_NACK;
+    if (type <= SL_FRAME_PING_REQ) {
+        const uint32_t target = type == SL_FRAME_PING ? l->to : sim_lie_member(l);
+        const uint32_t origin = is_answer ? l->to : l->sender;
+        write_probe(l, target, sim_lie_chance(l, 30) ? sim_lie_member(l) : origin);
+    } else if (!sl_frame_is_gossip(type)) {
+        write_sync(l, (struct sl_sync_body){
+                          .last_id = UINT64_MAX,
+                          .salt = sl_frame_is_state(type) || sim_lie_chance(l, 50),
+                          .live_count = l->world->up_count,
+                          .kind = (uint8_t)(1 + sim_lie_below(l, SL_STORE_KINDS - 1)),
+                      });
+    }
+}
+
+/* ---- sealing ---- */
+
+/* Counters change their meaning at the bounds for a known life, for the far future, and for all. */
+static uint64_t draw_counter(struct sim_lie *l, uint64_t usual)
+{
+    static const uint64_t ahead_s[] = {0, 16, 4096, SL_LIFE_AHEAD_S, SL_GENERATION_AHEAD_S};
+    if (sim_lie_chance(l, 50))
+        return sim_lie_number(l, usual + sim_lie_below(l, 3000), SL_COUNTER_MAX);
+    const uint64_t start_s = sim_lie_wall_s(l) + ahead_s[sim_lie_below(l, 5)];
+    return (start_s + 2 - sim_lie_below(l, 5)) << SL_KEY_FRAMES_BITS | 1;
+}
+
+/* Turns the frame into one that makes its receiver count on from somewhere else. */
+static void write_recount(struct sim_lie *l)
+{
+    const uint64_t id = l->world->directory.entries[l->to].id;
+    const uint64_t counter = draw_counter(l, l->world->nodes[l->to].sealing.seal.counter);
+    const struct sl_old_counter_body body = {id, counter & SL_COUNTER_MAX};
+    l->frame[SL_HEADER_TYPE_AT] = SL_FRAME_OLD_COUNTER;
+    l->length_bytes = sl_frame_records_at(SL_FRAME_OLD_COUNTER);
+    sl_old_counter_body_write(l->frame, &body);
+}
+
+/* Other topics use a lane that the member does not, so that its own frames still count. */
+static struct sim_envelope draw_envelope(struct sim_lie *l)
+{
+    const struct sl_seal *true_one = &l->world->nodes[l->sender].sealing.seal;
+    struct sim_envelope e = {
+        .boot_salt = 1,
+        .lane = 1,
+        .counter = (SIM_WALL_S << SL_KEY_FRAMES_BITS) + ++l->world->liars.counter,
+    };
+    if (l->plot->topic != SIM_ABOUT_COUNTERS)
+        return e;
+    e.boot_salt = sim_lie_number(l, true_one->boot_salt, UINT64_MAX);
+    e.lane = sim_lie_is_wild(l) ? (uint8_t)sim_lie_below(l, 256) : 0;
+    e.counter = draw_counter(l, true_one->counter) & SL_COUNTER_MAX;
+    return e;
+}
+
+static void send(struct sim_lie *l)
+{
+    struct sim_world *w = l->world;
+    struct sim_node *liar = &w->nodes[l->plot->node];
+    const struct sl_endpoint to = sim_lie_has_planes(l, l->to) && sim_lie_chance(l, 50)
+                                      ? sim_second_endpoint_of(l->to, w->nodes[l->to].moves)
+                                      : sim_world_endpoint(w, l->to);
+    const uint64_t to_id = w->directory.entries[l->to].id;
+    if (l->sender == liar->number && l->plot->topic != SIM_ABOUT_COUNTERS) {
+        sl_lane_seal(liar->lane, l->frame, l->length_bytes, sim_lie_chance(l, 70) ? to_id : 0);
+    } else {
+        const struct sim_envelope envelope = draw_envelope(l);
+        sim_sealing_forge(liar, &envelope, l->frame, l->length_bytes, to_id);
+    }
+    sim_world_count(w, SIM_METRIC_lies_sent, 1);
+    sim_world_send_false(
+        w, sim_lie_is_wild(l) && sim_lie_chance(l, 20) ? sim_lie_member(l) : l->sender, &to,
+        l->frame, l->length_bytes);
+}
+
+/* ---- plots ---- */
+
+static bool is_reached(const struct sim_world *w, const struct sim_plot *p, uint32_t node)
+{
+    return node < w->scenario->node_count && node != p->node &&
+           w->nodes[node].state != SIM_NODE_DOWN;
+}
+
+static void send_unasked(struct sim_world *w, const struct sim_plot *p)
+{
+    struct sim_lie l = {.world = w, .plot = p};
+    l.to = sim_lie_chance(&l, 20) ? p->victim : sim_lie_below(&l, w->scenario->node_count);
+    if (!is_reached(w, p, l.to))
+        return;
+    l.sender = sim_lie_chance(&l, p->disguised_percent) ? sim_lie_member(&l) : p->node;
+    const uint32_t type = 1 + sim_lie_among(&l, p->frame_types, SL_FRAME_STATE);
+    begin(&l, (uint8_t)type, (uint32_t)sim_lie_number(&l, sim_lie_below(&l, 1u << 30), UINT32_MAX));
+    write_body(&l);
+    if (p->topic == SIM_ABOUT_COUNTERS && type == SL_FRAME_NACK)
+        write_recount(&l);
+    if (p->topic != SIM_ABOUT_COUNTERS)
+        add_records(&l);
+    send(&l);
+}
+
+/* Answers a question in the name of its receiver, and sooner. A frame that the liar cannot open
+ * still shows its type and number. */
+static void answer(struct sim_world *w, const struct sim_plot *p, const struct sim_tapped *t,
+                   bool is_open)
+{
+    struct sim_lie l = {.world = w, .plot = p, .sender = t->to, .to = t->from};
+    const uint8_t asked = t->bytes[SL_HEADER_TYPE_AT];
+    const uint32_t probe = sl_be32_load(t->bytes + SL_HEADER_PROBE_AT);
+    if (asked == SL_FRAME_PING || asked == SL_FRAME_PING_REQ) {
+        struct sl_probe_body body;
+        sl_probe_body_read(t->bytes, &body);
+        const uint32_t target = sim_directory_find(&w->directory, body.target_id);
+        const uint32_t origin = sim_directory_find(&w->directory, body.origin_id);
+        begin(&l, sim_lie_chance(&l, 90) ? SL_FRAME_ACK : SL_FRAME_NACK, probe);
+        write_probe(&l, target != SIM_NODE_NONE ? target : t->to,
+                    origin != SIM_NODE_NONE ? origin : t->from);
+    } else {
+        struct sl_sync_body body = {.last_id = UINT64_MAX, .salt = 1, .kind = SL_STORE_SOFT};
+        if (is_open)
+            sl_sync_body_read(t->bytes, &body);
+        begin(&l, (uint8_t)(asked + 1), probe);
+        write_sync(&l, body);
+    }
+    if (sim_lie_chance(&l, 50))
+        add_records(&l);
+    send(&l);
+}
+
+/* Every question that may show a crash gets an answer, and others at the plot's pace. */
+static bool wants_to_answer(const struct sim_world *w, struct sim_plot *p,
+                            const struct sim_tapped *t)
+{
+    const uint8_t type = t->bytes[SL_HEADER_TYPE_AT];
+    const bool is_question = type == SL_FRAME_PING || type == SL_FRAME_PING_REQ ||
+                             type == SL_FRAME_SYNC_REQUEST || type == SL_FRAME_STATE_REQUEST;
+    if (p->topic != SIM_ABOUT_ANSWERS || !is_question || t->to >= w->scenario->node_count ||
+        !is_reached(w, p, t->from) || (p->disguised_percent == 0 && t->to != p->node))
+        return false;
+    if (type == SL_FRAME_PING_REQ || !is_reached(w, p, t->to))
+        return true;
+    if (w->now_ns < p->next_ns)
+        return false;
+    p->next_ns = w->now_ns + p->every_ns;
+    return true;
+}
+
+static void read_tap(struct sim_world *w, struct sim_plot *first)
+{
+    struct sim_liars *all = &w->liars;
+    for (uint32_t i = 0; i < all->tap.count; i++) {
+        struct sim_tapped *t = &all->tap.frames[i];
+        struct sim_lie l = {.world = w, .plot = first};
+        const bool is_open = sim_sealing_read(&w->nodes[first->node], t->bytes, t->length_bytes);
+        if (is_open)
+            record(&l, t);
+        for (struct sim_plot *p = first; p < all->plots + all->count; p++) {
+            if (p->node == first->node && wants_to_answer(w, p, t))
+                answer(w, p, t, is_open);
+        }
+    }
+}
+
+void sim_liars_begin(struct sim_world *w, uint32_t node, const struct sim_action *a)
+{
+    static const uint32_t wild[] = {0, 5, 20, 50}, disguised[] = {0, 50, 50, 100};
+    struct sim_liars *all = &w->liars;
+    struct sl_prng *prng = &w->lies.prng;
+    if (all->count == SIM_PLOTS_MAX)
+        return;
+    struct sim_plot *p = &all->plots[all->count++];
+    *p = (struct sim_plot){.node = node, .topic = a->lying, .every_ns = a->interval_ns};
+    p->next_ns = all->next_ns = w->now_ns;
+    p->until_ns = w->now_ns + a->duration_ns;
+    p->victim = sl_prng_below(prng, w->scenario->node_count);
+    p->frame_types = (uint32_t)sl_prng_next(prng);
+    p->record_kinds = (uint32_t)sl_prng_next(prng);
+    p->wild_percent = wild[sl_prng_below(prng, 4)];
+    p->disguised_percent = disguised[sl_prng_below(prng, 4)];
+    w->nodes[node].has_lied = w->nodes[node].is_liar = true;
+    all->tap.is_on = true;
+}
+
+void sim_liars_run(struct sim_world *w)
+{
+    struct sim_liars *all = &w->liars;
+    for (uint32_t i = all->count; i-- > 0;) {
+        const struct sim_plot *p = &all->plots[i];
+        if (w->now_ns >= p->until_ns || w->nodes[p->node].state == SIM_NODE_DOWN)
+            all->plots[i] = all->plots[--all->count];
+    }
+    all->tap.is_on = all->count > 0;
+    if (all->tap.is_on)
+        read_tap(w, &all->plots[0]);
+    all->tap.count = 0;
+    all->next_ns = SIM_NEVER;
+    for (struct sim_plot *p = all->plots; p < all->plots + all->count; p++) {
+        if (p->topic == SIM_ABOUT_ANSWERS)
+            continue;
+        for (; p->next_ns <= w->now_ns; p->next_ns += p->every_ns)
+            send_unasked(w, p);
+        all->next_ns = p->next_ns < all->next_ns ? p->next_ns : all->next_ns;
+    }
+}

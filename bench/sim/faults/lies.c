@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/faults/lies.h"
+
+#include <stdlib.h>
+
+#include "bench/sim/network/machine.h"
+#include "bench/sim/truth/picking.h"
+#include "bench/sim/world/world.h"
+#include "lib/fastpath/lane.h"
+#include "lib/wire/frame.h"
+
+/* ---- forged records ---- */
+
+/* Writes the header of a gossip frame from `sender_id`. Returns the offset of its records. */
+static uint32_t gossip_begin(struct sim_world *w, uint64_t sender_id, uint64_t boot_salt)
+{
+    struct sl_header header = {
+        .type = SL_FRAME_GOSSIP,
+        .cluster_id = w->directory.cluster.id,
+        .sender_id = sender_id,
+        .boot_salt = boot_salt,
+        .unsettled = 1,
+    };
+    sl_header_write(w->lent, &header);
+    return sl_frame_records_at(SL_FRAME_GOSSIP);
+}
+
+/* The member's own word, `up` incarnations higher. A member that never ran is made up. */
+static uint64_t word_of(const struct sim_node *member, const struct sim_action *a)
+{
+    uint64_t word = member->issued != 0 ? member->issued : sl_word(SIM_WALL_S, 0, SL_ALIVE);
+    for (uint32_t i = 0; i < a->number; i++)
+        word = sl_word_refute(word);
+    return sl_word_with_status(word, a->status);
+}
+
+static uint32_t write_record(struct sim_world *w, struct sim_node *member,
+                             const struct sim_action *a, uint64_t sender_id, uint32_t at)
+{
+    const struct sim_entry *entry = &w->directory.entries[member->number];
+    uint32_t room = w->scenario->options.config.frame_bytes - at;
+    uint64_t word = word_of(member, a);
+    member->forged = sl_word_merge(member->forged, word);
+    if (a->status == SL_ALIVE || a->status == SL_LEFT)
+        return at + sim_origin_forge(w, a->from == SIM_FROM_STRANGER ? 0 : a->from, member->number,
+                                     word, w->lent + at, room);
+    uint32_t signer = a->from == SIM_FROM_STRANGER ? SIM_NODE_NONE : a->from;
+    return at + sim_origin_accuse(w, signer, entry->id, word, sender_id, w->lent + at, room);
+}
+
+static void send(struct sim_world *w, struct sim_node *member, const struct sim_action *a,
+                 uint32_t to)
+{
+    bool strange = a->from == SIM_FROM_STRANGER;
+    if (member->number == a->from && (a->status == SL_SUSPECT || a->status == SL_DEAD))
+        return; /* no node can accuse itself: there is no such record */
+    struct sim_node *sender = strange ? NULL : &w->nodes[a->from];
+    uint64_t id = strange ? sim_stranger_id(&w->directory) : w->directory.entries[a->from].id;
+    uint64_t salt = strange ? 1 : sl_engine_fast(sender->engine)->boot_salt;
+    uint32_t length = gossip_begin(w, id, salt);
+    length = write_record(w, member, a, id, length);
+    if (strange) {
+        sl_header_stamp(w->lent, 0, ++w->strange_frames);
+        sim_world_send_strange(w, to, w->lent, length);
+        return;
+    }
+    struct sl_endpoint endpoint = sim_node_endpoint(&w->nodes[to]);
+    sl_lane_seal(sender->lane, w->lent, length, 0);
+    sender->has_lied = true;
+    sim_world_send_false(w, a->from, &endpoint, w->lent, length);
+}
+
+void sim_forge(struct sim_world *w, const struct sim_action *a)
+{
+    if (a->from != SIM_FROM_STRANGER && w->nodes[a->from].state != SIM_NODE_UP)
+        return;
+    uint8_t *members = sim_world_pick_set(w, &a->who, a->verb);
+    uint8_t *receivers = sim_world_pick_set(w, &a->a, a->verb);
+    for (uint32_t member = 0; member < w->scenario->node_count; member++) {
+        for (uint32_t to = 0; to < w->scenario->node_count; to++) {
+            if (members[member] != 0 && receivers[to] != 0 && to != a->from &&
+                w->nodes[to].state != SIM_NODE_DOWN)
+                send(w, &w->nodes[member], a, to);
+        }
+    }
+    free(members);
+    free(receivers);
+}
+
+/* ---- lies ---- */
+
+#define LIES_PER_FRAME 8
+
+void sim_lies_create(struct sim_world *w)
+{
+    w->lies.prng.state = sl_prng_next(&w->prng);
+    w->lies.next_ns = SIM_NEVER;
+}
+
+void sim_lies_begin(struct sim_world *w, uint32_t node, uint64_t until_ns, enum sim_lying lying)
+{
+    struct sim_lies *l = &w->lies;
+    if (l->count == SIM_LIARS_MAX)
+        return;
+    l->liars[l->count++] = (struct sim_liar){node, lying, until_ns};
+    w->nodes[node].has_lied = true;
+    l->next_ns = w->now_ns;
+}
+
+/* In whose name it accuses: a random member that never ran, or one that runs. SIM_NODE_NONE: there
+ * is none. */
+static uint32_t draw_accuser(struct sim_world *w, const struct sim_liar *liar)
+{
+    if (liar->lying != SIM_INVENTING && liar->lying != SIM_NAMING)
+        return liar->node;
+    uint32_t count = w->scenario->node_count, first = sl_prng_below(&w->lies.prng, count);
+    for (uint32_t i = 0; i < count; i++) {
+        struct sim_node *node = &w->nodes[(first + i) % count];
+        if (liar->lying == SIM_INVENTING ? node->issued != 0 : node->state != SIM_NODE_UP)
+            continue;
+        node->has_lied = true; /* because others see it as the accuser */
+        return node->number;
+    }
+    return SIM_NODE_NONE;
+}
+
+/* Writes a lie about a running member: that it is suspect or dead, or, if forged, a higher claim in
+ * its name. */
+static uint32_t write_lie(struct sim_world *w, const struct sim_liar *liar, uint32_t number,
+                          uint8_t *out, uint32_t room_bytes)
+{
+    struct sim_node *victim = &w->nodes[number];
+    const struct sim_entry *entry = &w->directory.entries[number];
+    uint64_t kind = sl_prng_next(&w->lies.prng);
+    if (victim->state == SIM_NODE_DOWN || number == liar->node || !sl_word_is_live(victim->word))
+        return 0;
+    uint32_t accuser = draw_accuser(w, liar);
+    if (accuser == SIM_NODE_NONE || accuser == number)
+        return 0;
+    if (liar->lying == SIM_INVENTING && kind % 8 == 0)
+        return sim_origin_invent(w, liar->node, accuser, out, room_bytes);
+    if (liar->lying == SIM_FORGING && kind % 2 == 0) {
+        uint64_t word = sl_word_refute(victim->word);
+        victim->forged = sl_word_merge(victim->forged, word);
+        if (w->origin.credentials != NULL && (kind & 2) != 0)
+            word = sl_word_with_status(word, SL_LEFT);
+        return sim_origin_forge(w, liar->node, number, word, out, room_bytes);
+    }
+    uint64_t word = sl_word_with_status(victim->word, kind & 2 ? SL_DEAD : SL_SUSPECT);
+    /* The liar has the keys of the members that it invented, but no others. */
+    uint32_t signer = liar->lying == SIM_INVENTING ? accuser : liar->node;
+    if (liar->lying == SIM_NAMING && (kind & 4) != 0)
+        signer = SIM_NODE_NONE;
+    return sim_origin_accuse(w, signer, entry->id, word, w->directory.entries[accuser].id, out,
+                             room_bytes);
+}
+
+static void lie(struct sim_world *w, const struct sim_liar *liar)
+{
+    struct sim_node *node = &w->nodes[liar->node];
+    const struct sl_config *c = &w->scenario->options.config;
+    uint32_t length = gossip_begin(w, w->directory.entries[liar->node].id,
+                                   sl_engine_fast(node->engine)->boot_salt);
+    uint32_t victim = 0;
+    for (uint32_t i = 0; i < LIES_PER_FRAME; i++) {
+        /* Its accusers agree with each other. */
+        if (i == 0 || liar->lying < SIM_INVENTING)
+            victim = sl_prng_below(&w->lies.prng, w->scenario->node_count);
+        length += write_lie(w, liar, victim, w->lent + length, c->frame_bytes - length);
+    }
+    sl_lane_seal(node->lane, w->lent, length, 0);
+    for (uint32_t i = 0; i < c->gossip_fanout; i++) {
+        uint32_t who = sl_prng_below(&w->lies.prng, w->scenario->node_count);
+        struct sl_endpoint to = sim_node_endpoint(&w->nodes[who]);
+        sim_world_send_false(w, liar->node, &to, w->lent, length);
+    }
+}
+
+void sim_lies_run(struct sim_world *w)
+{
+    struct sim_lies *l = &w->lies;
+    l->next_ns = w->now_ns + w->scenario->options.config.gossip_interval_ns;
+    for (uint32_t i = 0; i < l->count;) {
+        if (w->now_ns >= l->liars[i].until_ns) {
+            l->liars[i] = l->liars[--l->count];
+            continue;
+        }
+        if (w->nodes[l->liars[i].node].state == SIM_NODE_UP)
+            lie(w, &l->liars[i]);
+        i++;
+    }
+    if (l->count == 0)
+        l->next_ns = SIM_NEVER;
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Members that lie: besides their engines' frames they send accusations against running members.
+   Some also send claims in others' names with raised incarnations, or accuse in the names of
+   members that never ran. */
+#include <stdint.h>
+
+#include "bench/prng.h"
+#include "bench/sim/language/scenario.h"
+
+__BEGIN_DECLS
+
+struct sim_world;
+
+#define SIM_LIARS_MAX 64
+
+struct sim_liar {
+    uint32_t node;
+    enum sim_lying lying;
+    uint64_t until_ns;
+};
+
+struct sim_lies {
+    struct sl_prng prng;
+    struct sim_liar liars[SIM_LIARS_MAX];
+    uint32_t count;
+    uint64_t next_ns; /* in the engines' time; SIM_NEVER: no member lies */
+};
+
+void sim_lies_create(struct sim_world *world);
+/* Lies from now on, once per gossip interval. With SIM_LIARS_MAX liars, further ones are
+ * ignored. */
+void sim_lies_begin(struct sim_world *world, uint32_t node, uint64_t until_ns,
+                    enum sim_lying lying);
+/* Sends what is due. */
+void sim_lies_run(struct sim_world *world);
+
+/* ---- one false record, in a member's name or from an unknown address ---- */
+
+struct sim_world;
+
+/* Sends a forged record about each member of the action's set to each of its running receivers. */
+void sim_forge(struct sim_world *world, const struct sim_action *action);
+
+__END_DECLS

@@ -1,0 +1,617 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/faults/timeline.h"
+
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "bench/sim/base/grow.h"
+#include "bench/sim/faults/lies.h"
+#include "bench/sim/network/machine.h"
+#include "bench/sim/truth/picking.h"
+#include "lib/api/soft_state.h"
+#include "lib/api/user_event.h"
+#include "lib/modules/aggregate/aggregate.h"
+
+/* ---- users ---- */
+
+/* Actions of a node's users: leave, claim the identity anew, remove a member, write soft state, and
+ * send events. */
+
+/* Keys that take turns are counted from the action's first time on. */
+static void write_key(const struct sim_world *w, const struct sim_action *a, uint32_t time,
+                      struct sl_soft_write *write)
+{
+    uint64_t turn = a->every_ns == 0 ? 0 : (sim_world_ns(w) - a->at_ns) / a->every_ns;
+    int bytes = a->keys == 0 ? snprintf(write->bytes, sizeof(write->bytes), "%s", a->text)
+                             : snprintf(write->bytes, sizeof(write->bytes), "%s%u", a->text,
+                                        (uint32_t)((turn * a->times + time) % a->keys));
+    write->key_bytes = (uint8_t)bytes;
+}
+
+/* The product of three shares: mostly small, seldom large, as load is. Its standard deviation is
+ * 1.17 times its mean, which is an eighth of the greatest. */
+static int64_t draw_skewed(struct sl_prng *prng, uint32_t greatest)
+{
+    uint64_t value = greatest;
+    for (int i = 0; i < 3; i++)
+        value = value * (sl_prng_next(prng) >> 32) >> 32;
+    return (int64_t)value;
+}
+
+static void write_value(const struct sim_node *node, const struct sim_action *a,
+                        struct sl_soft_write *write)
+{
+    struct sl_prng prng = {sl_mix(node->number, node->world->now_ns)};
+    if (a->values != SIM_VALUES_BYTES) {
+        write->type = SL_VALUE_NUMBER;
+        write->number = a->values == SIM_VALUES_SKEWED ? draw_skewed(&prng, a->number)
+                                                       : sl_prng_below(&prng, a->number + 1);
+        return;
+    }
+    for (uint32_t i = 0; i < a->number; i++)
+        write->bytes[write->key_bytes + i] = (char)sl_prng_next(&prng);
+    write->value_bytes = (uint16_t)a->number;
+}
+
+/* Sets or deletes keys, as the action says. */
+static void node_write(struct sim_node *node, const struct sim_action *a)
+{
+    struct sl_soft_write write = {.type = SL_VALUE_BYTES, .ttl_ns = a->duration_ns};
+    uint64_t own_ns = sim_node_now_ns(node);
+    for (uint32_t i = 0; i < a->times; i++) {
+        write_key(node->world, a, i, &write);
+        if (a->verb == SIM_SET)
+            write_value(node, a, &write);
+        int error = a->verb == SIM_SET
+                        ? sl_soft_set(node->engine, own_ns, &write, sizeof(write))
+                        : sl_soft_delete(node->engine, own_ns, &write, sizeof(write));
+        sim_world_count(node->world, SIM_METRIC_state_written, error == 0);
+        sim_world_count(node->world, SIM_METRIC_state_refused, error != 0 && a->verb == SIM_SET);
+    }
+    sim_node_step(node, NULL);
+}
+
+static void node_send_event(struct sim_node *node, const char *name)
+{
+    struct sl_user_event event = {.name_bytes = (uint8_t)strlen(name)};
+    memcpy(event.bytes, name, event.name_bytes);
+    int error = sl_user_event_send(node->engine, sim_node_now_ns(node), &event, sizeof(event));
+    sim_world_count(node->world, SIM_METRIC_events_sent, error == 0);
+    sim_node_step(node, NULL);
+}
+
+/* Asks for the aggregates of a key. */
+static void node_ask(struct sim_node *node, const char *key)
+{
+    (void)sl_aggregate_ask(node->engine, sim_node_now_ns(node), key, (uint32_t)strlen(key));
+    sim_node_step(node, NULL);
+}
+
+static void node_leave(struct sim_node *node)
+{
+    if (sl_engine_leave(node->engine, sim_node_now_ns(node)) == 0)
+        sim_node_step(node, NULL);
+}
+
+/* Viewers that already hold the removal have nothing to learn. */
+static void exclude_informed(const struct sim_world *w, uint64_t id, struct sim_news *news)
+{
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        uint64_t word = 0;
+        if (w->nodes[i].state == SIM_NODE_DOWN)
+            continue;
+        const struct sl_view *view = sl_engine_view(w->nodes[i].engine);
+        uint32_t slot = sl_view_find(view, id, &word);
+        if (slot != SL_SLOT_NONE && sl_word_status(word) == SL_LEFT &&
+            sl_view_is_removed(view, slot))
+            sim_watch_blind(news, i);
+    }
+}
+
+/* Removes this member; errors are ignored. */
+static void node_remove(struct sim_node *node, uint32_t number)
+{
+    struct sim_world *w = node->world;
+    struct sim_node *member = &w->nodes[number];
+    uint64_t id = w->directory.entries[number].id;
+    char name[SL_NAME_BYTES_MAX + 1];
+    uint32_t name_bytes = sim_node_name(member, name);
+    uint64_t held = sl_view_word(sl_engine_view(node->engine), id);
+    if (held == 0 || sl_word_is_live(held))
+        return;
+    struct sim_news news = {
+        .at_ns = sim_world_ns(w),
+        .word = sl_word_with_status(held, SL_LEFT),
+        .node = number,
+        .earlier = member->removal,
+    };
+    exclude_informed(w, id, &news);
+    /* Noted first, because its own event comes before the call returns. */
+    member->removal = sim_watch_news(&w->watch, SIM_NEWS_REMOVAL, &news);
+    (void)sl_engine_remove(node->engine, sim_node_now_ns(node), name, name_bytes);
+    sim_node_step(node, NULL);
+}
+
+/* Claims its identity anew, with a higher incarnation. */
+static void node_update(struct sim_node *node)
+{
+    struct sim_world *w = node->world;
+    if (sl_engine_announce(node->engine, sim_node_now_ns(node)) != 0)
+        return;
+    struct sim_news news = {
+        .at_ns = sim_world_ns(w),
+        .word = sl_engine_self_word(node->engine),
+        .node = node->number,
+        .earlier = node->update,
+    };
+    node->update = sim_watch_news(&w->watch, SIM_NEWS_UPDATE, &news);
+    sim_node_step(node, NULL);
+}
+
+/* ---- the effect of each action on one node ---- */
+
+/* A node's place among those that an action has chosen. */
+struct sim_rank {
+    uint32_t index, count;
+};
+
+static void later(struct sim_node *node, enum sim_chore chore, uint64_t in_ns)
+{
+    struct sim_world *w = node->world;
+    node->chore = chore;
+    sim_wheel_set(&w->wheel, &node->chore_link, sim_tick_at(w->now_ns + in_ns));
+}
+
+/* Excludes viewers that hold the node dead already or never knew it; all of them if another node
+ * goes on under its name. */
+static void note_blind(const struct sim_node *crashed, struct sim_news *news)
+{
+    const struct sim_world *w = crashed->world;
+    uint64_t id = w->directory.entries[crashed->number].id;
+    bool goes_on = sim_node_is_doubled(crashed);
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        if (w->nodes[i].state != SIM_NODE_DOWN &&
+            (goes_on || !sl_word_is_live(sl_view_word(sl_engine_view(w->nodes[i].engine), id))))
+            sim_watch_blind(news, i);
+    }
+}
+
+static void crash(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)a, (void)rank;
+    struct sim_world *w = node->world;
+    struct sim_news news = {.at_ns = sim_world_ns(w), .node = node->number};
+    sim_node_stop(node);
+    news.earlier = SIM_NEWS_NONE;
+    note_blind(node, &news);
+    node->crash = sim_watch_news(&w->watch, SIM_NEWS_CRASH, &news);
+    sim_world_count(w, SIM_METRIC_resurrection_chances, 1);
+}
+
+/* Records a silence, unless it is within max_pause: then the node soon catches up. */
+static void hears_nothing(struct sim_node *node, uint64_t from_ns, uint64_t until_ns)
+{
+    if (until_ns - from_ns <= node->world->scenario->options.config.max_pause_ns)
+        return;
+    struct sim_silence silence = {from_ns, until_ns, SIM_SILENCE_NODE, node->number, 0};
+    sim_silence_begin(&node->world->lives, &silence);
+}
+
+/* The links of the chosen nodes stop one by one, and come back in random order. */
+static void clog_links(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    struct sim_world *w = node->world;
+    uint64_t quarter_ns = a->duration_ns / 4;
+    node->clog_from_ns = w->now_ns + quarter_ns * rank.index / rank.count;
+    node->clog_until_ns = w->now_ns + 3 * quarter_ns + sl_prng_next(&w->prng) % (quarter_ns + 1);
+    node->excused_until_ns = node->clog_until_ns + sim_world_echo_ns(w);
+    hears_nothing(node, node->clog_from_ns, node->clog_until_ns);
+}
+
+static void leave(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)a, (void)rank;
+    node->crash = SIM_NEWS_NONE;
+    node_leave(node);
+}
+
+static void start(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    sim_world_count(node->world, SIM_METRIC_resurrection_chances, 1);
+    later(node, SIM_CHORE_START, a->duration_ns * rank.index / rank.count);
+}
+
+static void pause_for(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    hears_nothing(node, node->world->now_ns, node->world->now_ns + a->duration_ns);
+    if (a->verb == SIM_FREEZE)
+        sim_node_freeze(node);
+    else
+        sim_node_pause(node);
+    later(node, SIM_CHORE_RESUME, a->duration_ns);
+}
+
+static void starve(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    uint64_t until_ns = node->world->now_ns + a->duration_ns;
+    hears_nothing(node, node->world->now_ns, until_ns);
+    sim_node_starve(node, a->millionths, until_ns);
+}
+
+static void lie(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    if (a->lying >= SIM_ABOUT_MEMBERS)
+        sim_liars_begin(node->world, node->number, a);
+    else
+        sim_lies_begin(node->world, node->number, node->world->now_ns + a->duration_ns, a->lying);
+}
+
+static void change_clock(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    int64_t step_s = (int64_t)(a->duration_ns / 1000000000u);
+    node->clock_s += a->back ? -step_s : step_s;
+}
+
+static void drift(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    sim_node_drift(node, a->back ? -(int32_t)a->millionths : (int32_t)a->millionths);
+}
+
+static void change_claim(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    if (a->verb == SIM_MOVE)
+        sim_node_move(node, a->number);
+    else
+        node_update(node);
+}
+
+static void change_ring(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    node->ring = a->number;
+}
+
+static void change_key(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    sim_sealing_change(node, a->change, a->number);
+}
+
+static void rewind_counter(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    sim_sealing_rewind(node, a->number);
+}
+
+static void change_state(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    node_write(node, a);
+}
+
+static void send_event(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    node_send_event(node, a->text);
+}
+
+static void ask(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    node_ask(node, a->text);
+}
+
+static void decide(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    sim_authority_decide(node->world, node->number, a->verb == SIM_REVOKE);
+}
+
+static void lose_store(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    sim_authority_lose(node->world, node->number, node->world->now_ns + a->duration_ns);
+}
+
+static void change_groups(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    (void)rank;
+    struct sim_node *by = a->from == SIM_FROM_STRANGER ? node : &node->world->nodes[a->from];
+    if (by->state != SIM_NODE_UP)
+        return;
+    if (a->verb == SIM_HAND)
+        sim_leases_hand(by, node->number);
+    else if (a->verb == SIM_RELIST)
+        sim_leases_relist(node);
+    else
+        sim_leases_set_fit(node, a->verb == SIM_FIT);
+    sim_node_step(by, NULL);
+}
+
+static void act_on_node(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    static void (*const acts[])(struct sim_node *, const struct sim_action *, struct sim_rank) = {
+        [SIM_CRASH] = crash,          [SIM_RESTART] = start,
+        [SIM_PAUSE] = pause_for,      [SIM_LEAVE] = leave,
+        [SIM_JOIN] = start,           [SIM_CLOCK] = change_clock,
+        [SIM_DRIFT] = drift,          [SIM_UPDATE] = change_claim,
+        [SIM_MOVE] = change_claim,    [SIM_CLOG] = clog_links,
+        [SIM_STARVE] = starve,        [SIM_RING] = change_ring,
+        [SIM_KEY] = change_key,       [SIM_LIE] = lie,
+        [SIM_SET] = change_state,     [SIM_DELETE] = change_state,
+        [SIM_EVENT] = send_event,     [SIM_ASK] = ask,
+        [SIM_REVOKE] = decide,        [SIM_ALLOW] = decide,
+        [SIM_OUTAGE] = lose_store,    [SIM_REWIND] = rewind_counter,
+        [SIM_FREEZE] = pause_for,     [SIM_UNFIT] = change_groups,
+        [SIM_FIT] = change_groups,    [SIM_HAND] = change_groups,
+        [SIM_RELIST] = change_groups,
+    };
+    acts[a->verb](node, a, rank);
+}
+
+/* ---- actions on the network, and their consequences for the checks of a run ---- */
+
+static void zone_news(struct sim_world *w, enum sim_news_kind kind, uint32_t zone)
+{
+    struct sim_news news = {
+        .at_ns = sim_world_ns(w), .node = zone, .of_zone = true, .earlier = SIM_NEWS_NONE};
+    sim_watch_news(&w->watch, kind, &news);
+}
+
+static uint32_t count_in(const uint8_t *set, uint32_t first, uint32_t count)
+{
+    uint32_t sum = 0;
+    for (uint32_t i = 0; i < count; i++)
+        sum += set[first + i] != 0;
+    return sum;
+}
+
+/* A zone that is cut from all others is news; so is its healing. */
+static void report_zones(struct sim_world *w, const struct sim_action *a, const uint8_t *set_a,
+                         const uint8_t *set_b)
+{
+    const struct sim_scenario *s = w->scenario;
+    uint32_t in_a = count_in(set_a, 0, s->node_count);
+    for (uint32_t zone = 0; zone < s->zone_count; zone++) {
+        uint32_t first = s->zones[zone].first, count = s->zones[zone].count;
+        uint32_t of_a = count_in(set_a, first, count), of_b = count_in(set_b, first, count);
+        bool cut = a->verb == SIM_CUT && !a->one_way && sim_pick_is_all(&a->b, s->node_count) &&
+                   of_a == count && in_a == count;
+        bool heals = a->verb == SIM_HEAL && w->is_cut_off[zone] && of_a + of_b > 0;
+        if (cut)
+            zone_news(w, SIM_NEWS_UNREACHABLE, zone);
+        if (heals)
+            zone_news(w, SIM_NEWS_REACHABLE, zone);
+        w->is_cut_off[zone] = (w->is_cut_off[zone] || cut) && !heals;
+    }
+}
+
+/* With this loss between two nodes, one may spread outdated news for a long time. */
+#define DEAF_MILLIONTHS 500000u
+
+static void find_cuts(const struct sim_world *w, bool cuts[SIM_ZONES_MAX][SIM_ZONES_MAX])
+{
+    const struct sim_places *p = &w->network.places;
+    for (uint32_t from = 0; from < p->count; from++) {
+        for (uint32_t to = 0; to < p->count; to++) {
+            const struct sim_way *way = sim_places_way(p, from, to);
+            if (!way->cut && way->loss < DEAF_MILLIONTHS)
+                continue;
+            cuts[p->zones[from]][p->zones[to]] = true;
+            cuts[p->zones[to]][p->zones[from]] = true;
+        }
+    }
+}
+
+/* Notes that zones which are cut from each other do not receive each other's news. */
+static void note_cuts(struct sim_world *w)
+{
+    bool cuts[SIM_ZONES_MAX][SIM_ZONES_MAX] = {{false}};
+    find_cuts(w, cuts);
+    for (uint32_t a = 0; a < w->scenario->zone_count; a++) {
+        for (uint32_t b = 0; b <= a; b++) {
+            struct sim_silence silence = {w->now_ns, SIM_ENDLESS, SIM_SILENCE_CUT, a, b};
+            if (cuts[a][b] && !w->is_cut[a][b])
+                sim_silence_begin(&w->lives, &silence);
+            if (!cuts[a][b] && w->is_cut[a][b])
+                sim_silence_end(&w->lives, SIM_SILENCE_CUT, a, b, w->now_ns);
+            w->is_cut[a][b] = cuts[a][b];
+        }
+    }
+}
+
+/* In a cut between some nodes and all, removes these nodes from `all`. */
+static void leave_out(uint8_t *all, const uint8_t *others, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        all[i] = others[i] == 0;
+}
+
+static void plug(struct sim_world *w, const struct sim_action *a, const uint8_t *set)
+{
+    const uint8_t plane = (uint8_t)(1u << a->number);
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        struct sim_node *node = &w->nodes[i];
+        if (set[i] == 0 || !sim_pick_has(&w->scenario->planes, i))
+            continue;
+        node->unplugged = a->verb == SIM_PLUG ? node->unplugged & ~plane : node->unplugged | plane;
+        if (node->state == SIM_NODE_UP)
+            sim_node_step(node, NULL);
+    }
+}
+
+static void act_on_network(struct sim_world *w, const struct sim_action *a)
+{
+    uint32_t nodes = w->scenario->node_count;
+    uint8_t *set_a = sim_world_pick_set(w, &a->a, a->verb);
+    uint8_t *set_b = sim_world_pick_set(w, &a->b, a->verb);
+    if (a->verb == SIM_CUT && sim_pick_is_all(&a->b, nodes))
+        leave_out(set_b, set_a, nodes);
+    else if (a->verb == SIM_CUT && sim_pick_is_all(&a->a, nodes))
+        leave_out(set_a, set_b, nodes);
+    if (a->verb >= SIM_BLOCK && a->verb <= SIM_PLUG)
+        sim_planes_act(w, a);
+    if (a->verb == SIM_UNPLUG || a->verb == SIM_PLUG)
+        plug(w, a, set_a);
+    else
+        sim_network_act(&w->network, a, set_a, set_b, w->now_ns);
+    report_zones(w, a, set_a, set_b);
+    if (a->verb == SIM_HEAL)
+        w->healed_ns = w->now_ns;
+    note_cuts(w);
+    free(set_a);
+    free(set_b);
+}
+
+/* ---- due actions ---- */
+
+/* Spreads the nodes' turns evenly over the action's time. */
+static void add_turn(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+{
+    struct sim_world *w = node->world;
+    uint64_t at_ns = sim_world_ns(w) + a->duration_ns * rank.index / rank.count;
+    w->turns = sim_grow(w->turns, w->turn_count, &w->turn_capacity, sizeof(*w->turns));
+    uint32_t i = w->turn_count++;
+    for (; i > 0 && w->turns[i - 1].at_ns > at_ns; i--)
+        w->turns[i] = w->turns[i - 1];
+    w->turns[i] = (struct sim_turn){at_ns, node->number, a->verb};
+}
+
+static void take_turns(struct sim_world *w)
+{
+    uint32_t taken = 0;
+    for (; taken < w->turn_count && w->turns[taken].at_ns <= sim_world_ns(w); taken++) {
+        struct sim_node *node = &w->nodes[w->turns[taken].node];
+        enum sim_verb verb = w->turns[taken].verb;
+        if (!sim_node_fits(node, verb))
+            continue;
+        sim_watch_act(&w->watch, sim_world_ns(w));
+        struct sim_action act = {.verb = verb};
+        act_on_node(node, &act, (struct sim_rank){0, 1});
+    }
+    if (taken == 0)
+        return;
+    w->turn_count -= taken;
+    memmove(w->turns, w->turns + taken, w->turn_count * sizeof(*w->turns));
+}
+
+static bool dies_whole(const struct sim_world *w, const struct sim_pick *who, uint32_t zone)
+{
+    const struct sim_zone *z = &w->scenario->zones[zone];
+    for (uint32_t i = 0; i < z->count; i++) {
+        if (!sim_pick_has(who, z->first + i))
+            return false;
+    }
+    return true;
+}
+
+static void report_dying_zones(struct sim_world *w, const struct sim_action *a)
+{
+    bool at_once = a->verb == SIM_CRASH && a->duration_ns == 0;
+    for (uint32_t zone = 0; at_once && zone < w->scenario->zone_count; zone++) {
+        if (dies_whole(w, &a->who, zone))
+            zone_news(w, SIM_NEWS_UNREACHABLE, zone);
+    }
+}
+
+static void remove_all(struct sim_world *w, const struct sim_action *a)
+{
+    uint8_t *chosen = sim_world_pick_set(w, &a->who, a->verb);
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        if (chosen[i] != 0 && w->nodes[a->from].state == SIM_NODE_UP)
+            node_remove(&w->nodes[a->from], i);
+    }
+    free(chosen);
+}
+
+/* Nodes that come and go, and their users, are no faults. Loss is judged by its share. */
+static void note_fault(struct sim_world *w, const struct sim_action *a)
+{
+    const bool is_usual = a->verb == SIM_CRASH || a->verb == SIM_RESTART || a->verb == SIM_JOIN ||
+                          a->verb == SIM_LEAVE || a->verb == SIM_UPDATE || a->verb == SIM_LOSS ||
+                          (a->verb >= SIM_SET && a->verb <= SIM_ASK);
+    if (!is_usual && w->disturbed_ns < w->now_ns + a->duration_ns)
+        w->disturbed_ns = w->now_ns + a->duration_ns;
+}
+
+static void act(struct sim_world *w, const struct sim_action *a)
+{
+    note_fault(w, a);
+    if (a->verb >= SIM_CUT) {
+        act_on_network(w, a);
+        return;
+    }
+    if (a->verb == SIM_FORGE) {
+        sim_forge(w, a);
+        return;
+    }
+    if (a->verb == SIM_REMOVE) {
+        remove_all(w, a);
+        return;
+    }
+    if (a->verb == SIM_RESTORE) {
+        sim_authority_restore(w, a->duration_ns);
+        return;
+    }
+    if (a->verb == SIM_READ) {
+        sim_readings_take(w, a);
+        return;
+    }
+    if (a->verb == SIM_PICK) {
+        free(w->named[a->number]);
+        w->named[a->number] = sim_world_pick_set(w, &a->who, a->verb);
+        return;
+    }
+    if (a->verb == SIM_CLOG || a->verb == SIM_STARVE || a->verb == SIM_LIE || a->verb == SIM_OUTAGE)
+        sim_watch_act(&w->watch, sim_world_ns(w) + a->duration_ns);
+    report_dying_zones(w, a);
+    uint32_t *chosen = malloc(w->scenario->node_count * sizeof(*chosen));
+    if (chosen == NULL)
+        errx(1, "out of memory for %u nodes", w->scenario->node_count);
+    uint32_t count = sim_world_pick(w, &a->who, a->verb, chosen);
+    bool in_turns = a->duration_ns != 0 && (a->verb == SIM_CRASH || a->verb == SIM_LEAVE);
+    for (uint32_t i = 0; i < count; i++) {
+        struct sim_rank rank = {i, count};
+        if (in_turns)
+            add_turn(&w->nodes[chosen[i]], a, rank);
+        else
+            act_on_node(&w->nodes[chosen[i]], a, rank);
+    }
+    free(chosen);
+}
+
+void sim_timeline_start(struct sim_world *w)
+{
+    w->next_action_ns = 0;
+    for (uint32_t i = 0; i < w->scenario->action_count; i++)
+        w->action_due_ns[i] = w->scenario->actions[i].at_ns;
+}
+
+void sim_timeline_run(struct sim_world *w)
+{
+    uint64_t now_ns = sim_world_ns(w);
+    w->next_action_ns = SIM_NEVER;
+    for (uint32_t i = 0; i < w->scenario->action_count; i++) {
+        const struct sim_action *a = &w->scenario->actions[i];
+        uint64_t *due_ns = &w->action_due_ns[i];
+        if (*due_ns <= now_ns) {
+            act(w, a);
+            sim_watch_act(&w->watch, now_ns);
+            uint64_t next_ns = *due_ns + a->every_ns;
+            *due_ns = a->every_ns == 0 || next_ns > a->until_ns ? SIM_NEVER : next_ns;
+        }
+        if (*due_ns < w->next_action_ns)
+            w->next_action_ns = *due_ns;
+    }
+    take_turns(w);
+    if (w->turn_count > 0 && w->turns[0].at_ns < w->next_action_ns)
+        w->next_action_ns = w->turns[0].at_ns;
+}

@@ -1,0 +1,639 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Parses the actions of a timeline. */
+#include <string.h>
+
+#include "bench/sim/language/scenario_lines.h"
+
+/* ---- actions that change the ways between nodes ---- */
+
+static bool parse_cut(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    if (sim_at_end(w))
+        return sim_take(w, "'cut A' (from all others), 'cut A B' or 'cut A -> B'") != NULL;
+    if (!sim_take_between(w, s, a))
+        return false;
+    if (sim_pick_is_all(&a->a, s->node_count) && sim_pick_is_all(&a->b, s->node_count))
+        return sim_refuse(w, "a cut between all nodes and all others, of which there are none; "
+                             "expected some of the nodes");
+    return true;
+}
+
+static bool parse_heal(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return sim_take_between(w, s, a);
+}
+
+static bool parse_delay(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return sim_take_between(w, s, a) && sim_take_duration(w, &a->duration_ns) &&
+           (!sim_accept(w, "jitter") || sim_take_duration(w, &a->jitter_ns));
+}
+
+static bool parse_rtt(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    if (!parse_delay(w, s, a))
+        return false;
+    a->duration_ns /= 2;
+    return !a->one_way ||
+           sim_refuse(w, "a round trip has no direction, expected 'delay A -> B TIME', which is "
+                         "the time of that one way");
+}
+
+static bool parse_loss(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return sim_take_share(w, &a->millionths) && parse_heal(w, s, a);
+}
+
+static bool parse_burst(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    if (!sim_take_share(w, &a->millionths) || !sim_take_keyword(w, "for") ||
+        !sim_take_duration(w, &a->duration_ns))
+        return false;
+    if (a->duration_ns == 0)
+        return sim_refuse(w, "bursts for 0, expected a longer duration");
+    return parse_heal(w, s, a);
+}
+
+static bool parse_mtu(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return sim_take_u32(w, "a number of bytes", SL_FRAME_BYTES_MAX, &a->number) &&
+           parse_heal(w, s, a);
+}
+
+/* ---- faults of one plane ---- */
+
+static bool take_plane(struct sim_words *w, const struct sim_scenario *s, struct sim_action *a)
+{
+    if (s->planes.count == 0)
+        return sim_refuse(w, "a fault of one plane, expected 'planes' first");
+    a->number = sim_accept(w, "b");
+    return a->number != 0 || sim_accept(w, "a") || sim_refuse(w, "no plane, expected 'a' or 'b'");
+}
+
+static bool parse_block(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return take_plane(w, s, a) && sim_take_between(w, s, a);
+}
+
+static bool parse_plug(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    if (!parse_block(w, s, a))
+        return false;
+    return (!a->one_way && a->b.kind == SIM_PICK_ALL) ||
+           sim_refuse(w, "two sides, expected the nodes whose cable it is");
+}
+
+/* ---- actions that send records: by liars, forgers and operators ---- */
+
+#define FORGED_UP_MAX 65536u
+
+static bool take_status(struct sim_words *w, enum sl_status *status)
+{
+    static const char *const names[] = {"alive", "suspect", "dead", "left"}; /* enum sl_status */
+    const char *expected = "'alive', 'suspect', 'dead' or 'left'", *word = sim_take(w, expected);
+    if (word == NULL)
+        return false;
+    for (uint32_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        *status = (enum sl_status)i;
+        if (strcmp(word, names[i]) == 0)
+            return true;
+    }
+    return sim_refuse(w, "'%s', expected %s", word, expected);
+}
+
+/* The sender: a member, or an unknown address. */
+static bool take_sender(struct sim_words *w, const struct sim_scenario *s, struct sim_action *a)
+{
+    a->from = SIM_FROM_STRANGER;
+    return sim_accept(w, "stranger") || sim_take_node(w, s, "one node or 'stranger'", &a->from);
+}
+
+static bool parse_remove(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return sim_take_who(w, s, &a->who) && sim_take_keyword(w, "by") &&
+           sim_take_node(w, s, "the one whose operator says so", &a->from);
+}
+
+static bool parse_forge(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    if (!take_status(w, &a->status) || !sim_take_keyword(w, "of") || !sim_take_who(w, s, &a->who))
+        return false;
+    if (sim_accept(w, "up") &&
+        !sim_take_u32(w, "a number of incarnations", FORGED_UP_MAX, &a->number))
+        return false;
+    if (!sim_take_keyword(w, "from") || !take_sender(w, s, a))
+        return false;
+    return !sim_accept(w, "to") || sim_take_who(w, s, &a->a);
+}
+
+/* TOPIC every TIME */
+static bool take_topic(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    static const char *const topics[] = {"members", "notes", "state", "counters", "answers"};
+    const char *expected = "'members', 'notes', 'state', 'counters' or 'answers'";
+    const char *word = sim_take(w, expected);
+    s->has_liar = s->changes_identities = true;
+    for (uint32_t i = 0; word != NULL && i < sizeof(topics) / sizeof(topics[0]); i++) {
+        a->lying = (enum sim_lying)(SIM_ABOUT_MEMBERS + i);
+        if (strcmp(word, topics[i]) == 0)
+            return sim_take_keyword(w, "every") && sim_take_duration(w, &a->interval_ns) &&
+                   (a->interval_ns != 0 || sim_refuse(w, "every 0, expected a longer duration"));
+    }
+    return word != NULL && sim_refuse(w, "'%s', expected %s", word, expected);
+}
+
+static bool parse_lie(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    if (!sim_take_who(w, s, &a->who))
+        return false;
+    if (sim_accept(w, "forging"))
+        a->lying = SIM_FORGING;
+    else if (sim_accept(w, "inventing"))
+        a->lying = SIM_INVENTING;
+    else if (sim_accept(w, "naming"))
+        a->lying = SIM_NAMING;
+    else if (sim_accept(w, "about") && !take_topic(w, s, a))
+        return false;
+    return sim_take_keyword(w, "for") && sim_take_duration(w, &a->duration_ns);
+}
+
+/* ---- actions on soft state, and users' events ---- */
+
+#define VALUE_BYTES 32u
+#define TIMES_MAX   1000000u
+
+/* "load*100" means load0 to load99, which take turns. */
+static bool take_key(struct sim_words *w, struct sim_action *a)
+{
+    const char *key = sim_take(w, "a key, such as load, or load*100 for load0 to load99");
+    if (key == NULL)
+        return false;
+    size_t length = strcspn(key, "*");
+    uint64_t keys = 0;
+    const char *rest = "";
+    bool is_list = key[length] == '*';
+    if (is_list && (!sim_word_digits(key + length + 1, &keys, &rest) || *rest != '\0' ||
+                    keys == 0 || keys > SL_KEYS_MAX))
+        return sim_refuse(w, "'%s', expected a number of keys behind '*', at most %u", key,
+                          SL_KEYS_MAX);
+    if (length == 0 || length + 8 > SL_KEY_BYTES_MAX) /* a number has 8 digits at most */
+        return sim_refuse(w, "'%s', expected a key of at most %d bytes", key, SL_KEY_BYTES_MAX - 8);
+    memcpy(a->text, key, length);
+    a->text[length] = '\0';
+    a->keys = (uint32_t)keys;
+    return true;
+}
+
+/* Parses `of 8 bytes` or `to uniform 1000`; the default is VALUE_BYTES bytes. */
+static bool take_values(struct sim_words *w, struct sim_action *a)
+{
+    if (sim_accept(w, "of"))
+        return sim_take_u32(w, "a number of bytes", SL_VALUE_BYTES_MAX, &a->number) &&
+               sim_take_keyword(w, "bytes");
+    if (!sim_accept(w, "to"))
+        return true;
+    const char *expected = "'uniform' or 'skewed'", *word = sim_take(w, expected);
+    if (word == NULL)
+        return false;
+    a->values = strcmp(word, "uniform") == 0 ? SIM_VALUES_UNIFORM : SIM_VALUES_SKEWED;
+    if (a->values == SIM_VALUES_SKEWED && strcmp(word, "skewed") != 0)
+        return sim_refuse(w, "'%s', expected %s", word, expected);
+    return sim_take_u32(w, "the greatest number", INT32_MAX, &a->number);
+}
+
+/* Parses `WHO KEY [of N bytes|to uniform|skewed N] [for TIME] [N times]`. */
+static bool parse_state(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    a->number = VALUE_BYTES;
+    a->times = 1;
+    if (!sim_take_who(w, s, &a->who) || !take_key(w, a))
+        return false;
+    if (a->verb == SIM_SET && !take_values(w, a))
+        return false;
+    if (a->verb == SIM_SET && sim_accept(w, "for") && !sim_take_duration(w, &a->duration_ns))
+        return false;
+    return sim_at_end(w) || (sim_take_u32(w, "a number of times", TIMES_MAX, &a->times) &&
+                             sim_take_keyword(w, "times"));
+}
+
+static bool parse_event(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    const char *name = sim_take_who(w, s, &a->who) ? sim_take(w, "the event's name") : NULL;
+    if (name == NULL)
+        return false;
+    if (strlen(name) >= sizeof(a->text))
+        return sim_refuse(w, "'%s', expected a name of at most %zu bytes", name,
+                          sizeof(a->text) - 1);
+    strcpy(a->text, name);
+    return true;
+}
+
+static bool take_aggregated(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    const char *key = sim_take_who(w, s, &a->who) ? sim_take(w, "a key") : NULL;
+    if (key == NULL)
+        return false;
+    if (strlen(key) > SL_AGGREGATE_KEY_BYTES_MAX)
+        return sim_refuse(w, "'%s', expected a key of at most %d bytes", key,
+                          SL_AGGREGATE_KEY_BYTES_MAX);
+    strcpy(a->text, key);
+    return true;
+}
+
+static bool parse_ask(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return take_aggregated(w, s, a);
+}
+
+/* Parses `WHO KEY [of zone Z]`. */
+static bool parse_read(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    a->number = SIM_ALL_ZONES;
+    return take_aggregated(w, s, a) && (!sim_accept(w, "of") || (sim_take_keyword(w, "zone") &&
+                                                                 sim_take_zone(w, s, &a->number)));
+}
+
+/* Over time, a random draw may choose any node. */
+static uint32_t count_owners(const struct sim_scenario *s, const struct sim_pick *who)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < s->node_count; i++)
+        count += who->kind != SIM_PICK_RANGES || sim_pick_has(who, i);
+    return count;
+}
+
+/* Has an earlier action set the same keys of all nodes? */
+static bool is_again(const struct sim_scenario *s, uint32_t action)
+{
+    const struct sim_action *a = &s->actions[action];
+    for (uint32_t i = 0; i < action; i++) {
+        const struct sim_action *b = &s->actions[i];
+        if (b->verb == SIM_SET && strcmp(b->text, a->text) == 0 && b->keys == a->keys &&
+            sim_pick_is_all(&b->who, s->node_count))
+            return true;
+    }
+    return false;
+}
+
+/* Keys in which relays report that they read the authority's store, and nodes that it is out of
+ * reach. */
+#define RELAYS_KEYS 256
+
+/* Each owner may also have a floor (lib/gossip/items/floor.h). A node that asks for an aggregate
+ * sets a key, too. */
+uint32_t sim_state_keys(const struct sim_scenario *s)
+{
+    uint64_t keys = (uint64_t)s->tag_count * s->node_count;
+    for (uint32_t i = 0; i < s->action_count; i++) {
+        const struct sim_action *a = &s->actions[i];
+        if (a->verb == SIM_ASK || (a->verb == SIM_SET && !is_again(s, i)))
+            keys += (uint64_t)count_owners(s, &a->who) * (a->keys == 0 ? 1 : a->keys);
+    }
+    keys += keys == 0 ? 0 : s->node_count;
+    keys += s->decides_facts ? RELAYS_KEYS : 0;
+    return keys < SL_KEYS_MAX ? (uint32_t)keys : SL_KEYS_MAX;
+}
+
+/* ---- moves and groups ---- */
+
+static bool parse_move(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    a->number = SIM_SAME_ZONE;
+    s->changes_identities = true;
+    if (!sim_take_who(w, s, &a->who))
+        return false;
+    return !sim_accept(w, "to") || (sim_take_keyword(w, "zone") && sim_take_zone(w, s, &a->number));
+}
+
+static bool parse_of_owners(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    a->from = SIM_FROM_STRANGER;
+    if (s->owners.group_count == 0)
+        return sim_refuse(w, "'%s', expected a line 'group' before", sim_verb_name(a->verb));
+    return sim_take_who(w, s, &a->who) &&
+           (a->verb != SIM_HAND || !sim_accept(w, "by") ||
+            sim_take_node(w, s, "the node whose operator moves the groups", &a->from));
+}
+
+/* ---- parses the authority's decisions, and the faults of its store ---- */
+
+static bool is_there(struct sim_words *w, const struct sim_scenario *s)
+{
+    return s->decides_facts ||
+           sim_refuse(w, "nobody decides this; expected a line 'authority' before");
+}
+
+static bool parse_decision(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return is_there(w, s) && sim_take_who(w, s, &a->who);
+}
+
+/* Parses `WHO for TIME`. */
+static bool parse_outage(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return is_there(w, s) && sim_take_who(w, s, &a->who) && sim_take_keyword(w, "for") &&
+           sim_take_duration(w, &a->duration_ns);
+}
+
+static bool parse_restore(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return is_there(w, s) && sim_take_duration(w, &a->duration_ns);
+}
+
+/* ---- other verbs ---- */
+
+#define DRIFT_MAX 100000u /* millionths */
+
+#define VERBS                                                                                \
+    "at, crash, restart, pause, leave, remove, join, update, move, clock, drift, clog, "     \
+    "starve, ring, lie, set, delete, event, ask, read, revoke, allow, outage, restore, "     \
+    "forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, reorder, replay, "     \
+    "corrupt, key, rewind, freeze, unfit, fit, hand, relist, block, unblock, unplug, plug, " \
+    "flows, expect or a topology line"
+
+typedef bool (*parse_fn)(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
+
+static bool who_only(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return sim_take_who(w, s, &a->who);
+}
+
+static bool pause(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return sim_take_who(w, s, &a->who) && sim_take_keyword(w, "for") &&
+           sim_take_duration(w, &a->duration_ns);
+}
+
+static bool turns(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return sim_take_who(w, s, &a->who) &&
+           (!sim_accept(w, "over") || sim_take_duration(w, &a->duration_ns));
+}
+
+static bool pick(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    const char *name = sim_take(w, "a name for the nodes that are picked");
+    if (name == NULL)
+        return false;
+    if (strlen(name) >= SIM_NAME_BYTES)
+        return sim_refuse(w, "'%s', expected a name of at most %d bytes", name, SIM_NAME_BYTES - 1);
+    if (sim_word_is_nodes(name))
+        return sim_refuse(w, "a pick named '%s', which means nodes; expected another name", name);
+    for (uint32_t i = 0; i < s->zone_count; i++) {
+        if (strcmp(s->zones[i].name, name) == 0)
+            return sim_refuse(w, "a pick named as zone '%s', expected another name", name);
+    }
+    for (uint32_t i = 0; i < s->name_count; i++) {
+        if (strcmp(s->names[i].text, name) == 0)
+            return sim_refuse(w, "a pick named '%s' a second time, expected another name", name);
+    }
+    if (s->name_count == SIM_NAMES_MAX)
+        return sim_refuse(w, "one pick more, expected at most %d", SIM_NAMES_MAX);
+    if (!sim_take_who(w, s, &a->who))
+        return false;
+    a->number = s->name_count;
+    struct sim_name *added = &s->names[s->name_count++];
+    strcpy(added->text, name);
+    added->from_ns = a->at_ns;
+    return true;
+}
+
+static bool drift(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    const char *expected = "'faster' or 'slower'";
+    if (!sim_take_who(w, s, &a->who) || !sim_take_keyword(w, "by") ||
+        !sim_take_share(w, &a->millionths))
+        return false;
+    if (a->millionths > DRIFT_MAX)
+        return sim_refuse(w, "a clock that drifts by more than 10%%, expected less");
+    const char *way = sim_take(w, expected);
+    if (way == NULL)
+        return false;
+    a->back = strcmp(way, "slower") == 0;
+    return a->back || strcmp(way, "faster") == 0 ||
+           sim_refuse(w, "'%s', expected %s", way, expected);
+}
+
+static bool clock_step(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    if (!sim_take_who(w, s, &a->who))
+        return false;
+    const char *expected = "'forward' or 'back'", *way = sim_take(w, expected);
+    if (way == NULL)
+        return false;
+    a->back = strcmp(way, "back") == 0;
+    if (!a->back && strcmp(way, "forward") != 0)
+        return sim_refuse(w, "'%s', expected %s", way, expected);
+    return sim_take_duration(w, &a->duration_ns);
+}
+
+static bool starve(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return sim_take_who(w, s, &a->who) && sim_take_keyword(w, "to") &&
+           sim_take_share(w, &a->millionths) &&
+           (a->millionths != 0 || sim_refuse(w, "starved to 0%%, expected a share above it")) &&
+           sim_take_keyword(w, "for") && sim_take_duration(w, &a->duration_ns);
+}
+
+static bool ring(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return sim_take_who(w, s, &a->who) && sim_take_keyword(w, "to") &&
+           sim_take_u32(w, "a number of packets", SIM_RING_MAX, &a->number) &&
+           sim_take_keyword(w, "packets");
+}
+
+static bool needs_seal(struct sim_words *w, const struct sim_scenario *s, const char *what)
+{
+    return s->is_sealed ||
+           sim_refuse(w, "%s, but frames are in the clear; expected a line 'sealed' before", what);
+}
+
+static bool rewind_counter(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return needs_seal(w, s, "a counter") && sim_take_who(w, s, &a->who) &&
+           sim_take_keyword(w, "by") &&
+           sim_take_u32(w, "a number of frames", UINT32_MAX, &a->number) &&
+           sim_take_keyword(w, "frames");
+}
+
+/* Parses `N install|use|retire WHO`. */
+static bool key(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    static const char *const changes[] = {"install", "use", "retire"}; /* enum sim_key_change */
+    const char *expected = "'install', 'use' or 'retire'", *word;
+    if (!needs_seal(w, s, "a key") ||
+        !sim_take_u32(w, "a key's number", SIM_KEYS_MAX, &a->number) ||
+        (word = sim_take(w, expected)) == NULL)
+        return false;
+    for (uint32_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
+        a->change = (enum sim_key_change)i;
+        if (strcmp(word, changes[i]) == 0)
+            return sim_take_who(w, s, &a->who);
+    }
+    return sim_refuse(w, "'%s', expected %s", word, expected);
+}
+
+static bool share_only(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    (void)s;
+    return sim_take_share(w, &a->millionths);
+}
+
+static bool reorder(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return share_only(w, s, a) && sim_take_keyword(w, "by") &&
+           sim_take_duration(w, &a->duration_ns);
+}
+
+static bool replay(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    return share_only(w, s, a) && sim_take_keyword(w, "after") &&
+           sim_take_duration(w, &a->duration_ns);
+}
+
+static const struct {
+    const char *word;
+    enum sim_verb verb;
+    parse_fn parse;
+} verbs[] = {
+    {"crash", SIM_CRASH, turns},
+    {"restart", SIM_RESTART, turns},
+    {"pause", SIM_PAUSE, pause},
+    {"leave", SIM_LEAVE, turns},
+    {"join", SIM_JOIN, turns},
+    {"move", SIM_MOVE, parse_move},
+    {"clock", SIM_CLOCK, clock_step},
+    {"drift", SIM_DRIFT, drift},
+    {"update", SIM_UPDATE, who_only},
+    {"clog", SIM_CLOG, pause},
+    {"starve", SIM_STARVE, starve},
+    {"ring", SIM_RING, ring},
+    {"key", SIM_KEY, key},
+    {"rewind", SIM_REWIND, rewind_counter},
+    {"lie", SIM_LIE, parse_lie},
+    {"set", SIM_SET, parse_state},
+    {"delete", SIM_DELETE, parse_state},
+    {"event", SIM_EVENT, parse_event},
+    {"ask", SIM_ASK, parse_ask},
+    {"read", SIM_READ, parse_read},
+    {"revoke", SIM_REVOKE, parse_decision},
+    {"allow", SIM_ALLOW, parse_decision},
+    {"outage", SIM_OUTAGE, parse_outage},
+    {"freeze", SIM_FREEZE, pause},
+    {"unfit", SIM_UNFIT, parse_of_owners},
+    {"fit", SIM_FIT, parse_of_owners},
+    {"hand", SIM_HAND, parse_of_owners},
+    {"relist", SIM_RELIST, parse_of_owners},
+    {"restore", SIM_RESTORE, parse_restore},
+    {"forge", SIM_FORGE, parse_forge},
+    {"remove", SIM_REMOVE, parse_remove},
+    {"pick", SIM_PICK, pick},
+    {"cut", SIM_CUT, parse_cut},
+    {"heal", SIM_HEAL, parse_heal},
+    {"loss", SIM_LOSS, parse_loss},
+    {"duplicate", SIM_DUPLICATE, share_only},
+    {"reorder", SIM_REORDER, reorder},
+    {"replay", SIM_REPLAY, replay},
+    {"corrupt", SIM_CORRUPT, share_only},
+    {"burst", SIM_BURST, parse_burst},
+    {"mtu", SIM_MTU, parse_mtu},
+    {"rtt", SIM_RTT, parse_rtt},
+    {"delay", SIM_DELAY, parse_delay},
+    {"block", SIM_BLOCK, parse_block},
+    {"unblock", SIM_UNBLOCK, parse_block},
+    {"unplug", SIM_UNPLUG, parse_plug},
+    {"plug", SIM_PLUG, parse_plug},
+    {"flows", SIM_FLOWS, parse_loss},
+};
+
+bool sim_verb_takes_turns(enum sim_verb verb)
+{
+    return verb == SIM_JOIN || verb == SIM_CRASH || verb == SIM_RESTART || verb == SIM_LEAVE;
+}
+
+const char *sim_verb_name(uint32_t verb)
+{
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+        if ((uint32_t)verbs[i].verb == verb)
+            return verbs[i].word;
+    }
+    return NULL;
+}
+
+static bool parse_when(struct sim_words *w, struct sim_action *a)
+{
+    if (!sim_accept(w, "at"))
+        return true;
+    if (!sim_take_duration(w, &a->at_ns))
+        return false;
+    if (!sim_accept(w, "every"))
+        return true;
+    if (!sim_take_duration(w, &a->every_ns))
+        return false;
+    if (a->every_ns == 0)
+        return sim_refuse(w, "every 0, expected a longer duration");
+    if (!sim_accept(w, "until"))
+        return true;
+    if (!sim_take_duration(w, &a->until_ns))
+        return false;
+    return a->until_ns >= a->at_ns ||
+           sim_refuse(w, "until a time before the first, expected a later one");
+}
+
+static bool add_action(struct sim_words *w, struct sim_scenario *s, const struct sim_action *a)
+{
+    if (s->action_count == SIM_ACTIONS_MAX)
+        return sim_refuse(w, "one action more, expected at most %d", SIM_ACTIONS_MAX);
+    s->actions[s->action_count++] = *a;
+    return true;
+}
+
+/* Delays without 'at' apply from the first frame on, which is sent before the first action. */
+static bool add_path(struct sim_words *w, struct sim_scenario *s, const struct sim_action *a)
+{
+    bool fixed = a->a.kind <= SIM_PICK_RANGES && a->b.kind <= SIM_PICK_RANGES;
+    if (!fixed)
+        return sim_refuse(w, "nodes that are drawn, expected fixed ones, or 'at 0s' first");
+    if (s->path_count == SIM_PATHS_MAX)
+        return sim_refuse(w, "one delay more, expected at most %d", SIM_PATHS_MAX);
+    s->paths[s->path_count++] = *a;
+    return true;
+}
+
+static bool is_picked(struct sim_words *w, const struct sim_scenario *s, const struct sim_pick *who,
+                      uint64_t at_ns)
+{
+    if (who->kind != SIM_PICK_NAMED || at_ns >= s->names[who->number].from_ns)
+        return true;
+    return sim_refuse(w, "'%s' is picked at %llu ms, expected a time from then on",
+                      s->names[who->number].text,
+                      (unsigned long long)s->names[who->number].from_ns / 1000000);
+}
+
+static bool are_picked(struct sim_words *w, const struct sim_scenario *s,
+                       const struct sim_action *a)
+{
+    return is_picked(w, s, &a->who, a->at_ns) && is_picked(w, s, &a->a, a->at_ns) &&
+           is_picked(w, s, &a->b, a->at_ns);
+}
+
+bool sim_parse_action(struct sim_words *w, struct sim_scenario *s)
+{
+    struct sim_action a = {.until_ns = UINT64_MAX, .line = w->line};
+    bool timed = w->count > 0 && strcmp(w->words[0], "at") == 0;
+    if (!parse_when(w, &a))
+        return false;
+    const char *word = sim_take(w, VERBS);
+    if (word == NULL)
+        return false;
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+        if (strcmp(word, verbs[i].word) != 0)
+            continue;
+        a.verb = verbs[i].verb;
+        if (!verbs[i].parse(w, s, &a) || !sim_take_end(w) || !are_picked(w, s, &a))
+            return false;
+        return !timed && (a.verb == SIM_RTT || a.verb == SIM_DELAY) ? add_path(w, s, &a)
+                                                                    : add_action(w, s, &a);
+    }
+    return sim_refuse(w, "'%s', expected %s", word, VERBS);
+}

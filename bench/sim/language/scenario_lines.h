@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Parsers for the kinds of lines that have a grammar of their own. */
+#include "bench/sim/language/words.h"
+
+/* "at 30s ..." or a verb; false if the line is none of these or was refused. */
+bool sim_parse_action(struct sim_words *words, struct sim_scenario *scenario);
+
+/* Room that the scenario's soft state takes, in keys of all members. */
+uint32_t sim_state_keys(const struct sim_scenario *s);
+/* Parses the rest of the line after "expect". */
+bool sim_parse_expect(struct sim_words *words, struct sim_scenario *scenario, const char *line,
+                      size_t length);
+
+/* scenario_modules.c: each parses the rest of the line after its keyword. */
+bool sim_parse_near(struct sim_words *words, struct sim_scenario *scenario);
+bool sim_parse_bfd(struct sim_words *words, struct sim_scenario *scenario);
+bool sim_parse_witnesses(struct sim_words *words, struct sim_scenario *scenario);
+bool sim_parse_group(struct sim_words *words, struct sim_scenario *scenario);

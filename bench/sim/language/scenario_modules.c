@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Parses the lines of the topology that configure modules. */
+#include <stdio.h>
+#include <string.h>
+
+#include "bench/sim/language/scenario_lines.h"
+
+/* ---- the lines that choose fast neighbours ---- */
+
+static bool take_members(struct sim_words *w, const struct sim_scenario *s,
+                         struct sl_near_config *config)
+{
+    struct sim_pick members;
+    if (!sim_take_range(w, s, &members))
+        return false;
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        if (!sim_pick_has(&members, i))
+            continue;
+        if (config->name_count == SL_NEAR_MAX)
+            return sim_refuse(w, "more neighbours, expected at most %d", SL_NEAR_MAX);
+        snprintf(config->names[config->name_count++], sizeof(config->names[0]), "n%u", i + 1);
+    }
+    return true;
+}
+
+/* Takes a number of intervals, such as x3. */
+static bool take_multiplier(struct sim_words *w, uint32_t most, uint32_t *multiplier)
+{
+    const char *expected = "x and a number of intervals, such as x3", *rest;
+    const char *word = sim_take(w, expected);
+    uint64_t value;
+    if (word == NULL)
+        return false;
+    if (word[0] != 'x' || !sim_word_digits(word + 1, &value, &rest) || *rest != '\0' ||
+        value > most)
+        return sim_refuse(w, "'%s', expected %s", word, expected);
+    *multiplier = (uint32_t)value;
+    return true;
+}
+
+bool sim_parse_near(struct sim_words *w, struct sim_scenario *s)
+{
+    if (s->near_count == SIM_NEAR_MAX)
+        return sim_refuse(w, "one 'near' more, expected at most %d", SIM_NEAR_MAX);
+    struct sim_near *near = &s->near[s->near_count++];
+    near->line = w->line;
+    return sim_take_range(w, s, &near->who) && take_members(w, s, &near->config) &&
+           sim_take_keyword(w, "every") && sim_take_duration(w, &near->config.interval_ns) &&
+           take_multiplier(w, UINT32_MAX, &near->config.multiplier);
+}
+
+/* ---- the lines that make BFD sessions ---- */
+
+#define INTERVAL_NS_MIN 3000000ull
+#define INTERVAL_NS_MAX 60000000000ull
+
+static uint32_t count_pairs(const struct sim_scenario *s, const struct sim_bfd *bfd)
+{
+    uint32_t who = 0, whom = 0, both = 0;
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        bool a = sim_pick_has(&bfd->who, i), b = sim_pick_has(&bfd->whom, i);
+        who += a;
+        whom += b;
+        both += a && b;
+    }
+    return who * whom - both;
+}
+
+static bool take_pace(struct sim_words *w, struct sim_bfd *bfd)
+{
+    if (sim_accept(w, "by"))
+        return sim_take_keyword(w, "gossip");
+    if (!sim_take_keyword(w, "every") || !sim_take_duration(w, &bfd->interval_ns) ||
+        !take_multiplier(w, UINT8_MAX, &bfd->multiplier))
+        return false;
+    return (bfd->interval_ns >= INTERVAL_NS_MIN && bfd->interval_ns <= INTERVAL_NS_MAX) ||
+           sim_refuse(w, "an interval of %llu us, expected 3ms to 60s",
+                      (unsigned long long)bfd->interval_ns / 1000);
+}
+
+bool sim_parse_bfd(struct sim_words *w, struct sim_scenario *s)
+{
+    if (s->bfd_count == SIM_BFD_MAX)
+        return sim_refuse(w, "one 'bfd' more, expected at most %d", SIM_BFD_MAX);
+    struct sim_bfd *bfd = &s->bfd[s->bfd_count++];
+    if (!sim_take_range(w, s, &bfd->who) || !sim_take_range(w, s, &bfd->whom))
+        return false;
+    uint32_t pairs = count_pairs(s, bfd);
+    if (pairs == 0 || pairs > SIM_SESSIONS_MAX)
+        return sim_refuse(w, "%u pairs of nodes, expected 1 to %d", pairs, SIM_SESSIONS_MAX);
+    return take_pace(w, bfd);
+}
+
+/* ---- the lines about groups and their witnesses ---- */
+
+/* Takes nodes in the order in which the line names them. Returns how many; 0: refused. */
+static uint32_t take_nodes(struct sim_words *w, const struct sim_scenario *s, uint32_t most,
+                           uint32_t *nodes)
+{
+    struct sim_pick who;
+    uint32_t count = 0;
+    if (!sim_take_range(w, s, &who))
+        return 0;
+    if (who.kind == SIM_PICK_ALL)
+        who = sim_pick_range(0, s->node_count - 1);
+    for (const struct sim_range *r = who.ranges; r < who.ranges + who.count; r++) {
+        for (uint32_t node = r->first; node <= r->last; node++) {
+            if (count == most)
+                return sim_refuse(w, "more nodes, expected at most %u", most);
+            nodes[count++] = node;
+        }
+    }
+    return count;
+}
+
+struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *s, uint32_t list)
+{
+    const struct sim_owners *o = &s->owners;
+    return (struct sl_ownership_config){.promise_ns = o->promise_ns,
+                                        .witnesses = o->lists[list],
+                                        .groups = o->groups,
+                                        .group_count = o->group_count};
+}
+
+static bool is_allowed(struct sim_words *w, const struct sim_scenario *s)
+{
+    char why[SIM_WHY_BYTES];
+    const struct sl_ownership_config c = sim_scenario_ownership(s, s->owners.list_count - 1);
+    return sl_ownership_check(&c, SL_FRAME_BYTES, why, sizeof(why)) == 0 ||
+           sim_refuse(w, "%s", why);
+}
+
+bool sim_parse_witnesses(struct sim_words *w, struct sim_scenario *s)
+{
+    struct sim_owners *o = &s->owners;
+    if (o->list_count == SIM_LISTS_MAX)
+        return sim_refuse(w, "one list of witnesses more, expected at most %d", SIM_LISTS_MAX);
+    struct sl_owner_witnesses *list = &o->lists[o->list_count];
+    uint32_t *nodes = o->witnesses[o->list_count];
+    list->version = ++o->list_count;
+    list->count = take_nodes(w, s, SL_OWNER_WITNESSES_MAX, nodes);
+    for (uint32_t i = 0; i < list->count; i++)
+        snprintf(list->names[i], sizeof(list->names[i]), "n%u", nodes[i] + 1);
+    return list->count > 0 && (!sim_accept(w, "promise") || sim_take_duration(w, &o->promise_ns)) &&
+           is_allowed(w, s);
+}
+
+/* `vip*3` means the groups vip0, vip1 and vip2. */
+static bool add_groups(struct sim_words *w, struct sim_owners *o, const char *name,
+                       const struct sl_owner_group *group, const uint32_t *nodes)
+{
+    const int length = (int)strcspn(name, "*");
+    const char *rest = "";
+    uint64_t count = 1;
+    if (length > SIM_NAME_BYTES ||
+        (name[length] != '\0' && !sim_word_digits(name + length + 1, &count, &rest)) ||
+        *rest != '\0' || count == 0)
+        return sim_refuse(w, "'%s', expected a short name such as vip, or vip*90", name);
+    if (count > SL_OWNER_GROUPS_MAX - o->group_count)
+        return sim_refuse(w, "more groups, expected at most %d", SL_OWNER_GROUPS_MAX);
+    for (uint32_t i = 0; i < count; i++, o->group_count++) {
+        struct sl_owner_group *added = &o->groups[o->group_count];
+        *added = *group;
+        snprintf(added->name, sizeof(added->name), name[length] != '\0' ? "%.*s%u" : "%.*s", length,
+                 name, i);
+        memcpy(o->candidates[o->group_count], nodes, sizeof(o->candidates[0]));
+    }
+    return true;
+}
+
+bool sim_parse_group(struct sim_words *w, struct sim_scenario *s)
+{
+    struct sl_owner_group group = {.prefer = SL_PREFER_ONE};
+    uint32_t nodes[SL_OWNER_CANDIDATES_MAX] = {0};
+    if (s->owners.list_count == 0)
+        return sim_refuse(w, "a group, expected a line 'witnesses' before");
+    const char *name = sim_take(w, "a group's name");
+    if (name == NULL)
+        return false;
+    group.candidate_count = take_nodes(w, s, SL_OWNER_CANDIDATES_MAX, nodes);
+    for (uint32_t i = 0; i < group.candidate_count; i++) {
+        snprintf(group.candidates[i].name, sizeof(group.candidates[i].name), "n%u", nodes[i] + 1);
+        group.candidates[i].priority = SL_OWNER_CANDIDATES_MAX - i;
+    }
+    if (sim_accept(w, "any"))
+        group.prefer = SL_PREFER_ANY;
+    const bool is_changing = sim_accept(w, "changing");
+    for (uint32_t i = s->owners.group_count; i < SL_OWNER_GROUPS_MAX; i++)
+        s->owners.is_changing[i] = is_changing;
+    return group.candidate_count > 0 &&
+           (!sim_accept(w, "back") || sim_take_duration(w, &group.take_back_ns)) &&
+           add_groups(w, &s->owners, name, &group, nodes) && is_allowed(w, s);
+}

@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/language/settings.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "bench/sim/language/scenario_lines.h"
+#include "bench/sim/modules/authority/authority.h"
+#include "dataplane/config/option_table.h"
+#include "dataplane/config/option_value.h"
+#include "lib/api/profile.h"
+
+static bool is_twice(struct sim_words *w, const struct sim_scenario *s, const char *key)
+{
+    for (uint32_t i = 0; i < s->setting_count; i++) {
+        if (s->settings[i].who.kind == SIM_PICK_ALL &&
+            strcmp(sl_option_table[s->settings[i].option].key, key) == 0)
+            return !sim_refuse(w, "%s a second time (first in line %u), expected it once", key,
+                               s->settings[i].line);
+    }
+    return false;
+}
+
+/* Table sizes are equal on all nodes, and the checks of a run know only one set of byte caps. */
+static bool may_differ(const char *key)
+{
+    static const char *const same[] = {
+        "max_members",    "table_load_percent", "member_record_bytes", "max_rumours",
+        "max_suspicions", "frame_bytes",        "max_events",          "max_facts",
+        "max_keys",       "max_member_keys",    "state_bytes",         "member_state_bytes",
+        "byte_cap",       "byte_cap_joining",   "byte_cap_seed"};
+    for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
+        if (strcmp(key, same[i]) == 0)
+            return false;
+    }
+    return true;
+}
+
+static bool take_whose(struct sim_words *w, const struct sim_scenario *s, const char *key,
+                       struct sim_pick *who)
+{
+    *who = (struct sim_pick){.kind = SIM_PICK_ALL};
+    if (!sim_accept(w, "for"))
+        return !is_twice(w, s, key);
+    if (s->node_count == 0)
+        return sim_refuse(w, "'for' before any node, expected 'nodes' or 'zone' first");
+    return sim_take_range(w, s, who) &&
+           (may_differ(key) || sim_refuse(w, "%s for some nodes, expected it for all", key));
+}
+
+bool sim_parse_set(struct sim_words *w, struct sim_scenario *s)
+{
+    char why[SL_OPTIONS_WHY];
+    struct sl_options tried = s->options;
+    const char *key = sim_take(w, "a key of starlingd's [protocol], and its value");
+    const char *value = sim_take(w, "the value behind its key");
+    if (key == NULL || value == NULL)
+        return false;
+    int row = sl_option_find("protocol", key);
+    if (row < 0) {
+        sl_option_suggest("protocol", key, why, sizeof(why));
+        return sim_refuse(w, "no knob '%s', expected a key of starlingd's [protocol]%s", key, why);
+    }
+    if (sl_option_parse(&sl_option_table[row], value, &tried, why, sizeof(why)) != 0)
+        return sim_refuse(w, "%s is '%s', expected: %s", key, value, why);
+    struct sim_pick who;
+    if (!take_whose(w, s, key, &who))
+        return false;
+    if (s->setting_count == SIM_SETTINGS_MAX)
+        return sim_refuse(w, "one 'set' more, expected at most %d", SIM_SETTINGS_MAX);
+    struct sim_setting *setting = &s->settings[s->setting_count++];
+    setting->option = (uint32_t)row;
+    setting->line = w->line;
+    setting->who = who;
+    snprintf(setting->value, sizeof(setting->value), "%s", value);
+    return true;
+}
+
+static bool sets(const struct sim_setting *setting, const char *key)
+{
+    return strcmp(sl_option_table[setting->option].key, key) == 0;
+}
+
+/* Suspicion times are derived from these two, unless they are set themselves. */
+static bool others_follow(const struct sim_setting *setting)
+{
+    return sets(setting, "max_pause") || sets(setting, "spread");
+}
+
+/* Applies the settings for all nodes and for this one, except `but`. */
+static void apply(const struct sim_scenario *s, uint32_t node, uint32_t but, bool first_turn,
+                  struct sl_options *options)
+{
+    char why[SL_OPTIONS_WHY];
+    for (uint32_t i = 0; i < s->setting_count; i++) {
+        const struct sim_setting *setting = &s->settings[i];
+        bool meant = setting->who.kind == SIM_PICK_ALL || sim_pick_has(&setting->who, node);
+        if (i != but && meant && others_follow(setting) == first_turn)
+            sl_option_parse(&sl_option_table[setting->option], setting->value, options, why,
+                            sizeof(why));
+    }
+}
+
+#define NO_NODE UINT32_MAX
+
+/* Room for this number of facts takes 30 KB per node. */
+#define FACTS 256
+
+static bool sends_events(const struct sim_scenario *s)
+{
+    for (uint32_t i = 0; i < s->action_count; i++) {
+        if (s->actions[i].verb == SIM_EVENT)
+            return true;
+    }
+    return false;
+}
+
+/* Each node has its own values then. The stores are small, but one member may take the same part
+ * of them as in the profiles. */
+static void make_room_for_lies(struct sl_config *c)
+{
+    c->max_member_keys = c->max_keys + 256;
+    c->max_keys = 2 * c->max_member_keys;
+    c->member_state_bytes = 128 * c->max_member_keys;
+    c->state_bytes = 2 * c->member_state_bytes;
+    c->max_events = 256;
+}
+
+/* The profile's values with all settings except `but`. */
+static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t but,
+                        struct sl_options *options)
+{
+    struct sl_config *c = &options->config;
+    sl_profile_load(c, s->profile);
+    strcpy(c->cluster_name, "sim");
+    strcpy(c->name, "n1");
+    c->v4 = (struct sl_endpoint){.port = SL_UDP_PORT};
+    c->max_members = s->node_count < 2 ? 2 : s->node_count;
+    c->max_keys = sim_state_keys(s);
+    c->state_bytes = UINT32_MAX; /* takes no memory, because all nodes share the values */
+    static const struct sl_credentials any;
+    c->credentials = s->signs_claims ? &any : NULL;
+    if (!sends_events(s))
+        c->max_events = 0; /* takes no memory then */
+    c->authority = s->decides_facts ? &sim_authority_keys : NULL;
+    c->max_facts = FACTS;
+    if (s->has_liar)
+        make_room_for_lies(c);
+    apply(s, node, but, true, options);
+    sl_config_derive(c);
+    apply(s, node, but, false, options);
+}
+
+const struct sl_near_config *sim_settings_near(const struct sim_scenario *s, uint32_t node)
+{
+    for (uint32_t i = 0; i < s->near_count; i++) {
+        if (sim_pick_has(&s->near[i].who, node))
+            return &s->near[i].config;
+    }
+    return NULL;
+}
+
+void sim_settings_of_node(const struct sim_scenario *s, uint32_t node, struct sl_config *config)
+{
+    bool own = false;
+    for (uint32_t i = 0; i < s->setting_count; i++)
+        own |= s->settings[i].who.kind != SIM_PICK_ALL && sim_pick_has(&s->settings[i].who, node);
+    *config = s->options.config;
+    if (own) {
+        struct sl_options options = s->options;
+        make_config(s, node, UINT32_MAX, &options);
+        *config = options.config;
+    }
+    config->near = sim_settings_near(s, node);
+}
+
+/* The last line without which the configuration would be valid. */
+static uint32_t find_culprit(const struct sim_scenario *s, uint32_t node)
+{
+    char why[SIM_WHY_BYTES];
+    struct sl_options options = s->options;
+    for (uint32_t i = s->setting_count; i-- > 0;) {
+        make_config(s, node, i, &options);
+        if (sl_config_check(&options.config, why, sizeof(why)) == 0)
+            return i;
+    }
+    return s->setting_count - 1;
+}
+
+static bool check(struct sim_words *w, const struct sim_scenario *s, uint32_t node,
+                  const struct sl_config *config)
+{
+    char why[SIM_WHY_BYTES];
+    if (sl_config_check(config, why, sizeof(why)) == 0)
+        return true;
+    if (s->setting_count == 0)
+        return sim_refuse(w, "%s", why);
+    const struct sim_setting *setting = &s->settings[find_culprit(s, node)];
+    w->line = setting->line;
+    return sim_refuse(w, "set %s %s: %s", sl_option_table[setting->option].key, setting->value,
+                      why);
+}
+
+static bool check_near(struct sim_words *w, const struct sim_scenario *s)
+{
+    char why[SIM_WHY_BYTES];
+    struct sl_config config = s->options.config;
+    for (uint32_t i = 0; i < s->near_count; i++) {
+        config.near = &s->near[i].config;
+        if (sl_config_check(&config, why, sizeof(why)) == 0)
+            continue;
+        w->line = s->near[i].line;
+        return sim_refuse(w, "%s", why);
+    }
+    return true;
+}
+
+static bool check_owners(struct sim_words *w, const struct sim_scenario *s)
+{
+    const struct sl_ownership_config ownership = sim_scenario_ownership(s, 0);
+    struct sl_config config = s->options.config;
+    config.ownership = s->owners.list_count > 0 ? &ownership : NULL;
+    return check(w, s, NO_NODE, &config);
+}
+
+bool sim_settings_finish(struct sim_words *w, struct sim_scenario *s)
+{
+    make_config(s, NO_NODE, UINT32_MAX, &s->options);
+    if (!check(w, s, NO_NODE, &s->options.config) || !check_near(w, s) || !check_owners(w, s))
+        return false;
+    for (uint32_t i = 0; i < s->setting_count; i++) {
+        struct sl_config config;
+        uint32_t node = s->settings[i].who.ranges[0].first;
+        if (s->settings[i].who.kind == SIM_PICK_ALL)
+            continue;
+        sim_settings_of_node(s, node, &config);
+        if (!check(w, s, node, &config))
+            return false;
+    }
+    return true;
+}
+
+uint64_t sim_settle_ns(const struct sim_scenario *s)
+{
+    const struct sl_config *c = &s->options.config;
+    /* A node that has just crashed is accused: the chance that no member probes it in 20 periods is
+       e^-20. */
+    uint64_t accused_ns = 20 * c->probe_period_ns + c->probe_tries * c->probe_try_interval_ns +
+                          c->probe_helper_rounds * c->probe_helper_wait_ns;
+    /* If its accuser has crashed too, the other nodes' later probes decide. */
+    uint64_t decided_ns = 2 * c->suspicion_max_ns + c->spread_ns;
+    /* Both sides of a cut hold the other dead. Each tries to reconnect within one interval, and
+     * again if the answer still finds it under suspicion. */
+    uint64_t met_ns = 2 * c->reconnect_interval_ns;
+    /* A joiner may have just begun its longest wait. */
+    uint64_t joined_ns = c->join_retry_max_ns;
+    /* Repair fixes what spreading has missed: a difference, a refutation, and news that these
+     * bring. */
+    uint64_t repaired_ns = 3 * (c->repair_patience_ns + c->spread_ns);
+    return accused_ns + decided_ns + met_ns + joined_ns + repaired_ns;
+}

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/modules/aggregate/readings.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "bench/sim/base/grow.h"
+#include "bench/sim/network/machine.h"
+#include "bench/sim/truth/picking.h"
+#include "bench/sim/world/world.h"
+#include "lib/api/soft_state.h"
+#include "lib/modules/aggregate/aggregate.h"
+
+struct truth {
+    int64_t *values; /* rising */
+    uint32_t count;
+    double sum;
+};
+
+static int compare(const void *a, const void *b)
+{
+    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
+    return (x > y) - (x < y);
+}
+
+/* Asks each owner for its own value. */
+static struct truth find_truth(const struct sim_world *w, const struct sim_action *a)
+{
+    struct truth t = {malloc(w->scenario->node_count * sizeof(*t.values)), 0, 0};
+    struct sl_soft_item item;
+    if (t.values == NULL)
+        errx(1, "out of memory for %u nodes", w->scenario->node_count);
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        const struct sim_node *node = &w->nodes[i];
+        bool is_meant = a->number == SIM_ALL_ZONES || w->directory.entries[i].zone == a->number;
+        if (node->state == SIM_NODE_DOWN || !is_meant ||
+            !sl_soft_get(sl_engine_soft(node->engine), w->directory.entries[i].id, a->text,
+                         strlen(a->text), sim_node_now_ns(node), &item) ||
+            item.type != SL_VALUE_NUMBER)
+            continue;
+        t.values[t.count++] = item.number;
+        t.sum += (double)item.number;
+    }
+    qsort(t.values, t.count, sizeof(*t.values), compare);
+    return t;
+}
+
+static uint64_t error_of(double read, double true_value)
+{
+    if (read == true_value)
+        return 0;
+    double share = fabs(read - true_value) / fabs(true_value);
+    return share < 1 ? (uint64_t)(share * SIM_MILLION) : SIM_MILLION;
+}
+
+/* Returns how many values are less than `value`, or also equal to it. */
+static uint32_t count_below(const struct truth *t, int64_t value, bool or_equal)
+{
+    uint32_t first = 0, last = t->count;
+    while (first < last) {
+        uint32_t middle = first + (last - first) / 2;
+        if (t->values[middle] < value || (or_equal && t->values[middle] == value))
+            first = middle + 1;
+        else
+            last = middle;
+    }
+    return first;
+}
+
+/* A value that occurs several times is right at any of its ranks. */
+static uint64_t rank_error(const struct truth *t, const struct sl_aggregate *read,
+                           uint32_t percentile)
+{
+    if (t->count == 0)
+        return SIM_MILLION;
+    int64_t value = read->percentiles[percentile];
+    uint64_t wanted = (uint64_t)percentile * (SIM_MILLION / 100);
+    uint64_t least = (uint64_t)count_below(t, value, false) * SIM_MILLION / t->count;
+    uint64_t most = (uint64_t)count_below(t, value, true) * SIM_MILLION / t->count;
+    if (wanted < least)
+        return least - wanted;
+    return wanted > most ? wanted - most : 0;
+}
+
+static void add(struct sim_readings *r, enum sim_reading which, uint64_t error)
+{
+    r->errors[which] =
+        sim_grow(r->errors[which], r->count, &r->capacities[which], sizeof(*r->errors[which]));
+    r->errors[which][r->count] = error;
+}
+
+static void judge(struct sim_readings *r, const struct truth *t, const struct sl_aggregate *read)
+{
+    static const uint32_t percentiles[] = {50, 90, 99};
+    uint64_t worst = 0;
+    for (size_t i = 0; i < sizeof(percentiles) / sizeof(percentiles[0]); i++) {
+        uint64_t error = rank_error(t, read, percentiles[i]);
+        worst = error > worst ? error : worst;
+    }
+    add(r, SIM_COUNT_ERROR, error_of(read->count, t->count));
+    add(r, SIM_SUM_ERROR, error_of(read->sum, t->sum));
+    add(r, SIM_MEAN_ERROR, error_of(read->mean, t->count == 0 ? 0 : t->sum / t->count));
+    add(r, SIM_RANK_ERROR, worst);
+    r->count++;
+}
+
+static void judge_nothing(struct sim_readings *r)
+{
+    for (int i = 0; i < SIM_READINGS; i++)
+        add(r, (enum sim_reading)i, SIM_MILLION);
+    r->count++;
+}
+
+static void add_moment(struct sim_readings *r, const struct sim_world *w,
+                       const struct sim_action *a, uint32_t first)
+{
+    struct sim_moment m = {.at_ns = sim_world_ns(w), .line = a->line, .count = r->count - first};
+    for (int i = 0; i < SIM_READINGS; i++) {
+        m.p50[i] = sim_percentile(r->errors[i] + first, m.count, 50);
+        m.p99[i] = sim_percentile(r->errors[i] + first, m.count, 99);
+    }
+    r->moments = sim_grow(r->moments, r->moment_count, &r->moment_capacity, sizeof(*r->moments));
+    r->moments[r->moment_count++] = m;
+}
+
+void sim_readings_take(struct sim_world *w, const struct sim_action *a)
+{
+    struct truth truth = find_truth(w, a);
+    const char *zone = a->number == SIM_ALL_ZONES ? NULL : w->scenario->zones[a->number].name;
+    uint8_t *readers = sim_world_pick_set(w, &a->who, a->verb);
+    uint32_t count_before = w->readings.count;
+    struct sl_aggregate read;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        if (readers[i] == 0)
+            continue;
+        if (sl_aggregate_read(w->nodes[i].engine, a->text, strlen(a->text), zone, &read))
+            judge(&w->readings, &truth, &read);
+        else
+            judge_nothing(&w->readings);
+    }
+    if (w->readings.count > count_before)
+        add_moment(&w->readings, w, a, count_before);
+    sim_world_count(w, SIM_METRIC_aggregates_read, w->readings.count - count_before);
+    free(readers);
+    free(truth.values);
+}
+
+uint64_t sim_readings_percentile(struct sim_readings *r, enum sim_reading which,
+                                 uint32_t percentile)
+{
+    return r->count == 0 ? 0 : sim_percentile(r->errors[which], r->count, percentile);
+}
+
+void sim_readings_destroy(struct sim_readings *r)
+{
+    for (int i = 0; i < SIM_READINGS; i++)
+        free(r->errors[i]);
+    free(r->moments);
+}

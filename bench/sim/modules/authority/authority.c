@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/modules/authority/authority.h"
+
+#include <err.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "bench/sim/base/grow.h"
+#include "bench/sim/network/machine.h"
+#include "bench/sim/world/world.h"
+#include "lib/gossip/items/item.h"
+#include "lib/modules/authority/fact.h"
+
+/* ---- what the authority has decided, and which of its facts nodes hold ---- */
+
+bool sim_authority_revokes(const struct sim_world *w, uint32_t member)
+{
+    const uint64_t *until_ns = w->authority.refused_until_ns;
+    return until_ns != NULL && until_ns[member] == SIM_ENDLESS;
+}
+
+bool sim_authority_lets_refuse(const struct sim_world *w, uint32_t member)
+{
+    const uint64_t *until_ns = w->authority.refused_until_ns;
+    return until_ns != NULL && w->now_ns < until_ns[member];
+}
+
+bool sim_authority_allowed(const struct sim_world *w, uint32_t member)
+{
+    for (uint32_t i = 0; i < w->authority.count; i++) {
+        if (w->authority.facts[i].member == member && !w->authority.facts[i].is_revocation)
+            return true;
+    }
+    return false;
+}
+
+static const struct sim_fact *find(const struct sim_world *w, uint64_t id, uint64_t word)
+{
+    const struct sim_authority *a = &w->authority;
+    for (uint32_t i = a->count; i-- > 0;) {
+        if (a->facts[i].id == id && a->facts[i].word == word)
+            return &a->facts[i];
+    }
+    return NULL;
+}
+
+const struct sl_owned_cold *sim_fact_find(const struct sim_world *w, uint64_t id, uint64_t word)
+{
+    const struct sim_fact *fact = find(w, id, word);
+    return fact == NULL ? NULL : fact->cold;
+}
+
+void sim_fact_held(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word)
+{
+    if (find(node->world, id, word) == NULL)
+        errx(1, "n%u holds an item that nobody has written", node->number + 1);
+    sim_world_count(node->world, SIM_METRIC_unrevoked, word < before);
+}
+
+/* Revoked nodes do not count, because they receive no facts. */
+uint32_t sim_facts_equal(const struct sim_world *w, uint32_t *of_all)
+{
+    uint32_t equal = 0;
+    *of_all = 0;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        const struct sim_node *node = &w->nodes[i];
+        if (node->state == SIM_NODE_DOWN || sim_authority_revokes(w, i))
+            continue;
+        const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_FACTS];
+        equal += store->totals.hash == w->authority.hash;
+        ++*of_all;
+    }
+    return equal;
+}
+
+/* ---- the store ---- */
+
+#define POLL_NS 10000000ull
+#define LOOK_NS 1000000000ull /* between searches for relays */
+
+/* Interval at which the store proves that it is reachable. */
+#define PROVE_NS 1000000000ull
+
+/* Time from a commit until a reader has the fact: the store's servers agree, then it answers. */
+#define COMMIT_NS 50000000ull
+
+/* Time for a reader to connect and get all facts. After an outage it may have to wait for its next
+ * attempt. */
+#define CONNECT_NS   200000000ull
+#define RECONNECT_NS 2000000000ull
+
+const struct sl_authority_keys sim_authority_keys = {.first = "the authority of all scenarios"};
+
+void sim_authority_create(struct sim_world *w)
+{
+    struct sim_authority *a = &w->authority;
+    a->next_ns = SIM_NEVER;
+    if (!w->scenario->decides_facts)
+        return;
+    a->lost_until_ns = calloc(w->scenario->node_count, sizeof(*a->lost_until_ns));
+    a->refused_until_ns = calloc(w->scenario->node_count, sizeof(*a->refused_until_ns));
+    if (a->lost_until_ns == NULL || a->refused_until_ns == NULL)
+        errx(1, "out of memory for the authority");
+    a->next_ns = w->now_ns;
+}
+
+void sim_authority_destroy(struct sim_authority *a)
+{
+    for (uint32_t i = 0; i < a->count; i++)
+        free(a->facts[i].cold);
+    free(a->facts);
+    free(a->lost_until_ns);
+    free(a->refused_until_ns);
+}
+
+/* ---- deciding ---- */
+
+static uint64_t greatest_stored(const struct sim_authority *a)
+{
+    uint64_t greatest = 0;
+    for (uint32_t i = 0; i < a->count; i++) {
+        uint64_t revision = sl_fact_revision(a->facts[i].word);
+        greatest = a->facts[i].is_stored && revision > greatest ? revision : greatest;
+    }
+    return greatest;
+}
+
+/* Returns one more than the greatest revision in the store and on the operator's node. */
+static uint64_t next_revision(const struct sim_world *w, uint32_t member)
+{
+    uint64_t greatest = greatest_stored(&w->authority);
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        struct sl_authority_status status;
+        if (i == member || w->nodes[i].state != SIM_NODE_UP ||
+            !sl_facts_status(w->nodes[i].engine, 0, &status))
+            continue;
+        return (status.revision > greatest ? status.revision : greatest) + 1;
+    }
+    return greatest + 1;
+}
+
+/* The last fact about a member; NULL: there is none. */
+static const struct sim_fact *latest(const struct sim_authority *a, uint32_t member)
+{
+    for (uint32_t i = a->count; i-- > 0;) {
+        if (a->facts[i].member == member)
+            return &a->facts[i];
+    }
+    return NULL;
+}
+
+static void sign(const struct sim_world *w, struct sim_fact *f)
+{
+    struct sl_credentials authority = {.has_authority = false};
+    struct sl_message message;
+    memcpy(authority.key, sim_authority_keys.first, sizeof(authority.key));
+    sl_message_of_record(&message, &w->directory.cluster, f->record, f->bytes);
+    sim_sign(&authority, message.text, message.bytes, f->record + f->bytes - SL_SIGNATURE_BYTES);
+}
+
+static void write(struct sim_world *w, struct sim_fact *f, struct sl_fact *fact)
+{
+    const struct sl_cluster *cluster = &w->directory.cluster;
+    struct sl_state_record r;
+    fact->signer_id = sl_signer_id(sim_authority_keys.first);
+    f->bytes = (uint16_t)sl_fact_write(f->record, sizeof(f->record), cluster, fact);
+    sign(w, f);
+    if (!sl_state_record_read(f->record, f->bytes, &r))
+        errx(1, "the authority wrote a malformed fact");
+    f->cold = malloc(sl_owned_cold_bytes(&r));
+    if (f->cold == NULL)
+        errx(1, "out of memory for facts");
+    sl_owned_fill(f->cold, &r, w->now_ns);
+    f->id = r.id;
+    f->word = r.word;
+}
+
+/* A revoked node receives no later decisions, nor earlier ones that it still lacks. */
+static void note_news(struct sim_world *w, uint32_t member)
+{
+    struct sim_news_list *list = &w->watch.news[SIM_NEWS_REVOCATION];
+    for (uint32_t i = 0; i < list->count; i++)
+        sim_watch_blind(&list->all[i], member);
+    struct sim_news news = {
+        .at_ns = sim_world_ns(w), .node = member, .earlier = w->nodes[member].revocation};
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        if (sim_authority_revokes(w, i) && i != member)
+            sim_watch_blind(&news, i);
+    }
+    w->nodes[member].revocation = sim_watch_news(&w->watch, SIM_NEWS_REVOCATION, &news);
+}
+
+void sim_authority_decide(struct sim_world *w, uint32_t member, bool is_revoked)
+{
+    struct sim_authority *a = &w->authority;
+    const struct sl_cluster *cluster = &w->directory.cluster;
+    const struct sim_fact *before = latest(a, member);
+    /* A store that has lost the decision needs it again. */
+    if (before != NULL && before->is_stored && before->is_revocation == is_revoked)
+        return;
+    struct sl_fact fact = {.revision = next_revision(w, member),
+                           .operation = is_revoked ? SL_FACT_REVOKE : SL_FACT_ALLOW};
+    char name[SL_NAME_BYTES_MAX + 1];
+    sl_fact_name_member(&fact, cluster, name, sim_node_name(&w->nodes[member], name));
+    if (before != NULL)
+        a->hash -= sl_item_hash(cluster, before->id, sl_item_version(before->word));
+    a->facts = sim_grow(a->facts, a->count, &a->capacity, sizeof(*a->facts));
+    struct sim_fact *f = &a->facts[a->count++];
+    *f = (struct sim_fact){
+        .at_ns = sim_world_ns(w), .member = member, .is_revocation = is_revoked, .is_stored = true};
+    write(w, f, &fact);
+    a->hash += sl_item_hash(cluster, f->id, sl_item_version(f->word));
+    a->refused_until_ns[member] = is_revoked ? SIM_ENDLESS : w->now_ns + sim_world_echo_ns(w);
+    sim_world_count(w, SIM_METRIC_facts_committed, 1);
+    if (is_revoked)
+        note_news(w, member);
+}
+
+/* ---- faults ---- */
+
+void sim_authority_lose(struct sim_world *w, uint32_t node, uint64_t until_ns)
+{
+    w->authority.lost_until_ns[node] = until_ns;
+}
+
+void sim_authority_restore(struct sim_world *w, uint64_t back_ns)
+{
+    struct sim_authority *a = &w->authority;
+    uint64_t now_ns = sim_world_ns(w);
+    for (uint32_t i = 0; i < a->count; i++) {
+        if (a->facts[i].at_ns + back_ns > now_ns)
+            a->facts[i].is_stored = false;
+    }
+    for (uint32_t i = 0; i < a->reader_count; i++)
+        a->readers[i].seen = 0; /* the store's revisions went back, so readers start again */
+}
+
+/* ---- readers ---- */
+
+static bool reads(const struct sim_world *w, uint32_t node)
+{
+    return w->nodes[node].state == SIM_NODE_UP && sl_facts_is_relay(w->nodes[node].engine);
+}
+
+/* Drops readers that are no longer relays, and adds nodes that have become relays. */
+static void find_readers(struct sim_world *w)
+{
+    struct sim_authority *a = &w->authority;
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < a->reader_count; i++) {
+        const struct sim_reader *r = &a->readers[i];
+        if (reads(w, r->node) && w->nodes[r->node].life == r->life)
+            a->readers[kept++] = *r;
+    }
+    a->reader_count = kept;
+    for (uint32_t node = 0, next = 0; node < w->scenario->node_count; node++) {
+        while (next < kept && a->readers[next].node < node)
+            next++;
+        bool is_known = next < kept && a->readers[next].node == node;
+        if (!is_known && reads(w, node) && a->reader_count < SIM_READERS_MAX)
+            a->readers[a->reader_count++] = (struct sim_reader){
+                .node = node,
+                .life = w->nodes[node].life,
+                .ready_ns = w->now_ns + CONNECT_NS + sl_mix(node, w->now_ns) % PROVE_NS};
+    }
+    if (a->reader_count > w->metrics.values[SIM_METRIC_facts_readers])
+        w->metrics.values[SIM_METRIC_facts_readers] = a->reader_count;
+}
+
+static int compare_readers(const void *x, const void *y)
+{
+    const struct sim_reader *a = x, *b = y;
+    return a->node < b->node ? -1 : a->node > b->node;
+}
+
+static void read_facts(struct sim_world *w, struct sim_reader *r, sim_step_fn step)
+{
+    const struct sim_authority *a = &w->authority;
+    struct sim_node *node = &w->nodes[r->node];
+    for (; r->seen < a->count && a->facts[r->seen].at_ns + COMMIT_NS <= sim_world_ns(w);
+         r->seen++) {
+        const struct sim_fact *f = &a->facts[r->seen];
+        if (!f->is_stored)
+            continue;
+        uint64_t record[sizeof(f->record) / 8 + 1]; /* aligned, as a command's arguments */
+        memcpy(record, f->record, f->bytes);
+        if (sl_facts_put(node->engine, sim_node_now_ns(node), record, f->bytes) != 0)
+            sim_world_count(w, SIM_METRIC_facts_refused, 1);
+        step(node, NULL);
+    }
+}
+
+static void prove(struct sim_world *w, struct sim_reader *r, sim_step_fn step)
+{
+    r->prove_ns = w->now_ns + PROVE_NS;
+    struct sim_node *node = &w->nodes[r->node];
+    const struct sl_authority_proof proof = {greatest_stored(&w->authority), true};
+    (void)sl_facts_prove(node->engine, sim_node_now_ns(node), &proof, sizeof(proof));
+    step(node, NULL);
+}
+
+void sim_authority_run(struct sim_world *w, sim_step_fn step)
+{
+    struct sim_authority *a = &w->authority;
+    bool is_look = w->now_ns >= a->next_look_ns;
+    a->next_ns = w->now_ns + POLL_NS;
+    if (is_look) {
+        a->next_look_ns = w->now_ns + LOOK_NS;
+        find_readers(w);
+        qsort(a->readers, a->reader_count, sizeof(*a->readers), compare_readers);
+    }
+    for (uint32_t i = 0; i < a->reader_count; i++) {
+        struct sim_reader *r = &a->readers[i];
+        uint64_t lost_until_ns = a->lost_until_ns[r->node];
+        if (w->now_ns < lost_until_ns) {
+            r->ready_ns = lost_until_ns + sl_mix(r->node, lost_until_ns) % RECONNECT_NS;
+            r->seen = 0;
+        }
+        if (w->now_ns < r->ready_ns || w->nodes[r->node].state != SIM_NODE_UP)
+            continue;
+        read_facts(w, r, step);
+        if (w->now_ns >= r->prove_ns)
+            prove(w, r, step);
+    }
+}

@@ -1,0 +1,566 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/modules/bfd/bfd.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "bench/sim/base/trace.h"
+#include "bench/sim/language/settings.h"
+#include "bench/sim/network/machine.h"
+#include "bench/sim/world/world.h"
+#include "lib/base/assert.h"
+#include "ports/os/allocate.h"
+
+/* ---- compares the verdicts of BFD sessions with what happened to their nodes and paths ---- */
+
+/* Allowance for ticks and for hosts that are a little late. */
+#define SLACK_NS    2000000u
+/* Clocks drift by less than a hundredth. */
+#define DRIFT_SHARE 100
+/* How often a fast neighbour's timeout restarts while this node cannot send
+ * (lib/modules/fastprobe/verdict.c). */
+#define EXCUSES     16
+/* The time that a fast neighbour's first answer may take. */
+#define FIRST_NS    1000000000u
+#define NS_OF_SLOW  (1000ull * SL_BFD_SLOW_US)
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t most(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static struct sim_side *peer_of(const struct sim_world *w, const struct sim_side *side)
+{
+    return &w->sessions.sides[(side - w->sessions.sides) ^ 1];
+}
+
+static const struct sim_way *way_to(const struct sim_world *w, const struct sim_side *side)
+{
+    return sim_places_between(&w->network.places, side->other, side->node);
+}
+
+/* Returns the other node's longest pause that a session must survive: all but one of its intervals
+ * may lack a packet. Ticks make each pause a little longer. */
+static uint64_t promised_ns(const struct sim_side *side)
+{
+    uint64_t interval_ns = side->asked->interval_ns;
+    return sim_side_is_by_gossip(side)
+               ? 0
+               : (side->asked->multiplier - 1) * interval_ns + interval_ns / SIM_MOMENTS;
+}
+
+/* ---- faults ---- */
+
+static uint64_t clogged_since_ns(const struct sim_world *w, const struct sim_node *node)
+{
+    bool is_clogged = w->now_ns >= node->clog_from_ns && w->now_ns < node->clog_until_ns;
+    return is_clogged ? node->clog_from_ns : SIM_NEVER;
+}
+
+/* Returns since when no packet can reach this side; SIM_NEVER: packets can. */
+static uint64_t deaf_since_ns(const struct sim_world *w, const struct sim_side *side)
+{
+    const struct sim_node *other = &w->nodes[side->other];
+    const struct sim_way *way = way_to(w, side);
+    uint64_t since_ns =
+        least(clogged_since_ns(w, other), clogged_since_ns(w, &w->nodes[side->node]));
+    if (way->cut)
+        since_ns = least(since_ns, way->cut_ns);
+    if (other->state == SIM_NODE_DOWN)
+        since_ns = least(since_ns, other->down_ns);
+    if (other->state == SIM_NODE_PAUSED && w->now_ns - other->paused_ns > promised_ns(side))
+        since_ns = least(since_ns, other->paused_ns);
+    return since_ns;
+}
+
+/* A starved node gets its usual pace back only at its first poll after the end. */
+static uint64_t starved_until_ns(const struct sim_node *node)
+{
+    return node->starved_until_ns + node->poll_every_ns;
+}
+
+/* Returns when the node recovered from its last fault. */
+static uint64_t whole_since_ns(const struct sim_node *node, uint64_t promise_ns)
+{
+    bool was_long = node->resumed_ns > node->paused_ns + promise_ns;
+    uint64_t since_ns = most(node->born_ns, was_long ? node->resumed_ns : 0);
+    return most(since_ns, most(node->clog_until_ns, starved_until_ns(node)));
+}
+
+/* When the last fault of the session's path and nodes has ended, or will end. */
+static uint64_t good_since_ns(const struct sim_world *w, const struct sim_side *side)
+{
+    uint64_t nodes_ns = most(whole_since_ns(&w->nodes[side->node], promised_ns(side)),
+                             whole_since_ns(&w->nodes[side->other], promised_ns(side)));
+    return most(nodes_ns, most(way_to(w, side)->healed_ns, way_to(w, peer_of(w, side))->healed_ns));
+}
+
+static uint64_t fault_since_ns(const struct sim_world *w, const struct sim_side *side)
+{
+    return least(deaf_since_ns(w, side), deaf_since_ns(w, peer_of(w, side)));
+}
+
+/* ---- changes ---- */
+
+static struct sim_lasting lasting(const struct sim_world *w, const struct sim_side *side,
+                                  uint64_t lasted_ns, uint64_t bound_ns)
+{
+    return (struct sim_lasting){sim_world_ns(w), side->node, side->other, lasted_ns, bound_ns};
+}
+
+/* Returns how long the side has received nothing, without the time that its own node was paused. */
+static uint64_t silent_ns(const struct sim_world *w, const struct sim_side *side)
+{
+    const struct sim_node *node = &w->nodes[side->node];
+    uint64_t silent_ns = w->now_ns - side->heard_ns;
+    if (node->resumed_ns <= side->heard_ns)
+        return silent_ns;
+    /* Only the time after the next timer's deadline counts as a pause. */
+    uint64_t stood_ns = node->resumed_ns - most(node->paused_ns, side->heard_ns);
+    return silent_ns - stood_ns + least(stood_ns, side->asked->interval_ns);
+}
+
+/* Counts a false alarm if the side timed out although its path was good. */
+static void blame(struct sim_world *w, const struct sim_side *side)
+{
+    bool by_gossip = sim_side_is_by_gossip(side);
+    uint64_t echo_ns = by_gossip ? sim_world_echo_ns(w) : side->detection_ns + 2 * side->delay_ns;
+    if (w->now_ns < good_since_ns(w, side) + echo_ns || (!by_gossip && !peer_of(w, side)->is_up))
+        return;
+    if (w->nodes[side->other].has_left || sim_authority_revokes(w, side->other))
+        return;
+    sim_world_count(w, SIM_METRIC_sessions_false_down, 1);
+    uint64_t calm_ns = w->now_ns - most(side->lost_ns, side->late_ns);
+    if (!by_gossip && calm_ns > side->detection_ns + side->asked->interval_ns + echo_ns)
+        sim_check_pause(&w->invariants, sim_world_ns(w), side->node, side->other);
+}
+
+static void went_down(struct sim_world *w, struct sim_side *side, bool is_silence)
+{
+    uint64_t fault_ns = fault_since_ns(w, side);
+    if (is_silence && !sim_side_is_by_gossip(side)) {
+        struct sim_lasting silence = lasting(w, side, silent_ns(w, side),
+                                             side->detection_ns - side->detection_ns / DRIFT_SHARE);
+        sim_check_silence(&w->invariants, &silence);
+    }
+    if (fault_ns != SIM_NEVER)
+        sim_times_add(&w->sessions.down, w->now_ns - fault_ns);
+    else if (is_silence)
+        blame(w, side);
+}
+
+/* Records that a side went up or down; is_silence: it timed out. */
+static void sessions_changed(struct sim_world *w, struct sim_side *side, bool is_up,
+                             bool is_silence)
+{
+    if (side->is_up == is_up)
+        return;
+    side->is_up = is_up;
+    if (!is_up)
+        went_down(w, side, is_silence);
+    else if (side->changed_ns != 0 && good_since_ns(w, side) <= w->now_ns)
+        sim_times_add(&w->sessions.up, w->now_ns - most(side->changed_ns, good_since_ns(w, side)));
+    side->changed_ns = w->now_ns;
+}
+
+/* ---- what must hold at any time ---- */
+
+/* Returns how long a side may stay up without receiving; SIM_NEVER: gossip decides, with no
+ * bound. */
+static uint64_t bearable_ns(const struct sim_world *w, const struct sim_side *side)
+{
+    const struct sl_near_config *near = sim_settings_near(w->scenario, side->node);
+    uint64_t id = w->directory.entries[side->other].id;
+    if (!sim_side_is_by_gossip(side))
+        return side->detection_ns + side->detection_ns / DRIFT_SHARE + SLACK_NS;
+    enum sl_near_state state = sl_near_state(w->nodes[side->node].engine, id);
+    if (near == NULL || state == SL_NEAR_NONE)
+        return SIM_NEVER;
+    uint64_t window_ns = (near->multiplier + 1) * near->interval_ns;
+    return (1 + EXCUSES) * (state == SL_NEAR_STARTING ? FIRST_NS : window_ns) + SLACK_NS;
+}
+
+static void check_up(struct sim_world *w, const struct sim_side *side)
+{
+    const struct sim_node *node = &w->nodes[side->node];
+    uint64_t from_ns = most(node->born_ns, most(node->resumed_ns, starved_until_ns(node)));
+    uint64_t heard_ns = sim_side_is_by_gossip(side) ? deaf_since_ns(w, side) : side->heard_ns;
+    from_ns = most(from_ns, most(heard_ns, side->changed_ns));
+    if (from_ns >= w->now_ns)
+        return;
+    struct sim_lasting deafness = lasting(w, side, w->now_ns - from_ns, bearable_ns(w, side));
+    sim_check_heard(&w->invariants, &deafness);
+}
+
+/* Packets of sessions that are down come once a second: three are needed, and a side that has
+ * received some may wait for more until it times out. If packets are authenticated, a node that
+ * restarts is refused for up to two detection times (RFC 5880, 6.8.1, bfd.AuthSeqKnown). */
+static uint64_t return_ns(const struct sim_world *w, const struct sim_side *side)
+{
+    uint64_t slow_ns = most(NS_OF_SLOW, side->asked->interval_ns);
+    uint64_t way_ns = way_to(w, side)->delay_ns + way_to(w, peer_of(w, side))->delay_ns;
+    uint32_t detections = w->scenario->is_sealed ? 3 : 1;
+    return (3 + detections * side->asked->multiplier) * slow_ns + 3 * way_ns;
+}
+
+/* A session by gossip needs time for all views to agree. A fast neighbour needs time for its
+ * longest back-off to end. */
+static void check_unknown(struct sim_world *w, const struct sim_side *side)
+{
+    uint64_t calm_ns = sim_world_ns(w) - least(w->watch.last_action_ns, sim_world_ns(w));
+    struct sim_lasting wait =
+        lasting(w, side, calm_ns, sim_settle_ns(w->scenario) + SIM_HELD_NS_MAX);
+    if (sim_network_is_good(&w->network, side->node, side->other) &&
+        !sim_authority_revokes(w, side->node) && !sim_authority_revokes(w, side->other))
+        sim_check_return(&w->invariants, &wait);
+}
+
+static void check_down(struct sim_world *w, const struct sim_side *side)
+{
+    uint64_t lost_ns = most(side->lost_ns, peer_of(w, side)->lost_ns);
+    uint64_t from_ns = most(side->changed_ns, most(good_since_ns(w, side), lost_ns));
+    if (from_ns >= w->now_ns || fault_since_ns(w, side) != SIM_NEVER)
+        return;
+    if (sim_side_is_by_gossip(side)) {
+        check_unknown(w, side);
+        return;
+    }
+    struct sim_lasting wait = lasting(w, side, w->now_ns - from_ns, return_ns(w, side));
+    sim_check_return(&w->invariants, &wait);
+}
+
+void sim_sessions_check(struct sim_world *w)
+{
+    for (uint32_t i = 0; i < w->sessions.count; i++) {
+        const struct sim_side *side = &w->sessions.sides[i];
+        if (w->nodes[side->node].state != SIM_NODE_UP)
+            continue;
+        if (side->is_up)
+            check_up(w, side);
+        else
+            check_down(w, side);
+    }
+}
+
+/* ---- figures ---- */
+
+void sim_sessions_finish(struct sim_world *w)
+{
+    struct sim_sessions *s = &w->sessions;
+    uint64_t *values = w->metrics.values;
+    for (uint32_t i = 0; i < s->count; i++)
+        values[SIM_METRIC_sessions_up] += s->sides[i].is_up;
+    values[SIM_METRIC_session_down_p50] = sim_times_percentile(&s->down, 50);
+    values[SIM_METRIC_session_down_p99] = sim_times_percentile(&s->down, 99);
+    values[SIM_METRIC_session_down_max] = sim_times_percentile(&s->down, 100);
+    values[SIM_METRIC_session_up_p50] = sim_times_percentile(&s->up, 50);
+    values[SIM_METRIC_session_up_max] = sim_times_percentile(&s->up, 100);
+}
+
+/* ---- sessions ---- */
+
+/* A discriminator encodes the side and the life of its node. */
+#define LIFE_SHIFT 20
+
+/* ---- which sessions there are ---- */
+
+static struct sim_speaker *speaker_of(const struct sim_node *node)
+{
+    struct sim_speaker *all = node->world->sessions.speakers;
+    return all == NULL ? NULL : &all[node->number];
+}
+
+static void add(struct sim_sessions *s, const struct sim_bfd *asked, uint32_t node, uint32_t other)
+{
+    struct sim_speaker *speaker = &s->speakers[node];
+    s->sides[s->count] =
+        (struct sim_side){.asked = asked, .node = node, .other = other, .next = speaker->first};
+    speaker->first = s->count++;
+}
+
+static bool have_session(const struct sim_bfd *asked, uint32_t a, uint32_t b)
+{
+    return (sim_pick_has(&asked->who, a) && sim_pick_has(&asked->whom, b)) ||
+           (sim_pick_has(&asked->who, b) && sim_pick_has(&asked->whom, a));
+}
+
+/* Two nodes have one session, by the first line that names both. */
+static const struct sim_bfd *asked_of(const struct sim_scenario *s, uint32_t a, uint32_t b)
+{
+    for (uint32_t i = 0; i < s->bfd_count; i++) {
+        if (have_session(&s->bfd[i], a, b))
+            return &s->bfd[i];
+    }
+    return NULL;
+}
+
+static uint32_t each_pair(const struct sim_scenario *s, struct sim_sessions *out)
+{
+    uint32_t count = 0;
+    for (uint32_t a = 0; a < s->node_count; a++) {
+        for (uint32_t b = a + 1; b < s->node_count; b++) {
+            const struct sim_bfd *asked = asked_of(s, a, b);
+            count += asked != NULL;
+            if (asked == NULL || out == NULL)
+                continue;
+            add(out, asked, a, b);
+            add(out, asked, b, a);
+        }
+    }
+    return count;
+}
+
+bool sim_sessions_create(struct sim_world *w)
+{
+    const struct sim_scenario *scenario = w->scenario;
+    struct sim_sessions *s = &w->sessions;
+    if (scenario->bfd_count == 0)
+        return true;
+    s->sides = calloc(2ull * each_pair(scenario, NULL), sizeof(*s->sides));
+    s->speakers = calloc(scenario->node_count, sizeof(*s->speakers));
+    if (s->sides == NULL || s->speakers == NULL)
+        return false;
+    for (uint32_t i = 0; i < scenario->node_count; i++) {
+        s->speakers[i].first = SIM_SIDE_NONE;
+        s->speakers[i].wake = (struct sim_link){.kind = SIM_LINK_SESSIONS, .owner = i};
+    }
+    each_pair(scenario, s);
+    return true;
+}
+
+void sim_sessions_destroy(struct sim_world *w)
+{
+    struct sim_sessions *s = &w->sessions;
+    sim_times_destroy(&s->down);
+    sim_times_destroy(&s->up);
+    free(s->sides);
+    free(s->speakers);
+}
+
+/* ---- the table's host ---- */
+
+static bool lend(void *context, struct sl_buffer *buffer)
+{
+    static uint8_t bytes[SL_BFD_PACKET_BYTES_MAX];
+    (void)context;
+    *buffer = (struct sl_buffer){bytes, sizeof(bytes), NULL, 0};
+    return true;
+}
+
+/* A path that has just become longer delays a packet, too. */
+static void note_passage(const struct sim_world *w, struct sim_side *to,
+                         const struct sim_fate *fate)
+{
+    uint64_t usual_ns = sim_places_between(&w->network.places, to->other, to->node)->delay_ns;
+    uint64_t before_ns = to->delay_ns != 0 && to->delay_ns < usual_ns ? to->delay_ns : usual_ns;
+    if (fate->copies == 0)
+        to->lost_ns = w->now_ns;
+    else if (fate->delay_ns[0] > before_ns + to->asked->interval_ns / SIM_MOMENTS)
+        to->late_ns = w->now_ns;
+    to->delay_ns = usual_ns;
+}
+
+/* The interface number identifies the sending side; the receiver is the session's other side. */
+static void send_packet(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
+                        const struct sl_bfd_path *path, uint16_t source_port)
+{
+    struct sim_node *node = context;
+    struct sim_world *w = node->world;
+    uint32_t to = (path->interface - 1) ^ 1;
+    (void)source_port;
+    struct sim_fate fate = sim_world_send_session(w, node->number, to, buffer->bytes, length_bytes);
+    note_passage(w, &w->sessions.sides[to], &fate);
+}
+
+static void changed(void *context, const struct sl_bfd_status *status)
+{
+    struct sim_world *w = ((struct sim_node *)context)->world;
+    sessions_changed(w, &w->sessions.sides[status->place], status->state == SL_BFD_UP,
+                     status->diagnostic == SL_BFD_DIAGNOSTIC_EXPIRED);
+}
+
+/* ---- a node's life ---- */
+
+static struct sl_bfd_config configure(const struct sim_node *node, uint32_t at)
+{
+    const struct sim_side *side = &node->world->sessions.sides[at];
+    struct sl_endpoint remote = sim_endpoint_of(side->other, 0);
+    uint32_t interval_us = (uint32_t)(side->asked->interval_ns / 1000);
+    struct sl_bfd_config config = {
+        .discriminator = node->life << LIFE_SHIFT | (at + 1),
+        .place = at,
+        .min_tx_us = interval_us,
+        .min_rx_us = interval_us,
+        .detect_multiplier = (uint8_t)side->asked->multiplier,
+        .min_ttl = SL_BFD_TTL_DIRECT,
+    };
+    if (node->world->scenario->is_sealed)
+        config.auth = (struct sl_bfd_auth){SL_BFD_AUTH_METICULOUS_SHA1, 1, "secret"};
+    config.path.interface = at + 1;
+    memcpy(config.path.remote, remote.ip, sizeof(remote.ip));
+    return config;
+}
+
+static uint32_t count_spoken(const struct sim_node *node)
+{
+    const struct sim_side *sides = node->world->sessions.sides;
+    uint32_t count = 0;
+    for (uint32_t at = speaker_of(node)->first; at != SIM_SIDE_NONE; at = sides[at].next)
+        count += !sim_side_is_by_gossip(&sides[at]);
+    return count;
+}
+
+static struct sl_bfd_sessions *create_table(struct sim_node *node, struct sim_speaker *speaker,
+                                            uint32_t count)
+{
+    const struct sl_bfd_host host = {
+        .context = node, .lend = lend, .send = send_packet, .changed = changed};
+    const struct sl_hash_key secret = {sl_prng_next(&node->world->prng), 0};
+    struct sl_arena arena = sl_arena_dry();
+    sl_bfd_sessions_create(&arena, count, &host, secret);
+    speaker->memory = sl_arena_allocate(&arena);
+    return sl_bfd_sessions_create(&arena, count, &host, secret);
+}
+
+bool sim_sessions_start(struct sim_node *node)
+{
+    const struct sim_side *sides = node->world->sessions.sides;
+    struct sim_speaker *speaker = speaker_of(node);
+    uint32_t count = speaker == NULL ? 0 : count_spoken(node);
+    node->has_news = true;
+    if (count == 0)
+        return true;
+    speaker->table = create_table(node, speaker, count);
+    if (speaker->table == NULL)
+        return false;
+    for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = sides[at].next) {
+        struct sl_bfd_config config = configure(node, at);
+        if (!sim_side_is_by_gossip(&sides[at]))
+            SL_ASSERT(sl_bfd_set(speaker->table, &config, sim_node_now_ns(node)) == 0);
+    }
+    sim_sessions_turn(node);
+    return true;
+}
+
+void sim_sessions_pause(struct sim_node *node)
+{
+    if (speaker_of(node) != NULL)
+        sim_wheel_cancel(&speaker_of(node)->wake);
+}
+
+void sim_sessions_stop(struct sim_node *node)
+{
+    struct sim_speaker *speaker = speaker_of(node);
+    struct sim_side *sides = node->world->sessions.sides;
+    if (speaker == NULL)
+        return;
+    sim_wheel_cancel(&speaker->wake);
+    free(speaker->memory);
+    speaker->memory = speaker->table = NULL;
+    for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = sides[at].next)
+        sides[at].is_up = false;
+}
+
+/* ---- packets and time ---- */
+
+static void set_wake(struct sim_node *node, struct sim_speaker *speaker)
+{
+    uint64_t due_ns = sl_bfd_deadline_ns(speaker->table);
+    if (due_ns == UINT64_MAX)
+        return;
+    uint64_t tick = sim_tick_at(sim_node_world_ns(node, due_ns));
+    if (!sim_link_is_set(&speaker->wake) || tick < speaker->wake.tick)
+        sim_wheel_set(&node->world->wheel, &speaker->wake, tick);
+}
+
+/* Like dataplane/modules/bfd/bfd_speaker.h, this times a session out only when no packets wait, or
+ * SL_BFD_LATE_NS after the deadline. */
+void sim_sessions_turn(struct sim_node *node)
+{
+    struct sim_speaker *speaker = speaker_of(node);
+    uint64_t now_ns = sim_node_now_ns(node), due_ns;
+    if (speaker == NULL || speaker->table == NULL || node->state != SIM_NODE_UP)
+        return;
+    while ((due_ns = sl_bfd_deadline_ns(speaker->table)) <= now_ns) {
+        if (node->backlog.count > 0 && now_ns - due_ns <= SL_BFD_LATE_NS) {
+            sl_bfd_note_time(speaker->table, now_ns);
+            break;
+        }
+        sl_bfd_fire(speaker->table, now_ns);
+    }
+    set_wake(node, speaker);
+}
+
+/* Records the packet's arrival and the detection time that it implies. */
+static void note_heard(struct sim_side *side, const struct sl_bfd_packet *packet, uint64_t now_ns)
+{
+    uint64_t desired_ns = 1000ull * packet->desired_min_tx_us, own_ns = side->asked->interval_ns;
+    side->heard_ns = now_ns;
+    side->detection_ns = packet->detect_multiplier * (desired_ns > own_ns ? desired_ns : own_ns);
+}
+
+/* An overtaken packet carries its sender's earlier interval, which may be shorter than the present
+ * one. */
+static void note_order(struct sim_side *side, const struct sim_packet *packet, uint64_t now_ns)
+{
+    if (packet->sent_ns < side->newest_ns)
+        side->late_ns = now_ns;
+    else
+        side->newest_ns = packet->sent_ns;
+}
+
+void sim_sessions_receive(struct sim_node *node, const struct sim_packet *packet)
+{
+    struct sim_world *w = node->world;
+    struct sim_speaker *speaker = speaker_of(node);
+    struct sim_side *side = &w->sessions.sides[packet->side];
+    struct sl_bfd_path path = {.interface = packet->side + 1};
+    struct sl_bfd_packet said;
+    struct sl_endpoint from = sim_endpoint_of(packet->from, 0);
+    bool was_up = side->is_up;
+    w->trace = sim_trace_mix(w->trace, w->now_ns ^ (uint64_t)node->number << 40);
+    w->trace = sim_trace_bytes(w->trace, packet->bytes, packet->length_bytes);
+    memcpy(path.remote, from.ip, sizeof(path.remote));
+    note_order(side, packet, w->now_ns);
+    if (sl_bfd_receive(speaker->table, packet->bytes, packet->length_bytes, &path,
+                       SL_BFD_TTL_DIRECT, sim_node_now_ns(node)) != SL_BFD_TAKEN) {
+        side->late_ns = w->now_ns;
+        return;
+    }
+    SL_ASSERT(sl_bfd_packet_read(packet->bytes, packet->length_bytes, &said) == SL_BFD_TAKEN);
+    note_heard(side, &said, w->now_ns);
+    sim_check_agreement(&w->invariants, sim_world_ns(w), side->node, side->other,
+                        said.state >= SL_BFD_INIT ? !was_up || side->is_up : !side->is_up);
+    set_wake(node, speaker);
+}
+
+void sim_sessions_lost(struct sim_world *w, const struct sim_packet *packet)
+{
+    w->sessions.sides[packet->side].lost_ns = w->now_ns;
+}
+
+void sim_sessions_judge(struct sim_node *node)
+{
+    struct sim_world *w = node->world;
+    const struct sim_speaker *speaker = speaker_of(node);
+    node->has_news = false;
+    if (speaker == NULL || node->state != SIM_NODE_UP)
+        return;
+    for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = w->sessions.sides[at].next) {
+        struct sim_side *side = &w->sessions.sides[at];
+        uint64_t id = w->directory.entries[side->other].id;
+        if (sim_side_is_by_gossip(side))
+            sessions_changed(w, side, sl_engine_member_is_up(node->engine, id), true);
+    }
+}
+
+void sim_sessions_judge_all(struct sim_world *w)
+{
+    for (uint32_t i = 0; w->sessions.speakers != NULL && i < w->scenario->node_count; i++)
+        sim_sessions_judge(&w->nodes[i]);
+}

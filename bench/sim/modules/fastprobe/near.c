@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/modules/fastprobe/near.h"
+
+#include <err.h>
+#include <stdlib.h>
+
+#include "bench/sim/language/settings.h"
+#include "bench/sim/world/world.h"
+
+/* A node that resumes answers within a round trip, while others may still find it silent. */
+#define AWAKE_NS 10000000u
+
+/* A neighbour may pause for one interval less than it takes to be down. */
+static uint64_t promised_ns(const struct sim_node *viewer)
+{
+    const struct sl_near_config *near = sim_settings_near(viewer->world->scenario, viewer->number);
+    return (near->multiplier - 1) * near->interval_ns;
+}
+
+/* ---- back-off ---- */
+
+/* The rules of lib/modules/fastprobe/verdict.h in numbers: each flap doubles the least time for
+ * which the neighbour is down, up to 10 s. Each minute that it stays up removes one doubling. */
+#define CALM_NS 59000000000ull /* a little less, because clocks drift */
+
+static struct sim_flaps *flaps_of(struct sim_world *w, const struct sim_node *viewer,
+                                  const struct sim_node *member)
+{
+    struct sim_flaps ***all = &w->near.flaps, **own;
+    uint32_t count = w->scenario->node_count;
+    if (*all == NULL)
+        *all = calloc(count, sizeof(**all));
+    own = *all == NULL ? NULL : &(*all)[viewer->number];
+    if (own != NULL && *own == NULL)
+        *own = calloc(count, sizeof(**own));
+    if (own == NULL || *own == NULL)
+        errx(1, "out of memory for what is said of fast neighbours");
+    struct sim_flaps *flaps = &(*own)[member->number];
+    if (flaps->life != viewer->life)
+        *flaps = (struct sim_flaps){.life = viewer->life};
+    return flaps;
+}
+
+static void hold_down(struct sim_world *w, const struct sim_node *viewer, struct sim_flaps *f)
+{
+    const struct sl_near_config *near = sim_settings_near(w->scenario, viewer->number);
+    uint64_t calm = f->up_ns == 0 ? 0 : (w->now_ns - f->up_ns) / CALM_NS;
+    f->doublings -= calm < f->doublings ? (uint32_t)calm : f->doublings;
+    f->held_ns = near->multiplier * near->interval_ns << f->doublings;
+    f->held_ns = f->held_ns < SIM_HELD_NS_MAX ? f->held_ns : SIM_HELD_NS_MAX;
+    f->doublings += f->held_ns < SIM_HELD_NS_MAX;
+    f->down_ns = w->now_ns;
+}
+
+static void saw_up(struct sim_world *w, const struct sim_node *viewer,
+                   const struct sim_node *member)
+{
+    struct sim_flaps *f = flaps_of(w, viewer, member);
+    struct sim_lasting absence = {
+        .at_ns = sim_world_ns(w),
+        .node = viewer->number,
+        .other = member->number,
+        .lasted_ns = w->now_ns - f->down_ns,
+        .bound_ns = f->held_ns - f->held_ns / 100,
+    };
+    f->up_ns = w->now_ns;
+    sim_check_back_off(&w->invariants, &absence);
+}
+
+void sim_near_forgotten(struct sim_world *w, const struct sim_node *viewer,
+                        const struct sim_node *member)
+{
+    if (w->near.flaps != NULL)
+        *flaps_of(w, viewer, member) = (struct sim_flaps){.life = viewer->life};
+}
+
+/* ---- reports ---- */
+
+static void saw_down(struct sim_world *w, const struct sim_node *viewer,
+                     const struct sim_node *member)
+{
+    if (member->state == SIM_NODE_DOWN) {
+        sim_times_add(&w->near.down, w->now_ns - member->down_ns);
+        return;
+    }
+    bool pauses = member->state == SIM_NODE_PAUSED || w->now_ns - member->resumed_ns < AWAKE_NS;
+    bool is_excused = pauses && w->now_ns - member->paused_ns > promised_ns(viewer);
+    sim_world_count(w, SIM_METRIC_neighbours_false_down, !is_excused && !member->has_left);
+}
+
+void sim_near_event(struct sim_world *w, const struct sim_node *viewer,
+                    const struct sim_node *member, const struct sl_event *event)
+{
+    if (event->type == SL_EVENT_NEIGHBOUR_UP) {
+        saw_up(w, viewer, member);
+    } else if (event->type == SL_EVENT_NEIGHBOUR_DOWN) {
+        hold_down(w, viewer, flaps_of(w, viewer, member));
+        saw_down(w, viewer, member);
+    } else if (event->type == SL_EVENT_NEIGHBOUR_DEGRADED) {
+        sim_world_count(w, SIM_METRIC_neighbours_degraded, 1);
+        sim_times_add(&w->near.degraded, sim_world_ns(w) - w->watch.last_action_ns);
+    }
+}
+
+static void set(struct sim_world *w, enum sim_metric metric, struct sim_times *times,
+                uint32_t percentile)
+{
+    w->metrics.values[metric] = sim_times_percentile(times, percentile);
+}
+
+void sim_near_finish(struct sim_world *w)
+{
+    set(w, SIM_METRIC_neighbour_down_p50, &w->near.down, 50);
+    set(w, SIM_METRIC_neighbour_down_p99, &w->near.down, 99);
+    set(w, SIM_METRIC_neighbour_down_max, &w->near.down, 100);
+    set(w, SIM_METRIC_neighbour_degraded_p50, &w->near.degraded, 50);
+    set(w, SIM_METRIC_neighbour_degraded_p99, &w->near.degraded, 99);
+}
+
+void sim_near_destroy(struct sim_near_sights *near, uint32_t node_count)
+{
+    for (uint32_t i = 0; near->flaps != NULL && i < node_count; i++)
+        free(near->flaps[i]);
+    free(near->flaps);
+    sim_times_destroy(&near->down);
+    sim_times_destroy(&near->degraded);
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Compares nodes' reports about their fast neighbours (lib/modules/fastprobe/fast_neighbours.h)
+ * with the truth. */
+#include <stdint.h>
+
+#include "bench/sim/base/watch.h"
+
+__BEGIN_DECLS
+
+#define SIM_HELD_NS_MAX 10000000000ull /* no back-off is longer */
+
+struct sim_node;
+struct sim_world;
+struct sl_event;
+
+/* A viewer's reports about a flapping neighbour, and the back-off that follows from them. */
+struct sim_flaps {
+    uint32_t life; /* the viewer's life */
+    uint32_t doublings;
+    uint64_t up_ns, down_ns; /* time of the last such report; 0: never */
+    uint64_t held_ns;        /* least time for which the neighbour stays down */
+};
+
+struct sim_near_sights {
+    struct sim_times down;     /* from a crash until a node reported its neighbour down */
+    struct sim_times degraded; /* from the last action until a node reported a degraded path */
+    struct sim_flaps **flaps;  /* by viewer and neighbour; NULL: that viewer has reported nothing */
+};
+
+void sim_near_event(struct sim_world *world, const struct sim_node *viewer,
+                    const struct sim_node *member, const struct sl_event *event);
+/* The viewer has seen the member leave, and knows nothing of its flaps any more. */
+void sim_near_forgotten(struct sim_world *world, const struct sim_node *viewer,
+                        const struct sim_node *member);
+/* Sets the metrics, at the end of a run. */
+void sim_near_finish(struct sim_world *world);
+void sim_near_destroy(struct sim_near_sights *near, uint32_t node_count);
+
+__END_DECLS

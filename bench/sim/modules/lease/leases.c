@@ -1,0 +1,282 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/modules/lease/leases.h"
+
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "bench/sim/network/machine.h"
+#include "bench/sim/world/world.h"
+#include "lib/modules/lease/lease_record.h"
+
+/* ---- gates ---- */
+
+static const struct sim_node *node_of(const struct sim_world *w, uint32_t group, uint32_t candidate)
+{
+    return &w->nodes[w->scenario->owners.candidates[group][candidate]];
+}
+
+static uint32_t candidates_of(const struct sim_world *w, uint32_t group)
+{
+    return w->scenario->owners.groups[group].candidate_count;
+}
+
+/* When the gate closes, by the world's clock; 0: it was closed when the node's clock last changed
+ * its rate. A frozen machine serves nothing. */
+static uint64_t end_ns(const struct sim_world *w, uint32_t group, uint32_t candidate)
+{
+    const struct sim_node *node = node_of(w, group, candidate);
+    const uint64_t until_ns = w->gates.groups[group].gates[candidate].until_ns;
+    return node->frozen_at_ns != 0 || until_ns <= node->drift_at_ns
+               ? 0
+               : sim_node_world_ns(node, until_ns);
+}
+
+static void advance(struct sim_world *w, uint32_t group)
+{
+    struct sim_served *g = &w->gates.groups[group];
+    uint64_t *longest_ns = &w->metrics.values[SIM_METRIC_two_owners_max];
+    uint64_t last_ns = 0, second_ns = 0;
+    for (uint32_t i = 0; i < candidates_of(w, group); i++) {
+        uint64_t at_ns = g->gates[i].is_crashed ? 0 : end_ns(w, group, i);
+        at_ns = at_ns < w->now_ns ? at_ns : w->now_ns;
+        if (at_ns > second_ns)
+            second_ns = at_ns < last_ns ? at_ns : last_ns;
+        last_ns = at_ns > last_ns ? at_ns : last_ns;
+    }
+    if (last_ns > g->served_ns)
+        g->served_ns = last_ns;
+    if (second_ns > g->seen_ns)
+        g->twice_ns += second_ns - g->seen_ns;
+    *longest_ns = g->twice_ns > *longest_ns ? g->twice_ns : *longest_ns;
+    if (second_ns < w->now_ns)
+        g->twice_ns = 0;
+    g->seen_ns = w->now_ns;
+}
+
+void sim_gates_advance(struct sim_world *w)
+{
+    for (uint32_t group = 0; group < w->scenario->owners.group_count; group++)
+        advance(w, group);
+}
+
+static bool serves(const struct sim_world *w, uint32_t group, uint32_t candidate)
+{
+    return !w->gates.groups[group].gates[candidate].is_crashed &&
+           end_ns(w, group, candidate) > w->now_ns;
+}
+
+/* A machine whose clock stood still may use what it asked for before, but nothing more. */
+static bool counts(const struct sim_world *w, uint32_t group, uint32_t candidate)
+{
+    return end_ns(w, group, candidate) > w->now_ns &&
+           w->gates.groups[group].gates[candidate].until_ns >
+               node_of(w, group, candidate)->leases.excused_until_ns;
+}
+
+static void check_alone(struct sim_world *w, uint32_t group, uint32_t candidate)
+{
+    const struct sl_owner_group *config = &w->scenario->owners.groups[group];
+    if (config->prefer != SL_PREFER_ONE || !counts(w, group, candidate))
+        return;
+    for (uint32_t i = 0; i < config->candidate_count; i++) {
+        if (i != candidate)
+            sim_check_one_owner(&w->invariants, sim_world_ns(w), config->name,
+                                node_of(w, group, candidate)->number, node_of(w, group, i)->number,
+                                counts(w, group, i));
+    }
+}
+
+void sim_gates_set(struct sim_node *node, uint32_t group, uint64_t until_ns)
+{
+    struct sim_world *w = node->world;
+    struct sim_served *g = &w->gates.groups[group];
+    uint32_t self = 0;
+    while (node_of(w, group, self) != node)
+        self++;
+    advance(w, group);
+    const bool was_open = serves(w, group, self);
+    g->gates[self] = (struct sim_gate){.until_ns = until_ns};
+    check_alone(w, group, self);
+    if (was_open || !serves(w, group, self))
+        return;
+    if (g->served_ns != 0) {
+        sim_times_add(&w->gates.gaps, w->now_ns - g->served_ns);
+        sim_world_count(w, SIM_METRIC_take_overs, g->owner != self);
+    }
+    g->owner = self;
+}
+
+void sim_gates_crash(struct sim_node *node)
+{
+    struct sim_world *w = node->world;
+    sim_gates_advance(w);
+    for (uint32_t group = 0; group < w->scenario->owners.group_count; group++) {
+        for (uint32_t i = 0; i < candidates_of(w, group); i++) {
+            struct sim_gate *gate = &w->gates.groups[group].gates[i];
+            if (node_of(w, group, i) == node)
+                *gate = (struct sim_gate){node->frozen_at_ns != 0 ? 0 : gate->until_ns, true};
+        }
+    }
+}
+
+bool sim_gates_is_owner(const struct sim_node *node)
+{
+    const struct sim_world *w = node->world;
+    bool is_owner = false;
+    for (uint32_t group = 0; group < w->scenario->owners.group_count; group++) {
+        for (uint32_t i = 0; i < candidates_of(w, group); i++)
+            is_owner |= node_of(w, group, i) == node && serves(w, group, i);
+    }
+    return is_owner;
+}
+
+void sim_gates_finish(struct sim_world *w)
+{
+    uint64_t *values = w->metrics.values;
+    sim_gates_advance(w);
+    for (uint32_t group = 0; group < w->scenario->owners.group_count; group++) {
+        uint32_t owners = 0;
+        for (uint32_t i = 0; i < candidates_of(w, group); i++)
+            owners += serves(w, group, i);
+        values[SIM_METRIC_groups_unserved] += owners == 0;
+        values[SIM_METRIC_groups_doubled] += owners > 1;
+        values[SIM_METRIC_groups_at_best] += serves(w, group, 0);
+    }
+    values[SIM_METRIC_owner_gap_p50] = sim_times_percentile(&w->gates.gaps, 50);
+    values[SIM_METRIC_owner_gap_p99] = sim_times_percentile(&w->gates.gaps, 99);
+    values[SIM_METRIC_owner_gap_max] = sim_times_percentile(&w->gates.gaps, 100);
+}
+
+/* ---- leases ---- */
+
+/* The leases' clock is not the engine's, so that a mix of the two shows. */
+#define CLOCK_AHEAD_NS (1ull << 50)
+#define HEADERS_BYTES  42 /* Ethernet, IPv4 and UDP */
+
+struct sim_ownership {
+    struct sl_ownership_config is;
+    struct sl_owner_group groups[];
+};
+
+static uint64_t read_clock(void *context)
+{
+    return sim_node_now_ns(context) + CLOCK_AHEAD_NS;
+}
+
+static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
+{
+    sim_gates_set(context, group, until_ns == 0 ? 0 : until_ns - CLOCK_AHEAD_NS);
+}
+
+static bool has(const uint32_t *nodes, uint32_t count, uint32_t node)
+{
+    while (count > 0 && nodes[count - 1] != node)
+        count--;
+    return count > 0;
+}
+
+static bool is_named(const struct sim_owners *o, uint32_t node)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < o->list_count; i++)
+        is_found |= has(o->witnesses[i], o->lists[i].count, node);
+    for (uint32_t i = 0; i < o->group_count; i++)
+        is_found |= has(o->candidates[i], o->groups[i].candidate_count, node);
+    return is_found;
+}
+
+/* Any two of the three forms have one thing in common: the name, or one of the addresses. */
+static void change(struct sl_owner_group *g, uint32_t index, uint32_t form)
+{
+    if (form == 0)
+        snprintf(g->name, sizeof(g->name), "#%u", index);
+    if (form != 1)
+        sl_be32_store(g->address4, 1 + index);
+    if (form != 2)
+        sl_be32_store(g->address6 + 12, 1 + index);
+}
+
+const struct sl_ownership_config *sim_leases_config(struct sim_node *node)
+{
+    const struct sim_scenario *s = node->world->scenario;
+    struct sim_leases *l = &node->leases;
+    if (!is_named(&s->owners, node->number))
+        return NULL;
+    const size_t bytes = sizeof(*l->config) + s->owners.group_count * sizeof(*s->owners.groups);
+    if (l->config == NULL && (l->config = malloc(bytes)) == NULL)
+        errx(1, "out of memory for groups");
+    struct sl_ownership_config *c = &l->config->is;
+    *c = sim_scenario_ownership(s, l->list);
+    c->groups = l->config->groups;
+    c->context = node;
+    c->read_clock = read_clock;
+    c->set_deadline = set_deadline;
+    l->starts++;
+    for (uint32_t i = 0; i < c->group_count; i++) {
+        l->config->groups[i] = s->owners.groups[i];
+        if (s->owners.is_changing[i])
+            change(&l->config->groups[i], i, (node->number + l->starts + i) % 3);
+    }
+    return c;
+}
+
+bool sim_leases_count(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes,
+                      bool is_received)
+{
+    if (frame[SL_HEADER_TYPE_AT] != SL_FRAME_GOSSIP ||
+        !sl_lease_record_is(frame + SL_HEADER_BYTES, length_bytes - SL_HEADER_BYTES))
+        return false;
+    node->leases.bytes[is_received] += HEADERS_BYTES + length_bytes;
+    return true;
+}
+
+void sim_leases_absorb(struct sim_node *node)
+{
+    struct sim_world *w = node->world;
+    uint64_t *bytes = node->leases.bytes;
+    const uint64_t most = bytes[0] > bytes[1] ? bytes[0] : bytes[1];
+    const uint64_t rate = most * 1000 / ((w->now_ns - node->born_ns) / 1000000 + 1);
+    uint64_t *owner_bytes = &w->metrics.values[SIM_METRIC_owner_bytes];
+    if (node->leases.config == NULL)
+        sim_world_count(w, SIM_METRIC_bystander_bytes, most);
+    else if (rate > *owner_bytes && sim_gates_is_owner(node))
+        *owner_bytes = rate;
+    sim_world_count(w, SIM_METRIC_leases_expired, sl_engine_stats(node->engine)->owners_expired);
+    bytes[0] = bytes[1] = 0;
+}
+
+void sim_leases_excuse(struct sim_node *node)
+{
+    const struct sim_scenario *s = node->world->scenario;
+    const uint64_t promise_ns = s->owners.promise_ns != 0
+                                    ? s->owners.promise_ns
+                                    : sl_ownership_usual_promise_ns(s->options.config.max_pause_ns);
+    node->leases.excused_until_ns = sim_node_now_ns(node) + promise_ns / 5 * 4;
+}
+
+void sim_leases_set_fit(struct sim_node *node, bool is_fit)
+{
+    const struct sl_owner_obstacle o = {SL_OWNER_ALL_GROUPS, SL_OWNER_CHECK_FAILED, !is_fit};
+    (void)sl_ownership_set_obstacle(node->engine, sim_node_now_ns(node), &o, sizeof(o));
+}
+
+void sim_leases_hand(struct sim_node *node, uint32_t to)
+{
+    struct sl_owner_move move = {.group = 0};
+    snprintf(move.to, sizeof(move.to), "n%u", to + 1);
+    for (; move.group < node->world->scenario->owners.group_count; move.group++)
+        (void)sl_ownership_move(node->engine, sim_node_now_ns(node), &move, sizeof(move));
+}
+
+void sim_leases_relist(struct sim_node *node)
+{
+    const struct sim_owners *o = &node->world->scenario->owners;
+    const uint32_t next = node->leases.list + 1;
+    if (next == o->list_count ||
+        sl_ownership_set_witnesses(node->engine, sim_node_now_ns(node), &o->lists[next],
+                                   sizeof(*o->lists)) != 0)
+        return;
+    node->leases.list = next;
+    sim_world_count(node->world, SIM_METRIC_lists_taken, 1);
+}

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/network/copies.h"
+
+#include "bench/sim/world/world.h"
+#include "lib/wire/frame.h"
+
+#define SECOND_NS 1000000000u
+
+static bool counts(const struct sim_world *w, const uint8_t *frame, uint32_t length_bytes)
+{
+    if (w->now_ns >= w->copies.until_ns || length_bytes <= SL_HEADER_BYTES)
+        return false;
+    const uint8_t type = frame[SL_HEADER_TYPE_AT], first = frame[SL_HEADER_BYTES];
+    if (type == SL_FRAME_GOSSIP)
+        return first == SL_RECORD_SUMMARY || first == SL_RECORD_WANT_ITEMS ||
+               sl_record_is_state(first);
+    return type == SL_FRAME_STATE_REQUEST || type == SL_FRAME_STATE;
+}
+
+void sim_copies_written(struct sim_world *w)
+{
+    w->copies.until_ns = w->now_ns + SECOND_NS;
+}
+
+void sim_copies_sent(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes)
+{
+    if (counts(node->world, frame, length_bytes))
+        node->state_sent_bytes += length_bytes;
+}
+
+void sim_copies_received(struct sim_world *w, const uint8_t *frame, uint32_t length_bytes)
+{
+    if (counts(w, frame, length_bytes))
+        w->copies.received_bytes += length_bytes;
+}
+
+void sim_copies_taken(struct sim_world *w, uint32_t record_bytes)
+{
+    if (w->now_ns < w->copies.until_ns)
+        w->copies.new_bytes += record_bytes;
+}
+
+static uint64_t ratio(uint64_t value, uint64_t to)
+{
+    return to == 0 ? 0 : (uint64_t)((unsigned __int128)value * SIM_MILLION / to);
+}
+
+void sim_copies_finish(struct sim_world *w)
+{
+    uint64_t most = 0, sum = 0, senders = 0;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        const uint64_t bytes = w->nodes[i].state_sent_bytes;
+        most = bytes > most ? bytes : most;
+        sum += bytes;
+        senders += bytes != 0;
+    }
+    w->metrics.values[SIM_METRIC_state_copies] =
+        ratio(w->copies.received_bytes, w->copies.new_bytes);
+    w->metrics.values[SIM_METRIC_state_busiest] = ratio(most * senders, sum);
+}

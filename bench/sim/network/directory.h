@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* All possible members of the cluster: names, addresses and the cold records that all views share.
+   Nodes are numbers from 0; n1 is node 0. */
+#include "bench/sim/language/scenario.h"
+#include "lib/base/hash.h"
+#include "lib/store/view/cold.h"
+
+__BEGIN_DECLS
+
+struct sim_entry {
+    uint64_t id;
+    struct sl_cold *cold;
+    uint32_t zone;
+    uint32_t namesake; /* the other node with this name, or SIM_NODE_NONE */
+};
+
+/* The index has ids and nodes side by side, so that a look-up is one load. */
+struct sim_index_cell {
+    uint64_t id;
+    uint32_t node; /* 1 + node; 0 = none */
+};
+
+struct sim_directory {
+    struct sl_cluster cluster;
+    struct sim_entry *entries;    /* by node */
+    struct sim_index_cell *index; /* open addressing */
+    uint32_t index_mask;
+    uint32_t *by_id; /* nodes in the order of their ids */
+    uint32_t count;
+    void *colds;
+};
+
+#define SIM_NODE_NONE UINT32_MAX
+
+/* false: no memory */
+bool sim_directory_create(struct sim_directory *directory, const struct sim_scenario *scenario);
+void sim_directory_destroy(struct sim_directory *directory);
+
+/* Returns the node with this id, or the first of two that share a name; SIM_NODE_NONE if
+ * unknown. */
+uint32_t sim_directory_find(const struct sim_directory *directory, uint64_t id);
+const struct sl_cold *sim_directory_cold(void *directory, uint64_t id); /* a sl_cold_find_fn */
+
+/* Returns a node's address after `moves` moves. */
+struct sl_endpoint sim_endpoint_of(uint32_t node, uint8_t moves);
+/* Returns its address in the second plane. */
+struct sl_endpoint sim_second_endpoint_of(uint32_t node, uint8_t moves);
+/* SIM_NODE_NONE if no node can have the address; *moves: after how many moves the node has it. */
+uint32_t sim_node_at(const struct sl_endpoint *endpoint, uint8_t *moves);
+
+/* The id by which a node outside the cluster accuses. */
+uint64_t sim_stranger_id(const struct sim_directory *directory);
+
+__END_DECLS

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/network/machine.h"
+
+#include <string.h>
+
+#include "bench/sim/node/node.h"
+#include "bench/sim/world/world.h"
+
+/* ---- the clock ---- */
+
+/* Clocks that run faster or slower than the world's. Integers only, so every compiler gives the
+ * same result. */
+
+#define PPM 1000000u
+
+/* Later times count as never. */
+#define FAR_NS (1ull << 60)
+
+uint64_t sim_node_now_ns(const struct sim_node *node)
+{
+    uint64_t now_ns = node->world->now_ns;
+    uint64_t rate = (uint64_t)((int64_t)PPM + node->drift_ppm),
+             since_ns = now_ns - node->drift_from_ns;
+    if (node->drift_at_ns == 0)
+        return now_ns;
+    return node->drift_at_ns + since_ns / PPM * rate + since_ns % PPM * rate / PPM;
+}
+
+uint64_t sim_node_world_ns(const struct sim_node *node, uint64_t own_ns)
+{
+    uint64_t rate = (uint64_t)((int64_t)PPM + node->drift_ppm),
+             ahead_ns = own_ns - node->drift_at_ns;
+    if (node->drift_at_ns == 0 || own_ns < node->drift_at_ns || ahead_ns > FAR_NS)
+        return own_ns;
+    return node->drift_from_ns + ahead_ns / rate * PPM + (ahead_ns % rate * PPM + rate - 1) / rate;
+}
+
+/* ---- a node's identity: its name, address and zone ---- */
+
+struct sl_endpoint sim_node_endpoint(const struct sim_node *node)
+{
+    return sim_endpoint_of(node->number, node->moves);
+}
+
+uint32_t sim_node_name(const struct sim_node *node, char *name)
+{
+    const struct sim_entry *entry = &node->world->directory.entries[node->number];
+    struct sl_identity identity = sl_cold_identity(entry->cold);
+    memcpy(name, identity.name, identity.name_bytes);
+    name[identity.name_bytes] = '\0';
+    return identity.name_bytes;
+}
+
+struct sim_node *sim_node_namesake(const struct sim_node *node)
+{
+    uint32_t other = node->world->directory.entries[node->number].namesake;
+    return other == SIM_NODE_NONE ? NULL : &node->world->nodes[other];
+}
+
+bool sim_node_is_doubled(const struct sim_node *node)
+{
+    const struct sim_node *other = sim_node_namesake(node);
+    return other != NULL && other->state != SIM_NODE_DOWN;
+}
+
+void sim_node_describe(const struct sim_node *node, struct sl_config *config)
+{
+    const struct sim_world *w = node->world;
+    sim_node_name(node, config->name);
+    strcpy(config->zone, w->scenario->zones[w->directory.entries[node->number].zone].name);
+    config->v4 = sim_node_endpoint(node);
+    if (sim_pick_has(&w->scenario->planes, node->number))
+        config->second = sim_second_endpoint_of(node->number, node->moves);
+    if (w->origin.credentials != NULL)
+        config->credentials = &w->origin.credentials[node->number];
+}
+
+void sim_node_move(struct sim_node *node, uint32_t zone)
+{
+    uint32_t now = node->world->directory.entries[node->number].zone;
+    node->moves_next = true;
+    node->next_zone = zone != SIM_SAME_ZONE ? zone : now;
+}
+
+/* After 256 moves it has its first address again. */
+void sim_node_settle(struct sim_node *node)
+{
+    if (!node->moves_next)
+        return;
+    node->moves_next = false;
+    node->moves++;
+    node->world->directory.entries[node->number].zone = node->next_zone;
+}
+
+/* ---- adds a node's traffic to the run's figures, and checks its byte caps ---- */
+
+#define SECOND_NS 1000000000u
+
+void sim_node_is_young_until(struct sim_node *node, uint64_t until_ns)
+{
+    if (node->young_until_ns < until_ns)
+        node->young_until_ns = until_ns;
+}
+
+void sim_node_has_joined(struct sim_node *node)
+{
+    const struct sl_config *c = &node->world->scenario->options.config;
+    node->joined_ns = node->world->now_ns;
+    /* A second that began under the joiner's cap is judged by it. */
+    node->young_until_ns = node->joined_ns + SECOND_NS;
+    sim_node_is_young_until(node, node->born_ns + c->join_grace_ns + SECOND_NS);
+}
+
+static uint64_t cap_of(const struct sim_node *node)
+{
+    const struct sl_config *c = &node->world->scenario->options.config;
+    if (node->is_seed)
+        return SIM_SEED_CAP_BYTES;
+    return node->world->now_ns < node->young_until_ns && c->byte_cap != SL_BYTE_CAP_NONE
+               ? c->byte_cap_joining
+               : c->byte_cap;
+}
+
+static void check_mean(struct sim_node *node, uint32_t bytes)
+{
+    struct sim_world *w = node->world;
+    const uint64_t usual = w->scenario->options.config.byte_cap, cap = cap_of(node);
+    const uint32_t counted = cap > usual ? (uint32_t)(bytes * usual / cap) : bytes;
+    const uint64_t sum = sim_second_add(&node->mean, w->now_ns / SIM_MEAN_SECONDS, counted);
+    sim_check_mean_bytes(&w->invariants, sim_world_ns(w), node->number, sum / SIM_MEAN_SECONDS,
+                         usual);
+}
+
+void sim_node_meter(struct sim_node *node, uint32_t bytes, bool is_refused)
+{
+    struct sim_world *w = node->world;
+    uint64_t *most = &w->metrics.values[SIM_METRIC_bytes_per_node_1s];
+    uint64_t sum = sim_second_add(&node->meter, w->now_ns, bytes);
+    w->bytes += bytes;
+    w->packets++;
+    if (sum > *most)
+        *most = sum;
+    sum -= sim_second_add(&node->refused, w->now_ns, is_refused ? bytes : 0);
+    if (node->is_liar)
+        return;
+    sim_check_bytes(&w->invariants, sim_world_ns(w), node->number, sum, cap_of(node));
+    if (!is_refused)
+        check_mean(node, bytes);
+}
+
+void sim_node_meter_down(struct sim_node *node, uint32_t bytes)
+{
+    struct sim_world *w = node->world;
+    uint64_t *most = &w->metrics.values[SIM_METRIC_bytes_to_down_1s];
+    uint64_t sum = sim_second_add(&node->meter, w->now_ns, bytes);
+    if (sum > *most)
+        *most = sum;
+    sim_check_bytes_down(&w->invariants, sim_world_ns(w), node->number, sum, cap_of(node));
+}

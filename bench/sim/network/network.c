@@ -1,0 +1,381 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/network/network.h"
+
+#include <err.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- places ---- */
+
+bool sim_places_create(struct sim_places *p, const uint32_t *zone_of_node, uint32_t node_count,
+                       uint32_t zone_count)
+{
+    *p = (struct sim_places){.count = zone_count, .room = zone_count, .node_count = node_count};
+    p->of_node = calloc(node_count, sizeof(*p->of_node));
+    p->ways = calloc((size_t)zone_count * zone_count, sizeof(*p->ways));
+    p->zones = calloc(zone_count, sizeof(*p->zones));
+    if (p->of_node == NULL || p->ways == NULL || p->zones == NULL)
+        return false;
+    for (uint32_t node = 0; node < node_count; node++)
+        p->of_node[node] = (uint16_t)zone_of_node[node];
+    for (uint32_t zone = 0; zone < zone_count; zone++)
+        p->zones[zone] = zone;
+    return true;
+}
+
+void sim_places_destroy(struct sim_places *p)
+{
+    free(p->of_node);
+    free(p->ways);
+    free(p->zones);
+    memset(p, 0, sizeof(*p));
+}
+
+/* ---- splitting ---- */
+
+static void make_room(struct sim_places *p, uint32_t count)
+{
+    uint32_t room = p->room;
+    while (room < count)
+        room *= 2;
+    if (room == p->room)
+        return;
+    struct sim_way *ways = calloc((size_t)room * room, sizeof(*ways));
+    p->zones = realloc(p->zones, room * sizeof(*p->zones));
+    if (ways == NULL || p->zones == NULL)
+        errx(1, "out of memory for %u sets of nodes with faults of their own", count);
+    for (uint32_t from = 0; from < p->count; from++)
+        memcpy(&ways[from * room], &p->ways[from * p->room], p->count * sizeof(*ways));
+    free(p->ways);
+    p->ways = ways;
+    p->room = room;
+}
+
+/* Adds a place that is like the given one. Returns its number. */
+static uint32_t add_like(struct sim_places *p, uint32_t place)
+{
+    uint32_t added = p->count++;
+    p->zones[added] = p->zones[place];
+    for (uint32_t other = 0; other < added; other++) {
+        *sim_places_way(p, added, other) = *sim_places_way(p, place, other);
+        *sim_places_way(p, other, added) = *sim_places_way(p, other, place);
+    }
+    *sim_places_way(p, added, added) = *sim_places_way(p, place, place);
+    return added;
+}
+
+/* Marks each place: 1 has only nodes of the set, 2 only others, 3 both. Returns the number of those
+ * with both. */
+static uint32_t find_both(const struct sim_places *p, const uint8_t *set,
+                          uint8_t has[SIM_PLACES_MAX])
+{
+    uint32_t both = 0;
+    memset(has, 0, SIM_PLACES_MAX);
+    for (uint32_t node = 0; node < p->node_count; node++)
+        has[p->of_node[node]] |= set[node] != 0 ? 1 : 2;
+    for (uint32_t place = 0; place < p->count; place++)
+        both += has[place] == 3;
+    return both;
+}
+
+void sim_places_split(struct sim_places *p, const uint8_t *set)
+{
+    uint8_t has[SIM_PLACES_MAX];
+    uint32_t parts[SIM_PLACES_MAX], before;
+    uint32_t both = find_both(p, set, has);
+    if (p->count + both > SIM_PLACES_MAX) {
+        sim_places_join(p);
+        both = find_both(p, set, has);
+    }
+    if (p->count + both > SIM_PLACES_MAX)
+        errx(1, "more than %d sets of nodes with faults of their own", SIM_PLACES_MAX);
+    make_room(p, p->count + both);
+    before = p->count;
+    for (uint32_t place = 0; place < before; place++)
+        parts[place] = has[place] == 3 ? add_like(p, place) : place;
+    for (uint32_t node = 0; node < p->node_count; node++) {
+        if (set[node] != 0)
+            p->of_node[node] = (uint16_t)parts[p->of_node[node]];
+    }
+}
+
+/* ---- joining ---- */
+
+/* A cut that has ended does not make two ways differ. */
+static bool is_alike(const struct sim_way *a, const struct sim_way *b)
+{
+    return a->delay_ns == b->delay_ns && a->jitter_ns == b->jitter_ns && a->loss == b->loss &&
+           a->burst == b->burst && (a->burst == 0 || a->burst_ns == b->burst_ns) &&
+           a->mtu_bytes == b->mtu_bytes && a->cut == b->cut && a->blocked == b->blocked &&
+           a->flows == b->flows;
+}
+
+static bool are_alike(const struct sim_places *p, uint32_t a, uint32_t b)
+{
+    const struct sim_way *within = sim_places_way(p, a, a);
+    if (p->zones[a] != p->zones[b] || !is_alike(within, sim_places_way(p, b, b)) ||
+        !is_alike(within, sim_places_way(p, a, b)) || !is_alike(within, sim_places_way(p, b, a)))
+        return false;
+    for (uint32_t c = 0; c < p->count; c++) {
+        if (c != a && c != b &&
+            (!is_alike(sim_places_way(p, a, c), sim_places_way(p, b, c)) ||
+             !is_alike(sim_places_way(p, c, a), sim_places_way(p, c, b))))
+            return false;
+    }
+    return true;
+}
+
+/* Merges the place `gone` into `into`; the last place takes over its number. */
+static void drop(struct sim_places *p, uint32_t gone, uint32_t into)
+{
+    uint32_t last = --p->count;
+    for (uint32_t node = 0; node < p->node_count; node++) {
+        if (p->of_node[node] == gone)
+            p->of_node[node] = (uint16_t)into;
+        else if (p->of_node[node] == last)
+            p->of_node[node] = (uint16_t)gone;
+    }
+    if (gone == last)
+        return;
+    p->zones[gone] = p->zones[last];
+    for (uint32_t other = 0; other <= last; other++)
+        *sim_places_way(p, gone, other) = *sim_places_way(p, last, other);
+    for (uint32_t other = 0; other <= last; other++)
+        *sim_places_way(p, other, gone) = *sim_places_way(p, other, last);
+}
+
+static void keep_later(struct sim_way *kept, const struct sim_way *gone)
+{
+    if (gone->healed_ns > kept->healed_ns)
+        kept->healed_ns = gone->healed_ns;
+    if (gone->cut_ns > kept->cut_ns)
+        kept->cut_ns = gone->cut_ns;
+}
+
+void sim_places_join(struct sim_places *p)
+{
+    for (uint32_t a = 0; a < p->count; a++) {
+        for (uint32_t b = a + 1; b < p->count;) {
+            if (!are_alike(p, a, b)) {
+                b++;
+                continue;
+            }
+            for (uint32_t c = 0; c < p->count; c++) {
+                keep_later(sim_places_way(p, a, c), sim_places_way(p, b, c));
+                keep_later(sim_places_way(p, c, a), sim_places_way(p, c, b));
+            }
+            drop(p, b, a);
+        }
+    }
+}
+
+/* ---- network ---- */
+
+int sim_network_create(struct sim_network *n, const struct sim_scenario *s, uint64_t seed)
+{
+    uint32_t *zones = malloc(s->node_count * sizeof(*zones));
+    uint8_t *a = malloc(s->node_count), *b = malloc(s->node_count);
+    memset(n, 0, sizeof(*n));
+    n->prng.state = seed;
+    n->burst_salt = sl_prng_next(&n->prng);
+    bool made = zones != NULL && a != NULL && b != NULL;
+    for (uint32_t zone = 0; made && zone < s->zone_count; zone++) {
+        for (uint32_t i = 0; i < s->zones[zone].count; i++)
+            zones[s->zones[zone].first + i] = zone;
+    }
+    made = made && sim_places_create(&n->places, zones, s->node_count, s->zone_count);
+    for (uint32_t i = 0; made && i < s->path_count; i++) {
+        for (uint32_t node = 0; node < s->node_count; node++) {
+            a[node] = sim_pick_has(&s->paths[i].a, node);
+            b[node] = sim_pick_has(&s->paths[i].b, node);
+        }
+        sim_network_act(n, &s->paths[i], a, b, 0);
+    }
+    free(zones);
+    free(a);
+    free(b);
+    return made ? 0 : -ENOMEM;
+}
+
+void sim_network_destroy(struct sim_network *n)
+{
+    sim_places_destroy(&n->places);
+}
+
+static bool draw_chance(struct sim_network *n, uint32_t millionths)
+{
+    return millionths != 0 && sl_prng_below(&n->prng, SIM_MILLION) < millionths;
+}
+
+static uint64_t draw_delay(struct sim_network *n, const struct sim_way *way)
+{
+    uint64_t delay_ns = way->delay_ns;
+    if (way->jitter_ns != 0)
+        delay_ns += sl_prng_next(&n->prng) % (way->jitter_ns + 1);
+    if (draw_chance(n, n->reorder))
+        delay_ns += sl_prng_next(&n->prng) % (n->reorder_ns + 1);
+    return delay_ns;
+}
+
+static uint64_t chance_of(uint64_t salt, uint64_t what)
+{
+    struct sl_prng prng = {salt + what * 0xd1342543de82ef95ull}; /* odd, so no two values collide */
+    return sl_prng_next(&prng);
+}
+
+/* Each pair of nodes has its own bursts. Time is divided into windows, and for each window chance
+   decides whether the pair loses everything in it (Gilbert's model: consecutive windows make longer
+   bursts). This needs no state, so 10^8 pairs cost nothing. */
+static bool is_in_burst(const struct sim_network *n, const struct sim_way *way,
+                        const struct sim_passage *p)
+{
+    if (way->burst == 0)
+        return false;
+    uint64_t pair = chance_of(n->burst_salt, (uint64_t)p->from << 32 | p->to);
+    uint64_t window = (p->now_ns + pair % way->burst_ns) / way->burst_ns;
+    return chance_of(pair, window) % SIM_MILLION < way->burst;
+}
+
+static bool is_in_lost_flow(const struct sim_network *n, const struct sim_way *way,
+                            const struct sim_passage *p)
+{
+    const uint64_t flow = (uint64_t)p->from << 40 | (uint64_t)p->to << 16 | p->flow << 1 | p->plane;
+    return way->flows != 0 && chance_of(~n->burst_salt, flow) % SIM_MILLION < way->flows;
+}
+
+static bool is_lost(struct sim_network *n, const struct sim_way *way, const struct sim_passage *p)
+{
+    /* A damaged frame is lost in any case: a sealed one does not open, an open one fails the UDP
+       checksum. */
+    return draw_chance(n, way->loss) || draw_chance(n, n->corrupt) ||
+           (way->mtu_bytes != 0 && p->length_bytes > way->mtu_bytes) || is_in_burst(n, way, p);
+}
+
+struct sim_fate sim_network_decide(struct sim_network *n, const struct sim_passage *p)
+{
+    struct sim_fate fate = {.copies = 0};
+    const struct sim_way *way = sim_places_between(&n->places, p->from, p->to);
+    if (way->cut || (way->blocked >> p->plane & 1) != 0 || is_in_lost_flow(n, way, p))
+        return fate;
+    if (!is_lost(n, way, p))
+        fate.delay_ns[fate.copies++] = draw_delay(n, way);
+    if (draw_chance(n, n->duplicate))
+        fate.delay_ns[fate.copies++] = draw_delay(n, way);
+    fate.comes_again = draw_chance(n, n->replay);
+    if (fate.comes_again)
+        fate.again_ns = n->replay_ns + draw_delay(n, way);
+    return fate;
+}
+
+static bool is_good(const struct sim_way *way)
+{
+    return !way->cut && way->loss == 0 && way->burst == 0 && way->mtu_bytes == 0 && way->flows == 0;
+}
+
+bool sim_network_is_good(const struct sim_network *n, uint32_t a, uint32_t b)
+{
+    return n->duplicate == 0 && n->reorder == 0 && n->replay == 0 && n->corrupt == 0 &&
+           is_good(sim_places_between(&n->places, a, b)) &&
+           is_good(sim_places_between(&n->places, b, a));
+}
+
+bool sim_network_is_all_good(const struct sim_network *n)
+{
+    for (uint32_t i = 0; i < n->places.count * n->places.count; i++) {
+        struct sim_way way = *sim_places_way(&n->places, i / n->places.count, i % n->places.count);
+        way.loss = way.loss > SIM_MILLION / 100 ? way.loss : 0;
+        if (!is_good(&way) || way.flows != 0 || way.blocked != 0 || way.mtu_bytes != 0)
+            return false;
+    }
+    return n->duplicate == 0 && n->reorder == 0 && n->replay == 0 && n->corrupt == 0;
+}
+
+static void change(struct sim_way *way, const struct sim_action *a, uint64_t now_ns)
+{
+    switch (a->verb) {
+    case SIM_CUT:
+        way->cut_ns = way->cut ? way->cut_ns : now_ns;
+        way->cut = true;
+        return;
+    case SIM_HEAL:
+        way->healed_ns = way->cut ? now_ns : way->healed_ns;
+        way->cut = false;
+        return;
+    case SIM_LOSS:
+        way->loss = a->millionths;
+        return;
+    case SIM_FLOWS:
+        way->flows = a->millionths;
+        return;
+    case SIM_BLOCK:
+        way->blocked |= (uint8_t)(1u << a->number);
+        return;
+    case SIM_UNBLOCK:
+        way->blocked &= (uint8_t) ~(1u << a->number);
+        return;
+    case SIM_BURST:
+        way->burst = a->millionths;
+        way->burst_ns = a->duration_ns;
+        return;
+    case SIM_MTU:
+        way->mtu_bytes = a->number;
+        return;
+    case SIM_RTT:
+    case SIM_DELAY:
+        way->delay_ns = a->duration_ns;
+        way->jitter_ns = a->jitter_ns;
+        return;
+    default:
+        return;
+    }
+}
+
+static void mark_places(const struct sim_places *p, const uint8_t *set, bool marks[SIM_PLACES_MAX])
+{
+    memset(marks, 0, SIM_PLACES_MAX * sizeof(*marks));
+    for (uint32_t node = 0; node < p->node_count; node++)
+        marks[p->of_node[node]] |= set[node] != 0;
+}
+
+static void change_ways(struct sim_network *n, const struct sim_action *a, const uint8_t *set_a,
+                        const uint8_t *set_b, uint64_t now_ns)
+{
+    struct sim_places *p = &n->places;
+    bool in_a[SIM_PLACES_MAX], in_b[SIM_PLACES_MAX];
+    sim_places_split(p, set_a);
+    sim_places_split(p, set_b);
+    mark_places(p, set_a, in_a);
+    mark_places(p, set_b, in_b);
+    for (uint32_t from = 0; from < p->count; from++) {
+        for (uint32_t to = 0; to < p->count; to++) {
+            bool forth = in_a[from] && in_b[to], back = in_a[to] && in_b[from];
+            if (forth || (back && !a->one_way))
+                change(sim_places_way(p, from, to), a, now_ns);
+        }
+    }
+}
+
+void sim_network_act(struct sim_network *n, const struct sim_action *a, const uint8_t *set_a,
+                     const uint8_t *set_b, uint64_t now_ns)
+{
+    switch (a->verb) {
+    case SIM_DUPLICATE:
+        n->duplicate = a->millionths;
+        return;
+    case SIM_CORRUPT:
+        n->corrupt = a->millionths;
+        return;
+    case SIM_REORDER:
+        n->reorder = a->millionths;
+        n->reorder_ns = a->duration_ns;
+        return;
+    case SIM_REPLAY:
+        n->replay = a->millionths;
+        n->replay_ns = a->duration_ns;
+        return;
+    default:
+        change_ways(n, a, set_a, set_b, now_ns);
+        return;
+    }
+}

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/network/packet.h"
+
+#include <err.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PER_SLAB 256
+
+void sim_packet_pool_create(struct sim_packet_pool *pool, uint32_t room_bytes)
+{
+    *pool = (struct sim_packet_pool){.room_bytes = room_bytes};
+}
+
+void sim_packet_pool_destroy(struct sim_packet_pool *pool)
+{
+    for (uint32_t i = 0; i < pool->slab_count; i++)
+        free(pool->slabs[i]);
+    free(pool->slabs);
+    pool->slabs = NULL;
+}
+
+static void grow(struct sim_packet_pool *pool)
+{
+    size_t each = (sizeof(struct sim_packet) + pool->room_bytes + 63) & ~(size_t)63;
+    void **slabs = realloc(pool->slabs, (pool->slab_count + 1) * sizeof(*slabs));
+    uint8_t *slab = aligned_alloc(64, PER_SLAB * each);
+    if (slabs == NULL || slab == NULL)
+        errx(1, "out of memory for packets: fewer nodes or less delay would do");
+    pool->slabs = slabs;
+    pool->slabs[pool->slab_count++] = slab;
+    for (uint32_t i = 0; i < PER_SLAB; i++) {
+        struct sim_packet *packet = (void *)(slab + i * each);
+        packet->link.tick = 0;
+        packet->next = pool->unused;
+        pool->unused = packet;
+    }
+}
+
+/* Takes the packet that was given back last, because it is still in the cache. */
+struct sim_packet *sim_packet_take(struct sim_packet_pool *pool)
+{
+    if (pool->unused == NULL)
+        grow(pool);
+    struct sim_packet *packet = pool->unused;
+    pool->unused = packet->next;
+    pool->taken++;
+    return packet;
+}
+
+void sim_packet_give(struct sim_packet_pool *pool, struct sim_packet *packet)
+{
+    packet->next = pool->unused;
+    pool->unused = packet;
+    pool->taken--;
+}
+
+void sim_packet_queue_add(struct sim_packet_queue *queue, struct sim_packet *packet)
+{
+    packet->next = NULL;
+    if (queue->last == NULL)
+        queue->first = packet;
+    else
+        queue->last->next = packet;
+    queue->last = packet;
+    queue->count++;
+}
+
+struct sim_packet *sim_packet_queue_take(struct sim_packet_queue *queue)
+{
+    struct sim_packet *packet = queue->first;
+    if (packet == NULL)
+        return NULL;
+    queue->first = packet->next;
+    if (queue->first == NULL)
+        queue->last = NULL;
+    queue->count--;
+    return packet;
+}
+
+/* ---- replay ---- */
+
+#define SLAB_BYTES 262144u
+
+struct sim_replay_slab {
+    struct sim_replay_slab *next;
+    uint32_t read, written;
+    uint8_t bytes[SLAB_BYTES] __attribute__((aligned(8)));
+};
+
+static uint32_t room_of(uint32_t length_bytes)
+{
+    return ((uint32_t)sizeof(struct sim_old) + length_bytes + 7) & ~7u;
+}
+
+static struct sim_replay_slab *add_slab(struct sim_replay *r)
+{
+    struct sim_replay_slab *slab = malloc(sizeof(*slab));
+    if (slab == NULL)
+        errx(1, "out of memory for packets to replay: a smaller share would do");
+    slab->next = NULL;
+    slab->read = slab->written = 0;
+    if (r->last == NULL)
+        r->first = slab;
+    else
+        r->last->next = slab;
+    r->last = slab;
+    return slab;
+}
+
+void sim_replay_add(struct sim_replay *r, const struct sim_old *head, const uint8_t *bytes)
+{
+    uint32_t room = room_of(head->length_bytes);
+    struct sim_replay_slab *slab = r->last;
+    if (slab == NULL || slab->written + room > SLAB_BYTES)
+        slab = add_slab(r);
+    struct sim_old *old = (void *)(slab->bytes + slab->written);
+    *old = *head;
+    memcpy(old->bytes, bytes, head->length_bytes);
+    slab->written += room;
+    r->count++;
+}
+
+const struct sim_old *sim_replay_due(const struct sim_replay *r, uint64_t now_ns)
+{
+    if (r->count == 0)
+        return NULL;
+    const struct sim_old *old = (const void *)(r->first->bytes + r->first->read);
+    return old->due_ns <= now_ns ? old : NULL;
+}
+
+void sim_replay_drop(struct sim_replay *r)
+{
+    struct sim_replay_slab *slab = r->first;
+    const struct sim_old *old = (const void *)(slab->bytes + slab->read);
+    slab->read += room_of(old->length_bytes);
+    r->count--;
+    if (slab->read < slab->written)
+        return;
+    r->first = slab->next;
+    if (r->first == NULL)
+        r->last = NULL;
+    free(slab);
+}
+
+void sim_replay_destroy(struct sim_replay *r)
+{
+    while (r->first != NULL) {
+        struct sim_replay_slab *slab = r->first;
+        r->first = slab->next;
+        free(slab);
+    }
+    memset(r, 0, sizeof(*r));
+}

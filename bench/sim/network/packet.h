@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Datagrams in flight, from a pool that grows when needed and never shrinks. */
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+#include "bench/sim/base/wheel.h"
+
+__BEGIN_DECLS
+
+#define SIM_SIDE_NONE UINT32_MAX
+
+struct sim_packet {
+    struct sim_link link;    /* first; its owner is the node that the packet goes to */
+    struct sim_packet *next; /* in a queue */
+    uint64_t sent_ns;        /* by the world's time */
+    uint32_t from;           /* the sending node */
+    uint32_t length_bytes;
+    uint32_t side; /* the BFD side that receives it; SIM_SIDE_NONE: the engine does */
+    uint8_t plane, flow;
+    bool is_metered; /* the receiver has counted its bytes */
+    uint8_t bytes[]; /* pool->room_bytes of them */
+};
+
+/* First in, first out. */
+struct sim_packet_queue {
+    struct sim_packet *first, *last;
+    uint32_t count;
+};
+
+struct sim_packet_pool {
+    struct sim_packet *unused;
+    void **slabs;
+    uint32_t slab_count;
+    uint32_t room_bytes;
+    uint64_t taken; /* packets that are out of the pool now */
+};
+
+void sim_packet_pool_create(struct sim_packet_pool *pool, uint32_t room_bytes);
+void sim_packet_pool_destroy(struct sim_packet_pool *pool);
+struct sim_packet *
+sim_packet_take(struct sim_packet_pool *pool); /* ends the program if out of memory */
+void sim_packet_give(struct sim_packet_pool *pool, struct sim_packet *packet);
+
+void sim_packet_queue_add(struct sim_packet_queue *queue, struct sim_packet *packet);
+struct sim_packet *sim_packet_queue_take(struct sim_packet_queue *queue); /* NULL if empty */
+
+/* ---- replay ---- */
+
+/* Copies of packets that will come once more, long after: stored without padding, first in, first
+   out. A copy that is due before an earlier one waits for it. */
+
+struct sim_old {
+    uint64_t due_ns;
+    uint32_t from, to; /* nodes */
+    uint32_t length_bytes;
+    uint32_t plane;
+    uint8_t bytes[];
+};
+
+struct sim_replay_slab;
+
+struct sim_replay {
+    struct sim_replay_slab *first, *last;
+    uint64_t count;
+};
+
+/* Ends the program if out of memory. */
+void sim_replay_add(struct sim_replay *replay, const struct sim_old *head, const uint8_t *bytes);
+/* The first, if it is due; NULL if not. */
+const struct sim_old *sim_replay_due(const struct sim_replay *replay, uint64_t now_ns);
+void sim_replay_drop(struct sim_replay *replay); /* drops the first copy */
+void sim_replay_destroy(struct sim_replay *replay);
+
+/* ---- the tap ---- */
+
+/* Frames that a liar on the link has seen in the running tick, as they are on the wire. */
+
+#define SIM_TAP_FRAMES 16
+#define SIM_TAP_BYTES  1500
+
+struct sim_tapped {
+    uint32_t from, to; /* nodes */
+    uint32_t length_bytes;
+    uint8_t bytes[SIM_TAP_BYTES];
+};
+
+struct sim_tap {
+    bool is_on;
+    uint32_t count;
+    struct sim_tapped frames[SIM_TAP_FRAMES];
+};
+
+/* The liar misses frames for which there is no room. */
+static inline void sim_tap_put(struct sim_tap *tap, uint32_t from, uint32_t to,
+                               const uint8_t *bytes, uint32_t length_bytes)
+{
+    if (!tap->is_on || tap->count == SIM_TAP_FRAMES || length_bytes > SIM_TAP_BYTES)
+        return;
+    struct sim_tapped *t = &tap->frames[tap->count++];
+    t->from = from;
+    t->to = to;
+    t->length_bytes = length_bytes;
+    memcpy(t->bytes, bytes, length_bytes);
+}
+
+__END_DECLS

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/network/sealing.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "bench/sim/world/world.h"
+#include "lib/api/engine.h"
+#include "lib/base/bytes.h"
+#include "lib/base/hash.h"
+#include "lib/crypto/seal/life.h"
+
+/* ---- the stand-in ---- */
+
+static bool init(struct sl_aead *aead)
+{
+    (void)aead;
+    return true;
+}
+
+static void key_set(const struct sl_aead *aead, struct sl_aead_key *key, const uint8_t *raw)
+{
+    (void)aead;
+    memcpy(key, raw, sizeof(struct sl_hash_key));
+}
+
+/* Sealed text is unreadable, so that nothing works without opening it. */
+static void turn(const struct sl_hash_key *key, const struct sl_aead_text *t)
+{
+    for (uint32_t i = 0; i < t->text_bytes; i++)
+        t->text[i] ^= (uint8_t)(key->k1 | 1);
+}
+
+static void tag_of(const struct sl_hash_key *key, const struct sl_aead_text *t, uint8_t *tag)
+{
+    struct sl_hash_key then = {sl_hash(key, t->head, t->head_bytes), key->k1};
+    uint64_t hash = sl_hash(&then, t->text, t->text_bytes);
+    memcpy(tag, &then.k0, 8);
+    memcpy(tag + 8, &hash, 8);
+}
+
+static void seal_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+{
+    (void)aead;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sl_hash_key *key = (const struct sl_hash_key *)(const void *)texts[i].key;
+        turn(key, &texts[i]);
+        tag_of(key, &texts[i], texts[i].tag);
+    }
+}
+
+static void open_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+{
+    (void)aead;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sl_hash_key *key = (const struct sl_hash_key *)(const void *)texts[i].key;
+        uint8_t tag[SL_AEAD_TAG_BYTES];
+        tag_of(key, &texts[i], tag);
+        texts[i].is_good = sl_tags_are_equal(tag, texts[i].tag);
+        turn(key, &texts[i]);
+    }
+}
+
+static const struct sl_aead_library stand_in = {
+    "simulated", sizeof(struct sl_hash_key), false, init, key_set, seal_n, open_n};
+
+static const struct sl_aead aeads[SL_SUITE_COUNT] = {
+    [SL_SUITE_AES_128_GCM] = {
+        .library = &stand_in, .suite = SL_SUITE_AES_128_GCM, .prepared_bytes = SL_CACHE_LINE}};
+
+/* ---- nodes ---- */
+
+static struct sl_group_key key_of(uint32_t number)
+{
+    uint8_t secret[SL_SECRET_BYTES] = {(uint8_t)number};
+    return sl_group_key_make(SL_SUITE_AES_128_GCM, secret);
+}
+
+static void take_first_key(struct sl_key_ring *ring)
+{
+    const struct sl_group_key first = key_of(1);
+    if (ring->count == 0)
+        (void)sl_key_ring_install(ring, &first);
+}
+
+/* A keyed hash of both public keys stands in for X25519, as one does for signatures. */
+static bool agree(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES],
+                  uint8_t shared[SL_SECRET_BYTES])
+{
+    static const struct sl_hash_key secret = {0x0ddba11, 0x5ca1ab1e};
+    const uint64_t mine = sl_be64_load(own), other = sl_be64_load(key);
+    const uint64_t both[2] = {mine < other ? mine : other, mine < other ? other : mine};
+    memset(shared, 0, SL_SECRET_BYTES);
+    sl_be64_store(shared, sl_hash(&secret, both, sizeof(both)));
+    return true;
+}
+
+static void create(struct sim_node *node, struct sl_arena *arena)
+{
+    struct sim_sealing *s = &node->sealing;
+    const struct sl_credentials *credentials = node->world->origin.credentials;
+    const uint32_t members = node->world->scenario->options.config.max_members;
+    if (credentials != NULL) {
+        (void)sl_pairs_create(&s->pairs, arena, sl_engine_self_id(node->engine), members);
+        const uint8_t *key = credentials[node->number].key;
+        s->node.pairs = &s->pairs;
+        s->pairing =
+            (struct sl_pairing){&s->pairs, sl_engine_view(node->engine), agree, key, key, 0};
+    }
+    (void)sl_seal_create(&s->seal, arena, &s->node, members, 0);
+}
+
+int sim_sealing_start(struct sim_node *node, uint64_t wall_s)
+{
+    struct sim_sealing *s = &node->sealing;
+    const struct sim_scenario *scenario = node->world->scenario;
+    if (!scenario->is_sealed)
+        return 0;
+    s->node = (struct sl_seal_node){.aeads = aeads, .ring = &s->ring, .life = sl_life_at(wall_s)};
+    take_first_key(&s->ring);
+    struct sl_arena arena = sl_arena_dry();
+    create(node, &arena);
+    size_t bytes = arena.used_bytes;
+    s->memory = calloc(1, bytes + SL_CACHE_LINE); /* pages take room once they are written */
+    if (s->memory == NULL)
+        return -ENOMEM;
+    uintptr_t at = ((uintptr_t)s->memory + SL_CACHE_LINE - 1) & ~(uintptr_t)(SL_CACHE_LINE - 1);
+    arena = (struct sl_arena){(uint8_t *)at, bytes, 0};
+    create(node, &arena);
+    node->lane->seal = &s->seal;
+    return 0;
+}
+
+void sim_sealing_stop(struct sim_node *node)
+{
+    free(node->sealing.memory);
+    node->sealing.memory = NULL;
+}
+
+/* A real secret takes 70 us to compute, and steps are some milliseconds apart. */
+#define SECRETS_A_STEP 64
+
+void sim_sealing_work(struct sim_node *node, bool is_idle)
+{
+    uint32_t made = 0;
+    while (node->sealing.memory != NULL && made < SECRETS_A_STEP &&
+           sl_pairing_work(&node->sealing.pairing, is_idle))
+        made++;
+}
+
+void sim_sealing_change(struct sim_node *node, enum sim_key_change change, uint32_t number)
+{
+    const struct sl_group_key key = key_of(number);
+    struct sl_key_ring *ring = &node->sealing.ring;
+    take_first_key(ring);
+    if (change == SIM_KEY_INSTALL)
+        (void)sl_key_ring_install(ring, &key);
+    else if (change == SIM_KEY_USE)
+        (void)sl_key_ring_use(ring, key.id);
+    else
+        (void)sl_key_ring_retire(ring, key.id);
+}
+
+void sim_sealing_rewind(struct sim_node *node, uint32_t frames)
+{
+    struct sl_seal *seal = &node->sealing.seal;
+    const uint64_t first = (uint64_t)seal->key_number << SL_KEY_FRAMES_BITS;
+    seal->counter = seal->counter - first > frames ? seal->counter - frames : first;
+}
+
+/* ---- liars ---- */
+
+/* Prepares the key of a stamped frame in `unproven`. peer_id: the other member, if the frame is one
+ * of a pair. Without the pair's secret it is the key for all, which no receiver tries. */
+static void prepare_key(struct sim_sealing *s, const struct sl_group_key *group,
+                        const uint8_t *frame, uint64_t peer_id)
+{
+    uint8_t secret[SL_SECRET_BYTES];
+    const uint64_t counter = sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX;
+    const bool is_pair = (frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0 && s->node.pairs != NULL &&
+                         peer_id != s->pairs.self_id && sl_pairs_read(&s->pairs, peer_id, secret);
+    sl_envelope_key(aeads, group, is_pair ? secret : NULL, frame, sl_key_number(counter),
+                    s->seal.unproven);
+}
+
+void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *e, uint8_t *frame,
+                       uint32_t length_bytes, uint64_t to_id)
+{
+    struct sim_sealing *s = &node->sealing;
+    struct sl_aead_text text;
+    if (s->memory == NULL) {
+        sl_header_stamp(frame, e->lane, e->counter);
+        return;
+    }
+    const struct sl_group_key *group = &s->ring.keys[0];
+    sl_envelope_stamp(frame, group, e->boot_salt, e->lane, e->counter);
+    prepare_key(s, group, frame, to_id);
+    sl_envelope_text(&text, s->seal.unproven, frame, length_bytes);
+    seal_n(NULL, &text, 1);
+}
+
+bool sim_sealing_read(struct sim_node *node, uint8_t *frame, uint32_t length_bytes)
+{
+    struct sim_sealing *s = &node->sealing;
+    struct sl_header header;
+    struct sl_aead_text text;
+    if (s->memory == NULL)
+        return true;
+    if (sl_header_read(frame, length_bytes, &header) != SL_WIRE_OK)
+        return false;
+    const struct sl_group_key *group = sl_key_ring_find(&s->ring, header.key_id);
+    if (group == NULL)
+        return false;
+    prepare_key(s, group, frame, header.sender_id);
+    sl_envelope_text(&text, s->seal.unproven, frame, length_bytes);
+    open_n(NULL, &text, 1);
+    return text.is_good;
+}

@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/network/sending.h"
+
+#include <err.h>
+#include <netinet/in.h>
+#include <string.h>
+
+#include "bench/sim/network/machine.h"
+#include "bench/sim/world/world.h"
+#include "lib/base/bytes.h"
+
+/* The frame arrives after delay_ns. */
+static struct sim_packet *deliver(struct sim_world *w, uint32_t from, uint32_t to,
+                                  const uint8_t *bytes, uint32_t length_bytes, uint64_t delay_ns)
+{
+    struct sim_packet *packet = sim_packet_take(&w->pool);
+    packet->from = from;
+    packet->sent_ns = w->now_ns;
+    packet->length_bytes = length_bytes;
+    packet->side = SIM_SIDE_NONE;
+    packet->plane = 0;
+    packet->flow = (uint8_t)w->flow;
+    packet->link = (struct sim_link){.kind = SIM_LINK_PACKET, .owner = to};
+    memcpy(packet->bytes, bytes, length_bytes);
+    sim_wheel_set(&w->wheel, &packet->link, sim_tick_at(w->now_ns + delay_ns));
+    return packet;
+}
+
+/* Delay of frames from strangers. */
+#define SIM_STRANGE_NS 1000000u
+
+uint32_t sim_world_at(const struct sim_world *w, const struct sl_endpoint *endpoint)
+{
+    uint8_t moves;
+    uint32_t node = sim_node_at(endpoint, &moves);
+    return node < w->scenario->node_count && w->nodes[node].moves == moves ? node : SIM_NODE_NONE;
+}
+
+struct sl_endpoint sim_world_endpoint(const struct sim_world *w, uint32_t node)
+{
+    return sim_endpoint_of(node, node < w->scenario->node_count ? w->nodes[node].moves : 0);
+}
+
+static bool is_clogged(const struct sim_world *w, uint32_t node)
+{
+    const struct sim_node *n = &w->nodes[node];
+    return w->now_ns >= n->clog_from_ns && w->now_ns < n->clog_until_ns;
+}
+
+/* BFD sessions have a wire of their own, which faults of one plane do not concern. */
+#define PLANE_OF_SESSIONS SL_PLANES
+
+static bool is_unplugged(const struct sim_world *w, uint32_t from, uint32_t to, uint32_t plane)
+{
+    return ((w->nodes[from].unplugged | w->nodes[to].unplugged) >> plane & 1) != 0;
+}
+
+static struct sim_fate decide(struct sim_world *w, uint32_t from, uint32_t to, uint32_t plane,
+                              uint32_t length_bytes)
+{
+    struct sim_fate fate = {.copies = 0};
+    struct sim_passage passage = {
+        .now_ns = w->now_ns, .from = from, .to = to, .plane = plane, .flow = w->flow};
+    sim_world_count(w, SIM_METRIC_frames_sent, 1);
+    passage.length_bytes = length_bytes;
+    if (to < w->scenario->node_count && !is_clogged(w, from) && !is_clogged(w, to) &&
+        !is_unplugged(w, from, to, plane))
+        fate = sim_network_decide(&w->network, &passage);
+    if (fate.copies == 0)
+        sim_world_count(w, SIM_METRIC_frames_lost, 1);
+    return fate;
+}
+
+void sim_world_send(struct sim_world *w, uint32_t from, const struct sl_endpoint *endpoint,
+                    const uint8_t *bytes, uint32_t length_bytes)
+{
+    sim_node_meter(&w->nodes[from], length_bytes, false);
+    sim_copies_sent(&w->nodes[from], bytes, length_bytes);
+    sim_tap_put(&w->liars.tap, from, sim_world_at(w, endpoint), bytes, length_bytes);
+    sim_world_send_false(w, from, endpoint, bytes, length_bytes);
+}
+
+void sim_world_send_false(struct sim_world *w, uint32_t from, const struct sl_endpoint *endpoint,
+                          const uint8_t *bytes, uint32_t length_bytes)
+{
+    uint32_t to = sim_world_at(w, endpoint);
+    struct sim_fate fate = decide(w, from, to, endpoint->plane, length_bytes);
+    for (uint32_t i = 0; i < fate.copies; i++)
+        deliver(w, from, to, bytes, length_bytes, fate.delay_ns[i])->plane =
+            (uint8_t)endpoint->plane;
+    if (!fate.comes_again)
+        return;
+    struct sim_old old = {w->now_ns + fate.again_ns, from, to, length_bytes, endpoint->plane};
+    sim_replay_add(&w->replay, &old, bytes);
+}
+
+/* BFD packets are never replayed, because nothing would protect a session without keys. */
+struct sim_fate sim_world_send_session(struct sim_world *w, uint32_t from, uint32_t side,
+                                       const uint8_t *bytes, uint32_t length_bytes)
+{
+    uint32_t to = w->sessions.sides[side].node;
+    w->flow = 0;
+    struct sim_fate fate = decide(w, from, to, PLANE_OF_SESSIONS, length_bytes);
+    for (uint32_t i = 0; i < fate.copies; i++)
+        deliver(w, from, to, bytes, length_bytes, fate.delay_ns[i])->side = side;
+    return fate;
+}
+
+void sim_world_send_strange(struct sim_world *w, uint32_t to, const uint8_t *bytes,
+                            uint32_t length_bytes)
+{
+    deliver(w, w->scenario->node_count, to, bytes, length_bytes, SIM_STRANGE_NS);
+}
+
+void sim_world_replay(struct sim_world *w)
+{
+    const struct sim_old *old;
+    while ((old = sim_replay_due(&w->replay, w->now_ns)) != NULL) {
+        sim_world_count(w, SIM_METRIC_replayed, 1);
+        w->replayed_ns = w->now_ns;
+        sim_world_count(w, SIM_METRIC_resurrection_chances, 1);
+        deliver(w, old->from, old->to, old->bytes, old->length_bytes, 0)->plane =
+            (uint8_t)old->plane;
+        sim_replay_drop(&w->replay);
+    }
+}
+
+/* ---- capture ---- */
+
+#define PCAP_MAGIC_NS 0xa1b23c4du
+#define PCAP_RAW_IP   101
+#define HEADERS_BYTES 28 /* IPv4 and UDP headers */
+
+struct pcap_header {
+    uint32_t magic;
+    uint16_t major, minor;
+    uint32_t zone, accuracy, length_most, link;
+};
+
+struct pcap_packet {
+    uint32_t s, ns, kept_bytes, bytes;
+};
+
+static void write_packet(struct sim_capture *c, uint64_t at_ns, const struct sl_endpoint *from,
+                         const struct sl_endpoint *to, const uint8_t *bytes, uint32_t length_bytes)
+{
+    const uint32_t all = HEADERS_BYTES + length_bytes;
+    struct pcap_packet packet = {(uint32_t)(at_ns / 1000000000u), (uint32_t)(at_ns % 1000000000u),
+                                 all, all};
+    uint8_t headers[HEADERS_BYTES] = {0x45, [8] = 64, [9] = IPPROTO_UDP};
+    sl_be16_store(headers + 2, (uint16_t)all);
+    memcpy(headers + 12, from->ip + 12, 4);
+    memcpy(headers + 16, to->ip + 12, 4);
+    sl_be16_store(headers + 20, from->port);
+    sl_be16_store(headers + 22, to->port);
+    sl_be16_store(headers + 24, (uint16_t)(length_bytes + 8));
+    fwrite(&packet, sizeof(packet), 1, c->file);
+    fwrite(headers, sizeof(headers), 1, c->file);
+    fwrite(bytes, length_bytes, 1, c->file);
+}
+
+void sim_capture_begin(struct sim_capture *c, const char *path, struct sim_world *w, uint32_t node)
+{
+    struct pcap_header header = {PCAP_MAGIC_NS, 2, 4, 0, 0, UINT16_MAX, PCAP_RAW_IP};
+    *c = (struct sim_capture){fopen(path, "we"), node};
+    if (c->file == NULL)
+        err(2, "--capture %s", path);
+    fwrite(&header, sizeof(header), 1, c->file);
+    w->capture = c;
+}
+
+void sim_capture_end(struct sim_capture *c, const char *path)
+{
+    bool failed = ferror(c->file) != 0;
+    if (fclose(c->file) != 0 || failed)
+        errx(1, "--capture %s: the file is incomplete", path);
+}
+
+void sim_capture_frame(struct sim_capture *c, const struct sim_world *w, uint32_t to,
+                       const struct sl_endpoint *from, const uint8_t *bytes, uint32_t length_bytes)
+{
+    const struct sl_endpoint self = sim_world_endpoint(w, to);
+    if (to == c->node && w->nodes[to].life == 1)
+        write_packet(c, sim_world_ns(w), from, &self, bytes, length_bytes);
+}

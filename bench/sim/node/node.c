@@ -1,0 +1,688 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/node/node.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "bench/sim/base/trace.h"
+#include "bench/sim/language/settings.h"
+#include "bench/sim/network/machine.h"
+#include "bench/sim/world/world.h"
+#include "lib/base/assert.h"
+#include "lib/embed/spare.h"
+#include "lib/fastpath/lane.h"
+#include "lib/modules/aggregate/sample_record.h"
+#include "lib/store/view/view.h"
+#include "lib/wire/frame.h"
+#include "lib/wire/input.h"
+#include "lib/wire/record_prefix.h"
+#include "lib/wire/state_record.h"
+
+/* ---- the functions that an engine calls in its host ---- */
+
+static bool lend(void *context, struct sl_buffer *buffer)
+{
+    struct sim_world *w = ((struct sim_node *)context)->world;
+    *buffer = (struct sl_buffer){w->lent, w->scenario->options.config.frame_bytes, NULL, 0};
+    return true;
+}
+
+/* Returns the bytes of a frame that serve aggregates: its samples, or the whole frame if it carries
+ * nothing else. */
+static uint32_t sample_bytes(const uint8_t *frame, uint32_t length_bytes)
+{
+    const uint8_t *at = frame + SL_HEADER_BYTES, *end = frame + length_bytes;
+    struct sl_summary summary;
+    if (frame[SL_HEADER_TYPE_AT] != SL_FRAME_GOSSIP || !sl_summary_read(at, end, &summary))
+        return 0;
+    uint32_t samples = sl_samples_bytes(at + SL_SUMMARY_BYTES, end);
+    return at + SL_SUMMARY_BYTES + samples == end && samples != 0 ? length_bytes : samples;
+}
+
+/* The byte cap counts the copy after the engine's step, as with any other host. */
+static void send_copy(struct sim_node *node, const struct sl_buffer *buffer, uint32_t length_bytes,
+                      const struct sl_endpoint *to, uint64_t to_id)
+{
+    _Alignas(8) uint8_t copy[SL_SPARE_BYTES_MAX];
+    memcpy(copy, buffer->bytes, length_bytes);
+    sl_lane_seal(node->lane, copy, length_bytes, to_id);
+    node->world->flow = (buffer->flow - 1) % SL_SPARE_PORTS + 1;
+    node->spare_bytes += length_bytes;
+    sim_world_send(node->world, node->number, to, copy, length_bytes);
+}
+
+static void send(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
+                 enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,
+                 uint64_t to_id)
+{
+    struct sim_node *node = context;
+    if (traffic == SL_CLASS_BULK && buffer->bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC_REQUEST)
+        sim_repairs_asked(node, sim_world_at(node->world, to));
+    if (traffic == SL_CLASS_SOFT)
+        node->world->sample_bytes += (uint64_t)to_count * sample_bytes(buffer->bytes, length_bytes);
+    const bool is_of_lease = sim_leases_count(node, buffer->bytes, length_bytes, false);
+    if (node->world->scenario->has_spare_ports &&
+        sl_spare_is_wanted(sl_engine_view(node->engine), buffer, length_bytes, to, to_id))
+        send_copy(node, buffer, length_bytes, to, to_id);
+    sl_lane_seal(node->lane, buffer->bytes, length_bytes, to_id);
+    node->sent += to_count;
+    node->world->flow = 0;
+    if (is_of_lease) { /* outside the byte cap */
+        sim_node_meter(node, length_bytes, true);
+        sim_world_send_false(node->world, node->number, to, buffer->bytes, length_bytes);
+        return;
+    }
+    for (uint32_t i = 0; i < to_count; i++)
+        sim_world_send(node->world, node->number, &to[i], buffer->bytes, length_bytes);
+}
+
+static void event(void *context, const struct sl_event *event)
+{
+    struct sim_node *node = context;
+    sim_world_event(node->world, node, event);
+}
+
+static void retire(void *context, struct sl_retire_ticket *ticket)
+{
+    (void)context;
+    sl_retire_done(ticket);
+}
+
+static void check(void *context, const struct sl_input *input)
+{
+    sim_origin_take(context, input);
+}
+
+static void sign(void *context, const uint8_t *message, size_t bytes,
+                 uint8_t signature[SL_SIGNATURE_BYTES])
+{
+    const struct sim_node *node = context;
+    sim_sign(&node->world->origin.credentials[node->number], message, bytes, signature);
+}
+
+static struct sl_host node_host(struct sim_node *node)
+{
+    return (struct sl_host){node, lend, send, event, retire, check, sign};
+}
+
+/* ---- lives ---- */
+
+/* Time until a whole second has passed without answers to the requests that the node sent as a
+ * joiner. */
+#define LAST_ANSWERS_NS 2000000000u
+
+/* Records the node's new word, and updates the true hash. The true hash covers the nodes that run.
+ */
+static void set_word(struct sim_node *node, uint64_t word)
+{
+    struct sim_world *w = node->world;
+    uint64_t id = w->directory.entries[node->number].id;
+    const struct sl_cluster *cluster = &w->directory.cluster;
+    if (node->counted)
+        w->true_hash -= sl_item_hash(cluster, id, sl_word_incarnation(node->word));
+    node->counted = sl_word_is_live(word);
+    if (node->counted)
+        w->true_hash += sl_item_hash(cluster, id, sl_word_incarnation(word));
+    node->word = word;
+    sim_lives_begin(&w->lives, node->number, sl_word_generation(word), w->now_ns);
+    node->issued = sl_word_merge(node->issued, word);
+}
+
+struct sl_engine_layout sim_node_layout(struct sim_world *w, const struct sl_owned_shared *items,
+                                        struct sl_arena *arrays)
+{
+    sl_cold_find_fn shared = w->scenario->changes_identities ? NULL : sim_directory_cold;
+    return (struct sl_engine_layout){shared, &w->directory, false, arrays, items};
+}
+
+const struct sl_engine *sim_node_engine_at(const struct sim_world *w, uint32_t number)
+{
+    struct sl_arena before = sl_arena_dry();
+    sl_arena_take(&before, 1, sizeof(struct sl_lane));
+    sl_arena_take(&before, 1, sizeof(struct sl_counters));
+    return (const struct sl_engine *)(sim_memory_own(&w->memory, number) + before.used_bytes);
+}
+
+/* A zone without running nodes looks like one that is cut off, until zone_patience has passed. */
+static void note_zone(const struct sim_node *node, int more)
+{
+    struct sim_world *w = node->world;
+    uint32_t zone = w->directory.entries[node->number].zone;
+    if (w->zone_up[zone] == 0)
+        sim_silence_end(&w->lives, SIM_SILENCE_EMPTY, zone, zone, w->now_ns);
+    w->zone_up[zone] += (uint32_t)more;
+    if (w->zone_up[zone] > 0)
+        return;
+    struct sim_silence silence = {
+        .from_ns = w->now_ns,
+        .until_ns = w->now_ns + w->scenario->options.config.zone_patience_ns,
+        .kind = SIM_SILENCE_EMPTY,
+        .a = zone,
+        .b = zone,
+    };
+    sim_silence_begin(&w->lives, &silence);
+}
+
+static int create(struct sim_node *node, const struct sl_config *base, uint64_t wall_s)
+{
+    struct sim_world *w = node->world;
+    struct sl_config config = *base;
+    struct sl_host host = node_host(node);
+    if (node->life > 0 && !sim_memory_clear(&w->memory, node->number))
+        return -ENOMEM;
+    struct sl_arena arena = {sim_memory_own(&w->memory, node->number), w->memory.own_bytes, 0};
+    struct sl_arena arrays = {sim_memory_arrays(&w->memory, node->number), w->memory.array_bytes,
+                              0};
+    struct sl_engine_layout layout = sim_node_layout(w, &node->items, &arrays);
+    node->lane = sl_arena_take(&arena, 1, sizeof(*node->lane));
+    node->counters = sl_arena_take(&arena, 1, sizeof(*node->counters));
+    sim_node_describe(node, &config);
+    config.ownership = sim_leases_config(node);
+    node->engine = sl_engine_create(&arena, &config, &layout, &host,
+                                    (struct sl_hash_key){sl_prng_next(&w->prng), 0}, wall_s,
+                                    sim_node_now_ns(node));
+    if (node->engine == NULL)
+        return -ENOMEM;
+    SL_ASSERT(arena.used_bytes < arena.size_bytes && arrays.used_bytes <= arrays.size_bytes);
+    sl_lane_init(node->lane, 0, 1, node->counters);
+    if (sim_sealing_start(node, wall_s) != 0)
+        return -ENOMEM;
+    node->state = SIM_NODE_UP;
+    node->life++;
+    node->born_ns = w->now_ns;
+    node->joined_ns = node->young_until_ns = SIM_NEVER;
+    node->has_left = node->was_full = false;
+    node->excused_until_ns = 0;
+    node->is_starved = false;
+    node->reported_unplugged = 0;
+    node->overflowed = 0;
+    node->sync_number = node->sync_began_ns = 0;
+    memset(&node->meter, 0, sizeof(node->meter));
+    memset(&node->refused, 0, sizeof(node->refused));
+    memset(&node->mean, 0, sizeof(node->mean));
+    w->up_count++;
+    note_zone(node, 1);
+    set_word(node, sl_engine_self_word(node->engine));
+    return sim_sessions_start(node) ? 0 : -ENOMEM;
+}
+
+static uint32_t list_seeds(const struct sim_node *node, struct sl_endpoint *seeds, uint64_t *ids)
+{
+    const struct sim_pick *who = &node->world->scenario->seeds;
+    uint32_t count = 0;
+    for (uint32_t r = 0; r < who->count; r++) {
+        for (uint32_t i = who->ranges[r].first; i <= who->ranges[r].last; i++) {
+            seeds[count] = sim_node_endpoint(&node->world->nodes[i]);
+            ids[count++] = node->world->directory.entries[i].id;
+        }
+    }
+    /* A host names seeds by their addresses alone, without their planes. */
+    for (uint32_t i = 0, firsts = count; i < firsts && count < SL_SEEDS_MAX; i++) {
+        const uint32_t seed = sim_world_at(node->world, &seeds[i]);
+        if (!sim_pick_has(&node->world->scenario->planes, seed))
+            continue;
+        seeds[count] = sim_second_endpoint_of(seed, node->world->nodes[seed].moves);
+        seeds[count].plane = 0;
+        ids[count++] = ids[i];
+    }
+    return count;
+}
+
+static void give_tags(struct sim_node *node)
+{
+    char text[SL_TAGS_BYTES_MAX];
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < node->world->scenario->tag_count; i++)
+        bytes +=
+            (size_t)snprintf(text + bytes, sizeof(text) - bytes, "t%u=life %u\n", i, node->life);
+    node->has_tags = bytes > 0 && sl_tags_replace(node->engine, sim_node_now_ns(node), text,
+                                                  (uint32_t)bytes) == 0;
+}
+
+int sim_node_start(struct sim_node *node)
+{
+    struct sim_world *w = node->world;
+    struct sl_endpoint seeds[SL_SEEDS_MAX];
+    uint64_t ids[SL_SEEDS_MAX];
+    int64_t wall_s = (int64_t)(SIM_WALL_S + sim_world_ns(w) / 1000000000u + 1) + node->clock_s;
+    node->start = sim_watch_start(&w->watch, sim_world_ns(w), node->number);
+    sim_node_settle(node);
+    struct sl_config config;
+    sim_settings_of_node(w->scenario, node->number, &config);
+    int error = create(node, &config, (uint64_t)wall_s);
+    if (error)
+        return error;
+    give_tags(node);
+    uint32_t count = list_seeds(node, seeds, ids);
+    error = sl_engine_join(node->engine, sim_node_now_ns(node), seeds, count);
+    SL_ASSERT(error == 0);
+    return 0;
+}
+
+static int preload_all(struct sim_node *node)
+{
+    const struct sim_directory *d = &node->world->directory;
+    const struct sim_pick *formed = &node->world->scenario->formed;
+    for (uint32_t i = 0; i < d->count; i++) {
+        uint32_t other = d->by_id[i];
+        if (!sim_pick_has(formed, other))
+            continue;
+        struct sl_identity identity = sl_cold_identity(d->entries[other].cold);
+        uint8_t tail[SL_TAIL_BYTES_MAX];
+        sim_origin_claim(node->world, other, node->word, &identity, tail);
+        struct sl_preload_member member = {d->entries[other].id, node->word, &identity};
+        int error = sl_engine_preload(node->engine, &member, 1);
+        if (error)
+            return error;
+    }
+    return 0;
+}
+
+int sim_node_form(struct sim_node *node, const struct sim_node *like)
+{
+    struct sl_config config;
+    struct sl_endpoint seeds[SL_SEEDS_MAX];
+    uint64_t ids[SL_SEEDS_MAX];
+    sim_settings_of_node(node->world->scenario, node->number, &config);
+    config.join_grace_ns = 0; /* it has joined long ago */
+    /* Its clock shows the time of its start. Signed items that expire, and the bounds that a liar
+     * aims at, need clocks that agree. */
+    const bool has_right_clock = config.credentials != NULL || node->world->scenario->has_liar;
+    int error = create(node, &config, SIM_WALL_S - (has_right_clock ? 1 : 86400));
+    if (error)
+        return error;
+    node->joined_ns = node->born_ns;
+    node->young_until_ns = 0;
+    struct sim_memory *memory = &node->world->memory;
+    bool alone = node->world->scenario->changes_identities;
+    if (like == NULL || alone) {
+        error = preload_all(node);
+        if (error == 0 && !alone && !sim_memory_keep(memory, node->number))
+            error = -ENOMEM;
+    } else if (sim_memory_share(memory, node->number)) {
+        sl_engine_preload_like(node->engine, like->engine);
+    } else {
+        error = -ENOMEM;
+    }
+    if (error)
+        return error;
+    sl_engine_preload_seeds(node->engine, seeds, ids, list_seeds(node, seeds, ids));
+    return 0;
+}
+
+void sim_node_absorb(struct sim_node *node)
+{
+    struct sim_world *w = node->world;
+    if (node->state == SIM_NODE_DOWN)
+        return;
+    const struct sl_engine_stats *stats = sl_engine_stats(node->engine);
+    const struct sl_counters *counters = sl_engine_counters(node->engine);
+    sim_world_count(w, SIM_METRIC_suspicions, stats->suspicions_raised);
+    sim_world_count(w, SIM_METRIC_refutations, stats->refutations);
+    sim_world_count(w, SIM_METRIC_probes, stats->probes);
+    sim_world_count(w, SIM_METRIC_probes_failed, stats->probes_failed);
+    sim_world_count(w, SIM_METRIC_probes_saved, stats->probes_saved);
+    sim_world_count(w, SIM_METRIC_stalls, stats->stalls);
+    sim_world_count(w, SIM_METRIC_rumours_sent, stats->rumours_sent);
+    sim_world_count(w, SIM_METRIC_syncs, stats->syncs_started);
+    sim_world_count(w, SIM_METRIC_syncs_failed, stats->syncs_failed);
+    sim_world_count(w, SIM_METRIC_sync_learned, stats->sync_learned);
+    sim_world_count(w, SIM_METRIC_sync_bytes, counters->tx_bytes[SL_CLASS_BULK]);
+    sim_world_count(w, SIM_METRIC_refused,
+                    counters->drops[SL_DROP_RUMOURS_FULL] +
+                        counters->drops[SL_DROP_SUSPICIONS_FULL]);
+    sim_world_count(w, SIM_METRIC_state_sent, counters->tx_frames[SL_CLASS_SOFT]);
+    sim_world_count(w, SIM_METRIC_state_refused, counters->drops[SL_DROP_STATE_FULL]);
+    const uint64_t *drops = node->counters->drops;
+    sim_world_count(w, SIM_METRIC_seal_refused,
+                    drops[SL_DROP_NOT_SEALED] + drops[SL_DROP_KEY_UNKNOWN] +
+                        drops[SL_DROP_PAIR_UNKNOWN] + drops[SL_DROP_FORGED]);
+    sim_world_count(w, SIM_METRIC_replays_refused,
+                    drops[SL_DROP_REPLAYED] + drops[SL_DROP_OLD_BOOT]);
+    sim_leases_absorb(node);
+    w->state_bytes += counters->tx_bytes[SL_CLASS_SOFT];
+    w->node_ns += w->now_ns - node->born_ns;
+}
+
+void sim_node_stop(struct sim_node *node)
+{
+    struct sim_world *w = node->world;
+    struct sim_packet *packet;
+    if (node->state == SIM_NODE_DOWN)
+        return;
+    set_word(node, sl_word_with_status(node->word, SL_LEFT));
+    node->issued = sl_word_merge(node->issued, sl_engine_self_word(node->engine));
+    sim_node_absorb(node);
+    sim_items_stop(node);
+    sim_gates_crash(node);
+    node->frozen_at_ns = 0;
+    while ((packet = sim_packet_queue_take(&node->backlog)) != NULL)
+        sim_packet_give(&w->pool, packet);
+    sim_wheel_cancel(&node->wake);
+    sim_wheel_cancel(&node->chore_link);
+    sim_sealing_stop(node);
+    sim_sessions_stop(node);
+    node->engine = NULL;
+    node->state = SIM_NODE_DOWN;
+    node->down_ns = w->now_ns;
+    memset(&node->meter, 0, sizeof(node->meter));
+    memset(&node->refused, 0, sizeof(node->refused));
+    if (node->young_until_ns > w->now_ns + LAST_ANSWERS_NS)
+        node->young_until_ns = w->now_ns + LAST_ANSWERS_NS;
+    w->up_count--;
+    sim_lives_end(&w->lives, node->number, w->now_ns);
+    note_zone(node, -1);
+}
+
+/* ---- work ---- */
+
+/* The work of a node that runs, is paused or starved. */
+
+/* ---- the engine ---- */
+
+static uint64_t due_ns(const struct sim_node *node)
+{
+    bool waits = node->backlog.count > 0 || node->deadline_ns < node->next_poll_ns;
+    return node->is_starved && waits ? node->next_poll_ns : node->deadline_ns;
+}
+
+static void set_wake(struct sim_node *node)
+{
+    uint64_t tick = sim_tick_at(due_ns(node));
+    if (!sim_link_is_set(&node->wake) || tick < node->wake.tick)
+        sim_wheel_set(&node->world->wheel, &node->wake, tick);
+}
+
+void sim_node_step(struct sim_node *node, const struct sl_input *input)
+{
+    struct sim_world *w = node->world;
+    uint32_t steps = 1;
+    node->sent = 0;
+    if (node->unplugged != node->reported_unplugged)
+        sim_planes_report(node);
+    uint64_t own_ns = sim_node_now_ns(node);
+    struct sl_step step = sl_engine_step(node->engine, own_ns, input);
+    while ((input = sim_origin_next(node)) != NULL)
+        step = sl_engine_step(node->engine, own_ns, input);
+    sim_sealing_work(node, true);
+    for (; step.more; steps++)
+        step = sl_engine_step(node->engine, own_ns, NULL);
+    if (node->spare_bytes != 0)
+        sl_engine_note_traffic(node->engine, own_ns, node->spare_bytes, 0);
+    node->spare_bytes = 0;
+    sim_check_work(&w->invariants, sim_world_ns(w), node->number, steps, node->sent);
+    node->deadline_ns = sim_node_world_ns(node, step.next_deadline_ns);
+    set_wake(node);
+    uint64_t word = sl_engine_self_word(node->engine);
+    if (word != node->word)
+        set_word(node, word);
+    if (node == w->planes.pair.from)
+        sim_planes_watch_pair(w);
+    if (node->has_news)
+        sim_sessions_judge(node);
+    if (node->has_left)
+        sim_node_stop(node);
+}
+
+/* ---- packets ---- */
+
+/* A liar's accusation needs no answer if no other node accepts it either: it is about a later word
+ * (lib/gossip/detect/refute.c), or it is in an answer from which false signatures are taken out
+ * first. */
+static bool may_be_refused(const struct sim_node *node, const struct sl_input *input, uint64_t word)
+{
+    const struct sim_scenario *s = node->world->scenario;
+    if (s->signs_claims && sl_word_incarnation(word) > sl_word_incarnation(node->word))
+        return true;
+    return s->has_liar &&
+           (sl_word_generation(sl_word_refute(word)) > sl_word_generation(node->word) ||
+            (s->signs_claims && sl_origin_holds_frame(input->header.type)));
+}
+
+/* The greatest accusation of the node itself in the engine's input. */
+static uint64_t accusation(const struct sim_node *node, const struct sl_input *input)
+{
+    uint64_t self_id = sl_engine_self_id(node->engine), worst = 0, id, word;
+    struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
+    enum sl_wire_error error;
+    uint8_t type;
+    while (sl_record_next_prefix(&cursor, &type, &id, &word, &error)) {
+        if (id == self_id && sl_word_is_accusation(word) && !may_be_refused(node, input, word))
+            worst = sl_word_merge(worst, word);
+    }
+    return worst;
+}
+
+static void hand_to_engine(struct sim_node *node, const struct sl_input *input)
+{
+    struct sim_world *w = node->world;
+    uint64_t accused = input->record_count > 0 ? accusation(node, input) : 0;
+    sim_node_step(node, input);
+    if (accused != 0 && node->state != SIM_NODE_DOWN)
+        sim_check_refuted(&w->invariants, sim_world_ns(w), node->number, accused,
+                          sl_engine_self_word(node->engine));
+}
+
+/* Returns whether the node accepted the packet. */
+static bool accept_packet(struct sim_node *node, struct sim_packet *packet)
+{
+    struct sim_world *w = node->world;
+    w->trace = sim_trace_mix(w->trace, w->now_ns ^ (uint64_t)node->number << 40);
+    w->trace = sim_trace_bytes(w->trace, packet->bytes, packet->length_bytes);
+    sim_world_count(w, SIM_METRIC_events, 1);
+    struct sl_frame_io io = {
+        .bytes = packet->bytes,
+        .length_bytes = packet->length_bytes,
+        .room_bytes = w->scenario->options.config.frame_bytes,
+        .from = packet->plane == 0
+                    ? sim_world_endpoint(w, packet->from)
+                    : sim_second_endpoint_of(packet->from, w->nodes[packet->from].moves),
+    };
+    if (w->capture != NULL)
+        sim_capture_frame(w->capture, w, node->number, &io.from, packet->bytes,
+                          packet->length_bytes);
+    sim_copies_received(w, packet->bytes, packet->length_bytes);
+    uint64_t charged_before = node->counters->charged_bytes;
+    uint64_t served_before = node->counters->served_bytes;
+    uint64_t own_ns = sim_node_now_ns(node);
+    enum sl_verdict verdict =
+        sl_fast_frame(sl_engine_fast(node->engine), node->lane, own_ns, &io, w->input);
+    sl_engine_note_traffic(node->engine, own_ns, node->counters->charged_bytes - charged_before,
+                           node->counters->served_bytes - served_before);
+    if (verdict == SL_VERDICT_ANSWER && io.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC)
+        sim_world_count(w, SIM_METRIC_sync_bytes, io.length_bytes);
+    w->flow = verdict == SL_VERDICT_ANSWER ? packet->flow : 0;
+    if (verdict == SL_VERDICT_ANSWER)
+        sim_world_send(w, node->number, &io.from, io.bytes, io.length_bytes);
+    else if (verdict == SL_VERDICT_RELAY)
+        sim_world_send(w, node->number, &io.to, io.bytes, io.length_bytes);
+    if (io.to_engine)
+        hand_to_engine(node, w->input);
+    else
+        sim_sealing_work(node, false);
+    return verdict != SL_VERDICT_DROP;
+}
+
+/* The node's poll has found the packet. */
+static void process_packet(struct sim_node *node, struct sim_packet *packet)
+{
+    uint32_t length_bytes = packet->length_bytes;
+    if (packet->side != SIM_SIDE_NONE) {
+        sim_sessions_receive(node, packet);
+    } else {
+        bool is_taken = accept_packet(node, packet);
+        bool is_of_lease = is_taken && sim_leases_count(node, packet->bytes, length_bytes, true);
+        if (!packet->is_metered)
+            sim_node_meter(node, length_bytes,
+                           !is_taken || is_of_lease || node->world->scenario->has_liar);
+    }
+    sim_packet_give(&node->world->pool, packet);
+}
+
+static void process_backlog(struct sim_node *node, uint32_t most)
+{
+    struct sim_packet *packet;
+    while (most-- > 0 && node->state == SIM_NODE_UP &&
+           (packet = sim_packet_queue_take(&node->backlog)) != NULL)
+        process_packet(node, packet);
+}
+
+/* A late step gives the engine the time, but lost packets must be reported separately. */
+static void step_late(struct sim_node *node)
+{
+    sim_node_step(node, NULL);
+    if (node->state == SIM_NODE_UP && node->overflowed != 0) {
+        sl_engine_note_stall(node->engine, sim_node_now_ns(node), SL_STALL_RX_OVERFLOW, 0);
+        sim_node_step(node, NULL);
+    }
+    node->overflowed = 0;
+}
+
+/* Polls that found nothing were not simulated. */
+static void skip_idle_polls(struct sim_node *node)
+{
+    uint64_t now_ns = node->world->now_ns;
+    if (!node->is_starved || node->next_poll_ns > now_ns)
+        return;
+    uint64_t missed = (now_ns - node->next_poll_ns) / node->poll_every_ns + 1;
+    node->next_poll_ns += missed * node->poll_every_ns;
+}
+
+static void wait_in_ring(struct sim_node *node, struct sim_packet *packet)
+{
+    struct sim_world *w = node->world;
+    if (node->backlog.count < node->ring) {
+        sim_packet_queue_add(&node->backlog, packet);
+        return;
+    }
+    node->overflowed++;
+    sim_world_count(w, SIM_METRIC_overflows, 1);
+    sim_world_count(w, SIM_METRIC_frames_lost, 1);
+    if (packet->side != SIM_SIDE_NONE)
+        sim_sessions_lost(w, packet);
+    sim_packet_give(&w->pool, packet);
+}
+
+void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
+{
+    struct sim_world *w = node->world;
+    if (node->state == SIM_NODE_DOWN) {
+        if (packet->side == SIM_SIDE_NONE)
+            sim_node_meter_down(node, packet->length_bytes);
+        sim_world_count(w, SIM_METRIC_frames_lost, 1);
+        sim_packet_give(&w->pool, packet);
+        return;
+    }
+    if (node->state == SIM_NODE_PAUSED || node->is_starved) {
+        /* A starved node's packet is metered at its next poll, when it is known whether the node
+         * refuses it. */
+        packet->is_metered = node->state == SIM_NODE_PAUSED;
+        if (packet->is_metered && packet->side == SIM_SIDE_NONE)
+            sim_node_meter(node, packet->length_bytes, w->scenario->has_liar);
+        if (node->backlog.count == 0)
+            skip_idle_polls(node);
+        wait_in_ring(node, packet);
+        if (node->state == SIM_NODE_UP)
+            set_wake(node);
+        return;
+    }
+    packet->is_metered = false;
+    process_packet(node, packet);
+}
+
+/* ---- waking ---- */
+
+/* Handles all packets that wait, and then steps the engine. */
+static void catch_up(struct sim_node *node)
+{
+    process_backlog(node, UINT32_MAX);
+    if (node->state == SIM_NODE_UP)
+        step_late(node);
+}
+
+static void poll(struct sim_node *node)
+{
+    struct sim_world *w = node->world;
+    node->is_starved = w->now_ns < node->starved_until_ns;
+    node->next_poll_ns = w->now_ns + node->poll_every_ns;
+    process_backlog(node, node->is_starved ? SIM_POLL_BURST : UINT32_MAX);
+}
+
+void sim_node_wake(struct sim_node *node)
+{
+    struct sim_world *w = node->world;
+    if (due_ns(node) > w->now_ns && !(node->is_starved && node->next_poll_ns <= w->now_ns)) {
+        set_wake(node); /* the deadline has moved meanwhile */
+        return;
+    }
+    sim_world_count(w, SIM_METRIC_events, 1);
+    if (node->is_starved)
+        poll(node);
+    if (node->state == SIM_NODE_UP)
+        step_late(node);
+}
+
+/* ---- the pace of a node: it is paused, frozen or starved, or its clock drifts ---- */
+
+/* All others probe a node that seems dead. To answer them after a pause that was too long, it needs
+   a joiner's cap until a second without such answers has passed. */
+#define AWAKE_NS 2000000000u
+
+void sim_node_pause(struct sim_node *node)
+{
+    node->state = SIM_NODE_PAUSED;
+    node->paused_ns = node->world->now_ns;
+    sim_wheel_cancel(&node->wake);
+    sim_sessions_pause(node);
+}
+
+void sim_node_freeze(struct sim_node *node)
+{
+    sim_gates_advance(node->world);
+    node->frozen_at_ns = sim_node_now_ns(node);
+    sim_node_pause(node);
+}
+
+static void thaw(struct sim_node *node)
+{
+    sim_gates_advance(node->world);
+    node->drift_at_ns = node->frozen_at_ns;
+    node->drift_from_ns = node->world->now_ns;
+    node->frozen_at_ns = 0;
+    sim_leases_excuse(node);
+}
+
+void sim_node_resume(struct sim_node *node)
+{
+    struct sim_world *w = node->world;
+    if (node->frozen_at_ns != 0)
+        thaw(node);
+    node->state = SIM_NODE_UP;
+    node->resumed_ns = w->now_ns;
+    if (w->now_ns - node->paused_ns > w->scenario->options.config.max_pause_ns) {
+        node->excused_until_ns = w->now_ns + sim_world_echo_ns(w);
+        sim_node_is_young_until(node, w->now_ns + AWAKE_NS);
+    }
+    catch_up(node);
+    sim_sessions_turn(node);
+}
+
+void sim_node_starve(struct sim_node *node, uint32_t millionths, uint64_t until_ns)
+{
+    node->is_starved = true;
+    node->starved_until_ns = until_ns;
+    node->poll_every_ns = SIM_POLL_NS * SIM_MILLION / millionths;
+    node->next_poll_ns = node->world->now_ns + node->poll_every_ns;
+}
+
+void sim_node_drift(struct sim_node *node, int32_t ppm)
+{
+    sim_gates_advance(node->world);
+    node->drift_at_ns = sim_node_now_ns(node);
+    node->drift_from_ns = node->world->now_ns;
+    node->drift_ppm = ppm;
+    if (node->state == SIM_NODE_UP)
+        sim_node_step(node, NULL); /* its deadline has changed */
+    sim_sessions_turn(node);
+}

@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/report/curve.h"
+
+#include <err.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "bench/sim/report/figures.h"
+
+/* Latencies from events of one kind until viewers knew of them. */
+struct pool {
+    uint64_t *after_ns;
+    uint64_t count, capacity;
+    uint64_t total, events; /* see struct sim_curve */
+};
+
+static void *enough(void *memory)
+{
+    if (memory == NULL)
+        errx(1, "out of memory for a curve");
+    return memory;
+}
+
+static void add(struct pool *p, uint64_t after_ns)
+{
+    if (p->count == p->capacity) {
+        p->capacity = p->capacity == 0 ? 1024 : 2 * p->capacity;
+        p->after_ns = enough(realloc(p->after_ns, p->capacity * sizeof(*p->after_ns)));
+    }
+    p->after_ns[p->count++] = after_ns;
+}
+
+static void pool_one(struct pool *p, const struct sim_world *w, const struct sim_news *n,
+                     uint8_t *counts)
+{
+    p->total += sim_mark_viewers(w, n, counts);
+    p->events++;
+    for (uint32_t i = 0; i < n->count; i++) {
+        uint8_t *is_counted = &counts[n->sights[i].viewer];
+        if (*is_counted)
+            add(p, n->sights[i].at_ns - n->at_ns);
+        *is_counted = 0; /* a viewer may see the same death twice */
+    }
+}
+
+static void pool_news(struct pool *p, const struct sim_world *w, enum sim_news_kind kind)
+{
+    uint8_t *counts = enough(malloc(w->scenario->node_count));
+    for (uint32_t i = 0; i < w->watch.news[kind].count; i++)
+        pool_one(p, w, &w->watch.news[kind].all[i], counts);
+    free(counts);
+}
+
+static void pool_joins(struct pool *p, const struct sim_world *w)
+{
+    for (uint32_t i = 0; i < w->watch.start_count; i++) {
+        if (w->watch.starts[i].took_ns != SIM_NEVER)
+            add(p, w->watch.starts[i].took_ns);
+        p->total++;
+        p->events++;
+    }
+}
+
+static int compare(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return x < y ? -1 : x > y;
+}
+
+/* Steps of about equal height; always includes the last point. */
+static bool draw_pool(const struct pool *p, struct sim_curve *c)
+{
+    uint64_t step = p->count / (SIM_CURVE_POINTS - 1) + 1;
+    memset(c, 0, sizeof(*c));
+    if (p->count != 0)
+        qsort(p->after_ns, p->count, sizeof(*p->after_ns), compare);
+    c->events = p->events;
+    c->total = p->total;
+    for (uint64_t i = 0; i < p->count; i += step) {
+        uint64_t last = i + step < p->count ? i : p->count - 1;
+        if (i == 0)
+            last = 0;
+        c->points[c->count++] =
+            (struct sim_point){p->after_ns[last], (uint32_t)((last + 1) * SIM_MILLION / p->total)};
+    }
+    if (p->count > 1 && step >= p->count)
+        c->points[c->count++] = (struct sim_point){p->after_ns[p->count - 1],
+                                                   (uint32_t)(p->count * SIM_MILLION / p->total)};
+    return c->count != 0;
+}
+
+static void draw_views(const struct sim_world *w, struct sim_curve *c)
+{
+    const struct sim_watch *watch = &w->watch;
+    uint32_t first = 0;
+    while (first < watch->views.count && watch->views.all[first].at_ns < watch->last_action_ns)
+        first++;
+    uint32_t step = (watch->views.count - first) / SIM_CURVE_POINTS + 1;
+    for (uint32_t i = first; i < watch->views.count; i += step) {
+        const struct sim_sample *s = &watch->views.all[i];
+        if (s->total == 0)
+            continue;
+        c->points[c->count++] =
+            (struct sim_point){s->at_ns - watch->last_action_ns,
+                               (uint32_t)((uint64_t)s->right * SIM_MILLION / s->total)};
+        c->total = s->total;
+    }
+    c->events = 1;
+}
+
+const char *sim_curve_name(enum sim_curve_kind kind)
+{
+    static const char *const names[] = {
+        "viewers that know of a death", "viewers that hold an update",
+        "started nodes that have a view", "views that are right, after the last action"};
+    return names[kind];
+}
+
+bool sim_curve_make(const struct sim_world *w, enum sim_curve_kind kind, struct sim_curve *c)
+{
+    struct pool pool = {.count = 0};
+    if (kind == SIM_CURVE_VIEWS) {
+        memset(c, 0, sizeof(*c));
+        draw_views(w, c);
+        return c->count != 0;
+    }
+    if (kind == SIM_CURVE_JOINS)
+        pool_joins(&pool, w);
+    else
+        pool_news(&pool, w, kind == SIM_CURVE_DEATHS ? SIM_NEWS_CRASH : SIM_NEWS_UPDATE);
+    bool any = draw_pool(&pool, c);
+    free(pool.after_ns);
+    return any;
+}
+
+uint32_t sim_curve_at(const struct sim_curve *c, uint64_t after_ns)
+{
+    uint32_t millionths = 0;
+    for (uint32_t i = 0; i < c->count && c->points[i].after_ns <= after_ns; i++)
+        millionths = c->points[i].millionths;
+    return millionths;
+}
+
+uint64_t *sim_detections(const struct sim_world *w, uint32_t millionths, uint32_t *count)
+{
+    const struct sim_news_list *crashes = &w->watch.news[SIM_NEWS_CRASH];
+    uint64_t *values = enough(malloc((crashes->count + 1) * sizeof(*values)));
+    uint8_t *counts = enough(malloc(w->scenario->node_count));
+    *count = 0;
+    for (uint32_t i = 0; i < crashes->count; i++) {
+        uint32_t total = sim_mark_viewers(w, &crashes->all[i], counts);
+        values[*count] = sim_news_latency(&crashes->all[i], counts, total, millionths);
+        *count += values[*count] != SIM_NEVER;
+    }
+    free(counts);
+    qsort(values, *count, sizeof(*values), compare);
+    return values;
+}
+
+/* ---- a curve as text ---- */
+
+#define ROWS 9
+#define WIDE 50
+
+/* Writes a number with commas, such as 12,345. */
+static void write_thousands(uint64_t value, char *out, size_t out_bytes)
+{
+    if (value < 1000)
+        snprintf(out, out_bytes, "%" PRIu64, value);
+    else if (value < 1000000)
+        snprintf(out, out_bytes, "%" PRIu64 ",%03" PRIu64, value / 1000, value % 1000);
+    else
+        snprintf(out, out_bytes, "%" PRIu64 ",%03" PRIu64 ",%03" PRIu64, value / 1000000,
+                 value / 1000 % 1000, value % 1000);
+}
+
+static void write_row(const struct sim_curve *c, uint64_t after_ns, FILE *out)
+{
+    static const char bar[] = "##################################################";
+    uint32_t millionths = sim_curve_at(c, after_ns);
+    int length = (int)((uint64_t)millionths * WIDE / SIM_MILLION);
+    fprintf(out, "  %4" PRIu64 ".%02" PRIu64 " s %3u.%u %% |%.*s\n", after_ns / 1000000000,
+            after_ns / 10000000 % 100, millionths / 10000, millionths / 1000 % 10, length, bar);
+}
+
+/* Rows from the first point to the time when nearly all of the final height was reached; then the
+ * last point. */
+static void write_rows(const struct sim_curve *c, FILE *out)
+{
+    const struct sim_point *last = &c->points[c->count - 1];
+    uint32_t nearly = 0;
+    while ((uint64_t)c->points[nearly].millionths * 1000 < (uint64_t)last->millionths * 995)
+        nearly++;
+    uint64_t from_ns = c->points[0].after_ns, to_ns = c->points[nearly].after_ns;
+    for (uint32_t row = 0; row < ROWS && to_ns > from_ns; row++)
+        write_row(c, from_ns + (to_ns - from_ns) * row / (ROWS - 1), out);
+    if (to_ns == from_ns || last->after_ns > to_ns)
+        write_row(c, last->after_ns, out);
+}
+
+void sim_curve_text(const struct sim_world *w, FILE *out)
+{
+    static struct sim_curve curve;
+    char total[32];
+    for (int kind = 0; kind < SIM_CURVE_VIEWS; kind++) { /* a split's views go up and down */
+        if (!sim_curve_make(w, (enum sim_curve_kind)kind, &curve))
+            continue;
+        write_thousands(curve.total, total, sizeof(total));
+        fprintf(out, "%s, of %s, by the time since:\n", sim_curve_name((enum sim_curve_kind)kind),
+                total);
+        write_rows(&curve, out);
+        return;
+    }
+}

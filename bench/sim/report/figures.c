@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/report/figures.h"
+
+#include <err.h>
+#include <stdlib.h>
+
+#include "bench/sim/truth/picking.h"
+
+uint32_t sim_mark_viewers(const struct sim_world *w, const struct sim_news *n, uint8_t *counts)
+{
+    uint32_t total = 0;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        const struct sim_node *node = &w->nodes[i];
+        bool concerned = n->of_zone ? w->directory.entries[i].zone == n->node : i == n->node;
+        counts[i] =
+            node->state != SIM_NODE_DOWN && node->born_ns <= w->start_ns + n->at_ns && !concerned;
+        total += counts[i];
+    }
+    for (uint32_t i = 0; i < n->blind_count; i++) {
+        total -= counts[n->blind[i]];
+        counts[n->blind[i]] = 0;
+    }
+    return total;
+}
+
+/* In news about a zone, `node` is the zone's number. */
+static bool names(const struct sim_world *w, enum sim_news_kind kind, const struct sim_pick *who,
+                  uint32_t node)
+{
+    bool of_nodes = kind <= SIM_NEWS_REVOCATION;
+    return of_nodes ? sim_world_has(w, who, node) : sim_pick_has(who, node);
+}
+
+/* Latencies of the named nodes' news or starts; *count: how many. The caller frees. */
+static uint64_t *news_latencies(const struct sim_world *w, enum sim_news_kind kind,
+                                const struct sim_pick *who, uint32_t millionths, uint32_t *count)
+{
+    const struct sim_news_list *list = &w->watch.news[kind];
+    uint64_t *values = malloc((list->count + 1) * sizeof(*values));
+    uint8_t *counts = malloc(w->scenario->node_count);
+    if (values == NULL || counts == NULL)
+        errx(1, "out of memory for figures");
+    *count = 0;
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct sim_news *n = &list->all[i];
+        if (!names(w, kind, who, n->node))
+            continue;
+        uint32_t total = sim_mark_viewers(w, n, counts);
+        if (total == 0 && n->blind_count > 0)
+            values[(*count)++] = 0; /* all possible viewers knew it, or never knew it alive */
+        else if (total > 0)
+            values[(*count)++] = sim_news_latency(n, counts, total, millionths);
+    }
+    free(counts);
+    return values;
+}
+
+static uint64_t news_percentile(const struct sim_world *w, enum sim_news_kind kind,
+                                const struct sim_pick *who, uint32_t millionths,
+                                uint32_t percentile)
+{
+    uint32_t count;
+    uint64_t *values = news_latencies(w, kind, who, millionths, &count);
+    uint64_t latency_ns = count == 0 ? 0 : sim_percentile(values, count, percentile);
+    free(values);
+    return latency_ns;
+}
+
+static uint64_t *join_latencies(const struct sim_world *w, const struct sim_pick *who,
+                                uint32_t *count)
+{
+    uint64_t *values = malloc((w->watch.start_count + 1) * sizeof(*values));
+    if (values == NULL)
+        errx(1, "out of memory for figures");
+    *count = 0;
+    for (uint32_t i = 0; i < w->watch.start_count; i++) {
+        if (sim_world_has(w, who, w->watch.starts[i].node))
+            values[(*count)++] = w->watch.starts[i].took_ns;
+    }
+    return values;
+}
+
+static uint64_t join_percentile(const struct sim_world *w, const struct sim_pick *who,
+                                uint32_t percentile)
+{
+    uint32_t count;
+    uint64_t *values = join_latencies(w, who, &count);
+    uint64_t took_ns = count == 0 ? 0 : sim_percentile(values, count, percentile);
+    free(values);
+    return took_ns;
+}
+
+static uint64_t state_percentile(const struct sim_world *w, const struct sim_pick *who,
+                                 uint32_t percentile)
+{
+    uint32_t count;
+    uint64_t *values = sim_state_latencies(w, who, SIM_USUAL_SHARE, &count);
+    uint64_t age_ns = count == 0 ? 0 : sim_percentile(values, count, percentile);
+    free(values);
+    return age_ns;
+}
+
+/* SIM_NEVER: the expected event did not happen. */
+static void set(struct sim_world *w, enum sim_metric metric, uint64_t value)
+{
+    w->metrics.values[metric] = value;
+}
+
+static void set_readings(struct sim_world *w)
+{
+    struct sim_readings *r = &w->readings;
+    set(w, SIM_METRIC_count_error_p50, sim_readings_percentile(r, SIM_COUNT_ERROR, 50));
+    set(w, SIM_METRIC_count_error_p99, sim_readings_percentile(r, SIM_COUNT_ERROR, 99));
+    set(w, SIM_METRIC_sum_error_p50, sim_readings_percentile(r, SIM_SUM_ERROR, 50));
+    set(w, SIM_METRIC_sum_error_p99, sim_readings_percentile(r, SIM_SUM_ERROR, 99));
+    set(w, SIM_METRIC_mean_error_p50, sim_readings_percentile(r, SIM_MEAN_ERROR, 50));
+    set(w, SIM_METRIC_mean_error_p99, sim_readings_percentile(r, SIM_MEAN_ERROR, 99));
+    set(w, SIM_METRIC_rank_error_p50, sim_readings_percentile(r, SIM_RANK_ERROR, 50));
+    set(w, SIM_METRIC_rank_error_p99, sim_readings_percentile(r, SIM_RANK_ERROR, 99));
+}
+
+void sim_world_finish(struct sim_world *w)
+{
+    const struct sim_pick all = {.kind = SIM_PICK_ALL};
+    for (uint32_t i = 0; i < w->scenario->node_count; i++)
+        sim_node_absorb(&w->nodes[i]);
+    uint64_t node_ms = w->node_ns / 1000000 + 1;
+    set(w, SIM_METRIC_bytes_per_node_mean, w->bytes * 1000 / node_ms);
+    set(w, SIM_METRIC_packets_per_node_mean, w->packets * 1000 / node_ms);
+    set(w, SIM_METRIC_state_bytes_mean, w->state_bytes * 1000 / node_ms);
+    set(w, SIM_METRIC_sample_bytes_mean, 2 * w->sample_bytes * 1000 / node_ms);
+    set_readings(w);
+    sim_near_finish(w);
+    sim_planes_finish(w);
+    sim_sessions_finish(w);
+    sim_gates_finish(w);
+    set(w, SIM_METRIC_state_age_p50, state_percentile(w, &all, 50));
+    set(w, SIM_METRIC_state_age_p99, state_percentile(w, &all, 99));
+    set(w, SIM_METRIC_state_age_max, state_percentile(w, &all, 100));
+    set(w, SIM_METRIC_state_lost, sim_state_lost(w));
+    set(w, SIM_METRIC_state_split, sim_state_split(w));
+    sim_estimates_finish(w);
+    sim_copies_finish(w);
+    set(w, SIM_METRIC_event_age_p50, sim_event_percentile(w, 50));
+    set(w, SIM_METRIC_event_age_p99, sim_event_percentile(w, 99));
+    set(w, SIM_METRIC_events_missed, sim_events_missed(w));
+    set(w, SIM_METRIC_repairs_judged, w->repairs.judged);
+    set(w, SIM_METRIC_views_wrong, w->up_count - sim_views_right(w));
+    set(w, SIM_METRIC_misdirected, sim_nodes_misdirected(w));
+    set(w, SIM_METRIC_nodes_up, w->up_count);
+    set(w, SIM_METRIC_violations, sim_invariants_broken(&w->invariants));
+    set(w, SIM_METRIC_detect_p50, news_percentile(w, SIM_NEWS_CRASH, &all, 990000, 50));
+    set(w, SIM_METRIC_detect_p99, news_percentile(w, SIM_NEWS_CRASH, &all, 990000, 99));
+    set(w, SIM_METRIC_detect_max, news_percentile(w, SIM_NEWS_CRASH, &all, 990000, 100));
+    set(w, SIM_METRIC_detect_first_p50, news_percentile(w, SIM_NEWS_CRASH, &all, 1, 50));
+    set(w, SIM_METRIC_spread_p50, news_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 50));
+    set(w, SIM_METRIC_spread_p99, news_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 99));
+    set(w, SIM_METRIC_spread_max, news_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 100));
+    set(w, SIM_METRIC_spread_all_p50, news_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 50));
+    set(w, SIM_METRIC_spread_all_p99, news_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 99));
+    set(w, SIM_METRIC_spread_all_max, news_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 100));
+    set(w, SIM_METRIC_join_p50, join_percentile(w, &all, 50));
+    set(w, SIM_METRIC_join_max, join_percentile(w, &all, 100));
+}
+
+/* ---- decides whether expectations held ---- */
+
+const char *sim_compare_text(enum sim_compare compare)
+{
+    static const char *const texts[] = {
+        [SIM_LESS_EQUAL] = "<=",
+        [SIM_LESS] = "<",
+        [SIM_EQUAL] = "==",
+        [SIM_GREATER_EQUAL] = ">=",
+    };
+    return texts[compare];
+}
+
+static bool compare_holds(enum sim_compare compare, uint64_t measured, uint64_t value)
+{
+    switch (compare) {
+    case SIM_LESS_EQUAL:
+        return measured <= value;
+    case SIM_LESS:
+        return measured < value;
+    case SIM_EQUAL:
+        return measured == value;
+    case SIM_GREATER_EQUAL:
+        return measured >= value;
+    }
+    return false;
+}
+
+bool sim_expect_compares(const struct sim_expect *x)
+{
+    return x->kind == SIM_EXPECT_METRIC || x->kind == SIM_EXPECT_COUNT ||
+           x->kind == SIM_EXPECT_FLAPS || x->kind == SIM_EXPECT_CHANGES;
+}
+
+bool sim_expect_is_added(const struct sim_expect *x)
+{
+    return (x->kind == SIM_EXPECT_METRIC || x->kind == SIM_EXPECT_COUNT) &&
+           sim_metric_is_added((enum sim_metric)x->metric);
+}
+
+bool sim_expect_wants_much(const struct sim_expect *x)
+{
+    return (sim_expect_compares(x) && x->compare == SIM_GREATER_EQUAL) ||
+           (x->kind == SIM_EXPECT_EQUAL && x->has_moment);
+}
+
+/* Measures from the first viewer's report on, instead of from the crash. */
+static void leave_out_first(const struct sim_world *w, const struct sim_expect *x, uint64_t *values,
+                            uint32_t count)
+{
+    uint32_t same;
+    uint64_t *firsts = news_latencies(w, SIM_NEWS_CRASH, &x->who, 1, &same);
+    for (uint32_t i = 0; i < count; i++) {
+        if (values[i] != SIM_NEVER)
+            values[i] -= firsts[i];
+    }
+    free(firsts);
+}
+
+uint64_t *sim_world_latencies(const struct sim_world *w, const struct sim_expect *x,
+                              uint32_t *count)
+{
+    uint64_t *values;
+    switch (x->kind) {
+    case SIM_EXPECT_DEAD:
+        values = news_latencies(w, SIM_NEWS_CRASH, &x->who, x->millionths, count);
+        if (x->after_first)
+            leave_out_first(w, x, values, *count);
+        return values;
+    case SIM_EXPECT_REVIVED:
+        return sim_tally_latencies(w, (uint32_t)(x - w->scenario->expects), count);
+    case SIM_EXPECT_REMOVED:
+        return news_latencies(w, SIM_NEWS_REMOVAL, &x->who, x->millionths, count);
+    case SIM_EXPECT_REVOKED:
+        return news_latencies(w, SIM_NEWS_REVOCATION, &x->who, x->millionths, count);
+    case SIM_EXPECT_SPREAD:
+        return news_latencies(w, SIM_NEWS_UPDATE, &x->who, x->millionths, count);
+    case SIM_EXPECT_STATE:
+        return sim_state_latencies(w, &x->who, x->millionths, count);
+    case SIM_EXPECT_UNREACHABLE:
+        return news_latencies(w, SIM_NEWS_UNREACHABLE, &x->who, x->millionths, count);
+    case SIM_EXPECT_REACHABLE:
+        return news_latencies(w, SIM_NEWS_REACHABLE, &x->who, x->millionths, count);
+    case SIM_EXPECT_JOINED:
+        return join_latencies(w, &x->who, count);
+    default:
+        return NULL;
+    }
+}
+
+bool sim_world_judge(struct sim_world *w, const struct sim_expect *x, uint64_t *measured)
+{
+    uint32_t count;
+    uint64_t *values;
+    const struct sim_tally *tally = &w->tallies[x - w->scenario->expects];
+    switch (x->kind) {
+    case SIM_EXPECT_COUNT:
+    case SIM_EXPECT_FLAPS:
+    case SIM_EXPECT_CHANGES:
+        *measured = tally->value;
+        return compare_holds(x->compare, *measured, x->value);
+    case SIM_EXPECT_EQUAL:
+        if (x->has_moment) {
+            *measured = tally->value;
+            return *measured >= x->millionths;
+        }
+        *measured = sim_watch_equal(&w->watch, &w->watch.views, x->millionths);
+        return *measured <= x->within_ns;
+    case SIM_EXPECT_STATES:
+        *measured = sim_watch_equal(&w->watch, &w->watch.states, x->millionths);
+        return *measured <= x->within_ns;
+    case SIM_EXPECT_FACTS:
+        *measured = sim_watch_equal(&w->watch, &w->watch.facts, x->millionths);
+        return *measured <= x->within_ns;
+    case SIM_EXPECT_METRIC:
+        *measured = x->has_moment ? tally->value : w->metrics.values[x->metric];
+        return compare_holds(x->compare, *measured, x->value);
+    default:
+        values = sim_world_latencies(w, x, &count);
+        /* It passes if there was no revival at all, but fails if there was no crash or no join at
+         * all. */
+        *measured = x->kind == SIM_EXPECT_REVIVED && count == 0
+                        ? 0
+                        : sim_percentile(values, count, x->percentile);
+        free(values);
+        return *measured <= x->within_ns;
+    }
+}

@@ -1,0 +1,369 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/report/plot.h"
+
+#include <err.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <math.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "bench/sim/base/arguments.h"
+#include "bench/sim/report/figures.h"
+
+/* ---- gnuplot's input ---- */
+
+#define SECOND 1e9
+
+/* Colours that people with most kinds of colour blindness can distinguish, also in print. */
+static const char *const colours[] = {"#1f5f8b", "#c8553d", "#7d5ba6", "#588157"};
+
+static FILE *open_in(const char *folder, const char *name)
+{
+    char path[PATH_MAX];
+    int length = snprintf(path, sizeof(path), "%s/%s", folder, name);
+    FILE *file = length > 0 && (size_t)length < sizeof(path) ? fopen(path, "w") : NULL;
+    if (file == NULL)
+        err(1, "%s/%s", folder, name);
+    return file;
+}
+
+static void close_written(FILE *file, const char *name)
+{
+    bool failed = ferror(file) != 0;
+    if (fclose(file) != 0 || failed)
+        err(1, "%s", name);
+}
+
+/* In gnuplot's single quotes only the quote itself is special. */
+static void quote(FILE *out, const char *text)
+{
+    fputc('\'', out);
+    for (; *text != '\0'; text++) {
+        fputc(*text, out);
+        if (*text == '\'')
+            fputc('\'', out);
+    }
+    fputc('\'', out);
+}
+
+static const char *base_of(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash == NULL ? path : slash + 1;
+}
+
+static void write_title(const struct sim_world *w, const char *what, char *out, size_t out_bytes)
+{
+    const struct sim_scenario *s = w->scenario;
+    snprintf(out, out_bytes, "%s   (%.200s: %u nodes, seed %" PRIu64 ")", what, base_of(s->path),
+             s->node_count, w->seed);
+}
+
+static FILE *begin_script(const char *folder, const char *svg, const char *title)
+{
+    FILE *out = open_in(folder, SIM_PLOT_SCRIPT);
+    fprintf(out, "set terminal svg noenhanced size 820,480 font 'Helvetica,14' "
+                 "background '#ffffff'\nset output ");
+    quote(out, svg);
+    fprintf(out, "\nset title ");
+    quote(out, title);
+    fprintf(out, " textcolor '#222222' \n"
+                 "set border 3 linecolor '#888888'\nset tics nomirror textcolor '#444444'\n"
+                 "set grid xtics ytics linecolor '#e4e4e4' linetype 1\nset samples 2\n"
+                 "set key above left horizontal noautotitle Left reverse samplen 2.5\n"
+                 "set rmargin 4\n");
+    return out;
+}
+
+/* ---- convergence ---- */
+
+struct line {
+    const struct sim_curve *curve;
+    enum sim_curve_kind kind;
+};
+
+/* The time when each curve has reached all but a thousandth of its final height, and some more: one
+   late viewer must not compress the rest. */
+static double interesting_s(const struct sim_curve *c)
+{
+    uint64_t most = 0;
+    uint32_t i = 0;
+    for (uint32_t j = 0; j < c->count; j++)
+        most = c->points[j].millionths > most ? c->points[j].millionths : most;
+    while (i + 1 < c->count && (uint64_t)c->points[i].millionths * 1000 < most * 999)
+        i++;
+    return (double)c->points[i].after_ns / SECOND;
+}
+
+static void write_curve(const struct sim_curve *c, double until_s, FILE *data)
+{
+    double height = 0, at_s = 0;
+    fprintf(data, "0 0\n");
+    for (uint32_t i = 0; i < c->count; i++) {
+        at_s = (double)c->points[i].after_ns / SECOND;
+        if (i == 0 && at_s > 0)
+            fprintf(data, "%.6f 0\n", at_s);
+        height = c->points[i].millionths / 10000.0;
+        fprintf(data, "%.6f %.4f\n", at_s, height);
+    }
+    if (at_s < until_s)
+        fprintf(data, "%.6f %.4f\n", until_s, height);
+}
+
+static void write_lines(const struct line *lines, uint32_t count, const char *title,
+                        const char *folder, const char *svg)
+{
+    double until_s = 0;
+    for (uint32_t i = 0; i < count; i++)
+        until_s = fmax(until_s, interesting_s(lines[i].curve));
+    until_s = until_s * 1.15 + 0.01;
+    FILE *out = begin_script(folder, svg, title);
+    fprintf(out,
+            "set xlabel 'time since it happened (s)'\nset ylabel 'share (%%)'\n"
+            "set xrange [0:%.6f]\nset yrange [0:103]\nset ytics 20\nplot",
+            until_s);
+    for (uint32_t i = 0; i < count; i++) {
+        char name[32];
+        snprintf(name, sizeof(name), "curve-%u.data", i);
+        FILE *data = open_in(folder, name);
+        write_curve(lines[i].curve, until_s, data);
+        close_written(data, name);
+        fprintf(out, " '%s/%s' with steps linewidth 2.5 linecolor '%s' title ", folder, name,
+                colours[lines[i].kind]);
+        quote(out, sim_curve_name(lines[i].kind));
+        fputc(',', out);
+    }
+    fprintf(out, "\n");
+    close_written(out, SIM_PLOT_SCRIPT);
+}
+
+/* Each writes gnuplot's input for one run into `folder`, or returns false if the run
+ * has no data for it. */
+static bool plot_convergence(const struct sim_world *w, const char *folder, const char *svg)
+{
+    static struct sim_curve curves[SIM_CURVE_KINDS];
+    struct line lines[SIM_CURVE_KINDS];
+    uint32_t count = 0;
+    char title[512];
+    for (int i = 0; i < SIM_CURVE_KINDS; i++) {
+        enum sim_curve_kind kind = (enum sim_curve_kind)i;
+        if (sim_curve_make(w, kind, &curves[i]))
+            lines[count++] = (struct line){&curves[i], kind};
+    }
+    if (count == 0)
+        return false;
+    write_title(w, "Who knows, and how soon", title, sizeof(title));
+    write_lines(lines, count, title, folder, svg);
+    return true;
+}
+
+/* ---- detection ---- */
+
+static void write_steps(const uint64_t *values, uint32_t count, double until_s, FILE *data)
+{
+    fprintf(data, "0 0\n");
+    for (uint32_t i = 0; i < count; i++)
+        fprintf(data, "%.6f %.4f\n", (double)values[i] / SECOND, 100.0 * (i + 1) / count);
+    fprintf(data, "%.6f 100\n", until_s);
+}
+
+static bool plot_detection(const struct sim_world *w, const char *folder, const char *svg)
+{
+    static const struct {
+        uint32_t millionths;
+        const char *title;
+    } of[] = {{1, "known to the first viewer"}, {990000, "known to 99 % of the viewers"}};
+    uint64_t *values[2];
+    uint32_t counts[2];
+    for (int i = 0; i < 2; i++)
+        values[i] = sim_detections(w, of[i].millionths, &counts[i]);
+    bool any = counts[0] != 0 && counts[1] != 0;
+    if (any) {
+        double from_s = (double)values[0][0] / SECOND;
+        double until_s = (double)values[1][counts[1] - 1] / SECOND;
+        double margin_s = (until_s - from_s) / 10 + 0.01;
+        char title[512];
+        write_title(w, "From a crash to DEAD", title, sizeof(title));
+        FILE *out = begin_script(folder, svg, title);
+        fprintf(out,
+                "set xlabel 'time since the crash (s)'\nset ylabel 'share of %u crashes (%%)'\n"
+                "set xrange [%.6f:%.6f]\nset yrange [0:103]\nset ytics 20\nplot",
+                counts[1], from_s > margin_s ? from_s - margin_s : 0, until_s + margin_s);
+        for (int i = 0; i < 2; i++) {
+            char name[32];
+            snprintf(name, sizeof(name), "detection-%d.data", i);
+            FILE *data = open_in(folder, name);
+            write_steps(values[i], counts[i], until_s + margin_s, data);
+            close_written(data, name);
+            fprintf(out, " '%s/%s' with steps linewidth 2.5 linecolor '%s' title '%s',", folder,
+                    name, colours[1 - i], of[i].title);
+        }
+        fprintf(out, "\n");
+        close_written(out, SIM_PLOT_SCRIPT);
+    }
+    free(values[0]);
+    free(values[1]);
+    return any;
+}
+
+/* ---- the command ---- */
+
+static const char usage[] =
+    "usage: starling-sim plot FILE... [--seed N] [--out DIR]\n"
+    "\n"
+    "  Plays each scenario once and draws NAME-convergence.svg and, if anybody crashed,\n"
+    "  NAME-detection.svg into DIR (the working folder). Needs gnuplot. Exits with 0 if all was "
+    "drawn, 1 if not,\n"
+    "  2 for a bad scenario or wrong usage; whether expectations held is for `run` to say.\n";
+
+#define FOLDER_BYTES 1024
+
+extern char **environ;
+
+struct request {
+    const char *folder;
+    uint64_t seed;
+    bool has_seed;
+    char **files;
+    int file_count;
+};
+
+static void parse(int argc, char **argv, struct request *r)
+{
+    sim_argument_help(argc, argv, usage);
+    *r = (struct request){.folder = ".", .files = argv + 1};
+    for (int i = 1; i < argc; i++) {
+        const char *value = i + 1 < argc ? argv[i + 1] : NULL;
+        if (strcmp(argv[i], "--seed") == 0) {
+            r->seed = sim_argument_number(argv[i++], value);
+            r->has_seed = true;
+        } else if (strcmp(argv[i], "--out") == 0 && value != NULL) {
+            r->folder = value;
+            i++;
+        } else if (argv[i][0] == '-') {
+            sim_argument_refuse("plot", "'%s', expected a file, --seed N or --out DIR", argv[i]);
+        } else {
+            r->files[r->file_count++] = argv[i]; /* never overtakes i */
+        }
+    }
+    if (r->file_count == 0)
+        sim_argument_refuse("plot", "no scenario file");
+}
+
+/* Runs gnuplot on the folder's script. Returns false after a line about what went wrong. */
+static bool run_gnuplot(const char *folder)
+{
+    char script[PATH_MAX];
+    int status;
+    pid_t child;
+    snprintf(script, sizeof(script), "%s/%s", folder, SIM_PLOT_SCRIPT);
+    char *arguments[] = {(char *)"gnuplot", script, NULL};
+    int error = posix_spawnp(&child, arguments[0], NULL, NULL, arguments, environ);
+    if (error == ENOENT)
+        warnx("gnuplot is not installed; scripts/install-deps --pictures installs it");
+    else if (error != 0)
+        warnx("gnuplot: %s", strerror(error));
+    if (error != 0)
+        return false;
+    while (waitpid(child, &status, 0) < 0 && errno == EINTR)
+        continue;
+    return WIFEXITED(status) && WEXITSTATUS(status) == 0;
+}
+
+static void make_folder(char folder[FOLDER_BYTES])
+{
+    const char *place = getenv("TMPDIR");
+    int length = snprintf(folder, FOLDER_BYTES, "%s/starling-sim-XXXXXX", place ? place : "/tmp");
+    if (length >= FOLDER_BYTES || mkdtemp(folder) == NULL)
+        err(1, "%s", folder);
+}
+
+static void remove_folder(const char *folder)
+{
+    static const char *const names[] = {SIM_PLOT_SCRIPT,   "curve-0.data", "curve-1.data",
+                                        "curve-2.data",    "curve-3.data", "detection-0.data",
+                                        "detection-1.data"};
+    char path[PATH_MAX];
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        snprintf(path, sizeof(path), "%s/%s", folder, names[i]);
+        unlink(path);
+    }
+    rmdir(folder);
+}
+
+/* out/NAME-what.svg */
+static void name_svg(const struct request *r, const struct sim_world *w, const char *what,
+                     char *svg)
+{
+    const char *slash = strrchr(w->scenario->path, '/');
+    const char *base = slash == NULL ? w->scenario->path : slash + 1;
+    size_t length = strcspn(base, ".");
+    int all = snprintf(svg, PATH_MAX, "%s/%.*s-%s.svg", r->folder, (int)length, base, what);
+    if (all < 0 || all >= PATH_MAX)
+        errx(2, "--out: a path that is too long");
+}
+
+/* Prints the whole path, because the current folder may not be the expected one. */
+static void print_path(const char *svg)
+{
+    char *whole = realpath(svg, NULL);
+    printf("wrote %s\n", whole != NULL ? whole : svg);
+    free(whole);
+}
+
+static bool draw_all(const struct request *r, const struct sim_world *w)
+{
+    static const struct {
+        const char *what;
+        bool (*write)(const struct sim_world *w, const char *folder, const char *svg);
+    } plots[] = {{"convergence", plot_convergence}, {"detection", plot_detection}};
+    char folder[FOLDER_BYTES], svg[PATH_MAX];
+    bool drawn = true;
+    uint32_t count = 0;
+    make_folder(folder);
+    for (size_t i = 0; drawn && i < sizeof(plots) / sizeof(plots[0]); i++) {
+        name_svg(r, w, plots[i].what, svg);
+        if (!plots[i].write(w, folder, svg))
+            continue;
+        drawn = run_gnuplot(folder);
+        if (drawn)
+            print_path(svg);
+        count++;
+    }
+    if (count == 0)
+        warnx("%s: nothing to draw: nobody crashed, joined or was updated", w->scenario->path);
+    remove_folder(folder);
+    return drawn;
+}
+
+static bool plot(const struct request *r, const char *path)
+{
+    static struct sim_scenario scenario;
+    static struct sim_world w;
+    char why[SIM_WHY_BYTES];
+    if (sim_scenario_read(&scenario, path, why, sizeof(why)) != 0)
+        errx(2, "%s", why);
+    if (sim_world_create(&w, &scenario, r->has_seed ? r->seed : scenario.seed) != 0)
+        errx(2, "%s: not enough memory for %u nodes", path, scenario.node_count);
+    w.samples_equality = true;
+    sim_world_run(&w, scenario.run_ns);
+    sim_world_finish(&w);
+    bool drawn = draw_all(r, &w);
+    sim_world_destroy(&w);
+    return drawn;
+}
+
+int sim_plot_main(int argc, char **argv)
+{
+    struct request r;
+    bool drawn = true;
+    parse(argc, argv, &r);
+    sim_argument_check_folder(r.folder);
+    for (int i = 0; i < r.file_count; i++)
+        drawn &= plot(&r, r.files[i]);
+    return drawn ? 0 : 1;
+}

@@ -1,0 +1,637 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/swarm/swarm.h"
+
+#include <err.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/time.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <jansson.h>
+
+#include "bench/sim/base/arguments.h"
+#include "bench/sim/base/watch.h"
+#include "bench/sim/report/figures.h"
+#include "bench/sim/world/world.h"
+
+/* ---- playing ---- */
+
+/* CPU time after which a case counts as hanging; normal ones take seconds. Real time would depend
+ * on the machine's load. */
+#define HANGS_S 300
+
+/* "expect views equal at 100% within 65s" becomes "views equal at 100%", because a smaller case may
+   have another bound. */
+static void name_expectation(const struct sim_expect *x, char *what, size_t what_bytes)
+{
+    const char *text = x->text + strlen("expect ");
+    const char *within = strstr(text, " within ");
+    size_t length = within == NULL ? strlen(text) : (size_t)(within - text);
+    snprintf(what, what_bytes, "%.*s", (int)length, text);
+}
+
+static void judge_rule(const struct sim_world *w, enum sim_rule rule, struct sim_verdict *v)
+{
+    if (w->invariants.broken[rule] == 0)
+        return;
+    snprintf(v->what, sizeof(v->what), "%s", sim_rule_text(rule));
+    snprintf(v->detail, sizeof(v->detail), "%s", w->invariants.first[rule]);
+}
+
+/* Names the gravest failure: first an invariant, then an expectation, then the bytes. */
+static void judge(struct sim_world *w, struct sim_verdict *v)
+{
+    uint64_t measured;
+    judge_rule(w, SIM_RULE_BYTE_CAP, v);
+    for (uint32_t i = w->scenario->expect_count; i-- > 0;) {
+        const struct sim_expect *x = &w->scenario->expects[i];
+        bool held = sim_world_judge(w, x, &measured);
+        if (x->kind == SIM_EXPECT_EQUAL)
+            v->settled_ns = measured;
+        if (x->kind == SIM_EXPECT_DEAD)
+            v->detected_ns = measured;
+        if (held)
+            continue;
+        name_expectation(x, v->what, sizeof(v->what));
+        snprintf(v->detail, sizeof(v->detail), "line %u: %s", x->line, x->text);
+    }
+    for (int rule = SIM_RULE_COUNT; rule-- > 0;) {
+        if (rule != SIM_RULE_BYTE_CAP)
+            judge_rule(w, (enum sim_rule)rule, v);
+    }
+}
+
+static void play(const char *text, struct sim_verdict *v)
+{
+    static struct sim_scenario scenario;
+    static struct sim_world world;
+    char why[SIM_WHY_BYTES];
+    if (sim_scenario_parse(&scenario, "drawn", text, why, sizeof(why)) != 0)
+        errx(1, "%s", why);
+    for (uint32_t i = 0; i < scenario.action_count; i++)
+        v->verbs |= 1ull << scenario.actions[i].verb;
+    if (sim_world_create(&world, &scenario, scenario.seed) != 0)
+        errx(1, "not enough memory for %u nodes", scenario.node_count);
+    sim_world_run(&world, scenario.run_ns);
+    sim_world_finish(&world);
+    v->events = world.metrics.values[SIM_METRIC_events];
+    judge(&world, v);
+}
+
+void sim_swarm_play(const char *text, struct sim_verdict *verdict)
+{
+    const struct sim_verdict none = {.settled_ns = SIM_NEVER, .detected_ns = SIM_NEVER};
+    struct sim_verdict *shared =
+        mmap(NULL, sizeof(*shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (shared == MAP_FAILED)
+        err(1, "a page for the verdict");
+    *shared = none;
+    fflush(NULL);
+    pid_t child = fork();
+    if (child < 0)
+        err(1, "fork");
+    if (child == 0) {
+        signal(SIGINT, SIG_DFL);
+        signal(SIGTERM, SIG_DFL);
+        setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = HANGS_S}, NULL);
+        play(text, shared);
+        _exit(0);
+    }
+    int status;
+    while (waitpid(child, &status, 0) <
+           0) /* interrupted by Ctrl-C, which a terminal sends to both */
+        kill(child, SIGINT);
+    *verdict = *shared;
+    munmap(shared, sizeof(*shared));
+    if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+        return;
+    int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+    verdict->interrupted = number == SIGINT || number == SIGTERM;
+    if (number == SIGPROF)
+        snprintf(verdict->what, sizeof(verdict->what), "it ends within %d s of CPU time", HANGS_S);
+    else if (number != 0)
+        snprintf(verdict->what, sizeof(verdict->what), "the program lives: %s", strsignal(number));
+    else
+        snprintf(verdict->what, sizeof(verdict->what), "the program runs to its end");
+}
+
+/* ---- shrinking ---- */
+
+/* Finds smaller and smaller drafts that still fail, greedily: delta debugging with a few more kinds
+   of steps (Zeller and Hildebrandt 2002). */
+
+/* Any change changes every draw of the run, so a smaller case gets several chances to fail. */
+#define CHANCES 3
+
+struct shrinking {
+    struct sim_draft *best;
+    struct sim_verdict *verdict;
+    uint64_t end_ms;
+    bool interrupted;
+};
+
+static bool over(const struct shrinking *s)
+{
+    return s->interrupted || sim_wall_ms() >= s->end_ms;
+}
+
+/* Keeps the smaller draft if it fails in the same way. */
+static bool keep(struct shrinking *s, const struct sim_draft *smaller)
+{
+    char text[SIM_DRAFT_TEXT_BYTES];
+    struct sim_draft draft = *smaller;
+    for (uint32_t i = 0; i < CHANCES && !over(s); i++, draft.run_seed++) {
+        struct sim_verdict verdict;
+        if (!sim_draft_write(&draft, text))
+            return false;
+        sim_swarm_play(text, &verdict);
+        s->interrupted |= verdict.interrupted;
+        if (verdict.interrupted || strcmp(verdict.what, s->verdict->what) != 0)
+            continue;
+        *s->best = draft;
+        *s->verdict = verdict;
+        return true;
+    }
+    return false;
+}
+
+/* ---- steps; each returns whether it made the best draft smaller ---- */
+
+static bool fewer_nodes(struct shrinking *s, uint32_t of, uint32_t in)
+{
+    struct sim_draft draft = *s->best;
+    uint32_t before = sim_draft_nodes(&draft);
+    for (uint32_t i = 0; i < draft.zone_count; i++) {
+        uint32_t nodes = draft.zone_nodes[i] * of / in;
+        draft.zone_nodes[i] = nodes == 0 ? 1 : nodes;
+    }
+    uint32_t nodes = sim_draft_nodes(&draft);
+    if (draft.liar != SIM_LIAR_NONE || nodes == before || nodes < SIM_DRAFT_NODES_MIN)
+        return false;
+    draft.joiners = draft.joiners * of / in;
+    if (draft.joiners > nodes - SIM_DRAFT_NODES_MIN)
+        draft.joiners = nodes - SIM_DRAFT_NODES_MIN;
+    return keep(s, &draft);
+}
+
+static void drop_events(struct sim_draft *draft, uint32_t first, uint32_t count)
+{
+    draft->event_count -= count;
+    memmove(&draft->events[first], &draft->events[first + count],
+            (draft->event_count - first) * sizeof(draft->events[0]));
+}
+
+static bool fewer_events(struct shrinking *s)
+{
+    bool smaller = false;
+    for (uint32_t size = s->best->event_count; size > 0; size /= 2) {
+        for (uint32_t first = 0; first + size <= s->best->event_count;) {
+            struct sim_draft draft = *s->best;
+            drop_events(&draft, first, size);
+            if (keep(s, &draft))
+                smaller = true;
+            else
+                first += size;
+        }
+    }
+    return smaller;
+}
+
+static bool once_each(struct shrinking *s)
+{
+    bool smaller = false;
+    for (uint32_t i = 0; i < s->best->event_count; i++) {
+        struct sim_draft draft = *s->best;
+        if (draft.events[i].every_ms == 0)
+            continue;
+        draft.events[i].every_ms = 0;
+        smaller |= keep(s, &draft);
+    }
+    return smaller;
+}
+
+static bool fewer_knobs(struct shrinking *s)
+{
+    bool smaller = false;
+    for (uint32_t i = 0; i < s->best->knob_count;) {
+        struct sim_draft draft = *s->best;
+        draft.knob_count--;
+        memmove(draft.knobs[i], draft.knobs[i + 1],
+                (draft.knob_count - i) * sizeof(draft.knobs[0]));
+        if (keep(s, &draft))
+            smaller = true;
+        else
+            i++;
+    }
+    return smaller;
+}
+
+static bool fewer_lines(struct shrinking *s)
+{
+    bool smaller = false;
+    for (uint32_t i = 0; i < s->best->line_count;) {
+        struct sim_draft draft = *s->best;
+        draft.line_count--;
+        memmove(draft.lines[i], draft.lines[i + 1],
+                (draft.line_count - i) * sizeof(draft.lines[0]));
+        if (keep(s, &draft))
+            smaller = true;
+        else
+            i++;
+    }
+    return smaller;
+}
+
+static bool in_the_clear(struct shrinking *s)
+{
+    struct sim_draft draft = *s->best;
+    draft.is_sealed = false;
+    return s->best->is_sealed && keep(s, &draft);
+}
+
+static bool no_joiners(struct shrinking *s)
+{
+    struct sim_draft draft = *s->best;
+    draft.joiners = 0;
+    return s->best->joiners != 0 && keep(s, &draft);
+}
+
+static bool fewer_zones(struct shrinking *s)
+{
+    struct sim_draft draft = *s->best;
+    if (draft.zone_count == 1)
+        return false;
+    draft.zone_count--; /* an event that names it is refused: no smaller draft */
+    draft.zone_nodes[draft.zone_count - 1] += draft.zone_nodes[draft.zone_count];
+    for (uint32_t i = 0; i < draft.zone_count; i++)
+        draft.far_rtt_us[i][draft.zone_count] = 0;
+    return keep(s, &draft);
+}
+
+/* Ends the faults earlier. */
+static bool shorter(struct shrinking *s, uint64_t faults_ms)
+{
+    struct sim_draft draft = *s->best;
+    if (faults_ms < 1000 || (draft.joiners != 0 && draft.join_at_ms >= faults_ms))
+        return false;
+    draft.faults_ms = faults_ms;
+    for (uint32_t i = draft.event_count; i-- > 0;) {
+        if (draft.events[i].at_ms >= faults_ms)
+            drop_events(&draft, i, 1);
+        else if (draft.events[i].until_ms >= faults_ms)
+            draft.events[i].until_ms = faults_ms;
+    }
+    return keep(s, &draft);
+}
+
+static bool no_settling(struct shrinking *s)
+{
+    struct sim_draft draft = *s->best;
+    draft.settles = false;
+    return s->best->settles && keep(s, &draft);
+}
+
+/* Removes all time before the first event. */
+static bool sooner(struct shrinking *s)
+{
+    struct sim_draft draft = *s->best;
+    uint64_t first_ms = draft.joiners != 0 ? draft.join_at_ms : UINT64_MAX;
+    for (uint32_t i = 0; i < draft.event_count; i++) {
+        if (draft.events[i].at_ms < first_ms)
+            first_ms = draft.events[i].at_ms;
+    }
+    if (first_ms <= 1000 || first_ms >= draft.faults_ms)
+        return false;
+    uint64_t by_ms = first_ms - 1000; /* nodes have met a few others by then */
+    for (uint32_t i = 0; i < draft.event_count; i++) {
+        draft.events[i].at_ms -= by_ms;
+        draft.events[i].until_ms -= draft.events[i].every_ms != 0 ? by_ms : 0;
+    }
+    draft.join_at_ms -= draft.joiners != 0 ? by_ms : 0;
+    draft.faults_ms -= by_ms;
+    return keep(s, &draft);
+}
+
+void sim_swarm_shrink(struct sim_draft *draft, struct sim_verdict *verdict, uint64_t limit_ms)
+{
+    struct shrinking s = {.best = draft, .verdict = verdict, .end_ms = sim_wall_ms() + limit_ms};
+    bool smaller = true;
+    while (smaller && !over(&s)) {
+        smaller = no_settling(&s);
+        while (fewer_nodes(&s, 1, 2))
+            smaller = true;
+        smaller |= fewer_events(&s);
+        smaller |= shorter(&s, s.best->faults_ms / 2);
+        smaller |= shorter(&s, s.best->faults_ms * 3 / 4);
+        smaller |= sooner(&s);
+        smaller |= in_the_clear(&s);
+        smaller |= no_joiners(&s);
+        smaller |= once_each(&s);
+        smaller |= fewer_knobs(&s);
+        smaller |= fewer_lines(&s);
+        smaller |= fewer_zones(&s);
+        smaller |= fewer_nodes(&s, 3, 4);
+    }
+    verdict->interrupted = s.interrupted;
+}
+
+/* ---- the report ---- */
+
+static void text_verbs(const struct sim_swarm *s, FILE *out)
+{
+    const char *name;
+    fprintf(out, "  seeds with");
+    for (uint32_t verb = 0; (name = sim_verb_name(verb)) != NULL; verb++)
+        fprintf(out, "%s %s %" PRIu64, verb == 0 ? "" : ",", name, s->verb_seeds[verb]);
+    fprintf(out, "\n");
+}
+
+static void text_kinds(const struct sim_swarm *s, FILE *out)
+{
+    for (uint32_t i = 0; i < s->kind_count; i++) {
+        const struct sim_failure_kind *kind = &s->kinds[i];
+        fprintf(out, "%" PRIu64 " failed: %s: %s\n  small: %s run %s\n", kind->failures,
+                kind->verdict.what, kind->verdict.detail, s->program, kind->file);
+    }
+}
+
+static void text_detected(struct sim_swarm *s, FILE *out)
+{
+    if (s->detected_count == 0)
+        return;
+    fprintf(out,
+            "  a crash is known to all: p50 %" PRIu64 " ms, p99 %" PRIu64 " ms, most %" PRIu64
+            " ms\n",
+            sim_percentile(s->detected_ns, s->detected_count, 50) / 1000000,
+            sim_percentile(s->detected_ns, s->detected_count, 99) / 1000000,
+            sim_percentile(s->detected_ns, s->detected_count, 100) / 1000000);
+}
+
+/* Each sorts settled_ns. */
+static void report_text(struct sim_swarm *s, FILE *out)
+{
+    text_kinds(s, out);
+    fprintf(out,
+            "swarm: %" PRIu64 " seeds from %" PRIu64 ", %" PRIu64 " failed, %" PRIu64
+            " events, %" PRIu64 " s\n",
+            s->seeds, s->first_seed, s->failures, s->events, s->wall_ms / 1000);
+    text_verbs(s, out);
+    text_detected(s, out);
+    if (s->settled_count == 0)
+        return;
+    uint64_t p50_ns = sim_percentile(s->settled_ns, s->settled_count, 50);
+    uint64_t most_ns = sim_percentile(s->settled_ns, s->settled_count, 100);
+    fprintf(out,
+            "  views equal after the last fault: p50 %" PRIu64 ".%" PRIu64 " s, most %" PRIu64
+            ".%" PRIu64 " s\n",
+            p50_ns / 1000000000, p50_ns / 100000000 % 10, most_ns / 1000000000,
+            most_ns / 100000000 % 10);
+}
+
+static json_t *json_kinds(const struct sim_swarm *s)
+{
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < s->kind_count; i++) {
+        const struct sim_failure_kind *kind = &s->kinds[i];
+        json_array_append_new(list, json_pack("{s:s, s:s, s:I, s:I, s:s}", "what",
+                                              kind->verdict.what, "detail", kind->verdict.detail,
+                                              "failed", (json_int_t)kind->failures, "first_seed",
+                                              (json_int_t)kind->seed, "scenario", kind->file));
+    }
+    return list;
+}
+
+static json_t *json_verbs(const struct sim_swarm *s)
+{
+    const char *name;
+    json_t *verbs = json_object();
+    for (uint32_t verb = 0; (name = sim_verb_name(verb)) != NULL; verb++)
+        json_object_set_new(verbs, name, json_integer((json_int_t)s->verb_seeds[verb]));
+    return verbs;
+}
+
+static json_t *json_settled(struct sim_swarm *s, uint32_t percentile)
+{
+    uint64_t ns = sim_percentile(s->settled_ns, s->settled_count, percentile);
+    return ns == SIM_NEVER ? json_null() : json_integer((json_int_t)ns);
+}
+
+static void report_json(struct sim_swarm *s, FILE *out)
+{
+    json_t *all =
+        json_pack("{s:b, s:I, s:I, s:I, s:o, s:o, s:I, s:o, s:o, s:I}", "ok", s->failures == 0,
+                  "first_seed", (json_int_t)s->first_seed, "seeds", (json_int_t)s->seeds, "failed",
+                  (json_int_t)s->failures, "kinds", json_kinds(s), "verb_seeds", json_verbs(s),
+                  "events", (json_int_t)s->events, "settled_p50_ns", json_settled(s, 50),
+                  "settled_max_ns", json_settled(s, 100), "wall_ms", (json_int_t)s->wall_ms);
+    json_dumpf(all, out, JSON_COMPACT);
+    fputc('\n', out);
+    json_decref(all);
+}
+
+/* ---- the command ---- */
+
+static const char usage[] =
+    "usage: starling-sim swarm --seconds S | --seeds N [--seed N] [--liar KIND] [--out DIR] "
+    "[--json]\n"
+    "\n"
+    "  Draws a scenario from each seed: a cluster, its faults, and an end at which everything "
+    "heals\n"
+    "  and all views must agree. Each that fails is written to DIR (here) as a scenario for "
+    "`run`,\n"
+    "  the first of its kind made small. Exits with 0 if all held, 1 if one did not, 2 for wrong\n"
+    "  usage. Ctrl-C ends it with what it has found.\n"
+    "\n"
+    "  --seconds S  of real time, in which to begin seeds\n"
+    "  --seeds N    as many seeds\n"
+    "  --seed N     the first (1)\n"
+    "  --liar KIND  20 members, of which one sends any frame with any content. signed: members "
+    "sign,\n"
+    "               with an authority; key: they have the cluster's key alone; silent: the\n"
+    "               scenarios of signed without the lies, to compare times\n"
+    "  --json       one JSON object at the end\n";
+
+/* A small case is worth some waiting, but this is enough: a large one is still useful. */
+#define SHRINK_MS 60000
+
+struct request {
+    uint64_t seconds, seeds, seed;
+    const char *folder;
+    enum sim_draft_liar liar;
+    bool json;
+};
+
+static volatile sig_atomic_t stopped;
+
+static void stop(int signal)
+{
+    (void)signal;
+    stopped = 1;
+}
+
+static enum sim_draft_liar parse_liar(const char *value)
+{
+    static const char *const kinds[] = {"signed", "key", "silent"}; /* enum sim_draft_liar */
+    for (uint32_t i = 0; value != NULL && i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        if (strcmp(value, kinds[i]) == 0)
+            return (enum sim_draft_liar)(SIM_LIAR_SIGNED + i);
+    }
+    sim_argument_refuse("swarm", "--liar: expected signed, key or silent");
+}
+
+static void parse(int argc, char **argv, struct request *r)
+{
+    sim_argument_help(argc, argv, usage);
+    *r = (struct request){.seed = 1, .folder = "."};
+    for (int i = 1; i < argc; i++) {
+        const char *value = i + 1 < argc ? argv[i + 1] : NULL;
+        if (strcmp(argv[i], "--json") == 0) {
+            r->json = true;
+            continue;
+        }
+        if (strcmp(argv[i], "--seconds") == 0)
+            r->seconds = sim_argument_number(argv[i], value);
+        else if (strcmp(argv[i], "--seeds") == 0)
+            r->seeds = sim_argument_number(argv[i], value);
+        else if (strcmp(argv[i], "--seed") == 0)
+            r->seed = sim_argument_number(argv[i], value);
+        else if (strcmp(argv[i], "--liar") == 0)
+            r->liar = parse_liar(value);
+        else if (strcmp(argv[i], "--out") == 0 && value != NULL)
+            r->folder = value;
+        else
+            sim_argument_refuse(
+                "swarm",
+                "'%s', expected --seconds S, --seeds N, --seed N, --liar KIND, --out DIR or --json",
+                argv[i]);
+        i++;
+    }
+    if ((r->seconds == 0) == (r->seeds == 0))
+        sim_argument_refuse("swarm", "expected an end, --seconds S or --seeds N");
+}
+
+static void write_case(const struct sim_draft *draft, const struct sim_verdict *v, const char *file)
+{
+    char text[SIM_DRAFT_TEXT_BYTES];
+    FILE *out = sim_draft_write(draft, text) ? fopen(file, "w") : NULL;
+    if (out == NULL)
+        err(1, "%s", file);
+    fprintf(out, "# Did not hold: %s\n%s", v->what, text);
+    if (fclose(out) != 0)
+        err(1, "%s", file);
+}
+
+/* Finds the failure's kind, or begins a new one. */
+static struct sim_failure_kind *kind_of(struct sim_swarm *swarm, const char *what)
+{
+    static struct sim_failure_kind beyond = {.failures = 1};
+    for (uint32_t i = 0; i < swarm->kind_count; i++) {
+        if (strcmp(swarm->kinds[i].verdict.what, what) == 0)
+            return &swarm->kinds[i];
+    }
+    return swarm->kind_count == SIM_KINDS_MAX ? &beyond : &swarm->kinds[swarm->kind_count++];
+}
+
+static void name_case(const struct request *r, uint64_t seed, const char *suffix, char *file)
+{
+    int length =
+        snprintf(file, PATH_MAX, "%s/swarm-%" PRIu64 "%s.scenario", r->folder, seed, suffix);
+    if (length < 0 || length >= PATH_MAX)
+        errx(2, "--out: a path that is too long");
+}
+
+/* Prints one line per failure with the command that repeats it, and shrinks the first of each
+ * kind. */
+static void note_failure(struct sim_swarm *swarm, const struct request *r, struct sim_draft *draft,
+                         const struct sim_verdict *verdict)
+{
+    FILE *out = r->json ? stderr : stdout;
+    char file[PATH_MAX];
+    name_case(r, draft->seed, "", file);
+    write_case(draft, verdict, file);
+    fprintf(out, "FAILED seed %" PRIu64 ": %s: %s\n  %s run %s\n", draft->seed, verdict->what,
+            verdict->detail, swarm->program, file);
+    fflush(out);
+    struct sim_failure_kind *kind = kind_of(swarm, verdict->what);
+    swarm->failures++;
+    if (kind->failures++ != 0)
+        return;
+    kind->verdict = *verdict;
+    kind->seed = draft->seed;
+    sim_swarm_shrink(draft, &kind->verdict, SHRINK_MS);
+    name_case(r, draft->seed, "-small", kind->file);
+    write_case(draft, &kind->verdict, kind->file);
+}
+
+static void keep_time(uint64_t **times_ns, uint32_t *count, uint64_t time_ns)
+{
+    if (time_ns == UINT64_MAX)
+        return;
+    *times_ns = realloc(*times_ns, (*count + 1) * sizeof(**times_ns));
+    if (*times_ns == NULL)
+        err(1, "the seeds' figures");
+    (*times_ns)[(*count)++] = time_ns;
+}
+
+static void note(struct sim_swarm *swarm, const struct sim_verdict *v)
+{
+    swarm->seeds++;
+    swarm->events += v->events;
+    for (uint32_t verb = 0; verb < 64; verb++)
+        swarm->verb_seeds[verb] += v->verbs >> verb & 1;
+    keep_time(&swarm->settled_ns, &swarm->settled_count, v->settled_ns);
+    keep_time(&swarm->detected_ns, &swarm->detected_count, v->detected_ns);
+}
+
+static void try_seed(struct sim_swarm *swarm, const struct request *r, uint64_t seed)
+{
+    static struct sim_draft draft;
+    struct sim_verdict verdict;
+    char text[SIM_DRAFT_TEXT_BYTES];
+    if (r->liar == SIM_LIAR_NONE)
+        sim_draft_draw(&draft, seed);
+    else
+        sim_draft_draw_liar(&draft, seed, r->liar);
+    if (!sim_draft_write(&draft, text))
+        errx(1, "seed %" PRIu64 " makes no scenario: please report it", seed);
+    sim_swarm_play(text, &verdict);
+    if (verdict.interrupted)
+        return;
+    note(swarm, &verdict);
+    if (verdict.what[0] != '\0')
+        note_failure(swarm, r, &draft, &verdict);
+}
+
+int sim_swarm_main(int argc, char **argv, const char *program)
+{
+    static struct sim_swarm swarm;
+    struct request r;
+    parse(argc, argv, &r);
+    sim_argument_check_folder(r.folder);
+    const struct sigaction on_stop = {.sa_handler = stop}; /* waiting for a case ends, too */
+    sigaction(SIGINT, &on_stop, NULL);
+    sigaction(SIGTERM, &on_stop, NULL);
+    swarm.program = program;
+    swarm.first_seed = r.seed;
+    fprintf(stderr, "swarm: from seed %" PRIu64 "; Ctrl-C ends it with what it has found\n",
+            r.seed);
+    bool watched = isatty(STDERR_FILENO) != 0;
+    uint64_t began_ms = sim_wall_ms();
+    while (!stopped && !ferror(stdout) && (r.seeds == 0 || swarm.seeds < r.seeds) &&
+           (r.seconds == 0 || sim_wall_ms() - began_ms < r.seconds * 1000)) {
+        try_seed(&swarm, &r, r.seed + swarm.seeds);
+        if (watched)
+            fprintf(stderr, "\r%" PRIu64 " seeds, %" PRIu64 " failed \r", swarm.seeds,
+                    swarm.failures);
+    }
+    swarm.wall_ms = sim_wall_ms() - began_ms;
+    (r.json ? report_json : report_text)(&swarm, stdout);
+    free(swarm.settled_ns);
+    free(swarm.detected_ns);
+    return swarm.failures == 0 ? 0 : 1;
+}

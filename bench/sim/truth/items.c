@@ -1,0 +1,716 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* All versions that were ever written, found by id. */
+#include "bench/sim/truth/items.h"
+
+#include <err.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "bench/sim/base/grow.h"
+#include "bench/sim/network/machine.h"
+#include "bench/sim/truth/picking.h"
+#include "bench/sim/world/world.h"
+#include "lib/gossip/items/item.h"
+
+/* ---- estimates ---- */
+
+/* Gossip rounds between two readings. */
+#define READING_ROUNDS 5
+
+static const struct rank {
+    uint32_t percentile;
+    enum sim_metric metric;
+} ranks[SIM_ESTIMATES_RANKS] = {
+    {1, SIM_METRIC_state_estimate_p1},
+    {50, SIM_METRIC_state_estimate_p50},
+    {99, SIM_METRIC_state_estimate_p99},
+};
+
+static void estimates_written(struct sim_world *w)
+{
+    struct sim_estimates *estimates = &w->estimates;
+    if (w->now_ns < estimates->next_ns)
+        return;
+    estimates->next_ns =
+        w->now_ns + READING_ROUNDS * w->scenario->options.config.gossip_interval_ns;
+    uint32_t count = 0;
+    uint64_t *values = malloc(w->scenario->node_count * sizeof(*values));
+    if (values == NULL)
+        errx(1, "out of memory for figures");
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        if (w->nodes[i].state != SIM_NODE_DOWN)
+            values[count++] = sl_engine_stats(w->nodes[i].engine)->state_spread_ns;
+    }
+    for (uint32_t i = 0; i < SIM_ESTIMATES_RANKS && count > 0; i++)
+        estimates->read_ns[i][estimates->count % SIM_ESTIMATES_KEPT] =
+            sim_percentile(values, count, ranks[i].percentile);
+    estimates->count += count > 0;
+    free(values);
+}
+
+void sim_estimates_finish(struct sim_world *w)
+{
+    struct sim_estimates *estimates = &w->estimates;
+    const uint32_t count =
+        estimates->count < SIM_ESTIMATES_KEPT ? estimates->count : SIM_ESTIMATES_KEPT;
+    for (uint32_t i = 0; i < SIM_ESTIMATES_RANKS && count > 0; i++)
+        w->metrics.values[ranks[i].metric] = sim_percentile(estimates->read_ns[i], count, 50);
+}
+
+/* ---- versions ---- */
+
+#define INDEX_CELLS_MIN 64u
+
+static void *grown(void *memory)
+{
+    if (memory == NULL)
+        errx(1, "out of memory for soft state");
+    return memory;
+}
+
+/* ---- shares of the nodes ---- */
+
+static int compare(const void *a, const void *b)
+{
+    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+    return x < y ? -1 : x > y;
+}
+
+static void list_shares(struct sim_items *items, const struct sim_scenario *s)
+{
+    uint32_t count = 1, kept = 1;
+    uint32_t *shares = grown(malloc((s->expect_count + 1) * sizeof(*shares)));
+    shares[0] = SIM_USUAL_SHARE;
+    for (uint32_t i = 0; i < s->expect_count; i++) {
+        if (s->expects[i].kind == SIM_EXPECT_STATE)
+            shares[count++] = s->expects[i].millionths;
+    }
+    qsort(shares, count, sizeof(*shares), compare);
+    for (uint32_t i = 1; i < count; i++) {
+        if (shares[i] != shares[kept - 1])
+            shares[kept++] = shares[i];
+    }
+    items->shares = shares;
+    items->share_count = kept;
+}
+
+void sim_items_create(struct sim_world *w)
+{
+    struct sim_items *items = &w->items;
+    memset(items, 0, sizeof(*items));
+    list_shares(items, w->scenario);
+    items->index_cells = INDEX_CELLS_MIN;
+    items->index = grown(calloc(items->index_cells, sizeof(*items->index)));
+}
+
+void sim_items_destroy(struct sim_items *items)
+{
+    for (uint32_t i = 0; i < items->version_count; i++)
+        free(items->versions[i].cold);
+    for (uint32_t i = 0; i < items->count; i++)
+        free(items->all[i].reported);
+    free(items->all);
+    free(items->versions);
+    free(items->reached_ns);
+    free(items->index);
+    free(items->shares);
+    memset(items, 0, sizeof(*items));
+}
+
+/* ---- finding ---- */
+
+/* Ids are hashes already. */
+static uint32_t *seek(const struct sim_items *items, uint64_t id)
+{
+    uint32_t mask = items->index_cells - 1, cell = (uint32_t)id & mask;
+    while (items->index[cell] != 0 && items->all[items->index[cell] - 1].id != id)
+        cell = (cell + 1) & mask;
+    return &items->index[cell];
+}
+
+/* NULL: no such item or version was ever written. */
+static struct sim_item *item_find(const struct sim_items *items, uint64_t id)
+{
+    uint32_t found = *seek(items, id);
+    return found == 0 ? NULL : &items->all[found - 1];
+}
+
+static const struct sim_version *version_find(const struct sim_items *items,
+                                              const struct sim_item *item, uint64_t word)
+{
+    uint64_t wanted = sl_item_version(word);
+    for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = items->versions[i].earlier) {
+        uint64_t version = sl_item_version(items->versions[i].word);
+        if (version <= wanted)
+            return version == wanted ? &items->versions[i] : NULL;
+    }
+    return NULL;
+}
+
+/* Is it a part of an owner's floor (lib/gossip/items/floor.h)? */
+static bool item_is_floor(const struct sim_world *w, const struct sim_item *item)
+{
+    return w->items.versions[item->latest].cold->key_bytes == 0;
+}
+
+/* The version that made the item void: its own deletion, or its owner's floor; NULL: none has. */
+static const struct sim_version *item_end(const struct sim_world *w, const struct sim_item *item)
+{
+    const struct sim_version *latest = &w->items.versions[item->latest];
+    if (latest->word & SL_ITEM_DELETED)
+        return latest;
+    return item->voided_by == SIM_VERSION_NONE ? NULL : &w->items.versions[item->voided_by];
+}
+
+/* ---- writing ---- */
+
+static void grow_index(struct sim_items *items)
+{
+    if (2 * items->count < items->index_cells)
+        return;
+    free(items->index);
+    items->index_cells *= 2;
+    items->index = grown(calloc(items->index_cells, sizeof(*items->index)));
+    for (uint32_t i = 0; i < items->count; i++)
+        *seek(items, items->all[i].id) = i + 1;
+}
+
+static struct sim_item *take_item(struct sim_world *w, const struct sl_owned_cold *cold,
+                                  bool is_event)
+{
+    struct sim_items *items = &w->items;
+    uint32_t *cell = seek(items, cold->id);
+    if (*cell != 0)
+        return &items->all[*cell - 1];
+    items->all = sim_grow(items->all, items->count, &items->capacity, sizeof(*items->all));
+    struct sim_item *item = &items->all[items->count++];
+    *item = (struct sim_item){
+        .id = cold->id,
+        .latest = SIM_VERSION_NONE,
+        .owner = sim_directory_find(&w->directory, cold->owner_id),
+        .is_event = is_event,
+    };
+    if (is_event)
+        item->reported = grown(calloc((w->scenario->node_count + 63) / 64, sizeof(uint64_t)));
+    *cell = items->count;
+    grow_index(items);
+    return &items->all[items->count - 1];
+}
+
+static struct sl_owned_cold *copy(const struct sl_owned_cold *cold)
+{
+    size_t bytes = sl_owned_cold_record_bytes(cold);
+    return memcpy(grown(malloc(bytes)), cold, bytes);
+}
+
+/* Links a version where it belongs: a new life whose clock went back writes lower ones. */
+static void link_version(struct sim_items *items, struct sim_item *item, uint32_t added)
+{
+    uint32_t *link = &item->latest;
+    uint64_t word = items->versions[added].word;
+    while (*link != SIM_VERSION_NONE && items->versions[*link].word > word)
+        link = &items->versions[*link].earlier;
+    items->versions[added].earlier = *link;
+    *link = added;
+}
+
+/* Each node passes each change on to a few others, by rounds that may take a quarter of its byte
+ * cap (lib/gossip/node/budget.c). So if much is written at once, the last change has to wait. */
+static void carry(struct sim_world *w, struct sim_version *v)
+{
+    const struct sl_config *c = &w->scenario->options.config;
+    struct sim_items *items = &w->items;
+    uint64_t bytes = (uint32_t)SL_STATE_HEAD_BYTES + v->cold->key_bytes + v->cold->value_bytes;
+    uint64_t takes_ns = bytes * c->gossip_fanout * 1000000000 / (c->byte_cap / 4);
+    uint64_t from_ns = items->carried_at_ns > v->at_ns ? items->carried_at_ns : v->at_ns;
+    items->carrying_ns += takes_ns;
+    items->carried_at_ns = from_ns + takes_ns;
+    v->carried_ns = items->carrying_ns - (items->carried_at_ns - v->at_ns);
+}
+
+/* A floor must end the older items that its owner does not hold live. This does not read the
+ * floor's list, so that a wrong list is noticed. */
+static void void_others(struct sim_items *items, const struct sim_node *owner, uint32_t floor)
+{
+    const struct sl_store *store = sl_engine_fast(owner->engine)->stores[SL_STORE_SOFT];
+    for (struct sim_item *item = items->all; item < items->all + items->count; item++) {
+        if (item->owner == owner->number && !item->is_event &&
+            item->voided_by == SIM_VERSION_NONE &&
+            items->versions[item->latest].word < items->versions[floor].word &&
+            !sl_owned_is_kept(sl_table_word(&store->table, item->id)))
+            item->voided_by = floor;
+    }
+}
+
+/* This is struct sl_owned_shared's `keep`. A write that the engine then refuses is held by nobody.
+ */
+static void items_keep(void *host, enum sl_store_kind kind, uint64_t word,
+                       const struct sl_owned_cold *cold)
+{
+    struct sim_world *w = ((struct sim_node *)host)->world;
+    struct sim_items *items = &w->items;
+    if (kind == SL_STORE_FACTS) /* the authority keeps facts itself */
+        return;
+    struct sim_item *item = take_item(w, cold, kind == SL_STORE_EVENTS);
+    uint32_t number = items->version_count;
+    items->versions =
+        sim_grow(items->versions, number, &items->version_capacity, sizeof(*items->versions));
+    items->reached_ns = sim_grow(items->reached_ns, number, &items->reached_capacity,
+                                 items->share_count * sizeof(*items->reached_ns));
+    items->versions[number] = (struct sim_version){
+        .word = word,
+        .at_ns = sim_world_ns(w),
+        .cold = copy(cold),
+        .item = (uint32_t)(item - items->all),
+    };
+    sim_copies_written(w);
+    estimates_written(w);
+    carry(w, &items->versions[number]);
+    for (uint32_t i = 0; i < items->share_count; i++)
+        items->reached_ns[(size_t)number * items->share_count + i] = SIM_NEVER;
+    items->version_count++;
+    link_version(items, item, number);
+    item->voided_by = SIM_VERSION_NONE;
+    if (cold->id == cold->owner_id)
+        void_others(items, host, number);
+}
+
+/* ---- tracks which nodes hold which version, and when most of them did ---- */
+
+static bool is_live(uint64_t word)
+{
+    return word != 0 && !(word & SL_ITEM_DELETED);
+}
+
+/* ---- versions ---- */
+
+static void note_reached(struct sim_world *w, uint32_t number)
+{
+    struct sim_items *items = &w->items;
+    struct sim_version *v = &items->versions[number];
+    uint64_t held = (uint64_t)v->held * SIM_MILLION;
+    while (v->reached < items->share_count &&
+           held >= (uint64_t)w->up_count * items->shares[v->reached])
+        items->reached_ns[(size_t)number * items->share_count + v->reached++] =
+            sim_world_ns(w) - v->at_ns;
+}
+
+/* Counts a node that holds `word` now and held `before`: for this version, and for the open ones
+ * between, which it has skipped. */
+static void count_up(struct sim_world *w, const struct sim_item *item, uint64_t before,
+                     uint64_t word)
+{
+    struct sim_items *items = &w->items;
+    bool is_first = true;
+    for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = items->versions[i].earlier) {
+        struct sim_version *v = &items->versions[i];
+        uint64_t version = sl_item_version(v->word);
+        if (version > sl_item_version(word))
+            continue;
+        if (version <= sl_item_version(before) || (!is_first && v->reached == items->share_count))
+            return;
+        v->held++;
+        note_reached(w, i);
+        is_first = false;
+    }
+}
+
+static void count_down(struct sim_items *items, const struct sim_item *item, uint64_t word)
+{
+    bool is_first = true;
+    for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = items->versions[i].earlier) {
+        struct sim_version *v = &items->versions[i];
+        if (sl_item_version(v->word) > sl_item_version(word))
+            continue;
+        if (!is_first && v->reached == items->share_count)
+            return;
+        v->held -= v->held > 0;
+        is_first = false;
+    }
+}
+
+/* Returns the time in which all nodes could have learned that the item is void; 0: it is not void.
+ * The time needed to pass on all later changes does not count. */
+static uint64_t gone_ns(const struct sim_world *w, const struct sim_item *item)
+{
+    const struct sim_version *end = item_end(w, item);
+    if (end == NULL)
+        return 0;
+    uint64_t from_ns = w->start_ns + end->at_ns;
+    if (w->replayed_ns > from_ns)
+        from_ns = w->replayed_ns;
+    uint64_t heard_ns =
+        sim_lives_heard_ns(&w->lives, w->directory.entries[item->owner].zone, from_ns, w->now_ns);
+    uint64_t busy_ns = w->items.carrying_ns - end->carried_ns;
+    return heard_ns > busy_ns ? heard_ns - busy_ns : 0;
+}
+
+static const struct sl_store *store_of(const struct sim_node *node, enum sl_store_kind kind)
+{
+    return sl_engine_fast(node->engine)->stores[kind];
+}
+
+static void check(const struct sim_node *node, const struct sim_item *item, uint64_t before,
+                  uint64_t word)
+{
+    struct sim_world *w = node->world;
+    struct sim_holding holding = {
+        .at_ns = sim_world_ns(w),
+        .viewer = node->number,
+        .owner = item->owner,
+        .word = word,
+        .before = before,
+        .is_written = version_find(&w->items, item, word) != NULL,
+        .grace_ns = sim_world_grace_ns(w),
+    };
+    if (is_live(word) && !is_live(before) && !item->is_event)
+        holding.gone_ns = gone_ns(w, item);
+    sim_check_holding(&w->invariants, &holding);
+}
+
+/* Did the owner write this word in its present life, and has the key not ended since? */
+static bool has_lasted(const struct sim_world *w, const struct sim_item *item, uint64_t word)
+{
+    const struct sim_node *owner = &w->nodes[item->owner];
+    if (owner->state == SIM_NODE_DOWN || sim_node_namesake(owner) != NULL)
+        return false;
+    for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = w->items.versions[i].earlier) {
+        const struct sim_version *v = &w->items.versions[i];
+        const uint64_t at_ns = w->start_ns + v->at_ns;
+        if (!is_live(v->word) || at_ns < owner->born_ns ||
+            (v->cold->has_ttl && sl_owned_left_ms(v->cold, sim_node_now_ns(owner)) == 0))
+            return false;
+        if (sl_item_version(v->word) == sl_item_version(word))
+            return true;
+    }
+    return false;
+}
+
+/* A node may forget the keys of a member that it holds dead, or has forgotten. */
+static void check_forgotten(const struct sim_node *node, const struct sim_item *item,
+                            uint64_t before)
+{
+    struct sim_world *w = node->world;
+    const uint64_t owner_id = w->directory.entries[item->owner].id;
+    if (is_live(before) && !(before & SL_ITEM_HIDDEN) && !item->is_event &&
+        !item_is_floor(w, item) &&
+        sl_word_is_live(sl_view_word(sl_engine_view(node->engine), owner_id)) &&
+        !sim_world_may_be_forged(w, item->owner) && has_lasted(w, item, before))
+        sim_check_fails(&w->invariants, SIM_RULE_STATE_STAYS, sim_world_ns(w), node->number,
+                        item->owner);
+}
+
+/* An item that no engine wrote must belong to a member for which a liar can speak. */
+static void check_invented(const struct sim_node *node, uint64_t id, uint64_t word)
+{
+    struct sim_world *w = node->world;
+    for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS && word != 0; kind++) {
+        const struct sl_store *store = store_of(node, (enum sl_store_kind)kind);
+        const uint32_t slot = store == NULL ? SL_SLOT_NONE : sl_store_find(store, id, NULL);
+        if (slot == SL_SLOT_NONE)
+            continue;
+        const struct sl_owned_cold *cold = sl_store_cold(store, slot);
+        const uint32_t owner = sim_directory_find(&w->directory, cold->owner_id);
+        const struct sim_holding holding = {
+            .at_ns = sim_world_ns(w), .viewer = node->number, .owner = owner, .word = word};
+        if (owner == SIM_NODE_NONE || !sim_world_may_be_forged(w, owner))
+            sim_check_holding(&w->invariants, &holding);
+    }
+}
+
+static void held(void *host, uint64_t id, uint64_t before, uint64_t word)
+{
+    struct sim_node *node = host;
+    struct sim_world *w = node->world;
+    struct sim_item *item = item_find(&w->items, id);
+    if (item == NULL && w->scenario->has_liar && sim_fact_find(w, id, word) == NULL) {
+        check_invented(node, id, word);
+        return;
+    }
+    if (item == NULL) {
+        sim_fact_held(node, id, before, word);
+        return;
+    }
+    item->live += is_live(word);
+    item->live -= is_live(before);
+    if (word == 0) {
+        count_down(&w->items, item, before);
+        check_forgotten(node, item, before);
+        return;
+    }
+    if (!sim_world_may_be_forged(w, item->owner))
+        check(node, item, before, word);
+    if (sl_item_version(word) <= sl_item_version(before))
+        return;
+    count_up(w, item, before, word);
+    const struct sl_owned_cold *cold = w->items.versions[item->latest].cold;
+    if (item->owner != node->number)
+        sim_copies_taken(
+            w, sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed));
+}
+
+static const struct sl_owned_cold *find(void *host, uint64_t id, uint64_t word)
+{
+    const struct sim_world *w = ((struct sim_node *)host)->world;
+    const struct sim_items *items = &w->items;
+    const struct sim_item *item = item_find(items, id);
+    if (item == NULL)
+        return sim_fact_find(w, id, word);
+    const struct sim_version *version = version_find(items, item, word);
+    if (version == NULL) /* never written, which the invariants report */
+        version = &items->versions[item->latest];
+    return version->cold;
+}
+
+struct sl_owned_shared sim_items_shared(const struct sim_scenario *s, struct sim_node *node)
+{
+    return (struct sl_owned_shared){node, items_keep, s->has_liar ? NULL : find, held};
+}
+
+/* ---- nodes that stop ---- */
+
+static void drop_all(struct sim_node *node, const struct sl_store *store)
+{
+    for (uint32_t slot = 0; store != NULL && slot < store->used_slots; slot++) {
+        uint64_t word = sl_store_slot_word(store, slot);
+        if (word == 0)
+            continue;
+        struct sim_item *item = item_find(&node->world->items, sl_store_slot_id(store, slot));
+        if (item == NULL) /* a liar's */
+            continue;
+        item->live -= is_live(word);
+        count_down(&node->world->items, item, word);
+        if (item->is_event)
+            item->reported[node->number / 64] &= ~(1ull << node->number % 64);
+    }
+}
+
+void sim_items_stop(struct sim_node *node)
+{
+    drop_all(node, store_of(node, SL_STORE_SOFT));
+    drop_all(node, store_of(node, SL_STORE_EVENTS));
+}
+
+void sim_items_sample(struct sim_world *w)
+{
+    struct sim_items *items = &w->items;
+    while (items->first_open < items->version_count &&
+           items->versions[items->first_open].reached == items->share_count)
+        items->first_open++;
+    if (items->seen_up == w->up_count)
+        return;
+    items->seen_up = w->up_count;
+    for (uint32_t i = items->first_open; i < items->version_count; i++) {
+        if (items->versions[i].held > 0)
+            note_reached(w, i);
+    }
+}
+
+/* ---- users' events ---- */
+
+void sim_items_event(struct sim_node *viewer, const struct sl_event *event)
+{
+    struct sim_world *w = viewer->world;
+    struct sim_item *item = item_find(&w->items, event->user.event_id);
+    if (item == NULL || !item->is_event) /* a liar's */
+        return;
+    uint64_t *word = &item->reported[viewer->number / 64], bit = 1ull << viewer->number % 64;
+    bool is_twice = (*word & bit) != 0 && !sim_world_may_be_forged(w, item->owner);
+    *word |= bit;
+    sim_world_count(w, SIM_METRIC_events_twice, is_twice);
+    sim_check_reported(&w->invariants, sim_world_ns(w), viewer->number, item->owner, is_twice);
+}
+
+/* ---- equality ---- */
+
+/* If more than half of the hashes are equal, one pass finds that hash (Boyer and Moore 1981). */
+uint32_t sim_states_equal(const struct sim_world *w, uint32_t *of_all)
+{
+    *of_all = 0;
+    uint64_t hash = 0;
+    uint32_t lead = 0, equal = 0;
+    for (uint32_t pass = 0; pass < 2; pass++) {
+        for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+            if (w->nodes[i].state == SIM_NODE_DOWN || sim_authority_revokes(w, i))
+                continue;
+            const struct sl_store *store = store_of(&w->nodes[i], SL_STORE_SOFT);
+            *of_all += pass;
+            uint64_t own = store == NULL ? 0 : store->totals.hash;
+            if (pass == 1) {
+                equal += own == hash;
+            } else if (lead == 0) {
+                hash = own;
+                lead = 1;
+            } else {
+                lead += own == hash ? 1 : UINT32_MAX;
+            }
+        }
+    }
+    return equal;
+}
+
+/* ---- figures ---- */
+
+/* Figures of soft state and users' events at the end of a run. */
+
+/* ---- ages ---- */
+
+static bool is_over(const struct sim_world *w, const struct sim_version *v)
+{
+    const struct sim_item *item = &w->items.all[v->item];
+    return v->cold->has_ttl || item_end(w, item) != NULL;
+}
+
+static uint32_t find_share(const struct sim_items *items, uint32_t millionths)
+{
+    uint32_t share = 0;
+    while (items->shares[share] != millionths)
+        share++;
+    return share;
+}
+
+uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *who,
+                              uint32_t millionths, uint32_t *count)
+{
+    const struct sim_items *items = &w->items;
+    uint32_t share = find_share(items, millionths);
+    uint64_t *values = malloc((items->version_count + 1) * sizeof(*values));
+    if (values == NULL)
+        errx(1, "out of memory for figures");
+    *count = 0;
+    for (uint32_t i = 0; i < items->version_count; i++) {
+        const struct sim_version *v = &items->versions[i];
+        const struct sim_item *item = &items->all[v->item];
+        uint64_t took_ns = items->reached_ns[(size_t)i * items->share_count + share];
+        bool is_refused = v->held == 0 && v->reached == 0 && took_ns == SIM_NEVER;
+        if (item->is_event || item_is_floor(w, item) || is_refused ||
+            !sim_world_has(w, who, item->owner) || (took_ns == SIM_NEVER && is_over(w, v)))
+            continue;
+        values[(*count)++] = took_ns;
+    }
+    return values;
+}
+
+uint64_t sim_event_percentile(const struct sim_world *w, uint32_t percentile)
+{
+    const struct sim_items *items = &w->items;
+    uint32_t share = find_share(items, SIM_USUAL_SHARE), count = 0;
+    uint64_t *values = malloc((items->version_count + 1) * sizeof(*values));
+    if (values == NULL)
+        errx(1, "out of memory for figures");
+    for (uint32_t i = 0; i < items->version_count; i++) {
+        const struct sim_version *v = &items->versions[i];
+        if (items->all[v->item].is_event && (v->held > 0 || v->reached > 0))
+            values[count++] = items->reached_ns[(size_t)i * items->share_count + share];
+    }
+    const uint64_t age_ns = count == 0 ? 0 : sim_percentile(values, count, percentile);
+    free(values);
+    return age_ns;
+}
+
+/* ---- what is missing ---- */
+
+/* Time for spreading, and for the repair of what spreading has missed. */
+static uint64_t patience_ns(const struct sim_world *w)
+{
+    const struct sl_config *c = &w->scenario->options.config;
+    return 3 * (c->repair_patience_ns + c->spread_ns);
+}
+
+/* Whether the node has had time to receive what `owner` wrote at `at_ns`. */
+static bool had_time(const struct sim_world *w, const struct sim_node *node, uint32_t owner,
+                     uint64_t at_ns)
+{
+    if (node->state != SIM_NODE_UP || node->joined_ns == SIM_NEVER ||
+        sim_authority_revokes(w, node->number) || sim_authority_revokes(w, owner))
+        return false;
+    uint64_t from_ns = w->start_ns + at_ns;
+    from_ns = node->joined_ns > from_ns ? node->joined_ns : from_ns;
+    return sim_lives_heard_ns(&w->lives, w->directory.entries[owner].zone, from_ns, w->now_ns) >
+           patience_ns(w);
+}
+
+static bool lacks(const struct sim_node *node, const struct sim_item *item, uint64_t latest,
+                  bool is_gone)
+{
+    const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_SOFT];
+    uint64_t held = sl_table_word(&store->table, item->id);
+    if (is_gone)
+        return held != 0 && !(held & SL_ITEM_DELETED);
+    return sl_item_version(held) < sl_item_version(latest);
+}
+
+static bool is_lost(const struct sim_world *w, const struct sim_item *item)
+{
+    const struct sim_version *latest = &w->items.versions[item->latest];
+    const struct sim_version *end = item_end(w, item);
+    uint64_t at_ns = end != NULL ? end->at_ns : latest->at_ns;
+    bool is_complete = end != NULL ? item->live == 0 : latest->held >= w->up_count;
+    if (is_complete || latest->held == 0 || latest->cold->has_ttl ||
+        w->nodes[item->owner].state == SIM_NODE_DOWN)
+        return false;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        const struct sim_node *node = &w->nodes[i];
+        if (had_time(w, node, item->owner, at_ns) && lacks(node, item, latest->word, end != NULL))
+            return true;
+    }
+    return false;
+}
+
+uint64_t sim_state_lost(const struct sim_world *w)
+{
+    uint64_t lost = 0;
+    for (uint32_t i = 0; i < w->items.count; i++)
+        lost += !w->items.all[i].is_event && is_lost(w, &w->items.all[i]);
+    return lost;
+}
+
+static bool is_split(const struct sim_world *w, const struct sim_item *item)
+{
+    const struct sim_version *latest = &w->items.versions[item->latest];
+    uint64_t least = UINT64_MAX, most = 0;
+    if (item->is_event || w->nodes[item->owner].state != SIM_NODE_DOWN || is_over(w, latest))
+        return false;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        const struct sim_node *node = &w->nodes[i];
+        if (node->state == SIM_NODE_DOWN || node->joined_ns > w->start_ns + latest->at_ns)
+            continue;
+        const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_SOFT];
+        const uint64_t version = sl_item_version(sl_table_word(&store->table, item->id));
+        least = version < least ? version : least;
+        most = version > most ? version : most;
+    }
+    return least < most;
+}
+
+uint64_t sim_state_split(const struct sim_world *w)
+{
+    uint64_t split = 0;
+    for (uint32_t i = 0; i < w->items.count; i++)
+        split += is_split(w, &w->items.all[i]);
+    return split;
+}
+
+/* Members forget events after a while, so a longer cut may well keep one from a node. */
+bool sim_event_is_missed(const struct sim_world *w, const struct sim_item *item,
+                         const struct sim_node *node)
+{
+    const struct sim_version *sent = &w->items.versions[item->latest];
+    uint64_t sent_ns = w->start_ns + sent->at_ns;
+    uint64_t heard_ns =
+        sim_lives_heard_ns(&w->lives, w->directory.entries[item->owner].zone, sent_ns, w->now_ns);
+    return sent->held > 0 && !w->nodes[item->owner].is_liar &&
+           (item->reported[node->number / 64] >> node->number % 64 & 1) == 0 &&
+           had_time(w, node, item->owner, sent->at_ns) && node->joined_ns <= sent_ns &&
+           w->now_ns - sent_ns - heard_ns < SL_USER_EVENT_KEPT_NS;
+}
+
+uint64_t sim_events_missed(const struct sim_world *w)
+{
+    uint64_t missed = 0;
+    for (uint32_t i = 0; i < w->items.count; i++) {
+        for (uint32_t n = 0; w->items.all[i].is_event && n < w->scenario->node_count; n++)
+            missed += sim_event_is_missed(w, &w->items.all[i], &w->nodes[n]);
+    }
+    return missed;
+}

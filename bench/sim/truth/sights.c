@@ -1,0 +1,407 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/truth/sights.h"
+
+#include "bench/sim/base/trace.h"
+#include "bench/sim/network/machine.h"
+#include "bench/sim/world/world.h"
+#include "lib/api/planes.h"
+#include "lib/modules/authority/hard_facts.h"
+
+/* ---- planes ---- */
+
+static bool is_one_node(const struct sim_pick *pick)
+{
+    return pick->kind == SIM_PICK_RANGES && pick->count == 1 &&
+           pick->ranges[0].first == pick->ranges[0].last;
+}
+
+void sim_planes_watch_pair(struct sim_world *w)
+{
+    struct sim_planes *p = &w->planes;
+    const struct sl_engine *engine = p->pair.from->engine;
+    if (p->pair.is_used)
+        p->pair.moved_ns = w->now_ns - p->pair.blocked_ns;
+    p->pair.is_used =
+        engine != NULL && sl_engine_address(engine, p->pair.to_id).plane == p->pair.plane;
+}
+
+void sim_planes_act(struct sim_world *w, const struct sim_action *a)
+{
+    const bool breaks = a->verb == SIM_BLOCK || a->verb == SIM_UNPLUG;
+    *(breaks ? &w->planes.broken_ns : &w->planes.mended_ns) = w->now_ns;
+    w->planes.broken |= 1u << a->number;
+    if (a->verb != SIM_BLOCK || !is_one_node(&a->a) || !is_one_node(&a->b))
+        return;
+    w->planes.pair.from = &w->nodes[a->a.ranges[0].first];
+    w->planes.pair.to_id = w->directory.entries[a->b.ranges[0].first].id;
+    w->planes.pair.plane = (uint32_t)a->number;
+    w->planes.pair.blocked_ns = w->now_ns;
+    w->planes.pair.moved_ns = 0;
+    sim_planes_watch_pair(w);
+}
+
+void sim_planes_report(struct sim_node *node)
+{
+    node->reported_unplugged = node->unplugged;
+    for (uint32_t plane = 0; plane < SL_PLANES; plane++)
+        sl_engine_note_link(node->engine, sim_node_now_ns(node), plane,
+                            (node->unplugged >> plane & 1) == 0);
+}
+
+static void planes_event(struct sim_world *w, const struct sl_event *event)
+{
+    struct sim_planes *p = &w->planes;
+    const uint32_t plane = event->user.name[0] == 'b';
+    if (event->type == SL_EVENT_PLANE_DOWN)
+        sim_times_add(&p->down, w->now_ns - p->broken_ns);
+    else if (event->type == SL_EVENT_PLANE_UP)
+        sim_times_add(&p->up, w->now_ns - p->mended_ns);
+    else
+        sim_world_count(
+            w, event->type == SL_EVENT_PATH_DOWN ? SIM_METRIC_paths_down : SIM_METRIC_paths_up, 1);
+    if ((event->type == SL_EVENT_PLANE_DOWN || event->type == SL_EVENT_PATH_DOWN) &&
+        (p->broken >> plane & 1) == 0)
+        sim_world_count(w, SIM_METRIC_planes_false_down, 1);
+}
+
+void sim_planes_finish(struct sim_world *w)
+{
+    uint64_t *values = w->metrics.values;
+    struct sim_planes *p = &w->planes;
+    values[SIM_METRIC_planes_down] = p->down.count;
+    values[SIM_METRIC_planes_up] = p->up.count;
+    values[SIM_METRIC_plane_down_p50] = sim_times_percentile(&p->down, 50);
+    values[SIM_METRIC_plane_down_max] = sim_times_percentile(&p->down, 100);
+    values[SIM_METRIC_plane_up_max] = sim_times_percentile(&p->up, 100);
+    values[SIM_METRIC_pair_moved] = p->pair.is_used ? SIM_NEVER : p->pair.moved_ns;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        const struct sl_engine *engine = w->nodes[i].engine;
+        const struct sl_engine_stats *stats = engine != NULL ? sl_engine_stats(engine) : NULL;
+        if (stats != NULL)
+            values[SIM_METRIC_planes_left_down] += stats->plane_a_down + stats->plane_b_down;
+    }
+}
+
+void sim_planes_destroy(struct sim_planes *p)
+{
+    sim_times_destroy(&p->down);
+    sim_times_destroy(&p->up);
+}
+
+/* ---- members ---- */
+
+static bool is_way_cut(const struct sim_world *w, uint32_t from, uint32_t to)
+{
+    const struct sim_way *way = sim_places_between(&w->network.places, from, to);
+    bool echo = way->healed_ns != 0 && w->now_ns - way->healed_ns < sim_world_echo_ns(w);
+    return way->cut || echo;
+}
+
+/* An allowance may reach a node late, if its relays cannot read the store. */
+static bool still_refuses(const struct sim_world *w, uint32_t node, uint32_t member)
+{
+    return w->nodes[node].state != SIM_NODE_DOWN &&
+           sl_is_denied(w->nodes[node].engine, w->directory.entries[member].id);
+}
+
+/* True also shortly after a cut, while deaths that it caused are still spreading. A revoked node is
+ * as good as cut off from all that know of it. */
+static bool is_cut(const struct sim_world *w, uint32_t a, uint32_t b)
+{
+    uint32_t zone_a = w->directory.entries[a].zone, zone_b = w->directory.entries[b].zone;
+    bool echo =
+        w->healed_ns != 0 && zone_a != zone_b && w->now_ns - w->healed_ns < sim_world_echo_ns(w);
+    return echo || is_way_cut(w, a, b) || is_way_cut(w, b, a) || sim_authority_lets_refuse(w, a) ||
+           sim_authority_lets_refuse(w, b) || still_refuses(w, a, b) || still_refuses(w, b, a);
+}
+
+static bool is_excused(const struct sim_node *member)
+{
+    const struct sim_world *w = member->world;
+    uint64_t tolerated = w->scenario->options.config.max_pause_ns;
+    bool paused = member->state == SIM_NODE_PAUSED && w->now_ns - member->paused_ns > tolerated;
+    return paused || w->now_ns < member->excused_until_ns;
+}
+
+/* After the retention time an old packet may bring a life back, until it is found dead again. */
+static bool is_forgotten(const struct sim_world *w, uint64_t ended_ns)
+{
+    const struct sl_config *c = &w->scenario->options.config;
+    uint64_t kept_ns =
+        c->dead_retention_ns < c->left_retention_ns ? c->dead_retention_ns : c->left_retention_ns;
+    return w->now_ns - ended_ns > kept_ns;
+}
+
+/* Returns when the life of this word ended; SIM_ENDLESS: it goes on, or never existed. Two nodes of
+ * one name that started in the same second share a generation. */
+static uint64_t find_end(const struct sim_world *w, uint32_t member, uint64_t word)
+{
+    uint64_t generation = sl_word_generation(word);
+    uint32_t other = w->directory.entries[member].namesake;
+    uint64_t ended_ns = sim_lives_ended_ns(&w->lives, member, generation);
+    uint64_t others_ns =
+        other == SIM_NODE_NONE ? 0 : sim_lives_ended_ns(&w->lives, other, generation);
+    ended_ns = ended_ns > others_ns ? ended_ns : others_ns;
+    return ended_ns == 0 ? SIM_ENDLESS : ended_ns;
+}
+
+/* Does a running node know that the life of this word has ended? */
+static bool is_known_gone(const struct sim_world *w, uint32_t member, uint64_t word)
+{
+    uint64_t id = w->directory.entries[member].id;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        const struct sim_node *n = &w->nodes[i];
+        uint64_t held = n->state == SIM_NODE_DOWN ? 0 : sl_view_word(sl_engine_view(n->engine), id);
+        if (held > word && !sl_word_is_live(held))
+            return true;
+    }
+    return false;
+}
+
+uint64_t sim_world_gone_ns(const struct sim_world *w, uint32_t viewer, uint32_t member,
+                           uint64_t word)
+{
+    uint64_t ended_ns = find_end(w, member, word);
+    uint64_t joined_ns = w->nodes[viewer].joined_ns;
+    /* A revoked node receives no news, and no node probes it. */
+    if (sim_authority_revokes(w, viewer) || sim_authority_revokes(w, member))
+        return 0;
+    if (ended_ns == SIM_ENDLESS || joined_ns == SIM_NEVER || is_forgotten(w, ended_ns))
+        return 0;
+    uint64_t from_ns = ended_ns > joined_ns ? ended_ns : joined_ns;
+    if (w->now_ns - from_ns <= sim_world_grace_ns(w))
+        return w->now_ns - from_ns;
+    /* An old packet is accepted until others object, or until the member is found dead anew. */
+    if (w->replayed_ns > from_ns && (joined_ns > ended_ns || !is_known_gone(w, member, word)))
+        return w->now_ns - w->replayed_ns;
+    return sim_lives_heard_ns(&w->lives, w->directory.entries[member].zone, from_ns, w->now_ns);
+}
+
+static void count_death(struct sim_world *w, const struct sim_node *viewer,
+                        const struct sim_node *member, enum sim_metric metric)
+{
+    sim_world_count(w, metric, 1);
+    sim_tallies_count(w, viewer, member, metric);
+}
+
+/* Is this the death of an earlier life, whose clock may have been ahead of the present one's? If
+   both lives began in one second, their words are alike; but nobody knows the present life before
+   it has joined. */
+static bool is_of_earlier_life(const struct sim_world *w, const struct sim_node *member,
+                               uint64_t word)
+{
+    return find_end(w, member->number, word) != SIM_ENDLESS ||
+           (member->joined_ns == SIM_NEVER &&
+            sim_lives_are_two(&w->lives, member->number, sl_word_generation(word)));
+}
+
+static void saw_dead(struct sim_world *w, const struct sim_node *viewer, struct sim_node *member,
+                     const struct sl_event *event)
+{
+    count_death(w, viewer, member, SIM_METRIC_dead_seen);
+    if (member->state == SIM_NODE_DOWN) {
+        if (member->crash != SIM_NEWS_NONE)
+            sim_watch_sight(&w->watch.news[SIM_NEWS_CRASH].all[member->crash], sim_world_ns(w),
+                            viewer->number);
+        return;
+    }
+    if (is_of_earlier_life(w, member, event->word))
+        return;
+    uint32_t accuser = sim_directory_find(&w->directory, event->accuser_id);
+    if (accuser == SIM_NODE_NONE)
+        accuser = viewer->number;
+    bool known = event->word <= member->cut_word;
+    sim_tallies_death(w, viewer, member);
+    if (event->accuser_id == sim_stranger_id(&w->directory) || w->nodes[accuser].has_lied) {
+        count_death(w, viewer, member, SIM_METRIC_lied_dead);
+    } else if (known || is_cut(w, accuser, member->number) ||
+               is_cut(w, viewer->number, member->number)) {
+        member->cut_word = known ? member->cut_word : event->word;
+        count_death(w, viewer, member, SIM_METRIC_cut_dead);
+    } else if (!is_excused(member)) {
+        count_death(w, viewer, member, SIM_METRIC_false_dead);
+        bool own = event->accuser_id == w->directory.entries[viewer->number].id;
+        if (own)
+            count_death(w, viewer, member, SIM_METRIC_false_declared);
+    }
+}
+
+/* A viewer that learns a later update has also learned the ones before it. */
+static void saw_updates(struct sim_world *w, const struct sim_node *viewer,
+                        const struct sim_node *member, const struct sl_event *event)
+{
+    struct sim_news *all = w->watch.news[SIM_NEWS_UPDATE].all;
+    for (uint32_t i = member->update; i != SIM_NEWS_NONE; i = all[i].earlier) {
+        if (all[i].word <= event->previous_word)
+            return;
+        if (all[i].word <= event->word)
+            sim_watch_sight(&all[i], sim_world_ns(w), viewer->number);
+    }
+}
+
+static void saw_removed(struct sim_world *w, const struct sim_node *viewer,
+                        const struct sim_node *member, const struct sl_event *event)
+{
+    struct sim_news *all = w->watch.news[SIM_NEWS_REMOVAL].all;
+    bool lives =
+        member->state != SIM_NODE_DOWN && find_end(w, member->number, event->word) == SIM_ENDLESS;
+    /* A liar's removal can take the place of a death. */
+    if (w->scenario->has_liar && member->state == SIM_NODE_DOWN && member->crash != SIM_NEWS_NONE)
+        sim_watch_sight(&w->watch.news[SIM_NEWS_CRASH].all[member->crash], sim_world_ns(w),
+                        viewer->number);
+    sim_world_count(w, SIM_METRIC_removed_seen, 1);
+    sim_world_count(w, SIM_METRIC_removed_living, lives && sl_word_is_live(event->previous_word));
+    for (uint32_t i = member->removal; i != SIM_NEWS_NONE; i = all[i].earlier) {
+        if (all[i].word < event->previous_word)
+            return;
+        if (all[i].word <= event->word)
+            sim_watch_sight(&all[i], sim_world_ns(w), viewer->number);
+    }
+}
+
+static void saw_decision(struct sim_world *w, const struct sim_node *viewer,
+                         const struct sim_node *member, const struct sl_event *event)
+{
+    struct sim_news *all = w->watch.news[SIM_NEWS_REVOCATION].all;
+    if (event->type == SL_EVENT_REVOKED)
+        sim_watch_sight(&all[member->revocation], sim_world_ns(w), viewer->number);
+    else if (!sim_authority_allowed(w, member->number))
+        sim_world_count(w, SIM_METRIC_unrevoked, 1);
+    else if (!sim_authority_revokes(w, member->number)) /* this viewer has refused it until now */
+        w->authority.refused_until_ns[member->number] = w->now_ns + sim_world_echo_ns(w);
+}
+
+/* Returns the highest word of the member that can exist. */
+static uint64_t find_issued(const struct sim_node *member)
+{
+    const struct sim_node *other = sim_node_namesake(member);
+    uint64_t issued = sl_word_merge(member->issued, member->forged);
+    return other == NULL ? issued
+                         : sl_word_merge(issued, sl_word_merge(other->issued, other->forged));
+}
+
+static void saw_change(struct sim_world *w, const struct sim_node *viewer, struct sim_node *member,
+                       const struct sl_event *event)
+{
+    struct sim_change change = {
+        .at_ns = sim_world_ns(w),
+        .viewer = viewer->number,
+        .member = member->number,
+        .word = event->word,
+        .previous = event->previous_word,
+        .issued = find_issued(member),
+        .gone_ns = sim_world_gone_ns(w, viewer->number, member->number, event->word),
+        .grace_ns = sim_world_grace_ns(w),
+    };
+    bool forged = sl_word_incarnation(event->word) > sl_word_incarnation(member->issued);
+    sim_world_count(w, SIM_METRIC_forged_held, forged && member->forged != 0);
+    if (sim_world_may_be_forged(w, member->number))
+        sim_check_held(&w->invariants, change.at_ns, change.viewer, change.member, change.previous,
+                       change.word);
+    else
+        sim_check_change(&w->invariants, &change);
+    if (viewer->is_liar || member->is_liar)
+        return;
+    if (w->scenario->has_liar && sl_word_status(event->word) == SL_LEFT &&
+        sl_word_is_live(member->word) && event->word > member->word)
+        count_death(w, viewer, member, SIM_METRIC_lied_dead);
+    sim_tallies_event(w, viewer, member, event);
+    if (sl_word_status(event->word) == SL_LEFT)
+        sim_near_forgotten(w, viewer, member);
+    if (event->type == SL_EVENT_MEMBER_DEAD)
+        saw_dead(w, viewer, member, event);
+    else
+        sim_tallies_change(w, viewer, member, event);
+    saw_updates(w, viewer, member, event);
+}
+
+/* A viewer outside the zone reports that the zone is gone, or back. */
+static void saw_zone(struct sim_world *w, const struct sim_node *viewer,
+                     const struct sl_event *event)
+{
+    bool gone = event->type == SL_EVENT_ZONE_UNREACHABLE;
+    struct sim_news_list *list = &w->watch.news[gone ? SIM_NEWS_UNREACHABLE : SIM_NEWS_REACHABLE];
+    if (event->cold == NULL) /* the viewer has forgotten all members of that zone */
+        return;
+    uint32_t zone = w->directory.entries[sim_directory_find(&w->directory, event->cold->id)].zone;
+    sim_world_count(w, gone ? SIM_METRIC_unreachable_seen : SIM_METRIC_reachable_seen, 1);
+    for (uint32_t i = list->count; i-- > 0;) {
+        if (list->all[i].node == zone) {
+            sim_watch_sight(&list->all[i], sim_world_ns(w), viewer->number);
+            return;
+        }
+    }
+}
+
+/* If two nodes share the name, returns the one that runs or ran last. */
+static struct sim_node *find_member(const struct sim_world *w, uint64_t id)
+{
+    struct sim_node *first = &w->nodes[sim_directory_find(&w->directory, id)];
+    struct sim_node *other = sim_node_namesake(first);
+    if (other == NULL || first->state != SIM_NODE_DOWN)
+        return first;
+    return other->state != SIM_NODE_DOWN || other->down_ns > first->down_ns ? other : first;
+}
+
+void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct sl_event *event)
+{
+    w->trace = sim_trace_mix(w->trace, w->now_ns ^ (uint64_t)viewer->number << 40);
+    w->trace = sim_trace_mix(w->trace, event->word ^ (uint64_t)event->type << 56);
+    w->trace = sim_trace_mix(w->trace, event->id);
+    viewer->has_news = true;
+    if (sl_event_is_of_zone(event->type)) {
+        saw_zone(w, viewer, event);
+        return;
+    }
+    switch (event->type) {
+    case SL_EVENT_MEMBER_REMOVED:
+        saw_removed(w, viewer, find_member(w, event->id), event);
+        saw_change(w, viewer, find_member(w, event->id), event);
+        return;
+    case SL_EVENT_MEMBER_ALIVE:
+    case SL_EVENT_MEMBER_SUSPECT:
+    case SL_EVENT_MEMBER_DEAD:
+    case SL_EVENT_MEMBER_LEFT:
+    case SL_EVENT_MEMBER_UPDATED:
+        saw_change(w, viewer, find_member(w, event->id), event);
+        return;
+    case SL_EVENT_SELF_JOINED:
+        sim_node_has_joined(viewer);
+        w->watch.starts[viewer->start].took_ns =
+            sim_world_ns(w) - w->watch.starts[viewer->start].at_ns;
+        return;
+    case SL_EVENT_REVOKED:
+    case SL_EVENT_ALLOWED:
+        saw_decision(w, viewer, find_member(w, event->id), event);
+        return;
+    case SL_EVENT_NEIGHBOUR_UP:
+    case SL_EVENT_NEIGHBOUR_DOWN:
+    case SL_EVENT_NEIGHBOUR_DEGRADED:
+        sim_near_event(w, viewer, find_member(w, event->id), event);
+        return;
+    case SL_EVENT_PLANE_DOWN:
+    case SL_EVENT_PLANE_UP:
+    case SL_EVENT_PATH_DOWN:
+    case SL_EVENT_PATH_UP:
+        planes_event(w, event);
+        return;
+    case SL_EVENT_AUTHORITY_STALE:
+        sim_world_count(w, SIM_METRIC_facts_stale, 1);
+        return;
+    case SL_EVENT_USER:
+        sim_items_event(viewer, event);
+        return;
+    case SL_EVENT_MEMBERS_FULL:
+        viewer->was_full = true;
+        return;
+    case SL_EVENT_CONFLICT_YIELD:
+        viewer->crash = SIM_NEWS_NONE;
+        viewer->has_left = true;
+        return;
+    case SL_EVENT_SELF_LEFT:
+        viewer->has_left = true;
+        return;
+    default:
+        return;
+    }
+}

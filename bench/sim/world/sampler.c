@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/world/sampler.h"
+
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "bench/sim/language/settings.h"
+#include "bench/sim/network/machine.h"
+#include "lib/api/service.h"
+#include "lib/api/soft_state.h"
+
+/* ---- moments ---- */
+
+/* What users may read between two stable states: who is up, and what has arrived. Bounds of time
+ * hold only while nothing disturbs the cluster, except that nodes come and go. */
+
+/* Tests of a path that was bad are repeated within this time. */
+#define PATH_TESTS_NS 20000000000ull
+
+#define FEW_CRASHES 3
+
+static bool is_network_good(const struct sim_world *w)
+{
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        if (w->nodes[i].unplugged != 0 || w->nodes[i].state == SIM_NODE_PAUSED)
+            return false;
+    }
+    return sim_network_is_all_good(&w->network);
+}
+
+/* Has the cluster been undisturbed, and the node a member, for `for_ns`? */
+static bool is_calm(const struct sim_world *w, const struct sim_node *node, uint64_t for_ns)
+{
+    return node->state == SIM_NODE_UP && node->joined_ns != SIM_NEVER && !node->was_full &&
+           w->now_ns - node->joined_ns >= for_ns && w->now_ns >= w->disturbed_ns + for_ns &&
+           sim_node_namesake(node) == NULL && !sim_authority_lets_refuse(w, node->number);
+}
+
+static bool has_tags(const struct sim_node *viewer, const struct sim_node *member)
+{
+    const struct sim_world *w = viewer->world;
+    const uint64_t id = w->directory.entries[member->number].id;
+    for (uint32_t i = 0; i < w->scenario->tag_count; i++) {
+        char key[16];
+        struct sl_soft_item tag;
+        const size_t bytes = (size_t)snprintf(key, sizeof(key), "tag/t%u", i);
+        if (!sl_soft_get(sl_engine_soft(viewer->engine), id, key, bytes, 0, &tag))
+            return false;
+    }
+    return true;
+}
+
+static void check_up(struct sim_world *w, const struct sim_node *viewer,
+                     const struct sim_node *member)
+{
+    const uint64_t id = w->directory.entries[member->number].id;
+    const uint64_t held = sl_view_word(sl_engine_view(viewer->engine), id);
+    const uint64_t bound_ns = sim_world_echo_ns(w) + PATH_TESTS_NS;
+    if (member->state == SIM_NODE_DOWN || held != member->word || !sl_word_is_live(held))
+        return;
+    if (!sl_engine_member_is_up(viewer->engine, id)) {
+        if (is_calm(w, viewer, bound_ns) && is_calm(w, member, bound_ns))
+            sim_check_fails(&w->invariants, SIM_RULE_UP_AGAIN, sim_world_ns(w), viewer->number,
+                            member->number);
+    } else if (member->has_tags && !has_tags(viewer, member) &&
+               !sim_lives_are_two(&w->lives, member->number, sl_word_generation(held))) {
+        sim_check_fails(&w->invariants, SIM_RULE_UP_IS_WHOLE, sim_world_ns(w), viewer->number,
+                        member->number);
+    }
+}
+
+/* Only one of few crashes counts, because nodes hold back many deaths at once. */
+static void check_last_crash(struct sim_world *w)
+{
+    const struct sim_news_list *crashes = &w->watch.news[SIM_NEWS_CRASH];
+    if (crashes->count == 0)
+        return;
+    const struct sim_news *crash = &crashes->all[crashes->count - 1];
+    const struct sl_config *c = &w->scenario->options.config;
+    const uint64_t since_ns = sim_world_ns(w) - crash->at_ns;
+    if (crash->count == 0 || w->nodes[crash->node].state != SIM_NODE_DOWN ||
+        sim_node_namesake(&w->nodes[crash->node]) != NULL ||
+        (crashes->count > FEW_CRASHES &&
+         crash->at_ns - crash[-FEW_CRASHES].at_ns < sim_world_echo_ns(w)) ||
+        sim_world_ns(w) - crash->sights[0].at_ns < c->repair_patience_ns + 2 * c->spread_ns ||
+        w->disturbed_ns + sim_world_echo_ns(w) + since_ns > w->now_ns)
+        return;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        if (is_calm(w, &w->nodes[i], since_ns) &&
+            sl_engine_member_is_up(w->nodes[i].engine, w->directory.entries[crash->node].id))
+            sim_check_fails(&w->invariants, SIM_RULE_NEWS_ARRIVES, sim_world_ns(w), i, crash->node);
+    }
+}
+
+static void check_events(struct sim_world *w, const struct sim_node *viewer)
+{
+    if (!is_calm(w, viewer, sim_settle_ns(w->scenario)) ||
+        sl_engine_counters(viewer->engine)->drops[SL_DROP_STATE_FULL] != 0)
+        return;
+    for (uint32_t i = 0; i < w->items.count; i++) {
+        const struct sim_item *item = &w->items.all[i];
+        if (item->is_event && sim_event_is_missed(w, item, viewer))
+            sim_check_fails(&w->invariants, SIM_RULE_EVENT_ARRIVES, sim_world_ns(w), viewer->number,
+                            item->owner);
+    }
+}
+
+/* Checks what holds while the cluster runs; some of it only once a second. */
+static void moments_check(struct sim_world *w, bool is_second)
+{
+    if (w->scenario->has_liar || (!is_second && w->scenario->tag_count == 0))
+        return;
+    if (w->disturbed_ns < w->now_ns && !is_network_good(w))
+        w->disturbed_ns = w->now_ns;
+    if (is_second)
+        check_last_crash(w);
+    for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++) {
+        const struct sim_node *viewer = &w->nodes[w->watched[i]];
+        if (viewer->state == SIM_NODE_DOWN)
+            continue;
+        for (uint32_t member = 0; member < w->scenario->node_count; member++)
+            check_up(w, viewer, &w->nodes[member]);
+        if (is_second)
+            check_events(w, viewer);
+    }
+}
+
+/* ---- samples ---- */
+
+#define CHECK_EVERY 10 /* samples between two checks */
+
+static const struct sl_view *view_of(const struct sim_world *w, uint32_t node)
+{
+    return sl_engine_view(w->nodes[node].engine);
+}
+
+void sim_sampler_create(struct sim_world *w)
+{
+    uint32_t count = w->scenario->node_count;
+    for (uint32_t i = 0; i < w->scenario->expect_count; i++) {
+        const struct sim_expect *x = &w->scenario->expects[i];
+        w->samples_equality |= x->kind == SIM_EXPECT_EQUAL && !x->has_moment;
+        w->samples_states |= x->kind == SIM_EXPECT_STATES;
+        w->samples_facts |= x->kind == SIM_EXPECT_FACTS;
+    }
+    for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++) {
+        w->watched[i] = sl_prng_below(&w->prng, count);
+        w->watched_words[i] = calloc(count, sizeof(uint64_t));
+        if (w->watched_words[i] == NULL)
+            errx(1, "out of memory for %u nodes", count);
+    }
+}
+
+static void sample_equality(struct sim_world *w)
+{
+    sim_watch_sample(&w->watch.views, sim_world_ns(w), sim_views_right(w), w->up_count);
+}
+
+static void sample_states(struct sim_world *w)
+{
+    uint32_t of_all, equal = sim_states_equal(w, &of_all);
+    sim_watch_sample(&w->watch.states, sim_world_ns(w), equal, of_all);
+}
+
+static void sample_facts(struct sim_world *w)
+{
+    uint32_t of_all, equal = sim_facts_equal(w, &of_all);
+    sim_watch_sample(&w->watch.facts, sim_world_ns(w), equal, of_all);
+}
+
+static void check_believed(struct sim_world *w, uint32_t viewer, uint32_t member, uint64_t word)
+{
+    struct sim_change held = {
+        .at_ns = sim_world_ns(w),
+        .viewer = viewer,
+        .member = member,
+        .word = word,
+        .gone_ns = sim_world_gone_ns(w, viewer, member, word),
+        .grace_ns = sim_world_grace_ns(w),
+    };
+    sim_check_believed(&w->invariants, &held);
+}
+
+static void check_words(struct sim_world *w, uint32_t index)
+{
+    uint32_t viewer = w->watched[index];
+    uint64_t *words = w->watched_words[index];
+    const struct sim_node *node = &w->nodes[viewer];
+    if (node->state == SIM_NODE_DOWN)
+        return;
+    sim_check_queue(&w->invariants, sim_world_ns(w), viewer,
+                    sl_engine_stats(node->engine)->rumours_waiting,
+                    w->scenario->options.config.max_rumours);
+    if (node->life != w->watched_lives[index])
+        memset(words, 0, w->scenario->node_count * sizeof(*words));
+    w->watched_lives[index] = node->life;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        uint64_t now = sl_view_word(view_of(w, viewer), w->directory.entries[i].id);
+        sim_check_held(&w->invariants, sim_world_ns(w), viewer, i, words[i], now);
+        words[i] = now;
+        if (w->lives.ended > 0 && !sim_world_may_be_forged(w, i))
+            check_believed(w, viewer, i, now);
+    }
+}
+
+static uint32_t draw_running(struct sim_world *w)
+{
+    uint32_t node = sl_prng_below(&w->prng, w->scenario->node_count);
+    while (w->nodes[node].state == SIM_NODE_DOWN)
+        node = (node + 1) % w->scenario->node_count;
+    return node;
+}
+
+static uint64_t life_of(const struct sl_view *view, uint64_t id)
+{
+    uint64_t word = sl_view_word(view, id);
+    return sl_word_is_live(word) ? sl_word_incarnation(word) : 0;
+}
+
+static void check_digests(struct sim_world *w)
+{
+    if (w->up_count == 0)
+        return;
+    uint32_t a = draw_running(w), b = draw_running(w);
+    bool same = true;
+    for (uint32_t i = 0; i < w->scenario->node_count && same; i++) {
+        uint64_t id = w->directory.entries[i].id;
+        same = life_of(view_of(w, a), id) == life_of(view_of(w, b), id);
+    }
+    uint64_t hash_a = sl_view_summary(view_of(w, a))->view_hash;
+    uint64_t hash_b = sl_view_summary(view_of(w, b))->view_hash;
+    uint64_t counted_a = sl_store_range_hash(sl_view_store(view_of(w, a)), 0, UINT64_MAX);
+    sim_check_digest(&w->invariants, sim_world_ns(w), a, b, hash_a, hash_b, same);
+    sim_check_digest(&w->invariants, sim_world_ns(w), a, a, hash_a, counted_a, true);
+}
+
+void sim_sampler_run(struct sim_world *w)
+{
+    uint64_t number = w->next_sample_ns / SIM_SAMPLE_NS;
+    w->next_sample_ns += SIM_SAMPLE_NS;
+    if (w->samples_equality)
+        sample_equality(w);
+    if (w->samples_states)
+        sample_states(w);
+    if (w->samples_facts)
+        sample_facts(w);
+    sim_items_sample(w);
+    sim_tallies_sample(w);
+    sim_repairs_run(w);
+    sim_sessions_check(w);
+    moments_check(w, number % CHECK_EVERY == 0);
+    if (number % CHECK_EVERY != 0)
+        return;
+    sim_repairs_check_ends(w);
+    sim_sessions_judge_all(w);
+    for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++)
+        check_words(w, i);
+    check_digests(w);
+}

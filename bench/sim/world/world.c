@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/world/world.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "bench/sim/faults/timeline.h"
+#include "bench/sim/world/sampler.h"
+#include "lib/fastpath/lane.h"
+#include "lib/wire/frame.h"
+#include "lib/wire/input.h"
+
+/* Thousands of nodes do not fit into the cache, so data for the next ticks is loaded while the
+   present one runs. Only speed depends on it. */
+struct sim_world;
+
+/* ---- looking ahead ---- */
+
+/* How many ticks ahead data is prefetched; the second prefetch uses what the first has loaded. A
+ * tick of a busy cluster takes some microseconds, a load from memory a tenth of a microsecond. */
+#define NODES_AHEAD 8 /* the packet, the node, its engine and its lane */
+#define DEEP_AHEAD  4 /* what these point to */
+
+static void load(const void *from, size_t bytes)
+{
+    for (size_t at = 0; at < bytes; at += SL_CACHE_LINE)
+        __builtin_prefetch((const char *)from + at);
+}
+
+/* A node's number alone gives the addresses of its lane, counters and engine. */
+static void load_node(const struct sim_world *w, const struct sim_due *due)
+{
+    const struct sim_node *node = &w->nodes[due->owner];
+    load(node, offsetof(struct sim_node, counted));
+    sl_engine_prefetch(sim_node_engine_at(w, due->owner));
+    if (due->kind != SIM_LINK_PACKET)
+        return;
+    const uint8_t *own = sim_memory_own(&w->memory, due->owner);
+    load(due->link, sizeof(struct sim_packet) + SL_HEADER_BYTES);
+    load(own, SL_CACHE_LINE);
+    load(own + sizeof(struct sl_lane), sizeof(struct sl_counters));
+}
+
+/* Once per tick. */
+static void look_ahead(const struct sim_world *w)
+{
+    const struct sim_chunk *chunk = sim_wheel_ahead(&w->wheel, NODES_AHEAD);
+    for (; chunk != NULL; chunk = chunk->next) {
+        for (uint32_t i = 0; i < chunk->count; i++)
+            load_node(w, &chunk->due[i]);
+    }
+    for (chunk = sim_wheel_ahead(&w->wheel, DEEP_AHEAD); chunk != NULL; chunk = chunk->next) {
+        for (uint32_t i = 0; i < chunk->count; i++) {
+            const struct sim_node *node = &w->nodes[chunk->due[i].owner];
+            if (node->state == SIM_NODE_UP)
+                sl_engine_prefetch_deep(node->engine);
+        }
+    }
+}
+
+/* ---- the loop ---- */
+
+static int form(struct sim_world *w)
+{
+    const struct sim_pick *formed = &w->scenario->formed;
+    const struct sim_node *like = NULL;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        if (!sim_pick_has(formed, i))
+            continue;
+        int error = sim_node_form(&w->nodes[i], like);
+        if (error)
+            return error;
+        like = like == NULL ? &w->nodes[i] : like;
+    }
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        if (sim_pick_has(formed, i))
+            sim_node_step(&w->nodes[i], NULL);
+    }
+    return 0;
+}
+
+static int create_nodes(struct sim_world *w)
+{
+    const struct sim_scenario *s = w->scenario;
+    w->nodes = aligned_alloc(SL_CACHE_LINE, s->node_count * sizeof(*w->nodes));
+    if (w->nodes == NULL)
+        return -ENOMEM;
+    memset(w->nodes, 0, s->node_count * sizeof(*w->nodes));
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        struct sim_node *node = &w->nodes[i];
+        node->world = w;
+        node->number = i;
+        node->items = sim_items_shared(s, node);
+        node->crash = node->update = node->removal = node->revocation = SIM_NEWS_NONE;
+        node->wake = (struct sim_link){.kind = SIM_LINK_WAKE, .owner = i};
+        node->ring = SIM_RING_MAX;
+        node->chore_link = (struct sim_link){.kind = SIM_LINK_CHORE, .owner = i};
+    }
+    for (uint32_t i = 0; i < s->node_count; i++)
+        w->nodes[i].is_seed = sim_pick_has(&s->seeds, i);
+    return s->is_formed ? form(w) : 0;
+}
+
+int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t seed)
+{
+    memset(w, 0, sizeof(*w));
+    w->scenario = s;
+    w->seed = seed;
+    w->prng.state = seed;
+    w->start_ns = w->now_ns = sim_tick_ns(SIM_START_TICK);
+    struct sl_config room = s->options.config;
+    room.near = s->near_count > 0 ? &s->near[0].config : NULL;
+    const struct sl_ownership_config ownership = sim_scenario_ownership(s, 0);
+    room.ownership = s->owners.list_count > 0 ? &ownership : NULL;
+    if (s->planes.count > 0)
+        room.second = sim_second_endpoint_of(0, 0);
+    const struct sl_config *config = &room;
+    sim_packet_pool_create(&w->pool, config->frame_bytes);
+    w->lent = malloc(config->frame_bytes);
+    w->input = malloc(sl_input_bytes(config->frame_bytes));
+    w->action_due_ns = calloc(SIM_ACTIONS_MAX, sizeof(*w->action_due_ns));
+    if (sim_network_create(&w->network, s, sl_prng_next(&w->prng)) != 0 || w->lent == NULL ||
+        w->input == NULL || w->action_due_ns == NULL ||
+        !sim_wheel_create(&w->wheel, SIM_START_TICK) || !sim_directory_create(&w->directory, s) ||
+        !sim_lives_create(&w->lives, s->node_count) || !sim_origin_create(w))
+        return -ENOMEM;
+    struct sl_arena arrays = sl_arena_dry();
+    const struct sl_owned_shared items = sim_items_shared(s, NULL);
+    struct sl_engine_layout layout = sim_node_layout(w, &items, &arrays);
+    size_t own_bytes = sl_engine_arena_bytes(config, &layout) + sizeof(struct sl_lane) +
+                       sizeof(struct sl_counters) + 2 * SL_CACHE_LINE;
+    if (!sim_memory_create(&w->memory, s->node_count, own_bytes, arrays.used_bytes))
+        return -ENOMEM;
+    sim_items_create(w);
+    sim_authority_create(w);
+    if (!sim_sessions_create(w))
+        return -ENOMEM;
+    int error = create_nodes(w);
+    if (error)
+        return error;
+    sim_lies_create(w);
+    w->liars.next_ns = SIM_NEVER;
+    sim_timeline_start(w);
+    sim_sampler_create(w);
+    sim_tallies_create(w);
+    return 0;
+}
+
+void sim_world_destroy(struct sim_world *w)
+{
+    if (w->nodes != NULL) {
+        for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+            sim_node_stop(&w->nodes[i]);
+            free(w->nodes[i].leases.config);
+        }
+    }
+    for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++)
+        free(w->watched_words[i]);
+    sim_readings_destroy(&w->readings);
+    sim_near_destroy(&w->near, w->scenario->node_count);
+    sim_planes_destroy(&w->planes);
+    sim_sessions_destroy(w);
+    sim_times_destroy(&w->gates.gaps);
+    sim_items_destroy(&w->items);
+    sim_authority_destroy(&w->authority);
+    sim_watch_destroy(&w->watch);
+    sim_lives_destroy(&w->lives);
+    sim_origin_destroy(w);
+    sim_directory_destroy(&w->directory);
+    sim_wheel_destroy(&w->wheel);
+    sim_packet_pool_destroy(&w->pool);
+    sim_replay_destroy(&w->replay);
+    sim_network_destroy(&w->network);
+    sim_memory_destroy(&w->memory);
+    free(w->nodes);
+    free(w->lent);
+    free(w->input);
+    free(w->action_due_ns);
+    free(w->turns);
+    for (uint32_t i = 0; i < SIM_NAMES_MAX; i++)
+        free(w->named[i]);
+    sim_tallies_destroy(w);
+}
+
+static void run_chore(struct sim_node *node)
+{
+    enum sim_chore chore = node->chore;
+    node->chore = SIM_CHORE_NONE;
+    sim_watch_act(&node->world->watch, sim_world_ns(node->world));
+    if (chore == SIM_CHORE_RESUME && node->state == SIM_NODE_PAUSED)
+        sim_node_resume(node);
+    /* Without memory the node stays down, which nodes_up shows. */
+    if (chore == SIM_CHORE_START && node->state == SIM_NODE_DOWN && sim_node_start(node) == 0)
+        sim_node_step(node, NULL);
+}
+
+static void handle_event(struct sim_world *w, struct sim_link *link)
+{
+    struct sim_node *node = &w->nodes[link->owner];
+    if (link->kind == SIM_LINK_PACKET)
+        sim_node_receive(node, (struct sim_packet *)(void *)link);
+    else if (link->kind == SIM_LINK_WAKE)
+        sim_node_wake(node);
+    else if (link->kind == SIM_LINK_SESSIONS)
+        sim_sessions_turn(node);
+    else
+        run_chore(node);
+}
+
+void sim_world_run(struct sim_world *w, uint64_t until_ns)
+{
+    if (until_ns > w->scenario->run_ns)
+        until_ns = w->scenario->run_ns;
+    while (sim_world_ns(w) <= until_ns) {
+        struct sim_link *link;
+        if (sim_world_ns(w) >= w->next_action_ns)
+            sim_timeline_run(w);
+        if (w->now_ns >= w->lies.next_ns)
+            sim_lies_run(w);
+        if (w->now_ns >= w->liars.next_ns || w->liars.tap.count > 0)
+            sim_liars_run(w);
+        if (w->now_ns >= w->authority.next_ns)
+            sim_authority_run(w, sim_node_step);
+        sim_world_replay(w);
+        look_ahead(w);
+        while ((link = sim_wheel_take(&w->wheel)) != NULL)
+            handle_event(w, link);
+        if (sim_world_ns(w) >= w->next_sample_ns)
+            sim_sampler_run(w);
+        sim_wheel_advance(&w->wheel);
+        w->now_ns = sim_tick_ns(w->wheel.tick);
+    }
+}

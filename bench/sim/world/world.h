@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * One cluster in one process and virtual time. One wheel has everything that will happen; one seed
+ * gives all random numbers. Times inside are the engines'; sim_world_ns() gives the time since the
+ * start.
+ */
+#include "bench/sim/base/invariants.h"
+#include "bench/sim/base/lives.h"
+#include "bench/sim/base/metrics.h"
+#include "bench/sim/base/watch.h"
+#include "bench/sim/faults/liar.h"
+#include "bench/sim/faults/lies.h"
+#include "bench/sim/modules/aggregate/readings.h"
+#include "bench/sim/modules/authority/authority.h"
+#include "bench/sim/modules/bfd/bfd.h"
+#include "bench/sim/modules/fastprobe/near.h"
+#include "bench/sim/modules/lease/leases.h"
+#include "bench/sim/network/copies.h"
+#include "bench/sim/network/directory.h"
+#include "bench/sim/network/network.h"
+#include "bench/sim/network/origin.h"
+#include "bench/sim/network/packet.h"
+#include "bench/sim/network/sending.h"
+#include "bench/sim/node/memory.h"
+#include "bench/sim/node/node.h"
+#include "bench/sim/truth/items.h"
+#include "bench/sim/truth/repairs.h"
+#include "bench/sim/truth/sights.h"
+#include "bench/sim/truth/tally.h"
+
+__BEGIN_DECLS
+
+/* Engines' clocks begin here, so that no time is 0. */
+#define SIM_START_TICK  (1ull << 25)
+#define SIM_WALL_S      1800000000ull /* seconds since 1970 at the start */
+#define SIM_SAMPLE_NS   100000000ull
+#define SIM_WATCHED_MAX 8 /* viewers whose every word is compared with its earlier value */
+
+enum sim_link_kind { SIM_LINK_PACKET, SIM_LINK_WAKE, SIM_LINK_CHORE, SIM_LINK_SESSIONS };
+
+/* A node whose turn comes later, in an action that takes some time. */
+struct sim_turn {
+    uint64_t at_ns; /* since the start */
+    uint32_t node;
+    enum sim_verb verb;
+};
+
+struct sim_world {
+    const struct sim_scenario *scenario;
+    uint64_t seed, now_ns, start_ns;
+    struct sim_directory directory;
+    struct sim_wheel wheel;
+    struct sim_packet_pool pool;
+    struct sim_network network;
+    struct sim_replay replay;
+    struct sim_capture *capture; /* NULL: none */
+    uint64_t replayed_ns;        /* when the last old packet came */
+    struct sim_lies lies;
+    struct sim_lives lives;
+    struct sim_origin origin;
+    struct sim_authority authority;
+    struct sim_repairs repairs;
+    struct sim_node *nodes;
+    bool is_cut_off[SIM_ZONES_MAX]; /* from all others */
+    uint64_t healed_ns;             /* end of the last cut; 0: there was none */
+    uint64_t disturbed_ns;          /* end of the last fault, other than that nodes come and go */
+    bool is_cut[SIM_ZONES_MAX][SIM_ZONES_MAX]; /* in one direction at least, between some nodes */
+    uint32_t zone_up[SIM_ZONES_MAX];           /* nodes that run there */
+    struct sl_prng prng;                       /* for the timeline, and for nodes' seeds */
+    uint64_t *action_due_ns;                   /* SIM_NEVER: done */
+    struct sim_turn *turns;                    /* in the order of time */
+    uint32_t turn_count, turn_capacity;
+    uint64_t next_action_ns;
+    uint8_t *named[SIM_NAMES_MAX]; /* one byte per node; NULL: not picked yet */
+
+    uint64_t trace;
+    uint64_t true_hash; /* the view hash of the nodes that run */
+    uint32_t up_count;
+    uint64_t node_ns;        /* total uptime of all nodes that stopped */
+    uint64_t bytes, packets; /* sent and received */
+    uint64_t state_bytes;    /* part of `bytes`: sent in rounds of soft state and users' events */
+    uint64_t sample_bytes;   /* sent for aggregates */
+    struct sim_readings readings;
+    struct sim_near_sights near;
+    struct sim_planes planes;
+    uint32_t flow; /* of the frame that is being sent: struct sl_buffer */
+    struct sim_sessions sessions;
+    struct sim_gates gates;
+    struct sim_items items;
+    struct sim_copies copies;
+    struct sim_estimates estimates;
+    struct sim_metrics metrics;
+    struct sim_invariants invariants;
+    struct sim_watch watch;
+    bool samples_equality, samples_states, samples_facts;
+    struct sim_tally *tallies; /* in the order of the scenario's expectations */
+    uint64_t next_sample_ns;
+    uint64_t *watched_words[SIM_WATCHED_MAX]; /* 0 = not known */
+    uint32_t watched[SIM_WATCHED_MAX];
+    uint32_t watched_lives[SIM_WATCHED_MAX];
+
+    uint8_t *lent;          /* the one buffer that engines write frames into */
+    struct sl_input *input; /* the one input */
+    struct sim_memory memory;
+    uint64_t strange_frames; /* sent by a stranger */
+    struct sim_liars liars;
+};
+
+/* Builds the cluster as it is at time 0. 0 or -ENOMEM. */
+int sim_world_create(struct sim_world *world, const struct sim_scenario *scenario, uint64_t seed);
+void sim_world_destroy(struct sim_world *world);
+
+/* Runs until this time since the start, or the scenario's end. */
+void sim_world_run(struct sim_world *world, uint64_t until_ns);
+
+static inline uint64_t sim_world_ns(const struct sim_world *world)
+{
+    return world->now_ns - world->start_ns;
+}
+
+/* Can a liar make nodes hold words and items that this member never had? It can do so in its own
+ * name, in all names where members do not sign, and without an authority in unused names. */
+static inline bool sim_world_may_be_forged(const struct sim_world *world, uint32_t member)
+{
+    const struct sim_scenario *s = world->scenario;
+    const struct sim_node *node = &world->nodes[member];
+    return s->has_liar &&
+           (node->is_liar || !s->signs_claims || (node->life == 0 && !s->has_authority));
+}
+
+static inline void sim_world_count(struct sim_world *world, enum sim_metric metric, uint64_t by)
+{
+    world->metrics.values[metric] += by;
+}
+
+/* How long deaths that a fault has caused may still spread after it. */
+static inline uint64_t sim_world_echo_ns(const struct sim_world *world)
+{
+    const struct sl_config *c = &world->scenario->options.config;
+    return 2 * c->suspicion_max_ns + c->spread_ns;
+}
+
+/* Returns how long news of a life may be in flight, plus how long its end may take to be
+ * detected. */
+static inline uint64_t sim_world_grace_ns(const struct sim_world *world)
+{
+    return 60000000000ull + 4 * world->scenario->options.config.suspicion_max_ns;
+}
+
+__END_DECLS
