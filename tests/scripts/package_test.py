@@ -21,7 +21,7 @@ class Package(unittest.TestCase):
         shutil.copytree(ROOT / "scripts", self.root / "scripts", ignore=shutil.ignore_patterns("__pycache__"))
         for name in ("meson.build", "CHANGELOG.md"):
             shutil.copy(ROOT / name, self.root)
-        for name in ("build/starlingd", "ports/http/page/node_modules/uplot/uplot.js", "ports/http/page/node_modules/other/other.js"):
+        for name in ("build/starlingd", "ports/web/page/node_modules/uplot/uplot.js", "ports/web/page/node_modules/other/other.js"):
             (self.root / name).parent.mkdir(parents=True)
             (self.root / name).touch()
         (self.out / "bin").mkdir()
@@ -46,14 +46,14 @@ class Package(unittest.TestCase):
         self.git("commit", "-qm", "all")
         files = self.package()
         self.assertIn("./debian/rules", files)
-        self.assertIn("./ports/http/page/node_modules/uplot/uplot.js", files)
+        self.assertIn("./ports/web/page/node_modules/uplot/uplot.js", files)
         self.assertNotIn("./CHANGELOG.md", files)
 
     def test_a_release_without_git_is_packaged_without_what_was_built_there(self):
         files = self.package()
         self.assertIn("./debian/rules", files)
         self.assertIn("./CHANGELOG.md", files)
-        self.assertIn("./ports/http/page/node_modules/uplot/uplot.js", files)
+        self.assertIn("./ports/web/page/node_modules/uplot/uplot.js", files)
         for other in ("build/", "packages/", "other.js"):
             self.assertFalse([file for file in files if other in file])
 
