@@ -17,9 +17,9 @@ pair_prepare() {
     read -r first_cpu < <(taskset -pc $$ | sed -E 's/.*: ([0-9]+).*/\1/')
 }
 
-# pair_start PORT IDLE [OPTION...]: the node, on the first CPU; the generator takes the last.
+# pair_start PORT [OPTION...]: the node, on the first CPU; the generator takes the last.
 pair_start() {
-    local options=(--join.seeds= "--workers.idle=$2" "--workers.cpus=$first_cpu" --protocol.byte_cap=none "${@:3}")
+    local options=(--join.seeds= --workers.idle=busy "--workers.cpus=$first_cpu" --protocol.byte_cap=none "${@:2}")
     [[ $1 != memif ]] || options+=("--port.spec=memif:$RUN/memif.sock,role=server")
     node_start 1 "${1/memif/af_packet}" "$huge" "${options[@]}" # the file must be valid by itself
     node_ready 1

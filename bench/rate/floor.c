@@ -228,24 +228,10 @@ static __rte_always_inline unsigned respond_with_sums(struct bench_worker *worke
     return send_burst(worker, &b);
 }
 
-/* The device does the checksums. */
-static __rte_always_inline unsigned respond_without_sums(struct bench_worker *worker, bool v6)
-{
-    struct burst b;
-    receive_burst(worker, &b);
-    for (unsigned i = 0; i < b.in_count; i++) {
-        struct view v = view_of(b.in[i], v6);
-        answer(worker, &b, b.in[i], &v, has_sound_headers(b.in[i], &v));
-    }
-    return send_burst(worker, &b);
-}
-
 unsigned bench_floor(struct bench_worker *worker)
 {
     const struct bench_load *load = &worker->node->load;
     if (load->suite != 0)
         return load->v6 ? respond_sealed(worker, true) : respond_sealed(worker, false);
-    if (load->offload)
-        return load->v6 ? respond_without_sums(worker, true) : respond_without_sums(worker, false);
     return load->v6 ? respond_with_sums(worker, true) : respond_with_sums(worker, false);
 }

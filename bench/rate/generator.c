@@ -529,9 +529,7 @@ static int fill(void *queue)
     struct bench_queue *q = queue;
     const struct bench_generator *g = q->generator;
     const double seconds = (double)(g->end_tsc - g->start_tsc) / (double)rte_get_tsc_hz();
-    const double pps = g->pace.pps > 0        ? g->pace.pps / g->port.queues
-                       : g->pace.pause_ms > 0 ? 2000.0 / g->pace.pause_ms
-                                              : 1e9;
+    const double pps = g->pace.pps > 0 ? g->pace.pps / g->port.queues : 1e9;
     const uint64_t wanted =
         RTE_MIN((uint64_t)(pps * seconds) + BENCH_BURST, (uint64_t)g->config.ahead);
     struct rte_mbuf *m = rte_pktmbuf_alloc(q->pool);
@@ -684,26 +682,13 @@ static void send_in_window(struct bench_queue *q)
     }
 }
 
-/* Sends at irregular times, so that PINGs meet every phase of the node's sleep. */
-static void send_seldom(struct bench_queue *q)
-{
-    const struct bench_generator *g = q->generator;
-    const uint64_t pause_tsc = tsc_of_ms(g->pace.pause_ms);
-    for (uint64_t now_tsc, due_tsc = 0; (now_tsc = rte_rdtsc()) < end_of(g); receive_answers(q)) {
-        if (now_tsc < due_tsc)
-            continue;
-        q->offered += due_tsc == 0 ? 0 : send_pings(q, 1, (double)now_tsc, 0);
-        due_tsc = now_tsc + pause_tsc / 2 + sl_prng_next(&q->random) % pause_tsc;
-    }
-}
-
 static int run_part(void *queue)
 {
     struct bench_queue *q = queue;
     const struct bench_generator *g = q->generator;
     while (rte_rdtsc() < g->start_tsc)
         receive_answers(q);
-    (g->pace.pps > 0 ? send_at_rate : g->pace.pause_ms > 0 ? send_seldom : send_in_window)(q);
+    (g->pace.pps > 0 ? send_at_rate : send_in_window)(q);
     while (rte_rdtsc() < end_of(g) + tsc_of_ms(LINGER_MS))
         receive_answers(q);
     return 0;

@@ -61,9 +61,8 @@ struct bench_queue {
 
 /* When PINGs are sent; the first field that is not 0 counts. */
 struct bench_pace {
-    double pps;        /* PINGs per second, of all queues */
-    uint32_t pause_ms; /* one at a time, after a silence of half to one and a half times this */
-    uint32_t window;   /* PINGs that each queue keeps in flight */
+    double pps;      /* PINGs per second, of all queues */
+    uint32_t window; /* PINGs that each queue keeps in flight */
 };
 
 struct bench_generator {

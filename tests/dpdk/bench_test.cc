@@ -85,12 +85,12 @@ TEST(Bench, PairKeysAreRefusedForOtherCases)
 
 TEST(Bench, FramesAreSealedUnlessClearOnesAreAskedFor)
 {
-    for (const char *more : {"", " --offload", " --pairs"}) {
+    for (const char *more : {"", " --pairs"}) {
         Outcome run = bench("packet --repetitions 1" + QUICK + more);
         EXPECT_TRUE(has(run, "\"suite\":\"AES-128-GCM\"")) << run.output;
         EXPECT_EQ(number(run, "drops"), 0) << run.output;
     }
-    for (const char *more : {"", " --offload", " --ipv6"}) {
+    for (const char *more : {"", " --ipv6"}) {
         Outcome run = bench("packet --repetitions 1 --suite none" + QUICK + more);
         EXPECT_TRUE(has(run, "\"suite\":\"none\"")) << run.output;
         EXPECT_GT(number(run, "ratio_to_floor"), 0) << run.output;

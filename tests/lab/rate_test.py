@@ -132,7 +132,6 @@ class Rate(unittest.TestCase):
 
     def test_options_that_would_measure_nothing_are_refused(self):
         self.start()
-        self.generate("--pause-ms", 1000, "--trial-ms", 300, status=2)
         self.generate("--pcap", self.path / "a.pcap", "--hdr", self.path / "a.hlog", status=2)
 
     @unittest.skipIf(len(os.sched_getaffinity(0)) < 2, "each queue needs a CPU")
