@@ -98,18 +98,18 @@ install_man('ports/cli/starling.1', 'ports/web/starling-web.8', 'dataplane/daemo
 service = configure_file(input: 'scripts/starlingd.service.in', output: 'starlingd.service',
   configuration: {'bindir': get_option('prefix') / get_option('bindir'), 'sbindir': get_option('prefix') / get_option('sbindir')},
   install_dir: get_option('prefix') / 'lib' / 'systemd' / 'system')
-web_service = configure_file(input: 'scripts/starling-web.service.in', output: 'starling-web.service',
+web_service = configure_file(input: 'scripts/dist/starling-web.service.in', output: 'starling-web.service',
   configuration: {'bindir': get_option('prefix') / get_option('bindir')},
   install_dir: get_option('prefix') / 'lib' / 'systemd' / 'system')
-bind_service = configure_file(input: 'scripts/starling-bind@.service.in', output: 'starling-bind@.service',
+bind_service = configure_file(input: 'scripts/dist/starling-bind@.service.in', output: 'starling-bind@.service',
   configuration: {'libexecdir': get_option('prefix') / get_option('libexecdir')},
   install_dir: get_option('prefix') / 'lib' / 'systemd' / 'system')
-install_data('scripts/starling-bind', install_dir: get_option('libexecdir') / 'starling', install_mode: 'rwxr-xr-x')
+install_data('scripts/dist/starling-bind', install_dir: get_option('libexecdir') / 'starling', install_mode: 'rwxr-xr-x')
 install_data('ports/web/prometheus/alerts.yml', 'ports/web/prometheus/dashboard.json',
   install_dir: get_option('datadir') / 'starling' / 'prometheus')
 install_data('ports/cli/starling.yang', install_dir: get_option('datadir') / 'yang' / 'modules' / 'starling')
-install_data('scripts/starling.lua', install_dir: get_option('datadir') / 'starling')
-install_data('scripts/starlingd.conf.example', install_dir: get_option('datadir') / 'doc' / 'starling')
+install_data('scripts/dist/starling.lua', install_dir: get_option('datadir') / 'starling')
+install_data('scripts/dist/starlingd.conf.example', install_dir: get_option('datadir') / 'doc' / 'starling')
 if get_option('tests')
   subdir('tests')
 endif

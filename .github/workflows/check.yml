@@ -19,4 +19,4 @@ jobs:
     container: { image: "debian:12", options: "--privileged" }
     steps:
       - uses: actions/checkout@v4
-      - run: scripts/cross-build --test
+      - run: scripts/dev/cross-build --test

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Measures a forwarder on DPDK's null port, for scripts/try-forwarders: prints the CPU time of its
- * main thread for each packet, in nanoseconds, and ends the program. The linker puts the functions
- * here in front of those of DPDK and Starling (--wrap). */
+/* Measures a forwarder on DPDK's null port, for scripts/dev/try-forwarders: prints the CPU time of
+ * its main thread for each packet, in nanoseconds, and ends the program. The linker puts the
+ * functions here in front of those of DPDK and Starling (--wrap). */
 #include <pthread.h>
 #include <rte_ethdev.h>
 #include <starling/dpdk.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Measures the steps of sl_pool_refresh() for scripts/try-forwarders. It fills the node's table
+/* Measures the steps of sl_pool_refresh() for scripts/dev/try-forwarders. It fills the node's table
  * itself, and so it is linked with the library's inner archives. */
 #include <errno.h>
 #include <stdio.h>

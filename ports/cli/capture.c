@@ -218,7 +218,7 @@ const struct sl_cli_command sl_cli_capture = {
             "                 decrypts sealed frames with the cluster's keys in FILE, which only\n"
             "                 its owner can read (" SL_KEY_FILE "); probes between two\n"
             "                 members that sign (security.signed_claims) stay sealed\n"
-            "  Wireshark needs scripts/starling.lua to read frames, and runs no scripts as root:\n"
+            "  Wireshark needs the file starling.lua to read frames, and runs no scripts as root:\n"
             "  sudo starling capture --decrypt | tshark -X lua_script:starling.lua -r -\n",
     .refusal = refusal,
     .options = options,

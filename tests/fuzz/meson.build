@@ -36,7 +36,7 @@ foreach target : fuzz_targets
     args: meson.current_source_dir() / 'corpus' / target[1], protocol: 'gtest', suite: 'fuzz', timeout: 120)
 endforeach
 
-# `scripts/fuzz` runs one for as long as you like, `scripts/test --long` all of them for longer.
+# `scripts/dev/fuzz` runs one for as long as you like, `scripts/test --long` all of them for longer.
 if get_option('fuzz')
   foreach target : fuzz_targets
     fuzzer = executable(target[0] + '-fuzz', target[0].underscorify() + '_fuzz.c', dependencies: target[2],

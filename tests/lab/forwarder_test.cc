@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The example of a load balancer that embeds the library, between a client and real nodes.
- * `scripts/demo-forward` measures how long it sends packets to a dead one. */
+ * `scripts/demos/demo-forward` measures how long it sends packets to a dead one. */
 #include <unistd.h>
 
 #include <fstream>
@@ -31,7 +31,7 @@ class Forwarder : public LabTest
 
     std::unique_ptr<Process> forward_py(int number, const Process::Command &arguments)
     {
-        Process::Command command = {"python3", SL_SOURCE_ROOT "/scripts/forward.py"};
+        Process::Command command = {"python3", SL_SOURCE_ROOT "/scripts/demos/forward.py"};
         command.insert(command.end(), arguments.begin(), arguments.end());
         return in(number, command);
     }

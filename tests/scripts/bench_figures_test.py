@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/bench-figures: what it refuses before it measures."""
+"""scripts/bench/bench-figures: what it refuses before it measures."""
 import subprocess
 import unittest
 from pathlib import Path
 
-BENCH_FIGURES = Path(__file__).resolve().parents[2] / "scripts" / "bench-figures"
+BENCH_FIGURES = Path(__file__).resolve().parents[2] / "scripts/bench/bench-figures"
 
 
 def refusal(*arguments):

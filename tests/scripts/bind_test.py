@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/starling-bind on a made-up /sys with the kernel's layout, in which `tee` does what the kernel does when somebody writes there."""
+"""scripts/dist/starling-bind on a made-up /sys with the kernel's layout, in which `tee` does what the kernel does when somebody writes there."""
 import os
 import pathlib
 import subprocess
 import tempfile
 import unittest
 
-SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "scripts/starling-bind"
+SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "scripts/dist/starling-bind"
 CARD = "0000:3b:00.0"
 KERNEL = """#!/bin/bash
 read -r value

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""configure() of scripts/lib.sh, for a project without code, in folders as interruptions leave them."""
+"""configure() of scripts/lib/common.sh, for a project without code, in folders as interruptions leave them."""
 import json
 import pathlib
 import shutil
@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-LIB = pathlib.Path(__file__).resolve().parents[2] / "scripts/lib.sh"
+LIB = pathlib.Path(__file__).resolve().parents[2] / "scripts/lib/common.sh"
 
 
 class Configure(unittest.TestCase):
@@ -17,14 +17,14 @@ class Configure(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.root = pathlib.Path(folder.name)
         self.build = self.root / "build"
-        (self.root / "scripts").mkdir()
-        shutil.copy(LIB, self.root / "scripts")
+        (self.root / "scripts/lib").mkdir(parents=True)
+        shutil.copy(LIB, self.root / "scripts/lib")
         (self.root / "meson.build").write_text("project('empty')\n")
         (self.root / "meson_options.txt").write_text("option('colour', type: 'string', value: 'none')\n")
         self.configure("red")
 
     def configure(self, colour):
-        script = f"set -euo pipefail; . scripts/lib.sh; configure build gcc g++ -Dcolour={colour}"
+        script = f"set -euo pipefail; . scripts/lib/common.sh; configure build gcc g++ -Dcolour={colour}"
         done = subprocess.run(["bash", "-c", script], cwd=self.root, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
         self.assertEqual(0, done.returncode, done.stdout)
         return done.stdout

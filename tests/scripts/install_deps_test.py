@@ -20,9 +20,9 @@ class InstallDeps(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.home = pathlib.Path(folder.name)
         # In a folder of their own they find no page, for which they would ask npm.
-        (self.home / "scripts").mkdir()
-        for name in ("install-deps", "lib.sh"):
-            shutil.copy(SCRIPTS / name, self.home / "scripts")
+        (self.home / "scripts/lib").mkdir(parents=True)
+        for name in ("install-deps", "lib/common.sh"):
+            shutil.copy(SCRIPTS / name, self.home / "scripts" / name)
         for name, script in {"id": "echo 0", "dpkg-query": "exit 1", "apt-get": APT,
                              "dpkg": '[ $1 != --configure ] || rm "$HOME/interrupted"'}.items():
             (self.home / name).write_text(f"#!/bin/sh\n{script}\n")

@@ -29,4 +29,4 @@ test('examples', find_program('python3'), args: files('examples_test.py'), suite
 test('installed', find_program('python3'), args: [files('installed_test.py'), meson.project_build_root()], suite: 'tools',
   depends: libraries, timeout: 120)
 test('subproject', find_program('python3'), args: files('subproject_test.py'), suite: 'tools')
-test('abi', find_program('python3'), args: meson.project_source_root() / 'scripts/abi', suite: 'tools')
+test('abi', find_program('python3'), args: meson.project_source_root() / 'scripts/dev/abi', suite: 'tools')

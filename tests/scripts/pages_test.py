@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/pages.py: which pages it refuses."""
+"""scripts/dev/pages.py: which pages it refuses."""
 import subprocess
 import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-CHECK = Path(__file__).resolve().parents[2] / "scripts" / "pages.py"
+CHECK = Path(__file__).resolve().parents[2] / "scripts/dev/pages.py"
 LINK = "[a task](docs/task.md)\n"
 
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/prose.py: which wording it refuses."""
+"""scripts/dev/prose.py: which wording it refuses."""
 import contextlib
 import io
 import sys
@@ -8,7 +8,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent.parent / "scripts"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts/dev"))
 import prose  # noqa: E402
 
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/run_long.py with a program that only pretends to run scenarios."""
+"""scripts/dev/run_long.py with a program that only pretends to run scenarios."""
 import subprocess
 import sys
 import tempfile
@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
-sys.path.insert(0, str(ROOT / "scripts"))
+sys.path.insert(0, str(ROOT / "scripts/dev"))
 sys.dont_write_bytecode = True
 import long_report  # noqa: E402
 import run_long  # noqa: E402
@@ -48,7 +48,7 @@ class RunLong(unittest.TestCase):
 
     def run_it(self, *options):
         """Returns (exit code, output)."""
-        done = subprocess.run([sys.executable, ROOT / "scripts" / "run_long.py", "--scenarios", self.folder / "scenarios",
+        done = subprocess.run([sys.executable, ROOT / "scripts/dev/run_long.py", "--scenarios", self.folder / "scenarios",
                                "--program", self.program, "--out", self.folder / "out", *options],
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         return done.returncode, done.stdout

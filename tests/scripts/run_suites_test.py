@@ -9,7 +9,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-RUN_SUITES = Path(__file__).resolve().parents[2] / "scripts" / "run_suites.py"
+RUN_SUITES = Path(__file__).resolve().parents[2] / "scripts/dev/run_suites.py"
 # Each part has one case, named after it.
 CASES = """echo "<t><testcase classname='Part' name='$GTEST_SHARD_INDEX'/></t>" >${1#*xml:}"""
 

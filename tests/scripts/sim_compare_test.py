@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/sim-compare, with simulators that are made up."""
+"""scripts/dev/sim-compare, with simulators that are made up."""
 import json
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
-PROGRAM = Path(__file__).resolve().parents[2] / "scripts" / "sim-compare"
+PROGRAM = Path(__file__).resolve().parents[2] / "scripts/dev/sim-compare"
 
 
 class SimCompare(unittest.TestCase):

@@ -221,7 +221,7 @@ TEST_F(Program, ScriptsJudgeSeveralSeedsAsOne)
         "runs = [json.load(open(name))['expectations'] for name in sys.argv[2:]]; "
         "print(''.join('ny'[pool(list(each))[1]] for each in zip(*runs)))";
     EXPECT_EQ(run("python3", std::string("-c \"") + judge + "\" " + SL_SCENARIOS +
-                                 "/../../../scripts" + files),
+                                 "/../../../scripts/dev" + files),
               0);
     EXPECT_EQ(output, "ynynynnynyyyn\n");
     run("rm", files);

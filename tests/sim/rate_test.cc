@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Soft state at the rate that the byte cap carries, and beyond. scripts/sim-figures measures the
-// same with 1,000 nodes.
+// Soft state at the rate that the byte cap carries, and beyond. scripts/bench/sim-figures measures
+// the same with 1,000 nodes.
 #include "tests/sim/played.h"
 
 namespace

@@ -11,8 +11,8 @@ void sim_world_finish(struct sim_world *world);
 /* Measures an expectation on a finished run: a latency, or the metric. Returns whether it held. */
 bool sim_world_judge(struct sim_world *world, const struct sim_expect *expect, uint64_t *measured);
 
-/* How scripts/long_report.py judges several runs as one: whether a value is compared, whether the
-   runs' values are added up, whether the smallest is the worst. */
+/* How scripts/dev/long_report.py judges several runs as one: whether a value is compared, whether
+   the runs' values are added up, whether the smallest is the worst. */
 bool sim_expect_compares(const struct sim_expect *expect);
 bool sim_expect_is_added(const struct sim_expect *expect);
 bool sim_expect_wants_much(const struct sim_expect *expect);

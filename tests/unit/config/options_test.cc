@@ -295,11 +295,11 @@ TEST_F(Options, QuestionsAreAnsweredWithoutAConfiguration)
 
 TEST_F(Options, TheExampleFileIsWhatPrintConfigWrites)
 {
-    std::ifstream file(SL_SOURCE_ROOT "/scripts/starlingd.conf.example");
+    std::ifstream file(SL_SOURCE_ROOT "/scripts/dist/starlingd.conf.example");
     std::stringstream text;
     text << file.rdbuf();
     EXPECT_EQ(text.str(), printed(sl_options_print_example))
-        << "run: starlingd --print-config > scripts/starlingd.conf.example";
+        << "run: starlingd --print-config > scripts/dist/starlingd.conf.example";
 }
 
 TEST_F(Options, TheExampleLoadsAndItsCommentedDefaultsAreTheDefaults)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
 # A lab: namespaces ${LAB}1..${LAB}N, each with eth0 on a veth whose other end, pN, is a port of bridge br0
-# in namespace ${LAB}sw. Source it after lib.sh; the caller traps EXIT and calls lab_down.
+# in namespace ${LAB}sw. Source it after common.sh; the caller traps EXIT and calls lab_down.
 #
 # The kernel gets no address on eth0: the DPDK program owns it, and a kernel that shared it would answer ARP
 # and send ICMP port unreachable. Traffic is disturbed only in ${LAB}sw, because AF_PACKET and AF_XDP

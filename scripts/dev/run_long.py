@@ -21,7 +21,7 @@ from pathlib import Path
 
 from long_report import write_report
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 PLOTTED_NODE_SECONDS = 10_000_000  # a plot needs one more run; an hour of thousands of nodes would show nothing in it
 SECONDS = {"us": 1e-6, "ms": 1e-3, "s": 1, "m": 60, "h": 3600}
 

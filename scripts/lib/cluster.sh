@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
 # A whole cluster in a lab: builds programs, starts and watches nodes, and always cleans up. Source it after
-# node.sh, with $port and $nodes set before cluster_prepare.
+# common.sh, with $port and $nodes set before cluster_prepare.
 # shellcheck disable=SC2154,SC2034  # the caller sets $port and $nodes and reads $FIGURE
+. "$ROOT/scripts/lib/lab.sh"
+. "$ROOT/scripts/lib/node.sh"
 
 SERVER_PIDS=() # other programs in the lab, which end after the nodes
 
@@ -32,7 +34,7 @@ trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
-observe() { python3 "$ROOT/scripts/observe.py" "$@"; }
+observe() { python3 "$ROOT/scripts/lib/observe.py" "$@"; }
 
 into_figure() { "$@" >"$RUN/figure"; }
 

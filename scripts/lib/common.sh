@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# Shared by all scripts here. Source it after `set -euo pipefail`.
+# Shared by all shell scripts. Source it after `set -euo pipefail`.
 
-ROOT=$(cd "${BASH_SOURCE[0]%lib.sh}.." && pwd)
+ROOT=$(cd "${BASH_SOURCE[0]%common.sh}../.." && pwd)
 PROGRAM=${0##*/}
 
 say() { printf '%s: %s\n' "$PROGRAM" "$*"; }

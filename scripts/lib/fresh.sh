@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# A fresh Debian in a folder, for trying what a new machine would meet. Source it after lib.sh; the caller removes the folder.
+# A fresh Debian in a folder, for trying what a new machine would meet. Source it after common.sh; the caller removes the folder.
 
 FRESH= # the folder
 

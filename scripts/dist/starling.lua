@@ -1,6 +1,6 @@
 -- SPDX-License-Identifier: BSD-3-Clause
 -- Shows Starling's frames in Wireshark and tshark (4.0 and later): lib/wire/WIRE.md describes them.
---   tshark -X lua_script:scripts/starling.lua -r FILE      or copy it to ~/.local/lib/wireshark/plugins/
+--   tshark -X lua_script:scripts/dist/starling.lua -r FILE      or copy it to ~/.local/lib/wireshark/plugins/
 -- Sealed frames can be read if `starling capture --decrypt` has opened them.
 
 local starling = Proto("starling", "Starling gossip")

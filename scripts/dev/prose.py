@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 # The rules and their test must spell out what is refused. The other files are no prose, or are other people's.
-SKIPPED = re.compile(r"(^|/)(scripts/prose\.py|tests/scripts/prose_test\.py|LICENSE|package-lock\.json)$"
+SKIPPED = re.compile(r"(^|/)(scripts/dev/prose\.py|tests/scripts/prose_test\.py|LICENSE|package-lock\.json)$"
                      r"|(^|/)(tests/fuzz/corpus|node_modules|__pycache__)/|\.(svg|abi)$")
 
 OPENING = re.compile(r"\s*(of|as|for|the\s+same|who)(?=[\s.,:;]|$)", re.I)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Both ends of scripts/demo-forward, on raw sockets, because the kernel has no addresses in the lab.
+"""Both ends of scripts/demos/demo-forward, on raw sockets, because the kernel has no addresses in the lab.
 
 forward.py send INTERFACE MAC SERVICE     packets from ever new ports, 1,000 a second
 forward.py watch INTERFACE SERVICE FILE   keeps in FILE how many have come, and when the last one did

@@ -11,7 +11,7 @@ from pathlib import Path
 MAX_COLUMNS = 120
 MAX_LINES = {"README.md": 120, "CHANGELOG.md": 40}
 MAX_DOCS_LINES = 150
-# scripts/newcomer runs the blocks marked sh. A block without a known mark would be left out unnoticed.
+# scripts/dev/newcomer runs the blocks marked sh. A block without a known mark would be left out unnoticed.
 MARKS = ("sh", "console", "ini", "text", "c", "yaml")
 
 
@@ -47,7 +47,7 @@ def faults_of(page, max_lines):
         if len(line) > MAX_COLUMNS:
             yield number, f"the line has {len(line)} characters; break it at {MAX_COLUMNS}"
         if kind == "opening" and line[3:] not in MARKS:
-            yield number, f"mark the block as one of {', '.join(MARKS)}; scripts/newcomer runs those marked sh"
+            yield number, f"mark the block as one of {', '.join(MARKS)}; scripts/dev/newcomer runs those marked sh"
         for link in links(line) if kind == "prose" else ():
             if not leads_somewhere(page, link):
                 yield number, f"the link {link} leads to no file or heading"
@@ -63,4 +63,4 @@ def faults(root):
 
 
 if __name__ == "__main__":
-    sys.exit("\n".join(faults(Path(sys.argv[1]) if sys.argv[1:] else Path(__file__).resolve().parent.parent)) or None)
+    sys.exit("\n".join(faults(Path(sys.argv[1]) if sys.argv[1:] else Path(__file__).resolve().parents[2])) or None)

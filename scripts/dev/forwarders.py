@@ -11,7 +11,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 GUEST = '#include "guest.h"\n'
 FIRST_STATIC = r"^static "
 L3FWD_POOL = 'rte_mempool_lookup("mbuf_pool_0:0")'
