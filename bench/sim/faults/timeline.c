@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "bench/sim/faults/timeline.h"
 
-#include <err.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -573,9 +572,7 @@ static void act(struct sim_world *w, const struct sim_action *a)
     if (a->verb == SIM_CLOG || a->verb == SIM_STARVE || a->verb == SIM_LIE || a->verb == SIM_OUTAGE)
         sim_watch_act(&w->watch, sim_world_ns(w) + a->duration_ns);
     report_dying_zones(w, a);
-    uint32_t *chosen = malloc(w->scenario->node_count * sizeof(*chosen));
-    if (chosen == NULL)
-        errx(1, "out of memory for %u nodes", w->scenario->node_count);
+    uint32_t *chosen = sim_allocated(malloc(w->scenario->node_count * sizeof(*chosen)));
     uint32_t count = sim_world_pick(w, &a->who, a->verb, chosen);
     bool in_turns = a->duration_ns != 0 && (a->verb == SIM_CRASH || a->verb == SIM_LEAVE);
     for (uint32_t i = 0; i < count; i++) {

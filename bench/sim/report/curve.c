@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "bench/sim/report/curve.h"
 
-#include <err.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "bench/sim/base/grow.h"
 #include "bench/sim/report/figures.h"
 
 /* Latencies from events of one kind until viewers knew of them. */
@@ -15,18 +15,11 @@ struct pool {
     uint64_t total, events; /* see struct sim_curve */
 };
 
-static void *enough(void *memory)
-{
-    if (memory == NULL)
-        errx(1, "out of memory for a curve");
-    return memory;
-}
-
 static void add(struct pool *p, uint64_t after_ns)
 {
     if (p->count == p->capacity) {
         p->capacity = p->capacity == 0 ? 1024 : 2 * p->capacity;
-        p->after_ns = enough(realloc(p->after_ns, p->capacity * sizeof(*p->after_ns)));
+        p->after_ns = sim_allocated(realloc(p->after_ns, p->capacity * sizeof(*p->after_ns)));
     }
     p->after_ns[p->count++] = after_ns;
 }
@@ -46,7 +39,7 @@ static void pool_one(struct pool *p, const struct sim_world *w, const struct sim
 
 static void pool_news(struct pool *p, const struct sim_world *w, enum sim_news_kind kind)
 {
-    uint8_t *counts = enough(malloc(w->scenario->node_count));
+    uint8_t *counts = sim_allocated(malloc(w->scenario->node_count));
     for (uint32_t i = 0; i < w->watch.news[kind].count; i++)
         pool_one(p, w, &w->watch.news[kind].all[i], counts);
     free(counts);
@@ -145,8 +138,8 @@ uint32_t sim_curve_at(const struct sim_curve *c, uint64_t after_ns)
 uint64_t *sim_detections(const struct sim_world *w, uint32_t millionths, uint32_t *count)
 {
     const struct sim_news_list *crashes = &w->watch.news[SIM_NEWS_CRASH];
-    uint64_t *values = enough(malloc((crashes->count + 1) * sizeof(*values)));
-    uint8_t *counts = enough(malloc(w->scenario->node_count));
+    uint64_t *values = sim_allocated(malloc((crashes->count + 1) * sizeof(*values)));
+    uint8_t *counts = sim_allocated(malloc(w->scenario->node_count));
     *count = 0;
     for (uint32_t i = 0; i < crashes->count; i++) {
         uint32_t total = sim_mark_viewers(w, &crashes->all[i], counts);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "bench/sim/report/figures.h"
 
-#include <err.h>
 #include <stdlib.h>
 
+#include "bench/sim/base/grow.h"
 #include "bench/sim/truth/picking.h"
 
 uint32_t sim_mark_viewers(const struct sim_world *w, const struct sim_news *n, uint8_t *counts)
@@ -36,10 +36,8 @@ static uint64_t *news_latencies(const struct sim_world *w, enum sim_news_kind ki
                                 const struct sim_pick *who, uint32_t millionths, uint32_t *count)
 {
     const struct sim_news_list *list = &w->watch.news[kind];
-    uint64_t *values = malloc((list->count + 1) * sizeof(*values));
-    uint8_t *counts = malloc(w->scenario->node_count);
-    if (values == NULL || counts == NULL)
-        errx(1, "out of memory for figures");
+    uint64_t *values = sim_allocated(malloc((list->count + 1) * sizeof(*values)));
+    uint8_t *counts = sim_allocated(malloc(w->scenario->node_count));
     *count = 0;
     for (uint32_t i = 0; i < list->count; i++) {
         const struct sim_news *n = &list->all[i];
@@ -69,9 +67,7 @@ static uint64_t news_percentile(const struct sim_world *w, enum sim_news_kind ki
 static uint64_t *join_latencies(const struct sim_world *w, const struct sim_pick *who,
                                 uint32_t *count)
 {
-    uint64_t *values = malloc((w->watch.start_count + 1) * sizeof(*values));
-    if (values == NULL)
-        errx(1, "out of memory for figures");
+    uint64_t *values = sim_allocated(malloc((w->watch.start_count + 1) * sizeof(*values)));
     *count = 0;
     for (uint32_t i = 0; i < w->watch.start_count; i++) {
         if (sim_world_has(w, who, w->watch.starts[i].node))

@@ -2,7 +2,6 @@
 /* All versions that were ever written, found by id. */
 #include "bench/sim/truth/items.h"
 
-#include <err.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -34,9 +33,7 @@ static void estimates_written(struct sim_world *w)
     estimates->next_ns =
         w->now_ns + READING_ROUNDS * w->scenario->options.config.gossip_interval_ns;
     uint32_t count = 0;
-    uint64_t *values = malloc(w->scenario->node_count * sizeof(*values));
-    if (values == NULL)
-        errx(1, "out of memory for figures");
+    uint64_t *values = sim_allocated(malloc(w->scenario->node_count * sizeof(*values)));
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (w->nodes[i].state != SIM_NODE_DOWN)
             values[count++] = sl_engine_stats(w->nodes[i].engine)->state_spread_ns;
@@ -61,13 +58,6 @@ void sim_estimates_finish(struct sim_world *w)
 
 #define INDEX_CELLS_MIN 64u
 
-static void *grown(void *memory)
-{
-    if (memory == NULL)
-        errx(1, "out of memory for soft state");
-    return memory;
-}
-
 /* ---- shares of the nodes ---- */
 
 static int compare(const void *a, const void *b)
@@ -79,7 +69,7 @@ static int compare(const void *a, const void *b)
 static void list_shares(struct sim_items *items, const struct sim_scenario *s)
 {
     uint32_t count = 1, kept = 1;
-    uint32_t *shares = grown(malloc((s->expect_count + 1) * sizeof(*shares)));
+    uint32_t *shares = sim_allocated(malloc((s->expect_count + 1) * sizeof(*shares)));
     shares[0] = SIM_USUAL_SHARE;
     for (uint32_t i = 0; i < s->expect_count; i++) {
         if (s->expects[i].kind == SIM_EXPECT_STATE)
@@ -100,7 +90,7 @@ void sim_items_create(struct sim_world *w)
     memset(items, 0, sizeof(*items));
     list_shares(items, w->scenario);
     items->index_cells = INDEX_CELLS_MIN;
-    items->index = grown(calloc(items->index_cells, sizeof(*items->index)));
+    items->index = sim_allocated(calloc(items->index_cells, sizeof(*items->index)));
 }
 
 void sim_items_destroy(struct sim_items *items)
@@ -170,7 +160,7 @@ static void grow_index(struct sim_items *items)
         return;
     free(items->index);
     items->index_cells *= 2;
-    items->index = grown(calloc(items->index_cells, sizeof(*items->index)));
+    items->index = sim_allocated(calloc(items->index_cells, sizeof(*items->index)));
     for (uint32_t i = 0; i < items->count; i++)
         *seek(items, items->all[i].id) = i + 1;
 }
@@ -191,7 +181,8 @@ static struct sim_item *take_item(struct sim_world *w, const struct sl_owned_col
         .is_event = is_event,
     };
     if (is_event)
-        item->reported = grown(calloc((w->scenario->node_count + 63) / 64, sizeof(uint64_t)));
+        item->reported =
+            sim_allocated(calloc((w->scenario->node_count + 63) / 64, sizeof(uint64_t)));
     *cell = items->count;
     grow_index(items);
     return &items->all[items->count - 1];
@@ -200,7 +191,7 @@ static struct sim_item *take_item(struct sim_world *w, const struct sl_owned_col
 static struct sl_owned_cold *copy(const struct sl_owned_cold *cold)
 {
     size_t bytes = sl_owned_cold_record_bytes(cold);
-    return memcpy(grown(malloc(bytes)), cold, bytes);
+    return memcpy(sim_allocated(malloc(bytes)), cold, bytes);
 }
 
 /* Links a version where it belongs: a new life whose clock went back writes lower ones. */
@@ -574,9 +565,7 @@ uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *
 {
     const struct sim_items *items = &w->items;
     uint32_t share = find_share(items, millionths);
-    uint64_t *values = malloc((items->version_count + 1) * sizeof(*values));
-    if (values == NULL)
-        errx(1, "out of memory for figures");
+    uint64_t *values = sim_allocated(malloc((items->version_count + 1) * sizeof(*values)));
     *count = 0;
     for (uint32_t i = 0; i < items->version_count; i++) {
         const struct sim_version *v = &items->versions[i];
@@ -595,9 +584,7 @@ uint64_t sim_event_percentile(const struct sim_world *w, uint32_t percentile)
 {
     const struct sim_items *items = &w->items;
     uint32_t share = find_share(items, SIM_USUAL_SHARE), count = 0;
-    uint64_t *values = malloc((items->version_count + 1) * sizeof(*values));
-    if (values == NULL)
-        errx(1, "out of memory for figures");
+    uint64_t *values = sim_allocated(malloc((items->version_count + 1) * sizeof(*values)));
     for (uint32_t i = 0; i < items->version_count; i++) {
         const struct sim_version *v = &items->versions[i];
         if (items->all[v->item].is_event && (v->held > 0 || v->reached > 0))

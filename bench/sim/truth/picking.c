@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "bench/sim/truth/picking.h"
 
-#include <err.h>
 #include <stdlib.h>
+
+#include "bench/sim/base/grow.h"
 
 bool sim_node_fits(const struct sim_node *node, enum sim_verb verb)
 {
@@ -87,10 +88,8 @@ uint32_t sim_world_pick(struct sim_world *w, const struct sim_pick *who, enum si
 uint8_t *sim_world_pick_set(struct sim_world *w, const struct sim_pick *who, enum sim_verb verb)
 {
     uint32_t nodes = w->scenario->node_count;
-    uint8_t *set = calloc(nodes, 1);
-    uint32_t *chosen = malloc(nodes * sizeof(*chosen));
-    if (set == NULL || chosen == NULL)
-        errx(1, "out of memory for %u nodes", nodes);
+    uint8_t *set = sim_allocated(calloc(nodes, 1));
+    uint32_t *chosen = sim_allocated(malloc(nodes * sizeof(*chosen)));
     uint32_t count = sim_world_pick(w, who, verb, chosen);
     for (uint32_t i = 0; i < count; i++)
         set[chosen[i]] = 1;

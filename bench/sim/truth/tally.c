@@ -136,9 +136,8 @@ void sim_tallies_change(struct sim_world *w, const struct sim_node *viewer,
 uint64_t *sim_tally_latencies(const struct sim_world *w, uint32_t expect, uint32_t *count)
 {
     const struct sim_tally *t = &w->tallies[expect];
-    uint64_t *values = malloc((t->lasted_count + t->now_count + 1) * sizeof(*values));
-    if (values == NULL)
-        errx(1, "out of memory for figures");
+    uint64_t *values =
+        sim_allocated(malloc((t->lasted_count + t->now_count + 1) * sizeof(*values)));
     *count = t->lasted_count;
     if (t->lasted_count > 0)
         memcpy(values, t->lasted_ns, t->lasted_count * sizeof(*values));

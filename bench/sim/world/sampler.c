@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "bench/sim/world/sampler.h"
 
-#include <err.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "bench/sim/base/grow.h"
 #include "bench/sim/language/settings.h"
 #include "bench/sim/network/machine.h"
 #include "lib/api/service.h"
@@ -147,9 +147,7 @@ void sim_sampler_create(struct sim_world *w)
     }
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++) {
         w->watched[i] = sl_prng_below(&w->prng, count);
-        w->watched_words[i] = calloc(count, sizeof(uint64_t));
-        if (w->watched_words[i] == NULL)
-            errx(1, "out of memory for %u nodes", count);
+        w->watched_words[i] = sim_allocated(calloc(count, sizeof(uint64_t)));
     }
 }
 

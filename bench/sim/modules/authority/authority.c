@@ -97,10 +97,9 @@ void sim_authority_create(struct sim_world *w)
     a->next_ns = SIM_NEVER;
     if (!w->scenario->decides_facts)
         return;
-    a->lost_until_ns = calloc(w->scenario->node_count, sizeof(*a->lost_until_ns));
-    a->refused_until_ns = calloc(w->scenario->node_count, sizeof(*a->refused_until_ns));
-    if (a->lost_until_ns == NULL || a->refused_until_ns == NULL)
-        errx(1, "out of memory for the authority");
+    a->lost_until_ns = sim_allocated(calloc(w->scenario->node_count, sizeof(*a->lost_until_ns)));
+    a->refused_until_ns =
+        sim_allocated(calloc(w->scenario->node_count, sizeof(*a->refused_until_ns)));
     a->next_ns = w->now_ns;
 }
 
@@ -167,9 +166,7 @@ static void write(struct sim_world *w, struct sim_fact *f, struct sl_fact *fact)
     sign(w, f);
     if (!sl_state_record_read(f->record, f->bytes, &r))
         errx(1, "the authority wrote a malformed fact");
-    f->cold = malloc(sl_owned_cold_bytes(&r));
-    if (f->cold == NULL)
-        errx(1, "out of memory for facts");
+    f->cold = sim_allocated(malloc(sl_owned_cold_bytes(&r)));
     sl_owned_fill(f->cold, &r, w->now_ns);
     f->id = r.id;
     f->word = r.word;
