@@ -4,13 +4,40 @@
  * The node under test: the daemon's own runtime with a full table, on a wire, its clock stopped so
  * that no timer fires while packets are counted. Each of its workers has frames of its own.
  */
+#include <rte_mbuf.h>
+#include <rte_mempool.h>
+#include <rte_ring.h>
+
 #include "bench/rate/emulated_members.h"
 #include "bench/rate/frames.h"
 #include "bench/rate/load.h"
 #include "bench/rate/sealing.h"
 #include "bench/rate/sums.h"
-#include "bench/rate/wire.h"
 #include "dataplane/datapath/runtime.h"
+#include "ports/device/port.h"
+
+__BEGIN_DECLS
+
+/* ---- the wire ---- */
+
+/* A wire of rings, over DPDK's ring driver, with a port at each end: the node's, and the far one,
+ * which is the generator's. */
+
+struct bench_wire_config {
+    uint16_t queues;          /* queues at each end */
+    uint32_t frames;          /* carried at once each way, per queue */
+    struct rte_mempool *pool; /* the driver asks for one */
+    const char *name;         /* no other wire has it */
+};
+
+struct bench_wire {
+    struct sl_port port;     /* the node's end, started */
+    struct sl_port far_port; /* the generator's end */
+    struct rte_ring *to_node[SL_WORKERS_MAX];
+    struct rte_ring *from_node[SL_WORKERS_MAX];
+};
+
+/* ---- the node ---- */
 
 struct bench_node;
 
@@ -22,12 +49,9 @@ struct bench_worker {
     struct bench_frames frames;
     struct bench_senders senders; /* if frames are sealed */
     struct bench_keys floor_keys; /* the senders' keys, by their places */
-    struct sl_prng random;
-    uint64_t records_filled; /* records in the frames put onto the wire so far */
+    uint64_t records_filled;      /* records in the frames put onto the wire so far */
     uint64_t frames_filled;
-    uint64_t answered;        /* PINGs from the node that were answered */
-    uint32_t answers_waiting; /* of these, put onto the wire since the last round began */
-    uint64_t drops;           /* frames that a responder did not handle as it should have */
+    uint64_t drops; /* frames that a responder did not handle as it should have */
 };
 
 struct bench_node {
@@ -40,8 +64,7 @@ struct bench_node {
     struct bench_sealing sealing; /* if frames are sealed */
     struct rte_mempool *packets;  /* what the engine sends */
     struct bench_wire wire;
-    struct sl_port second_port; /* with load.planes */
-    bench_sums_fn sums;         /* used by the floor */
+    bench_sums_fn sums; /* used by the floor */
     struct sl_runtime runtime;
     struct bench_worker workers[SL_WORKERS_MAX];
     uint32_t bytes_per_member; /* the engine's whole memory divided by the members that it has room
@@ -65,13 +88,8 @@ void bench_worker_leave(struct bench_worker *worker);
    node may see a frame only once. Returns how many it put. */
 uint32_t bench_worker_fill(struct bench_worker *worker, uint32_t count, bool redraw);
 
-/* Removes what the node sent. Returns how many packets. */
-uint32_t bench_worker_drain(struct bench_worker *worker);
-
-/* If the node's clock is to run, moves it by the length of the engine's turn that began at
-   start_tsc. What happens between turns takes no time, because the node would have a core of its
-   own. */
-void bench_worker_pass_time(struct bench_worker *worker, uint64_t start_tsc);
+/* Removes what the node sent. */
+void bench_worker_drain(struct bench_worker *worker);
 
 /* Packets that the node dropped or could not handle so far, for all reasons. */
 uint64_t bench_node_drops(const struct bench_node *node);
@@ -86,3 +104,5 @@ bench_responder_fn bench_responder_node(const struct bench_load *load);
 /* The floor. It opens sealed frames, or verifies the checksums of clear ones. It frees frames that
  * ask nothing, and answers the rest by frames of an answer's size. It reads no records. */
 unsigned bench_floor(struct bench_worker *worker);
+
+__END_DECLS

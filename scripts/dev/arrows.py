@@ -1,0 +1,169 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Checks which room includes which: bench, tests -> dataplane -> ports -> lib -> nobody, and inside these the tables in
+their README.md. A row `| `room/` | what lives there | rooms |` allows these rooms and all that they may include, except
+their modules. A folder without a row belongs to the room above it.
+
+Folders of bench/sim/ have an order, too: each calls only those above it in its README's table, and no files call each other in a circle.
+
+Also checks that a header declares only functions of its own file: x.h those of x.c and of x_*.c. Only api/ and starling/, which
+are the interfaces of many files, *_private.h and modules may declare others.
+
+Also checks that no room has or includes two headers of one name, because editors and stack traces show no folders.
+"""
+import graphlib
+import re
+import sys
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+FOLDERS = {"lib": set(), "ports": {"lib"}, "dataplane": {"lib", "ports"},
+           "bench": {"lib", "ports", "dataplane"}, "tests": {"lib", "ports", "dataplane", "bench"}}
+DEFINITION = r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\)\s*\n\{"  # defines a function that other files may call
+EVERYWHERE = {"lib": {"api", "starling"}}  # rooms that every other room of the folder may include
+
+
+def read_table(folder):
+    """Returns {room: rooms named in the last column}."""
+    rows = re.findall(r"^\| `([\w/]+)/` \|.*\|([^|]*)\|$", (ROOT / folder / "README.md").read_text(encoding="utf-8"), re.M)
+    return {room: set(re.findall(r"[\w/]+", allowed)) for room, allowed in rows}
+
+
+def reach(table, room):
+    """All rooms that a room may include, itself too."""
+    found, left = set(), [room]
+    modules = {name for name in table if name.startswith("modules/")}
+    while left:
+        one = left.pop()
+        if one not in found:
+            found.add(one)
+            left += table[one] - modules
+    return found | table[room]
+
+
+def room_of(rooms, path):
+    """The room of a path below a top folder; None if it has none."""
+    return next((str(folder) for folder in Path(path).parents if str(folder) in rooms), None)
+
+
+def includes(path):
+    for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
+        match = re.match(r'#include ["<]((\w+)/[^">]+)[">]', line)
+        if match:
+            yield number, match[1], match[2]
+        if re.match(r"#include <rte_", line):
+            yield number, line.split("<")[1].rstrip(">"), "dpdk"
+
+
+def complaint(folder, room, rooms, included, top):
+    """Why a file of this room must not include that; None if it may."""
+    if top == "dpdk":
+        return "lib/ knows no DPDK" if folder == "lib" else None
+    if top not in FOLDERS:
+        return None
+    if top != folder:
+        if top not in FOLDERS[folder]:
+            return f"{folder}/ stands below {top}/"
+        private = included.endswith("_private.h") and folder != "tests"
+        return f"that header belongs to {Path(included).parent}/ alone" if private else None
+    other = room_of(rooms, Path(included).relative_to(folder))
+    if other in (None, room):
+        return None
+    if included.endswith("_private.h") and not room.startswith("modules/"):
+        return f"that header belongs to {folder}/{other}/ alone"
+    if other not in rooms[room] | EVERYWHERE.get(folder, set()):
+        return f"{folder}/README.md does not let {room}/ include {other}/"
+    return None
+
+
+def strip_comments(text):
+    return re.sub(r"/\*.*?\*/", "", text, flags=re.S)
+
+
+def strangers(folder):
+    """Yields (header, function, file) of what a header declares for another file."""
+    defined, declared = {}, {}
+    for path in sorted((ROOT / folder).rglob("*.[ch]")):
+        text = strip_comments(path.read_text(encoding="utf-8"))
+        if path.suffix == ".c":
+            pattern, names = DEFINITION, defined
+        elif path.parent.name in ("api", "starling") or path.name.endswith("_private.h"):
+            continue
+        else:
+            pattern, names = r"^(?!static|typedef)[a-z][\w *]*?\b(\w+)\([^;{]*\);", declared
+        names.update({match[1]: path for match in re.finditer(pattern, text, re.M)})
+    for function, header in declared.items():
+        source = defined.get(function)
+        if source and "modules" not in source.parts + header.parts and source.parent / source.stem != header.parent / header.stem and \
+                not (source.parent == header.parent and source.stem.startswith(header.stem + "_")):
+            yield header.relative_to(ROOT), function, source.relative_to(ROOT)
+
+
+def wrong_calls(folder):
+    """Yields a line for each call to a folder in a lower row of the README's table, and for a circle of calls between files."""
+    top = ROOT / folder
+    order = re.findall(r"^\| `([\w/]+)/` \|", (top / "README.md").read_text(encoding="utf-8"), re.M) + ["."]
+    texts = {path.relative_to(top): strip_comments(path.read_text(encoding="utf-8")) for path in sorted(top.rglob("*.c"))}
+    for room in sorted({str(file.parent) for file in texts} - set(order)):
+        sys.exit(f"{folder}/README.md: {room}/ has no row in the table of folders")
+    defined = {name: file for file, text in texts.items() for name in re.findall(DEFINITION, text, re.M)}
+    called = {file: {name: defined[name] for name in re.findall(r"\w+", text) if defined.get(name, file) != file}
+              for file, text in texts.items()}
+    for file in texts:
+        for name, other in called[file].items():
+            if order.index(str(other.parent)) > order.index(str(file.parent)):
+                yield f"{folder}/{file}: calls {name}() of {other}, which stands in a lower row of README.md's table"
+    try:
+        graphlib.TopologicalSorter({file: called[file].values() for file in texts}).prepare()
+    except graphlib.CycleError as circle:
+        yield f"{folder}: these files call each other in a circle: {' <- '.join(map(str, circle.args[1]))}"
+
+
+def namesakes(folder):
+    """Yields (room, header, header) of headers with one name that a room has or includes."""
+    seen = {}
+    for path in sorted((ROOT / folder).rglob("*.[ch]")):
+        file = path.relative_to(ROOT)
+        headers = [included for _, included, top in includes(path) if top in FOLDERS] + [str(file)] * (path.suffix == ".h")
+        for header in headers:
+            first = seen.setdefault((file.parent, Path(header).name), header)
+            if first != header:
+                yield file.parent, first, header
+
+
+def main():
+    bad = 0
+    for room, first, second in sorted({found for folder in ("lib", "ports", "dataplane", "bench") for found in namesakes(folder)}):
+        print(f"{room}/: uses both {first} and {second}: name one of them after what it holds")
+        bad += 1
+    for folder in ("lib", "ports", "dataplane"):
+        for header, function, source in strangers(folder):
+            print(f"{header}: declares {function}() of {source}: it belongs into that file's own header")
+            bad += 1
+    for line in wrong_calls("bench/sim"):
+        print(line)
+        bad += 1
+    for folder in FOLDERS:
+        table = read_table(folder) if folder in ("lib", "ports", "dataplane") else {}
+        unknown = {name for allowed in table.values() for name in allowed} - set(table)
+        if unknown:
+            sys.exit(f"{folder}/README.md: the table of rooms allows {', '.join(sorted(unknown))}, which it does not have")
+        rooms = {room: reach(table, room) for room in table}
+        for path in sorted((ROOT / folder).rglob("*.[ch]*")):
+            if path.suffix not in (".c", ".h", ".cc") or "node_modules" in path.parts:
+                continue
+            room = room_of(table, path.relative_to(ROOT / folder))
+            if table and room is None:
+                print(f"{path.relative_to(ROOT)}: its room has no row in {folder}/README.md")
+                bad += 1
+                continue
+            for number, included, top in includes(path):
+                reason = complaint(folder, room, rooms, included, top)
+                if reason:
+                    print(f"{path.relative_to(ROOT)}:{number}: includes {included}: {reason}")
+                    bad += 1
+    return 1 if bad else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

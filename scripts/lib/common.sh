@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# shellcheck shell=bash
+# Shared by all shell scripts. Source it after `set -euo pipefail`.
+
+ROOT=$(cd "${BASH_SOURCE[0]%common.sh}../.." && pwd)
+PROGRAM=${0##*/}
+
+say() { printf '%s: %s\n' "$PROGRAM" "$*"; }
+
+warn() { printf '%s: %s\n' "$PROGRAM" "$*" >&2; }
+
+die() {
+    warn "$*"
+    exit 1
+}
+
+need_root() {
+    [[ $(id -u) -eq 0 ]] || die "$1 needs root; run it with sudo"
+}
+
+# The prefix for a compiler's name: ccache, where it is installed.
+CACHED=
+! command -v ccache >/dev/null || CACHED='ccache '
+
+# configure DIR CC CXX [meson option...]: once per build folder; ninja reconfigures by itself later. After an interruption
+# meson takes a folder for a complete one as soon as it has coredata.dat, and ninja may have removed build.ninja.
+configure() {
+    local dir=$ROOT/$1 cc=$2 cxx=$3
+    shift 3
+    [[ ! -f $dir/build.ninja || ! -f $dir/meson-info/meson-info.json ]] || return 0
+    # The options of a folder that was complete before.
+    if [[ -f $dir/meson-private/cmd_line.txt && -f $dir/meson-private/coredata.dat ]]; then
+        set -- --reconfigure
+    else
+        rm -f "$dir/meson-private/coredata.dat"
+    fi
+    CC=$CACHED$cc CXX=$CACHED$cxx meson setup "$dir" "$ROOT" "$@"
+}
+
+# Meson options of the build with sanitizers, which has the fuzz targets.
+# shellcheck disable=SC2034  # used by some of the scripts
+FUZZ_OPTIONS=(-Doptimization=1 -Ddebug=true -Dc_args=-g1 -Dcpp_args=-g1 -Dfuzz=true
+    "-Db_sanitize=address,undefined" -Db_lundef=false)
+
+# compile DIR [TARGET...]: builds the targets, or all if none is named, at a low priority.
+compile() { nice ninja -C "$ROOT/$1" -j "$(nproc)" "${@:2}"; }
+
+# Runs a long command so that a trap can interrupt it at once; that trap must call stop_child. The command gets a
+# process group of its own, so that stop_child also ends the processes that it has started.
+CHILD=
+interruptibly() {
+    local status=0
+    set -m
+    "$@" </dev/null &
+    CHILD=$!
+    set +m
+    wait "$CHILD" || status=$?
+    CHILD=
+    return "$status"
+}
+
+stop_child() {
+    [[ -z $CHILD ]] || kill -- "-$CHILD" 2>/dev/null || true
+    CHILD=
+}

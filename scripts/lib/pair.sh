@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# shellcheck shell=bash
+# A pair: namespace ${LAB}1 with the program that is measured, ${LAB}2 with starling-bench's generator, and one veth, or
+# a memif socket, between them. Source it after cluster.sh, whose clean-up it uses, with $nodes=1 and $RUN not yet set.
+# shellcheck disable=SC2154  # cluster.sh's choose_memory sets $huge
+
+pair_prepare() {
+    local side
+    RUN=$(mktemp -d "/tmp/starling-$PROGRAM.XXXXXX")
+    choose_memory
+    LAB=sl$$-
+    lab_make_namespace "${LAB}1"
+    lab_make_namespace "${LAB}2"
+    ip -n "${LAB}1" link add eth0 address "$(lab_mac 0 1)" type veth \
+        peer name eth0 address "$(lab_mac 0 2)" netns "${LAB}2"
+    for side in 1 2; do lab_plain_interface "$LAB$side" eth0; done
+    read -r first_cpu < <(taskset -pc $$ | sed -E 's/.*: ([0-9]+).*/\1/')
+}
+
+# pair_start PORT [OPTION...]: the node, on the first CPU; the generator takes the last.
+pair_start() {
+    local options=(--join.seeds= --workers.idle=busy "--workers.cpus=$first_cpu" --protocol.byte_cap=none "${@:2}")
+    [[ $1 != memif ]] || options+=("--port.spec=memif:$RUN/memif.sock,role=server")
+    node_start 1 "${1/memif/af_packet}" "$huge" "${options[@]}" # the file must be valid by itself
+    node_ready 1
+}
+
+# Shows the drivers' messages on stderr only if the command fails.
+without_chatter() {
+    "$@" 2>"$RUN/chatter" || {
+        tail -n 15 "$RUN/chatter" >&2
+        return 1
+    }
+}
+
+# pair_generate PORT [OPTION...]: sets FIGURE to what the generator prints.
+pair_generate() {
+    local spec=$1:eth0
+    [[ $1 != memif ]] || spec=memif:$RUN/memif.sock,role=client
+    figure without_chatter ip netns exec "${LAB}2" "$STARLING-bench" generate --port "$spec" --config "$RUN/n1.conf" --json "${@:2}"
+}
