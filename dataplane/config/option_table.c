@@ -12,8 +12,8 @@
             fallback, example, help                                                               \
     }
 /* Knobs of the protocol take their defaults from the profile and their bounds from
- * sl_config_check(). The order matters in one place: suspicion times must come after the knobs that
- * they are derived from. */
+ * sl_config_check(). The order matters in one place: zone_patience must come after max_pause, from
+ * which its default is derived. */
 #define KNOB(type, key, field, help) \
     ROW("protocol", key, type, config.field, 0, UINT64_MAX, NULL, NULL, NULL, help)
 #define CHOICE_KNOB(key, field, choices, help) \
@@ -65,9 +65,10 @@ const struct sl_option sl_option_table[] = {
     ROW("port", "vlan", NUMBER, vlan, 0, 4094, NULL, "0", NULL,
         "802.1Q VLAN id of every frame. 0: untagged."),
     ROW("port", "dscp", NUMBER, dscp, 0, 63, NULL, "48", NULL,
-        "DSCP of every packet sent. 48: CS6, network control."),
+        "DSCP of every packet sent, in both planes. 48: CS6, network control."),
     ROW("port", "udp_port", NUMBER, udp_port, 1, 65535, NULL, "7947", NULL,
-        "First UDP port of gossip. The node uses one port for each worker, or up to 8 for each if "
+        "First UDP port of gossip, in both planes. The node uses one port for each worker, or up "
+        "to 8 for each if "
         "the NIC reports how it spreads flows over its queues."),
     ROW("port", "spare_ports", NUMBER, spare_ports, 0, 15, NULL, "2", NULL,
         "Further UDP ports, from which copies of the later tries of a probe leave. A network with "
@@ -98,10 +99,6 @@ const struct sl_option sl_option_table[] = {
         "Size of the largest IP packet on the second link, in bytes. 0: the device's MTU."),
     ROW("port.b", "vlan", NUMBER, second.vlan, 0, 4094, NULL, "0", NULL,
         "802.1Q VLAN id of every frame on the second link. 0: untagged."),
-    ROW("port.b", "dscp", NUMBER, second.dscp, 0, 63, NULL, "48", NULL,
-        "DSCP of every packet sent in the second network."),
-    ROW("port.b", "udp_port", NUMBER, second.udp_port, 1, 65535, NULL, "7947", NULL,
-        "First UDP port of gossip in the second network."),
     ROW("join", "seeds", SEEDS, seeds, 0, SL_SEEDS_MAX, NULL, "", NULL,
         "Members through which this node joins, separated by commas: address, [IPv6]:port, DNS "
         "name, name:port. Give all nodes the same list: a node skips itself."),
@@ -262,15 +259,6 @@ const struct sl_option sl_option_table[] = {
 
     KNOB(NUMBER, "max_members", max_members,
          "Number of members that the member table can hold; fixed at start."),
-    KNOB(NUMBER, "table_load_percent", table_load_percent,
-         "How full the member table may get, in percent: a lower value makes it faster and larger. "
-         "0: 35, or 65 above 65,536 members."),
-    KNOB(SIZE, "member_record_bytes", member_record_bytes,
-         "Average room for a member's name, addresses and zone. 0: 128 bytes, or 40 above 65,536 "
-         "members, which holds a name of 16 bytes, an IPv4 address, and no zone."),
-    KNOB(NUMBER, "max_rumours", max_rumours, "Most updates that this node spreads at once."),
-    KNOB(NUMBER, "max_suspicions", max_suspicions,
-         "Most members that can be under suspicion at once."),
     KNOB(SIZE, "frame_bytes", frame_bytes,
          "Largest UDP payload that this node sends. Set the same value at all nodes: a node with a "
          "lower value cannot pass on the longest values of the others."),
@@ -292,71 +280,28 @@ const struct sl_option sl_option_table[] = {
          "0: this node neither sends nor reports user events."),
     KNOB(NUMBER, "max_facts", max_facts,
          "Most hard facts of the authority, such as revocations, that this node holds."),
-    KNOB(DURATION, "probe_period", probe_period_ns,
-         "Time between two probes. Each probe checks one member."),
-    KNOB(NUMBER, "probe_tries", probe_tries, "Number of direct PINGs in one probe."),
-    KNOB(DURATION, "probe_try_interval", probe_try_interval_ns,
-         "Time between the PINGs of one probe; it may be shorter than a round trip."),
-    KNOB(NUMBER, "probe_helpers", probe_helpers,
-         "Number of members that are asked in one round to probe a silent member indirectly."),
-    KNOB(NUMBER, "probe_helper_rounds", probe_helper_rounds,
-         "Number of rounds of indirect probes, each with new helpers."),
-    KNOB(DURATION, "probe_helper_wait", probe_helper_wait_ns,
-         "How long the node waits for the answers to one round of indirect probes."),
     KNOB(DURATION, "max_pause", max_pause_ns,
          "How long a healthy member may pause without being declared dead."),
-    KNOB(DURATION, "spread", spread_ns, "Time in which an update reaches nearly all members."),
-    KNOB(DURATION, "suspicion_min", suspicion_min_ns,
-         "Suspicion time once enough accusers agree; unless set, max_pause + spread."),
-    KNOB(DURATION, "suspicion_max", suspicion_max_ns,
-         "Suspicion time with a single accuser; unless set, it follows from max_pause and spread."),
-    KNOB(NUMBER, "suspicion_confirmations", suspicion_confirmations,
-         "Number of further accusers that bring the suspicion time down to suspicion_min."),
     KNOB(DURATION, "zone_patience", zone_patience_ns,
          "Time after which the members of an unreachable zone count as dead; unless set, five "
          "minutes and a margin."),
     CHOICE_KNOB("gossip_mode", gossip_mode, "push|pull|push-pull",
                 "What a gossip round does: it sends news (push), asks for news (pull), or sends "
                 "news and asks only if it has none (push-pull)."),
-    KNOB(DURATION, "gossip_interval", gossip_interval_ns,
-         "Time between gossip rounds while the node has news."),
-    KNOB(DURATION, "gossip_idle_interval", gossip_idle_interval_ns,
-         "Time between gossip rounds while the node has no news."),
     KNOB(NUMBER, "gossip_fanout", gossip_fanout, "Number of peers in one gossip round."),
-    KNOB(NUMBER, "gossip_near_percent", gossip_near_percent,
-         "Percent of gossip peers that are chosen from this node's zone; the rest are chosen from "
-         "all zones."),
-    KNOB(NUMBER, "transmit_multiplier", transmit_multiplier,
-         "A node sends each update transmit_multiplier * ceil(log10(members + 1)) times."),
     KNOB(CAP, "byte_cap", byte_cap,
          "Most bytes a second that this node sends and receives, over any three seconds; a rare "
          "second may have a quarter more. "
          "Gossip waits once half of the cap is used. News of soft state and events gets a "
          "quarter of the cap. none: no cap, also while joining; for benchmarks."),
     KNOB(SIZE, "byte_cap_joining", byte_cap_joining,
-         "Cap in bytes a second that replaces byte_cap until the node has joined, and during "
-         "join_grace."),
-    KNOB(SIZE, "byte_cap_seed", byte_cap_seed,
-         "Cap in bytes a second for a node whose own address is among its seeds, if it is higher "
-         "than the other caps."),
-    KNOB(DURATION, "join_grace", join_grace_ns,
-         "How long after the node's start byte_cap_joining applies, even if the node has joined."),
-    KNOB(DURATION, "join_retry_min", join_retry_min_ns,
-         "First wait between tries to reach a seed; doubles up to join_retry_max."),
+         "Cap in bytes a second that replaces byte_cap until the node has joined, and in its "
+         "first minute."),
     KNOB(DURATION, "join_retry_max", join_retry_max_ns,
-         "Longest wait between tries to reach a seed."),
+         "Longest wait between tries to reach a seed. The wait starts at 200ms, and doubles."),
     KNOB(DURATION, "dead_retention", dead_retention_ns,
-         "How long dead members are remembered. It must be longer than any partition that is to "
-         "heal."),
-    KNOB(DURATION, "left_retention", left_retention_ns,
-         "How long members that left or were removed are remembered. This and dead_retention must "
-         "be at least zone_patience + suspicion_max."),
-    KNOB(DURATION, "reconnect_interval", reconnect_interval_ns,
-         "Time between tries to reach a dead member or a seed, so that the cluster merges again "
-         "after a partition."),
-    KNOB(
-        DURATION, "repair_patience", repair_patience_ns,
-        "How long this node's view may differ from others before it is repaired; at least spread."),
+         "How long members that died, left or were removed are remembered. It must be longer than "
+         "any partition that is to heal."),
 };
 
 const uint32_t sl_option_count = sizeof(sl_option_table) / sizeof(sl_option_table[0]);

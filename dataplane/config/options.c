@@ -193,10 +193,11 @@ static int understand_all(struct loader *l)
     if (error == 0)
         error = sl_profile_load(config, l->options->profile);
     for (uint32_t row = 0; error == 0 && row < sl_option_count; row++) {
-        if (sl_option_table[row].offset == offsetof(struct sl_options, config.suspicion_min_ns))
+        if (sl_option_table[row].offset == offsetof(struct sl_options, config.zone_patience_ns))
             sl_config_derive(config); /* sees what was set so far; later keys may overrule it */
         error = understand(l, row);
     }
+    config->left_retention_ns = config->dead_retention_ns; /* a partition can revive either kind */
     sl_config_note_setup(config);
     return error;
 }

@@ -22,7 +22,7 @@
 __BEGIN_DECLS
 
 #define SL_OPTIONS_FILE "/etc/starling/starlingd.conf" /* read if --config is not given */
-#define SL_OPTIONS_KEYS 136                            /* at least the rows of the table */
+#define SL_OPTIONS_KEYS 104                            /* at least the rows of the table */
 #define SL_OPTIONS_WHY  512                            /* bytes for the longest sentence */
 
 enum sl_huge {
@@ -77,7 +77,7 @@ struct sl_options_second {
     struct sl_port_spec port; /* its text is empty if there is no second plane */
     struct sl_options_family v4, v6;
     struct sl_endpoint advertise_v4, advertise_v6;
-    uint32_t mtu, vlan, dscp, udp_port;
+    uint32_t mtu, vlan;
 };
 
 /* Sessions of Bidirectional Forwarding Detection. */
@@ -146,7 +146,7 @@ struct sl_options {
     uint32_t udp_port; /* first of the node's ports: see struct sl_net */
     uint32_t spare_ports;
     struct sl_options_second second;
-    uint32_t plane; /* the one that `port` and the fields up to `udp_port` describe */
+    uint32_t plane; /* the one that `port` and the fields up to `vlan` describe */
     uint32_t seed_count;
     char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1]; /* each has passed sl_seed_parse() */
     uint32_t security;                               /* enum sl_security */

@@ -170,8 +170,6 @@ static void copy_second(const struct sl_options *o, struct sl_options *out)
     out->advertise_v6 = b->advertise_v6;
     out->mtu = b->mtu;
     out->vlan = b->vlan;
-    out->dscp = b->dscp;
-    out->udp_port = b->udp_port;
     out->finds_address = out->lacks_address = out->had_route = false;
     out->config.v4 = out->config.v6 = out->config.bound_v4 = out->config.bound_v6 = none;
 }

@@ -3,7 +3,7 @@
 /*
  * Resolves the seeds and passes their endpoints to the engine as they become known. Names are
  * resolved again every SL_JOINER_EVERY_NS, because their addresses change. Retries come sooner
- * (join_retry_min to join_retry_max) while a name has no address, and while this node knows no live
+ * (join_retry_max at the latest) while a name has no address, and while this node knows no live
  * member, because the seeds may have moved. A source of the control thread's loop.
  */
 #include <stdbool.h>

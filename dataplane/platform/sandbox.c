@@ -385,7 +385,7 @@ static uint64_t needed_by_port(enum sl_port_kind kind, uint32_t udp_port)
 static uint64_t needed(const struct sl_options *o)
 {
     return needed_by_port(o->port.kind, o->udp_port) |
-           (sl_options_has_planes(o) ? needed_by_port(o->second.port.kind, o->second.udp_port) : 0);
+           (sl_options_has_planes(o) ? needed_by_port(o->second.port.kind, o->udp_port) : 0);
 }
 
 static void report(const char *what, int rc)

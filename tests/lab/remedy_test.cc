@@ -255,8 +255,7 @@ TEST_F(Remedy, WhereLongFramesVanishAllNodesSendShorterOnes)
 TEST_F(Remedy, AHigherByteCapLetsAllNewsPass)
 {
     const auto capped = [](const std::string &cap) {
-        return Flags{"--protocol.byte_cap=" + cap, "--protocol.byte_cap_joining=" + cap,
-                     "--protocol.byte_cap_seed=" + cap};
+        return Flags{"--protocol.byte_cap=" + cap, "--protocol.byte_cap_joining=" + cap};
     };
     first->crash();
     first->start(capped("20000"));

@@ -245,7 +245,8 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
     EXPECT_EQ(refusal("nodes 3\nprofile moon"),
               "f:2: 'moon', expected 'lan', 'wan', 'edge' or 'metered'");
     EXPECT_EQ(refusal("nodes 3\nset probe_periot 1s"),
-              "f:2: no knob 'probe_periot', expected a key of starlingd's [protocol]; did you mean "
+              "f:2: no knob 'probe_periot', expected a key of starlingd's [protocol] or one from "
+              "bench/sim/language/settings.c; did you mean "
               "'probe_period'?");
     EXPECT_EQ(refusal("nodes 3\nset probe_tries x"),
               "f:2: probe_tries is 'x', expected: write a whole number");
@@ -318,12 +319,13 @@ TEST_F(Scenario, AKnobOutOfBoundsIsRefusedInItsOwnLine)
     EXPECT_EQ(refusal("nodes 3\nstart formed\nset probe_tries 2\nset dead_retention 10000ms\n"
                       "set spread 1s\n"),
               "f:4: set dead_retention 10000ms: dead_retention is 10s, must be within 307s and "
-              "8760h: at least zone_patience + suspicion_max, so that dead and left members are "
+              "8760h: at least zone_patience and one suspicion, so that dead and left members are "
               "kept beyond the longest cut");
     EXPECT_EQ(refusal("nodes 3\nset gossip_fanout 99\nstart formed\nset probe_tries 2\n"),
               "f:2: set gossip_fanout 99: gossip_fanout is 99, must be within 1 and 16");
     EXPECT_EQ(refusal("nodes 3\nset fanout 5"),
-              "f:2: no knob 'fanout', expected a key of starlingd's [protocol]; did you mean "
+              "f:2: no knob 'fanout', expected a key of starlingd's [protocol] or one from "
+              "bench/sim/language/settings.c; did you mean "
               "'gossip_fanout'?");
 }
 

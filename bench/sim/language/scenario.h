@@ -181,7 +181,7 @@ struct sim_expect {
 /* set KEY VALUE [for RANGE] */
 struct sim_setting {
     struct sim_pick who; /* ALL, or RANGES */
-    uint32_t option;     /* row of sl_option_table */
+    uint32_t option;     /* see option_at() in settings.c */
     uint32_t line;
     char value[32];
 };

@@ -9,12 +9,79 @@
 #include "dataplane/config/option_table.h"
 #include "dataplane/config/option_value.h"
 #include "lib/api/profile.h"
+#include "ports/os/plain_text.h"
+
+#define KNOB(kind, name, field)                                                         \
+    {                                                                                   \
+        .key = name, .type = kind, .offset = offsetof(struct sl_options, config.field), \
+        .most = UINT64_MAX                                                              \
+    }
+#define NUMBER(name)   KNOB(SL_OPTION_NUMBER, #name, name)
+#define SIZE(name)     KNOB(SL_OPTION_SIZE, #name, name)
+#define DURATION(name) KNOB(SL_OPTION_DURATION, #name, name##_ns)
+
+/* Settings that starlingd takes from its profile alone. lib/api/config.h explains them. */
+static const struct sl_option knobs[] = {
+    NUMBER(table_load_percent),
+    SIZE(member_record_bytes),
+    NUMBER(max_rumours),
+    NUMBER(max_suspicions),
+    DURATION(probe_period),
+    NUMBER(probe_tries),
+    DURATION(probe_try_interval),
+    NUMBER(probe_helpers),
+    NUMBER(probe_helper_rounds),
+    DURATION(probe_helper_wait),
+    DURATION(spread),
+    DURATION(suspicion_min),
+    DURATION(suspicion_max),
+    NUMBER(suspicion_confirmations),
+    DURATION(gossip_interval),
+    DURATION(gossip_idle_interval),
+    NUMBER(gossip_near_percent),
+    NUMBER(transmit_multiplier),
+    SIZE(byte_cap_seed),
+    DURATION(join_grace),
+    DURATION(join_retry_min),
+    DURATION(left_retention),
+    DURATION(reconnect_interval),
+    DURATION(repair_patience),
+};
+#define KNOB_COUNT (sizeof(knobs) / sizeof(knobs[0]))
+
+/* The simulator's own knobs are numbered after starlingd's keys. */
+static const struct sl_option *option_at(uint32_t row)
+{
+    return row < sl_option_count ? &sl_option_table[row] : &knobs[row - sl_option_count];
+}
+
+static int find_option(const char *key)
+{
+    for (uint32_t i = 0; i < KNOB_COUNT; i++) {
+        if (strcmp(knobs[i].key, key) == 0)
+            return (int)(sl_option_count + i);
+    }
+    return sl_option_find("protocol", key);
+}
+
+static void suggest(const char *key, char *out, size_t out_bytes)
+{
+    uint32_t best = sl_typo_tolerance(key) + 1;
+    sl_option_suggest("protocol", key, out, out_bytes);
+    for (uint32_t i = 0; i < KNOB_COUNT; i++) {
+        uint32_t distance = sl_typo_distance(key, knobs[i].key);
+        if (distance < best) {
+            best = distance;
+            snprintf(out, out_bytes, "; did you mean '%s'?", knobs[i].key);
+        }
+    }
+}
 
 static bool is_twice(struct sim_words *w, const struct sim_scenario *s, const char *key)
 {
     for (uint32_t i = 0; i < s->setting_count; i++) {
         if (s->settings[i].who.kind == SIM_PICK_ALL &&
-            strcmp(sl_option_table[s->settings[i].option].key, key) == 0)
+            strcmp(option_at(s->settings[i].option)->key, key) == 0)
             return !sim_refuse(w, "%s a second time (first in line %u), expected it once", key,
                                s->settings[i].line);
     }
@@ -56,12 +123,15 @@ bool sim_parse_set(struct sim_words *w, struct sim_scenario *s)
     const char *value = sim_take(w, "the value behind its key");
     if (key == NULL || value == NULL)
         return false;
-    int row = sl_option_find("protocol", key);
+    int row = find_option(key);
     if (row < 0) {
-        sl_option_suggest("protocol", key, why, sizeof(why));
-        return sim_refuse(w, "no knob '%s', expected a key of starlingd's [protocol]%s", key, why);
+        suggest(key, why, sizeof(why));
+        return sim_refuse(w,
+                          "no knob '%s', expected a key of starlingd's [protocol] or one from "
+                          "bench/sim/language/settings.c%s",
+                          key, why);
     }
-    if (sl_option_parse(&sl_option_table[row], value, &tried, why, sizeof(why)) != 0)
+    if (sl_option_parse(option_at((uint32_t)row), value, &tried, why, sizeof(why)) != 0)
         return sim_refuse(w, "%s is '%s', expected: %s", key, value, why);
     struct sim_pick who;
     if (!take_whose(w, s, key, &who))
@@ -78,7 +148,7 @@ bool sim_parse_set(struct sim_words *w, struct sim_scenario *s)
 
 static bool sets(const struct sim_setting *setting, const char *key)
 {
-    return strcmp(sl_option_table[setting->option].key, key) == 0;
+    return strcmp(option_at(setting->option)->key, key) == 0;
 }
 
 /* Suspicion times are derived from these two, unless they are set themselves. */
@@ -96,8 +166,7 @@ static void apply(const struct sim_scenario *s, uint32_t node, uint32_t but, boo
         const struct sim_setting *setting = &s->settings[i];
         bool meant = setting->who.kind == SIM_PICK_ALL || sim_pick_has(&setting->who, node);
         if (i != but && meant && others_follow(setting) == first_turn)
-            sl_option_parse(&sl_option_table[setting->option], setting->value, options, why,
-                            sizeof(why));
+            sl_option_parse(option_at(setting->option), setting->value, options, why, sizeof(why));
     }
 }
 
@@ -197,8 +266,7 @@ static bool check(struct sim_words *w, const struct sim_scenario *s, uint32_t no
         return sim_refuse(w, "%s", why);
     const struct sim_setting *setting = &s->settings[find_culprit(s, node)];
     w->line = setting->line;
-    return sim_refuse(w, "set %s %s: %s", sl_option_table[setting->option].key, setting->value,
-                      why);
+    return sim_refuse(w, "set %s %s: %s", option_at(setting->option)->key, setting->value, why);
 }
 
 static bool check_near(struct sim_words *w, const struct sim_scenario *s)

@@ -206,13 +206,14 @@ static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
 {
     const uint64_t day = 86400 * S;
     const uint64_t longest_cut_ns = c->zone_patience_ns + c->suspicion_max_ns;
-    static const char outlives[] = "at least zone_patience + suspicion_max, so that dead and left "
-                                   "members are kept beyond the longest cut";
+    static const char outlives[] = "at least zone_patience and one suspicion, so that dead and "
+                                   "left members are kept beyond the longest cut";
     const struct sl_bound bounds[] = {
         {"probe_period", c->probe_period_ns, 1 * MS, day, TIME, NULL},
         {"probe_try_interval", c->probe_try_interval_ns, MS / 10, day, TIME, NULL},
         {"probe_helper_wait", c->probe_helper_wait_ns, MS / 10, day, TIME, NULL},
-        {"max_pause", c->max_pause_ns, 0, day, TIME, NULL},
+        /* The times that are derived from it must stay within a day. */
+        {"max_pause", c->max_pause_ns, 0, day / 4, TIME, NULL},
         {"spread", c->spread_ns, 1 * MS, day, TIME, NULL},
         {"suspicion_min", c->suspicion_min_ns, 1 * MS, day, TIME, NULL},
         {"suspicion_max", c->suspicion_max_ns, c->suspicion_min_ns, day, TIME,
@@ -226,8 +227,7 @@ static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
         {"grace", c->grace_ns, c->stale_ns, 365 * day, TIME, "at least stale"},
         {"join_grace", c->join_grace_ns, 0, day, TIME, NULL},
         {"join_retry_min", c->join_retry_min_ns, 1 * MS, day, TIME, NULL},
-        {"join_retry_max", c->join_retry_max_ns, c->join_retry_min_ns, day, TIME,
-         "at least join_retry_min"},
+        {"join_retry_max", c->join_retry_max_ns, c->join_retry_min_ns, day, TIME, NULL},
         /* Otherwise members beyond a cut would bring a dead member back. */
         {"dead_retention", c->dead_retention_ns, longest_cut_ns, 365 * day, TIME, outlives},
         {"left_retention", c->left_retention_ns, longest_cut_ns, 365 * day, TIME, outlives},

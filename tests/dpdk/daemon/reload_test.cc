@@ -165,12 +165,12 @@ TEST_F(Reload, AClientThatAsksGetsTheResultWhenTheEngineHasAnswered)
                                                                     r->waiting + "/" + r->error);
     };
     holds = true;
-    write("tags = role=web\n[protocol]\nprobe_tries = 7\n");
+    write("tags = role=web\n[protocol]\ngossip_fanout = 7\n");
     EXPECT_EQ(sl_reload_for(&reload, note, &results), 0);
     EXPECT_EQ(sl_reload_for(&reload, note, &results), -EINPROGRESS);
     EXPECT_TRUE(results.empty());
     finish();
-    EXPECT_EQ(results, std::vector<std::string>{"node.tags/protocol.probe_tries/"});
+    EXPECT_EQ(results, std::vector<std::string>{"node.tags/protocol.gossip_fanout/"});
     write("colour = red\n");
     EXPECT_EQ(sl_reload_for(&reload, note, &results), 0);
     ASSERT_EQ(results.size(), 2u);
@@ -200,10 +200,10 @@ TEST_F(Reload, ABrokenFileChangesNothing)
 
 TEST_F(Reload, WhatNeedsARestartIsNotTakenOver)
 {
-    write("tags = role=cache\n[protocol]\nprobe_tries = 7\n");
-    uint32_t before = options->config.probe_tries;
+    write("tags = role=cache\n[protocol]\ngossip_fanout = 7\n");
+    uint32_t before = options->config.gossip_fanout;
     hang_up();
-    EXPECT_EQ(options->config.probe_tries, before);
+    EXPECT_EQ(options->config.gossip_fanout, before);
 }
 
 TEST_F(Reload, TheMachinesAddressNeedsNoRestartWhenItIsAnother)

@@ -10,14 +10,14 @@ using namespace options_test;
 
 TEST_F(Options, UnknownKeysSuggestTheNearest)
 {
-    EXPECT_EQ(complaint("[protocol]\nprob_period = 1s\n"),
-              "FILE:9: unknown key 'prob_period' in [protocol]; did you mean 'probe_period'?");
+    EXPECT_EQ(complaint("[protocol]\nmax_pase = 1s\n"),
+              "FILE:9: unknown key 'max_pase' in [protocol]; did you mean 'max_pause'?");
     EXPECT_EQ(complaint("[protocol]\nfanout = 5\n"),
               "FILE:9: unknown key 'fanout' in [protocol]; did you mean 'gossip_fanout'?");
-    EXPECT_EQ(complaint("[protcol]\nprobe_period = 1s\n"),
-              "FILE:9: unknown key 'probe_period' in [protcol]; did you mean [protocol]?");
-    EXPECT_EQ(complaint("[protocol]\njoin_retry_mix = 1s\n"),
-              "FILE:9: unknown key 'join_retry_mix' in [protocol]; did you mean 'join_retry_min'?")
+    EXPECT_EQ(complaint("[protcol]\nmax_pause = 1s\n"),
+              "FILE:9: unknown key 'max_pause' in [protcol]; did you mean [protocol]?");
+    EXPECT_EQ(complaint("[protocol]\nmax_fents = 1\n"),
+              "FILE:9: unknown key 'max_fents' in [protocol]; did you mean 'max_events'?")
         << "the first of those that are as near";
     for (const std::string name : {"port2", "plane.b"})
         EXPECT_EQ(complaint("[" + name + "]\nspec = udp\n"),
@@ -142,8 +142,8 @@ TEST_F(Options, BadValuesSayWhatToWrite)
     const std::string duration =
         ": write a whole number and its unit (ns, us, ms, s, m, h), such as 200ms";
     for (const char *bad : {"200", "ms", "-1s", "1.5s", "200 parsecs", "99999999999999h", ""})
-        EXPECT_EQ(complaint(std::string("[protocol]\nprobe_period = ") + bad + "\n"),
-                  std::string("FILE:9: [protocol] probe_period = ") + bad + duration);
+        EXPECT_EQ(complaint(std::string("[protocol]\nmax_pause = ") + bad + "\n"),
+                  std::string("FILE:9: [protocol] max_pause = ") + bad + duration);
     EXPECT_EQ(complaint("[protocol]\nbyte_cap = 5GB\n"),
               "FILE:9: [protocol] byte_cap = 5GB: write a size below 4 GiB, such as 1232, 100KB or "
               "1MiB");
@@ -200,8 +200,8 @@ TEST_F(Options, KeysThatDoNotFitTogetherAreFoundWithTheirLine)
               "and spare_ports follow; set at most 65531");
     EXPECT_EQ(complaint("[workers]\ncount = 2\ncpus = 1,2\n"),
               "FILE:10: [workers] cpus: 2 CPUs for one engine and 2 workers; list 3");
-    EXPECT_EQ(complaint("[protocol]\nprobe_tries = 0\n"),
-              "FILE:9: [protocol] probe_tries: probe_tries is 0, must be within 1 and 16");
+    EXPECT_EQ(complaint("[protocol]\ngossip_fanout = 0\n"),
+              "FILE:9: [protocol] gossip_fanout: gossip_fanout is 0, must be within 1 and 16");
     EXPECT_EQ(
         complaint("[protocol]\nmax_keys = 100\nmax_member_keys = 101\n"),
         "FILE:10: [protocol] max_member_keys: 101 is more than all members may have together, "
@@ -225,9 +225,9 @@ TEST_F(Options, ABfdPeerIsANeighbour)
 
 TEST_F(Options, BadFlagsAreToldByName)
 {
-    EXPECT_EQ(load(kLeast, {"--protocol.prob_period=1s"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: unknown flag --protocol.prob_period; did you mean "
-                     "--protocol.probe_period?");
+    EXPECT_EQ(load(kLeast, {"--protocol.max_pase=1s"}), -EINVAL);
+    EXPECT_EQ(why(), "starlingd: unknown flag --protocol.max_pase; did you mean "
+                     "--protocol.max_pause?");
     const std::pair<std::string, std::string> typos[] = {
         {"--cluster.names", "--cluster.name"}, {"--nod.name", "--node.name"},
         {"--node.mtu", "--port.mtu"},          {"--max_keyz", "--protocol.max_keys"},

@@ -11,17 +11,17 @@ using SecondPort = Options;
 TEST_F(SecondPort, GivesTheNodeItsSecondAddress)
 {
     ASSERT_EQ(load(kLeast + std::string("[port.b]\nspec = ring\naddress = 10.1.0.2/24\n"),
-                   {"--port.b.udp_port=99", "--udp_port=88"}),
+                   {"--udp_port=88"}),
               0)
         << why_;
     const uint8_t ip[4] = {10, 1, 0, 2};
-    sl_endpoint wanted = sl_endpoint_v4(ip, 99);
+    sl_endpoint wanted = sl_endpoint_v4(ip, 88);
     wanted.plane = 1;
     EXPECT_TRUE(sl_endpoint_equal(&o_->config.second, &wanted));
     EXPECT_EQ(o_->config.v4.port, 88);
     auto second = std::make_unique<sl_options>();
     sl_options_of_second(o_.get(), second.get());
-    EXPECT_EQ(second->udp_port, 99u);
+    EXPECT_EQ(second->udp_port, 88u);
     EXPECT_EQ(second->v4.address[1], 1);
 }
 

@@ -113,19 +113,18 @@ TEST_F(Options, AProfileGivenLastStillComesFirst)
     EXPECT_EQ(o_->config.probe_period_ns, 20000000u);
     EXPECT_EQ(o_->config.max_pause_ns, 200000000u);
     EXPECT_EQ(o_->config.suspicion_min_ns, 260000000u); // derived from the new pause
-    ASSERT_EQ(load(std::string(kLeast) + "[protocol]\nsuspicion_min = 500ms\nmax_pause = 200ms\n"),
-              0)
+    ASSERT_EQ(load(std::string(kLeast) + "[protocol]\nzone_patience = 20s\nmax_pause = 200ms\n"), 0)
         << why();
-    EXPECT_EQ(o_->config.suspicion_min_ns, 500000000u);
+    EXPECT_EQ(o_->config.zone_patience_ns, 20000000000u);
 }
 
 TEST_F(Options, FlagsWinOverTheFileInEveryForm)
 {
-    ASSERT_EQ(load(std::string(kLeast) + "[protocol]\nprobe_tries = 2\n[workers]\ncount = 1\n",
-                   {"--protocol.probe_tries=5", "--workers.count", "2", "--max_pause=1s"}),
+    ASSERT_EQ(load(std::string(kLeast) + "[protocol]\ngossip_fanout = 2\n[workers]\ncount = 1\n",
+                   {"--protocol.gossip_fanout=5", "--workers.count", "2", "--max_pause=1s"}),
               0)
         << why();
-    EXPECT_EQ(o_->config.probe_tries, 5u);
+    EXPECT_EQ(o_->config.gossip_fanout, 5u);
     EXPECT_EQ(o_->workers, 2u);
     EXPECT_EQ(o_->config.max_pause_ns, 1000000000u);
 }
@@ -145,7 +144,7 @@ TEST_F(Options, ListsAndUnits)
     ASSERT_EQ(load(std::string(kLeast) +
                    "[join]\nseeds = 10.0.0.1, [2001:db8::1]:99,seed.example:7000\n"
                    "[workers]\ncount = 3\ncpus = 9, 2-4\n[protocol]\nbyte_cap = 200KB\n"
-                   "frame_bytes = 1KiB\ndead_retention = 10m\nspread = 300000 us\n"),
+                   "frame_bytes = 1KiB\ndead_retention = 10m\nmax_pause = 300000 us\n"),
               0)
         << why();
     ASSERT_EQ(o_->seed_count, 3u);
@@ -156,7 +155,24 @@ TEST_F(Options, ListsAndUnits)
     EXPECT_EQ(o_->config.byte_cap, 200000u);
     EXPECT_EQ(o_->config.frame_bytes, 1024u);
     EXPECT_EQ(o_->config.dead_retention_ns, 600000000000u);
-    EXPECT_EQ(o_->config.spread_ns, 300000000u);
+    EXPECT_EQ(o_->config.max_pause_ns, 300000000u);
+}
+
+TEST_F(Options, MembersThatLeftAreRememberedAsLongAsDeadOnes)
+{
+    ASSERT_EQ(load(kLeast + std::string("[protocol]\nzone_patience = 2h\ndead_retention = 3h\n")),
+              0)
+        << why();
+    EXPECT_EQ(o_->config.left_retention_ns, o_->config.dead_retention_ns);
+}
+
+// The times that follow from max_pause have no keys, so no error may name them.
+TEST_F(Options, APauseThatIsTooLongIsRefusedByItsOwnName)
+{
+    EXPECT_EQ(load(kLeast + std::string("[protocol]\nmax_pause = 6h\ndead_retention = 48h\n")), 0)
+        << why();
+    EXPECT_EQ(complaint("[protocol]\nmax_pause = 20h\n"),
+              "FILE:9: [protocol] max_pause: max_pause is 20h, must be within 0 and 6h");
 }
 
 TEST_F(Options, PrefixesHaveTheirAddresses)
@@ -288,7 +304,7 @@ TEST_F(Options, QuestionsAreAnsweredWithoutAConfiguration)
     EXPECT_EQ(load_flags({"starlingd", "--version"}), SL_OPTIONS_ANSWERED);
     EXPECT_EQ(answer_, "starlingd " SL_VERSION "\n");
     EXPECT_EQ(load_flags({"starlingd", "--help"}), SL_OPTIONS_ANSWERED);
-    EXPECT_NE(answer_.find("--protocol.probe_period"), std::string::npos);
+    EXPECT_NE(answer_.find("--protocol.join_retry_max"), std::string::npos);
     EXPECT_EQ(load_flags({"starlingd", "--print-config"}), SL_OPTIONS_ANSWERED);
     EXPECT_EQ(answer_, printed(sl_options_print_example));
 }
@@ -333,7 +349,7 @@ TEST_F(Options, AKeyIsEqualInBothOnlyIfItsWholeValueIs)
         {"port.spec", "--port.spec=af_packet:st0"},
         {"join.seeds", "--join.seeds=10.0.0.7"},
         {"control.mode", "--control.mode=0600"},
-        {"protocol.probe_period", "--protocol.probe_period=300ms"},
+        {"protocol.join_retry_max", "--protocol.join_retry_max=300ms"},
         {"log.level", "--log.level=debug"},
     };
     for (const auto &[key, flag] : changes) {

@@ -46,7 +46,7 @@ TEST_P(ConfigRetention, OutlivesTheLongestCutOrIsRefusedWithTheReason)
     (c.*GetParam().value_ns)--;
     std::string why = complaint(c);
     EXPECT_EQ(why.find(GetParam().knob), 0u) << why;
-    EXPECT_NE(why.find("zone_patience + suspicion_max"), std::string::npos) << why;
+    EXPECT_NE(why.find("zone_patience and one suspicion"), std::string::npos) << why;
 }
 
 INSTANTIATE_TEST_SUITE_P(
