@@ -67,6 +67,7 @@ if not meson.is_subproject()
   dep_jansson = dependency('jansson')
   dep_zlib = dependency('zlib')
   dep_ncurses = dependency('ncursesw')
+  dep_microhttpd = dependency('libmicrohttpd', version: '>=0.9.75')
   dep_curl = dependency('libcurl', version: '>=7.85')
   dep_seccomp = dependency('libseccomp', version: '>=2.5')
 endif

@@ -89,7 +89,6 @@ int main(int argc, char **argv)
                                    .cli = {.socket = SL_CONTROL_SOCKET,
                                            .timeout_ms = SL_CLI_TIMEOUT_MS,
                                            .client = {.fd = -1}}};
-    static struct sl_http_server server;
     static struct sl_loop loop;
     char why[SL_SOCKET_FILE_WHY];
     bool is_local;
@@ -108,8 +107,7 @@ int main(int argc, char **argv)
         return fail_listen(wishes.listen, why);
     int error = sl_loop_open(&loop);
     if (error == 0)
-        error =
-            sl_http_server_open(&server, &loop, fd, &wishes.cli, is_local ? NULL : wishes.names);
+        error = sl_http_serve(&loop, fd, &wishes.cli, is_local ? NULL : wishes.names);
     if (error != 0)
         return fail_listen(wishes.listen, strerror(-error));
     for (;;)

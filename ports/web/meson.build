@@ -5,10 +5,8 @@ web_files = custom_target('web-files', output: 'files.c', input: files('embed.py
   command: [find_program('python3'), '@INPUT0@', '@OUTPUT@', '@INPUT1@', '@INPUT2@'])
 http_sources = files(
   'answer.c',
-  'connection.c',
   'document.c',
   'follow.c',
-  'head.c',
   'host.c',
   'listen.c',
   'metric_name.c',
@@ -18,5 +16,6 @@ http_sources = files(
   'resource.c',
   'server.c',
 )
-libsl_http = static_library('sl_http', http_sources, web_files, include_directories: root_inc, dependencies: dep_cli)
+libsl_http = static_library('sl_http', http_sources, web_files, include_directories: root_inc,
+  dependencies: [dep_cli, dep_microhttpd])
 dep_http = declare_dependency(link_with: libsl_http, dependencies: dep_cli, include_directories: root_inc)

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "ports/web/document.h"
-#include "ports/web/head.h"
 
 #define JSON(path_, command_)                                              \
     {                                                                      \
@@ -51,12 +50,11 @@ static const struct sl_http_resource resources[] = {
     JSON("/v1/authority", sl_cli_authority),
 };
 
-const struct sl_http_resource *sl_http_resource_find(const struct sl_http_request *request)
+const struct sl_http_resource *sl_http_resource_find(const char *path, bool wants_openmetrics)
 {
     for (size_t i = 0; i < sizeof(resources) / sizeof(resources[0]); i++) {
         const struct sl_http_resource *r = &resources[i];
-        if (strcmp(r->path, request->path) == 0 &&
-            (!r->is_openmetrics || request->wants_openmetrics))
+        if (strcmp(r->path, path) == 0 && (!r->is_openmetrics || wants_openmetrics))
             return r;
     }
     return NULL;

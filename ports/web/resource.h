@@ -3,9 +3,11 @@
 /* The resources that clients can request. Each is the output of a command like those of `starling`.
  * To add one, add a row to the table in resource.c. */
 #include "ports/cli/cli.h"
-#include "ports/web/request.h"
 
 #define SL_HTTP_ARGUMENTS_MAX 3
+
+/* The policy for data, which a browser must neither run as a page nor show in a frame. */
+#define SL_HTTP_POLICY "default-src 'none'; frame-ancestors 'none'"
 
 struct sl_http_resource {
     const char *path;
@@ -18,7 +20,7 @@ struct sl_http_resource {
 };
 
 /* NULL: there is none. */
-const struct sl_http_resource *sl_http_resource_find(const struct sl_http_request *request);
+const struct sl_http_resource *sl_http_resource_find(const char *path, bool wants_openmetrics);
 
 /* Figures of the node, for Prometheus; argument: "openmetrics" or "text". */
 extern const struct sl_cli_command sl_http_metrics;

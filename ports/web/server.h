@@ -1,19 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The listening socket and its clients, as sources of a loop. */
-#include "ports/web/connection.h"
+/* The HTTP server, as sources of a loop. libmicrohttpd speaks the protocol, without threads,
+ * because readers are forked. This side chooses the answers, and disconnects clients that are too
+ * slow or too many. */
+#include "ports/cli/cli.h"
+#include "ports/os/loop.h"
 
-#define SL_HTTP_CLIENTS_MAX   96
-#define SL_HTTP_FOLLOWERS_MAX 64 /* clients of events; other requests keep the rest */
+__BEGIN_DECLS
 
-struct sl_http_server {
-    struct sl_source source;
-    struct sl_loop *loop;
-    struct sl_http_site site;
-    struct sl_http_connection *clients[SL_HTTP_CLIENTS_MAX]; /* NULL: free */
-};
+/* Starts the process's only server, which takes over listen_fd. cli: where the daemon is. names: as
+ * for sl_http_host_is_known(); NULL: every name is accepted. Both must outlive the server. 0 or
+ * -errno. */
+int sl_http_serve(struct sl_loop *loop, int listen_fd, const struct sl_cli *cli,
+                  const char *const *names);
 
-/* The server takes over listen_fd. cli: where the daemon is; it and the names (host.h) must outlive
- * the server. 0 or -errno. */
-int sl_http_server_open(struct sl_http_server *server, struct sl_loop *loop, int listen_fd,
-                        const struct sl_cli *cli, const char *const *names);
+__END_DECLS

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as the requests of an HTTP client; aborts if a field does not end, or if a head means
- * something else with more behind it. */
+/* Any bytes as the parts of an HTTP request that libmicrohttpd leaves to us: each line, from its
+ * first blank on, is a target, a host and a list of types. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/assert.h"
@@ -8,23 +9,21 @@
 #include "ports/web/request.h"
 #include "tests/fuzz/fuzz.h"
 
-#define ENDS(field) (memchr(field, '\0', sizeof(field)) != NULL)
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const char *const names[] = {"node.example", NULL};
-    const char *at = (const char *)data;
-    struct sl_http_request request, again;
-    for (int used = 1; used > 0 && size > 0; at += used, size -= (size_t)used) {
-        used = sl_http_request_parse(&request, at, size);
-        SL_ASSERT(used <= (int)size && used <= SL_HTTP_REQUEST_BYTES);
-        SL_ASSERT(ENDS(request.path) && ENDS(request.host) && ENDS(request.last_event_id));
-        if (used <= 0)
-            break;
-        SL_ASSERT(sl_http_request_parse(&again, at, (size_t)used) == used);
-        SL_ASSERT(memcmp(&request, &again, sizeof(request)) == 0);
-        SL_ASSERT(request.path[0] == '/');
-        sl_http_host_is_known(request.host, names);
+    char *text = calloc(1, size + 1), *rest = text, *line, host[SL_HTTP_HOST_BYTES];
+    if (size > 0)
+        memcpy(text, data, size);
+    while ((line = strsep(&rest, "\r\n")) != NULL) {
+        strsep(&line, " ");
+        if (line == NULL)
+            continue;
+        const char *path = sl_http_target_split(line, host);
+        SL_ASSERT(path == line ? host[0] == '\0' : path[0] == '/');
+        sl_http_host_is_known(line, names);
+        sl_http_wants_openmetrics(line);
     }
+    free(text);
     return 0;
 }

@@ -14,69 +14,15 @@
 namespace
 {
 
-const std::string HOST = "Host: 127.0.0.1:7980\r\n";
-
-struct Parsed {
-    explicit Parsed(const std::string &text)
-        : used(sl_http_request_parse(&request, text.data(), text.size()))
-    {
-    }
-    struct sl_http_request request;
-    int used;
-};
-
-TEST(HttpRequest, TakesWhatTheServerNeeds)
+TEST(HttpRequest, TakesTheHostOutOfAWholeAddress)
 {
-    std::string head = "GET /v1/info?x=1 HTTP/1.1\r\nhost: n1:80\r\nLast-Event-ID: 7-9 \r\n\r\n";
-    Parsed p(head + "GET ");
-    EXPECT_EQ(p.used, (int)head.size());
-    EXPECT_STREQ(p.request.path, "/v1/info");
-    EXPECT_STREQ(p.request.host, "n1:80");
-    EXPECT_STREQ(p.request.last_event_id, "7-9");
-    EXPECT_TRUE(p.request.keeps_open);
-    EXPECT_FALSE(p.request.is_head);
-    EXPECT_FALSE(p.request.wants_openmetrics);
-}
-
-TEST(HttpRequest, WaitsForTheWholeHead)
-{
-    std::string head = "GET / HTTP/1.1\r\n" + HOST + "\r\n";
-    for (size_t bytes = 0; bytes < head.size(); bytes++)
-        EXPECT_EQ(Parsed(head.substr(0, bytes)).used, 0) << bytes;
-}
-
-TEST(HttpRequest, RefusesTlsAtItsFirstByte)
-{
-    EXPECT_EQ(Parsed("\x16").used, -400);
-    EXPECT_EQ(Parsed(std::string("GET / HTTP/1.1\r\nX:\t\0", 20)).used, -400);
-}
-
-TEST(HttpRequest, TakesTheHostOfAWholeAddressInsteadOfTheField)
-{
-    const std::pair<std::string, std::string> cases[] = {{"http://n1:80/v1/info?x=/", "/v1/info"},
-                                                         {"HTTP://n1:80", "/"},
-                                                         {"http://n1:80?x=/y", "/"}};
-    for (const auto &[target, path] : cases) {
-        Parsed p("GET " + target + " HTTP/1.1\r\n" + HOST + "\r\n");
-        EXPECT_GT(p.used, 0) << target;
-        EXPECT_EQ(p.request.path, path);
-        EXPECT_STREQ(p.request.host, "n1:80");
-    }
-    EXPECT_EQ(Parsed("GET http://n1/ HTTP/1.1\r\n\r\n").used, -400) << "Host is still needed";
-}
-
-TEST(HttpRequest, ClosesWhenTheClientWantsIt)
-{
-    EXPECT_FALSE(
-        Parsed("GET / HTTP/1.1\r\n" + HOST + "Connection: x, Close\r\n\r\n").request.keeps_open);
-    EXPECT_FALSE(Parsed("GET / HTTP/1.0\r\n\r\n").request.keeps_open);
-    EXPECT_GT(Parsed("GET / HTTP/1.0\r\n\r\n").used, 0);
-}
-
-TEST(HttpRequest, FindsOpenMetricsAmongWhatPrometheusAccepts)
-{
-    std::string line = "Accept: text/html, application/openmetrics-text; version=1.0.0;q=0.9\r\n";
-    EXPECT_TRUE(Parsed("GET / HTTP/1.1\r\n" + HOST + line + "\r\n").request.wants_openmetrics);
+    char host[SL_HTTP_HOST_BYTES];
+    EXPECT_STREQ(sl_http_target_split("http://n1:80/v1/info", host), "/v1/info");
+    EXPECT_STREQ(host, "n1:80");
+    EXPECT_STREQ(sl_http_target_split("HTTP://n2", host), "/");
+    EXPECT_STREQ(host, "n2");
+    EXPECT_STREQ(sl_http_target_split("/metrics", host), "/metrics");
+    EXPECT_STREQ(host, "");
 }
 
 TEST(HttpRequest, GivesNoOpenMetricsToWhoWantsItLessThanText)
@@ -89,39 +35,11 @@ TEST(HttpRequest, GivesNoOpenMetricsToWhoWantsItLessThanText)
         {om + ";version=1.0.0;q=0.6," + om + ";version=0.0.1;q=0.5,text/plain;q=0.4,*/*;q=0.2",
          true},
         {"text/plain, " + om, true},
+        {"text/html, " + om + "; version=1.0.0;q=0.9", true},
+        {"", false},
     };
-    for (const auto &[accepted, wants] : cases) {
-        Parsed p("GET / HTTP/1.1\r\n" + HOST + "Accept: " + accepted + "\r\n\r\n");
-        EXPECT_EQ(p.request.wants_openmetrics, wants) << accepted;
-    }
-}
-
-TEST(HttpRequest, RefusesWhatItCannotAnswer)
-{
-    const std::pair<std::string, int> cases[] = {
-        {"POST / HTTP/1.1\r\n" + HOST + "\r\n", 405},
-        {"GET / HTTP/2.0\r\n" + HOST + "\r\n", 505},
-        {"GET / HTTP/1.1\r\n" + HOST + "Content-Length: 4\r\n\r\nbody", 413},
-        {"GET / HTTP/1.1\r\n" + HOST + "Transfer-Encoding: chunked\r\n\r\n", 413},
-        {"GET /" + std::string(SL_HTTP_PATH_BYTES, 'a') + " HTTP/1.1\r\n" + HOST + "\r\n", 404},
-        {"GET / HTTP/1.1\r\nX: " + std::string(SL_HTTP_REQUEST_BYTES, 'a'), 431},
-        {"GET http://" + std::string(SL_HTTP_HOST_BYTES, 'a') + "/ HTTP/1.1\r\n" + HOST + "\r\n",
-         400},
-        {"GET ftp://other/ HTTP/1.1\r\n" + HOST + "\r\n", 400},
-        {"hello\r\n\r\n", 400},
-    };
-    for (const auto &[text, status] : cases)
-        EXPECT_EQ(Parsed(text).used, -status) << text.substr(0, 60);
-}
-
-// A proxy in front may read these otherwise, and let something through that it should not.
-TEST(HttpRequest, RefusesHeadsThatCanBeReadInTwoWays)
-{
-    for (const std::string &lines :
-         {std::string("Connection: close\r\n"), HOST + HOST, HOST + "X : a\r\n",
-          HOST + " folded\r\n", HOST + "no colon\r\n", HOST + "X: a\nY: b\r\n",
-          HOST + std::string("X: a\0b\r\n", 8)})
-        EXPECT_EQ(Parsed("GET / HTTP/1.1\r\n" + lines + "\r\n").used, -400) << lines;
+    for (const auto &[accepted, wants] : cases)
+        EXPECT_EQ(sl_http_wants_openmetrics(accepted.c_str()), wants) << accepted;
 }
 
 TEST(HttpHost, KnowsAddressesLocalhostAndTheOperatorsNames)

@@ -81,11 +81,45 @@ TEST_F(Web, AHeadAloneHasNoBody)
     EXPECT_EQ(client.get("/nothing"), 404);
 }
 
+// Every ClientHello has a line feed: 10 is the number of the extension "supported groups".
 TEST_F(Web, AClientThatSpeaksTlsIsRefusedAtOnce)
 {
     Client client(at_);
-    client.send(std::string("\x16\x03\x01\x02\x00", 5));
-    EXPECT_EQ(client.answer(), 400);
+    client.send(std::string("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\x00\x0a", 13));
+    const int status = client.answer();
+    EXPECT_TRUE(status == 400 || status == 0) << status;
+    EXPECT_EQ(client.answer(), 0);
+}
+
+TEST_F(Web, RefusesWhatItCannotAnswerAndCloses)
+{
+    const std::string get = "GET / HTTP/1.1\r\n", host = "Host: test\r\n";
+    const std::pair<std::string, int> cases[] = {
+        {"GET / HTTP/2.0\r\n" + host + "\r\n", 505},
+        {get + host + "Content-Length: 4\r\n\r\nbody", 413},
+        {get + host + "Transfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n", 413},
+        {get + host + "X: " + std::string(40000, 'a'), 431},
+        {"GET ftp://other/ HTTP/1.1\r\n" + host + "\r\n", 400},
+        {"GET http://" + std::string(300, 'a') + "/ HTTP/1.1\r\n" + host + "\r\n", 400},
+        // A proxy in front may read these otherwise, and let through what it should not.
+        {get + "\r\n", 400},
+        {get + host + host + "\r\n", 400},
+    };
+    for (const auto &[text, status] : cases) {
+        Client client(at_);
+        client.send(text);
+        EXPECT_EQ(client.answer(), status) << text.substr(0, 80);
+        client.read_to("no such text"); // returns only when the server closes
+    }
+}
+
+TEST_F(Web, TakesAQueryAWholeAddressAndTheOlderProtocol)
+{
+    Client client(at_);
+    EXPECT_EQ(client.get("/v1/openapi.json?x=1"), 200);
+    EXPECT_EQ(client.get("http://n1:80/v1/openapi.json"), 200);
+    client.send("GET /v1/openapi.json HTTP/1.0\r\n\r\n");
+    EXPECT_EQ(client.answer(), 200);
     EXPECT_EQ(client.answer(), 0);
 }
 
@@ -192,6 +226,33 @@ TEST_F(Followed, ThoseWhoNeverReadKeepNobodyOut)
     add("n2");
     EXPECT_EQ(text_of(parse(next(client).second).get(), "name"), "n2") << "the latest may stay";
     EXPECT_EQ(Client(at_).get("/v1/info"), 200);
+}
+
+TEST_F(Followed, ThoseWhoHaveGoneTakeNobodysPlace)
+{
+    serve();
+    Client client(at_);
+    ASSERT_EQ(client.get("/v1/events"), 200);
+    client.read_to("retry: 1000\n\n");
+    for (int i = 0; i < 100; i++)
+        ASSERT_EQ(Client(at_).get("/v1/events"), 200);
+    add("n1");
+    EXPECT_NE(client.read_to("\n\n").find("n1"), std::string::npos);
+}
+
+// The idle client stays the oldest, and libmicrohttpd looks for ended connections from the oldest
+// on.
+TEST_F(Followed, ThoseWhoAreDisconnectedFreeTheirConnections)
+{
+    serve();
+    Client idle(at_);
+    ASSERT_EQ(idle.get("/v1/info"), 200);
+    std::list<Client> all;
+    for (int i = 0; i < 300; i++) {
+        ASSERT_EQ(all.emplace_back(at_).get("/v1/events"), 200);
+        all.back().read_to("retry: 1000\n\n");
+    }
+    EXPECT_EQ(idle.get("/v1/info"), 200);
 }
 
 TEST_F(Followed, TheStreamEndsWithTheDaemon)
