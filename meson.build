@@ -63,6 +63,7 @@ if not dep_dpdk.found()
   subdir_done()
 endif
 dep_urcu = dependency('liburcu-qsbr')
+dep_mnl = dependency('libmnl')
 if not meson.is_subproject()
   dep_jansson = dependency('jansson')
   dep_zlib = dependency('zlib')

@@ -29,7 +29,6 @@ ports_plain_sources = files(
   'modules/lease/gate/address.c',
   'modules/lease/gate/filter.c',
   'modules/lease/gate/link.c',
-  'modules/lease/gate/netlink.c',
   'modules/lease/gate/program.c',
   'modules/lease/gate/sweep.c',
   'os/key_file.c',
@@ -38,6 +37,7 @@ ports_plain_sources = files(
   'os/lock_file.c',
   'os/saved_file.c',
   'os/loop.c',
+  'os/netlink.c',
   'os/opener.c',
   'os/process.c',
   'os/socket_file.c',
@@ -49,8 +49,8 @@ ports_plain_sources = files(
   'os/log_rate.c',
 )
 libsl_ports_plain = static_library('sl_ports_plain', ports_plain_sources, include_directories: root_inc,
-  dependencies: [dep_starling, dep_threads])
-dep_ports_plain = declare_dependency(link_with: libsl_ports_plain, dependencies: [dep_starling, dep_threads],
+  dependencies: [dep_starling, dep_threads, dep_mnl])
+dep_ports_plain = declare_dependency(link_with: libsl_ports_plain, dependencies: [dep_starling, dep_threads, dep_mnl],
   include_directories: root_inc)
 
 # pkg-config names no drivers; this one has functions that we call.

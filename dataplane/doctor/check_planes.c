@@ -4,24 +4,23 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/platform/machine.h"
-#include "ports/modules/lease/gate/netlink.h"
+#include "ports/os/netlink.h"
 
 /* ---- routes ---- */
 
 static void take_interface(void *context, const struct nlmsghdr *message)
 {
-    const struct rtmsg *route = NLMSG_DATA(message);
+    const struct rtmsg *route = mnl_nlmsg_get_payload(message);
     if (message->nlmsg_type == RTM_NEWROUTE && route->rtm_type == RTN_UNICAST)
-        sl_netlink_get(sl_netlink_attributes_of(message, sizeof(*route)), RTA_OIF, context,
+        sl_netlink_get(sl_netlink_find(message, sizeof(*route), RTA_OIF), context,
                        sizeof(uint32_t));
 }
 
 /* The index of the interface by which the frames of `port` leave; 0: there is no route. */
-static uint32_t way_out(int fd, const struct sl_options *port, const struct sl_endpoint *to)
+static uint32_t way_out(const struct sl_options *port, const struct sl_endpoint *to)
 {
     const bool is_v4 = sl_endpoint_is_v4(to);
     const struct sl_options_family *own = is_v4 ? &port->v4 : &port->v6;
@@ -35,10 +34,10 @@ static uint32_t way_out(int fd, const struct sl_options *port, const struct sl_e
         return 0;
     if (port->port.device[0] != '\0')
         return if_nametoindex(port->port.device);
-    sl_netlink_begin(&request, RTM_GETROUTE, NLM_F_ACK, &route, sizeof(route));
-    sl_netlink_put(&request, RTA_DST, to->ip + sizeof(to->ip) - bytes, bytes);
-    sl_netlink_put(&request, RTA_SRC, own->address, bytes);
-    return sl_netlink_ask(fd, &request, take_interface, &index) == 0 ? index : 0;
+    struct nlmsghdr *m = sl_netlink_begin(&request, RTM_GETROUTE, 0, &route, sizeof(route));
+    mnl_attr_put(m, RTA_DST, bytes, to->ip + sizeof(to->ip) - bytes);
+    mnl_attr_put(m, RTA_SRC, bytes, own->address);
+    return sl_netlink_ask_once(&request, take_interface, &index) == 0 ? index : 0;
 }
 
 /* Both paths of such a member are up, and fail together. */
@@ -51,14 +50,11 @@ void sl_check_routes(const struct sl_doctor *d, struct sl_findings *f)
     sl_options_of_second(first, &second);
     if (first->port.kind != SL_PORT_UDP || second.port.kind != SL_PORT_UDP)
         return;
-    const int fd = sl_netlink_open(0);
-    if (fd < 0)
-        return;
     for (const struct sl_doctor_member *m = d->sample; m < d->sample + d->sample_count; m++) {
         const bool is_v4 = first->v4.set && sl_endpoint_is_set(&m->v4);
-        const uint32_t index = way_out(fd, first, is_v4 ? &m->v4 : &m->v6);
+        const uint32_t index = way_out(first, is_v4 ? &m->v4 : &m->v6);
         char name[IF_NAMESIZE];
-        if (index != way_out(fd, &second, &m->second) || if_indextoname(index, name) == NULL)
+        if (index != way_out(&second, &m->second) || if_indextoname(index, name) == NULL)
             continue;
         sl_finding_add(f, SL_LOG_WARNING,
                        "frames to member '%s' leave by %s in both planes, so one cable takes both "
@@ -66,7 +62,6 @@ void sl_check_routes(const struct sl_doctor *d, struct sl_findings *f)
                        m->name, name);
         break;
     }
-    close(fd);
 }
 
 /* ---- subnets and ARP ---- */

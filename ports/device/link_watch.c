@@ -3,15 +3,13 @@
 
 #include <errno.h>
 #include <linux/if.h>
-#include <linux/rtnetlink.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "ports/os/log.h"
-
-#define BUFFER_BYTES 32768 /* longer than any message that the kernel puts together */
+#include "ports/os/netlink.h"
 
 /* State of one interface, as a message reports it. */
 struct link_state {
@@ -28,25 +26,16 @@ static bool stands_on_interface(const struct sl_port_spec *spec)
 }
 
 /* Asks for the state of all interfaces; the answer arrives like news. */
-static int ask_all(int fd)
+static void ask_all(int fd)
 {
-    struct {
-        struct nlmsghdr header;
-        struct ifinfomsg info;
-    } request = {
-        .header = {.nlmsg_len = sizeof(request),
-                   .nlmsg_type = RTM_GETLINK,
-                   .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
-        .info = {.ifi_family = AF_UNSPEC},
-    };
-    return send(fd, &request, sizeof(request), 0) == sizeof(request) ? 0 : -errno;
+    const struct ifinfomsg any = {.ifi_family = AF_UNSPEC};
+    struct sl_netlink_request request;
+    sl_netlink_begin(&request, RTM_GETLINK, NLM_F_DUMP, &any, sizeof(any));
+    (void)send(fd, &request, request.header.nlmsg_len, 0);
 }
 
 int sl_link_watch_open(struct sl_link_watch *w, const struct sl_port_spec *spec)
 {
-    struct sockaddr_nl address = {.nl_family = AF_NETLINK,
-                                  .nl_groups =
-                                      RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR};
     memset(w, 0, sizeof(*w));
     w->fd = -1;
     w->is_machines = spec->kind == SL_PORT_UDP;
@@ -54,10 +43,10 @@ int sl_link_watch_open(struct sl_link_watch *w, const struct sl_port_spec *spec)
         return 0;
     w->packet_bytes = spec->packet_bytes;
     memcpy(w->interface, spec->device, strnlen(spec->device, sizeof(w->interface) - 1));
-    w->fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
-    if (w->fd >= 0 && bind(w->fd, (struct sockaddr *)&address, sizeof(address)) == 0)
+    w->fd = sl_netlink_open(RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
+    if (w->fd >= 0)
         return 0;
-    int error = -errno;
+    const int error = w->fd;
     SL_LOG(SL_LOG_ERROR,
            "port %s: cannot ask the kernel for the link's state: %s; is netlink filtered?",
            spec->text, strerror(-error));
@@ -85,37 +74,33 @@ void sl_link_watch_start(struct sl_link_watch *w, struct sl_port *port)
 /* A bridge also uses these message types, for interfaces that join and leave it. */
 static bool is_of_interface(const struct nlmsghdr *header)
 {
-    const struct ifinfomsg *info = NLMSG_DATA(header);
+    const struct ifinfomsg *info = mnl_nlmsg_get_payload(header);
     return (header->nlmsg_type == RTM_NEWLINK || header->nlmsg_type == RTM_DELLINK) &&
            info->ifi_family == AF_UNSPEC;
 }
 
 static void note_addresses(struct sl_link_watch *w, const struct nlmsghdr *header)
 {
-    const struct ifaddrmsg *info = NLMSG_DATA(header);
+    const struct ifaddrmsg *info = mnl_nlmsg_get_payload(header);
     if (header->nlmsg_type == RTM_NEWADDR || header->nlmsg_type == RTM_DELADDR)
         w->addresses_changed |= w->is_machines || info->ifa_index == w->index;
 }
 
 static struct link_state read_message(const struct nlmsghdr *header)
 {
-    const struct ifinfomsg *info = NLMSG_DATA(header);
+    const struct ifinfomsg *info = mnl_nlmsg_get_payload(header);
+    const struct nlattr *name = sl_netlink_find(header, sizeof(*info), IFLA_IFNAME);
+    const struct nlattr *mac = sl_netlink_find(header, sizeof(*info), IFLA_ADDRESS);
     struct link_state state = {
         .index = (unsigned)info->ifi_index,
         .deleted = header->nlmsg_type == RTM_DELLINK,
         .up = info->ifi_flags & IFF_UP,
         .lower_up = info->ifi_flags & IFF_LOWER_UP,
-        .name = "",
+        .name = name != NULL ? mnl_attr_get_str(name) : "",
     };
-    ssize_t bytes = (ssize_t)IFLA_PAYLOAD(header);
-    for (const struct rtattr *a = IFLA_RTA(info); RTA_OK(a, bytes); a = RTA_NEXT(a, bytes)) {
-        if (a->rta_type == IFLA_IFNAME)
-            state.name = RTA_DATA(a);
-        else if (a->rta_type == IFLA_MTU)
-            memcpy(&state.mtu, RTA_DATA(a), sizeof(state.mtu));
-        else if (a->rta_type == IFLA_ADDRESS && RTA_PAYLOAD(a) == sizeof(*state.mac))
-            state.mac = RTA_DATA(a);
-    }
+    sl_netlink_get(sl_netlink_find(header, sizeof(*info), IFLA_MTU), &state.mtu, sizeof(state.mtu));
+    if (mac != NULL && mnl_attr_get_payload_len(mac) == sizeof(*state.mac))
+        state.mac = mnl_attr_get_payload(mac);
     return state;
 }
 
@@ -193,29 +178,30 @@ static void catch_up(struct sl_link_watch *w, struct sl_port *port)
     ask_all(w->fd);
 }
 
+struct listener {
+    struct sl_link_watch *watch;
+    struct sl_port *port;
+};
+
+static void take_message(void *context, const struct nlmsghdr *header)
+{
+    const struct listener *l = context;
+    note_addresses(l->watch, header);
+    if (!is_of_interface(header))
+        return;
+    if (l->watch->is_machines) {
+        l->watch->addresses_changed = true; /* an address without a link is useless */
+        return;
+    }
+    const struct link_state state = read_message(header);
+    note(l->watch, l->port, &state);
+}
+
 void sl_link_watch_run(struct sl_link_watch *w, struct sl_port *port)
 {
-    _Alignas(struct nlmsghdr) char buffer[BUFFER_BYTES];
-    while (w->fd >= 0) {
-        ssize_t got = recv(w->fd, buffer, sizeof(buffer), 0);
-        if (got < 0 && errno == ENOBUFS) {
-            catch_up(w, port);
-            continue;
-        }
-        if (got <= 0)
-            return;
-        for (const struct nlmsghdr *h = (const void *)buffer; NLMSG_OK(h, got);
-             h = NLMSG_NEXT(h, got)) {
-            note_addresses(w, h);
-            if (!is_of_interface(h))
-                continue;
-            w->addresses_changed |= w->is_machines; /* an address without a link is useless */
-            if (w->is_machines)
-                continue;
-            struct link_state state = read_message(h);
-            note(w, port, &state);
-        }
-    }
+    struct listener l = {w, port};
+    while (w->fd >= 0 && sl_netlink_take_news(w->fd, take_message, &l) == -ENOBUFS)
+        catch_up(w, port);
 }
 
 void sl_link_watch_close(struct sl_link_watch *w)

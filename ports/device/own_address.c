@@ -10,7 +10,8 @@
 #include <unistd.h>
 
 #include <linux/in6.h> /* must follow the C library's headers */
-#include <linux/rtnetlink.h>
+
+#include "ports/os/netlink.h"
 
 /* Documentation addresses (RFC 5737, RFC 3849), to which only the default route leads. */
 static const uint8_t far_v4[4] = {192, 0, 2, 1};
@@ -101,25 +102,23 @@ static struct sl_own_address source_towards(const char *interface, bool is_v6, c
     return found;
 }
 
+static void take_description(void *context, const struct nlmsghdr *message)
+{
+    if (message->nlmsg_type == RTM_NEWADDR)
+        memcpy(context, mnl_nlmsg_get_payload(message), sizeof(struct ifaddrmsg));
+}
+
 /* Asks the kernel for the flags and the prefix length of one of this machine's IPv6 addresses.
  * Returns zeroes if there is no answer. */
 static struct ifaddrmsg describe(const uint8_t *ip)
 {
-    struct {
-        struct nlmsghdr head;
-        struct ifaddrmsg about;
-        struct rtattr field;
-        uint8_t ip[16];
-    } m = {.head = {sizeof(m), RTM_GETADDR, NLM_F_REQUEST, 0, 0},
-           .about = {.ifa_family = AF_INET6},
-           .field = {RTA_LENGTH(sizeof(m.ip)), IFA_ADDRESS}};
-    memcpy(m.ip, ip, sizeof(m.ip));
-    const int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
-    const bool is_known = fd >= 0 && send(fd, &m, sizeof(m), 0) > 0 &&
-                          recv(fd, &m, sizeof(m), 0) > 0 && m.head.nlmsg_type == RTM_NEWADDR;
-    if (fd >= 0)
-        close(fd);
-    return is_known ? m.about : (struct ifaddrmsg){0};
+    const struct ifaddrmsg fixed = {.ifa_family = AF_INET6};
+    struct ifaddrmsg about = {0};
+    struct sl_netlink_request request;
+    struct nlmsghdr *m = sl_netlink_begin(&request, RTM_GETADDR, 0, &fixed, sizeof(fixed));
+    mnl_attr_put(m, IFA_ADDRESS, 16, ip);
+    sl_netlink_ask_once(&request, take_description, &about);
+    return about;
 }
 
 bool sl_own_address_is_deprecated(const uint8_t ip[16])

@@ -1,38 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/device/xdp_program.h"
 
-#include <errno.h>
 #include <linux/bpf.h>
 #include <linux/if_link.h>
-#include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* The attribute of this type, or NULL. */
-static const struct rtattr *find(const struct rtattr *first, size_t bytes, unsigned type)
-{
-    for (const struct rtattr *a = first; RTA_OK(a, bytes); a = RTA_NEXT(a, bytes)) {
-        if ((a->rta_type & NLA_TYPE_MASK) == type)
-            return a;
-    }
-    return NULL;
-}
-
-static bool ask_kernel(const struct nlmsghdr *request, struct nlmsghdr *answer, size_t room)
-{
-    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
-    ssize_t got = -1;
-    if (fd >= 0 && send(fd, request, request->nlmsg_len, 0) == (ssize_t)request->nlmsg_len)
-        got = recv(fd, answer, room, 0);
-    if (fd >= 0)
-        close(fd);
-    return got > 0 && NLMSG_OK(answer, (size_t)got);
-}
+#include "ports/os/netlink.h"
 
 /* Indexed by XDP_ATTACHED_... */
 static const struct mode {
@@ -61,31 +39,28 @@ static void read_name(uint32_t id, char name[BPF_OBJ_NAME_LEN])
     close(fd);
 }
 
+static void take_link(void *context, const struct nlmsghdr *message)
+{
+    struct attached *a = context;
+    const struct nlattr *xdp = sl_netlink_find(message, sizeof(struct ifinfomsg), IFLA_XDP);
+    uint8_t mode = 0;
+    uint32_t id = 0;
+    sl_netlink_get(sl_netlink_find_in(xdp, IFLA_XDP_ATTACHED), &mode, sizeof(mode));
+    sl_netlink_get(sl_netlink_find_in(xdp, IFLA_XDP_PROG_ID), &id, sizeof(id));
+    if (id == 0 || mode >= sizeof(modes) / sizeof(modes[0]))
+        return;
+    a->mode = &modes[mode];
+    read_name(id, a->name);
+}
+
 static struct attached find_attached(const char *interface)
 {
-    struct {
-        struct nlmsghdr header;
-        struct ifinfomsg info;
-    } request = {
-        .header = {sizeof(request), RTM_GETLINK, NLM_F_REQUEST, 0, 0},
-        .info = {.ifi_index = (int)if_nametoindex(interface)},
-    };
-    _Alignas(struct nlmsghdr) char buffer[16384];
-    struct nlmsghdr *answer = (struct nlmsghdr *)buffer;
+    const struct ifinfomsg link = {.ifi_index = (int)if_nametoindex(interface)};
+    struct sl_netlink_request request;
     struct attached a = {"", NULL};
-    if (request.info.ifi_index == 0 || !ask_kernel(&request.header, answer, sizeof(buffer)) ||
-        answer->nlmsg_type != RTM_NEWLINK)
-        return a;
-    const struct rtattr *xdp = find(IFLA_RTA(NLMSG_DATA(answer)), IFLA_PAYLOAD(answer), IFLA_XDP);
-    if (xdp == NULL)
-        return a;
-    const struct rtattr *how = find(RTA_DATA(xdp), RTA_PAYLOAD(xdp), IFLA_XDP_ATTACHED);
-    const struct rtattr *id = find(RTA_DATA(xdp), RTA_PAYLOAD(xdp), IFLA_XDP_PROG_ID);
-    uint8_t mode = how != NULL ? *(const uint8_t *)RTA_DATA(how) : 0;
-    if (id == NULL || mode >= sizeof(modes) / sizeof(modes[0]))
-        return a;
-    a.mode = &modes[mode];
-    read_name(*(const uint32_t *)RTA_DATA(id), a.name);
+    sl_netlink_begin(&request, RTM_GETLINK, 0, &link, sizeof(link));
+    if (link.ifi_index != 0)
+        sl_netlink_ask_once(&request, take_link, &a);
     return a;
 }
 
@@ -113,26 +88,12 @@ int sl_xdp_program_remove_left(const char *interface)
     struct attached a = find_attached(interface);
     if (!is_nodes(&a))
         return 0;
-    struct {
-        struct nlmsghdr header;
-        struct ifinfomsg info;
-        struct rtattr xdp, fd_head;
-        int32_t fd;
-        struct rtattr flags_head;
-        uint32_t flags;
-    } request = {
-        .header = {sizeof(request), RTM_SETLINK, NLM_F_REQUEST | NLM_F_ACK, 0, 0},
-        .info = {.ifi_index = (int)if_nametoindex(interface)},
-        .xdp = {sizeof(request) - offsetof(typeof(request), xdp), IFLA_XDP | NLA_F_NESTED},
-        .fd_head = {RTA_LENGTH(sizeof(request.fd)), IFLA_XDP_FD},
-        .fd = -1, /* no program */
-        .flags_head = {RTA_LENGTH(sizeof(request.flags)), IFLA_XDP_FLAGS},
-        .flags = a.mode->flag,
-    };
-    struct {
-        struct nlmsghdr header;
-        struct nlmsgerr error;
-        char request[sizeof(request)];
-    } answer;
-    return ask_kernel(&request.header, &answer.header, sizeof(answer)) ? answer.error.error : -EIO;
+    const struct ifinfomsg link = {.ifi_index = (int)if_nametoindex(interface)};
+    struct sl_netlink_request request;
+    struct nlmsghdr *m = sl_netlink_begin(&request, RTM_SETLINK, 0, &link, sizeof(link));
+    struct nlattr *xdp = mnl_attr_nest_start(m, IFLA_XDP);
+    mnl_attr_put_u32(m, IFLA_XDP_FD, (uint32_t)-1); /* no program */
+    mnl_attr_put_u32(m, IFLA_XDP_FLAGS, a.mode->flag);
+    mnl_attr_nest_end(m, xdp);
+    return sl_netlink_ask_once(&request, NULL, NULL);
 }

@@ -7,9 +7,9 @@
 
 #include "ports/modules/lease/gate/address.h"
 #include "ports/modules/lease/gate/filter.h"
-#include "ports/modules/lease/gate/netlink.h"
 #include "ports/modules/lease/gate/sweep.h"
 #include "ports/os/log.h"
+#include "ports/os/netlink.h"
 
 /* The kernel reports most changes at once. Programs on the tcx hook come without news. */
 #define LOOK_EVERY_NS    (10 * SL_MOVER_TICK_NS)
@@ -135,11 +135,11 @@ _Static_assert(offsetof(struct ifinfomsg, ifi_index) == offsetof(struct tcmsg, t
 static void note(void *context, const struct nlmsghdr *message)
 {
     struct sl_mover_process *p = context;
-    const struct ifaddrmsg *fixed = (const struct ifaddrmsg *)(const void *)(message + 1);
+    const struct ifaddrmsg *fixed = mnl_nlmsg_get_payload(message);
     if (message->nlmsg_type == RTM_NEWADDR && sl_mover_has_gate(p->options) &&
         sl_address_make_way(p->netlink, message))
         renew_addresses(p, 0);
-    if (message->nlmsg_type == RTM_NEWADDR || message->nlmsg_len < NLMSG_LENGTH(sizeof(*fixed)))
+    if (message->nlmsg_type == RTM_NEWADDR || mnl_nlmsg_get_payload_len(message) < sizeof(*fixed))
         return;
     for (struct sl_mover_link *l = p->links; l < p->links + p->link_count; l++) {
         if (message->nlmsg_type == RTM_DELADDR && l->is.index == fixed->ifa_index)

@@ -10,9 +10,9 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "ports/modules/lease/gate/netlink.h"
 #include "ports/modules/lease/gate/sweep.h"
 #include "ports/os/clocks.h"
+#include "ports/os/netlink.h"
 #include "ports/os/process.h"
 
 /* The signals that end the node stay blocked: the mover ends after the node, never before it. */

@@ -8,7 +8,7 @@
 
 #include "lib/base/bytes.h"
 #include "lib/starling/endpoint.h"
-#include "ports/modules/lease/gate/netlink.h"
+#include "ports/os/netlink.h"
 
 #define OUR_PROTOCOL 83 /* the value of IFA_PROTO; the kernel's own are below 4 */
 #define OURS_MAX     256
@@ -24,22 +24,21 @@ static void begin(struct sl_netlink_request *request, uint16_t type, uint16_t fl
                                     .ifa_prefixlen = a->prefix_bits,
                                     .ifa_flags = *is_v4 ? 0 : IFA_F_NODAD,
                                     .ifa_index = a->link};
-    sl_netlink_begin(request, type, flags, &fixed, sizeof(fixed));
-    sl_netlink_put(request, IFA_LOCAL, a->ip + 16 - bytes, bytes);
+    struct nlmsghdr *m = sl_netlink_begin(request, type, flags, &fixed, sizeof(fixed));
+    mnl_attr_put(m, IFA_LOCAL, bytes, a->ip + 16 - bytes);
 }
 
 int sl_address_add(int netlink, const struct sl_link_address *a)
 {
     struct sl_netlink_request request;
-    const uint8_t protocol = OUR_PROTOCOL;
     bool is_v4;
     begin(&request, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, a, &is_v4);
     /* The machine's own connections must not start from an address that moves. IPv6 avoids an
      * address that is not preferred, and IPv4 takes the first one of a network. */
     const struct ifa_cacheinfo lifetime = {.ifa_prefered = is_v4 ? SL_ADDRESS_LIFETIME_S : 0,
                                            .ifa_valid = SL_ADDRESS_LIFETIME_S};
-    sl_netlink_put(&request, IFA_CACHEINFO, &lifetime, sizeof(lifetime));
-    sl_netlink_put(&request, IFA_PROTO, &protocol, sizeof(protocol));
+    mnl_attr_put(&request.header, IFA_CACHEINFO, sizeof(lifetime), &lifetime);
+    mnl_attr_put_u8(&request.header, IFA_PROTO, OUR_PROTOCOL);
     return sl_netlink_ask(netlink, &request, NULL, NULL);
 }
 
@@ -56,15 +55,14 @@ int sl_address_spare_others(int netlink, uint32_t link)
 {
     struct sl_netlink_request request;
     const struct ifinfomsg fixed = {.ifi_index = (int)link};
-    const uint32_t on = 1;
-    sl_netlink_begin(&request, RTM_SETLINK, 0, &fixed, sizeof(fixed));
-    struct rtattr *families = sl_netlink_put(&request, IFLA_AF_SPEC, NULL, 0);
-    struct rtattr *v4 = sl_netlink_put(&request, AF_INET, NULL, 0);
-    struct rtattr *settings = sl_netlink_put(&request, IFLA_INET_CONF, NULL, 0);
-    sl_netlink_put(&request, IPV4_DEVCONF_PROMOTE_SECONDARIES, &on, sizeof(on));
-    sl_netlink_enclose(&request, settings);
-    sl_netlink_enclose(&request, v4);
-    sl_netlink_enclose(&request, families);
+    struct nlmsghdr *m = sl_netlink_begin(&request, RTM_SETLINK, 0, &fixed, sizeof(fixed));
+    struct nlattr *families = mnl_attr_nest_start(m, IFLA_AF_SPEC);
+    struct nlattr *v4 = mnl_attr_nest_start(m, AF_INET);
+    struct nlattr *settings = mnl_attr_nest_start(m, IFLA_INET_CONF);
+    mnl_attr_put_u32(m, IPV4_DEVCONF_PROMOTE_SECONDARIES, 1);
+    mnl_attr_nest_end(m, settings);
+    mnl_attr_nest_end(m, v4);
+    mnl_attr_nest_end(m, families);
     return sl_netlink_ask(netlink, &request, NULL, NULL);
 }
 
@@ -74,23 +72,28 @@ struct described {
     bool is_v4, is_secondary, is_brief, is_ours;
 };
 
+static void get(const struct nlmsghdr *message, uint16_t type, void *out, size_t bytes)
+{
+    sl_netlink_get(sl_netlink_find(message, sizeof(struct ifaddrmsg), type), out, bytes);
+}
+
 static bool describe(const struct nlmsghdr *message, struct described *out)
 {
-    const struct ifaddrmsg *fixed = (const struct ifaddrmsg *)(const void *)(message + 1);
-    const struct sl_netlink_attributes all = sl_netlink_attributes_of(message, sizeof(*fixed));
+    const struct ifaddrmsg *fixed = mnl_nlmsg_get_payload(message);
     struct ifa_cacheinfo lifetime = {.ifa_valid = UINT32_MAX};
     uint8_t protocol = 0;
-    if (all.at == NULL || (fixed->ifa_family != AF_INET && fixed->ifa_family != AF_INET6))
+    if (mnl_nlmsg_get_payload_len(message) < sizeof(*fixed) ||
+        (fixed->ifa_family != AF_INET && fixed->ifa_family != AF_INET6))
         return false;
     *out = (struct described){.is = {.prefix_bits = fixed->ifa_prefixlen, .link = fixed->ifa_index},
                               .is_v4 = fixed->ifa_family == AF_INET};
     const size_t bytes = out->is_v4 ? 4 : 16;
     uint8_t *ip = out->is.ip + 16 - bytes;
     memcpy(out->is.ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
-    sl_netlink_get(all, IFA_ADDRESS, ip, bytes);
-    sl_netlink_get(all, IFA_LOCAL, ip, bytes); /* differs on a link to a peer */
-    sl_netlink_get(all, IFA_CACHEINFO, &lifetime, sizeof(lifetime));
-    sl_netlink_get(all, IFA_PROTO, &protocol, sizeof(protocol));
+    get(message, IFA_ADDRESS, ip, bytes);
+    get(message, IFA_LOCAL, ip, bytes); /* differs on a link to a peer */
+    get(message, IFA_CACHEINFO, &lifetime, sizeof(lifetime));
+    get(message, IFA_PROTO, &protocol, sizeof(protocol));
     out->is_secondary = out->is_v4 && (fixed->ifa_flags & IFA_F_SECONDARY) != 0;
     out->is_brief = lifetime.ifa_valid <= SL_ADDRESS_LIFETIME_S;
     out->is_ours = out->is_brief && protocol == OUR_PROTOCOL;

@@ -8,7 +8,7 @@
 #include <linux/pkt_sched.h>
 #include <string.h>
 
-#include "ports/modules/lease/gate/netlink.h"
+#include "ports/os/netlink.h"
 
 /* The gate leaves lower numbers to programs that insist on them, and moves if one comes. */
 #define USUAL_PRIORITY 100u
@@ -43,29 +43,29 @@ static struct tcmsg place_of(const struct survey *s, uint32_t priority, uint32_t
                           .tcm_info = priority != 0 ? priority << 16 | htons(ETH_P_ALL) : 0};
 }
 
-static bool has_text(struct sl_netlink_attributes all, uint16_t type, const char *text)
+static bool has_text(const struct nlattr *a, const char *text)
 {
-    const struct sl_netlink_attributes value = sl_netlink_find(all, type);
-    return value.bytes == strlen(text) + 1 && memcmp(value.at, text, value.bytes) == 0;
+    return a != NULL && mnl_attr_validate(a, MNL_TYPE_NUL_STRING) == 0 &&
+           strcmp(mnl_attr_get_str(a), text) == 0;
 }
 
 static void note(void *context, const struct nlmsghdr *message)
 {
     struct survey *s = context;
-    const struct tcmsg *t = (const struct tcmsg *)(const void *)(message + 1);
-    const struct sl_netlink_attributes all = sl_netlink_attributes_of(message, sizeof(*t));
-    const struct sl_netlink_attributes options = sl_netlink_find(all, TCA_OPTIONS);
+    const struct tcmsg *t = mnl_nlmsg_get_payload(message);
+    const struct nlattr *options = sl_netlink_find(message, sizeof(*t), TCA_OPTIONS);
     uint32_t chain = 0;
-    sl_netlink_get(all, TCA_CHAIN, &chain, sizeof(chain));
-    if (all.at == NULL || chain != 0)
+    sl_netlink_get(sl_netlink_find(message, sizeof(*t), TCA_CHAIN), &chain, sizeof(chain));
+    if (mnl_nlmsg_get_payload_len(message) < sizeof(*t) || chain != 0)
         return;
-    const bool is_bpf = has_text(all, TCA_KIND, "bpf");
+    const bool is_bpf = has_text(sl_netlink_find(message, sizeof(*t), TCA_KIND), "bpf");
     struct found one = {t->tcm_info >> 16, t->tcm_handle, 0, s->foreign == 0};
     s->used[one.priority / 8] |= (uint8_t)(1u << one.priority % 8);
     if (is_bpf && one.handle == 0) /* the heading of a priority */
         return;
-    if (is_bpf && has_text(options, TCA_BPF_NAME, SL_GATE_NAME)) {
-        sl_netlink_get(options, TCA_BPF_ID, &one.program_id, sizeof(one.program_id));
+    if (is_bpf && has_text(sl_netlink_find_in(options, TCA_BPF_NAME), SL_GATE_NAME)) {
+        sl_netlink_get(sl_netlink_find_in(options, TCA_BPF_ID), &one.program_id,
+                       sizeof(one.program_id));
         if (s->count < GATES_MAX)
             s->gates[s->count++] = one;
     } else if (s->foreign == 0) {
@@ -127,27 +127,27 @@ static int add_hook(const struct survey *s)
     const struct tcmsg hook = {.tcm_ifindex = (int)s->link,
                                .tcm_handle = TC_H_MAKE(TC_H_CLSACT, 0),
                                .tcm_parent = TC_H_CLSACT};
-    sl_netlink_begin(&request, RTM_NEWQDISC, NLM_F_CREATE, &hook, sizeof(hook));
-    sl_netlink_put(&request, TCA_KIND, "clsact", sizeof("clsact"));
+    struct nlmsghdr *m =
+        sl_netlink_begin(&request, RTM_NEWQDISC, NLM_F_CREATE, &hook, sizeof(hook));
+    mnl_attr_put_strz(m, TCA_KIND, "clsact");
     return sl_netlink_ask(s->netlink, &request, NULL, NULL);
 }
 
 static int add(const struct survey *s, const struct sl_gate *gate, uint32_t priority)
 {
-    const uint32_t direct = TCA_BPF_FLAG_ACT_DIRECT;
     int error = -EEXIST;
     for (uint32_t i = 0; i <= GATES_MAX && error == -EEXIST; i++) {
         struct sl_netlink_request request;
         const struct tcmsg place =
             place_of(s, priority, FIRST_HANDLE + (gate->mark << MARK_AT) + i);
-        sl_netlink_begin(&request, RTM_NEWTFILTER, NLM_F_CREATE | NLM_F_EXCL, &place,
-                         sizeof(place));
-        sl_netlink_put(&request, TCA_KIND, "bpf", sizeof("bpf"));
-        struct rtattr *options = sl_netlink_put(&request, TCA_OPTIONS, NULL, 0);
-        sl_netlink_put(&request, TCA_BPF_FD, &gate->programs[s->way], sizeof(int));
-        sl_netlink_put(&request, TCA_BPF_NAME, SL_GATE_NAME, sizeof(SL_GATE_NAME));
-        sl_netlink_put(&request, TCA_BPF_FLAGS, &direct, sizeof(direct));
-        sl_netlink_enclose(&request, options);
+        struct nlmsghdr *m = sl_netlink_begin(&request, RTM_NEWTFILTER, NLM_F_CREATE | NLM_F_EXCL,
+                                              &place, sizeof(place));
+        mnl_attr_put_strz(m, TCA_KIND, "bpf");
+        struct nlattr *options = mnl_attr_nest_start(m, TCA_OPTIONS);
+        mnl_attr_put_u32(m, TCA_BPF_FD, (uint32_t)gate->programs[s->way]);
+        mnl_attr_put_strz(m, TCA_BPF_NAME, SL_GATE_NAME);
+        mnl_attr_put_u32(m, TCA_BPF_FLAGS, TCA_BPF_FLAG_ACT_DIRECT);
+        mnl_attr_nest_end(m, options);
         error = sl_netlink_ask(s->netlink, &request, NULL, NULL);
     }
     return error;
@@ -162,8 +162,8 @@ static int remove_others(const struct survey *s, const struct found *kept)
         const struct tcmsg place = place_of(s, s->gates[i].priority, s->gates[i].handle);
         if (&s->gates[i] == kept)
             continue;
-        sl_netlink_begin(&request, RTM_DELTFILTER, 0, &place, sizeof(place));
-        sl_netlink_put(&request, TCA_KIND, "bpf", sizeof("bpf"));
+        struct nlmsghdr *m = sl_netlink_begin(&request, RTM_DELTFILTER, 0, &place, sizeof(place));
+        mnl_attr_put_strz(m, TCA_KIND, "bpf");
         error = sl_netlink_ask(s->netlink, &request, NULL, NULL);
     }
     return error;

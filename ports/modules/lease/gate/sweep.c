@@ -7,7 +7,7 @@
 
 #include "ports/modules/lease/gate/address.h"
 #include "ports/modules/lease/gate/filter.h"
-#include "ports/modules/lease/gate/netlink.h"
+#include "ports/os/netlink.h"
 
 static bool is_among(uint32_t link, const uint32_t *links, uint32_t count)
 {

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/os/netlink.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* The kernel puts at most 32 KiB of a dump into one datagram. */
+union datagram {
+    struct nlmsghdr first;
+    uint8_t bytes[32768];
+};
+
+int sl_netlink_open(uint32_t groups)
+{
+    const struct sockaddr_nl own = {.nl_family = AF_NETLINK, .nl_groups = groups};
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | (groups != 0 ? SOCK_NONBLOCK : 0),
+                    NETLINK_ROUTE);
+    if (fd < 0)
+        return -errno;
+    if (bind(fd, (const struct sockaddr *)&own, sizeof(own)) == 0)
+        return fd;
+    int error = -errno;
+    close(fd);
+    return error;
+}
+
+struct nlmsghdr *sl_netlink_begin(struct sl_netlink_request *r, uint16_t type, uint16_t flags,
+                                  const void *fixed, size_t fixed_bytes)
+{
+    struct nlmsghdr *m = mnl_nlmsg_put_header(memset(r, 0, sizeof(*r)));
+    m->nlmsg_type = type;
+    /* A dump ends with NLMSG_DONE, and every other answer with an acknowledgement. */
+    m->nlmsg_flags = flags | NLM_F_REQUEST | (flags == NLM_F_DUMP ? 0 : NLM_F_ACK);
+    memcpy(mnl_nlmsg_put_extra_header(m, fixed_bytes), fixed, fixed_bytes);
+    return m;
+}
+
+/* Returns 1 if more of the answer follows, else its result: 0 or -errno. mnl_cb_run() would stop in
+ * the middle of a dump that a change has interrupted, and leave the rest to the next request. */
+static int read_datagram(const union datagram *d, int bytes, sl_netlink_each_fn each, void *context)
+{
+    for (const struct nlmsghdr *m = &d->first; mnl_nlmsg_ok(m, bytes);
+         m = mnl_nlmsg_next(m, &bytes)) {
+        if (m->nlmsg_type == NLMSG_ERROR || m->nlmsg_type == NLMSG_DONE) {
+            const int *result = mnl_nlmsg_get_payload(m);
+            return mnl_nlmsg_get_payload_len(m) >= sizeof(*result) && *result < 0 ? *result : 0;
+        }
+        if (each != NULL)
+            each(context, m);
+    }
+    return bytes > 0 ? -EBADMSG : 1;
+}
+
+int sl_netlink_ask(int fd, struct sl_netlink_request *r, sl_netlink_each_fn each, void *context)
+{
+    union datagram answer;
+    int result = 1;
+    if (send(fd, r, r->header.nlmsg_len, 0) < 0)
+        return -errno;
+    while (result > 0) {
+        ssize_t got = recv(fd, &answer, sizeof(answer), 0);
+        if (got >= 0)
+            result = read_datagram(&answer, (int)got, each, context);
+        else if (errno != EINTR)
+            result = -errno;
+    }
+    return result;
+}
+
+int sl_netlink_ask_once(struct sl_netlink_request *r, sl_netlink_each_fn each, void *context)
+{
+    const int fd = sl_netlink_open(0);
+    if (fd < 0)
+        return fd;
+    const int result = sl_netlink_ask(fd, r, each, context);
+    close(fd);
+    return result;
+}
+
+int sl_netlink_take_news(int fd, sl_netlink_each_fn each, void *context)
+{
+    union datagram news;
+    int result = 0;
+    for (;;) {
+        ssize_t got = recv(fd, &news, sizeof(news), 0);
+        if (got >= 0)
+            read_datagram(&news, (int)got, each, context);
+        else if (errno == ENOBUFS)
+            result = -ENOBUFS;
+        else
+            return result;
+    }
+}
+
+struct search {
+    uint16_t type;
+    const struct nlattr *found;
+};
+
+static int match(const struct nlattr *attribute, void *context)
+{
+    struct search *s = context;
+    if (mnl_attr_get_type(attribute) != s->type)
+        return MNL_CB_OK;
+    s->found = attribute;
+    return MNL_CB_STOP;
+}
+
+const struct nlattr *sl_netlink_find(const struct nlmsghdr *m, size_t fixed_bytes, uint16_t type)
+{
+    struct search s = {.type = type};
+    mnl_attr_parse(m, (unsigned)fixed_bytes, match, &s);
+    return s.found;
+}
+
+const struct nlattr *sl_netlink_find_in(const struct nlattr *nest, uint16_t type)
+{
+    struct search s = {.type = type};
+    if (nest != NULL)
+        mnl_attr_parse_nested(nest, match, &s);
+    return s.found;
+}
+
+void sl_netlink_get(const struct nlattr *attribute, void *out, size_t bytes)
+{
+    if (attribute != NULL && mnl_attr_get_payload_len(attribute) >= bytes)
+        memcpy(out, mnl_attr_get_payload(attribute), bytes);
+}
