@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/config/option_value.h"
 
+#include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -10,8 +11,262 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "dataplane/config/option_private.h"
+#include "lib/wire/identity.h"
 #include "ports/os/plain_text.h"
+
+/* ---- addresses; `family` is AF_INET or AF_INET6 ---- */
+
+static bool is_unicast(int family, const uint8_t *address)
+{
+    static const uint8_t zero[16];
+    if (family == AF_INET)
+        return address[0] != 0 && address[0] != 127 && address[0] < 224;
+    return memcmp(address, zero, 15) != 0 && address[0] != 0xff;
+}
+
+/* The reason why others cannot reach an IPv6 address, or take it for IPv4; NULL: there is none. */
+static const char *wrong_v6(const uint8_t *address)
+{
+    static const uint8_t mapped[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+    if (memcmp(address, mapped, sizeof(mapped)) == 0)
+        return "an IPv4 address in IPv6 form; set address instead";
+    if (sl_ip_is_link_local(address))
+        return "a link-local address, which means nothing to others; write a global or unique "
+               "local one, such as 2001:db8::1/64 or fd77::1/64";
+    return NULL;
+}
+
+/* The first and the last address of an IPv4 network belong to no host (RFC 919), except in networks
+ * of one or two addresses (RFC 3021). */
+static const char *wrong_v4(const uint8_t *address, uint64_t bits)
+{
+    uint32_t host, mask = bits < 31 ? UINT32_MAX >> bits : 0;
+    memcpy(&host, address, sizeof(host));
+    host = ntohl(host) & mask;
+    if (mask != 0 && host == 0)
+        return "the network's own address; write a host's, such as 192.0.2.1/24";
+    if (mask != 0 && host == mask)
+        return "the network's broadcast address; write a host's, such as 192.0.2.1/24";
+    return NULL;
+}
+
+static int parse_prefix(int family, const char *text, struct sl_options_family *field, char *why,
+                        size_t why_bytes)
+{
+    const char *shape = family == AF_INET ? "192.0.2.1/24" : "2001:db8::1/64";
+    uint64_t most = family == AF_INET ? 32 : 128, bits;
+    char address[INET6_ADDRSTRLEN];
+    const char *slash = strchr(text, '/');
+
+    if (*text == '\0') {
+        field->set = false;
+        return 0;
+    }
+    if (slash == NULL || (size_t)(slash - text) >= sizeof(address))
+        return sl_option_refuse(why, why_bytes, "write an address and prefix length, such as %s",
+                                shape);
+    memcpy(address, text, (size_t)(slash - text));
+    address[slash - text] = '\0';
+    slash++;
+    if (inet_pton(family, address, field->address) != 1 || !sl_digits_parse(&slash, &bits) ||
+        *slash != '\0' || bits < 1 || bits > most || !is_unicast(family, field->address))
+        return sl_option_refuse(why, why_bytes,
+                                "write a unicast address and prefix length, such as %s", shape);
+    const char *wrong =
+        family == AF_INET ? wrong_v4(field->address, bits) : wrong_v6(field->address);
+    if (wrong != NULL)
+        return sl_option_refuse(why, why_bytes, "this is %s", wrong);
+    field->prefix_bits = (uint8_t)bits;
+    field->set = true;
+    return 0;
+}
+
+static int parse_gateway(int family, const char *text, struct sl_options_family *field, char *why,
+                         size_t why_bytes)
+{
+    field->has_gateway = *text != '\0';
+    if (!field->has_gateway)
+        return 0;
+    if (inet_pton(family, text, field->gateway) != 1 || !is_unicast(family, field->gateway))
+        return sl_option_refuse(why, why_bytes, "write a unicast address, such as %s",
+                                family == AF_INET ? "192.0.2.254" : "2001:db8::ff");
+    return 0;
+}
+
+/* Port 0: none was written, so the port's own. */
+static int parse_advertise(int family, const char *text, struct sl_endpoint *field, char *why,
+                           size_t why_bytes)
+{
+    struct sl_seed seed;
+    memset(field, 0, sizeof(*field));
+    if (*text == '\0')
+        return 0;
+    int error = sl_seed_parse(text, 0, &seed, why, why_bytes);
+    bool good = error == 0 && seed.numeric &&
+                sl_endpoint_is_v4(&seed.endpoint) == (family == AF_INET) &&
+                is_unicast(family, seed.endpoint.ip + (family == AF_INET ? 12 : 0)) &&
+                (family == AF_INET || wrong_v6(seed.endpoint.ip) == NULL);
+    if (!good)
+        return sl_option_refuse(why, why_bytes,
+                                "write the address and UDP port by which others reach this node, "
+                                "such as %s",
+                                family == AF_INET ? "203.0.113.7:7947" : "[2001:db8::7]:7947");
+    *field = seed.endpoint;
+    return 0;
+}
+
+/* ---- lists ---- */
+
+/* The next word of a list separated by commas or blanks; NULL at the end. */
+static const char *next_word(const char **text, size_t *length)
+{
+    const char *word = *text + strspn(*text, ", \t");
+    *length = strcspn(word, ", \t");
+    *text = word + *length;
+    return *length > 0 ? word : NULL;
+}
+
+static int parse_tags(const char *text, char *field, char *why, size_t why_bytes)
+{
+    field[0] = '\0';
+    return sl_tags_add(field, text, why, why_bytes);
+}
+
+static int parse_seeds(const char *text, struct sl_options *options, char *why, size_t why_bytes)
+{
+    const char *word;
+    size_t length;
+    options->seed_count = 0;
+    while ((word = next_word(&text, &length)) != NULL) {
+        char copy[SL_SEED_BYTES_MAX + 2];
+        struct sl_seed seed;
+        if (options->seed_count == SL_SEEDS_MAX)
+            return sl_option_refuse(why, why_bytes, "more than %d seeds", SL_SEEDS_MAX);
+        /* One byte too many is kept, so that a word too long is refused and not cut. */
+        snprintf(copy, sizeof(copy), "%.*s", (int)length, word);
+        int error = sl_seed_parse(copy, SL_UDP_PORT, &seed, why, why_bytes);
+        if (error)
+            return error;
+        memcpy(options->seeds[options->seed_count++], seed.text, sizeof(seed.text));
+    }
+    return 0;
+}
+
+static int take_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size_t length, char *why,
+                     size_t why_bytes)
+{
+    if (!sl_name_is_valid(word, length))
+        return sl_option_refuse(why, why_bytes, "'%.*s' cannot be a member's name",
+                                length < 64 ? (int)length : 64, word);
+    memcpy(name, word, length);
+    return 0;
+}
+
+static int parse_names(const char *text, char (*names)[SL_NAME_BYTES_MAX + 1], uint32_t *count,
+                       uint32_t most, char *why, size_t why_bytes)
+{
+    const char *word;
+    size_t length;
+    int error = 0;
+    *count = 0;
+    while (error == 0 && (word = next_word(&text, &length)) != NULL) {
+        if (*count == most)
+            return sl_option_refuse(why, why_bytes, "more than %u members", most);
+        error = take_name(names[(*count)++], word, length, why, why_bytes);
+    }
+    return error;
+}
+
+static int parse_neighbours(const char *text, struct sl_near_config *near, char *why,
+                            size_t why_bytes)
+{
+    return parse_names(text, near->names, &near->name_count, SL_NEAR_MAX, why, why_bytes);
+}
+
+static int parse_witnesses(const char *text, struct sl_owner_witnesses *w, char *why,
+                           size_t why_bytes)
+{
+    return parse_names(text, w->names, &w->count, SL_OWNER_WITNESSES_MAX, why, why_bytes);
+}
+
+#define FIRST_PRIORITY 100
+#define PRIORITY_MAX   255
+
+static int parse_candidates(const char *text, struct sl_owner_group *g, char *why, size_t why_bytes)
+{
+    const char *word;
+    size_t length;
+    int error = 0;
+    while (error == 0 && (word = next_word(&text, &length)) != NULL) {
+        const char *colon = memrchr(word, ':', length), *end = colon != NULL ? colon + 1 : text;
+        uint64_t priority = FIRST_PRIORITY - g->candidate_count;
+        if (g->candidate_count == SL_OWNER_CANDIDATES_MAX)
+            return sl_option_refuse(why, why_bytes, "more than %d candidates",
+                                    SL_OWNER_CANDIDATES_MAX);
+        if (colon != NULL &&
+            (!sl_digits_parse(&end, &priority) || end != text || priority > PRIORITY_MAX))
+            return sl_option_refuse(why, why_bytes,
+                                    "write NAME or NAME:PRIORITY, with a priority of 0 to %d",
+                                    PRIORITY_MAX);
+        struct sl_owner_candidate *one = &g->candidates[g->candidate_count++];
+        one->priority = (uint32_t)priority;
+        error = take_name(one->name, word, colon != NULL ? (size_t)(colon - word) : length, why,
+                          why_bytes);
+    }
+    return error;
+}
+
+static int parse_uplinks(const char *text, struct sl_options_uplinks *u, char *why,
+                         size_t why_bytes)
+{
+    const char *word;
+    size_t length;
+    while ((word = next_word(&text, &length)) != NULL) {
+        if (u->count == SL_GROUP_UPLINKS || length >= sizeof(u->names[0]))
+            return sl_option_refuse(why, why_bytes, "write up to %d interfaces, such as eth0, eth1",
+                                    SL_GROUP_UPLINKS);
+        memcpy(u->names[u->count++], word, length);
+    }
+    return 0;
+}
+
+static int add_cpus(struct sl_options *options, uint64_t first, uint64_t last)
+{
+    for (uint64_t cpu = first; cpu <= last; cpu++) {
+        for (uint32_t i = 0; i < options->cpu_count; i++) {
+            if (options->cpus[i] == cpu)
+                return -EINVAL;
+        }
+        if (options->cpu_count == SL_WORKERS_MAX + 1)
+            return -EINVAL;
+        options->cpus[options->cpu_count++] = (uint16_t)cpu;
+    }
+    return 0;
+}
+
+static int parse_cpus(const char *text, struct sl_options *options, char *why, size_t why_bytes)
+{
+    const char *word;
+    size_t length;
+    options->cpu_count = 0;
+    while ((word = next_word(&text, &length)) != NULL) {
+        uint64_t first, last;
+        bool good = sl_digits_parse(&word, &first);
+        last = first;
+        if (good && *word == '-') {
+            word++;
+            good = sl_digits_parse(&word, &last);
+        }
+        if (!good || word != text || last < first || last > 1023 ||
+            add_cpus(options, first, last) != 0)
+            return sl_option_refuse(why, why_bytes,
+                                    "write up to %d different CPUs below 1024, such as 2,4-7",
+                                    SL_WORKERS_MAX + 1);
+    }
+    return 0;
+}
+
+/* ---- all types ---- */
 
 int sl_option_refuse(char *why, size_t why_bytes, const char *format, ...)
 {
@@ -64,8 +319,9 @@ static int parse_mode(const char *text, uint32_t *field, char *why, size_t why_b
     return 0;
 }
 
-int sl_option_parse_string(const struct sl_option *o, const char *text, char *field, char *why,
-                           size_t why_bytes)
+/* Copies a string that terminals and JSON can show as it stands. */
+static int parse_string(const struct sl_option *o, const char *text, char *field, char *why,
+                        size_t why_bytes)
 {
     size_t length = strlen(text);
     if (length < o->least || length > o->most)
@@ -106,9 +362,9 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
     void *field = (char *)options + o->offset;
     switch (o->type) {
     case SL_OPTION_STRING:
-        return sl_option_parse_string(o, text, field, why, why_bytes);
+        return parse_string(o, text, field, why, why_bytes);
     case SL_OPTION_TAGS:
-        return sl_option_parse_tags(text, field, why, why_bytes);
+        return parse_tags(text, field, why, why_bytes);
     case SL_OPTION_CHOICE:
     case SL_OPTION_WORD:
         return parse_choice(o, text, field, why, why_bytes);
@@ -117,17 +373,17 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
                    ? 0
                    : sl_port_spec_parse(text, field, why, why_bytes);
     case SL_OPTION_PREFIX4:
-        return sl_option_parse_prefix(AF_INET, text, field, why, why_bytes);
+        return parse_prefix(AF_INET, text, field, why, why_bytes);
     case SL_OPTION_PREFIX6:
-        return sl_option_parse_prefix(AF_INET6, text, field, why, why_bytes);
+        return parse_prefix(AF_INET6, text, field, why, why_bytes);
     case SL_OPTION_GATEWAY4:
-        return sl_option_parse_gateway(AF_INET, text, field, why, why_bytes);
+        return parse_gateway(AF_INET, text, field, why, why_bytes);
     case SL_OPTION_GATEWAY6:
-        return sl_option_parse_gateway(AF_INET6, text, field, why, why_bytes);
+        return parse_gateway(AF_INET6, text, field, why, why_bytes);
     case SL_OPTION_ADVERTISE4:
-        return sl_option_parse_advertise(AF_INET, text, field, why, why_bytes);
+        return parse_advertise(AF_INET, text, field, why, why_bytes);
     case SL_OPTION_ADVERTISE6:
-        return sl_option_parse_advertise(AF_INET6, text, field, why, why_bytes);
+        return parse_advertise(AF_INET6, text, field, why, why_bytes);
     case SL_OPTION_NUMBER:
     case SL_OPTION_SIZE:
     case SL_OPTION_CAP:
@@ -135,21 +391,21 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
     case SL_OPTION_DURATION:
         return parse_duration(text, field, why, why_bytes);
     case SL_OPTION_SEEDS:
-        return sl_option_parse_seeds(text, options, why, why_bytes);
+        return parse_seeds(text, options, why, why_bytes);
     case SL_OPTION_NAMES:
-        return sl_option_parse_names(text, field, why, why_bytes);
+        return parse_neighbours(text, field, why, why_bytes);
     case SL_OPTION_CPUS:
-        return sl_option_parse_cpus(text, options, why, why_bytes);
+        return parse_cpus(text, options, why, why_bytes);
     case SL_OPTION_PREFIXES:
         return sl_prefixes_parse(text, field, why, why_bytes);
     case SL_OPTION_MODE:
         return parse_mode(text, field, why, why_bytes);
     case SL_OPTION_WITNESSES:
-        return sl_option_parse_witnesses(text, field, why, why_bytes);
+        return parse_witnesses(text, field, why, why_bytes);
     case SL_OPTION_CANDIDATES:
-        return sl_option_parse_candidates(text, field, why, why_bytes);
+        return parse_candidates(text, field, why, why_bytes);
     case SL_OPTION_UPLINKS:
-        return sl_option_parse_uplinks(text, field, why, why_bytes);
+        return parse_uplinks(text, field, why, why_bytes);
     }
     return -EINVAL;
 }

@@ -11,6 +11,10 @@ __BEGIN_DECLS
 int sl_option_parse(const struct sl_option *option, const char *text, struct sl_options *options,
                     char *why, size_t why_bytes);
 
+/* Writes the sentence into `why`, and returns -EINVAL. */
+int sl_option_refuse(char *why, size_t why_bytes, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
 /* The key has the same value in both. */
 bool sl_option_is_equal(const struct sl_option *option, const struct sl_options *a,
                         const struct sl_options *b);

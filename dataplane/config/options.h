@@ -218,6 +218,10 @@ enum sl_options_answer {
 int sl_options_load(struct sl_options *options, int argc, char *const argv[], FILE *out, char *why,
                     size_t why_bytes);
 
+/* The last step of sl_options_load(): fills in what follows from several keys (host name,
+   endpoints), and checks the whole. Returns 0, or -EINVAL and one line in `why`. */
+int sl_options_check(struct sl_options *options, char *why, size_t why_bytes);
+
 /* The name of `section` in the file: "port" is "port.b" in the options of the second plane. */
 const char *sl_options_section(const struct sl_options *options, const char *section);
 
@@ -228,6 +232,5 @@ void sl_options_where(const struct sl_options *options, const char *section, con
 
 /* The example file: every key with its meaning, unit and default. */
 void sl_options_print_example(FILE *out);
-void sl_options_print_help(FILE *out);
 
 __END_DECLS

@@ -4,7 +4,7 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-#include "dataplane/config/option_private.h"
+#include "dataplane/config/option_value.h"
 #include "lib/starling/endpoint.h"
 #include "ports/os/plain_text.h"
 

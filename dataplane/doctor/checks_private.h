@@ -15,24 +15,18 @@ typedef void sl_doctor_check_fn(const struct sl_doctor *doctor, struct sl_findin
 /* check_machine.c */
 sl_doctor_check_fn sl_check_memory, sl_check_huge_pages, sl_check_locked_memory, sl_check_clock,
     sl_check_clock_source;
-
-/* check_cpu.c */
 sl_doctor_check_fn sl_check_cpus, sl_check_isolation, sl_check_company, sl_check_governor,
     sl_check_numa, sl_check_cipher;
+sl_doctor_check_fn sl_check_configuration, sl_check_key_file, sl_check_credentials,
+    sl_check_control_socket;
 
 /* check_port.c */
 sl_doctor_check_fn sl_check_port, sl_check_iommu, sl_check_link, sl_check_mtu, sl_check_address,
     sl_check_firewall, sl_check_arp_table, sl_check_kernel_drops;
-
-/* check_planes.c */
 sl_doctor_check_fn sl_check_routes, sl_check_arp_answers, sl_check_shared_subnet;
 
 /* check_gate.c */
 sl_doctor_check_fn sl_check_gate;
-
-/* check_files.c */
-sl_doctor_check_fn sl_check_configuration, sl_check_key_file, sl_check_credentials,
-    sl_check_control_socket;
 
 /* check_node.c */
 sl_doctor_check_fn sl_check_seeds, sl_check_troubles, sl_check_founder, sl_check_paths,

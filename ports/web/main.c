@@ -7,8 +7,7 @@
 #include <string.h>
 
 #include "ports/os/process.h"
-#include "ports/web/host.h"
-#include "ports/web/listen.h"
+#include "ports/web/request.h"
 #include "ports/web/server.h"
 
 static const char help[] =

@@ -7,8 +7,6 @@ http_sources = files(
   'answer.c',
   'document.c',
   'follow.c',
-  'host.c',
-  'listen.c',
   'metric_name.c',
   'metrics.c',
   'reader.c',

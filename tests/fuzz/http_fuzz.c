@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "ports/web/host.h"
 #include "ports/web/request.h"
 #include "tests/fuzz/fuzz.h"
 

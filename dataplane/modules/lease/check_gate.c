@@ -8,7 +8,7 @@
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/modules/lease/mover/mover.h"
 #include "ports/device/address_lock.h"
-#include "ports/modules/lease/gate/filter.h"
+#include "ports/modules/lease/gate/gate.h"
 #include "ports/os/netlink.h"
 
 static bool needs_gate(const struct sl_options *o, const char *link)

@@ -5,7 +5,7 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "dataplane/config/option_private.h"
+#include "dataplane/config/option_value.h"
 #include "dataplane/modules/lease/group_table.h"
 
 #define CHECK_INTERVAL_NS_MIN 50000000ull

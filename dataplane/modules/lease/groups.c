@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "dataplane/config/option_private.h"
 #include "dataplane/config/option_value.h"
 #include "dataplane/modules/lease/group_table.h"
 #include "lib/base/assert.h"

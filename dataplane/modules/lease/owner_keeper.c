@@ -11,7 +11,7 @@
 
 #include "dataplane/platform/machine.h"
 #include "lib/store/view/view.h"
-#include "ports/modules/lease/gate/sweep.h"
+#include "ports/modules/lease/gate/gate.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
 

@@ -7,8 +7,7 @@
 #include <cerrno>
 #include <string>
 
-#include "ports/web/host.h"
-#include "ports/web/listen.h"
+#include "ports/web/server.h"
 #include "tests/unit/temp_dir.h"
 
 namespace

@@ -6,8 +6,7 @@
 #include <string.h>
 
 #include "ports/modules/lease/gate/address.h"
-#include "ports/modules/lease/gate/filter.h"
-#include "ports/modules/lease/gate/sweep.h"
+#include "ports/modules/lease/gate/gate.h"
 #include "ports/os/log.h"
 #include "ports/os/netlink.h"
 

@@ -6,8 +6,8 @@
 
 #include "dataplane/modules/lease/mover/mover.h"
 #include "ports/device/ping.h"
-#include "ports/modules/lease/gate/link.h"
-#include "ports/modules/lease/gate/program.h"
+#include "ports/modules/lease/gate/address.h"
+#include "ports/modules/lease/gate/gate.h"
 
 #define SL_MOVER_GROUP_LINKS  (1 + SL_GROUP_UPLINKS)
 #define SL_MOVER_GROUP_CHECKS 3 /* a command and two gateways */

@@ -10,7 +10,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "ports/modules/lease/gate/sweep.h"
+#include "ports/modules/lease/gate/gate.h"
 #include "ports/os/clocks.h"
 #include "ports/os/netlink.h"
 #include "ports/os/process.h"

@@ -10,7 +10,7 @@
 #include "ports/cli/text.h"
 #include "ports/device/address_lock.h"
 #include "ports/modules/lease/cli/owner_list.h"
-#include "ports/modules/lease/gate/sweep.h"
+#include "ports/modules/lease/gate/gate.h"
 #include "ports/os/clocks.h"
 
 #define LOOK_EVERY_MS 10

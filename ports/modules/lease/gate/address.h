@@ -5,10 +5,11 @@
  * kernel removes it, and a routing daemon withdraws it, even if all of the node's processes are
  * killed. Addresses have the form of struct sl_endpoint. Changes need CAP_NET_ADMIN.
  */
-#include <linux/netlink.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
+
+#include <linux/netlink.h>
 
 __BEGIN_DECLS
 
@@ -42,5 +43,28 @@ uint32_t sl_address_find_foreign(int netlink, const uint8_t ip[16]);
 /* Removes all addresses that a node has added. Before Linux 5.18 the kernel does not record who
  * added an address; there they end with their lifetime. 0 or -errno. */
 int sl_address_remove_all(int netlink);
+
+/* ---- interfaces ---- */
+
+/* A kernel interface on which addresses are served: its state, and announcements to its hosts. */
+
+struct sl_served_link {
+    char name[16];
+    uint32_t index; /* 0: there is no such interface */
+    uint8_t mac[6];
+    bool has_carrier;
+    bool is_ethernet, is_loopback; /* the gate reads only the frames of these two kinds */
+};
+
+/* Reads the state of the interface `link->name`. fd: any socket. */
+void sl_served_link_read(struct sl_served_link *link, int fd);
+
+/* Opens a socket for announcements, which needs CAP_NET_RAW. Returns it, or -errno. */
+int sl_served_link_open_announcer(void);
+
+/* Sends a gratuitous ARP request (RFC 5227, 3) or an unsolicited neighbour advertisement (RFC 4861,
+ * 7.2.6). It passes the gate like any frame. ip: in the form of struct sl_endpoint. */
+void sl_served_link_announce(const struct sl_served_link *link, int announcer,
+                             const uint8_t ip[16]);
 
 __END_DECLS
