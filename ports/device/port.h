@@ -2,11 +2,10 @@
 #pragma once
 /* One Ethernet device, brought up for gossip: a queue pair per worker, steering, offloads. Control
    thread only, except the burst calls that workers make with ethdev_id and their queue. */
-#include <stdbool.h>
-#include <stdint.h>
-
 #include <rte_ether.h>
 #include <rte_mempool.h>
+#include <stdbool.h>
+#include <stdint.h>
 
 #include "lib/api/limits.h"
 #include "ports/device/kernel_missed.h"

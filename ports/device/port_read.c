@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Reads a running port's state. This is separate from port.c, because nodes on other programs'
+ * ports must not link our drivers. */
+#include <rte_ethdev.h>
+#include <string.h>
+
+#include "ports/device/port.h"
+
+int sl_port_refusal(const struct sl_port *port)
+{
+    return port->udp[0] != NULL ? sl_udp_socket_refusal(port->udp[0]) : 0;
+}
+
+enum sl_link sl_port_link(const struct sl_port *port)
+{
+    const enum sl_link link = sl_port_carrier(port);
+    return link == SL_LINK_UP && sl_port_refusal(port) != 0 ? SL_LINK_DOWN : link;
+}
+
+enum sl_link sl_port_carrier(const struct sl_port *port)
+{
+    struct rte_eth_link link;
+    if (sl_port_is_lost(port))
+        return SL_LINK_GONE;
+    if (port->trusts_kernel)
+        return (enum sl_link)__atomic_load_n(&port->kernel_link, __ATOMIC_RELAXED);
+    bool up =
+        rte_eth_link_get_nowait(port->ethdev_id, &link) == 0 && link.link_status == RTE_ETH_LINK_UP;
+    return up ? SL_LINK_UP : SL_LINK_DOWN;
+}
+
+static struct sl_port_counts udp_counts(const struct sl_port *port)
+{
+    struct sl_port_counts all = {.missed = port->missed_earlier};
+    for (uint16_t q = 0; q < port->queues; q++) {
+        struct sl_udp_counts one = sl_udp_socket_counts(port->udp[q]);
+        all.received += one.received;
+        all.missed += one.missed;
+    }
+    return all;
+}
+
+struct sl_port_counts sl_port_counts(struct sl_port *port)
+{
+    struct rte_eth_stats stats;
+    if (sl_port_is_lost(port))
+        return (struct sl_port_counts){.missed = port->missed_earlier};
+    if (port->udp[0] != NULL)
+        return udp_counts(port);
+    if (rte_eth_stats_get(port->ethdev_id, &stats) != 0)
+        memset(&stats, 0, sizeof(stats));
+    uint64_t missed = stats.imissed + sl_kernel_missed_read(&port->kernel_missed);
+    return (struct sl_port_counts){.received = stats.ipackets,
+                                   .missed = port->missed_earlier + missed};
+}

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/device/port_udp.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <rte_errno.h>
+#include <rte_ethdev.h>
+#include <rte_malloc.h>
+#include <rte_ring.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "ports/device/port_ring.h"
+#include "ports/os/log.h"
+
+static int open_failed(const struct sl_port_config *config, uint16_t port, int error)
+{
+    if (error == -EADDRINUSE)
+        SL_LOG(SL_LOG_ERROR,
+               "port %s: another process has UDP port %u of this address; end it (`ss -ulpn`), or "
+               "set port.udp_port",
+               config->spec.text, port);
+    else if (error == -EADDRNOTAVAIL)
+        SL_LOG(SL_LOG_ERROR,
+               "port %s: this machine does not have the address of port.address; leave it out, or "
+               "see `ip address`",
+               config->spec.text);
+    else if (error == -EACCES && port < IPPORT_RESERVED)
+        SL_LOG(SL_LOG_ERROR,
+               "port %s: UDP port %u needs the capability CAP_NET_BIND_SERVICE; grant it, or set "
+               "port.udp_port to %u or more",
+               config->spec.text, port, IPPORT_RESERVED);
+    else
+        SL_LOG(SL_LOG_ERROR, "port %s: cannot open a UDP socket: %s", config->spec.text,
+               strerror(-error));
+    return error;
+}
+
+static int open_sockets(struct sl_port *port, const struct sl_port_config *config)
+{
+    struct sl_udp_config udp = {
+        .v4 = config->v4, .v6 = config->v6, .dscp = config->dscp, .mac = port->mac};
+    snprintf(udp.interface, sizeof(udp.interface), "%.15s", config->spec.device);
+    for (uint16_t q = 0; q < port->queues; q++) {
+        udp.port = (uint16_t)(config->udp_port + q);
+        udp.pool = config->pool[q];
+        int error = sl_udp_socket_open(&port->udp[q], &udp);
+        if (error)
+            return open_failed(config, udp.port, error);
+    }
+    udp.pool = config->pool[0];
+    udp.is_spare = true;
+    port->first_spare = (uint16_t)(config->udp_port + port->queues);
+    while (port->spare_count < config->spare_ports) {
+        struct sl_udp_socket **spare = &port->udp_spares[port->spare_count];
+        udp.port = (uint16_t)(port->first_spare + port->spare_count);
+        int error = sl_udp_socket_open(spare, &udp);
+        port->spare_count = (uint16_t)(port->spare_count + (error == 0));
+        if (error == 0)
+            error = sl_udp_socket_ring_for(port->udp[0], *spare);
+        if (error)
+            return open_failed(config, udp.port, error);
+    }
+    return 0;
+}
+
+int sl_port_udp_create(struct sl_port *port, const struct sl_port_config *config)
+{
+    int error = sl_port_ring_create(port, config);
+    if (error)
+        return error;
+    sl_port_ring_mac(port);
+    port->trusts_kernel = true; /* the control thread reports whether the machine has an address */
+    error = open_sockets(port, config);
+    if (error)
+        sl_port_udp_destroy(port);
+    return error;
+}
+
+/* The rings bring back the packets that were sent. */
+static void free_sent(struct rte_ring *ring, struct rte_mbuf **first, uint16_t count)
+{
+    struct rte_mbuf *more[SL_UDP_BURST];
+    unsigned left;
+    rte_pktmbuf_free_bulk(first, count);
+    do {
+        unsigned taken = rte_ring_dequeue_burst(ring, (void **)more, SL_UDP_BURST, &left);
+        rte_pktmbuf_free_bulk(more, taken);
+    } while (left > 0);
+}
+
+static uint16_t on_receive(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf *packets[],
+                           uint16_t count, uint16_t room, void *context)
+{
+    const struct sl_port *port = context;
+    (void)ethdev_id;
+    if (count > 0)
+        free_sent(port->ring[queue], packets, count);
+    count = sl_udp_socket_receive(port->udp[queue], packets, room);
+    for (uint16_t i = 0; queue == 0 && i < port->spare_count && count < room; i++)
+        count = (uint16_t)(count + sl_udp_socket_receive(port->udp_spares[i], packets + count,
+                                                         (uint16_t)(room - count)));
+    return count;
+}
+
+/* Sends each packet through the socket of its source port. */
+static uint16_t send_with_spares(const struct sl_port *port, struct rte_mbuf *packets[],
+                                 uint16_t count)
+{
+    uint16_t done = 0, sent = 1;
+    while (done < count && sent > 0) {
+        const uint16_t from = sl_udp_socket_source_port(packets[done]);
+        const uint16_t spare = (uint16_t)(from - port->first_spare);
+        uint16_t run = 1;
+        while (done + run < count && sl_udp_socket_source_port(packets[done + run]) == from)
+            run++;
+        sent =
+            sl_udp_socket_send(spare < port->spare_count ? port->udp_spares[spare] : port->udp[0],
+                               packets + done, run);
+        done = (uint16_t)(done + sent);
+    }
+    return done;
+}
+
+static uint16_t on_send(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf *packets[],
+                        uint16_t count, void *context)
+{
+    const struct sl_port *port = context;
+    (void)ethdev_id;
+    if (queue == 0 && port->spare_count > 0)
+        return send_with_spares(port, packets, count);
+    return sl_udp_socket_send(port->udp[queue], packets, count);
+}
+
+int sl_port_udp_attach(struct sl_port *port)
+{
+    for (uint16_t q = 0; q < port->queues; q++) {
+        port->udp_receive[q] = rte_eth_add_rx_callback(port->ethdev_id, q, on_receive, port);
+        port->udp_send[q] = rte_eth_add_tx_callback(port->ethdev_id, q, on_send, port);
+        if (port->udp_receive[q] == NULL || port->udp_send[q] == NULL)
+            return -rte_errno;
+    }
+    return 0;
+}
+
+/* Removes the callbacks, which the next device with this number would otherwise inherit. */
+static void detach(struct sl_port *port)
+{
+    for (uint16_t q = 0; q < port->queues; q++) {
+        if (port->udp_receive[q] != NULL)
+            rte_eth_remove_rx_callback(port->ethdev_id, q, port->udp_receive[q]);
+        if (port->udp_send[q] != NULL)
+            rte_eth_remove_tx_callback(port->ethdev_id, q, port->udp_send[q]);
+        rte_free((void *)(uintptr_t)port->udp_receive[q]);
+        rte_free((void *)(uintptr_t)port->udp_send[q]);
+    }
+}
+
+void sl_port_udp_destroy(struct sl_port *port)
+{
+    detach(port);
+    while (port->spare_count > 0)
+        sl_udp_socket_close(port->udp_spares[--port->spare_count]);
+    for (uint16_t q = 0; q < port->queues && port->udp[q] != NULL; q++) {
+        sl_udp_socket_close(port->udp[q]);
+        port->udp[q] = NULL;
+    }
+    sl_port_ring_destroy(port);
+}
