@@ -64,7 +64,6 @@ ports_sources = files(
   'device/port_udp.c',
   'device/share.c',
   'device/spread.c',
-  'device/udp_refusals.c',
   'device/udp_socket.c',
   'telemetry/answers.c',
   'telemetry/telemetry.c',
