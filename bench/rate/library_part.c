@@ -2,12 +2,13 @@
 #include "bench/rate/library_part.h"
 
 #include <errno.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "bench/rate/others.h"
-#include "dataplane/datapath/reclaim.h"
+#include "bench/rate/emulated_members.h"
+#include "dataplane/embed/state.h"
 #include "lib/api/fast.h"
 #include "lib/api/profile.h"
 #include "lib/gossip/engine/preload.h"
@@ -17,11 +18,66 @@
 #include "lib/wire/record.h"
 #include "ports/os/clocks.h"
 
-#define BURST 32 /* packets that a packet loop takes at once */
+struct bench_others;
 
-const char *const bench_part_names[] = {"ping",   "ping-records", "decode",    "look-up",
-                                        "is-up",  "pick",         "pass",      "merge",
-                                        "encode", "stranger",     "may-serve", NULL};
+/* ---- another program's packets ---- */
+
+#define BURST 32
+
+struct bench_others {
+    struct sl_dpdk dpdk; /* only its addresses are used */
+    struct rte_mbuf packets[BURST];
+    uint8_t bytes[BURST][64];
+};
+
+/* UDP over IPv4, to another address on the port. */
+static void write_packet(uint8_t *at, uint32_t number)
+{
+    struct rte_ether_hdr *ether = (struct rte_ether_hdr *)at;
+    struct rte_ipv4_hdr *ip = (struct rte_ipv4_hdr *)(ether + 1);
+    ether->ether_type = RTE_BE16(RTE_ETHER_TYPE_IPV4);
+    ip->version_ihl = RTE_IPV4_VHL_DEF;
+    ip->next_proto_id = IPPROTO_UDP;
+    ip->dst_addr = rte_cpu_to_be_32(RTE_IPV4(10, 99, 0, 1) + number % 8);
+}
+
+/* Release the result with free(). NULL: no memory. */
+static struct bench_others *others_create(void)
+{
+    struct bench_others *o = aligned_alloc(RTE_CACHE_LINE_SIZE, sizeof(*o));
+    const struct sl_endpoint own = bench_member_v4(0);
+    if (o == NULL)
+        return NULL;
+    memset(o, 0, sizeof(*o));
+    o->dpdk.runtime.net.v4.set = true;
+    memcpy(o->dpdk.runtime.net.v4.address, own.ip + 12, 4);
+    for (uint32_t i = 0; i < BURST; i++) {
+        write_packet(o->bytes[i], i);
+        o->packets[i].buf_addr = o->bytes[i];
+        o->packets[i].data_len = sizeof(o->bytes[i]);
+    }
+    return o;
+}
+
+/* Passes `count` packets through sl_dpdk_rx(). Returns how many it left to the program, which
+ * should be all. */
+static uint64_t others_run(struct bench_others *o, uint32_t count)
+{
+    uint64_t left = 0;
+    for (uint32_t done = 0; done < count; done += BURST) {
+        struct rte_mbuf *burst[BURST];
+        for (uint32_t i = 0; i < BURST; i++)
+            burst[i] = &o->packets[i];
+        left += sl_dpdk_rx(&o->dpdk, 0, burst, BURST);
+    }
+    return left;
+}
+
+/* ---- library part ---- */
+
+const char *const bench_part_names[] = {"ping",   "ping-records", "decode", "look-up",
+                                        "is-up",  "pick",         "pass",   "merge",
+                                        "encode", "may-serve",    NULL};
 const char *const bench_part_texts[] = {
     "a PING answered in place (sl_fast_frame), no records",
     "a PING with 4 known records answered in place",
@@ -32,7 +88,6 @@ const char *const bench_part_texts[] = {
     "another program's packet passed on (sl_dpdk_rx)",
     "one new claim merged (sl_engine_step)",
     "a PING with 4 claims written (sl_header_write, sl_record_write_alive)",
-    "a forged sealed PING refused, before anything is decrypted (sl_fast_frame)",
     "whether this node may serve one of 90 groups (sl_owner_may_serve)",
 };
 
@@ -66,11 +121,8 @@ static void host_event(void *context, const struct sl_event *event)
 
 static void host_retire(void *context, struct sl_retire_ticket *ticket)
 {
-    const struct bench_library *l = context;
-    if (l->reclaim != NULL)
-        sl_reclaim_retire(l->reclaim, ticket);
-    else
-        sl_retire_done(ticket);
+    (void)context;
+    sl_retire_done(ticket); /* no other thread reads */
 }
 
 static void *take(size_t bytes)
@@ -114,20 +166,6 @@ static int create_engine(struct bench_library *l, uint32_t members)
     return l->engine != NULL ? 0 : -1;
 }
 
-static int create_sealed_lane(struct bench_library *l, uint32_t members)
-{
-    struct sl_arena arena = sl_arena_dry();
-    struct sl_seal *seal = take(sizeof(*seal));
-    const struct sl_group_key key = bench_sealing_key(SL_SUITE_AES_128_GCM);
-    if (seal == NULL || bench_sealing_create(&l->sealing, &key) != 0)
-        return -1;
-    (void)sl_seal_create(seal, &arena, &l->sealing.node, members, 0);
-    arena = (struct sl_arena){l->sealed_arena = take(arena.used_bytes), arena.used_bytes, 0};
-    sl_lane_init(&l->sealed_lane, 0, 1, &l->counters);
-    l->sealed_lane.seal = seal;
-    return sl_seal_create(seal, &arena, &l->sealing.node, members, 0) ? 0 : -1;
-}
-
 /* false: no memory. */
 static bool create_pool(struct bench_library *l)
 {
@@ -147,13 +185,12 @@ int bench_library_create(struct bench_library *l, uint32_t members)
     l->random.state = 1;
     sl_lane_init(&l->lane, 0, 1, &l->counters);
     l->spare = take(sl_input_bytes(SL_FRAME_BYTES));
-    bool good =
-        l->spare != NULL && create_engine(l, members) == 0 && create_sealed_lane(l, members) == 0;
+    bool good = l->spare != NULL && create_engine(l, members) == 0;
     for (uint32_t i = 0; good && i < BENCH_BATCH; i++)
         good = (l->inputs[i] = take(sl_input_bytes(SL_FRAME_BYTES))) != NULL;
     if (good) {
         sl_engine_step(l->engine, BENCH_LIBRARY_NOW_NS, NULL);
-        l->others = bench_others_create();
+        l->others = others_create();
         good = l->others != NULL && create_pool(l);
     }
     if (good)
@@ -171,9 +208,6 @@ void bench_library_destroy(struct bench_library *l)
     if (l->pool != NULL)
         sl_pool_destroy(l->pool);
     free(l->arena);
-    free(l->sealed_lane.seal);
-    free(l->sealed_arena);
-    bench_sealing_destroy(&l->sealing);
     bench_members_destroy(&l->members);
 }
 
@@ -217,18 +251,6 @@ static void prepare_frames(struct bench_library *l, uint32_t records)
     memcpy(l->frames, l->masters, sizeof(l->frames));
 }
 
-/* Forges PINGs with members' ids and the right key id, both of which a stranger may know. */
-static void prepare_forged(struct bench_library *l)
-{
-    prepare_frames(l, 0);
-    for (uint32_t i = 0; i < BENCH_BATCH; i++) {
-        uint8_t *frame = l->frames[i].bytes;
-        sl_envelope_stamp(frame, &l->sealing.ring.keys[0], sl_be64_load(frame + SL_HEADER_SALT_AT),
-                          0, 1 + sl_prng_next(&l->random) % 1000);
-        frame[AT_CHECK] ^= 0xff;
-    }
-}
-
 static void prepare_claims(struct bench_library *l)
 {
     for (uint32_t i = 0; i < BENCH_BATCH; i++) {
@@ -262,16 +284,15 @@ void bench_part_prepare(struct bench_library *l, enum bench_part part)
         prepare_frames(l, part == BENCH_PART_PING ? 0 : BENCH_BATCH_RECORDS);
     else if (part == BENCH_PART_MERGE)
         prepare_inputs(l);
-    else if (part == BENCH_PART_STRANGER)
-        prepare_forged(l);
     else
         prepare_claims(l);
 }
 
 /* ---- the batches ---- */
 
-static void run_pings(struct bench_library *l, struct sl_lane *lane, enum sl_verdict expected)
+static void run_pings(struct bench_library *l)
 {
+    struct sl_lane *lane = &l->lane;
     const struct sl_fast *fast = sl_engine_fast(l->engine);
     memset(&lane->meter, 0, sizeof(lane->meter)); /* all bytes fall into one second */
     for (uint32_t i = 0; i < BENCH_BATCH; i++) {
@@ -280,7 +301,8 @@ static void run_pings(struct bench_library *l, struct sl_lane *lane, enum sl_ver
                                  .length_bytes = f->length_bytes,
                                  .room_bytes = sizeof(f->bytes),
                                  .from = f->from};
-        l->sum += sl_fast_frame(fast, lane, BENCH_LIBRARY_NOW_NS, &io, l->spare) == expected;
+        l->sum +=
+            sl_fast_frame(fast, lane, BENCH_LIBRARY_NOW_NS, &io, l->spare) == SL_VERDICT_ANSWER;
     }
 }
 
@@ -358,10 +380,7 @@ __attribute__((noinline)) void bench_part_run(struct bench_library *l, enum benc
     switch (part) {
     case BENCH_PART_PING:
     case BENCH_PART_PING_RECORDS:
-        run_pings(l, &l->lane, SL_VERDICT_ANSWER);
-        break;
-    case BENCH_PART_STRANGER:
-        run_pings(l, &l->sealed_lane, SL_VERDICT_DROP);
+        run_pings(l);
         break;
     case BENCH_PART_DECODE:
         run_decode(l);
@@ -376,7 +395,7 @@ __attribute__((noinline)) void bench_part_run(struct bench_library *l, enum benc
         run_picks(l);
         break;
     case BENCH_PART_PASS:
-        l->sum += bench_others_run(l->others, BENCH_BATCH);
+        l->sum += others_run(l->others, BENCH_BATCH);
         break;
     case BENCH_PART_MERGE:
         run_merges(l);

@@ -28,9 +28,9 @@
 #include "lib/starling/word.h"
 
 /*
- * Each report of a node is one struct, which the control socket sends as it is
- * (ports/control/protocol.h). So its fields have fixed widths, there is no padding, and reserved
- * fields are zero.
+ * Each report of a node is one struct. The control socket sends it as JSON, which
+ * ports/control/reports.c or a module's requests.c writes. A client that computes with a report
+ * reads it back into the same struct.
  */
 
 /* A member's flags. Each is a field of struct sl_member_info, and a boolean in JSON. A new flag

@@ -19,7 +19,7 @@
 #include "ports/os/clocks.h"
 #include "ports/os/key_file.h"
 #include "ports/os/packet_opener.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 /* ---- the file ---- */
 
@@ -331,7 +331,7 @@ const struct sl_cli_command sl_cli_capture = {
             "                 decrypts sealed frames with the cluster's keys in FILE, which only\n"
             "                 its owner can read (" SL_KEY_FILE "); probes between two\n"
             "                 members that sign (security.signed_claims) stay sealed\n"
-            "  Wireshark needs scripts/starling.lua to read frames, and runs no scripts as root:\n"
+            "  Wireshark needs the file starling.lua to read frames, and runs no scripts as root:\n"
             "  sudo starling capture --decrypt | tshark -X lua_script:starling.lua -r -\n",
     .refusal = refusal,
     .options = options,

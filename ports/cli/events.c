@@ -25,7 +25,7 @@
 #include "ports/cli/text.h"
 #include "ports/control/follower.h"
 #include "ports/os/clocks.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 /* ---- events in order ---- */
 

@@ -10,7 +10,7 @@
 #include "lib/api/soft_state.h"
 #include "lib/wire/identity.h"
 #include "ports/cli/fail.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 void sl_item_check_key(const struct sl_cli *cli, const char *key)
 {

@@ -7,7 +7,7 @@
 
 #include "lib/starling/word.h"
 #include "ports/cli/fail.h"
-#include "ports/os/typo.h"
+#include "ports/os/plain_text.h"
 
 const char *sl_member_status(const struct sl_member_info *m)
 {

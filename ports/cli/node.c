@@ -16,8 +16,7 @@
 #include "ports/cli/text.h"
 #include "ports/modules/authority/cli/revocation.h"
 #include "ports/os/clocks.h"
-#include "ports/os/quantity.h"
-#include "ports/os/tag_list.h"
+#include "ports/os/plain_text.h"
 
 /* ---- info ---- */
 

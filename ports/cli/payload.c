@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "ports/cli/fail.h"
-#include "ports/os/character.h"
+#include "ports/os/plain_text.h"
 
 bool sl_payload_is_visible(const void *bytes, size_t count)
 {

@@ -16,7 +16,7 @@
 #include "ports/cli/payload.h"
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
-#include "ports/os/quantity.h"
+#include "ports/os/plain_text.h"
 
 /* ---- get ---- */
 

@@ -10,8 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "ports/os/character.h"
-#include "ports/os/endpoint_text.h"
+#include "ports/os/plain_text.h"
 
 /* Writes a character unchanged, or as an escape that is harmless to a terminal. */
 static size_t write_character(char out[16], const char *text, size_t *taken)

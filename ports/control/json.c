@@ -9,8 +9,7 @@
 
 #include "lib/api/limits.h"
 #include "lib/base/base64.h"
-#include "ports/os/character.h"
-#include "ports/os/endpoint_text.h"
+#include "ports/os/plain_text.h"
 
 /* ---- writing ---- */
 

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "ports/control/reports.h"
-#include "ports/os/endpoint_text.h"
+#include "ports/os/plain_text.h"
 
 #define NAMED_MAX 3 /* more members are only counted */
 #define ZONES_MAX 6 /* the dead of further zones share one problem */

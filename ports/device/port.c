@@ -12,7 +12,7 @@
 #include "ports/device/interface.h"
 #include "ports/device/port_ring.h"
 #include "ports/device/port_udp.h"
-#include "ports/device/steer.h"
+#include "ports/device/spread.h"
 #include "ports/os/log.h"
 
 #define DESCRIPTORS_DEFAULT 1024

@@ -5,12 +5,11 @@
 #include <errno.h>
 #include <string.h>
 
-#include "dataplane/config/option_private.h"
 #include "dataplane/config/option_value.h"
 #include "dataplane/modules/lease/group_table.h"
 #include "lib/base/assert.h"
 #include "lib/wire/identity.h"
-#include "ports/os/typo.h"
+#include "ports/os/plain_text.h"
 
 #define WORD "owner"
 

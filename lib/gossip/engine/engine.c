@@ -1,9 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/api/contact.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/engine/leave.h"
 #include "lib/gossip/engine/records.h"
-#include "lib/modules/lease/frames.h"
-#include "lib/modules/lease/lease_record.h"
+
+static void take_ack(struct sl_engine *e, const struct sl_input *input)
+{
+    SL_MODULES_WITH (take_ack, m) {
+        if (m->take_ack(e, input))
+            return;
+    }
+    sl_probe_answered(e, input);
+}
 
 static void (*const take_by_type[SL_FRAME_TYPE_END])(struct sl_engine *e,
                                                      const struct sl_input *input) = {
@@ -59,14 +67,6 @@ static void note_heard(struct sl_engine *e, uint8_t type)
     sl_stall_heard(e);
 }
 
-/* Only a proven candidate gets whole GRANTs under any load, so it must not wait for its probe. */
-static void take_lease(struct sl_engine *e, const struct sl_input *input)
-{
-    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (sl_lease_take(e, input) && slot != SL_SLOT_NONE)
-        sl_probe_prove(e, slot);
-}
-
 static void take_input(struct sl_engine *e, const struct sl_input *input)
 {
     /* The copy crossed cores: its bounds are checked as if it came from the wire. */
@@ -76,9 +76,9 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
         return;
     }
     e->answered_bytes = 0;
-    if (sl_lease_record_is(input->records, input->records_bytes)) {
-        take_lease(e, input);
-        return;
+    SL_MODULES_WITH (take_frame, m) {
+        if (m->take_frame(e, input))
+            return;
     }
     if (has_signed_records(e) && is_checked_apart(e, input))
         return;
@@ -86,10 +86,6 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
     if (input->has_parcels)
         sl_records_take_others(e, input);
     sl_zone_reports_heard(e, input);
-    /* Records about other state stand before all records of members. */
-    bool is_of_state = input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE;
-    if (is_of_state)
-        sl_aggregates_heard(e, input);
     if (input->header.sender_id == e->self_id)
         sl_name_conflict_frame(e, input);
     else
@@ -97,12 +93,13 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
     if (take_by_type[input->header.type] != NULL)
         take_by_type[input->header.type](e, input);
     sl_sync_note_hash(e, input);
-    if (is_of_state) {
+    /* Records about other state stand before all records of members. */
+    if (input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE) {
         compare_summary(e, input);
         sl_notes_heard(e, input);
     }
-    if (e->facts != NULL)
-        sl_relays_heard(e, input);
+    SL_MODULES_WITH (after_frame, m)
+        m->after_frame(e, input);
 }
 
 struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct sl_input *input)
@@ -125,10 +122,11 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
         more |=
             sl_owned_has_work(e->stores[kind]) && sl_owned_maintain(e, (enum sl_store_kind)kind);
-    if (e->has_changed && e->lease != NULL) /* this node may no longer be eligible */
-        sl_lease_turn(e);
-    if (e->has_changed)
+    if (e->has_changed) {
+        SL_MODULES_WITH (traffic_changed, m)
+            m->traffic_changed(e);
         __atomic_store_n(&e->generation, e->generation + 1, __ATOMIC_RELEASE);
+    }
     e->has_changed = false;
     struct sl_step step = {
         .next_deadline_ns = sl_timers_next_ns(&e->timers),
@@ -204,4 +202,57 @@ struct sl_probe_counts sl_engine_probe_counts(const struct sl_engine *e)
 const struct sl_histogram *sl_engine_convergence(const struct sl_engine *e)
 {
     return e->detect->convergence;
+}
+
+/* ---- prefetching ---- */
+
+static void prefetch(const void *from, size_t bytes)
+{
+    for (size_t at = 0; at < bytes; at += SL_CACHE_LINE)
+        __builtin_prefetch((const uint8_t *)from + at);
+}
+
+/* Finds the parts by their offsets, because a pointer in the head would have to be loaded first. */
+static const struct sl_whole_engine *parts(const struct sl_engine *e)
+{
+    return (const struct sl_whole_engine *)(const void *)e;
+}
+
+void sl_engine_prefetch(const struct sl_engine *e)
+{
+    const size_t knobs = offsetof(struct sl_config, max_members);
+    prefetch((const uint8_t *)&e->config + knobs, sizeof(e->config) - knobs);
+    prefetch(&e->random, offsetof(struct sl_engine, zones) - offsetof(struct sl_engine, random));
+    prefetch(&parts(e)->detect.probe_timer, sizeof(e->detect->probe_timer));
+    prefetch(&parts(e)->spread.gossip_timer, sizeof(e->spread->gossip_timer));
+    prefetch(&parts(e)->member.settle, sizeof(e->member->settle));
+    prefetch(&parts(e)->sync.reconnect.timer, sizeof(e->sync->reconnect.timer));
+    prefetch(&e->meter, sizeof(e->meter));
+    prefetch(&e->counters, SL_CACHE_LINE);
+}
+
+void sl_engine_prefetch_deep(const struct sl_engine *e)
+{
+    const struct sl_timers *t = &e->timers;
+    sl_view_prefetch_head(e->view);
+    prefetch(t->heap, sizeof(t->heap[0]) * 8);
+    prefetch(&parts(e)->detect.probes[0], sizeof(e->detect->probes[0]));
+}
+
+/* ---- contact ---- */
+
+/* After a cut, members learn in reconnects that they were declared dead, and refute that. */
+#define RECOVERY_RECONNECTS 5
+
+struct sl_contact sl_engine_contact(const struct sl_engine *e)
+{
+    const uint64_t heard_ns = __atomic_load_n(&e->detect->heard_ns, __ATOMIC_RELAXED);
+    return (struct sl_contact){
+        .answered_ns = __atomic_load_n(&e->detect->answered_ns, __ATOMIC_RELAXED),
+        .patience_ns = e->config.probe_period_ns + e->config.suspicion_min_ns,
+        .recovery_ns = RECOVERY_RECONNECTS * e->config.reconnect_interval_ns,
+        .is_joining = __atomic_load_n(&e->stats.phase, __ATOMIC_RELAXED) < SL_PHASE_MEMBER,
+        .is_cut_off = __atomic_load_n(&e->stats.cut_off, __ATOMIC_RELAXED) != 0,
+        .are_others_down = __atomic_load_n(&e->detect->others_down_ns, __ATOMIC_RELAXED) > heard_ns,
+    };
 }

@@ -4,7 +4,7 @@
 
 #include "lib/base/hex.h"
 #include "ports/control/call.h"
-#include "ports/modules/authority/fact_json.h"
+#include "ports/modules/authority/fact_file.h"
 
 static json_t *key_json(const uint8_t key[SL_PUBLIC_KEY_BYTES])
 {

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "dataplane/modules/bfd/bfd_keeper.h"
 #include "tests/unit/captured_log.h"
 #include "tests/unit/temp_dir.h"
 
@@ -35,7 +36,6 @@ class Reload : public CapturedLog
         reload.options = options.get();
         reload.joiner = &joiner;
         reload.node = &node;
-        reload.bfd = &bfd;
         reload.service = &service;
     }
 
@@ -85,7 +85,7 @@ class Reload : public CapturedLog
     std::unique_ptr<sl_options> options = std::make_unique<sl_options>();
     sl_loop loop = {};
     sl_joiner joiner = {};
-    sl_bfd_keeper bfd = {};
+    sl_bfd_keeper &bfd = sl_daemon_bfd;
     sl_node_access node = {};
     sl_service_report service = {};
     struct sl_reload reload = {};
@@ -110,6 +110,7 @@ TEST_F(Reload, BfdSessionsNeedARestartOnlyIfTheNodeStartedWithoutAny)
     EXPECT_TRUE(said("taken over: bfd.peers; needs a restart: nothing"));
     EXPECT_EQ(options->bfd.peers.count, 1u);
     sl_bfd_keeper_close(&bfd);
+    bfd = {};
 }
 
 TEST_F(Reload, TagsAreTakenOverOnceAndOnlyIfTheyDiffer)
@@ -164,12 +165,12 @@ TEST_F(Reload, AClientThatAsksGetsTheResultWhenTheEngineHasAnswered)
                                                                     r->waiting + "/" + r->error);
     };
     holds = true;
-    write("tags = role=web\n[protocol]\nprobe_tries = 7\n");
+    write("tags = role=web\n[protocol]\ngossip_fanout = 7\n");
     EXPECT_EQ(sl_reload_for(&reload, note, &results), 0);
     EXPECT_EQ(sl_reload_for(&reload, note, &results), -EINPROGRESS);
     EXPECT_TRUE(results.empty());
     finish();
-    EXPECT_EQ(results, std::vector<std::string>{"node.tags/protocol.probe_tries/"});
+    EXPECT_EQ(results, std::vector<std::string>{"node.tags/protocol.gossip_fanout/"});
     write("colour = red\n");
     EXPECT_EQ(sl_reload_for(&reload, note, &results), 0);
     ASSERT_EQ(results.size(), 2u);
@@ -199,10 +200,10 @@ TEST_F(Reload, ABrokenFileChangesNothing)
 
 TEST_F(Reload, WhatNeedsARestartIsNotTakenOver)
 {
-    write("tags = role=cache\n[protocol]\nprobe_tries = 7\n");
-    uint32_t before = options->config.probe_tries;
+    write("tags = role=cache\n[protocol]\ngossip_fanout = 7\n");
+    uint32_t before = options->config.gossip_fanout;
     hang_up();
-    EXPECT_EQ(options->config.probe_tries, before);
+    EXPECT_EQ(options->config.gossip_fanout, before);
 }
 
 TEST_F(Reload, TheMachinesAddressNeedsNoRestartWhenItIsAnother)
