@@ -7,7 +7,7 @@
 #define LAST      UINT32_MAX  /* ends a list in next_to_expire */
 #define FIRST     0x80000000u /* in previous_to_expire, plus the number of the list */
 
-/* Sets the sweep's timer (sweep.h) to the time at which the next items are due. */
+/* Sets the sweep's timer to the time at which the next items are due. */
 static void set_sweep(struct sl_engine *e, struct sl_owned *o)
 {
     uint64_t next_ns = o->expired_s * SECOND_NS;

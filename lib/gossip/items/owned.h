@@ -216,7 +216,7 @@ uint32_t sl_owned_asked_bytes(struct sl_engine *e, struct sl_owned *o);
 /* Charges frames of this kind's items to its budget. */
 void sl_owned_charge(struct sl_engine *e, const struct sl_owned *o, uint64_t bytes);
 
-/* Some of the items have to be looked at soon (sweep.h). */
+/* Some of the items have to be looked at soon (expiry.h). */
 void sl_owned_hasten_sweep(struct sl_engine *e, struct sl_owned *o);
 
 /* NULL: this node keeps no such items. */
