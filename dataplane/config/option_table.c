@@ -5,260 +5,197 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ports/modules/authority/store.h"
+#include "dataplane/config/config_module.h"
+#include "lib/base/assert.h"
 #include "ports/os/key_file.h"
 #include "ports/os/plain_text.h"
 
-#define ROW(section, key, type, field, least, most, choices, fallback, example, help)             \
-    {                                                                                             \
-        section, key, SL_OPTION_##type, offsetof(struct sl_options, field), least, most, choices, \
-            fallback, example, help                                                               \
-    }
 /* Knobs of the protocol take their defaults from the profile and their bounds from
  * sl_config_check(). The order matters in one place: zone_patience must come after max_pause, from
  * which its default is derived. */
 #define KNOB(type, key, field, help) \
-    ROW("protocol", key, type, config.field, 0, UINT64_MAX, NULL, NULL, NULL, help)
+    SL_OPTION("protocol", key, type, config.field, 0, UINT64_MAX, NULL, NULL, NULL, help)
 #define CHOICE_KNOB(key, field, choices, help) \
-    ROW("protocol", key, CHOICE, config.field, 0, 0, choices, NULL, NULL, help)
-/* How to get to the authority's store. */
-#define STORE(key, field, fallback, help)         \
-    ROW("authority", key, STRING, store.field, 0, \
-        sizeof(((struct sl_options *)0)->store.field) - 1, NULL, fallback, NULL, help)
+    SL_OPTION("protocol", key, CHOICE, config.field, 0, 0, choices, NULL, NULL, help)
 
-const struct sl_option sl_option_table[] = {
-    ROW("cluster", "name", STRING, config.cluster_name, 1, SL_NAME_BYTES_MAX, NULL, NULL, "example",
+static const struct sl_option core[] = {
+    SL_OPTION(
+        "cluster", "name", STRING, config.cluster_name, 1, SL_NAME_BYTES_MAX, NULL, NULL, "example",
         "Name of the cluster. Nodes with the same cluster name form a cluster; frames of other "
         "clusters are dropped."),
-    ROW("cluster", "profile", WORD, profile, 0, 7, "lan|wan|edge|metered", "lan", NULL,
+    SL_OPTION(
+        "cluster", "profile", WORD, profile, 0, 7, "lan|wan|edge|metered", "lan", NULL,
         "Defaults of [protocol]: lan for one data centre, wan for several, edge for a handful of "
         "quick nodes, metered for links that are paid by the byte."),
-    ROW("node", "name", STRING, config.name, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
-        "This node's name, unique in the cluster. Empty: the machine's host name."),
-    ROW("node", "zone", STRING, config.zone, 1, SL_ZONE_BYTES_MAX, NULL, "default", NULL,
-        "This node's failure domain, such as a rack or a site. If a whole zone of 8 or more "
-        "members stops answering, they count as unreachable, not as dead."),
-    ROW("node", "tags", TAGS, tags, 0, SL_TAGS_BYTES_MAX, NULL, "", NULL,
+    SL_OPTION("node", "name", STRING, config.name, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
+              "This node's name, unique in the cluster. Empty: the machine's host name."),
+    SL_OPTION("node", "zone", STRING, config.zone, 1, SL_ZONE_BYTES_MAX, NULL, "default", NULL,
+              "This node's failure domain, such as a rack or a site. If a whole zone of 8 or more "
+              "members stops answering, they count as unreachable, not as dead."),
+    SL_OPTION(
+        "node", "tags", TAGS, tags, 0, SL_TAGS_BYTES_MAX, NULL, "", NULL,
         "This node's tags: up to 12 pairs key=value, separated by commas. All members see them as "
         "soft "
         "state under tag/, and the node is up at a member once that member has them."),
-    ROW("port", "spec", PORT, port, 0, 0, NULL, "udp", NULL,
+    SL_OPTION(
+        "port", "spec", PORT, port, 0, 0, NULL, "udp", NULL,
         "How the node sends and receives. udp: kernel sockets on the machine's address, without "
         "special rights; udp:IF: on the address of one interface. Polled ports: pci:0000:3b:00.0, "
         "af_packet:IF, af_xdp:IF[,shared], memif:SOCKET[,role=server] or ring."),
-    ROW("port", "address", PREFIX4, v4, 0, 0, NULL, "", NULL,
+    SL_OPTION(
+        "port", "address", PREFIX4, v4, 0, 0, NULL, "", NULL,
         "IPv4 address and prefix length. With udp it must be an address of the machine; empty: the "
         "address from which the machine reaches the first seed. Any other port needs an address of "
         "its own, here or in address6."),
-    ROW("port", "address6", PREFIX6, v6, 0, 0, NULL, "", NULL,
-        "IPv6 address and prefix length of the port."),
-    ROW("port", "gateway", GATEWAY4, v4, 0, 0, NULL, "", NULL,
+    SL_OPTION("port", "address6", PREFIX6, v6, 0, 0, NULL, "", NULL,
+              "IPv6 address and prefix length of the port."),
+    SL_OPTION(
+        "port", "gateway", GATEWAY4, v4, 0, 0, NULL, "", NULL,
         "Next hop of IPv4 packets that leave the link. A node that no member answers also probes "
         "the gateway, to find out whether it is cut off. Empty: none."),
-    ROW("port", "gateway6", GATEWAY6, v6, 0, 0, NULL, "", NULL,
-        "Next hop of IPv6 packets that leave the link. Empty: none."),
-    ROW("port", "advertise", ADVERTISE4, advertise_v4, 0, 0, NULL, "", NULL,
-        "IPv4 address and port at which others reach this node behind NAT, such as "
-        "203.0.113.7:7947. Empty: the node's own address."),
-    ROW("port", "advertise6", ADVERTISE6, advertise_v6, 0, 0, NULL, "", NULL,
-        "IPv6 address and port at which others reach this node behind NAT, such as "
-        "[2001:db8::7]:7947. Empty: the node's own address6."),
-    ROW("port", "mtu", NUMBER, mtu, 0, 9600, NULL, "0", NULL,
-        "Size of the largest IP packet on the link, in bytes. 0: the device's MTU."),
-    ROW("port", "vlan", NUMBER, vlan, 0, 4094, NULL, "0", NULL,
-        "802.1Q VLAN id of every frame. 0: untagged."),
-    ROW("port", "dscp", NUMBER, dscp, 0, 63, NULL, "48", NULL,
-        "DSCP of every packet sent, in both planes. 48: CS6, network control."),
-    ROW("port", "udp_port", NUMBER, udp_port, 1, 65535, NULL, "7947", NULL,
+    SL_OPTION("port", "gateway6", GATEWAY6, v6, 0, 0, NULL, "", NULL,
+              "Next hop of IPv6 packets that leave the link. Empty: none."),
+    SL_OPTION("port", "advertise", ADVERTISE4, advertise_v4, 0, 0, NULL, "", NULL,
+              "IPv4 address and port at which others reach this node behind NAT, such as "
+              "203.0.113.7:7947. Empty: the node's own address."),
+    SL_OPTION("port", "advertise6", ADVERTISE6, advertise_v6, 0, 0, NULL, "", NULL,
+              "IPv6 address and port at which others reach this node behind NAT, such as "
+              "[2001:db8::7]:7947. Empty: the node's own address6."),
+    SL_OPTION("port", "mtu", NUMBER, mtu, 0, 9600, NULL, "0", NULL,
+              "Size of the largest IP packet on the link, in bytes. 0: the device's MTU."),
+    SL_OPTION("port", "vlan", NUMBER, vlan, 0, 4094, NULL, "0", NULL,
+              "802.1Q VLAN id of every frame. 0: untagged."),
+    SL_OPTION("port", "dscp", NUMBER, dscp, 0, 63, NULL, "48", NULL,
+              "DSCP of every packet sent, in both planes. 48: CS6, network control."),
+    SL_OPTION(
+        "port", "udp_port", NUMBER, udp_port, 1, 65535, NULL, "7947", NULL,
         "First UDP port of gossip, in both planes. The node uses one port for each worker, or up "
         "to 8 for each if "
         "the NIC reports how it spreads flows over its queues."),
-    ROW("port", "spare_ports", NUMBER, spare_ports, 0, 15, NULL, "2", NULL,
+    SL_OPTION(
+        "port", "spare_ports", NUMBER, spare_ports, 0, 15, NULL, "2", NULL,
         "Further UDP ports, from which copies of the later tries of a probe leave. A network with "
         "several equal paths chooses one by the ports, so a broken link then takes only some "
         "tries. Firewalls need no rule for them. With udp the kernel chooses them; else they "
         "follow those of the workers. For both planes."),
-    ROW("port.b", "spec", PORT, second.port, 0, 0, NULL, "", NULL,
+    SL_OPTION(
+        "port.b", "spec", PORT, second.port, 0, 0, NULL, "", NULL,
         "A second network, such as udp:eth2: a member is up while it answers in either. Of any "
         "kind, "
         "like port.spec. Empty: the node has one network."),
-    ROW("port.b", "address", PREFIX4, second.v4, 0, 0, NULL, "", NULL,
-        "IPv4 address and prefix length in the second network. Empty, with udp:IF: the "
-        "interface's."),
-    ROW("port.b", "address6", PREFIX6, second.v6, 0, 0, NULL, "", NULL,
+    SL_OPTION("port.b", "address", PREFIX4, second.v4, 0, 0, NULL, "", NULL,
+              "IPv4 address and prefix length in the second network. Empty, with udp:IF: the "
+              "interface's."),
+    SL_OPTION(
+        "port.b", "address6", PREFIX6, second.v6, 0, 0, NULL, "", NULL,
         "IPv6 address and prefix length in the second network. Gossip uses it only if there is no "
         "IPv4 address there."),
-    ROW("port.b", "gateway", GATEWAY4, second.v4, 0, 0, NULL, "", NULL,
-        "Next hop of IPv4 packets that leave the second link. Empty: none."),
-    ROW("port.b", "gateway6", GATEWAY6, second.v6, 0, 0, NULL, "", NULL,
-        "Next hop of IPv6 packets that leave the second link. Empty: none."),
-    ROW("port.b", "advertise", ADVERTISE4, second.advertise_v4, 0, 0, NULL, "", NULL,
+    SL_OPTION("port.b", "gateway", GATEWAY4, second.v4, 0, 0, NULL, "", NULL,
+              "Next hop of IPv4 packets that leave the second link. Empty: none."),
+    SL_OPTION("port.b", "gateway6", GATEWAY6, second.v6, 0, 0, NULL, "", NULL,
+              "Next hop of IPv6 packets that leave the second link. Empty: none."),
+    SL_OPTION(
+        "port.b", "advertise", ADVERTISE4, second.advertise_v4, 0, 0, NULL, "", NULL,
         "IPv4 address and port at which others reach this node behind NAT in the second network. "
         "Empty: the node's own address there."),
-    ROW("port.b", "advertise6", ADVERTISE6, second.advertise_v6, 0, 0, NULL, "", NULL,
+    SL_OPTION(
+        "port.b", "advertise6", ADVERTISE6, second.advertise_v6, 0, 0, NULL, "", NULL,
         "IPv6 address and port at which others reach this node behind NAT in the second network. "
         "Empty: the node's own address6 there."),
-    ROW("port.b", "mtu", NUMBER, second.mtu, 0, 9600, NULL, "0", NULL,
-        "Size of the largest IP packet on the second link, in bytes. 0: the device's MTU."),
-    ROW("port.b", "vlan", NUMBER, second.vlan, 0, 4094, NULL, "0", NULL,
-        "802.1Q VLAN id of every frame on the second link. 0: untagged."),
-    ROW("join", "seeds", SEEDS, seeds, 0, SL_SEEDS_MAX, NULL, "", NULL,
+    SL_OPTION("port.b", "mtu", NUMBER, second.mtu, 0, 9600, NULL, "0", NULL,
+              "Size of the largest IP packet on the second link, in bytes. 0: the device's MTU."),
+    SL_OPTION("port.b", "vlan", NUMBER, second.vlan, 0, 4094, NULL, "0", NULL,
+              "802.1Q VLAN id of every frame on the second link. 0: untagged."),
+    SL_OPTION(
+        "join", "seeds", SEEDS, seeds, 0, SL_SEEDS_MAX, NULL, "", NULL,
         "Members through which this node joins, separated by commas: address, [IPv6]:port, DNS "
         "name, name:port. Give all nodes the same list: a node skips itself."),
-    ROW("security", "mode", CHOICE, security, 0, 0, "sealed|off", "sealed", NULL,
+    SL_OPTION(
+        "security", "mode", CHOICE, security, 0, 0, "sealed|off", "sealed", NULL,
         "sealed: frames are encrypted and authenticated. off: frames are in the clear, and whoever "
         "reaches the port can change the cluster. All members need the same mode."),
-    ROW("security", "change_for", DURATION, change_for_ns, 1000000000, UINT64_MAX, NULL, "24h",
+    SL_OPTION(
+        "security", "change_for", DURATION, change_for_ns, 1000000000, UINT64_MAX, NULL, "24h",
         NULL,
         "How long after its start the node accepts unsigned claims (with signed_claims = change)."),
-    ROW("security", "keys", STRING, key_file, 1, 255, NULL, SL_KEY_FILE, NULL,
+    SL_OPTION(
+        "security", "keys", STRING, key_file, 1, 255, NULL, SL_KEY_FILE, NULL,
         "Key file that all members share; `starling keygen` makes one. The node follows changes of "
         "the file. A name without a slash is that of a systemd credential."),
-    ROW("security", "sandbox", CHOICE, sandbox, 0, 0, "no|yes", "yes", NULL,
+    SL_OPTION(
+        "security", "sandbox", CHOICE, sandbox, 0, 0, "no|yes", "yes", NULL,
         "yes: once the node is up, it keeps only the rights that it needs. no: for a debugger, "
         "core dumps, or a resolver module that needs more rights."),
-    ROW("security", "user", STRING, user, 0, 63, NULL, "", NULL,
+    SL_OPTION(
+        "security", "user", STRING, user, 0, 63, NULL, "", NULL,
         "User, by name or number, that the node becomes once it is up. Empty: a node that root "
         "starts becomes `starling`, or `nobody` if there is no such user."),
-    ROW("control", "socket", STRING, control_socket, 1, 107, NULL, "/run/starling/starling.sock",
-        NULL, "UNIX socket for `starling`."),
-    ROW("control", "group", STRING, control_group, 0, 63, NULL, "", NULL,
+    SL_OPTION("control", "socket", STRING, control_socket, 1, 107, NULL,
+              "/run/starling/starling.sock", NULL, "UNIX socket for `starling`."),
+    SL_OPTION(
+        "control", "group", STRING, control_group, 0, 63, NULL, "", NULL,
         "Group that owns the control socket, by name or number. Empty: the group that the node was "
         "started with."),
-    ROW("control", "mode", MODE, control_mode, 0, 0777, NULL, "0660", NULL,
-        "Permissions of the control socket. Users who may connect can read the node's state; "
-        "changes also need admin_group."),
-    ROW("control", "admin_group", STRING, control_admin_group, 0, 63, NULL, "", NULL,
+    SL_OPTION("control", "mode", MODE, control_mode, 0, 0777, NULL, "0660", NULL,
+              "Permissions of the control socket. Users who may connect can read the node's state; "
+              "changes also need admin_group."),
+    SL_OPTION(
+        "control", "admin_group", STRING, control_admin_group, 0, 63, NULL, "", NULL,
         "Group that may make changes: join, leave, remove members, set keys and tags, send events. "
         "Root and the user who started the node may, too. Empty: the socket's group. `group` and "
         "`mode` must "
         "let this group's members connect."),
-    ROW("neighbours", "members", NAMES, near, 0, SL_NEAR_MAX, NULL, "", NULL,
-        "Names of fast neighbours, separated by commas. This node probes them every few "
-        "milliseconds, and knows within tens of milliseconds when one stops answering."),
-    ROW("neighbours", "own_zone", CHOICE, near.own_zone, 0, 0, "no|yes", "no", NULL,
-        "yes: all members of this node's zone are fast neighbours, too."),
-    ROW("neighbours", "tag", STRING, near.tag, 0, SL_NEAR_TAG_BYTES_MAX, NULL, "", NULL,
-        "Members with this tag, such as role=router, are fast neighbours, too. Empty: none."),
-    ROW("neighbours", "interval", DURATION, near.interval_ns, 0, UINT64_MAX, NULL, "10ms", NULL,
-        "Time between two PINGs to a fast neighbour, 3ms to 50ms. byte_cap and byte_cap_joining "
-        "must have room for the PINGs, here and at the neighbours."),
-    ROW("neighbours", "multiplier", NUMBER, near.multiplier, 2, 50, NULL, "3", NULL,
-        "Number of intervals without an answer after which a fast neighbour is down. A pause of "
-        "one interval less is harmless."),
-    ROW("owners", "witnesses", WITNESSES, ownership.witnesses, 0, 0, NULL, "", NULL,
-        "Names of three or five members that promise each group, [owner NAME], to one of its "
-        "candidates at a time. All candidates and witnesses need the same list. Empty: this node "
-        "is neither."),
-    ROW("owners", "witnesses_version", NUMBER, ownership.witnesses.version, 1, 65535, NULL, "1",
-        NULL,
-        "Version of the list of witnesses. Raise it by 1 with each name that you add or remove; "
-        "see OWNERS in starlingd(8)."),
-    ROW("owners", "promise", DURATION, ownership.promise_ns, 0, UINT64_MAX, NULL, "0", NULL,
-        "How long a witness's promise lasts, 100ms to 4s. Another candidate serves this long after "
-        "the owner's loss, and an owner survives a pause of half this time. 0: 300ms in the "
-        "profile edge, 1s in lan, 4s in wan."),
-    ROW("hook", "program", STRING, hook_program, 0, 255, NULL, "", NULL,
+    SL_OPTION(
+        "hook", "program", STRING, hook_program, 0, 255, NULL, "", NULL,
         "Program that runs for each event, such as a member's death; see `starling events --exec`. "
         "It has the rights that the node has at its start. Empty: none."),
-    ROW("hook", "events", CHOICE, hook_events, 0, 0, "members|users|all|traffic", "members", NULL,
+    SL_OPTION(
+        "hook", "events", CHOICE, hook_events, 0, 0, "members|users|all|traffic", "members", NULL,
         "Events that start the program. members: those of members and this node. users: those sent "
         "by `starling event`. all: both; many events of users then delay the run for a death. "
         "traffic: only the event 'traffic', which says that the members that may get traffic, or "
         "their tags, have changed; a thousand deaths at once are then one run."),
 
-    ROW("eal", "huge", CHOICE, huge, 0, 0, "auto|yes|no", "auto", NULL,
-        "Whether packet memory is in huge pages; auto: if there are free ones."),
-    ROW("eal", "memory_mb", NUMBER, memory_mb, 64, 1u << 20, NULL, "256", NULL,
-        "Megabytes of packet memory."),
-    ROW("eal", "telemetry", CHOICE, telemetry, 0, 0, "no|yes", "no", NULL,
-        "yes: dpdk-telemetry.py shows this node, its port and its members (/starling/...)."),
-    ROW("workers", "count", NUMBER, workers, 0, SL_WORKERS_MAX - 1, NULL, "0", NULL,
-        "Number of cores that only handle packets. 0: one core handles packets and runs the "
-        "engine."),
-    ROW("workers", "cpus", CPUS, cpus, 0, 0, NULL, "", NULL,
-        "CPUs, such as 2,4-7: the first for the engine, then one per worker. Empty: any."),
-    ROW("workers", "idle", CHOICE, idle, 0, 0, "adaptive|busy", "adaptive", NULL,
-        "What a core does when there are no packets: it sleeps briefly (adaptive), or keeps "
-        "polling (busy)."),
-    ROW("log", "level", CHOICE, log_level, 0, 0, "error|warning|notice|info|debug", "notice", NULL,
+    SL_OPTION("eal", "huge", CHOICE, huge, 0, 0, "auto|yes|no", "auto", NULL,
+              "Whether packet memory is in huge pages; auto: if there are free ones."),
+    SL_OPTION("eal", "memory_mb", NUMBER, memory_mb, 64, 1u << 20, NULL, "256", NULL,
+              "Megabytes of packet memory."),
+    SL_OPTION("eal", "telemetry", CHOICE, telemetry, 0, 0, "no|yes", "no", NULL,
+              "yes: dpdk-telemetry.py shows this node, its port and its members (/starling/...)."),
+    SL_OPTION("workers", "count", NUMBER, workers, 0, SL_WORKERS_MAX - 1, NULL, "0", NULL,
+              "Number of cores that only handle packets. 0: one core handles packets and runs the "
+              "engine."),
+    SL_OPTION("workers", "cpus", CPUS, cpus, 0, 0, NULL, "", NULL,
+              "CPUs, such as 2,4-7: the first for the engine, then one per worker. Empty: any."),
+    SL_OPTION("workers", "idle", CHOICE, idle, 0, 0, "adaptive|busy", "adaptive", NULL,
+              "What a core does when there are no packets: it sleeps briefly (adaptive), or keeps "
+              "polling (busy)."),
+    SL_OPTION(
+        "log", "level", CHOICE, log_level, 0, 0, "error|warning|notice|info|debug", "notice", NULL,
         "Least urgent level that is logged. error: failures; warning: deaths, troubles; notice: "
         "joins, leaves, commands; info: suspicions."),
-    ROW("log", "format", CHOICE, log_form, 0, 0, "text|json|rfc5424", "text", NULL,
+    SL_OPTION(
+        "log", "format", CHOICE, log_form, 0, 0, "text|json|rfc5424", "text", NULL,
         "Format of log lines. json and rfc5424 (syslog) have event ids and fields, for programs; "
         "see LOG in starlingd(8)."),
 
-    ROW("security", "signed_claims", CHOICE, origin_policy, 0, 0, "no|yes|change", "no", NULL,
+    SL_OPTION(
+        "security", "signed_claims", CHOICE, origin_policy, 0, 0, "no|yes|change", "no", NULL,
         "yes: members sign their claims about themselves, and refuse claims that others make in a "
         "member's name. All members need the same setting. change: takes a running cluster from no "
         "to yes, node by node; see CHANGE TO SIGNED CLAIMS in starlingd(8)."),
-    ROW("security", "node_key", STRING, node_key, 1, 255, NULL, SL_NODE_KEY_FILE, NULL,
+    SL_OPTION(
+        "security", "node_key", STRING, node_key, 1, 255, NULL, SL_NODE_KEY_FILE, NULL,
         "With signed_claims = yes or change: this node's private key; `starling cert key` makes "
         "one."),
-    ROW("security", "authority", STRING, authority, 0, 255, NULL, "", NULL,
+    SL_OPTION(
+        "security", "authority", STRING, authority, 0, 255, NULL, "", NULL,
         "File with the public key of the authority, which signs members' certificates and hard "
         "facts such as revocations. While that key is changed, the file has both .pub files, one "
         "after the other. Empty: no authority; a name then belongs to the first key seen "
         "for it."),
-    ROW("security", "certificate", STRING, certificate, 0, 255, NULL, "", NULL,
-        "With an authority: this node's certificate; `starling cert sign` makes one."),
-
-    STORE("store", place, "",
-          "Where the authority (security.authority) keeps its facts: an etcd at "
-          "https://HOST:PORT[,...], or file:/PATH on a disk of this machine. Three members of each "
-          "zone read an etcd, and gossip brings the facts to the others. Empty: this node leaves "
-          "the reading to other members."),
-    STORE("prefix", prefix, SL_ETCD_PREFIX,
-          "Prefix of the authority's keys in etcd; the cluster's name follows it."),
-    STORE("ca", ca, "",
-          "With https: file of the CA certificates that verify the etcd servers. Empty: the "
-          "system's."),
-    STORE("certificate", certificate, "",
-          "With https: this node's client certificate, if the etcd servers require one."),
-    STORE("key", key, "", "With https: the private key of this node's client certificate."),
-    STORE("user", user, "", "Name of this node's user in etcd. Empty: it has none."),
-    STORE("password_file", password_file, "",
-          "File with the password of this node's user in etcd."),
-    ROW("authority", "saved", STRING, facts_file, 0, 255, NULL, SL_FACTS_FILE, NULL,
-        "File where this node saves the facts that it knows, so that they hold after a restart "
-        "while nobody reaches the store. Each node needs its own. Empty: none."),
-    ROW("authority", "on_revoked", CHOICE, on_revoked, 0, 0, "drain|stop", "drain", NULL,
-        "What this node does when the authority has revoked it. drain: it drains, and waits until "
-        "it is allowed again. stop: it drains, and exits with status 5 after ten seconds (after a "
-        "minute if it has just started)."),
-    ROW("authority", "on_stale", CHOICE, config.on_stale, 0, 0, "grace|stop|serve", "grace", NULL,
-        "What this node does when no member has reached the authority's store for the time "
-        "`stale`. grace: it keeps serving until the time `grace` is over. stop: it stops serving "
-        "at once. serve: it keeps serving. Known revocations are enforced in any case."),
-    ROW("authority", "fresh", DURATION, config.fresh_ns, 0, UINT64_MAX, NULL, "5s", NULL,
-        "How long hard facts count as fresh after the store was last reached."),
-    ROW("authority", "stale", DURATION, config.stale_ns, 0, UINT64_MAX, NULL, "60s", NULL,
-        "How long after the store was last reached hard facts become stale."),
-    ROW("authority", "grace", DURATION, config.grace_ns, 0, UINT64_MAX, NULL, "5m", NULL,
-        "With on_stale = grace: how long the node keeps serving after the store was last reached."),
-
-    ROW("bfd", "bfdd", STRING, bfd.bfdd, 0, 107, NULL, "", NULL,
-        "Socket of FRR's bfdd, which is started with `--dplaneaddr unix:SOCKET`. This node then "
-        "runs bfdd's sessions. Empty: none."),
-    ROW("bfd", "peers", PREFIXES, bfd.peers, 0, 0, NULL, "", NULL,
-        "Addresses of neighbours with which this node speaks BFD without bfdd."),
-    ROW("bfd", "interval", DURATION, bfd.interval_ns, 0, UINT64_MAX, NULL, "300ms", NULL,
-        "Time between two BFD packets of a session with `peers`, in each direction."),
-    ROW("bfd", "multiplier", NUMBER, bfd.multiplier, 1, 255, NULL, "3", NULL,
-        "Number of intervals without a BFD packet after which a session is down."),
-    ROW("bfd", "echo_interval", DURATION, bfd.echo_interval_ns, 0, UINT64_MAX, NULL, "0", NULL,
-        "Time between two echo packets, which `peers` return by plain forwarding; see BFD in "
-        "starlingd(8). 0: none are sent."),
-    ROW("bfd", "auth", CHOICE, bfd.auth, 0, 0, "none|sha1|meticulous_sha1", "none", NULL,
-        "How the packets of sessions with `peers` are authenticated (RFC 5880, 6.7.4). With "
-        "meticulous_sha1 nobody can repeat a recorded packet."),
-    ROW("bfd", "key_id", NUMBER, bfd.key_id, 0, 255, NULL, "1", NULL,
-        "Id of the password, which must be equal on both sides. A new password needs a new id."),
-    ROW("bfd", "password_file", STRING, bfd.password_file, 0, 255, NULL, "", NULL,
-        "With auth: file whose first line is the password, of 1 to 20 bytes."),
-    ROW("bfd", "by_gossip", PREFIXES, bfd.by_gossip, 0, 0, NULL, "", NULL,
-        "Addresses and networks of neighbours whose sessions need no BFD packets: such a session "
-        "is up while the neighbour is a member that may get traffic. See BFD in starlingd(8)."),
+    SL_OPTION("security", "certificate", STRING, certificate, 0, 255, NULL, "", NULL,
+              "With an authority: this node's certificate; `starling cert sign` makes one."),
 
     KNOB(NUMBER, "max_members", max_members,
          "Number of members that the member table can hold; fixed at start."),
@@ -307,15 +244,37 @@ const struct sl_option sl_option_table[] = {
          "any partition that is to heal."),
 };
 
-const uint32_t sl_option_count = sizeof(sl_option_table) / sizeof(sl_option_table[0]);
-_Static_assert(sizeof(sl_option_table) / sizeof(sl_option_table[0]) <= SL_OPTIONS_KEYS,
-               "raise SL_OPTIONS_KEYS");
+#define CORE_COUNT ((uint32_t)(sizeof(core) / sizeof(core[0])))
+
+#define MODULE(name) &sl_##name##_config_module,
+const struct sl_config_module *const sl_config_modules[] = {SL_CONFIG_MODULES(MODULE) NULL};
+
+uint32_t sl_option_count(void)
+{
+    uint32_t count = CORE_COUNT;
+    SL_CONFIG_MODULES_WITH (options, m)
+        count += m->option_count;
+    SL_ASSERT(count <= SL_OPTIONS_KEYS);
+    return count;
+}
+
+const struct sl_option *sl_option_at(uint32_t row)
+{
+    if (row < CORE_COUNT)
+        return &core[row];
+    row -= CORE_COUNT;
+    const struct sl_config_module *const *m = sl_config_modules;
+    for (; *m != NULL && row >= (*m)->option_count; m++)
+        row -= (*m)->option_count;
+    SL_ASSERT(*m != NULL);
+    return &(*m)->options[row];
+}
 
 int sl_option_find(const char *section, const char *key)
 {
-    for (uint32_t i = 0; i < sl_option_count; i++) {
-        if (strcmp(sl_option_table[i].section, section) == 0 &&
-            strcmp(sl_option_table[i].key, key) == 0)
+    for (uint32_t i = 0; i < sl_option_count(); i++) {
+        if (strcmp(sl_option_at(i)->section, section) == 0 &&
+            strcmp(sl_option_at(i)->key, key) == 0)
             return (int)i;
     }
     return -1;
@@ -326,8 +285,8 @@ int sl_option_find(const char *section, const char *key)
 static bool is_section(const char *section)
 {
     bool known = false;
-    for (uint32_t i = 0; i < sl_option_count; i++)
-        known |= strcmp(sl_option_table[i].section, section) == 0;
+    for (uint32_t i = 0; i < sl_option_count(); i++)
+        known |= strcmp(sl_option_at(i)->section, section) == 0;
     return known;
 }
 
@@ -345,11 +304,11 @@ static const char *nearest_section(const char *section)
         return "port.b";
     uint32_t best = sl_typo_tolerance(section) + 1;
     const char *found = NULL;
-    for (uint32_t i = 0; i < sl_option_count; i++) {
-        uint32_t d = sl_typo_distance(section, sl_option_table[i].section);
+    for (uint32_t i = 0; i < sl_option_count(); i++) {
+        uint32_t d = sl_typo_distance(section, sl_option_at(i)->section);
         if (d < best) {
             best = d;
-            found = sl_option_table[i].section;
+            found = sl_option_at(i)->section;
         }
     }
     return found;
@@ -358,8 +317,8 @@ static const char *nearest_section(const char *section)
 /* Finds a key that contains `key`, as gossip_fanout contains "fanout". section: NULL means any. */
 static const struct sl_option *longer_key(const char *section, const char *key)
 {
-    for (uint32_t i = 0; i < sl_option_count && strlen(key) >= 4; i++) {
-        const struct sl_option *o = &sl_option_table[i];
+    for (uint32_t i = 0; i < sl_option_count() && strlen(key) >= 4; i++) {
+        const struct sl_option *o = sl_option_at(i);
         if ((section == NULL || strcmp(o->section, section) == 0) && strstr(o->key, key) != NULL)
             return o;
     }
@@ -372,8 +331,8 @@ static const struct sl_option *nearest_key(const char *section, const char *key)
 {
     uint32_t best = 2 * sl_typo_tolerance(key) + 2;
     const struct sl_option *found = NULL;
-    for (uint32_t i = 0; i < sl_option_count; i++) {
-        const struct sl_option *o = &sl_option_table[i];
+    for (uint32_t i = 0; i < sl_option_count(); i++) {
+        const struct sl_option *o = sl_option_at(i);
         uint32_t d = sl_typo_distance(key, o->key);
         bool here = section == NULL || strcmp(o->section, section) == 0;
         uint32_t cost = 2 * d + !here;

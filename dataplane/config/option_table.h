@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The one list of keys that starlingd knows. */
+/* The keys that starlingd knows. */
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -25,13 +26,16 @@ enum sl_option_type {
     SL_OPTION_CAP,      /* uint32_t bytes, or SL_BYTE_CAP_NONE */
     SL_OPTION_DURATION, /* uint64_t nanoseconds */
     SL_OPTION_SEEDS,
-    SL_OPTION_NAMES, /* names of fast neighbours */
     SL_OPTION_CPUS,
-    SL_OPTION_PREFIXES,
     SL_OPTION_MODE, /* uint32_t of permission bits, written in octal */
-    SL_OPTION_WITNESSES,
-    SL_OPTION_CANDIDATES, /* the field is a struct sl_owner_group */
-    SL_OPTION_UPLINKS,
+    SL_OPTION_LIST, /* read by the row's `list` */
+};
+
+/* A kind of list that a module defines. */
+struct sl_option_list {
+    /* 0, or -EINVAL and in `why` what is wrong. */
+    int (*parse)(const char *text, void *field, char *why, size_t why_bytes);
+    bool (*is_equal)(const void *one, const void *other);
 };
 
 struct sl_option {
@@ -44,10 +48,23 @@ struct sl_option {
     const char *example;  /* set in the example file, to this; NULL: shown as a comment. Without a
                              fallback, such a key is required. */
     const char *help;
+    const struct sl_option_list *list;
 };
 
-extern const struct sl_option sl_option_table[];
-extern const uint32_t sl_option_count;
+#define SL_OPTION(section, key, type, field, least, most, choices, fallback, example, help)       \
+    {                                                                                             \
+        section, key, SL_OPTION_##type, offsetof(struct sl_options, field), least, most, choices, \
+            fallback, example, help, NULL                                                         \
+    }
+#define SL_OPTION_OF_LIST(section, key, list, field, fallback, example, help)                   \
+    {                                                                                           \
+        section, key, SL_OPTION_LIST, offsetof(struct sl_options, field), 0, 0, NULL, fallback, \
+            example, help, &list                                                                \
+    }
+
+/* The keys of the core, and then those of the modules. */
+uint32_t sl_option_count(void);
+const struct sl_option *sl_option_at(uint32_t row);
 
 /* The row's index, or -1. */
 int sl_option_find(const char *section, const char *key);

@@ -117,8 +117,7 @@ static int parse_advertise(int family, const char *text, struct sl_endpoint *fie
 
 /* ---- lists ---- */
 
-/* The next word of a list separated by commas or blanks; NULL at the end. */
-static const char *next_word(const char **text, size_t *length)
+const char *sl_option_next_word(const char **text, size_t *length)
 {
     const char *word = *text + strspn(*text, ", \t");
     *length = strcspn(word, ", \t");
@@ -137,7 +136,7 @@ static int parse_seeds(const char *text, struct sl_options *options, char *why, 
     const char *word;
     size_t length;
     options->seed_count = 0;
-    while ((word = next_word(&text, &length)) != NULL) {
+    while ((word = sl_option_next_word(&text, &length)) != NULL) {
         char copy[SL_SEED_BYTES_MAX + 2];
         struct sl_seed seed;
         if (options->seed_count == SL_SEEDS_MAX)
@@ -152,8 +151,8 @@ static int parse_seeds(const char *text, struct sl_options *options, char *why, 
     return 0;
 }
 
-static int take_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size_t length, char *why,
-                     size_t why_bytes)
+int sl_option_take_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size_t length,
+                        char *why, size_t why_bytes)
 {
     if (!sl_name_is_valid(word, length))
         return sl_option_refuse(why, why_bytes, "'%.*s' cannot be a member's name",
@@ -162,72 +161,19 @@ static int take_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size_t 
     return 0;
 }
 
-static int parse_names(const char *text, char (*names)[SL_NAME_BYTES_MAX + 1], uint32_t *count,
-                       uint32_t most, char *why, size_t why_bytes)
+int sl_option_parse_names(const char *text, char (*names)[SL_NAME_BYTES_MAX + 1], uint32_t *count,
+                          uint32_t most, char *why, size_t why_bytes)
 {
     const char *word;
     size_t length;
     int error = 0;
     *count = 0;
-    while (error == 0 && (word = next_word(&text, &length)) != NULL) {
+    while (error == 0 && (word = sl_option_next_word(&text, &length)) != NULL) {
         if (*count == most)
             return sl_option_refuse(why, why_bytes, "more than %u members", most);
-        error = take_name(names[(*count)++], word, length, why, why_bytes);
+        error = sl_option_take_name(names[(*count)++], word, length, why, why_bytes);
     }
     return error;
-}
-
-static int parse_neighbours(const char *text, struct sl_near_config *near, char *why,
-                            size_t why_bytes)
-{
-    return parse_names(text, near->names, &near->name_count, SL_NEAR_MAX, why, why_bytes);
-}
-
-static int parse_witnesses(const char *text, struct sl_owner_witnesses *w, char *why,
-                           size_t why_bytes)
-{
-    return parse_names(text, w->names, &w->count, SL_OWNER_WITNESSES_MAX, why, why_bytes);
-}
-
-#define FIRST_PRIORITY 100
-#define PRIORITY_MAX   255
-
-static int parse_candidates(const char *text, struct sl_owner_group *g, char *why, size_t why_bytes)
-{
-    const char *word;
-    size_t length;
-    int error = 0;
-    while (error == 0 && (word = next_word(&text, &length)) != NULL) {
-        const char *colon = memrchr(word, ':', length), *end = colon != NULL ? colon + 1 : text;
-        uint64_t priority = FIRST_PRIORITY - g->candidate_count;
-        if (g->candidate_count == SL_OWNER_CANDIDATES_MAX)
-            return sl_option_refuse(why, why_bytes, "more than %d candidates",
-                                    SL_OWNER_CANDIDATES_MAX);
-        if (colon != NULL &&
-            (!sl_digits_parse(&end, &priority) || end != text || priority > PRIORITY_MAX))
-            return sl_option_refuse(why, why_bytes,
-                                    "write NAME or NAME:PRIORITY, with a priority of 0 to %d",
-                                    PRIORITY_MAX);
-        struct sl_owner_candidate *one = &g->candidates[g->candidate_count++];
-        one->priority = (uint32_t)priority;
-        error = take_name(one->name, word, colon != NULL ? (size_t)(colon - word) : length, why,
-                          why_bytes);
-    }
-    return error;
-}
-
-static int parse_uplinks(const char *text, struct sl_options_uplinks *u, char *why,
-                         size_t why_bytes)
-{
-    const char *word;
-    size_t length;
-    while ((word = next_word(&text, &length)) != NULL) {
-        if (u->count == SL_GROUP_UPLINKS || length >= sizeof(u->names[0]))
-            return sl_option_refuse(why, why_bytes, "write up to %d interfaces, such as eth0, eth1",
-                                    SL_GROUP_UPLINKS);
-        memcpy(u->names[u->count++], word, length);
-    }
-    return 0;
 }
 
 static int add_cpus(struct sl_options *options, uint64_t first, uint64_t last)
@@ -249,7 +195,7 @@ static int parse_cpus(const char *text, struct sl_options *options, char *why, s
     const char *word;
     size_t length;
     options->cpu_count = 0;
-    while ((word = next_word(&text, &length)) != NULL) {
+    while ((word = sl_option_next_word(&text, &length)) != NULL) {
         uint64_t first, last;
         bool good = sl_digits_parse(&word, &first);
         last = first;
@@ -392,20 +338,12 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
         return parse_duration(text, field, why, why_bytes);
     case SL_OPTION_SEEDS:
         return parse_seeds(text, options, why, why_bytes);
-    case SL_OPTION_NAMES:
-        return parse_neighbours(text, field, why, why_bytes);
     case SL_OPTION_CPUS:
         return parse_cpus(text, options, why, why_bytes);
-    case SL_OPTION_PREFIXES:
-        return sl_prefixes_parse(text, field, why, why_bytes);
     case SL_OPTION_MODE:
         return parse_mode(text, field, why, why_bytes);
-    case SL_OPTION_WITNESSES:
-        return parse_witnesses(text, field, why, why_bytes);
-    case SL_OPTION_CANDIDATES:
-        return parse_candidates(text, field, why, why_bytes);
-    case SL_OPTION_UPLINKS:
-        return parse_uplinks(text, field, why, why_bytes);
+    case SL_OPTION_LIST:
+        return o->list->parse(text, field, why, why_bytes);
     }
     return -EINVAL;
 }
@@ -468,22 +406,10 @@ bool sl_option_is_equal(const struct sl_option *o, const struct sl_options *a,
         return sl_endpoint_equal(one, other);
     case SL_OPTION_SEEDS:
         return a->seed_count == b->seed_count && memcmp(a->seeds, b->seeds, sizeof(a->seeds)) == 0;
-    case SL_OPTION_NAMES:
-        return a->near.name_count == b->near.name_count &&
-               memcmp(a->near.names, b->near.names, sizeof(a->near.names)) == 0;
     case SL_OPTION_CPUS:
         return a->cpu_count == b->cpu_count && memcmp(a->cpus, b->cpus, sizeof(a->cpus)) == 0;
-    case SL_OPTION_PREFIXES:
-        return memcmp(one, other, sizeof(struct sl_prefixes)) == 0;
-    case SL_OPTION_WITNESSES:
-        return memcmp(a->ownership.witnesses.names, b->ownership.witnesses.names,
-                      sizeof(a->ownership.witnesses.names)) == 0;
-    case SL_OPTION_CANDIDATES:
-        return memcmp(((const struct sl_owner_group *)one)->candidates,
-                      ((const struct sl_owner_group *)other)->candidates,
-                      sizeof(a->leases[0].candidates)) == 0;
-    case SL_OPTION_UPLINKS:
-        return memcmp(one, other, sizeof(struct sl_options_uplinks)) == 0;
+    case SL_OPTION_LIST:
+        return o->list->is_equal(one, other);
     case SL_OPTION_DURATION:
         return *(const uint64_t *)one == *(const uint64_t *)other;
     case SL_OPTION_CHOICE:

@@ -10,9 +10,8 @@
 #include <unistd.h>
 
 #include "dataplane/config/config_file.h"
+#include "dataplane/config/config_module.h"
 #include "dataplane/config/option_value.h"
-#include "dataplane/modules/lease/group_table.h"
-#include "dataplane/modules/lease/groups.h"
 #include "lib/api/profile.h"
 #include "ports/os/opener.h"
 
@@ -47,17 +46,14 @@ static const char *const forms[] = {
     [SL_OPTION_ADVERTISE4] = "ADDRESS[:PORT].",
     [SL_OPTION_ADVERTISE6] = "ADDRESS[:PORT].",
     [SL_OPTION_SEEDS] = "A list.",
-    [SL_OPTION_NAMES] = "A list.",
     [SL_OPTION_CPUS] = "A list.",
-    [SL_OPTION_PREFIXES] = "A list.",
     [SL_OPTION_MODE] = "Octal permission bits.",
-    [SL_OPTION_WITNESSES] = "A list.",
-    [SL_OPTION_CANDIDATES] = "A list.",
-    [SL_OPTION_UPLINKS] = "A list.",
+    [SL_OPTION_LIST] = "A list.",
 };
 
-static void print_form(const struct sl_option *o, FILE *out)
+void sl_option_print_help(const struct sl_option *o, FILE *out)
 {
+    fprintf(out, "\n# %s\n# ", o->help);
     switch (o->type) {
     case SL_OPTION_CHOICE:
     case SL_OPTION_WORD:
@@ -99,30 +95,12 @@ static void print_key(const struct sl_option *o, FILE *out)
 {
     char value[256];
     format_default(o, "lan", value, sizeof(value));
-    fprintf(out, "\n# %s\n# ", o->help);
-    print_form(o, out);
+    sl_option_print_help(o, out);
     print_profiles(o, out);
     if (o->example != NULL && o->fallback == NULL)
         fprintf(out, " Required.");
     fprintf(out, "\n%s%s =%s%s\n", o->example != NULL ? "" : "# ", o->key,
             value[0] != '\0' ? " " : "", value);
-}
-
-static void print_group(FILE *out)
-{
-    fprintf(
-        out,
-        "\n# A group has one owner at a time, which serves its address. Write a section like this "
-        "for each\n# group, %d at most; its keys have no flags.\n#   [owner NAME]\n",
-        SL_OWNER_GROUPS_MAX);
-    for (uint32_t i = 0; i < SL_GROUP_KEYS; i++) {
-        const struct sl_option *o = &sl_group_table[i];
-        const char *value = o->example != NULL ? o->example : o->fallback;
-        fprintf(out, "\n# %s\n# ", o->help);
-        print_form(o, out);
-        fprintf(out, "%s\n#   %s =%s%s\n", o->fallback == NULL ? " Required." : "", o->key,
-                value[0] != '\0' ? " " : "", value);
-    }
 }
 
 void sl_options_print_example(FILE *out)
@@ -138,14 +116,15 @@ void sl_options_print_example(FILE *out)
           "over\n"
           "# this file: --protocol.max_pause=1s.\n",
           out);
-    for (uint32_t i = 0; i < sl_option_count; i++) {
-        const struct sl_option *o = &sl_option_table[i];
+    for (uint32_t i = 0; i < sl_option_count(); i++) {
+        const struct sl_option *o = sl_option_at(i);
         if (strcmp(section, o->section) != 0)
             fprintf(out, "\n[%s]\n", o->section);
         section = o->section;
         print_key(o, out);
     }
-    print_group(out);
+    SL_CONFIG_MODULES_WITH (print_section, m)
+        m->print_section(out);
 }
 
 static void print_help(FILE *out)
@@ -161,8 +140,8 @@ static void print_help(FILE *out)
         "Every key of the file is a flag as well, and the flag wins; --KEY is enough if only one\n"
         "section has the key:\n\n",
         out);
-    for (uint32_t i = 0; i < sl_option_count; i++) {
-        const struct sl_option *o = &sl_option_table[i];
+    for (uint32_t i = 0; i < sl_option_count(); i++) {
+        const struct sl_option *o = sl_option_at(i);
         char value[256], flag[128];
         format_default(o, "lan", value, sizeof(value));
         snprintf(flag, sizeof(flag), "--%s.%s", o->section, o->key);
@@ -214,8 +193,10 @@ static int take_entry(void *argument, const struct sl_config_entry *entry, char 
                       size_t why_bytes)
 {
     struct loader *l = argument;
-    if (sl_groups_is_section(entry->section))
-        return sl_groups_take(l->options, entry, why, why_bytes);
+    SL_CONFIG_MODULES_WITH (has_section, m) {
+        if (m->has_section(entry->section))
+            return m->take_entry(l->options, entry, why, why_bytes);
+    }
     int row = sl_option_find(entry->section, entry->key);
     if (row < 0) {
         char hint[128];
@@ -249,13 +230,14 @@ static int find_flag(struct loader *l, const char *name)
         sl_option_suggest_flag(section, dot + 1, hint, sizeof(hint));
         return found >= 0 ? found : refuse(l, "starlingd: unknown flag --%.60s%s", name, hint);
     }
-    for (uint32_t i = 0; i < sl_option_count; i++) {
-        if (strcmp(sl_option_table[i].key, name) != 0 ||
-            strcmp(sl_option_table[i].section, "port.b") == 0)
+    for (uint32_t i = 0; i < sl_option_count(); i++) {
+        if (strcmp(sl_option_at(i)->key, name) != 0 ||
+            strcmp(sl_option_at(i)->section, "port.b") == 0)
             continue;
         if (found >= 0)
             return refuse(l, "starlingd: flag --%s is ambiguous; write --%s.%s or --%s.%s", name,
-                          sl_option_table[found].section, name, sl_option_table[i].section, name);
+                          sl_option_at((uint32_t)found)->section, name, sl_option_at(i)->section,
+                          name);
         found = (int)i;
     }
     sl_option_suggest_flag(NULL, name, hint, sizeof(hint));
@@ -331,7 +313,7 @@ static int read_file(struct loader *l)
 
 static int understand(struct loader *l, uint32_t row)
 {
-    const struct sl_option *o = &sl_option_table[row];
+    const struct sl_option *o = sl_option_at(row);
     const char *text = l->text[row] != NULL ? l->text[row] : o->fallback;
     char where[PATH_MAX + 16], reason[256];
 
@@ -356,8 +338,8 @@ static int understand_all(struct loader *l)
     int error = understand(l, (uint32_t)sl_option_find("cluster", "profile"));
     if (error == 0)
         error = sl_profile_load(config, l->options->profile);
-    for (uint32_t row = 0; error == 0 && row < sl_option_count; row++) {
-        if (sl_option_table[row].offset == offsetof(struct sl_options, config.zone_patience_ns))
+    for (uint32_t row = 0; error == 0 && row < sl_option_count(); row++) {
+        if (sl_option_at(row)->offset == offsetof(struct sl_options, config.zone_patience_ns))
             sl_config_derive(config); /* sees what was set so far; later keys may overrule it */
         error = understand(l, row);
     }
@@ -378,7 +360,7 @@ int sl_options_load(struct sl_options *options, int argc, char *const argv[], FI
         result = understand_all(&l);
     if (result == SL_OPTIONS_RUN)
         result = sl_options_check(options, why, why_bytes);
-    for (uint32_t row = 0; row < sl_option_count; row++)
+    for (uint32_t row = 0; row < sl_option_count(); row++)
         free(l.text[row]);
     if (result < 0) { /* one line, whatever bytes were quoted */
         for (char *at = why; *at != '\0'; at++) {

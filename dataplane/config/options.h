@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "dataplane/config/prefixes.h"
+#include "dataplane/modules/bfd/prefixes.h"
 #include "lib/api/config.h"
 #include "lib/api/tags.h"
 #include "lib/modules/authority/node_authority.h"
@@ -80,20 +80,7 @@ struct sl_options_second {
     uint32_t mtu, vlan;
 };
 
-/* Sessions of Bidirectional Forwarding Detection. */
-struct sl_options_bfd {
-    char bfdd[108];           /* socket of FRR's bfdd; empty: none */
-    struct sl_prefixes peers; /* hosts on the port's link with which the node itself has sessions */
-    uint64_t interval_ns;     /* time between packets to and from `peers` */
-    uint32_t multiplier;
-    uint64_t echo_interval_ns; /* between echo packets; 0: none are sent */
-    uint32_t auth; /* authentication of sessions with `peers`; 0: none, 1: SHA1, 2: meticulous */
-    uint32_t key_id;
-    char password_file[256];
-    struct sl_prefixes by_gossip; /* neighbours that are up while they are live members */
-};
-
-#define SL_GROUP_KEYS    14 /* rows of the table in group_table.c */
+#define SL_GROUP_KEYS    14 /* keys of a group */
 #define SL_GROUP_UPLINKS 4
 
 struct sl_options_uplinks {
@@ -232,5 +219,26 @@ void sl_options_where(const struct sl_options *options, const char *section, con
 
 /* The example file: every key with its meaning, unit and default. */
 void sl_options_print_example(FILE *out);
+
+/* ---- for modules (config_module.h) ---- */
+
+struct sl_option;
+
+/* Options that are being checked, and where the reason of a refusal goes. */
+struct sl_option_check {
+    struct sl_options *options;
+    char *why;
+    size_t why_bytes;
+};
+
+/* Writes "WHERE: [section] key: sentence", and returns -EINVAL. */
+int sl_check_refuse(const struct sl_option_check *check, const char *section, const char *key,
+                    const char *format, ...) __attribute__((format(printf, 4, 5)));
+
+/* Writes a key's help and the form of its value, as comments of the example file. */
+void sl_option_print_help(const struct sl_option *option, FILE *out);
+
+/* Is this one host on the link of a port that the node polls? */
+bool sl_options_is_on_polled_link(const struct sl_options *options, const uint8_t ip[16]);
 
 __END_DECLS

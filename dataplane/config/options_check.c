@@ -9,24 +9,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "dataplane/config/config_module.h"
 #include "dataplane/config/machine_address.h"
 #include "dataplane/config/option_table.h"
-#include "dataplane/modules/lease/group_check.h"
 #include "lib/api/profile.h"
 #include "lib/base/hash.h"
 #include "lib/wire/identity.h"
 #include "lib/wire/stand_in.h"
-#include "ports/modules/authority/store.h"
 
-struct check {
-    struct sl_options *options;
-    char *why;
-    size_t why_bytes;
-};
-
-/* Writes "WHERE: [section] key: sentence", and returns -EINVAL. */
-static int __attribute__((format(printf, 4, 5)))
-refuse(const struct check *c, const char *section, const char *key, const char *format, ...)
+int sl_check_refuse(const struct sl_option_check *c, const char *section, const char *key,
+                    const char *format, ...)
 {
     char where[PATH_MAX + 16], sentence[256];
     va_list arguments;
@@ -49,37 +41,39 @@ static bool on_link(const struct sl_options_family *f)
     return bits == 0 || ((f->address[bytes] ^ f->gateway[bytes]) >> (8 - bits)) == 0;
 }
 
-static int check_family(const struct check *c, const struct sl_options_family *f,
+static int check_family(const struct sl_option_check *c, const struct sl_options_family *f,
                         const char *address, const char *gateway)
 {
     bool alone = f->prefix_bits == (f == &c->options->v4 ? 32 : 128);
     if (f->set && alone && !f->has_gateway)
-        return refuse(c, "port", address,
-                      "a network of one address has no neighbours; write the network's prefix "
-                      "length, or set %s",
-                      gateway);
+        return sl_check_refuse(
+            c, "port", address,
+            "a network of one address has no neighbours; write the network's prefix "
+            "length, or set %s",
+            gateway);
     if (!f->has_gateway)
         return 0;
     if (!f->set)
-        return refuse(c, "port", gateway, "a gateway needs %s in [port] as well", address);
+        return sl_check_refuse(c, "port", gateway, "a gateway needs %s in [port] as well", address);
     if (memcmp(f->address, f->gateway, sizeof(f->address)) == 0)
-        return refuse(c, "port", gateway, "this is the node's own %s; write the router's", address);
+        return sl_check_refuse(c, "port", gateway, "this is the node's own %s; write the router's",
+                               address);
     if (!alone && !on_link(f))
-        return refuse(c, "port", gateway, "not within the network of %s; correct one of them",
-                      address);
+        return sl_check_refuse(c, "port", gateway,
+                               "not within the network of %s; correct one of them", address);
     return 0;
 }
 
 /* Sets the endpoint that the node claims: the port's, or the one by which others reach it. */
-static int claim(const struct check *c, bool set, const struct sl_endpoint *advertised,
+static int claim(const struct sl_option_check *c, bool set, const struct sl_endpoint *advertised,
                  const char *key, struct sl_endpoint *claimed, struct sl_endpoint *bound)
 {
     static const uint8_t nobody[16];
     if (memcmp(advertised->ip, nobody, sizeof(nobody)) == 0)
         return 0;
     if (!set)
-        return refuse(c, "port", key,
-                      "an address to advertise needs one of the port's own as well");
+        return sl_check_refuse(c, "port", key,
+                               "an address to advertise needs one of the port's own as well");
     *bound = *claimed;
     *claimed = *advertised;
     if (claimed->port == 0)
@@ -88,31 +82,34 @@ static int claim(const struct check *c, bool set, const struct sl_endpoint *adve
 }
 
 /* The kernel does the routing, so prefix lengths and gateways mean nothing there. */
-static int check_machine(const struct check *c)
+static int check_machine(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
     if (o->v4.has_gateway || o->v6.has_gateway)
-        return refuse(c, "port", o->v4.has_gateway ? "gateway" : "gateway6",
-                      "with port %s the machine's own routes count; leave it out", o->port.text);
+        return sl_check_refuse(c, "port", o->v4.has_gateway ? "gateway" : "gateway6",
+                               "with port %s the machine's own routes count; leave it out",
+                               o->port.text);
     if (o->vlan != 0)
-        return refuse(c, "port", "vlan",
-                      "with port %s the kernel has the VLAN; name its interface, such as eth0.%u, "
-                      "in port.spec",
-                      o->port.text, o->vlan);
+        return sl_check_refuse(
+            c, "port", "vlan",
+            "with port %s the kernel has the VLAN; name its interface, such as eth0.%u, "
+            "in port.spec",
+            o->port.text, o->vlan);
     o->finds_address = !o->v4.set && !o->v6.set;
     (void)sl_machine_address_take(o, NULL);
     return 0;
 }
 
-static int check_addresses(const struct check *c)
+static int check_addresses(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
     int error = o->port.kind == SL_PORT_UDP ? check_machine(c) : 0;
     if (error != 0 || o->finds_address)
         return error;
     if (!o->v4.set && !o->v6.set)
-        return refuse(c, "port", "address",
-                      "the port needs an address; set address or address6, such as 192.0.2.1/24");
+        return sl_check_refuse(
+            c, "port", "address",
+            "the port needs an address; set address or address6, such as 192.0.2.1/24");
     if (o->port.kind != SL_PORT_UDP)
         error = check_family(c, &o->v4, "address", "gateway");
     if (error == 0 && o->port.kind != SL_PORT_UDP)
@@ -130,29 +127,32 @@ static int check_addresses(const struct check *c)
     return error;
 }
 
-static int check_port(const struct check *c)
+static int check_port(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
     uint32_t headers = o->v6.set || o->finds_address ? 48 : 28; /* IP and UDP */
     if (o->mtu != 0 && o->mtu < o->config.frame_bytes + headers)
-        return refuse(c, "port", "mtu", "%u is less than frame_bytes %u and %u bytes of headers",
-                      o->mtu, o->config.frame_bytes, headers);
+        return sl_check_refuse(c, "port", "mtu",
+                               "%u is less than frame_bytes %u and %u bytes of headers", o->mtu,
+                               o->config.frame_bytes, headers);
     o->port.packet_bytes = o->config.frame_bytes + headers;
     if (o->port.packet_bytes < o->mtu)
         o->port.packet_bytes = o->mtu;
     if (o->port.is_shared && o->vlan != 0)
-        return refuse(c, "port", "vlan",
-                      "a shared port knows no VLAN tags; name the VLAN's own interface, such as "
-                      "%s.%u, in port.spec",
-                      o->port.device, o->vlan);
+        return sl_check_refuse(
+            c, "port", "vlan",
+            "a shared port knows no VLAN tags; name the VLAN's own interface, such as "
+            "%s.%u, in port.spec",
+            o->port.device, o->vlan);
     if (o->udp_port + o->workers + o->spare_ports > UINT16_MAX)
-        return refuse(c, "port", "udp_port",
-                      "the engine and each of %u workers have a port of their own, "
-                      "and spare_ports follow; set at most %u",
-                      o->workers, UINT16_MAX - o->workers - o->spare_ports);
+        return sl_check_refuse(c, "port", "udp_port",
+                               "the engine and each of %u workers have a port of their own, "
+                               "and spare_ports follow; set at most %u",
+                               o->workers, UINT16_MAX - o->workers - o->spare_ports);
     if (o->cpu_count != 0 && o->cpu_count != o->workers + 1)
-        return refuse(c, "workers", "cpus", "%u CPUs for one engine and %u workers; list %u",
-                      o->cpu_count, o->workers, o->workers + 1);
+        return sl_check_refuse(c, "workers", "cpus",
+                               "%u CPUs for one engine and %u workers; list %u", o->cpu_count,
+                               o->workers, o->workers + 1);
     return 0;
 }
 
@@ -163,14 +163,14 @@ static struct sl_endpoint stand_in(const struct sl_options *o)
     return sl_stand_in(id, (uint16_t)o->udp_port);
 }
 
-static int check_one(const struct check *c)
+static int check_one(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
     if (sl_options_has_planes(o) && o->port.kind == SL_PORT_UDP && o->port.device[0] == '\0' &&
         !o->v4.set && !o->v6.set)
-        return refuse(c, "port", "spec",
-                      "with two networks each port must say which one it is in; "
-                      "write udp:INTERFACE, or set its address");
+        return sl_check_refuse(c, "port", "spec",
+                               "with two networks each port must say which one it is in; "
+                               "write udp:INTERFACE, or set its address");
     const int error = check_addresses(c);
     if (o->lacks_address && o->finds_address)
         o->config.v4 = stand_in(o);
@@ -211,7 +211,7 @@ void sl_options_claim(const struct sl_options *port, struct sl_config *config)
 void sl_options_of_second(const struct sl_options *options, struct sl_options *second)
 {
     char why[SL_OPTIONS_WHY];
-    const struct check c = {second, why, sizeof(why)};
+    const struct sl_option_check c = {second, why, sizeof(why)};
     copy_second(options, second);
     (void)check_one(&c); /* it has passed before */
     sl_options_claim(second, &second->config);
@@ -222,24 +222,25 @@ static bool is_same_family(const struct sl_options_family *a, const struct sl_op
     return a->set && b->set && memcmp(a->address, b->address, sizeof(a->address)) == 0;
 }
 
-static int check_apart(const struct check *c, const struct sl_options *first)
+static int check_apart(const struct sl_option_check *c, const struct sl_options *first)
 {
     const struct sl_options *o = c->options;
     const bool are_polled = o->port.kind != SL_PORT_UDP && first->port.kind != SL_PORT_UDP;
     if (are_polled && o->port.device[0] != '\0' && strcmp(o->port.device, first->port.device) == 0)
-        return refuse(c, "port", "spec", "[port] has %s already; name another device",
-                      o->port.device);
+        return sl_check_refuse(c, "port", "spec", "[port] has %s already; name another device",
+                               o->port.device);
     if (is_same_family(&o->v4, &first->v4) || is_same_family(&o->v6, &first->v6))
-        return refuse(c, "port", o->v4.set ? "address" : "address6",
-                      "[port] has this address already; each network needs its own");
+        return sl_check_refuse(c, "port", o->v4.set ? "address" : "address6",
+                               "[port] has this address already; each network needs its own");
     return 0;
 }
 
-static int check_second(const struct check *first)
+static int check_second(const struct sl_option_check *first)
 {
-    const struct check c = {malloc(sizeof(struct sl_options)), first->why, first->why_bytes};
+    const struct sl_option_check c = {malloc(sizeof(struct sl_options)), first->why,
+                                      first->why_bytes};
     if (c.options == NULL) {
-        (void)refuse(first, "port.b", "spec", "no memory for the configuration");
+        (void)sl_check_refuse(first, "port.b", "spec", "no memory for the configuration");
         return -ENOMEM;
     }
     copy_second(first->options, c.options);
@@ -252,13 +253,13 @@ static int check_second(const struct check *first)
 }
 
 /* Checks both ports, and sets the endpoints that the node claims. 0 or -errno. */
-static int port_check(const struct check *c)
+static int port_check(const struct sl_option_check *c)
 {
     const struct sl_options *o = c->options;
     const int error = check_one(c);
     if (error == 0 && !sl_options_has_planes(o) && (o->second.v4.set || o->second.v6.set))
-        return refuse(c, "port.b", o->second.v4.set ? "address" : "address6",
-                      "a second network needs a port; set spec in [port.b], such as udp");
+        return sl_check_refuse(c, "port.b", o->second.v4.set ? "address" : "address6",
+                               "a second network needs a port; set spec in [port.b], such as udp");
     return error == 0 && sl_options_has_planes(o) ? check_second(c) : error;
 }
 
@@ -287,10 +288,9 @@ bool sl_options_is_on_second(const struct sl_options *o, const uint8_t ip[16])
            is_on_link(&o->second.v4, &o->second.v6, ip);
 }
 
-/* Is this one host on the link of a port that can send BFD packets? */
-static bool port_check_is_neighbour(const struct sl_options *o, const struct sl_prefix *peer)
+bool sl_options_is_on_polled_link(const struct sl_options *o, const uint8_t ip[16])
 {
-    return peer->bits == 128 && (is_on_first(o, peer->ip) || sl_options_is_on_second(o, peer->ip));
+    return is_on_first(o, ip) || sl_options_is_on_second(o, ip);
 }
 
 /* ---- other sections ---- */
@@ -303,7 +303,7 @@ static bool is_nobodys_name(const char *host)
            strcmp(host, "(none)") == 0;
 }
 
-static int fill_name(const struct check *c)
+static int fill_name(const struct sl_option_check *c)
 {
     struct sl_config *config = &c->options->config;
     if (config->name[0] != '\0')
@@ -311,27 +311,27 @@ static int fill_name(const struct check *c)
     char host[256] = "";
     if (gethostname(host, sizeof(host) - 1) != 0 || host[0] == '\0' ||
         strlen(host) >= sizeof(config->name))
-        return refuse(c, "node", "name",
-                      "the host name cannot be used; set a name of 1 to %d bytes",
-                      SL_NAME_BYTES_MAX);
+        return sl_check_refuse(c, "node", "name",
+                               "the host name cannot be used; set a name of 1 to %d bytes",
+                               SL_NAME_BYTES_MAX);
     memcpy(config->name, host, strlen(host) + 1);
     c->options->lacks_name = is_nobodys_name(host);
     return 0;
 }
 
 /* Refuses blanks at the start or end, because names that differ only in them look equal. */
-static int check_blanks(const struct check *c, const char *section, const char *key,
+static int check_blanks(const struct sl_option_check *c, const char *section, const char *key,
                         const char *text)
 {
     size_t bytes = strlen(text);
     if (bytes == 0 || (text[0] != ' ' && text[bytes - 1] != ' '))
         return 0;
-    return refuse(c, section, key,
-                  "'%s' begins or ends with a blank, which nobody sees; leave it out", text);
+    return sl_check_refuse(
+        c, section, key, "'%s' begins or ends with a blank, which nobody sees; leave it out", text);
 }
 
 /* Checks name and zone by the rules that other nodes will apply. */
-static int check_identity(const struct check *c)
+static int check_identity(const struct sl_option_check *c)
 {
     const struct sl_config *config = &c->options->config;
     struct sl_identity identity = {
@@ -341,13 +341,15 @@ static int check_identity(const struct check *c)
         .name_bytes = (uint8_t)strlen(config->name),
     };
     if (!sl_identity_is_valid(&identity))
-        return refuse(c, "node", "name",
-                      "other nodes refuse this name: it must be UTF-8 without control characters");
+        return sl_check_refuse(
+            c, "node", "name",
+            "other nodes refuse this name: it must be UTF-8 without control characters");
     identity.zone = config->zone;
     identity.zone_bytes = (uint8_t)strlen(config->zone);
     if (!sl_identity_is_valid(&identity))
-        return refuse(c, "node", "zone",
-                      "other nodes refuse this zone: it must be UTF-8 without control characters");
+        return sl_check_refuse(
+            c, "node", "zone",
+            "other nodes refuse this zone: it must be UTF-8 without control characters");
     int error = check_blanks(c, "node", "name", config->name);
     if (error == 0)
         error = check_blanks(c, "node", "zone", config->zone);
@@ -356,83 +358,52 @@ static int check_identity(const struct check *c)
 
 /* The default of max_member_keys may exceed max_keys: the lower limit then holds for each
  * member. */
-static int check_state(const struct check *c)
+static int check_state(const struct sl_option_check *c)
 {
     const struct sl_config *config = &c->options->config;
     int row = sl_option_find("protocol", "max_member_keys");
     if (c->options->origin[row] == 0 || config->max_keys == 0 ||
         config->max_member_keys <= config->max_keys)
         return 0;
-    return refuse(c, "protocol", "max_member_keys",
-                  "%u is more than all members may have together, max_keys %u; correct one of them",
-                  config->max_member_keys, config->max_keys);
+    return sl_check_refuse(
+        c, "protocol", "max_member_keys",
+        "%u is more than all members may have together, max_keys %u; correct one of them",
+        config->max_member_keys, config->max_keys);
 }
 
-static int check_authority(const struct check *c)
-{
-    const struct sl_options *o = c->options;
-    if (o->store.place[0] == '\0')
-        return 0;
-    if (!sl_store_is_valid(o->store.place))
-        return refuse(c, "authority", "store",
-                      "this is neither file:/PATH nor https://HOST:PORT, or several of these with "
-                      "commas between them");
-    if (o->authority[0] == '\0')
-        return refuse(c, "authority", "store",
-                      "its facts count only with the authority's signature; name the file with its "
-                      "public key in [security] authority");
-    if ((o->store.user[0] == '\0') != (o->store.password_file[0] == '\0'))
-        return refuse(c, "authority", "user", "a user and a password_file need each other");
-    return 0;
-}
-
-static int check_neighbours(const struct check *c)
-{
-    struct sl_options *o = c->options;
-    const char *tag = o->near.tag, *equals = strchr(tag, '=');
-    if (tag[0] != '\0' && (equals == NULL || equals == tag || equals - tag > SL_TAG_KEY_BYTES_MAX))
-        return refuse(c, "neighbours", "tag", "'%s' is no tag; write key=value", tag);
-    if (o->near.name_count > 0 || o->near.own_zone != 0 || tag[0] != '\0')
-        o->config.near = &o->near;
-    o->near.lanes = o->workers + 1;
-    return 0;
-}
-
-/* sl_config_check() names the knob in its first word. */
-static int check_protocol(const struct check *c)
+/* sl_config_check() names the key in its first word. */
+static int check_protocol(const struct sl_option_check *c)
 {
     char sentence[256];
     if (sl_config_check(&c->options->config, sentence, sizeof(sentence)) == 0)
         return 0;
-    for (uint32_t i = 0; i < sl_option_count; i++) {
-        const struct sl_option *o = &sl_option_table[i];
+    for (uint32_t i = 0; i < sl_option_count(); i++) {
+        const struct sl_option *o = sl_option_at(i);
         size_t length = strlen(o->key);
-        bool is_knob = strcmp(o->section, "protocol") == 0 ||
-                       strcmp(o->section, "authority") == 0 ||
-                       strcmp(o->section, "neighbours") == 0;
-        if (is_knob && strncmp(sentence, o->key, length) == 0 &&
+        if (strncmp(sentence, o->key, length) == 0 &&
             (sentence[length] == ' ' || strncmp(sentence + length, "_ns ", 4) == 0))
-            return refuse(c, o->section, o->key, "%s", sentence);
+            return sl_check_refuse(c, o->section, o->key, "%s", sentence);
     }
-    return refuse(c, "protocol", "max_members", "%s", sentence);
+    return sl_check_refuse(c, "protocol", "max_members", "%s", sentence);
 }
 
-static int check_tags(const struct check *c)
+static int check_tags(const struct sl_option_check *c)
 {
     const struct sl_options *o = c->options;
     uint32_t count = 1;
     for (const char *at = o->tags; *at != '\0'; at++)
         count += *at == '\n' && at[1] != '\0';
     if (count > SL_TAGS_NAMED_MAX)
-        return refuse(
+        return sl_check_refuse(
             c, "node", "tags",
             "%u tags, but a node may have %u; set further ones with `starling set tag/KEY VALUE`",
             count, SL_TAGS_NAMED_MAX);
     if (o->tags[0] == '\0' || o->config.max_keys != 0)
         return 0;
-    return refuse(c, "node", "tags",
-                  "tags are soft state, which this node keeps none of; leave them out, or set "
-                  "protocol.max_keys above 0");
+    return sl_check_refuse(
+        c, "node", "tags",
+        "tags are soft state, which this node keeps none of; leave them out, or set "
+        "protocol.max_keys above 0");
 }
 
 /* At a reload the node is another user than the one who runs the program, and may not even see it.
@@ -445,7 +416,7 @@ static bool is_program(const char *path)
 }
 
 /* A name without a slash is looked up as execvp() does it. */
-static int check_hook(const struct check *c)
+static int check_hook(const struct sl_option_check *c)
 {
     const char *program = c->options->hook_program, *folders = getenv("PATH");
     char path[PATH_MAX];
@@ -460,55 +431,16 @@ static int check_hook(const struct check *c)
     }
     if (is_found)
         return 0;
-    return refuse(c, "hook", "program",
-                  "'%s' cannot be run; name a program's file, not a line of shell, and make it "
-                  "executable (chmod +x)",
-                  program);
-}
-
-#define BFD_INTERVAL_MIN_NS 1000000ull
-#define BFD_INTERVAL_MAX_NS 60000000000ull
-
-static bool is_bfd_interval(uint64_t ns)
-{
-    return ns >= BFD_INTERVAL_MIN_NS && ns <= BFD_INTERVAL_MAX_NS;
-}
-
-static int check_bfd(const struct check *c)
-{
-    const struct sl_options *o = c->options;
-    const struct sl_options_bfd *bfd = &o->bfd;
-    const struct sl_port_spec *port =
-        sl_options_has_planes(o) && o->port.kind == SL_PORT_UDP ? &o->second.port : &o->port;
-    if (port->kind == SL_PORT_UDP && (bfd->peers.count > 0 || bfd->bfdd[0] != '\0'))
-        return refuse(c, "bfd", bfd->peers.count > 0 ? "peers" : "bfdd",
-                      "BFD packets need an interface and an address of the node's own, such as "
-                      "port.spec = af_packet:eth1");
-    if ((o->port.is_shared || o->second.port.is_shared) && bfd->bfdd[0] != '\0')
-        return refuse(c, "bfd", "bfdd",
-                      "its packets are for the kernel's address, and a shared port leaves them to "
-                      "the kernel; set port.spec = af_packet:%s",
-                      o->port.is_shared ? o->port.device : o->second.port.device);
-    for (uint32_t i = 0; i < bfd->peers.count; i++) {
-        if (!port_check_is_neighbour(o, &bfd->peers.all[i]))
-            return refuse(
-                c, "bfd", "peers",
-                "entry %u is not a neighbour's address in a network of the port; sessions "
-                "over several hops are for FRR's bfdd",
-                i + 1);
-    }
-    if (!is_bfd_interval(bfd->interval_ns))
-        return refuse(c, "bfd", "interval", "must be within 1ms and 60s");
-    if (bfd->echo_interval_ns != 0 && !is_bfd_interval(bfd->echo_interval_ns))
-        return refuse(c, "bfd", "echo_interval", "must be 0 or within 1ms and 60s");
-    if (bfd->auth != 0 && bfd->password_file[0] == '\0')
-        return refuse(c, "bfd", "auth", "authentication needs a password_file");
-    return 0;
+    return sl_check_refuse(
+        c, "hook", "program",
+        "'%s' cannot be run; name a program's file, not a line of shell, and make it "
+        "executable (chmod +x)",
+        program);
 }
 
 int sl_options_check(struct sl_options *options, char *why, size_t why_bytes)
 {
-    struct check c = {.options = options, .why = why, .why_bytes = why_bytes};
+    struct sl_option_check c = {.options = options, .why = why, .why_bytes = why_bytes};
     int error = fill_name(&c);
     if (error == 0)
         error = port_check(&c);
@@ -519,14 +451,8 @@ int sl_options_check(struct sl_options *options, char *why, size_t why_bytes)
     if (error == 0)
         error = check_state(&c);
     if (error == 0)
-        error = check_authority(&c);
-    if (error == 0)
-        error = check_bfd(&c);
-    if (error == 0)
-        error = check_neighbours(&c);
-    if (error == 0)
         error = check_hook(&c);
-    if (error == 0)
-        error = sl_groups_check(options, why, why_bytes);
+    SL_CONFIG_MODULES_WITH (check, m)
+        error = error != 0 ? error : m->check(&c);
     return error ? error : check_protocol(&c);
 }

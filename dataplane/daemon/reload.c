@@ -39,8 +39,8 @@ static bool is_found(const struct sl_reload *r, const struct sl_option *o)
 /* Lists the keys that have changed and that a running node cannot take over. */
 static void find_waiting(const struct sl_reload *r, char waiting[SL_NODE_KEYS_TEXT_BYTES])
 {
-    for (uint32_t i = 0; i < sl_option_count; i++) {
-        const struct sl_option *o = &sl_option_table[i];
+    for (uint32_t i = 0; i < sl_option_count(); i++) {
+        const struct sl_option *o = sl_option_at(i);
         if (!can_change(r, o) && !is_found(r, o) && !sl_option_is_equal(o, r->options, r->fresh))
             sl_reload_name_key(waiting, o->section, o->key);
     }

@@ -52,14 +52,14 @@ static const struct sl_option knobs[] = {
 /* The simulator's own knobs are numbered after starlingd's keys. */
 static const struct sl_option *option_at(uint32_t row)
 {
-    return row < sl_option_count ? &sl_option_table[row] : &knobs[row - sl_option_count];
+    return row < sl_option_count() ? sl_option_at(row) : &knobs[row - sl_option_count()];
 }
 
 static int find_option(const char *key)
 {
     for (uint32_t i = 0; i < KNOB_COUNT; i++) {
         if (strcmp(knobs[i].key, key) == 0)
-            return (int)(sl_option_count + i);
+            return (int)(sl_option_count() + i);
     }
     return sl_option_find("protocol", key);
 }

@@ -91,12 +91,12 @@ static void print_choices(const struct sl_option *option)
 static void print_daemon(void)
 {
     printf("__starlingd_options() {\n    echo '--config= --print-config --help --version ");
-    for (uint32_t i = 0; i < sl_option_count; i++)
-        printf("--%s.%s= ", sl_option_table[i].section, sl_option_table[i].key);
+    for (uint32_t i = 0; i < sl_option_count(); i++)
+        printf("--%s.%s= ", sl_option_at(i)->section, sl_option_at(i)->key);
     puts("'\n}");
     begin("__starlingd_choices");
-    for (uint32_t i = 0; i < sl_option_count; i++)
-        print_choices(&sl_option_table[i]);
+    for (uint32_t i = 0; i < sl_option_count(); i++)
+        print_choices(sl_option_at(i));
     end();
 }
 

@@ -4,8 +4,8 @@
  * The two judges of BFD sessions as one: packets (modules/bfd/bfd_speaker.h), and gossip
  * (bfd_gossip.h) for the neighbours that the configuration names for it. Control thread.
  */
-#include "dataplane/config/prefixes.h"
 #include "dataplane/modules/bfd/bfd_gossip.h"
+#include "dataplane/modules/bfd/prefixes.h"
 
 __BEGIN_DECLS
 

@@ -75,8 +75,8 @@ static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
 static void reload(struct sl_reload *r)
 {
     bool is_new = false;
-    for (uint32_t i = 0; i < sl_option_count; i++) {
-        const struct sl_option *o = &sl_option_table[i];
+    for (uint32_t i = 0; i < sl_option_count(); i++) {
+        const struct sl_option *o = sl_option_at(i);
         if (!can_reload(r, o) || sl_option_is_equal(o, r->options, r->fresh))
             continue;
         sl_reload_name_key(r->result.taken, o->section, o->key);

@@ -1,19 +1,204 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The sections [owners] and [owner NAME] of the configuration. */
 #include "dataplane/modules/lease/groups.h"
 
 #include <ctype.h>
 #include <errno.h>
+#include <stdarg.h>
 #include <string.h>
 
+#include "dataplane/config/config_module.h"
 #include "dataplane/config/option_value.h"
-#include "dataplane/modules/lease/group_table.h"
 #include "lib/base/assert.h"
 #include "lib/wire/identity.h"
 #include "ports/os/plain_text.h"
 
+/* ---- lists ---- */
+
+#define FIRST_PRIORITY 100
+#define PRIORITY_MAX   255
+
+static int parse_candidates(const char *text, void *field, char *why, size_t why_bytes)
+{
+    struct sl_owner_group *g = field;
+    const char *word;
+    size_t length;
+    int error = 0;
+    while (error == 0 && (word = sl_option_next_word(&text, &length)) != NULL) {
+        const char *colon = memrchr(word, ':', length), *end = colon != NULL ? colon + 1 : text;
+        uint64_t priority = FIRST_PRIORITY - g->candidate_count;
+        if (g->candidate_count == SL_OWNER_CANDIDATES_MAX)
+            return sl_option_refuse(why, why_bytes, "more than %d candidates",
+                                    SL_OWNER_CANDIDATES_MAX);
+        if (colon != NULL &&
+            (!sl_digits_parse(&end, &priority) || end != text || priority > PRIORITY_MAX))
+            return sl_option_refuse(why, why_bytes,
+                                    "write NAME or NAME:PRIORITY, with a priority of 0 to %d",
+                                    PRIORITY_MAX);
+        struct sl_owner_candidate *one = &g->candidates[g->candidate_count++];
+        one->priority = (uint32_t)priority;
+        error = sl_option_take_name(
+            one->name, word, colon != NULL ? (size_t)(colon - word) : length, why, why_bytes);
+    }
+    return error;
+}
+
+static int parse_uplinks(const char *text, void *field, char *why, size_t why_bytes)
+{
+    struct sl_options_uplinks *u = field;
+    const char *word;
+    size_t length;
+    while ((word = sl_option_next_word(&text, &length)) != NULL) {
+        if (u->count == SL_GROUP_UPLINKS || length >= sizeof(u->names[0]))
+            return sl_option_refuse(why, why_bytes, "write up to %d interfaces, such as eth0, eth1",
+                                    SL_GROUP_UPLINKS);
+        memcpy(u->names[u->count++], word, length);
+    }
+    return 0;
+}
+
+static int parse_witnesses(const char *text, void *field, char *why, size_t why_bytes)
+{
+    struct sl_owner_witnesses *w = field;
+    return sl_option_parse_names(text, w->names, &w->count, SL_OWNER_WITNESSES_MAX, why, why_bytes);
+}
+
+static bool are_candidates_equal(const void *one, const void *other)
+{
+    const struct sl_owner_group *a = one, *b = other;
+    return memcmp(a->candidates, b->candidates, sizeof(a->candidates)) == 0;
+}
+
+static bool are_uplinks_equal(const void *one, const void *other)
+{
+    return memcmp(one, other, sizeof(struct sl_options_uplinks)) == 0;
+}
+
+static bool are_witnesses_equal(const void *one, const void *other)
+{
+    const struct sl_owner_witnesses *a = one, *b = other;
+    return memcmp(a->names, b->names, sizeof(a->names)) == 0;
+}
+
+static const struct sl_option_list candidates = {parse_candidates, are_candidates_equal};
+static const struct sl_option_list uplinks = {parse_uplinks, are_uplinks_equal};
+static const struct sl_option_list witnesses = {parse_witnesses, are_witnesses_equal};
+
+/* ---- keys ---- */
+
+static const struct sl_option options[] = {
+    SL_OPTION_OF_LIST(
+        "owners", "witnesses", witnesses, ownership.witnesses, "", NULL,
+        "Names of three or five members that promise each group, [owner NAME], to one of its "
+        "candidates at a time. All candidates and witnesses need the same list. Empty: this node "
+        "is neither."),
+    SL_OPTION(
+        "owners", "witnesses_version", NUMBER, ownership.witnesses.version, 1, 65535, NULL, "1",
+        NULL,
+        "Version of the list of witnesses. Raise it by 1 with each name that you add or remove; "
+        "see OWNERS in starlingd(8)."),
+    SL_OPTION(
+        "owners", "promise", DURATION, ownership.promise_ns, 0, UINT64_MAX, NULL, "0", NULL,
+        "How long a witness's promise lasts, 100ms to 4s. Another candidate serves this long after "
+        "the owner's loss, and an owner survives a pause of half this time. 0: 300ms in the "
+        "profile edge, 1s in lan, 4s in wan."),
+};
+
+/* The keys of a group. Their offsets are those of the first group. */
+static const struct sl_option group_keys[SL_GROUP_KEYS] = {
+    SL_OPTION_OF_LIST(
+        "owner", "candidates", candidates, leases[0], NULL, "one, two",
+        "Members that may own the group, the best one first; or each as NAME:PRIORITY, where the "
+        "greatest priority is the best."),
+    SL_OPTION(
+        "owner", "prefer", CHOICE, leases[0].prefer, 0, 0, "one|any", "one", NULL,
+        "one: there are never two owners, and there is none without a majority of the witnesses. "
+        "any: there is always an owner, and one on each side of a cut, as with VRRP."),
+    SL_OPTION(
+        "owner", "take_back", DURATION, leases[0].take_back_ns, 0, UINT64_MAX, NULL, "0", NULL,
+        "Time after which a better candidate that has returned takes the group back. 0: never."),
+    SL_OPTION(
+        "owner", "address", PREFIX4, groups[0].v4, 0, 0, NULL, "", NULL,
+        "IPv4 address that the owner serves. Without any address, the group is only a name, for "
+        "programs that act on it."),
+    SL_OPTION("owner", "address6", PREFIX6, groups[0].v6, 0, 0, NULL, "", NULL,
+              "IPv6 address that the owner serves."),
+    SL_OPTION(
+        "owner", "interface", STRING, groups[0].interface, 0, 15, NULL, "", NULL,
+        "The kernel's interface that gets the addresses. Without carrier on it, the node gives the "
+        "group up. Empty: the node's own polled port answers ARP, neighbour discovery and ping for "
+        "the addresses."),
+    SL_OPTION_OF_LIST(
+        "owner", "uplinks", uplinks, groups[0].uplinks, "", NULL,
+        "Other interfaces by which packets for the addresses arrive, as with interface = lo and "
+        "BGP. They get the gate, too, and one of them must have carrier."),
+    SL_OPTION(
+        "owner", "assign", CHOICE, groups[0].assign, 0, 0, "no|yes", "yes", NULL,
+        "no: another program, such as keepalived, puts the addresses on the interface. The gate "
+        "keeps them silent while this node is not the owner."),
+    SL_OPTION("owner", "file", STRING, groups[0].file, 0, 107, NULL, "", NULL,
+              "File that contains 1 while this node is the owner, and else 0, such as keepalived's "
+              "track_file. Empty: none."),
+    SL_OPTION("owner", "gateway", GATEWAY4, groups[0].v4, 0, 0, NULL, "", NULL,
+              "IPv4 address that must answer this machine's pings, or the node gives the group up. "
+              "Empty: none."),
+    SL_OPTION("owner", "gateway6", GATEWAY6, groups[0].v6, 0, 0, NULL, "", NULL,
+              "IPv6 address that must answer this machine's pings, or the node gives the group up. "
+              "Empty: none."),
+    SL_OPTION(
+        "owner", "check", STRING, groups[0].check, 0, 255, NULL, "", NULL,
+        "Shell command that must exit with 0 within check_interval, or the node gives the group "
+        "up. It runs as the user who started the node, with few capabilities. Empty: none."),
+    SL_OPTION("owner", "check_interval", DURATION, groups[0].check_interval_ns, 0, UINT64_MAX, NULL,
+              "1s", NULL,
+              "Time between two runs of `check`, and between two pings to a gateway; 50ms to 1h."),
+    SL_OPTION(
+        "owner", "check_failures", NUMBER, groups[0].check_failures, 1, 100, NULL, "3", NULL,
+        "Number of failed checks, or lost pings, in a row after which the node gives the group "
+        "up."),
+};
+
+/* Returns the key's row, or -1. */
+static int find_group_key(const char *key)
+{
+    for (int i = 0; i < SL_GROUP_KEYS; i++) {
+        if (strcmp(group_keys[i].key, key) == 0)
+            return i;
+    }
+    return -1;
+}
+
+/* Returns a copy of a row whose offset is that of the group with this index. */
+static struct sl_option group_row(uint32_t row, uint32_t group)
+{
+    struct sl_option o = group_keys[row];
+    const bool is_of_lease = o.offset < offsetof(struct sl_options, groups);
+    o.offset +=
+        group * (is_of_lease ? sizeof(struct sl_owner_group) : sizeof(struct sl_options_group));
+    return o;
+}
+
+static void print_section(FILE *out)
+{
+    fprintf(
+        out,
+        "\n# A group has one owner at a time, which serves its address. Write a section like this "
+        "for each\n# group, %d at most; its keys have no flags.\n#   [owner NAME]\n",
+        SL_OWNER_GROUPS_MAX);
+    for (uint32_t i = 0; i < SL_GROUP_KEYS; i++) {
+        const struct sl_option *o = &group_keys[i];
+        const char *value = o->example != NULL ? o->example : o->fallback;
+        sl_option_print_help(o, out);
+        fprintf(out, "%s\n#   %s =%s%s\n", o->fallback == NULL ? " Required." : "", o->key,
+                value[0] != '\0' ? " " : "", value);
+    }
+}
+
+/* ---- reading the sections of groups ---- */
+
 #define WORD "owner"
 
-bool sl_groups_is_section(const char *section)
+static bool has_section(const char *section)
 {
     const size_t length = strlen(WORD);
     return strncmp(section, WORD, length) == 0 &&
@@ -24,7 +209,7 @@ static void set_defaults(struct sl_options *o, uint32_t group)
 {
     char why[SL_OPTIONS_WHY];
     for (uint32_t i = 0; i < SL_GROUP_KEYS; i++) {
-        const struct sl_option row = sl_group_table_row(i, group);
+        const struct sl_option row = group_row(i, group);
         int error = row.fallback ? sl_option_parse(&row, row.fallback, o, why, sizeof(why)) : 0;
         SL_ASSERT(error == 0);
     }
@@ -58,10 +243,10 @@ static int refuse_key(const char *key, char *why, size_t why_bytes)
     if (sl_option_find("owners", key) >= 0)
         return sl_option_refuse(why, why_bytes, "'%s' belongs to [owners], for all groups", key);
     for (uint32_t i = 0; i < SL_GROUP_KEYS; i++) {
-        const uint32_t distance = sl_typo_distance(key, sl_group_table[i].key);
+        const uint32_t distance = sl_typo_distance(key, group_keys[i].key);
         if (distance < best) {
             best = distance;
-            near = sl_group_table[i].key;
+            near = group_keys[i].key;
         }
     }
     if (near != NULL)
@@ -76,7 +261,7 @@ static int take(struct sl_options *o, const struct sl_config_entry *entry, char 
 {
     char reason[160];
     const int group = find_group(o, entry->section, why, why_bytes);
-    const int found = sl_group_table_find(entry->key);
+    const int found = find_group_key(entry->key);
     if (group < 0)
         return group;
     if (found < 0)
@@ -87,14 +272,14 @@ static int take(struct sl_options *o, const struct sl_config_entry *entry, char 
                                 "duplicate key '%s': line %u sets it already; keep one", entry->key,
                                 *line);
     *line = entry->line;
-    const struct sl_option row = sl_group_table_row((uint32_t)found, (uint32_t)group);
+    const struct sl_option row = group_row((uint32_t)found, (uint32_t)group);
     if (sl_option_parse(&row, entry->value, o, reason, sizeof(reason)) == 0)
         return 0;
     return sl_option_refuse(why, why_bytes, "%s = %.60s: %s", entry->key, entry->value, reason);
 }
 
-int sl_groups_take(struct sl_options *o, const struct sl_config_entry *entry, char *why,
-                   size_t why_bytes)
+static int take_entry(struct sl_options *o, const struct sl_config_entry *entry, char *why,
+                      size_t why_bytes)
 {
     char sentence[256];
     if (take(o, entry, sentence, sizeof(sentence)) == 0)
@@ -109,9 +294,158 @@ bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
     for (uint32_t group = 0; group < a->ownership.group_count && are_equal; group++) {
         are_equal = strcmp(a->leases[group].name, b->leases[group].name) == 0;
         for (uint32_t i = 0; i < SL_GROUP_KEYS && are_equal; i++) {
-            const struct sl_option row = sl_group_table_row(i, group);
+            const struct sl_option row = group_row(i, group);
             are_equal = sl_option_is_equal(&row, a, b);
         }
     }
     return are_equal;
 }
+
+/* ---- which keys do not go together ---- */
+
+#define CHECK_INTERVAL_NS_MIN 50000000ull
+#define CHECK_INTERVAL_NS_MAX 3600000000000ull
+
+struct check {
+    const struct sl_options *options;
+    uint32_t group;
+    char *why;
+    size_t why_bytes;
+};
+
+/* "FILE:LINE: [owner NAME] key: sentence". A key that is not set gets the group's first line. */
+static int __attribute__((format(printf, 3, 4)))
+refuse(const struct check *c, const char *key, const char *format, ...)
+{
+    const uint32_t *lines = c->options->groups[c->group].lines;
+    uint32_t line = lines[find_group_key(key)];
+    const bool is_set = line != 0;
+    char sentence[256];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(sentence, sizeof(sentence), format, arguments);
+    va_end(arguments);
+    for (uint32_t i = 0; i < SL_GROUP_KEYS && !is_set; i++) {
+        if (lines[i] != 0 && (line == 0 || lines[i] < line))
+            line = lines[i];
+    }
+    return sl_option_refuse(c->why, c->why_bytes, "%s:%u: [owner %s] %s: %s", c->options->file,
+                            line, c->options->leases[c->group].name, key, sentence);
+}
+
+static bool is_same(const struct sl_options_family *a, const struct sl_options_family *b)
+{
+    return a->set && b->set && memcmp(a->address, b->address, sizeof(a->address)) == 0;
+}
+
+static int check_address(const struct check *c, bool is_v6)
+{
+    const struct sl_options *o = c->options;
+    const struct sl_options_group *g = &o->groups[c->group];
+    const struct sl_options_family *f = is_v6 ? &g->v6 : &g->v4;
+    const char *key = is_v6 ? "address6" : "address";
+    if (is_same(f, is_v6 ? &o->v6 : &o->v4))
+        return refuse(c, key, "this is the node's own address; a group needs one that can move");
+    for (uint32_t i = 0; i < c->group; i++) {
+        if (is_same(f, is_v6 ? &o->groups[i].v6 : &o->groups[i].v4))
+            return refuse(c, key, "group '%s' has this address already", o->leases[i].name);
+    }
+    /* The kernel answers for the whole network of an IPv4 address on the loopback interface. */
+    if (f->set && !is_v6 && f->prefix_bits != 32 && strcmp(g->interface, "lo") == 0)
+        return refuse(c, key, "an address on lo needs the prefix length 32");
+    return 0;
+}
+
+static int check_place(const struct check *c)
+{
+    const struct sl_port_spec *port = &c->options->port;
+    const struct sl_options_group *g = &c->options->groups[c->group];
+    const bool has_interface = g->interface[0] != '\0';
+    if (!has_interface && g->uplinks.count > 0)
+        return refuse(c, "uplinks", "they need an interface, such as lo");
+    if (!g->assign && !sl_group_is_gated(g))
+        return refuse(c, "assign", "the gate needs an address and its interface");
+    if (!has_interface && sl_group_has_address(g) && (port->kind == SL_PORT_UDP || port->is_shared))
+        return refuse(c, "interface",
+                      "name the kernel's interface that gets the address, such as eth0");
+    if (sl_group_is_gated(g) && strcmp(g->interface, "lo") == 0 && g->uplinks.count == 0)
+        return refuse(c, "uplinks",
+                      "name the interfaces by which packets for an address on lo arrive, such as "
+                      "eth0, eth1");
+    if (sl_group_is_gated(g) && port->kind == SL_PORT_AF_XDP && !port->is_shared &&
+        strcmp(g->interface, port->device) == 0)
+        return refuse(c, "interface",
+                      "the node's port takes all frames of this interface from the kernel; leave "
+                      "the key out, or share the port");
+    return 0;
+}
+
+static int check_group(const struct check *c)
+{
+    const struct sl_options *o = c->options;
+    const struct sl_options_group *g = &o->groups[c->group];
+    if (o->leases[c->group].candidate_count == 0)
+        return refuse(c, "candidates", "name the members that may own the group, such as one, two");
+    if (o->ownership.witnesses.count == 0)
+        return refuse(c, "candidates",
+                      "a group needs witnesses; name three or five members in [owners] witnesses");
+    if (g->check_interval_ns < CHECK_INTERVAL_NS_MIN ||
+        g->check_interval_ns > CHECK_INTERVAL_NS_MAX)
+        return refuse(c, "check_interval", "must be within 50ms and 1h");
+    if (g->file[0] != '\0' && g->file[0] != '/')
+        return refuse(c, "file", "write an absolute path, such as /run/vip-a.owner");
+    for (uint32_t i = 0; i < c->group && g->file[0] != '\0'; i++) {
+        if (strcmp(g->file, o->groups[i].file) == 0)
+            return refuse(c, "file", "group '%s' writes this file already", o->leases[i].name);
+    }
+    int error = check_address(c, false);
+    if (error == 0)
+        error = check_address(c, true);
+    return error != 0 ? error : check_place(c);
+}
+
+/* The witnesses must know the addresses, because two nodes may have one under different names. */
+static void copy_addresses(struct sl_owner_group *lease, const struct sl_options_group *g)
+{
+    if (g->v4.set)
+        memcpy(lease->address4, g->v4.address, sizeof(lease->address4));
+    if (g->v6.set)
+        memcpy(lease->address6, g->v6.address, sizeof(lease->address6));
+}
+
+/* Checks the groups and [owners] together, and hands them to options->config. */
+static int check(const struct sl_option_check *all)
+{
+    struct sl_options *o = all->options;
+    struct check c = {.options = o, .why = all->why, .why_bytes = all->why_bytes};
+    char sentence[256], where[PATH_MAX + 16];
+    int error = 0;
+    for (; c.group < o->ownership.group_count && error == 0; c.group++) {
+        copy_addresses(&o->leases[c.group], &o->groups[c.group]);
+        error = check_group(&c);
+    }
+    if (error != 0 || o->ownership.witnesses.count == 0)
+        return error;
+    o->ownership.groups = o->leases;
+    o->config.ownership = &o->ownership;
+    if (sl_ownership_check(&o->ownership, o->config.frame_bytes, sentence, sizeof(sentence)) == 0)
+        return 0;
+    for (c.group = 0; c.group < o->ownership.group_count; c.group++) {
+        const struct sl_owner_group *lease = &o->leases[c.group];
+        snprintf(where, sizeof(where), "group '%.*s'", (int)sizeof(lease->name), lease->name);
+        if (strncmp(sentence, where, strlen(where)) == 0)
+            return refuse(&c, "candidates", "%s", sentence);
+    }
+    const char *key =
+        strncmp(sentence, "promise", strlen("promise")) == 0 ? "promise" : "witnesses";
+    return sl_check_refuse(all, "owners", key, "%s", sentence);
+}
+
+const struct sl_config_module sl_lease_config_module = {
+    .options = options,
+    .option_count = sizeof(options) / sizeof(options[0]),
+    .check = check,
+    .has_section = has_section,
+    .take_entry = take_entry,
+    .print_section = print_section,
+};

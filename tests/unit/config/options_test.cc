@@ -332,8 +332,8 @@ TEST_F(Options, TheExampleLoadsAndItsCommentedDefaultsAreTheDefaults)
     }
     ASSERT_EQ(load(all), 0) << why();
     EXPECT_EQ(memcmp(&plain.config, &o_->config, sizeof(plain.config)), 0);
-    for (uint32_t i = 0; i < sl_option_count; i++)
-        EXPECT_NE(o_->origin[i], 0u) << sl_option_table[i].key; // every key is in the example
+    for (uint32_t i = 0; i < sl_option_count(); i++)
+        EXPECT_NE(o_->origin[i], 0u) << sl_option_at(i)->key; // every key is in the example
 }
 
 TEST_F(Options, AKeyIsEqualInBothOnlyIfItsWholeValueIs)
@@ -355,8 +355,8 @@ TEST_F(Options, AKeyIsEqualInBothOnlyIfItsWholeValueIs)
     for (const auto &[key, flag] : changes) {
         ASSERT_EQ(load(kLeast, {flag}), SL_OPTIONS_RUN) << why();
         std::string differ;
-        for (uint32_t i = 0; i < sl_option_count; i++) {
-            const sl_option *o = &sl_option_table[i];
+        for (uint32_t i = 0; i < sl_option_count(); i++) {
+            const sl_option *o = sl_option_at(i);
             if (!sl_option_is_equal(o, before.get(), o_.get()))
                 differ += std::string(o->section) + "." + o->key;
         }

@@ -141,8 +141,8 @@ TEST_F(Guide, NamesNoKeyThatTheConfigurationLacks)
         for (std::sregex_iterator at(line.begin(), line.end(), word), end; at != end; ++at) {
             std::string name = (*at)[1];
             bool is_section = false;
-            for (uint32_t i = 0; i < sl_option_count; i++)
-                is_section |= name == sl_option_table[i].section;
+            for (uint32_t i = 0; i < sl_option_count(); i++)
+                is_section |= name == sl_option_at(i)->section;
             if (!is_section)
                 continue;
             keys++;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/config/prefixes.h"
+#include "dataplane/modules/bfd/prefixes.h"
 
 #include <arpa/inet.h>
 #include <string.h>

@@ -26,4 +26,17 @@ int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *why, size
 bool sl_prefix_has(const struct sl_prefix *prefix, const uint8_t ip[16]);
 bool sl_prefixes_have(const struct sl_prefixes *prefixes, const uint8_t ip[16]);
 
+/* Sessions of Bidirectional Forwarding Detection. */
+struct sl_options_bfd {
+    char bfdd[108];           /* socket of FRR's bfdd; empty: none */
+    struct sl_prefixes peers; /* hosts on the port's link with which the node itself has sessions */
+    uint64_t interval_ns;     /* time between packets to and from `peers` */
+    uint32_t multiplier;
+    uint64_t echo_interval_ns; /* between echo packets; 0: none are sent */
+    uint32_t auth; /* authentication of sessions with `peers`; 0: none, 1: SHA1, 2: meticulous */
+    uint32_t key_id;
+    char password_file[256];
+    struct sl_prefixes by_gossip; /* neighbours that are up while they are live members */
+};
+
 __END_DECLS

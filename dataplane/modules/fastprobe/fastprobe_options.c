@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The section [neighbours] of the configuration. */
+#include <string.h>
+
+#include "dataplane/config/config_module.h"
+#include "dataplane/config/option_value.h"
+
+static int parse_names(const char *text, void *field, char *why, size_t why_bytes)
+{
+    struct sl_near_config *near = field;
+    return sl_option_parse_names(text, near->names, &near->name_count, SL_NEAR_MAX, why, why_bytes);
+}
+
+static bool are_names_equal(const void *one, const void *other)
+{
+    const struct sl_near_config *a = one, *b = other;
+    return a->name_count == b->name_count && memcmp(a->names, b->names, sizeof(a->names)) == 0;
+}
+
+static const struct sl_option_list names = {parse_names, are_names_equal};
+
+static const struct sl_option options[] = {
+    SL_OPTION_OF_LIST(
+        "neighbours", "members", names, near, "", NULL,
+        "Names of fast neighbours, separated by commas. This node probes them every few "
+        "milliseconds, and knows within tens of milliseconds when one stops answering."),
+    SL_OPTION("neighbours", "own_zone", CHOICE, near.own_zone, 0, 0, "no|yes", "no", NULL,
+              "yes: all members of this node's zone are fast neighbours, too."),
+    SL_OPTION("neighbours", "tag", STRING, near.tag, 0, SL_NEAR_TAG_BYTES_MAX, NULL, "", NULL,
+              "Members with this tag, such as role=router, are fast neighbours, too. Empty: none."),
+    SL_OPTION(
+        "neighbours", "interval", DURATION, near.interval_ns, 0, UINT64_MAX, NULL, "10ms", NULL,
+        "Time between two PINGs to a fast neighbour, 3ms to 50ms. byte_cap and byte_cap_joining "
+        "must have room for the PINGs, here and at the neighbours."),
+    SL_OPTION(
+        "neighbours", "multiplier", NUMBER, near.multiplier, 2, 50, NULL, "3", NULL,
+        "Number of intervals without an answer after which a fast neighbour is down. A pause of "
+        "one interval less is harmless."),
+};
+
+static int check(const struct sl_option_check *c)
+{
+    struct sl_options *o = c->options;
+    const char *tag = o->near.tag, *equals = strchr(tag, '=');
+    if (tag[0] != '\0' && (equals == NULL || equals == tag || equals - tag > SL_TAG_KEY_BYTES_MAX))
+        return sl_check_refuse(c, "neighbours", "tag", "'%s' is no tag; write key=value", tag);
+    if (o->near.name_count > 0 || o->near.own_zone != 0 || tag[0] != '\0')
+        o->config.near = &o->near;
+    o->near.lanes = o->workers + 1;
+    return 0;
+}
+
+const struct sl_config_module sl_fastprobe_config_module = {
+    .options = options,
+    .option_count = sizeof(options) / sizeof(options[0]),
+    .check = check,
+};
