@@ -220,7 +220,7 @@ void sl_options_where(const struct sl_options *options, const char *section, con
 /* The example file: every key with its meaning, unit and default. */
 void sl_options_print_example(FILE *out);
 
-/* ---- for modules (config_module.h) ---- */
+/* ---- helpers of modules (config_module.h) ---- */
 
 struct sl_option;
 

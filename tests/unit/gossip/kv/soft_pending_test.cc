@@ -2,7 +2,7 @@
 // A member is up only with its tags, and a node is ready only with those of all members.
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
-#include "lib/gossip/member/self.h"
+#include "lib/gossip/member/member_state.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
 
 class Pending : public SoftCluster
@@ -58,6 +58,29 @@ TEST_F(Pending, ANewMemberIsUpOnlyWithAllItsTags)
     ASSERT_TRUE(cluster.run_until([&] { return is_up(2, 4); }, 2 * kS));
     EXPECT_EQ(get(2, 4, "tag/role"), "web");
     EXPECT_EQ(get(2, 4, "tag/rack"), "7");
+}
+
+TEST_F(Pending, AMemberIsUpAsSoonAsItsTagHasArrived)
+{
+    start(4, "role=web");
+    cluster.run(3 * kS);
+    start(5, "");
+    ASSERT_TRUE(cluster.run_until([&] { return get(5, 4, "tag/role") == "web"; }, 3 * kS));
+    const uint32_t slot = sl_view_find(sl_engine_view(engine(5)), id_of(4), nullptr);
+    EXPECT_FALSE(sl_engine_is_pending(engine(5), slot));
+}
+
+TEST_F(Pending, AMemberThatHasDeletedItsMissingTagIsUp)
+{
+    start(4, "role=web");
+    cluster.run(3 * kS);
+    const sl_tag_note note = engine(4)->member->tags;
+    ASSERT_EQ(sl_tags_replace(engine(4), cluster.now(), "", 0), 0);
+    cluster.run(3 * kS);
+    ASSERT_TRUE(sl_self_claim_tags(engine(4), &note));
+    start(5, "");
+    ASSERT_TRUE(cluster.run_until([&] { return is_ready(5); }, SL_TAGS_PATIENCE_NS - kS));
+    EXPECT_TRUE(is_up(5, 4));
 }
 
 TEST_F(Pending, TheTagsOfAnEarlierLifeDoNotCount)
