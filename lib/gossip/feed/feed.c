@@ -55,6 +55,8 @@ static struct sl_endpoint endpoint_of(const struct sl_event *event)
 static size_t pack_user(struct packed *p, const struct sl_event_of_user *user)
 {
     char *text = p->text + p->name_bytes + p->accuser_bytes;
+    SL_ASSERT(user->name_bytes <= SL_NAME_BYTES_MAX &&
+              user->payload_bytes <= SL_USER_EVENT_BYTES_MAX);
     p->lamport_time = user->lamport_time;
     p->user_bytes = user->name_bytes;
     p->payload_bytes = user->payload_bytes;

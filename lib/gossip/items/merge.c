@@ -134,11 +134,9 @@ static bool is_of_its_key(const struct sl_engine *e, const struct sl_state_recor
            r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes);
 }
 
-/* Some stores have only items that expire soon. Their owners write no floors, so nothing would ever
- * take any other record back. */
-static bool fits_its_store(const struct sl_owned *o, const struct sl_state_record *r)
+static bool keeps_limits(const struct sl_owned *o, const struct sl_state_record *r)
 {
-    return o->config.kept_ms == 0 || (r->has_ttl && r->left_ms <= o->config.kept_ms);
+    return r->key_bytes == 0 || o->config.keeps_limits == NULL || o->config.keeps_limits(r);
 }
 
 static enum sl_drop drop_of(enum sl_owned_result result)
@@ -248,7 +246,9 @@ static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
         sl_floor_heard(e, in->o, r);
     else if ((is_new || sl_state_record_is_floor(r)) && !is_of_its_key(e, r))
         sl_engine_drop(e, r->key_bytes == 0 ? SL_DROP_MEMBER_UNKNOWN : SL_DROP_RECORD_MALFORMED);
-    else if (fits_its_store(in->o, r))
+    else if (!keeps_limits(in->o, r))
+        sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
+    else if (in->o->config.kept_ms == 0 || r->has_ttl)
         put(e, in->o, &place, r, way);
 }
 

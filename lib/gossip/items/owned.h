@@ -86,6 +86,9 @@ struct sl_owned_config {
     uint32_t kept_ms; /* how long expired items are remembered; 0: until their owner's floor
                          passes them */
     sl_owned_changed_fn changed;
+    /* Does a received record that has a key keep the limits of this kind's commands? NULL: the kind
+     * has none beyond those of the wire. */
+    bool (*keeps_limits)(const struct sl_state_record *record);
     /* Is the item of this key sent before others, and taken even if there is no room for others?
      * NULL: none is. */
     bool (*is_urgent)(const char *key, uint32_t key_bytes);

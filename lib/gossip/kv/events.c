@@ -18,6 +18,7 @@
 /* Room for events that expire within a grace period. */
 #define SPARE_BYTES (1u << 17)
 
+#define KEPT_MS         (SL_USER_EVENT_KEPT_NS / 1000000)
 #define CLOCKS_DIFFER_S 600
 
 /* One member may own at most 1/MEMBER_SHARE of all events. */
@@ -47,12 +48,19 @@ static void report(struct sl_engine *e, const struct sl_owned_cold *cold)
     e->host.event(e->host.context, &event);
 }
 
-static bool is_well_formed(const struct sl_owned_cold *cold)
+static bool is_valid(const char *name, uint32_t name_bytes, uint32_t payload_bytes)
 {
-    const uint8_t *value = (const uint8_t *)cold->text + cold->key_bytes;
-    return cold->key_bytes == KEY_BYTES && cold->value_bytes >= 1 && cold->has_ttl &&
-           1u + value[0] <= cold->value_bytes &&
-           sl_name_is_valid((const char *)value + 1, value[0]);
+    return payload_bytes <= SL_USER_EVENT_BYTES_MAX && sl_name_is_valid(name, name_bytes);
+}
+
+/* Events have no floors, so only its time to live ever takes one back. */
+static bool keeps_limits(const struct sl_state_record *r)
+{
+    if (r->key_bytes != KEY_BYTES || r->value_bytes == 0 || !r->has_ttl || r->left_ms > KEPT_MS)
+        return false;
+    const uint32_t name_bytes = (uint8_t)r->text[KEY_BYTES];
+    return name_bytes < r->value_bytes &&
+           is_valid(r->text + KEY_BYTES + 1, name_bytes, r->value_bytes - 1u - name_bytes);
 }
 
 /* Events from before this life are not reported. Their age is what their holders subtracted from
@@ -74,7 +82,7 @@ static uint64_t time_most(const struct sl_engine *e, uint64_t less_s)
 /* The sl_owned_changed_fn of events. */
 static void changed(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_change *change)
 {
-    if (!change->is_new || !is_well_formed(change->cold))
+    if (!change->is_new)
         return;
     uint64_t time = sl_be64_load((const uint8_t *)change->cold->text);
     if (time > time_most(e, 0))
@@ -100,8 +108,9 @@ bool sl_events_create(struct sl_engine *e, struct sl_arena *arena,
         .bytes_each = c->max_events / MEMBER_SHARE * BYTES_MEAN,
         .max_rumours = c->max_rumours,
         .spare_bytes = SPARE_BYTES,
-        .kept_ms = SL_USER_EVENT_KEPT_NS / 1000000,
+        .kept_ms = KEPT_MS,
         .changed = changed,
+        .keeps_limits = keeps_limits,
         .shared = shared,
     };
     return sl_owned_create(e, arena, &config);
@@ -111,8 +120,7 @@ int sl_user_event_check(const struct sl_user_event *event, uint32_t bytes)
 {
     const uint32_t head = offsetof(struct sl_user_event, bytes);
     if (bytes < head || bytes < head + event->name_bytes + (uint32_t)event->payload_bytes ||
-        event->payload_bytes > SL_USER_EVENT_BYTES_MAX ||
-        !sl_name_is_valid(event->bytes, event->name_bytes))
+        !is_valid(event->bytes, event->name_bytes, event->payload_bytes))
         return -EINVAL;
     return 0;
 }
@@ -166,7 +174,7 @@ int sl_user_event_send(struct sl_engine *e, uint64_t now_ns, const void *argumen
         .id = sl_item_id(&e->cluster, e->self_id, (const char *)text, KEY_BYTES),
         .word = version << SL_ITEM_STATUS_BITS,
         .owner_id = e->self_id,
-        .left_ms = SL_USER_EVENT_KEPT_NS / 1000000,
+        .left_ms = KEPT_MS,
         .key_bytes = KEY_BYTES,
         .value_bytes = (uint16_t)(1 + event->name_bytes + event->payload_bytes),
         .has_ttl = true,

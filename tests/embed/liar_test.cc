@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A member writes items past the checks of its own commands, so only its receivers keep limits. */
+#include <gtest/gtest.h>
+
+#include "lib/embed/embedded.h"
+#include "lib/gossip/items/owned_state.h"
+#include "tests/embed/network.h"
+
+namespace
+{
+
+TEST(EmbeddedLiar, AnEventWithTooLongAPayloadIsCountedAndNeitherStoredNorReported)
+{
+    for (size_t bytes : {512u, 513u, 560u, 1022u}) {
+        Network network;
+        auto hosts = Cluster(network, 2);
+        sl_engine *liar = hosts[0]->node->engine, *other = hosts[1]->node->engine;
+        sl_owned *events = sl_owned_of(liar, SL_STORE_EVENTS);
+        events->config.changed = [](sl_engine *, sl_owned *, const sl_owned_change *) {};
+        const std::string text = std::string(12, '\0') + "\1e" + std::string(bytes, 'p');
+        sl_state_record r = {};
+        r.owner_id = liar->self_id;
+        r.word = sl_own_version(liar, events) << SL_ITEM_STATUS_BITS;
+        r.has_ttl = true;
+        r.left_ms = SL_USER_EVENT_KEPT_NS / 1000000;
+        r.text = text.data();
+        r.key_bytes = 12;
+        r.value_bytes = (uint16_t)(text.size() - r.key_bytes);
+        r.id = sl_item_id(&liar->cluster, r.owner_id, r.text, r.key_bytes);
+        ASSERT_EQ(sl_own_set(liar, events, &r), 0);
+        network.Run(3000);
+
+        const unsigned taken = bytes <= SL_USER_EVENT_BYTES_MAX;
+        EXPECT_EQ(hosts[1]->Count(SL_EVENT_USER, "a"), taken) << bytes;
+        EXPECT_EQ(other->stores[SL_STORE_EVENTS]->totals.item_count, taken) << bytes;
+        EXPECT_EQ(other->counters.drops[SL_DROP_RECORD_MALFORMED] == 0, taken) << bytes;
+    }
+}
+
+} // namespace
