@@ -130,6 +130,7 @@ lib_sources = lib_tables + files(
   'store/table/cold_pool.c',
   'store/table/hash_tree.c',
   'store/table/occupancy.c',
+  'store/table/overflow.c',
   'store/table/retired.c',
   'store/table/store.c',
   'store/table/table.c',

@@ -467,7 +467,8 @@ static bool describe(struct turn *t, uint32_t depth, uint32_t number)
         return at != NULL;
     }
     bucket.form = SL_BUCKET_SUMS;
-    bucket.count = bucket_bits(t->c, depth, all >> depth);
+    /* A bucket whose list was too long is crowded, whatever the mean says. */
+    bucket.count = bucket_bits(t->c, depth, is_listed ? LISTED_MOST : all >> depth);
     return add_sums(t, &bucket);
 }
 

@@ -83,6 +83,7 @@ static void account(struct sl_store *store, uint64_t id, uint64_t hash_change, u
     __atomic_store_n(&store->totals.live_count, store->totals.live_count + live_change,
                      __ATOMIC_RELAXED);
     sl_hash_tree_add(&store->tree, id, hash_change);
+    sl_overflow_add_hash(&store->table.overflow, id, hash_change);
 }
 
 /* Word 0: not known. */
@@ -273,9 +274,10 @@ static void range_sum_add(void *context, uint64_t id, uint64_t word)
 
 uint64_t sl_store_range_hash(const struct sl_store *store, uint64_t first_id, uint64_t last_id)
 {
-    struct range_sum sum = {store, 0};
-    if (first_id <= last_id)
-        sl_table_visit(&store->table, first_id, last_id, range_sum_add, &sum);
+    if (first_id > last_id)
+        return 0;
+    struct range_sum sum = {store, sl_overflow_sum(&store->table.overflow, first_id, last_id)};
+    sl_table_visit(&store->table, first_id, last_id, range_sum_add, &sum);
     return sum.hash;
 }
 
@@ -303,7 +305,9 @@ void sl_store_sums(const struct sl_store *store, uint32_t depth, uint32_t bucket
             sums[i] = sl_hash_tree_sum(&store->tree, depth + bits, (bucket << bits) + i);
         return;
     }
-    memset(sums, 0, count * sizeof(*sums));
+    for (uint32_t i = 0, part = bucket << bits; i < count; i++, part++)
+        sums[i] = sl_overflow_sum(&store->table.overflow, sl_bucket_first(depth + bits, part),
+                                  sl_bucket_last(depth + bits, part));
     struct fine_sums fine = {store, sums, depth + bits, count - 1};
     sl_table_visit(&store->table, sl_bucket_first(depth, bucket), sl_bucket_last(depth, bucket),
                    fine_sums_add, &fine);

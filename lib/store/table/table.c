@@ -84,7 +84,7 @@ static uint32_t recycled_claim(const struct sl_table *table, uint64_t id)
     for (uint64_t at = home; at < home + table->probe_limit && id < SL_ID_VACANT; at++)
         if (is_free(table, table->cells[at].id))
             return (uint32_t)at;
-    return SL_CELL_NONE;
+    return id < SL_ID_VACANT ? table->cell_count : SL_CELL_NONE;
 }
 
 static void recycled_extend(struct sl_table *table, uint32_t cell, uint64_t id)
@@ -185,6 +185,32 @@ static uint32_t recycled_read(const struct sl_table *table, uint64_t first_id, u
     return least.count;
 }
 
+/* The cell of the least id in first_id..last_id that has overflowed; NULL: there is none. */
+static const struct sl_cell *least_overflowed(const struct sl_table *table, uint64_t first_id,
+                                              uint64_t last_id)
+{
+    uint32_t slot;
+    const bool is_found = sl_overflow_least(&table->overflow, first_id, last_id, &slot);
+    return is_found ? &table->cells[table->cell_count + slot] : NULL;
+}
+
+static uint32_t read_with_overflow(const struct sl_table *table, uint64_t first_id,
+                                   uint64_t last_id, struct sl_table_item *items)
+{
+    struct least least = {items, recycled_read(table, first_id, last_id, items)};
+    const struct sl_cell *cell;
+    while ((cell = least_overflowed(table, first_id, last_id)) != NULL) {
+        const struct sl_table_item item = {sl_cell_id(cell), sl_cell_word(cell),
+                                           sl_table_slot(table, cell)};
+        if (item.word != 0)
+            insert(&least, item);
+        if (least.count == SL_TABLE_READ_MOST)
+            last_id = items[SL_TABLE_READ_MOST - 1].id;
+        first_id = item.id + 1;
+    }
+    return least.count;
+}
+
 /* ---- table ---- */
 
 _Static_assert(SL_LINE_CELLS == 4, "sl_table_word() looks at four");
@@ -225,7 +251,7 @@ bool sl_table_create(struct sl_table *table, struct sl_arena *arena, uint32_t ma
     table->cell_count = (uint32_t)(table->line_count * SL_LINE_CELLS) + spare;
     table->compacting = compacting;
 
-    size_t cells = (size_t)table->cell_count * (compacting ? 2 : 1);
+    size_t cells = (size_t)table->cell_count * (compacting ? 2 : 1) + (recycling ? max_items : 0);
     table->cells = sl_arena_take(arena, cells, sizeof(*table->cells));
     table->slots = sl_arena_take(arena, cells, sizeof(*table->slots));
     table->place = sl_arena_take(arena, max_items, sizeof(*table->place));
@@ -233,7 +259,7 @@ bool sl_table_create(struct sl_table *table, struct sl_arena *arena, uint32_t ma
     bool whole = table->cells != NULL && table->slots != NULL && table->place != NULL;
     if (recycling) {
         table->reach = sl_arena_take(arena, table->line_count, sizeof(*table->reach));
-        whole &= table->reach != NULL;
+        whole &= sl_overflow_create(&table->overflow, arena, max_items);
     }
     for (uint32_t t = 0; t < (compacting ? 2 : 1); t++)
         whole &= sl_occupancy_create(&table->occupancy[t], arena, table->cell_count);
@@ -254,6 +280,8 @@ const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id)
     const struct sl_cell *now = __atomic_load_n(&table->now, __ATOMIC_ACQUIRE);
     const struct sl_cell *old = __atomic_load_n(&table->old, __ATOMIC_ACQUIRE);
     const struct sl_cell *cell = sl_table_seek(table, now, id);
+    if (cell == NULL && table->reach != NULL)
+        return least_overflowed(table, id, id);
     return cell == NULL && old != NULL ? sl_table_seek(table, old, id) : cell;
 }
 
@@ -304,18 +332,33 @@ static bool is_deserted(const struct sl_table *table, const struct sl_cell *cell
     return true;
 }
 
+static bool is_in_overflow(const struct sl_table *table, const struct sl_cell *cell)
+{
+    return table->reach != NULL && cell >= table->cells + table->cell_count;
+}
+
+static void fill(struct sl_table *table, uint32_t cell, uint64_t id, uint64_t word, uint32_t slot)
+{
+    __atomic_store_n(&table->slots[cell], slot, __ATOMIC_RELAXED);
+    __atomic_store_n(&table->cells[cell].word, word, __ATOMIC_RELEASE);
+    __atomic_store_n(&table->cells[cell].id, id, __ATOMIC_RELEASE);
+    table->place[slot] = SL_PLACE_IN_USE | cell;
+}
+
 void sl_table_put(struct sl_table *table, uint32_t cell, uint64_t id, uint64_t word, uint32_t slot)
 {
-    struct sl_cell *c = &table->cells[cell];
+    const struct sl_cell *c = &table->cells[cell];
+    if (is_in_overflow(table, c)) {
+        fill(table, cell + slot, id, word, slot);
+        sl_overflow_insert(&table->overflow, id, slot);
+        return;
+    }
     SL_ASSERT(c->word == 0 && (c->id == 0 || c->id == id || c->id >= SL_ID_VACANT));
     if (table->reach != NULL)
         recycled_extend(table, cell, id);
     table->tombstones -= c->id == id;
     set_inhabited(table, cell, true);
-    __atomic_store_n(&table->slots[cell], slot, __ATOMIC_RELAXED);
-    __atomic_store_n(&c->word, word, __ATOMIC_RELEASE);
-    __atomic_store_n(&c->id, id, __ATOMIC_RELEASE);
-    table->place[slot] = SL_PLACE_IN_USE | cell;
+    fill(table, cell, id, word, slot);
 }
 
 static bool is_in_old(const struct sl_table *table, const struct sl_cell *cell)
@@ -347,6 +390,10 @@ void sl_table_erase(struct sl_table *table, uint32_t slot)
     struct sl_cell *cell = sl_table_cell(table, slot);
     SL_ASSERT(cell != NULL);
     __atomic_store_n(&cell->word, 0, __ATOMIC_RELEASE);
+    if (is_in_overflow(table, cell)) {
+        sl_overflow_remove(&table->overflow, cell->id);
+        return;
+    }
     if (table->reach != NULL)
         recycled_vacate(table, cell);
     else
@@ -547,7 +594,7 @@ uint32_t sl_table_read(const struct sl_table *table, uint64_t first_id, uint64_t
                        struct sl_table_item *items)
 {
     if (table->reach != NULL)
-        return recycled_read(table, first_id, last_id, items);
+        return read_with_overflow(table, first_id, last_id, items);
     const struct sl_cell *now = __atomic_load_n(&table->now, __ATOMIC_ACQUIRE);
     if (__atomic_load_n(&table->old, __ATOMIC_ACQUIRE) == NULL) {
         uint32_t count;

@@ -19,6 +19,8 @@
  * item's, or the word is 0. A reader that comes later does not find the id. With time no cell is
  * empty, so each home line has a `reach`: the number of lines behind it in which its items may lie.
  * The writer raises it before it puts an item there, and lowers it after it erased the last one.
+ * An item that finds no cell within the greatest reach overflows (overflow.h). Its cell then lies
+ * behind the table, at cell_count + its slot.
  *
  * Threads: one writer; any number of readers of the functions marked "reader".
  */
@@ -29,6 +31,7 @@
 #include "lib/api/arena.h"
 #include "lib/api/limits.h"
 #include "lib/store/table/occupancy.h"
+#include "lib/store/table/overflow.h"
 
 __BEGIN_DECLS
 
@@ -75,6 +78,7 @@ struct sl_table {
                         the link of a list (retired.h) */
     uint8_t *reach;  /* per home line; NULL: the table does not recycle */
     struct sl_occupancy occupancy[2]; /* per table: blocks with known items */
+    struct sl_overflow overflow;      /* empty, unless the table recycles */
 
     /* used by the writer only */
     uint32_t tombstones __attribute__((aligned(SL_CACHE_LINE))); /* counted in the table `now` */
@@ -176,7 +180,8 @@ uint32_t sl_table_read(const struct sl_table *table, uint64_t first_id, uint64_t
 /* Reader. Prefetches what sl_table_read() reads first. */
 void sl_table_prefetch_range(const struct sl_table *table, uint64_t first_id, uint64_t last_id);
 
-/* Reader. Calls visit for each known item in first_id..last_id once, in no order. */
+/* Reader. Calls visit for each known item in first_id..last_id once, in no order. It leaves out
+ * those that have overflowed. */
 void sl_table_visit(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
                     void (*visit)(void *context, uint64_t id, uint64_t word), void *context);
 
@@ -184,8 +189,8 @@ void sl_table_visit(const struct sl_table *table, uint64_t first_id, uint64_t la
  * copied. */
 void sl_table_adopt(struct sl_table *table, const struct sl_table *from);
 
-/* Writer. The cell for an unknown id; SL_CELL_NONE if the cells near its home are taken. Writes
- * nothing. */
+/* Writer. The cell for an unknown id; if the cells near its home are taken, cell_count in a table
+ * that recycles, else SL_CELL_NONE. Writes nothing. */
 uint32_t sl_table_claim(const struct sl_table *table, uint64_t id);
 
 /* Writer. Fills the claimed cell and the slot's place. */

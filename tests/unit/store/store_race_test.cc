@@ -28,16 +28,17 @@ struct Findings {
 };
 
 struct Race {
-    note_store::Notes notes{kItems, 95, rcu_race::retire, nullptr};
+    note_store::Notes notes;
     std::vector<uint64_t> ids;
     std::atomic<bool> ended{false};
     std::atomic<uint32_t> ready{0};
     uint32_t changes = 0;
 
-    Race()
+    Race(uint32_t load_percent, uint32_t shift)
+        : notes(kItems, load_percent, rcu_race::retire, nullptr)
     {
         for (uint32_t n = 0; n < kIds; n++)
-            ids.push_back(id_of(n));
+            ids.push_back(id_of(n) >> shift);
     }
 
     /* A word's version leaves the remainder n, which identifies its item. */
@@ -116,9 +117,8 @@ struct Race {
     }
 };
 
-TEST(StoreRace, ReadersOfRecycledCellsSeeNoWordNorRecordOfAnotherItem)
+void run(Race &race)
 {
-    Race race;
     rcu_race::Writer writer; /* ends before the store's memory does */
     std::vector<Findings> found(kReaders);
     std::vector<std::thread> readers;
@@ -141,6 +141,19 @@ TEST(StoreRace, ReadersOfRecycledCellsSeeNoWordNorRecordOfAnotherItem)
         EXPECT_EQ(f.backwards, 0u);
         EXPECT_EQ(f.disordered, 0u);
     }
+}
+
+TEST(StoreRace, ReadersOfRecycledCellsSeeNoWordNorRecordOfAnotherItem)
+{
+    Race race(95, 0);
+    run(race);
+}
+
+TEST(StoreRace, ReadersOfOverflowedItemsSeeNoWordNorRecordOfAnotherItem)
+{
+    Race race(10, 20);
+    run(race);
+    EXPECT_NE(race.notes.store.table.overflow.root, 0u);
 }
 
 } // namespace

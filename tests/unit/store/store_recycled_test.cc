@@ -150,4 +150,25 @@ TEST(StoreRecycled, ManyItemsOfOneHomeAreReadInTheirOrder)
     EXPECT_FALSE(sl_store_range_next(&range, &item));
 }
 
+TEST(StoreRecycled, IdsThatCrowdOneStretchAreHeldAndSummedLikeOthers)
+{
+    Model model;
+    for (uint32_t i = 0; i < Model::kItems; i++)
+        ASSERT_NO_FATAL_FAILURE(model.add(sl_prng_next(&model.prng) >> (10 + i % 20)));
+    const sl_store *store = &model.notes.store;
+    for (uint32_t round = 0; round < 20; round++) {
+        for (uint32_t i = 0; i < 1000; i++)
+            ASSERT_NO_FATAL_FAILURE(model.replace_one());
+        ASSERT_NO_FATAL_FAILURE(model.compare());
+        std::vector<uint64_t> sums(16), expected(16);
+        for (auto [id, version] : model.versions) {
+            if (id >> 48 == 0)
+                expected[id >> 44] +=
+                    sl_store_item_hash(store, id, version << note_store::kStatusBits);
+        }
+        sl_store_sums(store, 16, 0, 4, sums.data());
+        ASSERT_EQ(sums, expected);
+    }
+}
+
 } // namespace
