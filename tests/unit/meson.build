@@ -59,6 +59,7 @@ unit_sources = files(
   'gossip/engine/hostile_input_test.cc',
   'base/histogram_test.cc',
   'gossip/sync/join_test.cc',
+  'gossip/sync/lying_peer_test.cc',
   'crypto/key_note_test.cc',
   'gossip/detect/late_word_test.cc',
   'gossip/detect/lies_test.cc',

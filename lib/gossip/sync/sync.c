@@ -340,6 +340,9 @@ void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pul
 /* Longest wait before a retry. A missing answer may be a loss or a refusal, and a member that
  * refuses has room again within a second or so. The wait is random; its bound doubles each time. */
 #define WAIT_NS_MAX            2000000000ull
+/* The other side decides how little each answer covers, so only a limit in time ends every session.
+ * The next one need not repeat what this one has brought. */
+#define SESSION_NS_MAX         20000000000ull
 
 static void open_session(struct sl_engine *e, struct sl_sync *sync)
 {
@@ -353,6 +356,7 @@ static void open_session(struct sl_engine *e, struct sl_sync *sync)
     sync->part_bits = 0;
     sync->next_part = 1;
     sync->walk.active = false;
+    sl_timer_set(&e->timers, &sync->timer, e->now_ns + SESSION_NS_MAX);
     SL_STAT(e, syncs_started);
     if (!sl_sync_is_of_members(sync))
         sl_spans_begin(e, sync);
@@ -383,20 +387,10 @@ void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_en
 
 static void end(struct sl_engine *e, struct sl_sync *sync, bool is_done)
 {
+    sl_timer_cancel(&e->timers, &sync->timer);
     sync->active = false;
     sync->mismatch.peer_id = 0;
     sync->subject->ended(e, sync, is_done);
-}
-
-void sl_sync_session_fire(struct sl_engine *e, uint32_t kind)
-{
-    struct sl_sync *sync = sl_sync_row(e, (enum sl_store_kind)kind);
-    if (!sync->active || e->phase >= SL_PHASE_LEAVING)
-        return;
-    if (sl_sync_pick_peer(e, sync, 0, &sync->origin, &sync->origin_zone))
-        open_session(e, sync);
-    else
-        end(e, sync, false);
 }
 
 /* Changes of the store by syncs in this session. */
@@ -490,6 +484,27 @@ void sl_sync_release(struct sl_engine *e, struct sl_pull *pull)
 {
     sl_timer_cancel(&e->timers, &pull->timer);
     pull->kind = SL_PULL_FREE;
+}
+
+static void time_out(struct sl_engine *e, struct sl_sync *sync)
+{
+    for (uint32_t i = 0; i < SL_PULLS_MAX; i++)
+        sl_sync_release(e, &sync->pulls[i]);
+    sync->failed = true;
+    close_session(e, sync);
+}
+
+void sl_sync_session_fire(struct sl_engine *e, uint32_t kind)
+{
+    struct sl_sync *sync = sl_sync_row(e, (enum sl_store_kind)kind);
+    if (e->phase >= SL_PHASE_LEAVING)
+        return;
+    if (busy_pulls(sync) > 0)
+        time_out(e, sync);
+    else if (sl_sync_pick_peer(e, sync, 0, &sync->origin, &sync->origin_zone))
+        open_session(e, sync);
+    else
+        end(e, sync, false);
 }
 
 /* All other requests are answered, so there is room, and only this range keeps the session open. */
@@ -656,6 +671,14 @@ static void note_path(struct sl_engine *e, const struct sl_pull *pull, const str
     sl_path_passed(e, pull->zone, least > pull->asked_bytes ? least : pull->asked_bytes);
 }
 
+/* The count decides how narrow ranges are. More items than this store can hold are of no use. */
+static void note_count(const struct sl_engine *e, struct sl_sync *sync, uint32_t live_count)
+{
+    const uint32_t most = e->stores[sync->subject->kind]->config.max_items;
+    if (live_count > sync->their_count)
+        sync->their_count = live_count < most ? live_count : most;
+}
+
 static bool is_answer(const struct sl_sync *sync, const struct sl_input *input)
 {
     const struct sl_pull *pull = &sync->pulls[input->header.probe % SL_PULLS_MAX];
@@ -712,8 +735,7 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
     }
     if (sl_ip_equal(&input->from, &pull->to))
         sl_proof_note(e, input->header.sender_id, &input->from);
-    if (body->live_count > sync->their_count)
-        sync->their_count = body->live_count;
+    note_count(e, sync, body->live_count);
     if (pull->kind == SL_PULL_OPENING || pull->kind == SL_PULL_WALK_OPENING)
         sync->has_settled |= (input->header.unsettled & SL_UNSETTLED_JOINING) == 0;
     sl_timer_cancel(&e->timers, &pull->timer);

@@ -90,7 +90,7 @@ struct sl_sync {
      * have items that this node lacks, or the reverse. */
     struct sl_sync_peer unequal[SL_SYNC_UNEQUAL];
     uint32_t unequal_count; /* all that were noted, also overwritten ones */
-    struct sl_timer timer;  /* begins the next session */
+    struct sl_timer timer;  /* ends a session that lasts too long, or begins the next */
     bool active;
     bool joining;
     bool failed;             /* an answer is missing, or records did not fit */
