@@ -22,6 +22,7 @@
 #include "lib/crypto/sign/credential.h"
 #include "lib/embed/embedded.h"
 #include "lib/gossip/feed/watch.h"
+#include "lib/gossip/items/owned_state.h"
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/modules/authority/fact.h"
 #include "lib/starling/members.h"
@@ -500,9 +501,51 @@ static void change_many_keys(struct host *h, uint64_t how)
     }
 }
 
+static void ignore_change(struct sl_engine *e, struct sl_owned *o,
+                          const struct sl_owned_change *change)
+{
+    (void)e;
+    (void)o;
+    (void)change;
+}
+
+/* A command by which a liar writes an event or a key, past the checks of the true commands. The
+ * item may have any length and time to live that the wire allows. The liar does not read it itself.
+ */
+static int write_unchecked(struct sl_engine *e, uint64_t now_ns, const void *key, uint32_t how)
+{
+    struct sl_owned *o = sl_owned_of(e, key == NULL ? SL_STORE_EVENTS : SL_STORE_SOFT);
+    char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX] = {[12] = 1, 'e'};
+    if (o == NULL)
+        return 0;
+    e->now_ns = now_ns;
+    struct sl_state_record r = {.word = sl_own_version(e, o) << SL_ITEM_STATUS_BITS,
+                                .owner_id = e->self_id,
+                                .left_ms = how % 5 == 4 ? (uint32_t)take(4) : 300000,
+                                .key_bytes = key == NULL ? 12 : (uint8_t)strlen(key),
+                                .value_bytes = (uint16_t)(how % 3 == 2 ? 11 : how * 4),
+                                .has_ttl = how % 7 != 6,
+                                .text = text};
+    if (key == NULL)
+        sl_be32_store((uint8_t *)text + 8, (uint32_t)sl_item_version(r.word));
+    else
+        snprintf(text, sizeof(text), "%smaintenance", (const char *)key);
+    r.id = sl_item_id(&e->cluster, e->self_id, text, r.key_bytes);
+    const sl_owned_changed_fn changed = o->config.changed;
+    o->config.changed = ignore_change;
+    (void)sl_own_write(e, o, &r);
+    o->config.changed = changed;
+    return 0;
+}
+
 static void announce(struct host *h, uint64_t how)
 {
+    static const char *const keys[] = {"starling/service", "starling/want/k0", "tag/k0", "\xff"};
     sl_node_announce(h->node, run.now_ns, "e", value, how * 3);
+    if (run.mode & LIAR) {
+        sl_node_run(h->node, run.now_ns, write_unchecked, NULL, (uint32_t)how);
+        sl_node_run(h->node, run.now_ns, write_unchecked, keys[how % COUNT(keys)], (uint32_t)how);
+    }
 }
 
 static void replace_tags(struct host *h, uint64_t how)

@@ -79,8 +79,8 @@ class Nodes(Cluster):
         answers = (self.ask(number, "members") or {"members": []} for number in NUMBERS)
         return [next((one["status"] for one in answer["members"] if one["name"] == name), None) for answer in answers]
 
-    def dropped(self, reason):
-        return sum(one["count"] for one in self.ask(1, "stats", "--interval", "0.1")["drops"] if one["reason"] == reason)
+    def dropped(self, *reasons):
+        return sum(one["count"] for one in self.ask(1, "stats", "--interval", "0.1")["drops"] if one["reason"] in reasons)
 
 
 class Member(unittest.TestCase):

@@ -56,9 +56,12 @@ class Limits(unittest.TestCase):
         wait_for(f"{reader} shows {shown}", lambda: self.send(text) or shown in self.output(reader))
 
     def is_refused(self, text):
-        before = self.nodes.dropped("RECORD_MALFORMED")
+        def refused():
+            """The check of signatures is the first to read an item, and counts those that it cannot read."""
+            return self.nodes.dropped("RECORD_MALFORMED", "UNPROVEN_CLAIM")
+        before = refused()
         self.send(text)
-        wait_for(f"n1 counts the refusal of {text[:60]}", lambda: self.nodes.dropped("RECORD_MALFORMED") > before)
+        wait_for(f"n1 counts the refusal of {text[:60]}", lambda: refused() > before)
 
     def item(self, key, value, ttl_ms=0):
         peer = self.peer
@@ -76,6 +79,79 @@ class Limits(unittest.TestCase):
             self.is_refused(self.event(b"refused", ttl_ms=ttl_ms))
         self.passes(self.event(b"e" * 63, b"p" * 512), "events", "p" * 512)
         self.assertNotIn('"refused', self.output("events"))
+
+    def test_keys(self):
+        longest = wire.FRAME_BYTES - 104 - len(self.item(b"refused", b""))
+        for key, length in (b"refused", longest + 1), (b"r", 1025), (b"r", 1061), (b"refused\xff", 0), (b"refused\n", 0):
+            self.is_refused(self.item(key, b"v" * length))
+        for ttl_ms in 24 * DAY_MS + 1, 2**32 - 1:
+            self.is_refused(self.item(b"refused", b"", ttl_ms))
+        for length in 9, 1000:
+            number = bytearray(wire.item(self.peer.cluster, Record.STATE, self.peer.id, b"refused", 1, b"\x80" * length))
+            number[29] |= 0x80
+            self.is_refused(self.peer.signed(bytes(number)))
+        self.passes(self.item(b"longest", b"l" * longest), "watch", "l" * longest)
+        self.passes(self.item(b"tag/v", b"v" * 1024), "watch", "v" * 1024)
+        self.passes(self.item(b"k" * 63, -2**63, 24 * DAY_MS), "watch", "k" * 63)
+        self.assertNotIn('"refused', self.output("watch"))
+
+    def test_an_item_keeps_its_key(self):
+        first = self.item(b"first", b"")
+        self.passes(first, "watch", "first")
+        other = wire.item(self.peer.cluster, Record.STATE, self.peer.id, b"other", time.time_ns() // 1000, b"")
+        self.is_refused(self.peer.signed(other[:4] + first[4:12] + other[12:]))
+
+    def test_maintenance(self):
+        for ttl_ms in 0, DAY_MS + 1, 23 * DAY_MS:
+            self.is_refused(self.item(b"starling/service", b"maintenance", ttl_ms))
+        self.passes(self.item(b"starling/service", b"maintenance", DAY_MS), "events", "maintenance")
+        self.passes(self.item(b"starling/service", b"serving"), "events", "serving")
+
+    def test_floors(self):
+        def part(bits, index, marks):
+            part_id = self.peer.cluster.item_id(self.peer.id, struct.pack(">BH", 0, index))
+            head = struct.pack(">QQQBBBH", part_id, 4, self.peer.id, 0, 0, bits, index)
+            return self.peer.signed(record(Record.STATE, head + b"\xff" * 4 * marks))
+        for fields in (16, 1, 89), (16, 1, 255), (17, 1, 0), (255, 1, 0), (1, 2, 1):
+            self.is_refused(part(*fields))
+        self.send(part(16, 1, 88))
+
+    def test_claims(self):
+        def claim(name, zone, fields):
+            cluster, key, now_s = self.peer.cluster, self.peer.node_key, int(time.time())
+            head = struct.pack(">QQHHBBBx4B", cluster.id_of(name), self.peer.word, wire.PORT, 0, len(name), len(zone),
+                               len(fields), 10, 77, 0, 100)
+            certificate = wire.certify(cluster, self.nodes.authority(), key.public, name, zone, now_s - 60, now_s + 3600)
+            return wire.sign(cluster, key, record(Record.ALIVE, head + name.encode() + zone.encode() + fields), certificate)
+        for name, zone, field in (0, 1, 0), (64, 1, 0), (255, 1, 0), (1, 64, 0), (1, 255, 0), (1, 1, 119), (1, 1, 253):
+            self.is_refused(claim("r" * name, "z" * zone, wire.field(100, bytes(field))))
+        for kind in range(1, 8):
+            self.passes(claim(str(kind) * 63, "z" * 63, wire.field(kind, b"\xfd" * 118)), "events", str(kind) * 63)
+
+    def test_records_that_store_nothing(self):
+        """Zone reports, parcels, notes, samples, comparisons and leases: tearDown() shows that they did no harm."""
+        for count in 8, 9, 90:
+            self.send(b"".join(record(129, struct.pack(">Q", zone + 1)) for zone in range(count)))
+        for length in 276, 277, 1160:
+            self.send(record(200, struct.pack(">QQ", length, 1).ljust(length - 4, b"p")))
+        for kind, store, count in itertools.product((135, 136), (1, 2, 3, 255), (32, 33, 190)):
+            self.send(record(kind, struct.pack("B3x", store) + os.urandom(6 * count)))
+        for name, value in itertools.product((49, 50, 255), (8, 9, 254)):
+            head = struct.pack(">IBBBB", self.peer.cluster.hash(b"w" * name) >> 32, 0, 255, name, 0) + b"w" * name
+            sample = struct.pack(">IBB", self.peer.id >> 32, 0, value) + bytes(value)
+            self.send(record(134, struct.pack(">IQ", 1 << 24, 0)) + record(137, head + sample))
+        for kind, depth, bits, count in itertools.product(range(130, 134), (24, 25, 255), (0, 8, 9), (256, 257)):
+            digests = record(kind, struct.pack(">BB6x", depth, bits) + os.urandom(4 * count))
+            self.send(wire.SYNC_BODY.pack(0, wire.ALL_BITS, 7, 2**32 - 1, 2**32 - 1) + digests, Type.SYNC_REQUEST, probe=5)
+        for depth, form, count in itertools.product((24, 33, 255), range(4), (8, 9, 63)):
+            buckets = record(138, struct.pack(">B9xB", depth, form << 6 | count) + b"\xfc" * 1024)
+            self.send(wire.SYNC_BODY.pack(0, wire.ALL_BITS, 7, 2**32 - 1, 0x100ffff) + buckets, Type.STATE_REQUEST, probe=5)
+        for life, (count, promise_ms) in enumerate(itertools.product((90, 91, 92), (4000, 4001, 65535))):
+            groups = [wire.group_id(self.peer.cluster, f"g{number}") for number in range(count)]
+            self.send(wire.ask(self.n1, life, 1, 1, promise_ms, [self.n1], range(96), groups), to=self.n1)
+            self.send(wire.handover(self.n1, life, groups), to=self.n1)
+        for length in 1232, 1233, 8953, 65507:
+            self.send(wire.pad(length - wire.HEADER_BYTES))
 
 
 if __name__ == "__main__":

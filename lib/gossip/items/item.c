@@ -225,6 +225,14 @@ struct sl_state_record sl_owned_record(const struct sl_owned_cold *cold, uint64_
     };
 }
 
+/* A comparison's answer has the longest head. */
+bool sl_owned_fits_frame(const struct sl_engine *e, const struct sl_state_record *r, bool is_signed)
+{
+    const size_t bytes = sl_state_record_bytes(r->key_bytes, r->value_bytes, is_signed) +
+                         (r->has_ttl ? sizeof(r->left_ms) : 0);
+    return SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + bytes <= e->config.frame_bytes;
+}
+
 /* The writer changes record and word one after the other, so both are read again until they belong
  * together. */
 const struct sl_owned_cold *sl_owned_read(const struct sl_owned *o, uint64_t id, uint64_t *word)

@@ -59,6 +59,10 @@ void sl_owned_forget(struct sl_engine *e, struct sl_owned *o, uint32_t slot);
 struct sl_state_record sl_owned_record(const struct sl_owned_cold *cold, uint64_t word,
                                        uint64_t now_ns);
 
+/* Can this node pass the record on, in every type of frame? */
+bool sl_owned_fits_frame(const struct sl_engine *e, const struct sl_state_record *r,
+                         bool is_signed);
+
 /* The cold record of an item, and its word. NULL: it is not known, or deleted. Any thread inside a
  * read-side critical section. */
 const struct sl_owned_cold *sl_owned_read(const struct sl_owned *o, uint64_t id, uint64_t *word);

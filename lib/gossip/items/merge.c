@@ -124,19 +124,16 @@ static enum sl_store_kind kind_of(uint8_t type)
     }
 }
 
-/* An item's id is the hash of its owner and key. An expired record does not show whose id it has,
- * so it cannot add an item: a member could take the id of another one's key that way. */
-static bool is_of_its_key(const struct sl_engine *e, const struct sl_state_record *r)
+/* Would an honest owner have written this record? An item's id is the hash of its owner and key. */
+static bool is_valid(const struct sl_engine *e, const struct sl_owned *o,
+                     const struct sl_state_record *r)
 {
     if (sl_state_record_is_floor(r))
-        return r->id == sl_floor_part_id(&e->cluster, r->owner_id, sl_floor_part_index(r));
-    return r->key_bytes != 0 &&
-           r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes);
-}
-
-static bool keeps_limits(const struct sl_owned *o, const struct sl_state_record *r)
-{
-    return r->key_bytes == 0 || o->config.keeps_limits == NULL || o->config.keeps_limits(r);
+        return o->floor.parts_most != 0 &&
+               r->id == sl_floor_part_id(&e->cluster, r->owner_id, sl_floor_part_index(r));
+    return r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes) &&
+           sl_owned_fits_frame(e, r, r->tail != NULL) &&
+           (o->config.keeps_limits == NULL || o->config.keeps_limits(r));
 }
 
 static enum sl_drop drop_of(enum sl_owned_result result)
@@ -242,13 +239,16 @@ static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
     const bool may_be_void = is_new || sl_owners_is_due(in->o, in->owner_slot);
     if (r->word <= place.held || (may_be_void && sl_floor_voids(in->o, r)))
         return;
-    if (r->owner_id == e->self_id && in->o->config.kept_ms == 0)
-        sl_floor_heard(e, in->o, r);
-    else if ((is_new || sl_state_record_is_floor(r)) && !is_of_its_key(e, r))
-        sl_engine_drop(e, r->key_bytes == 0 ? SL_DROP_MEMBER_UNKNOWN : SL_DROP_RECORD_MALFORMED);
-    else if (!keeps_limits(in->o, r))
+    /* An expired record does not show whose id it has, so it cannot add an item: a member could
+     * take the id of another one's key that way. Events expire by each node's own clock. */
+    const bool is_expired = r->key_bytes == 0 && !sl_state_record_is_floor(r);
+    if (!is_expired && !is_valid(e, in->o, r))
         sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
-    else if (in->o->config.kept_ms == 0 || r->has_ttl)
+    else if (r->owner_id == e->self_id && in->o->config.kept_ms == 0)
+        sl_floor_heard(e, in->o, r);
+    else if (is_expired && is_new)
+        sl_engine_drop(e, SL_DROP_MEMBER_UNKNOWN);
+    else if (!is_expired || in->o->config.kept_ms == 0)
         put(e, in->o, &place, r, way);
 }
 

@@ -75,20 +75,11 @@ static int error_of(enum sl_owned_result result)
     return errors[result];
 }
 
-/* A comparison's answer has the longest head. */
-static bool fits_a_frame(const struct sl_engine *e, const struct sl_owned *o,
-                         const struct sl_state_record *r)
-{
-    uint8_t record[SL_STATE_BYTES_MAX];
-    uint32_t room = e->config.frame_bytes - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES;
-    if (o->keeps_signatures && r->tail == NULL)
-        room -= SL_STATE_TAIL_BYTES;
-    return sl_state_record_write(record, room, o->config.record_type, r) != 0;
-}
-
 int sl_own_set(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *record)
 {
-    return fits_a_frame(e, o, record) ? error_of(sl_own_write(e, o, record)) : -EMSGSIZE;
+    if (!sl_owned_fits_frame(e, record, o->keeps_signatures))
+        return -EMSGSIZE;
+    return error_of(sl_own_write(e, o, record));
 }
 
 int sl_own_bring(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *record)
@@ -97,5 +88,5 @@ int sl_own_bring(struct sl_engine *e, struct sl_owned *o, const struct sl_state_
     struct sl_owned_place place = sl_owned_find(o, record->id, 0, SL_SLOT_NONE);
     if (record->word <= place.held)
         return 0;
-    return fits_a_frame(e, o, record) ? error_of(put(e, o, &place, record)) : -EMSGSIZE;
+    return sl_owned_fits_frame(e, record, true) ? error_of(put(e, o, &place, record)) : -EMSGSIZE;
 }

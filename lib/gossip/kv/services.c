@@ -12,15 +12,26 @@ bool sl_service_is_key(const char *key, uint32_t key_bytes)
     return key_bytes == sizeof(SL_SERVICE_KEY) - 1 && memcmp(key, SL_SERVICE_KEY, key_bytes) == 0;
 }
 
-static enum sl_service read(const struct sl_owned_cold *cold)
+static enum sl_service read(const char *value, uint32_t value_bytes)
 {
-    const char *value = cold->text + cold->key_bytes;
     for (int s = 0; s < SL_SERVICE_COUNT; s++) {
         const char *name = sl_service_name((enum sl_service)s);
-        if (strlen(name) == cold->value_bytes && memcmp(name, value, cold->value_bytes) == 0)
+        if (strlen(name) == value_bytes && memcmp(name, value, value_bytes) == 0)
             return (enum sl_service)s;
     }
     return SL_SERVICE_SERVING; /* a service of a later version */
+}
+
+/* Nobody accuses a member in maintenance, so that must end. */
+static bool is_valid(enum sl_service service, bool has_end, uint64_t for_ns)
+{
+    return has_end ? for_ns <= SL_MAINTENANCE_NS_MAX : service != SL_SERVICE_MAINTENANCE;
+}
+
+bool sl_service_keeps_limits(const struct sl_state_record *r)
+{
+    return is_valid(read(r->text + r->key_bytes, r->value_bytes), r->has_ttl,
+                    r->left_ms * 1000000ull);
 }
 
 static bool claims_not_serving(const struct sl_engine *e, uint32_t slot)
@@ -100,7 +111,8 @@ void sl_service_fire(struct sl_engine *e)
 void sl_service_note(struct sl_engine *e, const struct sl_owned_change *news)
 {
     bool is_set = news->type == SL_OWNED_SET;
-    enum sl_service service = is_set ? read(news->cold) : SL_SERVICE_SERVING;
+    const char *value = news->cold->text + news->cold->key_bytes;
+    enum sl_service service = is_set ? read(value, news->cold->value_bytes) : SL_SERVICE_SERVING;
     uint32_t slot = sl_view_find(e->view, news->cold->owner_id, NULL);
     if (slot == SL_SLOT_NONE || e->services[slot] == service)
         return;
@@ -148,8 +160,7 @@ int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *argume
 {
     const struct sl_service_command *command = arguments;
     if (bytes != sizeof(*command) || command->service >= SL_SERVICE_COUNT ||
-        command->for_ns > SL_MAINTENANCE_NS_MAX ||
-        (command->service == SL_SERVICE_MAINTENANCE && command->for_ns == 0))
+        !is_valid(command->service, command->for_ns != 0, command->for_ns))
         return -EINVAL;
     int error = sl_service_write(e, now_ns, command);
     const bool is_serving = command->service == SL_SERVICE_SERVING;

@@ -30,6 +30,8 @@ __BEGIN_DECLS
 
 /* Is it the key of a member's service? */
 bool sl_service_is_key(const char *key, uint32_t key_bytes);
+/* Does a received record of that key keep the limits of sl_service_announce()? */
+bool sl_service_keeps_limits(const struct sl_state_record *record);
 /* The value of that key has changed. */
 void sl_service_note(struct sl_engine *e, const struct sl_owned_change *change);
 

@@ -103,6 +103,17 @@ static bool is_reserved(const char *key, uint32_t key_bytes)
     return sl_soft_is_under(key, key_bytes, SL_RESERVED_PREFIX);
 }
 
+static bool is_valid(const char *key, uint32_t key_bytes, uint64_t ttl_ns)
+{
+    return ttl_ns <= SL_SOFT_TTL_NS_MAX && sl_name_is_valid(key, key_bytes);
+}
+
+static bool keeps_limits(const struct sl_state_record *r)
+{
+    return is_valid(r->text, r->key_bytes, r->left_ms * 1000000ull) &&
+           (!sl_service_is_key(r->text, r->key_bytes) || sl_service_keeps_limits(r));
+}
+
 bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
                     const struct sl_owned_shared *shared)
 {
@@ -117,6 +128,7 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
         .spare_bytes = SPARE_BYTES,
         .max_rumours = c->max_rumours,
         .changed = soft_changed,
+        .keeps_limits = keeps_limits,
         .is_urgent = is_urgent, /* else users' endless writes could crowd such keys out */
         .urgent_items = URGENT_ITEMS + c->max_keys / URGENT_SHARE,
         .shared = shared,
@@ -149,7 +161,7 @@ int sl_soft_check(const struct sl_soft_write *write, uint32_t bytes)
     const uint32_t head = offsetof(struct sl_soft_write, bytes);
     if (bytes < head || bytes < head + write->key_bytes + (uint32_t)write->value_bytes ||
         write->value_bytes > SL_VALUE_BYTES_MAX || write->type > SL_VALUE_NUMBER ||
-        write->ttl_ns > SL_SOFT_TTL_NS_MAX || !sl_name_is_valid(write->bytes, write->key_bytes))
+        !is_valid(write->bytes, write->key_bytes, write->ttl_ns))
         return -EINVAL;
     return is_reserved(write->bytes, write->key_bytes) ? -EPERM : 0;
 }

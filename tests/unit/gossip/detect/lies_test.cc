@@ -109,6 +109,8 @@ TEST_F(Lies, ADeletionWithItsKeyCountsBeforeTheItemHasCome)
 TEST_F(Lies, NothingStaysAmongEventsForLongerThanAnEvent)
 {
     sl_state_record event = item(item_id("n3", "twelve bytes"), 0, "twelve bytes");
+    event.text = "twelve bytes\1e";
+    event.value_bytes = 2;
     const sl_store &events = sl_owned_of(engine(1), SL_STORE_EVENTS)->store;
     deliver(item(id_of("n3"), 0), SL_RECORD_EVENT);
     deliver(event, SL_RECORD_EVENT);
