@@ -27,14 +27,15 @@ enum sl_member_status sl_census_status(const struct sl_engine *engine,
         return SL_STATUS_REVOKED;
     if (!sl_word_is_live(member->word) || sl_engine_member_is_up(engine, member->id))
         return (enum sl_member_status)sl_word_status(member->word);
-    if (sl_engine_is_pending(engine, member->slot))
-        return SL_STATUS_PENDING;
     switch (sl_service_of(engine, member->id)) {
     case SL_SERVICE_MAINTENANCE:
         return SL_STATUS_MAINTENANCE;
     case SL_SERVICE_DRAINING:
         return SL_STATUS_DRAINING;
-    default: /* while this node joins, no member is up, but that says nothing about the member */
+    default:
+        if (sl_engine_is_pending(engine, member->slot))
+            return SL_STATUS_PENDING;
+        /* While this node joins, no member is up, but that says nothing about the member. */
         return is_joining(engine) ? (enum sl_member_status)sl_word_status(member->word)
                                   : SL_STATUS_UNREACHABLE;
     }

@@ -279,6 +279,12 @@ static bool put_service(struct sl_event_line *line, const struct sl_node_event *
     case SL_EVENT_SERVICE:
         put(line, SL_LOG_NOTICE, "member '%s' announces: %s", e->name, e->detail);
         return true;
+    case SL_EVENT_MEMBER_UP:
+        put(line, SL_LOG_INFO, "member '%s' may get traffic", e->name);
+        return true;
+    case SL_EVENT_MEMBER_DOWN:
+        put(line, SL_LOG_INFO, "member '%s' may get no traffic", e->name);
+        return true;
     case SL_EVENT_TRAFFIC:
         put(line, SL_LOG_INFO, "traffic may go to other members than before: %s", e->detail);
         return true;

@@ -59,7 +59,8 @@ static void name_deaths(struct sl_reporter *r, const struct sl_node_event *event
     if (event->type == SL_EVENT_MEMBER_DEAD) {
         sl_log_rate_name(deaths, r->last_dead);
         snprintf(r->last_dead, sizeof(r->last_dead), "%s", event->name);
-    } else if (event->name[0] != '\0' && strstr(deaths->names, event->name) != NULL) {
+    } else if (event->type != SL_EVENT_MEMBER_DOWN && event->name[0] != '\0' &&
+               strstr(deaths->names, event->name) != NULL) {
         report_all_held(r);
     }
 }

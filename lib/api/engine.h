@@ -175,11 +175,12 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *engine);
  * - the member is alive, or only suspected: it may just be slow, and suspicions end soon;
  * - it announces that it serves, not that it drains or is in maintenance;
  * - the authority has not revoked it;
- * - its configured tags have arrived at this node;
+ * - the tags that it had when it came or returned have arrived at this node;
  * - this node is not still joining, or is the member itself;
  * - this node reaches it: somebody in its zone answers, it has an address of this node's families,
  *   it does not answer through helpers alone, and as a fast neighbour it answers.
- * Any thread that may read the view.
+ * Each change of the answer is an event, MEMBER_UP or MEMBER_DOWN. Any thread that may read the
+ * view.
  */
 bool sl_engine_member_is_up(const struct sl_engine *engine, uint64_t id);
 /* Rises whenever a member may have come, gone, moved, gone up or down, or got another tag; at the

@@ -54,7 +54,9 @@
       "plane-down") /* the plane `detail` has no link, or is silent for many members */            \
     X(PLANE_UP, "plane-up")                                                                        \
     X(PATH_DOWN, "path-down") /* a member answers in one plane, but not in the plane `detail` */   \
-    X(PATH_UP, "path-up")
+    X(PATH_UP, "path-up")                                                                          \
+    X(MEMBER_UP, "up")     /* the member, maybe this node, may get traffic now */                  \
+    X(MEMBER_DOWN, "down") /* the member may get no traffic any more, for whatever reason */
 
 enum sl_event_type {
 #define SL_EVENT_ENUM(name, text) SL_EVENT_##name,

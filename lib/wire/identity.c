@@ -134,11 +134,12 @@ struct sl_tag_note sl_identity_tag_note(const struct sl_identity *identity)
 {
     const uint8_t *field = find_field(identity, SL_FIELD_TAGS);
     struct sl_tag_note note = {.count = 0};
-    if (field == NULL || field[1] < 4)
+    if (field == NULL || field[1] < 8)
         return note;
     note.since = sl_be32_load(field + 2);
-    for (; note.count < field[1] / 4u - 1 && note.count < SL_TAGS_NAMED_MAX; note.count++)
-        note.ids_high[note.count] = sl_be32_load(field + 6 + 4 * note.count);
+    note.digest = sl_be32_load(field + 6);
+    for (; note.count < field[1] / 4u - 2 && note.count < SL_TAGS_NAMED_MAX; note.count++)
+        note.ids_high[note.count] = sl_be32_load(field + 10 + 4 * note.count);
     return note;
 }
 
@@ -147,11 +148,12 @@ uint8_t sl_fields_write_tag_note(char *out, const struct sl_tag_note *note)
     if (note->count == 0)
         return 0;
     out[0] = SL_FIELD_TAGS;
-    out[1] = (char)(4 + 4 * note->count);
+    out[1] = (char)(8 + 4 * note->count);
     sl_be32_store((uint8_t *)out + 2, note->since);
+    sl_be32_store((uint8_t *)out + 6, note->digest);
     for (uint32_t i = 0; i < note->count; i++)
-        sl_be32_store((uint8_t *)out + 6 + 4 * i, note->ids_high[i]);
-    return (uint8_t)(6 + 4 * note->count);
+        sl_be32_store((uint8_t *)out + 10 + 4 * i, note->ids_high[i]);
+    return (uint8_t)(10 + 4 * note->count);
 }
 
 struct sl_setup_note sl_identity_setup_note(const struct sl_identity *identity)

@@ -38,18 +38,19 @@ struct sl_signed {
 #ifndef SL_ABILITIES /* tests/later has one */
 #define SL_ABILITIES 0
 #endif
-/* A field without bytes: the member has not served since its start. */
+/* A field without bytes: the member drains, or is in maintenance. */
 #define SL_FIELD_NOT_SERVING 3
 /* A field with the fingerprints of the member's keys (4 bytes each), if it has more than one. */
 #define SL_FIELD_KEYS        4
-/* A field with a tag note: `since`, then `ids_high`, 4 bytes each. */
+/* A field with a tag note: `since`, `digest`, then `ids_high`, 4 bytes each. */
 #define SL_FIELD_TAGS        5
 /* A field with a struct sl_setup_note. */
 #define SL_FIELD_SETUP       6
 
 /* The tags without which a member is not up. */
 struct sl_tag_note {
-    uint32_t since; /* none has a lesser version, in units of 2^20 microseconds */
+    uint32_t since;  /* none has a lesser version, in units of 2^20 microseconds */
+    uint32_t digest; /* the sum of the hashes of their keys and values */
     uint32_t count;
     uint32_t ids_high[SL_TAGS_NAMED_MAX]; /* the upper halves of their ids */
 };

@@ -42,6 +42,8 @@ bool sl_record_next(struct sl_record_cursor *cursor, struct sl_record *out,
     out->accuser_id = sl_record_accuser_id(&prefix);
     if (prefix.type == SL_RECORD_ALIVE)
         out->identity = sl_record_body_identity(&prefix);
+    if (prefix.type == SL_RECORD_ALIVE && prefix.at[SL_RECORD_AT_HAS_LEFT])
+        out->word = out->identity.signed_last.word = sl_word_with_status(prefix.word, SL_LEFT);
     cursor->at += prefix.length_bytes;
     if (sl_record_is_signed(prefix.at))
         out->signature = cursor->at - SL_SIGNATURE_BYTES;
@@ -119,6 +121,20 @@ uint32_t sl_record_write_signed(uint8_t *out, uint32_t room_bytes, uint64_t id,
     append(out + body_bytes, s->tail, s->tail_bytes);
     sl_be16_store(out + 2, (uint16_t)length);
     out[1] = SL_RECORD_SIGNED;
+    return length;
+}
+
+uint32_t sl_record_write_leaver(uint8_t *out, uint32_t room_bytes, uint64_t id, uint64_t word,
+                                const struct sl_identity *identity)
+{
+    struct sl_identity alive = *identity;
+    alive.signed_last.word = sl_word_with_status(word, SL_ALIVE);
+    const uint32_t length =
+        alive.signed_last.tail_bytes != 0
+            ? sl_record_write_signed(out, room_bytes, id, &alive)
+            : sl_record_write_alive(out, room_bytes, id, alive.signed_last.word, &alive);
+    if (length != 0)
+        out[SL_RECORD_AT_HAS_LEFT] = 1;
     return length;
 }
 

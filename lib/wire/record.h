@@ -109,4 +109,9 @@ uint32_t sl_record_write_zone_report(uint8_t *out, uint64_t zone_id);
 /* Bytes that sl_record_write_alive() would write. */
 uint32_t sl_record_alive_bytes(const struct sl_identity *identity);
 
+/* Describes a member that has left, to a node that never knew it: an ALIVE with the mark "has
+ * left". It is read with the word of the LEFT, and has the LEFT's signature, if any. */
+uint32_t sl_record_write_leaver(uint8_t *out, uint32_t room_bytes, uint64_t id, uint64_t word,
+                                const struct sl_identity *identity);
+
 __END_DECLS

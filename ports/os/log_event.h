@@ -66,6 +66,8 @@ __BEGIN_DECLS
     X(CUT_OFF, 135, "cut-off")                                                              \
     X(IN_REACH, 136, "in-reach")                                                            \
     X(TRAFFIC, 137, "traffic")                                                              \
+    X(MEMBER_UP, 138, "up")                                                                 \
+    X(MEMBER_DOWN, 139, "down")                                                             \
     X(PLANE_DOWN, 140, "plane-down")                                                        \
     X(PLANE_UP, 141, "plane-up")                                                            \
     X(PATH_DOWN, 142, "path-down")                                                          \

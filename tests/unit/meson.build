@@ -67,6 +67,7 @@ unit_sources = files(
   'gossip/detect/mass_death_test.cc',
   'gossip/engine/limits_test.cc',
   'gossip/engine/member_up_test.cc',
+  'gossip/engine/traffic_test.cc',
   'gossip/engine/memberlist_cases_test.cc',
   'gossip/member/merge_test.cc',
   'base/meter_test.cc',

@@ -47,6 +47,8 @@ enum sim_verb {
     SIM_DRIFT,
     SIM_UPDATE,
     SIM_MOVE,
+    SIM_DRAIN,
+    SIM_MAINTAIN,
     SIM_CLOG,
     SIM_STARVE,
     SIM_RING,

@@ -286,7 +286,8 @@ uint32_t sim_state_keys(const struct sim_scenario *s)
     uint64_t keys = (uint64_t)s->tag_count * s->node_count;
     for (uint32_t i = 0; i < s->action_count; i++) {
         const struct sim_action *a = &s->actions[i];
-        if (a->verb == SIM_ASK || (a->verb == SIM_SET && !is_again(s, i)))
+        if (a->verb == SIM_ASK || a->verb == SIM_DRAIN || a->verb == SIM_MAINTAIN ||
+            (a->verb == SIM_SET && !is_again(s, i)))
             keys += (uint64_t)count_owners(s, &a->who) * (a->keys == 0 ? 1 : a->keys);
     }
     keys += keys == 0 ? 0 : s->node_count;
@@ -349,7 +350,7 @@ static bool parse_restore(struct sim_words *w, struct sim_scenario *s, struct si
     "starve, ring, lie, set, delete, event, ask, read, revoke, allow, outage, restore, "     \
     "forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, reorder, replay, "     \
     "corrupt, key, rewind, freeze, unfit, fit, hand, relist, block, unblock, unplug, plug, " \
-    "flows, expect or a topology line"
+    "flows, drain, maintain, expect or a topology line"
 
 typedef bool (*parse_fn)(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 
@@ -491,6 +492,12 @@ static bool replay(struct sim_words *w, struct sim_scenario *s, struct sim_actio
            sim_take_duration(w, &a->duration_ns);
 }
 
+static bool service(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+{
+    s->changes_identities = true;
+    return pause(w, s, a);
+}
+
 static const struct {
     const char *word;
     enum sim_verb verb;
@@ -505,6 +512,8 @@ static const struct {
     {"clock", SIM_CLOCK, clock_step},
     {"drift", SIM_DRIFT, drift},
     {"update", SIM_UPDATE, who_only},
+    {"drain", SIM_DRAIN, service},
+    {"maintain", SIM_MAINTAIN, service},
     {"clog", SIM_CLOG, pause},
     {"starve", SIM_STARVE, starve},
     {"ring", SIM_RING, ring},

@@ -193,7 +193,7 @@ static int create(struct sim_node *node, const struct sl_config *base, uint64_t 
     node->born_ns = w->now_ns;
     node->joined_ns = node->young_until_ns = SIM_NEVER;
     node->has_left = node->was_full = false;
-    node->excused_until_ns = 0;
+    node->excused_until_ns = node->away.until_ns = node->up_sum = 0;
     node->is_starved = false;
     node->reported_unplugged = 0;
     node->overflowed = 0;
@@ -272,6 +272,7 @@ static int preload_all(struct sim_node *node)
         uint8_t tail[SL_TAIL_BYTES_MAX];
         sim_origin_claim(node->world, other, node->word, &identity, tail);
         struct sl_preload_member member = {d->entries[other].id, node->word, &identity};
+        node->up_sum += member.id;
         int error = sl_engine_preload(node->engine, &member, 1);
         if (error)
             return error;
@@ -302,6 +303,7 @@ int sim_node_form(struct sim_node *node, const struct sim_node *like)
             error = -ENOMEM;
     } else if (sim_memory_share(memory, node->number)) {
         sl_engine_preload_like(node->engine, like->engine);
+        node->up_sum = like->up_sum;
     } else {
         error = -ENOMEM;
     }

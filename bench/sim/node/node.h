@@ -8,6 +8,7 @@
 #include "bench/sim/network/sealing.h"
 #include "lib/api/engine.h"
 #include "lib/api/fast.h"
+#include "lib/api/service.h"
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/engine/preload.h"
 #include "lib/gossip/items/owned.h"
@@ -26,6 +27,13 @@ struct sim_world;
 enum sim_node_state { SIM_NODE_DOWN, SIM_NODE_UP, SIM_NODE_PAUSED };
 
 enum sim_chore { SIM_CHORE_NONE, SIM_CHORE_START, SIM_CHORE_RESUME };
+
+/* A node's last announcement that it does not serve. */
+struct sim_away {
+    enum sl_service service;
+    bool is_known; /* it has reached all nodes that ran at one moment */
+    uint64_t word, until_ns;
+};
 
 /* The fields that every event uses come first. */
 struct sim_node {
@@ -90,6 +98,9 @@ struct sim_node {
     uint64_t drift_from_ns, drift_at_ns; /* the world's time and its own when the drift began */
     uint64_t state_sent_bytes;           /* copies.h */
     uint64_t frozen_at_ns; /* its own time when its clock stopped; 0: the clock runs */
+    struct sim_away away;
+    uint64_t maintained_ns; /* the end of its last maintenance; nobody accuses it before */
+    uint64_t up_sum;        /* the sum of the ids of the members whose last event here was `up` */
     struct sim_leases leases;
     struct sim_sealing sealing;
 } __attribute__((aligned(SL_CACHE_LINE)));

@@ -14,7 +14,7 @@
 __BEGIN_DECLS
 
 #define SIM_DRAFT_ZONES_MAX  4
-#define SIM_DRAFT_EVENTS_MAX 56
+#define SIM_DRAFT_EVENTS_MAX 60
 #define SIM_DRAFT_KNOBS_MAX  8
 #define SIM_DRAFT_LINES_MAX  10
 #define SIM_DRAFT_NODES_MIN  4 /* events may name n1 to n4 */

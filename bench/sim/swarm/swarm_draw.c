@@ -713,6 +713,21 @@ static void draw_decisions(struct sim_drawing *d)
         sim_draw_once(d, draw_moment(d, 0), "restore %" PRIu64 "ms", draw_between(d, 1, 20000));
 }
 
+/* A node joins while a member does not serve. A member in maintenance may also be silent. */
+static void draw_services(struct sim_drawing *d)
+{
+    const uint64_t for_ms = d->draft->faults_ms / 2, at_ms = draw_moment(d, for_ms);
+    const bool is_maintenance = draw_chance(d, 50);
+    if (!draw_chance(d, 30))
+        return;
+    sim_draw_once(d, at_ms, "%s n3 for %" PRIu64 "ms", is_maintenance ? "maintain" : "drain",
+                  for_ms);
+    if (is_maintenance && !d->draft->promises)
+        sim_draw_once(d, at_ms + for_ms / 4, "pause n3 for %" PRIu64 "ms", for_ms / 2);
+    sim_draw_once(d, at_ms + for_ms / 4, "crash n4");
+    sim_draw_once(d, at_ms + for_ms / 3, "restart n4");
+}
+
 void sim_draft_draw(struct sim_draft *draft, uint64_t seed)
 {
     struct sim_drawing d = {.prng = {seed}, .draft = draft};
@@ -734,6 +749,7 @@ void sim_draft_draw(struct sim_draft *draft, uint64_t seed)
     draw_snapshots(&d);
     draw_owners(&d);
     draw_planes(&d, 20);
+    draw_services(&d);
     if (seed / 2 % 2 == 1)
         sim_draw_line(&d, "spare ports");
     draft_sort(draft);

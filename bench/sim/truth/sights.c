@@ -169,6 +169,10 @@ uint64_t sim_world_gone_ns(const struct sim_world *w, uint32_t viewer, uint32_t 
     if (ended_ns == SIM_ENDLESS || joined_ns == SIM_NEVER || is_forgotten(w, ended_ns))
         return 0;
     uint64_t from_ns = ended_ns > joined_ns ? ended_ns : joined_ns;
+    if (w->now_ns < w->nodes[member].maintained_ns)
+        return 0;
+    if (from_ns < w->nodes[member].maintained_ns)
+        from_ns = w->nodes[member].maintained_ns;
     if (w->now_ns - from_ns <= sim_world_grace_ns(w))
         return w->now_ns - from_ns;
     /* An old packet is accepted until others object, or until the member is found dead anew. */
@@ -280,6 +284,22 @@ static uint64_t find_issued(const struct sim_node *member)
                          : sl_word_merge(issued, sl_word_merge(other->issued, other->forged));
 }
 
+static void check_away(struct sim_world *w, const struct sim_node *viewer,
+                       const struct sim_node *member, const struct sl_event *event)
+{
+    const struct sim_away *away = &member->away;
+    if (w->now_ns >= away->until_ns || !away->is_known || member->forged != 0 ||
+        sim_node_namesake(member) != NULL)
+        return;
+    if (event->type == SL_EVENT_MEMBER_UP)
+        sim_check_fails(&w->invariants, SIM_RULE_STAYS_AWAY, sim_world_ns(w), viewer->number,
+                        member->number);
+    if (event->type == SL_EVENT_MEMBER_SUSPECT && away->service == SL_SERVICE_MAINTENANCE &&
+        event->accuser_id == w->directory.entries[viewer->number].id)
+        sim_check_fails(&w->invariants, SIM_RULE_EXCUSED, sim_world_ns(w), viewer->number,
+                        member->number);
+}
+
 static void saw_change(struct sim_world *w, const struct sim_node *viewer, struct sim_node *member,
                        const struct sl_event *event)
 {
@@ -305,6 +325,7 @@ static void saw_change(struct sim_world *w, const struct sim_node *viewer, struc
     if (w->scenario->has_liar && sl_word_status(event->word) == SL_LEFT &&
         sl_word_is_live(member->word) && event->word > member->word)
         count_death(w, viewer, member, SIM_METRIC_lied_dead);
+    check_away(w, viewer, member, event);
     sim_tallies_event(w, viewer, member, event);
     if (sl_word_status(event->word) == SL_LEFT)
         sim_near_forgotten(w, viewer, member);
@@ -364,6 +385,13 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
     case SL_EVENT_MEMBER_LEFT:
     case SL_EVENT_MEMBER_UPDATED:
         saw_change(w, viewer, find_member(w, event->id), event);
+        return;
+    case SL_EVENT_MEMBER_UP:
+        viewer->up_sum += event->id;
+        check_away(w, viewer, find_member(w, event->id), event);
+        return;
+    case SL_EVENT_MEMBER_DOWN:
+        viewer->up_sum -= event->id;
         return;
     case SL_EVENT_SELF_JOINED:
         sim_node_has_joined(viewer);

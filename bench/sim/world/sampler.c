@@ -107,6 +107,31 @@ static void check_events(struct sim_world *w, const struct sim_node *viewer)
     }
 }
 
+static bool is_known_away(const struct sim_world *w, const struct sim_node *member)
+{
+    const uint64_t id = w->directory.entries[member->number].id;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        const struct sl_engine *e = w->nodes[i].engine;
+        if (e != NULL && (sl_service_of(e, id) != member->away.service ||
+                          sl_view_word(sl_engine_view(e), id) < member->away.word))
+            return false;
+    }
+    return true;
+}
+
+static void check_up_events(struct sim_world *w, const struct sim_node *viewer)
+{
+    struct sl_view_range range;
+    struct sl_view_item member;
+    uint64_t sum = 0;
+    sl_view_range_begin(&range, sl_engine_view(viewer->engine), 0, UINT64_MAX);
+    while (sl_view_range_next(&range, &member))
+        sum += sl_engine_member_is_up(viewer->engine, member.id) ? member.id : 0;
+    if (sum != viewer->up_sum)
+        sim_check_fails(&w->invariants, SIM_RULE_UP_BY_EVENTS, sim_world_ns(w), viewer->number,
+                        viewer->number);
+}
+
 /* Checks what holds while the cluster runs; some of it only once a second. */
 static void moments_check(struct sim_world *w, bool is_second)
 {
@@ -116,6 +141,8 @@ static void moments_check(struct sim_world *w, bool is_second)
         w->disturbed_ns = w->now_ns;
     if (is_second)
         check_last_crash(w);
+    for (struct sim_node *n = w->nodes; is_second && n < w->nodes + w->scenario->node_count; n++)
+        n->away.is_known |= w->now_ns < n->away.until_ns && is_known_away(w, n);
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++) {
         const struct sim_node *viewer = &w->nodes[w->watched[i]];
         if (viewer->state == SIM_NODE_DOWN)
@@ -188,6 +215,7 @@ static void check_words(struct sim_world *w, uint32_t index)
     const struct sim_node *node = &w->nodes[viewer];
     if (node->state == SIM_NODE_DOWN)
         return;
+    check_up_events(w, node);
     sim_check_queue(&w->invariants, sim_world_ns(w), viewer,
                     sl_engine_stats(node->engine)->rumours_waiting,
                     w->scenario->options.config.max_rumours);

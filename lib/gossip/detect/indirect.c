@@ -28,7 +28,7 @@ static void set(struct sl_engine *e, struct sl_indirect *d, uint64_t id, uint32_
     needed -= d->lost_tries >= TRIES_WANTED;
     needed += lost_tries >= TRIES_WANTED;
     if (needed != e->stats.detours)
-        sl_engine_note_change(e);
+        sl_engine_note_member(e, d->slot);
     __atomic_store_n(&d->lost_tries, lost_tries, __ATOMIC_RELAXED);
     __atomic_store_n(&d->id, id, __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.detours, needed, __ATOMIC_RELAXED);
@@ -50,8 +50,10 @@ static void note_helped(struct sl_engine *e, struct sl_indirect *d, const struct
     d->slot = p->slot;
     /* Each probe of a young node has one try. If its loss counted only after the next probe, the
      * node would ask too few helpers in its first seconds. */
-    if (d->lost_tries == 0)
+    if (d->lost_tries == 0) {
         d->counted = p->is_bare && sl_round_trip_note_perhaps_lost(sl_probe_path(e, p->slot));
+        d->since_ns = e->now_ns;
+    }
     if (d->lost_tries < TRIES_WANTED)
         set(e, d, p->target_id, d->lost_tries + tries);
     /* An open question is settled soon. An address that has not answered gets one PING a second. */
@@ -76,10 +78,13 @@ void sl_indirect_note(struct sl_engine *e, const struct sl_probe *p, bool direct
         note_helped(e, d, p);
 }
 
-static uint64_t again_ns(const struct sl_engine *e)
+/* The wait grows with the detour's age, so that a fault costs about as long as it lasts. */
+static uint64_t again_ns(const struct sl_engine *e, const struct sl_indirect *d)
 {
-    uint64_t turn_ns = e->peers.count * e->config.probe_period_ns;
-    return turn_ns / SHARE > AGAIN_NS_MIN ? turn_ns / SHARE : AGAIN_NS_MIN;
+    const uint64_t most_ns = e->peers.count * e->config.probe_period_ns / SHARE;
+    const uint64_t age_ns = e->now_ns - d->since_ns;
+    const uint64_t wait_ns = age_ns < most_ns ? age_ns : most_ns;
+    return wait_ns > AGAIN_NS_MIN ? wait_ns : AGAIN_NS_MIN;
 }
 
 void sl_indirect_turn(struct sl_engine *e)
@@ -96,7 +101,7 @@ void sl_indirect_turn(struct sl_engine *e)
     }
     if (next == NULL || e->now_ns < next->due_ns)
         return;
-    next->due_ns = e->now_ns + again_ns(e);
+    next->due_ns = e->now_ns + again_ns(e, next);
     /* One PING is enough to find a repaired path. Helpers and checks of the zone would overload the
      * members behind a cut of one direction, which get every PING. */
     const enum sl_probe_purpose purpose =

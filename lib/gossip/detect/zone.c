@@ -35,7 +35,7 @@ struct sl_zone_watch *sl_zone_watch_of(struct sl_engine *e, uint32_t zone)
         bool was_silent = w->state != SL_ZONE_OPEN;
         SL_ASSERT(was_silent == (e->zones.silent >> zone & 1));
         e->zones.silent &= ~(1ull << zone);
-        if (w->state == SL_ZONE_UNREACHABLE)
+        if (e->fast.unreachable_zones[zone] != 0)
             sl_count(&e->stats.zones_unreachable, UINT64_MAX);
         *w = (struct sl_zone_watch){.zone_id = e->zones.all[zone].id};
         __atomic_store_n(&e->fast.unreachable_zones[zone], 0, __ATOMIC_RELAXED);
@@ -234,9 +234,11 @@ static void notify(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
 static void publish(struct sl_engine *e, uint32_t zone, bool unreachable)
 {
     uint64_t id = unreachable ? e->zones.all[zone].id : 0;
+    if (e->fast.unreachable_zones[zone] == id)
+        return;
     __atomic_store_n(&e->fast.unreachable_zones[zone], id, __ATOMIC_RELAXED);
     sl_count(&e->stats.zones_unreachable, unreachable ? 1 : UINT64_MAX);
-    sl_engine_note_change(e);
+    sl_engine_note_member(e, SL_SLOT_NONE);
 }
 
 /* ---- this node's own finding ---- */
@@ -285,6 +287,22 @@ void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone)
     decide(e, zone);
 }
 
+/* Behind a cut, members may have begun to drain, or changed their tags. So a zone that answers
+ * again gets traffic only once one of its members has this node's view. Under churn no two views
+ * are equal, but after this many times repair_patience a repair has brought the zone's claims. */
+#define REPAIR_PATIENCES 4
+
+void sl_zone_note_hash(struct sl_engine *e, const struct sl_input *input)
+{
+    if (e->stats.zones_unreachable == 0 ||
+        input->header.view_hash != sl_view_summary(e->view)->view_hash)
+        return;
+    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    const uint32_t zone = slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_of(&e->zones, slot);
+    if (zone != SL_ZONE_NONE && sl_zone_watch_of(e, zone)->state == SL_ZONE_OPEN)
+        publish(e, zone, false);
+}
+
 void sl_zone_reopen(struct sl_engine *e, uint32_t zone)
 {
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
@@ -293,9 +311,11 @@ void sl_zone_reopen(struct sl_engine *e, uint32_t zone)
     w->state = SL_ZONE_OPEN;
     if (!was_unreachable)
         return;
-    publish(e, zone, false);
-    if (e->zones.all[zone].live_count == 0)
+    if (e->zones.all[zone].live_count == 0) {
+        publish(e, zone, false);
         return;
+    }
+    w->repaired_ns = e->now_ns + REPAIR_PATIENCES * e->config.repair_patience_ns;
     notify(e, SL_EVENT_ZONE_REACHABLE, zone);
     sl_suspicion_restart(e, zone);
 }
@@ -378,13 +398,16 @@ void sl_zone_rule_fire(struct sl_engine *e)
 {
     uint64_t dying = 0;
     for (uint32_t zone = 1; zone < e->zones.count; zone++) {
-        if (sl_zone_watch_of(e, zone)->state != SL_ZONE_OPEN && look_at(e, zone))
+        const struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
+        if (w->state != SL_ZONE_UNREACHABLE && e->now_ns >= w->repaired_ns)
+            publish(e, zone, false);
+        if (w->state != SL_ZONE_OPEN && look_at(e, zone))
             dying |= 1ull << zone;
     }
     if (dying != 0)
         declare_deaths(e, dying);
     bool amid = dying != 0 && e->detect->death_cursor != 0;
-    if (e->zones.silent != 0)
+    if (e->zones.silent != 0 || e->stats.zones_unreachable != 0)
         sl_timer_set(&e->timers, &e->detect->zone_timer,
                      e->now_ns + (amid ? DEATHS_INTERVAL_NS : e->config.gossip_interval_ns));
 }

@@ -52,6 +52,7 @@ struct sl_zone_watch {
     uint64_t silent_ns;     /* unless OPEN: since when */
     uint64_t next_probe_ns; /* earliest next probe, or check if OPEN */
     uint64_t turn_ns;       /* until then, reports cause no check */
+    uint64_t repaired_ns;   /* after UNREACHABLE: its members get traffic by then at the latest */
     enum sl_zone_state state;
     uint32_t probing; /* witnesses whose answers are awaited */
     uint32_t held_count;
@@ -63,6 +64,8 @@ struct sl_zone_watch {
 void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone);
 /* A member of the zone answers again, or the zone has no live members any more. */
 void sl_zone_reopen(struct sl_engine *e, uint32_t zone);
+/* Compares the view hash of a frame from a zone that has just come back. */
+void sl_zone_note_hash(struct sl_engine *e, const struct sl_input *input);
 void sl_zone_rule_fire(struct sl_engine *e);
 void sl_zone_rule_put_off_all(struct sl_engine *e, uint64_t by_ns);
 

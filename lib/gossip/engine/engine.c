@@ -80,6 +80,8 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
         if (m->take_frame(e, input))
             return;
     }
+    if (input->has_parcels && !input->is_checked)
+        sl_events_ask_for_sender(e, input);
     if (has_signed_records(e) && is_checked_apart(e, input))
         return;
     sl_records_merge(e, input);
@@ -93,6 +95,7 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
     if (take_by_type[input->header.type] != NULL)
         take_by_type[input->header.type](e, input);
     sl_sync_note_hash(e, input);
+    sl_zone_note_hash(e, input);
     /* Records about other state stand before all records of members. */
     if (input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE) {
         compare_summary(e, input);
@@ -122,6 +125,7 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
         more |=
             sl_owned_has_work(e->stores[kind]) && sl_owned_maintain(e, (enum sl_store_kind)kind);
+    more |= sl_up_events_report(e);
     if (e->has_changed) {
         SL_MODULES_WITH (traffic_changed, m)
             m->traffic_changed(e);

@@ -22,7 +22,7 @@ static uint32_t load_percent(const struct sl_config *c)
 /* What the longest key note adds to a cold record. While keys change, all members have a note. */
 #define KEY_NOTE_BYTES   24u
 /* What the note of three tags adds. */
-#define TAG_NOTE_BYTES   18u
+#define TAG_NOTE_BYTES   22u
 /* What a setup note adds. */
 #define SETUP_NOTE_BYTES 8u
 
@@ -65,6 +65,7 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
     e->view = sl_view_create(arena, &view);
     e->stores[SL_STORE_MEMBERS] = sl_view_store(e->view);
     sl_timers_create(&e->timers, arena, sl_engine_timer_count(e));
+    e->up.is_up = sl_arena_take(arrays, c->max_members, sizeof(*e->up.is_up));
     sl_peers_create(&e->peers, arrays, c->max_members);
     sl_zones_create(&e->zones, arrays, c->max_members);
     e->detect->zone_watches =

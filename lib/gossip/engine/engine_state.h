@@ -5,6 +5,7 @@
 
 #include "lib/crypto/sign/check.h"
 #include "lib/gossip/engine/leave.h"
+#include "lib/gossip/engine/member_up.h"
 #include "lib/gossip/engine/records.h"
 #include "lib/gossip/engine/signing_change.h"
 #include "lib/gossip/engine/timer_table.h"

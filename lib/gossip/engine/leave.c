@@ -58,7 +58,7 @@ int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
     sl_self_publish_word(e, sl_word_with_status(e->self_word, SL_LEFT));
     sl_view_raise(e->view, e->self_slot, e->self_word);
     sl_settle_note(e);
-    sl_engine_note_change(e);
+    sl_engine_note_member(e, e->self_slot);
     if (sl_word_is_acceptable(e->self_word)) /* else receivers refuse it */
         sl_gossip_spread(e, e->self_slot, SL_RECORD_LEFT, SL_CLASS_REFUTATION, 0);
     ask_whether_heard(e);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The one answer to "may this member get traffic?", from all that the engine knows of it. */
+#include "lib/gossip/engine/member_up.h"
+
 #include "lib/api/service.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/modules/fastprobe/fast_neighbours.h"
@@ -87,11 +89,60 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *e)
     return __atomic_load_n(&e->pending.tag_changes, __ATOMIC_RELAXED);
 }
 
+static inline bool is_up(const struct sl_engine *e, uint64_t id, uint32_t slot, uint64_t word)
+{
+    return sl_word_is_live(word) && is_serving(e, slot) && knows_enough(e, slot) &&
+           !sl_engine_is_pending(e, slot) && !sl_engine_denies(e, id) &&
+           (is_all_well(e) || is_well(e, id, slot));
+}
+
 bool sl_engine_member_is_up(const struct sl_engine *e, uint64_t id)
 {
     uint64_t word;
     const uint32_t slot = sl_view_find(e->view, id, &word);
-    return slot != SL_SLOT_NONE && sl_word_is_live(word) && is_serving(e, slot) &&
-           knows_enough(e, slot) && !sl_engine_is_pending(e, slot) && !sl_engine_denies(e, id) &&
-           (is_all_well(e) || is_well(e, id, slot));
+    return slot != SL_SLOT_NONE && is_up(e, id, slot, word);
+}
+
+/* ---- an event for each change of the answer ---- */
+
+#define SLOTS_PER_STEP 256
+
+static void report(struct sl_engine *e, uint32_t slot, bool is_up_now)
+{
+    if (e->up.is_up[slot] == is_up_now)
+        return;
+    const uint64_t word = sl_view_slot_word(e->view, slot);
+    e->up.is_up[slot] = is_up_now;
+    sl_member_notify(e, is_up_now ? SL_EVENT_MEMBER_UP : SL_EVENT_MEMBER_DOWN, slot, word, word, 0);
+}
+
+static void compare(struct sl_engine *e, uint32_t slot)
+{
+    report(e, slot,
+           is_up(e, sl_view_slot_id(e->view, slot), slot, sl_view_slot_word(e->view, slot)));
+}
+
+void sl_up_events_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+{
+    (void)previous;
+    sl_engine_note_member(e, slot);
+    if (word == 0) /* its name is gone at the end of the step */
+        report(e, slot, false);
+}
+
+bool sl_up_events_report(struct sl_engine *e)
+{
+    struct sl_up_events *up = &e->up;
+    for (uint32_t i = 0; i < up->noted_count; i++)
+        compare(e, up->noted[i]);
+    up->noted_count = 0;
+    for (uint32_t i = 0; i < SLOTS_PER_STEP && up->slots_left > 0; i++) {
+        /* Slots that were never used are passed all at once. */
+        const bool is_last = up->next_slot + 1 == sl_view_store(e->view)->used_slots;
+        const uint32_t passed = is_last ? e->config.max_members - up->next_slot : 1;
+        compare(e, up->next_slot);
+        up->next_slot = is_last ? 0 : up->next_slot + 1;
+        up->slots_left -= passed < up->slots_left ? passed : up->slots_left;
+    }
+    return up->slots_left > 0;
 }

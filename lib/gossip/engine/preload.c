@@ -8,6 +8,7 @@ static void settle(struct sl_engine *e)
     e->name_is_free = true;
     e->proven_ns = 0;
     sl_engine_set_phase(e, SL_PHASE_MEMBER);
+    e->up.slots_left = 0; /* all members were reported long ago */
 }
 
 int sl_engine_preload(struct sl_engine *e, const struct sl_preload_member *members, uint32_t count)
@@ -22,7 +23,9 @@ int sl_engine_preload(struct sl_engine *e, const struct sl_preload_member *membe
             return error;
         sl_view_prove(e->view, slot);
         sl_engine_member_lives(e, slot);
+        e->up.is_up[slot] = true;
     }
+    e->up.is_up[e->self_slot] = true;
     settle(e);
     return 0;
 }

@@ -30,7 +30,6 @@ static const struct {
     {AT(leave.timer), sl_leave_fire},
     {AT(signing_change.timer), sl_signing_change_fire},
     {AT(detect.zone_timer), sl_zone_rule_fire},
-    {AT(head.service_timer), sl_service_fire},
     {AT(head.pending.timer), sl_pending_fire},
     {AT(head.pending.claim_timer), sl_pending_claim_fire},
     {AT(detect.tests.timer), sl_path_tests_fire},

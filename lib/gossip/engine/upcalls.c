@@ -18,14 +18,6 @@ const struct sl_module *const sl_modules[] = {SL_MODULES(MODULE) NULL};
 
 void (*const sl_owned_prove)(struct sl_engine *e, uint32_t slot) = sl_probe_prove;
 
-static void observe_change(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
-{
-    (void)slot;
-    (void)word;
-    (void)previous;
-    sl_engine_note_change(e);
-}
-
 static void tell_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     SL_MODULES_WITH (member_changed, m)
@@ -33,7 +25,6 @@ static void tell_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint
 }
 
 const sl_member_observer_fn sl_member_observers[] = {
-    observe_change, sl_answers_observe,       sl_suspicion_observe, sl_join_observe,
-    tell_modules,   sl_service_observe_claim, sl_pending_observe,   NULL};
-const sl_member_observer_fn sl_member_life_observers[] = {sl_owners_observe, sl_service_observe,
-                                                          NULL};
+    sl_up_events_observe, sl_answers_observe, sl_suspicion_observe, sl_join_observe,
+    tell_modules,         sl_service_observe, sl_pending_observe,   NULL};
+const sl_member_observer_fn sl_member_life_observers[] = {sl_owners_observe, NULL};

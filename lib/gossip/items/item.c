@@ -139,6 +139,8 @@ enum sl_owned_result sl_owned_write(struct sl_engine *e, struct sl_owned *o,
     uint32_t after_bytes = sl_owned_text_bytes(after, r->word);
     if (owner->item_count == 1 || sl_owned_moment(r->word) > owner->latest)
         owner->latest = sl_owned_moment(r->word);
+    owner->digest +=
+        sl_owned_digest(e, o, after, r->word) - sl_owned_digest(e, o, before, at->held);
     owner->bytes += after_bytes - before_bytes;
     owner->live_count +=
         sl_owned_is_live_key(after, r->word) - sl_owned_is_live_key(before, at->held);

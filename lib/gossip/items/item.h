@@ -37,6 +37,13 @@ static inline uint32_t sl_owned_text_bytes(const struct sl_owned_cold *cold, uin
     return (uint32_t)cold->key_bytes + cold->value_bytes;
 }
 
+/* What the item adds to its owner's `digest`. */
+static inline uint32_t sl_owned_digest(const struct sl_engine *e, const struct sl_owned *o,
+                                       const struct sl_owned_cold *cold, uint64_t word)
+{
+    return o->config.digest_of != NULL && sl_owned_is_kept(word) ? o->config.digest_of(e, cold) : 0;
+}
+
 /* Writes a cold record. */
 void sl_owned_fill(struct sl_owned_cold *cold, const struct sl_state_record *r, uint64_t now_ns);
 

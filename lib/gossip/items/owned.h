@@ -89,6 +89,8 @@ struct sl_owned_config {
     /* Does a received record that has a key keep the limits of this kind's commands? NULL: the kind
      * has none beyond those of the wire. */
     bool (*keeps_limits)(const struct sl_state_record *record);
+    /* What a live item adds to its owner's `digest`; 0 if it expires. NULL: nothing. */
+    uint32_t (*digest_of)(const struct sl_engine *e, const struct sl_owned_cold *cold);
     /* Is the item of this key sent before others, and taken even if there is no room for others?
      * NULL: none is. */
     bool (*is_urgent)(const char *key, uint32_t key_bytes);
@@ -101,6 +103,7 @@ struct sl_owner {
     uint32_t item_count;  /* deleted ones included, until a floor passes them */
     uint32_t live_count;  /* live keys; the parts of a floor count neither here nor in `bytes` */
     uint32_t bytes;       /* bytes of keys and values */
+    uint32_t digest;      /* the sum of the kind's digest_of() over its live items */
     uint32_t refused;     /* records that found no room; any thread reads it */
     bool is_evicted;      /* all of its items are dropped, unless it lives again (owners.h) */
     bool is_recalled;     /* it is gone, and its last changes are to be named once more */

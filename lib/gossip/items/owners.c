@@ -54,7 +54,7 @@ static void part(struct sl_engine *e, struct sl_owned *o, uint32_t owner_slot)
     __atomic_store_n(&o->next_of_owner[owner->last - 1], o->forgotten, __ATOMIC_RELAXED);
     o->forgotten = owner->first;
     __atomic_store_n(&owner->first, 0, __ATOMIC_RELAXED);
-    owner->last = owner->item_count = owner->live_count = owner->bytes = 0;
+    owner->last = owner->item_count = owner->live_count = owner->bytes = owner->digest = 0;
     if (o->walk.owner_slot == owner_slot)
         o->walk.owner_slot = SL_SLOT_NONE;
     sl_owned_hasten_sweep(e, o);
@@ -161,6 +161,7 @@ static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
     const bool is_live = sl_owned_owner_lives(o, o->walk.owner_slot);
     if ((owner->is_evicted && !is_live) || sl_floor_voids(o, &item) ||
         sl_owned_is_over(o, cold, word, e->now_ns)) {
+        owner->digest -= sl_owned_digest(e, o, cold, word);
         owner->bytes -= sl_owned_text_bytes(cold, word);
         owner->live_count -= sl_owned_is_live_key(cold, word);
         unlink_next(o, owner, o->walk.previous, slot);

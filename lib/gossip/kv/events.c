@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/member/admission.h"
 
 /* An event's key is its Lamport time and the low bytes of its version, because a member that starts
  * anew may use a Lamport time again. Its value is the length of its name (1 byte), name and
@@ -93,6 +94,21 @@ static void changed(struct sl_engine *e, struct sl_owned *o, const struct sl_own
         o->lamport_time = time;
     if (is_of_this_life(e, change->cold))
         report(e, change->cold);
+}
+
+void sl_events_ask_for_sender(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
+    struct sl_state_record r;
+    uint32_t length;
+    if (input->header.type != SL_FRAME_STATE && input->header.type != SL_FRAME_STATE_REQUEST)
+        return;
+    while ((length = sl_record_next_parcel(&cursor)) != 0) {
+        const uint8_t *record = cursor.at - length;
+        if (*record == SL_RECORD_EVENT && sl_state_record_read(record, length, &r) &&
+            sl_view_word(e->view, r.owner_id) == 0)
+            sl_admission_ask(e, input, r.owner_id);
+    }
 }
 
 bool sl_events_create(struct sl_engine *e, struct sl_arena *arena,

@@ -2,37 +2,44 @@
 #include "lib/gossip/kv/pending.h"
 
 #include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/kv/services.h"
 #include "lib/gossip/member/member_state.h"
 #include "lib/store/diff/compare.h"
 
 /* Members that are asked in one round, each for other tags. */
 #define ASKED_MAX 4
 
-/* A claim goes to all members, so the changes of this long are claimed together. */
+/* A claim goes to all members, so changes of tags cause one in this time at most. */
 #define CLAIM_AFTER_NS 1000000000ull
 
 /* ---- this node's note ---- */
 
 /* A tag that expires comes and goes, and one that is longer than configured ones may not pass a
  * short path. */
-static bool is_named(const struct sl_owned_cold *cold, uint64_t word)
+static bool is_named(const struct sl_owned_cold *cold)
 {
-    return sl_owned_is_kept(word) && !cold->has_ttl && cold->value_bytes <= SL_TAGS_BYTES_MAX &&
+    return !cold->has_ttl && cold->value_bytes <= SL_TAGS_BYTES_MAX &&
            cold->key_bytes > SL_TAG_PREFIX_BYTES &&
            memcmp(cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) == 0;
+}
+
+uint32_t sl_pending_digest(const struct sl_engine *e, const struct sl_owned_cold *cold)
+{
+    const size_t bytes = (size_t)cold->key_bytes + cold->value_bytes;
+    return is_named(cold) ? (uint32_t)(sl_hash(&e->cluster.key, cold->text, bytes) ^ cold->id) : 0;
 }
 
 /* The list ends with the oldest items, which are the configured tags. They replace later ones. */
 static struct sl_tag_note own_note(const struct sl_engine *e)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
-    struct sl_tag_note note = {.since = UINT32_MAX};
+    struct sl_tag_note note = {.since = UINT32_MAX, .digest = o->owners[e->self_slot].digest};
     uint32_t found = 0;
     for (uint32_t next = o->owners[e->self_slot].first; next != 0;
          next = o->next_of_owner[next - 1]) {
         const uint64_t id = sl_store_slot_id(&o->store, next - 1);
         const uint64_t word = sl_store_slot_word(&o->store, next - 1);
-        if (!is_named(sl_owned_cold(o, next - 1, id, word), word))
+        if (!sl_owned_is_kept(word) || !is_named(sl_owned_cold(o, next - 1, id, word)))
             continue;
         note.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_note_of(id, word).id_high;
         note.since = sl_owned_moment(word) < note.since ? sl_owned_moment(word) : note.since;
@@ -41,40 +48,69 @@ static struct sl_tag_note own_note(const struct sl_engine *e)
     return note;
 }
 
-/* Another value of a named tag needs no new claim. */
+/* false: there is no room for the new claim now. */
+static bool claim_tags(struct sl_engine *e)
+{
+    if (sl_owned_of(e, SL_STORE_SOFT)->owners[e->self_slot].digest == e->member->tags.digest)
+        return true;
+    const struct sl_tag_note note = own_note(e);
+    e->pending.claim_ns = e->now_ns + (e->phase < SL_PHASE_MEMBER ? 0 : CLAIM_AFTER_NS);
+    return sl_self_claim_tags(e, &note);
+}
+
 void sl_pending_claim_fire(struct sl_engine *e)
 {
-    const struct sl_tag_note note = own_note(e);
-    if (e->phase >= SL_PHASE_LEAVING ||
-        memcmp(note.ids_high, e->member->tags.ids_high, sizeof(note.ids_high)) == 0)
-        return;
-    if (!sl_self_claim_tags(e, &note))
+    const bool is_not_serving = e->services[e->self_slot] != SL_SERVICE_SERVING;
+    if (e->phase < SL_PHASE_LEAVING &&
+        !(claim_tags(e) && sl_self_claim_not_serving(e, is_not_serving)))
         sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns + CLAIM_AFTER_NS);
 }
 
 /* ---- other members' notes ---- */
 
-/* Adds the member's named tags that this node lacks, as far as they fit. false: it lacks none. A
- * tag from before the note's time is of an earlier life. */
+/* The most that one member can lack: its tags and its service. */
+#define MISSING_MAX (SL_TAGS_NAMED_MAX + 1)
+
+/* Adds the item unless this node holds it. One from before `since` is of an earlier life. */
+static void require(const struct sl_owned *o, uint32_t id_high, uint32_t since,
+                    struct sl_notes *missing)
+{
+    const struct sl_note note = {.id_high = id_high};
+    struct sl_table_item held;
+    if (!sl_lacking_find(&o->store, note, &held) || sl_owned_moment(held.word) < since)
+        missing->all[missing->count++] = note;
+}
+
+/* Adds what this node must ask for, up to MISSING_MAX items. false: the member is whole. */
 static bool find_missing(const struct sl_engine *e, uint32_t slot, struct sl_notes *missing)
 {
+    const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
-    if (cold == NULL || cold->fields_bytes == 0)
-        return false;
     const struct sl_identity identity = sl_cold_identity(cold);
     const struct sl_tag_note note = sl_identity_tag_note(&identity);
-    bool lacks = false;
-    for (uint32_t i = 0; i < note.count; i++) {
-        const struct sl_note tag = {.id_high = note.ids_high[i]};
-        struct sl_table_item held;
-        if (sl_lacking_find(e->stores[SL_STORE_SOFT], tag, &held) &&
-            sl_owned_moment(held.word) >= note.since)
-            continue;
-        lacks = true;
-        if (missing != NULL && missing->count < SL_NOTES_MAX)
-            missing->all[missing->count++] = tag;
+    const uint32_t count_before = missing->count;
+    for (uint32_t i = 0; i < note.count; i++)
+        require(o, note.ids_high[i], note.since, missing);
+    if (e->services[slot] & SL_SERVICE_BY_CLAIM) {
+        const uint64_t id =
+            sl_item_id(&e->cluster, cold->id, SL_SERVICE_KEY, sizeof(SL_SERVICE_KEY) - 1);
+        require(o, sl_note_of(id, 0).id_high, 0, missing);
     }
-    return lacks;
+    if (missing->count > count_before)
+        return true;
+    /* Tags that change faster than claims never match the digest, so only one wait is spent on it.
+     */
+    if (o->owners[slot].digest == note.digest || e->pending.states[slot] == SL_PENDING_OVERDUE)
+        return false;
+    for (uint32_t i = 0; i < note.count; i++)
+        missing->all[missing->count++] = (struct sl_note){.id_high = note.ids_high[i]};
+    return true;
+}
+
+static bool is_whole(const struct sl_engine *e, uint32_t slot)
+{
+    struct sl_notes missing = {.count = 0};
+    return !find_missing(e, slot, &missing);
 }
 
 static void end_wait(struct sl_engine *e)
@@ -91,7 +127,7 @@ static void set_state(struct sl_engine *e, uint32_t slot, enum sl_pending_state 
     __atomic_store_n(&p->states[slot], (uint8_t)state, __ATOMIC_RELAXED);
     p->count += (uint32_t)(state != SL_PENDING_NOT) - (before != SL_PENDING_NOT);
     p->awaited += (uint32_t)(state == SL_PENDING_AWAITED) - (before == SL_PENDING_AWAITED);
-    sl_engine_note_change(e);
+    sl_engine_note_member(e, slot);
     if (state == SL_PENDING_AWAITED || before == SL_PENDING_AWAITED)
         p->progress_ns = e->now_ns;
     if (before == SL_PENDING_AWAITED && p->awaited == 0)
@@ -107,18 +143,18 @@ static void ask_soon(struct sl_engine *e)
         sl_timer_set(&e->timers, timer, soon_ns);
 }
 
-/* A member that is up stays so when it names a further tag. A suspicion may be of a new life, whose
+/* A member that is up stays so when it changes its tags. A suspicion may be of a new life, whose
  * note only the claim brings. */
 void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     if (e->pending.states == NULL)
         return;
     const bool was_pending = e->pending.states[slot] != SL_PENDING_NOT;
-    const bool goes_on = previous != 0 && sl_word_status(previous) == SL_ALIVE &&
+    const bool goes_on = e->up.is_up[slot] && sl_word_status(previous) == SL_ALIVE &&
                          sl_word_generation(previous) == sl_word_generation(word);
     if (goes_on && !was_pending)
         return;
-    const bool is_pending = sl_word_is_live(word) && find_missing(e, slot, NULL);
+    const bool is_pending = sl_word_is_live(word) && !is_whole(e, slot);
     if (is_pending != was_pending)
         set_state(e, slot, is_pending ? SL_PENDING_NEW : SL_PENDING_NOT);
     if (is_pending)
@@ -132,9 +168,9 @@ void sl_pending_note_tag(struct sl_engine *e, const struct sl_owned_change *chan
         return;
     if (slot == e->self_slot && !sl_timer_is_set(&e->pending.claim_timer))
         sl_timer_set(&e->timers, &e->pending.claim_timer,
-                     e->now_ns + (e->phase < SL_PHASE_MEMBER ? 0 : CLAIM_AFTER_NS));
+                     e->pending.claim_ns > e->now_ns ? e->pending.claim_ns : e->now_ns);
     if (e->pending.states[slot] != SL_PENDING_NOT) {
-        if (!find_missing(e, slot, NULL))
+        if (is_whole(e, slot))
             set_state(e, slot, SL_PENDING_NOT);
     } else if (!change->is_same && sl_word_is_live(sl_view_slot_word(e->view, slot))) {
         sl_count(&e->pending.tag_changes, 1);
@@ -150,12 +186,12 @@ static void turn_all(struct sl_engine *e, enum sl_pending_state from, enum sl_pe
         set_state(e, (uint32_t)(at - states), to);
 }
 
-/* Goes on where the last frame ended, and looks at no member twice in a round. A deleted tag makes
- * no change that would end the wait, so that is noticed here. */
+/* Goes on where the last frame ended, and looks at no member twice in a round. A deleted tag or a
+ * service's key makes no change that would end the wait, so these are noticed here. */
 static void fill(struct sl_engine *e, struct sl_notes *missing, uint32_t *members_left)
 {
     struct sl_pending *p = &e->pending;
-    while (*members_left > 0 && missing->count + SL_TAGS_NAMED_MAX <= SL_NOTES_MAX) {
+    while (*members_left > 0 && missing->count + MISSING_MAX <= SL_NOTES_MAX) {
         p->next_slot = p->next_slot + 1 < e->config.max_members ? p->next_slot + 1 : 0;
         if (p->states[p->next_slot] == SL_PENDING_NOT)
             continue;

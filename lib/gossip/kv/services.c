@@ -4,8 +4,8 @@
 #include <errno.h>
 
 #include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/soft.h"
-#include "lib/gossip/member/self.h"
 
 bool sl_service_is_key(const char *key, uint32_t key_bytes)
 {
@@ -43,17 +43,8 @@ static bool claims_not_serving(const struct sl_engine *e, uint32_t slot)
     return sl_identity_has_field(&identity, SL_FIELD_NOT_SERVING);
 }
 
-static void change(struct sl_engine *e, uint32_t slot, enum sl_service service)
+static void report(struct sl_engine *e, uint32_t slot, enum sl_service service)
 {
-    if (service == SL_SERVICE_SERVING && slot == e->self_slot) {
-        sl_self_claim_not_serving(e, false);
-    } else if (service == SL_SERVICE_SERVING && claims_not_serving(e, slot)) {
-        __atomic_store_n(&e->services[slot], SL_SERVICE_BY_CLAIM, __ATOMIC_RELAXED);
-        sl_engine_note_change(e);
-        return;
-    }
-    __atomic_store_n(&e->services[slot], (uint8_t)service, __ATOMIC_RELAXED);
-    sl_engine_note_change(e);
     const struct sl_event event = {
         .type = SL_EVENT_SERVICE,
         .id = sl_view_slot_id(e->view, slot),
@@ -65,79 +56,42 @@ static void change(struct sl_engine *e, uint32_t slot, enum sl_service service)
     e->host.event(e->host.context, &event);
 }
 
-/* ---- maintenance that has ended ---- */
-
-#define LOOKS                4
-/* On average each member is probed once per period, but chance may leave it out in some periods. */
-#define PERIODS_UNTIL_PROBED 4
-
-static uint64_t look_ns(const struct sl_engine *e)
+/* by_key: what the member's key says; SERVING if this node has none. */
+static void update(struct sl_engine *e, uint32_t slot, enum sl_service by_key)
 {
-    const struct sl_config *c = &e->config;
-    return (PERIODS_UNTIL_PROBED * c->probe_period_ns + c->probe_tries * c->probe_try_interval_ns +
-            c->probe_helper_rounds * c->probe_helper_wait_ns + c->suspicion_max_ns) /
-           LOOKS;
+    const uint8_t held = e->services[slot];
+    uint8_t entry = (uint8_t)by_key;
+    if (by_key == SL_SERVICE_SERVING && slot != e->self_slot && claims_not_serving(e, slot))
+        entry = SL_SERVICE_BY_CLAIM | (held == SL_SERVICE_SERVING ? SL_SERVICE_DRAINING : held);
+    if (entry == held)
+        return;
+    __atomic_store_n(&e->services[slot], entry, __ATOMIC_RELAXED);
+    sl_engine_note_member(e, slot);
+    if (slot == e->self_slot)
+        sl_pending_claim_fire(e);
+    if (!(entry & SL_SERVICE_BY_CLAIM))
+        report(e, slot, by_key);
 }
-
-static void await_looks(struct sl_engine *e, uint32_t slot)
-{
-    const uint8_t service = SL_SERVICE_MAINTENANCE | (LOOKS + 1) << SL_SERVICE_LOOKS_SHIFT;
-    __atomic_store_n(&e->services[slot], service, __ATOMIC_RELAXED);
-    if (!sl_timer_is_set(&e->service_timer))
-        sl_timer_set(&e->timers, &e->service_timer, e->now_ns + look_ns(e));
-}
-
-void sl_service_fire(struct sl_engine *e)
-{
-    uint32_t waiting = 0, ended = 0;
-    for (uint32_t slot = 0; slot < e->config.max_members && ended < SL_STEP_RECORDS_MAX; slot++) {
-        if (e->services[slot] >> SL_SERVICE_LOOKS_SHIFT == 0)
-            continue;
-        const uint8_t left = (uint8_t)(e->services[slot] - (1 << SL_SERVICE_LOOKS_SHIFT));
-        const bool is_over = left >> SL_SERVICE_LOOKS_SHIFT == 0;
-        if (is_over)
-            change(e, slot, SL_SERVICE_SERVING);
-        else
-            __atomic_store_n(&e->services[slot], left, __ATOMIC_RELAXED);
-        ended += is_over;
-        waiting += !is_over;
-    }
-    if (waiting > 0 || ended == SL_STEP_RECORDS_MAX)
-        sl_timer_set(&e->timers, &e->service_timer, e->now_ns + look_ns(e));
-}
-
-/* ---- news ---- */
 
 void sl_service_note(struct sl_engine *e, const struct sl_owned_change *news)
 {
-    bool is_set = news->type == SL_OWNED_SET;
     const char *value = news->cold->text + news->cold->key_bytes;
-    enum sl_service service = is_set ? read(value, news->cold->value_bytes) : SL_SERVICE_SERVING;
-    uint32_t slot = sl_view_find(e->view, news->cold->owner_id, NULL);
-    if (slot == SL_SLOT_NONE || e->services[slot] == service)
-        return;
-    if (news->type == SL_OWNED_EXPIRED && e->services[slot] == SL_SERVICE_MAINTENANCE &&
-        slot != e->self_slot)
-        await_looks(e, slot);
-    else
-        change(e, slot, service);
-}
-
-void sl_service_observe_claim(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
-{
-    (void)previous;
-    if (e->services == NULL || word == 0 || sl_word_status(word) != SL_ALIVE)
-        return;
-    const uint8_t held = e->services[slot];
-    if (held == SL_SERVICE_BY_CLAIM || (held == SL_SERVICE_SERVING && claims_not_serving(e, slot)))
-        change(e, slot, SL_SERVICE_SERVING);
+    const uint32_t slot = sl_view_find(e->view, news->cold->owner_id, NULL);
+    if (slot != SL_SLOT_NONE)
+        update(e, slot,
+               news->type == SL_OWNED_SET ? read(value, news->cold->value_bytes)
+                                          : SL_SERVICE_SERVING);
 }
 
 void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
-    if (word == 0 && e->services != NULL) /* the slot will be another member's */
+    if (e->services == NULL)
+        return;
+    if (word == 0) /* the slot will be another member's */
         __atomic_store_n(&e->services[slot], SL_SERVICE_SERVING, __ATOMIC_RELAXED);
+    else if (e->services[slot] == SL_SERVICE_SERVING || e->services[slot] & SL_SERVICE_BY_CLAIM)
+        update(e, slot, SL_SERVICE_SERVING);
 }
 
 int sl_service_write(struct sl_engine *e, uint64_t now_ns, const struct sl_service_command *command)
@@ -162,11 +116,7 @@ int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *argume
     if (bytes != sizeof(*command) || command->service >= SL_SERVICE_COUNT ||
         !is_valid(command->service, command->for_ns != 0, command->for_ns))
         return -EINVAL;
-    int error = sl_service_write(e, now_ns, command);
-    const bool is_serving = command->service == SL_SERVICE_SERVING;
-    if (error == 0 && (is_serving || e->phase < SL_PHASE_MEMBER))
-        sl_self_claim_not_serving(e, !is_serving);
-    return error;
+    return sl_service_write(e, now_ns, command);
 }
 
 enum sl_service sl_service_of(const struct sl_engine *e, uint64_t id)
@@ -175,5 +125,5 @@ enum sl_service sl_service_of(const struct sl_engine *e, uint64_t id)
     return slot == SL_SLOT_NONE
                ? SL_SERVICE_SERVING
                : (enum sl_service)(__atomic_load_n(&e->services[slot], __ATOMIC_RELAXED) &
-                                   (SL_SERVICE_BY_CLAIM_BIT - 1));
+                                   (SL_SERVICE_BY_CLAIM - 1));
 }

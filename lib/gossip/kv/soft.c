@@ -128,6 +128,7 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
         .spare_bytes = SPARE_BYTES,
         .max_rumours = c->max_rumours,
         .changed = soft_changed,
+        .digest_of = sl_pending_digest,
         .keeps_limits = keeps_limits,
         .is_urgent = is_urgent, /* else users' endless writes could crowd such keys out */
         .urgent_items = URGENT_ITEMS + c->max_keys / URGENT_SHARE,

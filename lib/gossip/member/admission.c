@@ -62,19 +62,16 @@ uint32_t sl_admission_question(const struct sl_engine *e, uint64_t id, const str
  * each takes the place of that address's PING (gossip/node/silent_addresses.h). */
 #define QUESTION_EVERY_NS 10000000ull
 
-/* Asks the frame's sender for its own claim. Its answer is new, and what it sends after that is
- * accepted. */
-static void ask_sender(struct sl_engine *e, const struct sl_input *input)
+void sl_admission_ask(struct sl_engine *e, const struct sl_input *input, uint64_t id)
 {
     struct sl_admission *a = &e->member->admission;
-    const uint64_t id = input->header.sender_id;
-    sl_engine_drop(e, SL_DROP_PERHAPS_RECORDED);
     if ((a->questioned_ns != 0 && e->now_ns - a->questioned_ns < QUESTION_EVERY_NS) ||
         !sl_silent_addresses_ping(&e->silent, &input->from, e->now_ns, false))
         return;
     a->questioned_ns = e->now_ns;
-    (void)sl_request_range(e, &input->from, id, id, sl_admission_question(e, id, &input->from),
-                           true, SL_CLAIM_QUESTION_BYTES);
+    (void)sl_request_range(e, &input->from, id, id,
+                           sl_admission_question(e, input->header.sender_id, &input->from), true,
+                           SL_CLAIM_QUESTION_BYTES);
 }
 
 static bool has_share(const struct sl_engine *e, enum standing standing, uint64_t cold_bytes)
@@ -159,7 +156,9 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
 {
     enum standing standing = standing_of(e, source, r);
     if (!is_new(e, source, r)) {
-        ask_sender(e, source->input);
+        /* The sender's answer is new, and what it sends after that is accepted. */
+        sl_engine_drop(e, SL_DROP_PERHAPS_RECORDED);
+        sl_admission_ask(e, source->input, source->input->header.sender_id);
         return false;
     }
     if (standing != FIRST_HAND && !has_share(e, standing, sl_cold_bytes(&r->identity))) {

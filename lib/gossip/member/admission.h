@@ -20,6 +20,7 @@ __BEGIN_DECLS
 
 struct sl_endpoint;
 struct sl_engine;
+struct sl_input;
 struct sl_member_source;
 struct sl_record;
 
@@ -52,5 +53,8 @@ bool sl_admission_is_secondhand(const struct sl_engine *e, uint32_t slot);
  * true: it was second-hand. */
 bool sl_admission_clear_secondhand(struct sl_engine *e, uint32_t slot);
 void sl_admission_mark_secondhand(struct sl_engine *e, uint32_t slot);
+
+/* Asks the frame's sender for the claim of the member with this id. */
+void sl_admission_ask(struct sl_engine *e, const struct sl_input *input, uint64_t id);
 
 __END_DECLS

@@ -192,6 +192,19 @@ static void add_claimed(struct sl_engine *e, const struct sl_member_source *sour
     became_alive(e, slot, r->word, 0, sl_merge_rumour_of(source));
 }
 
+void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
+                     const struct sl_record *r)
+{
+    uint32_t slot = sl_view_find(e->view, r->id, NULL);
+    if (slot != SL_SLOT_NONE || !source->asked_for || r->word > sl_self_word_accused(e) ||
+        !sl_merge_is_of_its_name(e, r, slot) || !sl_admission_add(e, source, r, &slot))
+        return;
+    e->member->gone_count++;
+    sl_ages_note(&e->member->ages, slot, e->now_ns - e->started_ns);
+    sl_member_observe(e, slot, r->word, 0);
+    became_gone(e, slot, r->word, 0, 0);
+}
+
 int sl_merge_describe(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity)
 {
     bool was_secondhand = sl_admission_clear_secondhand(e, slot);

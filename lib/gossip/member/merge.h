@@ -42,6 +42,10 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
 /* Merges any other claim. */
 void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
                     const struct sl_record *r);
+/* Adds an unknown member that has left (sl_record_write_leaver()), if this node has asked for it.
+ */
+void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
+                     const struct sl_record *r);
 /* Replaces a member's cold record. 0 or -ENOBUFS. */
 int sl_merge_describe(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity);
 /* Does the claim's id belong to its name? Ids are hashes of names, so any other claim is forged.

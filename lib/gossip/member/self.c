@@ -196,10 +196,14 @@ static bool claim_fields(struct sl_engine *e, bool is_not_serving)
     return true;
 }
 
-void sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving)
+bool sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving)
 {
-    if (is_not_serving != e->member->is_not_serving && e->phase < SL_PHASE_LEAVING)
-        (void)claim_fields(e, is_not_serving);
+    if (is_not_serving == e->member->is_not_serving)
+        return true;
+    /* The claim must not leave later than the key, because the machine may be switched off at once.
+     */
+    sl_timer_set(&e->timers, &e->spread->gossip_timer, e->now_ns);
+    return claim_fields(e, is_not_serving);
 }
 
 bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *note)
@@ -239,6 +243,7 @@ int sl_engine_move(struct sl_engine *e, uint64_t now_ns, const void *place, uint
     c->bound_second = to->bound_second;
     publish_addresses(e);
     describe_self(e);
+    sl_engine_note_member(e, SL_SLOT_NONE); /* it may have other address families now */
     int error = sl_view_describe(e->view, e->self_slot, &e->member->identity);
     return error ? error : sl_engine_announce(e, now_ns);
 }

@@ -27,8 +27,9 @@ void sl_self_publish_most(struct sl_engine *e);
 void sl_self_heard_dead(struct sl_engine *e, uint64_t word);
 /* Sets this node's word, and publishes it for the workers. */
 void sl_self_publish_word(struct sl_engine *e, uint64_t word);
-/* Adds SL_FIELD_NOT_SERVING to this node's claim or takes it out, in a new incarnation. */
-void sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving);
+/* Adds SL_FIELD_NOT_SERVING to this node's claim or takes it out, in a new incarnation. false:
+ * there is no room for the new record now. */
+bool sl_self_claim_not_serving(struct sl_engine *e, bool is_not_serving);
 /* Claims another key note, in a new incarnation. false: there is no room for the claim now. */
 bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *note);
 /* Claims another tag note, like sl_self_claim_keys(). */

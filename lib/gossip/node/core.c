@@ -98,11 +98,30 @@ void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes)
                      __ATOMIC_RELAXED);
 }
 
+void sl_engine_note_member(struct sl_engine *e, uint32_t slot)
+{
+    if (slot != SL_SLOT_NONE && e->up.noted_count < SL_STEP_RECORDS_MAX)
+        e->up.noted[e->up.noted_count++] = slot;
+    else
+        e->up.slots_left = e->config.max_members;
+    sl_engine_note_change(e);
+}
+
+/* The key that this node waits for may announce maintenance. */
+bool sl_engine_is_excused(const struct sl_engine *e, uint32_t slot)
+{
+    const uint8_t service = e->services == NULL ? SL_SERVICE_SERVING : e->services[slot];
+    const bool awaits_key = service & SL_SERVICE_BY_CLAIM &&
+                            e->pending.states[slot] != SL_PENDING_NOT &&
+                            e->pending.states[slot] != SL_PENDING_OVERDUE;
+    return service == SL_SERVICE_MAINTENANCE || awaits_key || sl_engine_denies_slot(e, slot);
+}
+
 void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase)
 {
     uint32_t changes = sl_view_summary(e->view)->unsettled & ~SL_UNSETTLED_JOINING;
     e->phase = phase;
-    sl_engine_note_change(e); /* no member is up while this node joins */
+    sl_engine_note_member(e, SL_SLOT_NONE); /* no member is up while this node joins */
     sl_engine_set_unsettled(e, changes);
     __atomic_store_n(&e->stats.phase, (uint64_t)phase, __ATOMIC_RELAXED);
 }

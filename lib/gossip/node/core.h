@@ -25,6 +25,7 @@
 #include "lib/gossip/node/pending_state.h"
 #include "lib/gossip/node/plane_state.h"
 #include "lib/gossip/node/silent_addresses.h"
+#include "lib/gossip/node/up_events.h"
 #include "lib/gossip/node/zones.h"
 #include "lib/starling/word.h"
 #include "lib/store/view/published.h"
@@ -33,6 +34,10 @@
 #include "lib/wire/record.h"
 
 __BEGIN_DECLS
+
+/* An entry of the engine's `services` is an enum sl_service. It has this bit, too, while the
+ * member's claim says that it does not serve, and no key says why. */
+#define SL_SERVICE_BY_CLAIM 0x08
 
 /* The head of an engine, which all rooms use. Each room's own state is in its *_state.h. */
 struct sl_engine {
@@ -62,11 +67,7 @@ struct sl_engine {
                                     (lib/gossip/items/); NULL: none of this kind */
     uint32_t learned[SL_STORE_KINDS]; /* per store: changes by syncs since the start; its merge
                                          counts them */
-    uint32_t refused[SL_STORE_KINDS]; /* per store: records refused since the last row of sync
-                                         sessions */
-    uint8_t *services; /* by member slot, see lib/gossip/kv/services.h; NULL: no soft state. Load
-                          relaxed */
-    struct sl_timer service_timer; /* fires when a maintenance ends */
+    uint8_t *services; /* by member slot; NULL: no soft state. Other threads load relaxed */
     struct sl_pending pending;
     struct sl_watches watches; /* subscribers of soft state */
 #define SL_MODULE_STATE(name, state) struct sl_##state *state;
@@ -84,6 +85,7 @@ struct sl_engine {
     struct sl_timers timers __attribute__((aligned(SL_CACHE_LINE)));
     struct sl_peers peers;
     struct sl_zones zones;
+    struct sl_up_events up;
     struct sl_health health;
     struct sl_path path[SL_ZONES_MAX]; /* to each zone, by its index */
     struct sl_responders responders;
@@ -125,11 +127,15 @@ static inline uint32_t sl_next_number(struct sl_random *random, uint32_t entries
 /* Adds one to a statistic, which other threads may load. */
 #define SL_STAT(engine, name) sl_count(&(engine)->stats.name, 1)
 
-/* Notes that a member may have gone up or down, or has another address or tag. */
+/* Notes that a member has another tag, or is reached in another plane. */
 static inline void sl_engine_note_change(struct sl_engine *e)
 {
     e->has_changed = true;
 }
+
+/* Notes that the member may have gone up or down, or has another address. SL_SLOT_NONE: any member
+ * may have. */
+void sl_engine_note_member(struct sl_engine *e, uint32_t slot);
 
 /* Lends a buffer and writes the header of a frame. *length_bytes: where its records begin. false:
  * no buffer, or this node is revoked and may not send this type. */
@@ -194,11 +200,7 @@ static inline bool sl_engine_denies_slot(const struct sl_engine *e, uint32_t slo
     return e->fast.denied != NULL && sl_engine_denies(e, sl_view_slot_id(e->view, slot));
 }
 /* Is the member excused for its silence, because it announced maintenance or is revoked? */
-static inline bool sl_engine_is_excused(const struct sl_engine *e, uint32_t slot)
-{
-    bool is_maintained = e->services != NULL && e->services[slot] == SL_SERVICE_MAINTENANCE;
-    return is_maintained || sl_engine_denies_slot(e, slot);
-}
+bool sl_engine_is_excused(const struct sl_engine *e, uint32_t slot);
 /* Returns the duration plus or minus up to 1/8, so that nodes do not act at the same time. */
 uint64_t sl_engine_jitter(struct sl_engine *e, uint64_t duration_ns);
 

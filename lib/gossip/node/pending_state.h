@@ -15,5 +15,6 @@ struct sl_pending {
     uint32_t next_slot;   /* the last member whose tags were asked for */
     bool has_waited;      /* a wait has ended since the join got the view */
     uint64_t progress_ns; /* when the wait began, or an awaited member became whole */
+    uint64_t claim_ns;    /* the earliest time at which changed tags are claimed again */
     struct sl_timer timer, claim_timer;
 };

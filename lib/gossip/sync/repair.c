@@ -6,19 +6,18 @@
 /* The wait for the next row grows at most to 2^5 times its usual length. */
 #define FUTILE_MAX 5
 
-/* A store may have no room for the items of the others: asking for them again and again brings
- * nothing. */
+/* A store may refuse the items of the others, for lack of room or of their owner. To exchange them
+ * again and again brings nothing. */
 static void state_ended(struct sl_engine *e, struct sl_sync *sync, bool is_done)
 {
     struct sl_mismatch *m = &sync->mismatch;
     enum sl_store_kind kind = sync->subject->kind;
     (void)is_done;
     m->seen_ns = e->now_ns;
-    if (e->refused[kind] == 0 || e->learned[kind] != sync->learned_first)
+    if (sync->spans.exchanged == 0 || e->learned[kind] != sync->learned_first)
         m->futile = 0;
     else if (m->futile < FUTILE_MAX)
         m->futile++;
-    e->refused[kind] = 0;
     sl_join_state_ended(e);
 }
 

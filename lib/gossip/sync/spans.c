@@ -94,6 +94,7 @@ static void adapt(struct sl_engine *e, struct sl_sync *sync, const struct sl_pul
 {
     struct sl_spans *s = &sync->spans;
     bool is_cut = pull->last_id != pull->span.last_id;
+    s->exchanged += pull->span.found;
     s->fruitless = is_cut && pull->span.found == 0 ? s->fruitless + 1 : 0;
     if (pull->last_id + 1 == pull->span.first_id)
         return;

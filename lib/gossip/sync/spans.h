@@ -27,6 +27,7 @@ struct sl_spans {
     uint64_t region;     /* width of a region */
     uint64_t width;      /* width of a span whose differences fit one exchange */
     bool is_share_large; /* a large share of the items differs */
+    uint32_t exchanged;  /* records that were news to one side, whether it took them or not */
     uint32_t fruitless;  /* exchanges in a row that stopped early and brought nothing */
     bool is_behind;      /* this node lacks most items, as after a join */
 };

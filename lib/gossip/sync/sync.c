@@ -687,8 +687,8 @@ static bool is_answer(const struct sl_sync *sync, const struct sl_input *input)
            body->salt == sync->salt && body->first_id == pull->first_id;
 }
 
-/* Was its sender asked for its own claim (gossip/member/admission.h)? */
-static bool is_own_claim(const struct sl_engine *e, const struct sl_input *input)
+/* Was its sender asked for a claim (gossip/member/admission.h)? */
+static bool is_asked_claim(const struct sl_engine *e, const struct sl_input *input)
 {
     return input->header.probe == sl_admission_question(e, input->header.sender_id, &input->from);
 }
@@ -696,7 +696,7 @@ static bool is_own_claim(const struct sl_engine *e, const struct sl_input *input
 bool sl_sync_is_asked(const struct sl_engine *e, const struct sl_input *input)
 {
     bool is_of_join = input->header.probe != 0 && input->header.probe == e->sync->join.ask_number;
-    return is_of_join || is_own_claim(e, input) ||
+    return is_of_join || is_asked_claim(e, input) ||
            is_answer(sl_sync_row(e, SL_STORE_MEMBERS), input);
 }
 
@@ -722,7 +722,7 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
     struct sl_pull *pull = &sync->pulls[input->header.probe % SL_PULLS_MAX];
     if (pull->number == input->header.probe) /* the exchange may be over for this node */
         sl_budget_answered(e, input);
-    if (is_own_claim(e, input)) {
+    if (is_asked_claim(e, input)) {
         sl_proof_note(e, input->header.sender_id, &input->from);
         return;
     }

@@ -60,7 +60,8 @@ static void enforce(struct sl_engine *e, uint64_t id, bool is_revoked)
     __atomic_store_n(&e->fast.denied, &e->facts->revocations.denied, __ATOMIC_RELEASE);
     uint64_t revoked = e->facts->revocations.denied.count;
     __atomic_store_n(&e->stats.facts_revoked, revoked, __ATOMIC_RELAXED);
-    sl_engine_note_change(e);
+    if (slot != SL_SLOT_NONE)
+        sl_engine_note_member(e, slot);
     if (id == e->self_id)
         e->is_revoked = is_revoked;
     else if (slot != SL_SLOT_NONE && is_revoked)

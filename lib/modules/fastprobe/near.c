@@ -574,7 +574,7 @@ static bool take_ack(struct sl_engine *e, const struct sl_input *input)
     if (sl_quality_answered(&p->quality, p->quality.sent - 1 - age, ping->is_hurried ? 0 : took_ns,
                             e->now_ns))
         SL_STAT(e, near_lost);
-    sl_near_heard(e, p, took_ns);
+    sl_near_heard(e, p, took_ns, input->body.probe.target_word);
     return true;
 }
 

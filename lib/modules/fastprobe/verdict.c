@@ -74,7 +74,7 @@ void sl_near_set_state(struct sl_engine *e, struct sl_near_peer *p, enum sl_near
     if (counts[state] != NULL)
         sl_count(counts[state], 1);
     publish(&sl_near_figures_of(e->near, p)->state, state);
-    sl_engine_note_change(e);
+    sl_engine_note_member(e, p->slot);
 }
 
 /* why: the reason if the path is degraded; else NULL. */
@@ -205,7 +205,7 @@ static void publish_quality(struct sl_engine *e, const struct sl_near_peer *p)
     publish(&figures->lost_ppm, p->quality.lost * 1000000ull >> 24);
 }
 
-void sl_near_heard(struct sl_engine *e, struct sl_near_peer *p, uint64_t took_ns)
+void sl_near_heard(struct sl_engine *e, struct sl_near_peer *p, uint64_t took_ns, uint64_t word)
 {
     note_late_step(e);
     count_from(e, p, e->now_ns);
@@ -214,7 +214,10 @@ void sl_near_heard(struct sl_engine *e, struct sl_near_peer *p, uint64_t took_ns
     if (!sl_near_is_up(e->near, p)) {
         /* After a pause, all PINGs are answered at once. A longer path than before is no pause. */
         p->answers += took_ns < window_ns(e, p) + p->round_trip.smoothed_ns;
-        if (p->answers >= ANSWERS_WANTED && e->now_ns >= p->hold_ns)
+        /* A claim that has not arrived yet may have other tags, or say that the neighbour drains.
+         */
+        const bool has_claim = word <= sl_view_slot_word(e->view, p->slot);
+        if (p->answers >= ANSWERS_WANTED && e->now_ns >= p->hold_ns && has_claim)
             go_up(e, p);
         return;
     }

@@ -13,8 +13,8 @@ struct sl_near_peer;
 
 /* Checks the neighbour's silence, and stalls of this node, which excuse it. */
 void sl_near_look(struct sl_engine *e, struct sl_near_peer *p);
-/* A PING was answered after `took_ns`. */
-void sl_near_heard(struct sl_engine *e, struct sl_near_peer *p, uint64_t took_ns);
+/* A PING was answered after `took_ns`. word: the neighbour's own, from its answer. */
+void sl_near_heard(struct sl_engine *e, struct sl_near_peer *p, uint64_t took_ns, uint64_t word);
 /* The neighbour's silence counts from from_ns on, because this node could not send or receive
  * before. */
 void sl_near_excuse(struct sl_engine *e, struct sl_near_peer *p, uint64_t from_ns);

@@ -122,6 +122,14 @@ static bool view_is_withheld(const struct sl_store *store, const struct sl_item 
                SUSPECTS_KEPT_MAX;
 }
 
+static uint32_t write_leaver(const struct sl_view *view, const struct sl_item *item, uint8_t *out,
+                             uint32_t room_bytes)
+{
+    const struct sl_identity identity =
+        sl_cold_identity(item->cold != NULL ? item->cold : sl_view_cold(view, item->slot));
+    return sl_record_write_leaver(out, room_bytes, item->id, item->word, &identity);
+}
+
 uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint64_t *last_id,
                              uint64_t self_id, uint8_t *out, uint32_t room_bytes)
 {
@@ -136,6 +144,9 @@ uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint
             break;
         }
         at += bytes;
+        /* A node that asks for one member alone may not know it. */
+        if (first_id == *last_id && out[0] == SL_RECORD_LEFT)
+            at += write_leaver(view, &item, out + at, room_bytes - at);
     }
     return at;
 }

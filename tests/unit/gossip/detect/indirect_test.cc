@@ -217,3 +217,22 @@ TEST(Detours, AMemberThatDiedLeavesNoDetour)
     EXPECT_TRUE(edge.run_until([&] { return edge.node(1).stats().detours == 0; }, 5 * kS));
     EXPECT_FALSE(NeedsDetour(edge, 1, "n2"));
 }
+
+// A turn of probes takes 80 s here, so a lasting detour is tested every 5 s.
+TEST(Detours, AreTestedLessOftenTheLongerTheyLast)
+{
+    Cluster cluster;
+    cluster.configure = [](sl_config &c) { c.probe_period_ns = 2 * kS; };
+    form(cluster, 41);
+    cluster.reachable = [](int from, int to) { return !(from == 2 && to == 1); };
+    const sl_indirect &detour = cluster.node(1).engine->detect->detours[0];
+    const auto next_wait_ns = [&] {
+        const uint64_t before_ns = detour.due_ns;
+        EXPECT_TRUE(cluster.run_until([&] { return detour.due_ns != before_ns; }, 20 * kS));
+        return detour.due_ns - cluster.now();
+    };
+    ASSERT_TRUE(cluster.run_until([&] { return detour.id != 0; }, 200 * kS));
+    EXPECT_LT(next_wait_ns(), 4 * kS);
+    cluster.run(30 * kS);
+    EXPECT_NEAR((double)next_wait_ns(), 5e9, 1e8);
+}

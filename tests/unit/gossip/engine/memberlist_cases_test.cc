@@ -75,7 +75,7 @@ TEST_F(MemberlistState, AliveNodeIdempotentKeepsTheTimeOfChange)
     }
     EXPECT_EQ(Events(SL_EVENT_MEMBER_ALIVE), 1u);
     EXPECT_EQ(Events(SL_EVENT_MEMBER_UPDATED), 0u);
-    EXPECT_EQ(node().events.size(), 2u) << "SELF_JOINED and one ALIVE";
+    EXPECT_EQ(node().events.size(), 4u) << "SELF_JOINED, one ALIVE, and an UP for each";
 }
 
 TEST_F(MemberlistState, AliveNodeSuspectNodeCancelsTheTimer)

@@ -190,7 +190,7 @@ TEST_F(Maintenance, AStepDeclaresABoundedNumberDeadHoweverManyZonesAreLost)
     uint32_t dead = 0, most = 0;
     uint64_t end_ns = now_ns + 5 * kS;
     for (sl_step done = step(); now_ns < end_ns && dead < live; done = step()) {
-        now_ns = std::max(now_ns, done.next_deadline_ns);
+        now_ns = done.more ? now_ns : done.next_deadline_ns;
         dead += events[SL_EVENT_MEMBER_DEAD];
         most = std::max(most, events[SL_EVENT_MEMBER_DEAD]);
     }

@@ -40,7 +40,7 @@ class Pending : public SoftCluster
     // The member's claim names a tag that it never sends.
     void name_a_missing_tag(int number)
     {
-        const sl_tag_note note = {1, 1, {0x12345678}};
+        const sl_tag_note note = {1, 0, 1, {0x12345678}};
         ASSERT_TRUE(sl_self_claim_tags(engine(number), &note));
         cluster.node(number).step(nullptr);
     }
@@ -74,7 +74,8 @@ TEST_F(Pending, AMemberThatHasDeletedItsMissingTagIsUp)
 {
     start(4, "role=web");
     cluster.run(3 * kS);
-    const sl_tag_note note = engine(4)->member->tags;
+    sl_tag_note note = engine(4)->member->tags;
+    note.digest = 0;
     ASSERT_EQ(sl_tags_replace(engine(4), cluster.now(), "", 0), 0);
     cluster.run(3 * kS);
     ASSERT_TRUE(sl_self_claim_tags(engine(4), &note));
@@ -208,5 +209,5 @@ TEST_F(Pending, OnlyARealChangeOfAnUpMembersTagCounts)
     ASSERT_EQ(set(4, "tag/role", "cache"), 0);
     cluster.run(2 * kS);
     EXPECT_EQ(sl_engine_tag_changes(engine(2)), before + 1);
-    EXPECT_EQ(cluster.node(4).word(), word) << "another value needs no new claim";
+    EXPECT_EQ(cluster.node(4).word(), sl_word_refute(word)) << "one new claim";
 }

@@ -149,7 +149,7 @@ TEST(Merge, NobodyIsAddedByARumourOfItsDeath)
         sl_record_write_left(u.bytes, sizeof(u.bytes), id_of(c, 0), sl_word(1009, 0, SL_LEFT));
     feed(node, {u}, random);
     EXPECT_EQ(node.word_of("m0"), 0u);
-    EXPECT_TRUE(node.events.size() == 1) << "only its own joining";
+    EXPECT_TRUE(node.events.size() == 2) << "only that it has joined, and is up";
 }
 
 // A case that memberlist gets wrong: evidence of a death at a higher incarnation must be kept.

@@ -81,14 +81,11 @@ inline sl_step merge_and_step(sl_engine *e, uint64_t now_ns, const sl_input *inp
     if (input != nullptr && input->has_parcels) {
         const_cast<sl_input *>(input)->has_parcels = false;
         const uint8_t *at = input->records, *end = at + input->records_bytes;
-        uint32_t refused = held_by.count(e) != 0 ? held_by[e]->refused : 0;
         for (; end - at >= 4; at += sl_be16_load(at + 2)) {
             if (*at == kType && held_by.count(e) != 0)
                 e->learned[SL_STORE_SOFT] +=
                     held_by[e]->merge(sl_be64_load(at + 4), sl_be64_load(at + 12));
         }
-        if (held_by.count(e) != 0)
-            e->refused[SL_STORE_SOFT] += held_by[e]->refused - refused;
     }
     return sl_engine_step(e, now_ns, input);
 }

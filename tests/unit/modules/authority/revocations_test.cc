@@ -64,9 +64,11 @@ TEST_F(Revocations, NobodyIsHeldDeadBecauseOfOne)
     form(cluster, 10);
     EXPECT_EQ(revoke(1, "n4", 7), 0);
     cluster.run(60 * kS);
-    EXPECT_TRUE(cluster.converged());
-    for (auto &[number, node] : cluster.nodes)
+    for (auto &[number, node] : cluster.nodes) {
+        EXPECT_EQ(sl_view_summary(sl_engine_view(node->engine))->count_by_status[SL_ALIVE], 10u)
+            << number;
         EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_DEAD), 0u) << number;
+    }
 }
 
 TEST_F(Revocations, AGreaterRevisionAllowsTheMemberAgain)
