@@ -76,6 +76,12 @@ esac
             "nexthop add l3 iface p0 id 1003 address 192.0.2.3", "nexthop add l3 iface p0 id 1004 address 192.0.2.4",
             "nexthop add group id 100 member 1002 member 1003 member 1004", "nexthop del 1009"])
 
+    def test_tags_and_members_without_ipv4_change_no_next_hop(self):
+        liar = member(4, tags={"address4": "203.0.113.2:1", "address6": "x"})
+        for example in ("next-hops", "vpp-paths", "grout-next-hops"):
+            self.assertEqual(self.asked(example, "traffic", MEMBERS[:3] + [liar, member(5, address4=None)]),
+                             self.asked(example, "traffic"))
+
     def test_the_last_member_stays_because_a_group_must_not_be_empty(self):
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):
             self.assertEqual(self.asked(example, "traffic", [member(1, self=True)]), [])
