@@ -25,7 +25,8 @@ struct sl_engine;
 int sl_aggregate_ask(struct sl_engine *engine, uint64_t now_ns, const void *key, uint32_t bytes);
 
 /* Like sl_aggregate_ask(), for a caller that may not change the node. It leaves the last of the
- * SL_AGGREGATES_MAX places free, so that readers cannot keep all members from asking for a key. */
+ * SL_AGGREGATES_MAX places free, so that readers cannot keep all members from asking for a key.
+ * It does nothing while the key is asked for during more than half of SL_AGGREGATE_ASKED_NS. */
 int sl_aggregate_ask_as_reader(struct sl_engine *engine, uint64_t now_ns, const void *key,
                                uint32_t bytes);
 

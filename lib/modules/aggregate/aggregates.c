@@ -311,6 +311,9 @@ int sl_aggregate_ask_as_reader(struct sl_engine *e, uint64_t now_ns, const void 
     const struct sl_interest *one = e->aggregates != NULL ? find_interest(e, key, bytes) : NULL;
     if (one != NULL && one->until_ns <= e->now_ns && count_free(e) == 1)
         return -EBUSY;
+    /* Each write goes to all members, so a reader must not choose how often that happens. */
+    if (one != NULL && one->until_ns > now_ns + SL_AGGREGATE_ASKED_NS / 2)
+        return 0;
     return sl_aggregate_ask(e, now_ns, key, bytes);
 }
 

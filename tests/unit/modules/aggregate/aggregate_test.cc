@@ -231,4 +231,22 @@ TEST_F(Aggregate, WhoMayOnlyReadLeavesOneKeyToOthers)
     EXPECT_EQ(ask(1, "load", false), 0) << "it is asked for already";
 }
 
+TEST_F(Aggregate, AReaderRewritesItsKeyOnlyAfterHalfOfItsTime)
+{
+    form(cluster, 2);
+    const auto version_after = [&](uint64_t wait_ns) {
+        const std::string key = "starling/want/load";
+        const sl_engine *engine = cluster.node(1).engine;
+        sl_soft_item item = {};
+        cluster.run(wait_ns);
+        EXPECT_EQ(ask(1, "load", false), 0);
+        EXPECT_TRUE(sl_soft_get(sl_engine_soft(engine), sl_engine_self_id(engine), key.data(),
+                                key.size(), cluster.now(), &item));
+        return item.version;
+    };
+    const uint64_t first = version_after(kS);
+    EXPECT_EQ(version_after(29 * kS), first);
+    EXPECT_GT(version_after(2 * kS), first);
+}
+
 } // namespace
