@@ -22,6 +22,20 @@
 
 /* Gives ports access to soft state. */
 
+/* The thread must be RCU-online. */
+static void name_owner(const struct sl_inspection *n, struct sl_soft_item *item)
+{
+    const struct sl_view *view = sl_engine_view(n->runtime->loop.engine);
+    struct sl_view_range range;
+    struct sl_view_item owner;
+    memset(item->owner_name, 0, sizeof(item->owner_name));
+    sl_view_range_begin(&range, view, item->owner_id, item->owner_id);
+    if (sl_view_range_next(&range, &owner)) {
+        const struct sl_identity identity = sl_cold_identity(owner.cold);
+        memcpy(item->owner_name, identity.name, identity.name_bytes);
+    }
+}
+
 static int inspection_get(void *context, uint64_t owner_id, const char *key,
                           struct sl_soft_item *out)
 {
@@ -35,6 +49,8 @@ static int inspection_get(void *context, uint64_t owner_id, const char *key,
     urcu_qsbr_thread_online();
     bool is_found =
         sl_soft_get(soft, owner_id, key, strlen(key), sl_clock_now(&n->runtime->clock), out);
+    if (is_found)
+        name_owner(n, out);
     urcu_qsbr_thread_offline();
     return is_found ? 0 : -ENOENT;
 }
@@ -48,6 +64,8 @@ static int inspection_state(void *context, const struct sl_soft_query *query,
         return -EOPNOTSUPP;
     urcu_qsbr_thread_online();
     uint32_t found = sl_soft_list(soft, query, sl_clock_now(&n->runtime->clock), out, count);
+    for (uint32_t i = 0; i < found; i++)
+        name_owner(n, &out[i]);
     urcu_qsbr_thread_offline();
     return (int)found;
 }
@@ -96,8 +114,12 @@ static int inspection_watch(void *context, const struct sl_soft_query *query,
 static int inspection_watched(void *context, struct sl_node_watch *watch,
                               struct sl_node_change *out)
 {
-    (void)context;
-    return sl_watch_next(&watch->watch, out) ? 1 : 0;
+    if (!sl_watch_next(&watch->watch, out))
+        return 0;
+    urcu_qsbr_thread_online();
+    name_owner(context, &out->item);
+    urcu_qsbr_thread_offline();
+    return 1;
 }
 
 static void inspection_unwatch(void *context, struct sl_node_watch *watch)

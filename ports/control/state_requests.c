@@ -55,13 +55,8 @@ static int take_query(struct sl_call *call)
     return find_member(call->node, call->query.owner_id, &member) ? 0 : -ENXIO;
 }
 
-/* owner: the previous item's owner, because consecutive items often have the same one. */
-static json_t *item_json(const struct sl_call *call, struct sl_soft_item *item,
-                         struct sl_member_info *owner)
+static json_t *item_json(struct sl_soft_item *item)
 {
-    if (owner->id != item->owner_id && !find_member(call->node, item->owner_id, owner))
-        *owner = (struct sl_member_info){.id = item->owner_id};
-    strcpy(item->owner_name, owner->name);
     item->value[item->value_bytes] = '\0';
     return sl_item_json(item);
 }
@@ -78,21 +73,19 @@ static int get(struct sl_call *call)
 {
     char key[SL_KEY_BYTES_MAX + 1] = "";
     struct sl_soft_item item = {0};
-    struct sl_member_info owner = {0};
     int error = take_name(call, "key", key) < 0 ? -EILSEQ : take_query(call);
     if (error == 0)
         error = call->node->get(call->node->context, call->query.owner_id, key, &item);
-    return error != 0 ? error : sl_call_answer(call, item_json(call, &item, &owner));
+    return error != 0 ? error : sl_call_answer(call, item_json(&item));
 }
 
 /* Puts the query's next items; for a watch, as changes of the type "present". */
 static int put_page(struct sl_call *call)
 {
     struct sl_soft_item items[SL_CALL_ITEMS] = {0};
-    struct sl_member_info owner = {0};
     const int count = call->node->state(call->node->context, &call->query, items, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++) {
-        json_t *item = item_json(call, &items[i], &owner);
+        json_t *item = item_json(&items[i]);
         call->query.after_id = items[i].id;
         if (call->watch != NULL)
             put_change(call, "present", items[i].version * 1000, item);
@@ -125,7 +118,6 @@ static int begin_watch(struct sl_call *call)
 static int put_changes(struct sl_call *call)
 {
     static const char *const types[] = {"present", "set", "deleted", "expired", "forgotten"};
-    struct sl_member_info owner = {0};
     for (int i = 0; i < SL_CALL_ITEMS; i++) {
         struct sl_node_change change = {0};
         const int found = call->node->watched(call->node->context, call->watch, &change);
@@ -135,7 +127,7 @@ static int put_changes(struct sl_call *call)
             put_change(call, "lost", change.time_ns, NULL);
             return begin_watch(call);
         }
-        put_change(call, types[change.type], change.time_ns, item_json(call, &change.item, &owner));
+        put_change(call, types[change.type], change.time_ns, item_json(&change.item));
     }
     return SL_CALL_MORE;
 }

@@ -70,10 +70,14 @@ class FakeNode
         };
         node_.get = [](void *c, uint64_t owner, const char *key, struct sl_soft_item *out) {
             FakeNode *node = self(c);
-            return node->soft.get(owner != 0 ? owner : node->members[0].id, key, out);
+            const int error = node->soft.get(owner != 0 ? owner : node->members[0].id, key, out);
+            node->name_owners(out, error == 0);
+            return error;
         };
         node_.state = [](void *c, const struct sl_soft_query *query, struct sl_soft_item *out,
-                         uint32_t count) { return self(c)->soft.list(*query, out, count); };
+                         uint32_t count) {
+            return self(c)->name_owners(out, self(c)->soft.list(*query, out, count));
+        };
         node_.aggregate = [](void *c, const char *key, const char *zone, struct sl_aggregate *out) {
             FakeNode *node = self(c);
             node->read.push_back(std::string(key) + "@" + zone);
@@ -84,7 +88,7 @@ class FakeNode
             return self(c)->soft.watch(*query, out);
         };
         node_.watched = [](void *c, struct sl_node_watch *watch, struct sl_node_change *out) {
-            return self(c)->soft.watched(watch, out);
+            return self(c)->name_owners(&out->item, self(c)->soft.watched(watch, out));
         };
         node_.unwatch = [](void *c, struct sl_node_watch *w) { self(c)->soft.unwatch(w); };
         node_.keys = [](void *c, struct sl_node_keys *out) {
@@ -258,6 +262,18 @@ class FakeNode
     std::atomic<uint32_t> largest_page{0}, pages{0}; // asked for
 
   private:
+    // Returns `count`.
+    int name_owners(struct sl_soft_item *items, int count)
+    {
+        struct sl_member_info owner = {};
+        for (int i = 0; i < count; i++) {
+            if (node_.members(this, items[i].owner_id - 1, &owner, 1) == 1 &&
+                owner.id == items[i].owner_id)
+                strcpy(items[i].owner_name, owner.name);
+        }
+        return count;
+    }
+
     void push(const struct sl_node_event &e)
     {
         events_.push_back(e);

@@ -164,7 +164,6 @@ int sl_tags_reconfigure(struct sl_engine *e, uint64_t now_ns, const void *change
 
 /* A member's tags as a text, read by any thread. */
 
-#define ITEMS_AT_ONCE  8
 #define LINE_BYTES_MAX (SL_TAG_KEY_BYTES_MAX + 1 + SL_VALUE_BYTES_MAX + 1)
 
 /* Lines, each with its line break; the last one's becomes the zero at the end. */
@@ -172,6 +171,9 @@ struct text {
     char *lines;
     size_t bytes;
     bool is_cut;
+    /* The first line that found no room, or empty. Later ones are left out, too, so that the text
+     * does not depend on the order in which the tags have arrived. */
+    char limit[SL_TAGS_BYTES_MAX + 2];
 };
 
 static size_t line_bytes(const struct text *t, size_t at)
@@ -180,21 +182,34 @@ static size_t line_bytes(const struct text *t, size_t at)
     return (size_t)((const char *)memchr(line, '\n', t->bytes - at) - line) + 1;
 }
 
+static void leave_out(struct text *t, const char *line, size_t bytes)
+{
+    t->is_cut = true;
+    memcpy(t->limit, line, bytes);
+    t->limit[bytes] = '\0';
+}
+
 static void drop_last_line(struct text *t)
 {
+    const size_t end = t->bytes;
     do
         t->bytes--;
     while (t->bytes > 0 && t->lines[t->bytes - 1] != '\n');
-    t->is_cut = true;
+    leave_out(t, t->lines + t->bytes, end - t->bytes);
 }
 
 static void add_line(struct text *t, const char *line, size_t bytes)
 {
     size_t at = 0;
+    if (bytes >= sizeof(t->limit) || (t->limit[0] != '\0' && strncmp(line, t->limit, bytes) >= 0)) {
+        t->is_cut = true;
+        return;
+    }
     while (at < t->bytes && strncmp(t->lines + at, line, line_bytes(t, at)) < 0)
         at += line_bytes(t, at);
     if (at + bytes > SL_TAGS_BYTES_MAX + 1) {
-        t->is_cut = true;
+        leave_out(t, line, bytes);
+        t->bytes = at;
         return;
     }
     while (t->bytes + bytes > SL_TAGS_BYTES_MAX + 1)
@@ -207,7 +222,9 @@ static void add_line(struct text *t, const char *line, size_t bytes)
 static void add_tag(struct text *t, const struct sl_soft_item *item)
 {
     char line[LINE_BYTES_MAX + 1];
-    size_t at = (size_t)snprintf(line, sizeof(line), "%s=", item->key + SL_TAG_PREFIX_BYTES);
+    size_t at = item->key_bytes - (size_t)SL_TAG_PREFIX_BYTES;
+    memcpy(line, item->key + SL_TAG_PREFIX_BYTES, at);
+    line[at++] = '=';
     if (item->type == SL_VALUE_NUMBER)
         at += (size_t)snprintf(line + at, sizeof(line) - at, "%" PRId64, item->number);
     for (uint32_t i = 0; i < item->value_bytes; i++) {
@@ -221,18 +238,17 @@ static void add_tag(struct text *t, const struct sl_soft_item *item)
 bool sl_tags_read(const struct sl_soft *soft, uint64_t owner_id, uint64_t now_ns,
                   char out[SL_TAGS_BYTES_MAX + 1])
 {
-    struct sl_soft_query query = {
-        .owner_id = owner_id, .prefix_bytes = SL_TAG_PREFIX_BYTES, .prefix = SL_TAG_PREFIX};
-    struct sl_soft_item items[ITEMS_AT_ONCE];
+    const struct sl_owned *o = (const struct sl_owned *)(const void *)soft;
+    const uint32_t slot = o != NULL ? sl_store_find(o->members, owner_id, NULL) : SL_SLOT_NONE;
     struct text text = {.lines = out};
-    uint32_t count = soft == NULL ? 0 : ITEMS_AT_ONCE;
-    while (count == ITEMS_AT_ONCE) {
-        count = sl_soft_list(soft, &query, now_ns, items, ITEMS_AT_ONCE);
-        for (uint32_t i = 0; i < count; i++) {
-            query.after_id = items[i].id;
-            if (items[i].key_bytes > SL_TAG_PREFIX_BYTES)
-                add_tag(&text, &items[i]);
-        }
+    struct sl_soft_item item;
+    /* sl_soft_list() would go through all the member's keys again for each page. */
+    uint32_t next =
+        slot != SL_SLOT_NONE ? __atomic_load_n(&o->owners[slot].first, __ATOMIC_ACQUIRE) : 0;
+    for (; next != 0; next = __atomic_load_n(&o->next_of_owner[next - 1], __ATOMIC_ACQUIRE)) {
+        if (sl_soft_get_by_id(soft, sl_store_slot_id(&o->store, next - 1), now_ns, &item) &&
+            item.owner_id == owner_id && sl_soft_is_under(item.key, item.key_bytes, SL_TAG_PREFIX))
+            add_tag(&text, &item);
     }
     out[text.bytes > 0 ? text.bytes - 1 : 0] = '\0';
     return !text.is_cut;

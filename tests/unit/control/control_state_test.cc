@@ -233,4 +233,21 @@ TEST_F(ControlState, AWatchThatTheNodeRefusesLeavesTheClientFree)
     EXPECT_EQ(answer(fd).status, 0);
 }
 
+// A member's record costs a pass through all its keys.
+TEST_F(Control, AListOfKeysReadsNoMembersRecord)
+{
+    static struct sl_node_access node;
+    node = *fake_.node();
+    node.members = [](void *, uint64_t, struct sl_member_info *, uint32_t) {
+        ADD_FAILURE();
+        return 0;
+    };
+    const struct sl_control_place place = {path_.c_str(), "", 0660, ""};
+    sl_control_server_destroy(server_);
+    ASSERT_EQ(sl_control_server_create(&server_, &loop_, &place, patience_, &node), 0);
+    fake_.soft.change(FakeSoft::item("n2", "load", 1));
+    ask(greeted(), "state");
+    EXPECT_EQ(answer(fds_.back()).text("key"), "load");
+}
+
 } // namespace

@@ -2,6 +2,7 @@
 /* Tags of members, which are soft state. */
 #include "lib/api/tags.h"
 
+#include <algorithm>
 #include <cerrno>
 
 #include "tests/unit/gossip/kv/soft_fixture.h"
@@ -154,6 +155,18 @@ TEST_F(Tags, WithNumbersAndLineBreaksAreStillOneLineEach)
     set(1, "tag/note", std::string("a\nrole=b\0c", 10));
     set(1, "tag/", "no key");
     EXPECT_EQ(read(1, 1), "note=a?role=b?c\nrack=-7");
+}
+
+TEST_F(Tags, AreCutAtTheSamePlaceInWhateverOrderTheyWereSet)
+{
+    form(cluster, 6);
+    std::string order = "abc";
+    for (int node = 1; node <= 6; node++) {
+        for (char key : order)
+            set(node, std::string("tag/") + key, std::string(key == 'c' ? 1 : 200, 'x'));
+        EXPECT_EQ(read(node, node), "a=" + std::string(200, 'x') + " (cut)") << order;
+        std::next_permutation(order.begin(), order.end());
+    }
 }
 
 } // namespace
