@@ -11,6 +11,8 @@
 #include "ports/os/log.h"
 #include "ports/os/netlink.h"
 
+#define DUMPS_AT_ONCE 2 /* the next run reads the last one */
+
 /* State of one interface, as a message reports it. */
 struct link_state {
     unsigned index;
@@ -200,7 +202,9 @@ static void take_message(void *context, const struct nlmsghdr *header)
 void sl_link_watch_run(struct sl_link_watch *w, struct sl_port *port)
 {
     struct listener l = {w, port};
-    while (w->fd >= 0 && sl_netlink_take_news(w->fd, take_message, &l) == -ENOBUFS)
+    for (int i = 0; i < DUMPS_AT_ONCE && w->fd >= 0 &&
+                    sl_netlink_take_news(w->fd, take_message, &l) == -ENOBUFS;
+         i++)
         catch_up(w, port);
 }
 

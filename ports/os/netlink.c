@@ -2,9 +2,12 @@
 #include "ports/os/netlink.h"
 
 #include <errno.h>
+#include <stdbool.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#define NEWS_AT_ONCE 1024 /* datagrams; more than a socket holds by default */
 
 /* The kernel puts at most 32 KiB of a dump into one datagram. */
 union datagram {
@@ -39,10 +42,12 @@ struct nlmsghdr *sl_netlink_begin(struct sl_netlink_request *r, uint16_t type, u
 
 /* Returns 1 if more of the answer follows, else its result: 0 or -errno. mnl_cb_run() would stop in
  * the middle of a dump that a change has interrupted, and leave the rest to the next request. */
-static int read_datagram(const union datagram *d, int bytes, sl_netlink_each_fn each, void *context)
+static int read_datagram(const union datagram *d, int bytes, sl_netlink_each_fn each, void *context,
+                         bool *has_gap)
 {
     for (const struct nlmsghdr *m = &d->first; mnl_nlmsg_ok(m, bytes);
          m = mnl_nlmsg_next(m, &bytes)) {
+        *has_gap |= (m->nlmsg_flags & NLM_F_DUMP_INTR) != 0;
         if (m->nlmsg_type == NLMSG_ERROR || m->nlmsg_type == NLMSG_DONE) {
             const int *result = mnl_nlmsg_get_payload(m);
             return mnl_nlmsg_get_payload_len(m) >= sizeof(*result) && *result < 0 ? *result : 0;
@@ -56,17 +61,18 @@ static int read_datagram(const union datagram *d, int bytes, sl_netlink_each_fn 
 int sl_netlink_ask(int fd, struct sl_netlink_request *r, sl_netlink_each_fn each, void *context)
 {
     union datagram answer;
+    bool has_gap = false;
     int result = 1;
     if (send(fd, r, r->header.nlmsg_len, 0) < 0)
         return -errno;
     while (result > 0) {
         ssize_t got = recv(fd, &answer, sizeof(answer), 0);
         if (got >= 0)
-            result = read_datagram(&answer, (int)got, each, context);
+            result = read_datagram(&answer, (int)got, each, context, &has_gap);
         else if (errno != EINTR)
             result = -errno;
     }
-    return result;
+    return result == 0 && has_gap ? -EAGAIN : result;
 }
 
 int sl_netlink_ask_once(struct sl_netlink_request *r, sl_netlink_each_fn each, void *context)
@@ -82,16 +88,17 @@ int sl_netlink_ask_once(struct sl_netlink_request *r, sl_netlink_each_fn each, v
 int sl_netlink_take_news(int fd, sl_netlink_each_fn each, void *context)
 {
     union datagram news;
-    int result = 0;
-    for (;;) {
+    bool has_gap = false;
+    for (int i = 0; i < NEWS_AT_ONCE; i++) {
         ssize_t got = recv(fd, &news, sizeof(news), 0);
         if (got >= 0)
-            read_datagram(&news, (int)got, each, context);
+            read_datagram(&news, (int)got, each, context, &has_gap);
         else if (errno == ENOBUFS)
-            result = -ENOBUFS;
+            has_gap = true;
         else
-            return result;
+            break;
     }
+    return has_gap ? -ENOBUFS : 0;
 }
 
 struct search {

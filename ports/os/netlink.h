@@ -28,14 +28,16 @@ struct nlmsghdr *sl_netlink_begin(struct sl_netlink_request *request, uint16_t t
                                   const void *fixed, size_t fixed_bytes);
 
 /* Sends the request, and calls `each` (unless it is NULL) for every message of the answer. `each`
- * must not use the socket. 0 or -errno. */
+ * must not use the socket. 0 or -errno; -EAGAIN: a change has interrupted the dump, which may lack
+ * entries, so ask again. */
 int sl_netlink_ask(int fd, struct sl_netlink_request *request, sl_netlink_each_fn each,
                    void *context);
 
 /* Like sl_netlink_ask(), on a socket that exists only for this request. */
 int sl_netlink_ask_once(struct sl_netlink_request *request, sl_netlink_each_fn each, void *context);
 
-/* Calls `each` for all news that wait. 0; -ENOBUFS: some were lost. */
+/* Calls `each` for a bounded number of the news that wait. 0; -ENOBUFS: some were lost, or a
+ * dump among them was interrupted. */
 int sl_netlink_take_news(int fd, sl_netlink_each_fn each, void *context);
 
 /* Both return the attribute of this type, or NULL. `nest` may be NULL. */

@@ -43,10 +43,15 @@ static uint32_t addresses_of(const struct sl_mover_group *g, struct sl_link_addr
 static int refuse_foreign(const struct sl_mover_process *p, uint32_t group, const uint8_t ip[16])
 {
     char name[IF_NAMESIZE] = "?";
-    const uint32_t link = sl_address_find_foreign(p->netlink, ip);
-    if (link == 0)
-        return 0;
-    if_indextoname(link, name);
+    const int link = sl_address_find_foreign(p->netlink, ip);
+    if (link < 0)
+        SL_LOG(SL_LOG_ERROR,
+               "[owner %s]: cannot read all of this machine's addresses: %s; start the node again "
+               "when `ip monitor address` shows fewer changes",
+               p->options->leases[group].name, strerror(-link));
+    if (link <= 0)
+        return link;
+    if_indextoname((unsigned)link, name);
     SL_LOG(SL_LOG_ERROR,
            "[owner %s]: interface %s has the group's address already, and not from this node; "
            "choose an address that can move, or set assign = no if another program moves it",

@@ -23,6 +23,7 @@
 
 #define OUR_PROTOCOL 83 /* the value of IFA_PROTO; the kernel's own are below 4 */
 #define OURS_MAX     256
+#define DUMPS_MAX    32 /* tries to read a list that others keep changing */
 
 static void begin(struct sl_netlink_request *request, uint16_t type, uint16_t flags,
                   const struct sl_link_address *a, bool *is_v4)
@@ -143,7 +144,12 @@ static int search(int netlink, struct search *s)
     struct sl_netlink_request request;
     const struct ifaddrmsg any = {.ifa_family = AF_UNSPEC};
     sl_netlink_begin(&request, RTM_GETADDR, NLM_F_DUMP, &any, sizeof(any));
-    return sl_netlink_ask(netlink, &request, note, s);
+    int error = -EAGAIN;
+    for (int i = 0; i < DUMPS_MAX && error == -EAGAIN; i++) {
+        s->count = 0;
+        error = sl_netlink_ask(netlink, &request, note, s);
+    }
+    return error;
 }
 
 /* Each removal makes the next address the first, and that may be ours again. */
@@ -163,20 +169,21 @@ bool sl_address_make_way(int netlink, const struct nlmsghdr *news)
     return removed > 0;
 }
 
-uint32_t sl_address_find_foreign(int netlink, const uint8_t ip[16])
+int sl_address_find_foreign(int netlink, const uint8_t ip[16])
 {
     struct search s = {.ip = ip};
-    search(netlink, &s);
-    return s.found[0].link;
+    const int error = search(netlink, &s);
+    return s.count > 0 ? (int)s.found[0].link : error;
 }
 
 int sl_address_remove_all(int netlink)
 {
     struct search s = {.ip = NULL};
-    int error = search(netlink, &s);
+    const int unread = search(netlink, &s);
+    int error = 0;
     for (uint32_t i = 0; i < s.count && error == 0; i++)
         error = sl_address_remove(netlink, &s.found[i]);
-    return error;
+    return error != 0 ? error : unread;
 }
 
 /* ---- interfaces ---- */

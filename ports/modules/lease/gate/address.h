@@ -37,8 +37,8 @@ int sl_address_spare_others(int netlink, uint32_t link);
 bool sl_address_make_way(int netlink, const struct nlmsghdr *news);
 
 /* Returns the index of an interface that has the address with a longer lifetime than
- * sl_address_add() gives, so that somebody else has configured it; 0: there is none. */
-uint32_t sl_address_find_foreign(int netlink, const uint8_t ip[16]);
+ * sl_address_add() gives, so that somebody else has configured it; 0: there is none; or -errno. */
+int sl_address_find_foreign(int netlink, const uint8_t ip[16]);
 
 /* Removes all addresses that a node has added. Before Linux 5.18 the kernel does not record who
  * added an address; there they end with their lifetime. 0 or -errno. */
