@@ -72,4 +72,15 @@ TEST_F(Netlink, EndlessNewsDoNotKeepTheThread)
     EXPECT_EQ(sl_netlink_take_news(ends_[0], repeat, &ends_[1]), 0);
 }
 
+TEST_F(Netlink, OnlyNewsOfAGroupsOwnNetworkAreWorthADump)
+{
+    sl_link_address near = ADDRESS, far = ADDRESS, elsewhere = ADDRESS;
+    near.ip[15]++;
+    far.ip[14]++;
+    elsewhere.link++;
+    EXPECT_TRUE(sl_address_may_be_behind(about(near), &ADDRESS));
+    EXPECT_FALSE(sl_address_may_be_behind(about(far), &ADDRESS));
+    EXPECT_FALSE(sl_address_may_be_behind(about(elsewhere), &ADDRESS));
+}
+
 } // namespace

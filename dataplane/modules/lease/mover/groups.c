@@ -22,8 +22,7 @@
 static const uint32_t ANNOUNCE_MS[] = {2, 10, 100, 1000, 4000};
 #define ANNOUNCE_PAUSES (sizeof(ANNOUNCE_MS) / sizeof(ANNOUNCE_MS[0]))
 
-/* Writes the group's addresses in the kernel, and returns how many. */
-static uint32_t addresses_of(const struct sl_mover_group *g, struct sl_link_address out[2])
+uint32_t sl_mover_group_addresses(const struct sl_mover_group *g, struct sl_link_address out[2])
 {
     uint32_t count = 0;
     for (int is_v6 = 0; is_v6 < 2 && g->link_count > 0; is_v6++) {
@@ -63,7 +62,7 @@ static int guard(const struct sl_mover_process *p, uint32_t group)
 {
     const struct sl_mover_group *g = &p->groups[group];
     struct sl_link_address addresses[2];
-    const uint32_t count = addresses_of(g, addresses);
+    const uint32_t count = sl_mover_group_addresses(g, addresses);
     for (uint32_t i = 0; i < count; i++) {
         int error = g->options->assign ? refuse_foreign(p, group, addresses[i].ip) : 0;
         if (error != 0)
@@ -158,7 +157,7 @@ static void note(const struct sl_mover_process *p, struct sl_mover_group *g,
 static void set_addresses(const struct sl_mover_process *p, struct sl_mover_group *g)
 {
     struct sl_link_address addresses[2];
-    const uint32_t count = g->options->assign ? addresses_of(g, addresses) : 0;
+    const uint32_t count = g->options->assign ? sl_mover_group_addresses(g, addresses) : 0;
     for (uint32_t i = 0; i < count && addresses[i].link != 0; i++)
         note(p, g, SL_MOVER_ADDRESS_REFUSED,
              (g->serves ? sl_address_add : sl_address_remove)(p->netlink, &addresses[i]));
@@ -168,7 +167,7 @@ static void set_addresses(const struct sl_mover_process *p, struct sl_mover_grou
 static void announce(const struct sl_mover_process *p, struct sl_mover_group *g)
 {
     struct sl_link_address addresses[2];
-    const uint32_t count = g->options->assign ? addresses_of(g, addresses) : 0;
+    const uint32_t count = g->options->assign ? sl_mover_group_addresses(g, addresses) : 0;
     for (uint32_t i = 0; i < count; i++)
         sl_served_link_announce(&g->links[0]->is, p->announcer, addresses[i].ip);
     g->announce_ns = p->now_ns + ANNOUNCE_MS[g->announcements] * 1000000ull;
@@ -181,7 +180,7 @@ static void remove_duplicate(const struct sl_mover_process *p, const struct sl_m
 {
     struct sl_link_address addresses[2];
     const uint32_t count =
-        g->options->assign && g->options->v6.set ? addresses_of(g, addresses) : 0;
+        g->options->assign && g->options->v6.set ? sl_mover_group_addresses(g, addresses) : 0;
     if (count > 0)
         (void)sl_address_remove(p->netlink, &addresses[count - 1]);
 }

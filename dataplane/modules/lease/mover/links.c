@@ -131,13 +131,32 @@ _Static_assert(offsetof(struct ifinfomsg, ifi_index) == offsetof(struct tcmsg, t
                    offsetof(struct ifinfomsg, ifi_index) == offsetof(struct ifaddrmsg, ifa_index),
                "one offset");
 
+struct news {
+    struct sl_mover_process *process;
+    /* The groups' addresses that may have to make way for a new one; the others have link 0. */
+    struct sl_link_address ahead[SL_OWNER_GROUPS_MAX];
+};
+
+static void note_address(struct news *news, const struct nlmsghdr *message)
+{
+    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
+        const struct sl_mover_group *g = &news->process->groups[i];
+        struct sl_link_address ours[2];
+        if (sl_mover_group_addresses(g, ours) > 0 && g->options->v4.set &&
+            sl_address_may_be_behind(message, &ours[0])) {
+            news->ahead[i] = ours[0];
+            return; /* one group stands for all of its network */
+        }
+    }
+}
+
 static void note(void *context, const struct nlmsghdr *message)
 {
-    struct sl_mover_process *p = context;
+    struct news *news = context;
+    struct sl_mover_process *p = news->process;
     const struct ifaddrmsg *fixed = mnl_nlmsg_get_payload(message);
-    if (message->nlmsg_type == RTM_NEWADDR && sl_mover_has_gate(p->options) &&
-        sl_address_make_way(p->netlink, message))
-        renew_addresses(p, 0);
+    if (message->nlmsg_type == RTM_NEWADDR && sl_mover_has_gate(p->options))
+        note_address(news, message);
     if (message->nlmsg_type == RTM_NEWADDR || mnl_nlmsg_get_payload_len(message) < sizeof(*fixed))
         return;
     for (struct sl_mover_link *l = p->links; l < p->links + p->link_count; l++) {
@@ -150,7 +169,13 @@ static void note(void *context, const struct nlmsghdr *message)
 
 void sl_mover_links_take_news(struct sl_mover_process *p)
 {
-    if (sl_netlink_take_news(p->news, note, p) == 0)
+    struct news news = {.process = p};
+    const int error = sl_netlink_take_news(p->news, note, &news);
+    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
+        if (news.ahead[i].link != 0 && sl_address_make_way(p->netlink, &news.ahead[i]))
+            renew_addresses(p, 0);
+    }
+    if (error == 0)
         return;
     renew_addresses(p, 0);
     for (uint32_t i = 0; i < p->link_count; i++)

@@ -106,3 +106,6 @@ int sl_mover_groups_start(struct sl_mover_process *p);
 uint32_t sl_mover_groups_turn(struct sl_mover_process *p, bool may_add);
 union sl_mover_state sl_mover_group_state(const struct sl_mover_process *p,
                                           const struct sl_mover_group *group);
+
+/* Writes the group's addresses in the kernel, IPv4 first, and returns how many. */
+uint32_t sl_mover_group_addresses(const struct sl_mover_group *g, struct sl_link_address out[2]);

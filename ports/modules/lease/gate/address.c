@@ -120,12 +120,11 @@ struct search {
     struct sl_link_address found[OURS_MAX];
 };
 
-static bool is_first_before(const struct described *one, const struct sl_link_address *behind)
+static bool is_in_network(const struct described *one, const struct sl_link_address *of)
 {
-    const uint64_t difference = sl_be32_load(one->is.ip + 12) ^ sl_be32_load(behind->ip + 12);
-    return one->is_v4 && !one->is_secondary && one->is.link == behind->link &&
-           one->is.prefix_bits == behind->prefix_bits &&
-           difference >> (32 - behind->prefix_bits) == 0;
+    const uint64_t difference = sl_be32_load(one->is.ip + 12) ^ sl_be32_load(of->ip + 12);
+    return one->is_v4 && one->is.link == of->link && one->is.prefix_bits == of->prefix_bits &&
+           difference >> (32 - of->prefix_bits) == 0;
 }
 
 static void note(void *context, const struct nlmsghdr *message)
@@ -135,7 +134,8 @@ static void note(void *context, const struct nlmsghdr *message)
     if (s->count == OURS_MAX || !describe(message, &one))
         return;
     if (s->ip != NULL ? !one.is_brief && memcmp(one.is.ip, s->ip, sizeof(one.is.ip)) == 0
-                      : one.is_ours && (s->behind == NULL || is_first_before(&one, s->behind)))
+                      : one.is_ours && (s->behind == NULL ||
+                                        (!one.is_secondary && is_in_network(&one, s->behind))))
         s->found[s->count++] = one.is;
 }
 
@@ -152,17 +152,21 @@ static int search(int netlink, struct search *s)
     return error;
 }
 
-/* Each removal makes the next address the first, and that may be ours again. */
-bool sl_address_make_way(int netlink, const struct nlmsghdr *news)
+bool sl_address_may_be_behind(const struct nlmsghdr *news, const struct sl_link_address *ours)
 {
     struct described other;
+    return describe(news, &other) && other.is_secondary && !other.is_brief &&
+           is_in_network(&other, ours);
+}
+
+/* Each removal makes the next address the first, and that may be ours again. */
+bool sl_address_make_way(int netlink, const struct sl_link_address *ours)
+{
     uint32_t removed = 0;
-    if (!describe(news, &other) || !other.is_secondary || other.is_brief)
-        return false;
     for (; removed < OURS_MAX; removed++) {
-        struct search s = {.behind = &other.is};
+        struct search s = {.behind = ours};
         if (search(netlink, &s) != 0 || s.count == 0 ||
-            sl_address_spare_others(netlink, other.is.link) != 0 ||
+            sl_address_spare_others(netlink, ours->link) != 0 ||
             sl_address_remove(netlink, &s.found[0]) != 0)
             break;
     }

@@ -31,10 +31,14 @@ int sl_address_remove(int netlink, const struct sl_link_address *address);
  * IPv4 address of a network, all later ones: the machine's own, too. 0 or -errno. */
 int sl_address_spare_others(int netlink, uint32_t link);
 
-/* The machine's connections start from the first IPv4 address of a network. If `news`, an
- * RTM_NEWADDR, shows somebody else's address behind addresses that a node has added, this removes
- * them, and returns true: the caller then adds them again. It needs Linux 5.18. */
-bool sl_address_make_way(int netlink, const struct nlmsghdr *news);
+/* Whether `news`, an RTM_NEWADDR, shows somebody else's address in the IPv4 network of `ours`, and
+ * not as the first one there. */
+bool sl_address_may_be_behind(const struct nlmsghdr *news, const struct sl_link_address *ours);
+
+/* The machine's connections start from the first IPv4 address of a network. If addresses that a
+ * node has added are first in the network of `ours`, this removes them, and returns true: the
+ * caller then adds them again. It reads all of the machine's addresses, and needs Linux 5.18. */
+bool sl_address_make_way(int netlink, const struct sl_link_address *ours);
 
 /* Returns the index of an interface that has the address with a longer lifetime than
  * sl_address_add() gives, so that somebody else has configured it; 0: there is none; or -errno. */
