@@ -145,16 +145,16 @@ static void find_directory(const char *path, char directory[PATH_BYTES])
 }
 
 /* Makes the socket's directory if it is missing. Only then is the umask changed, which other
- * threads share. 0 or -errno. */
-static int make_directory(struct sl_control_listener *l)
+ * threads share. The directory is never removed, because a container that has mounted it would keep
+ * the deleted one. 0 or -errno. */
+static int make_directory(const struct sl_control_listener *l)
 {
     char directory[PATH_BYTES];
     find_directory(l->path, directory);
     if (access(directory, F_OK) == 0)
         return 0;
     mode_t mask = umask(0022);
-    l->made_directory = mkdir(directory, 0755) == 0;
-    int failure = l->made_directory ? 0 : errno;
+    const int failure = mkdir(directory, 0755) == 0 ? 0 : errno;
     umask(mask);
     if (failure != 0 && failure != EEXIST)
         return log_failure(l->path, "make its directory", failure);
@@ -177,14 +177,6 @@ static int lock_socket(const struct sl_control_listener *l, char name[LOCK_BYTES
     else if (fd < 0 && fd != -EPERM)
         return log_failure(l->path, "lock it", -fd);
     return fd;
-}
-
-static int remove_directory(const char *path, const void *none)
-{
-    char directory[PATH_BYTES];
-    (void)none;
-    find_directory(path, directory);
-    return rmdir(directory) == 0 ? 0 : -errno; /* fails if another socket is in it */
 }
 
 int sl_control_listen(struct sl_control_listener *l, const struct sl_control_place *place)
@@ -216,8 +208,6 @@ int sl_control_listen(struct sl_control_listener *l, const struct sl_control_pla
         if (l->fd >= 0)
             close(l->fd);
         l->fd = -1;
-        if (l->made_directory)
-            remove_directory(path, NULL);
     }
     return error;
 }
@@ -237,7 +227,6 @@ void sl_control_listen_add_jobs(const struct sl_control_place *place)
     sl_opener_add(sl_socket_file_find, place->path, NULL);
     sl_opener_add(make_file, place->path, place);
     sl_opener_add(sl_socket_file_remove, place->path, NULL);
-    sl_opener_add(remove_directory, place->path, NULL);
 }
 
 static int look_at_file(const char *path, struct stat *file)
@@ -259,10 +248,7 @@ bool sl_control_listener_is_reachable(const struct sl_control_listener *l)
 
 int sl_control_listen_again(struct sl_control_listener *l, const struct sl_control_place *place)
 {
-    char directory[PATH_BYTES];
     struct stat file = {.st_ino = 0};
-    find_directory(l->path, directory);
-    const bool lacks_directory = access(directory, F_OK) != 0 && errno == ENOENT;
     const int fd = sl_opener_run(make_file, l->path, place);
     if (fd < 0)
         return fd;
@@ -272,7 +258,6 @@ int sl_control_listen_again(struct sl_control_listener *l, const struct sl_contr
     l->fd = fd;
     l->device = file.st_dev;
     l->inode = file.st_ino;
-    l->made_directory |= lacks_directory;
     return 0;
 }
 
@@ -284,6 +269,4 @@ void sl_control_listener_close(struct sl_control_listener *l)
         (void)sl_opener_run(sl_socket_file_remove, l->path, NULL);
     close(l->fd);
     l->fd = -1;
-    if (l->made_directory)
-        (void)sl_opener_run(remove_directory, l->path, NULL);
 }

@@ -41,7 +41,6 @@ struct sl_control_listener {
     dev_t device;
     ino_t inode; /* with `device`: the file that this process made */
     char path[108];
-    bool made_directory; /* this process made the directory, and removes it at the end */
 };
 
 /* Listens at place->path; makes its directory if it is missing; replaces the file of a dead

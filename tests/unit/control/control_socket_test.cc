@@ -159,7 +159,7 @@ TEST(ControlSocket, AFileThatIsNoSocketIsLeftAlone)
     EXPECT_EQ(access(path.c_str(), F_OK), 0);
 }
 
-TEST(ControlSocket, ADirectoryMadeForItGoesWithIt)
+TEST(ControlSocket, ADirectoryMadeForItStaysForContainersThatMountIt)
 {
     TempDir dir;
     FakeNode fake;
@@ -168,7 +168,7 @@ TEST(ControlSocket, ADirectoryMadeForItGoesWithIt)
     ASSERT_EQ(create(&server, directory + "/sock", fake), 0);
     EXPECT_EQ(access(directory.c_str(), F_OK), 0);
     sl_control_server_destroy(server);
-    EXPECT_NE(access(directory.c_str(), F_OK), 0);
+    EXPECT_EQ(rmdir(directory.c_str()), 0);
 }
 
 constexpr gid_t ADMINS = 54321, OTHERS = 12345;
