@@ -103,35 +103,57 @@ static int find_group(const char *path, const char *key, const char *name, gid_t
     return -EINVAL;
 }
 
-/* listen() comes last, because before it no client can connect, whatever the file's mode. */
+/* Gives its group, and the bits that the umask has taken, to the file that `fd` has found. The
+ * folder's owner may have exchanged that file, so it must be like the one that bind() has made: a
+ * socket of this user, with one name, at which nobody listens yet. */
+static int finish_file(const struct sl_control_place *place, gid_t group, int fd, struct stat *file)
+{
+    char name[32];
+    snprintf(name, sizeof(name), "/proc/self/fd/%d", fd);
+    const int served = sl_socket_file_dial(name, SOCK_STREAM);
+    if (served >= 0)
+        close(served);
+    if (served == -ENOENT)
+        return log_failure(place->path, "set its mode without /proc", ENOENT);
+    if ((served != -ECONNREFUSED && served != -EACCES) || fstat(fd, file) != 0 ||
+        file->st_uid != geteuid() || file->st_nlink != 1)
+        return log_failure(place->path, "use a file that somebody has exchanged", EEXIST);
+    if (group != (gid_t)-1 && chown(name, (uid_t)-1, group) != 0)
+        return log_group_failure(place, errno);
+    if (chmod(name, place->mode) != 0 || fstat(fd, file) != 0)
+        return log_failure(place->path, "set its mode", errno);
+    return 0;
+}
+
+/* bind() gives the file the socket's mode. listen() comes last, so that no client connects before
+ * the file has its group. */
 static int bind_and_listen(struct sl_control_listener *l, const struct sl_control_place *place)
 {
     struct sockaddr_un address = address_of(l->path);
-    struct stat file;
+    struct stat file = {.st_ino = 0};
     gid_t group, admins;
     int error = find_group(l->path, "group", place->group, &group);
     if (error == 0)
         error = find_group(l->path, "admin_group", place->admin_group, &admins);
     if (error)
         return error;
-    if (bind(l->fd, (struct sockaddr *)&address, sizeof(address)) != 0)
+    if (fchmod(l->fd, place->mode) != 0 ||
+        bind(l->fd, (struct sockaddr *)&address, sizeof(address)) != 0)
         return log_failure(l->path, "bind", errno);
-    if (group != (gid_t)-1 && lchown(l->path, (uid_t)-1, group) != 0) {
-        error = errno;
+    const int found = sl_socket_file_find(l->path, NULL);
+    if (found < 0)
+        return log_failure(l->path, "find its file again", -found);
+    error = finish_file(place, group, found, &file);
+    close(found);
+    if (error == 0 && listen(l->fd, BACKLOG) != 0)
+        error = log_failure(l->path, "listen", errno);
+    if (error != 0 && error != -EEXIST)
         unlink(l->path);
-        return log_group_failure(place, error);
-    }
-    if (chmod(l->path, place->mode) != 0 || lstat(l->path, &file) != 0 ||
-        listen(l->fd, BACKLOG) != 0) {
-        error = errno;
-        unlink(l->path);
-        return log_failure(l->path, "listen", error);
-    }
     l->device = file.st_dev;
     l->inode = file.st_ino;
     l->rights = (struct sl_control_rights){.owner = geteuid(),
                                            .admins = admins != (gid_t)-1 ? admins : file.st_gid};
-    return 0;
+    return error;
 }
 
 static void find_directory(const char *path, char directory[PATH_BYTES])

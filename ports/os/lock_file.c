@@ -11,7 +11,8 @@
 
 #define TRY_MS 20
 
-/* Refuses another user's file, because that user could hold the lock. */
+/* Refuses another user's file, because that user could hold the lock. Refuses a hard link,
+ * because the holder writes into the file. */
 static int open_own(const char *path)
 {
     struct stat file;
@@ -19,7 +20,8 @@ static int open_own(const char *path)
     if (fd < 0)
         return -errno;
     int error = fstat(fd, &file) != 0 ? errno : 0;
-    if (error == 0 && ((file.st_uid != 0 && file.st_uid != geteuid()) || (file.st_mode & 077) != 0))
+    if (error == 0 && ((file.st_uid != 0 && file.st_uid != geteuid()) ||
+                       (file.st_mode & 077) != 0 || file.st_nlink > 1))
         error = EPERM;
     if (error == 0)
         return fd;

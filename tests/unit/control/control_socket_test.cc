@@ -2,13 +2,27 @@
 // The control socket as a file and as a descriptor.
 #include <grp.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include <algorithm>
+#include <functional>
+#include <utility>
 
 #include "ports/control/client.h"
 #include "tests/unit/control/control_fixture.h"
 #include "tests/unit/control/server_thread.h"
+
+static thread_local std::function<void()> after_bind;
+
+// Replaces the C library's function, so that a test can act at the moment that an attacker needs.
+extern "C" int bind(int fd, const struct sockaddr *address, socklen_t bytes) noexcept
+{
+    const int result = (int)syscall(SYS_bind, fd, address, bytes);
+    if (after_bind)
+        std::exchange(after_bind, nullptr)();
+    return result;
+}
 
 namespace
 {
@@ -108,6 +122,42 @@ TEST(ControlSocket, GroupAndModeAreThoseAskedForWhateverTheUmask)
         EXPECT_EQ(file.st_gid, expected);
         sl_control_server_destroy(server);
     }
+}
+
+TEST_F(Control, AFileThatTakesTheNewSocketsPlaceKeepsItsMode)
+{
+    const std::string path = dir_.file("second");
+    using Put = int (*)(const char *, const char *);
+    for (const std::string &victim : {dir_.write("secret", ""), path_}) {
+        ASSERT_EQ(chmod(victim.c_str(), 0600), 0);
+        for (Put put : std::vector<Put>{symlink, link, rename}) {
+            struct sl_control_server *server = nullptr;
+            struct stat file = {};
+            after_bind = [&] {
+                unlink(path.c_str());
+                EXPECT_EQ(put(victim.c_str(), path.c_str()), 0);
+            };
+            EXPECT_LT(::create(&server, path, fake_, "", 0666), 0);
+            EXPECT_EQ(stat(path.c_str(), &file), 0);
+            EXPECT_EQ(file.st_mode & 0777, 0600u);
+            unlink(path.c_str());
+        }
+    }
+}
+
+TEST(ControlSocket, AHardLinkInTheLocksPlaceIsNotWritten)
+{
+    TempDir dir;
+    FakeNode fake;
+    struct stat file = {};
+    struct sl_control_server *server = nullptr;
+    const std::string secret = dir.write("secret", ""), path = dir.file("sock");
+    ASSERT_EQ(chmod(secret.c_str(), 0600), 0);
+    ASSERT_EQ(link(secret.c_str(), dir.file("sock.lock").c_str()), 0);
+    ASSERT_EQ(create(&server, path, fake), 0);
+    sl_control_server_destroy(server);
+    EXPECT_EQ(stat(secret.c_str(), &file), 0);
+    EXPECT_EQ(file.st_size, 0);
 }
 
 TEST(ControlSocket, AnUnknownGroupIsRefusedAndLeavesNoFile)
