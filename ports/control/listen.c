@@ -2,6 +2,7 @@
 #include "ports/control/listen.h"
 
 #include <ctype.h>
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
@@ -11,7 +12,11 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/xattr.h>
 #include <unistd.h>
+
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 
 #include "ports/os/lock_file.h"
 #include "ports/os/log.h"
@@ -55,6 +60,7 @@ bool sl_control_rights_of_peer(const struct sl_control_rights *rights, int fd)
 /* ---- listen ---- */
 
 #define BACKLOG     16
+#define READ_GROUP  "starling-read" /* the unit of starling-web names it, too */
 #define PATIENCE_MS 5000
 #define PATH_BYTES  sizeof(((struct sl_control_listener *)0)->path)
 #define LOCK_BYTES  (PATH_BYTES + 8)
@@ -103,6 +109,31 @@ static int find_group(const char *path, const char *key, const char *name, gid_t
     return -EINVAL;
 }
 
+/* Lets READ_GROUP, if it exists, connect like the file's group, whose members are admins by
+ * default. A second group needs an access control list: see acl(5). */
+static void admit_readers(const struct sl_control_place *place, const char *name)
+{
+    const struct group *readers = getgrnam(READ_GROUP);
+    const uint16_t of_group = htole16(place->mode >> 3 & 7);
+    if (readers == NULL)
+        return;
+    const struct {
+        struct posix_acl_xattr_header header;
+        struct posix_acl_xattr_entry entries[5];
+    } list = {{htole32(POSIX_ACL_XATTR_VERSION)},
+              {{htole16(ACL_USER_OBJ), htole16(place->mode >> 6 & 7), 0},
+               {htole16(ACL_GROUP_OBJ), of_group, 0},
+               {htole16(ACL_GROUP), of_group, htole32(readers->gr_gid)},
+               {htole16(ACL_MASK), of_group, 0},
+               {htole16(ACL_OTHER), htole16(place->mode & 7), 0}}};
+    if (setxattr(name, "system.posix_acl_access", &list, sizeof(list), 0) != 0)
+        SL_LOG(
+            SL_LOG_NOTICE,
+            "control socket %s: cannot admit the group " READ_GROUP
+            ": %s; if starling-web is to read it, set [control] socket to a file system with ACLs",
+            place->path, strerror(errno));
+}
+
 /* Gives its group, and the bits that the umask has taken, to the file that `fd` has found. The
  * folder's owner may have exchanged that file, so it must be like the one that bind() has made: a
  * socket of this user, with one name, at which nobody listens yet. */
@@ -122,6 +153,7 @@ static int finish_file(const struct sl_control_place *place, gid_t group, int fd
         return log_group_failure(place, errno);
     if (chmod(name, place->mode) != 0 || fstat(fd, file) != 0)
         return log_failure(place->path, "set its mode", errno);
+    admit_readers(place, name);
     return 0;
 }
 

@@ -19,6 +19,8 @@ program = re.search(r"^ExecStart=(/\S+/starling(?:d|-web|-bind))( |$)", text, re
 assert program, "the unit starts no program of ours"
 assert not re.search(r"@\w+@", text), "a place is not filled in"
 assert "\nRestart=" not in text or "\nStartLimitIntervalSec=0\n" in text, "systemd gives up after a few starts that fail"
+assert re.findall(r"^SupplementaryGroups=(.*)", text, re.M) == (["starling-read"] if program[1].endswith("-web") else []), \
+    "another group may be allowed to change the node"
 assert "/kill" not in text, "systemctl would not learn that a reload failed"
 with tempfile.TemporaryDirectory() as folder:
     unit = pathlib.Path(folder, pathlib.Path(sys.argv[1]).name)

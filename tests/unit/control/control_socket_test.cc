@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The control socket as a file and as a descriptor.
 #include <grp.h>
+#include <sched.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <sys/xattr.h>
 
 #include <algorithm>
 #include <functional>
@@ -272,6 +275,29 @@ TEST(ControlSocket, WithoutAGroupOfAdminsThoseOfTheSocketsAre)
     ServerThread server({path.c_str(), group.c_str(), 0666, ""}, fake);
     EXPECT_EQ(status_of_leave(path, 4711, ADMINS, {}), 0);
     EXPECT_EQ(status_of_leave(path, 4711, OTHERS, {}), EACCES);
+}
+
+TEST(ControlSocket, TheGroupOfStarlingWebReadsWhateverTheSocketsGroupIs)
+{
+    TempDir dir;
+    const std::string path = dir.file("sock"),
+                      groups = dir.write("group", "starling-read:x:777:\n");
+    ASSERT_EQ(chmod(dir.path().c_str(), 0755), 0);
+    if (getxattr(groups.c_str(), "system.posix_acl_access", nullptr, 0) < 0 && errno != ENODATA)
+        GTEST_SKIP() << "the file system has no ACLs";
+    std::thread([&] { // the mounts end with the thread
+        if (unshare(CLONE_NEWNS) != 0 || mount("", "/", "", MS_REC | MS_PRIVATE, nullptr) != 0 ||
+            mount(groups.c_str(), "/etc/group", "", MS_BIND, nullptr) != 0)
+            GTEST_SKIP() << "only root can mount another list of groups";
+        for (const char *group : {"0", "54321"}) {
+            FakeNode fake;
+            ServerThread server({path.c_str(), group, 0660, ""}, fake);
+            EXPECT_EQ(status_of_leave(path, 4711, OTHERS, {777}), EACCES);
+            EXPECT_EQ(status_of_leave(path, 4711, OTHERS, {}), 99) << "it cannot connect";
+            EXPECT_EQ(status_of_leave(path, 4711, (gid_t)atoi(group), {}), 0);
+        }
+    })
+        .join();
 }
 
 TEST(ControlRights, BelongToRootTheOwnerAndAdmins)
