@@ -34,6 +34,7 @@ ports_plain_sources = files(
   'os/key_file.c',
   'os/packet_opener.c',
   'os/disk_thread.c',
+  'os/local_peer.c',
   'os/lock_file.c',
   'os/saved_file.c',
   'os/loop.c',

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "ports/control/modules.h"
+#include "ports/os/local_peer.h"
 #include "ports/os/log_event.h"
 
 #define KEPT_BYTES 65536u /* a larger buffer for output is freed when it is empty */
@@ -222,7 +223,7 @@ int sl_call_hand_over(struct sl_call *call)
     memcpy(CMSG_DATA(rights), &ends[1], sizeof(int));
     const int error = sendmsg(*own, &message, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 ? -errno : 0;
     close(ends[1]);
-    close(error == 0 ? *own : ends[0]);
+    sl_local_peer_close(error == 0 ? *own : ends[0]);
     if (error == 0) {
         *own = ends[0];
         log_call(call, 0, "begins");
@@ -323,9 +324,9 @@ static enum turn take_line(struct sl_control_session *s)
     const char *end;
     while ((end = memchr(s->in, '\n', s->in_bytes)) == NULL && s->in_bytes < sizeof(s->in)) {
         const ssize_t got =
-            recv(s->source.fd, s->in + s->in_bytes, sizeof(s->in) - s->in_bytes, MSG_DONTWAIT);
+            sl_local_peer_receive(s->source.fd, s->in + s->in_bytes, sizeof(s->in) - s->in_bytes);
         if (got <= 0)
-            return got < 0 && errno == EAGAIN ? TURN_READ : TURN_CLOSE;
+            return got == -EAGAIN ? TURN_READ : TURN_CLOSE;
         s->in_bytes += (size_t)got;
     }
     if (end != NULL)
@@ -385,6 +386,6 @@ void sl_control_session_close(struct sl_control_session *s)
         s->call->session = NULL;
     else if (s->call != NULL)
         free_call(s->call);
-    close(s->source.fd);
+    sl_local_peer_close(s->source.fd);
     free(s->out);
 }

@@ -18,6 +18,7 @@
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
 
+#include "ports/os/local_peer.h"
 #include "ports/os/lock_file.h"
 #include "ports/os/log.h"
 #include "ports/os/opener.h"
@@ -143,7 +144,7 @@ static int finish_file(const struct sl_control_place *place, gid_t group, int fd
     snprintf(name, sizeof(name), "/proc/self/fd/%d", fd);
     const int served = sl_socket_file_dial(name, SOCK_STREAM);
     if (served >= 0)
-        close(served);
+        sl_local_peer_close(served);
     if (served == -ENOENT)
         return log_failure(place->path, "set its mode without /proc", ENOENT);
     if ((served != -ECONNREFUSED && served != -EACCES) || fstat(fd, file) != 0 ||
@@ -177,7 +178,7 @@ static int bind_and_listen(struct sl_control_listener *l, const struct sl_contro
         return log_failure(l->path, "find its file again", -found);
     error = finish_file(place, group, found, &file);
     close(found);
-    if (error == 0 && listen(l->fd, BACKLOG) != 0)
+    if (error == 0 && sl_local_peer_listen(l->fd, BACKLOG) != 0)
         error = log_failure(l->path, "listen", errno);
     if (error != 0 && error != -EEXIST)
         unlink(l->path);

@@ -9,9 +9,11 @@
 
 #include "ports/control/call.h"
 #include "ports/control/listen.h"
+#include "ports/os/local_peer.h"
 #include "ports/os/log.h"
 
-#define LOOK_NS 1000000000ull /* between two checks that the socket's file exists */
+#define LOOK_NS     1000000000ull /* between two checks that the socket's file exists */
+#define WAITING_MAX 256           /* threads that drop the clients' descriptors */
 
 struct sl_control_server {
     struct sl_source source; /* the listening socket */
@@ -66,7 +68,7 @@ static void refuse_client(struct sl_control_server *server, int fd)
         "{\"ok\": false, \"error\": \"EUSERS\", \"text\": \"the daemon has too many clients\"}\n";
     server->counts.refused++;
     send(fd, full, sizeof(full) - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
-    close(fd);
+    sl_local_peer_close(fd);
 }
 
 /* Returns a free slot among the first `places`. If there is none, disconnects the oldest client
@@ -87,11 +89,8 @@ static uint32_t find_place(struct sl_control_server *server, uint32_t places)
     return oldest;
 }
 
-static void accept_client(struct sl_control_server *server)
+static void accept_client(struct sl_control_server *server, int fd)
 {
-    int fd = accept4(server->listener.fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-    if (fd < 0)
-        return;
     const uint32_t for_all = SL_CONTROL_CLIENTS_MAX - SL_CONTROL_CLIENTS_RESERVED;
     bool may_change = sl_control_rights_of_peer(&server->listener.rights, fd);
     uint32_t place = find_place(server, may_change ? SL_CONTROL_CLIENTS_MAX : for_all);
@@ -147,8 +146,11 @@ static void look_at_file(struct sl_control_server *server)
 static void run_server(struct sl_source *source, short ready)
 {
     struct sl_control_server *server = source->context;
-    if (ready != 0)
-        accept_client(server);
+    const int fd = ready != 0 ? sl_local_peer_accept(source->fd, WAITING_MAX) : -EAGAIN;
+    if (fd >= 0)
+        accept_client(server, fd);
+    /* After an error the socket stays readable, so it rests until the next check of its file. */
+    source->events = fd >= 0 || fd == -EAGAIN ? POLLIN : 0;
     look_at_file(server);
 }
 

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "ports/os/local_peer.h"
 #include "ports/os/log.h"
 #include "ports/os/plain_text.h"
 #include "ports/os/process.h"
@@ -18,6 +19,9 @@
 #define BACKLOG 128 /* most other nodes whose start can be refused while this one hangs */
 #define TRIES   5
 #define TRY_NS  20000000
+
+/* Far below the control socket's bound, because every user may connect to a lock. */
+#define WAITING_MAX 16
 
 static struct ucred peer_of(int fd)
 {
@@ -58,7 +62,7 @@ static bool has_holder(const struct name *name, struct sl_process_name *who)
     const struct ucred peer = is_there ? peer_of(fd) : (struct ucred){0};
     *who = sl_process_name(peer.pid);
     if (fd >= 0)
-        close(fd);
+        sl_local_peer_close(fd);
     return is_there && may_hold(&peer);
 }
 
@@ -89,7 +93,7 @@ static int bind_name(struct sl_address_lock *lock, const struct sl_port_spec *po
 {
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd >= 0 && bind(fd, (const struct sockaddr *)&name->at, name->bytes) == 0 &&
-        listen(fd, BACKLOG) == 0) {
+        sl_local_peer_listen(fd, BACKLOG) == 0) {
         lock->fd = fd;
         return 0;
     }
@@ -213,13 +217,13 @@ pid_t sl_address_lock_refused(const struct sl_address_lock *lock)
 {
     pid_t refused = 0;
     for (int i = 0; lock->fd >= 0 && i <= BACKLOG; i++) {
-        int fd = accept4(lock->fd, NULL, NULL, SOCK_CLOEXEC);
+        int fd = sl_local_peer_accept(lock->fd, WAITING_MAX);
         if (fd < 0)
             break;
         struct ucred peer = peer_of(fd);
         if (may_hold(&peer))
             refused = peer.pid;
-        close(fd);
+        sl_local_peer_close(fd);
     }
     return refused;
 }

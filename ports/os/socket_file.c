@@ -10,6 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "ports/os/local_peer.h"
 #include "ports/os/process.h"
 
 int sl_socket_file_dial(const char *path, int type)
@@ -34,7 +35,7 @@ static int find_server(const char *path, struct sl_process_name *server)
     const int fd = sl_socket_file_dial(path, SOCK_STREAM);
     if (fd >= 0) {
         getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes);
-        close(fd);
+        sl_local_peer_close(fd);
     }
     *server = sl_process_name(peer.pid);
     /* A full backlog, and a socket of another type, such as a memif's. */

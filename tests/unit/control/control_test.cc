@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Clients of the control socket: their requests, and what becomes of silent ones.
+#include <netinet/in.h>
+
 #include "ports/control/client.h"
 #include "tests/unit/control/control_fixture.h"
 
@@ -171,6 +173,49 @@ TEST_F(Control, TheClientPastTheLastPlaceIsTurnedAway)
     close(fds_[0]);
     fds_.erase(fds_.begin());
     run(1000); // notices that a place is free
+    greeted();
+}
+
+// Sends a TCP socket whose last close() waits until the returned socket is closed.
+int send_lingering(int fd, int flags)
+{
+    static char bytes[65536];
+    const struct linger a_day = {1, 86400};
+    struct sockaddr_in at = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
+    socklen_t at_bytes = sizeof(at);
+    const int sink = socket(AF_INET, SOCK_STREAM, 0), slow = socket(AF_INET, SOCK_STREAM, 0);
+    EXPECT_EQ(bind(sink, (sockaddr *)&at, at_bytes), 0);
+    EXPECT_EQ(listen(sink, 1), 0);
+    getsockname(sink, (sockaddr *)&at, &at_bytes);
+    EXPECT_EQ(connect(slow, (sockaddr *)&at, at_bytes), 0);
+    while (send(slow, bytes, sizeof(bytes), MSG_DONTWAIT) > 0)
+        continue;
+    alignas(cmsghdr) char room[CMSG_SPACE(sizeof(int))] = {};
+    struct iovec part = {bytes, 1};
+    struct msghdr message = {nullptr, 0, &part, 1, room, sizeof(room), 0};
+    cmsghdr *rights = CMSG_FIRSTHDR(&message);
+    rights->cmsg_len = CMSG_LEN(sizeof(int));
+    rights->cmsg_level = SOL_SOCKET;
+    rights->cmsg_type = SCM_RIGHTS;
+    memcpy(CMSG_DATA(rights), &slow, sizeof(int));
+    if (sendmsg(fd, &message, flags) < 0) { // a kernel may lack urgent bytes
+        EXPECT_EQ(sendmsg(fd, &message, 0), 1);
+    }
+    setsockopt(slow, SOL_SOCKET, SO_LINGER, &a_day, sizeof(a_day));
+    close(slow);
+    return sink;
+}
+
+TEST_F(Control, ADescriptorThatIsSlowToCloseEndsOnlyItsSendersConnection)
+{
+    const int pass_rights = 83, yes = 1; // as before Linux 6.16
+    setsockopt(loop_.sources[1]->fd, SOL_SOCKET, pass_rights, &yes, sizeof(yes));
+    for (int flags : {0, (int)MSG_OOB}) {
+        const int fd = greeted();
+        fds_.push_back(send_lingering(fd, flags));
+        ask(fd, "hello");
+        EXPECT_TRUE(closed(fd));
+    }
     greeted();
 }
 

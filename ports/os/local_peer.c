@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/os/local_peer.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdint.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#ifndef SO_PASSRIGHTS
+#define SO_PASSRIGHTS 83
+#endif
+
+static unsigned waiting; /* threads in close_and_wait(); any thread reads and writes it */
+
+int sl_local_peer_listen(int fd, int backlog)
+{
+    const int no = 0;
+    (void)setsockopt(fd, SOL_SOCKET, SO_PASSRIGHTS, &no, sizeof(no));
+    return listen(fd, backlog);
+}
+
+int sl_local_peer_accept(int listener, unsigned waiting_max)
+{
+    if (__atomic_load_n(&waiting, __ATOMIC_RELAXED) >= waiting_max)
+        return -EBUSY;
+    const int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    return fd >= 0 ? fd : -errno;
+}
+
+ssize_t sl_local_peer_receive(int fd, void *out, size_t bytes)
+{
+    const int yes = 1;
+    struct iovec part = {out, bytes};
+    struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
+    /* Otherwise the kernel skips an urgent byte, and drops its descriptor. */
+    (void)setsockopt(fd, SOL_SOCKET, SO_OOBINLINE, &yes, sizeof(yes));
+    ssize_t got = recvmsg(fd, &message, MSG_PEEK | MSG_DONTWAIT);
+    if (got > 0 && (message.msg_flags & MSG_CTRUNC) != 0)
+        return -EPROTO;
+    if (got > 0)
+        got = recv(fd, out, (size_t)got, MSG_DONTWAIT);
+    return got >= 0 ? got : -errno;
+}
+
+static void *close_and_wait(void *fd)
+{
+    close((int)(intptr_t)fd);
+    __atomic_fetch_sub(&waiting, 1, __ATOMIC_RELAXED);
+    return NULL;
+}
+
+void sl_local_peer_close(int fd)
+{
+    char unread[16384];
+    ssize_t got;
+    pthread_t thread;
+    shutdown(fd, SHUT_RDWR); /* nothing more arrives */
+    do
+        got = sl_local_peer_receive(fd, unread, sizeof(unread));
+    while (got > 0 || got == -ECONNRESET); /* that error comes once, and may precede bytes */
+    if (got != -EPROTO) {
+        close(fd);
+        return;
+    }
+    /* Without a thread the socket stays open, and counts as waiting. */
+    __atomic_fetch_add(&waiting, 1, __ATOMIC_RELAXED);
+    if (pthread_create(&thread, NULL, close_and_wait, (void *)(intptr_t)fd) == 0)
+        pthread_detach(thread);
+}
