@@ -97,8 +97,10 @@ static void keep_follower(const struct sl_hook *hook, const char *control_socket
     for (unsigned wait_s = 1;; wait_s = 2 * wait_s < WAIT_S_MAX ? 2 * wait_s : WAIT_S_MAX) {
         time_t began_s = time(NULL);
         follower = fork();
-        if (follower == 0)
+        if (follower == 0) {
+            __atomic_store_n(&state->pid, getpid(), __ATOMIC_RELAXED);
             become_follower(hook, control_socket, keeper);
+        }
         while (follower > 0 && waitpid(follower, NULL, 0) < 0 && errno == EINTR)
             continue;
         end_program(state);

@@ -196,8 +196,11 @@ static void look_at_seeds(struct sl_daemon *d)
 
 static int open_control(struct sl_daemon *d)
 {
-    return sl_control_server_create(&d->server, &d->loop, &d->control, SL_CONTROL_PATIENCE,
-                                    &d->node);
+    const int rc =
+        sl_control_server_create(&d->server, &d->loop, &d->control, SL_CONTROL_PATIENCE, &d->node);
+    if (rc == 0 && d->hook.keeper >= 0)
+        sl_control_server_prefer(d->server, &d->hook.follower->pid);
+    return rc;
 }
 
 static int open_telemetry(struct sl_daemon *d)

@@ -14,6 +14,7 @@
 #include "ports/os/local_peer.h"
 #include "ports/os/log_event.h"
 
+#define CALL_LINE  "control socket: %s by uid %u, process %u: %s"
 #define KEPT_BYTES 65536u /* a larger buffer for output is freed when it is empty */
 
 #define DECLARE(name) extern const struct sl_request sl_##name##_requests[];
@@ -97,7 +98,6 @@ static const char *refusal_text(int error)
         {EPERM, "the node keeps this key for itself"},
         {ESHUTDOWN, "the node is leaving"},
         {ESRCH, "no group has this name"},
-        {EUSERS, "the last free connections are reserved for short requests"},
     };
     for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++) {
         if (refusals[i].error == error)
@@ -126,15 +126,26 @@ static void log_call(const struct sl_call *call, int status, const char *outcome
     sl_log_field_number(&event, "uid", call->uid);
     sl_log_field_number(&event, "process", call->pid);
     sl_log_field_number(&event, "error", (uint64_t)-status);
-    sl_log_event_line(call->request->is_routine ? SL_LOG_DEBUG : SL_LOG_NOTICE, &event,
-                      "control socket: %s by uid %u, process %u: %s", call->text, call->uid,
-                      call->pid, outcome);
+    const enum sl_log_level level = call->request->is_routine ? SL_LOG_DEBUG : SL_LOG_NOTICE;
+    if (call->may_change)
+        sl_log_event_line(level, &event, CALL_LINE, call->text, call->uid, call->pid, outcome);
+    else
+        sl_log_rate_line(&call->session->readers->refusals, sl_loop_now_ns(), level, &event,
+                         CALL_LINE, call->text, call->uid, call->pid, outcome);
+}
+
+static void end_watch(struct sl_call *call)
+{
+    if (call->watch == NULL)
+        return;
+    call->node->unwatch(call->node->context, call->watch);
+    call->session->readers->watches -= !call->may_change;
+    call->watch = NULL;
 }
 
 static void free_call(struct sl_call *call)
 {
-    if (call->watch != NULL)
-        call->node->unwatch(call->node->context, call->watch);
+    end_watch(call);
     if (call->capture != NULL)
         call->node->capture_end(call->node->context, call->capture);
     json_decref(call->arguments);
@@ -200,10 +211,16 @@ int sl_call_answer(struct sl_call *call, json_t *result)
     return result != NULL ? 0 : -ENOMEM;
 }
 
-int sl_call_follow(struct sl_call *call)
+int sl_call_watch(struct sl_call *call)
 {
-    call->is_endless = true;
-    return call->session->is_reserved ? -EUSERS : 0;
+    struct sl_node_watch *begun = NULL;
+    end_watch(call);
+    if (!call->may_change && call->session->readers->watches == SL_WATCHES_MAX / 2)
+        return sl_call_refuse(call, EMFILE, "readers have half of the node's watches; end one");
+    const int error = call->node->watch(call->node->context, &call->query, &begun);
+    call->watch = error == 0 ? begun : NULL;
+    call->session->readers->watches += call->watch != NULL && !call->may_change;
+    return error;
 }
 
 /* No output waits while a function runs for the first time, so the line may be sent directly. */

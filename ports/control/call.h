@@ -4,6 +4,7 @@
  * function and a row in a table, and describe it in PROTOCOL.md. Control thread. */
 #include "ports/control/json.h"
 #include "ports/control/protocol.h"
+#include "ports/os/log_rate.h"
 #include "ports/os/loop.h"
 
 __BEGIN_DECLS
@@ -26,9 +27,10 @@ struct sl_call {
     bool is_first;     /* the function runs for the first time */
 
     /* The function may set these: */
-    json_t *result; /* fields for the answer's last line */
-    char text[160]; /* the command for the log; at first the request's name */
-    char why[512];  /* the reason of a refusal; empty: the usual text of its errno */
+    json_t *result;  /* fields for the answer's last line */
+    bool is_endless; /* the answer has no end, so the client may read it late */
+    char text[160];  /* the command for the log; at first the request's name */
+    char why[512];   /* the reason of a refusal; empty: the usual text of its errno */
 
     /* The function keeps its position in these, which are zero at first: */
     uint64_t after;
@@ -43,7 +45,7 @@ struct sl_call {
     const struct sl_request *request;
     struct sl_control_session *session; /* NULL: the client has disconnected */
     uint32_t uid, pid;
-    bool is_pending, is_endless;
+    bool is_pending;
 };
 
 struct sl_request {
@@ -74,8 +76,8 @@ static inline int sl_call_page(int count)
     return count < 0 ? count : count == SL_CALL_ITEMS ? SL_CALL_MORE : 0;
 }
 
-/* Declares that the answer has no end. 0; -EUSERS: the connection is for short requests only. */
-int sl_call_follow(struct sl_call *call);
+/* Begins call->watch for call->query, in place of an earlier one. 0 or -errno. */
+int sl_call_watch(struct sl_call *call);
 
 /* Ends the answer with a new socket for the client, and closes the old connection. From then on,
  * sl_call_write() sends bytes to that socket. 0 or -errno. */
@@ -107,12 +109,18 @@ enum sl_control_end {
     SL_CONTROL_END_MEMORY,   /* ends now */
 };
 
+/* What all clients that may only read have in common. */
+struct sl_control_readers {
+    struct sl_log_rate refusals;
+    uint32_t watches;
+};
+
 struct sl_control_session {
     struct sl_source source;
+    struct sl_control_readers *readers;
     const struct sl_node_access *node;
     uint32_t uid, pid;    /* the client's, from the kernel */
     bool may_change;      /* may change the node; otherwise it may only read */
-    bool is_reserved;     /* its slot is reserved for short requests */
     bool has_asked;       /* it has sent a whole line */
     uint64_t deadline_ns; /* for its first line, or for reading on; UINT64_MAX: none */
     enum sl_control_end end;

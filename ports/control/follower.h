@@ -12,6 +12,7 @@ struct sl_follower {
     uint64_t last; /* sequence number of the last event that the program got */
     uint32_t life; /* the life of the node that numbered it (PROTOCOL.md); 0: none */
     /* The follower writes these, the hook and the node read them: */
+    int32_t pid;       /* the follower's own */
     int32_t group;     /* process group of the program; 0: none runs; the hook clears it, too */
     int32_t error;     /* why the program could not be started: an errno value */
     uint32_t failures; /* with --traffic: how many runs of the program have failed in a row */

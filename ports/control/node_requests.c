@@ -359,8 +359,7 @@ static int events(struct sl_call *call)
     json_int_t after = 0;
     int follows = 0;
     int error = sl_call_unpack(call, "{s?I, s?b}", "after", &after, "follow", &follows);
-    if (error == 0 && follows)
-        error = sl_call_follow(call);
+    call->is_endless = follows;
     if (error != 0)
         return error;
     if (call->is_first)
@@ -384,8 +383,9 @@ static int capture(struct sl_call *call)
     const struct sl_node_access *node = call->node;
     if (call->is_first) {
         struct sl_capture *begun;
-        int error = sl_call_follow(call);
-        if (error == 0 && (error = node->capture(node->context, &begun)) == 0) {
+        int error = node->capture(node->context, &begun);
+        if (error == 0) {
+            call->is_endless = true;
             call->capture = begun;
             error = sl_call_hand_over(call);
         }

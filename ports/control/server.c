@@ -14,6 +14,20 @@
 
 #define LOOK_NS     1000000000ull /* between two checks that the socket's file exists */
 #define WAITING_MAX 256           /* threads that drop the clients' descriptors */
+#define PLACES      (SL_CONTROL_ADMINS_MAX + SL_CONTROL_READERS_MAX)
+#define NEWCOMERS   16 /* the latest clients, which may be between two requests, and not idle */
+#define READERS_NS  5000000ull /* once readers have taken this time of a turn, no other one runs */
+
+enum rank { RANK_READER, RANK_ADMIN, RANK_ROOT, RANK_HOOK };
+
+struct client {
+    struct sl_control_session session;
+    enum rank rank;
+    uint32_t place;
+    uint64_t number;     /* counts.accepted when it came */
+    uint64_t active_ns;  /* when it last sent or read something */
+    uint64_t next_round; /* a reader does not run before this round */
+};
 
 struct sl_control_server {
     struct sl_source source; /* the listening socket */
@@ -23,30 +37,31 @@ struct sl_control_server {
     struct sl_control_listener listener;
     uint64_t restore_ns; /* earliest time to make the file again */
     struct sl_control_patience patience;
-    struct sl_control_session *clients[SL_CONTROL_CLIENTS_MAX]; /* NULL = free */
+    struct client *clients[PLACES]; /* admins, then readers; NULL = free */
+    const int32_t *hook_pid; /* the hook's process writes *hook_pid; NULL: there is no hook */
+    struct sl_control_readers readers;
+    struct sl_source next_turn; /* runs before the clients, if a reader was due in the last turn */
+    uint64_t round, readers_ns;
     struct sl_control_server_counts counts;
 };
 
-static void close_client(struct sl_control_server *server, struct sl_control_session *client)
+static void close_client(struct sl_control_server *server, struct client *client)
 {
-    for (uint32_t i = 0; i < SL_CONTROL_CLIENTS_MAX; i++) {
-        if (server->clients[i] == client)
-            server->clients[i] = NULL;
-    }
-    if (client->end == SL_CONTROL_END_PROTOCOL)
+    server->clients[client->place] = NULL;
+    if (client->session.end == SL_CONTROL_END_PROTOCOL)
         server->counts.ended_protocol++;
-    if (client->end == SL_CONTROL_END_SLOW) {
+    if (client->session.end == SL_CONTROL_END_SLOW) {
         server->counts.ended_slow++;
         SL_LOG(SL_LOG_WARNING,
                "control socket %s: a reader of events was too slow and was disconnected",
                server->listener.path);
     }
-    sl_loop_remove(server->loop, &client->source);
-    sl_control_session_close(client);
+    sl_loop_remove(server->loop, &client->session.source);
+    sl_control_session_close(&client->session);
     free(client);
 }
 
-static void end_idle(struct sl_control_server *server, struct sl_control_session *client)
+static void end_idle(struct sl_control_server *server, struct client *client)
 {
     server->counts.ended_idle++;
     close_client(server, client);
@@ -54,12 +69,38 @@ static void end_idle(struct sl_control_server *server, struct sl_control_session
 
 static void run_client(struct sl_source *source, short ready)
 {
-    struct sl_control_session *client = (struct sl_control_session *)source;
+    struct client *client = (struct client *)source;
     struct sl_control_server *server = source->context;
-    if (!sl_control_session_serve(client, ready, server->patience.unread_ms))
+    if (ready != 0)
+        client->active_ns = sl_loop_now_ns();
+    if (!sl_control_session_serve(&client->session, ready, server->patience.unread_ms))
         close_client(server, client);
-    else if (sl_loop_now_ns() >= client->deadline_ns)
+    else if (sl_loop_now_ns() >= client->session.deadline_ns)
         end_idle(server, client);
+}
+
+/* Each reader runs once in a round. A round takes several turns of the loop if it must, so that the
+ * number of readers does not decide how long all others wait. */
+static void run_reader(struct sl_source *source, short ready)
+{
+    struct client *client = (struct client *)source;
+    struct sl_control_server *server = source->context;
+    const uint64_t began_ns = sl_loop_now_ns();
+    server->next_turn.due_ns = source->due_ns = 0;
+    if (server->readers_ns >= READERS_NS || server->round < client->next_round)
+        return;
+    client->next_round = server->round + 1;
+    run_client(source, ready);
+    server->readers_ns += sl_loop_now_ns() - began_ns;
+}
+
+static void begin_turn(struct sl_source *source, short ready)
+{
+    struct sl_control_server *server = source->context;
+    (void)ready;
+    server->round += server->readers_ns < READERS_NS;
+    server->readers_ns = 0;
+    source->due_ns = UINT64_MAX;
 }
 
 static void refuse_client(struct sl_control_server *server, int fd)
@@ -71,54 +112,84 @@ static void refuse_client(struct sl_control_server *server, int fd)
     sl_local_peer_close(fd);
 }
 
-/* Returns a free slot among the first `places`. If there is none, disconnects the oldest client
- * that has sent no request, and returns its slot. */
-static uint32_t find_place(struct sl_control_server *server, uint32_t places)
+static bool is_idle(const struct sl_control_server *server, const struct client *client)
 {
-    uint32_t oldest = SL_CONTROL_CLIENTS_MAX;
-    for (uint32_t i = 0; i < places; i++) {
-        const struct sl_control_session *client = server->clients[i];
-        if (client == NULL)
+    return client->session.call == NULL && client->session.out_end == 0 &&
+           client->number + NEWCOMERS < server->counts.accepted;
+}
+
+static bool goes_before(const struct sl_control_server *server, const struct client *a,
+                        const struct client *b)
+{
+    if (is_idle(server, a) != is_idle(server, b))
+        return is_idle(server, a);
+    return a->rank != b->rank ? a->rank < b->rank : a->active_ns < b->active_ns;
+}
+
+/* Returns a free place, or that of the client that must give way; PLACES: there is none. Only root
+ * and the hook displace a client that is not idle. */
+static uint32_t find_place(const struct sl_control_server *server, enum rank rank, uid_t user)
+{
+    const uint32_t first = rank == RANK_READER ? SL_CONTROL_ADMINS_MAX : 0;
+    const uint32_t end = rank == RANK_READER ? PLACES : SL_CONTROL_ADMINS_MAX;
+    uint32_t own = 0, found = PLACES;
+    for (uint32_t i = first; i < end && rank == RANK_READER; i++)
+        own += server->clients[i] != NULL && server->clients[i]->session.uid == user;
+    for (uint32_t i = first; i < end; i++) {
+        const struct client *one = server->clients[i];
+        if (own == SL_CONTROL_READERS_EACH && (one == NULL || one->session.uid != user))
+            continue;
+        if (one == NULL)
             return i;
-        if (!client->has_asked && (oldest == SL_CONTROL_CLIENTS_MAX ||
-                                   client->deadline_ns < server->clients[oldest]->deadline_ns))
-            oldest = i;
+        if (one->rank != RANK_HOOK && (rank >= RANK_ROOT || is_idle(server, one)) &&
+            (found == PLACES || goes_before(server, one, server->clients[found])))
+            found = i;
     }
-    if (oldest < SL_CONTROL_CLIENTS_MAX)
-        end_idle(server, server->clients[oldest]);
-    return oldest;
+    return found;
+}
+
+static enum rank rank_of(const struct sl_control_server *server, int fd, const struct ucred *peer)
+{
+    if (peer->uid != 0 && peer->uid != server->listener.rights.owner)
+        return sl_control_rights_of_peer(&server->listener.rights, fd) ? RANK_ADMIN : RANK_READER;
+    const pid_t hook = server->hook_pid ? __atomic_load_n(server->hook_pid, __ATOMIC_RELAXED) : 0;
+    return hook != 0 && peer->pid == hook ? RANK_HOOK : RANK_ROOT;
 }
 
 static void accept_client(struct sl_control_server *server, int fd)
 {
-    const uint32_t for_all = SL_CONTROL_CLIENTS_MAX - SL_CONTROL_CLIENTS_RESERVED;
-    bool may_change = sl_control_rights_of_peer(&server->listener.rights, fd);
-    uint32_t place = find_place(server, may_change ? SL_CONTROL_CLIENTS_MAX : for_all);
-    struct sl_control_session *client =
-        place < SL_CONTROL_CLIENTS_MAX ? calloc(1, sizeof(*client)) : NULL;
-    if (client == NULL || sl_loop_add(server->loop, &client->source) != 0) {
+    struct ucred peer = {.uid = (uid_t)-1};
+    socklen_t peer_bytes = sizeof(peer);
+    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &peer_bytes);
+    const enum rank rank = rank_of(server, fd, &peer);
+    const uint32_t place = find_place(server, rank, peer.uid);
+    struct client *client = place < PLACES ? calloc(1, sizeof(*client)) : NULL;
+    if (client == NULL || sl_loop_add(server->loop, &client->session.source) != 0) {
         free(client);
         refuse_client(server, fd);
         return;
     }
-    struct ucred peer = {.pid = 0};
-    socklen_t peer_bytes = sizeof(peer);
-    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &peer_bytes);
-    client->uid = peer.uid;
-    client->pid = (uint32_t)peer.pid;
-    client->may_change = may_change;
-    client->node = server->node;
-    client->deadline_ns = sl_loop_now_ns() + server->patience.first_ms * 1000000ull;
-    client->is_reserved = place >= for_all;
-    client->source = (struct sl_source){
+    if (server->clients[place] != NULL)
+        end_idle(server, server->clients[place]);
+    server->clients[place] = client;
+    client->rank = rank;
+    client->place = place;
+    client->number = server->counts.accepted++;
+    client->active_ns = sl_loop_now_ns();
+    struct sl_control_session *session = &client->session;
+    session->uid = peer.uid;
+    session->pid = (uint32_t)peer.pid;
+    session->may_change = rank != RANK_READER;
+    session->node = server->node;
+    session->readers = &server->readers;
+    session->deadline_ns = client->active_ns + server->patience.first_ms * 1000000ull;
+    session->source = (struct sl_source){
         .fd = fd,
         .events = POLLIN,
-        .due_ns = client->deadline_ns,
-        .run = run_client,
+        .due_ns = session->deadline_ns,
+        .run = rank == RANK_READER ? run_reader : run_client,
         .context = server,
     };
-    server->clients[place] = client;
-    server->counts.accepted++;
 }
 
 static void restore(struct sl_control_server *server)
@@ -152,6 +223,7 @@ static void run_server(struct sl_source *source, short ready)
     /* After an error the socket stays readable, so it rests until the next check of its file. */
     source->events = fd >= 0 || fd == -EAGAIN ? POLLIN : 0;
     look_at_file(server);
+    sl_log_rate_flush(&server->readers.refusals, sl_loop_now_ns());
 }
 
 static void close_server(struct sl_source *source)
@@ -179,24 +251,33 @@ int sl_control_server_create(struct sl_control_server **out, struct sl_loop *loo
                                             .close = close_server,
                                             .context = server};
         error = sl_loop_add(loop, &server->source);
-        if (error)
-            sl_control_listener_close(&server->listener);
     }
+    server->next_turn =
+        (struct sl_source){.fd = -1, .due_ns = UINT64_MAX, .run = begin_turn, .context = server};
+    if (error == 0)
+        error = sl_loop_add(loop, &server->next_turn);
     if (error)
-        free(server);
+        sl_control_server_destroy(server);
     else
         *out = server;
     return error;
+}
+
+void sl_control_server_prefer(struct sl_control_server *server, const int32_t *pid)
+{
+    server->hook_pid = pid;
 }
 
 void sl_control_server_destroy(struct sl_control_server *server)
 {
     if (server == NULL)
         return;
-    for (uint32_t i = 0; i < SL_CONTROL_CLIENTS_MAX; i++) {
+    for (uint32_t i = 0; i < PLACES; i++) {
         if (server->clients[i] != NULL)
             close_client(server, server->clients[i]);
     }
+    sl_log_rate_finish(&server->readers.refusals);
+    sl_loop_remove(server->loop, &server->next_turn);
     sl_loop_remove(server->loop, &server->source);
     sl_control_listener_close(&server->listener);
     free(server);

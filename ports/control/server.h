@@ -10,11 +10,11 @@
 
 __BEGIN_DECLS
 
-#define SL_CONTROL_CLIENTS_MAX 32
-
-/* This many slots are reserved for clients that may change the node, and allow no endless
- * streams. */
-#define SL_CONTROL_CLIENTS_RESERVED 4
+/* Clients that may change the node, and those that may only read, have separate places. Together
+ * they stay well below the usual limit of 1,024 descriptors. */
+#define SL_CONTROL_ADMINS_MAX   512
+#define SL_CONTROL_READERS_MAX  128
+#define SL_CONTROL_READERS_EACH 64 /* of one user */
 
 struct sl_control_server; /* opaque */
 
@@ -28,7 +28,7 @@ struct sl_control_patience {
 struct sl_control_server_counts {
     uint64_t accepted;
     uint64_t refused;        /* clients refused because the server was full */
-    uint64_t ended_idle;     /* clients that were idle for longer than sl_control_patience allows */
+    uint64_t ended_idle;     /* clients that exceeded sl_control_patience, or gave way to another */
     uint64_t ended_protocol; /* clients that sent a line that was too long */
     uint64_t ended_slow;     /* did not read events before the node had to forget them */
 };
@@ -43,6 +43,9 @@ int sl_control_server_create(struct sl_control_server **server, struct sl_loop *
                              const struct sl_control_place *place,
                              struct sl_control_patience patience,
                              const struct sl_node_access *node);
+
+/* The process *pid, which may change at any time, always gets a place and never gives way. */
+void sl_control_server_prefer(struct sl_control_server *server, const int32_t *pid);
 
 /* Disconnects all clients and removes the socket's file. NULL is allowed. */
 void sl_control_server_destroy(struct sl_control_server *server);

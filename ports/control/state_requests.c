@@ -105,13 +105,8 @@ static int state(struct sl_call *call)
  * under way, call->after is 0. */
 static int begin_watch(struct sl_call *call)
 {
-    const struct sl_node_access *node = call->node;
-    struct sl_node_watch *begun = NULL;
-    if (call->watch != NULL)
-        node->unwatch(node->context, call->watch);
     call->after = call->query.after_id = 0;
-    const int error = node->watch(node->context, &call->query, &begun);
-    call->watch = error == 0 ? begun : NULL;
+    const int error = sl_call_watch(call);
     return error != 0 ? error : SL_CALL_MORE;
 }
 
@@ -135,7 +130,8 @@ static int put_changes(struct sl_call *call)
 static int watch(struct sl_call *call)
 {
     if (call->is_first) {
-        const int error = sl_call_follow(call) != 0 ? -EUSERS : take_query(call);
+        const int error = take_query(call);
+        call->is_endless = true;
         return error != 0 ? error : begin_watch(call);
     }
     if (call->after != 0)

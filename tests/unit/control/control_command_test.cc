@@ -142,6 +142,8 @@ int status_for_reader(const struct sl_node_access *node, const std::string &requ
     int ends[2];
     char line[8192] = "";
     struct sl_control_session session = {};
+    struct sl_control_readers readers = {};
+    session.readers = &readers;
     EXPECT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
     session.source.fd = ends[0];
     session.node = node;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Clients of the control socket: their requests, and what becomes of silent ones.
 #include <netinet/in.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
 
 #include "ports/control/client.h"
 #include "tests/unit/control/control_fixture.h"
@@ -129,51 +131,126 @@ TEST_F(Control, AClientThatDoesNotReadItsAnswersIsDisconnectedInTime)
     EXPECT_EQ(counts().ended_idle, 1u);
 }
 
-TEST_F(Control, FollowersInAllPlacesDoNotLockTheOperatorOut)
+class ControlPlaces : public Control
 {
-    const int followers = SL_CONTROL_CLIENTS_MAX - SL_CONTROL_CLIENTS_RESERVED;
-    for (int i = 0; i < followers; i++)
-        ask(greeted(), "events", FOLLOW);
-    int operators = greeted();
-    ask(operators, "events", FOLLOW);
-    EXPECT_EQ(answer(operators).status, EUSERS);
-    ask(operators, "info");
-    EXPECT_EQ(answer(operators).status, 0);
-}
-
-TEST_F(Control, SilentClientsInAllPlacesDoNotLockTheOperatorOut)
-{
-    int following = greeted();
-    ask(following, "events", FOLLOW);
-    int oldest = connect_client();
-    for (int i = 1; i < SL_CONTROL_CLIENTS_MAX; i++) {
-        if (i > 1)
-            connect_client();
-        while (counts().accepted < 1u + (unsigned)i)
-            run(1000);
+  protected:
+    void SetUp() override
+    {
+        struct rlimit files;
+        Control::SetUp();
+        getrlimit(RLIMIT_NOFILE, &files);
+        files.rlim_cur = std::max<rlim_t>(files.rlim_cur, 2048);
+        if (geteuid() != 0 || setrlimit(RLIMIT_NOFILE, &files) != 0)
+            GTEST_SKIP() << "it needs root, to become other users, and 2,048 descriptors";
+        const struct sl_control_place place = {path_.c_str(), "", 0666, "54321"};
+        sl_control_server_destroy(server_);
+        ASSERT_EQ(
+            sl_control_server_create(&server_, &loop_, &place, {3600000, 3600000}, fake_.node()),
+            0);
+        ASSERT_EQ(chmod(dir_.path().c_str(), 0755), 0);
     }
-    EXPECT_EQ(counts().accepted, (uint64_t)SL_CONTROL_CLIENTS_MAX);
-    ask(greeted(), "info");
-    EXPECT_EQ(answer(fds_.back()).status, 0);
-    EXPECT_EQ(counts().ended_idle, 1u);
-    EXPECT_TRUE(closed(oldest)) << "it gave way";
-    EXPECT_EQ(counts().refused, 0u);
+    int connect_as(uid_t user)
+    {
+        EXPECT_EQ(seteuid(user), 0);
+        const int fd = connect_client();
+        EXPECT_EQ(seteuid(0), 0);
+        return fd;
+    }
+    // Returns the first of the clients. Each is idle after its hello, or follows events.
+    int crowd(uid_t user, int count, bool follows)
+    {
+        for (int i = 0; i < count; i++) {
+            EXPECT_EQ(status_of(connect_as(user), "hello"), 0);
+            if (follows)
+                ask(fds_.back(), "events", FOLLOW);
+        }
+        return *(fds_.end() - count);
+    }
+};
+
+TEST_F(ControlPlaces, TheLongestIdleClientGivesWay)
+{
+    const int following = crowd(0, 1, true), active = greeted();
+    const int oldest = crowd(0, SL_CONTROL_ADMINS_MAX - 2, false);
+    EXPECT_EQ(status_of(active, "hello"), 0);
+    crowd(4711, 1, false);
+    EXPECT_EQ(counts().ended_idle, 0u) << "a reader has a place of its own";
+    greeted();
+    EXPECT_EQ(status_of(active, "hello"), 0);
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "x");
-    EXPECT_EQ(answer(following).number("sequence"), 1u);
+    ASSERT_EQ(answer(following).number("sequence"), 1u);
+    EXPECT_TRUE(closed(oldest));
 }
 
-TEST_F(Control, TheClientPastTheLastPlaceIsTurnedAway)
+TEST_F(ControlPlaces, FollowersInAllPlacesStopNeitherRootNorTheHook)
 {
-    for (int i = 0; i < SL_CONTROL_CLIENTS_MAX; i++)
-        greeted();
-    int fd = connect_client();
-    EXPECT_EQ(answer(fd).status, EUSERS);
-    EXPECT_TRUE(closed(fd));
+    static int32_t pid;
+    pid = getpid();
+    sl_control_server_prefer(server_, &pid);
+    const int hook = crowd(0, 1, true);
+    pid = 0;
+    crowd(0, SL_CONTROL_ADMINS_MAX, true);
+    EXPECT_EQ(status_of(crowd(0, 2, false), "info"), 0);
+    fake_.add_event(SL_EVENT_MEMBER_DEAD, "x");
+    EXPECT_EQ(answer(hook).number("sequence"), 1u);
+}
+
+TEST_F(ControlPlaces, AReaderHasAShareAndDisplacesNoAdmin)
+{
+    const int silent = connect_client(), other = crowd(4712, 1, false);
+    crowd(4711, SL_CONTROL_READERS_MAX, false);
+    crowd(4711, SL_CONTROL_READERS_EACH, true);
+    EXPECT_EQ(status_of(connect_as(4711), "hello"), EUSERS);
     EXPECT_EQ(counts().refused, 1u);
-    close(fds_[0]);
-    fds_.erase(fds_.begin());
-    run(1000); // notices that a place is free
-    greeted();
+    EXPECT_EQ(status_of(silent, "hello"), 0);
+    EXPECT_EQ(status_of(other, "hello"), 0);
+}
+
+TEST_F(ControlPlaces, ReadersLeaveHalfOfTheWatches)
+{
+    fake_.soft.change(FakeSoft::item("n2", "load", 1));
+    const auto watches = [&](uid_t user) {
+        ask(connect_as(user), "watch");
+        return answer(fds_.back()).more;
+    };
+    for (int i = 0; i < SL_WATCHES_MAX; i++)
+        EXPECT_EQ(watches(4711), i < SL_WATCHES_MAX / 2);
+    shutdown(fds_[0], SHUT_RDWR);
+    while (fake_.soft.watches() == SL_WATCHES_MAX / 2)
+        run(1000);
+    EXPECT_TRUE(watches(4711));
+    EXPECT_TRUE(watches(0));
+}
+
+TEST_F(ControlPlaces, CostlyReadersTakeTurnsOneByOne)
+{
+    static int runs;
+    runs = 0;
+    const_cast<sl_node_access *>(fake_.node())->keys = [](void *, struct sl_node_keys *) {
+        for (const uint64_t end_ns = sl_loop_now_ns() + 6000000; sl_loop_now_ns() < end_ns;)
+            continue;
+        runs++;
+        return -ENOSYS;
+    };
+    crowd(4711, 4, false);
+    for (int fd : fds_)
+        say(fd, request("keyring") + request("keyring") + request("keyring"));
+    run(0);
+    EXPECT_LE(runs, 1);
+    EXPECT_EQ(answer(fds_.back()).status, ENOSYS);
+    EXPECT_LE(runs, 7) << "the last reader does not wait for all requests of the others";
+}
+
+TEST_F(ControlPlaces, AReadersRefusalsTakeALineASecond)
+{
+    const int fd = connect_as(4711);
+    const uint64_t began_ns = sl_loop_now_ns();
+    testing::internal::CaptureStderr();
+    for (int i = 0; i < 200; i++)
+        EXPECT_EQ(status_of(fd, "leave"), EACCES);
+    const std::string said = testing::internal::GetCapturedStderr();
+    EXPECT_LE((uint64_t)std::count(said.begin(), said.end(), '\n'),
+              2 + (sl_loop_now_ns() - began_ns) / 1000000000);
 }
 
 // Sends a TCP socket whose last close() waits until the returned socket is closed.
