@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/config/machine_address.h"
 
-#include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <stdio.h>
@@ -67,36 +66,13 @@ static struct sl_seed_place place_of(const struct sl_options *o, const struct sl
     return (struct sl_seed_place){.exists = true};
 }
 
-/* Finds the name of an interface that has the address `ip`; only `wanted` counts, unless that is
- * empty. An address with a label has a name such as eth0:1. */
-static bool find_interface(const char *wanted, bool is_v6, const uint8_t *ip, char name[IFNAMSIZ])
-{
-    const size_t at =
-        is_v6 ? offsetof(struct sockaddr_in6, sin6_addr) : offsetof(struct sockaddr_in, sin_addr);
-    const size_t bytes = strcspn(wanted, ":");
-    struct ifaddrs *all = NULL;
-    name[0] = '\0';
-    if (getifaddrs(&all) != 0)
-        return false;
-    for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
-        const bool is_wanted = bytes == 0 || (strcspn(one->ifa_name, ":") == bytes &&
-                                              memcmp(one->ifa_name, wanted, bytes) == 0);
-        if (is_wanted && one->ifa_addr != NULL &&
-            one->ifa_addr->sa_family == (is_v6 ? AF_INET6 : AF_INET) &&
-            memcmp((const uint8_t *)one->ifa_addr + at, ip, is_v6 ? 16 : 4) == 0)
-            snprintf(name, IFNAMSIZ, "%s", one->ifa_name);
-    }
-    freeifaddrs(all);
-    return name[0] != '\0';
-}
-
 /* The kernel lends an interface without an address that of another one. With two planes, that is
  * the other plane's. */
 static bool is_borrowed(const struct sl_options *o, bool is_v6, const struct sl_own_address *found)
 {
     char name[IFNAMSIZ];
     return sl_options_has_planes(o) && found->set &&
-           !find_interface(o->port.device, is_v6, found->ip, name);
+           !sl_own_address_interface(o->port.device, is_v6, found->ip, name);
 }
 
 /* An address of one family, and the words that explain its choice. */
@@ -204,7 +180,7 @@ bool sl_machine_address_has_link(const struct sl_options *o)
 static bool read_mtu(bool is_v6, const uint8_t *ip, struct ifreq *interface)
 {
     memset(interface, 0, sizeof(*interface));
-    if (!find_interface("", is_v6, ip, interface->ifr_name))
+    if (!sl_own_address_interface("", is_v6, ip, interface->ifr_name))
         return false;
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     bool is_read = fd >= 0 && ioctl(fd, SIOCGIFMTU, interface) == 0;

@@ -16,6 +16,7 @@
 #include "ports/device/memif_socket.h"
 #include "ports/net/address_guard.h"
 #include "ports/net/mac.h"
+#include "ports/os/clocks.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 #include "ports/os/plain_text.h"
@@ -121,6 +122,7 @@ static void link_report(struct sl_troubles *troubles, const struct sl_options *o
 #define ADDRESS_NS_MIN     25000000ull
 #define ADDRESS_NS_LACKING 250000000ull
 #define ADDRESS_NS_MAX     5000000000ull
+#define REST_FACTOR        20 /* looks take at most one part in 20 of the time */
 
 /* The first node of a cluster may try addresses for days, which must not fill the log. */
 #define TRIES_SHOWN 8
@@ -222,9 +224,10 @@ static bool keeper_has_moved(struct sl_port_keeper *k)
     struct sl_options *o = k->options;
     uint64_t now_ns = sl_loop_now_ns();
     bool is_lost = k->own->port->is_lost; /* the last attempt failed */
-    if (o->port.kind != SL_PORT_UDP ||
+    if (o->port.kind != SL_PORT_UDP || now_ns < k->rest_ns ||
         (!is_lost && !k->watch.addresses_changed && now_ns < RTE_MIN(k->address_ns, k->turn_ns)))
         return false;
+    const uint64_t cpu_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID);
     bool has_moved = keeper_search(k) || if_nametoindex(o->port.device) != k->interface;
     k->address_wait_ns = k->watch.addresses_changed
                              ? ADDRESS_NS_MIN
@@ -235,6 +238,9 @@ static bool keeper_has_moved(struct sl_port_keeper *k)
     k->watch.addresses_changed = false;
     __atomic_store_n(&k->own->port->kernel_link,
                      sl_machine_address_has_link(o) ? SL_LINK_UP : SL_LINK_DOWN, __ATOMIC_RELAXED);
+    /* A look reads all of the machine's addresses several times, and there may be thousands. */
+    const uint64_t took_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID) - cpu_ns;
+    k->rest_ns = now_ns + RTE_MIN(REST_FACTOR * took_ns, ADDRESS_NS_MAX);
     return (has_moved || is_lost) && !o->lacks_address;
 }
 

@@ -27,6 +27,7 @@ struct sl_port_keeper {
     struct sl_link_watch watch;
     uint64_t address_ns;      /* udp: when to look next whether the machine has another address */
     uint64_t address_wait_ns; /* between the last look and the next */
+    uint64_t rest_ns;         /* no look before this time, whatever has changed */
     struct sl_address_search search;
     uint64_t turn_ns;      /* when the search's turn ends */
     uint32_t tries;        /* addresses that the node has left because no member answered */

@@ -27,6 +27,12 @@ static struct sl_own_address of(const struct sockaddr *address)
     return found;
 }
 
+static bool has_ip(const struct ifaddrs *one, bool is_v6, const uint8_t *ip)
+{
+    return one->ifa_addr != NULL && one->ifa_addr->sa_family == (is_v6 ? AF_INET6 : AF_INET) &&
+           memcmp(of(one->ifa_addr).ip, ip, is_v6 ? 16 : 4) == 0;
+}
+
 /* Others cannot reach this machine by a loopback or link-local address. */
 static bool is_useful(const struct sl_own_address *a, bool is_v6)
 {
@@ -198,22 +204,29 @@ struct sl_own_address sl_own_address_by_number(const char *interface, bool is_v6
     return one.set ? own_towards(interface, is_v6, one.ip) : one;
 }
 
-struct sl_own_address sl_own_address_beside(const struct sl_own_address *other, bool is_v6)
+bool sl_own_address_interface(const char *wanted, bool is_v6, const uint8_t *ip, char *name)
 {
-    struct sl_own_address found = {.set = false};
-    char interface[IFNAMSIZ] = "";
+    const size_t bytes = strcspn(wanted, ":");
     struct ifaddrs *all = NULL;
+    name[0] = '\0';
     if (getifaddrs(&all) != 0)
-        return found;
+        return false;
     for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
-        if (one->ifa_addr == NULL || one->ifa_addr->sa_family != (is_v6 ? AF_INET : AF_INET6))
-            continue;
-        struct sl_own_address here = of(one->ifa_addr);
-        if (memcmp(here.ip, other->ip, sizeof(here.ip)) == 0)
-            snprintf(interface, sizeof(interface), "%s", one->ifa_name);
+        const bool is_wanted = bytes == 0 || (strcspn(one->ifa_name, ":") == bytes &&
+                                              memcmp(one->ifa_name, wanted, bytes) == 0);
+        if (is_wanted && has_ip(one, is_v6, ip))
+            snprintf(name, IFNAMSIZ, "%s", one->ifa_name);
     }
     freeifaddrs(all);
-    return interface[0] != '\0' ? first_of(interface, is_v6, IFF_UP, 0) : found;
+    return name[0] != '\0';
+}
+
+struct sl_own_address sl_own_address_beside(const struct sl_own_address *other, bool is_v6)
+{
+    char interface[IFNAMSIZ];
+    if (!sl_own_address_interface("", !is_v6, other->ip, interface))
+        return (struct sl_own_address){.set = false};
+    return first_of(interface, is_v6, IFF_UP, 0);
 }
 
 enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const uint8_t *ip)
@@ -224,10 +237,7 @@ enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const 
         return state;
     for (const struct ifaddrs *one = all; one != NULL && state != SL_OWN_USABLE;
          one = one->ifa_next) {
-        if (one->ifa_addr == NULL || one->ifa_addr->sa_family != (is_v6 ? AF_INET6 : AF_INET))
-            continue;
-        struct sl_own_address here = of(one->ifa_addr);
-        if (memcmp(here.ip, ip, is_v6 ? 16 : 4) == 0)
+        if (has_ip(one, is_v6, ip))
             state = (one->ifa_flags & IFF_RUNNING) != 0 ? SL_OWN_USABLE : SL_OWN_UNLINKED;
     }
     freeifaddrs(all);

@@ -40,4 +40,8 @@ enum sl_own_state {
 /* Returns the state of an address of this machine. A non-empty `interface` limits the search. */
 enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const uint8_t *ip);
 
+/* Writes the name (IFNAMSIZ bytes) of an interface that has the address `ip`; only `wanted` counts,
+ * unless that is empty. An address with a label has a name such as eth0:1. */
+bool sl_own_address_interface(const char *wanted, bool is_v6, const uint8_t *ip, char *name);
+
 __END_DECLS
