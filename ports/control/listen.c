@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,10 +51,7 @@ static bool allows_further_groups(const struct sl_control_rights *rights, uid_t 
 
 bool sl_control_rights_of_peer(const struct sl_control_rights *rights, int fd)
 {
-    struct ucred peer;
-    socklen_t bytes = sizeof(peer);
-    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes) != 0)
-        return false;
+    const struct ucred peer = sl_local_peer(fd);
     return sl_control_rights_allow(rights, peer.uid, &peer.gid, 1) ||
            allows_further_groups(rights, peer.uid, fd);
 }
@@ -65,13 +63,6 @@ bool sl_control_rights_of_peer(const struct sl_control_rights *rights, int fd)
 #define PATIENCE_MS 5000
 #define PATH_BYTES  sizeof(((struct sl_control_listener *)0)->path)
 #define LOCK_BYTES  (PATH_BYTES + 8)
-
-static struct sockaddr_un address_of(const char *path)
-{
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    memcpy(address.sun_path, path, strlen(path) + 1);
-    return address;
-}
 
 static int log_failure(const char *path, const char *what, int error)
 {
@@ -162,7 +153,8 @@ static int finish_file(const struct sl_control_place *place, gid_t group, int fd
  * the file has its group. */
 static int bind_and_listen(struct sl_control_listener *l, const struct sl_control_place *place)
 {
-    struct sockaddr_un address = address_of(l->path);
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    strcpy(address.sun_path, l->path);
     struct stat file = {.st_ino = 0};
     gid_t group, admins;
     int error = find_group(l->path, "group", place->group, &group);
@@ -189,23 +181,13 @@ static int bind_and_listen(struct sl_control_listener *l, const struct sl_contro
     return error;
 }
 
-static void find_directory(const char *path, char directory[PATH_BYTES])
-{
-    snprintf(directory, PATH_BYTES, "%s", path);
-    char *slash = strrchr(directory, '/');
-    if (slash == NULL)
-        memcpy(directory, ".", 2);
-    else
-        slash[slash == directory] = '\0';
-}
-
 /* Makes the socket's directory if it is missing. Only then is the umask changed, which other
  * threads share. The directory is never removed, because a container that has mounted it would keep
  * the deleted one. 0 or -errno. */
 static int make_directory(const struct sl_control_listener *l)
 {
-    char directory[PATH_BYTES];
-    find_directory(l->path, directory);
+    char path[PATH_BYTES];
+    const char *directory = dirname(strcpy(path, l->path));
     if (access(directory, F_OK) == 0)
         return 0;
     mode_t mask = umask(0022);

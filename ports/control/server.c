@@ -158,9 +158,7 @@ static enum rank rank_of(const struct sl_control_server *server, int fd, const s
 
 static void accept_client(struct sl_control_server *server, int fd)
 {
-    struct ucred peer = {.uid = (uid_t)-1};
-    socklen_t peer_bytes = sizeof(peer);
-    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &peer_bytes);
+    const struct ucred peer = sl_local_peer(fd);
     const enum rank rank = rank_of(server, fd, &peer);
     const uint32_t place = find_place(server, rank, peer.uid);
     struct client *client = place < PLACES ? calloc(1, sizeof(*client)) : NULL;

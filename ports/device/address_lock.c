@@ -23,14 +23,6 @@
 /* Far below the control socket's bound, because every user may connect to a lock. */
 #define WAITING_MAX 16
 
-static struct ucred peer_of(int fd)
-{
-    struct ucred peer = {0};
-    socklen_t bytes = sizeof(peer);
-    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes);
-    return peer;
-}
-
 static bool may_hold(const struct ucred *peer)
 {
     return peer->uid == 0 || peer->uid == geteuid();
@@ -59,7 +51,7 @@ static bool has_holder(const struct name *name, struct sl_process_name *who)
 {
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     bool is_there = fd >= 0 && connect(fd, (const struct sockaddr *)&name->at, name->bytes) == 0;
-    const struct ucred peer = is_there ? peer_of(fd) : (struct ucred){0};
+    const struct ucred peer = is_there ? sl_local_peer(fd) : (struct ucred){0};
     *who = sl_process_name(peer.pid);
     if (fd >= 0)
         sl_local_peer_close(fd);
@@ -220,7 +212,7 @@ pid_t sl_address_lock_refused(const struct sl_address_lock *lock)
         int fd = sl_local_peer_accept(lock->fd, WAITING_MAX);
         if (fd < 0)
             break;
-        struct ucred peer = peer_of(fd);
+        struct ucred peer = sl_local_peer(fd);
         if (may_hold(&peer))
             refused = peer.pid;
         sl_local_peer_close(fd);

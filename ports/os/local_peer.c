@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <pthread.h>
 #include <stdint.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #ifndef SO_PASSRIGHTS
@@ -12,6 +11,14 @@
 #endif
 
 static unsigned waiting; /* threads in close_and_wait(); any thread reads and writes it */
+
+struct ucred sl_local_peer(int fd)
+{
+    struct ucred peer = {.uid = (uid_t)-1, .gid = (gid_t)-1};
+    socklen_t bytes = sizeof(peer);
+    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes);
+    return peer;
+}
 
 int sl_local_peer_listen(int fd, int backlog)
 {

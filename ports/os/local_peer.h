@@ -3,9 +3,12 @@
 /* UNIX stream sockets whose peer may be any user. He can attach a descriptor to his bytes, and the
  * thread that drops it last waits as long as he has chosen (SO_LINGER). recv() and close() drop
  * such descriptors; these functions never do. Any thread. */
-#include <sys/types.h>
+#include <sys/socket.h>
 
 __BEGIN_DECLS
+
+/* Returns who the peer was when it connected; without a peer, process 0 of user and group -1. */
+struct ucred sl_local_peer(int fd);
 
 /* Like listen(). From Linux 6.16 on, the kernel then refuses the peers' descriptors. */
 int sl_local_peer_listen(int fd, int backlog);

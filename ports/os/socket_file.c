@@ -30,14 +30,10 @@ int sl_socket_file_dial(const char *path, int type)
 /* Returns 0 if a process serves the socket; -ECONNREFUSED: none does. */
 static int find_server(const char *path, struct sl_process_name *server)
 {
-    struct ucred peer = {0};
-    socklen_t bytes = sizeof(peer);
     const int fd = sl_socket_file_dial(path, SOCK_STREAM);
-    if (fd >= 0) {
-        getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes);
+    *server = sl_process_name(sl_local_peer(fd).pid);
+    if (fd >= 0)
         sl_local_peer_close(fd);
-    }
-    *server = sl_process_name(peer.pid);
     /* A full backlog, and a socket of another type, such as a memif's. */
     return fd >= 0 || fd == -EAGAIN || fd == -EPROTOTYPE ? 0 : fd;
 }
