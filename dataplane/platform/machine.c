@@ -5,7 +5,6 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <ifaddrs.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <net/if.h>
@@ -18,6 +17,7 @@
 #include <unistd.h>
 
 #include "lib/base/mix.h"
+#include "ports/device/own_address.h"
 
 /* ---- the kernel's files ---- */
 
@@ -106,29 +106,21 @@ struct place {
     in_addr_t address, mask;
 };
 
-static in_addr_t address_of(const struct sockaddr *address)
-{
-    return ((const struct sockaddr_in *)(const void *)address)->sin_addr.s_addr;
-}
-
 static struct place find(const struct sl_endpoint *claimed, const struct sl_endpoint *bound)
 {
     const struct sl_endpoint *own = sl_endpoint_is_set(bound) ? bound : claimed;
     struct place place = {.interface = ""};
-    struct ifaddrs *all = NULL;
-    if (!sl_endpoint_is_v4(own) || getifaddrs(&all) != 0)
+    if (!sl_endpoint_is_v4(own))
         return place;
+    struct sl_address_list list = sl_own_address_list(false);
     memcpy(&place.address, own->ip + sizeof(SL_V4_PREFIX), sizeof(place.address));
-    for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
-        if (one->ifa_addr == NULL || one->ifa_addr->sa_family != AF_INET ||
-            address_of(one->ifa_addr) != place.address)
+    for (uint32_t i = 0; i < list.count; i++) {
+        if (memcmp(list.all[i].address.ip, &place.address, sizeof(place.address)) != 0)
             continue;
-        place.mask = address_of(one->ifa_netmask);
-        snprintf(place.interface, sizeof(place.interface),
-                 "%.*s", /* without a label, as in eth0:1 */
-                 (int)strcspn(one->ifa_name, ":"), one->ifa_name);
+        place.mask = htonl((uint32_t)(UINT64_MAX << (32 - list.all[i].about.ifa_prefixlen)));
+        if_indextoname(list.all[i].about.ifa_index, place.interface);
     }
-    freeifaddrs(all);
+    free(list.all);
     return place;
 }
 

@@ -3,9 +3,9 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <ifaddrs.h>
 #include <net/if.h>
 #include <net/if_arp.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -15,6 +15,7 @@
 #include <linux/sockios.h>
 
 #include "lib/starling/endpoint.h"
+#include "ports/device/own_address.h"
 
 static int ask(const char *name, unsigned long what, struct ifreq *request)
 {
@@ -114,51 +115,33 @@ int sl_interface_stop_merging(const char *name)
 
 /* ---- the kernel's addresses ---- */
 
-struct wanted {
-    const uint8_t *v4, *v6; /* NULL: none of that family */
-    bool is_any;            /* any address by which other machines can reach this one */
-};
-
-static bool is_wanted(const struct sockaddr *address, const struct wanted *w,
-                      char text[INET6_ADDRSTRLEN])
+/* wanted: NULL stands for any address by which other machines can reach this one. */
+static bool find(const char *interface, bool is_v6, const uint8_t *wanted,
+                 char text[INET6_ADDRSTRLEN])
 {
-    const void *ip = &((const struct sockaddr_in6 *)address)->sin6_addr;
-    const uint8_t *wanted = address->sa_family == AF_INET6 ? w->v6 : NULL;
-    size_t bytes = 16;
-    if (address->sa_family == AF_INET) {
-        ip = &((const struct sockaddr_in *)address)->sin_addr;
-        wanted = w->v4;
-        bytes = 4;
-    }
-    if (w->is_any && (bytes == 4 || (address->sa_family == AF_INET6 && !sl_ip_is_link_local(ip))))
-        wanted = ip;
-    return wanted != NULL && memcmp(ip, wanted, bytes) == 0 &&
-           inet_ntop(address->sa_family, ip, text, INET6_ADDRSTRLEN) != NULL;
-}
-
-static bool find(const char *interface, const struct wanted *w, char text[INET6_ADDRSTRLEN])
-{
-    struct ifaddrs *all;
+    struct sl_address_list list = sl_own_address_list(is_v6);
     bool found = false;
-    if (getifaddrs(&all) != 0)
-        return false;
-    for (const struct ifaddrs *a = all; a != NULL && !found; a = a->ifa_next)
-        found = a->ifa_addr != NULL && strcmp(a->ifa_name, interface) == 0 &&
-                is_wanted(a->ifa_addr, w, text);
-    freeifaddrs(all);
+    for (uint32_t i = 0; i < list.count && !found; i++) {
+        const uint8_t *ip = list.all[i].address.ip;
+        const bool is_wanted = wanted != NULL ? memcmp(ip, wanted, is_v6 ? 16 : 4) == 0
+                                              : !is_v6 || !sl_ip_is_link_local(ip);
+        found = is_wanted && strcmp(list.all[i].interface.ifr_name, interface) == 0 &&
+                inet_ntop(is_v6 ? AF_INET6 : AF_INET, ip, text, INET6_ADDRSTRLEN) != NULL;
+    }
+    free(list.all);
     return found;
 }
 
 bool sl_kernel_has_address(const char *interface, const uint8_t *mine4, const uint8_t *mine6,
                            char text[INET6_ADDRSTRLEN])
 {
-    const struct wanted mine = {.v4 = mine4, .v6 = mine6};
-    return find(interface, &mine, text);
+    return (mine4 != NULL && find(interface, false, mine4, text)) ||
+           (mine6 != NULL && find(interface, true, mine6, text));
 }
 
 bool sl_kernel_loses_address(const struct sl_port_spec *port, char text[INET6_ADDRSTRLEN])
 {
-    const struct wanted any = {.is_any = true};
     return port->kind == SL_PORT_AF_XDP && !port->is_shared &&
-           strstr(port->options, "xdp_prog=") == NULL && find(port->device, &any, text);
+           strstr(port->options, "xdp_prog=") == NULL &&
+           (find(port->device, false, NULL, text) || find(port->device, true, NULL, text));
 }

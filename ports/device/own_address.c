@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/device/own_address.h"
 
-#include <ifaddrs.h>
-#include <net/if.h>
 #include <netinet/in.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -27,10 +27,52 @@ static struct sl_own_address of(const struct sockaddr *address)
     return found;
 }
 
-static bool has_ip(const struct ifaddrs *one, bool is_v6, const uint8_t *ip)
+struct listing {
+    int netlink;
+    uint8_t family;
+    uint32_t room;
+    struct sl_address_list list;
+    struct sl_listed_address last;
+};
+
+static void add_to_list(void *context, const struct nlmsghdr *message)
 {
-    return one->ifa_addr != NULL && one->ifa_addr->sa_family == (is_v6 ? AF_INET6 : AF_INET) &&
-           memcmp(of(one->ifa_addr).ip, ip, is_v6 ? 16 : 4) == 0;
+    struct listing *l = context;
+    struct sl_listed_address *one = &l->last, *grown;
+    const struct ifaddrmsg *about = mnl_nlmsg_get_payload(message);
+    const struct nlattr *label = sl_netlink_find(message, sizeof(*about), IFA_LABEL);
+    const size_t bytes = l->family == AF_INET ? 4 : 16;
+    if (about->ifa_index != one->about.ifa_index) {
+        one->interface = (struct ifreq){.ifr_ifindex = (int)about->ifa_index};
+        if (ioctl(l->netlink, SIOCGIFNAME, &one->interface) != 0 ||
+            ioctl(l->netlink, SIOCGIFFLAGS, &one->interface) != 0)
+            one->interface.ifr_flags = 0;
+    }
+    one->about = *about;
+    sl_netlink_get(sl_netlink_find(message, sizeof(*about), IFA_ADDRESS), one->address.ip, bytes);
+    sl_netlink_get(sl_netlink_find(message, sizeof(*about), IFA_LOCAL), one->address.ip, bytes);
+    if (label != NULL)
+        snprintf(one->interface.ifr_name, IFNAMSIZ, "%s", mnl_attr_get_str(label));
+    if (l->list.count == l->room &&
+        (grown = reallocarray(l->list.all, 2 * l->room + 8, sizeof(*one)))) {
+        l->list.all = grown;
+        l->room = 2 * l->room + 8;
+    }
+    /* A kernel without IPv6 answers with the addresses of all other families. */
+    if (l->list.count < l->room && about->ifa_family == l->family)
+        l->list.all[l->list.count++] = *one;
+}
+
+struct sl_address_list sl_own_address_list(bool is_v6)
+{
+    struct listing l = {.netlink = sl_netlink_open(0),
+                        .family = is_v6 ? AF_INET6 : AF_INET,
+                        .last.address.set = true};
+    if (l.netlink >= 0) {
+        (void)sl_netlink_list_addresses(l.netlink, l.family, add_to_list, &l, &l.list.count);
+        close(l.netlink);
+    }
+    return l.list;
 }
 
 /* Others cannot reach this machine by a loopback or link-local address. */
@@ -139,20 +181,17 @@ static struct sl_own_address lasting(const struct sl_own_address found)
 {
     const struct ifaddrmsg about = describe(found.ip);
     struct sl_own_address oldest = found;
-    struct ifaddrs *all = NULL;
-    if ((about.ifa_flags & (IFA_F_NODAD | IFA_F_TEMPORARY)) == 0 || getifaddrs(&all) != 0)
+    if ((about.ifa_flags & (IFA_F_NODAD | IFA_F_TEMPORARY)) == 0)
         return found;
-    for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
-        if (one->ifa_addr == NULL || one->ifa_addr->sa_family != AF_INET6)
-            continue;
-        const struct sl_own_address here = of(one->ifa_addr);
-        const struct ifaddrmsg its = describe(here.ip);
-        if (its.ifa_index == about.ifa_index &&
-            (its.ifa_flags & (IFA_F_TENTATIVE | IFA_F_DEPRECATED)) == 0 &&
-            memcmp(here.ip, found.ip, its.ifa_prefixlen / 8u) == 0)
-            oldest = here;
+    struct sl_address_list list = sl_own_address_list(true);
+    for (uint32_t i = 0; i < list.count; i++) {
+        const struct sl_listed_address *one = &list.all[i];
+        if (one->about.ifa_index == about.ifa_index &&
+            (one->about.ifa_flags & (IFA_F_TENTATIVE | IFA_F_DEPRECATED)) == 0 &&
+            memcmp(one->address.ip, found.ip, one->about.ifa_prefixlen / 8u) == 0)
+            oldest = one->address;
     }
-    freeifaddrs(all);
+    free(list.all);
     return oldest;
 }
 
@@ -179,19 +218,17 @@ static struct sl_own_address first_of(const char *interface, bool is_v6, unsigne
                                       uint32_t skipped)
 {
     struct sl_own_address found = {.set = false};
-    struct ifaddrs *all = NULL;
-    if (getifaddrs(&all) != 0)
-        return found;
-    for (const struct ifaddrs *one = all; one != NULL && !found.set; one = one->ifa_next) {
-        if (one->ifa_addr == NULL || one->ifa_addr->sa_family != (is_v6 ? AF_INET6 : AF_INET) ||
-            (one->ifa_flags & flags) != flags ||
-            (interface[0] != '\0' && strcmp(one->ifa_name, interface) != 0))
+    struct sl_address_list list = sl_own_address_list(is_v6);
+    for (uint32_t i = 0; i < list.count && !found.set; i++) {
+        const struct ifreq *its = &list.all[i].interface;
+        if (((unsigned)its->ifr_flags & flags) != flags ||
+            (interface[0] != '\0' && strcmp(its->ifr_name, interface) != 0))
             continue;
-        found = of(one->ifa_addr);
+        found = list.all[i].address;
         found.set =
             is_useful(&found, is_v6) && can_bind(interface, is_v6, found.ip) && skipped-- == 0;
     }
-    freeifaddrs(all);
+    free(list.all);
     if (is_v6 && found.set)
         found = lasting(found);
     found.is_guess = true;
@@ -207,17 +244,15 @@ struct sl_own_address sl_own_address_by_number(const char *interface, bool is_v6
 bool sl_own_address_interface(const char *wanted, bool is_v6, const uint8_t *ip, char *name)
 {
     const size_t bytes = strcspn(wanted, ":");
-    struct ifaddrs *all = NULL;
+    struct sl_address_list list = sl_own_address_list(is_v6);
     name[0] = '\0';
-    if (getifaddrs(&all) != 0)
-        return false;
-    for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
-        const bool is_wanted = bytes == 0 || (strcspn(one->ifa_name, ":") == bytes &&
-                                              memcmp(one->ifa_name, wanted, bytes) == 0);
-        if (is_wanted && has_ip(one, is_v6, ip))
-            snprintf(name, IFNAMSIZ, "%s", one->ifa_name);
+    for (uint32_t i = 0; i < list.count; i++) {
+        const char *its = list.all[i].interface.ifr_name;
+        if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0 &&
+            (bytes == 0 || (strcspn(its, ":") == bytes && memcmp(its, wanted, bytes) == 0)))
+            memcpy(name, its, IFNAMSIZ);
     }
-    freeifaddrs(all);
+    free(list.all);
     return name[0] != '\0';
 }
 
@@ -231,16 +266,13 @@ struct sl_own_address sl_own_address_beside(const struct sl_own_address *other, 
 
 enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const uint8_t *ip)
 {
-    struct ifaddrs *all = NULL;
+    struct sl_address_list list = sl_own_address_list(is_v6);
     enum sl_own_state state = SL_OWN_MISSING;
-    if (getifaddrs(&all) != 0)
-        return state;
-    for (const struct ifaddrs *one = all; one != NULL && state != SL_OWN_USABLE;
-         one = one->ifa_next) {
-        if (has_ip(one, is_v6, ip))
-            state = (one->ifa_flags & IFF_RUNNING) != 0 ? SL_OWN_USABLE : SL_OWN_UNLINKED;
+    for (uint32_t i = 0; i < list.count && state != SL_OWN_USABLE; i++) {
+        if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0)
+            state = list.all[i].interface.ifr_flags & IFF_RUNNING ? SL_OWN_USABLE : SL_OWN_UNLINKED;
     }
-    freeifaddrs(all);
+    free(list.all);
     return can_bind(interface, is_v6, ip) ? state : SL_OWN_MISSING;
 }
 

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The address by which this machine reaches others, if the node has none of its own. */
+#include <net/if.h>
 #include <stdbool.h>
 #include <stdint.h>
+
+#include <linux/if_addr.h>
 
 #include "lib/starling/endpoint.h"
 
@@ -43,5 +46,19 @@ enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const 
 /* Writes the name (IFNAMSIZ bytes) of an interface that has the address `ip`; only `wanted` counts,
  * unless that is empty. An address with a label has a name such as eth0:1. */
 bool sl_own_address_interface(const char *wanted, bool is_v6, const uint8_t *ip, char *name);
+
+struct sl_listed_address {
+    struct sl_own_address address;
+    struct ifaddrmsg about;
+    struct ifreq interface; /* its flags, and its name or the address's label */
+};
+
+struct sl_address_list {
+    struct sl_listed_address *all; /* the caller frees it */
+    uint32_t count;
+};
+
+/* Lists the addresses of one family. getifaddrs() is slower, and overlooks an interrupted dump. */
+struct sl_address_list sl_own_address_list(bool is_v6);
 
 __END_DECLS

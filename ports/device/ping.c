@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/device/ping.h"
+#include "ports/device/own_address.h"
 
-#include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/icmp6.h>
 #include <netinet/in.h>
 #include <netinet/ip_icmp.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <sys/socket.h>
@@ -241,38 +242,22 @@ uint32_t sl_ping_gateways(struct sl_ping *p, uint32_t link,
     return count + find_route("/proc/net/ipv6_route", link, read_v6_route, &out[count]);
 }
 
-static struct sl_endpoint endpoint_of(const struct sockaddr *address)
+static bool is_in_network(const uint8_t *ip, const struct sl_listed_address *one)
 {
-    if (address->sa_family == AF_INET)
-        return sl_endpoint_v4(
-            (const uint8_t *)&((const struct sockaddr_in *)(const void *)address)->sin_addr, 0);
-    return sl_endpoint_v6(((const struct sockaddr_in6 *)(const void *)address)->sin6_addr.s6_addr,
-                          0);
-}
-
-static bool is_in_network(const struct sl_endpoint *at, const struct ifaddrs *one)
-{
-    if (one->ifa_addr == NULL || one->ifa_netmask == NULL ||
-        one->ifa_addr->sa_family != (sl_endpoint_is_v4(at) ? AF_INET : AF_INET6))
-        return false;
-    const struct sl_endpoint own = endpoint_of(one->ifa_addr), mask = endpoint_of(one->ifa_netmask);
-    for (int i = 0; i < 16; i++) {
-        if (((at->ip[i] ^ own.ip[i]) & mask.ip[i]) != 0)
-            return false;
-    }
-    return true;
+    const unsigned bytes = one->about.ifa_prefixlen / 8u, bits = one->about.ifa_prefixlen % 8u;
+    return memcmp(ip, one->address.ip, bytes) == 0 &&
+           (bits == 0 || (ip[bytes] ^ one->address.ip[bytes]) >> (8 - bits) == 0);
 }
 
 uint32_t sl_ping_link_of(const struct sl_endpoint *at)
 {
-    struct ifaddrs *all;
+    const bool is_v6 = !sl_endpoint_is_v4(at);
+    struct sl_address_list list = sl_own_address_list(is_v6);
     uint32_t link = 0;
-    if (getifaddrs(&all) != 0)
-        return 0;
-    for (const struct ifaddrs *one = all; one != NULL && link == 0; one = one->ifa_next) {
-        if (is_in_network(at, one))
-            link = if_nametoindex(one->ifa_name);
+    for (uint32_t i = 0; i < list.count && link == 0; i++) {
+        if (is_in_network(at->ip + (is_v6 ? 0 : sizeof(SL_V4_PREFIX)), &list.all[i]))
+            link = list.all[i].about.ifa_index;
     }
-    freeifaddrs(all);
+    free(list.all);
     return link;
 }

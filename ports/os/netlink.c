@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#define DUMPS_MAX    16   /* tries to read a list that others keep changing */
 #define NEWS_AT_ONCE 1024 /* datagrams; more than a socket holds by default */
 
 /* The kernel puts at most 32 KiB of a dump into one datagram. */
@@ -83,6 +84,21 @@ int sl_netlink_ask_once(struct sl_netlink_request *r, sl_netlink_each_fn each, v
     const int result = sl_netlink_ask(fd, r, each, context);
     close(fd);
     return result;
+}
+
+int sl_netlink_list_addresses(int fd, uint8_t family, sl_netlink_each_fn each, void *context,
+                              uint32_t *count)
+{
+    struct sl_netlink_request request;
+    const struct ifaddrmsg fixed = {.ifa_family = family};
+    const uint32_t before = *count;
+    int error = -EAGAIN;
+    sl_netlink_begin(&request, RTM_GETADDR, NLM_F_DUMP, &fixed, sizeof(fixed));
+    for (int i = 0; i < DUMPS_MAX && error == -EAGAIN; i++) {
+        *count = before;
+        error = sl_netlink_ask(fd, &request, each, context);
+    }
+    return error;
 }
 
 int sl_netlink_take_news(int fd, sl_netlink_each_fn each, void *context)

@@ -36,6 +36,12 @@ int sl_netlink_ask(int fd, struct sl_netlink_request *request, sl_netlink_each_f
 /* Like sl_netlink_ask(), on a socket that exists only for this request. */
 int sl_netlink_ask_once(struct sl_netlink_request *request, sl_netlink_each_fn each, void *context);
 
+/* Dumps the addresses of one family, because a dump of all can hide that it was interrupted.
+ * Repeats an interrupted dump, and first resets *count, in which `each` counts its finds. 0 or
+ * -errno. */
+int sl_netlink_list_addresses(int fd, uint8_t family, sl_netlink_each_fn each, void *context,
+                              uint32_t *count);
+
 /* Calls `each` for a bounded number of the news that wait. 0; -ENOBUFS: some were lost, or a
  * dump among them was interrupted. */
 int sl_netlink_take_news(int fd, sl_netlink_each_fn each, void *context);

@@ -50,7 +50,12 @@ TEST_F(Netlink, AnInterruptedDumpIsRepeated)
     put(end(NLM_F_DUMP_INTR));
     put(about(ADDRESS));
     put(end(0));
+    put(end(0));
     EXPECT_EQ(sl_address_find_foreign(ends_[0], ADDRESS.ip), 7);
+    for (int family : {AF_INET, AF_INET, AF_INET6}) {
+        ASSERT_GT(recv(ends_[1], &message_, sizeof(message_), 0), 0);
+        EXPECT_EQ(message_.room[offsetof(ifaddrmsg, ifa_family)], family);
+    }
 }
 
 TEST_F(Netlink, AFailedDumpDoesNotShowThatAnAddressIsFree)

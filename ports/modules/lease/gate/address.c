@@ -23,7 +23,6 @@
 
 #define OUR_PROTOCOL 83 /* the value of IFA_PROTO; the kernel's own are below 4 */
 #define OURS_MAX     256
-#define DUMPS_MAX    32 /* tries to read a list that others keep changing */
 
 static void begin(struct sl_netlink_request *request, uint16_t type, uint16_t flags,
                   const struct sl_link_address *a, bool *is_v4)
@@ -141,15 +140,8 @@ static void note(void *context, const struct nlmsghdr *message)
 
 static int search(int netlink, struct search *s)
 {
-    struct sl_netlink_request request;
-    const struct ifaddrmsg any = {.ifa_family = AF_UNSPEC};
-    sl_netlink_begin(&request, RTM_GETADDR, NLM_F_DUMP, &any, sizeof(any));
-    int error = -EAGAIN;
-    for (int i = 0; i < DUMPS_MAX && error == -EAGAIN; i++) {
-        s->count = 0;
-        error = sl_netlink_ask(netlink, &request, note, s);
-    }
-    return error;
+    const int error = sl_netlink_list_addresses(netlink, AF_INET, note, s, &s->count);
+    return error != 0 ? error : sl_netlink_list_addresses(netlink, AF_INET6, note, s, &s->count);
 }
 
 bool sl_address_may_be_behind(const struct nlmsghdr *news, const struct sl_link_address *ours)
