@@ -52,6 +52,13 @@ static bool has_trouble(const struct sl_node_info *info, const char *kind, const
     return false;
 }
 
+/* The engine suspects its own node while several live members are silent at once. One silent member
+ * does not show whose fault it is, and about dead ones the engine has decided. */
+static bool is_cut_off(const struct sl_node_info *info)
+{
+    return has_trouble(info, ALONE, NULL) && sl_node_live_count(info) > 2;
+}
+
 static void add(struct group *g, const struct sl_member_info *m)
 {
     uint32_t at = g->count++;
@@ -281,7 +288,7 @@ static void say_without_failures(json_t *title, const struct survey *s)
 static json_t *title_of(const struct survey *s)
 {
     json_t *title = json_array();
-    if (has_trouble(&s->info, ALONE, NULL)) {
+    if (is_cut_off(&s->info)) {
         say_marked(title, "name", s->info.self.name);
         say(title, " is cut off: no other member answers it");
     } else {
@@ -299,10 +306,13 @@ static json_t *title_of(const struct survey *s)
 static json_t *judge(const struct survey *s)
 {
     json_t *list = json_array();
-    add_troubles(list, &s->info, ALONE);
+    if (is_cut_off(&s->info))
+        add_troubles(list, &s->info, ALONE);
     add_troubles(list, &s->info, ZONE);
     for (uint32_t zone = 0; zone <= ZONES_MAX; zone++)
         add_deaths(list, &s->dead[zone], zone < ZONES_MAX);
+    if (!is_cut_off(&s->info))
+        add_troubles(list, &s->info, ALONE);
     const bool is_bad = json_array_size(list) > 0;
     add_paths(list, s);
     add_troubles(list, &s->info, NULL);

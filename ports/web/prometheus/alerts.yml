@@ -22,7 +22,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is cut off from its cluster, or not in it"
+          summary: "{{ $labels.instance }} reaches no other member, or is not in its cluster"
           advice: "starling doctor, on that machine, says why; the node's view of other members is outdated"
       - alert: StarlingDead
         expr: max by (cluster) ((starling_members{status="dead"} unless on (job, instance) starling_troubles{kind="alone"} > 0) * on (job, instance) group_left (cluster) starling_node_info) > 0

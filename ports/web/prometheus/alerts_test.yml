@@ -80,5 +80,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: n3}
             exp_annotations:
-              summary: "n3 is cut off from its cluster, or not in it"
+              summary: "n3 reaches no other member, or is not in its cluster"
               advice: "starling doctor, on that machine, says why; the node's view of other members is outdated"

@@ -94,11 +94,24 @@ TEST_F(Problems, ANodeThatIsCutOffSaysSoBeforeAllElse)
     add_trouble("byte-cap");
     EXPECT_EQ(judge(), "warn: <me> has 1 trouble.");
     add("b", SL_STATUS_DEAD);
+    add("c", SL_STATUS_ALIVE);
+    add("d", SL_STATUS_ALIVE);
     add_trouble("alone");
     add_trouble("seed");
     EXPECT_EQ(judge(), "bad: <me> is cut off: no other member answers it.");
     ASSERT_EQ(texts_.size(), 4u);
     EXPECT_EQ(texts_, (Texts{"alone", texts_[1], "seed", "byte-cap"}));
+}
+
+TEST_F(Problems, TheSurvivorNamesTheDeadAndIsNotCutOff)
+{
+    add("b", SL_STATUS_DEAD);
+    add_trouble("alone");
+    EXPECT_EQ(judge(), "bad: <b> is dead.");
+    ASSERT_EQ(texts_.size(), 2u);
+    EXPECT_EQ(texts_[1], "alone");
+    add("c", SL_STATUS_SUSPECT);
+    EXPECT_EQ(judge(), "bad: <b> is dead.") << "one silent member proves nothing";
 }
 
 TEST_F(Problems, ALiveMemberThatGetsNoTrafficIsNamed)
