@@ -65,11 +65,13 @@ class Client:
         return self.ask("get", key=key, owner=owner)[-1]
 
     def set(self, key, value, ttl_s=0):
-        """The value is bytes, a whole number or text. Text that is a whole number is stored as such."""
+        """The value is bytes, a whole number or text. A whole number that fits 64 signed bits is stored as such, any other as text."""
         if isinstance(value, bytes):
             fields = {"base64": base64.b64encode(value).decode()}
+        elif re.fullmatch("0|-?[1-9][0-9]{0,18}", str(value)) and -2**63 <= int(value) < 2**63:
+            fields = {"value": int(value)}
         else:
-            fields = {"value": int(value) if re.fullmatch("0|-?[1-9][0-9]*", str(value)) else value}
+            fields = {"value": str(value) if isinstance(value, int) else value}
         self.ask("set", key=key, ttl_ns=int(ttl_s) * 10**9, **fields)
 
     def join(self, *seeds):
