@@ -9,8 +9,18 @@
 
 #include "lib/base/refuse.h"
 #include "ports/os/folder.h"
+#include "ports/os/key_file.h"
 
-/* Nobody else may read a private key, or write a file that decides which keys this node trusts. */
+/* Nobody else may read a private key, or write a file that decides which keys this node trusts.
+ * A node's key comes by the same means as its key file, so the same rule applies. */
+static mode_t forbidden_mode(const struct stat *file, enum sl_credential_kind kind)
+{
+    const struct sl_key_user user = sl_key_user_of_process();
+    if (kind == SL_CREDENTIAL_NODE_KEY)
+        return sl_key_file_forbidden_mode(file, &user);
+    return sl_credential_is_private(kind) ? 077 : 022;
+}
+
 static int check_file(const char *path, enum sl_credential_kind kind, int fd, char *why,
                       size_t why_bytes)
 {
@@ -24,7 +34,7 @@ static int check_file(const char *path, enum sl_credential_kind kind, int fd, ch
         return sl_refuse(EINVAL, why, why_bytes,
                          "%s: this is not a valid %s; `starling cert` makes one", path,
                          sl_credential_kind_name(kind));
-    if ((file.st_mode & (is_private ? 077 : 022)) != 0)
+    if ((file.st_mode & forbidden_mode(&file, kind)) != 0)
         return sl_refuse(EPERM, why, why_bytes,
                          "%s: others may %s it (mode %04o); run `chmod %s %s`%s", path,
                          is_private ? "read or write" : "write", file.st_mode & 07777,

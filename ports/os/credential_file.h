@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Files with keys and certificates (lib/crypto/sign/credential.h). Private keys are only in files
- * that only their owner may read. Control thread. */
+ * that only their owner may read; a node's key may also be a Secret (key_file.h). Control thread.
+ */
 #include "lib/crypto/sign/certified.h"
 #include "lib/crypto/sign/credential.h"
 

@@ -25,8 +25,7 @@ struct sl_key_user sl_key_user_of_process(void)
     return user;
 }
 
-/* The bits of the mode that a file must not have. */
-static mode_t forbidden_mode(const struct stat *file, const struct sl_key_user *user)
+mode_t sl_key_file_forbidden_mode(const struct stat *file, const struct sl_key_user *user)
 {
     bool is_own_group = user == NULL;
     for (uint32_t i = 0; user != NULL && i < user->group_count; i++)
@@ -67,7 +66,7 @@ static int check_file(const char *path, const struct stat *file, const struct sl
             "key file %s: it belongs to another user (%u); run `chown %u %s`, and change "
             "the key if that user should not have it",
             path, file->st_uid, user->uid, path);
-    if ((file->st_mode & forbidden_mode(file, user)) != 0)
+    if ((file->st_mode & sl_key_file_forbidden_mode(file, user)) != 0)
         return sl_refuse(
             EPERM, why, SL_KEY_FILE_WHY,
             "key file %s: others may read or write it (mode %04o); run `chmod 600 %s`, "

@@ -33,6 +33,9 @@ struct sl_key_user {
 /* The effective user and the groups of this process. */
 struct sl_key_user sl_key_user_of_process(void);
 
+/* Returns the bits that the mode of a file with a node's secret must not have. */
+mode_t sl_key_file_forbidden_mode(const struct stat *file, const struct sl_key_user *user);
+
 /* Reads a file once. user: NULL: the file may be any user's, as for a tool that root runs. 0, or
  * -errno and one line in `why` that says what is wrong and what to do. */
 int sl_key_file_load(const char *path, const struct sl_key_user *user, struct sl_key_ring *ring,

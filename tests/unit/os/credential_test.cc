@@ -148,10 +148,30 @@ TEST_F(Credentials, AKeyThatOthersMayReadIsRefused)
     EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_NODE_KEY, &read, why, sizeof(why)), 0);
     EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_CERTIFICATE, &read, why, sizeof(why)),
               -EBADMSG);
-    ASSERT_EQ(chmod(path.c_str(), 0640), 0);
+    ASSERT_EQ(chmod(path.c_str(), 0604), 0);
     EXPECT_EQ(sl_credential_load(path.c_str(), SL_CREDENTIAL_NODE_KEY, &read, why, sizeof(why)),
               -EPERM);
     EXPECT_NE(std::string(why).find("chmod 600"), std::string::npos) << why;
+}
+
+TEST_F(Credentials, OnlyANodesKeyMayBeRootsAndReadByTheNodesGroup)
+{
+    const std::string path = dir_.file("secret");
+    ASSERT_EQ(sl_credential_save(path.c_str(), &own_), 0);
+    if (chown(path.c_str(), 4711, 4711) != 0)
+        GTEST_SKIP() << "only root can give a file away";
+    const auto load = [&](uid_t user, gid_t group, mode_t mode, sl_credential_kind kind) {
+        sl_credential read;
+        char why[SL_CREDENTIAL_WHY];
+        EXPECT_EQ(chown(path.c_str(), user, group), 0);
+        EXPECT_EQ(chmod(path.c_str(), mode), 0);
+        return sl_credential_load(path.c_str(), kind, &read, why, sizeof(why));
+    };
+    EXPECT_EQ(load(0, getegid(), 0440, SL_CREDENTIAL_NODE_KEY), 0);
+    EXPECT_EQ(load(0, getegid(), 0460, SL_CREDENTIAL_NODE_KEY), -EPERM);
+    EXPECT_EQ(load(0, 4711, 0440, SL_CREDENTIAL_NODE_KEY), -EPERM);
+    EXPECT_EQ(load(4711, getegid(), 0440, SL_CREDENTIAL_NODE_KEY), -EPERM);
+    EXPECT_EQ(load(0, getegid(), 0440, SL_CREDENTIAL_AUTHORITY_KEY), -EPERM);
 }
 
 TEST(Credential, OfAnAuthorityMayHaveTwoKeysWithDifferentIds)
