@@ -374,6 +374,7 @@ struct events {
     const char *program;          /* runs for each event; NULL: events are printed */
     struct sl_follower *follower; /* set only if there is a program */
     bool is_followed, only_users, no_users, only_traffic;
+    bool skips_old;    /* the events that come now are older than this command, and not wanted */
     bool may_differ;   /* the program's list of members may be outdated */
     uint64_t wait_ns;  /* 0: each is shown when it comes */
     uint64_t last;     /* sequence number of the last event received */
@@ -443,6 +444,8 @@ static int run_for_traffic(struct events *e)
 
 static bool is_wanted(const struct events *e, json_t *event)
 {
+    if (e->skips_old)
+        return false;
     if (e->only_traffic)
         return sl_json_is(event, "type", "traffic");
     return sl_json_is(event, "type", "user") ? !e->no_users : !e->only_users;
@@ -528,6 +531,7 @@ static int receive_all(struct events *e)
 {
     int code = receive(e, false);
     if (code == SL_CLI_OK && e->is_followed) {
+        e->skips_old = false;
         e->may_differ = true;
         settle(e);
         code = receive(e, true);
@@ -549,6 +553,8 @@ static int receive_for_ever(struct events *e)
     e->last = shared->last;
     for (;; sleep(RETRY_S)) {
         int error = sl_control_client_open(client, e->cli->socket, e->cli->timeout_ms);
+        if (error == -ENOENT || error == -ECONNREFUSED)
+            e->skips_old = false; /* a node that starts later has only new events */
         if (error != 0 && ++failures == RETRIES_NO_WORD)
             sl_cli_fail_connection(e->cli, error);
         if (error != 0)
@@ -576,20 +582,19 @@ static uint64_t parse_wait(const struct sl_cli *cli, const char *text)
     return wait_ns;
 }
 
-static const struct option options[] = {{"follow", no_argument, NULL, 'f'},
-                                        {"user", no_argument, NULL, 'u'},
-                                        {"members", no_argument, NULL, 'm'},
-                                        {"traffic", no_argument, NULL, 'T'},
-                                        {"wait", required_argument, NULL, 'w'},
-                                        {"exec", required_argument, NULL, 'x'},
-                                        SL_CLI_OPTIONS};
+static const struct option options[] = {
+    {"follow", no_argument, NULL, 'f'},     {"new", no_argument, NULL, 'n'},
+    {"user", no_argument, NULL, 'u'},       {"members", no_argument, NULL, 'm'},
+    {"traffic", no_argument, NULL, 'T'},    {"wait", required_argument, NULL, 'w'},
+    {"exec", required_argument, NULL, 'x'}, SL_CLI_OPTIONS};
 
 static int run(struct sl_cli *cli, int argc, char **argv)
 {
     struct events events = {.cli = cli};
     int letter;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
-        events.is_followed |= letter == 'f';
+        events.is_followed |= letter == 'f' || letter == 'n';
+        events.skips_old |= letter == 'n';
         events.only_users |= letter == 'u' || letter == 'w';
         events.no_users |= letter == 'm';
         events.only_traffic |= letter == 'T';
@@ -621,6 +626,7 @@ const struct sl_cli_command sl_cli_events = {
     .summary = "Shows what happened to members, as far back as the node remembers.",
     .help =
         "  --follow       then show new events as they come\n"
+        "  --new          like --follow, but without the events from before this command\n"
         "  --user         only events that members' users sent (`starling event`)\n"
         "  --members      all events except users' events\n"
         "  --traffic      only changes of the members that are up, or of their tags;\n"

@@ -132,6 +132,21 @@ TEST_F(CliExec, AFollowerIsToldToCompareAfterItBeganOrJoinedOrMissedEvents)
     finish();
 }
 
+TEST_F(CliExec, AFollowerCanBeginWithNewEvents)
+{
+    const std::string log = dir_.file("log");
+    const std::string hook = program("echo $STARLING_EVENT $STARLING_MISSED >>" + log);
+    fake_.add_member("n1", SL_ALIVE);
+    fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
+    serve();
+    start({"--socket", path_, "events", "--new", "--exec", hook});
+    await_lines(log, "compare 0\n");
+    fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");
+    await_lines(log, "compare 0\ndead 0\n");
+    kill(pid_, SIGTERM);
+    finish();
+}
+
 TEST_F(CliExec, TheProgramAsksTheSameNode)
 {
     fake_.add_member("n1", SL_ALIVE);
