@@ -189,6 +189,7 @@ static void look_at_seeds(struct sl_daemon *d)
     d->seeds.has_view =
         !(__atomic_load_n(&view->unsettled, __ATOMIC_RELAXED) & SL_UNSETTLED_JOINING);
     d->seeds.has_met_nobody = d->reporter.knows_nobody && !d->reporter.alone;
+    d->seeds.gets_own_frames = d->reporter.drops.seen[SL_DROP_FROM_SELF] > 0;
     sl_seed_watch_poll(&d->seeds, &d->reporter.troubles, sl_node_phase(&d->runtime), states, count,
                        sl_loop_now_ns());
     sl_joiner_note_alone(&d->joiner, d->reporter.knows_nobody);

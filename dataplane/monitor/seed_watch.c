@@ -145,8 +145,17 @@ static void raise_silent(const struct sl_seed_watch *w, struct sl_troubles *t,
              "see whether starlingd runs there, with cluster.name = %.63s and %.30s, and whether "
              "VLAN, route and firewall let UDP through",
              w->options->config.cluster_name, key);
-    sl_troubles_raise(t, SL_TROUBLE_SEED, s->text, 0, advice, "'%.100s' does not answer at %s",
-                      s->text, sl_endpoint_text(at).text);
+    sl_troubles_raise(t, SL_TROUBLE_SEED, s->text, 0, advice, "'%.100s' does not answer at %s%s",
+                      s->text, sl_endpoint_text(at).text,
+                      w->gets_own_frames ? ", or leads to this node itself" : "");
+}
+
+static void raise_loop(struct sl_troubles *t, const struct sl_seed_state *s)
+{
+    sl_troubles_raise(t, SL_TROUBLE_SEED, s->text, 0,
+                      "put members' own addresses into [join] seeds, not a balanced one; in "
+                      "Kubernetes, use a headless Service",
+                      "'%.100s' leads to this node itself: its own frames come back", s->text);
 }
 
 /* A name that does not resolve is always a trouble, other reasons only while this node waits for a
@@ -158,6 +167,8 @@ static void look_at(const struct sl_seed_watch *w, struct sl_troubles *t,
     waits &= !(v.is_self && may_be_self);
     if (v.what[0] != '\0' && (waits || s->error != 0))
         sl_troubles_raise(t, SL_TROUBLE_SEED, s->text, 0, v.advice, "'%.100s' %s", s->text, v.what);
+    else if (waits && w->gets_own_frames && !may_be_self && v.addresses == 1)
+        raise_loop(t, s);
     else if (waits)
         raise_silent(w, t, s, &v.asked);
     else

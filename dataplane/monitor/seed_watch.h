@@ -21,7 +21,8 @@ struct sl_seed_watch {
      * a cluster by itself, but should have found the other seeds. */
     bool has_view; /* seeds have answered, and the node waits only for tags and state */
     bool has_met_nobody;
-    uint16_t key_id; /* the caller sets it to that of the key that seals; 0: there is none */
+    bool gets_own_frames; /* the caller sets it; such a frame does not show where it was sent */
+    uint16_t key_id;      /* the caller sets it to that of the key that seals; 0: there is none */
 };
 
 /* Call it once a second. states: the present state of each seed. */

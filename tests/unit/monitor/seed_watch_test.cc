@@ -67,6 +67,17 @@ TEST_F(SeedWatch, SilentSeedIsNamedWithItsAddress)
               std::string::npos);
 }
 
+TEST_F(SeedWatch, SeedThatLeadsBackIsNamedAndOneOfSeveralAddressesIsOnlySuspected)
+{
+    found(v4(10, 0, 0, 9));
+    watch_.gets_own_frames = true;
+    EXPECT_EQ(reason(), "'s' leads to this node itself: its own frames come back");
+    found(v4(10, 0, 0, 8));
+    look(SL_PHASE_JOINING, 9 * S);
+    EXPECT_STREQ(troubles_.list[1].shown.text,
+                 "'s' does not answer at 10.0.0.8:7947, or leads to this node itself");
+}
+
 TEST_F(SeedWatch, SeedsAreNotBlamedForALinkThatIsDownOrANameThatIsTaken)
 {
     found(v4(10, 0, 0, 9));
