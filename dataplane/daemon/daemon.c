@@ -84,13 +84,10 @@ static int daemon_runtime(struct sl_daemon *d)
 
 int sl_daemon_join(struct sl_daemon *d)
 {
-    const char *seeds[SL_SEEDS_MAX];
     if (d->has_seeds || !sl_both_ports_have_address(d))
         return 0;
     d->has_seeds = true;
-    for (uint32_t i = 0; i < d->options->seed_count; i++)
-        seeds[i] = d->options->seeds[i];
-    return sl_joiner_set(&d->joiner, seeds, d->options->seed_count);
+    return sl_joiner_renew(&d->joiner, NULL, 0);
 }
 
 static void finish_tags(void *context, uint64_t token, int result)

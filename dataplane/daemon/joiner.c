@@ -64,8 +64,8 @@ static void joiner_refresh(struct sl_joiner *j, uint64_t now_ns)
     }
     j->source.due_ns = now_ns + j->retry_ns;
     j->retry_ns *= 2;
-    if (j->retry_ns > j->config->join_retry_max_ns)
-        j->retry_ns = j->config->join_retry_max_ns;
+    if (j->retry_ns > j->options->config.join_retry_max_ns)
+        j->retry_ns = j->options->config.join_retry_max_ns;
 }
 
 static void joiner_run(struct sl_source *source, short ready)
@@ -90,10 +90,10 @@ static void joiner_end(struct sl_source *source)
 }
 
 int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_node_access *node,
-                   const struct sl_config *config, uint16_t default_port)
+                   const struct sl_options *options)
 {
-    *j = (struct sl_joiner){.node = node, .config = config};
-    int rc = sl_resolver_create(&j->resolver, default_port, NULL);
+    *j = (struct sl_joiner){.node = node, .options = options};
+    int rc = sl_resolver_create(&j->resolver, (uint16_t)options->udp_port, NULL);
     if (rc != 0)
         return rc;
     j->source = (struct sl_source){.fd = sl_resolver_fd(j->resolver),
@@ -111,7 +111,7 @@ void sl_joiner_close(struct sl_joiner *j)
     j->resolver = NULL;
 }
 
-int sl_joiner_set(struct sl_joiner *j, const char *const *seeds, uint32_t count)
+static int joiner_resolve(struct sl_joiner *j, const char *const *seeds, uint32_t count)
 {
     char why[WHY_BYTES];
     int rc = sl_resolver_set(j->resolver, seeds, count, why, sizeof(why));
@@ -120,10 +120,47 @@ int sl_joiner_set(struct sl_joiner *j, const char *const *seeds, uint32_t count)
         return rc;
     }
     j->passed_count = 0;
-    j->retry_ns = j->config->join_retry_min_ns;
+    j->retry_ns = j->options->config.join_retry_min_ns;
     j->refreshed_ns = sl_loop_now_ns();
     j->source.due_ns = count > 0 ? j->refreshed_ns + j->retry_ns : UINT64_MAX;
     return count > 0 ? 0 : joiner_pass(j, NULL, 0);
+}
+
+static bool is_among(const char *seed, const char *const *seeds, uint32_t count)
+{
+    bool found = false;
+    for (uint32_t i = 0; i < count; i++)
+        found |= strcmp(seed, seeds[i]) == 0;
+    return found;
+}
+
+/* The latest seeds come first, because one configured name may fill all of the engine's places. An
+ * added name without an address is dropped, or a typing error would be a trouble for ever. */
+int sl_joiner_renew(struct sl_joiner *j, const char *const *added, uint32_t added_count)
+{
+    const uint32_t configured_count = j->options->seed_count;
+    struct sl_seed_state old[SL_SEEDS_MAX];
+    const char *all[2 * SL_SEEDS_MAX];
+    uint32_t count = 0;
+    sl_resolver_states(j->resolver, old);
+    for (; count < added_count; count++)
+        all[count] = added[count];
+    for (uint32_t i = 0; i < j->added_count; i++) {
+        const bool is_full = count + configured_count >= SL_SEEDS_MAX;
+        if (is_among(old[i].text, added, added_count))
+            continue;
+        if (is_full || (old[i].error != 0 && old[i].count == 0))
+            SL_LOG(SL_LOG_NOTICE, "join: the added seed '%s' is dropped, because %s", old[i].text,
+                   is_full ? "newer seeds need its place" : "it has no address");
+        else
+            all[count++] = old[i].text;
+    }
+    for (uint32_t i = 0; i < configured_count; i++)
+        all[count + i] = j->options->seeds[i];
+    const int error = joiner_resolve(j, all, count + configured_count);
+    if (error != -EINVAL)
+        j->added_count = count;
+    return error;
 }
 
 void sl_joiner_note_move(struct sl_joiner *j)
@@ -138,7 +175,7 @@ void sl_joiner_note_move(struct sl_joiner *j)
 void sl_joiner_note_alone(struct sl_joiner *j, bool alone)
 {
     if (alone && !j->alone && j->source.due_ns != UINT64_MAX) {
-        j->retry_ns = j->config->join_retry_min_ns;
+        j->retry_ns = j->options->config.join_retry_min_ns;
         j->source.due_ns = sl_loop_now_ns() + j->retry_ns;
     }
     j->alone = alone;

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/config.h"
+#include "dataplane/config/options.h"
 #include "lib/api/node_access.h"
 #include "ports/dns/resolver.h"
 #include "ports/os/loop.h"
@@ -22,11 +22,12 @@ struct sl_joiner {
     struct sl_source source; /* due at the next resolution; never: no seeds */
     const struct sl_node_access *node;
     struct sl_resolver *resolver;
-    const struct sl_config *config;
+    const struct sl_options *options;
     bool alone;
-    uint64_t results;  /* grows whenever the resolver has something new */
-    bool refused;      /* the engine has not got the endpoints that are known */
-    uint64_t retry_ns; /* until a name without an address is looked up again */
+    uint32_t added_count; /* the resolver's first seeds, which are not from the options */
+    uint64_t results;     /* grows whenever the resolver has something new */
+    bool refused;         /* the engine has not got the endpoints that are known */
+    uint64_t retry_ns;    /* until a name without an address is looked up again */
     uint64_t refreshed_ns;
     /* The seeds that the engine has. If it got the same seeds again, it would start to join
      * anew. */
@@ -36,12 +37,13 @@ struct sl_joiner {
 
 /* Adds itself to the loop. node: takes the commands. 0 or -errno after logging one line. */
 int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_node_access *node,
-                   const struct sl_config *config, uint16_t default_port);
+                   const struct sl_options *options);
 void sl_joiner_close(struct sl_joiner *j);
 
-/* Replaces the seeds and begins to resolve them; without any, this node begins the cluster. 0,
- * -EINVAL after logging one line, or the node's refusal. */
-int sl_joiner_set(struct sl_joiner *j, const char *const *seeds, uint32_t count);
+/* Begins to resolve the options' seeds, up to SL_SEEDS_MAX `added` ones, and those added before.
+ * Without any, this node begins the cluster. 0, -EINVAL after logging one line, or the node's
+ * refusal. */
+int sl_joiner_renew(struct sl_joiner *j, const char *const *added, uint32_t added_count);
 
 /* Passes the seeds to the engine again, because the node has another address: it may be one of them
  * now, or reach those that did not answer. */

@@ -63,7 +63,7 @@ static int node_stats(void *context, struct sl_node_stats *stats)
 static int node_join(void *context, const char *const *seeds, uint32_t count)
 {
     struct sl_node_context *n = context;
-    return sl_joiner_set(n->joiner, seeds, count);
+    return sl_joiner_renew(n->joiner, seeds, count);
 }
 
 static void seed_fill(struct sl_node_seed *seed, const struct sl_seed_state *from,

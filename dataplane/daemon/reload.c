@@ -57,17 +57,13 @@ static void take_level(struct sl_reload *r, const struct sl_options *fresh)
 
 static void take_seeds(struct sl_reload *r, const struct sl_options *fresh)
 {
-    const char *seeds[SL_SEEDS_MAX];
     struct sl_options *o = r->options;
     if (o->seed_count == fresh->seed_count && memcmp(o->seeds, fresh->seeds, sizeof(o->seeds)) == 0)
         return;
-    for (uint32_t i = 0; i < fresh->seed_count; i++)
-        seeds[i] = fresh->seeds[i];
-    if (sl_joiner_set(r->joiner, seeds, fresh->seed_count) != 0)
-        return;
     o->seed_count = fresh->seed_count;
     memcpy(o->seeds, fresh->seeds, sizeof(o->seeds));
-    sl_reload_name_key(r->result.taken, "join", "seeds");
+    const int error = sl_joiner_renew(r->joiner, NULL, 0);
+    sl_reload_name_key(error == 0 ? r->result.taken : r->result.waiting, "join", "seeds");
 }
 
 static void end_reload(struct sl_reload *r)

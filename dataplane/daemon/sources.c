@@ -176,8 +176,7 @@ static void inform_service_manager(struct sl_daemon *d)
 
 static int open_joiner(struct sl_daemon *d)
 {
-    return sl_joiner_open(&d->joiner, &d->loop, &d->node, &d->options->config,
-                          (uint16_t)d->options->udp_port);
+    return sl_joiner_open(&d->joiner, &d->loop, &d->node, d->options);
 }
 
 static void look_at_seeds(struct sl_daemon *d)

@@ -148,8 +148,8 @@ static void keeper_note_seeds(struct sl_port_keeper *k, const struct sl_joiner *
     if (!k->options->finds_address || k->seed_results == joiner->results)
         return;
     k->seed_results = joiner->results;
-    sl_machine_address_note_seeds(&k->search, k->options, states,
-                                  sl_resolver_states(joiner->resolver, states));
+    const uint32_t configured = sl_resolver_states(joiner->resolver, states) - joiner->added_count;
+    sl_machine_address_note_seeds(&k->search, k->options, states + joiner->added_count, configured);
     k->address_ns = 0;
 }
 

@@ -50,6 +50,8 @@ static int hand_over(struct sl_cli *cli, int count, char **words, json_t **seeds
     for (uint32_t waited_ms = 0; code == SL_CLI_OK; waited_ms += LOOK_EVERY_MS) {
         json_decref(*seeds);
         code = sl_cli_list(cli, "seeds", NULL, seeds);
+        while (json_array_size(*seeds) > (size_t)count) /* the node's other seeds follow */
+            json_array_remove(*seeds, (size_t)count);
         if (!has_seed(*seeds, "looking-up") || waited_ms >= cli->timeout_ms)
             break;
         nanosleep(&pause, NULL);
@@ -92,7 +94,7 @@ static int run_join(struct sl_cli *cli, int argc, char **argv)
 const struct sl_cli_command sl_cli_join = {
     .name = "join",
     .arguments = "SEED...",
-    .summary = "Gives the node seeds to join through: address, [IPv6]:port, DNS name, name:port.",
+    .summary = "Adds seeds to join through: address, [IPv6]:port, DNS name, name:port.",
     .help = "",
     .run = run_join,
 };

@@ -3,6 +3,7 @@
 #include "dataplane/daemon/joiner.h"
 
 #include <gtest/gtest.h>
+#include <netdb.h>
 
 #include <cerrno>
 #include <vector>
@@ -22,6 +23,7 @@ class Joiner : public testing::Test
         sl_profile_load(&config, "lan");
         config.join_retry_min_ns = 2 * kMs;
         config.join_retry_max_ns = 8 * kMs;
+        options.udp_port = 7947;
         node.context = this;
         node.submit = [](void *context, const struct sl_command *command) {
             Joiner *test = static_cast<Joiner *>(context);
@@ -30,7 +32,7 @@ class Joiner : public testing::Test
             return test->refusal;
         };
         EXPECT_EQ(sl_loop_open(&loop), 0);
-        EXPECT_EQ(sl_joiner_open(&joiner, &loop, &node, &config, 7947), 0);
+        EXPECT_EQ(sl_joiner_open(&joiner, &loop, &node, &options), 0);
     }
 
     ~Joiner() override
@@ -40,7 +42,23 @@ class Joiner : public testing::Test
 
     int set(const char *seed)
     {
-        return sl_joiner_set(&joiner, &seed, 1);
+        options.seed_count = 1;
+        strcpy(options.seeds[0], seed);
+        return sl_joiner_renew(&joiner, nullptr, 0);
+    }
+
+    int add(const char *seed)
+    {
+        return sl_joiner_renew(&joiner, &seed, 1);
+    }
+
+    using Texts = std::vector<std::string>;
+    Texts seeds()
+    {
+        Texts texts;
+        for (uint32_t i = 0, count = sl_resolver_states(joiner.resolver, states); i < count; i++)
+            texts.push_back(states[i].text);
+        return texts;
     }
 
     void run_until_joined()
@@ -50,7 +68,9 @@ class Joiner : public testing::Test
             sl_loop_turn(&loop, -1);
     }
 
-    sl_config config = {};
+    sl_seed_state states[SL_SEEDS_MAX];
+    sl_options options = {};
+    sl_config &config = options.config;
     sl_loop loop = {};
     sl_node_access node = {};
     sl_joiner joiner = {};
@@ -63,6 +83,41 @@ TEST_F(Joiner, WhatIsFoundReachesTheEngine)
     ASSERT_EQ(set("192.0.2.7"), 0);
     run_until_joined();
     EXPECT_EQ(commands, std::vector<size_t>{1});
+}
+
+TEST_F(Joiner, AddedAndConfiguredSeedsDoNotReplaceEachOther)
+{
+    ASSERT_EQ(set("192.0.2.7"), 0);
+    for (const char *seed : {"192.0.2.1", "192.0.2.2", "192.0.2.1"})
+        ASSERT_EQ(add(seed), 0);
+    EXPECT_EQ(add("192.0.2"), -EINVAL);
+    run_until_joined();
+    EXPECT_EQ(commands, std::vector<size_t>{3});
+    ASSERT_EQ(set("192.0.2.8"), 0);
+    EXPECT_EQ(seeds(), (Texts{"192.0.2.1", "192.0.2.2", "192.0.2.8"}));
+}
+
+TEST_F(Joiner, TheOldestAddedSeedMakesRoom)
+{
+    ASSERT_EQ(set("192.0.2.200"), 0);
+    for (int i = 1; i <= SL_SEEDS_MAX; i++)
+        ASSERT_EQ(add(("192.0.2." + std::to_string(i)).c_str()), 0);
+    EXPECT_EQ(seeds().at(SL_SEEDS_MAX - 2), "192.0.2.2");
+    EXPECT_EQ(seeds().back(), "192.0.2.200");
+}
+
+TEST_F(Joiner, AMistypedNameEndsWithTheNextAddition)
+{
+    sl_resolver_destroy(joiner.resolver);
+    const auto none = [](const char *, uint16_t, sl_endpoint *, uint32_t) { return EAI_NONAME; };
+    ASSERT_EQ(sl_resolver_create(&joiner.resolver, 7947, none), 0);
+    joiner.source.fd = sl_resolver_fd(joiner.resolver);
+    ASSERT_EQ(set("configured.invalid"), 0);
+    ASSERT_EQ(add("mistyped.invalid"), 0);
+    while (!seeds().empty() && states[0].error == 0)
+        sl_loop_turn(&loop, -1);
+    ASSERT_EQ(add("192.0.2.1"), 0);
+    EXPECT_EQ(seeds(), (Texts{"192.0.2.1", "configured.invalid"}));
 }
 
 TEST_F(Joiner, WhatTheEngineHasNoPlaceForIsToldAgain)
@@ -79,7 +134,7 @@ TEST_F(Joiner, WhatTheEngineHasNoPlaceForIsToldAgain)
 
 TEST_F(Joiner, NoSeedsAtAllAreToldAtOnceAndNeverLookedUp)
 {
-    EXPECT_EQ(sl_joiner_set(&joiner, nullptr, 0), 0);
+    EXPECT_EQ(sl_joiner_renew(&joiner, nullptr, 0), 0);
     EXPECT_EQ(commands, std::vector<size_t>{0});
     EXPECT_EQ(joiner.source.due_ns, UINT64_MAX);
 }

@@ -23,10 +23,10 @@ TEST_F(Cli, JoinTellsWhatBecameOfEachSeed)
                     "no.such is left out: cannot be resolved: no; this node keeps trying\n"
                     "slow.example is still being looked up; the node asks it once it is found\n"
                     "`starling members` shows the members that the node finds.\n");
-    ASSERT_EQ(run({"--timeout", "0.1", "--json", "join", "10.0.0.1"}), 0) << err_;
+    ASSERT_EQ(run({"--timeout", "0.1", "--json", "join", "10.0.0.1", "no.such"}), 0) << err_;
     Json answer = parse(out_);
     json_t *seeds = json_object_get(answer.get(), "seeds");
-    ASSERT_EQ(json_array_size(seeds), 3u);
+    ASSERT_EQ(json_array_size(seeds), 2u);
     EXPECT_EQ(text_of(json_array_get(seeds, 1), "state"), "left-out");
     EXPECT_EQ(text_of(json_array_get(seeds, 1), "why"),
               "cannot be resolved: no; this node keeps trying");
@@ -36,6 +36,7 @@ TEST_F(Cli, AJoinByNoSeedThatCanBeAskedIsAFailure)
 {
     fake_.add_seed("no.such", SL_NODE_SEED_LEFT_OUT, 0,
                    "cannot be resolved: no; this node keeps trying");
+    fake_.add_seed("configured.example", SL_NODE_SEED_ASKED, 1);
     serve();
     EXPECT_EQ(run({"join", "no.such"}), 1);
     EXPECT_NE(err_.find("can ask none of the seeds now"), std::string::npos) << err_;

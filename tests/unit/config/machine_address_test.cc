@@ -53,7 +53,7 @@ TEST_F(SeedPlaces, AreNoLoopbackAddresses)
     EXPECT_EQ(after("seed", {at(127, 1), at(192, 2)}).at.ip[15], 2);
 }
 
-// `starling join` replaces the resolver's seeds, and must not move the node.
+// `starling join` has all names looked up anew, and must not move the node.
 TEST_F(SeedPlaces, StayWhileTheNameIsNotResolvedOrOthersAre)
 {
     after("seed", {at(10, 1)});
