@@ -37,6 +37,9 @@ static const struct sl_option core[] = {
         "This node's tags: up to 12 pairs key=value, separated by commas. All members see them as "
         "soft "
         "state under tag/, and the node is up at a member once that member has them."),
+    SL_OPTION("node", "start_drained", CHOICE, start_drained, 0, 0, "no|yes", "no", NULL,
+              "yes: a node that has saved no state yet, as on a new machine, drains until "
+              "`starling health serving`. Later starts keep what was announced last."),
     SL_OPTION(
         "port", "spec", PORT, port, 0, 0, NULL, "udp", NULL,
         "How the node sends and receives. udp: kernel sockets on the machine's address, without "

@@ -122,6 +122,7 @@ struct sl_options {
     struct sl_config config; /* complete and checked, endpoints included */
     char profile[8];
     char tags[SL_TAGS_BYTES_MAX + 1]; /* those that the node gives itself at start: tags.h */
+    uint32_t start_drained;
     struct sl_port_spec port;
     struct sl_options_family v4, v6; /* at least one is set */
     /* The endpoints to claim instead, with port 0 if none was written; all zero: none. They end up

@@ -53,10 +53,11 @@ static void read_member(struct sl_self_kept *kept, const char *line)
 }
 
 /* Reads a text, and skips lines that it does not know. The last of several services counts, and an
- * unterminated line is ignored, because a crash may have left parts of an older text. */
-static struct sl_self_kept self_text_read(const char *text, size_t bytes)
+ * unterminated line is ignored, because a crash may have left parts of an older text. A text
+ * without a service yields `first`. */
+static struct sl_self_kept self_text_read(const char *text, size_t bytes, enum sl_service first)
 {
-    struct sl_self_kept kept = {.service = SL_SERVICE_SERVING};
+    struct sl_self_kept kept = {.service = first};
     const char *end;
     for (const char *at = text; (end = memchr(at, '\n', bytes - (size_t)(at - text))) != NULL;
          at = end + 1) {
@@ -172,7 +173,7 @@ static void save(struct sl_self_saver *s)
     sl_disk_thread_begin(&s->disk);
 }
 
-static void read_file(struct sl_self_saver *s)
+static void read_file(struct sl_self_saver *s, enum sl_service first)
 {
     /* A crash may leave both the old and the new text; the new text comes last. */
     char text[2 * SL_SELF_TEXT_BYTES + 2];
@@ -180,7 +181,7 @@ static void read_file(struct sl_self_saver *s)
     if (s->fd < 0 && access(s->path, F_OK) == 0)
         SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling health draining`",
                s->path, sl_saved_file_reason(s->fd));
-    s->kept = s->saved = self_text_read(text, bytes > 0 ? (size_t)bytes : 0);
+    s->kept = s->saved = self_text_read(text, bytes > 0 ? (size_t)bytes : 0, first);
 }
 
 /* ---- service ---- */
@@ -265,7 +266,9 @@ static int announce_again(const struct sl_self_saver *s)
     if (service.service == SL_SERVICE_SERVING)
         return 0;
     SL_LOG(SL_LOG_NOTICE,
-           "this node announces %s, as before its restart (%s); `starling health serving` ends it",
+           "this node announces %s, as before its restart (%s) or by node.start_drained; "
+           "`starling health "
+           "serving` ends it",
            sl_service_name((enum sl_service)service.service), s->path);
     return s->node->submit(s->node->context, &command);
 }
@@ -378,7 +381,7 @@ int sl_self_saver_open(struct sl_self_saver *s, const struct sl_options *options
                                 .disk = {.job = write_file, .context = s, .wake = wake}};
     find_path(s, options);
     s->fd = sl_saved_file_open(s->path);
-    read_file(s);
+    read_file(s, options->start_drained ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING);
     int error = recall_members(s);
     if (error == 0)
         error = announce_again(s);

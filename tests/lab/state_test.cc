@@ -94,6 +94,28 @@ TEST_F(State, EventsAndServicesReachAllMembers)
     }
 }
 
+TEST_F(State, ANewMachineStartsDrainedUntilItIsToldToServe)
+{
+    build(2);
+    Node other(net(), 1), node(net(), 2);
+    auto flags = PATIENT;
+    flags.push_back("--node.start_drained=yes");
+    other.start(PATIENT);
+    node.start(flags);
+    EXPECT_TRUE(await("n2 drains", [&] {
+        const std::string status = other.status_of("n2");
+        EXPECT_NE(status, "alive");
+        return status == "draining";
+    }));
+    node.crash();
+    node.start(flags);
+    EXPECT_TRUE(node.says({"health"}, "announces: draining"));
+    say(node, {"health", "serving"});
+    node.crash();
+    node.start(flags);
+    EXPECT_TRUE(node.says({"health"}, "announces: serving"));
+}
+
 /* Linux mounts a disk with errors read-only. */
 TEST_F(State, AnAnnouncementHoldsWhenTheDiskIsReadOnlyAtTheNextStart)
 {
