@@ -4,6 +4,7 @@
 #include <net/if.h>
 #include <netinet/in.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -236,13 +237,53 @@ static void avoid_groups(const struct sl_options *o, bool is_v6, struct sl_own_a
     }
 }
 
-/* An address at which members have answered stays while the machine has it. */
+static struct sl_prefix network_of(bool is_v6, const uint8_t *ip)
+{
+    struct sl_address_list list = sl_own_address_list(is_v6);
+    struct sl_prefix network = {.bits = 128};
+    memcpy(network.ip, sl_options_endpoint(ip, is_v6).ip, sizeof(network.ip));
+    for (uint32_t i = 0; i < list.count; i++) {
+        if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0)
+            network.bits = (uint8_t)(list.all[i].about.ifa_prefixlen + (is_v6 ? 0 : 96));
+    }
+    free(list.all);
+    return network;
+}
+
+/* Whether a seed is in the network of this machine's address `ip`. */
+static bool is_beside_seed(const struct sl_options *o, const struct sl_address_search *s,
+                           bool is_v6, const uint8_t *ip)
+{
+    const struct sl_prefix network = network_of(is_v6, ip);
+    bool is_beside = false, has_seed = false;
+    for (uint32_t i = 0; i < o->seed_count && !is_beside; i++) {
+        const struct sl_seed_place place = place_of(o, s, i, is_v6, &has_seed);
+        is_beside = place.exists && place.at.port != 0 && sl_prefix_has(&network, place.at.ip);
+    }
+    return is_beside;
+}
+
+/* Members may answer at a substitute too, such as a management card's address. The node leaves it
+ * for the address that it has lost, or for one in its seeds' network that comes late. */
+static bool is_better(const struct sl_options *o, const struct sl_address_search *s, bool is_v6,
+                      const struct sl_own_address *found)
+{
+    const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
+    if (!found->set || is_same(now, found) ||
+        sl_own_address_state(o->port.device, is_v6, found->ip) != SL_OWN_USABLE)
+        return false;
+    return is_same(&s->lost[is_v6], found) ||
+           (!is_beside_seed(o, s, is_v6, now->address) && is_beside_seed(o, s, is_v6, found->ip));
+}
+
+/* An address at which members have answered stays while the machine has it, and no better one. */
 static void hold(const struct sl_options *o, const struct sl_address_search *s, bool is_v6,
                  struct choice *c)
 {
     const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
     if (!s->is_held[is_v6] || !now->set || state_of(o, is_v6) == SL_OWN_MISSING ||
-        (is_v6 && c->own.set && sl_own_address_is_deprecated(now->address)))
+        (is_v6 && c->own.set && sl_own_address_is_deprecated(now->address)) ||
+        is_better(o, s, is_v6, &c->own))
         return;
     *c = (struct choice){{.set = true}, "members have answered it there", ""};
     memcpy(c->own.ip, now->address, sizeof(c->own.ip));
@@ -309,9 +350,11 @@ bool sl_machine_address_take(struct sl_options *o, struct sl_address_search *s)
     o->lacks_address = !first->own.set;
     if (o->lacks_address || (is_same(&o->v4, &v4.own) && is_same(&o->v6, &v6.own)))
         return false;
-    if (s != NULL) {
-        s->is_held[0] &= is_same(&o->v4, &v4.own);
-        s->is_held[1] &= is_same(&o->v6, &v6.own);
+    for (int is_v6 = 0; is_v6 < 2 && s != NULL; is_v6++) {
+        const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
+        if (s->is_held[is_v6] && now->set && state_of(o, is_v6) == SL_OWN_MISSING)
+            s->lost[is_v6] = *now;
+        s->is_held[is_v6] &= is_same(now, is_v6 ? &v6.own : &v4.own);
     }
     take(&o->v4, &v4.own);
     take(&o->v6, &v6.own);

@@ -20,6 +20,7 @@ struct sl_address_search {
     uint32_t turn;   /* which seed counts first; after the last seed, which of the addresses */
     bool shuns_v4;   /* probes over IPv4 got no answer */
     bool is_held[2]; /* members have answered the node at this address; IPv4 first */
+    struct sl_options_family lost[2];     /* the last held address that the machine has lost */
     struct sl_probe_counts seen, at_move; /* at the last call, and when the address last changed */
 };
 

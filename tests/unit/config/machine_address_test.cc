@@ -85,6 +85,11 @@ class AddressSearch : public SeedPlaces
     {
         ASSERT_EQ(system(("echo '" + lines + "' | ip -batch -").c_str()), 0);
     }
+    // The kernel notes a carrier in the background.
+    static void await_link()
+    {
+        ASSERT_EQ(system("until ip link show in | grep -q 'state UP'; do :; done"), 0);
+    }
     void seeds(const std::vector<const char *> &list)
     {
         options_->seed_count = 0;
@@ -149,6 +154,41 @@ TEST_F(AddressSearch, HoldsAnAnsweredAddressWhileTheMachineHasItButNotTheNextOne
     EXPECT_EQ(look(), "10.0.2.15");
     ip("address add 10.77.0.4/24 dev in");
     EXPECT_EQ(look(), "10.77.0.4");
+}
+
+TEST_F(AddressSearch, ReturnsToAnAddressThatWasAwayOnceItsRouteIsBack)
+{
+    seeds({"10.66.0.1"});
+    ip("route add 10.66.0.0/24 via 10.77.0.254");
+    EXPECT_EQ(look(), "10.77.0.3");
+    search_.is_held[0] = true;
+    ip("address delete 10.77.0.3/24 dev in");
+    EXPECT_EQ(look(), "10.0.2.15");
+    search_.is_held[0] = true;
+    ip("address add 10.77.0.3/24 dev in");
+    EXPECT_EQ(look(), "10.0.2.15");
+    ip("route replace 10.66.0.0/24 via 10.77.0.254");
+    await_link();
+    EXPECT_EQ(look(), "10.77.0.3");
+    search_.is_held[0] = true;
+    ip("route delete 10.66.0.0/24");
+    EXPECT_EQ(look(), "10.77.0.3") << "the substitute was not lost";
+}
+
+TEST_F(AddressSearch, LeavesAnAnsweredAddressOnlyForTheFirstOneInASeedsNetwork)
+{
+    seeds({"10.66.0.1", "[fd66::1]"});
+    await_link();
+    ip("route add default via fd77::254");
+    EXPECT_EQ(look(), "10.0.2.15 fd77::3");
+    search_.is_held[0] = search_.is_held[1] = true;
+    ip("route add 10.66.0.0/16 via 10.77.0.254");
+    EXPECT_EQ(look(), "10.0.2.15 fd77::3");
+    ip("address add 10.66.0.3/24 dev in\n address add fd66::3/64 dev in nodad");
+    EXPECT_EQ(look(), "10.66.0.3 fd66::3");
+    search_.is_held[0] = true;
+    ip("address add 10.66.0.4/25 dev in");
+    EXPECT_EQ(look(), "10.66.0.3 fd66::3");
 }
 
 TEST_F(AddressSearch, LeavesAnAnsweredAddressThatIsDeprecated)
