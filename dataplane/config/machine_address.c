@@ -14,8 +14,7 @@
 #define OWN_ADDRESSES_MAX 8 /* addresses of the machine that a seed tries */
 #define SILENT_PROBES     3 /* probes without an answer show that IPv4 does not work */
 
-/* Debian resolves a machine's own name to 127.0.1.1, which shows no way to other hosts. */
-static bool is_loopback(const struct sl_endpoint *e)
+bool sl_seed_is_loopback(const struct sl_endpoint *e)
 {
     static const uint8_t one[16] = {[15] = 1};
     return sl_endpoint_is_v4(e) ? e->ip[12] == 127 : memcmp(e->ip, one, sizeof(one)) == 0;
@@ -30,7 +29,7 @@ static struct sl_seed_place place_of_name(const struct sl_seed_state *state, boo
         const struct sl_endpoint *e = &state->found[i];
         if (sl_endpoint_is_v4(e) == is_v6)
             continue;
-        if (is_loopback(e))
+        if (sl_seed_is_loopback(e))
             others--;
         else if (place.at.port == 0 || memcmp(e->ip, place.at.ip, sizeof(e->ip)) < 0)
             place.at = *e;
@@ -47,7 +46,7 @@ void sl_machine_address_note_seeds(struct sl_address_search *s, const struct sl_
             continue;
         s->places[i][0] = place_of_name(&states[i], false);
         s->places[i][1] = place_of_name(&states[i], true);
-        s->is_named |= is_loopback(&states[i].found[0]);
+        s->is_named |= sl_seed_is_loopback(&states[i].found[0]);
     }
 }
 

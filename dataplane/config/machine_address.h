@@ -24,6 +24,9 @@ struct sl_address_search {
     struct sl_probe_counts seen, at_move; /* at the last call, and when the address last changed */
 };
 
+/* Debian resolves a machine's own name to 127.0.1.1, which shows no way to other hosts. */
+bool sl_seed_is_loopback(const struct sl_endpoint *e);
+
 /* Notes what the names of options->seeds were resolved to. Other seeds in `states` do not count,
  * and a seed that is not resolved there keeps its places. */
 void sl_machine_address_note_seeds(struct sl_address_search *search,

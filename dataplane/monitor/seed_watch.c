@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "dataplane/config/machine_address.h"
 #include "ports/os/plain_text.h"
 
 /* ---- verdicts ---- */
@@ -16,12 +17,6 @@ struct uses {
     uint32_t wasted; /* this node's own or loopback addresses, of a family that this node has */
     struct sl_endpoint asked, at_loopback, beyond; /* beyond: no gateway leads there */
 };
-
-static bool is_loopback(const struct sl_endpoint *e)
-{
-    static const uint8_t one[16] = {[15] = 1};
-    return sl_endpoint_is_v4(e) ? e->ip[12] == 127 : memcmp(e->ip, one, sizeof(one)) == 0;
-}
 
 /* On the port's link, or behind a gateway. With port udp the kernel knows the way. */
 static bool has_way(const struct sl_options *o, const struct sl_endpoint *to)
@@ -61,7 +56,7 @@ static void sort_one(struct uses *uses, const struct sl_options *o, const struct
     bool is_usable = has_family(c, sl_endpoint_is_v4(e));
     bool mine = sl_endpoint_equal(e, &c->v4) || sl_endpoint_equal(e, &c->v6) ||
                 sl_ip_and_port_equal(e, &c->second);
-    bool loopback = is_loopback(e);
+    bool loopback = sl_seed_is_loopback(e);
     uses->mine += mine;
     uses->loopback += loopback;
     uses->wasted += is_usable && (mine || loopback);
