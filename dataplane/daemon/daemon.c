@@ -183,7 +183,7 @@ void sl_daemon_look_at_end(struct sl_daemon *d)
 
 static void daemon_loop(struct sl_daemon *d)
 {
-    struct sl_log_event event = {.id = SL_LOG_ID_UP};
+    struct sl_log_event event = {.id = SL_LOG_ID_STARTED};
     sl_log_field(&event, "member", "%s", d->options->config.name);
     sl_log_field(&event, "cluster", "%s", d->options->config.cluster_name);
     sl_log_event_line(SL_LOG_NOTICE, &event, "node '%s' of cluster '%s' is up on %s (%s)",

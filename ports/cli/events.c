@@ -202,10 +202,12 @@ static int ask_aside(const struct sl_cli *cli, const char *request, json_t *argu
     return code;
 }
 
-/* Asks the node, because an event cannot say it: a member that is alive may drain, for example. */
+/* Asks the node, because a member that is alive may drain, and an `up` may be long past. */
 static const char *up_text(const struct sl_cli *cli, const json_t *event)
 {
     json_auto_t *member = NULL;
+    if (sl_json_is(event, "type", "down"))
+        return "no";
     if (!sl_json_has(event, "status") ||
         ask_aside(cli, "members", json_pack("{s:s}", "id", sl_json_text(event, "id")), &member) !=
             SL_CLI_OK)

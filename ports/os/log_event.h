@@ -20,7 +20,7 @@ __BEGIN_DECLS
  * else. */
 #define SL_LOG_EVENTS(X)                                                                    \
     X(MESSAGE, 1, "message")             /* all lines that have no id of their own */       \
-    X(UP, 2, "up")                       /* the node runs */                                \
+    X(STARTED, 2, "started")             /* the node runs */                                \
     X(ENDING, 3, "ending")               /* a signal asked it to leave and end */           \
     X(REVOKED_END, 4, "revoked-end")     /* it ends because the authority has revoked it */ \
     X(RELOAD, 5, "reload")               /* the configuration was read again */             \
