@@ -325,15 +325,18 @@ static uint32_t choose_of_owner(const struct sl_owned *o, const struct sl_soft_q
 static uint32_t list_of_owner(const struct sl_soft *soft, const struct sl_soft_query *query,
                               uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
 {
-    uint32_t found, copied;
-    do { /* repeats if an item goes meanwhile, because a short page would mean the last page */
-        found = choose_of_owner(owned_of(soft), query, now_ns, out, count);
-        for (copied = 0; copied < found; copied++) {
-            if (!sl_soft_get_by_id(soft, out[copied].id, now_ns, &out[copied]))
-                break;
+    struct sl_soft_query rest = *query;
+    uint32_t copied = 0, end = count;
+    /* A short page would mean the last page, so later items take the place of those that go
+     * meanwhile. */
+    while (copied < count && end == count) {
+        end = copied + choose_of_owner(owned_of(soft), &rest, now_ns, out + copied, count - copied);
+        for (uint32_t i = copied; i < end; i++) {
+            rest.after_id = out[i].id;
+            copied += sl_soft_get_by_id(soft, rest.after_id, now_ns, &out[copied]);
         }
-    } while (copied < found);
-    return found;
+    }
+    return copied;
 }
 
 uint32_t sl_soft_list(const struct sl_soft *soft, const struct sl_soft_query *query,
