@@ -79,6 +79,7 @@ lib_sources = lib_tables + files(
   'modules/lease/check.c',
   'modules/lease/frames.c',
   'modules/lease/lease.c',
+  'modules/lease/rivals.c',
   'modules/lease/witness.c',
   'gossip/member/admission.c',
   'gossip/member/self.c',

@@ -49,7 +49,9 @@ struct sl_node;
     X(16, NO_CARRIER, "no-carrier")                                                             \
     X(17, NO_GATEWAY, "no-gateway")                                                             \
     X(18, CHECK_FAILED, "check-failed")                                                         \
-    X(19, NO_GATE, "no-gate") /* the host cannot enforce deadlines, or cannot set the address */
+    X(19, NO_PLANE, "no-plane")         /* the plane of the group's address is down */          \
+    X(20, NOT_ASSIGNED, "not-assigned") /* the program that is to set the address has not */    \
+    X(21, NO_GATE, "no-gate") /* the host cannot enforce deadlines, or cannot set the address */
 
 enum sl_owner_why {
 #define SL_OWNER_WHY_ENUM(number, name, text) SL_OWNER_##name = number,
@@ -133,7 +135,8 @@ struct sl_owner_report {
     uint64_t until_ns; /* end of this node's lease, or of the promises to another owner */
     uint64_t votes;    /* witnesses that have promised the group to the owner */
     uint64_t changes;  /* times that owner_id has changed */
-    uint64_t reserved[5]; /* zero; later versions put fields here */
+    uint64_t standbys; /* at the owner: other candidates that answer that they can serve */
+    uint64_t reserved[4]; /* zero; later versions put fields here */
 };
 
 /* Where the node keeps the group's deadline, until the node is destroyed. Never NULL: the deadline
@@ -155,8 +158,9 @@ unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, 
  * options have no `ownership`. */
 
 /* Sets or clears an obstacle, SL_OWNER_NO_CARRIER to SL_OWNER_NO_GATE, of a group or of
- * SL_OWNER_ALL_GROUPS. While a group has any, this node hands it over, and does not ask for it. 0;
- * -EINVAL. */
+ * SL_OWNER_ALL_GROUPS. While a group has any, this node hands it over, and does not ask for it.
+ * NO_GATEWAY and NO_PLANE may hit all candidates alike, so they move the group only to a candidate
+ * that has no obstacle. 0; -EINVAL. */
 int sl_owner_set_obstacle(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t why,
                           bool is_present);
 
@@ -166,9 +170,10 @@ int sl_owner_set_obstacle(struct sl_node *node, uint64_t now_ns, uint32_t group,
  * witness. */
 int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to);
 
-/* Takes the next list of witnesses; give it to owners first, and to witnesses last. 0; -EINVAL: not
- * the next version, or not exactly one name more or less; -EAGAIN: a majority of the witnesses has
- * not had the present list for 4 s yet. */
+/* Takes the next list of witnesses; nodes may get it in any order. 0; -EINVAL: not the next
+ * version, or not exactly one name more or less; -EAGAIN: other nodes have not had the present list
+ * for 4 s yet; -EHOSTUNREACH: too few of its witnesses are known to answer. The node then asks the
+ * new one, so call again within 4 s. */
 int sl_owner_set_witnesses(struct sl_node *node, uint64_t now_ns,
                            const struct sl_owner_witnesses *witnesses);
 

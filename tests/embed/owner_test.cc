@@ -162,10 +162,10 @@ TEST_F(Owner, TheListOfWitnessesChangesByOneNameAtATimeWithoutAGap)
     for (Member *member : {&a, &b, &c})
         EXPECT_EQ(set(*member, List(2, "abce")), 0);
     EXPECT_EQ(Run(3000), 0u);
-    EXPECT_EQ(e.Why(), "other-list");
+    EXPECT_EQ(e.Why(), "standby") << "the witnesses wait for it";
     EXPECT_EQ(set(e, List(2, "abce")), 0);
     EXPECT_EQ(set(d, List(3, "abe")), -EAGAIN);
-    EXPECT_EQ(Run(1200), 0u);
+    EXPECT_EQ(Run(5000), 0u);
     EXPECT_EQ(set(d, List(3, "abe")), 0);
     b.Kill();
     c.Kill();

@@ -67,6 +67,7 @@ enum sim_verb {
     SIM_FIT,
     SIM_HAND,
     SIM_RELIST,
+    SIM_EDIT,
     SIM_READ,
     SIM_FORGE,
     SIM_REMOVE,

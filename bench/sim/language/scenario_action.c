@@ -350,7 +350,7 @@ static bool parse_restore(struct sim_words *w, struct sim_scenario *s, struct si
     "starve, ring, lie, set, delete, event, ask, read, revoke, allow, outage, restore, "     \
     "forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, reorder, replay, "     \
     "corrupt, key, rewind, freeze, unfit, fit, hand, relist, block, unblock, unplug, plug, " \
-    "flows, drain, maintain, expect or a topology line"
+    "flows, edit, drain, maintain, expect or a topology line"
 
 typedef bool (*parse_fn)(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 
@@ -533,6 +533,7 @@ static const struct {
     {"fit", SIM_FIT, parse_of_owners},
     {"hand", SIM_HAND, parse_of_owners},
     {"relist", SIM_RELIST, parse_of_owners},
+    {"edit", SIM_EDIT, parse_of_owners},
     {"restore", SIM_RESTORE, parse_restore},
     {"forge", SIM_FORGE, parse_forge},
     {"remove", SIM_REMOVE, parse_remove},

@@ -41,6 +41,21 @@ static int serve(struct sl_daemon *d)
     return sl_owner_keeper_serve(&keeper, &d->runtime, &d->loop, &d->reporter.troubles);
 }
 
+/* The engine asks a new witness whose vote it needs, so a reload waits this long for the answer. */
+#define NEWCOMER_NS 1000000000ull
+
+static struct sl_reload *waiting_reload;
+static uint64_t waits_until_ns;
+
+static void submit_witnesses(struct sl_reload *r);
+
+static void repeat_reload(struct sl_daemon *d)
+{
+    (void)d;
+    if (waiting_reload != NULL)
+        submit_witnesses(waiting_reload);
+}
+
 static void look_at_mover(struct sl_daemon *d)
 {
     if (keeper.has_mover_ended)
@@ -49,6 +64,7 @@ static void look_at_mover(struct sl_daemon *d)
 
 static const struct sl_task tasks[] = {
     {.open = serve, .every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = look_at_mover},
+    {.every_ms = 2 * SL_DAEMON_TICK_MS, .run = repeat_reload},
 };
 
 static bool has_witnesses(const struct sl_reload *r)
@@ -61,21 +77,48 @@ static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
     return has_witnesses(r) && strcmp(o->section, "owners") == 0 && strcmp(o->key, "promise") != 0;
 }
 
+static const char *next_step(int refusal)
+{
+    if (refusal == -EINVAL)
+        return "add or remove one name, and raise witnesses_version by 1";
+    if (refusal == -EHOSTUNREACH)
+        return "too few of them answer; start the new witness with this list, wait 4 s, and reload "
+               "again. Remove only a witness that no majority needs";
+    return "all candidates and most witnesses must have had the present list for 4 s; reload these "
+           "first, and then this node again";
+}
+
 static void finish_witnesses(void *context, uint64_t token, int result)
 {
     struct sl_reload *r = context;
     (void)token;
+    if (result == -EHOSTUNREACH && sl_loop_now_ns() < waits_until_ns) {
+        waiting_reload = r;
+        return;
+    }
     if (result == 0) {
         keeper.witnesses = r->fresh->ownership.witnesses;
         sl_reload_name_key(r->result.taken, "owners", "witnesses");
     } else {
         snprintf(r->result.error, sizeof(r->result.error), "the witnesses are not taken over: %s",
-                 result == -EINVAL ? "add or remove one name, and raise witnesses_version by 1"
-                                   : "a majority of them must have had the present list for 4 s; "
-                                     "reload again then");
+                 next_step(result));
         SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
     }
     sl_reload_continue(r);
+}
+
+static void submit_witnesses(struct sl_reload *r)
+{
+    const struct sl_owner_witnesses *fresh = &r->fresh->ownership.witnesses;
+    const struct sl_command command = {.run = sl_ownership_set_witnesses,
+                                       .arguments = fresh,
+                                       .bytes = sizeof(*fresh),
+                                       .done = finish_witnesses,
+                                       .context = r};
+    waiting_reload = NULL;
+    int rc = r->node->submit(r->node->context, &command);
+    if (rc != 0)
+        finish_witnesses(r, 0, rc);
 }
 
 static void reload(struct sl_reload *r)
@@ -87,14 +130,8 @@ static void reload(struct sl_reload *r)
         sl_reload_continue(r);
         return;
     }
-    const struct sl_command command = {.run = sl_ownership_set_witnesses,
-                                       .arguments = fresh,
-                                       .bytes = sizeof(*fresh),
-                                       .done = finish_witnesses,
-                                       .context = r};
-    int rc = r->node->submit(r->node->context, &command);
-    if (rc != 0)
-        finish_witnesses(r, 0, rc);
+    waits_until_ns = sl_loop_now_ns() + NEWCOMER_NS;
+    submit_witnesses(r);
 }
 
 static void close_module(void)

@@ -54,18 +54,18 @@ static bool asking_is_unanswered(const struct sl_lease *l)
     return answers < sl_lease_majority(l);
 }
 
-static void ask_one(struct sl_engine *e, struct sl_voter *v, struct sl_ask *ask)
+static void ask_one(struct sl_engine *e, struct sl_rival *to, struct sl_ask *ask)
 {
     struct sl_grant grant;
     uint8_t record[SL_ASK_BYTES + sizeof(ask->groups.all)];
-    const bool is_self = v->id == e->self_id;
-    ask->witness_id = v->id;
-    ask->groups.count = is_self || v->lacks_groups ? e->lease->config->group_count : 0;
-    v->lacks_groups = false;
-    if (is_self && sl_witness_answer(e, v->id, ask, &grant))
-        sl_asking_take(e, v->id, &grant);
-    else if (!is_self && sl_lease_find_endpoint(e, v->id, &v->endpoint))
-        sl_lease_send(e, record, sl_ask_write(record, ask), v->id, &v->endpoint);
+    const bool is_self = to->id == e->self_id;
+    ask->witness_id = to->id;
+    ask->groups.count = is_self || to->lacks_groups ? e->lease->config->group_count : 0;
+    to->lacks_groups = false;
+    if (is_self && sl_witness_answer(e, to->id, ask, &grant))
+        sl_asking_take(e, to->id, &grant);
+    else if (!is_self && sl_lease_find_endpoint(e, to->id, &to->endpoint))
+        sl_lease_send(e, record, sl_ask_write(record, ask), to->id, &to->endpoint);
 }
 
 static uint64_t retry_ns(const struct sl_lease *l)
@@ -105,8 +105,24 @@ void sl_asking_send(struct sl_engine *e)
         l->now_ns + l->promise_ns / 4 - sl_random_next(&e->random) % (l->promise_ns / 100);
     describe(l, &ask);
     for (uint32_t i = 0; i < l->voter_count; i++)
-        ask_one(e, &l->voters[i], &ask);
+        ask_one(e, &l->voters[i].as_rival, &ask);
+    for (struct sl_rival *r = l->rivals; r < l->rivals + l->rival_count; r++) {
+        r->silent_ns = r->silent_ns != 0 ? r->silent_ns : l->now_ns;
+        if (sl_voters_find(l, r->id) == NULL)
+            ask_one(e, r, &ask);
+    }
     SL_STAT(e, owners_asks);
+}
+
+void sl_asking_try_newcomer(struct sl_engine *e)
+{
+    struct sl_lease *l = e->lease;
+    struct sl_ask ask;
+    describe(l, &ask);
+    ask.version++;
+    ask.witnesses_hash += l->newcomer.id;
+    l->newcomer.lacks_groups = true;
+    ask_one(e, &l->newcomer, &ask);
 }
 
 uint64_t sl_asking_due_ns(const struct sl_lease *l)
@@ -148,26 +164,19 @@ static void count_promises(struct sl_lease *l, struct sl_voter *v)
     }
 }
 
-void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *grant)
+static void take_vote(struct sl_lease *l, struct sl_voter *v, const struct sl_grant *grant)
 {
-    struct sl_lease *l = e->lease;
-    struct sl_voter *v = sl_voters_find(l, id);
     const uint64_t sent_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
-    if (v == NULL || grant->life != l->life || l->number - grant->number >= SL_LEASE_ASKS ||
-        sent_ns == 0) {
-        sl_engine_drop(e, SL_DROP_UNSOLICITED);
-        return;
-    }
+    sl_rival_take(l, &v->as_rival, grant);
     if (sent_ns < v->asked_ns || (v->asked_ns != 0 && grant->number == v->grant.number))
         return;
     v->version = grant->version;
-    v->lacks_groups = (grant->flags & SL_GRANT_SEND_GROUPS) != 0;
     v->refuses_list = (grant->flags & SL_GRANT_OTHER_LIST) != 0;
     v->has_agreed |= !v->refuses_list && grant->version == l->version;
     v->heard_ns = l->now_ns;
     if (v->has_list_ns == 0 && grant->version >= l->version + v->refuses_list)
         v->has_list_ns = l->now_ns;
-    if (grant->flags != 0)
+    if (grant->flags & SL_GRANT_NO_PROMISE)
         return;
     note_round_trip(v, l->now_ns - sent_ns);
     v->grant = *grant;
@@ -175,6 +184,38 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
     v->answered_ns = l->now_ns;
     note_holders(l, v);
     count_promises(l, v);
+}
+
+/* The holder 0 means that the witness has just started, or does not know this candidate. */
+static bool can_vote(const struct sl_lease *l, const struct sl_grant *grant)
+{
+    for (uint32_t h = 0; h < grant->holder_count; h++) {
+        for (uint32_t i = 0; grant->holders[h].id == 0 && i < l->config->group_count; i++) {
+            if (l->groups[i].self != SL_LEASE_NOBODY &&
+                sl_group_bits_has(&grant->holders[h].groups, i))
+                return false;
+        }
+    }
+    return !(grant->flags & SL_GRANT_NO_PROMISE) && grant->version >= l->version;
+}
+
+void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *grant)
+{
+    struct sl_lease *l = e->lease;
+    struct sl_voter *voter = sl_voters_find(l, id);
+    struct sl_rival *rival = sl_rivals_find(l, id);
+    if ((voter == NULL && rival == NULL && id != l->newcomer.id) || grant->life != l->life ||
+        l->number - grant->number >= SL_LEASE_ASKS ||
+        l->sent_ns[grant->number % SL_LEASE_ASKS] == 0) {
+        sl_engine_drop(e, SL_DROP_UNSOLICITED);
+        return;
+    }
+    if (rival != NULL)
+        sl_rival_take(l, rival, grant);
+    if (voter != NULL)
+        take_vote(l, voter, grant);
+    else if (id == l->newcomer.id && can_vote(l, grant))
+        l->newcomer_ns = l->now_ns + SL_LEASE_WAIT_NS;
 }
 
 /* ---- handover ---- */
@@ -187,6 +228,15 @@ _Static_assert(SL_OWNER_CANDIDATES_MAX <= 8, "note_to has a bit for each candida
 /* Steps for which an owner that has handed a group over leaves it to the next one. */
 #define REST_STEPS 8
 
+/* A candidate that has accepted an impaired owner's offer may fail to serve. Each try costs a gap.
+ */
+#define OFFER_AGAIN_NS 60000000000ull
+
+/* A take-back fails if the candidate cannot serve after all, or if the files differ about who is
+ * better. Each such one makes the wait 2^TAKE_BACK_SHIFT times as long, and the last ends them. */
+#define TAKE_BACK_SHIFT 4
+#define TAKE_BACKS_MAX  3
+
 /* Sends a HANDOVER at the end of this turn, and repeats it. to: a candidate's index, or
  * SL_LEASE_NOBODY: all others. */
 static void handover_note(struct sl_lease *l, struct sl_group *g, enum sl_handover_step step,
@@ -196,6 +246,7 @@ static void handover_note(struct sl_lease *l, struct sl_group *g, enum sl_handov
     g->note_step = (uint8_t)step;
     g->note_to = (uint8_t)(to == SL_LEASE_NOBODY ? others : 1u << to);
     g->note_sends = SL_LEASE_SENDS;
+    g->is_taking_back = false;
     l->notes_ns = l->now_ns;
 }
 
@@ -240,7 +291,8 @@ static void accept_invitation(struct sl_engine *e, struct sl_group *g)
 {
     struct sl_lease *l = e->lease;
     const bool is_short = sl_lease_has_been_short(l, l->step_ns);
-    if (!g->is_wanted && (!is_short || g->config->prefer == SL_PREFER_ANY))
+    if (!g->is_wanted && !sl_group_is_impaired(g) &&
+        (!is_short || g->config->prefer == SL_PREFER_ANY))
         handover_note(l, g, SL_HANDOVER_REQUEST, SL_LEASE_NOBODY);
 }
 
@@ -250,12 +302,24 @@ static void hand_over(struct sl_engine *e, struct sl_group *g, uint32_t to)
     sl_group_give(e, g, SL_OWNER_MOVED);
     g->rest_ns = l->now_ns + REST_STEPS * l->step_ns;
     g->take_back_ns = l->now_ns + g->config->take_back_ns;
+    g->offer_ns = l->now_ns + OFFER_AGAIN_NS;
     handover_note(l, g, SL_HANDOVER_YOURS, to);
+}
+
+static void count_take_back(const struct sl_lease *l, struct sl_group *g)
+{
+    if (!g->is_taking_back)
+        return;
+    g->is_taking_back = false;
+    g->take_backs++;
+    g->taken_back_ns = l->now_ns;
 }
 
 static void take_step(struct sl_engine *e, struct sl_group *g, uint64_t id, uint8_t step)
 {
     const uint32_t from = sl_group_candidate(g, id);
+    if (from != SL_LEASE_NOBODY && step >= SL_HANDOVER_YOURS) /* its sender has stopped serving */
+        g->rivals[from]->roles[sl_lease_index(e->lease, g)] = SL_ROLE_WANTS;
     if (step == SL_HANDOVER_INVITE) {
         if (from != SL_LEASE_NOBODY || sl_voters_find(e->lease, id) != NULL)
             accept_invitation(e, g);
@@ -266,6 +330,7 @@ static void take_step(struct sl_engine *e, struct sl_group *g, uint64_t id, uint
             hand_over(e, g, from);
     } else if (step == SL_HANDOVER_YOURS && !g->is_wanted) {
         g->note_sends = 0;
+        count_take_back(e->lease, g);
         sl_group_want(e->lease, g);
     } else if (!g->is_wanted && g->try_ns == 0) {
         g->last_owner_id = id;
@@ -336,13 +401,15 @@ static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
            (l->short_ns == 0 || sl_lease_has_been_short(l, SL_LEASE_SENDS * l->step_ns));
 }
 
-/* After a cut, an owner without a majority yields to one that has it, or to a better one. */
+/* After a cut, an owner without a majority yields to one that has it, or to a better one that it
+ * knows of only through witnesses. */
 static bool must_yield(const struct sl_lease *l, const struct sl_group *g,
-                       const struct sl_votes *votes)
+                       const struct sl_votes *votes, const struct sl_rivalry *rivalry)
 {
     const uint32_t rival = sl_group_candidate(g, votes->rival_id);
     return votes->rival_votes >= sl_lease_majority(l) ||
-           (rival != SL_LEASE_NOBODY && sl_group_is_better(g, rival, g->self));
+           (rival != SL_LEASE_NOBODY && !(rivalry->answering >> rival & 1) &&
+            sl_group_is_better(g, rival, g->self));
 }
 
 /* The deadline still follows the ASKs, so that the gate closes if this node hangs. */
@@ -361,24 +428,40 @@ static void give_votes_back(struct sl_engine *e, struct sl_group *g)
     g->rest_ns = l->now_ns + l->step_ns + sl_random_next(&e->random) % (2 * l->step_ns);
 }
 
-static void count_lease(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes)
+/* The gate has closed by itself, and the host must learn that even if the lease goes on. */
+static void note_expiry(struct sl_engine *e, struct sl_group *g)
+{
+    if (g->until_ns == 0 || g->until_ns > e->lease->now_ns)
+        return;
+    sl_group_close(e, g, SL_OWNER_EXPIRED);
+    sl_group_want(e->lease, g);
+}
+
+/* A try also leaves time for the rivals' answers. */
+static uint64_t try_end_ns(const struct sl_group *g, const struct sl_rivalry *rivalry)
+{
+    return sl_lease_most(g->try_end_ns, g->wanted_ns + 2 * rivalry->round_trip_ns);
+}
+
+static void count_lease(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes,
+                        const struct sl_rivalry *rivalry)
 {
     struct sl_lease *l = e->lease;
     uint32_t promises;
     const uint64_t promised_ns = sl_voters_promised_ns(l, sl_lease_index(l, g), &promises);
-    /* The gate has closed by itself, and the host must learn that even if the lease goes on. */
-    if (g->until_ns != 0 && g->until_ns <= l->now_ns) {
-        sl_group_close(e, g, SL_OWNER_EXPIRED);
-        sl_group_want(l, g);
-    }
     const bool serves_anyway = g->until_ns != 0 && g->config->prefer == SL_PREFER_ANY;
-    const bool is_over = g->until_ns == 0 && l->now_ns >= g->try_end_ns;
+    const bool is_over = g->until_ns == 0 && l->now_ns >= try_end_ns(g, rivalry);
     const bool has_asked = l->now_ns - sl_lease_asked_ns(l) < sl_lease_length_ns(l);
+    if (g->until_ns != 0 ? rivalry->must_stop : !rivalry->may_begin) {
+        if (g->until_ns != 0 || is_over)
+            give_votes_back(e, g);
+        return;
+    }
     if (promised_ns > l->now_ns && serves_anyway)
         serve_on(e, g, SL_OWNER_MAJORITY);
     else if (promised_ns > l->now_ns)
         sl_group_serve(e, g, promised_ns, SL_OWNER_MAJORITY);
-    else if (serves_anyway ? !must_yield(l, g, votes)
+    else if (serves_anyway ? !must_yield(l, g, votes, rivalry)
                            : is_over && has_asked && is_unopposed(l, g, votes))
         serve_on(e, g, SL_OWNER_UNOPPOSED);
     else if (serves_anyway || is_over)
@@ -400,7 +483,7 @@ static bool is_list_refused(const struct sl_lease *l)
 /* Reports another owner, and returns why this node does not serve. While answers are on their way,
  * or one of them was lost, the last owner stays. */
 static enum sl_owner_why observe(struct sl_engine *e, struct sl_group *g,
-                                 const struct sl_votes *votes)
+                                 const struct sl_votes *votes, const struct sl_rivalry *rivalry)
 {
     const struct sl_lease *l = e->lease;
     const uint32_t majority = sl_lease_majority(l);
@@ -413,12 +496,24 @@ static enum sl_owner_why observe(struct sl_engine *e, struct sl_group *g,
         sl_report_owner(e, g, votes->rival_id, votes->rival_votes, votes->rival_ns);
         return SL_OWNER_OTHER;
     }
+    if (rivalry->owner_id != 0) {
+        sl_report_owner(e, g, rivalry->owner_id, votes->rival_votes, rivalry->owner_ns);
+        return SL_OWNER_OTHER;
+    }
     if (!is_short && known_id != 0 && possible >= majority)
         return SL_OWNER_OTHER;
     sl_report_owner(e, g, 0, 0, 0);
     if (is_short)
         return is_list_refused(l) ? SL_OWNER_OTHER_LIST : SL_OWNER_NO_MAJORITY;
     return votes->answers - votes->free >= majority ? SL_OWNER_WAITING : SL_OWNER_ASKING;
+}
+
+/* Has `times` the wait passed that the failed take-backs have earned? */
+static bool has_backed_off(const struct sl_lease *l, const struct sl_group *g, uint32_t times)
+{
+    return g->take_backs == 0 || (l->now_ns - g->taken_back_ns) >>
+                                     TAKE_BACK_SHIFT * g->take_backs >=
+                                     times * g->config->take_back_ns;
 }
 
 static void take_back(struct sl_lease *l, struct sl_group *g)
@@ -428,17 +523,28 @@ static void take_back(struct sl_lease *l, struct sl_group *g)
     if (g->config->take_back_ns == 0 || l->now_ns < g->take_back_ns || l->short_ns != 0 ||
         owner == SL_LEASE_NOBODY || all[owner].priority >= all[g->self].priority)
         return;
+    if (g->take_backs == TAKE_BACKS_MAX || !has_backed_off(l, g, 1))
+        return;
     g->take_back_ns = l->now_ns + l->promise_ns;
     handover_note(l, g, SL_HANDOVER_REQUEST, owner);
+    g->is_taking_back = true;
 }
 
 /* Old answers may show the group free when the witnesses are gone. Each group would then be tried
  * again and again, each time with ASKs of its own. */
-static void stand_by(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes)
+static void stand_by(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes,
+                     const struct sl_rivalry *rivalry)
 {
     struct sl_lease *l = e->lease;
     const bool is_free = votes->free >= sl_lease_majority(l) && !asking_is_unanswered(l);
-    if (g->try_ns == 0 && (is_free || is_unopposed(l, g, votes)))
+    /* The fault may have hit the last owner, too. It asks every P / 4, and comes first, so that its
+     * connections live on. */
+    if (g->config->prefer == SL_PREFER_ONE && sl_lease_has_been_short(l, l->promise_ns / 4) &&
+        g->last_owner_id != 0 && g->last_owner_id != e->self_id)
+        g->rest_ns = l->now_ns + l->promise_ns / 2;
+    if (rivalry->owner_id != 0 || rivalry->is_silent)
+        g->try_ns = 0;
+    else if (g->try_ns == 0 && (is_free || is_unopposed(l, g, votes)))
         sl_group_plan_try(e, g);
     if (g->try_ns != 0 && g->try_ns <= l->now_ns)
         sl_group_want(l, g);
@@ -459,15 +565,31 @@ static void step_aside(struct sl_engine *e, struct sl_group *g, enum sl_owner_wh
 
 /* ---- the turn ---- */
 
+/* An impaired owner invites all other candidates. Only one without any obstacle accepts. */
+static void offer(struct sl_lease *l, struct sl_group *g)
+{
+    if (!sl_group_is_impaired(g)) {
+        g->offer_ns = 0;
+    } else if (g->until_ns != 0 && l->now_ns >= g->offer_ns) {
+        g->offer_ns = l->now_ns + l->promise_ns / 2;
+        handover_note(l, g, SL_HANDOVER_INVITE, SL_LEASE_NOBODY);
+    }
+}
+
 /* A standby asks again when the owner's promises would end. That ASK does not want the group, so it
  * cannot get in the way of a handover. */
 static void plan(const struct sl_lease *l, const struct sl_group *g, const struct sl_votes *votes,
-                 struct sl_lease_due *due)
+                 const struct sl_rivalry *rivalry, struct sl_lease_due *due)
 {
     const uint64_t soonest_ns = sl_lease_asked_ns(l) + l->step_ns;
+    /* Where only its answers keep this node from the group, a rival is asked before they end. */
+    if (rivalry->is_contested || (rivalry->owner_id != 0 && votes->rival_id != rivalry->owner_id))
+        lower(&due->ask_ns, l->renew_ns);
+    if (rivalry->owner_id != 0)
+        lower(&due->turn_ns, rivalry->owner_ns);
     if (g->is_wanted) {
         lower(&due->ask_ns, g->until_ns != 0 ? l->renew_ns : soonest_ns);
-        lower(&due->turn_ns, g->until_ns != 0 ? g->until_ns : g->try_end_ns);
+        lower(&due->turn_ns, g->until_ns != 0 ? g->until_ns : try_end_ns(g, rivalry));
     } else if (g->try_ns != 0) {
         lower(&due->turn_ns, g->try_ns);
     } else if (votes->free_ns > sl_lease_asked_ns(l)) {
@@ -486,17 +608,25 @@ void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_leas
     const struct sl_votes votes = sl_voters_count(e, sl_lease_index(l, g));
     const enum sl_owner_why obstacle = sl_group_obstacle(e, g);
     const bool is_eligible = obstacle == SL_LEASE_ELIGIBLE;
-    if (!is_eligible || sl_lease_is_cut_off(l))
+    if (!is_eligible || sl_group_is_impaired(g) || sl_lease_is_cut_off(l))
         g->take_back_ns = l->now_ns + g->config->take_back_ns;
     if (!is_eligible)
         step_aside(e, g, obstacle);
+    note_expiry(e, g);
+    const struct sl_rivalry rivalry = sl_rivals_count(e, g);
+    __atomic_store_n(&g->report.standbys, rivalry.standbys, __ATOMIC_RELAXED);
     if (g->is_wanted)
-        count_lease(e, g, &votes);
+        count_lease(e, g, &votes, &rivalry);
+    if (g->until_ns != 0 && has_backed_off(l, g, 2))
+        g->take_backs = 0;
+    offer(l, g);
     if (g->until_ns == 0) {
-        const enum sl_owner_why why = observe(e, g, &votes);
-        sl_report_why(g, is_eligible ? why : obstacle);
+        const enum sl_owner_why why = observe(e, g, &votes, &rivalry);
+        const enum sl_owner_why own =
+            sl_group_is_impaired(g) ? (enum sl_owner_why)__builtin_ctz(g->obstacles) : why;
+        sl_report_why(g, is_eligible ? own : obstacle);
     }
     if (is_eligible && !g->is_wanted)
-        stand_by(e, g, &votes);
-    plan(l, g, &votes, due);
+        stand_by(e, g, &votes, &rivalry);
+    plan(l, g, &votes, &rivalry, due);
 }

@@ -45,11 +45,14 @@ static void answer_unproven(struct sl_engine *e, const struct sl_input *input,
 {
     struct sl_buffer buffer;
     uint32_t length;
+    uint8_t record[SL_GRANT_BYTES_MAX];
     sl_witness_sum_up(grant);
-    if (sl_engine_answer_bytes(e, input, SL_CLASS_MEMBERSHIP) < SL_HEADER_BYTES + SL_ASK_BYTES ||
+    const uint32_t bytes = sl_grant_write(record, grant);
+    if (sl_engine_answer_bytes(e, input, SL_CLASS_MEMBERSHIP) < SL_HEADER_BYTES + bytes ||
         !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
-    length += sl_grant_write(buffer.bytes + length, grant);
+    memcpy(buffer.bytes + length, record, bytes);
+    length += bytes;
     sl_count(&e->stats.owners_tx_bytes, length);
     sl_engine_answer(e, input, &buffer, length, SL_CLASS_MEMBERSHIP, input->header.sender_id);
 }
@@ -57,7 +60,7 @@ static void answer_unproven(struct sl_engine *e, const struct sl_input *input,
 static void answer(struct sl_engine *e, const struct sl_input *input, const struct sl_ask *ask)
 {
     struct sl_grant grant;
-    uint8_t record[SL_GRANT_BYTES + SL_HOLDERS_MAX * SL_HOLDER_BYTES];
+    uint8_t record[SL_GRANT_BYTES_MAX];
     const uint64_t id = input->header.sender_id;
     if (!sl_witness_answer(e, id, ask, &grant))
         return;
@@ -79,6 +82,7 @@ static enum sl_drop take_record(struct sl_engine *e, const struct sl_input *inpu
     if (sl_ask_read(input->records, input->records_bytes, &record.ask)) {
         if (record.ask.witness_id != e->self_id)
             return SL_DROP_TARGET_OTHER;
+        sl_rivals_note_ask(e->lease, id, &record.ask);
         answer(e, input, &record.ask);
     } else if (sl_grant_read(input->records, input->records_bytes, &record.grant)) {
         sl_asking_take(e, id, &record.grant);

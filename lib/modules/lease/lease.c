@@ -70,7 +70,7 @@ void sl_report_voters(struct sl_lease *l)
     for (uint32_t i = 0; i < l->voter_count; i++) {
         const struct sl_voter *v = &l->voters[i];
         put(&l->reports[i].id, v->id);
-        put(&l->reports[i].answered_ns, v->answered_ns);
+        put(&l->reports[i].answered_ns, v->heard_ns);
         put(&l->reports[i].round_trip_ns, v->round_trip_ns);
         put(&l->reports[i].version, v->version);
     }
@@ -91,6 +91,7 @@ uint32_t sl_ownership_list(const struct sl_engine *e,
             .until_ns = get(&r->until_ns),
             .votes = get(&r->votes),
             .changes = get(&r->changes),
+            .standbys = get(&r->standbys),
         };
     }
     return count;
@@ -129,6 +130,7 @@ static void group_start(struct sl_engine *e, struct sl_group *g,
         g->candidates[i] = sl_member_id(&e->cluster, name, strlen(name));
     }
     g->self = sl_group_candidate(g, e->self_id);
+    sl_rivals_add(e->lease, g);
     g->obstacles = config->obstacles;
     g->take_back_ns = e->lease->now_ns + config->take_back_ns;
     g->report = (struct sl_owner_report){
@@ -158,7 +160,7 @@ bool sl_group_is_better(const struct sl_group *g, uint32_t candidate, uint32_t t
 void sl_group_plan_try(struct sl_engine *e, struct sl_group *g)
 {
     const struct sl_lease *l = e->lease;
-    uint32_t rank = 0;
+    uint32_t rank = sl_group_is_impaired(g) ? SL_OWNER_CANDIDATES_MAX : 0;
     for (uint32_t i = 0; i < g->config->candidate_count; i++) {
         rank += sl_group_is_better(g, i, g->self) && g->candidates[i] != g->last_owner_id &&
                 sl_engine_member_is_up(e, g->candidates[i]);
@@ -174,8 +176,8 @@ enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_g
         return SL_OWNER_REVOKED;
     if (e->services != NULL && e->services[e->self_slot] != SL_SERVICE_SERVING)
         return SL_OWNER_NOT_SERVING;
-    if (g->obstacles != 0)
-        return (enum sl_owner_why)__builtin_ctz(g->obstacles);
+    if ((g->obstacles & ~SL_LEASE_IMPAIRMENTS) != 0)
+        return (enum sl_owner_why)__builtin_ctz(g->obstacles & ~SL_LEASE_IMPAIRMENTS);
     if (g->until_ns == 0 && g->config->prefer == SL_PREFER_ONE &&
         sl_voters_object(e->lease, sl_lease_index(e->lease, g)))
         return SL_OWNER_OTHER_LIST;
@@ -187,6 +189,9 @@ void sl_group_want(struct sl_lease *l, struct sl_group *g)
     if (!g->is_wanted)
         g->first_number = l->number + 1;
     g->is_wanted = l->must_ask = true;
+    g->wanted_number = l->number;
+    g->wanted_ns = l->now_ns;
+    g->was_elected = false;
     g->try_ns = 0;
     g->try_end_ns = l->now_ns + SL_LEASE_SENDS * l->step_ns;
 }
@@ -205,6 +210,7 @@ void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
     if (until_ns > g->until_ns)
         set_deadline(e->lease, g, until_ns);
     sl_report_why(g, why);
+    g->was_elected |= why == SL_OWNER_MAJORITY;
     if (!is_new)
         return;
     SL_STAT(e, owners_taken);

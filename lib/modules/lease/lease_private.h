@@ -41,18 +41,35 @@ struct sl_promise {
 
 struct sl_promises {
     uint64_t ready_ns; /* end of the silence after a start */
-    uint32_t count;    /* later entries of `all` have never been used */
+    /* The list by which this node votes. It follows the node's own once no candidate has asked by
+     * the one before, so that no order of reloads takes an owner's votes. */
+    uint16_t version;
+    uint64_t witnesses_hash;
+    uint64_t in_use_ns; /* until then, a candidate that has that list may ask again */
+    uint32_t count;     /* later entries of `all` have never been used */
     struct sl_asker askers[SL_OWNER_ASKERS_MAX];
     struct sl_promise all[SL_OWNER_PROMISES_MAX];
 };
 
 /* ---- this node as a candidate ---- */
 
+/* What this node knows of another candidate (rivals.c). */
+struct sl_rival {
+    uint64_t id, life;
+    struct sl_endpoint endpoint; /* stays when the view forgets the member */
+    bool lacks_groups, has_same_list;
+    uint64_t silent_ns; /* when the first ASK after its last answer was sent; 0: none was */
+    uint64_t asked_ns;  /* when the ASK that brought `roles` was sent; 0: there is no answer */
+    uint32_t number;    /* of that ASK */
+    uint64_t round_trip_ns;
+    uint8_t roles[SL_OWNER_GROUPS_MAX]; /* enum sl_role, by group */
+};
+
 /* What this node knows of one witness. */
 struct sl_voter {
     uint64_t id;
-    struct sl_endpoint endpoint; /* stays when the view forgets the member */
-    bool lacks_groups, refuses_list;
+    struct sl_rival as_rival;
+    bool refuses_list;
     bool has_agreed;       /* it has had this node's list, or the list came by a checked step */
     uint64_t heard_ns;     /* when its newest answer came, also one with flags */
     struct sl_grant grant; /* its newest answer without flags */
@@ -71,14 +88,22 @@ struct sl_group {
     uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
     uint32_t self;                                /* this node's index there, or SL_LEASE_NOBODY */
     uint32_t obstacles;                           /* the host's */
+    struct sl_rival *rivals[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
-    bool is_wanted;        /* ASKs ask for it */
-    uint32_t first_number; /* answers to earlier ASKs do not count */
-    uint64_t until_ns;     /* the host's deadline; 0: not served. Any thread loads it */
-    uint64_t try_ns;       /* while it is not wanted: when to ask for it; 0: not planned */
-    uint64_t try_end_ns;   /* while it is wanted and not served: when to give the votes back */
-    uint64_t rest_ns;      /* no try is planned for an earlier time */
-    uint64_t take_back_ns; /* when to request it from a worse owner */
+    bool is_wanted;         /* ASKs ask for it */
+    uint32_t first_number;  /* answers to earlier ASKs do not count */
+    uint32_t wanted_number; /* the last ASK before the present try */
+    uint64_t wanted_ns;     /* when that try began */
+    bool was_elected;       /* it has had a majority since it began to serve */
+    uint64_t until_ns;      /* the host's deadline; 0: not served. Any thread loads it */
+    uint64_t try_ns;        /* while it is not wanted: when to ask for it; 0: not planned */
+    uint64_t try_end_ns;    /* while it is wanted and not served: when to give the votes back */
+    uint64_t rest_ns;       /* no try is planned for an earlier time */
+    uint64_t take_back_ns;  /* when to request it from a worse owner */
+    uint32_t take_backs;    /* in a row after which this node did not keep the group for long */
+    bool is_taking_back;    /* the last REQUEST was a take-back */
+    uint64_t taken_back_ns; /* when the last of these take-backs got the group */
+    uint64_t offer_ns;      /* when an owner that is impaired invites the others again */
     uint64_t last_owner_id;
 
     /* The HANDOVER that is being sent. */
@@ -98,7 +123,9 @@ struct sl_lease {
     uint64_t list_ns; /* since when this node has the list */
     uint32_t voter_count;
     struct sl_voter voters[SL_OWNER_WITNESSES_MAX];
-    uint32_t report_count; /* any thread loads it */
+    struct sl_rival newcomer; /* the witness that the last refused list would have added */
+    uint64_t newcomer_ns;     /* until when its answer counts that it can vote */
+    uint32_t report_count;    /* any thread loads it */
     struct sl_owner_witness_report reports[SL_OWNER_WITNESSES_MAX];
 
     struct sl_group groups[SL_OWNER_GROUPS_MAX];
@@ -115,6 +142,19 @@ struct sl_lease {
     uint64_t notes_ns; /* when to send HANDOVERs; 0: there are none */
 
     struct sl_promises promises;
+    uint32_t rival_count;
+    struct sl_rival rivals[SL_OWNER_GROUPS_MAX * (SL_OWNER_CANDIDATES_MAX - 1)];
+};
+
+/* What the rivals that answer say of one group. */
+struct sl_rivalry {
+    uint64_t owner_id, owner_ns; /* one that serves, and until when its answer counts; 0: none */
+    bool may_begin, must_stop;
+    bool is_contested;      /* this node needs the consent of some rivals */
+    bool is_silent;         /* one of these does not answer */
+    uint64_t round_trip_ns; /* the longest to one of these */
+    uint32_t standbys;
+    uint32_t answering; /* a bit for each candidate that has a role */
 };
 
 /* What the witnesses that answer say of one group. */
@@ -152,6 +192,14 @@ static inline uint64_t sl_lease_length_ns(const struct sl_lease *l)
 static inline uint64_t sl_lease_asked_ns(const struct sl_lease *l)
 {
     return l->sent_ns[l->number % SL_LEASE_ASKS];
+}
+
+/* These obstacles may hit all candidates alike, and an owner that has them is better than none. */
+#define SL_LEASE_IMPAIRMENTS (1u << SL_OWNER_NO_GATEWAY | 1u << SL_OWNER_NO_PLANE)
+
+static inline bool sl_group_is_impaired(const struct sl_group *g)
+{
+    return (g->obstacles & SL_LEASE_IMPAIRMENTS) != 0;
 }
 
 /* Numbers of ASKs wrap around. */
@@ -207,8 +255,20 @@ bool sl_voters_object(const struct sl_lease *l, uint32_t group);
 /* When the promises of a majority end. *votes: the promises that count now. */
 uint64_t sl_voters_promised_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes);
 
+/* rivals.c */
+void sl_rivals_add(struct sl_lease *l, struct sl_group *g);
+/* NULL: the member is no candidate of this node's groups. */
+struct sl_rival *sl_rivals_find(struct sl_lease *l, uint64_t id);
+void sl_rivals_write_roles(const struct sl_engine *e, const struct sl_asker *asker,
+                           struct sl_grant *grant);
+void sl_rivals_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
+void sl_rival_take(const struct sl_lease *l, struct sl_rival *r, const struct sl_grant *grant);
+struct sl_rivalry sl_rivals_count(const struct sl_engine *e, const struct sl_group *g);
+
 /* candidate.c */
 void sl_asking_send(struct sl_engine *e);
+/* Sends `newcomer` the latest ASK by the next list, which adds it. No promise of it counts yet. */
+void sl_asking_try_newcomer(struct sl_engine *e);
 void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *grant);
 /* When the next ASK is due, apart from the needs of single groups. */
 uint64_t sl_asking_due_ns(const struct sl_lease *l);

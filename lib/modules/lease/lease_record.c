@@ -2,6 +2,7 @@
 #include "lib/modules/lease/lease_record.h"
 
 #define NS_PER_MS 1000000u
+#define HAS_ROLES 0x10 /* flag of a GRANT: a count and the roles stand in front of the holders */
 
 _Static_assert(SL_OWNER_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
 _Static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");
@@ -73,17 +74,23 @@ uint32_t sl_ask_write(uint8_t *out, const struct sl_ask *ask)
 bool sl_grant_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out)
 {
     if (bytes < SL_GRANT_BYTES || at[0] != SL_RECORD_GRANT ||
-        (bytes - SL_GRANT_BYTES) % SL_HOLDER_BYTES != 0 ||
-        bytes > SL_GRANT_BYTES + SL_HOLDERS_MAX * SL_HOLDER_BYTES)
+        (at[1] & HAS_ROLES && bytes == SL_GRANT_BYTES))
         return false;
-    out->flags = at[1] & (SL_GRANT_SEND_GROUPS | SL_GRANT_OTHER_LIST);
+    *out = (struct sl_grant){.role_count = at[1] & HAS_ROLES ? at[SL_GRANT_BYTES] : 0};
+    const uint32_t holders_at = SL_GRANT_BYTES + (at[1] & HAS_ROLES ? 1u + out->role_count : 0);
+    if (out->role_count > SL_OWNER_GROUPS_MAX || bytes < holders_at ||
+        (bytes - holders_at) % SL_HOLDER_BYTES != 0 ||
+        bytes > holders_at + SL_HOLDERS_MAX * SL_HOLDER_BYTES)
+        return false;
+    memcpy(out->roles, at + holders_at - out->role_count, out->role_count);
+    out->flags = at[1] & (SL_GRANT_NO_PROMISE | SL_GRANT_SAME_LIST);
     out->life = sl_be64_load(at + 4);
     out->number = sl_be32_load(at + 12);
     out->version = sl_be16_load(at + 16);
     memcpy(&out->granted, at + 18, sizeof(out->granted));
-    out->holder_count = (uint8_t)((bytes - SL_GRANT_BYTES) / SL_HOLDER_BYTES);
+    out->holder_count = (uint8_t)((bytes - holders_at) / SL_HOLDER_BYTES);
     for (uint32_t i = 0; i < out->holder_count; i++) {
-        const uint8_t *from = at + SL_GRANT_BYTES + i * SL_HOLDER_BYTES;
+        const uint8_t *from = at + holders_at + i * SL_HOLDER_BYTES;
         struct sl_holder *holder = &out->holders[i];
         holder->id = sl_be64_load(from);
         holder->left_ms = sl_be16_load(from + 8);
@@ -99,13 +106,19 @@ uint32_t sl_grant_write(uint8_t *out, const struct sl_grant *grant)
     sl_be32_store(out + 12, grant->number);
     sl_be16_store(out + 16, grant->version);
     memcpy(out + 18, &grant->granted, sizeof(grant->granted));
+    if (grant->role_count > 0) {
+        out[bytes++] = grant->role_count;
+        memcpy(out + bytes, grant->roles, grant->role_count);
+        bytes += grant->role_count;
+    }
     for (uint32_t i = 0; i < grant->holder_count; i++, bytes += SL_HOLDER_BYTES) {
         const struct sl_holder *holder = &grant->holders[i];
         sl_be64_store(out + bytes, holder->id);
         sl_be16_store(out + bytes + 8, holder->left_ms);
         memcpy(out + bytes + 10, &holder->groups, sizeof(holder->groups));
     }
-    return write_head(out, SL_RECORD_GRANT, grant->flags, bytes);
+    return write_head(out, SL_RECORD_GRANT, grant->flags | (grant->role_count > 0 ? HAS_ROLES : 0),
+                      bytes);
 }
 
 bool sl_handover_read(const uint8_t *at, uint32_t bytes, struct sl_handover *out)

@@ -14,10 +14,12 @@
 
 __BEGIN_DECLS
 
-#define SL_ASK_BYTES      52 /* without ids; as long as a GRANT with one holder */
-#define SL_GRANT_BYTES    30 /* without holders */
-#define SL_HOLDER_BYTES   22
-#define SL_HOLDERS_MAX    16
+#define SL_ASK_BYTES    52 /* without ids; as long as a GRANT with one holder */
+#define SL_GRANT_BYTES  30 /* without roles and holders */
+#define SL_HOLDER_BYTES 22
+#define SL_HOLDERS_MAX  16
+#define SL_GRANT_BYTES_MAX \
+    (SL_GRANT_BYTES + 1 + SL_OWNER_GROUPS_MAX + SL_HOLDERS_MAX * SL_HOLDER_BYTES)
 #define SL_HANDOVER_BYTES 16 /* without ids */
 
 /* A bit for each place in the candidate's list of groups. */
@@ -53,6 +55,19 @@ struct sl_ask {
 
 #define SL_GRANT_SEND_GROUPS 0x02 /* the witness lacks the ids of this life's groups */
 #define SL_GRANT_OTHER_LIST  0x04 /* the witness refuses the list of witnesses */
+#define SL_GRANT_SAME_LIST   0x08 /* as a candidate, the sender has the asker's witnesses */
+#define SL_GRANT_NO_PROMISE  (SL_GRANT_SEND_GROUPS | SL_GRANT_OTHER_LIST)
+
+/* What the sender of a GRANT does itself about a group. Of two that serve, the greater role stays.
+ */
+enum sl_role {
+    SL_ROLE_NONE, /* it is no candidate, or cannot serve */
+    SL_ROLE_STANDBY,
+    SL_ROLE_WANTS,
+    SL_ROLE_SERVES,    /* it began without a majority */
+    SL_ROLE_SERVES_ON, /* it has lost its majority */
+    SL_ROLE_ELECTED,   /* it serves by a majority */
+};
 
 struct sl_holder {
     uint64_t id; /* 0: the witness cannot promise these groups for another reason */
@@ -64,10 +79,12 @@ struct sl_grant {
     uint64_t life;
     uint32_t number;
     uint16_t version; /* of the witness's list */
-    uint8_t flags;    /* with any of them, the record promises nothing */
+    uint8_t flags;
     uint8_t holder_count;
     struct sl_group_bits granted;
     struct sl_holder holders[SL_HOLDERS_MAX];
+    uint8_t role_count;                 /* the other roles are SL_ROLE_NONE */
+    uint8_t roles[SL_OWNER_GROUPS_MAX]; /* enum sl_role, by place in the asker's list */
 };
 
 enum sl_handover_step {

@@ -30,9 +30,8 @@ struct sl_owner_obstacle {
     uint32_t is_present; /* 0: the obstacle is gone */
 };
 
-/* While a group has any obstacle, this node is not eligible: it hands the group over, and does not
- * ask for it. A leave, draining and maintenance have that effect by themselves. Takes a struct
- * sl_owner_obstacle. 0; -EINVAL. */
+/* Does sl_owner_set_obstacle(), with a struct sl_owner_obstacle. A leave, draining and maintenance
+ * are obstacles by themselves. */
 int sl_ownership_set_obstacle(struct sl_engine *engine, uint64_t now_ns, const void *obstacle,
                               uint32_t bytes);
 
@@ -47,9 +46,7 @@ struct sl_owner_move {
  * -EHOSTUNREACH: `to` is not alive; -EPERM: this node is neither candidate nor witness. */
 int sl_ownership_move(struct sl_engine *engine, uint64_t now_ns, const void *move, uint32_t bytes);
 
-/* Takes the next list of witnesses, a struct sl_owner_witnesses. 0, also if it is the list in use;
- * -EINVAL: not the next version, or not exactly one name more or less; -EAGAIN: a majority of the
- * witnesses has not had the present list for 4 s yet. */
+/* Does sl_owner_set_witnesses(), with a struct sl_owner_witnesses. 0 also for the list in use. */
 int sl_ownership_set_witnesses(struct sl_engine *engine, uint64_t now_ns, const void *witnesses,
                                uint32_t bytes);
 

@@ -209,11 +209,18 @@ static void promise(struct sl_lease *l, struct sl_asker *asker, const struct sl_
     asker->number = ask->number;
 }
 
-/* Candidates get the next list before witnesses do. */
-static bool accepts_list(const struct sl_lease *l, const struct sl_ask *ask)
+/* A witness accepts its own list, and the next version. */
+static bool accepts_list(struct sl_lease *l, const struct sl_ask *ask)
 {
-    return ask->version == l->version + 1 ||
-           (ask->version == l->version && ask->witnesses_hash == l->witnesses_hash);
+    struct sl_promises *p = &l->promises;
+    if (l->now_ns >= p->in_use_ns) {
+        p->version = l->version;
+        p->witnesses_hash = l->witnesses_hash;
+    }
+    if (ask->version != p->version || ask->witnesses_hash != p->witnesses_hash)
+        return ask->version == p->version + 1;
+    p->in_use_ns = sl_lease_most(p->in_use_ns, l->now_ns + 2 * ask->promise_ms * SL_LEASE_MS);
+    return true;
 }
 
 bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
@@ -224,18 +231,22 @@ bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *as
     /* Two nodes of one name would have two votes. */
     if (e->phase == SL_PHASE_JOINING && !e->name_is_free)
         return false;
-    *grant = (struct sl_grant){.life = ask->life, .number = ask->number, .version = l->version};
+    const bool is_accepted = accepts_list(l, ask);
+    *grant = (struct sl_grant){.life = ask->life, .number = ask->number, .version = p->version};
+    grant->flags |= is_accepted ? 0 : SL_GRANT_OTHER_LIST;
+    grant->flags |= ask->witnesses_hash == l->witnesses_hash ? SL_GRANT_SAME_LIST : 0;
     struct sl_asker *asker = find_asker(p, id, ask->life);
-    if (!accepts_list(l, ask))
-        grant->flags = SL_GRANT_OTHER_LIST;
-    else if (asker == NULL && ask->groups.count == 0)
-        grant->flags = SL_GRANT_SEND_GROUPS;
-    if (grant->flags != 0)
+    if (asker == NULL && ask->groups.count == 0) {
+        grant->flags |= SL_GRANT_SEND_GROUPS;
         return true;
+    }
     if (asker == NULL && (asker = admit(l, id, ask)) == NULL) {
         sl_engine_drop(e, SL_DROP_LEASE_REFUSED);
         return false;
     }
+    sl_rivals_write_roles(e, asker, grant);
+    if (!is_accepted)
+        return true;
     /* A late ASK without a group must not end a later promise of that group. A copy of the
      * newest one is answered, because it may have come by the only plane whose way back works. */
     if (asker->until_ns > l->now_ns && sl_lease_is_newer(asker->number, ask->number))
@@ -292,7 +303,8 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_witnesses *list)
         const uint64_t id = id_at(e, list, i);
         struct sl_voter *found = sl_voters_find(l, id);
         if (found == NULL)
-            *(found = &l->voters[l->voter_count++]) = (struct sl_voter){.id = id};
+            *(found = &l->voters[l->voter_count++]) =
+                (struct sl_voter){.id = id, .as_rival.id = id};
         const struct sl_voter voter = *found;
         *found = l->voters[i];
         l->voters[i] = voter;
@@ -300,6 +312,8 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_witnesses *list)
         l->witnesses_hash += id;
     }
     l->version = (uint16_t)list->version;
+    for (uint32_t i = 0; i < l->rival_count; i++)
+        l->rivals[i].has_same_list = false;
     l->list_ns = l->now_ns;
     l->is_witness = sl_voters_find(l, e->self_id) != NULL;
     l->must_ask = true;
@@ -311,10 +325,42 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_witnesses *list)
 static bool is_list_settled(const struct sl_lease *l)
 {
     uint32_t settled = 0;
+    if (l->promises.version != l->version && l->now_ns < l->promises.in_use_ns)
+        return false;
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++)
         settled += v->has_list_ns != 0 && l->now_ns - v->has_list_ns >= SL_LEASE_WAIT_NS;
     return l->is_candidate ? settled >= sl_lease_majority(l)
                            : l->now_ns - l->list_ns >= SL_LEASE_WAIT_NS;
+}
+
+static bool has_voted_lately(const struct sl_lease *l, const struct sl_voter *v)
+{
+    return v->asked_ns != 0 && l->now_ns - v->answered_ns <= 2 * l->promise_ns;
+}
+
+/* Would this candidate lose its majority by the list? */
+static bool loses_majority(const struct sl_engine *e, const struct sl_owner_witnesses *list)
+{
+    const struct sl_lease *l = e->lease;
+    uint32_t before = 0, after = l->now_ns < l->newcomer_ns && is_listed(e, list, l->newcomer.id);
+    for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
+        before += has_voted_lately(l, v);
+        after += has_voted_lately(l, v) && is_listed(e, list, v->id);
+    }
+    return before >= sl_lease_majority(l) && after <= list->count / 2;
+}
+
+/* Asks the witness that the list adds, if any, so that the next call knows whether it votes. */
+static void try_newcomer(struct sl_engine *e, const struct sl_owner_witnesses *list)
+{
+    struct sl_lease *l = e->lease;
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (sl_voters_find(l, id_at(e, list, i)) != NULL)
+            continue;
+        l->newcomer = (struct sl_rival){.id = id_at(e, list, i)};
+        l->newcomer_ns = 0;
+        sl_asking_try_newcomer(e);
+    }
 }
 
 int sl_ownership_set_witnesses(struct sl_engine *e, uint64_t now_ns, const void *arguments,
@@ -341,6 +387,11 @@ int sl_ownership_set_witnesses(struct sl_engine *e, uint64_t now_ns, const void 
         return -EINVAL;
     if (!is_list_settled(l))
         return -EAGAIN;
+    if (loses_majority(e, list)) {
+        try_newcomer(e, list);
+        return -EHOSTUNREACH;
+    }
+    l->newcomer_ns = 0;
     sl_voters_set(e, list);
     for (uint32_t i = 0; i < l->voter_count; i++)
         l->voters[i].has_agreed = true;
@@ -362,7 +413,7 @@ void sl_voters_review(struct sl_engine *e)
     uint32_t answers = 0, lately = 0;
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
         answers += is_answering(l, v);
-        if (v->asked_ns == 0 || l->now_ns - v->answered_ns > 2 * l->promise_ns)
+        if (!has_voted_lately(l, v))
             continue;
         lately++;
         longest_ns = sl_lease_most(longest_ns, v->round_trip_ns);

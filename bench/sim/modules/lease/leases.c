@@ -269,14 +269,23 @@ void sim_leases_hand(struct sim_node *node, uint32_t to)
         (void)sl_ownership_move(node->engine, sim_node_now_ns(node), &move, sizeof(move));
 }
 
-void sim_leases_relist(struct sim_node *node)
+static bool reload(struct sim_node *node, uint32_t list)
 {
     const struct sim_owners *o = &node->world->scenario->owners;
-    const uint32_t next = node->leases.list + 1;
-    if (next == o->list_count ||
-        sl_ownership_set_witnesses(node->engine, sim_node_now_ns(node), &o->lists[next],
-                                   sizeof(*o->lists)) != 0)
-        return;
-    node->leases.list = next;
-    sim_world_count(node->world, SIM_METRIC_lists_taken, 1);
+    const bool is_taken =
+        list < o->list_count && sl_ownership_set_witnesses(node->engine, sim_node_now_ns(node),
+                                                           &o->lists[list], sizeof(*o->lists)) == 0;
+    sim_world_count(node->world, SIM_METRIC_lists_taken, is_taken);
+    return is_taken;
+}
+
+void sim_leases_relist(struct sim_node *node)
+{
+    node->leases.list += reload(node, node->leases.list + 1);
+}
+
+void sim_leases_edit(struct sim_node *node)
+{
+    node->leases.list = sl_prng_below(&node->world->prng, node->world->scenario->owners.list_count);
+    (void)reload(node, node->leases.list);
 }

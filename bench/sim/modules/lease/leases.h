@@ -37,6 +37,9 @@ void sim_leases_set_fit(struct sim_node *node, bool is_fit);
 void sim_leases_hand(struct sim_node *node, uint32_t to);
 /* The node takes the next list of witnesses, unless its engine refuses that. */
 void sim_leases_relist(struct sim_node *node);
+/* The node's file gets a random list. The node reloads it if it can, and else starts with it next.
+ */
+void sim_leases_edit(struct sim_node *node);
 
 /* ---- gates ---- */
 

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Majorities exclude each other only if they are of one list of witnesses, and a group that prefers
+ * any owner needs none. So a candidate also sends its ASKs to its rivals, the other candidates, and
+ * each GRANT has its sender's own role in the groups. A role can forbid serving, but never allows
+ * it.
+ */
+#include "lib/modules/lease/lease_private.h"
+
+/* ---- this node's answer ---- */
+
+static enum sl_role role_in(const struct sl_engine *e, const struct sl_group *g)
+{
+    const struct sl_lease *l = e->lease;
+    if (g->until_ns > l->now_ns && g->report.why == SL_OWNER_MAJORITY)
+        return SL_ROLE_ELECTED;
+    if (g->until_ns > l->now_ns)
+        return g->was_elected ? SL_ROLE_SERVES_ON : SL_ROLE_SERVES;
+    /* The gate of a life that has crashed may still be open. */
+    if (g->is_wanted || l->now_ns - l->started_ns < l->promise_ns)
+        return SL_ROLE_WANTS;
+    return sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE ? SL_ROLE_STANDBY : SL_ROLE_NONE;
+}
+
+void sl_rivals_write_roles(const struct sl_engine *e, const struct sl_asker *asker,
+                           struct sl_grant *grant)
+{
+    const struct sl_lease *l = e->lease;
+    for (const struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
+        const enum sl_role role = g->self == SL_LEASE_NOBODY ? SL_ROLE_NONE : role_in(e, g);
+        for (uint32_t place = 0; role != SL_ROLE_NONE && place < asker->count; place++) {
+            if (role <= grant->roles[place] ||
+                !sl_group_ids_overlap(&g->id, &l->promises.all[asker->promises[place]].group_id))
+                continue;
+            grant->roles[place] = (uint8_t)role;
+            grant->role_count = (uint8_t)sl_lease_most(grant->role_count, place + 1);
+        }
+    }
+}
+
+/* ---- the rivals' answers ---- */
+
+struct sl_rival *sl_rivals_find(struct sl_lease *l, uint64_t id)
+{
+    for (uint32_t i = 0; i < l->rival_count; i++) {
+        if (l->rivals[i].id == id)
+            return &l->rivals[i];
+    }
+    return NULL;
+}
+
+void sl_rivals_add(struct sl_lease *l, struct sl_group *g)
+{
+    for (uint32_t i = 0; g->self != SL_LEASE_NOBODY && i < g->config->candidate_count; i++) {
+        if (i == g->self)
+            continue;
+        if (sl_rivals_find(l, g->candidates[i]) == NULL)
+            l->rivals[l->rival_count++].id = g->candidates[i];
+        g->rivals[i] = sl_rivals_find(l, g->candidates[i]);
+    }
+}
+
+void sl_rival_take(const struct sl_lease *l, struct sl_rival *r, const struct sl_grant *grant)
+{
+    const uint64_t asked_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
+    if (asked_ns < r->asked_ns ||
+        (asked_ns == r->asked_ns && !sl_lease_is_newer(grant->number, r->number)))
+        return;
+    r->silent_ns = 0;
+    r->has_same_list = (grant->flags & SL_GRANT_SAME_LIST) != 0;
+    r->lacks_groups = (grant->flags & SL_GRANT_SEND_GROUPS) != 0;
+    if (r->lacks_groups)
+        return;
+    r->asked_ns = asked_ns;
+    r->number = grant->number;
+    r->round_trip_ns = l->now_ns - asked_ns;
+    memcpy(r->roles, grant->roles, sizeof(r->roles));
+}
+
+/* A rival that starts may have another list, and has not been silent in this life. */
+void sl_rivals_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
+{
+    struct sl_rival *r = sl_rivals_find(l, id);
+    if (r == NULL || r->life == ask->life)
+        return;
+    r->life = ask->life;
+    r->silent_ns = 0;
+    r->has_same_list = ask->witnesses_hash == l->witnesses_hash;
+}
+
+/* ---- what follows from them ---- */
+
+/* A rival that served when it answered has stopped by then, unless it has renewed its lease. */
+static enum sl_role role_of(const struct sl_lease *l, const struct sl_rival *r,
+                            const struct sl_group *g)
+{
+    const bool is_current =
+        r != NULL && r->asked_ns != 0 && l->now_ns < r->asked_ns + sl_lease_length_ns(l);
+    return is_current ? (enum sl_role)r->roles[sl_lease_index(l, g)] : SL_ROLE_NONE;
+}
+
+/* Could the rival get the group without any witness of this node's majority? One with another list,
+ * or an unknown one, counts until it has been silent for longer than its gate stays open. A node
+ * that starts may not reach it at once. */
+static bool may_compete(const struct sl_lease *l, const struct sl_rival *r,
+                        const struct sl_group *g)
+{
+    if (r == NULL)
+        return false;
+    if (r->has_same_list)
+        return g->config->prefer == SL_PREFER_ANY &&
+               l->now_ns < r->asked_ns + sl_lease_length_ns(l);
+    return r->silent_ns == 0 || l->now_ns < r->silent_ns + l->promise_ns ||
+           l->now_ns < l->started_ns + SL_LEASE_WAIT_NS;
+}
+
+/* Each of two rivals first wants the group, and then asks the other. So at least one of them finds
+ * that the other wants it, too (Dekker's flags). */
+static bool has_consented(const struct sl_lease *l, const struct sl_rival *r,
+                          const struct sl_group *g)
+{
+    return r->asked_ns != 0 && r->asked_ns >= g->wanted_ns &&
+           sl_lease_is_newer(r->number, g->wanted_number) &&
+           r->roles[sl_lease_index(l, g)] < SL_ROLE_WANTS;
+}
+
+/* Both sides must come to the same result, so ids decide a tie: their files may differ. */
+static void count_owner(const struct sl_engine *e, const struct sl_rival *r,
+                        const struct sl_group *g, struct sl_rivalry *out)
+{
+    const enum sl_role role = role_of(e->lease, r, g);
+    if (role < SL_ROLE_SERVES)
+        return;
+    const enum sl_role own = role_in(e, g);
+    out->owner_id = r->id;
+    out->owner_ns = r->asked_ns + sl_lease_length_ns(e->lease);
+    out->may_begin = false;
+    out->must_stop |= r->asked_ns > g->wanted_ns && (role != own ? role > own : r->id < e->self_id);
+}
+
+struct sl_rivalry sl_rivals_count(const struct sl_engine *e, const struct sl_group *g)
+{
+    const struct sl_lease *l = e->lease;
+    struct sl_rivalry out = {.may_begin = true};
+    for (uint32_t i = 0; i < g->config->candidate_count; i++) {
+        const struct sl_rival *r = g->rivals[i];
+        out.standbys += role_of(l, r, g) == SL_ROLE_STANDBY;
+        out.answering |= (uint32_t)(role_of(l, r, g) != SL_ROLE_NONE) << i;
+        count_owner(e, r, g, &out);
+        if (!may_compete(l, r, g))
+            continue;
+        out.is_contested = true;
+        out.may_begin &= has_consented(l, r, g);
+        out.is_silent |= r->silent_ns != 0 && l->now_ns - r->silent_ns > l->promise_ns / 4;
+        out.round_trip_ns = sl_lease_most(out.round_trip_ns, r->round_trip_ns);
+    }
+    /* A witness may be a candidate by its own file. */
+    for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
+        if (sl_group_candidate(g, v->id) == SL_LEASE_NOBODY)
+            count_owner(e, &v->as_rival, g, &out);
+    }
+    return out;
+}

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Candidates whose files differ, and routine work. Run() and Until() fail if two serve. */
+#include "tests/embed/owner_fixture.h"
+
+using namespace owner_test;
+
+namespace
+{
+
+class Rivals : public Owner
+{
+  protected:
+    int Reload(Member &member, const sl_owner_witnesses &list)
+    {
+        return sl_owner_set_witnesses(member.node, network.now_ns, &list);
+    }
+    void SetObstacle(Member &member, sl_owner_why why, bool is_present)
+    {
+        ASSERT_EQ(sl_owner_set_obstacle(member.node, network.now_ns, 0, why, is_present), 0);
+    }
+    void PreferAny()
+    {
+        for (Member *member : all)
+            member->group.prefer = SL_PREFER_ANY;
+    }
+    /* e's witnesses share no name with d's. */
+    void StartApart()
+    {
+        all.insert(all.end(), {&f, &g});
+        for (Member *member : {&e, &f, &g})
+            member->config.witnesses = List(1, "efg");
+        Start();
+        Until([&] { return d.Serves() || e.Serves(); });
+    }
+    void ExpectPausesToMoveNothing()
+    {
+        Form();
+        for (unsigned i = 0; i < 10; i++) {
+            Member &owner = i % 2 == 0 ? e : d, &other = i % 2 == 0 ? d : e;
+            sl_owner_hand_over(owner.node, network.now_ns, 0, owner.name.c_str());
+            Run(5000 + 17 * i);
+            ASSERT_TRUE(owner.Serves());
+            for (Member *member : all)
+                Cut(*member);
+            network.Run(700 + 13 * i);
+            network.cut.clear();
+            network.Run(1000);
+            EXPECT_TRUE(owner.Serves() && !other.Serves()) << i;
+        }
+    }
+
+    Member f{network, 'f'}, g{network, 'g'};
+};
+
+TEST_F(Rivals, WithDisjointWitnessesOneServesAndTheOtherTakesOver)
+{
+    StartApart();
+    EXPECT_EQ(Run(3000), 0u);
+    Member &owner = d.Serves() ? d : e, &other = d.Serves() ? e : d;
+    EXPECT_EQ(other.Why(), "standby");
+    owner.Kill();
+    Until([&] { return other.Serves(); });
+}
+
+TEST_F(Rivals, OfTwoThatServeAfterACutExactlyOneStops)
+{
+    StartApart();
+    network.cut = {{&d, &e}, {&e, &d}};
+    ASSERT_TRUE(network.Until([&] { return d.Serves() && e.Serves(); }));
+    network.Run(500);
+    network.cut.clear();
+    network.Run(100);
+    EXPECT_EQ(Run(2000), 0u);
+}
+
+TEST_F(Rivals, ThatPreferAnyOwnerDoNotBothServeWhenTheWitnessesAreGone)
+{
+    PreferAny();
+    Form();
+    for (Member *witness : {&a, &b, &c})
+        witness->Kill();
+    EXPECT_EQ(Run(3000), 0u);
+    d.Kill();
+    EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 400));
+}
+
+TEST_F(Rivals, AMemberThatTheFileDoesNotNameStopsNobody)
+{
+    Form();
+    const sl_lease *lease = d.node->engine->lease;
+    const sl_grant grant = {lease->life, lease->number, 1, 0, 0, {}, {}, 1, {UINT8_MAX}};
+    uint8_t record[SL_GRANT_BYTES_MAX];
+    Give(d, f, record, sl_grant_write(record, &grant));
+    EXPECT_EQ(Run(500), 0u);
+}
+
+TEST_F(Rivals, WitnessesMayGetTheNextListBeforeTheOwner)
+{
+    Form();
+    for (Member *member : {&a, &b, &c, &e, &d}) {
+        EXPECT_EQ(Reload(*member, List(2, "abce")), 0);
+        EXPECT_EQ(Run(2000), 0u);
+    }
+}
+
+TEST_F(Rivals, ADeadWitnessIsReplacedOnlyOnceTheNewOneVotes)
+{
+    Form();
+    c.Kill();
+    Run(1000);
+    f.config.witnesses = List(2, "abcf");
+    EXPECT_EQ(Reload(d, f.config.witnesses), -EHOSTUNREACH);
+    f.Start({&a});
+    for (Member *member : {&d, &e, &a, &b}) {
+        for (int tries = 0; Reload(*member, f.config.witnesses) != 0; tries++)
+            ASSERT_TRUE(Run(100) == 0 && tries < 50);
+    }
+    EXPECT_EQ(Run(6000), 0u);
+    EXPECT_EQ(Reload(d, List(3, "abf")), 0);
+    EXPECT_EQ(Run(1000), 0u);
+}
+
+TEST_F(Rivals, AfterAPauseOfTheSwitchTheLastOwnerServesAgain)
+{
+    ExpectPausesToMoveNothing();
+}
+
+TEST_F(Rivals, AfterAPauseOfTheSwitchTheLastOwnerStaysIfAnyIsPreferred)
+{
+    PreferAny();
+    for (Member *member : all)
+        member->config.witnesses = List(1, "de");
+    ExpectPausesToMoveNothing();
+}
+
+TEST_F(Rivals, TakeBacksEndIfEachFileCallsItsOwnNodeTheBetter)
+{
+    d.group.take_back_ns = e.group.take_back_ns = 20 * MS;
+    e.group.candidates[1].priority = 300;
+    Start();
+    Run(19000);
+    const unsigned taken = d.Count(SL_EVENT_OWNER_TAKEN, "d");
+    EXPECT_GT(taken, 1u);
+    EXPECT_EQ(Run(19000), 0u);
+    EXPECT_EQ(d.Count(SL_EVENT_OWNER_TAKEN, "d"), taken);
+}
+
+TEST_F(Rivals, ASilentGatewayMovesTheGroupOnlyToACandidateWhoseGatewayAnswers)
+{
+    Form();
+    SetObstacle(e, SL_OWNER_NO_GATEWAY, true);
+    SetObstacle(d, SL_OWNER_NO_GATEWAY, true);
+    EXPECT_EQ(Run(2000), 0u);
+    EXPECT_TRUE(d.Serves());
+    SetObstacle(e, SL_OWNER_NO_GATEWAY, false);
+    EXPECT_LT(Until([&] { return e.Serves(); }), 10u);
+    e.Kill();
+    Until([&] { return d.Serves(); });
+}
+
+TEST_F(Rivals, TheOwnerKnowsWhetherAnotherCandidateCanServe)
+{
+    Form();
+    for (bool has_failed : {false, true}) {
+        sl_owner_report report;
+        SetObstacle(e, SL_OWNER_CHECK_FAILED, has_failed);
+        Run(100);
+        sl_owner_list(d.node, &report, 1);
+        EXPECT_EQ(report.standbys, !has_failed);
+    }
+}
+
+TEST(RivalsRecords, AGrantWithMoreRolesThanGroupsOrBytesIsMalformed)
+{
+    sl_grant grant = {};
+    uint8_t record[SL_GRANT_BYTES_MAX] = {};
+    grant.role_count = 1;
+    sl_grant_write(record, &grant);
+    for (uint32_t count : {SL_OWNER_GROUPS_MAX, SL_OWNER_GROUPS_MAX + 1, UINT8_MAX}) {
+        record[SL_GRANT_BYTES] = (uint8_t)count;
+        EXPECT_EQ(sl_grant_read(record, SL_GRANT_BYTES + 1 + count, &grant),
+                  count == SL_OWNER_GROUPS_MAX);
+        EXPECT_FALSE(sl_grant_read(record, SL_GRANT_BYTES + count, &grant));
+    }
+}
+
+} // namespace
