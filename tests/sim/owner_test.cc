@@ -123,4 +123,13 @@ TEST(SimOwner, WrongLinesAreRefused)
             << line;
     }
 }
+// With this seed an owner crashes, and starts with its rival's list while its gate is still open.
+TEST(SimOwner, ARestartWithTheRivalsListMakesNoSecondOwner)
+{
+    std::ifstream file(SL_SCENARIOS "/owner_files.scenario");
+    std::string text((std::istreambuf_iterator<char>(file)), {});
+    Played p(std::regex_replace(text, std::regex("\nrun \\w+"), "\nrun 65s"), 3);
+    EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
+}
+
 } // namespace

@@ -57,7 +57,9 @@ struct sl_promises {
 struct sl_rival {
     uint64_t id, life;
     struct sl_endpoint endpoint; /* stays when the view forgets the member */
-    bool lacks_groups, has_same_list;
+    bool lacks_groups;
+    uint64_t
+        same_list_ns; /* from then on it has only this node's witnesses; 0: others, or not known */
     uint64_t silent_ns; /* when the first ASK after its last answer was sent; 0: none was */
     uint64_t asked_ns;  /* when the ASK that brought `roles` was sent; 0: there is no answer */
     uint32_t number;    /* of that ASK */

@@ -60,6 +60,15 @@ void sl_rivals_add(struct sl_lease *l, struct sl_group *g)
     }
 }
 
+/* What a rival got by its former list lasts for up to a promise, also beyond a crash. */
+static void note_list(const struct sl_lease *l, struct sl_rival *r, bool is_same)
+{
+    if (!is_same)
+        r->same_list_ns = 0;
+    else if (r->same_list_ns == 0)
+        r->same_list_ns = l->now_ns + l->promise_ns;
+}
+
 void sl_rival_take(const struct sl_lease *l, struct sl_rival *r, const struct sl_grant *grant)
 {
     const uint64_t asked_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
@@ -67,7 +76,7 @@ void sl_rival_take(const struct sl_lease *l, struct sl_rival *r, const struct sl
         (asked_ns == r->asked_ns && !sl_lease_is_newer(grant->number, r->number)))
         return;
     r->silent_ns = 0;
-    r->has_same_list = (grant->flags & SL_GRANT_SAME_LIST) != 0;
+    note_list(l, r, (grant->flags & SL_GRANT_SAME_LIST) != 0);
     r->lacks_groups = (grant->flags & SL_GRANT_SEND_GROUPS) != 0;
     if (r->lacks_groups)
         return;
@@ -85,7 +94,7 @@ void sl_rivals_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *as
         return;
     r->life = ask->life;
     r->silent_ns = 0;
-    r->has_same_list = ask->witnesses_hash == l->witnesses_hash;
+    note_list(l, r, ask->witnesses_hash == l->witnesses_hash);
 }
 
 /* ---- what follows from them ---- */
@@ -107,7 +116,7 @@ static bool may_compete(const struct sl_lease *l, const struct sl_rival *r,
 {
     if (r == NULL)
         return false;
-    if (r->has_same_list)
+    if (r->same_list_ns != 0 && l->now_ns >= r->same_list_ns)
         return g->config->prefer == SL_PREFER_ANY &&
                l->now_ns < r->asked_ns + sl_lease_length_ns(l);
     return r->silent_ns == 0 || l->now_ns < r->silent_ns + l->promise_ns ||

@@ -313,7 +313,7 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_witnesses *list)
     }
     l->version = (uint16_t)list->version;
     for (uint32_t i = 0; i < l->rival_count; i++)
-        l->rivals[i].has_same_list = false;
+        l->rivals[i].same_list_ns = 0;
     l->list_ns = l->now_ns;
     l->is_witness = sl_voters_find(l, e->self_id) != NULL;
     l->must_ask = true;
