@@ -57,8 +57,7 @@ static __attribute__((noinline)) bool is_well(const struct sl_engine *e, uint64_
 
 static bool is_serving(const struct sl_engine *e, uint32_t slot)
 {
-    return e->services == NULL ||
-           __atomic_load_n(&e->services[slot], __ATOMIC_RELAXED) == SL_SERVICE_SERVING;
+    return __atomic_load_n(&e->services[slot], __ATOMIC_RELAXED) == SL_SERVICE_SERVING;
 }
 
 /* A joining node learns of members before it learns which of them drain. */

@@ -86,8 +86,6 @@ void sl_service_note(struct sl_engine *e, const struct sl_owned_change *news)
 void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
-    if (e->services == NULL)
-        return;
     if (word == 0) /* the slot will be another member's */
         __atomic_store_n(&e->services[slot], SL_SERVICE_SERVING, __ATOMIC_RELAXED);
     else if (e->services[slot] == SL_SERVICE_SERVING || e->services[slot] & SL_SERVICE_BY_CLAIM)
@@ -121,7 +119,7 @@ int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *argume
 
 enum sl_service sl_service_of(const struct sl_engine *e, uint64_t id)
 {
-    uint32_t slot = e->services == NULL ? SL_SLOT_NONE : sl_view_find(e->view, id, NULL);
+    uint32_t slot = sl_view_find(e->view, id, NULL);
     return slot == SL_SLOT_NONE
                ? SL_SERVICE_SERVING
                : (enum sl_service)(__atomic_load_n(&e->services[slot], __ATOMIC_RELAXED) &

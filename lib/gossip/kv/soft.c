@@ -134,17 +134,16 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
         .urgent_items = URGENT_ITEMS + c->max_keys / URGENT_SHARE,
         .shared = shared,
     };
-    if (c->max_keys != 0) {
-        e->services = sl_arena_take(arena, c->max_members, sizeof(*e->services));
+    e->services = sl_arena_take(arena, c->max_members, sizeof(*e->services));
+    if (c->max_keys != 0)
         e->pending.states = sl_arena_take(arena, c->max_members, sizeof(*e->pending.states));
-    }
     bool whole = sl_owned_create(e, arena, &config);
     if (config.max_items != 0 && shared == NULL) {
         struct sl_histogram *ages = sl_histogram_create(arena, &age_histogram);
         if (whole)
             sl_owned_of(e, SL_STORE_SOFT)->age_ns = ages;
     }
-    return whole;
+    return whole && e->services != NULL;
 }
 
 /* ---- commands ---- */

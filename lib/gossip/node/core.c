@@ -107,13 +107,14 @@ void sl_engine_note_member(struct sl_engine *e, uint32_t slot)
     sl_engine_note_change(e);
 }
 
-/* The key that this node waits for may announce maintenance. */
+/* The key that this node waits for may announce maintenance. A node that keeps no keys leaves the
+ * verdict to the others. */
 bool sl_engine_is_excused(const struct sl_engine *e, uint32_t slot)
 {
-    const uint8_t service = e->services == NULL ? SL_SERVICE_SERVING : e->services[slot];
-    const bool awaits_key = service & SL_SERVICE_BY_CLAIM &&
-                            e->pending.states[slot] != SL_PENDING_NOT &&
-                            e->pending.states[slot] != SL_PENDING_OVERDUE;
+    const uint8_t service = e->services[slot];
+    const uint8_t wait = e->pending.states == NULL ? SL_PENDING_AWAITED : e->pending.states[slot];
+    const bool awaits_key =
+        service & SL_SERVICE_BY_CLAIM && wait != SL_PENDING_NOT && wait != SL_PENDING_OVERDUE;
     return service == SL_SERVICE_MAINTENANCE || awaits_key || sl_engine_denies_slot(e, slot);
 }
 

@@ -67,7 +67,7 @@ struct sl_engine {
                                     (lib/gossip/items/); NULL: none of this kind */
     uint32_t learned[SL_STORE_KINDS]; /* per store: changes by syncs since the start; its merge
                                          counts them */
-    uint8_t *services; /* by member slot; NULL: no soft state. Other threads load relaxed */
+    uint8_t *services;                /* by member slot. Other threads load relaxed */
     struct sl_pending pending;
     struct sl_watches watches; /* subscribers of soft state */
 #define SL_MODULE_STATE(name, state) struct sl_##state *state;

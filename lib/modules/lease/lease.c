@@ -174,7 +174,7 @@ enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_g
         return SL_OWNER_LEAVING;
     if (e->is_revoked)
         return SL_OWNER_REVOKED;
-    if (e->services != NULL && e->services[e->self_slot] != SL_SERVICE_SERVING)
+    if (e->services[e->self_slot] != SL_SERVICE_SERVING)
         return SL_OWNER_NOT_SERVING;
     if ((g->obstacles & ~SL_LEASE_IMPAIRMENTS) != 0)
         return (enum sl_owner_why)__builtin_ctz(g->obstacles & ~SL_LEASE_IMPAIRMENTS);

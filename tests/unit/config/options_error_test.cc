@@ -251,4 +251,11 @@ TEST_F(Options, BadFlagsAreToldByName)
     EXPECT_EQ(why(), "--port.mtu: [port] mtu = a?b: write a whole number");
 }
 
+TEST_F(Options, ANodeWithoutKeysCannotStartDrained)
+{
+    EXPECT_NE(complaint("[node]\nstart_drained = yes\n[protocol]\nmax_keys = 0\n")
+                  .find("max_keys above 0"),
+              std::string::npos);
+}
+
 } // namespace

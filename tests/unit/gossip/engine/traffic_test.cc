@@ -95,6 +95,20 @@ TEST_P(Traffic, AJoinerAmongManyKeysNeitherUsesNorAccusesMembersThatDoNotServe)
     }
 }
 
+TEST_P(Traffic, ANodeWithoutKeysFollowsTheClaim)
+{
+    form(cluster, 3);
+    announce(3, SL_SERVICE_MAINTENANCE, 3600 * kS);
+    cluster.run(kS);
+    cluster.kill(3);
+    cluster.configure = [](sl_config &c) { c.max_keys = 0; };
+    ClusterNode &joiner = cluster.start(4, {1});
+    cluster.run(15 * kS);
+    EXPECT_TRUE(is_up(4, 2));
+    EXPECT_EQ(joiner.count_events(SL_EVENT_MEMBER_UP, "n3"), 0u);
+    EXPECT_EQ(joiner.count_events(SL_EVENT_MEMBER_SUSPECT, "n3"), 0u);
+}
+
 TEST_P(Traffic, AMemberWithTagsIsUpOnceAndDownOnce)
 {
     form(cluster, 3);
