@@ -77,6 +77,16 @@ static bool has_free_pages(const struct sl_doctor *d)
     return false;
 }
 
+static void check_allowed_pages(const struct sl_doctor *d, struct sl_findings *f)
+{
+    if (d->gets_huge_pages != NULL && !d->gets_huge_pages(d->options.memory_mb))
+        sl_finding_add(
+            f, level_without_huge_pages(d),
+            "%u MB of huge pages are free, but a node that is started from here does not get them; "
+            "raise the cgroup's limit (hugetlb.2MB.max; in a pod, hugepages-2Mi)",
+            d->options.memory_mb);
+}
+
 static void check_free_pages(const struct sl_doctor *d, struct sl_findings *f)
 {
     uint64_t page_kb = meminfo(d, "Hugepagesize:"), free = meminfo(d, "HugePages_Free:");
@@ -84,8 +94,8 @@ static void check_free_pages(const struct sl_doctor *d, struct sl_findings *f)
     uint64_t needed = page_kb == 0 ? 0 : (d->options.memory_mb * 1024ull + page_kb - 1) / page_kb;
     free -= reserved < free ? reserved : free;
     if (has_free_pages(d))
-        return;
-    if (page_kb == 0)
+        check_allowed_pages(d, f);
+    else if (page_kb == 0)
         sl_finding_add(f, level_without_huge_pages(d),
                        "this kernel has no huge pages; set eal.huge = no, or boot another kernel");
     else if (free < needed)
@@ -199,6 +209,15 @@ void sl_check_cpus(const struct sl_doctor *d, struct sl_findings *f)
                        "workers.cpus names CPUs that are not there or switched off: %s; choose "
                        "from %s",
                        missing, online);
+    } else if ((d->has & SL_HAS_NO_NODE) && d->options.cpu_count > 0 &&
+               d->find_usable_cpus != NULL) {
+        d->find_usable_cpus(&set);
+        if (list_missing(d, &set, missing) > 0)
+            sl_finding_add(
+                f, SL_LOG_WARNING,
+                "a node that is started from here may not use CPUs %s of workers.cpus; add them to "
+                "its cgroup's cpuset (AllowedCPUs= in a unit), or choose others",
+                missing);
     }
 }
 

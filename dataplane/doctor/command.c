@@ -202,6 +202,8 @@ static int collect(struct sl_doctor *d, struct sl_cli *cli, const char *file)
     if (has_its_network(d))
         d->has |= SL_HAS_ITS_NETWORK;
     d->firewall = sl_firewall_read();
+    d->find_usable_cpus = sl_cpus_usable;
+    d->gets_huge_pages = sl_huge_pages_are_free;
     d->clock_is_alone = adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) != 0;
     return code;
 }

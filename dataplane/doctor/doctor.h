@@ -6,6 +6,7 @@
  *
  * Each check is a row of doctor.c. Its name is in starling-troubles(7), which says more.
  */
+#include <sched.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -53,6 +54,9 @@ struct sl_doctor {
     char *firewall;            /* `nft -j list ruleset`; NULL: not known */
     bool is_embedded;    /* the node runs inside another program, so it has no configuration file */
     bool clock_is_alone; /* nothing synchronises the kernel's clock */
+    /* These ask the kernel what it allows this process, as a start does. NULL: not known. */
+    void (*find_usable_cpus)(cpu_set_t *usable);
+    bool (*gets_huge_pages)(uint32_t memory_mb);
 };
 
 struct sl_finding {

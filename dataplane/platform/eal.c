@@ -133,13 +133,15 @@ static int check_cpus(const struct sl_eal_config *config)
     cpu_set_t allowed, none;
     char all[ARGUMENT_BYTES / 2];
     CPU_ZERO(&none);
-    if (sched_getaffinity(0, sizeof(allowed), &allowed) != 0)
-        return -errno;
+    if (config->cpu_count > 0)
+        sl_cpus_usable(&allowed);
     for (uint32_t i = 0; i < config->cpu_count; i++) {
         if (CPU_ISSET(config->cpus[i], &allowed))
             continue;
         list_cpus(&allowed, &none, all, sizeof(all));
-        SL_LOG(SL_LOG_ERROR, "workers.cpus: this process may not use CPU %u; choose from %s",
+        SL_LOG(SL_LOG_ERROR,
+               "workers.cpus: this process may not use CPU %u, which is missing or outside its "
+               "cgroup's cpuset; choose from %s",
                config->cpus[i], all);
         return -EINVAL;
     }
@@ -179,8 +181,8 @@ static int choose_pages(const struct sl_eal_config *config)
         return 0;
     }
     SL_LOG(SL_LOG_ERROR,
-           "huge pages: %u MB are not free; reserve them (`starling doctor` says how), lower "
-           "eal.memory_mb or set eal.huge = auto",
+           "huge pages: %u MB are not free, or this process's cgroup forbids them; reserve or "
+           "allow them (`starling doctor` says how), lower eal.memory_mb or set eal.huge = auto",
            config->memory_mb);
     return -ENOMEM;
 }

@@ -61,6 +61,19 @@ uint64_t sl_kernel_file_number(const char *root, const char *path, const char *f
     return number;
 }
 
+/* ---- CPUs ---- */
+
+void sl_cpus_usable(cpu_set_t *usable)
+{
+    cpu_set_t inherited;
+    memset(usable, 0xff, sizeof(*usable));
+    if (sched_getaffinity(0, sizeof(inherited), &inherited) != 0)
+        return;
+    sched_setaffinity(0, sizeof(*usable), usable);
+    sched_getaffinity(0, sizeof(*usable), usable);
+    sched_setaffinity(0, sizeof(inherited), &inherited);
+}
+
 /* ---- huge pages ---- */
 
 uint32_t sl_huge_page_sizes(const char *root, uint64_t sizes_kb[SL_HUGE_PAGE_SIZES_MAX])
@@ -85,7 +98,11 @@ static bool are_free(uint64_t bytes, uint64_t page_bytes)
     int size = __builtin_ctzll(page_bytes) << MAP_HUGE_SHIFT;
     void *pages = mmap(NULL, whole, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_HUGETLB | size, -1, 0);
-    return pages != MAP_FAILED && munmap(pages, whole) == 0;
+    if (pages == MAP_FAILED)
+        return false;
+    /* A cgroup refuses a page only when it is touched. EINVAL: the kernel is older than 5.14. */
+    const bool are_allowed = madvise(pages, whole, MADV_POPULATE_WRITE) == 0 || errno == EINVAL;
+    return munmap(pages, whole) == 0 && are_allowed;
 }
 
 bool sl_huge_pages_are_free(uint32_t memory_mb)

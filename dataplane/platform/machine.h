@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* What the kernel says about this machine. */
+#include <sched.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -21,6 +22,12 @@ bool sl_kernel_file_read(const char *root, const char *path, char *out, size_t o
 /* The number behind the first `field` (such as "MemAvailable:") in a file of lines; UINT64_MAX:
  * there is none. */
 uint64_t sl_kernel_file_number(const char *root, const char *path, const char *field);
+
+/* ---- CPUs ---- */
+
+/* Finds the CPUs to which the kernel lets this thread move. They include isolated ones, which the
+ * affinity that a process inherits leaves out. */
+void sl_cpus_usable(cpu_set_t *usable);
 
 /* ---- huge pages ---- */
 

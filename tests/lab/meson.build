@@ -73,6 +73,9 @@ test('web-answers', find_program('python3'), args: [files('web_test.py'), starli
 test('prometheus', find_program('python3'), args: [files('prometheus_test.py'), starlingd, starling_cli, starling_web,
     meson.project_source_root() / 'ports/web/prometheus'], suite: ['lab', 'tools'], timeout: 300, is_parallel: false, priority: 1)
 
+test('appliance', find_program('python3'), args: [files('appliance_test.py'), meson.project_build_root()],
+  depends: [starlingd, starling_cli], suite: 'lab', timeout: 600, is_parallel: false, priority: 1)
+
 # The traffic generator against real nodes, and the scripts that README and docs/performance.md begin with.
 test('rate', find_program('python3'), args: [files('rate_test.py'), meson.project_build_root()],
   depends: [starlingd, starling_cli, starling_bench], suite: ['lab', 'tools'], timeout: 600, is_parallel: false, priority: 1)

@@ -32,6 +32,19 @@ TEST_F(Doctor, HugePagesThatAreTooFewComeWithTheNumberToReserve)
     EXPECT_EQ(findings("huge-pages"), "") << "one page of another size is enough";
 }
 
+TEST_F(Doctor, HugePagesAndCpusThatACgroupForbidsAreNamed)
+{
+    machine_says("/sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages", "32\n");
+    configure("ring", "[eal]\nhuge = yes\nmemory_mb = 64\n[workers]\ncpus = 3\n", SL_HAS_NO_NODE);
+    d_->gets_huge_pages = [](uint32_t) { return false; };
+    d_->find_usable_cpus = [](cpu_set_t *usable) { CPU_ZERO(usable); };
+    expect("huge-pages", "raise the cgroup's limit");
+    expect("cpus", "may not use CPUs 3 ");
+    d_->gets_huge_pages = [](uint32_t) { return true; };
+    d_->find_usable_cpus = [](cpu_set_t *usable) { CPU_SET(3, usable); };
+    EXPECT_EQ(findings("huge-pages") + findings("cpus"), "");
+}
+
 TEST_F(Doctor, HugePagesMatterToAPciPortOnly)
 {
     machine_says("/proc/meminfo", kMemory);
