@@ -62,6 +62,7 @@ ports_sources = files(
   'device/driver_socket.c',
   'device/kernel_missed.c',
   'device/link_watch.c',
+  'device/memif_guard.c',
   'device/port.c',
   'device/port_read.c',
   'device/port_ring.c',

@@ -22,6 +22,7 @@
 #include "lib/fastpath/backlog.h"
 #include "lib/wire/record.h"
 #include "lib/wire/record_prefix.h"
+#include "ports/device/memif_socket.h"
 #include "ports/net/address_guard.h"
 #include "ports/net/link.h"
 #include "ports/net/nd.h"
@@ -144,7 +145,9 @@ static int await_link(struct bench_generator *g)
     for (int ms = 0; ms < LINK_MS; ms++, rte_delay_us_sleep(1000))
         if (sl_port_link(&g->port) == SL_LINK_UP)
             return 0;
-    warnx("the link of %s is down; check the cable, and that the node runs", g->config.spec.text);
+    warnx("the link of %s is down; %s", g->config.spec.text,
+          g->config.spec.kind == SL_PORT_MEMIF ? SL_MEMIF_REFUSED
+                                               : "check the cable, and that the node runs");
     return -1;
 }
 

@@ -314,6 +314,7 @@ static int keeper_give_back(struct sl_port_keeper *k, struct sl_joiner *joiner)
 {
     const struct sl_port_spec *spec = &k->options->port;
     k->reopen_wait_ns = 0;
+    k->was_up = false;
     k->interface = if_nametoindex(spec->device);
     sl_runtime_stop(k->runtime);
     sl_runtime_use_port(k->runtime, k->options->plane, &k->platform->port, &k->platform->net);
@@ -346,11 +347,17 @@ static int port_keeper_reopen(struct sl_port_keeper *k, struct sl_joiner *joiner
     keeper_note_seeds(k, joiner);
     if (!keeper_can_reopen(k))
         return 0;
+    const char *why = "its device or its server is new";
+    if (k->options->port.kind == SL_PORT_MEMIF && !k->was_up && !k->own->port->is_lost) {
+        why = "its server has refused this node";
+        sl_troubles_raise(k->troubles, SL_TROUBLE_LINK, link_subject(k->options), 0,
+                          SL_MEMIF_REFUSED, "port %s: %s", k->options->port.text, why);
+    }
     if (needs_start(&k->options->port)) {
         SL_LOG(SL_LOG_ERROR,
-               "port %s: its device or its server is new, and only a start can open it: this node "
-               "ends; start it again, as systemd does",
-               k->options->port.text);
+               "port %s: %s, and only a start can open it: this node ends; start it again, as "
+               "systemd does",
+               k->options->port.text, why);
         return -ENODEV;
     }
     int rc = keeper_take_away(k);
@@ -492,6 +499,7 @@ static void keeper_stop_merging(struct sl_port_keeper *k)
 static void keeper_report_link(struct sl_port_keeper *k)
 {
     enum sl_link link = sl_port_link(k->own->port);
+    k->was_up |= link == SL_LINK_UP;
     if (link == k->reported_link || k->own->port->is_lost)
         return;
     k->reported_link = link;

@@ -8,6 +8,11 @@
 
 #include "ports/device/spec.h"
 
+/* The advice for a client that is refused. The driver does not pass on the server's reason. */
+#define SL_MEMIF_REFUSED                                                                       \
+    "check that the server has the same id and secret, at least as many queues, and no other " \
+    "client"
+
 /* Whether this end listens, and the other one connects. */
 bool sl_memif_is_server(const struct sl_port_spec *spec);
 

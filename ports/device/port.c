@@ -10,6 +10,7 @@
 
 #include "ports/device/doorbell.h"
 #include "ports/device/interface.h"
+#include "ports/device/memif_guard.h"
 #include "ports/device/port_ring.h"
 #include "ports/device/port_udp.h"
 #include "ports/device/spread.h"
@@ -140,9 +141,13 @@ static int set_up_queues(const struct sl_port *port, const struct sl_port_config
             return failed_to_share(config, pool_bytes(config->pool[q]), error,
                                    "cannot set up a receive queue",
                                    receive_queue_hint(config, error));
+        if (config->spec.kind == SL_PORT_MEMIF)
+            sl_memif_guard_add(port->ethdev_id, SL_MEMIF_RX, q);
         error = rte_eth_tx_queue_setup(port->ethdev_id, q, tx, socket, NULL);
         if (error)
             return failed(config, error, "cannot set up a transmit queue", "try fewer workers");
+        if (config->spec.kind == SL_PORT_MEMIF)
+            sl_memif_guard_add(port->ethdev_id, SL_MEMIF_TX, q);
     }
     return 0;
 }
@@ -228,6 +233,8 @@ static int start(struct sl_port *port, const struct sl_port_config *config, int 
     int error = rte_eth_dev_start(port->ethdev_id);
     if (error)
         return failed(config, error, "the device does not start", "see the driver's lines above");
+    if (config->spec.kind == SL_PORT_MEMIF)
+        sl_memif_guard_start(port->ethdev_id);
     accept_groups(port);
     error = read_facts(port, config);
     if (error == 0 && config->spec.kind == SL_PORT_UDP)

@@ -7,6 +7,9 @@
 import json
 import os
 import pathlib
+import signal
+import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -17,6 +20,28 @@ from web_cluster import AWAIT_SECONDS, enter_namespace, run, wait_for  # noqa: E
 
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
 CPUS = sorted(os.sched_getaffinity(0))
+
+
+def visit_memif(path, messages, meanwhile=lambda: True):
+    """A client with one queue pair, which ends after that many of the handshake's five messages. Returns whether it was connected."""
+    init, add_region, add_ring, connect, connected = range(3, 8)
+    cookie, ring_bytes = 0x3E31F20, 4096
+    with open(os.memfd_create("rings"), "wb") as memory, open(os.eventfd(0, os.EFD_NONBLOCK), "wb") as bell, \
+            socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as link:
+        os.write(memory.fileno(), 2 * struct.pack("<IH", cookie, 1).ljust(ring_bytes, b"\0"))
+        handshake = [(struct.pack("<HH", init, 0x200), []),
+                     (struct.pack("<HHQ", add_region, 0, 2 * ring_bytes), [memory.fileno()]),
+                     *((struct.pack("<HHHHIB", add_ring, way, 0, 0, way * ring_bytes, 6), [bell.fileno()]) for way in (0, 1)),
+                     (struct.pack("<H", connect), [])]
+        link.connect(str(path))
+        link.settimeout(AWAIT_SECONDS)
+        try:
+            for message, descriptors in handshake[:messages]:
+                link.recv(128)
+                socket.send_fds(link, [message.ljust(128, b"\0")], descriptors)
+            return messages == len(handshake) and link.recv(128)[:1] == bytes([connected]) and meanwhile()
+        except ConnectionError:  # the server has not yet noticed the end of the last client
+            return False
 
 
 class Appliance(unittest.TestCase):
@@ -63,6 +88,42 @@ class Appliance(unittest.TestCase):
     def test_a_cpu_that_the_kernel_refuses_is_named(self):
         self.assertEqual(self.begin(1, "af_packet:eth1", "--workers.cpus=1023").wait(AWAIT_SECONDS), 1)
         self.assertIn("may not use CPU 1023", self.log(1))
+
+    def test_a_memif_client_may_end_while_the_workers_poll(self):
+        node = self.start(1, f"memif:{self.path}/memif,role=server", "--workers.idle=busy", "--workers.count=1", cpus=CPUS[:1])
+        for _ in range(100):  # on one CPU, the driver's thread interrupts the workers
+            wait_for("the client is connected", lambda: visit_memif(self.path / "memif", 5, lambda: self.ask(1, "info")))
+        wait_for("the link is down", lambda: self.ask(1, "info")["link"] == "down")
+        self.assertIsNone(node.poll())
+
+    def test_a_memif_client_may_end_at_each_step_of_the_handshake(self):
+        node = self.start(1, f"memif:{self.path}/memif,role=server")
+        node.send_signal(signal.SIGSTOP)
+        os.waitpid(node.pid, os.WUNTRACED)
+        visit_memif(self.path / "memif", 0)
+        node.send_signal(signal.SIGCONT)
+        for _ in range(10):  # a next client would get the closed descriptor's number, and hide a fault
+            self.assertIsNotNone(self.ask(1, "info"), self.log(1))
+        for messages in range(1, 5):
+            visit_memif(self.path / "memif", messages)
+            wait_for("the next client is connected", lambda: visit_memif(self.path / "memif", 5))
+
+    def test_a_memif_client_may_come_back_with_fewer_queues(self):
+        server = self.start(1, f"memif:{self.path}/memif,role=server", "--workers.count=3")
+        for number, workers in (2, 3), (3, 0):
+            client = self.start(number, f"memif:{self.path}/memif", f"--workers.count={workers}", "--join.seeds=10.77.0.1",
+                                "--security.user=root")
+            wait_for("the server probes", lambda: self.ask(number, "stats", "--interval", "0.001")["records"]["pings_answered"] > 2)
+            self.stop(client)
+        drops = self.ask(1, "stats", "--interval", "0.001")["drops"]
+        self.assertLess(sum(drop["count"] for drop in drops if drop["reason"] != "TX_FULL"), 50, drops)
+        self.stop(server)
+
+    def test_a_memif_client_that_is_refused_names_the_causes(self):
+        self.start(1, f"memif:{self.path}/memif,role=server")
+        self.begin(2, f"memif:{self.path}/memif,id=3")
+        wait_for("the causes are named", lambda: "the same id and secret, at least as many queues" in self.log(2))
+        self.assertNotIn("server is new", self.log(2))
 
 
 if __name__ == "__main__":
