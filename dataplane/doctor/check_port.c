@@ -24,6 +24,11 @@ void sl_check_port(const struct sl_doctor *d, struct sl_findings *f)
     char why[SL_OPTIONS_WHY];
     if (sl_port_spec_check(&d->options.port, why, sizeof(why)) != 0)
         sl_finding_add(f, SL_LOG_ERROR, "%s", why);
+    if (d->options.port.kind == SL_PORT_AF_XDP &&
+        sl_interface_has_unread_queues(d->options.port.device, d->options.workers + 1))
+        sl_finding_add(f, SL_LOG_ERROR,
+                       "port %s: the node would read only %u of the receive queues; %s",
+                       d->options.port.text, d->options.workers + 1, SL_UNREAD_QUEUES);
     if (!d->options.lacks_address)
         return;
     sl_machine_address_say_lack(&d->options, why, sizeof(why));

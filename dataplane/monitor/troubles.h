@@ -45,6 +45,7 @@ __BEGIN_DECLS
     X(KEY_UNKNOWN, "key-unknown", WARNING)   /* frames under a key that this node lacks */         \
     X(FORGED, "forged", WARNING)             /* frames that no member sealed */                    \
     X(MERGED, "merged-frames", WARNING)      /* the kernel merges frames before we get them */     \
+    X(XDP, "xdp", ERROR)                     /* frames do not reach the af_xdp port */             \
     X(KEY_FILE, "key-file", WARNING)         /* the node cannot use it */                          \
     X(CERTIFICATE, "certificate", WARNING)   /* this node's ends soon */                           \
     X(AUTHORITY, "authority", WARNING)       /* its store does not answer this node */             \

@@ -244,6 +244,12 @@ static bool keeper_has_moved(struct sl_port_keeper *k)
     return (has_moved || is_lost) && !o->lacks_address;
 }
 
+static bool keeper_lacks_program(const struct sl_port_keeper *k)
+{
+    return k->options->port.kind == SL_PORT_AF_XDP && k->watch.own_program != 0 &&
+           k->watch.program == 0;
+}
+
 /* An interface must be there and up first. */
 static bool keeper_can_reopen(struct sl_port_keeper *k)
 {
@@ -254,7 +260,7 @@ static bool keeper_can_reopen(struct sl_port_keeper *k)
         return true;
     const enum sl_port_kind kind = k->options->port.kind;
     if (kind == SL_PORT_AF_XDP)
-        return k->watch.replaced;
+        return k->watch.replaced || keeper_lacks_program(k);
     const bool is_awaited = k->own->port->is_lost && kind != SL_PORT_UDP && kind != SL_PORT_MEMIF;
     if (!is_awaited && !k->watch.replaced)
         return false;
@@ -347,7 +353,8 @@ static int port_keeper_reopen(struct sl_port_keeper *k, struct sl_joiner *joiner
     keeper_note_seeds(k, joiner);
     if (!keeper_can_reopen(k))
         return 0;
-    const char *why = "its device or its server is new";
+    const char *why =
+        keeper_lacks_program(k) ? "its XDP program was removed" : "its device or its server is new";
     if (k->options->port.kind == SL_PORT_MEMIF && !k->was_up && !k->own->port->is_lost) {
         why = "its server has refused this node";
         sl_troubles_raise(k->troubles, SL_TROUBLE_LINK, link_subject(k->options), 0,
@@ -374,6 +381,7 @@ static int port_keeper_reopen(struct sl_port_keeper *k, struct sl_joiner *joiner
 
 #define SETTLE_LOOK_NS   5000000l
 #define SETTLE_LOOKS_MAX 200
+#define XDP_LOOK_NS      2000000000ull /* rtnetlink does not report a change of queues */
 
 int sl_port_keeper_open(struct sl_port_keeper *k, struct sl_options *options,
                         struct sl_config *config, struct sl_platform *platform,
@@ -496,6 +504,27 @@ static void keeper_stop_merging(struct sl_port_keeper *k)
         sl_troubles_clear(k->troubles, SL_TROUBLE_MERGED, link_subject(k->options));
 }
 
+/* A node whose program was replaced does not end, because its driver would remove the new one. */
+static void keeper_report_xdp(struct sl_port_keeper *k)
+{
+    const struct sl_options *o = k->options;
+    if (o->port.kind != SL_PORT_AF_XDP || k->own->port->is_lost || sl_loop_now_ns() < k->xdp_ns)
+        return;
+    k->xdp_ns = sl_loop_now_ns() + XDP_LOOK_NS;
+    if (k->watch.program != 0 && k->watch.program != k->watch.own_program)
+        sl_troubles_raise(
+            k->troubles, SL_TROUBLE_XDP, link_subject(o), 0,
+            "have its owner (see `ip link`) leave this interface alone, or use af_packet",
+            "port %s: another XDP program has replaced the node's", o->port.text);
+    else if (sl_interface_has_unread_queues(k->watch.name, o->workers + 1))
+        sl_troubles_raise(
+            k->troubles, SL_TROUBLE_XDP, link_subject(o), 0, SL_UNREAD_QUEUES,
+            "port %s: the node reads only %u of the receive queues, so frames are lost",
+            o->port.text, o->workers + 1);
+    else
+        sl_troubles_clear(k->troubles, SL_TROUBLE_XDP, link_subject(o));
+}
+
 static void keeper_report_link(struct sl_port_keeper *k)
 {
     enum sl_link link = sl_port_link(k->own->port);
@@ -513,6 +542,7 @@ int sl_port_keeper_poll(struct sl_port_keeper *k, struct sl_joiner *joiner)
     keeper_report_rival(k);
     keeper_report_addresses(k);
     keeper_stop_merging(k);
+    keeper_report_xdp(k);
     return port_keeper_reopen(k, joiner);
 }
 

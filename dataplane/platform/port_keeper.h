@@ -37,6 +37,7 @@ struct sl_port_keeper {
     uint64_t reopen_ns;      /* earliest retry after a failed attempt */
     uint64_t reopen_wait_ns; /* between that attempt and the next; 0: none has failed */
     uint64_t redial_ns;      /* memif: when to look next for the server */
+    uint64_t xdp_ns;         /* af_xdp: when to look next at the queues */
     uint64_t reported_rival; /* MAC */
     bool was_up;             /* the link has been up since the port was opened */
     bool reported_short;     /* udp: the interface's MTU is too small */

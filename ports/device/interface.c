@@ -68,6 +68,13 @@ uint32_t sl_interface_receive_queues(const char *name)
     return ask_ethtool(name, &channels) == 0 ? channels.rx_count + channels.combined_count : 0;
 }
 
+bool sl_interface_has_unread_queues(const char *name, uint32_t queues)
+{
+    struct ethtool_rxnfc rules = {.cmd = ETHTOOL_GRXCLSRLCNT};
+    return sl_interface_receive_queues(name) > queues &&
+           (ask_ethtool(name, &rules) != 0 || rules.rule_cnt == 0);
+}
+
 #define FEATURES_MAX 256 /* a kernel keeps them in 64 bits */
 #define WORDS_MAX    (FEATURES_MAX / 32)
 

@@ -17,6 +17,12 @@ int sl_interface_set_mtu(const char *name, uint16_t mtu);
  * if the kernel does not report it. */
 bool sl_interface_has_ethernet(const char *name);
 uint32_t sl_interface_receive_queues(const char *name);
+/* Whether frames for an af_xdp port that reads `queues` may come to other receive queues. A card
+ * with steering rules is assumed to steer them. SL_UNREAD_QUEUES is the advice. */
+bool sl_interface_has_unread_queues(const char *name, uint32_t queues);
+#define SL_UNREAD_QUEUES                                                                           \
+    "raise workers.count, steer the node's frames to its queues (`ethtool -N`), or give the card " \
+    "fewer (`ethtool -L`, which may interrupt its link)"
 /* Makes the kernel hand over UDP datagrams singly, which it would merge for a host that forwards
  * them (GRO). Returns 1 if it did merge them, 0 if it did not, or -errno. */
 int sl_interface_stop_merging(const char *name);

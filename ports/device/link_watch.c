@@ -18,7 +18,8 @@ struct link_state {
     unsigned index;
     bool deleted, up, lower_up;
     const char *name;
-    unsigned mtu; /* 0: not reported */
+    unsigned mtu;     /* 0: not reported */
+    uint32_t program; /* id of its XDP program; 0: none */
     const struct rte_ether_addr *mac;
 };
 
@@ -93,6 +94,7 @@ static struct link_state read_message(const struct nlmsghdr *header)
     const struct ifinfomsg *info = mnl_nlmsg_get_payload(header);
     const struct nlattr *name = sl_netlink_find(header, sizeof(*info), IFLA_IFNAME);
     const struct nlattr *mac = sl_netlink_find(header, sizeof(*info), IFLA_ADDRESS);
+    const struct nlattr *xdp = sl_netlink_find(header, sizeof(*info), IFLA_XDP);
     struct link_state state = {
         .index = (unsigned)info->ifi_index,
         .deleted = header->nlmsg_type == RTM_DELLINK,
@@ -101,6 +103,8 @@ static struct link_state read_message(const struct nlmsghdr *header)
         .name = name != NULL ? mnl_attr_get_str(name) : "",
     };
     sl_netlink_get(sl_netlink_find(header, sizeof(*info), IFLA_MTU), &state.mtu, sizeof(state.mtu));
+    sl_netlink_get(sl_netlink_find_in(xdp, IFLA_XDP_PROG_ID), &state.program,
+                   sizeof(state.program));
     if (mac != NULL && mnl_attr_get_payload_len(mac) == sizeof(*state.mac))
         state.mac = mnl_attr_get_payload(mac);
     return state;
@@ -163,6 +167,9 @@ static void note(struct sl_link_watch *w, struct sl_port *port, const struct lin
         note_mac(w, state->mac);
         note_name(w, state->name);
         note_mtu(w, state->mtu);
+        w->program = state->program;
+        if (w->own_program == 0)
+            w->own_program = w->program;
     }
     __atomic_store_n(&port->kernel_link, link, __ATOMIC_RELAXED);
 }

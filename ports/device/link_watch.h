@@ -15,6 +15,8 @@ struct sl_link_watch {
     unsigned index;              /* the interface that the port was opened on */
     unsigned packet_bytes;       /* longest IP packet of the port */
     bool is_short;               /* the interface's MTU is below packet_bytes */
+    uint32_t own_program;        /* id of the first XDP program that the interface had; 0: none */
+    uint32_t program;            /* id of the XDP program that it has now */
     struct rte_ether_addr mac;
     bool is_machines;       /* udp: all interfaces' addresses matter, and no link */
     bool gone;              /* the interface was deleted, or moved to another network namespace */

@@ -100,6 +100,7 @@ __BEGIN_DECLS
     X(TROUBLE_NOT_SIGNED, 241, "trouble-not-signed")                                        \
     X(TROUBLE_KEY_UNKNOWN, 218, "trouble-key-unknown")                                      \
     X(TROUBLE_FORGED, 219, "trouble-forged")                                                \
+    X(TROUBLE_XDP, 290, "trouble-xdp")                                                      \
     X(TROUBLE_MERGED, 240, "trouble-merged-frames")                                         \
     X(TROUBLE_KEY_FILE, 221, "trouble-key-file")                                            \
     X(TROUBLE_CERTIFICATE, 222, "trouble-certificate")                                      \

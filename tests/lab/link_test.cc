@@ -209,6 +209,33 @@ TEST_F(Link, ANodeOnAfXdpEndsWhenItsInterfaceIsMadeAgainAndIsBackAfterAStart)
     }
 }
 
+TEST_F(Link, ANodeOnAfXdpEndsWhenItsProgramIsRemoved)
+{
+    for (const char *port : {"--port.spec=af_xdp:eth0", "--port.spec=af_xdp:eth0,shared"}) {
+        Node node(net(), 2);
+        node.start({port});
+        ASSERT_TRUE(says(node, "up"));
+        ip("link set eth0 xdp off");
+        EXPECT_EQ(node.process().ends(), 1);
+        EXPECT_TRUE(node.logs("its XDP program was removed"));
+    }
+}
+
+TEST_F(Link, QueuesThatAfXdpDoesNotReadAreNamedUntilTheCardHasFewer)
+{
+    net().bash("lab_unplug 2");
+    ip("link add eth0 up numrxqueues 4 type veth peer name far numtxqueues 1");
+    ip("link set far up");
+    Node node(net(), 2, "af_xdp");
+    Process doctor(net().inside("2", {SL_CLI_PROGRAM, "doctor", "--config", node.config}));
+    doctor.ends();
+    EXPECT_NE(doctor.out().find("would read only 1 of"), std::string::npos) << doctor.out();
+    node.start();
+    ASSERT_TRUE(node.suffers("xdp"));
+    net().bash("ip netns exec ${LAB}2 ethtool -L eth0 rx 1");
+    EXPECT_TRUE(node.recovers("xdp"));
+}
+
 TEST_F(Link, AnInterfaceMadeAgainThatDoesNotServeIsTriedAgain)
 {
     Cluster cluster = start_cluster(net(), NODES, {"--port.mtu=0", "--protocol.frame_bytes=1400"});
