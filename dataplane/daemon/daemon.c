@@ -291,6 +291,6 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
         d.status = SL_EXIT_IN_USE;
     SL_DAEMON_MODULES_WITH (close, m)
         m->close();
-    sl_opener_jobs_finish(&d);
+    sl_opener_stop();
     return d.status;
 }

@@ -1,39 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/daemon/opener_jobs.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "ports/device/memif_socket.h"
 #include "ports/os/log.h"
 #include "ports/os/opener.h"
 #include "ports/os/socket_file.h"
-
-/* DPDK's folder for this process, by the rules of EAL; empty without telemetry. */
-static char telemetry[PATH_MAX];
-
-static void find_telemetry(void)
-{
-    const char *base = getenv("RUNTIME_DIRECTORY");
-    if (base == NULL)
-        base = getuid() == 0 ? "/var/run" : getenv("XDG_RUNTIME_DIR");
-    snprintf(telemetry, sizeof(telemetry), "%s/dpdk/starling-%d", base != NULL ? base : "/tmp",
-             (int)getpid());
-}
-
-static int remove_telemetry(const char *folder, const void *none)
-{
-    char path[PATH_MAX + 32];
-    (void)none;
-    snprintf(path, sizeof(path), "%s/dpdk_telemetry.v2", folder);
-    unlink(path);
-    snprintf(path, sizeof(path), "%s/telemetry", folder);
-    unlink(path);
-    return rmdir(folder) == 0 ? 0 : -errno;
-}
 
 int sl_opener_jobs_start(struct sl_daemon *d)
 {
@@ -51,20 +24,10 @@ int sl_opener_jobs_start(struct sl_daemon *d)
             sl_opener_add(sl_memif_is_server(port) ? sl_socket_file_remove : sl_memif_dial,
                           port->device, NULL);
     }
-    if (o->telemetry)
-        find_telemetry();
-    sl_opener_add(remove_telemetry, telemetry, NULL);
     const int rc = sl_opener_start(d->sandbox.user);
     if (rc != 0)
         SL_LOG(SL_LOG_ERROR,
                "cannot start the process starling-opener: %s; see the limits of this process",
                strerror(-rc));
     return rc;
-}
-
-void sl_opener_jobs_finish(const struct sl_daemon *d)
-{
-    if (d->options->telemetry)
-        (void)sl_opener_run(remove_telemetry, telemetry, NULL);
-    sl_opener_stop();
 }

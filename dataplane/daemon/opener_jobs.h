@@ -5,7 +5,3 @@
 
 /* Starts the opener. 0, or -errno after logging one line. */
 int sl_opener_jobs_start(struct sl_daemon *d);
-
-/* Removes the telemetry socket, which DPDK cannot do from within the sandbox, and lets the opener
- * end. Call it after DPDK has stopped. */
-void sl_opener_jobs_finish(const struct sl_daemon *d);

@@ -218,9 +218,12 @@ static int build(struct arguments *a, const struct sl_eal_config *config, bool h
     add(a, "--main-lcore=0");
     add(a, "-m");
     add(a, "%u", config->memory_mb);
-    add(a, "--file-prefix=starling-%d", (int)getpid());
-    if (!config->telemetry)
+    if (config->telemetry) { /* a fixed path, at which DPDK replaces a dead socket */
+        add(a, "--file-prefix=starling");
+    } else {
+        add(a, "--file-prefix=starling-%d", (int)getpid());
         add(a, "--no-telemetry");
+    }
     add(a, "--log-level=error");
     if (huge) {
         add(a, "--in-memory");

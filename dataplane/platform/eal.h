@@ -23,7 +23,7 @@ struct sl_eal_config {
 /* Returns 0, or -errno after logging one line. -EAGAIN, without a line: DPDK did not start in huge
  * pages, perhaps because another process took them meanwhile. DPDK starts once in a process, so the
  * program must execute itself again, and this function then takes ordinary pages. Leaves nothing in
- * DPDK's run-time directory, or with telemetry only its sockets, until the process ends. */
+ * DPDK's run-time directory, or with telemetry only its sockets, which the next start replaces. */
 int sl_eal_start(const struct sl_eal_config *config);
 void sl_eal_stop(void);
 

@@ -125,6 +125,17 @@ class Appliance(unittest.TestCase):
         wait_for("the causes are named", lambda: "the same id and secret, at least as many queues" in self.log(2))
         self.assertNotIn("server is new", self.log(2))
 
+    def test_the_telemetry_socket_keeps_its_path_after_a_crash(self):
+        path = self.path / "dpdk/starling/dpdk_telemetry.v2"
+        for _ in range(2):
+            node = self.start(1, "af_packet:eth1", "--eal.telemetry=yes")
+            self.assertEqual(list(self.path.rglob("dpdk_telemetry*")), [path])
+            with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as collector:
+                collector.connect(str(path))
+                self.assertEqual(json.loads(collector.recv(1024))["pid"], node.pid)
+            node.kill()
+            node.wait()
+
 
 if __name__ == "__main__":
     enter_namespace()

@@ -241,20 +241,16 @@ TEST_F(Daemon, AllItsThreadsStayOnTheCpusThatItMayUse)
 }
 
 /* The test reads the socket as dpdk-telemetry.py does. */
-TEST_F(Daemon, DpdksTelemetrySocketShowsTheNodeUntilItEnds)
+TEST_F(Daemon, DpdksTelemetrySocketShowsTheNode)
 {
+    setenv("RUNTIME_DIRECTORY", folder.c_str(), 1);
     start({"--eal.telemetry", "yes"});
+    unsetenv("RUNTIME_DIRECTORY");
     ASSERT_TRUE(says("begins cluster")) << said;
-    pid_t pid = child;
-    const char *own = getenv("RUNTIME_DIRECTORY"), *user = getenv("XDG_RUNTIME_DIR");
-    std::string base = own != nullptr    ? own
-                       : getuid() == 0   ? "/var/run"
-                       : user != nullptr ? user
-                                         : "/tmp";
     struct sockaddr_un address = {};
     address.sun_family = AF_UNIX;
-    snprintf(address.sun_path, sizeof(address.sun_path), "%s/dpdk/starling-%d/dpdk_telemetry.v2",
-             base.c_str(), (int)pid);
+    snprintf(address.sun_path, sizeof(address.sun_path), "%s/dpdk/starling/dpdk_telemetry.v2",
+             folder.c_str());
     int client = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
     ASSERT_EQ(connect(client, (struct sockaddr *)&address, sizeof(address)), 0) << strerror(errno);
     auto ask = [&](const std::string &command) {
@@ -280,7 +276,6 @@ TEST_F(Daemon, DpdksTelemetrySocketShowsTheNodeUntilItEnds)
     kill(child, SIGTERM);
     EXPECT_EQ(ends(), 0) << said;
     close(client);
-    EXPECT_FALSE(runtime_directory_exists(pid));
 }
 
 TEST_F(Daemon, WithWorkersOfItsOwnItEndsAsWell)
