@@ -79,6 +79,7 @@ static inline __attribute__((always_inline)) bool answer(struct sl_receiver *r,
     struct sl_usual_ack ack = sl_usual_answer(u, frame, &c->ping, with_block);
     sl_usual_count(u, &c->ping, length_bytes, ack.length_bytes, c->records.count);
     sl_net_usual_reply(&r->net_usual, c->packet, &c->rx, ack.length_bytes, ack.sum);
+    r->answered++;
     sl_transmitter_add(r->transmitter, c->packet);
     return true;
 }
@@ -357,6 +358,8 @@ static void receiver_send(struct sl_receiver *r, struct group *g)
         enum sl_verdict verdict = g->frames[i].verdict;
         if (verdict == SL_VERDICT_ANSWER) {
             sl_net_reply(r->net, m, &g->rx[i], (uint16_t)g->io[i].length_bytes);
+            /* OLD_COUNTER only says that the frame was refused. */
+            r->answered += g->io[i].bytes[SL_HEADER_TYPE_AT] != SL_FRAME_OLD_COUNTER;
             sl_transmitter_add(r->transmitter, m);
         } else if (verdict == SL_VERDICT_RELAY) {
             receiver_relay(r, m, &g->rx[i], &g->io[i]);

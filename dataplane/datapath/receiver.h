@@ -32,6 +32,7 @@ struct sl_receiver {
     uint16_t queue;
     struct sl_usual usual;
     struct sl_net_usual net_usual;
+    uint32_t answered;    /* frames answered since the worker last recorded their latency */
     bool was_usual;       /* the last burst had usual packets */
     uint16_t freed_count; /* finished packets of this burst */
     struct rte_mbuf *freed[SL_BURST];

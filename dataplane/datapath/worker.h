@@ -22,7 +22,7 @@ struct sl_worker {
     struct sl_counters counters __attribute__((aligned(SL_CACHE_LINE)));
     struct sl_worker_load load;
     struct sl_histogram
-        *latency_ns; /* of each packet: from its receive burst to its transmit burst */
+        *latency_ns; /* of each answered frame: from receive burst to transmit burst */
     /* Written by the control thread. */
     bool stop __attribute__((aligned(SL_CACHE_LINE)));
     /* Set before launch; then the worker's own. */
@@ -73,7 +73,7 @@ static inline unsigned sl_worker_poll(struct sl_worker *w, uint64_t now_ns)
     return RTE_MAX(first, second);
 }
 
-/* Transmits what was gathered, and records the latency of the packets received. */
+/* Transmits what was gathered, and records the latency of the frames answered. */
 void sl_worker_flush(struct sl_worker *w);
 
 /* The lcore's function (rte_eal_remote_launch): runs until sl_worker_stop(). 0 or -errno. */

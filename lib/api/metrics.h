@@ -144,7 +144,7 @@
 /* A node's histograms of times: X(constant, name, help). */
 #define SL_HISTOGRAMS(X)                                                                           \
     X(PACKET_LATENCY, "packet_latency",                                                            \
-      "time from a packet's receive burst to its transmit burst")                                  \
+      "time from a frame's receive burst to its answer's transmit burst")                          \
     X(PROBE_RTT, "probe_rtt", "time from a PING to its answer")                                    \
     X(CONVERGENCE, "convergence_lag", "time from a change until another member has the same view") \
     X(STATE_AGE, "state_age", "age of a value of soft state when it arrived")

@@ -204,11 +204,12 @@ class Rate(unittest.TestCase):
         def counts():
             stats = self.stats()
             return stats["classes"][0]["rx_frames"], sum(d["count"] for d in stats["drops"] if d["reason"] == "REPLAYED")
-        received = counts()[0]
+        received, timed = counts()[0], self.stats()["packet_latency_ns"]["count"]
         for replayed in (0, 50):
             for frame in frames:
                 wire.send(frame)
             wait_for("the frames are counted", lambda: counts() == (received + 50, replayed))
+        self.assertLessEqual(self.stats()["packet_latency_ns"]["count"], timed + 51, "refused frames have no latency")
 
     def test_hdrhistogram_reads_the_latency_that_node_and_generator_show(self):
         self.start(more="[protocol]\nbyte_cap = none")
