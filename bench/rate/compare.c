@@ -165,7 +165,7 @@ static void print(const struct comparison *c)
                    bench_spread_of(row->acks_per_s, row->trials).median, cpu.median, cpu.least,
                    cpu.most, ratio(c, (enum system)i), texts[i]);
     }
-    printf("\n  ratio: CPU time per ack over Starling's\n");
+    printf("\n  ratio: CPU time per ack over Starling's\n  %s\n", bench_machine());
 }
 
 static int run_on_node(struct comparison *c)

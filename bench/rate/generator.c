@@ -479,7 +479,6 @@ void bench_generator_close(struct bench_generator *g)
     for (struct bench_queue *q = g->queues; q < g->queues + BENCH_QUEUES_MAX; q++) {
         free(q->frames);
         free(q->due_tsc);
-        free(q->latency_ns);
     }
     bench_senders_destroy(&g->senders);
     bench_sealing_destroy(&g->sealing);
@@ -493,10 +492,17 @@ void bench_generator_close(struct bench_generator *g)
 
 #define FIRST_SENDER 2
 #define LINGER_MS    50 /* the wait for an answer */
+#define PATIENT_MS   2000
+#define LATE_MS      1
 
 static uint64_t tsc_of_ms(uint64_t ms)
 {
     return rte_get_tsc_hz() / 1000 * ms;
+}
+
+static double seconds_of(uint64_t tsc)
+{
+    return (double)tsc / (double)rte_get_tsc_hz();
 }
 
 /* ---- preparing PINGs ---- */
@@ -531,7 +537,7 @@ static int fill(void *queue)
 {
     struct bench_queue *q = queue;
     const struct bench_generator *g = q->generator;
-    const double seconds = (double)(g->end_tsc - g->start_tsc) / (double)rte_get_tsc_hz();
+    const double seconds = seconds_of(g->end_tsc - g->start_tsc);
     const double pps = g->pace.pps > 0 ? g->pace.pps / g->port.queues : 1e9;
     const uint64_t wanted =
         RTE_MIN((uint64_t)(pps * seconds) + BENCH_BURST, (uint64_t)g->config.ahead);
@@ -560,10 +566,17 @@ int bench_generator_prepare(struct bench_generator *g)
               least + BENCH_FCS_BYTES + SL_RECORD_HEAD_BYTES);
         return -1;
     }
+    const uint32_t most = g->port.mtu + sl_link_bytes(&g->net);
+    if (g->frame_bytes > most) {
+        warnx("port %s: its MTU of %u allows frames of %u bytes, not %u; lower --frame-bytes or "
+              "--records",
+              g->config.spec.text, g->port.mtu, most + BENCH_FCS_BYTES,
+              g->frame_bytes + BENCH_FCS_BYTES);
+        return -1;
+    }
     for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
         q->frames = malloc((size_t)g->config.ahead * g->frame_bytes);
         q->due_tsc = calloc(g->config.ahead, sizeof(*q->due_tsc));
-        q->latency_ns = bench_histogram_create();
         if (q->frames == NULL || q->due_tsc == NULL) {
             warnx("--ahead %u: no memory for the frames", g->config.ahead);
             return -1;
@@ -574,15 +587,23 @@ int bench_generator_prepare(struct bench_generator *g)
 
 /* ---- sending and receiving ---- */
 
+static uint64_t end_of(const struct bench_generator *g)
+{
+    return __atomic_load_n(&g->end_tsc, __ATOMIC_RELAXED);
+}
+
 /* Answers are not opened: their type and probe number are readable. RSS may bring them to any
- * queue. */
-static void receive_answers(struct bench_queue *q)
+ * queue. Returns whether there were any. */
+static bool receive_answers(struct bench_queue *q)
 {
     struct bench_generator *g = q->generator;
     struct rte_mbuf *burst[BENCH_BURST];
     const uint8_t answer_type = g->target.is_echo ? SL_FRAME_PING : SL_FRAME_ACK;
     const uint16_t count = rte_eth_rx_burst(g->port.ethdev_id, q->number, burst, BENCH_BURST);
     const uint64_t now_tsc = rte_rdtsc();
+    const uint64_t part_tsc = RTE_MIN(now_tsc, end_of(g) - 1);
+    const uint64_t trial_tsc = g->done_tsc + RTE_MAX(part_tsc, g->start_tsc) - g->start_tsc;
+    struct sl_histogram *latency_ns = q->latency_ns[trial_tsc / tsc_of_ms(1000)];
     const double ns_per_tsc = 1e9 / (double)rte_get_tsc_hz();
     uint32_t done = 0, answers[BENCH_QUEUES_MAX] = {0};
     for (uint16_t i = 0; i < count; i++) {
@@ -601,17 +622,14 @@ static void receive_answers(struct bench_queue *q)
             continue;
         __atomic_store_n(due, 0, __ATOMIC_RELAXED);
         answers[queue]++;
-        sl_histogram_record(q->latency_ns,
+        q->answer_tsc = now_tsc;
+        sl_histogram_record(latency_ns,
                             (uint64_t)((double)(now_tsc - RTE_MIN(due_tsc, now_tsc)) * ns_per_tsc));
     }
     for (uint16_t i = 0; done > 0 && i < g->port.queues; i++) /* once a burst, because it is slow */
         __atomic_fetch_add(&g->queues[i].answered, answers[i], __ATOMIC_RELAXED);
     rte_pktmbuf_free_bulk(burst, done);
-}
-
-static uint64_t end_of(const struct bench_generator *g)
-{
-    return __atomic_load_n(&g->end_tsc, __ATOMIC_RELAXED);
+    return q->answer_tsc == now_tsc;
 }
 
 static uint64_t answers_of(const struct bench_queue *q)
@@ -643,28 +661,31 @@ static uint32_t send_pings(struct bench_queue *q, uint32_t count, double due_tsc
     return sent;
 }
 
-/* PINGs that the port refuses are lost. So are those that the generator is too slow for, if they
- * are over a millisecond late at the end. Latency counts from when a PING was due, so there is no
- * coordinated omission. */
+/* Latency counts from when a PING was due, so there is no coordinated omission. */
 static void send_at_rate(struct bench_queue *q)
 {
     const struct bench_generator *g = q->generator;
     const double interval = (double)rte_get_tsc_hz() * g->port.queues / g->pace.pps;
     const double start = (double)g->start_tsc + interval * q->number / g->port.queues;
+    const double late_tsc = (double)tsc_of_ms(LATE_MS);
     uint64_t done = 0, now_tsc;
     while ((now_tsc = rte_rdtsc()) < end_of(g)) {
         const uint64_t due =
             (double)now_tsc < start ? 0 : 1 + (uint64_t)(((double)now_tsc - start) / interval);
         const uint32_t count = (uint32_t)RTE_MIN(due - done, (uint64_t)BENCH_BURST);
-        if (count > 0 && (send_pings(q, count, start + (double)done * interval, interval) > 0 ||
-                          now_tsc < end_of(g)))
-            done += count;
+        const double due_tsc = start + (double)done * interval;
+        const uint32_t sent = count > 0 ? send_pings(q, count, due_tsc, interval) : 0;
+        for (uint32_t i = 0; i < sent && due_tsc + i * interval + late_tsc < (double)now_tsc; i++)
+            q->late++;
+        if (sent == 0 && q->prepared - q->used < count) /* the part ends early */
+            break;
+        q->offered += sent;
+        q->unsent += count - sent;
+        done += count;
         receive_answers(q);
     }
-    const double late =
-        ((double)end_of(g) - (double)tsc_of_ms(1) - start) / interval - (double)done;
-    q->late += late > 0 ? (uint64_t)late : 0;
-    q->offered += done;
+    const double behind = ((double)end_of(g) - late_tsc - start) / interval - (double)done;
+    q->unsent += behind > 0 ? (uint64_t)behind : 0;
 }
 
 /* PINGs in flight are given up once no answer has come for a while. */
@@ -680,6 +701,8 @@ static void send_in_window(struct bench_queue *q)
             continue;
         if (answered == answers_of(q))
             lost = q->offered - answered;
+        if (answered < g->pace.window)
+            q->ramp_tsc = now_tsc;
         answered = answers_of(q);
         since_tsc = now_tsc;
     }
@@ -692,8 +715,6 @@ static int run_part(void *queue)
     while (rte_rdtsc() < g->start_tsc)
         receive_answers(q);
     (g->pace.pps > 0 ? send_at_rate : send_in_window)(q);
-    while (rte_rdtsc() < end_of(g) + tsc_of_ms(LINGER_MS))
-        receive_answers(q);
     return 0;
 }
 
@@ -707,31 +728,102 @@ static void run_on_queues(struct bench_generator *g, lcore_function_t *run)
     rte_eal_mp_wait_lcore();
 }
 
-struct bench_flow bench_generator_run(struct bench_generator *g, const struct bench_pace *pace,
-                                      uint32_t ms, struct sl_histogram *latency_ns)
+/* Receives the last answers of a part, and adds the part's counts to `flow`. */
+static void finish_part(struct bench_generator *g, struct bench_flow *flow)
 {
-    struct bench_flow flow = {.seconds = ms / 1e3};
-    uint64_t late = 0;
+    const uint64_t limit_tsc = g->end_tsc + tsc_of_ms(g->pace.is_patient ? PATIENT_MS : LINGER_MS);
+    uint64_t last_tsc = g->end_tsc, awaited;
+    const uint64_t window = g->pace.window;
+    double seconds = 0;
+    bool goes_on;
+    do {
+        goes_on = rte_rdtsc() < limit_tsc;
+        awaited = 0;
+        for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
+            goes_on |= receive_answers(q);
+            awaited += q->offered - q->answered;
+        }
+    } while (goes_on && awaited > 0);
+    for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
+        last_tsc = RTE_MAX(last_tsc, q->answer_tsc);
+        /* A shaper's saved credit hastens the first window, so that counts at the later pace. */
+        if (g->pace.pps == 0 && q->answered > 2 * window && q->ramp_tsc > g->start_tsc)
+            seconds = RTE_MAX(seconds, seconds_of(last_tsc - q->ramp_tsc) * (double)q->answered /
+                                           (double)(q->answered - window));
+        flow->offered += q->offered;
+        flow->answered += q->answered;
+        flow->unsent += q->unsent;
+        flow->late += q->late;
+        q->offered = q->answered = q->unsent = q->late = 0;
+    }
+    flow->seconds += RTE_MAX(seconds, seconds_of(last_tsc - g->start_tsc));
+}
+
+static void open_seconds(struct bench_generator *g, uint32_t seconds)
+{
+    for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
+        q->latency_ns = calloc(seconds, sizeof(*q->latency_ns));
+        SL_ASSERT(q->latency_ns != NULL);
+        for (uint32_t i = 0; i < seconds; i++)
+            q->latency_ns[i] = bench_histogram_create();
+    }
+}
+
+/* Moves the queues' latencies of one second of the trial to `l`, which may be NULL. */
+static void close_second(struct bench_generator *g, uint32_t second, uint64_t from_tsc,
+                         uint64_t to_tsc, struct bench_latency *l)
+{
+    struct sl_histogram *sum = g->queues[0].latency_ns[second];
+    for (uint16_t i = 1; i < g->port.queues; i++) {
+        sl_histogram_merge(sum, g->queues[i].latency_ns[second]);
+        free(g->queues[i].latency_ns[second]);
+    }
+    if (l != NULL)
+        sl_histogram_merge(l->all_ns, sum);
+    if (l == NULL || !l->wants_intervals) {
+        free(sum);
+        return;
+    }
+    l->intervals = reallocarray(l->intervals, l->count + 1, sizeof(*l->intervals));
+    SL_ASSERT(l->intervals != NULL);
+    l->intervals[l->count++] = (struct sl_hdr_entry){
+        "starling", sum, seconds_of(from_tsc - l->start_tsc), seconds_of(to_tsc - from_tsc)};
+}
+
+struct bench_flow bench_generator_run(struct bench_generator *g, const struct bench_pace *pace,
+                                      uint32_t ms, struct bench_latency *latency)
+{
+    const uint64_t missed = sl_port_counts(&g->port).missed, trial_tsc = tsc_of_ms(ms);
+    struct bench_flow flow = {0};
+    uint64_t from_tsc = 0;
+    uint32_t second = 0;
     g->pace = *pace;
-    for (uint64_t left_tsc = tsc_of_ms(ms); left_tsc > 0; left_tsc -= g->end_tsc - g->start_tsc) {
-        g->end_tsc = g->start_tsc + left_tsc;
+    open_seconds(g, (ms + 999) / 1000);
+    for (g->done_tsc = 0; g->done_tsc < trial_tsc; g->done_tsc += g->end_tsc - g->start_tsc) {
+        g->end_tsc = g->start_tsc + trial_tsc - g->done_tsc;
         run_on_queues(g, fill);
         /* After a silence a node takes PINGs for old ones at first, and answers only a few. */
         generator_wake(g);
         g->start_tsc = rte_rdtsc() + tsc_of_ms(2 * SL_BACKLOG_NS / 1000000);
-        g->end_tsc = g->start_tsc + left_tsc;
+        g->end_tsc = g->start_tsc + trial_tsc - g->done_tsc;
         run_on_queues(g, run_part);
+        finish_part(g, &flow);
+        if (g->done_tsc == 0)
+            from_tsc = g->start_tsc;
+        for (; second * 1000 < ms; second++) {
+            const uint64_t to_tsc =
+                g->start_tsc + tsc_of_ms(RTE_MIN(ms, (second + 1) * 1000)) - g->done_tsc;
+            if (to_tsc > g->end_tsc)
+                break;
+            close_second(g, second, from_tsc, to_tsc, latency);
+            from_tsc = to_tsc;
+        }
     }
-    for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
-        late += q->late;
-        flow.offered += q->offered + q->late;
-        flow.answered += q->answered;
-        q->offered = q->late = q->answered = 0;
-        if (latency_ns != NULL)
-            sl_histogram_merge(latency_ns, q->latency_ns);
-        sl_histogram_reset(q->latency_ns);
-    }
-    g->was_slow |= 2 * late > flow.offered - flow.answered;
+    for (uint16_t i = 0; i < g->port.queues; i++)
+        free(g->queues[i].latency_ns);
+    flow.missed = RTE_MIN(sl_port_counts(&g->port).missed - missed, flow.offered - flow.answered);
+    flow.lost = flow.offered - flow.answered - flow.missed;
+    g->was_slow |= flow.unsent + flow.missed > flow.lost;
     return flow;
 }
 

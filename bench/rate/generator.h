@@ -15,6 +15,7 @@
 #include "bench/rate/load.h"
 #include "bench/rate/sealing.h"
 #include "lib/api/histogram.h"
+#include "ports/cli/hdr_file.h"
 #include "ports/device/port.h"
 #include "ports/net/neighbour.h"
 
@@ -54,15 +55,17 @@ struct bench_queue {
     uint64_t prepared, used; /* frames put into the ring so far, and taken out */
 
     /* Counts of the running trial. */
-    uint64_t offered, late;
+    uint64_t offered, unsent, late;   /* see struct bench_flow */
+    uint64_t ramp_tsc;                /* closed loop: when the first window was answered */
+    uint64_t answer_tsc;              /* when the last answer came to this queue */
+    struct sl_histogram **latency_ns; /* of the answers that came to this queue, for each second */
     uint64_t answered __rte_cache_aligned; /* any queue adds to it, atomically */
-    struct sl_histogram *latency_ns;       /* of the answers that came to this queue */
 };
 
-/* When PINGs are sent; the first field that is not 0 counts. */
 struct bench_pace {
-    double pps;      /* PINGs per second, of all queues */
-    uint32_t window; /* PINGs that each queue keeps in flight */
+    double pps;      /* open loop: PINGs per second, of all queues; 0: closed loop */
+    uint32_t window; /* closed loop: PINGs that each queue keeps in flight */
+    bool is_patient; /* the last answers may take 2 s, as in RFC 2544, instead of 50 ms */
 };
 
 struct bench_generator {
@@ -83,7 +86,8 @@ struct bench_generator {
     /* The running part of a trial; a queue that has no PINGs left lowers the end, atomically. */
     struct bench_pace pace;
     uint64_t start_tsc, end_tsc;
-    bool was_slow; /* in some trial most of the loss was PINGs that it did not send in time */
+    uint64_t done_tsc; /* the length of the earlier parts */
+    bool was_slow;     /* in some trial more PINGs were unsent or missed than lost */
     struct bench_queue queues[BENCH_QUEUES_MAX];
 };
 
@@ -101,18 +105,31 @@ int bench_generator_check(struct bench_generator *g);
 
 /* ---- the load ---- */
 
+/* Counts of PINGs: offered = answered + lost + missed. */
 struct bench_flow {
-    double seconds;
-    uint64_t offered, answered; /* a PING that was due, but could not be sent, counts as offered */
+    double seconds; /* until the end, or until the last answer if that came later */
+    uint64_t offered, answered, lost;
+    uint64_t missed; /* the generator's port dropped their answers */
+    uint64_t unsent; /* due, but not offered: the port was full, or the generator too slow */
+    uint64_t late;   /* offered over a millisecond after they were due */
+};
+
+/* The latency of trials. Its owner frees the histograms and `intervals`. */
+struct bench_latency {
+    struct sl_histogram *all_ns;
+    bool wants_intervals;
+    uint64_t start_tsc;             /* from which the intervals' times count */
+    struct sl_hdr_entry *intervals; /* one for each second of each trial */
+    uint32_t count;
 };
 
 /* Takes the memory of the queues' rings. */
 int bench_generator_prepare(struct bench_generator *g);
 
-/* Sends PINGs for `ms`, and pauses whenever it must prepare more; pauses do not count as time. An
- * answer may come until 50 ms into a pause. Adds the latencies to latency_ns, unless it is NULL. */
+/* Sends PINGs for `ms`, and pauses whenever it must prepare more; pauses do not count as time.
+ * Adds to `latency`, unless it is NULL. */
 struct bench_flow bench_generator_run(struct bench_generator *g, const struct bench_pace *pace,
-                                      uint32_t ms, struct sl_histogram *latency_ns);
+                                      uint32_t ms, struct bench_latency *latency);
 
 /* Writes config.ahead PINGs into a capture file (pcap), for another generator. */
 int bench_generator_capture(struct bench_generator *g, const char *path);

@@ -19,7 +19,6 @@
 #include <rte_version.h>
 
 #include "lib/base/assert.h"
-#include "ports/cli/hdr_file.h"
 #include "ports/control/times.h"
 
 /* ---- progress ---- */
@@ -58,36 +57,40 @@ void bench_progress_end(void)
 #define LOAD_STEPS 12 /* tenths of the PDR, or of the rate in a closed loop */
 
 /* Doubles `most_pps` until it has a loss, then halves the range below it until the step is a
- * hundredth (RFC 2544, 26.1, with RFC 9004's shorter trials). */
-static double highest_rate(bench_trial_fn loss_at, void *context, double most_pps, double most_loss)
+ * hundredth (RFC 2544, 26.1, with RFC 9004's shorter trials). Returns a rate that was answered,
+ * because a buffer lets a short trial pass at more than the link carries. */
+static double highest_rate(bench_trial_fn trial, void *context, double most_pps, double most_loss)
 {
-    double low = 0, high = most_pps;
-    for (int step = 0; step < 3 * STEPS_MAX && loss_at(context, high) <= most_loss; step++)
+    double low = 0, high = most_pps, best = 0;
+    for (int step = 0; step < 3 * STEPS_MAX && trial(context, high).loss <= most_loss; step++)
         high *= 2;
     for (int step = 0; step < STEPS_MAX && high - low > high / 100; step++) {
-        double middle = (low + high) / 2;
-        int tries = 0;
+        const double middle = (low + high) / 2;
+        struct bench_trial_result r = {.loss = 1};
         bench_progress("searching for the %s: %.0f a second", most_loss > 0 ? "PDR" : "NDR",
                        middle);
-        while (tries < TRIES_MAX && loss_at(context, middle) > most_loss)
-            tries++;
-        *(tries < TRIES_MAX ? &low : &high) = middle;
+        for (int tries = 0; tries < TRIES_MAX && r.loss > most_loss; tries++)
+            r = trial(context, middle);
+        *(r.loss <= most_loss ? &low : &high) = middle;
+        if (r.loss <= most_loss)
+            best = fmax(best, fmin(middle, r.answered_pps));
     }
-    return low;
+    return best;
 }
 
-json_t *bench_search(bench_trial_fn loss_at, void *context, double pps)
+json_t *bench_search(bench_trial_fn trial, void *context, double pps, uint32_t trial_ms)
 {
-    const double ndr_pps = highest_rate(loss_at, context, 1.5 * pps, 0);
-    const double pdr_pps = fmax(ndr_pps, highest_rate(loss_at, context, 1.5 * pps, PDR_LOSS));
+    const double ndr_pps = highest_rate(trial, context, 1.5 * pps, 0);
+    const double pdr_pps = fmax(ndr_pps, highest_rate(trial, context, 1.5 * pps, PDR_LOSS));
     json_t *load = json_array();
     for (int step = 1; step <= LOAD_STEPS; step++) {
         const double offered = fmax(pps, pdr_pps) * step / 10;
         bench_progress("load %d of %d: %.0f a second", step, LOAD_STEPS, offered);
-        json_array_append_new(
-            load, json_pack("[f, f]", offered, offered * (1 - loss_at(context, offered))));
+        json_array_append_new(load,
+                              json_pack("[f, f]", offered, trial(context, offered).answered_pps));
     }
-    return json_pack("{s:f, s:f, s:o}", "ndr_pps", ndr_pps, "pdr_pps", pdr_pps, "load", load);
+    return json_pack("{s:f, s:f, s:o, s:i}", "ndr_pps", ndr_pps, "pdr_pps", pdr_pps, "load", load,
+                     "trial_ms", (int)trial_ms);
 }
 
 #define NINES          4 /* up to 99.99 % */
@@ -111,10 +114,16 @@ static double mpps_of(const json_t *search, const char *key)
     return json_number_value(json_object_get(search, key)) / 1e6;
 }
 
+static int trial_ms_of(const json_t *search)
+{
+    return (int)json_integer_value(json_object_get(search, "trial_ms"));
+}
+
 void bench_search_print(const char *who, const json_t *search)
 {
-    printf("  %-10s without loss (NDR) %.3g Mpps, with 0.1 %% (PDR) %.3g\n", who,
-           mpps_of(search, "ndr_pps"), mpps_of(search, "pdr_pps"));
+    printf("  %-10s without loss (NDR) %.3g Mpps, with 0.1 %% (PDR) %.3g; open loop, trials of %d "
+           "ms\n",
+           who, mpps_of(search, "ndr_pps"), mpps_of(search, "pdr_pps"), trial_ms_of(search));
 }
 
 /* ---- the picture, as gnuplot's input ---- */
@@ -128,8 +137,9 @@ static void put_label(FILE *out, const char *text, double y, const char *font)
     fprintf(out, "' at screen 0.5, %g center font ',%s'\n", y, font);
 }
 
-static void describe_machine(char *out, size_t out_bytes)
+const char *bench_machine(void)
 {
+    static char out[512];
     char line[256], cpu[128] = "an unknown CPU";
     struct utsname system;
     FILE *info = fopen("/proc/cpuinfo", "re");
@@ -141,9 +151,10 @@ static void describe_machine(char *out, size_t out_bytes)
     if (info != NULL)
         fclose(info);
     uname(&system);
-    snprintf(out, out_bytes, "starling-bench %s ran on %s, %ld CPUs%s; Linux %s, %s", SL_VERSION,
+    snprintf(out, sizeof(out), "starling-bench %s ran on %s, %ld CPUs%s; Linux %s, %s", SL_VERSION,
              cpu, sysconf(_SC_NPROCESSORS_ONLN), is_virtual ? ", virtual" : "", system.release,
              rte_version());
+    return out;
 }
 
 static void put_data(FILE *out, const json_t *search, const char *key, int side)
@@ -161,8 +172,6 @@ static void put_script(FILE *out, const struct bench_report *r, int picture_fd)
     static const char *const names[] = {"Starling", "floor"};
     const json_t *const searches[] = {r->search, r->floor_search};
     const int sides = r->floor_search != NULL ? 2 : 1;
-    char machine[512];
-    describe_machine(machine, sizeof(machine));
     fprintf(out,
             "set terminal svg size 1100,480 noenhanced font 'sans-serif,12' background 'white'\n"
             "set output '/dev/fd/%d'\nset linetype 1 lc '#0b62a4' lw 2 pt 7 ps 0.5\n"
@@ -172,14 +181,14 @@ static void put_script(FILE *out, const struct bench_report *r, int picture_fd)
         put_data(out, searches[i], "load", i);
         put_data(out, searches[i], "latency", i);
     }
-    put_label(out, r->title, 0.96, "15");
-    put_label(out, machine, 0.03, "11");
-    fputs(
-        "set multiplot layout 1,2 margins 0.09, 0.97, 0.17, 0.83 spacing 0.09\n"
-        "set grid lc '#d0d0d0'\nset key top left reverse Left\nset title 'Throughput (RFC 2544)'\n"
-        "set xlabel 'offered, Mpps'\nset ylabel 'answered, Mpps'\nset xrange [0:*]\n"
-        "set yrange [0:*]\nset offsets 0, 0, graph 0.2, 0\nplot",
-        out);
+    put_label(out, r->title, 0.96, "14");
+    put_label(out, bench_machine(), 0.03, "11");
+    fprintf(out, "set title 'Throughput: open loop, trials of %d ms'\n", trial_ms_of(r->search));
+    fputs("set multiplot layout 1,2 margins 0.09, 0.97, 0.17, 0.83 spacing 0.09\n"
+          "set grid lc '#d0d0d0'\nset key top left reverse Left\n"
+          "set xlabel 'offered, Mpps'\nset ylabel 'answered, Mpps'\nset xrange [0:*]\n"
+          "set yrange [0:*]\nset offsets 0, 0, graph 0.2, 0\nplot",
+          out);
     for (int i = 0; i < sides; i++) {
         const double ndr = mpps_of(searches[i], "ndr_pps"), pdr = mpps_of(searches[i], "pdr_pps");
         fprintf(out,
@@ -248,12 +257,9 @@ static int draw(const char *path, const struct bench_report *report)
 
 int bench_files_write(const struct bench_files *files, const struct bench_report *r)
 {
-    const struct sl_hdr_entry entries[] = {{"starling", r->latency_ns},
-                                           {"floor", r->floor_latency_ns}};
-    const int error =
-        files->hdr == NULL
-            ? 0
-            : sl_hdr_save(files->hdr, entries, r->floor_latency_ns != NULL ? 2 : 1, r->latency_s);
+    const int error = files->hdr == NULL
+                          ? 0
+                          : sl_hdr_save(files->hdr, r->latencies, r->latency_count, r->latency_s);
     if (error != 0)
         return refuse("hdr", files->hdr, strerror(-error));
     return files->svg != NULL ? draw(files->svg, r) : 0;

@@ -8,22 +8,31 @@
 
 #include "bench/rate/commands.h"
 #include "lib/api/histogram.h"
+#include "ports/cli/hdr_file.h"
 
 __BEGIN_DECLS
 
-/* Runs one trial at this rate, and returns the share of the frames that were lost. */
-typedef double (*bench_trial_fn)(void *context, double pps);
+struct bench_trial_result {
+    double loss;         /* share of the frames that were due, and not answered */
+    double answered_pps; /* until the last answer, so that a buffer does not raise it */
+};
+
+/* Runs one trial at this rate. */
+typedef struct bench_trial_result (*bench_trial_fn)(void *context, double pps);
 
 /* Searches around `pps`, the rate in a closed loop. Returns an object with "ndr_pps" and "pdr_pps",
  * the highest rates with a loss of 0 and of 0.1 %, and with "load": pairs of an offered and an
- * answered rate. */
-json_t *bench_search(bench_trial_fn loss_at, void *context, double pps);
+ * answered rate. `trial_ms` only describes the trials. */
+json_t *bench_search(bench_trial_fn trial, void *context, double pps, uint32_t trial_ms);
 
 /* Adds "latency_at_pps", and "latency": pairs of a percentile and nanoseconds. */
 void bench_search_add_latency(json_t *search, const struct sl_histogram *latency_ns, double pps);
 
 /* Prints NDR and PDR in one line. */
 void bench_search_print(const char *who, const json_t *search);
+
+/* Names the version, the CPU and the system, in a static text. */
+const char *bench_machine(void);
 
 /* Paths; NULL: not wanted. */
 struct bench_files {
@@ -48,8 +57,9 @@ int bench_files_check(const struct bench_files *files);
 
 struct bench_report {
     const char *title;
-    const json_t *search, *floor_search;                      /* the floor's may be NULL */
-    const struct sl_histogram *latency_ns, *floor_latency_ns; /* the floor's may be NULL */
+    const json_t *search, *floor_search; /* the floor's may be NULL */
+    const struct sl_hdr_entry *latencies;
+    uint32_t latency_count;
     double latency_s; /* time in which latency was measured */
 };
 

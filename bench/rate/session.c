@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "bench/rate/session.h"
 
-#include <dirent.h>
 #include <sched.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -13,41 +12,12 @@
 #include <rte_errno.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "bench/rate/report.h"
 #include "bench/rate/tested_node.h"
+#include "dataplane/platform/machine.h"
 #include "lib/api/limits.h"
 
 /* ---- EAL ---- */
-
-static uint64_t read_number(const char *path)
-{
-    unsigned long long value = 0;
-    FILE *f = fopen(path, "re");
-    if (f == NULL)
-        return 0;
-    if (fscanf(f, "%llu", &value) != 1)
-        value = 0;
-    fclose(f);
-    return value;
-}
-
-static uint64_t free_hugepage_bytes(void)
-{
-    static const char root[] = "/sys/kernel/mm/hugepages";
-    uint64_t bytes = 0;
-    DIR *directory = opendir(root);
-    if (directory == NULL)
-        return 0;
-    for (struct dirent *entry = readdir(directory); entry != NULL; entry = readdir(directory)) {
-        unsigned long long page_kb;
-        char path[512];
-        if (sscanf(entry->d_name, "hugepages-%llukB", &page_kb) != 1)
-            continue;
-        snprintf(path, sizeof(path), "%s/%s/free_hugepages", root, entry->d_name);
-        bytes += read_number(path) * page_kb * 1024;
-    }
-    closedir(directory);
-    return bytes;
-}
 
 /* Writes "0@3,1@2", with the last CPUs that this process may use. -1: there are not enough. */
 static int choose_lcores(unsigned lcores, char *out, size_t out_bytes)
@@ -113,7 +83,7 @@ int bench_eal_start(const struct bench_eal *eal, char **argv, bool *hugepages)
     char lcores[16 * SL_WORKERS_MAX];
     if (choose_lcores(eal->lcores, lcores, sizeof(lcores)) != 0)
         return -1;
-    if (*hugepages && free_hugepage_bytes() < (uint64_t)eal->memory_mb << 20) {
+    if (*hugepages && !sl_huge_pages_are_free(eal->memory_mb)) {
         fprintf(stderr, "starling-bench: fewer than %u MB of hugepages free: using none\n",
                 eal->memory_mb);
         *hugepages = false;
@@ -149,6 +119,8 @@ void bench_session_end(void)
 
 void bench_json_print(json_t *object)
 {
+    json_object_set_new(object, "version", json_string(SL_VERSION));
+    json_object_set_new(object, "machine", json_string(bench_machine()));
     json_dumpf(object, stdout, JSON_COMPACT | JSON_REAL_PRECISION(5));
     putchar('\n');
     fflush(stdout);

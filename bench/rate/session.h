@@ -17,7 +17,7 @@ int bench_session_start(char **argv, const struct bench_load *load, bool *hugepa
 
 void bench_session_end(void);
 
-/* Prints one object on a line of stdout, and frees it. */
+/* Prints one object on a line of stdout, with version and machine, and frees it. */
 void bench_json_print(json_t *object);
 
 /* ---- EAL ---- */

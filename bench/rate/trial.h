@@ -31,7 +31,7 @@ struct bench_closed {
     double pps[BENCH_SIDES][BENCH_TRIALS_MAX]; /* 0: this side was not measured */
     double ratio[BENCH_SIDES][BENCH_TRIALS_MAX];
     uint32_t trials;
-    double records_per_frame;
+    double records_per_frame, bytes_per_frame;
     uint64_t drops;                  /* frames that node or floor did not handle */
     uint64_t reasons[SL_DROP_COUNT]; /* the node's drops */
     uint64_t frames;                 /* frames that node and floor handled */
@@ -59,6 +59,7 @@ int bench_trial_run(struct bench_node *node, struct bench_node *clear,
 struct bench_paced {
     uint64_t offered; /* frames due */
     uint64_t lost;
+    double seconds;     /* until the last answer */
     uint64_t disturbed; /* bursts */
 };
 

@@ -109,7 +109,8 @@ static int write_interval(FILE *out, const struct sl_hdr_entry *entry, double se
     sl_be32_store(packed, COOKIE_COMPRESSED);
     sl_be32_store(packed + 4, (uint32_t)bytes);
     if (rc == Z_OK) /* readers take the maximum as milliseconds */
-        fprintf(out, "0.000,%.3f,%.3f,%s\n", seconds,
+        fprintf(out, "%.3f,%.3f,%.3f,%s\n", entry->start_s,
+                entry->length_s > 0 ? entry->length_s : seconds,
                 (double)sl_histogram_max(entry->histogram) / 1e6,
                 sodium_bin2base64((char *)packed + room, 2 * room, packed, 8 + bytes,
                                   sodium_base64_VARIANT_ORIGINAL));
@@ -127,7 +128,8 @@ static int write_log(FILE *out, const struct sl_hdr_entry *entries, uint32_t cou
             (double)sl_time_ns(CLOCK_REALTIME) / 1e9 - seconds);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         /* Unless HistogramLogProcessor is given a tag, it reads only lines without one. */
-        fprintf(out, i == 0 ? "#[Without a tag: %s]\n" : "Tag=%s,", entries[i].tag);
+        if (i == 0 || strcmp(entries[i].tag, entries[0].tag) != 0)
+            fprintf(out, i == 0 ? "#[Without a tag: %s]\n" : "Tag=%s,", entries[i].tag);
         error = write_interval(out, &entries[i], seconds);
     }
     return error;
@@ -141,9 +143,14 @@ static bool ends_with(const char *path, const char *ending)
     return dot != NULL && strcmp(dot, ending) == 0;
 }
 
+bool sl_hdr_path_is_log(const char *path)
+{
+    return ends_with(path, ".hlog");
+}
+
 bool sl_hdr_path_is_good(const char *path)
 {
-    return ends_with(path, ".hgrm") || ends_with(path, ".hlog");
+    return ends_with(path, ".hgrm") || sl_hdr_path_is_log(path);
 }
 
 int sl_hdr_save(const char *path, const struct sl_hdr_entry *entries, uint32_t count,

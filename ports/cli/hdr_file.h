@@ -13,13 +13,17 @@ __BEGIN_DECLS
 
 struct sl_hdr_entry {
     const char *tag; /* without blanks and commas */
-    const struct sl_histogram *histogram;
+    struct sl_histogram *histogram;
+    double start_s, length_s; /* its interval in an .hlog; a length of 0: the whole time */
 };
 
 #define SL_HDR_ENDINGS ".hgrm (percentiles, for plotters) or .hlog (all counts, for libraries)"
 
 /* Does the path end as one of the formats? */
 bool sl_hdr_path_is_good(const char *path);
+
+/* Does the path name an interval log? */
+bool sl_hdr_path_is_log(const char *path);
 
 /* Replaces the file. An .hgrm gets only the first entry. The times were measured during the last
  * `seconds`. 0 or -errno. */

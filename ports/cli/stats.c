@@ -108,21 +108,21 @@ static int fetch_histogram(struct sl_cli *cli, const char *name, struct sl_histo
 
 static int save_histograms(struct sl_cli *cli, const char *path)
 {
-#define ENTRY(constant, name, help) {name, NULL},
+#define ENTRY(constant, name, help) {.tag = name},
     struct sl_hdr_entry entries[SL_HISTOGRAM_COUNT] = {SL_HISTOGRAMS(ENTRY)};
-    struct sl_histogram *all[SL_HISTOGRAM_COUNT] = {NULL};
     struct sl_node_info info;
     int code = sl_cli_ask_info(cli, &info);
     for (uint32_t i = 0; code == SL_CLI_OK && i < SL_HISTOGRAM_COUNT; i++) {
-        entries[i].histogram = all[i] = sl_times_histogram();
-        code = all[i] != NULL ? fetch_histogram(cli, entries[i].tag, all[i])
-                              : sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
+        entries[i].histogram = sl_times_histogram();
+        code = entries[i].histogram != NULL
+                   ? fetch_histogram(cli, entries[i].tag, entries[i].histogram)
+                   : sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
     }
     const int error = code != SL_CLI_OK ? 0
                                         : sl_hdr_save(path, entries, SL_HISTOGRAM_COUNT,
                                                       (double)info.uptime_ns / 1e9);
     for (uint32_t i = 0; i < SL_HISTOGRAM_COUNT; i++)
-        free(all[i]);
+        free(entries[i].histogram);
     return error == 0
                ? code
                : sl_cli_fail(cli, SL_CLI_REFUSED, "cannot write %s: %s", path, strerror(-error));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Prints as JSON what HdrHistogram's own library reads in an .hlog file: figures in ns, by tag.
+// Prints as JSON what HdrHistogram's own library reads in an .hlog file: by tag, all intervals and the last one's figures in ns.
 import { readFileSync } from "node:fs";
 import hdr from "hdr-histogram-js";
 
@@ -8,6 +8,7 @@ const reader = new hdr.HistogramLogReader(readFileSync(process.argv[2], "utf8"),
 const all = {};
 for (let h = reader.nextIntervalHistogram(); h !== null; h = reader.nextIntervalHistogram()) {
   const [p50, p99, max] = [50, 99, 100].map((percentile) => h.getValueAtPercentile(percentile));
-  all[h.tag] = { count: h.totalCount, p50, p99, "p99.9": h.getValueAtPercentile(99.9), max, end_ms: h.endTimeStampMsec };
+  const intervals = [...(all[h.tag]?.intervals ?? []), { start_ms: h.startTimeStampMsec, count: h.totalCount }];
+  all[h.tag] = { intervals, count: h.totalCount, p50, p99, "p99.9": h.getValueAtPercentile(99.9), max, end_ms: h.endTimeStampMsec };
 }
 console.log(JSON.stringify(all));

@@ -72,7 +72,7 @@ class Rate(unittest.TestCase):
         return json.loads(shown) if shown else None
 
     def assert_answered(self, result):
-        """A PING counts as lost after 50 ms, which a busy machine may take."""
+        """A PING counts as lost after 2 s, which a busy machine may take."""
         self.assertLess(result["loss"], 0.5, result)
         self.assertGreater(result["answered_per_s"], 0, result)
 
@@ -156,6 +156,64 @@ class Rate(unittest.TestCase):
         self.assertFalse(self.generate(*options)["capped"])
         self.assertGreater(self.stats()["budget"]["charged_bytes"], 250000)
 
+    def drop_at_node(self, rule):
+        """Drops the frames that match an nftables rule. Only a node behind the kernel is affected."""
+        run("ip", "address", "add", f"{NODE}/24", "dev", "eth1")
+        self.addCleanup(run, "ip", "address", "flush", "dev", "eth1")
+        self.start(port=f"address = {NODE}/24", more="[protocol]\nbyte_cap = none")
+        run("nft", f"add table ip t; add chain ip t c {{ type filter hook input priority 0; }}; add rule ip t c {rule} drop")
+        self.addCleanup(run, "nft", "delete table ip t")
+
+    def test_the_loss_of_one_trial_in_five_is_counted_and_gets_no_cause(self):
+        self.drop_at_node("ip length 282 numgen inc mod 100000 30-36")  # after the warm-up's PINGs
+        result = self.generate(*SLOW, "--records", 0, "--frame-bytes", 300, "--repetitions", 5)
+        self.assertGreaterEqual(result["lost"], 7)
+        self.assertEqual(result["offered"], result["answered"] + result["lost"] + result["generator"]["missed"])
+        self.assertAlmostEqual(result["offered"] + result["generator"]["unsent"], 500, delta=10)
+        self.assertAlmostEqual(result["loss"], result["lost"] / result["offered"], places=4)
+        self.assertEqual([result[key] for key in ("loop", "pps", "trial_ms", "frame_bytes", "capped")], ["open", 200, 500, 300, False])
+        self.assertIn(result["version"], result["machine"])
+
+    def test_a_run_without_an_answer_fails_and_blames_no_cap(self):
+        self.drop_at_node("ip length 282")
+        self.assertIsNone(self.generate(*SLOW, "--records", 0, "--frame-bytes", 300, status=1))
+        self.assertIn("there is no result", self.said)
+        self.assertNotIn("cap", self.said)
+
+    def test_pings_that_the_generator_is_too_slow_for_are_not_the_nodes_loss(self):
+        self.start(more="[protocol]\nbyte_cap = none")
+        result = self.generate(*SLOW, "--records", 0, "--pps", 1000000000, "--ahead", 65536)
+        self.assertGreater(result["generator"]["unsent"], 10 * result["offered"])
+        self.assertGreater(result["generator"]["late"], 0)
+
+    def test_a_frame_over_the_mtu_and_the_machines_own_interface_are_refused(self):
+        self.start()
+        run("ip", "link", "set", "eth2", "mtu", 1400)
+        self.addCleanup(run, "ip", "link", "set", "eth2", "mtu", 1500)
+        self.generate(*SLOW, "--frame-bytes", 1419, status=1)
+        self.assertIn("its MTU of 1400 allows frames of 1418 bytes", self.said)
+        run("ip", "address", "add", "10.78.0.1/24", "dev", "eth2")
+        self.addCleanup(run, "ip", "address", "flush", "dev", "eth2")
+        self.generate(*SLOW, port="af_xdp:eth2", status=2)
+        self.assertIn("the kernel has 10.78.0.1", self.said)
+
+    def test_a_buffer_does_not_raise_the_rate_above_the_links(self):
+        run("ip", "address", "add", f"{NODE}/24", "dev", "eth1")
+        self.addCleanup(run, "ip", "address", "flush", "dev", "eth1")
+        self.start(port=f"address = {NODE}/24", more="[protocol]\nbyte_cap = none")
+        answer_bytes = 138
+        run("tc", "qdisc", "add", "dev", "eth1", "root", "tbf", "rate", 1000 * answer_bytes * 8, "burst", 1400, "limit", 100000)
+        self.addCleanup(run, "tc", "qdisc", "del", "dev", "eth1", "root")
+        result = self.generate("--members", 100, "--records", 0, "--ahead", 65536, "--window", 128, "--trial-ms", 200)
+        self.assertLess(result["answered_max"], 1100)
+
+    def test_a_log_has_an_interval_for_each_second_of_each_trial(self):
+        self.start(more="[protocol]\nbyte_cap = none")
+        result = self.generate(*SLOW, "--trial-ms", 1200, "--repetitions", 2, "--hdr", self.path / "far.hlog")
+        intervals = read_log(self.path / "far.hlog")["NO TAG"]["intervals"]
+        self.assertEqual(len({interval["start_ms"] for interval in intervals}), 4)
+        self.assertEqual(sum(interval["count"] for interval in intervals), result["answered"])
+
     def test_a_wrong_key_is_named(self):
         self.start()
         run(BUILD / "starling", "keygen", self.path / "other")
@@ -215,7 +273,7 @@ class Rate(unittest.TestCase):
         self.start(more="[protocol]\nbyte_cap = none")
         result = self.generate("--members", 100, "--trial-ms", 200, "--repetitions", 1, "--hdr", self.path / "far.hlog")
         far = read_log(self.path / "far.hlog")["NO TAG"]
-        self.assertAlmostEqual(far["count"] / result["answered_per_s"], 0.2, places=3)
+        self.assertEqual(far["count"], result["answered"])
         for name, ns in result["latency_ns"].items():
             self.assertAlmostEqual(far[name] / ns, 1, places=3)
         shown = self.stats()
