@@ -357,7 +357,11 @@ int sl_platform_open(struct sl_platform *all, struct sl_options *const *options,
 
 void sl_platform_close(struct sl_platform *all, uint32_t count)
 {
-    for (uint32_t i = 0; i < count; i++)
+    bool had_memif = false;
+    for (uint32_t i = 0; i < count; i++) {
+        had_memif |= all[i].options->port.kind == SL_PORT_MEMIF;
         platform_release(&all[i]);
-    sl_eal_stop();
+    }
+    if (!had_memif) /* else EAL would unmap a handle that its interrupt thread reads */
+        sl_eal_stop();
 }

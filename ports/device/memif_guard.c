@@ -12,6 +12,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <rte_alarm.h>
 #include <rte_ethdev.h>
 #include <rte_interrupts.h>
 
@@ -19,6 +20,7 @@
 #include "lib/base/assert.h"
 
 #define LOOK_US 50
+#define CLOSED  UINT16_MAX /* in the place of a device's id */
 
 struct queue {
     /* The control thread writes these before the first burst. */
@@ -83,6 +85,22 @@ void sl_memif_guard_start(uint16_t ethdev_id)
     struct rte_eth_fp_ops *ops = &rte_eth_fp_ops[ethdev_id];
     guard_way(&ways[ethdev_id * SL_MEMIF_WAYS + SL_MEMIF_RX], &ops->rx_pkt_burst, &ops->rxq);
     guard_way(&ways[ethdev_id * SL_MEMIF_WAYS + SL_MEMIF_TX], &ops->tx_pkt_burst, &ops->txq);
+}
+
+static void close_device(void *argument)
+{
+    uint16_t *ethdev_id = argument;
+    rte_eth_dev_stop(*ethdev_id);
+    rte_eth_dev_close(*ethdev_id);
+    __atomic_store_n(ethdev_id, CLOSED, __ATOMIC_RELEASE);
+}
+
+void sl_memif_guard_close(uint16_t ethdev_id)
+{
+    if (rte_eal_alarm_set(1, close_device, &ethdev_id) != 0)
+        close_device(&ethdev_id);
+    while (__atomic_load_n(&ethdev_id, __ATOMIC_ACQUIRE) != CLOSED)
+        usleep(LOOK_US);
 }
 
 /* ---- functions that the driver calls instead of its libraries' ---- */

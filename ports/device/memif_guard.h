@@ -14,3 +14,7 @@ void sl_memif_guard_add(uint16_t ethdev_id, enum sl_memif_way way, uint16_t queu
 
 /* Call it between the device's start and its first burst. The guard ends when the device stops. */
 void sl_memif_guard_start(uint16_t ethdev_id);
+
+/* Stops and closes the device on DPDK's interrupt thread, and waits for that. That thread also
+ * handles a peer's end, and two threads at once would free the connection twice. */
+void sl_memif_guard_close(uint16_t ethdev_id);

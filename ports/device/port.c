@@ -280,6 +280,10 @@ void sl_port_close(struct sl_port *port)
     sl_kernel_missed_stop(&port->kernel_missed);
     if (rte_eth_promiscuous_get(port->ethdev_id) == 1)
         rte_eth_promiscuous_disable(port->ethdev_id); /* the kernel's interface would keep it */
+    if (strcmp(port->driver, "net_memif") == 0) {
+        sl_memif_guard_close(port->ethdev_id);
+        return;
+    }
     rte_eth_dev_stop(port->ethdev_id);
     if (port->udp[0] != NULL)
         sl_port_udp_destroy(port);

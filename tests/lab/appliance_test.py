@@ -119,6 +119,13 @@ class Appliance(unittest.TestCase):
         self.assertLess(sum(drop["count"] for drop in drops if drop["reason"] != "TX_FULL"), 50, drops)
         self.stop(server)
 
+    def test_both_ends_of_a_memif_may_stop_at_once(self):
+        for _ in range(15):
+            nodes = [self.start(1, f"memif:{self.path}/memif,role=server"), self.start(2, f"memif:{self.path}/memif", "--security.user=root")]
+            for node in nodes:
+                node.terminate()
+            self.assertEqual([node.wait(AWAIT_SECONDS) for node in nodes], [0, 0])
+
     def test_a_memif_client_that_is_refused_names_the_causes(self):
         self.start(1, f"memif:{self.path}/memif,role=server")
         self.begin(2, f"memif:{self.path}/memif,id=3")
