@@ -42,7 +42,7 @@ static double now_ns(void)
 /* Median over a trial's batches, ns per operation. */
 static double run_trial(struct bench_library *library, enum bench_part part)
 {
-    static float samples[SAMPLES_MAX];
+    static double samples[SAMPLES_MAX];
     uint32_t count = 0;
     double end = now_ns() + options.trial_ms * 1e6;
     do {
@@ -50,7 +50,7 @@ static double run_trial(struct bench_library *library, enum bench_part part)
         uint64_t sum = library->sum;
         double start = now_ns();
         bench_part_run(library, part);
-        samples[count++] = (float)((now_ns() - start) / BENCH_BATCH);
+        samples[count++] = (now_ns() - start) / BENCH_BATCH;
         SL_ASSERT(part > BENCH_PART_PING_RECORDS || library->sum - sum == BENCH_BATCH);
     } while (count < SAMPLES_MAX && now_ns() < end);
     return bench_median(samples, count);

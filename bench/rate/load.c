@@ -9,6 +9,10 @@ const char *const bench_case_names[] = {"ping-ack",    "stale-updates", "novel-u
 const char *const bench_suite_names[] = {"none", "AES-128-GCM", "AES-256-GCM", "ChaCha20-Poly1305",
                                          NULL};
 
+const char *const bench_suite_phrases[] = {"in the clear", "sealed with AES-128-GCM",
+                                           "sealed with AES-256-GCM",
+                                           "sealed with ChaCha20-Poly1305"};
+
 const char *const bench_case_counts[] = {"PINGs answered",    "frames filtered", "frames merged",
                                          "requests answered", "frames filtered", "frames merged",
                                          "frames handled"};

@@ -267,22 +267,16 @@ int bench_files_write(const struct bench_files *files, const struct bench_report
 
 /* ---- statistics ---- */
 
-static int compare_floats(const void *a, const void *b)
-{
-    float x = *(const float *)a, y = *(const float *)b;
-    return (x > y) - (x < y);
-}
-
 static int compare_doubles(const void *a, const void *b)
 {
     double x = *(const double *)a, y = *(const double *)b;
     return (x > y) - (x < y);
 }
 
-double bench_median(float *values, size_t count)
+double bench_median(double *values, size_t count)
 {
-    qsort(values, count, sizeof(*values), compare_floats);
-    return count == 0 ? 0 : (double)values[count / 2];
+    qsort(values, count, sizeof(*values), compare_doubles);
+    return count == 0 ? 0 : values[count / 2];
 }
 
 struct bench_spread bench_spread_of(const double *values, uint32_t count)

@@ -83,7 +83,7 @@ struct bench_spread {
 };
 
 /* The middle value; reorders. 0 if there are none. */
-double bench_median(float *values, size_t count);
+double bench_median(double *values, size_t count);
 
 /* Ticks of the TSC between two readings with nothing between them. */
 uint64_t bench_cost_of_reading(void);

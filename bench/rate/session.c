@@ -7,7 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <rte_common.h>
 #include <rte_eal.h>
 #include <rte_errno.h>
 #include <urcu/urcu-qsbr.h>
@@ -55,12 +54,9 @@ static int try_start(const struct bench_eal *eal, const char *lcores, bool hugep
                            "--log-level=error",
                            hugepages ? "--in-memory" : "--no-huge"};
     int count = 11;
-    bool pci = false;
-    for (size_t i = 0; i < RTE_DIM(eal->devices) && eal->devices[i] != NULL; i++) {
-        arguments[count++] = (char *)(uintptr_t)eal->devices[i];
-        pci |= strncmp(eal->devices[i], "--vdev", 6) != 0;
-    }
-    if (!pci)
+    if (eal->device != NULL)
+        arguments[count++] = (char *)(uintptr_t)eal->device;
+    if (eal->device == NULL || strncmp(eal->device, "--vdev", 6) == 0)
         arguments[count++] = "--no-pci";
     return rte_eal_init(count, arguments);
 }

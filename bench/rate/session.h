@@ -25,8 +25,7 @@ void bench_json_print(json_t *object);
 struct bench_eal {
     unsigned lcores;    /* each on a CPU of its own, the last ones that this process may use */
     uint32_t memory_mb; /* memory for DPDK */
-    const char
-        *devices[2]; /* EAL's arguments for devices; NULL: none. No other PCI device is opened */
+    const char *device; /* EAL's argument for it; NULL: none. No other PCI device is opened */
 };
 
 /* Starts EAL, quietly; lcore 0 is the calling thread. Without enough free hugepages it prints a

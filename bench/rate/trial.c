@@ -17,7 +17,7 @@
 #define SAMPLES_MAX 8192 /* per side and trial: later samples of a long trial are not kept */
 
 struct samples {
-    float cycles[SAMPLES_MAX];
+    double cycles[SAMPLES_MAX];
     uint32_t count;
 };
 
@@ -72,7 +72,7 @@ static void run_slice(struct part *part, enum bench_side side, uint64_t end_tsc)
     do {
         double cycles = run_round(part, side, false);
         if (samples->count < SAMPLES_MAX && cycles > 0)
-            samples->cycles[samples->count++] = (float)cycles;
+            samples->cycles[samples->count++] = cycles;
     } while (rte_rdtsc() < end_tsc);
 }
 

@@ -30,15 +30,9 @@
 
 #define LIBRARY_PREFIX "/librte_"
 
+/* The ports whose drivers are loaded, up to a NULL; NULL: all drivers. It changes only while the
+ * process has one thread that loads libraries. */
 static const struct sl_port_spec *const *limited_to;
-
-/* From now on this process loads only the drivers for `specs`, which end with NULL and must stay
- * valid; all drivers if `specs` is NULL. Call it while the process has one thread that loads
- * libraries. */
-static void drivers_limit(const struct sl_port_spec *const *specs)
-{
-    limited_to = specs;
-}
 
 /* `file` is a library's file name without the prefix, such as "net_memif.so.23.0". */
 static bool is_driver(const char *file, const char *driver)
@@ -295,9 +289,9 @@ int sl_eal_start(const struct sl_eal_config *config)
     bool huge = false;
     int rc = prepare(a, config, &huge);
     if (rc == 0) {
-        drivers_limit(config->specs);
+        limited_to = config->specs;
         rc = initialise(a, capture);
-        drivers_limit(NULL);
+        limited_to = NULL;
         fflush(capture);
         remove_runtime_directory();
         if (rc != 0 && huge && config->huge == SL_HUGE_AUTO) {
