@@ -21,6 +21,7 @@
 
 #define ALONE "alone" /* kinds of troubles */
 #define ZONE  "zone-unreachable"
+#define OWNER "no-owner"
 #define PLANE "plane-down"
 
 /* Members that have the same problem. */
@@ -218,13 +219,15 @@ static void add_notes(json_t *list, const struct survey *s)
     }
 }
 
-/* Adds the node's troubles of one kind, the latest first; NULL: all except ALONE and ZONE. */
+/* Adds the node's troubles of one kind, the latest first; NULL: all except the grave ones. */
 static void add_troubles(json_t *list, const struct sl_node_info *info, const char *kind)
 {
     for (uint32_t i = info->trouble_count; i > 0; i--) {
         const struct sl_trouble *t = &info->troubles[i - 1];
         const bool is_of_zone = strcmp(t->kind, ZONE) == 0;
-        if (kind != NULL ? strcmp(t->kind, kind) != 0 : is_of_zone || strcmp(t->kind, ALONE) == 0)
+        const bool is_grave =
+            is_of_zone || strcmp(t->kind, ALONE) == 0 || strcmp(t->kind, OWNER) == 0;
+        if (kind != NULL ? strcmp(t->kind, kind) != 0 : is_grave)
             continue;
         json_array_append_new(list, json_pack("{s:s, s:o, s:[o], s:[o], s:I, s:n}", "status",
                                               is_of_zone ? "unreachable" : "trouble", "kind",
@@ -242,16 +245,24 @@ static void begin_sentence(json_t *title)
         say(title, ". ");
 }
 
-static void say_failures(json_t *title, const struct survey *s)
+/* Writes a sentence around the subject of each trouble of one kind. */
+static void say_subjects(json_t *title, const struct sl_node_info *info, const char *kind,
+                         const char *before, const char *after)
 {
-    for (uint32_t i = 0; i < s->info.trouble_count; i++) {
-        if (strcmp(s->info.troubles[i].kind, ZONE) != 0)
+    for (uint32_t i = 0; i < info->trouble_count; i++) {
+        if (strcmp(info->troubles[i].kind, kind) != 0)
             continue;
         begin_sentence(title);
-        say(title, "Zone ");
-        say_marked(title, "name", s->info.troubles[i].subject);
-        say(title, " cannot be reached");
+        say(title, "%s ", before);
+        say_marked(title, "name", info->troubles[i].subject);
+        say(title, " %s", after);
     }
+}
+
+static void say_failures(json_t *title, const struct survey *s)
+{
+    say_subjects(title, &s->info, OWNER, "Group", "has no owner");
+    say_subjects(title, &s->info, ZONE, "Zone", "cannot be reached");
     if (s->of_status[SL_STATUS_DEAD].count > 0) {
         begin_sentence(title);
         say_members(title, &s->of_status[SL_STATUS_DEAD], ARE_DEAD);
@@ -308,6 +319,7 @@ static json_t *judge(const struct survey *s)
     json_t *list = json_array();
     if (is_cut_off(&s->info))
         add_troubles(list, &s->info, ALONE);
+    add_troubles(list, &s->info, OWNER);
     add_troubles(list, &s->info, ZONE);
     for (uint32_t zone = 0; zone <= ZONES_MAX; zone++)
         add_deaths(list, &s->dead[zone], zone < ZONES_MAX);

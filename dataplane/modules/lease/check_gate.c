@@ -41,12 +41,7 @@ static void judge(const struct sl_doctor *d, struct sl_findings *f, const char *
             "interface %s has the gate (tc priority %u), but another program runs before "
             "it and may let frames pass it; see `tc filter show dev %s ingress`",
             link, place.priority, link);
-    else if (is_wanted)
-        sl_finding_add(f, SL_LOG_NOTICE,
-                       "interface %s has the gate (tc priority %u): a group's address is silent "
-                       "there unless this node owns it; nothing to do",
-                       link, place.priority);
-    else if (place.state != SL_FILTER_MISSING && !sl_address_lock_has_gate(&holder))
+    else if (!is_wanted && place.state != SL_FILTER_MISSING && !sl_address_lock_has_gate(&holder))
         sl_finding_add(f, SL_LOG_WARNING,
                        "interface %s has the gate of a node that no longer runs, so the addresses "
                        "of its groups are silent here; start the node, or run `starling owners "

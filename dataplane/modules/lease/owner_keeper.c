@@ -219,11 +219,21 @@ void sl_owner_keeper_close(struct sl_owner_keeper *k)
 
 /* Longer than the silence of a witness that has started, and than the pause between two ASKs. */
 #define PATIENCE_NS (2 * SL_OWNER_PROMISE_NS_MAX)
+#define OUTAGE_NS   3000000000ull /* longer than the gap of any move */
+#define OUTAGES_MAX 3             /* more would leave no room for the troubles that say why */
 
 _Static_assert(SL_NODE_CANDIDATES_BYTES >= SL_OWNER_CANDIDATES_MAX * (SL_NAME_BYTES_MAX + 1),
                "room for all candidates");
 
 /* ---- the control socket ---- */
+
+static bool is_witness(const struct sl_owner_keeper *k)
+{
+    bool is = false;
+    for (uint32_t i = 0; i < k->witnesses.count; i++)
+        is |= strcmp(k->witnesses.names[i], k->options->config.name) == 0;
+    return is;
+}
 
 static void write_address(char *out, size_t bytes, int family, const struct sl_options_family *f)
 {
@@ -406,6 +416,44 @@ static void report_witnesses(struct sl_owner_keeper *k, bool asks, uint64_t now_
                           "witness '%s' does not answer", k->witnesses.names[i]);
 }
 
+static void report_outages(const struct sl_owner_keeper *k, uint64_t now_ns)
+{
+    struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
+    const uint32_t count = sl_ownership_list(k->runtime->loop.engine, reports);
+    uint32_t found = 0;
+    for (uint32_t i = 0; i < count && now_ns >= k->started_ns + PATIENCE_NS; i++) {
+        const char *name = k->options->leases[i].name;
+        /* Other nodes learn nothing of a group. */
+        const bool is_involved = is_witness(k) || sl_mover_is_candidate(k->options, i);
+        const bool is_out = reports[i].owner_id == 0 && now_ns >= reports[i].since_ns + OUTAGE_NS;
+        if (is_involved && is_out && found++ < OUTAGES_MAX)
+            sl_troubles_raise(k->troubles, SL_TROUBLE_NO_OWNER, name, 0,
+                              "`starling owners` at each candidate shows why it does not serve",
+                              "group '%s' has no owner", name);
+        else
+            sl_troubles_clear(k->troubles, SL_TROUBLE_NO_OWNER, name);
+    }
+}
+
+/* The trouble outlasts one search, whose question or answer may be lost. */
+static void report_stranger(const struct sl_owner_keeper *k)
+{
+    for (uint32_t i = 0; i < k->options->ownership.group_count; i++) {
+        const uint64_t word = __atomic_load_n(&k->mover.board->strangers[i], __ATOMIC_RELAXED);
+        const uint8_t *mac = (const uint8_t *)&word;
+        if (word == 0)
+            continue;
+        sl_troubles_raise(k->troubles, SL_TROUBLE_STRANGER, "",
+                          SL_MOVER_SEARCH_NS + SL_MOVER_TICK_NS,
+                          "find that host, and remove the address there",
+                          "another host on %s, %02x:%02x:%02x:%02x:%02x:%02x, answers for the "
+                          "address of group '%s'",
+                          k->options->groups[i].interface, mac[0], mac[1], mac[2], mac[3], mac[4],
+                          mac[5], k->options->leases[i].name);
+        return;
+    }
+}
+
 static bool is_member(const struct sl_owner_keeper *k, const struct sl_cluster *cluster,
                       const char *name)
 {
@@ -448,6 +496,8 @@ static void owner_report_troubles(struct sl_owner_keeper *k)
 {
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     report_gate(k);
+    report_outages(k, now_ns);
+    report_stranger(k);
     report_obstacles(k, now_ns);
     report_witnesses(k, report_majority(k, now_ns), now_ns);
     if (now_ns < k->started_ns + PATIENCE_NS || !report_name(k))

@@ -24,6 +24,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reaches no other member, or is not in its cluster"
           advice: "starling doctor, on that machine, says why; the node's view of other members is outdated"
+      - alert: StarlingNoOwner
+        expr: starling_troubles{kind="no-owner"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} knows a group that nobody serves"
+          advice: "starling owners names the group; starling doctor at its candidates says why"
       - alert: StarlingDead
         expr: max by (cluster) ((starling_members{status="dead"} unless on (job, instance) starling_troubles{kind="alone"} > 0) * on (job, instance) group_left (cluster) starling_node_info) > 0
         for: 1m

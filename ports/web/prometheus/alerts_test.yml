@@ -23,6 +23,12 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS)', eval_time: 25m, exp_samples: []}
   - interval: 1m
+    name: a group without an owner is critical at once
+    input_series:
+      - {series: 'starling_troubles{instance="n1", kind="no-owner"}', values: '0 1'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing", severity="critical"})', eval_time: 1m, exp_samples: [{labels: '{}', value: 1}]}
+  - interval: 1m
     name: each trouble raises its alert
     input_series:
       - {series: 'up{job="starling", instance="n1"}', values: '0x30'}

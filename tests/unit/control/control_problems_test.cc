@@ -87,6 +87,10 @@ TEST_F(Problems, TheWorstComesFirstInTheTitleAndInTheList)
     EXPECT_EQ(judge(), "bad: Zone <far> cannot be reached. <b> is dead.");
     EXPECT_EQ(texts_, (Texts{"zone-unreachable", "<b> is dead, in zone <east>, at 10.0.0.4:7947",
                              "seed", "<c> does not answer"}));
+    add_trouble("no-owner", "vip");
+    EXPECT_EQ(judge(), "bad: Group <vip> has no owner. Zone <far> cannot be reached. <b> is dead.");
+    EXPECT_EQ(texts_.front(), "no-owner");
+    EXPECT_EQ(texts_.size(), 5u);
 }
 
 TEST_F(Problems, ANodeThatIsCutOffSaysSoBeforeAllElse)

@@ -14,7 +14,8 @@
 
 __BEGIN_DECLS
 
-#define SL_MOVER_TICK_NS 1000000000ull /* longest time between two signs of life */
+#define SL_MOVER_TICK_NS   1000000000ull /* longest time between two signs of life */
+#define SL_MOVER_SEARCH_NS 4000000000ull /* between two searches for other hosts */
 
 /* Why a group has the obstacle SL_OWNER_NO_GATE; only BEHIND is no obstacle. */
 enum sl_mover_problem {
@@ -42,6 +43,7 @@ struct sl_mover_board {
     /* The mover writes these. */
     uint64_t alive_ns; /* CLOCK_MONOTONIC */
     union sl_mover_state groups[SL_OWNER_GROUPS_MAX];
+    uint64_t strangers[SL_OWNER_GROUPS_MAX]; /* MAC address of another host that answers, or 0 */
     /* The node writes these. */
     uint64_t is_ending;                     /* the node ends on purpose */
     uint64_t openings[SL_OWNER_GROUPS_MAX]; /* times that each group has opened */

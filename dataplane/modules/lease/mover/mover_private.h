@@ -58,6 +58,12 @@ struct sl_mover_process {
     int children; /* a signalfd */
     uint64_t now_ns;
     uint64_t next_ns; /* the earliest time at which a part of this turn wants the next */
+    struct {
+        int listeners[2]; /* for IPv4 and IPv6, if a group has such an address */
+        uint32_t group;
+        uint64_t opening; /* of `group` when its hosts were asked; 0: they were not */
+        uint64_t due_ns;
+    } search;
     uint32_t link_count, check_count;
     struct sl_mover_link links[SL_MOVER_LINKS_MAX];
     struct sl_mover_check checks[SL_MOVER_CHECKS_MAX];
@@ -95,6 +101,10 @@ struct sl_mover_check *sl_mover_checks_add(struct sl_mover_process *p,
 uint32_t sl_mover_checks_fds(const struct sl_mover_process *p, struct pollfd *fds);
 void sl_mover_checks_turn(struct sl_mover_process *p);
 void sl_mover_checks_stop(struct sl_mover_process *p);
+
+/* strangers.c */
+int sl_mover_strangers_open(struct sl_mover_process *p); /* 0 or -errno */
+void sl_mover_strangers_turn(struct sl_mover_process *p);
 
 /* groups.c */
 /* Reads the groups, and gives their addresses to the gate. 0, or -errno after logging one line. */

@@ -214,13 +214,14 @@ static void send_frame(const struct sl_served_link *l, int fd, uint16_t protocol
     (void)sendto(fd, packet, bytes, 0, (const struct sockaddr *)&to, sizeof(to));
 }
 
-static void announce_v4(const struct sl_served_link *l, int fd, const uint8_t ip[4])
+static void send_arp(const struct sl_served_link *l, int fd, const uint8_t from[4],
+                     const uint8_t ip[4])
 {
     static const uint8_t everybody[ETH_ALEN] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
     struct ether_arp arp = {
         .ea_hdr = {htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, 4, htons(ARPOP_REQUEST)}};
     memcpy(arp.arp_sha, l->mac, ETH_ALEN);
-    memcpy(arp.arp_spa, ip, 4);
+    memcpy(arp.arp_spa, from, 4);
     memcpy(arp.arp_tpa, ip, 4);
     send_frame(l, fd, ETH_P_ARP, everybody, &arp, sizeof(arp));
 }
@@ -256,32 +257,53 @@ static uint16_t checksum(const struct advertisement *a)
     return htons((uint16_t) ~(sum + (sum >> 16)));
 }
 
-static void announce_v6(const struct sl_served_link *l, int fd, const uint8_t ip[16])
+/* A solicitation has the form of an advertisement. to: a multicast address. */
+static void send_discovery(const struct sl_served_link *l, int fd, uint8_t type,
+                           const uint8_t from[16], const uint8_t to[16], const uint8_t ip[16])
 {
-    static const uint8_t all_nodes[16] = {0xff, 0x02, [15] = 1};
-    static const uint8_t all_nodes_mac[ETH_ALEN] = {0x33, 0x33, 0, 0, 0, 1};
-    struct advertisement a = {.option = {ND_OPT_TARGET_LINKADDR, 1}};
+    const uint8_t to_mac[ETH_ALEN] = {0x33, 0x33, to[12], to[13], to[14], to[15]};
+    const bool asks = type == ND_NEIGHBOR_SOLICIT;
+    struct advertisement a = {
+        .option = {asks ? ND_OPT_SOURCE_LINKADDR : ND_OPT_TARGET_LINKADDR, 1}};
     a.ip.ip6_flow = htonl(6u << 28);
     a.ip.ip6_plen = htons(sizeof(a) - sizeof(a.ip));
     a.ip.ip6_nxt = IPPROTO_ICMPV6;
     a.ip.ip6_hlim = 255;
-    memcpy(&a.ip.ip6_src, ip, 16);
-    memcpy(&a.ip.ip6_dst, all_nodes, 16);
-    a.message.nd_na_type = ND_NEIGHBOR_ADVERT;
-    a.message.nd_na_flags_reserved = ND_NA_FLAG_OVERRIDE | (is_router(l) ? ND_NA_FLAG_ROUTER : 0);
+    memcpy(&a.ip.ip6_src, from, 16);
+    memcpy(&a.ip.ip6_dst, to, 16);
+    a.message.nd_na_type = type;
+    if (!asks)
+        a.message.nd_na_flags_reserved =
+            ND_NA_FLAG_OVERRIDE | (is_router(l) ? ND_NA_FLAG_ROUTER : 0);
     memcpy(&a.message.nd_na_target, ip, 16);
     memcpy(a.mac, l->mac, ETH_ALEN);
     a.message.nd_na_cksum = checksum(&a);
-    send_frame(l, fd, ETH_P_IPV6, all_nodes_mac, &a, sizeof(a));
+    send_frame(l, fd, ETH_P_IPV6, to_mac, &a, sizeof(a));
 }
 
 void sl_served_link_announce(const struct sl_served_link *l, int announcer, const uint8_t ip[16])
 {
+    static const uint8_t all_nodes[16] = {0xff, 0x02, [15] = 1};
     const struct sl_endpoint at = sl_endpoint_v6(ip, 0);
     if (!l->is_ethernet)
         return;
     if (sl_endpoint_is_v4(&at))
-        announce_v4(l, announcer, ip + sizeof(SL_V4_PREFIX));
+        send_arp(l, announcer, ip + sizeof(SL_V4_PREFIX), ip + sizeof(SL_V4_PREFIX));
     else
-        announce_v6(l, announcer, ip);
+        send_discovery(l, announcer, ND_NEIGHBOR_ADVERT, ip, all_nodes, ip);
+}
+
+/* IPv6 needs some sender: without one, the answer would draw all hosts to the one that answers. */
+void sl_served_link_ask(const struct sl_served_link *l, int announcer, bool is_v6,
+                        const uint8_t *ip)
+{
+    static const uint8_t nobody[4] = {0}; /* RFC 5227, 2.1.1 */
+    if (!is_v6) {
+        send_arp(l, announcer, nobody, ip);
+        return;
+    }
+    const uint8_t solicited[16] = {0xff, 0x02, [11] = 1, 0xff, ip[13], ip[14], ip[15]};
+    uint8_t from[16] = {0xfe, 0x80};
+    memcpy(from + sizeof(from) - ETH_ALEN, l->mac, ETH_ALEN);
+    send_discovery(l, announcer, ND_NEIGHBOR_SOLICIT, from, solicited, ip);
 }

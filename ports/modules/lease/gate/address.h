@@ -71,4 +71,8 @@ int sl_served_link_open_announcer(void);
 void sl_served_link_announce(const struct sl_served_link *link, int announcer,
                              const uint8_t ip[16]);
 
+/* Asks which other host has `ip`, of 4 or 16 bytes. The answer goes to this interface alone. */
+void sl_served_link_ask(const struct sl_served_link *link, int announcer, bool is_v6,
+                        const uint8_t *ip);
+
 __END_DECLS

@@ -382,6 +382,38 @@ TEST_F(Owners, AFalseDeadlineOpensNeitherTheGateNorTheFile)
     EXPECT_TRUE(file_says("0"));
 }
 
+TEST_F(Owners, AGroupWithoutAnOwnerIsAnOutageAtEachNode)
+{
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\ncheck = test ! -e @.sick\n"));
+    Process doctor(net().inside("1", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, "doctor"}));
+    doctor.ends();
+    EXPECT_EQ(doctor.out().find("has the gate"), std::string::npos) << "that is no finding";
+    net().bash("touch \"$RUN\"/n{1,2}.sick");
+    for (auto &node : cluster)
+        EXPECT_TRUE(node->suffers("no-owner"));
+    const auto outage = cluster[2]->ask({"doctor"});
+    EXPECT_EQ(outage->ends(), 1);
+    EXPECT_NE(outage->out().find("group 'vip' has no owner"), std::string::npos);
+    net().bash("rm \"$RUN/n2.sick\"");
+    for (auto &node : cluster)
+        EXPECT_TRUE(node->recovers("no-owner"));
+}
+
+TEST_F(Owners, AnOwnerNamesAnotherHostThatHasItsAddress)
+{
+    group = "[owners]\nwitnesses = n1\n[owner vip]\nprefer = any\ncandidates = n1\naddress = "
+            "10.77.0.100/24\naddress6 = fd77::100/64\n";
+    on(CLIENT, "ip address add 10.77.0.100/24 dev eth0");
+    add_node("udp", "interface = eth0\n");
+    ASSERT_TRUE(cluster[0]->suffers("address-shared"));
+    EXPECT_TRUE(cluster[0]->says({"info"}, "02:53:4c:00:00:04"));
+    on(CLIENT, "ip address del 10.77.0.100/24 dev eth0");
+    on(2, "ip address add fd77::100/64 dev eth0 nodad");
+    EXPECT_TRUE(cluster[0]->says({"info"}, "02:53:4c:00:00:02"));
+    on(2, "ip address del fd77::100/64 dev eth0");
+    EXPECT_TRUE(cluster[0]->recovers("address-shared"));
+}
+
 TEST_F(Owners, ANodeDoesNotTakeAGroupsAddressForItsOwn)
 {
     on(1, "ip address add fd77::100/64 dev eth0 nodad"); /* the machine's only one of IPv6 */
