@@ -20,6 +20,7 @@
 #define ANNOUNCEMENTS  4 /* on the node's own port, each with a renewal of the lease */
 #define ANNOUNCE_NS    20000000ull
 #define REANNOUNCE_NS  4000000000ull /* after these, for hosts that were cut off during the move */
+#define DOUBT_NS       3000000000ull /* all nodes find a repaired plane within this time */
 /* Most obstacles on their way to the engine, so that other commands, such as a leave, find room. */
 #define COMMANDS_MAX   16
 
@@ -79,7 +80,52 @@ static uint32_t obstacles_of(const struct sl_owner_keeper *k, uint32_t group, bo
     return state.obstacles | (is_stranded ? 1u << SL_OWNER_NO_GATE : 0);
 }
 
-static void finish_obstacle(void *context, uint64_t token, int result)
+static bool is_in_network(const struct sl_options_family *a, const struct sl_options_family *of)
+{
+    const uint32_t bytes = of->prefix_bits / 8, bits = of->prefix_bits % 8;
+    return a->set && of->set && memcmp(a->address, of->address, bytes) == 0 &&
+           (bits == 0 || (a->address[bytes] ^ of->address[bytes]) >> (8 - bits) == 0);
+}
+
+/* Whether one of the group's interfaces is in a plane that is down. A port need not name its
+ * interface; then the network decides. */
+static bool is_silent(const struct sl_owner_keeper *k, const struct sl_options_group *g,
+                      const char *link)
+{
+    const struct sl_engine_stats *stats = sl_engine_stats(k->runtime->loop.engine);
+    const bool is_down[SL_PLANES] = {__atomic_load_n(&stats->plane_a_down, __ATOMIC_RELAXED),
+                                     __atomic_load_n(&stats->plane_b_down, __ATOMIC_RELAXED)};
+    if (link[0] == '\0')
+        return sl_group_has_address(g) && is_down[0];
+    for (uint32_t i = 0; i < SL_PLANES; i++) {
+        if (strcmp(link, k->planes[i]->port.device) == 0)
+            return is_down[i];
+    }
+    for (uint32_t i = 0; i < SL_PLANES; i++) {
+        if (is_in_network(&g->v4, &k->planes[i]->v4) || is_in_network(&g->v6, &k->planes[i]->v6))
+            return is_down[i];
+    }
+    return false;
+}
+
+/* A standby recovers later than an owner, so that a plane that returns for both moves nothing. */
+static uint32_t plane_obstacle(struct sl_owner_keeper *k, uint32_t group)
+{
+    const struct sl_options_group *g = &k->options->groups[group];
+    if (k->planes == NULL || !sl_mover_is_candidate(k->options, group))
+        return 0;
+    const uint64_t now_ns = read_clock(k);
+    const bool serves = __atomic_load_n(&k->mover.until_ns[group], __ATOMIC_ACQUIRE) > now_ns;
+    bool is_cut = g->uplinks.count > 0;
+    for (uint32_t i = 0; i < g->uplinks.count; i++)
+        is_cut &= is_silent(k, g, g->uplinks.names[i]);
+    is_cut |= is_silent(k, g, g->interface);
+    if (is_cut)
+        k->doubted_ns[group] = now_ns + DOUBT_NS;
+    return is_cut || (!serves && now_ns < k->doubted_ns[group]) ? 1u << SL_OWNER_NO_PLANE : 0;
+}
+
+static void finish_command(void *context, uint64_t token, int result)
 {
     struct sl_owner_keeper *k = context;
     (void)token;
@@ -98,7 +144,7 @@ static bool send_obstacles(struct sl_owner_keeper *k, uint32_t group, uint32_t w
         const struct sl_command command = {.run = sl_ownership_set_obstacle,
                                            .arguments = &obstacle,
                                            .bytes = sizeof(obstacle),
-                                           .done = finish_obstacle,
+                                           .done = finish_command,
                                            .context = k};
         if (k->commands == COMMANDS_MAX || sl_command_submit(&k->runtime->commands, &command) != 0)
             return false;
@@ -116,6 +162,24 @@ static void look_for_snapshot(struct sl_owner_keeper *k)
         k->vm_generation = generation;
 }
 
+/* Routes have gone with the address, so the hook must run again. */
+static void report_restorations(struct sl_owner_keeper *k)
+{
+    for (uint32_t i = 0; i < k->options->ownership.group_count && k->commands < COMMANDS_MAX; i++) {
+        const uint32_t count = __atomic_load_n(&k->mover.board->restorations[i], __ATOMIC_RELAXED);
+        const struct sl_command command = {
+            sl_ownership_repeat_taken, &i, sizeof(i), finish_command, k, 0};
+        if (count == k->restorations[i] || sl_command_submit(&k->runtime->commands, &command) != 0)
+            continue;
+        k->commands++;
+        k->restorations[i] = count;
+        SL_LOG(SL_LOG_WARNING,
+               "group '%s': its address was removed from %s, and is put back; if this repeats, "
+               "find the program that removes it",
+               k->options->leases[i].name, k->options->groups[i].interface);
+    }
+}
+
 static void owner_report_troubles(struct sl_owner_keeper *k);
 
 static void run(struct sl_source *source, short ready)
@@ -128,9 +192,10 @@ static void run(struct sl_source *source, short ready)
     }
     const bool lacks_mover = owner_keeper_lacks_mover(k);
     for (uint32_t i = 0; i < k->options->ownership.group_count && is_sent; i++)
-        is_sent = send_obstacles(k, i, obstacles_of(k, i, lacks_mover));
+        is_sent = send_obstacles(k, i, obstacles_of(k, i, lacks_mover) | plane_obstacle(k, i));
     source->due_ns = sl_loop_now_ns() + (is_sent ? TICK_NS : SL_LOOP_NEWS_NS);
     look_for_snapshot(k);
+    report_restorations(k);
     (void)sl_address_lock_refused(&k->lock); /* makes room in its queue */
     owner_report_troubles(k);
 }
@@ -350,6 +415,8 @@ static const struct {
      "see `ip link`, and the cable"},
     {SL_OWNER_NO_GATEWAY, "its gateway does not answer pings",
      "ping the gateway from this machine"},
+    {SL_OWNER_NOT_ASSIGNED, "no other program has put its address on the interface (assign = no)",
+     "see the log of that program, such as keepalived; the node tries again by itself"},
     {SL_OWNER_CHECK_FAILED, "its check fails", "run the group's `check` by hand to see why"},
 };
 

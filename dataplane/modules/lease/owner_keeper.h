@@ -22,12 +22,15 @@ struct sl_owner_keeper {
     struct sl_source source;
     struct sl_owner_witnesses witnesses;     /* the list that the engine uses */
     uint32_t obstacles[SL_OWNER_GROUPS_MAX]; /* as the engine has them */
-    uint32_t commands;                       /* obstacles that the engine has not taken yet */
+    uint32_t commands;                       /* commands that the engine has not taken yet */
     uint64_t started_ns;                     /* CLOCK_BOOTTIME, like the next two fields */
     uint64_t asks_ns;                        /* since when this node asks the witnesses */
     uint64_t stuck_ns;                       /* since when witnesses fail a group; 0: they do not */
     int vm_clock;                            /* platform/machine.h; or -errno */
     uint64_t vm_generation;
+    struct sl_options *const *planes;           /* each plane's options; NULL: there is one plane */
+    uint64_t doubted_ns[SL_OWNER_GROUPS_MAX];   /* until then a standby counts its plane as down */
+    uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* those on the board that have had their event */
     struct sl_served served;
     struct { /* the engine's core */
         uint32_t left;

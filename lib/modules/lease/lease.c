@@ -375,6 +375,20 @@ int sl_ownership_set_obstacle(struct sl_engine *e, uint64_t now_ns, const void *
     return 0;
 }
 
+int sl_ownership_repeat_taken(struct sl_engine *e, uint64_t now_ns, const void *group,
+                              uint32_t bytes)
+{
+    const uint32_t *index = group;
+    if (e->lease == NULL)
+        return -ENOTSUP;
+    SL_ASSERT(bytes == sizeof(*index) && *index < e->lease->config->group_count);
+    const struct sl_group *g = &e->lease->groups[*index];
+    e->now_ns = now_ns;
+    if (g->until_ns != 0)
+        report_event(e, g, SL_EVENT_OWNER_TAKEN, e->self_id, (enum sl_owner_why)g->report.why);
+    return 0;
+}
+
 int sl_ownership_note_snapshot(struct sl_engine *e, uint64_t now_ns, const void *none,
                                uint32_t bytes)
 {

@@ -55,6 +55,10 @@ int sl_ownership_set_witnesses(struct sl_engine *engine, uint64_t now_ns, const 
 int sl_ownership_note_snapshot(struct sl_engine *engine, uint64_t now_ns, const void *none,
                                uint32_t bytes);
 
+/* Repeats the event OWNER_TAKEN if this node serves the group, whose index is the uint32_t. 0. */
+int sl_ownership_repeat_taken(struct sl_engine *engine, uint64_t now_ns, const void *group,
+                              uint32_t bytes);
+
 /* ---- reports; any thread ---- */
 
 /* Writes the reports of all configured groups, in their order, and returns how many. */

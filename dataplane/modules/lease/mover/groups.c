@@ -17,6 +17,11 @@
 #define RENEW_NS (SL_ADDRESS_LIFETIME_S * 1000000000ull / 3)
 #define HELD_NS  (5 * SL_MOVER_TICK_NS) /* how long a failure keeps the node from its group */
 
+/* Time for another program to add the addresses, and the pause if it has not. The pause must end,
+ * because keepalived adds them only at an owner. Both double with each failure in a row. */
+#define ASSIGN_NS            (10 * SL_MOVER_TICK_NS)
+#define ASSIGN_DOUBLINGS_MAX 2
+
 /* Pauses after each announcement, because any one may be lost. The last pause repeats, because
  * a host that was cut off during a move may keep the old MAC address for hours. */
 static const uint32_t ANNOUNCE_MS[] = {2, 10, 100, 1000, 4000};
@@ -146,22 +151,48 @@ static int keep_file(const struct sl_mover_group *g)
 static void note(const struct sl_mover_process *p, struct sl_mover_group *g,
                  enum sl_mover_problem problem, int error)
 {
-    if (error == 0)
+    if (error >= 0)
         return;
     g->problem = problem;
     g->error = -error;
     g->held_ns = p->now_ns + HELD_NS;
 }
 
-/* Adds or renews the addresses while the group serves, and else removes them. */
-static void set_addresses(const struct sl_mover_process *p, struct sl_mover_group *g)
+/* Adds or renews the addresses while the group serves, and else removes them. Returns whether one
+ * was added. */
+static bool set_addresses(const struct sl_mover_process *p, struct sl_mover_group *g)
 {
     struct sl_link_address addresses[2];
     const uint32_t count = g->options->assign ? sl_mover_group_addresses(g, addresses) : 0;
-    for (uint32_t i = 0; i < count && addresses[i].link != 0; i++)
-        note(p, g, SL_MOVER_ADDRESS_REFUSED,
-             (g->serves ? sl_address_add : sl_address_remove)(p->netlink, &addresses[i]));
+    bool is_added = false;
+    for (uint32_t i = 0; i < count && addresses[i].link != 0; i++) {
+        const int result =
+            (g->serves ? sl_address_add : sl_address_remove)(p->netlink, &addresses[i]);
+        note(p, g, SL_MOVER_ADDRESS_REFUSED, result);
+        is_added |= result > 0;
+    }
     g->renew_ns = p->now_ns + RENEW_NS;
+    return is_added;
+}
+
+/* An address that was there gets a moment to return, as when its program reloads. */
+static void look_for_addresses(const struct sl_mover_process *p, struct sl_mover_group *g)
+{
+    struct sl_link_address addresses[2];
+    const uint32_t count = sl_mover_group_addresses(g, addresses);
+    bool is_missing = false;
+    for (uint32_t i = 0; i < count; i++)
+        is_missing |= sl_address_find_foreign(p->netlink, addresses[i].ip) == 0;
+    if (!is_missing) {
+        g->missed_ns = g->doublings = 0;
+    } else if (g->missed_ns == 0) {
+        g->missed_ns = p->now_ns + SL_MOVER_TICK_NS;
+    } else if (p->now_ns >= g->missed_ns && p->now_ns >= g->unassigned_ns) {
+        g->unassigned_ns = p->now_ns + (ASSIGN_NS << g->doublings);
+        g->doublings += g->doublings < ASSIGN_DOUBLINGS_MAX;
+    }
+    /* The kernel's news of a removal bring the next look forward. */
+    g->renew_ns = is_missing ? p->now_ns + SL_MOVER_TICK_NS : UINT64_MAX;
 }
 
 static void announce(const struct sl_mover_process *p, struct sl_mover_group *g)
@@ -190,6 +221,7 @@ static void change(const struct sl_mover_process *p, struct sl_mover_group *g, b
     if (serves && !g->serves)
         remove_duplicate(p, g);
     g->serves = serves;
+    g->missed_ns = p->now_ns + (ASSIGN_NS << g->doublings);
     g->announcements = 0;
     set_addresses(p, g);
     if (serves)
@@ -216,8 +248,10 @@ int sl_mover_groups_start(struct sl_mover_process *p)
 
 static void keep(struct sl_mover_process *p, struct sl_mover_group *g)
 {
-    if (p->now_ns >= g->renew_ns)
-        set_addresses(p, g);
+    if (p->now_ns >= g->renew_ns && !g->options->assign)
+        look_for_addresses(p, g);
+    else if (p->now_ns >= g->renew_ns && set_addresses(p, g))
+        __atomic_fetch_add(&p->node.board->restorations[g - p->groups], 1, __ATOMIC_RELAXED);
     if (p->now_ns >= g->announce_ns)
         announce(p, g);
     sl_mover_wake_at(p, g->renew_ns);
@@ -288,6 +322,8 @@ union sl_mover_state sl_mover_group_state(const struct sl_mover_process *p,
     }
     if (state.problem > SL_MOVER_BEHIND)
         state.obstacles |= 1u << SL_OWNER_NO_GATE;
+    if (p->now_ns < g->unassigned_ns)
+        state.obstacles |= 1u << SL_OWNER_NOT_ASSIGNED;
     if (!has_carrier(g))
         state.obstacles |= 1u << SL_OWNER_NO_CARRIER;
     for (uint32_t i = 0; i < g->check_count; i++) {

@@ -43,7 +43,8 @@ struct sl_mover_board {
     /* The mover writes these. */
     uint64_t alive_ns; /* CLOCK_MONOTONIC */
     union sl_mover_state groups[SL_OWNER_GROUPS_MAX];
-    uint64_t strangers[SL_OWNER_GROUPS_MAX]; /* MAC address of another host that answers, or 0 */
+    uint64_t strangers[SL_OWNER_GROUPS_MAX];    /* MAC address of another host that answers, or 0 */
+    uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* times that a lost address was put back */
     /* The node writes these. */
     uint64_t is_ending;                     /* the node ends on purpose */
     uint64_t openings[SL_OWNER_GROUPS_MAX]; /* times that each group has opened */

@@ -45,6 +45,10 @@ struct sl_mover_group {
     uint64_t openings;      /* as last seen on the board */
     uint32_t announcements; /* since it serves, until the pauses stop growing */
     uint64_t renew_ns, announce_ns;
+    /* Only with assign = no: */
+    uint64_t missed_ns;            /* the addresses must be there by then; 0: they are there */
+    uint64_t unassigned_ns;        /* the obstacle NOT_ASSIGNED stands until then */
+    uint32_t doublings;            /* of ASSIGN_NS */
     enum sl_mover_problem problem; /* with its address or file */
     int error;
     uint64_t held_ns; /* the problem stands until then */

@@ -39,11 +39,11 @@ static void begin(struct sl_netlink_request *request, uint16_t type, uint16_t fl
     mnl_attr_put(m, IFA_LOCAL, bytes, a->ip + 16 - bytes);
 }
 
-int sl_address_add(int netlink, const struct sl_link_address *a)
+static int set(int netlink, const struct sl_link_address *a, uint16_t flag)
 {
     struct sl_netlink_request request;
     bool is_v4;
-    begin(&request, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, a, &is_v4);
+    begin(&request, RTM_NEWADDR, NLM_F_CREATE | flag, a, &is_v4);
     /* The machine's own connections must not start from an address that moves. IPv6 avoids an
      * address that is not preferred, and IPv4 takes the first one of a network. */
     const struct ifa_cacheinfo lifetime = {.ifa_prefered = is_v4 ? SL_ADDRESS_LIFETIME_S : 0,
@@ -51,6 +51,11 @@ int sl_address_add(int netlink, const struct sl_link_address *a)
     mnl_attr_put(&request.header, IFA_CACHEINFO, sizeof(lifetime), &lifetime);
     mnl_attr_put_u8(&request.header, IFA_PROTO, OUR_PROTOCOL);
     return sl_netlink_ask(netlink, &request, NULL, NULL);
+}
+
+int sl_address_add(int netlink, const struct sl_link_address *a)
+{
+    return set(netlink, a, NLM_F_EXCL) == 0 ? 1 : set(netlink, a, NLM_F_REPLACE);
 }
 
 int sl_address_remove(int netlink, const struct sl_link_address *a)

@@ -21,7 +21,7 @@ struct sl_link_address {
     uint32_t link;       /* the interface's index */
 };
 
-/* Adds the address, or renews its lifetime. 0 or -errno. */
+/* Adds the address, or renews its lifetime. 1: added; 0: renewed; or -errno. */
 int sl_address_add(int netlink, const struct sl_link_address *address);
 
 /* 0, also if the address or its interface is not there; or -errno. */

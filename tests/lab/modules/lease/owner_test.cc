@@ -49,7 +49,8 @@ class Owners : public LabTest
     void add_node(const std::string &port, std::string keys, const Flags &flags = {},
                   const Process::Command &wrapper = {})
     {
-        cluster.push_back(std::make_unique<Node>(net(), (int)cluster.size() + 1, port));
+        cluster.push_back(
+            std::make_unique<Node>(net(), (int)cluster.size() + 1, port, second_port));
         for (size_t at; (at = keys.find('@')) != std::string::npos;)
             keys.replace(at, 1, folder() + "/" + cluster.back()->name);
         std::ofstream(cluster.back()->config, std::ios::app) << group << keys;
@@ -120,7 +121,7 @@ class Owners : public LabTest
     }
 
     Cluster cluster;
-    std::string group = GROUP; /* for the next node */
+    std::string group = GROUP, second_port; /* for the next node */
 };
 
 TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
@@ -211,6 +212,11 @@ TEST_F(Owners, AnOwnerFollowsChangesOfItsInterface)
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
 
     EXPECT_EQ(on(1, "sh -c 'ip -6 address flush dev eth0 scope global 2>&1; :'"), "");
+    EXPECT_TRUE(cluster[0]->logs("its address was removed from eth0, and is put back"));
+    EXPECT_TRUE(await("the event owner-taken comes again", [&] {
+        return std::regex_search(cluster[0]->ask({"events"})->out(),
+                                 std::regex("owner-taken((?!owner-given)[^])*owner-taken"));
+    }));
     EXPECT_TRUE(serves(1));
 
     /* A network manager that restarts puts the machine's own address behind the group's. */
@@ -412,6 +418,33 @@ TEST_F(Owners, AnOwnerNamesAnotherHostThatHasItsAddress)
     EXPECT_TRUE(cluster[0]->says({"info"}, "02:53:4c:00:00:02"));
     on(2, "ip address del fd77::100/64 dev eth0");
     EXPECT_TRUE(cluster[0]->recovers("address-shared"));
+}
+
+TEST_F(Owners, AnOwnerHandsOverWhenAnotherProgramLetsTheAddressGo)
+{
+    for (int machine : {1, 2}) {
+        on(machine, "ip address add 10.77.0.100/32 dev eth0");
+        on(machine, "ip address add fd77::100/64 dev eth0 nodad");
+    }
+    for (int i = 0; i < 3; i++)
+        add_node("udp", "interface = eth0\nassign = no\n");
+    ASSERT_TRUE(await("n1 has the group", [&] {
+        return cluster[0]->ask({"owners", "move", "vip", "n1"})->ends() == 0;
+    }));
+    on(1, "ip address del 10.77.0.100/32 dev eth0");
+    EXPECT_TRUE(cluster[0]->says({"events"}, "vip  not-assigned"));
+    EXPECT_TRUE(serves(2));
+    EXPECT_TRUE(cluster[0]->says({"owners"}, "standby"));
+}
+
+TEST_F(Owners, AnOwnerHandsOverWhenThePlaneOfItsAddressIsDown)
+{
+    net().bash("lab_second_plane");
+    second_port = "udp";
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
+    net().bash("lab_plane a 1 disabled");
+    EXPECT_TRUE(serves(2));
+    EXPECT_TRUE(cluster[0]->says({"owners"}, "no-plane"));
 }
 
 TEST_F(Owners, ANodeDoesNotTakeAGroupsAddressForItsOwn)
