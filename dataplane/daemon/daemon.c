@@ -176,9 +176,12 @@ void sl_daemon_look_at_end(struct sl_daemon *d)
     if (sl_opener_has_ended())
         sl_daemon_lose_child(d, "opener");
     bool late = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
-    if (late)
+    const bool has_left = sl_node_phase(&d->runtime) == SL_PHASE_LEFT;
+    d->has_ended |=
+        d->signals_seen > 1 ||
+        ((has_left || late) && !sl_hook_delays_end(&d->hook, &d->node, sl_loop_now_ns()));
+    if (d->has_ended && late && !has_left)
         SL_LOG(SL_LOG_WARNING, "leave timed out: the others will declare this node dead");
-    d->has_ended |= sl_node_phase(&d->runtime) == SL_PHASE_LEFT || d->signals_seen > 1 || late;
 }
 
 static void daemon_loop(struct sl_daemon *d)

@@ -20,6 +20,8 @@
 #define WAIT_S_MAX        60
 /* The program runs again after a failure; this many in a row take about a second. */
 #define FAILURES_REPORTED 4
+/* Time for the run that is under way, and for one more. */
+#define END_NS            20000000000ull
 
 static const char COMMAND[] = "starling";
 
@@ -142,12 +144,38 @@ void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_event
     close(shared);
 }
 
-void sl_hook_poll(const struct sl_hook *hook, struct sl_troubles *troubles)
+static bool has_keeper(const struct sl_hook *hook)
 {
     struct pollfd ended = {.fd = hook->keeper, .events = POLLIN};
+    return hook->keeper >= 0 && poll(&ended, 1, 0) == 0;
+}
+
+bool sl_hook_delays_end(struct sl_hook *hook, const struct sl_node_access *node, uint64_t now_ns)
+{
+    struct sl_node_event event;
+    if (!has_keeper(hook) || (hook->events != SL_HOOK_MEMBERS && hook->events != SL_HOOK_ALL))
+        return false;
+    while (node->event(node->context, &hook->cursor, &event) == 1) {
+        if (event.type == SL_EVENT_OWNER_GIVEN)
+            hook->last_given = hook->cursor.sequence;
+    }
+    if (__atomic_load_n(&hook->follower->last, __ATOMIC_RELAXED) >= hook->last_given)
+        return false;
+    if (hook->give_up_ns == 0)
+        hook->give_up_ns = now_ns + END_NS;
+    if (now_ns >= hook->give_up_ns)
+        SL_LOG(SL_LOG_WARNING,
+               "the program %s (hook.program) has not finished owner-given; see whether what it "
+               "has started still runs",
+               hook->program);
+    return now_ns < hook->give_up_ns;
+}
+
+void sl_hook_poll(const struct sl_hook *hook, struct sl_troubles *troubles)
+{
     if (hook->program[0] == '\0')
         return;
-    bool is_over = hook->keeper < 0 || poll(&ended, 1, 0) != 0;
+    bool is_over = !has_keeper(hook);
     int error = is_over ? 0 : __atomic_load_n(&hook->follower->error, __ATOMIC_RELAXED);
     if (is_over)
         sl_troubles_raise(troubles, SL_TROUBLE_HOOK, "", 0, "start the node again",

@@ -155,7 +155,7 @@ static void close_self(struct sl_daemon *d)
 
 static void look_at_hook(struct sl_daemon *d)
 {
-    if (d->leave_until_ns == 0) /* a service manager ends the hook together with the node */
+    if (d->leave_until_ns == 0) /* a signal may end the hook together with the node */
         sl_hook_poll(&d->hook, &d->reporter.troubles);
 }
 

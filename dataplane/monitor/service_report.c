@@ -48,7 +48,7 @@ static void report_status(struct sl_service_report *r, uint64_t now_ns)
     if (r->node->info(r->node->context, &info) != 0)
         return;
     bool joins = info.phase == SL_PHASE_JOINING || info.phase == SL_PHASE_ALONE;
-    bool is_ready = r->is_ready || info.phase == SL_PHASE_MEMBER ||
+    bool is_ready = r->is_ready || (info.phase == SL_PHASE_MEMBER && info.waits_for[0] == '\0') ||
                     (joins && now_ns - r->began_ns >= SL_SERVICE_REPORT_PATIENCE_NS);
     write_status(message, sizeof(status), &info);
     sl_character_clean(status, sizeof(status), message);

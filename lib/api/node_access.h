@@ -128,6 +128,8 @@ struct sl_node_info {
     char second_port[64]; /* the spec of [port.b]; empty: the node has one plane */
     char second_link[8];  /* that port's link */
     char security[80];    /* how frames are sealed: suite and library, id of the key; or "off" */
+    char waits_for[80];   /* why the node is not ready, even as a member; empty: it is */
+    char needed_for[80];  /* what no other node can serve now; empty: nothing */
     char revocation_reason[SL_NODE_REASON_BYTES];     /* its beginning; may be empty */
     struct sl_trouble troubles[SL_NODE_TROUBLES_MAX]; /* oldest first */
 };

@@ -417,7 +417,7 @@ static int run_program(struct events *e, json_t *event)
     bool has_failed = true;
     int code = event_exec(e->cli, e->program, event, e->missed, &has_failed);
     note_result(e, has_failed);
-    e->follower->last = e->last;
+    __atomic_store_n(&e->follower->last, sl_json_number(event, "sequence"), __ATOMIC_RELAXED);
     e->missed = code == SL_CLI_OK ? 0 : e->missed + 1;
     e->may_differ |= code != SL_CLI_OK;
     return e->is_followed ? SL_CLI_OK : code;

@@ -154,17 +154,21 @@ static uint32_t parse_service(const struct sl_cli *cli, const char *word)
     return service;
 }
 
-static const struct option options[] = {
-    {"for", required_argument, NULL, 'f'}, {"check", no_argument, NULL, 'c'}, SL_CLI_OPTIONS};
+static const struct option options[] = {{"for", required_argument, NULL, 'f'},
+                                        {"check", no_argument, NULL, 'c'},
+                                        {"force", no_argument, NULL, 'F'},
+                                        SL_CLI_OPTIONS};
 
 /* Without a word, `service` is SL_SERVICE_COUNT. */
 static struct sl_service_command take_arguments(struct sl_cli *cli, int argc, char **argv,
-                                                bool *check)
+                                                bool *check, bool *force)
 {
     struct sl_service_command out = {0};
     for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;) {
         if (option == 'c')
             *check = true;
+        else if (option == 'F')
+            *force = true;
         else
             out.for_ns = parse_time(cli, optarg);
     }
@@ -238,6 +242,9 @@ static int check_readiness(struct sl_cli *cli, const struct sl_node_info *info)
             cli, SL_CLI_REFUSED,
             "this node is not a member of its cluster now, but %s; `starling info` says why",
             sl_phase_name(info->phase));
+    if (info->waits_for[0] != '\0')
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "this node is not ready yet: %s; try again",
+                           info->waits_for);
     if (info->self.service != SL_SERVICE_SERVING)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "this node announces: %s",
                            sl_service_name((enum sl_service)info->self.service));
@@ -246,8 +253,8 @@ static int check_readiness(struct sl_cli *cli, const struct sl_node_info *info)
 
 static int run_health(struct sl_cli *cli, int argc, char **argv)
 {
-    bool check = false;
-    struct sl_service_command service = take_arguments(cli, argc, argv, &check);
+    bool check = false, force = false;
+    struct sl_service_command service = take_arguments(cli, argc, argv, &check, &force);
     struct sl_node_info info;
     int code = check_revocation(cli, &info);
     if (code == SL_CLI_OK && check)
@@ -260,7 +267,7 @@ static int run_health(struct sl_cli *cli, int argc, char **argv)
     }
     if (code == SL_CLI_OK)
         code = sl_cli_ask(cli, "health",
-                          json_pack("{s:s, s:I}", "service",
+                          json_pack("{s:b, s:s, s:I}", "force", force, "service",
                                     sl_service_name((enum sl_service)service.service), "for_ns",
                                     (json_int_t)service.for_ns),
                           NULL);
@@ -287,6 +294,7 @@ const struct sl_cli_command sl_cli_health = {
         "  --for TIME     returns to serving after TIME; at most 24h. By default maintenance\n"
         "                 lasts 30m, and draining lasts until another SERVICE is announced.\n"
         "  An announcement survives a restart of the node, for the time that is left.\n"
+        "  --force        announces it even if no other candidate can serve a group of this node\n"
         "  --check        announces nothing, and fails unless the node is a member and serving,\n"
         "                 for a load balancer or a probe\n"
         "  `starling members` shows what others announce.\n",

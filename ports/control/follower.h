@@ -9,7 +9,7 @@
 
 struct sl_follower {
     /* Each follower passes these on to the next: */
-    uint64_t last; /* sequence number of the last event that the program got */
+    uint64_t last; /* sequence number of the last finished event; the node reads it, too */
     uint32_t life; /* the life of the node that numbered it (PROTOCOL.md); 0: none */
     /* The follower writes these, the hook and the node read them: */
     int32_t pid;       /* the follower's own */

@@ -73,13 +73,22 @@ static int health(struct sl_call *call)
 {
     const char *name;
     json_int_t for_ns = 0;
-    if (sl_call_unpack(call, "{s:s, s?I}", "service", &name, "for_ns", &for_ns) != 0)
+    int force = 0;
+    struct sl_node_info info = {.needed_for = ""};
+    if (sl_call_unpack(call, "{s:s, s?I, s?b}", "service", &name, "for_ns", &for_ns, "force",
+                       &force) != 0)
         return -EBADMSG;
     const struct sl_service_command service = {(uint64_t)for_ns, sl_service_named(name), 0};
     if (service.service == SL_SERVICE_COUNT || service.for_ns > SL_MAINTENANCE_NS_MAX ||
         (service.service == SL_SERVICE_MAINTENANCE && for_ns == 0))
         return sl_call_refuse(call, EINVAL,
                               "there is no such service, or for_ns is too long or missing");
+    if (service.service != SL_SERVICE_SERVING && !force &&
+        call->node->info(call->node->context, &info) == 0 && info.needed_for[0] != '\0')
+        return sl_call_refuse(
+            call, EBUSY,
+            "no other node can serve %s now; repair another candidate first, or add --force",
+            info.needed_for);
     const int error = call->node->announce(call->node->context, &service, sl_call_done, call);
     return error != 0 ? error : SL_CALL_PENDING;
 }

@@ -212,6 +212,8 @@ json_t *sl_info_json(const struct sl_node_info *info)
         "max_members", (json_int_t)info->max_members, "workers", (json_int_t)info->workers,
         "members", members_json(info), "security", sl_text_json(info->security), "revocation",
         revocation_json(info), "troubles", troubles_json(info));
+    if (info->waits_for[0] != '\0')
+        json_object_set_new(rest, "waits_for", sl_text_json(info->waits_for));
     if (info->second_port[0] != '\0') {
         json_object_set_new(rest, "port_b", sl_text_json(info->second_port));
         json_object_set_new(rest, "link_b", sl_text_json(info->second_link));
@@ -255,6 +257,7 @@ void sl_info_read(const json_t *json, struct sl_node_info *info)
     SL_JSON_COPY(info->link, json, "link");
     SL_JSON_COPY(info->second_port, json, "port_b");
     SL_JSON_COPY(info->second_link, json, "link_b");
+    SL_JSON_COPY(info->waits_for, json, "waits_for");
     SL_JSON_COPY(info->version, json, "version");
     SL_JSON_COPY(info->security, json, "security");
     SL_JSON_COPY(info->revocation_reason, revocation, "reason");

@@ -68,6 +68,12 @@ static const struct sl_task tasks[] = {
     {.every_ms = 2 * SL_DAEMON_TICK_MS, .run = repeat_reload},
 };
 
+static void describe(const struct sl_node_context *node, struct sl_node_info *info)
+{
+    (void)node;
+    sl_owner_report_duties(&keeper, info);
+}
+
 static bool has_witnesses(const struct sl_reload *r)
 {
     return r->options->config.ownership != NULL && r->fresh->config.ownership != NULL;
@@ -145,6 +151,7 @@ const struct sl_daemon_module sl_lease_daemon_module = {
     .expose = expose,
     .tasks = tasks,
     .task_count = sizeof(tasks) / sizeof(tasks[0]),
+    .describe = describe,
     .can_reload = can_reload,
     .reload = reload,
     .close = close_module,

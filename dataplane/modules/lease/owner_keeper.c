@@ -342,6 +342,20 @@ int sl_owner_report_list(const struct sl_owner_keeper *k,
     return (int)count;
 }
 
+void sl_owner_report_duties(const struct sl_owner_keeper *k, struct sl_node_info *info)
+{
+    struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
+    const uint32_t count =
+        k->runtime != NULL ? sl_ownership_list(k->runtime->loop.engine, reports) : 0;
+    if (is_witness(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_PROMISE_NS_MAX)
+        strcpy(info->waits_for, "a witness promises nothing in its first 4 s");
+    for (uint32_t i = 0; i < count; i++) {
+        if (reports[i].owner_id == info->self.id && reports[i].standbys == 0)
+            snprintf(info->needed_for, sizeof(info->needed_for), "group '%.63s'",
+                     k->options->leases[i].name);
+    }
+}
+
 int sl_owner_report_move(const struct sl_owner_keeper *k, const struct sl_node_move *wanted,
                          sl_command_done_fn done, void *done_context)
 {

@@ -61,4 +61,7 @@ int sl_owner_report_list(const struct sl_owner_keeper *keeper,
 int sl_owner_report_move(const struct sl_owner_keeper *keeper, const struct sl_node_move *move,
                          sl_command_done_fn done, void *done_context);
 
+/* Sets `waits_for` and `needed_for`. */
+void sl_owner_report_duties(const struct sl_owner_keeper *keeper, struct sl_node_info *info);
+
 __END_DECLS

@@ -7,6 +7,7 @@
 #include <regex>
 
 #include "tests/lab/fixture/inside.h"
+#include "tests/unit/service_manager.h"
 
 namespace lab
 {
@@ -445,6 +446,56 @@ TEST_F(Owners, AnOwnerHandsOverWhenThePlaneOfItsAddressIsDown)
     net().bash("lab_plane a 1 disabled");
     EXPECT_TRUE(serves(2));
     EXPECT_TRUE(cluster[0]->says({"owners"}, "no-plane"));
+}
+
+TEST_F(Owners, AWitnessIsReadyOnlyWhenItPromises)
+{
+    const std::string path = folder() + "/manager";
+    const ServiceManager manager(path);
+    chmod(path.c_str(), 0777);
+    add_node("udp", "interface = eth0\n");
+    EXPECT_TRUE(await("n1 is ready", [&] { return manager.heard().find("READY=1") == 0; }));
+    EXPECT_GE(cluster[0]->uptime_ns(), 4000000000);
+    unlink(path.c_str());
+    add_node("udp", "interface = eth0\n");
+    EXPECT_TRUE(await("n2 is ready", [&] {
+        return cluster[1]->ask({"health", "--check"})->ends() == 0;
+    }));
+    EXPECT_GE(cluster[1]->uptime_ns(), 4000000000);
+}
+
+TEST_F(Owners, TheLastCandidateThatCanServeDrainsOnlyByForce)
+{
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
+    ASSERT_TRUE(await("n1 drains", [&] {
+        return cluster[0]->ask({"health", "draining"})->ends() == 0;
+    }));
+    for (const char *service : {"draining", "maintenance"})
+        EXPECT_TRUE(await("n2 refuses", [&] {
+            cluster[1]->ask({"health", "serving"});
+            return serves(2) && cluster[1]->ask({"health", service})->err().find("group 'vip'") !=
+                                    std::string::npos;
+        }));
+    EXPECT_EQ(cluster[1]->ask({"health", "draining", "--force"})->ends(), 0);
+    EXPECT_TRUE(cluster[1]->says({"owners"}, "not-serving"));
+}
+
+TEST_F(Owners, ANodeThatStopsWaitsForItsHook)
+{
+    const std::string hook = folder() + "/hook";
+    std::ofstream(hook) << "#!/bin/sh\n[ $STARLING_EVENT = owner-given ] || exit 0\n"
+                           "until [ -e $0.go ]; do sleep 0.05; done; mv $0.go $0.done\n";
+    chmod(hook.c_str(), 0755);
+    group = "[owners]\nwitnesses = n1\npromise = 4s\n[owner g]\nprefer = any\ncandidates = n1\n";
+    add_node("udp", "", {"--hook.program=" + hook});
+    ASSERT_TRUE(cluster[0]->says({"owners"}, "serves"));
+    cluster[0]->process().signal(SIGTERM);
+    EXPECT_TRUE(
+        await("n1 has left, and still runs", [&] { return cluster[0]->phase() == "left"; }));
+    net().bash("touch " + hook + ".go");
+    cluster[0]->expect_clean_end();
+    EXPECT_TRUE(std::filesystem::exists(hook + ".done"));
+    net().bash("rm " + hook + "*");
 }
 
 TEST_F(Owners, ANodeDoesNotTakeAGroupsAddressForItsOwn)
