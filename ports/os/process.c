@@ -57,13 +57,18 @@ void sl_standard_files_fill(void)
 
 int sl_privilege_keep(uint64_t keep)
 {
+    return sl_privilege_reserve(keep, 0);
+}
+
+int sl_privilege_reserve(uint64_t keep, uint64_t reserve)
+{
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
     struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
     if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 || syscall(SYS_capget, &header, sets) != 0)
         return -errno;
     for (unsigned i = 0; i < _LINUX_CAPABILITY_U32S_3; i++) {
-        sets[i].permitted &= (uint32_t)(keep >> 32 * i);
-        sets[i].effective = sets[i].permitted;
+        sets[i].permitted &= (uint32_t)((keep | reserve) >> 32 * i);
+        sets[i].effective = sets[i].permitted & (uint32_t)(keep >> 32 * i);
         sets[i].inheritable = 0;
     }
     return syscall(SYS_capset, &header, sets) == 0 ? 0 : -errno;

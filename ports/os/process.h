@@ -34,6 +34,10 @@ void sl_standard_files_fill(void);
  * gets them back. A signal handler may call it. 0 or -errno. */
 int sl_privilege_keep(uint64_t keep);
 
+/* Like sl_privilege_keep(), but also retains `reserve`, without effect until a later call keeps it.
+ */
+int sl_privilege_reserve(uint64_t keep, uint64_t reserve);
+
 /* Opens a regular file like open(2), with mode 644 if it is created. Fails with -ELOOP at a
  * symbolic link that belongs to `suspect`, or lies in a folder that does. Root and this process's
  * user are never suspect. Returns the descriptor or -errno. */

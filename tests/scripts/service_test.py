@@ -9,7 +9,7 @@ import subprocess
 import sys
 import tempfile
 
-EXPOSURE_MOST = 38  # in tenths, of systemd-analyze security; the unit says what stands behind it
+EXPOSURE_MOST = 39  # in tenths, of systemd-analyze security; the unit says what stands behind it
 
 if shutil.which("systemd-analyze") is None:
     print("systemd-analyze is not installed")

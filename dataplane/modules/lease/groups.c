@@ -140,15 +140,20 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
               "File that contains 1 while this node is the owner, and else 0, such as keepalived's "
               "track_file. Empty: none."),
     SL_OPTION("owner", "gateway", GATEWAY4, groups[0].v4, 0, 0, NULL, "", NULL,
-              "IPv4 address that must answer this machine's pings, or the node gives the group up. "
-              "Empty: none."),
+              "IPv4 address that must answer this machine's pings, or the group moves to a "
+              "candidate whose gateway answers. Empty: none."),
     SL_OPTION("owner", "gateway6", GATEWAY6, groups[0].v6, 0, 0, NULL, "", NULL,
-              "IPv6 address that must answer this machine's pings, or the node gives the group up. "
-              "Empty: none."),
+              "IPv6 address that must answer this machine's pings, or the group moves to a "
+              "candidate whose gateway answers. Empty: none."),
+    SL_OPTION("owner", "check", STRING, groups[0].check, 0, 255, NULL, "", NULL,
+              "Shell command that must exit with 0, or the node gives the group up, even if no "
+              "other candidate can take it. See CHECKS in starlingd(8). Empty: none."),
     SL_OPTION(
-        "owner", "check", STRING, groups[0].check, 0, 255, NULL, "", NULL,
-        "Shell command that must exit with 0 within check_interval, or the node gives the group "
-        "up. It runs as the user who started the node, with few capabilities. Empty: none."),
+        "owner", "check_user", STRING, groups[0].check_user, 0, 63, NULL, "", NULL,
+        "User who runs `check`. Empty: the user who started the node, with few capabilities."),
+    SL_OPTION("owner", "check_timeout", DURATION, groups[0].check_timeout_ns, 0, UINT64_MAX, NULL,
+              "0", NULL,
+              "Time after which `check` is killed and has failed; at most 1h. 0: check_interval."),
     SL_OPTION("owner", "check_interval", DURATION, groups[0].check_interval_ns, 0, UINT64_MAX, NULL,
               "1s", NULL,
               "Time between two runs of `check`, and between two pings to a gateway; 50ms to 1h."),
@@ -392,6 +397,8 @@ static int check_group(const struct check *c)
     if (g->check_interval_ns < CHECK_INTERVAL_NS_MIN ||
         g->check_interval_ns > CHECK_INTERVAL_NS_MAX)
         return refuse(c, "check_interval", "must be within 50ms and 1h");
+    if (g->check_timeout_ns > CHECK_INTERVAL_NS_MAX)
+        return refuse(c, "check_timeout", "must be at most 1h");
     if (g->file[0] != '\0' && g->file[0] != '/')
         return refuse(c, "file", "write an absolute path, such as /run/vip-a.owner");
     for (uint32_t i = 0; i < c->group && g->file[0] != '\0'; i++) {

@@ -14,6 +14,7 @@
 #include "ports/modules/lease/gate/gate.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
+#include "ports/os/plain_text.h"
 
 #define TICK_NS        200000000ull
 #define MOVER_HANGS_NS (3 * SL_MOVER_TICK_NS)
@@ -431,24 +432,41 @@ static const struct {
      "ping the gateway from this machine"},
     {SL_OWNER_NOT_ASSIGNED, "no other program has put its address on the interface (assign = no)",
      "see the log of that program, such as keepalived; the node tries again by itself"},
-    {SL_OWNER_CHECK_FAILED, "its check fails", "run the group's `check` by hand to see why"},
+    {SL_OWNER_CHECK_FAILED, "its check fails: ",
+     "repair what it tests; if it succeeds by hand, see CHECKS in starlingd(8)"},
 };
 
-/* Checks count as failed until their first run has ended, which is no trouble. */
+/* A check that has no result yet is no trouble, nor is a standby's single lost ping. */
+static bool suffers(const struct sl_owner_keeper *k, uint32_t group, enum sl_owner_why why)
+{
+    const struct sl_mover_board *board = k->mover.board;
+    if (why == SL_OWNER_NO_GATEWAY)
+        return __atomic_load_n(&board->lacks_gateway[group], __ATOMIC_RELAXED);
+    return (k->obstacles[group] & 1u << why) != 0 &&
+           (why != SL_OWNER_CHECK_FAILED || board->failures[group][0] != '\0');
+}
+
 static void report_obstacles(const struct sl_owner_keeper *k, uint64_t now_ns)
 {
     const uint32_t count = k->options->ownership.group_count;
     for (size_t i = 0; i < sizeof(OBSTACLES) / sizeof(OBSTACLES[0]); i++) {
-        const char *subject = sl_owner_why_name(OBSTACLES[i].why);
+        const enum sl_owner_why why = OBSTACLES[i].why;
+        const char *subject = sl_owner_why_name(why);
+        char failure[SL_MOVER_FAILURE_BYTES] = "";
         uint32_t group = 0;
-        while (group < count && (k->obstacles[group] & 1u << OBSTACLES[i].why) == 0)
+        while (group < count && !suffers(k, group, why))
             group++;
-        if (group == count || now_ns < k->started_ns + SL_OWNER_PROMISE_NS_MAX)
+        if (group == count || now_ns < k->started_ns + SL_OWNER_PROMISE_NS_MAX) {
             sl_troubles_clear(k->troubles, SL_TROUBLE_NOT_ELIGIBLE, subject);
-        else
-            sl_troubles_raise(k->troubles, SL_TROUBLE_NOT_ELIGIBLE, subject, 0, OBSTACLES[i].advice,
-                              "this node cannot own group '%s', because %s",
-                              k->options->leases[group].name, OBSTACLES[i].text);
+            continue;
+        }
+        if (why == SL_OWNER_CHECK_FAILED)
+            memcpy(failure, k->mover.board->failures[group], sizeof(failure) - 1);
+        sl_character_clean(failure, sizeof(failure), failure);
+        sl_troubles_raise(k->troubles, SL_TROUBLE_NOT_ELIGIBLE, subject, 0, OBSTACLES[i].advice,
+                          "this node %s group '%s', because %s%s",
+                          why == SL_OWNER_NO_GATEWAY ? "is the last choice for" : "cannot own",
+                          k->options->leases[group].name, OBSTACLES[i].text, failure);
     }
 }
 

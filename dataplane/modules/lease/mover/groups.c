@@ -328,7 +328,7 @@ union sl_mover_state sl_mover_group_state(const struct sl_mover_process *p,
         state.obstacles |= 1u << SL_OWNER_NO_CARRIER;
     for (uint32_t i = 0; i < g->check_count; i++) {
         const struct sl_mover_check *c = g->checks[i];
-        if (c->failures >= c->failures_max)
+        if (sl_mover_check_fails(c, g->serves))
             state.obstacles |= 1u << (c->command ? SL_OWNER_CHECK_FAILED : SL_OWNER_NO_GATEWAY);
     }
     return state;

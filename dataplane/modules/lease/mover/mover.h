@@ -14,8 +14,9 @@
 
 __BEGIN_DECLS
 
-#define SL_MOVER_TICK_NS   1000000000ull /* longest time between two signs of life */
-#define SL_MOVER_SEARCH_NS 4000000000ull /* between two searches for other hosts */
+#define SL_MOVER_TICK_NS       1000000000ull /* longest time between two signs of life */
+#define SL_MOVER_SEARCH_NS     4000000000ull /* between two searches for other hosts */
+#define SL_MOVER_FAILURE_BYTES 160
 
 /* Why a group has the obstacle SL_OWNER_NO_GATE; only BEHIND is no obstacle. */
 enum sl_mover_problem {
@@ -45,6 +46,9 @@ struct sl_mover_board {
     union sl_mover_state groups[SL_OWNER_GROUPS_MAX];
     uint64_t strangers[SL_OWNER_GROUPS_MAX];    /* MAC address of another host that answers, or 0 */
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* times that a lost address was put back */
+    bool lacks_gateway[SL_OWNER_GROUPS_MAX];    /* by the rule for an owner, also at a standby */
+    /* How each group's check has failed last. A reader may get parts of two texts. */
+    char failures[SL_OWNER_GROUPS_MAX][SL_MOVER_FAILURE_BYTES];
     /* The node writes these. */
     uint64_t is_ending;                     /* the node ends on purpose */
     uint64_t openings[SL_OWNER_GROUPS_MAX]; /* times that each group has opened */

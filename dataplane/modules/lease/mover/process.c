@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/capability.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -36,19 +35,19 @@ static int open_descriptors(struct sl_mover_process *p, int deadlines)
     return p->announcer < 0 ? p->announcer : sl_gate_load(&p->gate, deadlines);
 }
 
-/* Commands of checks inherit these rights. Theirs let them ping, use a service's sockets and files,
- * and look for its processes. */
-static uint64_t needed_rights(const struct sl_mover_process *p)
+/* The mover itself uses only one right of checks: KILL, to end one that is late. */
+static void limit_rights(const struct sl_mover_process *p)
 {
+    uint64_t lent = 0;
     uint64_t needed = sl_mover_has_gate(p->options) ? SL_CAN(NET_ADMIN) : 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
         const struct sl_options_group *o = p->groups[i].options;
         if (o != NULL && o->file[0] != '\0')
             needed |= SL_CAN(DAC_OVERRIDE);
         if (o != NULL && o->check[0] != '\0')
-            needed |= SL_CAN(NET_RAW) | SL_CAN(DAC_OVERRIDE) | SL_CAN(KILL);
+            lent = SL_MOVER_CHECK_RIGHTS;
     }
-    return needed;
+    (void)sl_privilege_reserve(needed | (lent & SL_CAN(KILL)), lent);
 }
 
 static void begin_turn(struct sl_mover_process *p)
@@ -66,7 +65,13 @@ static bool publish(const struct sl_mover_process *p)
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
         if (p->groups[i].options == NULL)
             continue;
-        const uint64_t word = sl_mover_group_state(p, &p->groups[i]).word;
+        const struct sl_mover_group *g = &p->groups[i];
+        bool lacks_gateway = false;
+        for (uint32_t n = 0; n < g->check_count; n++)
+            lacks_gateway |=
+                g->checks[n]->command == NULL && sl_mover_check_fails(g->checks[n], true);
+        __atomic_store_n(&board->lacks_gateway[i], lacks_gateway, __ATOMIC_RELAXED);
+        const uint64_t word = sl_mover_group_state(p, g).word;
         is_news |= __atomic_exchange_n(&board->groups[i].word, word, __ATOMIC_RELEASE) != word;
     }
     return is_news;
@@ -142,7 +147,7 @@ void sl_mover_run(const struct sl_mover *node, const struct sl_options *options,
     prctl(PR_SET_NAME, "starling-mover");
     if (start(&p, deadlines) != 0)
         _exit(1);
-    (void)sl_privilege_keep(needed_rights(&p));
+    limit_rights(&p);
     publish(&p);
     sl_mover_ring(&p.node);
     follow_node(&p);

@@ -355,8 +355,9 @@ TEST_F(Owners, TheFileIsReachedByNoLinkThatAnotherUserControls)
     node.start();
     ASSERT_TRUE(node.logs("is up on"));
     EXPECT_EQ(net().bash(in_tree + "cat roots/state; rm -r \"$RUN/n1.tree\""), "0\n");
-    EXPECT_EQ(status_of(mover_of(node), "CapPrm"), "0000000000002022")
-        << "NET_RAW, KILL, DAC_OVERRIDE";
+    EXPECT_EQ(status_of(mover_of(node), "CapEff"), "0000000000000022") << "KILL, DAC_OVERRIDE";
+    EXPECT_EQ(status_of(mover_of(node), "CapPrm"), "00000000000020e2")
+        << "and for checks NET_RAW, SETUID, SETGID";
 }
 
 TEST_F(Owners, AGateIsRefusedInATimeNamespaceWithAnotherClock)
@@ -496,6 +497,29 @@ TEST_F(Owners, ANodeThatStopsWaitsForItsHook)
     cluster[0]->expect_clean_end();
     EXPECT_TRUE(std::filesystem::exists(hook + ".done"));
     net().bash("rm " + hook + "*");
+}
+
+TEST_F(Owners, ACheckThatFailsSaysWhy)
+{
+    group = "[owners]\nwitnesses = n1\n[owner g]\nprefer = any\ncandidates = n1, n2, n3\n";
+    add_node("udp", "check_user = nobody\ncheck_timeout = 1m\ncheck = seq 99999 && echo $(id -un) "
+                    "$(grep CapPrm /proc/self/status) >&2 && exit 7\n");
+    add_node("udp", "check_user = nobody\ncheck_timeout = 300ms\ncheck = echo slow && sleep 999\n");
+    add_node("udp", "check_user = no-such\ncheck = true\n");
+    EXPECT_TRUE(cluster[0]->logs("exit code 7: nobody CapPrm: 0000000000000000"));
+    EXPECT_TRUE(cluster[1]->logs("timed out after 300 ms: slow"));
+    EXPECT_TRUE(cluster[2]->logs("check_user no-such: no such user"));
+}
+
+TEST_F(Owners, ASilentGatewayMovesAGroupOnlyToACandidateWhoseGatewayAnswers)
+{
+    for (const std::string gateway : {"10.77.0.51", "10.77.0.52", "10.77.0.53"})
+        add_node("udp", "interface = eth0\ncheck_interval = 300ms\ngateway = " + gateway + "\n");
+    ASSERT_TRUE(await("a candidate serves without a gateway", [&] { return answerer(V4) != 0; }));
+    const int standby = has_address(1) ? 2 : 1;
+    EXPECT_TRUE(cluster[0]->suffers("not-eligible"));
+    on(CLIENT, "ip address add 10.77.0.5" + std::to_string(standby) + "/24 dev eth0");
+    EXPECT_TRUE(serves(standby));
 }
 
 TEST_F(Owners, ANodeDoesNotTakeAGroupsAddressForItsOwn)
