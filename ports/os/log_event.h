@@ -121,6 +121,7 @@ __BEGIN_DECLS
     X(TROUBLE_NO_MEMBER, 254, "trouble-no-such-member")                                     \
     X(TROUBLE_NO_OWNER, 255, "trouble-no-owner")                                            \
     X(TROUBLE_STRANGER, 256, "trouble-address-shared")                                      \
+    X(TROUBLE_OWNERS_DIFFER, 257, "trouble-owners-differ")                                  \
     X(TROUBLE_STALE, 230, "trouble-stale-facts")                                            \
     X(TROUBLE_REVOKED, 231, "trouble-revoked")                                              \
     X(TROUBLE_TAGS_MISSING, 275, "trouble-tags-missing")                                    \

@@ -6,6 +6,7 @@
 
 #include "dataplane/config/option_value.h"
 #include "dataplane/daemon/daemon_private.h"
+#include "dataplane/modules/lease/comparison.h"
 #include "dataplane/modules/lease/groups.h"
 #include "dataplane/modules/lease/owner_keeper.h"
 #include "ports/os/log.h"
@@ -63,8 +64,14 @@ static void look_at_mover(struct sl_daemon *d)
         sl_daemon_lose_child(d, "mover");
 }
 
+static void compare(struct sl_daemon *d)
+{
+    sl_owner_compare(&keeper, &d->node);
+}
+
 static const struct sl_task tasks[] = {
     {.open = serve, .every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = look_at_mover},
+    {.every_ms = 1000, .run = compare},
     {.every_ms = 2 * SL_DAEMON_TICK_MS, .run = repeat_reload},
 };
 

@@ -20,9 +20,13 @@ _Static_assert(SL_OWNER_PROMISE_NS_MAX < SL_GATE_AHEAD_NS, "the gate accepts eac
 
 bool sl_mover_is_candidate(const struct sl_options *o, uint32_t group)
 {
-    const struct sl_owner_group *g = &o->leases[group];
+    return sl_mover_names_candidate(&o->leases[group], o->config.name);
+}
+
+bool sl_mover_names_candidate(const struct sl_owner_group *g, const char *name)
+{
     for (uint32_t i = 0; i < g->candidate_count; i++) {
-        if (strcmp(g->candidates[i].name, o->config.name) == 0)
+        if (strcmp(g->candidates[i].name, name) == 0)
             return true;
     }
     return false;

@@ -63,6 +63,8 @@ struct sl_mover {
     struct sl_mover_board *board;
 };
 
+bool sl_mover_names_candidate(const struct sl_owner_group *group, const char *name);
+
 /* Whether this node is one of the group's candidates. Only then does it act on the group. */
 bool sl_mover_is_candidate(const struct sl_options *options, uint32_t group);
 

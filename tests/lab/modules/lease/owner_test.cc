@@ -522,6 +522,30 @@ TEST_F(Owners, ASilentGatewayMovesAGroupOnlyToACandidateWhoseGatewayAnswers)
     EXPECT_TRUE(serves(standby));
 }
 
+TEST_F(Owners, NodesNameTheKeysInWhichTheyDiffer)
+{
+    std::string many;
+    for (int i = 0; i < 88; i++)
+        many += "[owner g" + std::to_string(i) + "]\ncandidates = n1, n2\n";
+    group = "[owners]\nwitnesses = n1, n2, n3\n" + many;
+    add_node("udp", "[owner a]\ncandidates = n1, n2\n[owner b]\ncandidates = n1, n2\n");
+    add_node("udp", "[owner a]\ncandidates = n2, n1\nprefer = any\n");
+    group = "[owners]\nwitnesses = n3, n1\n";
+    add_node("udp", "");
+    EXPECT_TRUE(cluster[0]->suffers("owners-differ"));
+    EXPECT_TRUE(cluster[0]->says({"--json", "info"},
+                                 "'n2' differs from this node in [owner a] candidates, "
+                                 "[owner a] prefer, [owner b] (missing there)\""));
+    EXPECT_TRUE(cluster[0]->says({"--json", "info"},
+                                 "'n3' differs from this node in [owners] witnesses\""));
+    cluster[1]->crash();
+    cluster[2]->crash();
+    net().bash("sed -i 's/n3, n1/&, n2/' " + cluster[2]->config);
+    cluster[2]->start();
+    ASSERT_TRUE(cluster[2]->logs("is up on"));
+    EXPECT_TRUE(cluster[0]->recovers("owners-differ"));
+}
+
 TEST_F(Owners, ANodeDoesNotTakeAGroupsAddressForItsOwn)
 {
     on(1, "ip address add fd77::100/64 dev eth0 nodad"); /* the machine's only one of IPv6 */

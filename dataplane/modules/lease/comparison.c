@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Each node publishes hashes of its settings as soft state, in the keys starling/owners/0 and up.
+ * The values are rows of big-endian 32-bit cells: one for [owners], then one for each group. A
+ * value that is not full is the last. The comparison only raises troubles, and decides no lease. */
+#include "dataplane/modules/lease/comparison.h"
+
+#include <endian.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/gossip/kv/soft.h"
+
+#define KEY       SL_RESERVED_PREFIX "owners/%u"
+#define CELLS     6  /* the first is the group's name */
+#define PAGE_ROWS 12 /* fit the shortest frame */
+#define PAGES     ((1 + SL_OWNER_GROUPS_MAX) / PAGE_ROWS + 1)
+#define NODES_MAX 4 /* more would leave no room for other troubles */
+#define LASTS_NS  2500000000ull
+
+static const char *const LIST_KEYS[CELLS] = {NULL, "witnesses", "witnesses_version"};
+static const char *const GROUP_KEYS[CELLS] = {NULL,        "candidates", "prefer",
+                                              "take_back", "address",    "address6"};
+
+struct settings {
+    uint32_t count;
+    uint32_t rows[PAGES * PAGE_ROWS][CELLS];
+};
+
+struct comparison {
+    const struct sl_owner_keeper *keeper;
+    const struct sl_node_access *node;
+    struct sl_cluster cluster;
+    struct settings own;
+    uint32_t seen_count, differing;
+    uint64_t seen[SL_OWNER_WITNESSES_MAX + SL_OWNER_GROUPS_MAX * SL_OWNER_CANDIDATES_MAX];
+};
+
+static uint32_t hash(const struct comparison *c, const void *bytes, size_t count, uint64_t salt)
+{
+    return htobe32((uint32_t)sl_item_id(&c->cluster, salt, bytes, count));
+}
+
+/* The order of a list does not count; that of candidates shows in their priorities. */
+static void describe(struct comparison *c)
+{
+    const struct sl_options *o = c->keeper->options;
+    const struct sl_owner_witnesses *w = &c->keeper->witnesses;
+    c->own.count = 1 + o->ownership.group_count;
+    for (uint32_t i = 0; i < w->count; i++)
+        c->own.rows[0][1] ^= hash(c, w->names[i], strlen(w->names[i]), 0);
+    c->own.rows[0][2] = htobe32(w->version);
+    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
+        const struct sl_owner_group *g = &o->leases[i];
+        uint32_t *row = c->own.rows[1 + i];
+        row[0] = hash(c, g->name, strlen(g->name), 0);
+        for (const struct sl_owner_candidate *one = g->candidates;
+             one < g->candidates + g->candidate_count; one++)
+            row[1] ^= hash(c, one->name, strlen(one->name), one->priority);
+        row[2] = htobe32(g->prefer);
+        row[3] = htobe32((uint32_t)(g->take_back_ns / 1000000));
+        row[4] = hash(c, g->address4, sizeof(g->address4), o->groups[i].v4.prefix_bits);
+        row[5] = hash(c, g->address6, sizeof(g->address6), o->groups[i].v6.prefix_bits);
+    }
+}
+
+/* Returns false unless all of the member's pages are here. */
+static bool fetch(const struct comparison *c, uint64_t id, struct settings *out)
+{
+    memset(out, 0, sizeof(*out));
+    for (uint32_t page = 0; page < PAGES && out->count == page * PAGE_ROWS; page++) {
+        struct sl_soft_item item;
+        char key[SL_KEY_BYTES_MAX];
+        snprintf(key, sizeof(key), KEY, page);
+        if (c->node->get(c->node->context, id, key, &item) != 0 || item.is_orphan ||
+            item.value_bytes > PAGE_ROWS * sizeof(out->rows[0]))
+            return false;
+        memcpy(out->rows + out->count, item.value, item.value_bytes);
+        out->count += item.value_bytes / (uint32_t)sizeof(out->rows[0]);
+    }
+    return true;
+}
+
+static int write_page(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes)
+{
+    (void)bytes;
+    return sl_soft_write(engine, now_ns, write);
+}
+
+/* A page that finds no room is tried again at the next call. */
+static void publish(const struct comparison *c)
+{
+    for (uint32_t first = 0; first <= c->own.count; first += PAGE_ROWS) {
+        const uint32_t rows = RTE_MIN(c->own.count - first, (uint32_t)PAGE_ROWS);
+        struct sl_soft_write write = {.value_bytes = (uint16_t)(rows * sizeof(c->own.rows[0]))};
+        const struct sl_command command = {
+            .run = write_page, .arguments = &write, .bytes = sizeof(write)};
+        struct sl_soft_item old;
+        write.key_bytes = (uint8_t)sprintf(write.bytes, KEY, first / PAGE_ROWS);
+        if (c->node->get(c->node->context, 0, write.bytes, &old) == 0 &&
+            old.value_bytes == write.value_bytes &&
+            memcmp(old.value, c->own.rows + first, old.value_bytes) == 0)
+            continue;
+        memcpy(write.bytes + write.key_bytes, c->own.rows + first, write.value_bytes);
+        (void)c->node->submit(c->node->context, &command);
+    }
+}
+
+/* group: NULL for [owners]. */
+static void name_key(struct sl_trouble *t, const char *group, const char *key)
+{
+    const size_t used = strlen(t->text);
+    snprintf(t->text + used, sizeof(t->text) - used, "%s[owner%s%s] %s", used > 0 ? ", " : "",
+             group != NULL ? " " : "s", group != NULL ? group : "", key);
+}
+
+static void compare_rows(struct sl_trouble *t, const char *group, const uint32_t *a,
+                         const uint32_t *b)
+{
+    const char *const *keys = group != NULL ? GROUP_KEYS : LIST_KEYS;
+    for (uint32_t i = 0; i < CELLS; i++) {
+        if (keys[i] != NULL && a[i] != b[i])
+            name_key(t, group, keys[i]);
+    }
+}
+
+/* Only a group's candidates need its section. */
+static void compare_with(struct comparison *c, const char *name)
+{
+    const uint64_t id = sl_member_id(&c->cluster, name, strlen(name));
+    struct sl_trouble t = {.text = ""};
+    struct settings other;
+    for (uint32_t i = 0; i < c->seen_count; i++) {
+        if (c->seen[i] == id)
+            return;
+    }
+    c->seen[c->seen_count++] = id;
+    if (strcmp(name, c->keeper->options->config.name) == 0 || !fetch(c, id, &other))
+        return;
+    compare_rows(&t, NULL, c->own.rows[0], other.rows[0]);
+    for (uint32_t i = 1; i < c->own.count; i++) {
+        const struct sl_owner_group *g = &c->keeper->options->leases[i - 1];
+        uint32_t at = 1;
+        while (at < other.count && other.rows[at][0] != c->own.rows[i][0])
+            at++;
+        if (at < other.count)
+            compare_rows(&t, g->name, c->own.rows[i], other.rows[at]);
+        else if (sl_mover_names_candidate(g, name))
+            name_key(&t, g->name, "(missing there)");
+    }
+    if (t.text[0] != '\0' && c->differing++ < NODES_MAX)
+        sl_troubles_raise(c->keeper->troubles, SL_TROUBLE_OWNERS_DIFFER, name, LASTS_NS,
+                          "make the files equal; witnesses need `starling reload` (see OWNERS in "
+                          "starlingd(8)), and a group needs a restart",
+                          "member '%s' differs from this node in %s", name, t.text);
+}
+
+void sl_owner_compare(const struct sl_owner_keeper *k, const struct sl_node_access *node)
+{
+    const struct sl_options *o = k->options;
+    if (o->config.ownership == NULL || o->config.max_keys == 0)
+        return;
+    struct comparison c = {
+        .keeper = k, .node = node, .cluster = sl_cluster_from_name(o->config.cluster_name)};
+    describe(&c);
+    publish(&c);
+    for (uint32_t i = 0; i < k->witnesses.count; i++)
+        compare_with(&c, k->witnesses.names[i]);
+    for (uint32_t group = 0; group < o->ownership.group_count; group++) {
+        for (uint32_t i = 0; i < o->leases[group].candidate_count; i++)
+            compare_with(&c, o->leases[group].candidates[i].name);
+    }
+}
