@@ -29,14 +29,14 @@ uint32_t sl_pending_digest(const struct sl_engine *e, const struct sl_owned_cold
     return is_named(cold) ? (uint32_t)(sl_hash(&e->cluster.key, cold->text, bytes) ^ cold->id) : 0;
 }
 
-/* The list ends with the oldest items, which are the configured tags. They replace later ones. */
-static struct sl_tag_note own_note(const struct sl_engine *e)
+/* The note of the member's tags that this node holds. The list ends with the oldest items, which
+ * are the configured tags. They replace later ones. */
+static struct sl_tag_note held_note(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
-    struct sl_tag_note note = {.since = UINT32_MAX, .digest = o->owners[e->self_slot].digest};
+    struct sl_tag_note note = {.since = UINT32_MAX, .digest = o->owners[slot].digest};
     uint32_t found = 0;
-    for (uint32_t next = o->owners[e->self_slot].first; next != 0;
-         next = o->next_of_owner[next - 1]) {
+    for (uint32_t next = o->owners[slot].first; next != 0; next = o->next_of_owner[next - 1]) {
         const uint64_t id = sl_store_slot_id(&o->store, next - 1);
         const uint64_t word = sl_store_slot_word(&o->store, next - 1);
         if (!sl_owned_is_kept(word) || !is_named(sl_owned_cold(o, next - 1, id, word)))
@@ -53,7 +53,7 @@ static bool claim_tags(struct sl_engine *e)
 {
     if (sl_owned_of(e, SL_STORE_SOFT)->owners[e->self_slot].digest == e->member->tags.digest)
         return true;
-    const struct sl_tag_note note = own_note(e);
+    const struct sl_tag_note note = held_note(e, e->self_slot);
     e->pending.claim_ns = e->now_ns + (e->phase < SL_PHASE_MEMBER ? 0 : CLAIM_AFTER_NS);
     return sl_self_claim_tags(e, &note);
 }
@@ -81,7 +81,8 @@ static void require(const struct sl_owned *o, uint32_t id_high, uint32_t since,
         missing->all[missing->count++] = note;
 }
 
-/* Adds what this node must ask for, up to MISSING_MAX items. false: the member is whole. */
+/* Adds the items that the claim names and this node lacks, up to MISSING_MAX. false: there are
+ * none. */
 static bool find_missing(const struct sl_engine *e, uint32_t slot, struct sl_notes *missing)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
@@ -96,21 +97,33 @@ static bool find_missing(const struct sl_engine *e, uint32_t slot, struct sl_not
             sl_item_id(&e->cluster, cold->id, SL_SERVICE_KEY, sizeof(SL_SERVICE_KEY) - 1);
         require(o, sl_note_of(id, 0).id_high, 0, missing);
     }
-    if (missing->count > count_before)
-        return true;
-    /* Tags that change faster than claims never match the digest, so only one wait is spent on it.
-     */
-    if (o->owners[slot].digest == note.digest || e->pending.states[slot] == SL_PENDING_OVERDUE)
-        return false;
-    for (uint32_t i = 0; i < note.count; i++)
-        missing->all[missing->count++] = (struct sl_note){.id_high = note.ids_high[i]};
-    return true;
+    return missing->count > count_before;
 }
 
-static bool is_whole(const struct sl_engine *e, uint32_t slot)
+static bool lacks_items(const struct sl_engine *e, uint32_t slot)
 {
     struct sl_notes missing = {.count = 0};
-    return !find_missing(e, slot, &missing);
+    return find_missing(e, slot, &missing);
+}
+
+/* Tags that change faster than claims never match the digest, so only one wait is spent on it. */
+static bool has_other_tags(const struct sl_engine *e, uint32_t slot)
+{
+    const struct sl_identity identity = sl_cold_identity(sl_view_cold(e->view, slot));
+    return e->pending.states[slot] != SL_PENDING_OVERDUE &&
+           sl_owned_of(e, SL_STORE_SOFT)->owners[slot].digest !=
+               sl_identity_tag_note(&identity).digest;
+}
+
+/* Any held tag may have another value by now, or be deleted. false: all are current. */
+static bool find_outdated(const struct sl_engine *e, uint32_t slot, struct sl_notes *missing)
+{
+    if (!has_other_tags(e, slot))
+        return false;
+    const struct sl_tag_note held = held_note(e, slot);
+    for (uint32_t i = 0; i < held.count; i++)
+        missing->all[missing->count++] = (struct sl_note){.id_high = held.ids_high[i]};
+    return true;
 }
 
 static void end_wait(struct sl_engine *e)
@@ -150,11 +163,12 @@ void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
     if (e->pending.states == NULL)
         return;
     const bool was_pending = e->pending.states[slot] != SL_PENDING_NOT;
-    const bool goes_on = e->up.is_up[slot] && sl_word_status(previous) == SL_ALIVE &&
+    const bool goes_on = e->up.is_up[slot] && !was_pending &&
                          sl_word_generation(previous) == sl_word_generation(word);
-    if (goes_on && !was_pending)
+    if (goes_on && sl_word_status(previous) == SL_ALIVE)
         return;
-    const bool is_pending = sl_word_is_live(word) && !is_whole(e, slot);
+    const bool is_pending =
+        sl_word_is_live(word) && (lacks_items(e, slot) || (!goes_on && has_other_tags(e, slot)));
     if (is_pending != was_pending)
         set_state(e, slot, is_pending ? SL_PENDING_NEW : SL_PENDING_NOT);
     if (is_pending)
@@ -170,7 +184,7 @@ void sl_pending_note_tag(struct sl_engine *e, const struct sl_owned_change *chan
         sl_timer_set(&e->timers, &e->pending.claim_timer,
                      e->pending.claim_ns > e->now_ns ? e->pending.claim_ns : e->now_ns);
     if (e->pending.states[slot] != SL_PENDING_NOT) {
-        if (is_whole(e, slot))
+        if (!lacks_items(e, slot) && !has_other_tags(e, slot))
             set_state(e, slot, SL_PENDING_NOT);
     } else if (!change->is_same && sl_word_is_live(sl_view_slot_word(e->view, slot))) {
         sl_count(&e->pending.tag_changes, 1);
@@ -196,7 +210,7 @@ static void fill(struct sl_engine *e, struct sl_notes *missing, uint32_t *member
         if (p->states[p->next_slot] == SL_PENDING_NOT)
             continue;
         --*members_left;
-        if (!find_missing(e, p->next_slot, missing))
+        if (!find_missing(e, p->next_slot, missing) && !find_outdated(e, p->next_slot, missing))
             set_state(e, p->next_slot, SL_PENDING_NOT);
     }
 }

@@ -3,6 +3,7 @@
 #include "lib/api/command.h"
 #include "lib/api/tags.h"
 #include "lib/api/user_event.h"
+#include "lib/gossip/detect/suspicion.h"
 #include "tests/unit/crypto/signed_fixture.h"
 
 namespace
@@ -143,6 +144,34 @@ TEST_P(Traffic, ADeadMemberReturnsWithItsPresentTags)
         cluster.run(10 * kS);
         EXPECT_EQ(role_at_return(5), role);
     }
+}
+
+TEST_P(Traffic, ADeletedTagDoesNotWaitBehindTheKeysOfACut)
+{
+    form(cluster, 4);
+    tag(4, "role=primary");
+    cluster.run(5 * kS);
+    cut(4, 4);
+    tag(4, "");
+    cluster.run(10 * kS);
+    for (int i = 0; i < 2000; i++)
+        ASSERT_EQ(set(4, "key" + std::to_string(i), std::string(900, 'v')), 0);
+    EXPECT_EQ(role_at_return(4), "-");
+}
+
+TEST_P(Traffic, ARefutedSuspicionTakesNoTrafficFromAMemberWhoseTagChanges)
+{
+    form(cluster, 3);
+    sl_engine *viewer = cluster.node(1).engine;
+    for (int i = 0; i < 10; i++) {
+        tag(3, "load=" + std::to_string(i));
+        cluster.run(300 * kMs);
+        uint64_t word;
+        const uint32_t slot = sl_view_find(viewer->view, id_of("n3"), &word);
+        sl_suspicion_raise_own(viewer, slot, word);
+    }
+    EXPECT_GT(cluster.node(1).stats().suspicions_refuted, 0u);
+    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DOWN, "n3"), 0u);
 }
 
 TEST_P(Traffic, AMemberOfAnUnreachableZoneReturnsWithItsPresentTags)
