@@ -5,8 +5,10 @@ import argparse
 import base64
 import errno
 import json
+import math
 import re
 import socket
+import struct
 import time
 
 SOCKET = "/run/starling/starling.sock"
@@ -18,8 +20,10 @@ class Client:
     def __init__(self, path=SOCKET, timeout_s=5):
         self.path = path
         with socket.socket(socket.AF_UNIX) as connection:
-            connection.settimeout(timeout_s)
+            # After settimeout(), connect() would fail at once while the node's queue is full.
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, struct.pack("ll", math.ceil(timeout_s or 0), 0))
             connection.connect(path)
+            connection.settimeout(timeout_s)
             self.stream = connection.makefile("rwb")  # keeps it open
         self.life = self.ask("hello")[-1]["life"]
 

@@ -58,7 +58,7 @@ bool sl_control_rights_of_peer(const struct sl_control_rights *rights, int fd)
 
 /* ---- listen ---- */
 
-#define BACKLOG     16
+#define BACKLOG     256
 #define READ_GROUP  "starling-read" /* the unit of starling-web names it, too */
 #define PATIENCE_MS 5000
 #define PATH_BYTES  sizeof(((struct sl_control_listener *)0)->path)

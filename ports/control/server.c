@@ -17,6 +17,11 @@
 #define PLACES      (SL_CONTROL_ADMINS_MAX + SL_CONTROL_READERS_MAX)
 #define NEWCOMERS   16 /* the latest clients, which may be between two requests, and not idle */
 #define READERS_NS  5000000ull /* once readers have taken this time of a turn, no other one runs */
+/* In one turn. Root waits in the kernel's queue behind readers, so that queue must move quickly. */
+#define ACCEPTS_MAX 128
+
+_Static_assert(PLACES + 2 * ACCEPTS_MAX <= SL_LOOP_SOURCES_MAX,
+               "a displaced client keeps its source until the turn ends");
 
 enum rank { RANK_READER, RANK_ADMIN, RANK_ROOT, RANK_HOOK };
 
@@ -215,9 +220,12 @@ static void look_at_file(struct sl_control_server *server)
 static void run_server(struct sl_source *source, short ready)
 {
     struct sl_control_server *server = source->context;
-    const int fd = ready != 0 ? sl_local_peer_accept(source->fd, WAITING_MAX) : -EAGAIN;
-    if (fd >= 0)
+    int fd = -EAGAIN;
+    for (uint32_t i = 0; ready != 0 && i < ACCEPTS_MAX; i++) {
+        if ((fd = sl_local_peer_accept(source->fd, WAITING_MAX)) < 0)
+            break;
         accept_client(server, fd);
+    }
     /* After an error the socket stays readable, so it rests until the next check of its file. */
     source->events = fd >= 0 || fd == -EAGAIN ? POLLIN : 0;
     look_at_file(server);

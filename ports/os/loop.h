@@ -13,7 +13,7 @@
 
 __BEGIN_DECLS
 
-#define SL_LOOP_SOURCES_MAX 768
+#define SL_LOOP_SOURCES_MAX 1024
 /* A busy thread, such as the engine's, makes at most one system call in this time to wake the
  * loop. */
 #define SL_LOOP_NEWS_NS     1000000ull

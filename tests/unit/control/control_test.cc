@@ -206,6 +206,15 @@ TEST_F(ControlPlaces, AReaderHasAShareAndDisplacesNoAdmin)
     EXPECT_EQ(status_of(other, "hello"), 0);
 }
 
+TEST_F(ControlPlaces, RootWaitsOneTurnBehindAQueueOfReaders)
+{
+    for (int i = 0; i < 15; i++)
+        connect_as(4711);
+    connect_client();
+    sl_loop_turn(&loop_, 0);
+    EXPECT_EQ(counts().accepted, 16u);
+}
+
 TEST_F(ControlPlaces, ReadersLeaveHalfOfTheWatches)
 {
     fake_.soft.change(FakeSoft::item("n2", "load", 1));
