@@ -8,6 +8,7 @@
 
 #include <dlfcn.h>
 #include <errno.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -103,6 +104,29 @@ void sl_memif_guard_close(uint16_t ethdev_id)
         usleep(LOOK_US);
 }
 
+/* ---- descriptors of a handshake ---- */
+
+enum { MESSAGE_CONNECT = 6, MESSAGE_DISCONNECT = 8 }; /* a message's first byte */
+
+/* A client's descriptors that the driver would never close if the handshake ended now: those of
+ * regions, and that of a ring which it refuses. Only DPDK's interrupt thread has any. */
+static __thread struct {
+    int connection, fd;
+} loose[64];
+static __thread unsigned loose_count;
+
+static void note_message(int connection, uint8_t type)
+{
+    for (unsigned i = loose_count; i-- > 0;) {
+        if (loose[i].connection != connection)
+            continue;
+        if (type == MESSAGE_DISCONNECT)
+            close(loose[i].fd);
+        if (type == MESSAGE_DISCONNECT || type == MESSAGE_CONNECT)
+            loose[i] = loose[--loose_count];
+    }
+}
+
 /* ---- functions that the driver calls instead of its libraries' ---- */
 
 static void note_ring(struct queue *q, bool has_ring)
@@ -119,6 +143,8 @@ int sl_memif_guard_set_fd(void *handle, int fd)
 {
     int (*next)(void *, int) = dlsym(RTLD_NEXT, "rte_intr_fd_set");
     last_handle = handle;
+    if (loose_count > 0 && loose[loose_count - 1].fd == fd) /* the ring is accepted */
+        loose_count--;
     for (struct way *way = ways; way < ways + RTE_DIM(ways); way++)
         for (struct queue *q = way->queues; q < way->queues + SL_WORKERS_MAX; q++)
             if (__atomic_load_n(&q->handle, __ATOMIC_ACQUIRE) == handle)
@@ -130,7 +156,26 @@ int sl_memif_guard_set_fd(void *handle, int fd)
  * the message counts as sent, and the driver finds the connection closed when it reads. */
 ssize_t sendmsg(int fd, const struct msghdr *message, int flags)
 {
+    if (loose_count > 0)
+        note_message(fd, *(const uint8_t *)message->msg_iov[0].iov_base);
     const ssize_t bytes = syscall(SYS_sendmsg, fd, message, flags);
     const bool is_closed = bytes < 0 && (errno == EPIPE || errno == ECONNRESET);
     return is_closed && rte_thread_is_intr() ? (ssize_t)message->msg_iov[0].iov_len : bytes;
+}
+
+ssize_t recvmsg(int fd, struct msghdr *message, int flags)
+{
+    const ssize_t bytes = syscall(SYS_recvmsg, fd, message, flags);
+    if (!rte_thread_is_intr())
+        return bytes;
+    for (struct cmsghdr *c = CMSG_FIRSTHDR(message); bytes > 0 && c != NULL;
+         c = CMSG_NXTHDR(message, c)) {
+        if (c->cmsg_level == SOL_SOCKET && c->cmsg_type == SCM_RIGHTS &&
+            loose_count < RTE_DIM(loose)) {
+            loose[loose_count].connection = fd;
+            memcpy(&loose[loose_count++].fd, CMSG_DATA(c), sizeof(int));
+        }
+    }
+    note_message(fd, bytes > 0 ? *(uint8_t *)message->msg_iov[0].iov_base : MESSAGE_DISCONNECT);
+    return bytes;
 }

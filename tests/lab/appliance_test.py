@@ -22,7 +22,7 @@ BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
 CPUS = sorted(os.sched_getaffinity(0))
 
 
-def visit_memif(path, messages, meanwhile=lambda: True):
+def visit_memif(path, messages, meanwhile=lambda: True, queue=0):
     """A client with one queue pair, which ends after that many of the handshake's five messages. Returns whether it was connected."""
     init, add_region, add_ring, connect, connected = range(3, 8)
     cookie, ring_bytes = 0x3E31F20, 4096
@@ -31,7 +31,7 @@ def visit_memif(path, messages, meanwhile=lambda: True):
         os.write(memory.fileno(), 2 * struct.pack("<IH", cookie, 1).ljust(ring_bytes, b"\0"))
         handshake = [(struct.pack("<HH", init, 0x200), []),
                      (struct.pack("<HHQ", add_region, 0, 2 * ring_bytes), [memory.fileno()]),
-                     *((struct.pack("<HHHHIB", add_ring, way, 0, 0, way * ring_bytes, 6), [bell.fileno()]) for way in (0, 1)),
+                     *((struct.pack("<HHHHIB", add_ring, way, queue, 0, way * ring_bytes, 6), [bell.fileno()]) for way in (0, 1)),
                      (struct.pack("<H", connect), [])]
         link.connect(str(path))
         link.settimeout(AWAIT_SECONDS)
@@ -107,6 +107,15 @@ class Appliance(unittest.TestCase):
         for messages in range(1, 5):
             visit_memif(self.path / "memif", messages)
             wait_for("the next client is connected", lambda: visit_memif(self.path / "memif", 5))
+
+    def test_a_memif_handshake_that_fails_leaves_no_descriptor(self):
+        node = self.start(1, f"memif:{self.path}/memif,role=server")
+        before = len(os.listdir(f"/proc/{node.pid}/fd"))
+        for messages in 5 * [2, 3, 4]:
+            visit_memif(self.path / "memif", messages)
+            self.assertFalse(visit_memif(self.path / "memif", 5, queue=1))
+            wait_for("the next client is connected", lambda: visit_memif(self.path / "memif", 5))
+        wait_for("the descriptors are closed", lambda: len(os.listdir(f"/proc/{node.pid}/fd")) <= before)
 
     def test_a_memif_client_may_come_back_with_fewer_queues(self):
         server = self.start(1, f"memif:{self.path}/memif,role=server", "--workers.count=3")
