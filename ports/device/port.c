@@ -231,6 +231,9 @@ static int read_facts(struct sl_port *port, const struct sl_port_config *config)
 static int start(struct sl_port *port, const struct sl_port_config *config, int other_doorbell)
 {
     int error = rte_eth_dev_start(port->ethdev_id);
+    if (error == -1 && config->spec.kind == SL_PORT_MEMIF) /* the driver gives no errno */
+        return failed(config, -ENOTCONN, "cannot reach a server at this socket",
+                      "start it first and let this user write the socket, or add ,role=server");
     if (error)
         return failed(config, error, "the device does not start", "see the driver's lines above");
     if (config->spec.kind == SL_PORT_MEMIF)

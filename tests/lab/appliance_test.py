@@ -141,6 +141,10 @@ class Appliance(unittest.TestCase):
         wait_for("the causes are named", lambda: "the same id and secret, at least as many queues" in self.log(2))
         self.assertNotIn("server is new", self.log(2))
 
+    def test_a_memif_client_without_a_server_says_so(self):
+        self.assertEqual(self.begin(1, f"memif:{self.path}/memif").wait(AWAIT_SECONDS), 1)
+        self.assertIn("cannot reach a server", self.log(1))
+
     def test_the_telemetry_socket_keeps_its_path_after_a_crash(self):
         path = self.path / "dpdk/starling/dpdk_telemetry.v2"
         for _ in range(2):
