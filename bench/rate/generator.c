@@ -142,7 +142,8 @@ static void neighbour_rival(void *context, const struct sl_rival *rival)
 
 static int await_link(struct bench_generator *g)
 {
-    for (int ms = 0; ms < LINK_MS; ms++, rte_delay_us_sleep(1000))
+    const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + LINK_MS * MS;
+    for (; sl_time_ns(CLOCK_MONOTONIC) < end_ns; rte_delay_us_sleep(1000))
         if (sl_port_link(&g->port) == SL_LINK_UP)
             return 0;
     warnx("the link of %s is down; %s", g->config.spec.text,

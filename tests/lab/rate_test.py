@@ -144,6 +144,13 @@ class Rate(unittest.TestCase):
         self.assertEqual(sorted(self.statuses()), ["alive"] + 999 * ["left"])
         self.assertEqual([drop for drop in self.stats()["drops"] if drop["count"] > 0 and "REPLAYED" in drop["reason"]], [])
 
+    def test_a_memif_with_a_secret_refuses_others_and_the_result_omits_it(self):
+        port = f"memif:{self.path}/memif"
+        self.start(port=f"spec = {port},role=server,secret=hush\naddress = {NODE}/24")
+        self.generate(*SLOW, port=port, status=1)
+        self.assertIn("the same id and secret", self.said)
+        self.assertEqual(self.generate(*SLOW, port=f"{port},secret=hush")["port"], port)
+
     def test_the_cap_is_named_only_if_it_limits(self):
         options = ("--members", 100, "--records", 0, "--trial-ms", 300, "--repetitions", 1)
         self.start()
