@@ -185,7 +185,7 @@ class Rate(unittest.TestCase):
         self.drop_at_node("ip length 282")
         self.assertIsNone(self.generate(*SLOW, "--records", 0, "--frame-bytes", 300, status=1))
         self.assertIn("there is no result", self.said)
-        self.assertNotIn("cap", self.said)
+        self.assertNotRegex(self.said, "cap|keys")
 
     def test_pings_that_the_generator_is_too_slow_for_are_not_the_nodes_loss(self):
         self.start(more="[protocol]\nbyte_cap = none")
