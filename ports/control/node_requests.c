@@ -133,7 +133,13 @@ static int join(struct sl_call *call)
         texts[count] = json_string_value(json_array_get(list, count));
     if (count == 0 || count != json_array_size(list))
         return sl_call_refuse(call, EINVAL, "seeds must be 1 to %d texts", SL_SEEDS_MAX);
-    return call->node->join(call->node->context, texts, count);
+    const int error = call->node->join(call->node->context, texts, count);
+    if (error == -EINVAL)
+        return sl_call_refuse(
+            call, EINVAL,
+            "each seed must be HOST or HOST:PORT, and there can be %d with those of the file",
+            SL_SEEDS_MAX);
+    return error;
 }
 
 static int seeds(struct sl_call *call)

@@ -54,10 +54,11 @@ static bool has_trouble(const struct sl_node_info *info, const char *kind, const
 }
 
 /* The engine suspects its own node while several live members are silent at once. One silent member
- * does not show whose fault it is, and about dead ones the engine has decided. */
+ * does not show whose fault it is, and those that are dead or in maintenance need not answer. */
 static bool is_cut_off(const struct sl_node_info *info)
 {
-    return has_trouble(info, ALONE, NULL) && sl_node_live_count(info) > 2;
+    return has_trouble(info, ALONE, NULL) &&
+           sl_node_live_count(info) - info->members_by_status[SL_STATUS_MAINTENANCE] > 2;
 }
 
 static void add(struct group *g, const struct sl_member_info *m)

@@ -116,6 +116,8 @@ TEST_F(Problems, TheSurvivorNamesTheDeadAndIsNotCutOff)
     EXPECT_EQ(texts_[1], "alone");
     add("c", SL_STATUS_SUSPECT);
     EXPECT_EQ(judge(), "bad: <b> is dead.") << "one silent member proves nothing";
+    add("d", SL_STATUS_MAINTENANCE);
+    EXPECT_EQ(judge(), "bad: <b> is dead.");
 }
 
 TEST_F(Problems, ALiveMemberThatGetsNoTrafficIsNamed)
