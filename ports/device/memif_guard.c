@@ -166,7 +166,8 @@ ssize_t sendmsg(int fd, const struct msghdr *message, int flags)
 ssize_t recvmsg(int fd, struct msghdr *message, int flags)
 {
     const ssize_t bytes = syscall(SYS_recvmsg, fd, message, flags);
-    if (!rte_thread_is_intr())
+    /* A later driver may close them itself, and closing twice is worse than a leak. */
+    if (!rte_thread_is_intr() || RTE_VER_YEAR > 22)
         return bytes;
     for (struct cmsghdr *c = CMSG_FIRSTHDR(message); bytes > 0 && c != NULL;
          c = CMSG_NXTHDR(message, c)) {
