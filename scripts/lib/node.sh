@@ -5,7 +5,7 @@
 # STARLING_BUILD names a folder whose programs are built already.
 STARLINGD=${STARLING_BUILD:-$ROOT/build}/starlingd
 STARLING=${STARLING_BUILD:-$ROOT/build}/starling
-NODE_MEMORY_MB=64
+NODE_MEMORY_MB=72
 NODE_STOP_SECONDS=5     # how long a node may take to end after SIGTERM
 NODE_START_SECONDS=15   # how long a node may take to open its control socket
 

@@ -146,7 +146,7 @@ TEST_F(Error, AControlSocketWhoseFolderIsMissing)
 TEST_F(Error, TooFewHugePages)
 {
     edit("huge = no", "huge = yes");
-    edit("memory_mb = 64", "memory_mb = 1000000");
+    edit("memory_mb = 72", "memory_mb = 1000000");
     started = true;
     node->start();
     expect_refusal(1, {"huge", "memory_mb"});

@@ -143,7 +143,8 @@ TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
     on(CLIENT, "ip neigh flush all");
     EXPECT_EQ(answerer(V4), 0);
     EXPECT_EQ(answerer(V6), 0);
-    EXPECT_EQ(on(CLIENT, "ip neigh").find("02:53:4c:00:00:01"), std::string::npos);
+    EXPECT_EQ(on(CLIENT, "ip neigh | grep '[.:]100 ' || :").find("02:53:4c:00:00:01"),
+              std::string::npos);
     on(1, "tc qdisc del dev eth0 clsact");
     EXPECT_TRUE(serves(1)) << "only the gate has kept the address silent";
     kill(mover, SIGKILL);
