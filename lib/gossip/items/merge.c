@@ -204,6 +204,7 @@ static void put(struct sl_engine *e, struct sl_owned *o, struct sl_owned_place *
     enum sl_owned_result result = sl_owned_put(e, o, place, r);
     if (result != SL_OWNED_TAKEN) {
         sl_engine_drop(e, drop_of(result));
+        e->refused[o->config.kind]++;
         sl_owners_refuse(o, place->owner_slot);
         return;
     }

@@ -65,6 +65,7 @@ struct sl_engine {
     const struct sl_store
         *stores[SL_STORE_KINDS]; /* the view's store, then those of items that belong to members
                                     (lib/gossip/items/); NULL: none of this kind */
+    uint32_t refused[SL_STORE_KINDS]; /* per store: records without room since the last row */
     uint32_t learned[SL_STORE_KINDS]; /* per store: changes by syncs since the start; its merge
                                          counts them */
     uint8_t *services;                /* by member slot. Other threads load relaxed */

@@ -7,17 +7,23 @@
 #define FUTILE_MAX 5
 
 /* A store may refuse the items of the others, for lack of room or of their owner. To exchange them
- * again and again brings nothing. */
+ * again and again brings nothing. In a store that changes, an exchange that brings nothing may just
+ * have raced with gossip. */
 static void state_ended(struct sl_engine *e, struct sl_sync *sync, bool is_done)
 {
     struct sl_mismatch *m = &sync->mismatch;
     enum sl_store_kind kind = sync->subject->kind;
     (void)is_done;
     m->seen_ns = e->now_ns;
-    if (sync->spans.exchanged == 0 || e->learned[kind] != sync->learned_first)
+    const uint64_t hash = sl_sync_totals(e, sync)->hash;
+    const bool is_stuck =
+        e->refused[kind] > 0 || (sync->spans.exchanged > 0 && hash == m->own_hash);
+    if (!is_stuck || e->learned[kind] != sync->learned_first)
         m->futile = 0;
     else if (m->futile < FUTILE_MAX)
         m->futile++;
+    m->own_hash = hash;
+    e->refused[kind] = 0;
     sl_join_state_ended(e);
 }
 

@@ -72,6 +72,7 @@ struct sl_mismatch {
     uint64_t seen_ns;
     /* Number of latest rows that brought nothing; each doubles the wait. Always 0 for members. */
     uint32_t futile;
+    uint64_t own_hash; /* of this store, when the latest row ended */
 };
 
 /* The peer of an exchange. */
