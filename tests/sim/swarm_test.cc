@@ -89,8 +89,10 @@ TEST(SimSwarm, EverySeedIsAScenarioAndSomeSeedHasEachVerb)
         for (uint32_t i = 0; i < scenario->action_count; i++)
             seen |= 1ull << scenario->actions[i].verb;
     }
+    // Differing files are safe only without cuts, so `edit` has the scenarios owner_files*.
     for (uint32_t verb = 0; sim_verb_name(verb) != nullptr; verb++)
-        EXPECT_TRUE(seen >> verb & 1) << sim_verb_name(verb);
+        EXPECT_EQ(seen >> verb & 1, strcmp(sim_verb_name(verb), "edit") != 0)
+            << sim_verb_name(verb);
 }
 
 // A sanitizer makes seeds slower.
