@@ -117,9 +117,7 @@ void sl_metrics_show(const struct sl_node_stats *stats, sl_metric_fn show, void 
     }
 }
 
-/* ---- reading ---- */
-
-/* Reads a node's figures while others write them. */
+/* ---- reading a node's figures while other threads write them ---- */
 
 void sl_metrics_add(void *sum, const void *counters, size_t bytes)
 {

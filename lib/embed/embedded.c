@@ -14,9 +14,7 @@
 #include "lib/embed/spare.h"
 #include "lib/starling/node.h"
 
-/* ---- the engine's host ---- */
-
-/* The host functions of the engine, implemented with the embedder's functions. */
+/* ---- the engine's host, made of the embedder's functions ---- */
 
 static bool host_lend(void *context, struct sl_buffer *buffer)
 {
@@ -166,7 +164,7 @@ unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, un
     return to.count;
 }
 
-/* ---- handle ---- */
+/* ---- handles, which stay readable after their end ---- */
 
 #define ANONYMOUS (MAP_PRIVATE | MAP_ANONYMOUS)
 
@@ -182,9 +180,7 @@ void sl_handle_end(void *handle, size_t bytes)
         memset(handle, 0, bytes);
 }
 
-/* ---- creation ---- */
-
-/* A node's memory, its beginning and end. */
+/* ---- a node's memory, its beginning and its end ---- */
 
 static int check_functions(const struct sl_node_options *o, char *why)
 {
@@ -344,7 +340,7 @@ static void node_end(struct sl_node *node)
     end(node, node->own->trust);
 }
 
-/* ---- embedded ---- */
+/* ---- the embedder's calls into a running node ---- */
 
 /* The node calls `send` and others while it works. If one of these called the node, or handed a
  * frame to another node that answers at once, its tables would change in the middle of an

@@ -92,13 +92,10 @@ void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket)
 int sl_node_run(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
                 uint32_t bytes);
 
-/* ---- handle ---- */
-
-/* Memory for an object whose address a program keeps. After the object's end the address stays
- * readable and shows only zeros, so a call that comes too late is an error and no crash. An ended
- * handle takes address space, but no memory. */
-
-/* Returns zeroed memory; NULL: there is none. */
+/* A handle is memory for an object whose address a program keeps. After the object's end the
+ * address stays readable and shows only zeros, so a call that comes too late is an error and no
+ * crash. An ended handle takes address space, but no memory. Returns zeroed memory; NULL: there is
+ * none. */
 void *sl_handle_create(size_t bytes);
 
 void sl_handle_end(void *handle, size_t bytes);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* A pool has the members that are up, and silent ones while the node cannot know whether the
+ * silence is theirs or its own. */
 #include <errno.h>
 #include <string.h>
 
@@ -304,14 +306,9 @@ const struct sl_pool_member *sl_pool_members(const struct sl_pool *pool, unsigne
     return view != NULL ? view->list->members : NULL;
 }
 
-/* ---- collecting members ---- */
-
-/* Which members belong into a pool: those that are up, and silent ones while the node cannot know
- * whether the silence is theirs or its own. */
+/* ---- which members belong into a pool ---- */
 
 #define STEP_MEMBERS 16 /* each may cost several misses of the cache */
-
-/* ---- silence ---- */
 
 /* A node whose own frames are lost still receives some, so the engine does not call it cut off.
  * A node that is in the pool itself can do the work, and must if it is the last survivor. */
@@ -354,7 +351,7 @@ static enum sl_pool_verdict pool_judge(struct sl_pool_silence *s, const struct s
     return contact.answered_ns > s->grown_ns ? SL_POOL_SETTLE : SL_POOL_LEAVE_OUT;
 }
 
-/* ---- one member ---- */
+/* ---- collecting one member ---- */
 
 static bool has_tag(const struct sl_pool *pool, uint64_t id)
 {
@@ -417,7 +414,7 @@ static void look_at(struct sl_pool *pool, const struct sl_engine *engine, const 
     }
 }
 
-/* ---- all members ---- */
+/* ---- collecting all members ---- */
 
 /* Members of the settled list that the node has forgotten, or does not know yet, are silent. Passes
  * those with an id below `id`. false: some are left, because `*most` is used up. */
@@ -447,9 +444,7 @@ static bool pool_collect(struct sl_pool *pool, const struct sl_engine *engine)
     return found < STEP_MEMBERS && pass_unknown(pool, UINT64_MAX, &most);
 }
 
-/* ---- refreshing ---- */
-
-/* A pool's next view is built in steps, because the caller may be a packet loop. */
+/* ---- the next view is built in steps, because the caller may be a packet loop ---- */
 
 /* Each of these takes about 10 us. */
 #define STEP_CLEARED 16384u /* places, and buckets */

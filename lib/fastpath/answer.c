@@ -185,9 +185,7 @@ enum sl_verdict sl_pass_answer_pull(struct sl_pass *pass)
     return sl_pass_answer(pass, SL_FRAME_GOSSIP, length_bytes, SL_CLASS_MEMBERSHIP);
 }
 
-/* ---- relaying ---- */
-
-/* Probes of others that this node helps with. */
+/* ---- relaying the probes of other nodes ---- */
 
 /* A PING stays in the plane of its request if it can, because that plane has just worked. */
 static struct sl_endpoint address_of(const struct sl_pass *pass, uint8_t type, uint32_t slot,

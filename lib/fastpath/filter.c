@@ -5,9 +5,7 @@
 #include "lib/wire/record_body.h"
 #include "lib/wire/state_record.h"
 
-/* ---- records of state ---- */
-
-/* Records of members' state, which lie between those about members and parcels. */
+/* ---- records of members' state, which lie between those about members and parcels ---- */
 
 /* Least time between two summaries of a kind that the engine gets, because every frame of state has
  * one. */
@@ -125,7 +123,7 @@ static const uint8_t *pass_filter_state(struct sl_pass *pass, const uint8_t *at,
     }
 }
 
-/* ---- filter ---- */
+/* ---- records about members, and the pass over a whole frame ---- */
 
 /* A claim with another address than this node's is another node's, whatever its incarnation. */
 static bool is_foreign_claim(const struct sl_fast *fast, const struct sl_record_prefix *record)

@@ -71,7 +71,8 @@ static inline bool sl_pass_sender_is_proven(struct sl_pass *pass)
    malformed, and nothing outside the pass was changed. */
 bool sl_pass_filter(struct sl_pass *pass);
 
-/* lease.c: takes a GOSSIP whose first record is one of leases. DONE: the engine is to get it. */
+/* modules/lease/lane.c: takes a GOSSIP whose first record is one of leases. DONE: the engine is to
+ * get it. */
 enum sl_verdict sl_pass_take_lease(struct sl_pass *pass);
 
 /* Relays another node's probe to the member to_id, with this node's header. */

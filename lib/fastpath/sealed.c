@@ -78,7 +78,7 @@ static void take_old_counter(const struct sl_fast *fast, const struct sl_lane *l
         sl_life_note_too_late(lane->seal->node, body.lane_counter, lane->seal->heard.now_s, sign);
 }
 
-/* ---- the stages ---- */
+/* ---- the stages of a received frame ---- */
 
 /* Refuses what a member sends beyond its share, before it is opened. */
 static inline bool is_over_share(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
@@ -136,10 +136,7 @@ void sl_sealed_note_key(const struct sl_seal *seal, struct sl_input *input)
         input->is_by_group = (input->header.lane & SL_LANE_PAIR) == 0;
 }
 
-/* ---- sealing ---- */
-
-/* The stage "seal" of a lane that has keys. An answer or relay is sealed with a pair's key if the
- * received frame was. */
+/* ---- the stage "seal": an answer or relay uses a pair's key if the received frame did ---- */
 
 static inline bool is_of_pair(const struct sl_header *header)
 {

@@ -118,7 +118,7 @@ uint64_t sim_percentile(uint64_t *values, uint32_t count, uint32_t percentile)
     return values[rank == 0 ? 0 : rank - 1];
 }
 
-/* ---- times ---- */
+/* ---- lists of measured times ---- */
 
 void sim_times_add(struct sim_times *times, uint64_t took_ns)
 {

@@ -216,9 +216,7 @@ void sim_lie_of_member(struct sim_lie *l)
     l->length_bytes += kinds[i].write(l, kinds[i].status);
 }
 
-/* ---- notes ---- */
-
-/* A liar's records that concern one frame alone: reports, comparisons, notes and samples. */
+/* ---- records that concern one frame alone: reports, comparisons, notes and samples ---- */
 
 static uint8_t draw_store(struct sim_lie *l)
 {

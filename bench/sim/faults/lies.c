@@ -9,7 +9,7 @@
 #include "lib/fastpath/lane.h"
 #include "lib/wire/frame.h"
 
-/* ---- forged records ---- */
+/* ---- single forged records ---- */
 
 /* Writes the header of a gossip frame from `sender_id`. Returns the offset of its records. */
 static uint32_t gossip_begin(struct sim_world *w, uint64_t sender_id, uint64_t boot_salt)
@@ -87,7 +87,7 @@ void sim_forge(struct sim_world *w, const struct sim_action *a)
     free(receivers);
 }
 
-/* ---- lies ---- */
+/* ---- nodes that keep sending false accusations ---- */
 
 #define LIES_PER_FRAME 8
 

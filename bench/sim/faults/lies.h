@@ -37,8 +37,6 @@ void sim_lies_run(struct sim_world *world);
 
 /* ---- one false record, in a member's name or from an unknown address ---- */
 
-struct sim_world;
-
 /* Sends a forged record about each member of the action's set to each of its running receivers. */
 void sim_forge(struct sim_world *world, const struct sim_action *action);
 

@@ -13,10 +13,7 @@
 #include "lib/api/user_event.h"
 #include "lib/modules/aggregate/aggregate.h"
 
-/* ---- users ---- */
-
-/* Actions of a node's users: leave, claim the identity anew, remove a member, write soft state, and
- * send events. */
+/* ---- actions of a node's users: leaves, new claims, removals, soft state, events ---- */
 
 /* Keys that take turns are counted from the action's first time on. */
 static void write_key(const struct sim_world *w, const struct sim_action *a, uint32_t time,

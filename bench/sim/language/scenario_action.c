@@ -316,7 +316,7 @@ static bool parse_of_owners(struct sim_words *w, struct sim_scenario *s, struct 
             sim_take_node(w, s, "the node whose operator moves the groups", &a->from));
 }
 
-/* ---- parses the authority's decisions, and the faults of its store ---- */
+/* ---- the authority's decisions, and the faults of its store ---- */
 
 static bool is_there(struct sim_words *w, const struct sim_scenario *s)
 {

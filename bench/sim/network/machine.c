@@ -6,10 +6,7 @@
 #include "bench/sim/node/node.h"
 #include "bench/sim/world/world.h"
 
-/* ---- the clock ---- */
-
-/* Clocks that run faster or slower than the world's. Integers only, so every compiler gives the
- * same result. */
+/* ---- drifting clocks, in integers so that every compiler gives the same result ---- */
 
 #define PPM 1000000u
 
@@ -92,7 +89,7 @@ void sim_node_settle(struct sim_node *node)
     node->world->directory.entries[node->number].zone = node->next_zone;
 }
 
-/* ---- adds a node's traffic to the run's figures, and checks its byte caps ---- */
+/* ---- a node's traffic: the run's figures, and the check of its byte caps ---- */
 
 #define SECOND_NS 1000000000u
 

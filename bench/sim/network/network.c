@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- places ---- */
+/* ---- places: sets of nodes that the network treats alike ---- */
 
 bool sim_places_create(struct sim_places *p, const uint32_t *zone_of_node, uint32_t node_count,
                        uint32_t zone_count)
@@ -32,7 +32,7 @@ void sim_places_destroy(struct sim_places *p)
     memset(p, 0, sizeof(*p));
 }
 
-/* ---- splitting ---- */
+/* ---- a fault splits places ---- */
 
 static void make_room(struct sim_places *p, uint32_t count)
 {
@@ -100,7 +100,7 @@ void sim_places_split(struct sim_places *p, const uint8_t *set)
     }
 }
 
-/* ---- joining ---- */
+/* ---- places that are alike again are joined ---- */
 
 /* A cut that has ended does not make two ways differ. */
 static bool is_alike(const struct sim_way *a, const struct sim_way *b)
@@ -170,7 +170,7 @@ void sim_places_join(struct sim_places *p)
     }
 }
 
-/* ---- network ---- */
+/* ---- what happens to a packet, and the actions that change it ---- */
 
 int sim_network_create(struct sim_network *n, const struct sim_scenario *s, uint64_t seed)
 {

@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Decides what happens to a packet between two nodes. The timeline sets the faults. */
+/*
+ * Decides what happens to a packet between two nodes. The timeline sets the faults.
+ *
+ * Nodes that the network treats alike share one place: at first a zone, and parts of it once a
+ * fault concerns only some of its nodes. So faults of any nodes do not make packets slower: two
+ * small loads find the way.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -8,12 +14,6 @@
 #include "bench/sim/language/scenario.h"
 
 __BEGIN_DECLS
-
-/* ---- places ---- */
-
-/* Nodes that the network treats alike share one place: at first a zone, and parts of it once a
-   fault concerns only some of its nodes. So faults of any nodes do not make packets slower: two
-   small loads find the way. */
 
 #define SIM_PLACES_MAX 1024
 
@@ -57,8 +57,6 @@ static inline struct sim_way *sim_places_between(const struct sim_places *p, uin
 {
     return sim_places_way(p, p->of_node[from_node], p->of_node[to_node]);
 }
-
-/* ---- network ---- */
 
 struct sim_network {
     struct sim_places places;

@@ -78,7 +78,7 @@ struct sim_packet *sim_packet_queue_take(struct sim_packet_queue *queue)
     return packet;
 }
 
-/* ---- replay ---- */
+/* ---- copies for a replay ---- */
 
 #define SLAB_BYTES 262144u
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Datagrams in flight, from a pool that grows when needed and never shrinks. */
+/* Datagrams in flight, from a pool that grows when needed and never shrinks, and the copies that
+ * replays and liars keep of them. */
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
@@ -46,11 +47,8 @@ void sim_packet_give(struct sim_packet_pool *pool, struct sim_packet *packet);
 void sim_packet_queue_add(struct sim_packet_queue *queue, struct sim_packet *packet);
 struct sim_packet *sim_packet_queue_take(struct sim_packet_queue *queue); /* NULL if empty */
 
-/* ---- replay ---- */
-
 /* Copies of packets that will come once more, long after: stored without padding, first in, first
-   out. A copy that is due before an earlier one waits for it. */
-
+ * out. A copy that is due before an earlier one waits for it. */
 struct sim_old {
     uint64_t due_ns;
     uint32_t from, to; /* nodes */
@@ -73,10 +71,7 @@ const struct sim_old *sim_replay_due(const struct sim_replay *replay, uint64_t n
 void sim_replay_drop(struct sim_replay *replay); /* drops the first copy */
 void sim_replay_destroy(struct sim_replay *replay);
 
-/* ---- the tap ---- */
-
 /* Frames that a liar on the link has seen in the running tick, as they are on the wire. */
-
 #define SIM_TAP_FRAMES 16
 #define SIM_TAP_BYTES  1500
 

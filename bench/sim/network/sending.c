@@ -125,7 +125,7 @@ void sim_world_replay(struct sim_world *w)
     }
 }
 
-/* ---- capture ---- */
+/* ---- capture to a pcap file ---- */
 
 #define PCAP_MAGIC_NS 0xa1b23c4du
 #define PCAP_RAW_IP   101

@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Brings packets from node to node: addresses, the network's decision, and the wheel. */
+/*
+ * Brings packets from node to node: addresses, the network's decision, and the wheel.
+ *
+ * A capture writes everything that one node receives in its first life to a pcap file, as IPv4
+ * packets without checksums. Wireshark and tcpdump read it.
+ */
 #include <stdint.h>
 #include <stdio.h>
 
@@ -31,12 +36,7 @@ void sim_world_send_strange(struct sim_world *world, uint32_t to, const uint8_t 
 /* Sends again the old packets that are due. */
 void sim_world_replay(struct sim_world *world);
 
-/* ---- capture ---- */
-
-/* Writes everything that one node receives in its first life to a pcap file, as IPv4 packets
- * without checksums. Wireshark and tcpdump read it. */
-
-struct sim_world;
+/* ---- capture to a pcap file ---- */
 
 struct sim_capture {
     FILE *file;

@@ -377,11 +377,7 @@ void sim_node_stop(struct sim_node *node)
     note_zone(node, -1);
 }
 
-/* ---- work ---- */
-
-/* The work of a node that runs, is paused or starved. */
-
-/* ---- the engine ---- */
+/* ---- steps of the engine ---- */
 
 static uint64_t due_ns(const struct sim_node *node)
 {

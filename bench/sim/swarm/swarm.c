@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Plays drawn drafts, shrinks those that fail, and reports them. Shrinking is greedy: delta
+ * debugging with a few more kinds of steps (Zeller and Hildebrandt 2002). */
 #include "bench/sim/swarm/swarm.h"
 
 #include <err.h>
@@ -120,10 +122,7 @@ void sim_swarm_play(const char *text, struct sim_verdict *verdict)
         snprintf(verdict->what, sizeof(verdict->what), "the program runs to its end");
 }
 
-/* ---- shrinking ---- */
-
-/* Finds smaller and smaller drafts that still fail, greedily: delta debugging with a few more kinds
-   of steps (Zeller and Hildebrandt 2002). */
+/* ---- shrinking: smaller and smaller drafts that still fail ---- */
 
 /* Any change changes every draw of the run, so a smaller case gets several chances to fail. */
 #define CHANCES 3

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Draws a draft from a seed. */
+/* Draws a draft from a seed. Most drafts have only a few kinds of faults, because many faults at
+ * once can hide each other's effects (swarm testing). */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -36,14 +37,6 @@ static bool draw_chance(struct sim_drawing *d, uint32_t percent)
     return sl_prng_below(&d->prng, 100) < percent;
 }
 
-/* A line of the timeline. */
-void __attribute__((format(printf, 3, 4)))
-sim_draw_once(struct sim_drawing *drawing, uint64_t at_ms, const char *format, ...);
-
-/* A line of the topology. */
-void __attribute__((format(printf, 2, 3)))
-sim_draw_line(struct sim_drawing *drawing, const char *format, ...);
-
 struct sim_draw_kind {
     void (*draw)(struct sim_drawing *drawing);
     uint32_t percent;
@@ -57,7 +50,9 @@ void sim_draft_add(struct sim_draft *draft, const struct sim_draft_event *event)
         draft->events[draft->event_count++] = *event;
 }
 
-void sim_draw_once(struct sim_drawing *d, uint64_t at_ms, const char *format, ...)
+/* Adds a line to the timeline. */
+static void __attribute__((format(printf, 3, 4)))
+draw_once(struct sim_drawing *d, uint64_t at_ms, const char *format, ...)
 {
     struct sim_draft_event event = {.at_ms = at_ms};
     va_list arguments;
@@ -67,7 +62,9 @@ void sim_draw_once(struct sim_drawing *d, uint64_t at_ms, const char *format, ..
     sim_draft_add(d->draft, &event);
 }
 
-void sim_draw_line(struct sim_drawing *d, const char *format, ...)
+/* Adds a line to the topology. */
+static void __attribute__((format(printf, 2, 3)))
+draw_line(struct sim_drawing *d, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
@@ -85,9 +82,8 @@ static void draw_some(struct sim_drawing *d, const struct sim_draw_kind *kinds, 
     }
 }
 
-/* A time among the faults, at least `rest_ms` before their end. A time among the faults, at least
-   `rest_ms` before their end; often in the last seconds, so that healing meets faults that have
-   just begun. */
+/* A time among the faults, at least `rest_ms` before their end; often in the last seconds, so that
+ * healing meets faults that have just begun. */
 static uint64_t draw_moment(struct sim_drawing *d, uint64_t rest_ms)
 {
     uint64_t all = d->draft->faults_ms, last;
@@ -119,8 +115,8 @@ static void draw_node_loss(struct sim_drawing *d)
     static const char *const whose[] = {"n4",        "2 nodes", "n4 -> all",
                                         "all -> n3", "n3 n4",   "5% -> all"};
     uint64_t most = d->draft->promises ? d->terrain->loss_percent / 2 : 90;
-    sim_draw_once(d, draw_moment(d, 0), "loss %" PRIu64 "%% %s", draw_between(d, 0, most),
-                  whose[draw_between(d, 0, 5)]);
+    draw_once(d, draw_moment(d, 0), "loss %" PRIu64 "%% %s", draw_between(d, 0, most),
+              whose[draw_between(d, 0, 5)]);
 }
 
 /* One set of nodes has several faults, one after the other. */
@@ -128,18 +124,18 @@ static void draw_bad_nodes(struct sim_drawing *d)
 {
     uint64_t most = d->draft->promises ? d->terrain->loss_percent / 2 : 90;
     uint64_t at_ms = draw_moment(d, 2000);
-    sim_draw_once(d, at_ms, "pick bad %" PRIu64 " nodes", draw_between(d, 1, 3));
-    sim_draw_once(d, at_ms, "loss %" PRIu64 "%% bad", draw_between(d, 0, most));
+    draw_once(d, at_ms, "pick bad %" PRIu64 " nodes", draw_between(d, 1, 3));
+    draw_once(d, at_ms, "loss %" PRIu64 "%% bad", draw_between(d, 0, most));
     if (draw_chance(d, 50))
-        sim_draw_once(d, at_ms + draw_between(d, 0, 800), "crash bad over %" PRIu64 "ms",
-                      draw_between(d, 0, 500));
-    sim_draw_once(d, at_ms + draw_between(d, 1400, 1900), "restart bad");
+        draw_once(d, at_ms + draw_between(d, 0, 800), "crash bad over %" PRIu64 "ms",
+                  draw_between(d, 0, 500));
+    draw_once(d, at_ms + draw_between(d, 1400, 1900), "restart bad");
 }
 
 static void draw_node_mtu(struct sim_drawing *d)
 {
-    sim_draw_once(d, draw_moment(d, 0), "mtu %" PRIu64 " %s", draw_between(d, 300, 1400),
-                  draw_chance(d, 50) ? "n4" : "n3 -> all");
+    draw_once(d, draw_moment(d, 0), "mtu %" PRIu64 " %s", draw_between(d, 300, 1400),
+              draw_chance(d, 50) ? "n4" : "n3 -> all");
 }
 
 static void draw_node_cut(struct sim_drawing *d)
@@ -147,8 +143,8 @@ static void draw_node_cut(struct sim_drawing *d)
     static const char *const whose[] = {"n4", "3 nodes", "all -> n4", "n3-n4 -> all", "n3 n4"};
     uint64_t long_ms = draw_between(d, 500, d->draft->faults_ms - 1000);
     uint64_t at_ms = draw_moment(d, long_ms);
-    sim_draw_once(d, at_ms, "cut %s", whose[draw_between(d, 0, 4)]);
-    sim_draw_once(d, at_ms + long_ms, "heal%s", draw_chance(d, 30) ? " n4" : "");
+    draw_once(d, at_ms, "cut %s", whose[draw_between(d, 0, 4)]);
+    draw_once(d, at_ms + long_ms, "heal%s", draw_chance(d, 30) ? " n4" : "");
 }
 
 /* Changes the topology's delays until the faults end. */
@@ -156,45 +152,45 @@ static void draw_delays(struct sim_drawing *d)
 {
     bool mild = d->draft->promises;
     uint64_t most_us = mild ? 2ull * d->terrain->near_rtt_us : 3000ull * d->terrain->far_rtt_ms;
-    sim_draw_once(d, draw_moment(d, 0), "rtt %s%" PRIu64 "us", draw_chance(d, 50) ? "n4 " : "",
-                  draw_between(d, 100, most_us));
+    draw_once(d, draw_moment(d, 0), "rtt %s%" PRIu64 "us", draw_chance(d, 50) ? "n4 " : "",
+              draw_between(d, 100, most_us));
     if (draw_chance(d, 50))
-        sim_draw_once(d, draw_moment(d, 0), "delay n3 -> all %" PRIu64 "us jitter %" PRIu64 "us",
-                      draw_between(d, 100, most_us), draw_between(d, 0, most_us / 10));
+        draw_once(d, draw_moment(d, 0), "delay n3 -> all %" PRIu64 "us jitter %" PRIu64 "us",
+                  draw_between(d, 100, most_us), draw_between(d, 0, most_us / 10));
 }
 
 /* A bad crystal is off by 0.01 %. */
 static void draw_drift(struct sim_drawing *d)
 {
-    sim_draw_once(d, draw_moment(d, 0), "drift 20%% by 0.0%" PRIu64 "%% %s", draw_between(d, 1, 9),
-                  draw_chance(d, 50) ? "faster" : "slower");
+    draw_once(d, draw_moment(d, 0), "drift 20%% by 0.0%" PRIu64 "%% %s", draw_between(d, 1, 9),
+              draw_chance(d, 50) ? "faster" : "slower");
 }
 
 static void draw_forged(struct sim_drawing *d)
 {
     static const char *const statuses[] = {"alive", "suspect", "dead"};
     static const char *const senders[] = {"n4", "stranger"};
-    sim_draw_once(d, draw_moment(d, 2000), "forge %s of 2 nodes up %" PRIu64 " from %s",
-                  statuses[draw_between(d, 0, 2)], draw_between(d, 0, 3),
-                  senders[draw_between(d, 0, 1)]);
+    draw_once(d, draw_moment(d, 2000), "forge %s of 2 nodes up %" PRIu64 " from %s",
+              statuses[draw_between(d, 0, 2)], draw_between(d, 0, 3),
+              senders[draw_between(d, 0, 1)]);
 }
 
 /* The node returns at another address, maybe before any other node has missed it. */
 static void draw_move(struct sim_drawing *d)
 {
     uint64_t at_ms = draw_moment(d, 2000);
-    sim_draw_once(d, at_ms, "crash n4");
+    draw_once(d, at_ms, "crash n4");
     if (d->draft->zone_count > 1 && draw_chance(d, 30))
-        sim_draw_once(d, at_ms, "move n4 to zone z2");
+        draw_once(d, at_ms, "move n4 to zone z2");
     else
-        sim_draw_once(d, at_ms, "move n4");
-    sim_draw_once(d, at_ms + draw_between(d, 100, 1800), "restart n4");
+        draw_once(d, at_ms, "move n4");
+    draw_once(d, at_ms + draw_between(d, 100, 1800), "restart n4");
 }
 
 /* Removes all that are dead or have left in n4's view: after a cut, living members too. */
 static void draw_removal(struct sim_drawing *d)
 {
-    sim_draw_once(d, draw_moment(d, 0), "remove all by n4");
+    draw_once(d, draw_moment(d, 0), "remove all by n4");
 }
 
 static const struct sim_draw_kind of_nodes[] = {
@@ -209,12 +205,7 @@ static void draw_node_faults(struct sim_drawing *d)
     draw_some(d, of_nodes, sizeof(of_nodes) / sizeof(of_nodes[0]));
 }
 
-/* ---- faults ---- */
-
-/* Most drafts have only a few kinds of faults, because many faults at once can hide each other's
-   effects (swarm testing). */
-
-/* ---- faults ---- */
+/* ---- the other faults ---- */
 
 static void draw_loss(struct sim_drawing *d)
 {
@@ -223,34 +214,34 @@ static void draw_loss(struct sim_drawing *d)
         uint64_t percent = draw_between(d, 0, most);
         uint64_t at_ms = draw_chance(d, 50) ? 0 : draw_moment(d, 0);
         if (d->draft->zone_count > 1 && draw_chance(d, 30))
-            sim_draw_once(d, at_ms, "loss %" PRIu64 "%% z1 z2", percent);
+            draw_once(d, at_ms, "loss %" PRIu64 "%% z1 z2", percent);
         else
-            sim_draw_once(d, at_ms, "loss %" PRIu64 "%%", percent);
+            draw_once(d, at_ms, "loss %" PRIu64 "%%", percent);
     }
 }
 
 static void draw_duplicates(struct sim_drawing *d)
 {
-    sim_draw_once(d, draw_moment(d, 0), "duplicate %" PRIu64 "%%", draw_between(d, 1, 20));
+    draw_once(d, draw_moment(d, 0), "duplicate %" PRIu64 "%%", draw_between(d, 1, 20));
 }
 
 static void draw_reorder(struct sim_drawing *d)
 {
     uint64_t most_ms = d->terrain->pause_ms / (d->draft->promises ? 10 : 1);
-    sim_draw_once(d, draw_moment(d, 0), "reorder %" PRIu64 "%% by %" PRIu64 "ms",
-                  draw_between(d, 1, 20), draw_between(d, 1, most_ms));
+    draw_once(d, draw_moment(d, 0), "reorder %" PRIu64 "%% by %" PRIu64 "ms",
+              draw_between(d, 1, 20), draw_between(d, 1, most_ms));
 }
 
 static void draw_replay(struct sim_drawing *d)
 {
-    sim_draw_once(d, draw_moment(d, 0), "replay %" PRIu64 "%% after %" PRIu64 "ms",
-                  draw_between(d, 1, 5), draw_between(d, 100, d->draft->faults_ms));
+    draw_once(d, draw_moment(d, 0), "replay %" PRIu64 "%% after %" PRIu64 "ms",
+              draw_between(d, 1, 5), draw_between(d, 100, d->draft->faults_ms));
 }
 
 static void draw_corruption(struct sim_drawing *d)
 {
-    sim_draw_once(d, draw_moment(d, 0), "corrupt %" PRIu64 "%%",
-                  draw_between(d, 1, d->draft->promises ? 1 : 5));
+    draw_once(d, draw_moment(d, 0), "corrupt %" PRIu64 "%%",
+              draw_between(d, 1, d->draft->promises ? 1 : 5));
 }
 
 /* A pair of nodes loses everything for a while, but others do not, so helpers reach the target. */
@@ -258,14 +249,14 @@ static void draw_bursts(struct sim_drawing *d)
 {
     bool mild = d->draft->promises;
     uint64_t most_ms = d->terrain->pause_ms / (mild ? 10 : 1) + 1;
-    sim_draw_once(d, draw_moment(d, 0), "burst %" PRIu64 "%% for %" PRIu64 "ms",
-                  draw_between(d, 1, mild ? 1 : 10), draw_between(d, 1, most_ms));
+    draw_once(d, draw_moment(d, 0), "burst %" PRIu64 "%% for %" PRIu64 "ms",
+              draw_between(d, 1, mild ? 1 : 10), draw_between(d, 1, most_ms));
 }
 
 /* At the least, room for one long record. */
 static void draw_mtu(struct sim_drawing *d)
 {
-    sim_draw_once(d, draw_moment(d, 0), "mtu %" PRIu64, draw_between(d, 300, 1400));
+    draw_once(d, draw_moment(d, 0), "mtu %" PRIu64, draw_between(d, 300, 1400));
 }
 
 /* A clogged node is rightly declared dead. */
@@ -274,23 +265,23 @@ static void draw_clog(struct sim_drawing *d)
     if (d->draft->promises)
         return;
     uint64_t for_ms = draw_between(d, 1000, d->draft->faults_ms);
-    sim_draw_once(d, draw_moment(d, for_ms), "clog %" PRIu64 " nodes for %" PRIu64 "ms",
-                  draw_between(d, 1, 5), for_ms);
+    draw_once(d, draw_moment(d, for_ms), "clog %" PRIu64 " nodes for %" PRIu64 "ms",
+              draw_between(d, 1, 5), for_ms);
 }
 
 /* The node polls more rarely than the tolerated pause, and its ring overflows at times. */
 static void draw_starving(struct sim_drawing *d)
 {
     uint64_t for_ms = draw_between(d, 1000, d->draft->faults_ms), at_ms = draw_moment(d, for_ms);
-    sim_draw_once(d, at_ms, "ring n4 to %" PRIu64 " packets", draw_between(d, 1, 100));
-    sim_draw_once(d, at_ms, "starve n4 to %" PRIu64 "%% for %" PRIu64 "ms", draw_between(d, 5, 50),
-                  for_ms);
+    draw_once(d, at_ms, "ring n4 to %" PRIu64 " packets", draw_between(d, 1, 100));
+    draw_once(d, at_ms, "starve n4 to %" PRIu64 "%% for %" PRIu64 "ms", draw_between(d, 5, 50),
+              for_ms);
 }
 
 static void draw_lies(struct sim_drawing *d)
 {
     uint64_t for_ms = draw_between(d, 100, 2000);
-    sim_draw_once(d, draw_moment(d, for_ms), "lie n4 for %" PRIu64 "ms", for_ms);
+    draw_once(d, draw_moment(d, for_ms), "lie n4 for %" PRIu64 "ms", for_ms);
 }
 
 static void draw_pauses(struct sim_drawing *d)
@@ -298,8 +289,8 @@ static void draw_pauses(struct sim_drawing *d)
     bool mild = d->draft->promises;
     uint64_t most_ms = (uint64_t)d->terrain->pause_ms * (mild ? 1 : 8);
     uint64_t for_ms = draw_between(d, most_ms / 10, most_ms);
-    sim_draw_once(d, draw_moment(d, for_ms), "pause %" PRIu64 "%% for %" PRIu64 "ms",
-                  draw_between(d, 1, mild ? 5 : 40), for_ms);
+    draw_once(d, draw_moment(d, for_ms), "pause %" PRIu64 "%% for %" PRIu64 "ms",
+              draw_between(d, 1, mild ? 5 : 40), for_ms);
     if (draw_chance(d, 60))
         draw_repeat(d, draw_between(d, mild ? 5ull * d->terrain->pause_ms : for_ms, 10 * most_ms),
                     for_ms);
@@ -310,42 +301,42 @@ static void draw_crashes(struct sim_drawing *d)
 {
     uint64_t at_ms = draw_moment(d, 2000);
     if (draw_chance(d, 50))
-        sim_draw_once(d, at_ms, "crash %" PRIu64 "%%",
-                      draw_between(d, 1, d->draft->promises ? 10 : 40));
+        draw_once(d, at_ms, "crash %" PRIu64 "%%",
+                  draw_between(d, 1, d->draft->promises ? 10 : 40));
     else
-        sim_draw_once(d, at_ms, "crash %" PRIu64 " nodes", draw_between(d, 1, 3));
+        draw_once(d, at_ms, "crash %" PRIu64 " nodes", draw_between(d, 1, 3));
     if (draw_chance(d, 60))
-        sim_draw_once(d, at_ms + draw_between(d, 100, d->draft->faults_ms - at_ms - 200),
-                      "restart crashed");
+        draw_once(d, at_ms + draw_between(d, 100, d->draft->faults_ms - at_ms - 200),
+                  "restart crashed");
 }
 
 static void draw_churn(struct sim_drawing *d)
 {
     uint64_t every_ms = draw_between(d, 500, 10000);
     uint64_t at_ms = draw_moment(d, 2 * every_ms);
-    sim_draw_once(d, at_ms, "crash 1 nodes");
+    draw_once(d, at_ms, "crash 1 nodes");
     draw_repeat(d, every_ms, 0);
-    sim_draw_once(d, at_ms + draw_between(d, 1, every_ms), "restart crashed");
+    draw_once(d, at_ms + draw_between(d, 1, every_ms), "restart crashed");
     draw_repeat(d, every_ms, 0);
 }
 
 static void draw_lost_seeds(struct sim_drawing *d)
 {
     uint64_t at_ms = draw_moment(d, 2000);
-    sim_draw_once(d, at_ms, "crash n1-n3");
-    sim_draw_once(d, at_ms + draw_between(d, 100, 1800), "restart n1-n3");
+    draw_once(d, at_ms, "crash n1-n3");
+    draw_once(d, at_ms + draw_between(d, 100, 1800), "restart n1-n3");
 }
 
 static void draw_leaves(struct sim_drawing *d)
 {
-    sim_draw_once(d, draw_moment(d, 0), "leave %" PRIu64 " nodes", draw_between(d, 1, 3));
+    draw_once(d, draw_moment(d, 0), "leave %" PRIu64 " nodes", draw_between(d, 1, 3));
     if (draw_chance(d, 30))
-        sim_draw_once(d, draw_moment(d, 0), "leave n4");
+        draw_once(d, draw_moment(d, 0), "leave n4");
 }
 
 static void draw_updates(struct sim_drawing *d)
 {
-    sim_draw_once(d, draw_moment(d, 0), "update %" PRIu64 " nodes", draw_between(d, 1, 5));
+    draw_once(d, draw_moment(d, 0), "update %" PRIu64 " nodes", draw_between(d, 1, 5));
     if (draw_chance(d, 50))
         draw_repeat(d, draw_between(d, 100, 5000), 0);
 }
@@ -355,10 +346,10 @@ static void draw_clock(struct sim_drawing *d)
 {
     uint64_t at_ms = draw_moment(d, 2000);
     bool back = !d->draft->promises && draw_chance(d, 50);
-    sim_draw_once(d, at_ms, "clock n4 %s %" PRIu64 "s", back ? "back" : "forward",
-                  draw_between(d, 1, 3600));
-    sim_draw_once(d, at_ms, "crash n4");
-    sim_draw_once(d, at_ms + draw_between(d, 100, 1800), "restart n4");
+    draw_once(d, at_ms, "clock n4 %s %" PRIu64 "s", back ? "back" : "forward",
+              draw_between(d, 1, 3600));
+    draw_once(d, at_ms, "crash n4");
+    draw_once(d, at_ms + draw_between(d, 100, 1800), "restart n4");
 }
 
 static void draw_cut(struct sim_drawing *d)
@@ -368,22 +359,22 @@ static void draw_cut(struct sim_drawing *d)
     uint64_t long_ms = draw_between(d, 500, d->draft->faults_ms - 1000);
     uint64_t at_ms = draw_moment(d, long_ms);
     if (draw_chance(d, 40))
-        sim_draw_once(d, at_ms, "cut z%" PRIu64, from);
+        draw_once(d, at_ms, "cut z%" PRIu64, from);
     else
-        sim_draw_once(d, at_ms, "cut z%" PRIu64 " %sz%" PRIu64, from,
-                      draw_chance(d, 50) ? "-> " : "", to);
+        draw_once(d, at_ms, "cut z%" PRIu64 " %sz%" PRIu64, from, draw_chance(d, 50) ? "-> " : "",
+                  to);
     if (draw_chance(d, 30))
-        sim_draw_once(d, at_ms + long_ms, "heal z%" PRIu64 " z%" PRIu64, from, to);
+        draw_once(d, at_ms + long_ms, "heal z%" PRIu64 " z%" PRIu64, from, to);
     else
-        sim_draw_once(d, at_ms + long_ms, "heal");
+        draw_once(d, at_ms + long_ms, "heal");
 }
 
 static void draw_repeated_cuts(struct sim_drawing *d)
 {
     const uint64_t each_ms = d->draft->faults_ms / draw_between(d, 3, 6);
-    sim_draw_once(d, each_ms / 4, "cut n1-n4");
+    draw_once(d, each_ms / 4, "cut n1-n4");
     draw_repeat(d, each_ms, 0);
-    sim_draw_once(d, each_ms, "heal");
+    draw_once(d, each_ms, "heal");
     draw_repeat(d, each_ms, 0);
 }
 
@@ -392,7 +383,7 @@ static void draw_repeated_cuts(struct sim_drawing *d)
 static void draw_flows(struct sim_drawing *d)
 {
     if (!d->draft->promises)
-        sim_draw_once(d, draw_moment(d, 0), "flows %" PRIu64 "%%", draw_between(d, 1, 25));
+        draw_once(d, draw_moment(d, 0), "flows %" PRIu64 "%%", draw_between(d, 1, 25));
 }
 
 static const struct sim_draw_kind of_all[] = {
@@ -411,7 +402,7 @@ static void draw_faults(struct sim_drawing *d)
     if (!pauses || !mild) /* nothing is promised for pauses together with much loss */
         draw_loss(d);
     else
-        sim_draw_once(d, 0, "loss %" PRIu64 "%%", draw_between(d, 0, d->terrain->paused_percent));
+        draw_once(d, 0, "loss %" PRIu64 "%%", draw_between(d, 0, d->terrain->paused_percent));
     if (pauses)
         draw_pauses(d);
     draw_some(d, of_all, sizeof(of_all) / sizeof(of_all[0]));
@@ -420,23 +411,20 @@ static void draw_faults(struct sim_drawing *d)
     draw_node_faults(d);
 }
 
-/* ---- groups ---- */
-
-/* Groups, and the faults that concern only them. They are drawn last, so that they change nothing
- * else of a seed's draft. */
+/* ---- groups and their faults: drawn last, so they change nothing else of a seed's draft ---- */
 
 static void draw_hand(struct sim_drawing *d)
 {
-    sim_draw_once(d, draw_moment(d, 0), "hand n%" PRIu64 "%s", draw_between(d, 1, 4),
-                  draw_chance(d, 50) ? " by n3" : "");
+    draw_once(d, draw_moment(d, 0), "hand n%" PRIu64 "%s", draw_between(d, 1, 4),
+              draw_chance(d, 50) ? " by n3" : "");
     draw_repeat(d, draw_between(d, 100, 3000), 0);
 }
 
 static void draw_unfit(struct sim_drawing *d)
 {
-    sim_draw_once(d, draw_moment(d, 0), "unfit owners");
+    draw_once(d, draw_moment(d, 0), "unfit owners");
     draw_repeat(d, draw_between(d, 200, 3000), 0);
-    sim_draw_once(d, draw_moment(d, 0), "fit n1-n4");
+    draw_once(d, draw_moment(d, 0), "fit n1-n4");
     draw_repeat(d, draw_between(d, 200, 3000), 0);
 }
 
@@ -446,14 +434,14 @@ static void draw_freeze(struct sim_drawing *d)
     const bool has_sessions =
         strncmp(d->draft->lines[0], "bfd", 3) == 0; /* their bounds need clocks that run */
     if (!d->draft->promises && !has_sessions)
-        sim_draw_once(d, draw_moment(d, long_ms), "freeze owners for %" PRIu64 "ms", long_ms);
+        draw_once(d, draw_moment(d, long_ms), "freeze owners for %" PRIu64 "ms", long_ms);
 }
 
 /* The list can change 4 s after the witnesses have started. */
 static void draw_relist(struct sim_drawing *d)
 {
-    sim_draw_line(d, "witnesses n1-n4");
-    sim_draw_once(d, draw_moment(d, 0), "relist n1-n4");
+    draw_line(d, "witnesses n1-n4");
+    draw_once(d, draw_moment(d, 0), "relist n1-n4");
     draw_repeat(d, draw_between(d, 200, 3000), 0);
 }
 
@@ -464,18 +452,16 @@ static void draw_owners(struct sim_drawing *d)
         {draw_freeze, 30}, {draw_hand, 50}, {draw_unfit, 40}, {draw_relist, 25}};
     if (!draw_chance(d, 40))
         return;
-    sim_draw_line(d, "witnesses n1-n3");
+    draw_line(d, "witnesses n1-n3");
     const bool takes_back = draw_chance(d, 30);
     const uint64_t count = draw_between(d, 1, 20);
-    sim_draw_line(d, "group a*%" PRIu64 " n4,n1-n2%s%s", count, count % 2 ? " changing" : "",
-                  takes_back ? " back 1s" : "");
-    sim_draw_line(d, "group b n2-n3%s", draw_chance(d, 50) ? " any" : "");
+    draw_line(d, "group a*%" PRIu64 " n4,n1-n2%s%s", count, count % 2 ? " changing" : "",
+              takes_back ? " back 1s" : "");
+    draw_line(d, "group b n2-n3%s", draw_chance(d, 50) ? " any" : "");
     draw_some(d, kinds, sizeof(kinds) / sizeof(kinds[0]));
 }
 
-/* ---- planes ---- */
-
-/* Draws a second plane and its faults. One plane at a time has a fault, so all promises hold. */
+/* ---- a second plane: one plane at a time has a fault, so all promises hold ---- */
 
 #define EPISODES_MAX 3
 /* Time in which a plane is sound before the other one fails. */
@@ -488,12 +474,12 @@ static void draw_episode(struct sim_drawing *d, char plane, uint64_t from_ms, ui
     static const char *const cables[] = {"n1", "n4", "n1-n3", "25%"};
     const bool is_cable = draw_chance(d, 25);
     if (is_cable)
-        sim_draw_once(d, from_ms, "unplug %c %s", plane,
-                      cables[draw_between(d, 0, sizeof(cables) / sizeof(cables[0]) - 1)]);
+        draw_once(d, from_ms, "unplug %c %s", plane,
+                  cables[draw_between(d, 0, sizeof(cables) / sizeof(cables[0]) - 1)]);
     else
-        sim_draw_once(d, from_ms, "block %c %s", plane,
-                      ways[draw_between(d, 0, sizeof(ways) / sizeof(ways[0]) - 1)]);
-    sim_draw_once(d, until_ms, "%s %c", is_cable ? "plug" : "unblock", plane);
+        draw_once(d, from_ms, "block %c %s", plane,
+                  ways[draw_between(d, 0, sizeof(ways) / sizeof(ways[0]) - 1)]);
+    draw_once(d, until_ms, "%s %c", is_cable ? "plug" : "unblock", plane);
 }
 
 /* A second plane in this share of the drafts, and faults of one plane at a time. */
@@ -523,15 +509,15 @@ static const char *const whose[] = {"1 nodes", "5 nodes", "n4", "all"};
 static void draw_writes(struct sim_drawing *d)
 {
     uint64_t keys = draw_between(d, 1, 30);
-    sim_draw_once(d, draw_moment(d, 0), "set %s load*%" PRIu64 " of %" PRIu64 " bytes",
-                  whose[draw_between(d, 0, 3)], keys, draw_between(d, 0, 100));
+    draw_once(d, draw_moment(d, 0), "set %s load*%" PRIu64 " of %" PRIu64 " bytes",
+              whose[draw_between(d, 0, 3)], keys, draw_between(d, 0, 100));
     draw_repeat(d, draw_between(d, 20, 2000), 0);
 }
 
 static void draw_expiry(struct sim_drawing *d)
 {
-    sim_draw_once(d, draw_moment(d, 0), "set %s lease*3 for %" PRIu64 "ms 3 times",
-                  whose[draw_between(d, 0, 3)], draw_between(d, 1, 5000));
+    draw_once(d, draw_moment(d, 0), "set %s lease*3 for %" PRIu64 "ms 3 times",
+              whose[draw_between(d, 0, 3)], draw_between(d, 1, 5000));
     draw_repeat(d, draw_between(d, 500, 5000), 0);
 }
 
@@ -540,23 +526,23 @@ static void draw_deletions(struct sim_drawing *d)
 {
     uint64_t at_ms = draw_moment(d, 2000);
     const char *who = whose[draw_between(d, 2, 3)];
-    sim_draw_once(d, at_ms, "set %s queue*40 40 times", who);
-    sim_draw_once(d, at_ms + draw_between(d, 1, 1900), "delete %s queue*40 %" PRIu64 " times", who,
-                  draw_between(d, 1, 40));
+    draw_once(d, at_ms, "set %s queue*40 40 times", who);
+    draw_once(d, at_ms + draw_between(d, 1, 1900), "delete %s queue*40 %" PRIu64 " times", who,
+              draw_between(d, 1, 40));
 }
 
 /* Keys that nobody touches, beside short-lived ones that cause one floor after the other. */
 static void draw_short_lived(struct sim_drawing *d)
 {
     const uint64_t at_ms = draw_moment(d, 2000);
-    sim_draw_once(d, at_ms, "set n4 route*100 %" PRIu64 " times", draw_between(d, 1, 100));
-    sim_draw_once(d, at_ms, "set n4 session*400 for %" PRIu64 "ms", draw_between(d, 100, 2000));
+    draw_once(d, at_ms, "set n4 route*100 %" PRIu64 " times", draw_between(d, 1, 100));
+    draw_once(d, at_ms, "set n4 session*400 for %" PRIu64 "ms", draw_between(d, 100, 2000));
     draw_repeat(d, draw_between(d, 30, 200), 0);
 }
 
 static void draw_events(struct sim_drawing *d)
 {
-    sim_draw_once(d, draw_moment(d, 0), "event %s deploy", whose[draw_between(d, 0, 3)]);
+    draw_once(d, draw_moment(d, 0), "event %s deploy", whose[draw_between(d, 0, 3)]);
     if (draw_chance(d, 50))
         draw_repeat(d, draw_between(d, 100, 5000), 0);
 }
@@ -564,9 +550,9 @@ static void draw_events(struct sim_drawing *d)
 static void draw_aggregates(struct sim_drawing *d)
 {
     uint64_t at_ms = draw_moment(d, 2000);
-    sim_draw_once(d, at_ms, "set all load to skewed 1000");
-    sim_draw_once(d, at_ms + draw_between(d, 0, 1000), "ask 1 nodes load");
-    sim_draw_once(d, at_ms + draw_between(d, 1000, 1900), "read all load");
+    draw_once(d, at_ms, "set all load to skewed 1000");
+    draw_once(d, at_ms + draw_between(d, 0, 1000), "ask 1 nodes load");
+    draw_once(d, at_ms + draw_between(d, 1000, 1900), "read all load");
 }
 
 static const struct sim_draw_kind of_state[] = {
@@ -580,18 +566,16 @@ static void draw_state(struct sim_drawing *d)
     if (draw_chance(d, 50))
         draw_some(d, of_state, sizeof(of_state) / sizeof(of_state[0]));
     if (draw_chance(d, 40))
-        sim_draw_line(d, "tags %" PRIu64, draw_between(d, 1, 4));
+        draw_line(d, "tags %" PRIu64, draw_between(d, 1, 4));
 }
 
-/* ---- a draft ---- */
+/* ---- a whole draft, with its topology and knobs ---- */
 
 static const struct sim_terrain terrains[] = {
     {"lan", 4, 300, 2000, 10, 500, 20, 10, 2},
     {"wan", 4, 300, 2000, 200, 2000, 40, 20, 2},
     {"edge", 2, 100, 500, 1, 50, 6, 1, 1},
 };
-
-/* ---- topology and knobs ---- */
 
 static void draw_zones(struct sim_drawing *d)
 {
@@ -646,13 +630,13 @@ static void draw_sessions(struct sim_drawing *d)
 {
     if (!draw_chance(d, 40))
         return;
-    sim_draw_line(d, "bfd n2 n3-n4 every %" PRIu64 "ms x%" PRIu64, draw_between(d, 3, 50),
-                  draw_between(d, 1, 5));
-    sim_draw_line(d, "bfd n1 all every %" PRIu64 "ms x%" PRIu64, draw_between(d, 50, 1000),
-                  draw_between(d, 2, 5));
-    sim_draw_line(d, "bfd n4 all by gossip");
+    draw_line(d, "bfd n2 n3-n4 every %" PRIu64 "ms x%" PRIu64, draw_between(d, 3, 50),
+              draw_between(d, 1, 5));
+    draw_line(d, "bfd n1 all every %" PRIu64 "ms x%" PRIu64, draw_between(d, 50, 1000),
+              draw_between(d, 2, 5));
+    draw_line(d, "bfd n4 all by gossip");
     if (draw_chance(d, 50))
-        sim_draw_line(d, "near n4 n3 every 50ms x%" PRIu64, draw_between(d, 2, 5));
+        draw_line(d, "near n4 n3 every 50ms x%" PRIu64, draw_between(d, 2, 5));
 }
 
 static const struct sim_terrain *draw_terrain(struct sim_drawing *d)
@@ -683,17 +667,17 @@ static void draw_rotation(struct sim_drawing *d)
     uint64_t at_ms = draw_moment(d, 3000);
     if (!d->draft->is_sealed || !draw_chance(d, 30))
         return;
-    sim_draw_once(d, at_ms, "key 2 install all");
-    sim_draw_once(d, at_ms + draw_between(d, 1, 1000), "key 2 use all");
-    sim_draw_once(d, at_ms + draw_between(d, 2000, 3000), "key 1 retire all");
+    draw_once(d, at_ms, "key 2 install all");
+    draw_once(d, at_ms + draw_between(d, 1, 1000), "key 2 use all");
+    draw_once(d, at_ms + draw_between(d, 2000, 3000), "key 1 retire all");
 }
 
 /* Virtual machines are put back to a snapshot, and count frames that they have counted before. */
 static void draw_snapshots(struct sim_drawing *d)
 {
     if (d->draft->is_sealed && draw_chance(d, 10))
-        sim_draw_once(d, draw_moment(d, 0), "rewind %" PRIu64 " nodes by %" PRIu64 " frames",
-                      draw_between(d, 1, 3), draw_between(d, 1, 10000));
+        draw_once(d, draw_moment(d, 0), "rewind %" PRIu64 " nodes by %" PRIu64 " frames",
+                  draw_between(d, 1, 3), draw_between(d, 1, 10000));
 }
 
 /* An authority revokes a member, and its store fails. At last the member is allowed again, because
@@ -704,13 +688,13 @@ static void draw_decisions(struct sim_drawing *d)
         return;
     d->draft->decides_facts = true;
     uint64_t at_ms = draw_moment(d, 2000);
-    sim_draw_once(d, at_ms, "revoke n2");
-    sim_draw_once(d, at_ms + draw_between(d, 0, 1900), "allow n2");
+    draw_once(d, at_ms, "revoke n2");
+    draw_once(d, at_ms + draw_between(d, 0, 1900), "allow n2");
     uint64_t outage_ms = draw_between(d, 1, d->draft->faults_ms - 1000);
     if (draw_chance(d, 50))
-        sim_draw_once(d, draw_moment(d, outage_ms), "outage all for %" PRIu64 "ms", outage_ms);
+        draw_once(d, draw_moment(d, outage_ms), "outage all for %" PRIu64 "ms", outage_ms);
     if (draw_chance(d, 50))
-        sim_draw_once(d, draw_moment(d, 0), "restore %" PRIu64 "ms", draw_between(d, 1, 20000));
+        draw_once(d, draw_moment(d, 0), "restore %" PRIu64 "ms", draw_between(d, 1, 20000));
 }
 
 /* A node joins while a member does not serve. A member in maintenance may also be silent. */
@@ -720,12 +704,11 @@ static void draw_services(struct sim_drawing *d)
     const bool is_maintenance = draw_chance(d, 50);
     if (!draw_chance(d, 30))
         return;
-    sim_draw_once(d, at_ms, "%s n3 for %" PRIu64 "ms", is_maintenance ? "maintain" : "drain",
-                  for_ms);
+    draw_once(d, at_ms, "%s n3 for %" PRIu64 "ms", is_maintenance ? "maintain" : "drain", for_ms);
     if (is_maintenance && !d->draft->promises)
-        sim_draw_once(d, at_ms + for_ms / 4, "pause n3 for %" PRIu64 "ms", for_ms / 2);
-    sim_draw_once(d, at_ms + for_ms / 4, "crash n4");
-    sim_draw_once(d, at_ms + for_ms / 3, "restart n4");
+        draw_once(d, at_ms + for_ms / 4, "pause n3 for %" PRIu64 "ms", for_ms / 2);
+    draw_once(d, at_ms + for_ms / 4, "crash n4");
+    draw_once(d, at_ms + for_ms / 3, "restart n4");
 }
 
 void sim_draft_draw(struct sim_draft *draft, uint64_t seed)
@@ -751,13 +734,11 @@ void sim_draft_draw(struct sim_draft *draft, uint64_t seed)
     draw_planes(&d, 20);
     draw_services(&d);
     if (seed / 2 % 2 == 1)
-        sim_draw_line(&d, "spare ports");
+        draw_line(&d, "spare ports");
     draft_sort(draft);
 }
 
-/* ---- a liar's draft ---- */
-
-/* Drafts in which n4 was taken over. The other faults are mild, so that all promises apply. */
+/* ---- drafts in which n4 is a liar: other faults are mild, so that all promises apply ---- */
 
 /* Nodes that never run, whose names the liar can use. */
 #define UNUSED_NODES 4
@@ -786,44 +767,42 @@ static void draw_cluster(struct sim_drawing *d)
 /* n5 crashes once all members have had time to meet it, and early enough for the lies to go on. */
 static void draw_fates(struct sim_drawing *d)
 {
-    sim_draw_once(d, 0, "loss %" PRIu64 "%%", draw_between(d, 0, 2));
-    sim_draw_once(d, draw_between(d, 10000, d->draft->faults_ms - 8000), "crash n5");
+    draw_once(d, 0, "loss %" PRIu64 "%%", draw_between(d, 0, 2));
+    draw_once(d, draw_between(d, 10000, d->draft->faults_ms - 8000), "crash n5");
     if (draw_chance(d, 40)) {
         const uint64_t at_ms = draw_moment(d, 6000);
-        sim_draw_once(d, at_ms, draw_chance(d, 50) ? "crash n6" : "leave n6");
-        sim_draw_once(d, at_ms + draw_between(d, 2000, 5000), "restart n6");
+        draw_once(d, at_ms, draw_chance(d, 50) ? "crash n6" : "leave n6");
+        draw_once(d, at_ms + draw_between(d, 2000, 5000), "restart n6");
     }
     if (draw_chance(d, 20))
-        sim_draw_once(d, draw_moment(d, 0), "leave n7");
+        draw_once(d, draw_moment(d, 0), "leave n7");
     if (draw_chance(d, 30)) {
-        sim_draw_once(d, draw_moment(d, 500), "pause n8 for %" PRIu64 "ms",
-                      draw_between(d, 50, 400));
+        draw_once(d, draw_moment(d, 500), "pause n8 for %" PRIu64 "ms", draw_between(d, 50, 400));
         draw_repeat(d, draw_between(d, 3000, 8000), 500);
     }
     if (draw_chance(d, 20))
-        sim_draw_once(d, draw_moment(d, 0), "loss %" PRIu64 "%% n4 -> all",
-                      draw_between(d, 10, 60));
+        draw_once(d, draw_moment(d, 0), "loss %" PRIu64 "%% n4 -> all", draw_between(d, 10, 60));
 }
 
 /* Users also act when the lies are over, because some damage shows only then. */
 static void draw_users(struct sim_drawing *d)
 {
     const uint64_t end_ms = d->draft->faults_ms;
-    sim_draw_once(d, draw_moment(d, 0), "set all load to skewed 1000");
-    sim_draw_once(d, draw_moment(d, 0), "set 3 nodes queue*8 2 times");
+    draw_once(d, draw_moment(d, 0), "set all load to skewed 1000");
+    draw_once(d, draw_moment(d, 0), "set 3 nodes queue*8 2 times");
     draw_repeat(d, draw_between(d, 200, 3000), 0);
     if (draw_chance(d, 50))
-        sim_draw_once(d, draw_moment(d, 0), "delete all queue*8 4 times");
+        draw_once(d, draw_moment(d, 0), "delete all queue*8 4 times");
     if (draw_chance(d, 30))
-        sim_draw_once(d, draw_moment(d, 0), "set all lease for 3s");
+        draw_once(d, draw_moment(d, 0), "set all lease for 3s");
     if (draw_chance(d, 50))
-        sim_draw_once(d, draw_moment(d, 0), "event 5 nodes deploy");
+        draw_once(d, draw_moment(d, 0), "event 5 nodes deploy");
     if (draw_chance(d, 30)) {
-        sim_draw_once(d, draw_moment(d, 3000), "ask n1 load");
-        sim_draw_once(d, end_ms - 1000, "read all load");
+        draw_once(d, draw_moment(d, 3000), "ask n1 load");
+        draw_once(d, end_ms - 1000, "read all load");
     }
-    sim_draw_once(d, end_ms, "set all last");
-    sim_draw_once(d, end_ms, "event all done");
+    draw_once(d, end_ms, "set all last");
+    draw_once(d, end_ms, "event all done");
 }
 
 static void draw_plots(struct sim_drawing *d, bool is_silent)
@@ -835,8 +814,8 @@ static void draw_plots(struct sim_drawing *d, bool is_silent)
         const char *topic = topics[draw_between(d, 0, 4)];
         const uint32_t every_ms = paces_ms[draw_between(d, 0, 4)];
         if (!is_silent)
-            sim_draw_once(d, at_ms, "lie n4 about %s every %ums for %" PRIu64 "ms", topic, every_ms,
-                          d->draft->faults_ms - at_ms);
+            draw_once(d, at_ms, "lie n4 about %s every %ums for %" PRIu64 "ms", topic, every_ms,
+                      d->draft->faults_ms - at_ms);
     }
 }
 
@@ -856,7 +835,7 @@ void sim_draft_draw_liar(struct sim_draft *draft, uint64_t seed, enum sim_draft_
     draw_rotation(&d);
     draw_plots(&d, liar == SIM_LIAR_SILENT);
     if (draft->decides_facts)
-        sim_draw_once(&d, draw_moment(&d, 0), "revoke n%u", sim_draft_nodes(draft));
+        draw_once(&d, draw_moment(&d, 0), "revoke n%u", sim_draft_nodes(draft));
     draw_planes(&d, seed % 5 < 2 ? 100 : 0);
     draft_sort(draft);
 }

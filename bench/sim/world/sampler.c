@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Samples a run, and checks what users may read between two stable states. Bounds of time hold only
+ * while nothing disturbs the cluster, except that nodes come and go. */
 #include "bench/sim/world/sampler.h"
 
 #include <stdio.h>
@@ -11,10 +13,7 @@
 #include "lib/api/service.h"
 #include "lib/api/soft_state.h"
 
-/* ---- moments ---- */
-
-/* What users may read between two stable states: who is up, and what has arrived. Bounds of time
- * hold only while nothing disturbs the cluster, except that nodes come and go. */
+/* ---- checks of one moment: who is up, and what has arrived ---- */
 
 /* Tests of a path that was bad are repeated within this time. */
 #define PATH_TESTS_NS 20000000000ull
@@ -154,7 +153,7 @@ static void moments_check(struct sim_world *w, bool is_second)
     }
 }
 
-/* ---- samples ---- */
+/* ---- taking samples ---- */
 
 #define CHECK_EVERY 10 /* samples between two checks */
 

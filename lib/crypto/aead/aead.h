@@ -119,9 +119,7 @@ static inline bool sl_tags_are_equal(const uint8_t a[SL_AEAD_TAG_BYTES],
     return ((x[0] ^ y[0]) | (x[1] ^ y[1])) == 0;
 }
 
-/* ---- key derivation ---- */
-
-/* Keys from keys: HKDF with SHA-256 (RFC 5869). Pure, any thread. */
+/* ---- key derivation: HKDF with SHA-256 (RFC 5869); pure, any thread ---- */
 
 #define SL_SECRET_BYTES 32
 

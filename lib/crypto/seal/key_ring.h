@@ -7,6 +7,9 @@
  *
  * A ring does not change once workers see it: the functions below change a copy, which the host
  * then publishes. Pure, any thread.
+ *
+ * As text (WIRE.md, Keys), a ring has one line per key, with its suite and its secret in
+ * hexadecimal. Lines that begin with # are not keys.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -64,11 +67,6 @@ int sl_key_ring_use(struct sl_key_ring *ring, uint16_t id);
 int sl_key_ring_retire(struct sl_key_ring *ring, uint16_t id);
 
 /* ---- keys as text ---- */
-
-/*
- * A cluster's keys as text (WIRE.md, Keys): one line per key, with its suite and its secret in
- * hexadecimal. Lines that begin with # are not keys. The first key seals. Pure, any thread.
- */
 
 /* 0; -EBADMSG, and in `why` which line is wrong and how, without the line's contents. The ring must
  * be zero. */

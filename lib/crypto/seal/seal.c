@@ -174,10 +174,7 @@ bool sl_seal_has_met(const struct sl_seal *s, uint64_t member_id, uint64_t boot_
     return slot != SL_PAIR_SLOT_NONE && s->pair_keys.each[slot].boot_salt == boot_salt;
 }
 
-/* ---- opening ---- */
-
-/* Checks the headers first, then decrypts all texts together, and updates the replay windows
- * last. */
+/* ---- opening: first the headers, then all texts together, and the replay windows last ---- */
 
 /* A frame whose header is good. */
 struct candidate {

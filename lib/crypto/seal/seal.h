@@ -131,10 +131,6 @@ void sl_seal_close_for(struct sl_seal *seal, uint8_t *frame, uint32_t length_byt
  * frames. */
 bool sl_seal_has_met(const struct sl_seal *seal, uint64_t member_id, uint64_t boot_salt);
 
-/* ---- opening ---- */
-
-/* Opens received frames; seal.h seals those that are sent. */
-
 /* Opens frames in place; after that their flags, key, and tag are still those of the sealed frame.
  * A refused one may be garbage. Inside a read-side critical section. */
 void sl_seal_open(struct sl_seal *seal, struct sl_sealed *frames, uint32_t count);

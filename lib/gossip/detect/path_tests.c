@@ -3,9 +3,7 @@
 
 #include "lib/gossip/detect/detect_state.h"
 
-/* ---- turns ---- */
-
-/* The one test PING a second that a plane gets while it, or a path in it, is silent. */
+/* ---- turns: a plane gets one test PING a second while it, or a path in it, is silent ---- */
 
 #define TURN_NS_MIN    1000000000ull
 /* One turn in ROTA is not for the paths that fell silent lately. */
@@ -145,7 +143,7 @@ void sl_engine_note_link(struct sl_engine *e, uint64_t now_ns, uint32_t plane, b
         path_turns_hurry(e, plane);
 }
 
-/* ---- path tests ---- */
+/* ---- the steps of a test ---- */
 
 /* PINGs without an answer that make a strike, beside those of a probe. */
 #define PINGS_ALONE       3
@@ -171,8 +169,6 @@ bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_
                                       SL_URGENCY_NONE) &&
             sl_silent_addresses_ping(&e->silent, at, e->now_ns, false));
 }
-
-/* ---- steps ---- */
 
 /* Is the member still live, and at the tested address? */
 static bool is_current(const struct sl_engine *e, const struct sl_path_test *t)
@@ -282,7 +278,7 @@ void sl_path_tests_fire(struct sl_engine *e)
         sl_timer_set(&e->timers, &tests->timer, next_ns);
 }
 
-/* ---- beginning ---- */
+/* ---- beginning a test ---- */
 
 static bool is_under_way(const struct sl_engine *e, uint32_t slot, uint32_t plane)
 {

@@ -51,7 +51,6 @@ struct sl_path_tests {
     struct sl_path_turn turns[SL_PLANES];
 };
 
-/* ---- path_tests.c ---- */
 void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena);
 /* May a bare PING go to this address of the member now? If so, it is noted. */
 bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at);
@@ -67,7 +66,7 @@ void sl_path_tests_adopt(struct sl_engine *e, uint32_t slot, const struct sl_end
 bool sl_path_tests_answered(struct sl_engine *e, const struct sl_input *input);
 void sl_path_tests_fire(struct sl_engine *e);
 
-/* ---- turns ---- */
+/* Turns: a plane gets one test PING a second while it, or a path in it, is silent. */
 void sl_path_turns_start(struct sl_engine *e);
 void sl_path_turns_fire(struct sl_engine *e);
 

@@ -83,7 +83,7 @@ uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_pu
     return sl_probe_plan_window_ns(&plan);
 }
 
-/* ---- asking ---- */
+/* ---- starting a probe ---- */
 
 static uint32_t witness_helpers(const struct sl_engine *e)
 {
@@ -241,10 +241,7 @@ void sl_probe_put_off_all(struct sl_engine *e, uint64_t by_ns, bool answers_lost
     }
 }
 
-/* ---- PINGs and requests to helpers ---- */
-
-/* The frames of a probe: PINGs to its target, PING_REQs to helpers, and checks of who has
- * answered. */
+/* ---- frames: PINGs to the target, PING_REQs to helpers, and who has answered ---- */
 
 /* The word that the PING shows its target: the greater of the probe's word and the current one. */
 static uint64_t shown_word(const struct sl_engine *e, const struct sl_probe *p)
@@ -418,7 +415,9 @@ static bool ask_helper(struct sl_engine *e, const struct sl_probe *p, const stru
     return true;
 }
 
-uint64_t sl_probe_ask_helpers(struct sl_engine *e, struct sl_probe *p)
+/* Asks the next round of helpers. Returns the time to wait for them, or for a buffer; 0: no helper
+ * is left. */
+static uint64_t ask_helpers(struct sl_engine *e, struct sl_probe *p)
 {
     if (p->helper_rounds == p->plan.helper_rounds || p->slot == SL_SLOT_NONE)
         return 0;
@@ -490,9 +489,7 @@ void sl_probe_receipt(struct sl_engine *e, const struct sl_input *input)
                      input->is_by_group ? 0 : input->header.sender_id);
 }
 
-/* ---- steps ---- */
-
-/* The steps of a probe: its tries, then helpers, then what follows if nobody has answered. */
+/* ---- steps: tries, then helpers, then what follows if nobody has answered ---- */
 
 /* If helpers in this node's own zone were asked, only they count, because the others may be silent
  * because of the path. */
@@ -617,7 +614,7 @@ static void step_by_bridges(struct sl_engine *e, struct sl_probe *p)
     if (!sl_bridges_search(e, &p->bridges, needs_help))
         wait_ns = SL_BRIDGE_STEP_NS;
     else if (p->bridges.has_found)
-        wait_ns = needs_help ? sl_probe_ask_helpers(e, p) : 0;
+        wait_ns = needs_help ? ask_helpers(e, p) : 0;
     else if (p->tries++ == 0)
         wait_ns = sl_probe_plan_window_ns(&p->plan);
     if (wait_ns == 0)
@@ -644,7 +641,7 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
         sl_probe_try_other(e, p);
     if (p->helper_rounds == 0 && sl_probe_measures_health(p)) /* else it accuses nobody */
         sl_zone_rule_unanswered(e, p->slot, p->started_ns);
-    uint64_t wait_ns = sl_probe_ask_helpers(e, p);
+    uint64_t wait_ns = ask_helpers(e, p);
     if (wait_ns != 0) {
         sl_timer_set(&e->timers, &p->timer, due_ns + wait_ns);
     } else if (needs_another_try(e, p)) {
@@ -657,9 +654,7 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
     }
 }
 
-/* ---- answers ---- */
-
-/* Handling answers to probes, and helpers' receipts. */
+/* ---- answers, and helpers' receipts ---- */
 
 static void note_agreement(struct sl_engine *e, const struct sl_header *header)
 {

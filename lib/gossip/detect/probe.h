@@ -62,8 +62,6 @@ struct sl_probe {
     uint64_t helper_ids[SL_HELPERS_MAX]; /* helpers of all rounds; only these may relay an ACK */
 };
 
-/* ---- probe.c ---- */
-
 void sl_probe_answered(struct sl_engine *e, const struct sl_input *input);
 /* Starts a probe of a known member. false: one for this purpose is under way, or no probe is
  * free. */
@@ -92,11 +90,10 @@ void sl_probe_release(struct sl_engine *e, struct sl_probe *p);
  * another node with this name. */
 bool sl_probe_measures_health(const struct sl_probe *p);
 
-/* ---- steps ---- */
-
 void sl_probe_fire(struct sl_engine *e, uint32_t index);
 
-/* ---- probe_planes.c ---- */
+/* ---- probes in two planes (probe_planes.c) ---- */
+
 /* The address at which the next probe of a member begins; port 0: none. */
 struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot);
 /* Is the next try to go by both planes? */
@@ -111,7 +108,7 @@ bool sl_probe_is_by_other(const struct sl_engine *e, const struct sl_probe *p,
 /* The target has answered in one plane: leaves its other path to a test. */
 void sl_probe_hand_over(struct sl_engine *e, const struct sl_probe *p, bool is_by_other);
 
-/* ---- probe_turn.c ---- */
+/* ---- which member is probed next (probe_turn.c) ---- */
 
 void sl_probe_period_fire(struct sl_engine *e);
 /* There was no room for the suspicion of this member, whose word is `word`. */
@@ -120,15 +117,12 @@ void sl_probe_note_forgotten(struct sl_engine *e, uint32_t slot, uint64_t word);
  * interval. */
 void sl_probe_prove(struct sl_engine *e, uint32_t slot);
 
-/* ---- PINGs and requests to helpers ---- */
+/* ---- frames ---- */
 
 /* Sends a PING of the probe to one of its addresses. Only with `may_be_long` does it carry rumours.
  * Returns its length; 0: there is no buffer. */
 uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
                        uint32_t number, bool may_be_long);
-/* Asks the next round of helpers. Returns the time to wait for them, or for a buffer; 0: no helper
- * is left. */
-uint64_t sl_probe_ask_helpers(struct sl_engine *e, struct sl_probe *p);
 /* Called in a helper: sends the prober a receipt. */
 void sl_probe_receipt(struct sl_engine *e, const struct sl_input *input);
 

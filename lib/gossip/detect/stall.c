@@ -87,12 +87,10 @@ void sl_stall_held_dead(struct sl_engine *e)
     sl_block_publish(e); /* answers still carry the old block */
 }
 
-/* ---- cut off ---- */
-
-/* Is this node cut off? Then the silence of the others is no evidence against them. */
+/* ---- while this node is cut off, the silence of others is no evidence against them ---- */
 
 /* Time for which a node that receives nothing accuses no member: the longest time by which a stall
- * puts accusations off (stall.c), plus the longest suspicion time, because no member can confirm or
+ * puts accusations off, plus the longest suspicion time, because no member can confirm or
  * refute the first accusation. */
 static uint64_t cut_off_patience_ns(const struct sl_engine *e)
 {

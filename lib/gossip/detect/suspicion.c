@@ -18,8 +18,6 @@
 
 /* ---- how long a suspicion lasts ---- */
 
-/* How long a suspicion lasts. */
-
 uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirmations,
                               uint32_t wanted)
 {

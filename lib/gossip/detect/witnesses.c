@@ -11,7 +11,8 @@
 /* A member that answers nobody is accused within one longest suspicion time. */
 #define SETTLED_SUSPICIONS 4
 
-uint32_t sl_witnesses_wanted(const struct sl_engine *e)
+/* The number of accusers that is enough for a death. This many accusations are spread. */
+static uint32_t accusers_wanted(const struct sl_engine *e)
 {
     return e->evidence.witnesses != 0 ? e->evidence.witnesses : sl_suspicion_confirmations(e) + 1;
 }
@@ -132,7 +133,7 @@ bool sl_witnesses_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_acc
 
 bool sl_witnesses_are_enough(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    return s->accuser_count >= sl_witnesses_wanted(e) &&
+    return s->accuser_count >= accusers_wanted(e) &&
            (!e->evidence.is_of_two_zones || !has_two(zones_in_reach(e)) || has_two(zones_of(e, s)));
 }
 

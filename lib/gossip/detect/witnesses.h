@@ -33,15 +33,13 @@ struct sl_witnesses {
     uint32_t count;
 };
 
-/* The number of accusers that is enough for a death. This many accusations are spread. */
-uint32_t sl_witnesses_wanted(const struct sl_engine *e);
 /* Where members sign without an authority, anybody who has the cluster's key can invent members.
  * false: this member may be invented, because it is known only by rumours. So its accusations do
  * not count, and its silence is no sign of a mass death. */
 bool sl_witnesses_is_real(const struct sl_engine *e, uint32_t slot);
 /* Adds an accuser. false: it is in the list already, the list is full, or it does not count. */
 bool sl_witnesses_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_accuser accuser);
-/* Does the suspicion have sl_witnesses_wanted() accusers, of two zones if that is required? */
+/* Does the suspicion have enough accusers for a death, of two zones if that is required? */
 bool sl_witnesses_are_enough(const struct sl_engine *e, const struct sl_suspicion *s);
 /* Are the witnesses enough, or does this suspicion need none? */
 bool sl_witnesses_suffice(const struct sl_engine *e, const struct sl_suspicion *s);

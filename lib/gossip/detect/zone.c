@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The zone rule: a zone goes from open to silent to unreachable, and back, or its members are
+ * declared dead. The rule only limits this node's own accusations; received records are merged as
+ * usual.
+ *
+ * Only a round trip with one of its members proves that a zone answers: an ACK to this node's
+ * probe, direct or through a helper, or a helper's receipt. Received frames do not, because the
+ * path to the zone may be cut. If a member is silent but its zone has answered, it may be accused
+ * at once. Otherwise a few other members of the zone are probed first.
+ *
+ * Each node reports its silent zones in frames that it sends anyway, as long as they are silent.
+ * Reports are not relayed, so they need no age.
+ */
 #include "lib/gossip/detect/detect_state.h"
 
-/* ---- checks ---- */
-
-/*
- * Checks whether a zone answers. Only a round trip with one of its members proves that: an ACK to
- * this node's probe, direct or through a helper, or a helper's receipt. Received frames do not,
- * because the path to the zone may be cut. If a member is silent but its zone has answered, it may
- * be accused at once. Otherwise a few other members of the zone are probed first.
- */
+/* ---- checking whether a zone answers ---- */
 
 /* Witnesses probed by one check. With a loss of a fifth each way, three live ones fail to answer
  * all their tries and helpers less than once in 10^6 checks. */
@@ -203,13 +209,7 @@ void sl_zone_rule_answered(struct sl_engine *e, uint32_t slot)
         accuse(e, &w->held[i]);
 }
 
-/* ---- rule ---- */
-
-/*
- * The zone rule: a zone goes from open to silent to unreachable, and back, or its members are
- * declared dead. The rule only limits this node's own accusations; received records are merged as
- * usual.
- */
+/* ---- a zone's states ---- */
 
 /* Slots searched in one step for members to declare dead, in all zones together: a byte each, 64
  * cache lines. Each death takes up to 0.7 us if the table exceeds the caches. */
@@ -428,12 +428,7 @@ bool sl_engine_zone_is_unreachable(const struct sl_engine *e, const char *zone, 
     return false;
 }
 
-/* ---- reports ---- */
-
-/*
- * Zone reports on the wire. Each node lists its silent zones in frames that it sends anyway, as
- * long as they are silent. Reports are not relayed, so they need no age.
- */
+/* ---- reports on the wire ---- */
 
 _Static_assert(SL_HEADER_BYTES + SL_PROBE_BODY_BYTES +
                        SL_ZONE_REPORTS_MAX * SL_RECORD_ZONE_REPORT_BYTES <=

@@ -92,7 +92,7 @@ static bool expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *item
     return false;
 }
 
-/* ---- sweep ---- */
+/* ---- the sweep: work on many items, a few per step ---- */
 
 /* Each item takes up to 0.8 us. */
 #define ITEMS_PER_STEP 32

@@ -19,13 +19,7 @@ void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint3
 /* Takes the slot out of its list, if it is in one. */
 void sl_expiry_remove(struct sl_owned *o, uint32_t slot);
 
-/* ---- sweep ---- */
-
-/* Work on many items, done a few per step: expiry, items of owners that changed, floors. One
- * thread. */
-
-struct sl_engine;
-struct sl_owned;
+/* ---- the sweep, a few items per step: expiry, items of owners that changed, floors ---- */
 
 /* The sweep's timer fired: does a step, and sets the timer again. */
 void sl_sweep_fire(struct sl_engine *e, struct sl_owned *o);

@@ -4,7 +4,7 @@
 #include "lib/crypto/sign/check.h"
 #include "lib/gossip/items/owned_state.h"
 
-/* ---- storing ---- */
+/* ---- the limits of an owner and of the store ---- */
 
 /* An owner's floor makes room, so it must not be refused. A true one has a part for 22 keys or
  * more; further parts get no more room than keys do. */
@@ -103,7 +103,7 @@ enum sl_owned_result sl_owned_put(struct sl_engine *e, struct sl_owned *o,
     return SL_OWNED_TAKEN;
 }
 
-/* ---- merge ---- */
+/* ---- taking one received record ---- */
 
 /* Records that are looked up at once; a frame has a dozen with short values. */
 #define AHEAD 16
@@ -252,7 +252,7 @@ static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
         put(e, in->o, &place, r, way);
 }
 
-/* ---- reading ahead ---- */
+/* ---- the records of a frame, which are read ahead ---- */
 
 /* After a node stood still, it empties its queues within this time. */
 #define QUEUES_NS 1000000000ull

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Merges other members' items into this node's store. One thread. */
+/* Merges other members' items into this node's store, and checks the limits of an item's owner and
+ * of the store before any write. One thread. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -19,10 +20,6 @@ struct sl_merge_source {
 /* Merges all records among these whose types are in SL_STATE_RECORDS; skips others. */
 void sl_owned_merge(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
                     struct sl_merge_source source);
-
-/* ---- storing ---- */
-
-/* Checks the limits of an item's owner and of the store before a write. One thread. */
 
 /* Writes an item, whose word must be greater than the one held. A new one gets its slot. Does not
  * spread it. If the store is full, it begins to make room (owners.h). */

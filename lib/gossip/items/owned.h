@@ -9,7 +9,7 @@
  * They are linked by their slots instead. Items leave the store only when their owner's floor
  * passes them (floor.h) or when the owner is forgotten.
  *
- * Threads: the engine writes; any number of readers of the functions in record.h.
+ * Threads: the engine writes; any thread may read, by sl_owned_read() in item.h.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -269,11 +269,6 @@ static inline uint32_t sl_owned_owner(const struct sl_owned *o, uint64_t owner_i
     if (o->config.sole_owner_id == 0)
         return sl_store_find(o->members, owner_id, NULL);
     return owner_id == o->config.sole_owner_id ? 0 : SL_SLOT_NONE;
-}
-static inline uint64_t sl_owned_owner_id(const struct sl_owned *o, uint32_t owner_slot)
-{
-    return o->config.sole_owner_id != 0 ? o->config.sole_owner_id
-                                        : sl_store_slot_id(o->members, owner_slot);
 }
 /* Is the owner a live member, or one that cannot die? */
 static inline bool sl_owned_owner_lives(const struct sl_owned *o, uint32_t owner_slot)

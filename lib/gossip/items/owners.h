@@ -4,6 +4,10 @@
  * The items of each owner. When an owner dies, comes back, is forgotten, or raises its floor, its
  * items are looked through, a bounded number per step: hidden, shown again or forgotten. One
  * thread.
+ *
+ * A dead member's items stay readable until the member is forgotten, which may take an hour, but
+ * are evicted if another item needs the room. Comparisons leave such items out, so no other node
+ * brings them back. If the member returns, repair restores them.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -31,17 +35,7 @@ void sl_owners_recall_gone(struct sl_engine *e, struct sl_owned *o);
  * are left. */
 bool sl_owners_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items);
 
-/* ---- eviction ---- */
-
-/*
- * Makes room for live members' items. A dead member's items stay readable until the member is
- * forgotten, which may take an hour, but only while no other item needs the room. Comparisons leave
- * such items out, so no other node brings them back. If the member returns, repair restores them.
- * One thread.
- */
-
-struct sl_engine;
-struct sl_owned;
+/* ---- eviction: room for live members' items ---- */
 
 /* An item found no room. */
 void sl_eviction_begin(struct sl_engine *e, struct sl_owned *o);

@@ -3,7 +3,7 @@
 
 #include "lib/gossip/items/owned_state.h"
 
-/* ---- news ---- */
+/* ---- how urgent an item is ---- */
 
 /* An owner's first BUSY_CHANGES changes in a second go before those of busier owners. */
 #define BUSY_CHANGES 32
@@ -164,7 +164,7 @@ void sl_news_release(struct sl_engine *e, struct sl_owned *o)
     }
 }
 
-/* ---- rounds ---- */
+/* ---- sending a round ---- */
 
 /* Peers of a round while there is much news: a random one and the next member (ring.h). */
 #define BUSY_PEERS 2

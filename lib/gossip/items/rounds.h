@@ -4,6 +4,12 @@
  * Gossip rounds of owned items. They are apart from those of members, so that neither waits for the
  * other, and have a byte budget of their own. Each frame begins with a summary of the sender's
  * store, so that lasting differences are noticed. One thread.
+ *
+ * A rumour's number of sends says what happens to it next:
+ *
+ *   SL_SENDS_HELD         an own change waits for this node's turn (pace.h)
+ *   below SL_SENDS_WHOLE  the item's record is sent
+ *   from there on         the item is only named, and members that lack it ask for it (notes.h)
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,17 +25,7 @@ struct sl_owned;
 
 void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o);
 
-/* ---- news ---- */
-
-/*
- * The items that this node spreads. A rumour's number of sends says what happens to it next:
- *
- *   SL_SENDS_HELD         an own change waits for this node's turn (pace.h)
- *   below SL_SENDS_WHOLE  the item's record is sent
- *   from there on         the item is only named, and members that lack it ask for it (notes.h)
- *
- * One thread.
- */
+/* ---- news: the items that this node spreads ---- */
 
 /* If each node sends an item this often, a share of e^-sends of all members misses it: 5 %. Notes
  * reach these, so the number does not grow with the cluster. */

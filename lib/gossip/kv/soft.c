@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a member does to its own soft state. */
+/* Soft state: a member writes its own keys, and reads and watches those of all members. */
 #include "lib/gossip/kv/soft.h"
 
 #include <errno.h>
@@ -11,7 +11,7 @@
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/services.h"
 
-/* ---- changes ---- */
+/* ---- reporting changes ---- */
 
 /* Copies everything except the value, which stands behind the key in the cold record. Any
  * thread. */
@@ -69,7 +69,7 @@ static void soft_changed(struct sl_engine *e, struct sl_owned *o,
         tell_watches(e, change);
 }
 
-/* ---- soft ---- */
+/* ---- soft state as a kind of items ---- */
 
 /* Room for a few thousand records, which a million updates a second replace within milliseconds. */
 #define SPARE_BYTES (1u << 20)
@@ -231,9 +231,7 @@ int sl_soft_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, 
     return sl_own_set(e, o, &r);
 }
 
-/* ---- reading ---- */
-
-/* Reads of soft state from any thread: no lock, nothing written. */
+/* ---- reads from any thread: no lock, nothing written ---- */
 
 static const struct sl_owned *owned_of(const struct sl_soft *soft)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* This node's own tags are replaced. */
+/* Tags: this node replaces its own, and reads those of any member. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -160,9 +160,7 @@ int sl_tags_reconfigure(struct sl_engine *e, uint64_t now_ns, const void *change
     return apply(e, now_ns, configured, &before);
 }
 
-/* ---- reading ---- */
-
-/* A member's tags as a text, read by any thread. */
+/* ---- a member's tags as a text; any thread ---- */
 
 #define LINE_BYTES_MAX (SL_TAG_KEY_BYTES_MAX + 1 + SL_VALUE_BYTES_MAX + 1)
 

@@ -7,11 +7,8 @@
 #include "lib/store/view/cold_claim.h"
 #include "lib/wire/record_prefix.h"
 
-/* ---- prefetching ---- */
-
-/* Prefetching for merges. Merging a record waits for memory some ten times in a row; these waits
- * overlap if all records of an input load at once: cells, then data per slot, then cold records. */
-
+/* Merging a record waits for memory some ten times in a row. These waits overlap if all records of
+ * an input load at once: cells, then data per slot, then cold records. */
 void sl_merge_ahead(const struct sl_engine *e, const struct sl_record_prefix *records,
                     uint32_t count, uint32_t *slots)
 {
@@ -31,10 +28,6 @@ void sl_merge_ahead(const struct sl_engine *e, const struct sl_record_prefix *re
         sl_store_prefetch_cold(store, slots[i]);
 }
 
-/* ---- events ---- */
-
-/* Sends events about members to the host. */
-
 void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,
                       uint64_t previous_word, uint64_t accuser_id)
 {
@@ -50,8 +43,6 @@ void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slo
     };
     e->host.event(e->host.context, &event);
 }
-
-/* ---- merge ---- */
 
 static bool is_gone(uint64_t word)
 {
@@ -264,10 +255,6 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
         sl_merge_word(e, slot, r->word, 0, sl_merge_rumour_of(source));
 }
 
-/* ---- proven addresses ---- */
-
-/* Proven members: those that have answered this node at their address. */
-
 void sl_proof_note(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from)
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);
@@ -283,11 +270,8 @@ void sl_proof_note(struct sl_engine *e, uint64_t id, const struct sl_endpoint *f
     (void)sl_admission_clear_secondhand(e, slot);
 }
 
-/* ---- removal ---- */
-
 /* Removal of a member by an operator. A member that is revoked or in maintenance may be removed
  * while it counts as live, because no node would ever declare it dead. */
-
 int sl_engine_remove(struct sl_engine *e, uint64_t now_ns, const char *name, uint32_t name_bytes)
 {
     uint64_t id = sl_member_id(&e->cluster, name, name_bytes), held = 0;

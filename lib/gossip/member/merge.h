@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Merging records into the view. One thread. */
+/* Merges records into the view, sends events about members to the host, and notes which members are
+ * proven: they have answered this node at their address. One thread. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -8,6 +9,7 @@
 
 __BEGIN_DECLS
 
+struct sl_endpoint;
 struct sl_engine;
 struct sl_identity;
 struct sl_input;
@@ -60,22 +62,9 @@ void sl_merge_ahead(const struct sl_engine *e, const struct sl_record_prefix *re
 void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
                    enum sl_merge_rumour rumour);
 
-/* ---- events ---- */
-
-/* Sends events about members to the host. One thread. */
-
-struct sl_engine;
-
 /* slot: the member's; SL_SLOT_NONE: this node itself. */
 void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,
                       uint64_t previous_word, uint64_t accuser_id);
-
-/* ---- proven addresses ---- */
-
-/* Proven members: those that have answered this node at their address. One thread. */
-
-struct sl_endpoint;
-struct sl_engine;
 
 /* Notes an answer by this member that proves its address, because only the receiver of this node's
  * request can have sent it. */

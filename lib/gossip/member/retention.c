@@ -85,7 +85,7 @@ void sl_retention_fire(struct sl_engine *e)
         sl_timer_set(&e->timers, &e->member->retention_timer, e->now_ns + SWEEP_NS);
 }
 
-/* ---- settling ---- */
+/* ---- counting recent changes of the view ---- */
 
 void sl_settle_fire(struct sl_engine *e)
 {

@@ -19,11 +19,7 @@ void sl_retention_forget(struct sl_engine *e, uint32_t slot);
  * period. false: there is no such member. */
 bool sl_retention_make_room(struct sl_engine *e, bool or_secondhand);
 
-/* ---- settling ---- */
-
-/* Counts recent changes of the view: those younger than the spread time. One thread. */
-
-struct sl_engine;
+/* ---- counting recent changes of the view: those younger than the spread time ---- */
 
 #define SL_SETTLE_PARTS 8 /* resolution of "younger than the spread time" */
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* This node's own word: no other node may raise its incarnation. */
+/* This node's own word, whose incarnation no other node may raise, and the records that it
+ * writes. */
 #include <errno.h>
 #include <string.h>
 
@@ -248,9 +249,7 @@ int sl_engine_move(struct sl_engine *e, uint64_t now_ns, const void *place, uint
     return error ? error : sl_engine_announce(e, now_ns);
 }
 
-/* ---- writing claims ---- */
-
-/* Records of what this view holds of a member, and requests for such records. */
+/* ---- records of what the view holds of a member, and requests for such records ---- */
 
 uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t slot,
                         uint8_t record_type, uint64_t accuser_id)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* This node's own word and claim. One thread. */
+/* This node's own word and claim, and the records that it writes about members. One thread. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -8,8 +8,10 @@
 
 __BEGIN_DECLS
 
+struct sl_buffer;
 struct sl_engine;
 struct sl_key_note;
+struct sl_sync_body;
 struct sl_tag_note;
 
 void sl_self_create(struct sl_engine *e, uint64_t wall_s);
@@ -37,13 +39,7 @@ bool sl_self_claim_tags(struct sl_engine *e, const struct sl_tag_note *note);
 void sl_self_spread(struct sl_engine *e);
 bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *endpoint);
 
-/* ---- writing claims ---- */
-
-/* Writes records about members from this node's view, and requests for such records. One thread. */
-
-struct sl_buffer;
-struct sl_engine;
-struct sl_sync_body;
+/* ---- records of what the view holds of a member, and requests for such records ---- */
 
 /* The sl_item_write_fn of members; the item's number is the slot. */
 uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t slot,

@@ -61,14 +61,8 @@ uint32_t sl_peers_next(struct sl_peers *peers, struct sl_random *random);
 uint32_t sl_peers_pick(const struct sl_peers *peers, struct sl_random *random, uint32_t except,
                        uint32_t *out, uint32_t count);
 
-/* ---- responders ---- */
-
-/*
- * Responders: the members that answered this node last, with their addresses. If most members are
- * dead or were invented, random picks reach no live one, but these probably answer. Pure; one
- * thread.
- */
-
+/* Responders: the members that answered this node last, with their addresses. If most members are
+ * dead or were invented, random picks reach no live one, but these probably answer. */
 #define SL_RESPONDERS_MAX 16
 
 struct sl_responder {

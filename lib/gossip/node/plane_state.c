@@ -201,9 +201,7 @@ void sl_planes_set_link(struct sl_engine *e, uint32_t plane, bool has_link)
         set_state(e, plane, has_link ? SL_PLANE_SILENT : SL_PLANE_NO_LINK);
 }
 
-/* ---- reading ---- */
-
-/* What other threads may ask about planes and paths. */
+/* ---- what other threads may ask about planes and paths ---- */
 
 enum sl_path_state sl_engine_path(const struct sl_engine *e, uint64_t id, uint32_t plane)
 {

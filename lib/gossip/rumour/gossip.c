@@ -3,9 +3,7 @@
  * section 4.1). */
 #include "lib/gossip/rumour/spread_state.h"
 
-/* ---- packing frames ---- */
-
-/* Packs rumours into frames, the most urgent first. */
+/* ---- packing rumours into frames, the most urgent first ---- */
 
 /* A frame is full after this many records that did not fit. */
 #define MISFITS_MAX 8
@@ -94,8 +92,9 @@ static bool pack_puts_deaths_first(const struct sl_engine *e)
     return e->evidence.is_signed && !sl_health_is_mass_death(&e->health);
 }
 
-uint32_t sl_pack_rumours(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
-                         uint32_t limit_bytes, struct sl_payload *payload)
+/* Appends rumours to a frame of length_bytes, up to limit_bytes. Returns the new length. */
+static uint32_t pack_rumours(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
+                             uint32_t limit_bytes, struct sl_payload *payload)
 {
     uint32_t reached[SL_CLASS_COUNT];
     const struct sl_rumours *rumours = &e->spread->rumours;
@@ -122,7 +121,7 @@ uint32_t sl_pack_rumours(struct sl_engine *e, uint8_t *frame, uint32_t length_by
     return load.length_bytes;
 }
 
-/* Appends pull-only rumours. Call it after sl_pack_rumours(), because pushed ones go first. */
+/* Appends pull-only rumours. Call it after pack_rumours(), because pushed ones go first. */
 static uint32_t pack_pull_only(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                                uint32_t limit_bytes, struct sl_payload *payload)
 {
@@ -139,9 +138,7 @@ static uint32_t pack_pull_only(struct sl_engine *e, uint8_t *frame, uint32_t len
     return load.length_bytes;
 }
 
-/* ---- the block that answers carry ---- */
-
-/* The rumour block: workers copy the published one into answers, which are sent anyway. */
+/* ---- the rumour block, which workers copy into answers that are sent anyway ---- */
 
 static void withdraw_block(struct sl_engine *e)
 {
@@ -171,7 +168,7 @@ void sl_block_publish(struct sl_engine *e)
         return;
     struct sl_rumour_block *block = &e->spread->blocks[index].block;
     struct sl_payload payload = {.count = 0};
-    uint32_t bytes = sl_pack_rumours(e, block->records, 0, SL_RUMOUR_BLOCK_BYTES, &payload);
+    uint32_t bytes = pack_rumours(e, block->records, 0, SL_RUMOUR_BLOCK_BYTES, &payload);
     bytes = pack_pull_only(e, block->records, bytes, SL_RUMOUR_BLOCK_BYTES, &payload);
     block->bytes = (uint16_t)bytes;
     block->record_count = (uint16_t)payload.count;
@@ -184,7 +181,7 @@ void sl_block_publish(struct sl_engine *e)
         e->spread->published_block = index;
 }
 
-/* ---- gossip ---- */
+/* ---- starting a rumour, and how often it is sent ---- */
 
 /* Sends per rumour: multiplier * ceil(log10(n + 1)), memberlist's retransmit limit, but at least
  * two rounds, because in a small cluster one round may miss its only peers. */
@@ -272,7 +269,7 @@ uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_byt
     uint32_t limit = length_bytes + budget_of(e) / e->config.gossip_fanout;
     if (limit > limit_bytes)
         limit = limit_bytes;
-    uint32_t loaded_bytes = sl_pack_rumours(e, frame, length_bytes, limit, payload);
+    uint32_t loaded_bytes = pack_rumours(e, frame, length_bytes, limit, payload);
     sl_meter_add(&e->rumour_meter, e->now_ns, loaded_bytes - length_bytes);
     return loaded_bytes;
 }
@@ -351,7 +348,7 @@ static uint32_t fill_round(struct sl_engine *e, const struct round *round, uint8
     if (limit > round->path_bytes)
         limit = round->path_bytes;
     uint32_t length = write_riders(e, frame, *length_bytes);
-    length = sl_pack_rumours(e, frame, length, limit > length ? limit : length, payload);
+    length = pack_rumours(e, frame, length, limit > length ? limit : length, payload);
     *length_bytes = length;
     uint32_t affordable = budget > length ? budget / length : 1;
     count = affordable < count ? affordable : count;

@@ -12,8 +12,8 @@
 
 __BEGIN_DECLS
 
-struct sl_payload;
 struct sl_engine;
+struct sl_payload;
 
 /* The peers of one round. */
 struct sl_gossip_peers {
@@ -36,12 +36,6 @@ uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_byt
                         uint32_t limit_bytes, struct sl_payload *payload);
 void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends);
 
-/* ---- packing frames ---- */
-
-/* Packs rumours into frames, the most urgent first. One thread. */
-
-struct sl_engine;
-
 /* The packed rumours, for sl_gossip_charge(). */
 struct sl_payload {
     uint32_t entries[SL_STEP_RECORDS_MAX];
@@ -49,15 +43,7 @@ struct sl_payload {
     uint32_t parcel_bytes; /* bytes of the parcels among them */
 };
 
-/* Appends rumours to a frame of length_bytes, up to limit_bytes; each returns the new length. */
-uint32_t sl_pack_rumours(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
-                         uint32_t limit_bytes, struct sl_payload *payload);
-
-/* ---- the block that answers carry ---- */
-
-/* The rumour block: rumours that workers append to answers. One thread. */
-
-struct sl_engine;
+/* ---- the rumour block, which workers append to answers ---- */
 
 #define SL_BLOCKS 4 /* rumour blocks: one published, the others waiting for a grace period */
 

@@ -64,7 +64,7 @@ static struct sl_endpoint seed_beside(const struct sl_endpoint *list, uint32_t c
     return (struct sl_endpoint){.port = 0};
 }
 
-/* ---- join ---- */
+/* ---- from the first request to the end of a join ---- */
 
 /* Thousands of nodes may start at once, and a seed can answer some 2,000 a second. So each asks one
  * seed after another, and several at once only after ONE_BY_ONE_TRIES tries have failed. */

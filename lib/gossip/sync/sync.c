@@ -14,9 +14,7 @@
 
 #include "lib/gossip/sync/sync_private.h"
 
-/* ---- requests ---- */
-
-/* Sends the requests of a sync session, and chooses their receivers. */
+/* ---- requests: their contents and their receivers ---- */
 
 /* Requests to members that may not have proven this node are padded to this length, so that any
  * claim fits the answer. Longer requests are no cheaper per record, and need more room. */
@@ -40,8 +38,6 @@ uint64_t sl_sync_patience_ns(const struct sl_engine *e, const struct sl_sync *sy
         enough_ns = 2 * c->gossip_interval_ns;
     return sync->slowest_ns != 0 && enough_ns < most_ns ? enough_ns : most_ns;
 }
-
-/* ---- contents of requests ---- */
 
 struct sl_compare sl_sync_comparison(const struct sl_engine *e, const struct sl_sync *sync,
                                      const struct sl_pull *pull, uint8_t *frame,
@@ -314,7 +310,7 @@ void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pul
     ask_now(e, sync, pull);
 }
 
-/* ---- sync ---- */
+/* ---- sessions: their beginning, exchanges and end ---- */
 
 /* Stores up to this size are compared by item: the hashes are shorter than digests. */
 #define SMALL_STORE            64
@@ -461,7 +457,11 @@ static uint32_t busy_pulls(const struct sl_sync *sync)
     return busy;
 }
 
-void sl_sync_assign(struct sl_engine *e, struct sl_sync *sync)
+/* Assigns the parts or ranges that are left to free exchanges, up to the window. The window grows
+ * by one with each answer, and halves after a missing one (Jacobson 1988). It begins with one,
+ * because thousands of joiners that start at once know the same few members and would overload
+ * them. */
+static void assign_pulls(struct sl_engine *e, struct sl_sync *sync)
 {
     uint32_t busy = busy_pulls(sync);
     for (uint32_t i = 0; i < SL_PULLS_MAX && busy < sync->window && !lacks_room(sync); i++) {
@@ -561,15 +561,13 @@ void sl_sync_fire(struct sl_engine *e, uint32_t index)
     if (over || ++pull->failures > (alone ? FAILURES_MAX_ALONE : FAILURES_MAX)) {
         sync->failed = true;
         sl_sync_release(e, pull);
-        sl_sync_assign(e, sync);
+        assign_pulls(e, sync);
         return;
     }
     put_off(e, sync, pull);
 }
 
-/* ---- answers ---- */
-
-/* Handling the answers in a sync session. */
+/* ---- handling answers ---- */
 
 /* Turns of one exchange: opening, levels down to 2^-32 of all ids, items, wants. */
 #define TURNS_MAX       12
@@ -747,13 +745,13 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
         sync->slowest_ns = e->now_ns - pull->asked_ns;
     if (pull->kind == SL_PULL_SPAN) {
         sl_spans_answer(e, sync, pull, input);
-        sl_sync_assign(e, sync);
+        assign_pulls(e, sync);
         return;
     }
     if (pull->kind == SL_PULL_OPENING && pull->turns == 0 && note_parts(sync, input)) {
         sl_sync_release(e, pull);
         sl_walk_begin(e, sync);
-        sl_sync_assign(e, sync);
+        assign_pulls(e, sync);
         return;
     }
     bool more = take_turn(e, sync, pull, input);
@@ -765,5 +763,5 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
     } else {
         sl_sync_release(e, pull);
     }
-    sl_sync_assign(e, sync);
+    assign_pulls(e, sync);
 }

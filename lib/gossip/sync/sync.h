@@ -98,7 +98,7 @@ struct sl_sync {
     bool has_settled;        /* this session's member has its view */
     bool is_quiet;           /* the last session brought little */
     bool is_known;           /* the last answer showed that this node is proven to its sender */
-    uint32_t window;         /* exchanges at once; see sl_sync_assign() */
+    uint32_t window;         /* exchanges at once; see assign_pulls() in sync.c */
     uint64_t slowest_ns;     /* time of the slowest answer so far */
     uint32_t sessions;       /* sessions in this row so far */
     uint32_t agreed;         /* number of the latest sessions in a row that brought few changes */
@@ -115,8 +115,6 @@ struct sl_sync {
     struct sl_spans spans;
     struct sl_pull pulls[SL_PULLS_MAX];
 };
-
-/* ---- sync.c ---- */
 
 /* Does this SYNC (of members) answer an open request of this node? */
 bool sl_sync_is_asked(const struct sl_engine *e, const struct sl_input *input);

@@ -5,18 +5,11 @@
 
 __BEGIN_DECLS
 
-/* sync.c */
 /* Starts a row of sessions, as sl_sync_start() does for members. */
 void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *origin,
                    uint32_t zone, bool joining);
-/* Assigns the parts or ranges that are left to free exchanges, up to the window. The window grows
- * by one with each answer, and halves after a missing one (Jacobson 1988). It begins with one,
- * because thousands of joiners that start at once know the same few members and would overload
- * them. */
-void sl_sync_assign(struct sl_engine *e, struct sl_sync *sync);
 void sl_sync_release(struct sl_engine *e, struct sl_pull *pull);
 
-/* sync.c */
 /* How long an answer may take. */
 uint64_t sl_sync_patience_ns(const struct sl_engine *e, const struct sl_sync *sync);
 struct sl_compare sl_sync_comparison(const struct sl_engine *e, const struct sl_sync *sync,

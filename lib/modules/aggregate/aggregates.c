@@ -27,8 +27,6 @@ struct sl_interest {
     char key[SL_AGGREGATE_KEY_BYTES_MAX];
 };
 
-/* ---- the exchange ---- */
-
 /* Even the smallest record has room for a key, an extreme at either end and this node's own
  * sample. */
 #define SL_SAMPLES_RECORD_BYTES_MIN \
@@ -55,7 +53,7 @@ static uint32_t now_ms(const struct sl_engine *e)
     return (uint32_t)(e->now_ns / 1000000);
 }
 
-/* ---- writing ---- */
+/* ---- writing a record of samples ---- */
 
 struct writer {
     uint8_t *record;
@@ -141,7 +139,7 @@ static uint32_t samples_write_record(const struct sl_engine *e, const struct sl_
     return w.length_bytes;
 }
 
-/* ---- taking ---- */
+/* ---- reading a record of samples ---- */
 
 /* The live member whose id has this upper half; SL_SLOT_NONE if there is none. */
 static uint32_t find_member(const struct sl_engine *e, uint32_t upper_half)
@@ -192,10 +190,7 @@ static void samples_take_record(struct sl_engine *e, struct sl_samples *s,
     }
 }
 
-/* ---- published estimates ---- */
-
-/* Samples as readers see them: a copy under a sequence lock. Readers repeat a copy during which the
- * writer wrote. One writer, any number of readers. */
+/* ---- the readers' copy, under a sequence lock: one writer, any number of readers ---- */
 
 #define SL_SAMPLES_WORDS (sizeof(struct sl_samples) / sizeof(uint64_t))
 
@@ -233,7 +228,7 @@ static void published_read(const struct sl_published_samples *p, struct sl_sampl
     } while (before % 2 != 0 || __atomic_load_n(&p->sequence, __ATOMIC_RELAXED) != before);
 }
 
-/* ---- aggregates ---- */
+/* ---- the keys that members ask for ---- */
 
 /* Bytes of all copies of the samples that a node usually sends in a turn. Five turns a second make
  * 1,900 bytes; a longer turn delays the next. */

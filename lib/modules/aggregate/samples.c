@@ -141,7 +141,7 @@ void sl_samples_expire(struct sl_samples *s, uint32_t now_ms)
     expire(&s->greatest, now_ms);
 }
 
-/* ---- all ---- */
+/* ---- samples and extremes together ---- */
 
 void sl_samples_remove(struct sl_samples *s, uint32_t slot)
 {

@@ -123,9 +123,7 @@ int sl_facts_prove(struct sl_engine *e, uint64_t now_ns, const void *arguments, 
     return 0;
 }
 
-/* ---- reading ---- */
-
-/* Reads of hard facts from any thread: no lock, nothing written. */
+/* ---- reads from any thread: no lock, nothing written ---- */
 
 static uint64_t greatest(uint64_t a, uint64_t b)
 {

@@ -118,7 +118,7 @@ void sl_freshness_look(struct sl_engine *e)
     plan_telling(e, f);
 }
 
-/* ---- relays ---- */
+/* ---- the election of relays ---- */
 
 /* Members that are looked at in one call. With few zones the search ends after a dozen. */
 #define LOOKED_AT_MAX 256
@@ -126,8 +126,6 @@ void sl_freshness_look(struct sl_engine *e)
 /* A turn is long enough to connect to the store and to read it. */
 #define TURN_NS 10000000000ull
 #define TURN_S  10
-
-/* ---- election ---- */
 
 static bool is_candidate(const struct sl_engine *e, const struct sl_item *item)
 {
@@ -154,7 +152,7 @@ static void elect(struct sl_engine *e, struct sl_relays *r)
     r->found = 0;
 }
 
-/* ---- turns ---- */
+/* ---- turns of other members, while no relay reaches the store ---- */
 
 static uint32_t members_of_zone(const struct sl_engine *e)
 {

@@ -3,6 +3,10 @@
 /*
  * How old this node's facts may be: the time since it or another member reached the authority's
  * store, and what this node does when that is too long ago.
+ *
+ * Relays read the store. In each zone these are the live members with the least ids, which are
+ * hashes of their names: all members agree on them without any message (Thaler, Ravishankar 1998).
+ * Others take turns, one at a time, while no relay reaches the store.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -37,14 +41,7 @@ void sl_freshness_prove(struct sl_engine *e, uint64_t revision);
 /* Call it once a second. */
 void sl_freshness_look(struct sl_engine *e);
 
-/* ---- relays ---- */
-
-/*
- * Which members read the authority's store. In each zone these are the live members with the least
- * ids, which are hashes of their names: all members agree on them without any message (Thaler,
- * Ravishankar 1998). Others take turns, one at a time, while no relay reaches the store. The
- * engine's thread.
- */
+/* ---- relays; the engine's thread ---- */
 
 #define SL_RELAYS_PER_ZONE 3
 

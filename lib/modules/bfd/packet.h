@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* BFD Control packets (RFC 5880, 4.1), without what UDP and IP add. */
+/* BFD Control packets (RFC 5880, 4.1), without what UDP and IP add. They may use Keyed or
+ * Meticulous Keyed SHA1, which every implementation with authentication must have. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -68,10 +69,7 @@ enum sl_bfd_drop sl_bfd_packet_read(const uint8_t *bytes, uint32_t length_bytes,
 /* Writes the first SL_BFD_PACKET_BYTES; the caller adds the authentication section. */
 void sl_bfd_packet_write(uint8_t *out, const struct sl_bfd_packet *packet);
 
-/* ---- authentication ---- */
-
-/* Keyed and Meticulous Keyed SHA1, which every implementation with authentication must have
- * (RFC 5880, 6.7 and 6.7.4). */
+/* ---- authentication (6.7 and 6.7.4) ---- */
 
 #define SL_BFD_KEY_BYTES_MAX 20
 

@@ -6,9 +6,7 @@
 #include "lib/base/mix.h"
 #include "lib/modules/bfd/sessions_private.h"
 
-/* ---- sending ---- */
-
-/* Packets that go out (RFC 5880, 6.8.7). */
+/* ---- sending (RFC 5880, 6.8.7) ---- */
 
 /* Each interval is 75 to 90 % of the agreed one: then sessions do not fall into step, and it suits
  * a multiplier of 1 as well. A thousandth of a microsecond is a nanosecond. */
@@ -79,16 +77,12 @@ void sl_bfd_send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t n
         sl_timer_set(&t->timers, &s->send_timer, now_ns + sl_bfd_jittered_ns(t, s->interval_us));
 }
 
-/* ---- intervals ---- */
-
-/* States' intervals, and how two sides agree on them (RFC 5880, 6.8.2 to 6.8.4). */
+/* ---- how two sides agree on intervals: Poll Sequences (6.5) ---- */
 
 static uint32_t greater(uint32_t a, uint32_t b)
 {
     return a > b ? a : b;
 }
-
-/* ---- Poll Sequences (6.5) ---- */
 
 /* While the other side is unknown, nobody could answer a Poll. */
 static void poll_begin(struct sl_bfd_session *s)
@@ -119,7 +113,7 @@ static void bfd_poll_heard(struct sl_bfd_session *s, bool is_final)
     }
 }
 
-/* ---- intervals ---- */
+/* ---- the intervals of each state (6.8.2 to 6.8.4) ---- */
 
 /* The interval of periodic packets (6.8.7); 0: none are sent. */
 static uint32_t interval_us(const struct sl_bfd_session *s)
@@ -206,7 +200,7 @@ void sl_bfd_enter(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_b
         note_turn(t, s, now_ns);
 }
 
-/* ---- sessions ---- */
+/* ---- the table, and finding a session in it ---- */
 
 #define FIRST_PORT 49152 /* lowest source port that a sender may use (RFC 5881, 4) */
 /* Many sessions may begin at once, but their first packets are spread over this time. */
@@ -239,8 +233,6 @@ struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t 
     t->filter.key = sl_random_key(&t->random);
     return t;
 }
-
-/* ---- which session ---- */
 
 static uint32_t *chain(const struct sl_bfd_sessions *t, const struct sl_bfd_path *path)
 {
@@ -460,8 +452,6 @@ int sl_bfd_set(struct sl_bfd_sessions *t, const struct sl_bfd_config *config, ui
 
 /* ---- timers ---- */
 
-/* What happens when time passes. */
-
 /* The time since both the last call and the next timer's deadline counts as a stall. */
 void sl_bfd_note_time(struct sl_bfd_sessions *t, uint64_t now_ns)
 {
@@ -519,9 +509,7 @@ void sl_bfd_fire(struct sl_bfd_sessions *t, uint64_t now_ns)
     }
 }
 
-/* ---- receiving ---- */
-
-/* Packets that come in (RFC 5880, 6.8.6). */
+/* ---- receiving (6.8.6) ---- */
 
 /* A router may see packets for others, whose discriminators are not ours. */
 static struct sl_bfd_session *select(const struct sl_bfd_sessions *t,

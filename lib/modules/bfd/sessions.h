@@ -27,11 +27,10 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_SESSIONS_MAX 16384   /* each has a source port of its own (RFC 5881, 4) */
-#define SL_BFD_SLOW_US      1000000 /* least interval of a session that is not up (6.8.3) */
-#define SL_BFD_FIRE_MAX     64      /* timers that one call fires */
-#define SL_BFD_LATE_NS      1000000 /* the host may be this late without a stall being assumed */
-#define SL_BFD_RETRY_NS     1000000
+#define SL_BFD_SLOW_US  1000000 /* least interval of a session that is not up (6.8.3) */
+#define SL_BFD_FIRE_MAX 64      /* timers that one call fires */
+#define SL_BFD_LATE_NS  1000000 /* the host may be this late without a stall being assumed */
+#define SL_BFD_RETRY_NS 1000000
 
 struct sl_bfd_sessions; /* opaque, in the arena */
 

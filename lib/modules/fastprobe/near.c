@@ -194,9 +194,7 @@ static void note_plane(struct sl_engine *e, struct sl_near_peer *p, uint32_t pla
     p->has_switched = false;
 }
 
-/* ---- the choice of neighbours ---- */
-
-/* Which members are fast neighbours: those whose name, zone or tag the configuration names. */
+/* ---- the choice of neighbours: by the configuration's names, zones and tags ---- */
 
 #define SEEK_NS    10000000ull
 #define SEEK_SLOTS 64
@@ -223,8 +221,6 @@ static void near_choose(struct sl_engine *e)
     for (uint32_t i = 0; i < c->name_count; i++)
         near->listed[i] = sl_member_id(&e->cluster, c->names[i], strlen(c->names[i]));
 }
-
-/* ---- names, zones, tags ---- */
 
 static bool is_listed(const struct sl_near *near, uint64_t id)
 {
@@ -411,9 +407,7 @@ static void seek(struct sl_engine *e)
         seek_again(e);
 }
 
-/* ---- reading ---- */
-
-/* What any thread may read of fast neighbours. */
+/* ---- what any thread may read ---- */
 
 const char *sl_near_state_name(enum sl_near_state state)
 {

@@ -5,9 +5,12 @@
 
 #include "lib/modules/lease/lease_private.h"
 
-/* ---- asking ---- */
+static void lower(uint64_t *due_ns, uint64_t at_ns)
+{
+    *due_ns = sl_lease_least(*due_ns, at_ns);
+}
 
-/* A candidate's ASKs, and the GRANTs that answer them. One ASK is about all its groups. */
+/* ---- ASKs, each about all groups of the candidate, and the GRANTs that answer them ---- */
 
 #define DOUBLINGS_MAX  10
 /* Losses seldom leave this many ASKs in a row without a majority's answers. */
@@ -218,10 +221,7 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
         l->newcomer_ns = l->now_ns + SL_LEASE_WAIT_NS;
 }
 
-/* ---- handover ---- */
-
-/* Moves on purpose. HANDOVERs only say when to give and when to ask; the witnesses decide as
- * always. */
+/* ---- HANDOVERs only say when to give and when to ask; the witnesses decide as always ---- */
 
 _Static_assert(SL_OWNER_CANDIDATES_MAX <= 8, "note_to has a bit for each candidate");
 
@@ -377,13 +377,6 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
         handover_note(l, g, SL_HANDOVER_INVITE, to);
     sl_lease_turn(e);
     return result;
-}
-
-/* ---- candidate ---- */
-
-static void lower(uint64_t *due_ns, uint64_t at_ns)
-{
-    *due_ns = sl_lease_least(*due_ns, at_ns);
 }
 
 /* ---- prefer = any ---- */

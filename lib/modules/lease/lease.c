@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The beginning of a node's leases, their turn, and the host's commands. */
+/* A node's leases: their reports, groups, beginning and turn, and the host's commands. */
 #include <errno.h>
 
 #include "lib/gossip/detect/probe.h"
 #include "lib/modules/lease/lease_private.h"
 
-/* ---- reports ---- */
-
-/* What the host and other threads learn of groups and witnesses. */
+/* ---- what the host and other threads learn of groups and witnesses ---- */
 
 static void put(uint64_t *field, uint64_t value)
 {
@@ -20,7 +18,24 @@ static uint64_t get(const uint64_t *field)
 }
 
 static void report_event(struct sl_engine *e, const struct sl_group *g, enum sl_event_type type,
-                         uint64_t id, enum sl_owner_why why);
+                         uint64_t id, enum sl_owner_why why)
+{
+    uint64_t word = 0;
+    const uint32_t slot = sl_view_find(e->view, id, &word), candidate = sl_group_candidate(g, id);
+    const char *text = sl_owner_why_name(why);
+    const struct sl_event event = {
+        .type = type,
+        .id = id,
+        .word = word,
+        .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot),
+        .text = candidate == SL_LEASE_NOBODY ? NULL : g->config->candidates[candidate].name,
+        .user = {.name = g->config->name,
+                 .name_bytes = (uint8_t)strlen(g->config->name),
+                 .payload = text,
+                 .payload_bytes = (uint16_t)strlen(text)},
+    };
+    e->host.event(e->host.context, &event);
+}
 
 void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id, uint32_t votes,
                      uint64_t until_ns)
@@ -43,26 +58,6 @@ void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id,
 void sl_report_why(struct sl_group *g, enum sl_owner_why why)
 {
     put(&g->report.why, why);
-}
-
-static void report_event(struct sl_engine *e, const struct sl_group *g, enum sl_event_type type,
-                         uint64_t id, enum sl_owner_why why)
-{
-    uint64_t word = 0;
-    const uint32_t slot = sl_view_find(e->view, id, &word), candidate = sl_group_candidate(g, id);
-    const char *text = sl_owner_why_name(why);
-    const struct sl_event event = {
-        .type = type,
-        .id = id,
-        .word = word,
-        .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot),
-        .text = candidate == SL_LEASE_NOBODY ? NULL : g->config->candidates[candidate].name,
-        .user = {.name = g->config->name,
-                 .name_bytes = (uint8_t)strlen(g->config->name),
-                 .payload = text,
-                 .payload_bytes = (uint16_t)strlen(text)},
-    };
-    e->host.event(e->host.context, &event);
 }
 
 void sl_report_voters(struct sl_lease *l)
@@ -116,9 +111,7 @@ const uint64_t *sl_ownership_deadline(const struct sl_engine *e, uint32_t group)
     return &e->lease->groups[group].until_ns;
 }
 
-/* ---- groups ---- */
-
-/* One group: its candidates, and the steps by which this node takes it and gives it up. */
+/* ---- one group: its candidates, and how this node takes it and gives it up ---- */
 
 static void group_start(struct sl_engine *e, struct sl_group *g,
                         const struct sl_owner_group *config)
@@ -242,7 +235,7 @@ void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_why wh
     l->repeats = SL_LEASE_SENDS;
 }
 
-/* ---- lease ---- */
+/* ---- the turn of all groups, and the host's commands ---- */
 
 void sl_lease_read_clock(struct sl_lease *l)
 {

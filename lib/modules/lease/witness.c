@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A witness promises each name and each address to one life of one candidate at a time. */
+/* A witness promises each name and each address to one life of one candidate at a time. A candidate
+ * lists the witnesses as its voters, and adds up their answers. */
 #include <errno.h>
 
 #include "lib/modules/lease/lease_private.h"
@@ -36,7 +37,7 @@ const struct sl_asker *sl_witness_holder(const struct sl_lease *l, uint32_t prom
     return NULL;
 }
 
-/* ---- the tables ---- */
+/* ---- a witness's tables ---- */
 
 static void release(struct sl_promises *p, const struct sl_asker *asker)
 {
@@ -138,7 +139,7 @@ static struct sl_asker *admit(struct sl_lease *l, uint64_t id, const struct sl_a
     return add_asker(&l->promises, id, ask);
 }
 
-/* ---- the answer ---- */
+/* ---- a witness's answer ---- */
 
 /* The last entry sums up all holders that find no room. */
 static void name_holder(struct sl_grant *grant, uint32_t place, uint64_t id, uint64_t left_ns)
@@ -259,14 +260,10 @@ bool sl_witness_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *as
     return true;
 }
 
-/* ---- voters ---- */
-
-/* The witnesses as a candidate sees them: their list, and what their answers add up to. */
+/* ---- a candidate's list of voters ---- */
 
 /* Candidates ask this long after one another, unless a round trip is longer. */
 #define STEP_NS_MIN (5 * SL_LEASE_MS)
-
-/* ---- the list ---- */
 
 struct sl_voter *sl_voters_find(struct sl_lease *l, uint64_t id)
 {
@@ -399,7 +396,7 @@ int sl_ownership_set_witnesses(struct sl_engine *e, uint64_t now_ns, const void 
     return 0;
 }
 
-/* ---- answers ---- */
+/* ---- what the voters' answers add up to ---- */
 
 static bool is_answering(const struct sl_lease *l, const struct sl_voter *v)
 {

@@ -75,7 +75,7 @@ bool sl_store_maintain(struct sl_store *store, uint32_t max_records, uint32_t ma
     return more || store->table.phase == SL_TABLE_CLEARING || sl_retired_has_idle(&store->retired);
 }
 
-/* ---- sums ---- */
+/* ---- updating sums ---- */
 
 static void account(struct sl_store *store, uint64_t id, uint64_t hash_change, uint32_t live_change)
 {
@@ -208,11 +208,7 @@ void sl_store_forget(struct sl_store *store, uint32_t slot)
     store->totals.item_count--;
 }
 
-/* ---- reading ---- */
-
-/* Reads of a store from any thread: no lock, nothing written. */
-
-/* ---- ranges ---- */
+/* ---- reading ranges, from any thread: no lock, nothing written ---- */
 
 void sl_store_range_begin(struct sl_store_range *range, const struct sl_store *store,
                           uint64_t first_id, uint64_t last_id)
@@ -253,7 +249,7 @@ bool sl_store_range_read(struct sl_store_range *range)
     return true;
 }
 
-/* ---- sums ---- */
+/* ---- reading sums, from any thread ---- */
 
 uint64_t sl_store_item_hash(const struct sl_store *store, uint64_t id, uint64_t word)
 {

@@ -46,9 +46,7 @@ static inline const struct sl_cell *sl_table_seek(const struct sl_table *table,
     return NULL;
 }
 
-/* ---- recycled ---- */
-
-/* Tables in which other items use the cells of forgotten ones. table.h has the rules. */
+/* ---- tables that recycle the cells of forgotten items, by the rules in table.h ---- */
 
 #define REACH_MAX 255
 #define TURNS     16 /* turns that a vacant cell's id distinguishes */
@@ -65,8 +63,6 @@ static uint64_t line_end(const struct sl_table *table, uint64_t line)
     return line + 1 + __atomic_load_n(&table->reach[line], __ATOMIC_ACQUIRE);
 }
 
-/* ---- the writer ---- */
-
 /* Is the cell empty, or forgotten and held by no reader? After 16 turns a cell's turn looks like
  * the current one again, so it is unused for two more turns. */
 static bool is_free(const struct sl_table *table, uint64_t id)
@@ -77,7 +73,6 @@ static bool is_free(const struct sl_table *table, uint64_t id)
     return age > (table->is_turning ? 1 : 0);
 }
 
-/* The variants of table.c for a table that recycles. */
 static uint32_t recycled_claim(const struct sl_table *table, uint64_t id)
 {
     uint64_t home = sl_table_home(table, id);
@@ -115,7 +110,7 @@ static void recycled_vacate(struct sl_table *table, struct sl_cell *cell)
     __atomic_store_n(&table->reach[home], (uint8_t)reach, __ATOMIC_RELEASE);
 }
 
-/* ---- readers ---- */
+/* ---- reading a table that recycles ---- */
 
 /* The items with the least ids so far, in their order. */
 struct least {
@@ -211,7 +206,7 @@ static uint32_t read_with_overflow(const struct sl_table *table, uint64_t first_
     return least.count;
 }
 
-/* ---- table ---- */
+/* ---- any table: set-up, single items and compaction ---- */
 
 _Static_assert(SL_LINE_CELLS == 4, "sl_table_word() looks at four");
 
@@ -471,9 +466,7 @@ bool sl_table_work(struct sl_table *table, uint32_t max_cells)
     return table->phase == SL_TABLE_COPYING && copy_some(table, max_cells);
 }
 
-/* ---- ranges ---- */
-
-/* Reads of many items of a table: by range of ids. */
+/* ---- reading many items, by range of ids ---- */
 
 /* No item of the range lies at or behind this cell, the first of a line. */
 static uint64_t search_end(const struct sl_table *table, uint64_t last_id)

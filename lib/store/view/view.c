@@ -8,9 +8,7 @@
 #include "lib/store/view/cold_claim.h"
 #include "lib/store/view/view_private.h"
 
-/* ---- reading ---- */
-
-/* Reads of a view from any thread: no lock, nothing written. */
+/* ---- reads from any thread: no lock, nothing written ---- */
 
 void sl_view_prefetch_head(const struct sl_view *view)
 {
@@ -53,7 +51,7 @@ const struct sl_view_summary *sl_view_summary(const struct sl_view *view)
     return &view->summary;
 }
 
-/* ---- ranges ---- */
+/* ---- reading ranges ---- */
 
 void sl_view_range_begin(struct sl_view_range *range, const struct sl_view *view, uint64_t first_id,
                          uint64_t last_id)
@@ -77,7 +75,7 @@ bool sl_view_range_next(struct sl_view_range *range, struct sl_view_item *out)
     return true;
 }
 
-/* ---- records ---- */
+/* ---- members as records ---- */
 
 static uint32_t write_gone(const struct sl_view *view, const struct sl_item *item, uint64_t self_id,
                            uint8_t *out, uint32_t room_bytes)
@@ -151,11 +149,9 @@ uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint
     return at;
 }
 
-/* ---- view ---- */
+/* ---- members as a kind ---- */
 
 _Static_assert(offsetof(struct sl_view, store) == 0, "sl_view_store() relies on it");
-
-/* ---- members as a kind ---- */
 
 static size_t cold_bytes(const void *cold)
 {

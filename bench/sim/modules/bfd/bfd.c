@@ -11,7 +11,7 @@
 #include "lib/base/assert.h"
 #include "ports/os/allocate.h"
 
-/* ---- compares the verdicts of BFD sessions with what happened to their nodes and paths ---- */
+/* ---- the truth: verdicts are compared with what happened to nodes and paths ---- */
 
 /* Allowance for ticks and for hosts that are a little late. */
 #define SLACK_NS    2000000u
@@ -262,12 +262,10 @@ void sim_sessions_finish(struct sim_world *w)
     values[SIM_METRIC_session_up_max] = sim_times_percentile(&s->up, 100);
 }
 
-/* ---- sessions ---- */
+/* ---- which sessions there are ---- */
 
 /* A discriminator encodes the side and the life of its node. */
 #define LIFE_SHIFT 20
-
-/* ---- which sessions there are ---- */
 
 static struct sim_speaker *speaker_of(const struct sim_node *node)
 {

@@ -9,7 +9,7 @@
 #include "bench/sim/world/world.h"
 #include "lib/modules/lease/lease_record.h"
 
-/* ---- gates ---- */
+/* ---- gates: which nodes serve each group ---- */
 
 static const struct sim_node *node_of(const struct sim_world *w, uint32_t group, uint32_t candidate)
 {
@@ -148,7 +148,7 @@ void sim_gates_finish(struct sim_world *w)
     values[SIM_METRIC_owner_gap_max] = sim_times_percentile(&w->gates.gaps, 100);
 }
 
-/* ---- leases ---- */
+/* ---- a node's configuration, traffic and commands ---- */
 
 /* The leases' clock is not the engine's, so that a mix of the two shows. */
 #define CLOCK_AHEAD_NS (1ull << 50)

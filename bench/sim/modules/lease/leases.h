@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A node's configuration of groups and witnesses, and its traffic for them. */
+/*
+ * A node's configuration of groups and witnesses, and its traffic for them.
+ *
+ * The truth about groups: which nodes serve each of them, by the deadlines that engines have given
+ * to their hosts. A gate stays open until its deadline, whatever becomes of its node's process.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -10,8 +15,8 @@
 __BEGIN_DECLS
 
 struct sim_node;
-
 struct sim_ownership;
+struct sim_world;
 
 struct sim_leases {
     struct sim_ownership *config; /* NULL: neither candidate nor witness, or never started */
@@ -41,13 +46,7 @@ void sim_leases_relist(struct sim_node *node);
  */
 void sim_leases_edit(struct sim_node *node);
 
-/* ---- gates ---- */
-
-/* The truth about groups: which nodes serve each of them, by the deadlines that engines have given
- * to their hosts. A gate stays open until its deadline, whatever becomes of its node's process. */
-
-struct sim_node;
-struct sim_world;
+/* ---- gates: which nodes serve each group ---- */
 
 struct sim_gate {
     uint64_t until_ns; /* by its node's clock */
