@@ -37,6 +37,8 @@ sim_sources = files(
   'swarm/swarm.c',
   'swarm/swarm_draw.c',
   'swarm/swarm_write.c',
+  'truth/estimates.c',
+  'truth/item_figures.c',
   'truth/items.c',
   'truth/picking.c',
   'truth/repairs.c',

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/fastpath/pass_private.h"
 #include "lib/modules/aggregate/sample_record.h"
-#include "lib/store/diff/compare.h"
+#include "lib/store/diff/lacking.h"
 #include "lib/wire/record_body.h"
 #include "lib/wire/state_record.h"
 

@@ -87,7 +87,7 @@ void sim_forge(struct sim_world *w, const struct sim_action *a)
     free(receivers);
 }
 
-/* ---- nodes that keep sending false accusations ---- */
+/* ---- nodes that keep sending false records ---- */
 
 #define LIES_PER_FRAME 8
 

@@ -660,8 +660,7 @@ static void draft_sort(struct sim_draft *draft)
     }
 }
 
-/* The operator changes the cluster's key in some sealed drafts. The operator changes the key
- * everywhere, also at nodes that are down. */
+/* In some sealed drafts the operator changes the cluster's key, also at nodes that are down. */
 static void draw_rotation(struct sim_drawing *d)
 {
     uint64_t at_ms = draw_moment(d, 3000);

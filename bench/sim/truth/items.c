@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* All versions that were ever written, found by id. */
 #include "bench/sim/truth/items.h"
 
 #include <stdlib.h>
@@ -7,58 +6,10 @@
 
 #include "bench/sim/base/grow.h"
 #include "bench/sim/network/machine.h"
-#include "bench/sim/truth/picking.h"
 #include "bench/sim/world/world.h"
 #include "lib/gossip/items/item.h"
 
-/* ---- estimates ---- */
-
-/* Gossip rounds between two readings. */
-#define READING_ROUNDS 5
-
-static const struct rank {
-    uint32_t percentile;
-    enum sim_metric metric;
-} ranks[SIM_ESTIMATES_RANKS] = {
-    {1, SIM_METRIC_state_estimate_p1},
-    {50, SIM_METRIC_state_estimate_p50},
-    {99, SIM_METRIC_state_estimate_p99},
-};
-
-static void estimates_written(struct sim_world *w)
-{
-    struct sim_estimates *estimates = &w->estimates;
-    if (w->now_ns < estimates->next_ns)
-        return;
-    estimates->next_ns =
-        w->now_ns + READING_ROUNDS * w->scenario->options.config.gossip_interval_ns;
-    uint32_t count = 0;
-    uint64_t *values = sim_allocated(malloc(w->scenario->node_count * sizeof(*values)));
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (w->nodes[i].state != SIM_NODE_DOWN)
-            values[count++] = sl_engine_stats(w->nodes[i].engine)->state_spread_ns;
-    }
-    for (uint32_t i = 0; i < SIM_ESTIMATES_RANKS && count > 0; i++)
-        estimates->read_ns[i][estimates->count % SIM_ESTIMATES_KEPT] =
-            sim_percentile(values, count, ranks[i].percentile);
-    estimates->count += count > 0;
-    free(values);
-}
-
-void sim_estimates_finish(struct sim_world *w)
-{
-    struct sim_estimates *estimates = &w->estimates;
-    const uint32_t count =
-        estimates->count < SIM_ESTIMATES_KEPT ? estimates->count : SIM_ESTIMATES_KEPT;
-    for (uint32_t i = 0; i < SIM_ESTIMATES_RANKS && count > 0; i++)
-        w->metrics.values[ranks[i].metric] = sim_percentile(estimates->read_ns[i], count, 50);
-}
-
-/* ---- versions ---- */
-
 #define INDEX_CELLS_MIN 64u
-
-/* ---- shares of the nodes ---- */
 
 static int compare(const void *a, const void *b)
 {
@@ -107,7 +58,7 @@ void sim_items_destroy(struct sim_items *items)
     memset(items, 0, sizeof(*items));
 }
 
-/* ---- finding ---- */
+/* ---- all versions that were ever written, found by id ---- */
 
 /* Ids are hashes already. */
 static uint32_t *seek(const struct sim_items *items, uint64_t id)
@@ -137,14 +88,12 @@ static const struct sim_version *version_find(const struct sim_items *items,
     return NULL;
 }
 
-/* Is it a part of an owner's floor (lib/gossip/items/floor.h)? */
-static bool item_is_floor(const struct sim_world *w, const struct sim_item *item)
+bool sim_item_is_floor(const struct sim_world *w, const struct sim_item *item)
 {
     return w->items.versions[item->latest].cold->key_bytes == 0;
 }
 
-/* The version that made the item void: its own deletion, or its owner's floor; NULL: none has. */
-static const struct sim_version *item_end(const struct sim_world *w, const struct sim_item *item)
+const struct sim_version *sim_item_end(const struct sim_world *w, const struct sim_item *item)
 {
     const struct sim_version *latest = &w->items.versions[item->latest];
     if (latest->word & SL_ITEM_DELETED)
@@ -152,7 +101,7 @@ static const struct sim_version *item_end(const struct sim_world *w, const struc
     return item->voided_by == SIM_VERSION_NONE ? NULL : &w->items.versions[item->voided_by];
 }
 
-/* ---- writing ---- */
+/* ---- an owner writes a version ---- */
 
 static void grow_index(struct sim_items *items)
 {
@@ -255,7 +204,7 @@ static void items_keep(void *host, enum sl_store_kind kind, uint64_t word,
         .item = (uint32_t)(item - items->all),
     };
     sim_copies_written(w);
-    estimates_written(w);
+    sim_estimates_written(w);
     carry(w, &items->versions[number]);
     for (uint32_t i = 0; i < items->share_count; i++)
         items->reached_ns[(size_t)number * items->share_count + i] = SIM_NEVER;
@@ -266,14 +215,12 @@ static void items_keep(void *host, enum sl_store_kind kind, uint64_t word,
         void_others(items, host, number);
 }
 
-/* ---- tracks which nodes hold which version, and when most of them did ---- */
+/* ---- which nodes hold which version, and when most of them did ---- */
 
 static bool is_live(uint64_t word)
 {
     return word != 0 && !(word & SL_ITEM_DELETED);
 }
-
-/* ---- versions ---- */
 
 static void note_reached(struct sim_world *w, uint32_t number)
 {
@@ -324,7 +271,7 @@ static void count_down(struct sim_items *items, const struct sim_item *item, uin
  * The time needed to pass on all later changes does not count. */
 static uint64_t gone_ns(const struct sim_world *w, const struct sim_item *item)
 {
-    const struct sim_version *end = item_end(w, item);
+    const struct sim_version *end = sim_item_end(w, item);
     if (end == NULL)
         return 0;
     uint64_t from_ns = w->start_ns + end->at_ns;
@@ -384,7 +331,7 @@ static void check_forgotten(const struct sim_node *node, const struct sim_item *
     struct sim_world *w = node->world;
     const uint64_t owner_id = w->directory.entries[item->owner].id;
     if (is_live(before) && !(before & SL_ITEM_HIDDEN) && !item->is_event &&
-        !item_is_floor(w, item) &&
+        !sim_item_is_floor(w, item) &&
         sl_word_is_live(sl_view_word(sl_engine_view(node->engine), owner_id)) &&
         !sim_world_may_be_forged(w, item->owner) && has_lasted(w, item, before))
         sim_check_fails(&w->invariants, SIM_RULE_STATE_STAYS, sim_world_ns(w), node->number,
@@ -458,8 +405,6 @@ struct sl_owned_shared sim_items_shared(const struct sim_scenario *s, struct sim
     return (struct sl_owned_shared){node, items_keep, s->has_liar ? NULL : find, held};
 }
 
-/* ---- nodes that stop ---- */
-
 static void drop_all(struct sim_node *node, const struct sl_store *store)
 {
     for (uint32_t slot = 0; store != NULL && slot < store->used_slots; slot++) {
@@ -497,8 +442,6 @@ void sim_items_sample(struct sim_world *w)
     }
 }
 
-/* ---- users' events ---- */
-
 void sim_items_event(struct sim_node *viewer, const struct sl_event *event)
 {
     struct sim_world *w = viewer->world;
@@ -511,8 +454,6 @@ void sim_items_event(struct sim_node *viewer, const struct sl_event *event)
     sim_world_count(w, SIM_METRIC_events_twice, is_twice);
     sim_check_reported(&w->invariants, sim_world_ns(w), viewer->number, item->owner, is_twice);
 }
-
-/* ---- equality ---- */
 
 /* If more than half of the hashes are equal, one pass finds that hash (Boyer and Moore 1981). */
 uint32_t sim_states_equal(const struct sim_world *w, uint32_t *of_all)
@@ -538,166 +479,4 @@ uint32_t sim_states_equal(const struct sim_world *w, uint32_t *of_all)
         }
     }
     return equal;
-}
-
-/* ---- figures ---- */
-
-/* Figures of soft state and users' events at the end of a run. */
-
-/* ---- ages ---- */
-
-static bool is_over(const struct sim_world *w, const struct sim_version *v)
-{
-    const struct sim_item *item = &w->items.all[v->item];
-    return v->cold->has_ttl || item_end(w, item) != NULL;
-}
-
-static uint32_t find_share(const struct sim_items *items, uint32_t millionths)
-{
-    uint32_t share = 0;
-    while (items->shares[share] != millionths)
-        share++;
-    return share;
-}
-
-uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *who,
-                              uint32_t millionths, uint32_t *count)
-{
-    const struct sim_items *items = &w->items;
-    uint32_t share = find_share(items, millionths);
-    uint64_t *values = sim_allocated(malloc((items->version_count + 1) * sizeof(*values)));
-    *count = 0;
-    for (uint32_t i = 0; i < items->version_count; i++) {
-        const struct sim_version *v = &items->versions[i];
-        const struct sim_item *item = &items->all[v->item];
-        uint64_t took_ns = items->reached_ns[(size_t)i * items->share_count + share];
-        bool is_refused = v->held == 0 && v->reached == 0 && took_ns == SIM_NEVER;
-        if (item->is_event || item_is_floor(w, item) || is_refused ||
-            !sim_world_has(w, who, item->owner) || (took_ns == SIM_NEVER && is_over(w, v)))
-            continue;
-        values[(*count)++] = took_ns;
-    }
-    return values;
-}
-
-uint64_t sim_event_percentile(const struct sim_world *w, uint32_t percentile)
-{
-    const struct sim_items *items = &w->items;
-    uint32_t share = find_share(items, SIM_USUAL_SHARE), count = 0;
-    uint64_t *values = sim_allocated(malloc((items->version_count + 1) * sizeof(*values)));
-    for (uint32_t i = 0; i < items->version_count; i++) {
-        const struct sim_version *v = &items->versions[i];
-        if (items->all[v->item].is_event && (v->held > 0 || v->reached > 0))
-            values[count++] = items->reached_ns[(size_t)i * items->share_count + share];
-    }
-    const uint64_t age_ns = count == 0 ? 0 : sim_percentile(values, count, percentile);
-    free(values);
-    return age_ns;
-}
-
-/* ---- what is missing ---- */
-
-/* Time for spreading, and for the repair of what spreading has missed. */
-static uint64_t patience_ns(const struct sim_world *w)
-{
-    const struct sl_config *c = &w->scenario->options.config;
-    return 3 * (c->repair_patience_ns + c->spread_ns);
-}
-
-/* Whether the node has had time to receive what `owner` wrote at `at_ns`. */
-static bool had_time(const struct sim_world *w, const struct sim_node *node, uint32_t owner,
-                     uint64_t at_ns)
-{
-    if (node->state != SIM_NODE_UP || node->joined_ns == SIM_NEVER ||
-        sim_authority_revokes(w, node->number) || sim_authority_revokes(w, owner))
-        return false;
-    uint64_t from_ns = w->start_ns + at_ns;
-    from_ns = node->joined_ns > from_ns ? node->joined_ns : from_ns;
-    return sim_lives_heard_ns(&w->lives, w->directory.entries[owner].zone, from_ns, w->now_ns) >
-           patience_ns(w);
-}
-
-static bool lacks(const struct sim_node *node, const struct sim_item *item, uint64_t latest,
-                  bool is_gone)
-{
-    const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_SOFT];
-    uint64_t held = sl_table_word(&store->table, item->id);
-    if (is_gone)
-        return held != 0 && !(held & SL_ITEM_DELETED);
-    return sl_item_version(held) < sl_item_version(latest);
-}
-
-static bool is_lost(const struct sim_world *w, const struct sim_item *item)
-{
-    const struct sim_version *latest = &w->items.versions[item->latest];
-    const struct sim_version *end = item_end(w, item);
-    uint64_t at_ns = end != NULL ? end->at_ns : latest->at_ns;
-    bool is_complete = end != NULL ? item->live == 0 : latest->held >= w->up_count;
-    if (is_complete || latest->held == 0 || latest->cold->has_ttl ||
-        w->nodes[item->owner].state == SIM_NODE_DOWN)
-        return false;
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        const struct sim_node *node = &w->nodes[i];
-        if (had_time(w, node, item->owner, at_ns) && lacks(node, item, latest->word, end != NULL))
-            return true;
-    }
-    return false;
-}
-
-uint64_t sim_state_lost(const struct sim_world *w)
-{
-    uint64_t lost = 0;
-    for (uint32_t i = 0; i < w->items.count; i++)
-        lost += !w->items.all[i].is_event && is_lost(w, &w->items.all[i]);
-    return lost;
-}
-
-static bool is_split(const struct sim_world *w, const struct sim_item *item)
-{
-    const struct sim_version *latest = &w->items.versions[item->latest];
-    uint64_t least = UINT64_MAX, most = 0;
-    if (item->is_event || w->nodes[item->owner].state != SIM_NODE_DOWN || is_over(w, latest))
-        return false;
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        const struct sim_node *node = &w->nodes[i];
-        if (node->state == SIM_NODE_DOWN || node->joined_ns > w->start_ns + latest->at_ns)
-            continue;
-        const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_SOFT];
-        const uint64_t version = sl_item_version(sl_table_word(&store->table, item->id));
-        least = version < least ? version : least;
-        most = version > most ? version : most;
-    }
-    return least < most;
-}
-
-uint64_t sim_state_split(const struct sim_world *w)
-{
-    uint64_t split = 0;
-    for (uint32_t i = 0; i < w->items.count; i++)
-        split += is_split(w, &w->items.all[i]);
-    return split;
-}
-
-/* Members forget events after a while, so a longer cut may well keep one from a node. */
-bool sim_event_is_missed(const struct sim_world *w, const struct sim_item *item,
-                         const struct sim_node *node)
-{
-    const struct sim_version *sent = &w->items.versions[item->latest];
-    uint64_t sent_ns = w->start_ns + sent->at_ns;
-    uint64_t heard_ns =
-        sim_lives_heard_ns(&w->lives, w->directory.entries[item->owner].zone, sent_ns, w->now_ns);
-    return sent->held > 0 && !w->nodes[item->owner].is_liar &&
-           (item->reported[node->number / 64] >> node->number % 64 & 1) == 0 &&
-           had_time(w, node, item->owner, sent->at_ns) && node->joined_ns <= sent_ns &&
-           w->now_ns - sent_ns - heard_ns < SL_USER_EVENT_KEPT_NS;
-}
-
-uint64_t sim_events_missed(const struct sim_world *w)
-{
-    uint64_t missed = 0;
-    for (uint32_t i = 0; i < w->items.count; i++) {
-        for (uint32_t n = 0; w->items.all[i].is_event && n < w->scenario->node_count; n++)
-            missed += sim_event_is_missed(w, &w->items.all[i], &w->nodes[n]);
-    }
-    return missed;
 }

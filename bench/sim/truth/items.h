@@ -13,27 +13,6 @@
 
 __BEGIN_DECLS
 
-/* ---- estimates ---- */
-
-/* The nodes' own estimates of how long a change takes. They are read while nodes write, because the
- * true times are those of the same writes. */
-
-struct sim_world;
-
-#define SIM_ESTIMATES_KEPT  256
-#define SIM_ESTIMATES_RANKS 3 /* the nodes at 1 %, 50 % and 99 % */
-
-struct sim_estimates {
-    uint64_t next_ns; /* earliest time of the next reading */
-    uint32_t count;   /* readings so far; only the latest are kept */
-    uint64_t read_ns[SIM_ESTIMATES_RANKS][SIM_ESTIMATES_KEPT];
-};
-
-/* Sets the metrics of a finished run to the medians of the readings. */
-void sim_estimates_finish(struct sim_world *world);
-
-/* ---- versions ---- */
-
 struct sim_world;
 struct sim_node;
 struct sim_pick;
@@ -92,13 +71,34 @@ void sim_items_stop(struct sim_node *node);
 void sim_items_sample(struct sim_world *world);
 /* An engine has reported a user's event. */
 void sim_items_event(struct sim_node *viewer, const struct sl_event *event);
+/* Is it a part of an owner's floor (lib/gossip/items/floor.h)? */
+bool sim_item_is_floor(const struct sim_world *world, const struct sim_item *item);
+/* The version that made the item void: its own deletion, or its owner's floor; NULL: none has. */
+const struct sim_version *sim_item_end(const struct sim_world *world, const struct sim_item *item);
 /* Returns how many running nodes have equal soft stores, if these are a majority. *of_all: the
  * number of running nodes, without revoked ones. */
 uint32_t sim_states_equal(const struct sim_world *world, uint32_t *of_all);
 
-/* Figures of a finished run. Time from each write of these owners until the share of
-   the running nodes held it or a later version. Leaves out what was over before that: expired,
-   deleted or void. The caller frees. */
+/* ---- figures of a run (estimates.c, item_figures.c) ---- */
+
+#define SIM_ESTIMATES_KEPT  256
+#define SIM_ESTIMATES_RANKS 3 /* the nodes at 1 %, 50 % and 99 % */
+
+/* The nodes' own estimates of how long a change takes. They are read while nodes write, because the
+ * true times are those of the same writes. */
+struct sim_estimates {
+    uint64_t next_ns; /* earliest time of the next reading */
+    uint32_t count;   /* readings so far; only the latest are kept */
+    uint64_t read_ns[SIM_ESTIMATES_RANKS][SIM_ESTIMATES_KEPT];
+};
+
+/* A node has written an item: takes a reading, if one is due. */
+void sim_estimates_written(struct sim_world *world);
+/* Sets the metrics of a finished run to the medians of the readings. */
+void sim_estimates_finish(struct sim_world *world);
+
+/* Time from each write of these owners until the share of the running nodes held it or a later
+ * version. Leaves out what was over before that: expired, deleted or void. The caller frees. */
 uint64_t *sim_state_latencies(const struct sim_world *world, const struct sim_pick *who,
                               uint32_t millionths, uint32_t *count);
 /* A percentile of the times from each user's event until the usual share of the nodes held it. */

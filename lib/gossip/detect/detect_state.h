@@ -6,6 +6,7 @@
 #include "lib/api/histogram.h"
 #include "lib/gossip/detect/accusation.h"
 #include "lib/gossip/detect/answers.h"
+#include "lib/gossip/detect/errands.h"
 #include "lib/gossip/detect/evict.h"
 #include "lib/gossip/detect/indirect.h"
 #include "lib/gossip/detect/name_conflict.h"

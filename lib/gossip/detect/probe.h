@@ -6,7 +6,7 @@
 
 #include "lib/api/limits.h"
 #include "lib/base/timers.h"
-#include "lib/gossip/detect/indirect.h"
+#include "lib/gossip/detect/bridges.h"
 #include "lib/gossip/detect/probe_plan.h"
 #include "lib/gossip/node/round_trip.h"
 #include "lib/starling/endpoint.h"

@@ -3,7 +3,6 @@
 /* The life of an item in its store: written, expired, forgotten. All counts of items and bytes, and
  * the reports to the kind, follow from here. One thread. */
 #include "lib/gossip/items/owned.h"
-#include "lib/gossip/rumour/gossip.h"
 
 __BEGIN_DECLS
 
@@ -58,9 +57,7 @@ void sl_owned_expire(struct sl_engine *e, struct sl_owned *o, uint32_t slot);
 /* Forgets an item, which its owner's list no longer has. */
 void sl_owned_forget(struct sl_engine *e, struct sl_owned *o, uint32_t slot);
 
-/* ---- records ---- */
-
-/* Records of what this node holds of an item. */
+/* ---- records of what this node holds of an item ---- */
 
 /* Its text points into the cold record. */
 struct sl_state_record sl_owned_record(const struct sl_owned_cold *cold, uint64_t word,
@@ -80,32 +77,5 @@ uint32_t sl_owned_write_slot(const struct sl_engine *e, const struct sl_owned *o
 /* The `write` of struct sl_kind. */
 uint32_t sl_owned_write_item(const struct sl_store *store, const struct sl_item *item,
                              uint64_t self_id, uint8_t *out, uint32_t room_bytes);
-
-/* ---- filling frames ---- */
-
-/* Fills the frame of a round with notes and records (rounds.h). One thread. */
-
-/* Most notes in a frame. */
-#define SL_LOAD_NOTES_MAX (3 * SL_NOTES_MAX)
-
-struct sl_load {
-    uint8_t *frame;
-    uint32_t length_bytes;
-    uint32_t first;            /* the entry that began the frame out of turn */
-    struct sl_payload records; /* entries of the rumours whose records it has */
-    uint32_t named[SL_LOAD_NOTES_MAX];
-    uint32_t named_count;
-};
-
-/* Appends notes and records, up to a frame of limit_bytes. is_whole_frame: no later round has a
- * higher limit. */
-void sl_load_news(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
-                  uint32_t limit_bytes, bool is_whole_frame);
-/* Appends only records of own changes that no other member has. */
-void sl_load_own(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
-                 uint32_t limit_bytes);
-/* Counts `sends` for each rumour in the frame. */
-void sl_load_charge(struct sl_engine *e, struct sl_owned *o, const struct sl_load *load,
-                    uint32_t sends);
 
 __END_DECLS

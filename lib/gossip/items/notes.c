@@ -2,7 +2,7 @@
 #include "lib/gossip/items/notes.h"
 
 #include "lib/gossip/items/owned_state.h"
-#include "lib/store/diff/compare.h"
+#include "lib/store/diff/lacking.h"
 
 /* Sends one frame with the items that a proven member asks for; no other one learns their names. It
  * asks again for what does not fit. */

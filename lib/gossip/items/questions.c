@@ -2,7 +2,7 @@
 #include "lib/gossip/items/questions.h"
 
 #include "lib/gossip/items/owned_state.h"
-#include "lib/store/diff/compare.h"
+#include "lib/store/diff/lacking.h"
 
 /* After this many tries a comparison has to find the item. */
 #define TRIES_MAX 8

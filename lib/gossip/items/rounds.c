@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/rounds.h"
 
+#include "lib/gossip/items/load.h"
 #include "lib/gossip/items/owned_state.h"
 
 /* ---- how urgent an item is ---- */

@@ -4,7 +4,7 @@
 #include "lib/gossip/items/owned_state.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/member/member_state.h"
-#include "lib/store/diff/compare.h"
+#include "lib/store/diff/lacking.h"
 
 /* Members that are asked in one round, each for other tags. */
 #define ASKED_MAX 4

@@ -3,7 +3,7 @@
  * Sync sessions make this node's store and another's equal. A session begins with digests of the
  * whole store. Parts that differ are compared in ever smaller parts, turn by turn (compare.h), in a
  * few exchanges at once. If more than half of the parts differ, or the store is too small to be
- * worth digests, a range walk takes their place (spans.c). Stores of other state than members
+ * worth digests, a range walk takes their place (walk.c). Stores of other state than members
  * use another method (spans.c).
  *
  * One session is seldom enough. After a session with many changes, another one follows with another

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The functions that sync*.c share. Not for other rooms. */
+/* The functions that the files of a sync session share. Not for other rooms. */
 #include "lib/gossip/sync/sync_state.h"
 
 __BEGIN_DECLS
@@ -26,6 +26,12 @@ void sl_sync_end_turn(struct sl_engine *e, const struct sl_sync *sync, const str
  * knows few members picks a seed, unless too many requests (`silences`) got no answer. */
 bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t silences,
                        struct sl_endpoint *out, uint32_t *zone);
+
+/* walk.c: syncs the stores range by range, for large differences. */
+void sl_walk_begin(struct sl_engine *e, struct sl_sync *sync);
+void sl_walk_go_on(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull);
+void sl_walk_answer(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+                    const struct sl_input *input);
 
 static inline bool sl_sync_is_of_members(const struct sl_sync *sync)
 {

@@ -18,7 +18,6 @@
 
 #include "lib/store/table/store.h"
 #include "lib/wire/digest.h"
-#include "lib/wire/notes_record.h"
 
 __BEGIN_DECLS
 
@@ -66,17 +65,5 @@ bool sl_compare_write_items(struct sl_compare *c, uint32_t depth, uint32_t bucke
 /* Writes an item's record, unless it is withheld or an earlier frame of this turn carried it.
  * false: no room. */
 bool sl_compare_write_record(struct sl_compare *c, const struct sl_item *item, uint32_t room_bytes);
-
-/* ---- lacking ---- */
-
-/* Which of the items that another node names does a store lack? Any thread inside a read-side
- * critical section. */
-
-/* Finds the item that a note names; false: there is none. Two items whose ids have the same upper
- * half are rare, and a comparison finds what is missed. */
-bool sl_lacking_find(const struct sl_store *store, struct sl_note note, struct sl_table_item *out);
-
-/* Keeps only the notes of items that the store lacks, or holds in an earlier version. */
-void sl_lacking_filter(const struct sl_store *store, struct sl_notes *notes);
 
 __END_DECLS

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Questions for items that a member has named: when they are asked, repeated and answered.
+#include "lib/store/diff/lacking.h"
 #include "tests/unit/gossip/kv/soft_rate_fixture.h"
 
 namespace

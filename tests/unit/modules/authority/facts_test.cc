@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Hard facts reach all members, by rumours and by comparison, and only those of their authority.
-#include "lib/store/diff/compare.h"
+#include "lib/store/diff/lacking.h"
 #include "tests/unit/modules/authority/facts_fixture.h"
 
 namespace

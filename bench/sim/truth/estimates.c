@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Reads the nodes' own estimates of how long a change takes (items.h). */
+#include <stdlib.h>
+
+#include "bench/sim/base/grow.h"
+#include "bench/sim/world/world.h"
+
+/* Gossip rounds between two readings. */
+#define READING_ROUNDS 5
+
+static const struct rank {
+    uint32_t percentile;
+    enum sim_metric metric;
+} ranks[SIM_ESTIMATES_RANKS] = {
+    {1, SIM_METRIC_state_estimate_p1},
+    {50, SIM_METRIC_state_estimate_p50},
+    {99, SIM_METRIC_state_estimate_p99},
+};
+
+void sim_estimates_written(struct sim_world *w)
+{
+    struct sim_estimates *estimates = &w->estimates;
+    if (w->now_ns < estimates->next_ns)
+        return;
+    estimates->next_ns =
+        w->now_ns + READING_ROUNDS * w->scenario->options.config.gossip_interval_ns;
+    uint32_t count = 0;
+    uint64_t *values = sim_allocated(malloc(w->scenario->node_count * sizeof(*values)));
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        if (w->nodes[i].state != SIM_NODE_DOWN)
+            values[count++] = sl_engine_stats(w->nodes[i].engine)->state_spread_ns;
+    }
+    for (uint32_t i = 0; i < SIM_ESTIMATES_RANKS && count > 0; i++)
+        estimates->read_ns[i][estimates->count % SIM_ESTIMATES_KEPT] =
+            sim_percentile(values, count, ranks[i].percentile);
+    estimates->count += count > 0;
+    free(values);
+}
+
+void sim_estimates_finish(struct sim_world *w)
+{
+    struct sim_estimates *estimates = &w->estimates;
+    const uint32_t count =
+        estimates->count < SIM_ESTIMATES_KEPT ? estimates->count : SIM_ESTIMATES_KEPT;
+    for (uint32_t i = 0; i < SIM_ESTIMATES_RANKS && count > 0; i++)
+        w->metrics.values[ranks[i].metric] = sim_percentile(estimates->read_ns[i], count, 50);
+}

@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Figures of soft state and users' events at the end of a run. */
+#include <stdlib.h>
+
+#include "bench/sim/base/grow.h"
+#include "bench/sim/truth/items.h"
+#include "bench/sim/truth/picking.h"
+#include "bench/sim/world/world.h"
+
+/* ---- how long changes took ---- */
+
+static bool is_over(const struct sim_world *w, const struct sim_version *v)
+{
+    const struct sim_item *item = &w->items.all[v->item];
+    return v->cold->has_ttl || sim_item_end(w, item) != NULL;
+}
+
+static uint32_t find_share(const struct sim_items *items, uint32_t millionths)
+{
+    uint32_t share = 0;
+    while (items->shares[share] != millionths)
+        share++;
+    return share;
+}
+
+uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *who,
+                              uint32_t millionths, uint32_t *count)
+{
+    const struct sim_items *items = &w->items;
+    uint32_t share = find_share(items, millionths);
+    uint64_t *values = sim_allocated(malloc((items->version_count + 1) * sizeof(*values)));
+    *count = 0;
+    for (uint32_t i = 0; i < items->version_count; i++) {
+        const struct sim_version *v = &items->versions[i];
+        const struct sim_item *item = &items->all[v->item];
+        uint64_t took_ns = items->reached_ns[(size_t)i * items->share_count + share];
+        bool is_refused = v->held == 0 && v->reached == 0 && took_ns == SIM_NEVER;
+        if (item->is_event || sim_item_is_floor(w, item) || is_refused ||
+            !sim_world_has(w, who, item->owner) || (took_ns == SIM_NEVER && is_over(w, v)))
+            continue;
+        values[(*count)++] = took_ns;
+    }
+    return values;
+}
+
+uint64_t sim_event_percentile(const struct sim_world *w, uint32_t percentile)
+{
+    const struct sim_items *items = &w->items;
+    uint32_t share = find_share(items, SIM_USUAL_SHARE), count = 0;
+    uint64_t *values = sim_allocated(malloc((items->version_count + 1) * sizeof(*values)));
+    for (uint32_t i = 0; i < items->version_count; i++) {
+        const struct sim_version *v = &items->versions[i];
+        if (items->all[v->item].is_event && (v->held > 0 || v->reached > 0))
+            values[count++] = items->reached_ns[(size_t)i * items->share_count + share];
+    }
+    const uint64_t age_ns = count == 0 ? 0 : sim_percentile(values, count, percentile);
+    free(values);
+    return age_ns;
+}
+
+/* ---- what is missing ---- */
+
+/* Time for spreading, and for the repair of what spreading has missed. */
+static uint64_t patience_ns(const struct sim_world *w)
+{
+    const struct sl_config *c = &w->scenario->options.config;
+    return 3 * (c->repair_patience_ns + c->spread_ns);
+}
+
+/* Whether the node has had time to receive what `owner` wrote at `at_ns`. */
+static bool had_time(const struct sim_world *w, const struct sim_node *node, uint32_t owner,
+                     uint64_t at_ns)
+{
+    if (node->state != SIM_NODE_UP || node->joined_ns == SIM_NEVER ||
+        sim_authority_revokes(w, node->number) || sim_authority_revokes(w, owner))
+        return false;
+    uint64_t from_ns = w->start_ns + at_ns;
+    from_ns = node->joined_ns > from_ns ? node->joined_ns : from_ns;
+    return sim_lives_heard_ns(&w->lives, w->directory.entries[owner].zone, from_ns, w->now_ns) >
+           patience_ns(w);
+}
+
+static bool lacks(const struct sim_node *node, const struct sim_item *item, uint64_t latest,
+                  bool is_gone)
+{
+    const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_SOFT];
+    uint64_t held = sl_table_word(&store->table, item->id);
+    if (is_gone)
+        return held != 0 && !(held & SL_ITEM_DELETED);
+    return sl_item_version(held) < sl_item_version(latest);
+}
+
+static bool is_lost(const struct sim_world *w, const struct sim_item *item)
+{
+    const struct sim_version *latest = &w->items.versions[item->latest];
+    const struct sim_version *end = sim_item_end(w, item);
+    uint64_t at_ns = end != NULL ? end->at_ns : latest->at_ns;
+    bool is_complete = end != NULL ? item->live == 0 : latest->held >= w->up_count;
+    if (is_complete || latest->held == 0 || latest->cold->has_ttl ||
+        w->nodes[item->owner].state == SIM_NODE_DOWN)
+        return false;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        const struct sim_node *node = &w->nodes[i];
+        if (had_time(w, node, item->owner, at_ns) && lacks(node, item, latest->word, end != NULL))
+            return true;
+    }
+    return false;
+}
+
+uint64_t sim_state_lost(const struct sim_world *w)
+{
+    uint64_t lost = 0;
+    for (uint32_t i = 0; i < w->items.count; i++)
+        lost += !w->items.all[i].is_event && is_lost(w, &w->items.all[i]);
+    return lost;
+}
+
+static bool is_split(const struct sim_world *w, const struct sim_item *item)
+{
+    const struct sim_version *latest = &w->items.versions[item->latest];
+    uint64_t least = UINT64_MAX, most = 0;
+    if (item->is_event || w->nodes[item->owner].state != SIM_NODE_DOWN || is_over(w, latest))
+        return false;
+    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+        const struct sim_node *node = &w->nodes[i];
+        if (node->state == SIM_NODE_DOWN || node->joined_ns > w->start_ns + latest->at_ns)
+            continue;
+        const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_SOFT];
+        const uint64_t version = sl_item_version(sl_table_word(&store->table, item->id));
+        least = version < least ? version : least;
+        most = version > most ? version : most;
+    }
+    return least < most;
+}
+
+uint64_t sim_state_split(const struct sim_world *w)
+{
+    uint64_t split = 0;
+    for (uint32_t i = 0; i < w->items.count; i++)
+        split += is_split(w, &w->items.all[i]);
+    return split;
+}
+
+/* Members forget events after a while, so a longer cut may well keep one from a node. */
+bool sim_event_is_missed(const struct sim_world *w, const struct sim_item *item,
+                         const struct sim_node *node)
+{
+    const struct sim_version *sent = &w->items.versions[item->latest];
+    uint64_t sent_ns = w->start_ns + sent->at_ns;
+    uint64_t heard_ns =
+        sim_lives_heard_ns(&w->lives, w->directory.entries[item->owner].zone, sent_ns, w->now_ns);
+    return sent->held > 0 && !w->nodes[item->owner].is_liar &&
+           (item->reported[node->number / 64] >> node->number % 64 & 1) == 0 &&
+           had_time(w, node, item->owner, sent->at_ns) && node->joined_ns <= sent_ns &&
+           w->now_ns - sent_ns - heard_ns < SL_USER_EVENT_KEPT_NS;
+}
+
+uint64_t sim_events_missed(const struct sim_world *w)
+{
+    uint64_t missed = 0;
+    for (uint32_t i = 0; i < w->items.count; i++) {
+        for (uint32_t n = 0; w->items.all[i].is_event && n < w->scenario->node_count; n++)
+            missed += sim_event_is_missed(w, &w->items.all[i], &w->nodes[n]);
+    }
+    return missed;
+}
