@@ -51,9 +51,8 @@ void sl_join_state_ended(struct sl_engine *e);
 /* A member observer: notes which member has a seed's address. */
 void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
-/* An operator names a seed by its address alone, so a node with two planes has to find out which
- * plane that is in. The seed, in the plane in which this node's own address is more like the
- * seed's. */
+/* Returns the seed in the plane in which this node's own address is more like the seed's, because
+ * an operator names a seed by its address alone. */
 struct sl_endpoint sl_seed_in_its_plane(const struct sl_engine *e, const struct sl_endpoint *seed);
 
 __END_DECLS

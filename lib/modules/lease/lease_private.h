@@ -234,6 +234,27 @@ void sl_lease_read_clock(struct sl_lease *l);
 /* Begins a command. false: this node has no `ownership`. */
 bool sl_lease_enter(struct sl_engine *e, uint64_t now_ns);
 
+/* Index of the member among the candidates, or SL_LEASE_NOBODY. */
+uint32_t sl_group_candidate(const struct sl_group *g, uint64_t id);
+bool sl_group_is_better(const struct sl_group *g, uint32_t candidate, uint32_t than);
+/* Plans a try for this node's turn: each better candidate that is up asks one step earlier. */
+void sl_group_plan_try(struct sl_engine *e, struct sl_group *g);
+/* Why this node is not eligible; SL_LEASE_ELIGIBLE: it is. */
+enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_group *g);
+void sl_group_want(struct sl_lease *l, struct sl_group *g);
+/* Opens the host's gate until until_ns, unless it is open for longer. */
+void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
+                    enum sl_owner_why why);
+/* Closes the host's gate. */
+void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why);
+/* Closes the gate, and then gives the witnesses' promises back. */
+void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why);
+
+void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id, uint32_t votes,
+                     uint64_t until_ns);
+void sl_report_why(struct sl_group *g, enum sl_owner_why why);
+void sl_report_voters(struct sl_lease *l);
+
 /* witness.c */
 void sl_witness_start(struct sl_lease *l);
 /* The GRANT may name up to SL_HOLDERS_MAX holders. false: the ASK gets no answer. */
@@ -275,24 +296,6 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
 /* When the next ASK is due, apart from the needs of single groups. */
 uint64_t sl_asking_due_ns(const struct sl_lease *l);
 
-/* lease.c: groups */
-/* Index of the member among the candidates, or SL_LEASE_NOBODY. */
-uint32_t sl_group_candidate(const struct sl_group *g, uint64_t id);
-bool sl_group_is_better(const struct sl_group *g, uint32_t candidate, uint32_t than);
-/* Plans a try for this node's turn: each better candidate that is up asks one step earlier. */
-void sl_group_plan_try(struct sl_engine *e, struct sl_group *g);
-/* Why this node is not eligible; SL_LEASE_ELIGIBLE: it is. */
-enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_group *g);
-void sl_group_want(struct sl_lease *l, struct sl_group *g);
-/* Opens the host's gate until until_ns, unless it is open for longer. */
-void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
-                    enum sl_owner_why why);
-/* Closes the host's gate. */
-void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why);
-/* Closes the gate, and then gives the witnesses' promises back. */
-void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why);
-
-/* candidate.c */
 struct sl_lease_due {
     uint64_t ask_ns, turn_ns;
 };
@@ -301,11 +304,5 @@ void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_leas
 
 void sl_handover_send(struct sl_engine *e);
 void sl_handover_take(struct sl_engine *e, uint64_t id, const struct sl_handover *handover);
-
-/* lease.c: reports */
-void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id, uint32_t votes,
-                     uint64_t until_ns);
-void sl_report_why(struct sl_group *g, enum sl_owner_why why);
-void sl_report_voters(struct sl_lease *l);
 
 __END_DECLS
