@@ -42,7 +42,7 @@ struct sl_daemon_module {
     /* The node has its keys and its address; EAL has not started. */
     int (*open)(struct sl_daemon *d);
     void (*configure)(struct sl_runtime_config *config);
-    /* Sets the functions by which ports read the module. */
+    /* Adds the functions by which ports read the module, with SL_NODE_EXPOSE(). */
     void (*expose)(struct sl_node_access *access);
     const struct sl_task *tasks;
     size_t task_count;

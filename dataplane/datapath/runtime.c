@@ -10,7 +10,6 @@
 #include <rte_memory.h>
 
 #include "lib/base/assert.h"
-#include "lib/modules/authority/fact.h"
 #include "ports/os/log.h"
 
 /* ---- ports ---- */

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "dataplane/config/options.h"
+#include "lib/modules/fastprobe/fast_neighbours.h"
 #include "ports/control/protocol.h"
 #include "ports/os/log.h"
 

@@ -6,6 +6,7 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/embed/state.h"
+#include "dataplane/modules/bfd/inspection_bfd.h"
 
 static struct sl_key_stats key_stats(const struct sl_dpdk *d)
 {
@@ -108,7 +109,7 @@ struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *c)
     access.stats = stats;
     access.submit = submit;
     access.announce = announce;
-    access.bfd = bfd;
     access.keys = keys;
+    SL_NODE_EXPOSE(&access, bfd, .sessions = bfd);
     return access;
 }

@@ -7,7 +7,6 @@
 
 #include "lib/api/service.h"
 #include "lib/base/mix.h"
-#include "lib/modules/authority/hard_facts.h"
 
 _Static_assert(SL_STATUS_COUNT == SL_NODE_STATUSES, "a count for each status");
 

@@ -1,311 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/monitor/inspection.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <urcu/urcu-qsbr.h>
 
-#include "dataplane/datapath/capture.h"
 #include "dataplane/monitor/inspection_private.h"
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
 #include "lib/base/metrics.h"
 #include "lib/gossip/detect/indirect.h"
-#include "lib/gossip/feed/watch.h"
 #include "ports/control/times.h"
 #include "ports/os/clocks.h"
-
-/* ---- state ---- */
-
-/* Gives ports access to soft state. */
-
-/* The thread must be RCU-online. */
-static void name_owner(const struct sl_inspection *n, struct sl_soft_item *item)
-{
-    const struct sl_view *view = sl_engine_view(n->runtime->loop.engine);
-    struct sl_view_range range;
-    struct sl_view_item owner;
-    memset(item->owner_name, 0, sizeof(item->owner_name));
-    sl_view_range_begin(&range, view, item->owner_id, item->owner_id);
-    if (sl_view_range_next(&range, &owner)) {
-        const struct sl_identity identity = sl_cold_identity(owner.cold);
-        memcpy(item->owner_name, identity.name, identity.name_bytes);
-    }
-}
-
-static int inspection_get(void *context, uint64_t owner_id, const char *key,
-                          struct sl_soft_item *out)
-{
-    struct sl_inspection *n = context;
-    const struct sl_engine *engine = n->runtime->loop.engine;
-    const struct sl_soft *soft = sl_engine_soft(engine);
-    if (soft == NULL)
-        return -EOPNOTSUPP;
-    if (owner_id == 0)
-        owner_id = sl_engine_self_id(engine);
-    urcu_qsbr_thread_online();
-    bool is_found =
-        sl_soft_get(soft, owner_id, key, strlen(key), sl_clock_now(&n->runtime->clock), out);
-    if (is_found)
-        name_owner(n, out);
-    urcu_qsbr_thread_offline();
-    return is_found ? 0 : -ENOENT;
-}
-
-static int inspection_state(void *context, const struct sl_soft_query *query,
-                            struct sl_soft_item *out, uint32_t count)
-{
-    struct sl_inspection *n = context;
-    const struct sl_soft *soft = sl_engine_soft(n->runtime->loop.engine);
-    if (soft == NULL)
-        return -EOPNOTSUPP;
-    urcu_qsbr_thread_online();
-    uint32_t found = sl_soft_list(soft, query, sl_clock_now(&n->runtime->clock), out, count);
-    for (uint32_t i = 0; i < found; i++)
-        name_owner(n, &out[i]);
-    urcu_qsbr_thread_offline();
-    return (int)found;
-}
-
-static int inspection_aggregate(void *context, const char *key, const char *zone,
-                                struct sl_aggregate *out)
-{
-    struct sl_inspection *n = context;
-    const struct sl_engine *engine = n->runtime->loop.engine;
-    if (sl_engine_soft(engine) == NULL)
-        return -EOPNOTSUPP;
-    urcu_qsbr_thread_online();
-    if (!sl_aggregate_read(engine, key, strlen(key), zone[0] != '\0' ? zone : NULL, out))
-        memset(out, 0, sizeof(*out));
-    urcu_qsbr_thread_offline();
-    return 0;
-}
-
-/* ---- watches ---- */
-
-struct sl_node_watch {
-    struct sl_watch watch;
-    uint64_t ring[]; /* sl_broadcast_bytes() */
-};
-
-static int inspection_watch(void *context, const struct sl_soft_query *query,
-                            struct sl_node_watch **out)
-{
-    struct sl_inspection *n = context;
-    struct sl_engine *engine = n->runtime->loop.engine;
-    if (sl_engine_soft(engine) == NULL)
-        return -EOPNOTSUPP;
-    struct sl_node_watch *w = calloc(1, sizeof(*w) + sl_broadcast_bytes(SL_WATCH_BITS));
-    if (w == NULL)
-        return -ENOMEM;
-    w->watch.query = *query;
-    w->watch.ring = sl_broadcast_init(w->ring, SL_WATCH_BITS, n->runtime->feed->wake);
-    if (!sl_watch_open(sl_engine_watches(engine), &w->watch)) {
-        free(w);
-        return -EMFILE;
-    }
-    *out = w;
-    return 0;
-}
-
-static int inspection_watched(void *context, struct sl_node_watch *watch,
-                              struct sl_node_change *out)
-{
-    if (!sl_watch_next(&watch->watch, out))
-        return 0;
-    urcu_qsbr_thread_online();
-    name_owner(context, &out->item);
-    urcu_qsbr_thread_offline();
-    return 1;
-}
-
-static void inspection_unwatch(void *context, struct sl_node_watch *watch)
-{
-    struct sl_inspection *n = context;
-    sl_watch_close(sl_engine_watches(n->runtime->loop.engine), &watch->watch);
-    urcu_qsbr_synchronize_rcu(); /* the engine may be adding a change */
-    free(watch);
-}
-
-/* ---- keys ---- */
-
-/* Compares this node's keys with the key notes of all members (lib/api/key_note.h). */
-
-_Static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "room for a whole ring");
-
-/* Members read in one RCU critical section; between two sections, memory can be freed. */
-#define MEMBERS_AT_ONCE 512
-
-/* Within this time, a node that no member can read any more suspects one of them. */
-#define CUT_OFF_NS 10000000000ull
-
-struct survey {
-    const struct sl_engine *engine;
-    struct sl_key_note own;
-    struct sl_node_keys *out;
-};
-
-/* A member without a note has one key. If it answers, that is the key that this node seals with. */
-static struct sl_key_note note_of(const struct survey *s, const struct sl_view_item *member)
-{
-    const struct sl_identity identity = sl_cold_identity(member->cold);
-    struct sl_key_note note = sl_identity_key_note(&identity);
-    if (note.count == 0 && sl_word_status(member->word) == SL_ALIVE)
-        note = (struct sl_key_note){.count = 1, .fingerprints = {s->own.fingerprints[0]}};
-    return note;
-}
-
-static bool has_key(const struct sl_key_note *note, uint32_t fingerprint)
-{
-    for (uint32_t i = 0; i < note->count; i++) {
-        if (note->fingerprints[i] == fingerprint)
-            return true;
-    }
-    return false;
-}
-
-/* Counts a member for each key that it has. Returns whether it has just this node's keys, and
- * seals with the same one. */
-static bool count_keys(const struct survey *s, const struct sl_key_note *note)
-{
-    uint32_t shared = 0;
-    for (uint32_t i = 0; i < s->own.count; i++) {
-        if (!has_key(note, s->own.fingerprints[i]))
-            continue;
-        shared++;
-        s->out->keys[i].accepting_count++;
-        s->out->keys[i].sealing_count += note->fingerprints[0] == s->own.fingerprints[i];
-    }
-    return shared == s->own.count && shared == note->count &&
-           note->fingerprints[0] == s->own.fingerprints[0];
-}
-
-static void add_behind(struct sl_node_keys *out, const struct sl_view_item *member,
-                       enum sl_member_status status, const struct sl_key_note *note)
-{
-    const struct sl_identity identity = sl_cold_identity(member->cold);
-    if (out->behind_count++ >= SL_NODE_KEYS_BEHIND_MAX)
-        return;
-    struct sl_node_key_behind *behind = &out->behind[out->behind_count - 1];
-    snprintf(behind->name, sizeof(behind->name), "%.*s", identity.name_bytes, identity.name);
-    behind->status = (uint8_t)status;
-    behind->count = (uint8_t)note->count;
-    for (uint32_t i = 0; i < note->count; i++)
-        behind->ids[i] = sl_key_id(note->fingerprints[i]);
-}
-
-/* A member that does not answer is behind whatever its last note says: it may have restarted with
- * another file. */
-static void add_member(const struct survey *s, const struct sl_view_item *member)
-{
-    const enum sl_member_status status = sl_census_status(s->engine, member);
-    if (status == SL_STATUS_REVOKED || status == SL_STATUS_REMOVED)
-        return;
-    if (status == SL_STATUS_LEFT) {
-        s->out->left_count++;
-        return;
-    }
-    const struct sl_key_note note = note_of(s, member);
-    s->out->member_count++;
-    if (!count_keys(s, &note) || sl_word_status(member->word) != SL_ALIVE ||
-        status == SL_STATUS_MAINTENANCE)
-        add_behind(s->out, member, status, &note);
-}
-
-/* Adds the members behind *after_id. Returns whether there may be more. */
-static bool add_some(const struct survey *s, uint64_t *after_id)
-{
-    struct sl_view_range range;
-    struct sl_view_item member;
-    uint32_t count = 0;
-    urcu_qsbr_thread_online();
-    sl_view_range_begin(&range, sl_engine_view(s->engine), *after_id + 1, UINT64_MAX);
-    for (; count < MEMBERS_AT_ONCE && sl_view_range_next(&range, &member); count++) {
-        *after_id = member.id;
-        add_member(s, &member);
-    }
-    urcu_qsbr_thread_offline();
-    return count == MEMBERS_AT_ONCE && *after_id != UINT64_MAX;
-}
-
-/* Describes the ring. Returns its note. */
-static struct sl_key_note add_own(const struct sl_seal_node *sealing, uint64_t now_ns,
-                                  struct sl_node_keys *out)
-{
-    urcu_qsbr_thread_online();
-    const struct sl_key_ring *ring = __atomic_load_n(&sealing->ring, __ATOMIC_ACQUIRE);
-    const struct sl_key_note note = sl_key_ring_note(ring);
-    out->count = ring->count;
-    for (uint32_t i = 0; i < ring->count; i++) {
-        out->keys[i].id = ring->keys[i].id;
-        snprintf(out->keys[i].suite, sizeof(out->keys[i].suite), "%s",
-                 sl_suite_name((enum sl_suite)ring->keys[i].suite));
-    }
-    if (ring->skipped_ns != 0 && now_ns < ring->skipped_ns + CUT_OFF_NS)
-        out->obstacle = SL_KEYS_STEP_SKIPPED;
-    urcu_qsbr_thread_offline();
-    return note;
-}
-
-void sl_inspection_keys(const struct sl_inspection *n, const struct sl_seal_node *sealing,
-                        struct sl_node_keys *out)
-{
-    struct survey survey = {.engine = n->runtime->loop.engine, .out = out};
-    uint64_t after_id = 0;
-    memset(out, 0, sizeof(*out));
-    if (sealing == NULL)
-        return;
-    survey.own = add_own(sealing, sl_clock_now(&n->runtime->clock), out);
-    if (__atomic_load_n(&sl_engine_stats(survey.engine)->phase, __ATOMIC_RELAXED) !=
-        SL_PHASE_MEMBER)
-        out->obstacle = SL_KEYS_NOT_JOINED;
-    while (add_some(&survey, &after_id))
-        continue;
-}
-
-/* ---- capture ---- */
-
-/* Gives ports access to the node's packets. */
-
-static int inspection_capture(void *context, struct sl_capture **out)
-{
-    const struct sl_inspection *n = context;
-    struct sl_runtime *r = n->runtime;
-    if (r->capture != NULL)
-        return -EBUSY;
-    const uint64_t zero_ns = sl_time_ns(CLOCK_REALTIME) - sl_clock_now(&r->clock);
-    const uint16_t mtu = r->port.mtu > r->second_port.mtu ? r->port.mtu : r->second_port.mtu;
-    int error =
-        sl_capture_create(out, (uint16_t)r->worker_count, mtu, &r->clock, zero_ns, r->feed->wake);
-    for (uint32_t plane = 0; plane < r->host.port_count && error == 0; plane++) {
-        const struct sl_port *port = r->host.ports[plane].port;
-        if (!n->shares_port && !sl_port_is_lost(port))
-            error = sl_capture_attach(*out, plane, port);
-        if (error != 0)
-            sl_capture_close(*out);
-    }
-    if (error == 0)
-        __atomic_store_n(&r->capture, *out, __ATOMIC_RELEASE);
-    return error;
-}
-
-static const struct sl_node_packet *inspection_captured(void *context, struct sl_capture *capture)
-{
-    (void)context;
-    return sl_capture_next(capture);
-}
-
-static void inspection_capture_end(void *context, struct sl_capture *capture)
-{
-    const struct sl_inspection *n = context;
-    __atomic_store_n(&n->runtime->capture, NULL, __ATOMIC_RELEASE);
-    sl_capture_close(capture);
-}
-
-/* ---- inspection ---- */
 
 #define BRIDGE_EVERY_NS 1000000000ull
 
@@ -363,7 +71,6 @@ static void paths_fill(const struct sl_engine *engine, struct sl_member_info *m)
     }
 }
 
-/* The thread must be RCU-online. */
 static void version_fill(struct sl_member_info *m, const struct sl_identity *identity)
 {
     const struct sl_setup_note note = sl_identity_setup_note(identity);
@@ -372,6 +79,7 @@ static void version_fill(struct sl_member_info *m, const struct sl_identity *ide
         snprintf(m->version, sizeof(m->version), "%u.%u.%u", v[0], v[1], v[2]);
 }
 
+/* The thread must be RCU-online. */
 static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
                         const struct sl_view_item *item)
 {
@@ -515,21 +223,16 @@ static int node_event(void *context, struct sl_event_cursor *cursor, struct sl_n
 
 struct sl_node_access sl_inspection_access(struct sl_inspection *inspection)
 {
-    return (struct sl_node_access){
+    struct sl_node_access access = {
         .context = inspection,
         .histogram = node_histogram,
         .refused = node_refused,
         .members = node_members,
         .event = node_event,
-        .get = inspection_get,
-        .state = inspection_state,
-        .aggregate = inspection_aggregate,
-        .watch = inspection_watch,
-        .watched = inspection_watched,
-        .unwatch = inspection_unwatch,
-        .neighbours = sl_inspection_neighbours,
-        .capture = inspection_capture,
-        .captured = inspection_captured,
-        .capture_end = inspection_capture_end,
     };
+    sl_inspection_add_state(&access);
+    sl_inspection_add_capture(&access);
+    sl_inspection_add_aggregate(&access);
+    sl_inspection_add_neighbours(&access);
+    return access;
 }

@@ -20,21 +20,17 @@ struct sl_inspection {
     uint64_t bridge_due_ns;
 };
 
-/* Sets the functions for members, events, soft state, fast neighbours and captures. Their context
- * is `inspection`, so an owner that adds functions makes it the first field of its own struct. */
+/* Sets the functions for members, events, soft state and captures, and those of the modules that
+ * need only the engine. Their context is `inspection`, so an owner that adds functions makes it the
+ * first field of its own struct. */
 struct sl_node_access sl_inspection_access(struct sl_inspection *inspection);
 
 /* Both fill in all except what concerns the port, the profile, keys and a revocation. */
 void sl_inspection_info(struct sl_inspection *inspection, struct sl_node_info *info);
 void sl_inspection_stats(const struct sl_inspection *inspection, struct sl_node_stats *stats);
 
-/* Implements `keys` of struct sl_node_access. sealing: NULL: frames are in the
- * clear. */
+/* Implements `keys` of struct sl_node_access. sealing: NULL: frames are in the clear. */
 void sl_inspection_keys(const struct sl_inspection *inspection, const struct sl_seal_node *sealing,
                         struct sl_node_keys *out);
-
-/* Describes a BFD session that is judged by packets, and that the node's own options name. */
-struct sl_node_bfd sl_inspection_bfd(const struct sl_bfd_config *config,
-                                     const struct sl_bfd_report *report, uint64_t now_ns);
 
 __END_DECLS

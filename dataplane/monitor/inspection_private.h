@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The functions of struct sl_node_access that lie in files of their own. Not for other rooms. */
+/* The parts of sl_inspection_access(). Each lies in inspection_PART.c, here or in a module. */
 #include "dataplane/monitor/inspection.h"
 
-int sl_inspection_neighbours(void *context, struct sl_node_neighbour out[SL_NEAR_MAX]);
+void sl_inspection_add_state(struct sl_node_access *access);
+void sl_inspection_add_capture(struct sl_node_access *access);
+void sl_inspection_add_aggregate(struct sl_node_access *access);
+void sl_inspection_add_neighbours(struct sl_node_access *access);

@@ -183,6 +183,8 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *engine);
  * view.
  */
 bool sl_engine_member_is_up(const struct sl_engine *engine, uint64_t id);
+/* Is the member with this id revoked now? Any thread that may read the view. */
+bool sl_is_denied(const struct sl_engine *engine, uint64_t id);
 /* Rises whenever a member may have come, gone, moved, gone up or down, or got another tag; at the
    end of the step, when all of that can be read. Any thread. */
 uint64_t sl_engine_generation(const struct sl_engine *engine);

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Functions of a running node for ports (control socket, metrics, authority). main() provides the
+ * Functions of a running node for ports (control socket, metrics, modules). main() provides the
  * implementation, so that ports know no cores. All calls come from the control thread; results are
  * copies that the caller owns. No call delays a packet core by more than one of its loops.
  */
+#include <assert.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "lib/api/command.h"
 #include "lib/api/counters.h"
@@ -19,11 +21,6 @@
 #include "lib/api/planes.h"
 #include "lib/api/service.h"
 #include "lib/api/soft_state.h"
-#include "lib/modules/aggregate/aggregate.h"
-#include "lib/modules/authority/node_authority.h"
-#include "lib/modules/bfd/node_bfd.h"
-#include "lib/modules/fastprobe/fast_neighbours.h"
-#include "lib/modules/lease/node_owners.h"
 #include "lib/starling/endpoint.h"
 #include "lib/starling/word.h"
 
@@ -33,9 +30,8 @@
  * reads it back into the same struct.
  */
 
-/* A member's flags. Each is a field of struct sl_member_info, and a boolean in JSON. A new flag
- * takes a reserved byte and is set in dataplane/monitor/inspection.c. All programs that show
- * members then show it. */
+/* A member's flags. Each is a field of struct sl_member_info, and a boolean in JSON. A new flag is
+ * set in dataplane/monitor/inspection.c. All programs that show members then show it. */
 #define SL_MEMBER_FLAGS(X)                                              \
     X(up, "traffic may go to it; if not, its status says why")          \
     X(tags_are_cut, "it has more tags: STATE has them all, under tag/") \
@@ -89,8 +85,7 @@ struct sl_member_info {
     uint8_t revoked;           /* by the authority: no member accepts anything from it */
     SL_MEMBER_FLAGS(SL_MEMBER_FLAG_FIELD)
     uint8_t paths[SL_PLANES]; /* enum sl_path_state: from the node that answers, in each plane */
-    uint8_t reserved[2];
-    char version[12]; /* of its program, such as 1.0.2; empty: not known */
+    char version[12];         /* of its program, such as 1.0.2; empty: not known */
     char name[SL_NAME_BYTES_MAX + 1];
     char zone[SL_ZONE_BYTES_MAX + 1];    /* never empty: "default" */
     char accuser[SL_NAME_BYTES_MAX + 1]; /* empty: none, or its name was not known */
@@ -219,17 +214,10 @@ struct sl_node_change {
     uint64_t lost;    /* changes before this one that found no room in the watch's ring */
     uint64_t time_ns; /* CLOCK_REALTIME; PRESENT: when the owner set it */
     uint32_t type;    /* enum sl_node_change_type */
-    uint32_t reserved;
     struct sl_soft_item item;
 };
 
 struct sl_node_watch; /* opaque: one subscriber's ring of changes */
-
-struct sl_node_neighbour {
-    struct sl_near_figures figures;
-    uint64_t interval_ns;
-    char name[SL_NAME_BYTES_MAX + 1]; /* empty: the member is no longer known */
-};
 
 /* An Ethernet header with a VLAN, IPv6, UDP and the longest frame. */
 #define SL_PACKET_BYTES_MAX (18u + 40 + 8 + SL_FRAME_BYTES_MAX)
@@ -257,6 +245,8 @@ struct sl_node_reloaded {
 };
 
 typedef void (*sl_node_reloaded_fn)(void *context, const struct sl_node_reloaded *reloaded);
+
+#define SL_NODE_MODULES_MAX 16
 
 /* Each function returns 0 or a count, or -errno. */
 struct sl_node_access {
@@ -293,9 +283,6 @@ struct sl_node_access {
     int (*get)(void *context, uint64_t owner_id, const char *key, struct sl_soft_item *out);
     int (*state)(void *context, const struct sl_soft_query *query, struct sl_soft_item *out,
                  uint32_t count);
-    /* Like sl_aggregate_read(). zone: its name; empty: all members. Where that returns false,
-     * sample_count is 0. */
-    int (*aggregate)(void *context, const char *key, const char *zone, struct sl_aggregate *out);
     /* Starts to watch the items of a query, whose after_id is ignored. Changes from now on are kept
      * for this watch, a bounded number of them, until they are read. -EMFILE: too many watches. */
     int (*watch)(void *context, const struct sl_soft_query *query, struct sl_node_watch **out);
@@ -305,21 +292,6 @@ struct sl_node_access {
     void (*unwatch)(void *context, struct sl_node_watch *watch);
     /* Compares this node's keys with those of all members. */
     int (*keys)(void *context, struct sl_node_keys *out);
-    /* Copies hard facts, like sl_facts_list(). -EOPNOTSUPP, also from `authority`: this node knows
-     * no authority. */
-    int (*facts)(void *context, uint64_t *after, struct sl_fact *out, uint32_t count);
-    int (*authority)(void *context, struct sl_node_authority *out);
-    /* Copies up to `count` BFD sessions; *after: 0, and then what the last call left there. Returns
-     * how many. -EOPNOTSUPP: this node has no BFD. */
-    int (*bfd)(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count);
-    /* Copies the fast neighbours, and returns how many. -EOPNOTSUPP: the configuration has none. */
-    int (*neighbours)(void *context, struct sl_node_neighbour out[SL_NEAR_MAX]);
-    /* Copies the groups, and returns how many. -EOPNOTSUPP, or NULL: the node has none. */
-    int (*owners)(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
-    /* Begins to move a group. 0: `done` gets the result of sl_ownership_move(). -ESRCH: there is no
-     * such group. NULL like `owners`. */
-    int (*move)(void *context, const struct sl_node_move *move, sl_command_done_fn done,
-                void *done_context);
     /* Starts to copy all packets that the node receives and sends, for one reader at a time. A
      * bounded number of packets waits for the reader. -EBUSY: there is a reader. */
     int (*capture)(void *context, struct sl_capture **out);
@@ -329,4 +301,32 @@ struct sl_node_access {
     /* Reads the configuration again, as SIGHUP does. 0: `done` is called, maybe before this
      * returns. -EINPROGRESS: a reload is under way. */
     int (*reload)(void *context, sl_node_reloaded_fn done, void *done_context);
+    uint32_t module_count;
+    struct {
+        const char *name;
+        const void *functions;
+    } modules[SL_NODE_MODULES_MAX];
 };
+
+/* Adds the functions by which ports read the module `module`. They are the fields of `struct
+ * sl_MODULE_access`, which the module declares, and get the node's `context` like those above. */
+#define SL_NODE_EXPOSE(node, module, ...)                                    \
+    do {                                                                     \
+        static const struct sl_##module##_access functions_ = {__VA_ARGS__}; \
+        assert((node)->module_count < SL_NODE_MODULES_MAX);                  \
+        (node)->modules[(node)->module_count].name = #module;                \
+        (node)->modules[(node)->module_count++].functions = &functions_;     \
+    } while (0)
+
+/* Returns the functions that a module has exposed; NULL: it has exposed none on this node. */
+#define SL_NODE_MODULE(node, module) \
+    ((const struct sl_##module##_access *)sl_node_module(node, #module))
+
+static inline const void *sl_node_module(const struct sl_node_access *node, const char *name)
+{
+    for (uint32_t i = 0; i < node->module_count; i++) {
+        if (strcmp(node->modules[i].name, name) == 0)
+            return node->modules[i].functions;
+    }
+    return NULL;
+}

@@ -5,7 +5,6 @@
 
 #include "lib/api/planes.h"
 #include "lib/embed/embedded.h"
-#include "lib/modules/authority/hard_facts.h"
 #include "lib/store/view/view.h"
 #include "lib/wire/stand_in.h"
 

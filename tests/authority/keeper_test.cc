@@ -31,18 +31,20 @@ class Keeper : public testing::Test
                 memcpy(&t->proof, command->arguments, sizeof(t->proof));
             return 0;
         };
-        node.authority = [](void *context, struct sl_node_authority *out) {
+        const auto read_status = [](void *context, struct sl_node_authority *out) {
             out->status.is_relay = static_cast<Keeper *>(context)->is_relay;
             out->status.digest = 1 + static_cast<Keeper *>(context)->held.size();
             return 0;
         };
-        node.facts = [](void *context, uint64_t *after, struct sl_fact *out, uint32_t count) {
+        const auto list_facts = [](void *context, uint64_t *after, struct sl_fact *out,
+                                   uint32_t count) {
             const std::vector<struct sl_fact> &held = static_cast<Keeper *>(context)->held;
             uint32_t found = 0;
             while (found < count && *after < held.size())
                 out[found++] = held[(*after)++];
             return (int)found;
         };
+        SL_NODE_EXPOSE(&node, authority, list_facts, read_status);
         EXPECT_EQ(sl_loop_open(&loop), 0);
     }
     ~Keeper() override

@@ -9,6 +9,10 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "lib/modules/aggregate/aggregate.h"
+#include "lib/modules/authority/node_authority.h"
+#include "lib/modules/bfd/node_bfd.h"
+#include "lib/modules/fastprobe/fast_neighbours.h"
 #include "lib/starling/word.h"
 #include "ports/control/server.h"
 #include "ports/os/log.h"
@@ -267,32 +271,31 @@ static void end(void)
 
 static void begin(void)
 {
-    static const struct sl_node_access node = {.info = info,
-                                               .stats = stats,
-                                               .members = members,
-                                               .event = event,
-                                               .join = join,
-                                               .seeds = seeds,
-                                               .get = get,
-                                               .state = state,
-                                               .aggregate = aggregate,
-                                               .watch = watch,
-                                               .watched = watched,
-                                               .unwatch = unwatch,
-                                               .submit = submit,
-                                               .announce = announce,
-                                               .keys = keys,
-                                               .facts = facts,
-                                               .authority = authority,
-                                               .bfd = bfd,
-                                               .neighbours = neighbours,
-                                               .histogram = histogram,
-                                               .capture = capture,
-                                               .captured = captured,
-                                               .capture_end = capture_end,
-                                               .reload = reload};
+    static struct sl_node_access node = {.info = info,
+                                         .stats = stats,
+                                         .members = members,
+                                         .event = event,
+                                         .join = join,
+                                         .seeds = seeds,
+                                         .get = get,
+                                         .state = state,
+                                         .watch = watch,
+                                         .watched = watched,
+                                         .unwatch = unwatch,
+                                         .submit = submit,
+                                         .announce = announce,
+                                         .keys = keys,
+                                         .histogram = histogram,
+                                         .capture = capture,
+                                         .captured = captured,
+                                         .capture_end = capture_end,
+                                         .reload = reload};
     static struct sl_source results = {
         .fd = -1, .wants_news = true, .due_ns = UINT64_MAX, .run = deliver};
+    SL_NODE_EXPOSE(&node, aggregate, .read = aggregate);
+    SL_NODE_EXPOSE(&node, authority, .facts = facts, .status = authority);
+    SL_NODE_EXPOSE(&node, bfd, .sessions = bfd);
+    SL_NODE_EXPOSE(&node, fastprobe, .neighbours = neighbours);
     snprintf(path, sizeof(path), "/tmp/starling-fuzz-%d.sock", (int)getpid());
     sl_log_set_level(SL_LOG_ERROR);
     struct sl_control_place place = {.path = path, .group = "", .mode = 0600, .admin_group = ""};

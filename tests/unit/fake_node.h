@@ -19,6 +19,10 @@
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
 #include "lib/api/user_event.h"
+#include "lib/modules/aggregate/aggregate.h"
+#include "lib/modules/authority/node_authority.h"
+#include "lib/modules/bfd/node_bfd.h"
+#include "lib/modules/fastprobe/fast_neighbours.h"
 #include "lib/starling/word.h"
 #include "ports/os/loop.h"
 #include "tests/unit/fake_soft.h"
@@ -78,7 +82,8 @@ class FakeNode
                          uint32_t count) {
             return self(c)->name_owners(out, self(c)->soft.list(*query, out, count));
         };
-        node_.aggregate = [](void *c, const char *key, const char *zone, struct sl_aggregate *out) {
+        const auto read_aggregate = [](void *c, const char *key, const char *zone,
+                                       struct sl_aggregate *out) {
             FakeNode *node = self(c);
             node->read.push_back(std::string(key) + "@" + zone);
             *out = node->aggregate;
@@ -95,29 +100,34 @@ class FakeNode
             *out = self(c)->keys;
             return 0;
         };
-        node_.facts = [](void *c, uint64_t *after, struct sl_fact *out, uint32_t count) {
+        const auto list_facts = [](void *c, uint64_t *after, struct sl_fact *out, uint32_t count) {
             const std::vector<struct sl_fact> &facts = self(c)->facts;
             uint32_t copied = 0;
             for (; *after < facts.size() && copied < count; (*after)++)
                 out[copied++] = facts[*after];
             return self(c)->authority_status != 0 ? self(c)->authority_status : (int)copied;
         };
-        node_.authority = [](void *c, struct sl_node_authority *out) {
+        const auto read_authority = [](void *c, struct sl_node_authority *out) {
             *out = self(c)->authority;
             return self(c)->authority_status;
         };
-        node_.bfd = [](void *c, uint64_t *after, struct sl_node_bfd *out, uint32_t count) {
+        const auto list_sessions = [](void *c, uint64_t *after, struct sl_node_bfd *out,
+                                      uint32_t count) {
             const std::vector<struct sl_node_bfd> &sessions = self(c)->bfd;
             uint32_t copied = 0;
             for (; *after < sessions.size() && copied < count; (*after)++)
                 out[copied++] = sessions[*after];
             return sessions.empty() ? -EOPNOTSUPP : (int)copied;
         };
-        node_.neighbours = [](void *c, struct sl_node_neighbour *out) {
+        const auto list_neighbours = [](void *c, struct sl_node_neighbour *out) {
             const std::vector<struct sl_node_neighbour> &all = self(c)->neighbours;
             std::copy(all.begin(), all.end(), out);
             return all.empty() ? -EOPNOTSUPP : (int)all.size();
         };
+        SL_NODE_EXPOSE(&node_, aggregate, read_aggregate);
+        SL_NODE_EXPOSE(&node_, authority, list_facts, read_authority);
+        SL_NODE_EXPOSE(&node_, bfd, list_sessions);
+        SL_NODE_EXPOSE(&node_, fastprobe, list_neighbours);
         node_.capture = [](void *c, struct sl_capture **out) {
             *out = static_cast<struct sl_capture *>(c);
             return self(c)->capture_status;

@@ -62,7 +62,7 @@ class FakeSoft
                 watch.lost++;
                 continue;
             }
-            watch.changes.push_back({watch.lost, 1700000001000000000, type, 0, item});
+            watch.changes.push_back({watch.lost, 1700000001000000000, type, item});
             watch.lost = 0;
         }
         sl_wake_call(wake);

@@ -199,7 +199,8 @@ void sl_authority_keeper_poll(struct sl_authority_keeper *k)
 {
     struct sl_node_authority now;
     k->turn++;
-    if (k->store->place[0] == '\0' || k->node->authority(k->node->context, &now) != 0)
+    if (k->store->place[0] == '\0' ||
+        SL_NODE_MODULE(k->node, authority)->status(k->node->context, &now) != 0)
         return;
     bool should_read = now.status.is_relay || sl_store_path(k->store->place) != NULL;
     bool is_due = k->is_refused && sl_loop_now_ns() >= k->again_ns;
@@ -283,7 +284,7 @@ static int write_lines(const struct sl_node_access *node, FILE *out)
     uint64_t after = 0;
     int count = PAGE_FACTS;
     while (count == PAGE_FACTS) {
-        count = node->facts(node->context, &after, page, PAGE_FACTS);
+        count = SL_NODE_MODULE(node, authority)->facts(node->context, &after, page, PAGE_FACTS);
         for (int i = 0; i < count; i++) {
             json_t *json = sl_fact_to_json(&page[i]);
             bool is_written =
@@ -302,7 +303,7 @@ static bool make_text(struct sl_fact_saver *s)
 {
     struct sl_node_authority now;
     if (!sl_authority_keeper_is_idle(s->keeper) ||
-        s->keeper->node->authority(s->keeper->node->context, &now) != 0 ||
+        SL_NODE_MODULE(s->keeper->node, authority)->status(s->keeper->node->context, &now) != 0 ||
         now.status.digest == s->digest)
         return false;
     free(s->text);

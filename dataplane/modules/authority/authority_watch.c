@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "lib/modules/authority/node_authority.h"
+
 static void raise_revoked(struct sl_troubles *t, const struct sl_node_info *info)
 {
     char advice[SL_NAME_BYTES_MAX + 120];
@@ -41,7 +43,7 @@ static void watch_freshness(struct sl_troubles *t, const struct sl_node_authorit
 void sl_authority_watch_poll(struct sl_troubles *t, const struct sl_node_access *node)
 {
     static struct sl_node_authority now;
-    if (node->authority(node->context, &now) != 0)
+    if (SL_NODE_MODULE(node, authority)->status(node->context, &now) != 0)
         return;
     watch_self(t, node);
     watch_freshness(t, &now);

@@ -96,8 +96,7 @@ static void describe(const struct sl_node_context *n, struct sl_node_info *info)
 
 static void expose(struct sl_node_access *access)
 {
-    access->facts = list_facts;
-    access->authority = read_status;
+    SL_NODE_EXPOSE(access, authority, .facts = list_facts, .status = read_status);
 }
 
 static int open_authority(struct sl_daemon *d)

@@ -9,6 +9,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "dataplane/modules/bfd/inspection_bfd.h"
 #include "dataplane/monitor/inspection.h"
 #include "ports/modules/bfd/bfd.h"
 #include "ports/modules/bfd/wanted.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Describes BFD sessions for ports. */
-#include "dataplane/monitor/inspection.h"
+#include "dataplane/modules/bfd/inspection_bfd.h"
 
 struct sl_node_bfd sl_inspection_bfd(const struct sl_bfd_config *config,
                                      const struct sl_bfd_report *report, uint64_t now_ns)

@@ -42,7 +42,7 @@ static int list(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_
 
 static void expose(struct sl_node_access *access)
 {
-    access->bfd = list;
+    SL_NODE_EXPOSE(access, bfd, .sessions = list);
 }
 
 static int start(struct sl_daemon *d)

@@ -5,8 +5,9 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/monitor/inspection_private.h"
+#include "lib/modules/fastprobe/fast_neighbours.h"
 
-int sl_inspection_neighbours(void *context, struct sl_node_neighbour out[SL_NEAR_MAX])
+static int list(void *context, struct sl_node_neighbour out[SL_NEAR_MAX])
 {
     const struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
@@ -26,4 +27,9 @@ int sl_inspection_neighbours(void *context, struct sl_node_neighbour out[SL_NEAR
     }
     urcu_qsbr_thread_offline();
     return (int)count;
+}
+
+void sl_inspection_add_neighbours(struct sl_node_access *access)
+{
+    SL_NODE_EXPOSE(access, fastprobe, .neighbours = list);
 }

@@ -33,8 +33,7 @@ static int move(void *context, const struct sl_node_move *move, sl_command_done_
 
 static void expose(struct sl_node_access *access)
 {
-    access->owners = list;
-    access->move = move;
+    SL_NODE_EXPOSE(access, lease, .owners = list, .move = move);
 }
 
 static int serve(struct sl_daemon *d)

@@ -6,6 +6,7 @@
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/lease/mover/mover.h"
 #include "dataplane/monitor/troubles.h"
+#include "lib/modules/lease/node_owners.h"
 #include "ports/device/address_lock.h"
 #include "ports/modules/lease/served.h"
 #include "ports/os/loop.h"
@@ -55,7 +56,7 @@ void sl_owner_keeper_close(struct sl_owner_keeper *keeper);
 
 /* What the node shows of its groups, and what is wrong with them. Control thread. */
 
-/* These two are the functions `owners` and `move` of struct sl_node_access. */
+/* These two are the functions `owners` and `move` of struct sl_lease_access. */
 int sl_owner_report_list(const struct sl_owner_keeper *keeper,
                          struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
 int sl_owner_report_move(const struct sl_owner_keeper *keeper, const struct sl_node_move *move,

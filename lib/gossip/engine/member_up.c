@@ -145,3 +145,8 @@ bool sl_up_events_report(struct sl_engine *e)
     }
     return up->slots_left > 0;
 }
+
+bool sl_is_denied(const struct sl_engine *e, uint64_t id)
+{
+    return sl_engine_denies(e, id);
+}

@@ -50,4 +50,11 @@ struct sl_aggregate {
 bool sl_aggregate_read(const struct sl_engine *engine, const char *key, size_t key_bytes,
                        const char *zone, struct sl_aggregate *out);
 
+/* Ports get these functions by SL_NODE_MODULE() of lib/api/node_access.h. */
+struct sl_aggregate_access {
+    /* Like sl_aggregate_read(). zone: its name; empty: all members. Where that returns false,
+     * sample_count is 0. */
+    int (*read)(void *context, const char *key, const char *zone, struct sl_aggregate *out);
+};
+
 __END_DECLS

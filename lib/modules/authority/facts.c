@@ -160,11 +160,6 @@ bool sl_facts_is_relay(const struct sl_engine *e)
     return e->facts != NULL && __atomic_load_n(&e->facts->relays.is_relay, __ATOMIC_RELAXED);
 }
 
-bool sl_is_denied(const struct sl_engine *e, uint64_t id)
-{
-    return sl_engine_denies(e, id);
-}
-
 /* false: the fact is gone, or needs a later version of this program. */
 static bool copy(const struct sl_owned *o, uint64_t id, struct sl_fact *out)
 {

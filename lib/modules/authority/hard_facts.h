@@ -109,9 +109,6 @@ uint32_t sl_facts_list(const struct sl_engine *engine, uint64_t *after, struct s
 bool sl_facts_get(const struct sl_engine *engine, const char *key, uint32_t key_bytes,
                   struct sl_fact *out);
 
-/* Is the member with this id revoked now? */
-bool sl_is_denied(const struct sl_engine *engine, uint64_t id);
-
 /* Should this node read the authority's store? A few members of each zone do, chosen by a hash, and
  * others in turns while none of these reaches it. It changes as members come and
  * go: ask again every second or so. */

@@ -29,5 +29,12 @@ struct sl_node_authority {
     struct sl_authority_store store;
     struct sl_authority_status status;
     uint8_t is_reading; /* this node reads the store now */
-    uint8_t reserved[7];
+};
+
+/* Ports get these functions by SL_NODE_MODULE() of lib/api/node_access.h. */
+struct sl_authority_access {
+    /* Copies hard facts, like sl_facts_list(). -EOPNOTSUPP, also from `status`: this node knows
+     * no authority. */
+    int (*facts)(void *context, uint64_t *after, struct sl_fact *out, uint32_t count);
+    int (*status)(void *context, struct sl_node_authority *out);
 };

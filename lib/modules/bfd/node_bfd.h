@@ -22,3 +22,10 @@ struct sl_node_bfd {
     uint64_t ups, downs;
     uint64_t received, sent; /* packets */
 };
+
+/* Ports get these functions by SL_NODE_MODULE() of lib/api/node_access.h. */
+struct sl_bfd_access {
+    /* Copies up to `count` BFD sessions; *after: 0, and then what the last call left there. Returns
+     * how many. -EOPNOTSUPP: this node has no BFD. */
+    int (*sessions)(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count);
+};

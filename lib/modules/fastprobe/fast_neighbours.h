@@ -60,4 +60,16 @@ const char *sl_near_state_name(enum sl_near_state state);
  * arrive at one worker, they take at most half of that worker's part. */
 uint64_t sl_near_cap_bytes(const struct sl_near_config *config, uint32_t count);
 
+struct sl_node_neighbour {
+    struct sl_near_figures figures;
+    uint64_t interval_ns;
+    char name[SL_NAME_BYTES_MAX + 1]; /* empty: the member is no longer known */
+};
+
+/* Ports get these functions by SL_NODE_MODULE() of lib/api/node_access.h. */
+struct sl_fastprobe_access {
+    /* Copies the fast neighbours, and returns how many. -EOPNOTSUPP: the configuration has none. */
+    int (*neighbours)(void *context, struct sl_node_neighbour out[SL_NEAR_MAX]);
+};
+
 __END_DECLS

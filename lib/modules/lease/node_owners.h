@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What a node reports about its groups (ownership.h), for node_access.h. */
+/* What a node reports about its groups (ownership.h). */
 #include <stdint.h>
 
+#include "lib/api/command.h"
 #include "lib/modules/lease/ownership.h"
 
 #define SL_NODE_CANDIDATES_BYTES 512 /* SL_OWNER_CANDIDATES_MAX names */
@@ -17,7 +18,6 @@ struct sl_node_owner {
     uint32_t votes;     /* witnesses that have promised the group to the owner */
     uint32_t witnesses; /* witnesses in the list */
     uint32_t serves;    /* 1: this node may serve the group now */
-    uint32_t reserved;
     char name[SL_NAME_BYTES_MAX + 1];
     char owner[SL_NAME_BYTES_MAX + 1];         /* empty: none is known */
     char address4[24], address6[56];           /* with prefix length; empty: none */
@@ -27,4 +27,14 @@ struct sl_node_owner {
 struct sl_node_move {
     char group[SL_NAME_BYTES_MAX + 1];
     char to[SL_NAME_BYTES_MAX + 1]; /* one of its candidates */
+};
+
+/* Ports get these functions by SL_NODE_MODULE() of lib/api/node_access.h. */
+struct sl_lease_access {
+    /* Copies the groups, and returns how many. -EOPNOTSUPP: the node has none. */
+    int (*owners)(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
+    /* Begins to move a group. 0: `done` gets the result of sl_ownership_move(). -ESRCH: there is no
+     * such group. */
+    int (*move)(void *context, const struct sl_node_move *move, sl_command_done_fn done,
+                void *done_context);
 };

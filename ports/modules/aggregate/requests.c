@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/modules/aggregate/aggregate.h"
 #include "lib/wire/identity.h"
 #include "ports/control/call.h"
 
@@ -40,7 +41,8 @@ static int aggregate(struct sl_call *call)
     struct sl_aggregate found = {0};
     if (!is_key(key) || strlen(zone) > SL_ZONE_BYTES_MAX)
         return -EILSEQ;
-    const int error = call->node->aggregate(call->node->context, key, zone, &found);
+    const int error =
+        SL_NODE_MODULE(call->node, aggregate)->read(call->node->context, key, zone, &found);
     return error != 0 ? error : sl_call_answer(call, to_json(&found));
 }
 

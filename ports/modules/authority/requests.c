@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "lib/base/hex.h"
+#include "lib/modules/authority/node_authority.h"
 #include "ports/control/call.h"
 #include "ports/modules/authority/fact_file.h"
 
@@ -38,7 +39,7 @@ static int authority(struct sl_call *call)
     struct sl_node_authority found = {0};
     if (sl_call_is_embedded(call))
         return -ENOSYS;
-    const int error = call->node->authority(call->node->context, &found);
+    const int error = SL_NODE_MODULE(call->node, authority)->status(call->node->context, &found);
     return error != 0 ? error : sl_call_answer(call, to_json(&found));
 }
 
@@ -47,7 +48,8 @@ static int facts(struct sl_call *call)
     struct sl_fact page[SL_CALL_ITEMS] = {0};
     if (sl_call_is_embedded(call))
         return -ENOSYS;
-    const int count = call->node->facts(call->node->context, &call->after, page, SL_CALL_ITEMS);
+    const int count = SL_NODE_MODULE(call->node, authority)
+                          ->facts(call->node->context, &call->after, page, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++)
         sl_call_put(call, sl_fact_to_json(&page[i]));
     return sl_call_page(count);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The request `bfd` of the control socket. */
+#include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/bfd/packet.h"
 #include "ports/control/call.h"
 
@@ -42,7 +43,8 @@ static json_t *to_json(const struct sl_node_bfd *b)
 static int bfd(struct sl_call *call)
 {
     struct sl_node_bfd page[SL_CALL_ITEMS] = {0};
-    const int count = call->node->bfd(call->node->context, &call->after, page, SL_CALL_ITEMS);
+    const int count = SL_NODE_MODULE(call->node, bfd)
+                          ->sessions(call->node->context, &call->after, page, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++)
         sl_call_put(call, to_json(&page[i]));
     return sl_call_page(count);

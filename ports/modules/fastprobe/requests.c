@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/modules/fastprobe/fast_neighbours.h"
 #include "ports/control/call.h"
 
 static json_t *to_json(const struct sl_node_neighbour *one)
@@ -27,7 +28,7 @@ static int by_name(const void *one, const void *other)
 static int neighbours(struct sl_call *call)
 {
     struct sl_node_neighbour all[SL_NEAR_MAX] = {0};
-    const int count = call->node->neighbours(call->node->context, all);
+    const int count = SL_NODE_MODULE(call->node, fastprobe)->neighbours(call->node->context, all);
     if (count < 0)
         return count;
     qsort(all, (size_t)count, sizeof(all[0]), by_name);

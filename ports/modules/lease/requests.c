@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/modules/lease/node_owners.h"
 #include "lib/wire/identity.h"
 #include "ports/control/call.h"
 
@@ -27,9 +28,10 @@ static json_t *to_json(const struct sl_node_owner *o)
 static int owners(struct sl_call *call)
 {
     struct sl_node_owner all[SL_OWNER_GROUPS_MAX] = {0};
-    if (call->node->owners == NULL)
+    const struct sl_lease_access *lease = SL_NODE_MODULE(call->node, lease);
+    if (lease == NULL)
         return sl_call_is_embedded(call) ? -ENOSYS : -EOPNOTSUPP;
-    const int count = call->node->owners(call->node->context, all);
+    const int count = lease->owners(call->node->context, all);
     for (int i = 0; i < count; i++)
         sl_call_put(call, to_json(&all[i]));
     return count < 0 ? count : 0;
@@ -46,14 +48,15 @@ static int move(struct sl_call *call)
     const char *group = sl_json_text(call->arguments, "group");
     const char *to = sl_json_text(call->arguments, "to");
     struct sl_node_move wish = {.group = ""};
-    if (call->node->move == NULL)
+    const struct sl_lease_access *lease = SL_NODE_MODULE(call->node, lease);
+    if (lease == NULL)
         return sl_call_is_embedded(call) ? -ENOSYS : -EOPNOTSUPP;
     if (!sl_name_is_valid(group, strlen(group)) || !sl_name_is_valid(to, strlen(to)))
         return -EILSEQ;
     strcpy(wish.group, group);
     strcpy(wish.to, to);
     snprintf(call->text, sizeof(call->text), "owners move '%s' '%s'", wish.group, wish.to);
-    const int error = call->node->move(call->node->context, &wish, end_move, call);
+    const int error = lease->move(call->node->context, &wish, end_move, call);
     return error != 0 ? error : SL_CALL_PENDING;
 }
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/modules/lease/node_owners.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"

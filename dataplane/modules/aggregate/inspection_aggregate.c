@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Gives ports access to the statistics of a key. */
+#include <errno.h>
+#include <string.h>
+#include <urcu/urcu-qsbr.h>
+
+#include "dataplane/monitor/inspection_private.h"
+#include "lib/modules/aggregate/aggregate.h"
+
+static int inspection_aggregate(void *context, const char *key, const char *zone,
+                                struct sl_aggregate *out)
+{
+    struct sl_inspection *n = context;
+    const struct sl_engine *engine = n->runtime->loop.engine;
+    if (sl_engine_soft(engine) == NULL)
+        return -EOPNOTSUPP;
+    urcu_qsbr_thread_online();
+    if (!sl_aggregate_read(engine, key, strlen(key), zone[0] != '\0' ? zone : NULL, out))
+        memset(out, 0, sizeof(*out));
+    urcu_qsbr_thread_offline();
+    return 0;
+}
+
+void sl_inspection_add_aggregate(struct sl_node_access *access)
+{
+    SL_NODE_EXPOSE(access, aggregate, .read = inspection_aggregate);
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Gives ports access to the node's packets. */
+#include <errno.h>
+
+#include "dataplane/datapath/capture.h"
+#include "dataplane/monitor/inspection_private.h"
+#include "ports/os/clocks.h"
+
+static int inspection_capture(void *context, struct sl_capture **out)
+{
+    const struct sl_inspection *n = context;
+    struct sl_runtime *r = n->runtime;
+    if (r->capture != NULL)
+        return -EBUSY;
+    const uint64_t zero_ns = sl_time_ns(CLOCK_REALTIME) - sl_clock_now(&r->clock);
+    const uint16_t mtu = r->port.mtu > r->second_port.mtu ? r->port.mtu : r->second_port.mtu;
+    int error =
+        sl_capture_create(out, (uint16_t)r->worker_count, mtu, &r->clock, zero_ns, r->feed->wake);
+    for (uint32_t plane = 0; plane < r->host.port_count && error == 0; plane++) {
+        const struct sl_port *port = r->host.ports[plane].port;
+        if (!n->shares_port && !sl_port_is_lost(port))
+            error = sl_capture_attach(*out, plane, port);
+        if (error != 0)
+            sl_capture_close(*out);
+    }
+    if (error == 0)
+        __atomic_store_n(&r->capture, *out, __ATOMIC_RELEASE);
+    return error;
+}
+
+static const struct sl_node_packet *inspection_captured(void *context, struct sl_capture *capture)
+{
+    (void)context;
+    return sl_capture_next(capture);
+}
+
+static void inspection_capture_end(void *context, struct sl_capture *capture)
+{
+    const struct sl_inspection *n = context;
+    __atomic_store_n(&n->runtime->capture, NULL, __ATOMIC_RELEASE);
+    sl_capture_close(capture);
+}
+
+void sl_inspection_add_capture(struct sl_node_access *access)
+{
+    access->capture = inspection_capture;
+    access->captured = inspection_captured;
+    access->capture_end = inspection_capture_end;
+}
