@@ -203,3 +203,17 @@ uint32_t sl_record_write_zone_report(uint8_t *out, uint64_t zone_id)
     sl_be64_store(out + SL_RECORD_AT_ID, zone_id);
     return SL_RECORD_ZONE_REPORT_BYTES;
 }
+
+/* Two types with one number do not compile, because they are two equal cases here. */
+static __attribute__((unused)) void check_numbers(uint8_t type)
+{
+#define CASE(number, ...) case number:
+    switch (type) {
+        SL_MEMBER_RECORDS(CASE)
+        SL_FRAME_RECORDS(CASE)
+        SL_PARCEL_RECORDS(CASE)
+        SL_STATE_RECORDS(CASE)
+        break;
+    }
+#undef CASE
+}

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks which room includes which: bench, tests -> dataplane -> ports -> lib -> nobody, and inside these the tables in
 their README.md. A row `| `room/` | what lives there | rooms |` allows these rooms and all that they may include, except
-their modules. A folder without a row belongs to the room above it.
+their modules. A folder without a row belongs to the room above it. Outside modules/, only KNOW_MODULES include a module.
 
 Folders of bench/sim/ have an order, too: each calls only those above it in its README's table, and no files call each other in a circle.
 
@@ -21,6 +21,11 @@ FOLDERS = {"lib": set(), "ports": {"lib"}, "dataplane": {"lib", "ports"},
            "bench": {"lib", "ports", "dataplane"}, "tests": {"lib", "ports", "dataplane", "bench"}}
 DEFINITION = r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\)\s*\n\{"  # defines a function that other files may call
 EVERYWHERE = {"lib": {"api", "starling"}}  # rooms that every other room of the folder may include
+# The files of the core that include a header of a module. This list may only shrink.
+KNOW_MODULES = set("""dataplane/config/options.h dataplane/datapath/engine_loop.h dataplane/datapath/handoff.h
+    dataplane/datapath/receiver.c dataplane/doctor/doctor.h dataplane/embed/control_access.c dataplane/embed/state.h
+    lib/embed/node_options.c lib/embed/node_options.h lib/fastpath/act.c lib/fastpath/filter.c lib/gossip/engine/member_up.c
+    ports/cli/node.c ports/net/mine.h ports/net/net.c""".split())
 
 
 def read_table(folder):
@@ -131,6 +136,20 @@ def namesakes(folder):
                 yield file.parent, first, header
 
 
+def wrong_module_includes():
+    """Yields a line for each difference between KNOW_MODULES and what the core includes."""
+    needed = set()
+    for path in sorted(path for folder in ("lib", "ports", "dataplane") for path in (ROOT / folder).rglob("*.[ch]")):
+        file = str(path.relative_to(ROOT))
+        for number, included, _ in includes(path):
+            if "/modules/" in included and "/modules/" not in file:
+                needed.add(file)
+                if file not in KNOW_MODULES:
+                    yield f"{file}:{number}: includes {included}: the core reaches a module through its interface (docs/architecture.md)"
+    for file in sorted(KNOW_MODULES - needed):
+        yield f"{file}: includes no header of a module: remove it from KNOW_MODULES in scripts/dev/arrows.py"
+
+
 def main():
     bad = 0
     for room, first, second in sorted({found for folder in ("lib", "ports", "dataplane", "bench") for found in namesakes(folder)}):
@@ -140,7 +159,7 @@ def main():
         for header, function, source in strangers(folder):
             print(f"{header}: declares {function}() of {source}: it belongs into that file's own header")
             bad += 1
-    for line in wrong_calls("bench/sim"):
+    for line in (*wrong_calls("bench/sim"), *wrong_module_includes()):
         print(line)
         bad += 1
     for folder in FOLDERS:

@@ -6,6 +6,7 @@ test('package', find_program('python3'), args: files('package_test.py'), suite: 
 test('sim-compare', find_program('python3'), args: files('sim_compare_test.py'), suite: 'tools')
 test('bench-figures', find_program('python3'), args: files('bench_figures_test.py'), suite: 'tools')
 test('hooks', find_program('python3'), args: files('hooks_test.py'), suite: 'tools')
+test('guards', find_program('python3'), args: files('guards_test.py'), suite: 'tools', timeout: 120)
 test('pages', find_program('python3'), args: files('pages_test.py'), suite: 'scripts')
 test('prose', find_program('python3'), args: files('prose_test.py'), suite: 'scripts')
 test('lease-model', find_program('python3'), args: files('lease_model_test.py'), suite: 'tools', timeout: 120)
