@@ -7,10 +7,6 @@
 
 __BEGIN_DECLS
 
-/* ---- options ---- */
-
-/* A subcommand's options: one table says what is allowed, what it means, and what errors print. */
-
 enum bench_option_kind {
     BENCH_OPTION_FLAG,   /* bool; takes no value */
     BENCH_OPTION_NUMBER, /* uint32_t, min..max */
@@ -18,6 +14,7 @@ enum bench_option_kind {
     BENCH_OPTION_TEXT,   /* const char * into argv */
 };
 
+/* A row of a command's table, which says what is allowed, what it means, and what errors print. */
 struct bench_option {
     const char *name; /* without the dashes */
     enum bench_option_kind kind;
@@ -26,8 +23,6 @@ struct bench_option {
     const char *const *words; /* ends with NULL */
     const char *help;
 };
-
-/* ---- commands ---- */
 
 struct bench_command {
     const char *name, *about;

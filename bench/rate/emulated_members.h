@@ -22,7 +22,7 @@ struct bench_members {
     bool v6;
     uint64_t *ids;
     uint64_t *words;    /* for each member, the newest word that any frame claims */
-    uint64_t *versions; /* the newest version of each member's soft state (items.h) */
+    uint64_t *versions; /* the newest version of each member's soft state */
 };
 
 /* Members begin their life at this time, and have refuted once, so that old accusations exist. */
@@ -62,10 +62,7 @@ uint32_t bench_member_put_stale(const struct bench_members *m, uint32_t number,
 uint32_t bench_member_put_novel(struct bench_members *m, uint32_t number, uint8_t *at,
                                 uint32_t room_bytes);
 
-/* ---- soft state ---- */
-
-/* Soft state of the emulated members: one key with a value of 64 bytes each. One thread at a
- * time. */
+/* ---- soft state: each member has one key, with a value of 64 bytes ---- */
 
 struct sl_engine;
 

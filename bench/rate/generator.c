@@ -486,10 +486,7 @@ void bench_generator_close(struct bench_generator *g)
     bench_members_destroy(&g->members);
 }
 
-/* ---- the load ---- */
-
-/* Sealing a PING costs about as much as answering it, so the generator seals PINGs before it sends
- * them: a trial has parts, each of which sends what was prepared before it. */
+/* ---- preparing PINGs ---- */
 
 #define FIRST_SENDER 2
 #define LINGER_MS    50 /* the wait for an answer */
@@ -505,8 +502,6 @@ static double seconds_of(uint64_t tsc)
 {
     return (double)tsc / (double)rte_get_tsc_hz();
 }
-
-/* ---- preparing PINGs ---- */
 
 static uint32_t next_sender(struct bench_queue *q)
 {
@@ -554,6 +549,8 @@ static int fill(void *queue)
     return 0;
 }
 
+/* Sealing a PING costs about as much as answering it, so the generator seals PINGs before it sends
+ * them: a trial has parts, each of which sends what was prepared before it. */
 int bench_generator_prepare(struct bench_generator *g)
 {
     const struct bench_load *load = &g->config.load;

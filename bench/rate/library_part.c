@@ -73,7 +73,7 @@ static uint64_t others_run(struct bench_others *o, uint32_t count)
     return left;
 }
 
-/* ---- library part ---- */
+/* ---- the names of the parts ---- */
 
 const char *const bench_part_names[] = {"ping",   "ping-records", "decode", "look-up",
                                         "is-up",  "pick",         "pass",   "merge",

@@ -62,10 +62,7 @@ int bench_memberlist_peer_run(struct bench_memberlist_peer *peer, uint32_t ms,
                               struct bench_peer_figure *out);
 void bench_memberlist_peer_stop(struct bench_memberlist_peer *peer);
 
-/* ---- the node behind a socket ---- */
-
-/* The node under test, reached by UDP on loopback. The thread that owns its worker only sends pings
- * meanwhile. */
+/* ---- the node under test, whose worker's own thread only sends pings meanwhile ---- */
 
 #define BENCH_NODE_PEER_PORT 27949
 

@@ -22,7 +22,6 @@ __BEGIN_DECLS
 
 /* A wire of rings, over DPDK's ring driver, with a port at each end: the node's, and the far one,
  * which is the generator's. */
-
 struct bench_wire_config {
     uint16_t queues;          /* queues at each end */
     uint32_t frames;          /* carried at once each way, per queue */

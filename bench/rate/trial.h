@@ -5,6 +5,14 @@
  * short slices within each trial, on each worker. A sample is a round of all frames in flight, and
  * a trial's figure is the median of its samples, so a round in which the kernel ran another process
  * does not move it. Repairing frames is the generator's time and is not counted.
+ *
+ * Open-loop trials on one core: frames come at a fixed rate, whether or not the last one is done.
+ * Time is the responder's own: a clock that runs while it works, and jumps to the next frame's
+ * arrival when there is none. So the generator, on the same core, costs nothing. Frames that find
+ * the receive ring full are lost. A frame's latency runs from when it was due to arrive until its
+ * answer is handed over, so it includes the wait behind a slow burst (no coordinated omission). If
+ * the kernel gave the CPU to another process during a burst, the burst's time is replaced by that
+ * of the last undisturbed one and counted as disturbed: other processes must not change the rate.
  */
 #include "bench/rate/report.h"
 #include "bench/rate/tested_node.h"
@@ -44,17 +52,6 @@ int bench_trial_run(struct bench_node *node, struct bench_node *clear,
                     const struct bench_trials *trials, struct bench_closed *out);
 
 /* ---- open loop ---- */
-
-/*
- * Open-loop trials on one core: frames come at a fixed rate, whether or not the last one is done.
- *
- * Time is the responder's own: a clock that runs while it works, and jumps to the next frame's
- * arrival when there is none. So the generator, on the same core, costs nothing. Frames that find
- * the receive ring full are lost. A frame's latency runs from when it was due to arrive until its
- * answer is handed over, so it includes the wait behind a slow burst (no coordinated omission). If
- * the kernel gave the CPU to another process during a burst, the burst's time is replaced by that
- * of the last undisturbed one and counted as disturbed: other processes must not change the rate.
- */
 
 struct bench_paced {
     uint64_t offered; /* frames due */

@@ -86,7 +86,9 @@ static void joiner_run(struct sl_source *source, short ready)
 
 static void joiner_end(struct sl_source *source)
 {
-    sl_joiner_close(source->context);
+    struct sl_joiner *j = source->context;
+    sl_resolver_destroy(j->resolver);
+    j->resolver = NULL;
 }
 
 int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_node_access *node,
@@ -103,12 +105,6 @@ int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_no
                                    .close = joiner_end,
                                    .context = j};
     return sl_loop_add(loop, &j->source);
-}
-
-void sl_joiner_close(struct sl_joiner *j)
-{
-    sl_resolver_destroy(j->resolver);
-    j->resolver = NULL;
 }
 
 static int joiner_resolve(struct sl_joiner *j, const char *const *seeds, uint32_t count)

@@ -38,7 +38,6 @@ struct sl_joiner {
 /* Adds itself to the loop. node: takes the commands. 0 or -errno after logging one line. */
 int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_node_access *node,
                    const struct sl_options *options);
-void sl_joiner_close(struct sl_joiner *j);
 
 /* Begins to resolve the options' seeds, up to SL_SEEDS_MAX `added` ones, and those added before.
  * Without any, this node begins the cluster. 0, -EINVAL after logging one line, or the node's

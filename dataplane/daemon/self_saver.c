@@ -99,16 +99,7 @@ static struct sl_service_command self_text_service(const struct sl_self_kept *ke
     return (struct sl_service_command){.service = kept->service, .for_ns = left_s * 1000000000u};
 }
 
-/* ---- self saver ---- */
-
-#define REST_NS 10000000000ull /* between two writes of members' addresses, and after an error */
-
-static uint64_t now_s(void)
-{
-    return sl_time_ns(CLOCK_REALTIME) / 1000000000u;
-}
-
-/* ---- the file ---- */
+/* ---- the file's path ---- */
 
 /* Names may have slashes. */
 static void append_name(char *path, size_t path_bytes, const char *name)
@@ -135,7 +126,14 @@ static void find_path(struct sl_self_saver *s, const struct sl_options *o)
     strncat(s->path, "saved", sizeof(s->path) - strlen(s->path) - 1);
 }
 
-/* ---- the file's text ---- */
+/* ---- saving and reading ---- */
+
+#define REST_NS 10000000000ull /* between two writes of members' addresses, and after an error */
+
+static uint64_t now_s(void)
+{
+    return sl_time_ns(CLOCK_REALTIME) / 1000000000u;
+}
 
 /* Raises a trouble if a restart would change the present announcement. */
 static void look_at_error(const struct sl_self_saver *s)

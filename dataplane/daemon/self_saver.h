@@ -21,16 +21,13 @@
 
 __BEGIN_DECLS
 
-/* ---- the file's text ---- */
-
 /*
  * What a node keeps for its next start, as text: what an operator announced by `starling health`,
- * and addresses of members, by which the node finds its cluster again. Pure functions.
+ * and addresses of members, by which the node finds its cluster again.
  *
  *     service maintenance 600 1797570824    for 600 seconds, until then (seconds since 1970)
  *     member 192.0.2.1:7947
  */
-
 struct sl_self_kept {
     uint32_t service; /* enum sl_service */
     uint64_t for_s;   /* the announced time; 0: without an end */
@@ -40,8 +37,6 @@ struct sl_self_kept {
 };
 
 #define SL_SELF_TEXT_BYTES (64 + SL_FORMER_MAX * 64)
-
-/* ---- self saver ---- */
 
 struct sl_self_saver {
     const struct sl_node_access *node;

@@ -11,9 +11,7 @@
 #include "ports/net/icmp.h"
 #include "ports/net/next_hop.h"
 
-/* ---- the fast path ---- */
-
-/* Fast path for usual PINGs, which carry no news: parses and answers each in one pass. */
+/* ---- the fast path: usual PINGs, which carry no news, parsed and answered in one pass ---- */
 
 /* One packet that may still be usual. */
 struct candidate {
@@ -213,7 +211,7 @@ static bool usual_opened(struct sl_receiver *r, struct sl_frame *frame)
     return true;
 }
 
-/* ---- receiver ---- */
+/* ---- the way of all other packets, and the poll ---- */
 
 int sl_receiver_start(struct sl_receiver *r)
 {

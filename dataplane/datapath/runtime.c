@@ -12,9 +12,7 @@
 #include "lib/base/assert.h"
 #include "ports/os/log.h"
 
-/* ---- ports ---- */
-
-/* The ports of a runtime, one for each plane. Control thread. */
+/* ---- ports, one for each plane; control thread ---- */
 
 static struct sl_net *net_of(struct sl_runtime *r, uint32_t plane)
 {
@@ -197,7 +195,7 @@ int sl_lcore_socket(unsigned lcore)
     return socket;
 }
 
-/* ---- runtime ---- */
+/* ---- building, starting and stopping ---- */
 
 /* Urgent inputs are few: one per answered probe or accusation. The ordinary ring holds what the
  * engine processes in a few milliseconds; in a larger ring, inputs would only wait longer. */

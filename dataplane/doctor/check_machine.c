@@ -152,10 +152,7 @@ void sl_check_clock_source(const struct sl_doctor *d, struct sl_findings *f)
                        source);
 }
 
-/* ---- CPUs ---- */
-
-/* Checks the CPUs that workers.cpus gives to the node. If that key is not set, the kernel chooses,
- * and nothing is checked. */
+/* ---- the CPUs of workers.cpus; without that key the kernel chooses: no check ---- */
 
 #define CPUS_TEXT_BYTES 256
 
@@ -377,9 +374,7 @@ void sl_check_numa(const struct sl_doctor *d, struct sl_findings *f)
                        missing, number);
 }
 
-/* ---- files ---- */
-
-/* Files that the configuration names, read as the node reads them. */
+/* ---- files, read as the node reads them ---- */
 
 void sl_check_configuration(const struct sl_doctor *d, struct sl_findings *f)
 {

@@ -195,9 +195,7 @@ void sl_check_kernel_drops(const struct sl_doctor *d, struct sl_findings *f)
                        dropped, taken + dropped);
 }
 
-/* ---- the routes of two planes ---- */
-
-/* Whether the kernel keeps the two planes of a node with `udp` ports apart. */
+/* ---- routes: whether the kernel keeps two planes with `udp` ports apart ---- */
 
 static void take_interface(void *context, const struct nlmsghdr *message)
 {

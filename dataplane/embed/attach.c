@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Makes a node on a port that belongs to another program. */
+/* Makes and ends a node on a port that belongs to another program. */
 #include "dataplane/embed/attach.h"
 
 #include <errno.h>
@@ -20,9 +20,7 @@
 #include "lib/embed/node_options.h"
 #include "lib/embed/spare.h"
 
-/* ---- the program's port ---- */
-
-/* A port as another program has set it up. */
+/* ---- the port, as the program has set it up ---- */
 
 /* An offload that the driver does not report counts as absent: the node then computes checksums
  * itself. */
@@ -87,6 +85,13 @@ static int dpdk_port_read(struct sl_port *port, const struct sl_dpdk_options *o,
 }
 
 /* ---- the node's addresses ---- */
+
+/* The node's place in the network of one of the program's ports. */
+struct place {
+    struct sl_dpdk_options options; /* with this port in the fields of the first */
+    struct sl_port port;
+    struct sl_net net;
+};
 
 #define IPV4_HEADERS_BYTES 28 /* including the UDP header */
 #define IPV6_HEADERS_BYTES 48
@@ -157,7 +162,8 @@ static int check_place(const struct sl_dpdk_options *o, const struct sl_config *
     return 0;
 }
 
-int sl_dpdk_place_check(const struct sl_dpdk_options *o, char *why)
+/* Checks the options that do not depend on the node's. 0, or -EINVAL and a sentence in `why`. */
+static int check_own_options(const struct sl_dpdk_options *o, char *why)
 {
     if (rte_eth_dev_count_total() == 0)
         return sl_node_refuse(why,
@@ -175,7 +181,7 @@ int sl_dpdk_place_check(const struct sl_dpdk_options *o, char *why)
     return 0;
 }
 
-static int read_one(struct sl_dpdk_place *p, const struct sl_config *config, char *why)
+static int read_one(struct place *p, const struct sl_config *config, char *why)
 {
     const uint16_t udp_port = sl_endpoint_is_set(&config->v6) ? config->v6.port : config->v4.port;
     int rc = check_place(&p->options, config, why);
@@ -185,7 +191,7 @@ static int read_one(struct sl_dpdk_place *p, const struct sl_config *config, cha
 }
 
 /* Reads the second port like a first one, whose only address is the node's second. */
-static int read_second(struct sl_dpdk_place *p, const struct sl_dpdk_options *o,
+static int read_second(struct place *p, const struct sl_dpdk_options *o,
                        const struct sl_config *config, char *why)
 {
     const struct sl_dpdk_second_port *second = o->second;
@@ -200,12 +206,12 @@ static int read_second(struct sl_dpdk_place *p, const struct sl_dpdk_options *o,
     p->options.transmit = second->transmit;
     p->options.resolve = second->resolve;
     p->options.context = second->context;
-    const int rc = sl_dpdk_place_check(&p->options, why);
+    const int rc = check_own_options(&p->options, why);
     return rc != 0 ? rc : read_one(p, &own, why);
 }
 
-/* Fills a place for each plane of the node. Returns like sl_dpdk_place_check(). */
-static int dpdk_places_read(struct sl_dpdk_place places[SL_PLANES], const struct sl_dpdk_options *o,
+/* Fills a place for each plane of the node. Returns like check_own_options(). */
+static int dpdk_places_read(struct place places[SL_PLANES], const struct sl_dpdk_options *o,
                             const struct sl_config *config, char *why)
 {
     char of_second[SL_WHY_BYTES];
@@ -221,9 +227,7 @@ static int dpdk_places_read(struct sl_dpdk_place places[SL_PLANES], const struct
     return rc;
 }
 
-/* ---- queues for sending ---- */
-
-/* The way of a node's packets into the program's port. */
+/* ---- sending into the program's queues ---- */
 
 /* A node that is off leaves the queue alone. */
 static uint16_t transmit(void *context, uint16_t queue, struct rte_mbuf **packets, uint16_t count)
@@ -445,7 +449,7 @@ int sl_dpdk_detach(struct sl_dpdk *d)
     return 0;
 }
 
-/* ---- attach ---- */
+/* ---- building the node ---- */
 
 /* Frees the old tables of member pools after a grace period. */
 static void retire(void *context, struct sl_retire_ticket *ticket)
@@ -517,7 +521,7 @@ static int fail(int error, char *why, const char *sentence)
     return error;
 }
 
-static void take_ports(struct sl_dpdk *d, const struct sl_dpdk_place *places)
+static void take_ports(struct sl_dpdk *d, const struct place *places)
 {
     struct sl_runtime *r = &d->runtime;
     if (r->port.spread.known)
@@ -532,7 +536,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
                         const struct sl_node_options *node, const struct sl_config *config,
                         char *why)
 {
-    struct sl_dpdk_place places[SL_PLANES], *b = &places[1];
+    struct place places[SL_PLANES], *b = &places[1];
     char name[16];
     int rc = dpdk_places_read(places, o, config, why);
     if (rc != 0)
@@ -653,7 +657,7 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
         return sl_node_refuse(why, "options.size_bytes is not sizeof(struct sl_dpdk_options), or "
                                    "the program was built with a later version");
     memcpy(&a.options, options, options->size_bytes);
-    int rc = sl_dpdk_place_check(&a.options, why);
+    int rc = check_own_options(&a.options, why);
     if (rc != 0)
         return rc;
     a.dpdk = sl_handle_create(sizeof(*a.dpdk));

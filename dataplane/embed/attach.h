@@ -1,27 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
+/* The end of a node on another program's port, in whatever order the program cleans up. */
 #include "dataplane/datapath/runtime.h"
 #include "lib/starling/dpdk.h"
 #include "ports/device/port.h"
 
 __BEGIN_DECLS
-
-/* ---- the node's addresses ---- */
-
-/* The node's place in the network of one of the program's ports. */
-
-struct sl_dpdk_place {
-    struct sl_dpdk_options options; /* with this port in the fields of the first */
-    struct sl_port port;
-    struct sl_net net;
-};
-
-/* Checks the options that do not depend on the node's. 0, or -EINVAL and a sentence in `why`. */
-int sl_dpdk_place_check(const struct sl_dpdk_options *options, char *why);
-
-/* ---- detach ---- */
-
-/* The end of a node on another program's port, in whatever order the program cleans up. */
 
 /* The node whose `failed` or `log` this thread is in; NULL: none. The callers of these hooks still
  * need the node, and may hold its locks, so it cannot be detached from there. */

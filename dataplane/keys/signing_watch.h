@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Says what is left to do while a cluster changes to signed claims (security.signed_claims =
- * change). Control thread. */
+/* The troubles of signed claims: what is left to do while a cluster changes to them
+ * (security.signed_claims = change), and the coming end of this node's certificate, after which all
+ * others refuse the node's claims. Control thread. */
 #include "dataplane/monitor/troubles.h"
 #include "lib/api/credentials.h"
 
@@ -23,11 +24,6 @@ struct sl_signing_watch {
  * whether it still does. */
 bool sl_signing_watch_look(struct sl_signing_watch *watch, struct sl_troubles *troubles,
                            const struct sl_signing_survey *survey, uint64_t lasts_ns);
-
-/* ---- certificates ---- */
-
-/* Warns before this node's certificate ends, because after its end all others refuse the node's
- * claims. Control thread. */
 
 /* The warning comes early enough for people who change certificates once a month. */
 #define SL_CERTIFICATE_WARNING_S (30u * 86400)

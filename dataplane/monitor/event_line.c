@@ -28,10 +28,8 @@ struct sl_log_event sl_event_log(const struct sl_node_event *e)
     return event;
 }
 
-static void put(struct sl_event_line *line, enum sl_log_level level, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
-static void put(struct sl_event_line *line, enum sl_log_level level, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void
+put(struct sl_event_line *line, enum sl_log_level level, const char *format, ...)
 {
     va_list arguments;
     line->level = level;

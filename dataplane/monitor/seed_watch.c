@@ -68,10 +68,8 @@ static void sort_one(struct uses *uses, const struct sl_options *o, const struct
         uses->beyond = *e;
 }
 
-static void say(struct sl_seed_verdict *v, const char *advice, const char *what, ...)
-    __attribute__((format(printf, 3, 4)));
-
-static void say(struct sl_seed_verdict *v, const char *advice, const char *what, ...)
+__attribute__((format(printf, 3, 4))) static void say(struct sl_seed_verdict *v, const char *advice,
+                                                      const char *what, ...)
 {
     va_list arguments;
     va_start(arguments, what);
@@ -127,7 +125,7 @@ struct sl_seed_verdict sl_seed_verdict(const struct sl_options *o, const struct 
     return v;
 }
 
-/* ---- seed watch ---- */
+/* ---- troubles ---- */
 
 /* Members do not answer frames under a key that they lack, so a wrong key looks like silence. */
 static void raise_silent(const struct sl_seed_watch *w, struct sl_troubles *t,

@@ -30,11 +30,8 @@ void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_troubles *trouble
                         enum sl_phase phase, const struct sl_seed_state *states, uint32_t count,
                         uint64_t now_ns);
 
-/* ---- verdicts ---- */
-
-/* Decides whether this node can use a seed, with the reason if not. `starling join` and the node's
- * troubles show the same reason. */
-
+/* Whether this node can use a seed, with the reason if not. `starling join` and the node's troubles
+ * show the same reason. */
 struct sl_seed_verdict {
     enum sl_node_seed_state state;
     uint32_t addresses;       /* addresses that this node asks in order to join */

@@ -22,12 +22,6 @@
 
 /* ---- drivers ---- */
 
-/*
- * Keeps DPDK from loading drivers that the port does not need. rte_eal_init() loads every driver
- * that is installed, some 200, and has no option against that. They cost memory and time at each
- * start, and their code runs before the sandbox closes.
- */
-
 #define LIBRARY_PREFIX "/librte_"
 
 /* The ports whose drivers are loaded, up to a NULL; NULL: all drivers. It changes only while the
@@ -56,15 +50,18 @@ static bool is_needed(const char *path)
     return is_driver(name, "mempool_ring");
 }
 
-/* DPDK calls this function instead of the C library's. For a driver that is not needed it gets the
- * handle of the program itself, because it would take NULL for a fatal error. */
+/* Keeps DPDK from loading drivers that the port does not need. rte_eal_init() loads every driver
+ * that is installed, some 200, and has no option against that. They cost memory and time at each
+ * start, and their code runs before the sandbox closes. DPDK calls this function instead of the C
+ * library's. For a driver that is not needed it gets the handle of the program itself, because it
+ * would take NULL for a fatal error. */
 void *dlopen(const char *path, int flags)
 {
     void *(*next)(const char *, int) = dlsym(RTLD_NEXT, "dlopen");
     return next(path != NULL && is_needed(path) ? path : NULL, flags);
 }
 
-/* ---- eal ---- */
+/* ---- arguments, start and stop ---- */
 
 #define ARGUMENTS_MAX  18
 #define ARGUMENT_BYTES 4096
@@ -75,9 +72,7 @@ struct arguments {
     char text[ARGUMENTS_MAX][ARGUMENT_BYTES];
 };
 
-static void add(struct arguments *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-static void add(struct arguments *a, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void add(struct arguments *a, const char *format, ...)
 {
     va_list list;
     va_start(list, format);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What the kernel says about this machine. */
+/* What the kernel says about this machine, for control code. `root` is a folder with proc/ and sys/
+ * in it; "" is this machine's. */
 #include <sched.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -10,11 +11,7 @@
 
 __BEGIN_DECLS
 
-/* ---- the kernel's files ---- */
-
-/* What the kernel says of this machine in the files of /proc and /sys. Control code.
- *
- * root: a folder with proc/ and sys/ in it; "" is this machine's. */
+/* ---- files of /proc and /sys ---- */
 
 /* Copies the beginning of a file, without the newline at its end. false: it cannot be read. */
 bool sl_kernel_file_read(const char *root, const char *path, char *out, size_t out_bytes);
@@ -29,9 +26,7 @@ uint64_t sl_kernel_file_number(const char *root, const char *path, const char *f
  * affinity that a process inherits leaves out. */
 void sl_cpus_usable(cpu_set_t *usable);
 
-/* ---- huge pages ---- */
-
-/* Huge pages of every size that this machine's kernel has. Control code. */
+/* ---- huge pages of every size ---- */
 
 #define SL_HUGE_PAGE_SIZES_MAX 8 /* arm64 has 4 */
 
@@ -44,11 +39,9 @@ bool sl_huge_pages_are_free(uint32_t memory_mb);
 
 /* ---- shared subnets ---- */
 
-/* Finds the kernel's settings that break one of two planes whose interfaces are in one IPv4 subnet.
- * Control code. */
-
-/* Returns whether there is such a setting, and then writes a sentence about it to `why`. Only
- * addresses that the kernel has count, so polled ports never have one. root: as above. */
+/* Returns whether a setting of the kernel breaks one of two planes whose interfaces are in one IPv4
+ * subnet, and then writes a sentence about it to `why`. Only addresses that the kernel has count,
+ * so polled ports never have such a setting. */
 bool sl_shared_subnet_breaks(const char *root, const struct sl_config *config, char *why,
                              size_t why_bytes);
 
@@ -56,7 +49,6 @@ bool sl_shared_subnet_breaks(const char *root, const struct sl_config *config, c
 
 /* Whether the host has put this virtual machine back to a snapshot, or moved it. Linux shows that
  * in /dev/vmclock0 (since 6.13), if the hypervisor has the device. Control thread. */
-
 #define SL_VM_CLOCK_PATH "/dev/vmclock0"
 
 /* A descriptor, or -errno: this machine has no such device, or does not let the node read it. */

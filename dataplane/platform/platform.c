@@ -22,9 +22,7 @@
 #include "ports/os/opener.h"
 #include "ports/os/socket_file.h"
 
-/* ---- checks ---- */
-
-/* What must hold of a port before EAL starts, whose own messages do not help an operator. */
+/* ---- checks before EAL starts, because its own messages do not help an operator ---- */
 
 /* Refuses to take the interface from the kernel, because the operator may be logged in by its
  * address. */
@@ -111,7 +109,7 @@ static int platform_check(const struct sl_options *o)
     return rc;
 }
 
-/* ---- platform ---- */
+/* ---- opening and closing ---- */
 
 /* Per queue: both descriptor rings of 1,024, bursts under way, one and a half caches, and the
  * packets that wait for the engine or for a neighbour. The kernel's sockets have buffers of their

@@ -21,9 +21,7 @@
 #include "ports/os/loop.h"
 #include "ports/os/plain_text.h"
 
-/* ---- reports ---- */
-
-/* The trouble `link`: why a node's port reaches nobody, and what to do. */
+/* ---- the trouble `link`: why a port reaches nobody, and what to do ---- */
 
 struct cause {
     char what[128];
@@ -103,9 +101,7 @@ static void link_report(struct sl_troubles *troubles, const struct sl_options *o
                       sl_options_has_planes(options) ? "" : " and accuses nobody meanwhile");
 }
 
-/* ---- reopening ---- */
-
-/* Opens a port anew: when, and how. */
+/* ---- when and how a port is opened anew ---- */
 
 #define REOPEN_NS_MIN 1000000000ull
 #define REOPEN_NS_MAX 30000000000ull
@@ -377,7 +373,7 @@ static int port_keeper_reopen(struct sl_port_keeper *k, struct sl_joiner *joiner
     return 0;
 }
 
-/* ---- port keeper ---- */
+/* ---- watching the link and the interface ---- */
 
 #define SETTLE_LOOK_NS   5000000l
 #define SETTLE_LOOKS_MAX 200

@@ -33,12 +33,6 @@
 
 /* ---- capabilities ---- */
 
-/*
- * The kernel keeps capabilities for each thread, and a thread can only change its own. Those that
- * DPDK and liburcu have started therefore get a signal whose handler does it, as the C library does
- * for setuid(). libcap and libcap-ng would change the calling thread alone, too.
- */
-
 #define LOOK_NS   1000000l
 #define LOOKS_MAX 2000
 
@@ -115,6 +109,11 @@ static int signal_others(void)
     return count;
 }
 
+/*
+ * The kernel keeps capabilities for each thread, and a thread can only change its own. Those that
+ * DPDK and liburcu have started therefore get a signal whose handler does it, as the C library does
+ * for setuid(). libcap and libcap-ng would change the calling thread alone, too.
+ */
 int sl_capabilities_keep(uint64_t keep, struct sl_reclaim *reclaim)
 {
     static struct rcu_head admission;
@@ -315,7 +314,7 @@ int sl_system_calls_limit(unsigned ports)
     return load(filter, rc);
 }
 
-/* ---- sandbox ---- */
+/* ---- the user, and all steps in order ---- */
 
 #define PACKAGE_USER "starling"
 

@@ -27,9 +27,7 @@ int sl_sandbox_prepare(struct sl_sandbox *sandbox, const struct sl_options *opti
 int sl_sandbox_enter(const struct sl_sandbox *sandbox, const struct sl_options *options,
                      struct sl_reclaim *reclaim);
 
-/* ---- capabilities ---- */
-
-/* Root's rights one by one (capabilities(7)). Control thread. */
+/* ---- two steps of sl_sandbox_enter(), which tests take singly ---- */
 
 /* Gives up all capabilities except those in `keep` (bit n: capability n), for good and in all
  * threads, also in the helper of `reclaim`. Where the kernel has Landlock, the threads also lose
@@ -38,13 +36,9 @@ int sl_sandbox_enter(const struct sl_sandbox *sandbox, const struct sl_options *
  * its own. */
 int sl_capabilities_keep(uint64_t keep, struct sl_reclaim *reclaim);
 
-/* ---- system calls ---- */
-
-/* Which system calls a node makes once it is up; the kernel refuses all others. Control thread. */
-
-/* Limits all threads for good. Any other call fails with EPERM, and the kernel logs it (audit type
- * 1326, with the call's number). ports: a bit for the enum sl_port_kind of each port. 0 or -errno.
- */
+/* Limits all threads for good to the system calls that a running node makes. Any other call fails
+ * with EPERM, and the kernel logs it (audit type 1326, with the call's number). ports: a bit for
+ * the enum sl_port_kind of each port. 0 or -errno. */
 int sl_system_calls_limit(unsigned ports);
 
 __END_DECLS

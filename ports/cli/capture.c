@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* `starling capture`: writes the packets of a node as pcapng. */
+/* `starling capture`: writes the packets of a node as pcapng, which Wireshark reads
+ * (draft-ietf-opsawg-pcapng). DPDK's own writer needs its packet buffers, and so a process that has
+ * started DPDK. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -21,10 +23,7 @@
 #include "ports/os/packet_opener.h"
 #include "ports/os/plain_text.h"
 
-/* ---- the file ---- */
-
-/* Writes packets as pcapng, which Wireshark reads (draft-ietf-opsawg-pcapng). DPDK's own writer
- * needs its packet buffers, and so a process that has started DPDK. */
+/* ---- writing pcapng ---- */
 
 /* Types of blocks and options, by the sections of the draft. */
 enum {

@@ -64,6 +64,9 @@ extern const struct sl_cli_command sl_cli_members, sl_cli_info, sl_cli_stats, sl
 
 /* In dataplane/doctor/, because it reads the node's configuration. */
 extern const struct sl_cli_command sl_cli_doctor;
+/* In modules; starling-web serves their output. */
+extern const struct sl_cli_command sl_cli_facts, sl_cli_neighbours, sl_cli_owners, sl_cli_bfd,
+    sl_cli_authority;
 
 /* Options of all commands, at the end of each command's list. sl_cli_next_option() handles them. */
 #define SL_CLI_OPTIONS                                                               \

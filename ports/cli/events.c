@@ -91,7 +91,11 @@ static void note_rest(struct event_order *o, size_t gone)
     }
 }
 
-static uint64_t event_order_due_ns(const struct event_order *o);
+/* When the next event is due; UINT64_MAX: none is held. */
+static uint64_t event_order_due_ns(const struct event_order *o)
+{
+    return o->count > 0 ? o->due_ns : UINT64_MAX;
+}
 
 /* Shows each event that is due, and all before it. SL_CLI_OK, or an exit code. */
 static int event_order_show(struct event_order *o, const struct sl_cli *cli, uint64_t now_ns)
@@ -112,12 +116,6 @@ static int event_order_show(struct event_order *o, const struct sl_cli *cli, uin
     return code;
 }
 
-/* When the next event is due; UINT64_MAX: none is held. */
-static uint64_t event_order_due_ns(const struct event_order *o)
-{
-    return o->count > 0 ? o->due_ns : UINT64_MAX;
-}
-
 static void event_order_free(struct event_order *o)
 {
     for (size_t i = 0; i < o->count; i++) {
@@ -128,15 +126,6 @@ static void event_order_free(struct event_order *o)
 }
 
 /* ---- a program for each event ---- */
-
-/*
- * Runs a program for an event: `starling events --exec PROGRAM`. The program reads the event as a
- * line of JSON on its standard input, as `starling --json events` shows it. Its environment has the
- * parts that scripts need: STARLING_EVENT (the type), STARLING_NAME, STARLING_STATUS,
- * STARLING_ADDRESS, STARLING_UP (yes or no: may traffic go to the member now), and STARLING_MISSED,
- * how many events before this one were lost. What does not apply is empty. A `starling` that it
- * calls asks the same node.
- */
 
 #define EXEC_SECONDS 10 /* the program is killed after this time */
 
@@ -319,7 +308,12 @@ static void report(const char *program, const json_t *event, bool is_late, int s
                 WEXITSTATUS(status), type.text);
 }
 
-/* Waits until the program has ended. A program that fails is reported.
+/* Runs a program for an event: `starling events --exec PROGRAM`. The program reads the event as a
+ * line of JSON on its standard input, as `starling --json events` shows it. Its environment has the
+ * parts that scripts need: STARLING_EVENT (the type), STARLING_NAME, STARLING_STATUS,
+ * STARLING_ADDRESS, STARLING_UP (yes or no: may traffic go to the member now), and STARLING_MISSED,
+ * how many events before this one were lost. What does not apply is empty. A `starling` that it
+ * calls asks the same node. Waits until the program has ended. A program that fails is reported.
  * Sets *has_failed if the program ran. SL_CLI_OK, or an exit code after printing why the program
  * cannot be started. */
 static int event_exec(const struct sl_cli *cli, const char *program, const json_t *event,

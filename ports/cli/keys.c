@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The commands for the keys that seal frames: `keygen` and `keyring`. */
+/* The commands for the keys that seal frames: `keygen` and `keyring`. `starling keyring` asks a
+ * node whether all members have its keys. Its actions edit a key file, and ask no node. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -81,9 +82,6 @@ const struct sl_cli_command sl_cli_keygen = {
 
 /* ---- keyring: the members' keys ---- */
 
-/* `starling keyring` asks a node whether all members have its keys. Its actions edit a key file,
- * and ask no node. */
-
 static void print_keys(const json_t *keys, uint64_t members)
 {
     static const char *const headings[] = {"KEY", "SUITE", "ACCEPTED BY", "USED BY", NULL};
@@ -158,8 +156,8 @@ static int show(struct sl_cli *cli, const char *expected)
 
 /* ---- keyring: a key file ---- */
 
-/* These change the ring, and return an exit code. A change that is made already is no error. */
-
+/* install(), use() and retire() change the ring, and return an exit code. A change that is made
+ * already is no error. */
 static int install(const struct sl_cli *cli, struct sl_key_ring *ring, const char *path)
 {
     const struct sl_key_user user = sl_key_user_of_process();

@@ -272,7 +272,7 @@ const struct sl_cli_command sl_cli_del = {
     .run = run_del,
 };
 
-/* ---- state ---- */
+/* ---- state: the items of all members ---- */
 
 /* A value's greatest width in columns, so that a long one does not tear the table apart. */
 #define VALUE_COLUMNS 64

@@ -56,7 +56,7 @@ bool sl_control_rights_of_peer(const struct sl_control_rights *rights, int fd)
            allows_further_groups(rights, peer.uid, fd);
 }
 
-/* ---- listen ---- */
+/* ---- the socket and its file ---- */
 
 #define BACKLOG     256
 #define READ_GROUP  "starling-read" /* the unit of starling-web names it, too */

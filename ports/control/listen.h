@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A listening UNIX socket and its file. Control thread. */
+/* The listening control socket, its file, and its clients' rights. Control thread. */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -8,11 +8,7 @@
 
 __BEGIN_DECLS
 
-/* ---- rights ---- */
-
-/* Which clients of the control socket may change the node. The others may only read. Control
- * thread. */
-
+/* Which clients may change the node. The others may only read. */
 struct sl_control_rights {
     uid_t owner;  /* the user who started the node */
     gid_t admins; /* members of this group may change the node */
@@ -24,8 +20,6 @@ bool sl_control_rights_allow(const struct sl_control_rights *rights, uid_t user,
 
 /* Returns whether the socket's peer may change the node, by its credentials when it connected. */
 bool sl_control_rights_of_peer(const struct sl_control_rights *rights, int fd);
-
-/* ---- listen ---- */
 
 /* The socket's file, and which processes may connect. */
 struct sl_control_place {

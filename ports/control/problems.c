@@ -140,7 +140,7 @@ static json_t *say_members(json_t *text, const struct group *g, struct words wor
     return text;
 }
 
-/* ---- problems ---- */
+/* ---- what is wrong, each with its advice ---- */
 
 /* Adds a problem of a group, unless that is empty. Returns it, or NULL, to which jansson adds
  * nothing. */

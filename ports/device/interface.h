@@ -27,21 +27,17 @@ bool sl_interface_has_unread_queues(const char *name, uint32_t queues);
  * them (GRO). Returns 1 if it did merge them, 0 if it did not, or -errno. */
 int sl_interface_stop_merging(const char *name);
 
-/* ---- the kernel's addresses ---- */
-
 /* Checks whether the kernel has the address of a node that polls the kernel's interface. It must
- * not, because it would answer for the node and refuse its packets. Control thread. */
+ * not, because it would answer for the node and refuse its packets. mine4, mine6: the node's, in
+ * network order; NULL: it has none of that family. text: the address that the kernel has, too. */
+bool sl_kernel_has_address(const char *interface, const uint8_t *mine4, const uint8_t *mine6,
+                           char text[INET6_ADDRSTRLEN]);
 
 /* The advice for that case. It never suggests removing the address: somebody may be logged in
  * through it, or the default route may need it. */
 #define SL_OWN_ADDRESS                                                                   \
     "set port.spec = udp, with which a node lives on the machine's address, or give it " \
     "another free one of that network"
-
-/* mine4, mine6: the node's, in network order; NULL: it has none of that family. text: the address
- * that the kernel has, too. */
-bool sl_kernel_has_address(const char *interface, const uint8_t *mine4, const uint8_t *mine6,
-                           char text[INET6_ADDRSTRLEN]);
 
 /* Whether this port would take all frames from the kernel on an interface where the kernel has an
  * address. Others reach this machine by that address, which is written to `text`. */

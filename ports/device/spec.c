@@ -202,9 +202,7 @@ int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *why, s
     return 0;
 }
 
-/* ---- arguments for EAL ---- */
-
-/* A port in DPDK's terms: names, EAL arguments, room in buffers. */
+/* ---- in DPDK's terms: names, room in buffers, arguments for EAL ---- */
 
 const char *sl_port_spec_driver(const struct sl_port_spec *spec)
 {

@@ -42,10 +42,7 @@ void sl_spread_read(struct sl_spread *spread, uint16_t ethdev_id, uint16_t queue
 uint16_t sl_spread_port(const struct sl_spread *spread, const uint8_t *local,
                         const struct sl_endpoint *to, uint16_t queue);
 
-/* ---- steering ---- */
-
-/* Which queue a frame comes to: RSS over a port's queues, and where the device can match UDP ports,
-   the gossip ports alone. Control thread. */
+/* ---- setting up RSS, and rules that match the gossip ports alone; control thread ---- */
 
 /* Before rte_eth_dev_configure(): asks for RSS where there are queues to spread over. */
 void sl_steer_configure(struct rte_eth_conf *conf, const struct rte_eth_dev_info *info,

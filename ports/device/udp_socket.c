@@ -19,6 +19,21 @@
 #include "lib/base/assert.h"
 #include "lib/starling/endpoint.h"
 
+#define REFUSALS_MAX 16 /* a further machine replaces the oldest */
+
+/* Records refusals of a node's frames. A remote machine answers "port unreachable" (ICMP) if the
+ * process is gone; anybody on the path can forge that, so it does not prove that a member is dead.
+ * This machine refuses to send frames if a firewall or a missing route stops them. */
+struct udp_refusals {
+    uint32_t next;
+    int own_error;         /* why this machine refused the last frame; 0: it was sent */
+    uint64_t own_since_ns; /* no frame was sent since then */
+    struct {
+        uint8_t ip[16]; /* as in struct sl_endpoint */
+        uint64_t at_ns; /* CLOCK_MONOTONIC */
+    } all[REFUSALS_MAX];
+};
+
 /* ---- refusals ---- */
 
 #define LATELY_NS 5000000000ull
@@ -40,17 +55,17 @@ static int udp_refusals_want(int fd, bool is_v6)
     return rc == 0 ? 0 : -errno;
 }
 
-static void note(struct sl_udp_refusals *r, const struct sockaddr_in6 *to)
+static void note(struct udp_refusals *r, const struct sockaddr_in6 *to)
 {
     const struct sockaddr_in *v4 = (const struct sockaddr_in *)(const void *)to;
     struct sl_endpoint at = to->sin6_family == AF_INET
                                 ? sl_endpoint_v4((const uint8_t *)&v4->sin_addr, 0)
                                 : sl_endpoint_v6(to->sin6_addr.s6_addr, 0);
     uint32_t i = 0;
-    while (i < SL_UDP_REFUSALS_MAX && memcmp(r->all[i].ip, at.ip, sizeof(at.ip)) != 0)
+    while (i < REFUSALS_MAX && memcmp(r->all[i].ip, at.ip, sizeof(at.ip)) != 0)
         i++;
-    if (i == SL_UDP_REFUSALS_MAX)
-        i = r->next++ % SL_UDP_REFUSALS_MAX;
+    if (i == REFUSALS_MAX)
+        i = r->next++ % REFUSALS_MAX;
     memcpy(r->all[i].ip, at.ip, sizeof(at.ip));
     r->all[i].at_ns = now_ns();
 }
@@ -70,7 +85,7 @@ static bool is_refusal(struct msghdr *message)
 }
 
 /* Reads all that the kernel has to report. Until then the socket counts as readable. */
-static void udp_refusals_read(struct sl_udp_refusals *r, int fd)
+static void udp_refusals_read(struct udp_refusals *r, int fd)
 {
     for (;;) {
         _Alignas(struct cmsghdr) uint8_t control[256];
@@ -88,9 +103,9 @@ static void udp_refusals_read(struct sl_udp_refusals *r, int fd)
 
 /* Returns whether `ip` refused a frame within the last five seconds. The window is long because
  * kernels limit the rate of ICMP errors. */
-static bool udp_refusals_has(const struct sl_udp_refusals *r, const uint8_t ip[16])
+static bool udp_refusals_has(const struct udp_refusals *r, const uint8_t ip[16])
 {
-    for (uint32_t i = 0; i < SL_UDP_REFUSALS_MAX; i++) {
+    for (uint32_t i = 0; i < REFUSALS_MAX; i++) {
         if (memcmp(r->all[i].ip, ip, sizeof(r->all[i].ip)) == 0)
             return r->all[i].at_ns != 0 && now_ns() - r->all[i].at_ns < LATELY_NS;
     }
@@ -98,7 +113,7 @@ static bool udp_refusals_has(const struct sl_udp_refusals *r, const uint8_t ip[1
 }
 
 /* Records the result of sending on this machine: an errno for a refused frame, 0 for a sent one. */
-static void udp_refusals_note_own(struct sl_udp_refusals *r, int error)
+static void udp_refusals_note_own(struct udp_refusals *r, int error)
 {
     if (error != 0 && r->own_error == 0)
         __atomic_store_n(&r->own_since_ns, now_ns(), __ATOMIC_RELAXED);
@@ -107,7 +122,7 @@ static void udp_refusals_note_own(struct sl_udp_refusals *r, int error)
 }
 
 /* The errno if this machine has refused all frames for a second; else 0. Any thread. */
-static int udp_refusals_own(const struct sl_udp_refusals *r)
+static int udp_refusals_own(const struct udp_refusals *r)
 {
     int error = __atomic_load_n(&r->own_error, __ATOMIC_ACQUIRE);
     if (error == 0 || now_ns() - __atomic_load_n(&r->own_since_ns, __ATOMIC_RELAXED) < LONG_NS)
@@ -115,7 +130,7 @@ static int udp_refusals_own(const struct sl_udp_refusals *r)
     return error;
 }
 
-/* ---- udp socket ---- */
+/* ---- opening, closing and counters ---- */
 
 /* The buffers that recvmmsg() fills. */
 struct intake {
@@ -131,7 +146,7 @@ struct sl_udp_socket {
     uint64_t received, refused;
     uint64_t polls;   /* of a spare socket, since it last sent something */
     bool has_reports; /* the kernel has reports about sent datagrams */
-    struct sl_udp_refusals refusals;
+    struct udp_refusals refusals;
     struct intake intake;
 };
 
@@ -266,9 +281,7 @@ struct sl_udp_counts sl_udp_socket_counts(const struct sl_udp_socket *s)
                                   .refused = __atomic_load_n(&s->refused, __ATOMIC_RELAXED)};
 }
 
-/* ---- receiving ---- */
-
-/* Turns received datagrams into packets. */
+/* ---- receiving: datagrams become packets ---- */
 
 /* A spare socket is read in each of this many polls after it has sent, and then in one of
  * SPARE_EVERY, because each read is a system call. It keeps few packets of the pool. */
@@ -394,9 +407,7 @@ uint16_t sl_udp_socket_receive(struct sl_udp_socket *s, struct rte_mbuf **packet
     return count;
 }
 
-/* ---- sending ---- */
-
-/* Sends packets as datagrams. */
+/* ---- sending: packets become datagrams ---- */
 
 static bool has_ipv6(const struct rte_ether_hdr *ether)
 {

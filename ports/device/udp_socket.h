@@ -67,23 +67,4 @@ int sl_udp_socket_ring_for(struct sl_udp_socket *socket, const struct sl_udp_soc
 /* The source port of a packet that is to be sent; 0 if it is not UDP. */
 uint16_t sl_udp_socket_source_port(const struct rte_mbuf *packet);
 
-/* ---- refusals ---- */
-
-/* Records refusals of a node's frames. A remote machine answers "port unreachable" (ICMP) if the
- * process is gone; anybody on the path can forge that, so it does not prove that a member is dead.
- * This machine refuses to send frames if a firewall or a missing route stops them. Owner: one
- * thread. */
-
-#define SL_UDP_REFUSALS_MAX 16 /* a further machine replaces the oldest */
-
-struct sl_udp_refusals {
-    uint32_t next;
-    int own_error;         /* why this machine refused the last frame; 0: it was sent */
-    uint64_t own_since_ns; /* no frame was sent since then */
-    struct {
-        uint8_t ip[16]; /* as in struct sl_endpoint */
-        uint64_t at_ns; /* CLOCK_MONOTONIC */
-    } all[SL_UDP_REFUSALS_MAX];
-};
-
 __END_DECLS

@@ -16,8 +16,6 @@
 
 #include "ports/os/log.h"
 
-/* ---- lookup ---- */
-
 static struct sl_endpoint endpoint_of(const struct addrinfo *found, uint16_t port)
 {
     struct sl_endpoint endpoint = {.port = 0};
@@ -47,8 +45,6 @@ int sl_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t
     freeaddrinfo(found);
     return (int)count;
 }
-
-/* ---- resolver ---- */
 
 struct target {
     struct sl_seed seed;

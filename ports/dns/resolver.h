@@ -62,11 +62,7 @@ struct sl_seed_state {
 /* All seeds in their order. Returns how many. */
 uint32_t sl_resolver_states(struct sl_resolver *resolver, struct sl_seed_state out[SL_SEEDS_MAX]);
 
-/* ---- lookup ---- */
-
-/* DNS and /etc/hosts, through getaddrinfo(). */
-
-/* An sl_lookup_fn (resolver.h). Blocks. */
+/* An sl_lookup_fn for DNS and /etc/hosts, through getaddrinfo(). Blocks. */
 int sl_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t room);
 
 __END_DECLS

@@ -56,15 +56,10 @@ void sl_neighbour_table_ip(const struct sl_neighbour_table *t, uint32_t slot, ui
 /* Owner. Returns whether the slot was used since the last call. */
 bool sl_neighbour_table_take_used(struct sl_neighbour_table *t, uint32_t slot);
 
-/* ---- entries ---- */
+/* ---- entries: only for the owner, because workers only read the table ---- */
 
-/* The owner's knowledge of one next hop: open questions, frames that wait for the answer. Internal
-   to neighbour.c; one thread, because workers only read the table. */
-
-#define SL_NEIGHBOUR_TRIES 4 /* questions before a next hop is given up */
-#define SL_NEIGHBOUR_UNICAST                                             \
-    2 /* this many questions go to the known MAC; the rest are broadcast \
-       */
+#define SL_NEIGHBOUR_TRIES   4 /* questions before a next hop is given up */
+#define SL_NEIGHBOUR_UNICAST 2 /* questions that go to the known MAC; the rest are broadcast */
 
 enum sl_neighbour_state {
     SL_NEIGHBOUR_FREE,
@@ -80,7 +75,7 @@ struct sl_neighbour_held {
     uint8_t lane;
 };
 
-/* The owner's part of a slot. */
+/* The owner's part of a slot: open questions, and frames that wait for the answer. */
 struct sl_neighbour_entry {
     TAILQ_ENTRY(sl_neighbour_entry) asking;
     enum sl_neighbour_state state;

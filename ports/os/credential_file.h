@@ -14,12 +14,8 @@ int sl_credential_load(const char *path, enum sl_credential_kind kind, struct sl
 /* Creates a file. 0; -EEXIST: there is one, which is left as it is; or another -errno. */
 int sl_credential_save(const char *path, const struct sl_credential *credential);
 
-/* ---- a node's credentials ---- */
-
-/* A node's credentials, from the files that its configuration names. Control thread. */
-
-/* Reads the files and calls sl_node_credentials_take(). paths->authority is "" if there is none.
- * Returns 0, or -errno and one line in `why`. */
+/* Reads the files that a node's configuration names, and calls sl_node_credentials_take().
+ * paths->authority is "" if there is none. Returns 0, or -errno and one line in `why`. */
 int sl_node_credentials_load(const struct sl_credential_names *paths,
                              const struct sl_config *config, uint64_t wall_s,
                              struct sl_node_credentials *out, char *why, size_t why_bytes);

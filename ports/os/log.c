@@ -214,9 +214,7 @@ struct line {
     size_t used;
 };
 
-static void put(struct line *line, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-static void put(struct line *line, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void put(struct line *line, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);

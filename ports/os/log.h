@@ -79,9 +79,7 @@ struct sl_log_event;
 void sl_log_event_line(enum sl_log_level level, const struct sl_log_event *event,
                        const char *format, ...) __attribute__((format(printf, 3, 4)));
 
-/* ---- formats ---- */
-
-/* The forms of a line of log. No state. */
+/* ---- the forms of a line; no state ---- */
 
 /* Every line fits, with its newline. A pipe writes 4,096 bytes atomically (PIPE_BUF). */
 #define SL_LOG_LINE_ROOM 4096

@@ -10,9 +10,7 @@
 
 __BEGIN_DECLS
 
-/* ---- characters ---- */
-
-/* Decides which UTF-8 characters people may see unchanged, in a terminal or a log. */
+/* ---- which UTF-8 characters a terminal or a log may show unchanged ---- */
 
 /* Returns the bytes of the character at `text` (RFC 3629: shortest form, no surrogates); 0: it is
    not valid. */
@@ -29,9 +27,7 @@ bool sl_character_is_unsafe(uint32_t code);
 /* Columns of a safe character: 0, 1 or 2. The locale must be a UTF-8 one. */
 uint32_t sl_character_columns(uint32_t code);
 
-/* ---- numbers with units ---- */
-
-/* Whole numbers with a unit, as people write them: "200ms", "1MiB". */
+/* ---- whole numbers with a unit: "200ms", "1MiB" ---- */
 
 struct sl_unit {
     const char *name;
@@ -52,9 +48,7 @@ bool sl_quantity_parse(const char *text, const struct sl_unit *units, uint64_t *
 /* Writes the value in the first unit that divides it. */
 void sl_quantity_format(char *out, size_t out_bytes, uint64_t value, const struct sl_unit *units);
 
-/* ---- addresses ---- */
-
-/* An endpoint as text: 192.0.2.1:7947, [2001:db8::1]:7947. */
+/* ---- endpoints: 192.0.2.1:7947, [2001:db8::1]:7947 ---- */
 
 #define SL_ENDPOINT_BYTES 56
 
@@ -64,18 +58,13 @@ struct sl_endpoint_text {
 
 struct sl_endpoint_text sl_endpoint_text(const struct sl_endpoint *endpoint);
 
-/* ---- tags ---- */
+/* ---- tags, in the configuration and on the command line ---- */
 
-/* Tags as an operator writes them, in the configuration and on the command line: key=value words,
- * separated by commas or blanks. The engine gets them as lines (lib/api/tags.h). */
-
-/* Adds the words of `text` to `tags`. Returns 0, or -EINVAL with a sentence in `why` and `tags`
-   unchanged. */
+/* Adds the key=value words of `text`, separated by commas or blanks, to `tags` as lines
+ * (lib/api/tags.h). Returns 0, or -EINVAL with a sentence in `why` and `tags` unchanged. */
 int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *why, size_t why_bytes);
 
-/* ---- mistyped words ---- */
-
-/* Typing errors: compares an unknown word with a known one, for suggestions. */
+/* ---- suggestions for mistyped words ---- */
 
 /* Levenshtein's distance; UINT32_MAX if a word has 64 bytes or more. */
 uint32_t sl_typo_distance(const char *a, const char *b);

@@ -6,10 +6,7 @@
 
 __BEGIN_DECLS
 
-/* ---- its name ---- */
-
 /* A process as messages name it: "process 12 (starlingd)". */
-
 struct sl_process_name {
     char text[48];
 };
@@ -17,15 +14,11 @@ struct sl_process_name {
 /* Pid 0 yields "another process": the kernel gives no id for a process in another container. */
 struct sl_process_name sl_process_name(pid_t pid);
 
-/* ---- standard files ---- */
-
 /* Opens those of the descriptors 0 to 2 that are closed, so that no file that the program opens
  * later gets the number to which errors are written. main() calls this before anything else. */
 void sl_standard_files_fill(void);
 
-/* ---- its rights ---- */
-
-/* What the processes of a node do to use root's rights with care. */
+/* ---- using root's rights with care ---- */
 
 #define SL_CAN(name) (1ull << CAP_##name) /* needs <linux/capability.h> */
 #define SL_ANY_USER  ((uid_t)-1)

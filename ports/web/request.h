@@ -15,12 +15,9 @@ const char *sl_http_target_split(const char *target, char host[SL_HTTP_HOST_BYTE
 /* Whether the field Accept wants OpenMetrics at least as much as Prometheus' older text. */
 bool sl_http_wants_openmetrics(const char *accept);
 
-/* ---- host ---- */
-
 /* The host names by which a browser may reach this server. A stranger's page can point its own name
  * at this machine (DNS rebinding), and would then read the answers as same-origin data. That is
  * impossible with an address, or with a name that the operator allows. */
-
 #define SL_HTTP_NAMES_MAX 8
 
 /* host: the header's value, perhaps with a port. names: those that the operator allows, ended by

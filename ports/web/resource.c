@@ -5,9 +5,6 @@
 
 #include "ports/web/document.h"
 
-extern const struct sl_cli_command sl_cli_facts, sl_cli_neighbours, sl_cli_owners, sl_cli_bfd,
-    sl_cli_authority;
-
 static int print_problems(struct sl_cli *cli, int argc, char **argv)
 {
     json_auto_t *verdict = NULL;

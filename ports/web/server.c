@@ -101,7 +101,7 @@ int sl_http_listen(const char *place, bool *is_local, char why[SL_SOCKET_FILE_WH
     return fd;
 }
 
-/* ---- server ---- */
+/* ---- limits and state ---- */
 
 #define CLIENTS_MAX     96  /* beyond it, the slowest clients are disconnected */
 #define FOLLOWERS_MAX   64  /* clients of events; other requests keep the rest */

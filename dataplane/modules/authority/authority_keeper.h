@@ -53,11 +53,8 @@ void sl_authority_keeper_poll(struct sl_authority_keeper *keeper);
 /* After the engine has ended. */
 void sl_authority_keeper_close(struct sl_authority_keeper *keeper);
 
-/* ---- saving facts ---- */
-
-/* Saves the facts that this node knows, and brings them back at its next start. Control thread;
- * the file is written in a thread of its own. */
-
+/* Saves the facts that this node knows, and brings them back at its next start. The file is written
+ * in a thread of its own. */
 struct sl_fact_saver {
     struct sl_authority_keeper *keeper; /* NULL: nothing is saved */
     const char *path;

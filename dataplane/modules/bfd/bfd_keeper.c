@@ -206,7 +206,7 @@ static int bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd
     return error;
 }
 
-/* ---- bfd keeper ---- */
+/* ---- opening and closing ---- */
 
 int sl_bfd_keeper_open(struct sl_bfd_keeper *k, const struct sl_options *options,
                        struct sl_wake *wake)

@@ -18,15 +18,10 @@
 
 __BEGIN_DECLS
 
-/* ---- refusals ---- */
-
-/*
- * Sessions of FRR's bfdd that this node cannot have: bfdd leaves all to its data plane, which has
- * one port. They are a trouble as long as bfdd wants them. Control thread.
- */
-
 #define SL_BFD_REFUSALS_MAX 64 /* further refusals are not counted */
 
+/* Sessions of FRR's bfdd that this node cannot have: bfdd leaves all to its data plane, which has
+ * one port. They are a trouble as long as bfdd wants them. */
 struct sl_bfd_refusals {
     uint32_t count;
     struct sl_bfd_config all[SL_BFD_REFUSALS_MAX]; /* the oldest first */
@@ -36,8 +31,6 @@ struct sl_bfd_refusals {
  */
 void sl_bfd_refusals_report(const struct sl_bfd_refusals *refusals,
                             const struct sl_options *options, struct sl_troubles *troubles);
-
-/* ---- bfd keeper ---- */
 
 struct sl_bfd_keeper {
     const struct sl_options *options;
@@ -87,11 +80,7 @@ void sl_bfd_keeper_leave(struct sl_bfd_keeper *k);
 uint32_t sl_bfd_keeper_list(const struct sl_bfd_keeper *k, uint64_t *after, struct sl_node_bfd *out,
                             uint32_t count);
 
-/* ---- the password ---- */
-
-/* The key that authenticates BFD packets between this node and its configured neighbours. Control
- * thread. */
-
+/* Names the key that authenticates BFD packets between this node and its configured neighbours. */
 #define SL_BFD_PASSWORD_KEY "bfd.password_file"
 
 /* The opener's job (ports/os/opener.h) for SL_BFD_PASSWORD_KEY. arguments: those of starlingd. */

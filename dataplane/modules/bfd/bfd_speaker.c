@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Runs the sessions that the places of the board ask for. Two clients of a routing daemon may
+ * request one session under two discriminators: both places then share it and get the same status.
+ * A session that nobody wants any more lives for another SL_BFD_UNWANTED_NS, because a routing
+ * daemon whose configuration changes removes sessions and requests them again at once. */
 #include "dataplane/modules/bfd/bfd_speaker.h"
 
 #include <errno.h>
@@ -9,13 +13,6 @@
 #include "ports/os/allocate.h"
 
 /* ---- clients ---- */
-
-/*
- * Maps the places of the board to sessions. Two clients of a routing daemon may request one session
- * under two discriminators: both places then share it and get the same status. A session that
- * nobody wants any more lives for another SL_BFD_UNWANTED_NS, because a routing daemon whose
- * configuration changes removes sessions and requests them again at once. Owner: the engine's core.
- */
 
 /* A session carries the discriminator and the place of one client that wants it. The places of its
  * other clients are linked to that place in a ring. */

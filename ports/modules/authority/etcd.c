@@ -150,8 +150,9 @@ static bool take_beat(void *context, const json_t *answer)
 }
 
 static void etcd_fail(struct sl_etcd *e, const char *why);
-
 static void etcd_list(struct sl_etcd *e);
+static void etcd_watch(struct sl_etcd *e);
+static void watch_check(struct sl_etcd *e);
 
 static void end_beat(void *context, const char *why)
 {
@@ -169,8 +170,6 @@ static void end_beat(void *context, const char *why)
     if (!is_complete) /* the watch is late, or has lost something */
         etcd_list(e);
 }
-
-static void watch_check(struct sl_etcd *e);
 
 static void beat(struct sl_etcd *e)
 {
@@ -317,9 +316,7 @@ void sl_etcd_close(struct sl_etcd *e)
     free(e);
 }
 
-/* ---- listing ---- */
-
-/* Lists all facts in etcd, in pages of one snapshot. */
+/* ---- listing all facts, in pages of one snapshot ---- */
 
 #define PAGE_PAIRS 128
 #define EVERY_NS   30000000000ull
@@ -396,8 +393,6 @@ static bool take_page(void *context, const json_t *answer)
     return true;
 }
 
-static void etcd_watch(struct sl_etcd *e);
-
 /* The watch may be ahead of the list, which took a while. */
 static void end_list(struct sl_etcd *e)
 {
@@ -459,9 +454,7 @@ static void list_soon(struct sl_etcd *e)
         sl_etcd_plan(e, &e->list_ns, 0);
 }
 
-/* ---- watching ---- */
-
-/* New facts of an etcd, as they are written. */
+/* ---- watching new facts, as they are written ---- */
 
 #define SILENCE_NS 5000000000ull /* a progress report is requested each second */
 

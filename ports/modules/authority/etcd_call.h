@@ -63,9 +63,7 @@ uint64_t sl_etcd_number(const json_t *object, const char *name);
 
 json_t *sl_etcd_from_number(uint64_t number);
 
-/* ---- login ---- */
-
-/* An etcd user's login, which yields the token for all later calls. */
+/* ---- a user's login, which yields the token for all later calls ---- */
 
 #define SL_ETCD_TOKEN_BYTES 512
 

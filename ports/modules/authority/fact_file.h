@@ -1,8 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A store of facts that is a file: {"revision": 1798000007, "facts": [...]}. It is replaced as a
- * whole, so readers see either the old one or the new one.
+ * Facts as JSON, and two kinds of file that hold them. A fact is the same in every store:
+ *
+ *   {"key": "member/n2", "operation": "revoke", "revision": 7, "from": 0, "until": 0,
+ *    "value": "stolen", "signer": "9f2c", "signature": "<base64>"}
+ *
+ * "signer" is the first four digits of the public key that checks the signature. A value that is
+ * not text is in "value_base64" instead.
+ *
+ * A store that is a file has {"revision": 1798000007, "facts": [...]}. It is replaced as a whole,
+ * so readers see either the old one or the new one. A node's own copy (os/saved_file.h; one thread)
+ * has one fact per line. It keeps them in force after a restart while the store is unreachable.
  */
 #include <stddef.h>
 
@@ -22,17 +31,7 @@ json_t *sl_fact_file_read(const char *path, int *error, char *why, size_t why_by
 /* Replaces or creates the file. Allows one writer at a time. Returns 0 or -errno. */
 int sl_fact_file_write(const char *path, const json_t *whole);
 
-/* ---- JSON ---- */
-
-/*
- * The JSON of a fact, the same in every store:
- *
- *   {"key": "member/n2", "operation": "revoke", "revision": 7, "from": 0, "until": 0,
- *    "value": "stolen", "signer": "9f2c", "signature": "<base64>"}
- *
- * "signer" is the first four digits of the public key that checks the signature. A value that is
- * not text is in "value_base64" instead. Pure functions.
- */
+/* ---- one fact ---- */
 
 #define SL_FACT_WHY 160 /* bytes for the longest error message */
 
@@ -45,11 +44,7 @@ int sl_fact_from_json(const json_t *json, struct sl_fact *out, char *why, size_t
 /* Returns "set", "revoke" or "allow". */
 const char *sl_fact_operation_name(uint8_t operation);
 
-/* ---- saved facts ---- */
-
-/* A node's own copy of its facts, which keeps them in force after a restart while the store is
- * unreachable. The file (os/saved_file.h) has one fact per line, as JSON.
- * One thread. */
+/* ---- a node's own copy ---- */
 
 /* Calls `take` for each fact that the authority signed for the store's cluster. Returns the number
  * of invalid lines, or -errno. */

@@ -15,45 +15,6 @@
 
 #include "ports/os/opener.h"
 
-/* ---- loading libcurl ---- */
-
-struct sl_curl sl_curl;
-static bool is_loaded;
-
-/* The library's name depends on the TLS library that it was built with. */
-static void *open_library(void)
-{
-    void *library = dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
-    return library != NULL ? library : dlopen("libcurl-gnutls.so.4", RTLD_NOW | RTLD_LOCAL);
-}
-
-static bool find_all(void *library)
-{
-    bool has_all = true;
-#define SL_CURL_FIND(name)                                           \
-    *(void **)(void *)&sl_curl.name = dlsym(library, "curl_" #name); \
-    has_all &= sl_curl.name != NULL;
-    SL_CURL_FUNCTIONS(SL_CURL_FIND)
-#undef SL_CURL_FIND
-    return has_all;
-}
-
-static void load(void)
-{
-    void *library = open_library();
-    is_loaded =
-        library != NULL && find_all(library) && sl_curl.global_init(CURL_GLOBAL_ALL) == CURLE_OK;
-}
-
-bool sl_curl_load(void)
-{
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-    pthread_once(&once, load);
-    return is_loaded;
-}
-
-/* ---- http ---- */
-
 #define COPY_BYTES_MAX     (16u << 20)
 #define SOCKETS_MAX        16
 #define CONNECT_TIMEOUT_MS 3000l
@@ -67,6 +28,69 @@ struct sl_http {
     struct sl_source sockets[SOCKETS_MAX]; /* context NULL: free */
 };
 
+/* ---- loading libcurl ---- */
+
+#define FUNCTIONS(X)       \
+    X(global_init)         \
+    X(easy_init)           \
+    X(easy_cleanup)        \
+    X(easy_setopt)         \
+    X(easy_getinfo)        \
+    X(easy_pause)          \
+    X(easy_strerror)       \
+    X(multi_init)          \
+    X(multi_cleanup)       \
+    X(multi_setopt)        \
+    X(multi_assign)        \
+    X(multi_add_handle)    \
+    X(multi_remove_handle) \
+    X(multi_info_read)     \
+    X(multi_socket_action) \
+    X(slist_append)        \
+    X(slist_free_all)
+
+static struct {
+#define FIELD(name) __typeof__(&curl_##name) name;
+    FUNCTIONS(FIELD)
+#undef FIELD
+} libcurl; /* valid after load_once() has succeeded */
+static bool is_loaded;
+
+/* The library's name depends on the TLS library that it was built with. */
+static void *open_library(void)
+{
+    void *library = dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
+    return library != NULL ? library : dlopen("libcurl-gnutls.so.4", RTLD_NOW | RTLD_LOCAL);
+}
+
+static bool find_all(void *library)
+{
+    bool has_all = true;
+#define FIND(name)                                                   \
+    *(void **)(void *)&libcurl.name = dlsym(library, "curl_" #name); \
+    has_all &= libcurl.name != NULL;
+    FUNCTIONS(FIND)
+#undef FIND
+    return has_all;
+}
+
+static void load(void)
+{
+    void *library = open_library();
+    is_loaded =
+        library != NULL && find_all(library) && libcurl.global_init(CURL_GLOBAL_ALL) == CURLE_OK;
+}
+
+/* Returns false if libcurl is not installed. Any thread. libcurl pulls in thirty other libraries,
+ * and loading them takes twice as long as a `starling` command takes to run. Commands that do not
+ * use etcd avoid that cost. */
+static bool load_once(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, load);
+    return is_loaded;
+}
+
 /* ---- between libcurl and the loop ---- */
 
 /* libcurl's detailed text is more precise, but it contains varying times if no server answers. */
@@ -75,19 +99,19 @@ static const char *reason(const struct sl_http_request *request, CURLcode result
     bool is_silent = result == CURLE_COULDNT_CONNECT || result == CURLE_OPERATION_TIMEDOUT;
     if (result == CURLE_OK)
         return NULL;
-    return is_silent || request->error[0] == '\0' ? sl_curl.easy_strerror(result) : request->error;
+    return is_silent || request->error[0] == '\0' ? libcurl.easy_strerror(result) : request->error;
 }
 
 static void report_ends(const struct sl_http *http)
 {
     const CURLMsg *message;
     int left;
-    while ((message = sl_curl.multi_info_read(http->multi, &left)) != NULL) {
+    while ((message = libcurl.multi_info_read(http->multi, &left)) != NULL) {
         struct sl_http_request *request;
         CURLcode result = message->data.result;
         long status = 0;
-        sl_curl.easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &request);
-        sl_curl.easy_getinfo(message->easy_handle, CURLINFO_RESPONSE_CODE, &status);
+        libcurl.easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &request);
+        libcurl.easy_getinfo(message->easy_handle, CURLINFO_RESPONSE_CODE, &status);
         sl_http_cancel(request);
         request->end(request->context, status, reason(request, result));
     }
@@ -100,7 +124,7 @@ static void run_socket(struct sl_source *source, short ready)
                  ((ready & POLLOUT) != 0 ? CURL_CSELECT_OUT : 0) |
                  ((ready & (POLLERR | POLLNVAL)) != 0 ? CURL_CSELECT_ERR : 0);
     int running;
-    sl_curl.multi_socket_action(http->multi, source->fd, events, &running);
+    libcurl.multi_socket_action(http->multi, source->fd, events, &running);
     report_ends(http);
 }
 
@@ -110,7 +134,7 @@ static void run_timer(struct sl_source *source, short ready)
     int running;
     (void)ready;
     source->due_ns = UINT64_MAX;
-    sl_curl.multi_socket_action(http->multi, CURL_SOCKET_TIMEOUT, 0, &running);
+    libcurl.multi_socket_action(http->multi, CURL_SOCKET_TIMEOUT, 0, &running);
     report_ends(http);
 }
 
@@ -137,7 +161,7 @@ static struct sl_source *add_socket(struct sl_http *http, curl_socket_t fd)
         source->context = NULL;
         return NULL;
     }
-    sl_curl.multi_assign(http->multi, fd, source);
+    libcurl.multi_assign(http->multi, fd, source);
     return source;
 }
 
@@ -162,26 +186,26 @@ static int watch_socket(CURL *handle, curl_socket_t fd, int what, void *context,
 
 int sl_http_open(struct sl_http **out, struct sl_loop *loop, const struct sl_http_identity *by)
 {
-    if (!sl_curl_load())
+    if (!load_once())
         return -ELIBACC;
     struct sl_http *http = calloc(1, sizeof(*http));
     if (http == NULL)
         return -ENOMEM;
     http->loop = loop;
     http->by = *by;
-    http->multi = sl_curl.multi_init();
+    http->multi = libcurl.multi_init();
     http->timer =
         (struct sl_source){.fd = -1, .due_ns = UINT64_MAX, .run = run_timer, .context = http};
     int error = http->multi == NULL ? -ENOMEM : sl_loop_add(loop, &http->timer);
     if (error != 0) {
-        sl_curl.multi_cleanup(http->multi);
+        libcurl.multi_cleanup(http->multi);
         free(http);
         return error;
     }
-    sl_curl.multi_setopt(http->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
-    sl_curl.multi_setopt(http->multi, CURLMOPT_SOCKETDATA, http);
-    sl_curl.multi_setopt(http->multi, CURLMOPT_TIMERFUNCTION, set_timer);
-    sl_curl.multi_setopt(http->multi, CURLMOPT_TIMERDATA, http);
+    libcurl.multi_setopt(http->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
+    libcurl.multi_setopt(http->multi, CURLMOPT_SOCKETDATA, http);
+    libcurl.multi_setopt(http->multi, CURLMOPT_TIMERFUNCTION, set_timer);
+    libcurl.multi_setopt(http->multi, CURLMOPT_TIMERDATA, http);
     *out = http;
     return 0;
 }
@@ -190,7 +214,7 @@ void sl_http_close(struct sl_http *http)
 {
     if (http == NULL)
         return;
-    sl_curl.multi_cleanup(http->multi);
+    libcurl.multi_cleanup(http->multi);
     sl_loop_remove(http->loop, &http->timer);
     for (size_t i = 0; i < sizeof(http->copies) / sizeof(http->copies[0]); i++) {
         if (http->copies[i] != 0)
@@ -229,21 +253,21 @@ static const char *unless_empty(const char *text)
 static int set_headers(struct sl_http_request *request, const struct sl_http_post *post)
 {
     char token[600];
-    struct curl_slist *list = sl_curl.slist_append(NULL, "Content-Type: application/json");
+    struct curl_slist *list = libcurl.slist_append(NULL, "Content-Type: application/json");
     if (post->stays_open) {
-        list = sl_curl.slist_append(list, "Transfer-Encoding: chunked");
-        list = sl_curl.slist_append(list, "Expect: 100-continue");
+        list = libcurl.slist_append(list, "Transfer-Encoding: chunked");
+        list = libcurl.slist_append(list, "Expect: 100-continue");
         /* The gateway passes it on: a server without a leader then ends the request. */
-        list = sl_curl.slist_append(list, "Grpc-Metadata-hasleader: true");
+        list = libcurl.slist_append(list, "Grpc-Metadata-hasleader: true");
     } else {
-        list = sl_curl.slist_append(list, "Expect:");
+        list = libcurl.slist_append(list, "Expect:");
     }
     if (unless_empty(post->token) != NULL) {
         snprintf(token, sizeof(token), "Authorization: %s", post->token);
-        list = sl_curl.slist_append(list, token);
+        list = libcurl.slist_append(list, token);
     }
     request->headers = list;
-    sl_curl.easy_setopt(request->handle, CURLOPT_HTTPHEADER, list);
+    libcurl.easy_setopt(request->handle, CURLOPT_HTTPHEADER, list);
     return list != NULL ? 0 : -ENOMEM;
 }
 
@@ -277,7 +301,7 @@ static void set_file(CURL *handle, CURLoption option, const char *path, int *cop
         *copy = fresh;
     }
     snprintf(name, sizeof(name), "/proc/self/fd/%d", *copy);
-    sl_curl.easy_setopt(handle, option, fresh > 0 ? name : path);
+    libcurl.easy_setopt(handle, option, fresh > 0 ? name : path);
 }
 
 static void set_identity(CURL *handle, struct sl_http *http)
@@ -291,15 +315,15 @@ static int set_body(struct sl_http_request *request, const struct sl_http_post *
 {
     CURL *handle = request->handle;
     size_t bytes = strlen(post->body);
-    sl_curl.easy_setopt(handle, CURLOPT_POST, 1l);
+    libcurl.easy_setopt(handle, CURLOPT_POST, 1l);
     if (!post->stays_open) {
-        sl_curl.easy_setopt(handle, CURLOPT_POSTFIELDSIZE, (long)bytes);
-        return sl_curl.easy_setopt(handle, CURLOPT_COPYPOSTFIELDS, post->body) == CURLE_OK
+        libcurl.easy_setopt(handle, CURLOPT_POSTFIELDSIZE, (long)bytes);
+        return libcurl.easy_setopt(handle, CURLOPT_COPYPOSTFIELDS, post->body) == CURLE_OK
                    ? 0
                    : -ENOMEM;
     }
-    sl_curl.easy_setopt(handle, CURLOPT_READFUNCTION, give_upload);
-    sl_curl.easy_setopt(handle, CURLOPT_READDATA, request);
+    libcurl.easy_setopt(handle, CURLOPT_READFUNCTION, give_upload);
+    libcurl.easy_setopt(handle, CURLOPT_READDATA, request);
     request->upload_at = request->upload_bytes = 0;
     return sl_http_send(request, post->body) ? 0 : -EMSGSIZE;
 }
@@ -307,26 +331,26 @@ static int set_body(struct sl_http_request *request, const struct sl_http_post *
 static void set_way(struct sl_http_request *request, const struct sl_http_post *post)
 {
     CURL *handle = request->handle;
-    sl_curl.easy_setopt(handle, CURLOPT_URL, post->url);
-    sl_curl.easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
-    sl_curl.easy_setopt(handle, CURLOPT_PROXY, ""); /* whatever the environment says */
-    sl_curl.easy_setopt(handle, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_2TLS);
-    sl_curl.easy_setopt(handle, CURLOPT_NOSIGNAL, 1l);
-    sl_curl.easy_setopt(handle, CURLOPT_QUICK_EXIT, 1l); /* does not wait for the resolver */
-    sl_curl.easy_setopt(handle, CURLOPT_TCP_KEEPALIVE, 1l);
-    sl_curl.easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
-    sl_curl.easy_setopt(handle, CURLOPT_TIMEOUT_MS, post->timeout_ms);
-    sl_curl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, take_data);
-    sl_curl.easy_setopt(handle, CURLOPT_WRITEDATA, request);
-    sl_curl.easy_setopt(handle, CURLOPT_ERRORBUFFER, request->error);
-    sl_curl.easy_setopt(handle, CURLOPT_PRIVATE, request);
+    libcurl.easy_setopt(handle, CURLOPT_URL, post->url);
+    libcurl.easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
+    libcurl.easy_setopt(handle, CURLOPT_PROXY, ""); /* whatever the environment says */
+    libcurl.easy_setopt(handle, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_2TLS);
+    libcurl.easy_setopt(handle, CURLOPT_NOSIGNAL, 1l);
+    libcurl.easy_setopt(handle, CURLOPT_QUICK_EXIT, 1l); /* does not wait for the resolver */
+    libcurl.easy_setopt(handle, CURLOPT_TCP_KEEPALIVE, 1l);
+    libcurl.easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
+    libcurl.easy_setopt(handle, CURLOPT_TIMEOUT_MS, post->timeout_ms);
+    libcurl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, take_data);
+    libcurl.easy_setopt(handle, CURLOPT_WRITEDATA, request);
+    libcurl.easy_setopt(handle, CURLOPT_ERRORBUFFER, request->error);
+    libcurl.easy_setopt(handle, CURLOPT_PRIVATE, request);
 }
 
 int sl_http_begin(struct sl_http *http, struct sl_http_request *request,
                   const struct sl_http_post *post)
 {
     request->http = http;
-    request->handle = sl_curl.easy_init();
+    request->handle = libcurl.easy_init();
     request->headers = NULL;
     request->stays_open = post->stays_open;
     request->is_paused = false;
@@ -338,7 +362,7 @@ int sl_http_begin(struct sl_http *http, struct sl_http_request *request,
     int error = set_headers(request, post);
     if (error == 0)
         error = set_body(request, post);
-    if (error == 0 && sl_curl.multi_add_handle(http->multi, request->handle) != CURLM_OK)
+    if (error == 0 && libcurl.multi_add_handle(http->multi, request->handle) != CURLM_OK)
         error = -ENOMEM;
     if (error != 0)
         sl_http_cancel(request);
@@ -354,7 +378,7 @@ bool sl_http_send(struct sl_http_request *request, const char *text)
     request->upload_at = 0;
     request->upload_bytes = bytes;
     if (request->is_paused)
-        sl_curl.easy_pause(request->handle, CURLPAUSE_CONT);
+        libcurl.easy_pause(request->handle, CURLPAUSE_CONT);
     return true;
 }
 
@@ -362,8 +386,8 @@ void sl_http_cancel(struct sl_http_request *request)
 {
     if (request->handle == NULL)
         return;
-    sl_curl.multi_remove_handle(request->http->multi, request->handle);
-    sl_curl.easy_cleanup(request->handle);
-    sl_curl.slist_free_all(request->headers);
+    libcurl.multi_remove_handle(request->http->multi, request->handle);
+    libcurl.easy_cleanup(request->handle);
+    libcurl.slist_free_all(request->headers);
     request->handle = NULL;
 }

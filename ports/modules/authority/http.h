@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/*
- * HTTP requests by libcurl, on a loop of sources: no call waits. One thread.
- */
+/* HTTP requests by libcurl, which is loaded on first use. They run on a loop of sources: no call
+ * waits. One thread. */
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -66,41 +65,5 @@ bool sl_http_send(struct sl_http_request *request, const char *text);
 
 /* Must not be called from within `data`. Does nothing if the request is not under way. */
 void sl_http_cancel(struct sl_http_request *request);
-
-/* ---- loading libcurl ---- */
-
-/* libcurl, loaded on first use. It pulls in thirty other libraries, and loading them takes twice as
- * long as a `starling` command takes to run. Commands that do not use etcd avoid that cost. */
-
-#define SL_CURL_FUNCTIONS(X) \
-    X(global_init)           \
-    X(easy_init)             \
-    X(easy_cleanup)          \
-    X(easy_setopt)           \
-    X(easy_getinfo)          \
-    X(easy_pause)            \
-    X(easy_strerror)         \
-    X(multi_init)            \
-    X(multi_cleanup)         \
-    X(multi_setopt)          \
-    X(multi_assign)          \
-    X(multi_add_handle)      \
-    X(multi_remove_handle)   \
-    X(multi_info_read)       \
-    X(multi_socket_action)   \
-    X(slist_append)          \
-    X(slist_free_all)
-
-struct sl_curl {
-#define SL_CURL_FIELD(name) __typeof__(&curl_##name) name;
-    SL_CURL_FUNCTIONS(SL_CURL_FIELD)
-#undef SL_CURL_FIELD
-};
-
-/* Valid after sl_curl_load() has succeeded. */
-extern struct sl_curl sl_curl;
-
-/* Returns false if libcurl is not installed. Any thread may call it. */
-bool sl_curl_load(void);
 
 __END_DECLS

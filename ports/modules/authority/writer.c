@@ -18,10 +18,10 @@
 #include "ports/os/lock_file.h"
 
 /* The writer samples this many of the latest facts, because some may be forged. */
-#define SL_HELD_SAMPLE 16
+#define HELD_SAMPLE 16
 
 /* The result of reading the store. */
-struct sl_held {
+struct held {
     uint64_t counter; /* the greatest revision that the store gave out; not signed */
     uint64_t as_of;   /* etcd's revision at which the counter was written */
     bool has_fact;    /* the store has a fact with the key that was asked for */
@@ -31,19 +31,17 @@ struct sl_held {
     uint64_t greatest;  /* the greatest revision of a good fact */
 };
 
-struct sl_writer_kind {
+struct writer_kind {
     /* 0 or -errno, with writer->why. */
     int (*open)(struct sl_writer *writer, void **context);
     /* Reads the fact with this key and, unless writer->is_right_key, a sample of other facts. */
-    int (*read)(struct sl_writer *writer, void *context, const char *key, struct sl_held *held);
+    int (*read)(struct sl_writer *writer, void *context, const char *key, struct held *held);
     /* Writes the fact and the counter. -EAGAIN: another writer was quicker. -ECONNABORTED: it
      * failed, but may have written all the same; the next read shows it. */
-    int (*commit)(struct sl_writer *writer, void *context, const struct sl_held *held,
+    int (*commit)(struct sl_writer *writer, void *context, const struct held *held,
                   const struct sl_fact *fact, uint64_t counter);
     void (*close)(void *context);
 };
-
-extern const struct sl_writer_kind sl_etcd_writer, sl_file_writer;
 
 #define TRIES 20 /* each fails only if another writer has succeeded */
 
@@ -74,7 +72,7 @@ static int writer_refuse(struct sl_writer *writer, int error, const char *format
 
 /* Records a fact of the store in `held`; `key` is the key that was requested. A fact that the
  * authority did not sign is only counted, and may be overwritten. Does nothing for NULL. */
-static void held_take(const struct sl_writer *writer, struct sl_held *held, const json_t *json,
+static void held_take(const struct sl_writer *writer, struct held *held, const json_t *json,
                       const char *key)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(writer->store->cluster);
@@ -96,7 +94,7 @@ static void held_take(const struct sl_writer *writer, struct sl_held *held, cons
     }
 }
 
-static bool is_same(const struct sl_held *held, const struct sl_fact *fact)
+static bool is_same(const struct held *held, const struct sl_fact *fact)
 {
     return held->has_fact && held->fact.revision == fact->revision &&
            memcmp(held->fact.signature, fact->signature, sizeof(fact->signature)) == 0;
@@ -104,7 +102,7 @@ static bool is_same(const struct sl_held *held, const struct sl_fact *fact)
 
 /* Takes the store's fact instead of an older one, because a new revision of the older one would
  * take a decision back. true: the writer's key has signed the store's fact already. */
-static bool is_renewed(const struct sl_writer *writer, const struct sl_held *held,
+static bool is_renewed(const struct sl_writer *writer, const struct held *held,
                        struct sl_fact *fact)
 {
     if (!held->has_fact || held->fact.revision < writer->renewed_revision)
@@ -115,7 +113,7 @@ static bool is_renewed(const struct sl_writer *writer, const struct sl_held *hel
 
 /* Refuses a key that signed none of the store's facts. Members would reject the new fact, and the
  * valid fact that it replaced would be lost. */
-static int check_key(struct sl_writer *writer, const struct sl_held *held)
+static int check_key(struct sl_writer *writer, const struct held *held)
 {
     if (writer->is_right_key || held->good > 0 || held->bad == 0)
         return 0;
@@ -138,8 +136,8 @@ static int refuse_time(struct sl_writer *writer, const struct timespec *now)
                          text);
 }
 
-static int sign_next(struct sl_writer *writer, const struct sl_held *held,
-                     const struct timespec *now, struct sl_fact *fact)
+static int sign_next(struct sl_writer *writer, const struct held *held, const struct timespec *now,
+                     struct sl_fact *fact)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(writer->store->cluster);
     uint64_t last = writer->known > held->greatest ? writer->known : held->greatest;
@@ -162,11 +160,11 @@ static int sign_next(struct sl_writer *writer, const struct sl_held *held,
                          (unsigned long long)fact->revision);
 }
 
-/* Returns the same values as `commit` in struct sl_writer_kind. */
-static int try_to_put(struct sl_writer *writer, const struct sl_writer_kind *kind, void *context,
+/* Returns the same values as `commit` in struct writer_kind. */
+static int try_to_put(struct sl_writer *writer, const struct writer_kind *kind, void *context,
                       struct sl_fact *fact)
 {
-    struct sl_held held = {0};
+    struct held held = {0};
     struct timespec now;
     int error = kind->read(writer, context, fact->key, &held);
     if (error != 0)
@@ -189,43 +187,7 @@ static int try_to_put(struct sl_writer *writer, const struct sl_writer_kind *kin
                         fact->revision > held.counter ? fact->revision : held.counter);
 }
 
-int sl_writer_put(struct sl_writer *writer, struct sl_fact *fact)
-{
-    bool is_file = sl_store_path(writer->store->place) != NULL;
-    const struct sl_writer_kind *kind = is_file ? &sl_file_writer : &sl_etcd_writer;
-    void *context;
-    if (!sl_ed25519_start())
-        return writer_refuse(writer, EIO, "libsodium does not start");
-    int error = kind->open(writer, &context);
-    if (error != 0)
-        return error;
-    writer->why[0] = '\0';
-    writer->is_first = false;
-    writer->replaced = SL_FACT_OPERATIONS;
-    bool was_lost = false;
-    error = -EAGAIN;
-    for (int i = 0; i < TRIES && error == -EAGAIN; i++) {
-        error = try_to_put(writer, kind, context, fact);
-        if (error == -ECONNABORTED && !was_lost) {
-            was_lost = true;
-            error = -EAGAIN;
-        }
-    }
-    kind->close(context);
-    if (error == 0)
-        writer->is_right_key = true;
-    if (error == -EHOSTUNREACH && was_lost)
-        strncat(writer->why, "; the fact may be there all the same, which `starling facts` shows",
-                sizeof(writer->why) - strlen(writer->why) - 1);
-    if (error == -EAGAIN)
-        writer_refuse(writer, EAGAIN, "%s: others write to it all the time; try again",
-                      writer->store->place);
-    return error;
-}
-
 /* ---- to a file ---- */
-
-/* Writes facts to a file. A file beside it is the lock, because the file itself is replaced. */
 
 #define PATIENCE_MS 5000
 
@@ -235,6 +197,7 @@ struct opened {
     json_t *whole;
 };
 
+/* A file beside the store is the lock, because the store itself is replaced. */
 static int lock_store(struct sl_writer *writer, struct opened *o)
 {
     char path[SL_STORE_PLACE_BYTES];
@@ -311,19 +274,19 @@ static size_t find(const json_t *facts, const char *key)
     return i;
 }
 
-static int read_file(struct sl_writer *writer, void *context, const char *key, struct sl_held *held)
+static int read_file(struct sl_writer *writer, void *context, const char *key, struct held *held)
 {
     const struct opened *o = context;
     const json_t *facts = json_object_get(o->whole, "facts");
     size_t count = json_array_size(facts), at = find(facts, key);
     held->counter = (uint64_t)json_integer_value(json_object_get(o->whole, "revision"));
     held_take(writer, held, json_array_get(facts, at), key);
-    for (size_t i = 1; !writer->is_right_key && i <= count && i <= SL_HELD_SAMPLE; i++)
+    for (size_t i = 1; !writer->is_right_key && i <= count && i <= HELD_SAMPLE; i++)
         held_take(writer, held, json_array_get(facts, count - i), key);
     return 0;
 }
 
-static int commit_file(struct sl_writer *writer, void *context, const struct sl_held *held,
+static int commit_file(struct sl_writer *writer, void *context, const struct held *held,
                        const struct sl_fact *fact, uint64_t counter)
 {
     struct opened *o = context;
@@ -345,12 +308,9 @@ static int commit_file(struct sl_writer *writer, void *context, const struct sl_
                          path, strerror(-error));
 }
 
-const struct sl_writer_kind sl_file_writer = {open_file, read_file, commit_file, close_file};
+static const struct writer_kind file_writer = {open_file, read_file, commit_file, close_file};
 
-/* ---- to etcd ---- */
-
-/* Writes facts to etcd: a transaction, which changes nothing if the counter of revisions is no
- * longer as it was read. */
+/* ---- to etcd: one call, waited for ---- */
 
 struct session {
     struct sl_loop loop;
@@ -364,8 +324,6 @@ struct session {
     bool has_ended;
     char why[SL_HTTP_WHY]; /* why the call failed; empty: it was answered */
 };
-
-/* ---- one call, waited for ---- */
 
 static bool take(void *context, const json_t *answer)
 {
@@ -426,7 +384,7 @@ static bool run(struct session *s, json_t *transaction)
                                           s->token, transaction));
 }
 
-/* ---- the writer ---- */
+/* ---- to etcd: reading and committing ---- */
 
 static void close_session(void *context)
 {
@@ -480,7 +438,7 @@ static const json_t *pairs_of(const json_t *answer, size_t read)
 }
 
 static void take_held(const struct sl_writer *writer, const json_t *answer, const char *key,
-                      struct sl_held *held)
+                      struct held *held)
 {
     const json_t *counter = json_array_get(pairs_of(answer, 0), 0), *pair;
     size_t bytes, i;
@@ -519,7 +477,7 @@ static json_t *sample_of(const struct sl_authority_store *store)
     last[strlen(last) - 1]++; /* no key of a fact is greater */
     return json_pack("{s:{s:o, s:o, s:s, s:s, s:i}}", "request_range", "key",
                      key_of(store, SL_ETCD_FACTS), "range_end", sl_etcd_bytes(last, strlen(last)),
-                     "sort_order", "DESCEND", "sort_target", "MOD", "limit", SL_HELD_SAMPLE);
+                     "sort_order", "DESCEND", "sort_target", "MOD", "limit", HELD_SAMPLE);
 }
 
 static json_t *reads_of(const struct sl_writer *writer, const char *key)
@@ -534,7 +492,7 @@ static json_t *reads_of(const struct sl_writer *writer, const char *key)
 }
 
 /* The first server that answers is used from then on. */
-static int read_etcd(struct sl_writer *writer, void *context, const char *key, struct sl_held *held)
+static int read_etcd(struct sl_writer *writer, void *context, const char *key, struct held *held)
 {
     struct session *s = context;
     for (int i = 0; i < s->server_count; i++) {
@@ -548,7 +506,9 @@ static int read_etcd(struct sl_writer *writer, void *context, const char *key, s
     return refuse(writer, s, EHOSTUNREACH);
 }
 
-static int commit_etcd(struct sl_writer *writer, void *context, const struct sl_held *held,
+/* Writes by a transaction, which changes nothing if the counter of revisions is no longer as it was
+ * read. */
+static int commit_etcd(struct sl_writer *writer, void *context, const struct held *held,
                        const struct sl_fact *fact, uint64_t counter)
 {
     struct session *s = context;
@@ -573,4 +533,40 @@ static int commit_etcd(struct sl_writer *writer, void *context, const struct sl_
     return json_is_true(json_object_get(s->answer, "succeeded")) ? 0 : -EAGAIN;
 }
 
-const struct sl_writer_kind sl_etcd_writer = {open_session, read_etcd, commit_etcd, close_session};
+static const struct writer_kind etcd_writer = {open_session, read_etcd, commit_etcd, close_session};
+
+/* ---- to either kind of store ---- */
+
+int sl_writer_put(struct sl_writer *writer, struct sl_fact *fact)
+{
+    bool is_file = sl_store_path(writer->store->place) != NULL;
+    const struct writer_kind *kind = is_file ? &file_writer : &etcd_writer;
+    void *context;
+    if (!sl_ed25519_start())
+        return writer_refuse(writer, EIO, "libsodium does not start");
+    int error = kind->open(writer, &context);
+    if (error != 0)
+        return error;
+    writer->why[0] = '\0';
+    writer->is_first = false;
+    writer->replaced = SL_FACT_OPERATIONS;
+    bool was_lost = false;
+    error = -EAGAIN;
+    for (int i = 0; i < TRIES && error == -EAGAIN; i++) {
+        error = try_to_put(writer, kind, context, fact);
+        if (error == -ECONNABORTED && !was_lost) {
+            was_lost = true;
+            error = -EAGAIN;
+        }
+    }
+    kind->close(context);
+    if (error == 0)
+        writer->is_right_key = true;
+    if (error == -EHOSTUNREACH && was_lost)
+        strncat(writer->why, "; the fact may be there all the same, which `starling facts` shows",
+                sizeof(writer->why) - strlen(writer->why) - 1);
+    if (error == -EAGAIN)
+        writer_refuse(writer, EAGAIN, "%s: others write to it all the time; try again",
+                      writer->store->place);
+    return error;
+}

@@ -31,9 +31,7 @@ struct sl_bfdd {
     uint64_t told_ns; /* when the next states are resent */
 };
 
-/* ---- changes ---- */
-
-/* Which session states are sent to bfdd, and when. */
+/* ---- which session states are sent to bfdd, and when ---- */
 
 /* Returns a link on which bfdd has sent something, so that its version is known; or NULL. bfdd
  * accepts a state on any link. */
@@ -102,9 +100,7 @@ static void tell_due(struct sl_bfdd *b, uint64_t now_ns)
     tell_again(b, now_ns);
 }
 
-/* ---- connections ---- */
-
-/* Links with bfdd come and go. */
+/* ---- links come and go ---- */
 
 _Static_assert((SL_BFDD_LINKS_MAX - 1) * SL_BFDD_LINK_FILL >= SL_BFD_WANTED_MAX,
                "all sessions can be handed over");
@@ -263,7 +259,7 @@ static void look_at_links(struct sl_bfdd *b, uint64_t now_ns)
         look_again(b, b->told_ns);
 }
 
-/* ---- bfdd ---- */
+/* ---- the source in the loop ---- */
 
 static void end_old_sessions(struct sl_bfdd *b, uint64_t now_ns)
 {
@@ -288,11 +284,18 @@ static void run(struct sl_source *source, short ready)
     look_at_links(b, now_ns);
 }
 
-static void bfdd_close(struct sl_bfdd *b);
-
+/* The judge keeps the sessions. */
 static void close_source(struct sl_source *source)
 {
-    bfdd_close(source->context);
+    struct sl_bfdd *b = source->context;
+    while (b->count > 0)
+        drop_link(b, 0);
+    if (b->dialled >= 0)
+        close(b->dialled);
+    sl_loop_remove(b->loop, &b->source);
+    sl_log_rate_finish(&b->refusals);
+    sl_bfd_wanted_close(&b->wanted);
+    free(b);
 }
 
 /* The newest link must outlive the node, even if that is killed. When a link ends, bfdd moves its
@@ -338,19 +341,4 @@ int sl_bfdd_open(struct sl_bfdd **out, struct sl_loop *loop, const char *path, i
     }
     *out = b;
     return 0;
-}
-
-/* The judge keeps the sessions. NULL is allowed. */
-static void bfdd_close(struct sl_bfdd *b)
-{
-    if (b == NULL)
-        return;
-    while (b->count > 0)
-        drop_link(b, 0);
-    if (b->dialled >= 0)
-        close(b->dialled);
-    sl_loop_remove(b->loop, &b->source);
-    sl_log_rate_finish(&b->refusals);
-    sl_bfd_wanted_close(&b->wanted);
-    free(b);
 }

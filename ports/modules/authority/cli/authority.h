@@ -22,7 +22,7 @@
     "  --certificate FILE, --key FILE  the client certificate for etcd\n"                \
     "  --user NAME, --password-file FILE  the login for etcd\n"
 
-extern const struct sl_cli_command sl_cli_revoke, sl_cli_allow, sl_cli_authority;
+extern const struct sl_cli_command sl_cli_revoke, sl_cli_allow;
 
 struct sl_authority_wish {
     const char *authority; /* the private key's file */
