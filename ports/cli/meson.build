@@ -20,19 +20,8 @@ cli_sources = files(
   'stats.c',
   'table.c',
   'text.c',
-  '../modules/aggregate/cli/aggregate.c',
-  '../modules/authority/cli/authority.c',
-  '../modules/authority/cli/authority_status.c',
-  '../modules/authority/cli/authority_store.c',
-  '../modules/authority/cli/decision.c',
-  '../modules/authority/cli/facts.c',
-  '../modules/authority/cli/revocation.c',
-  '../modules/authority/cli/revoke.c',
-  '../modules/bfd/cli/bfd.c',
-  '../modules/fastprobe/cli/neighbours.c',
-  '../modules/lease/cli/owners.c',
 )
-libsl_cli = static_library('sl_cli', cli_sources, include_directories: root_inc,
+libsl_cli = static_library('sl_cli', cli_sources, module_commands, include_directories: root_inc,
   dependencies: [dep_authority, dep_ports_plain, dep_jansson, dep_zlib])
 dep_cli = declare_dependency(link_with: libsl_cli, include_directories: root_inc,
   dependencies: [dep_authority, dep_ports_plain, dep_jansson, dep_zlib, cc.find_library('m')])
