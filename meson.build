@@ -94,7 +94,7 @@ endif
 # All that is installed, and no tests: `meson install --no-rebuild` needs each of them.
 alias_target('programs', programs)
 install_man('ports/cli/starling.1', 'ports/web/starling-web.8', 'dataplane/daemon/starlingd.8',
-  'dataplane/monitor/starling-troubles.7', 'bench/starling-bench.1',
+  'dataplane/monitor/starling-alarms.7', 'bench/starling-bench.1',
   'bench/starling-sim.1')
 # Where systemd looks under each of the usual prefixes.
 service = configure_file(input: 'scripts/starlingd.service.in', output: 'starlingd.service',

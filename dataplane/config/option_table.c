@@ -175,7 +175,7 @@ static const struct sl_option core[] = {
               "polling (busy)."),
     SL_OPTION(
         "log", "level", CHOICE, log_level, 0, 0, "error|warning|notice|info|debug", "notice", NULL,
-        "Least urgent level that is logged. error: failures; warning: deaths, troubles; notice: "
+        "Least urgent level that is logged. error: failures; warning: deaths, alarms; notice: "
         "joins, leaves, commands; info: suspicions."),
     SL_OPTION(
         "log", "format", CHOICE, log_form, 0, 0, "text|json|rfc5424", "text", NULL,

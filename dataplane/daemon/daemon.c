@@ -118,7 +118,7 @@ static int daemon_serve(struct sl_daemon *d)
     d->context = (struct sl_node_context){.runtime = &d->runtime,
                                           .options = d->options,
                                           .joiner = &d->joiner,
-                                          .troubles = &d->reporter.troubles,
+                                          .alarms = &d->reporter.alarms,
                                           .keys = &d->keys,
                                           .reload = &d->reload,
                                           .saver = &d->self_saver,

@@ -6,7 +6,7 @@
  * and restarts that command if it ends. Both processes end with the node. Control thread.
  */
 #include "dataplane/config/options.h"
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "ports/control/follower.h"
 
 __BEGIN_DECLS
@@ -25,8 +25,8 @@ struct sl_hook {
 void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_events events,
                    const char *control_socket);
 
-/* Call it once a second. It raises a trouble if events reach no program, or that keeps failing. */
-void sl_hook_poll(const struct sl_hook *hook, struct sl_troubles *troubles);
+/* Call it once a second. It raises an alarm if events reach no program, or that keeps failing. */
+void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms);
 
 /* Whether a node that has left must still wait, because the program has not finished an event
  * owner-given. The wait is bounded. */

@@ -131,7 +131,7 @@ static bool is_among(const char *seed, const char *const *seeds, uint32_t count)
 }
 
 /* The latest seeds come first, because one configured name may fill all of the engine's places. An
- * added name without an address is dropped, or a typing error would be a trouble for ever. */
+ * added name without an address is dropped, or a typing error would be an alarm for ever. */
 int sl_joiner_renew(struct sl_joiner *j, const char *const *added, uint32_t added_count)
 {
     const uint32_t configured_count = j->options->seed_count;

@@ -134,7 +134,7 @@ struct sl_node_access sl_node_of(struct sl_node_context *context)
 {
     context->inspection = (struct sl_inspection){.runtime = context->runtime,
                                                  .config = &context->options->config,
-                                                 .troubles = context->troubles,
+                                                 .alarms = context->alarms,
                                                  .started_ns = context->started_ns};
     struct sl_node_access access = sl_inspection_access(&context->inspection);
     access.info = node_info;

@@ -8,8 +8,8 @@
 #include "dataplane/daemon/self_saver.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/keys/key_keeper.h"
+#include "dataplane/monitor/alarms.h"
 #include "dataplane/monitor/inspection.h"
-#include "dataplane/monitor/troubles.h"
 #include "lib/api/node_access.h"
 
 __BEGIN_DECLS
@@ -19,7 +19,7 @@ struct sl_node_context {
     struct sl_runtime *runtime;
     const struct sl_options *options;
     struct sl_joiner *joiner;
-    const struct sl_troubles *troubles;
+    const struct sl_alarms *alarms;
     struct sl_key_keeper *keys;
     struct sl_reload *reload;
     struct sl_self_saver *saver;

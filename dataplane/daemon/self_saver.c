@@ -135,22 +135,22 @@ static uint64_t now_s(void)
     return sl_time_ns(CLOCK_REALTIME) / 1000000000u;
 }
 
-/* Raises a trouble if a restart would change the present announcement. */
+/* Raises an alarm if a restart would change the present announcement. */
 static void look_at_error(const struct sl_self_saver *s)
 {
     const struct sl_service_command now = self_text_service(&s->kept, now_s());
     const struct sl_service_command next = self_text_service(&s->saved, now_s());
     if (now.service == next.service && now.for_ns == next.for_ns)
-        sl_troubles_clear(s->troubles, SL_TROUBLE_HEALTH_UNSAVED, "");
+        sl_alarms_clear(s->alarms, SL_ALARM_HEALTH_UNSAVED, "");
     else
-        sl_troubles_raise(s->troubles, SL_TROUBLE_HEALTH_UNSAVED, "", 0,
-                          "announce it again after a restart, or give the node a folder that it "
-                          "can write (STATE_DIRECTORY in starlingd(8))",
-                          "this node will announce %s after a restart, because it cannot save that "
-                          "it announces %s now: %s: %s",
-                          sl_service_name((enum sl_service)next.service),
-                          sl_service_name((enum sl_service)now.service), s->path,
-                          sl_saved_file_reason(s->error));
+        sl_alarms_raise(s->alarms, SL_ALARM_HEALTH_UNSAVED, "", 0,
+                        "announce it again after a restart, or give the node a folder that it "
+                        "can write (STATE_DIRECTORY in starlingd(8))",
+                        "this node will announce %s after a restart, because it cannot save that "
+                        "it announces %s now: %s: %s",
+                        sl_service_name((enum sl_service)next.service),
+                        sl_service_name((enum sl_service)now.service), s->path,
+                        sl_saved_file_reason(s->error));
 }
 
 /* The disk thread's job. */
@@ -371,12 +371,11 @@ static int recall_members(const struct sl_self_saver *s)
 }
 
 int sl_self_saver_open(struct sl_self_saver *s, const struct sl_options *options,
-                       const struct sl_node_access *node, struct sl_troubles *troubles,
+                       const struct sl_node_access *node, struct sl_alarms *alarms,
                        struct sl_wake *wake)
 {
-    *s = (struct sl_self_saver){.node = node,
-                                .troubles = troubles,
-                                .disk = {.job = write_file, .context = s, .wake = wake}};
+    *s = (struct sl_self_saver){
+        .node = node, .alarms = alarms, .disk = {.job = write_file, .context = s, .wake = wake}};
     find_path(s, options);
     s->fd = sl_saved_file_open(s->path);
     read_file(s, options->start_drained ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING);

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "dataplane/config/options.h"
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "lib/api/command.h"
 #include "lib/api/limits.h"
 #include "lib/api/node_access.h"
@@ -40,7 +40,7 @@ struct sl_self_kept {
 
 struct sl_self_saver {
     const struct sl_node_access *node;
-    struct sl_troubles *troubles;
+    struct sl_alarms *alarms;
     char path[PATH_MAX];
     int fd;                             /* or -errno */
     int error;                          /* error of the last write */
@@ -57,11 +57,11 @@ struct sl_self_saver {
 /* Reads the file, and has the engine announce what is still in force. All arguments must outlive
  * the saver. wake: called when sl_self_saver_finish() has work. 0 or -errno. */
 int sl_self_saver_open(struct sl_self_saver *saver, const struct sl_options *options,
-                       const struct sl_node_access *node, struct sl_troubles *troubles,
+                       const struct sl_node_access *node, struct sl_alarms *alarms,
                        struct sl_wake *wake);
 
 /* Announces a service, keeps it for the next start, and then calls `done` with a result of
- * sl_service_announce(). If it cannot be kept, or the disk is late, that is a trouble. 0; -EAGAIN:
+ * sl_service_announce(). If it cannot be kept, or the disk is late, that is an alarm. 0; -EAGAIN:
  * too many commands wait; -ENOMEM. */
 int sl_self_saver_announce(struct sl_self_saver *saver, const struct sl_service_command *command,
                            sl_command_done_fn done, void *context);

@@ -55,7 +55,7 @@ static void count_members(struct sl_daemon *d)
 {
     sl_census_poll(&d->context.inspection.census, &d->runtime, d->node.submit, d->node.context);
     sl_reporter_note_overdue(&d->reporter, d->context.inspection.census.overdue);
-    sl_setup_watch_report(&d->context.inspection.census.setup, &d->reporter.troubles);
+    sl_setup_watch_report(&d->context.inspection.census.setup, &d->reporter.alarms);
 }
 
 static void take_signals(struct sl_daemon *d)
@@ -73,7 +73,7 @@ static int open_ports(struct sl_daemon *d)
     int rc = 0;
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++)
         rc = sl_port_keeper_open(&d->keepers[i], d->planes[i], &d->options->config,
-                                 &d->platforms[i], &d->runtime, &d->reporter.troubles);
+                                 &d->platforms[i], &d->runtime, &d->reporter.alarms);
     return rc;
 }
 
@@ -107,7 +107,7 @@ static void close_ports(struct sl_daemon *d)
 static void keep_addresses(struct sl_daemon *d)
 {
     for (uint32_t i = 0; i < d->plane_count; i++)
-        sl_address_keeper_poll(&d->addresses[i], &d->reporter.troubles, &d->node, &d->runtime.host);
+        sl_address_keeper_poll(&d->addresses[i], &d->reporter.alarms, &d->node, &d->runtime.host);
 }
 
 static int open_keys(struct sl_daemon *d)
@@ -122,19 +122,19 @@ static void close_keys(struct sl_daemon *d)
 
 static void keep_keys(struct sl_daemon *d)
 {
-    sl_key_keeper_poll(&d->keys, &d->runtime, &d->reporter.troubles);
+    sl_key_keeper_poll(&d->keys, &d->runtime, &d->reporter.alarms);
 }
 
 static void keep_signing(struct sl_daemon *d)
 {
-    sl_certificate_watch_poll(&d->reporter.troubles, d->options->config.credentials);
-    sl_signing_keeper_poll(&d->signing, d->runtime.loop.engine, &d->reporter.troubles,
+    sl_certificate_watch_poll(&d->reporter.alarms, d->options->config.credentials);
+    sl_signing_keeper_poll(&d->signing, d->runtime.loop.engine, &d->reporter.alarms,
                            d->options->config.unsigned_for_ns);
 }
 
 static int open_self(struct sl_daemon *d)
 {
-    return sl_self_saver_open(&d->self_saver, d->options, &d->node, &d->reporter.troubles,
+    return sl_self_saver_open(&d->self_saver, d->options, &d->node, &d->reporter.alarms,
                               &d->loop.wake);
 }
 
@@ -156,7 +156,7 @@ static void close_self(struct sl_daemon *d)
 static void look_at_hook(struct sl_daemon *d)
 {
     if (d->leave_until_ns == 0) /* a signal may end the hook together with the node */
-        sl_hook_poll(&d->hook, &d->reporter.troubles);
+        sl_hook_poll(&d->hook, &d->reporter.alarms);
 }
 
 static void look_at_firewall(struct sl_daemon *d)
@@ -189,7 +189,7 @@ static void look_at_seeds(struct sl_daemon *d)
         !(__atomic_load_n(&view->unsettled, __ATOMIC_RELAXED) & SL_UNSETTLED_JOINING);
     d->seeds.has_met_nobody = d->reporter.knows_nobody && !d->reporter.alone;
     d->seeds.gets_own_frames = d->reporter.drops.seen[SL_DROP_FROM_SELF] > 0;
-    sl_seed_watch_poll(&d->seeds, &d->reporter.troubles, sl_node_phase(&d->runtime), states, count,
+    sl_seed_watch_poll(&d->seeds, &d->reporter.alarms, sl_node_phase(&d->runtime), states, count,
                        sl_loop_now_ns());
     sl_joiner_note_alone(&d->joiner, d->reporter.knows_nobody);
 }
@@ -209,7 +209,7 @@ static int open_telemetry(struct sl_daemon *d)
 }
 
 /* Tasks run in this order, and close in reverse. Those of modules run between the two tables, so
- * that their troubles are logged in the same turn. */
+ * that their alarms are logged in the same turn. */
 static const struct sl_task first_tasks[] = {
     {.wants_news = true, .run = deliver_results},
     {.every_ms = SL_DAEMON_TICK_MS, .run = keep_clock},

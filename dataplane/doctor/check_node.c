@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "dataplane/doctor/checks_private.h"
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "lib/starling/word.h"
 #include "ports/cli/text.h"
 #include "ports/dns/resolver.h"
@@ -27,11 +27,11 @@ void sl_check_seeds(const struct sl_doctor *d, struct sl_findings *f)
     }
 }
 
-void sl_check_troubles(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_alarms(const struct sl_doctor *d, struct sl_findings *f)
 {
-    for (uint32_t i = 0; i < d->info.trouble_count; i++) {
-        const struct sl_trouble *t = &d->info.troubles[i];
-        sl_finding_add(f, sl_trouble_level(t->kind), "%s: %s; %s", t->kind, t->text, t->advice);
+    for (uint32_t i = 0; i < d->info.alarm_count; i++) {
+        const struct sl_alarm *t = &d->info.alarms[i];
+        sl_finding_add(f, sl_alarm_level(t->kind), "%s: %s; %s", t->kind, t->text, t->advice);
     }
 }
 
@@ -47,7 +47,7 @@ void sl_check_founder(const struct sl_doctor *d, struct sl_findings *f)
                        "its address");
 }
 
-/* Leaves out what other checks say: the node's own troubles, and members that it does not reach. */
+/* Leaves out what other checks say: the node's own alarms, and members that it does not reach. */
 void sl_check_members(const struct sl_doctor *d, struct sl_findings *f)
 {
     const json_t *problems = json_object_get(d->verdict, "problems");

@@ -29,5 +29,5 @@ sl_doctor_check_fn sl_check_routes, sl_check_arp_answers, sl_check_shared_subnet
 sl_doctor_check_fn sl_check_gate;
 
 /* check_node.c */
-sl_doctor_check_fn sl_check_seeds, sl_check_troubles, sl_check_founder, sl_check_members,
+sl_doctor_check_fn sl_check_seeds, sl_check_alarms, sl_check_founder, sl_check_members,
     sl_check_paths, sl_check_neighbours, sl_check_missed;

@@ -274,7 +274,7 @@ static void print_text(const struct sl_cli *cli, const struct sl_doctor *d,
     if (f->count == 0)
         puts("No findings.");
     else
-        puts("`man starling-troubles` says more of each.");
+        puts("`man starling-alarms` says more of each.");
 }
 
 static const struct option options[] = {{"config", required_argument, NULL, 'c'}, SL_CLI_OPTIONS};

@@ -40,7 +40,7 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"credentials", CONFIGURED | SL_HAS_ITS_USER, sl_check_credentials},
     {"control-socket", CONFIGURED, sl_check_control_socket},
     {"seed-names", STOPPED, sl_check_seeds},
-    {"troubles", RUNNING, sl_check_troubles},
+    {"alarms", RUNNING, sl_check_alarms},
     {"seeds", CONFIGURED | RUNNING, sl_check_founder},
     {"members", RUNNING, sl_check_members},
     {"paths", RUNNING, sl_check_paths},

@@ -4,7 +4,7 @@
  * `starling doctor`: looks at the machine, the configuration and the running node for what keeps a
  * node from working well. It changes nothing. One thread; no DPDK.
  *
- * Each check is a row of doctor.c. Its name is in starling-troubles(7), which says more.
+ * Each check is a row of doctor.c. Its name is in starling-alarms(7), which says more.
  */
 #include <sched.h>
 #include <stdbool.h>

@@ -20,7 +20,7 @@
 
 #define TICK_MS 100u
 
-/* ---- log and troubles ---- */
+/* ---- log and alarms ---- */
 
 static void take_line(void *context, enum sl_log_level level, const char *text)
 {
@@ -45,13 +45,12 @@ static void watch_join(struct sl_dpdk_control *c, uint64_t now_ns)
     const struct sl_engine_stats *stats = sl_engine_stats(c->dpdk->runtime.loop.engine);
     if (__atomic_load_n(&stats->phase, __ATOMIC_RELAXED) >= SL_PHASE_MEMBER) {
         c->joining_since_ns = now_ns;
-        sl_troubles_clear(&c->reporter.troubles, SL_TROUBLE_JOINING, NULL);
+        sl_alarms_clear(&c->reporter.alarms, SL_ALARM_JOINING, NULL);
     } else if (now_ns - c->joining_since_ns >= SL_SEED_WATCH_PATIENCE_NS) {
-        sl_troubles_raise(
-            &c->reporter.troubles, SL_TROUBLE_JOINING, "", 0,
-            "see with `starling capture` whether frames leave and arrive, and whether "
-            "the program calls sl_node_join(), and sl_dpdk_rx() for all RX queues",
-            "this node has not joined: no seed answers");
+        sl_alarms_raise(&c->reporter.alarms, SL_ALARM_JOINING, "", 0,
+                        "see with `starling capture` whether frames leave and arrive, and whether "
+                        "the program calls sl_node_join(), and sl_dpdk_rx() for all RX queues",
+                        "this node has not joined: no seed answers");
     }
 }
 
@@ -69,13 +68,13 @@ static void tick(struct sl_source *source, short ready)
     sl_reporter_poll(&c->reporter, now_ns, sl_time_ns(CLOCK_REALTIME));
     watch_join(c, now_ns);
     if (__atomic_load_n(&c->dpdk->has_why_off, __ATOMIC_ACQUIRE))
-        sl_troubles_raise(&c->reporter.troubles, SL_TROUBLE_OFF, "", 0,
-                          "the program goes on with the members that it knew; restart it soon",
-                          "this node is switched off: %.200s", c->dpdk->why_off);
+        sl_alarms_raise(&c->reporter.alarms, SL_ALARM_OFF, "", 0,
+                        "the program goes on with the members that it knew; restart it soon",
+                        "this node is switched off: %.200s", c->dpdk->why_off);
     else
         sl_census_poll(&c->inspection.census, &c->dpdk->runtime, post, &c->dpdk->changes);
     sl_reporter_note_overdue(&c->reporter, c->inspection.census.overdue);
-    sl_setup_watch_report(&c->inspection.census.setup, &c->reporter.troubles);
+    sl_setup_watch_report(&c->inspection.census.setup, &c->reporter.alarms);
 }
 
 /* ---- the serving thread ---- */
@@ -196,7 +195,7 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
     c->joining_since_ns = sl_loop_now_ns();
     c->inspection = (struct sl_inspection){.runtime = &d->runtime,
                                            .config = &d->config,
-                                           .troubles = &c->reporter.troubles,
+                                           .alarms = &c->reporter.alarms,
                                            .started_ns = c->joining_since_ns,
                                            .shares_port = true};
     c->node = sl_dpdk_control_access(c);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Shows operators a node inside another program: control socket, telemetry, log and troubles. One
+/* Shows operators a node inside another program: control socket, telemetry, log and alarms. One
  * thread at a time serves them, the library's own or one of the program's. */
 #include <pthread.h>
 

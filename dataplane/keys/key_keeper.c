@@ -222,7 +222,7 @@ int sl_key_keeper_follow(struct sl_key_keeper *k)
 }
 
 void sl_key_keeper_poll(struct sl_key_keeper *k, struct sl_runtime *runtime,
-                        struct sl_troubles *troubles)
+                        struct sl_alarms *alarms)
 {
     int rc = -EINPROGRESS;
     if (k->node.ring == NULL)
@@ -231,12 +231,12 @@ void sl_key_keeper_poll(struct sl_key_keeper *k, struct sl_runtime *runtime,
     if (rc == 0 && !sl_key_ring_equal(&k->rings[2], k->node.ring))
         publish(k, &k->rings[2], sl_clock_now(&runtime->clock));
     if (rc == 0)
-        sl_troubles_clear(troubles, SL_TROUBLE_KEY_FILE, NULL);
+        sl_alarms_clear(alarms, SL_ALARM_KEY_FILE, NULL);
     else if (rc != -EINPROGRESS)
-        sl_troubles_raise(troubles, SL_TROUBLE_KEY_FILE, "", 0,
-                          "mend the file, or copy a member's over it; until then this node keeps "
-                          "its keys, but could not start again",
-                          "%s", k->hangs ? HANGS : k->why);
+        sl_alarms_raise(alarms, SL_ALARM_KEY_FILE, "", 0,
+                        "mend the file, or copy a member's over it; until then this node keeps "
+                        "its keys, but could not start again",
+                        "%s", k->hangs ? HANGS : k->why);
     if (k->disk.began_ns == 0)
         sl_disk_thread_begin(&k->disk);
     if (!k->is_noted)

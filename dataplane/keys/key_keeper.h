@@ -10,7 +10,7 @@
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/datapath/secret_memory.h"
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "lib/api/node_access.h"
 #include "lib/crypto/seal/seal.h"
 #include "ports/os/disk_thread.h"
@@ -56,9 +56,9 @@ struct sl_key_stats sl_key_keeper_stats(const struct sl_key_keeper *keeper);
 int sl_key_keeper_follow(struct sl_key_keeper *keeper);
 
 /* Call it every SL_KEY_FILE_LOOK_MS. It puts the keys that the last look has found in force, wipes
- * the old ones, and begins the next look. A bad file is a trouble, and changes nothing. */
+ * the old ones, and begins the next look. A bad file is an alarm, and changes nothing. */
 void sl_key_keeper_poll(struct sl_key_keeper *keeper, struct sl_runtime *runtime,
-                        struct sl_troubles *troubles);
+                        struct sl_alarms *alarms);
 
 /* Reads the file now, unless its disk is known to hang. Returns whether it is good, and has the
  * keys that are in force. */

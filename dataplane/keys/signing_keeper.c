@@ -41,7 +41,7 @@ static bool survey_some(const struct sl_engine *engine, struct sl_signing_survey
 }
 
 void sl_signing_keeper_poll(struct sl_signing_keeper *k, const struct sl_engine *engine,
-                            struct sl_troubles *troubles, uint64_t lasts_ns)
+                            struct sl_alarms *alarms, uint64_t lasts_ns)
 {
     struct sl_signing_survey survey = {.member_count = 0};
     uint64_t after_id = 0;
@@ -49,7 +49,7 @@ void sl_signing_keeper_poll(struct sl_signing_keeper *k, const struct sl_engine 
         return;
     while (survey_some(engine, &survey, &after_id))
         continue;
-    k->is_over = !sl_signing_watch_look(&k->watch, troubles, &survey, lasts_ns);
+    k->is_over = !sl_signing_watch_look(&k->watch, alarms, &survey, lasts_ns);
     if (k->is_over)
         SL_LOG(SL_LOG_NOTICE, "security.change_for is over: claims count only if they are signed");
 }

@@ -13,4 +13,4 @@ struct sl_signing_keeper {
 
 /* Call it once a second. lasts_ns: see sl_signing_watch_look(); 0: no change is configured. */
 void sl_signing_keeper_poll(struct sl_signing_keeper *keeper, const struct sl_engine *engine,
-                            struct sl_troubles *troubles, uint64_t lasts_ns);
+                            struct sl_alarms *alarms, uint64_t lasts_ns);

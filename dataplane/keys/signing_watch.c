@@ -40,7 +40,7 @@ static void advise(char *out, size_t bytes, const struct sl_signing_survey *s, b
         snprintf(out, bytes, "wait: members are passing on what they signed");
 }
 
-bool sl_signing_watch_look(struct sl_signing_watch *w, struct sl_troubles *t,
+bool sl_signing_watch_look(struct sl_signing_watch *w, struct sl_alarms *t,
                            const struct sl_signing_survey *s, uint64_t lasts_ns)
 {
     char advice[sizeof(t->list[0].shown.advice)];
@@ -48,13 +48,13 @@ bool sl_signing_watch_look(struct sl_signing_watch *w, struct sl_troubles *t,
         w->started_ns = t->now_ns;
     const uint64_t lasted_ns = t->now_ns - w->started_ns;
     if (lasted_ns >= lasts_ns) {
-        sl_troubles_clear(t, SL_TROUBLE_NOT_SIGNED, NULL);
+        sl_alarms_clear(t, SL_ALARM_NOT_SIGNED, NULL);
         return false;
     }
     advise(advice, sizeof(advice), s, is_settled(w, t->now_ns, s), lasts_ns - lasted_ns);
-    sl_troubles_raise(t, SL_TROUBLE_NOT_SIGNED, "", 0, advice,
-                      "unsigned claims are accepted, so whoever has the cluster's key can speak "
-                      "for every member");
+    sl_alarms_raise(t, SL_ALARM_NOT_SIGNED, "", 0, advice,
+                    "unsigned claims are accepted, so whoever has the cluster's key can speak "
+                    "for every member");
     return true;
 }
 
@@ -62,7 +62,7 @@ bool sl_signing_watch_look(struct sl_signing_watch *w, struct sl_troubles *t,
 
 #define DAY_S 86400
 
-void sl_certificate_watch_poll(struct sl_troubles *t, const struct sl_credentials *credentials)
+void sl_certificate_watch_poll(struct sl_alarms *t, const struct sl_credentials *credentials)
 {
     static const char advice[] =
         "sign another with `starling cert sign` (`starling cert show` shows what this one says), "
@@ -73,12 +73,11 @@ void sl_certificate_watch_poll(struct sl_troubles *t, const struct sl_credential
     uint64_t now_s = t->time_ns / 1000000000, until_s = credentials->certificate.until_s;
     unsigned days = (unsigned)((until_s - now_s) / DAY_S + 1);
     if (now_s > until_s)
-        sl_troubles_raise(t, SL_TROUBLE_CERTIFICATE, "", 0, advice,
-                          "this node's certificate has ended");
+        sl_alarms_raise(t, SL_ALARM_CERTIFICATE, "", 0, advice,
+                        "this node's certificate has ended");
     else if (until_s - now_s < SL_CERTIFICATE_WARNING_S)
-        sl_troubles_raise(t, SL_TROUBLE_CERTIFICATE, "", 0, advice,
-                          "this node's certificate ends within %u day%s", days,
-                          days > 1 ? "s" : "");
+        sl_alarms_raise(t, SL_ALARM_CERTIFICATE, "", 0, advice,
+                        "this node's certificate ends within %u day%s", days, days > 1 ? "s" : "");
     else
-        sl_troubles_clear(t, SL_TROUBLE_CERTIFICATE, NULL);
+        sl_alarms_clear(t, SL_ALARM_CERTIFICATE, NULL);
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The troubles of signed claims: what is left to do while a cluster changes to them
+/* The alarms of signed claims: what is left to do while a cluster changes to them
  * (security.signed_claims = change), and the coming end of this node's certificate, after which all
  * others refuse the node's claims. Control thread. */
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "lib/api/credentials.h"
 
 __BEGIN_DECLS
@@ -22,14 +22,13 @@ struct sl_signing_watch {
 
 /* Call it once a second. lasts_ns: how long after its start the node takes unsigned claims. Returns
  * whether it still does. */
-bool sl_signing_watch_look(struct sl_signing_watch *watch, struct sl_troubles *troubles,
+bool sl_signing_watch_look(struct sl_signing_watch *watch, struct sl_alarms *alarms,
                            const struct sl_signing_survey *survey, uint64_t lasts_ns);
 
 /* The warning comes early enough for people who change certificates once a month. */
 #define SL_CERTIFICATE_WARNING_S (30u * 86400)
 
 /* Call it once a second. credentials: NULL: members do not sign. */
-void sl_certificate_watch_poll(struct sl_troubles *troubles,
-                               const struct sl_credentials *credentials);
+void sl_certificate_watch_poll(struct sl_alarms *alarms, const struct sl_credentials *credentials);
 
 __END_DECLS

@@ -6,10 +6,10 @@
 
 #include "ports/os/plain_text.h"
 
-/* Frames that the node itself lost or held back are a trouble for this long. */
+/* Frames that the node itself lost or held back are an alarm for this long. */
 #define LOSS_NS 10000000000ull
 
-/* A refused node asks again after join_retry_max at the latest. A trouble is over after
+/* A refused node asks again after join_retry_max at the latest. An alarm is over after
  * REFUSED_TIMES times join_retry_max without a refused frame. */
 #define REFUSED_TIMES 6
 
@@ -31,11 +31,11 @@ static enum sl_log_level level_of(enum sl_drop reason, uint64_t count)
     case SL_DROP_IP_NOT_MINE:
     case SL_DROP_FROM_SELF:
         return SL_LOG_DEBUG;
-    case SL_DROP_DUPLICATE_NODE: /* a trouble if it lasts */
+    case SL_DROP_DUPLICATE_NODE: /* an alarm if it lasts */
     case SL_DROP_ANSWER_NO_ROOM:
     case SL_DROP_PERHAPS_RECORDED:
     case SL_DROP_NEIGHBOUR_UNRESOLVED:
-    case SL_DROP_PLANE_DOWN: /* a trouble says so */
+    case SL_DROP_PLANE_DOWN: /* an alarm says so */
     case SL_DROP_PING_SURPLUS:
     case SL_DROP_TARGET_OTHER:
     case SL_DROP_TARGET_UNKNOWN:
@@ -53,69 +53,68 @@ static enum sl_log_level level_of(enum sl_drop reason, uint64_t count)
 
 /* What a drop for a reason means, and what to do about it. */
 struct rule {
-    enum sl_trouble_kind kind;
-    bool must_last; /* a trouble only if the counter had also grown at the last look */
+    enum sl_alarm_kind kind;
+    bool must_last; /* an alarm only if the counter had also grown at the last look */
     const char *subject;
-    const char *text, *advice; /* NULL: the drop is no trouble */
+    const char *text, *advice; /* NULL: the drop raises no alarm */
 };
 
 #define TABLE_FULL_TEXT   "the member table is full, new members are refused"
 #define TABLE_FULL_ADVICE "raise protocol.max_members on all nodes, and restart them one by one"
 
 static const struct rule rules[SL_DROP_COUNT] = {
-    [SL_DROP_CLUSTER_OTHER] = {SL_TROUBLE_OTHER_CLUSTER, false, "",
+    [SL_DROP_CLUSTER_OTHER] = {SL_ALARM_OTHER_CLUSTER, false, "",
                                "frames of a cluster with another name come in and are refused",
                                "compare cluster.name there and here; if that node belongs to "
                                "another cluster, correct its seeds (join.seeds); then restart it"},
-    [SL_DROP_NOT_SEALED] = {SL_TROUBLE_NOT_SEALED, false, "",
+    [SL_DROP_NOT_SEALED] = {SL_ALARM_NOT_SEALED, false, "",
                             "frames in the clear come in and are refused",
                             "the node there has security.mode = off: set it to sealed, copy a "
                             "member's key file to it, and restart it"},
     [SL_DROP_KEY_UNKNOWN] =
-        {SL_TROUBLE_KEY_UNKNOWN, false, "",
-         "frames come in under a key that this node does not have",
+        {SL_ALARM_KEY_UNKNOWN, false, "", "frames come in under a key that this node does not have",
          "if that is a member that missed a change of keys, give it a member's key file; if it is "
          "this node, do that here. Anybody can send such frames"},
     /* A bit may change on any link. */
-    [SL_DROP_FORGED] = {SL_TROUBLE_FORGED, true, "",
+    [SL_DROP_FORGED] = {SL_ALARM_FORGED, true, "",
                         "frames come in that no member sealed, or that were damaged on the way",
                         "see which program sends them there (`ss -uapn`), and end it; if none "
                         "does, a device on the way damages packets, or another host uses that "
                         "address"},
     [SL_DROP_UNPROVEN_CLAIM] =
-        {SL_TROUBLE_NOT_SIGNED, false, "others",
+        {SL_ALARM_NOT_SIGNED, false, "others",
          "the members that answer do not sign what they say, so this node "
          "refuses it, and stays alone",
          "set security.signed_claims = change on this node and restart it, and "
          "then on each of the others"},
-    [SL_DROP_IP_MERGED] = {SL_TROUBLE_MERGED, false, "way",
+    [SL_DROP_IP_MERGED] = {SL_ALARM_MERGED, false, "way",
                            "a kernel on the way merges UDP frames, and merged ones are lost",
                            "on the host whose card receives the frames for this machine, run "
                            "`ethtool -K CARD rx-udp-gro-forwarding off rx-gro-list off`"},
     /* A frame that this node sent before its restart may arrive late. */
     [SL_DROP_DUPLICATE_NODE] =
-        {SL_TROUBLE_ADDRESS_CONFLICT, true, "twin",
+        {SL_ALARM_ADDRESS_CONFLICT, true, "twin",
          "another node with this node's name sends from this node's own address",
          "a cloned machine? give one of the two an address, a MAC address and a "
          "node.name of its own"},
-    [SL_DROP_MEMBERS_FULL] = {SL_TROUBLE_TABLE_FULL, false, "", TABLE_FULL_TEXT, TABLE_FULL_ADVICE},
+    [SL_DROP_MEMBERS_FULL] = {SL_ALARM_TABLE_FULL, false, "", TABLE_FULL_TEXT, TABLE_FULL_ADVICE},
     /* A cold record may be free a moment later. */
-    [SL_DROP_MEMBER_RECORDS_FULL] = {SL_TROUBLE_TABLE_FULL, true, "", TABLE_FULL_TEXT,
+    [SL_DROP_MEMBER_RECORDS_FULL] = {SL_ALARM_TABLE_FULL, true, "", TABLE_FULL_TEXT,
                                      TABLE_FULL_ADVICE},
     [SL_DROP_STATE_FULL] =
-        {SL_TROUBLE_STATE_FULL, false, "",
+        {SL_ALARM_STATE_FULL, false, "",
          "keys, events or facts find no room at this node, so it may miss them",
          "`starling members` shows whose (REFUSED); write less, or raise max_events, max_keys, "
          "state_bytes, max_member_keys, member_state_bytes or max_facts in [protocol] on all "
          "nodes, and restart them one by one"},
-    [SL_DROP_BYTE_CAP] = {SL_TROUBLE_BYTE_CAP, false, "",
+    [SL_DROP_BYTE_CAP] = {SL_ALARM_BYTE_CAP, false, "",
                           "frames are held back, because the byte cap is reached",
                           "see which class fills it (`starling stats`); if this lasts, raise "
                           "protocol.byte_cap on all nodes, and restart them one by one"},
 };
 
 static const struct rule rule_in_clear = {
-    SL_TROUBLE_KEY_UNKNOWN, false, "",
+    SL_ALARM_KEY_UNKNOWN, false, "",
     "sealed frames come in and are refused, because security.mode is off",
     "copy a member's key file to this node, set security.mode = sealed, and restart it"};
 
@@ -126,16 +125,16 @@ static bool is_loss(enum sl_drop reason)
            reason == SL_DROP_RX_MISSED || reason == SL_DROP_BFD_RING_FULL;
 }
 
-/* Whether another trouble explains the drops. */
-static bool is_explained(const struct sl_troubles *t, enum sl_drop reason)
+/* Whether another alarm explains the drops. */
+static bool is_explained(const struct sl_alarms *t, enum sl_drop reason)
 {
     switch (reason) {
     case SL_DROP_FORGED: /* short frames that were merged look like one that was forged */
-        return sl_troubles_has(t, SL_TROUBLE_MERGED);
+        return sl_alarms_has(t, SL_ALARM_MERGED);
     case SL_DROP_TX_FULL: /* a node whose link is down cannot send */
-        return sl_troubles_has(t, SL_TROUBLE_LINK);
+        return sl_alarms_has(t, SL_ALARM_LINK);
     case SL_DROP_BYTE_CAP: /* a node that nobody answers asks all of them again and again */
-        return sl_troubles_has(t, SL_TROUBLE_ALONE);
+        return sl_alarms_has(t, SL_ALARM_ALONE);
     default:
         return false;
     }
@@ -170,8 +169,8 @@ static void write_sender(char out[SENDER_BYTES], const struct sl_drop_sender *se
 }
 
 /* lasts: the counter had also grown at the last look. */
-static void raise_trouble(const struct sl_drop_watch *w, struct sl_troubles *t, enum sl_drop reason,
-                          bool lasts)
+static void raise_alarm(const struct sl_drop_watch *w, struct sl_alarms *t, enum sl_drop reason,
+                        bool lasts)
 {
     const bool is_in_clear = reason == SL_DROP_KEY_UNKNOWN && w->is_clear;
     const struct rule *rule = is_in_clear ? &rule_in_clear : &rules[reason];
@@ -183,14 +182,14 @@ static void raise_trouble(const struct sl_drop_watch *w, struct sl_troubles *t, 
     if (reason == SL_DROP_BYTE_CAP && w->looked_ns < w->awake_ns)
         return;
     if (is_loss(reason))
-        sl_troubles_raise(t, SL_TROUBLE_OVERLOAD, sl_drop_name(reason), LOSS_NS,
-                          "run `starling doctor`; give the node CPUs of its own (workers.cpus), or "
-                          "more workers (workers.count)",
-                          "frames are lost in this node: %s", sl_drop_text(reason));
+        sl_alarms_raise(t, SL_ALARM_OVERLOAD, sl_drop_name(reason), LOSS_NS,
+                        "run `starling doctor`; give the node CPUs of its own (workers.cpus), or "
+                        "more workers (workers.count)",
+                        "frames are lost in this node: %s", sl_drop_text(reason));
     else if (rule->text != NULL && (lasts || !rule->must_last))
-        sl_troubles_raise(t, rule->kind, rule->subject,
-                          reason == SL_DROP_BYTE_CAP ? LOSS_NS : w->refused_ns, rule->advice,
-                          "%s%s", rule->text, sender);
+        sl_alarms_raise(t, rule->kind, rule->subject,
+                        reason == SL_DROP_BYTE_CAP ? LOSS_NS : w->refused_ns, rule->advice, "%s%s",
+                        rule->text, sender);
 }
 
 static void log_drops(struct sl_drop_watch *w, enum sl_drop reason, uint64_t count, uint64_t now_ns)
@@ -221,7 +220,7 @@ void sl_drop_watch_open(struct sl_drop_watch *w, const struct sl_node_access *no
     *w = (struct sl_drop_watch){.node = node, .refused_ns = REFUSED_TIMES * join_retry_max_ns};
 }
 
-void sl_drop_watch_look(struct sl_drop_watch *w, struct sl_troubles *troubles,
+void sl_drop_watch_look(struct sl_drop_watch *w, struct sl_alarms *alarms,
                         const uint64_t drops[SL_DROP_COUNT], uint64_t now_ns)
 {
     if (w->looked_ns != 0 && now_ns - w->looked_ns >= PAUSE_NS)
@@ -232,7 +231,7 @@ void sl_drop_watch_look(struct sl_drop_watch *w, struct sl_troubles *troubles,
         bool grew = drops[i] != w->seen[i];
         if (grew) {
             note_sender(w, reason, now_ns);
-            raise_trouble(w, troubles, reason, w->grew[i]);
+            raise_alarm(w, alarms, reason, w->grew[i]);
         }
         w->grew[i] = grew;
         w->seen[i] = drops[i];

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Watches the counters of refused and lost frames. The first drop for a reason is logged at once,
- * later ones as a count once a minute. Losses that need an operator are troubles. Control
+ * later ones as a count once a minute. Losses that need an operator are alarms. Control
  * thread. */
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "lib/api/node_access.h"
 
 __BEGIN_DECLS
@@ -21,7 +21,7 @@ struct sl_drop_sender {
 
 struct sl_drop_watch {
     const struct sl_node_access *node; /* NULL: senders are not named */
-    uint64_t refused_ns; /* troubles of refused frames are over when none came for this long */
+    uint64_t refused_ns; /* alarms of refused frames are over when none came for this long */
     bool is_clear;       /* set by the caller: this node does not seal its frames */
     bool is_alone;       /* set by the caller: it knows no other live member */
     uint64_t looked_ns;  /* time of the last look */
@@ -38,7 +38,7 @@ void sl_drop_watch_open(struct sl_drop_watch *watch, const struct sl_node_access
                         uint64_t join_retry_max_ns);
 
 /* drops: all counters since the node's start. */
-void sl_drop_watch_look(struct sl_drop_watch *watch, struct sl_troubles *troubles,
+void sl_drop_watch_look(struct sl_drop_watch *watch, struct sl_alarms *alarms,
                         const uint64_t drops[SL_DROP_COUNT], uint64_t now_ns);
 
 __END_DECLS

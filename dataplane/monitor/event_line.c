@@ -145,7 +145,7 @@ static void put_path(struct sl_event_line *line, const struct sl_node_event *e)
             e->name, e->detail, at.text);
 }
 
-/* These events are logged as troubles, or by the part of the daemon that handles them. */
+/* These events are logged as alarms, or by the part of the daemon that handles them. */
 static bool is_reported_elsewhere(enum sl_event_type type)
 {
     switch (type) {
@@ -309,46 +309,46 @@ static const char *zone_name(const struct sl_node_event *e)
     return e->name[0] != '\0' ? e->name : "default";
 }
 
-void sl_event_troubles(struct sl_troubles *t, const struct sl_node_event *e)
+void sl_event_alarms(struct sl_alarms *t, const struct sl_node_event *e)
 {
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_CONFLICT:
     case SL_EVENT_CONFLICT_YIELD:
-        sl_troubles_raise(t, SL_TROUBLE_NAME_CONFLICT, "", CONFLICT_NS,
-                          "give one of the two a name of its own (node.name)",
-                          "another node uses this node's name at %s",
-                          sl_endpoint_text(&e->endpoint).text);
+        sl_alarms_raise(t, SL_ALARM_NAME_CONFLICT, "", CONFLICT_NS,
+                        "give one of the two a name of its own (node.name)",
+                        "another node uses this node's name at %s",
+                        sl_endpoint_text(&e->endpoint).text);
         break;
     case SL_EVENT_SELF_JOINED:
-        sl_troubles_clear(t, SL_TROUBLE_NAME_CONFLICT, "");
+        sl_alarms_clear(t, SL_ALARM_NAME_CONFLICT, "");
         break;
     case SL_EVENT_ZONE_UNREACHABLE:
-        sl_troubles_raise(t, SL_TROUBLE_ZONE, e->name, 0,
-                          "see whether the zone has power and a route to this node",
-                          "nobody in zone '%s' answers", e->name);
+        sl_alarms_raise(t, SL_ALARM_ZONE, e->name, 0,
+                        "see whether the zone has power and a route to this node",
+                        "nobody in zone '%s' answers", e->name);
         break;
     case SL_EVENT_ZONE_REACHABLE:
-        sl_troubles_clear(t, SL_TROUBLE_ZONE, e->name);
+        sl_alarms_clear(t, SL_ALARM_ZONE, e->name);
         break;
     case SL_EVENT_PLANE_DOWN:
-        sl_troubles_raise(t, SL_TROUBLE_PLANE, e->detail, 0,
-                          "see this node's cable in that plane, and the plane's switches; "
-                          "`starling members --paths` shows each path",
-                          "plane %s is down, so this node depends on its other plane", e->detail);
+        sl_alarms_raise(t, SL_ALARM_PLANE, e->detail, 0,
+                        "see this node's cable in that plane, and the plane's switches; "
+                        "`starling members --paths` shows each path",
+                        "plane %s is down, so this node depends on its other plane", e->detail);
         break;
     case SL_EVENT_PLANE_UP:
-        sl_troubles_clear(t, SL_TROUBLE_PLANE, e->detail);
+        sl_alarms_clear(t, SL_ALARM_PLANE, e->detail);
         break;
     case SL_EVENT_PATH_SHORT:
-        sl_troubles_raise(
-            t, SL_TROUBLE_PATH, zone_name(e), 0,
+        sl_alarms_raise(
+            t, SL_ALARM_PATH, zone_name(e), 0,
             "repair the path; or lower protocol.frame_bytes on all nodes to the path_bytes of "
             "`starling stats`, and restart them one by one",
             "long frames to zone '%s' are lost on the way, so only short ones are sent there",
             zone_name(e));
         break;
     case SL_EVENT_PATH_LONG:
-        sl_troubles_clear(t, SL_TROUBLE_PATH, zone_name(e));
+        sl_alarms_clear(t, SL_ALARM_PATH, zone_name(e));
         break;
     default:
         break;

@@ -157,9 +157,9 @@ void sl_inspection_info(struct sl_inspection *n, struct sl_node_info *info)
     info->uptime_ns = sl_time_ns(CLOCK_MONOTONIC) - n->started_ns;
     info->phase = (uint32_t)__atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED);
     info->max_members = n->config->max_members;
-    info->trouble_count = n->troubles->count;
-    for (uint32_t i = 0; i < n->troubles->count; i++)
-        info->troubles[i] = n->troubles->list[i].shown;
+    info->alarm_count = n->alarms->count;
+    for (uint32_t i = 0; i < n->alarms->count; i++)
+        info->alarms[i] = n->alarms->list[i].shown;
     info->last_event = sl_broadcast_sequence(n->runtime->feed);
     info->view_hash = __atomic_load_n(&summary->view_hash, __ATOMIC_RELAXED);
 }

@@ -2,8 +2,8 @@
 #pragma once
 /* What ports may ask of any runtime (lib/api/node_access.h), whether starlingd or another program
  * has it. Control thread, registered with RCU and online only during a call. */
+#include "dataplane/monitor/alarms.h"
 #include "dataplane/monitor/census.h"
-#include "dataplane/monitor/troubles.h"
 #include "lib/api/node_access.h"
 
 __BEGIN_DECLS
@@ -11,7 +11,7 @@ __BEGIN_DECLS
 struct sl_inspection {
     struct sl_runtime *runtime;
     const struct sl_config *config;
-    const struct sl_troubles *troubles;
+    const struct sl_alarms *alarms;
     uint64_t started_ns; /* CLOCK_MONOTONIC */
     bool shares_port;    /* most packets of the port are another program's */
     struct sl_census census;

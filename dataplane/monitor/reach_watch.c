@@ -3,11 +3,11 @@
 
 #include "ports/os/plain_text.h"
 
-static void raise_unreached(struct sl_troubles *t, const struct sl_member_info *self)
+static void raise_unreached(struct sl_alarms *t, const struct sl_member_info *self)
 {
     const struct sl_endpoint *at = sl_endpoint_is_set(&self->v4) ? &self->v4 : &self->v6;
-    sl_troubles_raise(
-        t, SL_TROUBLE_UNREACHED, "", 0,
+    sl_alarms_raise(
+        t, SL_ALARM_UNREACHED, "", 0,
         "behind address translation, set port.advertise to the address that others see, and "
         "forward its UDP port to this node; else open the firewall for incoming UDP: `starling "
         "doctor` as root names the rule",
@@ -16,14 +16,14 @@ static void raise_unreached(struct sl_troubles *t, const struct sl_member_info *
         sl_endpoint_text(at).text);
 }
 
-void sl_reach_watch_look(struct sl_reach_watch *w, struct sl_troubles *t,
+void sl_reach_watch_look(struct sl_reach_watch *w, struct sl_alarms *t,
                          const struct sl_node_stats *stats, const struct sl_member_info *self)
 {
     if (w->pings != stats->counters.pings_answered || self->revoked) {
         w->pings = stats->counters.pings_answered;
         w->answers = stats->times[SL_HISTOGRAM_PROBE_RTT].count;
         w->accusations = stats->engine.refutations;
-        sl_troubles_clear(t, SL_TROUBLE_UNREACHED, NULL);
+        sl_alarms_clear(t, SL_ALARM_UNREACHED, NULL);
     } else if (stats->times[SL_HISTOGRAM_PROBE_RTT].count - w->answers >= SL_REACH_WATCH_ANSWERS &&
                stats->engine.refutations - w->accusations >= SL_REACH_WATCH_ACCUSATIONS) {
         raise_unreached(t, self);

@@ -7,12 +7,12 @@
  */
 #include <stdint.h>
 
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "lib/api/node_access.h"
 
 __BEGIN_DECLS
 
-/* The trouble begins after this many answered probes and refuted accusations without a probe from a
+/* The alarm begins after this many answered probes and refuted accusations without a probe from a
  * member. This is no coincidence, because members probe as often as this node does. */
 #define SL_REACH_WATCH_ANSWERS     16
 #define SL_REACH_WATCH_ACCUSATIONS 2
@@ -23,7 +23,7 @@ struct sl_reach_watch {
 };
 
 /* Call it once a second. self: this node's record. */
-void sl_reach_watch_look(struct sl_reach_watch *watch, struct sl_troubles *troubles,
+void sl_reach_watch_look(struct sl_reach_watch *watch, struct sl_alarms *alarms,
                          const struct sl_node_stats *stats, const struct sl_member_info *self);
 
 __END_DECLS

@@ -9,10 +9,10 @@
 #include "dataplane/monitor/swap_watch.h"
 #include "lib/starling/word.h"
 
-/* The trouble is over when stderr has taken all lines for this long. */
+/* The alarm is over when stderr has taken all lines for this long. */
 #define LOG_LOST_NS 10000000000ull
 
-/* A gap of GAP_LONG_NS between a member's changes is a trouble at GAP_LOOKS looks in a row, because
+/* A gap of GAP_LONG_NS between a member's changes is an alarm at GAP_LOOKS looks in a row, because
  * one burst of changes causes it for a moment. */
 #define GAP_LONG_NS  1000000000ull
 #define GAP_LOOKS    3
@@ -26,7 +26,7 @@ void sl_reporter_open(struct sl_reporter *r, const struct sl_node_access *node,
     r->cluster = config->cluster_name;
     sl_drop_watch_open(&r->drops, node, config->join_retry_max_ns);
     r->started_ns = now_ns;
-    sl_troubles_turn(&r->troubles, now_ns, time_ns);
+    sl_alarms_turn(&r->alarms, now_ns, time_ns);
     r->log_lost = sl_log_lost();
     r->counters_due_ns = now_ns + SL_REPORTER_COUNTERS_NS;
 }
@@ -101,11 +101,11 @@ static void report_event(struct sl_reporter *r, const struct sl_node_event *even
             " events came too fast to be logged; `starling members` shows the current state",
             r->cursor.lost);
     sl_event_line(&line, event);
-    if (event->type == SL_EVENT_SELF_ACCUSED && sl_troubles_has(&r->troubles, SL_TROUBLE_UNREACHED))
-        line.level = SL_LOG_DEBUG; /* the trouble's line names the cause */
+    if (event->type == SL_EVENT_SELF_ACCUSED && sl_alarms_has(&r->alarms, SL_ALARM_UNREACHED))
+        line.level = SL_LOG_DEBUG; /* the alarm's line names the cause */
     if (line.text[0] != '\0')
         report_line(r, event, &line, now_ns);
-    sl_event_troubles(&r->troubles, event);
+    sl_event_alarms(&r->alarms, event);
 }
 
 static void report_joined(struct sl_reporter *r, const struct sl_node_event *event, uint64_t now_ns)
@@ -178,33 +178,33 @@ static void watch_alone(struct sl_reporter *r, const struct sl_node_info *info,
     r->knows_nobody = live <= 1;
     r->alone = info->phase == SL_PHASE_MEMBER && live == 1 && lost;
     if (!(r->alone || stats->engine.cut_off != 0) || info->self.revoked)
-        sl_troubles_clear(&r->troubles, SL_TROUBLE_ALONE, NULL);
-    else if (!sl_troubles_has_no_link(&r->troubles))
-        sl_troubles_raise(&r->troubles, SL_TROUBLE_ALONE, "", 0, advice,
-                          "no other member answers this node");
-    if (sl_troubles_has(&r->troubles, SL_TROUBLE_ALONE))
-        sl_troubles_clear(&r->troubles, SL_TROUBLE_BYTE_CAP, NULL); /* only a consequence */
+        sl_alarms_clear(&r->alarms, SL_ALARM_ALONE, NULL);
+    else if (!sl_alarms_has_no_link(&r->alarms))
+        sl_alarms_raise(&r->alarms, SL_ALARM_ALONE, "", 0, advice,
+                        "no other member answers this node");
+    if (sl_alarms_has(&r->alarms, SL_ALARM_ALONE))
+        sl_alarms_clear(&r->alarms, SL_ALARM_BYTE_CAP, NULL); /* only a consequence */
 }
 
 static void watch_state_rate(struct sl_reporter *r, uint64_t gap_ns)
 {
     r->long_gaps = gap_ns >= GAP_LONG_NS ? r->long_gaps + 1 : 0;
     if (r->long_gaps >= GAP_LOOKS)
-        sl_troubles_raise(&r->troubles, SL_TROUBLE_STATE_RATE, "", GAP_LASTS_NS,
-                          "write less often or shorter values; or raise protocol.byte_cap on all "
-                          "nodes, and restart them one by one",
-                          "the members write more than the byte cap carries, so changes of their "
-                          "keys arrive late");
+        sl_alarms_raise(&r->alarms, SL_ALARM_STATE_RATE, "", GAP_LASTS_NS,
+                        "write less often or shorter values; or raise protocol.byte_cap on all "
+                        "nodes, and restart them one by one",
+                        "the members write more than the byte cap carries, so changes of their "
+                        "keys arrive late");
 }
 
 void sl_reporter_note_overdue(struct sl_reporter *r, const char *names)
 {
     if (names[0] == '\0')
-        sl_troubles_clear(&r->troubles, SL_TROUBLE_TAGS_MISSING, NULL);
+        sl_alarms_clear(&r->alarms, SL_ALARM_TAGS_MISSING, NULL);
     else
-        sl_troubles_raise(
-            &r->troubles, SL_TROUBLE_TAGS_MISSING, "", 0,
-            "see `starling health` there, and whether this node has the trouble state-full; a "
+        sl_alarms_raise(
+            &r->alarms, SL_ALARM_TAGS_MISSING, "", 0,
+            "see `starling health` there, and whether this node has the alarm state-full; a "
             "restart of such a member sends its tags anew",
             "members get no traffic from this node, because their tags have not arrived: %s",
             names);
@@ -220,15 +220,15 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
         r->drops.is_clear = stats.keys.used == 0;
         watch_alone(r, &info, &stats);
         r->drops.is_alone = r->knows_nobody;
-        sl_drop_watch_look(&r->drops, &r->troubles, stats.counters.drops, now_ns);
+        sl_drop_watch_look(&r->drops, &r->alarms, stats.counters.drops, now_ns);
         watch_state_rate(r, stats.engine.state_gap_ns);
-        sl_reach_watch_look(&r->reach, &r->troubles, &stats, &info.self);
-        sl_swap_watch_look(&r->troubles, r->node, &info.self);
+        sl_reach_watch_look(&r->reach, &r->alarms, &stats, &info.self);
+        sl_swap_watch_look(&r->alarms, r->node, &info.self);
     }
     if (!sl_log_recover() || lost != r->log_lost)
-        sl_troubles_raise(&r->troubles, SL_TROUBLE_LOG_LOST, "", LOG_LOST_NS,
-                          "see whether the program that reads stderr still runs",
-                          "lines of log are lost, because stderr does not take them");
+        sl_alarms_raise(&r->alarms, SL_ALARM_LOG_LOST, "", LOG_LOST_NS,
+                        "see whether the program that reads stderr still runs",
+                        "lines of log are lost, because stderr does not take them");
     r->log_lost = lost;
 }
 
@@ -237,16 +237,16 @@ static void watch_clock(struct sl_reporter *r, uint64_t time_ns)
 {
     uint64_t now_s = time_ns / 1000000000u;
     if (now_s >= SL_GENERATION_EPOCH_S && now_s <= SL_GENERATION_START_MAX)
-        sl_troubles_clear(&r->troubles, SL_TROUBLE_CLOCK, NULL);
+        sl_alarms_clear(&r->alarms, SL_ALARM_CLOCK, NULL);
     else
-        sl_troubles_raise(&r->troubles, SL_TROUBLE_CLOCK, "", 0, "set it (NTP, timedatectl)",
-                          "the clock of this host is decades off, and with it the times of log and "
-                          "events");
+        sl_alarms_raise(&r->alarms, SL_ALARM_CLOCK, "", 0, "set it (NTP, timedatectl)",
+                        "the clock of this host is decades off, and with it the times of log and "
+                        "events");
 }
 
 void sl_reporter_poll(struct sl_reporter *r, uint64_t now_ns, uint64_t time_ns)
 {
-    sl_troubles_turn(&r->troubles, now_ns, time_ns);
+    sl_alarms_turn(&r->alarms, now_ns, time_ns);
     watch_clock(r, time_ns);
     report_events(r, now_ns);
     if (now_ns >= r->counters_due_ns) {
@@ -263,5 +263,5 @@ void sl_reporter_finish(struct sl_reporter *r, uint64_t now_ns, uint64_t time_ns
     sl_reporter_poll(r, now_ns, time_ns);
     report_all_held(r);
     sl_log_rate_finish(&r->missed);
-    sl_troubles_finish(&r->troubles);
+    sl_alarms_finish(&r->alarms);
 }

@@ -3,13 +3,13 @@
 /*
  * Logs the node's events and changes of its counters: at most one line a second of each kind, more
  * only to name all members that died, and lines about one member in their order. Keeps the table of
- * troubles. Control thread.
+ * alarms. Control thread.
  */
 #include <stdint.h>
 
+#include "dataplane/monitor/alarms.h"
 #include "dataplane/monitor/drop_watch.h"
 #include "dataplane/monitor/reach_watch.h"
-#include "dataplane/monitor/troubles.h"
 #include "lib/api/config.h"
 #include "lib/api/node_access.h"
 #include "ports/os/log_rate.h"
@@ -22,7 +22,7 @@ __BEGIN_DECLS
 struct sl_reporter {
     const struct sl_node_access *node;
     const char *cluster;
-    struct sl_troubles troubles;
+    struct sl_alarms alarms;
     uint64_t started_ns;
     struct sl_event_cursor cursor; /* after the last event that was reported */
     uint64_t counters_due_ns;

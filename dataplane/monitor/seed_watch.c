@@ -125,10 +125,10 @@ struct sl_seed_verdict sl_seed_verdict(const struct sl_options *o, const struct 
     return v;
 }
 
-/* ---- troubles ---- */
+/* ---- alarms ---- */
 
 /* Members do not answer frames under a key that they lack, so a wrong key looks like silence. */
-static void raise_silent(const struct sl_seed_watch *w, struct sl_troubles *t,
+static void raise_silent(const struct sl_seed_watch *w, struct sl_alarms *t,
                          const struct sl_seed_state *s, const struct sl_endpoint *at)
 {
     char advice[sizeof(t->list[0].shown.advice)], key[48] = "security.mode = off";
@@ -138,67 +138,66 @@ static void raise_silent(const struct sl_seed_watch *w, struct sl_troubles *t,
              "see whether starlingd runs there, with cluster.name = %.63s and %.30s, and whether "
              "VLAN, route and firewall let UDP through",
              w->options->config.cluster_name, key);
-    sl_troubles_raise(t, SL_TROUBLE_SEED, s->text, 0, advice, "'%.100s' does not answer at %s%s",
-                      s->text, sl_endpoint_text(at).text,
-                      w->gets_own_frames ? ", or leads to this node itself" : "");
+    sl_alarms_raise(t, SL_ALARM_SEED, s->text, 0, advice, "'%.100s' does not answer at %s%s",
+                    s->text, sl_endpoint_text(at).text,
+                    w->gets_own_frames ? ", or leads to this node itself" : "");
 }
 
-static void raise_loop(struct sl_troubles *t, const struct sl_seed_state *s)
+static void raise_loop(struct sl_alarms *t, const struct sl_seed_state *s)
 {
-    sl_troubles_raise(t, SL_TROUBLE_SEED, s->text, 0,
-                      "put members' own addresses into [join] seeds, not a balanced one; in "
-                      "Kubernetes, use a headless Service",
-                      "'%.100s' leads to this node itself: its own frames come back", s->text);
+    sl_alarms_raise(t, SL_ALARM_SEED, s->text, 0,
+                    "put members' own addresses into [join] seeds, not a balanced one; in "
+                    "Kubernetes, use a headless Service",
+                    "'%.100s' leads to this node itself: its own frames come back", s->text);
 }
 
-/* A name that does not resolve is always a trouble, other reasons only while this node waits for a
+/* A name that does not resolve is always an alarm, other reasons only while this node waits for a
  * seed. All nodes have the same seeds, so the node's own address may be among them. */
-static void look_at(const struct sl_seed_watch *w, struct sl_troubles *t,
+static void look_at(const struct sl_seed_watch *w, struct sl_alarms *t,
                     const struct sl_seed_state *s, bool waits, bool may_be_self)
 {
     struct sl_seed_verdict v = sl_seed_verdict(w->options, s);
     waits &= !(v.is_self && may_be_self);
     if (v.what[0] != '\0' && (waits || s->error != 0))
-        sl_troubles_raise(t, SL_TROUBLE_SEED, s->text, 0, v.advice, "'%.100s' %s", s->text, v.what);
+        sl_alarms_raise(t, SL_ALARM_SEED, s->text, 0, v.advice, "'%.100s' %s", s->text, v.what);
     else if (waits && w->gets_own_frames && !may_be_self && v.addresses == 1)
         raise_loop(t, s);
     else if (waits)
         raise_silent(w, t, s, &v.asked);
     else
-        sl_troubles_clear(t, SL_TROUBLE_SEED, s->text);
+        sl_alarms_clear(t, SL_ALARM_SEED, s->text);
 }
 
 static bool is_there(const char *subject, const struct sl_seed_state *states, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
-        if (strncmp(subject, states[i].text, sizeof(((struct sl_trouble *)0)->subject) - 1) == 0)
+        if (strncmp(subject, states[i].text, sizeof(((struct sl_alarm *)0)->subject) - 1) == 0)
             return true;
     }
     return false;
 }
 
-/* Clears the troubles of seeds that were replaced. */
-static void forget_others(struct sl_troubles *t, const struct sl_seed_state *states, uint32_t count)
+/* Clears the alarms of seeds that were replaced. */
+static void forget_others(struct sl_alarms *t, const struct sl_seed_state *states, uint32_t count)
 {
     for (uint32_t i = t->count; i-- > 0;) {
-        const struct sl_trouble_now *trouble = &t->list[i];
-        if (trouble->kind == SL_TROUBLE_SEED && !is_there(trouble->shown.subject, states, count)) {
-            struct sl_trouble gone = trouble->shown;
-            sl_troubles_clear(t, SL_TROUBLE_SEED, gone.subject);
+        const struct sl_alarm_now *alarm = &t->list[i];
+        if (alarm->kind == SL_ALARM_SEED && !is_there(alarm->shown.subject, states, count)) {
+            struct sl_alarm gone = alarm->shown;
+            sl_alarms_clear(t, SL_ALARM_SEED, gone.subject);
         }
     }
 }
 
-/* Another trouble delays the join, so the seeds are not the cause. */
-static bool is_held_up(const struct sl_troubles *t)
+/* Another alarm delays the join, so the seeds are not the cause. */
+static bool is_held_up(const struct sl_alarms *t)
 {
-    return sl_troubles_has_no_link(t) || sl_troubles_has(t, SL_TROUBLE_NAME_CONFLICT) ||
-           sl_troubles_has(t, SL_TROUBLE_ADDRESS_CONFLICT) ||
-           sl_troubles_has(t, SL_TROUBLE_REVOKED);
+    return sl_alarms_has_no_link(t) || sl_alarms_has(t, SL_ALARM_NAME_CONFLICT) ||
+           sl_alarms_has(t, SL_ALARM_ADDRESS_CONFLICT) || sl_alarms_has(t, SL_ALARM_REVOKED);
 }
 
 /* The join has taken longer than a slow seed needs. */
-static bool has_waited(struct sl_seed_watch *w, const struct sl_troubles *t, enum sl_phase phase,
+static bool has_waited(struct sl_seed_watch *w, const struct sl_alarms *t, enum sl_phase phase,
                        uint32_t count, uint64_t now_ns)
 {
     bool joins =
@@ -213,15 +212,15 @@ static bool has_waited(struct sl_seed_watch *w, const struct sl_troubles *t, enu
     return now_ns - w->joining_since_ns >= SL_SEED_WATCH_PATIENCE_NS;
 }
 
-void sl_seed_watch_poll(struct sl_seed_watch *w, struct sl_troubles *t, enum sl_phase phase,
+void sl_seed_watch_poll(struct sl_seed_watch *w, struct sl_alarms *t, enum sl_phase phase,
                         const struct sl_seed_state *states, uint32_t count, uint64_t now_ns)
 {
     bool waits = has_waited(w, t, phase, count, now_ns);
     if (waits && phase != SL_PHASE_MEMBER)
-        sl_troubles_raise(t, SL_TROUBLE_JOINING, "", 0, "see each seed's reason in `starling info`",
-                          "this node has not joined: no seed answers");
+        sl_alarms_raise(t, SL_ALARM_JOINING, "", 0, "see each seed's reason in `starling info`",
+                        "this node has not joined: no seed answers");
     else
-        sl_troubles_clear(t, SL_TROUBLE_JOINING, NULL);
+        sl_alarms_clear(t, SL_ALARM_JOINING, NULL);
     forget_others(t, states, count);
     for (uint32_t i = 0; i < count; i++)
         look_at(w, t, &states[i], waits, count > 1 || phase == SL_PHASE_MEMBER);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Explains why a node does not join: each seed that does not help is a trouble with its reason. A
- * seed whose name does not resolve is a trouble at any time. Control thread. */
+/* Explains why a node does not join: each seed that does not help is an alarm with its reason. A
+ * seed whose name does not resolve is an alarm at any time. Control thread. */
 #include "dataplane/config/options.h"
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "lib/api/config.h"
 #include "lib/api/engine.h"
 #include "lib/api/node_access.h"
@@ -26,11 +26,10 @@ struct sl_seed_watch {
 };
 
 /* Call it once a second. states: the present state of each seed. */
-void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_troubles *troubles,
-                        enum sl_phase phase, const struct sl_seed_state *states, uint32_t count,
-                        uint64_t now_ns);
+void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_alarms *alarms, enum sl_phase phase,
+                        const struct sl_seed_state *states, uint32_t count, uint64_t now_ns);
 
-/* Whether this node can use a seed, with the reason if not. `starling join` and the node's troubles
+/* Whether this node can use a seed, with the reason if not. `starling join` and the node's alarms
  * show the same reason. */
 struct sl_seed_verdict {
     enum sl_node_seed_state state;

@@ -25,16 +25,16 @@ void sl_setup_watch_compare(struct sl_setup_watch *w, const struct sl_setup_note
     }
 }
 
-void sl_setup_watch_report(const struct sl_setup_watch *w, struct sl_troubles *troubles)
+void sl_setup_watch_report(const struct sl_setup_watch *w, struct sl_alarms *alarms)
 {
     for (uint32_t key = 0; key < SL_SETUP_KEYS; key++) {
         if (w->names[key][0] == '\0')
-            sl_troubles_clear(troubles, SL_TROUBLE_SETTINGS, settings[key].key);
+            sl_alarms_clear(alarms, SL_ALARM_SETTINGS, settings[key].key);
         else
-            sl_troubles_raise(troubles, SL_TROUBLE_SETTINGS, settings[key].key, 0,
-                              "give this key the same value at all nodes, and restart those that "
-                              "you changed, one by one",
-                              "member '%s' and this node differ in %s, so %s", w->names[key],
-                              settings[key].key, settings[key].harm);
+            sl_alarms_raise(alarms, SL_ALARM_SETTINGS, settings[key].key, 0,
+                            "give this key the same value at all nodes, and restart those that "
+                            "you changed, one by one",
+                            "member '%s' and this node differ in %s, so %s", w->names[key],
+                            settings[key].key, settings[key].harm);
     }
 }

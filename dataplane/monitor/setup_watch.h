@@ -2,7 +2,7 @@
 #pragma once
 /* Finds members whose setup note (lib/api/setup_note.h) differs from this node's. Control thread.
  */
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "lib/wire/identity.h"
 
 __BEGIN_DECLS
@@ -15,7 +15,7 @@ struct sl_setup_watch {
 void sl_setup_watch_compare(struct sl_setup_watch *watch, const struct sl_setup_note *own,
                             const struct sl_identity *member);
 
-/* Raises a trouble for each key in which a member differs, and clears those of the other keys. */
-void sl_setup_watch_report(const struct sl_setup_watch *watch, struct sl_troubles *troubles);
+/* Raises an alarm for each key in which a member differs, and clears those of the other keys. */
+void sl_setup_watch_report(const struct sl_setup_watch *watch, struct sl_alarms *alarms);
 
 __END_DECLS

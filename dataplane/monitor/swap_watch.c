@@ -28,7 +28,7 @@ static bool is_swapped(const struct sl_member_info *m, const struct sl_member_in
            is_second_like_first(m, self) && is_second_like_first(self, m);
 }
 
-void sl_swap_watch_look(struct sl_troubles *troubles, const struct sl_node_access *node,
+void sl_swap_watch_look(struct sl_alarms *alarms, const struct sl_node_access *node,
                         const struct sl_member_info *self)
 {
     struct sl_member_info all[SAMPLE];
@@ -44,13 +44,13 @@ void sl_swap_watch_look(struct sl_troubles *troubles, const struct sl_node_acces
         lead += swapped == m ? 1 : -1;
     }
     if (lead <= 0)
-        sl_troubles_clear(troubles, SL_TROUBLE_SWAPPED, NULL);
+        sl_alarms_clear(alarms, SL_ALARM_SWAPPED, NULL);
     else
-        sl_troubles_raise(troubles, SL_TROUBLE_SWAPPED, "", 0,
-                          "exchange the sections [port] and [port.b] at the node that differs "
-                          "from the others, and restart it; `starling members --paths` shows all",
-                          "the two ports seem swapped: this node's address in plane b, %s, is in "
-                          "the network of plane a of member '%s', which has %s in plane b",
-                          sl_endpoint_text(&self->second).text, swapped->name,
-                          sl_endpoint_text(&swapped->second).text);
+        sl_alarms_raise(alarms, SL_ALARM_SWAPPED, "", 0,
+                        "exchange the sections [port] and [port.b] at the node that differs "
+                        "from the others, and restart it; `starling members --paths` shows all",
+                        "the two ports seem swapped: this node's address in plane b, %s, is in "
+                        "the network of plane a of member '%s', which has %s in plane b",
+                        sl_endpoint_text(&self->second).text, swapped->name,
+                        sl_endpoint_text(&swapped->second).text);
 }

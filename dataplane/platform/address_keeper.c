@@ -5,7 +5,7 @@
 
 #include "ports/os/plain_text.h"
 
-#define REFUSED_NS 60000000000ull /* how long a trouble shows that another process was refused */
+#define REFUSED_NS 60000000000ull /* how long an alarm shows that another process was refused */
 
 int sl_address_keeper_open(struct sl_address_keeper *k, const struct sl_options *o)
 {
@@ -42,7 +42,7 @@ static int report_rival(struct sl_engine *engine, uint64_t now_ns, const void *a
     return 0;
 }
 
-void sl_address_keeper_poll(struct sl_address_keeper *k, struct sl_troubles *troubles,
+void sl_address_keeper_poll(struct sl_address_keeper *k, struct sl_alarms *alarms,
                             const struct sl_node_access *node, struct sl_engine_host *host)
 {
     (void)sl_address_lock_refused(&k->whole); /* makes room in its queue */
@@ -51,8 +51,8 @@ void sl_address_keeper_poll(struct sl_address_keeper *k, struct sl_troubles *tro
         if (refused == 0)
             continue;
         /* A service manager restarts the refused process again and again: that counts as one
-         * trouble. */
-        bool is_known = sl_troubles_has(troubles, SL_TROUBLE_ADDRESS_CONFLICT);
+         * alarm. */
+        bool is_known = sl_alarms_has(alarms, SL_ALARM_ADDRESS_CONFLICT);
         if (!is_known || k->refused == 0)
             k->refused = refused;
         struct refusal refusal = {.host = host, .address = k->addresses[i]};
@@ -61,11 +61,11 @@ void sl_address_keeper_poll(struct sl_address_keeper *k, struct sl_troubles *tro
         snprintf(refusal.rival, sizeof(refusal.rival), "process %d", (int)k->refused);
         if (!is_known)
             node->submit(node->context, &command);
-        sl_troubles_raise(troubles, SL_TROUBLE_ADDRESS_CONFLICT, "local", REFUSED_NS,
-                          "nothing needs to be done if it was started by mistake",
-                          "%s on this host wanted this node's address %s, or its whole "
-                          "interface, and was refused",
-                          refusal.rival, sl_endpoint_text(&k->addresses[i]).text);
+        sl_alarms_raise(alarms, SL_ALARM_ADDRESS_CONFLICT, "local", REFUSED_NS,
+                        "nothing needs to be done if it was started by mistake",
+                        "%s on this host wanted this node's address %s, or its whole "
+                        "interface, and was refused",
+                        refusal.rival, sl_endpoint_text(&k->addresses[i]).text);
     }
 }
 

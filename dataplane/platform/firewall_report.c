@@ -46,15 +46,14 @@ static void take_answer(struct sl_firewall_report *r)
 
 void sl_firewall_report_poll(struct sl_firewall_report *r, struct sl_reporter *reporter)
 {
-    struct sl_troubles *troubles = &reporter->troubles;
+    struct sl_alarms *alarms = &reporter->alarms;
     /* A node whose members have all died was reached before, so the rule is not the cause. */
     bool has_met_nobody = reporter->knows_nobody && !reporter->alone;
     take_answer(r);
-    if (r->drop.what[0] != '\0' &&
-        (has_met_nobody || sl_troubles_has(troubles, SL_TROUBLE_UNREACHED)))
-        sl_troubles_raise(troubles, SL_TROUBLE_FIREWALL, "", 0, r->drop.advice,
-                          "when this node started, nftables dropped other members' frames to %s",
-                          r->drop.what);
+    if (r->drop.what[0] != '\0' && (has_met_nobody || sl_alarms_has(alarms, SL_ALARM_UNREACHED)))
+        sl_alarms_raise(alarms, SL_ALARM_FIREWALL, "", 0, r->drop.advice,
+                        "when this node started, nftables dropped other members' frames to %s",
+                        r->drop.what);
     else
-        sl_troubles_clear(troubles, SL_TROUBLE_FIREWALL, "");
+        sl_alarms_clear(alarms, SL_ALARM_FIREWALL, "");
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Names the nftables rule that drops the node's frames, as a trouble. The sandboxed node may not
+ * Names the nftables rule that drops the node's frames, as an alarm. The sandboxed node may not
  * read the rules. So a child process reads them once at the start, and the node does not wait for
  * it. Control thread.
  */
@@ -20,5 +20,5 @@ struct sl_firewall_report {
 /* Call it before the process has threads or secrets. */
 void sl_firewall_report_start(struct sl_firewall_report *report, const struct sl_options *options);
 
-/* Once a second: raises the trouble while other members do not reach the node. */
+/* Once a second: raises the alarm while other members do not reach the node. */
 void sl_firewall_report_poll(struct sl_firewall_report *report, struct sl_reporter *reporter);

@@ -21,7 +21,7 @@
 #include "ports/os/loop.h"
 #include "ports/os/plain_text.h"
 
-/* ---- the trouble `link`: why a port reaches nobody, and what to do ---- */
+/* ---- the alarm `link`: why a port reaches nobody, and what to do ---- */
 
 struct cause {
     char what[128];
@@ -56,7 +56,7 @@ static struct cause find_cause(const struct sl_options *o, const struct sl_port 
                                                   : "see `ip link`, the cable and the switch"};
 }
 
-/* The subject of a port's troubles: its plane, if there are two. */
+/* The subject of a port's alarms: its plane, if there are two. */
 static const char *link_subject(const struct sl_options *o)
 {
     return sl_options_has_planes(o) ? sl_plane_name(o->plane) : "";
@@ -70,35 +70,35 @@ static const char *link_consequence(const struct sl_options *o)
 }
 
 /* Call it when the link's state has changed to `link`. */
-static void link_report(struct sl_troubles *troubles, const struct sl_options *options,
+static void link_report(struct sl_alarms *alarms, const struct sl_options *options,
                         const struct sl_port *port, enum sl_link link)
 {
     const char *spec = options->port.text;
     if (link == SL_LINK_UP) {
-        sl_troubles_clear(troubles, SL_TROUBLE_LINK, link_subject(options));
+        sl_alarms_clear(alarms, SL_ALARM_LINK, link_subject(options));
         return;
     }
     if (link == SL_LINK_GONE && port->is_lost && options->lacks_address) {
         char lack[128];
         sl_machine_address_say_lack(options, lack, sizeof(lack));
-        sl_troubles_raise(troubles, SL_TROUBLE_LINK, link_subject(options), 0,
-                          "the node opens the port as soon as the machine has it",
-                          "port %s: this machine does not yet have %s; %s", spec, lack,
-                          link_consequence(options));
+        sl_alarms_raise(alarms, SL_ALARM_LINK, link_subject(options), 0,
+                        "the node opens the port as soon as the machine has it",
+                        "port %s: this machine does not yet have %s; %s", spec, lack,
+                        link_consequence(options));
         return;
     }
     if (link == SL_LINK_GONE) {
-        sl_troubles_raise(troubles, SL_TROUBLE_LINK, link_subject(options), 0,
-                          "the port is opened again as soon as there is an interface of that name",
-                          "port %s: interface %s %s, %s", spec, options->port.device,
-                          port->is_lost ? "cannot be used yet" : "was deleted",
-                          link_consequence(options));
+        sl_alarms_raise(alarms, SL_ALARM_LINK, link_subject(options), 0,
+                        "the port is opened again as soon as there is an interface of that name",
+                        "port %s: interface %s %s, %s", spec, options->port.device,
+                        port->is_lost ? "cannot be used yet" : "was deleted",
+                        link_consequence(options));
         return;
     }
     const struct cause cause = find_cause(options, port);
-    sl_troubles_raise(troubles, SL_TROUBLE_LINK, link_subject(options), 0, cause.advice,
-                      "port %s: %s, %s%s", spec, cause.what, link_consequence(options),
-                      sl_options_has_planes(options) ? "" : " and accuses nobody meanwhile");
+    sl_alarms_raise(alarms, SL_ALARM_LINK, link_subject(options), 0, cause.advice,
+                    "port %s: %s, %s%s", spec, cause.what, link_consequence(options),
+                    sl_options_has_planes(options) ? "" : " and accuses nobody meanwhile");
 }
 
 /* ---- when and how a port is opened anew ---- */
@@ -270,10 +270,10 @@ static void keeper_try_later(struct sl_port_keeper *k, int error)
     k->reopen_wait_ns =
         k->reopen_wait_ns == 0 ? REOPEN_NS_MIN : RTE_MIN(2 * k->reopen_wait_ns, REOPEN_NS_MAX);
     k->reopen_ns = sl_loop_now_ns() + k->reopen_wait_ns;
-    sl_troubles_raise(k->troubles, SL_TROUBLE_LINK, link_subject(k->options), 0,
-                      "the log's line before this one says what to do; the node tries again",
-                      "port %s: cannot be opened again: %s; %s", k->options->port.text,
-                      strerror(-error), link_consequence(k->options));
+    sl_alarms_raise(k->alarms, SL_ALARM_LINK, link_subject(k->options), 0,
+                    "the log's line before this one says what to do; the node tries again",
+                    "port %s: cannot be opened again: %s; %s", k->options->port.text,
+                    strerror(-error), link_consequence(k->options));
 }
 
 /* A command of the engine: takes the addresses of one plane from its options. */
@@ -353,8 +353,8 @@ static int port_keeper_reopen(struct sl_port_keeper *k, struct sl_joiner *joiner
         keeper_lacks_program(k) ? "its XDP program was removed" : "its device or its server is new";
     if (k->options->port.kind == SL_PORT_MEMIF && !k->was_up && !k->own->port->is_lost) {
         why = "its server has refused this node";
-        sl_troubles_raise(k->troubles, SL_TROUBLE_LINK, link_subject(k->options), 0,
-                          SL_MEMIF_REFUSED, "port %s: %s", k->options->port.text, why);
+        sl_alarms_raise(k->alarms, SL_ALARM_LINK, link_subject(k->options), 0, SL_MEMIF_REFUSED,
+                        "port %s: %s", k->options->port.text, why);
     }
     if (needs_start(&k->options->port)) {
         SL_LOG(SL_LOG_ERROR,
@@ -381,19 +381,19 @@ static int port_keeper_reopen(struct sl_port_keeper *k, struct sl_joiner *joiner
 
 int sl_port_keeper_open(struct sl_port_keeper *k, struct sl_options *options,
                         struct sl_config *config, struct sl_platform *platform,
-                        struct sl_runtime *runtime, struct sl_troubles *troubles)
+                        struct sl_runtime *runtime, struct sl_alarms *alarms)
 {
     *k = (struct sl_port_keeper){.options = options,
                                  .config = config,
                                  .platform = platform,
                                  .runtime = runtime,
                                  .own = &runtime->host.ports[options->plane],
-                                 .troubles = troubles,
+                                 .alarms = alarms,
                                  .reported_link = SL_LINK_UP};
     reopen_start(k);
     if (k->own->port->is_lost) {
         k->reported_link = SL_LINK_GONE;
-        link_report(troubles, options, k->own->port, SL_LINK_GONE);
+        link_report(alarms, options, k->own->port, SL_LINK_GONE);
     }
     int rc = sl_link_watch_open(&k->watch, &options->port);
     if (rc == 0)
@@ -435,13 +435,12 @@ static void keeper_report_rival(struct sl_port_keeper *k)
                                     "address and a node.name of its own"
                                   : "give one of the two another (port.address)";
     if (rival == 0)
-        sl_troubles_clear(k->troubles, SL_TROUBLE_ADDRESS_CONFLICT, link_subject(k->options));
+        sl_alarms_clear(k->alarms, SL_ALARM_ADDRESS_CONFLICT, link_subject(k->options));
     else
-        sl_troubles_raise(k->troubles, SL_TROUBLE_ADDRESS_CONFLICT, link_subject(k->options), 0,
-                          advice, "port %s: address conflict: the host with MAC address %s %s",
-                          k->options->port.text, text,
-                          waits
-                              ? "uses this node's address already: this node waits until it is free"
+        sl_alarms_raise(k->alarms, SL_ALARM_ADDRESS_CONFLICT, link_subject(k->options), 0, advice,
+                        "port %s: address conflict: the host with MAC address %s %s",
+                        k->options->port.text, text,
+                        waits ? "uses this node's address already: this node waits until it is free"
                               : "claims or wants this node's address too");
 }
 
@@ -465,13 +464,13 @@ static void keeper_report_addresses(struct sl_port_keeper *k)
     k->watch.addresses_changed = false;
     if (sl_kernel_has_address(k->watch.name, o->v4.set ? o->v4.address : NULL,
                               o->v6.set ? o->v6.address : NULL, address))
-        sl_troubles_raise(k->troubles, SL_TROUBLE_KERNEL_ADDRESS, link_subject(k->options), 0,
-                          SL_OWN_ADDRESS,
-                          "port %s: the kernel has this node's address %s on %s, and answers "
-                          "beside it",
-                          o->port.text, address, k->watch.name);
+        sl_alarms_raise(k->alarms, SL_ALARM_KERNEL_ADDRESS, link_subject(k->options), 0,
+                        SL_OWN_ADDRESS,
+                        "port %s: the kernel has this node's address %s on %s, and answers "
+                        "beside it",
+                        o->port.text, address, k->watch.name);
     else
-        sl_troubles_clear(k->troubles, SL_TROUBLE_KERNEL_ADDRESS, link_subject(k->options));
+        sl_alarms_clear(k->alarms, SL_ALARM_KERNEL_ADDRESS, link_subject(k->options));
 }
 
 /* Frames that the kernel merged cannot be told apart any more. DPDK's other drivers get them before
@@ -479,7 +478,7 @@ static void keeper_report_addresses(struct sl_port_keeper *k)
 static void keeper_stop_merging(struct sl_port_keeper *k)
 {
     const struct sl_port_spec *spec = &k->options->port;
-    char advice[sizeof(((struct sl_trouble *)0)->advice)];
+    char advice[sizeof(((struct sl_alarm *)0)->advice)];
     if (!k->watch.features_changed || spec->kind != SL_PORT_AF_PACKET)
         return;
     k->watch.features_changed = false;
@@ -493,11 +492,11 @@ static void keeper_stop_merging(struct sl_port_keeper *k)
                "off now (rx-udp-gro-forwarding, rx-gro-list), because the node needs each frame",
                spec->text, k->watch.name);
     else if (result == -EPERM)
-        sl_troubles_raise(k->troubles, SL_TROUBLE_MERGED, link_subject(k->options), 0, advice,
-                          "port %s: the kernel merges UDP frames on %s, and merged ones are lost",
-                          spec->text, k->watch.name);
+        sl_alarms_raise(k->alarms, SL_ALARM_MERGED, link_subject(k->options), 0, advice,
+                        "port %s: the kernel merges UDP frames on %s, and merged ones are lost",
+                        spec->text, k->watch.name);
     else
-        sl_troubles_clear(k->troubles, SL_TROUBLE_MERGED, link_subject(k->options));
+        sl_alarms_clear(k->alarms, SL_ALARM_MERGED, link_subject(k->options));
 }
 
 /* A node whose program was replaced does not end, because its driver would remove the new one. */
@@ -508,17 +507,16 @@ static void keeper_report_xdp(struct sl_port_keeper *k)
         return;
     k->xdp_ns = sl_loop_now_ns() + XDP_LOOK_NS;
     if (k->watch.program != 0 && k->watch.program != k->watch.own_program)
-        sl_troubles_raise(
-            k->troubles, SL_TROUBLE_XDP, link_subject(o), 0,
+        sl_alarms_raise(
+            k->alarms, SL_ALARM_XDP, link_subject(o), 0,
             "have its owner (see `ip link`) leave this interface alone, or use af_packet",
             "port %s: another XDP program has replaced the node's", o->port.text);
     else if (sl_interface_has_unread_queues(k->watch.name, o->workers + 1))
-        sl_troubles_raise(
-            k->troubles, SL_TROUBLE_XDP, link_subject(o), 0, SL_UNREAD_QUEUES,
-            "port %s: the node reads only %u of the receive queues, so frames are lost",
-            o->port.text, o->workers + 1);
+        sl_alarms_raise(k->alarms, SL_ALARM_XDP, link_subject(o), 0, SL_UNREAD_QUEUES,
+                        "port %s: the node reads only %u of the receive queues, so frames are lost",
+                        o->port.text, o->workers + 1);
     else
-        sl_troubles_clear(k->troubles, SL_TROUBLE_XDP, link_subject(o));
+        sl_alarms_clear(k->alarms, SL_ALARM_XDP, link_subject(o));
 }
 
 static void keeper_report_link(struct sl_port_keeper *k)
@@ -528,7 +526,7 @@ static void keeper_report_link(struct sl_port_keeper *k)
     if (link == k->reported_link || k->own->port->is_lost)
         return;
     k->reported_link = link;
-    link_report(k->troubles, k->options, k->own->port, link);
+    link_report(k->alarms, k->options, k->own->port, link);
 }
 
 int sl_port_keeper_poll(struct sl_port_keeper *k, struct sl_joiner *joiner)

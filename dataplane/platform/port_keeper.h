@@ -10,7 +10,7 @@
 #include "dataplane/config/options.h"
 #include "dataplane/daemon/joiner.h"
 #include "dataplane/datapath/runtime.h"
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "dataplane/platform/platform.h"
 #include "ports/device/link_watch.h"
 #include "ports/device/port.h"
@@ -23,7 +23,7 @@ struct sl_port_keeper {
     struct sl_engine_port *own; /* the runtime's parts for its plane */
     struct sl_platform *platform;
     struct sl_runtime *runtime;
-    struct sl_troubles *troubles;
+    struct sl_alarms *alarms;
     struct sl_link_watch watch;
     uint64_t address_ns;      /* udp: when to look next whether the machine has another address */
     uint64_t address_wait_ns; /* between the last look and the next */
@@ -47,7 +47,7 @@ struct sl_port_keeper {
 /* Before the workers start. 0, or -errno after logging one line. */
 int sl_port_keeper_open(struct sl_port_keeper *keeper, struct sl_options *options,
                         struct sl_config *config, struct sl_platform *platform,
-                        struct sl_runtime *runtime, struct sl_troubles *troubles);
+                        struct sl_runtime *runtime, struct sl_alarms *alarms);
 
 /* After the workers started: waits at most a second until they know whether our address is free. */
 void sl_port_keeper_settle(const struct sl_port_keeper *keeper);

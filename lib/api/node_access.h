@@ -92,11 +92,11 @@ struct sl_member_info {
     char tags[SL_TAGS_BYTES_MAX + 1];    /* lines key=value */
 };
 
-#define SL_NODE_TROUBLES_MAX 24
+#define SL_NODE_ALARMS_MAX   24
 #define SL_NODE_REASON_BYTES 240
 
 /* A problem that the node has now. */
-struct sl_trouble {
+struct sl_alarm {
     uint64_t since_ns; /* CLOCK_REALTIME */
     char kind[24];
     char subject[64]; /* what it is about, such as a seed; empty if its kind has only one */
@@ -114,7 +114,7 @@ struct sl_node_info {
     uint32_t members_by_status[SL_NODE_STATUSES]; /* this node included */
     uint32_t max_members;
     uint32_t workers;
-    uint32_t trouble_count;
+    uint32_t alarm_count;
     char cluster[SL_NAME_BYTES_MAX + 1];
     char profile[8];
     char port[64]; /* the port's spec as configured */
@@ -125,8 +125,8 @@ struct sl_node_info {
     char security[80];    /* how frames are sealed: suite and library, id of the key; or "off" */
     char waits_for[80];   /* why the node is not ready, even as a member; empty: it is */
     char needed_for[80];  /* what no other node can serve now; empty: nothing */
-    char revocation_reason[SL_NODE_REASON_BYTES];     /* its beginning; may be empty */
-    struct sl_trouble troubles[SL_NODE_TROUBLES_MAX]; /* oldest first */
+    char revocation_reason[SL_NODE_REASON_BYTES]; /* its beginning; may be empty */
+    struct sl_alarm alarms[SL_NODE_ALARMS_MAX];   /* oldest first */
 };
 
 /* Counts the members that traffic may go to. While a node joins, that is only the node itself. */
@@ -275,7 +275,7 @@ struct sl_node_access {
      */
     int (*submit)(void *context, const struct sl_command *command);
     /* Announces a service, and keeps it for the node's next start. `done` gets the result. If it
-     * cannot be kept, `info` has a trouble from then on. -EAGAIN: too many commands wait. */
+     * cannot be kept, `info` has an alarm from then on. -EAGAIN: too many commands wait. */
     int (*announce)(void *context, const struct sl_service_command *service,
                     sl_command_done_fn done, void *done_context);
     /* Like sl_soft_get() and sl_soft_list(). owner_id 0 in `get`: this node. -ENOENT: no such

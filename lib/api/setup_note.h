@@ -4,7 +4,7 @@
  * A setup note has a member's version, and a digest of each setting that must be equal in a
  * cluster. It is a field of the member's claim (lib/wire/WIRE.md), in the order of this struct. It
  * is for operators: the protocol does not act on it. Other settings are left out, because they may
- * differ, or because a difference that does harm has a trouble of its own.
+ * differ, or because a difference that does harm has an alarm of its own.
  */
 #include <stdint.h>
 

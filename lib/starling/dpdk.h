@@ -123,7 +123,7 @@ struct sl_dpdk_options {
     uint8_t reserved[5];
 
     /* With one of `has_telemetry`, `control_socket` and `log`, operators can look inside. A thread
-     * on DPDK's control CPUs then serves them, keeps the table of troubles, and adds the event
+     * on DPDK's control CPUs then serves them, keeps the table of alarms, and adds the event
      * "traffic". */
     const char *control_socket; /* path for `starling --socket`, with mode 0660; NULL: none */
     const char *control_group;  /* the group of that file; NULL: that of the process */

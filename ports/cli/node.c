@@ -25,7 +25,7 @@ static void print_line(const char *label, const char *text)
     printf("%-12s %s\n", label, sl_text_safe(text).text);
 }
 
-static void print_trouble(const struct sl_trouble *t)
+static void print_alarm(const struct sl_alarm *t)
 {
     char line[sizeof(*t)], since[16];
     time_t seconds = (time_t)(t->since_ns / 1000000000u);
@@ -33,7 +33,7 @@ static void print_trouble(const struct sl_trouble *t)
     localtime_r(&seconds, &local);
     strftime(since, sizeof(since), "%T", &local);
     snprintf(line, sizeof(line), "%s since %s: %s; %s", t->kind, since, t->text, t->advice);
-    print_line("trouble", line);
+    print_line("alarm", line);
 }
 
 static void print_revocation(const struct sl_node_info *info)
@@ -99,8 +99,8 @@ static int print_text(const struct sl_cli *cli, const struct sl_node_info *info,
     printf("%-12s %u\n", "workers", info->workers);
     printf("%-12s %s, process %u\n", "running for", uptime, cli->client.pid);
     print_line("version", info->version);
-    for (uint32_t i = 0; i < info->trouble_count; i++)
-        print_trouble(&info->troubles[i]);
+    for (uint32_t i = 0; i < info->alarm_count; i++)
+        print_alarm(&info->alarms[i]);
     return SL_CLI_OK;
 }
 
@@ -125,7 +125,7 @@ static int run_info(struct sl_cli *cli, int argc, char **argv)
 const struct sl_cli_command sl_cli_info = {
     .name = "info",
     .arguments = "",
-    .summary = "Shows the node's identity, its state and its troubles.",
+    .summary = "Shows the node's identity, its state and its alarms.",
     .help = "",
     .run = run_info,
 };
@@ -227,10 +227,10 @@ static void warn_if_unsaved(struct sl_cli *cli)
     struct sl_node_info info;
     if (sl_cli_ask_info(cli, &info) != SL_CLI_OK)
         return;
-    for (uint32_t i = 0; i < info.trouble_count; i++) {
-        if (strcmp(info.troubles[i].kind, "health-unsaved") == 0)
-            fprintf(stderr, "starling health: %s; %s\n", sl_text_safe(info.troubles[i].text).text,
-                    sl_text_safe(info.troubles[i].advice).text);
+    for (uint32_t i = 0; i < info.alarm_count; i++) {
+        if (strcmp(info.alarms[i].kind, "health-unsaved") == 0)
+            fprintf(stderr, "starling health: %s; %s\n", sl_text_safe(info.alarms[i].text).text,
+                    sl_text_safe(info.alarms[i].advice).text);
     }
 }
 

@@ -108,11 +108,11 @@ static json_t *counters_json(const struct sl_stats_read *stats)
     return list;
 }
 
-static json_t *troubles_json(const struct sl_node_info *info)
+static json_t *alarms_json(const struct sl_node_info *info)
 {
     json_t *list = json_array();
-    for (uint32_t i = 0; i < info->trouble_count; i++) {
-        const struct sl_trouble *t = &info->troubles[i];
+    for (uint32_t i = 0; i < info->alarm_count; i++) {
+        const struct sl_alarm *t = &info->alarms[i];
         json_array_append_new(list,
                               json_pack("{s:o, s:o, s:o, s:o}", "kind", sl_text_json(t->kind),
                                         "subject", sl_text_json(t->subject), "text",
@@ -138,7 +138,7 @@ static int print(const struct sl_cli *cli, const struct shown *s)
     json_object_set_new(node, "zone", zones_json(&s->members));
     json_object_set_new(node, "session", sessions_json(s->sessions));
     json_object_set_new(node, "counter", counters_json(&s->stats));
-    json_object_set_new(node, "trouble", troubles_json(&s->info));
+    json_object_set_new(node, "alarm", alarms_json(&s->info));
     return sl_cli_print_bare_json(cli, json_pack("{s:o}", "starling:node", node), JSON_INDENT(1));
 }
 

@@ -19,7 +19,7 @@
 #define NAMED_MAX 3 /* more members are only counted */
 #define ZONES_MAX 6 /* the dead of further zones share one problem */
 
-#define ALONE "alone" /* kinds of troubles */
+#define ALONE "alone" /* kinds of alarms */
 #define ZONE  "zone-unreachable"
 #define OWNER "no-owner"
 #define PLANE "plane-down"
@@ -43,10 +43,10 @@ struct survey {
 /* ---- the survey ---- */
 
 /* subject: NULL: any. */
-static bool has_trouble(const struct sl_node_info *info, const char *kind, const char *subject)
+static bool has_alarm(const struct sl_node_info *info, const char *kind, const char *subject)
 {
-    for (uint32_t i = 0; i < info->trouble_count; i++) {
-        const struct sl_trouble *t = &info->troubles[i];
+    for (uint32_t i = 0; i < info->alarm_count; i++) {
+        const struct sl_alarm *t = &info->alarms[i];
         if (strcmp(t->kind, kind) == 0 && (subject == NULL || strcmp(t->subject, subject) == 0))
             return true;
     }
@@ -57,7 +57,7 @@ static bool has_trouble(const struct sl_node_info *info, const char *kind, const
  * does not show whose fault it is, and those that are dead or in maintenance need not answer. */
 static bool is_cut_off(const struct sl_node_info *info)
 {
-    return has_trouble(info, ALONE, NULL) &&
+    return has_alarm(info, ALONE, NULL) &&
            sl_node_live_count(info) - info->members_by_status[SL_STATUS_MAINTENANCE] > 2;
 }
 
@@ -77,7 +77,7 @@ static void note(struct survey *s, const struct sl_member_info *m)
     add(&s->of_status[m->status], m);
     if (m->status >= SL_STATUS_PENDING)
         add(&s->idle, m);
-    if (m->status == SL_STATUS_UNREACHABLE && !has_trouble(&s->info, ZONE, m->zone))
+    if (m->status == SL_STATUS_UNREACHABLE && !has_alarm(&s->info, ZONE, m->zone))
         add(&s->lost, m);
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
         if (m->status == SL_STATUS_ALIVE && m->paths[plane] == SL_PATH_DOWN)
@@ -200,9 +200,9 @@ static void add_paths(json_t *list, const struct survey *s)
     say(json_object_get(problem, "advice"),
         "compare routes and firewalls between them and this machine: ");
     say_marked(json_object_get(problem, "advice"), "code", "starling doctor");
-    /* A trouble of a whole plane says it all. */
-    for (uint32_t plane = 0; plane < SL_PLANES && !has_trouble(&s->info, PLANE, NULL); plane++) {
-        problem = add_problem(list, "trouble", &s->silent[plane], ARE_SILENT);
+    /* An alarm of a whole plane says it all. */
+    for (uint32_t plane = 0; plane < SL_PLANES && !has_alarm(&s->info, PLANE, NULL); plane++) {
+        problem = add_problem(list, "alarm", &s->silent[plane], ARE_SILENT);
         say(json_object_get(problem, "text"), " in plane %s", sl_plane_name(plane));
         say(json_object_get(problem, "advice"),
             "look at cables, switch ports and addresses in that plane: ");
@@ -220,18 +220,18 @@ static void add_notes(json_t *list, const struct survey *s)
     }
 }
 
-/* Adds the node's troubles of one kind, the latest first; NULL: all except the grave ones. */
-static void add_troubles(json_t *list, const struct sl_node_info *info, const char *kind)
+/* Adds the node's alarms of one kind, the latest first; NULL: all except the grave ones. */
+static void add_alarms(json_t *list, const struct sl_node_info *info, const char *kind)
 {
-    for (uint32_t i = info->trouble_count; i > 0; i--) {
-        const struct sl_trouble *t = &info->troubles[i - 1];
+    for (uint32_t i = info->alarm_count; i > 0; i--) {
+        const struct sl_alarm *t = &info->alarms[i - 1];
         const bool is_of_zone = strcmp(t->kind, ZONE) == 0;
         const bool is_grave =
             is_of_zone || strcmp(t->kind, ALONE) == 0 || strcmp(t->kind, OWNER) == 0;
         if (kind != NULL ? strcmp(t->kind, kind) != 0 : is_grave)
             continue;
         json_array_append_new(list, json_pack("{s:s, s:o, s:[o], s:[o], s:I, s:n}", "status",
-                                              is_of_zone ? "unreachable" : "trouble", "kind",
+                                              is_of_zone ? "unreachable" : "alarm", "kind",
                                               sl_text_json(t->kind), "text", sl_text_json(t->text),
                                               "advice", sl_text_json(t->advice), "since_ns",
                                               (json_int_t)t->since_ns, "member"));
@@ -246,16 +246,16 @@ static void begin_sentence(json_t *title)
         say(title, ". ");
 }
 
-/* Writes a sentence around the subject of each trouble of one kind. */
+/* Writes a sentence around the subject of each alarm of one kind. */
 static void say_subjects(json_t *title, const struct sl_node_info *info, const char *kind,
                          const char *before, const char *after)
 {
-    for (uint32_t i = 0; i < info->trouble_count; i++) {
-        if (strcmp(info->troubles[i].kind, kind) != 0)
+    for (uint32_t i = 0; i < info->alarm_count; i++) {
+        if (strcmp(info->alarms[i].kind, kind) != 0)
             continue;
         begin_sentence(title);
         say(title, "%s ", before);
-        say_marked(title, "name", info->troubles[i].subject);
+        say_marked(title, "name", info->alarms[i].subject);
         say(title, " %s", after);
     }
 }
@@ -276,12 +276,12 @@ static void say_failures(json_t *title, const struct survey *s)
 
 static void say_without_failures(json_t *title, const struct survey *s)
 {
-    const uint32_t alive = s->of_status[SL_STATUS_ALIVE].count, troubles = s->info.trouble_count;
+    const uint32_t alive = s->of_status[SL_STATUS_ALIVE].count, alarms = s->info.alarm_count;
     if (s->of_status[SL_STATUS_SUSPECT].count > 0) {
         say_members(title, &s->of_status[SL_STATUS_SUSPECT], ARE_SILENT);
-    } else if (troubles > 0) {
+    } else if (alarms > 0) {
         say_marked(title, "name", s->info.self.name);
-        say(title, " has %u trouble%s", troubles, troubles > 1 ? "s" : "");
+        say(title, " has %u alarm%s", alarms, alarms > 1 ? "s" : "");
     } else if (s->idle.count > 0) {
         say_count(title, alive);
         say(title, " of ");
@@ -319,16 +319,16 @@ static json_t *judge(const struct survey *s)
 {
     json_t *list = json_array();
     if (is_cut_off(&s->info))
-        add_troubles(list, &s->info, ALONE);
-    add_troubles(list, &s->info, OWNER);
-    add_troubles(list, &s->info, ZONE);
+        add_alarms(list, &s->info, ALONE);
+    add_alarms(list, &s->info, OWNER);
+    add_alarms(list, &s->info, ZONE);
     for (uint32_t zone = 0; zone <= ZONES_MAX; zone++)
         add_deaths(list, &s->dead[zone], zone < ZONES_MAX);
     if (!is_cut_off(&s->info))
-        add_troubles(list, &s->info, ALONE);
+        add_alarms(list, &s->info, ALONE);
     const bool is_bad = json_array_size(list) > 0;
     add_paths(list, s);
-    add_troubles(list, &s->info, NULL);
+    add_alarms(list, &s->info, NULL);
     const bool warns = json_array_size(list) > 0 || s->of_status[SL_STATUS_SUSPECT].count > 0;
     add_notes(list, s);
     return json_pack("{s:s, s:o, s:o}", "level",

@@ -166,11 +166,11 @@ void sl_member_read(const json_t *json, struct sl_member_info *m)
 
 /* ---- the node ---- */
 
-static json_t *troubles_json(const struct sl_node_info *info)
+static json_t *alarms_json(const struct sl_node_info *info)
 {
     json_t *list = json_array();
-    for (uint32_t i = 0; i < info->trouble_count; i++) {
-        const struct sl_trouble *t = &info->troubles[i];
+    for (uint32_t i = 0; i < info->alarm_count; i++) {
+        const struct sl_alarm *t = &info->alarms[i];
         json_array_append_new(
             list, json_pack("{s:o, s:o, s:o, s:o, s:I}", "kind", sl_text_json(t->kind), "subject",
                             sl_text_json(t->subject), "text", sl_text_json(t->text), "advice",
@@ -211,7 +211,7 @@ json_t *sl_info_json(const struct sl_node_info *info)
         (json_int_t)info->uptime_ns, "pid", getpid(), "view_hash", sl_text_json_id(info->view_hash),
         "max_members", (json_int_t)info->max_members, "workers", (json_int_t)info->workers,
         "members", members_json(info), "security", sl_text_json(info->security), "revocation",
-        revocation_json(info), "troubles", troubles_json(info));
+        revocation_json(info), "alarms", alarms_json(info));
     if (info->waits_for[0] != '\0')
         json_object_set_new(rest, "waits_for", sl_text_json(info->waits_for));
     if (info->second_port[0] != '\0') {
@@ -222,11 +222,11 @@ json_t *sl_info_json(const struct sl_node_info *info)
     return object;
 }
 
-static void read_troubles(const json_t *list, struct sl_node_info *info)
+static void read_alarms(const json_t *list, struct sl_node_info *info)
 {
-    for (size_t i = 0; i < json_array_size(list) && i < SL_NODE_TROUBLES_MAX; i++) {
+    for (size_t i = 0; i < json_array_size(list) && i < SL_NODE_ALARMS_MAX; i++) {
         const json_t *json = json_array_get(list, i);
-        struct sl_trouble *t = &info->troubles[info->trouble_count++];
+        struct sl_alarm *t = &info->alarms[info->alarm_count++];
         t->since_ns = sl_json_number(json, "since_ns");
         SL_JSON_COPY(t->kind, json, "kind");
         SL_JSON_COPY(t->subject, json, "subject");
@@ -261,7 +261,7 @@ void sl_info_read(const json_t *json, struct sl_node_info *info)
     SL_JSON_COPY(info->version, json, "version");
     SL_JSON_COPY(info->security, json, "security");
     SL_JSON_COPY(info->revocation_reason, revocation, "reason");
-    read_troubles(json_object_get(json, "troubles"), info);
+    read_alarms(json_object_get(json, "alarms"), info);
 }
 
 void sl_key_ids_add(struct sl_key_ids *ids, uint16_t id)

@@ -15,7 +15,7 @@
 __BEGIN_DECLS
 
 /* Name, number, and the name that users see. From 101 on they are events of the engine
- * (lib/api/engine_event.h), from 201 on troubles (dataplane/monitor/troubles.h). New rows get new
+ * (lib/api/engine_event.h), from 201 on alarms (dataplane/monitor/alarms.h). New rows get new
  * numbers; a number or name that was once released is never changed, nor used again for something
  * else. */
 #define SL_LOG_EVENTS(X)                                                                    \
@@ -75,57 +75,57 @@ __BEGIN_DECLS
     X(OWNER_TAKEN, 150, "owner-taken")                                                      \
     X(OWNER_GIVEN, 151, "owner-given")                                                      \
     X(OWNER_OTHER, 152, "owner-other")                                                      \
-    X(TROUBLE_JOINING, 201, "trouble-joining")                                              \
-    X(TROUBLE_SEED, 202, "trouble-seed")                                                    \
-    X(TROUBLE_NAME_CONFLICT, 203, "trouble-name-conflict")                                  \
-    X(TROUBLE_TABLE_FULL, 204, "trouble-table-full")                                        \
-    X(TROUBLE_LINK, 205, "trouble-link")                                                    \
-    X(TROUBLE_KERNEL_ADDRESS, 206, "trouble-kernel-address")                                \
-    X(TROUBLE_ADDRESS_CONFLICT, 207, "trouble-address-conflict")                            \
-    X(TROUBLE_UNREACHED, 208, "trouble-unreached")                                          \
-    X(TROUBLE_OFF, 260, "trouble-switched-off")                                             \
-    X(TROUBLE_FIREWALL, 243, "trouble-port-closed")                                         \
-    X(TROUBLE_ZONE, 209, "trouble-zone-unreachable")                                        \
-    X(TROUBLE_PATH, 210, "trouble-path-short")                                              \
-    X(TROUBLE_OTHER_CLUSTER, 211, "trouble-other-cluster")                                  \
-    X(TROUBLE_SETTINGS, 272, "trouble-settings-differ")                                     \
-    X(TROUBLE_BYTE_CAP, 212, "trouble-byte-cap")                                            \
-    X(TROUBLE_STATE_RATE, 270, "trouble-state-rate")                                        \
-    X(TROUBLE_STATE_FULL, 271, "trouble-state-full")                                        \
-    X(TROUBLE_OVERLOAD, 213, "trouble-overload")                                            \
-    X(TROUBLE_LOG_LOST, 214, "trouble-log-lost")                                            \
-    X(TROUBLE_ALONE, 215, "trouble-alone")                                                  \
-    X(TROUBLE_CLOCK, 216, "trouble-clock")                                                  \
-    X(TROUBLE_NOT_SEALED, 217, "trouble-not-sealed")                                        \
-    X(TROUBLE_NOT_SIGNED, 241, "trouble-not-signed")                                        \
-    X(TROUBLE_KEY_UNKNOWN, 218, "trouble-key-unknown")                                      \
-    X(TROUBLE_FORGED, 219, "trouble-forged")                                                \
-    X(TROUBLE_XDP, 290, "trouble-xdp")                                                      \
-    X(TROUBLE_MERGED, 240, "trouble-merged-frames")                                         \
-    X(TROUBLE_KEY_FILE, 221, "trouble-key-file")                                            \
-    X(TROUBLE_CERTIFICATE, 222, "trouble-certificate")                                      \
-    X(TROUBLE_AUTHORITY, 223, "trouble-authority")                                          \
-    X(TROUBLE_BAD_FACT, 224, "trouble-bad-fact")                                            \
-    X(TROUBLE_FACTS_LOST, 225, "trouble-facts-lost")                                        \
-    X(TROUBLE_STORES_DIFFER, 226, "trouble-stores-differ")                                  \
-    X(TROUBLE_FACTS_REFUSED, 227, "trouble-facts-refused")                                  \
-    X(TROUBLE_FACTS_UNSAVED, 228, "trouble-facts-unsaved")                                  \
-    X(TROUBLE_HEALTH_UNSAVED, 242, "trouble-health-unsaved")                                \
-    X(TROUBLE_HOOK, 229, "trouble-hook")                                                    \
-    X(TROUBLE_PLANE, 280, "trouble-plane-down")                                             \
-    X(TROUBLE_SWAPPED, 281, "trouble-planes-swapped")                                       \
-    X(TROUBLE_GATE, 250, "trouble-gate")                                                    \
-    X(TROUBLE_NOT_ELIGIBLE, 251, "trouble-not-eligible")                                    \
-    X(TROUBLE_NO_MAJORITY, 252, "trouble-no-majority")                                      \
-    X(TROUBLE_WITNESS, 253, "trouble-witness")                                              \
-    X(TROUBLE_NO_MEMBER, 254, "trouble-no-such-member")                                     \
-    X(TROUBLE_NO_OWNER, 255, "trouble-no-owner")                                            \
-    X(TROUBLE_STRANGER, 256, "trouble-address-shared")                                      \
-    X(TROUBLE_OWNERS_DIFFER, 257, "trouble-owners-differ")                                  \
-    X(TROUBLE_STALE, 230, "trouble-stale-facts")                                            \
-    X(TROUBLE_REVOKED, 231, "trouble-revoked")                                              \
-    X(TROUBLE_TAGS_MISSING, 275, "trouble-tags-missing")                                    \
-    X(TROUBLE_BFD, 232, "trouble-bfd-refused")
+    X(ALARM_JOINING, 201, "alarm-joining")                                                  \
+    X(ALARM_SEED, 202, "alarm-seed")                                                        \
+    X(ALARM_NAME_CONFLICT, 203, "alarm-name-conflict")                                      \
+    X(ALARM_TABLE_FULL, 204, "alarm-table-full")                                            \
+    X(ALARM_LINK, 205, "alarm-link")                                                        \
+    X(ALARM_KERNEL_ADDRESS, 206, "alarm-kernel-address")                                    \
+    X(ALARM_ADDRESS_CONFLICT, 207, "alarm-address-conflict")                                \
+    X(ALARM_UNREACHED, 208, "alarm-unreached")                                              \
+    X(ALARM_OFF, 260, "alarm-switched-off")                                                 \
+    X(ALARM_FIREWALL, 243, "alarm-port-closed")                                             \
+    X(ALARM_ZONE, 209, "alarm-zone-unreachable")                                            \
+    X(ALARM_PATH, 210, "alarm-path-short")                                                  \
+    X(ALARM_OTHER_CLUSTER, 211, "alarm-other-cluster")                                      \
+    X(ALARM_SETTINGS, 272, "alarm-settings-differ")                                         \
+    X(ALARM_BYTE_CAP, 212, "alarm-byte-cap")                                                \
+    X(ALARM_STATE_RATE, 270, "alarm-state-rate")                                            \
+    X(ALARM_STATE_FULL, 271, "alarm-state-full")                                            \
+    X(ALARM_OVERLOAD, 213, "alarm-overload")                                                \
+    X(ALARM_LOG_LOST, 214, "alarm-log-lost")                                                \
+    X(ALARM_ALONE, 215, "alarm-alone")                                                      \
+    X(ALARM_CLOCK, 216, "alarm-clock")                                                      \
+    X(ALARM_NOT_SEALED, 217, "alarm-not-sealed")                                            \
+    X(ALARM_NOT_SIGNED, 241, "alarm-not-signed")                                            \
+    X(ALARM_KEY_UNKNOWN, 218, "alarm-key-unknown")                                          \
+    X(ALARM_FORGED, 219, "alarm-forged")                                                    \
+    X(ALARM_XDP, 290, "alarm-xdp")                                                          \
+    X(ALARM_MERGED, 240, "alarm-merged-frames")                                             \
+    X(ALARM_KEY_FILE, 221, "alarm-key-file")                                                \
+    X(ALARM_CERTIFICATE, 222, "alarm-certificate")                                          \
+    X(ALARM_AUTHORITY, 223, "alarm-authority")                                              \
+    X(ALARM_BAD_FACT, 224, "alarm-bad-fact")                                                \
+    X(ALARM_FACTS_LOST, 225, "alarm-facts-lost")                                            \
+    X(ALARM_STORES_DIFFER, 226, "alarm-stores-differ")                                      \
+    X(ALARM_FACTS_REFUSED, 227, "alarm-facts-refused")                                      \
+    X(ALARM_FACTS_UNSAVED, 228, "alarm-facts-unsaved")                                      \
+    X(ALARM_HEALTH_UNSAVED, 242, "alarm-health-unsaved")                                    \
+    X(ALARM_HOOK, 229, "alarm-hook")                                                        \
+    X(ALARM_PLANE, 280, "alarm-plane-down")                                                 \
+    X(ALARM_SWAPPED, 281, "alarm-planes-swapped")                                           \
+    X(ALARM_GATE, 250, "alarm-gate")                                                        \
+    X(ALARM_NOT_ELIGIBLE, 251, "alarm-not-eligible")                                        \
+    X(ALARM_NO_MAJORITY, 252, "alarm-no-majority")                                          \
+    X(ALARM_WITNESS, 253, "alarm-witness")                                                  \
+    X(ALARM_NO_MEMBER, 254, "alarm-no-such-member")                                         \
+    X(ALARM_NO_OWNER, 255, "alarm-no-owner")                                                \
+    X(ALARM_STRANGER, 256, "alarm-address-shared")                                          \
+    X(ALARM_OWNERS_DIFFER, 257, "alarm-owners-differ")                                      \
+    X(ALARM_STALE, 230, "alarm-stale-facts")                                                \
+    X(ALARM_REVOKED, 231, "alarm-revoked")                                                  \
+    X(ALARM_TAGS_MISSING, 275, "alarm-tags-missing")                                        \
+    X(ALARM_BFD, 232, "alarm-bfd-refused")
 
 enum sl_log_id {
 #define SL_LOG_EVENT_ENUM(name, number, text) SL_LOG_ID_##name = number,

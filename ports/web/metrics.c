@@ -170,41 +170,41 @@ static void put_members(struct output *out, const struct sl_node_info *info)
               info->max_members);
 }
 
-static uint32_t count_troubles(const struct sl_node_info *info, const char *kind)
+static uint32_t count_alarms(const struct sl_node_info *info, const char *kind)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < info->trouble_count; i++)
-        count += strcmp(info->troubles[i].kind, kind) == 0;
+    for (uint32_t i = 0; i < info->alarm_count; i++)
+        count += strcmp(info->alarms[i].kind, kind) == 0;
     return count;
 }
 
-static void put_trouble(struct output *out, const char *kind, uint32_t count)
+static void put_alarm(struct output *out, const char *kind, uint32_t count)
 {
-    put_head(out, "starling_troubles", "gauge", "",
+    put_head(out, "starling_alarms", "gauge", "",
              "problems that `starling info` explains, by kind");
-    put_label("starling_troubles{", "kind", kind);
+    put_label("starling_alarms{", "kind", kind);
     printf("} %" PRIu32 "\n", count);
 }
 
 /* Writes all kinds, even those with a count of zero. Unknown kinds of a newer node count as
  * "other". */
-static void put_troubles(struct output *out, const struct sl_node_info *info)
+static void put_alarms(struct output *out, const struct sl_node_info *info)
 {
-    static const char mark[] = "trouble-";
+    static const char mark[] = "alarm-";
     static const char *const events[] = {
 #define TEXT(name, number, text) text,
         SL_LOG_EVENTS(TEXT)
 #undef TEXT
     };
-    uint32_t others = info->trouble_count;
+    uint32_t others = info->alarm_count;
     for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
         if (strncmp(events[i], mark, strlen(mark)) != 0)
             continue;
-        uint32_t count = count_troubles(info, events[i] + strlen(mark));
-        put_trouble(out, events[i] + strlen(mark), count);
+        uint32_t count = count_alarms(info, events[i] + strlen(mark));
+        put_alarm(out, events[i] + strlen(mark), count);
         others -= count;
     }
-    put_trouble(out, "other", others);
+    put_alarm(out, "other", others);
 }
 
 static void put_node(struct output *out, const struct sl_node_info *info)
@@ -221,7 +221,7 @@ static void put_node(struct output *out, const struct sl_node_info *info)
     puts("} 1");
     put_gauge(out, "starling_uptime_seconds", "seconds", "time since this node started",
               info->uptime_ns / 1000000000);
-    put_troubles(out, info);
+    put_alarms(out, info);
     put_members(out, info);
 }
 

@@ -59,7 +59,7 @@ TEST_F(EtcdFaults, ALostEventIsMissedAndRead)
     owner.revoke("n2");
     EXPECT_TRUE(reader->hears(owner.revision(2)));
     EXPECT_TRUE(reader->is_complete(owner.revision(2)));
-    EXPECT_TRUE(reader->troubles.empty());
+    EXPECT_TRUE(reader->alarms.empty());
 }
 
 TEST_F(EtcdFaults, ARepeatedEventIsOneFact)
@@ -142,7 +142,7 @@ TEST_F(EtcdFaults, ACutConnectionIsMadeAnew)
     owner.revoke("n2");
     EXPECT_TRUE(reader->hears(owner.revision(2)));
     EXPECT_TRUE(reader->is_complete(owner.revision(2)));
-    EXPECT_TRUE(reader->troubles.empty());
+    EXPECT_TRUE(reader->alarms.empty());
 }
 } // namespace
 } // namespace authority

@@ -141,7 +141,7 @@ TEST_F(EtcdOutage, AStoreThatLacksFactsIsNoticedByNewReadersAndStillAnswers)
     EXPECT_TRUE(later.recovers(SL_AUTHORITY_LOST));
 }
 
-TEST_F(EtcdOutage, ServersOfDifferentClustersAreATroubleUntilThoseOfOneAreNamed)
+TEST_F(EtcdOutage, ServersOfDifferentClustersAreAnAlarmUntilThoseOfOneAreNamed)
 {
     Etcd etcds[2];
     for (Etcd &etcd : etcds) {
@@ -162,7 +162,7 @@ TEST_F(EtcdOutage, ServersOfDifferentClustersAreATroubleUntilThoseOfOneAreNamed)
     Authority one(etcds[!first].place());
     Follower next(one.store);
     EXPECT_TRUE(next.until("has all of one", [&] { return !next.proofs.empty(); }));
-    EXPECT_EQ(next.troubles.count(SL_AUTHORITY_APART), 0u);
+    EXPECT_EQ(next.alarms.count(SL_AUTHORITY_APART), 0u);
 }
 
 TEST_F(EtcdOutage, AnotherClusterInItsPlaceTakesNothingBack)

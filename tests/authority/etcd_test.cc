@@ -51,7 +51,7 @@ TEST_F(EtcdStore, BringsWhatWasThereAndWhatIsWrittenLater)
     EXPECT_EQ(reader.facts[2].operation, SL_FACT_ALLOW);
     EXPECT_EQ(std::string((const char *)reader.facts[2].value, reader.facts[2].value_bytes),
               "found again");
-    EXPECT_TRUE(reader.troubles.empty());
+    EXPECT_TRUE(reader.alarms.empty());
 }
 
 TEST_F(EtcdStore, ListsMoreFactsThanOnePageHas)
@@ -65,7 +65,7 @@ TEST_F(EtcdStore, ListsMoreFactsThanOnePageHas)
     Follower reader(owner.store);
     EXPECT_TRUE(reader.is_complete(count));
     EXPECT_EQ(reader.facts.size(), count);
-    EXPECT_TRUE(reader.troubles.empty());
+    EXPECT_TRUE(reader.alarms.empty());
 }
 
 /* A page has 128 keys. */

@@ -64,13 +64,13 @@ Follower::Follower(const struct sl_authority_store &store)
     news.proof = [](void *context, const struct sl_authority_proof *proof) {
         static_cast<Follower *>(context)->proofs.push_back(*proof);
     };
-    news.trouble = [](void *context, enum sl_authority_trouble trouble, const char *text,
-                      const char *advice) {
+    news.alarm = [](void *context, enum sl_authority_alarm alarm, const char *text,
+                    const char *advice) {
         Follower *f = static_cast<Follower *>(context);
         if (text == nullptr)
-            f->troubles.erase(trouble);
+            f->alarms.erase(alarm);
         else
-            f->troubles[trouble] = std::string(text) + "; " + advice;
+            f->alarms[alarm] = std::string(text) + "; " + advice;
     };
     EXPECT_EQ(sl_loop_open(&loop), 0);
     EXPECT_EQ(sl_authority_source_open(&source, &loop, &store, &news), 0);
@@ -89,8 +89,8 @@ testing::AssertionResult Follower::until(const std::string &what,
     while (!is_so()) {
         if (std::chrono::steady_clock::now() > end) {
             auto failure = testing::AssertionFailure() << "still not so: " << what;
-            for (const auto &trouble : troubles)
-                failure << "; " << trouble.second;
+            for (const auto &alarm : alarms)
+                failure << "; " << alarm.second;
             return failure;
         }
         sl_loop_turn(&loop, 1000);
@@ -114,17 +114,16 @@ testing::AssertionResult Follower::is_complete(uint64_t revision)
     });
 }
 
-testing::AssertionResult Follower::suffers(enum sl_authority_trouble trouble,
-                                           const std::string &text)
+testing::AssertionResult Follower::suffers(enum sl_authority_alarm alarm, const std::string &text)
 {
     return until("suffers: " + text, [&] {
-        auto found = troubles.find(trouble);
-        return found != troubles.end() && found->second.find(text) != std::string::npos;
+        auto found = alarms.find(alarm);
+        return found != alarms.end() && found->second.find(text) != std::string::npos;
     });
 }
 
-testing::AssertionResult Follower::recovers(enum sl_authority_trouble trouble)
+testing::AssertionResult Follower::recovers(enum sl_authority_alarm alarm)
 {
-    return until("recovers", [&] { return troubles.count(trouble) == 0; });
+    return until("recovers", [&] { return alarms.count(alarm) == 0; });
 }
 } // namespace authority

@@ -63,12 +63,12 @@ class Follower
     }
     /* The last proof says that all facts up to this revision are there. */
     testing::AssertionResult is_complete(uint64_t revision);
-    testing::AssertionResult suffers(enum sl_authority_trouble trouble, const std::string &text);
-    testing::AssertionResult recovers(enum sl_authority_trouble trouble);
+    testing::AssertionResult suffers(enum sl_authority_alarm alarm, const std::string &text);
+    testing::AssertionResult recovers(enum sl_authority_alarm alarm);
 
     std::vector<struct sl_fact> facts; /* in the order in which they came */
     std::vector<struct sl_authority_proof> proofs;
-    std::map<int, std::string> troubles;
+    std::map<int, std::string> alarms;
 
   private:
     struct sl_loop loop;

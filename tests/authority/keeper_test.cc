@@ -54,7 +54,7 @@ class Keeper : public testing::Test
     }
     void open()
     {
-        sl_authority_keeper_open(&keeper, &loop, &node, &troubles, &owner.store);
+        sl_authority_keeper_open(&keeper, &loop, &node, &alarms, &owner.store);
         sl_authority_keeper_poll(&keeper);
     }
     /* Runs all commands that come until the store has proved itself. Returns how many facts the
@@ -81,7 +81,7 @@ class Keeper : public testing::Test
     Authority owner{"file:" + folder.path + "/facts.json"};
     struct sl_loop loop;
     struct sl_node_access node = {};
-    struct sl_troubles troubles = {};
+    struct sl_alarms alarms = {};
     struct sl_authority_keeper keeper = {};
     std::deque<struct sl_command> commands;
     std::vector<struct sl_fact> held; /* by the engine */
@@ -101,14 +101,14 @@ TEST_F(Keeper, HandsAllFactsOverBeforeItSaysThatTheyAreComplete)
     EXPECT_TRUE(proof.is_complete);
 }
 
-TEST_F(Keeper, AFactThatFindsNoRoomIsATroubleAndTheStoreAnswersAllTheSame)
+TEST_F(Keeper, AFactThatFindsNoRoomIsAnAlarmAndTheStoreAnswersAllTheSame)
 {
     owner.revoke("n1");
     for (int error : {ENOSPC, EMSGSIZE}) {
         open();
         EXPECT_EQ(run(-error), 0);
         EXPECT_TRUE(proof.is_complete);
-        EXPECT_TRUE(sl_troubles_has(&troubles, SL_TROUBLE_FACTS_REFUSED));
+        EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_FACTS_REFUSED));
         sl_authority_keeper_close(&keeper);
     }
 }
@@ -129,18 +129,18 @@ TEST_F(Keeper, ManyFactsThatFindNoRoomDoNotHoldUpTheProof)
     EXPECT_EQ(proof.revision, owner.revision(50));
 }
 
-TEST_F(Keeper, AFactThatFoundNoRoomIsBroughtAgainAndTheTroubleEnds)
+TEST_F(Keeper, AFactThatFoundNoRoomIsBroughtAgainAndTheAlarmEnds)
 {
     owner.revoke("n1");
     open();
     EXPECT_EQ(run(-ENOSPC), 0);
     sl_authority_keeper_poll(&keeper);
     EXPECT_EQ(run(), 0);
-    EXPECT_TRUE(sl_troubles_has(&troubles, SL_TROUBLE_FACTS_REFUSED));
+    EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_FACTS_REFUSED));
     keeper.again_ns = 0;
     sl_authority_keeper_poll(&keeper);
     EXPECT_EQ(run(), 1);
-    EXPECT_FALSE(sl_troubles_has(&troubles, SL_TROUBLE_FACTS_REFUSED));
+    EXPECT_FALSE(sl_alarms_has(&alarms, SL_ALARM_FACTS_REFUSED));
 }
 
 TEST_F(Keeper, AFactThatMustWaitIsTriedAgain)
@@ -193,12 +193,12 @@ TEST_F(Keeper, FactsThatWereSavedComeBackAtTheNextStart)
     }
 }
 
-TEST_F(Keeper, AFileThatCannotBeWrittenIsATrouble)
+TEST_F(Keeper, AFileThatCannotBeWrittenIsAnAlarm)
 {
     struct sl_fact_saver saver = {};
     open();
     sl_fact_saver_open(&saver, (folder.path + "/none/saved").c_str(), &keeper);
-    EXPECT_TRUE(sl_troubles_has(&troubles, SL_TROUBLE_FACTS_UNSAVED));
+    EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_FACTS_UNSAVED));
     sl_fact_saver_poll(&saver);
     sl_fact_saver_close(&saver);
 }
@@ -219,7 +219,7 @@ TEST_F(Keeper, AFactThatWaitsForEverDoesNotHoldUpTheProof)
         ASSERT_LT(++tries, 100);
         ASSERT_FALSE(commands.empty());
     }
-    EXPECT_TRUE(sl_troubles_has(&troubles, SL_TROUBLE_FACTS_REFUSED));
+    EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_FACTS_REFUSED));
 }
 
 TEST_F(Keeper, ReadsAnEtcdOnlyWhileItIsARelay)
@@ -230,12 +230,12 @@ TEST_F(Keeper, ReadsAnEtcdOnlyWhileItIsARelay)
     is_relay = true;
     sl_authority_keeper_poll(&keeper);
     EXPECT_NE(keeper.source, nullptr);
-    while (!sl_troubles_has(&troubles, SL_TROUBLE_AUTHORITY))
+    while (!sl_alarms_has(&alarms, SL_ALARM_AUTHORITY))
         sl_loop_turn(&loop, 1000);
     is_relay = false;
     sl_authority_keeper_poll(&keeper);
     EXPECT_EQ(keeper.source, nullptr);
-    EXPECT_FALSE(sl_troubles_has(&troubles, SL_TROUBLE_AUTHORITY));
+    EXPECT_FALSE(sl_alarms_has(&alarms, SL_ALARM_AUTHORITY));
 }
 } // namespace
 } // namespace authority

@@ -589,7 +589,7 @@ static int note_stall(struct sl_engine *engine, uint64_t now_ns, const void *arg
     return 0;
 }
 
-static void note_trouble(struct host *h, uint64_t how)
+static void note_alarm(struct host *h, uint64_t how)
 {
     if (how % 4 == 0)
         sl_owner_note_snapshot(h->node, run.now_ns);
@@ -699,7 +699,7 @@ static void make_mistake(struct host *h, uint64_t how)
 
 static void (*const calls[])(struct host *h, uint64_t how) = {
     set_value,  set_number, change_many_keys, announce,     replace_tags,  drain,
-    aggregate,  hand_over,  set_obstacle,     note_trouble, remove_member, read_members,
+    aggregate,  hand_over,  set_obstacle,     note_alarm,   remove_member, read_members,
     read_state, use_pool,   put_fact,         make_mistake,
 };
 

@@ -23,7 +23,7 @@ static void check(const json_t *line)
     ENDS(info.self.name);
     ENDS(info.self.tags);
     SL_ASSERT(info.self.status < SL_STATUS_COUNT && info.self.service < SL_SERVICE_COUNT);
-    SL_ASSERT(info.trouble_count <= SL_NODE_TROUBLES_MAX);
+    SL_ASSERT(info.alarm_count <= SL_NODE_ALARMS_MAX);
     SL_ASSERT(sl_metric_read(line, &metric) != 0 || metric.name[0] != '\0');
     ENDS(metric.help);
     SL_ASSERT(sl_json_bytes(line, "value", value, sizeof(value)) <= (ssize_t)sizeof(value));

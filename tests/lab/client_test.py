@@ -50,7 +50,7 @@ class Client(unittest.TestCase):
         info, shown = self.client.info(), json.loads(nodes.starling("--json", "info"))
         self.assertEqual((info["name"], info["cluster"], info["members"]["alive"]), ("n1", "web", 2))
         self.assertEqual(info["port"], shown["port"])
-        self.assertEqual([one["kind"] for one in info["troubles"]], [one["kind"] for one in shown["troubles"]])
+        self.assertEqual([one["kind"] for one in info["alarms"]], [one["kind"] for one in shown["alarms"]])
         members = {one["name"]: one["address"] for one in self.client.members()}
         self.assertEqual(members, {"n1": "10.77.0.1:7947", "n2": "10.77.0.2:7947"})
         self.assertIn("probes.started", [one["name"] for one in self.client.stats()])

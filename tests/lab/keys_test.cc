@@ -431,7 +431,7 @@ TEST_F(Keys, ANodeThatGetsAWrongKeySaysSoAndReturnsWithTheRightOne)
     EXPECT_TRUE(n(2).recovers("alone"));
 }
 
-TEST_F(Keys, ABadOrMissingFileChangesNothingAndIsATroubleUntilItIsMended)
+TEST_F(Keys, ABadOrMissingFileChangesNothingAndIsAnAlarmUntilItIsMended)
 {
     ASSERT_NO_FATAL_FAILURE(start(2, 2));
     give(2, new_key.line + "AES-128-GCM 12\n");

@@ -115,7 +115,7 @@ TEST_F(Link, AnAddressInUseIsFoundOnceTheLinkIsUp)
     }));
 }
 
-TEST_F(Link, TheNodesOwnAddressAtTheKernelIsATroubleWhileItIsThere)
+TEST_F(Link, TheNodesOwnAddressAtTheKernelIsAnAlarmWhileItIsThere)
 {
     Node node(net(), 2);
     auto said = [&](const std::string &what) {

@@ -190,7 +190,7 @@ TEST_F(Machine, LacksTheFamilyOfANamedSeedAndItsNodeKeepsItsAddress)
     Node node(net(), 1, "udp");
     node.start({"--port.address=", "--join.seeds=seed"}, with_seed_at("fd77::9"));
     EXPECT_TRUE(node.logs("has only IPv6, and this node has none"));
-    EXPECT_EQ(node.trouble("link"), "");
+    EXPECT_EQ(node.alarm("link"), "");
 }
 
 TEST_F(Machine, HasATemporaryIpv6AddressAndItsNodeTakesTheStableOne)
@@ -216,7 +216,7 @@ TEST_F(Machine, DropsTheNodesPortAndItsNodeNamesTheRule)
     first.start();
     closed.start();
     ASSERT_TRUE(closed.suffers("port-closed"));
-    const std::string said = closed.trouble("port-closed");
+    const std::string said = closed.alarm("port-closed");
     EXPECT_NE(said.find("chain i of table inet x, by the rule with handle 2"), std::string::npos)
         << said;
     const size_t command = said.find('`') + 1;
@@ -265,7 +265,7 @@ TEST_F(Machine, LosesItsDefaultRouteAndItsNodeStays)
     second.crash();
     second.start(ANY_ADDRESS);
     EXPECT_TRUE(is_at(second, "n1", "10.77.0.1"));
-    EXPECT_EQ(first.trouble("link"), "");
+    EXPECT_EQ(first.alarm("link"), "");
 }
 
 TEST_F(Machine, GetsATooSmallMtuAndItsNodeSaysSo)
@@ -304,7 +304,7 @@ TEST_F(Machine, HasAnotherWayToItsNodesAddress)
     cluster[0]->crash();
     cluster[0]->start({"--port.spec=udp"});
     EXPECT_TRUE(formed(cluster));
-    EXPECT_EQ(cluster[1]->trouble("link"), "");
+    EXPECT_EQ(cluster[1]->alarm("link"), "");
 }
 
 TEST_F(Machine, SendsNothingAndItsNodeSaysWhy)
@@ -315,7 +315,7 @@ TEST_F(Machine, SendsNothingAndItsNodeSaysWhy)
                "table inet x { chain o { type filter hook output priority 0;\n"
                "udp sport 7947 drop; }; }\nEND");
     EXPECT_TRUE(cluster[1]->suffers("link"));
-    EXPECT_NE(cluster[1]->trouble("link").find("Operation not permitted"), std::string::npos);
+    EXPECT_NE(cluster[1]->alarm("link").find("Operation not permitted"), std::string::npos);
     net().bash("ip netns exec \"${LAB}2\" nft flush ruleset");
     EXPECT_TRUE(cluster[1]->recovers("link"));
     EXPECT_TRUE(formed(cluster));

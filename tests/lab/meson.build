@@ -27,7 +27,7 @@ lab_sources = files(
   'state_test.cc',
   'stranger_test.cc',
   'top_test.cc',
-  'trouble_test.cc',
+  'alarm_test.cc',
   'wire_test.cc',
 )
 # The example of a DPDK program in which a node lives.

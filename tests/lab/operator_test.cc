@@ -48,7 +48,7 @@ TEST_F(Operator, AProgramOfTheirsFollowsMembers)
     EXPECT_TRUE(groups("1003 "));
     cluster[1]->start();
     EXPECT_TRUE(groups("1002/1003 "));
-    EXPECT_EQ(cluster[0]->info("troubles").find("hook"), std::string::npos);
+    EXPECT_EQ(cluster[0]->info("alarms").find("hook"), std::string::npos);
     cluster[0]->crash();
     cluster[1]->crash();
     cluster[0]->start({"--hook.program=" + example}, {"env", "NEXT_HOPS_DEVICE=eth0"});

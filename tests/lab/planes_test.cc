@@ -163,7 +163,7 @@ TEST_F(Planes, ANodeStartsWithoutTheAddressOfEitherAndTakesItLater)
     for (auto &node : cluster)
         node->start(flags);
     ASSERT_TRUE(all_live(cluster));
-    EXPECT_NE(n3.trouble("link").find("does not yet have an address"), std::string::npos);
+    EXPECT_NE(n3.alarm("link").find("does not yet have an address"), std::string::npos);
     net().bash("lab_plug 2 1500; ip -n \"${LAB}2\" address add 10.77.0.2/24 dev eth0;"
                "ip -n \"${LAB}3\" address add 10.79.0.3/24 dev eth1");
     EXPECT_TRUE(shows(n1, "10.77.0.2:7947 up"));
@@ -216,12 +216,12 @@ TEST_F(Planes, ANodeWhosePortsAreSwappedSaysSoUntilTheyAreExchanged)
     n3.start(
         {"--port.spec=udp:eth1", "--port.address=", "--port.b.spec=udp:eth0", "--port.b.address="});
     EXPECT_TRUE(n3.logs("the two ports seem swapped: this node's address in plane b, 10.77.0.3"));
-    EXPECT_NE(n3.trouble("planes-swapped"), "");
-    EXPECT_EQ(cluster[0]->trouble("planes-swapped"), "");
+    EXPECT_NE(n3.alarm("planes-swapped"), "");
+    EXPECT_EQ(cluster[0]->alarm("planes-swapped"), "");
     n3.crash();
     n3.start(patient);
     EXPECT_TRUE(formed(cluster));
-    EXPECT_EQ(n3.trouble("planes-swapped"), "");
+    EXPECT_EQ(n3.alarm("planes-swapped"), "");
 }
 
 TEST_F(Planes, ASharedSubnetIsAWarningUntilTheKernelIsSetUpForIt)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Remedies that messages name, carried out where the trouble is real. REMEDIES.md lists them. */
+/* Remedies that messages name, carried out where the alarm is real. REMEDIES.md lists them. */
 #include <filesystem>
 #include <fstream>
 
@@ -49,7 +49,7 @@ class Remedy : public LabTest
         return await("n1 sees " + name, [&] { return first->status_of(name) == "alive"; });
     }
 
-    /* A refused node asks again at the latest after this time; its trouble ends after six times
+    /* A refused node asks again at the latest after this time; its alarm ends after six times
      * this time. */
     const std::string SOON = "--protocol.join_retry_max=500ms";
 
@@ -104,7 +104,7 @@ TEST_F(Remedy, ANodeThatIsGivenTheMachinesAddressLivesThereByPortUdpOrTakesAnoth
     EXPECT_EQ(node->process().err().find("kernel-address"), std::string::npos);
 }
 
-/* One setting after the other is wrong, and the first node's trouble names it. */
+/* One setting after the other is wrong, and the first node's alarm names it. */
 TEST_F(Remedy, ARefusedNodeIsNamedAndJoinsOnceItsNameModeAndKeyAreThoseOfTheOthers)
 {
     const std::string other_keys = folder() + "/other.keys";
@@ -113,20 +113,20 @@ TEST_F(Remedy, ARefusedNodeIsNamedAndJoinsOnceItsNameModeAndKeyAreThoseOfTheOthe
         {"other-cluster", "--cluster.name=other"},
         {"not-sealed", "--security.mode=off"},
         {"key-unknown", "--security.keys=" + other_keys}};
-    for (const auto &[trouble, flag] : mistakes) {
+    for (const auto &[alarm, flag] : mistakes) {
         node->start({flag});
-        EXPECT_TRUE(first->suffers(trouble));
-        EXPECT_NE(first->trouble(trouble).find("from 10.77.0.2:7947)"), std::string::npos);
+        EXPECT_TRUE(first->suffers(alarm));
+        EXPECT_NE(first->alarm(alarm).find("from 10.77.0.2:7947)"), std::string::npos);
         node->crash();
     }
     node->start();
     EXPECT_TRUE(joins());
-    for (const auto &[trouble, flag] : mistakes)
-        EXPECT_TRUE(first->recovers(trouble));
+    for (const auto &[alarm, flag] : mistakes)
+        EXPECT_TRUE(first->recovers(alarm));
     std::filesystem::remove(other_keys);
 }
 
-/* The program is found by the advised command, on the machine that the trouble names. */
+/* The program is found by the advised command, on the machine that the alarm names. */
 TEST_F(Remedy, WhoeverSendsForgedFramesIsFoundAndEnded)
 {
     net().bash("ip -n ${LAB}3 address add 10.77.0.3/24 dev eth0");
@@ -154,7 +154,7 @@ TEST_F(Remedy, WhoeverSendsForgedFramesIsFoundAndEnded)
                            "    time.sleep(0.1)\n",
                            hex}));
     EXPECT_TRUE(first->suffers("forged"));
-    EXPECT_NE(first->trouble("forged").find("(from 10.77.0.3:"), std::string::npos);
+    EXPECT_NE(first->alarm("forged").find("(from 10.77.0.3:"), std::string::npos);
     std::string programs = run(net().inside("3", {"ss", "-uapn"}));
     size_t pid = programs.find("pid=");
     ASSERT_NE(pid, std::string::npos) << programs;
@@ -184,9 +184,9 @@ TEST_F(Remedy, AHostOnTheWayStopsMergingFrames)
     ASSERT_TRUE(await("n1 receives merged frames", [&] {
         run(net().inside("2", {"bash", "-c",
                                "for i in {1..8}; do printf %900s; done >/dev/udp/10.77.0.1/7947"}));
-        return !first->trouble("merged-frames").empty();
+        return !first->alarm("merged-frames").empty();
     }));
-    std::string advice = first->trouble("merged-frames");
+    std::string advice = first->alarm("merged-frames");
     size_t begin = advice.find('`') + 1;
     std::string command = advice.substr(begin, advice.find('`', begin) - begin);
     command.replace(command.find("CARD"), 4, "p2");
@@ -218,7 +218,7 @@ TEST_F(Remedy, NodesWhoseSettingsDifferNameMemberAndKeyUntilTheyAreEqual)
     const auto names = [](Node &at, const std::string &member, const std::string &key) {
         const std::string text = "member '" + member + "' and this node differ in " + key;
         return await(text,
-                     [&] { return at.trouble("settings-differ").find(text) != std::string::npos; });
+                     [&] { return at.alarm("settings-differ").find(text) != std::string::npos; });
     };
     node->start();
     for (const std::string setting :
@@ -243,7 +243,7 @@ TEST_F(Remedy, WhereLongFramesVanishAllNodesSendShorterOnes)
     ASSERT_TRUE(joins());
     EXPECT_TRUE(await("long frames are missed", [&] {
         set_values(*node, 1);
-        return first->trouble("path-short") + node->trouble("path-short") != "";
+        return first->alarm("path-short") + node->alarm("path-short") != "";
     }));
     restart({first.get(), node.get()}, {"--protocol.frame_bytes=900"});
     EXPECT_TRUE(joins());
@@ -263,11 +263,11 @@ TEST_F(Remedy, AHigherByteCapLetsAllNewsPass)
     ASSERT_TRUE(joins());
     EXPECT_TRUE(await("the cap is reached", [&] {
         set_values(*node, 10);
-        return node->trouble("byte-cap") != "";
+        return node->alarm("byte-cap") != "";
     }));
     EXPECT_TRUE(await("changes wait", [&] {
         set_values(*node, 10);
-        return node->trouble("state-rate") != "";
+        return node->alarm("state-rate") != "";
     }));
     restart({first.get(), node.get()}, capped("1MB"));
     EXPECT_TRUE(joins());
@@ -284,14 +284,14 @@ TEST_F(Remedy, TagsThatFindNoRoomAreNamedAndRoomIsMade)
     first->start({"--node.tags=role=web,rack=7"});
     node->start({"--protocol.max_member_keys=1"});
     ASSERT_TRUE(node->suffers("tags-missing"));
-    EXPECT_NE(node->trouble("tags-missing").find("not arrived: n1;"), std::string::npos);
+    EXPECT_NE(node->alarm("tags-missing").find("not arrived: n1;"), std::string::npos);
     EXPECT_TRUE(await("it is ready", [&] { return node->phase() == "member"; }));
     EXPECT_EQ(node->status_of("n1"), "pending");
     EXPECT_EQ(node->process().err().find("no seed answers"), std::string::npos);
     restart({node.get()}, {});
     EXPECT_TRUE(await("it is ready", [&] { return node->phase() == "member"; }));
     EXPECT_EQ(node->status_of("n1"), "alive");
-    EXPECT_EQ(node->trouble("tags-missing"), "");
+    EXPECT_EQ(node->alarm("tags-missing"), "");
 }
 
 TEST_F(Remedy, ANodeWithoutRoomForEventsOrKeysSaysSoUntilItsLimitsAreRaised)
@@ -304,13 +304,13 @@ TEST_F(Remedy, ANodeWithoutRoomForEventsOrKeysSaysSoUntilItsLimitsAreRaised)
     ASSERT_TRUE(joins());
     EXPECT_EQ(first->ask({"event", "scale", std::string(500, 'p')})->ends(), 0);
     EXPECT_TRUE(node->says({"events", "--user"}, "scale"));
-    EXPECT_EQ(node->trouble("state-full"), "");
+    EXPECT_EQ(node->alarm("state-full"), "");
     set_values(*first, 5);
     EXPECT_TRUE(node->suffers("state-full"));
     restart({node.get()}, {SOON});
     for (const char *key : {"k0", "k1", "k2", "k3", "k4"})
         EXPECT_TRUE(node->says({"state"}, key));
-    EXPECT_EQ(node->trouble("state-full"), "");
+    EXPECT_EQ(node->alarm("state-full"), "");
 }
 
 TEST_F(Remedy, MemoryThatMayNotBeLockedIsNamedAndALimitRaised)

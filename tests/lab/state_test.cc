@@ -133,9 +133,9 @@ TEST_F(State, AnAnnouncementHoldsWhenTheDiskIsReadOnlyAtTheNextStart)
     node.crash();
     node.start(PATIENT, read_only);
     EXPECT_TRUE(node.says({"health"}, "announces: draining"));
-    EXPECT_EQ(node.trouble("health-unsaved"), "");
+    EXPECT_EQ(node.alarm("health-unsaved"), "");
     say(node, {"health", "serving"});
-    EXPECT_NE(node.trouble("health-unsaved").find("Read-only file system"), std::string::npos);
+    EXPECT_NE(node.alarm("health-unsaved").find("Read-only file system"), std::string::npos);
     EXPECT_TRUE(node.says({"health"}, "announces: serving"));
     run({"rm", "-r", disk});
 }
@@ -156,7 +156,7 @@ TEST_F(State, ANodeWhoseDiskHangsAnswersReportsAndFeedsTheWatchdog)
 
     disk.hangs(true);
     say(node, {"health", "draining"});
-    EXPECT_NE(node.trouble("health-unsaved").find("its disk does not answer"), std::string::npos);
+    EXPECT_NE(node.alarm("health-unsaved").find("its disk does not answer"), std::string::npos);
     ASSERT_TRUE(node.suffers("key-file"));
     EXPECT_NE(node.ask({"keyring"})->out().find("its key file"), std::string::npos);
     other.crash();

@@ -39,7 +39,7 @@ const percentiles = (ns) => ({ count: 100, p50: ns, p90: 2 * ns, p99: 3 * ns, "p
 const GROUP = { group: "vip", address4: "192.0.2.100/24", why: "standby", votes: 2, witnesses: 3, changes: 1 };
 
 export class Cluster {
-  troubles = [];
+  alarms = [];
   verdict = null; // the answer to v1/problems, if it shall not follow the members
   events = [];
   state = [];
@@ -135,7 +135,7 @@ export class Cluster {
     return {
       ...{ schema: 1, ...this.members[0], cluster: "example", profile: "lan", phase: "member", port: "af_packet:eth1" },
       ...{ link: "up", version: "0.1.0", uptime_ns: 90_061e9, view_hash: "5b45a057ff48373a", members, workers: 2 },
-      ...{ security: "sealed, key f447, AES-128-GCM by intel-ipsec-mb", revocation: null, troubles: this.troubles },
+      ...{ security: "sealed, key f447, AES-128-GCM by intel-ipsec-mb", revocation: null, alarms: this.alarms },
     };
   }
 
@@ -143,8 +143,8 @@ export class Cluster {
   #problems() {
     const dead = this.members.filter(({ status }) => status === "dead");
     const who = dead.length === 1 ? [{ name: dead[0].name }, " is"] : [`${dead.length} members are`];
-    const problems = this.troubles.map(({ kind, text, advice, since_ns }) => ({
-      ...{ status: "trouble", kind, text: [text], advice: [advice], since_ns, member: null },
+    const problems = this.alarms.map(({ kind, text, advice, since_ns }) => ({
+      ...{ status: "alarm", kind, text: [text], advice: [advice], since_ns, member: null },
     }));
     if (dead.length === 0) return { level: "good", title: [`All ${this.members.length} members are alive.`], problems };
     const advice = ["look at the machine. If it will not come back: ", { code: "starling remove NAME" }];

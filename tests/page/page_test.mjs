@@ -80,13 +80,13 @@ test("follows changes for which no event arrives", () =>
     await shows(page, "#legend", /1 without traffic/);
   }));
 
-test("shows the node's own troubles, with what to do", () => {
+test("shows the node's own alarms, with what to do", () => {
   const cluster = new Cluster(3);
-  cluster.troubles = [
+  cluster.alarms = [
     { kind: "seed", subject: "", text: "seed 192.0.2.9 does not answer", advice: "start it", since_ns: 1 },
   ];
   return visit(cluster, async (page) => {
-    await shows(page, "#troubles", /Seed 192\.0\.2\.9 does not answer.*Start it/);
+    await shows(page, "#alarms", /Seed 192\.0\.2\.9 does not answer.*Start it/);
   });
 });
 
@@ -100,7 +100,7 @@ test("takes names, tags and values of strangers as text", () => {
     cluster.change(1, "suspect", 1);
     cluster.change(1, "dead", 1);
     await shows(page, "#title", /^<img src=x onerror=alert\(1\)>.* is dead\.$/);
-    await page.click("#troubles button");
+    await page.click("#alarms button");
     await shows(page, "#details", /State<img/);
     assert.equal(await page.$eval("body", (body) => body.querySelectorAll("img, script:not([type=module])").length), 0);
     assert.doesNotMatch(await page.$eval("body", (body) => body.textContent), /\u{202e}/u);

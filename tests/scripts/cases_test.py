@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Every test that CASES.md names is in one of the test programs, which are the arguments. REMEDIES.md has a row of each trouble, and
+"""Every test that CASES.md names is in one of the test programs, which are the arguments. REMEDIES.md has a row of each alarm, and
 names tests that exist."""
 import fnmatch
 import re
@@ -12,7 +12,7 @@ from pathlib import Path
 TESTS = Path(__file__).resolve().parent.parent
 PAGE = TESTS / "CASES.md"
 REMEDIES = TESTS / "REMEDIES.md"
-TROUBLES = TESTS.parent / "dataplane/monitor/troubles.h"
+ALARMS = TESTS.parent / "dataplane/monitor/alarms.h"
 PROGRAMS = sys.argv[1:]
 NAME = re.compile(r"`(\w*)\.([A-Z*]\w*\*?)`")
 
@@ -45,11 +45,11 @@ class Cases(unittest.TestCase):
         missing = [f"CASES.md:{line}: no test {name}" for line, name in named if not fnmatch.filter(tests, name)]
         self.assertEqual(missing, [])
 
-    def test_every_trouble_has_its_remedy(self):
-        troubles = re.findall(r'^    X\(\w+, "([\w-]+)"', TROUBLES.read_text(), re.M)
+    def test_every_alarm_has_its_remedy(self):
+        alarms = re.findall(r'^    X\(\w+, "([\w-]+)"', ALARMS.read_text(), re.M)
         rows = re.findall(r"^\| ([\w-]+) \|.*\| `\w+\.\w+` \|$", REMEDIES.read_text(), re.M)
-        self.assertGreater(len(troubles), 0)
-        self.assertEqual(set(troubles) - set(rows), set())
+        self.assertGreater(len(alarms), 0)
+        self.assertEqual(set(alarms) - set(rows), set())
 
     def test_every_remedys_test_is_there(self):
         sources = "".join(path.read_text() for path in TESTS.rglob("*_test.cc"))

@@ -234,7 +234,7 @@ class FakeNode
     FakeSoft soft;
     std::string accuser = "witness"; // of events
     std::vector<struct sl_member_info> members;
-    std::vector<struct sl_trouble> troubles;
+    std::vector<struct sl_alarm> alarms;
     std::vector<std::string> seeds;
     std::vector<struct sl_node_seed> seed_states;
     std::string tags = "unset";
@@ -395,8 +395,8 @@ class FakeNode
         info->max_members = 16384;
         info->view_hash = 0x1234;
         info->last_event = 41;
-        for (const struct sl_trouble &t : troubles)
-            info->troubles[info->trouble_count++] = t;
+        for (const struct sl_alarm &t : alarms)
+            info->alarms[info->alarm_count++] = t;
         return info_status;
     }
 

@@ -51,8 +51,8 @@ static void refuse(struct sl_authority_keeper *k, int error)
         advice = "raise protocol.frame_bytes of all members, or write a shorter one";
     }
     k->is_refused = true;
-    sl_troubles_raise(k->troubles, SL_TROUBLE_FACTS_REFUSED, "", 0, advice,
-                      "facts of the authority are missing here: %s", why);
+    sl_alarms_raise(k->alarms, SL_ALARM_FACTS_REFUSED, "", 0, advice,
+                    "facts of the authority are missing here: %s", why);
 }
 
 static void pump(struct sl_authority_keeper *k);
@@ -107,7 +107,7 @@ static void pump(struct sl_authority_keeper *k)
         .run = sl_facts_prove, .arguments = &k->proof, .bytes = sizeof(k->proof)};
     k->has_proof = k->node->submit(k->node->context, &command) != 0;
     if (!k->is_refused && k->proof.is_complete)
-        sl_troubles_clear(k->troubles, SL_TROUBLE_FACTS_REFUSED, NULL);
+        sl_alarms_clear(k->alarms, SL_ALARM_FACTS_REFUSED, NULL);
 }
 
 /* ---- from the store ---- */
@@ -142,21 +142,21 @@ static void take_proof(void *context, const struct sl_authority_proof *proof)
     pump(k);
 }
 
-static const enum sl_trouble_kind kinds[SL_AUTHORITY_TROUBLES] = {
-    [SL_AUTHORITY_UNREACHABLE] = SL_TROUBLE_AUTHORITY,
-    [SL_AUTHORITY_BAD_FACT] = SL_TROUBLE_BAD_FACT,
-    [SL_AUTHORITY_LOST] = SL_TROUBLE_FACTS_LOST,
-    [SL_AUTHORITY_APART] = SL_TROUBLE_STORES_DIFFER,
+static const enum sl_alarm_kind kinds[SL_AUTHORITY_ALARMS] = {
+    [SL_AUTHORITY_UNREACHABLE] = SL_ALARM_AUTHORITY,
+    [SL_AUTHORITY_BAD_FACT] = SL_ALARM_BAD_FACT,
+    [SL_AUTHORITY_LOST] = SL_ALARM_FACTS_LOST,
+    [SL_AUTHORITY_APART] = SL_ALARM_STORES_DIFFER,
 };
 
-static void take_trouble(void *context, enum sl_authority_trouble trouble, const char *text,
-                         const char *advice)
+static void take_alarm(void *context, enum sl_authority_alarm alarm, const char *text,
+                       const char *advice)
 {
     struct sl_authority_keeper *k = context;
     if (text != NULL)
-        sl_troubles_raise(k->troubles, kinds[trouble], "", 0, advice, "%s", text);
+        sl_alarms_raise(k->alarms, kinds[alarm], "", 0, advice, "%s", text);
     else
-        sl_troubles_clear(k->troubles, kinds[trouble], NULL);
+        sl_alarms_clear(k->alarms, kinds[alarm], NULL);
 }
 
 /* ---- turns ---- */
@@ -164,15 +164,15 @@ static void take_trouble(void *context, enum sl_authority_trouble trouble, const
 static void begin(struct sl_authority_keeper *k)
 {
     const struct sl_authority_news news = {
-        .context = k, .fact = take_fact, .proof = take_proof, .trouble = take_trouble};
+        .context = k, .fact = take_fact, .proof = take_proof, .alarm = take_alarm};
     k->is_refused = k->has_proof = false;
     k->again_ns = sl_loop_now_ns() + AGAIN_NS;
     int error = sl_authority_source_open(&k->source, k->loop, k->store, &news);
     if (error != 0)
-        sl_troubles_raise(k->troubles, SL_TROUBLE_AUTHORITY, "", 0,
-                          error == -ELIBACC ? "install libcurl4"
-                                            : "see the limits of memory and open files",
-                          "cannot read the authority's facts: %s", strerror(-error));
+        sl_alarms_raise(k->alarms, SL_ALARM_AUTHORITY, "", 0,
+                        error == -ELIBACC ? "install libcurl4"
+                                          : "see the limits of memory and open files",
+                        "cannot read the authority's facts: %s", strerror(-error));
     else
         SL_LOG(SL_LOG_INFO, "reads the authority's facts from %s", k->store->place);
 }
@@ -181,16 +181,15 @@ static void end(struct sl_authority_keeper *k)
 {
     sl_authority_source_close(k->source);
     k->source = NULL;
-    for (int i = 0; i < SL_AUTHORITY_TROUBLES; i++)
-        sl_troubles_clear(k->troubles, kinds[i], NULL);
+    for (int i = 0; i < SL_AUTHORITY_ALARMS; i++)
+        sl_alarms_clear(k->alarms, kinds[i], NULL);
 }
 
 void sl_authority_keeper_open(struct sl_authority_keeper *k, struct sl_loop *loop,
-                              const struct sl_node_access *node, struct sl_troubles *troubles,
+                              const struct sl_node_access *node, struct sl_alarms *alarms,
                               const struct sl_authority_store *store)
 {
-    *k = (struct sl_authority_keeper){
-        .loop = loop, .node = node, .troubles = troubles, .store = store};
+    *k = (struct sl_authority_keeper){.loop = loop, .node = node, .alarms = alarms, .store = store};
     k->end = &k->first;
     k->cluster = sl_cluster_from_name(store->cluster);
 }
@@ -209,7 +208,7 @@ void sl_authority_keeper_poll(struct sl_authority_keeper *k)
     if (should_read && k->source == NULL)
         begin(k);
     else if (!should_read)
-        sl_troubles_clear(k->troubles, SL_TROUBLE_FACTS_REFUSED, NULL);
+        sl_alarms_clear(k->alarms, SL_ALARM_FACTS_REFUSED, NULL);
     if (k->source != NULL)
         sl_authority_source_know(k->source, now.status.revision, now.status.facts);
     pump(k);
@@ -241,15 +240,15 @@ static void take(void *context, const struct sl_fact *fact)
 
 static void look_at_error(const struct sl_fact_saver *s, int error)
 {
-    struct sl_troubles *troubles = s->keeper->troubles;
+    struct sl_alarms *alarms = s->keeper->alarms;
     if (error == 0)
-        sl_troubles_clear(troubles, SL_TROUBLE_FACTS_UNSAVED, NULL);
+        sl_alarms_clear(alarms, SL_ALARM_FACTS_UNSAVED, NULL);
     else
-        sl_troubles_raise(troubles, SL_TROUBLE_FACTS_UNSAVED, "", 0,
-                          "name a file that this node can write, and no other node uses "
-                          "(authority.saved)",
-                          "a restart may forget revocations, because they are not saved: %s: %s",
-                          s->path, sl_saved_file_reason(error));
+        sl_alarms_raise(alarms, SL_ALARM_FACTS_UNSAVED, "", 0,
+                        "name a file that this node can write, and no other node uses "
+                        "(authority.saved)",
+                        "a restart may forget revocations, because they are not saved: %s: %s",
+                        s->path, sl_saved_file_reason(error));
 }
 
 /* The disk thread's job. */

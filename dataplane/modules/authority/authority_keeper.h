@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "lib/api/node_access.h"
 #include "lib/base/hash.h"
 #include "ports/modules/authority/source.h"
@@ -22,7 +22,7 @@ struct sl_waiting_fact;
 struct sl_authority_keeper {
     struct sl_loop *loop;
     const struct sl_node_access *node;
-    struct sl_troubles *troubles;
+    struct sl_alarms *alarms;
     const struct sl_authority_store *store;
     struct sl_cluster cluster;
     struct sl_authority_source *source; /* NULL: others read the store */
@@ -38,7 +38,7 @@ struct sl_authority_keeper {
 
 /* All arguments must outlive the keeper. If the store's `place` is empty, nothing is read. */
 void sl_authority_keeper_open(struct sl_authority_keeper *keeper, struct sl_loop *loop,
-                              const struct sl_node_access *node, struct sl_troubles *troubles,
+                              const struct sl_node_access *node, struct sl_alarms *alarms,
                               const struct sl_authority_store *store);
 
 /* Has the engine taken all facts that it was given? */

@@ -5,42 +5,42 @@
 
 #include "lib/modules/authority/node_authority.h"
 
-static void raise_revoked(struct sl_troubles *t, const struct sl_node_info *info)
+static void raise_revoked(struct sl_alarms *t, const struct sl_node_info *info)
 {
     char advice[SL_NAME_BYTES_MAX + 120];
     snprintf(advice, sizeof(advice),
              "ask whoever decides for the cluster; `starling allow '%s'` takes it back",
              info->self.name);
-    sl_troubles_raise(t, SL_TROUBLE_REVOKED, "", 0, advice,
-                      "the authority has revoked this node, so all members refuse its frames");
+    sl_alarms_raise(t, SL_ALARM_REVOKED, "", 0, advice,
+                    "the authority has revoked this node, so all members refuse its frames");
 }
 
-static void watch_self(struct sl_troubles *t, const struct sl_node_access *node)
+static void watch_self(struct sl_alarms *t, const struct sl_node_access *node)
 {
     static struct sl_node_info info; /* larger than a stack should hold */
     if (node->info(node->context, &info) != 0 || !info.self.revoked)
-        sl_troubles_clear(t, SL_TROUBLE_REVOKED, NULL);
+        sl_alarms_clear(t, SL_ALARM_REVOKED, NULL);
     else
         raise_revoked(t, &info);
 }
 
 /* A node that has just started may wait for its first proof. */
-static void watch_freshness(struct sl_troubles *t, const struct sl_node_authority *now)
+static void watch_freshness(struct sl_alarms *t, const struct sl_node_authority *now)
 {
     static const char advice[] = "check that the store runs and that members reach it; `starling "
                                  "authority status` shows more";
     const char *place = now->store.place[0] != '\0' ? now->store.place : "the authority's store";
     if (now->status.is_closed)
-        sl_troubles_raise(t, SL_TROUBLE_STALE, "", 0, advice,
-                          "no member reaches %s, so this node does not serve", place);
+        sl_alarms_raise(t, SL_ALARM_STALE, "", 0, advice,
+                        "no member reaches %s, so this node does not serve", place);
     else if (now->status.freshness == SL_STALE && now->status.proof_age_ns != UINT64_MAX)
-        sl_troubles_raise(t, SL_TROUBLE_STALE, "", 0, advice,
-                          "no member reaches %s: revocations may be missing here", place);
+        sl_alarms_raise(t, SL_ALARM_STALE, "", 0, advice,
+                        "no member reaches %s: revocations may be missing here", place);
     else
-        sl_troubles_clear(t, SL_TROUBLE_STALE, NULL);
+        sl_alarms_clear(t, SL_ALARM_STALE, NULL);
 }
 
-void sl_authority_watch_poll(struct sl_troubles *t, const struct sl_node_access *node)
+void sl_authority_watch_poll(struct sl_alarms *t, const struct sl_node_access *node)
 {
     static struct sl_node_authority now;
     if (SL_NODE_MODULE(node, authority)->status(node->context, &now) != 0)

@@ -101,8 +101,7 @@ static void expose(struct sl_node_access *access)
 
 static int open_authority(struct sl_daemon *d)
 {
-    sl_authority_keeper_open(&keeper, &d->loop, &d->node, &d->reporter.troubles,
-                             &d->options->store);
+    sl_authority_keeper_open(&keeper, &d->loop, &d->node, &d->reporter.alarms, &d->options->store);
     if (d->options->config.authority == NULL)
         return 0;
     return sl_fact_saver_open(&saver, d->options->facts_file, &keeper);
@@ -111,7 +110,7 @@ static int open_authority(struct sl_daemon *d)
 static void keep_authority(struct sl_daemon *d)
 {
     sl_authority_keeper_poll(&keeper);
-    sl_authority_watch_poll(&d->reporter.troubles, &d->node);
+    sl_authority_watch_poll(&d->reporter.alarms, &d->node);
 }
 
 static void save_facts(struct sl_daemon *d)

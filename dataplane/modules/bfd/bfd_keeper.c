@@ -94,31 +94,30 @@ static bool find_above(const char *device, uint32_t index, char name[IF_NAMESIZE
 
 /* `who` is the neighbour's address, with the number of further refused neighbours. */
 static void report_place(const struct sl_options *options, uint32_t interface, const char *who,
-                         struct sl_troubles *troubles)
+                         struct sl_alarms *alarms)
 {
     char above[IF_NAMESIZE], advice[128];
     if (!find_above(options->port.device, interface, above)) {
-        sl_troubles_raise(troubles, SL_TROUBLE_BFD, "", 0,
-                          "keep it out of BFD, or start bfdd without --dplaneaddr",
-                          "bfdd's neighbour %s has no BFD, because it is not on the interface of "
-                          "%s %s",
-                          who, sl_options_has_planes(options) ? "a polled port, such as" : "port",
-                          options->port.kind == SL_PORT_UDP && sl_options_has_planes(options)
-                              ? options->second.port.text
-                              : options->port.text);
+        sl_alarms_raise(alarms, SL_ALARM_BFD, "", 0,
+                        "keep it out of BFD, or start bfdd without --dplaneaddr",
+                        "bfdd's neighbour %s has no BFD, because it is not on the interface of "
+                        "%s %s",
+                        who, sl_options_has_planes(options) ? "a polled port, such as" : "port",
+                        options->port.kind == SL_PORT_UDP && sl_options_has_planes(options)
+                            ? options->second.port.text
+                            : options->port.text);
         return;
     }
     snprintf(advice, sizeof(advice), "set port.spec = af_packet:%s%s, and restart starlingd", above,
              options->vlan != 0 ? " and port.vlan = 0" : "");
-    sl_troubles_raise(
-        troubles, SL_TROUBLE_BFD, "", 0, advice,
-        "bfdd's neighbour %s has no BFD, because it is on %s, an interface above that "
-        "of port %s",
-        who, above, options->port.text);
+    sl_alarms_raise(alarms, SL_ALARM_BFD, "", 0, advice,
+                    "bfdd's neighbour %s has no BFD, because it is on %s, an interface above that "
+                    "of port %s",
+                    who, above, options->port.text);
 }
 
 void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_options *options,
-                            struct sl_troubles *troubles)
+                            struct sl_alarms *alarms)
 {
     const struct sl_bfd_path *first = NULL;
     uint32_t others = 0, own = r->count > 0 ? if_nametoindex(options->port.device) : 0;
@@ -130,7 +129,7 @@ void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_opt
             first = &r->all[i].path;
     }
     if (first == NULL) {
-        sl_troubles_clear(troubles, SL_TROUBLE_BFD, "");
+        sl_alarms_clear(alarms, SL_ALARM_BFD, "");
         return;
     }
     const struct sl_endpoint remote = sl_bfd_remote_endpoint(first);
@@ -138,13 +137,13 @@ void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_opt
     if (others > 0)
         snprintf(who + used, sizeof(who) - (size_t)used, " (and %u more)", others);
     if (check_port(options, own, first) == -ENODEV)
-        report_place(options, first->interface, who, troubles);
+        report_place(options, first->interface, who, alarms);
     else
-        sl_troubles_raise(troubles, SL_TROUBLE_BFD, "", 0,
-                          "set port.address or port.address6, and restart starlingd",
-                          "bfdd's neighbour %s has no BFD, because this node has no address of "
-                          "its family",
-                          who);
+        sl_alarms_raise(alarms, SL_ALARM_BFD, "", 0,
+                        "set port.address or port.address6, and restart starlingd",
+                        "bfdd's neighbour %s has no BFD, because this node has no address of "
+                        "its family",
+                        who);
 }
 
 /* ---- the password ---- */

@@ -9,7 +9,7 @@
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/bfd/bfd_judges.h"
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "lib/modules/bfd/judge.h"
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/bfd/packet.h"
@@ -21,16 +21,16 @@ __BEGIN_DECLS
 #define SL_BFD_REFUSALS_MAX 64 /* further refusals are not counted */
 
 /* Sessions of FRR's bfdd that this node cannot have: bfdd leaves all to its data plane, which has
- * one port. They are a trouble as long as bfdd wants them. */
+ * one port. They are an alarm as long as bfdd wants them. */
 struct sl_bfd_refusals {
     uint32_t count;
     struct sl_bfd_config all[SL_BFD_REFUSALS_MAX]; /* the oldest first */
 };
 
-/* Raises or clears the trouble. Call it once a second, because an interface may have a new index.
+/* Raises or clears the alarm. Call it once a second, because an interface may have a new index.
  */
 void sl_bfd_refusals_report(const struct sl_bfd_refusals *refusals,
-                            const struct sl_options *options, struct sl_troubles *troubles);
+                            const struct sl_options *options, struct sl_alarms *alarms);
 
 struct sl_bfd_keeper {
     const struct sl_options *options;

@@ -53,7 +53,7 @@ static int start(struct sl_daemon *d)
 static void poll_sessions(struct sl_daemon *d)
 {
     sl_bfd_keeper_poll(&sl_daemon_bfd);
-    sl_bfd_refusals_report(&sl_daemon_bfd.refusals, d->options, &d->reporter.troubles);
+    sl_bfd_refusals_report(&sl_daemon_bfd.refusals, d->options, &d->reporter.alarms);
 }
 
 static int serve_bfdd(struct sl_daemon *d)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Each node publishes hashes of its settings as soft state, in the keys starling/owners/0 and up.
  * The values are rows of big-endian 32-bit cells: one for [owners], then one for each group. A
- * value that is not full is the last. The comparison only raises troubles, and decides no lease. */
+ * value that is not full is the last. The comparison only raises alarms, and decides no lease. */
 #include "dataplane/modules/lease/comparison.h"
 
 #include <endian.h>
@@ -14,7 +14,7 @@
 #define CELLS     6  /* the first is the group's name */
 #define PAGE_ROWS 12 /* fit the shortest frame */
 #define PAGES     ((1 + SL_OWNER_GROUPS_MAX) / PAGE_ROWS + 1)
-#define NODES_MAX 4 /* more would leave no room for other troubles */
+#define NODES_MAX 4 /* more would leave no room for other alarms */
 #define LASTS_NS  2500000000ull
 
 static const char *const LIST_KEYS[CELLS] = {NULL, "witnesses", "witnesses_version"};
@@ -106,14 +106,14 @@ static void publish(const struct comparison *c)
 }
 
 /* group: NULL for [owners]. */
-static void name_key(struct sl_trouble *t, const char *group, const char *key)
+static void name_key(struct sl_alarm *t, const char *group, const char *key)
 {
     const size_t used = strlen(t->text);
     snprintf(t->text + used, sizeof(t->text) - used, "%s[owner%s%s] %s", used > 0 ? ", " : "",
              group != NULL ? " " : "s", group != NULL ? group : "", key);
 }
 
-static void compare_rows(struct sl_trouble *t, const char *group, const uint32_t *a,
+static void compare_rows(struct sl_alarm *t, const char *group, const uint32_t *a,
                          const uint32_t *b)
 {
     const char *const *keys = group != NULL ? GROUP_KEYS : LIST_KEYS;
@@ -127,7 +127,7 @@ static void compare_rows(struct sl_trouble *t, const char *group, const uint32_t
 static void compare_with(struct comparison *c, const char *name)
 {
     const uint64_t id = sl_member_id(&c->cluster, name, strlen(name));
-    struct sl_trouble t = {.text = ""};
+    struct sl_alarm t = {.text = ""};
     struct settings other;
     for (uint32_t i = 0; i < c->seen_count; i++) {
         if (c->seen[i] == id)
@@ -148,10 +148,10 @@ static void compare_with(struct comparison *c, const char *name)
             name_key(&t, g->name, "(missing there)");
     }
     if (t.text[0] != '\0' && c->differing++ < NODES_MAX)
-        sl_troubles_raise(c->keeper->troubles, SL_TROUBLE_OWNERS_DIFFER, name, LASTS_NS,
-                          "make the files equal; witnesses need `starling reload` (see OWNERS in "
-                          "starlingd(8)), and a group needs a restart",
-                          "member '%s' differs from this node in %s", name, t.text);
+        sl_alarms_raise(c->keeper->alarms, SL_ALARM_OWNERS_DIFFER, name, LASTS_NS,
+                        "make the files equal; witnesses need `starling reload` (see OWNERS in "
+                        "starlingd(8)), and a group needs a restart",
+                        "member '%s' differs from this node in %s", name, t.text);
 }
 
 void sl_owner_compare(const struct sl_owner_keeper *k, const struct sl_node_access *node)

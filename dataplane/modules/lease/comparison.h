@@ -4,7 +4,7 @@
 
 __BEGIN_DECLS
 
-/* Publishes this node's witnesses and groups, and raises a trouble for each node that its file
+/* Publishes this node's witnesses and groups, and raises an alarm for each node that its file
  * names and that has others. Call it once a second. Control thread. */
 void sl_owner_compare(const struct sl_owner_keeper *keeper, const struct sl_node_access *node);
 

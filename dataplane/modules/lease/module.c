@@ -39,7 +39,7 @@ static void expose(struct sl_node_access *access)
 static int serve(struct sl_daemon *d)
 {
     keeper.planes = d->plane_count > 1 ? d->planes : NULL;
-    return sl_owner_keeper_serve(&keeper, &d->runtime, &d->loop, &d->reporter.troubles);
+    return sl_owner_keeper_serve(&keeper, &d->runtime, &d->loop, &d->reporter.alarms);
 }
 
 /* The engine asks a new witness whose vote it needs, so a reload waits this long for the answer. */

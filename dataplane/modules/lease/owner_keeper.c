@@ -181,7 +181,7 @@ static void report_restorations(struct sl_owner_keeper *k)
     }
 }
 
-static void owner_report_troubles(struct sl_owner_keeper *k);
+static void owner_report_alarms(struct sl_owner_keeper *k);
 
 static void run(struct sl_source *source, short ready)
 {
@@ -198,7 +198,7 @@ static void run(struct sl_source *source, short ready)
     look_for_snapshot(k);
     report_restorations(k);
     (void)sl_address_lock_refused(&k->lock); /* makes room in its queue */
-    owner_report_troubles(k);
+    owner_report_alarms(k);
 }
 
 /* ---- start and end ---- */
@@ -258,12 +258,12 @@ int sl_owner_keeper_open(struct sl_owner_keeper *k, struct sl_options *o)
 }
 
 int sl_owner_keeper_serve(struct sl_owner_keeper *k, struct sl_runtime *runtime,
-                          struct sl_loop *loop, struct sl_troubles *troubles)
+                          struct sl_loop *loop, struct sl_alarms *alarms)
 {
     if (k->options->config.ownership == NULL)
         return 0;
     k->runtime = runtime;
-    k->troubles = troubles;
+    k->alarms = alarms;
     k->started_ns = read_clock(k);
     k->vm_clock = sl_vm_clock_open(SL_VM_CLOCK_PATH);
     k->vm_generation = sl_vm_clock_generation(k->vm_clock);
@@ -281,12 +281,12 @@ void sl_owner_keeper_close(struct sl_owner_keeper *k)
         close(k->vm_clock);
 }
 
-/* ---- troubles ---- */
+/* ---- alarms ---- */
 
 /* Longer than the silence of a witness that has started, and than the pause between two ASKs. */
 #define PATIENCE_NS (2 * SL_OWNER_PROMISE_NS_MAX)
 #define OUTAGE_NS   3000000000ull /* longer than the gap of any move */
-#define OUTAGES_MAX 3             /* more would leave no room for the troubles that say why */
+#define OUTAGES_MAX 3             /* more would leave no room for the alarms that say why */
 
 _Static_assert(SL_NODE_CANDIDATES_BYTES >= SL_OWNER_CANDIDATES_MAX * (SL_NAME_BYTES_MAX + 1),
                "room for all candidates");
@@ -375,7 +375,7 @@ int sl_owner_report_move(const struct sl_owner_keeper *k, const struct sl_node_m
     return sl_command_submit(&k->runtime->commands, &command);
 }
 
-/* ---- troubles. Each names only its first group, because all may have the same cause. ---- */
+/* ---- alarms. Each names only its first group, because all may have the same cause. ---- */
 
 static const struct {
     const char *text, *advice;
@@ -409,17 +409,17 @@ static void report_gate(const struct sl_owner_keeper *k)
     const struct sl_options_group *g = &k->options->groups[group];
     const char *link = worst.link == 0 ? g->interface : g->uplinks.names[worst.link - 1];
     if (owner_keeper_lacks_mover(k))
-        sl_troubles_raise(k->troubles, SL_TROUBLE_GATE, "", 0, "start the node again",
-                          "the process starling-mover does not run, so this node takes no "
-                          "group that needs it");
+        sl_alarms_raise(k->alarms, SL_ALARM_GATE, "", 0, "start the node again",
+                        "the process starling-mover does not run, so this node takes no "
+                        "group that needs it");
     else if (worst.problem != SL_MOVER_FINE)
-        sl_troubles_raise(k->troubles, SL_TROUBLE_GATE, "", 0, PROBLEMS[worst.problem].advice,
-                          "group '%s': %s %s%s%s", k->options->leases[group].name,
-                          PROBLEMS[worst.problem].text,
-                          worst.problem == SL_MOVER_FILE_REFUSED ? g->file : link,
-                          worst.error != 0 ? ": " : "", worst.error ? strerror(worst.error) : "");
+        sl_alarms_raise(k->alarms, SL_ALARM_GATE, "", 0, PROBLEMS[worst.problem].advice,
+                        "group '%s': %s %s%s%s", k->options->leases[group].name,
+                        PROBLEMS[worst.problem].text,
+                        worst.problem == SL_MOVER_FILE_REFUSED ? g->file : link,
+                        worst.error != 0 ? ": " : "", worst.error ? strerror(worst.error) : "");
     else
-        sl_troubles_clear(k->troubles, SL_TROUBLE_GATE, "");
+        sl_alarms_clear(k->alarms, SL_ALARM_GATE, "");
 }
 
 static const struct {
@@ -436,7 +436,7 @@ static const struct {
      "repair what it tests; if it succeeds by hand, see CHECKS in starlingd(8)"},
 };
 
-/* A check that has no result yet is no trouble, nor is a standby's single lost ping. */
+/* A check that has no result yet raises no alarm, nor does a standby's single lost ping. */
 static bool suffers(const struct sl_owner_keeper *k, uint32_t group, enum sl_owner_why why)
 {
     const struct sl_mover_board *board = k->mover.board;
@@ -457,16 +457,16 @@ static void report_obstacles(const struct sl_owner_keeper *k, uint64_t now_ns)
         while (group < count && !suffers(k, group, why))
             group++;
         if (group == count || now_ns < k->started_ns + SL_OWNER_PROMISE_NS_MAX) {
-            sl_troubles_clear(k->troubles, SL_TROUBLE_NOT_ELIGIBLE, subject);
+            sl_alarms_clear(k->alarms, SL_ALARM_NOT_ELIGIBLE, subject);
             continue;
         }
         if (why == SL_OWNER_CHECK_FAILED)
             memcpy(failure, k->mover.board->failures[group], sizeof(failure) - 1);
         sl_character_clean(failure, sizeof(failure), failure);
-        sl_troubles_raise(k->troubles, SL_TROUBLE_NOT_ELIGIBLE, subject, 0, OBSTACLES[i].advice,
-                          "this node %s group '%s', because %s%s",
-                          why == SL_OWNER_NO_GATEWAY ? "is the last choice for" : "cannot own",
-                          k->options->leases[group].name, OBSTACLES[i].text, failure);
+        sl_alarms_raise(k->alarms, SL_ALARM_NOT_ELIGIBLE, subject, 0, OBSTACLES[i].advice,
+                        "this node %s group '%s', because %s%s",
+                        why == SL_OWNER_NO_GATEWAY ? "is the last choice for" : "cannot own",
+                        k->options->leases[group].name, OBSTACLES[i].text, failure);
     }
 }
 
@@ -488,12 +488,12 @@ static bool report_majority(struct sl_owner_keeper *k, uint64_t now_ns)
         group++;
     k->stuck_ns = group == count ? 0 : k->stuck_ns != 0 ? k->stuck_ns : now_ns;
     if (k->stuck_ns == 0 || now_ns < k->stuck_ns + PATIENCE_NS)
-        sl_troubles_clear(k->troubles, SL_TROUBLE_NO_MAJORITY, "");
+        sl_alarms_clear(k->alarms, SL_ALARM_NO_MAJORITY, "");
     else
-        sl_troubles_raise(k->troubles, SL_TROUBLE_NO_MAJORITY, "", 0,
-                          "see whether the witnesses run, and whether all have the same [owners]",
-                          "this node cannot get group '%s' from a majority of the witnesses (%s)",
-                          k->options->leases[group].name, sl_owner_why_name(reports[group].why));
+        sl_alarms_raise(k->alarms, SL_ALARM_NO_MAJORITY, "", 0,
+                        "see whether the witnesses run, and whether all have the same [owners]",
+                        "this node cannot get group '%s' from a majority of the witnesses (%s)",
+                        k->options->leases[group].name, sl_owner_why_name(reports[group].why));
     return asks;
 }
 
@@ -507,12 +507,12 @@ static void report_witnesses(struct sl_owner_keeper *k, bool asks, uint64_t now_
     while (i < count && now_ns < reports[i].answered_ns + PATIENCE_NS)
         i++;
     if (i == count || now_ns < k->asks_ns + PATIENCE_NS)
-        sl_troubles_clear(k->troubles, SL_TROUBLE_WITNESS, "");
+        sl_alarms_clear(k->alarms, SL_ALARM_WITNESS, "");
     else
-        sl_troubles_raise(k->troubles, SL_TROUBLE_WITNESS, "", 0,
-                          "see whether it runs, and has [owners] witnesses; without a majority of "
-                          "the witnesses, groups have no owner",
-                          "witness '%s' does not answer", k->witnesses.names[i]);
+        sl_alarms_raise(k->alarms, SL_ALARM_WITNESS, "", 0,
+                        "see whether it runs, and has [owners] witnesses; without a majority of "
+                        "the witnesses, groups have no owner",
+                        "witness '%s' does not answer", k->witnesses.names[i]);
 }
 
 static void report_outages(const struct sl_owner_keeper *k, uint64_t now_ns)
@@ -526,15 +526,15 @@ static void report_outages(const struct sl_owner_keeper *k, uint64_t now_ns)
         const bool is_involved = is_witness(k) || sl_mover_is_candidate(k->options, i);
         const bool is_out = reports[i].owner_id == 0 && now_ns >= reports[i].since_ns + OUTAGE_NS;
         if (is_involved && is_out && found++ < OUTAGES_MAX)
-            sl_troubles_raise(k->troubles, SL_TROUBLE_NO_OWNER, name, 0,
-                              "`starling owners` at each candidate shows why it does not serve",
-                              "group '%s' has no owner", name);
+            sl_alarms_raise(k->alarms, SL_ALARM_NO_OWNER, name, 0,
+                            "`starling owners` at each candidate shows why it does not serve",
+                            "group '%s' has no owner", name);
         else
-            sl_troubles_clear(k->troubles, SL_TROUBLE_NO_OWNER, name);
+            sl_alarms_clear(k->alarms, SL_ALARM_NO_OWNER, name);
     }
 }
 
-/* The trouble outlasts one search, whose question or answer may be lost. */
+/* The alarm outlasts one search, whose question or answer may be lost. */
 static void report_stranger(const struct sl_owner_keeper *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count; i++) {
@@ -542,13 +542,12 @@ static void report_stranger(const struct sl_owner_keeper *k)
         const uint8_t *mac = (const uint8_t *)&word;
         if (word == 0)
             continue;
-        sl_troubles_raise(k->troubles, SL_TROUBLE_STRANGER, "",
-                          SL_MOVER_SEARCH_NS + SL_MOVER_TICK_NS,
-                          "find that host, and remove the address there",
-                          "another host on %s, %02x:%02x:%02x:%02x:%02x:%02x, answers for the "
-                          "address of group '%s'",
-                          k->options->groups[i].interface, mac[0], mac[1], mac[2], mac[3], mac[4],
-                          mac[5], k->options->leases[i].name);
+        sl_alarms_raise(k->alarms, SL_ALARM_STRANGER, "", SL_MOVER_SEARCH_NS + SL_MOVER_TICK_NS,
+                        "find that host, and remove the address there",
+                        "another host on %s, %02x:%02x:%02x:%02x:%02x:%02x, answers for the "
+                        "address of group '%s'",
+                        k->options->groups[i].interface, mac[0], mac[1], mac[2], mac[3], mac[4],
+                        mac[5], k->options->leases[i].name);
         return;
     }
 }
@@ -571,9 +570,9 @@ static bool report_name(const struct sl_owner_keeper *k)
     for (uint32_t i = 0; i < k->witnesses.count; i++) {
         if (is_member(k, &cluster, k->witnesses.names[i]))
             continue;
-        sl_troubles_raise(k->troubles, SL_TROUBLE_NO_MEMBER, "", 0, advice,
-                          "[owners] witnesses has '%s', but no member has this name",
-                          k->witnesses.names[i]);
+        sl_alarms_raise(k->alarms, SL_ALARM_NO_MEMBER, "", 0, advice,
+                        "[owners] witnesses has '%s', but no member has this name",
+                        k->witnesses.names[i]);
         return true;
     }
     for (uint32_t group = 0; group < k->options->ownership.group_count; group++) {
@@ -581,17 +580,17 @@ static bool report_name(const struct sl_owner_keeper *k)
         for (uint32_t i = 0; i < g->candidate_count; i++) {
             if (is_member(k, &cluster, g->candidates[i].name))
                 continue;
-            sl_troubles_raise(k->troubles, SL_TROUBLE_NO_MEMBER, "", 0, advice,
-                              "[owner %s] candidates has '%s', but no member has this name",
-                              g->name, g->candidates[i].name);
+            sl_alarms_raise(k->alarms, SL_ALARM_NO_MEMBER, "", 0, advice,
+                            "[owner %s] candidates has '%s', but no member has this name", g->name,
+                            g->candidates[i].name);
             return true;
         }
     }
     return false;
 }
 
-/* Raises and clears the troubles of the groups. */
-static void owner_report_troubles(struct sl_owner_keeper *k)
+/* Raises and clears the alarms of the groups. */
+static void owner_report_alarms(struct sl_owner_keeper *k)
 {
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     report_gate(k);
@@ -600,5 +599,5 @@ static void owner_report_troubles(struct sl_owner_keeper *k)
     report_obstacles(k, now_ns);
     report_witnesses(k, report_majority(k, now_ns), now_ns);
     if (now_ns < k->started_ns + PATIENCE_NS || !report_name(k))
-        sl_troubles_clear(k->troubles, SL_TROUBLE_NO_MEMBER, "");
+        sl_alarms_clear(k->alarms, SL_ALARM_NO_MEMBER, "");
 }

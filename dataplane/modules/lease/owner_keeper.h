@@ -5,7 +5,7 @@
  * field says otherwise. */
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/lease/mover/mover.h"
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "lib/modules/lease/node_owners.h"
 #include "ports/device/address_lock.h"
 #include "ports/modules/lease/served.h"
@@ -16,7 +16,7 @@ __BEGIN_DECLS
 struct sl_owner_keeper {
     const struct sl_options *options;
     struct sl_runtime *runtime;
-    struct sl_troubles *troubles;
+    struct sl_alarms *alarms;
     struct sl_address_lock lock;
     struct sl_mover mover;
     bool has_mover_ended;
@@ -47,12 +47,12 @@ int sl_owner_keeper_open(struct sl_owner_keeper *keeper, struct sl_options *opti
 
 /* Call it before the workers start. 0 or -errno. */
 int sl_owner_keeper_serve(struct sl_owner_keeper *keeper, struct sl_runtime *runtime,
-                          struct sl_loop *loop, struct sl_troubles *troubles);
+                          struct sl_loop *loop, struct sl_alarms *alarms);
 
 /* Call it after the workers have stopped, also if opening has failed. */
 void sl_owner_keeper_close(struct sl_owner_keeper *keeper);
 
-/* ---- troubles ---- */
+/* ---- alarms ---- */
 
 /* What the node shows of its groups, and what is wrong with them. Control thread. */
 

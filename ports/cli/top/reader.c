@@ -58,12 +58,12 @@ static int ask_members(struct work *w)
     return sl_member_list_fetch(&w->cli, NULL, &w->members);
 }
 
-/* The node reads all members to answer, so it is asked only when they or its troubles change. */
+/* The node reads all members to answer, so it is asked only when they or its alarms change. */
 static int ask_verdict(struct work *w)
 {
     const struct sl_node_info *before = &w->reader->node.info;
     if (w->members.all == NULL &&
-        memcmp(before->troubles, w->info.troubles, sizeof(before->troubles)) == 0)
+        memcmp(before->alarms, w->info.alarms, sizeof(before->alarms)) == 0)
         return SL_CLI_OK;
     json_decref(w->verdict);
     w->verdict = NULL;

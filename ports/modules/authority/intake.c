@@ -31,20 +31,20 @@ void sl_intake_close(struct sl_intake *in)
     in->seen = NULL;
 }
 
-/* ---- troubles ---- */
+/* ---- alarms ---- */
 
-static void raise_trouble(struct sl_intake *in, enum sl_authority_trouble trouble, const char *text,
-                          const char *advice)
+static void raise_alarm(struct sl_intake *in, enum sl_authority_alarm alarm, const char *text,
+                        const char *advice)
 {
-    in->raised[trouble] = true;
-    in->news.trouble(in->news.context, trouble, text, advice);
+    in->raised[alarm] = true;
+    in->news.alarm(in->news.context, alarm, text, advice);
 }
 
-static void end_trouble(struct sl_intake *in, enum sl_authority_trouble trouble)
+static void end_alarm(struct sl_intake *in, enum sl_authority_alarm alarm)
 {
-    if (in->raised[trouble])
-        in->news.trouble(in->news.context, trouble, NULL, NULL);
-    in->raised[trouble] = false;
+    if (in->raised[alarm])
+        in->news.alarm(in->news.context, alarm, NULL, NULL);
+    in->raised[alarm] = false;
 }
 
 void sl_intake_fail(struct sl_intake *in, const char *why, const char *advice)
@@ -53,26 +53,26 @@ void sl_intake_fail(struct sl_intake *in, const char *why, const char *advice)
     snprintf(text, sizeof(text), "cannot read the authority's facts: %s: %s", in->store->place,
              why);
     snprintf(whole, sizeof(whole), "%s; what is known stays in force meanwhile", advice);
-    raise_trouble(in, SL_AUTHORITY_UNREACHABLE, text, whole);
+    raise_alarm(in, SL_AUTHORITY_UNREACHABLE, text, whole);
 }
 
 void sl_intake_recover(struct sl_intake *in)
 {
-    end_trouble(in, SL_AUTHORITY_UNREACHABLE);
+    end_alarm(in, SL_AUTHORITY_UNREACHABLE);
 }
 
 void sl_intake_compare(struct sl_intake *in, bool are_apart)
 {
     char text[SL_STORE_PLACE_BYTES + 100];
     if (!are_apart) {
-        end_trouble(in, SL_AUTHORITY_APART);
+        end_alarm(in, SL_AUTHORITY_APART);
         return;
     }
     snprintf(text, sizeof(text), "the authority's servers belong to different clusters of etcd: %s",
              in->store->place);
-    raise_trouble(in, SL_AUTHORITY_APART, text,
-                  "name the servers of only one store (authority.store), restart the node, and run "
-                  "`starling facts restore`, which copies the missing facts to that store");
+    raise_alarm(in, SL_AUTHORITY_APART, text,
+                "name the servers of only one store (authority.store), restart the node, and run "
+                "`starling facts restore`, which copies the missing facts to that store");
 }
 
 static void refuse_fact(struct sl_intake *in, const char *where, const char *why)
@@ -80,9 +80,9 @@ static void refuse_fact(struct sl_intake *in, const char *where, const char *why
     char text[400];
     in->list_has_bad = true;
     snprintf(text, sizeof(text), "%.120s in the authority's store has no effect: %s", where, why);
-    raise_trouble(in, SL_AUTHORITY_BAD_FACT, text,
-                  "find out who wrote it there; `starling revoke`, `allow` and `facts set` write "
-                  "good ones over it");
+    raise_alarm(in, SL_AUTHORITY_BAD_FACT, text,
+                "find out who wrote it there; `starling revoke`, `allow` and `facts set` write "
+                "good ones over it");
 }
 
 /* ---- facts that were checked before ---- */
@@ -171,11 +171,11 @@ void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
 {
     char text[400];
     if (!in->list_has_bad)
-        end_trouble(in, SL_AUTHORITY_BAD_FACT);
+        end_alarm(in, SL_AUTHORITY_BAD_FACT);
     if (count > in->most)
         in->most = count;
     if (revision >= in->list_least && revision <= in->greatest && count >= in->list_fewest) {
-        end_trouble(in, SL_AUTHORITY_LOST);
+        end_alarm(in, SL_AUTHORITY_LOST);
         return;
     }
     if (revision > in->greatest)
@@ -195,8 +195,8 @@ void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
                  "the authority's store has %" PRIu32 " signed facts, and there were %" PRIu32
                  ": some were deleted or replaced there, or it began anew",
                  count, in->list_fewest);
-    raise_trouble(in, SL_AUTHORITY_LOST, text,
-                  "all known facts stay in force; `starling facts restore` writes them back");
+    raise_alarm(in, SL_AUTHORITY_LOST, text,
+                "all known facts stay in force; `starling facts restore` writes them back");
 }
 
 void sl_intake_prove(struct sl_intake *in, uint64_t revision, bool is_complete)

@@ -22,7 +22,7 @@ struct sl_intake {
     uint64_t list_least;            /* `greatest` when the list began; the list must reach it */
     uint32_t list_fewest;           /* `most` when the list began */
     bool list_has_bad;              /* a bad fact was seen since the list began */
-    bool raised[SL_AUTHORITY_TROUBLES];
+    bool raised[SL_AUTHORITY_ALARMS];
 };
 
 /* `store` must outlive it. 0 or -errno. */

@@ -10,13 +10,13 @@
 
 __BEGIN_DECLS
 
-/* Troubles with the store. Each lasts until its end is reported. */
-enum sl_authority_trouble {
+/* Alarms with the store. Each lasts until its end is reported. */
+enum sl_authority_alarm {
     SL_AUTHORITY_UNREACHABLE, /* nothing can be read: facts may be missing */
     SL_AUTHORITY_BAD_FACT,    /* the store has something that its authority did not sign */
     SL_AUTHORITY_LOST,        /* the store has lost facts */
     SL_AUTHORITY_APART,       /* the store's servers do not belong together */
-    SL_AUTHORITY_TROUBLES
+    SL_AUTHORITY_ALARMS
 };
 
 struct sl_authority_news {
@@ -26,8 +26,8 @@ struct sl_authority_news {
     /* The store has answered just now. */
     void (*proof)(void *context, const struct sl_authority_proof *proof);
     /* text: what is wrong, and where; NULL: it is over. advice: what to do. */
-    void (*trouble)(void *context, enum sl_authority_trouble trouble, const char *text,
-                    const char *advice);
+    void (*alarm)(void *context, enum sl_authority_alarm alarm, const char *text,
+                  const char *advice);
 };
 
 struct sl_authority_source; /* opaque */

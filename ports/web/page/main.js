@@ -19,7 +19,7 @@ import { Suspicions } from "./suspicions.js";
 import { Table } from "./table.js";
 import { drawTimeline } from "./timeline.js";
 import { timesTaken } from "./times.js";
-import { Troubles } from "./troubles.js";
+import { Alarms } from "./alarms.js";
 
 const EVENTS_MAX = 5000;
 const VERDICT_PAUSE_MS = 50;
@@ -33,14 +33,14 @@ const events = []; // the latest, oldest first
 const list = new List();
 const problems = new List("problems", VERDICT_PAUSE_MS, () => members.byId.size);
 let verdict = null;
-let judged = ""; // the counts and troubles for which a verdict was last wanted
+let judged = ""; // the counts and alarms for which a verdict was last wanted
 
 const details = new Details(at("details"));
 const open = (member) => details.open(member, events);
 const say = (text) => (at("said").textContent = text);
 const map = new MemberMap({ cells: at("cells"), marks: at("marks"), hint: at("hint"), open, say });
 const node = new Node({ self: at("self"), seen: at("seen"), lost: at("lost"), facts: at("node") });
-const troubles = new Troubles({ title: at("title"), list: at("troubles"), open });
+const alarms = new Alarms({ title: at("title"), list: at("alarms"), open });
 const curves = new Curves(at("curves"));
 const frames = new Frames(drawWatched, [drawTable, drawLegend, drawStories, drawDetails]);
 const filters = new Filters(at("filters"), () => {
@@ -57,7 +57,7 @@ function drawWatched() {
   if (members.byId.size === 0 || node.info === null || verdict === null) return false;
   members.settle();
   const diedAt = (id) => suspicions.stories.findLast((story) => story.id === id)?.diedAt;
-  troubles.draw(verdict, (id) => members.byId.get(id), diedAt);
+  alarms.draw(verdict, (id) => members.byId.get(id), diedAt);
   if (!node.isLost) document.title = at("title").textContent;
   map.draw(members, filters.test());
   return true;
@@ -92,7 +92,7 @@ function takeEvent(event) {
 }
 
 function takeInfo(info) {
-  const now = JSON.stringify([info.members, info.troubles]);
+  const now = JSON.stringify([info.members, info.alarms]);
   if (now !== judged) problems.want();
   judged = now;
   node.take(info);

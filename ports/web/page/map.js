@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A cell for each member. Only cells that changed are drawn again. Marks that lie above them (the cursor, rings around
-// members in trouble) have a canvas of their own.
+// failing members) have a canvas of their own.
 
 import { cellAt, cornerOf, layOut } from "./layout.js";
 import { Painter } from "./paint.js";
-import { TROUBLED, drawnStatus } from "./status.js";
+import { FAILING, drawnStatus } from "./status.js";
 import { visible } from "./text.js";
 
 const RINGS_MAX = 12; // per status; with more members, the coloured cells suffice
@@ -65,16 +65,16 @@ export class MemberMap {
   }
 
   #drawLabels() {
-    this.troubled = this.members.sorted.filter((member) => TROUBLED.includes(member.status));
+    this.failing = this.members.sorted.filter((member) => FAILING.includes(member.status));
     const byZone = new Map();
-    for (const { zone } of this.troubled) byZone.set(zone, (byZone.get(zone) ?? 0) + 1);
+    for (const { zone } of this.failing) byZone.set(zone, (byZone.get(zone) ?? 0) + 1);
     for (const block of this.layout.blocks) this.cells.label(block, byZone.get(block.name) ?? 0);
   }
 
   #drawMarks() {
     this.marks.clear();
-    for (const status of this.layout.cell.isNamed ? [] : TROUBLED) {
-      const alike = this.troubled.filter((member) => member.status === status);
+    for (const status of this.layout.cell.isNamed ? [] : FAILING) {
+      const alike = this.failing.filter((member) => member.status === status);
       if (alike.length <= RINGS_MAX) for (const member of alike) this.#drawRing(member);
     }
     if (this.cursor >= 0) this.#frame(this.cursor, 2, "ink");
@@ -142,8 +142,8 @@ export class MemberMap {
       ArrowDown: at + block.columns,
       Home: 0,
       End: last,
-      PageDown: this.troubled.find((member) => member.place > at)?.place ?? at,
-      PageUp: this.troubled.findLast((member) => member.place < at)?.place ?? at,
+      PageDown: this.failing.find((member) => member.place > at)?.place ?? at,
+      PageUp: this.failing.findLast((member) => member.place < at)?.place ?? at,
     };
     if (event.key === "Enter" || event.key === " ") this.#choose();
     else if (event.key in places) this.#moveTo(Math.min(last, Math.max(0, places[event.key])));

@@ -46,8 +46,8 @@ export class Painter {
     this.pen.globalAlpha = 1;
   }
 
-  /** A zone's name, how many members it has, and how many of them are in trouble. */
-  label(block, trouble) {
+  /** A zone's name, how many members it has, and how many of them are failing. */
+  label(block, failing) {
     const { pen } = this;
     this.clear(block.x, block.top - LABEL, block.width, LABEL - 2);
     pen.textBaseline = "alphabetic";
@@ -59,7 +59,7 @@ export class Painter {
     };
     let x = draw(visible(block.name), block.x, "ink", "600");
     if (x < block.x + block.width - 8) x = draw(count(block.count), x, "quiet");
-    if (trouble > 0 && x < block.x + block.width - 8) draw(`${count(trouble)} in trouble`, x, "dead-text", "600");
+    if (failing > 0 && x < block.x + block.width - 8) draw(`${count(failing)} failing`, x, "dead-text", "600");
   }
 
   #tile(member, status, x, y, cell) {

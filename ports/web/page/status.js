@@ -17,7 +17,7 @@ export const STATUSES = {
 export const textOf = (status) => STATUSES[status].text ?? status;
 
 /** Statuses that need an operator's attention. */
-export const TROUBLED = ["dead", "unreachable", "suspect"];
+export const FAILING = ["dead", "unreachable", "suspect"];
 
 const IDLE = new Set(["pending", "maintenance", "draining"]);
 

@@ -10,28 +10,28 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot be scraped"
           advice: "starlingd or starling-web does not run there: systemctl status starlingd starling-web"
-      - alert: StarlingTrouble
-        expr: starling_troubles > 0
+      - alert: StarlingAlarm
+        expr: starling_alarms > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has the trouble {{ $labels.kind }}"
+          summary: "{{ $labels.instance }} has the alarm {{ $labels.kind }}"
           advice: "starling doctor, on that machine, says what is wrong and what to do"
       - alert: StarlingAlone
-        expr: max without (kind) (starling_troubles{kind=~"alone|joining"}) > 0 or (max without (kind) (starling_troubles{kind="link"}) > 0 unless starling_planes_first_down + starling_planes_second_down == 1) or starling_phase != 2
+        expr: max without (kind) (starling_alarms{kind=~"alone|joining"}) > 0 or (max without (kind) (starling_alarms{kind="link"}) > 0 unless starling_planes_first_down + starling_planes_second_down == 1) or starling_phase != 2
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reaches no other member, or is not in its cluster"
           advice: "starling doctor, on that machine, says why; the node's view of other members is outdated"
       - alert: StarlingNoOwner
-        expr: starling_troubles{kind="no-owner"} > 0
+        expr: starling_alarms{kind="no-owner"} > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} knows a group that nobody serves"
           advice: "starling owners names the group; starling doctor at its candidates says why"
       - alert: StarlingDead
-        expr: max by (cluster) ((starling_members{status="dead"} unless on (job, instance) starling_troubles{kind="alone"} > 0) * on (job, instance) group_left (cluster) starling_node_info) > 0
+        expr: max by (cluster) ((starling_members{status="dead"} unless on (job, instance) starling_alarms{kind="alone"} > 0) * on (job, instance) group_left (cluster) starling_node_info) > 0
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -7,7 +7,7 @@ tests:
     name: a healthy node raises no alert
     input_series:
       - {series: 'up{job="starling", instance="n1"}', values: '1x30'}
-      - {series: 'starling_troubles{instance="n1", kind="alone"}', values: '0x30'}
+      - {series: 'starling_alarms{instance="n1", kind="alone"}', values: '0x30'}
       - {series: 'starling_phase{instance="n1"}', values: '2x30'}
       - {series: 'starling_zones_unreachable{instance="n1"}', values: '0x30'}
       - {series: 'starling_deaths_refuted_total{instance="n1"}', values: '4x30'}
@@ -25,14 +25,14 @@ tests:
   - interval: 1m
     name: a group without an owner is critical at once
     input_series:
-      - {series: 'starling_troubles{instance="n1", kind="no-owner"}', values: '0 1'}
+      - {series: 'starling_alarms{instance="n1", kind="no-owner"}', values: '0 1'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertstate="firing", severity="critical"})', eval_time: 1m, exp_samples: [{labels: '{}', value: 1}]}
   - interval: 1m
-    name: each trouble raises its alert
+    name: each alarm raises its alert
     input_series:
       - {series: 'up{job="starling", instance="n1"}', values: '0x30'}
-      - {series: 'starling_troubles{instance="n1", kind="byte-cap"}', values: '1x30'}
+      - {series: 'starling_alarms{instance="n1", kind="byte-cap"}', values: '1x30'}
       - {series: 'starling_phase{instance="n1"}', values: '0x30'}
       - {series: 'starling_zones_unreachable{instance="n1"}', values: '1x30'}
       - {series: 'starling_deaths_refuted_total{instance="n1"}', values: '0+1x30'}
@@ -49,11 +49,11 @@ tests:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 25m, exp_samples: [{labels: '{}', value: 11}]}
     alert_rule_test:
       - eval_time: 25m
-        alertname: StarlingTrouble
+        alertname: StarlingAlarm
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, kind: byte-cap}
             exp_annotations:
-              summary: "n1 has the trouble byte-cap"
+              summary: "n1 has the alarm byte-cap"
               advice: "starling doctor, on that machine, says what is wrong and what to do"
   - interval: 1m
     name: a death is one alert for each cluster, however many nodes are scraped and whatever a cut-off node reports
@@ -62,9 +62,9 @@ tests:
       - {series: 'starling_members{instance="n2", status="dead"}', values: '2x30'}
       - {series: 'starling_members{instance="n3", status="dead"}', values: '9x30'}
       - {series: 'starling_members{instance="m1", status="dead"}', values: '0x30'}
-      - {series: 'starling_troubles{instance="n1", kind="alone"}', values: '0x30'}
-      - {series: 'starling_troubles{instance="n3", kind="alone"}', values: '1x30'}
-      - {series: 'starling_troubles{instance="n1", kind="link"}', values: '1x30'}
+      - {series: 'starling_alarms{instance="n1", kind="alone"}', values: '0x30'}
+      - {series: 'starling_alarms{instance="n3", kind="alone"}', values: '1x30'}
+      - {series: 'starling_alarms{instance="n1", kind="link"}', values: '1x30'}
       - {series: 'starling_planes_first_down{instance="n1"}', values: '1x30'}
       - {series: 'starling_planes_second_down{instance="n1"}', values: '0x30'}
       - {series: 'starling_phase{instance="n1"}', values: '2x30'}

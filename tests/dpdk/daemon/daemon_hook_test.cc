@@ -43,7 +43,7 @@ TEST_F(Daemon, AHookGetsTheEventsThatItIsFor)
     EXPECT_EQ(ends(), 0) << said;
 }
 
-TEST_F(Daemon, AHookOutlastsSighupAndIsATroubleWithoutItsKeeper)
+TEST_F(Daemon, AHookOutlastsSighupAndIsAnAlarmWithoutItsKeeper)
 {
     start({"--hook.program", hook("echo \"$STARLING_EVENT for $PPID\"")});
     pid_t follower = says_pid(" for ");
@@ -65,7 +65,7 @@ TEST_F(Daemon, AHookOutlastsSighupAndIsATroubleWithoutItsKeeper)
     EXPECT_EQ(ends(), 0) << "its follower ends with it: " << said;
 }
 
-TEST_F(Daemon, AHookThatIsDeletedLaterIsATroubleUntilItIsThereAgain)
+TEST_F(Daemon, AHookThatIsDeletedLaterIsAnAlarmUntilItIsThereAgain)
 {
     std::string program = hook("echo \"$STARLING_EVENT for $PPID\"");
     start({"--hook.program", program, "--hook.events", "all"});

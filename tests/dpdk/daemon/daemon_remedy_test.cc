@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Troubles of a daemon's own files and of its log, each ended as its advice says. tests/REMEDIES.md
+/* Alarms of a daemon's own files and of its log, each ended as its advice says. tests/REMEDIES.md
  * lists them. */
 #include <fcntl.h>
 
@@ -10,8 +10,8 @@ namespace
 class DaemonRemedy : public Daemon
 {
   protected:
-    /* Starts again, and returns the troubles once it is a member. */
-    std::string troubles_after_restart(const std::vector<std::string> &flags)
+    /* Starts again, and returns the alarms once it is a member. */
+    std::string alarms_after_restart(const std::vector<std::string> &flags)
     {
         kill(child, SIGTERM);
         EXPECT_EQ(ends(), 0) << said;
@@ -19,7 +19,7 @@ class DaemonRemedy : public Daemon
         start(flags);
         EXPECT_TRUE(says("begins cluster")) << said;
         std::string info = ask("info");
-        size_t at = info.find("trouble ");
+        size_t at = info.find("alarm ");
         return at != std::string::npos ? info.substr(at) : "";
     }
 };
@@ -34,7 +34,7 @@ TEST_F(DaemonRemedy, FactsAreSavedOnceTheFileCanBeWritten)
     start(flags);
     EXPECT_TRUE(says("facts-unsaved: ")) << said;
     flags.back() = folder + "/facts";
-    EXPECT_EQ(troubles_after_restart(flags), "");
+    EXPECT_EQ(alarms_after_restart(flags), "");
 }
 
 TEST_F(DaemonRemedy, ACertificateThatEndsSoonIsReplacedByANewOne)
@@ -57,7 +57,7 @@ TEST_F(DaemonRemedy, ACertificateThatEndsSoonIsReplacedByANewOne)
     EXPECT_NE(sign("node.cert", "365").find("choose another name"), std::string::npos);
     sign("new.cert", "365");
     std::filesystem::rename(folder + "/new.cert", folder + "/node.cert");
-    EXPECT_EQ(troubles_after_restart(flags), "");
+    EXPECT_EQ(alarms_after_restart(flags), "");
 }
 
 /* A full pipe stands for a journal on a full disk. */
@@ -66,7 +66,7 @@ TEST_F(DaemonRemedy, TheLogGoesOnAndSaysWhatIsMissingOnceItsReaderReads)
     start();
     ASSERT_TRUE(says("begins cluster")) << said;
     ASSERT_GT(fcntl(out, F_SETPIPE_SZ, 4096), 0);
-    while (ask("info").find("trouble      log-lost") == std::string::npos)
+    while (ask("info").find("alarm      log-lost") == std::string::npos)
         ask("reload");
     EXPECT_TRUE(says("lines of log are missing here")) << said;
     EXPECT_TRUE(says("over (log-lost)")) << said;

@@ -30,37 +30,37 @@ class Hook : public CapturedLog
         close(hook.keeper);
     }
 
-    std::string trouble()
+    std::string alarm()
     {
-        sl_hook_poll(&hook, troubles.get());
-        return troubles->count == 1 ? troubles->list[0].shown.text : "";
+        sl_hook_poll(&hook, alarms.get());
+        return alarms->count == 1 ? alarms->list[0].shown.text : "";
     }
 
     sl_follower follower = {};
     sl_hook hook = {};
-    std::unique_ptr<sl_troubles> troubles = std::make_unique<sl_troubles>();
+    std::unique_ptr<sl_alarms> alarms = std::make_unique<sl_alarms>();
 };
 
-TEST_F(Hook, IsATroubleWhileItsProgramGetsNoEvents)
+TEST_F(Hook, IsAnAlarmWhileItsProgramGetsNoEvents)
 {
-    EXPECT_EQ(trouble(), "");
+    EXPECT_EQ(alarm(), "");
     follower.is_gone = 1;
-    EXPECT_EQ(trouble(), "events do not reach the program prog (hook.program)");
+    EXPECT_EQ(alarm(), "events do not reach the program prog (hook.program)");
     follower.error = ENOENT;
-    EXPECT_EQ(trouble(), "the program prog (hook.program) cannot be started: No such file or "
-                         "directory");
+    EXPECT_EQ(alarm(), "the program prog (hook.program) cannot be started: No such file or "
+                       "directory");
     follower = {};
-    EXPECT_EQ(trouble(), "");
+    EXPECT_EQ(alarm(), "");
 }
 
-TEST_F(Hook, IsATroubleWhileItsProgramKeepsFailing)
+TEST_F(Hook, IsAnAlarmWhileItsProgramKeepsFailing)
 {
     follower.failures = 1;
-    EXPECT_EQ(trouble(), "");
+    EXPECT_EQ(alarm(), "");
     follower.failures = 4;
-    EXPECT_NE(trouble().find("prog (hook.program) fails"), std::string::npos);
+    EXPECT_NE(alarm().find("prog (hook.program) fails"), std::string::npos);
     follower.failures = 0;
-    EXPECT_EQ(trouble(), "");
+    EXPECT_EQ(alarm(), "");
 }
 
 TEST_F(Hook, WhoseKeeperHasEndedGetsNoMore)
@@ -72,16 +72,16 @@ TEST_F(Hook, WhoseKeeperHasEndedGetsNoMore)
     close(hook.keeper);
     hook.keeper = pidfd_open(child, 0);
     waitpid(child, nullptr, 0);
-    EXPECT_EQ(trouble(), "events no longer reach the program prog (hook.program)");
+    EXPECT_EQ(alarm(), "events no longer reach the program prog (hook.program)");
     close(hook.keeper);
     hook.keeper = -1; // it could not be started
-    EXPECT_EQ(trouble(), "events no longer reach the program prog (hook.program)");
+    EXPECT_EQ(alarm(), "events no longer reach the program prog (hook.program)");
 }
 
-TEST_F(Hook, ThatNobodyWantsIsNoTrouble)
+TEST_F(Hook, ThatNobodyWantsIsNoAlarm)
 {
     hook.program = "";
     follower.is_gone = 1;
-    EXPECT_EQ(trouble(), "");
+    EXPECT_EQ(alarm(), "");
 }
 } // namespace

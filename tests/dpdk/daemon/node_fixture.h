@@ -4,7 +4,7 @@
 #define SL_TEST_LCORES "(0-1)@0"
 #include "dataplane/daemon/node.h"
 #include "dataplane/keys/life_keeper.h"
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 
 #include <urcu/urcu-qsbr.h>
 
@@ -38,7 +38,7 @@ class Node : public testing::Test
         options.config = node->config;
         context.runtime = &node->runtime;
         context.options = &options;
-        context.troubles = &troubles;
+        context.alarms = &alarms;
         context.keys = &keeper;
         asked = sl_node_of(&context);
     }
@@ -117,7 +117,7 @@ class Node : public testing::Test
     std::unique_ptr<CrossedPorts> ports;
     std::unique_ptr<TestNode> node;
     sl_options options = {};
-    sl_troubles troubles = {};
+    sl_alarms alarms = {};
     sl_key_keeper keeper = {}; // without a key, unless the test seals
     sl_node_context context = {};
     sl_node_access asked = {};

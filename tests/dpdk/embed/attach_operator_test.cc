@@ -135,11 +135,11 @@ TEST_P(AttachOperator, LearnsWhyTheNodeIsOff)
     start(0);
     break_engine();
     as_operator([&] {
-        while (ask_info() == 0 && info.trouble_count == 0)
+        while (ask_info() == 0 && info.alarm_count == 0)
             continue;
     });
-    EXPECT_STREQ(info.troubles[0].kind, "switched-off");
-    EXPECT_NE(strstr(info.troubles[0].text, "assertion failed"), nullptr);
+    EXPECT_STREQ(info.alarms[0].kind, "switched-off");
+    EXPECT_NE(strstr(info.alarms[0].text, "assertion failed"), nullptr);
 }
 
 TEST_P(AttachOperator, LogCannotDetachTheNode)

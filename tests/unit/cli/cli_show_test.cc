@@ -30,15 +30,15 @@ TEST_F(Cli, InfoAsJsonAndText)
 
 TEST_F(Cli, InfoSaysWhatIsWrongAndWhatToDo)
 {
-    struct sl_trouble trouble = {1700000000000000000, "seed", "a.example",
-                                 "a.example is \x1b[1mmute", "start it"};
+    struct sl_alarm alarm = {1700000000000000000, "seed", "a.example", "a.example is \x1b[1mmute",
+                             "start it"};
     fake_.add_member("me", SL_ALIVE);
-    fake_.troubles.push_back(trouble);
-    fake_.troubles.push_back({1700000000000000000, "\x1b[2Jlink", "", "", ""});
+    fake_.alarms.push_back(alarm);
+    fake_.alarms.push_back({1700000000000000000, "\x1b[2Jlink", "", "", ""});
     serve();
     ASSERT_EQ(run({"info", "--json"}), 0) << err_;
     Json info = parse(out_);
-    json_t *one = json_array_get(json_object_get(info.get(), "troubles"), 0);
+    json_t *one = json_array_get(json_object_get(info.get(), "alarms"), 0);
     EXPECT_EQ(text_of(one, "kind"), "seed");
     EXPECT_EQ(text_of(one, "subject"), "a.example");
     EXPECT_EQ(text_of(one, "advice"), "start it");
@@ -159,7 +159,7 @@ TEST_F(Cli, ShowYangIsAnInstanceOfItsModule)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("a \"b\"", SL_DEAD);
-    fake_.troubles.push_back({1700000000000000000, "seed", "a.example", "mute", "start it"});
+    fake_.alarms.push_back({1700000000000000000, "seed", "a.example", "mute", "start it"});
     const uint8_t neighbour[4] = {192, 0, 2, 9};
     fake_.bfd.resize(1);
     fake_.bfd[0].remote = sl_endpoint_v4(neighbour, 3784);

@@ -61,20 +61,20 @@ TEST(ControlClient, AnUnknownErrorIsStillARefusal)
 TEST(ControlReports, TextsEndAndCountsFitWhateverCame)
 {
     const std::string text(1000, 'x');
-    json_t *troubles = json_array();
-    for (int i = 0; i <= SL_NODE_TROUBLES_MAX; i++)
-        json_array_append_new(troubles, json_pack("{s:s}", "advice", text.c_str()));
+    json_t *alarms = json_array();
+    for (int i = 0; i <= SL_NODE_ALARMS_MAX; i++)
+        json_array_append_new(alarms, json_pack("{s:s}", "advice", text.c_str()));
     json_auto_t *json =
         json_pack("{s:s, s:i, s:s, s:s, s:b, s:o}", "name", text.c_str(), "zone", 7, "status",
-                  "napping", "service", "napping", "up", 1, "troubles", troubles);
+                  "napping", "service", "napping", "up", 1, "alarms", alarms);
     struct sl_node_info info;
     sl_info_read(json, &info);
     EXPECT_EQ(info.self.name, text.substr(0, SL_NAME_BYTES_MAX));
     EXPECT_STREQ(info.self.zone, "");
     EXPECT_EQ(info.self.status, SL_STATUS_ALIVE) << "because it is up";
     EXPECT_EQ(info.self.service, SL_SERVICE_SERVING);
-    EXPECT_EQ(info.trouble_count, (uint32_t)SL_NODE_TROUBLES_MAX);
-    EXPECT_EQ(strlen(info.troubles[SL_NODE_TROUBLES_MAX - 1].advice), 239u);
+    EXPECT_EQ(info.alarm_count, (uint32_t)SL_NODE_ALARMS_MAX);
+    EXPECT_EQ(strlen(info.alarms[SL_NODE_ALARMS_MAX - 1].advice), 239u);
 }
 
 TEST(ControlReports, AMembersAddressesInBothPlanesComeBack)

@@ -25,13 +25,13 @@ class Problems : public Control
         return fake_.members.back();
     }
 
-    void add_trouble(const char *kind, const char *subject = "")
+    void add_alarm(const char *kind, const char *subject = "")
     {
-        struct sl_trouble t = {};
+        struct sl_alarm t = {};
         strcpy(t.kind, kind);
         strcpy(t.text, kind);
         strcpy(t.subject, subject);
-        fake_.troubles.push_back(t);
+        fake_.alarms.push_back(t);
     }
 
     // Names are in angle brackets, commands in square ones.
@@ -82,12 +82,12 @@ TEST_F(Problems, TheWorstComesFirstInTheTitleAndInTheList)
     EXPECT_EQ(judge(), "warn: <c> does not answer.");
     add("a", SL_STATUS_UNREACHABLE, "far");
     add("b", SL_STATUS_DEAD);
-    add_trouble("seed");
-    add_trouble("zone-unreachable", "far");
+    add_alarm("seed");
+    add_alarm("zone-unreachable", "far");
     EXPECT_EQ(judge(), "bad: Zone <far> cannot be reached. <b> is dead.");
     EXPECT_EQ(texts_, (Texts{"zone-unreachable", "<b> is dead, in zone <east>, at 10.0.0.4:7947",
                              "seed", "<c> does not answer"}));
-    add_trouble("no-owner", "vip");
+    add_alarm("no-owner", "vip");
     EXPECT_EQ(judge(), "bad: Group <vip> has no owner. Zone <far> cannot be reached. <b> is dead.");
     EXPECT_EQ(texts_.front(), "no-owner");
     EXPECT_EQ(texts_.size(), 5u);
@@ -95,13 +95,13 @@ TEST_F(Problems, TheWorstComesFirstInTheTitleAndInTheList)
 
 TEST_F(Problems, ANodeThatIsCutOffSaysSoBeforeAllElse)
 {
-    add_trouble("byte-cap");
-    EXPECT_EQ(judge(), "warn: <me> has 1 trouble.");
+    add_alarm("byte-cap");
+    EXPECT_EQ(judge(), "warn: <me> has 1 alarm.");
     add("b", SL_STATUS_DEAD);
     add("c", SL_STATUS_ALIVE);
     add("d", SL_STATUS_ALIVE);
-    add_trouble("alone");
-    add_trouble("seed");
+    add_alarm("alone");
+    add_alarm("seed");
     EXPECT_EQ(judge(), "bad: <me> is cut off: no other member answers it.");
     ASSERT_EQ(texts_.size(), 4u);
     EXPECT_EQ(texts_, (Texts{"alone", texts_[1], "seed", "byte-cap"}));
@@ -110,7 +110,7 @@ TEST_F(Problems, ANodeThatIsCutOffSaysSoBeforeAllElse)
 TEST_F(Problems, TheSurvivorNamesTheDeadAndIsNotCutOff)
 {
     add("b", SL_STATUS_DEAD);
-    add_trouble("alone");
+    add_alarm("alone");
     EXPECT_EQ(judge(), "bad: <b> is dead.");
     ASSERT_EQ(texts_.size(), 2u);
     EXPECT_EQ(texts_[1], "alone");
@@ -169,7 +169,7 @@ TEST_F(Problems, ASilentPathIsNamedUnlessItsWholePlaneIsDown)
     add("b", SL_STATUS_ALIVE).paths[1] = SL_PATH_DOWN;
     EXPECT_EQ(judge(), "warn: All 2 members are alive.");
     EXPECT_EQ(texts_, Texts{"<b> does not answer in plane b"});
-    add_trouble("plane-down", "b");
+    add_alarm("plane-down", "b");
     judge();
     EXPECT_EQ(texts_, Texts{"plane-down"});
 }

@@ -131,14 +131,14 @@ TEST_F(Doctor, ASeedWithoutAnAddressIsNamed)
 TEST_F(Doctor, WhatTheNodeReportsComesWorstFirst)
 {
     d_->has = SL_HAS_NODE | SL_HAS_OPTIONS;
-    d_->info.trouble_count = 2;
+    d_->info.alarm_count = 2;
     for (const char *kind : {"seed", "link"}) {
-        struct sl_trouble *t = &d_->info.troubles[kind == std::string("link")];
+        struct sl_alarm *t = &d_->info.alarms[kind == std::string("link")];
         snprintf(t->kind, sizeof(t->kind), "%s", kind);
         snprintf(t->text, sizeof(t->text), "it is bad");
         snprintf(t->advice, sizeof(t->advice), "do it");
     }
-    EXPECT_EQ(findings("troubles"),
+    EXPECT_EQ(findings("alarms"),
               "error: link: it is bad; do it\nwarning: seed: it is bad; do it\n");
     d_->indirect = 2;
     snprintf(d_->indirect_names, sizeof(d_->indirect_names), "a (10.0.0.3)");
@@ -166,15 +166,15 @@ TEST_F(Doctor, ANodeWithoutSeedsIsAFindingUntilOthersHaveJoinedIt)
     EXPECT_EQ(findings("seeds"), "");
 }
 
-TEST_F(Doctor, TheLongestTroubleKeepsItsAdvice)
+TEST_F(Doctor, TheLongestAlarmKeepsItsAdvice)
 {
     d_->has = SL_HAS_NODE;
-    d_->info.trouble_count = 1;
-    struct sl_trouble *t = &d_->info.troubles[0];
+    d_->info.alarm_count = 1;
+    struct sl_alarm *t = &d_->info.alarms[0];
     memset(t->kind, 'k', sizeof(t->kind) - 1);
     memset(t->text, 't', sizeof(t->text) - 1);
     memset(t->advice, 'a', sizeof(t->advice) - 1);
-    expect("troubles", std::string("; ") + t->advice + "\n");
+    expect("alarms", std::string("; ") + t->advice + "\n");
 }
 
 TEST_F(Doctor, FindingsWithoutRoomAreCounted)
@@ -220,14 +220,14 @@ TEST_F(DoctorCommand, AWrongConfigurationIsTheFirstFinding)
 
 TEST_F(DoctorCommand, AsksTheNodeAndSaysWhatWasFoundAsJson)
 {
-    fake_.troubles = {{0, "link", "", "the link is down", "see the cable"}};
+    fake_.alarms = {{0, "link", "", "the link is down", "see the cable"}};
     serve();
     EXPECT_EQ(run({"doctor", "--json", "--config", configuration()}), 1) << err_;
     cli_test::Json whole = cli_test::parse(out_);
     EXPECT_TRUE(json_is_true(json_object_get(whole.get(), "node")));
     const json_t *first = json_array_get(json_object_get(whole.get(), "findings"), 0);
     EXPECT_EQ(cli_test::text_of(first, "level"), "error");
-    EXPECT_EQ(cli_test::text_of(first, "check"), "troubles");
+    EXPECT_EQ(cli_test::text_of(first, "check"), "alarms");
     EXPECT_EQ(cli_test::text_of(first, "text"), "link: the link is down; see the cable");
 }
 

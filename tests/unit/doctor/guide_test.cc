@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// starling-troubles(7) has a paragraph for everything that a node or `starling doctor` can report.
+// starling-alarms(7) has a paragraph for everything that a node or `starling doctor` can report.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -9,7 +9,7 @@
 
 #include "dataplane/config/option_table.h"
 #include "dataplane/doctor/doctor.h"
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 #include "lib/api/engine_event.h"
 #include "tests/unit/test_paths.h"
 
@@ -27,7 +27,7 @@ class Guide : public ::testing::Test
     // Paragraphs of a section begin with: .TP, then .BR name " (level)" or .B name.
     static std::map<std::string, Paragraph> section(const std::string &name)
     {
-        std::ifstream page(SL_SOURCE_ROOT "/dataplane/monitor/starling-troubles.7");
+        std::ifstream page(SL_SOURCE_ROOT "/dataplane/monitor/starling-alarms.7");
         std::map<std::string, Paragraph> all;
         std::string line, current;
         std::smatch found;
@@ -49,7 +49,7 @@ class Guide : public ::testing::Test
     // Takes the paragraph away, so that what is left in the end is about nothing.
     static Paragraph take(std::map<std::string, Paragraph> &all, const std::string &name)
     {
-        EXPECT_EQ(all.count(name), 1u) << "starling-troubles.7 has no paragraph about " << name;
+        EXPECT_EQ(all.count(name), 1u) << "starling-alarms.7 has no paragraph about " << name;
         Paragraph one = all[name];
         EXPECT_GT(one.text.size(), 20u) << name;
         all.erase(name);
@@ -58,7 +58,7 @@ class Guide : public ::testing::Test
     static void expect_empty(const std::map<std::string, Paragraph> &all)
     {
         for (const auto &one : all)
-            ADD_FAILURE() << "starling-troubles.7 describes " << one.first << ", which is gone";
+            ADD_FAILURE() << "starling-alarms.7 describes " << one.first << ", which is gone";
     }
     // Takes the paragraphs of all codes of an enum, which its header names like SL_EXIT_DONE = 0.
     static void take_exit_codes(const std::string &name, const char *header, const char *prefix)
@@ -84,12 +84,12 @@ class Guide : public ::testing::Test
     }
 };
 
-TEST_F(Guide, HasEachTroubleAndHowBadItIs)
+TEST_F(Guide, HasEachAlarmAndHowBadItIs)
 {
-    auto all = section("TROUBLES");
-    for (int kind = 0; kind < SL_TROUBLE_KINDS; kind++) {
-        const char *name = sl_trouble_name((enum sl_trouble_kind)kind);
-        EXPECT_EQ(take(all, name).level, sl_log_level_name(sl_trouble_level(name))) << name;
+    auto all = section("ALARMS");
+    for (int kind = 0; kind < SL_ALARM_KINDS; kind++) {
+        const char *name = sl_alarm_name((enum sl_alarm_kind)kind);
+        EXPECT_EQ(take(all, name).level, sl_log_level_name(sl_alarm_level(name))) << name;
     }
     expect_empty(all);
 }
@@ -133,7 +133,7 @@ TEST_F(Guide, HasEachExitCode)
 
 TEST_F(Guide, NamesNoKeyThatTheConfigurationLacks)
 {
-    std::ifstream page(SL_SOURCE_ROOT "/dataplane/monitor/starling-troubles.7");
+    std::ifstream page(SL_SOURCE_ROOT "/dataplane/monitor/starling-alarms.7");
     const std::regex word("([a-z]+)\\.([a-z_]+)");
     std::string line;
     int keys = 0;

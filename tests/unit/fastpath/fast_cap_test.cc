@@ -134,7 +134,7 @@ TEST_F(FastTest, EachMemberGetsTwoAnswersToThePingsThatWaitedDuringALongPause)
     now += 2 * SECOND;
     EXPECT_EQ(answers(A, 1), 2u);
     EXPECT_EQ(answers(B, 2), 2u);
-    EXPECT_EQ(counters.drops[SL_DROP_BYTE_CAP], 0u) << "that would be a trouble";
+    EXPECT_EQ(counters.drops[SL_DROP_BYTE_CAP], 0u) << "that would be an alarm";
     EXPECT_EQ(counters.drops[SL_DROP_PING_SURPLUS], 8u);
     now += SECOND / 50;
     EXPECT_EQ(answers(A, 1), 6u) << "the queue is empty by now";

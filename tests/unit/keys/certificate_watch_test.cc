@@ -16,31 +16,31 @@ class CertificateWatch : public CapturedLog
         own_.has_authority = true;
         own_.certificate.until_s = UNTIL_S;
     }
-    std::string trouble_at(uint64_t now_s)
+    std::string alarm_at(uint64_t now_s)
     {
-        sl_troubles_turn(&t_, now_ns_ += S, now_s * S);
+        sl_alarms_turn(&t_, now_ns_ += S, now_s * S);
         sl_certificate_watch_poll(&t_, &own_);
         return t_.count == 0 ? "" : t_.list[0].shown.text;
     }
 
     uint64_t now_ns_ = S;
     sl_credentials own_ = {};
-    sl_troubles t_ = {};
+    sl_alarms t_ = {};
 };
 
 TEST_F(CertificateWatch, WarnsAMonthBeforeTheEndAndAfterIt)
 {
-    EXPECT_EQ(trouble_at(UNTIL_S - 30 * DAY_S), "");
-    EXPECT_EQ(trouble_at(UNTIL_S - 30 * DAY_S + 1), "this node's certificate ends within 30 days");
-    EXPECT_EQ(trouble_at(UNTIL_S - 1), "this node's certificate ends within 1 day");
-    EXPECT_EQ(trouble_at(UNTIL_S + 1), "this node's certificate has ended");
-    EXPECT_EQ(trouble_at(UNTIL_S - 31 * DAY_S), "") << "the clock was wrong";
+    EXPECT_EQ(alarm_at(UNTIL_S - 30 * DAY_S), "");
+    EXPECT_EQ(alarm_at(UNTIL_S - 30 * DAY_S + 1), "this node's certificate ends within 30 days");
+    EXPECT_EQ(alarm_at(UNTIL_S - 1), "this node's certificate ends within 1 day");
+    EXPECT_EQ(alarm_at(UNTIL_S + 1), "this node's certificate has ended");
+    EXPECT_EQ(alarm_at(UNTIL_S - 31 * DAY_S), "") << "the clock was wrong";
 }
 
 TEST_F(CertificateWatch, SaysNothingWithoutAnAuthority)
 {
     own_.has_authority = false;
-    EXPECT_EQ(trouble_at(UNTIL_S + 1), "");
+    EXPECT_EQ(alarm_at(UNTIL_S + 1), "");
     sl_certificate_watch_poll(&t_, nullptr);
     EXPECT_EQ(t_.count, 0u);
 }

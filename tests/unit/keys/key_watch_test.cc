@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Troubles with keys: frames that are refused because of their seal.
+// Alarms with keys: frames that are refused because of their seal.
 
 #include "dataplane/monitor/drop_watch.h"
 #include "tests/unit/captured_log.h"
@@ -20,7 +20,7 @@ class KeyWatch : public CapturedLog
     {
         drops_[reason]++;
         now_ns_ += S;
-        sl_troubles_turn(&t_, now_ns_, TODAY + now_ns_);
+        sl_alarms_turn(&t_, now_ns_, TODAY + now_ns_);
         sl_drop_watch_look(&d_, &t_, drops_, now_ns_);
     }
     std::string advice() const
@@ -29,16 +29,16 @@ class KeyWatch : public CapturedLog
     }
 
     uint64_t now_ns_ = S, drops_[SL_DROP_COUNT] = {};
-    struct sl_troubles t_ = {};
+    struct sl_alarms t_ = {};
     struct sl_drop_watch d_ = {};
 };
 
-TEST_F(KeyWatch, FramesInTheClearAndUnderUnknownKeysAreTroublesAtOnce)
+TEST_F(KeyWatch, FramesInTheClearAndUnderUnknownKeysAreAlarmsAtOnce)
 {
     drop(SL_DROP_NOT_SEALED);
-    EXPECT_TRUE(sl_troubles_has(&t_, SL_TROUBLE_NOT_SEALED));
+    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_NOT_SEALED));
     drop(SL_DROP_KEY_UNKNOWN);
-    EXPECT_TRUE(sl_troubles_has(&t_, SL_TROUBLE_KEY_UNKNOWN));
+    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_KEY_UNKNOWN));
 }
 
 TEST_F(KeyWatch, FramesUnderManyUnknownKeysNameOneKeyAndSender)
@@ -61,13 +61,13 @@ TEST_F(KeyWatch, FramesUnderManyUnknownKeysNameOneKeyAndSender)
         "frames come in under a key that this node does not have (key 52e2, from 192.0.2.7:7947)");
 }
 
-TEST_F(KeyWatch, UnsignedClaimsAreATroubleOnlyOfANodeThatKnowsNobody)
+TEST_F(KeyWatch, UnsignedClaimsAreAnAlarmOnlyOfANodeThatKnowsNobody)
 {
     drop(SL_DROP_UNPROVEN_CLAIM);
-    EXPECT_FALSE(sl_troubles_has(&t_, SL_TROUBLE_NOT_SIGNED));
+    EXPECT_FALSE(sl_alarms_has(&t_, SL_ALARM_NOT_SIGNED));
     d_.is_alone = true;
     drop(SL_DROP_UNPROVEN_CLAIM);
-    EXPECT_TRUE(sl_troubles_has(&t_, SL_TROUBLE_NOT_SIGNED));
+    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_NOT_SIGNED));
 }
 
 TEST_F(KeyWatch, ANodeInTheClearIsToldToSealItsFrames)
@@ -77,12 +77,12 @@ TEST_F(KeyWatch, ANodeInTheClearIsToldToSealItsFrames)
     EXPECT_NE(advice().find("security.mode = sealed"), std::string::npos) << advice();
 }
 
-TEST_F(KeyWatch, OneDamagedFrameIsNoTroubleButManyAre)
+TEST_F(KeyWatch, OneDamagedFrameIsNoAlarmButManyAre)
 {
     drop(SL_DROP_FORGED);
     EXPECT_EQ(t_.count, 0u);
     drop(SL_DROP_FORGED);
-    EXPECT_TRUE(sl_troubles_has(&t_, SL_TROUBLE_FORGED));
+    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_FORGED));
 }
 
 } // namespace

@@ -19,12 +19,12 @@ class SigningWatch : public CapturedLog
         survey_.member_count = 5;
         strcpy(survey_.unsigned_name, "n4");
     }
-    // Returns the trouble's advice after this number of seconds; "" if there is none.
+    // Returns the alarm's advice after this number of seconds; "" if there is none.
     std::string advice_after(uint64_t seconds, uint32_t unsigned_count)
     {
         survey_.unsigned_count = unsigned_count;
         now_ns_ += seconds * S;
-        sl_troubles_turn(&t_, now_ns_, now_ns_);
+        sl_alarms_turn(&t_, now_ns_, now_ns_);
         lasts_ = sl_signing_watch_look(&w_, &t_, &survey_, LASTS_NS);
         return t_.count == 0 ? "" : t_.list[0].shown.advice;
     }
@@ -33,7 +33,7 @@ class SigningWatch : public CapturedLog
     bool lasts_ = false;
     sl_signing_survey survey_ = {};
     sl_signing_watch w_ = {};
-    sl_troubles t_ = {};
+    sl_alarms t_ = {};
 };
 
 TEST_F(SigningWatch, NamesWhoDoesNotSignAndAdvisesTheNextStepOnceAllHaveForAWhile)

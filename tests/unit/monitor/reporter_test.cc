@@ -145,7 +145,7 @@ TEST_F(Reporter, EventsThatCameTooFastAreCounted)
     EXPECT_NE(turn(13 * S)[0].find("90 events came too fast"), std::string::npos);
 }
 
-TEST_F(Reporter, NameConflictIsATroubleUntilItHasNotBeenMetForAMinute)
+TEST_F(Reporter, NameConflictIsAnAlarmUntilItHasNotBeenMetForAMinute)
 {
     const uint8_t address[4] = {10, 0, 0, 9};
     endpoint_ = sl_endpoint_v4(address, 7947);
@@ -153,16 +153,16 @@ TEST_F(Reporter, NameConflictIsATroubleUntilItHasNotBeenMetForAMinute)
     EXPECT_EQ(turn(11 * S), Lines{"error starlingd: name-conflict: another node uses this node's "
                                   "name at 10.0.0.9:7947; give one of the two a name of its own "
                                   "(node.name)"});
-    EXPECT_TRUE(sl_troubles_has(&r_.troubles, SL_TROUBLE_NAME_CONFLICT));
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_NAME_CONFLICT));
     turn(71 * S);
-    EXPECT_FALSE(sl_troubles_has(&r_.troubles, SL_TROUBLE_NAME_CONFLICT));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_NAME_CONFLICT));
 }
 
-TEST_F(Reporter, ZoneOutOfReachIsATroubleUntilItAnswers)
+TEST_F(Reporter, ZoneOutOfReachIsAnAlarmUntilItAnswers)
 {
     event(SL_EVENT_ZONE_UNREACHABLE, "west");
     turn(11 * S);
-    EXPECT_TRUE(sl_troubles_has(&r_.troubles, SL_TROUBLE_ZONE));
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_ZONE));
     event(SL_EVENT_ZONE_REACHABLE, "west");
     EXPECT_EQ(turn(13 * S),
               Lines{"notice starlingd: over (zone-unreachable): nobody in zone 'west' answers"});
@@ -181,15 +181,15 @@ TEST_F(Reporter, FirstFrameDroppedOfAReasonIsALineAndTheRestACountAMinute)
     EXPECT_TRUE(turn(200 * S).empty());
 }
 
-TEST_F(Reporter, FramesOfAnotherClusterAreATrouble)
+TEST_F(Reporter, FramesOfAnotherClusterAreAnAlarm)
 {
     fake_.next_stats.counters.drops[SL_DROP_CLUSTER_OTHER] = 1;
     turn(11 * S);
-    EXPECT_TRUE(sl_troubles_has(&r_.troubles, SL_TROUBLE_OTHER_CLUSTER));
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_OTHER_CLUSTER));
     turn(70 * S);
-    EXPECT_TRUE(sl_troubles_has(&r_.troubles, SL_TROUBLE_OTHER_CLUSTER));
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_OTHER_CLUSTER));
     turn(72 * S);
-    EXPECT_FALSE(sl_troubles_has(&r_.troubles, SL_TROUBLE_OTHER_CLUSTER));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_OTHER_CLUSTER));
 }
 
 /* Somebody must find that node, and many may be set up wrongly. */
@@ -200,7 +200,7 @@ TEST_F(Reporter, ARefusedSenderIsNamedAndNoOtherBeforeItHasBeenSilentForAMinute)
     auto text_at = [&](uint64_t ns) {
         refused++;
         turn(ns);
-        return std::string(r_.troubles.count > 0 ? r_.troubles.list[0].shown.text : "");
+        return std::string(r_.alarms.count > 0 ? r_.alarms.list[0].shown.text : "");
     };
     fake_.refused[SL_DROP_KEY_UNKNOWN] = sl_endpoint_v4(first, 7947);
     EXPECT_NE(text_at(11 * S).find("(from 10.0.0.8:7947)"), std::string::npos);
@@ -252,22 +252,22 @@ TEST_F(Reporter, RivalOfAnotherHostsAddressIsALineThatOfTheOwnIsThePortsToTell)
     EXPECT_TRUE(turn(13 * S).empty());
 }
 
-TEST_F(Reporter, PathThatSwallowsLongFramesIsATroubleOfItsZoneUntilTheyPass)
+TEST_F(Reporter, PathThatSwallowsLongFramesIsAnAlarmOfItsZoneUntilTheyPass)
 {
     event(SL_EVENT_PATH_SHORT, "west");
     event(SL_EVENT_PATH_SHORT, "");
     turn(11 * S);
-    ASSERT_EQ(r_.troubles.count, 2u);
-    EXPECT_STREQ(r_.troubles.list[0].shown.text, "long frames to zone 'west' are lost on the way, "
-                                                 "so only short ones are sent there");
-    EXPECT_STREQ(r_.troubles.list[1].shown.subject, "default");
+    ASSERT_EQ(r_.alarms.count, 2u);
+    EXPECT_STREQ(r_.alarms.list[0].shown.text, "long frames to zone 'west' are lost on the way, "
+                                               "so only short ones are sent there");
+    EXPECT_STREQ(r_.alarms.list[1].shown.subject, "default");
     event(SL_EVENT_PATH_LONG, "west");
     turn(13 * S);
-    ASSERT_EQ(r_.troubles.count, 1u);
-    EXPECT_STREQ(r_.troubles.list[0].shown.subject, "default");
+    ASSERT_EQ(r_.alarms.count, 1u);
+    EXPECT_STREQ(r_.alarms.list[0].shown.subject, "default");
 }
 
-TEST_F(Reporter, FullTableIsATroubleWithWhatToDo)
+TEST_F(Reporter, FullTableIsAnAlarmWithWhatToDo)
 {
     fake_.next_stats.counters.drops[SL_DROP_MEMBERS_FULL] = 1;
     event(SL_EVENT_MEMBERS_FULL, "me");
@@ -275,7 +275,7 @@ TEST_F(Reporter, FullTableIsATroubleWithWhatToDo)
               "error starlingd: table-full: the member table is full, new members are refused; "
               "raise protocol.max_members on all nodes, and restart them one by one");
     turn(72 * S);
-    EXPECT_FALSE(sl_troubles_has(&r_.troubles, SL_TROUBLE_TABLE_FULL));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_TABLE_FULL));
 }
 
 TEST_F(Reporter, AFewRecordsOfJoinersWhoseClaimIsOnTheWayAreNoNotice)
@@ -306,7 +306,7 @@ TEST_F(Reporter, WhatBecameWrongAtTheEndIsSaidToo)
     EXPECT_NE(said[0].find("frames are lost in this node"), std::string::npos) << said[0];
 }
 
-TEST_F(Reporter, ATwinThatGoesOnSendingIsATroubleALateFrameOfAnEarlierStartIsNot)
+TEST_F(Reporter, ATwinThatGoesOnSendingIsAnAlarmALateFrameOfAnEarlierStartIsNot)
 {
     uint64_t *drops = fake_.next_stats.counters.drops;
     drops[SL_DROP_DUPLICATE_NODE] = 1;
@@ -320,32 +320,32 @@ TEST_F(Reporter, ATwinThatGoesOnSendingIsATroubleALateFrameOfAnEarlierStartIsNot
                     "from this node's own address; a cloned machine? give one of the two an "
                     "address, a MAC address and a node.name of its own"});
     turn(75 * S);
-    EXPECT_FALSE(sl_troubles_has(&r_.troubles, SL_TROUBLE_ADDRESS_CONFLICT));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_ADDRESS_CONFLICT));
 }
 
-TEST_F(Reporter, RecordThatIsFreeAMomentLaterIsNoTrouble)
+TEST_F(Reporter, RecordThatIsFreeAMomentLaterIsNoAlarm)
 {
     uint64_t *drops = fake_.next_stats.counters.drops;
     drops[SL_DROP_MEMBER_RECORDS_FULL] = 2;
     turn(11 * S);
-    EXPECT_FALSE(sl_troubles_has(&r_.troubles, SL_TROUBLE_TABLE_FULL));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_TABLE_FULL));
     drops[SL_DROP_MEMBER_RECORDS_FULL] = 3;
     turn(12 * S);
-    EXPECT_TRUE(sl_troubles_has(&r_.troubles, SL_TROUBLE_TABLE_FULL));
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_TABLE_FULL));
 }
 
-TEST_F(Reporter, ClockThatIsDecadesOffIsATroubleUntilItIsSet)
+TEST_F(Reporter, ClockThatIsDecadesOffIsAnAlarmUntilItIsSet)
 {
     for (uint64_t now_s : {(uint64_t)0, (uint64_t)SL_GENERATION_EPOCH_S - 1,
                            (uint64_t)SL_GENERATION_START_MAX + 1}) {
         sl_reporter_poll(&r_, 11 * S, now_s * S);
-        EXPECT_TRUE(sl_troubles_has(&r_.troubles, SL_TROUBLE_CLOCK)) << now_s;
+        EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_CLOCK)) << now_s;
         sl_reporter_poll(&r_, 11 * S, TODAY);
-        EXPECT_FALSE(sl_troubles_has(&r_.troubles, SL_TROUBLE_CLOCK)) << now_s;
+        EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_CLOCK)) << now_s;
     }
 }
 
-TEST_F(Reporter, ALongGapBetweenChangesIsATroubleUntilItHasBeenShortForAWhile)
+TEST_F(Reporter, ALongGapBetweenChangesIsAnAlarmUntilItHasBeenShortForAWhile)
 {
     fake_.next_stats.engine.state_gap_ns = S / 2;
     EXPECT_TRUE(turn(11 * S).empty());
@@ -358,9 +358,9 @@ TEST_F(Reporter, ALongGapBetweenChangesIsATroubleUntilItHasBeenShortForAWhile)
               std::string::npos);
     fake_.next_stats.engine.state_gap_ns = 0;
     turn(15 * S);
-    EXPECT_TRUE(sl_troubles_has(&r_.troubles, SL_TROUBLE_STATE_RATE));
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_STATE_RATE));
     turn(25 * S);
-    EXPECT_FALSE(sl_troubles_has(&r_.troubles, SL_TROUBLE_STATE_RATE));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_STATE_RATE));
 }
 
 TEST_F(Reporter, NodeThatLosesAllOthersSaysSoUntilOneAnswers)
@@ -386,10 +386,10 @@ TEST_F(Reporter, NodeThatNobodyAnswersIsAloneBeforeAnyIsDeclaredDead)
     fake_.add_member("other", SL_ALIVE);
     fake_.next_stats.engine.cut_off = 1;
     turn(11 * S);
-    EXPECT_TRUE(sl_troubles_has(&r_.troubles, SL_TROUBLE_ALONE));
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_ALONE));
     fake_.next_stats.engine.cut_off = 0;
     turn(12 * S);
-    EXPECT_FALSE(sl_troubles_has(&r_.troubles, SL_TROUBLE_ALONE));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_ALONE));
 }
 
 TEST_F(Reporter, NodeThatNobodyAnswersNeedsNoHigherByteCap)
@@ -399,25 +399,25 @@ TEST_F(Reporter, NodeThatNobodyAnswersNeedsNoHigherByteCap)
     fake_.add_member("other", SL_ALIVE);
     drops[SL_DROP_BYTE_CAP] = 1;
     turn(11 * S);
-    EXPECT_TRUE(sl_troubles_has(&r_.troubles, SL_TROUBLE_BYTE_CAP));
+    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_BYTE_CAP));
     fake_.next_stats.engine.cut_off = 1;
     drops[SL_DROP_BYTE_CAP] = 2;
     turn(12 * S);
-    EXPECT_FALSE(sl_troubles_has(&r_.troubles, SL_TROUBLE_BYTE_CAP));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_BYTE_CAP));
 }
 
 TEST_F(Reporter, NodeThatWakesFromAPauseNeedsNoHigherByteCapUnlessTheDropsGoOn)
 {
-    const auto is_trouble_after_drop = [&](uint64_t now_ns) {
+    const auto is_alarm_after_drop = [&](uint64_t now_ns) {
         fake_.next_stats.counters.drops[SL_DROP_BYTE_CAP]++;
         turn(now_ns);
-        return sl_troubles_has(&r_.troubles, SL_TROUBLE_BYTE_CAP);
+        return sl_alarms_has(&r_.alarms, SL_ALARM_BYTE_CAP);
     };
     turn(11 * S);
-    EXPECT_FALSE(is_trouble_after_drop(21 * S));
-    EXPECT_FALSE(is_trouble_after_drop(22 * S));
-    EXPECT_FALSE(is_trouble_after_drop(23 * S));
-    EXPECT_TRUE(is_trouble_after_drop(24 * S));
+    EXPECT_FALSE(is_alarm_after_drop(21 * S));
+    EXPECT_FALSE(is_alarm_after_drop(22 * S));
+    EXPECT_FALSE(is_alarm_after_drop(23 * S));
+    EXPECT_TRUE(is_alarm_after_drop(24 * S));
 }
 
 TEST_F(Reporter, RevokedNodeIsNotSentToItsFirewall)
@@ -426,7 +426,7 @@ TEST_F(Reporter, RevokedNodeIsNotSentToItsFirewall)
     fake_.add_member("other", SL_DEAD);
     fake_.members[0].revoked = true;
     turn(11 * S);
-    EXPECT_FALSE(sl_troubles_has(&r_.troubles, SL_TROUBLE_ALONE));
+    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_ALONE));
 }
 
 TEST_F(Reporter, NodeKnowsNobodyBeforeItHasJoined)

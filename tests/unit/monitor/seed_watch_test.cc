@@ -35,17 +35,17 @@ class SeedWatch : public CapturedLog
     }
     void look(enum sl_phase phase, uint64_t now_ns, uint32_t count = 1)
     {
-        sl_troubles_turn(&troubles_, now_ns, now_ns);
-        sl_seed_watch_poll(&watch_, &troubles_, phase, &seed_, count, now_ns);
+        sl_alarms_turn(&alarms_, now_ns, now_ns);
+        sl_seed_watch_poll(&watch_, &alarms_, phase, &seed_, count, now_ns);
     }
-    // The trouble reported for the seed once the patience is over.
+    // The alarm reported for the seed once the patience is over.
     std::string reason()
     {
         look(SL_PHASE_JOINING, S);
-        EXPECT_EQ(troubles_.count, 0u);
+        EXPECT_EQ(alarms_.count, 0u);
         look(SL_PHASE_JOINING, S + SL_SEED_WATCH_PATIENCE_NS);
-        EXPECT_TRUE(sl_troubles_has(&troubles_, SL_TROUBLE_JOINING));
-        return troubles_.count == 2 ? troubles_.list[1].shown.text : "";
+        EXPECT_TRUE(sl_alarms_has(&alarms_, SL_ALARM_JOINING));
+        return alarms_.count == 2 ? alarms_.list[1].shown.text : "";
     }
     void found(struct sl_endpoint endpoint)
     {
@@ -55,7 +55,7 @@ class SeedWatch : public CapturedLog
 
     std::unique_ptr<sl_options> options_ = std::make_unique<sl_options>();
     struct sl_seed_watch watch_ = {};
-    struct sl_troubles troubles_ = {};
+    struct sl_alarms alarms_ = {};
     struct sl_seed_state seed_ = {};
 };
 
@@ -63,7 +63,7 @@ TEST_F(SeedWatch, SilentSeedIsNamedWithItsAddress)
 {
     found(v4(10, 0, 0, 9));
     EXPECT_EQ(reason(), "'s' does not answer at 10.0.0.9:7947");
-    EXPECT_NE(std::string(troubles_.list[1].shown.advice).find("cluster.name = lab"),
+    EXPECT_NE(std::string(alarms_.list[1].shown.advice).find("cluster.name = lab"),
               std::string::npos);
 }
 
@@ -74,7 +74,7 @@ TEST_F(SeedWatch, SeedThatLeadsBackIsNamedAndOneOfSeveralAddressesIsOnlySuspecte
     EXPECT_EQ(reason(), "'s' leads to this node itself: its own frames come back");
     found(v4(10, 0, 0, 8));
     look(SL_PHASE_JOINING, 9 * S);
-    EXPECT_STREQ(troubles_.list[1].shown.text,
+    EXPECT_STREQ(alarms_.list[1].shown.text,
                  "'s' does not answer at 10.0.0.8:7947, or leads to this node itself");
 }
 
@@ -82,17 +82,17 @@ TEST_F(SeedWatch, SeedsAreNotBlamedForALinkThatIsDownOrANameThatIsTaken)
 {
     found(v4(10, 0, 0, 9));
     uint64_t ns = S;
-    for (auto kind : {SL_TROUBLE_LINK, SL_TROUBLE_NAME_CONFLICT, SL_TROUBLE_REVOKED}) {
-        sl_troubles_raise(&troubles_, kind, "", 0, "do", "it is so");
+    for (auto kind : {SL_ALARM_LINK, SL_ALARM_NAME_CONFLICT, SL_ALARM_REVOKED}) {
+        sl_alarms_raise(&alarms_, kind, "", 0, "do", "it is so");
         for (int i = 0; i < 9; i++, ns += S)
             look(SL_PHASE_JOINING, ns);
-        EXPECT_EQ(troubles_.count, 1u);
-        sl_troubles_clear(&troubles_, kind, "");
+        EXPECT_EQ(alarms_.count, 1u);
+        sl_alarms_clear(&alarms_, kind, "");
         look(SL_PHASE_JOINING, ns);
-        EXPECT_EQ(troubles_.count, 0u) << "patience begins anew";
+        EXPECT_EQ(alarms_.count, 0u) << "patience begins anew";
     }
     look(SL_PHASE_JOINING, ns + SL_SEED_WATCH_PATIENCE_NS);
-    EXPECT_TRUE(sl_troubles_has(&troubles_, SL_TROUBLE_JOINING));
+    EXPECT_TRUE(sl_alarms_has(&alarms_, SL_ALARM_JOINING));
 }
 
 TEST_F(SeedWatch, NameThatFailsIsSaidAtOnceAndOncePerChangeByMembersToo)
@@ -101,7 +101,7 @@ TEST_F(SeedWatch, NameThatFailsIsSaidAtOnceAndOncePerChangeByMembersToo)
     seed_.error = EAI_NONAME;
     for (uint64_t ns = S; ns < 4 * S; ns += S)
         look(SL_PHASE_MEMBER, ns);
-    ASSERT_EQ(troubles_.count, 1u);
+    ASSERT_EQ(alarms_.count, 1u);
     EXPECT_EQ(lines(), std::vector<std::string>{
                            "warning starlingd: seed: " + text +
                            "; correct [join] seeds or the DNS; this node keeps trying"});
@@ -109,7 +109,7 @@ TEST_F(SeedWatch, NameThatFailsIsSaidAtOnceAndOncePerChangeByMembersToo)
     found(v4(10, 0, 0, 9));
     look(SL_PHASE_MEMBER, 9 * S);
     EXPECT_EQ(lines(), std::vector<std::string>{"notice starlingd: over (seed): " + text});
-    EXPECT_EQ(troubles_.count, 0u);
+    EXPECT_EQ(alarms_.count, 0u);
 }
 
 TEST_F(SeedWatch, NameThatFailsAgainKeepsItsAddresses)
@@ -117,8 +117,8 @@ TEST_F(SeedWatch, NameThatFailsAgainKeepsItsAddresses)
     found(v4(10, 0, 0, 9));
     seed_.error = EAI_AGAIN;
     look(SL_PHASE_MEMBER, S);
-    ASSERT_EQ(troubles_.count, 1u);
-    EXPECT_NE(std::string(troubles_.list[0].shown.text).find("its former addresses are kept"),
+    ASSERT_EQ(alarms_.count, 1u);
+    EXPECT_NE(std::string(alarms_.list[0].shown.text).find("its former addresses are kept"),
               std::string::npos);
     EXPECT_EQ(sl_seed_verdict(options_.get(), &seed_).state, SL_NODE_SEED_ASKED);
 }
@@ -156,7 +156,7 @@ TEST_F(SeedWatch, SeedInAnotherNetworkNeedsAGateway)
     EXPECT_EQ(reason(), "'s' is in another network (10.0.9.9:7947); no gateway is set");
     options_->v4.has_gateway = true;
     look(SL_PHASE_JOINING, 9 * S);
-    EXPECT_STREQ(troubles_.list[1].shown.text, "'s' does not answer at 10.0.9.9:7947");
+    EXPECT_STREQ(alarms_.list[1].shown.text, "'s' does not answer at 10.0.9.9:7947");
 }
 
 TEST_F(SeedWatch, OneAddressThatCanBeAskedIsEnough)
@@ -179,7 +179,7 @@ TEST_F(SeedWatch, AddressesThatAreAskedAreCountedAlsoThoseThatAreNotShown)
     EXPECT_STREQ(v.what, "");
 }
 
-TEST_F(SeedWatch, SeedThatIsOfNoUseIsLeftOutWithTheReasonOfItsTrouble)
+TEST_F(SeedWatch, SeedThatIsOfNoUseIsLeftOutWithTheReasonOfItsAlarm)
 {
     found(v4(10, 0, 0, 1));
     struct sl_seed_verdict v = sl_seed_verdict(options_.get(), &seed_);
@@ -193,15 +193,15 @@ TEST_F(SeedWatch, NameUnderWayIsNoReasonYet)
     seed_.looking_up = true;
     EXPECT_EQ(sl_seed_verdict(options_.get(), &seed_).state, SL_NODE_SEED_LOOKING_UP);
     look(SL_PHASE_MEMBER, S);
-    EXPECT_EQ(troubles_.count, 0u);
+    EXPECT_EQ(alarms_.count, 0u);
 }
 
-TEST_F(SeedWatch, MemberHasNoTroubleWithSeeds)
+TEST_F(SeedWatch, MemberHasNoAlarmWithSeeds)
 {
     found(v4(10, 0, 0, 9));
     reason();
     look(SL_PHASE_MEMBER, 9 * S);
-    EXPECT_EQ(troubles_.count, 0u);
+    EXPECT_EQ(alarms_.count, 0u);
 }
 
 TEST_F(SeedWatch, SeedThatHasBegunAClusterByItselfNamesTheOtherSeeds)
@@ -210,26 +210,26 @@ TEST_F(SeedWatch, SeedThatHasBegunAClusterByItselfNamesTheOtherSeeds)
     watch_.has_met_nobody = true;
     look(SL_PHASE_MEMBER, S);
     look(SL_PHASE_MEMBER, S + SL_SEED_WATCH_PATIENCE_NS);
-    ASSERT_EQ(troubles_.count, 1u);
-    EXPECT_STREQ(troubles_.list[0].shown.text, "'s' does not answer at 10.0.0.9:7947");
+    ASSERT_EQ(alarms_.count, 1u);
+    EXPECT_STREQ(alarms_.list[0].shown.text, "'s' does not answer at 10.0.0.9:7947");
     watch_.has_met_nobody = false;
     look(SL_PHASE_MEMBER, 9 * S);
-    EXPECT_EQ(troubles_.count, 0u);
+    EXPECT_EQ(alarms_.count, 0u);
 }
 
-TEST_F(SeedWatch, OwnAddressIsNoTroubleOfAMemberNorBesideOtherSeeds)
+TEST_F(SeedWatch, OwnAddressIsNoAlarmOfAMemberNorBesideOtherSeeds)
 {
     found(v4(10, 0, 0, 1));
     watch_.has_met_nobody = true;
     look(SL_PHASE_MEMBER, S);
     look(SL_PHASE_MEMBER, 9 * S);
-    EXPECT_EQ(troubles_.count, 0u);
+    EXPECT_EQ(alarms_.count, 0u);
     struct sl_seed_state both[2] = {seed_, seed_};
     both[1].text[0] = 't';
     both[1].found[0] = v4(10, 0, 0, 9);
-    sl_seed_watch_poll(&watch_, &troubles_, SL_PHASE_JOINING, both, 2, 10 * S);
-    ASSERT_EQ(troubles_.count, 2u);
-    EXPECT_STREQ(troubles_.list[1].shown.subject, "t");
+    sl_seed_watch_poll(&watch_, &alarms_, SL_PHASE_JOINING, both, 2, 10 * S);
+    ASSERT_EQ(alarms_.count, 2u);
+    EXPECT_STREQ(alarms_.list[1].shown.subject, "t");
 }
 
 TEST_F(SeedWatch, WhoIsAloneMissesItsSeedsIfItHasAny)
@@ -238,7 +238,7 @@ TEST_F(SeedWatch, WhoIsAloneMissesItsSeedsIfItHasAny)
     for (uint32_t seeds : {0u, 1u}) {
         look(SL_PHASE_ALONE, S, seeds);
         look(SL_PHASE_ALONE, S + SL_SEED_WATCH_PATIENCE_NS, seeds);
-        EXPECT_EQ(sl_troubles_has(&troubles_, SL_TROUBLE_JOINING), seeds > 0) << seeds;
+        EXPECT_EQ(sl_alarms_has(&alarms_, SL_ALARM_JOINING), seeds > 0) << seeds;
     }
 }
 
@@ -248,8 +248,8 @@ TEST_F(SeedWatch, SeedThatWasReplacedIsForgotten)
     reason();
     snprintf(seed_.text, sizeof(seed_.text), "t");
     look(SL_PHASE_JOINING, 9 * S);
-    ASSERT_EQ(troubles_.count, 2u);
-    EXPECT_STREQ(troubles_.list[1].shown.subject, "t");
+    ASSERT_EQ(alarms_.count, 2u);
+    EXPECT_STREQ(alarms_.list[1].shown.subject, "t");
 }
 
 } // namespace

@@ -80,15 +80,15 @@ TEST_F(ServiceReport, ANodeThatLeavesIsNeverReady)
     EXPECT_EQ(turn(100 * S + 2 * SL_SERVICE_REPORT_PATIENCE_NS).substr(0, 7), "STATUS=");
 }
 
-TEST_F(ServiceReport, TheStatusHasTheFirstTroubleAndNoLineBreak)
+TEST_F(ServiceReport, TheStatusHasTheFirstAlarmAndNoLineBreak)
 {
-    struct sl_trouble trouble = {};
-    snprintf(trouble.text, sizeof(trouble.text), "nobody in zone 'a\nb' answers");
-    fake_.troubles = {trouble};
-    EXPECT_NE(turn(100 * S).find("0 dead; 1 trouble: nobody in zone 'a?b' answers"),
+    struct sl_alarm alarm = {};
+    snprintf(alarm.text, sizeof(alarm.text), "nobody in zone 'a\nb' answers");
+    fake_.alarms = {alarm};
+    EXPECT_NE(turn(100 * S).find("0 dead; 1 alarm: nobody in zone 'a?b' answers"),
               std::string::npos);
-    fake_.troubles = {trouble, trouble};
-    EXPECT_NE(turn(101 * S).find("; 2 troubles, the first: nobody"), std::string::npos);
+    fake_.alarms = {alarm, alarm};
+    EXPECT_NE(turn(101 * S).find("; 2 alarms, the first: nobody"), std::string::npos);
 }
 
 TEST_F(ServiceReport, TheManagerHearsNoSignOfLifeWhileOneCoreStandsStill)

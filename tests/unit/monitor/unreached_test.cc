@@ -18,7 +18,7 @@ class UnreachedReporter : public Reporter
     }
     bool unreached()
     {
-        return sl_troubles_has(&r_.troubles, SL_TROUBLE_UNREACHED);
+        return sl_alarms_has(&r_.alarms, SL_ALARM_UNREACHED);
     }
     struct sl_node_stats &stats_ = fake_.next_stats;
 };

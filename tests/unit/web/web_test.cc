@@ -313,18 +313,18 @@ TEST_F(Web, MetricsStayReadableWithAnyName)
     EXPECT_NE(client.body.find(R"(name="a\"b\\c\nd")"), std::string::npos);
 }
 
-TEST_F(Web, MetricsHaveTroublesByKindAlsoThoseThatAreNot)
+TEST_F(Web, MetricsHaveAlarmsByKindAlsoThoseThatAreNot)
 {
-    struct sl_trouble trouble = {};
+    struct sl_alarm alarm = {};
     for (const char *kind : {"alone", "seed", "seed", "of-a-newer-node"}) {
-        snprintf(trouble.kind, sizeof(trouble.kind), "%s", kind);
-        fake_.troubles.push_back(trouble);
+        snprintf(alarm.kind, sizeof(alarm.kind), "%s", kind);
+        fake_.alarms.push_back(alarm);
     }
     serve();
     Client client(at_);
     EXPECT_EQ(client.get("/metrics"), 200);
     for (const char *line : {"alone\"} 1\n", "seed\"} 2\n", "link\"} 0\n", "other\"} 1\n"})
-        EXPECT_NE(client.body.find(std::string("\nstarling_troubles{kind=\"") + line),
+        EXPECT_NE(client.body.find(std::string("\nstarling_alarms{kind=\"") + line),
                   std::string::npos)
             << line;
 }

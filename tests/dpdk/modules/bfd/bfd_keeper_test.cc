@@ -275,13 +275,13 @@ TEST_F(BfdKeeper, RefusesWhatThePortCannotDo)
 }
 
 /* bfdd hands it over again and again, and may then want it no more. */
-TEST_F(BfdKeeper, RefusedSessionsAreATroubleAsLongAsBfddWantsThem)
+TEST_F(BfdKeeper, RefusedSessionsAreAnAlarmAsLongAsBfddWantsThem)
 {
     const uint32_t other = if_nametoindex("lo") + 1000;
-    auto troubles = std::make_unique<sl_troubles>();
+    auto alarms = std::make_unique<sl_alarms>();
     auto said = [&] {
-        sl_bfd_refusals_report(&keeper.refusals, &options, troubles.get());
-        return std::string(troubles->count == 1 ? troubles->list[0].shown.text : "");
+        sl_bfd_refusals_report(&keeper.refusals, &options, alarms.get());
+        return std::string(alarms->count == 1 ? alarms->list[0].shown.text : "");
     };
     EXPECT_EQ(said(), "");
     for (int i = 0; i < 2; i++) {

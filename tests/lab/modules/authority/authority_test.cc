@@ -104,8 +104,8 @@ TEST_F(Facts, InEtcdAreEnforcedByAllMembersUntilTheyAreTakenBack)
     decide("allow");
     EXPECT_TRUE(formed(cluster));
     for (const auto &node : cluster)
-        EXPECT_TRUE(await(node->name + " has no trouble left", [&] {
-            return node->ask({"info"})->out().find("trouble") == std::string::npos;
+        EXPECT_TRUE(await(node->name + " has no alarm left", [&] {
+            return node->ask({"info"})->out().find("alarm") == std::string::npos;
         }));
 }
 

@@ -200,8 +200,8 @@ TEST_F(Owners, ACandidateSaysWhatKeepsItFromAGroupUntilThatIsRepaired)
     add_node("udp", "interface = eth0\n");
     EXPECT_TRUE(node.suffers("gate"));
     net().bash("mkdir \"$RUN/n1.state\"");
-    for (const char *trouble : {"gate", "witness", "no-majority", "no-such-member"})
-        EXPECT_TRUE(node.recovers(trouble));
+    for (const char *alarm : {"gate", "witness", "no-majority", "no-such-member"})
+        EXPECT_TRUE(node.recovers(alarm));
     EXPECT_TRUE(serves(1));
     cluster[0]->process().signal(SIGTERM);
     cluster[0]->expect_clean_end();

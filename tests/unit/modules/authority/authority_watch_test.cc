@@ -19,48 +19,48 @@ class AuthorityWatch : public CapturedLog
     {
         node_.add_member("me", SL_ALIVE);
     }
-    bool has(enum sl_trouble_kind kind)
+    bool has(enum sl_alarm_kind kind)
     {
         now_ns_ += S;
-        sl_troubles_turn(&t_, now_ns_, now_ns_);
+        sl_alarms_turn(&t_, now_ns_, now_ns_);
         sl_authority_watch_poll(&t_, node_.node());
-        return sl_troubles_has(&t_, kind);
+        return sl_alarms_has(&t_, kind);
     }
 
     uint64_t now_ns_ = S;
     FakeNode node_;
-    struct sl_troubles t_ = {};
+    struct sl_alarms t_ = {};
 };
 
-TEST_F(AuthorityWatch, StaleFactsAreATroubleUntilSomebodyReachesTheStore)
+TEST_F(AuthorityWatch, StaleFactsAreAnAlarmUntilSomebodyReachesTheStore)
 {
     struct sl_authority_status &status = node_.authority.status;
-    EXPECT_FALSE(has(SL_TROUBLE_STALE));
+    EXPECT_FALSE(has(SL_ALARM_STALE));
     status.freshness = SL_STALE;
     status.proof_age_ns = UINT64_MAX;
-    EXPECT_FALSE(has(SL_TROUBLE_STALE)) << "it has just started";
+    EXPECT_FALSE(has(SL_ALARM_STALE)) << "it has just started";
     status.proof_age_ns = 61 * S;
-    EXPECT_TRUE(has(SL_TROUBLE_STALE));
+    EXPECT_TRUE(has(SL_ALARM_STALE));
     status.is_closed = true;
-    EXPECT_TRUE(has(SL_TROUBLE_STALE));
+    EXPECT_TRUE(has(SL_ALARM_STALE));
     EXPECT_NE(std::string(t_.list[0].shown.text).find("does not serve"), std::string::npos);
     status = {};
-    EXPECT_FALSE(has(SL_TROUBLE_STALE));
+    EXPECT_FALSE(has(SL_ALARM_STALE));
 }
 
 TEST_F(AuthorityWatch, ARevokedNodeKnowsIt)
 {
     node_.members[0].revoked = true;
-    EXPECT_TRUE(has(SL_TROUBLE_REVOKED));
+    EXPECT_TRUE(has(SL_ALARM_REVOKED));
     node_.members[0].revoked = false;
-    EXPECT_FALSE(has(SL_TROUBLE_REVOKED));
+    EXPECT_FALSE(has(SL_ALARM_REVOKED));
 }
 
-TEST_F(AuthorityWatch, ANodeWithoutAnAuthorityHasNoSuchTroubles)
+TEST_F(AuthorityWatch, ANodeWithoutAnAuthorityHasNoSuchAlarms)
 {
     node_.authority.status.freshness = SL_STALE;
     node_.authority_status = -EOPNOTSUPP;
-    EXPECT_FALSE(has(SL_TROUBLE_STALE));
+    EXPECT_FALSE(has(SL_ALARM_STALE));
 }
 
 } // namespace

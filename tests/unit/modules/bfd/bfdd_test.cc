@@ -458,7 +458,7 @@ TEST_F(Bfdd, ThatDoesNotReadLosesNoState)
     EXPECT_TRUE(judge.changed.empty());
 }
 
-// It is a trouble, which is in the log as well.
+// It is an alarm, which is in the log as well.
 TEST_F(Bfdd, WhatTheJudgeItselfSaysOfASessionIsNotSaidTwice)
 {
     int fd = link();

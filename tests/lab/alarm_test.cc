@@ -11,7 +11,7 @@ namespace lab
 {
 namespace
 {
-class Trouble : public LabTest
+class Alarm : public LabTest
 {
   protected:
     /* No node has reported a death. */
@@ -26,7 +26,7 @@ class Trouble : public LabTest
     }
 };
 
-TEST_F(Trouble, PausesOfSeveralAtOnceKillNobody)
+TEST_F(Alarm, PausesOfSeveralAtOnceKillNobody)
 {
     build(5);
     /* Half of the tolerated pause, because a loaded machine adds to it. */
@@ -44,7 +44,7 @@ TEST_F(Trouble, PausesOfSeveralAtOnceKillNobody)
 /* The zone rule asks for this many members on the other side. */
 constexpr int IN_A_ZONE = 8;
 
-class Zones : public Trouble
+class Zones : public Alarm
 {
   protected:
     /* Nodes 1 to 8 in the east, the others in the west. They start quickly and use little, because

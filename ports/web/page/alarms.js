@@ -33,7 +33,7 @@ function line(item, open) {
 }
 
 /** Replaces elements only if the text has changed: else screen readers would say it again, and a click might miss. */
-export class Troubles {
+export class Alarms {
   #shown = "";
 
   constructor({ title, list, open }) {

@@ -2,7 +2,7 @@
 #pragma once
 /*
  * The problems that this node has now, with advice. `starling info` shows them, and the log says
- * when a trouble begins and when it is over. A trouble has a kind and a subject (a seed, a zone;
+ * when an alarm begins and when it is over. An alarm has a kind and a subject (a seed, a zone;
  * empty if there can be only one). To add a kind, add a row. Control thread.
  */
 #include <stdbool.h>
@@ -14,8 +14,8 @@
 __BEGIN_DECLS
 
 /* name, text that users see, how bad it is: ERROR means that the node, or a part of the cluster,
- * does not do its work now. starling-troubles(7) has a paragraph for each. */
-#define SL_TROUBLES(X)                                                                             \
+ * does not do its work now. starling-alarms(7) has a paragraph for each. */
+#define SL_ALARMS(X)                                                                               \
     X(JOINING, "joining", ERROR)               /* no member has answered yet */                    \
     X(SEED, "seed", WARNING)                   /* one seed does not help */                        \
     X(NAME_CONFLICT, "name-conflict", ERROR)   /* another node uses this node's name */            \
@@ -68,53 +68,52 @@ __BEGIN_DECLS
     X(STALE, "stale-facts", WARNING)             /* nobody reaches the store */                    \
     X(REVOKED, "revoked", ERROR)                 /* the authority has revoked this node */
 
-enum sl_trouble_kind {
-#define SL_TROUBLE_ENUM(name, text, level) SL_TROUBLE_##name,
-    SL_TROUBLES(SL_TROUBLE_ENUM)
-#undef SL_TROUBLE_ENUM
-        SL_TROUBLE_KINDS
+enum sl_alarm_kind {
+#define SL_ALARM_ENUM(name, text, level) SL_ALARM_##name,
+    SL_ALARMS(SL_ALARM_ENUM)
+#undef SL_ALARM_ENUM
+        SL_ALARM_KINDS
 };
 
-struct sl_trouble_now {
-    enum sl_trouble_kind kind;
+struct sl_alarm_now {
+    enum sl_alarm_kind kind;
     uint64_t until_ns; /* 0: until it is cleared */
-    struct sl_trouble shown;
+    struct sl_alarm shown;
 };
 
-struct sl_troubles {
+struct sl_alarms {
     /* This turn's time, by a clock that never goes back and by CLOCK_REALTIME. */
     uint64_t now_ns, time_ns;
     uint32_t count;
-    struct sl_trouble_now list[SL_NODE_TROUBLES_MAX]; /* oldest first */
-    struct sl_log_rate lines[SL_TROUBLE_KINDS];       /* limit the log lines of each kind */
+    struct sl_alarm_now list[SL_NODE_ALARMS_MAX]; /* oldest first */
+    struct sl_log_rate lines[SL_ALARM_KINDS];     /* limit the log lines of each kind */
 };
 
-const char *sl_trouble_name(enum sl_trouble_kind kind);
+const char *sl_alarm_name(enum sl_alarm_kind kind);
 
 /* Returns the level of the kind with this name; WARNING if this version does not know it. */
-enum sl_log_level sl_trouble_level(const char *kind);
+enum sl_log_level sl_alarm_level(const char *kind);
 
-/* Call it first in each turn: it sets the time, ends troubles that were not raised again, and
+/* Call it first in each turn: it sets the time, ends alarms that were not raised again, and
  * writes lines that waited. */
-void sl_troubles_turn(struct sl_troubles *troubles, uint64_t now_ns, uint64_t time_ns);
+void sl_alarms_turn(struct sl_alarms *alarms, uint64_t now_ns, uint64_t time_ns);
 
-/* Raises a trouble or updates it: `text` is what is wrong and where, `advice` what to do. It is
+/* Raises an alarm or updates it: `text` is what is wrong and where, `advice` what to do. It is
  * logged when it is new or its text has changed, so the text must not contain counts. lasts_ns: the
- * trouble ends if it is not raised again for this long; 0: only when it is cleared. If the table is
- * full, the trouble is only logged. */
-void sl_troubles_raise(struct sl_troubles *troubles, enum sl_trouble_kind kind, const char *subject,
-                       uint64_t lasts_ns, const char *advice, const char *text, ...)
+ * alarm ends if it is not raised again for this long; 0: only when it is cleared. If the table is
+ * full, the alarm is only logged. */
+void sl_alarms_raise(struct sl_alarms *alarms, enum sl_alarm_kind kind, const char *subject,
+                     uint64_t lasts_ns, const char *advice, const char *text, ...)
     __attribute__((format(printf, 6, 7)));
 
-/* Ends the trouble, if there is one. subject: NULL ends all of the kind. */
-void sl_troubles_clear(struct sl_troubles *troubles, enum sl_trouble_kind kind,
-                       const char *subject);
+/* Ends the alarm, if there is one. subject: NULL ends all of the kind. */
+void sl_alarms_clear(struct sl_alarms *alarms, enum sl_alarm_kind kind, const char *subject);
 
 /* Writes the lines that were held back, before the program ends. */
-void sl_troubles_finish(struct sl_troubles *troubles);
+void sl_alarms_finish(struct sl_alarms *alarms);
 
-bool sl_troubles_has(const struct sl_troubles *troubles, enum sl_trouble_kind kind);
+bool sl_alarms_has(const struct sl_alarms *alarms, enum sl_alarm_kind kind);
 /* Whether the node's only link is down, or those of both its planes. */
-bool sl_troubles_has_no_link(const struct sl_troubles *troubles);
+bool sl_alarms_has_no_link(const struct sl_alarms *alarms);
 
 __END_DECLS

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 
 #include "tests/unit/captured_log.h"
 
@@ -8,21 +8,21 @@ namespace
 
 constexpr uint64_t S = 1000000000, TODAY = 1700000000 * S;
 
-class Troubles : public CapturedLog
+class Alarms : public CapturedLog
 {
   protected:
     void at(uint64_t ns)
     {
-        sl_troubles_turn(&t_, ns, TODAY + ns);
+        sl_alarms_turn(&t_, ns, TODAY + ns);
     }
     void raise(const char *subject, const char *what, uint64_t lasts_ns = 0)
     {
-        sl_troubles_raise(&t_, SL_TROUBLE_SEED, subject, lasts_ns, "do it", "%s %s", subject, what);
+        sl_alarms_raise(&t_, SL_ALARM_SEED, subject, lasts_ns, "do it", "%s %s", subject, what);
     }
-    struct sl_troubles t_ = {};
+    struct sl_alarms t_ = {};
 };
 
-TEST_F(Troubles, BeginAndEndAreALineEach)
+TEST_F(Alarms, BeginAndEndAreALineEach)
 {
     at(S);
     raise("a", "is mute");
@@ -34,14 +34,14 @@ TEST_F(Troubles, BeginAndEndAreALineEach)
     EXPECT_STREQ(t_.list[0].shown.advice, "do it");
     EXPECT_EQ(t_.list[0].shown.since_ns, TODAY + S);
     EXPECT_TRUE(lines().empty());
-    sl_troubles_clear(&t_, SL_TROUBLE_SEED, "a");
+    sl_alarms_clear(&t_, SL_ALARM_SEED, "a");
     EXPECT_EQ(lines(), std::vector<std::string>{"notice starlingd: over (seed): a is mute"});
-    EXPECT_FALSE(sl_troubles_has(&t_, SL_TROUBLE_SEED));
-    sl_troubles_clear(&t_, SL_TROUBLE_SEED, "a");
+    EXPECT_FALSE(sl_alarms_has(&t_, SL_ALARM_SEED));
+    sl_alarms_clear(&t_, SL_ALARM_SEED, "a");
     EXPECT_TRUE(lines().empty());
 }
 
-TEST_F(Troubles, NewTextIsANewLineOfTheSameTrouble)
+TEST_F(Alarms, NewTextIsANewLineOfTheSameAlarm)
 {
     at(S);
     raise("a", "is mute");
@@ -54,7 +54,7 @@ TEST_F(Troubles, NewTextIsANewLineOfTheSameTrouble)
     EXPECT_EQ(t_.list[0].shown.since_ns, TODAY + S);
 }
 
-TEST_F(Troubles, ManyAtOnceAreOneLineASecond)
+TEST_F(Alarms, ManyAtOnceAreOneLineASecond)
 {
     at(S);
     for (char name = 'a'; name < 'k'; name++)
@@ -65,24 +65,24 @@ TEST_F(Troubles, ManyAtOnceAreOneLineASecond)
     EXPECT_EQ(lines(), std::vector<std::string>{
                            "warning starlingd: seed: j is mute; do it (and 8 more like it)"});
     at(4 * S);
-    sl_troubles_clear(&t_, SL_TROUBLE_SEED, nullptr);
+    sl_alarms_clear(&t_, SL_ALARM_SEED, nullptr);
     EXPECT_EQ(t_.count, 0u);
     EXPECT_EQ(lines().size(), 1u);
 }
 
-TEST_F(Troubles, LastLineIsTheTruthAlsoOfOneThatEndsWithinItsSecond)
+TEST_F(Alarms, LastLineIsTheTruthAlsoOfOneThatEndsWithinItsSecond)
 {
     at(S);
     raise("a", "is mute");
     raise("a", "is gone");
-    sl_troubles_clear(&t_, SL_TROUBLE_SEED, "a");
+    sl_alarms_clear(&t_, SL_ALARM_SEED, "a");
     EXPECT_EQ(lines(), std::vector<std::string>{"warning starlingd: seed: a is mute; do it"});
     at(2 * S);
     EXPECT_EQ(lines(), std::vector<std::string>{
                            "notice starlingd: over (seed): a is gone (and 1 more like it)"});
 }
 
-TEST_F(Troubles, OneThatIsNotRaisedAgainEndsByItself)
+TEST_F(Alarms, OneThatIsNotRaisedAgainEndsByItself)
 {
     at(S);
     raise("a", "is late", 10 * S);
@@ -96,23 +96,23 @@ TEST_F(Troubles, OneThatIsNotRaisedAgainEndsByItself)
     EXPECT_STREQ(t_.list[0].shown.subject, "b");
 }
 
-TEST_F(Troubles, OneTooManyIsLoggedAndTheOthersStay)
+TEST_F(Alarms, OneTooManyIsLoggedAndTheOthersStay)
 {
     at(S);
-    for (int i = 0; i <= SL_NODE_TROUBLES_MAX; i++)
+    for (int i = 0; i <= SL_NODE_ALARMS_MAX; i++)
         raise(("s" + std::to_string(i)).c_str(), "is mute");
-    EXPECT_EQ(t_.count, (uint32_t)SL_NODE_TROUBLES_MAX);
+    EXPECT_EQ(t_.count, (uint32_t)SL_NODE_ALARMS_MAX);
     EXPECT_STREQ(t_.list[0].shown.subject, "s0");
     at(2 * S);
     EXPECT_NE(lines().back().find("s24 is mute"), std::string::npos);
 }
 
-TEST_F(Troubles, ANodeWithTwoPlanesHasALinkUntilBothAreDown)
+TEST_F(Alarms, ANodeWithTwoPlanesHasALinkUntilBothAreDown)
 {
-    sl_troubles_raise(&t_, SL_TROUBLE_LINK, "b", 0, "plug it", "no link");
-    EXPECT_FALSE(sl_troubles_has_no_link(&t_));
-    sl_troubles_raise(&t_, SL_TROUBLE_LINK, "a", 0, "plug it", "no link");
-    EXPECT_TRUE(sl_troubles_has_no_link(&t_));
+    sl_alarms_raise(&t_, SL_ALARM_LINK, "b", 0, "plug it", "no link");
+    EXPECT_FALSE(sl_alarms_has_no_link(&t_));
+    sl_alarms_raise(&t_, SL_ALARM_LINK, "a", 0, "plug it", "no link");
+    EXPECT_TRUE(sl_alarms_has_no_link(&t_));
 }
 
 } // namespace

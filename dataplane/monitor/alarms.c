@@ -1,41 +1,41 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/monitor/troubles.h"
+#include "dataplane/monitor/alarms.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-const char *sl_trouble_name(enum sl_trouble_kind kind)
+const char *sl_alarm_name(enum sl_alarm_kind kind)
 {
     static const char *const names[] = {
-#define SL_TROUBLE_NAME(name, text, level) text,
-        SL_TROUBLES(SL_TROUBLE_NAME)
-#undef SL_TROUBLE_NAME
+#define SL_ALARM_NAME(name, text, level) text,
+        SL_ALARMS(SL_ALARM_NAME)
+#undef SL_ALARM_NAME
     };
     return names[kind];
 }
 
-enum sl_log_level sl_trouble_level(const char *kind)
+enum sl_log_level sl_alarm_level(const char *kind)
 {
     static const enum sl_log_level levels[] = {
-#define SL_TROUBLE_LEVEL(name, text, level) SL_LOG_##level,
-        SL_TROUBLES(SL_TROUBLE_LEVEL)
-#undef SL_TROUBLE_LEVEL
+#define SL_ALARM_LEVEL(name, text, level) SL_LOG_##level,
+        SL_ALARMS(SL_ALARM_LEVEL)
+#undef SL_ALARM_LEVEL
     };
-    for (uint32_t i = 0; i < SL_TROUBLE_KINDS; i++) {
-        if (strcmp(sl_trouble_name((enum sl_trouble_kind)i), kind) == 0)
+    for (uint32_t i = 0; i < SL_ALARM_KINDS; i++) {
+        if (strcmp(sl_alarm_name((enum sl_alarm_kind)i), kind) == 0)
             return levels[i];
     }
     return SL_LOG_WARNING;
 }
 
-/* Each kind of trouble has an id in the log. */
-static struct sl_log_event log_event(enum sl_trouble_kind kind, const char *subject, bool is_over)
+/* Each kind of alarm has an id in the log. */
+static struct sl_log_event log_event(enum sl_alarm_kind kind, const char *subject, bool is_over)
 {
     static const enum sl_log_id ids[] = {
-#define SL_TROUBLE_ID(name, text, level) [SL_TROUBLE_##name] = SL_LOG_ID_TROUBLE_##name,
-        SL_TROUBLES(SL_TROUBLE_ID)
-#undef SL_TROUBLE_ID
+#define SL_ALARM_ID(name, text, level) [SL_ALARM_##name] = SL_LOG_ID_ALARM_##name,
+        SL_ALARMS(SL_ALARM_ID)
+#undef SL_ALARM_ID
     };
     struct sl_log_event event = {.id = ids[kind]};
     sl_log_field(&event, "state", "%s", is_over ? "over" : "begun");
@@ -43,13 +43,13 @@ static struct sl_log_event log_event(enum sl_trouble_kind kind, const char *subj
     return event;
 }
 
-static bool is_about(const struct sl_trouble_now *t, enum sl_trouble_kind kind, const char *subject)
+static bool is_about(const struct sl_alarm_now *t, enum sl_alarm_kind kind, const char *subject)
 {
     return t->kind == kind && (subject == NULL || strncmp(t->shown.subject, subject,
                                                           sizeof(t->shown.subject) - 1) == 0);
 }
 
-static uint32_t find(const struct sl_troubles *t, enum sl_trouble_kind kind, const char *subject)
+static uint32_t find(const struct sl_alarms *t, enum sl_alarm_kind kind, const char *subject)
 {
     uint32_t i = 0;
     while (i < t->count && !is_about(&t->list[i], kind, subject))
@@ -57,9 +57,9 @@ static uint32_t find(const struct sl_troubles *t, enum sl_trouble_kind kind, con
     return i;
 }
 
-static void end_one(struct sl_troubles *t, uint32_t i)
+static void end_one(struct sl_alarms *t, uint32_t i)
 {
-    struct sl_trouble_now over = t->list[i];
+    struct sl_alarm_now over = t->list[i];
     memmove(&t->list[i], &t->list[i + 1], (t->count - i - 1) * sizeof(t->list[0]));
     t->count--;
     const struct sl_log_event event = log_event(over.kind, over.shown.subject, true);
@@ -67,7 +67,7 @@ static void end_one(struct sl_troubles *t, uint32_t i)
                      over.shown.kind, over.shown.text);
 }
 
-void sl_troubles_turn(struct sl_troubles *t, uint64_t now_ns, uint64_t time_ns)
+void sl_alarms_turn(struct sl_alarms *t, uint64_t now_ns, uint64_t time_ns)
 {
     t->now_ns = now_ns;
     t->time_ns = time_ns;
@@ -75,19 +75,19 @@ void sl_troubles_turn(struct sl_troubles *t, uint64_t now_ns, uint64_t time_ns)
         if (t->list[i].until_ns != 0 && t->list[i].until_ns <= now_ns)
             end_one(t, i);
     }
-    for (uint32_t kind = 0; kind < SL_TROUBLE_KINDS; kind++)
+    for (uint32_t kind = 0; kind < SL_ALARM_KINDS; kind++)
         sl_log_rate_flush(&t->lines[kind], now_ns);
 }
 
-void sl_troubles_raise(struct sl_troubles *t, enum sl_trouble_kind kind, const char *subject,
-                       uint64_t lasts_ns, const char *advice, const char *text, ...)
+void sl_alarms_raise(struct sl_alarms *t, enum sl_alarm_kind kind, const char *subject,
+                     uint64_t lasts_ns, const char *advice, const char *text, ...)
 {
-    struct sl_trouble now = {.since_ns = t->time_ns};
+    struct sl_alarm now = {.since_ns = t->time_ns};
     va_list arguments;
     va_start(arguments, text);
     vsnprintf(now.text, sizeof(now.text), text, arguments);
     va_end(arguments);
-    snprintf(now.kind, sizeof(now.kind), "%s", sl_trouble_name(kind));
+    snprintf(now.kind, sizeof(now.kind), "%s", sl_alarm_name(kind));
     snprintf(now.subject, sizeof(now.subject), "%s", subject);
     snprintf(now.advice, sizeof(now.advice), "%s", advice);
     uint32_t i = find(t, kind, now.subject);
@@ -96,16 +96,16 @@ void sl_troubles_raise(struct sl_troubles *t, enum sl_trouble_kind kind, const c
     if (known)
         now.since_ns = t->list[i].shown.since_ns;
     if (!known || strcmp(t->list[i].shown.text, now.text) != 0)
-        sl_log_rate_line(&t->lines[kind], t->now_ns, sl_trouble_level(now.kind), &event,
-                         "%s: %s; %s", now.kind, now.text, now.advice);
-    if (i == SL_NODE_TROUBLES_MAX)
+        sl_log_rate_line(&t->lines[kind], t->now_ns, sl_alarm_level(now.kind), &event, "%s: %s; %s",
+                         now.kind, now.text, now.advice);
+    if (i == SL_NODE_ALARMS_MAX)
         return;
-    t->list[i] = (struct sl_trouble_now){
+    t->list[i] = (struct sl_alarm_now){
         .kind = kind, .until_ns = lasts_ns != 0 ? t->now_ns + lasts_ns : 0, .shown = now};
     t->count += !known;
 }
 
-void sl_troubles_clear(struct sl_troubles *t, enum sl_trouble_kind kind, const char *subject)
+void sl_alarms_clear(struct sl_alarms *t, enum sl_alarm_kind kind, const char *subject)
 {
     for (uint32_t i = t->count; i-- > 0;) {
         if (is_about(&t->list[i], kind, subject))
@@ -113,19 +113,19 @@ void sl_troubles_clear(struct sl_troubles *t, enum sl_trouble_kind kind, const c
     }
 }
 
-void sl_troubles_finish(struct sl_troubles *t)
+void sl_alarms_finish(struct sl_alarms *t)
 {
-    for (uint32_t kind = 0; kind < SL_TROUBLE_KINDS; kind++)
+    for (uint32_t kind = 0; kind < SL_ALARM_KINDS; kind++)
         sl_log_rate_finish(&t->lines[kind]);
 }
 
-bool sl_troubles_has(const struct sl_troubles *t, enum sl_trouble_kind kind)
+bool sl_alarms_has(const struct sl_alarms *t, enum sl_alarm_kind kind)
 {
     return find(t, kind, NULL) < t->count;
 }
 
-bool sl_troubles_has_no_link(const struct sl_troubles *t)
+bool sl_alarms_has_no_link(const struct sl_alarms *t)
 {
-    return find(t, SL_TROUBLE_LINK, "") < t->count ||
-           (find(t, SL_TROUBLE_LINK, "a") < t->count && find(t, SL_TROUBLE_LINK, "b") < t->count);
+    return find(t, SL_ALARM_LINK, "") < t->count ||
+           (find(t, SL_ALARM_LINK, "a") < t->count && find(t, SL_ALARM_LINK, "b") < t->count);
 }
