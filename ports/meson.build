@@ -45,8 +45,8 @@ ports_plain_sources = files(
   'modules/bfd/requests.c',
   'modules/bfd/wanted.c',
   'modules/fastprobe/requests.c',
-  'modules/lease/gate/address.c',
-  'modules/lease/gate/gate.c',
+  'modules/lease/fence/address.c',
+  'modules/lease/fence/fence.c',
   'modules/lease/requests.c',
 )
 libsl_ports_plain = static_library('sl_ports_plain', ports_plain_sources, include_directories: root_inc,

@@ -109,8 +109,8 @@ static inline bool sl_group_has_address(const struct sl_options_group *g)
     return g->v4.set || g->v6.set;
 }
 
-/* Whether the group's addresses are the kernel's, behind the gate. */
-static inline bool sl_group_is_gated(const struct sl_options_group *g)
+/* Whether the group's addresses are the kernel's, behind the fence. */
+static inline bool sl_group_is_fenced(const struct sl_options_group *g)
 {
     return sl_group_has_address(g) && g->interface[0] != '\0';
 }

@@ -25,8 +25,8 @@ sl_doctor_check_fn sl_check_port, sl_check_iommu, sl_check_link, sl_check_mtu, s
     sl_check_firewall, sl_check_arp_table, sl_check_kernel_drops;
 sl_doctor_check_fn sl_check_routes, sl_check_arp_answers, sl_check_shared_subnet;
 
-/* check_gate.c */
-sl_doctor_check_fn sl_check_gate;
+/* check_fence.c */
+sl_doctor_check_fn sl_check_fence;
 
 /* check_node.c */
 sl_doctor_check_fn sl_check_seeds, sl_check_alarms, sl_check_founder, sl_check_members,

@@ -31,7 +31,7 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"arp-answers", NETWORK | SL_HAS_PORT, sl_check_arp_answers},
     {"shared-subnet", NETWORK, sl_check_shared_subnet},
     {"firewall", NETWORK | SL_HAS_PORT, sl_check_firewall},
-    {"gate", NETWORK, sl_check_gate},
+    {"fence", NETWORK, sl_check_fence},
     {"arp-table", NETWORK, sl_check_arp_table},
     {"kernel-drops", CONFIGURED, sl_check_kernel_drops},
     {"clock-sync", 0, sl_check_clock},

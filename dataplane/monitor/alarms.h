@@ -57,7 +57,7 @@ __BEGIN_DECLS
     X(HEALTH_UNSAVED, "health-unsaved", WARNING) /* a restart forgets what was announced */        \
     X(HOOK, "hook", WARNING)                     /* events reach no program */                     \
     X(BFD, "bfd-refused", WARNING)               /* a neighbour of bfdd's can have no session */   \
-    X(GATE, "gate", WARNING)                     /* the kernel may not enforce a lease */          \
+    X(FENCE, "fence", WARNING)                   /* the kernel may not enforce a lease */          \
     X(NOT_ELIGIBLE, "not-eligible", WARNING)     /* this node cannot own a group */                \
     X(NO_MAJORITY, "no-majority", ERROR)         /* witnesses promise a group to nobody */         \
     X(WITNESS, "witness", WARNING)               /* a witness does not answer */                   \

@@ -51,7 +51,7 @@ struct sl_node;
     X(18, CHECK_FAILED, "check-failed")                                                         \
     X(19, NO_PLANE, "no-plane")         /* the plane of the group's address is down */          \
     X(20, NOT_ASSIGNED, "not-assigned") /* the program that is to set the address has not */    \
-    X(21, NO_GATE, "no-gate") /* the host cannot enforce deadlines, or cannot set the address */
+    X(21, NO_FENCE, "no-fence") /* the host cannot enforce deadlines, or cannot set the address */
 
 enum sl_owner_why {
 #define SL_OWNER_WHY_ENUM(number, name, text) SL_OWNER_##name = number,
@@ -157,7 +157,7 @@ unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, 
 /* The following functions take the node's time, like those of node.h. Each returns -ENOTSUP if the
  * options have no `ownership`. */
 
-/* Sets or clears an obstacle, SL_OWNER_NO_CARRIER to SL_OWNER_NO_GATE, of a group or of
+/* Sets or clears an obstacle, SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE, of a group or of
  * SL_OWNER_ALL_GROUPS. While a group has any, this node hands it over, and does not ask for it.
  * NO_GATEWAY and NO_PLANE may hit all candidates alike, so they move the group only to a candidate
  * that has no obstacle. 0; -EINVAL. */

@@ -166,11 +166,11 @@ int sl_address_lock_take_whole(struct sl_address_lock *lock, const struct sl_por
     return rc == -EADDRINUSE ? refuse_whole(port, &holder) : rc;
 }
 
-#define GATE_NAME "starlingd/gate"
+#define FENCE_NAME "starlingd/fence"
 
-int sl_address_lock_take_gate(struct sl_address_lock *lock, const struct sl_port_spec *port)
+int sl_address_lock_take_fence(struct sl_address_lock *lock, const struct sl_port_spec *port)
 {
-    const struct name name = name_from(GATE_NAME);
+    const struct name name = name_from(FENCE_NAME);
     struct sl_process_name holder;
     lock->fd = -1;
     int rc = take(lock, port, &name, &holder);
@@ -199,9 +199,9 @@ int sl_address_lock_take_file(struct sl_address_lock *lock, const struct sl_port
     return rc;
 }
 
-bool sl_address_lock_has_gate(struct sl_process_name *holder)
+bool sl_address_lock_has_fence(struct sl_process_name *holder)
 {
-    const struct name name = name_from(GATE_NAME);
+    const struct name name = name_from(FENCE_NAME);
     return has_holder(&name, holder);
 }
 

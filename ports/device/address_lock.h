@@ -29,16 +29,16 @@ int sl_address_lock_take(struct sl_address_lock *lock, const struct sl_port_spec
  * sl_address_lock_take(). */
 int sl_address_lock_take_whole(struct sl_address_lock *lock, const struct sl_port_spec *port);
 
-/* Locks the gate of the kernel (ports/modules/lease/gate/), of which a network namespace has one.
+/* Locks the fence of the kernel (ports/modules/lease/fence/), of which a network namespace has one.
  * Returns like sl_address_lock_take(). */
-int sl_address_lock_take_gate(struct sl_address_lock *lock, const struct sl_port_spec *port);
+int sl_address_lock_take_fence(struct sl_address_lock *lock, const struct sl_port_spec *port);
 
 /* Locks a group's file. Returns like sl_address_lock_take(). */
 int sl_address_lock_take_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
                               const char *path);
 
-/* Whether a running node holds the gate's lock. */
-bool sl_address_lock_has_gate(struct sl_process_name *holder);
+/* Whether a running node holds the fence's lock. */
+bool sl_address_lock_has_fence(struct sl_process_name *holder);
 
 /* A process that was refused since the last call, 0: none. Ignores processes of users other than
    root and our own, because anybody may connect. */

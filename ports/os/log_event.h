@@ -114,7 +114,7 @@ __BEGIN_DECLS
     X(ALARM_HOOK, 229, "alarm-hook")                                                        \
     X(ALARM_PLANE, 280, "alarm-plane-down")                                                 \
     X(ALARM_SWAPPED, 281, "alarm-planes-swapped")                                           \
-    X(ALARM_GATE, 250, "alarm-gate")                                                        \
+    X(ALARM_FENCE, 250, "alarm-fence")                                                      \
     X(ALARM_NOT_ELIGIBLE, 251, "alarm-not-eligible")                                        \
     X(ALARM_NO_MAJORITY, 252, "alarm-no-majority")                                          \
     X(ALARM_WITNESS, 253, "alarm-witness")                                                  \

@@ -48,15 +48,15 @@ struct Member : Host {
         config = {0, List(1, "abc"), &group, 1, this, nullptr, nullptr, {}};
         config.read_clock = [](void *self) { return static_cast<Member *>(self)->network.now_ns; };
         config.set_deadline = [](void *self, uint32_t, uint64_t until_ns) {
-            static_cast<Member *>(self)->gate_ns = until_ns;
+            static_cast<Member *>(self)->fence_ns = until_ns;
         };
         options.ownership = &config;
     }
 
-    /* The gate outlives the node, like the kernel's. */
+    /* The fence outlives the node, like the kernel's. */
     bool Serves() const
     {
-        return network.now_ns < gate_ns;
+        return network.now_ns < fence_ns;
     }
 
     std::string Why() const
@@ -82,7 +82,7 @@ struct Member : Host {
         if (options.keys == nullptr && sl_lease_record_is(record, length)) {
             EXPECT_FALSE(sl_ask_read(record, length, &ask) && Serves() &&
                          !sl_group_bits_has(&ask.wanted, 0))
-                << "the gate must be closed before an ASK gives the group up";
+                << "the fence must be closed before an ASK gives the group up";
             grants += sl_grant_read(record, length, &grant);
             lease_frames.push_back({*to, {record - SL_HEADER_BYTES, record + length}});
         }
@@ -93,7 +93,7 @@ struct Member : Host {
     Credentials credentials;
     sl_owner_group group;
     sl_ownership_config config;
-    uint64_t gate_ns = 0;
+    uint64_t fence_ns = 0;
     sl_grant grant = {}; /* the last one that it sent */
     unsigned grants = 0;
     struct Sent {

@@ -115,9 +115,9 @@ TEST_F(Owner, AnObstacleMaintenanceAndALeaveEachHandTheGroupOverAtOnce)
 {
     Form();
     const uint32_t groups = SL_OWNER_ALL_GROUPS;
-    ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, groups, SL_OWNER_NO_GATE, true), 0);
+    ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, groups, SL_OWNER_NO_FENCE, true), 0);
     EXPECT_LE(Until([&] { return e.Serves(); }), 3u);
-    ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, groups, SL_OWNER_NO_GATE, false), 0);
+    ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, groups, SL_OWNER_NO_FENCE, false), 0);
     Run(100);
 
     const sl_service_command away = {100 * MS, SL_SERVICE_MAINTENANCE, 0};
@@ -203,7 +203,7 @@ TEST_F(Owner, AWitnessThatCameByACheckedStepCannotHoldACandidateBack)
     const sl_owner_witnesses next = List(2, "abcd");
     ASSERT_EQ(sl_owner_set_witnesses(e.node, network.now_ns, &next), 0);
     for (bool is_present : {true, false}) {
-        ASSERT_EQ(sl_owner_set_obstacle(e.node, network.now_ns, 0, SL_OWNER_NO_GATE, is_present),
+        ASSERT_EQ(sl_owner_set_obstacle(e.node, network.now_ns, 0, SL_OWNER_NO_FENCE, is_present),
                   0);
         Run(400);
     }
@@ -214,7 +214,7 @@ TEST_F(Owner, AnOwnerGivesItsPromisesBackThreeTimes)
 {
     Form();
     const uint64_t *asks = &sl_engine_stats(d.node->engine)->owners_asks, before = *asks;
-    ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, 0, SL_OWNER_NO_GATE, true), 0);
+    ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
     Run(11);
     EXPECT_EQ(*asks - before, 3u);
 }
@@ -225,7 +225,7 @@ TEST_F(Owner, ACandidateThatGetsAnObstacleStopsRequestingTheGroup)
     network.cut = {{&e, &d}};
     ASSERT_EQ(sl_owner_hand_over(e.node, network.now_ns, 0, "e"), 0);
     Run(2);
-    ASSERT_EQ(sl_owner_set_obstacle(e.node, network.now_ns, 0, SL_OWNER_NO_GATE, true), 0);
+    ASSERT_EQ(sl_owner_set_obstacle(e.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
     network.cut.clear();
     EXPECT_EQ(Run(100), 0u);
 }
@@ -306,7 +306,7 @@ TEST_F(Owner, AWrongConfigurationIsRefusedWithASentence)
         {[&] { a.config.witnesses.version = 0; }, "version"},
         {[&] { a.config.reserved[7] = 1; }, "reserved"},
         {[&] { a.group.reserved[0] = 1; }, "reserved"},
-        {[&] { a.group.obstacles = 2u << SL_OWNER_NO_GATE; }, "obstacle"},
+        {[&] { a.group.obstacles = 2u << SL_OWNER_NO_FENCE; }, "obstacle"},
         {[&] { a.group.candidate_count = 0; }, "0 candidates"},
         {[&] { a.group.candidates[1].name[0] = 'd'; }, "'d' twice"},
         {[&] { a.config.groups = same_v4, a.config.group_count = 2; },
@@ -345,8 +345,8 @@ TEST_F(Owner, AnOwnerAsksAgainSoonIfTheWitnessesThatAnswerPromiseTooLittle)
 {
     Form();
     ASSERT_EQ(sl_owner_note_snapshot(c.node, network.now_ns), 0); /* answers without a promise */
-    const uint64_t before_ns = d.gate_ns;
-    Until([&] { return d.gate_ns != before_ns; });
+    const uint64_t before_ns = d.fence_ns;
+    Until([&] { return d.fence_ns != before_ns; });
     /* The next three regular ASKs are all that the lease has time for. */
     const uint64_t *asks = &sl_engine_stats(d.node->engine)->owners_asks, last = *asks + 3;
     network.cut = {{&b, &d}};

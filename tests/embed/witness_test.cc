@@ -118,7 +118,7 @@ TEST_F(Owner, APromiseFromBeforeAHandoverDoesNotCountWhenItComesLate)
     network.cut = {{&a, &d}, {&b, &d}, {&c, &d}};
     Until([&] { return lease->number == number; });
     for (bool is_present : {true, false})
-        ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, 0, SL_OWNER_NO_GATE, is_present),
+        ASSERT_EQ(sl_owner_set_obstacle(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, is_present),
                   0);
     ASSERT_TRUE(lease->groups[0].is_wanted);
     sl_grant late = {lease->life, number, 1, 0, 0, {}, {}, 0, {}};

@@ -16,8 +16,8 @@ TEST(SimOwner, TheCheckFindsASecondOwner)
     Played p(kNodes + "group vip n4-n5\nrun 5s\n", 1);
     ASSERT_EQ(p.metric(SIM_METRIC_groups_at_best), 1u);
     ASSERT_EQ(p.metric(SIM_METRIC_violations), 0u);
-    sim_node_stop(&p.world.nodes[3]); // its gate stays open
-    sim_gates_set(&p.world.nodes[4], 0, p.world.now_ns + kMs);
+    sim_node_stop(&p.world.nodes[3]); // its fence stays open
+    sim_fences_set(&p.world.nodes[4], 0, p.world.now_ns + kMs);
     EXPECT_EQ(p.world.invariants.broken[SIM_RULE_ONE_OWNER], 1u);
 }
 
@@ -121,7 +121,7 @@ TEST(SimOwner, WrongLinesAreRefused)
             << line;
     }
 }
-// With this seed an owner crashes, and starts with its rival's list while its gate is still open.
+// With this seed an owner crashes, and starts with its rival's list while its fence is still open.
 TEST(SimOwner, ARestartWithTheRivalsListMakesNoSecondOwner)
 {
     std::ifstream file(SL_SCENARIOS "/owner_files.scenario");

@@ -357,7 +357,7 @@ void sim_node_stop(struct sim_node *node)
     node->issued = sl_word_merge(node->issued, sl_engine_self_word(node->engine));
     sim_node_absorb(node);
     sim_items_stop(node);
-    sim_gates_crash(node);
+    sim_fences_crash(node);
     node->frozen_at_ns = 0;
     while ((packet = sim_packet_queue_take(&node->backlog)) != NULL)
         sim_packet_give(&w->pool, packet);
@@ -637,14 +637,14 @@ void sim_node_pause(struct sim_node *node)
 
 void sim_node_freeze(struct sim_node *node)
 {
-    sim_gates_advance(node->world);
+    sim_fences_advance(node->world);
     node->frozen_at_ns = sim_node_now_ns(node);
     sim_node_pause(node);
 }
 
 static void thaw(struct sim_node *node)
 {
-    sim_gates_advance(node->world);
+    sim_fences_advance(node->world);
     node->drift_at_ns = node->frozen_at_ns;
     node->drift_from_ns = node->world->now_ns;
     node->frozen_at_ns = 0;
@@ -676,7 +676,7 @@ void sim_node_starve(struct sim_node *node, uint32_t millionths, uint64_t until_
 
 void sim_node_drift(struct sim_node *node, int32_t ppm)
 {
-    sim_gates_advance(node->world);
+    sim_fences_advance(node->world);
     node->drift_at_ns = sim_node_now_ns(node);
     node->drift_from_ns = node->world->now_ns;
     node->drift_ppm = ppm;

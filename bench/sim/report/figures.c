@@ -129,7 +129,7 @@ void sim_world_finish(struct sim_world *w)
     sim_near_finish(w);
     sim_planes_finish(w);
     sim_sessions_finish(w);
-    sim_gates_finish(w);
+    sim_fences_finish(w);
     set(w, SIM_METRIC_state_age_p50, state_percentile(w, &all, 50));
     set(w, SIM_METRIC_state_age_p99, state_percentile(w, &all, 99));
     set(w, SIM_METRIC_state_age_max, state_percentile(w, &all, 100));

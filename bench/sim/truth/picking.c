@@ -37,7 +37,7 @@ bool sim_world_has(const struct sim_world *w, const struct sim_pick *who, uint32
     case SIM_PICK_LEAVERS:
         return (down && n->crash == SIM_NEWS_NONE && n->life > 0) != who->but;
     case SIM_PICK_OWNERS:
-        return sim_gates_is_owner(n) != who->but;
+        return sim_fences_is_owner(n) != who->but;
     case SIM_PICK_NAMED:
         return (w->named[who->number] != NULL && w->named[who->number][node] != 0) != who->but;
     default:

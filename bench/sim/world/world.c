@@ -161,7 +161,7 @@ void sim_world_destroy(struct sim_world *w)
     sim_near_destroy(&w->near, w->scenario->node_count);
     sim_planes_destroy(&w->planes);
     sim_sessions_destroy(w);
-    sim_times_destroy(&w->gates.gaps);
+    sim_times_destroy(&w->fences.gaps);
     sim_items_destroy(&w->items);
     sim_authority_destroy(&w->authority);
     sim_watch_destroy(&w->watch);

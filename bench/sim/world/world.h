@@ -86,7 +86,7 @@ struct sim_world {
     struct sim_planes planes;
     uint32_t flow; /* of the frame that is being sent: struct sl_buffer */
     struct sim_sessions sessions;
-    struct sim_gates gates;
+    struct sim_fences fences;
     struct sim_items items;
     struct sim_copies copies;
     struct sim_estimates estimates;

@@ -131,10 +131,10 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
     SL_OPTION_OF_LIST(
         "owner", "uplinks", uplinks, groups[0].uplinks, "", NULL,
         "Other interfaces by which packets for the addresses arrive, as with interface = lo and "
-        "BGP. They get the gate, too, and one of them must have carrier."),
+        "BGP. They get the fence, too, and one of them must have carrier."),
     SL_OPTION(
         "owner", "assign", CHOICE, groups[0].assign, 0, 0, "no|yes", "yes", NULL,
-        "no: another program, such as keepalived, puts the addresses on the interface. The gate "
+        "no: another program, such as keepalived, puts the addresses on the interface. The fence "
         "keeps them silent while this node is not the owner."),
     SL_OPTION("owner", "file", STRING, groups[0].file, 0, 107, NULL, "", NULL,
               "File that contains 1 while this node is the owner, and else 0, such as keepalived's "
@@ -368,16 +368,16 @@ static int check_place(const struct check *c)
     const bool has_interface = g->interface[0] != '\0';
     if (!has_interface && g->uplinks.count > 0)
         return refuse(c, "uplinks", "they need an interface, such as lo");
-    if (!g->assign && !sl_group_is_gated(g))
-        return refuse(c, "assign", "the gate needs an address and its interface");
+    if (!g->assign && !sl_group_is_fenced(g))
+        return refuse(c, "assign", "the fence needs an address and its interface");
     if (!has_interface && sl_group_has_address(g) && (port->kind == SL_PORT_UDP || port->is_shared))
         return refuse(c, "interface",
                       "name the kernel's interface that gets the address, such as eth0");
-    if (sl_group_is_gated(g) && strcmp(g->interface, "lo") == 0 && g->uplinks.count == 0)
+    if (sl_group_is_fenced(g) && strcmp(g->interface, "lo") == 0 && g->uplinks.count == 0)
         return refuse(c, "uplinks",
                       "name the interfaces by which packets for an address on lo arrive, such as "
                       "eth0, eth1");
-    if (sl_group_is_gated(g) && port->kind == SL_PORT_AF_XDP && !port->is_shared &&
+    if (sl_group_is_fenced(g) && port->kind == SL_PORT_AF_XDP && !port->is_shared &&
         strcmp(g->interface, port->device) == 0)
         return refuse(c, "interface",
                       "the node's port takes all frames of this interface from the kernel; leave "

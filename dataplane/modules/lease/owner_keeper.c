@@ -11,7 +11,7 @@
 
 #include "dataplane/platform/machine.h"
 #include "lib/store/view/view.h"
-#include "ports/modules/lease/gate/gate.h"
+#include "ports/modules/lease/fence/fence.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
 #include "ports/os/plain_text.h"
@@ -78,7 +78,7 @@ static uint32_t obstacles_of(const struct sl_owner_keeper *k, uint32_t group, bo
     const union sl_mover_state state = {
         .word = __atomic_load_n(&k->mover.board->groups[group].word, __ATOMIC_ACQUIRE)};
     const bool is_stranded = lacks_mover && sl_mover_has_group(k->options, group);
-    return state.obstacles | (is_stranded ? 1u << SL_OWNER_NO_GATE : 0);
+    return state.obstacles | (is_stranded ? 1u << SL_OWNER_NO_FENCE : 0);
 }
 
 static bool is_in_network(const struct sl_options_family *a, const struct sl_options_family *of)
@@ -203,22 +203,22 @@ static void run(struct sl_source *source, short ready)
 
 /* ---- start and end ---- */
 
-/* Another node's gate stays, because its machine may still have the addresses. */
-static void remove_old_gate(const struct sl_options *o)
+/* Another node's fence stays, because its machine may still have the addresses. */
+static void remove_old_fence(const struct sl_options *o)
 {
     struct sl_process_name holder;
-    if (sl_gate_has_mark(sl_mover_mark(o)) && !sl_address_lock_has_gate(&holder) &&
-        sl_gate_sweep(NULL, 0) > 0)
-        SL_LOG(SL_LOG_NOTICE, "no group needs the gate any more: it is removed from the kernel");
+    if (sl_fence_has_mark(sl_mover_mark(o)) && !sl_address_lock_has_fence(&holder) &&
+        sl_fence_sweep(NULL, 0) > 0)
+        SL_LOG(SL_LOG_NOTICE, "no group needs the fence any more: it is removed from the kernel");
 }
 
 /* A second start must fail before its mover touches anything of the running node. */
 static int lock_groups(struct sl_owner_keeper *k)
 {
     const struct sl_options *o = k->options;
-    if (sl_mover_has_gate(o))
-        return sl_address_lock_take_gate(&k->lock, &o->port);
-    remove_old_gate(o);
+    if (sl_mover_has_fence(o))
+        return sl_address_lock_take_fence(&k->lock, &o->port);
+    remove_old_fence(o);
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
         if (sl_mover_is_candidate(o, i) && o->groups[i].file[0] != '\0')
             return sl_address_lock_take_file(&k->lock, &o->port, o->groups[i].file);
@@ -380,21 +380,21 @@ int sl_owner_report_move(const struct sl_owner_keeper *k, const struct sl_node_m
 static const struct {
     const char *text, *advice;
 } PROBLEMS[] = {
-    [SL_MOVER_BEHIND] = {"another program runs before the gate, and may let frames pass it, on",
+    [SL_MOVER_BEHIND] = {"another program runs before the fence, and may let frames pass it, on",
                          "see `tc filter show dev INTERFACE ingress` and `egress`, and `bpftool "
                          "net`; that program must hand frames on to the next filter"},
-    [SL_MOVER_GATE_LOST] = {"somebody has removed the gate, which is back now, from",
-                            "find the program that removes tc filters or the discipline clsact"},
-    [SL_MOVER_GATE_REFUSED] = {"the kernel refuses the gate on",
-                               "see `tc qdisc show`: the gate needs the discipline clsact"},
-    [SL_MOVER_NOT_ETHERNET] = {"the gate cannot read the frames of",
+    [SL_MOVER_FENCE_LOST] = {"somebody has removed the fence, which is back now, from",
+                             "find the program that removes tc filters or the discipline clsact"},
+    [SL_MOVER_FENCE_REFUSED] = {"the kernel refuses the fence on",
+                                "see `tc qdisc show`: the fence needs the discipline clsact"},
+    [SL_MOVER_NOT_ETHERNET] = {"the fence cannot read the frames of",
                                "name an interface with Ethernet frames"},
     [SL_MOVER_ADDRESS_REFUSED] = {"the kernel refuses a change of the address on",
                                   "see `ip address`, and the sysctl disable_ipv6 for address6"},
     [SL_MOVER_FILE_REFUSED] = {"the node cannot write", "see whether its folder is there"},
 };
 
-static void report_gate(const struct sl_owner_keeper *k)
+static void report_fence(const struct sl_owner_keeper *k)
 {
     union sl_mover_state worst = {.word = 0};
     uint32_t group = 0;
@@ -409,17 +409,17 @@ static void report_gate(const struct sl_owner_keeper *k)
     const struct sl_options_group *g = &k->options->groups[group];
     const char *link = worst.link == 0 ? g->interface : g->uplinks.names[worst.link - 1];
     if (owner_keeper_lacks_mover(k))
-        sl_alarms_raise(k->alarms, SL_ALARM_GATE, "", 0, "start the node again",
+        sl_alarms_raise(k->alarms, SL_ALARM_FENCE, "", 0, "start the node again",
                         "the process starling-mover does not run, so this node takes no "
                         "group that needs it");
     else if (worst.problem != SL_MOVER_FINE)
-        sl_alarms_raise(k->alarms, SL_ALARM_GATE, "", 0, PROBLEMS[worst.problem].advice,
+        sl_alarms_raise(k->alarms, SL_ALARM_FENCE, "", 0, PROBLEMS[worst.problem].advice,
                         "group '%s': %s %s%s%s", k->options->leases[group].name,
                         PROBLEMS[worst.problem].text,
                         worst.problem == SL_MOVER_FILE_REFUSED ? g->file : link,
                         worst.error != 0 ? ": " : "", worst.error ? strerror(worst.error) : "");
     else
-        sl_alarms_clear(k->alarms, SL_ALARM_GATE, "");
+        sl_alarms_clear(k->alarms, SL_ALARM_FENCE, "");
 }
 
 static const struct {
@@ -593,7 +593,7 @@ static bool report_name(const struct sl_owner_keeper *k)
 static void owner_report_alarms(struct sl_owner_keeper *k)
 {
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
-    report_gate(k);
+    report_fence(k);
     report_outages(k, now_ns);
     report_stranger(k);
     report_obstacles(k, now_ns);

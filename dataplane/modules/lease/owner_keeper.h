@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Connects the engine's leases (lib/modules/lease/ownership.h) with the machine: deadlines go to
- * the gate and the mover, and the mover's obstacles go to the engine. Control thread, unless a
+ * the fence and the mover, and the mover's obstacles go to the engine. Control thread, unless a
  * field says otherwise. */
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/lease/mover/mover.h"
@@ -39,10 +39,10 @@ struct sl_owner_keeper {
     } announcements[SL_OWNER_GROUPS_MAX];
 };
 
-/* Closes the gate of an earlier life, or removes it if no group needs it, starts the mover, and
+/* Closes the fence of an earlier life, or removes it if no group needs it, starts the mover, and
  * completes options->ownership. Call it before the process has threads or secrets, and after it has
  * forked its other children. 0, or -errno after logging one line; -EADDRINUSE: another node has the
- * gate or the files. */
+ * fence or the files. */
 int sl_owner_keeper_open(struct sl_owner_keeper *keeper, struct sl_options *options);
 
 /* Call it before the workers start. 0 or -errno. */

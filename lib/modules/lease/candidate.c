@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* What a candidate does about one group: it stands by, tries to get the group, or serves it. Only
- * count_lease() opens the gate. */
+ * count_lease() opens the fence. */
 #include <errno.h>
 
 #include "lib/modules/lease/lease_private.h"
@@ -405,7 +405,7 @@ static bool must_yield(const struct sl_lease *l, const struct sl_group *g,
             sl_group_is_better(g, rival, g->self));
 }
 
-/* The deadline still follows the ASKs, so that the gate closes if this node hangs. */
+/* The deadline still follows the ASKs, so that the fence closes if this node hangs. */
 static void serve_on(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why)
 {
     sl_group_serve(e, g, sl_lease_asked_ns(e->lease) + sl_lease_length_ns(e->lease), why);
@@ -421,7 +421,7 @@ static void give_votes_back(struct sl_engine *e, struct sl_group *g)
     g->rest_ns = l->now_ns + l->step_ns + sl_random_next(&e->random) % (2 * l->step_ns);
 }
 
-/* The gate has closed by itself, and the host must learn that even if the lease goes on. */
+/* The fence has closed by itself, and the host must learn that even if the lease goes on. */
 static void note_expiry(struct sl_engine *e, struct sl_group *g)
 {
     if (g->until_ns == 0 || g->until_ns > e->lease->now_ns)

@@ -6,7 +6,7 @@
 #include "lib/modules/lease/lease_private.h"
 
 #define WITNESSES_FOR_ONE 3
-#define HOST_OBSTACLES    ((2u << SL_OWNER_NO_GATE) - (1u << SL_OWNER_NO_CARRIER))
+#define HOST_OBSTACLES    ((2u << SL_OWNER_NO_FENCE) - (1u << SL_OWNER_NO_CARRIER))
 
 /* A renewal is due every quarter of the promise, and counts for 0.8 of it. So an owner survives a
  * pause of 0.55 promises. Hosts that promise short pauses get more room for the unexpected. */

@@ -356,7 +356,7 @@ int sl_ownership_set_obstacle(struct sl_engine *e, uint64_t now_ns, const void *
     if (!sl_lease_enter(e, now_ns))
         return -ENOTSUP;
     const uint32_t count = e->lease->config->group_count;
-    if (bytes != sizeof(*o) || o->why < SL_OWNER_NO_CARRIER || o->why > SL_OWNER_NO_GATE ||
+    if (bytes != sizeof(*o) || o->why < SL_OWNER_NO_CARRIER || o->why > SL_OWNER_NO_FENCE ||
         (o->group >= count && o->group != SL_OWNER_ALL_GROUPS))
         return -EINVAL;
     for (uint32_t i = 0; i < count; i++) {

@@ -242,12 +242,12 @@ void sl_group_plan_try(struct sl_engine *e, struct sl_group *g);
 /* Why this node is not eligible; SL_LEASE_ELIGIBLE: it is. */
 enum sl_owner_why sl_group_obstacle(const struct sl_engine *e, const struct sl_group *g);
 void sl_group_want(struct sl_lease *l, struct sl_group *g);
-/* Opens the host's gate until until_ns, unless it is open for longer. */
+/* Opens the host's fence until until_ns, unless it is open for longer. */
 void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
                     enum sl_owner_why why);
-/* Closes the host's gate. */
+/* Closes the host's fence. */
 void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why);
-/* Closes the gate, and then gives the witnesses' promises back. */
+/* Closes the fence, and then gives the witnesses' promises back. */
 void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_why why);
 
 void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id, uint32_t votes,

@@ -26,7 +26,7 @@ int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_
 
 struct sl_owner_obstacle {
     uint32_t group;      /* or SL_OWNER_ALL_GROUPS */
-    uint32_t why;        /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_GATE */
+    uint32_t why;        /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE */
     uint32_t is_present; /* 0: the obstacle is gone */
 };
 

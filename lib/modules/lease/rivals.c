@@ -16,7 +16,7 @@ static enum sl_role role_in(const struct sl_engine *e, const struct sl_group *g)
         return SL_ROLE_ELECTED;
     if (g->until_ns > l->now_ns)
         return g->was_elected ? SL_ROLE_SERVES_ON : SL_ROLE_SERVES;
-    /* The gate of a life that has crashed may still be open. */
+    /* The fence of a life that has crashed may still be open. */
     if (g->is_wanted || l->now_ns - l->started_ns < l->promise_ns)
         return SL_ROLE_WANTS;
     return sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE ? SL_ROLE_STANDBY : SL_ROLE_NONE;
@@ -109,7 +109,7 @@ static enum sl_role role_of(const struct sl_lease *l, const struct sl_rival *r,
 }
 
 /* Could the rival get the group without any witness of this node's majority? One with another list,
- * or an unknown one, counts until it has been silent for longer than its gate stays open. A node
+ * or an unknown one, counts until it has been silent for longer than its fence stays open. A node
  * that starts may not reach it at once. */
 static bool may_compete(const struct sl_lease *l, const struct sl_rival *r,
                         const struct sl_group *g)

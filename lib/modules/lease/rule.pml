@@ -18,7 +18,7 @@
 #define NO_WAIT       3 /* a witness that starts promises at once */
 #define OLD_GRANTS    4 /* answers from before a give count */
 #define ANY_ORDER     5 /* a witness takes an older ASK after a newer one */
-#define GATE_LAST     6 /* the candidate gives the group up before it closes the gate */
+#define FENCE_LAST     6 /* the candidate gives the group up before it closes the fence */
 #define ONE_LIFE      7 /* a witness takes another life of the candidate for the same one */
 #define CLOCK_STOPS   8 /* the candidate's clock stands still while its host sleeps */
 #define SNAPSHOT      9 /* a witness goes back to an earlier state, and does not wait */
@@ -115,7 +115,7 @@ active proctype all() {
     :: d_step { count < ASKS -> wants = true; send() }
     :: d_step { /* the candidate gives the group up */
         count < ASKS -> wants = false;
-        if :: fault != GATE_LAST -> valid = 0 :: else fi;
+        if :: fault != FENCE_LAST -> valid = 0 :: else fi;
         for (i : 0 .. ASKS - 1) { asks[i].is_void = (i < count) }
         i = 0;
         send()

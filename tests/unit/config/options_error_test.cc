@@ -95,7 +95,7 @@ TEST_F(Options, AWrongGroupIsNamedWithItsLine)
          "FILE:12: [owner x] unknown key 'addrezs'; did you mean 'address'?"},
         {"candidates = b", "FILE:12: [owner x] duplicate key 'candidates': line 11"},
         {"promise = 1s", "FILE:12: [owner x] 'promise' belongs to [owners]"},
-        {"assign = no", "FILE:12: [owner x] assign: the gate needs an address"},
+        {"assign = no", "FILE:12: [owner x] assign: the fence needs an address"},
         {"check_interval = 1ms", "FILE:12: [owner x] check_interval: must be within"},
         {"interface = lo\naddress = 10.0.0.9/24", "FILE:13: [owner x] address: an address on lo"},
         {"interface = lo\naddress = 10.0.0.9/32", "FILE:11: [owner x] uplinks: name the"},

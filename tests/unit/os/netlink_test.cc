@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "ports/modules/lease/gate/address.h"
+#include "ports/modules/lease/fence/address.h"
 
 namespace
 {

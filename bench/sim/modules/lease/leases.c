@@ -9,7 +9,7 @@
 #include "bench/sim/world/world.h"
 #include "lib/modules/lease/lease_record.h"
 
-/* ---- gates: which nodes serve each group ---- */
+/* ---- fences: which nodes serve each group ---- */
 
 static const struct sim_node *node_of(const struct sim_world *w, uint32_t group, uint32_t candidate)
 {
@@ -21,12 +21,12 @@ static uint32_t candidates_of(const struct sim_world *w, uint32_t group)
     return w->scenario->owners.groups[group].candidate_count;
 }
 
-/* When the gate closes, by the world's clock; 0: it was closed when the node's clock last changed
+/* When the fence closes, by the world's clock; 0: it was closed when the node's clock last changed
  * its rate. A frozen machine serves nothing. */
 static uint64_t end_ns(const struct sim_world *w, uint32_t group, uint32_t candidate)
 {
     const struct sim_node *node = node_of(w, group, candidate);
-    const uint64_t until_ns = w->gates.groups[group].gates[candidate].until_ns;
+    const uint64_t until_ns = w->fences.groups[group].fences[candidate].until_ns;
     return node->frozen_at_ns != 0 || until_ns <= node->drift_at_ns
                ? 0
                : sim_node_world_ns(node, until_ns);
@@ -34,11 +34,11 @@ static uint64_t end_ns(const struct sim_world *w, uint32_t group, uint32_t candi
 
 static void advance(struct sim_world *w, uint32_t group)
 {
-    struct sim_served *g = &w->gates.groups[group];
+    struct sim_served *g = &w->fences.groups[group];
     uint64_t *longest_ns = &w->metrics.values[SIM_METRIC_two_owners_max];
     uint64_t last_ns = 0, second_ns = 0;
     for (uint32_t i = 0; i < candidates_of(w, group); i++) {
-        uint64_t at_ns = g->gates[i].is_crashed ? 0 : end_ns(w, group, i);
+        uint64_t at_ns = g->fences[i].is_crashed ? 0 : end_ns(w, group, i);
         at_ns = at_ns < w->now_ns ? at_ns : w->now_ns;
         if (at_ns > second_ns)
             second_ns = at_ns < last_ns ? at_ns : last_ns;
@@ -54,7 +54,7 @@ static void advance(struct sim_world *w, uint32_t group)
     g->seen_ns = w->now_ns;
 }
 
-void sim_gates_advance(struct sim_world *w)
+void sim_fences_advance(struct sim_world *w)
 {
     for (uint32_t group = 0; group < w->scenario->owners.group_count; group++)
         advance(w, group);
@@ -62,7 +62,7 @@ void sim_gates_advance(struct sim_world *w)
 
 static bool serves(const struct sim_world *w, uint32_t group, uint32_t candidate)
 {
-    return !w->gates.groups[group].gates[candidate].is_crashed &&
+    return !w->fences.groups[group].fences[candidate].is_crashed &&
            end_ns(w, group, candidate) > w->now_ns;
 }
 
@@ -70,7 +70,7 @@ static bool serves(const struct sim_world *w, uint32_t group, uint32_t candidate
 static bool counts(const struct sim_world *w, uint32_t group, uint32_t candidate)
 {
     return end_ns(w, group, candidate) > w->now_ns &&
-           w->gates.groups[group].gates[candidate].until_ns >
+           w->fences.groups[group].fences[candidate].until_ns >
                node_of(w, group, candidate)->leases.excused_until_ns;
 }
 
@@ -87,40 +87,40 @@ static void check_alone(struct sim_world *w, uint32_t group, uint32_t candidate)
     }
 }
 
-void sim_gates_set(struct sim_node *node, uint32_t group, uint64_t until_ns)
+void sim_fences_set(struct sim_node *node, uint32_t group, uint64_t until_ns)
 {
     struct sim_world *w = node->world;
-    struct sim_served *g = &w->gates.groups[group];
+    struct sim_served *g = &w->fences.groups[group];
     uint32_t self = 0;
     while (node_of(w, group, self) != node)
         self++;
     advance(w, group);
     const bool was_open = serves(w, group, self);
-    g->gates[self] = (struct sim_gate){.until_ns = until_ns};
+    g->fences[self] = (struct sim_fence){.until_ns = until_ns};
     check_alone(w, group, self);
     if (was_open || !serves(w, group, self))
         return;
     if (g->served_ns != 0) {
-        sim_times_add(&w->gates.gaps, w->now_ns - g->served_ns);
+        sim_times_add(&w->fences.gaps, w->now_ns - g->served_ns);
         sim_world_count(w, SIM_METRIC_take_overs, g->owner != self);
     }
     g->owner = self;
 }
 
-void sim_gates_crash(struct sim_node *node)
+void sim_fences_crash(struct sim_node *node)
 {
     struct sim_world *w = node->world;
-    sim_gates_advance(w);
+    sim_fences_advance(w);
     for (uint32_t group = 0; group < w->scenario->owners.group_count; group++) {
         for (uint32_t i = 0; i < candidates_of(w, group); i++) {
-            struct sim_gate *gate = &w->gates.groups[group].gates[i];
+            struct sim_fence *fence = &w->fences.groups[group].fences[i];
             if (node_of(w, group, i) == node)
-                *gate = (struct sim_gate){node->frozen_at_ns != 0 ? 0 : gate->until_ns, true};
+                *fence = (struct sim_fence){node->frozen_at_ns != 0 ? 0 : fence->until_ns, true};
         }
     }
 }
 
-bool sim_gates_is_owner(const struct sim_node *node)
+bool sim_fences_is_owner(const struct sim_node *node)
 {
     const struct sim_world *w = node->world;
     bool is_owner = false;
@@ -131,10 +131,10 @@ bool sim_gates_is_owner(const struct sim_node *node)
     return is_owner;
 }
 
-void sim_gates_finish(struct sim_world *w)
+void sim_fences_finish(struct sim_world *w)
 {
     uint64_t *values = w->metrics.values;
-    sim_gates_advance(w);
+    sim_fences_advance(w);
     for (uint32_t group = 0; group < w->scenario->owners.group_count; group++) {
         uint32_t owners = 0;
         for (uint32_t i = 0; i < candidates_of(w, group); i++)
@@ -143,9 +143,9 @@ void sim_gates_finish(struct sim_world *w)
         values[SIM_METRIC_groups_doubled] += owners > 1;
         values[SIM_METRIC_groups_at_best] += serves(w, group, 0);
     }
-    values[SIM_METRIC_owner_gap_p50] = sim_times_percentile(&w->gates.gaps, 50);
-    values[SIM_METRIC_owner_gap_p99] = sim_times_percentile(&w->gates.gaps, 99);
-    values[SIM_METRIC_owner_gap_max] = sim_times_percentile(&w->gates.gaps, 100);
+    values[SIM_METRIC_owner_gap_p50] = sim_times_percentile(&w->fences.gaps, 50);
+    values[SIM_METRIC_owner_gap_p99] = sim_times_percentile(&w->fences.gaps, 99);
+    values[SIM_METRIC_owner_gap_max] = sim_times_percentile(&w->fences.gaps, 100);
 }
 
 /* ---- a node's configuration, traffic and commands ---- */
@@ -166,7 +166,7 @@ static uint64_t read_clock(void *context)
 
 static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 {
-    sim_gates_set(context, group, until_ns == 0 ? 0 : until_ns - CLOCK_AHEAD_NS);
+    sim_fences_set(context, group, until_ns == 0 ? 0 : until_ns - CLOCK_AHEAD_NS);
 }
 
 static bool has(const uint32_t *nodes, uint32_t count, uint32_t node)
@@ -240,7 +240,7 @@ void sim_leases_absorb(struct sim_node *node)
     uint64_t *owner_bytes = &w->metrics.values[SIM_METRIC_owner_bytes];
     if (node->leases.config == NULL)
         sim_world_count(w, SIM_METRIC_bystander_bytes, most);
-    else if (rate > *owner_bytes && sim_gates_is_owner(node))
+    else if (rate > *owner_bytes && sim_fences_is_owner(node))
         *owner_bytes = rate;
     sim_world_count(w, SIM_METRIC_leases_expired, sl_engine_stats(node->engine)->owners_expired);
     bytes[0] = bytes[1] = 0;

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ports/modules/lease/gate/address.h"
+#include "ports/modules/lease/fence/address.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
 #include "ports/os/process.h"
@@ -43,7 +43,7 @@ uint32_t sl_mover_group_addresses(const struct sl_mover_group *g, struct sl_link
 
 /* ---- the start ---- */
 
-/* The gate would silence an address that the machine needs for itself. */
+/* The fence would silence an address that the machine needs for itself. */
 static int refuse_foreign(const struct sl_mover_process *p, uint32_t group, const uint8_t ip[16])
 {
     char name[IF_NAMESIZE] = "?";
@@ -72,9 +72,9 @@ static int guard(const struct sl_mover_process *p, uint32_t group)
         int error = g->options->assign ? refuse_foreign(p, group, addresses[i].ip) : 0;
         if (error != 0)
             return error;
-        error = sl_gate_guard(&p->gate, addresses[i].ip, group);
+        error = sl_fence_guard(&p->fence, addresses[i].ip, group);
         if (error != 0)
-            return sl_mover_refuse_gate(error);
+            return sl_mover_refuse_fence(error);
     }
     return 0;
 }
@@ -84,7 +84,7 @@ static void read_group(struct sl_mover_process *p, struct sl_mover_group *g)
     const struct sl_options_group *o = g->options;
     for (uint32_t i = 0; o->interface[0] != '\0' && i <= o->uplinks.count; i++)
         g->links[g->link_count++] = sl_mover_links_add(
-            p, i == 0 ? o->interface : o->uplinks.names[i - 1], sl_group_is_gated(o));
+            p, i == 0 ? o->interface : o->uplinks.names[i - 1], sl_group_is_fenced(o));
     if (o->check[0] != '\0')
         g->checks[g->check_count++] = sl_mover_checks_add(p, g, o->check, NULL);
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
@@ -258,12 +258,12 @@ static void keep(struct sl_mover_process *p, struct sl_mover_group *g)
     sl_mover_wake_at(p, g->announce_ns);
 }
 
-/* A deadline beyond the longest promise is false, and is cleared before it can open the gate. */
+/* A deadline beyond the longest promise is false, and is cleared before it can open the fence. */
 static uint64_t read_deadline(const struct sl_mover_process *p, uint32_t group)
 {
     uint64_t *shared = &p->node.until_ns[group];
     uint64_t until_ns = __atomic_load_n(shared, __ATOMIC_SEQ_CST);
-    if (until_ns < sl_time_ns(CLOCK_BOOTTIME) + SL_GATE_AHEAD_NS)
+    if (until_ns < sl_time_ns(CLOCK_BOOTTIME) + SL_FENCE_AHEAD_NS)
         return until_ns;
     __atomic_compare_exchange_n(shared, &until_ns, 0, false, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST);
     return 0;
@@ -313,7 +313,7 @@ union sl_mover_state sl_mover_group_state(const struct sl_mover_process *p,
         state.problem = (uint8_t)g->problem;
         state.error = (uint16_t)g->error;
     }
-    for (uint32_t i = 0; i < g->link_count && sl_group_is_gated(g->options); i++) {
+    for (uint32_t i = 0; i < g->link_count && sl_group_is_fenced(g->options); i++) {
         if (g->links[i]->problem <= state.problem)
             continue;
         state.problem = (uint8_t)g->links[i]->problem;
@@ -321,7 +321,7 @@ union sl_mover_state sl_mover_group_state(const struct sl_mover_process *p,
         state.link = (uint8_t)i;
     }
     if (state.problem > SL_MOVER_BEHIND)
-        state.obstacles |= 1u << SL_OWNER_NO_GATE;
+        state.obstacles |= 1u << SL_OWNER_NO_FENCE;
     if (p->now_ns < g->unassigned_ns)
         state.obstacles |= 1u << SL_OWNER_NOT_ASSIGNED;
     if (!has_carrier(g))

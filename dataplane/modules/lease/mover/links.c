@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The interfaces of the groups, and the gate on them. */
+/* The interfaces of the groups, and the fence on them. */
 #include "dataplane/modules/lease/mover/mover_private.h"
 
 #include <errno.h>
 #include <string.h>
 
-#include "ports/modules/lease/gate/address.h"
-#include "ports/modules/lease/gate/gate.h"
+#include "ports/modules/lease/fence/address.h"
+#include "ports/modules/lease/fence/fence.h"
 #include "ports/os/log.h"
 #include "ports/os/netlink.h"
 
@@ -16,14 +16,14 @@
 #define RESTORE_AFTER_NS 100000000ull
 
 struct sl_mover_link *sl_mover_links_add(struct sl_mover_process *p, const char *name,
-                                         bool needs_gate)
+                                         bool needs_fence)
 {
     struct sl_mover_link *l = p->links;
     while (l < p->links + p->link_count && strcmp(l->is.name, name) != 0)
         l++;
     p->link_count += l == p->links + p->link_count;
     memcpy(l->is.name, name, sizeof(l->is.name));
-    l->needs_gate |= needs_gate;
+    l->needs_fence |= needs_fence;
     return l;
 }
 
@@ -35,20 +35,20 @@ static void hold(const struct sl_mover_process *p, struct sl_mover_link *l,
     l->held_ns = p->now_ns + SL_MOVER_TICK_NS;
 }
 
-/* A gate that has vanished is back at once. The node still gives its groups up, because whatever
- * removed the gate may do so again. */
-static void keep_gate(struct sl_mover_process *p, struct sl_mover_link *l)
+/* A fence that has vanished is back at once. The node still gives its groups up, because whatever
+ * removed the fence may do so again. */
+static void keep_fence(struct sl_mover_process *p, struct sl_mover_link *l)
 {
-    enum sl_filter_state state = sl_filter_find(p->netlink, l->is.index, &p->gate).state;
-    if (state == SL_FILTER_MISSING && l->has_gate)
-        hold(p, l, SL_MOVER_GATE_LOST, 0);
+    enum sl_filter_state state = sl_filter_find(p->netlink, l->is.index, &p->fence).state;
+    if (state == SL_FILTER_MISSING && l->has_fence)
+        hold(p, l, SL_MOVER_FENCE_LOST, 0);
     if (state != SL_FILTER_FIRST) {
-        int error = sl_filter_attach(p->netlink, l->is.index, &p->gate);
-        state = sl_filter_find(p->netlink, l->is.index, &p->gate).state;
+        int error = sl_filter_attach(p->netlink, l->is.index, &p->fence);
+        state = sl_filter_find(p->netlink, l->is.index, &p->fence).state;
         if (error != 0 || state == SL_FILTER_MISSING)
-            hold(p, l, SL_MOVER_GATE_REFUSED, error != 0 ? error : -ENOENT);
+            hold(p, l, SL_MOVER_FENCE_REFUSED, error != 0 ? error : -ENOENT);
     }
-    l->has_gate = state != SL_FILTER_MISSING;
+    l->has_fence = state != SL_FILTER_MISSING;
     if (p->now_ns >= l->held_ns)
         l->problem = state == SL_FILTER_BEHIND ? SL_MOVER_BEHIND : SL_MOVER_FINE;
 }
@@ -72,17 +72,17 @@ static void look(struct sl_mover_process *p, struct sl_mover_link *l)
 {
     const struct sl_served_link before = l->is;
     sl_served_link_read(&l->is, p->netlink);
-    l->has_gate &= l->is.index == before.index;
+    l->has_fence &= l->is.index == before.index;
     if (l->is.index != before.index || memcmp(l->is.mac, before.mac, sizeof(before.mac)) != 0)
         follow_change(p, l);
     /* An attempt that fails causes news itself, which must not start the next one. */
-    const bool may_try = l->problem != SL_MOVER_GATE_REFUSED || p->now_ns >= l->held_ns;
-    if (l->is.index == 0 || !l->needs_gate)
+    const bool may_try = l->problem != SL_MOVER_FENCE_REFUSED || p->now_ns >= l->held_ns;
+    if (l->is.index == 0 || !l->needs_fence)
         l->problem = SL_MOVER_FINE;
     else if (!l->is.is_ethernet && !l->is.is_loopback)
         hold(p, l, SL_MOVER_NOT_ETHERNET, 0);
     else if (may_try)
-        keep_gate(p, l);
+        keep_fence(p, l);
     l->due_ns = l->held_ns > p->now_ns ? l->held_ns : p->now_ns + LOOK_EVERY_NS;
 }
 
@@ -90,12 +90,12 @@ static int refuse(const struct sl_mover_link *l)
 {
     if (l->problem == SL_MOVER_NOT_ETHERNET)
         SL_LOG(SL_LOG_ERROR,
-               "[owner]: interface %s has no Ethernet frames, which the gate needs; name another "
+               "[owner]: interface %s has no Ethernet frames, which the fence needs; name another "
                "interface",
                l->is.name);
     else
         SL_LOG(SL_LOG_ERROR,
-               "[owner]: cannot put the gate on interface %s: %s; it needs the kernel's modules "
+               "[owner]: cannot put the fence on interface %s: %s; it needs the kernel's modules "
                "sch_ingress and cls_bpf, and no discipline `ingress` (`tc qdisc show dev %s`)",
                l->is.name, strerror(l->error), l->is.name);
     return -EIO;
@@ -103,19 +103,19 @@ static int refuse(const struct sl_mover_link *l)
 
 int sl_mover_links_start(struct sl_mover_process *p)
 {
-    uint32_t gated[SL_MOVER_LINKS_MAX], count = 0;
-    /* The new gate may not know an earlier life's addresses, so they go before the old gate. */
-    if (sl_mover_has_gate(p->options))
+    uint32_t fenced[SL_MOVER_LINKS_MAX], count = 0;
+    /* The new fence may not know an earlier life's addresses, so they go before the old fence. */
+    if (sl_mover_has_fence(p->options))
         (void)sl_address_remove_all(p->netlink);
     for (struct sl_mover_link *l = p->links; l < p->links + p->link_count; l++) {
         look(p, l);
         if (l->problem > SL_MOVER_BEHIND)
             return refuse(l);
-        if (l->has_gate)
-            gated[count++] = l->is.index;
+        if (l->has_fence)
+            fenced[count++] = l->is.index;
     }
-    int result = sl_mover_has_gate(p->options) ? sl_gate_sweep(gated, count) : 0;
-    return result < 0 ? sl_mover_refuse_gate(result) : 0;
+    int result = sl_mover_has_fence(p->options) ? sl_fence_sweep(fenced, count) : 0;
+    return result < 0 ? sl_mover_refuse_fence(result) : 0;
 }
 
 static void renew_addresses(struct sl_mover_process *p, uint64_t after_ns)
@@ -155,7 +155,7 @@ static void note(void *context, const struct nlmsghdr *message)
     struct news *news = context;
     struct sl_mover_process *p = news->process;
     const struct ifaddrmsg *fixed = mnl_nlmsg_get_payload(message);
-    if (message->nlmsg_type == RTM_NEWADDR && sl_mover_has_gate(p->options))
+    if (message->nlmsg_type == RTM_NEWADDR && sl_mover_has_fence(p->options))
         note_address(news, message);
     if (message->nlmsg_type == RTM_NEWADDR || mnl_nlmsg_get_payload_len(message) < sizeof(*fixed))
         return;

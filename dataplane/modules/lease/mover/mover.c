@@ -15,8 +15,9 @@
 
 #define STOP_MS 2000
 
-_Static_assert(SL_OWNER_GROUPS_MAX <= SL_GATE_DEADLINES, "the gate has a deadline for each group");
-_Static_assert(SL_OWNER_PROMISE_NS_MAX < SL_GATE_AHEAD_NS, "the gate accepts each true deadline");
+_Static_assert(SL_OWNER_GROUPS_MAX <= SL_FENCE_DEADLINES,
+               "the fence has a deadline for each group");
+_Static_assert(SL_OWNER_PROMISE_NS_MAX < SL_FENCE_AHEAD_NS, "the fence accepts each true deadline");
 
 bool sl_mover_is_candidate(const struct sl_options *o, uint32_t group)
 {
@@ -40,18 +41,19 @@ bool sl_mover_has_group(const struct sl_options *o, uint32_t group)
             g->v4.has_gateway || g->v6.has_gateway);
 }
 
-bool sl_mover_has_gate(const struct sl_options *o)
+bool sl_mover_has_fence(const struct sl_options *o)
 {
     bool has = false;
     for (uint32_t i = 0; i < o->ownership.group_count; i++)
-        has |= sl_mover_is_candidate(o, i) && sl_group_is_gated(&o->groups[i]);
+        has |= sl_mover_is_candidate(o, i) && sl_group_is_fenced(&o->groups[i]);
     return has;
 }
 
 uint32_t sl_mover_mark(const struct sl_options *o)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(o->config.cluster_name);
-    return (uint32_t)sl_member_id(&cluster, o->config.name, strlen(o->config.name)) & SL_GATE_MARKS;
+    return (uint32_t)sl_member_id(&cluster, o->config.name, strlen(o->config.name)) &
+           SL_FENCE_MARKS;
 }
 
 static bool is_needed(const struct sl_options *o)
@@ -62,11 +64,11 @@ static bool is_needed(const struct sl_options *o)
     return is;
 }
 
-int sl_mover_refuse_gate(int error)
+int sl_mover_refuse_fence(int error)
 {
     SL_LOG(
         SL_LOG_ERROR,
-        "[owner]: the kernel refuses the gate for the groups' addresses: %s; it needs Linux 5.8, "
+        "[owner]: the kernel refuses the fence for the groups' addresses: %s; it needs Linux 5.8, "
         "and root or CAP_BPF, CAP_NET_ADMIN and CAP_NET_RAW",
         strerror(-error));
     return error;
@@ -79,7 +81,7 @@ static int fail(const char *what)
     return -error;
 }
 
-/* The gate reads the host's clock, from which that of a time namespace may differ. */
+/* The fence reads the host's clock, from which that of a time namespace may differ. */
 static int check_clock(void)
 {
     char line[64];
@@ -92,7 +94,7 @@ static int check_clock(void)
     if (s == 0 && ns == 0)
         return 0;
     SL_LOG(SL_LOG_ERROR,
-           "[owner]: this time namespace shifts CLOCK_BOOTTIME by %lld s, so the gate would close "
+           "[owner]: this time namespace shifts CLOCK_BOOTTIME by %lld s, so the fence would close "
            "at the wrong "
            "time; start the node in the host's time namespace",
            s);
@@ -107,7 +109,7 @@ static void *share(int fd, size_t bytes)
     return at != MAP_FAILED ? at : NULL;
 }
 
-/* The process sends its first byte when the gate stands. If it fails, it logs why and ends. */
+/* The process sends its first byte when the fence stands. If it fails, it logs why and ends. */
 static int fork_process(struct sl_mover *m, const struct sl_options *o, int deadlines)
 {
     int ends[2];
@@ -127,19 +129,19 @@ static int fork_process(struct sl_mover *m, const struct sl_options *o, int dead
 
 int sl_mover_start(struct sl_mover *m, const struct sl_options *o)
 {
-    const bool has_gate = sl_mover_has_gate(o);
+    const bool has_fence = sl_mover_has_fence(o);
     *m = (struct sl_mover){.socket = -1};
-    if (has_gate && check_clock() != 0)
+    if (has_fence && check_clock() != 0)
         return -EINVAL;
-    const int deadlines = has_gate ? sl_gate_create_deadlines() : -1;
-    if (has_gate && deadlines < 0)
-        return sl_mover_refuse_gate(deadlines);
-    m->until_ns = share(deadlines, SL_GATE_BYTES);
+    const int deadlines = has_fence ? sl_fence_create_deadlines() : -1;
+    if (has_fence && deadlines < 0)
+        return sl_mover_refuse_fence(deadlines);
+    m->until_ns = share(deadlines, SL_FENCE_BYTES);
     m->board = share(-1, sizeof(*m->board));
     int error = m->until_ns == NULL || m->board == NULL ? fail("mmap") : 0;
     if (error == 0 && is_needed(o))
         error = fork_process(m, o, deadlines);
-    if (has_gate)
+    if (has_fence)
         close(deadlines);
     return error;
 }

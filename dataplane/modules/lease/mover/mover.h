@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The mover: a small process that makes the machine follow the node's leases. It puts the gate on
+ * The mover: a small process that makes the machine follow the node's leases. It puts the fence on
  * the interfaces, adds and removes the groups' addresses, announces them, writes the groups' files,
  * and runs their checks. The node forks it before it enters the sandbox.
  *
@@ -18,12 +18,12 @@ __BEGIN_DECLS
 #define SL_MOVER_SEARCH_NS     4000000000ull /* between two searches for other hosts */
 #define SL_MOVER_FAILURE_BYTES 160
 
-/* Why a group has the obstacle SL_OWNER_NO_GATE; only BEHIND is no obstacle. */
+/* Why a group has the obstacle SL_OWNER_NO_FENCE; only BEHIND is no obstacle. */
 enum sl_mover_problem {
     SL_MOVER_FINE,
-    SL_MOVER_BEHIND, /* another program runs before the gate */
-    SL_MOVER_GATE_LOST,
-    SL_MOVER_GATE_REFUSED,
+    SL_MOVER_BEHIND, /* another program runs before the fence */
+    SL_MOVER_FENCE_LOST,
+    SL_MOVER_FENCE_REFUSED,
     SL_MOVER_NOT_ETHERNET,
     SL_MOVER_ADDRESS_REFUSED,
     SL_MOVER_FILE_REFUSED,
@@ -71,15 +71,15 @@ bool sl_mover_is_candidate(const struct sl_options *options, uint32_t group);
 /* Whether the group needs the mover. */
 bool sl_mover_has_group(const struct sl_options *options, uint32_t group);
 
-/* Whether any group needs the gate. */
-bool sl_mover_has_gate(const struct sl_options *options);
+/* Whether any group needs the fence. */
+bool sl_mover_has_fence(const struct sl_options *options);
 
-/* The mark that this node's gate has in each life. */
+/* The mark that this node's fence has in each life. */
 uint32_t sl_mover_mark(const struct sl_options *options);
 
-/* Maps the deadlines, and starts the process if a group needs it. When this returns, the gate of an
- * earlier life is replaced by a closed one. Call it before the process has threads or secrets. 0,
- * or -errno after logging one line. */
+/* Maps the deadlines, and starts the process if a group needs it. When this returns, the fence of
+ * an earlier life is replaced by a closed one. Call it before the process has threads or secrets.
+ * 0, or -errno after logging one line. */
 int sl_mover_start(struct sl_mover *mover, const struct sl_options *options);
 
 /* Sets a group's deadline. It makes a system call only if the group opens or closes. Engine's
@@ -89,7 +89,7 @@ bool sl_mover_set_deadline(const struct sl_mover *mover, uint32_t group, uint64_
 /* Reads what has woken the node. Returns false if the process has ended. */
 bool sl_mover_take_news(const struct sl_mover *mover);
 
-/* Closes all groups, and waits until the process has removed their addresses and the gate. */
+/* Closes all groups, and waits until the process has removed their addresses and the fence. */
 void sl_mover_stop(struct sl_mover *mover);
 
 __END_DECLS

@@ -8,8 +8,8 @@
 
 #include "dataplane/modules/lease/mover/mover.h"
 #include "ports/device/ping.h"
-#include "ports/modules/lease/gate/address.h"
-#include "ports/modules/lease/gate/gate.h"
+#include "ports/modules/lease/fence/address.h"
+#include "ports/modules/lease/fence/fence.h"
 #include "ports/os/process.h"
 
 #define SL_MOVER_GROUP_LINKS  (1 + SL_GROUP_UPLINKS)
@@ -24,7 +24,7 @@
 
 struct sl_mover_link {
     struct sl_served_link is;
-    bool needs_gate, has_gate;
+    bool needs_fence, has_fence;
     enum sl_mover_problem problem;
     int error;
     uint64_t held_ns; /* the problem stands until then, and nothing is tried again */
@@ -71,7 +71,7 @@ struct sl_mover_group {
 struct sl_mover_process {
     struct sl_mover node;
     const struct sl_options *options;
-    struct sl_gate gate;
+    struct sl_fence fence;
     int netlink, news, announcer;
     int children; /* a signalfd */
     uint64_t now_ns;
@@ -96,16 +96,16 @@ static inline void sl_mover_wake_at(struct sl_mover_process *p, uint64_t at_ns)
 
 /* mover.c */
 void sl_mover_ring(const struct sl_mover *mover);
-int sl_mover_refuse_gate(int error); /* logs one line, and returns `error` */
+int sl_mover_refuse_fence(int error); /* logs one line, and returns `error` */
 
-/* process.c. deadlines: the gate's map; -1: no group needs the gate. */
+/* process.c. deadlines: the fence's map; -1: no group needs the fence. */
 void sl_mover_run(const struct sl_mover *node, const struct sl_options *options, int deadlines)
     __attribute__((noreturn));
 
 /* links.c */
 struct sl_mover_link *sl_mover_links_add(struct sl_mover_process *p, const char *name,
-                                         bool needs_gate);
-/* Puts the gate on all links that exist, and removes what an earlier life has left. 0, or -errno
+                                         bool needs_fence);
+/* Puts the fence on all links that exist, and removes what an earlier life has left. 0, or -errno
  * after logging one line. */
 int sl_mover_links_start(struct sl_mover_process *p);
 void sl_mover_links_take_news(struct sl_mover_process *p);
@@ -126,7 +126,7 @@ int sl_mover_strangers_open(struct sl_mover_process *p); /* 0 or -errno */
 void sl_mover_strangers_turn(struct sl_mover_process *p);
 
 /* groups.c */
-/* Reads the groups, and gives their addresses to the gate. 0, or -errno after logging one line. */
+/* Reads the groups, and gives their addresses to the fence. 0, or -errno after logging one line. */
 int sl_mover_groups_open(struct sl_mover_process *p);
 /* Removes the addresses of an earlier life, and writes the files. Returns like the above. */
 int sl_mover_groups_start(struct sl_mover_process *p);

@@ -9,7 +9,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "ports/modules/lease/gate/gate.h"
+#include "ports/modules/lease/fence/fence.h"
 #include "ports/os/clocks.h"
 #include "ports/os/netlink.h"
 #include "ports/os/process.h"
@@ -32,14 +32,14 @@ static int open_descriptors(struct sl_mover_process *p, int deadlines)
     if (deadlines < 0)
         return 0;
     p->announcer = sl_served_link_open_announcer();
-    return p->announcer < 0 ? p->announcer : sl_gate_load(&p->gate, deadlines);
+    return p->announcer < 0 ? p->announcer : sl_fence_load(&p->fence, deadlines);
 }
 
 /* The mover itself uses only one right of checks: KILL, to end one that is late. */
 static void limit_rights(const struct sl_mover_process *p)
 {
     uint64_t lent = 0;
-    uint64_t needed = sl_mover_has_gate(p->options) ? SL_CAN(NET_ADMIN) : 0;
+    uint64_t needed = sl_mover_has_fence(p->options) ? SL_CAN(NET_ADMIN) : 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
         const struct sl_options_group *o = p->groups[i].options;
         if (o != NULL && o->file[0] != '\0')
@@ -83,7 +83,7 @@ static int start(struct sl_mover_process *p, int deadlines)
     if (error == 0)
         error = sl_mover_strangers_open(p);
     if (error != 0)
-        return sl_mover_refuse_gate(error);
+        return sl_mover_refuse_fence(error);
     begin_turn(p);
     error = sl_mover_groups_open(p);
     if (error == 0)
@@ -99,7 +99,7 @@ static void sleep_until_next(const struct sl_mover_process *p, struct pollfd *fd
     ppoll(fds, count, &left, NULL);
 }
 
-/* The node's end is noticed first, because its next life may have put another gate in place. */
+/* The node's end is noticed first, because its next life may have put another fence in place. */
 static void follow_node(struct sl_mover_process *p)
 {
     struct pollfd fds[3 + SL_MOVER_CHECKS_MAX] = {
@@ -117,14 +117,14 @@ static void follow_node(struct sl_mover_process *p)
     }
 }
 
-/* The gate stays after a crash, and if another program assigns an address that it guards. Otherwise
- * it would silence an address that somebody adds by hand while no node runs. */
-static bool may_remove_gate(const struct sl_mover_process *p)
+/* The fence stays after a crash, and if another program assigns an address that it guards.
+ * Otherwise it would silence an address that somebody adds by hand while no node runs. */
+static bool may_remove_fence(const struct sl_mover_process *p)
 {
     bool may = __atomic_load_n(&p->node.board->is_ending, __ATOMIC_ACQUIRE) != 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++)
         may &= p->groups[i].options == NULL || p->groups[i].options->assign;
-    return may && sl_mover_has_gate(p->options);
+    return may && sl_mover_has_fence(p->options);
 }
 
 /* After a crash the addresses stay until their leases end, because nobody else may serve before. */
@@ -133,8 +133,8 @@ static void outlive_node(struct sl_mover_process *p)
     sl_mover_checks_stop(p);
     for (begin_turn(p); sl_mover_groups_turn(p, false) > 0; begin_turn(p))
         sleep_until_next(p, NULL, 0);
-    if (may_remove_gate(p))
-        sl_gate_sweep(NULL, 0);
+    if (may_remove_fence(p))
+        sl_fence_sweep(NULL, 0);
 }
 
 void sl_mover_run(const struct sl_mover *node, const struct sl_options *options, int deadlines)
@@ -142,7 +142,7 @@ void sl_mover_run(const struct sl_mover *node, const struct sl_options *options,
     static struct sl_mover_process p; /* larger than a stack should hold */
     p.node = *node;
     p.options = options;
-    p.gate.mark = sl_mover_mark(options);
+    p.fence.mark = sl_mover_mark(options);
     sl_privilege_close_others(node->socket, deadlines);
     prctl(PR_SET_NAME, "starling-mover");
     if (start(&p, deadlines) != 0)

@@ -43,7 +43,7 @@ int sl_mover_strangers_open(struct sl_mover_process *p)
         for (uint32_t i = 0; i < p->options->ownership.group_count; i++) {
             const struct sl_options_group *o = &p->options->groups[i];
             const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
-            if (!f->set || !sl_group_is_gated(o) || !sl_mover_is_candidate(p->options, i))
+            if (!f->set || !sl_group_is_fenced(o) || !sl_mover_is_candidate(p->options, i))
                 continue;
             const int fd =
                 socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, htons(is_v6 ? ETH_P_IPV6 : ETH_P_ARP));

@@ -10,7 +10,7 @@
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
 #include "ports/device/address_lock.h"
-#include "ports/modules/lease/gate/gate.h"
+#include "ports/modules/lease/fence/fence.h"
 #include "ports/os/clocks.h"
 
 #define LOOK_EVERY_MS 10
@@ -123,21 +123,21 @@ static int move_group(struct sl_cli *cli, const char *group, const char *to)
     return SL_CLI_OK;
 }
 
-/* ---- the gate ---- */
+/* ---- the fence ---- */
 
-static int remove_gate(const struct sl_cli *cli)
+static int remove_fence(const struct sl_cli *cli)
 {
     struct sl_process_name holder;
-    if (sl_address_lock_has_gate(&holder))
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s needs the gate; stop that node first",
+    if (sl_address_lock_has_fence(&holder))
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s needs the fence; stop that node first",
                            holder.text);
-    const int count = sl_gate_sweep(NULL, 0);
+    const int count = sl_fence_sweep(NULL, 0);
     if (count < 0)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot remove the gate: %s; run this as root",
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot remove the fence: %s; run this as root",
                            strerror(-count));
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:i}", "interfaces", count), 0);
-    puts(count > 0 ? "The gate is removed." : "This machine has no gate.");
+    puts(count > 0 ? "The fence is removed." : "This machine has no fence.");
     return SL_CLI_OK;
 }
 
@@ -148,25 +148,25 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     const int count = argc - optind;
     if (count == 3 && strcmp(argv[optind], "move") == 0)
         return move_group(cli, argv[optind + 1], argv[optind + 2]);
-    if (count == 1 && strcmp(argv[optind], "remove-gate") == 0)
-        return remove_gate(cli);
+    if (count == 1 && strcmp(argv[optind], "remove-fence") == 0)
+        return remove_fence(cli);
     if (count > 0)
-        sl_cli_usage(cli, "expected `owners`, `owners move GROUP MEMBER` or `owners remove-gate`");
+        sl_cli_usage(cli, "expected `owners`, `owners move GROUP MEMBER` or `owners remove-fence`");
     return show(cli);
 }
 
 static const char *word(size_t number)
 {
-    static const char *const words[] = {"move", "remove-gate", NULL};
+    static const char *const words[] = {"move", "remove-fence", NULL};
     return words[number];
 }
 
 const struct sl_cli_command sl_cli_owners = {
     .name = "owners",
-    .arguments = "[move GROUP MEMBER | remove-gate]",
+    .arguments = "[move GROUP MEMBER | remove-fence]",
     .summary = "Shows who owns each group and its address, or moves a group.",
     .help = "  move           hands a group to another candidate, and waits until it has it\n"
-            "  remove-gate    removes the gate and the addresses that a node, which no\n"
+            "  remove-fence    removes the fence and the addresses that a node, which no\n"
             "                 longer runs, has left in this machine's kernel\n",
     .refusal = explain,
     .word = word,

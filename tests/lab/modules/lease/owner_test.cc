@@ -146,7 +146,7 @@ TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
     EXPECT_EQ(on(CLIENT, "ip neigh | grep '[.:]100 ' || :").find("02:53:4c:00:00:01"),
               std::string::npos);
     on(1, "tc qdisc del dev eth0 clsact");
-    EXPECT_TRUE(serves(1)) << "only the gate has kept the address silent";
+    EXPECT_TRUE(serves(1)) << "only the fence has kept the address silent";
     kill(mover, SIGKILL);
 }
 
@@ -173,9 +173,9 @@ TEST_F(Owners, ANodeHandsOverForEachObstacleAndWhenItStops)
     EXPECT_TRUE(cluster[0]->says({"owners"}, "standby"));
 
     on(2, "tc qdisc del dev eth0 clsact");
-    EXPECT_TRUE(cluster[1]->says({"events"}, "vip  no-gate"));
+    EXPECT_TRUE(cluster[1]->says({"events"}, "vip  no-fence"));
     EXPECT_TRUE(moves_to(1));
-    EXPECT_NE(filters(2).find("starling_gate"), std::string::npos);
+    EXPECT_NE(filters(2).find("starling_fence"), std::string::npos);
 
     cluster[0]->process().signal(SIGTERM);
     cluster[0]->expect_clean_end();
@@ -198,9 +198,9 @@ TEST_F(Owners, ACandidateSaysWhatKeepsItFromAGroupUntilThatIsRepaired)
     net().bash("rm -r \"$RUN/n1.state\"");
     add_node("udp", "interface = eth0\ncheck = false\n");
     add_node("udp", "interface = eth0\n");
-    EXPECT_TRUE(node.suffers("gate"));
+    EXPECT_TRUE(node.suffers("fence"));
     net().bash("mkdir \"$RUN/n1.state\"");
-    for (const char *alarm : {"gate", "witness", "no-majority", "no-such-member"})
+    for (const char *alarm : {"fence", "witness", "no-majority", "no-such-member"})
         EXPECT_TRUE(node.recovers(alarm));
     EXPECT_TRUE(serves(1));
     cluster[0]->process().signal(SIGTERM);
@@ -257,9 +257,9 @@ TEST_F(Owners, ANodeThatHasAnotherNameForAnAddressStandsBy)
     EXPECT_EQ(node.ask({"owners", "move", "web", "n2"})->ends(), 0);
     EXPECT_TRUE(await("machine 2 answers", [&] { return answerer(V4) == 2; }));
 
-    /* This test's namespace has no such gate. */
+    /* This test's namespace has no such fence. */
     const auto doctor = node.ask({"doctor"});
-    EXPECT_NE(doctor->out().find("gate, arp-table; the node is in another network"),
+    EXPECT_NE(doctor->out().find("fence, arp-table; the node is in another network"),
               std::string::npos)
         << doctor->out();
 }
@@ -277,7 +277,7 @@ TEST_F(Owners, APolledPortAnswersForTheAddressesOfItsGroups)
     EXPECT_TRUE(corrects_the_client(1));
 }
 
-TEST_F(Owners, TheGateSparesTheMachinesOwnAddressAndGoesWithItsGroup)
+TEST_F(Owners, TheFenceSparesTheMachinesOwnAddressAndGoesWithItsGroup)
 {
     on(1, "ip address add 10.77.0.100/16 dev eth0");
     add_node("udp", "interface = eth0\n");
@@ -294,23 +294,23 @@ TEST_F(Owners, TheGateSparesTheMachinesOwnAddressAndGoesWithItsGroup)
 
     node.start();
     ASSERT_TRUE(node.says({"owners"}, "vip"));
-    EXPECT_EQ(Process(net().inside("1", {SL_CLI_PROGRAM, "owners", "remove-gate"})).ends(), 1);
+    EXPECT_EQ(Process(net().inside("1", {SL_CLI_PROGRAM, "owners", "remove-fence"})).ends(), 1);
     node.crash();
-    EXPECT_NE(filters(1).find("starling_gate"), std::string::npos);
+    EXPECT_NE(filters(1).find("starling_fence"), std::string::npos);
     on(1, "env PATH=\"$(dirname " SL_CLI_PROGRAM "):$PATH\" sh " SL_SOURCE_ROOT
           "/scripts/debian/starling.prerm remove");
-    EXPECT_EQ(filters(1), "") << "the package takes the gate along";
+    EXPECT_EQ(filters(1), "") << "the package takes the fence along";
     node.start();
     ASSERT_TRUE(node.says({"owners"}, "vip"));
     node.crash();
     Node other(net(), 2, "udp");
     other.start({"--port.address=10.77.0.1/24"}, {"ip", "netns", "exec", net().name_of("1")});
     ASSERT_TRUE(other.logs("is up on"));
-    EXPECT_NE(filters(1).find("starling_gate"), std::string::npos) << "another node leaves it";
+    EXPECT_NE(filters(1).find("starling_fence"), std::string::npos) << "another node leaves it";
     other.crash();
     net().bash("sed -i '/^\\[owners\\]/,$d' " + node.config);
     node.start();
-    EXPECT_TRUE(node.logs("no group needs the gate"));
+    EXPECT_TRUE(node.logs("no group needs the fence"));
     EXPECT_EQ(filters(1), "");
 }
 
@@ -361,7 +361,7 @@ TEST_F(Owners, TheFileIsReachedByNoLinkThatAnotherUserControls)
         << "and for checks NET_RAW, SETUID, SETGID";
 }
 
-TEST_F(Owners, AGateIsRefusedInATimeNamespaceWithAnotherClock)
+TEST_F(Owners, AFenceIsRefusedInATimeNamespaceWithAnotherClock)
 {
     if (Process({"unshare", "--time", "true"}).ends() != 0)
         GTEST_SKIP() << "this kernel has no time namespaces";
@@ -372,7 +372,7 @@ TEST_F(Owners, AGateIsRefusedInATimeNamespaceWithAnotherClock)
     EXPECT_TRUE(cluster[0]->logs("is up on"));
 }
 
-TEST_F(Owners, AFalseDeadlineOpensNeitherTheGateNorTheFile)
+TEST_F(Owners, AFalseDeadlineOpensNeitherTheFenceNorTheFile)
 {
     if (SL_SANITIZED)
         GTEST_SKIP() << "a sanitizer must be the first library that is loaded";
@@ -396,7 +396,7 @@ TEST_F(Owners, AGroupWithoutAnOwnerIsAnOutageAtEachNode)
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\ncheck = test ! -e @.sick\n"));
     Process doctor(net().inside("1", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, "doctor"}));
     doctor.ends();
-    EXPECT_EQ(doctor.out().find("has the gate"), std::string::npos) << "that is no finding";
+    EXPECT_EQ(doctor.out().find("has the fence"), std::string::npos) << "that is no finding";
     net().bash("touch \"$RUN\"/n{1,2}.sick");
     for (auto &node : cluster)
         EXPECT_TRUE(node->suffers("no-owner"));

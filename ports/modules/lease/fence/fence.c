@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/modules/lease/gate/gate.h"
+#include "ports/modules/lease/fence/fence.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -15,13 +15,13 @@
 #include <linux/pkt_cls.h>
 #include <linux/pkt_sched.h>
 
-#include "ports/modules/lease/gate/address.h"
+#include "ports/modules/lease/fence/address.h"
 #include "ports/os/netlink.h"
 
 /* ---- programs ---- */
 
 /* BPF_TCX_INGRESS and BPF_TCX_EGRESS, which older headers lack. */
-static const uint32_t TCX_HOOKS[SL_GATE_WAYS] = {46, 47};
+static const uint32_t TCX_HOOKS[SL_FENCE_WAYS] = {46, 47};
 
 /* The kernel refuses a request whose unused bytes are not zero. */
 static union bpf_attr *cleared(union bpf_attr *a)
@@ -35,13 +35,13 @@ static int call(enum bpf_cmd command, union bpf_attr *a)
     return result < 0 ? -errno : (int)result;
 }
 
-int sl_gate_create_deadlines(void)
+int sl_fence_create_deadlines(void)
 {
     union bpf_attr a;
     cleared(&a)->map_type = BPF_MAP_TYPE_ARRAY;
     a.key_size = sizeof(uint32_t);
     a.value_size = sizeof(uint64_t);
-    a.max_entries = SL_GATE_DEADLINES;
+    a.max_entries = SL_FENCE_DEADLINES;
     a.map_flags = BPF_F_MMAPABLE;
     return call(BPF_MAP_CREATE, &a);
 }
@@ -52,7 +52,7 @@ static int create_addresses(void)
     cleared(&a)->map_type = BPF_MAP_TYPE_HASH;
     a.key_size = 16;
     a.value_size = sizeof(uint32_t);
-    a.max_entries = 2 * SL_GATE_DEADLINES; /* one address of each family */
+    a.max_entries = 2 * SL_FENCE_DEADLINES; /* one address of each family */
     return call(BPF_MAP_CREATE, &a);
 }
 
@@ -102,7 +102,7 @@ static int load(int addresses, int deadlines, bool is_out)
         MAP(1, addresses), COPY(2, 10), ADD(2, -16), CALL(map_lookup_elem),
         GO_IF(BPF_JEQ, 0, 0, PASS), COPY(2, 0), MAP(1, deadlines), CALL(map_lookup_elem),
         GO_IF(BPF_JEQ, 0, 0, PASS), LOAD(BPF_DW, 7, 0, 0), CALL(ktime_get_boot_ns),
-        /* The time that is left must be below SL_GATE_AHEAD_NS; a negative one is not. */
+        /* The time that is left must be below SL_FENCE_AHEAD_NS; a negative one is not. */
         SUBTRACT(7, 0), SHIFT_RIGHT(7, 32), GO_IF(BPF_JEQ, 7, 0, PASS), RETURN(TC_ACT_SHOT),
         RETURN(TC_ACT_UNSPEC), /* PASS: later filters see the frame */
     };
@@ -111,7 +111,7 @@ static int load(int addresses, int deadlines, bool is_out)
     a.insns = (uintptr_t)code;
     a.insn_cnt = sizeof(code) / sizeof(code[0]);
     a.license = (uintptr_t) "BSD";
-    memcpy(a.prog_name, SL_GATE_NAME, sizeof(SL_GATE_NAME));
+    memcpy(a.prog_name, SL_FENCE_NAME, sizeof(SL_FENCE_NAME));
     aim(code, (int)a.insn_cnt);
     return call(BPF_PROG_LOAD, &a);
 }
@@ -129,19 +129,19 @@ static int read_id(int program, uint32_t *id)
     return error;
 }
 
-int sl_gate_load(struct sl_gate *g, int deadlines)
+int sl_fence_load(struct sl_fence *g, int deadlines)
 {
     g->addresses = create_addresses();
     int error = g->addresses < 0 ? g->addresses : 0;
-    for (int way = 0; way < SL_GATE_WAYS && error == 0; way++) {
-        g->programs[way] = load(g->addresses, deadlines, way == SL_GATE_OUT);
+    for (int way = 0; way < SL_FENCE_WAYS && error == 0; way++) {
+        g->programs[way] = load(g->addresses, deadlines, way == SL_FENCE_OUT);
         error = g->programs[way] < 0 ? g->programs[way]
                                      : read_id(g->programs[way], &g->program_ids[way]);
     }
     return error;
 }
 
-int sl_gate_guard(const struct sl_gate *g, const uint8_t ip[16], uint32_t index)
+int sl_fence_guard(const struct sl_fence *g, const uint8_t ip[16], uint32_t index)
 {
     union bpf_attr a;
     cleared(&a)->map_fd = (uint32_t)g->addresses;
@@ -151,7 +151,7 @@ int sl_gate_guard(const struct sl_gate *g, const uint8_t ip[16], uint32_t index)
 }
 
 /* Counts the programs on the interface's tcx hook (Linux 6.6), which run before all filters. */
-static uint32_t programs_before(uint32_t link, enum sl_gate_way way)
+static uint32_t programs_before(uint32_t link, enum sl_fence_way way)
 {
     union bpf_attr a;
     cleared(&a)->query.target_fd = link;
@@ -161,12 +161,12 @@ static uint32_t programs_before(uint32_t link, enum sl_gate_way way)
 
 /* ---- filters ---- */
 
-/* The gate leaves lower numbers to programs that insist on them, and moves if one comes. */
+/* The fence leaves lower numbers to programs that insist on them, and moves if one comes. */
 #define USUAL_PRIORITY 100u
 #define PRIORITIES     65536u
 #define FIRST_HANDLE   0x53000000u /* other programs count their handles from 1 */
-#define MARK_AT        4           /* a handle has the gate's mark above this many bits */
-#define GATES_MAX      8
+#define MARK_AT        4           /* a handle has the fence's mark above this many bits */
+#define FENCES_MAX     8
 
 struct found {
     uint32_t priority, handle, program_id;
@@ -177,17 +177,17 @@ struct found {
 struct survey {
     int netlink;
     uint32_t link;
-    enum sl_gate_way way;
+    enum sl_fence_way way;
     uint8_t used[PRIORITIES / 8];
-    uint32_t foreign; /* priority of the first filter that is no gate; 0: there is none */
+    uint32_t foreign; /* priority of the first filter that is no fence; 0: there is none */
     bool may_join;    /* that filter is a BPF program for all protocols */
     uint32_t count;
-    struct found gates[GATES_MAX];
+    struct found fences[FENCES_MAX];
 };
 
 static struct tcmsg place_of(const struct survey *s, uint32_t priority, uint32_t handle)
 {
-    const uint32_t hook = s->way == SL_GATE_OUT ? TC_H_MIN_EGRESS : TC_H_MIN_INGRESS;
+    const uint32_t hook = s->way == SL_FENCE_OUT ? TC_H_MIN_EGRESS : TC_H_MIN_INGRESS;
     return (struct tcmsg){.tcm_ifindex = (int)s->link,
                           .tcm_handle = handle,
                           .tcm_parent = TC_H_MAKE(TC_H_CLSACT, hook),
@@ -214,11 +214,11 @@ static void note(void *context, const struct nlmsghdr *message)
     s->used[one.priority / 8] |= (uint8_t)(1u << one.priority % 8);
     if (is_bpf && one.handle == 0) /* the heading of a priority */
         return;
-    if (is_bpf && has_text(sl_netlink_find_in(options, TCA_BPF_NAME), SL_GATE_NAME)) {
+    if (is_bpf && has_text(sl_netlink_find_in(options, TCA_BPF_NAME), SL_FENCE_NAME)) {
         sl_netlink_get(sl_netlink_find_in(options, TCA_BPF_ID), &one.program_id,
                        sizeof(one.program_id));
-        if (s->count < GATES_MAX)
-            s->gates[s->count++] = one;
+        if (s->count < FENCES_MAX)
+            s->fences[s->count++] = one;
     } else if (s->foreign == 0) {
         s->foreign = one.priority;
         s->may_join = is_bpf && TC_H_MIN(t->tcm_info) == htons(ETH_P_ALL);
@@ -228,17 +228,17 @@ static void note(void *context, const struct nlmsghdr *message)
 static int survey(struct survey *s, int netlink, uint32_t link, int way)
 {
     struct sl_netlink_request request;
-    *s = (struct survey){.netlink = netlink, .link = link, .way = (enum sl_gate_way)way};
+    *s = (struct survey){.netlink = netlink, .link = link, .way = (enum sl_fence_way)way};
     const struct tcmsg all = place_of(s, 0, 0);
     sl_netlink_begin(&request, RTM_GETTFILTER, NLM_F_DUMP, &all, sizeof(all));
     return sl_netlink_ask(netlink, &request, note, s);
 }
 
-static const struct found *find(const struct survey *s, const struct sl_gate *gate)
+static const struct found *find(const struct survey *s, const struct sl_fence *fence)
 {
     for (uint32_t i = 0; i < s->count; i++) {
-        if (gate == NULL || s->gates[i].program_id == gate->program_ids[s->way])
-            return &s->gates[i];
+        if (fence == NULL || s->fences[i].program_id == fence->program_ids[s->way])
+            return &s->fences[i];
     }
     return NULL;
 }
@@ -248,7 +248,7 @@ static bool is_free(const struct survey *s, uint32_t priority)
     return (s->used[priority / 8] & 1u << priority % 8) == 0;
 }
 
-/* Returns a priority at which the gate runs before all foreign filters; 0: there is none. */
+/* Returns a priority at which the fence runs before all foreign filters; 0: there is none. */
 static uint32_t priority_ahead(const struct survey *s)
 {
     uint32_t priority =
@@ -256,8 +256,8 @@ static uint32_t priority_ahead(const struct survey *s)
     while (priority > 0 && !is_free(s, priority))
         priority--;
     for (uint32_t i = 0; i < s->count && priority == 0; i++) {
-        if (s->gates[i].is_first) /* an earlier gate has the last such place */
-            priority = s->gates[i].priority;
+        if (s->fences[i].is_first) /* an earlier fence has the last such place */
+            priority = s->fences[i].priority;
     }
     return priority == 0 && s->may_join ? s->foreign : priority;
 }
@@ -284,19 +284,19 @@ static int add_hook(const struct survey *s)
     return sl_netlink_ask(s->netlink, &request, NULL, NULL);
 }
 
-static int add(const struct survey *s, const struct sl_gate *gate, uint32_t priority)
+static int add(const struct survey *s, const struct sl_fence *fence, uint32_t priority)
 {
     int error = -EEXIST;
-    for (uint32_t i = 0; i <= GATES_MAX && error == -EEXIST; i++) {
+    for (uint32_t i = 0; i <= FENCES_MAX && error == -EEXIST; i++) {
         struct sl_netlink_request request;
         const struct tcmsg place =
-            place_of(s, priority, FIRST_HANDLE + (gate->mark << MARK_AT) + i);
+            place_of(s, priority, FIRST_HANDLE + (fence->mark << MARK_AT) + i);
         struct nlmsghdr *m = sl_netlink_begin(&request, RTM_NEWTFILTER, NLM_F_CREATE | NLM_F_EXCL,
                                               &place, sizeof(place));
         mnl_attr_put_strz(m, TCA_KIND, "bpf");
         struct nlattr *options = mnl_attr_nest_start(m, TCA_OPTIONS);
-        mnl_attr_put_u32(m, TCA_BPF_FD, (uint32_t)gate->programs[s->way]);
-        mnl_attr_put_strz(m, TCA_BPF_NAME, SL_GATE_NAME);
+        mnl_attr_put_u32(m, TCA_BPF_FD, (uint32_t)fence->programs[s->way]);
+        mnl_attr_put_strz(m, TCA_BPF_NAME, SL_FENCE_NAME);
         mnl_attr_put_u32(m, TCA_BPF_FLAGS, TCA_BPF_FLAG_ACT_DIRECT);
         mnl_attr_nest_end(m, options);
         error = sl_netlink_ask(s->netlink, &request, NULL, NULL);
@@ -304,14 +304,14 @@ static int add(const struct survey *s, const struct sl_gate *gate, uint32_t prio
     return error;
 }
 
-/* Removes the gates that the survey has found, except `kept`. */
+/* Removes the fences that the survey has found, except `kept`. */
 static int remove_others(const struct survey *s, const struct found *kept)
 {
     int error = 0;
     for (uint32_t i = 0; i < s->count && error == 0; i++) {
         struct sl_netlink_request request;
-        const struct tcmsg place = place_of(s, s->gates[i].priority, s->gates[i].handle);
-        if (&s->gates[i] == kept)
+        const struct tcmsg place = place_of(s, s->fences[i].priority, s->fences[i].handle);
+        if (&s->fences[i] == kept)
             continue;
         struct nlmsghdr *m = sl_netlink_begin(&request, RTM_DELTFILTER, 0, &place, sizeof(place));
         mnl_attr_put_strz(m, TCA_KIND, "bpf");
@@ -320,36 +320,36 @@ static int remove_others(const struct survey *s, const struct found *kept)
     return error;
 }
 
-static int attach_one(const struct survey *s, const struct sl_gate *gate)
+static int attach_one(const struct survey *s, const struct sl_fence *fence)
 {
-    const struct found *own = find(s, gate);
+    const struct found *own = find(s, fence);
     const uint32_t ahead = priority_ahead(s);
     if (own != NULL && (own->is_first || ahead == 0))
         return remove_others(s, own);
     int error = add_hook(s);
     if (error == 0)
-        error = add(s, gate, ahead != 0 ? ahead : priority_behind(s));
+        error = add(s, fence, ahead != 0 ? ahead : priority_behind(s));
     return error != 0 ? error : remove_others(s, NULL);
 }
 
-int sl_filter_attach(int netlink, uint32_t link, const struct sl_gate *gate)
+int sl_filter_attach(int netlink, uint32_t link, const struct sl_fence *fence)
 {
     struct survey s;
     int error = 0;
-    for (int way = 0; way < SL_GATE_WAYS && error == 0; way++) {
+    for (int way = 0; way < SL_FENCE_WAYS && error == 0; way++) {
         error = survey(&s, netlink, link, way);
         if (error == 0)
-            error = attach_one(&s, gate);
+            error = attach_one(&s, fence);
     }
     return error;
 }
 
-/* Removes all gates from the interface. Returns the number of filters, or -errno. */
+/* Removes all fences from the interface. Returns the number of filters, or -errno. */
 static int filter_detach(int netlink, uint32_t link)
 {
     struct survey s;
     int count = 0;
-    for (int way = 0; way < SL_GATE_WAYS; way++) {
+    for (int way = 0; way < SL_FENCE_WAYS; way++) {
         int error = survey(&s, netlink, link, way);
         if (error == 0)
             error = remove_others(&s, NULL);
@@ -360,18 +360,18 @@ static int filter_detach(int netlink, uint32_t link)
     return count;
 }
 
-struct sl_filter_place sl_filter_find(int netlink, uint32_t link, const struct sl_gate *gate)
+struct sl_filter_place sl_filter_find(int netlink, uint32_t link, const struct sl_fence *fence)
 {
     struct sl_filter_place place = {.state = SL_FILTER_FIRST};
     struct survey s;
-    for (int way = 0; way < SL_GATE_WAYS; way++) {
-        const struct found *own = survey(&s, netlink, link, way) == 0 ? find(&s, gate) : NULL;
+    for (int way = 0; way < SL_FENCE_WAYS; way++) {
+        const struct found *own = survey(&s, netlink, link, way) == 0 ? find(&s, fence) : NULL;
         if (own == NULL)
             return (struct sl_filter_place){.state = SL_FILTER_MISSING};
         if (!own->is_first || programs_before(link, s.way) > 0)
             place.state = SL_FILTER_BEHIND;
-        place.mark = own->handle >> MARK_AT & SL_GATE_MARKS;
-        if (way == SL_GATE_IN)
+        place.mark = own->handle >> MARK_AT & SL_FENCE_MARKS;
+        if (way == SL_FENCE_IN)
             place.priority = own->priority;
     }
     return place;
@@ -404,7 +404,7 @@ static int detach_all(int netlink, const uint32_t *kept, uint32_t kept_count)
     return count;
 }
 
-bool sl_gate_has_mark(uint32_t mark)
+bool sl_fence_has_mark(uint32_t mark)
 {
     struct if_nameindex *all = if_nameindex();
     const int netlink = all != NULL ? sl_netlink_open(0) : -1;
@@ -420,7 +420,7 @@ bool sl_gate_has_mark(uint32_t mark)
     return has;
 }
 
-int sl_gate_sweep(const uint32_t *kept, uint32_t kept_count)
+int sl_fence_sweep(const uint32_t *kept, uint32_t kept_count)
 {
     int netlink = sl_netlink_open(0);
     if (netlink < 0)

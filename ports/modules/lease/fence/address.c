@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/modules/lease/gate/address.h"
+#include "ports/modules/lease/fence/address.h"
 
 #include <errno.h>
 #include <fcntl.h>

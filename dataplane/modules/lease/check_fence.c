@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The gate that silences the groups' addresses (ports/modules/lease/gate/), as this machine's
+/* The fence that silences the groups' addresses (ports/modules/lease/fence/), as this machine's
  * kernel has it. */
 #include <net/if.h>
 #include <string.h>
@@ -8,15 +8,15 @@
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/modules/lease/mover/mover.h"
 #include "ports/device/address_lock.h"
-#include "ports/modules/lease/gate/gate.h"
+#include "ports/modules/lease/fence/fence.h"
 #include "ports/os/netlink.h"
 
-static bool needs_gate(const struct sl_options *o, const char *link)
+static bool needs_fence(const struct sl_options *o, const char *link)
 {
     bool needs = false;
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
         const struct sl_options_group *g = &o->groups[i];
-        if (!sl_group_is_gated(g) || !sl_mover_is_candidate(o, i))
+        if (!sl_group_is_fenced(g) || !sl_mover_is_candidate(o, i))
             continue;
         needs |= strcmp(g->interface, link) == 0;
         for (uint32_t n = 0; n < g->uplinks.count; n++)
@@ -29,27 +29,27 @@ static void judge(const struct sl_doctor *d, struct sl_findings *f, const char *
                   struct sl_filter_place place)
 {
     struct sl_process_name holder;
-    const bool is_wanted = (d->has & SL_HAS_NODE) != 0 && needs_gate(&d->options, link);
+    const bool is_wanted = (d->has & SL_HAS_NODE) != 0 && needs_fence(&d->options, link);
     if (place.state == SL_FILTER_MISSING && is_wanted)
         sl_finding_add(f, SL_LOG_ERROR,
-                       "interface %s has no gate, which a group's address needs; start the node "
+                       "interface %s has no fence, which a group's address needs; start the node "
                        "again, and see its log",
                        link);
     else if (place.state == SL_FILTER_BEHIND && is_wanted)
         sl_finding_add(
             f, SL_LOG_WARNING,
-            "interface %s has the gate (tc priority %u), but another program runs before "
+            "interface %s has the fence (tc priority %u), but another program runs before "
             "it and may let frames pass it; see `tc filter show dev %s ingress`",
             link, place.priority, link);
-    else if (!is_wanted && place.state != SL_FILTER_MISSING && !sl_address_lock_has_gate(&holder))
+    else if (!is_wanted && place.state != SL_FILTER_MISSING && !sl_address_lock_has_fence(&holder))
         sl_finding_add(f, SL_LOG_WARNING,
-                       "interface %s has the gate of a node that no longer runs, so the addresses "
+                       "interface %s has the fence of a node that no longer runs, so the addresses "
                        "of its groups are silent here; start the node, or run `starling owners "
-                       "remove-gate` if no other machine can have these addresses",
+                       "remove-fence` if no other machine can have these addresses",
                        link);
 }
 
-void sl_check_gate(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_fence(const struct sl_doctor *d, struct sl_findings *f)
 {
     const int netlink = d->root[0] == '\0' ? sl_netlink_open(0) : -1;
     if (netlink < 0)
