@@ -65,8 +65,8 @@ class Client:
             except (ConnectionError, FileNotFoundError):
                 time.sleep(1)
 
-    def get(self, key, owner=""):
-        return self.ask("get", key=key, owner=owner)[-1]
+    def get(self, key, member=""):
+        return self.ask("get", key=key, member=member)[-1]
 
     def set(self, key, value, ttl_s=0):
         """The value is bytes, a whole number or text. A whole number that fits 64 signed bits is stored as such, any other as text."""
@@ -89,7 +89,7 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--socket", default=SOCKET)
     parser.add_argument("request", choices=("info", "members", "stats", "events", "get", "set", "join", "leave"))
-    parser.add_argument("words", nargs="*", help="get KEY [OWNER], set KEY VALUE [SECONDS], join SEED...")
+    parser.add_argument("words", nargs="*", help="get KEY [MEMBER], set KEY VALUE [SECONDS], join SEED...")
     given = parser.parse_args()
     try:
         found = getattr(Client(given.socket), given.request)(*given.words)

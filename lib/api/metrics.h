@@ -68,7 +68,7 @@
     X(state_spread_ns, "state.spread_ns", GAUGE, "ns",                                             \
       "estimated time until 99 % of the members have a change")                                    \
     X(state_gap_ns, "state.gap_ns", GAUGE, "ns",                                                   \
-      "longest wait of changes at their owner; 0: byte_cap carries all")                           \
+      "longest wait of changes at their member; 0: byte_cap carries all")                          \
     X(facts, "facts.held", GAUGE, "", "hard facts of the authority that this node holds")          \
     X(facts_revision, "facts.revision", GAUGE, "", "greatest revision of the hard facts held")     \
     X(facts_revoked, "facts.revoked", GAUGE, "", "members that are revoked now")                   \

@@ -149,7 +149,7 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
     case ENOENT:
         return sl_cli_fail(
             cli, SL_CLI_REFUSED,
-            "there is no such key; `starling state` lists all keys and their owners");
+            "there is no such key; `starling state` lists all keys and their members");
     case ENXIO:
         return sl_cli_fail(
             cli, SL_CLI_REFUSED,
@@ -172,7 +172,7 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
     case ENOSPC:
         reason = "it holds as much of all members as protocol.max_keys and state_bytes allow; "
                  "raise these "
-                 "of all nodes, or delete keys at their owners, which `starling state` lists";
+                 "of all nodes, or delete keys at their members, which `starling state` lists";
         break;
     case EMSGSIZE:
         reason = "key and value do not fit its frames; set a shorter value, or raise "

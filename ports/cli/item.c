@@ -19,14 +19,14 @@ void sl_item_check_key(const struct sl_cli *cli, const char *key)
                      key, SL_KEY_BYTES_MAX);
 }
 
-json_t *sl_item_select(const struct sl_cli *cli, const char *owner, const char *prefix)
+json_t *sl_item_select(const struct sl_cli *cli, const char *member, const char *prefix)
 {
     if (prefix[0] != '\0')
         sl_item_check_key(cli, prefix);
-    if (owner != NULL && !sl_name_is_valid(owner, strlen(owner)))
-        sl_cli_usage(cli, "'%.80s' is not a member name, which has 1 to %d bytes", owner,
+    if (member != NULL && !sl_name_is_valid(member, strlen(member)))
+        sl_cli_usage(cli, "'%.80s' is not a member name, which has 1 to %d bytes", member,
                      SL_NAME_BYTES_MAX);
-    return json_pack("{s:s*, s:s}", "owner", owner, "prefix", prefix);
+    return json_pack("{s:s*, s:s}", "member", member, "prefix", prefix);
 }
 
 bool sl_item_is_internal(const char *key)
@@ -42,10 +42,10 @@ const char *sl_item_refusal(int error)
                            : NULL;
 }
 
-void sl_item_owner(char out[SL_ITEM_OWNER_BYTES], const json_t *item)
+void sl_item_member(char out[SL_ITEM_MEMBER_BYTES], const json_t *item)
 {
-    snprintf(out, SL_ITEM_OWNER_BYTES, "%.*s%s", SL_NAME_BYTES_MAX,
-             sl_json_text(item, sl_json_has(item, "owner") ? "owner" : "owner_id"),
+    snprintf(out, SL_ITEM_MEMBER_BYTES, "%.*s%s", SL_NAME_BYTES_MAX,
+             sl_json_text(item, sl_json_has(item, "member") ? "member" : "member_id"),
              sl_json_flag(item, "orphan") ? ", gone" : "");
 }
 

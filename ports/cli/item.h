@@ -7,14 +7,14 @@
 
 #include "ports/cli/cli.h"
 
-#define SL_ITEM_TIME_BYTES  24
-#define SL_ITEM_OWNER_BYTES 80
-#define SL_ITEM_VALUE_BYTES (SL_VALUE_BYTES_MAX + 1)
+#define SL_ITEM_TIME_BYTES   24
+#define SL_ITEM_MEMBER_BYTES 80
+#define SL_ITEM_VALUE_BYTES  (SL_VALUE_BYTES_MAX + 1)
 
 /* Both end the process as wrong usage if an argument is not a valid key, key prefix or member name.
- * `owner` may be NULL. sl_item_select() returns the arguments of a request. */
+ * `member` may be NULL. sl_item_select() returns the arguments of a request. */
 void sl_item_check_key(const struct sl_cli *cli, const char *key);
-json_t *sl_item_select(const struct sl_cli *cli, const char *owner, const char *prefix);
+json_t *sl_item_select(const struct sl_cli *cli, const char *member, const char *prefix);
 
 /* Returns whether the key or prefix is one that nodes write for each other. */
 bool sl_item_is_internal(const char *key);
@@ -22,8 +22,8 @@ bool sl_item_is_internal(const char *key);
 /* A `refusal` function for struct sl_cli_command: explains a write refused for lack of room. */
 const char *sl_item_refusal(int error);
 
-/* The owner's name or id, and whether it is gone; not sanitized. */
-void sl_item_owner(char out[SL_ITEM_OWNER_BYTES], const json_t *item);
+/* The member's name or id, and whether it is gone; not sanitized. */
+void sl_item_member(char out[SL_ITEM_MEMBER_BYTES], const json_t *item);
 
 /* Formats the whole value, not sanitized; for a binary value, only its size. */
 void sl_item_value(char out[SL_ITEM_VALUE_BYTES], const json_t *item);

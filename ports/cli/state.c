@@ -96,7 +96,7 @@ static int run_get(struct sl_cli *cli, int argc, char **argv)
     const struct value value = value_of(item);
     if (sl_json_flag(item, "orphan") && !cli->json) /* only the value goes to stdout */
         fprintf(stderr, "starling get: %s is dead or has left; this is its last known value\n",
-                sl_text_field(item, "owner").text);
+                sl_text_field(item, "member").text);
     if (path != NULL)
         code = write_file(cli, &value, path);
     if (code == SL_CLI_OK && cli->json)
@@ -106,12 +106,12 @@ static int run_get(struct sl_cli *cli, int argc, char **argv)
 
 const struct sl_cli_command sl_cli_get = {
     .name = "get",
-    .arguments = "[OWNER] KEY",
+    .arguments = "[MEMBER] KEY",
     .summary = "Prints the value that a member, or else this node, has set for a key.",
     .help = "  --file PATH    writes the value to a file, as it is; - is standard output\n"
             "  --json has a binary value as \"base64\", any other as \"value\", and says with "
             "\"orphan\"\n"
-            "  whether the owner is dead or has left.\n",
+            "  whether the member is dead or has left.\n",
     .options = get_options,
     .members = "any",
     .run = run_get,
@@ -291,10 +291,10 @@ static int print_json(const json_t *items)
 
 static void add_row(struct sl_cli_table *table, const json_t *item, bool expire)
 {
-    char owner[SL_ITEM_OWNER_BYTES], value[SL_ITEM_VALUE_BYTES], time[SL_ITEM_TIME_BYTES];
-    sl_item_owner(owner, item);
+    char member[SL_ITEM_MEMBER_BYTES], value[SL_ITEM_VALUE_BYTES], time[SL_ITEM_TIME_BYTES];
+    sl_item_member(member, item);
     sl_item_value(value, item);
-    sl_cli_table_add(table, NULL, "%s", owner);
+    sl_cli_table_add(table, NULL, "%s", member);
     sl_cli_table_add_field(table, item, "key");
     sl_item_time(time, sl_json_number(item, "age_ns"));
     sl_cli_table_add(table, NULL, "%s", time);
@@ -307,7 +307,7 @@ static void add_row(struct sl_cli_table *table, const json_t *item, bool expire)
 static int print_table(const struct sl_cli *cli, const json_t *items)
 {
     /* Values come last, because a long one would widen all lines. */
-    const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"OWNER", "KEY", "AGE", "VALUE"};
+    const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"MEMBER", "KEY", "AGE", "VALUE"};
     bool expire = false;
     for (size_t i = 0; i < json_array_size(items); i++)
         expire |= sl_json_has(json_array_get(items, i), "left_ns");
@@ -325,27 +325,27 @@ static int print_table(const struct sl_cli *cli, const json_t *items)
     return SL_CLI_OK;
 }
 
-static const struct option state_options[] = {{"owner", required_argument, NULL, 'o'},
+static const struct option state_options[] = {{"member", required_argument, NULL, 'o'},
                                               {"prefix", required_argument, NULL, 'p'},
                                               {"all", no_argument, NULL, 'a'},
                                               SL_CLI_OPTIONS};
 
 static json_t *take_selection(struct sl_cli *cli, int argc, char **argv, bool *all)
 {
-    const char *owner = NULL, *prefix = NULL;
+    const char *member = NULL, *prefix = NULL;
     int letter;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
         if (letter == 'a')
             *all = true;
         else
-            *(letter == 'o' ? &owner : &prefix) = optarg;
+            *(letter == 'o' ? &member : &prefix) = optarg;
     }
     if (prefix == NULL && optind < argc)
         prefix = argv[optind++];
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
     *all |= prefix != NULL && sl_item_is_internal(prefix);
-    return sl_item_select(cli, owner, prefix != NULL ? prefix : "");
+    return sl_item_select(cli, member, prefix != NULL ? prefix : "");
 }
 
 static int run_state(struct sl_cli *cli, int argc, char **argv)
@@ -359,7 +359,7 @@ static int run_state(struct sl_cli *cli, int argc, char **argv)
         if (all || !sl_item_is_internal(sl_json_text(json_array_get(items, i), "key")))
             json_array_append(shown, json_array_get(items, i));
     }
-    sl_json_sort(shown, (const char *const[]){"owner", "owner_id", "key", NULL});
+    sl_json_sort(shown, (const char *const[]){"member", "member_id", "key", NULL});
     return cli->json ? print_json(shown) : print_table(cli, shown);
 }
 
@@ -368,10 +368,10 @@ const struct sl_cli_command sl_cli_state = {
     .arguments = "[PREFIX]",
     .summary = "Lists the keys that members have set, and their values.",
     .help = "  PREFIX         only keys that begin with PREFIX; --prefix PREFIX does the same\n"
-            "  --owner NAME   only keys of this member\n"
+            "  --member NAME   only keys of this member\n"
             "  --all          also the keys that nodes write for each other, which begin with\n"
             "                 starling/ (for `health` and `aggregate`)\n"
-            "  An owner that is dead or has left is marked as gone. Long values are cut short;\n"
+            "  A member that is dead or has left is marked as gone. Long values are cut short;\n"
             "  `starling get` and --json show them whole.\n",
     .options = state_options,
     .run = run_state,
@@ -384,13 +384,13 @@ static int print_text(const struct sl_cli *cli, const json_t *change)
     const bool has_value =
         sl_json_is(change, "change", "present") || sl_json_is(change, "change", "set");
     char when[SL_TIME_TEXT_BYTES], left[SL_ITEM_TIME_BYTES];
-    char owner[SL_ITEM_OWNER_BYTES], value[SL_ITEM_VALUE_BYTES], clean[10 * SL_ITEM_VALUE_BYTES];
+    char member[SL_ITEM_MEMBER_BYTES], value[SL_ITEM_VALUE_BYTES], clean[10 * SL_ITEM_VALUE_BYTES];
     sl_text_time(when, sl_json_number(change, "time_ns"));
-    sl_item_owner(owner, change);
+    sl_item_member(member, change);
     sl_item_value(value, change);
     sl_text_sanitize(clean, sizeof(clean), value);
-    printf("%s  %-9s  %s  %s", when, sl_text_field(change, "change").text, sl_text_safe(owner).text,
-           sl_text_field(change, "key").text);
+    printf("%s  %-9s  %s  %s", when, sl_text_field(change, "change").text,
+           sl_text_safe(member).text, sl_text_field(change, "key").text);
     if (has_value)
         printf("  %s", clean);
     sl_item_time(left, sl_json_number(change, "left_ns"));
@@ -427,22 +427,22 @@ static int print_all(struct sl_cli *cli, bool all)
 }
 
 static const struct option watch_options[] = {
-    {"owner", required_argument, NULL, 'o'}, {"all", no_argument, NULL, 'a'}, SL_CLI_OPTIONS};
+    {"member", required_argument, NULL, 'o'}, {"all", no_argument, NULL, 'a'}, SL_CLI_OPTIONS};
 
 static int run_watch(struct sl_cli *cli, int argc, char **argv)
 {
-    const char *owner = NULL;
+    const char *member = NULL;
     bool all = false;
     int letter;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
         all |= letter == 'a';
-        owner = letter == 'o' ? optarg : owner;
+        member = letter == 'o' ? optarg : member;
     }
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
     const char *prefix = optind < argc ? argv[optind] : "";
     setvbuf(stdout, NULL, _IOLBF, 0); /* so that the reader of a pipe gets each change at once */
-    const int code = sl_cli_send(cli, "watch", sl_item_select(cli, owner, prefix));
+    const int code = sl_cli_send(cli, "watch", sl_item_select(cli, member, prefix));
     return code != SL_CLI_OK ? code : print_all(cli, all || sl_item_is_internal(prefix));
 }
 
@@ -450,7 +450,7 @@ const struct sl_cli_command sl_cli_watch = {
     .name = "watch",
     .arguments = "[PREFIX]",
     .summary = "Shows the keys that begin with PREFIX, then each change as it comes.",
-    .help = "  --owner NAME   only keys of this member\n"
+    .help = "  --member NAME   only keys of this member\n"
             "  --all          also the keys that nodes write for each other, which begin with\n"
             "                 starling/ (for `health` and `aggregate`)\n"
             "  It goes on until it is interrupted. If changes come faster than they are read, it\n"

@@ -273,7 +273,7 @@ bool sl_stats_spread_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_r
     sl_text_duration(gap, sizeof(gap), gap_ns);
     snprintf(out, SL_STATS_LINE_BYTES,
              "a change now reaches 99 %% of the members within about %s%s%s", spread,
-             gap_ns == 0 ? "" : "; the byte cap makes owners wait for up to ",
+             gap_ns == 0 ? "" : "; the byte cap makes members wait for up to ",
              gap_ns == 0 ? "" : gap);
     return spread_ns > 0;
 }

@@ -31,27 +31,27 @@ static bool find_member(const struct sl_node_access *node, uint64_t id,
     return node->members(node->context, id - 1, member, 1) == 1 && member->id == id;
 }
 
-/* Sets call->query from the arguments "owner" and "prefix". */
+/* Sets call->query from the arguments "member" and "prefix". */
 static int take_query(struct sl_call *call)
 {
-    const char *owner = "", *prefix = "";
+    const char *name = "", *prefix = "";
     struct sl_node_info info = {0};
     struct sl_member_info member;
-    if (sl_call_unpack(call, "{s?s, s?s}", "owner", &owner, "prefix", &prefix) != 0)
+    if (sl_call_unpack(call, "{s?s, s?s}", "member", &name, "prefix", &prefix) != 0)
         return -EBADMSG;
     const int bytes = prefix[0] != '\0' ? take_name(call, "prefix", call->query.prefix) : 0;
     if (bytes < 0)
         return bytes;
     call->query.prefix_bytes = (uint8_t)bytes;
-    if (owner[0] == '\0')
+    if (name[0] == '\0')
         return 0;
     const int error = call->node->info(call->node->context, &info);
     if (error != 0)
         return error;
-    if (!sl_name_is_valid(owner, strlen(owner)))
+    if (!sl_name_is_valid(name, strlen(name)))
         return -ENXIO;
     const struct sl_cluster cluster = sl_cluster_from_name(info.cluster);
-    call->query.owner_id = sl_member_id(&cluster, owner, strlen(owner));
+    call->query.owner_id = sl_member_id(&cluster, name, strlen(name));
     return find_member(call->node, call->query.owner_id, &member) ? 0 : -ENXIO;
 }
 

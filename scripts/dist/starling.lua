@@ -102,7 +102,7 @@ field("zone", "uint64", "Zone", base.HEX)
 field("item", "uint64", "Item", base.HEX)
 field("item.version", "absolute_time", "Version", base.UTC)
 field("item.deleted", "bool", "Deleted")
-field("item.owner", "uint64", "Owner", base.HEX)
+field("item.member", "uint64", "Member", base.HEX)
 field("item.hops", "uint8", "Nodes passed")
 field("item.form", "uint8", "Form", base.HEX)
 field("item.left", "uint32", "Time to live (ms)")
@@ -435,13 +435,13 @@ local function item(r, version)
     local word = r:take(8)
     version(r, word)
     r.tree:add(f["item.deleted"], word(7, 1), word(7, 1):uint() % 4 ~= 0)
-    local owner = r:id("item.owner")
+    local member = r:id("item.member")
     r:add("item.hops", 1)
     local form = r:uint("item.form", 1)
     r:add("item.left", form % 128 >= 64 and 4 or 0)
     local key_bytes = form % 64
     local tail_bytes = r.is_signed and 4 + SIGNATURE_BYTES or 0
-    return owner, key_bytes, r:left() - key_bytes - tail_bytes, form >= 128
+    return member, key_bytes, r:left() - key_bytes - tail_bytes, form >= 128
 end
 
 local function item_end(r)
@@ -460,7 +460,7 @@ local function revision(r, word)
 end
 
 local function state(r)
-    local owner, key_bytes, value_bytes, is_number = item(r, microseconds)
+    local member, key_bytes, value_bytes, is_number = item(r, microseconds)
     local _, key = r:add("item.key", key_bytes)
     if is_number then
         r:number("item.number", value_bytes)
@@ -471,11 +471,11 @@ local function state(r)
         end
     end
     item_end(r)
-    return owner .. (key and "/" .. key:string(ENC_UTF_8) or "")
+    return member .. (key and "/" .. key:string(ENC_UTF_8) or "")
 end
 
 local function event(r)
-    local owner, key_bytes, value_bytes = item(r, microseconds)
+    local member, key_bytes, value_bytes = item(r, microseconds)
     local name
     if key_bytes > 0 then
         r:add("event.time", 8)
@@ -485,7 +485,7 @@ local function event(r)
         r:add("event.payload", value_bytes - 1 - name_bytes)
     end
     item_end(r)
-    return owner .. (name and "/" .. name:string(ENC_UTF_8) or "")
+    return member .. (name and "/" .. name:string(ENC_UTF_8) or "")
 end
 
 local function fact(r)

@@ -94,7 +94,7 @@ test("takes names, tags and values of strangers as text", () => {
   const hostile = "<img src=x onerror=alert(1)></script><script>alert(2)</script>\u{202e}\"'&";
   const cluster = new Cluster(3);
   Object.assign(cluster.members[1], { name: hostile, zone: hostile, tags: { [hostile]: hostile } });
-  cluster.state = [{ owner_id: cluster.members[1].id, key: hostile, value: hostile, base64: null }];
+  cluster.state = [{ member_id: cluster.members[1].id, key: hostile, value: hostile, base64: null }];
   return visit(cluster, async (page) => {
     await shows(page, "#found", /3 of 3/);
     cluster.change(1, "suspect", 1);

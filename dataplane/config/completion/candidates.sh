@@ -15,7 +15,7 @@ __starling_names() {
 # __starling_option_values PROGRAM SOCKET OPTION
 __starling_option_values() {
     case $3 in
-    --owner) __starling_names "$1" "$2" any ;;
+    --member) __starling_names "$1" "$2" any ;;
     --zone)
         "$1" members --json --timeout 1 ${2:+--socket "$2"} 2>/dev/null |
             sed -n 's/.*"zone": "\([^"\\]*\)".*/\1/p' | sort -u

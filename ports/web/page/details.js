@@ -44,7 +44,7 @@ const valueOf = (item) => (item.value === null ? `${item.base64} (base64)` : vis
 /** The member's keys and values; nothing if the node does not answer. */
 async function stateOf(member) {
   const { state } = await read("state").catch(() => ({ state: [] }));
-  const rows = state.filter((item) => item.owner_id === member.id).map((item) => [visible(item.key), valueOf(item)]);
+  const rows = state.filter((item) => item.member_id === member.id).map((item) => [visible(item.key), valueOf(item)]);
   return rows.length > 0 ? [element("h3", {}, "State"), pairs(rows)] : [];
 }
 

@@ -131,7 +131,7 @@ TEST_F(CliState, ValuesAsJsonKeepTheirType)
     Json item = parse(out_);
     EXPECT_EQ(json_integer_value(json_object_get(item.get(), "value")), INT64_MIN);
     EXPECT_EQ(text_of(item.get(), "type"), "number");
-    EXPECT_EQ(text_of(item.get(), "owner"), "me");
+    EXPECT_EQ(text_of(item.get(), "member"), "me");
     EXPECT_EQ(json_integer_value(json_object_get(item.get(), "version")), 1700000000123456);
     EXPECT_TRUE(json_is_null(json_object_get(item.get(), "left_ns")));
     ASSERT_EQ(run({"get", "name", "--json"}), 0) << err_;
@@ -241,7 +241,7 @@ TEST_F(CliState, StateIsATableByOwnerAndKey)
     serve();
     ASSERT_EQ(run({"state"}), 0) << err_;
     const std::pair<std::string, std::string> lines[] = {
-        {"OWNER        KEY    AGE", "  TIME LEFT  VALUE"},
+        {"MEMBER       KEY    AGE", "  TIME LEFT  VALUE"},
         {"me           depth  ", "  90s        (binary, 4 bytes)"},
         {"me           key    ", "  (binary, 3 bytes)"},
         {"me           load   ", "  42"},
@@ -255,7 +255,7 @@ TEST_F(CliState, StateIsATableByOwnerAndKey)
         EXPECT_EQ(line.rfind(end), line.size() - end.size()) << out_;
     }
     EXPECT_FALSE(std::getline(rest, line)) << line;
-    ASSERT_EQ(run({"state", "--owner", "me", "--prefix", "lo"}), 0) << err_;
+    ASSERT_EQ(run({"state", "--member", "me", "--prefix", "lo"}), 0) << err_;
     EXPECT_EQ(std::count(out_.begin(), out_.end(), '\n'), 2) << out_;
     EXPECT_EQ(out_.find("TIME LEFT"), std::string::npos) << out_;
 }
@@ -366,7 +366,7 @@ TEST_F(CliState, WatchAsJsonIsAnObjectALine)
 {
     fake_.soft.change(FakeSoft::item("me", "load", 1));
     serve();
-    start({"--socket", path_, "watch", "--owner", "me", "--json"});
+    start({"--socket", path_, "watch", "--member", "me", "--json"});
     FILE *out = fdopen(dup(out_fd_), "r");
     char line[1024];
     ASSERT_NE(fgets(line, sizeof(line), out), nullptr);

@@ -265,9 +265,9 @@ TEST_F(OtherDaemon, WhatALaterReleaseAddsIsPassedOn)
 TEST_F(OtherDaemon, NoTextOfItsAnswersCommandsTheTerminal)
 {
     std::string fields;
-    for (const char *name :
-         {"name", "type", "status", "state", "why", "text", "key", "value", "owner", "change",
-          "group", "judge", "freshness", "authority", "store", "zone", "phase", "tags_text"})
+    for (const char *name : {"name", "type", "status", "state", "why", "text", "key", "value",
+                             "owner", "member", "change", "group", "judge", "freshness",
+                             "authority", "store", "zone", "phase", "tags_text"})
         fields += '"' + std::string(name) + R"(": "\u001b[2J\u009b", )";
     command_ = {};
     for (const char *end : {"true", "false"}) {
@@ -318,7 +318,7 @@ TEST_F(Cli, InfoAndStatsSayHowLongAChangeTakesAndWhy)
     fake_.next_stats.engine.state_spread_ns = 9000000000;
     fake_.next_stats.engine.state_gap_ns = 8000000000;
     const std::string text = "a change now reaches 99 % of the members within about 9.00 s; the "
-                             "byte cap makes owners wait for up to 8.00 s";
+                             "byte cap makes members wait for up to 8.00 s";
     serve();
     ASSERT_EQ(run({"info"}), 0) << err_;
     EXPECT_NE(out_.find("spread       " + text + "\n"), std::string::npos) << out_;

@@ -11,7 +11,7 @@ using namespace control_test;
 
 std::string key_of(const char *owner, const char *key, const char *name = "prefix")
 {
-    return field("owner", owner) + ", " + field(name, key);
+    return field("member", owner) + ", " + field(name, key);
 }
 
 class ControlState : public Control
@@ -65,11 +65,11 @@ TEST_F(ControlState, AKeyIsFoundByItsOwnersName)
     fake_.soft.change(FakeSoft::item("me", "load", std::string("a\0b", 3)));
     int fd = greeted();
     Answer item = get(fd, "", "load");
-    EXPECT_EQ(item.text("owner"), "me");
+    EXPECT_EQ(item.text("member"), "me");
     EXPECT_EQ(item.text("base64"), "YQBi");
     EXPECT_EQ(item.number("version"), 1700000000123456u);
     item = get(fd, "other", "load");
-    EXPECT_EQ(item.text("owner"), "other");
+    EXPECT_EQ(item.text("member"), "other");
     EXPECT_EQ(item.text("key"), "load");
     EXPECT_EQ(item.number("value"), 7u);
     EXPECT_EQ(item.text("type"), "number");

@@ -91,7 +91,7 @@ static int explain_none(struct sl_cli *cli, const char *key)
 {
     json_auto_t *items = NULL;
     const json_t *text = NULL;
-    char value[SL_ITEM_VALUE_BYTES], owner[SL_ITEM_OWNER_BYTES];
+    char value[SL_ITEM_VALUE_BYTES], member[SL_ITEM_MEMBER_BYTES];
     bool has_number = false;
     int code = sl_cli_list(cli, "state", sl_item_select(cli, NULL, key), &items);
     for (size_t i = 0; i < json_array_size(items); i++) {
@@ -105,11 +105,11 @@ static int explain_none(struct sl_cli *cli, const char *key)
                            "no live member has the key '%s'; `starling state` lists all keys", key);
     if (code == SL_CLI_OK && !has_number) {
         sl_item_value(value, text);
-        sl_item_owner(owner, text);
+        sl_item_member(member, text);
         code = sl_cli_fail(cli, SL_CLI_REFUSED,
                            "'%s' is not a whole number, but '%.40s' at %s; set whole numbers, such "
                            "as percent or per mille",
-                           key, value, owner);
+                           key, value, member);
     }
     return code;
 }
