@@ -128,7 +128,7 @@ other_sources = lib_tables + files(
   'gossip/node/choice.c',
   'gossip/node/core.c',
   'gossip/node/health.c',
-  'gossip/node/path.c',
+  'gossip/node/pmtu.c',
   'gossip/node/peers.c',
   'gossip/node/plane_state.c',
   'gossip/node/profile.c',

@@ -28,7 +28,7 @@ __BEGIN_DECLS
     X(ZONE, "zone-unreachable", ERROR)             /* nobody in a zone answers */                  \
     X(PLANE, "plane-down", WARNING)            /* one of two planes has no link, or is silent */   \
     X(SWAPPED, "planes-swapped", ERROR)        /* its plane a is the members' plane b */           \
-    X(PATH, "path-short", WARNING)             /* long frames to a zone vanish */                  \
+    X(PMTU, "pmtu-short", WARNING)             /* long frames to a zone vanish */                  \
     X(OTHER_CLUSTER, "other-cluster", WARNING) /* frames of another cluster come in */             \
     X(SETTINGS, "settings-differ", WARNING)    /* a member has another profile, or the like */     \
     X(BYTE_CAP, "byte-cap", WARNING)         /* frames are not sent, because the cap is reached */ \

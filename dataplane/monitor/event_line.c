@@ -155,8 +155,8 @@ static bool is_reported_elsewhere(enum sl_event_type type)
     case SL_EVENT_MEMBERS_FULL:
     case SL_EVENT_ZONE_UNREACHABLE:
     case SL_EVENT_ZONE_REACHABLE:
-    case SL_EVENT_PATH_SHORT:
-    case SL_EVENT_PATH_LONG:
+    case SL_EVENT_PMTU_SHORT:
+    case SL_EVENT_PMTU_LONG:
     case SL_EVENT_LINK_DOWN:
     case SL_EVENT_LINK_UP:
     case SL_EVENT_PLANE_DOWN:
@@ -339,16 +339,16 @@ void sl_event_alarms(struct sl_alarms *t, const struct sl_node_event *e)
     case SL_EVENT_PLANE_UP:
         sl_alarms_clear(t, SL_ALARM_PLANE, e->detail);
         break;
-    case SL_EVENT_PATH_SHORT:
+    case SL_EVENT_PMTU_SHORT:
         sl_alarms_raise(
-            t, SL_ALARM_PATH, zone_name(e), 0,
-            "repair the path; or lower protocol.frame_bytes on all nodes to the path_bytes of "
+            t, SL_ALARM_PMTU, zone_name(e), 0,
+            "repair the path; or lower protocol.frame_bytes on all nodes to the pmtu_bytes of "
             "`starling stats`, and restart them one by one",
             "long frames to zone '%s' are lost on the way, so only short ones are sent there",
             zone_name(e));
         break;
-    case SL_EVENT_PATH_LONG:
-        sl_alarms_clear(t, SL_ALARM_PATH, zone_name(e));
+    case SL_EVENT_PMTU_LONG:
+        sl_alarms_clear(t, SL_ALARM_PMTU, zone_name(e));
         break;
     default:
         break;

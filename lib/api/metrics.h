@@ -43,8 +43,8 @@
     X(path_lost_permille, "path.lost_permille", GAUGE, "permille",                                 \
       "share of PINGs lost on the worst path")                                                     \
     X(detours, "path.detours", GAUGE, "", "live members that only helpers reach")                  \
-    X(path_bytes, "path_bytes", GAUGE, "bytes", "longest frame that reaches all zones")            \
-    X(paths_swallowed, "paths_swallowed", COUNTER, "", "times that a path lost long frames")       \
+    X(pmtu_bytes, "pmtu_bytes", GAUGE, "bytes", "longest frame that reaches all zones")            \
+    X(pmtu_black_holes, "pmtu_black_holes", COUNTER, "", "times that a path lost long frames")     \
     X(plane_a_down, "planes.first_down", GAUGE, "", "1 if the first of two planes is down")        \
     X(plane_b_down, "planes.second_down", GAUGE, "", "1 if the second plane is down")              \
     X(paths_a_down, "planes.first_paths_down", GAUGE, "",                                          \

@@ -4,21 +4,21 @@
 #include "lib/wire/record.h"
 
 /* Longest frame that reaches the sender. */
-static uint32_t path_bytes(struct sl_pass *pass)
+static uint32_t pmtu_bytes(struct sl_pass *pass)
 {
     const struct sl_fast *fast = pass->fast;
-    uint32_t least = __atomic_load_n(&fast->path_bytes_least, __ATOMIC_RELAXED);
+    uint32_t least = __atomic_load_n(&fast->pmtu_bytes_least, __ATOMIC_RELAXED);
     if (least == fast->frame_bytes || sl_pass_sender(pass)->standing < SL_STANDING_KNOWN)
         return least;
     uint32_t slot = sl_pass_sender(pass)->slot;
     uint8_t zone = __atomic_load_n(&fast->zone_of_slot[slot], __ATOMIC_RELAXED);
-    return __atomic_load_n(&fast->path_bytes[zone], __ATOMIC_RELAXED);
+    return __atomic_load_n(&fast->pmtu_bytes[zone], __ATOMIC_RELAXED);
 }
 
 uint32_t sl_pass_answer_bytes(struct sl_pass *pass)
 {
-    const uint32_t path = path_bytes(pass);
-    const uint32_t limit = pass->io->room_bytes < path ? pass->io->room_bytes : path;
+    const uint32_t pmtu = pmtu_bytes(pass);
+    const uint32_t limit = pass->io->room_bytes < pmtu ? pass->io->room_bytes : pmtu;
     return pass->received_bytes < limit && !sl_pass_sender_is_proven(pass) ? pass->received_bytes
                                                                            : limit;
 }

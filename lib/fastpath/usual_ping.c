@@ -150,7 +150,7 @@ bool sl_usual_take_block(struct sl_usual *u, uint64_t sender_id, const struct sl
 {
     uint32_t length_bytes = SL_USUAL_BYTES + u->block->bytes;
     uint64_t load_bytes = u->received_bytes + u->sent_bytes + io->length_bytes;
-    if (length_bytes > __atomic_load_n(&u->fast->path_bytes_least, __ATOMIC_RELAXED) ||
+    if (length_bytes > __atomic_load_n(&u->fast->pmtu_bytes_least, __ATOMIC_RELAXED) ||
         length_bytes > io->room_bytes || u->block->bytes > u->blocks_room_bytes ||
         load_bytes + SL_RUMOUR_BLOCK_BYTES > u->blocks_load_bytes ||
         (io->length_bytes < length_bytes &&

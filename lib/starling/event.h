@@ -27,8 +27,8 @@
     X(LINK_UP, "link-up")                                                                          \
     X(ADDRESS_CONFLICT, "address-conflict") /* the MAC address `name` has `endpoint`, too: an      \
                                                address of this node or of a neighbour */           \
-    X(PATH_SHORT, "path-short") /* long frames to that zone are lost: short ones are sent there */ \
-    X(PATH_LONG, "path-long")   /* long frames to that zone arrive again */                        \
+    X(PMTU_SHORT, "pmtu-short") /* long frames to that zone are lost: short ones are sent there */ \
+    X(PMTU_LONG, "pmtu-long")   /* long frames to that zone arrive again */                        \
     X(MEMBER_REMOVED, "removed")          /* dead or left, and removed by an operator */           \
     X(SERVICE, "service")                 /* a member is `detail` now, such as "draining" */       \
     X(USER, "user")                       /* the member `name` called sl_node_announce() */        \

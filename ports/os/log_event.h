@@ -47,8 +47,8 @@ __BEGIN_DECLS
     X(LINK_DOWN, 115, "link-down")                                                          \
     X(LINK_UP, 116, "link-up")                                                              \
     X(ADDRESS_CONFLICT, 117, "address-conflict")                                            \
-    X(PATH_SHORT, 119, "path-short")                                                        \
-    X(PATH_LONG, 120, "path-long")                                                          \
+    X(PMTU_SHORT, 119, "pmtu-short")                                                        \
+    X(PMTU_LONG, 120, "pmtu-long")                                                          \
     X(MEMBER_REMOVED, 121, "removed")                                                       \
     X(SERVICE, 122, "service")                                                              \
     X(USER, 123, "user")                                                                    \
@@ -86,7 +86,7 @@ __BEGIN_DECLS
     X(ALARM_OFF, 260, "alarm-switched-off")                                                 \
     X(ALARM_FIREWALL, 243, "alarm-port-closed")                                             \
     X(ALARM_ZONE, 209, "alarm-zone-unreachable")                                            \
-    X(ALARM_PATH, 210, "alarm-path-short")                                                  \
+    X(ALARM_PMTU, 210, "alarm-pmtu-short")                                                  \
     X(ALARM_OTHER_CLUSTER, 211, "alarm-other-cluster")                                      \
     X(ALARM_SETTINGS, 272, "alarm-settings-differ")                                         \
     X(ALARM_BYTE_CAP, 212, "alarm-byte-cap")                                                \

@@ -243,13 +243,13 @@ TEST_F(Remedy, WhereLongFramesVanishAllNodesSendShorterOnes)
     ASSERT_TRUE(joins());
     EXPECT_TRUE(await("long frames are missed", [&] {
         set_values(*node, 1);
-        return first->alarm("path-short") + node->alarm("path-short") != "";
+        return first->alarm("pmtu-short") + node->alarm("pmtu-short") != "";
     }));
     restart({first.get(), node.get()}, {"--protocol.frame_bytes=900"});
     EXPECT_TRUE(joins());
     EXPECT_EQ(node->ask({"set", "load", "750"})->ends(), 0);
     EXPECT_TRUE(first->says({"get", "n2", "load"}, "750"));
-    EXPECT_TRUE(first->recovers("path-short"));
+    EXPECT_TRUE(first->recovers("pmtu-short"));
 }
 
 TEST_F(Remedy, AHigherByteCapLetsAllNewsPass)

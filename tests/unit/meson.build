@@ -78,7 +78,7 @@ unit_sources = files(
   'crypto/origin_check_test.cc',
   'modules/aggregate/outline_test.cc',
   'gossip/rumour/parcels_test.cc',
-  'gossip/node/path_test.cc',
+  'gossip/node/pmtu_test.cc',
   'gossip/node/peers_test.cc',
   'gossip/detect/plane_state_test.cc',
   'gossip/detect/planes_faults_test.cc',

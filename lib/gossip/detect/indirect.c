@@ -38,7 +38,7 @@ static void set(struct sl_engine *e, struct sl_indirect *d, uint64_t id, uint32_
 static void note_direct(struct sl_engine *e, struct sl_indirect *d)
 {
     if (d->lost_tries < TRIES_WANTED) {
-        sl_round_trip_note_tries(sl_probe_path(e, d->slot), d->lost_tries - d->counted, 0);
+        sl_round_trip_note_tries(sl_probe_round_trip(e, d->slot), d->lost_tries - d->counted, 0);
         sl_engine_publish_paths(e);
     }
     set(e, d, 0, 0);
@@ -51,7 +51,7 @@ static void note_helped(struct sl_engine *e, struct sl_indirect *d, const struct
     /* Each probe of a young node has one try. If its loss counted only after the next probe, the
      * node would ask too few helpers in its first seconds. */
     if (d->lost_tries == 0) {
-        d->counted = p->is_bare && sl_round_trip_note_perhaps_lost(sl_probe_path(e, p->slot));
+        d->counted = p->is_bare && sl_round_trip_note_perhaps_lost(sl_probe_round_trip(e, p->slot));
         d->since_ns = e->now_ns;
     }
     if (d->lost_tries < TRIES_WANTED)

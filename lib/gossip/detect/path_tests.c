@@ -181,7 +181,7 @@ static bool is_current(const struct sl_engine *e, const struct sl_path_test *t)
 static void plan_next(struct sl_engine *e, struct sl_path_test *t)
 {
     struct sl_timer *timer = &e->detect->tests.timer;
-    uint64_t wait_ns = sl_round_trip_timeout_ns(sl_probe_path(e, t->slot));
+    uint64_t wait_ns = sl_round_trip_timeout_ns(sl_probe_round_trip(e, t->slot));
     if (wait_ns < e->config.probe_try_interval_ns)
         wait_ns = e->config.probe_try_interval_ns;
     if (t->pings_left > 0)

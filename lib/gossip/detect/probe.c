@@ -63,15 +63,16 @@ bool sl_probe_is_under_way(const struct sl_engine *e, uint32_t slot, enum sl_pro
     return false;
 }
 
-struct sl_round_trip *sl_probe_path(struct sl_engine *e, uint32_t slot)
+struct sl_round_trip *sl_probe_round_trip(struct sl_engine *e, uint32_t slot)
 {
-    return &e->detect->paths[sl_zones_of(&e->zones, slot == SL_SLOT_NONE ? e->self_slot : slot)];
+    return &e->detect
+                ->round_trips[sl_zones_of(&e->zones, slot == SL_SLOT_NONE ? e->self_slot : slot)];
 }
 
 static struct sl_probe_plan plan_for(struct sl_engine *e, uint32_t slot,
                                      enum sl_probe_purpose purpose)
 {
-    return sl_probe_plan_make(&e->config, sl_probe_path(e, slot), &e->health,
+    return sl_probe_plan_make(&e->config, sl_probe_round_trip(e, slot), &e->health,
                               purpose == SL_PROBE_FINAL);
 }
 
@@ -93,7 +94,7 @@ static uint32_t witness_helpers(const struct sl_engine *e)
 
 uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone)
 {
-    return sl_probe_plan_make(&e->config, &e->detect->paths[zone], &e->health, false).tries +
+    return sl_probe_plan_make(&e->config, &e->detect->round_trips[zone], &e->health, false).tries +
            witness_helpers(e);
 }
 
@@ -255,10 +256,10 @@ static uint64_t shown_word(const struct sl_engine *e, const struct sl_probe *p)
 static uint32_t load_first(struct sl_engine *e, const struct sl_probe *p, uint8_t *frame,
                            uint32_t length_bytes, struct sl_payload *payload)
 {
-    uint32_t zone = sl_path_zone(e, p->slot);
-    uint32_t test_bytes = sl_path_test_bytes(e, zone);
+    uint32_t zone = sl_pmtu_zone(e, p->slot);
+    uint32_t test_bytes = sl_pmtu_test_bytes(e, zone);
     if (test_bytes == 0)
-        return sl_gossip_load(e, frame, length_bytes, sl_path_bytes(e, zone), payload);
+        return sl_gossip_load(e, frame, length_bytes, sl_pmtu_bytes(e, zone), payload);
     sl_record_write_pad(frame + length_bytes, test_bytes - length_bytes);
     return test_bytes;
 }
@@ -379,7 +380,7 @@ static uint32_t choose_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t
     for (uint32_t i = 0; i < picked && p->helper_count < SL_HELPERS_MAX; i++) {
         uint64_t id = sl_view_slot_id(e->view, slots[i]);
         uint32_t zone = sl_zones_of(&e->zones, slots[i]);
-        uint64_t timeout_ns = sl_round_trip_timeout_ns(&e->detect->paths[zone]);
+        uint64_t timeout_ns = sl_round_trip_timeout_ns(&e->detect->round_trips[zone]);
         struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
         if (!sl_endpoint_is_set(&endpoint) || sl_self_has_endpoint(e, &endpoint) ||
             helper_place(p, id) != SL_HELPERS_MAX || is_taken(p, to, count, &endpoint))
@@ -439,7 +440,7 @@ static uint64_t ask_helpers(struct sl_engine *e, struct sl_probe *p)
     if (asked == 0)
         return p->plan.try_interval_ns;
     p->helper_rounds++;
-    uint64_t target_ns = sl_round_trip_timeout_ns(sl_probe_path(e, p->slot));
+    uint64_t target_ns = sl_round_trip_timeout_ns(sl_probe_round_trip(e, p->slot));
     return sl_probe_plan_helper_wait(&e->config, &p->plan, slowest_ns, target_ns);
 }
 
@@ -581,7 +582,7 @@ static uint32_t pings_wanted(struct sl_engine *e, const struct sl_probe *p)
     const uint32_t usual = e->config.probe_tries;
     if (p->purpose != SL_PROBE_FINAL || are_probes_scarce(e))
         return usual;
-    const uint32_t tries = sl_round_trip_tries(sl_probe_path(e, p->slot), usual, 2 * usual);
+    const uint32_t tries = sl_round_trip_tries(sl_probe_round_trip(e, p->slot), usual, 2 * usual);
     return sl_suspicion_is_lone(e, p->slot) ? 2 * tries : tries;
 }
 
@@ -708,13 +709,13 @@ static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t 
 /* Only a probe's first try is long. */
 static void learn_of_length(struct sl_engine *e, const struct sl_probe *p, uint32_t answered_try)
 {
-    uint32_t zone = sl_path_zone(e, p->slot);
-    if (p->first_bytes > sl_path_bytes(e, zone))
-        sl_path_tested(e, zone, p->first_bytes, answered_try == 0);
+    uint32_t zone = sl_pmtu_zone(e, p->slot);
+    if (p->first_bytes > sl_pmtu_bytes(e, zone))
+        sl_pmtu_tested(e, zone, p->first_bytes, answered_try == 0);
     else if (answered_try == 0)
-        sl_path_passed(e, zone, p->first_bytes);
+        sl_pmtu_passed(e, zone, p->first_bytes);
     else
-        sl_path_long_lost(e, zone);
+        sl_pmtu_long_lost(e, zone);
 }
 
 /* Each try has its own number, so even a late answer shows which try arrived. Earlier tries count
@@ -727,8 +728,8 @@ static void learn_of_path(struct sl_engine *e, const struct sl_probe *p,
     /* The answer may have waited in this node's own queue. */
     if (p->first_try_ns < e->detect->stalled_ns)
         return;
-    struct sl_round_trip *path = sl_probe_path(e, p->slot);
-    uint64_t timeout_ns = sl_round_trip_timeout_ns(path);
+    struct sl_round_trip *trip = sl_probe_round_trip(e, p->slot);
+    uint64_t timeout_ns = sl_round_trip_timeout_ns(trip);
     uint32_t answered_try = input->header.probe % SL_TRIES_MAX;
     uint32_t lost = 0;
     for (uint32_t i = 0; i < p->tries; i++) {
@@ -736,13 +737,13 @@ static void learn_of_path(struct sl_engine *e, const struct sl_probe *p,
         uint64_t took_ns = input->received_ns > sent_ns ? input->received_ns - sent_ns : 0;
         if (i == answered_try) {
             sl_histogram_record(e->detect->probe_rtt, took_ns);
-            sl_round_trip_note(path, took_ns);
-            sl_round_trip_note_tries(path, 0, 1);
+            sl_round_trip_note(trip, took_ns);
+            sl_round_trip_note_tries(trip, 0, 1);
         } else if (i < answered_try && timeout_ns != 0 && took_ns > timeout_ns) {
             lost++;
         }
     }
-    sl_round_trip_note_tries(path, lost, 0);
+    sl_round_trip_note_tries(trip, lost, 0);
     sl_engine_publish_paths(e);
     if (p->first_bytes > SL_FRAME_BYTES_MIN)
         learn_of_length(e, p, answered_try);

@@ -79,7 +79,7 @@ uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_pu
 /* PINGs that a silent member gets from this node and its helpers during a check of its zone. */
 uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone);
 /* The measured path to a member; SL_SLOT_NONE: within the own zone. */
-struct sl_round_trip *sl_probe_path(struct sl_engine *e, uint32_t slot);
+struct sl_round_trip *sl_probe_round_trip(struct sl_engine *e, uint32_t slot);
 /* Gives the probes under way more time, or restarts them if answers were lost. Those that began
  * more than `patience_ns` ago get none. */
 void sl_probe_put_off_all(struct sl_engine *e, uint64_t by_ns, bool answers_lost,

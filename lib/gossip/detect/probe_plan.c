@@ -10,7 +10,7 @@ static uint64_t clamped(uint64_t wanted_ns, uint64_t least_ns, uint64_t configur
     return wait_ns < most_ns ? wait_ns : most_ns;
 }
 
-struct sl_probe_plan sl_probe_plan_make(const struct sl_config *c, const struct sl_round_trip *path,
+struct sl_probe_plan sl_probe_plan_make(const struct sl_config *c, const struct sl_round_trip *trip,
                                         const struct sl_health *health, bool hasty)
 {
     uint64_t try_ns = c->probe_try_interval_ns / (hasty ? 2 : 1);
@@ -19,11 +19,11 @@ struct sl_probe_plan sl_probe_plan_make(const struct sl_config *c, const struct 
     uint32_t rounds = sl_health_is_mass_death(health) ? 1 : c->probe_helper_rounds;
     uint32_t helpers = c->probe_helpers * rounds;
     struct sl_probe_plan plan = {
-        .tries = sl_round_trip_tries(path, c->probe_tries, SL_TRIES_MAX),
-        .helpers = helpers == 0 ? 0 : sl_round_trip_helpers(path, helpers, SL_HELPERS_MAX),
+        .tries = sl_round_trip_tries(trip, c->probe_tries, SL_TRIES_MAX),
+        .helpers = helpers == 0 ? 0 : sl_round_trip_helpers(trip, helpers, SL_HELPERS_MAX),
         .helper_rounds = rounds,
         .try_interval_ns = try_ns,
-        .last_wait_ns = clamped(sl_round_trip_timeout_ns(path), sl_health_scale(health, try_ns),
+        .last_wait_ns = clamped(sl_round_trip_timeout_ns(trip), sl_health_scale(health, try_ns),
                                 c->probe_try_interval_ns),
         .helper_wait_ns = clamped(0, sl_health_scale(health, helper_ns), c->probe_helper_wait_ns),
     };

@@ -28,7 +28,7 @@ struct sl_probe_plan {
 /* hasty: half the configured time, if the path allows it. The final probe is hasty, because a
  * paused member had time to continue before it was accused. */
 struct sl_probe_plan sl_probe_plan_make(const struct sl_config *config,
-                                        const struct sl_round_trip *path,
+                                        const struct sl_round_trip *trip,
                                         const struct sl_health *health, bool hasty);
 
 /* The wait after a round of helpers: a round trip to the slowest helper, and one from there to the

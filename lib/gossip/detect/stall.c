@@ -30,9 +30,9 @@ void sl_engine_publish_paths(struct sl_engine *e)
 {
     uint64_t slowest_ns = 0, lost = 0;
     for (uint32_t i = 0; i < e->zones.count; i++) {
-        const struct sl_round_trip *path = &e->detect->paths[i];
-        slowest_ns = path->smoothed_ns > slowest_ns ? path->smoothed_ns : slowest_ns;
-        lost = path->lost > lost ? path->lost : lost;
+        const struct sl_round_trip *trip = &e->detect->round_trips[i];
+        slowest_ns = trip->smoothed_ns > slowest_ns ? trip->smoothed_ns : slowest_ns;
+        lost = trip->lost > lost ? trip->lost : lost;
     }
     __atomic_store_n(&e->stats.path_round_trip_ns, slowest_ns, __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.path_lost_permille, lost * 1000 >> 16, __ATOMIC_RELAXED);

@@ -172,7 +172,7 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
     sl_self_create(e, wall_s);
     sl_engine_set_phase(e, SL_PHASE_ALONE);
     e->spread->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
-    sl_path_create(e);
+    sl_pmtu_create(e);
     start_timers(e);
     sl_signing_change_start(e);
     return e;

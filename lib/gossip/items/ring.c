@@ -73,7 +73,7 @@ void sl_ring_add_next(struct sl_engine *e, struct sl_ring *ring, uint32_t fanout
     }
     peers->count += peers->count < fanout;
     peers->to[peers->count - 1] = next;
-    const uint32_t path_bytes = sl_path_bytes(e, sl_path_zone(e, slot));
-    if (path_bytes < peers->path_bytes)
-        peers->path_bytes = path_bytes;
+    const uint32_t pmtu_bytes = sl_pmtu_bytes(e, sl_pmtu_zone(e, slot));
+    if (pmtu_bytes < peers->pmtu_bytes)
+        peers->pmtu_bytes = pmtu_bytes;
 }

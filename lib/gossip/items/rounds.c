@@ -244,7 +244,7 @@ static uint32_t write_rider(struct sl_engine *e, const struct sl_owned *o, uint8
         return 0;
     uint32_t end_bytes = length_bytes;
     SL_MODULES_WITH (piggyback, m)
-        end_bytes = m->piggyback(e, frame, end_bytes, peers->path_bytes, peers->count);
+        end_bytes = m->piggyback(e, frame, end_bytes, peers->pmtu_bytes, peers->count);
     return end_bytes - length_bytes;
 }
 
@@ -259,10 +259,10 @@ static void send(struct sl_engine *e, struct sl_owned *o, const struct sl_gossip
     uint32_t ridden = with_rider ? write_rider(e, o, buffer.bytes, load.length_bytes, peers) : 0;
     load.length_bytes += ridden;
     uint32_t limit = budget_bytes / peers->count + ridden;
-    if (limit > peers->path_bytes)
-        limit = peers->path_bytes;
+    if (limit > peers->pmtu_bytes)
+        limit = peers->pmtu_bytes;
     if (limit > load.length_bytes)
-        sl_load_news(e, o, &load, limit, limit == peers->path_bytes);
+        sl_load_news(e, o, &load, limit, limit == peers->pmtu_bytes);
     sl_owned_charge(e, o, (uint64_t)(load.length_bytes - ridden) * peers->count);
     sl_engine_send(e, &buffer, load.length_bytes, sl_owned_class(o), peers->to, peers->count);
     sl_load_charge(e, o, &load, sl_owned_is_busy(e, o) ? SL_SENDS_WHOLE : peers->count);

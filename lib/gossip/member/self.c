@@ -268,8 +268,8 @@ uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, 
 uint32_t sl_request_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                          uint32_t pad_to_bytes, const struct sl_endpoint *to)
 {
-    if (pad_to_bytes > sl_path_least_bytes(e))
-        pad_to_bytes = sl_path_least_bytes(e);
+    if (pad_to_bytes > sl_pmtu_least_bytes(e))
+        pad_to_bytes = sl_pmtu_least_bytes(e);
     if (pad_to_bytes >= length_bytes + 4) {
         sl_record_write_pad(buffer->bytes + length_bytes, pad_to_bytes - length_bytes);
         length_bytes = pad_to_bytes;
@@ -299,7 +299,7 @@ bool sl_request_range(struct sl_engine *e, const struct sl_endpoint *to, uint64_
 {
     struct sl_buffer buffer;
     struct sl_sync_body body = {
-        first_id,        last_id, 0, sl_view_summary(e->view)->live_count, sl_path_least_bytes(e),
+        first_id,        last_id, 0, sl_view_summary(e->view)->live_count, sl_pmtu_least_bytes(e),
         SL_STORE_MEMBERS};
     uint32_t length = sl_request_begin(e, &buffer, number, &body, with_claim);
     if (length == 0)

@@ -70,7 +70,7 @@ uint32_t sl_engine_answer_bytes(struct sl_engine *e, const struct sl_input *inpu
     if (!sl_engine_is_from_proven(e, input))
         return sl_budget_unproven(e, input->unanswered_bytes - e->answered_bytes);
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    return sl_budget_answer(e, traffic) ? sl_path_bytes(e, sl_path_zone(e, slot)) : 0;
+    return sl_budget_answer(e, traffic) ? sl_pmtu_bytes(e, sl_pmtu_zone(e, slot)) : 0;
 }
 
 void sl_engine_answer(struct sl_engine *e, const struct sl_input *input, struct sl_buffer *buffer,

@@ -20,10 +20,10 @@
 #include "lib/gossip/node/evidence.h"
 #include "lib/gossip/node/health.h"
 #include "lib/gossip/node/module.h"
-#include "lib/gossip/node/path.h"
 #include "lib/gossip/node/peers.h"
 #include "lib/gossip/node/pending_state.h"
 #include "lib/gossip/node/plane_state.h"
+#include "lib/gossip/node/pmtu.h"
 #include "lib/gossip/node/silent_addresses.h"
 #include "lib/gossip/node/up_events.h"
 #include "lib/gossip/node/zones.h"
@@ -88,7 +88,7 @@ struct sl_engine {
     struct sl_zones zones;
     struct sl_up_events up;
     struct sl_health health;
-    struct sl_path path[SL_ZONES_MAX]; /* to each zone, by its index */
+    struct sl_pmtu pmtu[SL_ZONES_MAX]; /* to each zone, by its index */
     struct sl_responders responders;
     struct sl_silent_addresses silent;
     struct sl_timer join_timer; /* asks the seeds */

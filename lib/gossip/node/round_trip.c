@@ -17,20 +17,20 @@ static uint64_t distance(uint64_t a, uint64_t b)
     return a > b ? a - b : b - a;
 }
 
-void sl_round_trip_note(struct sl_round_trip *path, uint64_t took_ns)
+void sl_round_trip_note(struct sl_round_trip *trip, uint64_t took_ns)
 {
-    if (path->smoothed_ns == 0) {
-        path->smoothed_ns = took_ns > 0 ? took_ns : 1;
-        path->deviation_ns = took_ns / 2;
+    if (trip->smoothed_ns == 0) {
+        trip->smoothed_ns = took_ns > 0 ? took_ns : 1;
+        trip->deviation_ns = took_ns / 2;
         return;
     }
-    uint64_t most_ns = 2 * sl_round_trip_timeout_ns(path);
+    uint64_t most_ns = 2 * sl_round_trip_timeout_ns(trip);
     uint64_t sample_ns = took_ns < most_ns ? took_ns : most_ns;
-    path->deviation_ns =
-        path->deviation_ns - path->deviation_ns / 4 + distance(path->smoothed_ns, sample_ns) / 4;
-    path->smoothed_ns = path->smoothed_ns - path->smoothed_ns / 8 + sample_ns / 8;
-    if (path->smoothed_ns == 0)
-        path->smoothed_ns = 1;
+    trip->deviation_ns =
+        trip->deviation_ns - trip->deviation_ns / 4 + distance(trip->smoothed_ns, sample_ns) / 4;
+    trip->smoothed_ns = trip->smoothed_ns - trip->smoothed_ns / 8 + sample_ns / 8;
+    if (trip->smoothed_ns == 0)
+        trip->smoothed_ns = 1;
 }
 
 static uint32_t averaged(uint32_t share, bool lost, uint32_t shift)
@@ -38,37 +38,37 @@ static uint32_t averaged(uint32_t share, bool lost, uint32_t shift)
     return share - (share >> shift) + (lost ? ONE >> shift : 0);
 }
 
-static void note_try(struct sl_round_trip *path, bool lost)
+static void note_try(struct sl_round_trip *trip, bool lost)
 {
-    const uint32_t slow = averaged(path->lost_floor, lost, FLOOR_SHIFT);
-    path->lost = averaged(path->lost, lost, LOSS_SHIFT);
-    path->lost_floor = slow < FLOOR_MAX ? slow : FLOOR_MAX;
+    const uint32_t slow = averaged(trip->lost_floor, lost, FLOOR_SHIFT);
+    trip->lost = averaged(trip->lost, lost, LOSS_SHIFT);
+    trip->lost_floor = slow < FLOOR_MAX ? slow : FLOOR_MAX;
 }
 
-static uint32_t expected_loss(const struct sl_round_trip *path)
+static uint32_t expected_loss(const struct sl_round_trip *trip)
 {
-    return path->lost > path->lost_floor ? path->lost : path->lost_floor;
+    return trip->lost > trip->lost_floor ? trip->lost : trip->lost_floor;
 }
 
-void sl_round_trip_note_tries(struct sl_round_trip *path, uint32_t lost, uint32_t answered)
+void sl_round_trip_note_tries(struct sl_round_trip *trip, uint32_t lost, uint32_t answered)
 {
     for (uint32_t i = 0; i < lost; i++)
-        note_try(path, true);
+        note_try(trip, true);
     for (uint32_t i = 0; i < answered; i++)
-        note_try(path, false);
+        note_try(trip, false);
 }
 
-bool sl_round_trip_note_perhaps_lost(struct sl_round_trip *path)
+bool sl_round_trip_note_perhaps_lost(struct sl_round_trip *trip)
 {
-    if (path->lost >= FLOOR_MAX)
+    if (trip->lost >= FLOOR_MAX)
         return false;
-    note_try(path, true);
+    note_try(trip, true);
     return true;
 }
 
-uint64_t sl_round_trip_timeout_ns(const struct sl_round_trip *path)
+uint64_t sl_round_trip_timeout_ns(const struct sl_round_trip *trip)
 {
-    return path->smoothed_ns + 4 * path->deviation_ns;
+    return trip->smoothed_ns + 4 * trip->deviation_ns;
 }
 
 /* The least number of tries (or helpers) of which all fail with a probability of at most `enough`,
@@ -84,15 +84,15 @@ static uint32_t count_needed(uint32_t fails, uint32_t enough, uint32_t least, ui
     return count;
 }
 
-uint32_t sl_round_trip_tries(const struct sl_round_trip *path, uint32_t least, uint32_t most)
+uint32_t sl_round_trip_tries(const struct sl_round_trip *trip, uint32_t least, uint32_t most)
 {
-    return count_needed(expected_loss(path), ONE / 4096, least, most);
+    return count_needed(expected_loss(trip), ONE / 4096, least, most);
 }
 
-uint32_t sl_round_trip_helpers(const struct sl_round_trip *path, uint32_t least, uint32_t most)
+uint32_t sl_round_trip_helpers(const struct sl_round_trip *trip, uint32_t least, uint32_t most)
 {
     /* A probe through a helper takes two round trips, and either may be lost. */
-    uint32_t arrives = ONE - expected_loss(path);
+    uint32_t arrives = ONE - expected_loss(trip);
     uint32_t fails = ONE - (uint32_t)((uint64_t)arrives * arrives >> 16);
     return count_needed(fails, ONE / 256, least, most);
 }

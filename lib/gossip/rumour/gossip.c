@@ -313,7 +313,7 @@ static uint32_t choose_proven(struct sl_engine *e, uint32_t *slots, uint32_t cou
 
 void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers *out)
 {
-    out->path_bytes = e->config.frame_bytes;
+    out->pmtu_bytes = e->config.frame_bytes;
     out->count = 0;
     /* Nodes that join at the same time know the same few members, and would flood them. Their sync
      * sessions spread more than gossip would. */
@@ -322,18 +322,18 @@ void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers
     uint32_t slots[SL_FANOUT_MAX];
     uint32_t picked = choose_proven(e, slots, sl_choice_gossip(e, slots, fanout));
     for (uint32_t i = 0; i < picked; i++) {
-        uint32_t bytes = sl_path_bytes(e, sl_path_zone(e, slots[i]));
+        uint32_t bytes = sl_pmtu_bytes(e, sl_pmtu_zone(e, slots[i]));
         out->to[out->count] = sl_engine_endpoint(e, slots[i]);
         if (!sl_endpoint_is_set(&out->to[out->count]))
             continue;
-        out->path_bytes = bytes < out->path_bytes ? bytes : out->path_bytes;
+        out->pmtu_bytes = bytes < out->pmtu_bytes ? bytes : out->pmtu_bytes;
         out->count++;
     }
 }
 
 struct round {
     uint32_t budget;
-    uint32_t path_bytes; /* longest frame that reaches all of its peers */
+    uint32_t pmtu_bytes; /* longest frame that reaches all of its peers */
 };
 
 /* Fills a frame for `count` peers: an equal share of the budget for each, but at least enough for
@@ -345,8 +345,8 @@ static uint32_t fill_round(struct sl_engine *e, const struct round *round, uint8
     uint32_t limit = budget / count > SL_FRAME_BYTES_MIN ? budget / count : SL_FRAME_BYTES_MIN;
     if (limit > budget)
         limit = budget;
-    if (limit > round->path_bytes)
-        limit = round->path_bytes;
+    if (limit > round->pmtu_bytes)
+        limit = round->pmtu_bytes;
     uint32_t length = write_riders(e, frame, *length_bytes);
     length = pack_rumours(e, frame, length, limit > length ? limit : length, payload);
     *length_bytes = length;
@@ -363,7 +363,7 @@ static void send_round(struct sl_engine *e, enum sl_frame_type type, uint32_t fa
     uint32_t length;
     struct round round = {.budget = budget_of(e)};
     sl_gossip_pick(e, fanout, &peers);
-    round.path_bytes = peers.path_bytes;
+    round.pmtu_bytes = peers.pmtu_bytes;
     uint32_t count = peers.count;
     if (round.budget < SL_HEADER_BYTES + SL_RECORD_ACCUSATION_BYTES) {
         sl_engine_drop(e, SL_DROP_BYTE_CAP);

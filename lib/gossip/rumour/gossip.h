@@ -19,7 +19,7 @@ struct sl_payload;
 struct sl_gossip_peers {
     struct sl_endpoint to[SL_FANOUT_MAX];
     uint32_t count;
-    uint32_t path_bytes; /* the longest frame that the paths to all of them carry */
+    uint32_t pmtu_bytes; /* the longest frame that the paths to all of them carry */
 };
 
 /* Brings the next round forward, as far as the interval allows. */

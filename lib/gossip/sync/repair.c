@@ -64,7 +64,7 @@ static bool note_mismatch(struct sl_engine *e, struct sl_mismatch *m, uint64_t p
 void sl_sync_start(struct sl_engine *e, const struct sl_endpoint *origin, uint32_t slot,
                    bool joining)
 {
-    sl_sync_begin(e, sl_sync_row(e, SL_STORE_MEMBERS), origin, sl_path_zone(e, slot), joining);
+    sl_sync_begin(e, sl_sync_row(e, SL_STORE_MEMBERS), origin, sl_pmtu_zone(e, slot), joining);
 }
 
 void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input)
@@ -120,9 +120,9 @@ void sl_sync_note_state(struct sl_engine *e, enum sl_store_kind kind, uint64_t s
     bool is_proven = sl_engine_is_proven_at(e, slot, from);
     if (is_proven && sync->active)
         sync->unequal[sync->unequal_count++ % SL_SYNC_UNEQUAL] =
-            (struct sl_sync_peer){*from, sl_path_zone(e, slot)};
+            (struct sl_sync_peer){*from, sl_pmtu_zone(e, slot)};
     else if (is_proven)
-        sl_sync_begin(e, sync, from, sl_path_zone(e, slot), false);
+        sl_sync_begin(e, sync, from, sl_pmtu_zone(e, slot), false);
     else
         sl_probe_prove(e, slot);
 }

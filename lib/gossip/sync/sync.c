@@ -160,7 +160,7 @@ void sl_sync_end_turn(struct sl_engine *e, const struct sl_sync *sync, const str
 {
     frame[SL_HEADER_TYPE_AT] = (uint8_t)sync->subject->answer;
     if (length_bytes > SL_FRAME_BYTES_MIN)
-        sl_path_doubt(e, pull->zone);
+        sl_pmtu_doubt(e, pull->zone);
 }
 
 /* Sends the exchange's request, or waits for the byte cap. */
@@ -170,7 +170,7 @@ static void ask_now(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *p
     /* After a missing answer short frames are tried, because the path may drop long ones. The
      * first missing answer about state is more likely a refusal for lack of room. */
     bool is_short = pull->failures > (pull->kind == SL_PULL_SPAN ? 1 : 0);
-    pull->most_bytes = is_short ? SL_FRAME_BYTES_MIN : sl_path_bytes(e, pull->zone);
+    pull->most_bytes = is_short ? SL_FRAME_BYTES_MIN : sl_pmtu_bytes(e, pull->zone);
     uint64_t wait_ns = sl_sync_patience_ns(e, sync);
     uint32_t pad_bytes = may_be_unproven(sync, pull) ? PADDED_BYTES : 0;
     pull->waits_to_ask = !may_ask(e, sync, pull);
@@ -215,7 +215,7 @@ static bool pick_responder(struct sl_engine *e, struct sl_endpoint *out, uint32_
     if (slot != SL_SLOT_NONE && !sl_word_is_live(word))
         return false;
     *out = one->endpoint;
-    *zone = sl_path_zone(e, slot);
+    *zone = sl_pmtu_zone(e, slot);
     return true;
 }
 
@@ -287,7 +287,7 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
             return pick_responder(e, out, zone);
     }
     *out = sl_engine_endpoint(e, slot);
-    *zone = sl_path_zone(e, slot);
+    *zone = sl_pmtu_zone(e, slot);
     return true;
 }
 
@@ -551,7 +551,7 @@ void sl_sync_fire(struct sl_engine *e, uint32_t index)
     /* The member may be silent, or the path may drop long frames. Only a probe shows which, because
      * it sends both lengths to one member. */
     if (pull->most_bytes > SL_FRAME_BYTES_MIN)
-        sl_path_doubt(e, pull->zone);
+        sl_pmtu_doubt(e, pull->zone);
     /* An exchange that broke off in the middle is not repeated: the next session finds the rest.
      * A span begins again. */
     bool is_span = pull->kind == SL_PULL_SPAN;
@@ -666,7 +666,7 @@ static void note_length(struct sl_sync *sync, const struct sl_pull *pull,
 static void note_path(struct sl_engine *e, const struct sl_pull *pull, const struct sl_input *input)
 {
     uint32_t least = sl_frame_records_at(SL_FRAME_SYNC) + input->records_bytes;
-    sl_path_passed(e, pull->zone, least > pull->asked_bytes ? least : pull->asked_bytes);
+    sl_pmtu_passed(e, pull->zone, least > pull->asked_bytes ? least : pull->asked_bytes);
 }
 
 /* The count decides how narrow ranges are. More items than this store can hold are of no use. */

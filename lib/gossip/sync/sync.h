@@ -38,7 +38,7 @@ struct sl_pull {
     uint64_t first_id, last_id;
     struct sl_span span;
     struct sl_endpoint to;
-    uint32_t zone;        /* the zone of `to` (path.h) */
+    uint32_t zone;        /* the zone of `to` (pmtu.h) */
     uint32_t asked_bytes; /* length of the last request's frame */
     uint32_t most_bytes;  /* longest frame of this exchange, either way */
     uint64_t asked_ns;
@@ -78,7 +78,7 @@ struct sl_mismatch {
 /* The peer of an exchange. */
 struct sl_sync_peer {
     struct sl_endpoint endpoint; /* port 0: none */
-    uint32_t zone;               /* index of its zone (path.h) */
+    uint32_t zone;               /* index of its zone (pmtu.h) */
 };
 
 #define SL_SYNC_UNEQUAL 4 /* a power of two */

@@ -21,7 +21,7 @@ struct sl_rumour_block {
 struct sl_paths; /* paths.h */
 
 /* The fast path's knowledge of its node. Written by the engine; everything except `block`,
- * `denied`, `birth_word`, `path_bytes`, `path_bytes_least`, `byte_cap`, `word_most`,
+ * `denied`, `birth_word`, `pmtu_bytes`, `pmtu_bytes_least`, `byte_cap`, `word_most`,
  * `soft_sixteenths` and `unreachable_zones` is fixed after creation. */
 struct sl_fast {
     const struct sl_view *view;
@@ -40,14 +40,14 @@ struct sl_fast {
     uint32_t cluster_id;
     uint64_t boot_salt;
     uint32_t frame_bytes;
-    uint32_t path_bytes_least; /* longest frame to be sent to any zone; at most frame_bytes; load
+    uint32_t pmtu_bytes_least; /* longest frame to be sent to any zone; at most frame_bytes; load
                                   relaxed */
     uint64_t byte_cap;  /* the cap in force, on bytes sent and received in any 1 s; load relaxed */
     uint64_t word_most; /* greatest word that is accepted now; load relaxed */
     uint32_t piggyback_bytes_per_second; /* rumours that all lanes' answers may carry */
     uint32_t soft_sixteenths; /* of the cap: soft state that gives way to repairs; load relaxed */
     uint64_t unreachable_zones[SL_ZONES_MAX]; /* ids; 0 = none here. Relaxed loads and stores */
-    uint16_t path_bytes[SL_ZONES_MAX]; /* longest frame to each zone, by its index; load relaxed */
+    uint16_t pmtu_bytes[SL_ZONES_MAX]; /* longest frame to each zone, by its index; load relaxed */
     const uint8_t *zone_of_slot;       /* load relaxed */
     const struct sl_paths *paths;      /* NULL: this node has one plane */
     struct sl_endpoint self_second, bound_second;

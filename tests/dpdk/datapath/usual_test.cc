@@ -273,7 +273,7 @@ class Usual : public FastTest
         for (uint32_t i = one_of({1u, 1u, 1u, 15u}); i > 0; i--)
             rumours.push_back(alive(MANY + i, word(i, SL_ALIVE), (uint32_t)draw(2000)));
         publish(rumours);
-        fast.path_bytes_least = fast.path_bytes[0] =
+        fast.pmtu_bytes_least = fast.pmtu_bytes[0] =
             (uint16_t)one_of({FRAME_LIMIT, FRAME_LIMIT, (uint32_t)SL_FRAME_BYTES_MIN});
     }
 

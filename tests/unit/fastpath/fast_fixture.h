@@ -61,7 +61,7 @@ struct FastTest : ::testing::Test {
         fast.self_v4 = v4(99);
         fast.cluster_id = cluster.id;
         fast.boot_salt = 77;
-        fast.frame_bytes = fast.path_bytes_least = FRAME_LIMIT;
+        fast.frame_bytes = fast.pmtu_bytes_least = FRAME_LIMIT;
         zones.assign(max_members, 0);
         fast.zone_of_slot = zones.data();
         fast.byte_cap = 100000000;

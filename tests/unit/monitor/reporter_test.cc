@@ -254,14 +254,14 @@ TEST_F(Reporter, RivalOfAnotherHostsAddressIsALineThatOfTheOwnIsThePortsToTell)
 
 TEST_F(Reporter, PathThatSwallowsLongFramesIsAnAlarmOfItsZoneUntilTheyPass)
 {
-    event(SL_EVENT_PATH_SHORT, "west");
-    event(SL_EVENT_PATH_SHORT, "");
+    event(SL_EVENT_PMTU_SHORT, "west");
+    event(SL_EVENT_PMTU_SHORT, "");
     turn(11 * S);
     ASSERT_EQ(r_.alarms.count, 2u);
     EXPECT_STREQ(r_.alarms.list[0].shown.text, "long frames to zone 'west' are lost on the way, "
                                                "so only short ones are sent there");
     EXPECT_STREQ(r_.alarms.list[1].shown.subject, "default");
-    event(SL_EVENT_PATH_LONG, "west");
+    event(SL_EVENT_PMTU_LONG, "west");
     turn(13 * S);
     ASSERT_EQ(r_.alarms.count, 1u);
     EXPECT_STREQ(r_.alarms.list[0].shown.subject, "default");

@@ -37,7 +37,7 @@ TEST(MetricName, EndsWithTheBaseUnit)
     EXPECT_EQ(family("path.round_trip_ns", "ns"), "starling_path_round_trip_seconds");
     EXPECT_EQ(family("path.lost_permille", "permille"), "starling_path_lost_ratio");
     EXPECT_EQ(family("budget.charged_bytes", "bytes"), "starling_budget_charged_bytes");
-    EXPECT_EQ(family("path_bytes", "bytes"), "starling_path_bytes");
+    EXPECT_EQ(family("pmtu_bytes", "bytes"), "starling_pmtu_bytes");
     struct sl_control_metric m = figure("path.round_trip_ns", "ns");
     EXPECT_DOUBLE_EQ(sl_metric_name(&m).factor, 1e-9);
 }

@@ -106,7 +106,7 @@ TEST_F(DetourProbes, OneProbeIsNoDetourHoweverManyTriesItHad)
 {
     Start();
     ProbeDirectly();
-    sl_round_trip_note_tries(sl_probe_path(&engine(), SlotOf("m")), 5, 0);
+    sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 5, 0);
     ProbeByHelper();
     EXPECT_GT(m.received.size(), 3u);
     EXPECT_FALSE(NeedsDetour(cluster, 1, "m"));
@@ -151,7 +151,7 @@ TEST_F(DetourProbes, LostTriesCountAsLossOnceTheMemberHasAnsweredDirectly)
     Start();
     ProbeDirectly();
     ProbeByHelper();
-    EXPECT_EQ(sl_probe_path(&engine(), SlotOf("m"))->lost, 0u) << "the path may be cut";
+    EXPECT_EQ(sl_probe_round_trip(&engine(), SlotOf("m"))->lost, 0u) << "the path may be cut";
     ProbeDirectly();
     EXPECT_EQ(node().stats().path_lost_permille, 90u) << "each of three tries weighs 1/32";
 }
@@ -160,7 +160,7 @@ TEST_F(DetourProbes, TheOnlyTryOfAProbeCountsAsLossAtOnceAndNotAgain)
 {
     StartUnproven();
     ProbeByHelper();
-    EXPECT_EQ(sl_probe_path(&engine(), SlotOf("m"))->lost, 65536u / 32);
+    EXPECT_EQ(sl_probe_round_trip(&engine(), SlotOf("m"))->lost, 65536u / 32);
     ProbeDirectly();
     EXPECT_EQ(node().stats().path_lost_permille, 30u);
 }
@@ -168,7 +168,7 @@ TEST_F(DetourProbes, TheOnlyTryOfAProbeCountsAsLossAtOnceAndNotAgain)
 TEST_F(DetourProbes, TheOnlyTryOfAProbeDoesNotRaiseALossAboveAnEighth)
 {
     StartUnproven();
-    sl_round_trip *path = sl_probe_path(&engine(), SlotOf("m"));
+    sl_round_trip *path = sl_probe_round_trip(&engine(), SlotOf("m"));
     sl_round_trip_note_tries(path, 5, 0);
     const uint32_t before = path->lost;
     ProbeByHelper();
@@ -183,7 +183,7 @@ TEST_F(DetourProbes, OnlyTheFirstLostTryToAMemberCountsAtOnce)
     ProbeByHelper();
     cluster.run(kS);
     ProbeByHelper();
-    EXPECT_EQ(sl_probe_path(&engine(), SlotOf("m"))->lost, 65536u / 32);
+    EXPECT_EQ(sl_probe_round_trip(&engine(), SlotOf("m"))->lost, 65536u / 32);
 }
 
 TEST_F(DetourProbes, ATryThatCountedAtOnceIsNotTakenOffLaterLosses)
@@ -191,7 +191,7 @@ TEST_F(DetourProbes, ATryThatCountedAtOnceIsNotTakenOffLaterLosses)
     StartUnproven();
     ProbeByHelper();
     ProbeDirectly();
-    sl_probe_path(&engine(), SlotOf("m"))->lost = 0;
+    sl_probe_round_trip(&engine(), SlotOf("m"))->lost = 0;
     ProbeByHelper();
     ProbeDirectly();
     EXPECT_EQ(node().stats().path_lost_permille, 90u) << "each of three tries weighs 1/32";
@@ -204,7 +204,7 @@ TEST_F(DetourProbes, TheTriesOnAPathThatWasCutDoNotCountAsLoss)
     ProbeByHelper();
     ProbeByHelper();
     ProbeDirectly();
-    EXPECT_EQ(sl_probe_path(&engine(), SlotOf("m"))->lost, 0u);
+    EXPECT_EQ(sl_probe_round_trip(&engine(), SlotOf("m"))->lost, 0u);
 }
 
 TEST(Detours, AMemberThatDiedLeavesNoDetour)

@@ -240,7 +240,7 @@ TEST_F(Probes, LossAloneAsksForMoreTriesAndHelpers)
 {
     helper_count = 1;
     Start();
-    sl_round_trip_note_tries(sl_probe_path(&engine(), SlotOf("m")), 40, 0);
+    sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 40, 0);
     Probe();
     cluster.run(Window() - kMs);
     size_t pings = 0;
@@ -270,8 +270,8 @@ TEST_F(Probes, WayBackThatOnlyHelpersKnowAsksForNoMoreTriesOrHelpers)
         ASSERT_EQ(node().stats().probes_saved, saved);
     }
     EXPECT_EQ(m.received.size(), node().config.probe_tries);
-    sl_probe_plan plan = sl_probe_plan_make(&engine().config, sl_probe_path(&engine(), SlotOf("m")),
-                                            &engine().health, false);
+    sl_probe_plan plan = sl_probe_plan_make(
+        &engine().config, sl_probe_round_trip(&engine(), SlotOf("m")), &engine().health, false);
     EXPECT_EQ(plan.tries, node().config.probe_tries);
     EXPECT_EQ(plan.helpers, node().config.probe_helpers);
 }

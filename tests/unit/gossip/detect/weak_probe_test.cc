@@ -68,14 +68,14 @@ TEST_F(WeakProbe, ThreePingsSufficeIfAnotherViewHoldsTheMemberDead)
 TEST_F(WeakProbe, ALossyPathNeedsUpToTwiceAsManyPings)
 {
     StartUnproven();
-    sl_round_trip_note_tries(sl_probe_path(&engine(), SlotOf("m")), 100, 0);
+    sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(SL_DEAD), 6u);
 }
 
 TEST_F(WeakProbe, ALoneAccuserOnALossyPathSendsTwelvePings)
 {
     StartUnproven();
-    sl_round_trip_note_tries(sl_probe_path(&engine(), SlotOf("m")), 100, 0);
+    sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(), 12u);
 }
 
@@ -89,7 +89,7 @@ TEST_F(WeakProbe, NeverHasMoreTriesThanItsNumberCanCount)
 TEST_F(WeakProbe, ASuspicionNeedsOnlyThreePingsEvenOnALossyPath)
 {
     StartUnproven();
-    sl_round_trip_note_tries(sl_probe_path(&engine(), SlotOf("m")), 100, 0);
+    sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
     Probe();
     for (int i = 0; i < 400 && !Suspected(); i++) {
         node().step(nullptr);

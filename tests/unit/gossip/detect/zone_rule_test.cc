@@ -294,7 +294,7 @@ TEST_F(ZoneRule, ACheckIsPacedByTheTriesThatItReallyTakes)
     uint32_t zone_b = sl_zones_of(
         &e->zones, sl_view_find(e->view, Puppet(cluster, 99, "x").id_of("n101"), nullptr));
     EXPECT_EQ(sl_probe_pings(e, zone_b), e->config.probe_tries + SL_WITNESS_HELPERS);
-    sl_round_trip_note_tries(&e->detect->paths[zone_b], 40, 0); // loss asks for more of them
+    sl_round_trip_note_tries(&e->detect->round_trips[zone_b], 40, 0); // loss asks for more of them
     EXPECT_GT(sl_probe_pings(e, zone_b), e->config.probe_tries + SL_WITNESS_HELPERS);
 }
 

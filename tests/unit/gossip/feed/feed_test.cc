@@ -169,7 +169,7 @@ TEST_F(Feed, AnEventAboutAZoneHasTheZonesName)
     sl_event event = {};
     event.cold = member.record();
     for (sl_event_type type : {SL_EVENT_MEMBER_ALIVE, SL_EVENT_ZONE_UNREACHABLE,
-                               SL_EVENT_ZONE_REACHABLE, SL_EVENT_PATH_SHORT, SL_EVENT_PATH_LONG}) {
+                               SL_EVENT_ZONE_REACHABLE, SL_EVENT_PMTU_SHORT, SL_EVENT_PMTU_LONG}) {
         event.type = type;
         sl_feed_add(memory_.ring, &event, 1);
     }

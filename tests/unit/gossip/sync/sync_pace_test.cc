@@ -143,16 +143,16 @@ TEST(SyncPace, LongAnswersShowThatThePathIsWhole)
 {
     Walk walk(4000);
     sl_engine *e = walk.cluster.node(1).engine;
-    uint32_t zone = sl_path_zone(e, SL_SLOT_NONE);
+    uint32_t zone = sl_pmtu_zone(e, SL_SLOT_NONE);
     for (int i = 0; i < 6; i++) { // more than limit a path, if they come in a row
         if (i == 3) {
             walk.begin(false);
             ASSERT_TRUE(walk.cluster.run_until(
                 [&] { return !sl_sync_row(e, SL_STORE_MEMBERS)->active; }, 20 * kS));
         }
-        sl_path_long_lost(e, zone);
+        sl_pmtu_long_lost(e, zone);
     }
-    EXPECT_EQ(sl_path_bytes(e, zone), e->config.frame_bytes);
+    EXPECT_EQ(sl_pmtu_bytes(e, zone), e->config.frame_bytes);
 }
 
 TEST(SyncPace, QuestionsIntoSilenceAreNoLongerThanAnyClaimNeeds)

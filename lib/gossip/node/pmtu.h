@@ -16,7 +16,7 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-struct sl_path {
+struct sl_pmtu {
     uint32_t bytes;      /* longest frame that is sent to the zone, or requested from it */
     uint32_t most_bytes; /* while limited: shortest length that was lost */
     uint32_t long_lost;  /* probes in a row whose long PING was lost and a short one was not */
@@ -25,22 +25,22 @@ struct sl_path {
     uint64_t wait_ns;    /* from the end of a search to the next one */
 };
 
-void sl_path_create(struct sl_engine *e);
+void sl_pmtu_create(struct sl_engine *e);
 /* Index of a member's zone; for an unknown member (SL_SLOT_NONE), the index of this node's own
  * zone. */
-uint32_t sl_path_zone(const struct sl_engine *e, uint32_t slot);
+uint32_t sl_pmtu_zone(const struct sl_engine *e, uint32_t slot);
 /* Longest frame that a zone gets; longest frame that reaches all zones. */
-uint32_t sl_path_bytes(const struct sl_engine *e, uint32_t zone);
-uint32_t sl_path_least_bytes(const struct sl_engine *e);
+uint32_t sl_pmtu_bytes(const struct sl_engine *e, uint32_t zone);
+uint32_t sl_pmtu_least_bytes(const struct sl_engine *e);
 /* A frame of this length has passed. */
-void sl_path_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes);
+void sl_pmtu_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes);
 /* A member missed a long PING, and answered the short one that followed. */
-void sl_path_long_lost(struct sl_engine *e, uint32_t zone);
+void sl_pmtu_long_lost(struct sl_engine *e, uint32_t zone);
 /* Long frames may be lost on this path; the next PING tests it. */
-void sl_path_doubt(struct sl_engine *e, uint32_t zone);
+void sl_pmtu_doubt(struct sl_engine *e, uint32_t zone);
 /* Length of a PING that tests whether longer frames pass; 0: no test is due. */
-uint32_t sl_path_test_bytes(struct sl_engine *e, uint32_t zone);
+uint32_t sl_pmtu_test_bytes(struct sl_engine *e, uint32_t zone);
 /* The test's result: a PING of this length was answered, or only shorter ones were. */
-void sl_path_tested(struct sl_engine *e, uint32_t zone, uint32_t bytes, bool answered);
+void sl_pmtu_tested(struct sl_engine *e, uint32_t zone, uint32_t bytes, bool answered);
 
 __END_DECLS

@@ -20,12 +20,12 @@ class Path : public ProbeFixture
 
     uint32_t Bytes(uint32_t zone = 0)
     {
-        return sl_path_bytes(&engine(), zone);
+        return sl_pmtu_bytes(&engine(), zone);
     }
     void Swallow(int times, uint32_t zone = 0)
     {
         for (int i = 0; i < times; i++)
-            sl_path_long_lost(&engine(), zone);
+            sl_pmtu_long_lost(&engine(), zone);
     }
     // Tests the next length on a path of `mtu` bytes, and returns that length.
     uint32_t Search(uint32_t mtu)
@@ -33,9 +33,9 @@ class Path : public ProbeFixture
         uint32_t bytes = 0;
         for (int i = 0; i < 3 && bytes == 0; i++) {
             cluster.run(5 * kS);
-            bytes = sl_path_test_bytes(&engine(), 0);
+            bytes = sl_pmtu_test_bytes(&engine(), 0);
         }
-        sl_path_tested(&engine(), 0, bytes, bytes <= mtu);
+        sl_pmtu_tested(&engine(), 0, bytes, bytes <= mtu);
         return bytes;
     }
 };
@@ -46,17 +46,17 @@ TEST_F(Path, FourLongFramesInARowThatVanishLimitItOnceAndAreTold)
     EXPECT_EQ(Bytes(), MOST);
     Swallow(1);
     EXPECT_EQ(Bytes(), LEAST);
-    EXPECT_EQ(engine().fast.path_bytes[0], LEAST);
-    EXPECT_EQ(engine().fast.path_bytes_least, LEAST);
+    EXPECT_EQ(engine().fast.pmtu_bytes[0], LEAST);
+    EXPECT_EQ(engine().fast.pmtu_bytes_least, LEAST);
     Swallow(10);
-    EXPECT_EQ(node().count_events(SL_EVENT_PATH_SHORT), 1u);
-    EXPECT_EQ(node().stats().paths_swallowed, 1u);
+    EXPECT_EQ(node().count_events(SL_EVENT_PMTU_SHORT), 1u);
+    EXPECT_EQ(node().stats().pmtu_black_holes, 1u);
 }
 
 TEST_F(Path, OneThatPassesBeginsTheCountAnew)
 {
     Swallow(3);
-    sl_path_passed(&engine(), 0, MOST);
+    sl_pmtu_passed(&engine(), 0, MOST);
     Swallow(3);
     EXPECT_EQ(Bytes(), MOST);
 }
@@ -64,20 +64,20 @@ TEST_F(Path, OneThatPassesBeginsTheCountAnew)
 TEST_F(Path, AShorterOneThatPassesSaysNothingOfLongOnes)
 {
     Swallow(3);
-    sl_path_passed(&engine(), 0, MOST / 2);
+    sl_pmtu_passed(&engine(), 0, MOST / 2);
     Swallow(1);
     EXPECT_EQ(Bytes(), LEAST);
 }
 
 TEST_F(Path, ADoubtIsSettledByThePingThatFollows)
 {
-    sl_path_doubt(&engine(), 0);
-    EXPECT_EQ(sl_path_test_bytes(&engine(), 0), MOST);
+    sl_pmtu_doubt(&engine(), 0);
+    EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), MOST);
     m.answers = true;
     Probe();
     cluster.run(10 * kMs);
-    sl_path_doubt(&engine(), 0);
-    EXPECT_EQ(sl_path_test_bytes(&engine(), 0), 0u) << "one a while";
+    sl_pmtu_doubt(&engine(), 0);
+    EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u) << "one a while";
     EXPECT_EQ(Bytes(), MOST);
 }
 
@@ -85,34 +85,34 @@ TEST_F(Path, EachZoneHasALimitOfItsOwn)
 {
     Swallow(3, 1);
     Swallow(4, 2);
-    sl_path_passed(&engine(), 2, MOST);
+    sl_pmtu_passed(&engine(), 2, MOST);
     EXPECT_EQ(Bytes(0), MOST);
     EXPECT_EQ(Bytes(1), MOST);
     EXPECT_EQ(Bytes(2), LEAST);
-    EXPECT_EQ(engine().fast.path_bytes[1], MOST);
-    EXPECT_EQ(engine().fast.path_bytes[2], LEAST);
-    EXPECT_EQ(sl_path_least_bytes(&engine()), LEAST);
-    EXPECT_EQ(node().stats().path_bytes, LEAST);
-    sl_path_tested(&engine(), 2, MOST, true);
-    EXPECT_EQ(sl_path_least_bytes(&engine()), MOST);
-    EXPECT_EQ(node().count_events(SL_EVENT_PATH_LONG), 1u);
+    EXPECT_EQ(engine().fast.pmtu_bytes[1], MOST);
+    EXPECT_EQ(engine().fast.pmtu_bytes[2], LEAST);
+    EXPECT_EQ(sl_pmtu_least_bytes(&engine()), LEAST);
+    EXPECT_EQ(node().stats().pmtu_bytes, LEAST);
+    sl_pmtu_tested(&engine(), 2, MOST, true);
+    EXPECT_EQ(sl_pmtu_least_bytes(&engine()), MOST);
+    EXPECT_EQ(node().count_events(SL_EVENT_PMTU_LONG), 1u);
 }
 
 TEST_F(Path, WhatPassesIsFoundByHalves)
 {
-    EXPECT_EQ(sl_path_test_bytes(&engine(), 0), 0u) << "nothing to find out";
+    EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u) << "nothing to find out";
     Swallow(4);
-    EXPECT_EQ(sl_path_test_bytes(&engine(), 0), 0u) << "not at once";
+    EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u) << "not at once";
     EXPECT_EQ(Search(1000), (LEAST + MOST) / 2);
-    uint32_t next = sl_path_test_bytes(&engine(), 0);
+    uint32_t next = sl_pmtu_test_bytes(&engine(), 0);
     EXPECT_GT(next, 1000u) << "at once, because that one passed";
-    sl_path_tested(&engine(), 0, next, false);
-    EXPECT_EQ(sl_path_test_bytes(&engine(), 0), 0u) << "not at once after a loss";
+    sl_pmtu_tested(&engine(), 0, next, false);
+    EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u) << "not at once after a loss";
     for (int i = 0; i < 3; i++)
         Search(1000);
     EXPECT_LE(Bytes(), 1000u);
     EXPECT_GT(Bytes(), 1000u - 65);
-    EXPECT_EQ(node().count_events(SL_EVENT_PATH_LONG), 0u);
+    EXPECT_EQ(node().count_events(SL_EVENT_PMTU_LONG), 0u);
 }
 
 TEST_F(Path, TheSearchBeginsAnewAndFindsThatAllPassAgain)
@@ -123,8 +123,8 @@ TEST_F(Path, TheSearchBeginsAnewAndFindsThatAllPassAgain)
     for (int i = 0; i < 10 && Bytes() != MOST; i++)
         Search(UINT32_MAX);
     EXPECT_EQ(Bytes(), MOST);
-    EXPECT_EQ(node().count_events(SL_EVENT_PATH_LONG), 1u);
-    EXPECT_EQ(sl_path_test_bytes(&engine(), 0), 0u);
+    EXPECT_EQ(node().count_events(SL_EVENT_PMTU_LONG), 1u);
+    EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u);
 }
 
 TEST_F(Path, APathThatStaysShortIsSearchedSeldomer)
@@ -133,9 +133,9 @@ TEST_F(Path, APathThatStaysShortIsSearchedSeldomer)
     int tests = 0;
     for (int s = 0; s < 3600; s += 5) {
         cluster.run(5 * kS);
-        uint32_t bytes = sl_path_test_bytes(&engine(), 0);
+        uint32_t bytes = sl_pmtu_test_bytes(&engine(), 0);
         tests += bytes != 0;
-        sl_path_tested(&engine(), 0, bytes, bytes != 0 && bytes <= 700);
+        sl_pmtu_tested(&engine(), 0, bytes, bytes != 0 && bytes <= 700);
     }
     EXPECT_GT(tests, 10);
     EXPECT_LT(tests, 70) << "an hour";
@@ -181,7 +181,7 @@ TEST(PathCluster, AMemberThatReceivesNothingShortensNoPath)
     cluster.reachable = [](int, int to) { return to != 5; };
     cluster.run(60 * kS);
     for (auto &[number, node] : cluster.nodes)
-        EXPECT_EQ(node->stats().paths_swallowed, 0u) << "node " << number;
+        EXPECT_EQ(node->stats().pmtu_black_holes, 0u) << "node " << number;
 }
 
 uint8_t type_of(const ClusterPacket &packet)
@@ -221,7 +221,7 @@ TEST(PathCluster, OnlyTheZoneBehindAShortPathGetsShortFrames)
         uint32_t bytes = (uint32_t)p.bytes.size();
         (same ? near : far) = std::max(same ? near : far, bytes);
         // A PING may be a test of the path.
-        bool limited = cluster.node(p.from.ip[15]).stats().path_bytes < MOST;
+        bool limited = cluster.node(p.from.ip[15]).stats().pmtu_bytes < MOST;
         swallowed += !same && bytes > MTU && limited && type_of(p) != SL_FRAME_PING;
     };
     changes(20);
@@ -231,7 +231,7 @@ TEST(PathCluster, OnlyTheZoneBehindAShortPathGetsShortFrames)
     size_t told = 0, mistaken = 0;
     for (auto &[number, node] : cluster.nodes) {
         for (const SeenEvent &e : node->events) {
-            if (e.type != SL_EVENT_PATH_SHORT)
+            if (e.type != SL_EVENT_PMTU_SHORT)
                 continue;
             bool is_other = e.zone.substr(0, 4) == (number <= 10 ? "west" : "east");
             (is_other ? told : mistaken)++;

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/node/core.h"
+
+/* At 20 % packet loss, chance makes 5 % of exchanges look like this four times in a row. */
+#define LONG_LOST_MIN    4
+#define TEST_NS_MIN      (10 * 1000000000ull)
+#define TEST_NS_MAX      (600 * 1000000000ull)
+/* Size of a record or two: a longer frame is not worth a PING that may be lost. */
+#define SEARCH_BYTES_MIN 64
+
+static void set_bytes(struct sl_engine *e, uint32_t zone, uint32_t bytes)
+{
+    uint32_t least = e->config.frame_bytes;
+    e->pmtu[zone].bytes = bytes;
+    for (uint32_t i = 0; i < SL_ZONES_MAX; i++)
+        least = e->pmtu[i].bytes < least ? e->pmtu[i].bytes : least;
+    __atomic_store_n(&e->fast.pmtu_bytes[zone], (uint16_t)bytes, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.pmtu_bytes_least, least, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.pmtu_bytes, least, __ATOMIC_RELAXED);
+}
+
+static void notify(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
+{
+    uint32_t own = sl_pmtu_zone(e, SL_SLOT_NONE);
+    uint32_t slot = zone == own ? e->self_slot : sl_choice_member(e, zone, SL_SLOT_NONE);
+    struct sl_event event = {
+        .type = type,
+        .id = e->zones.all[zone].id,
+        .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot),
+    };
+    e->host.event(e->host.context, &event);
+}
+
+void sl_pmtu_create(struct sl_engine *e)
+{
+    for (uint32_t i = 0; i < SL_ZONES_MAX; i++)
+        e->pmtu[i] = (struct sl_pmtu){.bytes = e->config.frame_bytes, .wait_ns = TEST_NS_MIN};
+    for (uint32_t i = 0; i < SL_ZONES_MAX; i++)
+        set_bytes(e, i, e->config.frame_bytes);
+}
+
+uint32_t sl_pmtu_zone(const struct sl_engine *e, uint32_t slot)
+{
+    return sl_zones_of(&e->zones, slot == SL_SLOT_NONE ? e->self_slot : slot);
+}
+
+uint32_t sl_pmtu_bytes(const struct sl_engine *e, uint32_t zone)
+{
+    return e->pmtu[zone].bytes;
+}
+
+uint32_t sl_pmtu_least_bytes(const struct sl_engine *e)
+{
+    return e->fast.pmtu_bytes_least;
+}
+
+/* A much shorter frame says nothing about the longest frames. */
+void sl_pmtu_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes)
+{
+    struct sl_pmtu *pmtu = &e->pmtu[zone];
+    if (bytes + SEARCH_BYTES_MIN < pmtu->bytes)
+        return;
+    if (pmtu->is_doubted)
+        pmtu->test_ns = e->now_ns + sl_engine_jitter(e, TEST_NS_MIN);
+    pmtu->long_lost = 0;
+    pmtu->is_doubted = false;
+}
+
+void sl_pmtu_doubt(struct sl_engine *e, uint32_t zone)
+{
+    struct sl_pmtu *pmtu = &e->pmtu[zone];
+    /* Otherwise tests are already running. */
+    pmtu->is_doubted = pmtu->bytes == e->config.frame_bytes;
+}
+
+void sl_pmtu_long_lost(struct sl_engine *e, uint32_t zone)
+{
+    struct sl_pmtu *pmtu = &e->pmtu[zone];
+    sl_pmtu_doubt(e, zone);
+    if (pmtu->bytes == SL_FRAME_BYTES_MIN || ++pmtu->long_lost < LONG_LOST_MIN)
+        return;
+    bool is_new = pmtu->bytes == e->config.frame_bytes;
+    pmtu->long_lost = 0;
+    pmtu->is_doubted = false;
+    pmtu->most_bytes = pmtu->bytes;
+    pmtu->test_ns = e->now_ns + sl_engine_jitter(e, TEST_NS_MIN);
+    set_bytes(e, zone, SL_FRAME_BYTES_MIN);
+    SL_STAT(e, pmtu_black_holes);
+    if (is_new)
+        notify(e, SL_EVENT_PMTU_SHORT, zone);
+}
+
+uint32_t sl_pmtu_test_bytes(struct sl_engine *e, uint32_t zone)
+{
+    struct sl_pmtu *pmtu = &e->pmtu[zone];
+    if (e->now_ns < pmtu->test_ns)
+        return 0;
+    if (pmtu->bytes == e->config.frame_bytes)
+        return pmtu->is_doubted ? pmtu->bytes : 0;
+    uint32_t span = pmtu->most_bytes - pmtu->bytes;
+    if (span > SEARCH_BYTES_MIN) {
+        pmtu->test_ns = e->now_ns + sl_engine_jitter(e, TEST_NS_MIN);
+        return pmtu->bytes + span / 2;
+    }
+    /* The frame that seemed too long may have been lost by chance, or the route has changed. */
+    pmtu->most_bytes = e->config.frame_bytes;
+    pmtu->test_ns = e->now_ns + sl_engine_jitter(e, pmtu->wait_ns);
+    pmtu->wait_ns = 2 * pmtu->wait_ns < TEST_NS_MAX ? 2 * pmtu->wait_ns : TEST_NS_MAX;
+    return e->config.frame_bytes;
+}
+
+void sl_pmtu_tested(struct sl_engine *e, uint32_t zone, uint32_t bytes, bool answered)
+{
+    struct sl_pmtu *pmtu = &e->pmtu[zone];
+    if (bytes <= pmtu->bytes)
+        return;
+    if (!answered) {
+        pmtu->most_bytes = bytes < pmtu->most_bytes ? bytes : pmtu->most_bytes;
+        return;
+    }
+    set_bytes(e, zone, bytes);
+    pmtu->test_ns = e->now_ns; /* after a repair all tests pass, so the next one need not wait */
+    if (pmtu->most_bytes < bytes)
+        pmtu->most_bytes = e->config.frame_bytes;
+    if (bytes < e->config.frame_bytes)
+        return;
+    pmtu->wait_ns = TEST_NS_MIN;
+    notify(e, SL_EVENT_PMTU_LONG, zone);
+}
