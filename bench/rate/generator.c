@@ -249,7 +249,7 @@ static bool ask(struct bench_generator *g, struct question *q, int tries)
 }
 
 /* Asks for the node's first records from this id on, and notes how many members are alive. The
- * request is padded, because a stranger gets no more bytes than it has sent. */
+ * request is padded, because an unvalidated sender gets no more bytes than it has sent. */
 static bool pull(struct bench_generator *g, uint64_t first_id, uint64_t last_id, struct question *q)
 {
     const uint32_t at = sl_frame_records_at(SL_FRAME_SYNC_REQUEST);

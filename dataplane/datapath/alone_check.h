@@ -17,7 +17,7 @@
 __BEGIN_DECLS
 
 #define SL_ALONE_MEMBERS_MAX 8 /* asked at a time */
-#define SL_ALONE_HOSTS_MAX   (2 + SL_STRANGERS_MAX)
+#define SL_ALONE_HOSTS_MAX   (2 + SL_BYSTANDERS_MAX)
 
 struct sl_alone_check;
 

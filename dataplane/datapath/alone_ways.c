@@ -13,7 +13,7 @@ static uint32_t find_neighbours(struct sl_alone_check *c, bool are_members_known
     uint8_t all[SL_ALONE_HOSTS_MAX][16];
     uint32_t count = sl_net_gateways(c->net, all);
     if (are_members_known) /* else any host seen on the link may be a member */
-        count += sl_neighbours_strangers(c->neighbours, &all[count]);
+        count += sl_neighbours_bystanders(c->neighbours, &all[count]);
     for (uint32_t i = 0; i < count; i++)
         out[i] = sl_endpoint_v6(all[i], 0);
     return count;

@@ -63,7 +63,7 @@ __BEGIN_DECLS
     X(WITNESS, "witness", WARNING)               /* a witness does not answer */                   \
     X(NO_MEMBER, "no-such-member", WARNING)      /* a candidate or witness is no member */         \
     X(NO_OWNER, "no-owner", ERROR)               /* nobody serves a group */                       \
-    X(STRANGER, "address-shared", ERROR)         /* another host has a group's address */          \
+    X(SHARED, "address-shared", ERROR)           /* another host has a group's address */          \
     X(OWNERS_DIFFER, "owners-differ", WARNING)   /* a node has other witnesses or groups */        \
     X(STALE, "stale-facts", WARNING)             /* nobody reaches the store */                    \
     X(REVOKED, "revoked", ERROR)                 /* the authority has revoked this node */

@@ -81,7 +81,7 @@ static const struct rule rules[SL_DROP_COUNT] = {
                         "see which program sends them there (`ss -uapn`), and end it; if none "
                         "does, a device on the way damages packets, or another host uses that "
                         "address"},
-    [SL_DROP_UNPROVEN_CLAIM] =
+    [SL_DROP_CLAIM_UNSIGNED] =
         {SL_ALARM_NOT_SIGNED, false, "others",
          "the members that answer do not sign what they say, so this node "
          "refuses it, and stays alone",
@@ -177,7 +177,7 @@ static void raise_alarm(const struct sl_drop_watch *w, struct sl_alarms *t, enum
     char sender[SENDER_BYTES];
     write_sender(sender, &w->senders[reason]);
     /* Members refuse a few unsigned claims at any time, such as news of items that have expired. */
-    if (is_explained(t, reason) || (reason == SL_DROP_UNPROVEN_CLAIM && !w->is_alone))
+    if (is_explained(t, reason) || (reason == SL_DROP_CLAIM_UNSIGNED && !w->is_alone))
         return;
     if (reason == SL_DROP_BYTE_CAP && w->looked_ns < w->awake_ns)
         return;

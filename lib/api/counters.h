@@ -29,9 +29,9 @@
     X(FROM_SELF, "own frame came back")                                               \
     X(TARGET_OTHER, "probe meant for another member")                                 \
     X(TARGET_UNKNOWN, "relay to a member that is not known")                          \
-    X(SENDER_UNPROVEN, "relayed probe or answer from an unproven sender")             \
+    X(SENDER_UNVALIDATED, "relayed probe or answer from an unvalidated sender")       \
     X(RELAY_UNREACHABLE, "relay target has no endpoint or neighbour")                 \
-    X(ANSWER_NO_ROOM, "answer would exceed the request of an unproven sender")        \
+    X(ANSWER_NO_ROOM, "answer would exceed the request of an unvalidated sender")     \
     X(NEIGHBOUR_UNRESOLVED, "next hop's MAC address not resolved")                    \
     X(PLANE_DOWN, "not sent, because one of two planes has no link or takes nothing") \
     X(ENGINE_RING_FULL, "hand-off ring to the engine full")                           \
@@ -44,15 +44,15 @@
     X(MBUF_EMPTY, "no packet buffer free")                                            \
     X(TX_FULL, "TX queue full")                                                       \
     X(RX_MISSED, "missed by the port (ring overflow)")                                \
-    X(STRANGER_CAP, "not sent: the strangers' share is used up")                      \
+    X(UNVALIDATED_CAP, "not sent: unvalidated senders' share is used up")             \
     X(UNSOLICITED, "answer without an open request")                                  \
     X(MEMBER_UNKNOWN, "record of a member that is not known")                         \
     X(WORD_AHEAD, "record or frame of a life far in the future")                      \
     X(UNVERIFIED_FULL, "member refused: too many are known only second-hand")         \
     X(DUPLICATE_NODE, "frame of another process with this name and address")          \
-    X(PARCEL_REFUSED, "record to pass on refused: no room, or from a stranger")       \
+    X(PARCEL_REFUSED, "record to pass on refused: no room, or unvalidated")           \
     X(STATE_FULL, "state refused: its member's limit or the table is full")           \
-    X(STATE_REFUSED, "request for state refused: from a stranger, or no room")        \
+    X(STATE_REFUSED, "request for state refused: unvalidated, or no room")            \
     X(NOT_SEALED, "frame in the clear, while this node seals its own")                \
     X(KEY_UNKNOWN, "sealed with a key that this node does not have")                  \
     X(PAIR_UNKNOWN, "sealed for a pair whose key this node does not have")            \
@@ -60,7 +60,7 @@
     X(FORGED, "sealed frame forged or damaged")                                       \
     X(REPLAYED, "sealed frame replayed, or far too late")                             \
     X(OLD_BOOT, "sealed frame of an earlier life of its sender")                      \
-    X(UNPROVEN_CLAIM, "claim not signed by the member that it is about")              \
+    X(CLAIM_UNSIGNED, "claim not signed by the member that it is about")              \
     X(KEY_OTHER, "claim signed with another key than its name has here")              \
     X(CHECKS_FULL, "claims not checked: the queue of checks is full")                 \
     X(DENIED, "frame of a member that is denied")                                     \
@@ -78,7 +78,7 @@
     X(BFD_ECHO_FAST, "BFD: more echo packets than this node allows")                  \
     X(BFD_ECHO_OLD, "BFD: own echo packet that came back late, or twice")             \
     X(BFD_RING_FULL, "BFD: hand-off ring to the engine full")                         \
-    X(LEASE_REFUSED, "lease: sender not known or not proven, or no room here")        \
+    X(LEASE_REFUSED, "lease: sender not known or not validated, or no room here")     \
     X(PING_SURPLUS, "PING not answered: its prober has had answers, as after a pause")
 
 enum sl_drop {

@@ -151,8 +151,8 @@ uint32_t sl_engine_pick_members(struct sl_engine *engine, uint32_t plane, struct
 void sl_engine_note_others_down(struct sl_engine *engine, uint64_t now_ns);
 
 /* Adds the growth of the workers' counters charged_bytes and served_bytes since the last call. Both
- * count towards the byte cap, but served_bytes, which are those of strangers, only up to a share of
- * it. */
+ * count towards the byte cap, but served_bytes, which are those of unvalidated senders, only up to
+ * a share of it. */
 void sl_engine_note_traffic(struct sl_engine *engine, uint64_t now_ns, uint64_t charged_bytes,
                             uint64_t served_bytes);
 

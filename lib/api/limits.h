@@ -29,7 +29,8 @@
 #define SL_STEP_CELLS_MAX     64  /* cells copied or wiped per step: 30 ns each */
 #define SL_LOAD_PERCENT_MIN   5   /* least load of the member table */
 #define SL_CELL_PROBE_MAX     64  /* cells looked at before a lookup gives up */
-#define SL_STRANGERS_SHARE    4 /* eighths of the table for members that only strangers reported */
+#define SL_UNVALIDATED_SHARE \
+    4 /* eighths of the table for members that only unvalidated senders reported */
 #define SL_SECONDHAND_SHARE   7 /* eighths of the table for all members known only second-hand */
 #define SL_NEWCOMERS_SHARE    4 /* in one second, second-hand members may fill 1/4 of the table */
 #define SL_NEWCOMERS_FEW      1024 /* newcomers allowed even in a smaller table */

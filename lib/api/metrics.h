@@ -118,10 +118,10 @@
       "frames with another view while neither side had news")                                  \
     X(charged_bytes, "budget.charged_bytes", COUNTER, "bytes",                                 \
       "bytes that count towards the byte cap")                                                 \
-    X(stranger_bytes, "budget.stranger_bytes", COUNTER, "bytes",                               \
-      "bytes from and to strangers, outside the byte cap")                                     \
+    X(unvalidated_bytes, "budget.unvalidated_bytes", COUNTER, "bytes",                         \
+      "bytes from and to unvalidated senders, outside the byte cap")                           \
     X(served_bytes, "budget.served_bytes", COUNTER, "bytes",                                   \
-      "bytes of answered strangers, and gossip of unproven members")                           \
+      "bytes of unvalidated senders: answers to them, and their gossip")                       \
     X(gossip_stale, "records.gossip_stale", COUNTER, "", "gossip frames without any news")
 
 /* Metrics per class of frames: arrays in struct sl_counters. Bytes of UDP payload. */

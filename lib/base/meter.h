@@ -8,7 +8,8 @@
 #define SL_METER_PARTS   21 /* one more than a second holds: the running part */
 #define SL_METER_PART_NS 50000000ull
 
-/* Bytes served to strangers reduce what members may use by at most 1/8 of the byte cap. */
+/* Bytes served to unvalidated senders reduce what members may use by at most 1/8 of the byte cap.
+ */
 #define SL_SERVED_SHARE 8
 
 struct sl_meter {

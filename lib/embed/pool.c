@@ -84,8 +84,9 @@ struct sl_pool {
     bool has_self;                  /* this node may be in it */
     bool is_due;                    /* the next refresh looks at all members in any case */
     bool was_refreshed;
-    uint64_t generation;                /* sl_node_generation() when the last refresh began */
-    const struct sl_pool_list *settled; /* the members before any silence that is still unproven */
+    uint64_t generation; /* sl_node_generation() when the last refresh began */
+    const struct sl_pool_list
+        *settled; /* the members before any silence that is still unconfirmed */
     struct sl_pool_silence silence;
     struct sl_pool_work work;
     char zone[SL_ZONE_BYTES_MAX + 1];

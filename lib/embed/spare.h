@@ -22,5 +22,5 @@ static inline bool sl_spare_is_wanted(const struct sl_view *view, const struct s
     if (buffer->flow == 0 || length_bytes > SL_SPARE_BYTES_MAX || to_id == 0)
         return false;
     const uint32_t slot = sl_view_find(view, to_id, NULL);
-    return slot != SL_SLOT_NONE && sl_view_is_proven_in(view, slot, to->plane);
+    return slot != SL_SLOT_NONE && sl_view_is_validated_in(view, slot, to->plane);
 }

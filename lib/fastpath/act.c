@@ -82,7 +82,7 @@ static enum sl_verdict on_ack(struct sl_pass *pass)
     if (body->target_id != pass->frame->header.sender_id)
         return sl_pass_drop(pass, SL_DROP_TARGET_OTHER);
     if (sl_pass_sender(pass)->slot == SL_SLOT_NONE)
-        return sl_pass_drop(pass, SL_DROP_SENDER_UNPROVEN);
+        return sl_pass_drop(pass, SL_DROP_SENDER_UNVALIDATED);
     return sl_pass_relay(pass, SL_FRAME_ACK, body->origin_id);
 }
 
@@ -161,7 +161,7 @@ static void compare_views(struct sl_pass *pass)
 
 static inline bool is_charged(struct sl_pass *pass)
 {
-    return __builtin_expect(pass->is_load_low, 1) || sl_pass_sender_is_proven(pass);
+    return __builtin_expect(pass->is_load_low, 1) || sl_pass_sender_is_validated(pass);
 }
 
 static void hand_over(struct sl_pass *pass)
@@ -251,7 +251,7 @@ static inline enum sl_drop accept(struct sl_pass *pass)
 }
 
 /* Many joiners send their gossip to the few members that have answered them. Such a member must
- * save these bytes elsewhere, although it has not proven the senders yet. */
+ * save these bytes elsewhere, although it has not validated the senders yet. */
 static inline bool is_member_gossip(struct sl_pass *pass)
 {
     return sl_frame_is_gossip(pass->frame->header.type) &&
@@ -263,7 +263,7 @@ static inline void charge(struct sl_pass *pass)
     struct sl_lane *lane = pass->lane;
     uint32_t bytes = pass->received_bytes + pass->sent_bytes;
     if (!is_charged(pass)) {
-        sl_count(&lane->counters->stranger_bytes, bytes);
+        sl_count(&lane->counters->unvalidated_bytes, bytes);
         sl_count(&lane->counters->served_bytes, is_member_gossip(pass) ? bytes : pass->sent_bytes);
         return;
     }
@@ -282,12 +282,12 @@ static inline void count_records(struct sl_pass *pass)
     }
 }
 
-/* Strangers' frames have shares of their own (sl_pass_may_serve()). */
+/* Unvalidated senders' frames have shares of their own (sl_pass_may_serve()). */
 static __attribute__((noinline)) bool is_beyond_share(struct sl_pass *pass)
 {
     const struct sl_header *header = &pass->frame->header;
     uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
-    return header->type > SL_FRAME_PING_REQ && sl_pass_sender_is_proven(pass) &&
+    return header->type > SL_FRAME_PING_REQ && sl_pass_sender_is_validated(pass) &&
            sl_share_take(&pass->lane->shares, header->sender_id, pass->now_ns, pass->received_bytes,
                          cap);
 }

@@ -10,9 +10,9 @@ __BEGIN_DECLS
 
 enum sl_standing {
     SL_STANDING_OPEN, /* not looked up yet */
-    SL_STANDING_STRANGER,
+    SL_STANDING_UNVALIDATED,
     SL_STANDING_KNOWN, /* a member, and the frame came from its address, which may be second-hand */
-    SL_STANDING_PROVEN, /* a known member that has answered this node from that address */
+    SL_STANDING_VALIDATED, /* a known member that has answered this node from that address */
 };
 
 /* What this node holds of a frame's sender. Looked up once, by the first stage that needs it: most

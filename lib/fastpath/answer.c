@@ -19,16 +19,16 @@ uint32_t sl_pass_answer_bytes(struct sl_pass *pass)
 {
     const uint32_t pmtu = pmtu_bytes(pass);
     const uint32_t limit = pass->io->room_bytes < pmtu ? pass->io->room_bytes : pmtu;
-    return pass->received_bytes < limit && !sl_pass_sender_is_proven(pass) ? pass->received_bytes
-                                                                           : limit;
+    return pass->received_bytes < limit && !sl_pass_sender_is_validated(pass) ? pass->received_bytes
+                                                                              : limit;
 }
 
-/* Sixteenths of the byte cap that strangers may be sent in any second. The shares are separate, so
- * that thousands of joiners find room beside a flood of PINGs. They are small, because requests are
- * as long as answers and the refused ones must fit the cap as well. SYNCs count from the first
- * byte, ACKs once a quarter of the cap is used up. */
-#define STRANGER_ACKS_SIXTEENTHS  2
-#define STRANGER_SYNCS_SIXTEENTHS 3
+/* Sixteenths of the byte cap that unvalidated senders may be sent in any second. The shares are
+ * separate, so that thousands of joiners find room beside a flood of PINGs. They are small, because
+ * requests are as long as answers and the refused ones must fit the cap as well. SYNCs count from
+ * the first byte, ACKs once a quarter of the cap is used up. */
+#define UNVALIDATED_ACKS_SIXTEENTHS  2
+#define UNVALIDATED_SYNCS_SIXTEENTHS 3
 
 bool sl_pass_may_serve(struct sl_pass *pass, uint32_t bytes, enum sl_class traffic)
 {
@@ -36,12 +36,12 @@ bool sl_pass_may_serve(struct sl_pass *pass, uint32_t bytes, enum sl_class traff
     bool is_ack = traffic == SL_CLASS_PROBE;
     if (is_ack && pass->is_load_low)
         return true;
-    struct sl_meter *meter = is_ack ? &lane->stranger_acks : &lane->stranger_syncs;
-    uint64_t share = is_ack ? STRANGER_ACKS_SIXTEENTHS : STRANGER_SYNCS_SIXTEENTHS;
+    struct sl_meter *meter = is_ack ? &lane->unvalidated_acks : &lane->unvalidated_syncs;
+    uint64_t share = is_ack ? UNVALIDATED_ACKS_SIXTEENTHS : UNVALIDATED_SYNCS_SIXTEENTHS;
     uint64_t cap = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED);
     uint64_t sum = sl_meter_sum(meter, pass->now_ns) + bytes;
     if (sum * lane->lane_count * 16 > cap * share) {
-        sl_count(&lane->counters->drops[SL_DROP_STRANGER_CAP], 1);
+        sl_count(&lane->counters->drops[SL_DROP_UNVALIDATED_CAP], 1);
         return false;
     }
     sl_meter_add(meter, pass->now_ns, bytes);
@@ -63,8 +63,8 @@ static uint32_t block_bytes_that_fit(const struct sl_rumour_block *block, uint32
     return fit;
 }
 
-/* Bytes of rumours that this answer may piggyback. Each peer gets a block once per lane, so a
- * stranger that pings a lot cannot drain the quota for long. */
+/* Bytes of rumours that this answer may piggyback. Each peer gets a block once per lane, so an
+ * unvalidated sender that pings a lot cannot drain the quota for long. */
 static uint32_t piggyback_limit(struct sl_pass *pass, uint64_t key)
 {
     struct sl_lane *lane = pass->lane;
@@ -162,7 +162,7 @@ static __attribute__((noinline)) enum sl_drop take_ack(struct sl_pass *pass)
 bool sl_pass_may_ack_under_load(struct sl_pass *pass)
 {
     const uint32_t bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
-    if (!sl_pass_sender_is_proven(pass))
+    if (!sl_pass_sender_is_validated(pass))
         return sl_pass_may_serve(pass, bytes, SL_CLASS_PROBE);
     const enum sl_drop refused = take_ack(pass);
     if (refused == SL_DROP_COUNT)
@@ -209,7 +209,7 @@ enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id
     if (!sl_endpoint_is_set(&pass->io->to))
         return sl_pass_drop(pass, SL_DROP_RELAY_UNREACHABLE);
     /* An address that has not answered is left to the engine: lib/gossip/detect/errands.h. */
-    if (type == SL_FRAME_PING && !sl_view_is_proven_in(fast->view, slot, pass->io->to.plane))
+    if (type == SL_FRAME_PING && !sl_view_is_validated_in(fast->view, slot, pass->io->to.plane))
         return SL_VERDICT_DONE;
     pass->frame->relay_id = to_id;
     sl_pass_write_header(pass, type);
@@ -224,10 +224,10 @@ enum sl_verdict sl_pass_relay(struct sl_pass *pass, uint8_t type, uint64_t to_id
 #define RELAY_BYTES      (4 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 #define RELAY_SIXTEENTHS 10
 
-/* An asker that is not proven gets a NACK and the target's ACK, no more bytes than it sent. */
+/* An asker that is not validated gets a NACK and the target's ACK, no more bytes than it sent. */
 static bool may_help(struct sl_pass *pass)
 {
-    if (sl_pass_sender_is_proven(pass))
+    if (sl_pass_sender_is_validated(pass))
         return true;
     return pass->received_bytes >= SL_PING_REQ_PADDED_BYTES &&
            sl_pass_sender(pass)->standing == SL_STANDING_KNOWN;
@@ -239,10 +239,10 @@ enum sl_verdict sl_pass_help(struct sl_pass *pass)
 {
     const struct sl_probe_body *body = &pass->body.probe;
     if (!may_help(pass))
-        return sl_pass_drop(pass, SL_DROP_SENDER_UNPROVEN);
+        return sl_pass_drop(pass, SL_DROP_SENDER_UNVALIDATED);
     if (!sl_pass_has_room(pass, RELAY_BYTES, RELAY_SIXTEENTHS))
         return sl_pass_drop(pass, SL_DROP_BYTE_CAP);
-    if (!sl_pass_sender_is_proven(pass) && !sl_pass_may_serve(pass, RELAY_BYTES, SL_CLASS_PROBE))
+    if (!sl_pass_sender_is_validated(pass) && !sl_pass_may_serve(pass, RELAY_BYTES, SL_CLASS_PROBE))
         return SL_VERDICT_DROP;
     enum sl_verdict verdict = sl_pass_relay(pass, SL_FRAME_PING, body->target_id);
     if (verdict != SL_VERDICT_DROP)

@@ -69,8 +69,8 @@ static void pass_take_state_head(struct sl_pass *pass, struct sl_record_cursor c
     take_notes(pass, cursor);
 }
 
-/* Takes an item that is news, but only from members at their addresses, so that no stranger's frame
- * becomes many. */
+/* Takes an item that is news, but only from members at their addresses, so that no unvalidated
+ * sender's frame becomes many. */
 static __attribute__((noinline)) void take_state(struct sl_pass *pass, const uint8_t *at,
                                                  uint32_t length)
 {
@@ -273,11 +273,12 @@ static __attribute__((noinline)) void take_zone_reports(struct sl_pass *pass,
     }
 }
 
-/* Parcels are passed on only for proven members, so a stranger's one frame never becomes many. */
+/* Parcels are passed on only for validated members, so an unvalidated sender's one frame never
+ * becomes many. */
 static void take_parcel(struct sl_pass *pass, const uint8_t *at, uint32_t length)
 {
     if (length > SL_PARCEL_BYTES_MAX || pass->novel_bytes + length > pass->fast->frame_bytes ||
-        !sl_pass_sender_is_proven(pass)) {
+        !sl_pass_sender_is_validated(pass)) {
         sl_count(&pass->lane->counters->drops[SL_DROP_PARCEL_REFUSED], 1);
         return;
     }

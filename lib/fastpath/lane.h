@@ -21,8 +21,8 @@
 #define SL_LANE_ACKED 256 /* probes remembered while ACKs are limited */
 
 /* Up to this share of the byte cap, all accepted traffic counts, because looking up the sender of
- * each frame would be expensive. Above it only traffic with proven members counts, so strangers
- * cannot use up the rest. */
+ * each frame would be expensive. Above it only traffic with validated members counts, so
+ * unvalidated senders cannot use up the rest. */
 #define SL_LOW_LOAD_SIXTEENTHS 4
 
 /* Rumours are piggybacked up to this share of the byte cap. */
@@ -47,8 +47,8 @@ struct sl_lane {
     struct sl_meter meter;   /* bytes received and answered that count towards the cap */
     struct sl_meter acks[SL_PING_RANKS]; /* to members, while the load is not low */
     struct sl_meter
-        stranger_acks; /* ACKs to unproven senders, once `meter` no longer counts them */
-    struct sl_meter stranger_syncs;
+        unvalidated_acks; /* ACKs to unvalidated senders, once `meter` no longer counts them */
+    struct sl_meter unvalidated_syncs;
     struct sl_meter piggybacked; /* rumours in its answers */
     uint8_t id;
     uint8_t lane_count;            /* lanes of the node: each has an equal share of every limit */

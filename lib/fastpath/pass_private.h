@@ -62,9 +62,9 @@ static inline const struct sl_sender *sl_pass_sender(struct sl_pass *pass)
     return &pass->frame->sender;
 }
 
-static inline bool sl_pass_sender_is_proven(struct sl_pass *pass)
+static inline bool sl_pass_sender_is_validated(struct sl_pass *pass)
 {
-    return sl_pass_sender(pass)->standing == SL_STANDING_PROVEN;
+    return sl_pass_sender(pass)->standing == SL_STANDING_VALIDATED;
 }
 
 /* filter.c: sorts the frame's records into novel (copied out) and stale. false: one of them is
@@ -87,17 +87,17 @@ uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *b
                            uint32_t length_bytes);
 /* May a PING be answered although the load is not low? */
 bool sl_pass_may_ack_under_load(struct sl_pass *pass);
-/* The longest frame that may answer this one. Anybody can forge a source address, so an unproven
+/* The longest frame that may answer this one. Anybody can forge a source address, so an unvalidated
  * one gets no more bytes than came from it. */
 uint32_t sl_pass_answer_bytes(struct sl_pass *pass);
-/* May an unproven sender be sent `bytes` bytes? Once a quarter of the byte cap is used up, traffic
- * with such senders no longer counts towards it, and a share of its own limits their ACKs. Another
- * share always limits their SYNCs. */
+/* May an unvalidated sender be sent `bytes` bytes? Once a quarter of the byte cap is used up,
+ * traffic with such senders no longer counts towards it, and a share of its own limits their ACKs.
+ * Another share always limits their SYNCs. */
 bool sl_pass_may_serve(struct sl_pass *pass, uint32_t bytes, enum sl_class traffic);
 
 /* sync.c */
 enum sl_verdict sl_pass_answer_sync(struct sl_pass *pass);
-/* Answers a STATE_REQUEST, but only from a proven member. */
+/* Answers a STATE_REQUEST, but only from a validated member. */
 enum sl_verdict sl_pass_answer_state(struct sl_pass *pass);
 /* Prefetches what the answer to this SYNC_REQUEST, which may be malformed, begins with. */
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame);
@@ -151,7 +151,7 @@ static inline void sl_pass_sent(struct sl_pass *pass, uint32_t length_bytes, enu
 static inline enum sl_verdict sl_pass_answer(struct sl_pass *pass, uint8_t type,
                                              uint32_t length_bytes, enum sl_class traffic)
 {
-    SL_ASSERT(length_bytes <= pass->received_bytes || sl_pass_sender_is_proven(pass));
+    SL_ASSERT(length_bytes <= pass->received_bytes || sl_pass_sender_is_validated(pass));
     sl_pass_write_header(pass, type);
     sl_pass_sent(pass, length_bytes, traffic);
     return SL_VERDICT_ANSWER;

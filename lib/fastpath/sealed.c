@@ -27,7 +27,7 @@ static inline void refresh_seal(const struct sl_fast *fast, struct sl_lane *lane
 /* The frame is genuine, but this lane has seen greater counters from its sender, because the
  * sender's clock or memory went back, or because another node had its name meanwhile. An
  * OLD_COUNTER says which counter was seen. Anybody can replay a frame from any address, so there
- * are few such answers, and they come from the strangers' share of the byte cap. */
+ * are few such answers, and they come from the unvalidated senders' share of the byte cap. */
 static void answer_old_counter(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                                struct sl_frame *frame, uint64_t newest)
 {

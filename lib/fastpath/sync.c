@@ -9,16 +9,16 @@
  * storm is over, because rumours may still bring the changes; the asker tries elsewhere. The rest
  * of the cap is for a node that returns from a cut: others repair from it, all send long answers to
  * its probes, and it cannot refuse what they send. */
-#define SL_SYNC_SIXTEENTHS          6
-/* The share for strangers is lower, because thousands of joiners may send padded requests to the
- * few members that they know. When 1,000 join 1,000, they send up to 35 KB too much before they
- * notice. */
-#define SL_SYNC_SIXTEENTHS_STRANGER 5
+#define SL_SYNC_SIXTEENTHS             6
+/* The share for unvalidated senders is lower, because thousands of joiners may send padded requests
+ * to the few members that they know. When 1,000 join 1,000, they send up to 35 KB too much before
+ * they notice. */
+#define SL_SYNC_SIXTEENTHS_UNVALIDATED 5
 /* All nodes ask for other state at once after a cut, and engines do not count its bytes when
  * members need room. The list of keys in one answer may bring six frames of records. */
-#define SL_STATE_SIXTEENTHS         6
+#define SL_STATE_SIXTEENTHS            6
 /* A revocation must reach all members, also while a liar keeps them busy with other repairs. */
-#define SL_FACTS_SIXTEENTHS         12
+#define SL_FACTS_SIXTEENTHS            12
 
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
 {
@@ -64,16 +64,16 @@ uint32_t sl_pass_keep_digests(struct sl_pass *pass)
     return kept;
 }
 
-static uint32_t compare_work(const struct sl_sync_body *body, bool proven)
+static uint32_t compare_work(const struct sl_sync_body *body, bool validated)
 {
     if (body->kind != SL_STORE_MEMBERS)
         return SL_COMPARE_WORK_STATE;
-    return proven ? SL_COMPARE_WORK : SL_COMPARE_WORK_STRANGER;
+    return validated ? SL_COMPARE_WORK : SL_COMPARE_WORK_UNVALIDATED;
 }
 
 /* Copies the request's records first, because the answer overwrites them. */
 static uint32_t write_comparison(struct sl_pass *pass, const struct sl_store *store,
-                                 uint32_t room_bytes, bool proven, struct sl_sync_body *body)
+                                 uint32_t room_bytes, bool validated, struct sl_sync_body *body)
 {
     uint32_t kept = sl_pass_keep_digests(pass);
     struct sl_compare compare = {
@@ -84,7 +84,7 @@ static uint32_t write_comparison(struct sl_pass *pass, const struct sl_store *st
         .last_id = body->last_id,
         .live_count = pass->body.sync.live_count > body->live_count ? pass->body.sync.live_count
                                                                     : body->live_count,
-        .work = compare_work(body, proven),
+        .work = compare_work(body, validated),
         .out = pass->io->bytes + SL_HEADER_BYTES + SL_SYNC_BODY_BYTES,
         .room_bytes = room_bytes,
     };
@@ -94,29 +94,29 @@ static uint32_t write_comparison(struct sl_pass *pass, const struct sl_store *st
     else
         sl_compare_buckets_turn(&compare, records, kept);
     body->last_id = compare.covered_id;
-    /* The records that this answer requests come in frames that cannot be refused, so a stranger is
-     * charged for them now. On average, records take twice the bytes of the lists that bring
-     * them. */
-    if (!proven)
-        sl_meter_add(&pass->lane->stranger_syncs, pass->now_ns, 2ull * compare.asks_bytes);
+    /* The records that this answer requests come in frames that cannot be refused, so an
+     * unvalidated sender is charged for them now. On average, records take twice the bytes of the
+     * lists that bring them. */
+    if (!validated)
+        sl_meter_add(&pass->lane->unvalidated_syncs, pass->now_ns, 2ull * compare.asks_bytes);
     return compare.length_bytes;
 }
 
-/* Traffic with strangers that the lane's meter does not count. Limited, so that a flood always
- * leaves members a part of what repairs may use. */
+/* Traffic with unvalidated senders that the lane's meter does not count. Limited, so that a flood
+ * always leaves members a part of what repairs may use. */
 static uint32_t served_bytes(struct sl_pass *pass)
 {
     struct sl_lane *lane = pass->lane;
     uint64_t most = __atomic_load_n(&pass->fast->byte_cap, __ATOMIC_RELAXED) /
                     (2 * SL_SERVED_SHARE) / lane->lane_count;
-    uint64_t served = 2 * (sl_meter_sum(&lane->stranger_acks, pass->now_ns) +
-                           sl_meter_sum(&lane->stranger_syncs, pass->now_ns));
+    uint64_t served = 2 * (sl_meter_sum(&lane->unvalidated_acks, pass->now_ns) +
+                           sl_meter_sum(&lane->unvalidated_syncs, pass->now_ns));
     return (uint32_t)(served < most ? served : most);
 }
 
 /* Writes the answer over the request. */
 static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store, uint32_t room,
-                              bool proven)
+                              bool validated)
 {
     const uint32_t records_at = SL_HEADER_BYTES + SL_SYNC_BODY_BYTES;
     struct sl_sync_body body = pass->body.sync;
@@ -124,7 +124,7 @@ static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store
 
     body.live_count = __atomic_load_n(&store->totals.live_count, __ATOMIC_RELAXED);
     if (body.salt != 0)
-        bytes = write_comparison(pass, store, room, proven, &body);
+        bytes = write_comparison(pass, store, room, validated, &body);
     else
         bytes = sl_view_write_range(pass->fast->view, body.first_id, &body.last_id,
                                     pass->fast->self_id, pass->io->bytes + records_at, room);
@@ -141,17 +141,17 @@ static enum sl_verdict answer(struct sl_pass *pass, const struct sl_store *store
 
 enum sl_verdict sl_pass_answer_sync(struct sl_pass *pass)
 {
-    bool proven = sl_pass_sender_is_proven(pass);
+    bool validated = sl_pass_sender_is_validated(pass);
     uint32_t limit = length_limit(pass);
-    uint32_t sixteenths = proven ? SL_SYNC_SIXTEENTHS : SL_SYNC_SIXTEENTHS_STRANGER;
-    uint32_t served = proven ? served_bytes(pass) : 0;
+    uint32_t sixteenths = validated ? SL_SYNC_SIXTEENTHS : SL_SYNC_SIXTEENTHS_UNVALIDATED;
+    uint32_t served = validated ? served_bytes(pass) : 0;
     sixteenths += __atomic_load_n(&pass->fast->soft_sixteenths, __ATOMIC_RELAXED);
     if (!sl_pass_has_room(pass, limit + served, sixteenths))
         return sl_pass_drop(pass, SL_DROP_BYTE_CAP);
-    if (!proven && !sl_pass_may_serve(pass, limit, SL_CLASS_BULK))
+    if (!validated && !sl_pass_may_serve(pass, limit, SL_CLASS_BULK))
         return SL_VERDICT_DROP;
     return answer(pass, sl_view_store(pass->fast->view),
-                  limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, proven);
+                  limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, validated);
 }
 
 enum sl_verdict sl_pass_answer_state(struct sl_pass *pass)
@@ -161,10 +161,10 @@ enum sl_verdict sl_pass_answer_state(struct sl_pass *pass)
     const enum sl_standing standing = sl_pass_sender(pass)->standing;
     if (store != NULL && standing == SL_STANDING_KNOWN) {
         pass->to_engine =
-            true; /* the engine probes the member to prove it; the member asks again */
+            true; /* the engine probes the member to validate it; the member asks again */
         return SL_VERDICT_DONE;
     }
-    if (store == NULL || standing != SL_STANDING_PROVEN)
+    if (store == NULL || standing != SL_STANDING_VALIDATED)
         return sl_pass_drop(pass, SL_DROP_STATE_REFUSED);
     uint32_t limit = length_limit(pass);
     uint32_t sixteenths = kind == SL_STORE_FACTS ? SL_FACTS_SIXTEENTHS : SL_STATE_SIXTEENTHS;

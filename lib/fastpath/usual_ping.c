@@ -154,7 +154,7 @@ bool sl_usual_take_block(struct sl_usual *u, uint64_t sender_id, const struct sl
         length_bytes > io->room_bytes || u->block->bytes > u->blocks_room_bytes ||
         load_bytes + SL_RUMOUR_BLOCK_BYTES > u->blocks_load_bytes ||
         (io->length_bytes < length_bytes &&
-         sl_sender_find(u->fast, sender_id, &io->from).standing != SL_STANDING_PROVEN))
+         sl_sender_find(u->fast, sender_id, &io->from).standing != SL_STANDING_VALIDATED))
         return false;
     u->lane->blocks_sent[key >> 54] = key;
     u->blocks_room_bytes -= u->block->bytes;

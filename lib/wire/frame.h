@@ -14,7 +14,7 @@ __BEGIN_DECLS
 
 #define SL_WIRE_VERSION           1
 #define SL_HEADER_BYTES           72
-/* Length of a PING_REQ whose asker may not be proven to the helper. It equals the length of both
+/* Length of a PING_REQ whose asker may not be validated to the helper. It equals the length of both
  * answers together. */
 #define SL_PING_REQ_PADDED_BYTES  (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 #define SL_PROBE_BODY_BYTES       24

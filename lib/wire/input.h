@@ -22,8 +22,8 @@ struct sl_input {
         struct sl_sync_body sync;   /* SYNC_REQUEST, SYNC, STATE_REQUEST, STATE */
     } body;
     struct sl_endpoint from;
-    uint32_t uncharged_bytes;  /* length of a stranger's frame that the byte cap has not counted;
-                                  else 0 */
+    uint32_t uncharged_bytes;  /* length of an unvalidated sender's frame that the byte cap has not
+                                  counted;  else 0 */
     uint32_t unanswered_bytes; /* the frame's length, less what the worker has sent because of it */
     bool urgent;      /* ACK, NACK or news of this node: goes through a ring of its own that record
                          floods cannot fill */

@@ -24,8 +24,8 @@ __BEGIN_DECLS
 #define SL_RECORD_SIGNED_ACCUSATION_BYTES (SL_RECORD_ACCUSATION_BYTES + SL_SIGNATURE_BYTES)
 #define SL_RECORD_ZONE_REPORT_BYTES       12
 #define SL_RECORD_ALIVE_BYTES_MAX         (20 + 8 + 4 + 16 + 63 + 63 + SL_FIELDS_BYTES_MAX)
-/* A question for one claim is padded to this length, because strangers get no more bytes than they
- * sent. It leaves room for signed claims. */
+/* A question for one claim is padded to this length, because unvalidated senders get no more bytes
+ * than they sent. It leaves room for signed claims. */
 #define SL_CLAIM_QUESTION_BYTES \
     (SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX)
 #define SL_RECORD_SIGNED 0x01 /* flag: a signature ends the record */

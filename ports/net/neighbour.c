@@ -165,32 +165,32 @@ static void contradict(struct sl_neighbours *n, struct sl_neighbour_entry *e,
     sl_neighbour_entry_start_asking(n, e, SL_NEIGHBOUR_CONTESTED, now_ns);
 }
 
-uint32_t sl_neighbours_strangers(const struct sl_neighbours *n, uint8_t out[SL_STRANGERS_MAX][16])
+uint32_t sl_neighbours_bystanders(const struct sl_neighbours *n, uint8_t out[SL_BYSTANDERS_MAX][16])
 {
-    uint32_t count = RTE_MIN(n->stranger_count, (uint32_t)SL_STRANGERS_MAX);
-    memcpy(out, n->strangers, count * sizeof(out[0]));
+    uint32_t count = RTE_MIN(n->bystander_count, (uint32_t)SL_BYSTANDERS_MAX);
+    memcpy(out, n->bystanders, count * sizeof(out[0]));
     return count;
 }
 
-static void note_stranger(struct sl_neighbours *n, const uint8_t ip[16])
+static void note_bystander(struct sl_neighbours *n, const uint8_t ip[16])
 {
     static const uint8_t none[4];
     if (memcmp(ip + 12, none, sizeof(none)) == 0) /* a host without an address, yet */
         return;
-    uint32_t count = RTE_MIN(n->stranger_count, (uint32_t)SL_STRANGERS_MAX);
+    uint32_t count = RTE_MIN(n->bystander_count, (uint32_t)SL_BYSTANDERS_MAX);
     for (uint32_t i = 0; i < count; i++) {
-        if (memcmp(n->strangers[i], ip, sizeof(n->strangers[i])) == 0)
+        if (memcmp(n->bystanders[i], ip, sizeof(n->bystanders[i])) == 0)
             return;
     }
-    memcpy(n->strangers[n->stranger_count++ % SL_STRANGERS_MAX], ip, sizeof(n->strangers[0]));
+    memcpy(n->bystanders[n->bystander_count++ % SL_BYSTANDERS_MAX], ip, sizeof(n->bystanders[0]));
 }
 
-/* Learns only next hops that we asked for: claims of strangers take no room in the table. */
+/* Learns only next hops that we asked for: claims of bystanders take no room in the table. */
 static void learn(struct sl_neighbours *n, const struct sl_neighbour_claim *claim, uint64_t now_ns)
 {
     struct sl_neighbour_entry *e = sl_neighbour_entry_find(n, claim->ip);
     if (!e) {
-        note_stranger(n, claim->ip);
+        note_bystander(n, claim->ip);
         return;
     }
     struct rte_ether_addr known;

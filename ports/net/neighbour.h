@@ -17,7 +17,7 @@ __BEGIN_DECLS
 #define SL_NEIGHBOURS_MAX 4096 /* on-link next hops; a further one replaces the longest unused */
 #define SL_NEIGHBOUR_HOLD 2    /* packets held per unresolved next hop */
 
-#define SL_STRANGERS_MAX 4 /* most hosts that are remembered although nothing is sent to them */
+#define SL_BYSTANDERS_MAX 4 /* most hosts that are remembered although nothing is sent to them */
 
 struct sl_neighbours; /* opaque */
 
@@ -74,7 +74,8 @@ void sl_neighbour_doubt(struct sl_neighbours *n, const uint8_t next_hop[16], uin
 
 /* Owner: lists hosts that were lately seen on the link, and to which nothing is sent. Returns how
  * many. */
-uint32_t sl_neighbours_strangers(const struct sl_neighbours *n, uint8_t out[SL_STRANGERS_MAX][16]);
+uint32_t sl_neighbours_bystanders(const struct sl_neighbours *n,
+                                  uint8_t out[SL_BYSTANDERS_MAX][16]);
 
 /* Owner: when the next hop last answered a question for its MAC; 0: never, or it is not known. */
 uint64_t sl_neighbour_confirmed_ns(struct sl_neighbours *n, const uint8_t next_hop[16]);

@@ -102,8 +102,8 @@ struct sl_neighbours {
     struct sl_neighbour_entry *entry;
     struct sl_neighbour_queue asking, contested;
     uint32_t known; /* entries not SL_NEIGHBOUR_FREE */
-    uint8_t strangers[SL_STRANGERS_MAX][16];
-    uint32_t stranger_count; /* total so far; the next replaces the oldest */
+    uint8_t bystanders[SL_BYSTANDERS_MAX][16];
+    uint32_t bystander_count; /* total so far; the next replaces the oldest */
     uint32_t sweep_at;
     uint64_t sweep_ns;
     uint64_t unanswered; /* owner writes, any thread reads */

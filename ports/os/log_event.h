@@ -120,7 +120,7 @@ __BEGIN_DECLS
     X(ALARM_WITNESS, 253, "alarm-witness")                                                  \
     X(ALARM_NO_MEMBER, 254, "alarm-no-such-member")                                         \
     X(ALARM_NO_OWNER, 255, "alarm-no-owner")                                                \
-    X(ALARM_STRANGER, 256, "alarm-address-shared")                                          \
+    X(ALARM_SHARED, 256, "alarm-address-shared")                                            \
     X(ALARM_OWNERS_DIFFER, 257, "alarm-owners-differ")                                      \
     X(ALARM_STALE, 230, "alarm-stale-facts")                                                \
     X(ALARM_REVOKED, 231, "alarm-revoked")                                                  \

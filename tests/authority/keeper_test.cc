@@ -62,15 +62,15 @@ class Keeper : public testing::Test
     int run(int result = 0)
     {
         int facts = 0;
-        for (bool is_proven = false; !is_proven;) {
+        for (bool is_validated = false; !is_validated;) {
             if (commands.empty())
                 sl_loop_turn(&loop, 1000);
             if (commands.empty())
                 continue;
             struct sl_command command = commands.front();
             commands.pop_front();
-            is_proven = command.run == sl_facts_prove;
-            facts += !is_proven && result == 0;
+            is_validated = command.run == sl_facts_prove;
+            facts += !is_validated && result == 0;
             if (command.done != nullptr)
                 command.done(command.context, command.token, result);
         }

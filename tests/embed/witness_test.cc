@@ -192,7 +192,7 @@ TEST_F(Owner, AWitnessIgnoresFlagsAndFurtherRecordsOfALaterVersion)
 }
 
 /* e has never answered a, and b and c hold one of its two groups each. */
-class UnprovenAsker : public Owner
+class UnvalidatedAsker : public Owner
 {
   protected:
     void SetUp() override
@@ -222,7 +222,7 @@ class UnprovenAsker : public Owner
     uint32_t number = 0;
 };
 
-TEST_F(UnprovenAsker, GetsNoMoreBytesThanItSentButLearnsThatTheGroupsAreTaken)
+TEST_F(UnvalidatedAsker, GetsNoMoreBytesThanItSentButLearnsThatTheGroupsAreTaken)
 {
     AskForBoth(true);
     EXPECT_EQ(AskForBoth(false), SL_HEADER_BYTES + SL_ASK_BYTES);
@@ -231,7 +231,7 @@ TEST_F(UnprovenAsker, GetsNoMoreBytesThanItSentButLearnsThatTheGroupsAreTaken)
     EXPECT_EQ(a.grant.holders[0].groups.bytes[0], 0xc0);
 }
 
-TEST_F(UnprovenAsker, GetsAnEighthOfTheByteCapAtMostAndTakesNothingFromProvenOnes)
+TEST_F(UnvalidatedAsker, GetsAnEighthOfTheByteCapAtMostAndTakesNothingFromValidatedOnes)
 {
     size_t bytes = 0;
     for (int i = 0; i < 20000; i++)
@@ -241,7 +241,7 @@ TEST_F(UnprovenAsker, GetsAnEighthOfTheByteCapAtMostAndTakesNothingFromProvenOne
     EXPECT_TRUE(Ask(b, 1, 2, true, Group("x")));
 }
 
-TEST_F(Owner, AWitnessProbesAnUnprovenAskerAtOnce)
+TEST_F(Owner, AWitnessProbesAnUnvalidatedAskerAtOnce)
 {
     a.Start();
     Run(1000);

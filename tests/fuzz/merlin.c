@@ -65,8 +65,8 @@ static struct sl_view *create_view(const struct sl_cluster *cluster)
         identity.name_bytes = (uint8_t)strlen(members[i].name);
         uint64_t id = sl_member_id(cluster, members[i].name, identity.name_bytes);
         SL_ASSERT(sl_view_add(view, id, word_of(&members[i]), &identity, &slot) == 0);
-        if (members[i].status != SL_DEAD) /* one stays unproven, so that both ways are taken */
-            sl_view_prove(view, slot);
+        if (members[i].status != SL_DEAD) /* one stays unvalidated, so that both ways are taken */
+            sl_view_validate(view, slot);
     }
     sl_view_summary_mutable(view)->self_word = word_of(&members[MERLIN]);
     return view;

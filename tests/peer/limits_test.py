@@ -58,7 +58,7 @@ class Limits(unittest.TestCase):
     def is_refused(self, text):
         def refused():
             """The check of signatures is the first to read an item, and counts those that it cannot read."""
-            return self.nodes.dropped("RECORD_MALFORMED", "UNPROVEN_CLAIM")
+            return self.nodes.dropped("RECORD_MALFORMED", "CLAIM_UNSIGNED")
         before = refused()
         self.send(text)
         wait_for(f"n1 counts the refusal of {text[:60]}", lambda: refused() > before)

@@ -207,7 +207,7 @@ class Peer:
         self.pings[frame.sender, frame.is_of_pair] += 1
 
     def answer_sync(self, frame, length, source):
-        """Nobody is proven to this member, so the answer is never longer than the request. It compares nothing."""
+        """Nobody is validated to this member, so the answer is never longer than the request. It compares nothing."""
         first, last, salt, _, _ = wire.SYNC_BODY.unpack_from(frame.text)
         claims = {member: self.claims[member].record for member in self.live().keys() - {self.id}} | {self.id: self.claim()}
         records = b""

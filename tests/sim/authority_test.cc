@@ -105,7 +105,7 @@ TEST(Authority, WhatLiarsInventIsNoFact)
     EXPECT_TRUE(played.holds());
     uint64_t refused = 0;
     for (uint32_t i = 0; i < 60; i++)
-        refused += sl_engine_counters(played.world.nodes[i].engine)->drops[SL_DROP_UNPROVEN_CLAIM];
+        refused += sl_engine_counters(played.world.nodes[i].engine)->drops[SL_DROP_CLAIM_UNSIGNED];
     EXPECT_GT(refused, 100u);
 }
 

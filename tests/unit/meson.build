@@ -88,7 +88,7 @@ unit_sources = files(
   'gossip/node/profile_test.cc',
   'gossip/detect/probe_test.cc',
   'gossip/detect/weak_probe_test.cc',
-  'gossip/member/proof_test.cc',
+  'gossip/member/validation_test.cc',
   'puppet.cc',
   'wire/record_claim_test.cc',
   'crypto/signed_claims_test.cc',

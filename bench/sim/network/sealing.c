@@ -171,8 +171,8 @@ void sim_sealing_rewind(struct sim_node *node, uint32_t frames)
 
 /* ---- liars ---- */
 
-/* Prepares the key of a stamped frame in `unproven`. peer_id: the other member, if the frame is one
- * of a pair. Without the pair's secret it is the key for all, which no receiver tries. */
+/* Prepares the key of a stamped frame in `trial_key`. peer_id: the other member, if the frame is
+ * one of a pair. Without the pair's secret it is the key for all, which no receiver tries. */
 static void prepare_key(struct sim_sealing *s, const struct sl_group_key *group,
                         const uint8_t *frame, uint64_t peer_id)
 {
@@ -181,7 +181,7 @@ static void prepare_key(struct sim_sealing *s, const struct sl_group_key *group,
     const bool is_pair = (frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0 && s->node.pairs != NULL &&
                          peer_id != s->pairs.self_id && sl_pairs_read(&s->pairs, peer_id, secret);
     sl_envelope_key(aeads, group, is_pair ? secret : NULL, frame, sl_key_number(counter),
-                    s->seal.unproven);
+                    s->seal.trial_key);
 }
 
 void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *e, uint8_t *frame,
@@ -196,7 +196,7 @@ void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *e, uint
     const struct sl_group_key *group = &s->ring.keys[0];
     sl_envelope_stamp(frame, group, e->boot_salt, e->lane, e->counter);
     prepare_key(s, group, frame, to_id);
-    sl_envelope_text(&text, s->seal.unproven, frame, length_bytes);
+    sl_envelope_text(&text, s->seal.trial_key, frame, length_bytes);
     seal_n(NULL, &text, 1);
 }
 
@@ -213,7 +213,7 @@ bool sim_sealing_read(struct sim_node *node, uint8_t *frame, uint32_t length_byt
     if (group == NULL)
         return false;
     prepare_key(s, group, frame, header.sender_id);
-    sl_envelope_text(&text, s->seal.unproven, frame, length_bytes);
+    sl_envelope_text(&text, s->seal.trial_key, frame, length_bytes);
     open_n(NULL, &text, 1);
     return text.is_good;
 }

@@ -535,14 +535,14 @@ static void report_outages(const struct sl_owner_keeper *k, uint64_t now_ns)
 }
 
 /* The alarm outlasts one search, whose question or answer may be lost. */
-static void report_stranger(const struct sl_owner_keeper *k)
+static void report_conflict(const struct sl_owner_keeper *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count; i++) {
-        const uint64_t word = __atomic_load_n(&k->mover.board->strangers[i], __ATOMIC_RELAXED);
+        const uint64_t word = __atomic_load_n(&k->mover.board->conflicts[i], __ATOMIC_RELAXED);
         const uint8_t *mac = (const uint8_t *)&word;
         if (word == 0)
             continue;
-        sl_alarms_raise(k->alarms, SL_ALARM_STRANGER, "", SL_MOVER_SEARCH_NS + SL_MOVER_TICK_NS,
+        sl_alarms_raise(k->alarms, SL_ALARM_SHARED, "", SL_MOVER_SEARCH_NS + SL_MOVER_TICK_NS,
                         "find that host, and remove the address there",
                         "another host on %s, %02x:%02x:%02x:%02x:%02x:%02x, answers for the "
                         "address of group '%s'",
@@ -595,7 +595,7 @@ static void owner_report_alarms(struct sl_owner_keeper *k)
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     report_fence(k);
     report_outages(k, now_ns);
-    report_stranger(k);
+    report_conflict(k);
     report_obstacles(k, now_ns);
     report_witnesses(k, report_majority(k, now_ns), now_ns);
     if (now_ns < k->started_ns + PATIENCE_NS || !report_name(k))

@@ -17,7 +17,7 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
     }
     *seal = (struct sl_seal){.node = node, .lane = lane};
     seal->own = sl_arena_take(arena, 1, prepared_bytes);
-    seal->unproven = sl_arena_take(arena, 1, prepared_bytes);
+    seal->trial_key = sl_arena_take(arena, 1, prepared_bytes);
     bool whole = sl_associations_create(&seal->heard, arena, max_members, prepared_bytes);
     if (node->pairs != NULL) {
         (void)sl_associations_create(&seal->pair_heard, arena, max_members, prepared_bytes);
@@ -34,7 +34,7 @@ void sl_seal_wipe(struct sl_seal *s)
 {
     /* Each key has key_bytes bytes. The other keys were never touched. */
     explicit_bzero(s->own, s->heard.key_bytes);
-    explicit_bzero(s->unproven, s->heard.key_bytes);
+    explicit_bzero(s->trial_key, s->heard.key_bytes);
     explicit_bzero(s->heard.keys, (size_t)s->heard.slots_used * s->heard.key_bytes);
     if (s->node->pairs == NULL)
         return;
@@ -220,7 +220,7 @@ static bool opens(const struct sl_aead *aead, const struct sl_aead_key *key,
     return text.is_good;
 }
 
-/* Prepares the frame's key in s->unproven. false: the pair's secret is not there. */
+/* Prepares the frame's key in s->trial_key. false: the pair's secret is not there. */
 static bool prepare_key(struct sl_seal *s, const struct candidate *c)
 {
     const struct sl_header *header = c->frame->header;
@@ -229,7 +229,7 @@ static bool prepare_key(struct sl_seal *s, const struct candidate *c)
     if (is_pair && !sl_pairs_read(s->node->pairs, header->sender_id, secret))
         return false;
     sl_envelope_key(s->node->aeads, c->group, is_pair ? secret : NULL, c->frame->frame,
-                    sl_key_number(header->counter), s->unproven);
+                    sl_key_number(header->counter), s->trial_key);
     explicit_bzero(secret, sizeof(secret));
     return true;
 }
@@ -240,7 +240,7 @@ static void keep_key(struct sl_seal *s, const struct candidate *c, struct sl_ass
     if (sl_key_number(header->counter) < sl_key_number(a->accepted.newest))
         return; /* a late frame: its sender has gone on to the next key */
     a->key_id = c->group->id;
-    memcpy(sl_association_key(c->heard, a), s->unproven, c->heard->key_bytes);
+    memcpy(sl_association_key(c->heard, a), s->trial_key, c->heard->key_bytes);
     if (is_of_pair(c->frame)) {
         const uint32_t slot = sl_pair_keys_meet(&s->pair_keys, header->sender_id);
         s->pair_keys.each[slot].boot_salt = header->boot_salt;
@@ -264,7 +264,7 @@ static __attribute__((noinline)) enum sl_drop open_first(struct sl_seal *s,
     s->old_lives_left -= is_old;
     if (!prepare_key(s, c))
         return SL_DROP_PAIR_UNKNOWN;
-    if (!opens(&s->node->aeads[c->group->suite], s->unproven, c->frame))
+    if (!opens(&s->node->aeads[c->group->suite], s->trial_key, c->frame))
         return SL_DROP_FORGED;
     if (is_old) {
         c->frame->newest = newest;
@@ -285,7 +285,7 @@ static __attribute__((noinline)) enum sl_drop open_replayed(struct sl_seal *s,
     if (s->old_lives_left == 0)
         return SL_DROP_REPLAYED;
     s->old_lives_left--;
-    if (prepare_key(s, c) && opens(&s->node->aeads[c->group->suite], s->unproven, c->frame))
+    if (prepare_key(s, c) && opens(&s->node->aeads[c->group->suite], s->trial_key, c->frame))
         c->frame->newest = sl_associations_newest(c->heard, c->frame->header);
     return SL_DROP_REPLAYED;
 }

@@ -71,8 +71,8 @@ struct sl_seal {
     uint64_t boot_salt; /* on the wire */
     uint64_t ring_number;
     uint32_t life_from, key_number;
-    struct sl_aead_key *own;      /* prepared */
-    struct sl_aead_key *unproven; /* the key of a sender whose first frame is being opened */
+    struct sl_aead_key *own;       /* prepared */
+    struct sl_aead_key *trial_key; /* the key of a sender whose first frame is being opened */
 
     struct sl_associations heard;
     uint64_t heard_ring_number; /* the keys of all associations come from this ring */

@@ -13,7 +13,7 @@ enum {
     LIVE = 1,        /* the member is alive or suspected here */
     OPEN = 2,        /* the member's zone is not silent, so a probe can show whether it lives */
     BY_SYNC = 4,     /* the record belongs to a sync, so it may be old */
-    PROVEN = 8,      /* the accuser itself has said so; always true where members do not sign */
+    AUTHENTIC = 8,   /* the accuser itself has said so; always true where members do not sign */
     SIGNED = 16,     /* members sign, so a death needs several witnesses */
     UNCLAIMED = 32,  /* members sign, and no claim has shown the accused incarnation here */
     MASS_DEATH = 64, /* a mass death is under way or just over, and many members are dead here */
@@ -44,12 +44,12 @@ static const struct {
     {.when = UNCLAIMED, .then = IGNORE},
     /* The member is dead or has left here, too, so only its incarnation is news. A sync does not
      * need it, because it compares live members. */
-    {.when = PROVEN, .unless = LIVE | BY_SYNC, .then = DEAD},
+    {.when = AUTHENTIC, .unless = LIVE | BY_SYNC, .then = DEAD},
     {.unless = LIVE, .then = IGNORE},
     /* Anybody can accuse in another's name, so this is only a reason to probe, if the zone
      * answers. */
-    {.when = OPEN, .unless = PROVEN, .then = PROBE},
-    {.unless = PROVEN, .then = IGNORE},
+    {.when = OPEN, .unless = AUTHENTIC, .then = PROBE},
+    {.unless = AUTHENTIC, .then = IGNORE},
     /* After a cut, each side has declared the other's live members dead. After a mass death there
      * is no time for a probe of each. */
     {.when = BY_SYNC | OPEN, .unless = MASS_DEATH, .then = PROBE},
@@ -224,7 +224,7 @@ void sl_accusation_suspected(struct sl_engine *e, const struct sl_member_source 
     uint64_t held = 0;
     uint32_t slot = find(e, r, &held);
     struct sl_accuser accuser = accuser_of(e, source, r);
-    if (slot != SL_SLOT_NONE && accuser.is_proven && !sl_signing_is_ahead(e, held, r->word))
+    if (slot != SL_SLOT_NONE && accuser.is_authentic && !sl_signing_is_ahead(e, held, r->word))
         sl_suspicion_heard(e, slot, r->word, accuser);
 }
 
@@ -264,10 +264,11 @@ void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *sour
     if (slot == SL_SLOT_NONE || r->word == held)
         return;
     struct sl_accuser accuser = accuser_of(e, source, r);
-    const int facts =
-        LIVE * sl_word_is_live(held) | OPEN * sl_zones_is_open(&e->zones, slot) |
-        BY_SYNC * source->by_sync | PROVEN * accuser.is_proven | SIGNED * e->evidence.is_signed |
-        UNCLAIMED * sl_signing_is_ahead(e, held, r->word) | MASS_DEATH * is_after_mass_death(e);
+    const int facts = LIVE * sl_word_is_live(held) | OPEN * sl_zones_is_open(&e->zones, slot) |
+                      BY_SYNC * source->by_sync | AUTHENTIC * accuser.is_authentic |
+                      SIGNED * e->evidence.is_signed |
+                      UNCLAIMED * sl_signing_is_ahead(e, held, r->word) |
+                      MASS_DEATH * is_after_mass_death(e);
     const enum verdict verdict = judge(facts);
     sl_answers_note_death(e, slot);
     if (verdict == PROBE && must_stand_in(e, r, held))

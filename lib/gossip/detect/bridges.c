@@ -41,9 +41,9 @@ bool sl_bridges_search(struct sl_engine *e, struct sl_bridge_search *s, bool nee
     for (uint32_t i = 0; i < SLOTS_PER_STEP && s->slots_left > 0; i++, s->slots_left--) {
         if (is_bridge(e, s, s->slot)) {
             s->has_found = true;
-            if (!needs_help || sl_view_is_proven(e->view, s->slot))
+            if (!needs_help || sl_view_is_validated(e->view, s->slot))
                 return true;
-            sl_probe_prove(e, s->slot);
+            sl_probe_validate(e, s->slot);
         }
         s->slot = (s->slot + 1) % e->config.max_members;
     }
@@ -56,7 +56,7 @@ uint32_t sl_bridges_pick(const struct sl_engine *e, const struct sl_bridge_searc
     uint32_t picked = 0;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && i < s->slots_left && picked < count; i++) {
         const uint32_t slot = (s->slot + i) % e->config.max_members;
-        if (is_bridge(e, s, slot) && sl_view_is_proven(e->view, slot))
+        if (is_bridge(e, s, slot) && sl_view_is_validated(e->view, slot))
             out[picked++] = slot;
     }
     return picked;

@@ -23,10 +23,11 @@ struct sl_bridge_search {
 };
 
 void sl_bridges_begin(struct sl_engine *e, struct sl_bridge_search *s, uint32_t target_slot);
-/* Takes one step. true: the search is over. needs_help: it goes on until it finds a proven bridge,
- * because no other is asked to help. */
+/* Takes one step. true: the search is over. needs_help: it goes on until it finds a validated
+ * bridge, because no other is asked to help. */
 bool sl_bridges_search(struct sl_engine *e, struct sl_bridge_search *s, bool needs_help);
-/* Proven bridges from where the search has ended. Returns how many were found, at most `count`. */
+/* Validated bridges from where the search has ended. Returns how many were found, at most `count`.
+ */
 uint32_t sl_bridges_pick(const struct sl_engine *e, const struct sl_bridge_search *s, uint32_t *out,
                          uint32_t count);
 

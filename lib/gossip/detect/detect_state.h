@@ -28,7 +28,7 @@ struct sl_detect_state {
     struct sl_indirect detours[SL_DETOURS_MAX];
     struct sl_errands errands;
     struct sl_path_tests tests;
-    uint64_t proving_ns; /* time of the last sl_probe_prove() */
+    uint64_t validating_ns; /* time of the last sl_probe_validate() */
     struct sl_slot_map suspicion_map;
     struct sl_suspicion *suspicions;
     uint32_t unsearched_slots; /* slots that may hold a suspect for which `suspicions` was full */

@@ -29,16 +29,16 @@ static bool relay(struct sl_engine *e, const struct sl_errand *errand, const str
 }
 
 /* A worker has relayed the PING in one plane. Asker and target may have lost different planes, and
- * this node may not know that yet. An asker that is not proven must not get two ACKs. */
+ * this node may not know that yet. An asker that is not validated must not get two ACKs. */
 static void relay_in_other_plane(struct sl_engine *e, const struct sl_input *input, uint32_t slot)
 {
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
     const uint32_t plane =
         sl_paths_choose(&e->fast, slot, cold, input->from.plane, false).plane ^ 1u;
     const struct sl_endpoint to = sl_engine_endpoint_in(e, slot, plane);
-    if (!sl_endpoint_is_set(&to) || !sl_view_is_proven_in(e->view, slot, plane) ||
-        sl_paths_is_down(&e->planes->paths, slot, plane) || !sl_engine_is_from_proven(e, input) ||
-        !sl_engine_has_room(e, ERRAND_BYTES))
+    if (!sl_endpoint_is_set(&to) || !sl_view_is_validated_in(e->view, slot, plane) ||
+        sl_paths_is_down(&e->planes->paths, slot, plane) ||
+        !sl_engine_is_from_validated(e, input) || !sl_engine_has_room(e, ERRAND_BYTES))
         return;
     const struct sl_errand errand = errand_of(e, input);
     (void)relay(e, &errand, &to);
@@ -50,7 +50,7 @@ void sl_errands_take(struct sl_engine *e, const struct sl_input *input)
     const uint32_t slot = sl_view_find(e->view, input->body.probe.target_id, NULL);
     if (slot == SL_SLOT_NONE || slot == e->self_slot)
         return;
-    if (sl_view_is_proven(e->view, slot)) {
+    if (sl_view_is_validated(e->view, slot)) {
         if (e->planes != NULL)
             relay_in_other_plane(e, input, slot);
         return;

@@ -9,7 +9,7 @@
 #define WANTED_NS 10000000000ull
 
 /* Only this node may know an invented member, so it must probe it. Real members answer and are then
- * proven. */
+ * validated. */
 void sl_evict_silent(struct sl_engine *e)
 {
     struct sl_admission *a = &e->member->admission;
@@ -19,7 +19,7 @@ void sl_evict_silent(struct sl_engine *e)
         return;
     for (uint32_t i = 0; i < DRAWS && e->peers.count > 0; i++) {
         uint32_t slot = sl_peers_at(&e->peers, sl_random_below(&e->random, e->peers.count));
-        if (sl_view_is_proven(e->view, slot) || !sl_zones_is_open(&e->zones, slot))
+        if (sl_view_is_validated(e->view, slot) || !sl_zones_is_open(&e->zones, slot))
             continue;
         a->asked_ns = e->now_ns;
         /* One PING a second would not be enough for all members at a crowded address. */
@@ -36,7 +36,8 @@ void sl_room_silent(struct sl_engine *e, const struct sl_probe *p)
 {
     uint64_t refused_ns = e->member->admission.refused_ns;
     if (refused_ns == 0 || e->now_ns - refused_ns > WANTED_NS ||
-        sl_view_slot_id(e->view, p->slot) != p->target_id || sl_view_is_proven(e->view, p->slot) ||
+        sl_view_slot_id(e->view, p->slot) != p->target_id ||
+        sl_view_is_validated(e->view, p->slot) ||
         !sl_word_is_live(sl_view_slot_word(e->view, p->slot)))
         return;
     sl_retention_forget(e, p->slot);

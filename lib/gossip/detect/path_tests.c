@@ -146,12 +146,12 @@ void sl_engine_note_link(struct sl_engine *e, uint64_t now_ns, uint32_t plane, b
 /* ---- the steps of a test ---- */
 
 /* PINGs without an answer that make a strike, beside those of a probe. */
-#define PINGS_ALONE       3
-#define PINGS_AFTER_PROBE 2
+#define PINGS_ALONE          3
+#define PINGS_AFTER_PROBE    2
 /* Members that are probed out of their turn when a path falls silent. */
-#define SAMPLE            4
+#define SAMPLE               4
 /* An address that has not answered gets one PING a second. */
-#define UNPROVEN_PAUSE_NS 1000000000ull
+#define UNVALIDATED_PAUSE_NS 1000000000ull
 
 void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena)
 {
@@ -164,7 +164,7 @@ bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_
     if (e->is_revoked || e->phase >= SL_PHASE_LEAVING || !sl_endpoint_is_set(at) ||
         sl_paths_state(&e->planes->paths, at->plane) == SL_PLANE_NO_LINK || !sl_budget_ping(e))
         return false;
-    return slot == SL_SLOT_NONE || sl_engine_is_proven_at(e, slot, at) ||
+    return slot == SL_SLOT_NONE || sl_engine_is_validated_at(e, slot, at) ||
            (sl_silent_addresses_probe(&e->silent, at, sl_view_slot_id(e->view, slot), e->now_ns,
                                       SL_URGENCY_NONE) &&
             sl_silent_addresses_ping(&e->silent, at, e->now_ns, false));
@@ -185,7 +185,8 @@ static void plan_next(struct sl_engine *e, struct sl_path_test *t)
     if (wait_ns < e->config.probe_try_interval_ns)
         wait_ns = e->config.probe_try_interval_ns;
     if (t->pings_left > 0)
-        wait_ns = sl_engine_is_proven_at(e, t->slot, &t->at) ? wait_ns / 2 : UNPROVEN_PAUSE_NS;
+        wait_ns =
+            sl_engine_is_validated_at(e, t->slot, &t->at) ? wait_ns / 2 : UNVALIDATED_PAUSE_NS;
     t->due_ns = e->now_ns + wait_ns;
     if (!sl_timer_is_set(timer) || t->due_ns < timer->deadline_ns)
         sl_timer_set(&e->timers, timer, t->due_ns);
@@ -254,7 +255,7 @@ static void step(struct sl_engine *e, struct sl_path_test *t)
     } else if (send_ping(e, t)) {
         /* This test takes seconds, and a busy node stalls more often than that. Answers to the
          * earlier PINGs have long been read. */
-        if (!sl_engine_is_proven_at(e, t->slot, &t->at))
+        if (!sl_engine_is_validated_at(e, t->slot, &t->at))
             t->judged_ns = e->now_ns;
         t->pings_left--;
         plan_next(e, t);
@@ -323,9 +324,9 @@ void sl_path_tests_begin(struct sl_engine *e, uint32_t slot, uint32_t plane,
 }
 
 /* Paths that are known to be down are left to their turns. */
-void sl_path_tests_prove(struct sl_engine *e, uint32_t slot, uint32_t plane)
+void sl_path_tests_validate(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
-    if (!sl_view_is_proven_in(e->view, slot, plane) &&
+    if (!sl_view_is_validated_in(e->view, slot, plane) &&
         !sl_paths_is_down(&e->planes->paths, slot, plane))
         sl_path_tests_begin(e, slot, plane, SL_TEST_DOUBT);
 }
@@ -371,7 +372,7 @@ bool sl_path_tests_answered(struct sl_engine *e, const struct sl_input *input)
     const uint32_t plane = t->at.plane;
     t->number = 0;
     t->due_ns = 0;
-    sl_proof_note(e, t->id, &t->at);
+    sl_member_validate(e, t->id, &t->at);
     /* What has repaired this path may have repaired the others. */
     if (is_turn(t->kind) && e->planes->all[plane].fresh > 0)
         path_turns_hurry(e, plane);

@@ -57,8 +57,9 @@ bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_
 /* Begins a test, unless one of this path is under way. */
 void sl_path_tests_begin(struct sl_engine *e, uint32_t slot, uint32_t plane,
                          enum sl_path_test_kind kind);
-/* The member has answered in the other plane: tests this path if the member is not proven there. */
-void sl_path_tests_prove(struct sl_engine *e, uint32_t slot, uint32_t plane);
+/* The member has answered in the other plane: tests this path if the member is not validated there.
+ */
+void sl_path_tests_validate(struct sl_engine *e, uint32_t slot, uint32_t plane);
 /* Goes on where a probe has ended, whose PINGs to `at` with this number are still unanswered. */
 void sl_path_tests_adopt(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at,
                          uint32_t number);

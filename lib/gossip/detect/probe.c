@@ -139,7 +139,7 @@ static bool may_begin(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose 
     if (!sl_endpoint_is_set(at)) /* a joining node may not know the bridges yet */
         return purpose != SL_PROBE_RECONNECT && purpose != SL_PROBE_WITNESS &&
                e->phase == SL_PHASE_MEMBER;
-    if (sl_view_is_proven_in(e->view, slot, at->plane))
+    if (sl_view_is_validated_in(e->view, slot, at->plane))
         return true;
     if (purpose == SL_PROBE_RECONNECT)
         return sl_silent_addresses_is_free(&e->silent, at, e->now_ns);
@@ -173,7 +173,7 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
         e->detect->probes_used == UINT64_MAX || !find_address(e, slot, purpose, &endpoint))
         return false;
     struct sl_probe *p = take_free(e);
-    p->is_bare = !sl_view_is_proven_in(e->view, slot, endpoint.plane);
+    p->is_bare = !sl_view_is_validated_in(e->view, slot, endpoint.plane);
     p->target_id = sl_view_slot_id(e->view, slot);
     p->endpoint = endpoint;
     if (e->planes != NULL && sl_endpoint_is_set(&endpoint))
@@ -366,7 +366,7 @@ static uint32_t pick_helpers(struct sl_engine *e, const struct sl_probe *p, uint
     uint32_t picked = p->purpose == SL_PROBE_WITNESS
                           ? sl_choice_outsiders(e, p->slot, slots, wanted)
                           : sl_choice_helpers(e, p->slot, slots, wanted);
-    return sl_choice_proven(e, p->slot, slots, picked);
+    return sl_choice_validated(e, p->slot, slots, picked);
 }
 
 /* Adds new helpers, distinct by id and address. A member at this node's or the target's address is
@@ -407,7 +407,7 @@ static bool ask_helper(struct sl_engine *e, const struct sl_probe *p, const stru
         return false;
     struct sl_probe_body body = {p->target_id, e->self_id, shown_word(e, p)};
     sl_probe_body_write(buffer.bytes, &body);
-    if (e->now_ns < e->proven_ns) {
+    if (e->now_ns < e->validated_ns) {
         sl_record_write_pad(buffer.bytes + length, SL_PING_REQ_PADDED_BYTES - length);
         length = SL_PING_REQ_PADDED_BYTES;
     }
@@ -700,7 +700,7 @@ static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t 
     /* Few nodes try to reconnect at once. */
     bool is_my_turn = p->purpose == SL_PROBE_RECONNECT ||
                       sl_random_below(&e->random, e->peers.count + 1) < FETCHERS;
-    if (is_newer && is_my_turn && sl_view_is_proven_in(e->view, p->slot, p->endpoint.plane) &&
+    if (is_newer && is_my_turn && sl_view_is_validated_in(e->view, p->slot, p->endpoint.plane) &&
         sl_endpoint_is_set(&p->endpoint))
         sl_request_range(e, &p->endpoint, p->target_id, p->target_id, 0, true,
                          SL_CLAIM_QUESTION_BYTES);
@@ -750,12 +750,12 @@ static void learn_of_path(struct sl_engine *e, const struct sl_probe *p,
 }
 
 /* The target itself has answered, in one of its planes. */
-static void take_proof(struct sl_engine *e, const struct sl_probe *p, bool is_by_other)
+static void validate_target(struct sl_engine *e, const struct sl_probe *p, bool is_by_other)
 {
     const struct sl_endpoint *at = is_by_other ? &p->other.at : &p->endpoint;
     sl_count(&e->detect->counts.answered, 1);
     sl_count(&e->detect->counts.answered_v4, sl_endpoint_is_v4(at));
-    sl_proof_note(e, p->target_id, at);
+    sl_member_validate(e, p->target_id, at);
     if (p->is_bare)
         sl_errands_run(e, p->target_id, at);
     sl_probe_hand_over(e, p, is_by_other);
@@ -789,7 +789,7 @@ static void take_answer(struct sl_engine *e, struct sl_probe *p, const struct sl
                         bool direct, bool is_by_other)
 {
     if (direct)
-        take_proof(e, p, is_by_other);
+        validate_target(e, p, is_by_other);
     note_agreement(e, &input->header);
     struct sl_probe answered = *p;
     sl_probe_release(e, p);
@@ -829,7 +829,7 @@ void sl_probe_answered(struct sl_engine *e, const struct sl_input *input)
     const bool is_by_other = sl_probe_is_by_other(e, p, input);
     const bool direct = is_from_target(p, is_by_other ? &p->other.at : &p->endpoint, input);
     if (!direct && (is_by_other || helper_of(e, p, input) == SL_HELPERS_MAX))
-        sl_engine_drop(e, SL_DROP_SENDER_UNPROVEN);
+        sl_engine_drop(e, SL_DROP_SENDER_UNVALIDATED);
     else if (sl_answers_count(e, p->slot, input))
         take_answer(e, p, input, direct, is_by_other);
 }
@@ -848,10 +848,10 @@ void sl_probe_helper_heard(struct sl_engine *e, const struct sl_input *input)
     if (!sl_answers_count(e, slot, input))
         return;
     /* The helper knows the number, so it could send it in the name of its other address, or of one
-     * that it has claimed since. It was asked where it was proven. */
+     * that it has claimed since. It was asked where it was validated. */
     if (input->from.plane == (p->second_helpers >> place & 1) && slot != SL_SLOT_NONE &&
-        sl_engine_is_proven_at(e, slot, &input->from))
-        sl_proof_note(e, input->header.sender_id, &input->from);
+        sl_engine_is_validated_at(e, slot, &input->from))
+        sl_member_validate(e, input->header.sender_id, &input->from);
     p->receipts |= (uint16_t)(1u << place);
     sl_zone_rule_answered(e, slot);
 }

@@ -29,7 +29,7 @@ enum sl_probe_purpose {
 /* A probe's PINGs to its target's address in the other plane (PLANES.md). */
 struct sl_probe_other {
     struct sl_endpoint at; /* port 0: there is none */
-    uint32_t number;       /* not the probe's, because an answer with it proves this address */
+    uint32_t number;       /* not the probe's, because an answer with it validates this address */
     uint32_t tries;
 };
 
@@ -113,9 +113,9 @@ void sl_probe_hand_over(struct sl_engine *e, const struct sl_probe *p, bool is_b
 void sl_probe_period_fire(struct sl_engine *e);
 /* There was no room for the suspicion of this member, whose word is `word`. */
 void sl_probe_note_forgotten(struct sl_engine *e, uint32_t slot, uint64_t word);
-/* Sends a PING to an unproven member, because its answer proves it. At most one per gossip
+/* Sends a PING to an unvalidated member, because its answer validates it. At most one per gossip
  * interval. */
-void sl_probe_prove(struct sl_engine *e, uint32_t slot);
+void sl_probe_validate(struct sl_engine *e, uint32_t slot);
 
 /* ---- frames ---- */
 

@@ -40,7 +40,7 @@ void sl_probe_try_other(struct sl_engine *e, struct sl_probe *p)
 
 /* If nobody has answered in the probe's own plane meanwhile, that plane may have just failed. The
  * other path then needs all its tries, even at one PING a second. That also holds if a test has
- * taken that PING, and has proven the path meanwhile. */
+ * taken that PING, and has validated the path meanwhile. */
 bool sl_probe_awaits_other(const struct sl_engine *e, const struct sl_probe *p)
 {
     return has_other(e, p) && sl_probe_measures_health(p) &&
@@ -48,7 +48,7 @@ bool sl_probe_awaits_other(const struct sl_engine *e, const struct sl_probe *p)
            e->now_ns - p->started_ns < OTHER_PATIENCE_NS &&
            e->planes->all[p->endpoint.plane].heard_ns < p->started_ns &&
            !sl_paths_is_down(&e->planes->paths, p->slot, p->other.at.plane) &&
-           (!sl_view_is_proven_in(e->view, p->slot, p->other.at.plane) ||
+           (!sl_view_is_validated_in(e->view, p->slot, p->other.at.plane) ||
             e->planes->all[p->other.at.plane].heard_ns >= p->started_ns);
 }
 
@@ -67,5 +67,5 @@ void sl_probe_hand_over(struct sl_engine *e, const struct sl_probe *p, bool is_b
     else if (is_by_other && p->tries > 0)
         sl_path_tests_adopt(e, p->slot, &p->endpoint, p->number);
     else
-        sl_path_tests_prove(e, p->slot, is_by_other ? p->endpoint.plane : p->other.at.plane);
+        sl_path_tests_validate(e, p->slot, is_by_other ? p->endpoint.plane : p->other.at.plane);
 }

@@ -105,12 +105,12 @@ void sl_probe_period_fire(struct sl_engine *e)
     }
 }
 
-void sl_probe_prove(struct sl_engine *e, uint32_t slot)
+void sl_probe_validate(struct sl_engine *e, uint32_t slot)
 {
-    if (sl_view_is_proven(e->view, slot) ||
-        (e->detect->proving_ns != 0 &&
-         e->now_ns - e->detect->proving_ns < e->config.gossip_interval_ns))
+    if (sl_view_is_validated(e->view, slot) ||
+        (e->detect->validating_ns != 0 &&
+         e->now_ns - e->detect->validating_ns < e->config.gossip_interval_ns))
         return;
-    e->detect->proving_ns = e->now_ns;
+    e->detect->validating_ns = e->now_ns;
     (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
 }

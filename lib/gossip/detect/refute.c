@@ -136,9 +136,10 @@ void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
     bool gone = slot != SL_SLOT_NONE && !sl_word_is_live(held);
     if (slot == SL_SLOT_NONE || !(am_accused || gone))
         return;
-    /* An unproven address gets no more bytes than it sent, and the ACK was as long as the PING. */
-    if (!sl_engine_is_from_proven(e, input)) {
-        sl_probe_prove(e, slot);
+    /* An unvalidated address gets no more bytes than it sent, and the ACK was as long as the PING.
+     */
+    if (!sl_engine_is_from_validated(e, input)) {
+        sl_probe_validate(e, slot);
         return;
     }
     struct sl_buffer buffer;

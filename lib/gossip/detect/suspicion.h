@@ -17,7 +17,7 @@ struct sl_input;
 struct sl_accuser {
     uint64_t id;
     const uint8_t *signature; /* checked; NULL: there is none to pass on */
-    bool is_proven; /* the accuser has said so itself; always true where members do not sign */
+    bool is_authentic; /* the accuser has said so itself; always true where members do not sign */
 };
 
 struct sl_suspicion {

@@ -80,7 +80,7 @@ static bool is_witness(const struct sl_engine *e, const struct sl_accuser *accus
     uint64_t word = 0;
     if (!e->evidence.is_signed || accuser->id == e->self_id)
         return true;
-    if (!accuser->is_proven)
+    if (!accuser->is_authentic)
         return false;
     uint32_t slot = sl_view_find(e->view, accuser->id, &word);
     return slot != SL_SLOT_NONE && sl_word_is_live(word) && sl_witnesses_is_real(e, slot);

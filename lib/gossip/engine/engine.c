@@ -48,7 +48,7 @@ static bool is_checked_apart(struct sl_engine *e, const struct sl_input *input)
         e->host.check(e->host.context, input);
         return is_held;
     }
-    sl_count(&e->counters.drops[SL_DROP_UNPROVEN_CLAIM],
+    sl_count(&e->counters.drops[SL_DROP_CLAIM_UNSIGNED],
              input->is_checked ? input->refused_count : 0);
     if (!input->is_checked || is_held)
         return false;
@@ -144,7 +144,7 @@ void sl_engine_note_traffic(struct sl_engine *e, uint64_t now_ns, uint64_t charg
                             uint64_t served_bytes)
 {
     sl_meter_add(&e->meter, now_ns, charged_bytes);
-    sl_meter_add(&e->stranger_meter, now_ns, served_bytes);
+    sl_meter_add(&e->served_meter, now_ns, served_bytes);
 }
 
 int sl_engine_set_wall(struct sl_engine *e, uint64_t now_ns, const void *zero_us, uint32_t bytes)

@@ -6,7 +6,7 @@
 static void settle(struct sl_engine *e)
 {
     e->name_is_free = true;
-    e->proven_ns = 0;
+    e->validated_ns = 0;
     sl_engine_set_phase(e, SL_PHASE_MEMBER);
     e->up.slots_left = 0; /* all members were reported long ago */
 }
@@ -21,7 +21,7 @@ int sl_engine_preload(struct sl_engine *e, const struct sl_preload_member *membe
         int error = sl_view_add(e->view, m->id, m->word, m->identity, &slot);
         if (error)
             return error;
-        sl_view_prove(e->view, slot);
+        sl_view_validate(e->view, slot);
         sl_engine_member_lives(e, slot);
         e->up.is_up[slot] = true;
     }
@@ -54,7 +54,7 @@ void sl_engine_preload_like(struct sl_engine *e, const struct sl_engine *other)
     e->spread->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
     sl_peers_remove(&e->peers, e->self_slot);
     sl_peers_add(&e->peers, other->self_slot, &e->random);
-    sl_view_prove(e->view, other->self_slot);
+    sl_view_validate(e->view, other->self_slot);
     draw_witnesses(e);
     settle(e);
 }

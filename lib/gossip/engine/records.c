@@ -79,7 +79,7 @@ static bool must_wait(const struct sl_engine *e, const struct sl_record_prefix *
 }
 
 /* Is this an unsigned claim where claims must be signed? It may be forged. */
-static bool is_unproven_claim(const struct sl_engine *e, const struct sl_record_prefix *r)
+static bool is_unsigned_claim(const struct sl_engine *e, const struct sl_record_prefix *r)
 {
     return e->evidence.is_signed && !sl_record_is_accusation(r->type) &&
            !sl_record_is_signed(r->at);
@@ -101,8 +101,8 @@ static bool merge(struct sl_engine *e, const struct sl_member_source *source,
     enum sl_wire_error error;
     if (!source->input->is_checked && must_wait(e, prefix))
         return true;
-    if (is_unproven_claim(e, prefix)) {
-        sl_engine_drop(e, SL_DROP_UNPROVEN_CLAIM);
+    if (is_unsigned_claim(e, prefix)) {
+        sl_engine_drop(e, SL_DROP_CLAIM_UNSIGNED);
         return true;
     }
     if (prefix->id != e->self_id && sl_merge_known_claim(e, source, prefix))

@@ -16,7 +16,7 @@ const struct sl_rider sl_riders[] = {
 #define MODULE(name, state) &sl_##name##_module,
 const struct sl_module *const sl_modules[] = {SL_MODULES(MODULE) NULL};
 
-void (*const sl_owned_prove)(struct sl_engine *e, uint32_t slot) = sl_probe_prove;
+void (*const sl_owned_validate)(struct sl_engine *e, uint32_t slot) = sl_probe_validate;
 
 static void tell_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {

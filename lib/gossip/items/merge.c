@@ -286,7 +286,7 @@ static bool read(struct sl_engine *e, const uint8_t *record, uint32_t length_byt
         (!is_checked && sl_origin_must_check(record, e->evidence.keeps_signatures)))
         return false;
     if (e->evidence.is_signed && !sl_record_is_signed(record)) {
-        sl_engine_drop(e, SL_DROP_UNPROVEN_CLAIM);
+        sl_engine_drop(e, SL_DROP_CLAIM_UNSIGNED);
         return false;
     }
     if (!sl_state_record_read(record, length_bytes, &in->record)) {

@@ -4,8 +4,8 @@
 #include "lib/gossip/items/owned_state.h"
 #include "lib/store/diff/lacking.h"
 
-/* Sends one frame with the items that a proven member asks for; no other one learns their names. It
- * asks again for what does not fit. */
+/* Sends one frame with the items that a validated member asks for; no other one learns their names.
+ * It asks again for what does not fit. */
 static void answer(struct sl_engine *e, struct sl_owned *o, const struct sl_input *input,
                    const struct sl_notes *notes)
 {
@@ -45,8 +45,8 @@ void sl_notes_heard(struct sl_engine *e, const struct sl_input *input)
             continue;
         if (notes.type == SL_RECORD_HAVE)
             sl_questions_ask(e, o, slot, input, &notes);
-        else if (!sl_engine_is_from_proven(e, input))
-            sl_owned_prove(e, slot); /* a joiner asks again, and then gets an answer */
+        else if (!sl_engine_is_from_validated(e, input))
+            sl_owned_validate(e, slot); /* a joiner asks again, and then gets an answer */
         else if (!may_have_waited(e))
             answer(e, o, input, &notes);
     }

@@ -230,12 +230,12 @@ static void add_repeat(const struct sl_owned *o, struct repeats *repeats,
         notes->all[notes->count++] = (struct sl_note){q->id_high, q->time};
 }
 
-/* An unproven member gets one question for each of its notes, and no repetition. */
+/* An unvalidated member gets one question for each of its notes, and no repetition. */
 static bool may_repeat(const struct sl_engine *e, const struct sl_question *q)
 {
     return q->member_slot != SL_SLOT_NONE &&
            sl_word_is_live(sl_view_slot_word(e->view, q->member_slot)) &&
-           sl_view_is_proven(e->view, q->member_slot);
+           sl_view_is_validated(e->view, q->member_slot);
 }
 
 /* Returns whether any question is open. */

@@ -6,8 +6,8 @@
 /* Most members that one search looks at. */
 #define SEARCHED_MAX 256
 
-/* Proofs and silent zones do not change the engine's generation, so a search is repeated after this
- * many rounds. */
+/* Validations and silent zones do not change the engine's generation, so a search is repeated after
+ * this many rounds. */
 #define VALID_ROUNDS 4
 
 static bool may_answer(const struct sl_engine *e, const struct sl_item *member)
@@ -19,14 +19,14 @@ static bool may_answer(const struct sl_engine *e, const struct sl_item *member)
     return sl_endpoint_is_set(&endpoint);
 }
 
-/* An unproven member may have claimed another host's address, so it gets only a PING now and then.
- * Until it answers, the first proven member behind it stands in. */
-static void prove(struct sl_engine *e, struct sl_ring *ring, uint32_t slot)
+/* An unvalidated member may have claimed another host's address, so it gets only a PING now and
+ * then. Until it answers, the first validated member behind it stands in. */
+static void validate(struct sl_engine *e, struct sl_ring *ring, uint32_t slot)
 {
     if (e->now_ns < ring->ping_ns)
         return;
     ring->ping_ns = e->now_ns + e->config.repair_patience_ns;
-    sl_owned_prove(e, slot);
+    sl_owned_validate(e, slot);
 }
 
 static uint32_t search(struct sl_engine *e, struct sl_ring *ring, uint64_t first_id,
@@ -38,9 +38,9 @@ static uint32_t search(struct sl_engine *e, struct sl_ring *ring, uint64_t first
     for (uint32_t i = 0; i < SEARCHED_MAX && sl_store_range_next(&range, &member); i++) {
         if (member.id == e->self_id || !may_answer(e, &member))
             continue;
-        if (sl_view_is_proven(e->view, member.slot))
+        if (sl_view_is_validated(e->view, member.slot))
             return member.slot;
-        prove(e, ring, member.slot);
+        validate(e, ring, member.slot);
     }
     return SL_SLOT_NONE;
 }

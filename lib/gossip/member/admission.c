@@ -15,9 +15,9 @@ void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_
 /* ---- second-hand claims ---- */
 
 enum standing {
-    FIRST_HAND, /* from the member itself, or in answer to this node's request */
-    MEMBER,     /* second-hand, from a proven member */
-    STRANGER,   /* second-hand, from any other node */
+    FIRST_HAND,  /* from the member itself, or in answer to this node's request */
+    MEMBER,      /* second-hand, from a validated member */
+    UNVALIDATED, /* second-hand, from any other node */
 };
 
 static bool is_own(const struct sl_input *input, const struct sl_record *r)
@@ -37,7 +37,7 @@ static enum standing standing_of(const struct sl_engine *e, const struct sl_memb
 {
     if (is_own(source->input, r) || source->asked_for)
         return FIRST_HAND;
-    return sl_engine_is_from_proven(e, source->input) ? MEMBER : STRANGER;
+    return sl_engine_is_from_validated(e, source->input) ? MEMBER : UNVALIDATED;
 }
 
 /* After a restart a node has forgotten which frames it received and which members are gone, so a
@@ -49,7 +49,7 @@ static bool is_new(const struct sl_engine *e, const struct sl_member_source *sou
 {
     return e->phase != SL_PHASE_MEMBER || source->asked_for ||
            sl_word_generation(r->word) >= sl_word_generation(e->self_word) ||
-           sl_engine_is_from_proven(e, source->input);
+           sl_engine_is_from_validated(e, source->input);
 }
 
 uint32_t sl_admission_question(const struct sl_engine *e, uint64_t id, const struct sl_endpoint *at)
@@ -77,7 +77,7 @@ void sl_admission_ask(struct sl_engine *e, const struct sl_input *input, uint64_
 static bool has_share(const struct sl_engine *e, enum standing standing, uint64_t cold_bytes)
 {
     const struct sl_admission *a = &e->member->admission;
-    uint64_t eighths = standing == STRANGER ? SL_STRANGERS_SHARE : SL_SECONDHAND_SHARE;
+    uint64_t eighths = standing == UNVALIDATED ? SL_UNVALIDATED_SHARE : SL_SECONDHAND_SHARE;
     uint64_t members = e->config.max_members * eighths / 8;
     if (members < SL_SECONDHAND_FEW)
         members = SL_SECONDHAND_FEW;

@@ -25,7 +25,7 @@ struct sl_member_source;
 struct sl_record;
 
 struct sl_admission {
-    uint64_t *secondhand; /* a bit per slot: known only second-hand and not proven */
+    uint64_t *secondhand; /* a bit per slot: known only second-hand and not validated */
     uint32_t count;       /* second-hand members */
     uint64_t cold_bytes;  /* bytes of their cold records */
     uint64_t cold_bytes_max;

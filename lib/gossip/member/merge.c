@@ -255,7 +255,7 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
         sl_merge_word(e, slot, r->word, 0, sl_merge_rumour_of(source));
 }
 
-void sl_proof_note(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from)
+void sl_member_validate(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from)
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);
     const bool is_there = slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, from);
@@ -266,7 +266,7 @@ void sl_proof_note(struct sl_engine *e, uint64_t id, const struct sl_endpoint *f
         sl_planes_heard(e, is_there ? slot : SL_SLOT_NONE, from->plane);
     if (!is_there)
         return;
-    sl_view_prove_in(e->view, slot, from->plane);
+    sl_view_validate_in(e->view, slot, from->plane);
     (void)sl_admission_clear_secondhand(e, slot);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Merges records into the view, sends events about members to the host, and notes which members are
- * proven: they have answered this node at their address. One thread. */
+ * validated: they have answered this node at their address. One thread. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -66,8 +66,8 @@ void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t a
 void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,
                       uint64_t previous_word, uint64_t accuser_id);
 
-/* Notes an answer by this member that proves its address, because only the receiver of this node's
- * request can have sent it. */
-void sl_proof_note(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from);
+/* Notes an answer by this member that validates its address, because only the receiver of this
+ * node's request can have sent it. */
+void sl_member_validate(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from);
 
 __END_DECLS

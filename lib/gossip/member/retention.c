@@ -46,7 +46,7 @@ static uint32_t readiness(const struct sl_engine *e, uint32_t slot, bool or_seco
         return 0; /* its peers may not know yet */
     if (sl_word_status(word) == SL_LEFT)
         return 4;
-    return sl_view_is_proven(e->view, slot) ? 2 : 3;
+    return sl_view_is_validated(e->view, slot) ? 2 : 3;
 }
 
 bool sl_retention_make_room(struct sl_engine *e, bool or_secondhand)

@@ -14,7 +14,7 @@ enum traffic {
     SAMPLES,    /* samples for aggregates, which can wait */
     PINGS,
     HELPERS, /* requests to probe a member from elsewhere */
-    ANSWERS, /* the engine's answers to proven members, for each class of traffic */
+    ANSWERS, /* the engine's answers to validated members, for each class of traffic */
 };
 
 /*
@@ -127,14 +127,14 @@ static uint8_t borrowed(struct sl_engine *e, enum traffic kind)
     return is_much && !is_young(e) ? lent(e, kind) : 0;
 }
 
-/* Bytes that this kind may take before all traffic reaches its load. Strangers' traffic counts only
- * up to their share, so a flood of it cannot use up the cap. All members send soft state alike, so
- * about as many bytes come in as go out. */
+/* Bytes that this kind may take before all traffic reaches its load. Unvalidated senders' traffic
+ * counts only up to their share, so a flood of it cannot use up the cap. All members send soft
+ * state alike, so about as many bytes come in as go out. */
 static uint64_t room_under(struct sl_engine *e, enum traffic kind, uint64_t cap)
 {
     uint64_t limit = sixteenths(cap, rules[kind].load) + sixteenths(cap, borrowed(e, kind));
     uint64_t most = sl_budget_cap(e) / SL_SERVED_SHARE;
-    uint64_t served = sl_meter_sum(&e->stranger_meter, e->now_ns);
+    uint64_t served = sl_meter_sum(&e->served_meter, e->now_ns);
     uint64_t sum = sl_meter_sum(&e->meter, e->now_ns) + (served < most ? served : most);
     if (rules[kind].displaces_soft) {
         uint64_t sent = sl_meter_sum(&e->soft_meter, e->now_ns);
@@ -276,9 +276,9 @@ bool sl_budget_answer(struct sl_engine *e, enum sl_class traffic)
     return sent < sixteenths(sl_budget_cap(e), rules[ANSWERS].always) || room_for(e, ANSWERS) > 0;
 }
 
-uint32_t sl_budget_unproven(struct sl_engine *e, uint32_t wanted_bytes)
+uint32_t sl_budget_unvalidated(struct sl_engine *e, uint32_t wanted_bytes)
 {
-    const uint64_t sent = sl_meter_sum(&e->unproven_meter, e->now_ns);
+    const uint64_t sent = sl_meter_sum(&e->unvalidated_meter, e->now_ns);
     return sent + wanted_bytes <= sl_budget_cap(e) / SL_SERVED_SHARE ? wanted_bytes : 0;
 }
 

@@ -20,7 +20,7 @@ bool sl_engine_has_room(struct sl_engine *e, uint64_t bytes);
 /* May a request for state other than members be sent now? It takes no room from members,
  * unless it is about hard facts. */
 bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_hard);
-/* Counts a frame that answers this node's request, even from a stranger. */
+/* Counts a frame that answers this node's request, even from an unvalidated sender. */
 void sl_budget_answered(struct sl_engine *e, const struct sl_input *input);
 /* Bytes that rumours may take now, in all copies together. is_urgent: some of them must be
  * sent under any load. */
@@ -47,10 +47,10 @@ void sl_budget_hard_sent(struct sl_engine *e, uint64_t bytes);
 bool sl_budget_samples(struct sl_engine *e, uint64_t bytes);
 /* May this node send a PING of its own now? */
 bool sl_budget_ping(struct sl_engine *e);
-/* May the engine answer a proven member now? */
+/* May the engine answer a validated member now? */
 bool sl_budget_answer(struct sl_engine *e, enum sl_class traffic);
-/* Returns wanted_bytes if an answer to an unproven address may take them now, else 0. */
-uint32_t sl_budget_unproven(struct sl_engine *e, uint32_t wanted_bytes);
+/* Returns wanted_bytes if an answer to an unvalidated address may take them now, else 0. */
+uint32_t sl_budget_unvalidated(struct sl_engine *e, uint32_t wanted_bytes);
 /* Number of the wanted helpers that may be asked now, at least one. */
 uint32_t sl_budget_helpers(struct sl_engine *e, uint32_t wanted);
 

@@ -127,7 +127,7 @@ static uint32_t slot_of(const struct sl_engine *e, const struct sl_responder *on
     uint64_t word = 0;
     uint32_t slot = one == NULL ? SL_SLOT_NONE : sl_view_find(e->view, one->id, &word);
     bool is_there = slot != SL_SLOT_NONE && sl_word_is_live(word) &&
-                    sl_view_is_proven(e->view, slot); /* its address may have changed since */
+                    sl_view_is_validated(e->view, slot); /* its address may have changed since */
     return is_there ? slot : SL_SLOT_NONE;
 }
 
@@ -152,12 +152,12 @@ static uint32_t stand_in(struct sl_engine *e, uint32_t zone, uint32_t except, co
     return other;
 }
 
-uint32_t sl_choice_proven(struct sl_engine *e, uint32_t except, uint32_t *slots, uint32_t count)
+uint32_t sl_choice_validated(struct sl_engine *e, uint32_t except, uint32_t *slots, uint32_t count)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = slots[i];
-        if (!sl_view_is_proven(e->view, slot))
+        if (!sl_view_is_validated(e->view, slot))
             slot = stand_in(e, sl_zones_of(&e->zones, slot), except, slots, count);
         kept = add(slots, kept, slot);
     }

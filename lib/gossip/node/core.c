@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* A revoked node may have missed the fact that allows it again. It gets that fact by comparing
- * facts with a peer, and must first prove the peer's address by a PING. Nodes that still deny it
+ * facts with a peer, and must first validate the peer's address by a PING. Nodes that still deny it
  * drop these frames. */
 static bool may_send(const struct sl_engine *e, enum sl_frame_type type)
 {
@@ -58,17 +58,17 @@ void sl_engine_send_for(struct sl_engine *e, struct sl_buffer *buffer, uint32_t 
     send(e, buffer, length_bytes, traffic, to, 1, to_id);
 }
 
-bool sl_engine_is_from_proven(const struct sl_engine *e, const struct sl_input *input)
+bool sl_engine_is_from_validated(const struct sl_engine *e, const struct sl_input *input)
 {
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    return slot != SL_SLOT_NONE && sl_engine_is_proven_at(e, slot, &input->from);
+    return slot != SL_SLOT_NONE && sl_engine_is_validated_at(e, slot, &input->from);
 }
 
 uint32_t sl_engine_answer_bytes(struct sl_engine *e, const struct sl_input *input,
                                 enum sl_class traffic)
 {
-    if (!sl_engine_is_from_proven(e, input))
-        return sl_budget_unproven(e, input->unanswered_bytes - e->answered_bytes);
+    if (!sl_engine_is_from_validated(e, input))
+        return sl_budget_unvalidated(e, input->unanswered_bytes - e->answered_bytes);
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     return sl_budget_answer(e, traffic) ? sl_pmtu_bytes(e, sl_pmtu_zone(e, slot)) : 0;
 }
@@ -76,10 +76,10 @@ uint32_t sl_engine_answer_bytes(struct sl_engine *e, const struct sl_input *inpu
 void sl_engine_answer(struct sl_engine *e, const struct sl_input *input, struct sl_buffer *buffer,
                       uint32_t length_bytes, enum sl_class traffic, uint64_t to_id)
 {
-    const bool is_proven = sl_engine_is_from_proven(e, input);
+    const bool is_validated = sl_engine_is_from_validated(e, input);
     SL_ASSERT(length_bytes <= sl_engine_answer_bytes(e, input, traffic));
-    e->answered_bytes += is_proven ? 0 : length_bytes;
-    sl_meter_add(is_proven ? &e->answer_meters[traffic] : &e->unproven_meter, e->now_ns,
+    e->answered_bytes += is_validated ? 0 : length_bytes;
+    sl_meter_add(is_validated ? &e->answer_meters[traffic] : &e->unvalidated_meter, e->now_ns,
                  length_bytes);
     send(e, buffer, length_bytes, traffic, &input->from, 1, to_id);
 }
@@ -143,10 +143,11 @@ bool sl_engine_is_at(const struct sl_engine *e, uint32_t slot, const struct sl_e
     return sl_endpoint_is_set(&held) && sl_ip_equal(&held, at);
 }
 
-bool sl_engine_is_proven_at(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
+bool sl_engine_is_validated_at(const struct sl_engine *e, uint32_t slot,
+                               const struct sl_endpoint *at)
 {
-    return sl_view_is_proven(e->view, slot) && sl_engine_is_at(e, slot, at) &&
-           sl_view_is_proven_in(e->view, slot, at->plane);
+    return sl_view_is_validated(e->view, slot) && sl_engine_is_at(e, slot, at) &&
+           sl_view_is_validated_in(e->view, slot, at->plane);
 }
 
 uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t zone_bytes)
@@ -169,8 +170,8 @@ void sl_engine_member_lives(struct sl_engine *e, uint32_t slot)
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
     uint32_t zone = sl_engine_zone(e, cold->text + cold->name_bytes, cold->zone_bytes);
     sl_peers_add(&e->peers, slot, &e->random);
-    if (!sl_view_is_proven(e->view, slot))
-        e->proven_ns = e->now_ns + 2 * e->peers.count * e->config.probe_period_ns;
+    if (!sl_view_is_validated(e->view, slot))
+        e->validated_ns = e->now_ns + 2 * e->peers.count * e->config.probe_period_ns;
     sl_zones_put(&e->zones, slot, zone);
 }
 

@@ -94,19 +94,20 @@ struct sl_engine {
     struct sl_timer join_timer; /* asks the seeds */
     uint64_t resumed_ns,
         stood_ns; /* when this node last resumed after a stall, and how long that stall was */
-    /* From this time on, all members have probed this node and proven its address. */
-    uint64_t proven_ns;
+    /* From this time on, all members have probed this node and validated its address. */
+    uint64_t validated_ns;
 
-    struct sl_meter meter;          /* all sent and received, workers' traffic included */
-    struct sl_meter stranger_meter; /* the workers' served_bytes; not in `meter` */
-    struct sl_meter rumour_meter;   /* part of `meter`: own rumours, in rounds and in PINGs */
-    struct sl_meter soft_meter;     /* part of `meter`: rounds of members' state */
-    struct sl_meter hard_meter;     /* part of `meter`: rounds of hard facts */
-    struct sl_meter repair_meter;   /* part of `meter`: own questions about members' state */
-    struct sl_meter ping_meter;     /* part of `meter`: own PINGs */
-    struct sl_meter answer_meters[SL_CLASS_COUNT]; /* part of `meter`: answers to proven members */
-    struct sl_meter unproven_meter;                /* part of `meter`: answers to all others */
-    uint32_t answered_bytes;                       /* sent in answer to the step's input */
+    struct sl_meter meter;        /* all sent and received, workers' traffic included */
+    struct sl_meter served_meter; /* the workers' served_bytes; not in `meter` */
+    struct sl_meter rumour_meter; /* part of `meter`: own rumours, in rounds and in PINGs */
+    struct sl_meter soft_meter;   /* part of `meter`: rounds of members' state */
+    struct sl_meter hard_meter;   /* part of `meter`: rounds of hard facts */
+    struct sl_meter repair_meter; /* part of `meter`: own questions about members' state */
+    struct sl_meter ping_meter;   /* part of `meter`: own PINGs */
+    struct sl_meter
+        answer_meters[SL_CLASS_COUNT]; /* part of `meter`: answers to validated members */
+    struct sl_meter unvalidated_meter; /* part of `meter`: answers to all others */
+    uint32_t answered_bytes;           /* sent in answer to the step's input */
 
     struct sl_counters counters;
     struct sl_engine_stats stats;
@@ -114,8 +115,8 @@ struct sl_engine {
 
 /* A number on the wire for entry `index` of a table of `entries` (a power of two). Its low bits are
  * the index, so that an answer finds its entry. Its high bits are random, so that an answer with
- * this number proves its sender's address, because only a receiver of the request knows them. It is
- * never 0, which means "none". */
+ * this number validates its sender's address, because only a receiver of the request knows them. It
+ * is never 0, which means "none". */
 static inline uint32_t sl_next_number(struct sl_random *random, uint32_t entries, uint32_t index)
 {
     uint32_t high;
@@ -148,10 +149,10 @@ void sl_engine_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t leng
 /* Sends a frame to one member. to_id: see struct sl_host. */
 void sl_engine_send_for(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                         enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id);
-/* Did the frame come from a proven member, and from its address? */
-bool sl_engine_is_from_proven(const struct sl_engine *e, const struct sl_input *input);
+/* Did the frame come from a validated member, and from its address? */
+bool sl_engine_is_from_validated(const struct sl_engine *e, const struct sl_input *input);
 /* The longest frame that may answer `input` now; 0: none. Anybody can forge a source address, so an
- * unproven one gets no more bytes than came from it. All answers stay within the byte cap. */
+ * unvalidated one gets no more bytes than came from it. All answers stay within the byte cap. */
 uint32_t sl_engine_answer_bytes(struct sl_engine *e, const struct sl_input *input,
                                 enum sl_class traffic);
 /* Sends a frame of at most sl_engine_answer_bytes() to where `input` came from. */
@@ -161,15 +162,16 @@ void sl_engine_drop(struct sl_engine *e, enum sl_drop reason);
 void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase);
 /* Publishes how many changes of the view are young, and whether this node is still joining. */
 void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes);
-/* The address at which this node reaches a member; port 0: none. If the member is proven, it is
- * proven at this address. */
+/* The address at which this node reaches a member; port 0: none. If the member is validated, it is
+ * validated at this address. */
 struct sl_endpoint sl_engine_endpoint(const struct sl_engine *e, uint32_t slot);
 /* The member's address in one plane; port 0: none that this node can send to. */
 struct sl_endpoint sl_engine_endpoint_in(const struct sl_engine *e, uint32_t slot, uint32_t plane);
 /* Does the member have this IP address, in the plane of `at`? */
 bool sl_engine_is_at(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at);
 /* Has the member answered from this address? */
-bool sl_engine_is_proven_at(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at);
+bool sl_engine_is_validated_at(const struct sl_engine *e, uint32_t slot,
+                               const struct sl_endpoint *at);
 /* The id of a zone's name; 0: "default". Any thread. */
 uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t zone_bytes);
 /* Notes that the member has become live, or is still live but may have changed its zone. */

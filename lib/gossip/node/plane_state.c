@@ -220,8 +220,8 @@ enum sl_path_state sl_engine_path(const struct sl_engine *e, uint64_t id, uint32
         return SL_PATH_NONE;
     if (!sl_word_is_live(word) || sl_paths_is_down(paths, slot, plane))
         return SL_PATH_DOWN;
-    return id == e->self_id || sl_view_is_proven_in(e->view, slot, plane) ? SL_PATH_UP
-                                                                          : SL_PATH_UNKNOWN;
+    return id == e->self_id || sl_view_is_validated_in(e->view, slot, plane) ? SL_PATH_UP
+                                                                             : SL_PATH_UNKNOWN;
 }
 
 struct sl_endpoint sl_engine_address(const struct sl_engine *e, uint64_t id)

@@ -295,12 +295,12 @@ void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uin
 
 /* A member that has not answered this node may have claimed a false address, so it gets only PINGs.
  * A member that answered lately replaces it. Returns how many peers are left. */
-static uint32_t choose_proven(struct sl_engine *e, uint32_t *slots, uint32_t count)
+static uint32_t choose_validated(struct sl_engine *e, uint32_t *slots, uint32_t count)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = slots[i];
-        if (!sl_view_is_proven(e->view, slot))
+        if (!sl_view_is_validated(e->view, slot))
             slot = sl_choice_responder(e);
         bool is_new = slot != SL_SLOT_NONE;
         for (uint32_t k = 0; k < kept; k++)
@@ -320,7 +320,7 @@ void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers
     if (e->phase == SL_PHASE_JOINING && !e->has_view)
         return;
     uint32_t slots[SL_FANOUT_MAX];
-    uint32_t picked = choose_proven(e, slots, sl_choice_gossip(e, slots, fanout));
+    uint32_t picked = choose_validated(e, slots, sl_choice_gossip(e, slots, fanout));
     for (uint32_t i = 0; i < picked; i++) {
         uint32_t bytes = sl_pmtu_bytes(e, sl_pmtu_zone(e, slots[i]));
         out->to[out->count] = sl_engine_endpoint(e, slots[i]);

@@ -39,14 +39,14 @@ static uint32_t slots_per_turn(struct sl_engine *e)
  * live member, and brings back no member that this node has forgotten. */
 static void ask_how_it_ended(struct sl_engine *e, uint64_t dead_id)
 {
-    /* Members that have proven this node send long answers without padding. */
-    const uint32_t pad_bytes = e->now_ns < e->proven_ns ? SL_CLAIM_QUESTION_BYTES : 0;
+    /* Members that have validated this node send long answers without padding. */
+    const uint32_t pad_bytes = e->now_ns < e->validated_ns ? SL_CLAIM_QUESTION_BYTES : 0;
     uint32_t slot;
     /* While changes spread, a rumour may still bring the news. */
     if (sl_view_summary(e->view)->unsettled > 0 ||
         !sl_engine_has_room(e, 2 * SL_CLAIM_QUESTION_BYTES) ||
         sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 0 ||
-        sl_choice_proven(e, SL_SLOT_NONE, &slot, 1) == 0)
+        sl_choice_validated(e, SL_SLOT_NONE, &slot, 1) == 0)
         return;
     const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
     if (sl_endpoint_is_set(&endpoint))

@@ -79,10 +79,10 @@ void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input)
     if (slot == SL_SLOT_NONE || !note_mismatch(e, &sync->mismatch, theirs->sender_id, settled,
                                                e->config.repair_patience_ns))
         return;
-    if (sl_engine_is_from_proven(e, input))
+    if (sl_engine_is_from_validated(e, input))
         sl_sync_start(e, &input->from, slot, false);
     else
-        sl_probe_prove(e, slot); /* the next frame from there may start the sync */
+        sl_probe_validate(e, slot); /* the next frame from there may start the sync */
 }
 
 /* ---- other kinds of state ---- */
@@ -117,14 +117,14 @@ void sl_sync_note_state(struct sl_engine *e, enum sl_store_kind kind, uint64_t s
     uint32_t slot = sl_view_find(e->view, sender_id, NULL);
     if (slot == SL_SLOT_NONE || (!sync->active && !lasts(e, sync, sender_id, unsettled == 0)))
         return;
-    bool is_proven = sl_engine_is_proven_at(e, slot, from);
-    if (is_proven && sync->active)
+    bool is_validated = sl_engine_is_validated_at(e, slot, from);
+    if (is_validated && sync->active)
         sync->unequal[sync->unequal_count++ % SL_SYNC_UNEQUAL] =
             (struct sl_sync_peer){*from, sl_pmtu_zone(e, slot)};
-    else if (is_proven)
+    else if (is_validated)
         sl_sync_begin(e, sync, from, sl_pmtu_zone(e, slot), false);
     else
-        sl_probe_prove(e, slot);
+        sl_probe_validate(e, slot);
 }
 
 void sl_sync_note_repaired(struct sl_sync *sync)
@@ -136,5 +136,5 @@ void sl_sync_state_asked(struct sl_engine *e, const struct sl_input *input)
 {
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     if (slot != SL_SLOT_NONE)
-        sl_probe_prove(e, slot); /* it asks again, and then gets an answer */
+        sl_probe_validate(e, slot); /* it asks again, and then gets an answer */
 }

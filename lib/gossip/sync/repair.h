@@ -35,7 +35,7 @@ void sl_sync_note_state(struct sl_engine *e, enum sl_store_kind kind, uint64_t s
 /* Another member's session brought records. It makes both stores equal, so this node need not start
  * a row for the same difference. */
 void sl_sync_note_repaired(struct sl_sync *sync);
-/* Handles a STATE_REQUEST. Workers answer it, unless its sender is not proven. */
+/* Handles a STATE_REQUEST. Workers answer it, unless its sender is not validated. */
 void sl_sync_state_asked(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

@@ -16,7 +16,7 @@
 
 /* ---- requests: their contents and their receivers ---- */
 
-/* Requests to members that may not have proven this node are padded to this length, so that any
+/* Requests to members that may not have validated this node are padded to this length, so that any
  * claim fits the answer. Longer requests are no cheaper per record, and need more room. */
 #define PADDED_BYTES    SL_FRAME_BYTES_MIN
 #define NO_ROOM_WAIT_NS 50000000ull
@@ -97,9 +97,9 @@ static void write_question(struct sl_sync *sync, struct sl_pull *pull, struct sl
         (void)sl_compare_write_items(compare, 0, 0);
 }
 
-/* A member that has not proven this node answers with no more bytes than it got, and a joiner asks
- * many such members. It does not answer requests about other state at all. */
-static bool may_be_unproven(const struct sl_sync *sync, const struct sl_pull *pull)
+/* A member that has not validated this node answers with no more bytes than it got, and a joiner
+ * asks many such members. It does not answer requests about other state at all. */
+static bool may_be_unvalidated(const struct sl_sync *sync, const struct sl_pull *pull)
 {
     return sl_sync_is_of_members(sync) && (pull->failures > 0 || sync->joining || !sync->is_known);
 }
@@ -109,7 +109,7 @@ static bool may_be_unproven(const struct sl_sync *sync, const struct sl_pull *pu
 static bool needs_claim(const struct sl_sync *sync, const struct sl_pull *pull)
 {
     bool is_opening = pull->kind == SL_PULL_OPENING || pull->kind == SL_PULL_WALK_OPENING;
-    return may_be_unproven(sync, pull) || (is_opening && sl_sync_is_of_members(sync));
+    return may_be_unvalidated(sync, pull) || (is_opening && sl_sync_is_of_members(sync));
 }
 
 /* An exchange is a request, an answer, and then the records of both sides. Those under way have
@@ -172,7 +172,7 @@ static void ask_now(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *p
     bool is_short = pull->failures > (pull->kind == SL_PULL_SPAN ? 1 : 0);
     pull->most_bytes = is_short ? SL_FRAME_BYTES_MIN : sl_pmtu_bytes(e, pull->zone);
     uint64_t wait_ns = sl_sync_patience_ns(e, sync);
-    uint32_t pad_bytes = may_be_unproven(sync, pull) ? PADDED_BYTES : 0;
+    uint32_t pad_bytes = may_be_unvalidated(sync, pull) ? PADDED_BYTES : 0;
     pull->waits_to_ask = !may_ask(e, sync, pull);
     if (pull->waits_to_ask) {
         wait_ns = NO_ROOM_WAIT_NS;
@@ -225,11 +225,12 @@ static bool pulls_first_view(const struct sl_sync *sync)
 }
 
 /* A member that has not answered may not be where it claims to be. A joiner must ask such members,
- * or the few that it has proven would have to serve all joiners; but it asks each address once. */
+ * or the few that it has validated would have to serve all joiners; but it asks each address once.
+ */
 static bool may_be_asked(struct sl_engine *e, const struct sl_sync *sync, uint32_t slot)
 {
     const struct sl_endpoint at = sl_engine_endpoint(e, slot);
-    return sl_view_is_proven(e->view, slot) ||
+    return sl_view_is_validated(e->view, slot) ||
            (pulls_first_view(sync) && (is_seed(e, sl_view_slot_id(e->view, slot)) ||
                                        sl_silent_addresses_sync(&e->silent, &at)));
 }
@@ -237,7 +238,7 @@ static bool may_be_asked(struct sl_engine *e, const struct sl_sync *sync, uint32
 static bool suits(const struct sl_engine *e, const struct sl_sync *sync, uint32_t slot,
                   bool wants_seed)
 {
-    if (!pulls_first_view(sync) && !sl_view_is_proven(e->view, slot))
+    if (!pulls_first_view(sync) && !sl_view_is_validated(e->view, slot))
         return false;
     /* A joiner's first views are full of seeds, so it spares them. With a whole view it does not,
      * because after a start of all nodes the seeds are the first members that have joined. */
@@ -282,8 +283,8 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
     if (slot == SL_SLOT_NONE)
         return false;
     if (!may_be_asked(e, sync, slot)) {
-        sl_probe_prove(e, slot);
-        if (sl_choice_proven(e, SL_SLOT_NONE, &slot, 1) == 0)
+        sl_probe_validate(e, slot);
+        if (sl_choice_validated(e, SL_SLOT_NONE, &slot, 1) == 0)
             return pick_responder(e, out, zone);
     }
     *out = sl_engine_endpoint(e, slot);
@@ -377,7 +378,7 @@ void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_en
     sync->window = 1;
     sync->unequal_count = 0;
     sync->slowest_ns = 0;
-    sync->is_known = e->now_ns >= e->proven_ns;
+    sync->is_known = e->now_ns >= e->validated_ns;
     open_session(e, sync);
 }
 
@@ -649,8 +650,8 @@ static bool take_turn(struct sl_engine *e, struct sl_sync *sync, struct sl_pull 
     return compare.asks_bytes != 0;
 }
 
-/* An answer longer than its request shows that this node is proven to the other one. An incomplete
- * answer that is not longer shows that it may not be. */
+/* An answer longer than its request shows that this node is validated to the other one. An
+ * incomplete answer that is not longer shows that it may not be. */
 static void note_length(struct sl_sync *sync, const struct sl_pull *pull,
                         const struct sl_input *input)
 {
@@ -721,7 +722,7 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
     if (pull->number == input->header.probe) /* the exchange may be over for this node */
         sl_budget_answered(e, input);
     if (is_asked_claim(e, input)) {
-        sl_proof_note(e, input->header.sender_id, &input->from);
+        sl_member_validate(e, input->header.sender_id, &input->from);
         return;
     }
     if (!is_answer(sync, input)) {
@@ -732,7 +733,7 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
         return;
     }
     if (sl_ip_equal(&input->from, &pull->to))
-        sl_proof_note(e, input->header.sender_id, &input->from);
+        sl_member_validate(e, input->header.sender_id, &input->from);
     note_count(e, sync, body->live_count);
     if (pull->kind == SL_PULL_OPENING || pull->kind == SL_PULL_WALK_OPENING)
         sync->has_settled |= (input->header.unsettled & SL_UNSETTLED_JOINING) == 0;

@@ -97,7 +97,7 @@ struct sl_sync {
     bool failed;             /* an answer is missing, or records did not fit */
     bool has_settled;        /* this session's member has its view */
     bool is_quiet;           /* the last session brought little */
-    bool is_known;           /* the last answer showed that this node is proven to its sender */
+    bool is_known;           /* the last answer showed that this node is validated to its sender */
     uint32_t window;         /* exchanges at once; see assign_pulls() in sync.c */
     uint64_t slowest_ns;     /* time of the slowest answer so far */
     uint32_t sessions;       /* sessions in this row so far */

@@ -74,7 +74,7 @@ static void near_stop(struct sl_engine *e, struct sl_near_peer *p)
 static struct sl_endpoint next_address(struct sl_engine *e, struct sl_near_peer *p)
 {
     const uint32_t other = p->endpoint.plane ^ 1u;
-    if (e->planes == NULL || !sl_view_is_proven_in(e->view, p->slot, other) ||
+    if (e->planes == NULL || !sl_view_is_validated_in(e->view, p->slot, other) ||
         sl_paths_is_down(&e->planes->paths, p->slot, other))
         return sl_engine_endpoint(e, p->slot);
     if (!p->has_switched && sl_near_has_missed(e, p)) {
@@ -91,7 +91,7 @@ static void choose_address(struct sl_engine *e, struct sl_near_peer *p)
 {
     const struct sl_endpoint before = p->endpoint;
     p->endpoint = next_address(e, p);
-    if (sl_view_is_proven(e->view, p->slot) || sl_endpoint_equal(&before, &p->endpoint))
+    if (sl_view_is_validated(e->view, p->slot) || sl_endpoint_equal(&before, &p->endpoint))
         return;
     for (uint32_t i = 0; i < SL_QUALITY_PINGS; i++)
         p->pings[i].number = 0;
@@ -106,7 +106,7 @@ static bool send_ping(struct sl_engine *e, struct sl_near_peer *p)
     choose_address(e, p);
     if (e->is_revoked || !sl_endpoint_is_set(&p->endpoint))
         return false;
-    if (!sl_view_is_proven(e->view, p->slot) &&
+    if (!sl_view_is_validated(e->view, p->slot) &&
         (sl_silent_addresses_is_crowded(&e->silent, &p->endpoint, e->now_ns) ||
          !sl_silent_addresses_ping(&e->silent, &p->endpoint, e->now_ns, false)))
         return true;
@@ -176,13 +176,13 @@ static struct sl_near_ping *asked(struct sl_engine *e, const struct sl_input *in
         return NULL;
     if (ping->plane == p->endpoint.plane)
         return sl_ip_equal(&input->from, &p->endpoint) ? ping : NULL;
-    return input->from.plane == ping->plane && sl_engine_is_proven_at(e, p->slot, &input->from)
+    return input->from.plane == ping->plane && sl_engine_is_validated_at(e, p->slot, &input->from)
                ? ping
                : NULL;
 }
 
 /* The neighbour has answered in this plane. Its other path is tested if an answer was missing
- * there, or if it is not proven yet. */
+ * there, or if it is not validated yet. */
 static void note_plane(struct sl_engine *e, struct sl_near_peer *p, uint32_t plane)
 {
     sl_planes_heard(e, p->slot, plane);
@@ -190,7 +190,7 @@ static void note_plane(struct sl_engine *e, struct sl_near_peer *p, uint32_t pla
         !sl_paths_is_down(&e->planes->paths, p->slot, p->missed_plane))
         sl_path_tests_begin(e, p->slot, p->missed_plane, SL_TEST_DOUBT);
     else
-        sl_path_tests_prove(e, p->slot, plane ^ 1);
+        sl_path_tests_validate(e, p->slot, plane ^ 1);
     p->has_switched = false;
 }
 
@@ -557,8 +557,8 @@ static bool take_ack(struct sl_engine *e, const struct sl_input *input)
     sl_budget_answered(e, input);
     if (!sl_answers_count(e, p->slot, input))
         return true;
-    if (!sl_view_is_proven(e->view, p->slot))
-        sl_proof_note(e, p->id, &p->endpoint);
+    if (!sl_view_is_validated(e->view, p->slot))
+        sl_member_validate(e, p->id, &p->endpoint);
     if (e->planes != NULL)
         note_plane(e, p, ping->plane);
     uint64_t took_ns = input->received_ns > ping->sent_ns ? input->received_ns - ping->sent_ns : 0;

@@ -21,7 +21,7 @@
 /* A neighbour may be far away, which only its first answer shows. */
 #define FIRST_NS       1000000000ull
 /* An address that has not answered gets a PING a second, and the first ones may be lost. */
-#define UNPROVEN_NS    3000000000ull
+#define UNVALIDATED_NS 3000000000ull
 /* A step that is late by 1/LATE_SHARE of an interval is a stall. Shorter delays are usual. */
 #define LATE_SHARE     8
 
@@ -192,7 +192,7 @@ void sl_near_look(struct sl_engine *e, struct sl_near_peer *p)
         go_down(e, p);
         accuse(e, p);
     } else if (sl_near_state_of(e->near, p) == SL_NEAR_STARTING &&
-               silence_ns >= (sl_view_is_proven(e->view, p->slot) ? FIRST_NS : UNPROVEN_NS)) {
+               silence_ns >= (sl_view_is_validated(e->view, p->slot) ? FIRST_NS : UNVALIDATED_NS)) {
         go_down(e, p); /* others may reach it, so it is not accused */
     }
 }

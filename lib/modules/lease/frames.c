@@ -39,9 +39,9 @@ void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, u
         send(e, record, bytes, id, &other);
 }
 
-/* An unproven address gets a GRANT like any other answer: a short one, within the byte cap. */
-static void answer_unproven(struct sl_engine *e, const struct sl_input *input,
-                            struct sl_grant *grant)
+/* An unvalidated address gets a GRANT like any other answer: a short one, within the byte cap. */
+static void answer_unvalidated(struct sl_engine *e, const struct sl_input *input,
+                               struct sl_grant *grant)
 {
     struct sl_buffer buffer;
     uint32_t length;
@@ -64,10 +64,10 @@ static void answer(struct sl_engine *e, const struct sl_input *input, const stru
     const uint64_t id = input->header.sender_id;
     if (!sl_witness_answer(e, id, ask, &grant))
         return;
-    if (sl_engine_is_from_proven(e, input))
+    if (sl_engine_is_from_validated(e, input))
         send(e, record, sl_grant_write(record, &grant), id, &input->from);
     else
-        answer_unproven(e, input, &grant);
+        answer_unvalidated(e, input, &grant);
 }
 
 /* Returns why the record is dropped, or SL_DROP_COUNT. A GRANT names its receiver by its life. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Frames of leases, in and out. They are outside the byte budget, because timers bound their
- * number; only GRANTs to unproven addresses are inside. */
+ * number; only GRANTs to unvalidated addresses are inside. */
 #include <stdbool.h>
 #include <stdint.h>
 

@@ -430,14 +430,15 @@ static void fire(struct sl_engine *e, uint32_t index)
     sl_lease_turn(e);
 }
 
-/* Only a proven candidate gets whole GRANTs under any load, so it must not wait for its probe. */
+/* Only a validated candidate gets whole GRANTs under any load, so it must not wait for its probe.
+ */
 static bool take_frame(struct sl_engine *e, const struct sl_input *input)
 {
     if (!sl_lease_record_is(input->records, input->records_bytes))
         return false;
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     if (sl_lease_take(e, input) && slot != SL_SLOT_NONE)
-        sl_probe_prove(e, slot);
+        sl_probe_validate(e, slot);
     return true;
 }
 

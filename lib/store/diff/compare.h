@@ -21,12 +21,12 @@
 
 __BEGIN_DECLS
 
-/* Items that one turn may hash: about 25 us; less for a stranger. */
-#define SL_COMPARE_WORK          1024
+/* Items that one turn may hash: about 25 us; less for an unvalidated sender. */
+#define SL_COMPARE_WORK             1024
 /* The work limit for state other than members, whose stores are larger. Most of it goes to sums,
  * which are charged for twice the items that they read on average. */
-#define SL_COMPARE_WORK_STATE    2048
-#define SL_COMPARE_WORK_STRANGER 256
+#define SL_COMPARE_WORK_STATE       2048
+#define SL_COMPARE_WORK_UNVALIDATED 256
 
 struct sl_compare {
     /* set by the caller */

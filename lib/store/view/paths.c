@@ -3,7 +3,7 @@
 
 /* What speaks against a path. Each reason weighs more than all those before it. */
 enum {
-    UNPROVEN = 1 << 0,
+    UNVALIDATED = 1 << 0,
     PLANE_SILENT = 1 << 1,
     PATH_SILENT = 1 << 2,
     NO_LINK = 1 << 3,
@@ -22,8 +22,8 @@ static uint32_t weigh(const struct sl_fast *fast, uint32_t slot, const struct sl
                                                  : 0;
     if (sl_paths_strikes(fast->paths, slot, at->plane) != 0)
         weight |= PATH_SILENT;
-    if (!sl_view_is_proven_in(fast->view, slot, at->plane))
-        weight |= is_for_probe ? UNPROVEN : FORBIDDEN;
+    if (!sl_view_is_validated_in(fast->view, slot, at->plane))
+        weight |= is_for_probe ? UNVALIDATED : FORBIDDEN;
     return weight;
 }
 
@@ -43,7 +43,7 @@ struct sl_endpoint sl_paths_latest(const struct sl_fast *fast, uint32_t slot,
 {
     const struct sl_paths *paths = fast->paths;
     const uint32_t wish =
-        sl_view_is_proven(fast->view, slot)
+        sl_view_is_validated(fast->view, slot)
             ? (__atomic_load_n(&paths->of_slot[slot], __ATOMIC_RELAXED) & SL_PATHS_LAST_IS_B) != 0
             : __atomic_load_n(&paths->last, __ATOMIC_RELAXED);
     return sl_paths_choose(fast, slot, cold, wish, false);

@@ -67,8 +67,8 @@ static inline struct sl_endpoint sl_paths_address(const struct sl_fast *fast,
 }
 
 /* The address of the better path, or that in the plane `wish` if neither is better. is_for_probe:
- * a path that may live is better than a silent one, even if the member is not proven there. Else a
- * proven member always gets an address at which it is proven. Only with two planes. */
+ * a path that may live is better than a silent one, even if the member is not validated there. Else
+ * a validated member always gets an address at which it is validated. Only with two planes. */
 struct sl_endpoint sl_paths_choose(const struct sl_fast *fast, uint32_t slot,
                                    const struct sl_cold *cold, uint32_t wish, bool is_for_probe);
 

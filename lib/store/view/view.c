@@ -31,14 +31,14 @@ static bool is_set(const uint64_t *bits, uint32_t slot)
     return (__atomic_load_n(&bits[slot / 64], __ATOMIC_RELAXED) >> slot % 64 & 1) != 0;
 }
 
-bool sl_view_is_proven(const struct sl_view *view, uint32_t slot)
+bool sl_view_is_validated(const struct sl_view *view, uint32_t slot)
 {
-    return is_set(view->proven, slot);
+    return is_set(view->validated, slot);
 }
 
-bool sl_view_is_proven_in(const struct sl_view *view, uint32_t slot, uint32_t plane)
+bool sl_view_is_validated_in(const struct sl_view *view, uint32_t slot, uint32_t plane)
 {
-    return is_set(view->proven_in[plane], slot);
+    return is_set(view->validated_in[plane], slot);
 }
 
 bool sl_view_is_removed(const struct sl_view *view, uint32_t slot)
@@ -115,7 +115,7 @@ static uint32_t write_item(const struct sl_store *store, const struct sl_item *i
 static bool view_is_withheld(const struct sl_store *store, const struct sl_item *item)
 {
     const struct sl_view *view = (const struct sl_view *)(const void *)store;
-    return sl_word_status(item->word) == SL_SUSPECT && !sl_view_is_proven(view, item->slot) &&
+    return sl_word_status(item->word) == SL_SUSPECT && !sl_view_is_validated(view, item->slot) &&
            __atomic_load_n(&view->summary.count_by_status[SL_SUSPECT], __ATOMIC_RELAXED) <=
                SUSPECTS_KEPT_MAX;
 }
@@ -186,15 +186,15 @@ struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_conf
     struct sl_view *v = view != NULL ? view : &dry;
     struct sl_arena *arrays = config->array_arena != NULL ? config->array_arena : arena;
     bool whole = sl_store_create(&v->store, arrays, &of_store);
-    v->proven = sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->proven));
-    v->proven_in[0] = v->proven;
+    v->validated = sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->validated));
+    v->validated_in[0] = v->validated;
     for (uint32_t plane = 0; config->has_two_planes && plane < SL_PLANES; plane++)
-        v->proven_in[plane] =
-            sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->proven));
+        v->validated_in[plane] =
+            sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->validated));
     v->removed = sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->removed));
     v->shared_cold = config->shared_cold;
     v->shared_cold_host = config->shared_cold_host;
-    return whole && v->proven != NULL && v->removed != NULL ? view : NULL;
+    return whole && v->validated != NULL && v->removed != NULL ? view : NULL;
 }
 
 /* Workers read the totals beside the summary's other fields, in one cache line. */
@@ -330,31 +330,31 @@ uint32_t sl_view_cold_bytes(const struct sl_view *view, uint32_t slot)
     return view->shared_cold != NULL ? 0 : (uint32_t)cold_bytes(sl_view_cold(view, slot));
 }
 
-void sl_view_prove_in(struct sl_view *view, uint32_t slot, uint32_t plane)
+void sl_view_validate_in(struct sl_view *view, uint32_t slot, uint32_t plane)
 {
     SL_ASSERT(held_word(view, slot) != 0);
-    if (sl_view_is_proven_in(view, slot, plane)) /* usually it is: saves the write */
+    if (sl_view_is_validated_in(view, slot, plane)) /* usually it is: saves the write */
         return;
-    set_bit(view->proven_in[plane], slot, true);
-    set_bit(view->proven, slot, true);
+    set_bit(view->validated_in[plane], slot, true);
+    set_bit(view->validated, slot, true);
 }
 
 static uint32_t plane_count(const struct sl_view *view)
 {
-    return view->proven_in[1] != NULL ? SL_PLANES : 1;
+    return view->validated_in[1] != NULL ? SL_PLANES : 1;
 }
 
-void sl_view_prove(struct sl_view *view, uint32_t slot)
+void sl_view_validate(struct sl_view *view, uint32_t slot)
 {
     for (uint32_t plane = 0; plane < plane_count(view); plane++)
-        sl_view_prove_in(view, slot, plane);
+        sl_view_validate_in(view, slot, plane);
 }
 
-static void disprove(struct sl_view *view, uint32_t slot, uint32_t plane)
+static void invalidate(struct sl_view *view, uint32_t slot, uint32_t plane)
 {
-    const bool is_left = plane_count(view) > 1 && sl_view_is_proven_in(view, slot, plane ^ 1);
-    set_bit(view->proven, slot, is_left);
-    set_bit(view->proven_in[plane], slot, false);
+    const bool is_left = plane_count(view) > 1 && sl_view_is_validated_in(view, slot, plane ^ 1);
+    set_bit(view->validated, slot, is_left);
+    set_bit(view->validated_in[plane], slot, false);
 }
 
 static bool has_moved(const struct sl_cold *held, const struct sl_identity *identity,
@@ -384,7 +384,7 @@ int sl_view_describe(struct sl_view *view, uint32_t slot, const struct sl_identi
     sl_cold_write(sl_cold_at(&view->store.pool, reference), held->id, identity);
     for (uint32_t plane = 0; plane < plane_count(view); plane++) {
         if (has_moved(held, identity, plane))
-            disprove(view, slot, plane);
+            invalidate(view, slot, plane);
     }
     note_families(view, identity);
     sl_store_cold_put(&view->store, slot, reference);
@@ -395,7 +395,7 @@ void sl_view_forget(struct sl_view *view, uint32_t slot)
 {
     uint64_t word = held_word(view, slot);
     for (uint32_t plane = 0; plane < plane_count(view); plane++)
-        disprove(view, slot, plane);
+        invalidate(view, slot, plane);
     count_removed(view, is_removed(view, slot, word), false);
     set_bit(view->removed, slot, false);
     sl_store_forget(&view->store, slot);

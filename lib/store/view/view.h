@@ -3,7 +3,7 @@
 /*
  * The member table: what one node knows about every other. Members are the first kind of item in a
  * store (lib/store/table/store.h), which explains memory and threads. Beside a member's word and
- * cold record the view holds two bits: proven, and removed by an operator.
+ * cold record the view holds two bits: validated, and removed by an operator.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -30,7 +30,7 @@ struct sl_view_config {
                               65 past SL_MEMBERS_MANY; denser in a simulator */
     uint32_t member_record_bytes; /* mean room for cold records, in bytes; not 0 */
     bool keeps_signatures;        /* its cold records may be longer by SL_COLD_SIGNED_BYTES */
-    bool has_two_planes;          /* it holds for each plane whether a member is proven there */
+    bool has_two_planes;          /* it holds for each plane whether a member is validated there */
     bool compacting;              /* has a second table; without it, tombstones stay for good */
     sl_retire_fn retire;
     void *retire_host;
@@ -140,12 +140,12 @@ bool sl_view_range_next(struct sl_view_range *range, struct sl_view_item *out);
 uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint64_t *last_id,
                              uint64_t self_id, uint8_t *out, uint32_t room_bytes);
 
-/* Is the member proven: has it answered this node from its present address? Read its cold record
-   first, because a new address is published only after the old one's proof is cleared. */
-bool sl_view_is_proven(const struct sl_view *view, uint32_t slot);
-/* Is the member proven in this plane, which the view must have? One plane is enough for
-   sl_view_is_proven(). */
-bool sl_view_is_proven_in(const struct sl_view *view, uint32_t slot, uint32_t plane);
+/* Is the member validated: has it answered this node from its present address? Read its cold record
+   first, because a new address is published only after the old one's validation is cleared. */
+bool sl_view_is_validated(const struct sl_view *view, uint32_t slot);
+/* Is the member validated in this plane, which the view must have? One plane is enough for
+   sl_view_is_validated(). */
+bool sl_view_is_validated_in(const struct sl_view *view, uint32_t slot, uint32_t plane);
 
 /* Did an operator remove this member, whose word has status LEFT? */
 bool sl_view_is_removed(const struct sl_view *view, uint32_t slot);
@@ -187,11 +187,11 @@ uint32_t sl_view_cold_bytes(const struct sl_view *view, uint32_t slot);
 /* Slots or records of forgotten members will become free after a grace period. */
 bool sl_view_awaits_room(const struct sl_view *view);
 
-/* A known member is proven in this plane from now on, until its address there changes or it is
+/* A known member is validated in this plane from now on, until its address there changes or it is
    forgotten. */
-void sl_view_prove_in(struct sl_view *view, uint32_t slot, uint32_t plane);
-/* Proves a known member in all planes. */
-void sl_view_prove(struct sl_view *view, uint32_t slot);
+void sl_view_validate_in(struct sl_view *view, uint32_t slot, uint32_t plane);
+/* Validates a known member in all planes. */
+void sl_view_validate(struct sl_view *view, uint32_t slot);
 
 /* Forgets a member: tombstone, slot free again after a grace period. */
 void sl_view_forget(struct sl_view *view, uint32_t slot);

@@ -10,9 +10,10 @@ struct sl_view {
     struct sl_view_summary summary __attribute__((aligned(SL_CACHE_LINE)));
 
     /* read by all, written by the engine as members come and change */
-    uint64_t *proven; /* a bit per slot: its member is proven */
-    /* A bit per slot: its member is proven in that plane. With one plane: `proven`, and NULL. */
-    uint64_t *proven_in[SL_PLANES];
+    uint64_t *validated; /* a bit per slot: its member is validated */
+    /* A bit per slot: its member is validated in that plane. With one plane: `validated`, and NULL.
+     */
+    uint64_t *validated_in[SL_PLANES];
     uint64_t *removed; /* a bit per slot, written as its member becomes LEFT, before the word */
     sl_cold_find_fn shared_cold; /* constant; NULL: the store keeps cold records */
     void *shared_cold_host;

@@ -77,7 +77,7 @@ class WorkerWay : public Worker
         return out;
     }
 
-    /* Pads a PING_REQ as an unproven asker must. */
+    /* Pads a PING_REQ as an unvalidated asker must. */
     static std::vector<uint8_t> padding()
     {
         std::vector<uint8_t> out(SL_PING_REQ_PADDED_BYTES - SL_HEADER_BYTES - SL_PROBE_BODY_BYTES);
@@ -110,9 +110,9 @@ class WorkerWay : public Worker
     }
 
     /* The member counts as one that has answered. Others get no relayed PINGs, and few tries. */
-    void prove(const Host &h)
+    void validate(const Host &h)
     {
-        sl_view_prove(engine()->view, sl_view_find(engine()->view, h.id, nullptr));
+        sl_view_validate(engine()->view, sl_view_find(engine()->view, h.id, nullptr));
     }
 
     /* The host answers the node's ARP request. */
@@ -273,7 +273,7 @@ TEST_F(WorkerWay, InOneBurstABadFrameAndAnArpRequestDisturbNoPing)
 TEST_F(WorkerWay, APingReqIsRelayedToItsTargetOnceItsMacIsKnown)
 {
     introduce({asker, target});
-    prove(target);
+    validate(target);
     sl_probe_body body = about_target();
     send_from(asker, frame(SL_FRAME_PING_REQ, &body), padding());
     EXPECT_EQ(poll(), 1u);
@@ -294,7 +294,7 @@ TEST_F(WorkerWay, APingReqIsRelayedToItsTargetOnceItsMacIsKnown)
 TEST_F(WorkerWay, WithTheMacKnownTheWorkerRelaysAPingReqItselfAndTheAckBack)
 {
     introduce({asker, target});
-    prove(target);
+    validate(target);
     sl_probe_body body = about_target();
     send_from(asker, frame(SL_FRAME_PING_REQ, &body), padding());
     poll();
@@ -323,7 +323,7 @@ TEST_F(WorkerWay, WithTheMacKnownTheWorkerRelaysAPingReqItselfAndTheAckBack)
 TEST_F(WorkerWay, ARelayedPacketThatNobodyResolvesIsCountedAndFreed)
 {
     introduce({asker, target});
-    prove(target);
+    validate(target);
     sl_probe_body body = about_target();
     send_from(asker, frame(SL_FRAME_PING_REQ, &body), padding());
     poll();

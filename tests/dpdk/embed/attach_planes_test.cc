@@ -70,8 +70,9 @@ class AttachPlanes : public SecondPorts, public Attach
     sl_dpdk_second_port second[2] = {};
 };
 
-/* The programs stop receiving from their second ports. The path is proven before that, because the
- * test of an unproven one takes seconds, and does not count if this thread is held up meanwhile. */
+/* The programs stop receiving from their second ports. The path is validated before that, because
+ * the test of an unvalidated one takes seconds, and does not count if this thread is held up
+ * meanwhile. */
 TEST_F(AttachPlanes, APortThatPassesNothingIsDownAndTheOtherWorksOn)
 {
     meet();
@@ -116,7 +117,7 @@ TEST_F(AttachPlanes, ALaterTryLeavesFromTheUsualPortAndThenFromASpareOne)
     const sl_view *view = sl_engine_view(dpdk[0]->runtime.loop.engine);
     const uint32_t slot =
         sl_view_find(view, sl_node_member_id(sl_dpdk_node(dpdk[0]), "b"), nullptr);
-    ASSERT_TRUE(until([&] { return sl_view_is_proven(view, slot); }));
+    ASSERT_TRUE(until([&] { return sl_view_is_validated(view, slot); }));
     rests[1] = true;
     Bytes before, last;
     const auto port_of = [](const Bytes &p) { return p.size() > 42 ? p[34] << 8 | p[35] : 0; };

@@ -71,18 +71,18 @@ TEST_F(Neighbour, SaysWhenANextHopLastAnswered)
 
 TEST_F(Neighbour, RemembersTheLatestHostsThatSpokeAndToWhichNothingIsSent)
 {
-    uint8_t hosts[SL_STRANGERS_MAX][16];
+    uint8_t hosts[SL_BYSTANDERS_MAX][16];
     EXPECT_TRUE(send(PEER_V4));
     receive_arp(1, PEER_MAC, PEER_V4);
     receive_arp(1, OTHER_MAC, "0.0.0.0");
-    EXPECT_EQ(sl_neighbours_strangers(table, hosts), 0u);
+    EXPECT_EQ(sl_neighbours_bystanders(table, hosts), 0u);
     receive_arp(1, OTHER_MAC, "10.0.0.9");
     receive_arp(1, OTHER_MAC, "10.0.0.9");
-    ASSERT_EQ(sl_neighbours_strangers(table, hosts), 1u);
+    ASSERT_EQ(sl_neighbours_bystanders(table, hosts), 1u);
     EXPECT_EQ(memcmp(hosts[0], hop("10.0.0.9").data(), 16), 0);
-    for (int i = 0; i < SL_STRANGERS_MAX; i++)
+    for (int i = 0; i < SL_BYSTANDERS_MAX; i++)
         receive_arp(1, OTHER_MAC, "10.0.0.2" + std::to_string(i));
-    ASSERT_EQ(sl_neighbours_strangers(table, hosts), (uint32_t)SL_STRANGERS_MAX);
+    ASSERT_EQ(sl_neighbours_bystanders(table, hosts), (uint32_t)SL_BYSTANDERS_MAX);
     for (auto &host : hosts)
         EXPECT_NE(memcmp(host, hop("10.0.0.9").data(), 16), 0);
 }

@@ -91,7 +91,7 @@ TEST_F(Cli, StatsKeepEveryKeyInItsPlace)
         {&c.settled_frames, "view.settled_frames"},
         {&c.settled_unequal, "view.settled_unequal"},
         {&c.charged_bytes, "budget.charged_bytes"},
-        {&c.stranger_bytes, "budget.stranger_bytes"},
+        {&c.unvalidated_bytes, "budget.unvalidated_bytes"},
         {&c.served_bytes, "budget.served_bytes"},
     };
     for (size_t i = 0; i < places.size(); i++)

@@ -56,7 +56,7 @@ TEST_F(SignedClaims, AnUnsignedClaimChangesNothing)
     liar.gossip(cluster.node(1), {liar.alive("n2", raised, 9)});
     liar.gossip(cluster.node(1), {liar.left("n2", sl_word_with_status(held, SL_LEFT))});
     EXPECT_EQ(cluster.node(1).word_of("n2"), held);
-    EXPECT_EQ(drops(1, SL_DROP_UNPROVEN_CLAIM), 2u);
+    EXPECT_EQ(drops(1, SL_DROP_CLAIM_UNSIGNED), 2u);
 }
 
 TEST_F(SignedClaims, AClaimWithAnotherKeyIsRefusedAndReportedOnce)
@@ -125,7 +125,7 @@ TEST_F(SignedClaims, AClaimOfAnotherClusterIsRefused)
     sl_ed25519_sign(&keys_of(2).key, message.text, message.bytes,
                     record.data() + record.size() - SL_SIGNATURE_BYTES);
     liar.gossip(cluster.node(1), {record});
-    EXPECT_EQ(drops(1, SL_DROP_UNPROVEN_CLAIM), 1u);
+    EXPECT_EQ(drops(1, SL_DROP_CLAIM_UNSIGNED), 1u);
 }
 
 TEST_F(SignedClaims, AFalseSignatureDoesNotKeepTheTrueOneOut)
@@ -201,7 +201,7 @@ TEST_F(SignedClaims, NobodyElseWritesOrDeletesAMembersState)
             EXPECT_EQ(get(1, 2, "load"), "17");
         }
     }
-    EXPECT_EQ(drops(1, SL_DROP_UNPROVEN_CLAIM), 4u);
+    EXPECT_EQ(drops(1, SL_DROP_CLAIM_UNSIGNED), 4u);
 }
 
 TEST(StateRecordBound, ALiarAtMostHalvesOrDoublesTheTimeThatIsLeft)

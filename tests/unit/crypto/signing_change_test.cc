@@ -147,7 +147,7 @@ TEST_F(SigningRules, UnsignedClaimsEndAfterTheTimeThatWasSet)
     const uint64_t held = cluster.node(1).word_of("n2");
     other.gossip(cluster.node(1), {other.alive("n2", sl_word_refute(held), 2)});
     EXPECT_EQ(cluster.node(1).word_of("n2"), held);
-    EXPECT_EQ(drops(1, SL_DROP_UNPROVEN_CLAIM), 1u);
+    EXPECT_EQ(drops(1, SL_DROP_CLAIM_UNSIGNED), 1u);
 }
 
 // Records that a member sent while others did not sign yet came through these without their

@@ -52,7 +52,7 @@ TEST_F(FastTest, PingThatAccusesReachesTheEngineAtOnce)
     EXPECT_FALSE(io.to_engine);
 }
 
-TEST_F(FastTest, AProvenPeerIsGivenEachBlockOnce)
+TEST_F(FastTest, AValidatedPeerIsGivenEachBlockOnce)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
     run(ping());

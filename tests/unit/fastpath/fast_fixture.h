@@ -25,7 +25,7 @@ struct FastTest : ::testing::Test {
     std::vector<uint8_t> memory = std::vector<uint8_t>(24u << 20);
     std::vector<uint8_t> zones; // of slots
     uint32_t max_members = 4096, load_percent = 35;
-    bool adds_proven = true; /* members that have answered this node */
+    bool adds_validated = true; /* members that have answered this node */
     sl_view *view = nullptr;
     sl_fast fast{};
     sl_counters counters{};
@@ -88,8 +88,8 @@ struct FastTest : ::testing::Test {
     {
         uint32_t slot;
         ASSERT_EQ(sl_view_add(view, id, w, &identity.it, &slot), 0);
-        if (adds_proven)
-            sl_view_prove(view, slot);
+        if (adds_validated)
+            sl_view_validate(view, slot);
     }
 
     void raise(uint64_t id, uint64_t w)

@@ -27,9 +27,9 @@ TEST_F(FastTest, PingReqIsRelayedAsPingAndToldToTheEngine)
     EXPECT_EQ(counters.relays, 1u);
 }
 
-TEST_F(FastTest, PingReqForAnUnprovenMemberIsLeftToTheEngine)
+TEST_F(FastTest, PingReqForAnUnvalidatedMemberIsLeftToTheEngine)
 {
-    adds_proven = false;
+    adds_validated = false;
     add(0xc000, word(0, SL_ALIVE), 4);
     EXPECT_EQ(run(probe(SL_FRAME_PING_REQ, A, 0xc000, A)), SL_VERDICT_DONE);
     EXPECT_TRUE(io.to_engine);
@@ -51,12 +51,12 @@ TEST_F(FastTest, PingReqIsRelayedToTheDeadButNotToTheGoneOrUnknown)
     expect_drop(probe(SL_FRAME_PING_REQ, A, STRANGER, A), SL_DROP_TARGET_UNKNOWN);
 }
 
-TEST_F(FastTest, PingReqIsRelayedOnlyForItsProvenSender)
+TEST_F(FastTest, PingReqIsRelayedOnlyForItsValidatedSender)
 {
-    expect_drop(probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER), SL_DROP_SENDER_UNPROVEN);
+    expect_drop(probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER), SL_DROP_SENDER_UNVALIDATED);
     expect_drop(probe(SL_FRAME_PING_REQ, A, B, STRANGER), SL_DROP_FRAME_FIELD);
     from = v4(50);
-    expect_drop(probe(SL_FRAME_PING_REQ, A, B, A), SL_DROP_SENDER_UNPROVEN);
+    expect_drop(probe(SL_FRAME_PING_REQ, A, B, A), SL_DROP_SENDER_UNVALIDATED);
 }
 
 TEST_F(FastTest, RelayWithoutACommonFamilyIsDropped)
@@ -94,7 +94,7 @@ TEST_F(FastTest, AckForAnotherIsRelayedToItsOrigin)
 TEST_F(FastTest, AckIsRelayedOnceAndOnlyFromKnownMembers)
 {
     expect_drop(probe(SL_FRAME_ACK, A, B, B), SL_DROP_TARGET_OTHER);
-    expect_drop(probe(SL_FRAME_ACK, STRANGER, STRANGER, B), SL_DROP_SENDER_UNPROVEN);
+    expect_drop(probe(SL_FRAME_ACK, STRANGER, STRANGER, B), SL_DROP_SENDER_UNVALIDATED);
     expect_drop(probe(SL_FRAME_ACK, A, A, STRANGER), SL_DROP_TARGET_UNKNOWN);
 }
 

@@ -93,13 +93,13 @@ TEST_F(Burst, WhatWasFoundOfTheSenderHoldsForTheWholeWay)
                 ack = probe(SL_FRAME_ACK, STRANGER, STRANGER, B);
     admit({ask, ack, ask, ack});
     for (size_t i : {0, 1})
-        frames[i].sender = {SL_STANDING_PROVEN, 7, word(1, SL_ALIVE)};
+        frames[i].sender = {SL_STANDING_VALIDATED, 7, word(1, SL_ALIVE)};
     act();
     EXPECT_EQ(frames[0].verdict, SL_VERDICT_RELAY);
     EXPECT_EQ(frames[1].verdict, SL_VERDICT_RELAY);
     EXPECT_EQ(frames[2].verdict, SL_VERDICT_DROP);
     EXPECT_EQ(frames[3].verdict, SL_VERDICT_DROP);
-    EXPECT_EQ(counters.drops[SL_DROP_SENDER_UNPROVEN], 2u);
+    EXPECT_EQ(counters.drops[SL_DROP_SENDER_UNVALIDATED], 2u);
 }
 
 TEST_F(Burst, ASenderIsLookedUpOnlyForFramesThatNeedIt)
@@ -107,7 +107,7 @@ TEST_F(Burst, ASenderIsLookedUpOnlyForFramesThatNeedIt)
     admit({ping(), probe(SL_FRAME_PING_REQ, A, B, A)});
     act();
     EXPECT_EQ(frames[0].sender.standing, SL_STANDING_OPEN);
-    EXPECT_EQ(frames[1].sender.standing, SL_STANDING_PROVEN);
+    EXPECT_EQ(frames[1].sender.standing, SL_STANDING_VALIDATED);
     EXPECT_EQ(frames[1].sender.slot, sl_view_find(view, A, nullptr));
     EXPECT_EQ(frames[1].sender.word, word(1, SL_ALIVE));
 }

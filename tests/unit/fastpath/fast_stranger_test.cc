@@ -38,7 +38,7 @@ class Strangers : public FastTest
     /* A member that is only known second-hand, at the address of the frames. */
     void hear_of(uint64_t id, uint32_t host)
     {
-        adds_proven = false;
+        adds_validated = false;
         add(id, word(1, SL_ALIVE), host);
         from = v4(host);
     }
@@ -55,17 +55,17 @@ TEST_F(Strangers, WhatIsRefusedCostsNobodyAnything)
         expect_drop(gossip() + Bytes(25, 0xff), SL_DROP_RECORD_MALFORMED);
     }
     EXPECT_EQ(charged(), 0u);
-    EXPECT_EQ(counters.charged_bytes + counters.stranger_bytes, 0u);
+    EXPECT_EQ(counters.charged_bytes + counters.unvalidated_bytes, 0u);
 }
 
 TEST_F(Strangers, AFloodOfTheirPingsUsesUpAQuarterOfTheCapAndMutesNoMember)
 {
     uint32_t answered_bytes = ping_flood(12500);
     EXPECT_LE(charged(), CAP / 4 + 2 * PROBE_BYTES);
-    EXPECT_GT(counters.stranger_bytes, 90u * CAP / 4);
+    EXPECT_GT(counters.unvalidated_bytes, 90u * CAP / 4);
     EXPECT_LE(answered_bytes, CAP / 4);
-    EXPECT_GT(counters.drops[SL_DROP_STRANGER_CAP], 10000u);
-    EXPECT_EQ(counters.drops[SL_DROP_STRANGER_CAP] + counters.pings_answered, 12500u);
+    EXPECT_GT(counters.drops[SL_DROP_UNVALIDATED_CAP], 10000u);
+    EXPECT_EQ(counters.drops[SL_DROP_UNVALIDATED_CAP] + counters.pings_answered, 12500u);
     for (int i = 0; i < 20; i++) {
         Bytes of_member = ping();
         of_member[SL_HEADER_PROBE_AT + 3] = (uint8_t)i;
@@ -109,7 +109,7 @@ TEST_F(Strangers, WhatTheyAreServedBeyondTheCalmIsCountedForTheEngine)
 }
 
 // Hundreds of joiners gossip to the few members that have answered them.
-TEST_F(Strangers, GossipOfUnprovenMembersIsCountedForTheEngine)
+TEST_F(Strangers, GossipOfUnvalidatedMembersIsCountedForTheEngine)
 {
     ping_flood(12500);
     const uint64_t before = counters.served_bytes;
@@ -155,7 +155,7 @@ TEST_F(Strangers, MembersQuestionsWaitWhenMuchWasServedToStrangersButNoFloodRefu
     EXPECT_GT(flooded, calm / 16);
 }
 
-TEST_F(Strangers, SecondHandReportsProveNoAddress)
+TEST_F(Strangers, SecondHandReportsValidateNoAddress)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A), accuse(A, word(2, SL_SUSPECT), B)});
     hear_of(STRANGER, 50);
@@ -172,7 +172,7 @@ TEST_F(Strangers, AMemberThatHasAnsweredGetsMoreThanItSends)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
     hear_of(STRANGER, 50);
-    sl_view_prove(view, sl_view_find(view, STRANGER, nullptr));
+    sl_view_validate(view, sl_view_find(view, STRANGER, nullptr));
     run(ping(STRANGER));
     EXPECT_GT(io.length_bytes, PROBE_BYTES);
     from = v4(51);
@@ -184,13 +184,13 @@ TEST_F(Strangers, AMemberThatHasAnsweredGetsMoreThanItSends)
 TEST_F(Strangers, AHelperIsAskedWithAsMuchAsItWillSendBack)
 {
     hear_of(STRANGER, 50);
-    expect_drop(probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER), SL_DROP_SENDER_UNPROVEN);
+    expect_drop(probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER), SL_DROP_SENDER_UNVALIDATED);
     Bytes padded = probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER) +
                    pad(SL_PING_REQ_PADDED_BYTES - PROBE_BYTES);
     EXPECT_EQ(run(padded), SL_VERDICT_RELAY);
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
     from = v4(51);
-    expect_drop(padded, SL_DROP_SENDER_UNPROVEN);
+    expect_drop(padded, SL_DROP_SENDER_UNVALIDATED);
 }
 
 TEST_F(Strangers, RecordsOfMembersThatAreNotKnownAndGossipWithoutNewsAreCounted)

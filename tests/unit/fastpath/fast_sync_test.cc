@@ -132,7 +132,7 @@ TEST_F(FastTest, AStrangerIsChargedForTheRecordsThatItIsAskedForBeforeTheyCome)
     from = v4(200);
     Bytes request = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 77) + items;
     ASSERT_EQ(run(request), SL_VERDICT_ANSWER);
-    EXPECT_GE(sl_meter_sum(&lane.stranger_syncs, now), io.length_bytes + 2 * 4 * kListed / 2);
+    EXPECT_GE(sl_meter_sum(&lane.unvalidated_syncs, now), io.length_bytes + 2 * 4 * kListed / 2);
 }
 
 TEST_F(FastTest, ComparisonOfAnAnswerGoesToTheEngineBehindNovelRecords)
@@ -230,7 +230,7 @@ TEST_F(FastTest, PullingRangeByRangeYieldsEveryMemberOnce)
 }
 
 // The view stands in for another kind of store.
-TEST_F(FastTest, OtherStateIsComparedWithProvenMembersOnly)
+TEST_F(FastTest, OtherStateIsComparedWithValidatedMembersOnly)
 {
     fast.stores[SL_STORE_SOFT] = sl_view_store(view);
     auto request = [&](uint64_t sender, uint8_t kind) {
@@ -246,7 +246,7 @@ TEST_F(FastTest, OtherStateIsComparedWithProvenMembersOnly)
     expect_drop(request(A, 255), SL_DROP_STATE_REFUSED);
     from = v4(50);
     expect_drop(request(STRANGER, SL_STORE_SOFT), SL_DROP_STATE_REFUSED);
-    adds_proven = false;
+    adds_validated = false;
     add(0xd000, word(0, SL_ALIVE), 4);
     from = v4(4);
     ASSERT_EQ(run(request(0xd000, SL_STORE_SOFT)), SL_VERDICT_DONE);

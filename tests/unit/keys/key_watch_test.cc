@@ -63,10 +63,10 @@ TEST_F(KeyWatch, FramesUnderManyUnknownKeysNameOneKeyAndSender)
 
 TEST_F(KeyWatch, UnsignedClaimsAreAnAlarmOnlyOfANodeThatKnowsNobody)
 {
-    drop(SL_DROP_UNPROVEN_CLAIM);
+    drop(SL_DROP_CLAIM_UNSIGNED);
     EXPECT_FALSE(sl_alarms_has(&t_, SL_ALARM_NOT_SIGNED));
     d_.is_alone = true;
-    drop(SL_DROP_UNPROVEN_CLAIM);
+    drop(SL_DROP_CLAIM_UNSIGNED);
     EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_NOT_SIGNED));
 }
 

@@ -37,13 +37,13 @@ TEST(View, WhatIsNotedOfTheLastMemberTouchesNoOther)
             view.add(0x9e3779b97f4a7c15ull * (i + 1), alive(3), &slots[i], "m" + std::to_string(i)),
             0);
     ASSERT_EQ(slots.back(), kMembers - 1);
-    sl_view_prove(view.v, slots.back());
+    sl_view_validate(view.v, slots.back());
     for (uint32_t i = 0; i < kMembers; i++)
         ASSERT_FALSE(sl_view_is_removed(view.v, slots[i]));
     sl_view_remove(view.v, slots.back(), sl_word(3, 0, SL_LEFT));
     for (uint32_t i = 0; i < kMembers; i++) {
         ASSERT_EQ(view.name(slots[i]), "m" + std::to_string(i));
-        ASSERT_EQ(sl_view_is_proven(view.v, slots[i]), i + 1 == kMembers);
+        ASSERT_EQ(sl_view_is_validated(view.v, slots[i]), i + 1 == kMembers);
         ASSERT_EQ(sl_view_is_removed(view.v, slots[i]), i + 1 == kMembers);
     }
 }

@@ -44,7 +44,7 @@ struct sl_mover_board {
     /* The mover writes these. */
     uint64_t alive_ns; /* CLOCK_MONOTONIC */
     union sl_mover_state groups[SL_OWNER_GROUPS_MAX];
-    uint64_t strangers[SL_OWNER_GROUPS_MAX];    /* MAC address of another host that answers, or 0 */
+    uint64_t conflicts[SL_OWNER_GROUPS_MAX];    /* MAC address of another host that answers, or 0 */
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* times that a lost address was put back */
     bool lacks_gateway[SL_OWNER_GROUPS_MAX];    /* by the rule for an owner, also at a standby */
     /* How each group's check has failed last. A reader may get parts of two texts. */

@@ -121,9 +121,9 @@ void sl_mover_checks_turn(struct sl_mover_process *p);
 bool sl_mover_check_fails(const struct sl_mover_check *check, bool is_owner);
 void sl_mover_checks_stop(struct sl_mover_process *p);
 
-/* strangers.c */
-int sl_mover_strangers_open(struct sl_mover_process *p); /* 0 or -errno */
-void sl_mover_strangers_turn(struct sl_mover_process *p);
+/* conflicts.c */
+int sl_mover_conflicts_open(struct sl_mover_process *p); /* 0 or -errno */
+void sl_mover_conflicts_turn(struct sl_mover_process *p);
 
 /* groups.c */
 /* Reads the groups, and gives their addresses to the fence. 0, or -errno after logging one line. */

@@ -81,7 +81,7 @@ static int start(struct sl_mover_process *p, int deadlines)
 {
     int error = open_descriptors(p, deadlines);
     if (error == 0)
-        error = sl_mover_strangers_open(p);
+        error = sl_mover_conflicts_open(p);
     if (error != 0)
         return sl_mover_refuse_fence(error);
     begin_turn(p);
@@ -110,7 +110,7 @@ static void follow_node(struct sl_mover_process *p)
         sl_mover_links_turn(p);
         sl_mover_groups_turn(p, true);
         sl_mover_checks_turn(p);
-        sl_mover_strangers_turn(p);
+        sl_mover_conflicts_turn(p);
         if (publish(p))
             sl_mover_ring(&p->node);
         sleep_until_next(p, fds, 3 + sl_mover_checks_fds(p, fds + 3));

@@ -77,7 +77,7 @@ TEST_F(DetourProbes, OneProbeThatAHelperSavedMayBeChance)
 
 TEST_F(DetourProbes, ProbesWithOneTryShowADetourOnlyAfterFourLostPings)
 {
-    StartUnproven();
+    StartUnvalidated();
     for (int lost = 1; lost <= 4; lost++) {
         ProbeByHelper();
         EXPECT_EQ(NeedsDetour(cluster, 1, "m"), lost == 4) << lost;
@@ -90,7 +90,7 @@ TEST_F(DetourProbes, ProbesWithOneTryShowADetourOnlyAfterFourLostPings)
 
 TEST_F(DetourProbes, AMemberThatHasLostOnePingIsProbedAgainAsSoonAsItsAddressAllows)
 {
-    StartUnproven();
+    StartUnvalidated();
     ProbeByHelper();
     m.received.clear();
     sl_indirect_turn(&engine());
@@ -158,7 +158,7 @@ TEST_F(DetourProbes, LostTriesCountAsLossOnceTheMemberHasAnsweredDirectly)
 
 TEST_F(DetourProbes, TheOnlyTryOfAProbeCountsAsLossAtOnceAndNotAgain)
 {
-    StartUnproven();
+    StartUnvalidated();
     ProbeByHelper();
     EXPECT_EQ(sl_probe_round_trip(&engine(), SlotOf("m"))->lost, 65536u / 32);
     ProbeDirectly();
@@ -167,7 +167,7 @@ TEST_F(DetourProbes, TheOnlyTryOfAProbeCountsAsLossAtOnceAndNotAgain)
 
 TEST_F(DetourProbes, TheOnlyTryOfAProbeDoesNotRaiseALossAboveAnEighth)
 {
-    StartUnproven();
+    StartUnvalidated();
     sl_round_trip *path = sl_probe_round_trip(&engine(), SlotOf("m"));
     sl_round_trip_note_tries(path, 5, 0);
     const uint32_t before = path->lost;
@@ -179,7 +179,7 @@ TEST_F(DetourProbes, TheOnlyTryOfAProbeDoesNotRaiseALossAboveAnEighth)
 
 TEST_F(DetourProbes, OnlyTheFirstLostTryToAMemberCountsAtOnce)
 {
-    StartUnproven();
+    StartUnvalidated();
     ProbeByHelper();
     cluster.run(kS);
     ProbeByHelper();
@@ -188,7 +188,7 @@ TEST_F(DetourProbes, OnlyTheFirstLostTryToAMemberCountsAtOnce)
 
 TEST_F(DetourProbes, ATryThatCountedAtOnceIsNotTakenOffLaterLosses)
 {
-    StartUnproven();
+    StartUnvalidated();
     ProbeByHelper();
     ProbeDirectly();
     sl_probe_round_trip(&engine(), SlotOf("m"))->lost = 0;

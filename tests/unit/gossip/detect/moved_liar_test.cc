@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A member knows the numbers of the questions that it has received. It must not use them to prove
-// an address of somebody else, which it claims afterwards.
+// A member knows the numbers of the questions that it has received. It must not use them to
+// validate an address of somebody else, which it claims afterwards.
 #include <gtest/gtest.h>
 
 #include <utility>
@@ -30,11 +30,11 @@ class MovedLiar : public testing::Test
         ASSERT_TRUE(cluster.run_until([&] { return !held.bytes.empty(); }, 10 * kS));
     }
 
-    bool IsProven()
+    bool IsValidated()
     {
         ClusterNode &asker = cluster.node(held.to.ip[15]);
         const sl_view *view = sl_engine_view(asker.engine);
-        return sl_view_is_proven(view, sl_view_find(view, asker.id_of("n3"), nullptr));
+        return sl_view_is_validated(view, sl_view_find(view, asker.id_of("n3"), nullptr));
     }
 
     void ClaimAndAnswerAsTheVictim()
@@ -44,7 +44,7 @@ class MovedLiar : public testing::Test
         ClusterNode &liar = cluster.node(kLiar);
         ASSERT_EQ(sl_engine_move(liar.engine, cluster.now(), &place, sizeof(place)), 0);
         liar.step(nullptr);
-        ASSERT_TRUE(cluster.run_until([&] { return !IsProven(); }, kS));
+        ASSERT_TRUE(cluster.run_until([&] { return !IsValidated(); }, kS));
         cluster.run(15 * kMs);
         cluster.send(place.v4, held.to, held.bytes.data(), (uint32_t)held.bytes.size());
         cluster.run(2 * kMs);
@@ -55,17 +55,17 @@ class MovedLiar : public testing::Test
     bool is_held_now = false;
 };
 
-TEST_F(MovedLiar, ProvesNoNewAddressByItsReceiptAsAHelper)
+TEST_F(MovedLiar, ValidatesNoNewAddressByItsReceiptAsAHelper)
 {
     form(cluster, 5);
     cluster.run(10 * kS);
     cluster.kill(5);
     HoldBack(SL_FRAME_NACK);
     ClaimAndAnswerAsTheVictim();
-    EXPECT_FALSE(IsProven());
+    EXPECT_FALSE(IsValidated());
 }
 
-TEST_F(MovedLiar, ProvesNoNewAddressByAnEarlierPingToAFastNeighbour)
+TEST_F(MovedLiar, ValidatesNoNewAddressByAnEarlierPingToAFastNeighbour)
 {
     sl_near_config near = {};
     near.interval_ns = 10 * kMs;
@@ -79,6 +79,6 @@ TEST_F(MovedLiar, ProvesNoNewAddressByAnEarlierPingToAFastNeighbour)
     cluster.run(10 * kS);
     HoldBack(SL_FRAME_ACK);
     ClaimAndAnswerAsTheVictim();
-    EXPECT_FALSE(IsProven());
+    EXPECT_FALSE(IsValidated());
 }
 } // namespace

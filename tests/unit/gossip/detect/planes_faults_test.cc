@@ -71,7 +71,7 @@ class PlanesLiar : public Planes
     }
 };
 
-TEST_F(PlanesLiar, CannotProveANewAddressByItsReceiptAsAHelper)
+TEST_F(PlanesLiar, CannotValidateANewAddressByItsReceiptAsAHelper)
 {
     claimed = second_of(liar);
     Form(5);

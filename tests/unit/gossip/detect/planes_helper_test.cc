@@ -28,7 +28,7 @@ class PlanesHelper : public Planes
     }
 };
 
-TEST_F(PlanesHelper, SendsASecondPingOnlyForAnAskerAtItsProvenAddress)
+TEST_F(PlanesHelper, SendsASecondPingOnlyForAnAskerAtItsValidatedAddress)
 {
     EXPECT_EQ(PingsForRequest(), 1u);
     EXPECT_EQ(PingsForRequest(Cluster::address_of(kVictim)), 0u);

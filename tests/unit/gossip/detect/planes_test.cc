@@ -140,7 +140,7 @@ TEST_F(PlanesProbe, OfACrashedMemberLastsNoLongerThanItsTries)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_SUSPECT);
 }
 
-TEST_F(PlanesProbe, DoesNotWaitForAnUnprovenPathWhileOthersAnswerInItsOwnPlane)
+TEST_F(PlanesProbe, DoesNotWaitForAnUnvalidatedPathWhileOthersAnswerInItsOwnPlane)
 {
     Form(6);
     sl_engine_place place = {};
@@ -154,7 +154,7 @@ TEST_F(PlanesProbe, DoesNotWaitForAnUnprovenPathWhileOthersAnswerInItsOwnPlane)
 }
 
 // The first PING by plane b is lost, and an address that has not answered gets one a second.
-TEST_F(PlanesProbe, WaitsForTheUnprovenPlaneIfTheProvenOneFails)
+TEST_F(PlanesProbe, WaitsForTheUnvalidatedPlaneIfTheValidatedOneFails)
 {
     cluster.passes = [](int, int, int plane) { return plane == 0; };
     form(cluster, 2);

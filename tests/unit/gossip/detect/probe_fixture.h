@@ -32,7 +32,7 @@ class ProbeFixture : public ::testing::Test
     }
 
     // Starts with an m that has never answered, so that each of its probes has one try.
-    void StartUnproven()
+    void StartUnvalidated()
     {
         cluster.start(1, {1});
         m.introduce(node());
@@ -44,7 +44,7 @@ class ProbeFixture : public ::testing::Test
     void Meet(Puppet &p)
     {
         p.introduce(node());
-        sl_view_prove(engine().view, SlotOf(p.name));
+        sl_view_validate(engine().view, SlotOf(p.name));
     }
 
     ClusterNode &node()

@@ -11,9 +11,9 @@ TEST_F(Al8nProbe, ForgedAckFromAWrongSourceIsRejected)
     Puppet forger(cluster, 60, "m"); // m's name, another address
     Probe();
     cluster.run(50 * kMs);
-    uint64_t drops = engine().counters.drops[SL_DROP_SENDER_UNPROVEN];
+    uint64_t drops = engine().counters.drops[SL_DROP_SENDER_UNVALIDATED];
     forger.probe_frame(node(), SL_FRAME_ACK, NumberOfPing(), Body());
-    EXPECT_EQ(engine().counters.drops[SL_DROP_SENDER_UNPROVEN], drops + 1);
+    EXPECT_EQ(engine().counters.drops[SL_DROP_SENDER_UNVALIDATED], drops + 1);
     EXPECT_TRUE(cluster.run_until([&] { return Suspected(); }, 2 * kS));
 }
 
@@ -100,7 +100,7 @@ TEST_F(Al8nProbe, HelpersAreDistinctByAddressAndNeverAnAliasOfTargetOrSelf)
                       m.alive("alias of n1", m.word, 1)});
     ASSERT_EQ(node().live_count(), 8u);
     for (const char *alias : {"alias of m", "alias of h1", "alias of n1"})
-        sl_view_prove(engine().view, SlotOf(alias));
+        sl_view_validate(engine().view, SlotOf(alias));
     size_t to_itself = 0;
     cluster.tap = [&](const ClusterPacket &p) {
         to_itself += p.bytes[1] == SL_FRAME_PING_REQ && sl_ip_equal(&p.from, &p.to);

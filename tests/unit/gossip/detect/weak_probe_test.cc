@@ -40,13 +40,13 @@ class WeakProbe : public ProbeFixture
 
 TEST_F(WeakProbe, ALoneAccuserSendsSixPingsToAMemberThatNoHelperKnows)
 {
-    StartUnproven();
+    StartUnvalidated();
     EXPECT_EQ(PingsUntilDead(), 6u);
 }
 
 TEST_F(WeakProbe, ThePingsOfHelpersCount)
 {
-    StartUnproven();
+    StartUnvalidated();
     for (Puppet &h : helpers)
         h.receipts = true;
     EXPECT_EQ(PingsUntilDead(), 3u);
@@ -54,41 +54,41 @@ TEST_F(WeakProbe, ThePingsOfHelpersCount)
 
 TEST_F(WeakProbe, ThreePingsSufficeIfAnotherNodeAccusesTheMemberToo)
 {
-    StartUnproven();
+    StartUnvalidated();
     has_second_accuser = true;
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
 TEST_F(WeakProbe, ThreePingsSufficeIfAnotherViewHoldsTheMemberDead)
 {
-    StartUnproven();
+    StartUnvalidated();
     EXPECT_EQ(PingsUntilDead(SL_DEAD), 3u);
 }
 
 TEST_F(WeakProbe, ALossyPathNeedsUpToTwiceAsManyPings)
 {
-    StartUnproven();
+    StartUnvalidated();
     sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(SL_DEAD), 6u);
 }
 
 TEST_F(WeakProbe, ALoneAccuserOnALossyPathSendsTwelvePings)
 {
-    StartUnproven();
+    StartUnvalidated();
     sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(), 12u);
 }
 
 TEST_F(WeakProbe, NeverHasMoreTriesThanItsNumberCanCount)
 {
-    StartUnproven();
+    StartUnvalidated();
     engine().config.probe_tries = SL_TRIES_MAX / 2 + 1;
     EXPECT_EQ(PingsUntilDead(), (size_t)SL_TRIES_MAX);
 }
 
 TEST_F(WeakProbe, ASuspicionNeedsOnlyThreePingsEvenOnALossyPath)
 {
-    StartUnproven();
+    StartUnvalidated();
     sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
     Probe();
     for (int i = 0; i < 400 && !Suspected(); i++) {
@@ -101,7 +101,7 @@ TEST_F(WeakProbe, ASuspicionNeedsOnlyThreePingsEvenOnALossyPath)
 
 TEST_F(WeakProbe, OneThatAccusesNobodyHasOnePing)
 {
-    StartUnproven();
+    StartUnvalidated();
     ASSERT_TRUE(sl_probe_start(&engine(), SlotOf("m"), SL_PROBE_RECONNECT, m.word));
     node().step(nullptr);
     cluster.run(5 * kS);
@@ -110,7 +110,7 @@ TEST_F(WeakProbe, OneThatAccusesNobodyHasOnePing)
 
 TEST_F(WeakProbe, ASuspicionIsLoneUntilAnotherViewHoldsTheMemberGone)
 {
-    StartUnproven();
+    StartUnvalidated();
     const uint32_t slot = SlotOf("m");
     sl_suspicion_raise_own(&engine(), slot, m.word);
     sl_suspicion_restart(&engine(), SL_ZONES_MAX);
@@ -123,14 +123,14 @@ TEST_F(WeakProbe, ASuspicionIsLoneUntilAnotherViewHoldsTheMemberGone)
 
 TEST_F(WeakProbe, ThreePingsSufficeWhileFewProbesAreFree)
 {
-    StartUnproven();
+    StartUnvalidated();
     engine().detect->probes_used = UINT64_MAX << 16; // the final probe is the 49th of 64
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
 TEST_F(WeakProbe, ALoneAccuserSendsSixPingsWhileAQuarterOfTheProbesIsFree)
 {
-    StartUnproven();
+    StartUnvalidated();
     engine().detect->probes_used = UINT64_MAX << 17;
     EXPECT_EQ(PingsUntilDead(), 6u);
 }

@@ -138,7 +138,7 @@ TEST_F(ZoneRule, AProbeThatAccusesNobodyCausesNoCheck)
     sl_engine *e = cluster.node(1).engine;
     const uint32_t slot = sl_view_find(e->view, cluster.node(1).id_of("n105"), nullptr);
     const sl_zone_watch *watch = sl_zone_watch_of(e, sl_zones_of(&e->zones, slot));
-    sl_view_prove(e->view, slot);
+    sl_view_validate(e->view, slot);
     cluster.reachable = [](int from, int to) { return !(from == 105 && to == 1); };
     cluster.node(1).step(nullptr);
     ASSERT_TRUE(sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot)));

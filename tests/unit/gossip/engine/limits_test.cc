@@ -136,7 +136,7 @@ Outcome offer_probes(uint64_t count)
     sl_engine *e = n.node->engine;
     uint64_t started = 0;
     for (uint64_t i = 0; i < count; i++)
-        sl_view_prove(e->view, n.slot(i));
+        sl_view_validate(e->view, n.slot(i));
     for (uint64_t i = 0; i < count; i++)
         started +=
             sl_probe_start(e, n.slot(i), SL_PROBE_ROUND, sl_view_slot_word(e->view, n.slot(i)));
@@ -400,7 +400,7 @@ const std::set<std::string> elsewhere = {
     "SL_OWNER_PROMISES_MAX", // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
     "SL_NEAR_MAX",           // Options.AListOfNeighboursIsBounded
     "SL_NEAR_TAG_BYTES_MAX", // Options.AListOfNeighboursIsBounded
-    "SL_STRANGERS_SHARE",    // Admission.AStrangerFillsAShareOfTheTableAtMost
+    "SL_UNVALIDATED_SHARE",  // Admission.AStrangerFillsAShareOfTheTableAtMost
     "SL_SECONDHAND_SHARE",   // Admission.AMemberThatAnsweredMayTellOfMoreButNotOfAll
     "SL_NEWCOMERS_FEW",      // Admission.ASecondBringsAQuarterOfTheTableAtMost
     "SL_NEWCOMERS_SHARE",    // Admission.ASecondBringsAQuarterOfTheTableAtMost

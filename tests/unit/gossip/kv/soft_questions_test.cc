@@ -7,7 +7,7 @@ namespace
 {
 TEST_F(SoftRate, AQuestionIsRepeatedUntilTheItemComes)
 {
-    form_proven(2);
+    form_validated(2);
     int questions = 0;
     cluster.tap = [&](const ClusterPacket &p) {
         questions += begins_with(p, SL_RECORD_WANT_ITEMS);
@@ -23,7 +23,7 @@ TEST_F(SoftRate, AQuestionIsRepeatedUntilTheItemComes)
 TEST_F(SoftRate, ANodeWithoutACapAsksToo)
 {
     cluster.configure = [](sl_config &c) { c.byte_cap = SL_BYTE_CAP_NONE; };
-    form_proven(2);
+    form_validated(2);
     int questions = 0;
     cluster.tap = [&](const ClusterPacket &p) {
         questions += begins_with(p, SL_RECORD_WANT_ITEMS);
@@ -36,7 +36,7 @@ TEST_F(SoftRate, ANodeWithoutACapAsksToo)
 
 TEST_F(SoftRate, QuestionsThatWaitedDuringAPauseGetNoAnswerAndTheNextOneDoes)
 {
-    form_proven(2);
+    form_validated(2);
     int questions = 0, answers = 0;
     cluster.tap = [&](const ClusterPacket &p) {
         questions += begins_with(p, SL_RECORD_WANT_ITEMS);
@@ -57,7 +57,7 @@ TEST_F(SoftRate, QuestionsThatWaitedDuringAPauseGetNoAnswerAndTheNextOneDoes)
 
 TEST_F(SoftRate, AShortStallLeavesNoQuestionUnanswered)
 {
-    form_proven(2);
+    form_validated(2);
     set_silently(1, "load", "17");
     sl_engine *e = cluster.node(1).engine;
     sl_engine_note_stall(e, cluster.now(), SL_STALL_LATE_STEP, e->config.gossip_interval_ns / 2);
@@ -66,9 +66,9 @@ TEST_F(SoftRate, AShortStallLeavesNoQuestionUnanswered)
     EXPECT_EQ(get(2, 1, "load"), "17");
 }
 
-TEST_F(SoftRate, AQuestionInAProvenMembersNameFromAnotherAddressGetsNoItem)
+TEST_F(SoftRate, AQuestionInAValidatedMembersNameFromAnotherAddressGetsNoItem)
 {
-    form_proven(2);
+    form_validated(2);
     int answers = 0;
     cluster.tap = [&](const ClusterPacket &p) { answers += begins_with(p, SL_RECORD_STATE); };
     set_silently(1, "load", "17");
@@ -87,15 +87,15 @@ TEST_F(SoftRate, AQuestionInAProvenMembersNameFromAnotherAddressGetsNoItem)
 }
 
 // The address may be somebody else's, and an item is longer than a question.
-TEST_F(SoftRate, AnUnprovenMemberGetsNoItemThatItAsksFor)
+TEST_F(SoftRate, AnUnvalidatedMemberGetsNoItemThatItAsksFor)
 {
-    form_proven(2);
+    form_validated(2);
     int answers = 0;
     cluster.tap = [&](const ClusterPacket &p) { answers += begins_with(p, SL_RECORD_STATE); };
     set_silently(1, "load", "17");
     sl_view *view = cluster.node(1).engine->view;
     const uint32_t slot = sl_view_find(view, id_of(2), nullptr);
-    view->proven[slot / 64] &= ~(1ull << slot % 64);
+    view->validated[slot / 64] &= ~(1ull << slot % 64);
     name(1, 2, note_of(1, "load"));
     cluster.run(2 * kMs);
     EXPECT_EQ(answers, 0);
@@ -104,7 +104,7 @@ TEST_F(SoftRate, AnUnprovenMemberGetsNoItemThatItAsksFor)
 TEST_F(SoftRate, AnswersThatAreOnTheirWayLeaveLessRoomForQuestions)
 {
     constexpr uint32_t kValueBytes = 900;
-    form_proven(2);
+    form_validated(2);
     set(1, "load", std::string(kValueBytes, 'v'));
     cluster.run(kS);
     uint32_t asked = 0;
@@ -124,7 +124,7 @@ TEST_F(SoftRate, AnswersThatAreOnTheirWayLeaveLessRoomForQuestions)
 
 TEST_F(SoftRate, AnAnswerIsAwaitedAcrossRoundsUntilItComesOrIsOverdue)
 {
-    form_proven(2);
+    form_validated(2);
     set_silently(1, "load", "17");
     set_silently(1, "late", "17");
     sl_questions *questions = &owned(2)->questions;
@@ -142,7 +142,7 @@ TEST_F(SoftRate, AnAnswerIsAwaitedAcrossRoundsUntilItComesOrIsOverdue)
 // The questions to the liar take all room, but only until they are overdue.
 TEST_F(SoftRate, AMemberThatKeepsNamingInventedItemsDelaysOthersByTwoRoundsAtMost)
 {
-    form_proven(3);
+    form_validated(3);
     fill(1);
     sl_engine *e = cluster.node(2).engine;
     e->config.byte_cap_joining = e->config.byte_cap;
@@ -165,7 +165,7 @@ TEST_F(SoftRate, AMemberThatKeepsNamingInventedItemsDelaysOthersByTwoRoundsAtMos
 
 TEST_F(SoftRate, AnItemThatIsNamedTwiceIsAskedForOnceUnlessItHasChanged)
 {
-    form_proven(3);
+    form_validated(3);
     int questions = 0;
     cluster.tap = [&](const ClusterPacket &p) {
         questions += begins_with(p, SL_RECORD_WANT_ITEMS);
@@ -181,7 +181,7 @@ TEST_F(SoftRate, AnItemThatIsNamedTwiceIsAskedForOnceUnlessItHasChanged)
 
 TEST_F(SoftRate, AMemberThatNamesManyItemsAndSendsNoneGetsFewRepetitions)
 {
-    form_proven(2);
+    form_validated(2);
     for (uint32_t first = 1; first < 512; first += SL_NOTES_MAX)
         name_invented(1, 2, first);
     cluster.run(10 * kMs);
@@ -196,7 +196,7 @@ TEST_F(SoftRate, AMemberThatNamesManyItemsAndSendsNoneGetsFewRepetitions)
 
 TEST_F(SoftRate, ASilentMemberTakesNoQuestionFromAnother)
 {
-    form_proven(3);
+    form_validated(3);
     name_invented(3, 2, 1);
     cluster.run(2 * kS);
     int of_owner = 0, of_silent = 0;
@@ -213,7 +213,7 @@ TEST_F(SoftRate, ASilentMemberTakesNoQuestionFromAnother)
 
 TEST_F(SoftRate, ASilentMemberCountsAsNoLossAndIsAskedAgainOnceItAnswers)
 {
-    form_proven(2);
+    form_validated(2);
     name_invented(1, 2, 1);
     cluster.run(2 * kS);
     const uint32_t unanswered = owned(2)->questions.unanswered;

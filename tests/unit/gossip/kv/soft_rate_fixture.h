@@ -80,7 +80,7 @@ class SoftRate : public SoftCluster
         ASSERT_TRUE(cluster.run_until([&] { return stores_are_equal(); }, 60 * kS));
         cluster.run(20 * kS);
     }
-    void form_proven(int count)
+    void form_validated(int count)
     {
         form(cluster, count);
         cluster.run(2 * (uint64_t)count * cluster.node(1).config.probe_period_ns);

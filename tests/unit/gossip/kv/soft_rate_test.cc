@@ -6,7 +6,7 @@ namespace
 {
 TEST_F(SoftRate, EveryChangeGoesToTheNextMember)
 {
-    form_proven(12);
+    form_validated(12);
     for (int owner = 1; owner <= 12; owner++) {
         const std::string value = "value of " + std::to_string(100 + owner);
         bool is_sent = false;
@@ -22,7 +22,7 @@ TEST_F(SoftRate, EveryChangeGoesToTheNextMember)
 
 TEST_F(SoftRate, InASmallClusterAChangeLeavesInOneRoundThatTheBudgetCounts)
 {
-    form_proven(12);
+    form_validated(12);
     uint32_t frames = 0, bytes = 0;
     cluster.tap = [&](const ClusterPacket &p) {
         frames += has_text(p, "load17");
@@ -38,7 +38,7 @@ TEST_F(SoftRate, InASmallClusterAChangeLeavesInOneRoundThatTheBudgetCounts)
 // A member that holds the version before might not see from a note that it lacks this one.
 TEST_F(SoftRate, AnOwnChangeThatFoundNoRoomIsStillSentWhole)
 {
-    form_proven(2);
+    form_validated(2);
     set_silently(1, "load", "17");
     sl_engine *e = cluster.node(1).engine;
     sl_owned *o = owned(1);
@@ -50,13 +50,13 @@ TEST_F(SoftRate, AnOwnChangeThatFoundNoRoomIsStillSentWhole)
     EXPECT_EQ(o->rumours.all[sl_slot_map_find(&o->rumours.map, place.slot)].sends, 0);
 }
 
-TEST_F(SoftRate, AnUnprovenNextMemberGetsAPingAndNoRound)
+TEST_F(SoftRate, AnUnvalidatedNextMemberGetsAPingAndNoRound)
 {
-    form_proven(12);
+    form_validated(12);
     const int next = next_of(1);
     sl_engine *e = cluster.node(1).engine;
     const uint32_t slot = sl_view_find(e->view, id_of(next), nullptr);
-    e->view->proven[slot / 64] &= ~(1ull << slot % 64);
+    e->view->validated[slot / 64] &= ~(1ull << slot % 64);
     int pings = 0, rounds = 0;
     cluster.tap = [&](const ClusterPacket &p) {
         pings += is_between(p, 1, next) && p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING;
@@ -69,12 +69,12 @@ TEST_F(SoftRate, AnUnprovenNextMemberGetsAPingAndNoRound)
     rounds = 0;
     set(1, "load", "2");
     cluster.run(200 * kMs);
-    EXPECT_GT(rounds, 0) << "its answer has proven it";
+    EXPECT_GT(rounds, 0) << "its answer has validated it";
 }
 
 TEST_F(SoftRate, ALastChangeThatOneSurvivorGotReachesAllOfThem)
 {
-    form_proven(8);
+    form_validated(8);
     set_silently(1, "load", "17");
     uint8_t record[SL_FRAME_BYTES];
     const uint32_t slot = owned(1)->owners[cluster.node(1).engine->self_slot].first - 1;
@@ -97,7 +97,7 @@ TEST_F(SoftRate, ALastChangeThatOneSurvivorGotReachesAllOfThem)
 
 TEST_F(SoftRate, AMemberThatLeavesSendsItsChangesWithoutAGap)
 {
-    form_proven(3);
+    form_validated(3);
     fill(2);
     set(1, "load", "1");
     cluster.run(kS);
@@ -119,7 +119,7 @@ TEST_F(SoftRate, AMemberThatLeavesSendsItsChangesWithoutAGap)
 
 TEST_F(SoftRate, AnOwnerThatWritesLittleDoesNotWaitForTheBacklogOfOthers)
 {
-    form_proven(3);
+    form_validated(3);
     fill(2);
     for (const char *value : {"1", "2", "3"}) {
         owned(1)->pace.backlog_bytes = 10 * cluster.node(1).config.byte_cap;
@@ -132,7 +132,7 @@ TEST_F(SoftRate, AnOwnerThatWritesLittleDoesNotWaitForTheBacklogOfOthers)
 
 TEST_F(SoftRate, NoGapIsMuchLongerThanTheWholeStoreTakes)
 {
-    form_proven(3);
+    form_validated(3);
     fill(2);
     sl_engine *e = cluster.node(1).engine;
     owned(1)->pace.backlog_bytes = 100 * e->config.byte_cap;
@@ -146,7 +146,7 @@ TEST_F(SoftRate, NoGapIsMuchLongerThanTheWholeStoreTakes)
 
 TEST_F(SoftRate, TheEstimateCountsHalfOfTheGap)
 {
-    form_proven(3);
+    form_validated(3);
     fill(2);
     auto estimate_beside = [&](uint64_t delay_us) {
         owned(1)->delays = {};
@@ -164,7 +164,7 @@ TEST_F(SoftRate, TheEstimateCountsHalfOfTheGap)
 
 TEST_F(SoftRate, TheLongestGapHasRoomForAnItemOfEachMember)
 {
-    form_proven(12);
+    form_validated(12);
     sl_engine *e = cluster.node(1).engine;
     auto gap_with = [&](uint32_t item_count) {
         sl_pace pace = {};
@@ -179,7 +179,7 @@ TEST_F(SoftRate, TheLongestGapHasRoomForAnItemOfEachMember)
 
 TEST_F(SoftRate, AYoungNodeExpectsTheCapToCarryAsMuchAsTheOthersDo)
 {
-    form_proven(3);
+    form_validated(3);
     sl_engine *e = cluster.node(1).engine;
     ASSERT_GT(sl_budget_cap(e), e->config.byte_cap);
     const double while_young = sl_budget_soft_carried(e);
@@ -189,7 +189,7 @@ TEST_F(SoftRate, AYoungNodeExpectsTheCapToCarryAsMuchAsTheOthersDo)
 
 TEST_F(SoftRate, AFloodOfOthersChangesDisplacesNoOwnOneThatWaits)
 {
-    form_proven(2);
+    form_validated(2);
     sl_rumours *rumours = &owned(1)->rumours;
     const uint32_t room = rumours->map.capacity, own = 3 * room;
     auto add = [&](uint32_t item, sl_class traffic, uint32_t sends) {
@@ -205,7 +205,7 @@ TEST_F(SoftRate, AFloodOfOthersChangesDisplacesNoOwnOneThatWaits)
 
 TEST_F(SoftRate, OwnChangesThatFillTheRumoursKeepNoNewsFromBeingPassedOn)
 {
-    form_proven(2);
+    form_validated(2);
     sl_rumours *rumours = &owned(1)->rumours;
     const uint32_t room = rumours->map.capacity;
     auto add = [&](uint32_t item, sl_class traffic, uint32_t sends) {

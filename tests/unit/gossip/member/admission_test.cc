@@ -10,7 +10,7 @@ namespace
 {
 
 constexpr uint32_t kMembers = 64;
-constexpr uint32_t kShare = kMembers * SL_STRANGERS_SHARE / 8;
+constexpr uint32_t kShare = kMembers * SL_UNVALIDATED_SHARE / 8;
 constexpr uint32_t kMemberShare = kMembers * SL_SECONDHAND_SHARE / 8;
 
 class Admission : public ::testing::Test
@@ -127,7 +127,7 @@ TEST_F(Admission, AMemberThatAnsweredMayTellOfMoreButNotOfAll)
     ASSERT_TRUE(cluster.run_until(
         [&] {
             const sl_view *view = sl_engine_view(node->engine);
-            return sl_view_is_proven(view, sl_view_find(view, node->id_of("stranger"), nullptr));
+            return sl_view_is_validated(view, sl_view_find(view, node->id_of("stranger"), nullptr));
         },
         2 * kS));
     report(stranger, 0, 200);

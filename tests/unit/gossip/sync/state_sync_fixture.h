@@ -103,7 +103,7 @@ class StateSync : public testing::Test
             held_by[e] = items.back().get();
             e->stores[SL_STORE_SOFT] = e->fast.stores[SL_STORE_SOFT] = &items.back()->store;
         }
-        cluster.run(5 * kS); // all are proven to each other
+        cluster.run(5 * kS); // all are validated to each other
         cluster.tap = [this](const ClusterPacket &p) {
             if (!sl_frame_is_state(p.bytes[SL_HEADER_TYPE_AT]))
                 return;

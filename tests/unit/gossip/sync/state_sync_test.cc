@@ -93,13 +93,13 @@ TEST_F(StateSync, NothingIsAskedAboveHalfOfTheByteCap)
     EXPECT_EQ(hash(1), hash(2)) << "later";
 }
 
-TEST_F(StateSync, AMemberThatIsNotProvenIsProbedAndThenAnswered)
+TEST_F(StateSync, AMemberThatIsNotValidatedIsProbedAndThenAnswered)
 {
     start(2, 4000);
     add(2, 7);
     sl_view *view = engine(2)->view;
     uint32_t slot = sl_view_find(view, sl_engine_self_id(engine(1)), nullptr);
-    view->proven[slot / 64] &= ~(1ull << slot % 64);
+    view->validated[slot / 64] &= ~(1ull << slot % 64);
     sl_sync_state_start(engine(1), SL_STORE_SOFT);
     cluster.node(1).step(nullptr);
     cluster.run(5 * kS);

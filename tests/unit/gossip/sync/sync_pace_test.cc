@@ -165,7 +165,7 @@ TEST(SyncPace, QuestionsIntoSilenceAreNoLongerThanAnyClaimNeeds)
     EXPECT_EQ(walk.asked_bytes.back(), (uint32_t)SL_FRAME_BYTES_MIN);
 }
 
-TEST(SyncPace, JoinerPadsItsQuestionsBecauseThoseItAsksHaveNotProvenIt)
+TEST(SyncPace, JoinerPadsItsQuestionsBecauseThoseItAsksHaveNotValidatedIt)
 {
     Walk walk(4000);
     walk.begin(true);

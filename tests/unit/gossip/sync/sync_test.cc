@@ -118,8 +118,8 @@ TEST(Sync, ASuspectIsPassedOnOnlyByANodeThatItHasAnswered)
             m.gossip(holder, {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "x")});
             ASSERT_EQ(holder.status_of("m"), SL_SUSPECT);
             if (has_answered)
-                sl_view_prove(holder.engine->view,
-                              sl_view_find(holder.engine->view, m.id_of("m"), nullptr));
+                sl_view_validate(holder.engine->view,
+                                 sl_view_find(holder.engine->view, m.id_of("m"), nullptr));
             sl_sync_start(pair.cluster.node(1).engine, &pair.cluster.node(2).endpoint, SL_SLOT_NONE,
                           false);
             pair.cluster.node(1).step(nullptr);

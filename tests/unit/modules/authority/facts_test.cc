@@ -103,11 +103,11 @@ TEST_F(Facts, OfOthersAreRefusedWhoeverBringsThem)
     const std::vector<Bytes> bad = {record_of(f, key_of(7)), record_of(f, authority, "other"),
                                     changed, unsigned_one, claimed};
     for (size_t i = 0; i < bad.size(); i++) {
-        uint64_t before = drops(2, SL_DROP_UNPROVEN_CLAIM);
+        uint64_t before = drops(2, SL_DROP_CLAIM_UNSIGNED);
         say(1, 2, {bad[i]});
         cluster.run(kS);
         EXPECT_EQ(status(2).facts, 0u) << i;
-        EXPECT_EQ(drops(2, SL_DROP_UNPROVEN_CLAIM), before + 1) << i;
+        EXPECT_EQ(drops(2, SL_DROP_CLAIM_UNSIGNED), before + 1) << i;
     }
     say(1, 2, {record_of(f, authority)}); // a member may pass on what the authority signed
     cluster.run(kS);

@@ -36,7 +36,7 @@ static bool listen_for(int listener, bool is_v6, const uint8_t *ip)
     return setsockopt(listener, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) == 0;
 }
 
-int sl_mover_strangers_open(struct sl_mover_process *p)
+int sl_mover_conflicts_open(struct sl_mover_process *p)
 {
     const int least_bytes = 0;
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
@@ -104,7 +104,7 @@ static void ask(struct sl_mover_process *p, const struct sl_mover_group *g)
     }
 }
 
-void sl_mover_strangers_turn(struct sl_mover_process *p)
+void sl_mover_conflicts_turn(struct sl_mover_process *p)
 {
     const uint32_t count = p->options->ownership.group_count;
     const struct sl_mover_group *g = &p->groups[p->search.group];
@@ -117,7 +117,7 @@ void sl_mover_strangers_turn(struct sl_mover_process *p)
             mac = take_answers(p, false, g->links[0]->is.index);
         if (has_stayed && g->options->v6.set && mac == 0)
             mac = take_answers(p, true, g->links[0]->is.index);
-        __atomic_store_n(&p->node.board->strangers[p->search.group], mac, __ATOMIC_RELAXED);
+        __atomic_store_n(&p->node.board->conflicts[p->search.group], mac, __ATOMIC_RELAXED);
         p->search.group = (p->search.group + 1) % count;
         p->search.due_ns = p->now_ns + SL_MOVER_SEARCH_NS / count;
         ask(p, &p->groups[p->search.group]);

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A member is proven once it has answered this node from its address.
+// A member is validated once it has answered this node from its address.
 #include "tests/unit/puppet.h"
 
 namespace
 {
 
-class Proof : public ::testing::Test
+class Validation : public ::testing::Test
 {
   protected:
-    Proof() : node(cluster.start(1, {})), puppet(cluster, 9, "puppet")
+    Validation() : node(cluster.start(1, {})), puppet(cluster, 9, "puppet")
     {
     }
 
-    bool is_proven(const std::string &name = "puppet")
+    bool is_validated(const std::string &name = "puppet")
     {
         const sl_view *view = sl_engine_view(node.engine);
         uint32_t slot = sl_view_find(view, node.id_of(name), nullptr);
-        return slot != SL_SLOT_NONE && sl_view_is_proven(view, slot);
+        return slot != SL_SLOT_NONE && sl_view_is_validated(view, slot);
     }
 
     uint64_t unasked() const
@@ -29,32 +29,32 @@ class Proof : public ::testing::Test
     Puppet puppet;
 };
 
-TEST_F(Proof, SecondHandReportsAreNone)
+TEST_F(Validation, SecondHandReportsAreNone)
 {
     puppet.introduce(node);
     cluster.run(2 * kS);
     EXPECT_NE(node.word_of("puppet"), 0u);
-    EXPECT_FALSE(is_proven());
+    EXPECT_FALSE(is_validated());
 }
 
-TEST_F(Proof, AnAnsweredProbeIsOneUntilTheAddressMoves)
+TEST_F(Validation, AnAnsweredProbeIsOneUntilTheAddressMoves)
 {
     puppet.answers = true;
     puppet.introduce(node);
-    ASSERT_TRUE(cluster.run_until([&] { return is_proven(); }, 2 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return is_validated(); }, 2 * kS));
     puppet.gossip(node, {puppet.alive("puppet", puppet.word + 4, 9, "north")});
-    EXPECT_TRUE(is_proven()) << "another zone at the same address";
+    EXPECT_TRUE(is_validated()) << "another zone at the same address";
     puppet.gossip(node, {puppet.alive("puppet", puppet.word + 8, 8)});
-    EXPECT_FALSE(is_proven());
+    EXPECT_FALSE(is_validated());
 }
 
-TEST_F(Proof, AnAnswerThatNobodyAskedForIsNone)
+TEST_F(Validation, AnAnswerThatNobodyAskedForIsNone)
 {
     puppet.introduce(node);
     for (uint32_t i = 0; i < 100; i++)
         puppet.probe_frame(node, SL_FRAME_ACK, i,
                            {puppet.id_of("puppet"), node.id_of("n1"), puppet.word});
-    EXPECT_FALSE(is_proven());
+    EXPECT_FALSE(is_validated());
     EXPECT_EQ(unasked(), 100u);
     puppet.probe_frame(node, SL_FRAME_NACK, 1, {puppet.id_of("puppet"), node.id_of("n1"), 0});
     EXPECT_EQ(unasked(), 101u);
@@ -62,7 +62,7 @@ TEST_F(Proof, AnAnswerThatNobodyAskedForIsNone)
 
 // Frames whose answer would be more than an ACK: a PING that accuses the node, and one from a dead
 // member.
-TEST_F(Proof, AnAddressThatIsNotProvenIsSentNoMoreThanItSends)
+TEST_F(Validation, AnAddressThatIsNotValidatedIsSentNoMoreThanItSends)
 {
     puppet.introduce(node);
     puppet.gossip(node,
