@@ -74,7 +74,7 @@ struct sl_options_family {
 
 /* [port.b] as written. sl_options_of_second() puts each field where that of [port] is. */
 struct sl_options_second {
-    struct sl_port_spec port; /* its text is empty if there is no second plane */
+    struct sl_port_spec port; /* its text is empty if there is no plane b */
     struct sl_options_family v4, v6;
     struct sl_endpoint advertise_v4, advertise_v6;
     uint32_t mtu, vlan;
@@ -188,7 +188,7 @@ static inline bool sl_options_has_planes(const struct sl_options *options)
 }
 
 /* Copies checked options that have two planes, with [port.b] in the place of [port], so that all
- * that works on a port works on either. config.v4 and config.v6 of the copy are the second plane's,
+ * that works on a port works on either. config.v4 and config.v6 of the copy are plane b's,
  * and config.second is what the node claims there. */
 void sl_options_of_second(const struct sl_options *options, struct sl_options *second);
 
@@ -212,7 +212,7 @@ int sl_options_load(struct sl_options *options, int argc, char *const argv[], FI
    endpoints), and checks the whole. Returns 0, or -EINVAL and one line in `why`. */
 int sl_options_check(struct sl_options *options, char *why, size_t why_bytes);
 
-/* The name of `section` in the file: "port" is "port.b" in the options of the second plane. */
+/* The name of `section` in the file: "port" is "port.b" in the options of plane b. */
 const char *sl_options_section(const struct sl_options *options, const char *section);
 
 /* "FILE:LINE" or "--section.key": where a key got its value; for a default, the file or, without

@@ -177,7 +177,7 @@ static int check_one(const struct sl_option_check *c)
     return error ? error : check_port(c);
 }
 
-/* ---- the second plane ---- */
+/* ---- plane b ---- */
 
 static void copy_second(const struct sl_options *o, struct sl_options *out)
 {

@@ -194,7 +194,7 @@ static void daemon_loop(struct sl_daemon *d)
                       d->options->port.text,
                       d->platforms[0].port.is_lost ? "not open yet" : d->platforms[0].port.driver);
     if (d->plane_count > 1)
-        SL_LOG(SL_LOG_NOTICE, "its second plane is on %s, at %s", d->planes[1]->port.text,
+        SL_LOG(SL_LOG_NOTICE, "plane b is on %s, at %s", d->planes[1]->port.text,
                d->planes[1]->lacks_address ? "no address yet"
                                            : sl_endpoint_text(&d->options->config.second).text);
     sl_key_keeper_announce(&d->keys);

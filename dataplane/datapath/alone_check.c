@@ -10,7 +10,7 @@ static bool choose_members(struct sl_alone_check *c)
     struct sl_endpoint picked[SL_ALONE_MEMBERS_MAX];
     uint32_t count = sl_engine_pick_members(c->engine, c->plane, picked, SL_ALONE_MEMBERS_MAX);
     c->member_count = 0;
-    /* The second plane shows nothing about a member that is not in it. */
+    /* Plane b shows nothing about a member that is not in it. */
     for (uint32_t i = 0; i < count; i++) {
         if (c->plane != 0 && !sl_endpoint_is_set(&picked[i]))
             return false;

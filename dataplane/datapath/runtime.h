@@ -67,7 +67,7 @@ struct sl_runtime {
     struct sl_reclaim reclaim;
     struct sl_broadcast *feed;
     void *arena;
-    struct sl_neighbours *neighbours; /* of the first plane */
+    struct sl_neighbours *neighbours; /* of plane a */
     struct sl_engine_host host;       /* host.ports has each plane's parts */
     struct sl_engine_loop loop;       /* loop.engine: the engine */
     struct sl_bfd_speaker bfd;        /* loop.bfd: NULL if there is no BFD */

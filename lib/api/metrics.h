@@ -45,12 +45,10 @@
     X(detours, "path.detours", GAUGE, "", "live members that only helpers reach")                  \
     X(pmtu_bytes, "pmtu_bytes", GAUGE, "bytes", "longest frame that reaches all zones")            \
     X(pmtu_black_holes, "pmtu_black_holes", COUNTER, "", "times that a path lost long frames")     \
-    X(plane_a_down, "planes.first_down", GAUGE, "", "1 if the first of two planes is down")        \
-    X(plane_b_down, "planes.second_down", GAUGE, "", "1 if the second plane is down")              \
-    X(paths_a_down, "planes.first_paths_down", GAUGE, "",                                          \
-      "members found silent in the first of two planes")                                           \
-    X(paths_b_down, "planes.second_paths_down", GAUGE, "",                                         \
-      "members found silent in the second plane")                                                  \
+    X(plane_a_down, "planes.a_down", GAUGE, "", "1 if plane a is down")                            \
+    X(plane_b_down, "planes.b_down", GAUGE, "", "1 if plane b is down")                            \
+    X(paths_a_down, "planes.a_paths_down", GAUGE, "", "members found silent in plane a")           \
+    X(paths_b_down, "planes.b_paths_down", GAUGE, "", "members found silent in plane b")           \
     X(path_tests, "planes.tests", COUNTER, "", "PINGs that tested one of a member's two paths")    \
     X(gossip_rounds, "gossip_rounds", COUNTER, "", "gossip rounds that this node sent")            \
     X(rumours_sent, "rumours_sent", COUNTER, "", "rumours sent in gossip rounds and PINGs")        \

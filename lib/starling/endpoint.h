@@ -9,10 +9,10 @@
 struct sl_endpoint {
     uint8_t ip[16]; /* network byte order; IPv4 in its mapped form */
     uint16_t port;  /* host byte order; 0 = no endpoint */
-    uint16_t plane; /* the network that the address is in: 0, or 1 for a node's second one */
+    uint16_t plane; /* the network that the address is in: 0 for plane a, 1 for plane b */
 };
 
-#define SL_PLANES 2 /* networks that a node can be in; people call them a and b */
+#define SL_PLANES 2 /* networks that a node can be in: a and b */
 
 static const uint8_t SL_V4_PREFIX[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 

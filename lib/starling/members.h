@@ -19,7 +19,7 @@ extern "C" {
 struct sl_member {
     uint64_t id;
     uint64_t word;             /* status and incarnation, see word.h; a greater one is newer */
-    struct sl_endpoint v4, v6; /* port 0: none. `second`, while it has no address in plane 0 */
+    struct sl_endpoint v4, v6; /* port 0: none. `second`, while it has no address in plane a */
     char name[SL_NAME_BYTES_MAX + 1];
     char zone[SL_ZONE_BYTES_MAX + 1];
     bool is_up;     /* sl_node_is_up() */

@@ -78,9 +78,9 @@ struct sl_packed_identity {
 /* Whether a valid identity has a field of this type. */
 bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type);
 
-/* The endpoint in the second plane, from whole fields. Port 0: there is none, or no unicast one. */
+/* The endpoint in plane b, from whole fields. Port 0: there is none, or no unicast one. */
 struct sl_endpoint sl_fields_second(const char *fields, uint32_t fields_bytes);
-/* Writes the field of an endpoint in the second plane, unless its port is 0. Returns its bytes. */
+/* Writes the field of an endpoint in plane b, unless its port is 0. Returns its bytes. */
 uint8_t sl_fields_write_second(char out[SL_FIELDS_BYTES_MAX], const struct sl_endpoint *second);
 
 /* The key note of a valid identity. Its count is 0 if there is none. */

@@ -30,7 +30,7 @@ lab_plain_interface() {
 }
 
 # lab_mac SIDE NODE: 0 is the node's own end, 1 the bridge's; 3 and 4 are like 0 and 1 in
-# the second plane.
+# plane b.
 lab_mac() { printf '02:53:4c:%02x:%02x:%02x' "$1" $(($2 / 256)) $(($2 % 256)); }
 
 lab_add_node() {

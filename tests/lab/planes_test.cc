@@ -106,7 +106,7 @@ TEST_F(Planes, AnInterfaceWithOnlyIpv6NeedsNoSeedThereAndBorrowsNoAddress)
                "; ip netns exec \"${LAB}1\" sysctl -qw net.ipv6.conf.eth1.disable_ipv6=0"
                "; ip -n \"${LAB}1\" address add fd00:b::1/64 dev eth1 nodad");
     n1.start({"--join.seeds=10.77.0.1"});
-    EXPECT_TRUE(n1.logs("its second plane is on udp:eth1, at [fd00:b::1]:7947"));
+    EXPECT_TRUE(n1.logs("plane b is on udp:eth1, at [fd00:b::1]:7947"));
 }
 
 TEST_F(Planes, NoPathIsUpBetweenTwoNodesThatHaveLostDifferentPlanes)

@@ -14,7 +14,7 @@ struct sl_endpoint sim_endpoint_of(uint32_t node, uint8_t moves)
     return sl_endpoint_v4(v4, SL_UDP_PORT);
 }
 
-#define SECOND_NETWORK 172 /* first byte of addresses in the second plane */
+#define SECOND_NETWORK 172 /* first byte of addresses in plane b */
 
 struct sl_endpoint sim_second_endpoint_of(uint32_t node, uint8_t moves)
 {

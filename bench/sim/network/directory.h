@@ -44,7 +44,7 @@ const struct sl_cold *sim_directory_cold(void *directory, uint64_t id); /* a sl_
 
 /* Returns a node's address after `moves` moves. */
 struct sl_endpoint sim_endpoint_of(uint32_t node, uint8_t moves);
-/* Returns its address in the second plane. */
+/* Returns its address in plane b. */
 struct sl_endpoint sim_second_endpoint_of(uint32_t node, uint8_t moves);
 /* SIM_NODE_NONE if no node can have the address; *moves: after how many moves the node has it. */
 uint32_t sim_node_at(const struct sl_endpoint *endpoint, uint8_t *moves);

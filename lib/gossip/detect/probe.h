@@ -58,7 +58,7 @@ struct sl_probe {
     uint32_t helper_count;
     uint16_t near_helpers;               /* one bit per helper: it is in this node's own zone */
     uint16_t receipts;                   /* one bit per helper: it has sent a NACK */
-    uint16_t second_helpers;             /* one bit per helper: it was asked in the second plane */
+    uint16_t second_helpers;             /* one bit per helper: it was asked in plane b */
     uint64_t helper_ids[SL_HELPERS_MAX]; /* helpers of all rounds; only these may relay an ACK */
 };
 

@@ -257,7 +257,7 @@ TEST_F(Cli, HostileNamesNeitherCommandTheTerminalNorBreakJson)
               "a\033[2Jb\xef\xbf\xbd\\");
 }
 
-// C1 controls, changes of direction, what has no width, beyond the first plane.
+// C1 controls, changes of direction, what has no width, beyond plane a.
 TEST_F(Cli, TheShortestCharactersOfEachLengthAreShownAsTheyAre)
 {
     // U+00A1, U+0800 and U+10000: the first visible characters of two, three and four bytes.

@@ -230,7 +230,7 @@ TEST_F(Planes, ANewAddressInOnePlaneLeavesTheProofInTheOther)
     EXPECT_EQ(Path(1, 2, 1), SL_PATH_UNKNOWN);
 }
 
-// The liar answers each PING of the first plane in the name of its second address, too, and sooner.
+// The liar answers each PING of plane a in the name of its second address, too, and sooner.
 TEST_F(Planes, AnAddressThatAMemberOnlyClaimsGetsOneBarePingASecondAtMost)
 {
     liar = 3;
