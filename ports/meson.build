@@ -86,7 +86,7 @@ net_sources = files(
   'net/neighbour_table.c',
   'net/net.c',
   'net/next_hop.c',
-  'net/usual_headers.c',
+  'net/predicted_headers.c',
   'modules/bfd/bfd.c',
   'modules/lease/served.c',
 )

@@ -143,7 +143,7 @@ static void sum_up(const struct bench_node *node, struct part *parts, struct ben
 static void finish(const struct bench_node *node, const struct part *parts, uint64_t drops_before,
                    struct bench_closed *out)
 {
-    uint64_t records = 0, bytes = 0, filled = 0, pings = 0, usual = 0;
+    uint64_t records = 0, bytes = 0, filled = 0, pings = 0, predicted = 0;
     out->drops = bench_node_drops(node) - drops_before;
     for (unsigned w = 0; w < node->load.workers; w++) {
         out->drops += parts[w].lost + node->workers[w].drops;
@@ -154,9 +154,9 @@ static void finish(const struct bench_node *node, const struct part *parts, uint
         bytes += node->workers[w].bytes_filled;
         filled += node->workers[w].frames_filled;
         pings += node->runtime.workers[w]->counters.pings_answered;
-        usual += node->runtime.workers[w]->counters.pings_fastpath;
+        predicted += node->runtime.workers[w]->counters.pings_fastpath;
     }
-    out->usual = pings == 0 ? 0 : (double)usual / (double)pings;
+    out->predicted = pings == 0 ? 0 : (double)predicted / (double)pings;
     out->bytes_per_frame = filled == 0 ? 0 : (double)bytes / (double)filled;
     out->records_per_frame = filled == 0 ? 0 : (double)records / (double)filled;
 }

@@ -43,7 +43,7 @@ struct bench_closed {
     uint64_t drops;                  /* frames that node or floor did not handle */
     uint64_t reasons[SL_DROP_COUNT]; /* the node's drops */
     uint64_t frames;                 /* frames that node and floor handled */
-    double usual; /* share of the PINGs that the fast path answered; 0: no PINGs */
+    double predicted; /* share of the PINGs that the fast path answered; 0: no PINGs */
 };
 
 /* Worker 0 is the calling thread, which must be the main lcore, registered with RCU and online.

@@ -183,7 +183,7 @@ static const struct sl_option core[] = {
         "see LOG in starlingd(8)."),
 
     SL_OPTION(
-        "security", "signed_claims", CHOICE, origin_policy, 0, 0, "no|yes|change", "no", NULL,
+        "security", "signed_claims", CHOICE, sign_policy, 0, 0, "no|yes|change", "no", NULL,
         "yes: members sign their claims about themselves, and refuse claims that others make in a "
         "member's name. All members need the same setting. change: takes a running cluster from no "
         "to yes, node by node; see CHANGE TO SIGNED CLAIMS in starlingd(8)."),

@@ -40,10 +40,10 @@ enum sl_security {
     SL_SECURITY_OFF, /* frames are in the clear */
 };
 
-enum sl_origin_policy {
-    SL_ORIGIN_POLICY_OFF,
-    SL_ORIGIN_POLICY_OWNER,  /* members sign their claims */
-    SL_ORIGIN_POLICY_CHANGE, /* changes from off to signed, node by node */
+enum sl_sign_policy {
+    SL_SIGN_POLICY_OFF,
+    SL_SIGN_POLICY_ON,     /* members sign their claims */
+    SL_SIGN_POLICY_CHANGE, /* changes from off to signed, node by node */
 };
 
 enum sl_hook_events {
@@ -140,7 +140,7 @@ struct sl_options {
     uint32_t seed_count;
     char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1]; /* each has passed sl_seed_parse() */
     uint32_t security;                               /* enum sl_security */
-    uint64_t change_for_ns; /* SL_ORIGIN_POLICY_CHANGE: how long unsigned claims are accepted */
+    uint64_t change_for_ns; /* SL_SIGN_POLICY_CHANGE: how long unsigned claims are accepted */
     char key_file[256];     /* an absolute path */
     char user[64];
     char control_socket[108];
@@ -154,13 +154,13 @@ struct sl_options {
     uint32_t workers;   /* 0 = one core for engine and packets */
     uint32_t cpu_count; /* 0 = not set; else one for the engine and one per worker */
     uint16_t cpus[SL_WORKERS_MAX + 1];
-    uint32_t idle;              /* enum sl_idle */
-    struct sl_near_config near; /* config points to it if there are fast neighbours */
-    uint32_t log_level;         /* enum sl_log_level */
-    uint32_t log_form;          /* enum sl_log_form */
-    uint32_t telemetry;         /* 0 or 1 */
-    uint32_t sandbox;           /* 0 or 1 */
-    uint32_t origin_policy;     /* enum sl_origin_policy */
+    uint32_t idle;                        /* enum sl_idle */
+    struct sl_fastprobe_config fastprobe; /* config points to it if there are fast neighbours */
+    uint32_t log_level;                   /* enum sl_log_level */
+    uint32_t log_form;                    /* enum sl_log_form */
+    uint32_t telemetry;                   /* 0 or 1 */
+    uint32_t sandbox;                     /* 0 or 1 */
+    uint32_t sign_policy;                 /* enum sl_sign_policy */
     char node_key[256], authority[256], certificate[256]; /* paths */
     struct sl_authority_store store; /* the strings of [authority]; the daemon sets the rest */
     char facts_file[256];            /* empty: none */

@@ -35,7 +35,7 @@ static int daemon_credentials(struct sl_daemon *d)
     struct sl_options *o = d->options;
     const struct sl_credential_names paths = {o->node_key, o->authority, o->certificate};
     char why[SL_CREDENTIAL_WHY];
-    if (o->origin_policy == SL_ORIGIN_POLICY_OFF)
+    if (o->sign_policy == SL_SIGN_POLICY_OFF)
         return 0;
     int error = sl_node_credentials_load(&paths, &o->config, sl_daemon_realtime_ns() / 1000000000u,
                                          &d->credentials, why, sizeof(why));
@@ -43,7 +43,7 @@ static int daemon_credentials(struct sl_daemon *d)
         SL_LOG(SL_LOG_ERROR, "%s", why);
     else
         o->config.credentials = &d->credentials.known;
-    if (o->origin_policy == SL_ORIGIN_POLICY_CHANGE)
+    if (o->sign_policy == SL_SIGN_POLICY_CHANGE)
         o->config.unsigned_for_ns = o->change_for_ns;
     return error;
 }

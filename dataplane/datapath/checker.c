@@ -44,7 +44,7 @@ static int check_all(void *argument)
         urcu_qsbr_quiescent_state();
         if (input == NULL)
             continue;
-        sl_origin_check_input(&c->check, sl_time_ns(CLOCK_REALTIME) / 1000, input);
+        sl_sign_check_input(&c->check, sl_time_ns(CLOCK_REALTIME) / 1000, input);
         urcu_qsbr_quiescent_state();
         give_back(c, input);
     }

@@ -20,7 +20,7 @@ __BEGIN_DECLS
 #define SL_CHECKER_SLEEP_NS 1000000 /* between two polls while the queue is empty */
 
 struct sl_checker {
-    struct sl_origin_check check;
+    struct sl_sign_check check;
     struct sl_pairing pairing;
     struct sl_handoff *handoff;
     struct sl_guard *guard; /* NULL: a failed assertion ends the process */

@@ -12,10 +12,10 @@
 #include "dataplane/datapath/transmitter.h"
 #include "lib/api/fast.h"
 #include "lib/fastpath/act.h"
-#include "lib/fastpath/usual_ping.h"
+#include "lib/fastpath/predicted_ping.h"
 #include "lib/store/view/published.h"
 #include "ports/net/neighbour.h"
-#include "ports/net/usual_headers.h"
+#include "ports/net/predicted_headers.h"
 
 __BEGIN_DECLS
 
@@ -30,10 +30,10 @@ struct sl_receiver {
     struct sl_input *spare; /* never NULL while the thread runs */
     uint16_t ethdev_id;
     uint16_t queue;
-    struct sl_usual usual;
-    struct sl_net_usual net_usual;
+    struct sl_predicted predicted;
+    struct sl_net_predicted net_predicted;
     uint32_t answered;    /* frames answered since the worker last recorded their latency */
-    bool was_usual;       /* the last burst had usual packets */
+    bool was_predicted;   /* the last burst had predicted packets */
     uint16_t freed_count; /* finished packets of this burst */
     struct rte_mbuf *freed[SL_BURST];
 };
@@ -76,9 +76,9 @@ unsigned sl_receiver_poll(struct sl_receiver *r, uint64_t now_ns);
 void sl_receiver_take(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
                       uint64_t now_ns);
 
-/* Answers the usual PINGs of a burst. Moves the other packets to the front, and
+/* Answers the predicted PINGs of a burst. Moves the other packets to the front, and
  * returns how many there are. */
-unsigned sl_receiver_usual(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
-                           uint64_t now_ns);
+unsigned sl_receiver_predicted(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
+                               uint64_t now_ns);
 
 __END_DECLS

@@ -307,7 +307,7 @@ static void runtime_watch(struct sl_runtime *r, const struct sl_runtime_config *
 
 static void runtime_checker(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
-    struct sl_origin_check *check = &r->checker.check;
+    struct sl_sign_check *check = &r->checker.check;
     check->cluster = sl_cluster_from_name(c->config->cluster_name);
     check->view = sl_engine_view(r->loop.engine);
     check->credentials = c->config->credentials;
@@ -439,7 +439,7 @@ int sl_runtime_open(struct sl_runtime *r, const struct sl_runtime_config *c)
 
 int sl_runtime_start_checker(struct sl_runtime *r)
 {
-    const struct sl_origin_check *check = &r->checker.check;
+    const struct sl_sign_check *check = &r->checker.check;
     bool has_work = check->credentials != NULL || check->authority != NULL;
     return has_work ? sl_checker_start(&r->checker) : 0;
 }

@@ -13,7 +13,7 @@
 uint64_t sl_self_watch_interval_ns(const struct sl_config *config)
 {
     /* A fast neighbour times out after a few times LOOK_NS_MIN. */
-    if (config->near != NULL)
+    if (config->fastprobe != NULL)
         return LOOK_NS_MIN;
     return config->probe_try_interval_ns > LOOK_NS_MIN ? config->probe_try_interval_ns
                                                        : LOOK_NS_MIN;

@@ -121,14 +121,14 @@ static int ask_for_neighbours(struct sl_doctor *d, struct sl_cli *cli)
 {
     json_auto_t *list = NULL;
     const int code = sl_cli_try(cli, "neighbours", NULL, &list);
-    for (size_t i = 0; i < json_array_size(list) && i < SL_NEAR_MAX; i++) {
+    for (size_t i = 0; i < json_array_size(list) && i < SL_FASTPROBE_MAX; i++) {
         const json_t *json = json_array_get(list, i);
         struct sl_node_neighbour *n = &d->neighbours.all[d->neighbours.count++];
         SL_JSON_COPY(n->name, json, "name");
-        n->figures = (struct sl_near_figures){
-            .state = sl_json_is(json, "state", "down")       ? SL_NEAR_DOWN
-                     : sl_json_is(json, "state", "degraded") ? SL_NEAR_DEGRADED
-                                                             : SL_NEAR_UP,
+        n->figures = (struct sl_fastprobe_figures){
+            .state = sl_json_is(json, "state", "down")       ? SL_FASTPROBE_DOWN
+                     : sl_json_is(json, "state", "degraded") ? SL_FASTPROBE_DEGRADED
+                                                             : SL_FASTPROBE_UP,
             .round_trip_ns = sl_json_number(json, "round_trip_ns"),
             .usual_ns = sl_json_number(json, "usual_round_trip_ns"),
             .lost_ppm = sl_json_number(json, "lost_ppm"),

@@ -48,7 +48,7 @@ struct sl_doctor {
     struct sl_doctor_member sample[SL_SAMPLE_MAX]; /* other live members with two planes */
     struct {
         uint32_t count;
-        struct sl_node_neighbour all[SL_NEAR_MAX];
+        struct sl_node_neighbour all[SL_FASTPROBE_MAX];
     } neighbours;
     struct json_t *verdict;    /* its answer to `problems` */
     uint64_t received, missed; /* frames since its start, and packets that its port lost */

@@ -632,8 +632,8 @@ static int build_without_signals(struct attachment *a)
 
 static int configure(struct sl_dpdk *d, struct attachment *a)
 {
-    d->node.near.lanes = a->options.workers;
-    int rc = sl_node_configure(a->options.node, &a->node, &d->config, &d->node.near, a->why);
+    d->node.fastprobe.lanes = a->options.workers;
+    int rc = sl_node_configure(a->options.node, &a->node, &d->config, &d->node.fastprobe, a->why);
     a->node.allocate = NULL;
     a->node.release = NULL;
     d->has_rcu = a->options.has_rcu;

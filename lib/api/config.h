@@ -10,7 +10,7 @@
 #include "lib/api/setup_note.h"
 #include "lib/starling/endpoint.h"
 
-struct sl_near_config;      /* fast_neighbours.h */
+struct sl_fastprobe_config; /* fast_neighbours.h */
 struct sl_ownership_config; /* ownership.h */
 
 /* What a gossip round does (Demers et al. 1987, section 1.4). */
@@ -98,7 +98,7 @@ struct sl_config {
                                   longest partition tolerated, plus a margin */
 
     /* Fast neighbours (fast_neighbours.h). Constant, and outlives the engine; NULL: none. */
-    const struct sl_near_config *near;
+    const struct sl_fastprobe_config *fastprobe;
 
     /* Groups and witnesses (ownership.h). Constant, and outlives the engine; NULL: none. */
     const struct sl_ownership_config *ownership;

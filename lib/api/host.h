@@ -40,7 +40,7 @@ struct sl_host {
 
     /* Only with credentials (config.h); else both may be NULL. */
     /* Takes a copy of an input whose claims are to be checked. Afterwards, in any thread, the host
-     * calls sl_origin_check_input(), and then steps the engine with the checked input. It may drop
+     * calls sl_sign_check_input(), and then steps the engine with the checked input. It may drop
      * inputs, and counts that. */
     void (*check)(void *context, const struct sl_input *input);
     /* Signs with this node's private key. A step asks for few signatures, so they may be made at

@@ -73,15 +73,16 @@
     X(facts_freshness, "facts.freshness", GAUGE, "",                                               \
       "age of hard facts: 0 fresh, 1 degraded, 2 stale")                                           \
     X(facts_stale_s, "facts.stale_seconds", COUNTER, "", "seconds in which hard facts were stale") \
-    X(near_up, "neighbours.up", GAUGE, "", "fast neighbours that answer, on a good path")          \
-    X(near_degraded, "neighbours.degraded", GAUGE, "",                                             \
+    X(fastprobe_up, "neighbours.up", GAUGE, "", "fast neighbours that answer, on a good path")     \
+    X(fastprobe_degraded, "neighbours.degraded", GAUGE, "",                                        \
       "fast neighbours that answer, on a lossy or slow path")                                      \
-    X(near_down, "neighbours.down", GAUGE, "", "fast neighbours that do not answer")               \
-    X(near_left_out, "neighbours.left_out", GAUGE, "",                                             \
+    X(fastprobe_down, "neighbours.down", GAUGE, "", "fast neighbours that do not answer")          \
+    X(fastprobe_left_out, "neighbours.left_out", GAUGE, "",                                        \
       "fast neighbours not probed, because byte_cap is too low")                                   \
-    X(near_pings, "neighbours.pings", COUNTER, "", "PINGs sent to fast neighbours")                \
-    X(near_lost, "neighbours.lost", COUNTER, "", "single PINGs to fast neighbours that were lost") \
-    X(near_downs, "neighbours.downs", COUNTER, "", "times that a fast neighbour went down")        \
+    X(fastprobe_pings, "neighbours.pings", COUNTER, "", "PINGs sent to fast neighbours")           \
+    X(fastprobe_lost, "neighbours.lost", COUNTER, "",                                              \
+      "single PINGs to fast neighbours that were lost")                                            \
+    X(fastprobe_downs, "neighbours.downs", COUNTER, "", "times that a fast neighbour went down")   \
     X(owners_groups, "owners.groups", GAUGE, "", "groups in this node's configuration")            \
     X(owners_held, "owners.held", GAUGE, "", "groups that this node serves")                       \
     X(owners_taken, "owners.taken", COUNTER, "", "times that this node began to serve a group")    \

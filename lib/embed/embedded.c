@@ -318,7 +318,7 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
     struct creation c = {.node = node, .now_ns = now_ns, .why = why};
     if (node == NULL)
         return sl_node_lacks_memory(why);
-    int rc = sl_node_configure(options, &node->options, &c.config, &node->near, why);
+    int rc = sl_node_configure(options, &node->options, &c.config, &node->fastprobe, why);
     node->guard = (struct sl_guard){false, node->options.failed, node->options.context};
     if (rc == 0)
         rc = check_functions(&node->options, why);

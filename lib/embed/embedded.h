@@ -63,7 +63,7 @@ struct sl_node {
     /* Judges next hops that are no members, for any thread; NULL: there are none. */
     bool (*is_peer_up)(const struct sl_node *node, uint64_t id);
     uint64_t peer_changes; /* the engine's thread writes, any thread loads */
-    struct sl_near_config near;
+    struct sl_fastprobe_config fastprobe;
 };
 
 /* NULL: the program has passed NULL, or a node that has ended. */

@@ -57,29 +57,31 @@ static int check_identity(const struct sl_config *c, char *why)
                                "IPv6 in v6");
 }
 
-static bool take_tag(struct sl_near_config *near, const char *tag)
+static bool take_tag(struct sl_fastprobe_config *fastprobe, const char *tag)
 {
     const char *equals = strchr(tag, '=');
     return equals != NULL && equals != tag && equals - tag <= SL_TAG_KEY_BYTES_MAX &&
-           take_text(near->tag, sizeof(near->tag), tag);
+           take_text(fastprobe->tag, sizeof(fastprobe->tag), tag);
 }
 
-static int take_neighbours(const struct sl_node_options *o, struct sl_near_config *near, char *why)
+static int take_neighbours(const struct sl_node_options *o, struct sl_fastprobe_config *fastprobe,
+                           char *why)
 {
     const uint64_t multiplier = o->neighbour_multiplier;
     for (const char *const *name = o->neighbours; name != NULL && *name != NULL; name++) {
-        if (near->name_count == SL_NEAR_MAX ||
-            !take_text(near->names[near->name_count++], sizeof(near->names[0]), *name))
+        if (fastprobe->name_count == SL_FASTPROBE_MAX ||
+            !take_text(fastprobe->names[fastprobe->name_count++], sizeof(fastprobe->names[0]),
+                       *name))
             return sl_node_refuse(why, "options.neighbours has more than 256 names, or one that is "
                                        "longer than 63 bytes");
     }
-    if (o->neighbour_tag != NULL && !take_tag(near, o->neighbour_tag))
+    if (o->neighbour_tag != NULL && !take_tag(fastprobe, o->neighbour_tag))
         return sl_node_refuse(why, "options.neighbour_tag is no tag; write key=value");
-    near->interval_ns =
+    fastprobe->interval_ns =
         o->neighbour_interval_ns != 0 ? o->neighbour_interval_ns : NEIGHBOUR_INTERVAL_NS;
-    near->multiplier = multiplier < UINT32_MAX ? (uint32_t)multiplier : UINT32_MAX;
+    fastprobe->multiplier = multiplier < UINT32_MAX ? (uint32_t)multiplier : UINT32_MAX;
     if (multiplier == 0)
-        near->multiplier = NEIGHBOUR_MULTIPLIER;
+        fastprobe->multiplier = NEIGHBOUR_MULTIPLIER;
     return 0;
 }
 
@@ -92,7 +94,7 @@ static bool take_second(struct sl_config *c, const struct sl_endpoint *second)
 }
 
 static int configure(const struct sl_node_options *o, struct sl_config *c,
-                     const struct sl_near_config *near, char *why)
+                     const struct sl_fastprobe_config *fastprobe, char *why)
 {
     const char *profile = o->profile != NULL ? o->profile : "lan";
     if (sl_profile_load(c, profile) != 0)
@@ -103,7 +105,7 @@ static int configure(const struct sl_node_options *o, struct sl_config *c,
         return sl_node_refuse(why, "options.name is missing, or longer than 63 bytes");
     if (o->zone != NULL && !take_text(c->zone, sizeof(c->zone), o->zone))
         return sl_node_refuse(why, "options.zone is longer than 63 bytes");
-    c->near = near->name_count > 0 || near->tag[0] != '\0' ? near : NULL;
+    c->fastprobe = fastprobe->name_count > 0 || fastprobe->tag[0] != '\0' ? fastprobe : NULL;
     c->v4 = o->v4;
     c->v6 = o->v6;
     c->v4.plane = c->v6.plane = 0;
@@ -146,7 +148,7 @@ struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o)
 }
 
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
-                      struct sl_config *config, struct sl_near_config *near, char *why)
+                      struct sl_config *config, struct sl_fastprobe_config *fastprobe, char *why)
 {
     memset(copy, 0, sizeof(*copy));
     if (options == NULL)
@@ -160,6 +162,6 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
     uint8_t sample;
     if (copy->random == NULL && getrandom(&sample, sizeof(sample), 0) != sizeof(sample))
         return sl_node_refuse(why, "getrandom() fails; allow it, or set options.random");
-    const int rc = take_neighbours(copy, near, why);
-    return rc != 0 ? rc : configure(copy, config, near, why);
+    const int rc = take_neighbours(copy, fastprobe, why);
+    return rc != 0 ? rc : configure(copy, config, fastprobe, why);
 }

@@ -7,10 +7,11 @@
 #include "lib/starling/node.h"
 
 /* Copies the options that the embedder's version has, and makes a configuration of them, which may
- * point to `near`. near->lanes must be set. 0; -EINVAL, and a sentence in `why`, which may be NULL.
+ * point to `fastprobe`. fastprobe->lanes must be set. 0; -EINVAL, and a sentence in `why`, which
+ * may be NULL.
  */
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
-                      struct sl_config *config, struct sl_near_config *near, char *why);
+                      struct sl_config *config, struct sl_fastprobe_config *fastprobe, char *why);
 /* Draws a new secret. o: a copy that sl_node_configure() has accepted. */
 struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o);
 /* Returns -EINVAL. */

@@ -86,7 +86,7 @@ void sl_node_trust_destroy(const struct sl_node_options *o, struct sl_node_trust
 int sl_node_trust_open(const struct sl_node_options *o, struct sl_node_trust *t,
                        const struct sl_config *config)
 {
-    struct sl_origin_check *check = &t->check;
+    struct sl_sign_check *check = &t->check;
     check->cluster = sl_cluster_from_name(config->cluster_name);
     check->credentials = config->credentials;
     check->takes_unsigned = config->unsigned_for_ns != 0;
@@ -113,6 +113,6 @@ const struct sl_input *sl_node_trust_next(struct sl_node_trust *t, uint64_t unix
     if (!t->waits)
         return NULL;
     t->waits = false;
-    sl_origin_check_input(&t->check, unix_ns / 1000, t->unchecked);
+    sl_sign_check_input(&t->check, unix_ns / 1000, t->unchecked);
     return t->unchecked;
 }

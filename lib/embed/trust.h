@@ -10,7 +10,7 @@
 struct sl_node_trust {
     struct sl_node_credentials credentials; /* all zero: members do not sign */
     struct sl_authority_keys authority;
-    struct sl_origin_check check;
+    struct sl_sign_check check;
     struct sl_pairing pairing;
     struct sl_input *unchecked; /* the input that the last step wants checked */
     bool waits;                 /* `unchecked` holds something */

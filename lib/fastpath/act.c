@@ -56,10 +56,10 @@ static inline enum sl_verdict answer_ping(struct sl_pass *pass)
     /* A long answer may be lost on the path, so only a direct question without an accusation gets
      * rumours. Besides, if others hold this node dead, it may have declared them dead by mistake,
      * and such rumours must not spread. */
-    bool may_piggyback = !is_accused && pass->frame->header.sender_id == body->origin_id;
+    bool may_piggyback = !is_accused && pass->frame->header.sender_id == body->prober_id;
     /* If another node of the same name asks, answer with this life's first word: the node that
      * started first keeps the name. */
-    bool name_is_disputed = body->origin_id == body->target_id;
+    bool name_is_disputed = body->prober_id == body->target_id;
     uint64_t word = name_is_disputed ? __atomic_load_n(&pass->fast->birth_word, __ATOMIC_RELAXED)
                                      : pass->self_word;
     sl_be64_store(pass->io->bytes + SL_PROBE_WORD_AT, word);
@@ -75,7 +75,7 @@ static inline enum sl_verdict answer_ping(struct sl_pass *pass)
 static enum sl_verdict on_ack(struct sl_pass *pass)
 {
     const struct sl_probe_body *body = &pass->body.probe;
-    if (body->origin_id == pass->fast->self_id)
+    if (body->prober_id == pass->fast->self_id)
         return hand_to_engine(pass, true);
     /* Relays only the target's own ACK, so only once. Otherwise two members with crossed views
      * could relay it for ever. */
@@ -83,7 +83,7 @@ static enum sl_verdict on_ack(struct sl_pass *pass)
         return sl_pass_drop(pass, SL_DROP_TARGET_OTHER);
     if (sl_pass_sender(pass)->slot == SL_SLOT_NONE)
         return sl_pass_drop(pass, SL_DROP_SENDER_UNVALIDATED);
-    return sl_pass_relay(pass, SL_FRAME_ACK, body->origin_id);
+    return sl_pass_relay(pass, SL_FRAME_ACK, body->prober_id);
 }
 
 static enum sl_verdict on_probe(struct sl_pass *pass)
@@ -95,13 +95,13 @@ static enum sl_verdict on_probe(struct sl_pass *pass)
             return sl_pass_drop(pass, SL_DROP_TARGET_OTHER);
         return answer_ping(pass);
     case SL_FRAME_PING_REQ:
-        if (body->origin_id != pass->frame->header.sender_id)
+        if (body->prober_id != pass->frame->header.sender_id)
             return sl_pass_drop(pass, SL_DROP_FRAME_FIELD);
         return body->target_id == pass->fast->self_id ? answer_ping(pass) : sl_pass_help(pass);
     case SL_FRAME_ACK:
         return on_ack(pass);
     default: /* NACK */
-        if (body->origin_id != pass->fast->self_id)
+        if (body->prober_id != pass->fast->self_id)
             return sl_pass_drop(pass, SL_DROP_TARGET_OTHER);
         return hand_to_engine(pass, true);
     }
@@ -215,7 +215,7 @@ static bool is_of_conflict(const struct sl_pass *pass, uint8_t type)
 {
     const struct sl_probe_body *body = &pass->body.probe;
     return (type == SL_FRAME_PING || type == SL_FRAME_ACK) &&
-           body->origin_id == pass->fast->self_id && body->target_id == pass->fast->self_id;
+           body->prober_id == pass->fast->self_id && body->target_id == pass->fast->self_id;
 }
 
 static inline bool is_of_lease(const struct sl_pass *pass)

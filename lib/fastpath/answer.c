@@ -96,7 +96,7 @@ uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *b
     return length_bytes + bytes;
 }
 
-/* After a pause the RX queue holds every try of each probe, from the origin and all its helpers.
+/* After a pause the RX queue holds every try of each probe, from the prober and all its helpers.
  * Once a quarter of the byte cap is used, answer a probe at most once directly and twice through
  * helpers of each zone. Behind a cut of one direction, the nearest helpers cannot pass an ACK on.
  * Each plane counts by itself, because the way back may be cut in one of them.
@@ -108,7 +108,7 @@ uint32_t sl_pass_piggyback(struct sl_pass *pass, const struct sl_rumour_block *b
 #define FEW_ACKS_PARTS 32
 /* ACKs to members have a share of the cap of their own, whatever the load, because others would
  * declare a silent node dead. After a long pause the queue holds probes of all members. Once they
- * have used up that share, answer each origin once a second, and none that holds this node dead,
+ * have used up that share, answer each prober once a second, and none that holds this node dead,
  * because the refutation will reach it. */
 #define ACK_SIXTEENTHS 3
 
@@ -143,11 +143,11 @@ static __attribute__((noinline)) enum sl_drop take_ack(struct sl_pass *pass)
     bool scarce = acks_bytes * lane->lane_count * 16 > cap * ACK_SIXTEENTHS;
     if (scarce && sl_word_status(body->target_word) == SL_DEAD)
         return SL_DROP_BYTE_CAP;
-    bool direct = !scarce && pass->frame->header.sender_id == body->origin_id;
+    bool direct = !scarce && pass->frame->header.sender_id == body->prober_id;
     uint64_t occasion = scarce ? pass->now_ns >> 30 : pass->frame->header.probe;
     uint64_t way = (scarce ? 0 : zone_of_sender(pass) << 8) + 2 * rank + direct;
     way += (uint64_t)pass->io->from.plane << 4;
-    uint64_t key = sl_mix(sl_mix(body->origin_id, occasion), way) & ~255ull;
+    uint64_t key = sl_mix(sl_mix(body->prober_id, occasion), way) & ~255ull;
     uint64_t *place = &lane->acked[key >> 56];
     uint64_t acks = (*place & ~255ull) == key ? *place & 255 : 0;
     const bool are_few = acks_bytes * lane->lane_count * FEW_ACKS_PARTS <= cap;

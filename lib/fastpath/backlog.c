@@ -11,7 +11,7 @@ bool sl_backlog_may_ack(struct sl_pass *pass)
 {
     struct sl_lane *lane = pass->lane;
     const struct sl_header *header = &pass->frame->header;
-    if (header->sender_id != pass->body.probe.origin_id || !sl_pass_sender_is_validated(pass))
+    if (header->sender_id != pass->body.probe.prober_id || !sl_pass_sender_is_validated(pass))
         return true;
     const uint64_t sender = header->sender_id + ((header->lane & SL_LANE_PAIR) != 0);
     const uint64_t key = sl_mix(sender, lane->backlog_end_ns + pass->io->from.plane) & ~255ull;

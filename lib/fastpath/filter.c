@@ -43,30 +43,30 @@ static void take_samples(struct sl_pass *pass, struct sl_record_cursor cursor)
     pass->to_engine |= sl_pass_keep(pass, at, length);
 }
 
-static void take_notes(struct sl_pass *pass, struct sl_record_cursor cursor)
+static void take_haves(struct sl_pass *pass, struct sl_record_cursor cursor)
 {
-    struct sl_notes notes;
-    while (sl_notes_next(&cursor, &notes)) {
+    struct sl_haves haves;
+    while (sl_haves_next(&cursor, &haves)) {
         const struct sl_store *store =
-            notes.kind < SL_STORE_KINDS ? pass->fast->stores[notes.kind] : NULL;
+            haves.kind < SL_STORE_KINDS ? pass->fast->stores[haves.kind] : NULL;
         if (store == NULL || sl_pass_sender(pass)->standing < SL_STANDING_KNOWN)
             continue;
-        if (notes.type == SL_RECORD_HAVE)
-            sl_lacking_filter(store, &notes);
-        uint32_t bytes = sl_notes_write(pass->input->records + pass->novel_bytes,
-                                        pass->fast->frame_bytes - pass->novel_bytes, &notes);
+        if (haves.type == SL_RECORD_HAVE)
+            sl_lacking_filter(store, &haves);
+        uint32_t bytes = sl_haves_write(pass->input->records + pass->novel_bytes,
+                                        pass->fast->frame_bytes - pass->novel_bytes, &haves);
         pass->novel_bytes = (uint16_t)(pass->novel_bytes + bytes);
         pass->to_engine |= bytes != 0;
     }
 }
 
 /* Handles the records before state records: hands the summary to the engine, now and then, and
- * notes of items that this node lacks or is asked for. */
+ * HAVEs of items that this node lacks or is asked for. */
 static void pass_take_state_head(struct sl_pass *pass, struct sl_record_cursor cursor)
 {
     take_summary(pass, cursor);
     take_samples(pass, cursor);
-    take_notes(pass, cursor);
+    take_haves(pass, cursor);
 }
 
 /* Takes an item that is news, but only from members at their addresses, so that no unvalidated

@@ -60,7 +60,7 @@ struct sl_lane {
     uint64_t old_lives_refilled_ns;
     uint64_t blocks_sent[SL_LANE_BLOCKS];  /* peer id mixed with block number */
     uint64_t confirmed[SL_LANE_CONFIRMED]; /* accuser, member and word mixed */
-    uint64_t acked[SL_LANE_ACKED];         /* origin and probe number mixed | ACKs sent */
+    uint64_t acked[SL_LANE_ACKED];         /* prober and probe number mixed | ACKs sent */
     struct sl_shares shares;      /* bytes per member, once a quarter of the cap is used up */
     struct sl_shares ping_shares; /* counts each sender's PINGs by the key of a pair */
     struct sl_refused refused[SL_DROP_COUNT]; /* senders, by reason of refusal */

@@ -169,7 +169,7 @@ static inline uint64_t receiver_of(const struct sl_lane *lane, const struct sl_f
         return 0;
     if (frame->verdict != SL_VERDICT_RELAY)
         return frame->header.sender_id;
-    /* A relayed PING uses the key that its origin asked for; see lib/gossip/detect/answers.h. */
+    /* A relayed PING uses the key that its prober asked for; see lib/gossip/detect/answers.h. */
     if (!is_paired && bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING)
         sl_probe_set_either(bytes, true);
     return frame->relay_id;

@@ -54,7 +54,7 @@ void sl_probe_body_read(const uint8_t *frame, struct sl_probe_body *out)
 void sl_probe_body_write(uint8_t *frame, const struct sl_probe_body *body)
 {
     sl_be64_store(frame + AT_TARGET, body->target_id);
-    sl_be64_store(frame + AT_ORIGIN, body->origin_id);
+    sl_be64_store(frame + AT_PROBER, body->prober_id);
     sl_be64_store(frame + SL_PROBE_WORD_AT, body->target_word);
 }
 

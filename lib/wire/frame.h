@@ -89,10 +89,10 @@ struct sl_header {
 /* Body of PING, ACK, NACK and PING_REQ: one shape, so that each is made from another in place. */
 struct sl_probe_body {
     uint64_t target_id;   /* the probed member */
-    uint64_t origin_id;   /* the member that started the probe */
-    uint64_t target_word; /* PING, PING_REQ, NACK: the target's word as the origin holds it, so that
+    uint64_t prober_id;   /* the member that started the probe */
+    uint64_t target_word; /* PING, PING_REQ, NACK: the target's word as the prober holds it, so that
                              an accused member learns it at once. ACK: the target's own word. If
-                             origin and target are equal (two nodes of one name), it is the word
+                             prober and target are equal (two nodes of one name), it is the word
                              with which the target's life began */
 };
 

@@ -18,7 +18,7 @@ enum {
     AT_CHECK = 34,
     AT_TAG = 40,
     AT_TARGET = 72,
-    AT_ORIGIN = 80,
+    AT_PROBER = 80,
     AT_FIRST = 72,
     AT_LAST = 80,
     AT_SYNC_SALT = 88,
@@ -31,14 +31,14 @@ enum {
 static inline void sl_probe_body_take(const uint8_t *frame, struct sl_probe_body *out)
 {
     out->target_id = sl_be64_load(frame + AT_TARGET);
-    out->origin_id = sl_be64_load(frame + AT_ORIGIN);
+    out->prober_id = sl_be64_load(frame + AT_PROBER);
     out->target_word = sl_be64_load(frame + SL_PROBE_WORD_AT);
 }
 
 static inline bool sl_probe_body_is_good(const struct sl_probe_body *body, uint8_t type)
 {
     uint64_t word = body->target_word;
-    if (body->target_id == 0 || body->origin_id == 0)
+    if (body->target_id == 0 || body->prober_id == 0)
         return false;
     if (type == SL_FRAME_ACK)
         return sl_word_is_acceptable(word) && !sl_word_is_accusation(word);

@@ -30,7 +30,7 @@
     X(132, WANT)        /* hashes of members whose records are asked for */          \
     X(133, DIFFERS)     /* which of a bucket's parts differ */                       \
     X(134, SUMMARY)     /* sums up the sender's items of one kind: state_record.h */ \
-    X(135, HAVE)        /* names items that the sender could send: notes_record.h */ \
+    X(135, HAVE)        /* names items that the sender could send: have_record.h */  \
     X(136, WANT_ITEMS)  /* asks for some of the items that a HAVE named */           \
     X(137, SAMPLES)     /* values of one key at some members: sample_record.h */     \
     X(138, BUCKETS)     /* comparison of state items: buckets.h */                   \

@@ -64,7 +64,7 @@ field("answer_to", "framenum", "Answer to", base.NONE, frametype.REQUEST)
 field("answer_time", "relative_time", "Time since the question")
 -- bodies
 field("target", "uint64", "Target", base.HEX)
-field("origin", "uint64", "Origin", base.HEX)
+field("prober", "uint64", "Prober", base.HEX)
 field("old.lane", "uint8", "Lane of the refused frame")
 field("old.counter", "uint64", "Greatest counter accepted")
 field("first", "uint64", "First id", base.HEX)
@@ -637,7 +637,7 @@ end
 local function body(r, type)
     if type <= 4 then
         local target = r:id("target")
-        r:id("origin")
+        r:id("prober")
         r:word()
         return target
     elseif type == 11 then

@@ -73,7 +73,7 @@ TEST(Bench, PingsFullOfRecordsTakeTheShortWay)
     Outcome run = bench("packet --repetitions 1 --fill" + QUICK);
     EXPECT_EQ(run.code, 0) << run.output;
     EXPECT_GT(number(run, "records_per_frame"), 30) << run.output;
-    EXPECT_GT(number(run, "usual_share"), 0.5) << "all but the first burst; " << run.output;
+    EXPECT_GT(number(run, "predicted_share"), 0.5) << "all but the first burst; " << run.output;
 }
 
 TEST(Bench, PairKeysAreRefusedForOtherCases)

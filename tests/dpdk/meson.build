@@ -34,7 +34,7 @@ test('alone-check', executable('alone-check-tests', 'datapath/alone_check_test.c
     dependencies: [dep_dpdk.partial_dependency(compile_args: true), gtest], include_directories: root_inc, kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 
-test('usual', executable('usual-tests', 'datapath/usual_test.cc', dependencies: [dep_dataplane, gtest], kwargs: dpdk_test_program),
+test('predicted', executable('predicted-tests', 'datapath/predicted_test.cc', dependencies: [dep_dataplane, gtest], kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 
 test('neighbour-race', executable('neighbour-race', 'net/neighbour_race_test.cc', dependencies: [dep_ports, dep_threads, gtest],

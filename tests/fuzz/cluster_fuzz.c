@@ -614,12 +614,12 @@ static void read_members(struct host *h, uint64_t how)
     struct sl_member members[MEMBERS_MAX];
     struct sl_owner_report reports[COUNT(groups)];
     struct sl_counter counters[16];
-    struct sl_near_figures neighbours[SL_NEAR_MAX];
+    struct sl_fastprobe_figures neighbours[SL_FASTPROBE_MAX];
     sl_node_members(h->node, 0, members, MEMBERS_MAX);
     sl_node_member(h->node, id_of(how), members);
     sl_node_counters(h->node, counters, COUNT(counters));
     sl_owner_list(h->node, reports, COUNT(reports));
-    sl_near_list(h->node->engine, neighbours);
+    sl_fastprobe_list(h->node->engine, neighbours);
     sl_engine_contact(h->node->engine);
     sl_engine_path(h->node->engine, id_of(how), how / 4 % 2);
     while (sl_node_next_event(h->node) != NULL)

@@ -216,7 +216,7 @@ static int bfd(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t
     return (int)found;
 }
 
-static int neighbours(void *context, struct sl_node_neighbour out[SL_NEAR_MAX])
+static int neighbours(void *context, struct sl_node_neighbour out[SL_FASTPROBE_MAX])
 {
     (void)context;
     out[0] = out[1] = (struct sl_node_neighbour){.name = "n2"};

@@ -13,7 +13,7 @@ fuzz_targets = [
   ['state', 'state', [dep_starling]],
   ['fact', 'fact', [dep_starling]],
   ['fact-json', 'fact-json', [dep_authority]],
-  ['origin', 'origin', [dep_starling]],
+  ['sign', 'sign', [dep_starling]],
   ['bfdd', 'bfdd', [dep_ports_plain]],
   ['spec', 'spec', [dep_ports_plain]],
   ['credential', 'credential', [dep_ports_plain]],
@@ -25,7 +25,7 @@ fuzz_targets = [
   ['http', 'http', [dep_http]],
   ['scenario', 'scenario', [dep_sim]],
   ['net', 'net', [dep_ports]],
-  ['usual', 'frame', [dep_dataplane, dep_merlin]],
+  ['predicted', 'frame', [dep_dataplane, dep_merlin]],
 ]
 corpus_test = static_library('corpus-test', 'corpus_test.cc', include_directories: root_inc, dependencies: gtest,
   override_options: 'optimization=0')

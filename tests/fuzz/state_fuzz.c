@@ -6,7 +6,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/modules/aggregate/sample_record.h"
-#include "lib/wire/notes_record.h"
+#include "lib/wire/have_record.h"
 #include "lib/wire/record.h"
 #include "lib/wire/state_record.h"
 #include "tests/fuzz/fuzz.h"
@@ -14,14 +14,14 @@
 static void check_notes(const uint8_t *from, const uint8_t *end)
 {
     struct sl_record_cursor cursor = {from, end};
-    struct sl_notes notes, again;
-    uint8_t room[SL_NOTES_BYTES_MAX];
-    while (sl_notes_next(&cursor, &notes)) {
+    struct sl_haves notes, again;
+    uint8_t room[SL_HAVES_BYTES_MAX];
+    while (sl_haves_next(&cursor, &notes)) {
         if (notes.count == 0) /* nobody writes such */
             continue;
-        uint32_t length = sl_notes_write(room, sizeof(room), &notes);
+        uint32_t length = sl_haves_write(room, sizeof(room), &notes);
         struct sl_record_cursor written = {room, room + length};
-        SL_ASSERT(length != 0 && cursor.at <= end && sl_notes_next(&written, &again));
+        SL_ASSERT(length != 0 && cursor.at <= end && sl_haves_next(&written, &again));
         SL_ASSERT(again.count == notes.count && again.kind == notes.kind);
     }
 }

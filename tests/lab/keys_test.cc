@@ -216,7 +216,7 @@ class Outsider
         header.type = (uint8_t)type;
         header.cluster_id = cluster.id;
         body.target_id = id_of(name);
-        body.origin_id = type == SL_FRAME_NACK ? body.target_id : self.id;
+        body.prober_id = type == SL_FRAME_NACK ? body.target_id : self.id;
         sl_header_write(frame.data(), &header);
         sl_probe_body_write(frame.data(), &body);
         frame.insert(frame.end(), rest.begin(), rest.end());

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A later version of the library: this one and three record types more, one for each thing that a
  * node may do with a type that it does not know. Replaces lib/gossip/engine/upcalls.c. */
-#define sl_riders riders_of_this_version
+#define sl_piggybacks piggybacks_of_this_version
 #include "lib/gossip/engine/upcalls.c"
-#undef sl_riders
+#undef sl_piggybacks
 
 #define HINT_TYPE  190 /* older nodes skip it */
 #define HINT_BYTES 12
@@ -53,7 +53,7 @@ static bool is_never_news(const struct sl_engine *e)
     return false;
 }
 
-const struct sl_rider sl_riders[] = {
+const struct sl_piggyback sl_piggybacks[] = {
     {sl_zone_reports_write, sl_zone_reports_are_news},
     {ride, is_never_news},
     {NULL, NULL},

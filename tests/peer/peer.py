@@ -197,12 +197,12 @@ class Peer:
         self.watch(frame, source)
 
     def answer_ping(self, frame, source):
-        target, origin, word = wire.PROBE_BODY.unpack_from(frame.text)
+        target, prober, word = wire.PROBE_BODY.unpack_from(frame.text)
         if target != self.id:
             return
         self.refute(word)
         by_pair = frame.is_of_pair or frame.type == Type.PING and frame.probe & wire.PROBE_EITHER
-        ack = self.frame(Type.ACK, wire.PROBE_BODY.pack(target, origin, self.word), probe=frame.probe)
+        ack = self.frame(Type.ACK, wire.PROBE_BODY.pack(target, prober, self.word), probe=frame.probe)
         self.send(source, ack, frame.sender if by_pair else None)
         self.pings[frame.sender, frame.is_of_pair] += 1
 

@@ -36,7 +36,7 @@ class Status:
 
 
 BODY_BYTES = {1: 24, 2: 24, 3: 24, 4: 24, 5: 0, 6: 32, 7: 32, 8: 0, 9: 32, 10: 32, 11: 16}
-PROBE_BODY = struct.Struct(">QQQ")  # target, origin, target's word
+PROBE_BODY = struct.Struct(">QQQ")  # target, prober, target's word
 SYNC_BODY = struct.Struct(">QQQII")  # first id, last id, salt, live count, longest answer
 
 

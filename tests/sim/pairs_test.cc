@@ -6,7 +6,7 @@ namespace
 {
 
 const char *const kSigned = "nodes 30\nrtt 1ms jitter 200us\nprofile lan\nsealed\n"
-                            "origin owner certified\nstart formed\nloss 1%\n";
+                            "claims signed certified\nstart formed\nloss 1%\n";
 
 TEST(Pairs, FindACrashLongAfterTheyHaveMet)
 {

@@ -40,14 +40,14 @@ TEST(SimPlanes, AFastNeighboursPathIsFoundSilentWithin60msAndTheNeighbourStaysUp
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
         Played p(
             "nodes 20\nplanes all\nstart formed\nset byte_cap 20MB\nset byte_cap_joining 20MB\n"
-            "near n1 n2 every 10ms x3\nrun 1060ms\nat 1s block " +
+            "fastprobe n1 n2 every 10ms x3\nrun 1060ms\nat 1s block " +
                 std::string(sl_plane_name(plane)) + " n1 n2\n",
             1);
         const sl_engine *n1 = p.world.nodes[0].engine;
         const uint64_t n2 = p.world.directory.entries[1].id;
         EXPECT_EQ(sl_engine_address(n1, n2).plane, plane ^ 1);
         EXPECT_LE(p.metric(SIM_METRIC_pair_moved), 60 * MS);
-        EXPECT_EQ(sl_engine_stats(n1)->near_downs, 0u);
+        EXPECT_EQ(sl_engine_stats(n1)->fastprobe_downs, 0u);
     }
 }
 

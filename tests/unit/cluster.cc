@@ -197,7 +197,7 @@ ClusterNode::ClusterNode(Cluster &owner, int number_, const sl_config &config_, 
     sl_lane_init(&lane_, 0, 1, &counters_);
     if (keys == nullptr && config.authority == nullptr)
         return;
-    check_ = std::make_unique<sl_origin_check>();
+    check_ = std::make_unique<sl_sign_check>();
     *check_ = {};
     check_->cluster = sl_cluster_from_name(config.cluster_name);
     check_->view = sl_engine_view(engine);
@@ -237,7 +237,7 @@ void ClusterNode::check_next()
     unchecked_.pop_front();
     auto *input = (sl_input *)bytes.data();
     uint64_t wall_us = wall_s_ * 1000000 + (cluster.now() - started_ns_) / 1000;
-    sl_origin_check_input(check_.get(), wall_us, input);
+    sl_sign_check_input(check_.get(), wall_us, input);
     step(input);
 }
 

@@ -192,7 +192,7 @@ class ClusterNode
     const ClusterVersion version_;
     const uint64_t started_ns_, wall_s_;
     const ClusterKeys *keys_;
-    std::unique_ptr<sl_origin_check> check_; // with keys, or an authority
+    std::unique_ptr<sl_sign_check> check_; // with keys, or an authority
     std::deque<std::vector<uint8_t>> unchecked_;
     sl_counters counters_ = {};
     sl_lane lane_ = {};

@@ -50,7 +50,7 @@ static void repeat(struct sim_lie *l, uint32_t topic)
     *changed = (uint8_t)sim_lie_number(l, *changed + 1u, UINT8_MAX);
     if (topic != 1 && sl_record_is_signed(out) && r->length_bytes > SL_SIGNATURE_BYTES + 20 &&
         sim_lie_chance(l, 50))
-        sim_origin_sign(l->world, l->plot->node, out, r->length_bytes);
+        sim_signer_sign(l->world, l->plot->node, out, r->length_bytes);
 }
 
 static void add_records(struct sim_lie *l)
@@ -89,13 +89,13 @@ static void begin(struct sim_lie *l, uint8_t type, uint32_t probe)
     l->length_bytes = sl_frame_records_at(type);
 }
 
-static void write_probe(struct sim_lie *l, uint32_t target, uint32_t origin)
+static void write_probe(struct sim_lie *l, uint32_t target, uint32_t prober)
 {
     const bool is_ack = l->frame[SL_HEADER_TYPE_AT] == SL_FRAME_ACK;
     const uint32_t status = is_ack && !sim_lie_is_wild(l) ? SL_ALIVE : sim_lie_below(l, 4);
     const struct sl_probe_body body = {
         .target_id = sim_lie_id(l, target),
-        .origin_id = sim_lie_id(l, origin),
+        .prober_id = sim_lie_id(l, prober),
         .target_word = sim_lie_word(l, target, (enum sl_status)status),
     };
     sl_probe_body_write(l->frame, &body);
@@ -121,8 +121,8 @@ static void write_body(struct sim_lie *l)
     const bool is_answer = type == SL_FRAME_ACK || type == SL_FRAME_NACK;
     if (type <= SL_FRAME_PING_REQ) {
         const uint32_t target = type == SL_FRAME_PING ? l->to : sim_lie_member(l);
-        const uint32_t origin = is_answer ? l->to : l->sender;
-        write_probe(l, target, sim_lie_chance(l, 30) ? sim_lie_member(l) : origin);
+        const uint32_t prober = is_answer ? l->to : l->sender;
+        write_probe(l, target, sim_lie_chance(l, 30) ? sim_lie_member(l) : prober);
     } else if (!sl_frame_is_gossip(type)) {
         write_sync(l, (struct sl_sync_body){
                           .last_id = UINT64_MAX,
@@ -230,10 +230,10 @@ static void answer(struct sim_world *w, const struct sim_plot *p, const struct s
         struct sl_probe_body body;
         sl_probe_body_read(t->bytes, &body);
         const uint32_t target = sim_directory_find(&w->directory, body.target_id);
-        const uint32_t origin = sim_directory_find(&w->directory, body.origin_id);
+        const uint32_t prober = sim_directory_find(&w->directory, body.prober_id);
         begin(&l, sim_lie_chance(&l, 90) ? SL_FRAME_ACK : SL_FRAME_NACK, probe);
         write_probe(&l, target != SIM_NODE_NONE ? target : t->to,
-                    origin != SIM_NODE_NONE ? origin : t->from);
+                    prober != SIM_NODE_NONE ? prober : t->from);
     } else {
         struct sl_sync_body body = {.last_id = UINT64_MAX, .salt = 1, .kind = SL_STORE_SOFT};
         if (is_open)

@@ -9,7 +9,7 @@
 #include "lib/modules/authority/fact.h"
 #include "lib/wire/buckets.h"
 #include "lib/wire/digest.h"
-#include "lib/wire/notes_record.h"
+#include "lib/wire/have_record.h"
 #include "lib/wire/record.h"
 #include "lib/wire/state_record.h"
 
@@ -116,7 +116,7 @@ static uint32_t signer_for(const struct sim_lie *l, uint32_t author)
 
 static bool is_to_be_signed(struct sim_lie *l)
 {
-    return l->world->origin.credentials != NULL && sim_lie_chance(l, 80);
+    return l->world->signer.credentials != NULL && sim_lie_chance(l, 80);
 }
 
 /* Another member's address or nobody's, another zone, and fields that no node knows. */
@@ -160,15 +160,15 @@ static uint32_t write_signed_claim(struct sim_lie *l, uint32_t member, uint64_t 
 {
     const struct sim_world *w = l->world;
     const uint32_t signer = signer_for(l, member);
-    struct sl_credentials shown = w->origin.credentials[sim_lie_chance(l, 70) ? signer : member];
+    struct sl_credentials shown = w->signer.credentials[sim_lie_chance(l, 70) ? signer : member];
     uint8_t tail[SL_TAIL_BYTES_MAX] = {0};
     if (w->nodes[member].life == 0 || sim_lie_is_wild(l))
-        shown.certificate = w->origin.credentials[l->plot->node].certificate;
+        shown.certificate = w->signer.credentials[l->plot->node].certificate;
     identity->signed_last = (struct sl_signed){word, tail, sl_signing_write_tail(tail, &shown)};
     const uint32_t length = sl_record_write_signed(sim_lie_end(l), sim_lie_room(l),
                                                    w->directory.entries[member].id, identity);
     if (length != 0)
-        sim_origin_sign(w, signer, sim_lie_end(l), length);
+        sim_signer_sign(w, signer, sim_lie_end(l), length);
     return length;
 }
 
@@ -198,7 +198,7 @@ static uint32_t write_accusation(struct sim_lie *l, enum sl_status status)
     const bool is_signed = status != SL_LEFT && is_to_be_signed(l);
     if (accuser_id == 0 || accuser_id == id)
         return 0;
-    return sim_origin_accuse(l->world, is_signed ? signer_for(l, accuser) : SIM_NODE_NONE, id,
+    return sim_signer_accuse(l->world, is_signed ? signer_for(l, accuser) : SIM_NODE_NONE, id,
                              sim_lie_word(l, member, status), accuser_id, sim_lie_end(l),
                              sim_lie_room(l));
 }
@@ -285,18 +285,18 @@ static uint32_t write_summary(struct sim_lie *l)
 static uint32_t write_notes(struct sim_lie *l)
 {
     const struct sim_items *items = &l->world->items;
-    struct sl_notes notes = {
+    struct sl_haves notes = {
         .type = sim_lie_chance(l, 50) ? SL_RECORD_HAVE : SL_RECORD_WANT_ITEMS,
         .kind = draw_store(l),
-        .count = (uint8_t)(1 + sim_lie_below(l, SL_NOTES_MAX)),
+        .count = (uint8_t)(1 + sim_lie_below(l, SL_HAVES_MAX)),
     };
     lie_fill(l, notes.all, sizeof(notes.all));
     for (uint32_t i = 0; i < notes.count && items->count > 0 && !sim_lie_is_wild(l); i++) {
         const struct sim_item *item = &items->all[sim_lie_below(l, items->count)];
-        notes.all[i] = sl_note_of(item->id, items->versions[item->latest].word);
+        notes.all[i] = sl_have_of(item->id, items->versions[item->latest].word);
         notes.all[i].time = (uint16_t)(notes.all[i].time + sim_lie_below(l, 50));
     }
-    return sl_notes_write(sim_lie_end(l), sim_lie_room(l), &notes);
+    return sl_haves_write(sim_lie_end(l), sim_lie_room(l), &notes);
 }
 
 /* Room for the key's name and the longest outline. */
@@ -427,11 +427,11 @@ static uint32_t write_item(struct sim_lie *l, struct item *item, uint8_t type)
     const struct sim_world *w = l->world;
     uint8_t tail[SL_STATE_TAIL_BYTES] = {0};
     sl_be32_store(tail, (uint32_t)sim_lie_number(l, item->record.left_ms, UINT32_MAX));
-    item->record.tail = w->origin.credentials != NULL && sim_lie_chance(l, 90) ? tail : NULL;
+    item->record.tail = w->signer.credentials != NULL && sim_lie_chance(l, 90) ? tail : NULL;
     const uint32_t length =
         sl_state_record_write(sim_lie_end(l), sim_lie_room(l), type, &item->record);
     if (length != 0 && item->record.tail != NULL)
-        sim_origin_sign(w, w->nodes[item->owner].life == 0 ? item->owner : l->plot->node,
+        sim_signer_sign(w, w->nodes[item->owner].life == 0 ? item->owner : l->plot->node,
                         sim_lie_end(l), length);
     return length;
 }
@@ -521,7 +521,7 @@ static uint32_t write_fact(struct sim_lie *l)
     fact.signer_id = sl_signer_id(sim_lie_chance(l, 70) ? sim_authority_keys.first : key);
     const uint32_t length = sl_fact_write(sim_lie_end(l), sim_lie_room(l), cluster, &fact);
     if (length != 0)
-        sim_origin_sign(w, l->plot->node, sim_lie_end(l), length);
+        sim_signer_sign(w, l->plot->node, sim_lie_end(l), length);
     return length;
 }
 

@@ -42,10 +42,10 @@ static uint32_t write_record(struct sim_world *w, struct sim_node *member,
     uint64_t word = word_of(member, a);
     member->forged = sl_word_merge(member->forged, word);
     if (a->status == SL_ALIVE || a->status == SL_LEFT)
-        return at + sim_origin_forge(w, a->from == SIM_FROM_STRANGER ? 0 : a->from, member->number,
+        return at + sim_signer_forge(w, a->from == SIM_FROM_STRANGER ? 0 : a->from, member->number,
                                      word, w->lent + at, room);
     uint32_t signer = a->from == SIM_FROM_STRANGER ? SIM_NODE_NONE : a->from;
-    return at + sim_origin_accuse(w, signer, entry->id, word, sender_id, w->lent + at, room);
+    return at + sim_signer_accuse(w, signer, entry->id, word, sender_id, w->lent + at, room);
 }
 
 static void send(struct sim_world *w, struct sim_node *member, const struct sim_action *a,
@@ -138,20 +138,20 @@ static uint32_t write_lie(struct sim_world *w, const struct sim_liar *liar, uint
     if (accuser == SIM_NODE_NONE || accuser == number)
         return 0;
     if (liar->lying == SIM_INVENTING && kind % 8 == 0)
-        return sim_origin_invent(w, liar->node, accuser, out, room_bytes);
+        return sim_signer_invent(w, liar->node, accuser, out, room_bytes);
     if (liar->lying == SIM_FORGING && kind % 2 == 0) {
         uint64_t word = sl_word_refute(victim->word);
         victim->forged = sl_word_merge(victim->forged, word);
-        if (w->origin.credentials != NULL && (kind & 2) != 0)
+        if (w->signer.credentials != NULL && (kind & 2) != 0)
             word = sl_word_with_status(word, SL_LEFT);
-        return sim_origin_forge(w, liar->node, number, word, out, room_bytes);
+        return sim_signer_forge(w, liar->node, number, word, out, room_bytes);
     }
     uint64_t word = sl_word_with_status(victim->word, kind & 2 ? SL_DEAD : SL_SUSPECT);
     /* The liar has the keys of the members that it invented, but no others. */
     uint32_t signer = liar->lying == SIM_INVENTING ? accuser : liar->node;
     if (liar->lying == SIM_NAMING && (kind & 4) != 0)
         signer = SIM_NODE_NONE;
-    return sim_origin_accuse(w, signer, entry->id, word, w->directory.entries[accuser].id, out,
+    return sim_signer_accuse(w, signer, entry->id, word, w->directory.entries[accuser].id, out,
                              room_bytes);
 }
 

@@ -182,10 +182,10 @@ static bool tags_line(struct sim_words *w, struct sim_scenario *s)
 }
 
 /* Each node has keys of its own; any credentials make room for them. */
-static bool origin_line(struct sim_words *w, struct sim_scenario *s)
+static bool claims_line(struct sim_words *w, struct sim_scenario *s)
 {
     s->signs_claims = s->changes_identities = true;
-    if (!sim_take_keyword(w, "owner"))
+    if (!sim_take_keyword(w, "signed"))
         return false;
     s->has_authority = sim_accept(w, "certified");
     return true;
@@ -203,15 +203,24 @@ static const struct statement {
     bool (*parse)(struct sim_words *w, struct sim_scenario *s);
     bool needs_nodes, comes_once;
 } statements[] = {
-    {"nodes", nodes_line, false, true},      {"zone", zone_line, false, false},
-    {"profile", profile_line, false, true},  {"set", sim_parse_set, false, false},
-    {"seeds", seeds_line, true, true},       {"start", start_line, true, true},
-    {"run", run_line, false, true},          {"seed", seed_line, false, true},
-    {"name", parse_name, true, false},       {"sealed", sealed_line, false, true},
-    {"origin", origin_line, false, true},    {"authority", authority_line, false, true},
-    {"near", sim_parse_near, true, false},   {"bfd", sim_parse_bfd, true, false},
-    {"group", sim_parse_group, true, false}, {"witnesses", sim_parse_witnesses, true, false},
-    {"planes", parse_planes, true, true},    {"spare", parse_spare, false, true},
+    {"nodes", nodes_line, false, true},
+    {"zone", zone_line, false, false},
+    {"profile", profile_line, false, true},
+    {"set", sim_parse_set, false, false},
+    {"seeds", seeds_line, true, true},
+    {"start", start_line, true, true},
+    {"run", run_line, false, true},
+    {"seed", seed_line, false, true},
+    {"name", parse_name, true, false},
+    {"sealed", sealed_line, false, true},
+    {"claims", claims_line, false, true},
+    {"authority", authority_line, false, true},
+    {"fastprobe", sim_parse_fastprobe, true, false},
+    {"bfd", sim_parse_bfd, true, false},
+    {"group", sim_parse_group, true, false},
+    {"witnesses", sim_parse_witnesses, true, false},
+    {"planes", parse_planes, true, true},
+    {"spare", parse_spare, false, true},
     {"tags", tags_line, false, true},
 };
 #define STATEMENTS (sizeof(statements) / sizeof(statements[0]))

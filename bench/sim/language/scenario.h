@@ -12,22 +12,22 @@
 
 __BEGIN_DECLS
 
-#define SIM_ZONES_MAX    16
-#define SIM_NODES_MAX    16384
-#define SIM_ACTIONS_MAX  4096
-#define SIM_EXPECTS_MAX  256
-#define SIM_SETTINGS_MAX 64
-#define SIM_PATHS_MAX    256   /* round trips and delays of the topology */
-#define SIM_SHARED_MAX   16    /* most names that two nodes share */
-#define SIM_NEAR_MAX     8     /* lines that choose fast neighbours */
-#define SIM_BFD_MAX      8     /* lines that make BFD sessions */
-#define SIM_LISTS_MAX    16    /* lists of witnesses */
-#define SIM_SESSIONS_MAX 16384 /* sessions that one line makes */
-#define SIM_TEXT_MAX     160   /* bytes of one line */
-#define SIM_RING_MAX     1024  /* packets that wait for a node at most */
-#define SIM_MILLION      1000000u
-#define SIM_WHY_BYTES    512
-#define SIM_TEXT_BYTES   64 /* bytes of an action's text, with the terminator */
+#define SIM_ZONES_MAX     16
+#define SIM_NODES_MAX     16384
+#define SIM_ACTIONS_MAX   4096
+#define SIM_EXPECTS_MAX   256
+#define SIM_SETTINGS_MAX  64
+#define SIM_PATHS_MAX     256   /* round trips and delays of the topology */
+#define SIM_SHARED_MAX    16    /* most names that two nodes share */
+#define SIM_FASTPROBE_MAX 8     /* lines that choose fast neighbours */
+#define SIM_BFD_MAX       8     /* lines that make BFD sessions */
+#define SIM_LISTS_MAX     16    /* lists of witnesses */
+#define SIM_SESSIONS_MAX  16384 /* sessions that one line makes */
+#define SIM_TEXT_MAX      160   /* bytes of one line */
+#define SIM_RING_MAX      1024  /* packets that wait for a node at most */
+#define SIM_MILLION       1000000u
+#define SIM_WHY_BYTES     512
+#define SIM_TEXT_BYTES    64 /* bytes of an action's text, with the terminator */
 
 struct sim_zone {
     char name[SL_ZONE_BYTES_MAX + 1];
@@ -194,11 +194,11 @@ struct sim_shared_name {
     uint32_t line;
 };
 
-/* near WHO MEMBERS every TIME xN: fast neighbours (lib/modules/fastprobe/fast_neighbours.h) of
+/* fastprobe WHO MEMBERS every TIME xN: fast neighbours (lib/modules/fastprobe/fast_neighbours.h) of
  * these nodes */
-struct sim_near {
+struct sim_fastprobe {
     struct sim_pick who;
-    struct sl_near_config config;
+    struct sl_fastprobe_config config;
     uint32_t line;
 };
 
@@ -239,8 +239,8 @@ struct sim_scenario {
     struct sim_action paths[SIM_PATHS_MAX]; /* RTT and DELAY, in this order, from the start on */
     uint32_t shared_count;
     struct sim_shared_name shared[SIM_SHARED_MAX];
-    uint32_t near_count;
-    struct sim_near near[SIM_NEAR_MAX];
+    uint32_t fastprobe_count;
+    struct sim_fastprobe fastprobe[SIM_FASTPROBE_MAX];
     uint32_t bfd_count;
     struct sim_bfd bfd[SIM_BFD_MAX];
     struct sim_owners owners;

@@ -8,7 +8,7 @@
 /* ---- the lines that choose fast neighbours ---- */
 
 static bool take_members(struct sim_words *w, const struct sim_scenario *s,
-                         struct sl_near_config *config)
+                         struct sl_fastprobe_config *config)
 {
     struct sim_pick members;
     if (!sim_take_range(w, s, &members))
@@ -16,8 +16,8 @@ static bool take_members(struct sim_words *w, const struct sim_scenario *s,
     for (uint32_t i = 0; i < s->node_count; i++) {
         if (!sim_pick_has(&members, i))
             continue;
-        if (config->name_count == SL_NEAR_MAX)
-            return sim_refuse(w, "more neighbours, expected at most %d", SL_NEAR_MAX);
+        if (config->name_count == SL_FASTPROBE_MAX)
+            return sim_refuse(w, "more neighbours, expected at most %d", SL_FASTPROBE_MAX);
         snprintf(config->names[config->name_count++], sizeof(config->names[0]), "n%u", i + 1);
     }
     return true;
@@ -38,15 +38,15 @@ static bool take_multiplier(struct sim_words *w, uint32_t most, uint32_t *multip
     return true;
 }
 
-bool sim_parse_near(struct sim_words *w, struct sim_scenario *s)
+bool sim_parse_fastprobe(struct sim_words *w, struct sim_scenario *s)
 {
-    if (s->near_count == SIM_NEAR_MAX)
-        return sim_refuse(w, "one 'near' more, expected at most %d", SIM_NEAR_MAX);
-    struct sim_near *near = &s->near[s->near_count++];
-    near->line = w->line;
-    return sim_take_range(w, s, &near->who) && take_members(w, s, &near->config) &&
-           sim_take_keyword(w, "every") && sim_take_duration(w, &near->config.interval_ns) &&
-           take_multiplier(w, UINT32_MAX, &near->config.multiplier);
+    if (s->fastprobe_count == SIM_FASTPROBE_MAX)
+        return sim_refuse(w, "one 'fastprobe' more, expected at most %d", SIM_FASTPROBE_MAX);
+    struct sim_fastprobe *fastprobe = &s->fastprobe[s->fastprobe_count++];
+    fastprobe->line = w->line;
+    return sim_take_range(w, s, &fastprobe->who) && take_members(w, s, &fastprobe->config) &&
+           sim_take_keyword(w, "every") && sim_take_duration(w, &fastprobe->config.interval_ns) &&
+           take_multiplier(w, UINT32_MAX, &fastprobe->config.multiplier);
 }
 
 /* ---- the lines that make BFD sessions ---- */

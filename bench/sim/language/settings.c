@@ -220,11 +220,12 @@ static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t bu
     apply(s, node, but, false, options);
 }
 
-const struct sl_near_config *sim_settings_near(const struct sim_scenario *s, uint32_t node)
+const struct sl_fastprobe_config *sim_settings_fastprobe(const struct sim_scenario *s,
+                                                         uint32_t node)
 {
-    for (uint32_t i = 0; i < s->near_count; i++) {
-        if (sim_pick_has(&s->near[i].who, node))
-            return &s->near[i].config;
+    for (uint32_t i = 0; i < s->fastprobe_count; i++) {
+        if (sim_pick_has(&s->fastprobe[i].who, node))
+            return &s->fastprobe[i].config;
     }
     return NULL;
 }
@@ -240,7 +241,7 @@ void sim_settings_of_node(const struct sim_scenario *s, uint32_t node, struct sl
         make_config(s, node, UINT32_MAX, &options);
         *config = options.config;
     }
-    config->near = sim_settings_near(s, node);
+    config->fastprobe = sim_settings_fastprobe(s, node);
 }
 
 /* The last line without which the configuration would be valid. */
@@ -269,15 +270,15 @@ static bool check(struct sim_words *w, const struct sim_scenario *s, uint32_t no
     return sim_refuse(w, "set %s %s: %s", option_at(setting->option)->key, setting->value, why);
 }
 
-static bool check_near(struct sim_words *w, const struct sim_scenario *s)
+static bool check_fastprobe(struct sim_words *w, const struct sim_scenario *s)
 {
     char why[SIM_WHY_BYTES];
     struct sl_config config = s->options.config;
-    for (uint32_t i = 0; i < s->near_count; i++) {
-        config.near = &s->near[i].config;
+    for (uint32_t i = 0; i < s->fastprobe_count; i++) {
+        config.fastprobe = &s->fastprobe[i].config;
         if (sl_config_check(&config, why, sizeof(why)) == 0)
             continue;
-        w->line = s->near[i].line;
+        w->line = s->fastprobe[i].line;
         return sim_refuse(w, "%s", why);
     }
     return true;
@@ -294,7 +295,7 @@ static bool check_owners(struct sim_words *w, const struct sim_scenario *s)
 bool sim_settings_finish(struct sim_words *w, struct sim_scenario *s)
 {
     make_config(s, NO_NODE, UINT32_MAX, &s->options);
-    if (!check(w, s, NO_NODE, &s->options.config) || !check_near(w, s) || !check_owners(w, s))
+    if (!check(w, s, NO_NODE, &s->options.config) || !check_fastprobe(w, s) || !check_owners(w, s))
         return false;
     for (uint32_t i = 0; i < s->setting_count; i++) {
         struct sl_config config;

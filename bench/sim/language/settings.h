@@ -16,7 +16,8 @@ void sim_settings_of_node(const struct sim_scenario *scenario, uint32_t node,
 uint64_t sim_settle_ns(const struct sim_scenario *scenario);
 
 /* NULL: the node has no fast neighbours. */
-const struct sl_near_config *sim_settings_near(const struct sim_scenario *scenario, uint32_t node);
+const struct sl_fastprobe_config *sim_settings_fastprobe(const struct sim_scenario *scenario,
+                                                         uint32_t node);
 
 /* After the last line: makes the configuration, or refuses it and names the line at fault. */
 bool sim_settings_finish(struct sim_words *words, struct sim_scenario *scenario);

@@ -68,8 +68,8 @@ void sim_node_describe(const struct sim_node *node, struct sl_config *config)
     config->v4 = sim_node_endpoint(node);
     if (sim_pick_has(&w->scenario->planes, node->number))
         config->second = sim_second_endpoint_of(node->number, node->moves);
-    if (w->origin.credentials != NULL)
-        config->credentials = &w->origin.credentials[node->number];
+    if (w->signer.credentials != NULL)
+        config->credentials = &w->signer.credentials[node->number];
 }
 
 void sim_node_move(struct sim_node *node, uint32_t zone)

@@ -99,7 +99,7 @@ static bool agree(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES],
 static void create(struct sim_node *node, struct sl_arena *arena)
 {
     struct sim_sealing *s = &node->sealing;
-    const struct sl_credentials *credentials = node->world->origin.credentials;
+    const struct sl_credentials *credentials = node->world->signer.credentials;
     const uint32_t members = node->world->scenario->options.config.max_members;
     if (credentials != NULL) {
         (void)sl_pairs_create(&s->pairs, arena, sl_engine_self_id(node->engine), members);

@@ -91,14 +91,14 @@ static void retire(void *context, struct sl_retire_ticket *ticket)
 
 static void check(void *context, const struct sl_input *input)
 {
-    sim_origin_take(context, input);
+    sim_signer_take(context, input);
 }
 
 static void sign(void *context, const uint8_t *message, size_t bytes,
                  uint8_t signature[SL_SIGNATURE_BYTES])
 {
     const struct sim_node *node = context;
-    sim_sign(&node->world->origin.credentials[node->number], message, bytes, signature);
+    sim_sign(&node->world->signer.credentials[node->number], message, bytes, signature);
 }
 
 static struct sl_host node_host(struct sim_node *node)
@@ -270,7 +270,7 @@ static int preload_all(struct sim_node *node)
             continue;
         struct sl_identity identity = sl_cold_identity(d->entries[other].cold);
         uint8_t tail[SL_TAIL_BYTES_MAX];
-        sim_origin_claim(node->world, other, node->word, &identity, tail);
+        sim_signer_claim(node->world, other, node->word, &identity, tail);
         struct sl_preload_member member = {d->entries[other].id, node->word, &identity};
         node->up_sum += member.id;
         int error = sl_engine_preload(node->engine, &member, 1);
@@ -401,7 +401,7 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input)
         sim_planes_report(node);
     uint64_t own_ns = sim_node_now_ns(node);
     struct sl_step step = sl_engine_step(node->engine, own_ns, input);
-    while ((input = sim_origin_next(node)) != NULL)
+    while ((input = sim_signer_next(node)) != NULL)
         step = sl_engine_step(node->engine, own_ns, input);
     sim_sealing_work(node, true);
     for (; step.more; steps++)
@@ -435,7 +435,7 @@ static bool may_be_refused(const struct sim_node *node, const struct sl_input *i
         return true;
     return s->has_liar &&
            (sl_word_generation(sl_word_refute(word)) > sl_word_generation(node->word) ||
-            (s->signs_claims && sl_origin_holds_frame(input->header.type)));
+            (s->signs_claims && sl_sign_holds_frame(input->header.type)));
 }
 
 /* The greatest accusation of the node itself in the engine's input. */

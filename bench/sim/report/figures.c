@@ -126,7 +126,7 @@ void sim_world_finish(struct sim_world *w)
     set(w, SIM_METRIC_state_bytes_mean, w->state_bytes * 1000 / node_ms);
     set(w, SIM_METRIC_sample_bytes_mean, 2 * w->sample_bytes * 1000 / node_ms);
     set_readings(w);
-    sim_near_finish(w);
+    sim_fastprobe_finish(w);
     sim_planes_finish(w);
     sim_sessions_finish(w);
     sim_fences_finish(w);

@@ -11,14 +11,14 @@
 /* The limits that a profile is made for: outside of them it promises nothing. */
 struct sim_terrain {
     const char *profile;
-    uint32_t weight;         /* in tenths */
-    uint32_t nodes_max;      /* fewer on edge, because edge nodes send ten times as much */
-    uint32_t near_rtt_us;    /* greatest round trip within a zone */
-    uint32_t far_rtt_ms;     /* greatest round trip between zones */
-    uint32_t pause_ms;       /* longest pause of a healthy member: max_pause */
-    uint32_t faults_s;       /* least duration of the faults; the most is three times that */
-    uint32_t loss_percent;   /* highest without false deaths, if no node is paused */
-    uint32_t paused_percent; /* highest with paused nodes */
+    uint32_t weight;           /* in tenths */
+    uint32_t nodes_max;        /* fewer on edge, because edge nodes send ten times as much */
+    uint32_t fastprobe_rtt_us; /* greatest round trip within a zone */
+    uint32_t far_rtt_ms;       /* greatest round trip between zones */
+    uint32_t pause_ms;         /* longest pause of a healthy member: max_pause */
+    uint32_t faults_s;         /* least duration of the faults; the most is three times that */
+    uint32_t loss_percent;     /* highest without false deaths, if no node is paused */
+    uint32_t paused_percent;   /* highest with paused nodes */
 };
 
 struct sim_drawing {
@@ -151,7 +151,8 @@ static void draw_node_cut(struct sim_drawing *d)
 static void draw_delays(struct sim_drawing *d)
 {
     bool mild = d->draft->promises;
-    uint64_t most_us = mild ? 2ull * d->terrain->near_rtt_us : 3000ull * d->terrain->far_rtt_ms;
+    uint64_t most_us =
+        mild ? 2ull * d->terrain->fastprobe_rtt_us : 3000ull * d->terrain->far_rtt_ms;
     draw_once(d, draw_moment(d, 0), "rtt %s%" PRIu64 "us", draw_chance(d, 50) ? "n4 " : "",
               draw_between(d, 100, most_us));
     if (draw_chance(d, 50))
@@ -592,7 +593,7 @@ static void draw_zones(struct sim_drawing *d)
         for (uint32_t j = i + 1; j < draft->zone_count; j++)
             draft->far_rtt_us[i][j] = 1000 * draw_between(d, 1, d->terrain->far_rtt_ms);
     }
-    draft->rtt_us = draw_between(d, 100, d->terrain->near_rtt_us);
+    draft->rtt_us = draw_between(d, 100, d->terrain->fastprobe_rtt_us);
     draft->jitter_us = draw_between(d, 0, draft->rtt_us);
     if (draw_chance(d, 40)) {
         draft->joiners = (uint32_t)draw_between(d, 1, sim_draft_nodes(draft) - SIM_DRAFT_NODES_MIN);
@@ -636,7 +637,7 @@ static void draw_sessions(struct sim_drawing *d)
               draw_between(d, 2, 5));
     draw_line(d, "bfd n4 all by gossip");
     if (draw_chance(d, 50))
-        draw_line(d, "near n4 n3 every 50ms x%" PRIu64, draw_between(d, 2, 5));
+        draw_line(d, "fastprobe n4 n3 every 50ms x%" PRIu64, draw_between(d, 2, 5));
 }
 
 static const struct sim_terrain *draw_terrain(struct sim_drawing *d)

@@ -61,7 +61,7 @@ static void write_topology(struct page *p, const struct sim_draft *draft)
     if (draft->is_sealed)
         line(p, "sealed\n");
     if (draft->liar == SIM_LIAR_SIGNED || draft->liar == SIM_LIAR_SILENT)
-        line(p, "origin owner certified\n");
+        line(p, "claims signed certified\n");
     if (draft->planes != NULL)
         line(p, "planes %s\n", draft->planes);
     if (draft->decides_facts)

@@ -328,7 +328,7 @@ static void saw_change(struct sim_world *w, const struct sim_node *viewer, struc
     check_away(w, viewer, member, event);
     sim_tallies_event(w, viewer, member, event);
     if (sl_word_status(event->word) == SL_LEFT)
-        sim_near_forgotten(w, viewer, member);
+        sim_fastprobe_forgotten(w, viewer, member);
     if (event->type == SL_EVENT_MEMBER_DEAD)
         saw_dead(w, viewer, member, event);
     else
@@ -405,7 +405,7 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
     case SL_EVENT_NEIGHBOUR_UP:
     case SL_EVENT_NEIGHBOUR_DOWN:
     case SL_EVENT_NEIGHBOUR_DEGRADED:
-        sim_near_event(w, viewer, find_member(w, event->id), event);
+        sim_fastprobe_event(w, viewer, find_member(w, event->id), event);
         return;
     case SL_EVENT_PLANE_DOWN:
     case SL_EVENT_PLANE_UP:

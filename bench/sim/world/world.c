@@ -110,7 +110,7 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
     w->prng.state = seed;
     w->start_ns = w->now_ns = sim_tick_ns(SIM_START_TICK);
     struct sl_config room = s->options.config;
-    room.near = s->near_count > 0 ? &s->near[0].config : NULL;
+    room.fastprobe = s->fastprobe_count > 0 ? &s->fastprobe[0].config : NULL;
     const struct sl_ownership_config ownership = sim_scenario_ownership(s, 0);
     room.ownership = s->owners.list_count > 0 ? &ownership : NULL;
     if (s->planes.count > 0)
@@ -123,7 +123,7 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
     if (sim_network_create(&w->network, s, sl_prng_next(&w->prng)) != 0 || w->lent == NULL ||
         w->input == NULL || w->action_due_ns == NULL ||
         !sim_wheel_create(&w->wheel, SIM_START_TICK) || !sim_directory_create(&w->directory, s) ||
-        !sim_lives_create(&w->lives, s->node_count) || !sim_origin_create(w))
+        !sim_lives_create(&w->lives, s->node_count) || !sim_signer_create(w))
         return -ENOMEM;
     struct sl_arena arrays = sl_arena_dry();
     const struct sl_owned_shared items = sim_items_shared(s, NULL);
@@ -158,7 +158,7 @@ void sim_world_destroy(struct sim_world *w)
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++)
         free(w->watched_words[i]);
     sim_readings_destroy(&w->readings);
-    sim_near_destroy(&w->near, w->scenario->node_count);
+    sim_fastprobe_destroy(&w->fastprobe, w->scenario->node_count);
     sim_planes_destroy(&w->planes);
     sim_sessions_destroy(w);
     sim_times_destroy(&w->fences.gaps);
@@ -166,7 +166,7 @@ void sim_world_destroy(struct sim_world *w)
     sim_authority_destroy(&w->authority);
     sim_watch_destroy(&w->watch);
     sim_lives_destroy(&w->lives);
-    sim_origin_destroy(w);
+    sim_signer_destroy(w);
     sim_directory_destroy(&w->directory);
     sim_wheel_destroy(&w->wheel);
     sim_packet_pool_destroy(&w->pool);

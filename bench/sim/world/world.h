@@ -14,14 +14,14 @@
 #include "bench/sim/modules/aggregate/readings.h"
 #include "bench/sim/modules/authority/authority.h"
 #include "bench/sim/modules/bfd/bfd.h"
-#include "bench/sim/modules/fastprobe/near.h"
+#include "bench/sim/modules/fastprobe/fastprobe.h"
 #include "bench/sim/modules/lease/leases.h"
 #include "bench/sim/network/copies.h"
 #include "bench/sim/network/directory.h"
 #include "bench/sim/network/network.h"
-#include "bench/sim/network/origin.h"
 #include "bench/sim/network/packet.h"
 #include "bench/sim/network/sending.h"
+#include "bench/sim/network/signer.h"
 #include "bench/sim/node/memory.h"
 #include "bench/sim/node/node.h"
 #include "bench/sim/truth/items.h"
@@ -58,7 +58,7 @@ struct sim_world {
     uint64_t replayed_ns;        /* when the last old packet came */
     struct sim_lies lies;
     struct sim_lives lives;
-    struct sim_origin origin;
+    struct sim_signer signer;
     struct sim_authority authority;
     struct sim_repairs repairs;
     struct sim_node *nodes;
@@ -82,7 +82,7 @@ struct sim_world {
     uint64_t state_bytes;    /* part of `bytes`: sent in rounds of soft state and users' events */
     uint64_t sample_bytes;   /* sent for aggregates */
     struct sim_readings readings;
-    struct sim_near_sights near;
+    struct sim_fastprobe_sights fastprobe;
     struct sim_planes planes;
     uint32_t flow; /* of the frame that is being sent: struct sl_buffer */
     struct sim_sessions sessions;

@@ -7,21 +7,21 @@
 #include "dataplane/monitor/inspection_private.h"
 #include "lib/modules/fastprobe/fast_neighbours.h"
 
-static int list(void *context, struct sl_node_neighbour out[SL_NEAR_MAX])
+static int list(void *context, struct sl_node_neighbour out[SL_FASTPROBE_MAX])
 {
     const struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
     const struct sl_view *view = sl_engine_view(engine);
-    struct sl_near_figures figures[SL_NEAR_MAX];
-    if (n->config->near == NULL)
+    struct sl_fastprobe_figures figures[SL_FASTPROBE_MAX];
+    if (n->config->fastprobe == NULL)
         return -EOPNOTSUPP;
     urcu_qsbr_thread_online();
-    uint32_t count = sl_near_list(engine, figures);
+    uint32_t count = sl_fastprobe_list(engine, figures);
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = sl_view_find(view, figures[i].id, NULL);
         const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(view, slot) : NULL;
         out[i] = (struct sl_node_neighbour){.figures = figures[i],
-                                            .interval_ns = n->config->near->interval_ns};
+                                            .interval_ns = n->config->fastprobe->interval_ns};
         if (cold != NULL)
             memcpy(out[i].name, cold->text, cold->name_bytes);
     }

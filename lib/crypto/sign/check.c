@@ -8,12 +8,12 @@
 #include "lib/wire/record_prefix.h"
 #include "lib/wire/state_record.h"
 
-bool sl_origin_holds_frame(uint8_t frame_type)
+bool sl_sign_holds_frame(uint8_t frame_type)
 {
     return frame_type == SL_FRAME_SYNC || frame_type == SL_FRAME_STATE;
 }
 
-bool sl_origin_must_check(const uint8_t *record, bool members_sign)
+bool sl_sign_must_check(const uint8_t *record, bool members_sign)
 {
     const uint8_t type = *record;
     bool is_of_member = type < SL_RECORD_SKIPPABLE || sl_record_is_state(type);
@@ -31,18 +31,18 @@ static uint32_t next(struct sl_record_cursor *cursor)
     return length;
 }
 
-bool sl_origin_has_signed(const struct sl_input *input, bool members_sign)
+bool sl_sign_has_signed(const struct sl_input *input, bool members_sign)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     uint32_t length;
     while ((length = next(&cursor)) != 0) {
-        if (sl_origin_must_check(cursor.at - length, members_sign))
+        if (sl_sign_must_check(cursor.at - length, members_sign))
             return true;
     }
     return false;
 }
 
-static bool verify(struct sl_origin_check *c, const uint8_t *key, const struct sl_message *message,
+static bool verify(struct sl_sign_check *c, const uint8_t *key, const struct sl_message *message,
                    const uint8_t *signature)
 {
     struct sl_hash_key second = {c->secret.k0, sl_hash(&c->secret, message->text, message->bytes)};
@@ -61,7 +61,7 @@ static bool verify(struct sl_origin_check *c, const uint8_t *key, const struct s
 }
 
 /* Did the authority give this key to this name and zone, and is that still valid? */
-static bool is_certified(struct sl_origin_check *c, uint64_t wall_s, const struct sl_record *r)
+static bool is_certified(struct sl_sign_check *c, uint64_t wall_s, const struct sl_record *r)
 {
     const struct sl_signed *s = &r->identity.signed_last;
     struct sl_certificate certificate;
@@ -84,7 +84,7 @@ static bool is_certified(struct sl_origin_check *c, uint64_t wall_s, const struc
 }
 
 /* The key that the member's ALIVE brought. NULL: it is not known. */
-static const uint8_t *known_key(const struct sl_origin_check *c, uint64_t id)
+static const uint8_t *known_key(const struct sl_sign_check *c, uint64_t id)
 {
     uint32_t slot = sl_view_find(c->view, id, NULL);
     const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(c->view, slot);
@@ -108,7 +108,7 @@ static uint64_t author_of(const uint8_t *record, uint32_t length)
 /* While the cluster changes to signed claims, members that do not sign pass on an author's claim
  * without its key. This node then cannot check the author's signatures. Returns the record's length
  * without its signature; 0: the signature has to be checked. */
-static uint32_t strip(const struct sl_origin_check *c, uint8_t *record, uint32_t length)
+static uint32_t strip(const struct sl_sign_check *c, uint8_t *record, uint32_t length)
 {
     uint32_t tail_bytes = sl_record_is_state(*record) ? SL_STATE_TAIL_BYTES : SL_SIGNATURE_BYTES;
     if (!c->takes_unsigned || *record == SL_RECORD_FACT || *record == SL_RECORD_ALIVE)
@@ -121,7 +121,7 @@ static uint32_t strip(const struct sl_origin_check *c, uint8_t *record, uint32_t
     return length - tail_bytes;
 }
 
-static bool is_signed_with(struct sl_origin_check *c, const uint8_t *key, const uint8_t *record,
+static bool is_signed_with(struct sl_sign_check *c, const uint8_t *key, const uint8_t *record,
                            uint32_t length)
 {
     struct sl_message message;
@@ -131,7 +131,7 @@ static bool is_signed_with(struct sl_origin_check *c, const uint8_t *key, const 
     return verify(c, key, &message, record + length - SL_SIGNATURE_BYTES);
 }
 
-static bool is_good_item(struct sl_origin_check *c, uint64_t wall_us, uint8_t *record,
+static bool is_good_item(struct sl_sign_check *c, uint64_t wall_us, uint8_t *record,
                          uint32_t length)
 {
     struct sl_state_record r;
@@ -143,7 +143,7 @@ static bool is_good_item(struct sl_origin_check *c, uint64_t wall_us, uint8_t *r
 
 /* Facts are never deleted and never expire, and the authority has no floor: each of these would
  * take a revocation back. */
-static bool is_good_fact(struct sl_origin_check *c, const uint8_t *record, uint32_t length)
+static bool is_good_fact(struct sl_sign_check *c, const uint8_t *record, uint32_t length)
 {
     struct sl_state_record r;
     if (c->authority == NULL || length > SL_STATE_BYTES_MAX ||
@@ -155,7 +155,7 @@ static bool is_good_fact(struct sl_origin_check *c, const uint8_t *record, uint3
     return is_signed_with(c, sl_authority_key(c->authority, signer_id), record, length);
 }
 
-static bool is_good(struct sl_origin_check *c, uint64_t wall_us, uint8_t *record, uint32_t length)
+static bool is_good(struct sl_sign_check *c, uint64_t wall_us, uint8_t *record, uint32_t length)
 {
     struct sl_record_cursor cursor = {record, record + length};
     struct sl_record r;
@@ -179,22 +179,22 @@ static bool is_good(struct sl_origin_check *c, uint64_t wall_us, uint8_t *record
 }
 
 /* Returns the bytes of the record to keep; 0: it is refused. */
-static uint32_t check(struct sl_origin_check *c, uint64_t wall_us, uint8_t *record, uint32_t length)
+static uint32_t check(struct sl_sign_check *c, uint64_t wall_us, uint8_t *record, uint32_t length)
 {
     uint32_t stripped = strip(c, record, length);
     return stripped == 0 && is_good(c, wall_us, record, length) ? length : stripped;
 }
 
-void sl_origin_check_input(struct sl_origin_check *c, uint64_t wall_us, struct sl_input *input)
+void sl_sign_check_input(struct sl_sign_check *c, uint64_t wall_us, struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
-    bool keeps_others = sl_origin_holds_frame(input->header.type);
+    bool keeps_others = sl_sign_holds_frame(input->header.type);
     uint8_t *out = input->records;
     uint32_t length;
     input->refused_count = 0;
     while ((length = next(&cursor)) != 0) {
         uint8_t *record = input->records + (cursor.at - length - input->records);
-        bool is_checked = sl_origin_must_check(record, c->credentials != NULL);
+        bool is_checked = sl_sign_must_check(record, c->credentials != NULL);
         uint32_t kept = keeps_others ? length : 0;
         if (is_checked)
             kept = check(c, wall_us, record, length);

@@ -17,7 +17,7 @@ struct sl_view;
 /* Signatures that were good lately. Several members send a new claim at the same time. */
 #define SL_CHECKED_MAX 8192
 
-struct sl_origin_check {
+struct sl_sign_check {
     struct sl_cluster cluster;
     const struct sl_view *view;
     const struct sl_credentials
@@ -33,16 +33,16 @@ struct sl_origin_check {
 
 /* Takes out records with a bad signature, and marks the input as checked. If the engine has already
  * handled the frame, only its signed records are left. wall_us: microseconds since 1970. */
-void sl_origin_check_input(struct sl_origin_check *check, uint64_t wall_us, struct sl_input *input);
+void sl_sign_check_input(struct sl_sign_check *check, uint64_t wall_us, struct sl_input *input);
 
 /* Does the engine handle this frame only after the check, because its meaning depends on its
  * records? Others, such as ACKs, must not wait. */
-bool sl_origin_holds_frame(uint8_t frame_type);
+bool sl_sign_holds_frame(uint8_t frame_type);
 
 /* Does the record count only once its signature has been found good? members_sign: members'
  * signatures are checked, not only those of hard facts. */
-bool sl_origin_must_check(const uint8_t *record, bool members_sign);
+bool sl_sign_must_check(const uint8_t *record, bool members_sign);
 /* Does the input have such a record? */
-bool sl_origin_has_signed(const struct sl_input *input, bool members_sign);
+bool sl_sign_has_signed(const struct sl_input *input, bool members_sign);
 
 __END_DECLS

@@ -3,7 +3,7 @@
 /*
  * The messages that members and authorities sign. A signed message begins with its purpose and the
  * cluster's key, so that no signature is good for another purpose or cluster. See WIRE.md,
- * "Origin". Pure functions, any thread.
+ * "Signatures". Pure functions, any thread.
  */
 #include <stdbool.h>
 #include <stddef.h>

@@ -14,7 +14,7 @@ enum {
     OPEN = 2,        /* the member's zone is not silent, so a probe can show whether it lives */
     BY_SYNC = 4,     /* the record belongs to a sync, so it may be old */
     AUTHENTIC = 8,   /* the accuser itself has said so; always true where members do not sign */
-    SIGNED = 16,     /* members sign, so a death needs several witnesses */
+    SIGNED = 16,     /* members sign, so a death needs several accusers */
     UNCLAIMED = 32,  /* members sign, and no claim has shown the accused incarnation here */
     MASS_DEATH = 64, /* a mass death is under way or just over, and many members are dead here */
 };
@@ -26,8 +26,8 @@ enum verdict {
     PROBE,
     /* The DEAD becomes a suspicion first. Unless the member refutes it, the member is dead after
      * spread_ns, or after suspicion_min_ns if there is only one accuser. Where members sign, that
-     * also needs this node's own failed probe, or signed accusations by SL_WITNESSES members, of
-     * two zones if two can be reached. */
+     * also needs this node's own failed probe, or signed accusations by SL_ACCUSERS_NEEDED members,
+     * of two zones if two can be reached. */
     SUSPECT,
     DEAD,
     DEAD_QUIETLY, /* without a rumour */
@@ -54,7 +54,7 @@ static const struct {
      * is no time for a probe of each. */
     {.when = BY_SYNC | OPEN, .unless = MASS_DEATH, .then = PROBE},
     /* A probe would fail. The accuser is in the zone, or has waited for it for zone_patience_ns.
-     * Where members sign, it is only one witness of several. */
+     * Where members sign, it is only one accuser of several. */
     {.when = BY_SYNC, .unless = OPEN | SIGNED, .then = DEAD_QUIETLY},
     {.unless = OPEN | SIGNED, .then = DEAD},
     /* The accuser may be wrong, and the member may not know yet that it is accused. */
@@ -184,8 +184,8 @@ void sl_accusation_removed(struct sl_engine *e, const struct sl_member_source *s
     if (slot == SL_SLOT_NONE || sl_signing_is_ahead(e, held, r->word) ||
         (r->word == held && sl_view_is_removed(e->view, slot)))
         return;
-    /* The rumour of the removal would replace that of the death, which has the witnesses. */
-    if (e->evidence.witnesses != 0 && sl_word_status(held) == SL_DEAD &&
+    /* The rumour of the removal would replace that of the death, which has the accusers. */
+    if (e->evidence.accusers_needed != 0 && sl_word_status(held) == SL_DEAD &&
         sl_rumours_class(&e->spread->rumours, slot) == SL_CLASS_SUSPICION)
         return;
     bool open = sl_zones_is_open(&e->zones, slot);

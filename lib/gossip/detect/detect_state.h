@@ -5,6 +5,7 @@
 
 #include "lib/api/histogram.h"
 #include "lib/gossip/detect/accusation.h"
+#include "lib/gossip/detect/accusers.h"
 #include "lib/gossip/detect/answers.h"
 #include "lib/gossip/detect/errands.h"
 #include "lib/gossip/detect/evict.h"
@@ -15,7 +16,6 @@
 #include "lib/gossip/detect/refute.h"
 #include "lib/gossip/detect/stall.h"
 #include "lib/gossip/detect/suspicion.h"
-#include "lib/gossip/detect/witnesses.h"
 #include "lib/gossip/detect/zone.h"
 #include "lib/gossip/member/member_state.h"
 #include "lib/gossip/node/round_trip.h"
@@ -37,7 +37,7 @@ struct sl_detect_state {
     uint64_t next_search_ns;   /* when another search is due after that one; 0: none is */
     /* The next two exist only in a node that keeps signatures. */
     struct sl_signatures *signatures; /* the accusers' signatures, per suspicion */
-    struct sl_witnesses *witnesses;   /* indexed by slot % SL_WITNESSED_MAX */
+    struct sl_accusers *accusers;     /* indexed by slot % SL_ACCUSER_LISTS_MAX */
     struct sl_answers answers;
 
     uint64_t step_deadline_ns; /* deadline that the last step returned */

@@ -86,16 +86,16 @@ uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_pu
 
 /* ---- starting a probe ---- */
 
-static uint32_t witness_helpers(const struct sl_engine *e)
+static uint32_t canary_helpers(const struct sl_engine *e)
 {
-    return e->config.probe_helpers < SL_WITNESS_HELPERS ? e->config.probe_helpers
-                                                        : SL_WITNESS_HELPERS;
+    return e->config.probe_helpers < SL_CANARY_HELPERS ? e->config.probe_helpers
+                                                       : SL_CANARY_HELPERS;
 }
 
 uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone)
 {
     return sl_probe_plan_make(&e->config, &e->detect->round_trips[zone], &e->health, false).tries +
-           witness_helpers(e);
+           canary_helpers(e);
 }
 
 /* Helpers that replace one try of a bare probe. Without them, a young cluster that loses
@@ -106,19 +106,19 @@ uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone)
  * does a bare one. A probe of a whole zone asks helpers once. */
 static void limit_plan(struct sl_engine *e, struct sl_probe *p)
 {
-    if (p->purpose == SL_PROBE_WITNESS) {
+    if (p->purpose == SL_PROBE_CANARY) {
         p->plan.helper_rounds = 1;
-        p->plan.helpers = witness_helpers(e);
+        p->plan.helpers = canary_helpers(e);
     }
     if (!p->cheap && !p->is_bare)
         return;
-    if (!p->cheap && p->purpose != SL_PROBE_WITNESS && p->plan.helpers > 0) {
+    if (!p->cheap && p->purpose != SL_PROBE_CANARY && p->plan.helpers > 0) {
         const uint32_t helpers = p->plan.helpers + HELPERS_PER_TRY * (p->plan.tries - 1);
         p->plan.helpers = helpers < SL_HELPERS_MAX ? helpers : SL_HELPERS_MAX;
     }
     p->plan.last_wait_ns += (p->plan.tries - 1) * p->plan.try_interval_ns;
     p->plan.tries = 1;
-    if (p->cheap && p->purpose != SL_PROBE_WITNESS)
+    if (p->cheap && p->purpose != SL_PROBE_CANARY)
         p->plan.helpers = 0;
 }
 
@@ -137,7 +137,7 @@ static bool may_begin(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose 
                       const struct sl_endpoint *at)
 {
     if (!sl_endpoint_is_set(at)) /* a joining node may not know the bridges yet */
-        return purpose != SL_PROBE_RECONNECT && purpose != SL_PROBE_WITNESS &&
+        return purpose != SL_PROBE_RECONNECT && purpose != SL_PROBE_CANARY &&
                e->phase == SL_PHASE_MEMBER;
     if (sl_view_is_validated_in(e->view, slot, at->plane))
         return true;
@@ -211,7 +211,7 @@ bool sl_probe_start_conflict(struct sl_engine *e, const struct sl_endpoint *endp
 
 bool sl_probe_measures_health(const struct sl_probe *p)
 {
-    return p->purpose != SL_PROBE_CONFLICT && p->purpose != SL_PROBE_WITNESS && !p->cheap;
+    return p->purpose != SL_PROBE_CONFLICT && p->purpose != SL_PROBE_CANARY && !p->cheap;
 }
 
 /* ---- own stalls ---- */
@@ -363,14 +363,13 @@ static uint32_t pick_helpers(struct sl_engine *e, const struct sl_probe *p, uint
 {
     if (!sl_endpoint_is_set(&p->endpoint))
         return sl_bridges_pick(e, &p->bridges, slots, wanted);
-    uint32_t picked = p->purpose == SL_PROBE_WITNESS
-                          ? sl_choice_outsiders(e, p->slot, slots, wanted)
-                          : sl_choice_helpers(e, p->slot, slots, wanted);
+    uint32_t picked = p->purpose == SL_PROBE_CANARY ? sl_choice_outsiders(e, p->slot, slots, wanted)
+                                                    : sl_choice_helpers(e, p->slot, slots, wanted);
     return sl_choice_validated(e, p->slot, slots, picked);
 }
 
 /* Adds new helpers, distinct by id and address. A member at this node's or the target's address is
- * no witness. */
+ * no accuser. */
 static uint32_t choose_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t wanted,
                                struct sl_endpoint *to, uint64_t *slowest_ns)
 {
@@ -551,12 +550,12 @@ static void failed(struct sl_engine *e, struct sl_probe *p)
         sl_name_conflict_silence(e, &silent.endpoint, silent.word);
         return;
     }
-    if (silent.purpose == SL_PROBE_WITNESS) {
+    if (silent.purpose == SL_PROBE_CANARY) {
         sl_zone_rule_probe_ended(e, silent.zone);
         return;
     }
     SL_STAT(e, probes_failed);
-    if (silent.purpose == SL_PROBE_ROUND && !silent.cheap && sl_witnesses_is_real(e, silent.slot))
+    if (silent.purpose == SL_PROBE_ROUND && !silent.cheap && sl_accusers_is_real(e, silent.slot))
         sl_health_note_probe(&e->health, false);
     if (sl_probe_measures_health(&silent))
         sl_stall_note_health(e, health_of_failure(&silent));
@@ -772,7 +771,7 @@ static void conclude(struct sl_engine *e, const struct sl_probe *p, const struct
         if (sl_endpoint_is_set(&p->endpoint))
             sl_indirect_note(e, p, direct);
     }
-    if (p->purpose == SL_PROBE_WITNESS)
+    if (p->purpose == SL_PROBE_CANARY)
         sl_zone_rule_probe_ended(e, p->zone);
     if (!same_member)
         return;

@@ -23,7 +23,7 @@ enum sl_probe_purpose {
     SL_PROBE_CHECK,     /* it is dead in another view */
     SL_PROBE_RECONNECT, /* one PING: is a dead member back, or a broken path? */
     SL_PROBE_CONFLICT,  /* does another node have this node's name? */
-    SL_PROBE_WITNESS,   /* does its zone answer? */
+    SL_PROBE_CANARY,    /* does its zone answer? */
 };
 
 /* A probe's PINGs to its target's address in the other plane (PLANES.md). */

@@ -96,7 +96,7 @@ void sl_probe_period_fire(struct sl_engine *e)
         if (slot == SL_SLOT_NONE)
             return;
         if (is_left_to_accusers(e, slot)) {
-            if (sl_witnesses_is_real(e, slot))
+            if (sl_accusers_is_real(e, slot))
                 sl_health_note_probe(&e->health, false);
             continue;
         }

@@ -45,10 +45,10 @@ uint32_t sl_suspicion_confirmations(const struct sl_engine *e)
 /* PINGs a second that a suspect gets from all nodes that do not accuse it themselves. A live
  * suspect refutes to the first few; if it is dead, their verdict spreads. All at once would
  * overload it. */
-#define ASKED_BY_OTHERS        20
-/* This many times more nodes probe if a DEAD lacks witnesses, because signatures spread slowly when
+#define ASKED_BY_OTHERS       20
+/* This many times more nodes probe if a DEAD lacks accusers, because signatures spread slowly when
  * many members die. */
-#define MORE_WITHOUT_WITNESSES 4
+#define MORE_WITHOUT_ACCUSERS 4
 
 /* A lone accuser may be wrong about a paused member. If two agree, or others have accepted the
  * death, the member only needs time to learn of it. */
@@ -60,15 +60,15 @@ static uint64_t hold_ns(const struct sl_engine *e, const struct sl_suspicion *s)
 
 /* Time before this node probes a suspect that only others accuse. It is long, so that the accusers'
  * verdict comes first, and then nodes take turns, in case the accusers died. It is shorter if a
- * DEAD is held back because its accuser is gone, or because it lacks witnesses. */
+ * DEAD is held back because its accuser is gone, or because it lacks accusers. */
 static uint64_t others_limit_ns(const struct sl_engine *e, const struct sl_suspicion *s)
 {
     uint64_t turns_ns = e->peers.count * 1000000000ull / ASKED_BY_OTHERS;
     uint64_t turn_ns =
         ((e->self_id ^ s->word) * 0x9e3779b97f4a7c15ull >> 32) * (turns_ns >> 16) >> 16;
     uint64_t max_ns = e->config.suspicion_max_ns;
-    if (s->death_accuser_id != 0 && !sl_witnesses_suffice(e, s))
-        return hold_ns(e, s) + turn_ns / MORE_WITHOUT_WITNESSES;
+    if (s->death_accuser_id != 0 && !sl_accusers_suffice(e, s))
+        return hold_ns(e, s) + turn_ns / MORE_WITHOUT_ACCUSERS;
     return (s->death_accuser_id != 0 ? max_ns : 2 * max_ns + e->config.spread_ns) + turn_ns;
 }
 
@@ -86,7 +86,7 @@ static bool was_accuser_cut_off(const struct sl_engine *e, const struct sl_suspi
  * DEAD of an accuser that was probably cut off remains a suspicion. */
 static uint64_t suspicion_death_ns(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    if (s->death_accuser_id == 0 || was_accuser_cut_off(e, s) || !sl_witnesses_suffice(e, s))
+    if (s->death_accuser_id == 0 || was_accuser_cut_off(e, s) || !sl_accusers_suffice(e, s))
         return UINT64_MAX;
     return s->started_ns + hold_ns(e, s);
 }
@@ -149,8 +149,8 @@ static struct sl_suspicion *accuse(struct sl_engine *e, uint32_t slot, uint64_t 
         s = begin(e, slot, word);
     if (s == NULL)
         return NULL;
-    bool are_few = !sl_witnesses_are_enough(e, s);
-    if (sl_witnesses_add(e, s, accuser)) {
+    bool are_few = !sl_accusers_are_enough(e, s);
+    if (sl_accusers_add(e, s, accuser)) {
         /* Confirmations are spread only as long as they shorten the suspicion time. */
         if (s->accuser_count > 1)
             SL_STAT(e, confirmations);
@@ -192,9 +192,9 @@ bool sl_suspicion_holds_death(struct sl_engine *e, uint32_t slot, uint64_t word,
     *news = suspected > sl_view_slot_word(e->view, slot);
     struct sl_suspicion *s = accuse(e, slot, suspected, accuser);
     if (s == NULL)
-        return e->evidence.witnesses != 0; /* without room, no witnesses can be collected */
+        return e->evidence.accusers_needed != 0; /* without room, no accusers can be collected */
     if (s->death_accuser_id == 0)
-        sl_witnesses_seek(e, s, slot, first_hand);
+        sl_accusers_seek(e, s, slot, first_hand);
     s->death_accuser_id = accuser.id;
     s->death_accuser_word = sl_view_word(e->view, accuser.id);
     s->death_passed_on |= !first_hand;
@@ -230,7 +230,7 @@ static bool is_left_to_accusers(const struct sl_engine *e, uint32_t slot)
     const struct sl_suspicion *s = sl_suspicion_of(e, slot);
     bool are_many = e->detect->suspicion_map.count > e->peers.count / MANY_SUSPECTS_SHARE;
     return s != NULL && !s->mine && !are_many && sl_suspicion_confirmations(e) > 0 &&
-           sl_witnesses_are_enough(e, s);
+           sl_accusers_are_enough(e, s);
 }
 
 void sl_suspicion_raise_own(struct sl_engine *e, uint32_t slot, uint64_t asked)
@@ -264,7 +264,7 @@ void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uin
     if (word != 0 && sl_word_status(word) == SL_ALIVE && s->mine)
         sl_health_contradicted(&e->health);
     if (sl_word_status(word) == SL_DEAD)
-        sl_witnesses_keep(e, s, slot);
+        sl_accusers_keep(e, s, slot);
     sl_timer_cancel(&e->timers, &s->timer);
     sl_slot_map_remove(&e->detect->suspicion_map, s->timer.index);
 }
@@ -274,9 +274,9 @@ void sl_merge_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t a
 {
     SL_ASSERT(!sl_word_is_live(word));
     const struct sl_suspicion *s = sl_suspicion_of(e, slot);
-    /* A removal carries no witnesses, so where a death needs them, the death is spread first. */
-    const bool has_witnesses = e->evidence.witnesses != 0 && sl_word_status(word) == SL_DEAD;
-    if (s != NULL && s->removed_word >= word && !has_witnesses) {
+    /* A removal carries no accusers, so where a death needs them, the death is spread first. */
+    const bool has_accusers = e->evidence.accusers_needed != 0 && sl_word_status(word) == SL_DEAD;
+    if (s != NULL && s->removed_word >= word && !has_accusers) {
         word = s->removed_word;
         accuser_id = s->remover_id;
     }
@@ -307,7 +307,7 @@ void sl_suspicion_fire(struct sl_engine *e, uint32_t entry)
 
 static void accuse_too(struct sl_engine *e, struct sl_suspicion *s)
 {
-    (void)sl_witnesses_add(e, s, (struct sl_accuser){e->self_id, NULL, true});
+    (void)sl_accusers_add(e, s, (struct sl_accuser){e->self_id, NULL, true});
 }
 
 /* Restarts the suspicion, because it was an error, or because there can be no verdict now. accuses:
@@ -324,24 +324,25 @@ static void begin_again(struct sl_engine *e, struct sl_suspicion *s, uint32_t sl
     arm(e, s, slot);
 }
 
-/* Where a death needs witnesses, one DEAD makes others probe at once, and its sender may know that
+/* Where a death needs accusers, one DEAD makes others probe at once, and its sender may know that
  * the member is pausing. So a failure that early is only this node's own accusation. */
 static bool is_early(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    return e->evidence.witnesses != 0 && e->now_ns - s->started_ns < e->config.suspicion_min_ns;
+    return e->evidence.accusers_needed != 0 &&
+           e->now_ns - s->started_ns < e->config.suspicion_min_ns;
 }
 
 void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t began_ns, bool answered)
 {
     struct sl_suspicion *s = sl_suspicion_of(e, slot);
-    bool needs_witnesses = e->evidence.witnesses != 0;
+    bool needs_accusers = e->evidence.accusers_needed != 0;
     if (s == NULL)
         return;
     if (answered) {
         /* The member is alive. It will refute, because the probe showed it the suspicion. */
-        begin_again(e, s, slot, false, !needs_witnesses);
+        begin_again(e, s, slot, false, !needs_accusers);
     } else if (sl_engine_is_cut_off(e, began_ns) || sl_engine_is_excused(e, slot)) {
-        begin_again(e, s, slot, s->mine, s->mine || !needs_witnesses);
+        begin_again(e, s, slot, s->mine, s->mine || !needs_accusers);
     } else if (is_early(e, s)) {
         s->mine = true;
         accuse_too(e, s);

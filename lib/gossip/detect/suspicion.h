@@ -69,7 +69,7 @@ void sl_suspicion_fire(struct sl_engine *e, uint32_t entry);
  * received nothing from any member since then. */
 void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t began_ns, bool answered);
 /* The final probe got an answer that a liar could have sent: a helper's, or one under the group
- * key. This node declares no death then, but the other witnesses still count. */
+ * key. This node declares no death then, but the other accusers still count. */
 void sl_suspicion_withdraw(struct sl_engine *e, uint32_t slot);
 /* Gives more time to the members that this node accuses, and to those whose deaths are held back,
  * unless they have been suspected for `patience_ns`. */

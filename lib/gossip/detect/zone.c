@@ -16,19 +16,19 @@
 
 /* ---- checking whether a zone answers ---- */
 
-/* Witnesses probed by one check. With a loss of a fifth each way, three live ones fail to answer
+/* Canaries probed by one check. With a loss of a fifth each way, three live ones fail to answer
  * all their tries and helpers less than once in 10^6 checks. */
-#define WITNESSES_PROBED 3
+#define CANARIES_PROBED 3
 
-/* Two witnesses suffice if two other nodes report the zone's silence: both of these would have to
+/* Two canaries suffice if two other nodes report the zone's silence: both of these would have to
  * be wrong, too. */
-#define WITNESSES_REPORTED 2
+#define CANARIES_REPORTED 2
 
 /* All checks of a zone together may take a quarter of its members' byte cap. Otherwise they would
  * overload a small zone that is hard to reach. */
 #define CHECK_SHARE 4
 /* Checks that would take SOON_NS at CHECK_SHARE may all come in one second. They then take half of
- * the cap, because they ask fewer witnesses. */
+ * the cap, because they ask fewer canaries. */
 #define SOON_NS     3000000000ull
 /* A PING and its ACK. */
 #define PING_BYTES  (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
@@ -62,7 +62,7 @@ bool sl_zone_probe(struct sl_engine *e, uint32_t zone, uint32_t slot)
 {
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
     if (slot == SL_SLOT_NONE ||
-        !sl_probe_start(e, slot, SL_PROBE_WITNESS, sl_view_slot_word(e->view, slot)))
+        !sl_probe_start(e, slot, SL_PROBE_CANARY, sl_view_slot_word(e->view, slot)))
         return false;
     w->probing++;
     w->checked_ns = e->now_ns;
@@ -79,7 +79,7 @@ uint64_t sl_zone_pause_ns(const struct sl_engine *e, uint32_t zone, uint32_t pin
 /* The pause after a check without an answer. */
 static uint64_t check_pause_ns(struct sl_engine *e, uint32_t zone)
 {
-    return sl_zone_pause_ns(e, zone, WITNESSES_PROBED * sl_probe_pings(e, zone));
+    return sl_zone_pause_ns(e, zone, CANARIES_PROBED * sl_probe_pings(e, zone));
 }
 
 uint32_t sl_zone_reports(const struct sl_engine *e, const struct sl_zone_watch *w)
@@ -106,12 +106,12 @@ static void check(struct sl_engine *e, uint32_t zone, uint32_t except, uint32_t 
     if (is_being_checked(w) || e->now_ns < w->next_probe_ns)
         return;
     w->next_probe_ns = e->now_ns + check_pause_ns(e, zone);
-    const uint32_t replaced = 1 + sl_random_below(&e->random, WITNESSES_PROBED);
-    for (uint32_t i = 1; i <= SL_ZONE_WITNESSES && probed < wanted; i++) {
-        uint32_t witness = z->witnesses[(z->next_witness - i) % SL_ZONE_WITNESSES];
-        if (i == replaced && wanted == WITNESSES_PROBED)
-            witness = sl_choice_member(e, zone, except);
-        probed += witness != except && sl_zone_probe(e, zone, witness);
+    const uint32_t replaced = 1 + sl_random_below(&e->random, CANARIES_PROBED);
+    for (uint32_t i = 1; i <= SL_ZONE_CANARIES && probed < wanted; i++) {
+        uint32_t canary = z->canaries[(z->next_canary - i) % SL_ZONE_CANARIES];
+        if (i == replaced && wanted == CANARIES_PROBED)
+            canary = sl_choice_member(e, zone, except);
+        probed += canary != except && sl_zone_probe(e, zone, canary);
     }
     for (uint32_t i = probed; i < wanted; i++)
         sl_zone_probe(e, zone, sl_choice_member(e, zone, except));
@@ -119,7 +119,7 @@ static void check(struct sl_engine *e, uint32_t zone, uint32_t except, uint32_t 
 
 void sl_zone_check(struct sl_engine *e, uint32_t zone, uint32_t except)
 {
-    check(e, zone, except, WITNESSES_PROBED);
+    check(e, zone, except, CANARIES_PROBED);
 }
 
 /* Begins a check after another node's report. All nodes get the report, so they take turns. All
@@ -138,7 +138,7 @@ static void check_in_turn(struct sl_engine *e, uint32_t zone)
         w->turn_ns = e->now_ns + (pause_ns > 0 ? sl_random_next(&e->random) % pause_ns : 0);
     const bool is_soon = pause_ns <= SOON_NS && sl_zone_reports(e, w) == SL_ZONE_REPORTS_WANTED;
     if (is_soon || e->now_ns >= w->turn_ns)
-        check(e, zone, SL_SLOT_NONE, is_soon ? WITNESSES_REPORTED : WITNESSES_PROBED);
+        check(e, zone, SL_SLOT_NONE, is_soon ? CANARIES_REPORTED : CANARIES_PROBED);
 }
 
 void sl_zone_rule_unanswered(struct sl_engine *e, uint32_t slot, uint64_t began_ns)
@@ -268,7 +268,7 @@ static void decide(struct sl_engine *e, uint32_t zone)
 
 static uint64_t next_probe_ns(struct sl_engine *e, uint32_t zone)
 {
-    uint64_t pause_ns = sl_zone_pause_ns(e, zone, 1 + SL_WITNESS_HELPERS); /* one try */
+    uint64_t pause_ns = sl_zone_pause_ns(e, zone, 1 + SL_CANARY_HELPERS); /* one try */
     uint64_t least_ns = e->config.gossip_idle_interval_ns;
     return e->now_ns + sl_engine_jitter(e, pause_ns > least_ns ? pause_ns : least_ns);
 }

@@ -25,7 +25,7 @@ struct sl_input;
 #define SL_ZONE_HELD_MAX         4 /* failed probes that wait for one check: a node starts 1 or 2 */
 /* Helpers that probe a silent zone for this node: one in a third zone, and another in case the
  * first is lost. */
-#define SL_WITNESS_HELPERS       2
+#define SL_CANARY_HELPERS        2
 
 enum sl_zone_state {
     SL_ZONE_OPEN,        /* the usual state */
@@ -54,7 +54,7 @@ struct sl_zone_watch {
     uint64_t turn_ns;       /* until then, reports cause no check */
     uint64_t repaired_ns;   /* after UNREACHABLE: its members get traffic by then at the latest */
     enum sl_zone_state state;
-    uint32_t probing; /* witnesses whose answers are awaited */
+    uint32_t probing; /* canaries whose answers are awaited */
     uint32_t held_count;
     struct sl_zone_held held[SL_ZONE_HELD_MAX];
     struct sl_zone_report reports[SL_ZONE_REPORTS_WANTED]; /* the latest of each reporter */
@@ -93,7 +93,7 @@ bool sl_zone_rule_lets_accuse(struct sl_engine *e, uint32_t slot, uint64_t word,
                               bool final);
 /* A round trip between this node and a member has succeeded. */
 void sl_zone_rule_answered(struct sl_engine *e, uint32_t slot);
-/* A probe of a witness of this zone has ended. An answer was handled before. */
+/* A probe of a canary of this zone has ended. An answer was handled before. */
 void sl_zone_rule_probe_ended(struct sl_engine *e, uint32_t zone);
 
 /* ---- which zones are silent for this node ---- */

@@ -43,8 +43,8 @@ static bool has_signed_records(const struct sl_engine *e)
  * to be done with this input. */
 static bool is_checked_apart(struct sl_engine *e, const struct sl_input *input)
 {
-    bool is_held = sl_origin_holds_frame(input->header.type);
-    if (!input->is_checked && sl_origin_has_signed(input, e->evidence.keeps_signatures)) {
+    bool is_held = sl_sign_holds_frame(input->header.type);
+    if (!input->is_checked && sl_sign_has_signed(input, e->evidence.keeps_signatures)) {
         e->host.check(e->host.context, input);
         return is_held;
     }
@@ -99,7 +99,7 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
     /* Records about other state stand before all records of members. */
     if (input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE) {
         compare_summary(e, input);
-        sl_notes_heard(e, input);
+        sl_haves_heard(e, input);
     }
     SL_MODULES_WITH (after_frame, m)
         m->after_frame(e, input);

@@ -76,9 +76,9 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
     e->detect->signatures =
         sl_arena_take(arrays, e->evidence.keeps_signatures ? c->max_suspicions : 0,
                       sizeof(e->detect->signatures[0]));
-    e->detect->witnesses =
-        sl_arena_take(arrays, e->evidence.keeps_signatures ? SL_WITNESSED_MAX : 0,
-                      sizeof(e->detect->witnesses[0]));
+    e->detect->accusers =
+        sl_arena_take(arrays, e->evidence.keeps_signatures ? SL_ACCUSER_LISTS_MAX : 0,
+                      sizeof(e->detect->accusers[0]));
     sl_answers_create(e, arrays);
     sl_rumours_create(&e->spread->rumours, arrays, c->max_rumours);
     e->detect->probe_rtt = sl_histogram_create(arrays, &latency_histogram);

@@ -33,8 +33,8 @@ static bool shares_family(const struct sl_engine *e, const struct sl_cold *cold)
 /* The PINGs to a fast neighbour are the best test of its path. */
 static bool is_on_good_path(const struct sl_engine *e, uint64_t id)
 {
-    enum sl_near_state state = sl_near_state(e, id);
-    return state == SL_NEAR_NONE ? !sl_indirect_is_needed(e, id) : state != SL_NEAR_DOWN;
+    enum sl_fastprobe_state state = sl_fastprobe_state(e, id);
+    return state == SL_FASTPROBE_NONE ? !sl_indirect_is_needed(e, id) : state != SL_FASTPROBE_DOWN;
 }
 
 /* Are all zones and all paths good? Then nothing more is looked up. */
@@ -43,7 +43,7 @@ static bool is_all_well(const struct sl_engine *e)
     const struct sl_engine_stats *stats = &e->stats;
     return (__atomic_load_n(&stats->detours, __ATOMIC_RELAXED) |
             __atomic_load_n(&stats->zones_unreachable, __ATOMIC_RELAXED) |
-            __atomic_load_n(&stats->near_down, __ATOMIC_RELAXED)) == 0 &&
+            __atomic_load_n(&stats->fastprobe_down, __ATOMIC_RELAXED)) == 0 &&
            is_one_family(e);
 }
 

@@ -30,12 +30,12 @@ int sl_engine_preload(struct sl_engine *e, const struct sl_preload_member *membe
     return 0;
 }
 
-/* Draws random witnesses, as in a cluster that has long run: else all nodes probe the same
+/* Draws random canaries, as in a cluster that has long run: else all nodes probe the same
  * members. */
-static void draw_witnesses(struct sl_engine *e)
+static void draw_canaries(struct sl_engine *e)
 {
     for (uint32_t zone = 1; zone < e->zones.count; zone++) {
-        for (uint32_t i = 0; i < SL_ZONE_WITNESSES; i++) {
+        for (uint32_t i = 0; i < SL_ZONE_CANARIES; i++) {
             uint32_t slot = sl_choice_member(e, zone, SL_SLOT_NONE);
             if (slot != SL_SLOT_NONE)
                 sl_zones_answered(&e->zones, slot);
@@ -55,7 +55,7 @@ void sl_engine_preload_like(struct sl_engine *e, const struct sl_engine *other)
     sl_peers_remove(&e->peers, e->self_slot);
     sl_peers_add(&e->peers, other->self_slot, &e->random);
     sl_view_validate(e->view, other->self_slot);
-    draw_witnesses(e);
+    draw_canaries(e);
     settle(e);
 }
 

@@ -74,7 +74,7 @@ static uint32_t walk(const struct sl_input *input, struct sl_record_prefix *reco
  * not wait, because it is refuted in any case. */
 static bool must_wait(const struct sl_engine *e, const struct sl_record_prefix *r)
 {
-    return sl_origin_must_check(r->at, e->evidence.keeps_signatures) &&
+    return sl_sign_must_check(r->at, e->evidence.keeps_signatures) &&
            (!sl_record_is_accusation(r->type) || r->id != e->self_id);
 }
 

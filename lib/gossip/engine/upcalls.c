@@ -4,11 +4,11 @@
 #include "lib/gossip/engine/engine_state.h"
 
 sl_item_write_fn *const sl_item_writers[SL_ITEM_KIND_COUNT] = {
-    [SL_ITEM_MEMBER] = sl_witnesses_write,
+    [SL_ITEM_MEMBER] = sl_accusers_write,
     [SL_ITEM_PARCEL] = sl_parcels_write,
 };
 
-const struct sl_rider sl_riders[] = {
+const struct sl_piggyback sl_piggybacks[] = {
     {sl_zone_reports_write, sl_zone_reports_are_news},
     {NULL, NULL},
 };

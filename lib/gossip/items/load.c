@@ -13,7 +13,7 @@
 /* The sends of one round in which an item is named, and the most such rounds. */
 #define SENDS_NAMED     3
 #define NAMINGS_MAX     4
-/* Each 1/LOSS_PER_NAMING of the questions that get no answer adds a round. */
+/* Each 1/LOSS_PER_NAMING of the WANTs that get no answer adds a round. */
 #define LOSS_PER_NAMING 7
 
 /* ---- records ---- */
@@ -89,7 +89,7 @@ void sl_load_own(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
     }
 }
 
-/* ---- notes ---- */
+/* ---- HAVEs ---- */
 
 /* Lists up to `most` rumours whose items are only named, the least sent first. */
 static void list_named(const struct sl_rumours *rumours, struct sl_load *load, uint32_t most)
@@ -104,21 +104,21 @@ static void list_named(const struct sl_rumours *rumours, struct sl_load *load, u
     }
 }
 
-static void load_notes(struct sl_owned *o, struct sl_load *load, uint32_t limit_bytes)
+static void load_haves(struct sl_owned *o, struct sl_load *load, uint32_t limit_bytes)
 {
-    const uint32_t room = limit_bytes - load->length_bytes, rest = room % SL_NOTES_BYTES_MAX;
-    const uint32_t fit = room / SL_NOTES_BYTES_MAX * SL_NOTES_MAX +
-                         (rest > SL_NOTES_HEAD ? (rest - SL_NOTES_HEAD) / SL_NOTE_BYTES : 0);
-    list_named(&o->rumours, load, fit < SL_LOAD_NOTES_MAX ? fit : SL_LOAD_NOTES_MAX);
+    const uint32_t room = limit_bytes - load->length_bytes, rest = room % SL_HAVES_BYTES_MAX;
+    const uint32_t fit = room / SL_HAVES_BYTES_MAX * SL_HAVES_MAX +
+                         (rest > SL_HAVES_HEAD ? (rest - SL_HAVES_HEAD) / SL_HAVE_BYTES : 0);
+    list_named(&o->rumours, load, fit < SL_LOAD_HAVES_MAX ? fit : SL_LOAD_HAVES_MAX);
     for (uint32_t i = 0; i < load->named_count;) {
-        struct sl_notes notes = {.type = SL_RECORD_HAVE, .kind = (uint8_t)o->config.kind};
-        for (; i < load->named_count && notes.count < SL_NOTES_MAX; i++) {
+        struct sl_haves haves = {.type = SL_RECORD_HAVE, .kind = (uint8_t)o->config.kind};
+        for (; i < load->named_count && haves.count < SL_HAVES_MAX; i++) {
             const uint32_t slot = sl_rumour_item(&o->rumours, load->named[i]);
-            notes.all[notes.count++] =
-                sl_note_of(sl_store_slot_id(&o->store, slot), sl_store_slot_word(&o->store, slot));
+            haves.all[haves.count++] =
+                sl_have_of(sl_store_slot_id(&o->store, slot), sl_store_slot_word(&o->store, slot));
         }
-        load->length_bytes += sl_notes_write(load->frame + load->length_bytes,
-                                             limit_bytes - load->length_bytes, &notes);
+        load->length_bytes += sl_haves_write(load->frame + load->length_bytes,
+                                             limit_bytes - load->length_bytes, &haves);
     }
 }
 
@@ -128,12 +128,12 @@ void sl_load_news(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
                   uint32_t limit_bytes, bool is_whole_frame)
 {
     uint32_t misfit = find_misfit(o);
-    /* A misfit may need the whole frame. A busy node's notes must not wait for that in every
+    /* A misfit may need the whole frame. A busy node's HAVEs must not wait for that in every
      * round, because they carry most of its news. They leave half of the room to urgent records. */
     const uint32_t urgent_bytes =
         sl_owned_has_urgent(o) ? (limit_bytes - load->length_bytes) / 2 : 0;
     if (misfit == SL_ENTRY_NONE || sl_owned_is_busy(e, o))
-        load_notes(o, load, limit_bytes - urgent_bytes);
+        load_haves(o, load, limit_bytes - urgent_bytes);
     load->first = SL_ENTRY_NONE;
     if (misfit != SL_ENTRY_NONE && o->rumours.all[misfit].traffic == SL_CLASS_HARD)
         misfit = SL_ENTRY_NONE;
@@ -148,12 +148,12 @@ void sl_load_news(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
         load_items(e, o, load, SL_CLASS_SOFT, reached, limit_bytes);
 }
 
-/* One note to the next member is enough while frames arrive. Comparisons leave out the items of
- * gone owners, so notes alone must bring these to all members. */
+/* One HAVE to the next member is enough while frames arrive. Comparisons leave out the items of
+ * gone owners, so HAVEs alone must bring these to all members. */
 static uint32_t sends_limit(const struct sl_engine *e, const struct sl_owned *o, uint32_t entry)
 {
     const uint64_t word = sl_store_slot_word(&o->store, sl_rumour_item(&o->rumours, entry));
-    uint32_t namings = 1 + o->questions.unanswered * LOSS_PER_NAMING / SL_QUESTIONS_ALL;
+    uint32_t namings = 1 + o->wants.unanswered * LOSS_PER_NAMING / SL_WANTS_ALL;
     if (namings > NAMINGS_MAX || word & SL_ITEM_HIDDEN || sl_health_is_mass_death(&e->health))
         namings = NAMINGS_MAX;
     return SL_SENDS_WHOLE + namings * SENDS_NAMED;
@@ -171,5 +171,5 @@ void sl_load_charge(struct sl_engine *e, struct sl_owned *o, const struct sl_loa
         const uint32_t left = SL_SENDS_WHOLE - o->rumours.all[entry].sends;
         sl_rumours_charge(&o->rumours, entry, sends < left ? sends : left, SL_SENDS_MAX, e->now_ns);
     }
-    sl_rumours_expire(&o->rumours, e->now_ns, SL_LOAD_NOTES_MAX);
+    sl_rumours_expire(&o->rumours, e->now_ns, SL_LOAD_HAVES_MAX);
 }

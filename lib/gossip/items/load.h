@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Fills the frame of a round with notes and records (rounds.h). One thread. */
+/* Fills the frame of a round with HAVEs and records (rounds.h). One thread. */
 #include "lib/gossip/items/owned.h"
 #include "lib/gossip/rumour/gossip.h"
 
 __BEGIN_DECLS
 
-/* Most notes in a frame. */
-#define SL_LOAD_NOTES_MAX (3 * SL_NOTES_MAX)
+/* Most HAVEs in a frame. */
+#define SL_LOAD_HAVES_MAX (3 * SL_HAVES_MAX)
 
 struct sl_load {
     uint8_t *frame;
     uint32_t length_bytes;
     uint32_t first;            /* the entry that began the frame out of turn */
     struct sl_payload records; /* entries of the rumours whose records it has */
-    uint32_t named[SL_LOAD_NOTES_MAX];
+    uint32_t named[SL_LOAD_HAVES_MAX];
     uint32_t named_count;
 };
 
-/* Appends notes and records, up to a frame of limit_bytes. is_whole_frame: no later round has a
+/* Appends HAVEs and records, up to a frame of limit_bytes. is_whole_frame: no later round has a
  * higher limit. */
 void sl_load_news(struct sl_engine *e, struct sl_owned *o, struct sl_load *load,
                   uint32_t limit_bytes, bool is_whole_frame);

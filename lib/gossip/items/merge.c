@@ -191,7 +191,7 @@ static void spread(struct sl_engine *e, struct sl_owned *o, const struct sl_owne
                       sl_state_record_bytes(r->key_bytes, r->value_bytes, r->tail != NULL));
     /* Members that hold a version of the same 65 ms would not ask for this one. */
     const bool is_nameable = sl_owned_is_hard(o) || place->held == 0 ||
-                             sl_note_ahead(sl_note_of(r->id, r->word), place->held) != 0;
+                             sl_have_ahead(sl_have_of(r->id, r->word), place->held) != 0;
     if (way != BY_ROUND && is_nameable && is_old(e, o, r))
         sl_news_name(e, o, place);
     else
@@ -227,7 +227,7 @@ struct incoming {
 static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
 {
     const struct sl_state_record *r = &in->record;
-    const bool is_answer = sl_questions_close(&in->o->questions, r);
+    const bool is_answer = sl_wants_close(&in->o->wants, r);
     const enum way way = is_repair ? BY_REPAIR : is_answer ? BY_ANSWER : BY_ROUND;
     if (in->owner_slot == SL_SLOT_NONE) {
         sl_engine_drop(e, SL_DROP_MEMBER_UNKNOWN);
@@ -282,8 +282,7 @@ static bool read(struct sl_engine *e, const uint8_t *record, uint32_t length_byt
 {
     in->o = sl_owned_of(e, kind_of(*record));
     /* The host checks signatures, and passes the record in again. */
-    if (in->o == NULL ||
-        (!is_checked && sl_origin_must_check(record, e->evidence.keeps_signatures)))
+    if (in->o == NULL || (!is_checked && sl_sign_must_check(record, e->evidence.keeps_signatures)))
         return false;
     if (e->evidence.is_signed && !sl_record_is_signed(record)) {
         sl_engine_drop(e, SL_DROP_CLAIM_UNSIGNED);

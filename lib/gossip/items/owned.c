@@ -70,7 +70,7 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
     o->keeps_signatures = keeps_signatures;
     o->owner_count = owner_count;
     o->walk.owner_slot = SL_SLOT_NONE;
-    sl_questions_create(&o->questions);
+    sl_wants_create(&o->wants);
     o->next_of_owner = sl_arena_take(arena, of_store.max_items, sizeof(*o->next_of_owner));
     o->next_to_expire = sl_arena_take(arena, of_store.max_items, sizeof(*o->next_to_expire));
     o->previous_to_expire = sl_arena_take(arena, of_store.max_items, sizeof(uint32_t));

@@ -21,8 +21,8 @@
 #include "lib/gossip/items/delays.h"
 #include "lib/gossip/items/floor.h"
 #include "lib/gossip/items/pace.h"
-#include "lib/gossip/items/questions.h"
 #include "lib/gossip/items/ring.h"
+#include "lib/gossip/items/wants.h"
 #include "lib/gossip/rumour/rumours.h"
 #include "lib/store/table/store.h"
 
@@ -184,8 +184,9 @@ struct sl_owned {
     struct sl_timer round_timer, sweep_timer;
     uint64_t clock_ns; /* time of the last round or change, for workers that write; load relaxed */
     struct sl_delays delays; /* only of soft state */
-    struct sl_questions questions;
-    uint64_t rider_ns; /* earliest time of the next frame that has only the rider (rounds.h) */
+    struct sl_wants wants;
+    uint64_t
+        piggyback_ns; /* earliest time of the next frame that has only the piggyback (rounds.h) */
 };
 
 /* Creates the kind's store from the arena and makes it the engine's, unless max_items is 0. Returns

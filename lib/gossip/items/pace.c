@@ -5,7 +5,7 @@
 
 #define SECOND_US 1000000ull
 
-/* A busy node sends each record 1.25 times on average. Notes and headers add this to each. */
+/* A busy node sends each record 1.25 times on average. HAVEs and headers add this to each. */
 #define OVERHEAD_BYTES 40
 
 /* Above 1/BUSY_SHARE of the cap, three copies of each record would fill the budget. */

@@ -227,7 +227,7 @@ static void send_first_copies(struct sl_engine *e, struct sl_owned *o)
         (o->first_copies_ns > e->now_ns ? o->first_copies_ns : e->now_ns) + each_ns;
 }
 
-static bool has_rider(const struct sl_engine *e, const struct sl_owned *o)
+static bool has_piggyback(const struct sl_engine *e, const struct sl_owned *o)
 {
     SL_MODULES_WITH (has_piggyback, m) {
         if (o->config.kind == SL_STORE_SOFT && m->has_piggyback(e))
@@ -237,8 +237,8 @@ static bool has_rider(const struct sl_engine *e, const struct sl_owned *o)
 }
 
 /* Returns the bytes written behind length_bytes. */
-static uint32_t write_rider(struct sl_engine *e, const struct sl_owned *o, uint8_t *frame,
-                            uint32_t length_bytes, const struct sl_gossip_peers *peers)
+static uint32_t write_piggyback(struct sl_engine *e, const struct sl_owned *o, uint8_t *frame,
+                                uint32_t length_bytes, const struct sl_gossip_peers *peers)
 {
     if (o->config.kind != SL_STORE_SOFT)
         return 0;
@@ -250,13 +250,14 @@ static uint32_t write_rider(struct sl_engine *e, const struct sl_owned *o, uint8
 
 /* Sends one frame to each of these peers. A busy node's round counts as a whole one of three. */
 static void send(struct sl_engine *e, struct sl_owned *o, const struct sl_gossip_peers *peers,
-                 uint32_t budget_bytes, bool with_rider)
+                 uint32_t budget_bytes, bool with_piggyback)
 {
     struct sl_buffer buffer;
     struct sl_load load;
     if (!begin_frame(e, o, &buffer, &load))
         return;
-    uint32_t ridden = with_rider ? write_rider(e, o, buffer.bytes, load.length_bytes, peers) : 0;
+    uint32_t ridden =
+        with_piggyback ? write_piggyback(e, o, buffer.bytes, load.length_bytes, peers) : 0;
     load.length_bytes += ridden;
     uint32_t limit = budget_bytes / peers->count + ridden;
     if (limit > peers->pmtu_bytes)
@@ -268,14 +269,14 @@ static void send(struct sl_engine *e, struct sl_owned *o, const struct sl_gossip
     sl_load_charge(e, o, &load, sl_owned_is_busy(e, o) ? SL_SENDS_WHOLE : peers->count);
 }
 
-/* The rider needs random peers, and half of a busy node's frames go to the same one. So it gets a
- * frame of its own, in the first round of each of its intervals. */
-static void send_rider_alone(struct sl_engine *e, struct sl_owned *o)
+/* The piggyback needs random peers, and half of a busy node's frames go to the same one. So it gets
+ * a frame of its own, in the first round of each of its intervals. */
+static void send_piggyback_alone(struct sl_engine *e, struct sl_owned *o)
 {
     struct sl_gossip_peers peers;
-    if (e->now_ns < o->rider_ns)
+    if (e->now_ns < o->piggyback_ns)
         return;
-    o->rider_ns = e->now_ns + SL_RIDER_INTERVAL_NS * 3 / 4;
+    o->piggyback_ns = e->now_ns + SL_PIGGYBACK_INTERVAL_NS * 3 / 4;
     sl_gossip_pick(e, e->config.gossip_fanout, &peers);
     if (peers.count > 0)
         send(e, o, &peers, 0, true);
@@ -284,9 +285,9 @@ static void send_rider_alone(struct sl_engine *e, struct sl_owned *o)
 static void send_round(struct sl_engine *e, struct sl_owned *o, bool is_news)
 {
     const bool is_busy = sl_owned_is_busy(e, o);
-    const bool rides_alone = is_busy && has_rider(e, o);
+    const bool rides_alone = is_busy && has_piggyback(e, o);
     if (rides_alone)
-        send_rider_alone(e, o);
+        send_piggyback_alone(e, o);
     const uint32_t budget = sl_owned_round_bytes(e, o);
     uint32_t fanout = is_news ? e->config.gossip_fanout : 1;
     struct sl_gossip_peers peers;
@@ -295,7 +296,7 @@ static void send_round(struct sl_engine *e, struct sl_owned *o, bool is_news)
     sl_gossip_pick(e, fanout, &peers);
     sl_ring_add_next(e, &o->ring, fanout, &peers);
     o->pace.lacked_room |= is_news && budget < SL_FRAME_BYTES_MIN;
-    if (peers.count > 0 && (budget > 0 || (!rides_alone && has_rider(e, o))))
+    if (peers.count > 0 && (budget > 0 || (!rides_alone && has_piggyback(e, o))))
         send(e, o, &peers, budget, !rides_alone);
     if (is_busy)
         sl_news_name_rest(o);
@@ -336,14 +337,14 @@ void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o)
     if (o->has_own_news)
         send_first_copies(e, o);
     o->has_own_news = false;
-    const bool is_asking = sl_questions_repeat(e, o);
+    const bool is_asking = sl_wants_repeat(e, o);
     if (o->store.totals.item_count > 0)
         send_round(e, o, is_news);
     else if (!is_asking && o->pace.gap_ns == 0)
         return;
     uint64_t wait_ns =
         is_news || is_asking ? e->config.gossip_interval_ns : e->config.gossip_idle_interval_ns;
-    if (has_rider(e, o) && wait_ns > SL_RIDER_INTERVAL_NS)
-        wait_ns = SL_RIDER_INTERVAL_NS;
+    if (has_piggyback(e, o) && wait_ns > SL_PIGGYBACK_INTERVAL_NS)
+        wait_ns = SL_PIGGYBACK_INTERVAL_NS;
     sl_timer_set(&e->timers, &o->round_timer, e->now_ns + sl_engine_jitter(e, wait_ns));
 }

@@ -9,7 +9,7 @@
  *
  *   SL_SENDS_HELD         an own change waits for this node's turn (pace.h)
  *   below SL_SENDS_WHOLE  the item's record is sent
- *   from there on         the item is only named, and members that lack it ask for it (notes.h)
+ *   from there on         the item is only named, and members that lack it ask for it (haves.h)
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -21,19 +21,19 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_owned;
 
-#define SL_RIDER_INTERVAL_NS 200000000ull
+#define SL_PIGGYBACK_INTERVAL_NS 200000000ull
 
 void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o);
 
 /* ---- news: the items that this node spreads ---- */
 
-/* If each node sends an item this often, a share of e^-sends of all members misses it: 5 %. Notes
+/* If each node sends an item this often, a share of e^-sends of all members misses it: 5 %. HAVEs
  * reach these, so the number does not grow with the cluster. */
 #define SL_SENDS_WHOLE 3
 
 /* Spreads an item that this node has written. */
 void sl_news_add_own(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *place);
-/* Spreads an item that came to this node by `hops` frames, at least one. is_nameable: a note
+/* Spreads an item that came to this node by `hops` frames, at least one. is_nameable: a HAVE
  * distinguishes this version from the one before. */
 void sl_news_pass_on(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *place,
                      uint8_t hops, bool is_nameable);

@@ -41,7 +41,7 @@ static struct sl_tag_note held_note(const struct sl_engine *e, uint32_t slot)
         const uint64_t word = sl_store_slot_word(&o->store, next - 1);
         if (!sl_owned_is_kept(word) || !is_named(sl_owned_cold(o, next - 1, id, word)))
             continue;
-        note.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_note_of(id, word).id_high;
+        note.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_have_of(id, word).id_high;
         note.since = sl_owned_moment(word) < note.since ? sl_owned_moment(word) : note.since;
     }
     note.count = found < SL_TAGS_NAMED_MAX ? found : SL_TAGS_NAMED_MAX;
@@ -73,9 +73,9 @@ void sl_pending_claim_fire(struct sl_engine *e)
 
 /* Adds the item unless this node holds it. One from before `since` is of an earlier life. */
 static void require(const struct sl_owned *o, uint32_t id_high, uint32_t since,
-                    struct sl_notes *missing)
+                    struct sl_haves *missing)
 {
-    const struct sl_note note = {.id_high = id_high};
+    const struct sl_have note = {.id_high = id_high};
     struct sl_table_item held;
     if (!sl_lacking_find(&o->store, note, &held) || sl_owned_moment(held.word) < since)
         missing->all[missing->count++] = note;
@@ -83,7 +83,7 @@ static void require(const struct sl_owned *o, uint32_t id_high, uint32_t since,
 
 /* Adds the items that the claim names and this node lacks, up to MISSING_MAX. false: there are
  * none. */
-static bool find_missing(const struct sl_engine *e, uint32_t slot, struct sl_notes *missing)
+static bool find_missing(const struct sl_engine *e, uint32_t slot, struct sl_haves *missing)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
@@ -95,14 +95,14 @@ static bool find_missing(const struct sl_engine *e, uint32_t slot, struct sl_not
     if (e->services[slot] & SL_SERVICE_BY_CLAIM) {
         const uint64_t id =
             sl_item_id(&e->cluster, cold->id, SL_SERVICE_KEY, sizeof(SL_SERVICE_KEY) - 1);
-        require(o, sl_note_of(id, 0).id_high, 0, missing);
+        require(o, sl_have_of(id, 0).id_high, 0, missing);
     }
     return missing->count > count_before;
 }
 
 static bool lacks_items(const struct sl_engine *e, uint32_t slot)
 {
-    struct sl_notes missing = {.count = 0};
+    struct sl_haves missing = {.count = 0};
     return find_missing(e, slot, &missing);
 }
 
@@ -116,13 +116,13 @@ static bool has_other_tags(const struct sl_engine *e, uint32_t slot)
 }
 
 /* Any held tag may have another value by now, or be deleted. false: all are current. */
-static bool find_outdated(const struct sl_engine *e, uint32_t slot, struct sl_notes *missing)
+static bool find_outdated(const struct sl_engine *e, uint32_t slot, struct sl_haves *missing)
 {
     if (!has_other_tags(e, slot))
         return false;
     const struct sl_tag_note held = held_note(e, slot);
     for (uint32_t i = 0; i < held.count; i++)
-        missing->all[missing->count++] = (struct sl_note){.id_high = held.ids_high[i]};
+        missing->all[missing->count++] = (struct sl_have){.id_high = held.ids_high[i]};
     return true;
 }
 
@@ -202,10 +202,10 @@ static void turn_all(struct sl_engine *e, enum sl_pending_state from, enum sl_pe
 
 /* Goes on where the last frame ended, and looks at no member twice in a round. A deleted tag or a
  * service's key makes no change that would end the wait, so these are noticed here. */
-static void fill(struct sl_engine *e, struct sl_notes *missing, uint32_t *members_left)
+static void fill(struct sl_engine *e, struct sl_haves *missing, uint32_t *members_left)
 {
     struct sl_pending *p = &e->pending;
-    while (*members_left > 0 && missing->count + MISSING_MAX <= SL_NOTES_MAX) {
+    while (*members_left > 0 && missing->count + MISSING_MAX <= SL_HAVES_MAX) {
         p->next_slot = p->next_slot + 1 < e->config.max_members ? p->next_slot + 1 : 0;
         if (p->states[p->next_slot] == SL_PENDING_NOT)
             continue;
@@ -221,9 +221,9 @@ static void ask(struct sl_engine *e)
     uint32_t members_left = e->pending.count;
     sl_gossip_pick(e, ASKED_MAX, &peers);
     for (uint32_t i = 0; i < peers.count && members_left > 0; i++) {
-        struct sl_notes missing = {.kind = SL_STORE_SOFT};
+        struct sl_haves missing = {.kind = SL_STORE_SOFT};
         fill(e, &missing, &members_left);
-        sl_questions_ask_once(e, sl_owned_of(e, SL_STORE_SOFT), &peers.to[i], &missing);
+        sl_wants_ask_once(e, sl_owned_of(e, SL_STORE_SOFT), &peers.to[i], &missing);
     }
 }
 

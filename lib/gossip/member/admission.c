@@ -174,8 +174,8 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
         sl_admission_refused(e, error);
         return false;
     }
-    /* Where members sign, second-hand members do not count as witnesses at first
-     * (gossip/detect/witnesses.h). An address is easily forged, so a claim that came from its own
+    /* Where members sign, second-hand members do not count as accusers at first
+     * (gossip/detect/accusers.h). An address is easily forged, so a claim that came from its own
      * address does not show that the member exists. */
     bool is_known = standing == FIRST_HAND && (!e->evidence.is_signed || source->asked_for);
     if (!is_known)

@@ -44,13 +44,13 @@ static bool contains(const uint32_t *slots, uint32_t count, uint32_t slot)
     return false;
 }
 
-/* A random witness of a zone. In a small zone every member is a witness. */
-static uint32_t draw_witness(struct sl_engine *e, uint32_t zone, uint32_t except,
-                             const uint32_t *taken, uint32_t count)
+/* A random canary of a zone. In a small zone every member is a canary. */
+static uint32_t draw_canary(struct sl_engine *e, uint32_t zone, uint32_t except,
+                            const uint32_t *taken, uint32_t count)
 {
-    uint32_t start = sl_random_below(&e->random, SL_ZONE_WITNESSES);
-    for (uint32_t i = 0; zone != SL_ZONE_NONE && i < SL_ZONE_WITNESSES; i++) {
-        uint32_t slot = e->zones.all[zone].witnesses[(start + i) % SL_ZONE_WITNESSES];
+    uint32_t start = sl_random_below(&e->random, SL_ZONE_CANARIES);
+    for (uint32_t i = 0; zone != SL_ZONE_NONE && i < SL_ZONE_CANARIES; i++) {
+        uint32_t slot = e->zones.all[zone].canaries[(start + i) % SL_ZONE_CANARIES];
         if (slot != SL_SLOT_NONE && slot != except && slot != e->self_slot &&
             !contains(taken, count, slot))
             return slot;
@@ -100,11 +100,11 @@ static uint32_t draw(struct sl_engine *e, const struct wish *wish, uint32_t exce
     }
     uint32_t slot = SL_SLOT_NONE;
     if (wish->in != ANY_ZONE)
-        slot = draw_witness(e, wish->in, except, taken, count);
+        slot = draw_canary(e, wish->in, except, taken, count);
     if (slot == SL_SLOT_NONE)
         slot = in_reach;
     if (slot == SL_SLOT_NONE)
-        slot = draw_witness(e, sl_zones_of(&e->zones, e->self_slot), except, taken, count);
+        slot = draw_canary(e, sl_zones_of(&e->zones, e->self_slot), except, taken, count);
     return slot != SL_SLOT_NONE ? slot : beyond;
 }
 
@@ -203,7 +203,7 @@ uint32_t sl_choice_member(struct sl_engine *e, uint32_t zone, uint32_t except)
         if (slot != except && sl_zones_of(&e->zones, slot) == zone)
             return slot;
     }
-    return draw_witness(e, zone, except, NULL, 0);
+    return draw_canary(e, zone, except, NULL, 0);
 }
 
 static uint32_t choose_helpers(struct sl_engine *e, uint32_t target, uint32_t *out, uint32_t count)

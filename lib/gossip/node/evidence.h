@@ -11,15 +11,15 @@
 #include "lib/api/limits.h"
 
 /* Accusers that a death needs: three members that were taken over are too few. */
-#define SL_WITNESSES 4
+#define SL_ACCUSERS_NEEDED 4
 
 struct sl_evidence {
     bool keeps_signatures; /* this node signs, checks others' signatures and passes them on */
     bool is_signed;    /* claims, state and accusations count only with their author's signature */
     bool is_certified; /* an authority has certified all members that sign, so none is invented */
-    bool is_of_two_zones;  /* a death needs witnesses of two zones, if two are in reach */
-    uint8_t witnesses;     /* distinct accusers that a death needs; 0: one is enough */
-    uint8_t accusers_kept; /* per suspicion */
+    bool is_of_two_zones;    /* a death needs accusers of two zones, if two are in reach */
+    uint8_t accusers_needed; /* distinct accusers that a death needs; 0: one is enough */
+    uint8_t accusers_kept;   /* per suspicion */
 };
 
 /* credentials: NULL if members do not sign. takes_unsigned: while the cluster changes to signed
@@ -31,6 +31,6 @@ static inline void sl_evidence_set(struct sl_evidence *rules,
     rules->is_signed = rules->keeps_signatures && !takes_unsigned;
     rules->is_certified = rules->keeps_signatures && credentials->has_authority;
     rules->is_of_two_zones = rules->is_signed;
-    rules->witnesses = rules->is_signed ? SL_WITNESSES : 0;
-    rules->accusers_kept = rules->keeps_signatures ? SL_WITNESSES : SL_ACCUSERS_MAX;
+    rules->accusers_needed = rules->is_signed ? SL_ACCUSERS_NEEDED : 0;
+    rules->accusers_kept = rules->keeps_signatures ? SL_ACCUSERS_NEEDED : SL_ACCUSERS_MAX;
 }

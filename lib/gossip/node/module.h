@@ -16,10 +16,10 @@ __BEGIN_DECLS
 
 /* The one list of modules: X(name, state). The module defines `sl_NAME_module` and `struct
  * sl_STATE`, and keeps a pointer to that in the engine's field STATE; NULL: it is not used. */
-#define SL_MODULES(X)   \
-    X(fastprobe, near)  \
-    X(lease, lease)     \
-    X(authority, facts) \
+#define SL_MODULES(X)       \
+    X(fastprobe, fastprobe) \
+    X(lease, lease)         \
+    X(authority, facts)     \
     X(aggregate, aggregates)
 
 struct sl_config;
@@ -49,7 +49,7 @@ struct sl_module {
     bool (*take_ack)(struct sl_engine *e, const struct sl_input *input);
     /* The engine has handled a frame. */
     void (*after_frame)(struct sl_engine *e, const struct sl_input *input);
-    /* Does it need a round of soft state every SL_RIDER_INTERVAL_NS, even without news? */
+    /* Does it need a round of soft state every SL_PIGGYBACK_INTERVAL_NS, even without news? */
     bool (*has_piggyback)(const struct sl_engine *e);
     /* Adds records to a frame of soft state that is sent `copies` times, within a byte budget of
      * the module's own. Returns the frame's new length. */

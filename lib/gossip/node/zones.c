@@ -8,17 +8,17 @@
 
 _Static_assert(SL_ZONES_MAX <= 256, "an index is a byte");
 
-static void clear_witnesses(struct sl_zone *zone)
+static void clear_canaries(struct sl_zone *zone)
 {
-    for (uint32_t i = 0; i < SL_ZONE_WITNESSES; i++)
-        zone->witnesses[i] = SL_SLOT_NONE;
+    for (uint32_t i = 0; i < SL_ZONE_CANARIES; i++)
+        zone->canaries[i] = SL_SLOT_NONE;
 }
 
-/* Returns SL_ZONE_WITNESSES if the slot is no witness. */
+/* Returns SL_ZONE_CANARIES if the slot is no canary. */
 static uint32_t place_of(const struct sl_zone *zone, uint32_t slot)
 {
     uint32_t i = 0;
-    while (i < SL_ZONE_WITNESSES && zone->witnesses[i] != slot)
+    while (i < SL_ZONE_CANARIES && zone->canaries[i] != slot)
         i++;
     return i;
 }
@@ -28,7 +28,7 @@ void sl_zones_create(struct sl_zones *zones, struct sl_arena *arena, uint32_t ma
     zones->of_slot = sl_arena_take(arena, max_members, sizeof(zones->of_slot[0]));
     zones->count = 1;
     for (uint32_t i = 0; i < SL_ZONES_MAX; i++)
-        clear_witnesses(&zones->all[i]);
+        clear_canaries(&zones->all[i]);
 }
 
 void sl_zones_adopt(struct sl_zones *zones, const struct sl_zones *from)
@@ -61,7 +61,7 @@ uint32_t sl_zones_enter(struct sl_zones *zones, uint64_t id)
     if (i == SL_ZONES_MAX)
         return SL_ZONE_NONE;
     zones->all[i].id = id;
-    clear_witnesses(&zones->all[i]);
+    clear_canaries(&zones->all[i]);
     return i;
 }
 
@@ -76,9 +76,9 @@ void sl_zones_put(struct sl_zones *zones, uint32_t slot, uint32_t zone)
     struct sl_zone *z = &zones->all[zone];
     __atomic_store_n(&zones->of_slot[slot], (uint8_t)zone, __ATOMIC_RELAXED);
     z->live_count++;
-    /* A witness that has answered is not replaced by a member that has not. */
-    if (place_of(z, SL_SLOT_NONE) != SL_ZONE_WITNESSES)
-        z->witnesses[place_of(z, SL_SLOT_NONE)] = slot;
+    /* A canary that has answered is not replaced by a member that has not. */
+    if (place_of(z, SL_SLOT_NONE) != SL_ZONE_CANARIES)
+        z->canaries[place_of(z, SL_SLOT_NONE)] = slot;
 }
 
 void sl_zones_answered(struct sl_zones *zones, uint32_t slot)
@@ -87,10 +87,10 @@ void sl_zones_answered(struct sl_zones *zones, uint32_t slot)
     if (zone == SL_ZONE_NONE)
         return;
     struct sl_zone *z = &zones->all[zone];
-    uint32_t *next = &z->witnesses[z->next_witness++ % SL_ZONE_WITNESSES];
+    uint32_t *next = &z->canaries[z->next_canary++ % SL_ZONE_CANARIES];
     uint32_t place = place_of(z, slot);
-    if (place != SL_ZONE_WITNESSES)
-        z->witnesses[place] = *next;
+    if (place != SL_ZONE_CANARIES)
+        z->canaries[place] = *next;
     *next = slot;
 }
 
@@ -104,6 +104,6 @@ void sl_zones_remove(struct sl_zones *zones, uint32_t slot)
     SL_ASSERT(z->live_count > 0);
     z->live_count--;
     uint32_t place = place_of(z, slot);
-    if (place != SL_ZONE_WITNESSES)
-        z->witnesses[place] = SL_SLOT_NONE;
+    if (place != SL_ZONE_CANARIES)
+        z->canaries[place] = SL_SLOT_NONE;
 }

@@ -2,7 +2,7 @@
 #pragma once
 /*
  * Zones (failure domains), which live members name: the zone of each slot, the number of a zone's
- * live members (including this node), and a few of them as witnesses. Index 0 stands for "default"
+ * live members (including this node), and a few of them as canaries. Index 0 stands for "default"
  * and for all zones beyond SL_ZONES_MAX. These cannot be distinguished, so no zone rule applies to
  * them. One thread.
  */
@@ -14,14 +14,14 @@
 
 __BEGIN_DECLS
 
-#define SL_ZONE_NONE      0u /* "default", or past SL_ZONES_MAX */
-#define SL_ZONE_WITNESSES 8  /* members remembered of a zone: enough to probe two sets of three */
+#define SL_ZONE_NONE     0u /* "default", or past SL_ZONES_MAX */
+#define SL_ZONE_CANARIES 8  /* members remembered of a zone: enough to probe two sets of three */
 
 struct sl_zone {
-    uint64_t id;                           /* the cluster's hash of its name */
-    uint32_t live_count;                   /* members in it that are ALIVE or SUSPECT here */
-    uint32_t next_witness;                 /* index after that of the latest witness */
-    uint32_t witnesses[SL_ZONE_WITNESSES]; /* slots of live members, preferably the latest that
+    uint64_t id;                         /* the cluster's hash of its name */
+    uint32_t live_count;                 /* members in it that are ALIVE or SUSPECT here */
+    uint32_t next_canary;                /* index after that of the latest canary */
+    uint32_t canaries[SL_ZONE_CANARIES]; /* slots of live members, preferably the latest that
                                               answered; SL_SLOT_NONE = none */
 };
 
@@ -50,7 +50,7 @@ void sl_zones_put(struct sl_zones *zones, uint32_t slot, uint32_t zone);
 /* The member is no longer live. No effect if it was not. */
 void sl_zones_remove(struct sl_zones *zones, uint32_t slot);
 
-/* The member has answered, so it replaces the oldest witness of its zone. */
+/* The member has answered, so it replaces the oldest canary of its zone. */
 void sl_zones_answered(struct sl_zones *zones, uint32_t slot);
 
 static inline uint32_t sl_zones_of(const struct sl_zones *zones, uint32_t slot)

@@ -85,7 +85,7 @@ static uint32_t load_class(struct sl_engine *e, struct load *load, enum sl_class
 }
 
 /* Do deaths go before other members' refutations, and under any load? They do where members sign:
- * one liar can keep all members refuting there, but needs witnesses for a death. In a mass death
+ * one liar can keep all members refuting there, but needs accusers for a death. In a mass death
  * the load is the deaths' own. */
 static bool pack_puts_deaths_first(const struct sl_engine *e)
 {
@@ -234,18 +234,18 @@ void sl_gossip_hasten(struct sl_engine *e)
         sl_timer_set(&e->timers, &s->gossip_timer, next_ns);
 }
 
-/* ---- riders ---- */
+/* ---- piggybacks ---- */
 
-static uint32_t write_riders(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes)
+static uint32_t write_piggybacks(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes)
 {
-    for (const struct sl_rider *r = sl_riders; r->write != NULL; r++)
+    for (const struct sl_piggyback *r = sl_piggybacks; r->write != NULL; r++)
         length_bytes = r->write(e, frame, length_bytes);
     return length_bytes;
 }
 
-static bool are_riders_news(const struct sl_engine *e)
+static bool are_piggybacks_news(const struct sl_engine *e)
 {
-    for (const struct sl_rider *r = sl_riders; r->write != NULL; r++) {
+    for (const struct sl_piggyback *r = sl_piggybacks; r->write != NULL; r++) {
         if (r->is_news(e))
             return true;
     }
@@ -262,7 +262,7 @@ static uint32_t budget_of(struct sl_engine *e)
 uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                         uint32_t limit_bytes, struct sl_payload *payload)
 {
-    length_bytes = write_riders(e, frame, length_bytes);
+    length_bytes = write_piggybacks(e, frame, length_bytes);
     if (sl_rumours_count(&e->spread->rumours) == 0)
         return length_bytes;
     /* The share of one peer of a gossip round. */
@@ -347,7 +347,7 @@ static uint32_t fill_round(struct sl_engine *e, const struct round *round, uint8
         limit = budget;
     if (limit > round->pmtu_bytes)
         limit = round->pmtu_bytes;
-    uint32_t length = write_riders(e, frame, *length_bytes);
+    uint32_t length = write_piggybacks(e, frame, *length_bytes);
     length = pack_rumours(e, frame, length, limit > length ? limit : length, payload);
     *length_bytes = length;
     uint32_t affordable = budget > length ? budget / length : 1;
@@ -392,7 +392,7 @@ void sl_gossip_fire(struct sl_engine *e)
     bool busy = pushing || e->config.gossip_mode == SL_GOSSIP_PULL;
     bool asks = e->config.gossip_mode != SL_GOSSIP_PUSH && !pushing;
     /* Without news one peer still gets the view hash, so that a difference is noticed. */
-    bool news = busy || are_riders_news(e);
+    bool news = busy || are_piggybacks_news(e);
     send_round(e, asks ? SL_FRAME_PULL : SL_FRAME_GOSSIP, news ? e->config.gossip_fanout : 1);
     uint64_t wait_ns = news && e->peers.count > 0 ? e->config.gossip_interval_ns
                                                   : e->config.gossip_idle_interval_ns;

@@ -35,7 +35,7 @@ struct sl_rumour {
     uint8_t sends;
     bool pushed;
     uint8_t hops; /* only of owned items: frames by which the item came; 0: this node wrote it */
-    bool is_nameable; /* only of owned items: a note may take the place of its record */
+    bool is_nameable; /* only of owned items: a HAVE may take the place of its record */
 };
 
 struct sl_rumour_list {

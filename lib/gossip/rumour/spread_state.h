@@ -7,7 +7,7 @@
 #include "lib/gossip/rumour/gossip.h"
 #include "lib/gossip/rumour/item.h"
 #include "lib/gossip/rumour/parcels.h"
-#include "lib/gossip/rumour/rider.h"
+#include "lib/gossip/rumour/piggyback.h"
 #include "lib/gossip/rumour/rumours.h"
 
 struct sl_spread_state {

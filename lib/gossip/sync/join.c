@@ -117,7 +117,7 @@ static void join_done(struct sl_engine *e)
     sl_self_spread(e);
     struct sl_event joined = {.type = SL_EVENT_SELF_JOINED, .id = e->self_id, .word = e->self_word};
     if (sl_sync_row(e, SL_STORE_MEMBERS)->joining)
-        joined.endpoint = sl_sync_row(e, SL_STORE_MEMBERS)->origin;
+        joined.endpoint = sl_sync_row(e, SL_STORE_MEMBERS)->peer;
     e->host.event(e->host.context, &joined);
 }
 

@@ -61,10 +61,9 @@ static bool note_mismatch(struct sl_engine *e, struct sl_mismatch *m, uint64_t p
 
 /* ---- members ---- */
 
-void sl_sync_start(struct sl_engine *e, const struct sl_endpoint *origin, uint32_t slot,
-                   bool joining)
+void sl_sync_start(struct sl_engine *e, const struct sl_endpoint *peer, uint32_t slot, bool joining)
 {
-    sl_sync_begin(e, sl_sync_row(e, SL_STORE_MEMBERS), origin, sl_pmtu_zone(e, slot), joining);
+    sl_sync_begin(e, sl_sync_row(e, SL_STORE_MEMBERS), peer, sl_pmtu_zone(e, slot), joining);
 }
 
 void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input)
@@ -101,10 +100,10 @@ static bool lasts(struct sl_engine *e, struct sl_sync *sync, uint64_t peer_id, b
 void sl_sync_state_start(struct sl_engine *e, enum sl_store_kind kind)
 {
     struct sl_sync *sync = sl_sync_row(e, kind);
-    struct sl_endpoint origin;
+    struct sl_endpoint peer;
     uint32_t zone;
-    if (e->stores[kind] != NULL && !sync->active && sl_sync_pick_peer(e, sync, 0, &origin, &zone))
-        sl_sync_begin(e, sync, &origin, zone, false);
+    if (e->stores[kind] != NULL && !sync->active && sl_sync_pick_peer(e, sync, 0, &peer, &zone))
+        sl_sync_begin(e, sync, &peer, zone, false);
 }
 
 void sl_sync_note_state(struct sl_engine *e, enum sl_store_kind kind, uint64_t sender_id,

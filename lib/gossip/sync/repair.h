@@ -17,9 +17,9 @@ void sl_sync_create(struct sl_engine *e);
 
 /* ---- members ---- */
 
-/* Starts a row of sessions. origin: the peer of the first session; slot: its member, or
+/* Starts a row of sessions. peer: the other side of the first session; slot: its member, or
  * SL_SLOT_NONE if it is not known. */
-void sl_sync_start(struct sl_engine *e, const struct sl_endpoint *origin, uint32_t slot,
+void sl_sync_start(struct sl_engine *e, const struct sl_endpoint *peer, uint32_t slot,
                    bool joining);
 void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input);
 

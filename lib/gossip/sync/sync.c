@@ -302,8 +302,8 @@ void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pul
     pull->number = sl_next_number(&e->random, SL_PULLS_MAX, (uint32_t)(pull - sync->pulls));
     pull->first_id = first_id;
     pull->last_id = last_id;
-    pull->to = sync->origin;
-    pull->zone = sync->origin_zone;
+    pull->to = sync->peer;
+    pull->zone = sync->peer_zone;
     /* A joiner's range walk goes through many views at once: together they give it the whole view.
      * One member alone would be too slow to send a whole store of other state. */
     if ((kind == SL_PULL_WALK && sync->joining) || (kind == SL_PULL_SPAN && sync->spans.is_behind))
@@ -363,7 +363,7 @@ static void open_session(struct sl_engine *e, struct sl_sync *sync)
         sl_sync_open(e, sync, &sync->pulls[0], SL_PULL_OPENING, 0, UINT64_MAX);
 }
 
-void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *origin,
+void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *peer,
                    uint32_t zone, bool joining)
 {
     SL_ASSERT(!sync->active);
@@ -373,8 +373,8 @@ void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_en
     sync->agreed = 0;
     sync->sessions = 0;
     sync->learned_first = e->learned[sync->subject->kind];
-    sync->origin = *origin;
-    sync->origin_zone = zone;
+    sync->peer = *peer;
+    sync->peer_zone = zone;
     sync->window = 1;
     sync->unequal_count = 0;
     sync->slowest_ns = 0;
@@ -502,7 +502,7 @@ void sl_sync_session_fire(struct sl_engine *e, uint32_t kind)
         return;
     if (busy_pulls(sync) > 0)
         time_out(e, sync);
-    else if (sl_sync_pick_peer(e, sync, 0, &sync->origin, &sync->origin_zone))
+    else if (sl_sync_pick_peer(e, sync, 0, &sync->peer, &sync->peer_zone))
         open_session(e, sync);
     else
         end(e, sync, false);
@@ -531,8 +531,8 @@ static void put_off(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *p
     if (sync->joining || pull->failures > 1 || is_span)
         (void)sl_sync_pick_peer(e, sync, pull->failures, &pull->to, &pull->zone);
     if (pull->kind == SL_PULL_OPENING) {
-        sync->origin = pull->to;
-        sync->origin_zone = pull->zone;
+        sync->peer = pull->to;
+        sync->peer_zone = pull->zone;
     }
     pull->waits_to_ask = true;
     sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_random_next(&e->random) % most_ns);

@@ -107,8 +107,8 @@ struct sl_sync {
     uint32_t records_sent;   /* in this session */
     uint32_t their_count;    /* live items in the other store */
     uint64_t salt;
-    struct sl_endpoint origin; /* the other side of this session */
-    uint32_t origin_zone;
+    struct sl_endpoint peer; /* the other side of this session */
+    uint32_t peer_zone;
     uint8_t differs[(1 << SL_DIGEST_BITS_MAX) / 8]; /* parts that no exchange compares yet */
     uint32_t part_bits, next_part;                  /* there are 2^part_bits parts; 0: none */
     struct sl_walk walk;
@@ -119,7 +119,7 @@ struct sl_sync {
 /* Does this SYNC (of members) answer an open request of this node? */
 bool sl_sync_is_asked(const struct sl_engine *e, const struct sl_input *input);
 /* Does it come from the very member that was asked? No other node can forge it, because only that
- * member knows the request. A member that lies from its own address is only one witness. */
+ * member knows the request. A member that lies from its own address is only one accuser. */
 bool sl_sync_is_by_asked(const struct sl_engine *e, const struct sl_input *input);
 /* Handles a SYNC or a STATE. */
 void sl_sync_answer(struct sl_engine *e, const struct sl_input *input);

@@ -6,7 +6,7 @@
 __BEGIN_DECLS
 
 /* Starts a row of sessions, as sl_sync_start() does for members. */
-void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *origin,
+void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *peer,
                    uint32_t zone, bool joining);
 void sl_sync_release(struct sl_engine *e, struct sl_pull *pull);
 

@@ -234,7 +234,7 @@ static void published_read(const struct sl_published_samples *p, struct sl_sampl
  * 1,900 bytes; a longer turn delays the next. */
 #define TURN_BYTES    380
 /* Rounds do not come just when a turn is due, so a late turn lets the next one come earlier. */
-#define TURN_EARLY_NS SL_RIDER_INTERVAL_NS
+#define TURN_EARLY_NS SL_PIGGYBACK_INTERVAL_NS
 
 struct sl_aggregates {
     struct sl_interest interests[SL_AGGREGATES_MAX];
@@ -416,7 +416,7 @@ static void charge(struct sl_engine *e, uint32_t bytes)
     uint64_t earliest_ns = e->now_ns - TURN_EARLY_NS;
     if (a->next_turn_ns < earliest_ns)
         a->next_turn_ns = earliest_ns;
-    a->next_turn_ns += SL_RIDER_INTERVAL_NS * bytes / TURN_BYTES;
+    a->next_turn_ns += SL_PIGGYBACK_INTERVAL_NS * bytes / TURN_BYTES;
 }
 
 static uint32_t piggyback(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,

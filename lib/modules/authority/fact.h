@@ -13,7 +13,7 @@
 __BEGIN_DECLS
 
 /* The revision is in the version's bits from the 16th up, because notes name versions by these
- * (lib/wire/notes_record.h). */
+ * (lib/wire/have_record.h). */
 #define SL_REVISION_SHIFT (16 + SL_ITEM_STATUS_BITS)
 
 static inline uint64_t sl_fact_word(uint64_t revision)

@@ -9,22 +9,24 @@
 __BEGIN_DECLS
 
 struct sl_engine;
-struct sl_near_peer;
+struct sl_fastprobe_peer;
 
 /* Checks the neighbour's silence, and stalls of this node, which excuse it. */
-void sl_near_look(struct sl_engine *e, struct sl_near_peer *p);
+void sl_fastprobe_look(struct sl_engine *e, struct sl_fastprobe_peer *p);
 /* A PING was answered after `took_ns`. word: the neighbour's own, from its answer. */
-void sl_near_heard(struct sl_engine *e, struct sl_near_peer *p, uint64_t took_ns, uint64_t word);
+void sl_fastprobe_heard(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t took_ns,
+                        uint64_t word);
 /* The neighbour's silence counts from from_ns on, because this node could not send or receive
  * before. */
-void sl_near_excuse(struct sl_engine *e, struct sl_near_peer *p, uint64_t from_ns);
+void sl_fastprobe_excuse(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t from_ns);
 /* An answer is overdue. */
-bool sl_near_has_missed(const struct sl_engine *e, const struct sl_near_peer *p);
+bool sl_fastprobe_has_missed(const struct sl_engine *e, const struct sl_fastprobe_peer *p);
 /* When the neighbour will be down if it stays silent; UINT64_MAX: it is not up. */
-uint64_t sl_near_down_ns(const struct sl_engine *e, const struct sl_near_peer *p);
+uint64_t sl_fastprobe_down_ns(const struct sl_engine *e, const struct sl_fastprobe_peer *p);
 /* The member is dead, has left or is forgotten. */
-void sl_near_gone(struct sl_engine *e, struct sl_near_peer *p);
+void sl_fastprobe_gone(struct sl_engine *e, struct sl_fastprobe_peer *p);
 /* Sets the state that others see, and the counts of each. */
-void sl_near_set_state(struct sl_engine *e, struct sl_near_peer *p, enum sl_near_state state);
+void sl_fastprobe_set_state(struct sl_engine *e, struct sl_fastprobe_peer *p,
+                            enum sl_fastprobe_state state);
 
 __END_DECLS

@@ -3,15 +3,15 @@
 /* Which of the items that another node names does a store lack? Any thread inside a read-side
  * critical section. */
 #include "lib/store/table/store.h"
-#include "lib/wire/notes_record.h"
+#include "lib/wire/have_record.h"
 
 __BEGIN_DECLS
 
-/* Finds the item that a note names; false: there is none. Two items whose ids have the same upper
+/* Finds the item that a HAVE names; false: there is none. Two items whose ids have the same upper
  * half are rare, and a comparison finds what is missed. */
-bool sl_lacking_find(const struct sl_store *store, struct sl_note note, struct sl_table_item *out);
+bool sl_lacking_find(const struct sl_store *store, struct sl_have have, struct sl_table_item *out);
 
-/* Keeps only the notes of items that the store lacks, or holds in an earlier version. */
-void sl_lacking_filter(const struct sl_store *store, struct sl_notes *notes);
+/* Keeps only the HAVEs of items that the store lacks, or holds in an earlier version. */
+void sl_lacking_filter(const struct sl_store *store, struct sl_haves *haves);
 
 __END_DECLS

@@ -157,7 +157,7 @@ static const struct {
 } figures[SL_TOP_FIGURES] = {
     {"traffic", true, write_traffic},  {"drops", true, write_drops},
     {"workers", true, write_workers},  {"latency", false, write_latency},
-    {"near", false, write_neighbours}, {"BFD", false, write_sessions},
+    {"fast", false, write_neighbours}, {"BFD", false, write_sessions},
 };
 
 const char *sl_top_figure(const struct sl_top_node *node, size_t number,

@@ -8,11 +8,11 @@
 
 static json_t *to_json(const struct sl_node_neighbour *one)
 {
-    const struct sl_near_figures *f = &one->figures;
+    const struct sl_fastprobe_figures *f = &one->figures;
     const bool is_measured = f->round_trip_ns != 0;
     return json_pack(
         "{s:o, s:o, s:s, s:I, s:o, s:o, s:I, s:I}", "name", sl_text_json(one->name), "id",
-        sl_text_json_id(f->id), "state", sl_near_state_name((enum sl_near_state)f->state),
+        sl_text_json_id(f->id), "state", sl_fastprobe_state_name((enum sl_fastprobe_state)f->state),
         "interval_ns", (json_int_t)one->interval_ns, "round_trip_ns",
         is_measured ? json_integer((json_int_t)f->round_trip_ns) : json_null(),
         "usual_round_trip_ns", is_measured ? json_integer((json_int_t)f->usual_ns) : json_null(),
@@ -27,7 +27,7 @@ static int by_name(const void *one, const void *other)
 
 static int neighbours(struct sl_call *call)
 {
-    struct sl_node_neighbour all[SL_NEAR_MAX] = {0};
+    struct sl_node_neighbour all[SL_FASTPROBE_MAX] = {0};
     const int count = SL_NODE_MODULE(call->node, fastprobe)->neighbours(call->node->context, all);
     if (count < 0)
         return count;

@@ -288,7 +288,7 @@ TEST_F(WorkerWay, APingReqIsRelayedToItsTargetOnceItsMacIsKnown)
     EXPECT_EQ(relayed.header.sender_id, node.id());
     EXPECT_EQ(relayed.header.probe, 77u);
     EXPECT_EQ(relayed.body.target_id, target.id);
-    EXPECT_EQ(relayed.body.origin_id, asker.id);
+    EXPECT_EQ(relayed.body.prober_id, asker.id);
 }
 
 TEST_F(WorkerWay, WithTheMacKnownTheWorkerRelaysAPingReqItselfAndTheAckBack)
@@ -307,7 +307,7 @@ TEST_F(WorkerWay, WithTheMacKnownTheWorkerRelaysAPingReqItselfAndTheAckBack)
     EXPECT_EQ(poll(), 1u);
     Sent ping = sent_to(target, SL_FRAME_PING);
     EXPECT_TRUE(ping.to_its_host);
-    EXPECT_EQ(ping.body.origin_id, asker.id);
+    EXPECT_EQ(ping.body.prober_id, asker.id);
 
     send_from(target, frame(SL_FRAME_ACK, &body));
     EXPECT_EQ(poll(), 1u);

@@ -252,10 +252,10 @@ TEST_F(Figures, MomentsOfTheLastDayAreTimesAndOthersAreDates)
 
 TEST_F(Figures, NeighboursThatAreNotUpStandFirst)
 {
-    EXPECT_EQ(line("near"), "-");
+    EXPECT_EQ(line("fast"), "-");
     node_->neighbours = json_pack("[{s:s, s:s, s:i}, {s:s, s:s}]", "name", "n1", "state", "up",
                                   "round_trip_ns", 120000, "name", "n2", "state", "down");
-    EXPECT_EQ(line("near"), "n2 down, n1 up 0.12 ms");
+    EXPECT_EQ(line("fast"), "n2 down, n1 up 0.12 ms");
 }
 
 TEST_F(Figures, ALineThatIsTooLongEnds)
@@ -264,7 +264,7 @@ TEST_F(Figures, ALineThatIsTooLongEnds)
     for (size_t i = 0; i < 200; i++)
         json_array_append_new(node_->neighbours,
                               json_pack("{s:s}", "name", "neighbour-with-long-name"));
-    EXPECT_LT(line("near").size(), (size_t)SL_TOP_LINE_BYTES);
+    EXPECT_LT(line("fast").size(), (size_t)SL_TOP_LINE_BYTES);
 }
 
 class Keys : public testing::Test

@@ -239,16 +239,16 @@ TEST_F(Options, FastNeighboursComeByNameZoneAndTag)
 {
     const std::string caps = "[protocol]\nbyte_cap = 50MB\nbyte_cap_joining = 50MB\n[neighbours]\n";
     ASSERT_EQ(load(kLeast), 0) << why();
-    EXPECT_EQ(o_->config.near, nullptr);
+    EXPECT_EQ(o_->config.fastprobe, nullptr);
     ASSERT_EQ(load(kLeast + caps + "members = n2, n3\ninterval = 3300us\n"), 0) << why();
-    ASSERT_EQ(o_->config.near, &o_->near);
-    EXPECT_EQ(o_->near.name_count, 2u);
-    EXPECT_STREQ(o_->near.names[1], "n3");
-    EXPECT_EQ(o_->near.interval_ns, 3300000u);
-    EXPECT_EQ(o_->near.multiplier, 3u);
+    ASSERT_EQ(o_->config.fastprobe, &o_->fastprobe);
+    EXPECT_EQ(o_->fastprobe.name_count, 2u);
+    EXPECT_STREQ(o_->fastprobe.names[1], "n3");
+    EXPECT_EQ(o_->fastprobe.interval_ns, 3300000u);
+    EXPECT_EQ(o_->fastprobe.multiplier, 3u);
     for (const char *line : {"own_zone = yes\n", "tag = role=router\n"}) {
         ASSERT_EQ(load(kLeast + caps + line), 0) << why();
-        EXPECT_EQ(o_->config.near, &o_->near);
+        EXPECT_EQ(o_->config.fastprobe, &o_->fastprobe);
     }
 }
 
@@ -268,12 +268,12 @@ TEST_F(Options, FastNeighboursThatCannotBeAreRefusedWithAReason)
 TEST_F(Options, AListOfNeighboursIsBounded)
 {
     std::string names = "n", caps = "[protocol]\nbyte_cap = 100MB\nbyte_cap_joining = 100MB\n";
-    for (int i = 1; i < SL_NEAR_MAX; i++)
+    for (int i = 1; i < SL_FASTPROBE_MAX; i++)
         names += ",n";
     EXPECT_EQ(load(kLeast + caps + "[neighbours]\nmembers = " + names + "\n"), 0) << why();
     EXPECT_NE(complaint("[neighbours]\nmembers = " + names + ",n\n").find("more than 256 members"),
               std::string::npos);
-    std::string tag = "k=" + std::string(SL_NEAR_TAG_BYTES_MAX - 2, 'v');
+    std::string tag = "k=" + std::string(SL_FASTPROBE_TAG_BYTES_MAX - 2, 'v');
     EXPECT_EQ(load(kLeast + caps + "[neighbours]\ntag = " + tag + "\n"), 0) << why();
     EXPECT_NE(complaint("[neighbours]\ntag = " + tag + "v\n").find("must have 0 to 127 bytes"),
               std::string::npos);

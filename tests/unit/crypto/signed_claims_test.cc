@@ -131,7 +131,7 @@ TEST_F(SignedClaims, AClaimOfAnotherClusterIsRefused)
 TEST_F(SignedClaims, AFalseSignatureDoesNotKeepTheTrueOneOut)
 {
     form(cluster, 4);
-    cluster.run(10 * kS); // so that all have answered, and count as witnesses
+    cluster.run(10 * kS); // so that all have answered, and count as accusers
     Puppet other(cluster, 9, "n9");
     uint64_t suspected = sl_word_with_status(cluster.node(1).word_of("n2"), SL_SUSPECT);
     auto accusers = [&] {

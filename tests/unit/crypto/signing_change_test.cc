@@ -8,7 +8,7 @@
 namespace
 {
 
-enum Origin { OFF, CHANGE, OWNER };
+enum Policy { OFF, CHANGE, ON };
 
 class ChangingCluster : public SignedCluster
 {
@@ -16,10 +16,10 @@ class ChangingCluster : public SignedCluster
     explicit ChangingCluster(uint64_t seed = 1) : SignedCluster(seed)
     {
         cluster.keys = [this](int number) {
-            return origin[number] == OFF ? nullptr : &keys_of(number);
+            return policy[number] == OFF ? nullptr : &keys_of(number);
         };
         cluster.configure = [this](sl_config &config) {
-            config.unsigned_for_ns = origin[atoi(config.name + 1)] == CHANGE ? change_ns : 0;
+            config.unsigned_for_ns = policy[atoi(config.name + 1)] == CHANGE ? change_ns : 0;
         };
     }
 
@@ -47,10 +47,10 @@ class ChangingCluster : public SignedCluster
         crash(number);
     }
     // Starts the node with the setting that an operator has made meanwhile.
-    void start(int number, Origin how)
+    void start(int number, Policy how)
     {
         cluster.wall_s = cluster.now() / kS - 500;
-        origin[number] = how;
+        policy[number] = how;
         cluster.start(number, {number == 1 ? 2 : 1});
         ASSERT_TRUE(await([&] { return cluster.converged(); }, 30 * kS)) << number;
     }
@@ -80,7 +80,7 @@ class ChangingCluster : public SignedCluster
         return count;
     }
 
-    std::map<int, Origin> origin; // by number; OFF at first
+    std::map<int, Policy> policy; // by number; OFF at first
     uint64_t change_ns = 3600 * kS;
 
   private:
@@ -229,13 +229,13 @@ class SigningChange : public ChangingCluster, public testing::WithParamInterface
         ASSERT_EQ(set(number, "life", lives_[number]), 0);
     }
     // One after the other; a crash in the middle is found.
-    void change_all(Origin how)
+    void change_all(Policy how)
     {
         for (int number = 1; number <= MEMBERS; number++) {
             stop(number);
             if (number == MEMBERS / 2) {
                 const int victim = MEMBERS - 1;
-                const Origin before = origin[victim];
+                const Policy before = policy[victim];
                 const std::string name = "n" + std::to_string(victim);
                 crash(victim);
                 EXPECT_TRUE(await([&] { return all_say(cluster, name, SL_DEAD); }, 10 * kS));
@@ -258,7 +258,7 @@ TEST_P(SigningChange, KeepsOneClusterWithItsStateAndFindsCrashes)
     form(cluster, MEMBERS);
     for (int number = 1; number <= MEMBERS; number++)
         set_life(number);
-    for (Origin how : {CHANGE, OWNER}) {
+    for (Policy how : {CHANGE, ON}) {
         change_all(how);
         cluster.run(30 * kS); // until all have each other's signatures
     }

@@ -182,7 +182,7 @@ TEST_F(Doctor, FindingsWithoutRoomAreCounted)
     d_->has = SL_HAS_NODE;
     d_->neighbours.count = SL_FINDINGS_MAX + 1; /* beside the lack of a configuration */
     for (uint32_t i = 0; i < d_->neighbours.count; i++)
-        d_->neighbours.all[i].figures.state = SL_NEAR_DOWN;
+        d_->neighbours.all[i].figures.state = SL_FASTPROBE_DOWN;
     findings("neighbours");
     EXPECT_EQ(f_->count, (uint32_t)SL_FINDINGS_MAX);
     EXPECT_EQ(f_->left_out, 2u);
@@ -192,9 +192,9 @@ TEST_F(Doctor, FastNeighboursWithABadPathAreNamed)
 {
     d_->has = SL_HAS_NODE;
     d_->neighbours.count = 3;
-    d_->neighbours.all[0] = {{1, SL_NEAR_DEGRADED, 250000, 100000, 12500, 0}, 0, "n2"};
-    d_->neighbours.all[1] = {{2, SL_NEAR_UP, 250000, 100000, 0, 0}, 0, "n3"};
-    d_->neighbours.all[2] = {{3, SL_NEAR_DOWN, 0, 0, 0, 0}, 0, "n4"};
+    d_->neighbours.all[0] = {{1, SL_FASTPROBE_DEGRADED, 250000, 100000, 12500, 0}, 0, "n2"};
+    d_->neighbours.all[1] = {{2, SL_FASTPROBE_UP, 250000, 100000, 0, 0}, 0, "n3"};
+    d_->neighbours.all[2] = {{3, SL_FASTPROBE_DOWN, 0, 0, 0, 0}, 0, "n4"};
     expect("neighbours", "n2 loses 1.25 % of the frames, and takes 0.250 ms instead of 0.100");
     expect("neighbours", "fast neighbour n4 does not answer");
     EXPECT_EQ(findings("neighbours").find("n3"), std::string::npos);

@@ -29,7 +29,7 @@ TEST_F(FastTest, PingIsAnsweredInPlace)
     EXPECT_EQ(h.view_hash, own->view_hash);
     EXPECT_EQ(h.authority_revision, 12u);
     EXPECT_EQ(out_probe().target_id, SELF);
-    EXPECT_EQ(out_probe().origin_id, B);
+    EXPECT_EQ(out_probe().prober_id, B);
     EXPECT_EQ(out_probe().target_word, word(5, SL_ALIVE));
     EXPECT_EQ(counters.pings_answered, 1u);
     run(ping());

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Answers near the byte cap. */
 #include "lib/base/meter.h"
-#include "lib/fastpath/usual_ping.h"
+#include "lib/fastpath/predicted_ping.h"
 #include "tests/unit/fastpath/fast_fixture.h"
 
 namespace
@@ -159,14 +159,14 @@ TEST_F(FastTest, RelayedPingsAndThoseFromOtherAddressesTakeNoneOfAMembersTwoAnsw
 
 TEST_F(FastTest, PingsThatWaitedDuringALongPauseAreLeftToTheStages)
 {
-    sl_usual usual = {};
-    const auto is_usual_after = [&](uint64_t ns) {
-        sl_usual_begin(&usual, &fast, &lane, now += ns);
-        return sl_usual_has_room(&usual, PROBE_BYTES);
+    sl_predicted predicted = {};
+    const auto is_predicted_after = [&](uint64_t ns) {
+        sl_predicted_begin(&predicted, &fast, &lane, now += ns);
+        return sl_predicted_has_room(&predicted, PROBE_BYTES);
     };
-    EXPECT_TRUE(is_usual_after(0));
-    EXPECT_FALSE(is_usual_after(2 * SECOND));
-    EXPECT_TRUE(is_usual_after(SECOND / 50));
+    EXPECT_TRUE(is_predicted_after(0));
+    EXPECT_FALSE(is_predicted_after(2 * SECOND));
+    EXPECT_TRUE(is_predicted_after(SECOND / 50));
 }
 
 TEST_F(FastTest, UnderLoadAHelperInAnotherZoneIsAnsweredAfterTwoInOneZone)

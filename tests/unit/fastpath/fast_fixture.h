@@ -110,12 +110,12 @@ struct FastTest : ::testing::Test {
         return h;
     }
 
-    Bytes probe(uint8_t type, uint64_t sender, uint64_t target, uint64_t origin,
+    Bytes probe(uint8_t type, uint64_t sender, uint64_t target, uint64_t prober,
                 uint64_t target_word = word(0, SL_ALIVE)) const
     {
         Bytes f(PROBE_BYTES);
         sl_header h = header(type, sender);
-        sl_probe_body body{target, origin, target_word};
+        sl_probe_body body{target, prober, target_word};
         sl_header_write(f.data(), &h);
         sl_probe_body_write(f.data(), &body);
         return f;

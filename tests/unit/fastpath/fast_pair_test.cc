@@ -98,7 +98,7 @@ TEST_F(PairFast, AHelperAsksAndAnswersByTheKeysOfItsOwnPairs)
     EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
 }
 
-TEST_F(PairFast, AHelperPassesAnAnswerOfUncertainOriginOnAsOne)
+TEST_F(PairFast, AHelperPassesAnAnswerOfUncertainProberOnAsOne)
 {
     from = v4(2);
     ASSERT_EQ(run(sealed(b, probe(SL_FRAME_ACK, B, B, A), 0)), SL_VERDICT_RELAY);
@@ -144,7 +144,7 @@ TEST_F(PairFast, AMemberWhoseGossipIsRefusedAsRepeatedGetsAnOldCounter)
     EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
 }
 
-/* Somebody floods the node with PINGs for made-up origins and for A: by the group key in A's name,
+/* Somebody floods the node with PINGs for made-up probers and for A: by the group key in A's name,
  * or as the member B. */
 TEST_F(PairFast, AFloodOfPingsLeavesOtherMembersTheirAnswers)
 {

@@ -19,7 +19,7 @@ TEST_F(FastTest, PingReqIsRelayedAsPingAndToldToTheEngine)
     EXPECT_EQ(out_header().sender_id, SELF);
     EXPECT_EQ(out_header().probe, 4242u);
     EXPECT_EQ(out_probe().target_id, B);
-    EXPECT_EQ(out_probe().origin_id, A);
+    EXPECT_EQ(out_probe().prober_id, A);
     EXPECT_EQ(out_probe().target_word, word(2, SL_SUSPECT));
     EXPECT_TRUE(io.to_engine);
     EXPECT_EQ(input->header.type, SL_FRAME_PING_REQ);
@@ -78,7 +78,7 @@ TEST_F(FastTest, AckForMeReachesTheEngineAtOnce)
     EXPECT_EQ(input->received_ns, now);
 }
 
-TEST_F(FastTest, AckForAnotherIsRelayedToItsOrigin)
+TEST_F(FastTest, AckForAnotherIsRelayedToItsProber)
 {
     ASSERT_EQ(run(probe(SL_FRAME_ACK, A, A, B, word(1, SL_ALIVE))), SL_VERDICT_RELAY);
     sl_endpoint to = v4(2);
@@ -86,7 +86,7 @@ TEST_F(FastTest, AckForAnotherIsRelayedToItsOrigin)
     EXPECT_EQ(out_header().type, SL_FRAME_ACK);
     EXPECT_EQ(out_header().sender_id, SELF);
     EXPECT_EQ(out_probe().target_id, A);
-    EXPECT_EQ(out_probe().origin_id, B);
+    EXPECT_EQ(out_probe().prober_id, B);
     EXPECT_EQ(out_probe().target_word, word(1, SL_ALIVE));
     EXPECT_FALSE(io.to_engine);
 }
@@ -98,7 +98,7 @@ TEST_F(FastTest, AckIsRelayedOnceAndOnlyFromKnownMembers)
     expect_drop(probe(SL_FRAME_ACK, A, A, STRANGER), SL_DROP_TARGET_UNKNOWN);
 }
 
-TEST_F(FastTest, NackIsForItsOriginOnly)
+TEST_F(FastTest, NackIsForItsProberOnly)
 {
     EXPECT_EQ(run(probe(SL_FRAME_NACK, A, B, SELF)), SL_VERDICT_DONE);
     EXPECT_TRUE(io.to_engine && input->urgent);

@@ -2,7 +2,7 @@
 // What a holder of the cluster's key can have a node's engine send, to itself or to a third party.
 #include "bench/prng.h"
 #include "lib/gossip/engine/engine_state.h"
-#include "lib/wire/notes_record.h"
+#include "lib/wire/have_record.h"
 #include "tests/unit/puppet.h"
 
 namespace
@@ -33,9 +33,9 @@ TEST_F(Reflection, OneFrameThatNamesManyItemsGetsNoMoreBytesOfQuestionsThanItHad
     std::vector<std::vector<uint8_t>> records;
     size_t sent_bytes = SL_HEADER_BYTES;
     for (uint32_t i = 1; i <= 20; i++) {
-        const sl_notes notes = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {{i * 0x01010101u, 1}}};
-        records.emplace_back(SL_NOTES_HEAD + SL_NOTE_BYTES);
-        sent_bytes += sl_notes_write(records.back().data(), SL_NOTES_HEAD + SL_NOTE_BYTES, &notes);
+        const sl_haves notes = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {{i * 0x01010101u, 1}}};
+        records.emplace_back(SL_HAVES_HEAD + SL_HAVE_BYTES);
+        sent_bytes += sl_haves_write(records.back().data(), SL_HAVES_HEAD + SL_HAVE_BYTES, &notes);
     }
     attacker.introduce(node);
     Watch(SL_FRAME_GOSSIP);

@@ -2,7 +2,7 @@
 /* Members whose frames are refused before they are parsed. */
 #include <set>
 
-#include "lib/fastpath/usual_ping.h"
+#include "lib/fastpath/predicted_ping.h"
 #include "tests/unit/fastpath/fast_fixture.h"
 
 namespace
@@ -40,13 +40,13 @@ TEST_F(Denied, OnlyDeniedMembersGetNoAnswer)
 
 TEST_F(Denied, TheShortWayRefusesThemToo)
 {
-    sl_usual usual{};
-    sl_usual_ping taken;
+    sl_predicted predicted{};
+    sl_predicted_ping taken;
     const Bytes frame = probe(SL_FRAME_PING, A, SELF, A, word(5, SL_ALIVE));
-    sl_usual_begin(&usual, &fast, &lane, now);
-    ASSERT_TRUE(sl_usual_matches(&usual, frame.data(), (uint32_t)frame.size(), &taken));
+    sl_predicted_begin(&predicted, &fast, &lane, now);
+    ASSERT_TRUE(sl_predicted_matches(&predicted, frame.data(), (uint32_t)frame.size(), &taken));
     ASSERT_TRUE(sl_denied_set(&denied, A, true));
-    EXPECT_FALSE(sl_usual_matches(&usual, frame.data(), (uint32_t)frame.size(), &taken));
+    EXPECT_FALSE(sl_predicted_matches(&predicted, frame.data(), (uint32_t)frame.size(), &taken));
 }
 
 /* Ids that share bits and places of the list, added and removed in any order. */

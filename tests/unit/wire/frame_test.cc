@@ -107,7 +107,7 @@ TEST(Frame, BodiesComeBackAsTheyWentIn)
     struct sl_probe_body probe;
     sl_probe_body_read(v.ping().data(), &probe);
     EXPECT_EQ(probe.target_id, v.merlin);
-    EXPECT_EQ(probe.origin_id, v.kestrel);
+    EXPECT_EQ(probe.prober_id, v.kestrel);
     EXPECT_EQ(probe.target_word, v.merlin_suspect);
 
     struct sl_sync_body sync;

@@ -174,15 +174,15 @@ static void sessions_changed(struct sim_world *w, struct sim_side *side, bool is
  * bound. */
 static uint64_t bearable_ns(const struct sim_world *w, const struct sim_side *side)
 {
-    const struct sl_near_config *near = sim_settings_near(w->scenario, side->node);
+    const struct sl_fastprobe_config *fastprobe = sim_settings_fastprobe(w->scenario, side->node);
     uint64_t id = w->directory.entries[side->other].id;
     if (!sim_side_is_by_gossip(side))
         return side->detection_ns + side->detection_ns / DRIFT_SHARE + SLACK_NS;
-    enum sl_near_state state = sl_near_state(w->nodes[side->node].engine, id);
-    if (near == NULL || state == SL_NEAR_NONE)
+    enum sl_fastprobe_state state = sl_fastprobe_state(w->nodes[side->node].engine, id);
+    if (fastprobe == NULL || state == SL_FASTPROBE_NONE)
         return SIM_NEVER;
-    uint64_t window_ns = (near->multiplier + 1) * near->interval_ns;
-    return (1 + EXCUSES) * (state == SL_NEAR_STARTING ? FIRST_NS : window_ns) + SLACK_NS;
+    uint64_t window_ns = (fastprobe->multiplier + 1) * fastprobe->interval_ns;
+    return (1 + EXCUSES) * (state == SL_FASTPROBE_STARTING ? FIRST_NS : window_ns) + SLACK_NS;
 }
 
 static void check_up(struct sim_world *w, const struct sim_side *side)

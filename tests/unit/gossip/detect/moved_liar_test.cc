@@ -67,12 +67,12 @@ TEST_F(MovedLiar, ValidatesNoNewAddressByItsReceiptAsAHelper)
 
 TEST_F(MovedLiar, ValidatesNoNewAddressByAnEarlierPingToAFastNeighbour)
 {
-    sl_near_config near = {};
-    near.interval_ns = 10 * kMs;
-    near.multiplier = 3;
-    strcpy(near.names[near.name_count++], "n3");
+    sl_fastprobe_config fastprobe = {};
+    fastprobe.interval_ns = 10 * kMs;
+    fastprobe.multiplier = 3;
+    strcpy(fastprobe.names[fastprobe.name_count++], "n3");
     cluster.configure = [&](sl_config &c) {
-        c.near = strcmp(c.name, "n1") == 0 ? &near : nullptr;
+        c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe : nullptr;
         c.byte_cap = c.byte_cap_joining = 50000000;
     };
     form(cluster, 4);

@@ -187,7 +187,7 @@ TEST_F(ZoneRule, ACheckAsksTwoOfTheThreeMembersThatAnsweredLast)
         sl_zone_check(e, zone, SL_SLOT_NONE);
         int asked = 0;
         for (int number : {101, 102, 103})
-            asked += sl_probe_is_under_way(e, slot_of(number), SL_PROBE_WITNESS);
+            asked += sl_probe_is_under_way(e, slot_of(number), SL_PROBE_CANARY);
         EXPECT_GE(asked, 2) << i;
         cluster.run(2 * sl_zone_pause_ns(e, zone, 3 * sl_probe_pings(e, zone)));
     }
@@ -293,9 +293,9 @@ TEST_F(ZoneRule, ACheckIsPacedByTheTriesThatItReallyTakes)
     sl_engine *e = cluster.node(1).engine;
     uint32_t zone_b = sl_zones_of(
         &e->zones, sl_view_find(e->view, Puppet(cluster, 99, "x").id_of("n101"), nullptr));
-    EXPECT_EQ(sl_probe_pings(e, zone_b), e->config.probe_tries + SL_WITNESS_HELPERS);
+    EXPECT_EQ(sl_probe_pings(e, zone_b), e->config.probe_tries + SL_CANARY_HELPERS);
     sl_round_trip_note_tries(&e->detect->round_trips[zone_b], 40, 0); // loss asks for more of them
-    EXPECT_GT(sl_probe_pings(e, zone_b), e->config.probe_tries + SL_WITNESS_HELPERS);
+    EXPECT_GT(sl_probe_pings(e, zone_b), e->config.probe_tries + SL_CANARY_HELPERS);
 }
 
 TEST_F(ZoneRule, SuspicionsBeginAnewAfterAHeal)

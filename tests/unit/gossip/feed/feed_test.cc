@@ -138,7 +138,7 @@ TEST_F(Feed, AnEventComesOutAsItWentIn)
 {
     const std::string longest(SL_NAME_BYTES_MAX, 'n');
     const uint8_t address[4] = {10, 0, 0, 9};
-    Cold member(longest), witness("witness");
+    Cold member(longest), accuser("accuser");
     sl_event event = {};
     event.type = SL_EVENT_MEMBER_SUSPECT;
     event.id = 1;
@@ -147,7 +147,7 @@ TEST_F(Feed, AnEventComesOutAsItWentIn)
     event.accuser_id = 4;
     event.endpoint = sl_endpoint_v4(address, 7);
     event.cold = member.record();
-    event.accuser = witness.record();
+    event.accuser = accuser.record();
     sl_feed_add(memory_.ring, &event, 1700000000123456789);
     auto all = read_all();
     ASSERT_EQ(all.size(), 1u);
@@ -160,7 +160,7 @@ TEST_F(Feed, AnEventComesOutAsItWentIn)
     EXPECT_EQ(all[0].accuser_id, 4u);
     EXPECT_TRUE(sl_endpoint_equal(&all[0].endpoint, &event.endpoint));
     EXPECT_EQ(all[0].name, longest);
-    EXPECT_STREQ(all[0].accuser, "witness");
+    EXPECT_STREQ(all[0].accuser, "accuser");
 }
 
 TEST_F(Feed, AnEventAboutAZoneHasTheZonesName)
@@ -208,10 +208,10 @@ TEST_F(Feed, AccusersAreThoseOfThePresentWord)
 
 TEST_F(Feed, TheLastFourThousandEventsAreRememberedHoweverLongTheirNames)
 {
-    Cold member(std::string(SL_NAME_BYTES_MAX, 'n')), witness(std::string(SL_NAME_BYTES_MAX, 'w'));
+    Cold member(std::string(SL_NAME_BYTES_MAX, 'n')), accuser(std::string(SL_NAME_BYTES_MAX, 'w'));
     sl_event event = {};
     event.cold = member.record();
-    event.accuser = witness.record();
+    event.accuser = accuser.record();
     for (uint64_t i = 1; i <= 20000; i++)
         sl_feed_add(memory_.ring, &event, i);
     auto all = read_all();

@@ -38,12 +38,12 @@ class SoftRate : public SoftCluster
         return std::search(packet.bytes.begin(), packet.bytes.end(), text.begin(), text.end()) !=
                packet.bytes.end();
     }
-    sl_notes note_of(int owner, const std::string &key)
+    sl_haves note_of(int owner, const std::string &key)
     {
         sl_engine *e = cluster.node(owner).engine;
         const uint64_t id = sl_item_id(&e->cluster, e->self_id, key.data(), key.size());
-        sl_notes notes = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {}};
-        notes.all[0] = sl_note_of(id, sl_table_word(&owned(owner)->store.table, id));
+        sl_haves notes = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {}};
+        notes.all[0] = sl_have_of(id, sl_table_word(&owned(owner)->store.table, id));
         return notes;
     }
     // Writes a value that no rumour spreads.
@@ -56,12 +56,12 @@ class SoftRate : public SoftCluster
     // Node `from` names items that do not exist to node `to`.
     void name_invented(int from, int to, uint32_t first)
     {
-        sl_notes notes = {SL_RECORD_HAVE, SL_STORE_SOFT, SL_NOTES_MAX, {}};
-        for (uint32_t i = 0; i < SL_NOTES_MAX; i++)
+        sl_haves notes = {SL_RECORD_HAVE, SL_STORE_SOFT, SL_HAVES_MAX, {}};
+        for (uint32_t i = 0; i < SL_HAVES_MAX; i++)
             notes.all[i] = {first + i, 1};
         name(from, to, notes);
     }
-    void name(int from, int to, sl_notes notes)
+    void name(int from, int to, sl_haves notes)
     {
         sl_engine *e = cluster.node(to).engine;
         cluster.node(to).step(nullptr); // brings its clock up to date
@@ -69,7 +69,7 @@ class SoftRate : public SoftCluster
         input.header.sender_id = id_of(from);
         input.from = cluster.node(from).endpoint;
         input.unanswered_bytes = SL_FRAME_BYTES;
-        sl_questions_ask(e, owned(to), sl_view_find(e->view, id_of(from), nullptr), &input, &notes);
+        sl_wants_ask(e, owned(to), sl_view_find(e->view, id_of(from), nullptr), &input, &notes);
         cluster.node(to).step(nullptr);
     }
     // Gives the cluster a store that the cap needs some seconds for.

@@ -79,12 +79,12 @@ TEST_F(Generation, RisesWhenAnotherMemberIsReachedOnlyThroughHelpers)
 
 TEST_F(Generation, RisesWhenAFastNeighbourFallsSilent)
 {
-    struct sl_near_config near = {};
-    near.interval_ns = 10 * kMs;
-    near.multiplier = 3;
-    strcpy(near.names[near.name_count++], "n2");
+    struct sl_fastprobe_config fastprobe = {};
+    fastprobe.interval_ns = 10 * kMs;
+    fastprobe.multiplier = 3;
+    strcpy(fastprobe.names[fastprobe.name_count++], "n2");
     cluster.configure = [&](sl_config &c) {
-        c.near = strcmp(c.name, "n1") == 0 ? &near : nullptr;
+        c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe : nullptr;
         c.byte_cap = c.byte_cap_joining = 50000000;
     };
     form(cluster, 5);

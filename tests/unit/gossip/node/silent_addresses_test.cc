@@ -125,13 +125,13 @@ TEST(SilentAddresses, ThatManyMembersClaimDoNotDelayAVerdict)
 // The member is everybody's fast neighbour and refutes all the time, and a liar asks for help.
 TEST(SilentAddresses, GetOneBarePingASecondFromEachNodeWhateverItIsFor)
 {
-    sl_near_config near = {};
-    near.interval_ns = 50 * kMs;
-    near.multiplier = 3;
-    near.own_zone = 1;
+    sl_fastprobe_config fastprobe = {};
+    fastprobe.interval_ns = 50 * kMs;
+    fastprobe.multiplier = 3;
+    fastprobe.own_zone = 1;
     Cluster cluster;
     cluster.configure = [&](sl_config &c) {
-        c.near = &near;
+        c.fastprobe = &fastprobe;
         c.byte_cap = c.byte_cap_joining = 1000000;
     };
     form(cluster, 5);

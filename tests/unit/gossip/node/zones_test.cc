@@ -21,12 +21,12 @@ class Zones : public ::testing::Test
         return zones.all[zone].live_count;
     }
 
-    std::set<uint32_t> Witnesses(uint32_t zone)
+    std::set<uint32_t> Canaries(uint32_t zone)
     {
         std::set<uint32_t> found;
-        for (uint32_t witness : zones.all[zone].witnesses) {
-            if (witness != SL_SLOT_NONE)
-                found.insert(witness);
+        for (uint32_t canary : zones.all[zone].canaries) {
+            if (canary != SL_SLOT_NONE)
+                found.insert(canary);
         }
         return found;
     }
@@ -68,18 +68,18 @@ TEST_F(Zones, MembersAreCountedWhereTheyAreNow)
     EXPECT_EQ(sl_zones_of(&zones, 2), SL_ZONE_NONE);
 }
 
-TEST_F(Zones, WitnessesAreLiveMembersOfTheZone)
+TEST_F(Zones, CanariesAreLiveMembersOfTheZone)
 {
     uint32_t east = sl_zones_enter(&zones, 111);
     for (uint32_t slot = 0; slot < 20; slot++)
         sl_zones_put(&zones, slot, east);
-    EXPECT_EQ(Witnesses(east), (std::set<uint32_t>{0, 1, 2, 3, 4, 5, 6, 7}));
+    EXPECT_EQ(Canaries(east), (std::set<uint32_t>{0, 1, 2, 3, 4, 5, 6, 7}));
     for (uint32_t slot = 0; slot < 16; slot++)
         sl_zones_remove(&zones, slot);
-    EXPECT_TRUE(Witnesses(east).empty());
+    EXPECT_TRUE(Canaries(east).empty());
 }
 
-TEST_F(Zones, ThePlacesOfDeadWitnessesGoToWhoAnswers)
+TEST_F(Zones, ThePlacesOfDeadCanariesGoToWhoAnswers)
 {
     uint32_t east = sl_zones_enter(&zones, 111);
     for (uint32_t slot = 0; slot < 20; slot++)
@@ -89,10 +89,10 @@ TEST_F(Zones, ThePlacesOfDeadWitnessesGoToWhoAnswers)
     sl_zones_answered(&zones, 11);
     sl_zones_answered(&zones, 12);
     sl_zones_answered(&zones, 11);
-    EXPECT_EQ(Witnesses(east), (std::set<uint32_t>{11, 12}));
+    EXPECT_EQ(Canaries(east), (std::set<uint32_t>{11, 12}));
 }
 
-TEST_F(Zones, WhoAnsweredLastIsTheLatestWitness)
+TEST_F(Zones, WhoAnsweredLastIsTheLatestCanary)
 {
     uint32_t east = sl_zones_enter(&zones, 111);
     for (uint32_t slot = 0; slot < 20; slot++)
@@ -100,18 +100,18 @@ TEST_F(Zones, WhoAnsweredLastIsTheLatestWitness)
     for (uint32_t slot : {15, 3, 16, 17, 18, 19, 0, 14, 15, 13})
         sl_zones_answered(&zones, slot);
     const sl_zone &z = zones.all[east];
-    EXPECT_EQ(z.witnesses[(z.next_witness - 1) % SL_ZONE_WITNESSES], 13u);
-    EXPECT_EQ(z.witnesses[(z.next_witness - 2) % SL_ZONE_WITNESSES], 15u);
-    EXPECT_EQ(Witnesses(east).size(), 8u);
-    EXPECT_EQ(Witnesses(east).count(3), 0u);
+    EXPECT_EQ(z.canaries[(z.next_canary - 1) % SL_ZONE_CANARIES], 13u);
+    EXPECT_EQ(z.canaries[(z.next_canary - 2) % SL_ZONE_CANARIES], 15u);
+    EXPECT_EQ(Canaries(east).size(), 8u);
+    EXPECT_EQ(Canaries(east).count(3), 0u);
 }
 
-TEST_F(Zones, WhoIsNotLiveBecomesNoWitness)
+TEST_F(Zones, WhoIsNotLiveBecomesNoCanary)
 {
     uint32_t east = sl_zones_enter(&zones, 111);
     sl_zones_put(&zones, 1, east);
     sl_zones_answered(&zones, 2);
-    EXPECT_EQ(Witnesses(east), (std::set<uint32_t>{1}));
+    EXPECT_EQ(Canaries(east), (std::set<uint32_t>{1}));
 }
 
 TEST_F(Zones, FindingEntersNothing)

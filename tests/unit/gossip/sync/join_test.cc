@@ -105,7 +105,7 @@ TEST(Join, WhoseSeedDiesAmidTheSessionAsksAnotherSoon)
         sl_engine *joiner = cluster.start(9, {1, 2}).engine;
         ASSERT_TRUE(
             cluster.run_until([&] { return sl_sync_row(joiner, SL_STORE_MEMBERS)->active; }, kS));
-        silent = sl_sync_row(joiner, SL_STORE_MEMBERS)->origin.ip[15];
+        silent = sl_sync_row(joiner, SL_STORE_MEMBERS)->peer.ip[15];
         EXPECT_TRUE(cluster.run_until([&] { return joiner->phase == SL_PHASE_MEMBER; }, 3500 * kMs))
             << seed;
     }

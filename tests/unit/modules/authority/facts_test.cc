@@ -233,8 +233,8 @@ TEST_F(Facts, OneThatIsOnlyNamedIsWantedHoweverLongAfterTheOther)
     sl_store_range_begin(&range, &store, 1, UINT64_MAX);
     ASSERT_TRUE(sl_store_range_next(&range, &item));
     for (uint64_t later : {0, 1, 20000, 40000, 65535}) {
-        sl_notes notes = {SL_RECORD_HAVE, SL_STORE_FACTS, 1, {}};
-        notes.all[0] = sl_note_of(item.id, sl_fact_word(held + later));
+        sl_haves notes = {SL_RECORD_HAVE, SL_STORE_FACTS, 1, {}};
+        notes.all[0] = sl_have_of(item.id, sl_fact_word(held + later));
         sl_lacking_filter(&store, &notes);
         EXPECT_EQ(notes.count, later > 0) << later;
     }

@@ -10,7 +10,7 @@ using namespace cli_test;
 class CliNeighbours : public Cli
 {
   protected:
-    void Add(const char *name, enum sl_near_state state, uint64_t round_trip_ns)
+    void Add(const char *name, enum sl_fastprobe_state state, uint64_t round_trip_ns)
     {
         struct sl_node_neighbour n = {};
         n.figures = {fake_.neighbours.size() + 1, state, round_trip_ns, 90000, 12500, 2};
@@ -22,8 +22,8 @@ class CliNeighbours : public Cli
 
 TEST_F(CliNeighbours, AreShownByName)
 {
-    Add("n3", SL_NEAR_DOWN, 0);
-    Add("n2", SL_NEAR_DEGRADED, 123456);
+    Add("n3", SL_FASTPROBE_DOWN, 0);
+    Add("n2", SL_FASTPROBE_DEGRADED, 123456);
     serve();
     ASSERT_EQ(run({"neighbours"}), 0) << err_;
     EXPECT_EQ(out_, "NAME  STATE     INTERVAL  ROUND TRIP    LOSS  FLAPS\n"

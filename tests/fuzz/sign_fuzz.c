@@ -49,12 +49,12 @@ static struct sl_view *make_view(void)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct sl_origin_check check;
+    static struct sl_sign_check check;
     static struct sl_credentials credentials = {.authority.first = {1}};
     if (size < SL_HEADER_BYTES || size > SL_FRAME_BYTES)
         return 0;
     if (check.view == NULL)
-        check = (struct sl_origin_check){.view = make_view(), .verify = verify};
+        check = (struct sl_sign_check){.view = make_view(), .verify = verify};
     credentials.has_authority = data[0] % 2 == 0;
     check.credentials = &credentials;
     check.takes_unsigned = data[0] % 4 < 2;
@@ -64,7 +64,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     input->header.type = data[1];
     input->records_bytes = (uint16_t)bytes;
     memcpy(input->records, data + SL_HEADER_BYTES, bytes);
-    sl_origin_check_input(&check, 1500000000000000, input);
+    sl_sign_check_input(&check, 1500000000000000, input);
     SL_ASSERT(input->is_checked && input->records_bytes <= bytes);
     free(input);
     return 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/gossip/detect/witnesses.h"
+#include "lib/gossip/detect/accusers.h"
 
 #include <string.h>
 
@@ -14,7 +14,8 @@
 /* The number of accusers that is enough for a death. This many accusations are spread. */
 static uint32_t accusers_wanted(const struct sl_engine *e)
 {
-    return e->evidence.witnesses != 0 ? e->evidence.witnesses : sl_suspicion_confirmations(e) + 1;
+    return e->evidence.accusers_needed != 0 ? e->evidence.accusers_needed
+                                            : sl_suspicion_confirmations(e) + 1;
 }
 
 /* ---- zones ---- */
@@ -25,7 +26,7 @@ static bool has_two(uint64_t zones)
     return (zones & (zones - 1)) != 0;
 }
 
-/* Small zones do not count, because they may have no witness. */
+/* Small zones do not count, because they may have no accuser. */
 static uint64_t zones_in_reach(const struct sl_engine *e)
 {
     uint64_t zones = 0;
@@ -68,14 +69,14 @@ static bool is_settled(const struct sl_engine *e, uint32_t slot)
            since_s * 1000000000 + SETTLED_SUSPICIONS * e->config.suspicion_max_ns;
 }
 
-bool sl_witnesses_is_real(const struct sl_engine *e, uint32_t slot)
+bool sl_accusers_is_real(const struct sl_engine *e, uint32_t slot)
 {
     return !e->evidence.is_signed || e->evidence.is_certified ||
            !sl_admission_is_secondhand(e, slot) || is_settled(e, slot);
 }
 
 /* Anybody can invent an id, so an accuser must be a live member that has said so itself. */
-static bool is_witness(const struct sl_engine *e, const struct sl_accuser *accuser)
+static bool counts_as_accuser(const struct sl_engine *e, const struct sl_accuser *accuser)
 {
     uint64_t word = 0;
     if (!e->evidence.is_signed || accuser->id == e->self_id)
@@ -83,7 +84,7 @@ static bool is_witness(const struct sl_engine *e, const struct sl_accuser *accus
     if (!accuser->is_authentic)
         return false;
     uint32_t slot = sl_view_find(e->view, accuser->id, &word);
-    return slot != SL_SLOT_NONE && sl_word_is_live(word) && sl_witnesses_is_real(e, slot);
+    return slot != SL_SLOT_NONE && sl_word_is_live(word) && sl_accusers_is_real(e, slot);
 }
 
 /* Zeroes mean no signature: this node has not signed yet, or another accuser sent its accusation
@@ -115,13 +116,13 @@ static uint32_t place_for(const struct sl_engine *e, const struct sl_suspicion *
     return place;
 }
 
-bool sl_witnesses_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_accuser accuser)
+bool sl_accusers_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_accuser accuser)
 {
     for (uint32_t i = 0; i < s->accuser_count; i++) {
         if (s->accusers[i] == accuser.id)
             return false;
     }
-    if (!is_witness(e, &accuser))
+    if (!counts_as_accuser(e, &accuser))
         return false;
     uint32_t most = e->evidence.accusers_kept;
     uint32_t place = s->accuser_count < most ? s->accuser_count++ : place_for(e, s, accuser.id);
@@ -131,19 +132,19 @@ bool sl_witnesses_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_acc
     return true;
 }
 
-bool sl_witnesses_are_enough(const struct sl_engine *e, const struct sl_suspicion *s)
+bool sl_accusers_are_enough(const struct sl_engine *e, const struct sl_suspicion *s)
 {
     return s->accuser_count >= accusers_wanted(e) &&
            (!e->evidence.is_of_two_zones || !has_two(zones_in_reach(e)) || has_two(zones_of(e, s)));
 }
 
-bool sl_witnesses_suffice(const struct sl_engine *e, const struct sl_suspicion *s)
+bool sl_accusers_suffice(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    return e->evidence.witnesses == 0 || s->mine || sl_witnesses_are_enough(e, s);
+    return e->evidence.accusers_needed == 0 || s->mine || sl_accusers_are_enough(e, s);
 }
 
 /* The number of members from which the SEEKERS are drawn: all, or those outside the only zone that
- * has a witness. */
+ * has an accuser. */
 static uint32_t seek_among(const struct sl_engine *e, const struct sl_suspicion *s)
 {
     uint64_t zones = zones_of(e, s), own = zone_of(e, e->self_id);
@@ -152,19 +153,19 @@ static uint32_t seek_among(const struct sl_engine *e, const struct sl_suspicion 
     return e->peers.count + 1 - e->zones.all[__builtin_ctzll(zones)].live_count;
 }
 
-void sl_witnesses_seek(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
-                       bool first_hand)
+void sl_accusers_seek(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
+                      bool first_hand)
 {
-    if (!sl_witnesses_suffice(e, s) && sl_zones_is_open(&e->zones, slot) &&
+    if (!sl_accusers_suffice(e, s) && sl_zones_is_open(&e->zones, slot) &&
         (first_hand || sl_random_below(&e->random, seek_among(e, s)) < SEEKERS))
         sl_probe_start(e, slot, SL_PROBE_FINAL, s->word);
 }
 
-void sl_witnesses_keep(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot)
+void sl_accusers_keep(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot)
 {
     if (!e->evidence.keeps_signatures)
         return;
-    struct sl_witnesses *w = &e->detect->witnesses[slot % SL_WITNESSED_MAX];
+    struct sl_accusers *w = &e->detect->accusers[slot % SL_ACCUSER_LISTS_MAX];
     w->id = sl_view_slot_id(e->view, slot);
     w->word = s->word;
     w->count = s->accuser_count;
@@ -184,7 +185,7 @@ struct known {
 static struct known find(const struct sl_engine *e, uint32_t slot, uint64_t suspected)
 {
     struct sl_detect_state *d = e->detect;
-    struct sl_witnesses *w = &d->witnesses[slot % SL_WITNESSED_MAX];
+    struct sl_accusers *w = &d->accusers[slot % SL_ACCUSER_LISTS_MAX];
     struct sl_suspicion *s = sl_suspicion_of(e, slot);
     if (s != NULL)
         return (struct known){s->accusers, &d->signatures[s - d->suspicions], s->accuser_count};
@@ -207,7 +208,7 @@ static bool sign_own(struct sl_engine *e, const struct known *k, uint64_t id, ui
     return true;
 }
 
-#define NO_PLACE SL_WITNESSES
+#define NO_PLACE SL_ACCUSERS_NEEDED
 
 /* The first accuser with a signature, searching from `from` and wrapping around. */
 static uint32_t find_signed(const struct known *k, uint32_t from, uint32_t except)
@@ -227,8 +228,8 @@ static uint32_t write_one(const struct known *k, uint32_t place, uint8_t *out, u
                                              k->signatures->bytes[place]);
 }
 
-uint32_t sl_witnesses_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t slot,
-                            uint8_t record_type, uint64_t accuser_id)
+uint32_t sl_accusers_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t slot,
+                           uint8_t record_type, uint64_t accuser_id)
 {
     if (!e->evidence.keeps_signatures ||
         (record_type != SL_RECORD_SUSPECT && record_type != SL_RECORD_DEAD))
@@ -247,8 +248,8 @@ uint32_t sl_witnesses_write(struct sl_engine *e, uint8_t *out, uint32_t room_byt
     bool is_only_unsigned = first < k.count && !is_signed(&k, first) && !e->evidence.is_signed;
     if (place == NO_PLACE || is_only_unsigned)
         return sl_claim_write(e, out, room_bytes, slot, record_type, accuser_id);
-    /* A DEAD carries one more witness, a different one each time, because receivers get it several
-     * times. With all witnesses, few deaths would fit into a frame. */
+    /* A DEAD carries one more accuser, a different one each time, because receivers get it several
+     * times. With all accusers, few deaths would fit into a frame. */
     if (record_type == SL_RECORD_DEAD)
         other = find_signed(&k, sl_random_below(&e->random, k.count), place);
     if (room_bytes < (other == NO_PLACE ? 1 : 2) * SL_RECORD_SIGNED_ACCUSATION_BYTES)

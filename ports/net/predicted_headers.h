@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The headers of usual packets: gossip for this node over IPv4 or IPv6 without options. One
+/* The headers of predicted packets: gossip for this node over IPv4 or IPv6 without options. One
  * comparison with a template checks all constant fields. The reply's headers are a template, too,
  * with checksums precomputed except for the peer's fields. A packet that does not match is left
  * unchanged for sl_net_classify(), which accepts every packet that these functions accept. */
@@ -17,34 +17,34 @@
 __BEGIN_DECLS
 
 /* All headers before UDP's, with 802.1Q. */
-#define SL_NET_USUAL_BYTES (14 + 4 + 40)
+#define SL_NET_PREDICTED_BYTES (14 + 4 + 40)
 
 /* The templates of one address family. Constant once made. */
 struct sl_net_head {
-    uint8_t match[SL_NET_USUAL_BYTES]; /* a usual packet's bytes where `mask` has ones */
-    uint8_t mask[SL_NET_USUAL_BYTES];
-    uint8_t reply[SL_NET_USUAL_BYTES]; /* zeros where lengths, checksums and the peer come */
-    uint64_t ip_sum;                   /* the sum of the reply's IPv4 header */
-    uint64_t udp_sum;                  /* the sum of the reply's pseudo header */
+    uint8_t match[SL_NET_PREDICTED_BYTES]; /* a predicted packet's bytes where `mask` has ones */
+    uint8_t mask[SL_NET_PREDICTED_BYTES];
+    uint8_t reply[SL_NET_PREDICTED_BYTES]; /* zeros where lengths, checksums and the peer come */
+    uint64_t ip_sum;                       /* the sum of the reply's IPv4 header */
+    uint64_t udp_sum;                      /* the sum of the reply's pseudo header */
     uint16_t l3_at;
     bool is_set;
 };
 
 /* Owner: one worker. */
-struct sl_net_usual {
+struct sl_net_predicted {
     struct sl_net_head v4, v6;
 };
 
-void sl_net_usual_init(struct sl_net_usual *u, const struct sl_net *net);
+void sl_net_predicted_init(struct sl_net_predicted *u, const struct sl_net *net);
 
 /* The result of parsing a packet whose headers match. */
-struct sl_net_usual_rx {
+struct sl_net_predicted_rx {
     uint8_t *udp;
     uint32_t udp_bytes;
     bool is_v6;
 };
 
-static inline uint8_t *sl_net_usual_payload(const struct sl_net_usual_rx *rx)
+static inline uint8_t *sl_net_predicted_payload(const struct sl_net_predicted_rx *rx)
 {
     return rx->udp + sizeof(struct rte_udp_hdr);
 }
@@ -73,8 +73,8 @@ sl_net_head_matches(const struct sl_net_head *head, const uint8_t *packet, uint3
 }
 
 /* Checks UDP's length, ports and non-zero checksum field, and the payload's first two bytes. */
-static inline bool sl_net_usual_udp(const struct sl_net *net, const uint8_t *udp, uint32_t bytes,
-                                    uint16_t start)
+static inline bool sl_net_predicted_udp(const struct sl_net *net, const uint8_t *udp,
+                                        uint32_t bytes, uint16_t start)
 {
     uint16_t payload;
     memcpy(&payload, udp + sizeof(struct rte_udp_hdr), sizeof(payload));
@@ -88,8 +88,8 @@ static inline bool sl_net_usual_udp(const struct sl_net *net, const uint8_t *udp
 
 /* The first 128 bytes of the packet may be read. */
 static inline __attribute__((always_inline)) bool
-sl_net_usual_take_v4(const struct sl_net *net, const struct sl_net_head *head,
-                     const struct rte_mbuf *m, uint16_t start, struct sl_net_usual_rx *rx)
+sl_net_predicted_take_v4(const struct sl_net *net, const struct sl_net_head *head,
+                         const struct rte_mbuf *m, uint16_t start, struct sl_net_predicted_rx *rx)
 {
     uint8_t *packet = rte_pktmbuf_mtod(m, uint8_t *);
     const struct rte_ipv4_hdr *ip = (const struct rte_ipv4_hdr *)(packet + head->l3_at);
@@ -99,12 +99,13 @@ sl_net_usual_take_v4(const struct sl_net *net, const struct sl_net_head *head,
     rx->udp = packet + l4_at;
     rx->udp_bytes = total - (uint32_t)sizeof(*ip);
     return sl_net_head_matches(head, packet, l4_at, false) && total + head->l3_at <= m->data_len &&
-           sl_source_is_v4(ip->src_addr) && sl_net_usual_udp(net, rx->udp, rx->udp_bytes, start);
+           sl_source_is_v4(ip->src_addr) &&
+           sl_net_predicted_udp(net, rx->udp, rx->udp_bytes, start);
 }
 
 static inline __attribute__((always_inline)) bool
-sl_net_usual_take_v6(const struct sl_net *net, const struct sl_net_head *head,
-                     const struct rte_mbuf *m, uint16_t start, struct sl_net_usual_rx *rx)
+sl_net_predicted_take_v6(const struct sl_net *net, const struct sl_net_head *head,
+                         const struct rte_mbuf *m, uint16_t start, struct sl_net_predicted_rx *rx)
 {
     uint8_t *packet = rte_pktmbuf_mtod(m, uint8_t *);
     const struct rte_ipv6_hdr *ip = (const struct rte_ipv6_hdr *)(packet + head->l3_at);
@@ -114,11 +115,12 @@ sl_net_usual_take_v6(const struct sl_net *net, const struct sl_net_head *head,
     rx->udp_bytes = rte_be_to_cpu_16(ip->payload_len);
     return sl_net_head_matches(head, packet, l4_at, true) && l4_at + rx->udp_bytes <= m->data_len &&
            sl_source_is_v6(sl_ipv6_source(ip)) &&
-           sl_net_usual_udp(net, rx->udp, rx->udp_bytes, start);
+           sl_net_predicted_udp(net, rx->udp, rx->udp_bytes, start);
 }
 
-/* Treats anything other than IPv4 as IPv6; sl_net_usual_take() checks exactly. */
-static inline bool sl_net_usual_is_v6(const struct sl_net_usual *u, const struct rte_mbuf *m)
+/* Treats anything other than IPv4 as IPv6; sl_net_predicted_take() checks exactly. */
+static inline bool sl_net_predicted_is_v6(const struct sl_net_predicted *u,
+                                          const struct rte_mbuf *m)
 {
     uint16_t type;
     memcpy(&type, rte_pktmbuf_mtod(m, const uint8_t *) + u->v4.l3_at - sizeof(type), sizeof(type));
@@ -129,21 +131,22 @@ static inline bool sl_net_usual_is_v6(const struct sl_net_usual *u, const struct
  * begins with `start`. This refuses other kinds of packets before the checksum reads them whole.
  * `is_v6` should be a constant, here and below, so that the compiler specializes each family. */
 static inline __attribute__((always_inline)) bool
-sl_net_usual_take(const struct sl_net *net, const struct sl_net_usual *u, const struct rte_mbuf *m,
-                  uint32_t least_bytes, uint16_t start, bool is_v6, struct sl_net_usual_rx *rx)
+sl_net_predicted_take(const struct sl_net *net, const struct sl_net_predicted *u,
+                      const struct rte_mbuf *m, uint32_t least_bytes, uint16_t start, bool is_v6,
+                      struct sl_net_predicted_rx *rx)
 {
     const struct sl_net_head *head = is_v6 ? &u->v6 : &u->v4;
     const uint32_t l3_bytes = is_v6 ? sizeof(struct rte_ipv6_hdr) : sizeof(struct rte_ipv4_hdr);
     if (unlikely(!head->is_set || m->nb_segs != 1 ||
                  m->data_len < head->l3_at + l3_bytes + sizeof(struct rte_udp_hdr) + least_bytes))
         return false;
-    return (is_v6 ? sl_net_usual_take_v6(net, head, m, start, rx)
-                  : sl_net_usual_take_v4(net, head, m, start, rx)) &&
+    return (is_v6 ? sl_net_predicted_take_v6(net, head, m, start, rx)
+                  : sl_net_predicted_take_v4(net, head, m, start, rx)) &&
            rx->udp_bytes >= sizeof(struct rte_udp_hdr) + least_bytes;
 }
 
-static inline bool sl_net_usual_is_verified(const struct sl_net *net, const struct rte_mbuf *m,
-                                            bool is_v6)
+static inline bool sl_net_predicted_is_verified(const struct sl_net *net, const struct rte_mbuf *m,
+                                                bool is_v6)
 {
     uint64_t ip = is_v6 ? 0 : RTE_MBUF_F_RX_IP_CKSUM_MASK;
     uint64_t ip_good = is_v6 ? 0 : RTE_MBUF_F_RX_IP_CKSUM_GOOD;
@@ -153,10 +156,10 @@ static inline bool sl_net_usual_is_verified(const struct sl_net *net, const stru
 
 /* Verifies the checksums. Call it last, because it reads the whole packet. */
 static inline __attribute__((always_inline)) bool
-sl_net_usual_is_sound(const struct sl_net *net, const struct rte_mbuf *m,
-                      const struct sl_net_usual_rx *rx)
+sl_net_predicted_is_sound(const struct sl_net *net, const struct rte_mbuf *m,
+                          const struct sl_net_predicted_rx *rx)
 {
-    if (sl_net_usual_is_verified(net, m, rx->is_v6))
+    if (sl_net_predicted_is_verified(net, m, rx->is_v6))
         return true;
     if (unlikely(rx->is_v6))
         return sl_sum_v6_is_sound((const struct rte_ipv6_hdr *)(const void *)rx->udp - 1, rx->udp,
@@ -167,21 +170,22 @@ sl_net_usual_is_sound(const struct sl_net *net, const struct rte_mbuf *m,
 }
 
 /* Returns the same sender as sl_net_classify(). */
-static inline struct sl_endpoint sl_net_usual_from(const struct sl_net_usual_rx *rx)
+static inline struct sl_endpoint sl_net_predicted_from(const struct sl_net_predicted_rx *rx)
 {
     uint16_t port = sl_be16_load(rx->udp);
     return rx->is_v6 ? sl_endpoint_v6(rx->udp - 32, port) : sl_endpoint_v4(rx->udp - 8, port);
 }
 
-static inline void sl_net_usual_put_udp(uint8_t *udp, uint32_t ports, uint16_t length, uint64_t sum)
+static inline void sl_net_predicted_put_udp(uint8_t *udp, uint32_t ports, uint16_t length,
+                                            uint64_t sum)
 {
     uint64_t header = (uint64_t)sl_sum_to_udp(sum) << 48 | (uint64_t)length << 32 | ports;
     memcpy(udp, &header, sizeof(header));
 }
 
-static inline void sl_net_usual_reply_v6(const struct sl_net_head *head, struct rte_mbuf *m,
-                                         const struct sl_net_usual_rx *rx, uint32_t udp_bytes,
-                                         uint64_t payload_sum)
+static inline void sl_net_predicted_reply_v6(const struct sl_net_head *head, struct rte_mbuf *m,
+                                             const struct sl_net_predicted_rx *rx,
+                                             uint32_t udp_bytes, uint64_t payload_sum)
 {
     uint8_t *packet = rte_pktmbuf_mtod(m, uint8_t *);
     struct rte_ipv6_hdr *ip = (struct rte_ipv6_hdr *)(packet + head->l3_at);
@@ -195,20 +199,22 @@ static inline void sl_net_usual_reply_v6(const struct sl_net_head *head, struct 
     ((struct rte_ether_hdr *)packet)->dst_addr = mac;
     ip->payload_len = length;
     memcpy(&ip->dst_addr, &peer, sizeof(peer));
-    sl_net_usual_put_udp(packet + l4_at, ports, length,
-                         head->udp_sum + peer_sum + ports + 2u * (uint64_t)length + payload_sum);
+    sl_net_predicted_put_udp(packet + l4_at, ports, length,
+                             head->udp_sum + peer_sum + ports + 2u * (uint64_t)length +
+                                 payload_sum);
     sl_link_set_length(m, (uint16_t)(l4_at + udp_bytes));
 }
 
 /* Writes the reply's headers. payload_sum: the sum of the payload's 32-bit words. It completes the
  * checksum, so the device need not fill it in. */
 static inline __attribute__((always_inline)) void
-sl_net_usual_reply(const struct sl_net_usual *u, struct rte_mbuf *m,
-                   const struct sl_net_usual_rx *rx, uint32_t payload_bytes, uint64_t payload_sum)
+sl_net_predicted_reply(const struct sl_net_predicted *u, struct rte_mbuf *m,
+                       const struct sl_net_predicted_rx *rx, uint32_t payload_bytes,
+                       uint64_t payload_sum)
 {
     uint32_t udp_bytes = (uint32_t)sizeof(struct rte_udp_hdr) + payload_bytes;
     if (unlikely(rx->is_v6)) {
-        sl_net_usual_reply_v6(&u->v6, m, rx, udp_bytes, payload_sum);
+        sl_net_predicted_reply_v6(&u->v6, m, rx, udp_bytes, payload_sum);
         return;
     }
     const struct sl_net_head *head = &u->v4;
@@ -226,8 +232,8 @@ sl_net_usual_reply(const struct sl_net_usual *u, struct rte_mbuf *m,
     ip->total_length = total;
     ip->hdr_checksum = (uint16_t)~sl_sum_fold(head->ip_sum + total + peer);
     ip->dst_addr = peer;
-    sl_net_usual_put_udp(packet + l4_at, ports, length,
-                         head->udp_sum + peer + ports + 2u * (uint64_t)length + payload_sum);
+    sl_net_predicted_put_udp(packet + l4_at, ports, length,
+                             head->udp_sum + peer + ports + 2u * (uint64_t)length + payload_sum);
     sl_link_set_length(m, (uint16_t)(l4_at + udp_bytes));
 }
 

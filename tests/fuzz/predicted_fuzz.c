@@ -70,7 +70,7 @@ static void reset(struct merlin *node)
     sl_meter_sum(&node->lane.piggybacked, 1);
 }
 
-static void go_the_usual_way(struct merlin *node, const struct sl_net *net, struct outcome *out)
+static void go_the_predicted_way(struct merlin *node, const struct sl_net *net, struct outcome *out)
 {
     struct sl_transmitter transmitter = {0};
     struct sl_receiver receiver = {.fast = &node->fast,
@@ -78,11 +78,11 @@ static void go_the_usual_way(struct merlin *node, const struct sl_net *net, stru
                                    .transmitter = &transmitter,
                                    .lane = &node->lane,
                                    .counters = &node->counters,
-                                   .was_usual = true};
+                                   .was_predicted = true};
     struct rte_mbuf *m = &out->packet.m;
     reset(node);
-    sl_net_usual_init(&receiver.net_usual, net);
-    out->is_answered = sl_receiver_usual(&receiver, &m, 1, 1) == 0;
+    sl_net_predicted_init(&receiver.net_predicted, net);
+    out->is_answered = sl_receiver_predicted(&receiver, &m, 1, 1) == 0;
     out->lane = node->lane;
     out->counters = node->counters;
 }
@@ -122,19 +122,19 @@ static void check_same(const struct outcome *a, const struct outcome *b)
 
 static void compare(struct merlin *node, const struct packet *packet)
 {
-    static struct outcome usual, staged;
+    static struct outcome predicted, staged;
     const struct sl_net net = merlins_net();
-    usual = (struct outcome){.packet = *packet};
-    staged = usual;
-    usual.packet.m.buf_addr = usual.packet.memory;
+    predicted = (struct outcome){.packet = *packet};
+    staged = predicted;
+    predicted.packet.m.buf_addr = predicted.packet.memory;
     staged.packet.m.buf_addr = staged.packet.memory;
-    go_the_usual_way(node, &net, &usual);
-    if (usual.is_answered) {
+    go_the_predicted_way(node, &net, &predicted);
+    if (predicted.is_answered) {
         go_through_all_stages(node, &net, &staged);
-        check_same(&usual, &staged);
+        check_same(&predicted, &staged);
     } else {
-        SL_ASSERT(memcmp(usual.packet.memory, packet->memory, PACKET_BYTES) == 0);
-        SL_ASSERT(usual.lane.counter == 0 && usual.counters.pings_answered == 0);
+        SL_ASSERT(memcmp(predicted.packet.memory, packet->memory, PACKET_BYTES) == 0);
+        SL_ASSERT(predicted.lane.counter == 0 && predicted.counters.pings_answered == 0);
     }
 }
 

@@ -22,19 +22,19 @@ struct sim_flaps {
     uint64_t held_ns;        /* least time for which the neighbour stays down */
 };
 
-struct sim_near_sights {
+struct sim_fastprobe_sights {
     struct sim_times down;     /* from a crash until a node reported its neighbour down */
     struct sim_times degraded; /* from the last action until a node reported a degraded path */
     struct sim_flaps **flaps;  /* by viewer and neighbour; NULL: that viewer has reported nothing */
 };
 
-void sim_near_event(struct sim_world *world, const struct sim_node *viewer,
-                    const struct sim_node *member, const struct sl_event *event);
+void sim_fastprobe_event(struct sim_world *world, const struct sim_node *viewer,
+                         const struct sim_node *member, const struct sl_event *event);
 /* The viewer has seen the member leave, and knows nothing of its flaps any more. */
-void sim_near_forgotten(struct sim_world *world, const struct sim_node *viewer,
-                        const struct sim_node *member);
+void sim_fastprobe_forgotten(struct sim_world *world, const struct sim_node *viewer,
+                             const struct sim_node *member);
 /* Sets the metrics, at the end of a run. */
-void sim_near_finish(struct sim_world *world);
-void sim_near_destroy(struct sim_near_sights *near, uint32_t node_count);
+void sim_fastprobe_finish(struct sim_world *world);
+void sim_fastprobe_destroy(struct sim_fastprobe_sights *fastprobe, uint32_t node_count);
 
 __END_DECLS

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Fast path for the usual frame: a PING to this node without news. It uses one comparison with a
- * template instead of a branch per field, and an ACK that is a template too. Any other frame is
- * left unchanged for the stages (stages.h). Both paths must decide alike about usual frames.
+ * Fast path for the predicted frame: a PING to this node without news. It uses one comparison with
+ * a template instead of a branch per field, and an ACK that is a template too. Any other frame is
+ * left unchanged for the stages (stages.h). Both paths must decide alike about predicted frames.
  *
  * These functions work on plain bytes, as act does between open and seal. For each burst:
- * sl_usual_begin(); for each frame sl_usual_matches(), sl_usual_are_stale(), sl_usual_answer() and
- * sl_usual_count(); sl_usual_end(). Threads as in fast.h.
+ * sl_predicted_begin(); for each frame sl_predicted_matches(), sl_predicted_are_stale(),
+ * sl_predicted_answer() and sl_predicted_count(); sl_predicted_end(). Threads as in fast.h.
  */
 #include "lib/fastpath/lane.h"
 #include "lib/wire/frame_take.h"
@@ -16,19 +16,19 @@
 __BEGIN_DECLS
 
 /* Header and body of a PING, and of an ACK. */
-#define SL_USUAL_BYTES (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES)
+#define SL_PREDICTED_BYTES (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES)
 
 /* The bytes that are compared at once. */
-typedef uint64_t sl_usual_chunk __attribute__((vector_size(16)));
+typedef uint64_t sl_predicted_chunk __attribute__((vector_size(16)));
 
 /* Owner: one worker. */
-struct sl_usual {
+struct sl_predicted {
     /* Templates, made anew when one of the values below them changes. */
-    uint8_t match[SL_USUAL_BYTES]; /* a usual frame's bytes where `mask` has ones */
-    uint8_t mask[SL_USUAL_BYTES];
-    uint8_t ack[SL_USUAL_BYTES]; /* zeros where it repeats the PING's bytes */
-    uint64_t ack_sum;            /* sum of its 32-bit words, in memory's order */
-    uint16_t start;              /* a usual frame's version and type, in memory's order */
+    uint8_t match[SL_PREDICTED_BYTES]; /* a predicted frame's bytes where `mask` has ones */
+    uint8_t mask[SL_PREDICTED_BYTES];
+    uint8_t ack[SL_PREDICTED_BYTES]; /* zeros where it repeats the PING's bytes */
+    uint64_t ack_sum;                /* sum of its 32-bit words, in memory's order */
+    uint16_t start;                  /* a predicted frame's version and type, in memory's order */
     uint64_t view_hash, authority_revision, self_word;
     uint32_t unsettled;
     bool is_made;
@@ -54,38 +54,37 @@ struct sl_usual {
 };
 
 /* The fields of a matching frame that are needed after the ACK has overwritten it. */
-struct sl_usual_ping {
+struct sl_predicted_ping {
     uint64_t sender_id;
-    uint64_t origin_id;
+    uint64_t prober_id;
     uint32_t probe; /* in memory's order, because it is only copied */
     bool is_settled;
 };
 
 /* What an ACK's checksum needs, so that the ACK need not be read again. */
-struct sl_usual_ack {
+struct sl_predicted_ack {
     uint32_t length_bytes;
     uint64_t sum; /* sum of its 32-bit words, in memory's order; carries not folded */
 };
 
-void sl_usual_begin(struct sl_usual *u, const struct sl_fast *fast, struct sl_lane *lane,
-                    uint64_t now_ns);
+void sl_predicted_begin(struct sl_predicted *u, const struct sl_fast *fast, struct sl_lane *lane,
+                        uint64_t now_ns);
 
 /* Adds the burst's counts to the lane. */
-void sl_usual_end(struct sl_usual *u);
+void sl_predicted_end(struct sl_predicted *u);
 
 /* Does the load still count as low with this frame and its ACK? */
-static inline bool sl_usual_has_room(const struct sl_usual *u, uint32_t length_bytes)
+static inline bool sl_predicted_has_room(const struct sl_predicted *u, uint32_t length_bytes)
 {
-    return length_bytes + SL_USUAL_BYTES <= u->room_bytes;
+    return length_bytes + SL_PREDICTED_BYTES <= u->room_bytes;
 }
 
-static inline __attribute__((always_inline)) bool sl_usual_matches(const struct sl_usual *u,
-                                                                   const uint8_t *frame,
-                                                                   uint32_t length_bytes,
-                                                                   struct sl_usual_ping *ping)
+static inline __attribute__((always_inline)) bool
+sl_predicted_matches(const struct sl_predicted *u, const uint8_t *frame, uint32_t length_bytes,
+                     struct sl_predicted_ping *ping)
 {
-    sl_usual_chunk wrong = {0}, chunk, match, mask;
-    for (uint32_t i = 0; i < SL_USUAL_BYTES; i += sizeof(chunk)) {
+    sl_predicted_chunk wrong = {0}, chunk, match, mask;
+    for (uint32_t i = 0; i < SL_PREDICTED_BYTES; i += sizeof(chunk)) {
         memcpy(&chunk, frame + i, sizeof(chunk));
         memcpy(&match, u->match + i, sizeof(match));
         memcpy(&mask, u->mask + i, sizeof(mask));
@@ -96,35 +95,35 @@ static inline __attribute__((always_inline)) bool sl_usual_matches(const struct 
     uint64_t self_id = u->fast->self_id;
     memcpy(&ping->probe, frame + SL_HEADER_PROBE_AT, sizeof(ping->probe));
     ping->sender_id = sl_be64_load(frame + SL_HEADER_SENDER_AT);
-    ping->origin_id = sl_be64_load(frame + AT_ORIGIN);
+    ping->prober_id = sl_be64_load(frame + AT_PROBER);
     ping->is_settled =
         ((sl_be32_load(frame + SL_HEADER_SUMMARY_AT + 4) & SL_UNSETTLED_MASK) | u->unsettled) == 0;
     if (__builtin_expect(u->denied != NULL, 0) && sl_denied_has(u->denied, ping->sender_id))
         return false;
     /* One verdict over all fields, because a jump for each costs more. */
     return ((wrong[0] | wrong[1]) == 0) & (counter != 0) & (ping->sender_id != 0) &
-           (ping->sender_id != self_id) & (ping->origin_id != 0) & (ping->origin_id != self_id) &
-           (!ping->is_settled | (hash == u->view_hash)) & sl_usual_has_room(u, length_bytes);
+           (ping->sender_id != self_id) & (ping->prober_id != 0) & (ping->prober_id != self_id) &
+           (!ping->is_settled | (hash == u->view_hash)) & sl_predicted_has_room(u, length_bytes);
 }
 
 /* Members outside their home line: about one in eleven if the table is two thirds full. */
-#define SL_USUAL_LATE 6
+#define SL_PREDICTED_LATE 6
 
 /* The result of filtering a frame's records. */
-struct sl_usual_records {
+struct sl_predicted_records {
     uint64_t count;
     uint32_t late_count;
     /* Records whose look-ups wait for memory. `word` is raised by 1 if an equal word is news. */
     struct {
         uint64_t id, word;
-    } late[SL_USUAL_LATE];
+    } late[SL_PREDICTED_LATE];
 };
 
 /* Are all records behind the body valid, of members, and stale? is_far: the table exceeds the
- * caches, so some look-ups are left for sl_usual_late_are_stale(). */
+ * caches, so some look-ups are left for sl_predicted_late_are_stale(). */
 static inline __attribute__((always_inline)) bool
-sl_usual_are_stale(const struct sl_usual *u, const uint8_t *at, const uint8_t *end, bool is_far,
-                   struct sl_usual_records *records)
+sl_predicted_are_stale(const struct sl_predicted *u, const uint8_t *at, const uint8_t *end,
+                       bool is_far, struct sl_predicted_records *records)
 {
     const struct sl_view *view = u->fast->view;
     const uint64_t self_id = u->fast->self_id;
@@ -141,7 +140,7 @@ sl_usual_are_stale(const struct sl_usual *u, const uint8_t *at, const uint8_t *e
         if (__builtin_expect(id == self_id, 0))
             return false;
         uint64_t held;
-        if (!is_far || late_count == SL_USUAL_LATE) {
+        if (!is_far || late_count == SL_PREDICTED_LATE) {
             held = sl_view_word(view, id);
         } else if (__builtin_expect(!sl_view_word_or_prefetch(view, id, &held), 0)) {
             records->late[late_count].id = id;
@@ -156,8 +155,8 @@ sl_usual_are_stale(const struct sl_usual *u, const uint8_t *at, const uint8_t *e
     return true;
 }
 
-static inline bool sl_usual_late_are_stale(const struct sl_usual *u,
-                                           const struct sl_usual_records *records)
+static inline bool sl_predicted_late_are_stale(const struct sl_predicted *u,
+                                               const struct sl_predicted_records *records)
 {
     bool news = false;
     for (uint32_t i = 0; i < records->late_count; i++)
@@ -167,47 +166,49 @@ static inline bool sl_usual_late_are_stale(const struct sl_usual *u,
 
 /* Does this peer have the block of rumours already, or is there none for it? *key is set to the key
  * of the peer and the block. */
-static inline bool sl_usual_has_block(const struct sl_usual *u, const struct sl_usual_ping *ping,
-                                      const struct sl_endpoint *from, uint64_t *key)
+static inline bool sl_predicted_has_block(const struct sl_predicted *u,
+                                          const struct sl_predicted_ping *ping,
+                                          const struct sl_endpoint *from, uint64_t *key)
 {
-    if (u->block == NULL || ping->sender_id != ping->origin_id)
+    if (u->block == NULL || ping->sender_id != ping->prober_id)
         return true;
     *key = sl_lane_block_key(ping->sender_id, from, u->block_number);
     return u->lane->blocks_sent[*key >> 54] == *key;
 }
 
 /* Frames whose look-ups wait for memory together. */
-#define SL_USUAL_GROUP 16
+#define SL_PREDICTED_GROUP 16
 
-/* Loads what sl_usual_take_block() reads of these senders. */
-void sl_usual_prefetch_senders(const struct sl_usual *u, const uint64_t *ids, uint32_t count);
+/* Loads what sl_predicted_take_block() reads of these senders. */
+void sl_predicted_prefetch_senders(const struct sl_predicted *u, const uint64_t *ids,
+                                   uint32_t count);
 
 /* May this peer be sent the whole block? If so, it counts as sent. false: only the stages can
- * decide how much of it may be sent. key: from sl_usual_has_block(). */
-bool sl_usual_take_block(struct sl_usual *u, uint64_t sender_id, const struct sl_frame_io *io,
-                         uint64_t key);
+ * decide how much of it may be sent. key: from sl_predicted_has_block(). */
+bool sl_predicted_take_block(struct sl_predicted *u, uint64_t sender_id,
+                             const struct sl_frame_io *io, uint64_t key);
 
 /* Writes the ACK over the PING, with the block of rumours behind it if that was taken. */
-static inline __attribute__((always_inline)) struct sl_usual_ack
-sl_usual_answer(struct sl_usual *u, uint8_t *frame, const struct sl_usual_ping *ping,
-                bool with_block)
+static inline __attribute__((always_inline)) struct sl_predicted_ack
+sl_predicted_answer(struct sl_predicted *u, uint8_t *frame, const struct sl_predicted_ping *ping,
+                    bool with_block)
 {
-    struct sl_usual_ack ack = {SL_USUAL_BYTES, u->ack_sum};
+    struct sl_predicted_ack ack = {SL_PREDICTED_BYTES, u->ack_sum};
     struct sl_lane *lane = u->lane;
     uint64_t stamp = htobe64((uint64_t)lane->id << 56 | ++lane->counter);
-    uint64_t origin = htobe64(ping->origin_id);
-    for (uint32_t i = 0; i < SL_USUAL_BYTES; i += sizeof(sl_usual_chunk)) {
-        sl_usual_chunk chunk; /* a memcpy of all may become a slow string instruction */
+    uint64_t prober = htobe64(ping->prober_id);
+    for (uint32_t i = 0; i < SL_PREDICTED_BYTES; i += sizeof(sl_predicted_chunk)) {
+        sl_predicted_chunk chunk; /* a memcpy of all may become a slow string instruction */
         memcpy(&chunk, u->ack + i, sizeof(chunk));
         memcpy(frame + i, &chunk, sizeof(chunk));
     }
     memcpy(frame + SL_HEADER_LANE_AT, &stamp, sizeof(stamp));
     memcpy(frame + SL_HEADER_PROBE_AT, &ping->probe, sizeof(ping->probe));
-    memcpy(frame + AT_ORIGIN, &origin, sizeof(origin));
+    memcpy(frame + AT_PROBER, &prober, sizeof(prober));
     ack.sum +=
-        (stamp & UINT32_MAX) + (stamp >> 32) + ping->probe + (origin & UINT32_MAX) + (origin >> 32);
+        (stamp & UINT32_MAX) + (stamp >> 32) + ping->probe + (prober & UINT32_MAX) + (prober >> 32);
     if (__builtin_expect(with_block, 0)) {
-        memcpy(frame + SL_USUAL_BYTES, u->block->records, u->block->bytes);
+        memcpy(frame + SL_PREDICTED_BYTES, u->block->records, u->block->bytes);
         ack.length_bytes += u->block->bytes;
         ack.sum += u->block_sum;
     }
@@ -215,9 +216,9 @@ sl_usual_answer(struct sl_usual *u, uint8_t *frame, const struct sl_usual_ping *
 }
 
 /* Counts a frame that was answered. */
-static inline void sl_usual_count(struct sl_usual *u, const struct sl_usual_ping *ping,
-                                  uint32_t received_bytes, uint32_t sent_bytes,
-                                  uint64_t stale_count)
+static inline void sl_predicted_count(struct sl_predicted *u, const struct sl_predicted_ping *ping,
+                                      uint32_t received_bytes, uint32_t sent_bytes,
+                                      uint64_t stale_count)
 {
     uint64_t bytes = received_bytes + sent_bytes;
     u->room_bytes = u->room_bytes > bytes ? u->room_bytes - bytes : 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/gossip/items/notes.h"
+#include "lib/gossip/items/haves.h"
 
 #include "lib/gossip/items/owned_state.h"
 #include "lib/store/diff/lacking.h"
@@ -7,7 +7,7 @@
 /* Sends one frame with the items that a validated member asks for; no other one learns their names.
  * It asks again for what does not fit. */
 static void answer(struct sl_engine *e, struct sl_owned *o, const struct sl_input *input,
-                   const struct sl_notes *notes)
+                   const struct sl_haves *haves)
 {
     struct sl_buffer buffer;
     uint32_t length, limit = sl_engine_answer_bytes(e, input, sl_owned_class(o));
@@ -16,16 +16,16 @@ static void answer(struct sl_engine *e, struct sl_owned *o, const struct sl_inpu
     o->pace.lacked_room |= !has_room;
     if (!has_room || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
-    for (uint32_t i = 0; i < notes->count; i++) {
+    for (uint32_t i = 0; i < haves->count; i++) {
         struct sl_table_item item;
-        if (sl_lacking_find(&o->store, notes->all[i], &item))
+        if (sl_lacking_find(&o->store, haves->all[i], &item))
             length += sl_owned_write_slot(e, o, item.slot, buffer.bytes + length, limit - length);
     }
     sl_owned_charge(e, o, length);
     sl_engine_answer(e, input, &buffer, length, sl_owned_class(o), 0);
 }
 
-/* After a pause the queue holds all questions of that time, with their repetitions. The answers
+/* After a pause the queue holds all WANTs of that time, with their repetitions. The answers
  * would overrun the askers' byte caps, and a member that still lacks an item asks again. */
 static bool may_have_waited(const struct sl_engine *e)
 {
@@ -33,21 +33,21 @@ static bool may_have_waited(const struct sl_engine *e)
     return e->stood_ns > round_ns && e->now_ns - e->resumed_ns < round_ns / 2;
 }
 
-void sl_notes_heard(struct sl_engine *e, const struct sl_input *input)
+void sl_haves_heard(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
-    struct sl_notes notes;
+    struct sl_haves haves;
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    while (slot != SL_SLOT_NONE && sl_notes_next(&cursor, &notes)) {
-        bool is_kind = notes.kind > SL_STORE_MEMBERS && notes.kind < SL_STORE_KINDS;
-        struct sl_owned *o = is_kind ? sl_owned_of(e, (enum sl_store_kind)notes.kind) : NULL;
+    while (slot != SL_SLOT_NONE && sl_haves_next(&cursor, &haves)) {
+        bool is_kind = haves.kind > SL_STORE_MEMBERS && haves.kind < SL_STORE_KINDS;
+        struct sl_owned *o = is_kind ? sl_owned_of(e, (enum sl_store_kind)haves.kind) : NULL;
         if (o == NULL)
             continue;
-        if (notes.type == SL_RECORD_HAVE)
-            sl_questions_ask(e, o, slot, input, &notes);
+        if (haves.type == SL_RECORD_HAVE)
+            sl_wants_ask(e, o, slot, input, &haves);
         else if (!sl_engine_is_from_validated(e, input))
             sl_owned_validate(e, slot); /* a joiner asks again, and then gets an answer */
         else if (!may_have_waited(e))
-            answer(e, o, input, &notes);
+            answer(e, o, input, &haves);
     }
 }

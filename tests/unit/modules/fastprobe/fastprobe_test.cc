@@ -13,15 +13,15 @@ namespace
 {
 
 // n1 probes its fast neighbours every 10 ms; three answers may be missing.
-class Near : public ::testing::Test
+class Fastprobe : public ::testing::Test
 {
   protected:
-    Near()
+    Fastprobe()
     {
-        near_.interval_ns = 10 * kMs;
-        near_.multiplier = 3;
+        fastprobe_.interval_ns = 10 * kMs;
+        fastprobe_.multiplier = 3;
         cluster.configure = [this](sl_config &c) {
-            c.near = strcmp(c.name, "n1") == 0 ? &near_ : nullptr;
+            c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
             c.byte_cap = c.byte_cap_joining = 50000000;
             if (strcmp(c.name, "n4") == 0)
                 strcpy(c.zone, "far");
@@ -30,7 +30,7 @@ class Near : public ::testing::Test
 
     void Name(const std::string &name)
     {
-        strcpy(near_.names[near_.name_count++], name.c_str());
+        strcpy(fastprobe_.names[fastprobe_.name_count++], name.c_str());
     }
 
     // n1 to n4 are members, and all neighbours are up.
@@ -40,9 +40,9 @@ class Near : public ::testing::Test
         cluster.run(1 * kS);
     }
 
-    enum sl_near_state State(const std::string &name)
+    enum sl_fastprobe_state State(const std::string &name)
     {
-        return sl_near_state(cluster.node(1).engine, cluster.node(1).id_of(name));
+        return sl_fastprobe_state(cluster.node(1).engine, cluster.node(1).id_of(name));
     }
 
     size_t Events(sl_event_type type, const std::string &name = "")
@@ -51,7 +51,8 @@ class Near : public ::testing::Test
     }
 
     // Time until n1 says this of a member.
-    uint64_t Until(const std::string &name, enum sl_near_state state, uint64_t limit_ns = 10 * kS)
+    uint64_t Until(const std::string &name, enum sl_fastprobe_state state,
+                   uint64_t limit_ns = 10 * kS)
     {
         uint64_t from = cluster.now();
         EXPECT_TRUE(cluster.run_until([&] { return State(name) == state; }, limit_ns)) << name;
@@ -62,10 +63,10 @@ class Near : public ::testing::Test
     std::map<uint64_t, uint64_t> Pings(uint64_t duration_ns)
     {
         std::map<uint64_t, uint64_t> at;
-        uint64_t before = cluster.node(1).stats().near_pings;
+        uint64_t before = cluster.node(1).stats().fastprobe_pings;
         cluster.run_until(
             [&] {
-                uint64_t sent = cluster.node(1).stats().near_pings - before;
+                uint64_t sent = cluster.node(1).stats().fastprobe_pings - before;
                 before += sent;
                 if (sent > 0)
                     at[cluster.now()] += sent;
@@ -76,21 +77,21 @@ class Near : public ::testing::Test
     }
 
     Cluster cluster{"lan"};
-    sl_near_config near_ = {};
+    sl_fastprobe_config fastprobe_ = {};
 };
 
-TEST_F(Near, OnlyTheNamedMembersAreNeighbours)
+TEST_F(Fastprobe, OnlyTheNamedMembersAreNeighbours)
 {
     Name("n2");
     Name("n9");
     Form();
-    EXPECT_EQ(State("n2"), SL_NEAR_UP);
-    EXPECT_EQ(State("n3"), SL_NEAR_NONE);
+    EXPECT_EQ(State("n2"), SL_FASTPROBE_UP);
+    EXPECT_EQ(State("n3"), SL_FASTPROBE_NONE);
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_UP), 1u);
-    EXPECT_EQ(cluster.node(1).stats().near_up, 1u);
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 1u);
 }
 
-TEST_F(Near, PingsAreIrregularAndAtMostAnIntervalApart)
+TEST_F(Fastprobe, PingsAreIrregularAndAtMostAnIntervalApart)
 {
     Name("n2");
     Form();
@@ -107,7 +108,7 @@ TEST_F(Near, PingsAreIrregularAndAtMostAnIntervalApart)
     EXPECT_LE(*gaps.rbegin(), 10 * kMs);
 }
 
-TEST_F(Near, SomeNeighboursArePingedTogetherAndNotAlwaysTheSame)
+TEST_F(Fastprobe, SomeNeighboursArePingedTogetherAndNotAlwaysTheSame)
 {
     Name("n2");
     Name("n3");
@@ -119,7 +120,7 @@ TEST_F(Near, SomeNeighboursArePingedTogetherAndNotAlwaysTheSame)
     EXPECT_GT(alone, 20 * together / 2);
 }
 
-TEST_F(Near, ACrashIsKnownAfterThreeIntervals)
+TEST_F(Fastprobe, ACrashIsKnownAfterThreeIntervals)
 {
     Name("n2");
     Name("n3");
@@ -127,18 +128,18 @@ TEST_F(Near, ACrashIsKnownAfterThreeIntervals)
     for (int round = 0; round < 20; round++) {
         cluster.run((uint64_t)round * kMs / 2);
         cluster.kill(2);
-        uint64_t took_ns = Until("n2", SL_NEAR_DOWN);
+        uint64_t took_ns = Until("n2", SL_FASTPROBE_DOWN);
         EXPECT_GE(took_ns, 20 * kMs);
         EXPECT_LE(took_ns, 35 * kMs);
-        EXPECT_EQ(State("n3"), SL_NEAR_UP);
+        EXPECT_EQ(State("n3"), SL_FASTPROBE_UP);
         cluster.wall_s += 100;
         cluster.start(2, {1});
-        Until("n2", SL_NEAR_UP, 30 * kS);
+        Until("n2", SL_FASTPROBE_UP, 30 * kS);
         cluster.run(1 * kS);
     }
 }
 
-TEST_F(Near, ANeighbourThatHasNeverAnsweredIsDownAndAccusedByNobody)
+TEST_F(Fastprobe, ANeighbourThatHasNeverAnsweredIsDownAndAccusedByNobody)
 {
     Name("n2");
     Form();
@@ -146,17 +147,17 @@ TEST_F(Near, ANeighbourThatHasNeverAnsweredIsDownAndAccusedByNobody)
     cluster.reachable = [](int from, int to) { return from != 2 || to != 1; };
     cluster.wall_s += 100;
     cluster.start(1, {3});
-    EXPECT_TRUE(cluster.run_until([&] { return State("n2") != SL_NEAR_NONE; }, 10 * kS));
-    EXPECT_EQ(State("n2"), SL_NEAR_STARTING);
+    EXPECT_TRUE(cluster.run_until([&] { return State("n2") != SL_FASTPROBE_NONE; }, 10 * kS));
+    EXPECT_EQ(State("n2"), SL_FASTPROBE_STARTING);
     cluster.run(3100 * kMs);
-    EXPECT_EQ(State("n2"), SL_NEAR_DOWN);
+    EXPECT_EQ(State("n2"), SL_FASTPROBE_DOWN);
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
     cluster.reachable = [](int, int) { return true; };
-    EXPECT_LE(Until("n2", SL_NEAR_UP), 1200 * kMs) << "it gets a PING a second";
+    EXPECT_LE(Until("n2", SL_FASTPROBE_UP), 1200 * kMs) << "it gets a PING a second";
 }
 
 // A routing daemon must learn of a cut path, though others still reach the member.
-TEST_F(Near, AMemberIsUpWhileItLivesAndIfItIsANeighbourWhileItAnswers)
+TEST_F(Fastprobe, AMemberIsUpWhileItLivesAndIfItIsANeighbourWhileItAnswers)
 {
     auto is_up = [this](const std::string &name) {
         return sl_engine_member_is_up(cluster.node(1).engine, cluster.node(1).id_of(name));
@@ -175,17 +176,17 @@ TEST_F(Near, AMemberIsUpWhileItLivesAndIfItIsANeighbourWhileItAnswers)
     EXPECT_EQ(cluster.node(1).status_of("n3"), SL_DEAD);
 }
 
-TEST_F(Near, ANeighbourIsUpAgainWhenTheWayToItIsLongerThanItsIntervals)
+TEST_F(Fastprobe, ANeighbourIsUpAgainWhenTheWayToItIsLongerThanItsIntervals)
 {
     Name("n2");
     Form();
     cluster.delay_ns = 25 * kMs;
-    Until("n2", SL_NEAR_DOWN);
+    Until("n2", SL_FASTPROBE_DOWN);
     cluster.run(10 * kS);
-    EXPECT_EQ(State("n2"), SL_NEAR_DEGRADED) << "slower than usual";
+    EXPECT_EQ(State("n2"), SL_FASTPROBE_DEGRADED) << "slower than usual";
 }
 
-TEST_F(Near, ANodeWhoseOwnPathWasCutForAMomentAccusesNobody)
+TEST_F(Fastprobe, ANodeWhoseOwnPathWasCutForAMomentAccusesNobody)
 {
     for (const char *name : {"n2", "n3", "n4"})
         Name(name);
@@ -200,20 +201,20 @@ TEST_F(Near, ANodeWhoseOwnPathWasCutForAMomentAccusesNobody)
     EXPECT_EQ(Events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-TEST_F(Near, TheSuspicionOfACrashedNeighbourBeginsAtOnce)
+TEST_F(Fastprobe, TheSuspicionOfACrashedNeighbourBeginsAtOnce)
 {
     Name("n2");
     Name("n3");
     Form();
     cluster.kill(2);
-    Until("n2", SL_NEAR_DOWN);
+    Until("n2", SL_FASTPROBE_DOWN);
     cluster.run(1 * kMs);
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_SUSPECT);
     EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n2", SL_DEAD); }, 5 * kS));
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DOWN, "n2"), 1u);
 }
 
-TEST_F(Near, APauseOfTwoIntervalsBringsNobodyDown)
+TEST_F(Fastprobe, APauseOfTwoIntervalsBringsNobodyDown)
 {
     Name("n2");
     Form();
@@ -228,7 +229,7 @@ TEST_F(Near, APauseOfTwoIntervalsBringsNobodyDown)
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DEGRADED), 0u);
 }
 
-TEST_F(Near, ANeighbourThatPausesForLessThanMaxPauseIsNotDeclaredDead)
+TEST_F(Fastprobe, ANeighbourThatPausesForLessThanMaxPauseIsNotDeclaredDead)
 {
     Name("n2");
     Name("n3");
@@ -236,16 +237,16 @@ TEST_F(Near, ANeighbourThatPausesForLessThanMaxPauseIsNotDeclaredDead)
     for (int i = 0; i < 10; i++) {
         cluster.pause(2);
         cluster.run(cluster.node(1).config.max_pause_ns);
-        EXPECT_EQ(State("n2"), SL_NEAR_DOWN);
+        EXPECT_EQ(State("n2"), SL_FASTPROBE_DOWN);
         cluster.resume(2);
         cluster.run(15 * kS);
-        EXPECT_EQ(State("n2"), SL_NEAR_UP);
+        EXPECT_EQ(State("n2"), SL_FASTPROBE_UP);
     }
     for (auto &[number, n] : cluster.nodes)
         EXPECT_EQ(n->count_events(SL_EVENT_MEMBER_DEAD), 0u) << number;
 }
 
-TEST_F(Near, ANodeThatStoodStillBlamesNobody)
+TEST_F(Fastprobe, ANodeThatStoodStillBlamesNobody)
 {
     Name("n2");
     Name("n3");
@@ -261,7 +262,7 @@ TEST_F(Near, ANodeThatStoodStillBlamesNobody)
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DOWN), 0u);
 }
 
-TEST_F(Near, WhileThisNodeLosesFramesSilenceCountsAnewButNotForEver)
+TEST_F(Fastprobe, WhileThisNodeLosesFramesSilenceCountsAnewButNotForEver)
 {
     Name("n2");
     Form();
@@ -273,47 +274,47 @@ TEST_F(Near, WhileThisNodeLosesFramesSilenceCountsAnewButNotForEver)
     };
     for (int i = 0; i < 5; i++)
         lose();
-    EXPECT_EQ(State("n2"), SL_NEAR_UP);
+    EXPECT_EQ(State("n2"), SL_FASTPROBE_UP);
     for (int i = 0; i < 50; i++)
         lose();
-    EXPECT_EQ(State("n2"), SL_NEAR_DOWN);
+    EXPECT_EQ(State("n2"), SL_FASTPROBE_DOWN);
 }
 
-TEST_F(Near, ASingleAnswerBringsNobodyUp)
+TEST_F(Fastprobe, ASingleAnswerBringsNobodyUp)
 {
     Name("n2");
     Form();
     for (int i = 0; i < 20; i++) {
         cluster.reachable = [](int from, int to) { return from + to != 3; };
         cluster.run(200 * kMs + (uint64_t)i * kMs / 2);
-        EXPECT_EQ(State("n2"), SL_NEAR_DOWN);
+        EXPECT_EQ(State("n2"), SL_FASTPROBE_DOWN);
         cluster.reachable = [](int, int) { return true; };
         cluster.run(9 * kMs);
     }
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_UP), 1u) << "at the start";
 }
 
-TEST_F(Near, AFlappingNeighbourIsUpLaterEachTime)
+TEST_F(Fastprobe, AFlappingNeighbourIsUpLaterEachTime)
 {
     Name("n2");
     Form();
     uint64_t last_ns = 0;
     for (int i = 0; i < 6; i++) {
         cluster.pause(2);
-        Until("n2", SL_NEAR_DOWN);
+        Until("n2", SL_FASTPROBE_DOWN);
         cluster.resume(2);
-        uint64_t took_ns = Until("n2", SL_NEAR_UP);
+        uint64_t took_ns = Until("n2", SL_FASTPROBE_UP);
         EXPECT_GT(took_ns, i == 0 ? 0 : last_ns * 3 / 2);
         last_ns = took_ns;
     }
     cluster.run(600 * kS);
     cluster.pause(2);
-    Until("n2", SL_NEAR_DOWN);
+    Until("n2", SL_FASTPROBE_DOWN);
     cluster.resume(2);
-    EXPECT_LT(Until("n2", SL_NEAR_UP), 100 * kMs);
+    EXPECT_LT(Until("n2", SL_FASTPROBE_UP), 100 * kMs);
 }
 
-TEST_F(Near, LossesByChanceBringNobodyDownButAreReported)
+TEST_F(Fastprobe, LossesByChanceBringNobodyDownButAreReported)
 {
     Name("n2");
     Form();
@@ -321,43 +322,43 @@ TEST_F(Near, LossesByChanceBringNobodyDownButAreReported)
     cluster.run(120 * kS);
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DOWN), 0u);
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DEGRADED), 1u);
-    EXPECT_EQ(State("n2"), SL_NEAR_DEGRADED);
+    EXPECT_EQ(State("n2"), SL_FASTPROBE_DEGRADED);
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
     cluster.loss_percent = 0;
-    EXPECT_LE(Until("n2", SL_NEAR_UP, 60 * kS), 40 * kS);
+    EXPECT_LE(Until("n2", SL_FASTPROBE_UP, 60 * kS), 40 * kS);
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_OK), 1u);
 }
 
-TEST_F(Near, APathThatBecomesSlowIsReportedWithinASecond)
+TEST_F(Fastprobe, APathThatBecomesSlowIsReportedWithinASecond)
 {
     Name("n2");
     Form();
     cluster.run(10 * kS);
     cluster.delay_ns = 4 * kMs;
-    EXPECT_LE(Until("n2", SL_NEAR_DEGRADED), 1 * kS);
+    EXPECT_LE(Until("n2", SL_FASTPROBE_DEGRADED), 1 * kS);
 }
 
-TEST_F(Near, AZoneAndATagMakeNeighbours)
+TEST_F(Fastprobe, AZoneAndATagMakeNeighbours)
 {
-    near_.own_zone = 1;
-    strcpy(near_.tag, "role=router");
+    fastprobe_.own_zone = 1;
+    strcpy(fastprobe_.tag, "role=router");
     Form();
-    EXPECT_EQ(State("n2"), SL_NEAR_UP);
-    EXPECT_EQ(State("n3"), SL_NEAR_UP);
-    EXPECT_EQ(State("n4"), SL_NEAR_NONE) << "in another zone";
+    EXPECT_EQ(State("n2"), SL_FASTPROBE_UP);
+    EXPECT_EQ(State("n3"), SL_FASTPROBE_UP);
+    EXPECT_EQ(State("n4"), SL_FASTPROBE_NONE) << "in another zone";
     const char tags[] = "a=b\nrole=router";
     ASSERT_EQ(sl_tags_replace(cluster.node(4).engine, cluster.now(), tags, sizeof(tags) - 1), 0);
     cluster.node(4).step(nullptr);
-    Until("n4", SL_NEAR_UP);
+    Until("n4", SL_FASTPROBE_UP);
     ASSERT_EQ(sl_tags_replace(cluster.node(4).engine, cluster.now(), tags, 3), 0);
     cluster.node(4).step(nullptr);
-    Until("n4", SL_NEAR_NONE);
+    Until("n4", SL_FASTPROBE_NONE);
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DOWN), 0u);
 }
 
-TEST_F(Near, ATagThatExpiresMakesNoNeighbourAnyMore)
+TEST_F(Fastprobe, ATagThatExpiresMakesNoNeighbourAnyMore)
 {
-    strcpy(near_.tag, "role=router");
+    strcpy(fastprobe_.tag, "role=router");
     Form();
     const std::string text = "tag/rolerouter";
     sl_soft_write w = {};
@@ -367,89 +368,89 @@ TEST_F(Near, ATagThatExpiresMakesNoNeighbourAnyMore)
     memcpy(w.bytes, text.data(), text.size());
     ASSERT_EQ(sl_soft_set(cluster.node(2).engine, cluster.now(), &w, sizeof(w)), 0);
     cluster.node(2).step(nullptr);
-    Until("n2", SL_NEAR_UP);
-    Until("n2", SL_NEAR_NONE);
+    Until("n2", SL_FASTPROBE_UP);
+    Until("n2", SL_FASTPROBE_NONE);
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DOWN), 0u);
 }
 
-TEST_F(Near, AMemberThatLeavesIsNoNeighbourAnyMore)
+TEST_F(Fastprobe, AMemberThatLeavesIsNoNeighbourAnyMore)
 {
     Name("n2");
     Form();
     ASSERT_EQ(sl_engine_leave(cluster.node(2).engine, cluster.now()), 0);
     cluster.node(2).step(nullptr);
-    Until("n2", SL_NEAR_NONE);
+    Until("n2", SL_FASTPROBE_NONE);
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOUR_DOWN), 1u);
-    EXPECT_EQ(cluster.node(1).stats().near_down, 0u);
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_down, 0u);
 }
 
-TEST_F(Near, NeighboursBeyondTheByteCapAreLeftOutAndTakeTheirTurnLater)
+TEST_F(Fastprobe, NeighboursBeyondTheByteCapAreLeftOutAndTakeTheirTurnLater)
 {
-    near_.own_zone = 1;
+    fastprobe_.own_zone = 1;
     cluster.configure = [this](sl_config &c) {
-        c.near = strcmp(c.name, "n1") == 0 ? &near_ : nullptr;
-        c.byte_cap = c.byte_cap_joining = (uint32_t)sl_near_cap_bytes(&near_, 2) + 1;
+        c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
+        c.byte_cap = c.byte_cap_joining = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 2) + 1;
     };
     Form();
-    EXPECT_EQ(cluster.node(1).stats().near_up, 2u);
-    EXPECT_EQ(cluster.node(1).stats().near_left_out, 1u);
-    int first = State("n2") == SL_NEAR_UP ? 2 : 3;
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 2u);
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_left_out, 1u);
+    int first = State("n2") == SL_FASTPROBE_UP ? 2 : 3;
     ASSERT_EQ(sl_engine_leave(cluster.node(first).engine, cluster.now()), 0);
     cluster.node(first).step(nullptr);
     cluster.run(3 * kS);
-    EXPECT_EQ(cluster.node(1).stats().near_up, 2u);
-    EXPECT_EQ(cluster.node(1).stats().near_left_out, 0u);
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 2u);
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_left_out, 0u);
 }
 
 // Its replacement may be there before it is forgotten.
-TEST_F(Near, ADeadNeighbourLeavesItsPlaceToALiveMember)
+TEST_F(Fastprobe, ADeadNeighbourLeavesItsPlaceToALiveMember)
 {
-    near_.own_zone = 1;
+    fastprobe_.own_zone = 1;
     cluster.configure = [this](sl_config &c) {
-        c.near = strcmp(c.name, "n1") == 0 ? &near_ : nullptr;
-        c.byte_cap = c.byte_cap_joining = (uint32_t)sl_near_cap_bytes(&near_, 2) + 1;
+        c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
+        c.byte_cap = c.byte_cap_joining = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 2) + 1;
     };
     Form();
-    ASSERT_EQ(cluster.node(1).stats().near_left_out, 1u);
-    int first = State("n2") == SL_NEAR_UP ? 2 : 3;
+    ASSERT_EQ(cluster.node(1).stats().fastprobe_left_out, 1u);
+    int first = State("n2") == SL_FASTPROBE_UP ? 2 : 3;
     cluster.kill(first);
     ASSERT_TRUE(cluster.run_until(
         [&] { return Events(SL_EVENT_MEMBER_DEAD, "n" + std::to_string(first)) == 1; }, 10 * kS));
     cluster.run(1 * kS);
-    EXPECT_EQ(State("n" + std::to_string(first)), SL_NEAR_NONE);
-    EXPECT_EQ(cluster.node(1).stats().near_up, 2u);
-    EXPECT_EQ(cluster.node(1).stats().near_left_out, 0u);
+    EXPECT_EQ(State("n" + std::to_string(first)), SL_FASTPROBE_NONE);
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 2u);
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_left_out, 0u);
 }
 
 // The search has passed those who wait when the second place is freed.
-TEST_F(Near, PlacesThatAreFreedDuringASearchAreGivenOut)
+TEST_F(Fastprobe, PlacesThatAreFreedDuringASearchAreGivenOut)
 {
-    near_.own_zone = 1;
+    fastprobe_.own_zone = 1;
     cluster.configure = [this](sl_config &c) {
-        c.near = strcmp(c.name, "n1") == 0 ? &near_ : nullptr;
-        c.byte_cap = c.byte_cap_joining = (uint32_t)sl_near_cap_bytes(&near_, 1) + 1;
+        c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
+        c.byte_cap = c.byte_cap_joining = (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 1) + 1;
     };
     Form();
-    ASSERT_EQ(cluster.node(1).stats().near_left_out, 2u);
+    ASSERT_EQ(cluster.node(1).stats().fastprobe_left_out, 2u);
     auto leave = [&] {
         int chosen = 2;
-        while (State("n" + std::to_string(chosen)) == SL_NEAR_NONE)
+        while (State("n" + std::to_string(chosen)) == SL_FASTPROBE_NONE)
             chosen++;
         ASSERT_LE(chosen, 4);
         ASSERT_EQ(sl_engine_leave(cluster.node(chosen).engine, cluster.now()), 0);
         cluster.node(chosen).step(nullptr);
         std::string name = "n" + std::to_string(chosen);
-        ASSERT_TRUE(cluster.run_until([&] { return State(name) == SL_NEAR_NONE; }, kS));
+        ASSERT_TRUE(cluster.run_until([&] { return State(name) == SL_FASTPROBE_NONE; }, kS));
     };
     leave();
     cluster.run(15 * kMs);
     leave();
     cluster.run(3 * kS);
-    EXPECT_EQ(cluster.node(1).stats().near_up, 1u);
-    EXPECT_EQ(cluster.node(1).stats().near_left_out, 0u);
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 1u);
+    EXPECT_EQ(cluster.node(1).stats().fastprobe_left_out, 0u);
 }
 
-TEST_F(Near, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
+TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
 {
     sl_config config;
     char why[256];
@@ -457,7 +458,7 @@ TEST_F(Near, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
     strcpy(config.cluster_name, "test");
     strcpy(config.name, "n1");
     config.v4 = Cluster::address_of(1);
-    config.near = &near_;
+    config.fastprobe = &fastprobe_;
     Name("n2");
     Name("n3");
     EXPECT_NE(sl_config_check(&config, why, sizeof(why)), 0);
@@ -466,9 +467,9 @@ TEST_F(Near, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
                  "10ms and their answers take 87771 bytes a second, and may take a quarter");
     config.byte_cap = config.byte_cap_joining = 351085;
     EXPECT_EQ(sl_config_check(&config, why, sizeof(why)), 0) << why;
-    near_.lanes = 2;
+    fastprobe_.lanes = 2;
     EXPECT_EQ(sl_config_check(&config, why, sizeof(why)), 0) << why;
-    near_.lanes = 4; // each has a quarter of the cap, and one may get all PINGs
+    fastprobe_.lanes = 4; // each has a quarter of the cap, and one may get all PINGs
     EXPECT_NE(sl_config_check(&config, why, sizeof(why)), 0);
     EXPECT_STREQ(why,
                  "byte_cap is 351085, must be at least 702171: PINGs of 2 fast neighbours every "

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "bench/sim/modules/fastprobe/near.h"
+#include "bench/sim/modules/fastprobe/fastprobe.h"
 
 #include <err.h>
 #include <stdlib.h>
@@ -13,8 +13,9 @@
 /* A neighbour may pause for one interval less than it takes to be down. */
 static uint64_t promised_ns(const struct sim_node *viewer)
 {
-    const struct sl_near_config *near = sim_settings_near(viewer->world->scenario, viewer->number);
-    return (near->multiplier - 1) * near->interval_ns;
+    const struct sl_fastprobe_config *fastprobe =
+        sim_settings_fastprobe(viewer->world->scenario, viewer->number);
+    return (fastprobe->multiplier - 1) * fastprobe->interval_ns;
 }
 
 /* ---- back-off ---- */
@@ -26,7 +27,7 @@ static uint64_t promised_ns(const struct sim_node *viewer)
 static struct sim_flaps *flaps_of(struct sim_world *w, const struct sim_node *viewer,
                                   const struct sim_node *member)
 {
-    struct sim_flaps ***all = &w->near.flaps, **own;
+    struct sim_flaps ***all = &w->fastprobe.flaps, **own;
     uint32_t count = w->scenario->node_count;
     if (*all == NULL)
         *all = calloc(count, sizeof(**all));
@@ -43,10 +44,11 @@ static struct sim_flaps *flaps_of(struct sim_world *w, const struct sim_node *vi
 
 static void hold_down(struct sim_world *w, const struct sim_node *viewer, struct sim_flaps *f)
 {
-    const struct sl_near_config *near = sim_settings_near(w->scenario, viewer->number);
+    const struct sl_fastprobe_config *fastprobe =
+        sim_settings_fastprobe(w->scenario, viewer->number);
     uint64_t calm = f->up_ns == 0 ? 0 : (w->now_ns - f->up_ns) / CALM_NS;
     f->doublings -= calm < f->doublings ? (uint32_t)calm : f->doublings;
-    f->held_ns = near->multiplier * near->interval_ns << f->doublings;
+    f->held_ns = fastprobe->multiplier * fastprobe->interval_ns << f->doublings;
     f->held_ns = f->held_ns < SIM_HELD_NS_MAX ? f->held_ns : SIM_HELD_NS_MAX;
     f->doublings += f->held_ns < SIM_HELD_NS_MAX;
     f->down_ns = w->now_ns;
@@ -67,10 +69,10 @@ static void saw_up(struct sim_world *w, const struct sim_node *viewer,
     sim_check_back_off(&w->invariants, &absence);
 }
 
-void sim_near_forgotten(struct sim_world *w, const struct sim_node *viewer,
-                        const struct sim_node *member)
+void sim_fastprobe_forgotten(struct sim_world *w, const struct sim_node *viewer,
+                             const struct sim_node *member)
 {
-    if (w->near.flaps != NULL)
+    if (w->fastprobe.flaps != NULL)
         *flaps_of(w, viewer, member) = (struct sim_flaps){.life = viewer->life};
 }
 
@@ -80,7 +82,7 @@ static void saw_down(struct sim_world *w, const struct sim_node *viewer,
                      const struct sim_node *member)
 {
     if (member->state == SIM_NODE_DOWN) {
-        sim_times_add(&w->near.down, w->now_ns - member->down_ns);
+        sim_times_add(&w->fastprobe.down, w->now_ns - member->down_ns);
         return;
     }
     bool pauses = member->state == SIM_NODE_PAUSED || w->now_ns - member->resumed_ns < AWAKE_NS;
@@ -88,8 +90,8 @@ static void saw_down(struct sim_world *w, const struct sim_node *viewer,
     sim_world_count(w, SIM_METRIC_neighbours_false_down, !is_excused && !member->has_left);
 }
 
-void sim_near_event(struct sim_world *w, const struct sim_node *viewer,
-                    const struct sim_node *member, const struct sl_event *event)
+void sim_fastprobe_event(struct sim_world *w, const struct sim_node *viewer,
+                         const struct sim_node *member, const struct sl_event *event)
 {
     if (event->type == SL_EVENT_NEIGHBOUR_UP) {
         saw_up(w, viewer, member);
@@ -98,7 +100,7 @@ void sim_near_event(struct sim_world *w, const struct sim_node *viewer,
         saw_down(w, viewer, member);
     } else if (event->type == SL_EVENT_NEIGHBOUR_DEGRADED) {
         sim_world_count(w, SIM_METRIC_neighbours_degraded, 1);
-        sim_times_add(&w->near.degraded, sim_world_ns(w) - w->watch.last_action_ns);
+        sim_times_add(&w->fastprobe.degraded, sim_world_ns(w) - w->watch.last_action_ns);
     }
 }
 
@@ -108,20 +110,20 @@ static void set(struct sim_world *w, enum sim_metric metric, struct sim_times *t
     w->metrics.values[metric] = sim_times_percentile(times, percentile);
 }
 
-void sim_near_finish(struct sim_world *w)
+void sim_fastprobe_finish(struct sim_world *w)
 {
-    set(w, SIM_METRIC_neighbour_down_p50, &w->near.down, 50);
-    set(w, SIM_METRIC_neighbour_down_p99, &w->near.down, 99);
-    set(w, SIM_METRIC_neighbour_down_max, &w->near.down, 100);
-    set(w, SIM_METRIC_neighbour_degraded_p50, &w->near.degraded, 50);
-    set(w, SIM_METRIC_neighbour_degraded_p99, &w->near.degraded, 99);
+    set(w, SIM_METRIC_neighbour_down_p50, &w->fastprobe.down, 50);
+    set(w, SIM_METRIC_neighbour_down_p99, &w->fastprobe.down, 99);
+    set(w, SIM_METRIC_neighbour_down_max, &w->fastprobe.down, 100);
+    set(w, SIM_METRIC_neighbour_degraded_p50, &w->fastprobe.degraded, 50);
+    set(w, SIM_METRIC_neighbour_degraded_p99, &w->fastprobe.degraded, 99);
 }
 
-void sim_near_destroy(struct sim_near_sights *near, uint32_t node_count)
+void sim_fastprobe_destroy(struct sim_fastprobe_sights *fastprobe, uint32_t node_count)
 {
-    for (uint32_t i = 0; near->flaps != NULL && i < node_count; i++)
-        free(near->flaps[i]);
-    free(near->flaps);
-    sim_times_destroy(&near->down);
-    sim_times_destroy(&near->degraded);
+    for (uint32_t i = 0; fastprobe->flaps != NULL && i < node_count; i++)
+        free(fastprobe->flaps[i]);
+    free(fastprobe->flaps);
+    sim_times_destroy(&fastprobe->down);
+    sim_times_destroy(&fastprobe->degraded);
 }

@@ -12,8 +12,8 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_input;
 
-/* Handles a frame's notes: requests the items that the sender names, or sends those that it
+/* Handles a frame's HAVEs: requests the items that the sender names, or sends those that it
  * requests. */
-void sl_notes_heard(struct sl_engine *e, const struct sl_input *input);
+void sl_haves_heard(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

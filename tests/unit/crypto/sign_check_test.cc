@@ -9,10 +9,10 @@
 namespace
 {
 
-class OriginCheck : public SignedCluster
+class SignCheck : public SignedCluster
 {
   protected:
-    OriginCheck() : memory_(sl_input_bytes(SL_FRAME_BYTES))
+    SignCheck() : memory_(sl_input_bytes(SL_FRAME_BYTES))
     {
         cluster.start(1, {});
         check_->cluster = hash_;
@@ -30,7 +30,7 @@ class OriginCheck : public SignedCluster
             memcpy(input_->records + input_->records_bytes, record.data(), record.size());
             input_->records_bytes = (uint16_t)(input_->records_bytes + record.size());
         }
-        sl_origin_check_input(check_.get(), cluster.wall_s * 1000000, input_);
+        sl_sign_check_input(check_.get(), cluster.wall_s * 1000000, input_);
     }
 
     Bytes left() const
@@ -54,12 +54,12 @@ class OriginCheck : public SignedCluster
         sl_record_write_accusation(out.data(), (uint32_t)out.size(), 5, sl_word(7, 0, SL_DEAD), 6);
         return out;
     }();
-    std::unique_ptr<sl_origin_check> check_ = std::make_unique<struct sl_origin_check>();
+    std::unique_ptr<sl_sign_check> check_ = std::make_unique<struct sl_sign_check>();
     Bytes memory_;
     sl_input *input_;
 };
 
-TEST_F(OriginCheck, ASecondCopyIsNotVerifiedAgain)
+TEST_F(SignCheck, ASecondCopyIsNotVerifiedAgain)
 {
     check(SL_FRAME_GOSSIP, {good_, good_});
     check(SL_FRAME_GOSSIP, {good_});
@@ -67,7 +67,7 @@ TEST_F(OriginCheck, ASecondCopyIsNotVerifiedAgain)
     EXPECT_EQ(check_->verified_count, 1u);
 }
 
-TEST_F(OriginCheck, ABadSignatureIsNeverRemembered)
+TEST_F(SignCheck, ABadSignatureIsNeverRemembered)
 {
     Bytes bad = good_;
     bad.back() ^= 1;
@@ -79,7 +79,7 @@ TEST_F(OriginCheck, ABadSignatureIsNeverRemembered)
     EXPECT_EQ(check_->verified_count, 3u);
 }
 
-TEST_F(OriginCheck, OnlyClaimsAreLeftOfAFrameThatDidNotWait)
+TEST_F(SignCheck, OnlyClaimsAreLeftOfAFrameThatDidNotWait)
 {
     check(SL_FRAME_ACK, {accusation_, good_});
     EXPECT_EQ(left(), good_);
@@ -88,7 +88,7 @@ TEST_F(OriginCheck, OnlyClaimsAreLeftOfAFrameThatDidNotWait)
     EXPECT_TRUE(input_->is_checked);
 }
 
-TEST_F(OriginCheck, WhatIsCutOffIsNotRead)
+TEST_F(SignCheck, WhatIsCutOffIsNotRead)
 {
     Bytes cut = good_;
     cut.resize(cut.size() - 1);
@@ -98,7 +98,7 @@ TEST_F(OriginCheck, WhatIsCutOffIsNotRead)
 
 // ---- accusations ----
 
-TEST_F(OriginCheck, AnAccusationIsSignedByWhomItNames)
+TEST_F(SignCheck, AnAccusationIsSignedByWhomItNames)
 {
     const uint64_t word = sl_word(7, 3, SL_SUSPECT);
     const Bytes good = accusation(word, "n1", 1);
@@ -107,7 +107,7 @@ TEST_F(OriginCheck, AnAccusationIsSignedByWhomItNames)
     EXPECT_EQ(input_->refused_count, 2);
 }
 
-TEST_F(OriginCheck, AnAccusationIsOfOneIncarnation)
+TEST_F(SignCheck, AnAccusationIsOfOneIncarnation)
 {
     Bytes replayed = accusation(sl_word(7, 3, SL_SUSPECT), "n1", 1);
     sl_be64_store(&replayed[SL_RECORD_AT_WORD], sl_word(7, 4, SL_SUSPECT));
@@ -115,7 +115,7 @@ TEST_F(OriginCheck, AnAccusationIsOfOneIncarnation)
     EXPECT_EQ(left(), Bytes());
 }
 
-TEST_F(OriginCheck, ASuspicionAndItsDeathAreOneAccusation)
+TEST_F(SignCheck, ASuspicionAndItsDeathAreOneAccusation)
 {
     Bytes death = accusation(sl_word(7, 3, SL_SUSPECT), "n1", 1);
     death[0] = SL_RECORD_DEAD;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/net/usual_headers.h"
+#include "ports/net/predicted_headers.h"
 
 _Static_assert(RTE_BYTE_ORDER == RTE_LITTLE_ENDIAN, "UDP's header is written as one word");
 
@@ -30,11 +30,11 @@ static void init_link(struct sl_net_head *head, const struct sl_net *net, uint16
 static void init_v4(struct sl_net_head *head, const struct sl_net *net)
 {
     init_link(head, net, RTE_ETHER_TYPE_IPV4);
-    struct rte_ipv4_hdr usual = {.version_ihl = RTE_IPV4_VHL_DEF, .next_proto_id = IPPROTO_UDP};
-    memcpy(&usual.dst_addr, net->v4.address, 4);
+    struct rte_ipv4_hdr predicted = {.version_ihl = RTE_IPV4_VHL_DEF, .next_proto_id = IPPROTO_UDP};
+    memcpy(&predicted.dst_addr, net->v4.address, 4);
     const uint16_t whole = rte_cpu_to_be_16(V4_FRAGMENT);
     uint8_t *mask = head->mask + head->l3_at;
-    memcpy(head->match + head->l3_at, &usual, sizeof(usual));
+    memcpy(head->match + head->l3_at, &predicted, sizeof(predicted));
     mask[offsetof(struct rte_ipv4_hdr, version_ihl)] = 0xff;
     mask[offsetof(struct rte_ipv4_hdr, next_proto_id)] = 0xff;
     memcpy(mask + offsetof(struct rte_ipv4_hdr, fragment_offset), &whole, sizeof(whole));
@@ -55,10 +55,10 @@ static void init_v4(struct sl_net_head *head, const struct sl_net *net)
 static void init_v6(struct sl_net_head *head, const struct sl_net *net)
 {
     init_link(head, net, RTE_ETHER_TYPE_IPV6);
-    struct rte_ipv6_hdr usual = {.vtc_flow = rte_cpu_to_be_32(6u << 28), .proto = IPPROTO_UDP};
-    memcpy(&usual.dst_addr, net->v6.address, 16);
+    struct rte_ipv6_hdr predicted = {.vtc_flow = rte_cpu_to_be_32(6u << 28), .proto = IPPROTO_UDP};
+    memcpy(&predicted.dst_addr, net->v6.address, 16);
     uint8_t *mask = head->mask + head->l3_at;
-    memcpy(head->match + head->l3_at, &usual, sizeof(usual));
+    memcpy(head->match + head->l3_at, &predicted, sizeof(predicted));
     mask[0] = 0xf0; /* the version */
     mask[offsetof(struct rte_ipv6_hdr, proto)] = 0xff;
     memset(mask + offsetof(struct rte_ipv6_hdr, dst_addr), 0xff, 16);
@@ -71,7 +71,7 @@ static void init_v6(struct sl_net_head *head, const struct sl_net *net)
     head->is_set = net->v6.set;
 }
 
-void sl_net_usual_init(struct sl_net_usual *u, const struct sl_net *net)
+void sl_net_predicted_init(struct sl_net_predicted *u, const struct sl_net *net)
 {
     init_v4(&u->v4, net);
     init_v6(&u->v6, net);

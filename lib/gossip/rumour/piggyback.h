@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Riders are records of higher rooms, such as zone reports. They precede the rumours in every frame
- * that carries rumours. */
+/* Piggybacks are records of higher rooms, such as zone reports. They precede the rumours in every
+ * frame that carries rumours. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -9,7 +9,7 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-struct sl_rider {
+struct sl_piggyback {
     /* Writes its records into a frame that has none yet. Returns the frame's new length. */
     uint32_t (*write)(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes);
     /* Are its records worth gossip rounds of their own? */
@@ -17,6 +17,6 @@ struct sl_rider {
 };
 
 /* Defined in gossip/engine/upcalls.c. The last one's `write` is NULL. */
-extern const struct sl_rider sl_riders[];
+extern const struct sl_piggyback sl_piggybacks[];
 
 __END_DECLS

@@ -1,51 +1,47 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Questions for items that a member has named: when they are asked, repeated and answered.
+// WANTs for items that a member has named: when they are asked, repeated and answered.
 #include "lib/store/diff/lacking.h"
 #include "tests/unit/gossip/kv/soft_rate_fixture.h"
 
 namespace
 {
-TEST_F(SoftRate, AQuestionIsRepeatedUntilTheItemComes)
+TEST_F(SoftRate, AWantIsRepeatedUntilTheItemComes)
 {
     form_validated(2);
-    int questions = 0;
-    cluster.tap = [&](const ClusterPacket &p) {
-        questions += begins_with(p, SL_RECORD_WANT_ITEMS);
-    };
-    cluster.reachable = [&](int from, int) { return from == 2 || questions >= 3; };
+    int wants = 0;
+    cluster.tap = [&](const ClusterPacket &p) { wants += begins_with(p, SL_RECORD_WANT_ITEMS); };
+    cluster.reachable = [&](int from, int) { return from == 2 || wants >= 3; };
     set_silently(1, "load", "17");
     name(1, 2, note_of(1, "load"));
     cluster.run(2 * kS);
     EXPECT_EQ(get(2, 1, "load"), "17");
-    EXPECT_EQ(questions, 3);
+    EXPECT_EQ(wants, 3);
 }
 
 TEST_F(SoftRate, ANodeWithoutACapAsksToo)
 {
     cluster.configure = [](sl_config &c) { c.byte_cap = SL_BYTE_CAP_NONE; };
     form_validated(2);
-    int questions = 0;
-    cluster.tap = [&](const ClusterPacket &p) {
-        questions += begins_with(p, SL_RECORD_WANT_ITEMS);
-    };
+    int wants = 0;
+    cluster.tap = [&](const ClusterPacket &p) { wants += begins_with(p, SL_RECORD_WANT_ITEMS); };
     set_silently(1, "load", "17");
     name(1, 2, note_of(1, "load"));
     cluster.run(200 * kMs);
-    EXPECT_EQ(questions, 1);
+    EXPECT_EQ(wants, 1);
 }
 
-TEST_F(SoftRate, QuestionsThatWaitedDuringAPauseGetNoAnswerAndTheNextOneDoes)
+TEST_F(SoftRate, WantsThatWaitedDuringAPauseGetNoAnswerAndTheNextOneDoes)
 {
     form_validated(2);
-    int questions = 0, answers = 0;
+    int wants = 0, answers = 0;
     cluster.tap = [&](const ClusterPacket &p) {
-        questions += begins_with(p, SL_RECORD_WANT_ITEMS);
+        wants += begins_with(p, SL_RECORD_WANT_ITEMS);
         answers += begins_with(p, SL_RECORD_STATE);
     };
     set_silently(1, "load", "17");
     cluster.pause(1);
     name(1, 2, note_of(1, "load"));
-    ASSERT_TRUE(cluster.run_until([&] { return questions == 6; }, 2 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return wants == 6; }, 2 * kS));
     cluster.run(kMs);
     cluster.resume(1);
     cluster.run(10 * kMs);
@@ -55,7 +51,7 @@ TEST_F(SoftRate, QuestionsThatWaitedDuringAPauseGetNoAnswerAndTheNextOneDoes)
     EXPECT_EQ(answers, 1);
 }
 
-TEST_F(SoftRate, AShortStallLeavesNoQuestionUnanswered)
+TEST_F(SoftRate, AShortStallLeavesNoWantUnanswered)
 {
     form_validated(2);
     set_silently(1, "load", "17");
@@ -66,27 +62,27 @@ TEST_F(SoftRate, AShortStallLeavesNoQuestionUnanswered)
     EXPECT_EQ(get(2, 1, "load"), "17");
 }
 
-TEST_F(SoftRate, AQuestionInAValidatedMembersNameFromAnotherAddressGetsNoItem)
+TEST_F(SoftRate, AWantInAValidatedMembersNameFromAnotherAddressGetsNoItem)
 {
     form_validated(2);
     int answers = 0;
     cluster.tap = [&](const ClusterPacket &p) { answers += begins_with(p, SL_RECORD_STATE); };
     set_silently(1, "load", "17");
-    sl_notes notes = note_of(1, "load");
-    notes.type = SL_RECORD_WANT_ITEMS;
+    sl_haves haves = note_of(1, "load");
+    haves.type = SL_RECORD_WANT_ITEMS;
     std::vector<uint8_t> room(sizeof(sl_input) + SL_FRAME_BYTES);
     sl_input *input = (sl_input *)room.data();
     input->header.sender_id = id_of(2);
-    input->records_bytes = (uint16_t)sl_notes_write(input->records, SL_NOTES_BYTES_MAX, &notes);
+    input->records_bytes = (uint16_t)sl_haves_write(input->records, SL_HAVES_BYTES_MAX, &haves);
     for (int number : {3, 2}) {
         input->from = Cluster::address_of(number);
-        sl_notes_heard(cluster.node(1).engine, input);
+        sl_haves_heard(cluster.node(1).engine, input);
         cluster.run(2 * kMs);
         EXPECT_EQ(answers, number == 2 ? 1 : 0);
     }
 }
 
-// The address may be somebody else's, and an item is longer than a question.
+// The address may be somebody else's, and an item is longer than a WANT.
 TEST_F(SoftRate, AnUnvalidatedMemberGetsNoItemThatItAsksFor)
 {
     form_validated(2);
@@ -101,7 +97,7 @@ TEST_F(SoftRate, AnUnvalidatedMemberGetsNoItemThatItAsksFor)
     EXPECT_EQ(answers, 0);
 }
 
-TEST_F(SoftRate, AnswersThatAreOnTheirWayLeaveLessRoomForQuestions)
+TEST_F(SoftRate, AnswersThatAreOnTheirWayLeaveLessRoomForWants)
 {
     constexpr uint32_t kValueBytes = 900;
     form_validated(2);
@@ -110,15 +106,15 @@ TEST_F(SoftRate, AnswersThatAreOnTheirWayLeaveLessRoomForQuestions)
     uint32_t asked = 0;
     cluster.tap = [&](const ClusterPacket &p) {
         sl_record_cursor cursor = {&p.bytes[0] + SL_HEADER_BYTES, &p.bytes[0] + p.bytes.size()};
-        sl_notes notes;
-        if (begins_with(p, SL_RECORD_WANT_ITEMS) && sl_notes_next(&cursor, &notes))
-            asked += notes.count;
+        sl_haves haves;
+        if (begins_with(p, SL_RECORD_WANT_ITEMS) && sl_haves_next(&cursor, &haves))
+            asked += haves.count;
     };
     sl_engine *e = cluster.node(2).engine;
     e->config.byte_cap_joining = e->config.byte_cap;
-    for (uint32_t first = 1; first < 512; first += SL_NOTES_MAX)
+    for (uint32_t first = 1; first < 512; first += SL_HAVES_MAX)
         name_invented(1, 2, first);
-    EXPECT_GE(asked, SL_NOTES_MAX);
+    EXPECT_GE(asked, SL_HAVES_MAX);
     EXPECT_LT(asked * kValueBytes, e->config.byte_cap);
 }
 
@@ -127,19 +123,19 @@ TEST_F(SoftRate, AnAnswerIsAwaitedAcrossRoundsUntilItComesOrIsOverdue)
     form_validated(2);
     set_silently(1, "load", "17");
     set_silently(1, "late", "17");
-    sl_questions *questions = &owned(2)->questions;
+    sl_wants *wants = &owned(2)->wants;
     name(1, 2, note_of(1, "load"));
-    sl_questions_repeat(cluster.node(2).engine, owned(2));
-    EXPECT_EQ(questions->awaited, 1u);
+    sl_wants_repeat(cluster.node(2).engine, owned(2));
+    EXPECT_EQ(wants->awaited, 1u);
     ASSERT_TRUE(cluster.run_until([&] { return get(2, 1, "load") == "17"; }, kS));
-    EXPECT_EQ(questions->awaited, 0u);
+    EXPECT_EQ(wants->awaited, 0u);
     name(1, 2, note_of(1, "late"));
-    questions->awaited = 0; // as in a round that finds it overdue, and has no room to repeat it
+    wants->awaited = 0; // as in a round that finds it overdue, and has no room to repeat it
     ASSERT_TRUE(cluster.run_until([&] { return get(2, 1, "late") == "17"; }, kS));
-    EXPECT_EQ(questions->awaited, 0u);
+    EXPECT_EQ(wants->awaited, 0u);
 }
 
-// The questions to the liar take all room, but only until they are overdue.
+// The WANTs to the liar take all room, but only until they are overdue.
 TEST_F(SoftRate, AMemberThatKeepsNamingInventedItemsDelaysOthersByTwoRoundsAtMost)
 {
     form_validated(3);
@@ -148,7 +144,7 @@ TEST_F(SoftRate, AMemberThatKeepsNamingInventedItemsDelaysOthersByTwoRoundsAtMos
     e->config.byte_cap_joining = e->config.byte_cap;
     uint32_t first = 1;
     const auto lie_for = [&](int ms) {
-        for (int i = 0; i < ms; i += 20, first += SL_NOTES_MAX) {
+        for (int i = 0; i < ms; i += 20, first += SL_HAVES_MAX) {
             name_invented(3, 2, first);
             cluster.run(20 * kMs);
         }
@@ -166,35 +162,31 @@ TEST_F(SoftRate, AMemberThatKeepsNamingInventedItemsDelaysOthersByTwoRoundsAtMos
 TEST_F(SoftRate, AnItemThatIsNamedTwiceIsAskedForOnceUnlessItHasChanged)
 {
     form_validated(3);
-    int questions = 0;
-    cluster.tap = [&](const ClusterPacket &p) {
-        questions += begins_with(p, SL_RECORD_WANT_ITEMS);
-    };
-    sl_notes notes = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {{17, 1}}};
-    name(1, 2, notes);
-    name(3, 2, notes);
-    EXPECT_EQ(questions, 1);
-    notes.all[0].time++;
-    name(3, 2, notes);
-    EXPECT_EQ(questions, 2);
+    int wants = 0;
+    cluster.tap = [&](const ClusterPacket &p) { wants += begins_with(p, SL_RECORD_WANT_ITEMS); };
+    sl_haves haves = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {{17, 1}}};
+    name(1, 2, haves);
+    name(3, 2, haves);
+    EXPECT_EQ(wants, 1);
+    haves.all[0].time++;
+    name(3, 2, haves);
+    EXPECT_EQ(wants, 2);
 }
 
 TEST_F(SoftRate, AMemberThatNamesManyItemsAndSendsNoneGetsFewRepetitions)
 {
     form_validated(2);
-    for (uint32_t first = 1; first < 512; first += SL_NOTES_MAX)
+    for (uint32_t first = 1; first < 512; first += SL_HAVES_MAX)
         name_invented(1, 2, first);
     cluster.run(10 * kMs);
-    int questions = 0;
-    cluster.tap = [&](const ClusterPacket &p) {
-        questions += begins_with(p, SL_RECORD_WANT_ITEMS);
-    };
+    int wants = 0;
+    cluster.tap = [&](const ClusterPacket &p) { wants += begins_with(p, SL_RECORD_WANT_ITEMS); };
     cluster.run(10 * kS);
-    EXPECT_GT(questions, 0);
-    EXPECT_LT(questions, 8);
+    EXPECT_GT(wants, 0);
+    EXPECT_LT(wants, 8);
 }
 
-TEST_F(SoftRate, ASilentMemberTakesNoQuestionFromAnother)
+TEST_F(SoftRate, ASilentMemberTakesNoWantFromAnother)
 {
     form_validated(3);
     name_invented(3, 2, 1);
@@ -216,32 +208,30 @@ TEST_F(SoftRate, ASilentMemberCountsAsNoLossAndIsAskedAgainOnceItAnswers)
     form_validated(2);
     name_invented(1, 2, 1);
     cluster.run(2 * kS);
-    const uint32_t unanswered = owned(2)->questions.unanswered;
+    const uint32_t unanswered = owned(2)->wants.unanswered;
     set_silently(1, "load", "17");
     name(1, 2, note_of(1, "load"));
     cluster.run(20 * kMs);
     EXPECT_EQ(get(2, 1, "load"), "17");
-    EXPECT_EQ(owned(2)->questions.unanswered, unanswered);
-    int questions = 0;
-    cluster.tap = [&](const ClusterPacket &p) {
-        questions += begins_with(p, SL_RECORD_WANT_ITEMS);
-    };
+    EXPECT_EQ(owned(2)->wants.unanswered, unanswered);
+    int wants = 0;
+    cluster.tap = [&](const ClusterPacket &p) { wants += begins_with(p, SL_RECORD_WANT_ITEMS); };
     name_invented(1, 2, 1);
     cluster.run(2 * kS);
-    EXPECT_EQ(questions, 8);
+    EXPECT_EQ(wants, 8);
 }
 
-// A note has only 71 minutes of its version.
+// A HAVE has only 71 minutes of its version.
 TEST_F(SoftRate, ANamedChangeOfAKeyThatRestedForAnHourIsLacking)
 {
     form(cluster, 2);
     set(1, "load", "1");
     cluster.run(kS);
     auto is_lacking_after = [&](int64_t seconds) {
-        sl_notes notes = note_of(1, "load");
-        notes.all[0].time = (uint16_t)(notes.all[0].time + seconds * 1000000 / 65536);
-        sl_lacking_filter(&owned(2)->store, &notes);
-        return notes.count == 1;
+        sl_haves haves = note_of(1, "load");
+        haves.all[0].time = (uint16_t)(haves.all[0].time + seconds * 1000000 / 65536);
+        sl_lacking_filter(&owned(2)->store, &haves);
+        return haves.count == 1;
     };
     EXPECT_TRUE(is_lacking_after(3600));
     EXPECT_FALSE(is_lacking_after(0));

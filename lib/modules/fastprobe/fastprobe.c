@@ -7,7 +7,7 @@
  * A neighbour that misses an answer, or whose path has lost a frame, gets ten times as many PINGs
  * for a while. So a random loss does not bring it down, and a loss of 1 % is confirmed soon. The
  * extra PINGs of a second are at most EXTRA times the usual ones: a neighbour that often pauses
- * gets them from all its probers, and the least byte cap (sl_near_cap_bytes) lets it answer no
+ * gets them from all its probers, and the least byte cap (sl_fastprobe_cap_bytes) lets it answer no
  * more.
  */
 #include <errno.h>
@@ -20,9 +20,10 @@
 #include "lib/base/bounds.h"
 #include "lib/gossip/items/owned_state.h"
 #include "lib/gossip/kv/soft.h"
-#include "lib/modules/fastprobe/near_state.h"
+#include "lib/modules/fastprobe/fastprobe_state.h"
 
-#define NUMBERS (SL_NEAR_MAX * SL_QUALITY_PINGS) /* on the wire: index, then the PING's place */
+#define NUMBERS \
+    (SL_FASTPROBE_MAX * SL_QUALITY_PINGS) /* on the wire: index, then the PING's place */
 #define HURRY   10
 #define MOMENTS 32
 #define EXTRA   3
@@ -32,52 +33,53 @@ _Static_assert((NUMBERS & (NUMBERS - 1)) == 0, "the low bits of a number say whi
 /* At most about one neighbour in HURRY is hurried, so the hurried ones get no more PINGs than all
  * neighbours usually do. A far neighbour is never hurried, because its answers would come after
  * their PINGs were forgotten. When a plane fails, all neighbours need the other one at once. */
-static bool may_hurry(const struct sl_near *near, const struct sl_near_peer *p)
+static bool may_hurry(const struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *p)
 {
     const bool has_room =
-        p->is_hurried || p->has_switched || near->hurried <= near->map.count / HURRY;
-    bool is_far = p->round_trip.smoothed_ns > 3 * near->config->interval_ns;
+        p->is_hurried || p->has_switched || fastprobe->hurried <= fastprobe->map.count / HURRY;
+    bool is_far = p->round_trip.smoothed_ns > 3 * fastprobe->config->interval_ns;
     return !is_far && p->extra > 0 && has_room;
 }
 
 /* Each usual PING allows EXTRA more later; the credit is limited to one second. */
-static void count_extra(const struct sl_near *near, struct sl_near_peer *p)
+static void count_extra(const struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p)
 {
     if (p->is_hurried)
         p->extra -= p->extra > 0;
-    else if (p->extra < EXTRA * 1000000000ull / near->config->interval_ns)
+    else if (p->extra < EXTRA * 1000000000ull / fastprobe->config->interval_ns)
         p->extra += EXTRA;
 }
 
-static void set_hurried(struct sl_near *near, struct sl_near_peer *p, bool is_hurried)
+static void set_hurried(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p,
+                        bool is_hurried)
 {
-    near->hurried += (uint32_t)is_hurried - (uint32_t)p->is_hurried;
+    fastprobe->hurried += (uint32_t)is_hurried - (uint32_t)p->is_hurried;
     p->is_hurried = is_hurried;
 }
 
 /* Begins to probe a neighbour. */
-static void near_start(struct sl_engine *e, struct sl_near_peer *p)
+static void fastprobe_start(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
-    uint64_t interval_ns = e->near->config->interval_ns;
+    uint64_t interval_ns = e->fastprobe->config->interval_ns;
     p->next_ns = e->now_ns + sl_random_next(&e->random) % interval_ns;
     sl_timer_set(&e->timers, &p->timer, p->next_ns);
 }
 
-static void near_stop(struct sl_engine *e, struct sl_near_peer *p)
+static void fastprobe_stop(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
-    set_hurried(e->near, p, false);
+    set_hurried(e->fastprobe, p, false);
     sl_timer_cancel(&e->timers, &p->timer);
 }
 
 /* The PINGs take turns between the planes in which the neighbour answers, so both paths are
  * watched. */
-static struct sl_endpoint next_address(struct sl_engine *e, struct sl_near_peer *p)
+static struct sl_endpoint next_address(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     const uint32_t other = p->endpoint.plane ^ 1u;
     if (e->planes == NULL || !sl_view_is_validated_in(e->view, p->slot, other) ||
         sl_paths_is_down(&e->planes->paths, p->slot, other))
         return sl_engine_endpoint(e, p->slot);
-    if (!p->has_switched && sl_near_has_missed(e, p)) {
+    if (!p->has_switched && sl_fastprobe_has_missed(e, p)) {
         p->has_switched = true;
         p->missed_plane = (uint8_t)p->endpoint.plane;
     }
@@ -87,7 +89,7 @@ static struct sl_endpoint next_address(struct sl_engine *e, struct sl_near_peer 
 
 /* A neighbour that has moved knows the numbers of earlier PINGs, and could send their answers in
  * the name of its new address. */
-static void choose_address(struct sl_engine *e, struct sl_near_peer *p)
+static void choose_address(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     const struct sl_endpoint before = p->endpoint;
     p->endpoint = next_address(e, p);
@@ -99,10 +101,10 @@ static void choose_address(struct sl_engine *e, struct sl_near_peer *p)
 
 /* false: this node could not send the PING. An address that has not answered gets only one a
  * second, which is no excuse for its silence. */
-static bool send_ping(struct sl_engine *e, struct sl_near_peer *p)
+static bool send_ping(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     struct sl_buffer buffer;
-    uint32_t length, index = (uint32_t)(p - e->near->peers);
+    uint32_t length, index = (uint32_t)(p - e->fastprobe->peers);
     choose_address(e, p);
     if (e->is_revoked || !sl_endpoint_is_set(&p->endpoint))
         return false;
@@ -110,7 +112,7 @@ static bool send_ping(struct sl_engine *e, struct sl_near_peer *p)
         (sl_silent_addresses_is_crowded(&e->silent, &p->endpoint, e->now_ns) ||
          !sl_silent_addresses_ping(&e->silent, &p->endpoint, e->now_ns, false)))
         return true;
-    struct sl_near_ping *ping = &p->pings[p->quality.sent % SL_QUALITY_PINGS];
+    struct sl_fastprobe_ping *ping = &p->pings[p->quality.sent % SL_QUALITY_PINGS];
     uint32_t place = (uint32_t)(ping - p->pings);
     uint32_t number = sl_answers_number(e, NUMBERS, index * SL_QUALITY_PINGS + place);
     if (!sl_engine_begin(e, SL_FRAME_PING, number | sl_answers_way(e, p->slot), &buffer, &length))
@@ -118,20 +120,22 @@ static bool send_ping(struct sl_engine *e, struct sl_near_peer *p)
     const struct sl_probe_body body = {p->id, e->self_id, sl_view_slot_word(e->view, p->slot)};
     sl_probe_body_write(buffer.bytes, &body);
     sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, &p->endpoint, p->id);
-    *ping = (struct sl_near_ping){e->now_ns, number, p->is_hurried, (uint8_t)p->endpoint.plane};
+    *ping =
+        (struct sl_fastprobe_ping){e->now_ns, number, p->is_hurried, (uint8_t)p->endpoint.plane};
     sl_quality_sent(&p->quality);
-    count_extra(e->near, p);
-    SL_STAT(e, near_pings);
+    count_extra(e->fastprobe, p);
+    SL_STAT(e, fastprobe_pings);
     return true;
 }
 
 /* When the PING after one at from_ns is due. */
-static uint64_t next_ns(struct sl_engine *e, struct sl_near_peer *p, uint64_t from_ns)
+static uint64_t next_ns(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t from_ns)
 {
-    uint64_t interval_ns = e->near->config->interval_ns, moment_ns = interval_ns / MOMENTS;
-    bool is_doubtful = sl_near_is_up(e->near, p) &&
-                       (sl_near_has_missed(e, p) || sl_quality_is_in_doubt(&p->quality, e->now_ns));
-    set_hurried(e->near, p, is_doubtful && may_hurry(e->near, p));
+    uint64_t interval_ns = e->fastprobe->config->interval_ns, moment_ns = interval_ns / MOMENTS;
+    bool is_doubtful =
+        sl_fastprobe_is_up(e->fastprobe, p) &&
+        (sl_fastprobe_has_missed(e, p) || sl_quality_is_in_doubt(&p->quality, e->now_ns));
+    set_hurried(e->fastprobe, p, is_doubtful && may_hurry(e->fastprobe, p));
     if (p->is_hurried) {
         interval_ns /= HURRY;
         moment_ns = 1;
@@ -143,33 +147,33 @@ static uint64_t next_ns(struct sl_engine *e, struct sl_near_peer *p, uint64_t fr
 
 static void fire_peer(struct sl_engine *e, uint32_t index)
 {
-    struct sl_near_peer *p = &e->near->peers[index];
+    struct sl_fastprobe_peer *p = &e->fastprobe->peers[index];
     if (e->phase >= SL_PHASE_LEAVING)
         return;
-    sl_near_look(e, p);
+    sl_fastprobe_look(e, p);
     if (p->id == 0) /* its accusation caused a new check, and it is no longer a neighbour */
         return;
     if (e->now_ns >= p->next_ns) {
         if (!send_ping(e, p))
-            sl_near_excuse(e, p, e->now_ns);
+            sl_fastprobe_excuse(e, p, e->now_ns);
         /* PINGs that a stall has prevented are not sent later. */
         p->next_ns = next_ns(e, p, p->next_ns);
         if (p->next_ns <= e->now_ns)
             p->next_ns = next_ns(e, p, e->now_ns);
     }
-    uint64_t down_ns = sl_near_down_ns(e, p);
+    uint64_t down_ns = sl_fastprobe_down_ns(e, p);
     sl_timer_set(&e->timers, &p->timer, down_ns < p->next_ns ? down_ns : p->next_ns);
 }
 
 /* The PING that the frame answers; NULL: this room did not send it. */
-static struct sl_near_ping *asked(struct sl_engine *e, const struct sl_input *input,
-                                  struct sl_near_peer **whose)
+static struct sl_fastprobe_ping *asked(struct sl_engine *e, const struct sl_input *input,
+                                       struct sl_fastprobe_peer **whose)
 {
     uint32_t number = sl_answers_asked(e, input), entry = number % NUMBERS;
-    if (e->near == NULL || number == 0)
+    if (e->fastprobe == NULL || number == 0)
         return NULL;
-    struct sl_near_peer *p = &e->near->peers[entry / SL_QUALITY_PINGS];
-    struct sl_near_ping *ping = &p->pings[entry % SL_QUALITY_PINGS];
+    struct sl_fastprobe_peer *p = &e->fastprobe->peers[entry / SL_QUALITY_PINGS];
+    struct sl_fastprobe_ping *ping = &p->pings[entry % SL_QUALITY_PINGS];
     *whose = p;
     if (ping->number != number || input->body.probe.target_id != p->id ||
         input->header.sender_id != p->id)
@@ -183,7 +187,7 @@ static struct sl_near_ping *asked(struct sl_engine *e, const struct sl_input *in
 
 /* The neighbour has answered in this plane. Its other path is tested if an answer was missing
  * there, or if it is not validated yet. */
-static void note_plane(struct sl_engine *e, struct sl_near_peer *p, uint32_t plane)
+static void note_plane(struct sl_engine *e, struct sl_fastprobe_peer *p, uint32_t plane)
 {
     sl_planes_heard(e, p->slot, plane);
     if (p->has_switched && p->missed_plane != plane &&
@@ -202,30 +206,30 @@ static void note_plane(struct sl_engine *e, struct sl_near_peer *p, uint32_t pla
 /* Looks for members that have no place, and counts them. */
 static void seek_again(struct sl_engine *e)
 {
-    struct sl_near *near = e->near;
-    near->seeks_again = sl_timer_is_set(&near->seek_timer);
-    if (near->seeks_again)
+    struct sl_fastprobe *fastprobe = e->fastprobe;
+    fastprobe->seeks_again = sl_timer_is_set(&fastprobe->seek_timer);
+    if (fastprobe->seeks_again)
         return;
-    near->cursor = near->left_out = 0;
-    sl_timer_set(&e->timers, &near->seek_timer, e->now_ns + SEEK_NS);
+    fastprobe->cursor = fastprobe->left_out = 0;
+    sl_timer_set(&e->timers, &fastprobe->seek_timer, e->now_ns + SEEK_NS);
 }
 
 /* Reads the configuration, before the first member is known. */
-static void near_choose(struct sl_engine *e)
+static void fastprobe_choose(struct sl_engine *e)
 {
-    struct sl_near *near = e->near;
-    const struct sl_near_config *c = near->config;
-    uint64_t one_bytes = sl_near_cap_bytes(c, 1);
+    struct sl_fastprobe *fastprobe = e->fastprobe;
+    const struct sl_fastprobe_config *c = fastprobe->config;
+    uint64_t one_bytes = sl_fastprobe_cap_bytes(c, 1);
     uint64_t room = e->config.byte_cap / one_bytes;
-    near->room = room < SL_NEAR_MAX ? (uint32_t)room : SL_NEAR_MAX;
+    fastprobe->room = room < SL_FASTPROBE_MAX ? (uint32_t)room : SL_FASTPROBE_MAX;
     for (uint32_t i = 0; i < c->name_count; i++)
-        near->listed[i] = sl_member_id(&e->cluster, c->names[i], strlen(c->names[i]));
+        fastprobe->listed[i] = sl_member_id(&e->cluster, c->names[i], strlen(c->names[i]));
 }
 
-static bool is_listed(const struct sl_near *near, uint64_t id)
+static bool is_listed(const struct sl_fastprobe *fastprobe, uint64_t id)
 {
-    for (uint32_t i = 0; i < near->config->name_count; i++) {
-        if (near->listed[i] == id)
+    for (uint32_t i = 0; i < fastprobe->config->name_count; i++) {
+        if (fastprobe->listed[i] == id)
             return true;
     }
     return false;
@@ -242,7 +246,7 @@ static bool is_of_own_zone(const struct sl_engine *e, uint32_t slot)
 static bool has_tag(const struct sl_engine *e, uint64_t id)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
-    const char *tag = e->near->config->tag, *equals = strchr(tag, '=');
+    const char *tag = e->fastprobe->config->tag, *equals = strchr(tag, '=');
     if (o == NULL || equals == NULL)
         return false;
     char key[SL_KEY_BYTES_MAX + 1] = SL_TAG_PREFIX;
@@ -261,46 +265,46 @@ static bool has_tag(const struct sl_engine *e, uint64_t id)
 
 static bool is_wanted(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_near_config *c = e->near->config;
+    const struct sl_fastprobe_config *c = e->fastprobe->config;
     uint64_t id = sl_view_slot_id(e->view, slot);
-    return is_listed(e->near, id) || (c->own_zone != 0 && is_of_own_zone(e, slot)) ||
+    return is_listed(e->fastprobe, id) || (c->own_zone != 0 && is_of_own_zone(e, slot)) ||
            (c->tag[0] != '\0' && has_tag(e, id));
 }
 
 /* ---- entries ---- */
 
-static struct sl_near_peer *find(const struct sl_engine *e, uint32_t slot)
+static struct sl_fastprobe_peer *find(const struct sl_engine *e, uint32_t slot)
 {
-    uint32_t entry = sl_slot_map_find(&e->near->map, slot);
-    return entry == SL_ENTRY_NONE ? NULL : &e->near->peers[entry];
+    uint32_t entry = sl_slot_map_find(&e->fastprobe->map, slot);
+    return entry == SL_ENTRY_NONE ? NULL : &e->fastprobe->peers[entry];
 }
 
-static void set_dead(struct sl_near *near, struct sl_near_peer *p, bool is_dead)
+static void set_dead(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p, bool is_dead)
 {
-    near->dead += (uint32_t)is_dead - (uint32_t)p->is_dead;
+    fastprobe->dead += (uint32_t)is_dead - (uint32_t)p->is_dead;
     p->is_dead = is_dead;
 }
 
-static void release(struct sl_engine *e, struct sl_near_peer *p)
+static void release(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
-    struct sl_near_figures *f = sl_near_figures_of(e->near, p);
-    near_stop(e, p);
-    sl_near_set_state(e, p, SL_NEAR_NONE);
+    struct sl_fastprobe_figures *f = sl_fastprobe_figures_of(e->fastprobe, p);
+    fastprobe_stop(e, p);
+    sl_fastprobe_set_state(e, p, SL_FASTPROBE_NONE);
     uint64_t *const fields[] = {&f->id, &f->round_trip_ns, &f->usual_ns, &f->lost_ppm, &f->flaps};
     for (uint32_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
         __atomic_store_n(fields[i], 0, __ATOMIC_RELAXED);
     p->id = 0;
-    set_dead(e->near, p, false);
-    sl_slot_map_remove(&e->near->map, (uint32_t)(p - e->near->peers));
+    set_dead(e->fastprobe, p, false);
+    sl_slot_map_remove(&e->fastprobe->map, (uint32_t)(p - e->fastprobe->peers));
 }
 
 /* Releases the place of the dead neighbour that has been silent longest. */
 static void take_place_of_dead(struct sl_engine *e)
 {
-    struct sl_near *near = e->near;
-    struct sl_near_peer *oldest = NULL;
-    for (uint32_t i = 0; i < SL_NEAR_MAX; i++) {
-        struct sl_near_peer *p = &near->peers[i];
+    struct sl_fastprobe *fastprobe = e->fastprobe;
+    struct sl_fastprobe_peer *oldest = NULL;
+    for (uint32_t i = 0; i < SL_FASTPROBE_MAX; i++) {
+        struct sl_fastprobe_peer *p = &fastprobe->peers[i];
         if (p->is_dead && (oldest == NULL || p->heard_ns < oldest->heard_ns))
             oldest = p;
     }
@@ -310,35 +314,35 @@ static void take_place_of_dead(struct sl_engine *e)
 /* false: there is no place. */
 static bool add(struct sl_engine *e, uint32_t slot)
 {
-    struct sl_near *near = e->near;
-    if (near->map.count >= near->room && near->dead > 0)
+    struct sl_fastprobe *fastprobe = e->fastprobe;
+    if (fastprobe->map.count >= fastprobe->room && fastprobe->dead > 0)
         take_place_of_dead(e);
-    uint32_t entry =
-        near->map.count < near->room ? sl_slot_map_add(&near->map, slot) : SL_ENTRY_NONE;
+    uint32_t entry = fastprobe->map.count < fastprobe->room ? sl_slot_map_add(&fastprobe->map, slot)
+                                                            : SL_ENTRY_NONE;
     if (entry == SL_ENTRY_NONE)
         return false;
-    struct sl_near_peer *p = &near->peers[entry];
-    *p = (struct sl_near_peer){.timer = p->timer,
-                               .id = sl_view_slot_id(e->view, slot),
-                               .slot = slot,
-                               .heard_ns = e->now_ns,
-                               .stood_ns = near->stood_ns};
-    sl_near_set_state(e, p, SL_NEAR_STARTING);
-    __atomic_store_n(&near->figures[entry].id, p->id, __ATOMIC_RELEASE);
-    near_start(e, p);
+    struct sl_fastprobe_peer *p = &fastprobe->peers[entry];
+    *p = (struct sl_fastprobe_peer){.timer = p->timer,
+                                    .id = sl_view_slot_id(e->view, slot),
+                                    .slot = slot,
+                                    .heard_ns = e->now_ns,
+                                    .stood_ns = fastprobe->stood_ns};
+    sl_fastprobe_set_state(e, p, SL_FASTPROBE_STARTING);
+    __atomic_store_n(&fastprobe->figures[entry].id, p->id, __ATOMIC_RELEASE);
+    fastprobe_start(e, p);
     return true;
 }
 
 /* A place has become free, or may be taken. */
 static void seek_if_left_out(struct sl_engine *e)
 {
-    if (e->near->left_out != 0 || e->stats.near_left_out != 0)
+    if (e->fastprobe->left_out != 0 || e->stats.fastprobe_left_out != 0)
         seek_again(e);
 }
 
 static void compare(struct sl_engine *e, uint32_t slot)
 {
-    struct sl_near_peer *p = find(e, slot);
+    struct sl_fastprobe_peer *p = find(e, slot);
     bool wanted = slot != e->self_slot && is_wanted(e, slot);
     if (p == NULL && wanted) {
         if (!add(e, slot))
@@ -347,26 +351,26 @@ static void compare(struct sl_engine *e, uint32_t slot)
         release(e, p);
         seek_if_left_out(e);
     } else if (p != NULL && p->is_dead) {
-        set_dead(e->near, p, false);
-        near_start(e, p);
+        set_dead(e->fastprobe, p, false);
+        fastprobe_start(e, p);
     }
 }
 
 static void member_changed(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
-    if (e->near == NULL)
+    if (e->fastprobe == NULL)
         return;
     if (sl_word_is_live(word)) {
         compare(e, slot);
         return;
     }
-    struct sl_near_peer *p = find(e, slot);
+    struct sl_fastprobe_peer *p = find(e, slot);
     if (p == NULL)
         return;
-    sl_near_gone(e, p);
-    near_stop(e, p);
-    set_dead(e->near, p, true);
+    sl_fastprobe_gone(e, p);
+    fastprobe_stop(e, p);
+    set_dead(e->fastprobe, p, true);
     if (word == 0 || sl_word_status(word) == SL_LEFT)
         release(e, p);
     seek_if_left_out(e);
@@ -375,7 +379,7 @@ static void member_changed(struct sl_engine *e, uint32_t slot, uint64_t word, ui
 static void key_changed(struct sl_engine *e, const struct sl_owned_change *change)
 {
     const struct sl_owned_cold *cold = change->cold;
-    if (e->near == NULL || !sl_soft_is_under(cold->text, cold->key_bytes, SL_TAG_PREFIX))
+    if (e->fastprobe == NULL || !sl_soft_is_under(cold->text, cold->key_bytes, SL_TAG_PREFIX))
         return;
     uint64_t word;
     uint32_t slot = sl_view_find(e->view, cold->owner_id, &word);
@@ -393,26 +397,27 @@ static bool lacks_place(struct sl_engine *e, uint32_t slot)
 /* Looks through the table for members without an entry, a part at a time. */
 static void seek(struct sl_engine *e)
 {
-    struct sl_near *near = e->near;
-    uint32_t end = near->cursor + SEEK_SLOTS;
+    struct sl_fastprobe *fastprobe = e->fastprobe;
+    uint32_t end = fastprobe->cursor + SEEK_SLOTS;
     end = end < e->config.max_members ? end : e->config.max_members;
-    sl_timer_set(&e->timers, &near->seek_timer, e->now_ns + SEEK_NS);
-    for (; near->cursor < end; near->cursor++)
-        near->left_out += lacks_place(e, near->cursor);
+    sl_timer_set(&e->timers, &fastprobe->seek_timer, e->now_ns + SEEK_NS);
+    for (; fastprobe->cursor < end; fastprobe->cursor++)
+        fastprobe->left_out += lacks_place(e, fastprobe->cursor);
     if (end < e->config.max_members)
         return;
-    sl_timer_cancel(&e->timers, &near->seek_timer);
-    __atomic_store_n(&e->stats.near_left_out, near->left_out, __ATOMIC_RELAXED);
-    if (near->seeks_again)
+    sl_timer_cancel(&e->timers, &fastprobe->seek_timer);
+    __atomic_store_n(&e->stats.fastprobe_left_out, fastprobe->left_out, __ATOMIC_RELAXED);
+    if (fastprobe->seeks_again)
         seek_again(e);
 }
 
 /* ---- what any thread may read ---- */
 
-const char *sl_near_state_name(enum sl_near_state state)
+const char *sl_fastprobe_state_name(enum sl_fastprobe_state state)
 {
-    static const char *const names[SL_NEAR_STATES] = {"none", "starting", "up", "degraded", "down"};
-    return state < SL_NEAR_STATES ? names[state] : "unknown";
+    static const char *const names[SL_FASTPROBE_STATES] = {"none", "starting", "up", "degraded",
+                                                           "down"};
+    return state < SL_FASTPROBE_STATES ? names[state] : "unknown";
 }
 
 static uint64_t load(const uint64_t *field)
@@ -420,30 +425,31 @@ static uint64_t load(const uint64_t *field)
     return __atomic_load_n(field, __ATOMIC_RELAXED);
 }
 
-enum sl_near_state sl_near_state(const struct sl_engine *e, uint64_t id)
+enum sl_fastprobe_state sl_fastprobe_state(const struct sl_engine *e, uint64_t id)
 {
-    for (uint32_t i = 0; e->near != NULL && id != 0 && i < SL_NEAR_MAX; i++) {
-        const struct sl_near_figures *f = &e->near->figures[i];
+    for (uint32_t i = 0; e->fastprobe != NULL && id != 0 && i < SL_FASTPROBE_MAX; i++) {
+        const struct sl_fastprobe_figures *f = &e->fastprobe->figures[i];
         if (__atomic_load_n(&f->id, __ATOMIC_ACQUIRE) == id)
-            return (enum sl_near_state)load(&f->state);
+            return (enum sl_fastprobe_state)load(&f->state);
     }
-    return SL_NEAR_NONE;
+    return SL_FASTPROBE_NONE;
 }
 
-uint32_t sl_near_list(const struct sl_engine *e, struct sl_near_figures out[SL_NEAR_MAX])
+uint32_t sl_fastprobe_list(const struct sl_engine *e,
+                           struct sl_fastprobe_figures out[SL_FASTPROBE_MAX])
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; e->near != NULL && i < SL_NEAR_MAX; i++) {
-        const struct sl_near_figures *f = &e->near->figures[i];
+    for (uint32_t i = 0; e->fastprobe != NULL && i < SL_FASTPROBE_MAX; i++) {
+        const struct sl_fastprobe_figures *f = &e->fastprobe->figures[i];
         uint64_t id = __atomic_load_n(&f->id, __ATOMIC_ACQUIRE);
         if (id == 0)
             continue;
-        out[count++] = (struct sl_near_figures){id,
-                                                load(&f->state),
-                                                load(&f->round_trip_ns),
-                                                load(&f->usual_ns),
-                                                load(&f->lost_ppm),
-                                                load(&f->flaps)};
+        out[count++] = (struct sl_fastprobe_figures){id,
+                                                     load(&f->state),
+                                                     load(&f->round_trip_ns),
+                                                     load(&f->usual_ns),
+                                                     load(&f->lost_ppm),
+                                                     load(&f->flaps)};
     }
     return count;
 }
@@ -451,59 +457,60 @@ uint32_t sl_near_list(const struct sl_engine *e, struct sl_near_figures out[SL_N
 /* ---- the module ---- */
 
 #define MS         1000000ull
-#define SEEK_TIMER SL_NEAR_MAX /* the indexes below are the peers' */
+#define SEEK_TIMER SL_FASTPROBE_MAX /* the indexes below are the peers' */
 
 /* A PING and its answer, to the neighbour and from it. */
-#define NEAR_BYTES     (4ull * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
+#define FASTPROBE_BYTES     (4ull * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 /* Above a quarter of the cap answers are counted one by one, and above half of it gossip waits. */
-#define NEAR_CAP_SHARE 4
+#define FASTPROBE_CAP_SHARE 4
 
 /* The port chooses a worker by addresses and ports, so all neighbours may arrive at one worker. */
-static uint32_t near_share(const struct sl_near_config *near)
+static uint32_t fastprobe_share(const struct sl_fastprobe_config *fastprobe)
 {
-    return near->lanes * 2 > NEAR_CAP_SHARE ? near->lanes * 2 : NEAR_CAP_SHARE;
+    return fastprobe->lanes * 2 > FASTPROBE_CAP_SHARE ? fastprobe->lanes * 2 : FASTPROBE_CAP_SHARE;
 }
 
-uint64_t sl_near_cap_bytes(const struct sl_near_config *near, uint32_t count)
+uint64_t sl_fastprobe_cap_bytes(const struct sl_fastprobe_config *fastprobe, uint32_t count)
 {
     /* Intervals are shorter by an eighth on average. */
-    return near_share(near) * count * NEAR_BYTES * 1000 * MS / (near->interval_ns * 7 / 8);
+    return fastprobe_share(fastprobe) * count * FASTPROBE_BYTES * 1000 * MS /
+           (fastprobe->interval_ns * 7 / 8);
 }
 
-static void explain_share(char *out, size_t out_bytes, const struct sl_near_config *near)
+static void explain_share(char *out, size_t out_bytes, const struct sl_fastprobe_config *fastprobe)
 {
-    if (near_share(near) == NEAR_CAP_SHARE)
+    if (fastprobe_share(fastprobe) == FASTPROBE_CAP_SHARE)
         snprintf(out, out_bytes, "may take a quarter");
     else
-        snprintf(out, out_bytes, "may all come to one of %" PRIu32 " workers", near->lanes);
+        snprintf(out, out_bytes, "may all come to one of %" PRIu32 " workers", fastprobe->lanes);
 }
 
 static int check(const struct sl_config *c, char *why, size_t why_bytes)
 {
-    const struct sl_near_config *near = c->near;
-    if (near == NULL)
+    const struct sl_fastprobe_config *fastprobe = c->fastprobe;
+    if (fastprobe == NULL)
         return 0;
     const struct sl_bound bounds[] = {
-        {"interval", near->interval_ns, 3 * MS, 50 * MS, SL_BOUND_TIME, NULL},
-        {"multiplier", near->multiplier, 2, 50, SL_BOUND_COUNT, NULL},
+        {"interval", fastprobe->interval_ns, 3 * MS, 50 * MS, SL_BOUND_TIME, NULL},
+        {"multiplier", fastprobe->multiplier, 2, 50, SL_BOUND_COUNT, NULL},
     };
     int error = sl_bounds_check(bounds, sizeof(bounds) / sizeof(bounds[0]), why, why_bytes);
     if (error)
         return error;
-    uint32_t count = near->name_count > 0 ? near->name_count : 1;
-    uint64_t least = sl_near_cap_bytes(near, count);
+    uint32_t count = fastprobe->name_count > 0 ? fastprobe->name_count : 1;
+    uint64_t least = sl_fastprobe_cap_bytes(fastprobe, count);
     bool is_joining = c->byte_cap >= least;
     uint32_t cap = is_joining ? c->byte_cap_joining : c->byte_cap;
     if (cap >= least || c->byte_cap == SL_BYTE_CAP_NONE)
         return 0;
     char interval[32], share[64];
-    sl_bound_write(interval, sizeof(interval), near->interval_ns, SL_BOUND_TIME);
-    explain_share(share, sizeof(share), near);
+    sl_bound_write(interval, sizeof(interval), fastprobe->interval_ns, SL_BOUND_TIME);
+    explain_share(share, sizeof(share), fastprobe);
     snprintf(why, why_bytes,
              "%s is %" PRIu32 ", must be at least %" PRIu64 ": PINGs of %" PRIu32
              " fast neighbours every %s and their answers take %" PRIu64 " bytes a second, and %s",
              is_joining ? "byte_cap_joining" : "byte_cap", cap, least, count, interval,
-             least / near_share(near), share);
+             least / fastprobe_share(fastprobe), share);
     return -EINVAL;
 }
 
@@ -511,33 +518,33 @@ static bool create(struct sl_engine *e, struct sl_arena *arena,
                    const struct sl_owned_shared *shared)
 {
     (void)shared;
-    const struct sl_near_config *c = e->config.near;
+    const struct sl_fastprobe_config *c = e->config.fastprobe;
     if (c == NULL)
         return true;
-    struct sl_near *near = sl_arena_take(arena, 1, sizeof(*near));
+    struct sl_fastprobe *fastprobe = sl_arena_take(arena, 1, sizeof(*fastprobe));
     struct sl_slot_map map;
-    sl_slot_map_create(&map, arena, SL_NEAR_MAX);
-    if (near == NULL) /* a dry run */
+    sl_slot_map_create(&map, arena, SL_FASTPROBE_MAX);
+    if (fastprobe == NULL) /* a dry run */
         return false;
-    e->near = near;
-    near->config = c;
-    near->map = map;
-    for (uint32_t i = 0; i < SL_NEAR_MAX; i++)
-        sl_module_timer(&near->peers[i].timer, SL_MODULE_fastprobe, i);
-    sl_module_timer(&near->seek_timer, SL_MODULE_fastprobe, SEEK_TIMER);
-    near_choose(e);
+    e->fastprobe = fastprobe;
+    fastprobe->config = c;
+    fastprobe->map = map;
+    for (uint32_t i = 0; i < SL_FASTPROBE_MAX; i++)
+        sl_module_timer(&fastprobe->peers[i].timer, SL_MODULE_fastprobe, i);
+    sl_module_timer(&fastprobe->seek_timer, SL_MODULE_fastprobe, SEEK_TIMER);
+    fastprobe_choose(e);
     return true;
 }
 
 static uint32_t count_timers(const struct sl_config *c)
 {
-    return c->near != NULL ? SL_NEAR_MAX + 1 : 0;
+    return c->fastprobe != NULL ? SL_FASTPROBE_MAX + 1 : 0;
 }
 
 static void start(struct sl_engine *e)
 {
-    if (e->near != NULL)
-        sl_timer_set(&e->timers, &e->near->seek_timer, e->now_ns);
+    if (e->fastprobe != NULL)
+        sl_timer_set(&e->timers, &e->fastprobe->seek_timer, e->now_ns);
 }
 
 static void fire(struct sl_engine *e, uint32_t index)
@@ -550,8 +557,8 @@ static void fire(struct sl_engine *e, uint32_t index)
 
 static bool take_ack(struct sl_engine *e, const struct sl_input *input)
 {
-    struct sl_near_peer *p;
-    struct sl_near_ping *ping = asked(e, input, &p);
+    struct sl_fastprobe_peer *p;
+    struct sl_fastprobe_ping *ping = asked(e, input, &p);
     if (ping == NULL)
         return false;
     sl_budget_answered(e, input);
@@ -567,8 +574,8 @@ static bool take_ack(struct sl_engine *e, const struct sl_input *input)
     sl_round_trip_note(&p->round_trip, took_ns);
     if (sl_quality_answered(&p->quality, p->quality.sent - 1 - age, ping->is_hurried ? 0 : took_ns,
                             e->now_ns))
-        SL_STAT(e, near_lost);
-    sl_near_heard(e, p, took_ns, input->body.probe.target_word);
+        SL_STAT(e, fastprobe_lost);
+    sl_fastprobe_heard(e, p, took_ns, input->body.probe.target_word);
     return true;
 }
 

@@ -9,7 +9,7 @@ namespace
 
 using namespace speaker;
 
-class Witnesses : public Speaker
+class Accusers : public Speaker
 {
   protected:
     static constexpr uint32_t kNew = 4; // members that come later
@@ -81,7 +81,7 @@ class Witnesses : public Speaker
     const sl_credentials credentials_ = {};
 };
 
-TEST_F(Witnesses, ThreeLiarsDoNotKillAMemberThatAnswers)
+TEST_F(Accusers, ThreeLiarsDoNotKillAMemberThatAnswers)
 {
     for (int round = 0; round < 100; round++) {
         for (uint32_t liar = 0; liar < 3; liar++)
@@ -92,7 +92,7 @@ TEST_F(Witnesses, ThreeLiarsDoNotKillAMemberThatAnswers)
 }
 
 // The liar knows that the member is pausing, because it probes it all the time.
-TEST_F(Witnesses, ALiarDoesNotKillAMemberThatPausesForNoLongerThanAllowed)
+TEST_F(Accusers, ALiarDoesNotKillAMemberThatPausesForNoLongerThanAllowed)
 {
     answers = false;
     hear_checked(dead_by_id(5, id_of(0)));
@@ -103,7 +103,7 @@ TEST_F(Witnesses, ALiarDoesNotKillAMemberThatPausesForNoLongerThanAllowed)
     EXPECT_NE(status_of(5), SL_DEAD);
 }
 
-TEST_F(Witnesses, FourAccusersAreBelieved)
+TEST_F(Accusers, FourAccusersAreBelieved)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
         hear_checked(dead_by(5, accuser));
@@ -111,7 +111,7 @@ TEST_F(Witnesses, FourAccusersAreBelieved)
     EXPECT_EQ(status_of(5), SL_DEAD);
 }
 
-TEST_F(Witnesses, AreOfTwoZonesIfThereAreTwo)
+TEST_F(Accusers, AreOfTwoZonesIfThereAreTwo)
 {
     for (uint32_t accuser = 2; accuser <= 2 * SL_ACCUSERS_MAX; accuser += 2)
         hear_checked(dead_by(5, accuser));
@@ -122,7 +122,7 @@ TEST_F(Witnesses, AreOfTwoZonesIfThereAreTwo)
     EXPECT_EQ(status_of(5), SL_DEAD);
 }
 
-TEST_F(Witnesses, AreNotInvented)
+TEST_F(Accusers, AreNotInvented)
 {
     for (uint32_t i = 1; i <= kNew; i++)
         hear_checked(dead_by_id(5, id_of(kMembers + i)));
@@ -132,7 +132,7 @@ TEST_F(Witnesses, AreNotInvented)
     EXPECT_EQ(status_of(5), SL_SUSPECT);
 }
 
-TEST_F(Witnesses, HaveBeenMembersForAWhileIfNobodyCertifiesThem)
+TEST_F(Accusers, HaveBeenMembersForAWhileIfNobodyCertifiesThem)
 {
     for (uint32_t i = 1; i <= kNew; i++)
         hear_checked(signed_alive(kMembers + i, kWord));
@@ -147,7 +147,7 @@ TEST_F(Witnesses, HaveBeenMembersForAWhileIfNobodyCertifiesThem)
     }
 }
 
-TEST_F(Witnesses, AreAsManyWhileTheMembersZoneIsSilent)
+TEST_F(Accusers, AreAsManyWhileTheMembersZoneIsSilent)
 {
     sl_zone_mark_silent(e, sl_zones_of(&e->zones, sl_view_find(e->view, id_of(6), nullptr)));
     for (uint32_t accuser = 1; accuser <= 4; accuser++) {
@@ -158,7 +158,7 @@ TEST_F(Witnesses, AreAsManyWhileTheMembersZoneIsSilent)
     EXPECT_EQ(status_of(6), SL_DEAD);
 }
 
-TEST_F(Witnesses, ASignatureIsWantedOfEach)
+TEST_F(Accusers, ASignatureIsWantedOfEach)
 {
     answers = false;
     for (uint32_t accuser = 1; accuser <= 2 * SL_ACCUSERS_MAX; accuser++) {
@@ -173,7 +173,7 @@ TEST_F(Witnesses, ASignatureIsWantedOfEach)
     EXPECT_EQ(status_of(5), SL_ALIVE);
 }
 
-TEST_F(Witnesses, WhatWasNotCheckedYetDoesNotCount)
+TEST_F(Accusers, WhatWasNotCheckedYetDoesNotCount)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
         hear({dead_by(5, accuser)});
@@ -181,7 +181,7 @@ TEST_F(Witnesses, WhatWasNotCheckedYetDoesNotCount)
     EXPECT_EQ(status_of(5), SL_ALIVE);
 }
 
-TEST_F(Witnesses, AreNotHeardOnceTheMemberHasRefuted)
+TEST_F(Accusers, AreNotHeardOnceTheMemberHasRefuted)
 {
     hear_checked(signed_alive(5, sl_word_refute(kWord)));
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
@@ -190,7 +190,7 @@ TEST_F(Witnesses, AreNotHeardOnceTheMemberHasRefuted)
     EXPECT_EQ(status_of(5), SL_ALIVE);
 }
 
-TEST_F(Witnesses, ARemovalIsNone)
+TEST_F(Accusers, ARemovalIsNone)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++) {
         Bytes removal(SL_RECORD_ACCUSATION_BYTES);
@@ -203,7 +203,7 @@ TEST_F(Witnesses, ARemovalIsNone)
     EXPECT_EQ(status_of(5), SL_SUSPECT);
 }
 
-TEST_F(Witnesses, RumoursOfADeathNameThem)
+TEST_F(Accusers, RumoursOfADeathNameThem)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
         hear_checked(dead_by(5, accuser));

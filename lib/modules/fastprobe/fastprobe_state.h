@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The state of near/, and the includes of all its files. */
+/* The state of fastprobe/, and the includes of all its files. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -11,20 +11,20 @@
 #include "lib/modules/fastprobe/quality.h"
 #include "lib/modules/fastprobe/verdict.h"
 
-struct sl_near_ping {
+struct sl_fastprobe_ping {
     uint64_t sent_ns;
     uint32_t number; /* on the wire; 0: answered, or never sent */
     bool is_hurried; /* many hurried PINGs are open at once, so their times would count too much */
     uint8_t plane;
 };
 
-struct sl_near_peer {
+struct sl_fastprobe_peer {
     struct sl_timer timer;
     uint64_t id;
     uint32_t slot;
     struct sl_endpoint endpoint; /* where the latest PING went */
     uint64_t next_ns;            /* when the next PING is due */
-    struct sl_near_ping pings[SL_QUALITY_PINGS];
+    struct sl_fastprobe_ping pings[SL_QUALITY_PINGS];
     struct sl_quality quality;
     struct sl_round_trip round_trip;
     bool is_hurried;      /* gets more PINGs than usual */
@@ -34,7 +34,7 @@ struct sl_near_peer {
     bool is_dead;         /* keeps its place, with its history, until another member needs it */
 
     uint64_t heard_ns; /* its silence counts from this time: an answer, or the end of a stall */
-    uint64_t stood_ns; /* the stood_ns of struct sl_near at that time */
+    uint64_t stood_ns; /* the stood_ns of struct sl_fastprobe at that time */
     uint32_t excuses;  /* stalls since the last answer */
 
     uint32_t answers; /* in a row, while it is not up */
@@ -43,14 +43,14 @@ struct sl_near_peer {
     uint32_t backoff; /* doublings of the time that it takes to be up again */
 };
 
-struct sl_near {
-    const struct sl_near_config *config;
-    uint64_t listed[SL_NEAR_MAX]; /* ids of the names in the configuration */
-    uint32_t room;                /* neighbours that the byte cap allows */
-    uint32_t hurried;             /* neighbours that get more PINGs than usual */
-    uint32_t dead;                /* neighbours that are dead */
+struct sl_fastprobe {
+    const struct sl_fastprobe_config *config;
+    uint64_t listed[SL_FASTPROBE_MAX]; /* ids of the names in the configuration */
+    uint32_t room;                     /* neighbours that the byte cap allows */
+    uint32_t hurried;                  /* neighbours that get more PINGs than usual */
+    uint32_t dead;                     /* neighbours that are dead */
     struct sl_slot_map map;
-    struct sl_near_peer peers[SL_NEAR_MAX];
+    struct sl_fastprobe_peer peers[SL_FASTPROBE_MAX];
     uint64_t looked_ns; /* step in which a stall was last looked for */
     uint64_t stood_ns;  /* total time that this node stood still */
 
@@ -59,24 +59,25 @@ struct sl_near {
     uint32_t left_out; /* members without a place, found so far */
     bool seeks_again;  /* something changed behind the cursor */
 
-    struct sl_near_figures figures[SL_NEAR_MAX]; /* per peer; id 0: none */
+    struct sl_fastprobe_figures figures[SL_FASTPROBE_MAX]; /* per peer; id 0: none */
 };
 
 /* The index of a neighbour is that of its figures and of its timer. */
-static inline struct sl_near_figures *sl_near_figures_of(struct sl_near *near,
-                                                         const struct sl_near_peer *p)
+static inline struct sl_fastprobe_figures *
+sl_fastprobe_figures_of(struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *p)
 {
-    return &near->figures[p - near->peers];
+    return &fastprobe->figures[p - fastprobe->peers];
 }
 
-static inline enum sl_near_state sl_near_state_of(const struct sl_near *near,
-                                                  const struct sl_near_peer *p)
+static inline enum sl_fastprobe_state sl_fastprobe_state_of(const struct sl_fastprobe *fastprobe,
+                                                            const struct sl_fastprobe_peer *p)
 {
-    return (enum sl_near_state)near->figures[p - near->peers].state;
+    return (enum sl_fastprobe_state)fastprobe->figures[p - fastprobe->peers].state;
 }
 
-static inline bool sl_near_is_up(const struct sl_near *near, const struct sl_near_peer *p)
+static inline bool sl_fastprobe_is_up(const struct sl_fastprobe *fastprobe,
+                                      const struct sl_fastprobe_peer *p)
 {
-    enum sl_near_state state = sl_near_state_of(near, p);
-    return state == SL_NEAR_UP || state == SL_NEAR_DEGRADED;
+    enum sl_fastprobe_state state = sl_fastprobe_state_of(fastprobe, p);
+    return state == SL_FASTPROBE_UP || state == SL_FASTPROBE_DEGRADED;
 }

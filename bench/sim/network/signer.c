@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "bench/sim/network/origin.h"
+#include "bench/sim/network/signer.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -39,7 +39,7 @@ static bool verify(const uint8_t *key, const uint8_t *message, size_t bytes,
 static void certify(struct sim_world *w, uint32_t node)
 {
     static const struct sl_credentials authority = {.key = "authority"};
-    struct sl_credentials *c = &w->origin.credentials[node];
+    struct sl_credentials *c = &w->signer.credentials[node];
     const struct sl_identity identity = sl_cold_identity(w->directory.entries[node].cold);
     const struct sl_certified certified = {
         .name = identity.name,
@@ -57,9 +57,9 @@ static void certify(struct sim_world *w, uint32_t node)
     sim_sign(&authority, message.text, message.bytes, c->certificate.signature);
 }
 
-bool sim_origin_create(struct sim_world *w)
+bool sim_signer_create(struct sim_world *w)
 {
-    struct sim_origin *o = &w->origin;
+    struct sim_signer *o = &w->signer;
     const struct sl_config *c = &w->scenario->options.config;
     if (c->credentials == NULL && c->authority == NULL)
         return true;
@@ -81,36 +81,36 @@ bool sim_origin_create(struct sim_world *w)
     return true;
 }
 
-void sim_origin_destroy(struct sim_world *w)
+void sim_signer_destroy(struct sim_world *w)
 {
-    free(w->origin.credentials);
-    free(w->origin.check);
-    free(w->origin.input);
+    free(w->signer.credentials);
+    free(w->signer.check);
+    free(w->signer.input);
 }
 
-void sim_origin_take(struct sim_node *node, const struct sl_input *input)
+void sim_signer_take(struct sim_node *node, const struct sl_input *input)
 {
-    struct sim_origin *o = &node->world->origin;
+    struct sim_signer *o = &node->world->signer;
     memcpy(o->input, input, sizeof(*input) + input->records_bytes);
     o->waits = true;
 }
 
-const struct sl_input *sim_origin_next(struct sim_node *node)
+const struct sl_input *sim_signer_next(struct sim_node *node)
 {
-    struct sim_origin *o = &node->world->origin;
+    struct sim_signer *o = &node->world->signer;
     if (!o->waits)
         return NULL;
     o->waits = false;
     o->check->view = sl_engine_view(node->engine);
     o->check->credentials = o->credentials == NULL ? NULL : &o->credentials[node->number];
-    sl_origin_check_input(o->check, SIM_WALL_S * 1000000 + sim_world_ns(node->world) / 1000,
-                          o->input);
+    sl_sign_check_input(o->check, SIM_WALL_S * 1000000 + sim_world_ns(node->world) / 1000,
+                        o->input);
     return o->input;
 }
 
 /* ---- claims ---- */
 
-void sim_origin_sign(const struct sim_world *w, uint32_t signer, uint8_t *record, uint32_t length)
+void sim_signer_sign(const struct sim_world *w, uint32_t signer, uint8_t *record, uint32_t length)
 {
     struct sl_credentials credentials = {.has_authority = false};
     struct sl_message message;
@@ -119,17 +119,17 @@ void sim_origin_sign(const struct sim_world *w, uint32_t signer, uint8_t *record
     sim_sign(&credentials, message.text, message.bytes, record + length - SL_SIGNATURE_BYTES);
 }
 
-void sim_origin_claim(const struct sim_world *w, uint32_t node, uint64_t word,
+void sim_signer_claim(const struct sim_world *w, uint32_t node, uint64_t word,
                       struct sl_identity *identity, uint8_t *tail)
 {
     uint8_t record[SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX];
-    if (w->origin.credentials == NULL)
+    if (w->signer.credentials == NULL)
         return;
-    uint8_t tail_bytes = sl_signing_write_tail(tail, &w->origin.credentials[node]);
+    uint8_t tail_bytes = sl_signing_write_tail(tail, &w->signer.credentials[node]);
     identity->signed_last = (struct sl_signed){word, tail, tail_bytes};
     uint32_t length =
         sl_record_write_signed(record, sizeof(record), w->directory.entries[node].id, identity);
-    sim_origin_sign(w, node, record, length);
+    sim_signer_sign(w, node, record, length);
     memcpy(tail + tail_bytes - SL_SIGNATURE_BYTES, record + length - SL_SIGNATURE_BYTES,
            SL_SIGNATURE_BYTES);
 }
@@ -145,51 +145,51 @@ static uint32_t write_claim(const struct sim_world *w, uint32_t claimed, uint64_
     identity.signed_last = (struct sl_signed){word, tail, sl_signing_write_tail(tail, shown)};
     uint32_t length = sl_record_write_signed(out, room_bytes, entry->id, &identity);
     if (length != 0)
-        sim_origin_sign(w, signer, out, length);
+        sim_signer_sign(w, signer, out, length);
     return length;
 }
 
-uint32_t sim_origin_accuse(const struct sim_world *w, uint32_t signer, uint64_t id, uint64_t word,
+uint32_t sim_signer_accuse(const struct sim_world *w, uint32_t signer, uint64_t id, uint64_t word,
                            uint64_t accuser_id, uint8_t *out, uint32_t room_bytes)
 {
     const uint8_t blank[SL_SIGNATURE_BYTES] = {0};
-    if (w->origin.credentials == NULL || signer == SIM_NODE_NONE)
+    if (w->signer.credentials == NULL || signer == SIM_NODE_NONE)
         return sl_record_write_accusation(out, room_bytes, id, word, accuser_id);
     uint32_t length =
         sl_record_write_signed_accusation(out, room_bytes, id, word, accuser_id, blank);
     if (length != 0)
-        sim_origin_sign(w, signer, out, length);
+        sim_signer_sign(w, signer, out, length);
     return length;
 }
 
-uint32_t sim_origin_invent(struct sim_world *w, uint32_t liar, uint32_t invented, uint8_t *out,
+uint32_t sim_signer_invent(struct sim_world *w, uint32_t liar, uint32_t invented, uint8_t *out,
                            uint32_t room_bytes)
 {
     const struct sim_entry *entry = &w->directory.entries[invented];
     struct sl_identity identity = sl_cold_identity(entry->cold);
     uint64_t word = sl_word(SIM_WALL_S, 0, SL_ALIVE);
     w->nodes[invented].forged = sl_word_merge(w->nodes[invented].forged, word);
-    if (w->origin.credentials == NULL)
+    if (w->signer.credentials == NULL)
         return sl_record_write_alive(out, room_bytes, entry->id, word, &identity);
-    struct sl_credentials shown = w->origin.credentials[invented];
-    shown.certificate = w->origin.credentials[liar].certificate;
+    struct sl_credentials shown = w->signer.credentials[invented];
+    shown.certificate = w->signer.credentials[liar].certificate;
     return write_claim(w, invented, word, &shown, invented, out, room_bytes);
 }
 
 enum forgery { UNSIGNED, OWN_KEY, THEIR_KEY, FORGERIES };
 
-uint32_t sim_origin_forge(struct sim_world *w, uint32_t liar, uint32_t victim, uint64_t word,
+uint32_t sim_signer_forge(struct sim_world *w, uint32_t liar, uint32_t victim, uint64_t word,
                           uint8_t *out, uint32_t room_bytes)
 {
     const struct sim_entry *entry = &w->directory.entries[victim];
     struct sl_identity identity = sl_cold_identity(entry->cold);
-    enum forgery kind = w->origin.credentials == NULL
+    enum forgery kind = w->signer.credentials == NULL
                             ? UNSIGNED
                             : (enum forgery)sl_prng_below(&w->lies.prng, FORGERIES);
     if (kind == UNSIGNED)
         return sl_word_status(word) == SL_LEFT
                    ? sl_record_write_left(out, room_bytes, entry->id, word)
                    : sl_record_write_alive(out, room_bytes, entry->id, word, &identity);
-    const struct sl_credentials *shown = &w->origin.credentials[kind == OWN_KEY ? liar : victim];
+    const struct sl_credentials *shown = &w->signer.credentials[kind == OWN_KEY ? liar : victim];
     return write_claim(w, victim, word, shown, liar, out, room_bytes);
 }

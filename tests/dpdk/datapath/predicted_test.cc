@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The fast path for usual packets and the path through all stages must give the same result, to the
- * bit. Packets are drawn, some are damaged, and each goes both ways. SL_PACKETS=100000000 draws
+/* The fast path for predicted packets and the path through all stages must give the same result, to
+ * the bit. Packets are drawn, some are damaged, and each goes both ways. SL_PACKETS=100000000 draws
  * more of them. */
 #include <rte_ip.h>
 #include <rte_udp.h>
@@ -48,7 +48,7 @@ struct Packet {
     }
 };
 
-class Usual : public FastTest
+class Predicted : public FastTest
 {
   protected:
     void SetUp() override
@@ -83,8 +83,8 @@ class Usual : public FastTest
         receiver.transmitter = &transmitter;
         receiver.lane = &lane;
         receiver.counters = &counters;
-        receiver.was_usual = true;
-        sl_net_usual_init(&receiver.net_usual, &net);
+        receiver.was_predicted = true;
+        sl_net_predicted_init(&receiver.net_predicted, &net);
     }
 
     uint64_t draw(uint64_t below)
@@ -119,9 +119,9 @@ class Usual : public FastTest
     Bytes draw_ping(uint64_t sender)
     {
         uint64_t own = word(draw(20) == 0 ? (uint32_t)draw(8) : 5, SL_ALIVE);
-        uint64_t origin = draw(10) == 0 ? one_of({A, B, SELF, STRANGER}) : sender;
+        uint64_t prober = draw(10) == 0 ? one_of({A, B, SELF, STRANGER}) : sender;
         Bytes frame =
-            probe(draw(30) == 0 ? SL_FRAME_PING_REQ : SL_FRAME_PING, sender, SELF, origin, own);
+            probe(draw(30) == 0 ? SL_FRAME_PING_REQ : SL_FRAME_PING, sender, SELF, prober, own);
         sl_header h;
         sl_header_read(frame.data(), (uint32_t)frame.size(), &h);
         h.unsettled = (uint32_t)draw(2);
@@ -216,30 +216,30 @@ class Usual : public FastTest
     }
 
     /* Runs the packet through both paths and keeps the slow path's state. Returns whether the
-     * packet was usual. */
+     * packet was predicted. */
     bool compare(const Packet &packet)
     {
-        Packet usual = packet, other = packet;
-        rte_mbuf *m = &usual.m;
+        Packet predicted = packet, other = packet;
+        rte_mbuf *m = &predicted.m;
         for (sl_meter *meter : {&lane.meter, &lane.piggybacked})
             sl_meter_sum(meter, now); // begins the new part, which either way may do
         sl_lane lane_before = lane, other_lane = lane;
         sl_counters before = counters, other_counters = counters;
         other_lane.counters = &other_counters;
         transmitter.count = 0;
-        receiver.was_usual = true;
-        bool taken = sl_receiver_usual(&receiver, &m, 1, now) == 0;
+        receiver.was_predicted = true;
+        bool taken = sl_receiver_predicted(&receiver, &m, 1, now) == 0;
         bool answered = go_the_long_way(&other, &other_lane);
         other_lane.counters = &counters;
         if (taken) {
             EXPECT_TRUE(answered);
-            EXPECT_EQ(usual.bytes(), other.bytes());
-            EXPECT_EQ(usual.m.ol_flags, other.m.ol_flags);
+            EXPECT_EQ(predicted.bytes(), other.bytes());
+            EXPECT_EQ(predicted.m.ol_flags, other.m.ol_flags);
             EXPECT_EQ(memcmp(&lane, &other_lane, sizeof(lane)), 0);
             EXPECT_EQ(counters.pings_fastpath, ++other_counters.pings_fastpath);
             EXPECT_EQ(memcmp(&counters, &other_counters, sizeof(counters)), 0);
         } else {
-            EXPECT_EQ(usual.bytes(), packet.bytes());
+            EXPECT_EQ(predicted.bytes(), packet.bytes());
             EXPECT_EQ(memcmp(&lane, &lane_before, sizeof(lane)), 0);
             EXPECT_EQ(memcmp(&counters, &before, sizeof(counters)), 0);
         }
@@ -281,9 +281,9 @@ class Usual : public FastTest
      * by one. Returns their number. */
     unsigned compare_burst(const std::vector<Packet> &burst)
     {
-        std::vector<Packet> usual = burst, other = burst;
+        std::vector<Packet> predicted = burst, other = burst;
         std::vector<rte_mbuf *> packets;
-        for (Packet &packet : usual)
+        for (Packet &packet : predicted)
             packets.push_back(&packet.m);
         const std::vector<rte_mbuf *> all = packets;
         for (sl_meter *meter : {&lane.meter, &lane.piggybacked})
@@ -292,15 +292,16 @@ class Usual : public FastTest
         sl_counters other_counters = counters;
         other_lane.counters = &other_counters;
         transmitter.count = 0;
-        receiver.was_usual = true;
-        packets.resize(sl_receiver_usual(&receiver, packets.data(), (unsigned)packets.size(), now));
+        receiver.was_predicted = true;
+        packets.resize(
+            sl_receiver_predicted(&receiver, packets.data(), (unsigned)packets.size(), now));
         packets.insert(packets.end(), transmitter.packets, transmitter.packets + transmitter.count);
         EXPECT_TRUE(std::is_permutation(packets.begin(), packets.end(), all.begin(), all.end()));
         for (unsigned i = 0; i < transmitter.count; i++) {
             size_t at =
                 (size_t)(std::find(all.begin(), all.end(), transmitter.packets[i]) - all.begin());
             EXPECT_TRUE(go_the_long_way(&other[at], &other_lane));
-            EXPECT_EQ(usual[at].bytes(), other[at].bytes());
+            EXPECT_EQ(predicted[at].bytes(), other[at].bytes());
         }
         other_lane.counters = &counters;
         other_counters.pings_fastpath += transmitter.count;
@@ -309,10 +310,10 @@ class Usual : public FastTest
         return transmitter.count;
     }
 
-    /* Returns how many were usual. */
+    /* Returns how many were predicted. */
     uint64_t compare_many(uint64_t count)
     {
-        uint64_t usual = 0;
+        uint64_t predicted = 0;
         Packet packet;
         for (uint64_t i = 0; i < count && !HasFailure(); i++) {
             if (i % 11 == 0) {
@@ -328,20 +329,20 @@ class Usual : public FastTest
                     publish_some();
                 if (draw(50) == 0)
                     fast.block = nullptr;
-                usual += compare(packet);
+                predicted += compare(packet);
                 continue;
             }
             Packet damaged = packet;
             damage(&damaged);
-            usual += compare(damaged);
+            predicted += compare(damaged);
         }
-        return usual;
+        return predicted;
     }
 
     /* Some bursts are so large, or the limits so small, that a limit is reached within a burst. */
     void compare_bursts(uint64_t count)
     {
-        uint64_t usual = 0;
+        uint64_t predicted = 0;
         lane.lane_count = 3;
         for (uint64_t i = 0; i < count && !HasFailure(); i++) {
             std::vector<Packet> burst(1 + draw(SL_BURST - 1)); // a full one would be sent
@@ -353,9 +354,9 @@ class Usual : public FastTest
             fast.byte_cap = draw(2) == 0 ? (uint32_t)draw(30000) : 100000000;
             fast.piggyback_bytes_per_second = draw(2) == 0 ? (uint32_t)draw(3000) : 100000;
             publish_some();
-            usual += compare_burst(burst);
+            predicted += compare_burst(burst);
         }
-        EXPECT_GT(usual, count);
+        EXPECT_GT(predicted, count);
     }
 
     static constexpr uint64_t MANY = 0x1000, SIX = 0x6666;
@@ -371,47 +372,47 @@ uint64_t packets()
     return more != nullptr ? strtoull(more, nullptr, 10) : 100000;
 }
 
-TEST_F(Usual, PacketsAreAnsweredAsByAllStages)
+TEST_F(Predicted, PacketsAreAnsweredAsByAllStages)
 {
-    uint64_t usual = compare_many(packets());
-    EXPECT_GT(usual, packets() / 50);
-    printf("%lu of %lu were usual\n", usual, packets());
+    uint64_t predicted = compare_many(packets());
+    EXPECT_GT(predicted, packets() / 50);
+    printf("%lu of %lu were predicted\n", predicted, packets());
 }
 
 /* The table exceeds the caches, and many members are outside their home lines. */
-class UsualFar : public Usual
+class PredictedFar : public Predicted
 {
   protected:
-    UsualFar()
+    PredictedFar()
     {
         max_members = 60000;
         load_percent = 65;
     }
     void SetUp() override
     {
-        Usual::SetUp();
+        Predicted::SetUp();
         ASSERT_TRUE(sl_view_is_far(view));
         for (uint32_t i = 0; i < 40000; i++)
             add(random() | 1, word(1, SL_ALIVE), 1000 + i);
     }
 };
 
-TEST_F(UsualFar, PacketsAreAnsweredAsByAllStages)
+TEST_F(PredictedFar, PacketsAreAnsweredAsByAllStages)
 {
     EXPECT_GT(compare_many(packets()), packets() / 50);
 }
 
-TEST_F(Usual, BurstsAreAnsweredAsTheirPacketsOneByOne)
+TEST_F(Predicted, BurstsAreAnsweredAsTheirPacketsOneByOne)
 {
     compare_bursts(packets() / 50);
 }
 
-TEST_F(UsualFar, BurstsAreAnsweredAsTheirPacketsOneByOne)
+TEST_F(PredictedFar, BurstsAreAnsweredAsTheirPacketsOneByOne)
 {
     compare_bursts(packets() / 50);
 }
 
-TEST_F(Usual, TaggedPacketsAreAnsweredAsByAllStages)
+TEST_F(Predicted, TaggedPacketsAreAnsweredAsByAllStages)
 {
     prepare(7, 48);
     EXPECT_GT(compare_many(packets()), packets() / 50);

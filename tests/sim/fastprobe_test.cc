@@ -6,9 +6,9 @@ namespace
 {
 
 const std::string kEdge = "nodes 12\nprofile edge\nset byte_cap 20MB\nset byte_cap_joining 20MB\n"
-                          "start formed\nnear n1-n8 n9,n10 every 10ms x3\n";
+                          "start formed\nfastprobe n1-n8 n9,n10 every 10ms x3\n";
 
-TEST(SimNear, CrashesAreKnownAfterThreeIntervals)
+TEST(SimFastprobe, CrashesAreKnownAfterThreeIntervals)
 {
     Played p(kEdge + "run 20s\nat 2s every 4s until 18s crash n9\nat 4s every 4s until 19s "
                      "restart n9\n",
@@ -19,7 +19,7 @@ TEST(SimNear, CrashesAreKnownAfterThreeIntervals)
     EXPECT_EQ(p.metric(SIM_METRIC_neighbours_false_down), 0u);
 }
 
-TEST(SimNear, APauseThatIsPromisedIsNoFalseReportAndALongerOneIsNone)
+TEST(SimFastprobe, APauseThatIsPromisedIsNoFalseReportAndALongerOneIsNone)
 {
     Played within(kEdge + "run 10s\nat 1s every 70ms until 9s pause n9 for 20ms\n", 1);
     EXPECT_EQ(within.metric(SIM_METRIC_neighbours_false_down), 0u);
@@ -28,13 +28,13 @@ TEST(SimNear, APauseThatIsPromisedIsNoFalseReportAndALongerOneIsNone)
     EXPECT_EQ(beyond.metric(SIM_METRIC_false_dead), 0u);
 }
 
-TEST(SimNear, AStarvedNodeBlamesNobody)
+TEST(SimFastprobe, AStarvedNodeBlamesNobody)
 {
     Played p(kEdge + "run 10s\nat 1s every 3s until 9s pause n1 for 200ms\n", 1);
     EXPECT_EQ(p.metric(SIM_METRIC_neighbours_false_down), 0u);
 }
 
-TEST(SimNear, ALossOfOnePercentIsReportedAndBringsNobodyDown)
+TEST(SimFastprobe, ALossOfOnePercentIsReportedAndBringsNobodyDown)
 {
     Played p(kEdge + "run 30s\nat 5s loss 1% n1-n8 -> n9-n10\n", 1);
     EXPECT_EQ(p.metric(SIM_METRIC_neighbours_degraded), 16u);
@@ -45,17 +45,18 @@ TEST(SimNear, ALossOfOnePercentIsReportedAndBringsNobodyDown)
 
 /* Its pauses make them all suspect it at the same moment. Above 10/16 of its byte cap it would
  * answer some only once a second. */
-TEST(SimNear, ANeighbourThatHundredsProbeIsNotDrownedInTheirDoubts)
+TEST(SimFastprobe, ANeighbourThatHundredsProbeIsNotDrownedInTheirDoubts)
 {
-    Played p("nodes 257\nprofile edge\nset byte_cap 46MB\nset byte_cap_joining 46MB\nstart formed\n"
-             "near n1-n256 n257 every 10ms x3\nrun 4s\nat 1s every 50ms until 3s pause n257 for "
-             "20ms\n",
-             1);
+    Played p(
+        "nodes 257\nprofile edge\nset byte_cap 46MB\nset byte_cap_joining 46MB\nstart formed\n"
+        "fastprobe n1-n256 n257 every 10ms x3\nrun 4s\nat 1s every 50ms until 3s pause n257 for "
+        "20ms\n",
+        1);
     EXPECT_LE(p.metric(SIM_METRIC_bytes_per_node_1s), 46000000u * 10 / 16);
     EXPECT_EQ(p.metric(SIM_METRIC_neighbours_false_down), 0u);
 }
 
-TEST(SimNear, WrongLinesAreRefusedWithAReason)
+TEST(SimFastprobe, WrongLinesAreRefusedWithAReason)
 {
     auto refusal = [](const std::string &line) {
         char why[SIM_WHY_BYTES] = "";
@@ -66,11 +67,12 @@ TEST(SimNear, WrongLinesAreRefusedWithAReason)
             << line;
         return std::string(why);
     };
-    EXPECT_EQ(refusal("near n1 n2 every 10ms 3\n"),
+    EXPECT_EQ(refusal("fastprobe n1 n2 every 10ms 3\n"),
               "f:3: '3', expected x and a number of intervals, such as x3");
-    EXPECT_EQ(refusal("near n1 n2 every 1s x3\n"),
+    EXPECT_EQ(refusal("fastprobe n1 n2 every 1s x3\n"),
               "f:3: interval is 1s, must be within 3ms and 50ms");
-    EXPECT_EQ(refusal("near n1 n2 every 10ms x3\n").substr(0, 27), "f:3: byte_cap is 100000, mu");
+    EXPECT_EQ(refusal("fastprobe n1 n2 every 10ms x3\n").substr(0, 27),
+              "f:3: byte_cap is 100000, mu");
 }
 
 } // namespace

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/fastpath/usual_ping.h"
+#include "lib/fastpath/predicted_ping.h"
 
 #include "lib/base/assert.h"
 #include "lib/base/sum.h"
 #include "lib/fastpath/backlog.h"
 #include "lib/fastpath/pass_private.h"
 
-_Static_assert(SL_USUAL_BYTES % sizeof(sl_usual_chunk) == 0, "templates are whole chunks");
+_Static_assert(SL_PREDICTED_BYTES % sizeof(sl_predicted_chunk) == 0, "templates are whole chunks");
 
-static void must_be(struct sl_usual *u, uint32_t at, uint64_t value, uint32_t bytes)
+static void must_be(struct sl_predicted *u, uint32_t at, uint64_t value, uint32_t bytes)
 {
     uint8_t field[8];
     sl_be64_store(field, value << (64 - 8 * bytes));
@@ -16,7 +16,7 @@ static void must_be(struct sl_usual *u, uint32_t at, uint64_t value, uint32_t by
     memset(u->mask + at, 0xff, bytes);
 }
 
-static void make_match(struct sl_usual *u)
+static void make_match(struct sl_predicted *u)
 {
     memset(u->match, 0, sizeof(u->match));
     memset(u->mask, 0, sizeof(u->mask));
@@ -35,7 +35,7 @@ static void make_match(struct sl_usual *u)
     memcpy(&u->start, u->match, sizeof(u->start));
 }
 
-static void make_ack(struct sl_usual *u)
+static void make_ack(struct sl_predicted *u)
 {
     memset(u->ack, 0, sizeof(u->ack));
     struct sl_header header = {
@@ -53,7 +53,7 @@ static void make_ack(struct sl_usual *u)
     u->ack_sum = sl_sum(u->ack, sizeof(u->ack));
 }
 
-static void make_templates(struct sl_usual *u)
+static void make_templates(struct sl_predicted *u)
 {
     const struct sl_view_summary *own = u->fast->own;
     uint64_t view_hash = __atomic_load_n(&own->view_hash, __ATOMIC_RELAXED);
@@ -75,7 +75,7 @@ static void make_templates(struct sl_usual *u)
 }
 
 /* Bytes that this lane may still use of a share of the byte cap. */
-static uint64_t room_of(const struct sl_usual *u, uint32_t sixteenths)
+static uint64_t room_of(const struct sl_predicted *u, uint32_t sixteenths)
 {
     uint64_t cap = __atomic_load_n(&u->fast->byte_cap, __ATOMIC_RELAXED);
     uint64_t share = cap * sixteenths / (16u * u->lane->lane_count);
@@ -83,7 +83,7 @@ static uint64_t room_of(const struct sl_usual *u, uint32_t sixteenths)
     return sum < share ? share - sum : 0;
 }
 
-static void note_block(struct sl_usual *u)
+static void note_block(struct sl_predicted *u)
 {
     u->block = __atomic_load_n(&u->fast->block, __ATOMIC_ACQUIRE);
     if (u->block == NULL)
@@ -98,8 +98,8 @@ static void note_block(struct sl_usual *u)
     u->block_sum = sl_sum(u->block->records, u->block->bytes);
 }
 
-void sl_usual_begin(struct sl_usual *u, const struct sl_fast *fast, struct sl_lane *lane,
-                    uint64_t now_ns)
+void sl_predicted_begin(struct sl_predicted *u, const struct sl_fast *fast, struct sl_lane *lane,
+                        uint64_t now_ns)
 {
     u->fast = fast;
     u->lane = lane;
@@ -113,7 +113,7 @@ void sl_usual_begin(struct sl_usual *u, const struct sl_fast *fast, struct sl_la
     note_block(u);
 }
 
-void sl_usual_end(struct sl_usual *u)
+void sl_predicted_end(struct sl_predicted *u)
 {
     struct sl_counters *counters = u->lane->counters;
     if (u->frames == 0)
@@ -130,11 +130,12 @@ void sl_usual_end(struct sl_usual *u)
     sl_count(&counters->settled_frames, u->settled_count);
 }
 
-void sl_usual_prefetch_senders(const struct sl_usual *u, const uint64_t *ids, uint32_t count)
+void sl_predicted_prefetch_senders(const struct sl_predicted *u, const uint64_t *ids,
+                                   uint32_t count)
 {
     const struct sl_store *store = sl_view_store(u->fast->view);
-    uint32_t slots[SL_USUAL_GROUP];
-    SL_ASSERT(count <= SL_USUAL_GROUP);
+    uint32_t slots[SL_PREDICTED_GROUP];
+    SL_ASSERT(count <= SL_PREDICTED_GROUP);
     for (uint32_t i = 0; i < count; i++)
         sl_store_prefetch_item(store, ids[i]);
     for (uint32_t i = 0; i < count; i++) {
@@ -145,10 +146,10 @@ void sl_usual_prefetch_senders(const struct sl_usual *u, const uint64_t *ids, ui
         sl_store_prefetch_cold(store, slots[i]);
 }
 
-bool sl_usual_take_block(struct sl_usual *u, uint64_t sender_id, const struct sl_frame_io *io,
-                         uint64_t key)
+bool sl_predicted_take_block(struct sl_predicted *u, uint64_t sender_id,
+                             const struct sl_frame_io *io, uint64_t key)
 {
-    uint32_t length_bytes = SL_USUAL_BYTES + u->block->bytes;
+    uint32_t length_bytes = SL_PREDICTED_BYTES + u->block->bytes;
     uint64_t load_bytes = u->received_bytes + u->sent_bytes + io->length_bytes;
     if (length_bytes > __atomic_load_n(&u->fast->pmtu_bytes_least, __ATOMIC_RELAXED) ||
         length_bytes > io->room_bytes || u->block->bytes > u->blocks_room_bytes ||
