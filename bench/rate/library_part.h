@@ -6,13 +6,14 @@
 
 #include "bench/rate/emulated_members.h"
 #include "lib/api/engine.h"
+#include "lib/api/macros.h"
 #include "lib/embed/embedded.h"
 #include "lib/fastpath/lane.h"
 #include "lib/starling/owner.h"
 #include "lib/starling/pool.h"
 #include "lib/wire/frame.h"
 
-#define BENCH_LIBRARY_NOW_NS 1000000000ull /* time stands still: no timer fires */
+#define BENCH_LIBRARY_NOW_NS SL_SECOND_NS /* time stands still: no timer fires */
 
 #define BENCH_BATCH         1024 /* operations between two readings of the clock */
 #define BENCH_BATCH_RECORDS 4    /* records in a frame that has any */

@@ -7,6 +7,7 @@
 
 #include "bench/output.h"
 #include "bench/rate/commands.h"
+#include "lib/api/macros.h"
 #include "ports/os/process.h"
 
 /* ---- options ---- */
@@ -142,7 +143,7 @@ static void arguments_print(const struct bench_option *options)
 static const struct bench_command *const commands[] = {
     &bench_packet, &bench_sealed, &bench_generate, &bench_library, &bench_compare};
 
-#define COMMANDS (sizeof(commands) / sizeof(commands[0]))
+#define COMMANDS SL_COUNT_OF(commands)
 
 static void usage(FILE *out)
 {

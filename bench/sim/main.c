@@ -10,6 +10,7 @@
 #include "bench/sim/report/plot.h"
 #include "bench/sim/report/report.h"
 #include "bench/sim/swarm/swarm.h"
+#include "lib/api/macros.h"
 #include "ports/os/process.h"
 
 static const char usage[] =
@@ -25,7 +26,7 @@ static const char usage[] =
     "  --json     one JSON object\n"
     "  --capture  writes what the last node receives, as pcap, for Wireshark\n";
 
-#define STEP_NS        ((uint64_t)1000000000)
+#define STEP_NS        SL_SECOND_NS
 #define SHOWN_EVERY_MS 500
 
 struct request {

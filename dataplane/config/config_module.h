@@ -36,10 +36,4 @@ SL_CONFIG_MODULES(SL_CONFIG_MODULE_DECLARE)
 /* Ends with NULL. */
 extern const struct sl_config_module *const sl_config_modules[];
 
-/* A loop over the modules that have `member`. */
-#define SL_CONFIG_MODULES_WITH(member, m)                                     \
-    for (const struct sl_config_module *const *next_ = sl_config_modules, *m; \
-         (m = *next_++) != NULL;)                                             \
-        if (m->member != NULL)
-
 __END_DECLS

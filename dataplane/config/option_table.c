@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "dataplane/config/config_module.h"
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "ports/os/key_file.h"
 #include "ports/os/plain_text.h"
@@ -118,7 +119,7 @@ static const struct sl_option core[] = {
         "sealed: frames are encrypted and authenticated. off: frames are in the clear, and whoever "
         "reaches the port can change the cluster. All members need the same mode."),
     SL_OPTION(
-        "security", "change_for", DURATION, change_for_ns, 1000000000, UINT64_MAX, NULL, "24h",
+        "security", "change_for", DURATION, change_for_ns, SL_SECOND_NS, UINT64_MAX, NULL, "24h",
         NULL,
         "How long after its start the node accepts unsigned claims (with signed_claims = change)."),
     SL_OPTION(
@@ -247,7 +248,7 @@ static const struct sl_option core[] = {
          "any partition that is to heal."),
 };
 
-#define CORE_COUNT ((uint32_t)(sizeof(core) / sizeof(core[0])))
+#define CORE_COUNT ((uint32_t)(SL_COUNT_OF(core)))
 
 #define MODULE(name) &sl_##name##_config_module,
 const struct sl_config_module *const sl_config_modules[] = {SL_CONFIG_MODULES(MODULE) NULL};
@@ -255,7 +256,7 @@ const struct sl_config_module *const sl_config_modules[] = {SL_CONFIG_MODULES(MO
 uint32_t sl_option_count(void)
 {
     uint32_t count = CORE_COUNT;
-    SL_CONFIG_MODULES_WITH (options, m)
+    SL_MODULES_WITH (sl_config_modules, options, m)
         count += m->option_count;
     SL_ASSERT(count <= SL_OPTIONS_KEYS);
     return count;

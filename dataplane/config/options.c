@@ -12,6 +12,7 @@
 #include "dataplane/config/config_file.h"
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/option_value.h"
+#include "lib/api/macros.h"
 #include "lib/api/profile.h"
 #include "ports/os/opener.h"
 
@@ -123,7 +124,7 @@ void sl_options_print_example(FILE *out)
         section = o->section;
         print_key(o, out);
     }
-    SL_CONFIG_MODULES_WITH (print_section, m)
+    SL_MODULES_WITH (sl_config_modules, print_section, m)
         m->print_section(out);
 }
 
@@ -193,7 +194,7 @@ static int take_entry(void *argument, const struct sl_config_entry *entry, char 
                       size_t why_bytes)
 {
     struct loader *l = argument;
-    SL_CONFIG_MODULES_WITH (has_section, m) {
+    SL_MODULES_WITH (sl_config_modules, has_section, m) {
         if (m->has_section(entry->section))
             return m->take_entry(l->options, entry, why, why_bytes);
     }

@@ -12,6 +12,7 @@
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/machine_address.h"
 #include "dataplane/config/option_table.h"
+#include "lib/api/macros.h"
 #include "lib/api/profile.h"
 #include "lib/base/hash.h"
 #include "lib/wire/identity.h"
@@ -455,7 +456,7 @@ int sl_options_check(struct sl_options *options, char *why, size_t why_bytes)
         error = check_state(&c);
     if (error == 0)
         error = check_hook(&c);
-    SL_CONFIG_MODULES_WITH (check, m)
+    SL_MODULES_WITH (sl_config_modules, check, m)
         error = error != 0 ? error : m->check(&c);
     return error ? error : check_protocol(&c);
 }

@@ -11,6 +11,7 @@
 
 #include "dataplane/daemon/both_ports.h"
 #include "dataplane/daemon/opener_jobs.h"
+#include "lib/api/macros.h"
 #include "ports/control/service_manager.h"
 #include "ports/os/credential_file.h"
 #include "ports/os/log_event.h"
@@ -26,7 +27,7 @@ uint64_t sl_daemon_realtime_ns(void)
     clock_gettime(CLOCK_REALTIME, &t);
     if (t.tv_sec < 0) /* before 1970 */
         return 0;
-    return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
+    return (uint64_t)t.tv_sec * SL_SECOND_NS + (uint64_t)t.tv_nsec;
 }
 
 /* 0, or -errno after logging one line. */
@@ -37,7 +38,7 @@ static int daemon_credentials(struct sl_daemon *d)
     char why[SL_CREDENTIAL_WHY];
     if (o->sign_policy == SL_SIGN_POLICY_OFF)
         return 0;
-    int error = sl_node_credentials_load(&paths, &o->config, sl_daemon_realtime_ns() / 1000000000u,
+    int error = sl_node_credentials_load(&paths, &o->config, sl_daemon_realtime_ns() / SL_SECOND_NS,
                                          &d->credentials, why, sizeof(why));
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "%s", why);
@@ -61,14 +62,14 @@ static int daemon_runtime(struct sl_daemon *d)
         .workers = d->platforms[0].workers,
         .first_lcore = 1,
         .busy = d->options->idle == SL_IDLE_BUSY,
-        .wall_s = sl_daemon_realtime_ns() / 1000000000u,
+        .wall_s = sl_daemon_realtime_ns() / SL_SECOND_NS,
         .sealing = sl_key_keeper_node(&d->keys),
         .node_key = &d->credentials.node_key,
         .wake = &d->loop.wake,
         .resolve = first.resolve,
         .ping = first.ping,
     };
-    SL_DAEMON_MODULES_WITH (configure, m)
+    SL_MODULES_WITH (sl_daemon_modules, configure, m)
         m->configure(&config);
     if (getrandom(&config.secret, sizeof(config.secret), 0) != (ssize_t)sizeof(config.secret)) {
         SL_LOG(SL_LOG_ERROR, "getrandom: %s; is the system call filtered?", strerror(errno));
@@ -154,7 +155,7 @@ void sl_daemon_leave(struct sl_daemon *d)
         sl_log_event_line(SL_LOG_NOTICE, &ending,
                           "signal to end: leaving the cluster; a second signal ends at once");
     sl_service_notify(SL_SERVICE_STOPPING);
-    SL_DAEMON_MODULES_WITH (leave, m)
+    SL_MODULES_WITH (sl_daemon_modules, leave, m)
         m->leave();
     d->leave_until_ns = sl_loop_now_ns() + SL_DAEMON_LEAVE_MS * 1000000ull;
     d->node.submit(d->node.context, &leave);
@@ -222,7 +223,7 @@ static void daemon_on_platform(struct sl_daemon *d)
 static void daemon_with_address(struct sl_daemon *d)
 {
     int rc = 0;
-    SL_DAEMON_MODULES_WITH (open, m)
+    SL_MODULES_WITH (sl_daemon_modules, open, m)
         rc = rc != 0 ? rc : m->open(d);
     if (rc != 0 || sl_both_ports_open(d) != 0)
         return;
@@ -247,7 +248,7 @@ static void daemon_with_keys(struct sl_daemon *d)
         return;
     }
     if (sl_key_keeper_open(&d->keys, d->options, d->sandbox.group,
-                           sl_daemon_realtime_ns() / 1000000000u) != 0)
+                           sl_daemon_realtime_ns() / SL_SECOND_NS) != 0)
         return;
     rc = sl_both_ports_lock_addresses(d);
     if (rc == 0) {
@@ -286,13 +287,13 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
     if (sl_opener_jobs_start(&d) != 0)
         return SL_EXIT_FAILED;
     int rc = 0;
-    SL_DAEMON_MODULES_WITH (prepare, m)
+    SL_MODULES_WITH (sl_daemon_modules, prepare, m)
         rc = rc != 0 ? rc : m->prepare(&d);
     if (rc == 0)
         daemon_with_keys(&d);
     else if (rc == -EADDRINUSE)
         d.status = SL_EXIT_IN_USE;
-    SL_DAEMON_MODULES_WITH (close, m)
+    SL_MODULES_WITH (sl_daemon_modules, close, m)
         m->close();
     sl_opener_stop();
     return d.status;

@@ -10,13 +10,14 @@
 #include <stdint.h>
 
 #include "dataplane/config/options.h"
+#include "lib/api/macros.h"
 #include "lib/api/node_access.h"
 #include "ports/dns/resolver.h"
 #include "ports/os/loop.h"
 
 __BEGIN_DECLS
 
-#define SL_JOINER_EVERY_NS (60ull * 1000000000)
+#define SL_JOINER_EVERY_NS (60ull * SL_SECOND_NS)
 
 struct sl_joiner {
     struct sl_source source; /* due at the next resolution; never: no seeds */

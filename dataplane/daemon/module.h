@@ -67,10 +67,4 @@ SL_DAEMON_MODULES(SL_DAEMON_MODULE_DECLARE)
 /* Ends with NULL. */
 extern const struct sl_daemon_module *const sl_daemon_modules[];
 
-/* A loop over the modules that have `member`. */
-#define SL_DAEMON_MODULES_WITH(member, m)                                     \
-    for (const struct sl_daemon_module *const *next_ = sl_daemon_modules, *m; \
-         (m = *next_++) != NULL;)                                             \
-        if (m->member != NULL)
-
 __END_DECLS

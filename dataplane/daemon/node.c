@@ -7,6 +7,7 @@
 
 #include "dataplane/daemon/module.h"
 #include "dataplane/monitor/seed_watch.h"
+#include "lib/api/macros.h"
 
 static void copy_text(char *out, size_t out_bytes, const char *text)
 {
@@ -31,7 +32,7 @@ static int node_info(void *context, struct sl_node_info *info)
     struct sl_node_context *n = context;
     const struct sl_options *o = n->options;
     sl_inspection_info(&n->inspection, info);
-    SL_DAEMON_MODULES_WITH (describe, m)
+    SL_MODULES_WITH (sl_daemon_modules, describe, m)
         m->describe(n, info);
     copy_text(info->profile, sizeof(info->profile), o->profile);
     copy_text(info->port, sizeof(info->port), o->port.text);
@@ -145,7 +146,7 @@ struct sl_node_access sl_node_of(struct sl_node_context *context)
     access.announce = node_announce;
     access.keys = node_keys;
     access.reload = node_reload;
-    SL_DAEMON_MODULES_WITH (expose, m)
+    SL_MODULES_WITH (sl_daemon_modules, expose, m)
         m->expose(&access);
     return access;
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "ports/device/memif_socket.h"
 #include "ports/os/log.h"
 #include "ports/os/opener.h"
@@ -15,7 +16,7 @@ int sl_opener_jobs_start(struct sl_daemon *d)
     if (o->security != SL_SECURITY_OFF && sl_key_keeper_find_file(o->key_file, keys))
         sl_opener_add(sl_opener_file, keys, NULL);
     sl_opener_add(sl_opener_file, o->file, NULL);
-    SL_DAEMON_MODULES_WITH (add_jobs, m)
+    SL_MODULES_WITH (sl_daemon_modules, add_jobs, m)
         m->add_jobs(d);
     sl_control_listen_add_jobs(&d->control);
     for (uint32_t i = 0; i < d->plane_count; i++) {

@@ -8,11 +8,12 @@
 
 #include "dataplane/config/option_value.h"
 #include "dataplane/daemon/module.h"
+#include "lib/api/macros.h"
 #include "ports/os/log_event.h"
 
 static bool can_change(const struct sl_reload *r, const struct sl_option *o)
 {
-    SL_DAEMON_MODULES_WITH (can_reload, m) {
+    SL_MODULES_WITH (sl_daemon_modules, can_reload, m) {
         if (m->can_reload(r, o))
             return true;
     }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "lib/api/engine.h"
+#include "lib/api/macros.h"
 #include "lib/starling/word.h"
 #include "ports/dns/seed.h"
 #include "ports/os/clocks.h"
@@ -92,11 +93,11 @@ static struct sl_service_command self_text_service(const struct sl_self_kept *ke
     uint64_t left_s = kept->until_s > now_s ? kept->until_s - now_s : 0;
     if (left_s > kept->for_s)
         left_s = kept->for_s;
-    if (left_s > SL_MAINTENANCE_NS_MAX / 1000000000u)
-        left_s = SL_MAINTENANCE_NS_MAX / 1000000000u;
+    if (left_s > SL_MAINTENANCE_NS_MAX / SL_SECOND_NS)
+        left_s = SL_MAINTENANCE_NS_MAX / SL_SECOND_NS;
     if (kept->for_s != 0 && left_s == 0)
         return (struct sl_service_command){.service = SL_SERVICE_SERVING};
-    return (struct sl_service_command){.service = kept->service, .for_ns = left_s * 1000000000u};
+    return (struct sl_service_command){.service = kept->service, .for_ns = left_s * SL_SECOND_NS};
 }
 
 /* ---- the file's path ---- */
@@ -128,11 +129,12 @@ static void find_path(struct sl_self_saver *s, const struct sl_options *o)
 
 /* ---- saving and reading ---- */
 
-#define REST_NS 10000000000ull /* between two writes of members' addresses, and after an error */
+#define REST_NS \
+    (10 * SL_SECOND_NS) /* between two writes of members' addresses, and after an error */
 
 static uint64_t now_s(void)
 {
-    return sl_time_ns(CLOCK_REALTIME) / 1000000000u;
+    return sl_time_ns(CLOCK_REALTIME) / SL_SECOND_NS;
 }
 
 /* Raises an alarm if a restart would change the present announcement. */
@@ -205,7 +207,7 @@ static void announced(void *context, uint64_t token, int result)
 {
     struct sl_announcement *a = context;
     struct sl_self_saver *s = a->saver;
-    const uint64_t for_s = (a->service.for_ns + 999999999u) / 1000000000u;
+    const uint64_t for_s = (a->service.for_ns + 999999999u) / SL_SECOND_NS;
     (void)token;
     if (result != 0) {
         answer(a, result);

@@ -4,6 +4,7 @@
 #include "dataplane/daemon/signals.h"
 #include "dataplane/keys/signing_watch.h"
 #include "dataplane/platform/machine.h"
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "ports/os/log.h"
 #include "ports/telemetry/telemetry.h"
@@ -242,8 +243,7 @@ static const struct sl_task last_tasks[] = {
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = sl_daemon_look_at_end},
 };
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-#define TASKS_MAX    64
+#define TASKS_MAX 64
 
 static struct sl_source sources[TASKS_MAX];
 static const struct sl_task *task_of_source[TASKS_MAX];
@@ -291,8 +291,8 @@ static int open_tasks(struct sl_daemon *d, const struct sl_task *tasks, size_t c
 
 int sl_sources_open(struct sl_daemon *d)
 {
-    int rc = open_tasks(d, first_tasks, COUNT(first_tasks));
-    SL_DAEMON_MODULES_WITH (tasks, m)
+    int rc = open_tasks(d, first_tasks, SL_COUNT_OF(first_tasks));
+    SL_MODULES_WITH (sl_daemon_modules, tasks, m)
         rc = rc != 0 ? rc : open_tasks(d, m->tasks, m->task_count);
-    return rc != 0 ? rc : open_tasks(d, last_tasks, COUNT(last_tasks));
+    return rc != 0 ? rc : open_tasks(d, last_tasks, SL_COUNT_OF(last_tasks));
 }

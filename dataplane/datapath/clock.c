@@ -3,6 +3,7 @@
 
 #include <time.h>
 
+#include "lib/api/macros.h"
 #include "ports/os/clocks.h"
 
 #define SAMPLES 5
@@ -41,7 +42,7 @@ struct sl_clock sl_clock_start(void)
     clock_sample(&to);
     uint64_t rate = sl_clock_rate_between(&from, &to);
     if (rate == 0) /* the host slept or moved just now */
-        rate = (1000000000ull << 32) / rte_get_tsc_hz();
+        rate = (SL_SECOND_NS << 32) / rte_get_tsc_hz();
     sl_clock_rate_start(&c.discipline, &to, rate);
     c.lines[0] = (struct sl_clock_line){
         .bend_tsc = to.tsc, .bend_ns = to.ns, .rate_before = rate, .rate_after = rate};

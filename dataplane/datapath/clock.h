@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "dataplane/datapath/clock_rate.h"
+#include "lib/api/macros.h"
 
 __BEGIN_DECLS
 
@@ -54,7 +55,7 @@ static inline uint64_t sl_clock_now(const struct sl_clock *c)
 
 /* The pause after work that took took_ns, so that such work takes 1 % of the time. It has a limit,
  * because the process or its machine may have stood still during the work. */
-#define SL_CLOCK_REST_NS_MAX 1000000000ull
+#define SL_CLOCK_REST_NS_MAX SL_SECOND_NS
 static inline uint64_t sl_clock_rest_ns(uint64_t took_ns)
 {
     return took_ns < SL_CLOCK_REST_NS_MAX / 100 ? 100 * took_ns : SL_CLOCK_REST_NS_MAX;

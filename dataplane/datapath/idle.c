@@ -8,6 +8,8 @@
 #include <sys/socket.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "lib/api/macros.h"
+
 /* The kernel may delay a wake-up by this time to combine several. Its default of 50 us would double
  * the shortest sleep. */
 #define TIMER_SLACK_NS 5000ul
@@ -53,7 +55,7 @@ uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns
  * returns at once. */
 static void idler_wait(const struct sl_idler *idler, uint64_t sleep_ns)
 {
-    struct timespec t = {(time_t)(sleep_ns / 1000000000u), (long)(sleep_ns % 1000000000u)};
+    struct timespec t = {(time_t)(sleep_ns / SL_SECOND_NS), (long)(sleep_ns % SL_SECOND_NS)};
     struct timespec pause = {0, SL_IDLE_SLEEP_MAX_NS};
     struct pollfd bells[SL_PLANES] = {{.fd = idler->doorbell_fds[0], .events = POLLIN},
                                       {.fd = idler->doorbell_fds[1], .events = POLLIN}};
@@ -74,7 +76,7 @@ static void idler_wait(const struct sl_idler *idler, uint64_t sleep_ns)
 
 void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64_t sleep_ns)
 {
-    struct timespec t = {(time_t)(sleep_ns / 1000000000u), (long)(sleep_ns % 1000000000u)};
+    struct timespec t = {(time_t)(sleep_ns / SL_SECOND_NS), (long)(sleep_ns % SL_SECOND_NS)};
     uint64_t from_ns = sl_clock_now(clock);
     urcu_qsbr_thread_offline();
     if (idler->doorbell_fds[0] != 0)

@@ -9,6 +9,7 @@
 #include <rte_malloc.h>
 #include <rte_memory.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "ports/os/log.h"
 
@@ -211,7 +212,7 @@ int sl_lcore_socket(unsigned lcore)
 #define OTHER_MB 12 /* rings, caches, ethdev, events, malloc's own */
 
 /* 1 ns to 1 s, to 1 %: 24 KB a worker. */
-static const struct sl_histogram_config latency = {1, 1000000000, 2};
+static const struct sl_histogram_config latency = {1, SL_SECOND_NS, 2};
 
 /* Members sign, or an authority does. */
 static bool needs_checker(const struct sl_config *config)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/datapath/self_watch.h"
+#include "lib/api/macros.h"
 #include "lib/api/planes.h"
 #include "ports/net/address_guard.h"
 
@@ -38,7 +39,7 @@ static bool watch_lost(struct sl_self_watch *w)
                                            SL_DROP_MBUF_EMPTY, SL_DROP_TX_FULL};
     uint64_t lost = 0;
     for (unsigned i = 0; i < w->worker_count; i++)
-        for (unsigned r = 0; r < sizeof(reasons) / sizeof(reasons[0]); r++)
+        for (unsigned r = 0; r < SL_COUNT_OF(reasons); r++)
             lost += __atomic_load_n(&w->counters[i]->drops[reasons[r]], __ATOMIC_RELAXED);
     bool grew = lost > w->lost;
     w->lost = lost;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "dataplane/doctor/checks_private.h"
+#include "lib/api/macros.h"
 
 #define CONFIGURED SL_HAS_OPTIONS
 #define STOPPED    (SL_HAS_OPTIONS | SL_HAS_NO_NODE)
@@ -47,7 +48,7 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"neighbours", RUNNING, sl_check_neighbours},
     {"missed", RUNNING, sl_check_missed},
 };
-const uint32_t sl_doctor_check_count = sizeof(sl_doctor_checks) / sizeof(sl_doctor_checks[0]);
+const uint32_t sl_doctor_check_count = SL_COUNT_OF(sl_doctor_checks);
 
 void sl_finding_add(struct sl_findings *f, enum sl_log_level level, const char *format, ...)
 {

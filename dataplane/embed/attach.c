@@ -14,6 +14,7 @@
 
 #include "dataplane/datapath/capture.h"
 #include "dataplane/embed/state.h"
+#include "lib/api/macros.h"
 #include "lib/base/metrics.h"
 #include "lib/crypto/seal/life.h"
 #include "lib/embed/embedded.h"
@@ -552,7 +553,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
         .first_lcore = LCORE_ID_ANY,
         .busy = true,
         .secret = sl_node_draw_secret(node),
-        .wall_s = node->unix_time_ns / 1000000000u,
+        .wall_s = node->unix_time_ns / SL_SECOND_NS,
         .resolve = o->resolve,
         .resolve_context = o->context,
         .sealing = d->sealing != NULL ? &d->sealing->node : NULL,

@@ -4,8 +4,10 @@
 #include <errno.h>
 #include <time.h>
 
-#define WAIT_NS       1000000000 /* longest wait for worker 0 */
-#define LOOK_EVERY_NS 20000      /* between two checks for the result */
+#include "lib/api/macros.h"
+
+#define WAIT_NS       SL_SECOND_NS /* longest wait for worker 0 */
+#define LOOK_EVERY_NS 20000        /* between two checks for the result */
 
 static uintptr_t this_thread(void)
 {

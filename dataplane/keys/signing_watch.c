@@ -4,6 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "lib/api/macros.h"
+
 #define MINUTE_NS 60000000000ull
 
 /* Once all members sign, each asks the others for their signatures, and writes its state again. */
@@ -70,7 +72,7 @@ void sl_certificate_watch_poll(struct sl_alarms *t, const struct sl_credentials 
         "has ended";
     if (credentials == NULL || !credentials->has_authority)
         return;
-    uint64_t now_s = t->time_ns / 1000000000, until_s = credentials->certificate.until_s;
+    uint64_t now_s = t->time_ns / SL_SECOND_NS, until_s = credentials->certificate.until_s;
     unsigned days = (unsigned)((until_s - now_s) / DAY_S + 1);
     if (now_s > until_s)
         sl_alarms_raise(t, SL_ALARM_CERTIFICATE, "", 0, advice,

@@ -4,10 +4,11 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "lib/api/macros.h"
 #include "ports/os/plain_text.h"
 
 /* Frames that the node itself lost or held back are an alarm for this long. */
-#define LOSS_NS 10000000000ull
+#define LOSS_NS (10 * SL_SECOND_NS)
 
 /* A refused node asks again after join_retry_max at the latest. An alarm is over after
  * REFUSED_TIMES times join_retry_max without a refused frame. */

@@ -8,6 +8,7 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/monitor/inspection_private.h"
+#include "lib/api/macros.h"
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
 #include "lib/base/metrics.h"
@@ -15,7 +16,7 @@
 #include "ports/control/times.h"
 #include "ports/os/clocks.h"
 
-#define BRIDGE_EVERY_NS 1000000000ull
+#define BRIDGE_EVERY_NS SL_SECOND_NS
 
 static void copy_text(char *out, size_t out_bytes, const char *text, size_t bytes)
 {

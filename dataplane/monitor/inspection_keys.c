@@ -5,6 +5,7 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/monitor/inspection.h"
+#include "lib/api/macros.h"
 
 _Static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "room for a whole ring");
 
@@ -12,7 +13,7 @@ _Static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "room for a whole ring");
 #define MEMBERS_AT_ONCE 512
 
 /* Within this time, a node that no member can read any more suspects one of them. */
-#define CUT_OFF_NS 10000000000ull
+#define CUT_OFF_NS (10 * SL_SECOND_NS)
 
 struct survey {
     const struct sl_engine *engine;

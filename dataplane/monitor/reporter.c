@@ -7,16 +7,17 @@
 
 #include "dataplane/monitor/event_line.h"
 #include "dataplane/monitor/swap_watch.h"
+#include "lib/api/macros.h"
 #include "lib/starling/word.h"
 
 /* The alarm is over when stderr has taken all lines for this long. */
-#define LOG_LOST_NS 10000000000ull
+#define LOG_LOST_NS (10 * SL_SECOND_NS)
 
 /* A gap of GAP_LONG_NS between a member's changes is an alarm at GAP_LOOKS looks in a row, because
  * one burst of changes causes it for a moment. */
-#define GAP_LONG_NS  1000000000ull
+#define GAP_LONG_NS  SL_SECOND_NS
 #define GAP_LOOKS    3
-#define GAP_LASTS_NS 10000000000ull
+#define GAP_LASTS_NS (10 * SL_SECOND_NS)
 
 void sl_reporter_open(struct sl_reporter *r, const struct sl_node_access *node,
                       const struct sl_config *config, uint64_t now_ns, uint64_t time_ns)
@@ -121,7 +122,7 @@ static void report_joined(struct sl_reporter *r, const struct sl_node_event *eve
     r->node->info(r->node->context, &info);
     sl_log_event_line(SL_LOG_NOTICE, &about,
                       "joined cluster '%s' by %s after %" PRIu64 ".%03" PRIu64 " s: %u members",
-                      r->cluster, by.text, (now_ns - r->started_ns) / 1000000000u,
+                      r->cluster, by.text, (now_ns - r->started_ns) / SL_SECOND_NS,
                       (now_ns - r->started_ns) / 1000000u % 1000u, sl_node_live_count(&info));
 }
 
@@ -235,7 +236,7 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
 /* Membership works without a correct clock, but readers of the log need one. */
 static void watch_clock(struct sl_reporter *r, uint64_t time_ns)
 {
-    uint64_t now_s = time_ns / 1000000000u;
+    uint64_t now_s = time_ns / SL_SECOND_NS;
     if (now_s >= SL_GENERATION_EPOCH_S && now_s <= SL_GENERATION_START_MAX)
         sl_alarms_clear(&r->alarms, SL_ALARM_CLOCK, NULL);
     else

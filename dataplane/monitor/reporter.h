@@ -11,13 +11,14 @@
 #include "dataplane/monitor/drop_watch.h"
 #include "dataplane/monitor/reach_watch.h"
 #include "lib/api/config.h"
+#include "lib/api/macros.h"
 #include "lib/api/node_access.h"
 #include "ports/os/log_rate.h"
 
 __BEGIN_DECLS
 
 /* Interval between two looks at the counters. */
-#define SL_REPORTER_COUNTERS_NS 1000000000ull
+#define SL_REPORTER_COUNTERS_NS SL_SECOND_NS
 
 struct sl_reporter {
     const struct sl_node_access *node;

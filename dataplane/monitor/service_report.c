@@ -4,12 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/starling/word.h"
 #include "ports/control/service_manager.h"
 #include "ports/os/log_event.h"
 #include "ports/os/plain_text.h"
 
-#define STATUS_EVERY_NS 1000000000ull
+#define STATUS_EVERY_NS SL_SECOND_NS
 
 /* Keep-alives per watchdog interval: with several, a late or lost one does not end the node. */
 #define SIGNS_PER_INTERVAL 4

@@ -11,6 +11,7 @@
 
 #include "dataplane/config/machine_address.h"
 #include "dataplane/datapath/capture.h"
+#include "lib/api/macros.h"
 #include "lib/api/planes.h"
 #include "ports/device/interface.h"
 #include "ports/device/memif_socket.h"
@@ -103,11 +104,11 @@ static void link_report(struct sl_alarms *alarms, const struct sl_options *optio
 
 /* ---- when and how a port is opened anew ---- */
 
-#define REOPEN_NS_MIN 1000000000ull
+#define REOPEN_NS_MIN SL_SECOND_NS
 #define REOPEN_NS_MAX 30000000000ull
 
 /* The time that a memif has for its handshake. */
-#define HANDSHAKE_NS 1000000000ull
+#define HANDSHAKE_NS SL_SECOND_NS
 /* Time between two tries to reach a memif's server. A server that hangs stops this thread for half
  * of that time. */
 #define REDIAL_NS    200000000ull

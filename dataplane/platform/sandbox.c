@@ -27,6 +27,7 @@
 #include <seccomp.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "ports/os/log.h"
 #include "ports/os/process.h"
@@ -234,7 +235,7 @@ static const struct row {
     {PORT(PCI), "ioctl", 1, OF_TYPE, OF_RDMA},
 };
 
-#define ROWS (sizeof(rows) / sizeof(rows[0]))
+#define ROWS SL_COUNT_OF(rows)
 
 static int allow(scmp_filter_ctx filter, const char *name, unsigned argument, uint64_t mask,
                  uint64_t value)

@@ -3,6 +3,7 @@
 
 /* All limits of the protocol, with those of sizes.h. Whatever exceeds one is refused and counted;
  * memory never grows. */
+#include "lib/api/macros.h"
 #include "lib/starling/sizes.h"
 
 #define SL_TAGS_BYTES_MAX          256   /* a text with a line for each tag (tags.h) */
@@ -41,7 +42,7 @@
 /* Soft state (soft_state.h). */
 #define SL_KEYS_MAX           (1u << 24) /* keys of all members */
 /* User events (user_event.h). */
-#define SL_USER_EVENT_KEPT_NS (300ull * 1000000000) /* the longest partition tolerated */
+#define SL_USER_EVENT_KEPT_NS (300ull * SL_SECOND_NS) /* the longest partition tolerated */
 
 #define SL_FACTS_MAX 16384 /* hard facts (hard_facts.h), which a step may look through */
 
@@ -54,9 +55,9 @@
 #define SL_AGGREGATE_KEY_BYTES_MAX                                \
     49 /* the key must fit behind a prefix in a key of soft state \
         */
-#define SL_AGGREGATE_ASKED_NS (60ull * 1000000000)
+#define SL_AGGREGATE_ASKED_NS (60ull * SL_SECOND_NS)
 #define SL_SAMPLES_MAX        768 /* members of which a node keeps a sample, for each key */
 
-#define SL_MAINTENANCE_NS_MAX (86400ull * 1000000000)      /* service.h */
-#define SL_WATCHES_MAX        16                           /* subscribers of soft state */
-#define SL_SOFT_TTL_NS_MAX    (24ull * 86400 * 1000000000) /* 24 days */
+#define SL_MAINTENANCE_NS_MAX (86400ull * SL_SECOND_NS)      /* service.h */
+#define SL_WATCHES_MAX        16                             /* subscribers of soft state */
+#define SL_SOFT_TTL_NS_MAX    (24ull * 86400 * SL_SECOND_NS) /* 24 days */

@@ -5,8 +5,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "lib/api/macros.h"
+
 #define MS 1000000ull
-#define S  1000000000ull
+#define S  SL_SECOND_NS
 
 void sl_bound_write(char *out, size_t out_bytes, uint64_t value, enum sl_bound_unit unit)
 {

@@ -7,6 +7,7 @@
 #include <sys/mman.h>
 
 #include "lib/api/fast.h"
+#include "lib/api/macros.h"
 #include "lib/api/planes.h"
 #include "lib/base/assert.h"
 #include "lib/base/metrics.h"
@@ -244,7 +245,7 @@ static int begin(struct sl_node *node, struct sl_arena *arena, const struct sl_c
         sl_life_note_wall(&node->sealing->node, zero_us);
     }
     node->engine = sl_engine_create(arena, c, NULL, &host, sl_node_draw_secret(&node->options),
-                                    unix_ns / 1000000000u, now_ns);
+                                    unix_ns / SL_SECOND_NS, now_ns);
     SL_ASSERT(node->engine != NULL);
     if (own->trust != NULL)
         sl_node_trust_begin(own->trust, sl_engine_view(node->engine),

@@ -7,6 +7,7 @@
 #include <sys/random.h>
 #include <time.h>
 
+#include "lib/api/macros.h"
 #include "lib/api/profile.h"
 #include "lib/api/tags.h"
 #include "lib/base/assert.h"
@@ -134,7 +135,7 @@ static uint64_t read_unix_time_ns(void)
 {
     struct timespec t;
     clock_gettime(CLOCK_REALTIME, &t);
-    return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
+    return (uint64_t)t.tv_sec * SL_SECOND_NS + (uint64_t)t.tv_nsec;
 }
 
 struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/crypto/seal/key_ring.h"
 #include "lib/crypto/seal/life.h"
@@ -104,7 +105,7 @@ int sl_node_sealing_create(const struct sl_node_options *o, struct sl_config *co
     s->node = (struct sl_seal_node){.aeads = s->aeads,
                                     .secret = sl_node_draw_secret(o),
                                     .ring = &s->rings[0],
-                                    .life = sl_life_at(o->unix_time_ns / 1000000000u)};
+                                    .life = sl_life_at(o->unix_time_ns / SL_SECOND_NS)};
     if (rc == 0)
         rc = read_keys(s, "options.keys", o->keys, &s->rings[0], why);
     config->keys = sl_key_ring_note(&s->rings[0]);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/embed/embedded.h"
 
 static int read_one(const char *text, const char *option, enum sl_credential_kind kind,
@@ -50,7 +51,7 @@ static int take(struct sl_node_trust *t, const struct sl_node_options *o, struct
     char wrong[2 * SL_WHY_BYTES];
     int rc = read_all(o, &set, why);
     if (rc == 0 && o->node_key != NULL) {
-        rc = sl_node_credentials_take(&set, config, o->unix_time_ns / 1000000000u, &t->credentials,
+        rc = sl_node_credentials_take(&set, config, o->unix_time_ns / SL_SECOND_NS, &t->credentials,
                                       wrong, sizeof(wrong));
         if (rc != 0 && why != NULL)
             snprintf(why, SL_WHY_BYTES, "%.*s", SL_WHY_BYTES - 1, wrong);

@@ -5,10 +5,11 @@
  * over. If many members wake at once and each answers all of them, the answers overrun the prober's
  * byte cap. So each prober gets only a few. Private to lib/fastpath/.
  */
+#include "lib/api/macros.h"
 #include "lib/fastpath/pass_private.h"
 
 /* A lane that has had no frame for this long may have stood still. */
-#define SL_BACKLOG_SILENCE_NS 1000000000ull
+#define SL_BACKLOG_SILENCE_NS SL_SECOND_NS
 /* It then empties its queue within this time. */
 #define SL_BACKLOG_NS         10000000ull
 

@@ -7,6 +7,7 @@
 #include <sys/random.h>
 #include <time.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/hex.h"
 #include "lib/wire/identity.h"
 #include "ports/cli/cli.h"
@@ -168,7 +169,7 @@ static int show_certificate(const struct sl_cli *cli, const struct sl_credential
                                            "until", (json_int_t)c->certificate.until_s, "signed",
                                            sl_credential_is_signed(c)),
                                  0);
-    sl_text_time(until, (uint64_t)c->certificate.until_s * 1000000000u);
+    sl_text_time(until, (uint64_t)c->certificate.until_s * SL_SECOND_NS);
     sl_text_sanitize(cluster, sizeof(cluster), c->cluster);
     sl_text_sanitize(name, sizeof(name), c->name);
     sl_text_sanitize(zone, sizeof(zone), c->zone);
@@ -251,7 +252,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         sl_cli_usage(cli, "expected `cert key|authority|sign|show FILE`");
     if (!sl_ed25519_start())
         return sl_cli_fail(cli, SL_CLI_REFUSED, "libsodium does not start");
-    for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(actions); i++) {
         if (strcmp(argv[optind], actions[i].word) == 0)
             return actions[i].run(cli, argv[optind + 1], &request);
     }
@@ -260,7 +261,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
 
 static const char *word(size_t i)
 {
-    return i < sizeof(actions) / sizeof(actions[0]) ? actions[i].word : NULL;
+    return i < SL_COUNT_OF(actions) ? actions[i].word : NULL;
 }
 
 const struct sl_cli_command sl_cli_cert = {

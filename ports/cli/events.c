@@ -19,6 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/event_show.h"
 #include "ports/cli/fail.h"
@@ -235,7 +236,7 @@ static void block_ends(sigset_t *before)
 {
     sigset_t ends;
     sigemptyset(&ends);
-    for (size_t i = 0; i < sizeof(end_signals) / sizeof(end_signals[0]); i++)
+    for (size_t i = 0; i < SL_COUNT_OF(end_signals); i++)
         sigaddset(&ends, end_signals[i]);
     sigprocmask(SIG_BLOCK, &ends, before);
 }
@@ -247,7 +248,7 @@ static struct sl_follower *event_exec_prepare(const struct sl_cli *cli)
     find_shared();
     set_command(cli);
     const struct sigaction action = {.sa_handler = end_with_program, .sa_flags = (int)SA_RESETHAND};
-    for (size_t i = 0; i < sizeof(end_signals) / sizeof(end_signals[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(end_signals); i++) {
         struct sigaction before;
         sigaction(end_signals[i], NULL, &before);
         if (before.sa_handler != SIG_IGN) /* respects nohup */
@@ -518,8 +519,8 @@ static int receive(struct events *e, bool follow)
 
 static void sleep_until(uint64_t until_ns)
 {
-    const struct timespec until = {.tv_sec = (time_t)(until_ns / 1000000000),
-                                   .tv_nsec = (long)(until_ns % 1000000000)};
+    const struct timespec until = {.tv_sec = (time_t)(until_ns / SL_SECOND_NS),
+                                   .tv_nsec = (long)(until_ns % SL_SECOND_NS)};
     clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL);
 }
 

@@ -9,6 +9,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 
+#include "lib/api/macros.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/table.h"
@@ -222,7 +223,7 @@ static const struct action {
     {"use", "which key? `starling keyring` lists them", use},
     {"retire", "which key? `starling keyring` lists them", retire},
 };
-#define ACTIONS (sizeof(actions) / sizeof(actions[0]))
+#define ACTIONS SL_COUNT_OF(actions)
 
 static int save(const struct sl_cli *cli, const char *path, const struct sl_key_ring *ring)
 {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/starling/word.h"
 #include "ports/cli/fail.h"
 #include "ports/os/plain_text.h"
@@ -92,7 +93,7 @@ static const struct {
     {"name", by_name},       {"status", by_status},           {"zone", by_zone},
     {"address", by_address}, {"incarnation", by_incarnation},
 };
-#define ORDERS (sizeof(orders) / sizeof(orders[0]))
+#define ORDERS SL_COUNT_OF(orders)
 
 const char *sl_member_order_word(size_t index)
 {

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "lib/api/macros.h"
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
 #include "ports/cli/cli.h"
@@ -28,7 +29,7 @@ static void print_line(const char *label, const char *text)
 static void print_alarm(const struct sl_alarm *t)
 {
     char line[sizeof(*t)], since[16];
-    time_t seconds = (time_t)(t->since_ns / 1000000000u);
+    time_t seconds = (time_t)(t->since_ns / SL_SECOND_NS);
     struct tm local;
     localtime_r(&seconds, &local);
     strftime(since, sizeof(since), "%T", &local);
@@ -132,7 +133,7 @@ const struct sl_cli_command sl_cli_info = {
 
 /* ---- health ---- */
 
-#define MAINTENANCE_NS (30ull * 60 * 1000000000)
+#define MAINTENANCE_NS (30ull * 60 * SL_SECOND_NS)
 
 static uint64_t parse_time(const struct sl_cli *cli, const char *text)
 {
@@ -211,7 +212,7 @@ static int print_service(const struct sl_cli *cli, const char *name, uint64_t fo
             json_pack("{s:s, s:o}", "service", name, "until_ns",
                       for_ns != 0 ? json_integer((json_int_t)until_ns) : json_null()),
             0);
-    time_t seconds = (time_t)(until_ns / 1000000000);
+    time_t seconds = (time_t)(until_ns / SL_SECOND_NS);
     localtime_r(&seconds, &local);
     strftime(until, sizeof(until), "%F %T", &local);
     if (for_ns != 0)

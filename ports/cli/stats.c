@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "lib/api/macros.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/hdr_file.h"
@@ -296,7 +297,7 @@ static bool is_bucket(const struct sl_control_metric *m)
 
 static bool has_table(const char *name)
 {
-    for (size_t i = 0; i < sizeof(in_tables) / sizeof(in_tables[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(in_tables); i++) {
         if (strcmp(in_tables[i], name) == 0)
             return true;
     }

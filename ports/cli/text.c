@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/os/plain_text.h"
 
 /* Writes a character unchanged, or as an escape that is harmless to a terminal. */
@@ -155,7 +156,7 @@ void sl_text_endpoint(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint
 
 void sl_text_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns)
 {
-    time_t seconds = (time_t)(time_ns / 1000000000u);
+    time_t seconds = (time_t)(time_ns / SL_SECOND_NS);
     struct tm local;
     localtime_r(&seconds, &local);
     size_t bytes = strftime(out, SL_TIME_TEXT_BYTES, "%F %T", &local);
@@ -170,7 +171,7 @@ void sl_text_duration(char *out, size_t out_bytes, uint64_t ns)
         snprintf(out, out_bytes, "%" PRIu64 " ns", ns);
     else if (ns < 1000000)
         snprintf(out, out_bytes, "%.2f us", value / 1e3);
-    else if (ns < 1000000000)
+    else if (ns < SL_SECOND_NS)
         snprintf(out, out_bytes, "%.2f ms", value / 1e6);
     else
         snprintf(out, out_bytes, "%.2f s", value / 1e9);

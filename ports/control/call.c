@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/control/modules.h"
 #include "ports/os/local_peer.h"
 #include "ports/os/log_event.h"
@@ -99,7 +100,7 @@ static const char *refusal_text(int error)
         {ESHUTDOWN, "the node is leaving"},
         {ESRCH, "no group has this name"},
     };
-    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(refusals); i++) {
         if (refusals[i].error == error)
             return refusals[i].text;
     }

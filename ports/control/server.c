@@ -7,13 +7,14 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/control/call.h"
 #include "ports/control/listen.h"
 #include "ports/os/local_peer.h"
 #include "ports/os/log.h"
 
-#define LOOK_NS     1000000000ull /* between two checks that the socket's file exists */
-#define WAITING_MAX 256           /* threads that drop the clients' descriptors */
+#define LOOK_NS     SL_SECOND_NS /* between two checks that the socket's file exists */
+#define WAITING_MAX 256          /* threads that drop the clients' descriptors */
 #define PLACES      (SL_CONTROL_ADMINS_MAX + SL_CONTROL_READERS_MAX)
 #define NEWCOMERS   16 /* the latest clients, which may be between two requests, and not idle */
 #define READERS_NS  5000000ull /* once readers have taken this time of a turn, no other one runs */

@@ -13,6 +13,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
+
 /* ---- sockets ---- */
 
 /* A process may open a datagram ICMP socket if net.ipv4.ping_group_range includes its group. */
@@ -63,7 +65,7 @@ static uint16_t checksum(const struct echo *echo)
     uint16_t words[sizeof(*echo) / 2];
     uint32_t sum = 0;
     memcpy(words, echo, sizeof(*echo));
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+    for (size_t i = 0; i < SL_COUNT_OF(words); i++)
         sum += words[i];
     sum = (sum >> 16) + (sum & 0xffff);
     return (uint16_t) ~(sum + (sum >> 16));

@@ -13,6 +13,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/refuse.h"
 #include "ports/device/interface.h"
 #include "ports/device/memif_socket.h"
@@ -33,7 +34,7 @@ static const struct {
 
 static bool parse_kind(const char *text, size_t bytes, enum sl_port_kind *kind)
 {
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(kinds); i++) {
         if (strlen(kinds[i].name) == bytes && memcmp(kinds[i].name, text, bytes) == 0) {
             *kind = kinds[i].kind;
             return true;
@@ -142,7 +143,7 @@ static void suggest(const char *text, size_t kind_bytes, char *out, size_t out_b
     *out = '\0';
     if (kind_bytes < sizeof(word))
         memcpy(word, text, kind_bytes);
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(kinds); i++) {
         uint32_t distance = sl_typo_distance(word, kinds[i].name);
         if (text[kind_bytes] == ':' && distance <= sl_typo_tolerance(word) && distance < best) {
             best = distance;
@@ -449,7 +450,7 @@ static int is_usable_driver(const char *driver)
 {
     static const char *const usable[] = {"vfio-pci",  "uio_pci_generic", "igb_uio",
                                          "mlx4_core", "mlx5_core",       "hv_netvsc"};
-    for (size_t i = 0; i < sizeof(usable) / sizeof(usable[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(usable); i++) {
         if (strcmp(driver, usable[i]) == 0)
             return 1;
     }

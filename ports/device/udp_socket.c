@@ -16,6 +16,7 @@
 #include <rte_mbuf.h>
 #include <rte_udp.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/starling/endpoint.h"
 
@@ -37,13 +38,13 @@ struct udp_refusals {
 /* ---- refusals ---- */
 
 #define LATELY_NS 5000000000ull
-#define LONG_NS   1000000000ull /* a shorter refusal may concern only one member */
+#define LONG_NS   SL_SECOND_NS /* a shorter refusal may concern only one member */
 
 static uint64_t now_ns(void)
 {
     struct timespec t;
     clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
+    return (uint64_t)t.tv_sec * SL_SECOND_NS + (uint64_t)t.tv_nsec;
 }
 
 /* Makes the kernel report ICMP errors on this socket. Returns 0 or -errno. */

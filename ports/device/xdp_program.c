@@ -10,6 +10,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/os/netlink.h"
 
 /* Indexed by XDP_ATTACHED_... */
@@ -47,7 +48,7 @@ static void take_link(void *context, const struct nlmsghdr *message)
     uint32_t id = 0;
     sl_netlink_get(sl_netlink_find_in(xdp, IFLA_XDP_ATTACHED), &mode, sizeof(mode));
     sl_netlink_get(sl_netlink_find_in(xdp, IFLA_XDP_PROG_ID), &id, sizeof(id));
-    if (id == 0 || mode >= sizeof(modes) / sizeof(modes[0]))
+    if (id == 0 || mode >= SL_COUNT_OF(modes))
         return;
     a->mode = &modes[mode];
     read_name(id, a->name);

@@ -8,6 +8,7 @@
 #include <rte_ether.h>
 #include <stdint.h>
 
+#include "lib/api/macros.h"
 #include "ports/net/claim.h"
 #include "ports/net/neighbour.h"
 
@@ -22,9 +23,9 @@ __BEGIN_DECLS
 #define SL_ADDRESS_NEW_NS    5000000000ull
 #define SL_ADDRESS_WAIT_NS   5000000000ull /* until an address that was in use is asked for again */
 #define SL_ADDRESS_ECHO_NS   500000000ull  /* an own frame that loops is back by then */
-#define SL_ADDRESS_DEFEND_NS 10000000000ull /* RFC 5227's DEFEND_INTERVAL */
-#define SL_ADDRESS_RIVAL_NS  60000000000ull /* a rival that is silent this long is gone */
-#define SL_ADDRESS_REPORT_NS 1000000000ull  /* between two reports of a rival */
+#define SL_ADDRESS_DEFEND_NS (10 * SL_SECOND_NS) /* RFC 5227's DEFEND_INTERVAL */
+#define SL_ADDRESS_RIVAL_NS  60000000000ull      /* a rival that is silent this long is gone */
+#define SL_ADDRESS_REPORT_NS SL_SECOND_NS        /* between two reports of a rival */
 
 struct sl_address_guard {
     uint32_t state; /* enum sl_address_state; owner writes, any thread reads */

@@ -5,11 +5,12 @@
  * thread. */
 #include <stdint.h>
 
+#include "lib/api/macros.h"
 #include "ports/os/log_event.h"
 
 __BEGIN_DECLS
 
-#define SL_LOG_RATE_NS          1000000000ull
+#define SL_LOG_RATE_NS          SL_SECOND_NS
 #define SL_LOG_RATE_TEXT_BYTES  640 /* longer lines are cut */
 /* Room for the names, which must fit into one line beside a message about a member. */
 #define SL_LOG_RATE_NAMES_BYTES 768

@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/os/clocks.h"
 
 uint64_t sl_loop_now_ns(void)
@@ -74,7 +75,7 @@ static uint64_t first_deadline(const struct sl_loop *loop, int timeout_ms)
 static void wait_until(struct pollfd *fds, uint32_t count, uint64_t deadline_ns)
 {
     uint64_t now_ns = sl_loop_now_ns(), left_ns = deadline_ns > now_ns ? deadline_ns - now_ns : 0;
-    struct timespec t = {(time_t)(left_ns / 1000000000u), (long)(left_ns % 1000000000u)};
+    struct timespec t = {(time_t)(left_ns / SL_SECOND_NS), (long)(left_ns % SL_SECOND_NS)};
     if (ppoll(fds, count, deadline_ns == UINT64_MAX ? NULL : &t, NULL) <= 0) {
         for (uint32_t i = 0; i < count; i++)
             fds[i].revents = 0; /* a call that failed leaves them as they were */

@@ -9,11 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/bytes.h"
 #include "lib/base/sum.h"
 
 /* How often the key file may be read again, because the keys may have changed. */
-#define READ_AGAIN_NS 1000000000ull
+#define READ_AGAIN_NS SL_SECOND_NS
 
 #define MACS_BYTES 12
 #define TYPE_VLAN  0x8100

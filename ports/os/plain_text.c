@@ -11,6 +11,7 @@
 #include <string.h>
 #include <wchar.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/refuse.h"
 #include "lib/wire/identity.h"
 
@@ -64,7 +65,7 @@ size_t sl_character(const char *text, uint32_t *code)
 
 static bool is_listed(uint32_t code)
 {
-    for (size_t i = 0; i < sizeof(unsafe) / sizeof(unsafe[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(unsafe); i++) {
         if (code >= unsafe[i].first && code <= unsafe[i].last)
             return true;
     }
@@ -105,13 +106,8 @@ uint32_t sl_character_columns(uint32_t code)
 /* ---- numbers with units ---- */
 
 const struct sl_unit sl_time_units[] = {
-    {"h", 3600000000000ull},
-    {"m", 60000000000ull},
-    {"s", 1000000000ull},
-    {"ms", 1000000ull},
-    {"us", 1000ull},
-    {"ns", 1ull},
-    {NULL, 0},
+    {"h", 3600000000000ull}, {"m", 60000000000ull}, {"s", SL_SECOND_NS}, {"ms", 1000000ull},
+    {"us", 1000ull},         {"ns", 1ull},          {NULL, 0},
 };
 const struct sl_unit sl_size_units[] = {
     {"MB", 1000000ull}, {"KB", 1000ull}, {"MiB", 1ull << 20}, {"KiB", 1ull << 10},

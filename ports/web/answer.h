@@ -5,10 +5,11 @@
  * load does not depend on the number of clients, and a slow client costs only its connection. */
 #include <stdint.h>
 
+#include "lib/api/macros.h"
 #include "ports/os/loop.h"
 #include "ports/web/reader.h"
 
-#define SL_HTTP_FRESH_NS     1000000000ull
+#define SL_HTTP_FRESH_NS     SL_SECOND_NS
 #define SL_HTTP_ANSWER_NS    30000000000ull /* a reader that takes longer is ended */
 #define SL_HTTP_ANSWER_BYTES (64u << 20)    /* total size; beyond it, the oldest are dropped */
 

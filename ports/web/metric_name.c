@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
+
 static const struct {
     const char *unit, *suffix; /* the node's unit, and the suffix of the figure's name */
     const char *base;
@@ -15,7 +17,7 @@ static const struct {
     {"bytes", "_bytes", "bytes", 1},
     {"", "", "", 1},
 };
-#define UNITS (sizeof(units) / sizeof(units[0]))
+#define UNITS SL_COUNT_OF(units)
 
 static void cut_suffix(char *name, const char *suffix)
 {

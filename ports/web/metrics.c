@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "ports/cli/stats.h"
 #include "ports/os/log_event.h"
 #include "ports/web/metric_name.h"
@@ -197,7 +198,7 @@ static void put_alarms(struct output *out, const struct sl_node_info *info)
 #undef TEXT
     };
     uint32_t others = info->alarm_count;
-    for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(events); i++) {
         if (strncmp(events[i], mark, strlen(mark)) != 0)
             continue;
         uint32_t count = count_alarms(info, events[i] + strlen(mark));
@@ -220,7 +221,7 @@ static void put_node(struct output *out, const struct sl_node_info *info)
     put_label(",", "version", info->version);
     puts("} 1");
     put_gauge(out, "starling_uptime_seconds", "seconds", "time since this node started",
-              info->uptime_ns / 1000000000);
+              info->uptime_ns / SL_SECOND_NS);
     put_alarms(out, info);
     put_members(out, info);
 }

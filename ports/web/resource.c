@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "ports/web/document.h"
 
 static int print_problems(struct sl_cli *cli, int argc, char **argv)
@@ -63,7 +64,7 @@ static const struct sl_http_resource resources[] = {
 
 const struct sl_http_resource *sl_http_resource_find(const char *path, bool wants_openmetrics)
 {
-    for (size_t i = 0; i < sizeof(resources) / sizeof(resources[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(resources); i++) {
         const struct sl_http_resource *r = &resources[i];
         if (strcmp(r->path, path) == 0 && (!r->is_openmetrics || wants_openmetrics))
             return r;

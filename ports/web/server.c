@@ -16,6 +16,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/web/answer.h"
 #include "ports/web/follow.h"
 #include "ports/web/request.h"
@@ -107,11 +108,11 @@ int sl_http_listen(const char *place, bool *is_local, char why[SL_SOCKET_FILE_WH
 #define FOLLOWERS_MAX   64  /* clients of events; other requests keep the rest */
 #define CONNECTIONS_MAX 128 /* beyond it, new clients wait in the listening socket's queue */
 
-#define FIRST_NS  10000000000ull /* time to send the first request */
-#define IDLE_NS   90000000000ull /* time to send each further request */
-#define UNREAD_NS 60000000000ull /* time to read an answer */
-#define BEAT_NS   15000000000ull /* between heartbeats, which detect lost clients */
-#define SLOW_NS   5000000ull     /* a client counts as slow only after this time */
+#define FIRST_NS  (10 * SL_SECOND_NS) /* time to send the first request */
+#define IDLE_NS   90000000000ull      /* time to send each further request */
+#define UNREAD_NS 60000000000ull      /* time to read an answer */
+#define BEAT_NS   15000000000ull      /* between heartbeats, which detect lost clients */
+#define SLOW_NS   5000000ull          /* a client counts as slow only after this time */
 
 #define ERROR_TYPE "application/json"
 #define RETRY      "retry: 1000\n\n" /* a browser reconnects after 1,000 ms */

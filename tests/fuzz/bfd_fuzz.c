@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/base/bytes.h"
 #include "lib/modules/bfd/sessions.h"
@@ -102,7 +103,7 @@ static void hear_echo(struct sl_bfd_sessions *table, uint8_t kind, const uint8_t
 
 static void play(struct sl_bfd_sessions *table, const uint8_t *at, const uint8_t *end)
 {
-    uint64_t now_ns = 1000000000;
+    uint64_t now_ns = SL_SECOND_NS;
     while (end - at >= HEAD_BYTES) {
         uint64_t until_ns = now_ns + sl_be16_load(at) * 1000000ull;
         uint32_t length_bytes = at[3];
@@ -140,7 +141,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     SL_ASSERT(table != NULL);
     for (uint8_t i = 1; i <= SESSIONS; i++) {
         struct sl_bfd_config config = config_of(i);
-        SL_ASSERT(sl_bfd_set(table, &config, 1000000000) == 0);
+        SL_ASSERT(sl_bfd_set(table, &config, SL_SECOND_NS) == 0);
     }
     if (size != 0)
         play(table, data, data + size);

@@ -14,6 +14,7 @@
 
 #include "bench/prng.h"
 #include "lib/api/contact.h"
+#include "lib/api/macros.h"
 #include "lib/api/planes.h"
 #include "lib/api/service.h"
 #include "lib/api/soft_state.h"
@@ -30,8 +31,6 @@
 #include "lib/starling/pool.h"
 #include "lib/starling/state.h"
 #include "tests/fuzz/fuzz.h"
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 #define NODES        4
 #define MEMBERS_MAX  64
@@ -364,7 +363,7 @@ static void start(struct host *h, uint64_t mistake)
     h->ownership = (struct sl_ownership_config){.promise_ns = 300 * MS,
                                                 .witnesses = {1, 3, {"a", "b", "c"}},
                                                 .groups = groups,
-                                                .group_count = COUNT(groups),
+                                                .group_count = SL_COUNT_OF(groups),
                                                 .context = h,
                                                 .read_clock = read_clock,
                                                 .set_deadline = on_deadline};
@@ -472,7 +471,7 @@ static const char value[SL_VALUE_BYTES_MAX + 100] = "v";
 static const char *key_of(uint64_t how)
 {
     static const char *const keys[] = {"k0", "k1", "tag/k0", "tag/k1"};
-    return keys[how % COUNT(keys)];
+    return keys[how % SL_COUNT_OF(keys)];
 }
 
 static void set_value(struct host *h, uint64_t how)
@@ -544,7 +543,8 @@ static void announce(struct host *h, uint64_t how)
     sl_node_announce(h->node, run.now_ns, "e", value, how * 3);
     if (run.mode & LIAR) {
         sl_node_run(h->node, run.now_ns, write_unchecked, NULL, (uint32_t)how);
-        sl_node_run(h->node, run.now_ns, write_unchecked, keys[how % COUNT(keys)], (uint32_t)how);
+        sl_node_run(h->node, run.now_ns, write_unchecked, keys[how % SL_COUNT_OF(keys)],
+                    (uint32_t)how);
     }
 }
 
@@ -612,13 +612,13 @@ static void remove_member(struct host *h, uint64_t how)
 static void read_members(struct host *h, uint64_t how)
 {
     struct sl_member members[MEMBERS_MAX];
-    struct sl_owner_report reports[COUNT(groups)];
+    struct sl_owner_report reports[SL_COUNT_OF(groups)];
     struct sl_counter counters[16];
     struct sl_fastprobe_figures neighbours[SL_FASTPROBE_MAX];
     sl_node_members(h->node, 0, members, MEMBERS_MAX);
     sl_node_member(h->node, id_of(how), members);
-    sl_node_counters(h->node, counters, COUNT(counters));
-    sl_owner_list(h->node, reports, COUNT(reports));
+    sl_node_counters(h->node, counters, SL_COUNT_OF(counters));
+    sl_owner_list(h->node, reports, SL_COUNT_OF(reports));
     sl_fastprobe_list(h->node->engine, neighbours);
     sl_engine_contact(h->node->engine);
     sl_engine_path(h->node->engine, id_of(how), how / 4 % 2);
@@ -688,7 +688,7 @@ static void make_mistake(struct host *h, uint64_t how)
     if ((run.mode & LIAR) == 0)
         return;
     if (how % 4 == 0)
-        sl_node_set_keys(h->node, key_files[how / 4 % COUNT(key_files)], NULL);
+        sl_node_set_keys(h->node, key_files[how / 4 % SL_COUNT_OF(key_files)], NULL);
     else if (how % 4 == 1)
         sl_node_set_unix_time(h->node, run.now_ns, UNIX_S * 1000ull * MS + (take(4) << how / 8));
     else if (how % 4 == 2)
@@ -728,7 +728,7 @@ static void act(void)
         if (f.length_bytes != 0 && f.from != number)
             deliver(f);
     } else if (action <= 11 || (run.mode & LIAR) == 0) {
-        calls[take(1) % COUNT(calls)](h, how);
+        calls[take(1) % SL_COUNT_OF(calls)](h, how);
     } else {
         lie(number, how);
     }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/api/engine.h"
+#include "lib/api/macros.h"
 #include "lib/api/profile.h"
 #include "lib/api/tags.h"
 #include "lib/base/assert.h"
@@ -209,7 +210,7 @@ static void configure(struct run *r)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct run r = {.at = data, .end = data + size, .now_ns = 1000000000};
+    struct run r = {.at = data, .end = data + size, .now_ns = SL_SECOND_NS};
     struct sl_host host = {&r, lend, sent, event_came, retire, NULL, NULL};
     configure(&r);
     struct sl_arena arena = {.size_bytes = sl_engine_arena_bytes(&r.config, NULL)};

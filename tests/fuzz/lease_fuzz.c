@@ -6,6 +6,7 @@
 
 #include "lib/api/engine.h"
 #include "lib/api/fast.h"
+#include "lib/api/macros.h"
 #include "lib/api/profile.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
@@ -235,7 +236,7 @@ static void *create(struct run *r, const struct sl_ownership_config *ownership)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct run r = {.at = data, .end = data + size, .now_ns = 1000000000};
+    struct run r = {.at = data, .end = data + size, .now_ns = SL_SECOND_NS};
     const struct sl_ownership_config ownership = {
         PROMISE_NS, {1, 3, {"merlin", "kestrel", "hobby"}}, groups, 3, &r, read_clock, set_deadline,
         {0}};

@@ -4,6 +4,7 @@
 
 #include "bench/sim/faults/liar_frame.h"
 #include "bench/sim/network/machine.h"
+#include "lib/api/macros.h"
 #include "lib/gossip/member/signing.h"
 #include "lib/modules/aggregate/sample_record.h"
 #include "lib/modules/authority/fact.h"
@@ -53,7 +54,7 @@ uint64_t sim_lie_number(struct sim_lie *l, uint64_t usual, uint64_t most)
         usual + 1 + little, usual - 1 - little,       little, most - little,
         most + 1,           random >> (random & 63u), random, most / 2 + little,
     };
-    return choices[sim_lie_below(l, sizeof(choices) / sizeof(choices[0]))];
+    return choices[sim_lie_below(l, SL_COUNT_OF(choices))];
 }
 
 static void lie_fill(struct sim_lie *l, void *out, size_t bytes)
@@ -71,7 +72,7 @@ uint32_t sim_lie_member(struct sim_lie *l)
 {
     const uint32_t random = sim_lie_below(l, l->world->scenario->node_count);
     const uint32_t choices[] = {l->plot->node, l->plot->victim, l->plot->victim, l->to, random};
-    return choices[sim_lie_below(l, sizeof(choices) / sizeof(choices[0]))];
+    return choices[sim_lie_below(l, SL_COUNT_OF(choices))];
 }
 
 uint64_t sim_lie_id(struct sim_lie *l, uint32_t node)
@@ -82,7 +83,7 @@ uint64_t sim_lie_id(struct sim_lie *l, uint32_t node)
 
 uint64_t sim_lie_wall_s(const struct sim_lie *l)
 {
-    return SIM_WALL_S + sim_world_ns(l->world) / 1000000000u;
+    return SIM_WALL_S + sim_world_ns(l->world) / SL_SECOND_NS;
 }
 
 /* The rules for words change at the bound, and one and two minutes below it. */
@@ -212,7 +213,7 @@ void sim_lie_of_member(struct sim_lie *l)
         {write_claim, SL_ALIVE},     {write_claim, SL_LEFT},      {write_accusation, SL_SUSPECT},
         {write_accusation, SL_DEAD}, {write_accusation, SL_LEFT},
     };
-    const uint32_t i = sim_lie_among(l, l->plot->record_kinds, sizeof(kinds) / sizeof(kinds[0]));
+    const uint32_t i = sim_lie_among(l, l->plot->record_kinds, SL_COUNT_OF(kinds));
     l->length_bytes += kinds[i].write(l, kinds[i].status);
 }
 
@@ -357,7 +358,7 @@ void sim_lie_of_notes(struct sim_lie *l)
         write_zone_report, write_digest,  write_buckets, write_summary,
         write_notes,       write_samples, write_filler,
     };
-    const uint32_t i = sim_lie_among(l, l->plot->record_kinds, sizeof(kinds) / sizeof(kinds[0]));
+    const uint32_t i = sim_lie_among(l, l->plot->record_kinds, SL_COUNT_OF(kinds));
     const uint32_t length = kinds[i](l);
     l->length_bytes += length;
 }
@@ -386,7 +387,7 @@ static uint8_t draw_key(struct sim_lie *l, char *key)
     };
     const struct sim_scenario *s = l->world->scenario;
     const struct sim_action *a = &s->actions[sim_lie_below(l, s->action_count)];
-    const char *text = known[sim_lie_below(l, sizeof(known) / sizeof(known[0]))];
+    const char *text = known[sim_lie_below(l, SL_COUNT_OF(known))];
     uint32_t variants = sim_lie_chance(l, 30) ? 1000 : 0;
     if (a->verb == SIM_SET) {
         text = a->text;
@@ -544,6 +545,6 @@ void sim_lie_of_state(struct sim_lie *l)
     static uint32_t (*const kinds[])(struct sim_lie * l) = {
         write_value, write_deletion, write_floor, write_event, write_fact, write_parcel,
     };
-    const uint32_t i = sim_lie_among(l, l->plot->record_kinds, sizeof(kinds) / sizeof(kinds[0]));
+    const uint32_t i = sim_lie_among(l, l->plot->record_kinds, SL_COUNT_OF(kinds));
     l->length_bytes += kinds[i](l);
 }

@@ -9,6 +9,7 @@
 #include "bench/sim/faults/lies.h"
 #include "bench/sim/network/machine.h"
 #include "bench/sim/truth/picking.h"
+#include "lib/api/macros.h"
 #include "lib/api/soft_state.h"
 #include "lib/api/user_event.h"
 #include "lib/modules/aggregate/aggregate.h"
@@ -250,7 +251,7 @@ static void lie(struct sim_node *node, const struct sim_action *a, struct sim_ra
 static void change_clock(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
-    int64_t step_s = (int64_t)(a->duration_ns / 1000000000u);
+    int64_t step_s = (int64_t)(a->duration_ns / SL_SECOND_NS);
     node->clock_s += a->back ? -step_s : step_s;
 }
 

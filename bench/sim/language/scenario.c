@@ -8,6 +8,7 @@
 
 #include "bench/sim/language/scenario_lines.h"
 #include "bench/sim/language/settings.h"
+#include "lib/api/macros.h"
 #include "lib/api/profile.h"
 #include "lib/wire/identity.h"
 
@@ -223,7 +224,7 @@ static const struct statement {
     {"spare", parse_spare, false, true},
     {"tags", tags_line, false, true},
 };
-#define STATEMENTS (sizeof(statements) / sizeof(statements[0]))
+#define STATEMENTS SL_COUNT_OF(statements)
 
 /* lines: where each statement was first; 0: nowhere yet. */
 static bool parse_statement(struct sim_words *w, struct sim_scenario *s, size_t i, uint32_t *lines)

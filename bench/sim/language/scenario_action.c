@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "bench/sim/language/scenario_lines.h"
+#include "lib/api/macros.h"
 
 /* ---- actions that change the ways between nodes ---- */
 
@@ -93,7 +94,7 @@ static bool take_status(struct sim_words *w, enum sl_status *status)
     const char *expected = "'alive', 'suspect', 'dead' or 'left'", *word = sim_take(w, expected);
     if (word == NULL)
         return false;
-    for (uint32_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (uint32_t i = 0; i < SL_COUNT_OF(names); i++) {
         *status = (enum sl_status)i;
         if (strcmp(word, names[i]) == 0)
             return true;
@@ -133,7 +134,7 @@ static bool take_topic(struct sim_words *w, struct sim_scenario *s, struct sim_a
     const char *expected = "'members', 'notes', 'state', 'counters' or 'answers'";
     const char *word = sim_take(w, expected);
     s->has_liar = s->changes_identities = true;
-    for (uint32_t i = 0; word != NULL && i < sizeof(topics) / sizeof(topics[0]); i++) {
+    for (uint32_t i = 0; word != NULL && i < SL_COUNT_OF(topics); i++) {
         a->lying = (enum sim_lying)(SIM_ABOUT_MEMBERS + i);
         if (strcmp(word, topics[i]) == 0)
             return sim_take_keyword(w, "every") && sim_take_duration(w, &a->interval_ns) &&
@@ -466,7 +467,7 @@ static bool key(struct sim_words *w, struct sim_scenario *s, struct sim_action *
         !sim_take_u32(w, "a key's number", SIM_KEYS_MAX, &a->number) ||
         (word = sim_take(w, expected)) == NULL)
         return false;
-    for (uint32_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
+    for (uint32_t i = 0; i < SL_COUNT_OF(changes); i++) {
         a->change = (enum sim_key_change)i;
         if (strcmp(word, changes[i]) == 0)
             return sim_take_who(w, s, &a->who);
@@ -563,7 +564,7 @@ bool sim_verb_takes_turns(enum sim_verb verb)
 
 const char *sim_verb_name(uint32_t verb)
 {
-    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(verbs); i++) {
         if ((uint32_t)verbs[i].verb == verb)
             return verbs[i].word;
     }
@@ -636,7 +637,7 @@ bool sim_parse_action(struct sim_words *w, struct sim_scenario *s)
     const char *word = sim_take(w, VERBS);
     if (word == NULL)
         return false;
-    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(verbs); i++) {
         if (strcmp(word, verbs[i].word) != 0)
             continue;
         a.verb = verbs[i].verb;

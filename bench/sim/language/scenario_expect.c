@@ -3,6 +3,7 @@
 
 #include "bench/sim/base/metrics.h"
 #include "bench/sim/language/scenario_lines.h"
+#include "lib/api/macros.h"
 
 #define KINDS                                                                          \
     "dead, removed, revoked, spread, unreachable, reachable, joined, revived, flaps, " \
@@ -28,7 +29,7 @@ static bool take_percentile(struct sim_words *w, struct sim_expect *x)
         uint32_t percentile;
     } known[] = {{"p50", 50}, {"p90", 90}, {"p99", 99}, {"max", 100}};
     x->percentile = 100;
-    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(known); i++) {
         if (sim_accept(w, known[i].word)) {
             x->percentile = known[i].percentile;
             break;
@@ -179,7 +180,7 @@ static bool take_value(struct sim_words *w, struct sim_expect *x)
 static bool take_comparison(struct sim_words *w, struct sim_expect *x)
 {
     static const char *const signs[] = {"<=", "<", "==", ">="}; /* enum sim_compare */
-    for (uint32_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++) {
+    for (uint32_t i = 0; i < SL_COUNT_OF(signs); i++) {
         if (!sim_accept(w, signs[i]))
             continue;
         x->compare = (enum sim_compare)i;

@@ -8,6 +8,7 @@
 #include "bench/sim/modules/authority/authority.h"
 #include "dataplane/config/option_table.h"
 #include "dataplane/config/option_value.h"
+#include "lib/api/macros.h"
 #include "lib/api/profile.h"
 #include "ports/os/plain_text.h"
 
@@ -47,7 +48,7 @@ static const struct sl_option knobs[] = {
     DURATION(reconnect_interval),
     DURATION(repair_patience),
 };
-#define KNOB_COUNT (sizeof(knobs) / sizeof(knobs[0]))
+#define KNOB_COUNT SL_COUNT_OF(knobs)
 
 /* The simulator's own knobs are numbered after starlingd's keys. */
 static const struct sl_option *option_at(uint32_t row)
@@ -96,7 +97,7 @@ static bool may_differ(const char *key)
         "max_suspicions", "frame_bytes",        "max_events",          "max_facts",
         "max_keys",       "max_member_keys",    "state_bytes",         "member_state_bytes",
         "byte_cap",       "byte_cap_joining",   "byte_cap_seed"};
-    for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(same); i++) {
         if (strcmp(key, same[i]) == 0)
             return false;
     }

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
+
 void sim_words_cut(struct sim_words *w, const char *line, size_t length)
 {
     w->count = w->next = 0;
@@ -408,7 +410,7 @@ bool sim_word_is_nodes(const char *word)
     static const char *const words[] = {"all", "but", "crashed", "leavers", "owners", "zone", "->"};
     struct sim_pick who;
     uint32_t share;
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(words); i++) {
         if (strcmp(word, words[i]) == 0)
             return true;
     }

@@ -2,9 +2,8 @@
 #include "bench/sim/network/copies.h"
 
 #include "bench/sim/world/world.h"
+#include "lib/api/macros.h"
 #include "lib/wire/frame.h"
-
-#define SECOND_NS 1000000000u
 
 static bool counts(const struct sim_world *w, const uint8_t *frame, uint32_t length_bytes)
 {
@@ -19,7 +18,7 @@ static bool counts(const struct sim_world *w, const uint8_t *frame, uint32_t len
 
 void sim_copies_written(struct sim_world *w)
 {
-    w->copies.until_ns = w->now_ns + SECOND_NS;
+    w->copies.until_ns = w->now_ns + SL_SECOND_NS;
 }
 
 void sim_copies_sent(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes)

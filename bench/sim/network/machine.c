@@ -5,6 +5,7 @@
 
 #include "bench/sim/node/node.h"
 #include "bench/sim/world/world.h"
+#include "lib/api/macros.h"
 
 /* ---- drifting clocks, in integers so that every compiler gives the same result ---- */
 
@@ -91,8 +92,6 @@ void sim_node_settle(struct sim_node *node)
 
 /* ---- a node's traffic: the run's figures, and the check of its byte caps ---- */
 
-#define SECOND_NS 1000000000u
-
 void sim_node_is_young_until(struct sim_node *node, uint64_t until_ns)
 {
     if (node->young_until_ns < until_ns)
@@ -104,8 +103,8 @@ void sim_node_has_joined(struct sim_node *node)
     const struct sl_config *c = &node->world->scenario->options.config;
     node->joined_ns = node->world->now_ns;
     /* A second that began under the joiner's cap is judged by it. */
-    node->young_until_ns = node->joined_ns + SECOND_NS;
-    sim_node_is_young_until(node, node->born_ns + c->join_grace_ns + SECOND_NS);
+    node->young_until_ns = node->joined_ns + SL_SECOND_NS;
+    sim_node_is_young_until(node, node->born_ns + c->join_grace_ns + SL_SECOND_NS);
 }
 
 static uint64_t cap_of(const struct sim_node *node)

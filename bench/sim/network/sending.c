@@ -7,6 +7,7 @@
 
 #include "bench/sim/network/machine.h"
 #include "bench/sim/world/world.h"
+#include "lib/api/macros.h"
 #include "lib/base/bytes.h"
 
 /* The frame arrives after delay_ns. */
@@ -145,7 +146,7 @@ static void write_packet(struct sim_capture *c, uint64_t at_ns, const struct sl_
                          const struct sl_endpoint *to, const uint8_t *bytes, uint32_t length_bytes)
 {
     const uint32_t all = HEADERS_BYTES + length_bytes;
-    struct pcap_packet packet = {(uint32_t)(at_ns / 1000000000u), (uint32_t)(at_ns % 1000000000u),
+    struct pcap_packet packet = {(uint32_t)(at_ns / SL_SECOND_NS), (uint32_t)(at_ns % SL_SECOND_NS),
                                  all, all};
     uint8_t headers[HEADERS_BYTES] = {0x45, [8] = 64, [9] = IPPROTO_UDP};
     sl_be16_store(headers + 2, (uint16_t)all);

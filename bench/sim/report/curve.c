@@ -7,6 +7,7 @@
 
 #include "bench/sim/base/grow.h"
 #include "bench/sim/report/figures.h"
+#include "lib/api/macros.h"
 
 /* Latencies from events of one kind until viewers knew of them. */
 struct pool {
@@ -173,7 +174,7 @@ static void write_row(const struct sim_curve *c, uint64_t after_ns, FILE *out)
     static const char bar[] = "##################################################";
     uint32_t millionths = sim_curve_at(c, after_ns);
     int length = (int)((uint64_t)millionths * WIDE / SIM_MILLION);
-    fprintf(out, "  %4" PRIu64 ".%02" PRIu64 " s %3u.%u %% |%.*s\n", after_ns / 1000000000,
+    fprintf(out, "  %4" PRIu64 ".%02" PRIu64 " s %3u.%u %% |%.*s\n", after_ns / SL_SECOND_NS,
             after_ns / 10000000 % 100, millionths / 10000, millionths / 1000 % 10, length, bar);
 }
 

@@ -13,6 +13,7 @@
 
 #include "bench/sim/base/arguments.h"
 #include "bench/sim/report/figures.h"
+#include "lib/api/macros.h"
 
 /* ---- gnuplot's input ---- */
 
@@ -288,7 +289,7 @@ static void remove_folder(const char *folder)
                                         "curve-2.data",    "curve-3.data", "detection-0.data",
                                         "detection-1.data"};
     char path[PATH_MAX];
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(names); i++) {
         snprintf(path, sizeof(path), "%s/%s", folder, names[i]);
         unlink(path);
     }
@@ -325,7 +326,7 @@ static bool draw_all(const struct request *r, const struct sim_world *w)
     bool drawn = true;
     uint32_t count = 0;
     make_folder(folder);
-    for (size_t i = 0; drawn && i < sizeof(plots) / sizeof(plots[0]); i++) {
+    for (size_t i = 0; drawn && i < SL_COUNT_OF(plots); i++) {
         name_svg(r, w, plots[i].what, svg);
         if (!plots[i].write(w, folder, svg))
             continue;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "bench/sim/report/curve.h"
+#include "lib/api/macros.h"
 
 static enum sim_unit unit_of(const struct sim_expect *x)
 {
@@ -21,7 +22,7 @@ static void write_value(enum sim_unit unit, uint64_t value, char *out, size_t ou
     if (unit == SIM_UNIT_NS && value == SIM_NEVER)
         snprintf(out, out_bytes, "never");
     else if (unit == SIM_UNIT_NS)
-        snprintf(out, out_bytes, "%" PRIu64 ".%03" PRIu64 " s", value / 1000000000,
+        snprintf(out, out_bytes, "%" PRIu64 ".%03" PRIu64 " s", value / SL_SECOND_NS,
                  value / 1000000 % 1000);
     else if (unit == SIM_UNIT_SHARE)
         snprintf(out, out_bytes, "%" PRIu64 ".%02" PRIu64 "%%", value / 10000, value / 100 % 100);
@@ -86,7 +87,7 @@ bool sim_report_text(struct sim_world *w, const struct sim_cost *cost, FILE *out
     char value[48];
     bool good = true;
     fprintf(out, "%s: %u nodes, %" PRIu64 " s, seed %" PRIu64 ", trace %016" PRIx64 "\n", s->path,
-            s->node_count, s->run_ns / 1000000000, w->seed, w->trace);
+            s->node_count, s->run_ns / SL_SECOND_NS, w->seed, w->trace);
     text_metrics(w, out);
     text_moments(w, out);
     sim_curve_text(w, out);

@@ -20,6 +20,7 @@
 #include "bench/sim/base/watch.h"
 #include "bench/sim/report/figures.h"
 #include "bench/sim/world/world.h"
+#include "lib/api/macros.h"
 
 /* ---- playing ---- */
 
@@ -388,7 +389,7 @@ static void report_text(struct sim_swarm *s, FILE *out)
     fprintf(out,
             "  views equal after the last fault: p50 %" PRIu64 ".%" PRIu64 " s, most %" PRIu64
             ".%" PRIu64 " s\n",
-            p50_ns / 1000000000, p50_ns / 100000000 % 10, most_ns / 1000000000,
+            p50_ns / SL_SECOND_NS, p50_ns / 100000000 % 10, most_ns / SL_SECOND_NS,
             most_ns / 100000000 % 10);
 }
 
@@ -476,7 +477,7 @@ static void stop(int signal)
 static enum sim_draft_liar parse_liar(const char *value)
 {
     static const char *const kinds[] = {"signed", "key", "silent"}; /* enum sim_draft_liar */
-    for (uint32_t i = 0; value != NULL && i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+    for (uint32_t i = 0; value != NULL && i < SL_COUNT_OF(kinds); i++) {
         if (strcmp(value, kinds[i]) == 0)
             return (enum sim_draft_liar)(SIM_LIAR_SIGNED + i);
     }

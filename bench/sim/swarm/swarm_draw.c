@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "bench/sim/swarm/swarm.h"
+#include "lib/api/macros.h"
 
 /* The limits that a profile is made for: outside of them it promises nothing. */
 struct sim_terrain {
@@ -203,7 +204,7 @@ static const struct sim_draw_kind of_nodes[] = {
 /* Faults of some nodes' own network, and records in their names. */
 static void draw_node_faults(struct sim_drawing *d)
 {
-    draw_some(d, of_nodes, sizeof(of_nodes) / sizeof(of_nodes[0]));
+    draw_some(d, of_nodes, SL_COUNT_OF(of_nodes));
 }
 
 /* ---- the other faults ---- */
@@ -406,7 +407,7 @@ static void draw_faults(struct sim_drawing *d)
         draw_once(d, 0, "loss %" PRIu64 "%%", draw_between(d, 0, d->terrain->paused_percent));
     if (pauses)
         draw_pauses(d);
-    draw_some(d, of_all, sizeof(of_all) / sizeof(of_all[0]));
+    draw_some(d, of_all, SL_COUNT_OF(of_all));
     for (uint32_t i = 0; i < 3 && d->draft->zone_count > 1 && draw_chance(d, 45); i++)
         draw_cut(d);
     draw_node_faults(d);
@@ -459,7 +460,7 @@ static void draw_owners(struct sim_drawing *d)
     draw_line(d, "group a*%" PRIu64 " n4,n1-n2%s%s", count, count % 2 ? " changing" : "",
               takes_back ? " back 1s" : "");
     draw_line(d, "group b n2-n3%s", draw_chance(d, 50) ? " any" : "");
-    draw_some(d, kinds, sizeof(kinds) / sizeof(kinds[0]));
+    draw_some(d, kinds, SL_COUNT_OF(kinds));
 }
 
 /* ---- a second plane: one plane at a time has a fault, so all promises hold ---- */
@@ -476,10 +477,10 @@ static void draw_episode(struct sim_drawing *d, char plane, uint64_t from_ms, ui
     const bool is_cable = draw_chance(d, 25);
     if (is_cable)
         draw_once(d, from_ms, "unplug %c %s", plane,
-                  cables[draw_between(d, 0, sizeof(cables) / sizeof(cables[0]) - 1)]);
+                  cables[draw_between(d, 0, SL_COUNT_OF(cables) - 1)]);
     else
         draw_once(d, from_ms, "block %c %s", plane,
-                  ways[draw_between(d, 0, sizeof(ways) / sizeof(ways[0]) - 1)]);
+                  ways[draw_between(d, 0, SL_COUNT_OF(ways) - 1)]);
     draw_once(d, until_ms, "%s %c", is_cable ? "plug" : "unblock", plane);
 }
 
@@ -565,7 +566,7 @@ static const struct sim_draw_kind of_state[] = {
 static void draw_state(struct sim_drawing *d)
 {
     if (draw_chance(d, 50))
-        draw_some(d, of_state, sizeof(of_state) / sizeof(of_state[0]));
+        draw_some(d, of_state, SL_COUNT_OF(of_state));
     if (draw_chance(d, 40))
         draw_line(d, "tags %" PRIu64, draw_between(d, 1, 4));
 }
@@ -615,7 +616,7 @@ static void draw_knobs(struct sim_drawing *d)
         {"max_suspicions", 8, 128, true},      {"frame_bytes", 576, 1400, false},
         {"table_load_percent", 10, 90, false},
     };
-    for (size_t i = 0; i < sizeof(knobs) / sizeof(knobs[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(knobs); i++) {
         struct sim_draft *draft = d->draft;
         if (!draw_chance(d, 12) || (knobs[i].weakens && draft->promises) ||
             draft->knob_count == SIM_DRAFT_KNOBS_MAX)

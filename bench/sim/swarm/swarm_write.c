@@ -8,6 +8,7 @@
 #include "bench/sim/faults/liar.h"
 #include "bench/sim/language/settings.h"
 #include "bench/sim/swarm/swarm.h"
+#include "lib/api/macros.h"
 
 #define MS 1000000ull
 
@@ -135,7 +136,7 @@ static void write_healing(struct page *p, const struct sim_draft *draft)
         {"unplug a", "plug a"},
         {"unplug b", "plug b"},
     };
-    for (size_t i = 0; i < sizeof(cures) / sizeof(cures[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(cures); i++) {
         if (has(draft, cures[i].verb))
             line(p, "at %" PRIu64 "ms %s\n", draft->faults_ms, cures[i].cure);
     }

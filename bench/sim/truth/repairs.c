@@ -3,6 +3,7 @@
 
 #include "bench/sim/network/machine.h"
 #include "bench/sim/world/world.h"
+#include "lib/api/macros.h"
 
 /* Tries of one request, and the fewest members that one request of a range sync asks for
  * (lib/gossip/sync/). */
@@ -11,7 +12,7 @@
 #define RANGE_MEMBERS 16
 /* Time to wait in turn for room in the byte cap. */
 #define ROOM_NS       60000000000ull
-#define BARE_TRY_NS   1000000000ull
+#define BARE_TRY_NS   SL_SECOND_NS
 
 static uint64_t patience_ns(const struct sl_config *c)
 {

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "lib/modules/authority/fact.h"
 #include "ports/modules/authority/fact_file.h"
 #include "ports/modules/authority/store.h"
@@ -229,7 +230,7 @@ void sl_authority_keeper_close(struct sl_authority_keeper *k)
 
 #define PAGE_FACTS 16
 #define REST       10 /* the pause after a save is REST times as long as making its text took */
-#define RETRY_NS   1000000000ull
+#define RETRY_NS   SL_SECOND_NS
 
 /* ---- start ---- */
 

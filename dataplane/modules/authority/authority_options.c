@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The section [authority] of the configuration. */
 #include "dataplane/config/config_module.h"
+#include "lib/api/macros.h"
 #include "ports/modules/authority/store.h"
 
 /* How to get to the authority's store. */
@@ -71,6 +72,6 @@ static int check(const struct sl_option_check *c)
 
 const struct sl_config_module sl_authority_config_module = {
     .options = options,
-    .option_count = sizeof(options) / sizeof(options[0]),
+    .option_count = SL_COUNT_OF(options),
     .check = check,
 };

@@ -7,6 +7,7 @@
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/authority/authority_keeper.h"
 #include "dataplane/modules/authority/authority_watch.h"
+#include "lib/api/macros.h"
 #include "lib/modules/authority/fact.h"
 #include "ports/modules/authority/http.h"
 #include "ports/os/log_event.h"
@@ -129,7 +130,7 @@ static void close_authority(struct sl_daemon *d)
 /* A revoked node ends after REVOKED_NS, so that programs which follow it can see the revocation. A
  * node that has not joined yet waits STARTED_NS: it knows of the revocation from its saved facts,
  * and needs time to learn from others whether it is allowed again. */
-#define REVOKED_NS 10000000000ull
+#define REVOKED_NS (10 * SL_SECOND_NS)
 #define STARTED_NS 60000000000ull
 
 static void look_at_revocation(struct sl_daemon *d)
@@ -169,6 +170,6 @@ const struct sl_daemon_module sl_authority_daemon_module = {
     .open = load_key,
     .expose = expose,
     .tasks = tasks,
-    .task_count = sizeof(tasks) / sizeof(tasks[0]),
+    .task_count = SL_COUNT_OF(tasks),
     .describe = describe,
 };

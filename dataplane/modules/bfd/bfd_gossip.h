@@ -11,13 +11,14 @@
 
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/bfd/bfd_notices.h"
+#include "lib/api/macros.h"
 #include "lib/modules/bfd/board.h"
 
 __BEGIN_DECLS
 
 #define SL_BFD_TAG       "bfd" /* its value: addresses with '+' between them */
 /* Time between two searches for members that are not known. */
-#define SL_BFD_SEARCH_NS 1000000000ull
+#define SL_BFD_SEARCH_NS SL_SECOND_NS
 
 #define SL_BFD_UNCLAIMED_NS \
     5000000000ull /* a session follows a live member this long after it gave up the address */

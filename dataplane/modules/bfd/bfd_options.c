@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "dataplane/config/config_module.h"
+#include "lib/api/macros.h"
 
 static int parse_prefixes(const char *text, void *field, char *why, size_t why_bytes)
 {
@@ -89,6 +90,6 @@ static int check(const struct sl_option_check *c)
 
 const struct sl_config_module sl_bfd_config_module = {
     .options = options,
-    .option_count = sizeof(options) / sizeof(options[0]),
+    .option_count = SL_COUNT_OF(options),
     .check = check,
 };

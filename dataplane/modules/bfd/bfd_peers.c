@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/random.h"
 #include "lib/embed/node_options.h"
 #include "ports/modules/bfd/bfd.h"
@@ -12,7 +13,7 @@
 
 #define INTERVAL_NS     50000000
 #define INTERVAL_NS_MIN 1000000
-#define INTERVAL_NS_MAX 10000000000ull
+#define INTERVAL_NS_MAX (10 * SL_SECOND_NS)
 #define MULTIPLIER      3
 
 static int check(const struct sl_dpdk_options *o, char *why)

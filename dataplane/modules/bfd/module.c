@@ -7,6 +7,7 @@
 #include "dataplane/config/option_value.h"
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/bfd/bfd_keeper.h"
+#include "lib/api/macros.h"
 #include "ports/os/opener.h"
 
 struct sl_bfd_keeper sl_daemon_bfd = {.dialled = -1};
@@ -105,7 +106,7 @@ const struct sl_daemon_module sl_bfd_daemon_module = {
     .configure = configure,
     .expose = expose,
     .tasks = tasks,
-    .task_count = sizeof(tasks) / sizeof(tasks[0]),
+    .task_count = SL_COUNT_OF(tasks),
     .can_reload = can_reload,
     .reload = reload,
     .leave = leave,

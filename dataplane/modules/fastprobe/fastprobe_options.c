@@ -4,6 +4,7 @@
 
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/option_value.h"
+#include "lib/api/macros.h"
 
 static int parse_names(const char *text, void *field, char *why, size_t why_bytes)
 {
@@ -55,6 +56,6 @@ static int check(const struct sl_option_check *c)
 
 const struct sl_config_module sl_fastprobe_config_module = {
     .options = options,
-    .option_count = sizeof(options) / sizeof(options[0]),
+    .option_count = SL_COUNT_OF(options),
     .check = check,
 };

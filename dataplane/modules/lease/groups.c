@@ -9,6 +9,7 @@
 
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/option_value.h"
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/wire/identity.h"
 #include "ports/os/plain_text.h"
@@ -450,7 +451,7 @@ static int check(const struct sl_option_check *all)
 
 const struct sl_config_module sl_lease_config_module = {
     .options = options,
-    .option_count = sizeof(options) / sizeof(options[0]),
+    .option_count = SL_COUNT_OF(options),
     .check = check,
     .has_section = has_section,
     .take_entry = take_entry,

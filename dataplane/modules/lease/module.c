@@ -9,6 +9,7 @@
 #include "dataplane/modules/lease/comparison.h"
 #include "dataplane/modules/lease/groups.h"
 #include "dataplane/modules/lease/owner_keeper.h"
+#include "lib/api/macros.h"
 #include "ports/os/log.h"
 
 static struct sl_owner_keeper keeper = {.lock.fd = -1, .mover.socket = -1, .vm_clock = -1};
@@ -43,7 +44,7 @@ static int serve(struct sl_daemon *d)
 }
 
 /* The engine asks a new witness whose vote it needs, so a reload waits this long for the answer. */
-#define NEWCOMER_NS 1000000000ull
+#define NEWCOMER_NS SL_SECOND_NS
 
 static struct sl_reload *waiting_reload;
 static uint64_t waits_until_ns;
@@ -156,7 +157,7 @@ const struct sl_daemon_module sl_lease_daemon_module = {
     .prepare = prepare,
     .expose = expose,
     .tasks = tasks,
-    .task_count = sizeof(tasks) / sizeof(tasks[0]),
+    .task_count = SL_COUNT_OF(tasks),
     .describe = describe,
     .can_reload = can_reload,
     .reload = reload,

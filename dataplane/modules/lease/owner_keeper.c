@@ -10,6 +10,7 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/platform/machine.h"
+#include "lib/api/macros.h"
 #include "lib/store/view/view.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/os/clocks.h"
@@ -449,7 +450,7 @@ static bool suffers(const struct sl_owner_keeper *k, uint32_t group, enum sl_own
 static void report_obstacles(const struct sl_owner_keeper *k, uint64_t now_ns)
 {
     const uint32_t count = k->options->ownership.group_count;
-    for (size_t i = 0; i < sizeof(OBSTACLES) / sizeof(OBSTACLES[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(OBSTACLES); i++) {
         const enum sl_owner_why why = OBSTACLES[i].why;
         const char *subject = sl_owner_why_name(why);
         char failure[SL_MOVER_FAILURE_BYTES] = "";

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/hex.h"
 #include "lib/base/refuse.h"
 #include "lib/wire/identity.h"
@@ -52,7 +53,7 @@ static const struct field {
     FIELD("authority", HEX, CERTIFICATE, authority),
     FIELD("signature", HEX, CERTIFICATE, certificate.signature),
 };
-#define FIELDS (sizeof(fields) / sizeof(fields[0]))
+#define FIELDS SL_COUNT_OF(fields)
 
 static bool has(enum sl_credential_kind kind, const struct field *f)
 {

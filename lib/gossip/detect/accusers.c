@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
 /* About this many members probe a member that others have declared dead. */
@@ -66,7 +67,7 @@ static bool is_settled(const struct sl_engine *e, uint32_t slot)
 {
     uint64_t since_s = e->member->ages.since_s[slot];
     return e->now_ns - e->started_ns >=
-           since_s * 1000000000 + SETTLED_SUSPICIONS * e->config.suspicion_max_ns;
+           since_s * SL_SECOND_NS + SETTLED_SUSPICIONS * e->config.suspicion_max_ns;
 }
 
 bool sl_accusers_is_real(const struct sl_engine *e, uint32_t slot)

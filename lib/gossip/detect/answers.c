@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/detect/answers.h"
 
+#include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
 #define HAS_ANSWERED 0x80000000u
@@ -13,7 +14,7 @@
 
 static uint32_t age_s(const struct sl_engine *e)
 {
-    return (uint32_t)((e->now_ns - e->started_ns) / 1000000000u) & SECONDS;
+    return (uint32_t)((e->now_ns - e->started_ns) / SL_SECOND_NS) & SECONDS;
 }
 
 void sl_answers_create(struct sl_engine *e, struct sl_arena *arena)

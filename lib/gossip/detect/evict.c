@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Room in a full table: members that never answered are probed, and forgotten if silent. */
+#include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
 /* Most random picks to find a member that never answered. */
 #define DRAWS 8
 
 /* Silent members are forgotten for this long after a claim was refused. */
-#define WANTED_NS 10000000000ull
+#define WANTED_NS (10 * SL_SECOND_NS)
 
 /* Only this node may know an invented member, so it must probe it. Real members answer and are then
  * validated. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/detect/indirect.h"
 
+#include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
 /* With 5 % of the frames lost, three tries and their answers fail once in a thousand probes. So a
@@ -11,7 +12,7 @@
 /* A member may be reachable only through helpers from everywhere. All nodes together then send it
  * SHARE times as many PINGs as other members get. */
 #define SHARE        16
-#define AGAIN_NS_MIN 1000000000ull /* between two probes of a member out of its turn */
+#define AGAIN_NS_MIN SL_SECOND_NS /* between two probes of a member out of its turn */
 
 static struct sl_indirect *find(struct sl_engine *e, uint64_t id)
 {

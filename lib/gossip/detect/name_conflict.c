@@ -4,10 +4,11 @@
 
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/wire/stand_in.h"
 
 /* Two nodes with one name may meet in every frame, so users get one event in this time. */
-#define NOTIFY_INTERVAL_NS 10000000000ull
+#define NOTIFY_INTERVAL_NS (10 * SL_SECOND_NS)
 
 static void notify_conflict(struct sl_engine *e, enum sl_event_type type,
                             const struct sl_endpoint *endpoint, uint64_t other_birth)
@@ -79,7 +80,7 @@ static void overtake_silent(struct sl_engine *e, uint64_t word)
 /* This node gives up its name only to a node that keeps answering at the address it claims. Then it
  * asks that node less often, until it is silent. */
 #define RIVAL_ANSWERS     5
-#define RIVAL_EVERY_NS    1000000000ull
+#define RIVAL_EVERY_NS    SL_SECOND_NS
 #define RIVAL_WAIT_NS     5000000000ull
 #define RIVAL_PATIENCE_NS (8 * RIVAL_EVERY_NS)
 

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/detect/path_tests.h"
 
+#include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
 /* ---- turns: a plane gets one test PING a second while it, or a path in it, is silent ---- */
 
-#define TURN_NS_MIN    1000000000ull
+#define TURN_NS_MIN    SL_SECOND_NS
 /* One turn in ROTA is not for the paths that fell silent lately. */
 #define ROTA           4
 /* A member with a cut cable is silent for all nodes. Together they test it at most this many times
@@ -151,7 +152,7 @@ void sl_engine_note_link(struct sl_engine *e, uint64_t now_ns, uint32_t plane, b
 /* Members that are probed out of their turn when a path falls silent. */
 #define SAMPLE               4
 /* An address that has not answered gets one PING a second. */
-#define UNVALIDATED_PAUSE_NS 1000000000ull
+#define UNVALIDATED_PAUSE_NS SL_SECOND_NS
 
 void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena)
 {

@@ -14,6 +14,7 @@
  * An operator's removal does not show that a member is dead. For a member that is live here it
  * becomes a suspicion like any other, and the member is removed only if this ends in its death.
  */
+#include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
 /* ---- how long a suspicion lasts ---- */
@@ -25,7 +26,7 @@ uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirm
     static const uint64_t ln[] = {0, 45426, 71999, 90852, 105476, 117424, 127527, 136278, 143998};
     if (wanted == 0 || confirmations >= wanted)
         return min_ns;
-    SL_ASSERT(wanted < sizeof(ln) / sizeof(ln[0]) && max_ns >= min_ns);
+    SL_ASSERT(wanted < SL_COUNT_OF(ln) && max_ns >= min_ns);
     uint64_t share = (ln[confirmations] << 16) / ln[wanted];
     uint64_t span_us = (max_ns - min_ns) / 1000;
     return max_ns - ((span_us * share) >> 16) * 1000;
@@ -63,7 +64,7 @@ static uint64_t hold_ns(const struct sl_engine *e, const struct sl_suspicion *s)
  * DEAD is held back because its accuser is gone, or because it lacks accusers. */
 static uint64_t others_limit_ns(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    uint64_t turns_ns = e->peers.count * 1000000000ull / ASKED_BY_OTHERS;
+    uint64_t turns_ns = e->peers.count * SL_SECOND_NS / ASKED_BY_OTHERS;
     uint64_t turn_ns =
         ((e->self_id ^ s->word) * 0x9e3779b97f4a7c15ull >> 32) * (turns_ns >> 16) >> 16;
     uint64_t max_ns = e->config.suspicion_max_ns;

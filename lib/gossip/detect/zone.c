@@ -12,6 +12,7 @@
  * Each node reports its silent zones in frames that it sends anyway, as long as they are silent.
  * Reports are not relayed, so they need no age.
  */
+#include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
 /* ---- checking whether a zone answers ---- */
@@ -73,7 +74,7 @@ uint64_t sl_zone_pause_ns(const struct sl_engine *e, uint32_t zone, uint32_t pin
 {
     uint64_t per_second =
         (uint64_t)e->config.byte_cap / CHECK_SHARE / PING_BYTES * e->zones.all[zone].live_count;
-    return per_second > 0 ? (uint64_t)e->peers.count * pings * 1000000000ull / per_second : 0;
+    return per_second > 0 ? (uint64_t)e->peers.count * pings * SL_SECOND_NS / per_second : 0;
 }
 
 /* The pause after a check without an answer. */

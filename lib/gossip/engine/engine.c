@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/api/contact.h"
+#include "lib/api/macros.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/engine/leave.h"
 #include "lib/gossip/engine/records.h"
 
 static void take_ack(struct sl_engine *e, const struct sl_input *input)
 {
-    SL_MODULES_WITH (take_ack, m) {
+    SL_MODULES_WITH (sl_modules, take_ack, m) {
         if (m->take_ack(e, input))
             return;
     }
@@ -76,7 +77,7 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
         return;
     }
     e->answered_bytes = 0;
-    SL_MODULES_WITH (take_frame, m) {
+    SL_MODULES_WITH (sl_modules, take_frame, m) {
         if (m->take_frame(e, input))
             return;
     }
@@ -101,7 +102,7 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
         compare_summary(e, input);
         sl_haves_heard(e, input);
     }
-    SL_MODULES_WITH (after_frame, m)
+    SL_MODULES_WITH (sl_modules, after_frame, m)
         m->after_frame(e, input);
 }
 
@@ -127,7 +128,7 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
             sl_owned_has_work(e->stores[kind]) && sl_owned_maintain(e, (enum sl_store_kind)kind);
     more |= sl_up_events_report(e);
     if (e->has_changed) {
-        SL_MODULES_WITH (traffic_changed, m)
+        SL_MODULES_WITH (sl_modules, traffic_changed, m)
             m->traffic_changed(e);
         __atomic_store_n(&e->generation, e->generation + 1, __ATOMIC_RELEASE);
     }

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Creating an engine: its memory, its timers, its first word. */
+#include "lib/api/macros.h"
 #include "lib/gossip/engine/engine_state.h"
-
-#define NS_PER_S 1000000000ull
 
 /* Probe round trips and convergence times: 1 us to 100 s. Two digits keep each histogram at a few
  * KiB. */
 static const struct sl_histogram_config latency_histogram = {
-    .lowest = 1000, .highest = 100 * NS_PER_S, .decimal_digits = 2};
+    .lowest = 1000, .highest = 100 * SL_SECOND_NS, .decimal_digits = 2};
 
 /* At a load of 35 % a lookup reads two cells on one line. If the table fits a cache, that takes 3
  * ns instead of 6 at 65 %. If not, loading the line takes most of the time, 21 ns instead of 25,
@@ -91,7 +90,7 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
     sl_path_tests_create(e, arena);
     bool whole = sl_soft_create(e, arena, layout->shared_items);
     whole &= sl_events_create(e, arena, layout->shared_items); /* also in a dry run */
-    SL_MODULES_WITH (create, m)
+    SL_MODULES_WITH (sl_modules, create, m)
         whole &= m->create(e, arena, layout->shared_items);
     whole &= !sl_endpoint_is_set(&c->second) || (e->planes != NULL && e->detect->tests.all != NULL);
     return whole;
@@ -140,7 +139,7 @@ static void start_timers(struct sl_engine *e)
     sl_reconnect_start(e);
     if (e->planes != NULL)
         sl_path_turns_start(e);
-    SL_MODULES_WITH (start, m)
+    SL_MODULES_WITH (sl_modules, start, m)
         m->start(e);
 }
 

@@ -6,8 +6,10 @@
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/engine/leave.h"
 
+#include "lib/api/macros.h"
+
 /* Spreading LEFT may take this long at most before the node stops anyway. */
-#define LEAVE_NS_MAX 1000000000ull
+#define LEAVE_NS_MAX SL_SECOND_NS
 
 /* A LEFT gets no answer, but the PING at the start of a leave does. A node in reach receives frames
  * at least as often as it probes. */
@@ -53,7 +55,7 @@ int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
     e->now_ns = now_ns;
     e->leave->started_ns = now_ns;
     sl_engine_set_phase(e, SL_PHASE_LEAVING);
-    SL_MODULES_WITH (traffic_changed, m) /* what they serve moves first */
+    SL_MODULES_WITH (sl_modules, traffic_changed, m) /* what they serve moves first */
         m->traffic_changed(e);
     sl_self_publish_word(e, sl_word_with_status(e->self_word, SL_LEFT));
     sl_view_raise(e->view, e->self_slot, e->self_word);
@@ -77,7 +79,7 @@ void sl_leave_fire(struct sl_engine *e)
 {
     bool is_spread = sl_rumours_class(&e->spread->rumours, e->self_slot) == SL_CLASS_COUNT;
     bool is_done = (is_spread && !has_unsent_events(e)) || e->peers.count == 0;
-    SL_MODULES_WITH (delays_leave, m)
+    SL_MODULES_WITH (sl_modules, delays_leave, m)
         is_done &= !m->delays_leave(e);
     if (is_done || e->now_ns - e->leave->started_ns >= LEAVE_NS_MAX) {
         finish_leaving(e);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/engine/signing_change.h"
 
+#include "lib/api/macros.h"
 #include "lib/gossip/engine/engine_state.h"
 
 /* Slots searched in one step. Then three pauses: until the next step, after a question, and the
@@ -53,7 +54,7 @@ static void end_search(struct sl_engine *e, struct sl_signing_change *c)
 
 static uint64_t pause_ns(const struct sl_engine *e)
 {
-    uint64_t turns_ns = e->peers.count * 1000000000ull / ASKED_PER_SECOND;
+    uint64_t turns_ns = e->peers.count * SL_SECOND_NS / ASKED_PER_SECOND;
     return turns_ns > SEARCHED_NS ? turns_ns : SEARCHED_NS;
 }
 

@@ -4,9 +4,8 @@
 
 #include <stddef.h>
 
+#include "lib/api/macros.h"
 #include "lib/gossip/engine/engine_state.h"
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 /* The greatest word that workers let pass grows with the clock, so each round publishes it. */
 static void gossip(struct sl_engine *e)
@@ -58,22 +57,22 @@ static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
 
 uint32_t sl_engine_timer_count(const struct sl_engine *e)
 {
-    uint32_t count = (uint32_t)COUNT(single) + SL_PROBES_MAX + SL_STORE_KINDS * (3 + SL_PULLS_MAX) +
-                     e->config.max_suspicions;
-    SL_MODULES_WITH (count_timers, m)
+    uint32_t count = (uint32_t)SL_COUNT_OF(single) + SL_PROBES_MAX +
+                     SL_STORE_KINDS * (3 + SL_PULLS_MAX) + e->config.max_suspicions;
+    SL_MODULES_WITH (sl_modules, count_timers, m)
         count += m->count_timers(&e->config);
     return count;
 }
 
 static void name(struct sl_timer *timer, uint32_t which, uint32_t index)
 {
-    timer->kind = (uint16_t)(COUNT(single) + which);
+    timer->kind = (uint16_t)(SL_COUNT_OF(single) + which);
     timer->index = index;
 }
 
 void sl_engine_name_timers(struct sl_engine *e)
 {
-    for (uint32_t i = 0; i < COUNT(single); i++)
+    for (uint32_t i = 0; i < SL_COUNT_OF(single); i++)
         ((struct sl_timer *)(void *)((uint8_t *)e + single[i].at))->kind = (uint16_t)i;
     for (uint32_t i = 0; i < SL_PROBES_MAX; i++)
         name(&e->detect->probes[i].timer, PROBE, i);
@@ -94,10 +93,10 @@ void sl_engine_name_timers(struct sl_engine *e)
 
 void sl_engine_fire(struct sl_engine *e, const struct sl_timer *timer)
 {
-    if (timer->kind < COUNT(single)) {
+    if (timer->kind < SL_COUNT_OF(single)) {
         single[timer->kind].fire(e);
-    } else if (timer->kind < COUNT(single) + COUNT(indexed)) {
-        indexed[timer->kind - COUNT(single)](e, timer->index);
+    } else if (timer->kind < SL_COUNT_OF(single) + SL_COUNT_OF(indexed)) {
+        indexed[timer->kind - SL_COUNT_OF(single)](e, timer->index);
     } else {
         const uint32_t module = (uint32_t)timer->kind - SL_TIMER_KIND_MODULES;
         SL_ASSERT(module < SL_MODULE_COUNT);

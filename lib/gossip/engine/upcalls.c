@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Functions of higher rooms that lower ones call, against the direction of includes, in calling
  * order. */
+#include "lib/api/macros.h"
 #include "lib/gossip/engine/engine_state.h"
 
 sl_item_write_fn *const sl_item_writers[SL_ITEM_KIND_COUNT] = {
@@ -20,7 +21,7 @@ void (*const sl_owned_validate)(struct sl_engine *e, uint32_t slot) = sl_probe_v
 
 static void tell_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
-    SL_MODULES_WITH (member_changed, m)
+    SL_MODULES_WITH (sl_modules, member_changed, m)
         m->member_changed(e, slot, word, previous);
 }
 

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/expiry.h"
 
+#include "lib/api/macros.h"
 #include "lib/gossip/items/owned_state.h"
 
-#define SECOND_NS 1000000000ull
-#define LAST      UINT32_MAX  /* ends a list in next_to_expire */
-#define FIRST     0x80000000u /* in previous_to_expire, plus the number of the list */
+#define LAST  UINT32_MAX  /* ends a list in next_to_expire */
+#define FIRST 0x80000000u /* in previous_to_expire, plus the number of the list */
 
 /* Sets the sweep's timer to the time at which the next items are due. */
 static void set_sweep(struct sl_engine *e, struct sl_owned *o)
 {
-    uint64_t next_ns = o->expired_s * SECOND_NS;
+    uint64_t next_ns = o->expired_s * SL_SECOND_NS;
     bool is_later = sl_timer_is_set(&o->sweep_timer) && o->sweep_timer.deadline_ns <= next_ns;
     if (o->expiring_count > 0 && !is_later)
         sl_timer_set(&e->timers, &o->sweep_timer, next_ns);
@@ -21,8 +21,8 @@ void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint3
 {
     if (o->next_to_expire[slot] != 0) /* the search will notice its new time */
         return;
-    uint64_t now_s = e->now_ns / SECOND_NS;
-    uint64_t due_s = (e->now_ns + left_ms * 1000000ull) / SECOND_NS + 1;
+    uint64_t now_s = e->now_ns / SL_SECOND_NS;
+    uint64_t due_s = (e->now_ns + left_ms * 1000000ull) / SL_SECOND_NS + 1;
     if (o->expiring_count == 0)
         o->expired_s = now_s;
     if (due_s >= o->expired_s + SL_EXPIRY_PARTS)
@@ -77,7 +77,7 @@ static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
  * are due. */
 static bool expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
 {
-    uint64_t now_s = e->now_ns / SECOND_NS;
+    uint64_t now_s = e->now_ns / SL_SECOND_NS;
     while (o->expiring_count > 0 && o->expired_s <= now_s) {
         uint32_t *first = &o->expiring[o->expired_s % SL_EXPIRY_PARTS];
         for (; *first != 0 && *items > 0; --*items) {

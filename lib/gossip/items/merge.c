@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/merge.h"
 
+#include "lib/api/macros.h"
 #include "lib/crypto/sign/check.h"
 #include "lib/gossip/items/owned_state.h"
 
@@ -255,7 +256,7 @@ static void take(struct sl_engine *e, const struct incoming *in, bool is_repair)
 /* ---- the records of a frame, which are read ahead ---- */
 
 /* After a node stood still, it empties its queues within this time. */
-#define QUEUES_NS 1000000000ull
+#define QUEUES_NS SL_SECOND_NS
 
 /* A record may have waited for as long as this node stood still. false: it has expired since. */
 static bool shorten(const struct sl_engine *e, struct sl_state_record *r)

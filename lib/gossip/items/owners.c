@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/owners.h"
 
+#include "lib/api/macros.h"
 #include "lib/api/soft_state.h"
 #include "lib/gossip/items/owned_state.h"
 
@@ -71,7 +72,7 @@ static void part(struct sl_engine *e, struct sl_owned *o, uint32_t owner_slot)
 static void note_gone(struct sl_engine *e, struct sl_owned *o, uint32_t owner_slot)
 {
     struct sl_owner *owner = &o->owners[owner_slot];
-    if (owner->first == 0 || (uint16_t)(e->now_ns / 1000000000ull - owner->second) > QUIET_S)
+    if (owner->first == 0 || (uint16_t)(e->now_ns / SL_SECOND_NS - owner->second) > QUIET_S)
         return;
     owner->is_recalled = true;
     o->gone.bits[owner_slot / 64] |= 1ull << owner_slot % 64;
@@ -229,7 +230,7 @@ bool sl_owners_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
 /* ---- eviction ---- */
 
 /* A search that found nobody is not worth repeating at once. */
-#define PAUSE_NS 1000000000ull
+#define PAUSE_NS SL_SECOND_NS
 
 /* A search ends once it has freed 1/FREED_SHARE of the store. */
 #define FREED_SHARE 16

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/rounds.h"
 
+#include "lib/api/macros.h"
 #include "lib/gossip/items/load.h"
 #include "lib/gossip/items/owned_state.h"
 
@@ -38,7 +39,7 @@ static enum sl_class urgency(const struct sl_engine *e, const struct sl_owned *o
     struct sl_owner *owner = &o->owners[place->owner_slot];
     if (is_urgent(o, place->slot))
         return SL_CLASS_HARD;
-    uint16_t second = (uint16_t)(e->now_ns / 1000000000ull);
+    uint16_t second = (uint16_t)(e->now_ns / SL_SECOND_NS);
     if (owner->second != second) {
         owner->second = second;
         owner->changes = 0;
@@ -229,7 +230,7 @@ static void send_first_copies(struct sl_engine *e, struct sl_owned *o)
 
 static bool has_piggyback(const struct sl_engine *e, const struct sl_owned *o)
 {
-    SL_MODULES_WITH (has_piggyback, m) {
+    SL_MODULES_WITH (sl_modules, has_piggyback, m) {
         if (o->config.kind == SL_STORE_SOFT && m->has_piggyback(e))
             return true;
     }
@@ -243,7 +244,7 @@ static uint32_t write_piggyback(struct sl_engine *e, const struct sl_owned *o, u
     if (o->config.kind != SL_STORE_SOFT)
         return 0;
     uint32_t end_bytes = length_bytes;
-    SL_MODULES_WITH (piggyback, m)
+    SL_MODULES_WITH (sl_modules, piggyback, m)
         end_bytes = m->piggyback(e, frame, end_bytes, peers->pmtu_bytes, peers->count);
     return end_bytes - length_bytes;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/kv/pending.h"
 
+#include "lib/api/macros.h"
 #include "lib/gossip/items/owned_state.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/member/member_state.h"
@@ -10,7 +11,7 @@
 #define ASKED_MAX 4
 
 /* A claim goes to all members, so changes of tags cause one in this time at most. */
-#define CLAIM_AFTER_NS 1000000000ull
+#define CLAIM_AFTER_NS SL_SECOND_NS
 
 /* ---- this node's note ---- */
 

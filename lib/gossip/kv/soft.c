@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/api/tags.h"
 #include "lib/gossip/feed/watch.h"
 #include "lib/gossip/items/owned_state.h"
@@ -62,7 +63,7 @@ static void soft_changed(struct sl_engine *e, struct sl_owned *o,
         sl_pending_note_tag(e, change);
     }
     if (is_tag || sl_soft_is_under(cold->text, cold->key_bytes, SL_RESERVED_PREFIX)) {
-        SL_MODULES_WITH (key_changed, m)
+        SL_MODULES_WITH (sl_modules, key_changed, m)
             m->key_changed(e, change);
     }
     if (!change->is_same && !sl_watches_are_none(&e->watches))

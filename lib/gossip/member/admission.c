@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "lib/api/macros.h"
 #include "lib/gossip/member/member_state.h"
 
 void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_t max_members,
@@ -133,7 +134,7 @@ void sl_admission_refused(struct sl_engine *e, int error)
     }
     sl_engine_drop(e, SL_DROP_MEMBERS_FULL);
     if (e->member->full_notified_ns == 0 ||
-        e->now_ns - e->member->full_notified_ns >= 1000000000ull) {
+        e->now_ns - e->member->full_notified_ns >= SL_SECOND_NS) {
         e->member->full_notified_ns = e->now_ns;
         sl_member_notify(e, SL_EVENT_MEMBERS_FULL, SL_SLOT_NONE, e->self_word, 0, 0);
     }

@@ -3,6 +3,7 @@
  * changed. */
 #include <errno.h>
 
+#include "lib/api/macros.h"
 #include "lib/gossip/member/member_state.h"
 #include "lib/store/view/cold_claim.h"
 #include "lib/wire/record_prefix.h"
@@ -73,7 +74,7 @@ static bool is_false_death(const struct sl_engine *e, uint32_t slot, uint64_t wo
     uint32_t died_s = e->member->ages.since_s[slot];
     return sl_word_status(word) == SL_ALIVE && sl_word_status(previous) == SL_DEAD &&
            sl_word_generation(previous) == sl_word_generation(word) &&
-           (e->now_ns - e->started_ns) / 1000000000u - died_s < FALSE_DEATH_S;
+           (e->now_ns - e->started_ns) / SL_SECOND_NS - died_s < FALSE_DEATH_S;
 }
 
 static void became_alive(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous,

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/gossip/member/member_state.h"
 #include "lib/store/view/cold_claim.h"
 #include "lib/wire/record_prefix.h"
@@ -60,7 +61,7 @@ void sl_self_publish_word(struct sl_engine *e, uint64_t word)
 
 uint64_t sl_self_word_most(const struct sl_engine *e)
 {
-    return sl_word_most(e->member->wall_s + (e->now_ns - e->started_ns) / 1000000000ull);
+    return sl_word_most(e->member->wall_s + (e->now_ns - e->started_ns) / SL_SECOND_NS);
 }
 
 /* Members' clocks usually differ by less than this. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/api/macros.h"
 #include "lib/gossip/node/core.h"
-
-#define SECOND_NS 1000000000ull
 
 enum traffic {
     RUMOURS,    /* news of members, in rounds and behind PINGs */
@@ -67,7 +66,7 @@ static uint64_t sixteenths(uint64_t cap, uint8_t count)
 static bool is_young(const struct sl_engine *e)
 {
     return e->phase == SL_PHASE_JOINING ||
-           e->now_ns - e->started_ns + SECOND_NS < e->config.join_grace_ns;
+           e->now_ns - e->started_ns + SL_SECOND_NS < e->config.join_grace_ns;
 }
 
 /* More than any machine carries, and small enough to be multiplied by shares and lanes. */
@@ -157,7 +156,7 @@ bool sl_engine_has_room(struct sl_engine *e, uint64_t bytes)
 
 /* A joiner pulls state for as long as its cap is higher, but not in the last seconds of that time,
  * because the usual cap then holds for the same bytes. */
-#define LAST_NS (2 * SECOND_NS)
+#define LAST_NS (2 * SL_SECOND_NS)
 
 bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_hard)
 {
@@ -182,7 +181,7 @@ static uint32_t round_of(struct sl_engine *e, enum traffic kind, uint64_t used,
     if (kind == SOFT || kind == SOFT_FIRST)
         share += sixteenths(e->config.byte_cap, borrowed(e, kind));
     uint64_t left = used < share ? share - used : 0;
-    uint64_t round = share * e->config.gossip_interval_ns / SECOND_NS;
+    uint64_t round = share * e->config.gossip_interval_ns / SL_SECOND_NS;
     round = rules[kind].rounds * (round > SL_FRAME_BYTES_MIN ? round : SL_FRAME_BYTES_MIN);
     round = round > least_bytes ? round : least_bytes;
     left = left < room ? left : room;

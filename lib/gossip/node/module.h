@@ -75,11 +75,6 @@ SL_MODULES(SL_MODULE_DECLARE)
 /* By number; ends with NULL. Defined in gossip/engine/upcalls.c. */
 extern const struct sl_module *const sl_modules[];
 
-/* A loop over the modules that have `function`. */
-#define SL_MODULES_WITH(function, m)                                                     \
-    for (const struct sl_module *const *next_ = sl_modules, *m; (m = *next_++) != NULL;) \
-        if (m->function != NULL)
-
 /* Kinds of timers below this one are the engine's own. */
 #define SL_TIMER_KIND_MODULES 256
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/api/macros.h"
 #include "lib/gossip/node/core.h"
 #include "lib/wire/stand_in.h"
 
@@ -10,7 +11,7 @@
 /* Among at most this many peers, a majority in a plane is one of those that have that plane. */
 #define FEW_PEERS     16
 /* A plane that is silent for many is found within this time and this many probe periods. */
-#define FOUND_NS      10000000000ull
+#define FOUND_NS      (10 * SL_SECOND_NS)
 #define FOUND_PERIODS 8
 
 _Static_assert(SL_STRIKES_REPORTED < 1 << SL_STRIKE_BITS, "a member's byte holds the strikes");

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/api/macros.h"
 #include "lib/gossip/node/core.h"
 
 /* At 20 % packet loss, chance makes 5 % of exchanges look like this four times in a row. */
 #define LONG_LOST_MIN    4
-#define TEST_NS_MIN      (10 * 1000000000ull)
-#define TEST_NS_MAX      (600 * 1000000000ull)
+#define TEST_NS_MIN      (10 * SL_SECOND_NS)
+#define TEST_NS_MAX      (600 * SL_SECOND_NS)
 /* Size of a record or two: a longer frame is not worth a PING that may be lost. */
 #define SEARCH_BYTES_MIN 64
 

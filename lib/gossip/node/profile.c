@@ -6,12 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/bounds.h"
 #include "lib/gossip/node/module.h"
 #include "lib/wire/frame.h"
 
 #define MS 1000000ull
-#define S  1000000000ull
+#define S  SL_SECOND_NS
 
 /* Settings that do not depend on the network. */
 static void load_common(struct sl_config *c)
@@ -125,7 +126,7 @@ int sl_profile_load(struct sl_config *c, const char *profile)
     } profiles[] = {
         {"lan", load_lan}, {"wan", load_wan}, {"edge", load_edge}, {"metered", load_metered}};
 
-    for (size_t i = 0; i < sizeof(profiles) / sizeof(profiles[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(profiles); i++) {
         if (strcmp(profile, profiles[i].name) != 0)
             continue;
         memset(c, 0, sizeof(*c));
@@ -199,7 +200,7 @@ static int check_room(const struct sl_config *c, char *why, size_t why_bytes)
                  c->table_load_percent, SL_LOAD_PERCENT_MIN);
         return -EINVAL;
     }
-    return sl_bounds_check(bounds, sizeof(bounds) / sizeof(bounds[0]), why, why_bytes);
+    return sl_bounds_check(bounds, SL_COUNT_OF(bounds), why, why_bytes);
 }
 
 static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
@@ -234,7 +235,7 @@ static int check_times(const struct sl_config *c, char *why, size_t why_bytes)
         {"reconnect_interval", c->reconnect_interval_ns, 10 * MS, day, TIME, NULL},
         {"repair_patience", c->repair_patience_ns, c->spread_ns, day, TIME, "at least spread"},
     };
-    return sl_bounds_check(bounds, sizeof(bounds) / sizeof(bounds[0]), why, why_bytes);
+    return sl_bounds_check(bounds, SL_COUNT_OF(bounds), why, why_bytes);
 }
 
 int sl_config_check(const struct sl_config *c, char *why, size_t why_bytes)
@@ -254,7 +255,7 @@ int sl_config_check(const struct sl_config *c, char *why, size_t why_bytes)
     int error = check_room(c, why, why_bytes);
     if (error == 0)
         error = check_times(c, why, why_bytes);
-    SL_MODULES_WITH (check, m)
+    SL_MODULES_WITH (sl_modules, check, m)
         error = error != 0 ? error : m->check(c, why, why_bytes);
     return error;
 }

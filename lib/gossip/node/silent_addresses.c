@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/node/silent_addresses.h"
 
+#include "lib/api/macros.h"
 #include "lib/base/bytes.h"
 #include "lib/base/mix.h"
 
-#define PAUSE_NS   1000000000ull /* between two PINGs */
+#define PAUSE_NS   SL_SECOND_NS /* between two PINGs */
 /* The pause between probes of a shared address grows fourfold, this many times. */
 #define GROWTH_MAX 2
 

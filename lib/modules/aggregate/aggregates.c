@@ -9,6 +9,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/api/soft_state.h"
 #include "lib/gossip/items/rounds.h"
 #include "lib/gossip/kv/soft.h"
@@ -93,7 +94,7 @@ static void write_extremes(const struct sl_engine *e, struct writer *w, const st
 static void write_key(const struct sl_engine *e, struct writer *w,
                       const struct sl_interest *interest, struct sl_samples_head *head)
 {
-    uint64_t left_s = (interest->until_ns - e->now_ns) / 1000000000;
+    uint64_t left_s = (interest->until_ns - e->now_ns) / SL_SECOND_NS;
     if (left_s <= LESS_S)
         return;
     head->left_s = (uint8_t)(left_s - LESS_S);
@@ -467,7 +468,7 @@ static void after_frame(struct sl_engine *e, const struct sl_input *input)
     if (!sl_samples_begin(&cursor, at, length))
         return;
     if (cursor.head.key_bytes != 0)
-        add_interest(e, cursor.head.key, cursor.head.key_bytes, cursor.head.left_s * 1000000000ull);
+        add_interest(e, cursor.head.key, cursor.head.key_bytes, cursor.head.left_s * SL_SECOND_NS);
     const uint32_t by_slot = sl_view_find(e->view, input->header.sender_id, NULL);
     for (uint32_t i = 0; i < SL_AGGREGATES_MAX && by_slot != SL_SLOT_NONE; i++) {
         if (is_asked(e, i) && e->aggregates->interests[i].key_hash == cursor.head.key_hash)

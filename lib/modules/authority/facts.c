@@ -2,6 +2,7 @@
 
 #include <errno.h>
 
+#include "lib/api/macros.h"
 #include "lib/modules/authority/facts_state.h"
 
 /* Room for a key and a short value or reason, and for some long ones. */
@@ -11,8 +12,8 @@
 /* Room for facts that are replaced within a grace period. */
 #define SPARE_BYTES (1u << 16)
 
-#define LOOK_NS 1000000000ull /* between two checks of what changes with time */
-#define SOON_NS 50000ull      /* the pause if one look could not finish */
+#define LOOK_NS SL_SECOND_NS /* between two checks of what changes with time */
+#define SOON_NS 50000ull     /* the pause if one look could not finish */
 
 /* The sl_owned_changed_fn of facts. A fact that this version does not understand leaves the former
  * fact in force. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/authority/freshness.h"
 
+#include "lib/api/macros.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/sync/sync_state.h"
 #include "lib/modules/authority/facts_state.h"
@@ -96,7 +97,7 @@ static void plan_telling(struct sl_engine *e, struct sl_freshness_state *f)
     if (is_known || e->phase != SL_PHASE_MEMBER) {
         f->announce_ns = 0;
     } else if (f->announce_ns == 0) {
-        uint64_t span_ns = e->peers.count * 1000000000ull / TOLD_PER_SECOND;
+        uint64_t span_ns = e->peers.count * SL_SECOND_NS / TOLD_PER_SECOND;
         f->announce_ns = e->now_ns + 1 + sl_random_next(&e->random) % (span_ns + 1);
     } else if (e->now_ns >= f->announce_ns) {
         f->announce_ns = 0;
@@ -124,7 +125,7 @@ void sl_freshness_look(struct sl_engine *e)
 #define LOOKED_AT_MAX 256
 
 /* A turn is long enough to connect to the store and to read it. */
-#define TURN_NS 10000000000ull
+#define TURN_NS (10 * SL_SECOND_NS)
 #define TURN_S  10
 
 static bool is_candidate(const struct sl_engine *e, const struct sl_item *item)
@@ -175,7 +176,7 @@ static void draw_turn(struct sl_engine *e, struct sl_relays *r)
 
 /* A node that joins knows nobody yet, and would elect itself. After a power cut that would be all
  * nodes at once. */
-#define JOINING_NS 10000000000ull
+#define JOINING_NS (10 * SL_SECOND_NS)
 
 static bool must_wait(struct sl_engine *e, struct sl_relays *r)
 {

@@ -11,13 +11,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/api/macros.h"
 #include "lib/modules/authority/hard_facts.h"
 
 __BEGIN_DECLS
 
 /* A relay announces a proof when no member has done so for SL_PROOF_SILENCE_NS. Any other node that
  * reads the store waits for SL_PROOF_MISSED_NS. */
-#define SL_PROOF_SILENCE_NS 1000000000ull
+#define SL_PROOF_SILENCE_NS SL_SECOND_NS
 #define SL_PROOF_MISSED_NS  4000000000ull
 
 struct sl_freshness_state {

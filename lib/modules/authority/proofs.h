@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/api/macros.h"
 #include "lib/gossip/items/owned.h"
 
 __BEGIN_DECLS
@@ -16,7 +17,7 @@ __BEGIN_DECLS
 #define SL_PROOF_KEY     "starling/proof"
 #define SL_FRESHNESS_KEY "starling/freshness"
 
-#define SL_PROOF_TTL_NS (60ull * 1000000000)
+#define SL_PROOF_TTL_NS (60ull * SL_SECOND_NS)
 
 /* The latest proof that a member, perhaps this one, reached the authority's store. Other threads
  * may load the fields relaxed. */

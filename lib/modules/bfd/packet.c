@@ -6,6 +6,7 @@
 #include <nettle/memops.h>
 #include <nettle/sha1.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/bytes.h"
 
 #define DIAGNOSTIC_MASK 0x1f
@@ -32,7 +33,7 @@ const char *sl_bfd_diagnostic_name(uint8_t number)
                                         "concatenated-path-down",
                                         "admin-down",
                                         "reverse-concatenated-path-down"};
-    return number < sizeof(names) / sizeof(names[0]) ? names[number] : "?";
+    return number < SL_COUNT_OF(names) ? names[number] : "?";
 }
 
 /* Lengths must match exactly, although 6.8.6 only bounds them. */

@@ -16,6 +16,7 @@
 
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/api/tags.h"
 #include "lib/base/bounds.h"
 #include "lib/gossip/items/owned_state.h"
@@ -46,7 +47,7 @@ static void count_extra(const struct sl_fastprobe *fastprobe, struct sl_fastprob
 {
     if (p->is_hurried)
         p->extra -= p->extra > 0;
-    else if (p->extra < EXTRA * 1000000000ull / fastprobe->config->interval_ns)
+    else if (p->extra < EXTRA * SL_SECOND_NS / fastprobe->config->interval_ns)
         p->extra += EXTRA;
 }
 
@@ -291,7 +292,7 @@ static void release(struct sl_engine *e, struct sl_fastprobe_peer *p)
     fastprobe_stop(e, p);
     sl_fastprobe_set_state(e, p, SL_FASTPROBE_NONE);
     uint64_t *const fields[] = {&f->id, &f->round_trip_ns, &f->usual_ns, &f->lost_ppm, &f->flaps};
-    for (uint32_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+    for (uint32_t i = 0; i < SL_COUNT_OF(fields); i++)
         __atomic_store_n(fields[i], 0, __ATOMIC_RELAXED);
     p->id = 0;
     set_dead(e->fastprobe, p, false);
@@ -494,7 +495,7 @@ static int check(const struct sl_config *c, char *why, size_t why_bytes)
         {"interval", fastprobe->interval_ns, 3 * MS, 50 * MS, SL_BOUND_TIME, NULL},
         {"multiplier", fastprobe->multiplier, 2, 50, SL_BOUND_COUNT, NULL},
     };
-    int error = sl_bounds_check(bounds, sizeof(bounds) / sizeof(bounds[0]), why, why_bytes);
+    int error = sl_bounds_check(bounds, SL_COUNT_OF(bounds), why, why_bytes);
     if (error)
         return error;
     uint32_t count = fastprobe->name_count > 0 ? fastprobe->name_count : 1;

@@ -10,16 +10,17 @@
 
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/modules/fastprobe/fastprobe_state.h"
 
 #define ANSWERS_WANTED 3
-#define HOLD_NS_MAX    10000000000ull
+#define HOLD_NS_MAX    (10 * SL_SECOND_NS)
 #define CALM_NS        60000000000ull /* each CALM_NS that a neighbour is up removes one doubling */
 /* This node's own stalls excuse a neighbour at most this many times in a row; then its path counts
  * as down. */
 #define EXCUSES_MAX    16
 /* A neighbour may be far away, which only its first answer shows. */
-#define FIRST_NS       1000000000ull
+#define FIRST_NS       SL_SECOND_NS
 /* An address that has not answered gets a PING a second, and the first ones may be lost. */
 #define UNVALIDATED_NS 3000000000ull
 /* A step that is late by 1/LATE_SHARE of an interval is a stall. Shorter delays are usual. */

@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/store/diff/compare_private.h"
 #include "lib/wire/buckets.h"
 
@@ -229,7 +230,7 @@ static bool answer_wanted(struct turn *t, const struct sl_bucket *b)
             continue;
         sl_store_prefetch_cold(t->c->store, item.slot);
         coming.all[coming.count++] = item;
-        if (coming.count == sizeof(coming.all) / sizeof(coming.all[0]) && !write_coming(t, &coming))
+        if (coming.count == SL_COUNT_OF(coming.all) && !write_coming(t, &coming))
             return false;
     }
     return write_coming(t, &coming);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/store/table/ages.h"
 
+#include "lib/api/macros.h"
+
 bool sl_ages_create(struct sl_ages *ages, struct sl_arena *arena, uint32_t max_items)
 {
     ages->cursor = 0;
@@ -19,7 +21,7 @@ uint32_t sl_ages_next_over(struct sl_ages *ages, const struct sl_store *store,
         uint64_t word = sl_store_slot_word(store, slot);
         if (word == 0 || sl_kind_is_live(kind, word))
             continue;
-        uint64_t age_ns = now_ns - ages->since_s[slot] * 1000000000ull;
+        uint64_t age_ns = now_ns - ages->since_s[slot] * SL_SECOND_NS;
         if (age_ns > keep_ns[sl_kind_status(kind, word)])
             return slot;
     }

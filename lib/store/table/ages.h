@@ -4,6 +4,7 @@
  * How long a store keeps its gone items: until no rumour of their life can be under way. If they
  * were forgotten sooner, they would come back to life. One thread: the store's writer.
  */
+#include "lib/api/macros.h"
 #include "lib/store/table/store.h"
 
 __BEGIN_DECLS
@@ -19,7 +20,7 @@ bool sl_ages_create(struct sl_ages *ages, struct sl_arena *arena, uint32_t max_i
 /* The word of this slot's item has changed. All times are of one clock. */
 static inline void sl_ages_note(struct sl_ages *ages, uint32_t slot, uint64_t now_ns)
 {
-    ages->since_s[slot] = (uint32_t)(now_ns / 1000000000ull);
+    ages->since_s[slot] = (uint32_t)(now_ns / SL_SECOND_NS);
 }
 
 /* Searches at most *slots slots, and subtracts them from *slots, for an item that has been gone for

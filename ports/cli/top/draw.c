@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/starling/word.h"
 #include "ports/cli/member.h"
 #include "ports/cli/text.h"
@@ -237,7 +238,7 @@ static void draw_keys(void)
         "",
         "Any key goes back.",
     };
-    for (int i = 0; i < (int)(sizeof(lines) / sizeof(lines[0])); i++)
+    for (int i = 0; i < (int)(SL_COUNT_OF(lines)); i++)
         sl_screen_put(i, 0, sl_screen_columns(), SL_LOOK_PLAIN, lines[i]);
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "lib/api/macros.h"
 #include "ports/cli/text.h"
 
 #define DAY_S 86400
@@ -98,7 +99,7 @@ static void write_latency(FILE *out, const struct sl_top_node *node, const struc
         {"; news after", "convergence_lag_ns.p50", "convergence_lag_ns.p99"},
     };
     (void)node;
-    for (size_t i = 0; i < sizeof(times) / sizeof(times[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(times); i++) {
         char half[32], most[32];
         sl_text_duration(half, sizeof(half), sl_stats_value(v->after, times[i].half, ""));
         sl_text_duration(most, sizeof(most), sl_stats_value(v->after, times[i].most, ""));
@@ -183,7 +184,7 @@ const char *sl_top_figure(const struct sl_top_node *node, size_t number,
 
 void sl_top_moment(char out[16], uint64_t time_ns, uint64_t now_ns)
 {
-    time_t seconds = (time_t)(time_ns / 1000000000u), now = (time_t)(now_ns / 1000000000u);
+    time_t seconds = (time_t)(time_ns / SL_SECOND_NS), now = (time_t)(now_ns / SL_SECOND_NS);
     struct tm local;
     localtime_r(&seconds, &local);
     if (time_ns == 0)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/starling/word.h"
 #include "ports/cli/event_show.h"
 #include "ports/cli/member.h"
@@ -55,7 +56,7 @@ static uint64_t since_ns(const struct sl_top_events *events, const struct sl_mem
     if (old != NULL)
         return old->status == m->status ? old_ns : now_ns;
     /* A generation is the time of the member's start, in seconds. */
-    return m->status == SL_STATUS_ALIVE ? sl_word_generation(m->word) * 1000000000u : 0;
+    return m->status == SL_STATUS_ALIVE ? sl_word_generation(m->word) * SL_SECOND_NS : 0;
 }
 
 int sl_top_roster_make(struct sl_top_roster *roster, struct sl_member_list *members,

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/wire/identity.h"
 #include "ports/control/call.h"
@@ -25,7 +26,7 @@ static int sample(struct sl_call *call)
 static json_t *to_json(const struct sl_aggregate *a)
 {
     json_t *percentiles = json_array();
-    for (size_t i = 0; a->count != 0 && i < sizeof(a->percentiles) / sizeof(a->percentiles[0]); i++)
+    for (size_t i = 0; a->count != 0 && i < SL_COUNT_OF(a->percentiles); i++)
         json_array_append_new(percentiles, json_integer(a->percentiles[i]));
     return json_pack("{s:i, s:i, s:f, s:f, s:f, s:f, s:f, s:f, s:f, s:o}", "members",
                      (int)a->member_count, "samples", (int)a->sample_count, "count", a->count,

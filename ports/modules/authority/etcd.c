@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/random.h"
 #include "ports/modules/authority/etcd_call.h"
 
@@ -71,7 +72,7 @@ static inline const char *sl_etcd_server(const struct sl_etcd *e)
     return e->servers[e->server];
 }
 
-#define BEAT_NS      1000000000ull
+#define BEAT_NS      SL_SECOND_NS
 #define PATIENCE_NS  3000000000ull
 #define LASTING_NS   5000000000ull /* a session this long resets the count of failures */
 #define RETRY_NS     100000000ull  /* doubles up to RETRY_MAX_NS */

@@ -13,6 +13,7 @@
 #include <sys/sendfile.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/os/opener.h"
 
 #define COPY_BYTES_MAX     (16u << 20)
@@ -216,7 +217,7 @@ void sl_http_close(struct sl_http *http)
         return;
     libcurl.multi_cleanup(http->multi);
     sl_loop_remove(http->loop, &http->timer);
-    for (size_t i = 0; i < sizeof(http->copies) / sizeof(http->copies[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(http->copies); i++) {
         if (http->copies[i] != 0)
             close(http->copies[i]);
     }

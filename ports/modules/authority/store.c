@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
+
 static const char OF_FILE[] = "file:";
 
 const char *sl_store_path(const char *place)
@@ -25,7 +27,7 @@ static bool has_port(const char *host, size_t bytes)
 static bool is_server(const char *text, size_t bytes)
 {
     static const char *const kinds[] = {"http://", "https://"};
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(kinds); i++) {
         size_t head = strlen(kinds[i]);
         if (bytes > head && bytes < SL_ETCD_SERVER_BYTES && strncmp(text, kinds[i], head) == 0)
             return strcspn(text + head, "/?#@ ") >= bytes - head &&

@@ -10,11 +10,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/modules/authority/fact_file.h"
 #include "ports/os/opener.h"
 
 /* How often the file is polled, because inotify misses changes on network file systems. */
-#define LOOK_NS 1000000000ull
+#define LOOK_NS SL_SECOND_NS
 
 struct sl_watched_file {
     struct sl_intake *in;

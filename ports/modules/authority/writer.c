@@ -13,6 +13,7 @@
 
 #include <jansson.h>
 
+#include "lib/api/macros.h"
 #include "ports/modules/authority/etcd_call.h"
 #include "ports/modules/authority/fact_file.h"
 #include "ports/os/lock_file.h"
@@ -182,7 +183,7 @@ static int try_to_put(struct sl_writer *writer, const struct writer_kind *kind, 
         return error;
     writer->is_first = held.counter == 0 && held.good + held.bad == 0;
     writer->replaced = held.has_fact ? held.fact.operation : SL_FACT_OPERATIONS;
-    writer->sent_ns = (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
+    writer->sent_ns = (uint64_t)now.tv_sec * SL_SECOND_NS + (uint64_t)now.tv_nsec;
     return kind->commit(writer, context, &held, fact,
                         fact->revision > held.counter ? fact->revision : held.counter);
 }

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/modules/bfd/link.h"
 #include "ports/modules/bfd/wanted.h"
 #include "ports/os/log.h"
@@ -150,7 +151,7 @@ static void end_link(struct sl_bfdd *b, struct sl_bfdd_link *link, int error)
     if (b->count == 0 || error == -EPROTO)
         SL_LOG(SL_LOG_WARNING, "bfdd: the connection at %s has ended: %s; sessions go on for %u s",
                b->path, error == -EPROTO ? "its messages make no sense" : strerror(-error),
-               (unsigned)(SL_BFD_WANTED_KEPT_NS / 1000000000));
+               (unsigned)(SL_BFD_WANTED_KEPT_NS / SL_SECOND_NS));
 }
 
 static void run_link(struct sl_source *source, short ready)

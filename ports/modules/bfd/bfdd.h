@@ -4,12 +4,13 @@
  * and notifies BGP, OSPF and other clients; this node's judge decides which neighbours are up. bfdd
  * must run with `--dplaneaddr unix:PATH`. This node connects there and reconnects when needed;
  * sessions continue meanwhile. A source of the control thread's loop. */
+#include "lib/api/macros.h"
 #include "lib/modules/bfd/judge.h"
 #include "ports/os/loop.h"
 
 __BEGIN_DECLS
 
-#define SL_BFDD_RETRY_NS   1000000000ull  /* between two attempts to connect */
+#define SL_BFDD_RETRY_NS   SL_SECOND_NS   /* between two attempts to connect */
 #define SL_BFDD_BURST_NS   10000000ull    /* time for bfdd to fill a link with sessions */
 #define SL_BFDD_QUIET_NS   5000000000ull  /* a bfdd that is silent this long is logged */
 #define SL_BFDD_START_NS   60000000000ull /* sessions wait this long for bfdd to start */

@@ -8,6 +8,7 @@
 #include "bench/sim/network/machine.h"
 #include "bench/sim/truth/picking.h"
 #include "bench/sim/world/world.h"
+#include "lib/api/macros.h"
 #include "lib/api/soft_state.h"
 #include "lib/modules/aggregate/aggregate.h"
 
@@ -93,7 +94,7 @@ static void judge(struct sim_readings *r, const struct truth *t, const struct sl
 {
     static const uint32_t percentiles[] = {50, 90, 99};
     uint64_t worst = 0;
-    for (size_t i = 0; i < sizeof(percentiles) / sizeof(percentiles[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(percentiles); i++) {
         uint64_t error = rank_error(t, read, percentiles[i]);
         worst = error > worst ? error : worst;
     }

@@ -8,6 +8,7 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/network/machine.h"
 #include "bench/sim/world/world.h"
+#include "lib/api/macros.h"
 #include "lib/gossip/items/item.h"
 #include "lib/modules/authority/fact.h"
 
@@ -76,10 +77,10 @@ uint32_t sim_facts_equal(const struct sim_world *w, uint32_t *of_all)
 /* ---- the store ---- */
 
 #define POLL_NS 10000000ull
-#define LOOK_NS 1000000000ull /* between searches for relays */
+#define LOOK_NS SL_SECOND_NS /* between searches for relays */
 
 /* Interval at which the store proves that it is reachable. */
-#define PROVE_NS 1000000000ull
+#define PROVE_NS SL_SECOND_NS
 
 /* Time from a commit until a reader has the fact: the store's servers agree, then it answers. */
 #define COMMIT_NS 50000000ull

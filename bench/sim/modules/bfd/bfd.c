@@ -8,6 +8,7 @@
 #include "bench/sim/language/settings.h"
 #include "bench/sim/network/machine.h"
 #include "bench/sim/world/world.h"
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "ports/os/allocate.h"
 
@@ -21,7 +22,7 @@
  * (lib/modules/fastprobe/verdict.c). */
 #define EXCUSES     16
 /* The time that a fast neighbour's first answer may take. */
-#define FIRST_NS    1000000000u
+#define FIRST_NS    SL_SECOND_NS
 #define NS_OF_SLOW  (1000ull * SL_BFD_SLOW_US)
 
 static uint64_t least(uint64_t a, uint64_t b)

@@ -5,10 +5,11 @@
 #include <stdint.h>
 
 #include "bench/sim/base/watch.h"
+#include "lib/api/macros.h"
 
 __BEGIN_DECLS
 
-#define SIM_HELD_NS_MAX 10000000000ull /* no back-off is longer */
+#define SIM_HELD_NS_MAX (10 * SL_SECOND_NS) /* no back-off is longer */
 
 struct sim_node;
 struct sim_world;

@@ -9,12 +9,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/modules/lease/fence/address.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
 #include "ports/os/process.h"
 
-#define RENEW_NS (SL_ADDRESS_LIFETIME_S * 1000000000ull / 3)
+#define RENEW_NS (SL_ADDRESS_LIFETIME_S * SL_SECOND_NS / 3)
 #define HELD_NS  (5 * SL_MOVER_TICK_NS) /* how long a failure keeps the node from its group */
 
 /* Time for another program to add the addresses, and the pause if it has not. The pause must end,
@@ -25,7 +26,7 @@
 /* Pauses after each announcement, because any one may be lost. The last pause repeats, because
  * a host that was cut off during a move may keep the old MAC address for hours. */
 static const uint32_t ANNOUNCE_MS[] = {2, 10, 100, 1000, 4000};
-#define ANNOUNCE_PAUSES (sizeof(ANNOUNCE_MS) / sizeof(ANNOUNCE_MS[0]))
+#define ANNOUNCE_PAUSES SL_COUNT_OF(ANNOUNCE_MS)
 
 uint32_t sl_mover_group_addresses(const struct sl_mover_group *g, struct sl_link_address out[2])
 {

@@ -11,10 +11,11 @@
  * removes each address at its deadline.
  */
 #include "dataplane/config/options.h"
+#include "lib/api/macros.h"
 
 __BEGIN_DECLS
 
-#define SL_MOVER_TICK_NS       1000000000ull /* longest time between two signs of life */
+#define SL_MOVER_TICK_NS       SL_SECOND_NS  /* longest time between two signs of life */
 #define SL_MOVER_SEARCH_NS     4000000000ull /* between two searches for other hosts */
 #define SL_MOVER_FAILURE_BYTES 160
 

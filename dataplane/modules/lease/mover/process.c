@@ -9,6 +9,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/os/clocks.h"
 #include "ports/os/netlink.h"
@@ -95,7 +96,7 @@ static void sleep_until_next(const struct sl_mover_process *p, struct pollfd *fd
 {
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     const uint64_t left_ns = p->next_ns > now_ns ? p->next_ns - now_ns : 0;
-    const struct timespec left = {(time_t)(left_ns / 1000000000u), (long)(left_ns % 1000000000u)};
+    const struct timespec left = {(time_t)(left_ns / SL_SECOND_NS), (long)(left_ns % SL_SECOND_NS)};
     ppoll(fds, count, &left, NULL);
 }
 

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "lib/api/limits.h"
+#include "lib/api/macros.h"
 #include "lib/api/soft_state.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
@@ -13,7 +14,7 @@
 #include "ports/cli/text.h"
 #include "ports/os/plain_text.h"
 
-#define WAIT_NS  (5ull * 1000000000)
+#define WAIT_NS  (5ull * SL_SECOND_NS)
 #define AGAIN_NS (100ull * 1000000) /* between two polls of the samples */
 
 _Static_assert(SL_AGGREGATES_MAX == 4 && SL_AGGREGATE_KEY_BYTES_MAX == 49,
@@ -32,7 +33,7 @@ static void take_option(const struct sl_cli *cli, int letter, struct wishes *wis
             sl_cli_usage(cli,
                          "--wait '%s' is not a time of up to %llus; write a whole number and its "
                          "unit, such as 10s",
-                         optarg, SL_AGGREGATE_ASKED_NS / 1000000000);
+                         optarg, SL_AGGREGATE_ASKED_NS / SL_SECOND_NS);
         return;
     }
     if (optarg[0] == '\0' || strlen(optarg) > SL_ZONE_BYTES_MAX)
@@ -140,7 +141,7 @@ static void print(const json_t *a)
         return;
     print_estimate("sum", real_of(a, "sum"), real_of(a, "sum_error"));
     print_estimate("mean", real_of(a, "mean"), real_of(a, "mean_error"));
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+    for (size_t i = 0; i < SL_COUNT_OF(rows); i++)
         printf(
             "  %-8s %lld\n", rows[i].name,
             json_integer_value(json_array_get(json_object_get(a, "percentiles"), rows[i].percent)));

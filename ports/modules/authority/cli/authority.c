@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/hex.h"
 #include "ports/cli/fail.h"
 #include "ports/os/credential_file.h"
@@ -35,7 +36,7 @@ bool sl_authority_take_option(const struct sl_cli *cli, int letter, struct sl_au
                      "--store '%.80s' is neither file:/PATH nor https://HOST:PORT[,...], as in "
                      "https://10.0.0.1:2379",
                      optarg);
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(fields); i++) {
         if (letter != fields[i].letter)
             continue;
         if (optarg[0] == '\0' || strlen(optarg) >= fields[i].bytes)

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/cli/fail.h"
 #include "ports/modules/authority/cli/authority.h"
 
@@ -15,7 +16,7 @@ static int check_files(const struct sl_cli *cli, const struct sl_authority_store
                  {"--certificate", store->certificate},
                  {"--key", store->key},
                  {"--password-file", store->password_file}};
-    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+    for (size_t i = 0; i < SL_COUNT_OF(files); i++) {
         if (files[i].path[0] != '\0' && access(files[i].path, R_OK) != 0)
             return sl_cli_fail(cli, SL_CLI_REFUSED,
                                "cannot read %s: %s; name the right file with %s, or run as a user "

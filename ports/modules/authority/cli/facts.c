@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "lib/api/macros.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
@@ -59,7 +60,7 @@ static void add_until(struct sl_cli_table *table, const struct sl_fact *fact)
 {
     char text[SL_TIME_TEXT_BYTES] = "";
     if (fact->until_s != 0)
-        sl_text_time(text, (uint64_t)fact->until_s * 1000000000u);
+        sl_text_time(text, (uint64_t)fact->until_s * SL_SECOND_NS);
     /* Shows the time to the minute. */
     sl_cli_table_add(table, NULL, "%.16s%s", text, is_over(fact) ? ", expired" : "");
 }
@@ -248,7 +249,7 @@ static const struct {
              {"unset", 1, unset},
              {"restore", 0, restore},
              {"sign", 1, sign}};
-#define WORDS (sizeof(words) / sizeof(words[0]))
+#define WORDS SL_COUNT_OF(words)
 
 static const char *const takes[] = {"no arguments", "one argument", "a key and a value"};
 

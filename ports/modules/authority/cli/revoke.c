@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "lib/api/macros.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
 #include "ports/modules/authority/cli/authority.h"
@@ -22,8 +23,8 @@ static uint32_t take_time(const struct sl_cli *cli, const char *text)
     time_t now = time(NULL), at = 0;
     uint64_t duration_ns = 0;
     if (sl_quantity_parse(text, sl_time_units, &duration_ns))
-        at = now + (time_t)(duration_ns / 1000000000u);
-    for (size_t i = 0; at == 0 && i < sizeof(forms) / sizeof(forms[0]); i++) {
+        at = now + (time_t)(duration_ns / SL_SECOND_NS);
+    for (size_t i = 0; at == 0 && i < SL_COUNT_OF(forms); i++) {
         struct tm local = {.tm_isdst = -1};
         const char *end = strptime(text, forms[i], &local);
         if (end != NULL && *end == '\0')

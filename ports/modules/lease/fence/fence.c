@@ -15,6 +15,7 @@
 #include <linux/pkt_cls.h>
 #include <linux/pkt_sched.h>
 
+#include "lib/api/macros.h"
 #include "ports/modules/lease/fence/address.h"
 #include "ports/os/netlink.h"
 
@@ -109,7 +110,7 @@ static int load(int addresses, int deadlines, bool is_out)
     union bpf_attr a;
     cleared(&a)->prog_type = BPF_PROG_TYPE_SCHED_CLS;
     a.insns = (uintptr_t)code;
-    a.insn_cnt = sizeof(code) / sizeof(code[0]);
+    a.insn_cnt = SL_COUNT_OF(code);
     a.license = (uintptr_t) "BSD";
     memcpy(a.prog_name, SL_FENCE_NAME, sizeof(SL_FENCE_NAME));
     aim(code, (int)a.insn_cnt);
