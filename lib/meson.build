@@ -152,7 +152,7 @@ other_sources = lib_tables + files(
   'modules/authority/fact.c',
   'modules/authority/facts.c',
   'modules/authority/freshness.c',
-  'modules/authority/proofs.c',
+  'modules/authority/heartbeats.c',
   'modules/authority/revocations.c',
   'modules/fastprobe/fastprobe.c',
   'modules/fastprobe/quality.c',

@@ -77,7 +77,8 @@ struct sl_config {
     uint64_t fresh_ns; /* how long facts stay fresh after the authority's store was reached */
     uint64_t stale_ns; /* how long after that store was reached facts become stale */
     uint32_t on_stale; /* enum sl_on_stale */
-    uint64_t grace_ns; /* SL_STALE_GRACE: how long after the last proof this node still serves */
+    uint64_t
+        grace_ns; /* SL_STALE_GRACE: how long after the last heartbeat this node still serves */
 
     uint32_t max_events; /* user events of the last minutes (user_event.h); 0: this node has none */
 

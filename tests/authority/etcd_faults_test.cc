@@ -38,7 +38,7 @@ class EtcdFaults : public testing::Test
 };
 
 /* Otherwise each relay would read all facts whenever one is written. That happens only now and
- * then, when a proof overtakes the watch. */
+ * then, when a heartbeat overtakes the watch. */
 TEST_F(EtcdFaults, NewFactsNeedNoLists)
 {
     const int asked = proxy->times_asked("\"limit\"");
@@ -113,10 +113,10 @@ TEST_F(EtcdFaults, ASlowListIsWaitedForWithoutHaste)
     EXPECT_TRUE(reader->until("lists", [&] { return proxy->has_held_list(); }));
     etcd.put("/starling/murmuration/facts/set/a", "deleted soon");
     etcd.remove("/starling/murmuration/facts/set/a");
-    size_t proofs = reader->proofs.size();
+    size_t heartbeats = reader->heartbeats.size();
     EXPECT_TRUE(reader->until("goes on", [&] {
         turns++;
-        return reader->proofs.size() > proofs + 1;
+        return reader->heartbeats.size() > heartbeats + 1;
     }));
     EXPECT_LT(turns, 1000);
     proxy->hold_lists(false);
@@ -131,8 +131,9 @@ TEST_F(EtcdFaults, ASlowListMayBeOlderThanWhatWasReadMeanwhile)
     owner.revoke("n2");
     EXPECT_TRUE(reader->is_complete(owner.revision(2)));
     proxy->hold_lists(false);
-    size_t proofs = reader->proofs.size();
-    EXPECT_TRUE(reader->until("goes on", [&] { return reader->proofs.size() > proofs + 3; }));
+    size_t heartbeats = reader->heartbeats.size();
+    EXPECT_TRUE(
+        reader->until("goes on", [&] { return reader->heartbeats.size() > heartbeats + 3; }));
     EXPECT_EQ(proxy->times_heard("\"created\":true"), 1);
 }
 

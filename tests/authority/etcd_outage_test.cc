@@ -79,10 +79,10 @@ TEST_F(EtcdOutage, AClusterServesWithoutItsLeaderButNotWithoutItsMajority)
     EXPECT_TRUE(reader.hears(owner.revoke("n2")));
     etcd.server(1).kill();
     EXPECT_TRUE(reader.suffers(SL_AUTHORITY_UNREACHABLE, etcd.place()));
-    size_t proofs = reader.proofs.size();
+    size_t heartbeats = reader.heartbeats.size();
     EXPECT_TRUE(
         reader.until("tries all servers", [&, turns = 0]() mutable { return ++turns > 20; }));
-    EXPECT_EQ(reader.proofs.size(), proofs);
+    EXPECT_EQ(reader.heartbeats.size(), heartbeats);
     etcd.server(0).start();
     etcd.server(1).start();
     EXPECT_TRUE(reader.recovers(SL_AUTHORITY_UNREACHABLE));
@@ -161,7 +161,7 @@ TEST_F(EtcdOutage, ServersOfDifferentClustersAreAnAlarmUntilThoseOfOneAreNamed)
     EXPECT_TRUE(reader.recovers(SL_AUTHORITY_APART)); /* the other one does not answer */
     Authority one(etcds[!first].place());
     Follower next(one.store);
-    EXPECT_TRUE(next.until("has all of one", [&] { return !next.proofs.empty(); }));
+    EXPECT_TRUE(next.until("has all of one", [&] { return !next.heartbeats.empty(); }));
     EXPECT_EQ(next.alarms.count(SL_AUTHORITY_APART), 0u);
 }
 

@@ -61,8 +61,8 @@ Follower::Follower(const struct sl_authority_store &store)
     news.fact = [](void *context, const struct sl_fact *fact) {
         static_cast<Follower *>(context)->facts.push_back(*fact);
     };
-    news.proof = [](void *context, const struct sl_authority_proof *proof) {
-        static_cast<Follower *>(context)->proofs.push_back(*proof);
+    news.heartbeat = [](void *context, const struct sl_authority_heartbeat *heartbeat) {
+        static_cast<Follower *>(context)->heartbeats.push_back(*heartbeat);
     };
     news.alarm = [](void *context, enum sl_authority_alarm alarm, const char *text,
                     const char *advice) {
@@ -109,8 +109,8 @@ testing::AssertionResult Follower::hears(uint64_t revision)
 testing::AssertionResult Follower::is_complete(uint64_t revision)
 {
     return until("is complete up to revision " + std::to_string(revision), [&] {
-        return !proofs.empty() && proofs.back().is_complete != 0 &&
-               proofs.back().revision == revision;
+        return !heartbeats.empty() && heartbeats.back().is_complete != 0 &&
+               heartbeats.back().revision == revision;
     });
 }
 

@@ -61,13 +61,13 @@ class Follower
     {
         sl_authority_source_know(source, revision, count);
     }
-    /* The last proof says that all facts up to this revision are there. */
+    /* The last heartbeat says that all facts up to this revision are there. */
     testing::AssertionResult is_complete(uint64_t revision);
     testing::AssertionResult suffers(enum sl_authority_alarm alarm, const std::string &text);
     testing::AssertionResult recovers(enum sl_authority_alarm alarm);
 
     std::vector<struct sl_fact> facts; /* in the order in which they came */
-    std::vector<struct sl_authority_proof> proofs;
+    std::vector<struct sl_authority_heartbeat> heartbeats;
     std::map<int, std::string> alarms;
 
   private:

@@ -27,8 +27,8 @@ class Keeper : public testing::Test
             if (t->commands.size() >= t->room)
                 return -EAGAIN;
             t->commands.push_back(*command);
-            if (command->run == sl_facts_prove)
-                memcpy(&t->proof, command->arguments, sizeof(t->proof));
+            if (command->run == sl_facts_heartbeat)
+                memcpy(&t->heartbeat, command->arguments, sizeof(t->heartbeat));
             return 0;
         };
         const auto read_status = [](void *context, struct sl_node_authority *out) {
@@ -69,7 +69,7 @@ class Keeper : public testing::Test
                 continue;
             struct sl_command command = commands.front();
             commands.pop_front();
-            is_validated = command.run == sl_facts_prove;
+            is_validated = command.run == sl_facts_heartbeat;
             facts += !is_validated && result == 0;
             if (command.done != nullptr)
                 command.done(command.context, command.token, result);
@@ -85,7 +85,7 @@ class Keeper : public testing::Test
     struct sl_authority_keeper keeper = {};
     std::deque<struct sl_command> commands;
     std::vector<struct sl_fact> held; /* by the engine */
-    struct sl_authority_proof proof = {};
+    struct sl_authority_heartbeat heartbeat = {};
     size_t room = 64;
     bool is_relay = false;
 };
@@ -97,8 +97,8 @@ TEST_F(Keeper, HandsAllFactsOverBeforeItSaysThatTheyAreComplete)
         owner.write("set/" + std::to_string(i), SL_FACT_SET);
     open();
     EXPECT_EQ(run(), count);
-    EXPECT_EQ(proof.revision, owner.revision(count));
-    EXPECT_TRUE(proof.is_complete);
+    EXPECT_EQ(heartbeat.revision, owner.revision(count));
+    EXPECT_TRUE(heartbeat.is_complete);
 }
 
 TEST_F(Keeper, AFactThatFindsNoRoomIsAnAlarmAndTheStoreAnswersAllTheSame)
@@ -107,13 +107,13 @@ TEST_F(Keeper, AFactThatFindsNoRoomIsAnAlarmAndTheStoreAnswersAllTheSame)
     for (int error : {ENOSPC, EMSGSIZE}) {
         open();
         EXPECT_EQ(run(-error), 0);
-        EXPECT_TRUE(proof.is_complete);
+        EXPECT_TRUE(heartbeat.is_complete);
         EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_FACTS_REFUSED));
         sl_authority_keeper_close(&keeper);
     }
 }
 
-TEST_F(Keeper, ManyFactsThatFindNoRoomDoNotHoldUpTheProof)
+TEST_F(Keeper, ManyFactsThatFindNoRoomDoNotHoldUpTheHeartbeat)
 {
     for (int i = 0; i < 50; i++)
         owner.write("set/" + std::to_string(i), SL_FACT_SET);
@@ -126,7 +126,7 @@ TEST_F(Keeper, ManyFactsThatFindNoRoomDoNotHoldUpTheProof)
         if (command.done != nullptr)
             command.done(command.context, command.token, -ENOSPC);
     }
-    EXPECT_EQ(proof.revision, owner.revision(50));
+    EXPECT_EQ(heartbeat.revision, owner.revision(50));
 }
 
 TEST_F(Keeper, AFactThatFoundNoRoomIsBroughtAgainAndTheAlarmEnds)
@@ -155,7 +155,7 @@ TEST_F(Keeper, AFactThatMustWaitIsTriedAgain)
     EXPECT_TRUE(commands.empty());
     sl_authority_keeper_poll(&keeper);
     EXPECT_EQ(run(), 1);
-    EXPECT_TRUE(proof.is_complete);
+    EXPECT_TRUE(heartbeat.is_complete);
 }
 
 /* When a restarted node first reads the store, the facts from its file are still in flight. */
@@ -204,14 +204,14 @@ TEST_F(Keeper, AFileThatCannotBeWrittenIsAnAlarm)
 }
 
 /* The store of facts is full, and no grace period will change that. */
-TEST_F(Keeper, AFactThatWaitsForEverDoesNotHoldUpTheProof)
+TEST_F(Keeper, AFactThatWaitsForEverDoesNotHoldUpTheHeartbeat)
 {
     owner.revoke("n1");
     open();
     while (commands.empty())
         sl_loop_turn(&loop, 1000);
     int tries = 0;
-    while (commands.front().run != sl_facts_prove) {
+    while (commands.front().run != sl_facts_heartbeat) {
         struct sl_command command = commands.front();
         commands.pop_front();
         command.done(command.context, command.token, -EAGAIN);

@@ -663,7 +663,7 @@ static void put_fact(struct host *h, uint64_t how)
 {
     const struct sl_cluster *cluster = &h->node->cluster;
     struct sl_fact fact = {.revision = 1 + take(1), .key_bytes = 5, .key = "set/k"};
-    const struct sl_authority_proof proof = {fact.revision, true};
+    const struct sl_authority_heartbeat heartbeat = {fact.revision, true};
     struct sl_authority_status status;
     uint8_t record[SL_STATE_BYTES_MAX];
     uint64_t after = 0;
@@ -676,7 +676,7 @@ static void put_fact(struct host *h, uint64_t how)
         return;
     sl_node_run(h->node, run.now_ns, sl_facts_put, record,
                 sl_fact_write(record, sizeof(record), cluster, &fact));
-    sl_node_run(h->node, run.now_ns, sl_facts_prove, &proof, sizeof(proof));
+    sl_node_run(h->node, run.now_ns, sl_facts_heartbeat, &heartbeat, sizeof(heartbeat));
     sl_facts_status(h->node->engine, run.now_ns, &status);
     sl_facts_list(h->node->engine, &after, &fact, 1);
 }

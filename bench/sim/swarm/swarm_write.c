@@ -158,7 +158,7 @@ static void write_liars_promises(struct page *p, const struct sim_draft *draft, 
 {
     if (draft->settles) {
         line(p, "at %" PRIu64 "ms crash n4\n", draft->faults_ms);
-        /* Relays renew their proofs all the time, so states are equal only now and then. */
+        /* Relays renew their heartbeats all the time, so states are equal only now and then. */
         line(p, "expect states equal at 99%% within %" PRIu64 "ms\n", wait_ms);
         line(p, "expect state_lost == 0\n");
     }

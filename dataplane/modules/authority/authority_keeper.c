@@ -96,18 +96,19 @@ static bool submit_first(struct sl_authority_keeper *k)
     return true;
 }
 
-/* Submits the queued facts, then the proof that they were handed over. The proof is submitted even
- * if a fact was refused: otherwise a single fact too many would in time stop the whole cluster. */
+/* Submits the queued facts, then the heartbeat that they were handed over. The heartbeat is
+ * submitted even if a fact was refused: otherwise a single fact too many would in time stop the
+ * whole cluster. */
 static void pump(struct sl_authority_keeper *k)
 {
     while (k->first != NULL && k->under_way < UNDER_WAY_MAX && submit_first(k))
         continue;
-    if (k->first != NULL || k->under_way > 0 || !k->has_proof)
+    if (k->first != NULL || k->under_way > 0 || !k->has_heartbeat)
         return;
     const struct sl_command command = {
-        .run = sl_facts_prove, .arguments = &k->proof, .bytes = sizeof(k->proof)};
-    k->has_proof = k->node->submit(k->node->context, &command) != 0;
-    if (!k->is_refused && k->proof.is_complete)
+        .run = sl_facts_heartbeat, .arguments = &k->heartbeat, .bytes = sizeof(k->heartbeat)};
+    k->has_heartbeat = k->node->submit(k->node->context, &command) != 0;
+    if (!k->is_refused && k->heartbeat.is_complete)
         sl_alarms_clear(k->alarms, SL_ALARM_FACTS_REFUSED, NULL);
 }
 
@@ -135,11 +136,11 @@ static void take_fact(void *context, const struct sl_fact *fact)
     authority_keeper_take(context, fact);
 }
 
-static void take_proof(void *context, const struct sl_authority_proof *proof)
+static void take_heartbeat(void *context, const struct sl_authority_heartbeat *heartbeat)
 {
     struct sl_authority_keeper *k = context;
-    k->proof = *proof;
-    k->has_proof = true;
+    k->heartbeat = *heartbeat;
+    k->has_heartbeat = true;
     pump(k);
 }
 
@@ -165,8 +166,8 @@ static void take_alarm(void *context, enum sl_authority_alarm alarm, const char 
 static void begin(struct sl_authority_keeper *k)
 {
     const struct sl_authority_news news = {
-        .context = k, .fact = take_fact, .proof = take_proof, .alarm = take_alarm};
-    k->is_refused = k->has_proof = false;
+        .context = k, .fact = take_fact, .heartbeat = take_heartbeat, .alarm = take_alarm};
+    k->is_refused = k->has_heartbeat = false;
     k->again_ns = sl_loop_now_ns() + AGAIN_NS;
     int error = sl_authority_source_open(&k->source, k->loop, k->store, &news);
     if (error != 0)

@@ -29,11 +29,11 @@ struct sl_authority_keeper {
     /* Facts on their way to the engine, oldest first. */
     struct sl_waiting_fact *first, **end;
     uint32_t under_way;
-    uint32_t turn;                   /* counts the polls */
-    bool is_refused;                 /* a fact found no room since the source was opened */
-    uint64_t again_ns;               /* when all facts are read again after a refusal */
-    bool has_proof;                  /* a proof waits behind the queued facts */
-    struct sl_authority_proof proof; /* the latest proof */
+    uint32_t turn;                           /* counts the polls */
+    bool is_refused;                         /* a fact found no room since the source was opened */
+    uint64_t again_ns;                       /* when all facts are read again after a refusal */
+    bool has_heartbeat;                      /* a heartbeat waits behind the queued facts */
+    struct sl_authority_heartbeat heartbeat; /* the latest heartbeat */
 };
 
 /* All arguments must outlive the keeper. If the store's `place` is empty, nothing is read. */

@@ -24,7 +24,7 @@ static void watch_self(struct sl_alarms *t, const struct sl_node_access *node)
         raise_revoked(t, &info);
 }
 
-/* A node that has just started may wait for its first proof. */
+/* A node that has just started may wait for its first heartbeat. */
 static void watch_freshness(struct sl_alarms *t, const struct sl_node_authority *now)
 {
     static const char advice[] = "check that the store runs and that members reach it; `starling "
@@ -33,7 +33,7 @@ static void watch_freshness(struct sl_alarms *t, const struct sl_node_authority 
     if (now->status.is_closed)
         sl_alarms_raise(t, SL_ALARM_STALE, "", 0, advice,
                         "no member reaches %s, so this node does not serve", place);
-    else if (now->status.freshness == SL_STALE && now->status.proof_age_ns != UINT64_MAX)
+    else if (now->status.freshness == SL_STALE && now->status.heartbeat_age_ns != UINT64_MAX)
         sl_alarms_raise(t, SL_ALARM_STALE, "", 0, advice,
                         "no member reaches %s: revocations may be missing here", place);
     else

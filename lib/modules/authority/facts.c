@@ -109,18 +109,18 @@ int sl_facts_put(struct sl_engine *e, uint64_t now_ns, const void *record, uint3
     return error;
 }
 
-int sl_facts_prove(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
+int sl_facts_heartbeat(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
-    const struct sl_authority_proof *proof = arguments;
+    const struct sl_authority_heartbeat *heartbeat = arguments;
     int error = check_phase(e);
     if (error)
         return error;
-    if (bytes != sizeof(*proof))
+    if (bytes != sizeof(*heartbeat))
         return -EINVAL;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    if (proof->is_complete)
-        sl_freshness_prove(e, proof->revision);
+    if (heartbeat->is_complete)
+        sl_freshness_heartbeat(e, heartbeat->revision);
     return 0;
 }
 
@@ -138,13 +138,13 @@ bool sl_facts_status(const struct sl_engine *e, uint64_t now_ns, struct sl_autho
         return false;
     uint64_t held = sl_facts_revision(e),
              unseen = __atomic_load_n(&f->relays.unseen, __ATOMIC_RELAXED);
-    uint64_t stored = __atomic_load_n(&e->facts->proof.revision, __ATOMIC_RELAXED);
+    uint64_t stored = __atomic_load_n(&e->facts->heartbeat.revision, __ATOMIC_RELAXED);
     uint64_t age_ns = sl_freshness_age_ns(e, now_ns);
     *out = (struct sl_authority_status){
         .revision = held,
         .heard_revision = greatest(held, greatest(unseen, stored)),
         .store_revision = stored,
-        .proof_age_ns = age_ns,
+        .heartbeat_age_ns = age_ns,
         .digest = __atomic_load_n(&f->digest, __ATOMIC_RELAXED),
         .freshness = sl_freshness_of(e, age_ns),
         .facts = (uint32_t)__atomic_load_n(&e->stats.facts, __ATOMIC_RELAXED),
@@ -225,5 +225,5 @@ const struct sl_module sl_authority_module = {
     .start = start,
     .fire = fire,
     .after_frame = after_frame,
-    .key_changed = sl_proofs_note,
+    .key_changed = sl_heartbeats_note,
 };

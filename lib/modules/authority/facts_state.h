@@ -8,13 +8,13 @@
 #include "lib/modules/authority/fact.h"
 #include "lib/modules/authority/freshness.h"
 #include "lib/modules/authority/hard_facts.h"
-#include "lib/modules/authority/proofs.h"
+#include "lib/modules/authority/heartbeats.h"
 #include "lib/modules/authority/revocations.h"
 
 /* Other threads load fields relaxed, if sl_facts_status() reads them. */
 struct sl_facts {
     struct sl_timer timer; /* once a second */
-    struct sl_proof proof;
+    struct sl_heartbeat heartbeat;
     struct sl_revocations revocations;
     struct sl_relays relays;
     struct sl_freshness_state freshness;

@@ -5,14 +5,14 @@
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/sync/sync_state.h"
 #include "lib/modules/authority/facts_state.h"
-#include "lib/modules/authority/proofs.h"
+#include "lib/modules/authority/heartbeats.h"
 
 /* Thousands of members may lose the store at the same time: this many per second announce it. */
 #define TOLD_PER_SECOND 200
 
 uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns)
 {
-    uint64_t at_ns = __atomic_load_n(&e->facts->proof.at_ns, __ATOMIC_RELAXED);
+    uint64_t at_ns = __atomic_load_n(&e->facts->heartbeat.at_ns, __ATOMIC_RELAXED);
     if (at_ns == 0)
         return UINT64_MAX;
     return now_ns > at_ns ? now_ns - at_ns : 0;
@@ -25,7 +25,7 @@ enum sl_freshness sl_freshness_of(const struct sl_engine *e, uint64_t age_ns)
     return age_ns <= e->config.stale_ns ? SL_DEGRADED : SL_STALE;
 }
 
-/* A node's start counts as a proof, unless the node needs a real proof to serve. */
+/* A node's start counts as a heartbeat, unless the node needs a real heartbeat to serve. */
 static uint64_t missed_ns(const struct sl_engine *e, uint64_t now_ns)
 {
     uint64_t age_ns = sl_freshness_age_ns(e, now_ns);
@@ -39,21 +39,21 @@ bool sl_freshness_is_closed(const struct sl_engine *e, uint64_t now_ns)
     return e->config.on_stale == SL_STALE_GRACE && missed_ns(e, now_ns) > e->config.grace_ns;
 }
 
-/* ---- proofs ---- */
+/* ---- heartbeats ---- */
 
 static bool must_tell(const struct sl_engine *e)
 {
     bool is_elected = e->facts->relays.is_elected;
-    return e->now_ns - e->facts->proof.told_ns >
-           (is_elected ? SL_PROOF_SILENCE_NS : SL_PROOF_MISSED_NS);
+    return e->now_ns - e->facts->heartbeat.told_ns >
+           (is_elected ? SL_HEARTBEAT_SILENCE_NS : SL_HEARTBEAT_MISSED_NS);
 }
 
-void sl_freshness_prove(struct sl_engine *e, uint64_t revision)
+void sl_freshness_heartbeat(struct sl_engine *e, uint64_t revision)
 {
-    __atomic_store_n(&e->facts->proof.revision, revision, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->facts->proof.at_ns, e->now_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->facts->heartbeat.revision, revision, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->facts->heartbeat.at_ns, e->now_ns, __ATOMIC_RELAXED);
     if (must_tell(e))
-        sl_proofs_write(e, revision);
+        sl_heartbeats_write(e, revision);
 }
 
 /* ---- what follows from their age ---- */
@@ -201,7 +201,8 @@ void sl_relays_look(struct sl_engine *e)
  * false. */
 static bool is_disproven(const struct sl_engine *e, const struct sl_relays *r)
 {
-    return r->unseen > e->facts->proof.revision && r->unseen_since_ns < e->facts->proof.at_ns;
+    return r->unseen > e->facts->heartbeat.revision &&
+           r->unseen_since_ns < e->facts->heartbeat.at_ns;
 }
 
 void sl_relays_heard(struct sl_engine *e, const struct sl_input *input)

@@ -16,10 +16,10 @@
 
 __BEGIN_DECLS
 
-/* A relay announces a proof when no member has done so for SL_PROOF_SILENCE_NS. Any other node that
- * reads the store waits for SL_PROOF_MISSED_NS. */
-#define SL_PROOF_SILENCE_NS SL_SECOND_NS
-#define SL_PROOF_MISSED_NS  4000000000ull
+/* A relay announces a heartbeat when no member has done so for SL_HEARTBEAT_SILENCE_NS. Any other
+ * node that reads the store waits for SL_HEARTBEAT_MISSED_NS. */
+#define SL_HEARTBEAT_SILENCE_NS SL_SECOND_NS
+#define SL_HEARTBEAT_MISSED_NS  4000000000ull
 
 struct sl_freshness_state {
     uint64_t announce_ns;     /* when this node announces the next two fields; 0: it has done so */
@@ -29,7 +29,7 @@ struct sl_freshness_state {
 
 /* ---- any thread ---- */
 
-/* Time since the last proof; UINT64_MAX: there was none. */
+/* Time since the last heartbeat; UINT64_MAX: there was none. */
 uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns);
 enum sl_freshness sl_freshness_of(const struct sl_engine *e, uint64_t age_ns);
 /* Must this node not serve now? */
@@ -38,7 +38,7 @@ bool sl_freshness_is_closed(const struct sl_engine *e, uint64_t now_ns);
 /* ---- the engine's thread ---- */
 
 /* This node has just reached the store, whose greatest revision this is. */
-void sl_freshness_prove(struct sl_engine *e, uint64_t revision);
+void sl_freshness_heartbeat(struct sl_engine *e, uint64_t revision);
 /* Call it once a second. */
 void sl_freshness_look(struct sl_engine *e);
 

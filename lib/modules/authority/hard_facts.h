@@ -60,19 +60,20 @@ struct sl_fact {
 int sl_facts_put(struct sl_engine *engine, uint64_t now_ns, const void *record, uint32_t bytes);
 
 /* The store has just answered. */
-struct sl_authority_proof {
+struct sl_authority_heartbeat {
     uint64_t revision;   /* greatest revision in the store */
     uint8_t is_complete; /* every fact in the store was put, even if one found no room */
 };
 
 /* Announces that this node has reached the store, so that the others know how old their facts may
- * be. A command (command.h) with a struct sl_authority_proof. 0; -EINVAL, -EOPNOTSUPP, -ESHUTDOWN:
- * see sl_facts_put(). */
-int sl_facts_prove(struct sl_engine *engine, uint64_t now_ns, const void *proof, uint32_t bytes);
+ * be. A command (command.h) with a struct sl_authority_heartbeat. 0; -EINVAL, -EOPNOTSUPP,
+ * -ESHUTDOWN: see sl_facts_put(). */
+int sl_facts_heartbeat(struct sl_engine *engine, uint64_t now_ns, const void *heartbeat,
+                       uint32_t bytes);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 
-/* The age of the last proof that the authority's store was reached, by this node or another. */
+/* The age of the last heartbeat that the authority's store was reached, by this node or another. */
 enum sl_freshness {
     SL_FRESH,    /* at most 5 s */
     SL_DEGRADED, /* at most 60 s */
@@ -82,15 +83,15 @@ enum sl_freshness {
 struct sl_authority_status {
     uint64_t revision;       /* greatest revision of the facts held */
     uint64_t heard_revision; /* greatest revision that any member has reported */
-    uint64_t store_revision; /* the revision in the last proof. Less than `revision`: the store lost
-                                facts, for example because it was restored from an old copy */
-    uint64_t proof_age_ns;   /* UINT64_MAX: there was none */
-    uint64_t digest;         /* hash of all facts held; changes when any of them does */
-    uint32_t freshness;      /* enum sl_freshness */
-    uint32_t facts, revoked; /* facts held; members that are revoked now */
-    uint32_t bytes_max;      /* longest record of a fact that fits a frame of this node */
-    uint8_t is_relay;        /* this node should read the store: sl_facts_is_relay() */
-    uint8_t is_closed;       /* this node must not serve, because its facts are stale */
+    uint64_t store_revision; /* the revision in the last heartbeat. Less than `revision`: the store
+                                lost facts, for example because it was restored from an old copy */
+    uint64_t heartbeat_age_ns; /* UINT64_MAX: there was none */
+    uint64_t digest;           /* hash of all facts held; changes when any of them does */
+    uint32_t freshness;        /* enum sl_freshness */
+    uint32_t facts, revoked;   /* facts held; members that are revoked now */
+    uint32_t bytes_max;        /* longest record of a fact that fits a frame of this node */
+    uint8_t is_relay;          /* this node should read the store: sl_facts_is_relay() */
+    uint8_t is_closed;         /* this node must not serve, because its facts are stale */
     uint8_t reserved[6];
 };
 

@@ -167,7 +167,7 @@ static void end_beat(void *context, const char *why)
         e->failures = 0;
     sl_intake_recover(e->in);
     bool is_complete = e->beat_counter.revision == e->taken.revision;
-    sl_intake_prove(e->in, e->beat_counter.revision, is_complete);
+    sl_intake_heartbeat(e->in, e->beat_counter.revision, is_complete);
     if (!is_complete) /* the watch is late, or has lost something */
         etcd_list(e);
 }
@@ -407,7 +407,7 @@ static void end_list(struct sl_etcd *e)
     uint64_t revision = e->taken.revision;
     sl_intake_end_list(e->in, e->list_greatest > revision ? e->list_greatest : revision,
                        e->list_count);
-    sl_intake_prove(e->in, revision, true);
+    sl_intake_heartbeat(e->in, revision, true);
     sl_etcd_plan(e, &e->list_ns, e->list_again ? now_ns : now_ns + sl_etcd_about(e, EVERY_NS));
     if (is_watched)
         return;

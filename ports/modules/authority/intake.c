@@ -199,8 +199,9 @@ void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
                 "all known facts stay in force; `starling facts restore` writes them back");
 }
 
-void sl_intake_prove(struct sl_intake *in, uint64_t revision, bool is_complete)
+void sl_intake_heartbeat(struct sl_intake *in, uint64_t revision, bool is_complete)
 {
-    const struct sl_authority_proof proof = {.revision = revision, .is_complete = is_complete};
-    in->news.proof(in->news.context, &proof);
+    const struct sl_authority_heartbeat heartbeat = {.revision = revision,
+                                                     .is_complete = is_complete};
+    in->news.heartbeat(in->news.context, &heartbeat);
 }

@@ -41,7 +41,7 @@ uint64_t sl_intake_take(struct sl_intake *in, const char *where, const char *tex
 void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count);
 
 /* The store has answered. is_complete: all of its facts were taken. */
-void sl_intake_prove(struct sl_intake *in, uint64_t revision, bool is_complete);
+void sl_intake_heartbeat(struct sl_intake *in, uint64_t revision, bool is_complete);
 
 /* Reports whether the store's servers belong to different clusters. */
 void sl_intake_compare(struct sl_intake *in, bool are_apart);

@@ -26,8 +26,9 @@ static json_t *to_json(const struct sl_node_authority *a)
         sl_public_key_is_set(second) ? key_json(second) : json_null(), "store",
         sl_text_json_or_null(store->place), "cluster", sl_text_json(store->cluster), "prefix",
         sl_text_json(store->prefix), "ca", sl_text_json_or_null(store->ca), "freshness",
-        freshness[s->freshness], "proof_age_ns",
-        s->proof_age_ns != UINT64_MAX ? json_integer((json_int_t)s->proof_age_ns) : json_null(),
+        freshness[s->freshness], "heartbeat_age_ns",
+        s->heartbeat_age_ns != UINT64_MAX ? json_integer((json_int_t)s->heartbeat_age_ns)
+                                          : json_null(),
         "revision", (json_int_t)s->revision, "heard_revision", (json_int_t)s->heard_revision,
         "store_revision", (json_int_t)s->store_revision, "facts", (json_int_t)s->facts, "revoked",
         (json_int_t)s->revoked, "fact_bytes_max", (json_int_t)s->bytes_max, "is_relay", s->is_relay,

@@ -24,7 +24,7 @@ struct sl_authority_news {
     /* Called once for each fact that the authority has signed. */
     void (*fact)(void *context, const struct sl_fact *fact);
     /* The store has answered just now. */
-    void (*proof)(void *context, const struct sl_authority_proof *proof);
+    void (*heartbeat)(void *context, const struct sl_authority_heartbeat *heartbeat);
     /* text: what is wrong, and where; NULL: it is over. advice: what to do. */
     void (*alarm)(void *context, enum sl_authority_alarm alarm, const char *text,
                   const char *advice);

@@ -127,7 +127,7 @@ static void run(struct sl_source *source, short ready)
     if (has_changed(f) || !f->is_good)
         read_file(f);
     if (f->is_good)
-        sl_intake_prove(f->in, f->revision, true);
+        sl_intake_heartbeat(f->in, f->revision, true);
     source->due_ns = sl_loop_now_ns() + LOOK_NS;
 }
 

@@ -80,7 +80,7 @@ uint32_t sim_facts_equal(const struct sim_world *w, uint32_t *of_all)
 #define LOOK_NS SL_SECOND_NS /* between searches for relays */
 
 /* Interval at which the store proves that it is reachable. */
-#define PROVE_NS SL_SECOND_NS
+#define HEARTBEAT_NS SL_SECOND_NS
 
 /* Time from a commit until a reader has the fact: the store's servers agree, then it answers. */
 #define COMMIT_NS 50000000ull
@@ -259,7 +259,7 @@ static void find_readers(struct sim_world *w)
             a->readers[a->reader_count++] = (struct sim_reader){
                 .node = node,
                 .life = w->nodes[node].life,
-                .ready_ns = w->now_ns + CONNECT_NS + sl_mix(node, w->now_ns) % PROVE_NS};
+                .ready_ns = w->now_ns + CONNECT_NS + sl_mix(node, w->now_ns) % HEARTBEAT_NS};
     }
     if (a->reader_count > w->metrics.values[SIM_METRIC_facts_readers])
         w->metrics.values[SIM_METRIC_facts_readers] = a->reader_count;
@@ -288,12 +288,12 @@ static void read_facts(struct sim_world *w, struct sim_reader *r, sim_step_fn st
     }
 }
 
-static void prove(struct sim_world *w, struct sim_reader *r, sim_step_fn step)
+static void beat(struct sim_world *w, struct sim_reader *r, sim_step_fn step)
 {
-    r->prove_ns = w->now_ns + PROVE_NS;
+    r->heartbeat_ns = w->now_ns + HEARTBEAT_NS;
     struct sim_node *node = &w->nodes[r->node];
-    const struct sl_authority_proof proof = {greatest_stored(&w->authority), true};
-    (void)sl_facts_prove(node->engine, sim_node_now_ns(node), &proof, sizeof(proof));
+    const struct sl_authority_heartbeat heartbeat = {greatest_stored(&w->authority), true};
+    (void)sl_facts_heartbeat(node->engine, sim_node_now_ns(node), &heartbeat, sizeof(heartbeat));
     step(node, NULL);
 }
 
@@ -317,7 +317,7 @@ void sim_authority_run(struct sim_world *w, sim_step_fn step)
         if (w->now_ns < r->ready_ns || w->nodes[r->node].state != SIM_NODE_UP)
             continue;
         read_facts(w, r, step);
-        if (w->now_ns >= r->prove_ns)
-            prove(w, r, step);
+        if (w->now_ns >= r->heartbeat_ns)
+            beat(w, r, step);
     }
 }

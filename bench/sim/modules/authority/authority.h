@@ -33,9 +33,9 @@ struct sim_fact {
 /* A node that reads the store. */
 struct sim_reader {
     uint32_t node, life;
-    uint64_t ready_ns; /* when it is connected */
-    uint64_t prove_ns; /* when the store next proves that it is reachable */
-    uint32_t seen;     /* facts that it has read, from the first on */
+    uint64_t ready_ns;     /* when it is connected */
+    uint64_t heartbeat_ns; /* when the store next proves that it is reachable */
+    uint32_t seen;         /* facts that it has read, from the first on */
 };
 
 struct sim_authority {

@@ -10,9 +10,9 @@
 static void print_freshness(const json_t *a)
 {
     char age[32];
-    sl_text_duration(age, sizeof(age), sl_json_number(a, "proof_age_ns"));
+    sl_text_duration(age, sizeof(age), sl_json_number(a, "heartbeat_age_ns"));
     printf("%-12s %s: ", "freshness", sl_text_field(a, "freshness").text);
-    if (sl_json_has(a, "proof_age_ns"))
+    if (sl_json_has(a, "heartbeat_age_ns"))
         printf("a member reached the store %s ago\n", age);
     else
         puts("no member has reached the store yet");
@@ -27,7 +27,7 @@ static void print_revision(const json_t *a)
     printf("%-12s %" PRIu64, "revision", own);
     if (heard > own)
         printf("; other members have %" PRIu64, heard);
-    if (sl_json_has(a, "proof_age_ns") && stored < own)
+    if (sl_json_has(a, "heartbeat_age_ns") && stored < own)
         printf("; the store has only %" PRIu64
                ", and `starling facts restore` writes the rest back",
                stored);

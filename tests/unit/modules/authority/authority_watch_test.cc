@@ -37,9 +37,9 @@ TEST_F(AuthorityWatch, StaleFactsAreAnAlarmUntilSomebodyReachesTheStore)
     struct sl_authority_status &status = node_.authority.status;
     EXPECT_FALSE(has(SL_ALARM_STALE));
     status.freshness = SL_STALE;
-    status.proof_age_ns = UINT64_MAX;
+    status.heartbeat_age_ns = UINT64_MAX;
     EXPECT_FALSE(has(SL_ALARM_STALE)) << "it has just started";
-    status.proof_age_ns = 61 * S;
+    status.heartbeat_age_ns = 61 * S;
     EXPECT_TRUE(has(SL_ALARM_STALE));
     status.is_closed = true;
     EXPECT_TRUE(has(SL_ALARM_STALE));

@@ -395,7 +395,7 @@ TEST_F(CliNewKey, SignsNothingIfTheNodeHasMadeAFactUp)
 
 TEST_F(CliFacts, StatusSaysHowOldTheFactsMayBe)
 {
-    node().status.proof_age_ns = 1500000000;
+    node().status.heartbeat_age_ns = 1500000000;
     node().status.facts = 4;
     node().status.revoked = 1;
     node().is_reading = true;

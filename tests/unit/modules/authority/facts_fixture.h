@@ -67,11 +67,11 @@ class FactsCluster : public SoftCluster
         n.step(nullptr);
         return error;
     }
-    int prove(int number, uint64_t revision = 0)
+    int beat(int number, uint64_t revision = 0)
     {
-        const sl_authority_proof proof = {revision, true};
+        const sl_authority_heartbeat heartbeat = {revision, true};
         ClusterNode &n = cluster.node(number);
-        int error = sl_facts_prove(n.engine, cluster.now(), &proof, sizeof(proof));
+        int error = sl_facts_heartbeat(n.engine, cluster.now(), &heartbeat, sizeof(heartbeat));
         n.step(nullptr);
         return error;
     }

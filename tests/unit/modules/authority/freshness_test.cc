@@ -2,7 +2,7 @@
 // How old a member's facts may be, which nodes read the authority's store, and what follows if
 // nobody can.
 #include "lib/api/service.h"
-#include "lib/modules/authority/proofs.h"
+#include "lib/modules/authority/heartbeats.h"
 #include "tests/unit/modules/authority/facts_fixture.h"
 
 namespace
@@ -23,7 +23,7 @@ class Freshness : public FactsCluster
     {
         for (int i = 0; i < seconds; i++) {
             for (int n : readers)
-                prove(n, revision);
+                beat(n, revision);
             cluster.run(kS);
         }
     }
@@ -44,7 +44,7 @@ class Freshness : public FactsCluster
     }
 };
 
-TEST_F(Freshness, FollowsTheLastProofOfAnyMember)
+TEST_F(Freshness, FollowsTheLastHeartbeatOfAnyMember)
 {
     form(cluster, 10);
     EXPECT_TRUE(all_are(SL_STALE)) << "nobody has ever reached the store";
@@ -65,14 +65,15 @@ TEST_F(Freshness, FollowsTheLastProofOfAnyMember)
 TEST_F(Freshness, AStoreThatWasReadInPartProvesNothing)
 {
     form(cluster, 1);
-    const sl_authority_proof partial = {5, false};
-    EXPECT_EQ(sl_facts_prove(cluster.node(1).engine, cluster.now(), &partial, sizeof(partial)), 0);
+    const sl_authority_heartbeat partial = {5, false};
+    EXPECT_EQ(sl_facts_heartbeat(cluster.node(1).engine, cluster.now(), &partial, sizeof(partial)),
+              0);
     EXPECT_TRUE(all_are(SL_STALE));
     run_with({1}, 1, 5);
     EXPECT_TRUE(all_are(SL_FRESH));
 }
 
-TEST_F(Freshness, AnOldProofMakesNobodyFresh)
+TEST_F(Freshness, AnOldHeartbeatMakesNobodyFresh)
 {
     form(cluster, 3);
     run_with({1}, 5);
@@ -80,7 +81,7 @@ TEST_F(Freshness, AnOldProofMakesNobodyFresh)
     cluster.start(4, {2});
     cluster.run(10 * kS);
     EXPECT_EQ(status(4).freshness, SL_DEGRADED);
-    EXPECT_GE(status(4).proof_age_ns, 39 * kS);
+    EXPECT_GE(status(4).heartbeat_age_ns, 39 * kS);
 }
 
 TEST_F(Freshness, AStaleMemberSaysSoUntilItIsFresh)
@@ -225,7 +226,7 @@ TEST_F(Freshness, AClosedMemberStopsAtOnceAndAnOpenOneNever)
 {
     configure(SL_STALE_STOP);
     form(cluster, 2);
-    EXPECT_TRUE(status(2).is_closed) << "before the first proof";
+    EXPECT_TRUE(status(2).is_closed) << "before the first heartbeat";
     run_with({1}, 5);
     EXPECT_FALSE(status(2).is_closed);
     cluster.run(62 * kS);
@@ -237,8 +238,8 @@ TEST_F(Freshness, AClosedMemberStopsAtOnceAndAnOpenOneNever)
     EXPECT_GT(cluster.node(3).stats().facts_stale_s, 300u);
 }
 
-// A member's proofs from before its revocation stay known for a while.
-TEST_F(Freshness, ARevokedMembersProofCountsForNothing)
+// A member's heartbeats from before its revocation stay known for a while.
+TEST_F(Freshness, ARevokedMembersHeartbeatCountsForNothing)
 {
     form(cluster, 4);
     run_with({2}, 5);
@@ -252,7 +253,7 @@ TEST_F(Freshness, ARevokedMembersProofCountsForNothing)
     r.id = sl_item_id(&c, id_of(3), key, sizeof(key) - 1);
     r.word = sl_engine_wall_us(cluster.node(1).engine) << SL_ITEM_STATUS_BITS;
     r.owner_id = id_of(3);
-    r.left_ms = SL_PROOF_TTL_NS / 1000000;
+    r.left_ms = SL_HEARTBEAT_TTL_NS / 1000000;
     r.has_ttl = r.is_number = true;
     r.key_bytes = sizeof(key) - 1;
     char text[sizeof(key) + 8] = "starling/proof";

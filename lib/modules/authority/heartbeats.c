@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/modules/authority/heartbeats.h"
+
+#include "lib/gossip/kv/soft.h"
+#include "lib/modules/authority/facts_state.h"
+
+static bool is_heartbeat(const char *key, uint32_t key_bytes)
+{
+    return key_bytes == sizeof(SL_HEARTBEAT_KEY) - 1 &&
+           memcmp(key, SL_HEARTBEAT_KEY, key_bytes) == 0;
+}
+
+void sl_heartbeats_note(struct sl_engine *e, const struct sl_owned_change *change)
+{
+    const struct sl_owned_cold *cold = change->cold;
+    if (e->facts == NULL || !is_heartbeat(cold->text, cold->key_bytes) ||
+        change->type != SL_OWNED_SET || !cold->has_ttl || !cold->is_number ||
+        sl_engine_denies(e, cold->owner_id))
+        return;
+    uint64_t left_ns = sl_owned_left_ms(cold, e->now_ns) * 1000000ull;
+    uint64_t age_ns = left_ns < SL_HEARTBEAT_TTL_NS ? SL_HEARTBEAT_TTL_NS - left_ns : 0;
+    uint64_t at_ns = e->now_ns > age_ns ? e->now_ns - age_ns : 1;
+    if (at_ns > e->facts->heartbeat.told_ns)
+        e->facts->heartbeat.told_ns = at_ns;
+    if (at_ns <= e->facts->heartbeat.at_ns)
+        return;
+    const uint8_t *value = (const uint8_t *)cold->text + cold->key_bytes;
+    __atomic_store_n(&e->facts->heartbeat.revision,
+                     (uint64_t)sl_number_read(value, cold->value_bytes), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->facts->heartbeat.at_ns, at_ns, __ATOMIC_RELAXED);
+}
+
+void sl_heartbeats_write(struct sl_engine *e, uint64_t revision)
+{
+    struct sl_soft_write write = {
+        .ttl_ns = SL_HEARTBEAT_TTL_NS,
+        .number = (int64_t)revision,
+        .type = SL_VALUE_NUMBER,
+        .key_bytes = sizeof(SL_HEARTBEAT_KEY) - 1,
+    };
+    memcpy(write.bytes, SL_HEARTBEAT_KEY, write.key_bytes);
+    (void)sl_soft_write(e, e->now_ns, &write); /* without room the next heartbeat tries again */
+}
+
+bool sl_freshness_write(struct sl_engine *e, const char *level)
+{
+    struct sl_soft_write write = {
+        .key_bytes = sizeof(SL_FRESHNESS_KEY) - 1,
+        .value_bytes = (uint16_t)strlen(level),
+    };
+    memcpy(write.bytes, SL_FRESHNESS_KEY, write.key_bytes);
+    memcpy(write.bytes + write.key_bytes, level, write.value_bytes);
+    return sl_soft_write(e, e->now_ns, &write) == 0;
+}
