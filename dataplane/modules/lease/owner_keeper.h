@@ -52,9 +52,7 @@ int sl_owner_keeper_serve(struct sl_owner_keeper *keeper, struct sl_runtime *run
 /* Call it after the workers have stopped, also if opening has failed. */
 void sl_owner_keeper_close(struct sl_owner_keeper *keeper);
 
-/* ---- alarms ---- */
-
-/* What the node shows of its groups, and what is wrong with them. Control thread. */
+/* ---- what the node shows of its groups, and what is wrong with them ---- */
 
 /* These two are the functions `owners` and `move` of struct sl_lease_access. */
 int sl_owner_report_list(const struct sl_owner_keeper *keeper,

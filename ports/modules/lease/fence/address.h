@@ -51,7 +51,6 @@ int sl_address_remove_all(int netlink);
 /* ---- interfaces ---- */
 
 /* A kernel interface on which addresses are served: its state, and announcements to its hosts. */
-
 struct sl_served_link {
     char name[16];
     uint32_t index; /* 0: there is no such interface */

@@ -1,6 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The fence in the kernel, which silences a group's addresses after their deadline. */
+/*
+ * The fence: two BPF programs in the kernel. Once the deadline of an address has passed, one
+ * program drops what comes for the address, and the other what leaves from it, also ARP and
+ * neighbour advertisements. No process has to run for that. Needs Linux 5.8, and CAP_BPF and
+ * CAP_NET_ADMIN to load. Addresses have the form of struct sl_endpoint.
+ *
+ * They run as tc filters on an interface's clsact hook. Filters outlive their process, which a
+ * bpf_link does not. Filters of other programs are never changed. Because such a filter may accept
+ * a frame for good, the fence takes a free priority before all of them. If priority 1 is taken by
+ * BPF filters, it joins them under a handle of its own: the newest of them runs first.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
@@ -8,13 +18,6 @@
 __BEGIN_DECLS
 
 /* ---- programs ---- */
-
-/*
- * The fence's BPF programs and their maps. Once the deadline of an address has passed, one program
- * drops what comes for the address, and the other what leaves from it, also ARP and neighbour
- * advertisements. No process has to run for that. Needs Linux 5.8, and CAP_BPF and CAP_NET_ADMIN to
- * load. Addresses have the form of struct sl_endpoint.
- */
 
 #define SL_FENCE_NAME      "starling_fence" /* as `tc filter show` prints it */
 #define SL_FENCE_DEADLINES 128u
@@ -45,13 +48,6 @@ int sl_fence_guard(const struct sl_fence *fence, const uint8_t ip[16], uint32_t 
 
 /* ---- filters ---- */
 
-/*
- * The fence as two tc filters on an interface's clsact hook. Filters outlive their process, which a
- * bpf_link does not. Filters of other programs are never changed. Because such a filter may accept
- * a frame for good, the fence takes a free priority before all of them. If priority 1 is taken by
- * BPF filters, it joins them under a handle of its own: the newest of them runs first.
- */
-
 enum sl_filter_state {
     SL_FILTER_MISSING,
     SL_FILTER_BEHIND, /* a program of somebody else runs first, and may let frames bypass it */
@@ -72,10 +68,7 @@ struct sl_filter_place sl_filter_find(int netlink, uint32_t link, const struct s
  * fences, so that the interface is never without one. 0 or -errno. */
 int sl_filter_attach(int netlink, uint32_t link, const struct sl_fence *fence);
 
-/* ---- what a node has left ---- */
-
-/* Removes what a node has left in the kernel of this network namespace. The caller makes sure that
- * no running node needs it (sl_address_lock_has_fence()). */
+/* ---- removing what a node has left; ask sl_address_lock_has_fence() first ---- */
 
 /* Whether an interface has a fence with this mark (struct sl_fence). */
 bool sl_fence_has_mark(uint32_t mark);
