@@ -5,3 +5,4 @@ test('peer', peer_python, args: ['-B', files('join_test.py'), starlingd, starlin
   is_parallel: false, priority: 1)
 test('peer-limits', peer_python, args: ['-B', files('limits_test.py'), starlingd, starling_cli], suite: 'lab', timeout: 300,
   is_parallel: false, priority: 1)
+test('example-module', peer_python, args: ['-B', files('banner_test.py')], suite: ['lab', 'tools'], timeout: 300)

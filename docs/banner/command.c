@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The command `starling banner`. */
+#include <stdio.h>
+
+#include "ports/cli/cli.h"
+#include "ports/cli/text.h"
+
+static int run(struct sl_cli *cli, int argc, char **argv)
+{
+    json_auto_t *answer = NULL;
+    while (sl_cli_next_option(cli, argc, argv) != -1)
+        continue;
+    if (optind < argc)
+        return sl_cli_ask(cli, "set_banner", json_pack("{s:s}", "text", argv[optind]), NULL);
+    const int code = sl_cli_ask(cli, "banner", NULL, &answer);
+    if (code == SL_CLI_OK)
+        puts(sl_text_field(answer, "text").text); /* without another member's control characters */
+    return code;
+}
+
+static const struct sl_cli_command command = {
+    .name = "banner",
+    .arguments = "[TEXT]",
+    .summary = "Shows or sets the cluster's banner.",
+    .help = "",
+    .run = run,
+};
+
+const struct sl_cli_command *const sl_banner_commands[] = {&command, NULL};
