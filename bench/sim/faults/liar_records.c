@@ -377,7 +377,7 @@ struct item {
 static uint8_t draw_key(struct sim_lie *l, char *key)
 {
     static const char *const known[] = {
-        "starling/proof",
+        "starling/heartbeat",
         "starling/freshness",
         "starling/service",
         "starling/want/load",

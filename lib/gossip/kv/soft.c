@@ -93,10 +93,10 @@ const struct sl_histogram *sl_engine_state_age(const struct sl_engine *e)
  * modules they use. Thousands of members may change starling/freshness at once, so it is none. */
 static bool is_urgent(const char *key, uint32_t key_bytes)
 {
-    static const char proof[] = SL_RESERVED_PREFIX "proof";
+    static const char heartbeat[] = SL_RESERVED_PREFIX "heartbeat";
     return sl_service_is_key(key, key_bytes) ||
            sl_soft_is_under(key, key_bytes, SL_RESERVED_PREFIX "want/") ||
-           (key_bytes == sizeof(proof) - 1 && memcmp(key, proof, key_bytes) == 0);
+           (key_bytes == sizeof(heartbeat) - 1 && memcmp(key, heartbeat, key_bytes) == 0);
 }
 
 static bool is_reserved(const char *key, uint32_t key_bytes)

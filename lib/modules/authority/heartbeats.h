@@ -14,7 +14,7 @@
 
 __BEGIN_DECLS
 
-#define SL_HEARTBEAT_KEY "starling/proof"
+#define SL_HEARTBEAT_KEY "starling/heartbeat"
 #define SL_FRESHNESS_KEY "starling/freshness"
 
 #define SL_HEARTBEAT_TTL_NS (60ull * SL_SECOND_NS)

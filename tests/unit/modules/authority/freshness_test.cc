@@ -168,7 +168,7 @@ TEST_F(Freshness, OnlyRelaysTellTheOthersOfTheStore)
     run_with(all, 100); // an authority that is a file on each machine
     int told = 0;
     for (int n : all)
-        told += get(1, n, "starling/proof") != "-";
+        told += get(1, n, "starling/heartbeat") != "-";
     EXPECT_GE(told, 1);
     EXPECT_LE(told, SL_RELAYS_PER_ZONE);
 }
@@ -248,7 +248,7 @@ TEST_F(Freshness, ARevokedMembersHeartbeatCountsForNothing)
     cluster.run(10 * kS);
     EXPECT_EQ(status(1).freshness, SL_DEGRADED);
     sl_cluster c = sl_cluster_from_name("test");
-    const char key[] = "starling/proof";
+    const char key[] = "starling/heartbeat";
     sl_state_record r = {};
     r.id = sl_item_id(&c, id_of(3), key, sizeof(key) - 1);
     r.word = sl_engine_wall_us(cluster.node(1).engine) << SL_ITEM_STATUS_BITS;
@@ -256,7 +256,7 @@ TEST_F(Freshness, ARevokedMembersHeartbeatCountsForNothing)
     r.left_ms = SL_HEARTBEAT_TTL_NS / 1000000;
     r.has_ttl = r.is_number = true;
     r.key_bytes = sizeof(key) - 1;
-    char text[sizeof(key) + 8] = "starling/proof";
+    char text[sizeof(key) + 8] = "starling/heartbeat";
     r.value_bytes = (uint16_t)sl_number_write((uint8_t *)text + r.key_bytes, 7);
     r.text = text;
     Bytes record(SL_STATE_BYTES_MAX);
