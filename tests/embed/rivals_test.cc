@@ -161,12 +161,14 @@ TEST_F(Rivals, ASilentGatewayMovesTheGroupOnlyToACandidateWhoseGatewayAnswers)
 TEST_F(Rivals, TheOwnerKnowsWhetherAnotherCandidateCanServe)
 {
     Form();
-    for (bool has_failed : {false, true}) {
-        sl_owner_report report;
-        SetObstacle(e, SL_OWNER_CHECK_FAILED, has_failed);
-        Run(100);
-        sl_owner_list(d.node, &report, 1);
-        EXPECT_EQ(report.standbys, !has_failed);
+    for (sl_owner_why why : {SL_OWNER_CHECK_FAILED, SL_OWNER_NO_PLANE}) {
+        for (bool has_failed : {true, false}) {
+            sl_owner_report report;
+            SetObstacle(e, why, has_failed);
+            Run(100);
+            sl_owner_list(d.node, &report, 1);
+            EXPECT_EQ(report.standbys, !has_failed);
+        }
     }
 }
 

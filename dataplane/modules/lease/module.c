@@ -94,7 +94,8 @@ static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
 static const char *next_step(int refusal)
 {
     if (refusal == -EINVAL)
-        return "add or remove one name, and raise witnesses_version by 1";
+        return "add or remove one name, and raise witnesses_version by 1; restart a node that has "
+               "missed a list";
     if (refusal == -EHOSTUNREACH)
         return "too few of them answer; start the new witness with this list, wait 4 s, and reload "
                "again. Remove only a witness that no majority needs";

@@ -23,6 +23,7 @@
 #define ANNOUNCE_NS    20000000ull
 #define REANNOUNCE_NS  4000000000ull /* after these, for hosts that were cut off during the move */
 #define DOUBT_NS       3000000000ull /* all nodes find a repaired plane within this time */
+#define CONFIRM_NS     900000000ull  /* and a failed one within this time of each other */
 /* Most obstacles on their way to the engine, so that other commands, such as a leave, find room. */
 #define COMMANDS_MAX   16
 
@@ -110,11 +111,14 @@ static bool is_silent(const struct sl_owner_keeper *k, const struct sl_options_g
     return false;
 }
 
-/* A standby recovers later than an owner, so that a plane that returns for both moves nothing. */
+/* A standby has this obstacle sooner and longer than an owner, so that a plane that fails and
+ * returns for both moves nothing. */
 static uint32_t plane_obstacle(struct sl_owner_keeper *k, uint32_t group)
 {
     const struct sl_options_group *g = &k->options->groups[group];
-    if (k->planes == NULL || !sl_mover_is_candidate(k->options, group))
+    /* A gateway is the better test, because two members alone both find the plane down. */
+    if (k->planes == NULL || g->v4.has_gateway || g->v6.has_gateway ||
+        !sl_mover_is_candidate(k->options, group))
         return 0;
     const uint64_t now_ns = read_clock(k);
     const bool serves = __atomic_load_n(&k->mover.until_ns[group], __ATOMIC_ACQUIRE) > now_ns;
@@ -124,7 +128,10 @@ static uint32_t plane_obstacle(struct sl_owner_keeper *k, uint32_t group)
     is_cut |= is_silent(k, g, g->interface);
     if (is_cut)
         k->doubted_ns[group] = now_ns + DOUBT_NS;
-    return is_cut || (!serves && now_ns < k->doubted_ns[group]) ? 1u << SL_OWNER_NO_PLANE : 0;
+    else
+        k->trusted_ns[group] = now_ns + CONFIRM_NS;
+    const bool is_down = serves ? now_ns >= k->trusted_ns[group] : now_ns < k->doubted_ns[group];
+    return is_down ? 1u << SL_OWNER_NO_PLANE : 0;
 }
 
 static void finish_command(void *context, uint64_t token, int result)
@@ -282,17 +289,10 @@ void sl_owner_keeper_close(struct sl_owner_keeper *k)
         close(k->vm_clock);
 }
 
-/* ---- alarms ---- */
-
-/* Longer than the silence of a witness that has started, and than the pause between two ASKs. */
-#define PATIENCE_NS (2 * SL_OWNER_PROMISE_NS_MAX)
-#define OUTAGE_NS   3000000000ull /* longer than the gap of any move */
-#define OUTAGES_MAX 3             /* more would leave no room for the alarms that say why */
+/* ---- the control socket ---- */
 
 _Static_assert(SL_NODE_CANDIDATES_BYTES >= SL_OWNER_CANDIDATES_MAX * (SL_NAME_BYTES_MAX + 1),
                "room for all candidates");
-
-/* ---- the control socket ---- */
 
 static bool is_witness(const struct sl_owner_keeper *k)
 {
@@ -352,6 +352,9 @@ void sl_owner_report_duties(const struct sl_owner_keeper *k, struct sl_node_info
     if (is_witness(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_PROMISE_NS_MAX)
         strcpy(info->waits_for, "a witness promises nothing in its first 4 s");
     for (uint32_t i = 0; i < count; i++) {
+        if ((obstacles_of(k, i, false) & 1u << SL_OWNER_CHECK_FAILED) != 0 &&
+            k->mover.board->failures[i][0] == '\0')
+            strcpy(info->waits_for, "a group's check has no result yet");
         if (reports[i].owner_id == info->self.id && reports[i].standbys == 0)
             snprintf(info->needed_for, sizeof(info->needed_for), "group '%.63s'",
                      k->options->leases[i].name);
@@ -377,6 +380,11 @@ int sl_owner_report_move(const struct sl_owner_keeper *k, const struct sl_node_m
 }
 
 /* ---- alarms. Each names only its first group, because all may have the same cause. ---- */
+
+/* Longer than the silence of a witness that has started, and than the pause between two ASKs. */
+#define PATIENCE_NS (2 * SL_OWNER_PROMISE_NS_MAX)
+#define OUTAGE_NS   3000000000ull /* longer than the gap of any move */
+#define OUTAGES_MAX 3             /* more would leave no room for the alarms that say why */
 
 static const struct {
     const char *text, *advice;

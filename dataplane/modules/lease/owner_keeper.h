@@ -31,6 +31,7 @@ struct sl_owner_keeper {
     uint64_t vm_generation;
     struct sl_options *const *planes;           /* each plane's options; NULL: there is one plane */
     uint64_t doubted_ns[SL_OWNER_GROUPS_MAX];   /* until then a standby counts its plane as down */
+    uint64_t trusted_ns[SL_OWNER_GROUPS_MAX];   /* until then an owner ignores a failed plane */
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* those on the board that have had their event */
     struct sl_served served;
     struct { /* the engine's core */

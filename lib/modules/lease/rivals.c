@@ -19,7 +19,10 @@ static enum sl_role role_in(const struct sl_engine *e, const struct sl_group *g)
     /* The fence of a life that has crashed may still be open. */
     if (g->is_wanted || l->now_ns - l->started_ns < l->promise_ns)
         return SL_ROLE_WANTS;
-    return sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE ? SL_ROLE_STANDBY : SL_ROLE_NONE;
+    const bool is_sound = sl_group_obstacle(e, g) == SL_LEASE_ELIGIBLE &&
+                          !sl_group_is_impaired(g) &&
+                          (g->config->prefer == SL_PREFER_ANY || !sl_lease_is_cut_off(l));
+    return is_sound ? SL_ROLE_STANDBY : SL_ROLE_NONE;
 }
 
 void sl_rivals_write_roles(const struct sl_engine *e, const struct sl_asker *asker,

@@ -466,6 +466,15 @@ TEST_F(Owners, AWitnessIsReadyOnlyWhenItPromises)
     EXPECT_GE(cluster[1]->uptime_ns(), 4000000000);
 }
 
+TEST_F(Owners, ACandidateIsReadyOnlyWhenItsCheckHasAResult)
+{
+    add_node("udp", "check = sleep 12; exit 1\ncheck_timeout = 20s\n");
+    EXPECT_TRUE(await("n1 is ready", [&] {
+        return cluster[0]->ask({"health", "--check"})->ends() == 0;
+    }));
+    EXPECT_GE(cluster[0]->uptime_ns(), 4500000000);
+}
+
 TEST_F(Owners, TheLastCandidateThatCanServeDrainsOnlyByForce)
 {
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
