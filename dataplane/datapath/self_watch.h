@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Reports this node's own alarms to its engine: frames lost in its queues, another packet core
+ * Reports this node's own faults to its engine: frames lost in its queues, another packet core
  * that stood still, a link that is down (also an event; with two planes, when both are). Owner: the
  * engine's core; when its own steps come late, the engine notices by itself.
  */

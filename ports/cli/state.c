@@ -368,7 +368,7 @@ const struct sl_cli_command sl_cli_state = {
     .arguments = "[PREFIX]",
     .summary = "Lists the keys that members have set, and their values.",
     .help = "  PREFIX         only keys that begin with PREFIX; --prefix PREFIX does the same\n"
-            "  --member NAME   only keys of this member\n"
+            "  --member NAME  only keys of this member\n"
             "  --all          also the keys that nodes write for each other, which begin with\n"
             "                 starling/ (for `health` and `aggregate`)\n"
             "  A member that is dead or has left is marked as gone. Long values are cut short;\n"
@@ -450,7 +450,7 @@ const struct sl_cli_command sl_cli_watch = {
     .name = "watch",
     .arguments = "[PREFIX]",
     .summary = "Shows the keys that begin with PREFIX, then each change as it comes.",
-    .help = "  --member NAME   only keys of this member\n"
+    .help = "  --member NAME  only keys of this member\n"
             "  --all          also the keys that nodes write for each other, which begin with\n"
             "                 starling/ (for `health` and `aggregate`)\n"
             "  It goes on until it is interrupted. If changes come faster than they are read, it\n"

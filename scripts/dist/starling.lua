@@ -125,8 +125,8 @@ field("parcel", "uint64", "Parcel", base.HEX)
 field("parcel.word", "uint64", "Word", base.HEX)
 field("summary.changes", "uint24", "Changes in the last second")
 field("summary.hash", "uint64", "Sum of hashes", base.HEX)
-field("note", "uint32", "Item (upper half)", base.HEX)
-field("note.time", "uint16", "Time of its version (65 ms)")
+field("have", "uint32", "Item (upper half)", base.HEX)
+field("have.time", "uint16", "Time of its version (65 ms)")
 field("lease.receiver", "uint64", "Receiver", base.HEX)
 field("lease.life", "uint64", "Candidate's life", base.HEX)
 field("lease.number", "uint32", "Number of the ASK")
@@ -344,12 +344,12 @@ local function summary(r)
     return STORES[store]
 end
 
-local function notes(r)
+local function haves(r)
     local store = r:uint("store", 1)
     r:add("reserved", 3)
     while r:left() > 0 do
-        r:add("note", 4)
-        r:add("note.time", 2)
+        r:add("have", 4)
+        r:add("have.time", 2)
     end
     return STORES[store]
 end
@@ -520,8 +520,8 @@ local RECORDS = {
     [132] = { "WANT", hashes },
     [133] = { "DIFFERS", differs },
     [134] = { "SUMMARY", summary },
-    [135] = { "HAVE", notes },
-    [136] = { "WANT_ITEMS", notes },
+    [135] = { "HAVE", haves },
+    [136] = { "WANT_ITEMS", haves },
     [137] = { "SAMPLES", samples },
     [138] = { "BUCKETS", buckets },
     [139] = { "ASK", ask },

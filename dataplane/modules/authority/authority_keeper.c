@@ -96,7 +96,7 @@ static bool submit_first(struct sl_authority_keeper *k)
     return true;
 }
 
-/* Submits the queued facts, then the heartbeat that they were handed over. The heartbeat is
+/* Submits the queued facts, then the heartbeat which says that all are in. The heartbeat is
  * submitted even if a fact was refused: otherwise a single fact too many would in time stop the
  * whole cluster. */
 static void pump(struct sl_authority_keeper *k)

@@ -21,7 +21,7 @@ __BEGIN_DECLS
 #define SL_BFD_REFUSALS_MAX 64 /* further refusals are not counted */
 
 /* Sessions of FRR's bfdd that this node cannot have: bfdd leaves all to its data plane, which has
- * one port. They are an alarm as long as bfdd wants them. */
+ * one port. They raise an alarm as long as bfdd wants them. */
 struct sl_bfd_refusals {
     uint32_t count;
     struct sl_bfd_config all[SL_BFD_REFUSALS_MAX]; /* the oldest first */

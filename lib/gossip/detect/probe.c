@@ -369,7 +369,7 @@ static uint32_t pick_helpers(struct sl_engine *e, const struct sl_probe *p, uint
 }
 
 /* Adds new helpers, distinct by id and address. A member at this node's or the target's address is
- * no accuser. */
+ * of no help. */
 static uint32_t choose_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t wanted,
                                struct sl_endpoint *to, uint64_t *slowest_ns)
 {

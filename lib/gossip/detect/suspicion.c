@@ -61,7 +61,7 @@ static uint64_t hold_ns(const struct sl_engine *e, const struct sl_suspicion *s)
 
 /* Time before this node probes a suspect that only others accuse. It is long, so that the accusers'
  * verdict comes first, and then nodes take turns, in case the accusers died. It is shorter if a
- * DEAD is held back because its accuser is gone, or because it lacks accusers. */
+ * DEAD is held back because its accuser is gone, or because it has too few accusers. */
 static uint64_t others_limit_ns(const struct sl_engine *e, const struct sl_suspicion *s)
 {
     uint64_t turns_ns = e->peers.count * SL_SECOND_NS / ASKED_BY_OTHERS;
@@ -325,8 +325,8 @@ static void begin_again(struct sl_engine *e, struct sl_suspicion *s, uint32_t sl
     arm(e, s, slot);
 }
 
-/* Where a death needs accusers, one DEAD makes others probe at once, and its sender may know that
- * the member is pausing. So a failure that early is only this node's own accusation. */
+/* Where a death needs several accusers, one DEAD makes others probe at once, and its sender may
+ * know that the member is pausing. So a failure that early is only this node's own accusation. */
 static bool is_early(const struct sl_engine *e, const struct sl_suspicion *s)
 {
     return e->evidence.accusers_needed != 0 &&

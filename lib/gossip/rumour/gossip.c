@@ -85,8 +85,8 @@ static uint32_t load_class(struct sl_engine *e, struct load *load, enum sl_class
 }
 
 /* Do deaths go before other members' refutations, and under any load? They do where members sign:
- * one liar can keep all members refuting there, but needs accusers for a death. In a mass death
- * the load is the deaths' own. */
+ * one liar can keep all members refuting there, but a death needs several accusers. In a mass
+ * death the load is the deaths' own. */
 static bool pack_puts_deaths_first(const struct sl_engine *e)
 {
     return e->evidence.is_signed && !sl_health_is_mass_death(&e->health);

@@ -73,7 +73,7 @@ int sl_facts_heartbeat(struct sl_engine *engine, uint64_t now_ns, const void *he
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 
-/* The age of the last heartbeat that the authority's store was reached, by this node or another. */
+/* The age of the last heartbeat: since this node or another reached the authority's store. */
 enum sl_freshness {
     SL_FRESH,    /* at most 5 s */
     SL_DEGRADED, /* at most 60 s */

@@ -19,7 +19,7 @@ __BEGIN_DECLS
 
 #define SL_HEARTBEAT_TTL_NS (60ull * SL_SECOND_NS)
 
-/* The latest heartbeat that a member, perhaps this one, reached the authority's store. Other
+/* The latest heartbeat: a member, perhaps this one, reached the authority's store. Other
  * threads may load the fields relaxed. */
 struct sl_heartbeat {
     uint64_t at_ns;    /* on the engine's clock; 0: there was none */

@@ -166,7 +166,7 @@ const struct sl_cli_command sl_cli_owners = {
     .arguments = "[move GROUP MEMBER | remove-fence]",
     .summary = "Shows who owns each group and its address, or moves a group.",
     .help = "  move           hands a group to another candidate, and waits until it has it\n"
-            "  remove-fence    removes the fence and the addresses that a node, which no\n"
+            "  remove-fence   removes the fence and the addresses that a node, which no\n"
             "                 longer runs, has left in this machine's kernel\n",
     .refusal = explain,
     .word = word,
