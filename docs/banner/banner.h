@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* An example of a module: one line of text for the whole cluster. The latest one wins. All
+/* An example of a module: one line of text for the whole cluster. The greatest word wins. All
  * functions run on the engine's thread. */
 #include <stdint.h>
 #include <sys/cdefs.h>

@@ -62,15 +62,15 @@ class Keeper : public testing::Test
     int run(int result = 0)
     {
         int facts = 0;
-        for (bool is_validated = false; !is_validated;) {
+        for (bool has_heartbeat = false; !is_validated;) {
             if (commands.empty())
                 sl_loop_turn(&loop, 1000);
             if (commands.empty())
                 continue;
             struct sl_command command = commands.front();
             commands.pop_front();
-            is_validated = command.run == sl_facts_heartbeat;
-            facts += !is_validated && result == 0;
+            has_heartbeat = command.run == sl_facts_heartbeat;
+            facts += !has_heartbeat && result == 0;
             if (command.done != nullptr)
                 command.done(command.context, command.token, result);
         }

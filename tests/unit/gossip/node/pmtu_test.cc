@@ -10,7 +10,7 @@ namespace
 
 constexpr uint32_t LEAST = SL_FRAME_BYTES_MIN, MOST = SL_FRAME_BYTES;
 
-class Path : public ProbeFixture
+class Pmtu : public ProbeFixture
 {
   protected:
     void SetUp() override
@@ -40,7 +40,7 @@ class Path : public ProbeFixture
     }
 };
 
-TEST_F(Path, FourLongFramesInARowThatVanishLimitItOnceAndAreTold)
+TEST_F(Pmtu, FourLongFramesInARowThatVanishLimitItOnceAndAreTold)
 {
     Swallow(3);
     EXPECT_EQ(Bytes(), MOST);
@@ -53,7 +53,7 @@ TEST_F(Path, FourLongFramesInARowThatVanishLimitItOnceAndAreTold)
     EXPECT_EQ(node().stats().pmtu_black_holes, 1u);
 }
 
-TEST_F(Path, OneThatPassesBeginsTheCountAnew)
+TEST_F(Pmtu, OneThatPassesBeginsTheCountAnew)
 {
     Swallow(3);
     sl_pmtu_passed(&engine(), 0, MOST);
@@ -61,7 +61,7 @@ TEST_F(Path, OneThatPassesBeginsTheCountAnew)
     EXPECT_EQ(Bytes(), MOST);
 }
 
-TEST_F(Path, AShorterOneThatPassesSaysNothingOfLongOnes)
+TEST_F(Pmtu, AShorterOneThatPassesSaysNothingOfLongOnes)
 {
     Swallow(3);
     sl_pmtu_passed(&engine(), 0, MOST / 2);
@@ -69,7 +69,7 @@ TEST_F(Path, AShorterOneThatPassesSaysNothingOfLongOnes)
     EXPECT_EQ(Bytes(), LEAST);
 }
 
-TEST_F(Path, ADoubtIsSettledByThePingThatFollows)
+TEST_F(Pmtu, ADoubtIsSettledByThePingThatFollows)
 {
     sl_pmtu_doubt(&engine(), 0);
     EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), MOST);
@@ -81,7 +81,7 @@ TEST_F(Path, ADoubtIsSettledByThePingThatFollows)
     EXPECT_EQ(Bytes(), MOST);
 }
 
-TEST_F(Path, EachZoneHasALimitOfItsOwn)
+TEST_F(Pmtu, EachZoneHasALimitOfItsOwn)
 {
     Swallow(3, 1);
     Swallow(4, 2);
@@ -98,7 +98,7 @@ TEST_F(Path, EachZoneHasALimitOfItsOwn)
     EXPECT_EQ(node().count_events(SL_EVENT_PMTU_LONG), 1u);
 }
 
-TEST_F(Path, WhatPassesIsFoundByHalves)
+TEST_F(Pmtu, WhatPassesIsFoundByHalves)
 {
     EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u) << "nothing to find out";
     Swallow(4);
@@ -115,7 +115,7 @@ TEST_F(Path, WhatPassesIsFoundByHalves)
     EXPECT_EQ(node().count_events(SL_EVENT_PMTU_LONG), 0u);
 }
 
-TEST_F(Path, TheSearchBeginsAnewAndFindsThatAllPassAgain)
+TEST_F(Pmtu, TheSearchBeginsAnewAndFindsThatAllPassAgain)
 {
     Swallow(4);
     for (int i = 0; i < 4; i++)
@@ -127,7 +127,7 @@ TEST_F(Path, TheSearchBeginsAnewAndFindsThatAllPassAgain)
     EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u);
 }
 
-TEST_F(Path, APathThatStaysShortIsSearchedSeldomer)
+TEST_F(Pmtu, APathThatStaysShortIsSearchedSeldomer)
 {
     Swallow(4);
     int tests = 0;
@@ -141,7 +141,7 @@ TEST_F(Path, APathThatStaysShortIsSearchedSeldomer)
     EXPECT_LT(tests, 70) << "an hour";
 }
 
-TEST_F(Path, APaddedPingFindsThatLongFramesPassAgain)
+TEST_F(Pmtu, APaddedPingFindsThatLongFramesPassAgain)
 {
     Swallow(4);
     cluster.run(12 * kS);
