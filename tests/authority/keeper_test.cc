@@ -62,7 +62,7 @@ class Keeper : public testing::Test
     int run(int result = 0)
     {
         int facts = 0;
-        for (bool has_heartbeat = false; !is_validated;) {
+        for (bool has_heartbeat = false; !has_heartbeat;) {
             if (commands.empty())
                 sl_loop_turn(&loop, 1000);
             if (commands.empty())

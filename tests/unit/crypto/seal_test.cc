@@ -222,10 +222,10 @@ TEST(Seal, PreparesASendersKeyOnce)
 {
     Node a(10), b(11);
     ASSERT_EQ(b.receive(a.send()), SL_DROP_COUNT);
-    memset((void *)b.seal.unvalidated, 0, 64);
+    memset((void *)b.seal.trial_key, 0, 64);
     ASSERT_EQ(b.receive(a.send()), SL_DROP_COUNT);
     const uint8_t zeros[64] = {};
-    EXPECT_EQ(memcmp((void *)b.seal.unvalidated, zeros, sizeof(zeros)), 0) << "it did so again";
+    EXPECT_EQ(memcmp((void *)b.seal.trial_key, zeros, sizeof(zeros)), 0) << "it did so again";
 }
 
 TEST(Seal, OpensFramesOfTwoSuitesThatArriveTogether)
