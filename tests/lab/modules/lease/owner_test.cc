@@ -468,11 +468,11 @@ TEST_F(Owners, AWitnessIsReadyOnlyWhenItPromises)
 
 TEST_F(Owners, ACandidateIsReadyOnlyWhenItsCheckHasAResult)
 {
-    add_node("udp", "check = sleep 12; exit 1\ncheck_timeout = 20s\n");
+    add_node("udp", "interface = eth0\ncheck = sleep 12; exit 1\ncheck_timeout = 20s\n");
     EXPECT_TRUE(await("n1 is ready", [&] {
         return cluster[0]->ask({"health", "--check"})->ends() == 0;
     }));
-    EXPECT_GE(cluster[0]->uptime_ns(), 4500000000);
+    EXPECT_GE(cluster[0]->uptime_ns(), 6000000000);
 }
 
 TEST_F(Owners, TheLastCandidateThatCanServeDrainsOnlyByForce)
