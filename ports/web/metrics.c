@@ -137,8 +137,25 @@ static bool is_first(const struct sl_stats_read *stats, uint32_t at)
     return i == at;
 }
 
-static void put_figures(struct output *out, const struct sl_stats_read *stats)
+/* "planes.b_down" becomes starling_plane_down{plane="b"}, because Prometheus reads a "b" in a name
+ * as bytes. The help of plane a then stands for both. */
+static void label_plane(struct sl_control_metric *m)
 {
+    char plane[2], rest[16];
+    if (sscanf(m->name, "planes.%1[ab]_%15s", plane, rest) != 2)
+        return;
+    snprintf(m->name, sizeof(m->name), "planes.%s", rest);
+    strcpy(m->label, "plane");
+    strcpy(m->item, plane);
+    char *named = strstr(m->help, "plane a");
+    if (named != NULL)
+        memcpy(named, "a plane", strlen("a plane"));
+}
+
+static void put_figures(struct output *out, struct sl_stats_read *stats)
+{
+    for (uint32_t i = 0; i < stats->count; i++)
+        label_plane(&stats->metrics[i]);
     for (uint32_t i = 0; i < stats->count; i++) {
         if (!is_first(stats, i) || strstr(stats->metrics[i].name, OF_TIMES) != NULL)
             continue;

@@ -18,7 +18,7 @@ groups:
           summary: "{{ $labels.instance }} has the alarm {{ $labels.kind }}"
           advice: "starling doctor, on that machine, says what is wrong and what to do"
       - alert: StarlingAlone
-        expr: max without (kind) (starling_alarms{kind=~"alone|joining"}) > 0 or (max without (kind) (starling_alarms{kind="link"}) > 0 unless starling_planes_a_down + starling_planes_b_down == 1) or starling_phase != 2
+        expr: max without (kind) (starling_alarms{kind=~"alone|joining"}) > 0 or (max without (kind) (starling_alarms{kind="link"}) > 0 unless sum without (plane) (starling_plane_down) == 1) or starling_phase != 2
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -65,8 +65,8 @@ tests:
       - {series: 'starling_alarms{instance="n1", kind="alone"}', values: '0x30'}
       - {series: 'starling_alarms{instance="n3", kind="alone"}', values: '1x30'}
       - {series: 'starling_alarms{instance="n1", kind="link"}', values: '1x30'}
-      - {series: 'starling_planes_a_down{instance="n1"}', values: '1x30'}
-      - {series: 'starling_planes_b_down{instance="n1"}', values: '0x30'}
+      - {series: 'starling_plane_down{instance="n1", plane="a"}', values: '1x30'}
+      - {series: 'starling_plane_down{instance="n1", plane="b"}', values: '0x30'}
       - {series: 'starling_phase{instance="n1"}', values: '2x30'}
       - {series: 'starling_phase{instance="n3"}', values: '2x30'}
       - {series: 'starling_node_info{instance="n1", cluster="n", name="n1"}', values: '1x30'}
