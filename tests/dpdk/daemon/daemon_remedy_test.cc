@@ -66,7 +66,7 @@ TEST_F(DaemonRemedy, TheLogGoesOnAndSaysWhatIsMissingOnceItsReaderReads)
     start();
     ASSERT_TRUE(says("begins cluster")) << said;
     ASSERT_GT(fcntl(out, F_SETPIPE_SZ, 4096), 0);
-    while (ask("info").find("alarm      log-lost") == std::string::npos)
+    while (ask("info").find("alarm        log-lost") == std::string::npos)
         ask("reload");
     EXPECT_TRUE(says("lines of log are missing here")) << said;
     EXPECT_TRUE(says("over (log-lost)")) << said;
