@@ -79,6 +79,7 @@ TEST_P(Writer, GivesEachRevisionOnceWhoeverElseWrites)
     for (int i = 0; i < writers; i++)
         threads.emplace_back([&, i] {
             Authority owner(place);
+            owner.tries = writers * facts; // a writer that loses each race is asked to try again
             for (int k = 0; k < facts; k++)
                 given[i * facts + k] =
                     owner.write("set/" + std::to_string(k), SL_FACT_SET, std::to_string(i));

@@ -482,8 +482,9 @@ static void take_events(struct sl_etcd *e, const json_t *events)
         if (counter.writes > last.writes)
             last = counter;
     }
-    /* Only a list shows that a bad fact has gone. */
-    if (has_gap || has_deleted || e->in->list_has_bad)
+    /* Only a list shows that a bad fact has gone, or that lost ones are back. */
+    const bool may_be_restored = e->in->has_lost && json_array_size(events) > 0;
+    if (has_gap || has_deleted || e->in->list_has_bad || may_be_restored)
         list_soon(e);
     else
         e->taken = last;

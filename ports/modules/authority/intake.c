@@ -174,7 +174,8 @@ void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
         end_alarm(in, SL_AUTHORITY_BAD_FACT);
     if (count > in->most)
         in->most = count;
-    if (revision >= in->list_least && revision <= in->greatest && count >= in->list_fewest) {
+    in->has_lost = revision < in->list_least || revision > in->greatest || count < in->list_fewest;
+    if (!in->has_lost) {
         end_alarm(in, SL_AUTHORITY_LOST);
         return;
     }

@@ -21,6 +21,7 @@ struct sl_intake {
     uint32_t most;                  /* the greatest number of facts seen; facts are never deleted */
     uint64_t list_least;            /* `greatest` when the list began; the list must reach it */
     uint32_t list_fewest;           /* `most` when the list began */
+    bool has_lost;                  /* the last list lacked facts */
     bool list_has_bad;              /* a bad fact was seen since the list began */
     bool raised[SL_AUTHORITY_ALARMS];
 };
