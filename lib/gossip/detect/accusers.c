@@ -60,7 +60,7 @@ static uint64_t zones_of(const struct sl_engine *e, const struct sl_suspicion *s
     return zones_without(e, s, s->accuser_count);
 }
 
-/* ---- accusers ---- */
+/* ---- whose accusations count ---- */
 
 /* Has this member been free of accusations for a time in which it must have answered probes? */
 static bool is_settled(const struct sl_engine *e, uint32_t slot)
